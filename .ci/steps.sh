@@ -7,6 +7,7 @@ bin=$(go env GOPATH)/bin
 export PATH="$PATH:$bin"
 # A release that is missing from the clone then fails its tests, which would otherwise be skipped.
 export CI=true
+export PX_SYSTEM=1
 work=$(mktemp -d)
 lanes=()
 trap 'stop_lanes; rm -rf "$work"' EXIT
@@ -100,12 +101,17 @@ go_test() {
   go test -vet=off -json "$@" | go run ./cmd/internal/testreport -record "$work/tests" ${verbose:+-v}
 }
 
+# packages_with PATTERN prints the packages whose tests have a line that matches.
+packages_with() {
+  git grep --untracked -lE "$1" -- '*_test.go' | sed 's|^|./|; s|/[^/]*$||' | sort -u
+}
+
 # go_test_named PREFIX ARGUMENT... runs the tests whose names start with the prefix. It selects the packages that have
 # such a test, because ./... would link a test binary for every package. The variable except names a package to omit.
 go_test_named() {
   local prefix=$1 packages
   shift
-  packages=$(git grep --untracked -l "^func $prefix" -- '*_test.go' | sed 's|^|./|; s|/[^/]*$||' | sort -u | grep -vxF "${except-}")
+  packages=$(packages_with "^func $prefix" | grep -vxF "${except-}")
   # shellcheck disable=SC2086 # one argument for each package
   go_test -run "^$prefix" "$@" $packages
 }

@@ -3,6 +3,7 @@ package membership
 import (
 	"fmt"
 	"maps"
+	"math"
 	"math/rand/v2"
 	"slices"
 	"testing"
@@ -98,19 +99,26 @@ func testPartitionCountsOfAThousandShards(t *testing.T, counts ...int) {
 	}
 }
 
-// TestSoakBalanceOfManyShards logs how evenly partitions are spread in large clusters.
+// TestSoakBalanceOfManyShards checks how evenly partitions are spread in large clusters. Clusters of 50, 200 and 1,000
+// nodes with 4% routers have 48, 192 and 960 shards.
 func TestSoakBalanceOfManyShards(t *testing.T) {
 	testlevel.Soak(t)
-	for _, size := range []int{48, 192, Partitions, 960} { // 48, 192, 960: clusters of 50, 200 and 1,000 nodes with 4% routers
+	for size, maxIdle := range map[int]int{48: 0, 192: 31, Partitions: 0, 960: 0} {
 		table := NewTable(numberedShards("s", size))
 		load := map[string]int{}
 		for p := range Partitions {
 			owner, _ := table.Owner(p)
 			load[owner.Name]++
 		}
-		fullest := slices.Max(slices.Collect(maps.Values(load)))
+		fullest, idle := slices.Max(slices.Collect(maps.Values(load))), size-len(load)
 		t.Logf("%d shards: %d have no partition; the fullest has %d, %.2f times the mean",
-			size, size-len(load), fullest, float64(fullest*size)/Partitions)
+			size, idle, fullest, float64(fullest*size)/Partitions)
+		if limit := int(math.Ceil(LoadFactor * Partitions / float64(min(size, Partitions)))); fullest > limit {
+			t.Errorf("%d shards: the fullest has %d partitions, want at most %d", size, fullest, limit)
+		}
+		if idle > maxIdle {
+			t.Errorf("%d shards: %d have no partition, want at most %d", size, idle, maxIdle)
+		}
 	}
 }
 

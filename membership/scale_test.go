@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"positivity-exchange/membership"
-	"positivity-exchange/membership/membershiptest"
 	"positivity-exchange/resources/testlevel"
+	"positivity-exchange/resources/testwait"
 )
 
 // TestLargeClusterConverges starts all nodes at once, as after a power failure. It logs the time to converge after
@@ -45,7 +45,7 @@ func testConvergence(t *testing.T, s *simulation, size int) {
 		all = append(all, s.launch(fmt.Sprintf("s%03d", i), encrypted))
 	}
 	active := activate(all...)
-	membershiptest.Within(t, "one table", time.Minute, agree(size, all...))
+	testwait.Within(t, "one table", time.Minute, agree(size, all...))
 	t.Logf("%d members boot at once: one table after %s", size, time.Since(start))
 	active.Wait()
 
@@ -58,7 +58,7 @@ func testConvergence(t *testing.T, s *simulation, size int) {
 		return each(is.Packets-was.Packets, in), each(is.PacketBytes-was.PacketBytes, in), each(is.StreamBytes-was.StreamBytes, in)
 	}
 	const atRest = 2 << 10 // bytes per second per node
-	membershiptest.Within(t, "rest", 15*time.Minute, func() bool { _, sent, _ := traffic(time.Second); return sent < atRest })
+	testwait.Within(t, "rest", 15*time.Minute, func() bool { _, sent, _ := traffic(time.Second); return sent < atRest })
 	t.Logf("startup gossip ended %s later", time.Since(converged).Round(time.Second))
 	packets, sent, streamed := traffic(30 * time.Second)
 	t.Logf("idle gossip per second per node: %.1f packets totalling %.0f bytes, %.0f bytes of full exchanges", packets, sent, streamed)
@@ -70,7 +70,7 @@ func testConvergence(t *testing.T, s *simulation, size int) {
 	start = time.Now()
 	all = append(all, s.launch("t", encrypted))
 	active = activate(all[size])
-	membershiptest.Within(t, "the join", 5*time.Second, agree(size+1, all...))
+	testwait.Within(t, "the join", 5*time.Second, agree(size+1, all...))
 	took := time.Since(start)
 	active.Wait()
 	needed, needless, rooms := countMoves(was, all[0].Table())
@@ -83,12 +83,12 @@ func testConvergence(t *testing.T, s *simulation, size int) {
 	start = time.Now()
 	var changing sync.WaitGroup
 	changing.Go(func() { all[size].SetState(membership.StateDraining) })
-	membershiptest.Within(t, "the drain", 5*time.Second, agree(size, all...))
+	testwait.Within(t, "the drain", 5*time.Second, agree(size, all...))
 	t.Logf("one drains: one table after %s", time.Since(start))
 	changing.Wait()
 
 	all[0].kill()
-	took = membershiptest.Within(t, "the death", 8*time.Second, agree(size-1, all[1:]...))
+	took = testwait.Within(t, "the death", 8*time.Second, agree(size-1, all[1:]...))
 	t.Logf("one is killed, known by gossip alone: one table after %s", took)
 }
 

@@ -15,6 +15,7 @@ import (
 	"positivity-exchange/membership"
 	"positivity-exchange/membership/membershiptest"
 	"positivity-exchange/resources/testlevel"
+	"positivity-exchange/resources/testwait"
 )
 
 func TestMain(m *testing.M) { membershiptest.Main(m) }
@@ -120,17 +121,17 @@ func TestOnlyActiveShardsAreInTable(t *testing.T) {
 			t.Errorf("a joining shard is in the table of %d", n)
 		}
 		b.SetState(membership.StateActive)
-		took := membershiptest.Within(t, "the join", time.Second, agree(2, a, b))
+		took := testwait.Within(t, "the join", time.Second, agree(2, a, b))
 		t.Logf("joined everywhere after %s", took)
 		b.SetState(membership.StateDraining)
-		membershiptest.Within(t, "the drain", time.Second, agree(1, a, b))
+		testwait.Within(t, "the drain", time.Second, agree(1, a, b))
 		if !a.Alive(b.Self().Boot) {
 			t.Error("a draining shard is not alive")
 		}
 		b.SetState(membership.StateActive)
-		membershiptest.Within(t, "the return", time.Second, agree(2, a, b))
+		testwait.Within(t, "the return", time.Second, agree(2, a, b))
 		b.Leave()
-		took = membershiptest.Within(t, "the leave", time.Second, agree(1, a))
+		took = testwait.Within(t, "the leave", time.Second, agree(1, a))
 		if a.Alive(b.Self().Boot) {
 			t.Error("a node that has left is still alive")
 		}
@@ -144,7 +145,7 @@ func TestLeaveConcurrentWithShutdown(t *testing.T) {
 	t.Parallel()
 	simulate(t, func(t *testing.T, s *simulation) {
 		a, b, c := s.start("s1"), s.start("s2"), s.start("s3")
-		membershiptest.Within(t, "one table", 2*time.Second, agree(3, a, b, c))
+		testwait.Within(t, "one table", 2*time.Second, agree(3, a, b, c))
 		b.stop()
 		b.Leave()
 		b.SetState(membership.StateActive)
@@ -156,7 +157,7 @@ func TestLeaveConcurrentWithShutdown(t *testing.T) {
 			m.stop()
 			leaving.Wait()
 		}
-		membershiptest.Within(t, "the rest", 5*time.Second, agree(2, a, c))
+		testwait.Within(t, "the rest", 5*time.Second, agree(2, a, c))
 	})
 }
 
@@ -165,7 +166,7 @@ func TestJoinWithPlainMemberlistTransport(t *testing.T) {
 	simulate(t, func(t *testing.T, s *simulation) {
 		a := s.start("s1")
 		b := s.start("s2", func(o *membership.Options) { o.Transport = struct{ memberlist.Transport }{o.Transport} })
-		membershiptest.Within(t, "the join", 2*time.Second, agree(2, a, b))
+		testwait.Within(t, "the join", 2*time.Second, agree(2, a, b))
 	})
 }
 
@@ -175,9 +176,9 @@ func TestKilledNodeIsDetected(t *testing.T) {
 		for i := range 5 {
 			all = append(all, s.start(fmt.Sprint("s", i)))
 		}
-		membershiptest.Within(t, "one table", 2*time.Second, agree(5, all...))
+		testwait.Within(t, "one table", 2*time.Second, agree(5, all...))
 		all[4].kill()
-		took := membershiptest.Within(t, "the death", 3*time.Second, agree(4, all[:4]...))
+		took := testwait.Within(t, "the death", 3*time.Second, agree(4, all[:4]...))
 		t.Logf("known everywhere after %s", took)
 		if all[0].Alive(all[4].Self().Boot) {
 			t.Error("a killed node is still alive")
@@ -193,16 +194,16 @@ func TestNetworkPartitionHeals(t *testing.T) {
 		for i := range 6 {
 			all = append(all, s.start(fmt.Sprint("s", i)))
 		}
-		t.Logf("one table after %s", membershiptest.Within(t, "one table", 2*time.Second, agree(6, all...)))
+		t.Logf("one table after %s", testwait.Within(t, "one table", 2*time.Second, agree(6, all...)))
 		for _, a := range all[:3] {
 			for _, b := range all[3:] {
 				s.network.Cut(a.host, b.host)
 			}
 		}
-		membershiptest.Within(t, "two tables", 10*time.Second, func() bool { return agree(3, all[:3]...)() && agree(3, all[3:]...)() })
+		testwait.Within(t, "two tables", 10*time.Second, func() bool { return agree(3, all[:3]...)() && agree(3, all[3:]...)() })
 		time.Sleep(30 * time.Second)
 		s.network.Heal()
-		took := membershiptest.Within(t, "the heal", 5*time.Second, agree(6, all...))
+		took := testwait.Within(t, "the heal", 5*time.Second, agree(6, all...))
 		t.Logf("healed after %s", took)
 	})
 }
@@ -213,13 +214,13 @@ func TestNetworkPartitionHealsWithoutSeed(t *testing.T) {
 		seed, a := s.start("s1"), s.start("s2")
 		s.seeds = s.seeds[:1]
 		b := s.start("s3")
-		membershiptest.Within(t, "one table", 5*time.Second, agree(3, seed, a, b))
+		testwait.Within(t, "one table", 5*time.Second, agree(3, seed, a, b))
 		seed.kill()
-		membershiptest.Within(t, "the death", 10*time.Second, agree(2, a, b))
+		testwait.Within(t, "the death", 10*time.Second, agree(2, a, b))
 		s.network.Cut(a.host, b.host)
 		time.Sleep(2 * time.Minute)
 		s.network.Heal()
-		took := membershiptest.Within(t, "the heal", 10*time.Minute, agree(2, a, b))
+		took := testwait.Within(t, "the heal", 10*time.Minute, agree(2, a, b))
 		t.Logf("healed after %s", took)
 	})
 }
@@ -230,7 +231,7 @@ func TestPacketLossCausesNoFalseFailures(t *testing.T) {
 		for i := range 5 {
 			all = append(all, s.start(fmt.Sprint("s", i)))
 		}
-		membershiptest.Within(t, "one table", 2*time.Second, agree(5, all...))
+		testwait.Within(t, "one table", 2*time.Second, agree(5, all...))
 		s.network.Lose(0.2)
 		for start := time.Now(); time.Since(start) < time.Minute; time.Sleep(50 * time.Millisecond) {
 			if !agree(5, all...)() {
@@ -260,7 +261,7 @@ func testBriefOutageCausesNoFalseFailures(t *testing.T, silences int) {
 				for i := range size {
 					all = append(all, s.start(fmt.Sprint("s", i)))
 				}
-				membershiptest.Within(t, "one table", 2*time.Second, agree(size, all...))
+				testwait.Within(t, "one table", 2*time.Second, agree(size, all...))
 				time.Sleep(3 * time.Second) // gossip about the start would compete with the refutation
 				for n := range silences {
 					for _, m := range all {
@@ -284,11 +285,11 @@ func testBriefOutageCausesNoFalseFailures(t *testing.T, silences int) {
 func TestFastRestartIsALeaveAndAJoin(t *testing.T) {
 	simulate(t, func(t *testing.T, s *simulation) {
 		a, b := s.start("s1"), s.start("s2")
-		membershiptest.Within(t, "one table", time.Second, agree(2, a, b))
+		testwait.Within(t, "one table", time.Second, agree(2, a, b))
 		old := b.Self().Boot
 		b.kill()
 		again := s.start("s2")
-		took := membershiptest.Within(t, "the new boot", time.Second, func() bool {
+		took := testwait.Within(t, "the new boot", time.Second, func() bool {
 			for _, m := range a.Table().Shards() {
 				if m.Boot == again.Self().Boot {
 					return true
@@ -300,24 +301,24 @@ func TestFastRestartIsALeaveAndAJoin(t *testing.T) {
 		if n := len(a.Table().Shards()); n != 2 {
 			t.Errorf("the table has %d shards", n)
 		}
-		membershiptest.Within(t, "the old boot's death", 5*time.Second, func() bool { return !a.Alive(old) })
+		testwait.Within(t, "the old boot's death", 5*time.Second, func() bool { return !a.Alive(old) })
 	})
 }
 
 func TestShardsWithoutStorageLeaveTableUnlessAllLostIt(t *testing.T) {
 	simulate(t, func(t *testing.T, s *simulation) {
 		a, b := s.start("s1"), s.start("s2")
-		membershiptest.Within(t, "one table", time.Second, agree(2, a, b))
+		testwait.Within(t, "one table", time.Second, agree(2, a, b))
 		b.SetCut(true)
-		membershiptest.Within(t, "the cut", time.Second, agree(1, a, b))
+		testwait.Within(t, "the cut", time.Second, agree(1, a, b))
 		if a.Alive(b.Self().Boot) {
 			t.Error("a shard without storage counts as alive")
 		}
 		a.SetCut(true)
-		membershiptest.Within(t, "all cut", time.Second, agree(2, a, b))
+		testwait.Within(t, "all cut", time.Second, agree(2, a, b))
 		a.SetCut(false)
 		b.SetCut(false)
-		membershiptest.Within(t, "the end of it", time.Second, agree(2, a, b))
+		testwait.Within(t, "the end of it", time.Second, agree(2, a, b))
 	})
 }
 
@@ -360,15 +361,15 @@ func TestRefusedConnectionMarksShardDeadImmediately(t *testing.T) {
 		l := &fakeLinker{}
 		a := s.start("s1", func(o *membership.Options) { o.Linker = l })
 		b := s.start("s2")
-		membershiptest.Within(t, "one table", time.Second, agree(2, a, b))
+		testwait.Within(t, "one table", time.Second, agree(2, a, b))
 		for _, err := range []error{fmt.Errorf("dial: %w", syscall.ECONNREFUSED), fmt.Errorf("hello: %w", membership.ErrOtherBoot)} {
 			time.Sleep(time.Second)
 			l.set(err)
-			took := membershiptest.Within(t, "dead by a refusal", 100*time.Millisecond, func() bool { return !a.Alive(b.Self().Boot) })
-			gone := membershiptest.Within(t, "out of the table", 100*time.Millisecond, func() bool { return len(a.Table().Shards()) == 1 })
+			took := testwait.Within(t, "dead by a refusal", 100*time.Millisecond, func() bool { return !a.Alive(b.Self().Boot) })
+			gone := testwait.Within(t, "out of the table", 100*time.Millisecond, func() bool { return len(a.Table().Shards()) == 1 })
 			t.Logf("%v: dead after %s, out of the table %s later", err, took, gone)
 			l.set(nil)
-			membershiptest.Within(t, "alive again", 2*time.Second, func() bool { return a.Alive(b.Self().Boot) && len(a.Table().Shards()) == 2 })
+			testwait.Within(t, "alive again", 2*time.Second, func() bool { return a.Alive(b.Self().Boot) && len(a.Table().Shards()) == 2 })
 		}
 		// Other errors do not mean that the shard is dead.
 		l.set(errors.New("timed out"))
@@ -386,10 +387,10 @@ func TestShardThatWasNeverReachedGetsNoRooms(t *testing.T) {
 		l := &fakeLinker{err: errors.New("no such host")}
 		a := s.start("s1", func(o *membership.Options) { o.Linker = l })
 		b := s.start("s2")
-		membershiptest.Within(t, "they find each other", time.Second, func() bool { return len(a.Members()) == 2 })
-		membershiptest.Within(t, "out of the table", 2*time.Second, func() bool { return len(a.Table().Shards()) == 1 && !a.Alive(b.Self().Boot) })
+		testwait.Within(t, "they find each other", time.Second, func() bool { return len(a.Members()) == 2 })
+		testwait.Within(t, "out of the table", 2*time.Second, func() bool { return len(a.Table().Shards()) == 1 && !a.Alive(b.Self().Boot) })
 		l.set(nil)
-		membershiptest.Within(t, "in it once it is reached", 2*time.Second, agree(2, a, b))
+		testwait.Within(t, "in it once it is reached", 2*time.Second, agree(2, a, b))
 	})
 }
 
@@ -398,7 +399,7 @@ func TestNewestBootOfDuplicateNameWins(t *testing.T) {
 		a := s.start("s1")
 		older := s.start("s2", func(o *membership.Options) { o.Boot = "0001-a" })
 		newer := s.start("s2", func(o *membership.Options) { o.Boot = "0002-b" })
-		membershiptest.Within(t, "one table", time.Second, agree(2, a, older, newer))
+		testwait.Within(t, "one table", time.Second, agree(2, a, older, newer))
 		for _, m := range a.Table().Shards() {
 			if m.Name == "s2" && m.Boot != "0002-b" {
 				t.Errorf("the table has boot %s", m.Boot)
@@ -426,6 +427,6 @@ func TestNodeJoinsSeedThatStartsLater(t *testing.T) {
 		ended.Go(func() { b.Run(ctx) })
 		defer ended.Wait()
 		defer cancel()
-		membershiptest.Within(t, "they find each other", 6*time.Second, func() bool { return len(a.Members()) == 2 })
+		testwait.Within(t, "they find each other", 6*time.Second, func() bool { return len(a.Members()) == 2 })
 	})
 }

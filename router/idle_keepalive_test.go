@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"positivity-exchange/membership/membershiptest"
+	"positivity-exchange/resources/testwait"
 )
 
 // TestIdleClientHasNoReaderGoroutine also checks that the router still responds to an idle client and detects its
@@ -28,15 +28,15 @@ func TestIdleClientHasNoReaderGoroutine(t *testing.T) {
 		clients = append(clients, c)
 	}
 	for range 2 {
-		membershiptest.Within(t, "all are silent and have no reader", time.Minute, silent)
+		testwait.Within(t, "all are silent and have no reader", time.Minute, silent)
 		for _, c := range clients {
 			c.send(`{"_ct":"ping","n":7}`)
 			c.expect(`"pong"`)
 		}
 	}
-	membershiptest.Within(t, "all are silent again", time.Minute, silent)
+	testwait.Within(t, "all are silent again", time.Minute, silent)
 	clients[0].nc.Close()
-	membershiptest.Within(t, "one has gone", time.Minute, func() bool {
+	testwait.Within(t, "one has gone", time.Minute, func() bool {
 		r.Router.mu.Lock()
 		defer r.Router.mu.Unlock()
 		return len(r.conns) == len(clients)-1

@@ -12,7 +12,7 @@ import (
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/tlsconn"
 	"positivity-exchange/comms/tlsconn/testcert"
-	"positivity-exchange/membership/membershiptest"
+	"positivity-exchange/resources/testwait"
 	"positivity-exchange/shard/roomlog/sqlitelog"
 )
 
@@ -37,7 +37,7 @@ func noTimeouts(s *Server) { s.timing.commandTimeout, s.timing.prefetchTTL = tim
 
 func await(t testing.TB, what string, ok func() bool) {
 	t.Helper()
-	membershiptest.Within(t, what, time.Minute, ok)
+	testwait.Within(t, what, time.Minute, ok)
 }
 
 // readers counts the sessions that have a reader goroutine.

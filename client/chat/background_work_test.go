@@ -16,7 +16,10 @@ import (
 
 // inTwoRooms returns ada's front end in #go and #tea, with #go active.
 func inTwoRooms(t *testing.T) *frontEnd {
-	f := chattest.ServeInBubble(t, "go", "tea")
+	return inTwoRoomsOf(t, chattest.ServeInBubble(t, "go", "tea"))
+}
+
+func inTwoRoomsOf(t *testing.T, f *chattest.Server) *frontEnd {
 	f.Past = 300
 	a, until := newOfflineFrontEnd(t, "go", f.Addr())
 	a.opts.Dial = f.Dial
@@ -66,12 +69,22 @@ func TestBanHintAppearsOnlyInItsRoom(t *testing.T) {
 // TestNoHistoryLoadsAfterLogout has more missed records than the pending page holds.
 func TestNoHistoryLoadsAfterLogout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		a := inTwoRooms(t)
-		a.settle()
+		f := chattest.ServeInBubble(t, "go", "tea")
+		a := inTwoRoomsOf(t, f)
+		requests := func() int {
+			f.Mu.Lock()
+			defer f.Mu.Unlock()
+			return len(f.Asked)
+		}
+		before := requests()
 		a.st = a.st.LeaveUnread("tea", comms.Mark{Read: 50})
 		a.history.loadMissed("tea", comms.MaxSeq, historyPage)
+		synctest.Wait() // The first page has arrived, but has not been applied.
 		a.endSession()
 		a.settle()
+		if got := requests() - before; got != 1 {
+			t.Errorf("got %d history requests, want only the one from before the logout", got)
+		}
 	})
 }
 

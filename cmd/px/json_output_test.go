@@ -5,9 +5,9 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-	"time"
 
 	"positivity-exchange/cmd/internal/app"
+	"positivity-exchange/resources/testwait"
 )
 
 // startWebhookCluster is like startCluster, but the router also serves webhooks.
@@ -18,17 +18,15 @@ func startWebhookCluster(t *testing.T) (router, dir string) {
 
 // eventualOutputOf runs a command line until its standard output matches want, and returns that output. Routers learn
 // of account changes with a delay.
-func eventualOutputOf(t *testing.T, line string, want *regexp.Regexp) string {
+func eventualOutputOf(t *testing.T, line string, want *regexp.Regexp) (got string) {
 	t.Helper()
-	for deadline := time.Now().Add(20 * time.Second); ; time.Sleep(50 * time.Millisecond) {
-		got, err := standardOutputOf(t, line)
-		if err == nil && want.MatchString(got) {
-			return got
-		}
-		if time.Now().After(deadline) {
-			t.Fatalf("px %s: got %q, %v; want %q", line, got, err, want)
-		}
-	}
+	testwait.Until(t, "output of px "+line+" like "+want.String(), func() bool {
+		var err error
+		got, err = standardOutputOf(t, line)
+		t.Logf("px %s: %q, %v", line, got, err)
+		return err == nil && want.MatchString(got)
+	})
+	return got
 }
 
 func TestJSONOutput(t *testing.T) {

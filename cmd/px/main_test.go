@@ -6,10 +6,11 @@ import (
 	"os"
 	"strings"
 	"testing"
-	"time"
 
 	"positivity-exchange/cmd/internal/app"
 	"positivity-exchange/cmd/internal/cmdline"
+	"positivity-exchange/resources/testlevel"
+	"positivity-exchange/resources/testwait"
 )
 
 // TestMain isolates the commands, which run in this process, from the developer's own PX_ variables. The tests that
@@ -34,6 +35,7 @@ func startCluster(t *testing.T) (router, dir string) {
 // startClusterWith is like startCluster, with additional settings.
 func startClusterWith(t *testing.T, cfg app.Config) (router, dir string) {
 	t.Helper()
+	testlevel.System(t)
 	dir = t.TempDir()
 	cfg.Name, cfg.Data, cfg.Listen, cfg.Gossip = "r1", dir, "127.0.0.1:0", "127.0.0.1:0"
 	up, err := app.NewUp(cfg, 2)
@@ -58,17 +60,15 @@ func startClusterWith(t *testing.T, cfg app.Config) (router, dir string) {
 	return up.Router.Self().Client, dir
 }
 
-// mustRun runs a px command in this process. It retries for a minute, because on a busy machine a new cluster may
+// mustRun runs a px command in this process. It retries, because on a busy machine a new cluster may
 // briefly reject account changes.
 func mustRun(t *testing.T, args ...string) {
 	t.Helper()
-	for deadline := time.Now().Add(time.Minute); ; time.Sleep(100 * time.Millisecond) {
+	testwait.Until(t, "success of px "+strings.Join(args, " "), func() bool {
 		err := cmdline.Run(t.Context(), newApp(), append([]string{"px"}, args...))
-		if err == nil {
-			return
+		if err != nil {
+			t.Log(err)
 		}
-		if time.Now().After(deadline) {
-			t.Fatalf("px %s: %v", strings.Join(args, " "), err)
-		}
-	}
+		return err == nil
+	})
 }

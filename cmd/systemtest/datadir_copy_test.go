@@ -58,7 +58,7 @@ func TestCopiedDataDirectoryIsSeparateCluster(t *testing.T) {
 }
 
 // awaitShards waits until px status lists n shards. On a busy machine, one may briefly be declared dead.
-func awaitShards(t *testing.T, router string, n int) {
+func awaitShards(t testing.TB, router string, n int) {
 	t.Helper()
 	await(t, fmt.Sprint("px status with as many shards as ", n), func() bool {
 		status, _, code := px("status", "--router", router)

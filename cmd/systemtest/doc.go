@@ -4,7 +4,7 @@
 //
 // TestMain builds px once. Test files are named for the command or feature that they cover. The general helpers are in:
 //
-//   - main_test.go: the binary, and the switch for long tests.
+//   - main_test.go: the binary, and the selection of tests.
 //   - process_test.go: starts and stops servers.
 //   - command_test.go: runs commands to completion.
 //   - sdk_test.go: connects clients through the SDK.

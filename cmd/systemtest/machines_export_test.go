@@ -41,10 +41,9 @@ func TestLongSurvivorOfThreeMachinesIsExportedAndRestored(t *testing.T) {
 	token := strings.TrimSpace(first.px("machine", "token"))
 	lost = append(lost, second.up("--join", token))
 	running := survivor.up("--join", token)
-	first.await("10 of 10 streams have 3 current replicas", "machine", "list")
-	survivor.await("general", "rooms")
+	awaitThreeMachines(first, second, survivor)
 	path, content := randomFile(t, "a.bin", 1<<20)
-	survivor.await("registered ada", "user", "register", "ada")
+	survivor.px("user", "register", "ada")
 	survivor.px("send", "--user", "ada", "--room", "general", "--file", path)
 	survivor.px("send", "--user", "ada", "--room", "general", "the last words")
 	var lastBlock string

@@ -1,13 +1,11 @@
 package systemtest
 
 import (
-	"os"
 	"path/filepath"
 	"strings"
 	"syscall"
 	"testing"
 
-	"positivity-exchange/client"
 	"positivity-exchange/cmd/internal/machine"
 	"positivity-exchange/resources/testlevel"
 )
@@ -39,18 +37,14 @@ func TestLongThreeMachinesSurviveOperatorMistakes(t *testing.T) {
 	lost := first.up("--retention", "30d", "--file-space", "off", "--new-cluster")
 	token := strings.TrimSpace(first.px("machine", "token"))
 	others := []*process{second.up("--join", token), third.up("--join", token, "--retention", "720h")}
-	first.await("10 of 10 streams have 3 current replicas", "machine", "list")
-	for _, h := range []machineHost{first, second, third} {
-		first.await(h.name()+"-s1", "status")
-	}
-	awaitRouterList(t, first.addr, second.addr, third.addr)
+	awaitThreeMachines(first, second, third)
 
 	user := newMachineHost(t) // a device that runs only clients
 	user.addr = first.addr
-	user.await("registered ada", "user", "register", "ada")
+	user.px("user", "register", "ada")
 	user.px("send", "--router", second.addr, "--user", "ada", "--room", "general", "at another machine")
 	user.px("user", "register", "--router", third.addr, "ada")
-	user.await("registered bob", "user", "register", "bob")
+	user.px("user", "register", "bob")
 	user.px("user", "unregister", "--router", second.addr, "bob")
 	if keys, err := filepath.Glob(filepath.Join(user.other, "*", "keys", "*")); err != nil || len(keys) != 1 {
 		t.Errorf("the device has keys %v, %v; want only ada's", keys, err)
@@ -72,23 +66,6 @@ func TestLongThreeMachinesSurviveOperatorMistakes(t *testing.T) {
 		p.kill()
 	}
 	user.expect(0, "a different cluster responds", "send", "--room", "general", "to the new cluster")
-}
-
-// awaitRouterList waits until a router tells its clients of the others. It updates that list once a second at most.
-func awaitRouterList(t *testing.T, router string, others ...string) {
-	t.Helper()
-	cache := filepath.Join(t.TempDir(), "routers")
-	session, err := client.Connect(testContext(t), client.Options{Routers: []string{router}, RouterCache: cache, EventBuffer: -1})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer session.Close()
-	for _, other := range others {
-		await(t, "a list of routers with "+other, func() bool {
-			saved, err := os.ReadFile(cache)
-			return err == nil && strings.Contains(string(saved), other)
-		})
-	}
 }
 
 // A flag that restates its default must not be mistaken for a missing one, and silently inherited.

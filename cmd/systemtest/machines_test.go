@@ -6,9 +6,8 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strconv"
+	"slices"
 	"strings"
-	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -17,29 +16,6 @@ import (
 	"positivity-exchange/membership"
 	"positivity-exchange/resources/testlevel"
 )
-
-// triedMachineAddrs counts the addresses that freeMachineAddr has tried, so that it returns none twice.
-var triedMachineAddrs atomic.Int64
-
-// freeMachineAddr returns a loopback address whose ports for a machine are all free. They are below those of freeAddr
-// and natstest.
-func freeMachineAddr(t *testing.T) string {
-	t.Helper()
-	for range 100 {
-		addr, free := machine.Addr("127.0.0.1:"+strconv.FormatInt(4000+20*((portOffset+triedMachineAddrs.Add(1))%200), 10)), true
-		for port := machine.PortRouter; port <= machine.PortControl && free; port++ {
-			ln, err := net.Listen("tcp", addr.At(port))
-			if free = err == nil; free {
-				ln.Close()
-			}
-		}
-		if free {
-			return string(addr)
-		}
-	}
-	t.Fatal("no ports are free")
-	return ""
-}
 
 // machineHost is one of several machines, which all run on the loopback interface. Its secret is outside its data
 // directory.
@@ -54,7 +30,7 @@ func newMachineHost(t *testing.T) machineHost {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { os.RemoveAll(other) })
-	return machineHost{t: t, addr: freeMachineAddr(t), data: filepath.Join(t.TempDir(), "data"), other: other}
+	return machineHost{t: t, addr: freeAddr(t), data: filepath.Join(t.TempDir(), "data"), other: other}
 }
 
 // newFirstMachineHost is like newMachineHost, and writes a new secret.
@@ -83,7 +59,7 @@ func (h machineHost) px(args ...string) string {
 	return out
 }
 
-// up runs px up until it tells systemd that it has started.
+// up runs px up until it tells systemd that it has started. All its ports accept connections by then.
 func (h machineHost) up(flags ...string) *process {
 	h.t.Helper()
 	path := filepath.Join(h.other, "notify")
@@ -117,6 +93,22 @@ func (h machineHost) await(want string, args ...string) {
 		out, _, _ := runCommand(h.command(args...))
 		return strings.Contains(out, want)
 	})
+}
+
+// awaitThreeMachines waits until the rooms are replicated, and every machine's router knows all shards and routers and
+// can change accounts.
+func awaitThreeMachines(machines ...machineHost) {
+	t := machines[0].t
+	t.Helper()
+	machines[0].await("10 of 10 streams have 3 current replicas", "machine", "list")
+	for i, h := range machines {
+		h.await("general", "rooms")
+		for _, other := range slices.Concat(machines[:i], machines[i+1:]) {
+			h.await(other.name()+"-s1", "status")
+			awaitRouterList(t, h.addr, other.addr)
+		}
+		awaitAccounts(t, h.command)
+	}
 }
 
 func TestBadJoinTokensAreNotRetriedAndLeaveNoFile(t *testing.T) {
@@ -158,12 +150,10 @@ func TestLongOperatorToolsWorkOnThreeMachines(t *testing.T) {
 	token, sshAddr, webAddr := strings.TrimSpace(first.px("machine", "token")), freeAddr(t), freeAddr(t)
 	restarted := second.up("--join", token)
 	lost := third.up("--join", token)
-	const healthy = "10 of 10 streams have 3 current replicas"
-	first.await(healthy, "machine", "list")
-	second.await("general", "rooms")
+	awaitThreeMachines(first, second, third)
 
 	path, content := randomFile(t, "a.bin", 1<<20)
-	second.await("registered ada", "user", "register", "ada")
+	second.px("user", "register", "ada")
 	second.px("send", "--user", "ada", "--room", "general", "--file", path)
 
 	// The packages run a shard named s1, which must not be mistaken for the shard of another px up.
@@ -173,12 +163,8 @@ func TestLongOperatorToolsWorkOnThreeMachines(t *testing.T) {
 	restarted.signal(syscall.SIGTERM)
 	<-restarted.exited
 	second.up("--ssh", sshAddr, "--web", webAddr)
-	first.await(healthy, "machine", "list")
+	awaitThreeMachines(first, second, third)
 	first.await("s1 ", "top", "--once")
-	await(t, "the SSH gateway", func() bool { // It starts after the ready line of the router.
-		conn, err := net.Dial("tcp", sshAddr)
-		return err == nil && conn.Close() == nil
-	})
 	user := dialSSH(t, sshAddr, "bob", newSSHSigner(t)).chat("dumb")
 	user.line("/search a.bin")
 	user.see(`ada: \[file\] a.bin`)

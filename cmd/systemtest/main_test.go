@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"positivity-exchange/cmd/internal/service"
+	"positivity-exchange/resources/testlevel"
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 )
 
@@ -55,12 +56,17 @@ const commandTimeout = time.Minute
 // TestMain builds px for all tests. The tests mostly wait for processes, so more run in parallel than there are CPUs.
 // Tests that measure time are not parallel. Commands that take seconds to time out are started before t.Parallel, so
 // that they wait without occupying a slot.
+//
+// Unless system tests are enabled or -run selects others, only one end-to-end test runs.
 func TestMain(m *testing.M) {
 	natstest.Main()
 	runBroadcasterIfAsked()
 	// Servers inherit the timer slack. Otherwise each would re-execute itself to set it.
 	service.RelaxTimers()
 	testflag.Set("test.parallel", fmt.Sprint(6*runtime.NumCPU())) //nolint:errcheck // the value is valid; the command line is parsed later and overrides it
+	if !testlevel.SystemEnabled() {
+		testflag.Set("test.run", "^TestChatSurvivesAJoinAndAKill$") //nolint:errcheck // as above
+	}
 	// The developer's own PX_ variables must not reach the tested processes.
 	for _, v := range os.Environ() {
 		if name, _, _ := strings.Cut(v, "="); strings.HasPrefix(name, "PX_") {

@@ -1,37 +1,17 @@
 package systemtest
 
 import (
-	"fmt"
 	"io"
-	"math/rand/v2"
 	"net"
 	"net/http"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"time"
+
+	"positivity-exchange/resources/testport"
 )
 
-// freeAddr tries ports in sequence. It starts at a random one, because another test process may be running.
-var (
-	portOffset = rand.Int64N(10_000)
-	triedPorts atomic.Int64 // number of ports tried so far
-)
-
-// freeAddr returns an unused address outside the ephemeral port range. Each call returns a different port, because
-// the process that an earlier one is meant for may not be listening at the moment.
-func freeAddr(t testing.TB) string {
-	t.Helper()
-	for range 100 {
-		ln, err := net.Listen("tcp", fmt.Sprint("127.0.0.1:", 20_000+(portOffset+triedPorts.Add(1))%10_000))
-		if err == nil {
-			defer ln.Close()
-			return ln.Addr().String()
-		}
-	}
-	t.Fatal("no port is free")
-	return ""
-}
+var freeAddr = testport.Addr
 
 // dialPlain connects to a server without the SDK.
 func dialPlain(t testing.TB, addr string) net.Conn {

@@ -138,7 +138,7 @@ func TestWaitingCommandsReportOutageOnce(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	routing := startRouter(t, dir)
-	run := func(command string, more ...string) (*process, chan string) {
+	run := func(command string, more ...string) (*process, <-chan string) {
 		p, line, err := spawn(t, exec.Command(pxBinary(), append([]string{command, "--room", "go", "--router", routing.addr("client")}, more...)...))
 		if err != nil {
 			t.Fatal(err)

@@ -135,7 +135,18 @@ func containerCommand(t *testing.T, dir string, args ...string) *exec.Cmd {
 
 // forwardPort forwards connections to an address in a process's network namespace, like docker run -p.
 func forwardPort(from net.Listener, pid int, to string) {
-	runtime.LockOSThread() // Never unlocked, so that the thread exits with its namespace.
+	runtime.LockOSThread()
+	home, err := os.Open("/proc/thread-self/ns/net")
+	if err != nil {
+		panic(err)
+	}
+	defer func() {
+		// If the thread exited, the kernel would kill the processes that other tests have started on it.
+		if unix.Setns(int(home.Fd()), unix.CLONE_NEWNET) == nil {
+			runtime.UnlockOSThread()
+		}
+		home.Close()
+	}()
 	network, err := os.Open(fmt.Sprintf("/proc/%d/ns/net", pid))
 	if err != nil {
 		return // The process has exited, which the test detects.

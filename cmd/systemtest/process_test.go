@@ -1,30 +1,27 @@
 package systemtest
 
 import (
-	"bufio"
-	"bytes"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"os/exec"
-	"regexp"
 	"strings"
 	"sync"
 	"syscall"
 	"testing"
 
 	"positivity-exchange/client/profile"
+	"positivity-exchange/cmd/internal/child"
 	"positivity-exchange/shard/roomlog"
 )
 
 // process is a process that a test has started.
 type process struct {
+	child  *child.Process
 	cmd    *exec.Cmd
 	ready  string
-	err    *bytes.Buffer
-	exited chan struct{}
-	mu     *sync.Mutex
+	exited <-chan struct{}
+	stderr syncBuffer
 }
 
 // start runs px and waits for its ready line.
@@ -37,22 +34,25 @@ func start(t testing.TB, args ...string) *process {
 	return p
 }
 
-type lockedWriter struct {
-	mu *sync.Mutex
-	w  io.Writer
+// syncBuffer collects output that a test reads while it is written.
+type syncBuffer struct {
+	mu   sync.Mutex
+	text strings.Builder
 }
 
-func (l lockedWriter) Write(b []byte) (int, error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.w.Write(b)
+func (s *syncBuffer) Write(b []byte) (int, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.text.Write(b)
 }
 
-func (p *process) log() string {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return p.err.String()
+func (s *syncBuffer) String() string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.text.String()
 }
+
+func (p *process) log() string { return p.stderr.String() }
 
 func launch(t testing.TB, cmd *exec.Cmd) (*process, error) {
 	t.Helper()
@@ -78,7 +78,7 @@ func (p *process) awaitReady(t testing.TB, line <-chan string) error {
 }
 
 // spawn runs a process until the test ends. line receives its first line of output.
-func spawn(t testing.TB, cmd *exec.Cmd) (p *process, line chan string, err error) {
+func spawn(t testing.TB, cmd *exec.Cmd) (p *process, line <-chan string, err error) {
 	if p, line, err = startProcess(cmd); err != nil {
 		return p, nil, err
 	}
@@ -90,29 +90,14 @@ func spawn(t testing.TB, cmd *exec.Cmd) (p *process, line chan string, err error
 }
 
 // startProcess starts a process that the caller must kill. line receives its first line of output.
-func startProcess(cmd *exec.Cmd) (p *process, line chan string, err error) {
-	p = &process{cmd: cmd, err: &bytes.Buffer{}, exited: make(chan struct{}), mu: &sync.Mutex{}}
-	p.cmd.Stderr = lockedWriter{p.mu, p.err}
-	out, err := p.cmd.StdoutPipe()
-	if err != nil {
+func startProcess(cmd *exec.Cmd) (p *process, line <-chan string, err error) {
+	p = &process{cmd: cmd}
+	cmd.Stderr = &p.stderr
+	if p.child, err = child.Start(cmd, child.Options{Name: cmd.Path}); err != nil {
 		return p, nil, err
 	}
-	if err := p.cmd.Start(); err != nil {
-		return p, nil, err
-	}
-	line = make(chan string, 1)
-	go func() {
-		defer close(p.exited)
-		lines := bufio.NewScanner(out)
-		for lines.Scan() {
-			select {
-			case line <- lines.Text():
-			default:
-			}
-		}
-		p.cmd.Wait()
-	}()
-	return p, line, nil
+	p.exited = p.child.Ended()
+	return p, p.child.Ready(), nil
 }
 
 // logFailure prints the process's log if the test has failed.
@@ -125,21 +110,12 @@ func (p *process) logFailure(t testing.TB) {
 // logWithoutNotices returns the log without notices about waiting.
 func (p *process) logWithoutNotices() string { return waitingNotice.ReplaceAllString(p.log(), "") }
 
-func (p *process) signal(s syscall.Signal) { p.cmd.Process.Signal(s) }
+func (p *process) signal(s syscall.Signal) { p.child.Signal(s) }
 
-func (p *process) kill() {
-	p.signal(syscall.SIGKILL)
-	<-p.exited
-}
+func (p *process) kill() { p.child.Kill() }
 
 // addr returns the value of key in the ready line.
-func (p *process) addr(key string) string {
-	m := regexp.MustCompile(key + `=(\S+)`).FindStringSubmatch(p.ready)
-	if m == nil {
-		return ""
-	}
-	return m[1]
-}
+func (p *process) addr(key string) string { return child.Value(p.ready, key) }
 
 func startShard(t testing.TB, dir, name string, more ...string) *process {
 	return start(t, append([]string{"shard", "--name", name, "--data", dir, "--gossip", "127.0.0.1:0"}, more...)...)

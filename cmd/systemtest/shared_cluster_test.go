@@ -86,6 +86,12 @@ func startCluster(t testing.TB) *cluster {
 		}
 	}
 	c.router = c.nodes[2].addr("client")
+	for _, router := range []string{c.router, c.relay} {
+		awaitShards(t, router, 2)
+	}
+	awaitAccounts(t, func(args ...string) *exec.Cmd {
+		return exec.Command(pxBinary(), append(args, "--data", dir, "--router", c.router)...)
+	})
 	return c
 }
 

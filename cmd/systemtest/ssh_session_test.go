@@ -28,8 +28,7 @@ type sshUser struct {
 	frozen sync.RWMutex // held while nothing is delivered to the client
 	keys   io.Writer
 
-	mu     sync.Mutex
-	output strings.Builder
+	output syncBuffer
 }
 
 // dialSSH logs in. Like OpenSSH without a terminal, it answers questions with empty lines.
@@ -85,7 +84,7 @@ func (u *sshUser) run(command string) (string, error) {
 func (u *sshUser) chat(term string) *sshUser {
 	u.t.Helper()
 	s := u.session()
-	s.Stdout = lockedWriter{&u.mu, &u.output}
+	s.Stdout = &u.output
 	var err error
 	if u.keys, err = s.StdinPipe(); err == nil {
 		err = s.RequestPty(term, 24, 200, nil)
@@ -115,8 +114,6 @@ func (u *sshUser) see(pattern string) (output string) {
 		}
 	}()
 	await(u.t, pattern, func() bool {
-		u.mu.Lock()
-		defer u.mu.Unlock()
 		output = u.output.String()
 		return regexp.MustCompile(pattern).MatchString(output)
 	})

@@ -27,9 +27,10 @@ func TestServersSetTimerSlack(t *testing.T) {
 		{"up", "--no-client", "--shards", "1", "--listen", "127.0.0.1:0", "--http", "127.0.0.1:0"},
 	} {
 		t.Run(args[0], func(t *testing.T) {
-			// TestMain has raised this process's timer slack, so reset it. px inherits it from the starting thread,
-			// which exits with this test.
+			// TestMain has raised this process's timer slack, so reset it. px inherits it from the starting thread.
 			runtime.LockOSThread()
+			defer runtime.UnlockOSThread()                                        // If the thread exited, the kernel would kill the processes that it started.
+			defer unix.Prctl(unix.PR_SET_TIMERSLACK, service.TimerSlack, 0, 0, 0) //nolint:errcheck // checked below
 			if err := unix.Prctl(unix.PR_SET_TIMERSLACK, 50_000, 0, 0, 0); err != nil {
 				t.Fatal(err)
 			}

@@ -3,23 +3,21 @@ package systemtest
 import (
 	"context"
 	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
+
+	"positivity-exchange/client"
+	"positivity-exchange/resources/testwait"
 )
 
-// await waits until done returns true. It backs off, because some conditions start processes or query the whole
-// cluster.
-func await(t testing.TB, what string, done func() bool) {
-	t.Helper()
-	ctx := testContext(t)
-	for pause := 5 * time.Millisecond; !done(); pause = min(pause*3/2, 200*time.Millisecond) {
-		if ctx.Err() != nil {
-			t.Fatalf("timed out waiting for: %s", what)
-		}
-		sleep(ctx, pause)
-	}
-}
+var (
+	await       = testwait.Until
+	testContext = testwait.Context
+)
 
 // awaitState waits until the process has the given state in /proc.
 func awaitState(t testing.TB, p *process, want byte) {
@@ -33,20 +31,29 @@ func awaitLog(t testing.TB, p *process, want string) {
 	await(t, "a log line with "+want, func() bool { return strings.Contains(p.log(), want) })
 }
 
-// testContext returns a context for operations that are quick, but can take arbitrarily long on a busy machine. It
-// expires shortly before the test binary's timeout, so that the test can report what it was waiting for.
-func testContext(t testing.TB) context.Context {
-	test, ok := t.(interface{ Deadline() (time.Time, bool) })
-	if !ok { // a benchmark
-		return t.Context()
+// awaitAccounts waits until the shard that owns the accounts decides changes, which a new cluster may not do within a
+// router's timeout. command must return a px command that has the cluster secret.
+func awaitAccounts(t testing.TB, command func(args ...string) *exec.Cmd) {
+	t.Helper()
+	await(t, "the accounts' shard", func() bool {
+		_, errs, _ := runCommand(command("operator", "add", "no-such-user"))
+		return strings.Contains(errs, "not registered")
+	})
+}
+
+// awaitRouterList waits until a router tells its clients of another. It updates that list once a second at most.
+func awaitRouterList(t *testing.T, router string, other string) {
+	t.Helper()
+	cache := filepath.Join(t.TempDir(), "routers")
+	session, err := client.Connect(testContext(t), client.Options{Routers: []string{router}, RouterCache: cache, EventBuffer: -1})
+	if err != nil {
+		t.Fatal(err)
 	}
-	end, limited := test.Deadline()
-	if !limited {
-		return t.Context()
-	}
-	ctx, cancel := context.WithDeadline(t.Context(), end.Add(-time.Until(end)/10))
-	t.Cleanup(cancel)
-	return ctx
+	defer session.Close()
+	await(t, "a list of routers with "+other, func() bool {
+		saved, err := os.ReadFile(cache)
+		return err == nil && strings.Contains(string(saved), other)
+	})
 }
 
 // sleep waits for d, or until ctx is cancelled.

@@ -34,7 +34,7 @@ type webDriver interface {
 
 // startBrowserProcess runs a program in a temporary home directory, and kills it and its children when the test ends.
 // It skips the test if the program is not installed.
-func startBrowserProcess(t *testing.T, home string, env []string, program string, args ...string) (*process, chan string) {
+func startBrowserProcess(t *testing.T, home string, env []string, program string, args ...string) (*process, <-chan string) {
 	t.Helper()
 	if _, err := exec.LookPath(program); err != nil {
 		t.Skipf("%s is not installed", program)

@@ -1,9 +1,10 @@
-// Package testlevel lets the name of a slow test decide where the test runs. Only tests may import the package.
+// Package testlevel keeps slow tests out of go test ./..., and decides where they run. Only tests may import it.
 //
-//	Name          First call  Enabled by  Run by
-//	TestLong…     Long        PX_LONG=1   .ci/run
-//	TestLongWeb…  Long        PX_LONG=1   .ci/run, in the step for browser tests
-//	TestSoak…     Soak        PX_SOAK=1   scripts/release-check
+//	Name          First call  Enabled by   Run by
+//	any           System      PX_SYSTEM=1  .ci/run
+//	TestLong…     Long        PX_LONG=1    .ci/run
+//	TestLongWeb…  Long        PX_LONG=1    .ci/run, in the step for browser tests
+//	TestSoak…     Soak        PX_SOAK=1    scripts/release-check
 //
 // A test that merely grows at a higher level is a function with a size argument and one caller for each level.
 package testlevel
@@ -24,7 +25,22 @@ type level struct {
 var (
 	long = level{"TestLong", "PX_LONG", os.Getenv("PX_LONG") != ""}
 	soak = level{"TestSoak", "PX_SOAK", os.Getenv("PX_SOAK") != ""}
+
+	// The tests of the other levels use the same helpers as system tests.
+	system = level{"", "PX_SYSTEM", long.enabled || soak.enabled || os.Getenv("PX_SYSTEM")+os.Getenv("PX_FAULTS") != ""}
 )
+
+// System skips the test unless system tests are enabled. Helpers that start servers or need privileges call it.
+// Benchmarks are never skipped.
+func System(t testing.TB) {
+	t.Helper()
+	if _, isBenchmark := t.(*testing.B); !isBenchmark {
+		system.require(t)
+	}
+}
+
+// SystemEnabled reports whether PX_SYSTEM, PX_LONG, PX_SOAK or PX_FAULTS is set.
+func SystemEnabled() bool { return system.enabled }
 
 // Long skips the test unless PX_LONG is set. It fails a test whose name does not start with TestLong.
 func Long(t testing.TB) {
@@ -44,7 +60,9 @@ func (l level) require(t testing.TB) {
 		t.Fatalf("no script would run this test: its name must start with %s", l.prefix)
 	}
 	// The test cache depends only on the variables that are read while tests run.
-	os.Getenv(l.variable)
+	for _, variable := range []string{"PX_SYSTEM", "PX_LONG", "PX_SOAK", "PX_FAULTS"} {
+		os.Getenv(variable)
+	}
 	if !l.enabled {
 		t.Skipf("set %s=1 to run this test", l.variable)
 	}

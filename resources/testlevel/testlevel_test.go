@@ -33,6 +33,8 @@ func TestNameAndVariableDecideWhetherATestRuns(t *testing.T) {
 		{long, true, "TestRestore/TestLong", "failed"},
 		{long, false, "TestRestore", "failed"},
 		{long, true, "TestSoakRestore", "failed"},
+		{system, true, "TestRestore", "ran"},
+		{system, false, "TestRestore", "skipped"},
 		{soak, true, "TestSoakRestore", "ran"},
 		{soak, false, "TestSoakRestore", "skipped"},
 		{soak, false, "TestLongRestore", "failed"},

@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"positivity-exchange/membership/membershiptest"
+	"positivity-exchange/resources/testwait"
 	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/memlog"
 )
@@ -75,10 +75,10 @@ func TestStaleRegistryReadDoesNotMarkNodeGone(t *testing.T) {
 		time.Sleep(HeartbeatInterval / 4) // offset from the heartbeat schedule
 		b := w.start("b")
 		a.markDead(b)
-		membershiptest.Within(t, "a has seen b's heartbeat", 2*time.Second, func() bool { return a.monitor.IsBeatingNow(b.self.Boot) })
+		testwait.Within(t, "a has seen b's heartbeat", 2*time.Second, func() bool { return a.monitor.IsBeatingNow(b.self.Boot) })
 		// Make b miss a heartbeat, so that a's last heartbeat is newer than b's.
 		b.registry.failBeats.Store(true)
-		membershiptest.Within(t, "a's next heartbeat", 2*time.Second, func() bool {
+		testwait.Within(t, "a's next heartbeat", 2*time.Second, func() bool {
 			seen, _ := a.monitor.heartbeats.stateOf(b.self.Boot)
 			return a.monitor.LastBeat().At.After(seen.changedAt)
 		})

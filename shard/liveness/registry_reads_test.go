@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"positivity-exchange/membership/membershiptest"
+	"positivity-exchange/resources/testwait"
 	"positivity-exchange/shard/roomlog"
 )
 
@@ -100,7 +100,7 @@ func TestTakeoverInLargeClusterReadsOneEntry(t *testing.T) {
 		killed, successor := nodes[0], nodes[1]
 		killed.stop()
 		successor.markDead(killed)
-		took := membershiptest.Within(t, "the killed shard is gone", 2*time.Second, func() bool { return successor.monitor.Gone(killed.self.Boot) })
+		took := testwait.Within(t, "the killed shard is gone", 2*time.Second, func() bool { return successor.monitor.Gone(killed.self.Boot) })
 		if took < silenceTimeout-HeartbeatInterval {
 			t.Errorf("the shard was gone after only %s", took)
 		}

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"positivity-exchange/membership/membershiptest"
+	"positivity-exchange/resources/testwait"
 	"positivity-exchange/shard/liveness"
 )
 
@@ -28,13 +28,13 @@ func TestClockSetBack(t *testing.T) {
 			a, b := w.start("a"), w.start("b")
 			p := a.partitionOf(a)
 			a.mustHold(p, 0)
-			membershiptest.Within(t, "b has seen a's heartbeat", 2*time.Second, func() bool { return b.monitor.IsBeatingNow(a.self.Boot) })
+			testwait.Within(t, "b has seen a's heartbeat", 2*time.Second, func() bool { return b.monitor.IsBeatingNow(a.self.Boot) })
 			a.stop()
-			membershiptest.Within(t, "b has read a's last heartbeat", 2*time.Second, func() bool { return !b.monitor.IsBeatingNow(a.self.Boot) })
+			testwait.Within(t, "b has read a's last heartbeat", 2*time.Second, func() bool { return !b.monitor.IsBeatingNow(a.self.Boot) })
 			b.clockOffset.Store(-int64(2 * time.Hour))
 			b.markDead(a)
 			b.setTable(b.Self())
-			membershiptest.Within(t, "b takes over", 3*time.Second, func() bool {
+			testwait.Within(t, "b takes over", 3*time.Second, func() bool {
 				_, err := b.manager.Hold(t.Context(), p)
 				return err == nil
 			})
@@ -45,7 +45,7 @@ func TestClockSetBack(t *testing.T) {
 			a := w.start("a")
 			a.log.CutOff(true)
 			a.clockOffset.Store(-int64(2 * time.Hour))
-			membershiptest.Within(t, "a says it is cut", 4*time.Second, func() bool { return a.Self().Cut })
+			testwait.Within(t, "a says it is cut", 4*time.Second, func() bool { return a.Self().Cut })
 		})
 	})
 	t.Run("wants of others count after the minute", func(t *testing.T) {
@@ -57,7 +57,7 @@ func TestClockSetBack(t *testing.T) {
 			a.clockOffset.Store(-int64(2 * time.Hour))
 			b.set(func() { b.unreachable["a"] = true })
 			b.setTable(b.Self())
-			membershiptest.Within(t, "a gives it up", settleTime+5*time.Second, func() bool {
+			testwait.Within(t, "a gives it up", settleTime+5*time.Second, func() bool {
 				_, err := b.manager.Hold(t.Context(), p)
 				return err == nil
 			})
@@ -103,7 +103,7 @@ func TestOwnerRechecksAfterSuspend(t *testing.T) {
 		time.Sleep(liveness.HeartbeatInterval + liveness.HeartbeatInterval/4) // offset from the heartbeat schedule
 		was := a.lastBeatTime()
 		a.clockOffset.Store(int64(time.Hour))
-		membershiptest.Within(t, "a reads its record again", 2*time.Second, func() bool {
+		testwait.Within(t, "a reads its record again", 2*time.Second, func() bool {
 			fresh, read := a.manager.Fresh(p, 1), a.manager.slots[p].confirmedAt.Load() > a.monitor.Monotonic(liveness.Moment{At: was})
 			if fresh && !(read && a.lastBeatTime().After(was)) {
 				t.Fatal("a would serve without rechecking ownership after the suspend")

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"positivity-exchange/membership"
-	"positivity-exchange/membership/membershiptest"
+	"positivity-exchange/resources/testwait"
 	"positivity-exchange/shard/liveness"
 	"positivity-exchange/shard/roomlog"
 )
@@ -84,7 +84,7 @@ func TestMoveIsAnnouncedAndCarriesPresence(t *testing.T) {
 		}
 		b := w.start("b")
 		p := a.partitionOf(b)
-		membershiptest.Within(t, "the move", 5*time.Second, func() bool { return a.saw(fmt.Sprintf("released %d b", p)) })
+		testwait.Within(t, "the move", 5*time.Second, func() bool { return a.saw(fmt.Sprintf("released %d b", p)) })
 		if !a.saw(fmt.Sprintf("announce %d b", p)) {
 			t.Error("it was not announced")
 		}
@@ -149,7 +149,7 @@ func TestDeposedOwnerLearnsWithinASecond(t *testing.T) {
 		p := a.partitionOf(a)
 		a.mustHold(p, 0)
 		a.log.CutOff(true)
-		membershiptest.Within(t, "a says it is cut", 4*time.Second, func() bool { return a.Self().Cut })
+		testwait.Within(t, "a says it is cut", 4*time.Second, func() bool { return a.Self().Cut })
 		if a.manager.Fresh(p, 1) {
 			t.Error("an owner that cannot read its record would answer from memory")
 		}
@@ -165,11 +165,11 @@ func TestDeposedOwnerLearnsWithinASecond(t *testing.T) {
 			t.Errorf("held %+v", h)
 		}
 		a.log.CutOff(false)
-		took := membershiptest.Within(t, "a learns", 10*time.Second, func() bool { return a.saw(fmt.Sprintf("lost %d 1 b", p)) })
+		took := testwait.Within(t, "a learns", 10*time.Second, func() bool { return a.saw(fmt.Sprintf("lost %d 1 b", p)) })
 		if took > time.Second+50*time.Millisecond {
 			t.Errorf("it took %s", took)
 		}
-		membershiptest.Within(t, "a is not cut any more", 2*time.Second, func() bool { return !a.Self().Cut })
+		testwait.Within(t, "a is not cut any more", 2*time.Second, func() bool { return !a.Self().Cut })
 	})
 }
 
@@ -183,11 +183,11 @@ func TestOutageOfTheLogDeposesNoOwner(t *testing.T) {
 		a.mustHold(p, 0)
 		a.log.CutOff(true)
 		b.log.CutOff(true)
-		membershiptest.Within(t, "both say they are cut", 4*time.Second, func() bool { return a.Self().Cut && b.Self().Cut })
+		testwait.Within(t, "both say they are cut", 4*time.Second, func() bool { return a.Self().Cut && b.Self().Cut })
 		b.markDead(a) // the effect of the Cut flag on other nodes
 		b.setTable(b.Self())
 		b.log.CutOff(false)
-		membershiptest.Within(t, "b's next heartbeat", time.Second, func() bool { return time.Since(b.lastBeatTime()) < liveness.FreshnessWindow })
+		testwait.Within(t, "b's next heartbeat", time.Second, func() bool { return time.Since(b.lastBeatTime()) < liveness.FreshnessWindow })
 		for start := time.Now(); time.Since(start) < 700*time.Millisecond; time.Sleep(10 * time.Millisecond) {
 			if h, err := b.manager.Hold(t.Context(), p); err == nil {
 				t.Fatalf("b took it %s after its log came back: %+v", time.Since(start), h)
@@ -261,15 +261,15 @@ func TestIsolatedOwnerReleasesRequestedPartition(t *testing.T) {
 		b.set(func() { b.unreachable["a"] = true })
 		b.setTable(b.Self())
 		a.probesFailing.Store(true) // its gossip probes go unanswered
-		membershiptest.Within(t, "a has seen b's heartbeat change", 2*time.Second, func() bool { return a.monitor.IsBeatingNow(b.self.Boot) })
+		testwait.Within(t, "a has seen b's heartbeat change", 2*time.Second, func() bool { return a.monitor.IsBeatingNow(b.self.Boot) })
 		time.Sleep(liveness.HeartbeatInterval) // until a's next pause between heartbeats
 		// The client retries, after waiting or after failing to follow a redirect to a.
-		took := membershiptest.Within(t, "b holds it", 450*time.Millisecond, func() bool {
+		took := testwait.Within(t, "b holds it", 450*time.Millisecond, func() bool {
 			h, err := b.manager.Hold(t.Context(), p)
 			return err == nil && h.Epoch == 2
 		})
 		t.Logf("after %s", took)
-		membershiptest.Within(t, "word to a's sessions", time.Second, func() bool { return a.saw(fmt.Sprintf("released %d b", p)) })
+		testwait.Within(t, "word to a's sessions", time.Second, func() bool { return a.saw(fmt.Sprintf("released %d b", p)) })
 		// a's clients cannot reach b either, but they must not pull the partition back.
 		a.set(func() { a.unreachable["b"] = true })
 		a.setTable(a.Self())

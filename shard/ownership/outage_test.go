@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"positivity-exchange/membership/membershiptest"
+	"positivity-exchange/resources/testwait"
 )
 
 // TestStorageOutageIsLoggedOnce expects log lines only when the outage begins and ends, although callers keep
@@ -29,7 +29,7 @@ func TestStorageOutageIsLoggedOnce(t *testing.T) {
 				t.Fatalf("outage %d: %d warnings, want %d:\n%s", outage, len(lines), 2*outage, strings.Join(lines[:min(len(lines), 9)], ""))
 			}
 			a.log.CutOff(false)
-			membershiptest.Within(t, "it is told that both are over", 10*time.Second, func() bool {
+			testwait.Within(t, "it is told that both are over", 10*time.Second, func() bool {
 				over := 0
 				for _, line := range a.logged(slog.LevelInfo) {
 					if strings.Contains(line, "again") {

@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"positivity-exchange/membership/membershiptest"
+	"positivity-exchange/resources/testwait"
 	"positivity-exchange/shard/liveness"
 	"positivity-exchange/shard/roomlog"
 )
@@ -41,7 +41,7 @@ func TestSlowReleaseIsNotReportedAsLoss(t *testing.T) {
 		b.setTable(b.Self())
 		a.setTable(b.Self())
 		released := fmt.Sprintf("released %d b", p)
-		membershiptest.Within(t, "b has it", 10*time.Second, func() bool { return a.saw(released) })
+		testwait.Within(t, "b has it", 10*time.Second, func() bool { return a.saw(released) })
 		if a.saw(fmt.Sprintf("lost %d %d b", p, old.Epoch)) {
 			t.Error("the owner record was read meanwhile, and the shard deposed itself")
 		}

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"positivity-exchange/membership/membershiptest"
+	"positivity-exchange/resources/testwait"
 	"positivity-exchange/shard/roomlog"
 )
 
@@ -20,13 +20,13 @@ func TestDeposedOwnerDoesNotServeAfterHeartbeat(t *testing.T) {
 		p := a.partitionOf(a)
 		a.mustHold(p, 0)
 		a.log.CutOff(true)
-		membershiptest.Within(t, "a says it is cut", 4*time.Second, func() bool { return a.Self().Cut })
+		testwait.Within(t, "a says it is cut", 4*time.Second, func() bool { return a.Self().Cut })
 		b.markDead(a)
 		b.setTable(b.Self())
 		b.mustHold(p, 3*time.Second)
 		was := a.lastBeatTime()
 		a.log.CutOff(false)
-		membershiptest.Within(t, "a beats again and learns", 2*time.Second, func() bool {
+		testwait.Within(t, "a beats again and learns", 2*time.Second, func() bool {
 			if a.manager.Fresh(p, 1) {
 				t.Fatalf("a would answer for a partition that is b's, %s after its last heartbeat", time.Since(a.lastBeatTime()))
 			}
@@ -44,7 +44,7 @@ func TestCutOffShardMovesNothing(t *testing.T) {
 		a.mustHold(p, 0)
 		a.set(func() { a.sessions, a.activeSessions = 1, 1 })
 		a.registry.failBeats.Store(true) // heartbeats fail, but writes that need no new space succeed
-		membershiptest.Within(t, "a says it is cut", 4*time.Second, func() bool { return a.Self().Cut })
+		testwait.Within(t, "a says it is cut", 4*time.Second, func() bool { return a.Self().Cut })
 		b.setTable(b.Self())
 		a.setTable(b.Self())
 		for start := time.Now(); time.Since(start) < 5*time.Second; time.Sleep(50 * time.Millisecond) {
@@ -53,7 +53,7 @@ func TestCutOffShardMovesNothing(t *testing.T) {
 			}
 		}
 		a.registry.failBeats.Store(false)
-		membershiptest.Within(t, "a is not cut any more, and gives it up", 3*time.Second, func() bool {
+		testwait.Within(t, "a is not cut any more, and gives it up", 3*time.Second, func() bool {
 			if len(a.manager.Held()) > 0 {
 				return false
 			}
@@ -75,7 +75,7 @@ func TestOwnerWithoutHeartbeatsRechecksEveryRequest(t *testing.T) {
 		b.markDead(a)
 		b.setTable(b.Self())
 		a.registry.failBeats.Store(true)
-		membershiptest.Within(t, "b holds it", 5*time.Second, func() bool {
+		testwait.Within(t, "b holds it", 5*time.Second, func() bool {
 			_, assignedHere := a.manager.Hold(t.Context(), p)
 			if h, err := b.manager.Hold(t.Context(), p); err == nil && h.Epoch == 2 {
 				if h, err := a.manager.Hold(t.Context(), p); err == nil {
@@ -134,7 +134,7 @@ func TestPartitionRequestsOfDeadShardsAreIgnored(t *testing.T) {
 			}
 			return false
 		}
-		membershiptest.Within(t, "b wants it", 3*time.Second, func() bool {
+		testwait.Within(t, "b wants it", 3*time.Second, func() bool {
 			b.manager.Hold(t.Context(), p) //nolint:errcheck // returns a redirect
 			return wanted()
 		})
@@ -241,7 +241,7 @@ func TestNonServingOwnerReleasesRequestedPartition(t *testing.T) {
 		b.set(func() { b.unreachable["a"] = true })
 		b.markDead(a)
 		b.setTable(b.Self())
-		took := membershiptest.Within(t, "b holds it", 5*time.Second, func() bool {
+		took := testwait.Within(t, "b holds it", 5*time.Second, func() bool {
 			h, err := b.manager.Hold(t.Context(), p)
 			return err == nil && h.Epoch == 2
 		})
@@ -263,7 +263,7 @@ func TestPartitionFromUnreachableShardDoesNotFlap(t *testing.T) {
 		a.markDead(b)
 		b.markDead(a)
 		b.manager.Hold(t.Context(), p) //nolint:errcheck // a owns it, and b cannot reach a
-		membershiptest.Within(t, "a gives it up", 5*time.Second, func() bool { return len(a.manager.Held()) == 0 })
+		testwait.Within(t, "a gives it up", 5*time.Second, func() bool { return len(a.manager.Held()) == 0 })
 		time.Sleep(5 * time.Second)
 		b.mustHold(p, 0)
 		for start := time.Now(); time.Since(start) < 30*time.Second; time.Sleep(100 * time.Millisecond) {

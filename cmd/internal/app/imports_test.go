@@ -64,7 +64,8 @@ func TestImportsFollowArchitecture(t *testing.T) {
 		pkg := strings.TrimPrefix(fields[0], module)
 		top, _, _ := strings.Cut(pkg, "/")
 		for _, imported := range fields[1:] {
-			if own, ok := strings.CutPrefix(imported, module); ok && top != "cmd" {
+			supportsTests := strings.HasSuffix(pkg, "test") && strings.HasPrefix(imported, module+"resources/test")
+			if own, ok := strings.CutPrefix(imported, module); ok && top != "cmd" && !supportsTests {
 				if folder, _, _ := strings.Cut(own, "/"); !slices.Contains(sharedHelpers, own) && !slices.Contains(may[top], folder) {
 					t.Errorf("%s may not import %s", pkg, own)
 				}

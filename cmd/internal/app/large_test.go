@@ -17,6 +17,7 @@ import (
 	"positivity-exchange/comms"
 	"positivity-exchange/membership"
 	"positivity-exchange/membership/membershiptest"
+	"positivity-exchange/resources/testwait"
 	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/memlog"
 )
@@ -115,7 +116,7 @@ func simulateLarge(t *testing.T, f func(*largeCluster)) {
 		}()
 		l.boot(size)
 		l.createRooms()
-		membershiptest.Within(t, "the end of the boot's gossip", 15*time.Minute, func() bool {
+		testwait.Within(t, "the end of the boot's gossip", 15*time.Minute, func() bool {
 			was := c.network.Traffic().PacketBytes
 			time.Sleep(time.Second)
 			return c.network.Traffic().PacketBytes-was < int64(size)<<10
@@ -214,7 +215,7 @@ func (l *largeCluster) boot(size int) {
 	for i := 1; i < size-routers; i++ {
 		l.add(fmt.Sprint("s", i))
 	}
-	took := membershiptest.Within(l.t, "one table", 5*time.Minute, l.tablesAgree)
+	took := testwait.Within(l.t, "one table", 5*time.Minute, l.tablesAgree)
 	l.t.Logf("%d shards and %d routers start at once: one table after %s", len(l.shards), routers, took)
 }
 
@@ -311,7 +312,7 @@ func (l *largeCluster) event(what string, change func()) {
 	const watchFor = 20 * time.Second
 	counts := l.count(watchFor, func() {
 		change()
-		agreed = membershiptest.Within(l.t, "one table", watchFor, l.tablesAgree)
+		agreed = testwait.Within(l.t, "one table", watchFor, l.tablesAgree)
 		time.Sleep(watchFor - agreed)
 	})
 	l.mu.Lock()

@@ -74,6 +74,9 @@ func Start(cmd *exec.Cmd, opts Options) (*Process, error) {
 	return p, nil
 }
 
+// Ready returns a channel that receives the ready line, for callers that do not use AwaitReady.
+func (p *Process) Ready() <-chan string { return p.ready }
+
 // AwaitReady waits for the ready line and returns it. After an error the process has exited.
 func (p *Process) AwaitReady(ctx context.Context) (line string, err error) {
 	select {

@@ -11,6 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"positivity-exchange/resources/testwait"
+
 	"go.uber.org/goleak"
 )
 
@@ -30,23 +32,12 @@ func startWatcher(t testing.TB) (l *Watcher, stop func()) {
 		}
 	})
 	t.Cleanup(stop)
-	await(t, "the lot is open", func() bool {
+	testwait.Until(t, "the lot is open", func() bool {
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		return l.running
 	})
 	return l, stop
-}
-
-func await(t testing.TB, what string, ok func() bool) {
-	t.Helper()
-	tick := time.NewTicker(time.Millisecond)
-	defer tick.Stop()
-	for end := time.Now().Add(time.Minute); !ok(); <-tick.C {
-		if time.Now().After(end) {
-			t.Fatalf("not within a minute: %s", what)
-		}
-	}
 }
 
 // parkedConn is the end of a connection that a test parks.

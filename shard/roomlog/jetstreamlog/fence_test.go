@@ -11,7 +11,7 @@ import (
 
 	"github.com/nats-io/nats.go"
 
-	"positivity-exchange/membership/membershiptest"
+	"positivity-exchange/resources/testwait"
 	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 	"positivity-exchange/shard/roomlog/roomlogtest"
@@ -196,7 +196,7 @@ func TestTakeoversAcrossFenceChangeLoseNothing(t *testing.T) {
 	writers.Go(func() { c.contend(ctx, other.Log, 0, "hopper") })
 	awaitFenced := func(n int) {
 		c.locked(func() { n += c.fenced })
-		membershiptest.Within(t, fmt.Sprint(n, " fenced appends"), 2*time.Minute, func() (done bool) {
+		testwait.Within(t, fmt.Sprint(n, " fenced appends"), 2*time.Minute, func() (done bool) {
 			c.locked(func() { done = c.fenced >= n })
 			return done
 		})

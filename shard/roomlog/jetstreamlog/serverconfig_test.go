@@ -18,6 +18,7 @@ import (
 	"testing"
 	"time"
 
+	"positivity-exchange/resources/testport"
 	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 )
@@ -252,7 +253,7 @@ func TestTLSHandshakeFirst(t *testing.T) {
 // px may connect to leaf nodes of the servers that store the streams.
 func TestJetStreamDomain(t *testing.T) {
 	t.Parallel()
-	port := natstest.FreePort(t)
+	port := testport.Reserve(t)
 	hub := natstest.Start(t, natstest.Config{Name: "hub", Conf: fmt.Sprintf(`jetstream { domain: hub }
 leafnodes { host: 127.0.0.1, port: %d }`, port)})
 	exerciseLog(t, Options{URL: hub.URL(), Domain: "hub"})
@@ -273,7 +274,7 @@ leafnodes { remotes: [{url: "nats://127.0.0.1:%d"}] }`, port)})
 }
 
 func TestWebSocketBehindReverseProxy(t *testing.T) {
-	port := natstest.FreePort(t)
+	port := testport.Reserve(t)
 	natstest.Start(t, natstest.Config{Conf: fmt.Sprintf("websocket { host: 127.0.0.1, port: %d, no_tls: true }", port)})
 	to := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: fmt.Sprintf("127.0.0.1:%d", port)})
 	mux := http.NewServeMux()

@@ -3,7 +3,6 @@ package roomlogtest
 import (
 	"context"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -16,11 +15,8 @@ import (
 
 // TruncateLargeRoom truncates 900,000 of a room's million messages during concurrent appends, and logs append latency and the
 // size of dirs, which must shrink to under a fifth within the given time. It returns the longest append delay, and
-// for comparison the delay caused by erasing one message afterwards. It runs only with PX_CUT=1.
+// for comparison the delay caused by erasing one message afterwards.
 func TruncateLargeRoom(t *testing.T, l roomlog.Log, within time.Duration, dirs ...string) (longest, singleEraseDelay time.Duration) {
-	if os.Getenv("PX_CUT") == "" {
-		t.Skip("takes minutes; PX_CUT=1 runs it")
-	}
 	const all, cut = 1_000_000, 900_000
 	ctx := t.Context()
 	own, err := l.Acquire(ctx, 0, roomlog.Owner{}, roomlog.Owner{Boot: "b1"})

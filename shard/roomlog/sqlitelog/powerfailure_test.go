@@ -9,7 +9,6 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
-	"runtime"
 	"strconv"
 	"strings"
 	"sync"
@@ -18,6 +17,7 @@ import (
 
 	sqlite3 "modernc.org/sqlite/lib"
 
+	"positivity-exchange/resources/testwait"
 	"positivity-exchange/shard/roomlog"
 )
 
@@ -272,9 +272,9 @@ func TestEpochIsSyncedDespiteConcurrentClose(t *testing.T) {
 		}
 		r.addMark(acquired{0, own.Epoch})
 	})
-	await(t, func() bool { return !p.mu.TryLock() || unlocked(&p.mu) })
+	testwait.Until(t, "a reader of the partition", func() bool { return !p.mu.TryLock() || unlocked(&p.mu) })
 	working.Go(func() { l.CloseIdle(0) })
-	await(t, func() bool { return !p.mu.TryRLock() || rUnlocked(&p.mu) })
+	testwait.Until(t, "a waiting writer", func() bool { return !p.mu.TryRLock() || rUnlocked(&p.mu) })
 	p.writeMu.Unlock()
 	working.Wait()
 	unsynced := 0
@@ -354,12 +354,3 @@ func TestEverySyncFlushesDiskCache(t *testing.T) {
 func unlocked(mu *sync.RWMutex) bool { mu.Unlock(); return false }
 
 func rUnlocked(mu *sync.RWMutex) bool { mu.RUnlock(); return false }
-
-func await(t *testing.T, done func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(time.Minute); !done(); runtime.Gosched() {
-		if time.Now().After(deadline) {
-			t.Fatal("timed out waiting for the condition")
-		}
-	}
-}

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"positivity-exchange/resources/testwait"
 	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/roomlogtest"
 )
@@ -29,7 +30,7 @@ func TestErasingWaitsForACheckpoint(t *testing.T) {
 	}
 	checkpointed := make(chan error, 1)
 	go func() { checkpointed <- l.fileOf(7).checkpoint(t.Context()) }()
-	await(t, func() bool {
+	testwait.Until(t, "the slow write", func() bool {
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		return r.syncDelay == 0 // the sync has begun

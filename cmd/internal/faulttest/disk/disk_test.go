@@ -10,6 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"positivity-exchange/resources/testlevel"
+
 	"go.uber.org/goleak"
 )
 
@@ -34,6 +36,7 @@ func TestMain(m *testing.M) {
 
 func mount(t *testing.T, size int64, kind Kind) (*Disk, string) {
 	t.Helper()
+	testlevel.System(t)
 	dir := filepath.Join(t.TempDir(), "data")
 	d, err := New(dir, size, kind)
 	if errors.Is(err, ErrUnavailable) {

@@ -12,6 +12,8 @@ import (
 	"testing"
 	"time"
 
+	"positivity-exchange/resources/testlevel"
+
 	"go.uber.org/goleak"
 )
 
@@ -25,6 +27,7 @@ const (
 // newNetwork returns a network of machines that echo TCP and UDP on both ports.
 func newNetwork(t *testing.T, names ...string) (*Network, []*Machine) {
 	t.Helper()
+	testlevel.System(t)
 	n, err := New()
 	if errors.Is(err, ErrUnavailable) {
 		t.Skip(err)

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"positivity-exchange/cmd/internal/checker"
+	"positivity-exchange/resources/testlevel"
 )
 
 // childSpec specifies the run of a child process.
@@ -90,10 +91,11 @@ func startFingerprint() uint64 {
 
 const resultMark = "twin result "
 
-// skipIfShortOrRace skips a test that runs many seeds, if tests are to be short or the race
-// detector is on.
+// skipIfShortOrRace skips a test that runs many seeds, unless it is a full run of the system tests without the race
+// detector.
 func skipIfShortOrRace(t *testing.T) {
 	t.Helper()
+	testlevel.System(t)
 	if testing.Short() {
 		t.Skip("many runs take their time")
 	}

@@ -11,6 +11,7 @@ import (
 
 	"positivity-exchange/cmd/internal/machine"
 	"positivity-exchange/membership"
+	"positivity-exchange/resources/testwait"
 )
 
 func TestMachinesFindEachOtherAfterAllAddressesChange(t *testing.T) {
@@ -23,9 +24,9 @@ func TestMachinesFindEachOtherAfterAllAddressesChange(t *testing.T) {
 	expired := machine.NewToken(first.keys.Secret().Present, time.Now().Add(-time.Hour), []machine.Addr{addr})
 	cfg, log := loggedConfig(second.cfg.Data)
 	second = startWith(t, cfg, Options{Addr: freeAddr(t), Token: &expired})
-	eventually(t, "the old address is logged", func() bool { return log.has(first.Self().Addr.At(machine.PortControl)) })
+	testwait.Until(t, "the old address is logged", func() bool { return log.has(first.Self().Addr.At(machine.PortControl)) })
 	first = startMachine(t, first.cfg.Data, Options{Addr: addr})
-	eventually(t, "both machines have both addresses", func() bool {
+	testwait.Until(t, "both machines have both addresses", func() bool {
 		other, _ := first.roster().Find(second.Self().Name)
 		return other.Addr == second.Self().Addr && second.roster().First().Addr == addr
 	})
@@ -40,7 +41,7 @@ func TestOriginalStopsAfterItsCopyHasTakenOver(t *testing.T) {
 	must(t, os.CopyFS(dir, os.DirFS(original.cfg.Data)))
 	must(t, os.Chmod(filepath.Join(dir, "secret"), 0o600))
 	clone := startMachine(t, dir, Options{Addr: freeAddr(t)})
-	eventually(t, "the first machine has the copy's address", func() bool {
+	testwait.Until(t, "the first machine has the copy's address", func() bool {
 		m, _ := first.roster().Find(clone.Self().Name)
 		return m.Addr == clone.Self().Addr
 	})

@@ -4,15 +4,12 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
-	"fmt"
 	"io"
 	"log/slog"
-	"math/rand/v2"
 	"net"
 	"os"
 	"path/filepath"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -22,32 +19,12 @@ import (
 	"positivity-exchange/comms/server/filestore"
 	"positivity-exchange/membership"
 	"positivity-exchange/resources/testlevel"
+	"positivity-exchange/resources/testport"
+	"positivity-exchange/resources/testwait"
 	"positivity-exchange/shard/roomlog"
 )
 
-// usedAddrs holds the addresses that freeAddr has returned.
-var usedAddrs sync.Map
-
-// freeAddr returns a loopback address whose ports are all free. They are below the range from which the kernel assigns
-// ports, so they stay free.
-func freeAddr(t *testing.T) machine.Addr {
-	t.Helper()
-	for range 100 {
-		addr := machine.Addr(fmt.Sprint("127.0.0.1:", 12000+20*rand.IntN(400)))
-		_, taken := usedAddrs.LoadOrStore(addr, true)
-		for port := machine.PortRouter; port <= machine.PortControl && !taken; port++ {
-			ln, err := net.Listen("tcp", addr.At(port))
-			if taken = err != nil; !taken {
-				ln.Close()
-			}
-		}
-		if !taken {
-			return addr
-		}
-	}
-	t.Fatal("found no free ports")
-	return ""
-}
+func freeAddr(t *testing.T) machine.Addr { return machine.Addr(testport.Addr(t)) }
 
 // testMachine is an agent that runs in the test process.
 type testMachine struct {
@@ -67,6 +44,7 @@ func startMachine(t *testing.T, dir string, opts Options) *testMachine {
 
 func startWith(t *testing.T, cfg app.Config, opts Options) *testMachine {
 	t.Helper()
+	testlevel.System(t)
 	a, err := New(t.Context(), cfg, opts)
 	if err != nil {
 		t.Fatal(err)
@@ -95,7 +73,7 @@ func (m *testMachine) token(lifetime time.Duration) *machine.Token {
 func (m *testMachine) join(t *testing.T) *testMachine {
 	t.Helper()
 	joined := startMachine(t, t.TempDir(), Options{Addr: freeAddr(t), Token: m.token(time.Hour)})
-	eventually(t, "the machine has joined", func() bool { return !joined.file.State().Joining })
+	testwait.Until(t, "the machine has joined", func() bool { return !joined.file.State().Joining })
 	return joined
 }
 
@@ -108,18 +86,9 @@ func startThreeMachines(t *testing.T) []*testMachine {
 	first := startMachine(t, t.TempDir(), Options{Addr: freeAddr(t)})
 	machines := []*testMachine{first, first.join(t), first.join(t)}
 	for _, m := range machines {
-		eventually(t, "the machine serves the replicated rooms", func() bool { return m.roster().Replicated && m.nodes.Load() != nil })
+		testwait.Until(t, "the machine serves the replicated rooms", func() bool { return m.roster().Replicated && m.nodes.Load() != nil })
 	}
 	return machines
-}
-
-func eventually(t *testing.T, what string, holds func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(2 * time.Minute); !holds(); time.Sleep(20 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("timed out waiting until %s", what)
-		}
-	}
 }
 
 func fixedKeys(t *testing.T, name string, secret membership.Secret) *machine.Keys {
@@ -188,7 +157,7 @@ func TestSecondMachineWaitsMovesAndIsRemoved(t *testing.T) {
 		t.Fatal(err)
 	}
 	second = startMachine(t, dir, Options{Addr: moved})
-	eventually(t, "the first machine has the new address", func() bool {
+	testwait.Until(t, "the first machine has the new address", func() bool {
 		m, _ := first.roster().Find(name)
 		return m.Addr == moved
 	})
@@ -234,7 +203,7 @@ func TestStoresAcceptOnlyTheCurrentSecret(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer staleStore.Close()
-	eventually(t, "the stale store has all routes", func() bool { return len(staleStore.Routes()) == len(machines) })
+	testwait.Until(t, "the stale store has all routes", func() bool { return len(staleStore.Routes()) == len(machines) })
 	client, err := tls.Dial("tcp", addr.At(machine.PortStore), staleKeys.TLS())
 	if err != nil {
 		t.Fatal(err)
@@ -259,7 +228,7 @@ func TestStoresAcceptOnlyTheCurrentSecret(t *testing.T) {
 	if _, err := io.Copy(io.Discard, client); errors.Is(err, os.ErrDeadlineExceeded) {
 		t.Error("the client with the old secret is still connected")
 	}
-	eventually(t, "only the three machines have routes", func() bool { return len(staleStore.Routes()) == 0 && len(first.store.Load().Routes()) == 2 })
+	testwait.Until(t, "only the three machines have routes", func() bool { return len(staleStore.Routes()) == 0 && len(first.store.Load().Routes()) == 2 })
 	checkRefused(t, addr, staleKeys)
 }
 

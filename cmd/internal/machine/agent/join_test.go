@@ -11,6 +11,7 @@ import (
 	"positivity-exchange/cmd/internal/app"
 	"positivity-exchange/cmd/internal/machine"
 	"positivity-exchange/membership"
+	"positivity-exchange/resources/testwait"
 	"positivity-exchange/shard/roomlog/sqlitelog"
 )
 
@@ -107,7 +108,7 @@ func testTokenOfRestoredCluster(t *testing.T, keepsSecret bool) {
 		cfg.Secret = strings.TrimSpace(first.keys.Secret().String())
 	}
 	restored := startWith(t, cfg, Options{Addr: first.Self().Addr, NewCluster: true})
-	eventually(t, "the new token is rejected", func() bool { return errors.Is(restart(restored.token(2*time.Hour)), ErrForeignToken) })
+	testwait.Until(t, "the new token is rejected", func() bool { return errors.Is(restart(restored.token(2*time.Hour)), ErrForeignToken) })
 	must(t, restart(second.opts.Token))
 	must(t, restart(first.token(-time.Hour)))
 	if !keepsSecret { // The machine at the token's address may only have been wiped.

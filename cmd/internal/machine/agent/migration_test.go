@@ -14,6 +14,8 @@ import (
 	"positivity-exchange/cmd/internal/machine"
 	"positivity-exchange/membership"
 	"positivity-exchange/resources/ctxtime"
+	"positivity-exchange/resources/testlevel"
+	"positivity-exchange/resources/testwait"
 	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/mirror"
 	"positivity-exchange/shard/roomlog/sqlitelog"
@@ -42,6 +44,7 @@ func writeRoom(t *testing.T, log roomlog.Log, boot, room string) {
 // TestMigrationWithObstacles has another process on the SQLite files, and an earlier copy with a room that the files
 // have lost. Afterwards the first machine's state is restored from before the switch.
 func TestMigrationWithObstacles(t *testing.T) {
+	testlevel.System(t)
 	if testing.Short() {
 		t.Skip("runs three NATS servers")
 	}
@@ -68,10 +71,10 @@ func TestMigrationWithObstacles(t *testing.T) {
 	first := startMachine(t, dir, Options{Addr: freeAddr(t)})
 	first.join(t)
 	first.join(t)
-	eventually(t, "the migration waits for the shard", func() bool { return strings.HasPrefix(first.waitingFor(), "waiting for shard packaged") })
+	testwait.Until(t, "the migration waits for the shard", func() bool { return strings.HasPrefix(first.waitingFor(), "waiting for shard packaged") })
 	before := first.file.State()
 	var streams roomlog.Log
-	eventually(t, "the streams exist", func() bool { streams, err = first.openStreams(t.Context(), true); return err == nil })
+	testwait.Until(t, "the streams exist", func() bool { streams, err = first.openStreams(t.Context(), true); return err == nil })
 	writeRoom(t, streams, "migration", "lost")
 	must(t, streams.Close())
 	writeRoom(t, files, "1", "kept")
@@ -80,8 +83,8 @@ func TestMigrationWithObstacles(t *testing.T) {
 	must(t, files.Close())
 	closeFiles = func() error { return nil }
 
-	eventually(t, "the migration is complete", func() bool { s := first.file.State(); return !s.SQLite && s.Migrated == "" })
-	eventually(t, "the streams can be opened", func() bool { streams, err = first.openStreams(t.Context(), false); return err == nil })
+	testwait.Until(t, "the migration is complete", func() bool { s := first.file.State(); return !s.SQLite && s.Migrated == "" })
+	testwait.Until(t, "the streams can be opened", func() bool { streams, err = first.openStreams(t.Context(), false); return err == nil })
 	defer streams.Close()
 	if version, err := streams.Version(t.Context()); err != nil || version < roomlog.Version4 {
 		t.Errorf("the streams have version %d, %v; want at least %d", version, err, roomlog.Version4)

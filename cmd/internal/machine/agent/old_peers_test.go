@@ -15,6 +15,7 @@ import (
 	"positivity-exchange/cmd/internal/app"
 	"positivity-exchange/cmd/internal/machine"
 	"positivity-exchange/membership"
+	"positivity-exchange/resources/testwait"
 )
 
 // logBuffer collects a machine's log.
@@ -42,7 +43,7 @@ func loggedConfig(dir string) (app.Config, *logBuffer) {
 
 func (m *testMachine) awaitEnd(t *testing.T) error {
 	t.Helper()
-	eventually(t, "the machine has ended", func() bool {
+	testwait.Until(t, "the machine has ended", func() bool {
 		select {
 		case <-m.done:
 			return true
@@ -59,7 +60,7 @@ func loseFirstMachine(t *testing.T) (*testMachine, *logBuffer) {
 	first := startMachine(t, t.TempDir(), Options{Addr: freeAddr(t)})
 	cfg, log := loggedConfig(t.TempDir())
 	second := startWith(t, cfg, Options{Addr: freeAddr(t), Token: first.token(time.Hour)})
-	eventually(t, "the machine has joined", func() bool { return !second.file.State().Joining })
+	testwait.Until(t, "the machine has joined", func() bool { return !second.file.State().Joining })
 	t.Logf("the first machine has stopped: %v", first.stop())
 	return first, log
 }
@@ -88,9 +89,9 @@ func TestWipedFirstMachineStopsUntilOverridden(t *testing.T) {
 
 			opts.NewCluster = true
 			kept := startWith(t, cfg, opts)
-			eventually(t, "the machine reports its old peer", func() bool { return len(kept.oldPeerFaults()) == 1 })
-			eventually(t, "the machine serves", func() bool { return len(kept.activeNodes()) == 2 })
-			eventually(t, "the old peer gives advice", func() bool { return peerLog.has("--replaces " + first.Self().Name) })
+			testwait.Until(t, "the machine reports its old peer", func() bool { return len(kept.oldPeerFaults()) == 1 })
+			testwait.Until(t, "the machine serves", func() bool { return len(kept.activeNodes()) == 2 })
+			testwait.Until(t, "the old peer gives advice", func() bool { return peerLog.has("--replaces " + first.Self().Name) })
 		})
 	}
 }
@@ -107,8 +108,8 @@ func TestRestoredFirstMachineOnlyReportsOldPeers(t *testing.T) {
 		t.Errorf("with a leftover token, got error %v", err)
 	}
 	restored := startWith(t, cfg, Options{Addr: first.Self().Addr})
-	eventually(t, "the machine warns", func() bool { return log.has(oldPeerFault) })
-	eventually(t, "the machine serves", func() bool { return len(restored.activeNodes()) == 2 })
+	testwait.Until(t, "the machine warns", func() bool { return log.has(oldPeerFault) })
+	testwait.Until(t, "the machine serves", func() bool { return len(restored.activeNodes()) == 2 })
 }
 
 func TestOnlyAYoungLoneClusterThatBeganEmptyStops(t *testing.T) {
@@ -164,7 +165,7 @@ func TestWrongTokensAndOtherClientsDoNotStopANewCluster(t *testing.T) {
 		must(t, err)
 		must(t, conn.Close())
 	}
-	eventually(t, "the machine serves", func() bool { return len(first.activeNodes()) == 2 })
+	testwait.Until(t, "the machine serves", func() bool { return len(first.activeNodes()) == 2 })
 	if hosts := first.foreign.hosts(1, time.Now()); len(hosts) > 0 {
 		t.Errorf("%v count as machines", hosts)
 	}

@@ -16,6 +16,7 @@ import (
 	"positivity-exchange/cmd/internal/machine/store"
 	"positivity-exchange/comms/server/filestore"
 	"positivity-exchange/resources/testlevel"
+	"positivity-exchange/resources/testwait"
 	"positivity-exchange/shard/roomlog"
 )
 
@@ -57,7 +58,7 @@ func (c supervisedCluster) await(t *testing.T, what string, holds func(machine.O
 	t.Helper()
 	var overview machine.Overview
 	defer func() { t.Logf("waited until %s: %+v", what, overview) }()
-	eventually(t, what, func() bool {
+	testwait.Until(t, what, func() bool {
 		for i, m := range c {
 			select {
 			case <-m.done:
@@ -87,7 +88,7 @@ func (m *supervised) useFiles(t *testing.T, use func(filestore.Store) error) {
 	streams, err := m.awaitStreams(t.Context())
 	must(t, err)
 	defer streams.Close()
-	eventually(t, "the files are available", func() bool { return use(roomlog.Files(streams)) == nil })
+	testwait.Until(t, "the files are available", func() bool { return use(roomlog.Files(streams)) == nil })
 }
 
 func keyOf(text string) filestore.Key { return filestore.KeyOf("general", "ada", text, "") }
@@ -99,7 +100,7 @@ func (c supervisedCluster) put(t *testing.T, text string) {
 		return files.Put(t.Context(), keyOf(text), int64(len(text)), strings.NewReader(text))
 	})
 	for _, m := range c {
-		eventually(t, "the machine has the file", func() bool { return m.has(text) })
+		testwait.Until(t, "the machine has the file", func() bool { return m.has(text) })
 	}
 }
 
@@ -223,11 +224,11 @@ func TestLongReplicaThatMerelyDiffersIsReportedAndDoesNotLead(t *testing.T) {
 		streams := c[0].store.Load().LocalStreams()
 		return streams[slices.IndexFunc(streams, func(s store.Stream) bool { return s.Name == filesStream })].Leader
 	}
-	eventually(t, "the diverged replica leads", func() bool {
+	testwait.Until(t, "the diverged replica leads", func() bool {
 		move := store.Move{Stream: filesStream, To: name, Leadership: true}
 		return leader() == name || c[0].store.Load().Apply(t.Context(), move) == nil && leader() == name
 	})
-	eventually(t, "another replica leads", func() bool { return leader() != name && leader() != "" })
+	testwait.Until(t, "another replica leads", func() bool { return leader() != name && leader() != "" })
 	if second.restart.Load() || store.MarkedDamage(second.cfg.Data) != nil {
 		t.Error("the machine considers itself damaged")
 	}

@@ -9,6 +9,7 @@ import (
 
 	"positivity-exchange/cmd/internal/app"
 	"positivity-exchange/cmd/internal/machine"
+	"positivity-exchange/resources/testwait"
 )
 
 func TestSettingsAreInheritedOnlyWhenJoining(t *testing.T) {
@@ -34,7 +35,7 @@ func TestSettingsAreInheritedOnlyWhenJoining(t *testing.T) {
 
 	restart("retention")
 	restart()
-	eventually(t, "both machines report the disagreement", func() bool {
+	testwait.Until(t, "both machines report the disagreement", func() bool {
 		return len(first.settingFaults()) == 1 && len(second.settingFaults()) == 1
 	})
 	restart()

@@ -15,7 +15,8 @@ import (
 
 	"positivity-exchange/cmd/internal/machine"
 	"positivity-exchange/resources/testlevel"
-	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
+	"positivity-exchange/resources/testport"
+	"positivity-exchange/resources/testwait"
 )
 
 var threeNames = []string{"a", "b", "c"}
@@ -71,11 +72,12 @@ func TestBalancingAvoidsAStalledLeaderForAWhile(t *testing.T) {
 // startThreeStores starts connected servers without TLS, and returns them by name.
 func startThreeStores(t *testing.T) map[string]*Store {
 	t.Helper()
+	testlevel.System(t)
 	stores := map[string]*Store{}
 	var ports []int
 	var routes []*url.URL
 	for i := range threeNames {
-		ports = append(ports, natstest.FreePort(t))
+		ports = append(ports, testport.Reserve(t))
 		routes = append(routes, &url.URL{Scheme: "nats", Host: fmt.Sprint("127.0.0.1:", ports[i])})
 	}
 	for i, name := range threeNames {
@@ -94,15 +96,6 @@ func startThreeStores(t *testing.T) map[string]*Store {
 		stores[name] = s
 	}
 	return stores
-}
-
-func eventually(t *testing.T, what string, holds func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(2 * time.Minute); !holds(); time.Sleep(20 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("timed out waiting until %s", what)
-		}
-	}
 }
 
 // abandonCatchUp requests messages from a leader in a follower's name, and acknowledges none. The follower stays current.
@@ -125,13 +118,13 @@ func TestLongStreamRecoversFromAnAbandonedCatchUp(t *testing.T) {
 	stores := startThreeStores(t)
 	s := stores["a"]
 	config := server.StreamConfig{Name: testStream, Subjects: []string{"room"}, Storage: server.FileStorage, Replicas: machine.Replicas}
-	eventually(t, "the stream exists", func() bool {
+	testwait.Until(t, "the stream exists", func() bool {
 		return request(t.Context(), s.rooms, fmt.Sprintf(server.JSApiStreamCreateT, testStream), config, &server.ApiResponse{}) == nil
 	})
 	text := make([]byte, 2*maxCatchUp/messages)
 	for range messages {
 		rand.Read(text)
-		eventually(t, "a message is stored", func() bool {
+		testwait.Until(t, "a message is stored", func() bool {
 			_, err := s.rooms.Request("room", text, requestTimeout)
 			return err == nil
 		})
@@ -143,8 +136,8 @@ func TestLongStreamRecoversFromAnAbandonedCatchUp(t *testing.T) {
 		return err == nil && len(streams) == 1 && streams[0].Leader != ""
 	}
 	isCurrent := func() bool { return hasLeader() && streams[0].Healthy && len(streams[0].Behind) == 0 }
-	eventually(t, "all replicas are current", isCurrent)
-	eventually(t, "a follower appears to be behind", func() bool {
+	testwait.Until(t, "all replicas are current", isCurrent)
+	testwait.Until(t, "a follower appears to be behind", func() bool {
 		if isCurrent() {
 			abandonCatchUp(t, stores[streams[0].Leader], stores[streams[0].Followers[0]], messages)
 		}
@@ -153,7 +146,7 @@ func TestLongStreamRecoversFromAnAbandonedCatchUp(t *testing.T) {
 
 	var stalled StalledLeaders
 	now := time.Now()
-	eventually(t, "all replicas are current again", func() bool {
+	testwait.Until(t, "all replicas are current again", func() bool {
 		if isCurrent() {
 			return true
 		}

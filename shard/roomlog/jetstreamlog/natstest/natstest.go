@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"net/url"
 	"os"
@@ -16,13 +15,14 @@ import (
 	"runtime"
 	"strconv"
 	"strings"
-	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
 
 	"github.com/nats-io/nats-server/v2/server"
 
+	"positivity-exchange/resources/testlevel"
+	"positivity-exchange/resources/testport"
 	"positivity-exchange/shard/roomlog"
 )
 
@@ -130,41 +130,12 @@ func (s *Server) URL() string { return fmt.Sprintf("nats://%s:%d", s.Config.host
 // MonitorURL is the address of the server's monitoring pages.
 func (s *Server) MonitorURL() string { return fmt.Sprintf("http://127.0.0.1:%d", s.Config.Monitor) }
 
-// portsTried counts the ports that freePorts has tried in this process.
-var portsTried atomic.Int64
-
-// FreePort returns a free port, for a server setting that has no Config field.
-func FreePort(t testing.TB) int {
-	t.Helper()
-	return freePorts(t, 1)[0]
-}
-
-// freePorts returns n free ports that should stay free until their server listens, and while it restarts. They are
-// therefore below the ephemeral port range, none is returned twice, and each process starts at a different port.
-func freePorts(t testing.TB, n int) []int {
-	t.Helper()
-	const lowest, highest, perProcess = 10_000, 32_000, 128
-	var free []int
-	for range 100 * n {
-		next := os.Getpid()*perProcess + int(portsTried.Add(1))
-		ln, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", lowest+next%(highest-lowest)))
-		if err != nil {
-			continue // the port is in use
-		}
-		defer ln.Close()
-		if free = append(free, ln.Addr().(*net.TCPAddr).Port); len(free) == n {
-			return free
-		}
-	}
-	t.Fatalf("only %d of %d free ports found", len(free), n)
-	return nil
-}
-
 // Start runs one server with the settings in c, filling in its directory and ports.
 func Start(t testing.TB, c Config) *Server {
 	t.Helper()
-	p := freePorts(t, 2)
-	c.Port, c.Monitor = p[0], p[1]
+	testlevel.System(t)
+	c.Port = testport.Reserve(t)
+	c.Monitor = c.Port + 1
 	if c.Dir == "" {
 		c.Dir = t.TempDir()
 	}
@@ -189,11 +160,16 @@ func StartClusterAt(t testing.TB, host string, n int) []*Server {
 	if n == 1 {
 		return []*Server{Start(t, Config{Host: host})}
 	}
-	p := freePorts(t, 3*n)
+	testlevel.System(t)
+	routes := make([]int, n)
+	for i := range routes {
+		routes[i] = testport.Reserve(t)
+	}
 	servers := make([]*Server, n)
-	for i := range servers {
+	for i, port := range routes {
 		servers[i] = &Server{Config: Config{
-			Name: fmt.Sprintf("n%d", i+1), Dir: filepath.Join(t.TempDir()), Host: host, Port: p[i], Monitor: p[n+i], Cluster: p[2*n+i], Routes: p[2*n:],
+			Name: fmt.Sprintf("n%d", i+1), Dir: t.TempDir(), Host: host,
+			Cluster: port, Port: port + 1, Monitor: port + 2, Routes: routes,
 		}}
 		t.Cleanup(servers[i].Kill)
 	}
