@@ -18,12 +18,14 @@ const placeholder = "\x00"
 const maxEmojiWord = 256
 
 var (
-	slackLinks    = regexp.MustCompile(`<((?:https?|mailto):[^|<>\s\x00]+)(?:\|([^>]*))?>`)
-	slackMentions = regexp.MustCompile(`<(?:[@#]([^|<>\s\x00]+)|!(here|channel|everyone|(?:subteam|date)\^[^|<>\n\x00]+))(?:\|([^>]*))?>`)
-	slackEscapes  = strings.NewReplacer("&lt;", "<", "&gt;", ">", "&amp;", "&")
-	discordTimes  = regexp.MustCompile(`<t:(\d{1,11})(?::\w)?>`)
-	boldWords     = regexp.MustCompile(`\*\*([^*\s](?:[^*\n]*[^*\s])?)\*\*`)
-	links         = regexp.MustCompile(`!?\[([^\[\]\n]+)\]\((https?://(?:[^()\s\x00]|\([^()\s\x00]*\))+)\)`)
+	// slackTags matches a mention or a link, and its label. Bots do not always escape angle brackets, so anything else
+	// between them is ordinary text.
+	slackTags = regexp.MustCompile(`<([@#][^|<>\s\x00]+|!(?:here|channel|group|everyone|(?:subteam|date)\^[^|<>\n\x00]+)|` +
+		`(?:[a-zA-Z][\w+.-]*://|mailto:|tel:)[^|<>\s\x00]+)(?:\|([^>]*))?>`)
+	slackEscapes = strings.NewReplacer("&lt;", "<", "&gt;", ">", "&amp;", "&")
+	discordTimes = regexp.MustCompile(`<t:(\d{1,11})(?::\w)?>`)
+	boldWords    = regexp.MustCompile(`\*\*([^*\s](?:[^*\n]*[^*\s])?)\*\*`)
+	links        = regexp.MustCompile(`!?\[([^\[\]\n]+)\]\((https?://(?:[^()\s\x00]|\([^()\s\x00]*\))+)\)`)
 
 	// Other chats also accept fences that begin within a line, and backticks that touch a word.
 	otherChatCode = regexp.MustCompile("(?s)````.*?````+|```.*?```+|~~~.*?~~~+|``[^\n]+?``|`[^`\n]+`")
@@ -35,11 +37,8 @@ var (
 // convertChatMarkup converts the links, mentions, times and Markdown of other chats to px's markup. Code is unchanged.
 func convertChatMarkup(text string, slack bool) string {
 	return convertOutsideCode(text, func(text string) string {
-		if strings.Contains(text, "<") {
-			text = replace(text, slackLinks, false, func(m []string) string { return textWithLink(m[2], m[1]) })
-			text = replace(text, slackMentions, false, func(m []string) string { return cmp.Or(m[3], m[2], m[1]) })
-			text = replace(text, discordTimes, false, func(m []string) string { return cmp.Or(formatTimestamp(m[1]), m[0]) })
-		}
+		text = replaceSlackTags(text, textWithLink, func(_, id, label string) string { return cmp.Or(label, id) })
+		text = replace(text, discordTimes, nil, func(m []string) string { return cmp.Or(formatTimestamp(m[1]), m[0]) })
 		if slack {
 			text = slackEscapes.Replace(text)
 		}
@@ -47,39 +46,61 @@ func convertChatMarkup(text string, slack bool) string {
 	})
 }
 
+// replaceSlackTags replaces Slack's links and mentions. The sign of a mention is "@", "#" or "!".
+func replaceSlackTags(text string, link func(label, url string) string, mention func(sign, id, label string) string) string {
+	return replace(text, slackTags, nil, func(m []string) string {
+		target, label := m[1], m[2]
+		if sign := target[:1]; strings.Contains("@#!", sign) {
+			return mention(sign, target[1:], label)
+		}
+		return link(label, target)
+	})
+}
+
 // markdownToMarkup converts the Markdown that is usual in comments. Code is unchanged.
 func markdownToMarkup(text string) string { return convertOutsideCode(text, convertMarkdown) }
 
 func convertMarkdown(text string) string {
-	text = replace(text, boldWords, true, func(m []string) string { return withBoldMarkers(m[1]) })
+	text = replace(text, boldWords, continuesWord, func(m []string) string { return withBoldMarkers(m[1]) })
 	if strings.Contains(text, "](") {
-		text = replace(text, links, true, func(m []string) string { return textWithLink(m[1], m[2]) })
+		text = replace(text, links, continuesWord, func(m []string) string { return textWithLink(m[1], m[2]) })
 	}
 	return expandEmojiNames(text)
 }
 
-// replace replaces each match of pattern with the result of calling with. If separate is true, it skips matches that
-// touch a word or a path: x**2+y**2 and src/**/a/** are not bold, although the sender has not marked them as code.
-func replace(text string, pattern *regexp.Regexp, separate bool, with func(match []string) string) string {
-	touches := func(r rune, _ int) bool {
-		return r < utf8.RuneSelf && (unicode.IsLetter(r) || unicode.IsDigit(r) || strings.ContainsRune("/*_", r))
-	}
+// continuesWord reports whether r belongs to a word or a path. x**2+y**2 and src/**/a/** are not bold, although the
+// sender has not marked them as code.
+func continuesWord(r rune) bool {
+	return r < utf8.RuneSelf && (unicode.IsLetter(r) || unicode.IsDigit(r) || strings.ContainsRune("/*_", r))
+}
+
+// replace replaces each match of pattern with the result of calling with. Unless touches is nil, it skips a match if
+// touches reports true for the character before or after it. Patterns must not match those characters themselves,
+// because neighbouring matches share the space between them.
+func replace(text string, pattern *regexp.Regexp, touches func(rune) bool, with func(match []string) string) string {
 	var b strings.Builder
 	done := 0
-	for _, at := range pattern.FindAllStringSubmatchIndex(text, -1) {
-		if separate && (touches(utf8.DecodeLastRuneInString(text[:at[0]])) || touches(utf8.DecodeRuneInString(text[at[1]:]))) {
+	for from := 0; ; {
+		at := pattern.FindStringSubmatchIndex(text[from:])
+		if at == nil {
+			return b.String() + text[done:]
+		}
+		start, end := from+at[0], from+at[1]
+		before, _ := utf8.DecodeLastRuneInString(cmp.Or(text[:start], " "))
+		after, _ := utf8.DecodeRuneInString(cmp.Or(text[end:], " "))
+		if touches != nil && (touches(before) || touches(after)) {
+			from = start + 1 // The closing marker may open the next match.
 			continue
 		}
 		match := make([]string, len(at)/2)
 		for i := range match {
 			if at[2*i] >= 0 {
-				match[i] = text[at[2*i]:at[2*i+1]]
+				match[i] = text[from+at[2*i] : from+at[2*i+1]]
 			}
 		}
-		b.WriteString(text[done:at[0]] + with(match))
-		done = at[1]
+		b.WriteString(text[done:start] + with(match))
+		done, from = end, end
 	}
-	return b.String() + text[done:]
 }
 
 // expandEmojiNames replaces :names: with their emoji.

@@ -1,5 +1,13 @@
 package payload
 
+import (
+	"regexp"
+	"strings"
+	"unicode"
+
+	"positivity-exchange/client/markup"
+)
+
 // This file offers the conversions to programs that read the stored messages of other chats.
 
 // Flatten returns the text of Slack blocks or attachments, or of Discord embeds, each given as a JSON object. convert
@@ -31,8 +39,86 @@ func convertMentions(v *value, convert func(string) string) {
 	}
 }
 
-// Markdown converts the bold text, links and emoji names in Markdown to px's markup. Code is unchanged.
-func Markdown(text string) string { return markdownToMarkup(text) }
+var (
+	codeLanguage = regexp.MustCompile(`^[\w+#.-]*\n`)
+	slackStrike  = regexp.MustCompile(`~([^~\s](?:[^~\n]*[^~\s])?)~`)
+	slackTone    = regexp.MustCompile(`::skin-tone-\d:`)
+)
+
+// Markdown converts the Markdown of Discord and Mattermost to px's markup. mentions converts the mentions in the text
+// outside code.
+func Markdown(text string, mentions func(string) string) string {
+	return convertOutsideCode(separateFences(text, true), func(text string) string {
+		return convertMarkdown(convertItalics(mentions(text)))
+	})
+}
+
+// convertItalics replaces the single asterisks that px would display as bold. In Markdown, they mean italics.
+func convertItalics(text string) string {
+	if !strings.Contains(text, "*") {
+		return text
+	}
+	isMarker := markup.Parse(strings.ReplaceAll(text, placeholder, "x")).Drop
+	converted := []byte(text)
+	for i, c := range converted {
+		isSingle := c == '*' && !strings.HasSuffix(text[:i], "*") && !strings.HasPrefix(text[i+1:], "*")
+		if isSingle && isMarker[i] {
+			converted[i] = '_'
+		}
+	}
+	return string(converted)
+}
+
+// Slack converts Slack's markup to px's. mention converts a mention, whose sign is "@", "#" or "!".
+func Slack(text string, mention func(sign, id, label string) string) string {
+	touches := func(r rune) bool { return !unicode.IsSpace(r) && !strings.ContainsRune(`()[]"“”*_.,;:!?`, r) }
+	text = convertOutsideCode(separateFences(text, false), func(text string) string {
+		text = replace(text, slackStrike, touches, func(m []string) string { return "~" + m[0] + "~" })
+		return expandEmojiNames(replace(text, slackTone, nil, func([]string) string { return ":" }))
+	})
+	return slackEscapes.Replace(replaceSlackTags(text, typedLink, mention)) // Slack has tags and escapes in code too.
+}
+
+// typedLink returns a link as the user typed it. Slack turns host names, email addresses and phone numbers into links.
+func typedLink(label, url string) string {
+	scheme, address, _ := strings.Cut(url, ":")
+	isNumber := scheme == "tel" && strings.ContainsFunc(label, unicode.IsDigit)
+	if isNumber || label == strings.TrimPrefix(address, "//") {
+		return label
+	}
+	return textWithLink(label, url)
+}
+
+// separateFences moves the fences of code blocks to lines of their own, as px requires. hasLanguage tells whether a word
+// after the opening fence names a language, or is already code.
+func separateFences(text string, hasLanguage bool) string {
+	if !strings.Contains(text, fence) {
+		return text
+	}
+	var b strings.Builder
+	done := 0
+	for _, at := range otherChatCode.FindAllStringIndex(text, -1) {
+		code, isBlock := strings.CutPrefix(text[at[0]:at[1]-1], fence)
+		if !isBlock || strings.HasPrefix(code, "`") {
+			continue
+		}
+		code = strings.TrimSuffix(strings.TrimSuffix(code, "``"), "\n")
+		if !hasLanguage || !codeLanguage.MatchString(code) {
+			code = "\n" + strings.TrimPrefix(code, "\n")
+		}
+		b.WriteString(text[done:at[0]])
+		if b.Len() > 0 && !strings.HasSuffix(b.String(), "\n") {
+			b.WriteByte('\n')
+		}
+		b.WriteString(fence + code + "\n" + fence)
+		done = at[1]
+		if rest := strings.TrimLeft(text[done:], " "); rest != "" && rest[0] != '\n' {
+			b.WriteByte('\n')
+			done = len(text) - len(rest)
+		}
+	}
+	return b.String() + text[done:]
+}
 
 // ExpandEmoji replaces :names: with their emoji, in a text that has no code.
 func ExpandEmoji(text string) string { return expandEmojiNames(text) }

@@ -2,7 +2,6 @@ package source
 
 import (
 	"cmp"
-	"regexp"
 	"strings"
 
 	"positivity-exchange/router/payload"
@@ -16,13 +15,8 @@ const (
 	mentionEnd    = "\uFDD2"
 )
 
-var (
-	mentionMarks = strings.NewReplacer(mentionStart, "", mentionMiddle, "", mentionEnd, "")
-
-	codeSpan     = regexp.MustCompile("(?s)````.*?````+|```.+?```+|``[^\n]+?``|`[^`\n]+`")
-	codeLanguage = regexp.MustCompile(`^[\w+#.-]*\n`)
-	starItalics  = regexp.MustCompile(`(^|[\s(])\*([\pL\pN](?:[^*_\n]*[^\s*_])?)\*($|[\s.,;:!?)])`)
-)
+// normalizer removes the marks from a user's text, and converts its line endings.
+var normalizer = strings.NewReplacer(mentionStart, "", mentionMiddle, "", mentionEnd, "", "\r\n", "\n", "\r", "\n")
 
 // mention marks a mention of the user or channel with an ID. sign is "@" or "#".
 func mention(sign, id, label string) string {
@@ -53,53 +47,9 @@ func ReplaceMentions(text string, user, channel func(id string) string) string {
 	}
 }
 
-// convertText converts the prose and the code of a text separately. It moves fences to lines of their own, as px
-// requires. block gets the text between two fences, and returns it with its first line reserved for a language.
-func convertText(text string, prose, inline, block func(string) string) string {
-	text = strings.ReplaceAll(strings.ReplaceAll(text, "\r\n", "\n"), "\r", "\n")
-	if strings.Contains(text, mentionStart[:2]) {
-		text = mentionMarks.Replace(text)
-	}
-	if !strings.Contains(text, "`") {
-		return prose(text)
-	}
-	var b strings.Builder
-	done := 0
-	for _, at := range codeSpan.FindAllStringIndex(text, -1) {
-		b.WriteString(prose(text[done:at[0]]))
-		code := text[at[0]:at[1]]
-		done = at[1]
-		if !strings.HasPrefix(code, "```") || strings.HasPrefix(code, "````") || len(code) < len("```.```") {
-			b.WriteString(inline(code))
-			continue
-		}
-		if b.Len() > 0 && !strings.HasSuffix(b.String(), "\n") {
-			b.WriteByte('\n')
-		}
-		b.WriteString("```" + strings.TrimSuffix(block(code[3:len(code)-3]), "\n") + "\n```")
-		if rest := strings.TrimLeft(text[done:], " "); rest != "" && rest[0] != '\n' {
-			b.WriteByte('\n')
-			done = len(text) - len(rest)
-		}
-	}
-	return b.String() + prose(text[done:])
-}
-
-// convertMarkdown converts the Markdown of Discord and Mattermost. mentions marks the mentions in a piece of prose.
+// convertMarkdown converts the Markdown of Discord and Mattermost. mentions marks the mentions in the text outside code.
 func convertMarkdown(text string, mentions func(string) string) string {
-	prose := func(text string) string {
-		if strings.Contains(text, "*") { // In px, single asterisks mean bold.
-			text = starItalics.ReplaceAllString(text, "${1}_${2}_${3}")
-		}
-		return mentions(text)
-	}
-	block := func(code string) string {
-		if codeLanguage.MatchString(code) {
-			return code
-		}
-		return "\n" + code
-	}
-	return payload.Markdown(convertText(text, prose, func(code string) string { return code }, block))
+	return payload.Markdown(normalizer.Replace(text), mentions)
 }
 
 // joinLines joins the texts that are not empty.

@@ -186,12 +186,7 @@ func (entry *slackMessage) convertText(m *Message) (err error) {
 	return err
 }
 
-var (
-	slackStrike  = regexp.MustCompile(`(^|[\s(*_])~([^~\s](?:[^~\n]*[^~\s])?)~($|[\s.,;:!?)*_])`)
-	slackTone    = regexp.MustCompile(`::skin-tone-\d:`)
-	slackEscapes = strings.NewReplacer("&lt;", "<", "&gt;", ">", "&amp;", "&")
-	fileToken    = regexp.MustCompile(`[?&](?:t|token)=xox[a-z][\w.%-]+`)
-)
+var fileToken = regexp.MustCompile(`[?&](?:t|token)=xox[a-z][\w.%-]+`)
 
 // withoutFileTokens removes the token that an export adds to the URLs of files, and that gives access to all of them.
 func withoutFileTokens(text string) string {
@@ -201,67 +196,19 @@ func withoutFileTokens(text string) string {
 	return fileToken.ReplaceAllString(text, "")
 }
 
-// convertSlack converts Slack's markup. Slack escapes characters and marks up links inside code too.
+// convertSlack converts Slack's markup.
 func convertSlack(text string) string {
-	code := func(text string) string { return slackEscapes.Replace(replaceSlackTags(text, true)) }
-	prose := func(text string) string {
-		if strings.Contains(text, "~") {
-			// Twice, because neighbouring matches share the space between them.
-			text = slackStrike.ReplaceAllString(slackStrike.ReplaceAllString(text, "$1~~$2~~$3"), "$1~~$2~~$3")
-		}
-		if strings.Contains(text, "::skin-tone") {
-			text = slackTone.ReplaceAllString(text, ":")
-		}
-		if strings.Count(text, ":") > 1 {
-			text = payload.ExpandEmoji(text)
-		}
-		return slackEscapes.Replace(replaceSlackTags(text, false))
-	}
-	block := func(text string) string { return "\n" + strings.TrimPrefix(code(text), "\n") }
-	return withoutFileTokens(convertText(text, prose, code, block))
+	return withoutFileTokens(payload.Slack(normalizer.Replace(text), slackMention))
 }
 
-// replaceSlackTags converts the links and mentions in angle brackets.
-func replaceSlackTags(text string, inCode bool) string {
-	var b strings.Builder
-	for {
-		end := strings.IndexByte(text, '>')
-		if end < 0 {
-			return b.String() + text
-		}
-		start := strings.LastIndexByte(text[:end], '<')
-		if start < 0 {
-			b.WriteString(text[:end+1])
-		} else {
-			b.WriteString(text[:start])
-			b.WriteString(convertSlackTag(text[start:end+1], inCode))
-		}
-		text = text[end+1:]
-	}
-}
-
-// convertSlackTag converts one text in angle brackets. Bots do not always escape brackets, so it may be ordinary text.
-func convertSlackTag(tag string, inCode bool) string {
-	target, label, _ := strings.Cut(tag[1:len(tag)-1], "|")
-	if len(target) < 2 || strings.ContainsAny(target, " \t\n") && !strings.HasPrefix(target, "!date") {
-		return tag
-	}
-	scheme, address, _ := strings.Cut(target, ":")
-	switch sign, id := target[:1], target[1:]; {
+func slackMention(sign, id, label string) string {
+	switch {
 	case sign == "@":
 		return mention(sign, id, cmp.Or(strings.TrimPrefix(label, sign), id))
 	case sign == "#":
 		return mention(sign, id, cmp.Or(label, "private-channel"))
-	case target == "!here" || target == "!channel" || target == "!everyone":
-		return "@" + id
-	case sign == "!":
+	case strings.Contains(id, "^"): // a user group or a date
 		return cmp.Or(label, "@"+id)
-	case !strings.HasPrefix(address, "//") && scheme != "mailto" && scheme != "tel":
-		return tag
-	case label == "" || label == target:
-		return target
-	case inCode || label == strings.TrimPrefix(address, "//"): // Slack made a link of what the user typed.
-		return label
 	}
-	return label + " (" + target + ")"
+	return "@" + id
 }

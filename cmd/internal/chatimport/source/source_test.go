@@ -169,6 +169,13 @@ func TestMarkup(t *testing.T) {
 		{convertSlack, ":+1::skin-tone-3: :ourlogo:", "👍 :ourlogo:"},
 		{convertSlack, "<https://files.slack.com/a.png?t=xoxe-1-2>", "https://files.slack.com/a.png"},
 		{convertMattermost, "*a* **b** 2*3*4 `*c*`", "_a_ *b* 2*3*4 `*c*`"},
+		{convertSlack, "~a~ ~b~ ~c~ (~d~) *~e~* a~b,(~c~) 好~的~", "~~a~~ ~~b~~ ~~c~~ (~~d~~) *~~e~~* a~b,(~~c~~) 好~的~"},
+		{convertSlack, "`<https://a.org/x|docs>` <tel:5551234|555-1234>", "`docs (https://a.org/x)` 555-1234"},
+		{convertMattermost, "*a* *b* *c*\n*d*, *e* **f** **g** **h**", "_a_ _b_ _c_\n_d_, _e_ *f* *g* *h*"},
+		{convertMattermost, `*snake_case* *"a"* *@u1* “*b*” ~~*c*~~`, `_snake_case_ _"a"_ _@ada_ “_b_” ~~_c_~~`},
+		{convertMattermost, "*use `x` here* **a *b* c** ***d***", "_use `x` here_ *a _b_ c* ***d***"},
+		{convertMattermost, "* a\n* count(*), sum(*) -name '*a*' \\*b\\*", "* a\n* count(*), sum(*) -name '*a*' \\*b\\*"},
+		{convertMattermost, "~~~\n*a* @u1\n~~~\n```b\n``` ```c```", "~~~\n*a* @u1\n~~~\n```\nb\n```\n```\nc\n```"},
 		{convertMattermost, "https://a.org/@u1 (@u1)", "https://a.org/@u1 (@ada)"},
 		{convertMattermost, "x@u1.org @U1. ```go\nf(@u1)```", "x@u1.org @ada. \n```go\nf(@u1)\n```"},
 	} {
