@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"strings"
 
+	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/profile"
 )
 
@@ -20,14 +21,6 @@ func RewriteCommands(program, routers, trust, notice string) string {
 	})
 }
 
-// shellQuote quotes a word if a shell would split or expand it.
-func shellQuote(word string) string {
-	if !strings.ContainsAny(word, " \t'\"\\$`&|;<>()*?#!") {
-		return word
-	}
-	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
-}
-
 // withRouterFlags appends to a px command the flags that it needs to reach routers. It omits --router for the default
 // address.
 func withRouterFlags(routers, trust, command string) string {
@@ -40,5 +33,5 @@ func withRouterFlags(routers, trust, command string) string {
 	case profile.TrustSystem:
 		return command + " --tls"
 	}
-	return command + " --tls-ca " + shellQuote(trust)
+	return command + " --tls-ca " + syntax.ShellQuote(trust)
 }

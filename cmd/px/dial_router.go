@@ -11,6 +11,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/profile"
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/cmd/internal/service"
@@ -99,7 +100,7 @@ func routerHint(tried []string) string {
 	case trust == profile.TrustSystem:
 		return hint + "; px client last used --router " + last + " --tls"
 	case trust != "":
-		return hint + "; px client last used --router " + last + " --tls-ca " + service.ShellQuote(trust)
+		return hint + "; px client last used --router " + last + " --tls-ca " + syntax.ShellQuote(trust)
 	}
 	return hint + "; px client last used --router " + last
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/cmd/internal/service"
 )
 
@@ -87,7 +88,7 @@ func commandLine(c *cli.Context, store string) string {
 			} else if u, err := url.Parse(value); err == nil && u.User != nil {
 				value = u.Redacted()
 			}
-			line += " --" + name + " " + service.ShellQuote(value)
+			line += " --" + name + " " + syntax.ShellQuote(value)
 		}
 	}
 	return line

@@ -10,11 +10,11 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/markup"
 	"positivity-exchange/client/textio"
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/cmd/internal/pipe"
-	"positivity-exchange/cmd/internal/service"
 	"positivity-exchange/comms"
 )
 
@@ -158,7 +158,7 @@ func downloadCommand(c *cli.Context, room string, seq uint64) string {
 	}
 	for _, flag := range []string{"router", "tls-ca", "user", "key"} {
 		if c.IsSet(flag) {
-			command += " --" + flag + " " + service.ShellQuote(c.String(flag))
+			command += " --" + flag + " " + syntax.ShellQuote(c.String(flag))
 		}
 	}
 	if c.Bool("tls") {

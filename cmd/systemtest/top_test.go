@@ -12,8 +12,8 @@ import (
 	"syscall"
 	"testing"
 
+	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/cmd/internal/released"
-	"positivity-exchange/cmd/internal/service"
 	"positivity-exchange/comms"
 	"positivity-exchange/resources/testlevel"
 )
@@ -40,7 +40,7 @@ func TestTopInATerminal(t *testing.T) {
 	if err := ada.Join(testContext(t), "general", nil); err != nil {
 		t.Fatal(err)
 	}
-	w := term.open("top", 300, 30, fmt.Sprintf("exec %s top --router %s,%s --data %s", pxBinary(), first.addr("client"), second.addr("client"), service.ShellQuote(dir)))
+	w := term.open("top", 300, 30, fmt.Sprintf("exec %s top --router %s,%s --data %s", pxBinary(), first.addr("client"), second.addr("client"), syntax.ShellQuote(dir)))
 	w.seeText("#general")
 	w.typeText("/general")
 	w.keys("Enter")

@@ -3,7 +3,7 @@
 //
 // NewReader detects the encoding and returns plain UTF-8. Invalid text is reported with its line number. Line endings
 // are preserved, because all of px's parsers accept CR LF and an unterminated last line. ConvertCR and NewCRReader
-// convert text whose lines end with CR only.
+// convert text whose lines end with CR only. Shorten cuts UTF-8 to a size.
 package textfile
 
 import (

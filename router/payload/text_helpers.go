@@ -6,7 +6,6 @@ import (
 	"strings"
 	"time"
 	"unicode"
-	"unicode/utf8"
 
 	"positivity-exchange/client/markup"
 	"positivity-exchange/comms"
@@ -61,20 +60,7 @@ func collapseBlankLines(text string) string {
 }
 
 // shorten truncates text to limit bytes, including the ellipsis. It returns "" if nothing would be left.
-func shorten(text string, limit int) string {
-	const cutMark = " …"
-	if len(text) <= limit {
-		return text
-	}
-	end := max(0, limit-len(cutMark))
-	for end > 0 && !utf8.RuneStart(text[end]) {
-		end--
-	}
-	if end == 0 {
-		return ""
-	}
-	return text[:end] + cutMark
-}
+func shorten(text string, limit int) string { return textfile.Shorten(text, limit, " …") }
 
 // fenced returns code as a fenced block.
 func fenced(code string) string { return fence + "\n" + strings.TrimSuffix(code, "\n") + "\n" + fence }

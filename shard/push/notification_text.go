@@ -6,6 +6,7 @@ import (
 
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/group"
+	"positivity-exchange/resources/textfile"
 )
 
 const (
@@ -14,14 +15,8 @@ const (
 )
 
 // Preview returns a one-line preview of a message's text.
-func Preview(text string) string { return shorten(strings.Join(strings.Fields(text), " "), maxText) }
-
-// shorten cuts text after at most limit bytes, and marks the cut.
-func shorten(text string, limit int) string {
-	if len(text) <= limit {
-		return text
-	}
-	return strings.ToValidUTF8(text[:limit], "") + " …"
+func Preview(text string) string {
+	return textfile.Shorten(strings.Join(strings.Fields(text), " "), maxText, " …")
 }
 
 // Notification returns the body of the notification for some messages. Identical lines are merged and shown with a count.

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"positivity-exchange/comms/linktext"
+	"positivity-exchange/resources/textfile"
 )
 
 // maxWebBody limits an encrypted body. The standard allows 4,096 bytes, which Firefox on Android rejects.
@@ -46,7 +47,7 @@ func (m WebMessage) payload(webURL string) ([]byte, error) {
 	for width := maxWebBody; ; width = width * 9 / 10 {
 		lines := strings.Split(m.Body, "\n")
 		for i, line := range lines {
-			lines[i] = shorten(line, width)
+			lines[i] = textfile.Shorten(line, width, " …")
 		}
 		p.Notification.Body = strings.Join(lines, "\n")
 		var b bytes.Buffer

@@ -1,6 +1,9 @@
 package syntax
 
-import "strings"
+import (
+	"regexp"
+	"strings"
+)
 
 // unknownCommandHint returns what to do instead of using the unknown command word.
 func unknownCommandHint(word string) string {
@@ -24,7 +27,7 @@ func nearest(word string) (name string) {
 		if len(word) > len(spelling)+limit {
 			return
 		}
-		distance := editDistance(word, spelling)
+		distance := EditDistance(word, spelling)
 		if strings.HasPrefix(spelling, word) && limit > 0 {
 			distance = min(distance, 1)
 		}
@@ -43,8 +46,8 @@ func nearest(word string) (name string) {
 	return name
 }
 
-// editDistance returns how many insertions, deletions, substitutions and swaps of adjacent bytes turn a into b.
-func editDistance(a, b string) int {
+// EditDistance returns how many insertions, deletions, substitutions and swaps of adjacent bytes turn a into b.
+func EditDistance(a, b string) int {
 	d := make([][]int, len(a)+1) // d[i][j] is the distance between a[:i] and b[:j]
 	for i := range d {
 		d[i] = make([]int, len(b)+1)
@@ -62,4 +65,14 @@ func editDistance(a, b string) int {
 		}
 	}
 	return d[len(a)][len(b)]
+}
+
+var plainShellWord = regexp.MustCompile(`^[\w@%+=:,./-]+$`)
+
+// ShellQuote quotes a word of a suggested px command for a POSIX shell, if necessary.
+func ShellQuote(word string) string {
+	if plainShellWord.MatchString(word) {
+		return word
+	}
+	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
 }

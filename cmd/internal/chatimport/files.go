@@ -15,6 +15,7 @@ import (
 	"positivity-exchange/cmd/internal/chatimport/source"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/filestore"
+	"positivity-exchange/resources/textfile"
 	"positivity-exchange/shard/roomlog"
 )
 
@@ -111,7 +112,7 @@ func cleanFileName(name string) string {
 	if len(extension) > 20 {
 		extension = ""
 	}
-	name = shorten(strings.TrimSuffix(name, extension), comms.MaxFileName-len(extension)) + extension
+	name = textfile.Shorten(strings.TrimSuffix(name, extension), comms.MaxFileName-len(extension), "…") + extension
 	if comms.CheckFileName(name) != nil {
 		return "file"
 	}

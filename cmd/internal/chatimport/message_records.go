@@ -9,11 +9,11 @@ import (
 	"strings"
 	"time"
 	"unicode"
-	"unicode/utf8"
 
 	"positivity-exchange/client/parts"
 	"positivity-exchange/cmd/internal/chatimport/source"
 	"positivity-exchange/comms"
+	"positivity-exchange/resources/textfile"
 	"positivity-exchange/shard/roomlog"
 )
 
@@ -279,17 +279,5 @@ func cleanText(text string) string {
 
 // cleanTopic returns text as one line that fits a topic.
 func cleanTopic(text string) string {
-	return shorten(strings.Join(strings.Fields(cleanText(text)), " "), comms.MaxDescription)
-}
-
-// shorten truncates text to limit bytes, including an ellipsis.
-func shorten(text string, limit int) string {
-	if len(text) <= limit {
-		return text
-	}
-	end := limit - len("…")
-	for !utf8.RuneStart(text[end]) {
-		end--
-	}
-	return text[:end] + "…"
+	return textfile.Shorten(strings.Join(strings.Fields(cleanText(text)), " "), comms.MaxDescription, "…")
 }

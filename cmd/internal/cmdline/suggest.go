@@ -5,6 +5,8 @@ import (
 	"strings"
 
 	"github.com/urfave/cli/v2"
+
+	"positivity-exchange/client/command/syntax"
 )
 
 // Synonyms maps px command lines to the words that users of other programs type instead. Without it, px would suggest
@@ -85,7 +87,7 @@ func Nearest(typed string, candidates []string) string {
 	typed = strings.ToLower(typed)
 	best, limit := "", min(2, (len(typed)+1)/3)
 	for _, candidate := range candidates {
-		d := editDistance(typed, candidate)
+		d := syntax.EditDistance(typed, candidate)
 		if len(typed) >= 3 && strings.HasPrefix(candidate, typed) {
 			d = min(d, 1)
 		}
@@ -94,26 +96,4 @@ func Nearest(typed string, candidates []string) string {
 		}
 	}
 	return best
-}
-
-// editDistance counts the insertions, deletions, substitutions and swaps of adjacent bytes that turn a into b.
-func editDistance(a, b string) int {
-	var twoAbove, above []int
-	for i := 0; i <= len(a); i++ {
-		row := make([]int, len(b)+1)
-		for j := range row {
-			if i == 0 || j == 0 {
-				row[j] = i + j
-				continue
-			}
-			row[j] = min(above[j], row[j-1], above[j-1]) + 1
-			if a[i-1] == b[j-1] {
-				row[j] = above[j-1]
-			} else if i > 1 && j > 1 && a[i-1] == b[j-2] && a[i-2] == b[j-1] {
-				row[j] = min(row[j], twoAbove[j-2]+1)
-			}
-		}
-		twoAbove, above = above, row
-	}
-	return above[len(b)]
 }

@@ -3,9 +3,10 @@ package service
 import (
 	"os"
 	"path"
-	"regexp"
 	"strconv"
 	"strings"
+
+	"positivity-exchange/client/command/syntax"
 )
 
 // RestartCommand returns the hint that px top shows for restarting this process: command, or the systemctl command if
@@ -30,18 +31,10 @@ func systemdStartCommand(groups string) string {
 		switch unit, isService := strings.CutSuffix(path.Base(group), ".service"); {
 		case !isService:
 		case strings.Contains(group, "/user@"):
-			return "systemctl --user start " + ShellQuote(unit)
+			return "systemctl --user start " + syntax.ShellQuote(unit)
 		default:
-			return "systemctl start " + ShellQuote(unit)
+			return "systemctl start " + syntax.ShellQuote(unit)
 		}
 	}
 	return ""
-}
-
-// ShellQuote quotes word for a POSIX shell, if necessary.
-func ShellQuote(word string) string {
-	if regexp.MustCompile(`^[\w@%+=:,./-]+$`).MatchString(word) {
-		return word
-	}
-	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
 }

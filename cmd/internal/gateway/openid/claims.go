@@ -13,6 +13,7 @@ import (
 
 	"positivity-exchange/comms/displayname"
 	"positivity-exchange/comms/signon"
+	"positivity-exchange/resources/textfile"
 )
 
 // Rule matches the users whose claim has a value.
@@ -144,7 +145,8 @@ func (c claims) checkAny(rules []Rule) error {
 func (c claims) identity(opts Options) (signon.Identity, error) {
 	id := signon.Identity{
 		Issuer: opts.Issuer, Subject: c.text("sub"), Time: time.Now().UnixMilli(),
-		Email: shorten(c.text("email"), signon.MaxField), Name: shorten(c.text("name"), signon.MaxField),
+		Email: textfile.Shorten(c.text("email"), signon.MaxField, ""),
+		Name:  textfile.Shorten(c.text("name"), signon.MaxField, ""),
 	}
 	if id.Subject == "" || len(id.Subject) > signon.MaxField {
 		return signon.Identity{}, fmt.Errorf(`the claim "sub" must have 1 to %d bytes`, signon.MaxField)

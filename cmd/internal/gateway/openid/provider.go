@@ -19,6 +19,7 @@ import (
 	"golang.org/x/oauth2"
 
 	"positivity-exchange/comms/signon"
+	"positivity-exchange/resources/textfile"
 )
 
 const (
@@ -250,10 +251,5 @@ func redact(err error, secrets ...string) error {
 			text = strings.ReplaceAll(text, secret, "(hidden)")
 		}
 	}
-	return errors.New(shorten(strings.Join(strings.Fields(text), " "), maxErrorLength))
-}
-
-// shorten cuts text to at most limit bytes.
-func shorten(text string, limit int) string {
-	return strings.ToValidUTF8(text[:min(len(text), limit)], "")
+	return errors.New(textfile.Shorten(strings.Join(strings.Fields(text), " "), maxErrorLength, ""))
 }
