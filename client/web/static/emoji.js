@@ -1,7 +1,7 @@
 // The emoji picker, which is loaded on first use.
 import {$, closest, dialog, find, findAll, input} from './dom.js'
 import {run} from './outbox.js'
-import {closePanel, isEnterWaiting} from './panels.js'
+import {closePanel, search} from './panels.js'
 import {state} from './state.js'
 
 const query = find(document, '#query', HTMLInputElement)
@@ -26,7 +26,7 @@ export async function showEmoji(seq) {
 	actionButton.textContent = `Write an action, such as “${state.page.user} waves”`
 	$('panel-body').append(...target ? [] : [actionButton], grid)
 	draw()
-	if (isEnterWaiting()) grid.querySelector('button')?.click()
+	if (search.enterPressed) grid.querySelector('button')?.click()
 }
 
 function draw() {

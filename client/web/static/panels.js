@@ -1,17 +1,17 @@
 // The dialog. The server renders its content; index.html has the title of each kind.
 import {send} from './connection.js'
-import {$, closest, dialog, find, findAll} from './dom.js'
-import {choose, linkOf, openWith, roomLinks} from './navigation.js'
+import {$, dialog, find} from './dom.js'
 import {canNotify, showOffline} from './notices.js'
-import {newEntry} from './outbox.js'
 import {reportView} from './scroll.js'
 import {state} from './state.js'
 
-const query = find(document, '#query', HTMLInputElement)
-/** @type {string | null} the query whose results are listed */
-let listed = null
-/** Enter in the search field is waiting for the results. */
-let enterPressed = false
+export const query = find(document, '#query', HTMLInputElement)
+export const search = {
+	/** @type {string | null} the query whose results are listed */
+	listed: null,
+	/** Enter in the search field is waiting for the results. */
+	enterPressed: false,
+}
 
 /** @param {string} name */
 const infoOf = name => find(find(document, '#panels', HTMLTemplateElement).content, `[data-name="${name}"]`, HTMLElement)
@@ -20,7 +20,7 @@ const infoOf = name => find(find(document, '#panels', HTMLTemplateElement).conte
  * findsRooms reports whether a dialog opens rooms. It must also work offline, or the name would be typed into the input.
  * @param {string} name
  */
-const findsRooms = (name = dialog.dataset.name ?? '') => name === 'rooms' || name === 'direct'
+export const findsRooms = (name = dialog.dataset.name ?? '') => name === 'rooms' || name === 'direct'
 
 /**
  * showPanel opens a dialog that the server already knows about.
@@ -31,9 +31,9 @@ export function showPanel(name, text = '') {
 	const {textContent: title, dataset: {placeholder = ''}} = infoOf(name)
 	if (dialog.dataset.name !== name) {
 		$('panel-body').replaceChildren()
-		listed = null
+		search.listed = null
 	}
-	enterPressed = false
+	search.enterPressed = false
 	dialog.dataset.name = name
 	dialog.classList.toggle('can-notify', canNotify('default'))
 	$('panel-title').textContent = title
@@ -71,38 +71,8 @@ export function restorePanel() {
 	else closePanel()
 }
 
-/** @param {string} text the query whose results the dialog lists */
-export function setListed(text) {
-	listed = text
-	if (enterPressed && dialog.open) chooseFirst()
-}
-
-export const isEnterWaiting = () => enterPressed
-
-/** chooseFirst handles Enter in the search field. It never creates a room: those entries are buttons, not links. */
-function chooseFirst() {
-	enterPressed = false
-	if (dialog.dataset.name === 'emoji') enterPressed = true // emoji.js is still loading
-	else if (!query.value && dialog.querySelector('.picked')) findAll(dialog, '.picked .primary')[0]?.click()
-	else if (listed === query.value) findAll(dialog, findsRooms() ? '.list > a' : '.list > :is(a, button)')[0]?.click()
-	else if (findsRooms()) goTo(query.value.trim().toLowerCase())
-	else enterPressed = true
-}
-
-/**
- * goTo opens a room by name without waiting for the list, so that what the user types next goes to that room.
- * @param {string} name
- */
-function goTo(name) {
-	if (!name) return
-	const labels = dialog.dataset.name === 'direct' || name.startsWith('@') ? [name.replace(/^@/, '')] : [name, '#' + name]
-	const known = roomLinks().map(linkOf).find(link => labels.includes(link.label))
-	if (known) choose(known)
-	else openWith({...newEntry(state, name), do: 'go', panel: dialog.dataset.name})
-}
-
 function sendQuery() {
-	enterPressed = false
+	search.enterPressed = false
 	send({do: 'panel', panel: dialog.dataset.name, text: query.value})
 }
 
@@ -110,19 +80,4 @@ query.addEventListener('input', sendQuery)
 dialog.addEventListener('cancel', closePanel)
 dialog.addEventListener('close', () => {
 	if (!dialog.open) closePanel() // The event can arrive after the next dialog has opened.
-})
-dialog.addEventListener('keydown', e => {
-	if (e.isComposing || closest(e.target, 'select, .help')) return
-	if (e.key === 'ArrowUp' || e.key === 'ArrowDown') {
-		const items = findAll(dialog, '#query, .list > :is(a, button)').filter(item => item.offsetHeight)
-		const at = items.findIndex(item => item === e.target)
-		items.at(e.key === 'ArrowUp' ? Math.max(at, 0) - 1 : (at + 1) % items.length)?.focus()
-	} else if (e.key === 'Enter' && e.target === query) {
-		chooseFirst()
-	} else if (dialog.dataset.name === 'picture' && e.key.startsWith('Arrow') && !e.altKey) {
-		findAll(dialog, `[aria-keyshortcuts=${e.key}]`)[0]?.click()
-	} else {
-		return
-	}
-	e.preventDefault()
 })

@@ -10,7 +10,8 @@ import {deleteDraft} from './drafts.js'
 import {abandon, catchUp, choose, follow, linkInURL, linkOf, resolve, roomLinks, showRoom} from './navigation.js'
 import {notify, notLoaded, showIcon, showNotice} from './notices.js'
 import {discard, entryOf, resend, run, settle, showOutbox, showUser, takeRunning} from './outbox.js'
-import {closePanel, openPanel, restorePanel, setListed, showPanel} from './panels.js'
+import {setListed} from './panel_keys.js'
+import {closePanel, openPanel, restorePanel, showPanel} from './panels.js'
 import {applyRows, forgetRows, rowSums} from './rows.js'
 import {position, reportView, restoreScroll, setRowsAreCurrent, takeAnchors} from './scroll.js'
 import * as signIn from './signin.js'
@@ -198,6 +199,10 @@ function handleStorage(e) {
 		restoreScroll()
 	}
 }
+
+$('use-passkey').addEventListener('click', () => {
+	import('./passkeys.js').then(module => module.signInWithPasskey(), () => signIn.showForm(notLoaded))
+})
 
 if (hasStorage()) {
 	listen({hello, frame: applyFrame, lost: handleLoss})

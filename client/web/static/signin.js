@@ -2,7 +2,6 @@
 /** @import {PageState} from '../protocol.js' */
 import {close, connect} from './connection.js'
 import {$, closest, find} from './dom.js'
-import {notLoaded} from './notices.js'
 import {load, removeUsers, trySave} from './storage.js'
 
 const name = find(document, '#name', HTMLInputElement)
@@ -233,6 +232,3 @@ $('has-code').addEventListener('click', () => {
 	code.focus()
 })
 $('use-passkey').hidden = !window.PublicKeyCredential || /^[\d.]+$|:/.test(location.hostname)
-$('use-passkey').addEventListener('click', () => {
-	import('./passkeys.js').then(module => module.signInWithPasskey(), () => showForm(notLoaded))
-})
