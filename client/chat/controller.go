@@ -42,6 +42,7 @@ type Controller struct {
 	peerAskedAt      time.Time // when State.Peer was last requested
 	typing           typingReports
 	peopleSearches   peopleSearches
+	groupOrigin      string     // the room in which the user waits for a new group to open; text typed there is for the group
 	startingGroup    sync.Mutex // held by the effect that finds or creates a group, so that a repeated command finds it
 }
 

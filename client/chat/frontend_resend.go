@@ -6,6 +6,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/command"
+	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
@@ -84,9 +85,14 @@ func (s *outgoingRunner) Open(room string) bool {
 	return ok
 }
 
-// State returns the state as if Outgoing.Room were the active room.
+// State returns the state as if Outgoing.Room were the active room. A command sees the thread in which it was typed. A
+// message sees none, because only ReplyTo makes it a reply.
 func (s *outgoingRunner) State() state.State {
-	st := s.st.Update(s.line.Room, func(r *state.Room) { r.Thread = state.Thread{} }) // Only ReplyTo makes a reply.
+	var thread state.Thread
+	if line, _ := syntax.Parse(s.line.Line); s.line.InThread && line.Command != "" {
+		thread.Root = s.line.ReplyTo.Seq
+	}
+	st := s.st.Update(s.line.Room, func(r *state.Room) { r.Thread = thread })
 	st.Active = s.line.Room
 	return st
 }

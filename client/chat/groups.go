@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/group"
@@ -82,16 +83,20 @@ func FollowMembers(st *state.State, e client.Event, effects *Effects, s *client.
 	})
 }
 
-// StartGroup opens a group that the state does not have, unless the user has pressed a key in the meantime, and posts
+// StartGroup opens a group that the state does not have, unless the user has gone elsewhere in the meantime, and posts
 // first there. If that fails, the user gets the text back.
 func (c *commands) StartGroup(members []string, first client.Pending) bool {
-	keys, origin, s := c.attention.inputCount, c.st.Active, c.session
+	origin, thread, s := c.st.Active, c.st.Current().Thread.Root, c.session
+	chosen, keys := c.roomCommand, c.attention.inputCount
+	hasOwnDraft := c.st.Current().Draft.Aside() != ""
 	others := strings.Join(state.Names(members).Without(c.st.User), ",")
 	waiting := "starting a group with " + others + "…"
 	started := c.startGroup(members, func(room string, err error) {
 		if c.st.Notice == waiting {
 			c.st.Notice = ""
 		}
+		c.groupOrigin = ""
+		isWaiting := c.st.Active == origin && c.st.Current().Thread.Root == thread && c.roomCommand == chosen
 		line := strings.TrimSpace("/dm " + others + " " + first.Content)
 		switch {
 		case err != nil:
@@ -99,6 +104,8 @@ func (c *commands) StartGroup(members []string, first client.Pending) bool {
 			return
 		case c.attention.inputCount == keys:
 			c.Open(room)
+		case isWaiting && !hasOwnDraft:
+			c.openWithDraft(room)
 		default:
 			c.join(room)
 			c.Say("started a group with %s; %s opens it", c.st.Label(room), c.st.ReopenCommand(room))
@@ -108,9 +115,18 @@ func (c *commands) StartGroup(members []string, first client.Pending) bool {
 		}
 	})
 	if started {
+		c.groupOrigin = origin
 		c.Say("%s", waiting)
 	}
 	return started
+}
+
+// openWithDraft opens a room, and moves the text that the user has already typed for it there.
+func (c *Controller) openWithDraft(room string) {
+	draft := c.st.Current().Draft
+	*c.st = c.st.Edit(func(in lineedit.Input) lineedit.Input { return in.Set("") })
+	c.Open(room)
+	*c.st = c.st.Edit(func(in lineedit.Input) lineedit.Input { return in.Insert(draft.String()) })
 }
 
 // returnLine reports a command that has failed after the input was cleared. The report is printed in the room, because

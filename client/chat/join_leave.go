@@ -21,8 +21,11 @@ type roomCommand struct {
 	inputCount int    // userActivity.inputCount when the command was given
 }
 
-// Open opens a room at the user's request.
+// Open opens a room at the user's request. In a terminal, it also closes a thread that covers the room.
 func (c *Controller) Open(name string) bool {
+	if syntax.RoomName(name) == c.st.Active && !c.opts.Browser {
+		*c.st = c.st.CloseThread()
+	}
 	c.roomCommand = roomCommand{syntax.RoomName(name), c.attention.inputCount}
 	return c.openRoom(name)
 }

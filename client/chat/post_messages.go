@@ -10,12 +10,13 @@ import (
 
 // This file implements posting and the outbox.
 
-// Post posts a new record. If the record is for the active room, it scrolls to the end, where the record appears.
+// Post posts a new record. If the record is for the room or thread on screen, it scrolls to the end, where the record appears.
 func (c *Controller) Post(p client.Pending) bool {
 	if !c.post(p) {
 		return false
 	}
-	if p.Room != c.st.Active {
+	thread := c.st.Current().Thread.Root
+	if isOutsideThread := thread != 0 && p.Answers != thread; p.Room != c.st.Active || isOutsideThread {
 		c.Say("sent to %s", c.st.Label(p.Room))
 		return true
 	}

@@ -14,7 +14,7 @@ type Views interface {
 	Help(about string)            // shows the keys and commands for a topic; "" shows all
 	List(prefix string)           // shows the rooms whose names begin with prefix; see Controller.ListRooms
 	Copy(count string) bool       // copies the last count messages; "" means one
-	Show(room string, seq uint64) // brings a loaded record into view, opening its room if necessary
+	Show(room string, seq uint64) // shows and marks a loaded record, opening its room if necessary
 	ShowMatch(match state.Match)  // brings a search result into view; see Controller.JumpTo
 	Quit()
 }
@@ -30,13 +30,19 @@ func (c *Controller) Run(line string, views Views) bool {
 func (c *Controller) Submit(views Views) bool {
 	r := c.st.Current()
 	line := r.Draft.String()
+	parsed, _ := syntax.Parse(line) // Run reports the error.
+	if parsed.Command == "" && c.groupOrigin == r.Name {
+		return c.refuse("not sent yet: the group is still being started")
+	}
 	if !c.Run(line, views) {
 		return false
 	}
 	if c.selection.expanded {
 		c.selection.collapse()
 	}
-	c.st.Chosen = 0
+	if parsed.Command != "goto" { // /goto has just selected its message.
+		c.st.Chosen = 0
+	}
 	if !hasPushCredentials(line) {
 		*c.st = c.st.Remember(line)
 	}

@@ -12,23 +12,18 @@ import (
 	"positivity-exchange/comms"
 )
 
-// runEdit implements /edit and /delete. They change the given message of the active room, or else the user's newest.
+// runEdit implements /edit and /delete. They change the given message of the active room, or else State.EditTarget.
 func runEdit(p Program, line syntax.Parsed) bool {
 	seq, text := syntax.CutNumber(line.Args)
-	r := p.State().Current()
-	isLast := seq == 0
-	if own, ok := r.OwnMessage(); ok && isLast {
+	isDefault, refused := seq == 0, ""
+	if isDefault {
+		var own state.Line
+		own, refused = p.State().EditTarget(line.Command)
 		seq = own.Seq
 	}
 	switch {
-	case isLast && (r.MissesAfter(seq) || seq == 0 && !r.HasOldest()):
-		p.Say("your last message may not be loaded yet; give the message number, as in /%s #1234", line.Command)
-		return false
-	case isLast && len(r.Waiting) > 0:
-		p.Say("your last message is still being sent; to change an older message, give its number, as in /%s #1234", line.Command)
-		return false
-	case seq == 0:
-		p.Say("you have no message to edit or delete in this room")
+	case refused != "":
+		p.Say("%s", refused)
 		return false
 	case line.Command == "edit" && text == "":
 		p.Say("/edit requires the new text; to delete the message, use /delete")
@@ -37,7 +32,7 @@ func runEdit(p Program, line syntax.Parsed) bool {
 		p.Say("usage: /delete or /delete #1234; to delete a user's recent messages, use /purge NAME")
 		return false
 	}
-	if _, indented, _ := strings.Cut(line.Args, " "); !isLast {
+	if _, indented, _ := strings.Cut(line.Args, " "); !isDefault {
 		text = indented // Only the first space separates the number from the text.
 	}
 	change := comms.ChangeOf(seq, syntax.Content(text))
@@ -54,7 +49,7 @@ func runEdit(p Program, line syntax.Parsed) bool {
 	return true
 }
 
-// runAnswer implements /reply. It replies to the given message, or else to the newest one addressed to the user.
+// runAnswer implements /reply. State.ReplyTarget chooses the message.
 func runAnswer(p Program, line syntax.Parsed) bool {
 	seq, text := syntax.CutNumber(line.Args)
 	original, refused := p.State().ReplyTarget(seq)

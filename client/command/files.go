@@ -1,8 +1,6 @@
 package command
 
 import (
-	"slices"
-
 	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
@@ -27,7 +25,7 @@ func runUpload(p Program, line syntax.Parsed) bool {
 }
 
 // runSave implements /save. It saves the file of the given message, or else of the selected one, or else the newest
-// file in the room.
+// file in the view.
 func runSave(p Program, line syntax.Parsed) bool {
 	seq, ok := messageNumber(line.Args, defaultFileMessage(p.State()))
 	if !ok {
@@ -47,10 +45,8 @@ func defaultFileMessage(s state.State) uint64 {
 	if selected, ok := s.SelectedMessage(); ok {
 		return selected.Seq
 	}
-	for _, l := range slices.Backward(s.Current().Lines) {
-		if _, hasFile := l.Fields.File(); hasFile && !s.Personal.Hides(l) {
-			return l.Seq
-		}
-	}
-	return 0
+	return s.NewestInView(func(l state.Line) bool {
+		_, hasFile := l.Fields.File()
+		return hasFile
+	}).Seq
 }

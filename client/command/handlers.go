@@ -263,7 +263,7 @@ func runMove(s Screen, place string) bool {
 func runUnread(p Screen, args string) bool {
 	s := p.State()
 	seq, rest := syntax.CutNumber(args)
-	seq = cmp.Or(seq, s.Chosen, s.LastOfOthers(s.Current()))
+	seq = cmp.Or(seq, s.Chosen, s.NewestInView(func(l state.Line) bool { return !l.Mine }).Seq)
 	mark, ok := s.UnreadFrom(seq)
 	switch {
 	case rest != "":

@@ -2,6 +2,7 @@ package command
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 
 	"github.com/sahilm/fuzzy"
@@ -43,23 +44,26 @@ func Choices(s state.State) []state.Choice {
 	}
 }
 
-// withNamedUsers appends to choices the further users whose username or display name matches query, and describes all
-// users by their display names.
+// withNamedUsers adds the further users whose username or display name matches query, and describes all users by their
+// display names. Such users rank before the choices that only contain the letters of query apart from each other.
 func withNamedUsers(s state.State, query string, choices []state.Choice) []state.Choice {
-	listed := map[string]int{} // index in choices by username
-	for i, c := range choices {
-		if c.Room == "" {
-			listed[c.Name] = i
-		}
-	}
 	users := s.MatchUsers(s.KnownUsers(), query)
-	for _, user := range users[:min(len(users), people.MaxFound)] {
-		i, isListed := listed[user]
-		if !isListed {
+	users = users[:min(len(users), people.MaxFound)]
+	for _, user := range users {
+		i := slices.IndexFunc(choices, func(c state.Choice) bool { return c.Room == "" && c.Name == user })
+		if i < 0 {
 			i, choices = len(choices), append(choices, state.Choice{Name: user})
 		}
 		choices[i].About = cmp.Or(s.Profiles.Get(user).Name, choices[i].About)
 	}
+	rank := func(c state.Choice) int {
+		isNamedUser := c.Room == "" && slices.Contains(users, c.Name)
+		if isNamedUser || strings.Contains(c.Name, strings.ToLower(query)) {
+			return 0
+		}
+		return 1
+	}
+	slices.SortStableFunc(choices, func(a, b state.Choice) int { return cmp.Compare(rank(a), rank(b)) })
 	return choices
 }
 
@@ -114,7 +118,7 @@ func userChoices(s state.State) (all []state.Choice) {
 	rooms := map[string][]string{}
 	var names []string
 	for _, r := range s.Rooms {
-		for _, u := range r.People() {
+		for _, u := range r.Users.Without(s.User) {
 			if rooms[u] == nil {
 				names = append(names, u)
 			}

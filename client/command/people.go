@@ -145,7 +145,8 @@ func isUserArgument(before string) bool {
 	}
 	switch command, _ := syntax.Lookup(word[1:]); command.Name {
 	case "dm":
-		return !strings.Contains(args, " ")
+		_, _, hasText := cutRecipients(args)
+		return !hasText
 	case "invite", "whois":
 		return true
 	}

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -19,12 +20,8 @@ const pinExcerptLength = 200
 // runPin implements /pin, which pins the given message, or else the selected or newest displayed one.
 func runPin(p Program, line syntax.Parsed) bool {
 	st := p.State()
-	seq, ok := messageNumber(line.Args, st.Chosen)
-	for _, l := range slices.Backward(st.Current().Lines) {
-		if seq == 0 && l.IsMessage() && !st.Personal.Hides(l) {
-			seq = l.Seq
-		}
-	}
+	newest := st.NewestInView(func(state.Line) bool { return true })
+	seq, ok := messageNumber(line.Args, cmp.Or(st.Chosen, newest.Seq))
 	if !ok || seq == 0 {
 		p.Say("usage: /pin #NUMBER")
 		return false

@@ -20,7 +20,7 @@ func runMsg(p Program, line syntax.Parsed) bool {
 		return runMsgRoom(p, line)
 	}
 	st := p.State()
-	list, text, _ := strings.Cut(line.Args, " ")
+	list, text, _ := cutRecipients(line.Args)
 	var others state.Names
 	for name := range strings.SplitSeq(list, ",") {
 		others = others.With(normalizeUser(name))
@@ -45,6 +45,18 @@ func runMsg(p Program, line syntax.Parsed) bool {
 		return p.Open(room)
 	}
 	return p.Write(newMessage(room, text))
+}
+
+// cutRecipients splits the arguments of /dm after the list of names. A space before a comma is part of the list, because
+// completion adds one after each name.
+func cutRecipients(args string) (list, text string, hasText bool) {
+	list, text, hasText = strings.Cut(args, " ")
+	for strings.HasPrefix(text, ",") {
+		var more string
+		more, text, hasText = strings.Cut(text, " ")
+		list += more
+	}
+	return list, text, hasText
 }
 
 // runMsgRoom posts a message to a room that need not be the active one.

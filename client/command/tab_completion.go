@@ -127,10 +127,10 @@ func completeTopic(s state.State, word string) []string {
 	return candidates(s, word, " ")
 }
 
-// completeEdit completes an empty argument of /edit to the user's last message, for editing. It includes the message
+// completeEdit completes an empty argument of /edit to the message that it would change. It includes the message
 // number, because another client may send a newer message meanwhile. Other words are completed like message text.
 func completeEdit(s state.State, word string) []string {
-	if own, ok := s.Current().OwnMessage(); word == "" && ok {
+	if own, _ := s.EditTarget("edit"); word == "" && own.Seq != 0 {
 		return []string{fmt.Sprintf("#%d %s", own.Seq, s.Current().Whole(own).Text())}
 	}
 	if word == "" {

@@ -3,7 +3,6 @@ package command
 import (
 	"cmp"
 	"fmt"
-	"slices"
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/command/syntax"
@@ -29,7 +28,8 @@ func runThread(p Program, line syntax.Parsed) bool {
 		return runReplies(p, line)
 	}
 	r := p.State().Current()
-	seq, ok := messageNumber(line.Args, cmp.Or(p.State().Chosen, newestReply(p.State())))
+	newestReply := p.State().NewestInView(func(l state.Line) bool { return l.Root() != 0 })
+	seq, ok := messageNumber(line.Args, cmp.Or(p.State().Chosen, newestReply.Seq))
 	if !ok || seq == 0 {
 		p.Say("usage: /thread #NUMBER, or select a message first")
 		return false
@@ -43,16 +43,6 @@ func runThread(p Program, line syntax.Parsed) bool {
 	}
 	screen.Change(func(s state.State) state.State { return s.OpenThread(seq) })
 	return true
-}
-
-// newestReply returns the sequence number of the active room's newest loaded reply, or 0.
-func newestReply(s state.State) uint64 {
-	for _, l := range slices.Backward(s.Current().Lines) {
-		if l.Root() != 0 && !s.Personal.Hides(l) {
-			return l.Seq
-		}
-	}
-	return 0
 }
 
 // threadAddress returns what a message in the open thread replies to, or the zero Answer if no thread is open.

@@ -1,8 +1,6 @@
 package state
 
 import (
-	"slices"
-
 	"positivity-exchange/comms"
 )
 
@@ -49,14 +47,4 @@ func (s State) LeaveUnread(room string, mark comms.Mark) State {
 			r.Marker, r.New = r.Read, r.Unread()
 		}
 	})
-}
-
-// LastOfOthers returns the sequence number of the newest loaded message by another user, or 0.
-func (s State) LastOfOthers(r *Room) uint64 {
-	for _, l := range slices.Backward(r.Lines) {
-		if !l.Mine && l.IsMessage() && !s.Personal.Hides(l) {
-			return l.Seq
-		}
-	}
-	return 0
 }

@@ -95,11 +95,3 @@ func (c *Conversation) MissesAfter(seq uint64) bool {
 	_, to, hole := c.Hole()
 	return hole && to > seq
 }
-
-// OwnMessage returns the user's newest message, if it is loaded.
-func (c *Conversation) OwnMessage() (l Line, ok bool) {
-	if i := c.index(c.Own); c.Own > 0 && i >= 0 {
-		return c.Lines[i], true
-	}
-	return l, false
-}

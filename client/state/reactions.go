@@ -120,7 +120,7 @@ func EmojiName(symbol string) string {
 }
 
 // ReactTarget returns the message that /react refers to. If seq is 0, that is the selected message, or else the
-// newest one by another user when the user began typing. On failure, refused is the explanation for the user.
+// view's newest by another user when the user began typing. On failure, refused is the explanation for the user.
 func (s State) ReactTarget(seq uint64) (l Line, refused string) {
 	r := s.Current()
 	if chosen, ok := s.SelectedMessage(); ok && seq == 0 {
@@ -131,11 +131,9 @@ func (s State) ReactTarget(seq uint64) (l Line, refused string) {
 	} else if seq > 0 {
 		return l, fmt.Sprintf("message %d is not loaded: /goto %d shows it", seq, seq)
 	}
-	for _, l := range slices.Backward(r.Lines) {
-		if !l.Mine && l.IsMessage() && !s.Personal.Ignores(l.User) && (r.CommandAt == 0 || l.Seq <= r.CommandAt) {
-			l, _ = r.MessageOf(l.Seq)
-			return l, ""
-		}
+	l = s.NewestInView(func(l Line) bool { return !l.Mine && (r.CommandAt == 0 || l.Seq <= r.CommandAt) })
+	if l.Seq != 0 {
+		return l, ""
 	}
 	return l, "no message from another user to select; give a message number, such as #1234"
 }

@@ -61,8 +61,8 @@ func (s State) WithOriginal(room string, rec comms.Record) State {
 	})
 }
 
-// ReplyTarget returns the message that /reply refers to; seq is 0 if no number was given. On failure, refused is the
-// explanation for the user.
+// ReplyTarget returns the message that /reply refers to. If seq is 0, that is the selected message, or else the view's
+// newest that mentions the user or is a direct message. On failure, refused is the explanation for the user.
 func (s State) ReplyTarget(seq uint64) (original Line, refused string) {
 	r := s.Current()
 	if l, isLoaded := r.loaded(seq); seq > 0 && isLoaded {
@@ -70,9 +70,12 @@ func (s State) ReplyTarget(seq uint64) (original Line, refused string) {
 	} else if seq > 0 {
 		return original, fmt.Sprintf("message %d is not loaded: /goto %d shows it", seq, seq)
 	}
-	original = s.lastAddressedToUser()
+	if selected, ok := s.SelectedMessage(); ok {
+		return selected, ""
+	}
+	original = s.NewestInView(func(l Line) bool { return !l.Mine && (s.IsDirect(s.Active) || s.Mentioned(l.Content)) })
 	switch {
-	case r.MissesAfter(original.Seq):
+	case r.viewMissesAfter(original.Seq):
 		refused = "the last message addressed to you may not be loaded yet; use /reply #1234 TEXT"
 	case original.Seq == 0:
 		refused = "no message here is addressed to you; use /reply #1234 TEXT to reply to any message"
@@ -80,17 +83,6 @@ func (s State) ReplyTarget(seq uint64) (original Line, refused string) {
 		refused = fmt.Sprintf("%s has just sent you a newer message; give the message number, as in /reply #%d", original.User, original.Seq)
 	}
 	return original, refused
-}
-
-// lastAddressedToUser returns the active room's newest message that mentions the user or, in a direct conversation, is from
-// the other user. It returns the zero Line if none is loaded.
-func (s State) lastAddressedToUser() Line {
-	for _, l := range slices.Backward(s.Current().Lines) {
-		if !l.Mine && l.IsMessage() && !s.Personal.Ignores(l.User) && (s.IsDirect(s.Active) || s.Mentioned(l.Content)) {
-			return l
-		}
-	}
-	return Line{}
 }
 
 // pendingFields returns the fields that a pending record will have once it is stored.

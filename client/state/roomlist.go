@@ -216,7 +216,7 @@ func (s State) Open(name string) State {
 	}
 	again := name == s.Active
 	if !again && s.Current().Name != "" {
-		s = s.Update(s.Active, func(r *Room) { r.New = 0 })
+		s = s.CloseThread().Update(s.Active, func(r *Room) { r.New = 0 })
 		s.Previous = s.Active
 	}
 	if !again {

@@ -155,9 +155,17 @@ func (s State) CloseThread() State {
 	if s.Current().Thread.Root == 0 {
 		return s
 	}
+	s.Chosen = 0
 	return s.Update(s.Active, func(r *Room) {
+		command, hasAside := r.Draft.String(), r.Draft.Aside() != ""
+		if hasAside {
+			r.Draft = r.Draft.Set("") // restores the text that the command replaced
+		}
 		if addressed := r.addressedDraft(); addressed != r.Draft.Own() {
 			r.Draft = r.Draft.Set(addressed)
+		}
+		if hasAside {
+			r.Draft = r.Draft.Command(command)
 		}
 		r.Thread = Thread{}
 	})

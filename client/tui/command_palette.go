@@ -47,11 +47,9 @@ func (a *app) handlePaletteKey(e *tcell.EventKey) {
 	case tcell.KeyUp, tcell.KeyCtrlP, tcell.KeyBacktab:
 		a.st = command.Choose(a.st, -1)
 	case tcell.KeyEnter:
-		a.st.Overlay = state.OverlayNone
-		if p.Chosen.Name != "" {
+		if p.Chosen.Name != "" { // Without a match it stays open, so that the next line is not posted in this room.
+			a.st.Overlay = state.OverlayNone
 			a.applyChoice(p.Chosen)
-		} else {
-			a.Say("%s", noMatchText(*p))
 		}
 	default:
 		a.handleFieldKey(e)
@@ -67,7 +65,7 @@ func noMatchText(p state.Palette) string {
 	return "no match; /create " + name + " creates it"
 }
 
-// applyChoice opens the room selected in the palette, or inserts the selected user or command into the draft.
+// applyChoice opens the selected room or the conversation with the selected user, or inserts the selected command.
 func (a *app) applyChoice(c state.Choice) {
 	switch {
 	case c.Room != "":
@@ -78,12 +76,7 @@ func (a *app) applyChoice(c state.Choice) {
 			a.Say("your draft will be restored after the command")
 		}
 	default:
-		a.editFocusedInput(func(in lineedit.Input) lineedit.Input {
-			if before := in.Before(); before != "" && !strings.HasSuffix(before, " ") && !strings.HasSuffix(before, "\n") {
-				in = in.Insert(" ")
-			}
-			return in.Insert("@" + c.Name + " ")
-		})
+		a.chat.Open(comms.Conversation(a.st.User, c.Name))
 	}
 }
 

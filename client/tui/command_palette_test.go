@@ -70,7 +70,7 @@ func TestPaletteKeepsSelectionWhenEntriesArrive(t *testing.T) {
 		"the best match":         {"dep", 0, "deploy-old", ""},
 		"the second match":       {"#old", 1, "deploy-old", ""},
 		"a room, without a word": {"", 1, "deploy-old", ""},
-		"a person":               {"zo", 0, "general", "@zoran "},
+		"a person":               {"zo", 0, "ada+zoran", ""},
 		"a room of no list":      {"xyz", 0, "general", ""},
 		"no name of a room":      {"x y z", 0, "general", ""},
 	} {

@@ -116,7 +116,7 @@ func TestCopyFollowsTheScrollPosition(t *testing.T) {
 	a, s := newTestApp(t, 80, 24, room(1, 60))
 	defer s.Fini()
 	a.draw()
-	a.goTo("20")
+	a.scrollToRecord(a.st.Active, 20)
 	a.draw()
 	lowest := a.st.Current().Lines[len(a.st.Current().Lines)-1-a.st.Current().Scroll].Content
 	a.typed("/copy\n")

@@ -15,12 +15,21 @@ func (a *app) showFirstUnread() {
 		a.Say("no new messages here")
 		return
 	}
-	a.chat.GoTo(strconv.FormatUint(seq, 10), a.Show) // GoTo loads the message if necessary
+	a.chat.GoTo(strconv.FormatUint(seq, 10), a.scrollToRecord) // GoTo loads the message if necessary
 }
 
-// Show centres a loaded record on the screen: its first row, or the row with the search match. Another room opens
-// directly at that position, because showing its end would mark it as read.
-func (a *app) Show(name string, seq uint64) {
+// Show scrolls to a loaded record, and selects it if it is a message.
+func (a *app) Show(room string, seq uint64) {
+	a.scrollToRecord(room, seq)
+	a.chat.Selection().Select(0)
+	if l, ok := a.st.Current().MessageOf(seq); ok && a.st.Active == room && a.view().IsSelectable(l) {
+		a.chat.Selection().Select(l.Seq)
+	}
+}
+
+// scrollToRecord centres a loaded record on the screen: its first row, or the row with the search match. Another room
+// opens directly at that position, because showing its end would mark it as read.
+func (a *app) scrollToRecord(name string, seq uint64) {
 	a.st = a.st.Update(name, func(r *state.Room) {
 		if l, ok := r.MessageOf(seq); ok {
 			seq = l.Seq

@@ -15,13 +15,13 @@ func (a *app) openRoomOrNotify(name, noticeIfEmpty string) {
 // A mention in the current room that was scrolled past comes first.
 func (a *app) openNextUnread() {
 	if r := a.st.Current(); r.Calls.First() > 0 && r.Calls.First() <= r.Read {
-		a.chat.GoTo(strconv.FormatUint(r.Calls.First(), 10), a.Show)
+		a.chat.GoTo(strconv.FormatUint(r.Calls.First(), 10), a.scrollToRecord)
 		return
 	}
 	name := a.st.NextUnread()
 	if r := a.st.Room(name); r != nil && r.ForUser() > 0 {
 		if seq := r.FirstForUser(); r.Has(seq) || a.chat.CanQuery(name) {
-			a.chat.JumpTo(name, seq, a.Show)
+			a.chat.JumpTo(name, seq, a.scrollToRecord)
 			return
 		}
 	}

@@ -39,10 +39,6 @@ func (a *app) ShowMatch(match state.Match) {
 	a.chat.JumpTo(match.Room, match.Seq, func(room string, seq uint64) {
 		a.Show(room, seq)
 		a.st.Overlay = state.OverlayNone
-		a.chat.Selection().Select(0)
-		if l, ok := a.st.Current().MessageOf(match.Seq); ok && a.view().IsSelectable(l) {
-			a.chat.Selection().Select(l.Seq)
-		}
 	})
 }
 

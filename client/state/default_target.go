@@ -1,0 +1,62 @@
+package state
+
+import (
+	"fmt"
+	"slices"
+)
+
+// A command without a message number chooses among the messages of the view: the open thread, or else the active room.
+
+// NewestInView returns the newest displayed message of the view that matches, or the zero Line.
+func (s State) NewestInView(matches func(Line) bool) Line {
+	r := s.Current()
+	lines := r.Lines
+	if r.Thread.Root != 0 {
+		lines = s.ThreadLines(r)
+	}
+	for _, l := range slices.Backward(lines) {
+		if l.IsMessage() && !s.Personal.Hides(l) && matches(l) {
+			return l
+		}
+	}
+	return Line{}
+}
+
+// viewName returns "thread" or "room", for messages to the user.
+func (s State) viewName() string {
+	if s.Current().Thread.Root != 0 {
+		return "thread"
+	}
+	return "room"
+}
+
+// viewMissesAfter reports whether the view may have messages after seq that are not loaded.
+func (r *Room) viewMissesAfter(seq uint64) bool {
+	if r.Thread.Root == 0 {
+		return r.MissesAfter(seq)
+	}
+	seqs, missing := r.MissingReplies(r.Thread.Root)
+	return missing && seqs[1] > seq
+}
+
+// EditTarget returns the message that /edit and /delete change without a number: the selected one, or else the user's
+// newest in the view. On failure, refused is the explanation for the user.
+func (s State) EditTarget(command string) (l Line, refused string) {
+	r := s.Current()
+	if selected, ok := s.SelectedMessage(); ok && selected.Mine {
+		return selected, ""
+	} else if ok {
+		return l, fmt.Sprintf("the selected message is not yours; give a number, as in /%s #%d", command, selected.Seq)
+	}
+	l = s.NewestInView(func(l Line) bool { return l.Mine })
+	mayBeOlder := l.Seq == 0 && r.Thread.Root == 0 && !r.HasOldest()
+	switch {
+	case r.viewMissesAfter(l.Seq) || mayBeOlder:
+		refused = fmt.Sprintf("your last message may not be loaded yet; give the message number, as in /%s #1234", command)
+	case len(r.Waiting) > 0:
+		refused = "your last message is still being sent; to change an older message, give its number, as in /" + command + " #1234"
+	case l.Seq == 0:
+		refused = "you have no message to edit or delete in this " + s.viewName()
+	}
+	return l, refused
+}

@@ -1,0 +1,81 @@
+package tui
+
+import (
+	"slices"
+	"testing"
+	"testing/synctest"
+
+	"positivity-exchange/client/chat"
+	"positivity-exchange/client/state"
+	"positivity-exchange/comms"
+)
+
+// In the rooms of a recordingServer, 3 and 5 reply to 1, and 4 and 6 reply to 2. The user wrote 3 and 6.
+func TestCommandWithoutANumber(t *testing.T) {
+	for _, c := range []struct {
+		keys string
+		want uint64 // 0: rejected
+	}{
+		{"/delete\n", 6},
+		{"/thread 1\n/delete\n", 3},
+		{"/thread 1\n/edit other text\n", 3},
+		{"/thread 1\n/react :thumbsup:\n", 5},
+		{"/thread 2\n/pin\n", 6},
+		{"/thread 2\n/reply yes\n", 2},
+		{"/thread 7\n/delete\n", 0},
+		{"/goto 3\n/delete\n", 3},
+		{"/goto 4\n/delete\n", 0},
+		{"/goto 7\n/reply yes\n", 7},
+		{"/thread 1\n/join tea\n/join go\n/delete\n", 6},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			u := newRandomUser(t, 0)
+			u.server.takeTargets()
+			u.types("%s", c.keys)
+			want := []target{{"go", c.want}}
+			if c.want == 0 {
+				want = nil
+			}
+			if got := u.server.takeTargets(); !slices.Equal(got, want) {
+				t.Errorf("%q acted on %v, want %v", c.keys, got, want)
+			}
+		})
+	}
+}
+
+// A browser has an input for the room and one for the thread, and says in which a line was typed.
+func TestCommandSentFromAThreadActsThere(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		u := newRandomUser(t, 0)
+		u.server.takeTargets()
+		root := comms.Answer{User: "wei", Seq: 1}
+		u.app.chat.Send(chat.Outgoing{Room: "go", Line: "/delete", ID: "a", ReplyTo: root, InThread: true}, u.app)
+		u.wait()
+		if got, want := u.server.takeTargets(), []target{{"go", 3}}; !slices.Equal(got, want) {
+			t.Errorf("deleted %v, want %v", got, want)
+		}
+	})
+}
+
+func TestNextUnreadLeavesTheThread(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		u := newRandomUser(t, 0)
+		u.app.st = u.app.st.Focus(true).ReadAll()
+		u.types("/thread 1\n")
+		u.app.applySessionEvent(testMessage("go", "wei", "office closes early", firstMessages+1))
+		u.alt('a')
+		u.checkScreen()
+	})
+}
+
+func TestThreadDraftStaysAReplyBehindACommand(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		u := newRandomUser(t, 0)
+		u.types("/thread 1\nunfinished")
+		u.app.applyChoice(state.Choice{Name: "/join"})
+		u.types("tea\n/join go\n")
+		if got, want := u.app.st.Current().Draft.String(), "/reply #1 unfinished"; got != want {
+			t.Errorf("the draft is %q, want %q", got, want)
+		}
+	})
+}
