@@ -60,12 +60,13 @@ type RefusedError struct {
 	Message string // one human-readable line
 	// Retry is the server's hint for how long to wait before retrying, for example after a rate limit. Zero means
 	// that a retry would be rejected too.
-	Retry time.Duration
+	Retry  time.Duration
+	Reason string // a comms.Reason… constant, such as comms.ReasonPrivate; empty for most rejections
 }
 
 // refusedBy converts a server's error event to a RefusedError.
 func refusedBy(e comms.Error) *RefusedError {
-	return &RefusedError{Code: e.Code, Message: e.Message, Retry: milliseconds(e.Retry)}
+	return &RefusedError{Code: e.Code, Message: e.Message, Retry: milliseconds(e.Retry), Reason: e.Reason}
 }
 
 // Error returns the server's message.

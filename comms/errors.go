@@ -17,7 +17,18 @@ type Error struct {
 	// Error with CodeReplaced and no ID ends that membership.
 	Seat    uint64 `json:"seat,omitempty"`
 	Cluster string `json:"cluster,omitempty"` // the cluster's name; set when a router rejects a login
+	Reason  string `json:"reason,omitempty"`  // one of the Reason constants, or empty; older servers never set it
 }
+
+// Reasons tell apart rejections of a login that share a code, because older clients handle only that code. Reasons may
+// be added, so treat an unknown one as none.
+const (
+	ReasonPrivate    = "private"    // the server is private; the login requires a valid invitation or device code
+	ReasonInvitation = "invitation" // the name is available, but registration requires an invitation
+	ReasonSignOn     = "sign_on"    // a new device requires a code from single sign-on
+	ReasonExpired    = "expired"    // the account's required sign-in has expired
+	ReasonUnlinked   = "unlinked"   // the account has expired, and is not linked to single sign-on
+)
 
 // Codes used in Error and Goodbye. Codes may be added, but their meanings never change. The code "slow" is reserved.
 const (

@@ -3,8 +3,6 @@ package access
 import (
 	"regexp"
 	"strings"
-
-	"positivity-exchange/comms/signon"
 )
 
 // hostPort matches a network address that is not part of a URL or a time of day.
@@ -12,20 +10,24 @@ const hostPort = `(?:\[[0-9a-f:.]+\]|(?:\d+\.){3}\d+|[a-z][\w.-]*):\d{2,5}\b`
 
 var (
 	// terminalAdvice matches a px command or a flag.
-	terminalAdvice  = regexp.MustCompile(routerCommand.String() + `|\bpx (?:client|drain|help|up)\b|(?:^|\s)--[a-z]`)
-	routerPrefix    = regexp.MustCompile(`\brouter ` + hostPort + `: `)
-	address         = regexp.MustCompile(`(^|[\s(])(?:(?:the )?(?:router|shard) )?` + hostPort + `(?:(?:,|->)` + hostPort + `)*`)
-	needsInvitation = regexp.MustCompile(`the name \S+ is available, but registration requires an invitation.*`)
-	parenthesis     = regexp.MustCompile(` \([^()]*\)`)
+	terminalAdvice = regexp.MustCompile(routerCommand.String() + `|\bpx (?:client|drain|help|up)\b|(?:^|\s)--[a-z]`)
+	routerPrefix   = regexp.MustCompile(`\brouter ` + hostPort + `: `)
+	address        = regexp.MustCompile(`(^|[\s(])(?:(?:the )?(?:router|shard) )?` + hostPort + `(?:(?:,|->)` + hostPort + `)*`)
+	parenthesis    = regexp.MustCompile(` \([^()]*\)`)
 )
 
-// ForBrowser rewrites a notice for a user who has no terminal. It replaces server addresses, and omits the advice that
-// needs a command line. Notices come from servers of any version, which do not know what client shows them.
-func ForBrowser(notice string) string {
-	notice = needsInvitation.ReplaceAllString(notice, "this server requires an invitation")
-	notice, _, _ = strings.Cut(notice, signon.Advice+"http")
-	return WithButtons(withoutCommandLines(notice))
-}
+// buttons replaces the slash commands in servers' errors with the browser's controls.
+var buttons = strings.NewReplacer(
+	"with /claim", "under “Account and devices”",
+	", or /register first", ", or register first",
+	"with /device on a logged-in device", "with “Link another device” on a logged-in device",
+	"; /unpin one first", "; unpin one first",
+)
+
+// ForBrowser rewrites the error of a request for a user who has no terminal. It replaces server addresses, and the
+// advice that needs a command line. Servers do not know what client shows their errors. Never pass any other text,
+// which may contain what a user wrote: a client chooses its own advice with state.State.Advice.
+func ForBrowser(failure string) string { return buttons.Replace(withoutCommandLines(failure)) }
 
 func withoutCommandLines(notice string) string {
 	if !strings.ContainsAny(notice, ":;(") {

@@ -6,6 +6,7 @@ import (
 	"positivity-exchange/client"
 	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/profile"
+	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
 
@@ -18,17 +19,19 @@ func (c *Controller) reportAccountStatus(request LoginRequest, result LoginResul
 	case request.Code != "" && result.Claimed:
 		news, c.login.showWelcome = "logged in as "+name+" on this device", result.firstDevice
 	case result.Claimed:
-		news, c.login.showWelcome = name+" is now registered to you. If you mistyped the name, use /unregister.", !request.Claim
+		undo := c.st.Advice("use /unregister", "choose “Undo registration” in Settings")
+		news, c.login.showWelcome = name+" is now registered to you. If you mistyped the name, "+undo+".", !request.Claim
 	case name == "":
-		news, c.login.showWelcome = guestNotice(c.st.User), true
+		news, c.login.showWelcome = c.guestNotice(), true
 	case request.Claim && result.ClaimErr != nil:
-		c.Say("%v", result.ClaimErr)
+		c.Say("%s", c.errorText(result.ClaimErr))
 	case request.Claim && isGuest:
-		c.Say("cannot register %s: registration is unavailable. Try /register again later", name)
+		c.Say("cannot register %s: registration is unavailable. %s again later", name, c.st.Advice("Try /register", "Try"))
 	case isGuest && result.ClaimErr == nil && result.Session.HasNames() && !c.st.Asked:
-		news = "To make " + name + " your account, use /register. Bots and scripts on other devices will then need a device key to use this name."
+		news = "To make " + name + " your account, " + c.st.Advice("use /register", "register "+state.InAccountPanel) +
+			". Bots and scripts on other devices will then need a device key to use this name."
 	case isGuest && result.ClaimErr != nil:
-		c.login.accountNotice, c.login.showWelcome = name+" is not registered to you: "+c.forUser(result.ClaimErr.Error()), c.persist.profile == nil // without a local profile, welcome the user as on a first login
+		c.login.accountNotice, c.login.showWelcome = name+" is not registered to you: "+c.errorText(result.ClaimErr), c.persist.profile == nil // without a local profile, welcome the user as on a first login
 		c.printAccountNotice()
 		return // do not record the offer to register, so that it is repeated at the next login
 	default:
@@ -69,9 +72,10 @@ func (c *commands) Claim() {
 	case c.session.Own():
 		c.Say("%s is already registered to you", c.st.User)
 	case !c.session.HasNames():
-		c.Say("accounts are not enabled on this cluster; an operator can run px user enable-accounts")
+		c.Say("accounts are not enabled on this cluster; %s",
+			c.st.Advice("an operator can run px user enable-accounts", "ask an operator"))
 	case c.st.Connect.Name.Empty():
-		c.Say("you have no username to register; use /connect to choose a username")
+		c.Say("you have no username to register; %s to choose a username", c.st.Advice("use /connect", "sign out"))
 	default:
 		c.endSession()
 		c.startLogin(c.st.Connect.Router.String(), LoginRequest{Name: c.st.User, Claim: true, Persist: true})
@@ -86,7 +90,7 @@ func (c *commands) Unclaim() {
 		c.Say(noConnection)
 		return
 	case !s.Own():
-		c.Say("%s is not registered to you; use /connect to change your username", name)
+		c.Say("%s is not registered to you; %s to change your username", name, c.st.Advice("use /connect", "sign out"))
 		return
 	case c.st.HasPending():
 		c.Say("cannot unregister %s while a message is being sent; try again shortly", name)
@@ -123,7 +127,9 @@ func (c *commands) ForgetMe(args string) bool {
 	if !c.requireAccount() {
 		return false
 	}
-	s, do, done := c.session, comms.LeaveName, "Deletion requested. An operator can now permanently delete your account and all your messages. Until then, /delete-account cancel withdraws the request."
+	s, do := c.session, comms.LeaveName
+	done := "Deletion requested. An operator can now permanently delete your account and all your messages. Until then, " +
+		c.st.Advice("/delete-account cancel withdraws the request.", "you can withdraw the request in Settings.")
 	switch args {
 	case "":
 	case "cancel", "off", "no":
@@ -144,7 +150,8 @@ func (c *core) requireAccount() bool {
 		c.Say(noConnection)
 		return false
 	case !s.Own():
-		c.Say("this command requires an account; use /register to register %s", c.st.User)
+		c.Say("this command requires an account; %s",
+			c.st.Advice("use /register to register "+c.st.User, "register "+state.InAccountPanel))
 		return false
 	}
 	return true

@@ -12,7 +12,7 @@ import (
 // Outcome is the final result of an Outgoing line.
 type Outcome struct {
 	ID      string
-	Failure string // why the line failed; empty if its message is stored or its command has run
+	Failure string // why the line failed, for a browser; empty if its message is stored or its command has run
 }
 
 // Opened is the room in which the user continues after an Outgoing line, such as the room that /join names.
@@ -35,7 +35,7 @@ func (o *deviceOutbox) postpone() (report func(room string, err error)) {
 		switch {
 		case id == "":
 		case err != nil:
-			o.outcomes = append(o.outcomes, Outcome{id, ErrorText(err)})
+			o.outcomes = append(o.outcomes, Outcome{id, BrowserErrorText(err)})
 		default:
 			o.outcomes = append(o.outcomes, Outcome{ID: id})
 			o.opened = append(o.opened, Opened{id, room})
@@ -126,9 +126,9 @@ func (c *core) failureOf(id, room string) string {
 		case l.Mark != state.Failed:
 			return ""
 		case l.Unsure:
-			failure = "Not confirmed: " + l.Reason
+			failure = "Not confirmed: " + c.forUser(l.Reason)
 		default:
-			failure = "Not sent: " + l.Reason
+			failure = "Not sent: " + c.forUser(l.Reason)
 		}
 	}
 	return failure

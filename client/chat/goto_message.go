@@ -3,6 +3,7 @@ package chat
 import (
 	"context"
 	"errors"
+	"fmt"
 	"strconv"
 	"strings"
 	"time"
@@ -101,7 +102,8 @@ func (c *Controller) jumpTo(name string, seq uint64, inputCount int, show ShowFu
 			switch {
 			case !c.history.mergePage(name, page):
 			case c.attention.inputCount != inputCount:
-				c.Say("the message is now loaded; use /goto %d in %s to show it", seq, c.st.Label(name))
+				label := c.st.Label(name)
+				c.Say("the message is now loaded%s", c.st.Advice(fmt.Sprintf("; use /goto %d in %s to show it", seq, label), " in "+label))
 			default:
 				show(name, seq)
 			}

@@ -100,7 +100,7 @@ func (c *commands) StartGroup(members []string, first client.Pending) bool {
 		line := strings.TrimSpace("/dm " + others + " " + first.Content)
 		switch {
 		case err != nil:
-			c.returnLine(origin, line, "cannot start a group with "+others+": "+ErrorText(err), c.session == s)
+			c.returnLine(origin, line, "cannot start a group with "+others+": "+c.errorText(err), c.session == s)
 			return
 		case c.attention.inputCount == keys:
 			c.Open(room)
@@ -108,7 +108,7 @@ func (c *commands) StartGroup(members []string, first client.Pending) bool {
 			c.openWithDraft(room)
 		default:
 			c.join(room)
-			c.Say("started a group with %s; %s opens it", c.st.Label(room), c.st.ReopenCommand(room))
+			c.Say("started a group with %s; %s opens it", c.st.Label(room), c.reopener(room))
 		}
 		if first.Room = room; !comms.IsBlank(first.Content) && !c.Post(first) {
 			c.returnLine(c.st.Active, line, c.st.Notice, true)

@@ -109,7 +109,12 @@ func (c *Controller) handleLeft(name string) {
 		c.Say("%s", c.st.LeftNotice(name))
 		return
 	}
-	c.printIn(name, fmt.Sprintf("%s; %s reopens it", c.st.LeftNotice(name), c.st.ReopenCommand(name))+c.keyHint(", ", "palette", "finds other rooms"))
+	c.printIn(name, fmt.Sprintf("%s; %s reopens it", c.st.LeftNotice(name), c.reopener(name))+c.keyHint(", ", "palette", "finds other rooms"))
+}
+
+// reopener returns the command or the control that reopens a room.
+func (c *core) reopener(room string) string {
+	return c.st.Advice(c.st.ReopenCommand(room), "“Go to…”")
 }
 
 // discardInputIfRoomChanged makes the front end discard keys until Enter if the active room has changed since the state
@@ -130,7 +135,7 @@ func (c *Controller) rejectIfLeft(name string) bool {
 	if !c.st.Room(name).Parted {
 		return false
 	}
-	c.Say("%s: use %s first", c.st.LeftNotice(name), c.st.ReopenCommand(name))
+	c.Say("%s: use %s first", c.st.LeftNotice(name), c.reopener(name))
 	return true
 }
 
@@ -154,13 +159,13 @@ func (c *Controller) handleJoinError(name string, err error) {
 	case refused.Code == comms.CodeNoRoom && comms.IsPrivate(name) && c.st.Room(name).Visited && c.session != nil && !c.session.Own():
 		// The room may still exist, so do not forget it. The user was logged in as a guest, as happens while the
 		// cluster cannot verify accounts, and guests have no access to private rooms.
-		c.Say("%s", AccountRequiredText("/register"))
+		c.Say("%s", c.registerText())
 		return
 	case refused.Code == comms.CodeNoRoom && comms.IsPrivate(name):
 		c.forgetPrivateRoom(name)
 		return
 	case refused.Code == comms.CodeNotAllowed && state.IsConversation(name) && !c.st.Room(name).Visited:
-		c.abortConversation(name, refused.Message)
+		c.abortConversation(name, c.errorText(refused))
 		return
 	case refused.Code == comms.CodeExpired: // clock skew between two machines; the room itself is fine
 		c.effects.After(joinRetryDelay, func() {
@@ -178,7 +183,7 @@ func (c *Controller) handleJoinError(name string, err error) {
 			if *c.st = c.st.Forget(name); c.st.Active != active {
 				c.join(c.st.Active)
 			}
-			c.Say("room #%s does not exist; /create %s creates it", name, name)
+			c.Say("room #%s does not exist%s", name, c.st.Advice("; /create "+name+" creates it", ""))
 			return
 		}
 		// Print the error in the room too. The status line notice expires, and nothing else would explain why the room
@@ -187,7 +192,7 @@ func (c *Controller) handleJoinError(name string, err error) {
 			c.printIn(name, c.forUser(RoomErrorText(c.st.Label(name), err))+c.keyHint("; ", "palette", "finds other rooms"))
 		}
 	}
-	c.Say("%s", RoomErrorText(c.st.Label(name), err))
+	c.Say("%s", c.forUser(RoomErrorText(c.st.Label(name), err)))
 }
 
 // Leave leaves a room at the user's request.

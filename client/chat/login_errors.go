@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/access"
 	"positivity-exchange/client/profile"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
@@ -18,17 +19,16 @@ import (
 func (c *Controller) handleLoginFailure(reason error) {
 	page := &c.st.Connect
 	c.staleInput = c.staleInput || c.st.Page == state.PageChat
-	c.st.Page, page.Busy, page.Error = state.PageConnect, false, reason.Error()
-	page.NeedsCode = false
+	c.st.Page, page.Busy = state.PageConnect, false
+	page.Error, page.Reason = c.st.Advice(reason.Error(), BrowserErrorText(reason)), access.Reason(reason)
 	var refused *client.RefusedError
 	if !errors.As(reason, &refused) {
 		page.GoTo(page.Field)
 		c.suggestFallbackRouter(page.Router.String())
 		return
 	}
-	page.NeedsCode = NeedsCode(refused)
 	c.search.reset() // another user may log in next
-	page.Error, c.persist.rejectedProfile = refused.Message, c.persist.name
+	page.Error, c.persist.rejectedProfile = c.errorText(refused), c.persist.name
 	name, _, _ := page.Who() // already validated at login
 	page.GoTo(state.FieldName)
 	switch page.Taken = ""; refused.Code {
@@ -52,14 +52,6 @@ func (c *Controller) retryExpiredLogin(name string, delay time.Duration) {
 			c.logIn(strings.TrimSpace(router), name, true)
 		}
 	})
-}
-
-// NeedsCode reports whether a private server has rejected a login for lack of a valid invitation or device code. Such
-// rejections reuse the error codes that older clients handle, so only their text identifies them.
-func NeedsCode(refused *client.RefusedError) bool {
-	return strings.HasSuffix(refused.Message, "you need an invitation or a device code") ||
-		strings.HasSuffix(refused.Message, "to get a device code") ||
-		strings.HasSuffix(refused.Message, "ask for a new invitation or device code")
 }
 
 // handleNameTaken handles a login that was rejected because the name is registered. If this device has a key for the

@@ -57,7 +57,7 @@ func (c *Controller) restoreAndLogIn(router, name string) {
 func (c *Controller) LogIn() {
 	c.attention.loginInputs = c.attention.inputCount
 	page := &c.st.Connect
-	page.NeedsCode = false
+	page.Reason = ""
 	name, code, err := page.Who()
 	if page.Error = ""; err != nil {
 		page.Error = err.Error()

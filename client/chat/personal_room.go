@@ -82,10 +82,10 @@ func setPersonalFacts(personal state.Personal, changes []comms.Fact, effects *Ef
 }
 
 // ReportIgnored shows a notice if an account setting (fact) adds a user to the ignore list or removes one.
-func ReportIgnored(fact comms.Fact, say func(format string, args ...any)) {
+func ReportIgnored(st state.State, fact comms.Fact, say func(format string, args ...any)) {
 	switch user, ignores := strings.CutPrefix(fact.Key, comms.FactIgnored); {
 	case ignores && fact.Value != "":
-		say("ignoring %s; /unignore %s undoes this", user, user)
+		say("ignoring %s; %s", user, st.Advice("/unignore "+user+" undoes this", "you can undo this in Settings"))
 	case ignores:
 		say("no longer ignoring %s", user)
 	}

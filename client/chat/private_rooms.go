@@ -132,7 +132,7 @@ func (c *Controller) applyPersonalRoomEvent(e client.Event) bool {
 	if c.persist.remote != nil && fact.Key == comms.FactVisit {
 		c.persist.remote.handleFact(fact, c.persist.stateToSave())
 	}
-	ReportIgnored(fact, c.Say)
+	ReportIgnored(*c.st, fact, c.Say)
 	if m.User != c.st.User && fact.Value != "" {
 		text := "sent you a direct message"
 		if room := fact.PrivateRoom(); group.HasName(room) {
@@ -205,9 +205,14 @@ func (c *Controller) abortConversation(room, reason string) {
 // current user one. A guest name assigned by the router cannot be registered.
 func (c *Controller) accountRequiredText() string {
 	if c.persist.saver == nil {
-		return AccountRequired + "use /connect to choose a username"
+		return AccountRequired + c.st.Advice("use /connect", "sign out") + " to choose a username"
 	}
-	return AccountRequiredText("/register")
+	return c.registerText()
+}
+
+// registerText returns the notice that private rooms require the user to register the current name.
+func (c *core) registerText() string {
+	return c.st.Advice(AccountRequiredText("/register"), AccountRequired+"register "+state.InAccountPanel)
 }
 
 // Write opens a direct conversation and posts a record there.

@@ -61,7 +61,8 @@ func (c *commands) Create(name, description string) bool {
 			}
 			open()
 			if comms.IsPrivate(name) {
-				c.Say("you are the only member of %s; /invite NAME adds others", c.st.Label(name))
+				c.Say("you are the only member of %s; %s others", c.st.Label(name),
+					c.st.Advice("/invite NAME adds", "click the room's name to add"))
 			}
 		}
 	})
@@ -101,11 +102,13 @@ func (c *commands) SetFact(room string, fact comms.Fact, requiredSanction string
 			case isRole && fact.Value == comms.RoleBanned && room != c.st.Active:
 				// Show no hint, because the commands suggested below would act on the active room.
 			case isRole && fact.Value == comms.RoleBanned && !seen:
-				c.Say("%s has not been seen in this room; if you mistyped the name, /unban %s lifts the ban", user, user)
+				c.Say("%s has not been seen in this room; if you mistyped the name, %s", user,
+					c.st.Advice("/unban "+user+" lifts the ban", "lift the ban under “People”"))
 			case isRole && fact.Value == comms.RoleBanned:
-				c.Say("/purge %s deletes the messages that %s sent here in the last hour", user, user)
+				purge := c.st.Advice("/purge "+user, "“Delete recent messages” in the user's profile")
+				c.Say("%s deletes the messages that %s sent here in the last hour", purge, user)
 			case fact.Key == comms.FactGuests && fact.Value != comms.SpeakAll:
-				c.Say("/member NAME exempts a user from the room's posting restriction")
+				c.Say("%s exempts a user from the room's posting restriction", c.st.Advice("/member NAME", "“More settings”"))
 			}
 		}
 	})

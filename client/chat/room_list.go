@@ -30,7 +30,7 @@ func (c *Controller) listRooms(prefix string, userRequested bool) {
 			case err != nil:
 				c.showError(err)
 			case userRequested && more:
-				c.Say("showing the first %d rooms; /rooms PREFIX finds others", len(rooms))
+				c.Say("showing the first %d rooms; %s others", len(rooms), c.st.Advice("/rooms PREFIX finds", "type a name to find"))
 			}
 			c.login.roomsListed, c.hasRoomList = true, c.hasRoomList || prefix == ""
 			c.printAccountNotice()

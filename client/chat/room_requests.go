@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/access"
 	"positivity-exchange/client/command"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
@@ -24,6 +25,11 @@ func ErrorText(err error) string {
 		return "timed out: the cluster did not respond"
 	}
 	return err.Error()
+}
+
+// BrowserErrorText is like ErrorText for a user who has no terminal.
+func BrowserErrorText(err error) string {
+	return cmp.Or(access.RejectionForBrowser(err), access.ForBrowser(ErrorText(err)))
 }
 
 // RoomErrorText formats an error about a room so that the room's label appears once.

@@ -20,12 +20,20 @@ func (c *core) Say(format string, args ...any) {
 	}
 }
 
-// forUser prepares the text of an error for printing in a room. A browser's front end prepares notices itself.
-func (c *core) forUser(text string) string {
-	if c.opts.Browser {
-		return access.ForBrowser(text)
+// errorText describes a request's error for the user's front end.
+func (c *core) errorText(err error) string {
+	if c.st.Browser {
+		return BrowserErrorText(err)
 	}
-	return text
+	return ErrorText(err)
+}
+
+// forUser is like errorText for an error that has already been formatted.
+func (c *core) forUser(failure string) string {
+	if c.st.Browser {
+		return access.ForBrowser(failure)
+	}
+	return failure
 }
 
 // refuse shows a notice that explains why a command was rejected, and returns false.
@@ -44,9 +52,6 @@ func (c *core) printIn(room, text string) {
 		c.Say("%s", text)
 		return
 	}
-	if c.opts.Browser {
-		text = access.WithButtons(text)
-	}
 	*c.st = c.st.Tell(room, text)
 	c.ViewChanged()
 }
@@ -55,7 +60,7 @@ func (c *core) printIn(room, text string) {
 // already been reported.
 func (c *core) showError(err error) {
 	if !errors.Is(err, client.ErrClosed) {
-		c.Say("%s", ErrorText(err))
+		c.Say("%s", c.errorText(err))
 	}
 }
 

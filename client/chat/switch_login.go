@@ -19,7 +19,7 @@ func (c *Controller) Connect(server string) bool {
 	case server != "" && c.opts.RunsCluster:
 		return c.refuse("cannot switch servers, because this process also runs the cluster; to use another server, run px client in a second terminal")
 	case server != "" && c.opts.Remote:
-		return c.refuse("cannot switch servers in this session; run px client on your own device")
+		return c.refuse("cannot switch servers in this session%s", c.st.Advice("; run px client on your own device", ""))
 	}
 	c.login.abandon()
 	if c.session != nil {

@@ -66,7 +66,7 @@ func (t *threadLoader) load() {
 func (t *threadLoader) apply(request threadRequest, records []comms.Record, err error) {
 	upTo, failure := request.seqs[1], ""
 	if err != nil {
-		upTo, failure = 0, textio.OneLine(ErrorText(err))
+		upTo, failure = 0, textio.OneLine(t.errorText(err))
 	}
 	if err == nil || records[0].ID != "" {
 		*t.st = t.st.WithReplies(request.room, records[0], records[1:], upTo)

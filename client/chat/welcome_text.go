@@ -30,8 +30,9 @@ func (c *Controller) welcomeLines() []string {
 }
 
 // guestNotice explains the limits of logging in as a guest.
-func guestNotice(name string) string {
-	return "You are logged in as the guest " + name + ". Guests have no name colour and cannot use private rooms. Use /connect to choose a username."
+func (c *core) guestNotice() string {
+	return "You are logged in as the guest " + c.st.User + ". Guests have no name colour and cannot use private rooms. " +
+		c.st.Advice("Use /connect", "Sign out") + " to choose a username."
 }
 
 // Demo replaces the welcome text under px demo, where accounts and rooms do not outlive the client.

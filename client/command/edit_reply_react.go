@@ -26,7 +26,8 @@ func runEdit(p Program, line syntax.Parsed) bool {
 		p.Say("%s", refused)
 		return false
 	case line.Command == "edit" && text == "":
-		p.Say("/edit requires the new text; to delete the message, use /delete")
+		p.Say("/edit requires the new text; to delete the message, %s",
+			p.State().Advice("use /delete", "choose Delete in its menu"))
 		return false
 	case line.Command == "delete" && text != "":
 		p.Say("usage: /delete or /delete #1234; to delete a user's recent messages, use /purge NAME")

@@ -77,7 +77,7 @@ func runProfile(p Program, line syntax.Parsed) bool {
 	opts := QueryOptions{Notice: change.Do != "", Moderates: change.Do == comms.ClearProfile}
 	p.Query(opts, func(ctx context.Context, s *client.Session) (Lines, error) {
 		if !s.Own() {
-			return nil, errors.New("guests have no profile; /register creates an account")
+			return nil, guestsLack(st, "profile")
 		}
 		if change.Do != "" {
 			if err := s.ChangeName(ctx, change); err != nil {
@@ -170,4 +170,10 @@ func NameBefore(s state.State, text string) string {
 		return ""
 	}
 	return Named(user, s.Profiles.Get(user).Name)
+}
+
+// guestsLack returns the error for a guest who uses a feature of accounts.
+func guestsLack(st state.State, feature string) error {
+	register := st.Advice("/register creates an account", "register "+state.InAccountPanel)
+	return errors.New("guests have no " + feature + "; " + register)
 }

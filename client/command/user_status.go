@@ -56,9 +56,10 @@ func runPresence(p Program, line syntax.Parsed) bool {
 		p.Say("usage: /presence hide or /presence show")
 		return false
 	}
+	st := p.State()
 	p.Query(QueryOptions{}, func(ctx context.Context, s *client.Session) (_ Lines, err error) {
 		if !s.Own() {
-			return nil, errors.New("guests have no online status; /register creates an account")
+			return nil, guestsLack(st, "online status")
 		}
 		room, hide := comms.PersonalRoom(s.User()), comms.Fact{Key: comms.FactHidden, Value: "yes"}
 		hidden := line.Args == "hide" || line.Args == "off"
@@ -76,9 +77,11 @@ func runPresence(p Program, line syntax.Parsed) bool {
 			return nil, errors.New("the server runs an older version of px, which cannot store this setting; try again after the server is upgraded")
 		}
 		if hidden {
-			return oneLine("you appear offline, but rooms still show you in their user lists; /presence show undoes this"), err
+			undo := st.Advice("/presence show undoes this", "you can undo this in Settings")
+			return oneLine("you appear offline, but rooms still show you in their user lists; " + undo), err
 		}
-		return oneLine("other users can see whether you are online; /presence hide makes you appear offline"), err
+		hint := st.Advice("; /presence hide makes you appear offline", "")
+		return oneLine("other users can see whether you are online" + hint), err
 	})
 	return true
 }

@@ -52,7 +52,7 @@ func (p *lineClient) applyPersonalRoomEvent(e client.Event) bool {
 	}
 	m, _ := e.(client.Message)
 	if fact, is := m.Fields.Fact(); is {
-		chat.ReportIgnored(fact, p.Say)
+		chat.ReportIgnored(p.st, fact, p.Say)
 	}
 	// Ignore follow.Leave: the next input line, which the user may be typing, would go to another room.
 	for _, room := range follow.Join {

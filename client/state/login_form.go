@@ -23,8 +23,8 @@ type Connect struct {
 	Field int    // the focused input: FieldName or FieldServer
 	Error string // why the last login failed, if it did
 	Taken string // the last name rejected as already registered, if any
-	// NeedsCode is set if a private server has rejected the login for lack of a valid invitation or device code.
-	NeedsCode bool
+	// Reason is the comms.Error.Reason of the last login's rejection, if it has one.
+	Reason string
 	// Known is set if the server claims to belong to a cluster in which the user already has an account. It is the
 	// address at which this device has reached that cluster before. The form then asks for confirmation.
 	Known string

@@ -2,7 +2,6 @@ package state
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -129,7 +128,7 @@ func (s State) ReactTarget(seq uint64) (l Line, refused string) {
 	if l, loaded := r.MessageOf(seq); seq > 0 && loaded {
 		return l, ""
 	} else if seq > 0 {
-		return l, fmt.Sprintf("message %d is not loaded: /goto %d shows it", seq, seq)
+		return l, s.notLoaded(seq)
 	}
 	l = s.NewestInView(func(l Line) bool { return !l.Mine && (r.CommandAt == 0 || l.Seq <= r.CommandAt) })
 	if l.Seq != 0 {

@@ -68,7 +68,7 @@ func (s State) ReplyTarget(seq uint64) (original Line, refused string) {
 	if l, isLoaded := r.loaded(seq); seq > 0 && isLoaded {
 		return l, ""
 	} else if seq > 0 {
-		return original, fmt.Sprintf("message %d is not loaded: /goto %d shows it", seq, seq)
+		return original, s.notLoaded(seq)
 	}
 	if selected, ok := s.SelectedMessage(); ok {
 		return selected, ""
@@ -95,4 +95,9 @@ func pendingFields(p client.Pending) comms.Fields {
 		fields = append(fields, string(comms.Answer{Seq: p.Answers}.Fields()))
 	}
 	return comms.Fields(strings.Join(fields, ","))
+}
+
+// notLoaded explains that a command requires a message which the client does not have.
+func (s State) notLoaded(seq uint64) string {
+	return fmt.Sprintf("message %d is not loaded", seq) + s.Advice(fmt.Sprintf(": /goto %d shows it", seq), "")
 }

@@ -213,3 +213,14 @@ func (r *Room) linkText(seconds int) (text, short string) {
 	}
 	return short, short
 }
+
+// InAccountPanel names the place where a browser has the button that registers a name.
+const InAccountPanel = "under “Account and devices”"
+
+// Advice returns the text for the user's front end: one that names a command, or one that names a browser's control.
+func (s State) Advice(inTerminal, inBrowser string) string {
+	if s.Browser {
+		return inBrowser
+	}
+	return inTerminal
+}

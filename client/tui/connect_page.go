@@ -11,7 +11,7 @@ import (
 	"positivity-exchange/client/textio"
 	"positivity-exchange/client/tui/internal/canvas"
 	"positivity-exchange/client/tui/internal/view"
-	"positivity-exchange/comms/signon"
+	"positivity-exchange/comms"
 )
 
 // handleConnectPageKey handles a key of the connect page.
@@ -116,10 +116,10 @@ func (p connectPage) rows(width int) []connectRow {
 		add(p.frame.Theme.Dim, 0, "Press y only if you are sure: a malicious server could imitate your cluster and then post as you.")
 	case c.Error != "":
 		add(p.frame.Theme.Bad, 0, textio.OneLine(c.Error))
-		if c.NeedsCode && strings.Contains(c.Error, signon.Advice) {
+		if c.Reason == comms.ReasonSignOn {
 			rows = append(rows, connectRow{dropOrder: 1})
 			add(p.frame.Theme.Plain, 0, "Open the link in a browser, and enter here the username and code that the page shows.")
-		} else if c.NeedsCode {
+		} else if c.Reason == comms.ReasonPrivate {
 			rows = append(rows, connectRow{dropOrder: 1})
 			add(p.frame.Theme.Plain, 0, "Enter a username, a space, and your invitation link or code. "+
 				"If you have an account, run /device where you are logged in to get a code.")

@@ -76,7 +76,7 @@ func (s *session) administer(args string) {
 				d.loaded = &loaded
 			}
 			if err := cmp.Or(failure, err); err != nil {
-				s.panel.err = notice(chat.ErrorText(err))
+				s.panel.err = errorText(err)
 			}
 		}
 	})

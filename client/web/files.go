@@ -222,9 +222,9 @@ func (h *Handler) failTransfer(w http.ResponseWriter, err error) {
 		h.opts.Logger.Debug("a file transfer failed", "err", err)
 		http.Error(w, "the transfer failed; try again", http.StatusServiceUnavailable)
 	case refused.Code == comms.CodeNoRoom || refused.Code == comms.CodeBadRange:
-		http.Error(w, notice(refused.Message), http.StatusNotFound)
+		http.Error(w, errorText(refused), http.StatusNotFound)
 	default:
-		http.Error(w, notice(refused.Message), http.StatusForbidden)
+		http.Error(w, errorText(refused), http.StatusForbidden)
 	}
 }
 

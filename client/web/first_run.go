@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"positivity-exchange/client/access"
-	"positivity-exchange/client/chat"
 	"positivity-exchange/comms"
 )
 
@@ -44,7 +43,7 @@ func (s *session) finishSetup(choices string) {
 		return func() {
 			page.Busy, page.Named = false, named
 			if err != nil {
-				page.Error = notice(chat.ErrorText(err))
+				page.Error = errorText(err)
 				return
 			}
 			link := access.InvitationLink(s.opts.Web, code)

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"positivity-exchange/client"
-	"positivity-exchange/client/chat"
 	"positivity-exchange/comms"
 )
 
@@ -130,7 +129,7 @@ func (s *session) changeDevice(change comms.ChangeName, success string) {
 		err := login.ChangeName(ctx, change)
 		return func() {
 			if err != nil {
-				s.chat.Say("%s", chat.ErrorText(err))
+				s.chat.Say("%s", errorText(err))
 			} else if success != "" {
 				s.chat.Say("%s", success)
 			}

@@ -107,7 +107,7 @@ func (s *session) loadPanel(request func(context.Context) (apply func(), err err
 			switch {
 			case s.panel.Name != name:
 			case err != nil:
-				s.panel.err = notice(chat.ErrorText(err))
+				s.panel.err = errorText(err)
 			default:
 				apply()
 			}

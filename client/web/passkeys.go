@@ -142,7 +142,7 @@ func (h *Handler) servePasskey(w http.ResponseWriter, r *http.Request) {
 	}
 	switch refused, is := errors.AsType[*comms.Error](err); {
 	case is && !comms.Retryable(refused.Code):
-		http.Error(w, notice(refused.Message), http.StatusForbidden)
+		http.Error(w, errorText(refused), http.StatusForbidden)
 	case err != nil:
 		h.opts.Logger.Debug("cannot sign in with a passkey", "err", err)
 		http.Error(w, unreachable, http.StatusServiceUnavailable)

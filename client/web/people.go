@@ -71,7 +71,7 @@ type peopleList struct {
 func (s *session) peopleList() peopleList {
 	list := peopleList{PeopleResult: s.chat.FindPeople(s.panel.Text), Query: s.panel.Text}
 	if list.Err != nil {
-		list.Failure = notice(chat.ErrorText(list.Err))
+		list.Failure = errorText(list.Err)
 	}
 	candidates := slices.Clone(list.Users)
 	if list.ExactOnly || list.Pending || list.Err != nil {

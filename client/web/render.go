@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"positivity-exchange/client/access"
+	"positivity-exchange/client/chat"
 	"positivity-exchange/client/markup"
 	"positivity-exchange/client/state"
 	"positivity-exchange/client/textio"
@@ -209,9 +210,9 @@ func (s *session) status() string {
 	r.View, r.Lines, r.Joining = state.View{}, nil, false
 	text := serverTerms.Replace(st.Status(&r, statusWidth, true))
 	if r.Held != "" {
-		text += ": " + r.Held
+		text += ": " + access.ForBrowser(r.Held)
 	}
-	return notice(text)
+	return oneLine(text)
 }
 
 // roomItem is a room in a list or in the header.
@@ -261,13 +262,8 @@ func (s *session) date(at time.Time, layout string) string {
 	return at.Format(layout)
 }
 
-// notice prepares an error or a confirmation for the page.
-func notice(text string) string {
-	if text == "" { // as in most frames
-		return ""
-	}
-	return access.ForBrowser(oneLine(text))
-}
+// errorText prepares the error of a request for the page.
+func errorText(err error) string { return oneLine(chat.BrowserErrorText(err)) }
 
 // oneLine sanitizes untrusted text, and joins its lines.
 func oneLine(text string) string { return textio.OneLine(text) }

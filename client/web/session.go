@@ -308,14 +308,14 @@ func (s *session) takeEvents() {
 	}
 	for _, outcome := range s.chat.TakeOutcomes() {
 		delete(s.opening, outcome.ID)
-		s.next.setOutcome(outcome.ID, notice(outcome.Failure))
+		s.next.setOutcome(outcome.ID, oneLine(outcome.Failure))
 	}
 	s.takeAlerts()
 	if a := s.alert; a.Show {
 		sound := a.Ring && s.chat.Config().Bell
 		s.next.Alert, s.alert = &alert{s.roomLink(a.Room), a.Seq, oneLine(a.Title), a.Body(), sound}, chat.Alert{}
 	}
-	s.next.Notice, s.next.Blur = notice(s.st.Notice), s.chat.InputIsStale()
+	s.next.Notice, s.next.Blur = oneLine(s.st.Notice), s.chat.InputIsStale()
 	s.chat.ResumeInput() // also clears the notice
 }
 

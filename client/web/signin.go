@@ -92,7 +92,7 @@ func (h *Handler) serveSignIn(w http.ResponseWriter, r *http.Request) {
 	text, readErr := io.ReadAll(http.MaxBytesReader(w, r.Body, maxQueryBytes))
 	name, err := parseSignIn(string(text))
 	if err = cmp.Or(readErr, err); err != nil {
-		http.Error(w, notice(err.Error()), http.StatusBadRequest)
+		http.Error(w, oneLine(err.Error()), http.StatusBadRequest)
 		return
 	}
 	var users []string
@@ -238,5 +238,5 @@ func (s *session) logIn(hello action) {
 func (s *session) loginState() pageState {
 	form := &s.st.Connect
 	title := shortTeamName(s.handler.team.current.Load().server)
-	return pageState{Title: title, Error: notice(form.Error), Busy: form.Busy || s.signIn.pending || s.signIn.waiting, Taken: form.Taken != ""}
+	return pageState{Title: title, Error: oneLine(form.Error), Busy: form.Busy || s.signIn.pending || s.signIn.waiting, Taken: form.Taken != ""}
 }

@@ -212,7 +212,7 @@ func (h *Handler) serveSSOFinish(w http.ResponseWriter, r *http.Request) {
 		h.endSSO(w)
 		return
 	case is && !comms.Retryable(refused.Code):
-		form.Error = notice(refused.Message)
+		form.Error = errorText(refused)
 	case err != nil:
 		h.opts.Logger.Warn("cannot complete a single sign-on", "err", err)
 		form.Error = unreachable

@@ -191,7 +191,7 @@ func (s *session) answerQueries() {
 		s.switcher.waiting = s.switcher.waiting[1:]
 		switch {
 		case p.err != nil:
-			s.next.setOutcome(a.ID, notice(chat.ErrorText(p.err)))
+			s.next.setOutcome(a.ID, errorText(p.err))
 		case len(p.Rooms) == 0 || !p.Rooms[0].beginsWith(p.Query):
 			s.next.setOutcome(a.ID, "No room or user is named “"+oneLine(p.Query)+"”.")
 		default:

@@ -66,7 +66,7 @@ func (s *session) renderThread() {
 		return
 	}
 	s.sent.threadInputs = inputs
-	view := threadView{Room: r.Name, Seq: r.Thread.Root, Summary: notice(inputs.status)}
+	view := threadView{Room: r.Name, Seq: r.Thread.Root, Summary: oneLine(inputs.status)}
 	if view.Summary == "" {
 		view.Summary = s.st.CountReplies(r, r.Thread.Root).String()
 	}

@@ -264,7 +264,7 @@ func TestPrivateServer(t *testing.T) {
 	for what, code := range map[string]string{"no code": "", "a wrong code": comms.NewDeviceCode(), "a used code": code} {
 		opts := client.Options{Routers: []string{addr}, User: "tia", Key: newKey(t), Claim: code != "", Code: code}
 		_, err := client.Connect(testContext(t), opts)
-		if refused, ok := errors.AsType[*client.RefusedError](err); !ok || !chat.NeedsCode(refused) {
+		if refused, ok := errors.AsType[*client.RefusedError](err); !ok || refused.Reason != comms.ReasonPrivate {
 			t.Errorf("%s: got %v, want a rejection after which the login form explains invitations", what, err)
 		}
 	}

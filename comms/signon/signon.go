@@ -13,7 +13,7 @@ const (
 	Path = "/sso"
 	// ForDevice is the query with which that page ends by showing a device code.
 	ForDevice = "?device"
-	// Advice precedes the link in an error. A browser cuts the message there, because its page has a button.
+	// Advice precedes the link in an error.
 	Advice = "; sign in at "
 )
 

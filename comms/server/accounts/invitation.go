@@ -72,21 +72,23 @@ func parseInvitation(text string) (i invitation) {
 // checkInvitation returns nil if the invitation with this code hash can register another account.
 func (d *Directory) checkInvitation(code string, now time.Time) error {
 	i, known := d.invitations[code]
-	advice := "; ask for another one"
-	if d.isPrivate() {
-		advice = privateCodeAdvice
+	reject := func(why string) error {
+		if d.isPrivate() {
+			return rejectPrivateCode(why)
+		}
+		return &comms.Error{Code: comms.CodeBadCode, Message: why + "; ask for another one"}
 	}
 	switch {
 	case d.isSetupCode(code):
 		return d.checkSetupInvitation(now)
 	case i.revoked, known && d.suspensionReason(i, now) != "":
-		return &comms.Error{Code: comms.CodeBadCode, Message: "this invitation was revoked or suspended" + advice}
+		return reject("this invitation was revoked or suspended")
 	case d.isPrivate() && (!known || !d.isInvitationLive(i, now)):
 		return errPrivateCode
 	case !known || !d.isInvitationLive(i, now):
 		return &comms.Error{Code: comms.CodeBadCode, Message: "no account has this name, and the code is not a valid invitation; check the name and the code. Invitations expire after a week"}
 	case d.countInvitationUses(code) >= i.maxUses:
-		return &comms.Error{Code: comms.CodeBadCode, Message: "this invitation has already been used" + advice}
+		return reject("this invitation has already been used")
 	}
 	return nil
 }

@@ -6,11 +6,14 @@ import (
 	"positivity-exchange/comms"
 )
 
-// privateCodeAdvice ends the rejection of a code on a private server. Clients choose their hint by it.
-const privateCodeAdvice = "; ask for a new invitation or device code"
-
 // errPrivateCode rejects a code on a private server. It is the same for all names.
-var errPrivateCode = &comms.Error{Code: comms.CodeBadCode, Message: "this code is wrong, already used or expired" + privateCodeAdvice}
+var errPrivateCode = rejectPrivateCode("this code is wrong, already used or expired")
+
+// rejectPrivateCode returns the rejection of a code on a private server.
+func rejectPrivateCode(why string) error {
+	why += "; ask for a new invitation or device code"
+	return &comms.Error{Code: comms.CodeBadCode, Reason: comms.ReasonPrivate, Message: why}
+}
 
 // screenNewKey checks a request that adds a key on a private server, before anything that depends on the name. Only
 // a user with a valid code thus learns whether a name is taken. It returns the change to make: a comms.AdmitKey with

@@ -184,7 +184,8 @@ func (d *Directory) checkRegistration(name, code string, now time.Time) error {
 	case d.isPrivate():
 		return d.errPrivate()
 	case policy.State == PolicyInvited:
-		return &comms.Error{Code: comms.CodeNameTaken, Message: "the name " + name + " is available, but registration requires an invitation: ask an existing user for a code"}
+		why := "the name " + name + " is available, but registration requires an invitation: ask an existing user for a code"
+		return &comms.Error{Code: comms.CodeNameTaken, Reason: comms.ReasonInvitation, Message: why}
 	}
 	return nil
 }

@@ -129,16 +129,18 @@ func (r Requirement) link() string {
 
 // errExpired rejects a proven key of an expired account. With CodeNameTaken, clients would erase their private rooms.
 func (r Requirement) errExpired(e *Entry) error {
-	why := "your sign-in has expired"
+	reason, why := comms.ReasonExpired, "your sign-in has expired"
 	if r.needsLink(e) {
+		reason = comms.ReasonUnlinked
 		why = "your account must be linked to single sign-on, in a browser that has used it or with a code from an operator"
 	}
-	return &comms.Error{Code: comms.CodeNameBlocked, Message: why + signon.Advice + r.link(), Retry: expiredRetry}
+	return &comms.Error{Code: comms.CodeNameBlocked, Reason: reason, Message: why + signon.Advice + r.link(), Retry: expiredRetry}
 }
 
-// errRequired rejects a client without an account's key. Clients choose their hint by the end of the message.
+// errRequired rejects a client without an account's key.
 func (r Requirement) errRequired(code string) error {
-	return &comms.Error{Code: code, Message: "this server requires single sign-on" + signon.Advice + r.link() + signon.ForDevice + " to get a device code"}
+	why := "this server requires single sign-on" + signon.Advice + r.link() + signon.ForDevice + " to get a device code"
+	return &comms.Error{Code: code, Reason: comms.ReasonSignOn, Message: why}
 }
 
 // checkNewDevice returns nil if the account e may keep a device that a change has just added.

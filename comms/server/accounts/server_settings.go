@@ -134,7 +134,6 @@ func (d *Directory) serverInfo(user string) comms.ServerInfo {
 
 // errPrivate returns the rejection of a client without a valid key or code. It is the same for all names, so that it
 // does not reveal which of them are registered. The caller holds d.mu.
-// Clients choose their hint by the end of the message.
 func (d *Directory) errPrivate() error {
 	if required := d.settings().signOn; required.IsOn() {
 		return required.errRequired(comms.CodeNameTaken)
@@ -143,7 +142,8 @@ func (d *Directory) errPrivate() error {
 	if name := d.settings().name; name != "" {
 		subject = name
 	}
-	return &comms.Error{Code: comms.CodeNameTaken, Message: subject + " is private: to log in, you need an invitation or a device code"}
+	why := subject + " is private: to log in, you need an invitation or a device code"
+	return &comms.Error{Code: comms.CodeNameTaken, Reason: comms.ReasonPrivate, Message: why}
 }
 
 // checkTeamName returns the name without surplus spaces. The error is a *comms.Error.

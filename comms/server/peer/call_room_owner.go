@@ -57,7 +57,7 @@ func (p *Pool) callOwner(ctx context.Context, owner func() string, command comms
 		if ok && !comms.Retryable(refused.Code) {
 			// Copy the error without its tag and room, which belong to this node's request to the shard and not to the
 			// caller's request.
-			return &comms.Error{Code: refused.Code, Message: refused.Message, Retry: refused.Retry}
+			return &comms.Error{Code: refused.Code, Message: refused.Message, Retry: refused.Retry, Reason: refused.Reason}
 		}
 		if _, done := response.(comms.Done); done {
 			return nil
