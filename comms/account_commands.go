@@ -1,8 +1,17 @@
 package comms
 
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/base64"
+	"slices"
+	"strings"
+	"time"
+)
+
 // ChangeName changes an account or a cluster-wide setting. Shards accept it from other nodes and from holders of the
-// cluster secret. Routers accept AddCode, RemoveKey, SetPhone, UnclaimName, LeaveName and StayName from the account's
-// owner, and the operations that reserve and block names from operators. The response is Done, Redirect or Error
+// cluster secret. Routers accept some operations from the account's owner or from operators; see PROTOCOL.md.
+// The response is Done, Redirect or Error
 // (CodeNameTaken, CodeNameBlocked, CodeBadCode).
 //
 // The meaning of Key, Code and Value depends on Do.
@@ -140,3 +149,92 @@ const (
 	SecretUse  = "use"  // nodes sign with the new secret
 	SecretDrop = "drop" // nodes reject the old secret
 )
+
+// checkChangeName validates the fields of a ChangeName.
+func checkChangeName(c ChangeName) error {
+	nameErr := CheckOwnName(c.User)
+	if c.Do == BlockName || c.Do == UnblockName {
+		// Blocking also applies to guests, so accept any username, even one that cannot be registered.
+		nameErr = cmp.Or(CheckNotReserved(c.User), CheckUserName(c.User))
+	}
+	return cmp.Or(
+		checkAccountAction(c), nameErr, checkOptionalDeviceName(c.Device),
+		CheckDescription(c.Did), CheckDescription(c.Why), checkOptionalID(c.Tag),
+	)
+}
+
+// checkAccountAction validates ChangeName.Do, and the fields whose meaning depends on it.
+func checkAccountAction(c ChangeName) error {
+	const badCode = `field "code" must be the SHA-256 hash of a device, recovery or invitation code, in base64url`
+	hash, err := base64.RawURLEncoding.DecodeString(c.Code)
+	if err != nil {
+		return errorf(CodeBadField, badCode)
+	}
+	var hashErr error
+	if len(hash) != sha256.Size {
+		hashErr = errorf(CodeBadField, badCode)
+	}
+	switch c.Do {
+	case ClaimName, AddKey, SignOutKey, UsePasskey, SignOn:
+		_, err = decodeKey(c.Key)
+	case AdmitKey:
+		_, err = decodeKey(c.Key)
+		err = cmp.Or(err, hashErr)
+	case AddCode, FirstCode, RecoverCode, Invite, InviteOperator:
+		err = hashErr
+	case AddHook, AddReader:
+		err = checkNewWebhook(c)
+	case RemoveKey:
+		if c.Device == "" {
+			err = errorf(CodeBadField, `field "device" must specify the device to remove`)
+		}
+	case BlockName:
+		if duration, _ := time.ParseDuration(c.Value); c.Value != "" && duration <= 0 { // a parse error yields 0
+			const format = "%q is not a valid block duration; use a positive duration such as 10m or 24h"
+			err = errorf(CodeBadField, format, truncateForError(c.Value))
+		}
+	case SetPhone:
+		_, err = ParsePhone(c.Value)
+	case ChangeSecret:
+		err = checkRotation(c)
+	case PinPartition:
+		room, _, _ := strings.Cut(c.Value, " ")
+		err = CheckRoomName(room)
+	case UnclaimName, UseName, LeaveName, StayName, DeleteName, AddPasskey, RequireSignOn, ExemptName,
+		SetDisplayName, SetPicture, ClearProfile, SetSubscription, NotePush, DropSubscription, CreatePushKey, ResetPushKey,
+		KeepName, UnkeepName, UnblockName, AppointName, DismissName, NoteAct, RevokeInvitation,
+		SetDoor, SetAccess, SetTeamName, FinishSetup, SetHostKey:
+	default:
+		err = errorf(CodeBadField, "unknown account action %q", truncateForError(c.Do))
+	}
+	return err
+}
+
+// checkNewWebhook validates an AddHook or AddReader.
+func checkNewWebhook(c ChangeName) error {
+	if !IsHookKey(c.Code) {
+		return errorf(CodeBadField, `field "code" is not the hash of a webhook secret (see comms.HookKey)`)
+	}
+	if err := CheckRoomName(c.Value); err != nil {
+		return err
+	}
+	people := RoomPeople(c.Value)
+	isOthersConversation := len(people) == 2 && !slices.Contains(people, c.User)
+	if len(people) == 1 || isOthersConversation {
+		return NoRoom(c.Value)
+	}
+	return nil
+}
+
+// checkRotation validates a ChangeSecret.
+func checkRotation(c ChangeName) error {
+	step, fingerprints, _ := strings.Cut(c.Value, " ")
+	isStep := step == SecretNew || step == SecretUse || step == SecretDrop
+	hasFingerprints := len(fingerprints) >= fingerprintLength && len(fingerprints) <= 2*fingerprintLength+1
+	if len(c.Code) == clusterNameLength && isStep && hasFingerprints {
+		return nil
+	}
+	const format = "invalid request to rotate the secret: it must contain the cluster name, a step (%q, %q or %q) " +
+		"and the fingerprints of the secrets"
+	return errorf(CodeBadField, format, SecretNew, SecretUse, SecretDrop)
+}

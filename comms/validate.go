@@ -2,11 +2,7 @@ package comms
 
 import (
 	"cmp"
-	"crypto/sha256"
-	"encoding/base64"
-	"slices"
 	"strings"
-	"time"
 	"unicode"
 	"unicode/utf8"
 )
@@ -243,53 +239,7 @@ func CheckCommand(c Command) error {
 		}
 		return cmp.Or(CheckRoomName(c.Room), checkFactInRoom(c.Room, Fact{c.Key, c.Value}), CheckDescription(c.Why), checkOptionalID(c.Tag))
 	case ChangeName:
-		if c.Do == ClaimName || c.Do == AddKey || c.Do == AdmitKey || c.Do == SignOutKey || c.Do == UsePasskey || c.Do == SignOn {
-			if _, err := decodeKey(c.Key); err != nil {
-				return err
-			}
-		}
-		if hash, err := base64.RawURLEncoding.DecodeString(c.Code); err != nil || (c.Do == AddCode || c.Do == FirstCode || c.Do == RecoverCode || c.Do == AdmitKey || c.Do == Invite || c.Do == InviteOperator) && len(hash) != sha256.Size {
-			return errorf(CodeBadField, "field \"code\" must be the SHA-256 hash of a device, recovery or invitation code, in base64url")
-		}
-		forBrowsers := slices.Contains([]string{SetSubscription, NotePush, DropSubscription, CreatePushKey, ResetPushKey, AddPasskey, UsePasskey}, c.Do)
-		forSignOn := slices.Contains([]string{SignOn, RequireSignOn, ExemptName}, c.Do)
-		if !forBrowsers && !forSignOn && !slices.Contains([]string{ClaimName, UnclaimName, UseName, AddKey, AddCode, FirstCode, RecoverCode, RemoveKey, KeepName, UnkeepName, BlockName, UnblockName, LeaveName, StayName, DeleteName, AppointName, DismissName, NoteAct, SetDoor, Invite, RevokeInvitation, AddHook, AddReader, SetPhone, SetDisplayName, SetPicture, ClearProfile, AdmitKey, SignOutKey, SetHostKey, ChangeSecret, PinPartition, SetAccess, SetTeamName, InviteOperator, FinishSetup}, c.Do) {
-			return errorf(CodeBadField, "unknown account action %q", truncateForError(c.Do))
-		}
-		if duration, _ := time.ParseDuration(c.Value); c.Do == BlockName && c.Value != "" && duration <= 0 { // a parse error yields 0
-			return errorf(CodeBadField, "%q is not a valid block duration; use a positive duration such as 10m or 24h", truncateForError(c.Value))
-		}
-		if step, fingerprints, _ := strings.Cut(c.Value, " "); c.Do == ChangeSecret && (len(c.Code) != clusterNameLength || len(fingerprints) < fingerprintLength || len(fingerprints) > 2*fingerprintLength+1 || !slices.Contains([]string{SecretNew, SecretUse, SecretDrop}, step)) {
-			return errorf(CodeBadField, "invalid request to rotate the secret: it must contain the cluster name, a step (%q, %q or %q) and the fingerprints of the secrets", SecretNew, SecretUse, SecretDrop)
-		}
-		if room, _, _ := strings.Cut(c.Value, " "); c.Do == PinPartition && CheckRoomName(room) != nil {
-			return CheckRoomName(room)
-		}
-		if c.Do == RemoveKey && c.Device == "" {
-			return errorf(CodeBadField, "field \"device\" must specify the device to remove")
-		}
-		if c.Do == AddHook || c.Do == AddReader {
-			if !IsHookKey(c.Code) {
-				return errorf(CodeBadField, "field \"code\" is not the hash of a webhook secret (see comms.HookKey)")
-			}
-			if err := CheckRoomName(c.Value); err != nil {
-				return err
-			}
-			if people := RoomPeople(c.Value); len(people) == 1 || len(people) == 2 && !slices.Contains(people, c.User) {
-				return NoRoom(c.Value)
-			}
-		}
-		if c.Do == SetPhone {
-			if _, err := ParsePhone(c.Value); err != nil {
-				return err
-			}
-		}
-		checkName := CheckOwnName
-		if c.Do == BlockName || c.Do == UnblockName {
-			// Blocking also applies to guests, so accept any username, even one that cannot be registered.
-			checkName = func(name string) error { return cmp.Or(CheckNotReserved(name), CheckUserName(name)) }
-		}
-		return cmp.Or(checkName(c.User), checkOptionalDeviceName(c.Device), CheckDescription(c.Did), CheckDescription(c.Why), checkOptionalID(c.Tag))
+		return checkChangeName(c)
 	case Status:
 		return c.Focus.validate()
 	case ListActs:

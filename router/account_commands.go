@@ -2,11 +2,9 @@ package router
 
 import (
 	"context"
-	"slices"
 
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/accounts"
-	"positivity-exchange/comms/server/limits"
 	"positivity-exchange/membership"
 )
 
@@ -28,42 +26,24 @@ func (r *Router) changeAccount(ctx context.Context, change comms.ChangeName) err
 	}, change)
 }
 
-// errNotAccountOwner rejects a command that only the account's owner may send.
-var errNotAccountOwner = comms.Error{Code: comms.CodeNotAllowed, Message: "only registered users can manage devices, webhooks and push notifications; register a name first"}
-
-// changeAccount handles comms.ChangeName. Users can create device codes, remove devices, and manage their own
-// webhooks, invitations, push notifications and account. Operators can also reserve and block names, and change other
-// users' webhooks.
+// changeAccount handles comms.ChangeName. The table of actions in package accounts decides who may make a change.
 func (c *conn) changeAccount(command comms.ChangeName) comms.Event {
 	c.mu.Lock()
 	user, key, hasSecret := c.user, c.key, c.hasSecret
 	c.mu.Unlock()
 	command.By = ""
-	if hasSecret && slices.Contains([]string{comms.AdmitKey, comms.SignOutKey, comms.SetHostKey, comms.CreatePushKey, comms.UsePasskey, comms.SignOn}, command.Do) {
+	if hasSecret && accounts.GatewaysMay(command.Do) {
 		if _, err := c.registerKey(command); err != nil {
 			return *comms.AsError(err)
 		}
 		return comms.Done{}
 	}
-	aboutHooks := slices.Contains([]string{comms.AddHook, comms.AddReader, comms.RemoveKey}, command.Do)
-	forOperators := accounts.OperatorsMay(command.Do) || command.Do == comms.RecoverCode || aboutHooks && key != "" && command.User != user // accounts.Directory.Change checks whose webhooks the user may change
-	switch {
-	case forOperators && !c.router.opts.Names.IsOperator(user, key):
-		return *accounts.ErrNotOperator
-	case forOperators:
-		command.By = user
-	case (command.Do == comms.Invite || command.Do == comms.RevokeInvitation) && key != "" && command.User == user:
-	case (command.Do == comms.SetSubscription || command.Do == comms.AddPasskey) && key != "" && command.User == user:
-	case key == "" || command.User != user || !aboutHooks && !slices.Contains([]string{comms.AddCode, comms.SetPhone, comms.SetDisplayName, comms.SetPicture, comms.UnclaimName, comms.LeaveName, comms.StayName}, command.Do):
-		return errNotAccountOwner
+	var err error
+	if command.By, err = c.router.opts.Names.Authorize(command, user, key); err != nil {
+		return *comms.AsError(err)
 	}
-	quotas := map[string]limits.Quota{
-		comms.AddCode: limits.DeviceCodeQuota, comms.AddPasskey: limits.DeviceCodeQuota,
-		comms.SetPhone: limits.PushQuota, comms.SetSubscription: limits.PushQuota,
-	}
-	unsubscribes := command.Do == comms.SetSubscription && command.Value == ""
-	if made, counts := quotas[command.Do]; counts && !unsubscribes {
-		if err := c.router.limiter.TakeQuota(made, c.userAddr); err != nil {
+	if quota, counts := accounts.QuotaOf(command); counts {
+		if err := c.router.limiter.TakeQuota(quota, c.userAddr); err != nil {
 			return *comms.AsError(err)
 		}
 	}
@@ -99,7 +79,7 @@ func (c *conn) listDevices(command comms.ListDevices) comms.Event {
 		}
 		return list
 	case !names.IsOperator(user, key):
-		return errNotAccountOwner
+		return *accounts.ErrNotOwner
 	case !names.IsWebhookAccount(command.User):
 		return *accounts.ErrNeedsSecret
 	}

@@ -3,8 +3,6 @@ package shard
 import (
 	"context"
 	"errors"
-	"fmt"
-	"strings"
 	"time"
 
 	"positivity-exchange/comms"
@@ -103,7 +101,7 @@ func isAboutInvitation(c comms.ChangeName) bool {
 // auditEntry returns the audit entry for an account change. Its By field is empty unless an operator makes the
 // change. It returns an error if the session may not change accounts.
 func (s *session) auditEntry(c comms.ChangeName) (act comms.Act, err error) {
-	act = comms.Act{By: c.By, Did: c.Do + " " + c.User, Why: c.Why}
+	act = comms.Act{By: c.By, Did: accounts.AuditText(c), Why: c.Why}
 	switch {
 	case s.role == comms.AsClient, s.role == comms.AsOperator && (c.By != "" || c.Do == comms.NoteAct):
 		return act, room.NotAllowed("only cluster nodes and operators can change accounts")
@@ -112,39 +110,11 @@ func (s *session) auditEntry(c comms.ChangeName) (act comms.Act, err error) {
 	case c.Do == comms.NoteAct:
 		act.By, act.Device, act.Did = c.User, c.Device, c.Did
 	}
-	switch c.Do {
-	case comms.SetDoor:
-		door, _ := accounts.ParsePolicy(c.Value)
-		if act.Did = "set the door to " + door.State; door.For != 0 {
-			act.Did += " for " + comms.InWords(door.For)
-		}
-	case comms.ChangeSecret:
-		step, _, _ := strings.Cut(c.Value, " ")
-		act.Did = map[string]string{
-			comms.SecretNew: "made a new secret", comms.SecretUse: "had the new secret take the place of the former one", comms.SecretDrop: "gave the former secret up",
-		}[step]
+	switch c.Do { // Package accounts cannot import what these two texts need.
 	case comms.PinPartition:
 		act.Did = describePin(requestedPin(c))
-	case comms.SetAccess, comms.SetTeamName, comms.InviteOperator, comms.FinishSetup:
-		act.Did = describeSettings(c)
-	case comms.RequireSignOn, comms.ExemptName:
-		act.Did = describeSignOnSetting(c)
-	case comms.ResetPushKey:
-		act.Did = "replaced the Web Push key"
-	case comms.Invite:
-		act.Did = fmt.Sprintf("invited %d new people", c.Places)
-	case comms.RevokeInvitation:
-		act.Did = "revoked invitation " + accounts.RevokedID(c)
-	case comms.ClearProfile:
-		act.Did = "cleared the profile of " + c.User
-	case comms.FirstCode:
-		act.Did = "created a login code for " + c.User
 	case comms.RemoveKey:
 		act.Did = roomlog.DeviceRemovedText(c.Device, c.User)
-	case comms.AddHook:
-		act.Did = "let a tool speak as " + c.User + describeRoom(c.Value)
-	case comms.AddReader:
-		act.Did = "let a tool read as " + c.User + describeRoom(c.Value)
 	}
 	return act, nil
 }

@@ -6,20 +6,12 @@ import (
 	"time"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/server/accounts"
 )
-
-// describeRoom names a room for the audit log. It hides the names of private rooms, because readers of the audit log
-// must not learn who talks to whom.
-func describeRoom(room string) string {
-	if comms.IsPrivate(room) {
-		return " in a private room"
-	}
-	return " in #" + room
-}
 
 // describeAction returns the audit log's description of a command; see comms.Act.
 func describeAction(c comms.SetFact) string {
-	where := describeRoom(c.Room)
+	where := accounts.DescribeRoom(c.Room)
 	if _, reacts := (comms.Fact{Key: c.Key}).Reaction(); reacts {
 		return "changed reactions" + where
 	}

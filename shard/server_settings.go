@@ -50,25 +50,3 @@ func (s *Server) requireVersion(ctx context.Context, version int, failure string
 	}
 	return nil
 }
-
-// describeSettings returns the audit log's description of a change to the server's settings.
-func describeSettings(c comms.ChangeName) string {
-	switch {
-	case c.Do == comms.InviteOperator:
-		return "created a setup link"
-	case c.Do == comms.FinishSetup:
-		access, name, _ := strings.Cut(c.Value, " ")
-		return strings.TrimSpace("set up the " + access + " server " + name)
-	case c.Do == comms.SetTeamName && strings.TrimSpace(c.Value) == "":
-		return "removed the team's name"
-	case c.Do == comms.SetTeamName:
-		return "named the team " + c.Value
-	}
-	return strings.NewReplacer(
-		accounts.AccessPrivate, "made the server private",
-		accounts.AccessPublic, "made the server public",
-		accounts.RecoveryOperators, "allowed operators to recover accounts",
-		accounts.RecoveryOff, "stopped operators from recovering accounts",
-		" ", " and ",
-	).Replace(c.Value)
-}

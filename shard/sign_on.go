@@ -17,20 +17,6 @@ func (s *Server) prepareRequirement(ctx context.Context, c comms.ChangeName) err
 	return s.requireVersion5(ctx, c.User, true)
 }
 
-// describeSignOnSetting returns the audit log's description of a comms.RequireSignOn or comms.ExemptName.
-func describeSignOnSetting(c comms.ChangeName) string {
-	switch isOff := c.Value == accounts.SignOnOff; {
-	case c.Do == comms.ExemptName && isOff:
-		return "ended the exemption of " + c.User + " from single sign-on"
-	case c.Do == comms.ExemptName:
-		return "exempted " + c.User + " from single sign-on"
-	case isOff:
-		return "made single sign-on optional"
-	}
-	required, _ := accounts.ParseRequirement(c.Value) // An invalid value is rejected before it is stored.
-	return "required single sign-on every " + required.MaxAge.String()
-}
-
 // auditSignOn returns the audit entry for a valid comms.SignOn. It is zero unless the sign-in changes the user's role.
 func auditSignOn(known *accounts.Directory, c comms.ChangeName) comms.Act {
 	id, _ := signon.Parse(c.Value)

@@ -44,6 +44,14 @@ func protocolActions(t *testing.T) (actions []string) {
 	return slices.Compact(actions)
 }
 
+func TestEachAccountActionHasARow(t *testing.T) {
+	for _, do := range protocolActions(t) {
+		if !accounts.IsAction(do) {
+			t.Errorf("the action %q has no row in comms/server/accounts/actions.go", do)
+		}
+	}
+}
+
 // deviceKey returns the same private key for the same name.
 func deviceKey(name string) ed25519.PrivateKey {
 	seed := sha256.Sum256([]byte(name))

@@ -24,11 +24,15 @@ func (e *Entry) requestDeletion(c comms.ChangeName, now time.Time) error {
 
 // delete reduces the entry to a tombstone that retires the name. Older versions see it as blocked. If the user's
 // invitation is still live, the entry keeps counting as one of its uses; otherwise the code would work again.
-func (e *Entry) delete(invitationIsLive bool) {
-	if !invitationIsLive {
+func (d *Directory) delete(e *Entry, c comms.ChangeName, now time.Time) error {
+	if !e.Claimed {
+		return &comms.Error{Code: comms.CodeBadField, Message: "no account is registered as " + c.User}
+	}
+	if !d.isInvitationLive(d.invitations[e.invitationHash], now) {
 		e.invitationHash = ""
 	}
 	*e = Entry{Name: e.Name, Since: e.Since, Claimed: true, Blocked: true, Deleted: true, invitationHash: e.invitationHash, spentInvitations: e.spentInvitations}
+	return nil
 }
 
 // IsDeleted reports whether the account was deleted.

@@ -91,6 +91,14 @@ func (e *Entry) changeDevices(c comms.ChangeName, now time.Time) error {
 	return nil
 }
 
+// signOut applies comms.SignOutKey.
+func (e *Entry) signOut(c comms.ChangeName, _ time.Time) error {
+	if i := e.deviceIndex(c.Key); i >= 0 { // A retry after a lost response finds no key.
+		return e.removeDevice(e.Devices[i].Name, "")
+	}
+	return nil
+}
+
 // addDevice adds a device and marks the name as registered. If the device already exists with a default name, it is
 // renamed.
 func (e *Entry) addDevice(key, name string, now time.Time) {

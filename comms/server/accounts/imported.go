@@ -59,11 +59,11 @@ func (e *Entry) checkFirstCode(required Requirement) error {
 }
 
 // setFirstCode applies comms.FirstCode. The error is a *comms.Error.
-func (e *Entry) setFirstCode(hash string, required Requirement, now time.Time) error {
-	if err := e.checkFirstCode(required); err != nil {
+func (d *Directory) setFirstCode(e *Entry, c comms.ChangeName, now time.Time) error {
+	if err := e.checkFirstCode(d.settings().signOn); err != nil {
 		return err
 	}
-	e.codeHash, e.codeExpires = hash, now.Add(firstCodeLifetime)
+	e.codeHash, e.codeExpires = c.Code, now.Add(firstCodeLifetime)
 	return nil
 }
 

@@ -238,7 +238,7 @@ func (d *Directory) Invitations(author string, now time.Time) []comms.Invitation
 
 // revokeInvitation validates a request to revoke an invitation, and returns the record to store for it. A request
 // without a key comes from an operator.
-func (d *Directory) revokeInvitation(c comms.ChangeName) (fact comms.Fact, err error) {
+func (d *Directory) revokeInvitation(c comms.ChangeName, _ time.Time) (fact comms.Fact, err error) {
 	isOperator := c.Key == "" || d.isOperator(c.User, c.Key)
 	if e := d.byFoldedName[Fold(c.User)]; !isOperator && (e.Name != c.User || e.deviceIndex(c.Key) < 0 || e.isBlocked()) {
 		return fact, e.rejectionError(c.User)

@@ -3,6 +3,7 @@ package accounts
 import (
 	"maps"
 	"slices"
+	"time"
 
 	"positivity-exchange/comms"
 )
@@ -34,25 +35,18 @@ func (d *Directory) Operators(limit int) (names []string) {
 	return names[:min(limit, len(names))]
 }
 
-// OperatorsMay reports whether the operator role, without the cluster secret, permits a comms.ChangeName operation on
-// other users' names.
-func OperatorsMay(do string) bool {
-	return slices.Contains([]string{comms.KeepName, comms.UnkeepName, comms.BlockName, comms.UnblockName, comms.SetDoor, comms.ClearProfile, comms.SetTeamName, comms.FinishSetup}, do)
+// grantRole applies comms.AppointName.
+func (e *Entry) grantRole(comms.ChangeName, time.Time) error {
+	if len(e.Devices) == 0 {
+		why := "the name " + e.Name + " is not registered: only a registered user can become an operator"
+		return &comms.Error{Code: comms.CodeBadField, Message: why}
+	}
+	e.Operator, e.provisional = true, false
+	return nil
 }
 
-// checkOperator returns nil if the operator c.By may make the change without the cluster secret.
-func (d *Directory) checkOperator(c comms.ChangeName, e *Entry) error {
-	managesWebhooks := slices.Contains([]string{comms.AddHook, comms.AddReader, comms.RemoveKey}, c.Do)
-	switch {
-	case !d.isOperator(c.By, c.Key):
-		return ErrNotOperator
-	case OperatorsMay(c.Do) && (!e.Operator || c.User == c.By):
-		// An operator may not act on another operator's account, so that a rogue operator cannot block the others.
-		return nil
-	case c.Do == comms.RecoverCode: // recoverByOperator makes further checks.
-		return nil
-	case managesWebhooks && (e.WebhookOnly || e.isAvailable()): // An operator must not be able to post as another user.
-		return nil
-	}
-	return ErrNeedsSecret
+// revokeRole applies comms.DismissName.
+func (e *Entry) revokeRole(comms.ChangeName, time.Time) error {
+	e.Operator = false
+	return nil
 }

@@ -3,6 +3,7 @@ package accounts
 import (
 	"slices"
 	"strings"
+	"time"
 	"unicode"
 
 	"positivity-exchange/comms"
@@ -60,7 +61,7 @@ func (d *Directory) indexPushTarget(e *Entry) {
 }
 
 // setPushTarget sets or removes the account's push notification target. The error is a *comms.Error.
-func (e *Entry) setPushTarget(c comms.ChangeName) (err error) {
+func (e *Entry) setPushTarget(c comms.ChangeName, _ time.Time) (err error) {
 	if e.isBlocked() || c.Key == "" || e.deviceIndex(c.Key) < 0 {
 		return e.rejectionError(c.User)
 	}

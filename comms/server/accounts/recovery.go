@@ -29,10 +29,12 @@ var ErrRecentlyRecovered = &comms.Error{
 	Message: "an operator recovered this account within the last 30 days, so exporting its data requires the cluster secret",
 }
 
-// recoverByOperator revokes all access to the account, sets the recovery code, and marks the entry. The caller has
-// checked that c.By is an operator.
-func (d *Directory) recoverByOperator(e *Entry, c comms.ChangeName, now time.Time) error {
+// recoverAccount revokes all access to the account, and sets the recovery code. If the operator c.By asks for that, it
+// also marks the entry.
+func (d *Directory) recoverAccount(e *Entry, c comms.ChangeName, now time.Time) error {
 	switch {
+	case c.By == "":
+		return e.changeDevices(c, now)
 	case e.Operator:
 		return notAllowed("recovering an operator's account requires the cluster secret")
 	case d.settings().signOn.IsOn():

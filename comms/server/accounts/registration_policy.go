@@ -80,8 +80,8 @@ func ParsePolicy(text string) (policy Policy, ok bool) {
 }
 
 // changePolicy parses a new registration policy and returns the record to store for it.
-func changePolicy(value string, now time.Time) (fact comms.Fact, err error) {
-	policy, ok := ParsePolicy(value)
+func (*Directory) changePolicy(c comms.ChangeName, now time.Time) (fact comms.Fact, err error) {
+	policy, ok := ParsePolicy(c.Value)
 	if !ok {
 		return fact, &comms.Error{Code: comms.CodeBadField, Message: "invalid registration policy; see px registration --help"}
 	}

@@ -190,8 +190,8 @@ func (d *Directory) noteDeadline(e *Entry) {
 }
 
 // requireSignOn returns the record for a comms.RequireSignOn. The same record makes the server private.
-func (d *Directory) requireSignOn(value string, now time.Time) (fact comms.Fact, err error) {
-	r, err := ParseRequirement(value)
+func (d *Directory) requireSignOn(c comms.ChangeName, now time.Time) (fact comms.Fact, err error) {
+	r, err := ParseRequirement(c.Value)
 	s := d.settings()
 	if r.IsOn() {
 		s.access, r.Since = AccessPrivate, cmp.Or(s.signOn.Since, now.UnixMilli())
@@ -205,16 +205,16 @@ func (d *Directory) requireSignOn(value string, now time.Time) (fact comms.Fact,
 
 // exempt applies comms.ExemptName. It registers an available name without a registration time, so that the
 // restrictions for new accounts do not apply. The error is a *comms.Error.
-func (e *Entry) exempt(value string) error {
+func (e *Entry) exempt(c comms.ChangeName, _ time.Time) error {
 	switch {
 	case e.Claimed:
-	case value == SignOnOff:
+	case c.Value == SignOnOff:
 		return &comms.Error{Code: comms.CodeBadField, Message: "no account is registered as " + e.Name}
 	case !e.isAvailable():
 		return e.rejectionError(e.Name)
 	case CheckNewName(e.Name) != nil:
 		return CheckNewName(e.Name)
 	}
-	e.Claimed, e.provisional, e.SignOnExempt = true, false, value != SignOnOff
+	e.Claimed, e.provisional, e.SignOnExempt = true, false, c.Value != SignOnOff
 	return nil
 }

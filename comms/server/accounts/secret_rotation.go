@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+	"time"
 
 	"positivity-exchange/comms"
 )
@@ -42,11 +43,11 @@ func (d *Directory) HasMissedSecret(secrets string) bool {
 }
 
 // rotateSecret returns the record to store for a step of secret rotation, or the zero value if nothing changes.
-func (d *Directory) rotateSecret(c comms.ChangeName) (fact comms.Fact) {
+func (d *Directory) rotateSecret(c comms.ChangeName, _ time.Time) (fact comms.Fact, err error) {
 	_, secrets, _ := strings.Cut(c.Value, " ")
 	value := cmp.Or(d.clusterLocked(secrets), c.Code) + " " + c.Value
 	if value != d.lastRotation {
 		fact = comms.Fact{Key: clusterKey, Value: value}
 	}
-	return fact
+	return fact, nil
 }

@@ -159,7 +159,7 @@ func checkTeamName(name string) (string, error) {
 }
 
 // changeSettings validates a comms.SetAccess, SetTeamName or FinishSetup, and returns the record to store for it.
-func (d *Directory) changeSettings(c comms.ChangeName) (fact comms.Fact, err error) {
+func (d *Directory) changeSettings(c comms.ChangeName, _ time.Time) (fact comms.Fact, err error) {
 	s := d.settings()
 	access, name := "", s.name
 	switch c.Do {

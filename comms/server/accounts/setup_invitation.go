@@ -70,11 +70,11 @@ func (d *Directory) checkSetup() error {
 }
 
 // inviteOperator returns the record that replaces the setup invitation.
-func (d *Directory) inviteOperator(codeHash string, now time.Time) (comms.Fact, error) {
+func (d *Directory) inviteOperator(c comms.ChangeName, now time.Time) (comms.Fact, error) {
 	if err := d.checkSetup(); err != nil {
 		return comms.Fact{}, err
 	}
-	return setupInvitation{codeHash: codeHash, expires: now.Add(setupLifetime)}.fact(), nil
+	return setupInvitation{codeHash: c.Code, expires: now.Add(setupLifetime)}.fact(), nil
 }
 
 // isSetupCode reports whether a code hash is that of the setup invitation.

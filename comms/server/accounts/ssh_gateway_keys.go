@@ -2,6 +2,7 @@ package accounts
 
 import (
 	"slices"
+	"time"
 
 	"positivity-exchange/comms"
 )
@@ -48,7 +49,7 @@ func (d *Directory) UsersOfKey(key string) (users []string, err error) {
 }
 
 // changeHostKey returns the record that stores a new SSH host key. It fails if another gateway changed the key first.
-func (d *Directory) changeHostKey(c comms.ChangeName) (fact comms.Fact, err error) {
+func (d *Directory) changeHostKey(c comms.ChangeName, _ time.Time) (fact comms.Fact, err error) {
 	switch {
 	case c.Value == d.sshHostKey: // A retry after a lost response.
 		return fact, nil

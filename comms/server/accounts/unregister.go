@@ -20,10 +20,10 @@ func (d *Directory) InUse(name string) bool {
 	return e.Name == name && e.Claimed && !e.provisional
 }
 
-// makePermanent makes the registration permanent. The key is the one with which the owner logged in, or "" if another
+// makePermanent makes the registration permanent. c.Key is the one with which the owner logged in, or "" if another
 // user's action involves the owner. The error is a *comms.Error.
-func (e *Entry) makePermanent(key string) error {
-	switch {
+func (e *Entry) makePermanent(c comms.ChangeName, _ time.Time) error {
+	switch key := c.Key; {
 	case !e.Claimed && key != "":
 		return &comms.Error{Code: comms.CodeNotAllowed, Message: "the name " + e.Name + " was unregistered and no longer belongs to you"}
 	case key != "" && e.deviceIndex(key) < 0 && !e.hasWebhook(key):
@@ -33,15 +33,15 @@ func (e *Entry) makePermanent(key string) error {
 	return nil
 }
 
-// unregister releases the name, provided that a later owner would inherit nothing. The key is the one with which the
+// unregister releases the name, provided that a later owner would inherit nothing. c.Key is the one with which the
 // owner logged in. On a private server the invitation stays used, or its holder could read without leaving an account
 // behind. The error is a *comms.Error.
-func (e *Entry) unregister(key string, now time.Time, private bool) error {
+func (d *Directory) unregister(e *Entry, c comms.ChangeName, now time.Time) error {
 	why := ""
 	switch {
 	case e.isAvailable(): // A retry after a lost response.
 		return nil
-	case e.isBlocked() || e.deviceIndex(key) < 0:
+	case e.isBlocked() || e.deviceIndex(c.Key) < 0:
 		return e.rejectionError(e.Name)
 	case !e.provisional:
 		why = "it has messages or other activity, a role, a private room or an invitation"
@@ -51,7 +51,7 @@ func (e *Entry) unregister(key string, now time.Time, private bool) error {
 		why = "it was registered more than an hour ago"
 	default:
 		spent := e.spentInvitations
-		if private {
+		if d.isPrivate() {
 			spent = e.usedInvitations()
 		}
 		*e = Entry{Name: e.Name, Keyless: e.Keyless, spentInvitations: spent}

@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"net/url"
 	"strings"
+	"time"
 
 	"positivity-exchange/comms"
 )
@@ -155,7 +156,7 @@ func (d *Directory) PushKey() PushKey {
 }
 
 // changePushKey returns the record that stores a new key, unless there is one and c does not ask to replace it.
-func (d *Directory) changePushKey(c comms.ChangeName) (comms.Fact, error) {
+func (d *Directory) changePushKey(c comms.ChangeName, _ time.Time) (comms.Fact, error) {
 	if c.Do == comms.CreatePushKey && d.pushKey.Private != nil {
 		return comms.Fact{}, nil
 	}
@@ -196,7 +197,7 @@ func (d *Directory) Subscriptions(name, key string) (all []*Subscription) {
 }
 
 // subscribe sets or removes the subscription of the device c.Key. The error is a *comms.Error.
-func (d *Directory) subscribe(e *Entry, c comms.ChangeName) error {
+func (d *Directory) subscribe(e *Entry, c comms.ChangeName, _ time.Time) error {
 	i := e.deviceIndex(c.Key)
 	if e.isBlocked() || i < 0 {
 		return e.rejectionError(c.User)
@@ -230,7 +231,7 @@ func (d *Directory) subscribe(e *Entry, c comms.ChangeName) error {
 }
 
 // notePush applies comms.NotePush or comms.DropSubscription. It ignores a subscription that has been replaced.
-func (e *Entry) notePush(c comms.ChangeName) {
+func (e *Entry) notePush(c comms.ChangeName, _ time.Time) error {
 	for i, device := range e.Devices {
 		switch {
 		case device.subscription == nil || device.subscription.ID() != c.Code:
@@ -242,4 +243,5 @@ func (e *Entry) notePush(c comms.ChangeName) {
 			e.Devices[i].subscription = &changed
 		}
 	}
+	return nil
 }

@@ -97,6 +97,9 @@ func (e *Entry) hasWebhook(key string) bool {
 // addWebhook adds a webhook to the account. An operator may use an unregistered name, which becomes a webhook-only
 // account. The error is a *comms.Error.
 func (e *Entry) addWebhook(c comms.ChangeName, now time.Time) error {
+	if err := e.checkRegistrable(); err != nil {
+		return err
+	}
 	switch {
 	case e.hasWebhook(c.Code): // A retry after a lost response.
 		return nil
