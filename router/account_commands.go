@@ -8,8 +8,34 @@ import (
 	"positivity-exchange/membership"
 )
 
-// refreshAccounts brings the account directory up to date.
+// refreshAccounts brings the account directory up to date. Concurrent callers share one read.
 func (r *Router) refreshAccounts(ctx context.Context) {
+	if r.opts.ReadNames == nil {
+		return
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer context.AfterFunc(r.ctx, cancel)() // The refresher stops with the router.
+	r.accountsRefresher.await(ctx)
+}
+
+// recheck runs a check that depends on the cached accounts or settings. If the check fails, recheck refreshes them and
+// runs it again, so that a grant holds as soon as it is stored. A guest, whose key is "", waits only briefly, because
+// px status must get its rejection even if storage hangs.
+func (r *Router) recheck(ctx context.Context, key string, check func() error) error {
+	if err := check(); err == nil || r.opts.ReadNames == nil {
+		return err
+	}
+	if key == "" {
+		r.accountsRefresher.awaitBriefly(ctx)
+	} else {
+		r.refreshAccounts(ctx)
+	}
+	return check()
+}
+
+// readAccounts reads account changes from storage. Only accountsRefresher calls it.
+func (r *Router) readAccounts(ctx context.Context) {
 	if r.opts.ReadNames == nil {
 		return
 	}
@@ -38,8 +64,11 @@ func (c *conn) changeAccount(command comms.ChangeName) comms.Event {
 		}
 		return comms.Done{}
 	}
-	var err error
-	if command.By, err = c.router.opts.Names.Authorize(command, user, key); err != nil {
+	err := c.router.recheck(c.ctx, key, func() (err error) {
+		command.By, err = c.router.opts.Names.Authorize(command, user, key)
+		return err
+	})
+	if err != nil {
 		return *comms.AsError(err)
 	}
 	if quota, counts := accounts.QuotaOf(command); counts {

@@ -7,7 +7,7 @@ import (
 
 // listAudit returns a page of the audit log. It requires an operator.
 func (c *conn) listAudit(command comms.ListActs) comms.Event {
-	if !c.isOperator() || c.router.opts.ReadAudit == nil {
+	if c.requireOperator() != nil || c.router.opts.ReadAudit == nil {
 		return *accounts.ErrNotOperator
 	}
 	acts, err := c.router.opts.ReadAudit(c.ctx, command.Before, command.Limit)

@@ -54,10 +54,11 @@ func (c *conn) handle(command comms.Command, tag string) {
 // While registration is closed, a guest without a name can log in to read the cluster's status, but cannot enter a
 // room. Clients treat a shard's rejection as temporary, so only the router can stop them from retrying.
 func (c *conn) closeIfLoginDenied() bool {
-	c.mu.Lock()
-	exempt, err := !c.helloDone || c.isRelay || c.hasSecret, c.router.opts.Names.CheckLogin(c.user, c.key)
-	c.mu.Unlock()
-	if exempt || err == nil || comms.Retryable(comms.AsError(err).Code) {
+	if !c.helloDone || c.isRelay || c.hasSecret {
+		return false
+	}
+	err := c.router.recheck(c.ctx, c.key, func() error { return c.router.opts.Names.CheckLogin(c.user, c.key) })
+	if err == nil || comms.Retryable(comms.AsError(err).Code) {
 		return false
 	}
 	c.out.Close(comms.AppendEvent(nil, comms.Goodbye{Reason: comms.AsError(err).Code}), goodbyeTimeout)

@@ -59,13 +59,12 @@ func (c *conn) hello(command comms.Hello, tag string) {
 	}
 	if err == nil {
 		claims := command.Claim && !proxied
-		if err = c.setIdentity(command.User, key); err != nil && (key != "" || claims) {
-			c.router.refreshAccounts(c.ctx) // the key may just have been added to the account
+		err = c.router.recheck(c.ctx, cmp.Or(key, command.Key), func() error {
 			if proven, _ := c.router.opts.Names.Check(command.User, command.Key); claims && proven {
 				key = command.Key // the registration succeeded, but its response may have been lost
 			}
-			err = c.setIdentity(command.User, key)
-		}
+			return c.setIdentity(command.User, key)
+		})
 	}
 	if err != nil {
 		refused := *comms.AsError(err)
@@ -128,6 +127,16 @@ func (c *conn) operatorHello(hello comms.Hello, tag string) {
 	c.welcome(comms.Welcome{Version: comms.Version, Session: comms.NewSessionID(), User: hello.User, Name: c.router.opts.Name, Boot: c.router.opts.Boot}, tag)
 }
 
+// requireOperator returns accounts.ErrNotOperator unless isOperator holds for the stored accounts.
+func (c *conn) requireOperator() error {
+	return c.router.recheck(c.ctx, c.key, func() error {
+		if !c.isOperator() {
+			return accounts.ErrNotOperator
+		}
+		return nil
+	})
+}
+
 // isOperator reports whether the client has the cluster secret or an account with the operator role.
 func (c *conn) isOperator() bool {
 	c.mu.Lock()
@@ -152,6 +161,11 @@ func (c *conn) authenticate(h comms.Hello) (key string, err error) {
 	if !proven && h.Key != "" && (!h.Claim || h.Code != "") {
 		c.router.refreshAccounts(c.ctx) // the name may just have been registered through another router
 		proven, err = names.Check(h.User, h.Key)
+	} else if err != nil {
+		err = c.router.recheck(c.ctx, h.Key, func() (err error) {
+			proven, err = names.Check(h.User, h.Key)
+			return err
+		})
 	}
 	change := comms.ChangeName{User: h.User, Do: comms.ClaimName, Key: h.Key, Device: h.Device}
 	switch claims := h.Key != "" && h.Claim; {

@@ -12,7 +12,7 @@ func (c *conn) listPeople(command comms.ListPeople) comms.Event {
 	if !c.helloDone {
 		return comms.Error{Code: comms.CodeHelloFirst, Message: "send hello first to log in; only logged-in users can look up accounts"}
 	}
-	if len(command.Users) == 1 || c.isOperator() {
+	if len(command.Users) <= 1 || c.isOperator() {
 		c.router.refreshAccounts(c.ctx) // the user may have changed the account just now
 	}
 	isOperator := c.isOperator()

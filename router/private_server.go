@@ -17,7 +17,7 @@ func (c *conn) rejectStranger(command comms.Command, tag string) bool {
 	case comms.Hello, comms.Ping, comms.Pong, comms.Quit:
 		return false
 	}
-	err := c.router.checkGuest(c.user)
+	err := c.router.recheck(c.ctx, "", func() error { return c.router.checkGuest(c.user) })
 	if err == nil {
 		return false
 	}

@@ -74,7 +74,7 @@ func (c *conn) recordLogin(user, key string) {
 
 // listLogins returns this router's recent logins. It requires an operator.
 func (c *conn) listLogins(command comms.ListArrivals) comms.Event {
-	if !c.isOperator() {
+	if c.requireOperator() != nil {
 		return *accounts.ErrNotOperator
 	}
 	return comms.ArrivalList{Arrivals: c.router.logins.list(command)}

@@ -175,7 +175,7 @@ func (r *Router) Run(ctx context.Context) error {
 	r.wg.Go(func() { r.watchFailover(r.ctx) })
 	r.wg.Go(func() { r.watchAccounts(r.ctx) })
 	r.wg.Go(func() { r.fileSpaceRefresher.serve(r.ctx, r.measureFileSpace) })
-	r.wg.Go(func() { r.accountsRefresher.serve(r.ctx, r.refreshAccounts) })
+	r.wg.Go(func() { r.accountsRefresher.serve(r.ctx, r.readAccounts) })
 	return tlsconn.Serve(ctx, r.opts.Listener, r.logger, func(nc net.Conn) {
 		if r.limiter.Accept(nc, r.preLogin, r.opts.TLS != nil, r.logger) {
 			r.wg.Go(func() { r.serve(nc, false) })

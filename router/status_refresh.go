@@ -5,32 +5,56 @@ import (
 	"time"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/resources/ctxtime"
 )
 
-// refreshWait is how long a status report waits for a read from storage before it uses the previous result.
-const refreshWait = 250 * time.Millisecond
+const (
+	// refreshWait is how long a status report or a guest waits for a read from storage. After that, the previous result
+	// applies.
+	refreshWait = 250 * time.Millisecond
+	// refreshPause is the time between two reads of a refresher, which limits the load that strangers can cause.
+	refreshPause = 10 * time.Millisecond
+)
 
-// refresher reads from storage for status reports. It has its own goroutine because a hung disk cannot be interrupted,
-// and must not hang the report that would show the fault. Each request is a channel that is closed after the read.
+// refresher shares reads from storage among requests. It has its own goroutine because a hung disk cannot be
+// interrupted, and must not hang the report that would show the fault. Each request is a channel that is closed after
+// a read that began later.
 type refresher chan chan struct{}
 
-// serve calls read for each request, until ctx ends.
+// serve calls read once for all waiting requests, until ctx ends.
 func (f refresher) serve(ctx context.Context, read func(context.Context)) {
 	for {
+		var waiting []chan struct{}
 		select {
 		case <-ctx.Done():
 			return
 		case done := <-f:
-			read(ctx)
+			waiting = append(f.takeWaiting(), done)
+		}
+		read(ctx)
+		for _, done := range waiting {
 			close(done)
+		}
+		if ctxtime.Sleep(ctx, refreshPause) != nil {
+			return
 		}
 	}
 }
 
-// await requests a read, and waits for it for at most refreshWait.
+// takeWaiting receives the requests that are already waiting.
+func (f refresher) takeWaiting() (waiting []chan struct{}) {
+	for {
+		select {
+		case done := <-f:
+			waiting = append(waiting, done)
+		default:
+			return waiting
+		}
+	}
+}
+
+// await requests a read, and waits for it until ctx ends.
 func (f refresher) await(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, refreshWait)
-	defer cancel()
 	done := make(chan struct{})
 	select {
 	case f <- done:
@@ -40,6 +64,13 @@ func (f refresher) await(ctx context.Context) {
 	case <-done:
 	case <-ctx.Done():
 	}
+}
+
+// awaitBriefly is like await, but waits for at most refreshWait.
+func (f refresher) awaitBriefly(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, refreshWait)
+	defer cancel()
+	f.await(ctx)
 }
 
 // measureFileSpace measures the file store, unless the last measurement is recent.
@@ -54,6 +85,6 @@ func (r *Router) addFileSpace(ctx context.Context, report *comms.StatusReport) {
 	if r.opts.Files.Store == nil {
 		return
 	}
-	r.fileSpaceRefresher.await(ctx)
+	r.fileSpaceRefresher.awaitBriefly(ctx)
 	report.FileBytes, report.FileSpace = r.uploads.used(), r.opts.Files.Space
 }

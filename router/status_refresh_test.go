@@ -27,7 +27,7 @@ func TestStatusHasTheStoredPolicyUnlessStorageHangs(t *testing.T) {
 				r.opts.Names.Apply(comms.Position{Seq: 1, Epoch: 1}, stored, true)
 				return nil
 			}
-			r.wg.Go(func() { r.accountsRefresher.serve(r.ctx, r.refreshAccounts) })
+			r.wg.Go(func() { r.accountsRefresher.serve(r.ctx, r.readAccounts) })
 			c := &conn{router: r, ctx: r.ctx}
 			if got := c.status(comms.Status{}).(comms.StatusReport).Door; got != want {
 				t.Errorf("with a read of %s: got the policy %q, want %q", readTime, got, want)

@@ -14,10 +14,10 @@ import (
 // top displays, requires an operator, and also returns live activity.
 func (c *conn) status(command comms.Status) comms.Event {
 	if command.Focus == nil {
-		c.router.accountsRefresher.await(c.ctx) // The client may have changed the registration policy or a pin just now.
+		c.router.accountsRefresher.awaitBriefly(c.ctx) // The client may have changed the registration policy or a pin just now.
 		return c.router.Status(c.ctx)
 	}
-	if !c.isOperator() {
+	if c.requireOperator() != nil {
 		return *accounts.ErrNotOperator
 	}
 	r, focus := c.router, *command.Focus
