@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/registration"
 )
 
 // Policy is a registration policy.
@@ -21,27 +21,29 @@ type Policy struct {
 
 // Effect describes who can join and who can post under the policy.
 func (p Policy) Effect(private bool) string {
-	newAccounts := "Accounts younger than " + comms.InWords(cmp.Or(p.MinAge, 24*time.Hour))
+	newAccounts := "Accounts younger than " + comms.InWords(cmp.Or(p.MinAge, registration.DefaultMinAge))
 	switch {
-	case p.Name == "known":
+	case p.Name == registration.Known:
 		return newAccounts + " can read but cannot post, including those that have already joined"
-	case p.Name == "closed" && private:
+	case p.Name == closedPolicy && private:
 		return "Nobody can join, even with an invitation. Members can still post"
-	case p.Name == "closed":
+	case p.Name == closedPolicy:
 		return "Nobody can join, even with an invitation. " + newAccounts + " cannot post"
 	case private:
 		return "Invited users can join and post"
-	case p.Name == "invited":
+	case p.Name == registration.Invited:
 		return "Only invited users can register. Guests can still read. " + newAccounts + " can post only if invited"
 	}
 	return "Anyone can join and post"
 }
 
 // Policies returns the names of the registration policies.
-func Policies() []string { return []string{"open", "known", "invited", "closed"} }
+func Policies() []string {
+	return []string{registration.Open, registration.Known, registration.Invited, closedPolicy}
+}
 
-// storedClosed is the protocol's name for the policy "closed".
-const storedClosed = "shut"
+// closedPolicy is the name that users see for registration.Closed.
+const closedPolicy = "closed"
 
 func (a Admin) policy(ctx context.Context, name, rest string) (r AdminResult, err error) {
 	if name == "" {
@@ -51,23 +53,18 @@ func (a Admin) policy(ctx context.Context, name, rest string) (r AdminResult, er
 	if !slices.Contains(Policies(), name) || rest != "" {
 		return r, errAdminUsage
 	}
-	stored := strings.Replace(name, "closed", storedClosed, 1)
+	stored := strings.Replace(name, closedPolicy, registration.Closed, 1)
 	r.Policy = &Policy{Name: name}
 	return r, a.Session.ChangeName(ctx, comms.ChangeName{User: a.Session.User(), Do: comms.SetDoor, Value: stored})
 }
 
 // parsePolicy parses comms.StatusReport.Door.
 func parsePolicy(text string) *Policy {
-	name, options := cutWord(text)
-	policy := &Policy{Name: strings.Replace(cmp.Or(name, "open"), storedClosed, "closed", 1)}
-	for _, option := range strings.Fields(options) {
-		if until, is := strings.CutPrefix(option, "until:"); is {
-			policy.Until, _ = strconv.ParseInt(until, 10, 64) // An invalid time is not shown.
-		}
-		if age, is := strings.CutPrefix(option, "young:"); is {
-			ms, _ := strconv.ParseInt(age, 10, 64) // An invalid age is shown as the default.
-			policy.MinAge = time.Duration(ms) * time.Millisecond
-		}
+	stored, _ := registration.Parse(text) // An empty or unknown policy counts as open.
+	name := strings.Replace(cmp.Or(stored.State, registration.Open), registration.Closed, closedPolicy, 1)
+	policy := &Policy{Name: name, MinAge: stored.MinAge}
+	if !stored.Until.IsZero() {
+		policy.Until = stored.Until.UnixMilli()
 	}
 	return policy
 }

@@ -34,8 +34,9 @@ type invitation struct {
 // invitationPrefix begins the key under which an invitation is stored. The hash of the code follows.
 const invitationPrefix = "+"
 
-// Tokens in an encoded invitation, in addition to tokenUntil.
+// Tokens in an encoded invitation.
 const (
+	tokenUntil   = "until:" // followed by the expiry time in Unix milliseconds
 	tokenInviter = "by:"
 	tokenMaxUses = "places:"
 

@@ -37,13 +37,13 @@ func invitingUsers(t *testing.T) *Directory {
 	t.Helper()
 	d := New()
 	for _, user := range []string{"ada", "bob", "olga"} {
-		applyAt(d, time.Now().AddDate(0, -1, 0), registration(user, ""))
+		applyAt(d, time.Now().AddDate(0, -1, 0), claimWithCode(user, ""))
 	}
-	mustApply(t, d, registration("nina", ""), comms.ChangeName{User: "olga", Do: comms.AppointName}, comms.ChangeName{User: "nina", Do: comms.AppointName})
+	mustApply(t, d, claimWithCode("nina", ""), comms.ChangeName{User: "olga", Do: comms.AppointName}, comms.ChangeName{User: "nina", Do: comms.AppointName})
 	return d
 }
 
-func registration(user, code string) comms.ChangeName {
+func claimWithCode(user, code string) comms.ChangeName {
 	return comms.ChangeName{User: user, Do: comms.ClaimName, Key: user, Code: code}
 }
 
@@ -76,8 +76,8 @@ func TestInvitationIsCheckedWhenUsed(t *testing.T) {
 		"revoked by the author":        {"ada", 2, changes{revoke("ada"), revoke("ada")}, unlisted},
 		"revoked by an operator":       {"ada", 2, changes{revoke("olga")}, unlisted},
 		"revoked by code":              {"ada", 2, changes{{User: comms.OperatorUser, Do: comms.RevokeInvitation, Code: "code"}}, unlisted},
-		"revoked, then a use returned": {"ada", 2, changes{registration("eve", "code"), revoke("ada"), {User: "eve", Key: "eve", Do: comms.UnclaimName}}, unlisted},
-		"used, then the user deleted":  {"ada", 1, changes{registration("eve", "code"), do(comms.DeleteName, "eve", "")}, unlisted},
+		"revoked, then a use returned": {"ada", 2, changes{claimWithCode("eve", "code"), revoke("ada"), {User: "eve", Key: "eve", Do: comms.UnclaimName}}, unlisted},
+		"used, then the user deleted":  {"ada", 1, changes{claimWithCode("eve", "code"), do(comms.DeleteName, "eve", "")}, unlisted},
 	} {
 		t.Run(name, func(t *testing.T) {
 			before := invitingUsers(t)
@@ -94,7 +94,7 @@ func TestInvitationIsCheckedWhenUsed(t *testing.T) {
 			if state != c.state {
 				t.Errorf("listed as %q, want %q", state, c.state)
 			}
-			if got := applyAt(d, time.Now(), registration("zoe", "code")); (got == "") != (c.state == valid) {
+			if got := applyAt(d, time.Now(), claimWithCode("zoe", "code")); (got == "") != (c.state == valid) {
 				t.Errorf("registration: got %q for an invitation that is %s", got, c.state)
 			}
 		})
@@ -103,7 +103,7 @@ func TestInvitationIsCheckedWhenUsed(t *testing.T) {
 
 func TestUsersSeeAndRevokeOnlyTheirOwnInvitations(t *testing.T) {
 	d := invitingUsers(t)
-	mustApply(t, d, comms.ChangeName{User: "ada", Key: "ada", Do: comms.Invite, Code: "code", Places: 20}, registration("eve", "code"), registration("zoe", "code"))
+	mustApply(t, d, comms.ChangeName{User: "ada", Key: "ada", Do: comms.Invite, Code: "code", Places: 20}, claimWithCode("eve", "code"), claimWithCode("zoe", "code"))
 	if got := d.Invitations("bob", time.Now()); len(got) != 0 {
 		t.Errorf("bob sees %v", got)
 	}

@@ -46,26 +46,26 @@ func TestStrangersGetOneResponseForAllNames(t *testing.T) {
 			}
 		}
 	}
-	if _, err := d.Change(registration("a-da", "code"), time.Now()); err == nil || !strings.Contains(err.Error(), "looks like ada") {
+	if _, err := d.Change(claimWithCode("a-da", "code"), time.Now()); err == nil || !strings.Contains(err.Error(), "looks like ada") {
 		t.Errorf("an invited user chose a taken name: got %v", err)
 	}
 }
 
 func TestUnregisteringKeepsAPrivateServersInvitationUsed(t *testing.T) {
 	d := privateServer(t)
-	mustApply(t, d, registration("eve", "code"), comms.ChangeName{User: "eve", Do: comms.UnclaimName, Key: "eve"})
+	mustApply(t, d, claimWithCode("eve", "code"), comms.ChangeName{User: "eve", Do: comms.UnclaimName, Key: "eve"})
 	if d.CheckLogin("eve", "eve") == nil {
 		t.Error("the unregistered user's login is still valid")
 	}
-	mustApply(t, d, comms.ChangeName{User: comms.OperatorUser, Do: comms.Invite, Code: "other", Places: 1}, registration("eve", "other"))
-	if got := applyAt(d, time.Now(), registration("eva", "code")); got != comms.CodeBadCode {
+	mustApply(t, d, comms.ChangeName{User: comms.OperatorUser, Do: comms.Invite, Code: "other", Places: 1}, claimWithCode("eve", "other"))
+	if got := applyAt(d, time.Now(), claimWithCode("eva", "code")); got != comms.CodeBadCode {
 		t.Errorf("second use: got %q, want %q", got, comms.CodeBadCode)
 	}
 }
 
 func TestUnregisteredUserIsAGuestWhileRegistrationIsClosed(t *testing.T) {
 	d := New()
-	mustApply(t, d, registration("eve", ""), serverChange(comms.SetDoor, PolicyClosed), comms.ChangeName{User: "eve", Do: comms.UnclaimName, Key: "eve"})
+	mustApply(t, d, claimWithCode("eve", ""), serverChange(comms.SetDoor, PolicyClosed), comms.ChangeName{User: "eve", Do: comms.UnclaimName, Key: "eve"})
 	if d.CheckLogin("eve", "eve") == nil {
 		t.Error("the login is still valid")
 	}
@@ -112,16 +112,16 @@ func TestSetupInvitation(t *testing.T) {
 		after  time.Duration
 		want   string
 	}{
-		{registration("eve", ""), 0, comms.CodeNameTaken},
+		{claimWithCode("eve", ""), 0, comms.CodeNameTaken},
 		{invite("first"), 0, ""},
 		{invite("second"), 0, ""},
-		{registration("ada", "first"), 0, comms.CodeBadCode},
-		{registration("ada", "second"), setupLifetime + time.Minute, comms.CodeBadCode},
-		{registration("ada", "second"), 0, ""},
-		{registration("eve", "second"), 0, comms.CodeBadCode},
+		{claimWithCode("ada", "first"), 0, comms.CodeBadCode},
+		{claimWithCode("ada", "second"), setupLifetime + time.Minute, comms.CodeBadCode},
+		{claimWithCode("ada", "second"), 0, ""},
+		{claimWithCode("eve", "second"), 0, comms.CodeBadCode},
 		{invite("third"), 0, ErrSetUp.Code},
 		{comms.ChangeName{User: "ada", Key: "ada", Do: comms.Invite, Code: "team", Places: 50}, 0, ""},
-		{registration("bob", "team"), 0, ""},
+		{claimWithCode("bob", "team"), 0, ""},
 		{comms.ChangeName{User: "bob", Do: comms.AppointName}, 0, ""},
 		{finish("bob", "public Acme"), 0, comms.CodeNotAllowed},
 		{finish("ada", "Acme"), 0, comms.CodeBadField},
@@ -155,8 +155,8 @@ func FuzzServerSettingsRoundTrip(f *testing.F) {
 
 func TestOnlyTheWaitingPeriodStopsAPrivateServersNewAccountsFromPosting(t *testing.T) {
 	d := New()
-	mustApply(t, d, registration("early", ""), serverChange(comms.SetAccess, AccessPrivate),
-		comms.ChangeName{User: comms.OperatorUser, Do: comms.Invite, Code: "code", Places: 1}, registration("pia", "code"))
+	mustApply(t, d, claimWithCode("early", ""), serverChange(comms.SetAccess, AccessPrivate),
+		comms.ChangeName{User: comms.OperatorUser, Do: comms.Invite, Code: "code", Places: 1}, claimWithCode("pia", "code"))
 	for policy, want := range map[string]bool{PolicyOpen: true, PolicyInvited: true, PolicyClosed: true, PolicyKnown: false} {
 		mustApply(t, d, serverChange(comms.SetDoor, policy))
 		for _, user := range []string{"early", "pia"} {

@@ -1,83 +1,28 @@
 package accounts
 
 import (
-	"fmt"
-	"slices"
-	"strconv"
-	"strings"
 	"time"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/registration"
 )
 
-// Registration policies. Users who may not post can still read, except for guests under PolicyClosed.
+// Policy is the cluster's registration policy.
+type Policy = registration.Policy
+
+// Registration policies; see package registration.
 const (
-	PolicyOpen    = "open"    // anyone can register and post
-	PolicyKnown   = "known"   // only accounts of the minimum age can post
-	PolicyInvited = "invited" // registration requires an invitation; new accounts can post only if invited
-	PolicyClosed  = "shut"    // no registration, and no guests
+	PolicyOpen    = registration.Open
+	PolicyKnown   = registration.Known
+	PolicyInvited = registration.Invited
+	PolicyClosed  = registration.Closed
 )
-
-// defaultMinAge is the age at which an account stops being new, unless an operator sets another.
-const defaultMinAge = 24 * time.Hour
-
-// Policy is the cluster's registration policy, which controls who can register and who can post. It relies on account
-// age, because a blocked user can get a new account within seconds but cannot get an old one.
-type Policy struct {
-	State  string        // one of the policy constants, such as PolicyOpen
-	MinAge time.Duration // accounts younger than this count as new
-	Until  time.Time     // when the policy reverts to open; zero means never
-	For    time.Duration // in a change request: if nonzero, the shard sets Until this far ahead by its own clock
-}
 
 // policyKey is the key of the record that holds the registration policy. It cannot collide with a username.
 const policyKey = "@door"
 
-// Prefixes of the tokens that follow the state in an encoded policy.
-const (
-	tokenMinAge   = "young:" // followed by the minimum account age in milliseconds
-	tokenUntil    = "until:" // followed by the expiry time in Unix milliseconds
-	tokenDuration = "for:"   // followed by the policy's duration in milliseconds
-)
-
-// String returns the stored form of the policy.
-func (policy Policy) String() string {
-	text := policy.State
-	if policy.MinAge != defaultMinAge {
-		text += fmt.Sprint(" ", tokenMinAge, policy.MinAge.Milliseconds())
-	}
-	if !policy.Until.IsZero() {
-		text += fmt.Sprint(" ", tokenUntil, policy.Until.UnixMilli())
-	}
-	if policy.For != 0 {
-		text += fmt.Sprint(" ", tokenDuration, policy.For.Milliseconds())
-	}
-	return text
-}
-
-// ParsePolicy parses the format of String. For invalid input, ok is false.
-func ParsePolicy(text string) (policy Policy, ok bool) {
-	words := strings.Fields(text)
-	if len(words) == 0 || !slices.Contains([]string{PolicyOpen, PolicyKnown, PolicyInvited, PolicyClosed}, words[0]) {
-		return Policy{}, false
-	}
-	policy = Policy{State: words[0], MinAge: defaultMinAge}
-	for _, word := range words[1:] {
-		kind, rest, _ := strings.Cut(word, ":")
-		number, err := strconv.ParseInt(rest, 10, 64)
-		switch {
-		case err != nil || number < 0:
-			return Policy{}, false
-		case kind+":" == tokenMinAge:
-			policy.MinAge = time.Duration(number) * time.Millisecond
-		case kind+":" == tokenUntil:
-			policy.Until = time.UnixMilli(number)
-		case kind+":" == tokenDuration:
-			policy.For = time.Duration(number) * time.Millisecond
-		}
-	}
-	return policy, true
-}
+// ParsePolicy parses the stored form of a policy. For invalid input, ok is false.
+func ParsePolicy(text string) (policy Policy, ok bool) { return registration.Parse(text) }
 
 // changePolicy parses a new registration policy and returns the record to store for it.
 func (*Directory) changePolicy(c comms.ChangeName, now time.Time) (fact comms.Fact, err error) {
@@ -92,15 +37,15 @@ func (*Directory) changePolicy(c comms.ChangeName, now time.Time) (fact comms.Fa
 }
 
 // effectiveAt returns the policy in effect at the given time.
-func (policy Policy) effectiveAt(now time.Time) Policy {
+func effectiveAt(policy Policy, now time.Time) Policy {
 	if policy.State == "" || !policy.Until.IsZero() && now.After(policy.Until) {
-		return Policy{State: PolicyOpen, MinAge: defaultMinAge}
+		return Policy{State: PolicyOpen, MinAge: registration.DefaultMinAge}
 	}
 	return policy
 }
 
 // reopenHint returns the end of a rejection message, which says when the policy expires or who can change it.
-func (policy Policy) reopenHint(now time.Time) string {
+func reopenHint(policy Policy, now time.Time) string {
 	if policy.Until.IsZero() {
 		return "; ask an operator for access"
 	}
@@ -112,9 +57,9 @@ func (d *Directory) Policy() Policy { return d.policyAt(time.Now()) }
 
 func (d *Directory) policyAt(now time.Time) Policy {
 	if policy := d.policy.Load(); policy != nil {
-		return policy.effectiveAt(now)
+		return effectiveAt(*policy, now)
 	}
-	return Policy{}.effectiveAt(now)
+	return effectiveAt(Policy{}, now)
 }
 
 // CheckPolicy returns nil if the registration policy lets the user post. The key is "" for a guest. It is called for
@@ -138,7 +83,7 @@ func (d *Directory) CheckPolicy(name, key string) error {
 		if policy.State == PolicyKnown {
 			hint = "; register with /claim, then post once your account is " + comms.InWords(policy.MinAge) + " old"
 		}
-		return notAllowed("guests have read-only access" + policy.reopenHint(now) + hint)
+		return notAllowed("guests have read-only access" + reopenHint(policy, now) + hint)
 	case key == "" || e.Operator || age >= policy.MinAge || (e.InvitedBy != "" || e.Identity != nil) && policy.State == PolicyInvited:
 		return nil
 	case policy.State == PolicyKnown:
@@ -146,7 +91,7 @@ func (d *Directory) CheckPolicy(name, key string) error {
 	case d.isPrivate(): // Strangers cannot register here, so a new team can close registration and keep talking.
 		return nil
 	}
-	return notAllowed("new accounts have read-only access" + policy.reopenHint(now))
+	return notAllowed("new accounts have read-only access" + reopenHint(policy, now))
 }
 
 // age returns the time since registration. An account without a registration time counts as very old.
@@ -167,7 +112,7 @@ func notAllowed(why string) error { return &comms.Error{Code: comms.CodeNotAllow
 
 // errRegistrationClosed returns the error for a user without an account under PolicyClosed.
 func errRegistrationClosed(now time.Time, policy Policy) error {
-	return &comms.Error{Code: comms.CodeNameTaken, Message: "registration is closed" + policy.reopenHint(now)}
+	return &comms.Error{Code: comms.CodeNameTaken, Message: "registration is closed" + reopenHint(policy, now)}
 }
 
 // checkRegistration returns nil if the policy allows registering a new account. The code is the hash of an invitation
