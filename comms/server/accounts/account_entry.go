@@ -71,6 +71,7 @@ const (
 	tokenDevice            = "device:"     // followed by ADDED:NAME; describes the preceding key
 	tokenWebhook           = "hook:"       // followed by ADDED:NAME:ROOM; describes the preceding webhook key
 	tokenReader            = "reader:"     // like tokenWebhook, for a read-only token
+	tokenCreator           = "creator:"    // followed by KEY:OPERATOR; names the creator of the read token with that key
 	tokenPush              = "phone:"      // followed by the push notification URL
 	tokenPushText          = "phone-text:" // like tokenPush, if notifications include the message text
 	tokenCode              = "code:"       // followed by HASH:EXPIRY, in Unix seconds
@@ -204,6 +205,13 @@ func parseEntry(name, value string) (e Entry) {
 		case kind == tokenWebhook, kind == tokenReader:
 			if h, ok := parseWebhook(name, before, rest, kind == tokenReader); ok {
 				e.Webhooks = append(e.Webhooks, h)
+			}
+		case kind == tokenCreator:
+			end := strings.LastIndex(rest, ":")
+			for i := range e.Webhooks {
+				if end >= 0 && e.Webhooks[i].key == rest[:end] {
+					e.Webhooks[i].creator = rest[end+1:]
+				}
 			}
 		case kind == tokenPasskey:
 			e.Claimed = true // Older versions count the token as a device, and then omit tokenClaimed.

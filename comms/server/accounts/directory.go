@@ -183,7 +183,7 @@ func (d *Directory) checkLocked(name, key string) (authenticated bool, err error
 			return false, err
 		}
 	}
-	e := d.byFoldedName[Fold(name)]
+	e := d.withoutLapsedCredentials(d.byFoldedName[Fold(name)])
 	switch {
 	case d.loading:
 		return false, ErrNotLoaded

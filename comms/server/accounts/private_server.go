@@ -19,7 +19,7 @@ func rejectPrivateCode(why string) error {
 // a user with a valid code thus learns whether a name is taken. It returns the change to make: a comms.AdmitKey with
 // an invitation becomes a registration. The caller holds d.mu.
 func (d *Directory) screenNewKey(c comms.ChangeName, now time.Time) (comms.ChangeName, error) {
-	e := d.byFoldedName[Fold(c.User)]
+	e := d.withoutLapsedCredentials(d.byFoldedName[Fold(c.User)])
 	hasKey := e.Name == c.User && e.deviceIndex(c.Key) >= 0
 	switch {
 	case c.Do == comms.AdmitKey && d.isInvitation(c.Value):

@@ -18,8 +18,8 @@ func (d *Directory) Change(c comms.ChangeName, now time.Time) (fact comms.Fact, 
 		}
 	}
 	before := d.byFoldedName[Fold(c.User)]
-	e, action := before, actionTable()[c.Do]
-	e.Devices, e.Webhooks = slices.Clone(before.Devices), slices.Clone(before.Webhooks)
+	e, action := d.withoutLapsedCredentials(before), actionTable()[c.Do]
+	e.Devices, e.Webhooks = slices.Clone(e.Devices), slices.Clone(e.Webhooks)
 	if before.isAvailable() {
 		e.Name = c.User
 	}

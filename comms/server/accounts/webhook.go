@@ -22,8 +22,9 @@ type Webhook struct {
 	Room   string
 	Reads  bool // the token can read the room but cannot post
 
-	key   string // hash of the webhook's secret; see comms.HookKey
-	added int64  // Unix milliseconds
+	key     string // hash of the webhook's secret; see comms.HookKey
+	added   int64  // Unix milliseconds
+	creator string // the operator who created it without the cluster secret, or ""
 }
 
 // Webhook looks up a webhook by its comms.HookKey. If it does not exist or its account is blocked or expired, ok is
@@ -32,11 +33,15 @@ func (d *Directory) Webhook(key string) (h Webhook, ok bool) {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
 	h, ok = d.webhooks[key]
-	if e := d.byFoldedName[Fold(h.User)]; !ok || e.isBlocked() || d.hasExpired(&e) {
+	if e := d.byFoldedName[Fold(h.User)]; !ok || e.isBlocked() || d.hasExpired(&e) || d.hasLapsed(h) {
 		return Webhook{}, false
 	}
 	return h, true
 }
+
+// hasLapsed reports whether h is a read token whose creator has lost the operator role. Webhooks that only post outlast
+// their creator. The caller holds d.mu.
+func (d *Directory) hasLapsed(h Webhook) bool { return h.Reads && !d.hasRole(h.creator) }
 
 // CheckWebhookExpiry returns an error if a webhook exists, but is suspended until its owner renews a sign-in.
 func (d *Directory) CheckWebhookExpiry(key string) error {
@@ -76,7 +81,11 @@ func (h *Webhook) encodeTokens() []string {
 	if h.Reads {
 		kind = tokenReader
 	}
-	return []string{h.key, fmt.Sprint(kind, h.added, ":", h.Device, ":", h.Room)}
+	tokens := []string{h.key, fmt.Sprint(kind, h.added, ":", h.Device, ":", h.Room)}
+	if h.creator != "" && h.Reads {
+		tokens = append(tokens, tokenCreator+h.key+":"+h.creator)
+	}
+	return tokens
 }
 
 // parseWebhook parses a webhook's description token, without its prefix.
@@ -105,6 +114,8 @@ func (e *Entry) addWebhook(c comms.ChangeName, now time.Time) error {
 		return nil
 	case e.isBlocked(), c.Key != "" && e.deviceIndex(c.Key) < 0:
 		return e.rejectionError(c.User)
+	case c.Do == comms.AddReader && c.By != "" && comms.IsPrivate(c.Value):
+		return notAllowed("a token that reads a private room as another account requires the cluster secret")
 	case e.Keyless:
 		return &comms.Error{Code: comms.CodeNameTaken, Message: "the name " + c.User + " is reserved for bots that log in without a key, so it cannot have webhooks; remove the reservation with px user unreserve " + c.User}
 	case len(e.Webhooks) >= maxWebhooks:
@@ -114,7 +125,7 @@ func (e *Entry) addWebhook(c comms.ChangeName, now time.Time) error {
 		// accounts do not apply.
 		e.Claimed, e.WebhookOnly = true, true
 	}
-	h := Webhook{User: e.Name, Room: c.Value, Reads: c.Do == comms.AddReader, key: c.Code, added: now.UnixMilli()}
+	h := Webhook{User: e.Name, Room: c.Value, Reads: c.Do == comms.AddReader, key: c.Code, added: now.UnixMilli(), creator: c.By}
 	name := "hook-"
 	if h.Reads {
 		name = "reader-"
