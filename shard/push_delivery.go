@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/displayname"
 	"positivity-exchange/comms/server/accounts"
 	"positivity-exchange/shard/push"
 	"positivity-exchange/shard/room"
@@ -52,9 +53,7 @@ func (s *Server) postToTargets(user string, calls []comms.Call) (results []*push
 func (s *Server) webMessage(calls []comms.Call) push.WebMessage {
 	calls = slices.Clone(calls)
 	for i, call := range calls {
-		if name := s.opts.Accounts.Profile(call.By).Name; name != "" {
-			calls[i].By = name + " (" + call.By + ")"
-		}
+		calls[i].By = displayname.Label(s.opts.Accounts.Profile(call.By).Name, call.By)
 	}
 	newest := calls[len(calls)-1]
 	return push.WebMessage{Title: s.pushTitle(), Body: push.Notification(calls, true), Room: newest.Room, Seq: newest.Seq}

@@ -47,6 +47,8 @@ func isHidden(r rune) bool {
 	switch r {
 	case '\u200c', '\u200d', '\u180e', '\u034f': // joiners and separators that Persian, Mongolian and emoji need
 		return false
+	case '\u2800', '\ufffc', '\U0001d159': // symbols that fonts draw as a blank
+		return true
 	}
 	isTagOrSelector := r >= 0xe0000 && r <= 0xe0fff
 	return isTagOrSelector || unicode.In(r, unicode.Cc, unicode.Cf, unicode.Zl, unicode.Zp, unicode.Other_Default_Ignorable_Code_Point)
@@ -83,6 +85,38 @@ func Fold(text string) string {
 var undecomposable = strings.NewReplacer(
 	"ß", "ss", "æ", "ae", "œ", "oe", "ø", "o", "ł", "l", "đ", "d", "ð", "d", "þ", "th", "ħ", "h", "ı", "i", "ς", "σ",
 )
+
+// lookalikes lists, in pairs, letters of other scripts and the Latin letters that they resemble. Case matters: the Greek
+// capital eta resembles H, and the small one n.
+const lookalikes = "АaВbЕeЅsІiЈjКkМmНhОoРpСcТtУyХxԚqԜwӀlҮy" + "аaеeѕsіiјjкkоoрpсcуyхxһhԁdԛqԝwӏlүyѵvьbгrпn" +
+	"ΑaΒbΕeΖzΗhΙiΚkΜmΝnΟoΡpΤtΥyΧx" + "αaγyηnιiκkνvοoρpυuχxωwϲcϳj" + "օoսuոnհhզqցg" + "ɑaɡgɩiǀl" +
+	"ᴀaʙbᴄcᴅdᴇeꜰfɢgʜhɪiᴊjᴋkʟlᴍmɴnᴏoᴘpʀrꜱsᴛtᴜuᴠvᴡwʏyᴢz" + "ᎪaᏴbᏟcᎠdᎬeᏀgᎻhᎫjᏦkᏞlᎷmᏢpᏚsᎢtᏙvᎳwᏃz"
+
+// Skeleton returns what a reader could take a name for: Fold of the name, with lookalikes of Latin letters replaced,
+// and without the punctuation around it.
+func Skeleton(name string) string {
+	latin := strings.Map(func(r rune) rune {
+		if _, after, found := strings.Cut(lookalikes, string(r)); found && r >= utf8.RuneSelf {
+			return rune(after[0])
+		}
+		return r
+	}, norm.NFKD.String(name))
+	return strings.TrimFunc(Fold(latin), func(r rune) bool { return unicode.IsSpace(r) || unicode.IsPunct(r) })
+}
+
+// Label returns "NAME (USER)", which names the sender in a notification. It keeps only the words of the name, so that
+// the name cannot imitate the label of another user, or the colon after it.
+func Label(name, user string) string {
+	isSeparator := func(r rune) bool {
+		isInName := isWordRune(r) || strings.ContainsRune("-.,'’\u200c\u200d", r)
+		return !isInName || strings.ContainsRune("ːꓽ", r) // These two letters resemble a colon.
+	}
+	words := strings.FieldsFunc(name, isSeparator)
+	if len(words) == 0 {
+		return user
+	}
+	return strings.Join(words, " ") + " (" + user + ")"
+}
 
 // Query is a search for users.
 type Query struct{ words []string }

@@ -80,7 +80,7 @@ func (d *Directory) checkDisplayName(user, name string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	folded := displayname.Fold(name)
+	folded := displayname.Skeleton(name)
 	if CheckNotReserved(strings.ReplaceAll(folded, " ", "")) != nil {
 		return "", &comms.Error{Code: comms.CodeNameTaken, Message: "the name " + name + " is reserved; choose another"}
 	}
