@@ -133,6 +133,7 @@ export function goToEnd() {
 
 /** @param {number} pages to scroll down; negative to scroll up */
 export function scrollByPages(pages) {
+	if (state.inThread) return thread.scrollBy(0, thread.clientHeight * 0.9 * pages)
 	const {top, bottom} = clearArea()
 	conversation.scrollBy(0, (bottom - top) * 0.9 * pages)
 }

@@ -3,7 +3,7 @@
 import {showAttachments} from './attachments.js'
 import {hideCompletions} from './completions.js'
 import {send} from './connection.js'
-import {$, find, input, parse, touch, updateChildren} from './dom.js'
+import {$, closest, find, input, parse, touch, updateChildren} from './dom.js'
 import {draftOf, showDraft} from './drafts.js'
 import {showOutbox} from './outbox.js'
 import {closePanel} from './panels.js'
@@ -74,6 +74,15 @@ export function applyThread(html) {
 	if (wasAtEnd) showThreadEnd()
 }
 
+/** @param {DragEvent} e moves the composer to the room or thread below the files, which are then attached there */
+function followFiles(e) {
+	const pane = closest(e.target, '#room, #thread')
+	if (!pane || !state.thread || !e.dataTransfer?.types.includes('Files')) return
+	if (!pane.contains(input)) writeIn(pane.id === 'thread')
+}
+
+$('chat').addEventListener('dragover', followFiles)
+$('chat').addEventListener('drop', followFiles)
 // A phone that is rotated may hide the room, and the composer with it.
 addEventListener('resize', () => {
 	if (threadCoversRoom() && !state.inThread) writeIn(true, false)
