@@ -65,7 +65,8 @@ func (s *session) act(a action) (changed bool) {
 		s.pick(a.Text)
 	case "unpick":
 		s.unpick(a.Text)
-	case "refresh": // The page has changed the user's picture.
+	case "refresh":
+		s.refreshProfile()
 	case "panel":
 		s.setPanel(panelState{a.Panel, a.Text, a.Seq})
 	case "more":

@@ -8,6 +8,7 @@
 //	handler.go, assets.go    HTTP: the WebSocket and the embedded files
 //	signin.go                the cookie, signing in and signing out
 //	passkeys.go              signing in with a passkey
+//	file_access.go           the cluster session over which a request transfers a file
 //	own_device.go            the browser's push subscription and passkeys
 //	guards.go                the Origin check, limits on actions, and recovery from panics
 //	session.go, actions.go   a page's event loop, and what the page can ask for

@@ -14,7 +14,6 @@ import (
 	"strconv"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"positivity-exchange/client"
@@ -22,9 +21,9 @@ import (
 	"positivity-exchange/comms"
 )
 
-// Files travel in HTTP requests beside the WebSocket, over the cluster session of any page that the same browser has open
-// under the same name. The page uploads a file with POST /files/ROOM, and then sends its message through the outbox:
-// the response has the fields of that "send" action. Both steps are idempotent for one message ID.
+// Files travel in HTTP requests beside the WebSocket, and may reach another gateway; see accessFor. The page uploads a
+// file with POST /files/ROOM, and then sends its message through the outbox: the response has the fields of that
+// "send" action. Both steps are idempotent for one message ID.
 
 const (
 	// maxUploadsPerUser and maxUploads limit the uploads in progress, each of which has a temporary file.
@@ -34,14 +33,7 @@ const (
 	sniffLength = 512
 	// filePolicy keeps a file from running scripts or loading anything, even if a browser renders it.
 	filePolicy = "default-src 'none'; frame-ancestors 'none'; sandbox"
-
-	notSignedIn = "You are not signed in. Open px in this browser, then try again."
 )
-
-// fileAccess is the part of a session that HTTP requests may use.
-type fileAccess struct {
-	cluster atomic.Pointer[client.Session] // nil while the page is not logged in
-}
 
 // uploadCounter counts the uploads in progress. It belongs to the Handler, because an upload can outlive its page.
 type uploadCounter struct {
@@ -94,40 +86,9 @@ func newAttachment(room, user string, seq uint64, file comms.File) *attachment {
 	return a
 }
 
-// clustersOf returns the cluster sessions of the pages that the request's browser has open.
-func (h *Handler) clustersOf(r *http.Request) (clusters []*client.Session) {
-	browser := keyOf(h.cookieOf(r))
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	for key, s := range h.sessions {
-		if key.browser != browser {
-			continue
-		}
-		if cluster := s.files.cluster.Load(); cluster != nil {
-			clusters = append(clusters, cluster)
-		}
-	}
-	return clusters
-}
-
-// accessFor returns the cluster session of a page that the request's browser has open as the user in the URL. If there
-// is none, it responds with an error and returns nil.
-func (h *Handler) accessFor(w http.ResponseWriter, r *http.Request) *client.Session {
-	for _, cluster := range h.clustersOf(r) {
-		if cluster.User() == r.URL.Query().Get("user") {
-			if h.opts.Transferring != nil {
-				h.opts.Transferring(r)
-			}
-			return cluster
-		}
-	}
-	http.Error(w, notSignedIn, http.StatusForbidden)
-	return nil
-}
-
 // serveUpload stores the request's body as a file, and responds with its description.
 func (h *Handler) serveUpload(w http.ResponseWriter, r *http.Request) {
-	cluster := h.accessFor(w, r)
+	cluster := h.accessFor(w, r, r.URL.Query().Get("user"))
 	if cluster == nil {
 		return
 	}
@@ -181,7 +142,7 @@ func (h *Handler) serveUpload(w http.ResponseWriter, r *http.Request) {
 func (h *Handler) serveDownload(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Content-Security-Policy", filePolicy)
 	w.Header().Set("Cross-Origin-Resource-Policy", "same-origin")
-	cluster := h.accessFor(w, r)
+	cluster := h.accessFor(w, r, r.URL.Query().Get("user"))
 	if cluster == nil {
 		return
 	}

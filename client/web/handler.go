@@ -77,8 +77,9 @@ type Handler struct {
 	stop context.CancelFunc
 	wg   sync.WaitGroup // sessions, and the saves that outlive them
 
-	mu       sync.Mutex
-	sessions map[sessionKey]*session
+	mu             sync.Mutex
+	sessions       map[sessionKey]*session
+	transferLogins map[string]*transferLogin // by Browser.Key
 }
 
 // sessionKey identifies a page. It includes the browser's key, so that no other browser can attach to the session.
@@ -89,6 +90,7 @@ func NewHandler(opts Options) (h *Handler, err error) {
 	h = &Handler{opts: opts, seed: maphash.MakeSeed(), logins: make(loginTurns, concurrentLogins), sessions: map[sessionKey]*session{}}
 	h.pushOffer.turn = make(chan struct{}, 1)
 	h.previews = newPreviewCache()
+	h.transferLogins = map[string]*transferLogin{}
 	if h.assets, err = loadAssets(); err != nil {
 		return nil, err
 	}
@@ -140,6 +142,12 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	h.routes.ServeHTTP(w, r)
+}
+
+// browserOf describes the sender of a request.
+func (h *Handler) browserOf(r *http.Request) Browser {
+	from, _ := netip.ParseAddrPort(r.RemoteAddr) // the zero Addr for a Unix socket
+	return Browser{Key: keyOf(h.cookieOf(r)), Device: deviceName(r.UserAgent()), From: from.Addr().Unmap().WithZone("")}
 }
 
 // deviceName returns the name of a browser in its user's device list.
@@ -200,15 +208,13 @@ func (h *Handler) writeFrame(conn *websocket.Conn, f *frame) error {
 // sessionFor returns the running session of the page that sent hello, or starts one. If it can do neither, it returns
 // the frame that tells the page why.
 func (h *Handler) sessionFor(r *http.Request, hello action) (*session, frame) {
-	secret := h.cookieOf(r)
 	switch {
 	case hello.Build != h.assets.build:
 		return nil, frame{Reload: true}
-	case secret == "":
+	case h.cookieOf(r) == "":
 		return nil, frame{NoCookie: true}
 	}
-	from, _ := netip.ParseAddrPort(r.RemoteAddr) // the zero Addr for a Unix socket
-	browser := Browser{Key: keyOf(secret), Device: deviceName(r.UserAgent()), From: from.Addr().Unmap().WithZone("")}
+	browser := h.browserOf(r)
 	key := sessionKey{browser.Key, hello.Page}
 
 	h.mu.Lock()

@@ -52,9 +52,8 @@ func (c *pictureCache) put(hash string, picture []byte) {
 func (h *Handler) servePicture(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Content-Security-Policy", filePolicy)
 	w.Header().Set("Cross-Origin-Resource-Policy", "same-origin")
-	clusters := h.clustersOf(r)
-	if len(clusters) == 0 {
-		http.Error(w, notSignedIn, http.StatusForbidden)
+	cluster := h.accessFor(w, r, anyUser)
+	if cluster == nil {
 		return
 	}
 	user, hash := r.PathValue("user"), r.PathValue("hash")
@@ -66,7 +65,7 @@ func (h *Handler) servePicture(w http.ResponseWriter, r *http.Request) {
 		ctx, cancel := context.WithTimeout(r.Context(), chat.PageTimeout)
 		defer cancel()
 		var err error
-		if picture, err = clusters[0].Picture(ctx, user); err != nil {
+		if picture, err = cluster.Picture(ctx, user); err != nil {
 			h.failTransfer(w, err)
 			return
 		}
@@ -85,7 +84,7 @@ func (h *Handler) servePicture(w http.ResponseWriter, r *http.Request) {
 
 // servePictureUpload makes the request's body the user's profile picture.
 func (h *Handler) servePictureUpload(w http.ResponseWriter, r *http.Request) {
-	cluster := h.accessFor(w, r)
+	cluster := h.accessFor(w, r, r.URL.Query().Get("user"))
 	if cluster == nil {
 		return
 	}
@@ -97,12 +96,18 @@ func (h *Handler) servePictureUpload(w http.ResponseWriter, r *http.Request) {
 	extendDeadlines(w, 2*chat.PageTimeout)
 	ctx, cancel := context.WithTimeout(r.Context(), chat.PageTimeout)
 	defer cancel()
-	if err = cluster.SetPicture(ctx, picture); err == nil {
-		_, err = h.profiles.Fetch(ctx, cluster, cluster.User())
-	}
-	if err != nil {
+	if err := cluster.SetPicture(ctx, picture); err != nil {
 		h.failTransfer(w, err)
 		return
 	}
 	w.WriteHeader(http.StatusNoContent)
+}
+
+// refreshProfile loads the user's profile after the page has uploaded a picture, perhaps to another gateway.
+func (s *session) refreshProfile() {
+	login := s.chat.Session()
+	s.effects.Request(func(ctx context.Context) func() {
+		s.handler.profiles.Fetch(ctx, login, login.User()) //nolint:errcheck // the cache also refreshes itself
+		return func() {}
+	})
 }
