@@ -105,7 +105,7 @@ func (s *session) html(name string, data any) string {
 func (s *session) render() {
 	page, profiles := s.loginState(), s.st.Profiles.Version()
 	switch {
-	case s.st.Page != state.PageChat:
+	case s.st.Page != state.PageChat || s.st.SignOnExpired():
 		s.sent, s.viewport.room = sentState{page: s.sent.page, sums: s.sent.sums, sumsRoom: s.sent.sumsRoom}, ""
 		s.closePanel()
 	case !s.st.LoggedIn:
@@ -180,8 +180,6 @@ func (s *session) renderChat() pageState {
 // signOnBanner returns the text of the banner that asks for a single sign-on, or "".
 func (s *session) signOnBanner() string {
 	switch {
-	case s.st.SignOnExpired():
-		return "Your sign-in has expired. Messages are sent and received once you sign in."
 	case s.st.Server.Unlinked:
 		return "This server requires single sign-on. Link your account to keep using it."
 	case s.st.Server.SignOnExpires != 0:
@@ -201,7 +199,7 @@ func badge(r *state.Room) string { return strings.TrimPrefix(r.Badge(), "↑") }
 
 // status returns the terminal's status line without the parts that the page shows in other ways.
 func (s *session) status() string {
-	if !s.st.LoggedIn || s.st.SignOnExpired() {
+	if !s.st.LoggedIn {
 		return ""
 	}
 	st := s.st

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"positivity-exchange/client"
 	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
@@ -127,6 +128,7 @@ func (h *Handler) serveSignOut(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, unreachable, http.StatusServiceUnavailable)
 		return
 	}
+	h.leaveSSO(w)
 	h.replaceCookie(w, r, "", -time.Second)
 	w.WriteHeader(http.StatusNoContent)
 }
@@ -238,5 +240,8 @@ func (s *session) logIn(hello action) {
 func (s *session) loginState() pageState {
 	form := &s.st.Connect
 	title := shortTeamName(s.handler.team.current.Load().server)
+	if s.st.Page == state.PageChat && s.st.SignOnExpired() { // The session resumes after a renewal in any browser.
+		return pageState{Title: title, Error: client.ErrSignOnExpired.Error()}
+	}
 	return pageState{Title: title, Error: oneLine(form.Error), Busy: form.Busy || s.signIn.pending || s.signIn.waiting, Taken: form.Taken != ""}
 }

@@ -33,6 +33,7 @@ const (
 
 	flowCookie   = "-sso-flow"
 	resultCookie = "-sso-result"
+	leftCookie   = "-sso-left" // see leaveSSO
 	// flowLifetime leaves time for a second factor or a password reset at the provider.
 	flowLifetime   = time.Hour
 	resultLifetime = 10 * time.Minute
@@ -118,7 +119,8 @@ func (h *Handler) serveSSOStart(w http.ResponseWriter, r *http.Request) {
 	if query.Has(thenDevice) {
 		f.then = thenDevice
 	}
-	page, err := h.opts.SSO.Provider.LoginURL(r.Context(), f.state(), f.derive("nonce"), f.derive("verifier"), query.Has("switch"))
+	switchUser := query.Has("switch") || h.mayHaveNewUser(r)
+	page, err := h.opts.SSO.Provider.LoginURL(r.Context(), f.state(), f.derive("nonce"), f.derive("verifier"), switchUser)
 	if err != nil {
 		h.opts.Logger.Warn("cannot start a single sign-on", "err", err)
 		h.returnToPage(w, r, f.then, signon.Identity{}, err)
@@ -126,6 +128,27 @@ func (h *Handler) serveSSOStart(w http.ResponseWriter, r *http.Request) {
 	}
 	h.writeCookie(w, flowCookie, f.cookie, flowLifetime)
 	http.Redirect(w, r, page, http.StatusSeeOther)
+}
+
+// mayHaveNewUser reports whether a browser was signed out or revoked, and has no account since. The provider's session
+// may then belong to its previous user.
+func (h *Handler) mayHaveNewUser(r *http.Request) bool {
+	secret := h.cookieOf(r)
+	if secret == "" {
+		_, err := r.Cookie(h.cookieName() + leftCookie)
+		return err == nil
+	}
+	users, _ := h.opts.Accounts.UsersOfKey(r.Context(), keyOf(secret)) // After an error, asking the user is safe.
+	return len(users) == 0
+}
+
+// leaveSSO keeps the browser's next user from completing the current user's sign-in, or from repeating it with the
+// provider's session.
+func (h *Handler) leaveSSO(w http.ResponseWriter) {
+	if h.opts.SSO != nil || h.team.current.Load().server.SignOn != "" {
+		h.writeCookie(w, resultCookie, "", -time.Second)
+		h.writeCookie(w, leftCookie, "yes", cookieLifetime)
+	}
 }
 
 func (h *Handler) serveSSOCallback(w http.ResponseWriter, r *http.Request) {
@@ -196,8 +219,9 @@ func (h *Handler) serveSSOFinish(w http.ResponseWriter, r *http.Request) {
 		form.Then = thenDevice
 	}
 	form.Name, form.Code = r.PostFormValue("name"), strings.TrimSpace(r.PostFormValue("code"))
-	if r.PostFormValue("cancel") != "" { // The browser's next user must not complete the sign-in.
-		h.endSSO(w)
+	if r.PostFormValue("cancel") != "" {
+		h.leaveSSO(w)
+		w.WriteHeader(http.StatusNoContent)
 		return
 	}
 	id, err := h.resultOf(r, time.Now())
@@ -209,7 +233,8 @@ func (h *Handler) serveSSOFinish(w http.ResponseWriter, r *http.Request) {
 	done, err := h.finishSSO(w, r, id, &form)
 	switch refused, is := errors.AsType[*comms.Error](err); {
 	case done:
-		h.endSSO(w)
+		h.writeCookie(w, resultCookie, "", -time.Second)
+		w.WriteHeader(http.StatusNoContent)
 		return
 	case is && !comms.Retryable(refused.Code):
 		form.Error = errorText(refused)
@@ -218,12 +243,6 @@ func (h *Handler) serveSSOFinish(w http.ResponseWriter, r *http.Request) {
 		form.Error = unreachable
 	}
 	h.serveSSOForm(w, form)
-}
-
-// endSSO discards the result of a sign-in.
-func (h *Handler) endSSO(w http.ResponseWriter) {
-	h.writeCookie(w, resultCookie, "", -time.Second)
-	w.WriteHeader(http.StatusNoContent)
 }
 
 // finishSSO adds the browser to the identity's account, or fills in the form that asks for that account.

@@ -98,7 +98,8 @@ func TestLongWebRequiredSignOn(t *testing.T) {
 	run("", "sso require --max-age 30s --data "+dir)
 	ada.see("#renew", "expire")
 	laptop.seeText(provider.web + "/sso")
-	ada.see("#renew", "has expired")
+	ada.see("#login-error", "has expired")
+	ada.await("!/hello|datebot|private words/.test($('#chat').textContent + document.title)")
 	laptop.seeText("has expired")
 	ssh.seeText("has expired")
 	await(t, "the end of the read token's stream", streamEnded)
@@ -121,7 +122,11 @@ func TestLongWebRequiredSignOn(t *testing.T) {
 	ssh = term.open("ssh2", 120, 24, "exec "+strings.Join(host.ssh("ada-l", host.dir+"/key"), " "))
 	ssh.seeText("has expired")
 
-	ada.click("#renew a", "")
+	if status := ada.eval("fetch('pictures/ada-l/0').then(r => r.status)"); status != "403" {
+		t.Errorf("a picture: got status %s", status)
+	}
+	otherTab := ada.browser.open(provider.web + "/sso")
+	otherTab.see("#rows", "meanwhile")
 	ada.see("#rows", "meanwhile")
 	run("", "sso require --max-age 1h --data "+dir) // A busy machine may need more than 30 s for the rest.
 	laptop.seeText("meanwhile")

@@ -6,6 +6,7 @@ import {showNotice} from './notices.js'
 import {newEntry, post, release} from './outbox.js'
 import {scaledDown, withoutLocation} from './photo.js'
 import {isPlaceholder, newID, state} from './state.js'
+import {load} from './storage.js'
 import {upload} from './upload.js'
 
 /**
@@ -119,6 +120,11 @@ function remove(attachment, uploaded) {
 	if (caption && !attachments.some(a => a.caption === caption)) release(caption, uploaded)
 }
 
+/** discardAttachments removes the files of all rooms, and cancels their uploads. */
+export function discardAttachments() {
+	for (const attachment of attachments) remove(attachment, false)
+}
+
 /**
  * setSending shows a file as on its way, or returns it to the user.
  * @param {Attachment} attachment
@@ -216,5 +222,6 @@ document.addEventListener('drop', e => {
 	attachAll(e.dataTransfer?.files ?? [])
 })
 addEventListener('beforeunload', e => {
-	if (attachments.length) e.preventDefault()
+	// After a sign-out, nothing may keep the page open for the browser's next user.
+	if (attachments.length && load('name') === state.page.user) e.preventDefault()
 })

@@ -13,6 +13,8 @@ const maxPasskeys = 5
 
 /** @type {string} a passkey that was created while the connection was down, as it often is behind a phone's dialog */
 let unsent = ''
+/** The user for whom it was created. Another one may have signed in since. */
+let owner = ''
 
 /**
  * savePasskey reports whether the browser has created one.
@@ -20,10 +22,12 @@ let unsent = ''
  */
 export async function savePasskey({passkeys}) {
 	closePanel()
+	unsent = ''
+	owner = state.page.user
 	const ids = passkeys ? passkeys.split(' ') : []
 	if (!state.online) showOffline()
 	else if (ids.length >= maxPasskeys) showNotice(`An account can have at most ${maxPasskeys} passkeys. Revoke one first.`)
-	else unsent = await create(state.page.user, ids)
+	else unsent = await create(owner, ids)
 	const isCreated = !!unsent
 	sendPasskey()
 	return isCreated
@@ -32,7 +36,7 @@ export async function savePasskey({passkeys}) {
 /** sendPasskey sends the new passkey, if there is one and the page is connected. */
 export function sendPasskey() {
 	if (!unsent || !state.online) return
-	send({do: 'passkey', data: unsent})
+	if (owner === state.page.user) send({do: 'passkey', data: unsent})
 	unsent = ''
 }
 

@@ -2,10 +2,11 @@
 // starts it, and hands each part of a frame to its owner. Read state.js, navigation.js and outbox.js next.
 /** @import {Frame, PageState} from '../protocol.js' */
 import './keyboard.js'
+import {discardAttachments} from './attachments.js'
 import {showCompletions} from './completions.js'
 import {offerCorrection} from './composer.js'
 import {checkConnection, close, connect, listen, send} from './connection.js'
-import {$, find, parse, updateChildren} from './dom.js'
+import {$, find, input, parse, updateChildren} from './dom.js'
 import {deleteDraft} from './drafts.js'
 import {abandon, catchUp, choose, follow, linkInURL, linkOf, resolve, roomLinks, showRoom} from './navigation.js'
 import {notify, notLoaded, showIcon, showNotice} from './notices.js'
@@ -106,6 +107,7 @@ function applyPage(page) {
 	if (page.busy) return goOffline()
 	const wasSignedIn = !!state.page.user
 	const wasOnline = state.online
+	if (page.user !== state.page.user) discardAttachments()
 	state.page = page
 	state.online = !!page.user
 	document.title = page.title
@@ -134,7 +136,10 @@ function clearChat() {
 	state.room = ''
 	state.page = {...state.page, user: ''}
 	forgetRows()
-	for (const id of ['rows', 'rooms', 'header', 'outbox', 'panel-body']) $(id).replaceChildren()
+	discardAttachments()
+	input.value = ''
+	showNotice('')
+	for (const id of ['rows', 'rooms', 'header', 'outbox', 'thread-outbox', 'panel-body']) $(id).replaceChildren()
 	closePanel()
 }
 

@@ -134,7 +134,7 @@ export function handleNotSignedIn(page, wasSignedIn) {
 	const previous = load('name')
 	const isRevoked = page.taken && !entered
 	if (wasSignedIn || page.error && !entered) trySave('name', '')
-	if (isRevoked) removeUsers(user => user === previous) // The device may be in someone else's hands.
+	if (isRevoked) removeUsers(() => true) // The device may be in someone else's hands.
 	if (page.error) entered = ''
 	if (!mayConnect()) close()
 	const isInvited = followsLink && !linkedName
