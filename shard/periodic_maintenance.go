@@ -40,6 +40,7 @@ func (s *Server) maintainLoop(ctx context.Context) {
 	tick := time.NewTicker(maintainInterval)
 	defer tick.Stop()
 	var namesSeen accounts.State
+	signOnStages := accounts.SignOnStages{}
 	keysSeen, staleSessions := s.opts.Keys.Version(), false
 	for {
 		select {
@@ -51,6 +52,9 @@ func (s *Server) maintainLoop(ctx context.Context) {
 			namesSeen = now
 			s.closeUnauthorizedSessions()
 			s.notifyAccountChanges()
+			for _, user := range s.opts.Accounts.AdvanceSignOnStages(signOnStages) {
+				s.wg.Go(func() { s.remindOfSignOn(user) })
+			}
 		}
 		if now := s.opts.Keys.Version(); now != keysSeen {
 			keysSeen, staleSessions = now, true

@@ -6,6 +6,8 @@ import (
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/accounts"
 	"positivity-exchange/comms/signon"
+	"positivity-exchange/membership"
+	"positivity-exchange/shard/push"
 )
 
 // prepareRequirement upgrades the storage before sign-on is required, because nodes of earlier releases would ignore that.
@@ -15,6 +17,23 @@ func (s *Server) prepareRequirement(ctx context.Context, c comms.ChangeName) err
 		return err
 	}
 	return s.requireVersion5(ctx, c.User, true)
+}
+
+// remindOfSignOn asks a user's push targets for a sign-in, if this shard serves the user's personal room.
+func (s *Server) remindOfSignOn(user string) {
+	if _, err := s.acquirePartition(s.ctx, membership.Partition(comms.PersonalRoom(user))); err != nil {
+		return
+	}
+	reminder := s.opts.Accounts.SignOnReminder(user)
+	if reminder.Topic.URL != "" {
+		s.postToTopic(reminder.Topic, reminder.Text+" "+reminder.Link, "")
+	}
+	if s.opts.WebPush == nil {
+		return
+	}
+	for _, to := range reminder.Browsers {
+		s.postToBrowser(user, to, push.WebMessage{Title: s.pushTitle(), Body: reminder.Text})
+	}
 }
 
 // auditSignOn returns the audit entry for a valid comms.SignOn. It is zero unless the sign-in changes the user's role.

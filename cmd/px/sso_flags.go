@@ -24,6 +24,7 @@ func oidcFlags() []cli.Flag {
 	}
 	return cmdline.Group("Single sign-on",
 		cmdline.StringFlag("oidc-issuer", "", "let users sign in at the OpenID Connect provider with the issuer `URL`. See px help sso.md (default: off)"),
+		cmdline.StringFlag("oidc-previous-issuer", "", "earlier issuer `URL` of the same provider; its users keep their accounts (default: off)"),
 		cmdline.StringFlag("oidc-client-id", "", "`ID` under which px is registered at the provider"),
 		cmdline.StringFlag("oidc-client-secret-file", "", "`FILE` with the client secret (default: none, for a public client)"),
 		cmdline.StringFlag("oidc-scopes", "openid profile email", "`SCOPES` to request, separated by spaces"),
@@ -52,6 +53,9 @@ func newProvider(c *cli.Context, urlFlag string, public *url.URL) (*openid.Provi
 		return nil, cmdline.Usagef("--oidc-issuer requires --oidc-client-id")
 	case !slices.Contains(opts.Scopes, "openid"):
 		return nil, cmdline.Usagef(`--oidc-scopes must include "openid"`)
+	}
+	if previous := c.String("oidc-previous-issuer"); previous != "off" {
+		opts.PreviousIssuer = previous
 	}
 	opts.RedirectURL = public.String() + web.CallbackPath
 	if opts.Allow, err = parseRules(c, "oidc-allow", "any"); err != nil {

@@ -23,13 +23,13 @@ func userInviteCommand() *cli.Command {
 		UsageText: "px user invite [OPTIONS] NAME...\npx user invite [OPTIONS] --all\nexample: px user invite --all > links.tsv\nexample: px user invite ada",
 		Description: "Prints one line for each account, with the username, a device code and its web link, separated by tabs. The link is empty if " +
 			"the router has no --web-url. The code can be used once, expires after 7 days, and replaces the account's earlier code. " +
-			"The account must have no devices, unless it has yet to be linked to required single sign-on. " + requiresSecret + " See px help moving.\n\n" +
+			"The account must have no devices, unless it has expired or has yet to be linked to required single sign-on. " + requiresSecret + " See px help moving.\n\n" +
 			"To invite a user who has no account yet, use px invite instead.\n\n" +
 			"--json prints one object per line, with the keys \"user\", \"code\" and \"link\".",
 		Flags: slices.Concat([]cli.Flag{
 			&cli.BoolFlag{
 				Name: "all", DisableDefaultText: true,
-				Usage: "invite every such account, except blocked accounts, webhook accounts and those with an unexpired code. This requires access to storage, through --data or --store",
+				Usage: "invite every such account, except blocked accounts, linked accounts, webhook accounts and those with an unexpired code. This requires access to storage, through --data or --store",
 			},
 			linesJSONFlag(), logLevelFlag("warn"),
 		}, secretOnlyFlags(), storeFlags()),

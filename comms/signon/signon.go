@@ -30,6 +30,8 @@ const MaxField = 255
 // Identity is a user whom a provider has authenticated. Only Issuer and Subject identify the user.
 type Identity struct {
 	Issuer, Subject string
+	// PreviousIssuer is the provider's earlier URL, under which the user had the same Subject, or "".
+	PreviousIssuer string
 
 	Email    string // a label for operators
 	Name     string // the user's full name
@@ -45,6 +47,7 @@ func (id Identity) String() string {
 	return url.Values{
 		"iss": {id.Issuer}, "sub": {id.Subject}, "email": {id.Email}, "name": {id.Name}, "user": {id.Username},
 		"role": {id.Role}, "time": {strconv.FormatInt(id.Time, 10)}, "new": {strconv.FormatBool(id.Registers)},
+		"previous_iss": {id.PreviousIssuer},
 	}.Encode()
 }
 
@@ -54,6 +57,7 @@ func Parse(text string) (Identity, error) {
 	id := Identity{
 		Issuer: fields.Get("iss"), Subject: fields.Get("sub"), Email: fields.Get("email"), Name: fields.Get("name"),
 		Username: fields.Get("user"), Role: fields.Get("role"), Registers: fields.Get("new") == "true",
+		PreviousIssuer: fields.Get("previous_iss"),
 	}
 	id.Time, _ = strconv.ParseInt(fields.Get("time"), 10, 64) // An invalid time counts as long ago.
 	if err != nil || id.Issuer == "" || id.Subject == "" || max(len(id.Subject), len(id.Email)) > MaxField {

@@ -81,6 +81,9 @@ func (d *Directory) userOf(id signon.Identity) string {
 			return e.Name
 		}
 	}
+	if id.PreviousIssuer != "" {
+		return d.userOf(signon.Identity{Issuer: id.PreviousIssuer, Subject: id.Subject})
+	}
 	return ""
 }
 

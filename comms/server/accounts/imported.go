@@ -37,7 +37,7 @@ const firstCodeLifetime = 7 * 24 * time.Hour
 
 // checkFirstCode returns a *comms.Error unless the account may get the code for its first device, or for the
 // link to single sign-on that it requires.
-func (e *Entry) checkFirstCode(required Requirement) error {
+func (e *Entry) checkFirstCode(required Requirement, now time.Time) error {
 	why := ""
 	switch {
 	case !e.Claimed:
@@ -46,8 +46,8 @@ func (e *Entry) checkFirstCode(required Requirement) error {
 		why = "is blocked; run px user unblock first"
 	case required.needsLink(e): // The code adds no device unless a provider has authenticated its user.
 		return nil
-	case e.Identity != nil && len(e.Devices) == 0:
-		why = "is linked to single sign-on, with which its user can sign in"
+	case e.Identity != nil && (len(e.Devices) == 0 || required.HasExpired(e, now)): // The provider may have changed.
+		return nil
 	case len(e.Devices) > 0:
 		why = "already has a device; if the user has lost it, run px user recover"
 	case e.WebhookOnly || len(e.Webhooks) > 0:
@@ -60,18 +60,20 @@ func (e *Entry) checkFirstCode(required Requirement) error {
 
 // setFirstCode applies comms.FirstCode. The error is a *comms.Error.
 func (d *Directory) setFirstCode(e *Entry, c comms.ChangeName, now time.Time) error {
-	if err := e.checkFirstCode(d.settings().signOn); err != nil {
+	if err := e.checkFirstCode(d.settings().signOn, now); err != nil {
 		return err
 	}
 	e.codeHash, e.codeExpires = c.Code, now.Add(firstCodeLifetime)
 	return nil
 }
 
-// AwaitingFirstCode returns the sorted accounts that may get a code for their first device, and have no unexpired code.
+// AwaitingFirstCode returns the sorted accounts that may get a code for their first device, and have neither an
+// identity nor an unexpired code.
 func (d *Directory) AwaitingFirstCode(now time.Time) (names []string) {
 	required := d.Requirement()
 	for _, e := range d.All() {
-		if e.checkFirstCode(required) == nil && (e.codeHash == "" || now.After(e.codeExpires)) {
+		hasCode := e.codeHash != "" && !now.After(e.codeExpires)
+		if e.Identity == nil && !hasCode && e.checkFirstCode(required, now) == nil {
 			names = append(names, e.Name)
 		}
 	}

@@ -25,6 +25,8 @@ func registers(id *signon.Identity) { id.Registers = true }
 
 func otherIssuer(id *signon.Identity) { id.Issuer += "/new" }
 
+func movedIssuer(id *signon.Identity) { id.PreviousIssuer, id.Issuer = id.Issuer, id.Issuer+"/new" }
+
 func withCode(c comms.ChangeName, code string) comms.ChangeName {
 	c.Code = code
 	return c
@@ -54,23 +56,29 @@ func TestWhenAnIdentityOpensAnAccount(t *testing.T) {
 			signOn comms.ChangeName
 			want   string // error code
 		}{
-			"linked by a device":      {nil, link, ""},
-			"linked by a code":        {changes{code}, withCode(first, "c"), ""},
-			"without proof":           {nil, first, comms.CodeBadCode},
-			"with a wrong code":       {changes{code}, withCode(first, "x"), comms.CodeBadCode},
-			"a link to no account":    {nil, withCode(signOnAs("1", "bob", "C"), "c"), comms.CodeBadCode},
-			"a new name":              {nil, signOnAs("1", "bob", "C", registers), ""},
-			"a taken name":            {changes{code}, withCode(signOnAs("1", "ada", "C", registers), "c"), comms.CodeNameTaken},
-			"a reserved name":         {nil, signOnAs("1", comms.OperatorUser, "C", registers), comms.CodeBadUser},
-			"registration is closed":  {changes{closed}, signOnAs("1", "bob", "C", registers), comms.CodeNameTaken},
-			"a link while closed":     {changes{closed}, link, ""},
-			"a second browser":        {changes{link}, first, ""},
-			"a retry":                 {changes{link, first}, first, ""},
-			"a replay":                {changes{link, first, ofAda(comms.SignOutKey, "C")}, first, comms.CodeBadKey},
-			"a second account":        {changes{link}, signOnAs("1", "bob", "C", registers), comms.CodeNotAllowed},
-			"a second identity":       {changes{link}, signOnAs("2", "ada", "A"), comms.CodeNotAllowed},
-			"that subject elsewhere":  {changes{link}, signOnAs("1", "ada", "C", otherIssuer), comms.CodeBadCode},
-			"a link to a new issuer":  {changes{link}, signOnAs("2", "ada", "A", otherIssuer), ""},
+			"linked by a device":     {nil, link, ""},
+			"linked by a code":       {changes{code}, withCode(first, "c"), ""},
+			"without proof":          {nil, first, comms.CodeBadCode},
+			"with a wrong code":      {changes{code}, withCode(first, "x"), comms.CodeBadCode},
+			"a link to no account":   {nil, withCode(signOnAs("1", "bob", "C"), "c"), comms.CodeBadCode},
+			"a new name":             {nil, signOnAs("1", "bob", "C", registers), ""},
+			"a taken name":           {changes{code}, withCode(signOnAs("1", "ada", "C", registers), "c"), comms.CodeNameTaken},
+			"a reserved name":        {nil, signOnAs("1", comms.OperatorUser, "C", registers), comms.CodeBadUser},
+			"registration is closed": {changes{closed}, signOnAs("1", "bob", "C", registers), comms.CodeNameTaken},
+			"a link while closed":    {changes{closed}, link, ""},
+			"a second browser":       {changes{link}, first, ""},
+			"a retry":                {changes{link, first}, first, ""},
+			"a replay":               {changes{link, first, ofAda(comms.SignOutKey, "C")}, first, comms.CodeBadKey},
+			"a second account":       {changes{link}, signOnAs("1", "bob", "C", registers), comms.CodeNotAllowed},
+			"a second identity":      {changes{link}, signOnAs("2", "ada", "A"), comms.CodeNotAllowed},
+			"that subject elsewhere": {changes{link}, signOnAs("1", "ada", "C", otherIssuer), comms.CodeBadCode},
+			"a link to a new issuer": {changes{link}, signOnAs("2", "ada", "A", otherIssuer), ""},
+			"a moved issuer":         {changes{link}, signOnAs("1", "ada", "C", movedIssuer), ""},
+			"moved, another subject": {changes{link}, signOnAs("2", "ada", "C", movedIssuer), comms.CodeBadCode},
+			"a new issuer and a code": {
+				changes{link, ofAda(comms.SignOutKey, "A"), ofAda(comms.SignOutKey, "B"), withCode(ofAda(comms.FirstCode, ""), "c")},
+				withCode(signOnAs("2", "ada", "C", otherIssuer), "c"), "",
+			},
 			"after recovery":          {changes{link, recovery}, first, comms.CodeBadCode},
 			"with the recovery code":  {changes{link, recovery}, withCode(signOnAs("2", "ada", "C"), "c"), ""},
 			"blocked":                 {changes{link, ofAda(comms.BlockName, "")}, first, comms.CodeNameBlocked},
@@ -115,7 +123,6 @@ func TestNoOtherWayAddsADeviceWithoutACurrentSignOn(t *testing.T) {
 				for _, c := range changes {
 					applyAt(d, time.Now(), c)
 				}
-				admitted = admitted && (way != "first code" || status != "current") // A linked account needs no first code.
 				if e, _ := d.Entry("ada"); (e.deviceIndex("C") >= 0) != admitted {
 					t.Errorf("%s with a sign-on that is %s: got the devices %v", way, status, e.Devices)
 				}
@@ -180,6 +187,34 @@ func TestAnOperatorsCodeLinksAnExpiredAccountAndRevokesNothing(t *testing.T) {
 		applyNow(t, d, withCode(ofAda(comms.FirstCode, ""), "c"), withCode(signOnAs("1", "ada", "C"), "c"))
 		if err := d.CheckLogin("ada", "A"); err != nil || applyAt(d, time.Now(), withCode(ofAda(comms.FirstCode, ""), "d")) == "" {
 			t.Errorf("the earlier device got %v, or the linked account got another code", err)
+		}
+	})
+}
+
+func TestPushTargetsAreRemindedOnceBeforeAndOnceAtTheExpiry(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		d, stages := subscribedAda(t), SignOnStages{}
+		expect := func(stages SignOnStages, want string) {
+			t.Helper()
+			got := ""
+			for _, user := range d.AdvanceSignOnStages(stages) {
+				got += d.SignOnReminder(user).Text
+			}
+			if !strings.Contains(got, want) || (got == "") != (want == "") {
+				t.Errorf("got the reminder %q, want %q", got, want)
+			}
+		}
+		applyNow(t, d, requireEvery(time.Hour))
+		for range 2 {
+			applyNow(t, d, signOnAs("1", "ada", "A"))
+			expect(stages, "")
+			time.Sleep(41 * time.Minute)
+			expect(stages, "expires soon")
+			expect(stages, "")
+			time.Sleep(20 * time.Minute)
+			expect(stages, "has expired")
+			expect(stages, "")
+			expect(SignOnStages{}, "") // after a restart
 		}
 	})
 }

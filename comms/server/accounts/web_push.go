@@ -188,6 +188,11 @@ func (d *Directory) Subscriptions(name, key string) (all []*Subscription) {
 	if e.isBlocked() || d.hasExpired(&e) {
 		return nil
 	}
+	return d.subscriptionsOf(&e, key)
+}
+
+// subscriptionsOf is like Subscriptions for any account. The caller holds d.mu.
+func (d *Directory) subscriptionsOf(e *Entry, key string) (all []*Subscription) {
 	for _, device := range e.Devices {
 		if s := d.subscriptionOf(device); s != nil && (key == "" || key == device.Key) {
 			all = append(all, s)

@@ -45,17 +45,29 @@ func (c claims) text(name string) (text string) {
 }
 
 // values returns a claim's value, the elements of a list, or the keys of an object. Dots in name select nested claims,
-// unless a claim has that very name.
+// but may also be part of a name at any level.
 func (c claims) values(name string) (values []string, found bool) {
 	if raw, found := c[name]; found {
 		return flatten(raw), true
 	}
-	outer, inner, isPath := strings.Cut(name, ".")
-	var nested claims
-	if !isPath || json.Unmarshal(c[outer], &nested) != nil {
-		return nil, false
+	for i, r := range name {
+		var nested claims
+		if r != '.' || json.Unmarshal(c[name[:i]], &nested) != nil {
+			continue
+		}
+		if values, found := nested.values(name[i+1:]); found {
+			return values, true
+		}
 	}
-	return nested.values(inner)
+	return nil, false
+}
+
+// withholds reports whether the provider has only referred to a rule's claim, as Entra ID does for too many groups.
+func (c claims) withholds(rule Rule) bool {
+	_, found := c.values(rule.Claim)
+	_, isElsewhere := c.values("_claim_names." + rule.Claim)
+	_, hasGroups := c["hasgroups"]
+	return !found && (isElsewhere || (hasGroups && rule.Claim == "groups"))
 }
 
 func flatten(raw json.RawMessage) (values []string) {
@@ -102,6 +114,8 @@ func (c claims) check(rule Rule) error {
 	values, found := c.values(rule.Claim)
 	verified, _ := c.values("email_verified")
 	switch {
+	case c.withholds(rule):
+		return fmt.Errorf("the provider withholds the claim %q, which has too many values; match a role instead", rule.Claim)
 	case !found:
 		return fmt.Errorf("the provider sent no claim %q (see --oidc-scopes)", rule.Claim)
 	case rule.Claim == "email" && !slices.Equal(verified, []string{"true"}):
@@ -144,7 +158,7 @@ func (c claims) checkAny(rules []Rule) error {
 // identity returns the user's identity, unless the rules reject the user.
 func (c claims) identity(opts Options) (signon.Identity, error) {
 	id := signon.Identity{
-		Issuer: opts.Issuer, Subject: c.text("sub"), Time: time.Now().UnixMilli(),
+		Issuer: opts.Issuer, Subject: c.text("sub"), Time: time.Now().UnixMilli(), PreviousIssuer: opts.PreviousIssuer,
 		Email: textfile.Shorten(c.text("email"), signon.MaxField, ""),
 		Name:  textfile.Shorten(c.text("name"), signon.MaxField, ""),
 	}
@@ -162,6 +176,7 @@ func (c claims) identity(opts Options) (signon.Identity, error) {
 	case len(opts.Operator) == 0:
 	case c.checkAny(opts.Operator) == nil:
 		id.Role = signon.RoleOperator
+	case slices.ContainsFunc(opts.Operator, c.withholds): // The user may still match, so the role stays.
 	default:
 		id.Role = signon.RoleMember
 	}

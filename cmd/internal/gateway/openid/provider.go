@@ -9,7 +9,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"net/url"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -39,6 +38,8 @@ type Options struct {
 	RedirectURL  string
 	Scopes       []string
 
+	PreviousIssuer string // see signon.Identity
+
 	Allow    []Rule // a user must match one; empty: everyone may sign in
 	Operator []Rule // a user who matches one is an operator; empty: sign-ins leave the role alone
 }
@@ -48,6 +49,8 @@ type Provider struct {
 	opts   Options
 	client *http.Client
 	cached atomic.Pointer[discovery]
+
+	acceptsParams atomic.Bool // the last method that the provider accepted is client_secret_post
 }
 
 // discovery is the provider's configuration.
@@ -55,6 +58,7 @@ type discovery struct {
 	*oidc.Provider
 	oauth   oauth2.Config
 	keysURL string
+	methods []string // of client authentication
 	expires time.Time
 }
 
@@ -81,27 +85,42 @@ func (p *Provider) discover(ctx context.Context) (*discovery, error) {
 	if err != nil {
 		return nil, redact(fmt.Errorf("cannot read the configuration of the provider at --oidc-issuer %s: %w", p.opts.Issuer, err))
 	}
-	endpoint := provider.Endpoint()
-	// The library would try both styles in turn, but a provider may invalidate the code at the first attempt.
-	endpoint.AuthStyle = p.authStyle(listed.Methods)
-	d := &discovery{Provider: provider, keysURL: listed.KeysURL, expires: time.Now().Add(discoveryLifetime)}
+	d := &discovery{Provider: provider, keysURL: listed.KeysURL, methods: listed.Methods, expires: time.Now().Add(discoveryLifetime)}
 	d.oauth = oauth2.Config{
-		ClientID: p.opts.ClientID, ClientSecret: p.opts.ClientSecret, Endpoint: endpoint,
+		ClientID: p.opts.ClientID, ClientSecret: p.opts.ClientSecret, Endpoint: provider.Endpoint(),
 		RedirectURL: p.opts.RedirectURL, Scopes: p.opts.Scopes,
 	}
 	p.cached.Store(d)
 	return d, nil
 }
 
-// authStyle chooses among the provider's methods of client authentication. The header is the standard's default, but
-// providers disagree on whether its content is URL-encoded.
-func (p *Provider) authStyle(methods []string) oauth2.AuthStyle {
-	credentials := p.opts.ClientID + p.opts.ClientSecret
-	headerWorks := slices.Contains(methods, "client_secret_basic") && url.QueryEscape(credentials) == credentials
-	if p.opts.ClientSecret == "" || !headerWorks && slices.Contains(methods, "client_secret_post") {
-		return oauth2.AuthStyleInParams
+// authStyles returns the methods of client authentication to try. The header is the standard's default.
+func (p *Provider) authStyles(methods []string) []oauth2.AuthStyle {
+	hasHeader, hasParams := slices.Contains(methods, "client_secret_basic"), slices.Contains(methods, "client_secret_post")
+	switch {
+	case p.opts.ClientSecret == "", hasParams && !hasHeader:
+		return []oauth2.AuthStyle{oauth2.AuthStyleInParams}
+	case !hasParams:
+		return []oauth2.AuthStyle{oauth2.AuthStyleInHeader}
+	case p.acceptsParams.Load():
+		return []oauth2.AuthStyle{oauth2.AuthStyleInParams, oauth2.AuthStyleInHeader}
 	}
-	return oauth2.AuthStyleInHeader
+	return []oauth2.AuthStyle{oauth2.AuthStyleInHeader, oauth2.AuthStyleInParams}
+}
+
+// exchange redeems a code. A provider may list both methods of client authentication and accept only one, or fail to
+// decode a secret in the header. The accepted method is remembered, because a rejection may invalidate the code.
+func (p *Provider) exchange(ctx context.Context, d *discovery, code, verifier string) (token *oauth2.Token, err error) {
+	config := d.oauth
+	for _, style := range p.authStyles(d.methods) {
+		config.Endpoint.AuthStyle = style
+		token, err = config.Exchange(oidc.ClientContext(ctx, p.client), code, oauth2.VerifierOption(verifier))
+		if rejected, is := errors.AsType[*oauth2.RetrieveError](err); !is || !rejectsClient(rejected) {
+			p.acceptsParams.Store(style == oauth2.AuthStyleInParams)
+			break
+		}
+	}
+	return token, err
 }
 
 // LoginURL returns the provider's page at which a sign-in begins. With switchUser, the provider ignores its session.
@@ -127,7 +146,7 @@ func (p *Provider) Identify(ctx context.Context, code, nonce, verifier string) (
 		return signon.Identity{}, err
 	}
 	ctx = oidc.ClientContext(ctx, p.client)
-	token, err := d.oauth.Exchange(ctx, code, oauth2.VerifierOption(verifier))
+	token, err := p.exchange(ctx, d, code, verifier)
 	if err != nil {
 		return signon.Identity{}, redact(p.explainExchange(err), p.opts.ClientSecret, code, verifier)
 	}
@@ -216,7 +235,7 @@ func (p *Provider) Check(ctx context.Context) error {
 	if err := p.checkKeys(ctx, d.keysURL); err != nil {
 		return redact(fmt.Errorf("cannot read the signing keys of the provider at %s: %w", d.keysURL, err))
 	}
-	_, err = d.oauth.Exchange(oidc.ClientContext(ctx, p.client), "px-check-config", oauth2.VerifierOption(oauth2.GenerateVerifier()))
+	_, err = p.exchange(ctx, d, "px-check-config", oauth2.GenerateVerifier())
 	if rejected, is := errors.AsType[*oauth2.RetrieveError](err); err == nil || is && rejected.Response.StatusCode == http.StatusBadRequest && !rejectsClient(rejected) {
 		return nil
 	}

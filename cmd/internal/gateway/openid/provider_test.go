@@ -8,8 +8,11 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
+
+	"positivity-exchange/comms/signon"
 )
 
 // faultyProvider returns a provider that issues tokens as no real one would. idClaims replace those of a valid token.
@@ -84,6 +87,7 @@ func TestRules(t *testing.T) {
 		{"groups=cn%3Dstaff%2Cou%3Dgroups", `{"groups":["cn=staff,ou=groups"]}`, `{}`, true},
 		{"realm_access.roles=chat", `{"realm_access":{"roles":["chat"]}}`, `{}`, true},
 		{"https://example.org/roles=chat", `{"https://example.org/roles":{"chat":{}}}`, `{}`, true},
+		{"access.chat.example.org.roles=a", `{"access":{"chat":{},"chat.example.org":{"roles":["a"]}}}`, `{}`, true},
 		{"employee=true", `{"employee":true}`, `{}`, true},
 		{"email=ada@example.org", `{"email":"Ada@example.org","email_verified":true}`, `{}`, true},
 		{"email=@example.org", `{"email":"ada@example.org","email_verified":"true"}`, `{}`, true},
@@ -106,6 +110,49 @@ func TestRules(t *testing.T) {
 	for _, text := range []string{"", "staff", "=staff", "groups=", "groups=cn=staff", "groups=100%"} {
 		if rule, err := ParseRule(text); err == nil {
 			t.Errorf("%q: got %+v", text, rule)
+		}
+	}
+}
+
+func TestWithheldGroupsLeaveTheRoleUnchanged(t *testing.T) {
+	for token, want := range map[string]string{
+		`{"sub":"1","_claim_names":{"groups":"src1"}}`: signon.RoleUnchanged,
+		`{"sub":"1","hasgroups":true}`:                 signon.RoleUnchanged,
+		`{"sub":"1","_claim_names":{"other":"src1"}}`:  signon.RoleMember,
+		`{"sub":"1","hasgroups":true,"groups":[]}`:     signon.RoleMember,
+	} {
+		var user claims
+		if err := json.Unmarshal([]byte(token), &user); err != nil {
+			t.Fatal(err)
+		}
+		if id, err := user.identity(Options{Operator: []Rule{{"groups", "admins"}}}); err != nil || id.Role != want {
+			t.Errorf("%s: got %q, %v; want the role %q", token, id.Role, err, want)
+		}
+	}
+}
+
+func TestEitherMethodOfClientAuthenticationWorks(t *testing.T) {
+	for wantsHeader, wantRejections := range map[bool]int32{true: 0, false: 1} {
+		var rejections atomic.Int32
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			w.Header().Set("Content-Type", "application/json")
+			if _, _, hasHeader := r.BasicAuth(); hasHeader != wantsHeader {
+				rejections.Add(1)
+				w.WriteHeader(http.StatusUnauthorized)
+			}
+			fmt.Fprint(w, `{"access_token":"a"}`)
+		}))
+		t.Cleanup(server.Close)
+		p := New(Options{ClientSecret: "a+b/c=="})
+		d := &discovery{methods: []string{"client_secret_basic", "client_secret_post"}}
+		d.oauth.ClientID, d.oauth.ClientSecret, d.oauth.Endpoint.TokenURL = "px", p.opts.ClientSecret, server.URL
+		for range 2 {
+			if _, err := p.exchange(t.Context(), d, "code", "verifier"); err != nil {
+				t.Errorf("header %t: %v", wantsHeader, err)
+			}
+		}
+		if got := rejections.Load(); got != wantRejections {
+			t.Errorf("header %t: got %d rejections, want %d", wantsHeader, got, wantRejections)
 		}
 	}
 }
