@@ -85,3 +85,25 @@ func TestShellCommentsAreDropped(t *testing.T) {
 		}
 	}
 }
+
+func TestRepeatedFlagDropsNoValueSilently(t *testing.T) {
+	for line, want := range map[string]string{
+		"px send --room a --room b hi":          "--room accepts one value",
+		"px send --to a --to=b hi":              "--to accepts one value",
+		"px create --invite a team --invite b":  "--invite accepts one value",
+		"px search --room a --room b lunch":     "--room can be given only once",
+		"px send --room a --room a hi":          "",
+		"px send --room a -- --room b":          "",
+		"px tail --room a --room b":             "",
+		"px tail --json --json=false --count 1": "",
+	} {
+		app, output := newApp(), &strings.Builder{}
+		app.ErrWriter = output
+		if _, err := cmdline.FlagsFirst(app, strings.Fields(line)); err != nil {
+			output.WriteString(err.Error())
+		}
+		if got := output.String(); !strings.Contains(got, want) || (got == "") != (want == "") {
+			t.Errorf("%s: got %q, want %q", line, got, want)
+		}
+	}
+}

@@ -3,6 +3,9 @@ package main
 import (
 	"cmp"
 	"context"
+	"errors"
+	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -11,14 +14,19 @@ import (
 	"positivity-exchange/client"
 	"positivity-exchange/client/parts"
 	"positivity-exchange/cmd/internal/cmdline"
+	"positivity-exchange/cmd/internal/pipe"
 	"positivity-exchange/comms"
 )
 
 func editCommand() *cli.Command {
 	return &cli.Command{
-		Name: "edit", Usage: "replace the text of a message", UsageText: "px edit [OPTIONS] ROOM NUMBER TEXT\nexample: px edit --user ada general 1234 Hello there",
+		Name: "edit", Usage: "replace the text of a message",
+		UsageText: "px edit [OPTIONS] ROOM NUMBER TEXT\nexample: px edit --user ada general 1234 Hello there\n" +
+			"example: df -h | px edit --user ada general 1234 -",
 		Description: "Only the author can edit a message. Messages that were sent by guests cannot be edited. NUMBER is the message " +
-			"number, which px tail --json prints under the key \"seq\". To see message numbers in px client, press Alt-S. Put all flags before TEXT.",
+			"number, which px tail --json prints under the key \"seq\". To see message numbers in px client, press Alt-S. Put all flags before TEXT.\n\n" +
+			"If TEXT is \"-\", all of standard input is the new text. If the input is empty, px edit exits with status 1 " +
+			"and changes nothing. To store a hyphen, put the argument \"--\" before ROOM.",
 		Flags: []cli.Flag{cmdline.RoomFlag(), routerFlag(), authorFlag(), keyFlag()},
 		Action: func(c *cli.Context) error {
 			if c.Args().Len() < 3 || c.String("user") == "" {
@@ -28,7 +36,10 @@ func editCommand() *cli.Command {
 			if err != nil {
 				return err
 			}
-			text := strings.Join(c.Args().Slice()[2:], " ")
+			text, err := editedText(c)
+			if err != nil {
+				return err
+			}
 			err = parts.Check(text)
 			if len(text) <= comms.MaxContent {
 				err = cmp.Or(err, comms.CheckFact(comms.ChangeOf(seq, text)))
@@ -39,6 +50,23 @@ func editCommand() *cli.Command {
 			return queryAs(c, c.String("user"), room, func(ctx context.Context, s *client.Session) error { return s.Rewrite(ctx, room, seq, text) })
 		},
 	}
+}
+
+// editedText returns the new text of px edit, from the arguments or from standard input.
+func editedText(c *cli.Context) (string, error) {
+	text := strings.Join(c.Args().Slice()[2:], " ")
+	isLiteral := slices.Contains(c.Lineage()[1].Args().Slice(), "--")
+	if text != "-" || isLiteral {
+		return text, nil
+	}
+	if cmdline.IsTerminal(c.App.Reader) {
+		fmt.Fprintln(c.App.ErrWriter, "px: type the new text; Ctrl-D saves it")
+	}
+	text, err := pipe.ReadWhole(c.Context, c.App.Reader)
+	if err == nil && comms.IsBlank(text) {
+		err = errors.New("standard input is empty, so the message was not changed; to remove it, use px delete")
+	}
+	return text, err
 }
 
 // authorFlag returns the --user flag of px edit and px delete.

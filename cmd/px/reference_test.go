@@ -48,6 +48,7 @@ func TestReferencesAreCurrent(t *testing.T) {
 const commandConventions = `px --help lists the commands. To print one command's section of this page, run px COMMAND --help.
 
 - Flags may come before or after a command's arguments. With px send and px edit, flags must come before the message text.
+- Unless its description says that a flag may be repeated, px uses the last value and prints a warning.
 - Many flags can also be set with an environment variable, which is shown in brackets after the flag's description.
 - A flag overrides its environment variable. The environment overrides the file given with --env-file.
 - The exit status is 0 for success, 1 for failure, 2 for a usage error and 130 for an interrupt.

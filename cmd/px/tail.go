@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -20,6 +21,9 @@ import (
 
 // tailHelp documents the output of px tail for script authors.
 const tailHelp = `px tail reconnects automatically if the room moves to another shard, or if the room's shard crashes.
+
+To follow several rooms, repeat --room. Each line then begins with the room's name, and --count counts the messages of all rooms together.
+--since requires a single room.
 
 --json prints one object per line, with the following keys. Keys with empty values are omitted.
   kind              "message", or "topic" for a topic change; later versions of px may add other kinds
@@ -47,10 +51,15 @@ px tail cannot detect the loss, and may skip new messages that reuse the lost nu
 
 func tailCommand() *cli.Command {
 	return &cli.Command{
-		Name: "tail", Usage: "print a room's messages as they arrive", UsageText: "px tail [OPTIONS] ROOM\npx tail --direct [OPTIONS]\nexample: px tail general\nexample: px tail --room general --since 0 --no-follow --json",
+		Name: "tail", Usage: "print a room's messages as they arrive", UsageText: "px tail [OPTIONS] ROOM\npx tail --direct [OPTIONS]\nexample: px tail general\nexample: px tail --room general --room ci\nexample: px tail --room general --since 0 --no-follow --json",
 		Description: tailHelp,
 		Flags: []cli.Flag{
-			routerFlag(), cmdline.StringFlag("room", "", "the `ROOM` whose messages to print; an alternative to the ROOM argument"), cmdline.BoolFlag("direct", "print the new messages of all your direct conversations and private rooms"),
+			routerFlag(),
+			&cli.StringSliceFlag{
+				Name: "room", EnvVars: []string{cmdline.EnvName("room")},
+				Usage: "the `ROOM` whose messages to print; may be repeated. An alternative to the ROOM argument",
+			},
+			cmdline.BoolFlag("direct", "print the new messages of all your direct conversations and private rooms"),
 			cmdline.StringFlag("user", "", "read as user `NAME`. By default, px reads as a guest. For --direct and private rooms, the default is the username last used in px client"), keyFlag(),
 			&cli.StringFlag{Name: "since", Usage: "print the messages that follow message `N`. N is a message number, or a \"pos\" value that --json printed. Use 0 to start at the room's first message", DefaultText: "only new messages, or all stored messages with --no-follow", EnvVars: []string{cmdline.EnvName("since")}},
 			&cli.IntFlag{Name: "count", Usage: "exit after printing `N` messages or topic changes", DefaultText: "never", EnvVars: []string{cmdline.EnvName("count")}},
@@ -69,29 +78,59 @@ func runTail(c *cli.Context) error {
 		}
 		return tailDirect(c)
 	}
-	typed, err := optionalRoomArg(c)
+	rooms, err := roomsToTail(c)
 	if err != nil {
 		return err
 	}
-	if typed == "" {
-		return cmdline.Usagef("px tail requires a room; px tail --help shows an example")
-	}
-	room, err := parseRoomName(typed)
-	if err != nil {
-		return err
-	}
-	s, err := connectForRoom(c.Context, c, room, client.Options{User: c.String("user")})
+	loginRoom := rooms[max(0, slices.IndexFunc(rooms, comms.IsPrivate))] // One private room requires an account.
+	s, err := connectForRoom(c.Context, c, loginRoom, client.Options{User: c.String("user")})
 	if err != nil {
 		return err
 	}
 	defer s.Close()
 	return pipe.Tail(c.Context, s, pipe.TailOptions{
-		Room: room, Since: c.String("since"), Count: c.Int("count"), NoFollow: c.Bool("no-follow"), Whole: c.Bool("whole"),
-		Timeout: requestTimeout(), TimeoutErr: shardTimeoutError(room),
+		Rooms: rooms, Since: c.String("since"), Count: c.Int("count"), NoFollow: c.Bool("no-follow"), Whole: c.Bool("whole"),
+		Timeout: requestTimeout(), TimeoutErr: shardTimeoutError,
 		Notices:    c.App.ErrWriter,
-		WaitNotice: func() *time.Timer { return startWaitNotice(c, shardWaitText(room)) },
-		Print:      func(pos comms.Position, m client.Message) error { return printRecordAt(c, pos, "", m.Room, m.Record) },
+		WaitNotice: func(room string) *time.Timer { return startWaitNotice(c, shardWaitText(room)) },
+		Print: func(pos comms.Position, m client.Message) error {
+			prefix := ""
+			if len(rooms) > 1 {
+				prefix = "#" + m.Room + " "
+			}
+			return printRecordAt(c, pos, prefix, m.Room, m.Record)
+		},
 	})
+}
+
+// roomsToTail returns the distinct rooms that the argument or the --room flags name.
+func roomsToTail(c *cli.Context) (rooms []string, err error) {
+	typed := c.StringSlice("room")
+	if c.Args().Present() {
+		if c.NArg() > 1 || isOnCommandLine(c, cmdline.FindFlag(c.Command, "room")) {
+			return nil, cmdline.Usagef("px tail accepts one room as an argument; to follow several, use --room for each")
+		}
+		typed = c.Args().Slice()
+	}
+	for _, name := range typed {
+		if name == "" {
+			continue
+		}
+		room, err := parseRoomName(name)
+		if err != nil {
+			return nil, err
+		}
+		if !slices.Contains(rooms, room) {
+			rooms = append(rooms, room)
+		}
+	}
+	switch {
+	case len(rooms) == 0:
+		return nil, cmdline.Usagef("px tail requires a room; px tail --help shows an example")
+	case len(rooms) > 1 && c.String("since") != "":
+		return nil, cmdline.Usagef("--since is a position in one room; run px tail once for each room")
+	}
+	return rooms, nil
 }
 
 // tailDirect runs px tail --direct.

@@ -81,6 +81,8 @@ func reorder(app *cli.App, command *cli.Command, args []string) ([]string, error
 			return []string{args[0], "help", command.Name}, nil
 		case takesValue && (i+1 == len(args) || args[i+1] == "--dry-run"): // In "--flag $EMPTY --dry-run", the flag must not consume --dry-run as its value.
 			return nil, Usagef("%s requires a value; px %s --help lists the flags", args[i], command.Name)
+		case isRoom && hasRoomFlag:
+			return nil, Usagef("--room can be given only once; run px %s once for each room", command.Name)
 		case isRoom:
 			_, room, _ := strings.Cut(args[i], "=")
 			if takesValue {
@@ -109,7 +111,30 @@ func reorder(app *cli.App, command *cli.Command, args []string) ([]string, error
 		// makes px read standard input.
 		rest = nil
 	}
+	warnOfDroppedValues(app, command, flags)
 	return slices.Concat(head, flags, rest), nil
+}
+
+// warnOfDroppedValues reports each flag that holds one value but was given different ones. The last value wins, and
+// scripts rely on that to override their defaults, so the repetition is not an error.
+func warnOfDroppedValues(app *cli.App, command *cli.Command, flags []string) {
+	values := map[string]string{}
+	for i := 0; i < len(flags); i++ {
+		name := FlagName(flags[i])
+		_, value, _ := strings.Cut(flags[i], "=")
+		if _, takesValue := KnownFlag(command, flags[i]); takesValue {
+			i++
+			value = flags[i]
+		}
+		switch FindFlag(command, name).(type) {
+		case nil, *cli.BoolFlag, *cli.StringSliceFlag, *cli.IntSliceFlag:
+			continue
+		}
+		if earlier, isRepeated := values[name]; isRepeated && earlier != value {
+			fmt.Fprintf(app.ErrWriter, "px: --%s accepts one value, so only the last one is used\n", name)
+		}
+		values[name] = value
+	}
 }
 
 // isNewerFlag reports whether px send, px edit or px search gained a flag after its release. Existing scripts may have

@@ -107,7 +107,7 @@ func (s *sender) startReadingInput(lines chan<- textio.InputLine) <-chan error {
 			return
 		}
 		if s.opts.Whole {
-			text, err := readWhole(s.ctx, s.input)
+			text, err := ReadWhole(s.ctx, s.input)
 			if err == nil {
 				lines <- textio.InputLine{Text: text}
 			}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"time"
 
 	"positivity-exchange/client"
@@ -16,24 +17,24 @@ import (
 
 // TailOptions configures Tail. Since, Count, NoFollow and Whole are optional.
 type TailOptions struct {
-	Room     string
-	Since    string // position to begin after (see comms.ParsePosition); empty: the end, or with NoFollow the start
-	Count    int    // stop after this many messages or topics; 0: never
-	NoFollow bool   // stop after the existing messages
-	Whole    bool   // reassemble long messages from their parts
+	Rooms    []string // distinct; only one with Since
+	Since    string   // position to begin after (see comms.ParsePosition); empty: the end, or with NoFollow the start
+	Count    int      // stop after this many messages or topics; 0: never
+	NoFollow bool     // stop after the existing messages
+	Whole    bool     // reassemble long messages from their parts
 
-	Timeout    time.Duration // with NoFollow, how long to wait for the room's shard
-	TimeoutErr error         // returned when Timeout expires
+	Timeout    time.Duration           // with NoFollow, how long to wait for a room's shard
+	TimeoutErr func(room string) error // the result when Timeout expires
 
-	Notices    io.Writer          // receives notices about connection outages and about messages that storage has lost
-	WaitNotice func() *time.Timer // called before joining; Tail stops the timer afterwards
+	Notices    io.Writer                     // receives notices about connection outages and about messages that storage has lost
+	WaitNotice func(room string) *time.Timer // called before joining; Tail stops the timer afterwards
 
 	// Print is called for each message or topic, and an error ends the run. For a reassembled message, pos is the
 	// position of the last part.
 	Print func(pos comms.Position, m client.Message) error
 }
 
-// Tail joins a room and passes its messages to opts.Print. It returns service.ErrInterrupted if ctx is cancelled. The
+// Tail joins the rooms and passes their messages to opts.Print. It returns service.ErrInterrupted if ctx is cancelled. The
 // caller must close the session afterwards, which ends a join that is still in progress.
 func Tail(ctx context.Context, s *client.Session, opts TailOptions) error {
 	after, err := comms.ParsePosition(opts.Since)
@@ -43,11 +44,20 @@ func Tail(ctx context.Context, s *client.Session, opts TailOptions) error {
 	if after == nil && opts.NoFollow {
 		after = &comms.Position{}
 	}
-	t := &tailer{opts: opts, session: s, after: after, joined: make(chan error, 1), found: make(chan stopPosition, 1)}
-	if after != nil {
-		t.last = after.Seq
+	t := &tailer{
+		opts: opts, session: s, after: after,
+		joined: make(chan joinResult, len(opts.Rooms)), rooms: map[string]*roomProgress{},
 	}
-	go t.join(ctx)
+	for _, room := range opts.Rooms {
+		t.rooms[room] = &roomProgress{}
+		if after != nil {
+			t.rooms[room].last = after.Seq
+		}
+		go func() {
+			end, err := t.join(ctx, room)
+			t.joined <- joinResult{room, end, err}
+		}()
+	}
 	return t.printMessages(ctx)
 }
 
@@ -57,12 +67,25 @@ type tailer struct {
 	session *client.Session
 	after   *comms.Position // start position; nil: new messages only
 
-	joined chan error
-	found  chan stopPosition // receives the stop position, with --no-follow
-	last   uint64            // sequence number of the last message received, initially that of --since
-	cut    bool              // storage has lost or removed messages
+	joined chan joinResult
+	rooms  map[string]*roomProgress
 
 	joiner client.Joiner // reassembles long messages for --whole
+}
+
+// roomProgress is how far px tail has read one room.
+type roomProgress struct {
+	last uint64        // sequence number of the last message received, initially that of --since
+	cut  bool          // storage has lost or removed messages
+	end  *stopPosition // nil until the room is joined, and without --no-follow
+}
+
+func (p *roomProgress) isFinished() bool {
+	if p.end == nil {
+		return false
+	}
+	awaitsCut := p.end.cut && !p.cut
+	return !awaitsCut && p.last >= p.end.at
 }
 
 // stopPosition is the position at which px tail --no-follow stops.
@@ -71,40 +94,42 @@ type stopPosition struct {
 	cut bool   // storage has lost the --since message; keep running until a client.Cut event has reported the loss
 }
 
-// join joins the room and, with --no-follow, determines where to stop.
-func (t *tailer) join(parent context.Context) {
-	defer t.opts.WaitNotice().Stop()
+type joinResult struct {
+	room string
+	end  *stopPosition
+	err  error
+}
+
+// join joins a room and, with --no-follow, determines where to stop.
+func (t *tailer) join(parent context.Context, room string) (*stopPosition, error) {
+	defer t.opts.WaitNotice(room).Stop()
 	if !t.opts.NoFollow {
-		t.joined <- t.explainSinceError(parent, t.session.Join(parent, t.opts.Room, t.after))
-		return
+		return nil, t.explainSinceError(parent, room, t.session.Join(parent, room, t.after))
 	}
 	ctx, cancel := context.WithTimeout(parent, t.opts.Timeout)
 	defer cancel()
-	err := t.explainSinceError(parent, t.session.Join(ctx, t.opts.Room, t.after))
+	err := t.explainSinceError(parent, room, t.session.Join(ctx, room, t.after))
 	var end stopPosition
 	if err == nil {
-		end, err = t.findEnd(ctx)
+		end, err = t.findEnd(ctx, room)
 	}
 	if errors.Is(err, context.DeadlineExceeded) {
-		err = t.opts.TimeoutErr
+		err = t.opts.TimeoutErr(room)
 	}
-	if err == nil {
-		t.found <- end
-	}
-	t.joined <- err
+	return &end, err
 }
 
 // findEnd finds the newest message or topic. The room may have newer records of other kinds, which are not printed.
-func (t *tailer) findEnd(ctx context.Context) (end stopPosition, err error) {
+func (t *tailer) findEnd(ctx context.Context, room string) (end stopPosition, err error) {
 	if t.after.Epoch != 0 {
-		page, err := t.session.History(ctx, comms.History{Room: t.opts.Room, From: max(t.after.Seq, 1), Limit: 1})
+		page, err := t.session.History(ctx, comms.History{Room: room, From: max(t.after.Seq, 1), Limit: 1})
 		if _, refused := errors.AsType[*client.RefusedError](err); err != nil && !refused {
 			return end, err
 		}
 		end.cut = len(page.Records) == 0 || page.Records[0].Seq != t.after.Seq || page.Records[0].Epoch != t.after.Epoch
 	}
 	for before := uint64(comms.MaxSeq); ; {
-		page, err := t.session.History(ctx, comms.History{Room: t.opts.Room, Before: before, Limit: 1})
+		page, err := t.session.History(ctx, comms.History{Room: room, Before: before, Limit: 1})
 		if err != nil || len(page.Records) == 0 {
 			return end, err
 		}
@@ -118,47 +143,47 @@ func (t *tailer) findEnd(ctx context.Context) (end stopPosition, err error) {
 }
 
 // explainSinceError explains a rejected --since by naming the room's newest record. Other errors are returned unchanged.
-func (t *tailer) explainSinceError(ctx context.Context, err error) error {
+func (t *tailer) explainSinceError(ctx context.Context, room string, err error) error {
 	if refused, ok := errors.AsType[*client.RefusedError](err); !ok || refused.Code != comms.CodeBadRange {
 		return err
 	}
-	page, pageErr := t.session.History(ctx, comms.History{Room: t.opts.Room, Before: comms.MaxSeq, Limit: 1})
+	page, pageErr := t.session.History(ctx, comms.History{Room: room, Before: comms.MaxSeq, Limit: 1})
 	switch {
 	case pageErr != nil:
 		return err
 	case len(page.Records) == 0:
-		return fmt.Errorf("--since %s: #%s has no messages yet", t.opts.Since, t.opts.Room)
+		return fmt.Errorf("--since %s: #%s has no messages yet", t.opts.Since, room)
 	}
-	return fmt.Errorf("--since %s: the newest message in #%s has the number %d; use that number or a lower one", t.opts.Since, t.opts.Room, page.Records[0].Seq)
+	return fmt.Errorf("--since %s: the newest message in #%s has the number %d; use that number or a lower one", t.opts.Since, room, page.Records[0].Seq)
 }
 
-// printMessages prints a room's messages until --count of them have arrived or, with --no-follow, until the existing ones
+// printMessages prints the rooms' messages until --count of them have arrived or, with --no-follow, until the existing ones
 // are printed.
 func (t *tailer) printMessages(ctx context.Context) error {
 	// Unreadable storage would look like a quiet room, so it is reported, but only once: every retry fails at the
 	// same record.
-	reported := false
+	reported := map[string]bool{}
 	var outage textio.Outage
-	var end *stopPosition
 	var silent <-chan time.Time // fires if --no-follow waits too long for an existing message
 	for n := 0; ; {
-		if end != nil && (t.cut || !end.cut) && t.last >= end.at {
+		unfinished := slices.IndexFunc(t.opts.Rooms, func(room string) bool { return !t.rooms[room].isFinished() })
+		if unfinished < 0 {
 			return t.printUnfinished()
 		}
 		select {
 		case <-outage.Due:
 			printOutage(t.opts.Notices, &outage)
 		case <-silent:
-			return t.opts.TimeoutErr
+			return t.opts.TimeoutErr(t.opts.Rooms[unfinished])
 		case <-ctx.Done():
 			return service.ErrInterrupted
-		case err := <-t.joined:
-			if err != nil {
-				return err
+		case joined := <-t.joined:
+			if joined.err != nil {
+				return joined.err
 			}
-			t.joined = nil
-		case found := <-t.found:
-			end, silent = &found, time.After(t.opts.Timeout)
+			if joined.end != nil {
+				t.rooms[joined.room].end, silent = joined.end, time.After(t.opts.Timeout)
+			}
 		case e, ok := <-t.session.Events():
 			if !ok {
 				return client.ErrClosed
@@ -173,18 +198,18 @@ func (t *tailer) printMessages(ctx context.Context) error {
 				return err
 			}
 			recordOutage(t.opts.Notices, &outage, e)
-			if link, is := e.(client.RoomLink); is && !reported {
-				reported = printRefusal(t.opts.Notices, link.Room, link.Err, comms.CodeUnreadable)
+			if link, is := e.(client.RoomLink); is && !reported[link.Room] {
+				reported[link.Room] = printRefusal(t.opts.Notices, link.Room, link.Err, comms.CodeUnreadable)
 			}
 			m, is := e.(client.Message)
-			if !is {
+			if !is || t.rooms[m.Room].isFinished() {
 				continue
 			}
 			printed, err := t.print(m)
 			if err != nil {
 				return err
 			}
-			if end != nil {
+			if silent != nil {
 				silent = time.After(t.opts.Timeout)
 			}
 			if printed {
@@ -200,22 +225,24 @@ func (t *tailer) printMessages(ctx context.Context) error {
 // printCut prints a notice for a client.Cut event, which means that messages were removed or that storage has lost
 // them. The sequence numbers of lost messages are reused.
 func (t *tailer) printCut(e client.Cut) {
-	if e.Removed {
-		fmt.Fprintf(t.opts.Notices, "px: the messages up to #%d have expired\n", e.At)
-		t.last, t.cut = e.At, true
-		return
+	progress := t.rooms[e.Room]
+	notice := fmt.Sprintf("the store has lost the messages after #%d", e.At)
+	switch {
+	case e.Removed:
+		notice = fmt.Sprintf("the messages up to #%d have expired", e.At)
+	case progress.last > e.At:
+		notice += fmt.Sprintf(", up to #%d", progress.last)
 	}
-	lost := fmt.Sprintf("the store has lost the messages after #%d", e.At)
-	if t.last > e.At {
-		lost += fmt.Sprintf(", up to #%d", t.last)
+	if len(t.rooms) > 1 {
+		notice = "#" + e.Room + ": " + notice
 	}
-	fmt.Fprintf(t.opts.Notices, "px: %s\n", lost)
-	t.last, t.cut = e.At, true
+	fmt.Fprintf(t.opts.Notices, "px: %s\n", notice)
+	progress.last, progress.cut = e.At, true
 }
 
 // print prints a message. With --whole, it prints nothing until the last part has arrived.
 func (t *tailer) print(m client.Message) (printed bool, err error) {
-	t.last = m.Seq
+	t.rooms[m.Room].last = m.Seq
 	at, whole := comms.Position{Seq: m.Seq, Epoch: m.Epoch}, true
 	if t.opts.Whole {
 		m, whole = t.joiner.Add(m)
