@@ -83,6 +83,11 @@ func (i *Import) convertRoom(ctx context.Context, r *room, out *transfer.Appende
 	if err != nil {
 		return fmt.Errorf("channel:%s: %w", r.line.ID, err)
 	}
+	if out == nil && i.export.Format == source.Slack {
+		if err := i.sorter.keepLinkTargets(r.name); err != nil {
+			return err
+		}
+	}
 	if out == nil { // Only now is the number of pins known.
 		omitted := min(max(0, r.stored.pins+r.stored.newPins-maxPins), r.counts.Pins)
 		r.counts.Pins -= omitted
@@ -194,7 +199,11 @@ func (c *converter) createRoom() {
 		owner = ""
 	}
 	if r.channel.Access != source.Direct {
-		topic = cleanTopic(c.choices.withNames(r.channel.Topic))
+		topic = c.choices.withNames(r.channel.Topic)
+		if isRenamed(r.channel.Name, roomName(r.channel.Name)) { // Room names have only Latin letters.
+			topic = strings.TrimSuffix(r.channel.Name+": "+topic, ": ")
+		}
+		topic = cleanTopic(topic)
 	}
 	c.batch.create(roomlog.Record{User: owner, Time: at, Content: topic})
 	if owner != "" {

@@ -32,6 +32,8 @@ type Import struct {
 	choices      *choices
 	makesPrivate bool
 	rooms        []*room
+	hasLinks     bool   // a message to import links to a Slack message
+	isNumbered   bool   // the sorter has the number that each message has or will get
 	done         uint64 // messages processed in the current step
 }
 
@@ -68,14 +70,31 @@ func (i *Import) Check(ctx context.Context, log roomlog.Log, p *plan.Plan) (_ *S
 	if err := i.choices.chooseUsers(); err != nil {
 		return nil, err
 	}
-	i.rooms, i.done = i.choices.chooseRooms(i.sorter.channels), 0
-	for _, r := range i.rooms {
-		if err := i.convertRoom(ctx, r, nil); err != nil {
+	i.rooms = i.choices.chooseRooms(i.sorter.channels)
+	if err := i.countRooms(ctx); err != nil {
+		return nil, err
+	}
+	i.isNumbered = true
+	if i.hasLinks { // A link may lead to a room that was numbered later.
+		if err := i.countRooms(ctx); err != nil {
 			return nil, err
 		}
+	}
+	for _, r := range i.rooms {
 		i.choices.checkRoom(r)
 	}
 	return i.summary(), nil
+}
+
+// countRooms converts all rooms without storing them.
+func (i *Import) countRooms(ctx context.Context) error {
+	i.done = 0
+	for _, r := range i.rooms {
+		if err := i.convertRoom(ctx, r, nil); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // Write stores what Check has found to be missing, and returns what it did. No node may be running.

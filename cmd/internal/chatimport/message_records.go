@@ -1,6 +1,7 @@
 package chatimport
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"regexp"
@@ -13,6 +14,7 @@ import (
 	"positivity-exchange/client/parts"
 	"positivity-exchange/cmd/internal/chatimport/source"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/linktext"
 	"positivity-exchange/resources/textfile"
 	"positivity-exchange/shard/roomlog"
 )
@@ -51,6 +53,13 @@ func (c *converter) convertMessage(ctx context.Context, m *source.Message) error
 		reason = skipClosed
 	case m.Time.UnixMilli() <= s.expiredUntil:
 		reason = skipExpired
+	case m.Deleted && m.Time.UnixMilli() < s.newestMessage: // It has nothing to redate, and its replies may be stored.
+		reason = skipDeleted
+	case m.Text == source.HuddleText && m.Time.UnixMilli() < s.newestMessage:
+		reason = skipEmpty
+	case m.Deleted:
+	case text == "" && len(m.Files) == 0 && m.Unknown > 0:
+		reason = skipUnknown
 	case text == "" && len(m.Files) == 0:
 		reason = skipEmpty
 	case len(text)+len(m.Title) > parts.MaxText-100: // The rest is for the original date.
@@ -110,6 +119,12 @@ func (c *converter) addMessage(ctx context.Context, m *source.Message, id, text 
 		text = withDate(text, m.Time)
 	}
 	pieces := textPieces(id, text, answer)
+	if m.Deleted {
+		pieces = []piece{{id: id, text: comms.DeletedWords, fields: comms.Fields("").WithChange(comms.ChangeDeleted)}}
+	}
+	if err := c.convertLinks(pieces); err != nil {
+		return err
+	}
 	for n, f := range m.Files {
 		fileID := id
 		if len(pieces) > 0 {
@@ -145,9 +160,36 @@ func (c *converter) addMessage(ctx context.Context, m *source.Message, id, text 
 	counts.Imported++
 	counts.Reactions += len(reactions)
 	counts.omit(omitPreviews, m.Previews)
+	counts.omit(omitUnknown, m.Unknown)
 	counts.includeTime(at)
 	c.room.stored.active = at
 	return nil
+}
+
+// slackLink matches the link to a Slack message. Its groups are the channel's ID and the two parts of the message's ts.
+var slackLink = regexp.MustCompile(`https://(?:[\w-]+\.)*slack\.com/archives/(\w+)/p(\d+)(\d{6})(?:\?[\w=&.%-]*\w)?`)
+
+// convertLinks replaces links to Slack messages with permalinks. It runs after the text is split, so that the numbers
+// of messages do not depend on it. Before Check has numbered all rooms, it changes nothing.
+func (c *converter) convertLinks(pieces []piece) (err error) {
+	if !c.isNumbered {
+		c.hasLinks = c.hasLinks || slices.ContainsFunc(pieces, func(p piece) bool { return slackLink.MatchString(p.text) })
+		return nil
+	}
+	for n, p := range pieces {
+		pieces[n].text = slackLink.ReplaceAllStringFunc(p.text, func(link string) string {
+			room, seq, findErr := c.sorter.findLinkTarget(recordID(c.prefix, strings.Join(slackLink.FindStringSubmatch(link)[1:], ".")))
+			err = cmp.Or(err, findErr)
+			permalink := linktext.Permalink("", room, seq)
+			revealsName := comms.IsPrivate(room) && room != c.room.name // The names of private rooms are secret.
+			if seq == 0 || revealsName || len(permalink) > len(link) {
+				c.room.counts.omit(omitSlackLinks, 1)
+				return link
+			}
+			return permalink
+		})
+	}
+	return err
 }
 
 func (c *converter) pin(seq uint64, at int64) {

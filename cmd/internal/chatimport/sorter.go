@@ -20,7 +20,7 @@ type sorter struct {
 	added    uint64
 	progress func(added uint64)
 
-	insert, count, remember, find *direct.Stmt
+	insert, count, remember, find, keepTargets, findTarget *direct.Stmt
 }
 
 // channelRows describes a channel's messages in the sorter.
@@ -34,6 +34,7 @@ const sorterSchema = `
 	CREATE TABLE messages(channel INTEGER, rank INTEGER, id TEXT, parent TEXT, author TEXT, text TEXT, details TEXT);
 	CREATE TABLE occurrences(key TEXT PRIMARY KEY, n INTEGER) WITHOUT ROWID;
 	CREATE TABLE stored(id TEXT PRIMARY KEY, author TEXT, seq INTEGER) WITHOUT ROWID;
+	CREATE TABLE targets(id TEXT PRIMARY KEY, room TEXT, seq INTEGER) WITHOUT ROWID;
 	BEGIN`
 
 func newSorter(progress func(added uint64)) (*sorter, error) {
@@ -44,10 +45,12 @@ func newSorter(progress func(added uint64)) (*sorter, error) {
 	s := &sorter{conn: conn, channels: map[string]*channelRows{}, progress: progress}
 	err = conn.Exec(sorterSchema)
 	for stmt, query := range map[**direct.Stmt]string{
-		&s.insert:   `INSERT INTO messages VALUES (?6, ?7, ?1, ?2, ?3, ?4, ?5)`,
-		&s.count:    `INSERT INTO occurrences VALUES (?1, 1) ON CONFLICT DO UPDATE SET n = n + 1 RETURNING n`,
-		&s.remember: `INSERT OR IGNORE INTO stored VALUES (?1, ?2, ?3)`,
-		&s.find:     `SELECT author, seq FROM stored WHERE id = ?1`,
+		&s.insert:      `INSERT INTO messages VALUES (?6, ?7, ?1, ?2, ?3, ?4, ?5)`,
+		&s.count:       `INSERT INTO occurrences VALUES (?1, 1) ON CONFLICT DO UPDATE SET n = n + 1 RETURNING n`,
+		&s.remember:    `INSERT OR IGNORE INTO stored VALUES (?1, ?2, ?3)`,
+		&s.find:        `SELECT author, seq FROM stored WHERE id = ?1`,
+		&s.keepTargets: `INSERT OR IGNORE INTO targets SELECT id, ?1, seq FROM stored WHERE seq != 0`,
+		&s.findTarget:  `SELECT room, seq FROM targets WHERE id = ?1`,
 	} {
 		if err == nil {
 			*stmt, err = conn.Prepare(query)
@@ -67,7 +70,7 @@ func sorterError(err error) error {
 }
 
 func (s *sorter) close() (err error) {
-	for _, stmt := range []*direct.Stmt{s.insert, s.count, s.remember, s.find} {
+	for _, stmt := range []*direct.Stmt{s.insert, s.count, s.remember, s.find, s.keepTargets, s.findTarget} {
 		if stmt != nil {
 			err = errors.Join(err, stmt.Close())
 		}
@@ -203,4 +206,20 @@ func (s *sorter) findStored(id string) (m storedMessage, found bool, err error) 
 		m = storedMessage{author: strings.Clone(s.find.Text(0)), seq: uint64(s.find.Int(1))}
 	}
 	return m, found, sorterError(err)
+}
+
+// keepLinkTargets records the numbers of the current room's messages, for links from any room.
+func (s *sorter) keepLinkTargets(room string) error { return run(s.keepTargets, []string{room}) }
+
+// findLinkTarget returns the room and number of a message. seq is 0 if the message is not imported.
+func (s *sorter) findLinkTarget(id string) (room string, seq uint64, err error) {
+	if err := bind(s.findTarget, []string{id}); err != nil {
+		return "", 0, sorterError(err)
+	}
+	defer s.findTarget.Reset()
+	found, err := s.findTarget.Step()
+	if !found {
+		return "", 0, sorterError(err)
+	}
+	return strings.Clone(s.findTarget.Text(0)), uint64(s.findTarget.Int(1)), nil
 }

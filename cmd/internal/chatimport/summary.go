@@ -21,6 +21,8 @@ const (
 	skipDeletedAuthor = "by a user whose px account was deleted"
 	skipClosed        = "in a closed room"
 	skipExpired       = "older than the room's retention"
+	skipDeleted       = "deleted before the export"
+	skipUnknown       = "with only content that px does not understand"
 	skipEmpty         = "without text or files"
 	skipTooLong       = "longer than 256 KB"
 )
@@ -32,6 +34,8 @@ const (
 	omitSurplus     = "reactions that are repeated, or exceed a message's limit"
 	omitPins        = "pins beyond a room's newest 50"
 	omitPreviews    = "link previews"
+	omitUnknown     = "content that px does not understand, such as polls and embedded media"
+	omitSlackLinks  = "links to Slack messages that could not be converted; they still lead to Slack"
 	omitThreadLinks = "links from replies to missing messages; the replies become plain messages"
 )
 
@@ -150,15 +154,20 @@ func (i *Import) summary() *Summary {
 // maxRenamedLines is how many of Summary.Renamed are printed.
 const maxRenamedLines = 20
 
-// noteRename lists a px name that differs from the source's in more than case, accents and punctuation.
+// noteRename lists a px name that differs from the source's.
 func (s *Summary) noteRename(kind, sourceName, name string) {
+	if isRenamed(sourceName, name) {
+		s.Renamed = append(s.Renamed, fmt.Sprintf("%s %q to %s", kind, sourceName, name))
+	}
+}
+
+// isRenamed reports whether two names differ in more than case, accents and punctuation.
+func isRenamed(sourceName, name string) bool {
 	letters := func(text string) string {
 		isOther := func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsNumber(r) }
 		return strings.Join(strings.FieldsFunc(displayname.Fold(text), isOther), "")
 	}
-	if sourceName != "" && letters(sourceName) != letters(name) {
-		s.Renamed = append(s.Renamed, fmt.Sprintf("%s %q to %s", kind, sourceName, name))
-	}
+	return sourceName != "" && letters(sourceName) != letters(name)
 }
 
 // Lines returns the summary for a terminal, except for the questions. The lines may quote names from the export.

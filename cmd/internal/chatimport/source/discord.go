@@ -50,6 +50,8 @@ type discordUser struct {
 type discordContent struct {
 	Content     string
 	Embeds      []json.RawMessage
+	Components  []json.RawMessage
+	Poll        *json.RawMessage
 	Stickers    []struct{ Name string }
 	Attachments []struct {
 		URL, FileName string
@@ -264,6 +266,10 @@ func (r *discordReader) convertContent(document string, c *discordContent, m *Me
 	for _, a := range c.Attachments {
 		m.Files = append(m.Files, File{Name: a.FileName, Size: a.FileSizeBytes, Path: r.findAttachment(document, a.URL)})
 	}
+	m.Unknown += len(c.Components)
+	if c.Poll != nil {
+		m.Unknown++
+	}
 	text := convert(c.Content)
 	for _, sticker := range c.Stickers {
 		text = joinLines(text, "[sticker] "+sticker.Name)
@@ -278,7 +284,8 @@ func (r *discordReader) convertContent(document string, c *discordContent, m *Me
 			m.Previews++
 			continue
 		}
-		visible, err := json.Marshal(embed)
+		m.Unknown += embed.countMedia()
+		visible, err := json.Marshal(embed.discordEmbedText)
 		if err != nil {
 			return "", err
 		}
@@ -287,8 +294,25 @@ func (r *discordReader) convertContent(document string, c *discordContent, m *Me
 	return withFlattened(text, embeds, convert)
 }
 
-// discordEmbed has the fields of an embed that are displayed. The others refer to downloaded pictures.
 type discordEmbed struct {
+	discordEmbedText
+	Image, Video *json.RawMessage
+	Images       []json.RawMessage // includes Image
+}
+
+func (e *discordEmbed) countMedia() int {
+	n := len(e.Images)
+	if n == 0 && e.Image != nil {
+		n++
+	}
+	if e.Video != nil {
+		n++
+	}
+	return n
+}
+
+// discordEmbedText has the fields of an embed that are imported.
+type discordEmbedText struct {
 	Title, URL, Description string
 	Author                  struct{ Name, URL string }
 	Fields                  []struct{ Name, Value string }

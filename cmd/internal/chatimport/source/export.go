@@ -83,6 +83,8 @@ type Details struct {
 	Reactions []Reaction `json:",omitempty"`
 	Files     []File     `json:",omitempty"`
 	Previews  int        `json:",omitempty"` // number of link previews, which are omitted
+	Unknown   int        `json:",omitempty"` // number of parts that the reader does not understand, which are omitted
+	Deleted   bool       `json:",omitempty"` // the message was deleted, and remains only as the root of its thread
 }
 
 // Reaction lists the users who reacted to a message with one emoji.
@@ -122,7 +124,6 @@ type Export struct {
 const (
 	skipNotice    = "join, leave, rename or other notice"
 	skipEditLog   = "edit or deletion log"
-	skipDeleted   = "deleted before the export"
 	skipMalformed = "malformed"
 	skipUnlisted  = "in a folder that the export does not list, which may be private"
 	skipDirect    = "Discord direct message"

@@ -258,6 +258,11 @@ func (r *mattermostReader) addPost(at position, channel *Channel, parent string,
 		for _, raw := range attachments {
 			objects = append(objects, raw)
 		}
+	} else if len(post.Props.Attachments) > 0 {
+		m.Unknown++
+	}
+	if strings.HasPrefix(post.Type, "custom_") && len(objects) == 0 { // A plugin draws the post from its own props.
+		m.Unknown++
 	}
 	convert := func(text string) string {
 		return convertMarkdown(text, func(prose string) string { return r.markChannelLinks(channel, markMattermostUsers(prose)) })

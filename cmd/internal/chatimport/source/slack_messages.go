@@ -43,14 +43,13 @@ type slackFile struct {
 	Size            int64
 	IsExternal      bool   `json:"is_external"`
 	URL             string `json:"url_private"`
+	ExternalURL     string `json:"external_url"`
 	DownloadURL     string `json:"url_private_download"`
 }
 
 // slackSkipReason returns why entries of a subtype are not imported, or "". Unknown subtypes count as messages.
 func slackSkipReason(subtype string) string {
 	switch subtype {
-	case "tombstone":
-		return skipDeleted
 	case "message_changed", "message_deleted", "message_replied":
 		return skipEditLog
 	case "bot_add", "bot_remove", "bot_enable", "bot_disable", "pinned_item", "unpinned_item", "reminder_add",
@@ -83,6 +82,14 @@ func (r *slackReader) addMessage(at position, channel *Channel, entry *slackMess
 	for _, id := range entry.PinnedTo {
 		m.Pinned = m.Pinned || id == channel.ID
 	}
+	if entry.Subtype == "tombstone" {
+		m.Author = r.slackUser(cmp.Or(entry.User, slackbotID)).ID
+		m.Details = Details{Deleted: true}
+		return r.add(at, m)
+	}
+	if entry.File != nil && entry.Subtype == "file_share" && len(entry.Files) == 0 { // Comments and mentions repeat the file.
+		entry.Files = []slackFile{*entry.File}
+	}
 	if err := entry.convertText(m); err != nil {
 		return r.malformed(at, err.Error())
 	}
@@ -90,10 +97,12 @@ func (r *slackReader) addMessage(at position, channel *Channel, entry *slackMess
 	for _, reaction := range entry.Reactions {
 		m.Reactions = append(m.Reactions, Reaction{Emoji: emojiNamed(reaction.Name), Users: reaction.Users, Count: reaction.Count})
 	}
-	if entry.File != nil && entry.Subtype == "file_share" && len(entry.Files) == 0 { // Comments and mentions repeat the file.
-		entry.Files = []slackFile{*entry.File}
-	}
 	for _, f := range entry.Files {
+		if link := cmp.Or(f.ExternalURL, f.URL); f.IsExternal && link != "" {
+			line := strings.TrimSpace(cmp.Or(f.Title, f.Name) + " " + link)
+			m.Text = joinLines(m.Text, withoutFileTokens(normalizer.Replace(line)))
+			continue
+		}
 		m.Files = append(m.Files, r.file(path.Dir(at.file), f))
 	}
 	return r.add(at, m)
@@ -149,30 +158,44 @@ func (r *slackReader) file(folder string, f slackFile) File {
 	return file
 }
 
-// convertText sets the text of m, including blocks and attachments, and counts link previews.
+// HuddleText is the text of the first message of a huddle, which has none in the export.
+const HuddleText = "A huddle started."
+
+// slackAttachment has the fields that identify a forwarded message or a link preview.
+type slackAttachment struct {
+	IsShare     bool   `json:"is_share"`
+	IsAppUnfurl bool   `json:"is_app_unfurl"`
+	FromURL     string `json:"from_url"`
+	OriginalURL string `json:"original_url"`
+	AuthorName  string `json:"author_name"`
+	Text        string
+	Files       []slackFile
+	Blocks      []json.RawMessage
+	Attachments []json.RawMessage
+	Originals   []struct {
+		Message struct{ Blocks []json.RawMessage }
+	} `json:"message_blocks"`
+}
+
+// convertText sets the text of m, including blocks and attachments, and counts what it omits. It adds the files of
+// forwarded messages to those of the entry.
 func (entry *slackMessage) convertText(m *Message) (err error) {
 	m.Text = convertSlack(entry.Text)
-	var objects [][]byte
-	for _, raw := range entry.Blocks {
-		var block struct{ Type string }
-		if m.Text == "" || entry.BotID != "" && json.Unmarshal(raw, &block) == nil && block.Type != "rich_text" {
-			objects = append(objects, raw) // Otherwise the block repeats the text.
-		}
-	}
+	objects := blocksBesides(m.Text, entry.Blocks, m)
 	shared := ""
 	for _, raw := range entry.Attachments {
-		var a struct {
-			IsShare     bool   `json:"is_share"`
-			IsAppUnfurl bool   `json:"is_app_unfurl"`
-			FromURL     string `json:"from_url"`
-			OriginalURL string `json:"original_url"`
-			AuthorName  string `json:"author_name"`
-			Text        string
-		}
-		switch err := json.Unmarshal(raw, &a); {
+		var a slackAttachment
+		err := json.Unmarshal(raw, &a)
+		isPreview := a.FromURL != "" || a.OriginalURL != "" || a.IsAppUnfurl
+		switch {
 		case err == nil && a.IsShare:
-			shared = joinLines(shared, payload.Quote(joinLines(payload.Bold(a.AuthorName), convertSlack(a.Text))))
-		case m.Text != "" && (a.FromURL != "" || a.OriginalURL != "" || a.IsAppUnfurl):
+			text, err := a.forwardedText(m)
+			if err != nil {
+				return err
+			}
+			shared = joinLines(shared, payload.Quote(joinLines(payload.Bold(a.AuthorName), text)))
+			entry.Files = append(entry.Files, a.Files...)
+		case m.Text != "" && isPreview:
 			m.Previews++
 		default:
 			objects = append(objects, raw)
@@ -183,7 +206,37 @@ func (entry *slackMessage) convertText(m *Message) (err error) {
 	}
 	m.Text, err = withFlattened(m.Text, objects, convertSlack)
 	m.Text = withoutFileTokens(joinLines(m.Text, shared))
+	if entry.Subtype == "huddle_thread" && m.Text == "" {
+		m.Text, m.Edited = HuddleText, false
+	}
 	return err
+}
+
+// forwardedText returns the text of a message that m forwards.
+func (a *slackAttachment) forwardedText(m *Message) (string, error) {
+	text := convertSlack(a.Text)
+	for _, original := range a.Originals {
+		a.Blocks = append(a.Blocks, original.Message.Blocks...)
+	}
+	return withFlattened(text, blocksBesides(text, append(a.Blocks, a.Attachments...), m), convertSlack)
+}
+
+// blocksBesides returns the blocks that do not repeat the text, and counts in m those that have no readable text.
+func blocksBesides(text string, blocks []json.RawMessage, m *Message) (objects [][]byte) {
+	for _, raw := range blocks {
+		var block struct{ Type string }
+		err := json.Unmarshal(raw, &block)
+		repeatsText := block.Type == "rich_text" && text != ""
+		if err == nil && (repeatsText || block.Type == "divider") {
+			continue
+		}
+		if flat, err := withFlattened("", [][]byte{raw}, convertSlack); err != nil || flat == "" {
+			m.Unknown++
+			continue
+		}
+		objects = append(objects, raw)
+	}
+	return objects
 }
 
 var fileToken = regexp.MustCompile(`[?&](?:t|token)=xox[a-z][\w.%-]+`)
