@@ -1,17 +1,22 @@
 package push
 
 import (
+	"cmp"
 	"errors"
+	"fmt"
+	"io"
 	"maps"
 	"net/http"
 	"net/url"
+	"path"
 	"strconv"
+	"strings"
 	"sync"
 	"time"
 )
 
 const (
-	// minBackoff and maxBackoff bound the pause after a 429 without Retry-After. ntfy sends no such header, and ntfy.sh bans
+	// minBackoff and maxBackoff bound the pause after a rejection without Retry-After. ntfy sends no such header, and ntfy.sh bans
 	// addresses that keep exceeding its limits.
 	minBackoff = time.Minute
 	maxBackoff = time.Hour
@@ -32,30 +37,64 @@ type backoff struct {
 
 // pause is the rate limit state of one sender.
 type pause struct {
-	since   time.Time // time of the first HTTP 429 response in the current series
+	since   time.Time // time of the first rejection in the current series
 	until   time.Time
+	status  int // of the latest rejection
 	probing bool
 }
 
-// do sends a request and returns the status of the response. If the sender is or becomes rate limited, it returns when
-// the sender may post again instead. The error does not contain the URL, which is secret.
-func (b *backoff) do(client *http.Client, sender string, request *http.Request) (status int, retryAt time.Time, err error) {
+// maxReason limits how much of a response's body is logged.
+const maxReason = 300
+
+// answer is a push server's response.
+type answer struct {
+	status  int
+	reason  error     // the server's explanation of a failure, for the log; may be nil
+	retryAt time.Time // set if the sender is paused
+}
+
+// do sends a request, unless the sender is paused. Neither the error nor the reason contains the URL, which is secret.
+func (b *backoff) do(client *http.Client, sender string, request *http.Request) (answer, error) {
 	wait, probe := b.admit(sender, time.Now())
 	if !wait.IsZero() {
-		return 0, wait, nil
+		b.mu.Lock()
+		defer b.mu.Unlock()
+		return answer{status: cmp.Or(b.paused[sender].status, http.StatusTooManyRequests), retryAt: wait}, nil
 	}
 	if probe {
 		defer b.endProbe(sender)
 	}
 	response, err := client.Do(request)
 	if failed, ok := errors.AsType[*url.Error](err); ok {
-		return 0, time.Time{}, failed.Err
+		return answer{}, failed.Err
 	}
 	defer response.Body.Close()
-	if response.StatusCode == http.StatusTooManyRequests {
-		return 0, b.pause(sender, response.Header.Get("Retry-After"), time.Now()), nil
+	a := answer{status: response.StatusCode}
+	if a.status/100 != 2 {
+		a.reason = readReason(request, response)
 	}
-	return response.StatusCode, time.Time{}, nil
+	switch a.status {
+	case http.StatusTooManyRequests, http.StatusServiceUnavailable, http.StatusNotAcceptable: // Microsoft throttles with 406.
+		a.retryAt = b.pause(sender, a.status, response.Header.Get("Retry-After"), time.Now())
+	}
+	return a, nil
+}
+
+// readReason returns a server's explanation of a failure, without the secrets of the request that it may quote.
+func readReason(request *http.Request, response *http.Response) error {
+	body, _ := io.ReadAll(io.LimitReader(response.Body, 16<<10)) // A partial explanation is still useful.
+	text := response.Header.Get("X-WNS-Error-Description") + " " + string(body)
+	secrets := request.URL.RequestURI() + " " + request.URL.Path + " " + request.Header.Get("Authorization")
+	for _, secret := range strings.FieldsFunc(secrets, func(r rune) bool { return strings.ContainsRune("/?&=, ", r) }) {
+		isTopic := secret == path.Base(request.URL.Path)
+		if isTopic || len(secret) >= 8 {
+			text = strings.ReplaceAll(text, secret, "…")
+		}
+	}
+	if text = strings.Join(strings.Fields(text), " "); text == "" {
+		return nil
+	}
+	return fmt.Errorf("%.*q", maxReason, text)
 }
 
 // admit returns the time until which the sender must wait, or zero if it may post now. If probe is true, the caller must
@@ -87,10 +126,10 @@ func (b *backoff) endProbe(sender string) {
 	}
 }
 
-// pause records an HTTP 429 (Too Many Requests) response, and returns when the sender may post again. Without a valid
+// pause records a response that asks for a later retry, and returns when the sender may post again. Without a valid
 // Retry-After header, the pause equals the time since the first of the consecutive rejections, so the total waiting
 // time doubles with each rejection.
-func (b *backoff) pause(sender, retryAfter string, now time.Time) (until time.Time) {
+func (b *backoff) pause(sender string, status int, retryAfter string, now time.Time) (until time.Time) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	maps.DeleteFunc(b.paused, func(_ string, p pause) bool { return now.Sub(p.until) > maxBackoff })
@@ -108,7 +147,7 @@ func (b *backoff) pause(sender, retryAfter string, now time.Time) (until time.Ti
 	if b.paused == nil {
 		b.paused = map[string]pause{}
 	}
-	b.paused[sender] = pause{since: p.since, until: until}
+	b.paused[sender] = pause{since: p.since, until: until, status: status}
 	return until
 }
 

@@ -20,7 +20,7 @@ func TestRetryAfterSetsThePause(t *testing.T) {
 		now.Add(90 * time.Second).Format(http.TimeFormat): 90 * time.Second,
 		now.Add(-time.Hour).Format(http.TimeFormat):       minBackoff,
 	} {
-		if got := new(backoff).pause("s", header, now).Sub(now); got != want {
+		if got := new(backoff).pause("s", http.StatusTooManyRequests, header, now).Sub(now); got != want {
 			t.Errorf("Retry-After %q: got %v, want %v", header, got, want)
 		}
 	}
@@ -30,7 +30,7 @@ func TestBackoffGrowsAndSendsOneProbe(t *testing.T) {
 	var b backoff
 	now := time.Unix(1_800_000_000, 0)
 	for _, minutes := range []time.Duration{1, 1, 2, 4, 8, 16, 32, 60, 60} {
-		until := b.pause("s", "", now)
+		until := b.pause("s", http.StatusTooManyRequests, "", now)
 		b.endProbe("s")
 		if wait, _ := b.admit("s", until.Add(-time.Second)); until.Sub(now) != minutes*time.Minute || !wait.Equal(until) {
 			t.Fatalf("paused for %v until %v, want %d minutes", until.Sub(now), wait, minutes)
@@ -89,7 +89,7 @@ func TestRateLimitPausesOnlyItsSender(t *testing.T) {
 
 func TestFaultEndsWithItsCause(t *testing.T) {
 	poster, host := mockPoster(t, "", func(w http.ResponseWriter, r *http.Request) {
-		w.WriteHeader(map[string]int{"/down": 503, "/private": 403, "/ok": 200}[r.URL.Path])
+		w.WriteHeader(map[string]int{"/down": 500, "/private": 403, "/ok": 200}[r.URL.Path])
 	})
 	for _, step := range []struct {
 		topic  string

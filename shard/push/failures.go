@@ -23,7 +23,7 @@ const failureShown = time.Hour
 type Failure struct {
 	Host    string
 	Reason  string    // safe to show to anyone: it contains no text from the server, and no network addresses
-	RetryAt time.Time // set if the sender is rate limited; the notification was not accepted, so a retry is no duplicate
+	RetryAt time.Time // set if the sender is paused; the notification was not accepted, so a retry is no duplicate
 	Gone    bool      // the subscription has expired, and must be removed
 
 	remedy     string // advice for operators on how to fix the failure
@@ -70,15 +70,21 @@ func Outcome(results []*Failure) (failure string, retryAt time.Time) {
 	return failure, retryAt
 }
 
-func rateLimitFailure(host string, retryAt time.Time) *Failure {
-	return &Failure{
-		Host: host, Reason: "the server's rate limit is reached (HTTP 429)", RetryAt: retryAt,
+func pausedFailure(host string, a answer) *Failure {
+	f := &Failure{
+		Host: host, Reason: "the server's rate limit is reached (HTTP 429)", RetryAt: a.retryAt, cause: a.reason,
 		remedy: "px retries later; for a higher limit, use an access token (--push-token-file) or your own ntfy server",
 	}
+	if a.status != http.StatusTooManyRequests {
+		f.Reason, f.remedy = fmt.Sprintf("the server returns HTTP %d", a.status), "px retries later"
+	}
+	return f
 }
 
-func httpStatusFailure(host string, status int) *Failure {
+func httpStatusFailure(host string, a answer) *Failure {
+	status := a.status
 	f := &Failure{Host: host, Reason: fmt.Sprintf("the server returns HTTP %d", status), remedy: "look for the cause in the push server's log", serverDown: status >= 500}
+	f.cause = a.reason
 	if status == http.StatusUnauthorized || status == http.StatusForbidden {
 		f.Reason = fmt.Sprintf("the access token is missing, wrong, or not valid for the topic (HTTP %d)", status)
 		f.remedy = "put a valid token for this server in --push-token-file; if the user's topic URL has its own token, the user must correct that URL"

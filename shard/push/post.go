@@ -81,14 +81,14 @@ func (p Poster) send(request *http.Request) *Failure {
 
 	// ntfy counts messages per account, or per IP address for requests without one.
 	sender := host + " " + request.Header.Get("Authorization")
-	status, retryAt, err := p.backoff.do(p.client, sender, request)
+	a, err := p.backoff.do(p.client, sender, request)
 	switch {
 	case err != nil:
 		return unreachableFailure(host, err)
-	case !retryAt.IsZero():
-		return rateLimitFailure(host, retryAt)
-	case status/100 != 2:
-		return httpStatusFailure(host, status)
+	case !a.retryAt.IsZero():
+		return pausedFailure(host, a)
+	case a.status/100 != 2:
+		return httpStatusFailure(host, a)
 	}
 	return nil
 }

@@ -118,21 +118,22 @@ func (p *WebPoster) send(request *http.Request) *Failure {
 		return &Failure{Host: host, Reason: "the host is not allowed", remedy: "allow it with --web-push-host on every shard"}
 	}
 	// The limit counts per endpoint, so that one device cannot pause the notifications of all others.
-	status, retryAt, err := p.backoff.do(p.client, endpoint, request)
+	a, err := p.backoff.do(p.client, endpoint, request)
+	status := a.status
 	switch {
 	case err != nil:
 		failure := unreachableFailure(host, err)
 		failure.Reason = strings.Replace(failure.Reason, "--phones", "--web-push-host", 1)
 		return failure
-	case !retryAt.IsZero():
-		failure := rateLimitFailure(host, retryAt)
+	case !a.retryAt.IsZero():
+		failure := pausedFailure(host, a)
 		failure.remedy = "px posts to the affected devices again after a pause"
 		return failure
 	case status/100 == 2:
 		return nil
 	}
 	failure := &Failure{
-		Host: host, Reason: fmt.Sprintf("the server returns HTTP %d", status), serverDown: status >= 500,
+		Host: host, Reason: fmt.Sprintf("the server returns HTTP %d", status), serverDown: status >= 500, cause: a.reason,
 		Gone:   status == http.StatusNotFound || status == http.StatusGone,
 		remedy: "if this continues, affected users should turn notifications off and on again",
 	}

@@ -191,16 +191,16 @@ func TestWebPostHasASignedAndReusedToken(t *testing.T) {
 
 func TestRetryRequiresThatNoTargetMayHaveAccepted(t *testing.T) {
 	soon, late := time.Unix(100, 0), time.Unix(200, 0)
-	limited := func(until time.Time) *Failure { return rateLimitFailure("a", until) }
+	limited := func(until time.Time) *Failure { return pausedFailure("a", answer{status: 429, retryAt: until}) }
 	for name, test := range map[string]struct {
 		results []*Failure
 		want    time.Time
 	}{
 		"all are limited":   {[]*Failure{limited(late), limited(soon)}, soon},
 		"one accepts":       {[]*Failure{limited(late), nil}, time.Time{}},
-		"one rejects":       {[]*Failure{httpStatusFailure("b", 403), limited(late)}, late},
-		"one is down":       {[]*Failure{httpStatusFailure("b", 503), limited(late)}, time.Time{}},
-		"none is limited":   {[]*Failure{httpStatusFailure("b", 403)}, time.Time{}},
+		"one rejects":       {[]*Failure{httpStatusFailure("b", answer{status: 403}), limited(late)}, late},
+		"one is down":       {[]*Failure{httpStatusFailure("b", answer{status: 500}), limited(late)}, time.Time{}},
+		"none is limited":   {[]*Failure{httpStatusFailure("b", answer{status: 403})}, time.Time{}},
 		"one has timed out": {[]*Failure{unreachableFailure("b", io.EOF), limited(late)}, time.Time{}},
 	} {
 		if failure, got := Outcome(test.results); failure == "" || !got.Equal(test.want) {
