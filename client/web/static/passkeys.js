@@ -1,5 +1,6 @@
 // Saving a passkey, and signing in with one; see passkeys.go.
 /** @import {DeviceState} from '../protocol.js' */
+import {attestedKey} from './attestation.js'
 import {fromBase64URL, toBase64, toBase64URL} from './base64.js'
 import {close, send} from './connection.js'
 import {showNotice, showOffline} from './notices.js'
@@ -56,7 +57,8 @@ async function create(user, ids) {
 			excludeCredentials: ids.map(id => ({type: 'public-key', id: fromBase64URL(id)})),
 		}})
 		const {rawId, response} = /** @type {PublicKeyCredential} */ (credential)
-		const key = /** @type {AuthenticatorAttestationResponse} */ (response).getPublicKey()
+		const attestation = /** @type {AuthenticatorAttestationResponse} */ (response)
+		const key = attestation.getPublicKey?.() ?? await attestedKey(attestation.attestationObject, rawId)
 		if (key) return `${toBase64URL(rawId)} ${toBase64URL(key)}`
 		showNotice('This browser cannot save a passkey.')
 	} catch (error) {

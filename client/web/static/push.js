@@ -139,7 +139,12 @@ const observer = new MutationObserver(followPage)
 for (const id of ['rooms', 'header']) observer.observe($(id), {childList: true, characterData: true, subtree: true})
 addEventListener('focus', refresh)
 document.addEventListener('visibilitychange', refresh)
-navigator.serviceWorker?.addEventListener('message', ({data: hash}) => { // The user has clicked a notification.
-	closePanel()
+navigator.serviceWorker?.addEventListener('message', ({data: hash}) => {
+	if (hash === null) { // The push service has replaced or ended the subscription.
+		renewedFor = ''
+		if (device) updatePush(device, () => {})
+		return
+	}
+	closePanel() // The user has clicked a notification.
 	if (hash) location.hash = hash
 })

@@ -27,11 +27,22 @@ function parse(data) {
 	}
 }
 
+async function findPage() {
+	const windows = await worker.clients.matchAll({type: 'window', includeUncontrolled: true})
+	return windows.find(({url}) => url.split(/[?#]/)[0] === worker.registration.scope)
+}
+
+/** renewSubscription requires a page, because only a page is logged in. A page also renews when it loads. */
+async function renewSubscription() {
+	const page = await findPage()
+	if (page) return page.postMessage(null)
+	return show({body: 'Open px to keep receiving notifications.', tag: 'px:renew'})
+}
+
 /** @param {unknown} link from a notice; only its fragment counts, so that no notification leads to another site */
 async function openLink(link) {
 	const hash = String(link).match(/#[^=]*$/)?.[0] ?? ''
-	const windows = await worker.clients.matchAll({type: 'window', includeUncontrolled: true})
-	const page = windows.find(({url}) => url.split(/[?#]/)[0] === worker.registration.scope)
+	const page = await findPage()
 	if (!page) return worker.clients.openWindow(worker.registration.scope + hash)
 	page.postMessage(hash)
 	return page.focus()
@@ -43,6 +54,7 @@ worker.addEventListener('push', e => {
 	e.waitUntil(show(notification ?? {}))
 	if (badge) e.waitUntil(navigator.setAppBadge?.(badge).catch(() => {}))
 })
+worker.addEventListener('pushsubscriptionchange', e => e.waitUntil(renewSubscription()))
 worker.addEventListener('message', e => e.waitUntil(show(e.data)))
 worker.addEventListener('notificationclick', e => {
 	e.notification.close()
