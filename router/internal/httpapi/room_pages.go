@@ -60,7 +60,7 @@ func (p *pageHandler) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 
 // render returns the requested page, or the URL to redirect to.
 func (p *pageHandler) render(req *http.Request) (text []byte, redirect string, err error) {
-	if p.server.opts.Names.Private() {
+	if p.server.isPrivate(req.Context()) {
 		return nil, "", errNoPage
 	}
 	ctx, cancel := context.WithTimeout(req.Context(), historyTimeout)

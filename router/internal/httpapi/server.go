@@ -135,6 +135,15 @@ func (s *Server) Start() {
 // Close closes the listener and all connections except streams.
 func (s *Server) Close() error { return s.http.Close() }
 
+// isPrivate reports whether the server is private. It refreshes the settings before it returns true, because the caller
+// then rejects a request.
+func (s *Server) isPrivate(ctx context.Context) bool {
+	if s.opts.Names.Private() {
+		s.opts.RefreshAccounts(ctx)
+	}
+	return s.opts.Names.Private()
+}
+
 // logExposure tells the operator what the port serves without a token. It is often the only port that is open to the
 // Internet.
 func (s *Server) logExposure() {
