@@ -87,3 +87,12 @@ func TestReportsThatQuoteAUser(t *testing.T) {
 		}
 	}
 }
+
+func TestUserDataOmitsReportedText(t *testing.T) {
+	report := roomlog.Record{Kind: roomlog.KindMessage, User: "ada", ID: "a", Content: "report: #go 7, eve: two\nlines\nspam"}
+	log := logWith(t, "ada+olga", roomlog.Record{Kind: roomlog.KindCreated, User: "ada"}, report)
+	found, err := query.FindUserData(t.Context(), log, 1, "ada", comms.Place{Room: "ada+olga", Seq: 1})
+	if want := "report: #go 7, eve: …"; err != nil || len(found.Records) != 1 || found.Records[0].Content != want {
+		t.Errorf("got %+v, %v; want one record with %q", found.Records, err, want)
+	}
+}

@@ -89,7 +89,7 @@ func (s *UserData) readRecords(ctx context.Context, log roomlog.Log, user string
 		_, hasFile := r.FileKey()
 		isSetting := comms.IsPersonal(s.Next.Room) && !hasFile // A file in a personal room is a profile picture.
 		if r.User == user && !r.IsDeleted() && !isSetting {
-			s.Room, s.Records = s.Next.Room, append(s.Records, *r)
+			s.Room, s.Records = s.Next.Room, append(s.Records, withoutQuote(*r))
 			size += len(r.Content)
 		}
 		if s.Next.Seq = r.Seq + 1; size > userDataMaxBytes || len(s.Records) == comms.MaxPage || r.Seq%userDataCheckEvery == 0 && time.Now().After(deadline) {
@@ -98,6 +98,15 @@ func (s *UserData) readRecords(ctx context.Context, log roomlog.Log, user string
 	}
 	s.Next.Seq = 0
 	return nil
+}
+
+// withoutQuote cuts an abuse report before the other user's text. The reporter's reason cannot be told from that text,
+// and is cut too.
+func withoutQuote(r roomlog.Record) roomlog.Record {
+	if isReportQuoting(&r, func(user string) bool { return user != r.User }) {
+		r.Content = reportPrefix.FindString(r.Words()) + "…"
+	}
+	return r
 }
 
 // factsAboutUser returns a room's settings (facts) about a user, sorted by key: all settings of the user's personal room,
