@@ -27,7 +27,7 @@ type fileAccess struct {
 }
 
 // transferLogin is the cluster session for the requests of a browser that has no page open at this gateway. It joins no
-// room.
+// room, except to set a picture.
 type transferLogin struct {
 	ready    chan struct{} // closed once cluster or err is set
 	cluster  *client.Session

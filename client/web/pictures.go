@@ -4,11 +4,13 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
+	"errors"
 	"io"
 	"net/http"
 	"strings"
 	"sync"
 
+	"positivity-exchange/client"
 	"positivity-exchange/client/chat"
 	"positivity-exchange/comms"
 )
@@ -96,11 +98,23 @@ func (h *Handler) servePictureUpload(w http.ResponseWriter, r *http.Request) {
 	extendDeadlines(w, 2*chat.PageTimeout)
 	ctx, cancel := context.WithTimeout(r.Context(), chat.PageTimeout)
 	defer cancel()
-	if err := cluster.SetPicture(ctx, picture); err != nil {
+	if err := setPicture(ctx, cluster, picture); err != nil {
 		h.failTransfer(w, err)
 		return
 	}
 	w.WriteHeader(http.StatusNoContent)
+}
+
+// setPicture joins the personal room, as a transferLogin has not, and stores the picture there.
+func setPicture(ctx context.Context, cluster *client.Session, picture []byte) error {
+	err := cluster.Join(ctx, comms.PersonalRoom(cluster.User()), nil)
+	if refused, ok := errors.AsType[*client.RefusedError](err); ok && refused.Code == comms.CodeJoined {
+		err = nil
+	}
+	if err != nil {
+		return err
+	}
+	return cluster.SetPicture(ctx, picture)
 }
 
 // refreshProfile loads the user's profile after the page has uploaded a picture, perhaps to another gateway.
