@@ -42,6 +42,9 @@ func TestCredentialsEndWithTheirCreatorsRole(t *testing.T) {
 		if got := d.CheckLogin("bot", reader) == nil; got != kept {
 			t.Errorf("after %s, the read token's login holds: got %t, want %t", loss, got, kept)
 		}
+		if got := len(d.Devices("bot", "")) == 2; got != kept {
+			t.Errorf("after %s, the read token is listed: got %t, want %t", loss, got, kept)
+		}
 		if _, got := d.Webhook(poster); !got {
 			t.Errorf("after %s, the webhook does not work", loss)
 		}

@@ -175,7 +175,7 @@ func (d *Directory) Devices(name, callerKey string) []comms.Device {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
 	devices := []comms.Device{}
-	if e := d.byFoldedName[Fold(name)]; e.Name == name {
+	if e := d.withoutLapsedCredentials(d.byFoldedName[Fold(name)]); e.Name == name {
 		for _, known := range e.Devices {
 			device := comms.Device{Name: known.Name, Added: known.Added, Asks: known.Key == callerKey}
 			if s := d.subscriptionOf(known); s != nil {
