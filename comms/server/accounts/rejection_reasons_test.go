@@ -19,7 +19,7 @@ func rejectionOf(d *Directory, c comms.ChangeName) error {
 // Routers before 0.6.0 drop the reason, so clients must also recognize these rejections by their wording.
 func TestRejectionsOfLoginsHaveReasons(t *testing.T) {
 	private, invited := privateServer(t), New()
-	mustApply(t, private, registration("eve", "code"))
+	mustApply(t, private, claimWithCode("eve", "code"))
 	mustApply(t, invited, serverChange(comms.SetDoor, PolicyInvited))
 	required := Requirement{MaxAge: time.Hour, URL: "https://chat.example.org"}
 	for _, test := range []struct {
@@ -27,9 +27,9 @@ func TestRejectionsOfLoginsHaveReasons(t *testing.T) {
 		want string
 	}{
 		{private.CheckLogin("tia", ""), comms.ReasonPrivate},
-		{rejectionOf(private, registration("tia", "wrong")), comms.ReasonPrivate},
-		{rejectionOf(private, registration("tia", "code")), comms.ReasonPrivate},
-		{rejectionOf(invited, registration("tia", "")), comms.ReasonInvitation},
+		{rejectionOf(private, claimWithCode("tia", "wrong")), comms.ReasonPrivate},
+		{rejectionOf(private, claimWithCode("tia", "code")), comms.ReasonPrivate},
+		{rejectionOf(invited, claimWithCode("tia", "")), comms.ReasonInvitation},
 		{required.errRequired(comms.CodeNameTaken), comms.ReasonSignOn},
 		{required.errExpired(&Entry{Claimed: true}), comms.ReasonUnlinked},
 		{required.errExpired(&Entry{Claimed: true, Identity: new(Identity)}), comms.ReasonExpired},
@@ -49,7 +49,7 @@ func TestRejectionsOfLoginsHaveReasons(t *testing.T) {
 // The web client replaces the commands in these rejections by their wording.
 func TestBrowsersShowRejectionsWithoutCommands(t *testing.T) {
 	d := New()
-	mustApply(t, d, registration("ada", ""), serverChange(comms.SetDoor, PolicyInvited))
+	mustApply(t, d, claimWithCode("ada", ""), serverChange(comms.SetDoor, PolicyInvited))
 	wrongCode := comms.ChangeName{User: "ada", Do: comms.AddKey, Key: "other", Code: "wrong"}
 	for want, err := range map[string]error{
 		"register under “Account and devices”":                                                d.CheckPolicy("gus", ""),
