@@ -30,17 +30,19 @@ var (
 // read cannot make the router hold many pictures.
 func (c *conn) getPicture(command comms.GetPicture, tag string) {
 	names := c.router.opts.Names
-	profile := names.Profile(command.User)
-	var data []byte
-	var err error
-	switch {
-	case !c.helloDone:
-		err = errHelloFirst
-	case profile.Picture == "" || names.IsBlocked(command.User):
-		err = errNoPicture
-	default:
-		data, err = c.readPicture(command.User, profile.PictureSeq, profile.Picture)
+	if !c.helloDone {
+		c.rejectTransfer(errHelloFirst, "", tag)
+		return
 	}
+	var data []byte
+	err := c.router.recheck(c.ctx, c.key, func() (err error) {
+		profile := names.Profile(command.User)
+		if profile.Picture == "" || names.IsBlocked(command.User) {
+			return errNoPicture
+		}
+		data, err = c.readPicture(command.User, profile.PictureSeq, profile.Picture)
+		return err
+	})
 	if err != nil {
 		c.rejectTransfer(err, "", tag)
 		return
