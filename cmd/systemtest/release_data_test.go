@@ -223,7 +223,8 @@ func checkFilesPinsAndBrowser(d *releaseData) {
 
 func (d *releaseData) expectBrowserOfNoor() {
 	url := startWeb(d, filepath.Join(d.dir, "data"), d.router).addr("url")
-	page, frame := openSimulatedPageWithCookie(d, url, strings.TrimSpace(d.kept("cookie")), "noor", "general", "")
+	cookie := "px=" + strings.TrimPrefix(strings.TrimSpace(d.kept("cookie")), "px=") // One release kept only its value.
+	page, frame := openSimulatedPageWithCookie(d, url, cookie, "noor", "general", "")
 	defer time.AfterFunc(commandTimeout, func() { page.conn.CloseNow() }).Stop()
 	for frame.Page == nil || frame.Page.User != "noor" {
 		var err error
