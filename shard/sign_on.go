@@ -20,19 +20,20 @@ func (s *Server) prepareRequirement(ctx context.Context, c comms.ChangeName) err
 }
 
 // remindOfSignOn asks a user's push targets for a sign-in, if this shard serves the user's personal room.
+// A failure is logged, and not retried.
 func (s *Server) remindOfSignOn(user string) {
 	if _, err := s.acquirePartition(s.ctx, membership.Partition(comms.PersonalRoom(user))); err != nil {
 		return
 	}
 	reminder := s.opts.Accounts.SignOnReminder(user)
 	if reminder.Topic.URL != "" {
-		s.postToTopic(reminder.Topic, reminder.Text+" "+reminder.Link, "")
+		_ = s.postToTopic(reminder.Topic, reminder.Text+" "+reminder.Link, "")
 	}
 	if s.opts.WebPush == nil {
 		return
 	}
 	for _, to := range reminder.Browsers {
-		s.postToBrowser(user, to, push.WebMessage{Title: s.pushTitle(), Body: reminder.Text})
+		_ = s.postToBrowser(user, to, push.WebMessage{Title: s.pushTitle(), Body: reminder.Text})
 	}
 }
 
