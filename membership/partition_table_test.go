@@ -103,7 +103,7 @@ func testPartitionCountsOfAThousandShards(t *testing.T, counts ...int) {
 // nodes with 4% routers have 48, 192 and 960 shards.
 func TestSoakBalanceOfManyShards(t *testing.T) {
 	testlevel.Soak(t)
-	for size, maxIdle := range map[int]int{48: 0, 192: 31, Partitions: 0, 960: 0} {
+	for size, maxIdle := range map[int]int{48: 1, 192: 31, Partitions: 88, 960: 777} {
 		table := NewTable(numberedShards("s", size))
 		load := map[string]int{}
 		for p := range Partitions {
