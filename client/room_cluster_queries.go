@@ -41,6 +41,17 @@ func (s *Session) search(ctx context.Context, q comms.SearchRoom, who comms.Pers
 	return page, err
 }
 
+// Threads returns the threads that begin in a range of a room's records; see comms.ListThreads.
+func (s *Session) Threads(ctx context.Context, q comms.ListThreads) (comms.ThreadList, error) {
+	return s.threads(ctx, q, comms.Person{})
+}
+
+// threads implements Threads, optionally on behalf of a relayed user.
+func (s *Session) threads(ctx context.Context, q comms.ListThreads, who comms.Person) (comms.ThreadList, error) {
+	q.Tag = newTag()
+	return ask[comms.ThreadList](ctx, s, &query{request: request{command: q, person: who, room: q.Room, tag: q.Tag}})
+}
+
 // Where returns the shard that owns a room and its epoch, as reported by that shard.
 func (s *Session) Where(ctx context.Context, name string) (comms.Located, error) {
 	return ask[comms.Located](ctx, s, &query{request: request{command: comms.Locate{Room: name}, room: name}})

@@ -104,6 +104,11 @@ func (r *Relay) Search(ctx context.Context, who comms.Person, q comms.SearchRoom
 	return r.session.search(ctx, q, who)
 }
 
+// Threads is like [Session.Threads], on behalf of a user.
+func (r *Relay) Threads(ctx context.Context, who comms.Person, q comms.ListThreads) (comms.ThreadList, error) {
+	return r.session.threads(ctx, q, who)
+}
+
 // SetFact changes a room setting on behalf of a user.
 func (r *Relay) SetFact(ctx context.Context, who comms.Person, c comms.SetFact) (comms.Done, error) {
 	return r.session.setFact(ctx, c, who)

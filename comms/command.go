@@ -142,16 +142,26 @@ type SearchRoom struct {
 	Tag    string `json:"tag,omitempty"`    // echoed in the response; see CheckID
 
 	Words WordQuery `json:"words,omitzero"`
+
+	// Also names more rooms for the same search. The shard searches those that it serves and that the user may read, and
+	// returns them in SearchPage.Also. Limit then counts the newest matches of all rooms together. Older servers ignore
+	// Also, so repeat the request for every room that the response omits.
+	Also SearchCursors `json:"also,omitempty"`
+	// Thread replaces Text and Words: it selects the replies in the thread that contains the message with this sequence
+	// number. It excludes Also. Older servers ignore it, and then leave SearchPage.Root 0.
+	Thread uint64 `json:"thread,omitempty"`
 }
 
-// WordQuery makes a SearchRoom a word search. A record matches if it has the Terms and the Author and is within the
-// time limits. It also matches if it contains Literal, whatever the other fields are. Empty fields are ignored.
+// WordQuery makes a SearchRoom a word search. A record matches if it meets all conditions except Literal. It also
+// matches if it contains Literal, whatever the other fields are. Empty fields are ignored.
 type WordQuery struct {
 	Terms   string `json:"terms,omitempty"`   // word prefixes and "phrases", in any order; case and accents are ignored
 	Author  string `json:"author,omitempty"`  // username
 	Literal string `json:"literal,omitempty"` // a substring, as matched by Finder
 	Since   int64  `json:"since,omitempty"`   // only records written at or after this time, Unix milliseconds
 	Until   int64  `json:"until,omitempty"`   // only records written before this time, Unix milliseconds
+	Link    bool   `json:"link,omitempty"`    // only records that contain an HTTP or HTTPS URL
+	File    bool   `json:"file,omitempty"`    // only messages with a file
 }
 
 // CreateRoom creates a persistent room. The response is RoomCreated, Redirect or Error (CodeRoomExists).

@@ -148,6 +148,11 @@ type SearchPage struct {
 	Time    int64    `json:"t"`       // time of the record at From, Unix milliseconds; 0 in an empty room
 	Epoch   uint64   `json:"epoch"`   // ownership epoch of the responding shard
 	Tag     string   `json:"tag,omitempty"`
+
+	// Also holds the pages of the rooms in SearchRoom.Also that the shard has searched. With several rooms, Time may be
+	// older than the record at From: the records that remain to be searched are no newer than Time.
+	Also []SearchPage `json:"also,omitempty"`
+	Root uint64       `json:"root,omitempty"` // the root of the thread that SearchRoom.Thread selects
 }
 
 // HistoryCut notifies a client that the room's stream continues at At+1. If the client has seen later records,

@@ -209,7 +209,13 @@ func CheckCommand(c Command) error {
 		if c.Limit < 1 || c.Limit > MaxPage {
 			return errorf(CodeBadRange, "a page of search results must have 1 to %d records, not %d", MaxPage, c.Limit)
 		}
-		return cmp.Or(CheckRoomName(c.Room), checkOptionalID(c.Tag), CheckSearchText(c.Text), c.Words.check())
+		if c.Thread != 0 && c.Also != "" {
+			return errorf(CodeBadField, `a request cannot have both "thread" and "also"; omit one of these fields`)
+		}
+		_, err := c.Also.Split()
+		return cmp.Or(CheckRoomName(c.Room), checkOptionalID(c.Tag), CheckSearchText(c.Text), c.Words.check(), err)
+	case ListThreads:
+		return c.check()
 	case CreateRoom:
 		if RoomPeople(c.Room) != nil {
 			return errorf(CodeBadRoom, "%q is a direct conversation or a personal room, which cannot be created explicitly; join the room, and it is created automatically", truncateForError(c.Room))

@@ -144,7 +144,7 @@ func (s *Search) TakeLoaded(part *SearchPart, r *Room, limit int) bool {
 		page.From, page.Time, seq = l.Seq, l.Time, seq-1
 		// The text of an edit, deletion, reaction or deleted message is generated. Skip it, as a shard's search does.
 		generated := l.Fields.ChangesMessages() || l.isDeleted()
-		if !generated && filter.Matches(l.User, l.Time, l.Content) {
+		if !generated && filter.Matches(l.Record) {
 			page.Records = append(page.Records, l.Record)
 		}
 	}

@@ -3,9 +3,11 @@ package wordsearch
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/linktext"
 )
 
 // ScanPeriod returns the times between which the matches of words lie, in Unix milliseconds; 0 means no limit. A
@@ -40,19 +42,30 @@ func NewFilter(text string, words comms.WordQuery) *Filter {
 // isLiteral reports whether the request is a substring search only.
 func (f *Filter) isLiteral() bool { return f.query == comms.WordQuery{} }
 
-// MayMatch is Matches for a record whose author has not been read yet.
-func (f *Filter) MayMatch(unixMilli int64, text string) bool {
-	return f.Matches(f.query.Author, unixMilli, text)
-}
-
-// Matches reports whether a record with the given author, time and text matches.
-func (f *Filter) Matches(author string, unixMilli int64, text string) bool {
-	q := &f.query
-	if text == "" {
+// Matches reports whether a record matches. It uses only User, Time, Content and Fields.
+func (f *Filter) Matches(r comms.Record) bool {
+	if r.Content == "" {
 		return false
 	}
-	inPeriod := (q.Since == 0 || unixMilli >= q.Since) && (q.Until == 0 || unixMilli < q.Until)
-	return !f.isLiteral() && inPeriod && (q.Author == "" || author == q.Author) && f.hasTerms(text) || f.literal != nil && f.literal.In(text)
+	hasLiteral := f.literal != nil && f.literal.In(r.Content)
+	return hasLiteral || !f.isLiteral() && f.meetsConditions(&r) && f.hasTerms(r.Content)
+}
+
+// meetsConditions reports whether a record meets the query's conditions other than its terms.
+func (f *Filter) meetsConditions(r *comms.Record) bool {
+	q := &f.query
+	inPeriod := (q.Since == 0 || r.Time >= q.Since) && (q.Until == 0 || r.Time < q.Until)
+	byAuthor := q.Author == "" || r.User == q.Author
+	return inPeriod && byAuthor && (!q.Link || hasLink(r)) && (!q.File || hasFile(r))
+}
+
+func hasLink(r *comms.Record) bool {
+	return strings.Contains(r.Content, "://") && linktext.Find(r.Content) != nil
+}
+
+func hasFile(r *comms.Record) bool {
+	_, ok := r.Fields.File()
+	return ok
 }
 
 // hasTerms reports whether text contains all terms.

@@ -120,7 +120,7 @@ func (q Query) Matcher() func(comms.Record) bool {
 				return q.Words.Literal != "" && filter.literal.In(r.Content)
 			}
 		}
-		return filter == nil || filter.Matches(r.User, r.Time, r.Content)
+		return filter == nil || filter.Matches(r)
 	}
 }
 

@@ -54,12 +54,12 @@ func (s *Searcher) Match(r *Record) bool {
 	if s.examined++; s.examined%64 == 0 { // reading the clock costs as much as matching a short message
 		s.timedOut = time.Since(s.began) >= s.search.TimeLimit
 	}
-	return s.filter.MayMatch(r.Time, r.Words()) && !r.IsDeleted() && !r.changesMessages()
+	return s.filter.Matches(comms.Record{User: s.search.Words.Author, Time: r.Time, Content: r.Words()}) && !r.IsDeleted() && !r.changesMessages()
 }
 
 // Add adds a complete record that Match accepted to the result, unless the search is for another author.
 func (s *Searcher) Add(r Record) {
-	if s.search.Words.Author != "" && !s.filter.Matches(r.User, r.Time, r.Words()) {
+	if s.search.Words.Author != "" && !s.filter.Matches(comms.Record{User: r.User, Time: r.Time, Content: r.Words()}) {
 		return
 	}
 	s.Found.Records = append(s.Found.Records, r)

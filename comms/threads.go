@@ -1,0 +1,48 @@
+package comms
+
+import "cmp"
+
+// A thread is a message, called its root, and the replies that lead back to it, directly or through other replies.
+// Nothing is stored for a thread: the room's shard derives it from the replies.
+
+// MaxThreadReplies is the number of replies that a ThreadList names for one thread.
+const MaxThreadReplies = 1000
+
+// ListThreads requests the threads whose roots have the sequence numbers From to To, which may span at most MaxPage
+// records. The room need not be joined. The response is ThreadList, Redirect or Error (CodeNotReady with a retry
+// delay while the shard is busy with searches).
+type ListThreads struct {
+	Room string `json:"r"`
+	From uint64 `json:"from"`
+	To   uint64 `json:"to"`
+	Tag  string `json:"tag,omitempty"` // echoed in the response; see CheckID
+}
+
+// CommandType implements Command.
+func (ListThreads) CommandType() string { return "threads" }
+
+func (c ListThreads) check() error {
+	if c.From < 1 || c.To < c.From || c.To-c.From >= MaxPage {
+		return errorf(CodeBadRange, "a list of threads must span 1 to %d records, not %d to %d", MaxPage, c.From, c.To)
+	}
+	return cmp.Or(CheckRoomName(c.Room), checkOptionalID(c.Tag))
+}
+
+// ThreadList is the response to ListThreads.
+type ThreadList struct {
+	Room    string   `json:"r"`
+	Threads []Thread `json:"threads"` // in ascending order of their roots; messages without replies are omitted
+	To      uint64   `json:"to"`      // ListThreads.To, or less if the later threads do not fit into the response
+	Head    uint64   `json:"head"`    // the replies up to this sequence number are included
+	Tag     string   `json:"tag,omitempty"`
+}
+
+// EventType implements Event.
+func (ThreadList) EventType() string { return "thread_list" }
+
+// Thread names the messages of a thread.
+type Thread struct {
+	Root    uint64   `json:"root"`
+	Replies []uint64 `json:"replies"`         // sequence numbers of the newest MaxThreadReplies, in ascending order
+	Older   int      `json:"older,omitempty"` // number of replies before those
+}
