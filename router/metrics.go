@@ -31,6 +31,8 @@ var metrics = []struct {
 	{"px_turned_away_total", "counter", "Connections rejected or closed because of connection limits.", false, func(m *comms.MemberStatus) any { return m.TurnedAway }},
 	{"px_push_accepted_total", "counter", "Push notifications that ntfy servers and browsers' push services have accepted from the shard.", true, func(m *comms.MemberStatus) any { return m.PushAccepted }},
 	{"px_push_failed_total", "counter", "Failed attempts to post a push notification. Expired subscriptions are not counted.", true, func(m *comms.MemberStatus) any { return m.PushFailed }},
+	{"px_partitions_unindexed", "gauge", "Number of partitions whose search index the shard is still building. Searches of their rooms are slower.", true, func(m *comms.MemberStatus) any { return m.Unindexed }},
+	{"px_index_memory_bytes", "gauge", "Bytes of memory that the shard's search index uses.", true, func(m *comms.MemberStatus) any { return m.IndexMemory }},
 	{"px_missing_replicas", "gauge", "Number of offline replicas of the NATS streams in which px stores its data.", true, func(m *comms.MemberStatus) any { return m.MissingReplicas }},
 	{"px_disk_free_bytes", "gauge", "Free bytes on the disk that stores the rooms.", true, func(m *comms.MemberStatus) any { return diskValue(m, m.DiskFree) }},
 	{"px_disk_size_bytes", "gauge", "Size in bytes of the disk that stores the rooms.", true, func(m *comms.MemberStatus) any { return diskValue(m, m.DiskSize) }},

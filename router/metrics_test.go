@@ -79,6 +79,12 @@ px_push_accepted_total{name="s\"1\\",role="shard",boot="b"} 0
 # HELP px_push_failed_total Failed attempts to post a push notification. Expired subscriptions are not counted.
 # TYPE px_push_failed_total counter
 px_push_failed_total{name="s\"1\\",role="shard",boot="b"} 0
+# HELP px_partitions_unindexed Number of partitions whose search index the shard is still building. Searches of their rooms are slower.
+# TYPE px_partitions_unindexed gauge
+px_partitions_unindexed{name="s\"1\\",role="shard",boot="b"} 0
+# HELP px_index_memory_bytes Bytes of memory that the shard's search index uses.
+# TYPE px_index_memory_bytes gauge
+px_index_memory_bytes{name="s\"1\\",role="shard",boot="b"} 0
 # HELP px_missing_replicas Number of offline replicas of the NATS streams in which px stores its data.
 # TYPE px_missing_replicas gauge
 px_missing_replicas{name="s\"1\\",role="shard",boot="b"} 1

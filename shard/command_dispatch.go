@@ -38,6 +38,7 @@ func commandTable() map[string]commandHandler {
 		"leave_room":   {"", (*session).awaitAcks, typedHandler(request.leave)},
 		"history":      {"", (*session).awaitCommits, asyncForRouters(typedHandler(request.history))},
 		"search_room":  {"", (*session).awaitCommits, asyncForRouters(typedHandler(request.search))},
+		"threads":      {"", (*session).awaitCommits, asyncForRouters(typedHandler(request.listThreads))},
 		"create_room":  {"", (*session).flushAndDelegate, asyncForRouters(typedHandler(request.createRoom))},
 		"set":          {"", (*session).flushAndDelegate, asyncForRouters(typedHandler(request.dispatchSetFact))},
 		"facts":        {"", (*session).flushAndDelegate, asyncForRouters(typedHandler(request.listFacts))},

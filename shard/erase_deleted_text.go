@@ -1,6 +1,7 @@
 package shard
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -59,6 +60,7 @@ func (p *partition) eraseIfDue(now time.Time) {
 	changed, epoch := p.textChanges, p.epoch
 	s.wg.Go(func() {
 		err := s.opts.Log.Erase(s.ctx, p.id, epoch)
+		err = cmp.Or(err, p.dropClosedRooms(s.ctx))
 		<-s.eraseSlot
 		if err != nil && !errors.Is(err, roomlog.ErrFenced) && s.ctx.Err() == nil {
 			s.logger.Warn("cannot erase deleted text from storage; retrying later", "partition", p.id, "err", err)

@@ -19,7 +19,7 @@ func (req request) history(c comms.History) {
 		return
 	}
 	read := func() (logPage, error) { return p.readHistory(s.ctx, c, head) }
-	if err := req.replyWithLogPage(p, c.Room, read, func() {}); err != nil {
+	if err := req.replyWithLogPage([]roomRef{{p, c.Room}}, read, func() {}); err != nil {
 		req.reject(err, c.Room)
 	}
 }
@@ -67,9 +67,12 @@ func (h *historyPage) isRedundantReaction(i int) bool {
 }
 
 // update implements logPage.
-func (h *historyPage) update(since *pendingRead) {
+func (h *historyPage) update(_ int, since *pendingRead) {
 	h.records = updateTextsWithinLimit(h.records, h.command.Before != 0, time.Time{}, since.update)
 }
+
+// omit implements logPage.
+func (h *historyPage) omit(int) {}
 
 // event implements logPage.
 func (h *historyPage) event() comms.Event {

@@ -65,12 +65,12 @@ func (p *partition) applyEffects(r *openRoom) {
 		case room.Published:
 			p.publish(r, effect)
 		case room.Changed:
-			p.updatePendingReads(r.Name(), effect.Messages)
+			p.updateReaders(r.Name(), effect.Messages)
 			r.discardDeletedText(time.Now())
 		case room.Reacted:
 			// Unlike an edit, a reaction leaves the event buffer valid: subscribers get the buffered message first and
 			// the reaction afterwards.
-			p.updatePendingReads(r.Name(), effect.Messages)
+			p.updateReaders(r.Name(), effect.Messages)
 		case room.Listed:
 			p.server.roomsChanged(p.id)
 		case room.Replaced:

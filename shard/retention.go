@@ -187,6 +187,7 @@ func (p *partition) expireRoom(ctx context.Context, epoch uint64, info roomlog.R
 // is too full.
 func (p *partition) removeRecordsBefore(ctx context.Context, epoch uint64, room string, first uint64, note []roomlog.Record) error {
 	log := p.server.opts.Log
+	defer p.index.DropBefore(room, first)
 	isNoted := len(note) == 0 || roomlog.AllowCuts(ctx, log, room) == nil && log.Append(ctx, p.id, epoch, note) == nil
 	if err := log.Cut(ctx, p.id, epoch, room, first); err != nil || isNoted {
 		return err

@@ -4,12 +4,14 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"positivity-exchange/comms"
 	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/memlog"
+	"positivity-exchange/shard/searchindex"
 )
 
 func TestSearchFindsMessagesAndTopics(t *testing.T) {
@@ -65,21 +67,26 @@ func TestSearchSkipsEditAndDeletionRecords(t *testing.T) {
 	}
 }
 
-// gatedSearchLog blocks each search until it receives from proceed or its context ends.
+// gatedSearchLog blocks each read until it receives from proceed or its context ends.
 type gatedSearchLog struct {
 	roomlog.Log
-	begun   chan context.Context // receives the context of each search
+	begun   chan context.Context // receives the context of each read
 	proceed chan struct{}
 }
 
-func (l gatedSearchLog) Search(ctx context.Context, partition int, room string, q roomlog.Search) (roomlog.Found, error) {
+func (l gatedSearchLog) Read(ctx context.Context, partition int, room string, from uint64, limit, maxBytes int) ([]roomlog.Record, error) {
 	l.begun <- ctx
 	select {
 	case <-l.proceed:
-		return l.Log.Search(ctx, partition, room, q)
+		return l.Log.Read(ctx, partition, room, from, limit, maxBytes)
 	case <-ctx.Done():
-		return roomlog.Found{}, ctx.Err()
+		return nil, ctx.Err()
 	}
+}
+
+// withoutIndex makes every search read the log, and nothing else do so in the background.
+func withoutIndex(s *Server) {
+	s.index, s.timing.indexDelay = searchindex.New(s.opts.Log, searchindex.Options{MaxMemory: -1}), time.Hour
 }
 
 // TestSearchesRunOneAtATime also checks that a client can post during its search, and that disconnecting cancels the
@@ -87,11 +94,12 @@ func (l gatedSearchLog) Search(ctx context.Context, partition int, room string, 
 func TestSearchesRunOneAtATime(t *testing.T) {
 	t.Parallel()
 	log := gatedSearchLog{memlog.NewStore().Open(), make(chan context.Context, 9), make(chan struct{})}
-	server := serverOn(t, log)
+	server := serverOn(t, log, withoutIndex)
 	addr := server.opts.Listener.Addr().String()
 	ada, bob, eve := login(t, addr, "ada"), login(t, addr, "bob"), login(t, addr, "eve")
 	q := comms.SearchRoom{Room: "go", Text: "x", Limit: 1}
 	ada.join("go", nil)
+	ada.post("a0", "lunch")
 	ada.send(q)
 	search := <-log.begun
 	ada.send(newMessage("a1"))
@@ -117,9 +125,10 @@ func TestSearchesRunOneAtATime(t *testing.T) {
 func TestOneSearchPerUserAcrossConnections(t *testing.T) {
 	t.Parallel()
 	log := gatedSearchLog{memlog.NewStore().Open(), make(chan context.Context, 9), make(chan struct{})}
-	addr := serveOn(t, log, noTimeouts, func(s *Server) { s.timing.searchQueueTimeout = time.Hour })
+	addr := serveOn(t, log, noTimeouts, withoutIndex, func(s *Server) { s.timing.searchQueueTimeout = time.Hour })
 	ada, phone := login(t, addr, "ada"), login(t, addr, "ada")
 	ada.join("go", nil)
+	ada.post("a0", "lunch")
 	q := comms.SearchRoom{Room: "go", Text: "x", Limit: 1}
 	ada.send(q)
 	<-log.begun
@@ -137,35 +146,37 @@ func TestOneSearchPerUserAcrossConnections(t *testing.T) {
 	}
 }
 
-// searchHookLog calls afterSearch after each search and before returning the result.
+// searchHookLog calls afterSearch once, after the next read and before returning its result.
 type searchHookLog struct {
 	roomlog.Log
-	afterSearch func()
+	afterSearch atomic.Pointer[func()]
 }
 
-func (l *searchHookLog) Search(ctx context.Context, partition int, room string, q roomlog.Search) (roomlog.Found, error) {
-	defer l.afterSearch()
-	return l.Log.Search(ctx, partition, room, q)
+func (l *searchHookLog) Read(ctx context.Context, partition int, room string, from uint64, limit, maxBytes int) ([]roomlog.Record, error) {
+	if hook := l.afterSearch.Swap(nil); hook != nil {
+		defer (*hook)()
+	}
+	return l.Log.Read(ctx, partition, room, from, limit, maxBytes)
 }
 
-// TestSearchEndsWhileMessagesChange has a bot edit a message during every search. The shard must search once, and
-// omit results that have changed since.
-func TestSearchEndsWhileMessagesChange(t *testing.T) {
+// A result that is edited during the search may no longer match, but one that gets a reaction still does.
+func TestSearchOmitsOnlyResultsEditedMeanwhile(t *testing.T) {
 	t.Parallel()
 	log := &searchHookLog{Log: memlog.NewStore().Open()}
-	addr := serveOn(t, log)
+	addr := serveOn(t, log, withoutIndex)
 	bot, eve := loginAccount(t, addr, "bot"), login(t, addr, "eve")
 	bot.join("go", nil)
 	first, second := bot.post("b1", "lunch at 1"), bot.post("b2", "lunch at 2")
-	searches := 0
-	log.afterSearch = func() {
-		searches++
-		if code := bot.change(comms.ChangeOf(first, fmt.Sprint("dinner at ", searches))); code != "" {
-			t.Error(code)
+	change := func() {
+		for _, fact := range []comms.Fact{comms.ChangeOf(first, "dinner"), comms.Reaction{Seq: second, Emoji: "👍"}.Fact()} {
+			if code := bot.change(fact); code != "" {
+				t.Error(code)
+			}
 		}
 	}
+	log.afterSearch.Store(&change)
 	page, _ := eve.ask(comms.SearchRoom{Room: "go", Text: "lunch", Limit: 5}).(comms.SearchPage)
-	if len(page.Records) != 1 || page.Records[0].Seq != second || searches != 1 {
-		t.Errorf("after %d searches: %+v", searches, page)
+	if len(page.Records) != 1 || page.Records[0].Seq != second || len(page.Records[0].Fields.Reactions()) != 1 {
+		t.Errorf("got %+v, want the second message with its reaction", page)
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -13,11 +12,8 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// dailyLog dates record N on day N after firstDay, and remembers where the last search started.
-type dailyLog struct {
-	roomlog.Log
-	before atomic.Uint64
-}
+// dailyLog dates record N on day N after firstDay.
+type dailyLog struct{ roomlog.Log }
 
 var firstDay = time.Now().AddDate(-1, 0, 0)
 
@@ -29,11 +25,6 @@ func (l *dailyLog) Append(ctx context.Context, partition int, epoch uint64, reco
 		records[i].Time = dayOf(records[i].Seq)
 	}
 	return l.Log.Append(ctx, partition, epoch, records)
-}
-
-func (l *dailyLog) Search(ctx context.Context, partition int, room string, q roomlog.Search) (roomlog.Found, error) {
-	l.before.Store(q.Before)
-	return l.Log.Search(ctx, partition, room, q)
 }
 
 func TestDatesBoundWordSearch(t *testing.T) {
@@ -53,8 +44,8 @@ func TestDatesBoundWordSearch(t *testing.T) {
 	for _, r := range page.Records {
 		got = append(got, r.Seq)
 	}
-	if !slices.Equal(got, []uint64{42, 41, 40}) || log.before.Load() != 44 || page.From != 39 {
-		t.Errorf("found %v, and scanned from below %d to %d", got, log.before.Load(), page.From)
+	if !slices.Equal(got, []uint64{42, 41, 40}) || page.From != 39 {
+		t.Errorf("found %v, and searched back to %d", got, page.From)
 	}
 	q.Words.Author = "Not a name"
 	if code := eve.errorCode(q); code != comms.CodeBadUser {

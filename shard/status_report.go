@@ -26,8 +26,12 @@ func (s *Server) Status() comms.StatusReport {
 				m.Rooms++
 			}
 		}
+		if !p.index.buildAt.IsZero() {
+			m.Unindexed++
+		}
 		p.mu.Unlock()
 	}
+	m.IndexMemory, m.IndexFull = s.index.Memory(), s.index.IsFull()
 	m.Owned, m.TurnedAway = len(s.manager.Held()), s.preLogin.Rejected()
 	s.addHealthAndTotals(&m)
 	return comms.StatusReport{

@@ -39,6 +39,7 @@ func (s *Server) watchStore(ctx context.Context) {
 	// operations are not reported separately during that time, because those faults explain them.
 	var healthySince time.Time
 	for {
+		s.index.CheckDisk()
 		found := s.inspectStore(ctx)
 		s.storeHealth.Store(&found)
 		s.opts.Health.Set(probeStore, found.Faults...)

@@ -68,6 +68,7 @@ func statusCommand() *cli.Command {
 				default:
 					fmt.Println("door:", describePolicyForScripts(report.Door))
 				}
+				defer printIndexing(c.App.ErrWriter, report) // Scripts read the standard output.
 				return cmp.Or(printNodes(os.Stdout, report), printPins(os.Stdout, report), printFileSpace(os.Stdout, report), printFaults(os.Stdout, report.Faults))
 			})
 		},
@@ -93,6 +94,18 @@ func printNodes(to io.Writer, report comms.StatusReport) error {
 			fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\n", m.Name, m.Role, state, m.Client, numbers)
 		}
 	})
+}
+
+// printIndexing names the shards whose search index is incomplete.
+func printIndexing(to io.Writer, report comms.StatusReport) {
+	for _, m := range report.Members {
+		switch {
+		case m.IndexFull:
+			fmt.Fprintf(to, "px: the search index of %s is full, so some searches are slower; add a shard\n", m.Name)
+		case m.Unindexed > 0:
+			fmt.Fprintf(to, "px: %s is building its search index; partitions left: %d\n", m.Name, m.Unindexed)
+		}
+	}
 }
 
 // printFileSpace prints the space that uploaded files take, if there are any.

@@ -17,6 +17,7 @@ const table = `
 join                       yes         yes         yes         yes         no          yes         yes         yes         yes
 read the history           yes         yes         yes         yes         no          yes         yes         yes         yes
 search                     yes         yes         yes         yes         no          yes         yes         yes         yes
+list the threads           yes         yes         yes         yes         no          yes         yes         yes         yes
 list the roles             yes         yes         yes         yes         no          yes         yes         yes         yes
 locate                     yes         yes         yes         yes         yes         yes         yes         yes         yes
 create it again            room_exists room_exists room_exists room_exists no          room_exists room_exists room_exists room_exists
@@ -137,6 +138,7 @@ func (p *People) commandOf(act string, by *client) comms.Command {
 		"join":                       comms.JoinRoom{Room: quiet},
 		"read the history":           comms.History{Room: quiet, Limit: 1},
 		"search":                     comms.SearchRoom{Room: quiet, Text: "hi", Limit: 1},
+		"list the threads":           comms.ListThreads{Room: quiet, From: 1, To: 9},
 		"list the roles":             comms.ListFacts{Room: quiet},
 		"locate":                     comms.Locate{Room: quiet},
 		"create it again":            comms.CreateRoom{Room: quiet},

@@ -1,10 +1,6 @@
 package roomlog
 
-import (
-	"strings"
-
-	"positivity-exchange/comms"
-)
+import "positivity-exchange/comms"
 
 // When a message is edited, deleted or reacted to, a KindChanged record replaces it in storage. History pages,
 // searches and exports therefore return the current state without any special handling.
@@ -55,12 +51,6 @@ func (r *Record) IsMessage() bool {
 
 // IsDeleted reports whether the record is a message that was deleted.
 func (r *Record) IsDeleted() bool { return r.Kind == KindChanged && r.Content == deletedContent }
-
-// changesMessages reports whether the record edits or deletes messages, or reacts to one.
-func (r *Record) changesMessages() bool {
-	fact, _ := r.Fact()
-	return strings.HasPrefix(fact.Key, comms.FactMessage)
-}
 
 // Reaction returns the reaction stored in a KindSet record. ok is false for other records.
 func (r *Record) Reaction() (to comms.Reaction, ok bool) {

@@ -126,8 +126,6 @@ type Reader interface {
 	Read(ctx context.Context, partition int, room string, from uint64, limit, maxBytes int) ([]Record, error)
 	// ReadBack returns the newest records with Seq < before, in ascending order.
 	ReadBack(ctx context.Context, partition int, room string, before uint64, limit, maxBytes int) ([]Record, error)
-	// Search finds the newest records of a room that contain a text. It returns promptly when ctx is cancelled.
-	Search(ctx context.Context, partition int, room string, q Search) (Found, error)
 	// Rooms lists rooms by name, beginning after the name `after`. No ownership is
 	// needed; a partition never used has no rooms.
 	Rooms(ctx context.Context, partition int, after string, limit int) ([]RoomInfo, error)

@@ -61,16 +61,22 @@ func (v *Proxy) Handle(command comms.Command, tag string) bool {
 	case comms.SetTopic:
 		v.post(client.Pending{Room: command.Room, ID: command.ID, Content: command.Topic, Seen: command.Seen, Topic: true, Kind: comms.KindTopic}, command.Again)
 	case comms.History:
-		v.forwardPage(command.Room, tag, func(ctx context.Context) (comms.Event, error) {
+		v.forwardPage(command.Room, "", tag, func(ctx context.Context) (comms.Event, error) {
 			page, err := v.relay.session.History(ctx, v.person(), command)
 			page.Tag = "" // drop the tag of the relay's own request
 			return page, err
 		})
 	case comms.SearchRoom:
-		v.forwardPage(command.Room, tag, func(ctx context.Context) (comms.Event, error) {
+		v.forwardPage(command.Room, command.Also, tag, func(ctx context.Context) (comms.Event, error) {
 			page, err := v.relay.session.Search(ctx, v.person(), command)
 			page.Tag = "" // drop the tag of the relay's own request
 			return page, err
+		})
+	case comms.ListThreads:
+		v.forwardPage(command.Room, "", tag, func(ctx context.Context) (comms.Event, error) {
+			list, err := v.relay.session.Threads(ctx, v.person(), command)
+			list.Tag = "" // drop the tag of the relay's own request
+			return list, err
 		})
 	case comms.SetFact:
 		v.forward(command.Room, tag, comms.CodeUnknownFate, func(ctx context.Context) (comms.Event, error) {

@@ -26,22 +26,29 @@ func (v *Proxy) forward(room, tag, timeoutCode string, query func(context.Contex
 // forwardPage is like forward, for queries that return records. It ensures that the client never receives a message's
 // old text after the edit that replaced it: if an edit was relayed while the query was in flight, the query is
 // repeated. A search can be slow, so it is not repeated; the edited messages are removed from its result instead.
-func (v *Proxy) forwardPage(room, tag string, query func(context.Context) (comms.Event, error)) {
+// also holds the other rooms of a search.
+func (v *Proxy) forwardPage(room string, also comms.SearchCursors, tag string, query func(context.Context) (comms.Event, error)) {
 	v.startQuery(func(ctx context.Context) {
 		r := v.relay
-		var editBefore *edit // the last edit before the query; used only by Relay.Run
+		others, _ := also.Split()         // Decoding has checked the list.
+		editsBefore := map[string]*edit{} // each room's last edit before the query; used only by Relay.Run
 		delivered := make(chan bool, 1)
 		for done := false; !done; {
-			r.Do(func() { editBefore = r.lastEdit(room) })
+			r.Do(func() {
+				editsBefore[room] = r.lastEdit(room)
+				for _, other := range others {
+					editsBefore[other.Room] = r.lastEdit(other.Room)
+				}
+			})
 			answer := runQuery(ctx, room, comms.CodeNotReady, query)
 			line := comms.AppendAnswer(nil, answer, tag)
 			r.Do(func() {
-				last := r.lastEdit(room)
-				inOrder := last == editBefore
-				if found, isSearch := answer.(comms.SearchPage); isSearch && !inOrder {
-					var changed []uint64
-					changed, inOrder = editBefore.seqsEditedUntil(last)
-					found.Records = slices.DeleteFunc(found.Records, func(rec comms.Record) bool { return slices.Contains(changed, rec.Seq) })
+				inOrder := r.lastEdit(room) == editsBefore[room]
+				isEdited := func(page comms.SearchPage) bool { return r.lastEdit(page.Room) != editsBefore[page.Room] }
+				found, isSearch := answer.(comms.SearchPage)
+				// An edited reply still belongs to its thread, so that query is repeated.
+				if isSearch && found.Root == 0 && (!inOrder || slices.ContainsFunc(found.Also, isEdited)) {
+					found, inOrder = r.withoutEdited(found, editsBefore)
 					line = comms.AppendAnswer(nil, found, tag)
 				}
 				if inOrder {
@@ -56,6 +63,25 @@ func (v *Proxy) forwardPage(room, tag string, query func(context.Context) (comms
 			}
 		}
 	})
+}
+
+// withoutEdited removes the messages that were edited after editsBefore from search results. ok is false if those of
+// the page's own room are unknown. Another room is omitted in that case. Only Relay.Run calls it.
+func (r *Relay) withoutEdited(page comms.SearchPage, editsBefore map[string]*edit) (_ comms.SearchPage, ok bool) {
+	others := page.Also
+	page.Also = nil
+	for _, other := range others {
+		if other, ok := r.withoutEdited(other, editsBefore); ok {
+			page.Also = append(page.Also, other)
+		}
+	}
+	before, last := editsBefore[page.Room], r.lastEdit(page.Room)
+	if before == last {
+		return page, true
+	}
+	changed, ok := before.seqsEditedUntil(last)
+	page.Records = slices.DeleteFunc(page.Records, func(rec comms.Record) bool { return slices.Contains(changed, rec.Seq) })
+	return page, ok
 }
 
 // startQuery runs f in a goroutine, so that the client's next commands can be read while f waits for a shard. The

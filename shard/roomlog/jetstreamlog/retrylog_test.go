@@ -201,17 +201,6 @@ func (p retryLog) SetVersion(ctx context.Context, version int) (err error) {
 	return err
 }
 
-// Search stops retrying once ctx is done.
-func (p retryLog) Search(ctx context.Context, partition int, room string, q roomlog.Search) (found roomlog.Found, err error) {
-	retryNoAnswer(func() error {
-		if found, err = p.Log.Search(ctx, partition, room, q); ctx.Err() != nil {
-			return nil
-		}
-		return err
-	})
-	return found, err
-}
-
 func (p retryLog) Head(ctx context.Context, partition int, room string) (at roomlog.Position, info roomlog.RoomInfo, err error) {
 	retryNoAnswer(func() error { at, info, err = p.Log.Head(ctx, partition, room); return err })
 	return at, info, err

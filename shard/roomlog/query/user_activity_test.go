@@ -49,10 +49,6 @@ func TestSearchesByTimeLookPastMisdatedRecords(t *testing.T) {
 	if got, want := activityOf(t, log, "eve", since).Messages, []uint64{8, 7, 6, 5, 3}; !slices.Equal(got, want) {
 		t.Errorf("raid clean-up finds %v, want %v", got, want)
 	}
-	found, err := log.Search(t.Context(), 0, "go", roomlog.Search{Text: "spam", Before: 9, Since: since.UnixMilli(), Limit: 9, MaxBytes: 999, MaxScanned: 99, TimeLimit: time.Hour})
-	if err != nil || len(found.Records) != 1 {
-		t.Errorf("the search finds %v, %v; want #5", found.Records, err)
-	}
 }
 
 // An export from an earlier version does not name a room's creator, and importing it stores the newest topic as the

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"positivity-exchange/shard/roomlog"
 )
@@ -109,12 +108,11 @@ func testPrivateRooms(t *testing.T, impl Implementation) {
 	for i, name := range names {
 		at, info, err := l.Head(ctx, 0, name)
 		page, readErr := l.Read(ctx, 0, name, 1, 1, 1)
-		found, searchErr := l.Search(ctx, 0, name, roomlog.Search{Text: "in " + name, Before: 2, Limit: 9, MaxBytes: 1000, MaxScanned: 9, TimeLimit: time.Minute})
-		if err := errors.Join(err, readErr, searchErr); err != nil {
+		if err := errors.Join(err, readErr); err != nil {
 			t.Fatalf("%s: %v", name, err)
 		}
-		if rooms[i].Name != name || at.Seq != 2 || info.Description != "about "+name || info.Facts["role.ada"] != "in "+name || page[0].Content != "in "+name || len(found.Records) != 1 {
-			t.Errorf("%s: %+v, %+v, %+v, %+v, %+v", name, rooms[i], at, info, page, found)
+		if rooms[i].Name != name || at.Seq != 2 || info.Description != "about "+name || info.Facts["role.ada"] != "in "+name || page[0].Content != "in "+name {
+			t.Errorf("%s: %+v, %+v, %+v, %+v", name, rooms[i], at, info, page)
 		}
 	}
 }

@@ -105,10 +105,6 @@ func testChanges(t *testing.T, impl Implementation) {
 	have("edited after an erasing")
 	erase()
 	have("all of them erased")
-	found, err := l.Search(ctx, 5, "go", roomlog.Search{Text: "vier", Before: 100, Limit: 9, MaxBytes: 1 << 20, MaxScanned: 100, TimeLimit: 1 << 40})
-	if err != nil || len(found.Records) != 1 || found.Records[0] != want[3] {
-		t.Errorf("a search found %+v, %v", found, err)
-	}
 	late := append(editRecords(uint64(len(want)+1), want[3], "late"), message("nowhere", 1, "x"))
 	if err := l.Append(ctx, 5, own.Epoch, late); !errors.Is(err, roomlog.ErrNoRoom) {
 		t.Errorf("a change with record without a room: %v", err)

@@ -61,8 +61,6 @@ func Test(t *testing.T, impl Implementation) {
 	t.Run("Registry", func(t *testing.T) { testRegistry(t, impl) })
 	t.Run("Renew", func(t *testing.T) { testRenew(t, impl) })
 	t.Run("RoomPaging", func(t *testing.T) { testRoomPaging(t, impl) })
-	t.Run("Search", func(t *testing.T) { testSearch(t, impl) })
-	t.Run("WordSearch", func(t *testing.T) { testWordSearch(t, impl) })
 	t.Run("AgainstModel", func(t *testing.T) { testAgainstModel(t, impl) })
 	t.Run("Reopen", func(t *testing.T) { testReopen(t, impl) })
 	if impl.Processes {
@@ -74,7 +72,6 @@ func Test(t *testing.T, impl Implementation) {
 // TestLong runs the parts of the suite that have a size, at their full size. The caller is a long test.
 func TestLong(t *testing.T, impl Implementation) {
 	impl.long = true
-	t.Run("Search", func(t *testing.T) { testSearch(t, impl) })
 	t.Run("AgainstModel", func(t *testing.T) { testAgainstModel(t, impl) })
 	if impl.Processes {
 		t.Run("Takeovers", func(t *testing.T) { testTakeovers(t, impl) })

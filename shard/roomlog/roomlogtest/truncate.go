@@ -80,10 +80,6 @@ func testTruncation(t *testing.T, impl Implementation) {
 				t.Errorf("%s: %+v, and must begin at %d", when, r, first)
 			}
 		}
-		found, err := l.Search(ctx, partition, "go", roomlog.Search{Text: "text", Before: first + 2, Limit: 9, MaxBytes: 1 << 20, MaxScanned: 1000, TimeLimit: 1 << 40})
-		if err != nil || found.From != 1 || len(found.Records) > 2 {
-			t.Errorf("%s: a search found %+v, %v", when, found, err)
-		}
 		if got := formatSequences(l.Read(ctx, partition, "tea", 1, 9, 1<<20)); got != "1" {
 			t.Errorf("%s: another room has %q", when, got)
 		}

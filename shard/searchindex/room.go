@@ -1,0 +1,149 @@
+package searchindex
+
+import (
+	"context"
+	"time"
+
+	"positivity-exchange/comms/wordsearch"
+	"positivity-exchange/resources/ctxtime"
+)
+
+const (
+	// maxLoadBlocks limits one read from the log. Reads start smaller, because many searches end within a few blocks.
+	maxLoadBlocks = 16
+	// buildPause is how many times longer Build pauses than it works, so that chat traffic keeps the processors.
+	buildPause = 5
+)
+
+// Room names the records of a room that an operation covers.
+type Room struct {
+	Partition   *Partition
+	Name        string
+	First, Last uint64 // sequence numbers; First is at least 1, and Last is less if there are no records
+}
+
+// Build indexes the records that are not yet indexed, newest first and slowly, until the index is full or closed.
+func (room Room) Build(ctx context.Context) error {
+	r := reader{Room: room, loadSize: maxLoadBlocks}
+	for seq := room.Last; seq >= room.First && room.Partition.isGrowing(); seq = max(firstOf(blockOf(seq)), 1) - 1 {
+		if r.cached(blockOf(seq)) != nil {
+			continue
+		}
+		began := time.Now()
+		if err := r.loadMissing(ctx, blockOf(seq), backward); err != nil {
+			return err
+		}
+		if err := ctxtime.Sleep(ctx, min(buildPause*time.Since(began), time.Second)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// reader provides a room's blocks to one operation, from the index or from the log.
+type reader struct {
+	Room
+	loadSize uint64                 // number of blocks in the next read from the log
+	loaded   map[uint64]loadedBlock // the blocks of the last read, which the index may not have kept
+}
+
+// loadedBlock is a block together with its records.
+type loadedBlock struct {
+	*block
+	entries []entry
+}
+
+// direction is the order in which an operation visits blocks.
+type direction bool
+
+const (
+	forward  direction = true
+	backward direction = false
+)
+
+// cached returns a block if that needs no read, and otherwise nil.
+func (r *reader) cached(number uint64) *block {
+	if b, ok := r.loaded[number]; ok {
+		return b.block
+	}
+	return r.Partition.block(r.Name, number, r.Last)
+}
+
+// loadMissing loads a block, and some of the missing blocks that the operation will need next.
+func (r *reader) loadMissing(ctx context.Context, number uint64, to direction) error {
+	numbers := blockRange{number, number}
+	for count := uint64(1); count < r.loadSize; count++ {
+		if to == forward && numbers.last < blockOf(r.Last) && r.cached(numbers.last+1) == nil {
+			numbers.last++
+		} else if to == backward && numbers.first > blockOf(r.First) && r.cached(numbers.first-1) == nil {
+			numbers.first--
+		}
+	}
+	r.loadSize = min(max(4*r.loadSize, 4), maxLoadBlocks)
+	return r.load(ctx, numbers)
+}
+
+// load reads blocks from the log into r.loaded, and adds them to the index.
+func (r *reader) load(ctx context.Context, numbers blockRange) error {
+	p := r.Partition
+	l, loaded := p.beginLoad(r.Name), map[uint64]loadedBlock{}
+	defer p.endLoad(l, loaded)
+	entries, err := r.readLog(ctx, numbers)
+	if err != nil {
+		return err
+	}
+	var keys wordsearch.KeySet
+	file := p.index.text.open()
+	for number := numbers.first; number <= numbers.last; number++ {
+		if len(entries[number]) == 0 { // The records have expired since the operation began.
+			loaded[number] = loadedBlock{block: &block{filter: []uint64{0}}}
+			continue
+		}
+		b := newBlock(entries[number], &keys)
+		if file != nil && !p.index.IsFull() {
+			if b.text, err = file.write(encodeEntries(entries[number])); err != nil {
+				p.index.text.close()
+			}
+		}
+		loaded[number] = loadedBlock{b, entries[number]}
+	}
+	r.loaded = loaded
+	return nil
+}
+
+// readLog returns the records of blocks, by block number.
+func (r *reader) readLog(ctx context.Context, numbers blockRange) (map[uint64][]entry, error) {
+	const maxBytes = 1 << 20
+	entries, end := map[uint64][]entry{}, lastOf(numbers.last)
+	for from := max(firstOf(numbers.first), 1); from <= min(end, r.Last); {
+		records, err := r.Partition.index.log.Read(ctx, r.Partition.id, r.Name, from, int(end-from+1), maxBytes)
+		if err != nil || len(records) == 0 {
+			return entries, err
+		}
+		for i := range records {
+			number := blockOf(records[i].Seq)
+			if entries[number] == nil {
+				entries[number] = make([]entry, 0, blockRecords)
+			}
+			entries[number] = append(entries[number], newEntry(&records[i]))
+		}
+		from = records[len(records)-1].Seq + 1
+	}
+	return entries, nil
+}
+
+// entries returns the records of a block, in ascending order. They may extend beyond First and Last.
+func (r *reader) entries(ctx context.Context, number uint64) ([]entry, error) {
+	if b, ok := r.loaded[number]; ok {
+		return b.entries, nil
+	}
+	if b := r.cached(number); b != nil {
+		if data, ok := b.text.read(); ok {
+			return decodeEntries(data), nil
+		}
+	}
+	if err := r.load(ctx, blockRange{number, number}); err != nil {
+		return nil, err
+	}
+	return r.loaded[number].entries, nil
+}
