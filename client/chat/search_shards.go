@@ -11,8 +11,8 @@ import (
 	"positivity-exchange/comms"
 )
 
-// This file fetches search results: first from loaded records, then from the shards. Rooms are queried one at a time,
-// because a shard allows only one search per user at once.
+// This file fetches search results: first from loaded records, then from the shards. Requests are sent one at a time,
+// because a shard allows only one search per user at once. Each covers all rooms of its shard.
 
 // findMore fetches older matches until there are enough for two screens: first from loaded records, then from the
 // shards.
@@ -41,7 +41,7 @@ func (s *Search) findLoaded(timeout time.Duration) (more bool) {
 	return false
 }
 
-// requestMatches requests older matches from a room's shard.
+// requestMatches requests older matches from a room's shard, in all the rooms that it serves.
 func (s *Search) requestMatches(part *state.SearchPart) {
 	session, m, timeout, shard := s.core.session, s.matches, RequestTimeout, ShardOf(*s.core.st, part.Room)
 	failed := m.timedOut[shard]
@@ -58,7 +58,7 @@ func (s *Search) requestMatches(part *state.SearchPart) {
 	}
 	ctx, stop := context.WithTimeout(s.core.effects.Ctx, timeout)
 	m.cancel = stop
-	asked, question, rest := *s.core.st, part.Request(SearchPage, m.since), m.delay
+	asked, question, rest := *s.core.st, m.Request(part, SearchPage, m.since), m.delay
 	s.core.effects.Start(func(context.Context) func() {
 		select {
 		case <-time.After(rest):
@@ -73,8 +73,7 @@ func (s *Search) requestMatches(part *state.SearchPart) {
 			if err != nil {
 				m.timedOut.RecordFailure(m.Search, part.Room, shard, err)
 			} else {
-				page.Records = s.core.st.UpToDate(asked, part.Room, page.Records)
-				s.addMatches(m, part, page)
+				s.addMatches(m, part, s.core.st.PageUpToDate(asked, part.Room, page))
 			}
 			if s.isListing(m) {
 				s.findMore()

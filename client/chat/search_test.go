@@ -60,3 +60,38 @@ func TestSearchHidesTextDeletedDuringRequest(t *testing.T) {
 		t.Errorf("found %+v", found)
 	}
 }
+
+// searchIsComplete reports whether all rooms have been searched.
+func (a *frontEnd) searchIsComplete() bool {
+	results := a.Search().Results()
+	return results.Back == 0 && !results.Pending
+}
+
+func TestSearchSendsOneRequestForAllRoomsOfAShard(t *testing.T) {
+	for ignoresAlso, want := range map[bool]int{false: 1, true: 4} {
+		f := chattest.Serve(t, "go", "tea", "art", "ops")
+		f.Past, f.IgnoresAlso = 100, ignoresAlso
+		a, until := inRooms(t, f, "go", "tea", "art", "ops")
+		a.typed("/find message 50\n")
+		until("found", a.searchIsComplete)
+		if found := a.Search().Results().Found; len(found) != 4 || f.Searches != want {
+			t.Errorf("found %d with %d requests, want 4 with %d", len(found), f.Searches, want)
+		}
+	}
+}
+
+func TestSearchHidesTextDeletedDuringRequestInEveryRoom(t *testing.T) {
+	f := chattest.Serve(t, "go", "tea")
+	f.Past = 100
+	a, until := inRooms(t, f, "go", "tea")
+	a.typed("/find message 50\n")
+	for _, room := range f.Rooms {
+		news := testMessage(room, "bob", "deleted #50", 101)
+		news.Fields = comms.DeletionOf(50).Fields()
+		a.Apply(news)
+	}
+	until("found", a.searchIsComplete)
+	if found := a.Search().Results().Found; len(found) != 0 {
+		t.Errorf("found %+v", found)
+	}
+}

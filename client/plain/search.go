@@ -115,7 +115,7 @@ func (p *lineClient) continueSearch() {
 				ctx, stop = context.WithTimeout(p.effects.Ctx, timeout)
 				defer stop()
 			}
-			page, err := p.Session.Search(ctx, part.Request(chat.SearchPage, since))
+			page, err := p.Session.Search(ctx, s.Request(part, chat.SearchPage, since))
 			if err != nil {
 				silent.RecordFailure(s.Search, part.Room, shard, err)
 			} else {

@@ -44,11 +44,39 @@ type SearchPart struct {
 	request comms.SearchRoom // what to search for
 }
 
-// Request returns the next request for the room's shard, for at most limit matches no older than since.
+// isOpen reports whether the part is neither finished nor failed.
+func (p *SearchPart) isOpen() bool { return p.From != 1 && p.Failed == "" }
+
+// Request returns the next request for this room only, for at most limit matches no older than since.
 func (p *SearchPart) Request(limit int, since int64) comms.SearchRoom {
 	q := p.request
 	q.Room, q.Before, q.Since, q.Limit = p.Room, p.From, max(q.Since, since), limit
 	return q
+}
+
+// Request returns the next request for part, for at most limit matches no older than since. It also names the other
+// rooms that remain to be searched for the same text. The shard searches those that it serves, and Next returns the rest
+// later, so the client does not need to know which shard serves a room.
+func (s *Search) Request(part *SearchPart, limit int, since int64) comms.SearchRoom {
+	var cursors []comms.SearchCursor
+	for _, other := range s.companions(part) {
+		if other.Back >= since {
+			cursors = append(cursors, comms.SearchCursor{Room: other.Room, Before: other.From})
+		}
+	}
+	q := part.Request(limit, since)
+	q.Also = comms.JoinSearchCursors(cursors)
+	return q
+}
+
+// companions returns the open parts that search other rooms for the same text as part.
+func (s *Search) companions(part *SearchPart) (others []*SearchPart) {
+	for _, other := range s.parts {
+		if other.isOpen() && other.request == part.request && other.Room != part.Room {
+			others = append(others, other)
+		}
+	}
+	return others
 }
 
 // addParts makes search send each of the requests to each of its rooms.
@@ -72,7 +100,7 @@ func (s State) addParts(search *Search, requests []comms.SearchRoom) {
 // Next returns the SearchPart (one text in one room) to continue with, or nil if all are finished.
 func (s *Search) Next() (next *SearchPart) {
 	for _, part := range s.parts {
-		if part.From != 1 && part.Failed == "" && (next == nil || part.Back > next.Back) {
+		if part.isOpen() && (next == nil || part.Back > next.Back) {
 			next = part
 		}
 	}
@@ -98,11 +126,39 @@ func (s *Search) countSince(at int64) int {
 	return i
 }
 
-// Take adds a shard's response to part.Request to the results. A response that arrives after Forget is dropped.
+// Take adds a shard's response to the request for part to the results. It drops the pages of forgotten rooms.
 func (s *Search) Take(part *SearchPart, page comms.SearchPage) {
-	if !slices.Contains(s.parts, part) {
+	if slices.Contains(s.parts, part) {
+		s.takePage(part, page)
+	}
+	if len(page.Also) == 0 {
 		return
 	}
+	pages := make(map[string]comms.SearchPage, len(page.Also))
+	for _, also := range page.Also {
+		pages[also.Room] = also
+	}
+	for _, other := range s.companions(part) {
+		if also, searched := pages[other.Room]; searched {
+			s.takePage(other, also)
+		}
+	}
+}
+
+// PageUpToDate applies UpToDate to every room of the response to a search request for room.
+func (s State) PageUpToDate(atRequest State, room string, page comms.SearchPage) comms.SearchPage {
+	page.Records = s.UpToDate(atRequest, room, page.Records)
+	page.Also = slices.Clone(page.Also)
+	for i, also := range page.Also {
+		if len(also.Records) > 0 {
+			page.Also[i].Records = s.UpToDate(atRequest, also.Room, also.Records)
+		}
+	}
+	return page
+}
+
+// takePage adds the matches of one room. A page may leave part.From unchanged, and only report an older time.
+func (s *Search) takePage(part *SearchPart, page comms.SearchPage) {
 	for _, rec := range page.Records {
 		m := Match{part.Room, rec, part.backTo(rec.Time)}
 		mayBeFound := s.several || Line{Record: rec}.IsPart() // The message may already have matched another search text, or in another of its parts.
@@ -151,14 +207,15 @@ func (s *Search) TakeLoaded(part *SearchPart, r *Room, limit int) bool {
 	if page.From == 0 {
 		return false
 	}
-	s.Take(part, page)
+	s.takePage(part, page)
 	return true
 }
 
-// PauseAfter returns how long to pause after a request that lasted took. Without pauses, a search of many rooms would
+// PauseAfter returns how long to pause after a request that lasted took. Without pauses, a scan of many rooms would
 // occupy a server CPU needed for messages and for other users' searches.
 func (s *Search) PauseAfter(took time.Duration) time.Duration {
-	if len(s.parts) < 2 {
+	const quick = 50 * time.Millisecond // a response from an index, or from a scan of a small room
+	if len(s.parts) < 2 || took < quick {
 		return 0
 	}
 	return min(took, comms.SearchTime) / 2 // Any time beyond the shard's search limit was spent waiting, not searching.

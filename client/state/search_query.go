@@ -31,7 +31,9 @@ func (s State) Find(q Query, rooms []string) *Search {
 	switch {
 	case q.ForUser: // Search for the user's name, @here and highlight words, and keep the real mentions.
 		for _, name := range slices.Concat([]string{s.User, "@here"}, s.Highlight) {
-			requests = append(requests, comms.SearchRoom{Text: name, Since: words.Words.Since})
+			if request := (comms.SearchRoom{Text: name, Since: words.Words.Since}); !slices.Contains(requests, request) {
+				requests = append(requests, request)
+			}
 		}
 	case !words.IsEmpty():
 		requests = append(requests, words.Request())

@@ -30,6 +30,30 @@ func searchPage(log []comms.Record, q comms.SearchRoom, look int) (page comms.Se
 	return page
 }
 
+// shardPage is searchPage for a shard that also serves the rooms in q.Also for which serves is true. All rooms are
+// searched back to the same time, so some pages have no progress.
+func shardPage(logs map[string][]comms.Record, q comms.SearchRoom, look int, serves func(string) bool) comms.SearchPage {
+	page := searchPage(logs[q.Room], q, look)
+	cursors, _ := q.Also.Split()
+	for _, c := range cursors {
+		if !serves(c.Room) {
+			continue
+		}
+		also := comms.SearchPage{Room: c.Room, From: cmp.Or(c.Before, uint64(len(logs[c.Room])+1)), Time: page.Time}
+		for _, rec := range slices.Backward(logs[c.Room][:also.From-1]) {
+			if rec.Time < page.Time {
+				break
+			}
+			also.From = rec.Seq
+			if comms.NewFinder(q.Text).In(rec.Content) {
+				also.Records = append(also.Records, rec)
+			}
+		}
+		page.Also = append(page.Also, also)
+	}
+	return page
+}
+
 // Matches are in time order, whatever is loaded and however many records a shard scans per page. Final results never
 // move.
 func TestSearchFindsAllMatchesAcrossRooms(t *testing.T) {
@@ -61,10 +85,13 @@ func TestSearchFindsAllMatchesAcrossRooms(t *testing.T) {
 			q = Query{ForUser: true}
 		}
 		search := s.Find(q, s.InRooms())
+		shards := byte(rapid.IntRange(1, 4).Draw(t, "shards"))
+		shardOf := func(room string) byte { return room[len(room)-1] % shards }
 		for part := search.Next(); part != nil; part = search.Next() {
 			final := slices.Clone(search.Found[:search.Final()])
 			if !search.TakeLoaded(part, s.Room(part.Room), 2) {
-				search.Take(part, searchPage(logs[part.Room], part.Request(2, 0), rapid.IntRange(1, 5).Draw(t, "looked at")))
+				serves := func(room string) bool { return shardOf(room) == shardOf(part.Room) }
+				search.Take(part, shardPage(logs, search.Request(part, 2, 0), rapid.IntRange(1, 5).Draw(t, "looked at"), serves))
 			}
 			for i, m := range final {
 				if got := search.Found[i]; got.Room != m.Room || got.Seq != m.Seq {
@@ -130,5 +157,22 @@ func TestSearchIgnoresLateResponseForForgottenRoom(t *testing.T) {
 	search.Forget("go")
 	if search.Take(asked, comms.SearchPage{From: 1, Records: []comms.Record{textMessage("go", "bob", "lunch", 1).Record}}); len(search.Found) != 0 {
 		t.Errorf("found %+v", search.Found)
+	}
+}
+
+func TestSearchRequestNamesTheOtherOpenRooms(t *testing.T) {
+	s := State{User: "ada", Highlight: []string{"ada"}}
+	search := s.Find(Query{ForUser: true}, []string{"go", "begun", "done", "failed", "old", "new", "left"})
+	first := search.Next()
+	search.Take(first, comms.SearchPage{From: 9, Time: noon.UnixMilli(), Also: []comms.SearchPage{
+		{Room: "begun", From: 7, Time: noon.UnixMilli()},
+		{Room: "done", From: 1},
+		{Room: "old", From: 5, Time: noon.UnixMilli() - 1},
+		{Room: "unknown", From: 3},
+	}})
+	search.Fail("failed", "no answer")
+	search.Forget("left")
+	if got, want := search.Request(first, 10, noon.UnixMilli()).Also, comms.SearchCursors("begun:7 new:0"); got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }

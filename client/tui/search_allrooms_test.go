@@ -77,7 +77,7 @@ func TestAllRoomsAreSearched(t *testing.T) {
 // TestSearchFollowsConcurrentChanges covers a new query, a left room, a deletion and a shard outage.
 func TestSearchFollowsConcurrentChanges(t *testing.T) {
 	f := chattest.Serve(t, "go", "tea", "art")
-	f.Past = 300
+	f.Past, f.IgnoresAlso = 300, true // as if each room had its own shard
 	a, until := newOfflineApp(t, "go", f.Addr())
 	a.st = a.st.Take("tea").Take("art")
 	a.logIn(t, f)

@@ -43,6 +43,7 @@ type Server struct {
 	Mute          bool              // registrations succeed but get no response
 	Full          bool              // messages are silently not stored
 	SearchTime    time.Duration     // how long each page of a search takes
+	IgnoresAlso   bool              // a search covers only one room, as on servers before 0.6.0
 	Searches      int               // number of search requests
 	Pages         int               // number of history requests received before a personal room was joined
 	Open          []*comms.Conn     // all connections, including closed ones
@@ -289,11 +290,28 @@ func (f *Server) History(c comms.History) comms.HistoryPage {
 	return p
 }
 
-// search answers a search request, scanning 100 records per page.
-func (f *Server) search(c comms.SearchRoom) comms.SearchPage {
+// search answers a search request. Unlike a shard, it applies the limit to each room separately.
+func (f *Server) search(c comms.SearchRoom) comms.Event {
 	f.Mu.Lock()
 	f.Searches++
+	rooms, ignoresAlso := slices.Clone(f.Rooms), f.IgnoresAlso
 	f.Mu.Unlock()
+	if !slices.Contains(rooms, c.Room) {
+		return comms.Error{Code: comms.CodeNoRoom, Message: "no such room", Room: c.Room, Tag: c.Tag}
+	}
+	page := f.searchRoom(c)
+	cursors, _ := c.Also.Split() // ReadCommand has validated the list.
+	for _, cursor := range cursors {
+		if !ignoresAlso && slices.Contains(rooms, cursor.Room) {
+			c.Room, c.Before, c.Tag = cursor.Room, cursor.Before, ""
+			page.Also = append(page.Also, f.searchRoom(c))
+		}
+	}
+	return page
+}
+
+// searchRoom scans 100 records of one room.
+func (f *Server) searchRoom(c comms.SearchRoom) comms.SearchPage {
 	p := comms.SearchPage{Room: c.Room, Tag: c.Tag, From: 1}
 	if c.Before == 0 {
 		c.Before = f.Past + 1
