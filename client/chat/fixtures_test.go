@@ -178,7 +178,7 @@ func (a *frontEnd) Show(room string, seq uint64) {
 }
 
 // ShowMatch shows a search result, loading it if necessary.
-func (a *frontEnd) ShowMatch(match state.Match) { a.JumpTo(match.Room, match.Seq, a.Show) }
+func (a *frontEnd) ShowMatch(match state.Match) { a.OpenMatch(match, a.Show) }
 
 // hasLocalLine reports whether a local-only line of a room contains text.
 func (a *frontEnd) hasLocalLine(room, text string) bool {

@@ -13,6 +13,7 @@ import (
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/atname"
+	"positivity-exchange/comms/wordsearch"
 )
 
 const (
@@ -102,13 +103,13 @@ func (c *Controller) maintainPeople() {
 // findTypedName searches the directory for the name in the palette, in a search's from: filter, or in the draft.
 func (c *Controller) findTypedName() {
 	var text string
-	switch c.st.Overlay {
-	case state.OverlayPalette:
+	switch {
+	case c.st.Overlay == state.OverlayPalette:
 		if text = strings.TrimSpace(c.st.Palette.Query.String()); strings.ContainsAny(text, "#/") {
 			return
 		}
-	case state.OverlaySearch:
-		text = state.AuthorFilter(c.search.query.String())
+	case c.search.isListed():
+		text = wordsearch.AuthorFilter(c.search.query.String())
 	default:
 		text = command.TypedUser(c.st.Current().Draft.Before())
 	}
@@ -116,7 +117,7 @@ func (c *Controller) findTypedName() {
 		return
 	}
 	c.st.MatchUsers(c.st.KnownUsers(), text) // makes the cache fetch the names that completion compares
-	if result := c.FindPeople(text); c.st.Overlay == state.OverlaySearch && !result.Pending {
+	if result := c.FindPeople(text); c.search.isListed() && !result.Pending {
 		c.search.resolveAuthor()
 	}
 }

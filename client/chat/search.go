@@ -25,20 +25,23 @@ const (
 	InRoom     Scope = iota // text in the active room
 	Everywhere              // text in all joined rooms
 	ForUser                 // mentions of the user in all joined rooms
+	Public                  // text in all joined rooms and in the other public rooms
 )
 
-// Search runs the user's searches. Its results are listed while State.Overlay is OverlaySearch. The search stays
-// active, and its results can be reopened, while State.Search holds its text. Call Open or Run before Edit, Move and
-// Confirm.
+// Search runs the user's searches. Its results are listed while State.Overlay is OverlaySearch, or after Dock.
+// The search stays active, and its results can be reopened, while State.Search holds its text. Call Open or Run
+// before Edit, Move and Confirm.
 type Search struct {
 	core      *core
 	viewports viewports
 
 	query    lineedit.Input
-	origin   Viewport    // the viewport before the search
-	matches  *matches    // results for the latest query; nil before the first search
-	selected int         // index into matches.Found
-	drawn    state.Match // the highlighted match in the last frame; Enter opens it even if newer ones have arrived
+	origin   Viewport     // the viewport before the search
+	matches  *matches     // results for the latest query; nil before the first search
+	selected int          // index into matches.Found
+	drawn    state.Match  // the highlighted match in the last frame; Enter opens it even if newer ones have arrived
+	docked   bool         // the results are listed beside the conversation
+	public   *publicRooms // nil until a query needs them
 }
 
 // matches holds the results of one query. Each query gets a new value, so that late responses cannot mix with newer
@@ -57,7 +60,7 @@ type matches struct {
 // Open reopens the results of the active search, or starts a new search. Changing the scope keeps the query.
 func (s *Search) Open(where Scope) {
 	switch {
-	case !s.Active() && s.core.st.Overlay != state.OverlaySearch:
+	case !s.Active() && !s.isListed():
 		s.query = lineedit.Input{}
 		s.startSearch(where)
 	case s.matches.scope != where:
@@ -75,7 +78,21 @@ func (s *Search) Active() bool {
 
 // isListing reports whether the results m are on the screen. Further pages are requested only while they are.
 func (s *Search) isListing(m *matches) bool {
-	return s.matches == m && s.core.st.Overlay == state.OverlaySearch
+	return s.matches == m && s.isListed()
+}
+
+// isListed reports whether any results are on the screen.
+func (s *Search) isListed() bool { return s.docked || s.core.st.Overlay == state.OverlaySearch }
+
+// Dock moves the listed results from the overlay to a pane beside the conversation. They stay there while the user
+// reads and opens rooms, until Undock.
+func (s *Search) Dock() { s.docked, s.core.st.Overlay = true, state.OverlayNone }
+
+// Undock discards a docked search. Unlike End, it keeps the viewport.
+func (s *Search) Undock() {
+	if s.docked {
+		s.reset()
+	}
 }
 
 // Run lists the messages that contain text, in the active room or in all rooms. An empty text jumps to the next
@@ -108,14 +125,15 @@ func (s *Search) Run(text string, all bool, show func(state.Match)) bool {
 func (s *Search) startSearch(where Scope) {
 	s.cancelRequest()
 	// A new search is beginning, not just a new query, so remember the viewport to return to.
-	if !s.Active() && s.core.st.Overlay != state.OverlaySearch {
-		s.origin = s.viewports.Viewport()
+	if !s.Active() && !s.isListed() {
+		s.origin, s.public = s.viewports.Viewport(), nil
 	}
 	m, rooms := &matches{scope: where, timedOut: TimedOutShards{}}, []string{s.core.st.Active}
 	if where != InRoom {
 		rooms = s.core.st.InRooms()
 	}
 	q := state.Query{Text: strings.TrimSpace(s.query.String()), Zone: s.core.Location(), ForUser: where == ForUser}
+	q.Public = where == Public
 	if q.ForUser {
 		m.text, m.since = s.core.st.User, s.core.st.Now.Add(-RecentMentions).UnixMilli()
 	}
@@ -126,6 +144,7 @@ func (s *Search) startSearch(where Scope) {
 		m.text = typed
 	}
 	s.matches, s.selected, s.drawn, s.core.st.Search = m, 0, state.Match{}, m.text
+	s.addPublicRooms()
 }
 
 // resolvedQuery returns the query with a username in place of a display name in its from: filter.
@@ -216,8 +235,8 @@ func (s *Search) scopeText() string {
 	if named := s.core.st.NamedRooms(s.matches.Search); named != "" {
 		return named
 	}
-	if m := s.matches; m.scope != InRoom {
-		return YourRooms(len(m.Rooms))
+	if m := s.matches; m.scope != InRoom || m.Public {
+		return YourRooms(*s.core.st, m.Search)
 	} else if len(m.Rooms) == 1 {
 		return s.core.st.Label(m.Rooms[0])
 	}
@@ -241,6 +260,7 @@ type SearchResults struct {
 
 	Back    int64    // the time, in Unix milliseconds, back to which the search has gone; see state.Search.Back
 	Limited bool     // the search stops at RecentMentions until the selection moves past the last match
+	Bounded bool     // the search omits some public rooms, because there are too many
 	Pending bool     // a request is in progress
 	Failed  []string // the rooms that could not be searched
 	Reason  string   // why the rooms in Failed could not be searched
@@ -254,9 +274,11 @@ func (s *Search) Results() SearchResults {
 		return SearchResults{}
 	}
 	failed, reason := m.Failed()
+	pending := m.cancel != nil || m.Public && s.public != nil && s.public.pending
 	return SearchResults{
 		Scope: m.scope, ScopeText: s.scopeText(), Rooms: m.Rooms, Text: m.text, Found: m.Found, Selected: s.selected,
-		Back: m.Back(), Limited: m.since > 0, Pending: m.cancel != nil, Failed: failed, Reason: reason, Problem: m.Query.Problem,
+		Back: m.Back(), Limited: m.since > 0, Bounded: m.Bounded, Pending: pending,
+		Failed: failed, Reason: reason, Problem: m.Query.Problem,
 	}
 }
 

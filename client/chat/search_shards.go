@@ -3,7 +3,6 @@ package chat
 import (
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
 	"positivity-exchange/client/state"
@@ -95,7 +94,7 @@ func (s *Search) addMatches(m *matches, part *state.SearchPart, page comms.Searc
 
 // Retry retries the search in a room where it failed, or in all such rooms if room is empty.
 func (s *Search) Retry(room string) {
-	if m := s.matches; m != nil && s.core.st.Overlay == state.OverlaySearch {
+	if m := s.matches; m != nil && s.isListed() {
 		if m.TryAgain(room); room == "" {
 			m.since = 0
 		}
@@ -117,11 +116,12 @@ const (
 type TimedOutShards map[string]string
 
 // ShardOf returns the name of the shard that serves a room, "" if it is not known.
+// The rooms that the user has not joined count as one shard, because there may be too many to wait for each.
 func ShardOf(st state.State, room string) string {
-	if r := st.Room(room); r != nil {
+	if r := st.Room(room); r != nil && r.Place > 0 {
 		return r.Link.Shard
 	}
-	return ""
+	return "(not joined)"
 }
 
 // RecordFailure marks a room as failed in search, and remembers its shard if the request timed out.
@@ -130,12 +130,4 @@ func (s TimedOutShards) RecordFailure(search *state.Search, room, shard string, 
 	if search.Fail(room, reason); shard != "" && errors.Is(err, context.DeadlineExceeded) {
 		s[shard] = reason
 	}
-}
-
-// YourRooms returns the phrase for the scope of a search in all n rooms that the user has joined.
-func YourRooms(n int) string {
-	if n == 1 {
-		return "your only room"
-	}
-	return fmt.Sprintf("your %d rooms", n)
 }

@@ -67,15 +67,18 @@ func (a *frontEnd) searchIsComplete() bool {
 	return results.Back == 0 && !results.Pending
 }
 
-func TestSearchSendsOneRequestForAllRoomsOfAShard(t *testing.T) {
-	for ignoresAlso, want := range map[bool]int{false: 1, true: 4} {
+func TestSearchRequestsAllRoomsOfAShardTogether(t *testing.T) {
+	for _, ignoresAlso := range []bool{false, true} {
 		f := chattest.Serve(t, "go", "tea", "art", "ops")
-		f.Past, f.IgnoresAlso = 100, ignoresAlso
+		f.Past, f.IgnoresAlso = 200, ignoresAlso
 		a, until := inRooms(t, f, "go", "tea", "art", "ops")
 		a.typed("/find message 50\n")
 		until("found", a.searchIsComplete)
-		if found := a.Search().Results().Found; len(found) != 4 || f.Searches != want {
-			t.Errorf("found %d with %d requests, want 4 with %d", len(found), f.Searches, want)
+		if found := a.Search().Results().Found; len(found) != 4 {
+			t.Errorf("found %d, want 4", len(found))
+		}
+		if !ignoresAlso && f.Searches > 2 { // The history has two pages.
+			t.Errorf("%d requests, want at most 2", f.Searches)
 		}
 	}
 }
@@ -91,7 +94,9 @@ func TestSearchHidesTextDeletedDuringRequestInEveryRoom(t *testing.T) {
 		a.Apply(news)
 	}
 	until("found", a.searchIsComplete)
-	if found := a.Search().Results().Found; len(found) != 0 {
-		t.Errorf("found %+v", found)
+	for _, m := range a.Search().Results().Found {
+		if m.Content == "message 50" {
+			t.Errorf("found the deleted text in #%s", m.Room)
+		}
 	}
 }

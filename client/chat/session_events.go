@@ -80,6 +80,7 @@ func (c *Controller) Apply(e client.Event) {
 		c.trimConversations(e.Room)
 		ShareJoined(c.st.Personal, e.Room, c.effects, c.session)
 		c.shareMembership(e.Room)
+		c.search.addJoinedRoom(e.Room)
 		c.history.loadMissed(e.Room, comms.MaxSeq, historyPage)
 		if r := before.Room(e.Room); r != nil && r.Last < e.Head.Seq {
 			c.history.pruneDeletedFromInputHistory(e.Room, r.Last+1)

@@ -13,6 +13,7 @@ import (
 	"positivity-exchange/client/state"
 	"positivity-exchange/client/textio"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/wordsearch"
 )
 
 // searchStep is how long an interactive search of one room runs before it prints what it has found. The user cannot
@@ -22,11 +23,17 @@ const searchStep = chat.RequestTimeout / 2
 // pagedSearch is the state of a search in line mode, which the user can continue.
 type pagedSearch struct {
 	*state.Search
-	scopeText    string        // description of the scope
+	scopeText    string        // description of the scope; empty for all of the user's rooms
+	needsRooms   bool          // the public rooms have yet to be listed
 	singleRoom   bool          // the scope is a single room
 	since        int64         // oldest message time for the first request, in Unix milliseconds; 0: no limit
 	initialState state.State   // the state when the search began
 	printed      []state.Match // matches already printed; unordered, since retrying a failed room may yield newer ones
+}
+
+// scope describes the rooms of the search.
+func (s *pagedSearch) scope() string {
+	return cmp.Or(s.scopeText, chat.YourRooms(s.initialState, s.Search))
 }
 
 // nextPage returns the newest matches that were not printed.
@@ -44,19 +51,33 @@ func (s *pagedSearch) nextPage() (page []state.Match) {
 // previous search.
 func (p *lineClient) Search(text string, all bool) bool {
 	switch {
+	case wordsearch.AuthorFilter(text) != "":
+		st := p.st
+		p.request(func(ctx context.Context) func() {
+			resolved := chat.ResolveAuthor(ctx, p.Session, st, text)
+			return func() { p.searchFor(resolved, all) }
+		})
+		return true
 	case text != "":
-		if q := (state.Query{Text: text, Zone: p.location()}); all {
-			p.searchAll(q)
-		} else {
-			p.beginSearch(q, []string{p.st.Active}, p.st.Label(p.st.Active), true)
-		}
-		if q := p.search.Query; q.Problem != "" || q.IsEmpty() {
-			p.Say("%s", cmp.Or(q.Problem, "nothing to search for; add a word, from:NAME or a date"))
-			p.search = pagedSearch{}
-			return false
-		}
+		return p.searchFor(text, all)
 	case p.search.Search == nil:
 		p.Say("usage: /search TEXT for this room, /find TEXT for all rooms")
+		return false
+	}
+	p.continueSearch()
+	return true
+}
+
+// searchFor begins a search, and prints its first page.
+func (p *lineClient) searchFor(text string, all bool) bool {
+	if q := (state.Query{Text: text, Zone: p.location()}); all {
+		p.searchAll(q)
+	} else {
+		p.beginSearch(q, []string{p.st.Active}, p.st.Label(p.st.Active), true)
+	}
+	if q := p.search.Query; q.Problem != "" || q.IsEmpty() {
+		p.Say("%s", cmp.Or(q.Problem, "nothing to search for; add a word, from:NAME or a date"))
+		p.search = pagedSearch{}
 		return false
 	}
 	p.continueSearch()
@@ -72,23 +93,28 @@ func (p *lineClient) Mentions() {
 
 // searchAll begins a search in all rooms that the user is in.
 func (p *lineClient) searchAll(q state.Query) {
-	rooms := p.st.InRooms()
-	p.beginSearch(q, rooms, chat.YourRooms(len(rooms)), false)
+	p.beginSearch(q, p.st.InRooms(), "", false)
 }
 
 // beginSearch begins a search in the given rooms, unless the query names others.
 func (p *lineClient) beginSearch(q state.Query, rooms []string, scopeText string, singleRoom bool) {
 	search := p.st.Find(q, rooms)
 	named := p.st.NamedRooms(search)
-	p.search = pagedSearch{Search: search, scopeText: cmp.Or(named, scopeText), singleRoom: singleRoom && named == "", initialState: p.st}
+	if search.Public {
+		scopeText, singleRoom = "", false
+	}
+	p.search = pagedSearch{
+		Search: search, scopeText: cmp.Or(named, scopeText), needsRooms: search.Public,
+		singleRoom: singleRoom && named == "", initialState: p.st,
+	}
 }
 
 // continueSearch fetches and prints the next page of matches.
 func (p *lineClient) continueSearch() {
 	s := &p.search
 	s.TryAgain("")
-	if s.Next() == nil && len(s.printed) == len(s.Found) {
-		p.Say("all of %s was searched", s.scopeText)
+	if s.Next() == nil && len(s.printed) == len(s.Found) && !s.needsRooms {
+		p.Say("all of %s was searched", s.scope())
 		return
 	}
 	since := s.since
@@ -97,6 +123,14 @@ func (p *lineClient) continueSearch() {
 		timeout := chat.RequestTimeout
 		if p.Script {
 			timeout = chat.PageTimeout
+		}
+		if s.needsRooms {
+			rooms, err := chat.PublicRooms(ctx, p.Session)
+			if err != nil {
+				return func() { p.Say("cannot list the public rooms: %s; enter /find to retry", chat.ErrorText(err)) }
+			}
+			s.initialState.AddPublicRooms(s.Search, rooms)
+			s.needsRooms = false
 		}
 		silent, began := chat.TimedOutShards{}, time.Now()
 		for s.Final() < len(s.printed)+pageSize {
@@ -132,7 +166,9 @@ func (p *lineClient) printMatches() {
 	page, zone := s.nextPage(), p.location()
 	s.printed = append(s.printed, page...)
 	for _, m := range page {
-		if r := p.st.Room(m.Room); r == nil || !s.singleRoom && !r.In() {
+		r := p.st.Room(m.Room)
+		isOut := r == nil || !s.singleRoom && !r.In()
+		if isOut && (comms.IsPrivate(m.Room) || slices.Contains(s.initialState.InRooms(), m.Room)) {
 			continue // the user has been removed from the room
 		}
 		before := ""
@@ -152,7 +188,7 @@ func (p *lineClient) printMatches() {
 	}
 	switch {
 	case s.Next() == nil && len(s.printed) == len(s.Found) && len(failed) == 0:
-		p.Say("%d found in all of %s", len(page), s.scopeText)
+		p.Say("%d found in all of %s", len(page), s.scope())
 	case s.singleRoom && len(page) < pageSize && len(failed) == 0 && back < math.MaxInt64:
 		p.Say("%d found, searched back to %s; enter /search for older matches", len(page), time.UnixMilli(back).In(zone).Format("2006-01-02 15:04"))
 	case len(page) > 0 && s.singleRoom:

@@ -1,12 +1,12 @@
 package state
 
 import (
-	"maps"
 	"slices"
 	"strings"
 
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/displayname"
+	"positivity-exchange/comms/wordsearch"
 )
 
 const (
@@ -71,36 +71,36 @@ func (s State) MatchUsers(users []string, text string) []string {
 	return append(first, others...)
 }
 
-// AuthorFilter returns the value of the from: filter in a search query, or "" if it has none.
-func AuthorFilter(query string) (value string) {
-	for word := range strings.FieldsSeq(query) {
-		if strings.HasPrefix(strings.ToLower(word), "from:") {
-			value = word[len("from:"):]
-		}
-	}
-	return value
-}
-
-// ResolveAuthor replaces the value of a search query's from: filter with a username, if the value is not a known
-// username and is a word of exactly one known user's display name.
+// ResolveAuthor replaces the value of a search query's from: filter with a username, if the value is "me", or if it is
+// not a known username and names exactly one known user. A whole display name takes precedence over some of its words.
 func (s State) ResolveAuthor(query string) string {
-	value := AuthorFilter(query)
-	if value == "" || value[0] == '@' {
+	value := wordsearch.AuthorFilter(query)
+	switch {
+	case value == "" || value[0] == '@':
 		return query
+	case strings.EqualFold(value, "me"):
+		return wordsearch.WithAuthor(query, s.User)
 	}
-	word, authors := displayname.Fold(value), map[string]bool{}
+	typed := displayname.Fold(value)
+	var whole, partial []string
 	for _, user := range s.MatchUsers(append(s.KnownUsers(), s.User), value) {
-		if user == strings.ToLower(value) {
-			return query
-		}
 		name := displayname.Fold(s.Profiles.Get(user).Name)
-		if slices.Contains(strings.Fields(name), word) || comms.CheckUserName(word) != nil && strings.Contains(name, word) {
-			authors[user] = true
+		switch {
+		case user == strings.ToLower(value):
+			return query
+		case name == typed:
+			whole = append(whole, user)
+		case slices.Contains(strings.Fields(name), typed):
+			partial = append(partial, user)
+		case comms.CheckUserName(typed) != nil && strings.Contains(name, typed):
+			partial = append(partial, user)
 		}
 	}
-	if len(authors) != 1 {
+	if whole == nil {
+		whole = partial
+	}
+	if len(whole) != 1 {
 		return query
 	}
-	at := strings.LastIndex(query, ":"+value) + 1
-	return query[:at] + slices.Collect(maps.Keys(authors))[0] + query[at+len(value):]
+	return wordsearch.WithAuthor(query, whole[0])
 }

@@ -44,14 +44,18 @@ func TestUsersAreMatchedByUsernameFirst(t *testing.T) {
 func TestAuthorFilterAcceptsAnUnambiguousName(t *testing.T) {
 	s := withColleagues(t)
 	for query, want := range map[string]string{
-		"lunch from:jose": "lunch from:jg",
-		"From:García jo":  "From:jg jo",
-		"from:李":          "from:ming",
-		"from:lopez":      "from:lopez",
-		"from:maria":      "from:maria",
-		"from:jo":         "from:jo",
-		"from:@jose":      "from:@jose",
-		"jose from:":      "jose from:",
+		"lunch from:jose":      "lunch from:jg",
+		"From:García jo":       "From:jg jo",
+		"from:李":               "from:ming",
+		"a from:ME":            "a from:ada",
+		"from:@me":             "from:@me",
+		`from:"josé garcía" a`: "from:jg a",
+		`from:“Jose Garcia`:    "from:jg",
+		"from:lopez":           "from:lopez",
+		"from:maria":           "from:maria",
+		"from:jo":              "from:jo",
+		"from:@jose":           "from:@jose",
+		"jose from:":           "jose from:",
 	} {
 		if got := s.ResolveAuthor(query); got != want {
 			t.Errorf("ResolveAuthor(%q) = %q, want %q", query, got, want)

@@ -19,9 +19,12 @@ type Search struct {
 	Query wordsearch.Query
 	Rooms []string // the rooms to search
 
-	parts   []*SearchPart
-	several bool                    // there are several search texts, so a record may be found more than once
-	wanted  func(comms.Record) bool // filters the records that contain a text
+	Public  bool // the search covers public rooms that the user has not joined; see AddPublicRooms
+	Bounded bool // there are more such rooms than it covers
+
+	requests []comms.SearchRoom // what to search each room for
+	parts    []*SearchPart
+	wanted   func(comms.Record) bool // filters the records that contain a text
 }
 
 // Match is a search result.
@@ -79,10 +82,13 @@ func (s *Search) companions(part *SearchPart) (others []*SearchPart) {
 	return others
 }
 
-// addParts makes search send each of the requests to each of its rooms.
-func (s State) addParts(search *Search, requests []comms.SearchRoom) {
-	search.several = len(requests) > 1
-	for _, name := range search.Rooms {
+// AddRooms extends a search to those of the rooms that it does not cover yet.
+func (s State) AddRooms(search *Search, rooms ...string) {
+	for _, name := range rooms {
+		if slices.Contains(search.Rooms, name) {
+			continue
+		}
+		search.Rooms = append(search.Rooms, name)
 		back := int64(math.MaxInt64)
 		if r := s.Room(name); r != nil && r.Last > 0 && r.Has(r.Last) {
 			for _, l := range slices.Backward(r.Lines[:r.index(r.Last)+1]) {
@@ -91,7 +97,7 @@ func (s State) addParts(search *Search, requests []comms.SearchRoom) {
 				}
 			}
 		}
-		for _, request := range requests {
+		for _, request := range search.requests {
 			search.parts = append(search.parts, &SearchPart{Room: name, Back: back, request: request})
 		}
 	}
@@ -161,7 +167,7 @@ func (s State) PageUpToDate(atRequest State, room string, page comms.SearchPage)
 func (s *Search) takePage(part *SearchPart, page comms.SearchPage) {
 	for _, rec := range page.Records {
 		m := Match{part.Room, rec, part.backTo(rec.Time)}
-		mayBeFound := s.several || Line{Record: rec}.IsPart() // The message may already have matched another search text, or in another of its parts.
+		mayBeFound := len(s.requests) > 1 || Line{Record: rec}.IsPart() // The message may already have matched another search text, or in another of its parts.
 		if s.wanted(rec) && (!mayBeFound || s.Index(m) < 0) {
 			s.Found = slices.Insert(s.Found, s.countSince(m.at), m)
 		}

@@ -2,6 +2,7 @@ package state
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -15,17 +16,23 @@ type Query struct {
 	Text    string         // the query as typed; see wordsearch.Parse
 	Zone    *time.Location // the time zone of dates in Text; nil means the local zone
 	ForUser bool           // match only mentions of the user; Text may then be empty
+	Public  bool           // also search the public rooms that the user has not joined, as the filter in:* does
 }
 
 // Find starts a search in the given rooms, or in those that the query names.
 func (s State) Find(q Query, rooms []string) *Search {
 	words := wordsearch.Parse(q.Text, time.Now().In(cmp.Or(q.Zone, time.Local)))
-	search := &Search{Query: words, Rooms: rooms}
-	if words.Rooms != nil {
-		search.Rooms = s.roomsNamed(words.Rooms)
-		if search.Rooms == nil {
-			search.Query.Problem = "the in: filter requires one of your rooms, such as in:#general or in:@bob"
+	search := &Search{Query: words}
+	switch {
+	case slices.Contains(words.Rooms, wordsearch.AllRooms), q.Public && words.Rooms == nil:
+		rooms, search.Public, search.Query.Rooms = s.InRooms(), true, nil
+	case words.Rooms != nil:
+		if rooms = s.roomsNamed(words.Rooms); rooms == nil {
+			search.Query.Problem = "the in: filter requires a public room or one of your rooms, such as in:#general or in:@bob"
 		}
+	}
+	if name := wordsearch.AuthorFilter(q.Text); name != "" && words.Words.Author == "" {
+		search.Query.Problem = fmt.Sprintf("no user, or more than one, is named %q; use from: with a username", name)
 	}
 	var requests []comms.SearchRoom
 	switch {
@@ -45,19 +52,45 @@ func (s State) Find(q Query, rooms []string) *Search {
 		}
 		return matches(rec) && !s.Personal.Hides(Line{Record: rec})
 	}
-	s.addParts(search, requests)
+	search.requests = requests
+	s.AddRooms(search, rooms...)
 	return search
 }
 
+// maxOtherRooms limits the public rooms in a search that the user has not joined.
+const maxOtherRooms = 1000
+
+// AddPublicRooms extends a search that has Public set to the rooms in a router's list.
+func (s State) AddPublicRooms(search *Search, listed []comms.Room) {
+	var others []string
+	for _, room := range listed {
+		if isPublicName(room.Name) && !slices.Contains(search.Rooms, room.Name) {
+			others = append(others, room.Name)
+		}
+	}
+	search.Bounded = len(others) > maxOtherRooms
+	s.AddRooms(search, others[:min(len(others), maxOtherRooms)]...)
+}
+
+func isPublicName(room string) bool {
+	return comms.CheckRoomName(room) == nil && !comms.IsPrivate(room)
+}
+
 // roomsNamed returns the user's rooms that have one of the given names or titles. "@bob" names only the direct
-// conversation with bob.
+// conversation with bob. Any other name stands for a public room, whose shard reports if it does not exist.
 func (s State) roomsNamed(names []string) (rooms []string) {
-	for _, room := range s.InRooms() {
-		if slices.ContainsFunc(names, func(name string) bool {
-			title, direct := strings.CutPrefix(name, "@")
-			return room == name || comms.RoomTitle(room, s.User) == title && (!direct || IsConversation(room))
-		}) {
-			rooms = append(rooms, room)
+	own := s.InRooms()
+	for _, name := range names {
+		title, direct := strings.CutPrefix(name, "@")
+		before := len(rooms)
+		for _, room := range own {
+			hasTitle := comms.RoomTitle(room, s.User) == title && (!direct || IsConversation(room))
+			if room == name || hasTitle {
+				rooms = append(rooms, room)
+			}
+		}
+		if len(rooms) == before && isPublicName(name) {
+			rooms = append(rooms, name)
 		}
 	}
 	return rooms

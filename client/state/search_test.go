@@ -176,3 +176,16 @@ func TestSearchRequestNamesTheOtherOpenRooms(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+func TestSearchCoversABoundedNumberOfOtherPublicRooms(t *testing.T) {
+	s := stateInRoom("tea")
+	listed := []comms.Room{{Name: "tea"}, {Name: "board~aaaaaaaa"}, {Name: "Bad Name"}}
+	for i := range maxOtherRooms + 1 {
+		listed = append(listed, comms.Room{Name: fmt.Sprint("room-", i)})
+	}
+	search := s.Find(Query{Text: "lunch in:*"}, nil)
+	s.AddPublicRooms(search, listed)
+	if !search.Public || !search.Bounded || len(search.Rooms) != 1+maxOtherRooms || search.Rooms[1] != "room-0" {
+		t.Errorf("public: %v, bounded: %v, %d rooms", search.Public, search.Bounded, len(search.Rooms))
+	}
+}

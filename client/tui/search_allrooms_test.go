@@ -68,6 +68,8 @@ func TestAllRoomsAreSearched(t *testing.T) {
 		press(a, tcell.KeyTab)
 		until("all is searched", whole)
 		press(a, tcell.KeyTab)
+		until("the public rooms are searched", whole)
+		press(a, tcell.KeyTab)
 		if until("the room is searched", whole); len(a.results().Found) != 1 {
 			t.Errorf("in the room %v", a.foundIn())
 		}
@@ -201,4 +203,29 @@ func TestClosedSearchSendsNoRequest(t *testing.T) {
 			t.Error("a shard is asked")
 		}
 	})
+}
+
+func TestMatchInUnjoinedPublicRoomOpens(t *testing.T) {
+	for _, typed := range []string{"message 12 in:*", "message 12 in:#tea"} {
+		synctest.Test(t, func(t *testing.T) {
+			f := chattest.ServeInBubble(t, "go", "tea")
+			f.Past = 100
+			a, until := newOfflineApp(t, "go", f.Addr())
+			a.logIn(t, f)
+			until("loaded", func() bool { return a.st.Room("go").Has(100) && a.st.Router.Up })
+			a.draw()
+			a.typed("/search " + typed + "\n")
+			until("found", func() bool { return slices.Contains(a.foundIn(), "tea#12") })
+			for a.results().Found[a.results().Selected].Room != "tea" {
+				press(a, tcell.KeyDown)
+			}
+			press(a, tcell.KeyEnter)
+			until("joined", func() bool { return a.st.Active == "tea" && a.st.Current().In() && !a.st.Current().Joining })
+			a.chat.Maintain()
+			until("shown", func() bool { return a.st.Chosen == 12 })
+			if !a.chat.Search().Active() {
+				t.Error("the search has ended")
+			}
+		})
+	}
 }

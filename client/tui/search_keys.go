@@ -17,6 +17,8 @@ func (a *app) handleSearchKey(e *tcell.EventKey) {
 		search.Confirm(a.ShowMatch)
 	case e.Key() == tcell.KeyTab && search.Results().Scope == chat.InRoom, act.name == "find":
 		search.Open(chat.Everywhere)
+	case e.Key() == tcell.KeyTab && search.Results().Scope == chat.Everywhere:
+		search.Open(chat.Public)
 	case e.Key() == tcell.KeyTab:
 		search.Open(chat.InRoom)
 	case act.name == "mentions":
@@ -36,7 +38,7 @@ func (a *app) handleSearchKey(e *tcell.EventKey) {
 
 // ShowMatch jumps to a match in its room. It selects the message, because nearby messages may match too.
 func (a *app) ShowMatch(match state.Match) {
-	a.chat.JumpTo(match.Room, match.Seq, func(room string, seq uint64) {
+	a.chat.OpenMatch(match, func(room string, seq uint64) {
 		a.Show(room, seq)
 		a.st.Overlay = state.OverlayNone
 	})

@@ -155,7 +155,7 @@ func (m searchList) heading() string {
 	}
 	switch {
 	case m.Text == "":
-		return "search " + m.ScopeText + ` for words, "a phrase", from: in: before: after:`
+		return "search " + m.ScopeText + ` for words, "a phrase", from: in: has: on: before: after:`
 	case m.Problem != "" && len(m.Found) == 0:
 		return m.Problem
 	case back == 0 && len(failed) == 0:
@@ -178,6 +178,8 @@ func (m searchList) hint(width int) string {
 	switch {
 	case m.Limited && m.Back > 0:
 		more = "Down on the last match loads more"
+	case m.Scope == chat.Everywhere:
+		more = "Tab adds other public rooms"
 	case m.Scope != chat.InRoom:
 		more = "Tab searches this room"
 	}

@@ -11,7 +11,9 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/chat"
 	"positivity-exchange/client/markup"
+	"positivity-exchange/client/state"
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/wordsearch"
@@ -23,8 +25,9 @@ func searchCommand() *cli.Command {
 		Description: "Prints the matching messages and topic changes, newest first. A message matches if it contains all the words of TEXT, in any order. " +
 			"A search word also matches longer words that begin with it. Case and accents are ignored. When the search ends, px " +
 			"reports on standard error how much of the history it searched. px search exits with status 1 if nothing matches.\n\n" +
-			"To match an exact phrase, put it in double quotes inside TEXT. TEXT may also contain the filters from:NAME, in:ROOM (with --all), before:DATE and " +
-			"after:DATE. DATE is YYYY-MM-DD, \"today\" or \"yesterday\". Both date filters exclude the messages sent on DATE.\n\n" +
+			"To match an exact phrase, put it in double quotes inside TEXT. TEXT may also contain the filters from:NAME, in:ROOM (with --all), has:link, has:file, " +
+			"on:DATE, before:DATE and after:DATE. NAME is a username, \"me\", or a full display name in double quotes. " +
+			"DATE is YYYY-MM-DD, \"today\" or \"yesterday\". before: and after: exclude the messages sent on DATE.\n\n" +
 			"px search also prints every message that contains the whole of TEXT as a substring, treating any filters as plain text. Filters therefore do not make px search faster.\n\n" +
 			"--all searches all public rooms, one after another.\n\n" +
 			"--json prints the same objects as px tail --json. If TEXT looks like a flag, put the argument \"--\" before ROOM. " +
@@ -60,13 +63,14 @@ func runSearch(c *cli.Context) error {
 		return err
 	}
 	defer s.Close()
-	if problem := parseSearch(c, text).Problem; problem != "" {
-		fmt.Fprintln(c.App.ErrWriter, "px:", problem)
+	query := parseSearch(c, s, text)
+	if query.Problem != "" {
+		fmt.Fprintln(c.App.ErrWriter, "px:", query.Problem)
 	}
 	if room == "" {
-		return searchAll(c, s, text)
+		return searchAll(c, s, query, text)
 	}
-	found, before, back, err := searchRoom(c, s, room, text, c.Int("limit"))
+	found, before, back, err := searchRoom(c, s, room, query, text, c.Int("limit"))
 	switch {
 	case err == nil && found == 0:
 		return fmt.Errorf("no message in #%s matches %q", room, text)
@@ -78,13 +82,24 @@ func runSearch(c *cli.Context) error {
 	return err
 }
 
-// parseSearch parses a query, with its dates in the user's time zone.
-func parseSearch(c *cli.Context, text string) wordsearch.Query {
-	return wordsearch.Parse(text, timeInUserZone(c, time.Now().UnixMilli()))
+// parseSearch parses a query, with its dates in the user's time zone. A from: filter that can be a username is never
+// taken for a display name, so that a changed profile cannot change what a script finds.
+func parseSearch(c *cli.Context, s *client.Session, text string) wordsearch.Query {
+	now := timeInUserZone(c, time.Now().UnixMilli())
+	if author := wordsearch.Parse(text, now).Words.Author; author == "" || author == "me" {
+		ctx, cancel := context.WithTimeout(c.Context, chat.RequestTimeout)
+		defer cancel()
+		text = chat.ResolveAuthor(ctx, s, state.State{User: s.User()}, text)
+	}
+	query := wordsearch.Parse(text, now)
+	if slices.Contains(query.Rooms, wordsearch.AllRooms) {
+		query.Rooms = nil
+	}
+	return query
 }
 
 // searchAll searches the public rooms one after another and prints the matches.
-func searchAll(c *cli.Context, s *client.Session, text string) error {
+func searchAll(c *cli.Context, s *client.Session, query wordsearch.Query, text string) error {
 	var rooms []comms.Room
 	err := askWithTimeout(c, "", func(ctx context.Context) (err error) {
 		rooms, err = listRooms(ctx, s, "")
@@ -93,7 +108,7 @@ func searchAll(c *cli.Context, s *client.Session, text string) error {
 	found, searched, limit := 0, 0, c.Int("limit")
 	for ; err == nil && searched < len(rooms) && (limit == 0 || found < limit); searched++ {
 		var more int
-		more, _, _, err = searchRoom(c, s, rooms[searched].Name, text, max(0, limit-found))
+		more, _, _, err = searchRoom(c, s, rooms[searched].Name, query, text, max(0, limit-found))
 		found += more
 		if refused, ok := errors.AsType[*client.RefusedError](err); ok && refused.Code == comms.CodeNotAllowed {
 			fmt.Fprintf(c.App.ErrWriter, "px: skipping #%s: %s\n", rooms[searched].Name, markup.Clean(refused.Error()))
@@ -112,14 +127,14 @@ func searchAll(c *cli.Context, s *client.Session, text string) error {
 
 // searchRoom prints up to limit matches in a room; 0 means no limit. It returns the number of matches, and the
 // sequence number and time back to which it searched.
-func searchRoom(c *cli.Context, s *client.Session, room, text string, limit int) (found int, before uint64, back time.Time, err error) {
+func searchRoom(c *cli.Context, s *client.Session, room string, query wordsearch.Query, text string, limit int) (found int, before uint64, back time.Time, err error) {
 	prefix := ""
 	if c.Bool("all") {
 		prefix = "#" + room + " "
 	}
 	notice := startWaitNotice(c, shardWaitText(room))
 	defer notice.Stop()
-	query, q := parseSearch(c, text), comms.SearchRoom{Text: text}
+	q := comms.SearchRoom{Text: text}
 	if query.IsEmpty() || query.Rooms != nil && !slices.Contains(query.Rooms, room) {
 		query = wordsearch.Query{} // Only the substring can match.
 	} else {

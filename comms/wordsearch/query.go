@@ -6,10 +6,14 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"unicode"
 
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/timeline"
 )
+
+// AllRooms is the value of in: that selects the user's rooms and the public rooms.
+const AllRooms = "*"
 
 // Query is a parsed search query.
 type Query struct {
@@ -22,7 +26,7 @@ type Query struct {
 // Parse parses a query such as `from:bob "main failed" build`. Dates are in the time zone of now.
 func Parse(typed string, now time.Time) (q Query) {
 	var terms []string
-	for _, token := range splitTokens(typed) {
+	for _, token := range splitQuery(typed) {
 		name, value, _ := strings.Cut(strings.ToLower(token), ":")
 		if (value == "" || !q.addFilter(name, value, now)) && parseTerms(token) != nil {
 			terms = append(terms, token)
@@ -32,11 +36,56 @@ func Parse(typed string, now time.Time) (q Query) {
 	return q
 }
 
+// authorPrefix begins the filter for a message's author.
+const authorPrefix = "from:"
+
+// splitQuery is like splitTokens, but keeps a filter such as from:"Ada King" in one token.
+func splitQuery(typed string) (tokens []string) {
+	inName := false
+	for _, token := range splitTokens(typed) {
+		if last := len(tokens) - 1; inName && len(tokens[last]) < comms.MaxSearchText {
+			tokens[last] += " " + token
+		} else {
+			tokens = append(tokens, token)
+		}
+		name := authorOf(tokens[len(tokens)-1])
+		inName = strings.IndexFunc(name, isQuote) == 0 && strings.LastIndexFunc(name, isQuote) == 0
+	}
+	return tokens
+}
+
+// authorOf returns the value of a from: filter with its quotes, or "" for any other token.
+func authorOf(token string) string {
+	if len(token) < len(authorPrefix) || !strings.EqualFold(token[:len(authorPrefix)], authorPrefix) {
+		return ""
+	}
+	return token[len(authorPrefix):]
+}
+
+// AuthorFilter returns the value of a query's from: filter without quotes, or "" if it has none.
+func AuthorFilter(typed string) (value string) {
+	for _, token := range splitQuery(typed) {
+		value = cmp.Or(authorOf(token), value)
+	}
+	return strings.TrimSpace(strings.Trim(value, quotes))
+}
+
+// WithAuthor replaces the value of a query's from: filter with a username.
+func WithAuthor(typed, user string) string {
+	tokens := splitQuery(typed)
+	for i, token := range tokens {
+		if authorOf(token) != "" {
+			tokens[i] = token[:len(authorPrefix)] + user
+		}
+	}
+	return strings.Join(tokens, " ")
+}
+
 // addFilter applies the token name:value, and reports whether it is a filter.
 func (q *Query) addFilter(name, value string, now time.Time) bool {
 	switch name {
 	case "from":
-		if user := strings.TrimPrefix(value, "@"); comms.CheckUserName(user) == nil {
+		if user := strings.TrimPrefix(strings.Trim(value, quotes), "@"); comms.CheckUserName(user) == nil {
 			q.Words.Author = user
 			return true
 		}
@@ -48,13 +97,20 @@ func (q *Query) addFilter(name, value string, now time.Time) bool {
 			q.RepliesTo = seq
 			return true
 		}
-	case "before", "after":
+	case "has":
+		q.Words.Link = q.Words.Link || value == "link"
+		q.Words.File = q.Words.File || value == "file"
+		return value == "link" || value == "file"
+	case "before", "after", "on":
 		start, end, ok := parsePeriod(value, now)
 		switch { // The limits are at least 1, because 0 means no limit.
+		case !ok && name == "on" && !unicode.IsDigit(rune(value[0])): // an ordinary word, such as on:push
 		case !ok:
 			q.Problem = fmt.Sprintf("the filter %s: requires a date, as in %[1]s:%s", name, now.Format(time.DateOnly))
 		case name == "before":
 			q.Words.Until = max(1, start.UnixMilli())
+		case name == "on":
+			q.Words.Since, q.Words.Until = max(1, start.UnixMilli()), max(1, end.UnixMilli())
 		default:
 			q.Words.Since = max(1, end.UnixMilli())
 		}
@@ -105,7 +161,15 @@ func (q Query) Request() comms.SearchRoom {
 			}
 		}
 	}
-	return comms.SearchRoom{Text: cmp.Or(longest, q.Words.Literal, q.Words.Author, "*"), Words: q.Words, Since: since}
+	// Shards that ignore Link and File search for Text if Words has nothing else, so every match must contain it.
+	marker := ""
+	if q.Words.File {
+		marker = "[file]" // see comms.File.Content
+	} else if q.Words.Link {
+		marker = "://"
+	}
+	text := cmp.Or(longest, q.Words.Literal, marker, q.Words.Author, "*")
+	return comms.SearchRoom{Text: text, Words: q.Words, Since: since}
 }
 
 // Matcher returns a function that reports whether a record matches the query. It is not safe for concurrent use.

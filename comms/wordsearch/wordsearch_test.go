@@ -62,6 +62,10 @@ func TestParseFilters(t *testing.T) {
 		"after:yesterday before:1960":        {Words: words{Since: day(3, 10), Until: 1}},
 		"before:2026-02-30":                  {Words: words{Terms: "before:2026-02-30"}, Problem: "the filter before: requires a date, as in before:2026-03-10"},
 		"replies:#12 replies:x":              {Words: words{Terms: "replies:x"}, RepliesTo: 12},
+		"has:LINK has:file has:x on:push":    {Words: words{Terms: "has:x on:push", Link: true, File: true}},
+		"on:yesterday":                       {Words: words{Since: day(3, 9), Until: day(3, 10)}},
+		"on:2026-13":                         {Words: words{Terms: "on:2026-13"}, Problem: "the filter on: requires a date, as in on:2026-03-10"},
+		`from:"bob" x`:                       {Words: words{Terms: "x", Author: "bob"}},
 		` "" `:                               {},
 	} {
 		if got := Parse(typed, now); !reflect.DeepEqual(got, want) {
@@ -101,4 +105,14 @@ func FuzzSearch(f *testing.F) {
 			t.Error("a match has nothing to highlight")
 		}
 	})
+}
+
+// Shards before 0.6.0 ignore Link and File, and then search for Text as a substring.
+func TestOlderShardsFindLinksAndFiles(t *testing.T) {
+	file := comms.File{Name: "a.png", Size: 1}
+	for typed, content := range map[string]string{"has:link": "see https://example.org", "has:file": file.Content()} {
+		if text := Parse(typed, now).Request().Text; !comms.NewFinder(text).In(content) {
+			t.Errorf("%s searches for %q, which is not in %q", typed, text, content)
+		}
+	}
 }

@@ -1,0 +1,115 @@
+package chat
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"positivity-exchange/client"
+	"positivity-exchange/client/people"
+	"positivity-exchange/client/state"
+	"positivity-exchange/comms"
+	"positivity-exchange/comms/wordsearch"
+)
+
+// This file determines the rooms and the author that a search covers.
+
+// publicRooms is the router's room list. It is fetched once for all queries of a search.
+type publicRooms struct {
+	rooms   []comms.Room
+	pending bool
+}
+
+// addPublicRooms extends the latest query to the public rooms if it asks for them, as soon as they are listed.
+func (s *Search) addPublicRooms() {
+	if !s.matches.Public || s.core.session == nil {
+		return
+	}
+	if s.public != nil {
+		s.core.st.AddPublicRooms(s.matches.Search, s.public.rooms)
+		return
+	}
+	list, session := &publicRooms{pending: true}, s.core.session
+	s.public = list
+	s.core.effects.Request(func(ctx context.Context) func() {
+		rooms, err := PublicRooms(ctx, session)
+		return func() {
+			if s.public != list {
+				return
+			}
+			*list = publicRooms{rooms: rooms}
+			s.addPublicRooms()
+			if err != nil {
+				s.public = nil // The next query tries again.
+				s.core.Say("cannot list the public rooms, so only yours are searched: %s", s.core.errorText(err))
+			}
+			if s.isListing(s.matches) {
+				s.findMore()
+			}
+		}
+	})
+}
+
+// addJoinedRoom extends a listed search of all rooms to a room. A new session can begin a search before it has joined
+// all of the user's rooms.
+func (s *Search) addJoinedRoom(room string) {
+	if m := s.matches; s.isListed() && m.scope != InRoom && m.Query.Rooms == nil {
+		s.core.st.AddRooms(m.Search, room)
+		s.findMore()
+	}
+}
+
+// PublicRooms returns the rooms for state.State.AddPublicRooms.
+func PublicRooms(ctx context.Context, s *client.Session) ([]comms.Room, error) {
+	rooms, _, err := roomsWithPrefix(ctx, s, "")
+	return rooms, err
+}
+
+// ResolveAuthor is state.State.ResolveAuthor for a program that keeps no profiles. It waits for the directory, and
+// treats the name as a username if the directory cannot be searched.
+func ResolveAuthor(ctx context.Context, s *client.Session, st state.State, query string) string {
+	name := wordsearch.AuthorFilter(query)
+	if name == "" || name[0] == '@' || strings.EqualFold(name, "me") {
+		return st.ResolveAuthor(query)
+	}
+	st.Profiles = &people.Cache{}
+	found, err := st.Profiles.Search(ctx, s, name)
+	if err != nil {
+		return query
+	}
+	st.Found = found.Users
+	return st.ResolveAuthor(query)
+}
+
+// YourRooms returns the phrase for the scope of a search in all rooms that the user has joined, and perhaps in others.
+func YourRooms(st state.State, search *state.Search) string {
+	own := len(search.Rooms)
+	if search.Public {
+		own = len(slices.DeleteFunc(st.InRooms(), func(room string) bool { return !slices.Contains(search.Rooms, room) }))
+	}
+	text := fmt.Sprintf("your %d rooms", own)
+	if own == 1 {
+		text = "your only room"
+	}
+	switch others := len(search.Rooms) - own; {
+	case search.Bounded:
+		return fmt.Sprintf("%s and the first %d other public rooms", text, others)
+	case others == 1:
+		return text + " and 1 other public room"
+	case others > 1:
+		return fmt.Sprintf("%s and %d other public rooms", text, others)
+	}
+	return text
+}
+
+// OpenMatch calls show for a search result. It first opens and joins the result's room if the user is not in it.
+func (c *Controller) OpenMatch(match state.Match, show ShowFunc) {
+	if r := c.st.Room(match.Room); r != nil && r.Place > 0 {
+		c.JumpTo(match.Room, match.Seq, show)
+		return
+	}
+	search := c.st.Search // Opening a room would end the search.
+	c.OpenAt(match.Room, match.Seq, show)
+	c.st.Search = search
+}
