@@ -1,6 +1,7 @@
 package web
 
 import (
+	"slices"
 	"strings"
 
 	"positivity-exchange/client/chat"
@@ -70,7 +71,7 @@ func (s *session) act(a action) (changed bool) {
 	case "panel":
 		s.setPanel(panelState{a.Panel, a.Text, a.Seq})
 	case "more":
-		if s.st.Overlay == state.OverlaySearch {
+		if slices.Contains(searchPanels, s.panel.Name) {
 			s.chat.Search().Move(len(s.chat.Search().Results().Found) + 1)
 			s.chat.Search().Retry("")
 		}
@@ -162,7 +163,7 @@ func (v views) Copy(string) bool {
 
 func (v views) Show(room string, seq uint64) { v.show(room, seq) }
 
-func (v views) ShowMatch(match state.Match) { v.chat.JumpTo(match.Room, match.Seq, v.show) }
+func (v views) ShowMatch(match state.Match) { v.chat.OpenMatch(match, v.show) }
 
 func (v views) Quit() {
 	v.chat.Say("Close the tab to quit. To sign out, open “Account and devices” below the room list.")

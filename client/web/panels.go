@@ -21,8 +21,9 @@ import (
 // maxListed is how many rooms or users a dialog lists. Its search field finds the others.
 const maxListed = 100
 
-// searchPanels names the dialog for each chat.Scope.
-var searchPanels = []string{chat.InRoom: "search", chat.Everywhere: "find", chat.ForUser: "mentions"}
+// searchPanels names the panel for each chat.Scope. The page shows these panels in the side pane, and names the panel
+// again after a dialog has closed.
+var searchPanels = []string{chat.InRoom: "search", chat.Everywhere: "find", chat.ForUser: "mentions", chat.Public: "public"}
 
 // panel is the open dialog, with the data that was fetched for it.
 type panel struct {
@@ -51,9 +52,10 @@ func (s *session) closePanel() { s.setPanel(panelState{}) }
 func (s *session) setPanel(p panelState) {
 	if scope := slices.Index(searchPanels, p.Name); scope >= 0 {
 		s.chat.Search().Open(chat.Scope(scope))
+		s.chat.Search().Dock()
 		s.chat.Search().Edit(func(lineedit.Input) lineedit.Input { return lineedit.NewInput(p.Text) })
-	} else if s.st.Overlay == state.OverlaySearch {
-		s.st.Overlay, s.st.Search = state.OverlayNone, "" // Search.End would scroll back to where the search began
+	} else if p.Name == "" {
+		s.chat.Search().Undock()
 	}
 	s.sent.listed = false
 	if p.Name == s.panel.Name {
@@ -120,7 +122,7 @@ func (s *session) renderPanel() (html string) {
 	switch name := s.panel.Name; name {
 	case "rooms", "direct":
 		html = s.html("panel-rooms", s.switcherPanel(name, s.panel.Text))
-	case "search", "find", "mentions":
+	case "search", "find", "mentions", "public":
 		html = s.html("panel-search", s.searchPanel())
 	case "room":
 		html = s.html("panel-room", s.roomPanel())
@@ -174,7 +176,8 @@ func (s *session) renderPanel() (html string) {
 // searchPanel lists the results of a search.
 type searchPanel struct {
 	chat.SearchResults
-	Name    string // of the dialog
+	Name    string // of the panel
+	Query   string // as typed
 	Room    string
 	Matches []match
 	BackTo  string // the day that the search has reached; empty if it has not started or is complete
@@ -186,6 +189,7 @@ type match struct {
 	Face                      face
 	Seq                       uint64
 	Excerpt                   []excerptPiece
+	Current                   bool // the conversation was last scrolled to this message
 }
 
 // excerptPiece is a part of the text of a search result.
@@ -195,7 +199,11 @@ type excerptPiece struct {
 }
 
 func (s *session) searchPanel() searchPanel {
-	p := searchPanel{SearchResults: s.chat.Search().Results(), Name: s.panel.Name, Room: s.st.Label(s.st.Active)}
+	p := searchPanel{SearchResults: s.chat.Search().Results(), Name: s.panel.Name, Query: s.panel.Text}
+	p.Room = s.st.Label(s.st.Active)
+	if p.Scope == chat.InRoom {
+		p.Room = p.ScopeText // The user may have opened another room since.
+	}
 	if p.Back > 0 && p.Back < math.MaxInt64 {
 		p.BackTo = s.date(time.UnixMilli(p.Back), "2 Jan")
 	}
@@ -203,6 +211,7 @@ func (s *session) searchPanel() searchPanel {
 		l := state.Line{Record: found.Record}
 		m := match{Room: found.Room, Label: s.st.Label(found.Room), Author: oneLine(s.st.Author(l)), Seq: l.Seq, When: s.date(l.At(), "2 Jan") + ", " + s.clock(l.At())}
 		m.Face = s.authorFace(l)
+		m.Current = found.Room == s.st.Active && l.Seq == s.viewport.shown
 		m.Excerpt = highlight(markup.Excerpt(l.Record, comms.MaxContent), p.Text)
 		p.Matches = append(p.Matches, m)
 	}

@@ -31,6 +31,7 @@ type viewport struct {
 	pending  *scrollRequest // for the next frame with rows
 	requests int            // number of scroll requests; reports that precede the last one are obsolete
 	expanded uint64         // the long message that is shown in full, if any
+	shown    uint64         // the message that was last scrolled to
 
 	// After a login, a page that was scrolled back keeps its old rows until that place is loaded, or until resumeUntil.
 	resumeRoom  string
@@ -138,6 +139,7 @@ func (s *session) scrollTo(room string, seq uint64, how string) {
 	if room != s.st.Active {
 		s.chat.Open(room)
 	}
+	s.viewport.shown = seq
 	s.viewport.request(how, seq)
 }
 

@@ -142,7 +142,7 @@ func TestWebUserTextIsInert(t *testing.T) {
 	check("reply")
 	for _, dialog := range [][2]string{{"#header h1 button", "Leave room"}, {"nav [data-panel=rooms]", "topic <img"}, {"nav [data-panel=mentions]", "<img src=x"}} {
 		p.click(dialog[0], "")
-		p.see("dialog", dialog[1])
+		p.see("dialog, #search", dialog[1])
 		check(dialog[0])
 		p.press("Escape", 0)
 	}

@@ -131,9 +131,9 @@ func TestLongWebAccessibility(t *testing.T) {
 		for i := 0; i < len(dialog.clicks); i += 2 {
 			p.click(dialog.clicks[i], dialog.clicks[i+1])
 		}
-		p.see("dialog", dialog.shows)
+		p.see("dialog, #search", dialog.shows)
 		check(dialog.name)
-		p.click("[data-do=close]", "")
+		p.click("[data-do=close], #search [data-do=close-search]", "")
 	}
 
 	p.click("#rows .replies", "1 reply")

@@ -198,9 +198,9 @@ func TestLongWebControlsAndRedrawing(t *testing.T) {
 	p.click("#back", "")
 	p.click("#rooms a", "web-aside")
 	p.see("#header", "web-aside")
-	p.click("[data-panel=search]", "")
+	p.click("[data-do=search]", "")
 	p.eval("history.back()")
-	p.await("!$('dialog').open && $('#input').checkVisibility()")
+	p.await("$('#search').hidden && $('#input').checkVisibility()")
 	p.eval("history.back()")
 	p.see("#rooms", "web-page")
 }

@@ -6,9 +6,10 @@ import {setContext} from './drafts.js'
 import {choose, closeList, linkOf, openList, opensRoom, openWith} from './navigation.js'
 import {notLoaded, showNotice, showOffline} from './notices.js'
 import {discard, newEntry, retry, run} from './outbox.js'
-import {closePanel, openPanel} from './panels.js'
+import {closePanel, openPanel, openSearch} from './panels.js'
 import {threadOf} from './rows.js'
 import {goToEnd} from './scroll.js'
+import {closeSearch, searchField, showResults} from './search.js'
 import {signOut} from './signin.js'
 import {state} from './state.js'
 import {closeThread, openThread, writeIn} from './thread.js'
@@ -21,6 +22,9 @@ const picture = find(document, '#picture', HTMLInputElement)
 export const actions = {
 	list: openList,
 	close: closePanel,
+	search: openSearch,
+	results: showResults,
+	'close-search': closeSearch,
 	cancel: () => setContext({}),
 	end: goToEnd,
 	signout: signOut,
@@ -139,7 +143,8 @@ document.addEventListener('click', e => {
 	e.preventDefault()
 	activate(control)
 	// After a click with the mouse, Space and Enter belong to the text, and must not press the button again.
-	if (e.detail > 0 && !touch.matches && !dialog.open) input.focus({preventScroll: true})
+	const isTypingElsewhere = dialog.open || document.activeElement === searchField
+	if (e.detail > 0 && !touch.matches && !isTypingElsewhere) input.focus({preventScroll: true})
 })
 document.addEventListener('change', ({target}) => {
 	if (!(target instanceof HTMLSelectElement) || !target.dataset.run) return

@@ -4,7 +4,7 @@ import {send} from './connection.js'
 import {$, closest, dialog, findAll, input} from './dom.js'
 import {context} from './drafts.js'
 import {choose, linkOf, roomLinks} from './navigation.js'
-import {openPanel} from './panels.js'
+import {openPanel, openSearch} from './panels.js'
 import {visibleRows} from './scroll.js'
 import {state} from './state.js'
 
@@ -110,7 +110,7 @@ document.addEventListener('keydown', e => {
 	if (!state.page.user || e.defaultPrevented || !e.key) return // Autofill sends events without a key.
 	const command = (e.ctrlKey || e.metaKey) && !e.altKey
 	if (command && keyOf(e) === 'k') openPanel('rooms')
-	else if (command && e.shiftKey && keyOf(e) === 'f') openPanel('search')
+	else if (command && e.shiftKey && keyOf(e) === 'f') openSearch()
 	else if (dialog.open) return
 	else if (e.altKey && stepOf(e)) chooseNeighbour(stepOf(e), e.shiftKey)
 	else if (e.ctrlKey || e.metaKey || e.altKey || e.isComposing || !handleMessageKey(e)) {

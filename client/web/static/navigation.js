@@ -11,6 +11,7 @@ import {entryOf, moveEntries, post, showIn, showOutbox} from './outbox.js'
 import {closePanel} from './panels.js'
 import {switchRows} from './rows.js'
 import {leaveRoom, position, restoreScroll, returnTo} from './scroll.js'
+import {closeSearch, hasSearch, searchCoversRoom, showResults, uncoverRoom} from './search.js'
 import {isPlaceholder, placeholderFor, serverHasRoom, state} from './state.js'
 import {closeThread, placeholderOf, requestThread, threadCoversRoom} from './thread.js'
 
@@ -54,7 +55,8 @@ export function linkInURL() {
  * @param {boolean} isNewStep whether Back returns to the current view
  */
 export function choose(link, seq = 0, isNewStep = true) {
-	if (isNewStep && (link.room !== state.origin.room || isListing())) history.pushState(null, '', '#' + link.room)
+	const changesView = link.room !== state.origin.room || isListing() || searchCoversRoom()
+	if (isNewStep && changesView) history.pushState(null, '', '#' + link.room)
 	if (link.room === state.room && serverHasRoom()) {
 		if (threadCoversRoom()) closeThread()
 		reveal()
@@ -102,6 +104,7 @@ function reveal() {
 	history.replaceState(threadCoversRoom() ? 'thread' : null, '', '#' + state.origin.room)
 	state.doubtful = false
 	closePanel()
+	uncoverRoom()
 	showList(false)
 	if (!touch.matches) input.focus()
 }
@@ -221,12 +224,17 @@ addEventListener('popstate', e => {
 	if (dialog.open && touch.matches) { // On a phone, Back closes only the dialog.
 		closePanel()
 		history.pushState(isListing() ? 'list' : threadCoversRoom() ? 'thread' : null, '', '#' + state.origin.room)
+	} else if (e.state === 'search' && hasSearch()) {
+		history.replaceState('search', '', '#' + state.origin.room)
+		showResults()
 	} else if (e.state === 'list') {
+		if (searchCoversRoom()) closeSearch()
 		closePanel()
 		closeThread()
 		history.replaceState('list', '', '#' + state.origin.room)
 		showList(true)
 	} else if (room) {
+		if (searchCoversRoom()) closeSearch()
 		choose(link ? linkOf(link) : {room, label: '#' + room}, seq, false)
 	}
 })

@@ -3,6 +3,7 @@ import {send} from './connection.js'
 import {$, dialog, find} from './dom.js'
 import {canNotify, showOffline} from './notices.js'
 import {reportView} from './scroll.js'
+import {hasSearch, isSearch, requestSearch, searchField, showSearch} from './search.js'
 import {state} from './state.js'
 
 export const query = find(document, '#query', HTMLInputElement)
@@ -28,6 +29,11 @@ export const findsRooms = (name = dialog.dataset.name ?? '') => name === 'rooms'
  * @param {string} text of its search field
  */
 export function showPanel(name, text = '') {
+	if (isSearch(name)) {
+		dialog.dataset.name = ''
+		dialog.close()
+		return showSearch(name, text)
+	}
 	const {textContent: title, dataset: {placeholder = ''}} = infoOf(name)
 	if (dialog.dataset.name !== name) {
 		$('panel-body').replaceChildren()
@@ -51,24 +57,38 @@ export function showPanel(name, text = '') {
  */
 export function openPanel(name, {text, seq} = {}) {
 	if (!state.online && !findsRooms(name)) return showOffline()
+	if (isSearch(name)) {
+		showPanel(name, text ?? searchField.value)
+		send({do: 'panel'}) // discards earlier results, which lack the newest messages
+		return requestSearch()
+	}
 	if (dialog.open && infoOf(name).textContent === $('panel-title').textContent) text ??= query.value
 	showPanel(name, text)
 	send({do: 'panel', panel: name, text, seq})
 	reportView()
 }
 
+/** openSearch returns to the open search, or begins one in all rooms. */
+export function openSearch() {
+	if (!hasSearch()) return openPanel('find')
+	closePanel()
+	showSearch()
+	searchField.select()
+}
+
 export function closePanel() {
 	if (!dialog.dataset.name) return
 	dialog.dataset.name = ''
 	dialog.close()
-	send({do: 'panel'})
+	requestSearch()
 	reportView()
 }
 
 /** restorePanel runs on a new connection, which has no dialog. One in which the user may be typing stays open. */
 export function restorePanel() {
 	if (dialog.open && !query.hidden) sendQuery()
-	else closePanel()
+	else if (dialog.open) closePanel()
+	else if (hasSearch()) requestSearch()
 }
 
 function sendQuery() {

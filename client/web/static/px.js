@@ -15,6 +15,7 @@ import {setListed} from './panel_keys.js'
 import {closePanel, openPanel, restorePanel, showPanel} from './panels.js'
 import {applyRows, forgetRows, rowSums} from './rows.js'
 import {position, reportView, restoreScroll, setRowsAreCurrent, takeAnchors} from './scroll.js'
+import {applyPanel, closeSearch} from './search.js'
 import * as signIn from './signin.js'
 import {isPlaceholder, newID, serverHasRoom, state} from './state.js'
 import {hasStorage, load, trySave} from './storage.js'
@@ -71,6 +72,7 @@ function applyFrame(frame) {
 	for (const [id, html] of Object.entries(frame.parts ?? {})) {
 		if (id === 'rooms') updateRoomList(html, wasOnline)
 		else if (id === 'thread-rows') applyThread(html)
+		else if (id === 'panel-body') applyPanel(html)
 		else if (id !== 'header' || serverHasRoom()) updateChildren($(id), parse(html))
 	}
 	if (serverHasRoom()) {
@@ -133,6 +135,7 @@ function applyPage(page) {
 /** clearChat removes the conversation from a page that is not signed in. */
 function clearChat() {
 	closeThread()
+	closeSearch()
 	state.room = ''
 	state.page = {...state.page, user: ''}
 	forgetRows()

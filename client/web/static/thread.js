@@ -8,6 +8,7 @@ import {draftOf, showDraft} from './drafts.js'
 import {showOutbox} from './outbox.js'
 import {closePanel} from './panels.js'
 import {restoreScroll} from './scroll.js'
+import {uncoverRoom} from './search.js'
 import {placeOf, state} from './state.js'
 
 const scroller = $('thread-scroller')
@@ -21,6 +22,7 @@ export const requestThread = () => send({do: 'thread', room: state.room, seq: st
 /** @param {Reply} root of a thread in the chosen room */
 export function openThread(root) {
 	closePanel()
+	uncoverRoom()
 	if (root.seq !== state.thread?.seq) $('thread-rows').replaceChildren()
 	state.thread = root
 	$('thread').hidden = false
@@ -81,6 +83,7 @@ function followFiles(e) {
 	if (!pane.contains(input)) writeIn(pane.id === 'thread')
 }
 
+$('search').addEventListener('uncover', closeThread)
 $('chat').addEventListener('dragover', followFiles)
 $('chat').addEventListener('drop', followFiles)
 // A phone that is rotated may hide the room, and the composer with it.
