@@ -75,6 +75,10 @@ func ResolveAuthor(ctx context.Context, s *client.Session, st state.State, query
 	}
 	st.Profiles = &people.Cache{}
 	found, err := st.Profiles.Search(ctx, s, name)
+	if err == nil && found.ExactOnly { // The server does not list its accounts, so compare the users of the rooms.
+		known := append(st.KnownUsers(), st.User)
+		_, err = st.Profiles.Fetch(ctx, s, known[:min(len(known), comms.MaxPage)]...)
+	}
 	if err != nil {
 		return query
 	}

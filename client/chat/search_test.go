@@ -100,3 +100,27 @@ func TestSearchHidesTextDeletedDuringRequestInEveryRoom(t *testing.T) {
 		}
 	}
 }
+
+func TestResolveAuthorWithAndWithoutADirectory(t *testing.T) {
+	for _, listsAccounts := range []bool{true, false} {
+		f := chattest.Serve(t, "go")
+		f.Override = func(c comms.Command) comms.Event {
+			q, is := c.(comms.ListPeople)
+			switch {
+			case !is:
+				return nil
+			case q.Query != "" && !listsAccounts:
+				return comms.Error{Code: comms.CodeNotAllowed, Message: "no directory", Tag: q.Tag}
+			}
+			return comms.PeopleList{People: []comms.Profile{{User: "jg", Name: "José García"}}, Tag: q.Tag}
+		}
+		ctx, session := f.Session(t)
+		st := state.State{User: "ada"}
+		if !listsAccounts {
+			st = st.Open("go").Apply(testMessage("go", "jg", "lunch", 1))
+		}
+		if got := ResolveAuthor(ctx, session, st, `from:"jose garcia" lunch`); got != "from:jg lunch" {
+			t.Errorf("with a directory: %v; got %q, want from:jg lunch", listsAccounts, got)
+		}
+	}
+}
