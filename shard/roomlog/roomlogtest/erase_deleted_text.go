@@ -181,6 +181,37 @@ func storeClientState(t *testing.T, l roomlog.Log, partition int, epoch uint64) 
 	return mustBeErased
 }
 
+// testImportedChanges appends messages that were edited, deleted or reacted to elsewhere, as imports and migrations
+// do. They replace no text, so Erase must not have to rewrite the partition.
+func testImportedChanges(t *testing.T, impl Implementation) {
+	const partition = 5
+	ctx := t.Context()
+	l := open(t, impl, impl.Fresh(t))
+	own, err := l.Acquire(ctx, partition, roomlog.Owner{}, roomlog.Owner{Boot: "b1"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	liked, _ := message("go", 3, "three").WithReaction(comms.Reaction{Seq: 3, Emoji: "👍"}, "bob", true, 4)
+	for _, batch := range [][]roomlog.Record{
+		{creation("tea", ""), message("tea", 7, "seven").WithText("sieben")}, // a truncated room
+		{creation("go", ""), message("go", 1, "one").WithText("eins"), message("go", 2, "two").WithText("")},
+		{liked},
+		{message("tea", 8, "eight").WithText("acht")},
+	} {
+		if err := l.Append(ctx, partition, own.Epoch, batch); err != nil {
+			t.Fatal(err)
+		}
+		want := batch[len(batch)-1]
+		want.Epoch = own.Epoch
+		if got, err := l.Read(ctx, partition, want.Room, want.Seq, 1, 1<<20); err != nil || !slices.Contains(got, want) {
+			t.Errorf("Read = %+v, %v; want %+v", got, err, want)
+		}
+		if has, err := l.HasUnerased(ctx, partition); has || err != nil {
+			t.Errorf("after record %d of #%s, HasUnerased = %t, %v; want false", want.Seq, want.Room, has, err)
+		}
+	}
+}
+
 // Erase erases a partition, after several deliberately interrupted attempts.
 func Erase(t *testing.T, l roomlog.Log, partition int, epoch uint64) {
 	t.Helper()

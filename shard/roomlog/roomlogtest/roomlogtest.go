@@ -53,6 +53,7 @@ func Test(t *testing.T, impl Implementation) {
 	t.Run("Facts", func(t *testing.T) { testFacts(t, impl) })
 	t.Run("ManyFacts", func(t *testing.T) { testManyFacts(t, impl) })
 	t.Run("EditsAndDeletions", func(t *testing.T) { testChanges(t, impl) })
+	t.Run("ImportedChangesNeedNoErasure", func(t *testing.T) { testImportedChanges(t, impl) })
 	t.Run("Truncation", func(t *testing.T) { testTruncation(t, impl) })
 	t.Run("ClosedRooms", func(t *testing.T) { testClosedRooms(t, impl) })
 	t.Run("ClosedPersonalRoom", func(t *testing.T) { testClosedPersonalRoom(t, impl) })

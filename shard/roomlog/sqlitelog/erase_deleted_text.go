@@ -19,10 +19,21 @@ const createUnerased = "CREATE TABLE IF NOT EXISTS unerased (change INTEGER PRIM
 // insertUnerased marks the file as needing erasure.
 const insertUnerased = "INSERT INTO unerased DEFAULT VALUES"
 
-// replaceRecord stores a changed message in place of the record with the same sequence. During an import, that record
-// may not exist yet. If erase is true, the old text is marked for erasure. Changes are rare, so the statements are
-// prepared on each call.
+// replaceRecord stores a changed message in place of the record with the same sequence. If erase is true, the old text
+// is marked for erasure. Changes are rare, so the statements are prepared on each call.
 func (w *writer) replaceRecord(room int64, epoch uint64, r *roomlog.Record, erase bool) error {
+	if r.Epoch != 0 {
+		epoch = r.Epoch
+	}
+	stored, found, err := w.firstSeqFrom(room, r.Seq)
+	if err != nil {
+		return err
+	}
+	if !found {
+		// An import or a migration adds a message that was changed elsewhere. There is no old text, and marking the
+		// file would make Erase rewrite all of it.
+		return w.insertRecord(room, epoch, r)
+	}
 	if erase {
 		for _, query := range []string{createUnerased, insertUnerased} {
 			if err := w.conn.Exec(query); err != nil {
@@ -30,16 +41,30 @@ func (w *writer) replaceRecord(room int64, epoch uint64, r *roomlog.Record, eras
 			}
 		}
 	}
-	// Do not restore a record that truncation has removed. Such a record is missing although later ones exist.
-	replace, err := w.conn.Prepare(`REPLACE INTO records SELECT ?1, ?2, ?3, ?4, ?5, ?6, ?7
-		WHERE EXISTS (SELECT 1 FROM records WHERE key = ?1) OR NOT EXISTS (SELECT 1 FROM records WHERE key BETWEEN ?1 AND ?1 | 0xFFFFFFFFFF)`)
+	if stored != r.Seq { // Do not restore a record that truncation has removed.
+		return nil
+	}
+	replace, err := w.conn.Prepare("REPLACE INTO records VALUES (?, ?, ?, ?, ?, ?, ?)")
 	if err != nil {
 		return err
 	}
-	if r.Epoch != 0 {
-		epoch = r.Epoch
-	}
 	return errors.Join(runWithRecord(replace, room, epoch, r), replace.Close())
+}
+
+// firstSeqFrom returns the lowest sequence in a room that is at least from.
+func (w *writer) firstSeqFrom(room int64, from uint64) (seq uint64, found bool, err error) {
+	s, err := w.conn.Prepare("SELECT key FROM records WHERE key BETWEEN ? AND ? ORDER BY key LIMIT 1")
+	if err != nil {
+		return 0, false, err
+	}
+	err = errors.Join(s.BindInt(1, room<<roomShift|int64(from)), s.BindInt(2, room<<roomShift|maxSeq))
+	if err == nil {
+		found, err = s.Step()
+	}
+	if found {
+		seq = uint64(s.Int(0) & maxSeq)
+	}
+	return seq, found, errors.Join(err, s.Close())
 }
 
 // Erase overwrites the text of replaced records and closed rooms in the partition's files. This requires VACUUM,
