@@ -17,9 +17,22 @@ const fillBatch = 1000
 // numberedText returns the text of a stored message whose content does not matter.
 func numberedText(seq int) string { return fmt.Sprintf("message number %-9d", seq) }
 
-// fillStore writes count messages to each room, with the text that textFor returns for each sequence, and releases the
-// rooms' partitions. No shard may have the store open.
-func fillStore(ctx context.Context, dir string, rooms []string, count int, textFor func(seq int) string) (err error) {
+// fillStore writes count messages to each room, with the text that textFor returns for each sequence.
+func fillStore(ctx context.Context, dir string, rooms []string, count int, textFor func(seq int) string) error {
+	now := time.Now().UnixMilli()
+	return fillRooms(ctx, dir, rooms, func(string) (int, func(int) roomlog.Record) {
+		return count, func(seq int) roomlog.Record {
+			user := fmt.Sprintf("user-%d", seq%50)
+			return roomlog.Record{Kind: roomlog.KindMessage, User: user, Time: now, Content: textFor(seq)}
+		}
+	})
+}
+
+// roomContent returns the number of a room's messages, and a function that generates them in order.
+type roomContent func(room string) (count int, message func(seq int) roomlog.Record)
+
+// fillRooms creates rooms with their messages, and releases the rooms' partitions. No shard may have the store open.
+func fillRooms(ctx context.Context, dir string, rooms []string, content roomContent) (err error) {
 	log, err := app.OpenLog(app.Config{Data: dir})
 	if err != nil {
 		return err
@@ -41,11 +54,11 @@ func fillStore(ctx context.Context, dir string, rooms []string, count int, textF
 		}
 		now := time.Now().UnixMilli()
 		batch := []roomlog.Record{{Room: room, Kind: roomlog.KindCreated, User: "filler", Content: "filled", Time: now}}
+		count, message := content(room)
 		for seq := 1; seq <= count; seq++ {
-			batch = append(batch, roomlog.Record{
-				Room: room, Kind: roomlog.KindMessage, Seq: uint64(seq), User: fmt.Sprintf("user-%d", seq%50), Time: now,
-				ID: fmt.Sprintf("yardstick-fill.%d", seq), Content: textFor(seq),
-			})
+			r := message(seq)
+			r.Room, r.Seq, r.ID = room, uint64(seq), fmt.Sprintf("yardstick-fill.%d", seq)
+			batch = append(batch, r)
 			if len(batch) >= fillBatch || seq == count {
 				if err := log.Append(ctx, p, owner.Epoch, batch); err != nil {
 					return fmt.Errorf("fill #%s: %w", room, err)

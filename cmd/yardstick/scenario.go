@@ -25,6 +25,10 @@ func scenarios() []scenario {
 		{"search", "how long it takes to find a word among 1,000,000 messages, in one room or spread over 50 rooms, and how searches affect chat latency", []cli.Flag{
 			&cli.StringFlag{Name: "against", Usage: "compare this build's three-word search with a one-word search by the px binary in `FILE`"},
 		}, searchRooms},
+		{"company", "CPU time, duration and requests of searches in five years of a company's history", []cli.Flag{
+			&cli.StringFlag{Name: "size", Value: "small", Usage: "`SIZE` of the company: tiny, small or large"},
+			&cli.StringFlag{Name: "against", Usage: "also measure the px binary in `FILE`, for comparison"},
+		}, searchCompany},
 		{"relay", "3,000 relayed clients compared with 3,000 direct clients: CPU time per message, and memory per user", nil, measureRelayCost},
 		{"silence", "how CPU time per message changes with idle users on the same router, and with users who sync their read positions", []cli.Flag{
 			&cli.BoolFlag{Name: "public", Value: true, Usage: "relay all clients through the router"},
