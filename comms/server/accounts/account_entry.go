@@ -29,6 +29,8 @@ type Entry struct {
 	InvitedBy      string // the inviting user; "" if there was no invitation
 	invitationHash string // hash of the invitation code used to register
 
+	term int // how often the account has lost the operator role, or was blocked while it had the role
+
 	Identity     *Identity // nil unless the account is linked to a single sign-on provider
 	SignOnExempt bool      // the account works without single sign-on where that is required
 
@@ -43,10 +45,16 @@ type Entry struct {
 
 	codeHash    string    // comms.HashDeviceCode of the pending device code, or ""
 	codeExpires time.Time // when the device code expires
+	codeCreator creator   // the operator whose recovery created the code; otherwise zero
 }
 
 // isAvailable reports whether the name can be registered: it is not registered, blocked or reserved.
 func (e *Entry) isAvailable() bool { return !e.Claimed && !e.isBlocked() && !e.Keyless }
+
+// setCode replaces the pending device code.
+func (e *Entry) setCode(hash string, expires time.Time) {
+	e.codeHash, e.codeExpires, e.codeCreator = hash, expires, creator{}
+}
 
 // isBlocked reports whether the name is currently blocked or deleted.
 func (e *Entry) isBlocked() bool {
@@ -71,7 +79,6 @@ const (
 	tokenDevice            = "device:"     // followed by ADDED:NAME; describes the preceding key
 	tokenWebhook           = "hook:"       // followed by ADDED:NAME:ROOM; describes the preceding webhook key
 	tokenReader            = "reader:"     // like tokenWebhook, for a read-only token
-	tokenCreator           = "creator:"    // followed by KEY:OPERATOR; names the creator of the read token with that key
 	tokenPush              = "phone:"      // followed by the push notification URL
 	tokenPushText          = "phone-text:" // like tokenPush, if notifications include the message text
 	tokenCode              = "code:"       // followed by HASH:EXPIRY, in Unix seconds
@@ -114,6 +121,9 @@ func (e *Entry) encode() string {
 	if e.Operator {
 		tokens = append(tokens, tokenOperator)
 	}
+	if e.term != 0 {
+		tokens = append(tokens, fmt.Sprint(tokenTerm, e.term))
+	}
 	if e.WebhookOnly {
 		tokens = append(tokens, tokenWebhookOnly)
 	}
@@ -152,6 +162,9 @@ func (e *Entry) encode() string {
 	}
 	if e.codeHash != "" {
 		tokens = append(tokens, fmt.Sprint(tokenCode, e.codeHash, ":", e.codeExpires.Unix()))
+		if e.codeCreator.name != "" {
+			tokens = append(tokens, e.codeCreator.token(e.codeHash))
+		}
 	}
 	return strings.Join(tokens, " ")
 }
@@ -161,6 +174,7 @@ func (e *Entry) encode() string {
 func parseEntry(name, value string) (e Entry) {
 	e.Name = name
 	before := "" // the previous token
+	var creators []string
 	for _, token := range strings.Fields(value) {
 		kind, rest, _ := strings.Cut(token, ":")
 		switch kind += ":"; {
@@ -207,12 +221,9 @@ func parseEntry(name, value string) (e Entry) {
 				e.Webhooks = append(e.Webhooks, h)
 			}
 		case kind == tokenCreator:
-			end := strings.LastIndex(rest, ":")
-			for i := range e.Webhooks {
-				if end >= 0 && e.Webhooks[i].key == rest[:end] {
-					e.Webhooks[i].creator = rest[end+1:]
-				}
-			}
+			creators = append(creators, rest)
+		case kind == tokenTerm:
+			e.term, _ = strconv.Atoi(rest) // an invalid number becomes 0
 		case kind == tokenPasskey:
 			e.Claimed = true // Older versions count the token as a device, and then omit tokenClaimed.
 			e.parsePasskeyToken(rest)
@@ -232,6 +243,9 @@ func parseEntry(name, value string) (e Entry) {
 			e.Devices = append(e.Devices, newDevice(token))
 		}
 		before = token
+	}
+	for _, text := range creators {
+		e.parseCreatorToken(text)
 	}
 	return e
 }

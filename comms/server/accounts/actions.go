@@ -47,7 +47,7 @@ func onEntry(handle func(*Entry, comms.ChangeName, time.Time) error) accountHand
 func actionTable() map[string]action {
 	codes, pushes := new(limits.DeviceCodeQuota), new(limits.PushQuota)
 	devices := onEntry((*Entry).changeDevices)
-	webhook := onEntry((*Entry).addWebhook)
+	webhook := (*Directory).addWebhook
 	profile := (*Directory).changeProfile
 	settings := (*Directory).changeSettings
 	return map[string]action{

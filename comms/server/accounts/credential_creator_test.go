@@ -1,60 +1,71 @@
 package accounts
 
 import (
+	"fmt"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"positivity-exchange/comms"
 )
 
-func TestCredentialsEndWithTheirCreatorsRole(t *testing.T) {
-	for _, loss := range []string{comms.DismissName, comms.BlockName, comms.DeleteName, comms.RecoverCode, "nothing"} {
-		d := New()
-		change := func(c comms.ChangeName) error {
-			fact, err := d.Change(c, time.Now())
-			if err == nil && fact.Key != "" {
-				d.Apply(comms.Position{Seq: d.LastApplied().Seq + 1, Epoch: 1}, fact, true)
-			}
-			return err
-		}
-		reader, poster := comms.HookKey("reader"), comms.HookKey("poster")
-		steps := []comms.ChangeName{
-			{User: comms.OperatorUser, Do: comms.SetAccess, Value: RecoveryOperators},
-			{User: "olga", Do: comms.ClaimName, Key: "olga-key"},
-			{User: "bob", Do: comms.ClaimName, Key: "bob-key"},
-			{User: "olga", Do: comms.AppointName},
-			{User: "bot", Do: comms.AddReader, Code: reader, Value: "general", By: "olga", Key: "olga-key"},
-			{User: "bot", Do: comms.AddHook, Code: poster, Value: "general", By: "olga", Key: "olga-key"},
-			{User: "bob", Do: comms.RecoverCode, Code: "code", By: "olga", Key: "olga-key"},
-		}
-		kept := loss == "nothing"
-		if !kept {
-			steps = append(steps, comms.ChangeName{User: "olga", Do: loss, Code: "other"})
-		}
-		for _, step := range steps {
-			if err := change(step); err != nil {
-				t.Fatalf("%+v: %v", step, err)
-			}
-		}
-		if _, got := d.Webhook(reader); got != kept {
-			t.Errorf("after %s, the read token works: got %t, want %t", loss, got, kept)
-		}
-		if got := d.CheckLogin("bot", reader) == nil; got != kept {
-			t.Errorf("after %s, the read token's login holds: got %t, want %t", loss, got, kept)
-		}
-		if got := len(d.Devices("bot", "")) == 2; got != kept {
-			t.Errorf("after %s, the read token is listed: got %t, want %t", loss, got, kept)
-		}
-		if _, got := d.Webhook(poster); !got {
-			t.Errorf("after %s, the webhook does not work", loss)
-		}
-		if got := change(comms.ChangeName{User: "bob", Do: comms.AddKey, Key: "new", Code: "code"}) == nil; got != kept {
-			t.Errorf("after %s, the recovery code works: got %t, want %t", loss, got, kept)
-		}
-		private := comms.ChangeName{User: "bot", Do: comms.AddReader, Code: comms.HookKey("private"), By: "olga", Key: "olga-key"}
-		private.Value = comms.PersonalRoom("bot")
-		if change(private) == nil {
-			t.Error("an operator created a read token for another account's private room")
-		}
+func byOlga(do, user, secret string) comms.ChangeName {
+	return comms.ChangeName{User: user, Do: do, Code: comms.HookKey(secret), Value: "general", By: "olga", Key: "olga"}
+}
+
+func storeEntry(d *Directory, name, value string) {
+	d.Apply(comms.Position{Seq: d.LastApplied().Seq + 1, Epoch: 1}, comms.Fact{Key: name, Value: value}, true)
+}
+
+// teamOfEarlierRelease has the entries that 0.5.0 stores for olga's read token and her recovery of ada.
+func teamOfEarlierRelease(t *testing.T) *Directory {
+	d, now := establishedTeam(t), time.Now()
+	storeEntry(d, "wall", comms.HookKey("old")+" reader:1:reader-private:board~k3f9q2x7 claimed tool")
+	expires := now.Add(recoveryLifetime).Unix()
+	storeEntry(d, "ada", fmt.Sprintf("claimed recovered:%d:olga code:code:%d", now.UnixMilli(), expires))
+	return d
+}
+
+func TestCredentialsOfEarlierReleasesOutlastTheirCreator(t *testing.T) {
+	d := teamOfEarlierRelease(t)
+	applyNow(t, d, comms.ChangeName{User: "olga", Do: comms.DismissName})
+	if _, works := d.Webhook(comms.HookKey("old")); !works {
+		t.Error("the read token does not work")
+	}
+	applyNow(t, d, comms.ChangeName{User: "ada", Do: comms.AddKey, Key: "new", Code: "code"})
+}
+
+func TestOnlyTokensOfTheCurrentTermWork(t *testing.T) {
+	d := establishedTeam(t)
+	applyNow(t, d, byOlga(comms.AddReader, "bot", "first"))
+	applyNow(t, d, comms.ChangeName{User: "olga", Do: comms.DismissName}, comms.ChangeName{User: "olga", Do: comms.AppointName})
+	if got := d.Devices("bot", ""); len(got) != 0 {
+		t.Errorf("got the webhooks %+v, want none", got)
+	}
+	applyNow(t, d, byOlga(comms.AddReader, "bot", "second"))
+	if _, works := d.Webhook(comms.HookKey("second")); !works {
+		t.Error("a token from the second term does not work")
+	}
+}
+
+// Version 0.5.0 takes unknown tokens for devices, and writes those first.
+func TestCreatorSurvivesAChangeByAnOlderVersion(t *testing.T) {
+	d := establishedTeam(t)
+	applyNow(t, d, byOlga(comms.AddReader, "bot", "secret"), comms.ChangeName{User: "olga", Do: comms.DismissName})
+	e, _ := d.Entry("bot")
+	tokens := strings.Fields(e.encode())
+	i := slices.IndexFunc(tokens, func(token string) bool { return strings.HasPrefix(token, tokenCreator) })
+	storeEntry(d, "bot", strings.Join(slices.Concat(tokens[i:i+1], tokens[:i], tokens[i+1:]), " "))
+	if _, works := d.Webhook(comms.HookKey("secret")); works {
+		t.Error("the token of a former operator works")
+	}
+}
+
+func TestOperatorCannotCreateATokenForAPrivateRoom(t *testing.T) {
+	c := byOlga(comms.AddReader, "bot", "secret")
+	c.Value = "board~k3f9q2x7"
+	if got := applyAt(establishedTeam(t), time.Now(), c); got != comms.CodeNotAllowed {
+		t.Errorf("got %q, want %q", got, comms.CodeNotAllowed)
 	}
 }

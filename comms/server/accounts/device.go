@@ -86,7 +86,7 @@ func (e *Entry) changeDevices(c comms.ChangeName, now time.Time) error {
 		e.Devices, e.Webhooks, e.Phone, e.Operator, e.DeletionRequested = nil, nil, comms.Phone{}, false, 0
 		fallthrough
 	case c.Do == comms.AddCode:
-		e.codeHash, e.codeExpires = c.Code, now.Add(comms.DeviceCodeLifetime)
+		e.setCode(c.Code, now.Add(comms.DeviceCodeLifetime))
 	}
 	return nil
 }

@@ -184,10 +184,12 @@ func (d *Directory) checkLocked(name, key string) (authenticated bool, err error
 		}
 	}
 	e := d.withoutLapsedCredentials(d.byFoldedName[Fold(name)])
+	token, isToken := d.webhooks[key]
+	hasKey := e.deviceIndex(key) >= 0 || (isToken && e.hasWebhook(key) && !d.isSuspended(token.operator()))
 	switch {
 	case d.loading:
 		return false, ErrNotLoaded
-	case d.isPrivate() && (name != e.Name || e.deviceIndex(key) < 0 && !e.hasWebhook(key)):
+	case d.isPrivate() && (name != e.Name || !hasKey):
 		return false, d.errPrivate()
 	case !e.isBlocked() && d.hasExpired(&e): // The server is private, so the key belongs to the account.
 		return false, d.settings().signOn.errExpired(&e)
@@ -195,7 +197,7 @@ func (d *Directory) checkLocked(name, key string) (authenticated bool, err error
 		return false, errRegistrationClosed(time.Now(), d.Policy())
 	case e.isAvailable():
 		return false, nil
-	case !e.isBlocked() && name == e.Name && (e.deviceIndex(key) >= 0 || e.hasWebhook(key)):
+	case !e.isBlocked() && name == e.Name && hasKey:
 		return true, nil
 	case !e.isBlocked() && name == e.Name && e.Keyless:
 		return false, nil

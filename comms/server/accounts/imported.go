@@ -63,7 +63,7 @@ func (d *Directory) setFirstCode(e *Entry, c comms.ChangeName, now time.Time) er
 	if err := e.checkFirstCode(d.settings().signOn, now); err != nil {
 		return err
 	}
-	e.codeHash, e.codeExpires = c.Code, now.Add(firstCodeLifetime)
+	e.setCode(c.Code, now.Add(firstCodeLifetime))
 	return nil
 }
 

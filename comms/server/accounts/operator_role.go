@@ -50,25 +50,3 @@ func (e *Entry) revokeRole(comms.ChangeName, time.Time) error {
 	e.Operator = false
 	return nil
 }
-
-// hasRole reports whether the credentials that a user created as an operator still work. The user "" stands for the
-// account's owner, the cluster secret, and releases that recorded no creator. The caller holds d.mu.
-func (d *Directory) hasRole(creator string) bool {
-	if creator == "" {
-		return true
-	}
-	e := d.byFoldedName[Fold(creator)]
-	return e.Name == creator && e.Operator && !e.isBlocked() && !d.hasExpired(&e)
-}
-
-// withoutLapsedCredentials returns e without the read tokens and the recovery code whose creators have lost the
-// operator role. The caller holds d.mu.
-func (d *Directory) withoutLapsedCredentials(e Entry) Entry {
-	if !d.hasRole(e.codeCreator()) {
-		e.codeHash = ""
-	}
-	if slices.ContainsFunc(e.Webhooks, d.hasLapsed) {
-		e.Webhooks = slices.DeleteFunc(slices.Clone(e.Webhooks), d.hasLapsed)
-	}
-	return e
-}

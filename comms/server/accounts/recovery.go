@@ -57,18 +57,9 @@ func (d *Directory) recoverAccount(e *Entry, c comms.ChangeName, now time.Time) 
 	others := slices.DeleteFunc(slices.Clone(e.Recoveries), func(r comms.Recovery) bool { return r.By == c.By })
 	e.Recoveries = append(others, comms.Recovery{By: c.By, Time: at})
 	e.codeExpires = time.UnixMilli(at).Add(recoveryLifetime)
+	e.codeCreator = d.creatorOf(c)
 	e.provisional = false // Unregistering would erase the marks.
 	return nil
-}
-
-// codeCreator returns the operator whose recovery created the pending code, or "". That code expires recoveryLifetime
-// after the recovery's mark, to the second in which expiry times are stored.
-func (e *Entry) codeCreator() string {
-	last := e.lastRecovery()
-	if e.codeExpires.Unix() != time.UnixMilli(last.Time).Add(recoveryLifetime).Unix() {
-		return ""
-	}
-	return last.By
 }
 
 // lastRecovery returns the newest recovery by an operator, or zero if there was none.

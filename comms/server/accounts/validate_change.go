@@ -49,6 +49,9 @@ func (d *Directory) Change(c comms.ChangeName, now time.Time) (fact comms.Fact, 
 	if err != nil {
 		return fact, err
 	}
+	if before.holdsRole() && !e.holdsRole() && !e.Deleted {
+		e.term++ // The operator's read tokens and recovery codes must not return with the role.
+	}
 	if e.encode() == before.encode() {
 		return fact, nil
 	}

@@ -24,34 +24,40 @@ type Webhook struct {
 
 	key     string // hash of the webhook's secret; see comms.HookKey
 	added   int64  // Unix milliseconds
-	creator string // the operator who created it without the cluster secret, or ""
+	creator creator
 }
 
-// Webhook looks up a webhook by its comms.HookKey. If it does not exist or its account is blocked or expired, ok is
-// false. It is called for every webhook request.
+// Webhook looks up a webhook by its comms.HookKey. If it does not exist, its account is blocked or expired, or it
+// is a read token whose creator can no longer act as an operator, ok is false. It is called for every webhook request.
 func (d *Directory) Webhook(key string) (h Webhook, ok bool) {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
 	h, ok = d.webhooks[key]
-	if e := d.byFoldedName[Fold(h.User)]; !ok || e.isBlocked() || d.hasExpired(&e) || d.hasLapsed(h) {
+	e := d.byFoldedName[Fold(h.User)]
+	hasOwner := ok && !e.isBlocked() && !d.hasExpired(&e)
+	if !hasOwner || d.hasLostRole(h.operator()) || d.isSuspended(h.operator()) {
 		return Webhook{}, false
 	}
 	return h, true
 }
 
-// hasLapsed reports whether h is a read token whose creator has lost the operator role. Webhooks that only post outlast
-// their creator. The caller holds d.mu.
-func (d *Directory) hasLapsed(h Webhook) bool { return h.Reads && !d.hasRole(h.creator) }
-
-// CheckWebhookExpiry returns an error if a webhook exists, but is suspended until its owner renews a sign-in.
+// CheckWebhookExpiry returns an error if a webhook exists, but is suspended until its owner, or the operator who
+// created it, renews a sign-in.
 func (d *Directory) CheckWebhookExpiry(key string) error {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
 	h, exists := d.webhooks[key]
-	if e := d.byFoldedName[Fold(h.User)]; exists && !e.isBlocked() && d.hasExpired(&e) {
-		return notAllowed("the sign-in of " + h.User + " has expired; this works again once " + h.User + " has signed in")
+	e := d.byFoldedName[Fold(h.User)]
+	expired := h.User
+	switch {
+	case !exists || e.isBlocked() || d.hasLostRole(h.operator()):
+		return nil
+	case d.isSuspended(h.operator()):
+		expired = h.creator.name
+	case !d.hasExpired(&e):
+		return nil
 	}
-	return nil
+	return notAllowed("the sign-in of " + expired + " has expired; this works again once " + expired + " has signed in")
 }
 
 // IsWebhookAccount reports whether the account exists only for webhooks.
@@ -72,18 +78,18 @@ func (d *Directory) indexWebhooks(before, after []Webhook) {
 	}
 }
 
-// encodeTokens returns the two tokens that represent the webhook in an encoded Entry: its key and a description.
-// Older px versions without webhooks treat both as device keys that nobody can log in with. Those versions preserve
-// the tokens' order, and list and count them as two devices. If a user removes either device on such a version, the
-// webhook is disabled.
+// encodeTokens returns the tokens that represent the webhook in an encoded Entry: its key, a description and its
+// creator. Older px versions without webhooks treat the first two as device keys that nobody can log in with. Those
+// versions preserve the tokens' order, and list and count them as two devices. If a user removes either device on such
+// a version, the webhook is disabled.
 func (h *Webhook) encodeTokens() []string {
 	kind := tokenWebhook
 	if h.Reads {
 		kind = tokenReader
 	}
 	tokens := []string{h.key, fmt.Sprint(kind, h.added, ":", h.Device, ":", h.Room)}
-	if h.creator != "" && h.Reads {
-		tokens = append(tokens, tokenCreator+h.key+":"+h.creator)
+	if h.creator.name != "" {
+		tokens = append(tokens, h.creator.token(h.key))
 	}
 	return tokens
 }
@@ -105,7 +111,7 @@ func (e *Entry) hasWebhook(key string) bool {
 
 // addWebhook adds a webhook to the account. An operator may use an unregistered name, which becomes a webhook-only
 // account. The error is a *comms.Error.
-func (e *Entry) addWebhook(c comms.ChangeName, now time.Time) error {
+func (d *Directory) addWebhook(e *Entry, c comms.ChangeName, now time.Time) error {
 	if err := e.checkRegistrable(); err != nil {
 		return err
 	}
@@ -125,7 +131,8 @@ func (e *Entry) addWebhook(c comms.ChangeName, now time.Time) error {
 		// accounts do not apply.
 		e.Claimed, e.WebhookOnly = true, true
 	}
-	h := Webhook{User: e.Name, Room: c.Value, Reads: c.Do == comms.AddReader, key: c.Code, added: now.UnixMilli(), creator: c.By}
+	h := Webhook{User: e.Name, Room: c.Value, Reads: c.Do == comms.AddReader, key: c.Code, added: now.UnixMilli()}
+	h.creator = d.creatorOf(c)
 	name := "hook-"
 	if h.Reads {
 		name = "reader-"

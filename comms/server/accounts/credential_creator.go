@@ -1,0 +1,102 @@
+package accounts
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"positivity-exchange/comms"
+)
+
+const (
+	// tokenCreator is followed by HASH:NAME/TERM, where HASH is a webhook's key or the hash of the pending code. Older
+	// versions move unknown tokens, so it names its credential.
+	tokenCreator = "creator:"
+	tokenTerm    = "term:" // followed by Entry.term
+)
+
+// creator is the origin of a webhook or a recovery code. It is zero for those from releases before 0.6.0.
+type creator struct {
+	name string // the account's owner, an operator, or comms.OperatorUser for the cluster secret
+	term int    // the operator's Entry.term at the time
+}
+
+// creatorOf returns the creator of the credential that a change adds. The caller holds d.mu.
+func (d *Directory) creatorOf(c comms.ChangeName) creator {
+	switch {
+	case c.By != "":
+		return creator{c.By, d.byFoldedName[Fold(c.By)].term}
+	case c.Key != "":
+		return creator{name: c.User}
+	}
+	return creator{name: comms.OperatorUser}
+}
+
+func (c creator) token(hash string) string {
+	return fmt.Sprint(tokenCreator, hash, ":", c.name, "/", c.term)
+}
+
+// parseCreatorToken parses a token without its prefix. It drops the token if the entry has no such credential.
+func (e *Entry) parseCreatorToken(text string) {
+	end := strings.LastIndex(text, ":")
+	if end <= 0 {
+		return
+	}
+	hash := text[:end]
+	name, number, _ := strings.Cut(text[end+1:], "/")
+	term, _ := strconv.Atoi(number) // An invalid number counts as the first term.
+	if hash == e.codeHash {
+		e.codeCreator = creator{name, term}
+	}
+	for i := range e.Webhooks {
+		if e.Webhooks[i].key == hash {
+			e.Webhooks[i].creator = creator{name, term}
+		}
+	}
+}
+
+// holdsRole reports whether the account may act as an operator, provided that its sign-in is current.
+func (e *Entry) holdsRole() bool { return e.Operator && !e.isBlocked() }
+
+// hasLostRole reports whether an operator's term has ended, which is permanent. It returns false for the zero creator.
+// The caller holds d.mu.
+func (d *Directory) hasLostRole(operator creator) bool {
+	if operator.name == "" {
+		return false
+	}
+	e := d.byFoldedName[Fold(operator.name)]
+	return e.Name != operator.name || !e.holdsRole() || e.term != operator.term
+}
+
+// isSuspended reports whether an operator's sign-in has expired. It returns false for the zero creator. The caller
+// holds d.mu.
+func (d *Directory) isSuspended(operator creator) bool {
+	if operator.name == "" {
+		return false
+	}
+	e := d.byFoldedName[Fold(operator.name)]
+	return d.hasExpired(&e)
+}
+
+// operator returns the creator of a read token that an operator has created for another account, and otherwise zero.
+// Only such a token depends on its creator's rights.
+func (h *Webhook) operator() creator {
+	if !h.Reads || h.creator.name == h.User || h.creator.name == comms.OperatorUser {
+		return creator{}
+	}
+	return h.creator
+}
+
+// withoutLapsedCredentials returns e without the read tokens and the recovery code whose creators have lost the
+// operator role. The caller holds d.mu.
+func (d *Directory) withoutLapsedCredentials(e Entry) Entry {
+	if d.hasLostRole(e.codeCreator) || d.isSuspended(e.codeCreator) {
+		e.codeHash = ""
+	}
+	hasLapsed := func(h Webhook) bool { return d.hasLostRole(h.operator()) }
+	if slices.ContainsFunc(e.Webhooks, hasLapsed) {
+		e.Webhooks = slices.DeleteFunc(slices.Clone(e.Webhooks), hasLapsed)
+	}
+	return e
+}
