@@ -18,11 +18,12 @@ type Person struct {
 	Handle any // opaque value by which the caller finds the connection
 }
 
-// Standing provides the cluster's registration policy and the age of accounts.
+// Standing provides the cluster's registration policy, the age of accounts and the creators of read tokens.
 type Standing interface {
 	CheckPolicy(name, key string) error // returns nil if the registration policy lets the user post; see accounts.Policy
 	Age(name string) time.Duration      // time since the name was registered
 	Since(name string) int64            // when the name was registered, in Unix milliseconds
+	TokenCreator(key string) string     // the operator who created a read token for another account, or ""
 }
 
 // isSameClient reports whether two people are the same client program, possibly on different connections.

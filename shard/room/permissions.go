@@ -57,10 +57,21 @@ func (f *Facts) Allowed(person *Person, action Action) error {
 		return nil
 	case role == comms.RoleBanned:
 		return NotAllowed("you are banned from #" + room + f.suggestOwners("lift the ban"))
+	case person.Webhook && f.bansTokenCreator(person):
+		return NotAllowed("the creator of this read token is banned from #" + room)
 	case action.posts() && role != comms.RoleOwner:
 		return f.allowedToPost(person, role, action)
 	}
 	return nil
+}
+
+// bansTokenCreator reports whether the person is a read token that a banned operator created under another name.
+func (f *Facts) bansTokenCreator(person *Person) bool {
+	if person.Standing == nil {
+		return false
+	}
+	creator := person.Standing.TokenCreator(person.Key)
+	return creator != "" && f.role(creator) == comms.RoleBanned
 }
 
 // AllowedToSend checks whether a person may send a message.

@@ -51,6 +51,9 @@ func (s *scenario) CheckPolicy(name, _ string) error {
 // Since implements Standing.
 func (s *scenario) Since(string) int64 { return 0 }
 
+// TokenCreator implements Standing.
+func (s *scenario) TokenCreator(string) string { return "" }
+
 // Age implements Standing. Only cem's account is new.
 func (s *scenario) Age(name string) time.Duration {
 	if name == "cem" {

@@ -88,6 +88,18 @@ func (h *Webhook) operator() creator {
 	return h.creator
 }
 
+// TokenCreator returns the operator who created the read token with this key for another account, or "". The token
+// must not read a room from which that operator is banned.
+func (d *Directory) TokenCreator(key string) string {
+	if !comms.IsHookKey(key) {
+		return ""
+	}
+	d.mu.RLock()
+	defer d.mu.RUnlock()
+	h := d.webhooks[key]
+	return h.operator().name
+}
+
 // withoutLapsedCredentials returns e without the read tokens and the recovery code whose creators have lost the
 // operator role. The caller holds d.mu.
 func (d *Directory) withoutLapsedCredentials(e Entry) Entry {

@@ -148,9 +148,15 @@ func (l *streamReader) Posted(client.Said) {}
 // CloseStreams disconnects all HTTP clients that follow a room.
 func (s *Server) CloseStreams() { s.closeStreams(func(*streamReader) bool { return true }) }
 
-// CloseRoomStreams closes a user's HTTP streams of a room, or all HTTP streams of the room if user is empty.
+// CloseRoomStreams closes a user's HTTP streams of a room, or all HTTP streams of the room if user is empty. A
+// user's streams include those of the read tokens that the user created as an operator.
 func (s *Server) CloseRoomStreams(room, user string) {
-	s.closeStreams(func(l *streamReader) bool { return l.room == room && (user == "" || l.user.User == user) })
+	s.closeStreams(func(l *streamReader) bool {
+		if l.room != room {
+			return false
+		}
+		return user == "" || l.user.User == user || s.opts.Names.TokenCreator(l.user.Key) == user
+	})
 }
 
 // CloseRevokedStreams disconnects the streaming HTTP clients to which the current accounts deny access.
