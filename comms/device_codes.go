@@ -42,6 +42,8 @@ type Device struct {
 	PushHost    string `json:"push,omitempty"`         // the push service of the device's Web Push subscription; "" if it has none
 	PushFailure string `json:"push_failure,omitempty"` // why notifications to that subscription fail
 	Passkey     string `json:"passkey,omitempty"`      // for a passkey: its credential ID, in base64url
+
+	Creator string `json:"by,omitempty"` // for a webhook: the user who created it, or OperatorUser; "" before 0.6.0
 }
 
 // NewDeviceCode generates a random code for adding a device to an account. The code is grouped for reading aloud, as

@@ -141,8 +141,22 @@ func listDevices(selected func(comms.Device) bool) func(c *cli.Context, name str
 			for _, r := range recoveries {
 				fmt.Fprintf(os.Stderr, "px: %s\n", chat.DescribeRecovery(r, time.Local))
 			}
+			warnOfOlderTokens(os.Stderr, devices)
 			return printDevices(c, slices.DeleteFunc(devices, func(d comms.Device) bool { return !selected(d) }))
 		})
+	}
+}
+
+// warnOfOlderTokens names the tokens that read a private room and have no recorded creator. Before 0.6.0, any operator
+// could create such a token for a webhook account.
+func warnOfOlderTokens(w io.Writer, devices []comms.Device) {
+	const format = "px: %s reads a private room, and its creator is unknown; revoke it unless you know who has it\n"
+	for _, d := range devices {
+		isHidden := comms.CheckRoomName(d.Room) != nil // Operators are not shown the names of private rooms.
+		readsPrivateRoom := d.Reads && (isHidden || comms.IsPrivate(d.Room))
+		if readsPrivateRoom && d.Creator == "" {
+			fmt.Fprintf(w, format, markup.Clean(d.Name))
+		}
 	}
 }
 

@@ -193,7 +193,8 @@ func (d *Directory) Devices(name, callerKey string) []comms.Device {
 				// whom.
 				room = comms.HidePrivateRooms(room)
 			}
-			devices = append(devices, comms.Device{Name: h.Device, Added: h.added, Room: room, Reads: h.Reads})
+			hook := comms.Device{Name: h.Device, Added: h.added, Room: room, Reads: h.Reads, Creator: h.creator.name}
+			devices = append(devices, hook)
 		}
 	}
 	return devices
