@@ -34,6 +34,14 @@ func (s *Session) DevicesOf(ctx context.Context, name string) ([]comms.Device, e
 	return answer.Devices, err
 }
 
+// RemainingWebhooks returns the webhooks that keep working when a user loses the operator role. Only
+// operators may list those.
+func (s *Session) RemainingWebhooks(ctx context.Context, name string) ([]comms.Device, error) {
+	command := comms.ListDevices{User: name, Remaining: true, Tag: newTag()}
+	answer, err := ask[comms.DeviceList](ctx, s, &query{request: request{command: command, tag: command.Tag}})
+	return answer.Remaining, err
+}
+
 // Recoveries returns each operator's latest recovery of the user's account, oldest first.
 func (s *Session) Recoveries(ctx context.Context) ([]comms.Recovery, error) {
 	answer, err := s.listDevices(ctx, s.User())

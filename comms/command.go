@@ -112,6 +112,9 @@ type ListFacts struct {
 type ListDevices struct {
 	User string `json:"u"`
 	Tag  string `json:"tag,omitempty"` // echoed in the response; see CheckID
+
+	// Remaining requests the webhooks of other accounts that outlast User's operator role. Only operators may set it.
+	Remaining bool `json:"remaining,omitempty"`
 }
 
 // Quit ends the session. The server sends Goodbye and closes the connection.

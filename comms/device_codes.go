@@ -25,6 +25,8 @@ type DeviceList struct {
 	Recoveries []Recovery `json:"recoveries,omitempty"`
 	Tag        string     `json:"tag,omitempty"`
 
+	Remaining []Device `json:"remaining,omitempty"` // see ListDevices.Remaining
+
 	PushKey      string `json:"push_key,omitempty"`      // the cluster's public Web Push key, in base64url; "" if it has none
 	PushEndpoint string `json:"push_endpoint,omitempty"` // the endpoint of the requesting device's subscription, if it has one
 
@@ -44,6 +46,7 @@ type Device struct {
 	Passkey     string `json:"passkey,omitempty"`      // for a passkey: its credential ID, in base64url
 
 	Creator string `json:"by,omitempty"` // for a webhook: the user who created it, or OperatorUser; "" before 0.6.0
+	Account string `json:"u,omitempty"`  // in DeviceList.Remaining: the account that the webhook acts as
 }
 
 // NewDeviceCode generates a random code for adding a device to an account. The code is grouped for reading aloud, as

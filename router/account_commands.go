@@ -98,7 +98,7 @@ func (c *conn) listDevices(command comms.ListDevices) comms.Event {
 	c.router.refreshAccounts(c.ctx) // the user may have changed their devices just now
 	names := c.router.opts.Names
 	switch {
-	case key != "" && command.User == user:
+	case key != "" && command.User == user && !command.Remaining:
 		list := comms.DeviceList{Devices: names.Devices(user, key), Phone: names.PushTarget(user).String(), Recoveries: names.Recoveries(user)}
 		list.PushKey = names.PushKey().Public
 		account, _ := names.Entry(user)
@@ -109,6 +109,8 @@ func (c *conn) listDevices(command comms.ListDevices) comms.Event {
 		return list
 	case !names.IsOperator(user, key):
 		return *accounts.ErrNotOwner
+	case command.Remaining:
+		return comms.DeviceList{Devices: []comms.Device{}, Remaining: names.RemainingWebhooks(command.User)}
 	case !names.IsWebhookAccount(command.User):
 		return *accounts.ErrNeedsSecret
 	}

@@ -127,6 +127,11 @@ func (req request) listDevices(c comms.ListDevices) {
 		return
 	}
 	s.server.refreshAccounts(s.ctx)
+	if c.Remaining {
+		remaining := s.server.opts.Accounts.RemainingWebhooks(c.User)
+		req.reply(comms.DeviceList{Devices: []comms.Device{}, Remaining: remaining})
+		return
+	}
 	req.reply(comms.DeviceList{Devices: s.server.opts.Accounts.Devices(c.User, ""), Recoveries: s.server.opts.Accounts.Recoveries(c.User)})
 }
 

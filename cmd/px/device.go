@@ -259,10 +259,7 @@ func printDevices(c *cli.Context, devices []comms.Device) error {
 	return printTable(os.Stdout, func(w io.Writer) {
 		for _, d := range devices {
 			var notes []string
-			place := "#" + d.Room
-			if comms.CheckRoomName(d.Room) != nil { // Operators are not shown the names of private rooms.
-				place = "a private room"
-			}
+			place := webhookPlace(d)
 			if d.Passkey != "" {
 				notes = append(notes, "passkey")
 			} else if d.Reads {
@@ -284,6 +281,14 @@ func printDevices(c *cli.Context, devices []comms.Device) error {
 			fmt.Fprintf(w, "%s\t%s\n", markup.Clean(d.Name), strings.Join(notes, ", "))
 		}
 	})
+}
+
+// webhookPlace names a webhook's room.
+func webhookPlace(d comms.Device) string {
+	if comms.CheckRoomName(d.Room) != nil { // Operators are not shown the names of private rooms.
+		return "a private room"
+	}
+	return "#" + d.Room
 }
 
 // printDevicesJSON is printDevices for --json.

@@ -13,6 +13,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/markup"
 	"positivity-exchange/client/profile"
 	"positivity-exchange/client/state"
 	"positivity-exchange/cmd/internal/cmdline"
@@ -23,8 +24,70 @@ import (
 // changeAccount returns an action that applies the change do to a username, as an operator.
 func changeAccount(do string) func(c *cli.Context, name string) error {
 	return func(c *cli.Context, name string) error {
-		return sendAccountChange(c, comms.ChangeName{User: name, Do: do})
+		if err := sendAccountChange(c, comms.ChangeName{User: name, Do: do}); err != nil {
+			return err
+		}
+		endsRole := do == comms.DismissName || do == comms.BlockName
+		if !endsRole || comms.CheckOwnName(name) != nil { // A guest may have a name that no account can have.
+			return nil
+		}
+		remaining, err := fetchRemainingWebhooks(c, name)
+		if err != nil { // The change has been made, so the command still succeeds.
+			fmt.Fprintf(os.Stderr, "px: done, but cannot list the webhooks that keep working: %s\n", err)
+		}
+		printRemainingWebhooks(os.Stderr, name, remaining)
+		return nil
 	}
+}
+
+// fetchRemainingWebhooks requests the webhooks that outlast a user's operator role, as --user or with the cluster
+// secret. Nodes from before 0.6.0 report none.
+func fetchRemainingWebhooks(c *cli.Context, name string) (remaining []comms.Device, err error) {
+	if user := c.String("user"); user != "" {
+		err = queryAs(c, user, "", func(ctx context.Context, s *client.Session) (err error) {
+			remaining, err = s.RemainingWebhooks(ctx, name)
+			return err
+		})
+		if refused, ok := errors.AsType[*client.RefusedError](err); ok && refused.Code == comms.CodeNotAllowed {
+			return nil, nil // An older router rejects the request.
+		}
+		return remaining, err
+	}
+	operator, err := newOperator(c)
+	if err != nil {
+		return nil, err
+	}
+	err = operator.query("", func(ctx context.Context, s *client.Session) error {
+		answer, err := operator.Ask(ctx, s, comms.ListDevices{User: name, Remaining: true})
+		list, _ := answer.(comms.DeviceList)
+		remaining = list.Remaining
+		return err
+	})
+	return remaining, err
+}
+
+// printRemainingWebhooks lists the webhooks that outlast a user's operator role, if there are any.
+func printRemainingWebhooks(w io.Writer, name string, remaining []comms.Device) {
+	if len(remaining) == 0 {
+		return
+	}
+	fmt.Fprintf(w, "px: these webhooks keep working, and %s may have their URLs:\n", name)
+	for _, d := range remaining {
+		origin := "created by " + d.Creator
+		if d.Creator == "" {
+			origin = "creator unknown"
+		}
+		fmt.Fprintln(w, markup.Clean(fmt.Sprintf("px:   %s %s (%s, %s)", d.Account, d.Name, describeWebhook(d), origin)))
+	}
+	fmt.Fprintln(w, "px: to revoke one, run px webhook revoke ACCOUNT WEBHOOK")
+}
+
+// describeWebhook returns what a webhook does, such as "posts to #general".
+func describeWebhook(d comms.Device) string {
+	if d.Reads {
+		return "reads " + webhookPlace(d)
+	}
+	return "posts to " + webhookPlace(d)
 }
 
 // registerUser registers an account or, with a device code, adds this device to one.

@@ -73,9 +73,11 @@ func deleteAccount(ctx context.Context, c *cli.Context, p *admin.Purge, name str
 	if err := cmdline.LogAndConfirm(c, "Continue?", effects...); err != nil {
 		return err
 	}
+	remaining := p.RemainingWebhooks(name)
 	if err := p.DeleteUser(ctx, name); err != nil {
 		return err
 	}
+	printRemainingWebhooks(os.Stderr, name, remaining)
 	if data := c.String("data"); data != "" { // Earlier versions of px ssh stored each user's drafts in the data directory.
 		if err := os.RemoveAll(filepath.Join(data, "visitors", name)); err != nil {
 			return err

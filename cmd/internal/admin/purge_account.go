@@ -14,6 +14,11 @@ import (
 // Account returns the account with a name, and whether the name is registered.
 func (p *Purge) Account(name string) (accounts.Entry, bool) { return p.names.Entry(name) }
 
+// RemainingWebhooks returns the webhooks that keep working after an operator's account is deleted.
+func (p *Purge) RemainingWebhooks(name string) []comms.Device {
+	return p.names.RemainingWebhooks(name)
+}
+
 // DeleteUser deletes an account and everything that storage has about its user. The start time that was passed to
 // NewPurge must be early enough to cover the user's whole history.
 func (p *Purge) DeleteUser(ctx context.Context, name string) error {

@@ -112,3 +112,30 @@ func (d *Directory) withoutLapsedCredentials(e Entry) Entry {
 	}
 	return e
 }
+
+// RemainingWebhooks returns the webhooks that a user may still hold after losing the operator role: those
+// that the user created and that only post, and those without a recorded creator. Operators can create webhooks only
+// for webhook accounts, so other accounts are omitted.
+func (d *Directory) RemainingWebhooks(name string) []comms.Device {
+	d.mu.RLock()
+	defer d.mu.RUnlock()
+	user := d.byFoldedName[Fold(name)]
+	hadRole := user.Name == name && (user.Operator || user.term > 0)
+	var remaining []comms.Device
+	for _, e := range d.byFoldedName {
+		if !e.WebhookOnly || e.isBlocked() {
+			continue
+		}
+		for _, h := range e.Webhooks {
+			isOwnPoster := h.creator.name == name && !h.Reads
+			mayBeOwn := h.creator.name == "" && hadRole
+			if isOwnPoster || mayBeOwn {
+				hook := h.describe(true)
+				hook.Account = e.Name
+				remaining = append(remaining, hook)
+			}
+		}
+	}
+	slices.SortStableFunc(remaining, func(a, b comms.Device) int { return strings.Compare(a.Account, b.Account) })
+	return remaining
+}

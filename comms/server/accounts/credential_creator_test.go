@@ -69,3 +69,22 @@ func TestOperatorCannotCreateATokenForAPrivateRoom(t *testing.T) {
 		t.Errorf("got %q, want %q", got, comms.CodeNotAllowed)
 	}
 }
+
+func TestRemainingWebhooksOfAFormerOperator(t *testing.T) {
+	d := teamOfEarlierRelease(t)
+	bySecret := comms.ChangeName{User: "ci", Do: comms.AddHook, Code: comms.HookKey("ci"), Value: "general"}
+	applyNow(t, d, byOlga(comms.AddHook, "bot", "posts"), byOlga(comms.AddReader, "bot", "reads"), bySecret)
+	applyNow(t, d, comms.ChangeName{User: "olga", Do: comms.DismissName})
+	for user, want := range map[string][]string{
+		"olga": {"bot hook-general general", "wall reader-private (private room)"},
+		"ada":  nil,
+	} {
+		var got []string
+		for _, h := range d.RemainingWebhooks(user) {
+			got = append(got, h.Account+" "+h.Name+" "+h.Room)
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("%s: got %q, want %q", user, got, want)
+		}
+	}
+}

@@ -187,14 +187,7 @@ func (d *Directory) Devices(name, callerKey string) []comms.Device {
 			devices = append(devices, comms.Device{Name: p.name, Added: p.added, Passkey: p.id})
 		}
 		for _, h := range e.Webhooks {
-			room := h.Room
-			if callerKey == "" {
-				// The caller is an operator, who must not see the names of private rooms: they reveal who talks to
-				// whom.
-				room = comms.HidePrivateRooms(room)
-			}
-			hook := comms.Device{Name: h.Device, Added: h.added, Room: room, Reads: h.Reads, Creator: h.creator.name}
-			devices = append(devices, hook)
+			devices = append(devices, h.describe(callerKey == ""))
 		}
 	}
 	return devices

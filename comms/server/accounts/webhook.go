@@ -68,6 +68,16 @@ func (d *Directory) IsWebhookAccount(name string) bool {
 	return e.Name == name && e.WebhookOnly
 }
 
+// describe returns the webhook's entry in a device list. Operators must not see the names of private rooms, which
+// reveal who talks to whom.
+func (h *Webhook) describe(forOperator bool) comms.Device {
+	room := h.Room
+	if forOperator {
+		room = comms.HidePrivateRooms(room)
+	}
+	return comms.Device{Name: h.Device, Added: h.added, Room: room, Reads: h.Reads, Creator: h.creator.name}
+}
+
 // indexWebhooks updates the webhook index after a change to an account.
 func (d *Directory) indexWebhooks(before, after []Webhook) {
 	for _, h := range before {
