@@ -3,6 +3,7 @@ package chatimport
 import (
 	"testing"
 
+	"positivity-exchange/cmd/internal/chatimport/source"
 	"positivity-exchange/cmd/internal/chatimport/source/sourcetest"
 )
 
@@ -42,5 +43,44 @@ func TestRootsAreNotAddedAfterTheirReplies(t *testing.T) {
 	s := slackJob(t, sourcetest.Export{"empty/2020-09-25.json": "[" + threadRoots + threadReplies + "]"}, "").mustRun(t, log)
 	if s.Imported != 0 {
 		t.Errorf("got %q, want nothing imported", s.Lines())
+	}
+}
+
+func TestUnknownContentOfDiscordAndMattermostIsCounted(t *testing.T) {
+	discord := func(fields string) sourcetest.Export {
+		return sourcetest.Export{"general [1].json": `{"guild": {"id": "9"},
+			"channel": {"id": "1", "type": "GuildTextChat", "name": "general"},
+			"messages": [{"id": "2", "type": "Default", "timestamp": "2020-09-13T12:00:00Z", "content": "hi",
+				"author": {"id": "3", "name": "ada"}, ` + fields + `}]}`}
+	}
+	mattermost := func(fields string) sourcetest.Export {
+		return sourcetest.Export{"import.jsonl": `{"type": "version", "version": 1}
+{"type": "channel", "channel": {"team": "red", "name": "general", "type": "O"}}
+{"type": "user", "user": {"username": "ada"}}
+{"type": "post", "post": {"team": "red", "channel": "general", "user": "ada", "message": "hi", ` +
+			`"create_at": 1600000001000, ` + fields + "}}\n"}
+	}
+	formats := map[string]func(string) sourcetest.Export{source.Discord: discord, source.Mattermost: mattermost}
+	plans := map[string]string{source.Discord: "channel:1,general,public\n"}
+	for _, c := range []struct {
+		format, fields string
+		want           int
+	}{
+		{source.Discord, `"poll": null, "embeds": [{"title": "text", "image": null}]`, 0},
+		{source.Discord, `"poll": {}`, 1},
+		{source.Discord, `"components": [{}, {}]`, 2},
+		{source.Discord, `"embeds": [{"image": {}, "video": {}}]`, 2},
+		{source.Discord, `"embeds": [{"image": {}, "images": [{}, {}]}]`, 2},
+		{source.Discord, `"forwardedMessage": {"poll": {}}`, 1},
+		{source.Mattermost, `"props": {"attachments": null}`, 0},
+		{source.Mattermost, `"props": {"attachments": "not a list"}`, 1},
+		{source.Mattermost, `"type": "custom_poll"`, 1},
+		{source.Mattermost, `"type": "custom_poll", "props": {"attachments": [{"text": "lunch?"}]}`, 0},
+	} {
+		j := job{format: c.format, path: formats[c.format](c.fields).Dir(t), plan: keepPublic + plans[c.format]}
+		s := j.mustRun(t, newLog(t))
+		if s.Imported != 1 || s.Omitted[omitUnknown] != c.want {
+			t.Errorf("%s, %s: got %q, want one message and %d unknown parts", c.format, c.fields, s.Lines(), c.want)
+		}
 	}
 }
