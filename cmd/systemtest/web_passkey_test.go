@@ -1,6 +1,7 @@
 package systemtest
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -18,6 +19,50 @@ func (p *tab) usePasskeyAt(url string) {
 	p.click("#use-passkey", "")
 }
 
+func (p *tab) addAuthenticator() {
+	p.t.Helper()
+	p.do("WebAuthn.enable", nil)
+	p.do("WebAuthn.addVirtualAuthenticator", params{"options": params{
+		"protocol": "ctap2", "transport": "internal", "hasResidentKey": true, "hasUserVerification": true, "isUserVerified": true,
+	}})
+}
+
+// compareAttestedKey creates a credential with a COSE algorithm, and checks attestedKey against getPublicKey().
+const compareAttestedKey = `(async () => {
+	const {attestedKey} = await import('./attestation.js')
+	const {rawId, response} = await navigator.credentials.create({publicKey: {
+		rp: {name: 'test'},
+		user: {id: new Uint8Array(1), name: 'test', displayName: 'test'},
+		challenge: new Uint8Array(32),
+		pubKeyCredParams: [{type: 'public-key', alg: %d}],
+	}})
+	const key = await attestedKey(response.attestationObject, rawId)
+	return !!key && new Uint8Array(key).join() === new Uint8Array(response.getPublicKey()).join()
+})()`
+
+func TestLongWebPasskeyWithoutGetPublicKey(t *testing.T) {
+	testlevel.Long(t)
+	t.Parallel()
+	chromium, dir := startChromium(t), t.TempDir()
+	startShard(t, dir, "s1")
+	router := startRouter(t, dir).addr("client")
+	url := strings.Replace(startWeb(t, dir, router).addr("url"), "127.0.0.1", "localhost", 1)
+
+	p := chromium.signUp(url, "ada")
+	p.addAuthenticator()
+	p.eval("AuthenticatorAttestationResponse.prototype.getPublicKey = () => null")
+	p.click("#offer button", "Save a passkey")
+	p.see("#notice", "Your passkey is saved")
+	p.usePasskeyAt(url)
+	p.see("#me", "ada")
+
+	for name, algorithm := range map[string]int{"ES256": -7, "EdDSA": -8, "RS256": -257} {
+		if p.eval(fmt.Sprintf(compareAttestedKey, algorithm)) != "true" {
+			t.Errorf("%s: the attested key differs from the result of getPublicKey()", name)
+		}
+	}
+}
+
 func TestLongWebPasskeys(t *testing.T) {
 	testlevel.Long(t)
 	t.Parallel()
@@ -31,10 +76,7 @@ func TestLongWebPasskeys(t *testing.T) {
 	url := startGateway()
 
 	p := chromium.signUp(url, "ada")
-	p.do("WebAuthn.enable", nil)
-	p.do("WebAuthn.addVirtualAuthenticator", params{"options": params{
-		"protocol": "ctap2", "transport": "internal", "hasResidentKey": true, "hasUserVerification": true, "isUserVerified": true,
-	}})
+	p.addAuthenticator()
 	p.see("#offer", "Save a passkey")
 	p.saveScreenshot("offer-1280")
 	p.click("#offer button", "Save a passkey")

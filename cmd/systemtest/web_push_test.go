@@ -294,26 +294,61 @@ func TestLongWebHomeScreenAndLevels(t *testing.T) {
 	drainEvents(bob)
 	seq := postAll(t, bob, "ada+bob", "lunch at noon?")
 	app.await("document.documentElement.dataset.push")
+	app.runInWorker(url, fmt.Sprintf("openLink('https://chat.example.org/#ada+bob/%d').catch(() => {})", seq))
+	app.see("#rows .text", "lunch at noon?")
+}
+
+// runInWorker starts the service worker of the web client at url, and repeats an expression until it does not throw.
+func (p *tab) runInWorker(url, expression string) {
+	p.t.Helper()
 	var found struct {
 		TargetInfos []struct{ Type, TargetID string }
 		SessionID   string
 	}
-	app.do("ServiceWorker.enable", nil)
-	await(t, "the service worker", func() bool {
-		app.do("ServiceWorker.startWorker", params{"scopeURL": url + "/"})
-		chromium.call("", "Target.getTargets", nil, &found)
+	p.do("ServiceWorker.enable", nil)
+	await(p.t, "the service worker", func() bool {
+		p.do("ServiceWorker.startWorker", params{"scopeURL": url + "/"})
+		p.call("", "Target.getTargets", nil, &found)
 		for _, target := range found.TargetInfos {
 			if target.Type == "service_worker" {
-				return chromium.try("", "Target.attachToTarget", params{"targetId": target.TargetID, "flatten": true}, &found) == nil
+				return p.try("", "Target.attachToTarget", params{"targetId": target.TargetID, "flatten": true}, &found) == nil
 			}
 		}
 		return false
 	})
-	click := fmt.Sprintf("openLink('https://chat.example.org/#ada+bob/%d').catch(() => {})", seq)
-	await(t, "the worker's script to run", func() bool {
+	await(p.t, "the worker's script to run", func() bool {
 		var result struct{ ExceptionDetails *struct{} }
-		chromium.call(found.SessionID, "Runtime.evaluate", params{"expression": click}, &result)
+		p.call(found.SessionID, "Runtime.evaluate", params{"expression": expression}, &result)
 		return result.ExceptionDetails == nil
 	})
-	app.see("#rows .text", "lunch at noon?")
+}
+
+func TestLongWebPushSubscriptionChange(t *testing.T) {
+	testlevel.Long(t)
+	t.Parallel()
+	chromium, dir := startChromium(t), t.TempDir()
+	startShard(t, dir, "s1", "--web-push", "--web-url", "https://chat.example.org")
+	url := startWeb(t, dir, startRouter(t, dir).addr("client")).addr("url")
+	p := chromium.signUp(url, "ada")
+	permission := params{"browserContextId": p.context, "permissions": []string{"notifications"}}
+	chromium.call("", "Browser.grantPermissions", permission, nil)
+
+	// Chromium subscribes only at Google's service, so the page counts its attempts instead.
+	p.eval(`window.attempts = 0
+		PushManager.prototype.subscribe = async () => { throw new Error('attempt ' + ++window.attempts) }`)
+	p.click("#offer button", "Notify me on this device")
+	p.await("window.attempts === 1")
+	// The first statement throws until the worker's script has run.
+	const change = `worker.registration
+		dispatchEvent(Object.assign(new Event('pushsubscriptionchange'), {waitUntil() {}}))`
+	p.runInWorker(url, change)
+	p.await("window.attempts === 2")
+
+	p.do("Page.navigate", params{"url": url + "/icon.svg"})
+	p.await("location.pathname === '/icon.svg'")
+	p.runInWorker(url, change)
+	await(t, "a request to open px", func() bool {
+		return strings.Contains(p.eval(`navigator.serviceWorker.ready.then(r => r.getNotifications())
+			.then(all => all.map(n => n.body).join())`), "Open px")
+	})
 }
