@@ -15,6 +15,7 @@ import (
 	"positivity-exchange/comms/server/peer"
 	"positivity-exchange/membership"
 	"positivity-exchange/shard/push"
+	"positivity-exchange/shard/roomlog"
 )
 
 // webPushRig is a pushRig on which bob also has the browsers "one" and "two", with endpoints at a mock push service.
@@ -189,4 +190,25 @@ func TestSubscriptionNeedsWebPushAndAnAllowedHost(t *testing.T) {
 		}
 	}
 	with.expect("after the rejections", "")
+}
+
+func TestSignOnReminderReachesTopicAndBrowsers(t *testing.T) {
+	t.Parallel()
+	rig := newWebPushRig(t)
+	if err := rig.server.opts.Log.SetVersion(t.Context(), roomlog.Version5); err != nil {
+		t.Fatal(err)
+	}
+	// The reminder is due at once, because bob has not linked an identity.
+	require := comms.ChangeName{User: comms.OperatorUser, Do: comms.RequireSignOn, Value: "1h https://chat.example.org"}
+	rig.must(loginOperator(t, rig.addr), require)
+	const want = "Your sign-in expires soon. Sign in to keep getting notifications. https://chat.example.org/sso"
+	if got := awaitPush(t, rig.notifications); !strings.HasPrefix(got, want) {
+		t.Errorf("the topic got %q, want %q", got, want)
+	}
+	await(t, "a post to each browser", func() bool {
+		rig.mu.Lock()
+		defer rig.mu.Unlock()
+		return len(rig.posts) >= 2
+	})
+	rig.expect("the reminder", "one two")
 }
