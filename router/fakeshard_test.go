@@ -114,7 +114,11 @@ func (w fakeShard) serve(ctx context.Context, nc net.Conn) {
 			}
 			o.send(comms.HistoryPage{Room: command.Room, Tag: command.Tag, First: w.first, Records: w.history(o, command)})
 		case comms.SearchRoom:
-			o.send(comms.SearchPage{Room: command.Room, Tag: command.Tag, Records: w.search(o, command)})
+			page := comms.SearchPage{Room: command.Room, Tag: command.Tag, Records: w.search(o, command)}
+			if others, _ := command.Also.Split(); len(others) > 0 { // The results then belong to the first other room.
+				page.Records, page.Also = nil, []comms.SearchPage{{Room: others[0].Room, Records: page.Records}}
+			}
+			o.send(page)
 		case comms.SendMessage:
 			w.onMessage(o, command, o.seats[who.Seat])
 		case comms.LeaveRoom:

@@ -164,6 +164,12 @@ func TestLateHistoryPageOmitsDeletedText(t *testing.T) {
 
 // TestLateSearchResultOmitsDeletedMessages also checks that the search is not repeated, because it may be slow.
 func TestLateSearchResultOmitsDeletedMessages(t *testing.T) {
+	for _, rooms := range []string{`"r":"go"`, `"r":"tea","also":"go:0"`} {
+		testLateSearchResult(t, rooms)
+	}
+}
+
+func testLateSearchResult(t *testing.T, rooms string) {
 	synctest.Test(t, func(t *testing.T) {
 		r, stop := newPipeRouter()
 		defer stop()
@@ -180,7 +186,7 @@ func TestLateSearchResultOmitsDeletedMessages(t *testing.T) {
 			history: func(*fakeShardConn, comms.History) []comms.Record { return []comms.Record{deletion} },
 			search: func(o *fakeShardConn, c comms.SearchRoom) []comms.Record {
 				asked++
-				o.send(deletion.Event(c.Room))
+				o.send(deletion.Event("go"))
 				time.Sleep(time.Second)
 				return []comms.Record{said(2, "a word"), said(1, "a password")}
 			},
@@ -189,7 +195,7 @@ func TestLateSearchResultOmitsDeletedMessages(t *testing.T) {
 		defer c.nc.Close()
 		c.send(`{"_ct":"join_room","r":"go"}`)
 		c.expect("a word")
-		c.send(`{"_ct":"search_room","r":"go","c":"word","n":50,"tag":"s"}`)
+		c.send(`{"_ct":"search_room",` + rooms + `,"c":"word","n":50,"tag":"s"}`)
 		c.expect("deleted #1")
 		if page := c.expect(`"search_page"`, `"tag":"s"`); strings.Contains(page, "a password") || !strings.Contains(page, "a word") || asked != 1 {
 			t.Errorf("asked %d times, got %s", asked, page)

@@ -161,6 +161,7 @@ func (c *Controller) ReadAll() { c.reads.readAll() }
 func (c *Controller) Maintain() {
 	c.showLinked()
 	c.threads.load()
+	c.threads.loadCounts()
 	c.history.fillHole()
 	c.history.loadToFillScreen()
 	c.history.unloadAboveView()

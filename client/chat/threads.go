@@ -1,6 +1,7 @@
 package chat
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -27,15 +28,43 @@ type threadRequest struct {
 	seqs   comms.Span
 }
 
-// threadLoader fetches the replies of the open thread that are in a gap of the loaded records.
+// threadLoader fetches the replies that are in a gap of the loaded records: those of the open thread, and the counts for
+// the messages on the screen.
 type threadLoader struct {
 	*core
-	last    threadRequest // not repeated
-	pending bool
+	last       threadRequest // not repeated
+	pending    bool
+	isCounting bool // a list of threads has been requested, or its request has failed recently
 }
 
-// load starts a request if the open thread is incomplete. Shards scan all later records for it, so it must not run
-// merely to count replies.
+// loadCounts starts a request if the replies to a visible message cannot be counted.
+func (t *threadLoader) loadCounts() {
+	r := t.st.Current()
+	if t.isCounting || !r.Joined || r.Joining || t.view.Room != r.Name || !t.CanQuery(r.Name) {
+		return
+	}
+	end := len(r.Lines) - r.Scroll
+	q, isNeeded := r.NeededThreads(r.Lines[max(0, end-t.view.Lines):end])
+	if !isNeeded {
+		return
+	}
+	t.isCounting = true
+	session := t.session
+	t.effects.RequestWithTimeout(PageTimeout, func(ctx context.Context) func() {
+		list, err := session.Threads(ctx, q)
+		return func() {
+			pause := holeRetryDelay
+			if err != nil { // Servers before 0.6.0 reject the request. The counts then show that they are incomplete.
+				pause = refusedRetryDelay
+			} else if r := t.st.Room(q.Room); r != nil && r.Joined {
+				*t.st = t.st.WithThreads(q, list)
+			}
+			t.effects.After(pause, func() { t.isCounting = false })
+		}
+	})
+}
+
+// load starts a request if the open thread is incomplete.
 func (t *threadLoader) load() {
 	r := t.st.Current()
 	if r.Thread.Root == 0 || t.pending || !r.Joined || r.Joining || !t.CanQuery(r.Name) {
@@ -64,6 +93,14 @@ func (t *threadLoader) load() {
 
 // apply adds the root and the replies that a request has fetched, which are incomplete if there is an error.
 func (t *threadLoader) apply(request threadRequest, records []comms.Record, err error) {
+	if root := records[0].Seq; root != request.root {
+		*t.st = t.st.Update(request.room, func(r *state.Room) {
+			if r.Thread.Root == request.root {
+				r.Thread.Root = root
+			}
+		})
+		return
+	}
 	upTo, failure := request.seqs[1], ""
 	if err != nil {
 		upTo, failure = 0, textio.OneLine(t.errorText(err))
@@ -78,7 +115,8 @@ func (t *threadLoader) apply(request threadRequest, records []comms.Record, err 
 	})
 }
 
-// fetch returns the root, which has only its sequence number if it has expired, and the replies, newest first.
+// fetch returns the root, which has only its sequence number if it has expired, and the replies, newest first. If q.root
+// is itself a reply, it returns only the sequence number of the real root.
 func (q threadRequest) fetch(ctx context.Context, s *client.Session) (root comms.Record, replies []comms.Record, err error) {
 	root.Seq = q.root
 	first, err := s.History(ctx, comms.History{Room: q.room, From: q.root, Limit: 1})
@@ -87,12 +125,12 @@ func (q threadRequest) fetch(ctx context.Context, s *client.Session) (root comms
 	}
 	query := wordsearch.Query{RepliesTo: q.root}
 	search, isReply := query.Request(), query.Matcher()
-	search.Room, search.Before, search.Limit = q.room, q.seqs[1]+1, SearchPage
+	search.Room, search.Thread, search.Before, search.Limit = q.room, q.root, q.seqs[1]+1, SearchPage
 	if len(first.Records) == 1 && first.Records[0].Seq == q.root {
 		root = first.Records[0]
 		search.Since = root.Time - clockSkew.Milliseconds()
 	}
-	for search.Before > max(q.seqs[0], q.root+1) {
+	for isFirst := true; isFirst || search.Before > max(q.seqs[0], q.root+1); isFirst = false {
 		if len(replies) >= maxFetchedReplies {
 			return root, replies, fmt.Errorf("only the newest %d are shown", maxFetchedReplies)
 		}
@@ -100,8 +138,13 @@ func (q threadRequest) fetch(ctx context.Context, s *client.Session) (root comms
 		if err != nil {
 			return root, replies, err
 		}
+		// A server before 0.6.0 names no root, and has searched for the text of direct replies.
+		target, _, _ := root.Answer()
+		if older := cmp.Or(page.Root, target.Seq); older != 0 && older < q.root {
+			return comms.Record{Seq: older}, nil, nil
+		}
 		for _, rec := range page.Records {
-			if isReply(rec) {
+			if page.Root != 0 || isReply(rec) {
 				replies = append(replies, rec)
 			}
 		}

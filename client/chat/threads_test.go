@@ -51,3 +51,31 @@ func TestOldThreadFetchesItsRepliesOnce(t *testing.T) {
 		}
 	})
 }
+
+func TestThreadOpenedAtAnUnloadedReplyMovesToItsRoot(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := chattest.ServeInBubble(t, "general")
+		f.Past = 1000
+		f.Override = func(c comms.Command) comms.Event {
+			search, ok := c.(comms.SearchRoom)
+			if !ok {
+				return nil
+			}
+			page := comms.SearchPage{Room: search.Room, Tag: search.Tag, From: 1, Root: 5}
+			for _, pair := range [][2]uint64{{300, 10}, {10, 5}} {
+				to := comms.Answer{User: "bob", Seq: pair[1]}
+				reply := testMessage("general", "eve", to.Content("yes"), pair[0]).Record
+				reply.Fields = to.Fields()
+				page.Records = append(page.Records, reply)
+			}
+			return page
+		}
+		a, until := inRooms(t, f, "general")
+		until("the newest messages", func() bool { return a.st.Current().Has(1000) })
+		a.st = a.st.OpenThread(300)
+		until("the whole thread", func() bool {
+			a.Maintain()
+			return a.st.Current().Thread.Root == 5 && a.st.CountReplies(a.st.Current(), 5).String() == "2 replies"
+		})
+	})
+}

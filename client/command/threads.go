@@ -39,7 +39,7 @@ func runThread(p Program, line syntax.Parsed) bool {
 		return false
 	}
 	if l, loaded := r.MessageOf(seq); loaded {
-		seq = p.State().ThreadOf(r, l)
+		seq = l.Seq
 	}
 	screen.Change(func(s state.State) state.State { return s.OpenThread(seq) })
 	return true

@@ -90,7 +90,7 @@ func (s State) applyJoined(e client.Joined) State {
 		r.Topic, r.Keeps = Topic{e.Description, e.Head.Seq}, e.Keeps
 		// Too many records were missed to fetch them all. They may edit or delete the loaded messages, so drop those.
 		if r.isFarBehind(e.Head.Seq) {
-			r.Lines, r.Answered, r.ForYou = nil, nil, nil
+			r.Lines, r.Answered, r.ForYou, r.ThreadPages = nil, nil, nil, nil
 			r.ToEnd()
 		}
 		r.Last = e.Head.Seq
@@ -115,8 +115,8 @@ func (s State) applyLeft(e client.Left) State {
 	return s.FailUnposted(e.Room, why).Update(e.Room, func(r *Room) {
 		r.ClearJoined()
 		r.Parted, r.Place = e.Err == nil, 0
-		r.startTrackingAfter(r.Read)                  // A later join counts unread messages again.
-		r.Lines, r.Answered, r.ForYou = nil, nil, nil // Drop the loaded messages, because this client will not see their later deletion.
+		r.startTrackingAfter(r.Read)                                      // A later join counts unread messages again.
+		r.Lines, r.Answered, r.ForYou, r.ThreadPages = nil, nil, nil, nil // Drop the loaded messages, because this client will not see their later deletion.
 		r.ToEnd()
 	})
 }

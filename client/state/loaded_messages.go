@@ -34,6 +34,8 @@ type Conversation struct {
 	// Answered holds the messages outside Lines that were requested because replies quote them, or for a thread. An
 	// entry's ID is empty while its message is still being fetched.
 	Answered []Line
+	// ThreadPages holds the shard's lists of threads, the newest last. They supply the replies that are not loaded.
+	ThreadPages []ThreadPage
 
 	Loading      bool      // a page is being loaded because the user scrolled to it
 	LoadingSince time.Time // when the current page load began

@@ -11,8 +11,8 @@ import (
 	"positivity-exchange/comms"
 )
 
-// A thread is a message, called its root, and the messages that reply to it. Nothing is stored for a thread, so its
-// replies are counted among the loaded records. Those in a gap are fetched when the thread is opened.
+// A thread is a message, called its root, and the replies that lead back to it, directly or through other replies.
+// Replies in a gap of the loaded records are fetched when the thread is opened.
 
 // Thread is the thread that is open in a room.
 type Thread struct {
@@ -20,67 +20,6 @@ type Thread struct {
 	Since   time.Time // when it was opened
 	Under   int       // screen rows that client/tui hides below the screen
 	Failure string    // why its missing replies could not be fetched
-}
-
-// ReplyCount is the number of replies to a message.
-type ReplyCount struct {
-	Loaded  int
-	AtLeast bool // records that are not loaded may contain more
-}
-
-// String returns a text such as "3+ replies", or "" if no reply is known.
-func (c ReplyCount) String() string {
-	switch {
-	case c.Loaded == 0:
-		return ""
-	case c.AtLeast:
-		return fmt.Sprintf("%d+ replies", c.Loaded)
-	case c.Loaded == 1:
-		return "1 reply"
-	}
-	return fmt.Sprintf("%d replies", c.Loaded)
-}
-
-// Root returns the sequence number of the message that l replies to, or 0.
-func (l Line) Root() uint64 {
-	to, _, _ := l.Answer()
-	return to.Seq
-}
-
-// eachReply calls visit for the loaded replies to root that the user has not hidden, in no particular order.
-func (s State) eachReply(r *Room, root uint64, visit func(*Line)) {
-	var field string
-	isReply := func(l *Line) bool {
-		if l.Fields == "" {
-			return false
-		}
-		if field == "" {
-			field = string(comms.Answer{Seq: root}.Fields())
-		}
-		return strings.Contains(string(l.Fields), field) && l.Root() == root && l.IsMessage() && !s.Personal.Hides(*l)
-	}
-	for i := r.find(root + 1); i < len(r.Lines); i++ {
-		if isReply(&r.Lines[i]) {
-			visit(&r.Lines[i])
-		}
-	}
-	for i := range r.Answered {
-		if l := &r.Answered[i]; l.Seq > root && isReply(l) && !r.Has(l.Seq) {
-			visit(l)
-		}
-	}
-}
-
-// CountReplies counts the replies to a message.
-func (s State) CountReplies(r *Room, root uint64) (c ReplyCount) {
-	if root == 0 {
-		return c
-	}
-	s.eachReply(r, root, func(*Line) { c.Loaded++ })
-	if c.Loaded > 0 {
-		_, c.AtLeast = r.MissingReplies(root)
-	}
-	return c
 }
 
 // MissingReplies returns the range of records that may contain messages of a thread that are not loaded.
@@ -110,10 +49,12 @@ func (s State) WithReplies(room string, root comms.Record, replies []comms.Recor
 			thread, fetched[rec.Seq] = append(thread, line(rec)), true
 		}
 		var others []Line
+		inThread := map[uint64]bool{}
+		s.eachReply(r, root.Seq, func(l *Line) { inThread[l.Seq] = true })
 		for _, l := range r.Answered {
 			switch {
 			case fetched[l.Seq]:
-			case l.Root() == root.Seq:
+			case inThread[l.Seq]:
 				thread = append(thread, l)
 			default:
 				others = append(others, l)
@@ -126,9 +67,17 @@ func (s State) WithReplies(room string, root comms.Record, replies []comms.Recor
 
 // trimAnswered drops the oldest entries of Answered beyond maxAnswered, except those of the open thread.
 func (r *Room) trimAnswered() {
-	excess, root := len(r.Answered)-maxAnswered, r.Thread.Root
+	excess := len(r.Answered) - maxAnswered
+	if excess <= 0 {
+		return
+	}
+	isOpen := map[uint64]bool{}
+	if root := r.Thread.Root; root != 0 {
+		isOpen[root] = true
+		State{}.eachReply(r, root, func(l *Line) { isOpen[l.Seq] = true })
+	}
 	r.Answered = slices.DeleteFunc(r.Answered, func(l Line) bool {
-		if excess <= 0 || root != 0 && (l.Seq == root || l.Root() == root) {
+		if excess <= 0 || isOpen[l.Seq] {
 			return false
 		}
 		excess--
@@ -136,17 +85,10 @@ func (r *Room) trimAnswered() {
 	})
 }
 
-// ThreadOf returns the root of the thread that opens for a message. A reply that has replies of its own is a root.
-func (s State) ThreadOf(r *Room, l Line) uint64 {
-	if l.Root() == 0 || s.CountReplies(r, l.Seq).Loaded > 0 {
-		return l.Seq
-	}
-	return l.Root()
-}
-
-// OpenThread opens the thread of the active room that starts with message root.
-func (s State) OpenThread(root uint64) State {
+// OpenThread opens the thread of the active room that contains a message.
+func (s State) OpenThread(seq uint64) State {
 	s.Chosen = 0
+	root := s.Current().RootOf(comms.Answer{Seq: seq}).Seq
 	return s.Update(s.Active, func(r *Room) { r.Thread = Thread{Root: root, Since: s.Now} })
 }
 
@@ -239,7 +181,11 @@ func (s State) ThreadAddress(r *Room) (to comms.Answer, ok bool) {
 	if root, isLoaded := r.loaded(r.Thread.Root); isLoaded && comms.CheckUserName(root.User) == nil {
 		return comms.Answer{User: root.User, Seq: root.Seq}, true
 	}
-	s.eachReply(r, r.Thread.Root, func(l *Line) { to, _, ok = l.Answer() })
+	s.eachReply(r, r.Thread.Root, func(l *Line) {
+		if l.Root() == r.Thread.Root {
+			to, _, ok = l.Answer()
+		}
+	})
 	return to, ok
 }
 
@@ -251,18 +197,20 @@ func AsReply(p client.Pending, to comms.Answer) client.Pending {
 	return p
 }
 
-// RootOf returns the root of the thread that contains a message, which is the message itself unless it is a loaded reply.
+// RootOf returns the root of the thread that contains a message, as far as the loaded replies lead.
 func (r *Room) RootOf(message comms.Answer) comms.Answer {
-	l, isLoaded := r.loaded(message.Seq)
-	to, _, isReply := l.Answer()
-	if !isLoaded || !isReply || message.Seq == r.Thread.Root {
-		return message
+	for {
+		l, _ := r.loaded(message.Seq)
+		to, _, isReply := l.Answer()
+		if !isReply || to.Seq >= message.Seq {
+			return message
+		}
+		// The reply's author chose the name in its prefix.
+		if target, ok := r.loaded(to.Seq); ok && comms.CheckUserName(target.User) == nil {
+			to.User = target.User
+		}
+		message = to
 	}
-	// The reply's author chose the name in its prefix.
-	if root, ok := r.loaded(to.Seq); ok && comms.CheckUserName(root.User) == nil {
-		to.User = root.User
-	}
-	return to
 }
 
 // InReplyTo makes p a reply in the thread of a message. If that message is itself a reply, p answers the root, and

@@ -50,10 +50,13 @@ func TestReplyCountsMatchAnIndependentCount(t *testing.T) {
 		}
 		want := map[uint64]int{}
 		for _, root := range rootOf {
+			for rootOf[root] != 0 {
+				root = rootOf[root]
+			}
 			want[root]++
 		}
 		for _, root := range messages {
-			if got := s.CountReplies(s.Current(), root); got != (ReplyCount{Loaded: want[root]}) {
+			if got := s.CountReplies(s.Current(), root); got != (ReplyCount{Known: want[root]}) {
 				t.Fatalf("seed %d: message %d has %+v, want %d replies", seed, root, got, want[root])
 			}
 		}
@@ -129,4 +132,32 @@ func TestDraftOfAThreadKeepsItsAddress(t *testing.T) {
 			t.Errorf("%q becomes %q, want %q", draft, got, want)
 		}
 	}
+}
+
+func TestListedThreadsCompleteTheCounts(t *testing.T) {
+	const far = 5000
+	reply := func(seq, target uint64) client.Message {
+		return replyMessage("eve", "yes", seq, comms.Answer{User: "bob", Seq: target})
+	}
+	s := stateInRoom("go").WithHistory("go", comms.HistoryPage{Head: far, Records: []comms.Record{reply(far, 900).Record}})
+	old := []comms.Record{textMessage("go", "bob", "lunch?", 2).Record, reply(3, 2).Record}
+	s = s.WithHistory("go", comms.HistoryPage{Head: far, Records: old})
+	check := func(want string, wantsRequest bool) comms.ListThreads {
+		t.Helper()
+		q, isNeeded := s.Current().NeededThreads(s.Current().Lines)
+		if got := s.CountReplies(s.Current(), 2).String(); got != want || isNeeded != wantsRequest {
+			t.Errorf("got %q and request %v, want %q and %v", got, isNeeded, want, wantsRequest)
+		}
+		return q
+	}
+	list := func(q comms.ListThreads, head uint64, thread comms.Thread) {
+		s = s.WithThreads(q, comms.ThreadList{To: q.To, Head: head, Threads: []comms.Thread{thread}})
+	}
+	list(check("1+ replies", true), far, comms.Thread{Root: 2, Replies: []uint64{3, 900, 901, far}})
+	check("4 replies", false)
+	s = s.Apply(reply(far+1, 901))
+	check("5 replies", false)
+	s = s.Apply(changeRecord("eve", comms.DeletionOf(901), far+2))
+	list(check("5+ replies", true), far+2, comms.Thread{Root: 2, Replies: []uint64{900, far}, Older: 1})
+	check("3 replies", false)
 }

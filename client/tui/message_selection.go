@@ -121,7 +121,7 @@ func (a *app) selectionHint(width int) string {
 	if actionable {
 		reacts = " · + reacts"
 		later = a.view().Hint(" · ", "unread", "marks unread")
-		if !a.inThread() && (l.Root() != 0 || a.st.CountReplies(a.st.Current(), l.Seq).Loaded > 0) {
+		if !a.inThread() && (l.Root() != 0 || a.st.CountReplies(a.st.Current(), l.Seq).Known > 0) {
 			later = a.view().Hint(" · ", "thread", "opens the thread")
 		}
 	}

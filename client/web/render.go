@@ -45,6 +45,7 @@ type sentState struct {
 	firstRun string // HTML
 
 	threadInputs threadInputs // of thread
+	threadRoot   uint64       // the root of the thread that the page has open
 
 	device      deviceState
 	loadsDevice bool // the device's state has been requested for this connection

@@ -105,7 +105,7 @@ func (s *session) newRow(id string, l, above state.Line, in *rowInputs) row {
 			}
 		}
 	}
-	if isReply && in.replies.Loaded == 0 {
+	if isReply && in.replies.Known == 0 {
 		out.Thread = threadLink{original.User, original.Seq}
 	}
 	out.Continued = continuesThread && above.IsMessage() && st.Author(above) == st.Author(l) && l.At().Sub(above.At()) < groupWindow

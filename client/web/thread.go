@@ -38,6 +38,7 @@ func (s *session) openThread(a action) {
 	if a.Seq != 0 && a.Room == s.st.Active {
 		s.st = s.st.OpenThread(a.Seq)
 	}
+	s.sent.threadRoot = a.Seq
 	s.sent.thread = "" // The page has emptied it.
 }
 
@@ -64,6 +65,10 @@ func (s *session) renderThread() {
 	inputs := threadInputs{r.Thread, s.sent.window.walks, r.Has(r.Thread.Root), r.ThreadStatus()}
 	if inputs == s.sent.threadInputs && s.sent.thread != "" && s.sent.window.rows != nil {
 		return
+	}
+	// The message on which the page opened the thread may have turned out to be a reply.
+	if to, ok := s.st.ThreadAddress(r); ok && s.sent.threadRoot != to.Seq {
+		s.next.Thread, s.sent.threadRoot = &threadLink{to.User, to.Seq}, to.Seq
 	}
 	s.sent.threadInputs = inputs
 	view := threadView{Room: r.Name, Seq: r.Thread.Root, Summary: oneLine(inputs.status)}
@@ -92,9 +97,6 @@ func (s *session) renderThread() {
 func (s *session) threadRow(id string, l, above state.Line) string {
 	r := s.st.Current()
 	in := rowInputs{expanded: l.Seq == s.viewport.expanded}
-	if l.Seq != r.Thread.Root {
-		in.replies = s.st.CountReplies(r, l.Seq)
-	}
 	out := s.newRow(id, r.Whole(l), above, &in)
 	if l.Root() == r.Thread.Root {
 		out.Quote = quote{}
@@ -104,10 +106,6 @@ func (s *session) threadRow(id string, l, above state.Line) string {
 
 // threadOf returns the thread that opens for a message.
 func (s *session) threadOf(l state.Line) threadLink {
-	r := s.st.Current()
-	root := comms.Answer{User: l.User, Seq: l.Seq}
-	if s.st.ThreadOf(r, l) != l.Seq {
-		root = r.RootOf(root)
-	}
+	root := s.st.Current().RootOf(comms.Answer{User: l.User, Seq: l.Seq})
 	return threadLink{root.User, root.Seq}
 }

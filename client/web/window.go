@@ -57,6 +57,7 @@ type sentRow struct {
 
 // windowInputs is everything except the room's lines that decides which rows the page has, and how they look.
 type windowInputs struct {
+	threadPages           *state.ThreadPage // identifies the slice, which every change replaces
 	view                  state.View
 	own, marker, expanded uint64
 	profiles              uint64 // people.Cache.Version
@@ -90,7 +91,8 @@ func (w *sentWindow) onlyGrew(r *state.Room, inputs windowInputs) bool {
 	isSame := func(lines, before []state.Line) bool {
 		return len(lines) == len(before) && (len(lines) == 0 || state.Extends(lines, before))
 	}
-	if inputs != w.inputs || !state.Extends(r.Lines, w.lines) || !isSame(r.Waiting, w.waiting) || !isSame(r.Answered, w.answered) {
+	hasSameOthers := isSame(r.Waiting, w.waiting) && isSame(r.Answered, w.answered)
+	if inputs != w.inputs || !state.Extends(r.Lines, w.lines) || !hasSameOthers {
 		return false
 	}
 	added := len(r.Lines) - len(w.lines)
@@ -118,6 +120,9 @@ func (s *session) renderRows() (older, newer bool) {
 		preferences: preferences{strings.Join(s.st.Personal.Ignored(), " "), s.chat.Config().Text(), s.chat.Location()},
 	}
 	_, inputs.holeEnd, _ = r.Hole()
+	if len(r.ThreadPages) > 0 {
+		inputs.threadPages = &r.ThreadPages[0]
+	}
 	if w.rows == nil {
 		w.rows, w.lines, s.next.Reset = map[rowKey]sentRow{}, nil, true
 	}
