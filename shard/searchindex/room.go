@@ -10,7 +10,9 @@ import (
 
 const (
 	// maxLoadBlocks limits one read from the log. Reads start smaller, because many searches end within a few blocks.
-	maxLoadBlocks = 16
+	maxLoadBlocks = 64
+	// buildLoadBlocks is the size of a read in the background, which should occupy a processor only briefly.
+	buildLoadBlocks = 16
 	// buildPause is how many times longer Build pauses than it works, so that chat traffic keeps the processors.
 	buildPause = 5
 )
@@ -24,12 +26,13 @@ type Room struct {
 
 // Build indexes the records that are not yet indexed, newest first and slowly, until the index is full or closed.
 func (room Room) Build(ctx context.Context) error {
-	r := reader{Room: room, loadSize: maxLoadBlocks}
+	r := reader{Room: room}
 	for seq := room.Last; seq >= room.First && room.Partition.isGrowing(); seq = max(firstOf(blockOf(seq)), 1) - 1 {
 		if r.cached(blockOf(seq)) != nil {
 			continue
 		}
 		began := time.Now()
+		r.loadSize = buildLoadBlocks
 		if err := r.loadMissing(ctx, blockOf(seq), backward); err != nil {
 			return err
 		}
