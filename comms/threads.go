@@ -1,6 +1,12 @@
 package comms
 
-import "cmp"
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+)
 
 // A thread is a message, called its root, and the replies that lead back to it, directly or through other replies.
 // Nothing is stored for a thread: the room's shard derives it from the replies.
@@ -45,4 +51,35 @@ type Thread struct {
 	Root    uint64   `json:"root"`
 	Replies []uint64 `json:"replies"`         // sequence numbers of the newest MaxThreadReplies, in ascending order
 	Older   int      `json:"older,omitempty"` // number of replies before those
+}
+
+// fieldAnswered is the field of a deletion's record that names the targets of the deleted replies. A deleted message has
+// no fields of its own, and the replies to it would otherwise leave their thread.
+const fieldAnswered = "answered"
+
+// WithDeletedReplies returns the fields of a deletion's record, with the target of each deleted reply added.
+func (f Fields) WithDeletedReplies(targets map[uint64]uint64) Fields {
+	if len(targets) == 0 {
+		return f
+	}
+	var pairs []string
+	for _, seq := range slices.Sorted(maps.Keys(targets)) {
+		pairs = append(pairs, fmt.Sprint(seq, ":", targets[seq]))
+	}
+	return f.With(fieldAnswered, strings.Join(pairs, " "))
+}
+
+// DeletedReplies reverses WithDeletedReplies. Every target is older than its reply.
+func (f Fields) DeletedReplies() (targets map[uint64]uint64) {
+	if !f.mayHave(fieldAnswered) {
+		return nil
+	}
+	targets = map[uint64]uint64{}
+	for pair := range strings.FieldsSeq(f.Text(fieldAnswered)) {
+		var seq, target uint64
+		if _, err := fmt.Sscanf(pair, "%d:%d", &seq, &target); err == nil && 0 < target && target < seq {
+			targets[seq] = target
+		}
+	}
+	return targets
 }

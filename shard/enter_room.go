@@ -23,6 +23,20 @@ const commandTimeout = time.Second
 // and returns a nil r without the lock. These actions therefore work even while the room is moving or its newest
 // records are unreadable. For room.ActCreate the room need not exist.
 func (a *actor) enterRoom(name string, action room.Action) (p *partition, r *openRoom, head roomHead, err error) {
+	return a.enterRoomWith((*partition).readHead, name, action)
+}
+
+// headSource looks up a room without opening it.
+type headSource func(p *partition, ctx context.Context, name string) (roomHead, error)
+
+// readHead is the headSource that always reads the log.
+func (p *partition) readHead(ctx context.Context, name string) (head roomHead, err error) {
+	head.at, head.info, err = p.server.opts.Log.Head(ctx, p.id, name)
+	return head, err
+}
+
+// enterRoomWith implements enterRoom.
+func (a *actor) enterRoomWith(lookUp headSource, name string, action room.Action) (p *partition, r *openRoom, head roomHead, err error) {
 	s := a.session
 	if action != room.ActLeave && action != room.ActSend {
 		if err := s.server.checkWithAccountReload(s.ctx, a.Key, a.checkLogin); err != nil {
@@ -46,7 +60,7 @@ func (a *actor) enterRoom(name string, action room.Action) (p *partition, r *ope
 		}
 		var known room.Facts
 		if action == room.ActHistory || action == room.ActCreate {
-			head.at, head.info, err = s.server.opts.Log.Head(s.ctx, p.id, name)
+			head, err = lookUp(p, s.ctx, name)
 			known = room.StoredFacts(name, head.info)
 		} else if r, err = p.openRoom(s.ctx, name); err == nil {
 			known = *r.Facts()

@@ -118,6 +118,7 @@ func (p *partition) maintain(now time.Time) (rings []*fanout.Ring) {
 			rings = append(rings, r.ring)
 		} else if !p.mustStayOpen(r) && now.Sub(r.usedAt) > closeAfter {
 			delete(p.rooms, name)
+			delete(p.index.heads, name)
 		}
 	}
 	return rings

@@ -22,7 +22,34 @@ const (
 // in the background. Searches add later records, so a shard spends no time on traffic that nobody searches.
 type partitionIndex struct {
 	*searchindex.Partition
-	buildAt time.Time // when the background indexing is due; zero once it is complete; guarded by the partition's mu
+
+	// The partition's mu guards the remaining fields.
+	buildAt time.Time           // when the background indexing is due; zero once it is complete
+	heads   map[string]roomHead // see cachedHead
+}
+
+// cachedHead is the headSource for searches, which would otherwise spend most of their time on reading the heads of
+// their rooms. A room changes only while it is open. A cached head is therefore current if it equals that of the open
+// room, or if the room is not open, because closing a room removes its head. The caller must not modify the result.
+func (p *partition) cachedHead(ctx context.Context, name string) (roomHead, error) {
+	p.mu.Lock()
+	head, isCached := p.index.heads[name]
+	r := p.rooms[name]
+	isCurrent := r == nil || r.Head() == head.at && r.First() == head.info.First
+	if isCached && isCurrent && !p.ended {
+		p.mu.Unlock()
+		return head, nil
+	}
+	read := p.beginRead(name) // keeps the room open until the head is cached
+	p.mu.Unlock()
+	head, err := p.readHead(ctx, name)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.endRead(read)
+	if err == nil {
+		p.index.heads[name] = head
+	}
+	return head, err
 }
 
 // indexedRoom returns all stored records of a room.
@@ -54,16 +81,14 @@ func (s *Server) buildIndex(ctx context.Context) {
 
 // buildIndex indexes the rooms in which users chat. A damaged room does not keep the others from being indexed.
 func (p *partition) buildIndex(ctx context.Context) (failure error) {
-	log := p.server.opts.Log
-	for listed, err := range roomlog.EachRoom(ctx, log, p.id, "") {
+	for listed, err := range roomlog.EachRoom(ctx, p.server.opts.Log, p.id, "") {
 		if err != nil || p.hasEnded() {
 			return err
 		}
 		if listed.Name == accounts.Room || comms.IsPersonal(listed.Name) {
 			continue
 		}
-		var head roomHead
-		head.at, head.info, err = log.Head(ctx, p.id, listed.Name)
+		head, err := p.cachedHead(ctx, listed.Name)
 		if err == nil && !head.info.IsClosed() {
 			err = p.indexedRoom(listed.Name, head).Build(ctx)
 		}

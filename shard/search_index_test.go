@@ -1,6 +1,7 @@
 package shard
 
 import (
+	"cmp"
 	"fmt"
 	"reflect"
 	"slices"
@@ -8,6 +9,7 @@ import (
 	"time"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/membership"
 	"positivity-exchange/shard/roomlog/memlog"
 	"positivity-exchange/shard/searchindex"
 )
@@ -135,5 +137,36 @@ func TestThreadIncludesRepliesToReplies(t *testing.T) {
 	}
 	if got, want := eve.found(comms.SearchRoom{Thread: root + 2}), []uint64{root + 2, root + 1}; !slices.Equal(got, want) {
 		t.Errorf("the last reply's thread has %v, want %v", got, want)
+	}
+	bot.change(comms.DeletionOf(root + 1))
+	page, _ := eve.ask(comms.SearchRoom{Room: "go", Text: "x", Limit: 9, Thread: root + 2}).(comms.SearchPage)
+	if page.Root != root || len(page.Records) != 1 {
+		t.Errorf("after the deletion of its target, the last reply's thread is %+v", page)
+	}
+	deletion := eve.history(comms.History{Room: "go", From: root + 3, Limit: 1}).Records[0]
+	if targets := deletion.Fields.DeletedReplies(); targets[root+1] != root {
+		t.Errorf("the deletion names the targets %v", targets)
+	}
+}
+
+// Searches cache each room's settings, and those must not outlast a change once the room has been closed as idle.
+func TestSearchObeysABanAfterTheRoomWasIdle(t *testing.T) {
+	t.Parallel()
+	server := serverOn(t, memlog.NewStore().Open())
+	addr := server.opts.Listener.Addr().String()
+	eve, operator := login(t, addr, "eve"), loginOperator(t, addr)
+	q := comms.SearchRoom{Room: "go", Text: "x", Limit: 1}
+	if code := cmp.Or(eve.errorCode(q), operator.setFact("role.eve", comms.RoleBanned)); code != "" {
+		t.Fatal(code)
+	}
+	p := server.findPartition(membership.Partition("go"))
+	later := time.Now()
+	await(t, "the room to close", func() bool {
+		later = later.Add(2 * closeAfter)
+		p.maintain(later)
+		return !p.hasOpenRooms()
+	})
+	if code := eve.errorCode(q); code != comms.CodeNotAllowed {
+		t.Errorf("a banned user's search got %q", code)
 	}
 }

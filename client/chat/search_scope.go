@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/people"
@@ -15,10 +16,14 @@ import (
 
 // This file determines the rooms and the author that a search covers.
 
-// publicRooms is the router's room list. It is fetched once for all queries of a search.
+// publicRoomsAge is how long the queries of a search share one room list. A side pane may stay open for days.
+const publicRoomsAge = 5 * time.Second
+
+// publicRooms is the router's room list.
 type publicRooms struct {
 	rooms   []comms.Room
 	pending bool
+	at      time.Time // when it arrived
 }
 
 // addPublicRooms extends the latest query to the public rooms if it asks for them, as soon as they are listed.
@@ -26,7 +31,7 @@ func (s *Search) addPublicRooms() {
 	if !s.matches.Public || s.core.session == nil {
 		return
 	}
-	if s.public != nil {
+	if s.public != nil && (s.public.pending || time.Since(s.public.at) < publicRoomsAge) {
 		s.core.st.AddPublicRooms(s.matches.Search, s.public.rooms)
 		return
 	}
@@ -38,7 +43,7 @@ func (s *Search) addPublicRooms() {
 			if s.public != list {
 				return
 			}
-			*list = publicRooms{rooms: rooms}
+			*list = publicRooms{rooms: rooms, at: time.Now()}
 			s.addPublicRooms()
 			if err != nil {
 				s.public = nil // The next query tries again.

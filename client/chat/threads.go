@@ -81,7 +81,7 @@ func (t *threadLoader) load() {
 	t.last, t.pending = request, true
 	session, asked := t.session, *t.st
 	t.effects.RequestWithTimeout(PageTimeout, func(ctx context.Context) func() {
-		root, replies, err := request.fetch(ctx, session)
+		root, replies, err := request.fetch(ctx, session, r.Last)
 		return func() {
 			t.pending = false
 			if r := t.st.Room(request.room); r != nil && r.Joined {
@@ -116,8 +116,9 @@ func (t *threadLoader) apply(request threadRequest, records []comms.Record, err 
 }
 
 // fetch returns the root, which has only its sequence number if it has expired, and the replies, newest first. If q.root
-// is itself a reply, it returns only the sequence number of the real root.
-func (q threadRequest) fetch(ctx context.Context, s *client.Session) (root comms.Record, replies []comms.Record, err error) {
+// is itself a reply, it returns only the sequence number of the real root. The replies go up to last, and so include
+// loaded ones, because only the shard may know that those belong to the thread.
+func (q threadRequest) fetch(ctx context.Context, s *client.Session, last uint64) (root comms.Record, replies []comms.Record, err error) {
 	root.Seq = q.root
 	first, err := s.History(ctx, comms.History{Room: q.room, From: q.root, Limit: 1})
 	if err != nil {
@@ -125,7 +126,7 @@ func (q threadRequest) fetch(ctx context.Context, s *client.Session) (root comms
 	}
 	query := wordsearch.Query{RepliesTo: q.root}
 	search, isReply := query.Request(), query.Matcher()
-	search.Room, search.Thread, search.Before, search.Limit = q.room, q.root, q.seqs[1]+1, SearchPage
+	search.Room, search.Thread, search.Before, search.Limit = q.room, q.root, last+1, SearchPage
 	if len(first.Records) == 1 && first.Records[0].Seq == q.root {
 		root = first.Records[0]
 		search.Since = root.Time - clockSkew.Milliseconds()

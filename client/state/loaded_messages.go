@@ -36,6 +36,8 @@ type Conversation struct {
 	Answered []Line
 	// ThreadPages holds the shard's lists of threads, the newest last. They supply the replies that are not loaded.
 	ThreadPages []ThreadPage
+	// deletedReplies maps each deleted reply to an older message of its thread, so that the replies to it stay there.
+	deletedReplies map[uint64]uint64
 
 	Loading      bool      // a page is being loaded because the user scrolled to it
 	LoadingSince time.Time // when the current page load began

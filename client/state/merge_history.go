@@ -102,7 +102,7 @@ func lostLine(seq uint64, messages int, now time.Time) Line {
 func (r *Room) dropLost(at uint64, now time.Time) {
 	kept := slices.DeleteFunc(slices.Clone(r.Lines), func(l Line) bool { return l.Position() > at })
 	r.Lines = append(kept, lostLine(at, int(r.Last-min(at, r.Last)), now))
-	r.Answered, r.ThreadPages = nil, nil
+	r.Answered, r.ThreadPages, r.deletedReplies = nil, nil, nil
 	r.Last, r.Own, r.Described = at, 0, min(r.Described, at)
 	for _, l := range kept {
 		r.trackUserNewest(l)

@@ -30,6 +30,7 @@ func (c *Conversation) Shown(i int) (l Line, ok bool) {
 func (r *Room) applyEdit(rec comms.Record) {
 	fact, _ := rec.Fields.Fact()
 	seqs, _ := fact.Messages()
+	r.addDeletedReplies(rec.Fields.DeletedReplies())
 	for _, seq := range seqs {
 		r.updateMessage(seq, func(old comms.Record) comms.Record { return withText(old, fact.Value) })
 		if fact.Value == "" {

@@ -3,6 +3,7 @@ package state
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -74,15 +75,25 @@ func (s State) eachReply(r *Room, root uint64, visit func(*Line)) {
 	listed, _ := r.listedThread(root)
 	members := []uint64{root} // in ascending order
 	for _, l := range replies {
-		target := l.likelyRoot()
-		inThread := containsSeq(members, target) || containsSeq(listed.Replies, target)
-		if !inThread || l.Root() != target || !l.IsMessage() {
+		inThread := containsSeq(listed.Replies, l.Seq)
+		for target := l.likelyRoot(); target != 0 && !inThread; target = r.deletedReplies[target] {
+			inThread = containsSeq(members, target) || containsSeq(listed.Replies, target)
+		}
+		if !inThread || l.Root() == 0 || !l.IsMessage() {
 			continue
 		}
 		members = append(members, l.Position())
 		if !s.Personal.Hides(*l) {
 			visit(l)
 		}
+	}
+}
+
+// addDeletedReplies adds entries to a copy of deletedReplies.
+func (c *Conversation) addDeletedReplies(targets map[uint64]uint64) {
+	if len(targets) > 0 {
+		maps.Copy(targets, c.deletedReplies)
+		c.deletedReplies = targets
 	}
 }
 
@@ -96,7 +107,7 @@ func (s State) CountReplies(r *Room, root uint64) (c ReplyCount) {
 	if root == 0 {
 		return c
 	}
-	if l, _ := r.loaded(root); l.Root() != 0 {
+	if r.RootOf(comms.Answer{Seq: root}).Seq != root {
 		return c
 	}
 	s.eachReply(r, root, func(*Line) { c.Known++ })

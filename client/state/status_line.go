@@ -94,9 +94,10 @@ func (s State) Status(r *Room, width int, narrow bool) string {
 		}
 		add(rankRouter, "cannot reach router "+s.Router.Addr+next, "no router")
 	}
-	if n := r.Below(s.Personal); n > 0 {
+	showsRoom := r.Thread.Root == 0
+	if n := r.Below(s.Personal); n > 0 && showsRoom {
 		add(rankBelow, plural(n, "message")+" below", fmt.Sprintf("%d below", n))
-	} else if !r.AtEnd() {
+	} else if !r.AtEnd() && showsRoom {
 		add(rankBelow, "more below", "")
 	}
 	if unread, mentions, rooms := s.Totals(); !narrow {

@@ -48,6 +48,13 @@ func (s State) WithReplies(room string, root comms.Record, replies []comms.Recor
 		for _, rec := range replies {
 			thread, fetched[rec.Seq] = append(thread, line(rec)), true
 		}
+		deleted := map[uint64]uint64{} // The shard has followed these links, whose deletions may not be loaded.
+		for _, l := range thread[1:] {
+			if l.Root() > root.Seq && !fetched[l.Root()] {
+				deleted[l.Root()] = root.Seq
+			}
+		}
+		r.addDeletedReplies(deleted)
 		var others []Line
 		inThread := map[uint64]bool{}
 		s.eachReply(r, root.Seq, func(l *Line) { inThread[l.Seq] = true })
@@ -202,6 +209,9 @@ func (r *Room) RootOf(message comms.Answer) comms.Answer {
 	for {
 		l, _ := r.loaded(message.Seq)
 		to, _, isReply := l.Answer()
+		if target, isLoaded := r.loaded(r.deletedReplies[message.Seq]); isLoaded && target.Seq != 0 {
+			to, isReply = comms.Answer{User: target.User, Seq: target.Seq}, true
+		}
 		if !isReply || to.Seq >= message.Seq {
 			return message
 		}

@@ -19,6 +19,7 @@ func TestReplyCountsMatchAnIndependentCount(t *testing.T) {
 			s = s.Apply(m)
 		}
 		var messages []uint64
+		isDeleted := map[uint64]bool{}
 		for range 150 {
 			if len(messages) == 0 || random.IntN(5) == 0 {
 				add(textMessage("go", "bob", "bob #1: not a reply", seq+1))
@@ -29,8 +30,10 @@ func TestReplyCountsMatchAnIndependentCount(t *testing.T) {
 			to := comms.Answer{User: "bob", Seq: target}
 			switch random.IntN(6) {
 			case 0:
-				add(changeRecord("bob", comms.DeletionOf(target), seq+1))
-				delete(rootOf, target)
+				deletion := changeRecord("bob", comms.DeletionOf(target), seq+1)
+				deletion.Fields = deletion.Fields.WithDeletedReplies(map[uint64]uint64{target: rootOf[target]})
+				add(deletion)
+				isDeleted[target] = true
 			case 1:
 				add(changeRecord("bob", comms.ChangeOf(target, "edited"), seq+1))
 			case 2:
@@ -49,11 +52,13 @@ func TestReplyCountsMatchAnIndependentCount(t *testing.T) {
 			}
 		}
 		want := map[uint64]int{}
-		for _, root := range rootOf {
+		for reply, root := range rootOf {
 			for rootOf[root] != 0 {
 				root = rootOf[root]
 			}
-			want[root]++
+			if !isDeleted[reply] {
+				want[root]++
+			}
 		}
 		for _, root := range messages {
 			if got := s.CountReplies(s.Current(), root); got != (ReplyCount{Known: want[root]}) {

@@ -24,6 +24,7 @@ const (
 	wantedMatches = 30
 	absentWord    = "zyzzogeton"
 	searchTimeout = 10 * time.Second // for one request, including its retries
+	indexingBegun = 7 * time.Second  // after a partition's first use
 )
 
 // searchCompany measures searches in a company's history, and compares them with those of the --against build.
@@ -94,17 +95,18 @@ func (r *companyRun) measure(t pxTarget) (err error) {
 	return nil
 }
 
-// whileIndexing compares message latency from the first search on with the latency once the index is complete.
+// whileIndexing compares message latency while the index is being built with the latency once the index is complete.
 func (r *companyRun) whileIndexing() error {
 	profile := mustProfile("latency", r.Duration("duration"))
-	first := make(chan error, 1)
-	go func() {
-		_, err := r.search(r.user, absentWord, r.company.searched)
-		first <- err
-	}()
+	if _, err := r.search(r.user, "the", r.company.searched); err != nil { // opens the partitions
+		return err
+	}
+	if err := ctxtime.Sleep(r.ctx, indexingBegun); err != nil {
+		return err
+	}
 	building, err := r.load(r.cluster, profile)
 	unindexed, _, statusErr := r.indexStatus()
-	if err := errors.Join(err, statusErr, <-first); err != nil {
+	if err := errors.Join(err, statusErr); err != nil {
 		return err
 	}
 	r.results.add("1 if indexing outlasted the latency measurement", min(unindexed, 1))

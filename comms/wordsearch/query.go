@@ -179,12 +179,13 @@ func (q Query) Matcher() func(comms.Record) bool {
 		filter = NewFilter("", q.Words)
 	}
 	return func(r comms.Record) bool {
-		if q.RepliesTo != 0 {
-			if to, _, isReply := r.Answer(); !isReply || to.Seq != q.RepliesTo {
-				return q.Words.Literal != "" && filter.literal.In(r.Content)
-			}
+		if q.Words.Literal != "" && filter.literal.In(r.Content) {
+			return true
 		}
-		return filter == nil || filter.Matches(r)
+		to, text, _ := r.Answer()
+		r.Content = text // Clients hide the reference with which a reply begins.
+		isWantedReply := q.RepliesTo == 0 || to.Seq == q.RepliesTo
+		return isWantedReply && (filter == nil || filter.Matches(r))
 	}
 }
 

@@ -116,3 +116,13 @@ func TestOlderShardsFindLinksAndFiles(t *testing.T) {
 		}
 	}
 }
+
+func TestWordsDoNotMatchTheReferenceOfAReply(t *testing.T) {
+	to := comms.Answer{User: "bob", Seq: 500}
+	reply := comms.Record{Content: to.Content("lunch"), Fields: to.Fields()}
+	for query, want := range map[string]bool{"bob": false, "500": false, "lunch": true, "replies:500 lunch": true} {
+		if got := Parse(query, time.Now()).Matcher()(reply); got != want {
+			t.Errorf("%q: got %v, want %v", query, got, want)
+		}
+	}
+}

@@ -75,6 +75,9 @@ func WithText(change, message *roomlog.Record) roomlog.Record {
 	filled := *change
 	fact, _ := change.Fact()
 	fact.Value, _ = message.Text()
+	if fact.Value == "" {
+		return filled
+	}
 	filled.Content = roomlog.SetContent(change.Words(), fact)
 	return filled
 }
@@ -101,6 +104,7 @@ func (r *Room) DecideChange(person *Person, fact comms.Fact, messages []roomlog.
 	isModerator := r.canModerate(person)
 	named, _ := fact.Messages()
 	var seqs []uint64
+	deletedReplies := map[uint64]uint64{}
 	for _, m := range messages {
 		isCopy := m.Seq > 0 && !slices.Contains(named, m.Seq) // a copy of a deleted topic; see FormerTopic
 		if err := r.facts.allowedToChange(person, &m, isCopy || isModerator && fact.Value == ""); err != nil {
@@ -119,6 +123,9 @@ func (r *Room) DecideChange(person *Person, fact comms.Fact, messages []roomlog.
 			if replaced = append(replaced, changed); m.Seq > 0 {
 				seqs = append(seqs, m.Seq)
 			}
+			if target := m.Target(); target != 0 && fact.Value == "" {
+				deletedReplies[m.Seq] = target
+			}
 		}
 	}
 	if len(replaced) == 0 {
@@ -131,6 +138,6 @@ func (r *Room) DecideChange(person *Person, fact comms.Fact, messages []roomlog.
 	if len(seqs) == 0 {
 		deletion.Key = comms.FactMade
 	}
-	record.Content = roomlog.SetContent(describeChange(fact, replaced), deletion)
+	record.Content = comms.JoinContent(describeChange(fact, replaced), deletion.Fields().WithDeletedReplies(deletedReplies))
 	return replaced, nil
 }

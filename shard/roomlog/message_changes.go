@@ -21,6 +21,12 @@ func (r Record) WithReaction(to comms.Reaction, user string, authenticated bool,
 // Reactions returns the reactions to the message.
 func (r *Record) Reactions() []comms.Reactions { return r.message().Fields.Reactions() }
 
+// Target returns the sequence of the message that this message replies to, or 0.
+func (r *Record) Target() uint64 {
+	to, _, _ := r.message().Answer()
+	return to.Seq
+}
+
 // message returns the record's content in the form that clients receive.
 func (r *Record) message() (message comms.Record) {
 	message.Content = r.Content

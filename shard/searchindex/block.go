@@ -29,12 +29,15 @@ type block struct {
 	last           uint64   // sequence number of the last record
 	firstTime      int64    // time of the first record
 	oldest, newest int64    // clocks differ, so these need not belong to the first and last record
-	replies        []reply  // in ascending order
+	replies        []reply  // in ascending order, apart from the deleted ones
 	text           textCopy
 }
 
 // reply links a message to the older one that it answers.
-type reply struct{ seq, target uint64 }
+type reply struct {
+	seq, target uint64
+	isDeleted   bool // The link then belongs to the block with the record of the deletion.
+}
 
 // newBlock describes entries, which must not be empty.
 func newBlock(entries []entry, keys *wordsearch.KeySet) *block {
@@ -45,7 +48,10 @@ func newBlock(entries []entry, keys *wordsearch.KeySet) *block {
 		b.oldest, b.newest = min(b.oldest, e.Time), max(b.newest, e.Time)
 		keys.Add(e.Record)
 		if target := e.target(); target != 0 {
-			b.replies = append(b.replies, reply{e.Seq, target})
+			b.replies = append(b.replies, reply{seq: e.Seq, target: target})
+		}
+		for seq, target := range e.Fields.DeletedReplies() {
+			b.replies = append(b.replies, reply{seq, target, true})
 		}
 	}
 	b.replies = slices.Clone(b.replies)
@@ -91,7 +97,7 @@ func (b *block) mayHave(keys []uint64) bool {
 // memory returns the approximate size of the block in bytes.
 func (b *block) memory() int64 {
 	const mapEntry = 24
-	return int64(mapEntry + int(unsafe.Sizeof(*b)) + 8*len(b.filter) + 16*cap(b.replies))
+	return int64(mapEntry + int(unsafe.Sizeof(*b)) + 8*len(b.filter) + int(unsafe.Sizeof(reply{}))*cap(b.replies))
 }
 
 // entry is a record with its text and fields separated, which otherwise takes a third of a scan's time.
@@ -108,8 +114,9 @@ func newEntry(r *roomlog.Record) entry {
 	if r.Kind > roomlog.KindTopic {
 		e.Content, e.Fields, _ = comms.SplitContent(r.Content)
 	}
-	if r.IsDeleted() || r.Kind == roomlog.KindSet && e.Fields.ChangesMessages() {
-		e.Content, e.Fields = "", ""
+	isChange := r.Kind == roomlog.KindSet && e.Fields.ChangesMessages()
+	if r.IsDeleted() || isChange {
+		e.Content = ""
 	}
 	return e
 }

@@ -1,6 +1,7 @@
 package searchindex
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -22,6 +23,7 @@ const firstTime = 1_700_000_000_000
 // model is a log whose rooms are slices, with an index that it keeps current as a shard does.
 type model struct {
 	rooms     map[string][]roomlog.Record
+	targets   map[string]uint64 // of the replies, deleted or not, by ID
 	now       int64
 	index     *Index
 	partition *Partition
@@ -30,7 +32,7 @@ type model struct {
 }
 
 func newModel(opts Options) *model {
-	m := &model{rooms: map[string][]roomlog.Record{}, now: firstTime}
+	m := &model{rooms: map[string][]roomlog.Record{}, targets: map[string]uint64{}, now: firstTime}
 	m.index = New(m, opts)
 	m.partition = m.index.Partition(0)
 	return m
@@ -67,14 +69,24 @@ func (m *model) post(room, user, text string, target uint64) {
 		to := comms.Answer{User: "ada", Seq: target}
 		r.Kind, r.Content = roomlog.KindAnswer, comms.JoinContent(to.Content(text), to.Fields())
 	}
-	m.rooms[room] = append(m.rooms[room], r)
+	m.rooms[room], m.targets[r.ID] = append(m.rooms[room], r), target
 }
 
 // edit changes the text of the room's i-th record. An empty text deletes it.
 func (m *model) edit(room string, i int, text string) {
 	r := &m.rooms[room][i]
+	seq, target := r.Seq, r.Target()
+	if r.Kind == roomlog.KindSet || r.IsDeleted() {
+		return
+	}
 	*r = r.WithText(text)
-	m.partition.DropRecord(room, r.Seq)
+	m.partition.DropRecord(room, seq)
+	if text == "" && target != 0 {
+		m.post(room, "ada", "", 0)
+		deletion := &m.rooms[room][len(m.rooms[room])-1]
+		fields := comms.DeletionOf(seq).Fields().WithDeletedReplies(map[uint64]uint64{seq: target})
+		deletion.Kind, deletion.Content = roomlog.KindSet, comms.JoinContent("deleted", fields)
+	}
 }
 
 func asClient(r roomlog.Record) comms.Record {
@@ -90,7 +102,7 @@ func (m *model) scan(q Query) (matches []roomlog.Record) {
 	filter := wordsearch.NewFilter(q.Text, q.Words)
 	for _, records := range m.rooms {
 		for _, r := range records {
-			if !r.IsDeleted() && filter.Matches(asClient(r)) {
+			if !r.IsDeleted() && r.Kind != roomlog.KindSet && filter.Matches(asClient(r)) {
 				matches = append(matches, r)
 			}
 		}
@@ -144,12 +156,14 @@ func (m *model) searchAll(t rapid.TB, q Query, limits Limits) (all []roomlog.Rec
 func (m *model) threads(room string) (threads map[uint64][]uint64, rootOf map[uint64]uint64) {
 	threads, rootOf = map[uint64][]uint64{}, map[uint64]uint64{}
 	for _, r := range m.rooms[room] {
-		if to, _, isReply := asClient(r).Answer(); isReply {
-			root, isNested := rootOf[to.Seq]
-			if !isNested {
-				root = to.Seq
-			}
-			threads[root], rootOf[r.Seq] = append(threads[root], r.Seq), root
+		target := m.targets[r.ID]
+		if target == 0 {
+			continue
+		}
+		root := cmp.Or(rootOf[target], target)
+		rootOf[r.Seq] = root
+		if !r.IsDeleted() {
+			threads[root] = append(threads[root], r.Seq)
 		}
 	}
 	return threads, rootOf
@@ -211,6 +225,10 @@ func TestResultsEqualAScan(t *testing.T) {
 			"edit": func(t *rapid.T) {
 				room, i := drawRecord(t)
 				m.edit(room, i, rapid.SampledFrom([]string{"", "x" + drawText(t, 4)}).Draw(t, "new"))
+			},
+			"delete a reply": func(t *rapid.T) {
+				room, _ := drawRecord(t)
+				m.edit(room, max(len(m.rooms[room])-2, 0), "")
 			},
 			"expire": func(t *rapid.T) {
 				room, i := drawRecord(t)

@@ -46,7 +46,7 @@ func (t *textFiles) open() *textFile {
 	// Without a name, the file enters no backup, and disappears even if the process is killed.
 	if os.Remove(file.Name()) != nil {
 		file.Close()
-		os.Remove(file.Name()) //nolint:errcheck // Windows removes only closed files, and this one is empty.
+		os.Remove(file.Name()) // Windows removes only closed files, and this one is empty.
 		return nil
 	}
 	t.file = &textFile{file: file, unused: map[int][]int64{}}
@@ -101,7 +101,7 @@ func unitsOf(size int) int { return (size + extentUnit - 1) / extentUnit }
 // write encrypts data in place, and stores it.
 func (f *textFile) write(data []byte) (textCopy, error) {
 	c := textCopy{file: f}
-	rand.Read(c.key[:]) //nolint:errcheck // never fails
+	rand.Read(c.key[:]) // never fails
 	aead, nonce, err := c.cipher()
 	if err != nil {
 		return textCopy{}, err

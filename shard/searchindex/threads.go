@@ -14,34 +14,59 @@ var ErrIndexing = errors.New("the room is being indexed")
 // include replies to replies, and are in ascending order. It may return ErrIndexing.
 func (room Room) Threads(ctx context.Context, first, last uint64, deadline time.Time) (map[uint64][]uint64, error) {
 	r := reader{Room: room, loadSize: maxLoadBlocks}
-	return r.threads(ctx, first, last, deadline)
+	links, err := r.linksFrom(ctx, first, deadline)
+	return links.threads(first, last), err
 }
 
-func (r *reader) threads(ctx context.Context, first, last uint64, deadline time.Time) (map[uint64][]uint64, error) {
-	threads := map[uint64][]uint64{}
-	rootOf := map[uint64]uint64{} // of the replies that a later reply may need; 0 if the root is before first
-	for number := blockOf(max(first, r.First)); number <= blockOf(r.Last) && r.Last >= r.First; number++ {
+// links holds the replies among consecutive records.
+type links struct {
+	replies []reply           // in ascending order
+	deleted map[uint64]uint64 // the targets of the deleted replies
+}
+
+// linksFrom returns the replies from the sequence number first on.
+func (r *reader) linksFrom(ctx context.Context, first uint64, deadline time.Time) (links, error) {
+	first = max(first, r.First)
+	found := links{deleted: map[uint64]uint64{}}
+	for number := blockOf(first); number <= blockOf(r.Last) && r.Last >= first; number++ {
 		replies, err := r.replies(ctx, number, forward, deadline)
 		if err != nil {
-			return nil, err
+			return links{}, err
 		}
 		for _, reply := range replies {
-			if reply.seq < r.First || reply.seq > r.Last {
-				continue
-			}
-			root, isNested := rootOf[reply.target]
-			if !isNested && reply.target >= first && reply.target <= last {
-				root = reply.target
-			}
-			if root != 0 {
-				threads[root] = append(threads[root], reply.seq)
-			}
-			if root != 0 || reply.seq <= last {
-				rootOf[reply.seq] = root
+			switch {
+			case reply.seq < first || reply.seq > r.Last:
+			case reply.isDeleted:
+				found.deleted[reply.seq] = reply.target
+			default:
+				found.replies = append(found.replies, reply)
 			}
 		}
 	}
-	return threads, nil
+	return found, nil
+}
+
+// threads returns the replies to the roots from first to last. The links must begin at first.
+func (l links) threads(first, last uint64) map[uint64][]uint64 {
+	threads := map[uint64][]uint64{}
+	rootOf := map[uint64]uint64{} // of the replies that a later reply may need; 0 if the root is before first
+	for _, reply := range l.replies {
+		target := reply.target
+		for l.deleted[target] != 0 {
+			target = l.deleted[target]
+		}
+		root, isNested := rootOf[target]
+		if !isNested && target >= first && target <= last {
+			root = target
+		}
+		if root != 0 {
+			threads[root] = append(threads[root], reply.seq)
+		}
+		if root != 0 || reply.seq <= last {
+			rootOf[reply.seq] = root
+		}
+	}
+	return threads
 }
 
 // replies returns the replies of a block. A full index keeps no progress, so the deadline then does not apply.
@@ -59,36 +84,39 @@ func (r *reader) replies(ctx context.Context, number uint64, to direction, deadl
 	return r.loaded[number].replies, nil
 }
 
-// rootOf returns the root of the thread that contains a record.
-func (r *reader) rootOf(ctx context.Context, seq uint64, deadline time.Time) (uint64, error) {
-	for seq >= r.First && seq <= r.Last {
-		replies, err := r.replies(ctx, blockOf(seq), backward, deadline)
-		i := slices.IndexFunc(replies, func(reply reply) bool { return reply.seq == seq })
-		if i < 0 {
-			return seq, err
+// thread returns the root of the thread that contains a record, and its replies in ascending order.
+func (r *reader) thread(ctx context.Context, seq uint64, deadline time.Time) (root uint64, replies []uint64, err error) {
+	for {
+		if seq >= r.First && seq <= r.Last {
+			inBlock, err := r.replies(ctx, blockOf(seq), backward, deadline)
+			if err != nil {
+				return 0, nil, err
+			}
+			if i := slices.IndexFunc(inBlock, func(reply reply) bool { return reply.seq == seq }); i >= 0 {
+				seq = inBlock[i].target
+				continue
+			}
 		}
-		seq = replies[i].target
+		links, err := r.linksFrom(ctx, seq, deadline)
+		if links.deleted[seq] == 0 {
+			return seq, links.threads(seq, seq)[seq], err
+		}
+		seq = links.deleted[seq]
 	}
-	return seq, nil
 }
 
 // Thread returns the root of the thread that contains the record seq, and its newest replies below the sequence
 // number before, unless that is 0. It may return ErrIndexing.
 func (room Room) Thread(ctx context.Context, seq, before uint64, limits Limits) (root uint64, found *Found, err error) {
 	r := reader{Room: room}
-	if root, err = r.rootOf(ctx, seq, limits.Deadline); err != nil {
-		return 0, nil, err
-	}
-	if before != 0 {
-		r.Last = min(r.Last, before-1)
-	}
-	threads, err := r.threads(ctx, root, root, limits.Deadline)
+	root, replies, err := r.thread(ctx, seq, limits.Deadline)
 	if err != nil {
 		return 0, nil, err
 	}
+	replies = slices.DeleteFunc(replies, func(seq uint64) bool { return before != 0 && seq >= before })
 	found = &Found{From: 1}
 	size := 0
-	for _, seq := range slices.Backward(threads[root]) {
+	for _, seq := range slices.Backward(replies) {
 		if len(found.Records) >= limits.Records || size >= limits.Bytes {
 			found.From = found.Records[len(found.Records)-1].Seq
 			break
