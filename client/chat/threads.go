@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"positivity-exchange/client"
@@ -113,6 +114,23 @@ func (t *threadLoader) apply(request threadRequest, records []comms.Record, err 
 			r.Thread.Failure = failure
 		}
 	})
+}
+
+// FetchThread returns the messages of the thread that contains the message seq, oldest first. They are incomplete if
+// there is an error.
+func FetchThread(ctx context.Context, s *client.Session, room string, seq uint64) ([]comms.Record, error) {
+	for {
+		root, messages, err := threadRequest{room: room, root: seq}.fetch(ctx, s, comms.MaxSeq-1)
+		if root.Seq != seq {
+			seq = root.Seq
+			continue
+		}
+		if root.ID != "" {
+			messages = append(messages, root)
+		}
+		slices.Reverse(messages)
+		return messages, err
+	}
 }
 
 // fetch returns the root, which has only its sequence number if it has expired, and the replies, newest first. If q.root

@@ -20,13 +20,11 @@ func runReplies(p Program, line syntax.Parsed) bool {
 	return p.Search(fmt.Sprintf("replies:%d", seq), false)
 }
 
-// runThread opens the thread of the given message, or else of the selected one, or else of the newest reply. Line mode
-// lists the replies instead.
+// threadPrinter is a Program without a screen, which prints a thread instead of opening it.
+type threadPrinter interface{ PrintThread(seq uint64) }
+
+// runThread opens the thread of the given message, or else of the selected one, or else of the newest reply.
 func runThread(p Program, line syntax.Parsed) bool {
-	screen, isScreen := p.(Screen)
-	if !isScreen {
-		return runReplies(p, line)
-	}
 	r := p.State().Current()
 	newestReply := p.State().NewestInView(func(l state.Line) bool { return l.Root() != 0 })
 	seq, ok := messageNumber(line.Args, cmp.Or(p.State().Chosen, newestReply.Seq))
@@ -34,12 +32,17 @@ func runThread(p Program, line syntax.Parsed) bool {
 		p.Say("usage: /thread #NUMBER, or select a message first")
 		return false
 	}
+	if printer, ok := p.(threadPrinter); ok {
+		printer.PrintThread(seq)
+		return true
+	}
+	screen, isScreen := p.(Screen)
+	if !isScreen {
+		return runReplies(p, line)
+	}
 	if seq > r.Last {
 		p.Say("the newest message in %s is #%d", p.State().Label(r.Name), r.Last)
 		return false
-	}
-	if l, loaded := r.MessageOf(seq); loaded {
-		seq = l.Seq
 	}
 	screen.Change(func(s state.State) state.State { return s.OpenThread(seq) })
 	return true

@@ -206,3 +206,26 @@ func (p *lineClient) printNumbered(before, room string, rec comms.Record) {
 	author := p.st.Author(state.Line{Record: rec})
 	p.print("%s", textio.FormatWithPrefix(before, author, strings.ReplaceAll(rec.Content, "\n", " / ")))
 }
+
+// PrintThread prints the thread that contains a message of the active room.
+func (p *lineClient) PrintThread(seq uint64) {
+	asked := p.st
+	p.request(func(ctx context.Context) func() {
+		messages, err := chat.FetchThread(ctx, p.Session, asked.Active, seq)
+		return func() {
+			for _, rec := range p.st.UpToDate(asked, asked.Active, messages) {
+				if !p.st.Personal.Hides(state.Line{Record: rec}) {
+					p.printNumbered("", asked.Active, rec)
+				}
+			}
+			switch {
+			case err != nil:
+				p.Say("some messages of the thread are missing: %s", chat.ErrorText(err))
+			case len(messages) == 0:
+				p.Say("there is no message #%d", seq)
+			default:
+				p.Say("end of the thread; /reply #%d TEXT replies to it", messages[len(messages)-1].Seq)
+			}
+		}
+	})
+}

@@ -76,7 +76,7 @@ func (s State) eachReply(r *Room, root uint64, visit func(*Line)) {
 	members := []uint64{root} // in ascending order
 	for _, l := range replies {
 		inThread := containsSeq(listed.Replies, l.Seq)
-		for target := l.likelyRoot(); target != 0 && !inThread; target = r.deletedReplies[target] {
+		for target := l.likelyRoot(); target != 0 && !inThread; target = r.olderLink(target) {
 			inThread = containsSeq(members, target) || containsSeq(listed.Replies, target)
 		}
 		if !inThread || l.Root() == 0 || !l.IsMessage() {
@@ -87,6 +87,18 @@ func (s State) eachReply(r *Room, root uint64, visit func(*Line)) {
 			visit(l)
 		}
 	}
+}
+
+// olderLink returns an older message of the thread for a record that is no reply itself but may have replies: a deleted
+// reply, or a later part of a long message. It returns 0 for other records.
+func (r *Room) olderLink(seq uint64) uint64 {
+	if target := r.deletedReplies[seq]; target != 0 {
+		return target
+	}
+	if first, isLoaded := r.MessageOf(seq); isLoaded && first.Seq < seq {
+		return first.Seq
+	}
+	return 0
 }
 
 // addDeletedReplies adds entries to a copy of deletedReplies.

@@ -45,7 +45,8 @@ func (s State) Status(r *Room, width int, narrow bool) string {
 		}
 		parts = append(parts, statusPart{rank, text, short})
 	}
-	if from, to, hole := r.Hole(); hole && len(r.Lines) > 0 {
+	showsRoom := r.Thread.Root == 0
+	if from, to, hole := r.Hole(); hole && len(r.Lines) > 0 && showsRoom {
 		switch missing := to - from + 1; {
 		case missing >= LargeHole:
 			add(rankHole, fmt.Sprintf("%d messages in between not loaded", missing), fmt.Sprintf("%d not loaded", missing))
@@ -94,7 +95,6 @@ func (s State) Status(r *Room, width int, narrow bool) string {
 		}
 		add(rankRouter, "cannot reach router "+s.Router.Addr+next, "no router")
 	}
-	showsRoom := r.Thread.Root == 0
 	if n := r.Below(s.Personal); n > 0 && showsRoom {
 		add(rankBelow, plural(n, "message")+" below", fmt.Sprintf("%d below", n))
 	} else if !r.AtEnd() && showsRoom {

@@ -209,7 +209,7 @@ func (r *Room) RootOf(message comms.Answer) comms.Answer {
 	for {
 		l, _ := r.loaded(message.Seq)
 		to, _, isReply := l.Answer()
-		if target, isLoaded := r.loaded(r.deletedReplies[message.Seq]); isLoaded && target.Seq != 0 {
+		if target, isLoaded := r.loaded(r.olderLink(message.Seq)); isLoaded && target.Seq != 0 {
 			to, isReply = comms.Answer{User: target.User, Seq: target.Seq}, true
 		}
 		if !isReply || to.Seq >= message.Seq {

@@ -166,3 +166,16 @@ func TestListedThreadsCompleteTheCounts(t *testing.T) {
 	list(check("5+ replies", true), far+2, comms.Thread{Root: 2, Replies: []uint64{900, far}, Older: 1})
 	check("3 replies", false)
 }
+
+func TestReplyToALaterPartJoinsTheThread(t *testing.T) {
+	s := stateInRoom("go")
+	for number := 1; number <= 2; number++ {
+		part := textMessage("go", "bob", "a part", uint64(number))
+		part.ID = comms.Part{Of: "long", Number: number, Count: 2}.ID()
+		s = s.Apply(part)
+	}
+	s = s.Apply(replyMessage("bot", "ok", 3, comms.Answer{User: "bob", Seq: 2})).OpenThread(3)
+	if r := s.Current(); r.Thread.Root != 1 || s.CountReplies(r, 1).Known != 1 {
+		t.Errorf("the thread begins at %d, and message 1 has %v", r.Thread.Root, s.CountReplies(r, 1))
+	}
+}

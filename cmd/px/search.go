@@ -105,7 +105,7 @@ func searchAll(c *cli.Context, s *client.Session, query wordsearch.Query, text s
 		rooms, err = listRooms(ctx, s, "")
 		return err
 	})
-	found, searched, limit := 0, 0, c.Int("limit")
+	found, searched, skipped, limit := 0, 0, 0, c.Int("limit")
 	for ; err == nil && searched < len(rooms) && (limit == 0 || found < limit); searched++ {
 		var more int
 		more, _, _, err = searchRoom(c, s, rooms[searched].Name, query, text, max(0, limit-found))
@@ -113,8 +113,10 @@ func searchAll(c *cli.Context, s *client.Session, query wordsearch.Query, text s
 		if refused, ok := errors.AsType[*client.RefusedError](err); ok && refused.Code == comms.CodeNotAllowed {
 			fmt.Fprintf(c.App.ErrWriter, "px: skipping #%s: %s\n", rooms[searched].Name, markup.Clean(refused.Error()))
 			err = nil // A ban from one room does not end the search.
+			skipped++
 		}
 	}
+	searched -= skipped
 	switch {
 	case err != nil:
 		return err

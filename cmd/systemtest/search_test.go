@@ -1,6 +1,8 @@
 package systemtest
 
 import (
+	"encoding/json"
+	"regexp"
 	"strings"
 	"testing"
 )
@@ -45,5 +47,26 @@ func TestSearch(t *testing.T) {
 		if !strings.HasSuffix(out, c.out) || strings.Count(out, "\n") != c.lines || !strings.Contains(errs, c.error) || code != c.code {
 			t.Errorf("px search %s exited with %d, and printed %d lines up to %q, and %q", c.args, code, strings.Count(out, "\n"), out[max(0, len(out)-100):], errs)
 		}
+	}
+}
+
+func TestLineModePrintsAThreadWithRepliesToReplies(t *testing.T) {
+	const room = "nested"
+	router := useSharedCluster(t, room).router
+	t.Parallel()
+	send := func(args ...string) (seq string) {
+		out, errs, code := px(append([]string{"send", "--router", router, "--user", "nestor", "--room", room, "--json"}, args...)...)
+		var sent struct{ Seq json.Number }
+		if err := json.Unmarshal([]byte(out), &sent); err != nil || code != 0 {
+			t.Fatalf("px send printed %q and %q", out, errs)
+		}
+		return sent.Seq.String()
+	}
+	reply := send("--reply-to", send("the question"), "an answer")
+	send("unrelated")
+	last := send("--reply-to", reply, "a remark")
+	out, _ := pxWithInput("/thread #"+last+"\n", "client", "--plain", "--router", router, "--user", "nora", "--room", room)
+	if !regexp.MustCompile(`the question\n.*an answer\n.*a remark\n.*end of the thread`).MatchString(out) {
+		t.Errorf("/thread printed:\n%s", out)
 	}
 }

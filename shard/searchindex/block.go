@@ -30,6 +30,7 @@ type block struct {
 	firstTime      int64    // time of the first record
 	oldest, newest int64    // clocks differ, so these need not belong to the first and last record
 	replies        []reply  // in ascending order, apart from the deleted ones
+	parts          []part   // of long messages, in ascending order
 	text           textCopy
 }
 
@@ -37,6 +38,13 @@ type block struct {
 type reply struct {
 	seq, target uint64
 	isDeleted   bool // The link then belongs to the block with the record of the deletion.
+}
+
+// part is a part of a long message. Bots see each part as a message, and may reply to any of them.
+type part struct {
+	seq     uint64
+	message string // the author and the ID that all parts share
+	isFirst bool
 }
 
 // newBlock describes entries, which must not be empty.
@@ -47,8 +55,13 @@ func newBlock(entries []entry, keys *wordsearch.KeySet) *block {
 	for _, e := range entries {
 		b.oldest, b.newest = min(b.oldest, e.Time), max(b.newest, e.Time)
 		keys.Add(e.Record)
-		if target := e.target(); target != 0 {
-			b.replies = append(b.replies, reply{seq: e.Seq, target: target})
+		id, isPart := comms.FindPart(e.ID)
+		if isPart {
+			b.parts = append(b.parts, part{e.Seq, e.User + " " + id.Of, id.Number == 1})
+		}
+		isLaterPart := isPart && id.Number > 1
+		if to, _, isReply := e.Answer(); isReply && to.Seq < e.Seq && !isLaterPart {
+			b.replies = append(b.replies, reply{seq: e.Seq, target: to.Seq})
 		}
 		for seq, target := range e.Fields.DeletedReplies() {
 			b.replies = append(b.replies, reply{seq, target, true})
@@ -97,7 +110,8 @@ func (b *block) mayHave(keys []uint64) bool {
 // memory returns the approximate size of the block in bytes.
 func (b *block) memory() int64 {
 	const mapEntry = 24
-	return int64(mapEntry + int(unsafe.Sizeof(*b)) + 8*len(b.filter) + int(unsafe.Sizeof(reply{}))*cap(b.replies))
+	links := int(unsafe.Sizeof(reply{}))*cap(b.replies) + int(unsafe.Sizeof(part{}))*cap(b.parts)
+	return int64(mapEntry + int(unsafe.Sizeof(*b)) + 8*len(b.filter) + links)
 }
 
 // entry is a record with its text and fields separated, which otherwise takes a third of a scan's time.
@@ -119,18 +133,6 @@ func newEntry(r *roomlog.Record) entry {
 		e.Content = ""
 	}
 	return e
-}
-
-// target returns the message that the entry replies to, or 0. Only the first part of a long message counts.
-func (e *entry) target() uint64 {
-	to, _, isReply := e.Answer()
-	if !isReply || to.Seq >= e.Seq {
-		return 0
-	}
-	if part, isPart := comms.FindPart(e.ID); isPart && part.Number > 1 {
-		return 0
-	}
-	return to.Seq
 }
 
 // record reverses newEntry for an entry that has a text.

@@ -91,3 +91,18 @@ func TestSearchSurvivesTheLossOfTheCopy(t *testing.T) {
 		}
 	}
 }
+
+func TestReplyToALaterPartJoinsTheThread(t *testing.T) {
+	m := newModel(Options{})
+	for range 40 {
+		m.post("go", "ada", "text", 0)
+	}
+	for number, i := range []int{2, 35} {
+		m.rooms["go"][i].ID = comms.Part{Of: "long", Number: number + 1, Count: 2}.ID()
+	}
+	m.post("go", "bot", "ok", 36)
+	root, found, err := m.room("go").Thread(t.Context(), 41, 0, unhurried())
+	if err != nil || root != 3 || len(found.Records) != 1 {
+		t.Errorf("got the root %d with %+v, %v; want the first part with one reply", root, found, err)
+	}
+}

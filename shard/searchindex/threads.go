@@ -7,6 +7,9 @@ import (
 	"time"
 )
 
+// maxPartDistance is how far before a later part of a long message its first part is looked for, in records.
+const maxPartDistance = 256
+
 // ErrIndexing reports that an operation has spent its time on indexing. Repeating it continues that work.
 var ErrIndexing = errors.New("the room is being indexed")
 
@@ -20,24 +23,35 @@ func (room Room) Threads(ctx context.Context, first, last uint64, deadline time.
 
 // links holds the replies among consecutive records.
 type links struct {
-	replies []reply           // in ascending order
-	deleted map[uint64]uint64 // the targets of the deleted replies
+	replies []reply // in ascending order
+	// older leads on from the records that are no replies but belong to a thread: from a deleted reply to its target,
+	// and from a later part of a long message to the first.
+	older map[uint64]uint64
 }
 
 // linksFrom returns the replies from the sequence number first on.
 func (r *reader) linksFrom(ctx context.Context, first uint64, deadline time.Time) (links, error) {
 	first = max(first, r.First)
-	found := links{deleted: map[uint64]uint64{}}
-	for number := blockOf(first); number <= blockOf(r.Last) && r.Last >= first; number++ {
-		replies, err := r.replies(ctx, number, forward, deadline)
+	found := links{older: map[uint64]uint64{}}
+	firstParts := map[string]uint64{}
+	start := max(first-min(first, maxPartDistance), r.First)
+	for number := blockOf(start); number <= blockOf(r.Last) && r.Last >= first; number++ {
+		b, err := r.block(ctx, number, forward, deadline)
 		if err != nil {
 			return links{}, err
 		}
-		for _, reply := range replies {
+		for _, part := range b.parts {
+			if part.isFirst {
+				firstParts[part.message] = part.seq
+			} else {
+				found.older[part.seq] = firstParts[part.message]
+			}
+		}
+		for _, reply := range b.replies {
 			switch {
 			case reply.seq < first || reply.seq > r.Last:
 			case reply.isDeleted:
-				found.deleted[reply.seq] = reply.target
+				found.older[reply.seq] = reply.target
 			default:
 				found.replies = append(found.replies, reply)
 			}
@@ -52,8 +66,8 @@ func (l links) threads(first, last uint64) map[uint64][]uint64 {
 	rootOf := map[uint64]uint64{} // of the replies that a later reply may need; 0 if the root is before first
 	for _, reply := range l.replies {
 		target := reply.target
-		for l.deleted[target] != 0 {
-			target = l.deleted[target]
+		for l.older[target] != 0 {
+			target = l.older[target]
 		}
 		root, isNested := rootOf[target]
 		if !isNested && target >= first && target <= last {
@@ -69,10 +83,10 @@ func (l links) threads(first, last uint64) map[uint64][]uint64 {
 	return threads
 }
 
-// replies returns the replies of a block. A full index keeps no progress, so the deadline then does not apply.
-func (r *reader) replies(ctx context.Context, number uint64, to direction, deadline time.Time) ([]reply, error) {
+// block returns a block from the index or the log. A full index keeps no progress, so the deadline then does not apply.
+func (r *reader) block(ctx context.Context, number uint64, to direction, deadline time.Time) (*block, error) {
 	if b := r.cached(number); b != nil {
-		return b.replies, nil
+		return b, nil
 	}
 	isLate := r.loaded != nil && time.Now().After(deadline)
 	if isLate && r.Partition.isGrowing() {
@@ -81,27 +95,27 @@ func (r *reader) replies(ctx context.Context, number uint64, to direction, deadl
 	if err := r.loadMissing(ctx, number, to); err != nil {
 		return nil, err
 	}
-	return r.loaded[number].replies, nil
+	return r.loaded[number].block, nil
 }
 
 // thread returns the root of the thread that contains a record, and its replies in ascending order.
 func (r *reader) thread(ctx context.Context, seq uint64, deadline time.Time) (root uint64, replies []uint64, err error) {
 	for {
 		if seq >= r.First && seq <= r.Last {
-			inBlock, err := r.replies(ctx, blockOf(seq), backward, deadline)
+			b, err := r.block(ctx, blockOf(seq), backward, deadline)
 			if err != nil {
 				return 0, nil, err
 			}
-			if i := slices.IndexFunc(inBlock, func(reply reply) bool { return reply.seq == seq }); i >= 0 {
-				seq = inBlock[i].target
+			if i := slices.IndexFunc(b.replies, func(reply reply) bool { return reply.seq == seq }); i >= 0 {
+				seq = b.replies[i].target
 				continue
 			}
 		}
 		links, err := r.linksFrom(ctx, seq, deadline)
-		if links.deleted[seq] == 0 {
+		if links.older[seq] == 0 {
 			return seq, links.threads(seq, seq)[seq], err
 		}
-		seq = links.deleted[seq]
+		seq = links.older[seq]
 	}
 }
 

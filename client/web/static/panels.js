@@ -3,7 +3,7 @@ import {send} from './connection.js'
 import {$, dialog, find} from './dom.js'
 import {canNotify, showOffline} from './notices.js'
 import {reportView} from './scroll.js'
-import {hasSearch, isSearch, requestSearch, searchField, showSearch} from './search.js'
+import {hasSearch, isSearch, repeatSearch, requestSearch, searchField, showSearch} from './search.js'
 import {state} from './state.js'
 
 export const query = find(document, '#query', HTMLInputElement)
@@ -59,8 +59,7 @@ export function openPanel(name, {text, seq} = {}) {
 	if (!state.online && !findsRooms(name)) return showOffline()
 	if (isSearch(name)) {
 		showPanel(name, text ?? searchField.value)
-		send({do: 'panel'}) // discards earlier results, which lack the newest messages
-		return requestSearch()
+		return repeatSearch()
 	}
 	if (dialog.open && infoOf(name).textContent === $('panel-title').textContent) text ??= query.value
 	showPanel(name, text)

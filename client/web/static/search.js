@@ -62,10 +62,10 @@ export function applyPanel(html) {
 	else if (scope) updateChildren($('search-body'), wanted)
 }
 
-/** openFirst opens the first result, unless the list is for an earlier query. */
-function openFirst() {
-	const isCurrent = findAll(pane, '[data-query]')[0]?.dataset.query === searchField.value
-	if (isCurrent) findAll(pane, '.results > button')[0]?.click()
+/** repeatSearch discards the results, which lack the newest messages, and searches again. */
+export function repeatSearch() {
+	send({do: 'panel'})
+	requestSearch()
 }
 
 searchField.addEventListener('input', requestSearch)
@@ -77,7 +77,7 @@ pane.addEventListener('keydown', e => {
 		items.at(e.key === 'ArrowUp' ? Math.max(at, 0) - 1 : (at + 1) % items.length)?.focus()
 	} else if (e.key === 'Enter' && e.target === searchField) {
 		if (touch.matches) searchField.blur() // The keyboard covers the results.
-		else openFirst()
+		repeatSearch()
 	} else if (e.key === 'Escape') {
 		closeSearch()
 	} else {
