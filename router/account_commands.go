@@ -71,6 +71,9 @@ func (c *conn) changeAccount(command comms.ChangeName) comms.Event {
 	if err != nil {
 		return *comms.AsError(err)
 	}
+	if err := c.checkWebhookRoom(command); err != nil {
+		return *comms.AsError(err)
+	}
 	if quota, counts := accounts.QuotaOf(command); counts {
 		if err := c.router.limiter.TakeQuota(quota, c.userAddr); err != nil {
 			return *comms.AsError(err)
@@ -87,6 +90,23 @@ func (c *conn) changeAccount(command comms.ChangeName) comms.Event {
 		c.router.refreshAccounts(c.ctx) // otherwise the name stays unavailable until the next poll
 	}
 	return comms.Done{}
+}
+
+// checkWebhookRoom rejects a webhook that an operator creates for another account, unless the operator may read its
+// room. The operator could otherwise post in any private room or conversation of that account, or despite a ban.
+func (c *conn) checkWebhookRoom(command comms.ChangeName) error {
+	if command.Do != comms.AddHook || command.By == "" {
+		return nil
+	}
+	_, err := c.readAsUser(comms.History{Room: command.Value, From: 1, Limit: 1})
+	if err == nil || comms.AsError(err).Code != comms.CodeNoRoom {
+		return err
+	}
+	if !comms.IsPrivate(command.Value) {
+		return nil // The room may be created later.
+	}
+	const why = "a webhook for another account requires the cluster secret unless you are a member of its private room"
+	return &comms.Error{Code: comms.CodeNotAllowed, Message: why}
 }
 
 // listDevices returns the user's devices and webhooks. Operators can also list those of accounts that were created

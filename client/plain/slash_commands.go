@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strconv"
 	"strings"
 	"time"
 
@@ -13,6 +14,7 @@ import (
 	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/linktext"
 )
 
 // pageSize is how many messages or rooms a command prints.
@@ -211,14 +213,20 @@ func (p *lineClient) SetFact(room string, fact comms.Fact, requiredSanction stri
 	})
 }
 
-// GoTo prints a page of messages, starting at a message number or a date.
+// GoTo prints a page of messages, starting at a message number, a date or a permalink. It opens a permalink's room.
 func (p *lineClient) GoTo(target string) bool {
-	p.withZone(func() { p.printPageAt(target, p.location()) })
+	room, seq, isLink := linktext.ParsePermalink(target)
+	if isLink && comms.CheckRoomName(room) == nil {
+		target = strconv.FormatUint(seq, 10)
+	} else {
+		room = p.st.Active
+	}
+	p.withZone(func() { p.printPageAt(room, target, p.location()) })
 	return true
 }
 
-func (p *lineClient) printPageAt(target string, zone *time.Location) {
-	asked, room, last := p.st, p.st.Active, p.st.Current().Last
+func (p *lineClient) printPageAt(room, target string, zone *time.Location) {
+	asked, last := p.st, p.st.Current().Last
 	p.request(func(ctx context.Context) func() {
 		history := func(q comms.History) (comms.HistoryPage, error) { return p.Session.History(ctx, q) }
 		if !p.Script {
@@ -240,7 +248,12 @@ func (p *lineClient) printPageAt(target string, zone *time.Location) {
 				return
 			}
 			records := p.st.UpToDate(asked, room, page.Records)
-			p.st = p.st.WithHistory(room, page) // so that /reply and /react accept the printed numbers
+			if room != p.st.Active {
+				defer p.Open(room) // only now, because a join pauses the input until it has ended
+			}
+			if r := p.st.Room(room); r != nil {
+				p.st = p.st.WithHistory(room, page) // so that /reply and /react accept the printed numbers
+			}
 			for _, rec := range records {
 				if rec.Kind == comms.KindMessage && !p.st.Personal.Hides(state.Line{Record: rec}) {
 					p.printNumbered("", room, rec)

@@ -52,7 +52,7 @@ func TestSearch(t *testing.T) {
 
 func TestLineModePrintsAThreadWithRepliesToReplies(t *testing.T) {
 	const room = "nested"
-	router := useSharedCluster(t, room).router
+	router := useSharedCluster(t, room, "nested-other").router
 	t.Parallel()
 	send := func(args ...string) (seq string) {
 		out, errs, code := px(append([]string{"send", "--router", router, "--user", "nestor", "--room", room, "--json"}, args...)...)
@@ -68,5 +68,9 @@ func TestLineModePrintsAThreadWithRepliesToReplies(t *testing.T) {
 	out, _ := pxWithInput("/thread #"+last+"\n", "client", "--plain", "--router", router, "--user", "nora", "--room", room)
 	if !regexp.MustCompile(`the question\n.*an answer\n.*a remark\n.*end of the thread`).MatchString(out) {
 		t.Errorf("/thread printed:\n%s", out)
+	}
+	out, _ = pxWithInput("/goto #"+room+"/"+last+"\nseen\n", "client", "--plain", "--router", router, "--user", "nils", "--room", "nested-other")
+	if found, _, _ := px("search", "--router", router, room, "seen"); !strings.Contains(out, "a remark") || found == "" {
+		t.Errorf("after /goto with a link, the room has %q, and the client printed:\n%s", found, out)
 	}
 }

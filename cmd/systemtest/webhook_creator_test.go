@@ -1,9 +1,13 @@
 package systemtest
 
 import (
+	"errors"
 	"net/http"
 	"strings"
 	"testing"
+
+	"positivity-exchange/client"
+	"positivity-exchange/comms"
 )
 
 func TestReadTokenSharesTheBanOfItsCreator(t *testing.T) {
@@ -30,6 +34,12 @@ func TestReadTokenSharesTheBanOfItsCreator(t *testing.T) {
 	}
 	if status, read := request(t, http.MethodGet, token.Address, token.Secret, ""); status != http.StatusNotFound {
 		t.Errorf("during the ban: got %d and %s, want 404", status, read)
+	}
+	for _, closed := range []string{room, "ada+tokenwall", "board~k3f9q2x7"} {
+		_, err := operator.NewHook(testContext(t), "tokenwall", closed, false)
+		if refused, ok := errors.AsType[*client.RefusedError](err); !ok || refused.Code != comms.CodeNotAllowed {
+			t.Errorf("a webhook that posts in %s, which its creator cannot read: got %v", closed, err)
+		}
 	}
 	operate("room", room, "unban", creator)
 	if status, read := request(t, http.MethodGet, token.Address, token.Secret, ""); status != http.StatusOK {

@@ -78,6 +78,9 @@ func (l *layout) addObject(v *value) {
 	case "mrkdwn", "plain_text", "raw_text":
 		l.addPart(splitLabel(l.toMarkup(v)))
 		return
+	case "raw_number":
+		l.addPart("", cmp.Or(v.takeText("text"), v.takeText("value")))
+		return
 	case "button", "select":
 		if v.get("text") != nil {
 			v.take("name") // the name only identifies an attachment's action, so it is not displayed

@@ -23,7 +23,8 @@ func (room Room) Threads(ctx context.Context, first, last uint64, deadline time.
 
 // links holds the replies among consecutive records.
 type links struct {
-	replies []reply // in ascending order
+	blocks      []*block // in ascending order
+	first, last uint64   // the replies of blocks that count
 	// older leads on from the records that are no replies but belong to a thread: from a deleted reply to its target,
 	// and from a later part of a long message to the first.
 	older map[uint64]uint64
@@ -32,7 +33,7 @@ type links struct {
 // linksFrom returns the replies from the sequence number first on.
 func (r *reader) linksFrom(ctx context.Context, first uint64, deadline time.Time) (links, error) {
 	first = max(first, r.First)
-	found := links{older: map[uint64]uint64{}}
+	found := links{first: first, last: r.Last, older: map[uint64]uint64{}}
 	firstParts := map[string]uint64{}
 	start := max(first-min(first, maxPartDistance), r.First)
 	for number := blockOf(start); number <= blockOf(r.Last) && r.Last >= first; number++ {
@@ -48,23 +49,32 @@ func (r *reader) linksFrom(ctx context.Context, first uint64, deadline time.Time
 			}
 		}
 		for _, reply := range b.replies {
-			switch {
-			case reply.seq < first || reply.seq > r.Last:
-			case reply.isDeleted:
+			if reply.isDeleted && reply.seq >= first {
 				found.older[reply.seq] = reply.target
-			default:
-				found.replies = append(found.replies, reply)
+			}
+		}
+		found.blocks = append(found.blocks, b)
+	}
+	return found, nil
+}
+
+// replies yields the replies that have not been deleted, in ascending order.
+func (l links) replies(yield func(reply) bool) {
+	for _, b := range l.blocks {
+		for _, reply := range b.replies {
+			counts := !reply.isDeleted && reply.seq >= l.first && reply.seq <= l.last
+			if counts && !yield(reply) {
+				return
 			}
 		}
 	}
-	return found, nil
 }
 
 // threads returns the replies to the roots from first to last. The links must begin at first.
 func (l links) threads(first, last uint64) map[uint64][]uint64 {
 	threads := map[uint64][]uint64{}
 	rootOf := map[uint64]uint64{} // of the replies that a later reply may need; 0 if the root is before first
-	for _, reply := range l.replies {
+	for reply := range l.replies {
 		target := reply.target
 		for l.older[target] != 0 {
 			target = l.older[target]

@@ -141,6 +141,7 @@ function clearChat() {
 	forgetRows()
 	discardAttachments()
 	input.value = ''
+	$('field').removeAttribute('data-text') // a copy of the draft, for the input's height
 	showNotice('')
 	for (const id of ['rows', 'rooms', 'header', 'outbox', 'thread-outbox', 'panel-body']) $(id).replaceChildren()
 	closePanel()

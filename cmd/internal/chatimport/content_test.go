@@ -25,7 +25,7 @@ func TestSlackContentIsImportedOrCounted(t *testing.T) {
 			{"user": "U1", "ts": "1601000005.000000", "text": "see <https://a.slack.com/archives/C3/p1601000003000000?cid=C3>."},
 			{"user": "U1", "ts": "1601000006.000000", "text": "<https://a.slack.com/archives/G1/p1600000010000000>"},
 			{"user": "U1", "ts": "1601000007.000000", "text": "prices", "blocks": [{"type": "hologram"},
-				{"type": "table", "rows": [[{"type": "raw_text", "text": "Bolt"}, {"type": "raw_number", "value": 47}]]}]},
+				{"type": "table", "rows": [[{"type": "raw_text", "text": "Bolt"}, {"type": "raw_number", "value": 47, "text": "47"}]]}]},
 			{"user": "U1", "ts": "1601000008.000000", "files": [{"name": "Budget", "is_external": true, "external_url": "https://a.org/b"}]},
 			{"user": "U1", "ts": "1601000009.000000", "attachments": [{"is_share": true, "files": [{"id": "F1", "name": "again.txt"}]}]}]`,
 	}, "").mustRun(t, log)
