@@ -12,7 +12,7 @@
 // # Why not FTS5
 //
 // SQLite's FTS5, with px's tokens and its secure-delete option, also finds the right messages, and finds them faster.
-// It costs more everywhere else. Building it takes about ten times as much CPU time, and partitions move whenever a shard
+// It costs more everywhere else. Building it takes several times as much CPU time, and partitions move whenever a shard
 // joins or fails. Keeping its file across a restart would not avoid that work, and would leave erased text on every
 // stopped shard that once owned a room. It needs prefix indexes to search while the user types, which make its file
 // over three times the text's size, and a deletion take milliseconds. Substring searches would still need a scan, and
