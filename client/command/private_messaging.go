@@ -30,6 +30,10 @@ func runMsg(p Program, line syntax.Parsed) bool {
 		p.Say("usage: /dm NAME [TEXT], /dm NAME,NAME [TEXT] or /dm #ROOM TEXT")
 		return false
 	}
+	if user := st.UserNamedAtStart(line.Args); user != "" && user != others[0] {
+		p.Say("not sent: %s is a display name; /dm requires a username, such as %s", st.Profiles.Get(user).Name, user)
+		return false
+	}
 	room := comms.Conversation(st.User, others[0])
 	if len(others) > 1 {
 		members, err := group.Normalize(st.User, others)

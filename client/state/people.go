@@ -104,3 +104,20 @@ func (s State) ResolveAuthor(query string) string {
 	}
 	return wordsearch.WithAuthor(query, whole[0])
 }
+
+// UserNamedAtStart returns the known user with whose display name text begins, or "". The name must have several words,
+// of which the first is no username as typed, so that a display name cannot interfere with a correct command.
+func (s State) UserNamedAtStart(text string) string {
+	first, _, _ := strings.Cut(text, " ")
+	if comms.CheckUserName(strings.TrimPrefix(first, "@")) == nil {
+		return ""
+	}
+	folded := displayname.Fold(text) + " "
+	for _, user := range s.KnownUsers() {
+		name := displayname.Fold(s.Profiles.Get(user).Name)
+		if strings.Contains(name, " ") && strings.HasPrefix(folded, name+" ") {
+			return user
+		}
+	}
+	return ""
+}

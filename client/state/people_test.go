@@ -110,3 +110,14 @@ func TestGroupOmitsOnlyTheRolesWithWhichItWasCreated(t *testing.T) {
 		}
 	}
 }
+
+func TestDisplayNameAtTheStartOfAText(t *testing.T) {
+	s := withColleagues(t)
+	for text, want := range map[string]string{
+		"Ana Ruiz hello": "lopez", "Ana Ruiz": "lopez", "Ana hello": "", "Ana Ruizes": "", "ana ruiz hello": "", "@ana Ruiz": "",
+	} {
+		if got := s.UserNamedAtStart(text); got != want {
+			t.Errorf("%q: got %q, want %q", text, got, want)
+		}
+	}
+}
