@@ -135,6 +135,7 @@ func TestLongWebEverydayUseByKeyboard(t *testing.T) {
 	// Search all rooms, and go to the result.
 	willow.say("/find lunch")
 	willow.see(".results mark", "lunch")
+	willow.press("ArrowDown", 0)
 	willow.press("Enter", 0)
 	willow.await("document.activeElement.matches('.mention') && $('#input').value === '/nonsense 1'")
 	willow.seeRooms("web-daily web-plans")
