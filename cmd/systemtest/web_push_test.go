@@ -346,8 +346,8 @@ func TestLongWebPushSubscriptionChange(t *testing.T) {
 
 	p.do("Page.navigate", params{"url": url + "/icon.svg"})
 	p.await("location.pathname === '/icon.svg'")
-	p.runInWorker(url, change)
 	await(t, "a request to open px", func() bool {
+		p.runInWorker(url, change) // The browser may still list the previous page, to which the worker then writes.
 		return strings.Contains(p.eval(`navigator.serviceWorker.ready.then(r => r.getNotifications())
 			.then(all => all.map(n => n.body).join())`), "Open px")
 	})

@@ -40,7 +40,7 @@ func TestLongWebSearchResultsStayWhileTheyAreOpened(t *testing.T) {
 	c := useSharedCluster(t, "web-seek", "web-far")
 	t.Parallel()
 	sendMessages(t, c.router, "web-far", "quokka plan https://example.org/plan", "quokka lunch")
-	p := startChromium(t).signUp(startWeb(t, c.dir, c.router).addr("url")+"/#web-seek", "wilma")
+	p := startChromium(t).signUp(startWeb(t, c.dir, c.router).addr("url")+"/#web-seek", "web-seeker")
 	p.resize(1280, 800)
 	p.say("my quokka")
 	p.seeStored("my quokka")
