@@ -2,9 +2,6 @@ package comms
 
 import "strings"
 
-// hereField marks a message that notifies the users who are in its room when it is posted.
-const hereField = `"here":true`
-
 // quotation matches a quoted line. In a reply, the first line follows a reference such as "ada #12: ".
 var quotation = lazyRegexp(`(?m)(?:^|\A[a-z0-9-]+ #\d+: )[ \t]*>[ \t>@].*`)
 
@@ -17,19 +14,6 @@ func MentionsHere(text string) bool {
 	text = quotation().ReplaceAllStringFunc(text, func(line string) string { return strings.ReplaceAll(line, "@", " ") })
 	return Mentions(text, "@here")
 }
-
-// Here reports whether the shard has accepted a message as an @here; see SendMessage.Here. An edit removes the field.
-func (f Fields) Here() bool {
-	if !f.mayHave(hereField) {
-		return false
-	}
-	members, err := scanObject([]byte("{"+f+"}"), nil)
-	raw, _ := findMember(members, "here")
-	return err == nil && string(raw) == "true"
-}
-
-// WithHere returns f with the field that marks an @here appended.
-func (f Fields) WithHere() Fields { return Fields(strings.TrimPrefix(string(f)+","+hereField, ",")) }
 
 // checkHere rejects a message that would notify a room without showing why. It accepts a quoted @here, for which
 // older clients set the field; the shard stores such a message without the field.

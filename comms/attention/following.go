@@ -1,0 +1,45 @@
+package attention
+
+import "positivity-exchange/comms"
+
+// Following decides which replies of one thread address a reader. A user follows a thread after starting it, writing in
+// it or being mentioned in it. An explicit choice overrides what happened before it.
+type Following struct {
+	reader    Reader
+	choice    comms.ThreadChoice
+	hasChoice bool // the choice has yet to take effect
+	isOn      bool
+}
+
+// Following returns the state before the first message of a thread. The zero choice means that the user has made none.
+func (r Reader) Following(choice comms.ThreadChoice) *Following {
+	r.Words = nil // Highlight words differ between the user's devices, and following must not.
+	return &Following{reader: r, choice: choice, hasChoice: choice.Root != 0}
+}
+
+// Add takes the thread's next message, and reports whether it addresses the reader as a follower. Messages that do not
+// involve the reader may be omitted.
+func (f *Following) Add(rec comms.Record) bool {
+	if f.hasChoice && rec.Seq > f.choice.After {
+		f.isOn, f.hasChoice = f.choice.Follows, false
+	}
+	isUnfollowedLater := f.hasChoice && !f.choice.Follows
+	isAddressed := f.isOn && !isUnfollowedLater && f.reader.Heeds(rec)
+	f.isOn = f.isOn || f.reader.IsInvolvedBy(rec)
+	return isAddressed
+}
+
+// IsOn reports whether a further reply would address the reader.
+func (f *Following) IsOn() bool {
+	if f.hasChoice {
+		return f.choice.Follows
+	}
+	return f.isOn
+}
+
+// IsInvolvedBy reports whether rec makes the reader follow its thread.
+func (r Reader) IsInvolvedBy(rec comms.Record) bool {
+	_, text, _ := rec.Answer()
+	r.Words = nil
+	return r.IsOwn(rec) || r.Heeds(rec) && r.IsMentionedIn(text)
+}

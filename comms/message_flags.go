@@ -1,0 +1,41 @@
+package comms
+
+import "strings"
+
+// Names of the message fields whose only value is true.
+const (
+	flagHere     = "here"
+	flagEveryone = "everyone"
+	flagInThread = "in_thread"
+)
+
+// Here reports whether the shard has accepted a message as an @here; see SendMessage.Here. An edit removes the field.
+func (f Fields) Here() bool { return f.hasFlag(flagHere) }
+
+// WithHere returns f with the field that marks an @here appended.
+func (f Fields) WithHere() Fields { return f.withFlag(flagHere) }
+
+// Everyone reports whether the shard has accepted a message as an @channel, which addresses all members of its room.
+func (f Fields) Everyone() bool { return f.hasFlag(flagEveryone) }
+
+// WithEveryone returns f with the field that marks an @channel appended.
+func (f Fields) WithEveryone() Fields { return f.withFlag(flagEveryone) }
+
+// InThread reports whether a reply is displayed only in its thread, and not in the room.
+func (f Fields) InThread() bool { return f.hasFlag(flagInThread) }
+
+// WithInThread returns f with the field that keeps a reply in its thread appended.
+func (f Fields) WithInThread() Fields { return f.withFlag(flagInThread) }
+
+func (f Fields) hasFlag(name string) bool {
+	if !f.mayHave(name) {
+		return false
+	}
+	members, err := scanObject([]byte("{"+f+"}"), nil)
+	raw, _ := findMember(members, name)
+	return err == nil && string(raw) == "true"
+}
+
+func (f Fields) withFlag(name string) Fields {
+	return Fields(strings.TrimPrefix(string(f)+`,"`+name+`":true`, ","))
+}
