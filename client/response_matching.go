@@ -65,6 +65,8 @@ func roomAndTag(e comms.Event) (room, tag string) {
 		return e.Room, e.Tag
 	case comms.ThreadList:
 		return e.Room, e.Tag
+	case comms.UnreadList:
+		return e.Room, e.Tag
 	case comms.Done:
 		return e.Room, e.Tag
 	case comms.RoomFacts:

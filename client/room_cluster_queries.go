@@ -52,6 +52,18 @@ func (s *Session) threads(ctx context.Context, q comms.ListThreads, who comms.Pe
 	return ask[comms.ThreadList](ctx, s, &query{request: request{command: q, person: who, room: q.Room, tag: q.Tag}})
 }
 
+// Unread returns the unread messages of the rooms that one shard serves, and those that address the user; see
+// comms.ListUnread. An older server rejects it with comms.CodeUnknownType.
+func (s *Session) Unread(ctx context.Context, q comms.ListUnread) (comms.UnreadList, error) {
+	return s.unread(ctx, q, comms.Person{})
+}
+
+// unread implements Unread, optionally on behalf of a relayed user.
+func (s *Session) unread(ctx context.Context, q comms.ListUnread, who comms.Person) (comms.UnreadList, error) {
+	q.Tag = newTag()
+	return ask[comms.UnreadList](ctx, s, &query{request: request{command: q, person: who, room: q.Room, tag: q.Tag}})
+}
+
 // Where returns the shard that owns a room and its epoch, as reported by that shard.
 func (s *Session) Where(ctx context.Context, name string) (comms.Located, error) {
 	return ask[comms.Located](ctx, s, &query{request: request{command: comms.Locate{Room: name}, room: name}})

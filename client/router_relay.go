@@ -109,6 +109,11 @@ func (r *Relay) Threads(ctx context.Context, who comms.Person, q comms.ListThrea
 	return r.session.threads(ctx, q, who)
 }
 
+// Unread is like [Session.Unread], on behalf of a user.
+func (r *Relay) Unread(ctx context.Context, who comms.Person, q comms.ListUnread) (comms.UnreadList, error) {
+	return r.session.unread(ctx, q, who)
+}
+
 // SetFact changes a room setting on behalf of a user.
 func (r *Relay) SetFact(ctx context.Context, who comms.Person, c comms.SetFact) (comms.Done, error) {
 	return r.session.setFact(ctx, c, who)

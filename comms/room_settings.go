@@ -170,6 +170,9 @@ func checkNumericValue(f Fact, limit uint64) error {
 
 // checkPersonalFact validates an entry of a user's private state, which is stored in the user's PersonalRoom.
 func checkPersonalFact(f Fact) error {
+	if isKnown, err := checkAttentionFact(f); isKnown {
+		return err
+	}
 	if f.TellsRead() {
 		if len(f.Value) > MaxContent {
 			return errorf(CodeTooLong, "the list of read positions has %d bytes; %d are allowed", len(f.Value), MaxContent)

@@ -1,9 +1,12 @@
 package comms
 
-import "slices"
+import (
+	"cmp"
+	"slices"
+)
 
-// maxSpans is the maximum number of ranges in a set. Beyond it, the two lowest ranges are merged, including the gap
-// between them.
+// maxSpans is the maximum number of ranges that Add, Remove and Common return. Beyond it, the two lowest ranges are
+// merged, including the gap between them. Union, Without and Within have no limit.
 const maxSpans = 64
 
 // Spans is a set of sequence numbers, stored as ascending ranges. It is immutable: Add and Remove return a new set.
@@ -54,16 +57,70 @@ func (s Spans) Remove(first, last uint64) Spans {
 }
 
 // Common returns the intersection of two sets.
-func (s Spans) Common(other Spans) Spans {
-	var out Spans
-	for _, a := range s {
-		for _, b := range other {
-			if first, last := max(a[0], b[0]), min(a[1], b[1]); first <= last {
-				out = append(out, Span{first, last})
-			}
+func (s Spans) Common(other Spans) Spans { return s.Within(other...).mergeOldestOverLimit() }
+
+// Union returns the set with the given ranges added. Ranges that end before they begin are empty.
+func (s Spans) Union(ranges ...Span) Spans {
+	all := slices.Concat(s, ranges)
+	slices.SortFunc(all, func(a, b Span) int { return cmp.Compare(a[0], b[0]) })
+	out := all[:0]
+	for _, one := range all {
+		switch n := len(out); {
+		case one[0] > one[1]:
+		case n > 0 && one[0] <= out[n-1][1]+1:
+			out[n-1][1] = max(out[n-1][1], one[1])
+		default:
+			out = append(out, one)
 		}
 	}
-	return out.mergeOldestOverLimit()
+	return out
+}
+
+// Within returns the part of the set that lies in the given ranges, which must be in ascending order.
+func (s Spans) Within(ranges ...Span) (out Spans) {
+	for len(s) > 0 && len(ranges) > 0 {
+		if first, last := max(s[0][0], ranges[0][0]), min(s[0][1], ranges[0][1]); first <= last {
+			out = append(out, Span{first, last})
+		}
+		if s[0][1] < ranges[0][1] {
+			s = s[1:]
+		} else {
+			ranges = ranges[1:]
+		}
+	}
+	return out
+}
+
+// Without returns the part of the set that lies outside the given ranges, which must be in ascending order.
+func (s Spans) Without(ranges ...Span) Spans {
+	if !slices.ContainsFunc(ranges, func(one Span) bool { return s.Overlaps(one[0], one[1]) }) {
+		return s
+	}
+	others, next := make(Spans, 0, len(ranges)+1), uint64(1)
+	for _, one := range ranges {
+		others, next = append(others, Span{next, max(one[0], 1) - 1}), one[1]+1
+	}
+	return s.Within(append(others, Span{next, MaxSeq})...)
+}
+
+// Limited returns a set of at most n ranges that contains s. Its first n-1 ranges are those of s.
+func (s Spans) Limited(n int) Spans {
+	if len(s) <= n {
+		return s
+	}
+	return append(slices.Clone(s[:n-1]), Span{s[n-1][0], s[len(s)-1][1]})
+}
+
+// check returns a *Error unless the ranges are valid and in ascending order.
+func (s Spans) check() error {
+	previous := uint64(0)
+	for _, one := range s {
+		if one[0] <= previous || one[1] < one[0] || one[1] > MaxSeq {
+			return errorf(CodeBadRange, "%v is not a valid range: ranges begin at 1, ascend and do not overlap", one)
+		}
+		previous = one[1]
+	}
+	return nil
 }
 
 // Overlaps reports whether the set contains any number from first to last.

@@ -1,8 +1,7 @@
 package comms
 
 import (
-	"fmt"
-	"strconv"
+	"cmp"
 	"strings"
 )
 
@@ -15,36 +14,106 @@ const (
 	ReasonEveryone = "everyone" // it is an @channel
 )
 
-// FactFollow is a key prefix in a PersonalRoom, followed by "ROOM.ROOT"; see ThreadChoice. The value is "yes:AFTER" or
-// "no:AFTER". Older servers reject it with CodeBadField.
-const FactFollow = "follow."
+// Keys in a PersonalRoom. Older servers reject them with CodeBadField.
+const (
+	// FactSeen holds the messages that were displayed although they are after their room's position in FactRead, such as
+	// the replies of a thread. Its value has the format of Marks.String.
+	FactSeen = "seen"
+	// FactThreadsSince holds the value of ListUnread.ThreadsSince. The user's first client that knows the key sets it.
+	FactThreadsSince = "threads-since"
+)
 
-// ThreadChoice is a user's explicit choice to follow a thread, or to stop following it.
-type ThreadChoice struct {
-	Root    uint64 `json:"root"`
-	After   uint64 `json:"after"` // the room's newest sequence number when the user chose
-	Follows bool   `json:"follows,omitempty"`
+// MaxUnreadWords is the maximum number of highlight words in a ListUnread.
+const MaxUnreadWords = 100
+
+// ListUnread asks which of the given records are unread for the user, and which address the user. The rooms need not be
+// joined. The response is UnreadList, Redirect or Error (CodeNotReady with a retry delay while the shard is busy).
+type ListUnread struct {
+	Room    string        `json:"r"`     // the first of Rooms; its shard answers
+	Rooms   []UnreadQuery `json:"rooms"` // at most MaxPage
+	Words   []string      `json:"words,omitempty"`
+	Ignored []string      `json:"ignored,omitempty"`
+	// ThreadsSince is a time in Unix milliseconds. An earlier reply that is displayed in its room does not address the
+	// followers of its thread. This keeps an upgrade from turning old threads into unread items.
+	ThreadsSince int64  `json:"threads_since,omitempty"`
+	Tag          string `json:"tag,omitempty"` // echoed in the response; see CheckID
 }
 
-// Fact returns the account setting that stores a choice for a thread in a room.
-func (c ThreadChoice) Fact(room string) Fact {
-	word := "no"
-	if c.Follows {
-		word = "yes"
-	}
-	return Fact{Key: fmt.Sprint(FactFollow, room, ".", c.Root), Value: fmt.Sprint(word, ":", c.After)}
+// UnreadQuery names the records of one room that the user has not seen.
+type UnreadQuery struct {
+	Room    string         `json:"r"`
+	Ranges  Spans          `json:"ranges"` // in ascending order
+	Threads []ThreadChoice `json:"threads,omitempty"`
 }
 
-// ThreadChoice reverses ThreadChoice.Fact. For any other setting, ok is false.
-func (f Fact) ThreadChoice() (room string, c ThreadChoice, ok bool) {
-	rest, isChoice := strings.CutPrefix(f.Key, FactFollow)
-	if !isChoice {
-		return "", c, false
+// CommandType implements Command.
+func (ListUnread) CommandType() string { return "unread" }
+
+func (c ListUnread) check() error {
+	if len(c.Rooms) == 0 || len(c.Rooms) > MaxPage || c.Rooms[0].Room != c.Room {
+		return errorf(CodeBadField, `"rooms" must list 1 to %d rooms, beginning with the room in "r"`, MaxPage)
 	}
-	room, root, _ := strings.Cut(rest, ".")
-	word, after, _ := strings.Cut(f.Value, ":")
-	c.Root, _ = strconv.ParseUint(root, 10, 53)
-	c.After, _ = strconv.ParseUint(after, 10, 53)
-	c.Follows = word == "yes"
-	return room, c, c.Root != 0 && CheckRoomName(room) == nil && c.Fact(room) == f
+	if len(c.Words) > MaxUnreadWords {
+		return errorf(CodeTooMany, "a request can have at most %d highlight words, not %d", MaxUnreadWords, len(c.Words))
+	}
+	for _, q := range c.Rooms {
+		if err := cmp.Or(CheckRoomName(q.Room), q.Ranges.check()); err != nil {
+			return err
+		}
+	}
+	return checkOptionalID(c.Tag)
+}
+
+// UnreadList is the response to ListUnread. It always has the first room. It omits any other room that the shard does
+// not serve, that the user may not read, or that did not fit into the response.
+type UnreadList struct {
+	Room  string       `json:"r"`
+	Rooms []RoomUnread `json:"rooms"`
+	Tag   string       `json:"tag,omitempty"`
+}
+
+// EventType implements Event.
+func (UnreadList) EventType() string { return "unread_list" }
+
+// RoomUnread is the result for one UnreadQuery.
+type RoomUnread struct {
+	Room  string       `json:"r"`
+	To    uint64       `json:"to"`             // the result covers the ranges up to this sequence number
+	Head  uint64       `json:"head"`           // the room's newest sequence number; ask again if To is lower
+	News  Spans        `json:"news,omitempty"` // the messages that make the room unread; see Spans.Limited
+	Items []UnreadItem `json:"items,omitempty"`
+}
+
+// MaxNewsRanges is the number of ranges to which RoomUnread.News is limited.
+const MaxNewsRanges = 128
+
+// UnreadItem is a record that addresses the user.
+type UnreadItem struct {
+	Seq uint64 `json:"seq"`
+	// Message is the message to display. It differs from Seq for a later part of a long message, and for an edit that
+	// has added a mention.
+	Message uint64 `json:"message"`
+	Root    uint64 `json:"root,omitempty"` // of the thread, if the message is displayed only there
+	Reason  string `json:"reason"`         // one of the Reason constants
+	User    string `json:"u"`
+	Own     bool   `json:"own,omitempty"` // see Record
+	Time    int64  `json:"t"`
+	Text    string `json:"c"` // the beginning of the text
+}
+
+// checkAttentionFact validates FactSeen, FactThreadsSince and FactFollow. For any other key, isKnown is false.
+func checkAttentionFact(f Fact) (isKnown bool, err error) {
+	switch {
+	case f.Key == FactSeen:
+		return true, checkPersonalFact(Fact{Key: FactRead, Value: f.Value})
+	case f.Key == FactThreadsSince:
+		return true, checkNumericValue(f, MaxSeq)
+	case !strings.HasPrefix(f.Key, FactFollow):
+		return false, nil
+	}
+	f.Value = cmp.Or(f.Value, "no:0")
+	if _, _, ok := f.ThreadChoice(); !ok {
+		return true, errorf(CodeBadField, `%q must be named "follow.ROOM.ROOT", and be "yes:SEQ" or "no:SEQ"`, truncateForError(f.Key))
+	}
+	return true, nil
 }

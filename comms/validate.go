@@ -216,6 +216,8 @@ func CheckCommand(c Command) error {
 		return cmp.Or(CheckRoomName(c.Room), checkOptionalID(c.Tag), CheckSearchText(c.Text), c.Words.check(), err)
 	case ListThreads:
 		return c.check()
+	case ListUnread:
+		return c.check()
 	case CreateRoom:
 		if RoomPeople(c.Room) != nil {
 			return errorf(CodeBadRoom, "%q is a direct conversation or a personal room, which cannot be created explicitly; join the room, and it is created automatically", truncateForError(c.Room))

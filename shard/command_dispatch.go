@@ -39,6 +39,7 @@ func commandTable() map[string]commandHandler {
 		"history":      {"", (*session).awaitCommits, asyncForRouters(typedHandler(request.history))},
 		"search_room":  {"", (*session).awaitCommits, asyncForRouters(typedHandler(request.search))},
 		"threads":      {"", (*session).awaitCommits, asyncForRouters(typedHandler(request.listThreads))},
+		"unread":       {"", (*session).awaitCommits, asyncForRouters(typedHandler(request.listUnread))},
 		"create_room":  {"", (*session).flushAndDelegate, asyncForRouters(typedHandler(request.createRoom))},
 		"set":          {"", (*session).flushAndDelegate, asyncForRouters(typedHandler(request.dispatchSetFact))},
 		"facts":        {"", (*session).flushAndDelegate, asyncForRouters(typedHandler(request.listFacts))},

@@ -41,6 +41,7 @@ func TestResponsesEchoRequestTag(t *testing.T) {
 		{"", nil, comms.History{Room: "nowhere", Limit: 1}, []string{"error"}},
 		{"", nil, comms.SearchRoom{Room: "go", Text: "x", Limit: 1}, []string{"search_page"}},
 		{"", nil, comms.ListThreads{Room: "go", From: 1, To: 9}, []string{"thread_list"}},
+		{"", nil, comms.ListUnread{Room: "go", Rooms: []comms.UnreadQuery{{Room: "go"}}}, []string{"unread_list"}},
 		{"", nil, comms.SearchRoom{Room: "nowhere", Text: "x", Limit: 1}, []string{"error"}},
 		{"", nil, comms.CreateRoom{Room: "new"}, []string{"room_created"}},
 		{"", nil, comms.CreateRoom{Room: "go"}, []string{"error"}},

@@ -26,10 +26,7 @@ func (r Reader) Heeds(rec comms.Record) bool {
 
 // IsNews reports whether rec makes its room unread. The argument isDirect is true for a conversation or a group.
 func (r Reader) IsNews(rec comms.Record, isDirect bool) bool {
-	if part, isPart := comms.FindPart(rec.ID); isPart && part.Number > 1 {
-		return false
-	}
-	if !r.Heeds(rec) || rec.Fields.InThread() {
+	if isLaterPart(rec) || !r.Heeds(rec) || rec.Fields.InThread() {
 		return false
 	}
 	if !isDirect {
@@ -45,7 +42,7 @@ func (r Reader) Reason(rec comms.Record, isDirect bool) string {
 	if rec.Kind != comms.KindMessage || !r.Heeds(rec) {
 		return ""
 	}
-	if _, isSetting := rec.Fields.Fact(); isSetting && isDirect {
+	if _, isSetting := rec.Fields.Fact(); isDirect && (isSetting || isLaterPart(rec)) {
 		return ""
 	}
 	to, text, isReply := rec.Answer()
@@ -60,4 +57,36 @@ func (r Reader) Reason(rec comms.Record, isDirect bool) string {
 		return comms.ReasonEveryone
 	}
 	return ""
+}
+
+// MentionedByEdit returns the message to which the edit rec has added a mention of the reader, or 0.
+func (r Reader) MentionedByEdit(rec comms.Record) uint64 {
+	if !rec.Fields.ChangesMessages() || !slices.Contains(strings.Fields(rec.Fields.Text("mentions")), r.User) {
+		return 0
+	}
+	fact, _ := rec.Fields.Fact()
+	if seqs, _ := fact.Messages(); len(seqs) == 1 {
+		return seqs[0]
+	}
+	return 0
+}
+
+func isLaterPart(rec comms.Record) bool {
+	part, isPart := comms.FindPart(rec.ID)
+	return isPart && part.Number > 1
+}
+
+// maxItemText limits UnreadItem.Text, in bytes.
+const maxItemText = 300
+
+// Item describes a message that addresses a user.
+func Item(rec comms.Record, reason string) comms.UnreadItem {
+	_, text, _ := rec.Answer()
+	if len(text) > maxItemText {
+		text = strings.ToValidUTF8(text[:maxItemText], "") + "…"
+	}
+	return comms.UnreadItem{
+		Seq: rec.Seq, Message: rec.Seq, Reason: reason, User: rec.User, Own: rec.Own, Time: rec.Time,
+		Text: strings.Clone(text), // The record may share its memory with a whole page.
+	}
 }

@@ -13,7 +13,6 @@ type Following struct {
 
 // Following returns the state before the first message of a thread. The zero choice means that the user has made none.
 func (r Reader) Following(choice comms.ThreadChoice) *Following {
-	r.Words = nil // Highlight words differ between the user's devices, and following must not.
 	return &Following{reader: r, choice: choice, hasChoice: choice.Root != 0}
 }
 
@@ -40,6 +39,13 @@ func (f *Following) IsOn() bool {
 // IsInvolvedBy reports whether rec makes the reader follow its thread.
 func (r Reader) IsInvolvedBy(rec comms.Record) bool {
 	_, text, _ := rec.Answer()
-	r.Words = nil
+	r.Words = nil // Highlight words differ between the user's devices, and following must not.
 	return r.IsOwn(rec) || r.Heeds(rec) && r.IsMentionedIn(text)
+}
+
+// DependsOnThread reports whether rec, for which Reason returns "", addresses the reader if the reader follows its
+// thread. For since, see comms.ListUnread.ThreadsSince.
+func (r Reader) DependsOnThread(rec comms.Record, since int64) bool {
+	_, _, isReply := rec.Answer()
+	return isReply && !isLaterPart(rec) && r.Heeds(rec) && (rec.Fields.InThread() || rec.Time >= since)
 }

@@ -138,6 +138,7 @@ func (p *People) commandOf(act string, by *client) comms.Command {
 		"join":                       comms.JoinRoom{Room: quiet},
 		"read the history":           comms.History{Room: quiet, Limit: 1},
 		"search":                     comms.SearchRoom{Room: quiet, Text: "hi", Limit: 1},
+		"list the unread messages":   comms.ListUnread{Room: quiet, Rooms: []comms.UnreadQuery{{Room: quiet, Ranges: comms.Spans{{1, 9}}}}},
 		"list the threads":           comms.ListThreads{Room: quiet, From: 1, To: 9},
 		"list the roles":             comms.ListFacts{Room: quiet},
 		"locate":                     comms.Locate{Room: quiet},

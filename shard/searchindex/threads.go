@@ -158,3 +158,44 @@ func (room Room) Thread(ctx context.Context, seq, before uint64, limits Limits) 
 	}
 	return root, found, nil
 }
+
+// threadsOf returns the root of every message in the threads of the given replies, including that of each root itself.
+// It may return ErrIndexing.
+func (r *reader) threadsOf(ctx context.Context, replies []uint64, deadline time.Time) (map[uint64]uint64, error) {
+	rootOf := map[uint64]uint64{}
+	if len(replies) == 0 {
+		return rootOf, nil
+	}
+	// The thread of the oldest reply usually begins first, so one pass from there finds nearly all the threads.
+	slices.Sort(replies)
+	first := r.Last + 1
+	threads, allRoots := map[uint64][]uint64{}, map[uint64]uint64{}
+	for _, seq := range replies {
+		if allRoots[seq] == 0 {
+			root, _, err := r.thread(ctx, seq, deadline)
+			if err != nil {
+				return nil, err
+			}
+			if root < first {
+				first = root
+				links, err := r.linksFrom(ctx, first, deadline)
+				if err != nil {
+					return nil, err
+				}
+				threads = links.threads(first, r.Last)
+				for root, thread := range threads {
+					for _, reply := range thread {
+						allRoots[reply] = root
+					}
+				}
+			}
+		}
+		if root := allRoots[seq]; root != 0 && rootOf[root] == 0 {
+			rootOf[root] = root
+			for _, reply := range threads[root] {
+				rootOf[reply] = root
+			}
+		}
+	}
+	return rootOf, nil
+}

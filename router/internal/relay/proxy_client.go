@@ -78,6 +78,12 @@ func (v *Proxy) Handle(command comms.Command, tag string) bool {
 			list.Tag = "" // drop the tag of the relay's own request
 			return list, err
 		})
+	case comms.ListUnread:
+		v.forward(command.Room, tag, comms.CodeNotReady, func(ctx context.Context) (comms.Event, error) {
+			list, err := v.relay.session.Unread(ctx, v.person(), command)
+			list.Tag = "" // drop the tag of the relay's own request
+			return list, err
+		})
 	case comms.SetFact:
 		v.forward(command.Room, tag, comms.CodeUnknownFate, func(ctx context.Context) (comms.Event, error) {
 			who := v.person()

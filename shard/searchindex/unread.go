@@ -1,0 +1,182 @@
+package searchindex
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"positivity-exchange/comms"
+	"positivity-exchange/comms/attention"
+	"positivity-exchange/shard/roomlog"
+)
+
+// maxUnreadRecords is how many records one call of Unread examines.
+const maxUnreadRecords = 10_000
+
+// UnreadQuery describes what Unread looks for; see comms.ListUnread.
+type UnreadQuery struct {
+	comms.UnreadQuery
+	Reader       attention.Reader
+	IsDirect     bool
+	ThreadsSince int64
+	MaxItems     int
+	Deadline     time.Time
+}
+
+// Unread applies the attention rule to ranges of records. It reads only those, and the threads of the replies among
+// them. It may return ErrIndexing.
+func (room Room) Unread(ctx context.Context, q UnreadQuery) (comms.RoomUnread, error) {
+	u := unreadScan{reader: reader{Room: room}, q: q, replies: map[uint64]comms.Record{}, firstParts: map[string]uint64{}}
+	u.RoomUnread = comms.RoomUnread{Room: room.Name, To: room.Last, Head: room.Last}
+	if err := u.scan(ctx); err != nil {
+		return comms.RoomUnread{}, err
+	}
+	if err := u.addThreads(ctx); err != nil {
+		return comms.RoomUnread{}, err
+	}
+	slices.SortFunc(u.Items, func(a, b comms.UnreadItem) int { return cmp.Compare(a.Seq, b.Seq) })
+	if len(u.Items) > q.MaxItems {
+		u.To, u.Items = u.Items[q.MaxItems].Seq-1, u.Items[:q.MaxItems]
+	}
+	u.News = u.News.Union().Within(comms.Span{1, u.To}).Limited(comms.MaxNewsRanges)
+	return u.RoomUnread, nil
+}
+
+// unreadScan is the state of one call of Unread.
+type unreadScan struct {
+	reader
+	comms.RoomUnread
+	q          UnreadQuery
+	current    []entry                 // the block of the last record that was read
+	replies    map[uint64]comms.Record // the messages whose threads are needed, by sequence number
+	firstParts map[string]uint64       // of long messages, by author and shared ID
+}
+
+// record returns a record, or the zero Record if it has expired.
+func (u *unreadScan) record(ctx context.Context, seq uint64) (comms.Record, error) {
+	if seq < u.First || seq > u.Last {
+		return comms.Record{}, nil
+	}
+	if len(u.current) == 0 || blockOf(u.current[0].Seq) != blockOf(seq) {
+		_, err := u.block(ctx, blockOf(seq), forward, u.q.Deadline)
+		if err == nil {
+			u.current, err = u.entries(ctx, blockOf(seq))
+		}
+		if err != nil {
+			return comms.Record{}, err
+		}
+	}
+	i := slices.IndexFunc(u.current, func(e entry) bool { return e.Seq == seq })
+	if i < 0 {
+		return comms.Record{}, nil
+	}
+	rec := u.current[i].Record
+	rec.Kind = comms.KindMessage
+	if u.current[i].kind == roomlog.KindTopic {
+		rec.Kind = comms.KindTopic
+	}
+	return rec, nil
+}
+
+// scan examines the records in the query's ranges.
+func (u *unreadScan) scan(ctx context.Context) error {
+	examined := 0
+	for _, span := range u.q.Ranges.Within(comms.Span{u.First, u.Last}) {
+		for seq := span[0]; seq <= span[1]; seq++ {
+			if examined == maxUnreadRecords || len(u.Items) > u.q.MaxItems {
+				u.To = seq - 1
+				return nil
+			}
+			examined++
+			rec, err := u.record(ctx, seq)
+			if err == nil && rec.Seq != 0 {
+				err = u.examine(ctx, rec)
+			}
+			if err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// examine adds what can be decided about a record without its thread.
+func (u *unreadScan) examine(ctx context.Context, rec comms.Record) error {
+	if u.q.Reader.IsNews(rec, u.q.IsDirect) {
+		u.News = append(u.News, comms.Span{rec.Seq, rec.Seq})
+	}
+	message := rec
+	if seq := u.q.Reader.MentionedByEdit(rec); seq != 0 && !u.q.IsDirect {
+		var err error
+		if message, err = u.record(ctx, seq); err != nil {
+			return err
+		}
+	}
+	first := u.firstPart(message)
+	if reason := u.q.Reader.Reason(message, u.q.IsDirect); reason != "" {
+		item := attention.Item(message, reason)
+		item.Seq, item.Message, item.Time = rec.Seq, first, rec.Time
+		u.Items = append(u.Items, item)
+		if message.Fields.InThread() {
+			u.replies[message.Seq] = message
+		}
+	} else if message.Seq == rec.Seq && u.q.Reader.DependsOnThread(rec, u.q.ThreadsSince) {
+		u.replies[rec.Seq] = rec
+	}
+	return nil
+}
+
+// firstPart returns the first part of a long message if the scan has passed it, and otherwise the record itself.
+func (u *unreadScan) firstPart(rec comms.Record) uint64 {
+	part, isPart := comms.FindPart(rec.ID)
+	if isPart && part.Number == 1 {
+		u.firstParts[rec.User+" "+part.Of] = rec.Seq
+	}
+	if !isPart {
+		return rec.Seq
+	}
+	return cmp.Or(u.firstParts[rec.User+" "+part.Of], rec.Seq)
+}
+
+// addThreads adds the replies that address the user as a follower, and the roots of the items.
+func (u *unreadScan) addThreads(ctx context.Context) error {
+	rootOf, err := u.threadsOf(ctx, slices.Collect(maps.Keys(u.replies)), u.q.Deadline)
+	if err != nil {
+		return err
+	}
+	for i, item := range u.Items {
+		if u.replies[item.Message].Fields.InThread() {
+			u.Items[i].Root = rootOf[item.Message]
+		}
+		delete(u.replies, item.Seq)
+	}
+	choices, following := map[uint64]comms.ThreadChoice{}, map[uint64]*attention.Following{}
+	for _, choice := range u.q.Threads {
+		choices[choice.Root] = choice
+	}
+	for _, seq := range slices.Sorted(maps.Keys(rootOf)) {
+		rec, err := u.record(ctx, seq)
+		if err != nil {
+			return err
+		}
+		root := rootOf[seq]
+		if following[root] == nil {
+			following[root] = u.q.Reader.Following(choices[root])
+		}
+		isFollowed := following[root].Add(rec)
+		to, _, _ := rec.Answer()
+		isReplyToUser := to.User == u.q.Reader.User && to.Seq != root // The thread's input always replies to the root.
+		isAsked := u.replies[seq].Seq != 0 && u.q.Ranges.Overlaps(seq, seq)
+		if !isAsked || !isFollowed && !isReplyToUser {
+			continue
+		}
+		item := attention.Item(rec, comms.ReasonThread)
+		if rec.Fields.InThread() {
+			item.Root = root
+		}
+		u.Items = append(u.Items, item)
+	}
+	return nil
+}
