@@ -72,6 +72,9 @@ type SendMessage struct {
 	// Answers is the sequence number of the message that this one replies to, or 0. The Content of a reply must be
 	// built with Answer.Content.
 	Answers uint64 `json:"answers,omitempty"`
+	// InThread keeps a reply in its thread; see Fields.InThread. Set it on every part of a long reply. The shard drops it
+	// from other messages, and in direct conversations and groups.
+	InThread bool `json:"in_thread,omitempty"`
 	// File attaches the file that was uploaded with PutFile under the same ID. Content must then be File.Content.
 	File File `json:"file,omitzero"`
 	// Here notifies the users who are in the room. Content must contain @here; see MentionsHere. The shard rejects the

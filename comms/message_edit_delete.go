@@ -55,8 +55,17 @@ const changeFieldsPrefix = `"kind":"` + KindSet + `","key":"` + FactMessage
 func (f Fields) WithChange(change string) Fields { return f.With(fieldChange, change) }
 
 // WithText returns the message with its text replaced; "" deletes it. An edited message keeps its reactions, and an
-// edited reply still refers to the same message.
+// edited reply still refers to the same message. A reply that is kept in its thread stays there, also when deleted.
 func (r Record) WithText(text string) Record {
+	isInThread := r.Fields.InThread()
+	r = r.replaceText(text)
+	if isInThread {
+		r.Fields = r.Fields.WithInThread()
+	}
+	return r
+}
+
+func (r Record) replaceText(text string) Record {
 	reactions, reacted := r.Fields.Reactions(), r.Fields.Reacted()
 	to, _, answers := r.Answer()
 	switch _, _, repeated := parseReply(text, to.Seq); {

@@ -19,6 +19,8 @@ type RecordObject struct {
 	Key     string `json:"key,omitempty"`     // key of the room setting that the record changes
 	Value   string `json:"val,omitempty"`
 
+	InThread bool `json:"in_thread,omitempty"` // the reply is displayed only in its thread
+
 	Reactions map[string][]string `json:"reactions,omitempty"` // usernames by emoji
 	File      File                `json:"file,omitzero"`       // the attached file
 
@@ -36,6 +38,7 @@ func (r Record) Object(room string) RecordObject {
 		User: r.User, ID: r.ID, Time: r.Time, Content: r.Content, Own: r.Own, Taken: r.Taken,
 		Answers: to.Seq, Changed: r.Fields.Change(), Key: fact.Key, Value: fact.Value, Part: part.Number, Parts: part.Count,
 	}
+	o.InThread = r.Fields.InThread()
 	o.File, _ = r.Fields.File()
 	for _, one := range r.Fields.Reactions() {
 		if o.Reactions == nil {

@@ -24,6 +24,7 @@ func samples() (commands []Command, events []Event) {
 		SendMessage{Room: "general", Content: "a \"b\" \\ <c> \n\t \u2028 é", ID: "x.1", Again: true, Seen: 9},
 		SendMessage{Room: "go", Content: "ada #1234: yes", ID: "x.8", Answers: 1234},
 		PutFile{Room: "go", ID: "x.7", Size: 5, SHA256: file.SHA256}, SendMessage{Room: "go", Content: file.Content(), ID: "x.7", File: file}, GetFile{Room: "go", Seq: 12},
+		SendMessage{Room: "go", Content: "ada #1234: no", ID: "x.7", Answers: 1234, InThread: true},
 		SendMessage{Room: "go", Content: "@here lunch?", ID: "x.9", Here: true}, Whois{Room: "@bob", Tag: "t"}, SetFact{Room: "@ada", Key: FactAway, Value: "yes", Live: true},
 		SetTopic{Room: "go", Topic: "gophers", ID: "x.2", Again: true, Seen: 4},
 		Quit{}, History{Room: "go", Before: 5, Limit: 50, Tag: "t"}, History{Room: "go", From: 1, Limit: 500},

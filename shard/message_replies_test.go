@@ -64,3 +64,46 @@ func TestRepliesKeepTheirReference(t *testing.T) {
 		}
 	}
 }
+
+func TestReplyStaysInItsThread(t *testing.T) {
+	opts := optionsOn(t, memlog.NewStore().Open())
+	opts.Accounts = disabledAccounts()
+	opts.Accounts.Enable()
+	ada := loginAccount(t, run(t, opts).opts.Listener.Addr().String(), "ada")
+	ada.join("go", nil)
+	ada.post("a1", "lunch?")
+	reply := comms.SendMessage{Room: "go", ID: "a2", Content: "ada #1: yes", Answers: 1}
+	for _, inThread := range []bool{true, false} { // An older router drops the field from the retry.
+		reply.InThread, reply.Again = inThread, !inThread
+		ada.send(reply)
+		if m := ada.message(); m.Seq != 2 || !m.Fields.InThread() {
+			t.Errorf("got %+v, want message 2 in its thread", m)
+		}
+	}
+	reaction := comms.Reaction{Seq: 2, Emoji: "👍"}.Fact()
+	for _, change := range []comms.Fact{reaction, comms.ChangeOf(2, "no"), comms.DeletionOf(2)} {
+		if code := ada.change(change); code != "" {
+			t.Fatal(code)
+		}
+		if got := ada.history(comms.History{Room: "go", From: 2, Limit: 1}).Records[0]; !got.Fields.InThread() {
+			t.Errorf("after %v: got %+v, want it in its thread", change, got)
+		}
+	}
+	if code := ada.change(comms.ChangeOf(2, "back")); code != comms.CodeNotAllowed {
+		t.Errorf("editing the deleted reply: got %q, want %q", code, comms.CodeNotAllowed)
+	}
+}
+
+func TestOnlyRepliesInRoomsGetThreadField(t *testing.T) {
+	for m, want := range map[comms.SendMessage]bool{
+		{Room: "go", Answers: 1}: true,
+		{Room: "go"}:             false,
+		{Room: "go", ID: comms.Part{Of: "a", Number: 2, Count: 2}.ID()}: true,
+		{Room: comms.Conversation("ada", "bob"), Answers: 1}:            false,
+	} {
+		m.InThread = true
+		if got := withThreadField("", m).InThread(); got != want {
+			t.Errorf("%+v: got %v, want %v", m, got, want)
+		}
+	}
+}

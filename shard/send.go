@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/group"
 	"positivity-exchange/shard/ownership"
 	"positivity-exchange/shard/room"
 	"positivity-exchange/shard/roomlog"
@@ -195,10 +196,23 @@ func (req request) sendMessage(c comms.SendMessage) {
 	if c.Here && comms.MentionsHere(c.Content) {
 		fields = fields.WithHere()
 	}
+	fields = withThreadField(fields, c)
 	if fields != "" && a.session.server.opts.Accounts.Enabled() { // Fields need the newer storage format, which is in use once accounts are enabled.
 		rec.Kind, rec.Content = roomlog.KindAnswer, comms.JoinContent(c.Content, fields)
 	}
 	a.submit(rec, c.Again, c.Seen)
+}
+
+// withThreadField appends the field that keeps a reply in its thread, if c requests it and may have it. It must be the
+// last field, where the room's search for duplicates expects it.
+func withThreadField(fields comms.Fields, c comms.SendMessage) comms.Fields {
+	part, _ := comms.FindPart(c.ID)
+	mayBeReply := c.Answers != 0 || part.Number > 1 // Only the first part of a long reply names its target.
+	isDirect := comms.RoomPeople(c.Room) != nil || group.HasName(c.Room)
+	if c.InThread && mayBeReply && !isDirect {
+		return fields.WithInThread()
+	}
+	return fields
 }
 
 // setTopic stores a room's new topic. The record is handled like a message.

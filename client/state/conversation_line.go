@@ -78,7 +78,7 @@ func (l Line) At() time.Time { return time.UnixMilli(l.Time) }
 func (l Line) Pending(room string) client.Pending {
 	to, _, _ := l.Answer()
 	file, _ := l.Fields.File()
-	return WithHere(client.Pending{Room: room, ID: l.ID, Content: l.Content, Seen: l.Seen, Kind: l.Kind, Answers: to.Seq, File: file})
+	return WithHere(client.Pending{Room: room, ID: l.ID, Content: l.Content, Seen: l.Seen, Kind: l.Kind, Answers: to.Seq, InThread: l.Fields.InThread(), File: file})
 }
 
 // markAfter is the delay before a delivery mark is shown. Most messages are stored sooner, and the mark would

@@ -94,6 +94,9 @@ func pendingFields(p client.Pending) comms.Fields {
 	if p.Answers != 0 {
 		fields = append(fields, string(comms.Answer{Seq: p.Answers}.Fields()))
 	}
+	if p.InThread {
+		fields = append(fields, string(comms.Fields("").WithInThread()))
+	}
 	return comms.Fields(strings.Join(fields, ","))
 }
 

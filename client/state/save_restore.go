@@ -71,6 +71,8 @@ type SavedMessage struct {
 	Failed  string `json:"failed,omitempty"` // the error, if it failed
 	Unsure  bool   `json:"unsure,omitempty"` // the message failed, but may have been stored anyway
 
+	InThread bool `json:"in_thread,omitempty"` // see client.Pending
+
 	File comms.File `json:"file,omitzero"` // the attached file, which is already uploaded
 }
 
@@ -150,6 +152,7 @@ func (s State) Save() Saved {
 			file, _ := l.Fields.File()
 			saved.Outbox = append(saved.Outbox, SavedMessage{
 				Room: r.Name, ID: l.ID, Text: l.Content, Seen: l.Seen, Kind: l.Kind, Topic: l.Kind == comms.KindTopic, Failed: l.Reason, Unsure: l.Unsure, Answers: to.Seq, File: file,
+				InThread: l.Fields.InThread(),
 			})
 		}
 	}
@@ -193,7 +196,7 @@ func (s State) Restore(saved Saved) State {
 		if m.Kind == "" && m.Topic {
 			m.Kind = comms.KindTopic
 		}
-		l := waitingLine(client.Pending{ID: m.ID, Content: m.Text, Seen: m.Seen, Kind: m.Kind, Answers: m.Answers, File: m.File}, s.User, s.Now)
+		l := waitingLine(client.Pending{ID: m.ID, Content: m.Text, Seen: m.Seen, Kind: m.Kind, Answers: m.Answers, InThread: m.InThread, File: m.File}, s.User, s.Now)
 		l.Unsure = m.Unsure
 		if m.Failed != "" {
 			l.Mark, l.Reason = Failed, m.Failed

@@ -46,6 +46,7 @@ func sendCommand() *cli.Command {
 			// --id has no environment variable, which would give all messages of a script the same ID.
 			&cli.StringFlag{Name: "id", Usage: "give the message this `ID`, so that repeating the command stores no duplicate. An ID has 1 to 64 characters from A-Z, a-z, 0-9, '-', '_' and '.'"},
 			&cli.Uint64Flag{Name: "reply-to", Usage: "reply to message `NUMBER`; if the input has several lines, only the first line is sent as a reply", DefaultText: "none"},
+			&cli.BoolFlag{Name: "in-thread", Usage: "with --reply-to, display the reply only in its thread, and not in the room. Every line of the input is then a reply", DisableDefaultText: true},
 			&cli.BoolFlag{Name: "here", Usage: "notify all users who are connected to the room. The first text that the command sends must contain @here, and the sender must have an account", DisableDefaultText: true},
 			&cli.StringFlag{Name: "file", Usage: "share the file at `PATH`; if PATH is \"-\", read the file's content from standard input"},
 			&cli.StringFlag{Name: "file-name", Usage: "`NAME` under which the file is shared (default: the last part of its path)"},
@@ -66,6 +67,9 @@ func runSend(c *cli.Context) error {
 	if c.Args().Present() && comms.IsBlank(text) {
 		return cmdline.Usagef("the message is empty")
 	}
+	if c.Bool("in-thread") && c.Uint64("reply-to") == 0 {
+		return cmdline.Usagef("--in-thread requires --reply-to NUMBER")
+	}
 	file, err := fileToSend(c)
 	if err == nil && file != nil {
 		user, err = uploaderName(c)
@@ -85,7 +89,7 @@ func runSend(c *cli.Context) error {
 	}
 	err = pipe.Send(c.Context, connect, pipe.SendOptions{
 		Room: room, Invite: c.String("to"), Text: text, Input: c.App.Reader, Whole: c.Bool("whole"), File: file,
-		ID: id, ReplyTo: c.Uint64("reply-to"), Here: c.Bool("here"), Timeout: c.Duration("timeout"),
+		ID: id, ReplyTo: c.Uint64("reply-to"), InThread: c.Bool("in-thread"), Here: c.Bool("here"), Timeout: c.Duration("timeout"),
 		NoTempFile: remoteUserFrom(c.Context) != nil, // Many SSH users could fill the gateway's disk.
 		Notices:    c.App.ErrWriter,
 		WaitNotice: func() *time.Timer { return startWaitNotice(c, shardWaitText(room)) },

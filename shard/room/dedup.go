@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"positivity-exchange/comms"
 	"positivity-exchange/shard/roomlog"
 )
 
@@ -207,4 +208,39 @@ func (r *dedupWindow) forgetOlder(allBut int) {
 	byID := make(map[messageID]*Message, len(r.byID))
 	maps.Copy(byID, r.byID)
 	r.byID = byID
+}
+
+// retryVariants returns a message with and without each of the optional fields that older nodes drop. During an upgrade,
+// a message and its retry can differ in these.
+func retryVariants(rec roomlog.Record) (variants []roomlog.Record) {
+	if rec.Kind != roomlog.KindMessage && rec.Kind != roomlog.KindAnswer {
+		return []roomlog.Record{rec}
+	}
+	inThread := string(comms.Fields("").WithInThread())
+	text, fields := splitMessage(rec)
+	fields = comms.Fields(strings.TrimSuffix(strings.TrimSuffix(string(fields), inThread), ","))
+	rec = joinMessage(rec, text, fields)
+	for _, variant := range []roomlog.Record{rec, toggleHere(rec)} {
+		text, fields := splitMessage(variant)
+		variants = append(variants, variant, joinMessage(variant, text, fields.WithInThread()))
+	}
+	return variants
+}
+
+// splitMessage returns the text and fields of a new message.
+func splitMessage(rec roomlog.Record) (text string, fields comms.Fields) {
+	if rec.Kind == roomlog.KindMessage {
+		return rec.Content, ""
+	}
+	text, fields, _ = comms.SplitContent(rec.Content)
+	return text, fields
+}
+
+// joinMessage reverses splitMessage.
+func joinMessage(rec roomlog.Record, text string, fields comms.Fields) roomlog.Record {
+	rec.Kind, rec.Content = roomlog.KindMessage, text
+	if fields != "" {
+		rec.Kind, rec.Content = roomlog.KindAnswer, comms.JoinContent(text, fields)
+	}
+	return rec
 }

@@ -1,6 +1,8 @@
 package room
 
 import (
+	"slices"
+
 	"positivity-exchange/comms"
 	"positivity-exchange/shard/roomlog"
 )
@@ -41,8 +43,11 @@ func (r *Room) Submit(effects *Effects, person *Person, rec roomlog.Record, repe
 	inOrder := seat.accepts(rec.ID)
 	status, known := r.dedup.lookup(&rec)
 	if status == dedupConflict {
-		rec = toggleHere(rec)
-		status, known = r.dedup.lookup(&rec)
+		for _, rec = range retryVariants(rec) {
+			if status, known = r.dedup.lookup(&rec); status != dedupConflict {
+				break
+			}
+		}
 	}
 	if known != nil && known.Record.Seq != 0 {
 		releaseUpload(effects, rec, &known.Record)
@@ -85,7 +90,7 @@ func (r *Room) Submit(effects *Effects, person *Person, rec roomlog.Record, repe
 // in the log.
 func (r *Room) HandleFound(effects *Effects, person *Person, rec, found *roomlog.Record) {
 	releaseUpload(effects, *rec, found)
-	if other := toggleHere(*rec); isDuplicate(found, rec) || isDuplicate(found, &other) {
+	if slices.ContainsFunc(retryVariants(*rec), func(other roomlog.Record) bool { return isDuplicate(found, &other) }) {
 		if seat := r.seats[person]; seat != nil {
 			seat.markAlreadyStored()
 		}

@@ -5,8 +5,11 @@ import "positivity-exchange/comms"
 // When a message is edited, deleted or reacted to, a KindChanged record replaces it in storage. History pages,
 // searches and exports therefore return the current state without any special handling.
 
-// deletedContent is the Content of a deleted message.
-var deletedContent = comms.JoinContent(comms.DeletedWords, comms.Fields("").WithChange(comms.ChangeDeleted))
+// The Content of a deleted message, and of a deleted reply that was kept in its thread.
+var (
+	deletedContent  = comms.JoinContent(comms.DeletedWords, comms.Fields("").WithChange(comms.ChangeDeleted))
+	deletedInThread = comms.JoinContent(comms.DeletedWords, comms.Fields("").WithChange(comms.ChangeDeleted).WithInThread())
+)
 
 // WithText returns a copy of the message with its text replaced. An empty text deletes the message.
 func (r Record) WithText(text string) Record { return r.withMessage(r.message().WithText(text)) }
@@ -56,7 +59,9 @@ func (r *Record) IsMessage() bool {
 }
 
 // IsDeleted reports whether the record is a message that was deleted.
-func (r *Record) IsDeleted() bool { return r.Kind == KindChanged && r.Content == deletedContent }
+func (r *Record) IsDeleted() bool {
+	return r.Kind == KindChanged && (r.Content == deletedContent || r.Content == deletedInThread)
+}
 
 // Reaction returns the reaction stored in a KindSet record. ok is false for other records.
 func (r *Record) Reaction() (to comms.Reaction, ok bool) {

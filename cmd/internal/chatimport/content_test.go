@@ -30,6 +30,7 @@ func TestSlackContentIsImportedOrCounted(t *testing.T) {
 			{"user": "U1", "ts": "1601000009.000000", "attachments": [{"is_share": true, "files": [{"id": "F1", "name": "again.txt"}]}]}]`,
 	}, "").mustRun(t, log)
 	expect(t, dump(t, log), "2025 開発-2025: plans", "#1: in the huddle", "#2: below the deleted", `"changed":"deleted"`,
+		`"in_thread":true`,
 		"see #empty/3.", "archives/G1/", "Bolt | 47", "Budget https://a.org/b", "[file] again.txt")
 	if s.Omitted[omitUnknown] != 1 || s.Omitted[omitSlackLinks] != 1 {
 		t.Errorf("got %q, want one unknown block and one unconverted link", s.Lines())

@@ -14,6 +14,7 @@ import (
 	"positivity-exchange/client/parts"
 	"positivity-exchange/cmd/internal/chatimport/source"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/group"
 	"positivity-exchange/comms/linktext"
 	"positivity-exchange/resources/textfile"
 	"positivity-exchange/shard/roomlog"
@@ -141,7 +142,11 @@ func (c *converter) addMessage(ctx context.Context, m *source.Message, id, text 
 	}
 	first := c.batch.head + 1
 	reactions := c.reactionsOf(m, first)
+	isDirect := comms.RoomPeople(c.room.name) != nil || group.HasName(c.room.name)
 	for n, p := range pieces {
+		if m.InThread && answer.Seq != 0 && !isDirect {
+			p.fields = p.fields.WithInThread()
+		}
 		r := p.record(author, at)
 		if n == 0 && c.batch.out != nil { // A dry run needs only the counts.
 			for k, given := range reactions {

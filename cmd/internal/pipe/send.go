@@ -26,6 +26,7 @@ type SendOptions struct {
 	File       *File         // a file to share instead of Input; Text, if any, follows it
 	ID         string        // ID of the first message, from which the others are derived; empty: generate IDs
 	ReplyTo    uint64        // sequence number of the message that the first one replies to; 0: none
+	InThread   bool          // all messages reply to ReplyTo, and are displayed only in its thread
 	Here       bool          // an @here in the first message notifies the room, which may reject the message
 	Timeout    time.Duration // limits the whole run; 0: no limit
 	NoTempFile bool          // buffer Input in memory only

@@ -30,6 +30,7 @@ func (s *sender) sendFile(acks <-chan client.Message, refusals <-chan client.Sen
 	if err != nil {
 		return s.fileError(err, "was not sent")
 	}
+	p.InThread = s.opts.InThread
 	if _, err := s.session.PostRecord(state.AsReply(p, s.replyTo)); err != nil {
 		return s.fileError(err, "was not sent")
 	}

@@ -150,8 +150,8 @@ func (s *sender) postLine(line textio.InputLine) {
 	if s.opts.Whole {
 		s.text = line.Text // With --whole, the input is a single message, handled like one given as an argument.
 	}
-	p := client.Pending{Room: s.opts.Room, Content: line.Text, ID: s.currentID(), Seen: s.newest}
-	if s.replyTo.Seq != 0 && s.messages == 1 {
+	p := client.Pending{Room: s.opts.Room, Content: line.Text, ID: s.currentID(), Seen: s.newest, InThread: s.opts.InThread}
+	if s.replyTo.Seq != 0 && (s.messages == 1 || s.opts.InThread) {
 		p.Content, p.Answers = s.replyTo.Content(line.Text), s.replyTo.Seq
 	}
 	// Only the first text can be an @here, so that the room's limit never rejects the lines of a piped log.

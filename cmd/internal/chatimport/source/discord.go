@@ -216,6 +216,7 @@ func (r *discordReader) addMessage(at position, c *discordChannel, entry *discor
 		m.Channel = string(c.Parent)
 		if entry.ID != c.ID {
 			m.Parent, m.Title = string(c.ID), r.titles[string(c.ID)]
+			m.InThread = true
 		}
 	}
 	convert := func(text string) string { return convertMarkdown(text, entry.markMentions) }

@@ -84,6 +84,7 @@ type Details struct {
 	Files     []File     `json:",omitempty"`
 	Previews  int        `json:",omitempty"` // number of link previews, which are omitted
 	Unknown   int        `json:",omitempty"` // number of parts that the reader does not understand, which are omitted
+	InThread  bool       `json:",omitempty"` // the reply was displayed only in its thread, and not in the channel
 	Deleted   bool       `json:",omitempty"` // the message was deleted, and remains only as the root of its thread
 }
 

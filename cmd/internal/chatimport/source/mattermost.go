@@ -244,6 +244,7 @@ func (r *mattermostReader) addThread(at position, root *mattermostPost) error {
 // exports.
 func (r *mattermostReader) addPost(at position, channel *Channel, parent string, post *mattermostPost) (string, error) {
 	m := &Message{Channel: channel.ID, Parent: parent, Author: r.userNamed(post.User), Time: time.UnixMilli(post.CreateAt)}
+	m.InThread = parent != ""
 	sum := sha256.Sum256([]byte(channel.ID + "\n" + m.Author))
 	key := fmt.Sprintf("%d.%s", post.CreateAt, hex.EncodeToString(sum[:8]))
 	tie, err := r.sink.Occurrence(key)

@@ -77,6 +77,7 @@ func (r *slackReader) addMessage(at position, channel *Channel, entry *slackMess
 	m := &Message{Channel: channel.ID, ID: slackID(channel, entry.TS), Time: slackTime(entry.TS)}
 	if entry.ThreadTS != "" && slackID(channel, entry.ThreadTS) != m.ID {
 		m.Parent = slackID(channel, entry.ThreadTS)
+		m.InThread = entry.Subtype != "thread_broadcast" && entry.Subtype != "reply_broadcast"
 	}
 	m.Edited, m.Pinned = entry.Edited != nil, r.pinned[m.ID]
 	for _, id := range entry.PinnedTo {
