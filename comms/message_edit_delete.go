@@ -39,6 +39,26 @@ func (f Fields) Change() string {
 	return f.Text(fieldChange)
 }
 
+// fieldMentions is the field of an edit's record that lists the users whom the edit newly mentions.
+const fieldMentions = "mentions"
+
+// AddedMentions returns the users whom the edit with these fields mentions as @name, and whom the message did not
+// mention in that way before. A later edit may have removed the names again.
+func (f Fields) AddedMentions() []string {
+	if !f.mayHave(fieldMentions) {
+		return nil
+	}
+	return strings.Fields(f.Text(fieldMentions))
+}
+
+// WithAddedMentions reverses AddedMentions.
+func (f Fields) WithAddedMentions(users []string) Fields {
+	if len(users) == 0 {
+		return f
+	}
+	return f.With(fieldMentions, strings.Join(users, " "))
+}
+
 // ChangesMessages reports whether a record with these fields edits or deletes messages, or reacts to one.
 func (f Fields) ChangesMessages() bool {
 	if strings.HasPrefix(string(f), changeFieldsPrefix) { // Fast path: clients check many records on every redraw.

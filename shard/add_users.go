@@ -33,7 +33,7 @@ func (p *partition) addRecipients(r *openRoom, rec *roomlog.Record) {
 	text, _ := rec.Text()
 	users := r.Facts().GroupMembers()
 	if !isGroup {
-		users = atname.Candidates(text, s.opts.Accounts.IsReachable)
+		users = atname.Find(text, s.opts.Accounts.IsReachable)
 	}
 	for _, user := range users {
 		if user == rec.User || r.IsPresent(user) || !s.opts.Accounts.IsReachable(user) || !mayBeNotified(r.Facts(), user) {

@@ -129,10 +129,10 @@ func ReportNonMembers(st *state.State, e client.Event, effects *Effects, s *clie
 		return
 	}
 	r := st.Room(m.Room)
-	absent := atname.Candidates(m.Content, func(user string) bool {
+	absent := atname.Find(m.Content, func(user string) bool {
 		return r != nil && !r.Users.Has(user) && user != "here" && comms.CheckOwnName(user) == nil
 	})
-	if absent = slices.DeleteFunc(absent, func(user string) bool { return !atname.Mentions(m.Content, user) }); len(absent) == 0 {
+	if len(absent) == 0 {
 		return
 	}
 	effects.Request(func(ctx context.Context) func() {

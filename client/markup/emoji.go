@@ -9,6 +9,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/kyokomi/emoji/v2"
+
+	"positivity-exchange/comms/textformat"
 )
 
 // emojiName matches a possible :name: code.
@@ -28,7 +30,7 @@ func Emoji(text string) string {
 		symbol, ok := codes[text[from:to]]
 		after, _ := utf8.DecodeRuneInString(text[to:])
 		inCode := strings.Count(text[:from], "`")%2 == 1
-		if ok && !inCode && !isWord(after) && (from == done || wordCanFollow(text[:from])) {
+		if ok && !inCode && !textformat.IsWord(after) && (from == done || wordCanFollow(text[:from])) {
 			b.WriteString(text[done:from] + strings.TrimSpace(symbol))
 			done = to
 		}
@@ -41,9 +43,6 @@ func wordCanFollow(text string) bool {
 	r, n := utf8.DecodeLastRuneInString(text)
 	return n == 0 || unicode.IsSpace(r) || strings.ContainsRune("(\"'", r)
 }
-
-// isWord reports whether r is part of a word.
-func isWord(r rune) bool { return unicode.IsLetter(r) || unicode.IsDigit(r) || unicode.IsMark(r) }
 
 // CompleteEmoji returns the distinct emoji whose :name: starts with word, shortest name first.
 func CompleteEmoji(word string) (list []string) {

@@ -5,6 +5,8 @@ import (
 	"net/url"
 	"strings"
 	"testing"
+
+	"positivity-exchange/comms/textformat"
 )
 
 // describe returns a text as a browser displays it, with each link as <text|target> and each bullet in braces.
@@ -59,7 +61,7 @@ func TestLinksReferencesAndLists(t *testing.T) {
 		if got := describe(text, Message); got != want {
 			t.Errorf("%q\n got %q\nwant %q", text, got, want)
 		}
-		if !MayHaveMarkup(text) {
+		if !textformat.MayHaveMarkup(text) {
 			t.Errorf("%q would not be parsed", text)
 		}
 	}
@@ -95,7 +97,7 @@ func TestEveryLinkShowsItsHost(t *testing.T) {
 			text += pick(random, pieces)
 		}
 		shown := map[string]string{} // by URL, the text of its last span
-		for _, span := range Parse(text).spans(text, true) {
+		for _, span := range spansOf(textformat.Parse(text), text, true) {
 			shown[span.URL] = span.Text
 		}
 		for target, last := range shown {

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/textformat"
 )
 
 func TestSpansParseAndStripMarkup(t *testing.T) {
@@ -28,7 +29,7 @@ func TestSpansParseAndStripMarkup(t *testing.T) {
 		var got []string
 		for _, span := range Spans(text) {
 			one := "[" + span.Text + "]"
-			if span.Look != Plain {
+			if span.Look != textformat.Plain {
 				one += span.Look.String()
 			}
 			if span.Block {
@@ -60,7 +61,7 @@ func TestLinkEndsBeforePunctuationAndUnbalancedBrackets(t *testing.T) {
 	} {
 		var got []string
 		for _, span := range Spans(text) {
-			if span.Look == Link {
+			if span.Look == textformat.Link {
 				got = append(got, span.Text)
 			}
 		}
@@ -147,7 +148,7 @@ func TestBlocksKeepTabsAndGiveEachLineItsDirection(t *testing.T) {
 
 func TestTrimOpenFence(t *testing.T) {
 	for start, want := range map[string]string{"a\n```go": "a", "```\na\n```": "```\na\n```", "a\n```\nb": "a\n```\nb", "a": "a", "": ""} {
-		if got := TrimOpenFence(start); got != want {
+		if got := textformat.TrimOpenFence(start); got != want {
 			t.Errorf("%q: %q, want %q", start, got, want)
 		}
 	}
@@ -174,8 +175,8 @@ func FuzzParse(f *testing.F) {
 	f.Add("\\*a\\* \\`b\\` f(*c) @d שלום\n```go\n\te\n```")
 	f.Add("- [*a* `b`](https://e.org/(c)) www.e.org/d\n- _a@e.org_ #e")
 	f.Fuzz(func(t *testing.T, text string) {
-		parsed := Parse(text)
-		if start := TrimOpenFence(text); !strings.HasPrefix(text, start) {
+		parsed := textformat.Parse(text)
+		if start := textformat.TrimOpenFence(text); !strings.HasPrefix(text, start) {
 			t.Errorf("trimmed to %q", start)
 		}
 		for _, block := range Blocks(text, Action) {

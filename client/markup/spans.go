@@ -1,3 +1,6 @@
+// Package markup prepares messages for display. It splits a text into the styled spans that package textformat finds,
+// sanitizes untrusted text and expands :name: emoji codes. It renders nothing; the clients and the router's web pages
+// do. Start with Blocks, which prepares a text for HTML.
 package markup
 
 import (
@@ -5,25 +8,27 @@ import (
 	"slices"
 	"strings"
 	"unicode"
+
+	"positivity-exchange/comms/textformat"
 )
 
 // Span is a run of text with a single style.
 type Span struct {
 	Text  string
-	Look  Look
+	Look  textformat.Look
 	Block bool   // the span is in a fenced code block
 	URL   string // where a Link leads
 
 	// Only Blocks sets the remaining fields.
 	Host bool // the span is the host of a link with a label, in place of its URL
-	Reference
+	textformat.Reference
 }
 
 // Spans splits text into runs of one style, omitting the markup characters.
-func Spans(text string) []Span { return Parse(text).spans(text, false) }
+func Spans(text string) []Span { return spansOf(textformat.Parse(text), text, false) }
 
-// spans is like Spans. If onlyHosts is set, a link with a label shows its host instead of its URL.
-func (t Text) spans(text string, onlyHosts bool) (all []Span) {
+// spansOf is like Spans. If onlyHosts is set, a link with a label shows its host instead of its URL.
+func spansOf(t textformat.Text, text string, onlyHosts bool) (all []Span) {
 	text, links := t.Displayed(text), t.Links
 	for at, end := 0, 0; at < len(text); at = end {
 		for len(links) > 0 && links[0].To <= at {
@@ -31,9 +36,9 @@ func (t Text) spans(text string, onlyHosts bool) (all []Span) {
 		}
 		limit := len(text)
 		span := Span{Look: t.Looks[at], Block: t.Block[at]}
-		if span.Look&Link != 0 {
+		if span.Look&textformat.Link != 0 {
 			span.URL, limit = links[0].URL, links[0].To
-			span.Host = onlyHosts && links[0].hasLabel() && at == links[0].From
+			span.Host = onlyHosts && links[0].HasLabel() && at == links[0].From
 		}
 		end = at + 1
 		for end < limit && t.Looks[end] == t.Looks[at] && t.Drop[end] == t.Drop[at] && t.Block[end] == t.Block[at] {
@@ -66,7 +71,7 @@ type Kind int
 const (
 	Message Kind = iota
 	Action       // a message with its author's name as the first word
-	Literal      // text without formatting; see ParseLiteral
+	Literal      // text without formatting; see textformat.ParseLiteral
 )
 
 // Block is a fenced code block, a quotation, or the text between such blocks.
@@ -95,17 +100,17 @@ func (r Run) Depth() int {
 // Blocks sanitizes and parses a text for display in a browser. Unlike Clean, it keeps tabs, so that they are copied.
 func Blocks(text string, kind Kind) (all []Block) {
 	text = CleanKeepingTabs(text)
-	parse := Parse
+	parse := textformat.Parse
 	if kind == Literal {
-		parse = ParseLiteral
+		parse = textformat.ParseLiteral
 	}
-	spans, hasList := parse(text).spans(text, true), false
-	if strings.ContainsAny(text, "#@") {
+	spans, hasList := spansOf(parse(text), text, true), false
+	if strings.ContainsAny(text, "#@＠") {
 		spans = splitReferences(spans)
 	}
 	for _, span := range spans {
-		hasList = hasList || span.Look&Bullet != 0
-		quote := span.Look&Quote != 0
+		hasList = hasList || span.Look&textformat.Bullet != 0
+		quote := span.Look&textformat.Quote != 0
 		if n := len(all); n == 0 || all[n-1].Code != span.Block || all[n-1].Quote != quote {
 			all = append(all, Block{Code: span.Block, Quote: quote, Runs: []Run{{}}})
 		}
@@ -134,7 +139,7 @@ func splitRuns(blocks []Block, kind Kind) {
 				dir = "ltr"
 			}
 			run := Run{Dir: dir, Spans: spans}
-			if spans[0].Look&Bullet != 0 {
+			if spans[0].Look&textformat.Bullet != 0 {
 				run.Bullet, run.Spans = spans[0].Text, spans[1:]
 			}
 			blocks[i].Runs = append(blocks[i].Runs, run)
@@ -165,7 +170,7 @@ var addressee = regexp.MustCompile(`^[a-z0-9-]+: `)
 func firstLetter(spans []Span, hasAuthor bool) (letter rune, ok bool) {
 	var b strings.Builder
 	for _, span := range spans {
-		if span.Look&(Code|Link) == 0 && !span.IsReference() {
+		if span.Look&(textformat.Code|textformat.Link) == 0 && !span.IsReference() {
 			b.WriteString(span.Text)
 		}
 	}
@@ -187,4 +192,31 @@ func firstLetter(spans []Span, hasAuthor bool) (letter rune, ok bool) {
 func isRightToLeft(r rune) bool {
 	return r >= '\u0590' && unicode.IsLetter(r) &&
 		unicode.In(r, unicode.Hebrew, unicode.Arabic, unicode.Syriac, unicode.Thaana, unicode.Nko, unicode.Adlam, unicode.Hanifi_Rohingya)
+}
+
+// splitReferences gives each #room and @name a span of its own.
+func splitReferences(spans []Span) (all []Span) {
+	for _, span := range spans {
+		text, done := span.Text, 0
+		add := func(to int, r textformat.Reference) {
+			if to > done {
+				span.Text, span.Reference, done = text[done:to], r, to
+				all = append(all, span)
+			}
+		}
+		if span.Look&(textformat.Code|textformat.Link) == 0 {
+			textformat.FindReferences(text, func(from, to int, r textformat.Reference) {
+				add(from, textformat.Reference{})
+				add(to, r)
+			})
+		}
+		add(len(text), textformat.Reference{})
+	}
+	return all
+}
+
+// hostOf returns the host and port of the URL of a link with a label.
+func hostOf(url string) string {
+	_, rest, _ := strings.Cut(url, "://")
+	return strings.ToLower(rest[:strings.IndexAny(rest+"/", "/?#")])
 }

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"positivity-exchange/comms/textformat"
 )
 
 // sourceLines has, for each language, the forms of its lines. A generator replaces each %KIND with one of its parts.
@@ -67,8 +69,8 @@ func expand(random *rand.Rand, form string) string {
 func TestSourceLinesAreDisplayedAsTyped(t *testing.T) {
 	phrases := []struct {
 		marker string
-		look   Look
-	}{{"*", Bold}, {"**", Bold}, {"_", Italic}, {"~~", Strike}, {"`", Code}}
+		look   textformat.Look
+	}{{"*", textformat.Bold}, {"**", textformat.Bold}, {"_", textformat.Italic}, {"~~", textformat.Strike}, {"`", textformat.Code}}
 	for language, forms := range sourceLines {
 		t.Run(language, func(t *testing.T) {
 			for seed := range uint64(3000) {
@@ -98,7 +100,7 @@ func TestHiddenCharactersHaveAnEffect(t *testing.T) {
 		for range random.IntN(12) {
 			text += pick(random, pieces)
 		}
-		parsed := Parse(text)
+		parsed := textformat.Parse(text)
 		for at := range len(text) {
 			if parsed.Drop[at] && !hasEffect(text, parsed, at) {
 				t.Fatalf("seed %d: byte %d of %s is hidden without an effect", seed, at, text)
@@ -107,11 +109,11 @@ func TestHiddenCharactersHaveAnEffect(t *testing.T) {
 	}
 }
 
-func hasEffect(text string, parsed Text, at int) bool {
+func hasEffect(text string, parsed textformat.Text, at int) bool {
 	if text[at] == '\\' {
-		return strings.ContainsAny(text[at+1:at+2], delimiters+"`") && !parsed.Drop[at+1]
+		return strings.ContainsAny(text[at+1:at+2], "*_~`") && !parsed.Drop[at+1]
 	}
-	look := map[byte]Look{'*': Bold, '_': Italic, '~': Strike, '`': Code}[text[at]]
+	look := map[byte]textformat.Look{'*': textformat.Bold, '_': textformat.Italic, '~': textformat.Strike, '`': textformat.Code}[text[at]]
 	for _, step := range []int{-1, 1} {
 		next := at
 		for next > 0 && parsed.Drop[next] {

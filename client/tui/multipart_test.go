@@ -10,10 +10,10 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/internal/lineedit"
-	"positivity-exchange/client/markup"
 	"positivity-exchange/client/parts"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/textformat"
 )
 
 // steps is a log that needs many records.
@@ -121,7 +121,7 @@ func TestPartsAndScreenAgreeOnCodeFences(t *testing.T) {
 		"```\n", "```go\n", "``` go \n", "```x = 1\n", "```go\n```\n", "```x = 1```\n", " ```\n", "see ```\n", "```\nx```\n", "```\n``` \n```\n", "```" + strings.Repeat("c", 40) + "\n",
 	} {
 		second := parts.Cut(text + strings.Repeat(line, 200))[1]
-		code := markup.Parse(text + line).Block
+		code := textformat.Parse(text + line).Block
 		if isCode := code[len(text)+50]; strings.HasPrefix(second, "```") != isCode {
 			t.Errorf("after %q, code is %t, and the next part begins with %.9q", text, isCode, second)
 		}

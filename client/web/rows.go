@@ -9,6 +9,7 @@ import (
 	"positivity-exchange/client/markup"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/textformat"
 )
 
 const (
@@ -142,7 +143,7 @@ func fold(text string) string {
 		return text
 	}
 	lines := strings.SplitN(strings.ToValidUTF8(text[:min(len(text), foldBytes/2)], ""), "\n", foldLines/2+1)
-	return markup.TrimOpenFence(strings.Join(lines[:min(len(lines), foldLines/2)], "\n"))
+	return textformat.TrimOpenFence(strings.Join(lines[:min(len(lines), foldLines/2)], "\n"))
 }
 
 // describeSize returns the size of a folded text.

@@ -7,18 +7,17 @@ import (
 	"strings"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/textformat"
 )
 
 // Max is how many users one message can mention explicitly.
 const Max = 20
 
-// Candidates returns the first Max distinct usernames that follow an @ in text and that accept returns true for. It is
-// a fast prefilter for Mentions.
-func Candidates(text string, accept func(user string) bool) (users []string) {
-	_, text, _ = strings.Cut(normalize(text), "@")
-	for rest := range strings.SplitSeq(text, "@") {
-		user := strings.ToLower(rest[:len(rest)-len(strings.TrimLeftFunc(rest, isNameRune))])
-		if user != "" && len(users) < Max && !slices.Contains(users, user) && accept(user) {
+// Find returns the first Max distinct usernames that text mentions with an @ and that accept returns true for.
+func Find(text string, accept func(user string) bool) (users []string) {
+	for _, user := range textformat.AtNames(text) {
+		isNew := len(users) < Max && !slices.Contains(users, user)
+		if isNew && comms.CheckUserName(user) == nil && accept(user) {
 			users = append(users, user)
 		}
 	}
@@ -26,11 +25,12 @@ func Candidates(text string, accept func(user string) bool) (users []string) {
 }
 
 // Mentions reports whether text mentions user with an @, outside code, URLs and email addresses.
-func Mentions(text, user string) bool { return comms.Mentions(normalize(text), "@"+user) }
+func Mentions(text, user string) bool {
+	return strings.Contains(strings.ToLower(text), user) && slices.Contains(textformat.AtNames(text), user)
+}
 
-// normalize replaces the full-width @ of East Asian keyboards.
-func normalize(text string) string { return strings.ReplaceAll(text, "＠", "@") }
-
-func isNameRune(r rune) bool {
-	return r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || r == '-'
+// Added returns the users whom an edit mentions with an @ for the first time, like Find.
+func Added(before, after string, accept func(user string) bool) []string {
+	known := textformat.AtNames(before)
+	return Find(after, func(user string) bool { return !slices.Contains(known, user) && accept(user) })
 }

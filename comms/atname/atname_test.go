@@ -2,14 +2,12 @@ package atname
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 )
 
 func mentioned(text string) []string {
-	users := Candidates(text, func(user string) bool { return user != "nobody" })
-	return slices.DeleteFunc(users, func(user string) bool { return !Mentions(text, user) })
+	return Find(text, func(user string) bool { return user != "nobody" })
 }
 
 func TestOnlyExplicitMentionsCount(t *testing.T) {

@@ -8,6 +8,7 @@ import (
 	"unicode/utf8"
 
 	"positivity-exchange/client/markup"
+	"positivity-exchange/comms/textformat"
 )
 
 // placeholder stands for a piece of code while the text around it is converted. Conversions must neither drop nor
@@ -122,7 +123,7 @@ func expandEmojiNames(text string) string {
 func findCode(text string) []bool {
 	isCode := make([]bool, len(text))
 	if strings.Contains(text, fence) {
-		isCode = markup.Parse(text).Block
+		isCode = textformat.Parse(text).Block
 	}
 	mark := func(at []int) {
 		for i := at[0]; i < at[1]; i++ {

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"unicode"
 
-	"positivity-exchange/client/markup"
+	"positivity-exchange/comms/textformat"
 )
 
 // This file offers the conversions to programs that read the stored messages of other chats.
@@ -58,7 +58,7 @@ func convertItalics(text string) string {
 	if !strings.Contains(text, "*") {
 		return text
 	}
-	isMarker := markup.Parse(strings.ReplaceAll(text, placeholder, "x")).Drop
+	isMarker := textformat.Parse(strings.ReplaceAll(text, placeholder, "x")).Drop
 	converted := []byte(text)
 	for i, c := range converted {
 		isSingle := c == '*' && !strings.HasSuffix(text[:i], "*") && !strings.HasPrefix(text[i+1:], "*")

@@ -7,8 +7,8 @@ import (
 	"time"
 	"unicode"
 
-	"positivity-exchange/client/markup"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/textformat"
 	"positivity-exchange/resources/textfile"
 )
 
@@ -114,7 +114,7 @@ func bold(text string) string {
 // withBoldMarkers encloses text in single asterisks, or in double ones if clients would take the result for code.
 func withBoldMarkers(text string) string {
 	sample := strings.ReplaceAll(text, placeholder, "`code`")
-	if !markup.Parse("*" + sample + "*").Drop[0] && markup.Parse("**" + sample + "**").Drop[0] {
+	if !textformat.Parse("*" + sample + "*").Drop[0] && textformat.Parse("**" + sample + "**").Drop[0] {
 		return "**" + text + "**"
 	}
 	return "*" + text + "*"

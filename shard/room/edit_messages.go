@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/atname"
 	"positivity-exchange/shard/roomlog"
 )
 
@@ -78,7 +79,8 @@ func WithText(change, message *roomlog.Record) roomlog.Record {
 	if fact.Value == "" {
 		return filled
 	}
-	filled.Content = roomlog.SetContent(change.Words(), fact)
+	words, fields, _ := comms.SplitContent(change.Content)
+	filled.Content = comms.JoinContent(words, fact.Fields().WithAddedMentions(fields.AddedMentions()))
 	return filled
 }
 
@@ -138,6 +140,18 @@ func (r *Room) DecideChange(person *Person, fact comms.Fact, messages []roomlog.
 	if len(seqs) == 0 {
 		deletion.Key = comms.FactMade
 	}
-	record.Content = comms.JoinContent(describeChange(fact, replaced), deletion.Fields().WithDeletedReplies(deletedReplies))
+	fields := deletion.Fields().WithDeletedReplies(deletedReplies)
+	if fact.Value != "" {
+		fields = fields.WithAddedMentions(r.addedMentions(person, &messages[0], &replaced[0]))
+	}
+	record.Content = comms.JoinContent(describeChange(fact, replaced), fields)
 	return replaced, nil
+}
+
+// addedMentions returns the users whom an edit newly mentions. It omits other words that follow an @, because the
+// edit's record remains when the message is deleted.
+func (r *Room) addedMentions(editor *Person, before, after *roomlog.Record) []string {
+	return atname.Added(before.Body(), after.Body(), func(user string) bool {
+		return r.IsPresent(user) || (editor.Standing != nil && editor.Standing.Since(user) != 0)
+	})
 }

@@ -30,6 +30,12 @@ func (r *Record) Target() uint64 {
 	return to.Seq
 }
 
+// Body returns the text of a message without the reference with which a reply starts.
+func (r *Record) Body() string {
+	_, text, _ := r.message().Answer()
+	return text
+}
+
 // message returns the record's content in the form that clients receive.
 func (r *Record) message() (message comms.Record) {
 	message.Content = r.Content

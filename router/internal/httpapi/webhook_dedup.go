@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"positivity-exchange/comms"
-	"positivity-exchange/router/internal/webhook"
+	"positivity-exchange/comms/attention"
 )
 
 // A shard recognises a repeated message by its ID. It searches the room's records for that ID, starting after the last
@@ -148,7 +148,7 @@ func (x *deliveryIndex) rebuild(ctx context.Context, history historyFunc) error 
 }
 
 func (x *deliveryIndex) isDelivery(r comms.Record) bool {
-	return r.User == x.user && strings.HasPrefix(r.ID, webhook.DeliveryPrefix)
+	return r.User == x.user && strings.HasPrefix(r.ID, attention.DeliveryPrefix)
 }
 
 func positionOf(r comms.Record) comms.Position { return comms.Position{Seq: r.Seq, Epoch: r.Epoch} }

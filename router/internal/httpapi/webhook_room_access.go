@@ -10,9 +10,9 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/attention"
 	"positivity-exchange/resources/ctxtime"
 	"positivity-exchange/router/internal/relay"
-	"positivity-exchange/router/internal/webhook"
 )
 
 const (
@@ -111,7 +111,7 @@ func (t webhookRooms) postOnce(ctx context.Context, who comms.Person, parts []cl
 	defer session.Leave(seat) //nolint:errcheck // the subscription may already have ended
 	for i, p := range parts {
 		p.Seen = joined.Head - min(joined.Head, dedupWindow)
-		if strings.HasPrefix(p.ID, webhook.DeliveryPrefix) {
+		if strings.HasPrefix(p.ID, attention.DeliveryPrefix) {
 			room := historyReader{relay: session, room: p.Room}
 			if p.Seen, err = t.deliveries.indexFor(p.Room, who.User).duplicateSearchStart(ctx, room.page, p.ID); err != nil {
 				// The error is not wrapped, because the caller would mistake it for a rejection of the message.

@@ -13,6 +13,7 @@ import (
 	"positivity-exchange/client"
 	"positivity-exchange/client/markup"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/textformat"
 )
 
 //go:embed room.html style.css
@@ -133,7 +134,7 @@ func newLine(r comms.Record) Line {
 	}
 	if n := strings.Count(text, "\n") + 1; n >= foldThreshold {
 		start := strings.Join(strings.SplitN(text, "\n", previewLines+1)[:previewLines], "\n")
-		l.Preview, l.Left = markup.Blocks(markup.TrimOpenFence(start), kind), n-previewLines
+		l.Preview, l.Left = markup.Blocks(textformat.TrimOpenFence(start), kind), n-previewLines
 	}
 	l.Blocks = markup.Blocks(text, kind)
 	return l

@@ -13,6 +13,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/attention"
 	"positivity-exchange/resources/ctxtime"
 	"positivity-exchange/router/payload"
 )
@@ -49,9 +50,6 @@ type alertMessage struct {
 	group     string
 	claimedBy string // the first user to reply, who thereby claims the alerts; "" if none
 }
-
-// alertIDPrefix starts the ID of an alert message. It is followed by the group, a dot and the message's key.
-const alertIDPrefix = "al."
 
 // postAlerts posts a message for alerts that have not been announced in the room yet, and edits the messages about
 // the others.
@@ -90,7 +88,7 @@ func (b *alertTracker) post(ctx context.Context, group string, plan payload.Aler
 		isPosted := func() bool {
 			return slices.ContainsFunc(b.messagesOfGroup(group), func(m payload.AlertMessage) bool { return m.Key == key })
 		}
-		p := client.Pending{Room: b.from.Room, ID: alertIDPrefix + group + "." + key, Content: plan.Text, Kind: comms.KindMessage}
+		p := client.Pending{Room: b.from.Room, ID: attention.AlertPrefix + group + "." + key, Content: plan.Text, Kind: comms.KindMessage}
 		if err := b.handler.Rooms.Say(ctx, b.from.person(), p, true); err != nil && !isRefused(err, comms.CodeConflict) {
 			return err
 		}
@@ -267,7 +265,7 @@ func (b *alertTracker) apply(r comms.Record) {
 
 // add remembers a record if it is a message about alerts, and reports whether it is one. The caller holds mu.
 func (b *alertTracker) add(r comms.Record) bool {
-	rest, is := strings.CutPrefix(r.ID, alertIDPrefix)
+	rest, is := strings.CutPrefix(r.ID, attention.AlertPrefix)
 	if !is || r.User != b.from.User || r.Fields.ChangesMessages() {
 		return false
 	}

@@ -11,14 +11,12 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/attention"
 )
 
 // retryWindow is how long an identical request counts as a retry of one that did not succeed. After that, it is a new
 // message.
 const retryWindow = time.Minute
-
-// DeliveryPrefix starts the ID of a message that its sender may deliver again, possibly to another router.
-const DeliveryPrefix = "in."
 
 // delivery is a message that is being stored.
 type delivery struct {
@@ -75,11 +73,11 @@ func (h *Handler) store(d *delivery, key string, from *authenticatedWebhook, n p
 	p := client.Pending{Room: from.Room, Content: n.Text, Kind: comms.KindMessage}
 	switch {
 	case n.Delivery != "":
-		p.ID = DeliveryPrefix + n.Delivery
+		p.ID = attention.DeliveryPrefix + n.Delivery
 	case n.Repeats: // derive the ID from the body, because a retry may go to another router
-		p.ID = fmt.Sprint(DeliveryPrefix, hex.EncodeToString(n.bodyHash[:12]), ".", time.Now().Unix()/60)
+		p.ID = fmt.Sprint(attention.DeliveryPrefix, hex.EncodeToString(n.bodyHash[:12]), ".", time.Now().Unix()/60)
 	default:
-		p.ID = comms.NewSessionID()
+		p.ID = attention.WebhookPrefix + comms.NewSessionID()
 	}
 	d.err = h.Rooms.Say(h.ctx, from.person(), p, n.Delivery != "" || n.Repeats)
 	close(d.done)

@@ -7,25 +7,25 @@ import (
 
 	"github.com/gdamore/tcell/v2"
 
-	"positivity-exchange/client/markup"
+	"positivity-exchange/comms/textformat"
 	"positivity-exchange/comms/wordsearch"
 )
 
 // Styled converts sanitized text to cells, with its formatting, links and search highlighting. id makes the message's
 // link IDs unique, because a terminal treats adjacent rows with one link ID as a single wrapped link.
 func (t Theme) Styled(text string, base tcell.Style, id uint64, search string) []Cell {
-	if search == "" && !markup.MayHaveMarkup(text) {
+	if search == "" && !textformat.MayHaveMarkup(text) {
 		return PlainCells(text, base)
 	}
-	return t.cells(text, markup.Parse(text), base, id, search)
+	return t.cells(text, textformat.Parse(text), base, id, search)
 }
 
 // Literal is like Styled for text that has no formatting.
 func (t Theme) Literal(text string, base tcell.Style, id uint64, search string) []Cell {
-	return t.cells(text, markup.ParseLiteral(text), base, id, search)
+	return t.cells(text, textformat.ParseLiteral(text), base, id, search)
 }
 
-func (t Theme) cells(text string, marked markup.Text, base tcell.Style, id uint64, search string) []Cell {
+func (t Theme) cells(text string, marked textformat.Text, base tcell.Style, id uint64, search string) []Cell {
 	styles := make([]tcell.Style, len(text)+1) // the style of each byte of the text
 	for i, look := range marked.Looks {
 		styles[i] = t.styleOf(look, base)
@@ -37,7 +37,7 @@ func (t Theme) cells(text string, marked markup.Text, base tcell.Style, id uint6
 		h.Write([]byte(link.URL + strconv.FormatUint(id, 10) + strconv.Itoa(i)))
 		linkID := strconv.FormatUint(h.Sum64(), 36)
 		for at := link.Label; at < link.To; at++ {
-			if marked.Looks[at]&markup.Link != 0 {
+			if marked.Looks[at]&textformat.Link != 0 {
 				styles[at] = styles[at].Underline(true).Url(link.URL).UrlId(linkID)
 			}
 		}
@@ -48,7 +48,7 @@ func (t Theme) cells(text string, marked markup.Text, base tcell.Style, id uint6
 	cells := make([]Cell, 0, len(text))
 	at := 0
 	for cluster, columns := range Clusters(text) {
-		if marked.Looks[at]&markup.Quote != 0 && (at == 0 || text[at-1] == '\n') {
+		if marked.Looks[at]&textformat.Quote != 0 && (at == 0 || text[at-1] == '\n') {
 			cells = append(cells, PlainCells(quoteBar, t.Dim)...)
 		}
 		if !marked.Drop[at] {
@@ -63,20 +63,20 @@ func (t Theme) cells(text string, marked markup.Text, base tcell.Style, id uint6
 const quoteBar = "│ "
 
 // styleOf returns the style of formatted text whose unformatted style is base.
-func (t Theme) styleOf(look markup.Look, base tcell.Style) tcell.Style {
-	if look&markup.Code != 0 {
+func (t Theme) styleOf(look textformat.Look, base tcell.Style) tcell.Style {
+	if look&textformat.Code != 0 {
 		base = t.code
 	}
-	if look&markup.Bold != 0 {
+	if look&textformat.Bold != 0 {
 		base = base.Bold(true)
 	}
-	if look&markup.Italic != 0 {
+	if look&textformat.Italic != 0 {
 		base = base.Italic(true)
 	}
-	if look&markup.Strike != 0 {
+	if look&textformat.Strike != 0 {
 		base = base.StrikeThrough(true)
 	}
-	if look&markup.Quote != 0 { // The rows into which a quotation wraps have no bar.
+	if look&textformat.Quote != 0 { // The rows into which a quotation wraps have no bar.
 		base = base.Dim(true)
 	}
 	return base
@@ -136,7 +136,7 @@ func ShortenCells(cells []Cell, width int) []Cell {
 }
 
 // ReferenceAt returns the #room or @name at a column of a row.
-func ReferenceAt(row []Cell, column int) (r markup.Reference) {
+func ReferenceAt(row []Cell, column int) (r textformat.Reference) {
 	var text strings.Builder
 	offset := -1
 	for _, c := range row {
@@ -144,13 +144,13 @@ func ReferenceAt(row []Cell, column int) (r markup.Reference) {
 			offset = text.Len()
 		}
 		column -= c.Width
-		if c.look&(markup.Code|markup.Link) != 0 {
+		if c.look&(textformat.Code|textformat.Link) != 0 {
 			text.WriteByte(' ')
 		} else {
 			text.WriteString(c.Text)
 		}
 	}
-	markup.FindReferences(text.String(), func(from, to int, found markup.Reference) {
+	textformat.FindReferences(text.String(), func(from, to int, found textformat.Reference) {
 		if from <= offset && offset < to {
 			r = found
 		}

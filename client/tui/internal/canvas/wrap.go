@@ -7,7 +7,7 @@ import (
 
 	"github.com/gdamore/tcell/v2"
 
-	"positivity-exchange/client/markup"
+	"positivity-exchange/comms/textformat"
 )
 
 // Cell is one grapheme cluster as it is drawn.
@@ -16,7 +16,7 @@ type Cell struct {
 	Width int          // width in screen columns
 	Style *tcell.Style // colours and hyperlink; shared by many cells
 	code  bool         // part of a fenced code block
-	look  markup.Look
+	look  textformat.Look
 }
 
 // codeBar precedes each row of a fenced code block.
@@ -70,7 +70,7 @@ func codeRows(cells []Cell, width int) (rows [][]Cell) {
 
 // wrapLines wraps text outside code blocks. The further rows of a list item start below its text.
 func wrapLines(cells []Cell, width int) (rows [][]Cell) {
-	isBullet := func(c Cell) bool { return c.look&markup.Bullet != 0 }
+	isBullet := func(c Cell) bool { return c.look&textformat.Bullet != 0 }
 	if !slices.ContainsFunc(cells, isBullet) {
 		return wrapWords(cells, width)
 	}

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"strings"
 
-	"positivity-exchange/client/markup"
 	"positivity-exchange/client/state"
 	"positivity-exchange/client/tui/internal/canvas"
+	"positivity-exchange/comms/textformat"
 )
 
 // Visible describes what part of a conversation is on the screen.
@@ -26,9 +26,9 @@ type ScreenText struct {
 }
 
 // ReferenceAt returns the #room or @name at a position on the screen.
-func (t ScreenText) ReferenceAt(x, y int) markup.Reference {
+func (t ScreenText) ReferenceAt(x, y int) textformat.Reference {
 	if y < 0 || y >= len(t.rows) {
-		return markup.Reference{}
+		return textformat.Reference{}
 	}
 	return canvas.ReferenceAt(t.rows[y], x-t.left)
 }

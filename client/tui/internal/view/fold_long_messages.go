@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"strings"
 
-	"positivity-exchange/client/markup"
 	"positivity-exchange/client/state"
 	"positivity-exchange/client/tui/internal/canvas"
+	"positivity-exchange/comms/textformat"
 	"positivity-exchange/comms/wordsearch"
 )
 
@@ -29,7 +29,7 @@ func foldText(text string, width, rows int) (first, hiddenLabel string) {
 		takes, more := 1+max(0, canvas.TextWidth(line)-1)/max(1, width), 1+strings.Count(text[at:], "\n")
 		switch {
 		case takes > rows && at > 0 && more >= minFoldedLines:
-			return markup.TrimOpenFence(text[:at-1]), fmt.Sprintf("… %d more lines", more)
+			return textformat.TrimOpenFence(text[:at-1]), fmt.Sprintf("… %d more lines", more)
 		case takes > max(rows, longLine):
 			first = text[:at] + canvas.Shorten(line, max(1, rows)*width)
 			return first, fmt.Sprintf("… %d KiB more", (len(text)-len(first)+1023)>>10)

@@ -1,4 +1,4 @@
-package markup
+package textformat
 
 import (
 	"regexp"
@@ -160,7 +160,7 @@ func (l line) opens(m marker) bool {
 	case unicode.IsSpace(before), strings.ContainsRune(mayPrecede, before):
 		return true
 	}
-	return len(m.run) > 1 && isUnspaced(before) && (isWord(after) || !isWord(before))
+	return len(m.run) > 1 && isUnspaced(before) && (IsWord(after) || !IsWord(before))
 }
 
 // closes reports whether the characters around a marker let it end emphasis.
@@ -174,17 +174,17 @@ func (l line) closes(m marker) bool {
 		return false
 	case after == '.' && len(m.run) == 1:
 		_, next := l.around(m.from, end+1)
-		return !isWord(next) // as in _config_.yml and *test*.go
+		return !IsWord(next) // as in _config_.yml and *test*.go
 	case unicode.IsSpace(after), strings.ContainsRune(mayFollow, after):
 		return true
 	}
-	return len(m.run) > 1 && isUnspaced(after) && (isWord(before) || !isWord(after))
+	return len(m.run) > 1 && isUnspaced(after) && (IsWord(before) || !IsWord(after))
 }
 
 // enclosesProse reports whether the text between two markers is more likely to be emphasized than to be code.
 func (l line) enclosesProse(opener, closer marker) bool {
 	content := l.prose(opener.to, closer.from)
-	if !strings.ContainsFunc(content, func(r rune) bool { return isWord(r) || unicode.Is(unicode.So, r) }) {
+	if !strings.ContainsFunc(content, func(r rune) bool { return IsWord(r) || unicode.Is(unicode.So, r) }) {
 		return false
 	}
 	before, after := l.around(l.skipBack(opener.from), l.skipForward(closer.to))
@@ -222,7 +222,7 @@ func (l line) prose(from, to int) string {
 
 // isEdge reports whether r is a letter, a digit, a non-ASCII character, or one of the allowed signs.
 func isEdge(r rune, allowed string) bool {
-	return r >= utf8.RuneSelf || isWord(r) || strings.ContainsRune(allowed, r)
+	return r >= utf8.RuneSelf || IsWord(r) || strings.ContainsRune(allowed, r)
 }
 
 func isStraightQuote(r rune) bool { return r == '"' || r == '\'' }
@@ -274,7 +274,7 @@ func (l line) findSource() map[int]int {
 // opensSource reports whether the opening bracket at an offset is part of source code.
 func (l line) opensSource(at int) bool {
 	before, after := l.around(l.skipBack(at), at+1)
-	followsName := before < utf8.RuneSelf && isWord(before) || before == '$'
+	followsName := before < utf8.RuneSelf && IsWord(before) || before == '$'
 	return followsName || l.text[at] == '{' || l.text[at] == '[' && strings.ContainsRune(`"'[ `, after)
 }
 

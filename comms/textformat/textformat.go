@@ -1,7 +1,7 @@
-// Package markup parses the formatting in messages: *bold*, **bold**, _italic_, ~~strike~~, > quotations, `code`, fenced
-// code blocks, lists and links. It also sanitizes untrusted text and expands :name: emoji codes. It renders nothing;
-// the clients and the router's web pages do. Start with Parse in markup.go; Blocks in spans.go prepares a text for HTML.
-package markup
+// Package textformat parses the formatting in messages: *bold*, **bold**, _italic_, ~~strike~~, > quotations, `code`,
+// fenced code blocks, lists, links, #room and @name. The display and the mention rule share it, so that they agree on
+// what is code, a link or a quotation. Start with Parse.
+package textformat
 
 import (
 	"cmp"

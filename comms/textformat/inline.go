@@ -1,4 +1,4 @@
-package markup
+package textformat
 
 import (
 	"regexp"
@@ -71,7 +71,7 @@ func isUnspaced(r rune) bool {
 	return unicode.In(r, unicode.Han, unicode.Hiragana, unicode.Katakana, unicode.Hangul) || strings.ContainsRune("ー、。，：！？（）「」", r)
 }
 
-func isSpacedWord(r rune) bool { return isWord(r) && !isUnspaced(r) }
+func isSpacedWord(r rune) bool { return IsWord(r) && !isUnspaced(r) }
 
 // parseQuote reports whether the line is a quotation, and hides its marker. A marker without text only continues a
 // quotation.
@@ -108,3 +108,6 @@ func (l line) findBullet() (from, to int) {
 	}
 	return m[2], m[3]
 }
+
+// IsWord reports whether r is part of a word.
+func IsWord(r rune) bool { return unicode.IsLetter(r) || unicode.IsDigit(r) || unicode.IsMark(r) }

@@ -1,4 +1,4 @@
-package markup
+package textformat
 
 import (
 	"cmp"
@@ -16,7 +16,8 @@ type Target struct {
 	URL      string // with the scheme http, https or mailto
 }
 
-func (t Target) hasLabel() bool { return t.Label < t.From }
+// HasLabel reports whether the link has the form [label](address).
+func (t Target) HasLabel() bool { return t.Label < t.From }
 
 // labelEnd returns the offset of the bracket that ends the label.
 func (t Target) labelEnd() int { return t.From - len("](") }
@@ -28,12 +29,12 @@ func (t Target) movedBy(offset int) Target {
 // Displayed returns text with a space in place of the bracket that ends each label, so that [label](address) is
 // displayed as "label (address)". The offsets stay the same.
 func (t Text) Displayed(text string) string {
-	if !slices.ContainsFunc(t.Links, Target.hasLabel) {
+	if !slices.ContainsFunc(t.Links, Target.HasLabel) {
 		return text
 	}
 	shown := []byte(text)
 	for _, link := range t.Links {
-		if link.hasLabel() {
+		if link.HasLabel() {
 			shown[link.labelEnd()] = ' '
 		}
 	}
@@ -57,12 +58,6 @@ func anyCase(pattern string) string { return strings.ReplaceAll(pattern, "a-z", 
 
 // maxLabel limits a label, which could otherwise push the host out of view.
 const maxLabel = 300
-
-// hostOf returns the host and port of a URL that matches labelled.
-func hostOf(url string) string {
-	_, rest, _ := strings.Cut(url, "://")
-	return strings.ToLower(rest[:strings.IndexAny(rest+"/", "/?#")])
-}
 
 func mayHaveWWW(text string) bool {
 	return strings.Contains(text, "ww.") || strings.Contains(text, "WW.")
@@ -104,7 +99,7 @@ func (l line) parseLinks(formatted bool) (links []Target) {
 
 // showLabel makes a link's label a part of the link. It runs after parseEmphasis, so that a label can have emphasis.
 func (l line) showLabel(link Target) {
-	if link.hasLabel() {
+	if link.HasLabel() {
 		l.drop[link.Label-1] = true
 		paint(l.looks[link.Label:link.labelEnd()], Link)
 	}
@@ -140,11 +135,11 @@ func (l line) findBareAddresses(from, to int, formatted bool) (links []Target) {
 		lead := l.text[from:start]
 		lead = lead[strings.LastIndexAny(lead, blanks)+1:] // the rest of the word
 		isPart := isSpacedWord(before) || strings.ContainsRune(`./\@-=%`, before) || strings.Contains(lead, "://") ||
-			isSpacedWord(after) || strings.ContainsRune("-_@", after) && isWord(next)
+			isSpacedWord(after) || strings.ContainsRune("-_@", after) && IsWord(next)
 		scheme := "https://"
 		if address := l.text[start:end]; strings.Contains(address, "@") {
 			scheme = "mailto:"
-			isRemotePath := after == '/' || after == ':' && (isWord(next) || next == '/' || next == '~')
+			isRemotePath := after == '/' || after == ':' && (IsWord(next) || next == '/' || next == '~')
 			isPart = isPart || isRemotePath || pictureScale.MatchString(address)
 		} else if strings.ContainsRune("/?#", after) || after == ':' && next >= '0' && next <= '9' {
 			end += linktext.Length(l.text[end:to])

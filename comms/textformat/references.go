@@ -1,0 +1,83 @@
+package textformat
+
+import (
+	"regexp"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+)
+
+// Reference is the room or the user that a word such as #general or @ada names. Neither needs to exist, and
+// the name may be too long to be valid.
+type Reference struct{ Room, User string }
+
+// IsReference reports whether a room or a user is named.
+func (r Reference) IsReference() bool { return r != Reference{} }
+
+var (
+	reference = regexp.MustCompile(`#[A-Za-z0-9](?:[A-Za-z0-9-]*[A-Za-z0-9])?|[@＠][A-Za-z0-9-]+`)
+	// notRoom matches a message or issue number, a colour, and a directive of the C preprocessor.
+	notRoom = regexp.MustCompile(`^(?:[\d-]+|[0-9a-f]{6}|fff|include|define|ifn?def|endif|pragma)$`)
+)
+
+// FindReferences calls found with the offsets of each #room and @name in displayed text that has no code or links.
+func FindReferences(text string, found func(from, to int, r Reference)) {
+	l, lastEnd := line{text: text}, -1
+	for _, m := range reference.FindAllStringIndex(text, -1) {
+		before, after := l.around(m[0], m[1])
+		next, _ := utf8.DecodeRuneInString(text[min(m[1]+1, len(text)):])
+		isListed := before == '/' && lastEnd == m[0]-1 // as in @ada/@bob
+		continuesWord := isLatinWord(before) || strings.ContainsRune(`/\&#@_=`, before)
+		isContinued := isLatinWord(after) || (strings.ContainsRune("./_@(", after) && isLatinWord(next))
+		if (continuesWord && !isListed) || isContinued {
+			continue
+		}
+		lastEnd = m[1]
+		sign, size := utf8.DecodeRuneInString(text[m[0]:])
+		switch name := strings.ToLower(text[m[0]+size : m[1]]); {
+		case sign != '#':
+			found(m[0], m[1], Reference{User: name})
+		case !notRoom.MatchString(name):
+			found(m[0], m[1], Reference{Room: name})
+		}
+	}
+}
+
+// AtNames returns the name of each @name in a message that is outside code and links, in lowercase.
+func AtNames(text string) (names []string) {
+	if !strings.ContainsAny(text, "@＠") {
+		return nil
+	}
+	t := Parse(text)
+	for at, end := 0, 0; at < len(text); at = end {
+		for end < len(text) && t.Looks[end] == t.Looks[at] && t.Drop[end] == t.Drop[at] {
+			end++
+		}
+		if t.Drop[at] || t.Looks[at]&(Code|Link) != 0 {
+			continue
+		}
+		FindReferences(text[at:end], func(_, _ int, r Reference) {
+			if r.User != "" {
+				names = append(names, r.User)
+			}
+		})
+	}
+	return names
+}
+
+// WithoutCode returns a message with spaces in place of its code and of any other backticks.
+func WithoutCode(text string) string {
+	if !strings.Contains(text, "`") {
+		return text
+	}
+	prose := []byte(text)
+	for i, look := range Parse(text).Looks[:len(text)] {
+		if look&Code != 0 || prose[i] == '`' {
+			prose[i] = ' '
+		}
+	}
+	return string(prose)
+}
+
+// isLatinWord reports whether r would continue a name. Letters of other scripts may touch one, as in "@adaさん".
+func isLatinWord(r rune) bool { return unicode.Is(unicode.Latin, r) || unicode.IsDigit(r) }
