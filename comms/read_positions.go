@@ -25,13 +25,16 @@ func (f Fact) TellsRead() bool {
 // Mark is a user's read position in a room, across all devices.
 type Mark struct {
 	Read   uint64 // records after this sequence number are unread
-	Unseen Spans  // records up to Read that were never displayed, because clients open a room at its newest message
+	Unseen Spans  // records up to Read that were never displayed, such as replies in a thread that the user follows
 }
+
+// Seen returns the records that count as displayed.
+func (m Mark) Seen() Spans { return Spans{}.Union(Span{1, m.Read}).Without(m.Unseen...) }
 
 // With merges two marks. A record counts as displayed if either mark says so.
 func (m Mark) With(other Mark) Mark {
 	read := max(m.Read, other.Read)
-	return Mark{read, m.Unseen.Add(m.Read+1, read).Common(other.Unseen.Add(other.Read+1, read))}
+	return Mark{read, m.Unseen.Union(Span{m.Read + 1, read}).Common(other.Unseen.Union(Span{other.Read + 1, read}))}
 }
 
 // Covers reports whether merging other into m would leave m unchanged.
@@ -90,8 +93,22 @@ func (m Marks) String() string {
 	return b.String()
 }
 
-// Facts returns the key-value entries that store the read positions in the user's PersonalRoom.
-func (m Marks) Facts() (facts []Fact) {
+// Facts returns the key-value entries that store the read positions in the user's PersonalRoom. If they do not fit, it
+// merges unseen ranges, so that displayed messages may count as unseen again, before it omits any room.
+func (m Marks) Facts() []Fact {
+	facts, isComplete := m.facts()
+	for limit := maxSpans / 2; !isComplete && limit > 0; limit /= 2 {
+		coarser := Marks{}
+		for room, mark := range m {
+			coarser[room] = Mark{mark.Read, mark.Unseen.Limited(limit)}
+		}
+		facts, isComplete = coarser.facts()
+	}
+	return facts
+}
+
+// facts returns the entries for as many rooms as fit.
+func (m Marks) facts() (facts []Fact, isComplete bool) {
 	facts = []Fact{{Key: FactRead}}
 	for word := range strings.FieldsSeq(m.String()) {
 		last := &facts[len(facts)-1]
@@ -101,12 +118,12 @@ func (m Marks) Facts() (facts []Fact) {
 		case len(last.Value)+1+len(word) <= MaxContent:
 			last.Value += " " + word
 		case len(facts) == maxReadFacts:
-			return facts
+			return facts, false
 		default:
 			facts = append(facts, Fact{Key: FactRead + "." + strconv.Itoa(len(facts)+1), Value: word})
 		}
 	}
-	return facts
+	return facts, true
 }
 
 // ParseMarks parses the format of Marks.String. The error has CodeBadField.

@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// maxSpans is the maximum number of ranges that Add, Remove and Common return. Beyond it, the two lowest ranges are
+// maxSpans is the maximum number of ranges that Add, Remove and Common return. Beyond it, the two closest ranges are
 // merged, including the gap between them. Union, Without and Within have no limit.
 const maxSpans = 64
 
@@ -31,12 +31,12 @@ func (s Spans) Add(first, last uint64) Spans {
 		case old[1]+1 < first:
 			out = append(out, old)
 		case old[0] > last+1:
-			return append(append(out, Span{first, last}), s[i:]...).mergeOldestOverLimit()
+			return append(append(out, Span{first, last}), s[i:]...).Limited(maxSpans)
 		default: // Merge an overlapping or adjacent range into the new one.
 			first, last = min(first, old[0]), max(last, old[1])
 		}
 	}
-	return append(out, Span{first, last}).mergeOldestOverLimit()
+	return append(out, Span{first, last}).Limited(maxSpans)
 }
 
 // Remove returns the set without the sequence numbers from first to last.
@@ -53,11 +53,11 @@ func (s Spans) Remove(first, last uint64) Spans {
 			out = append(out, Span{max(old[0], last+1), old[1]})
 		}
 	}
-	return out.mergeOldestOverLimit()
+	return out.Limited(maxSpans)
 }
 
 // Common returns the intersection of two sets.
-func (s Spans) Common(other Spans) Spans { return s.Within(other...).mergeOldestOverLimit() }
+func (s Spans) Common(other Spans) Spans { return s.Within(other...).Limited(maxSpans) }
 
 // Union returns the set with the given ranges added. Ranges that end before they begin are empty.
 func (s Spans) Union(ranges ...Span) Spans {
@@ -103,12 +103,21 @@ func (s Spans) Without(ranges ...Span) Spans {
 	return s.Within(append(others, Span{next, MaxSeq})...)
 }
 
-// Limited returns a set of at most n ranges that contains s. Its first n-1 ranges are those of s.
+// Limited returns the smallest set of at most n ranges that contains s. The argument n must be positive.
 func (s Spans) Limited(n int) Spans {
 	if len(s) <= n {
 		return s
 	}
-	return append(slices.Clone(s[:n-1]), Span{s[n-1][0], s[len(s)-1][1]})
+	gaps := make([]int, len(s)-1) // each gap is named by the range before it
+	for i := range gaps {
+		gaps[i] = i
+	}
+	slices.SortStableFunc(gaps, func(a, b int) int { return cmp.Compare(s[a+1][0]-s[a][1], s[b+1][0]-s[b][1]) })
+	var filled []Span
+	for _, i := range gaps[:len(s)-n] {
+		filled = append(filled, Span{s[i][1], s[i+1][0]})
+	}
+	return s.Union(filled...)
 }
 
 // check returns a *Error unless the ranges are valid and in ascending order.
@@ -149,13 +158,4 @@ func (s Spans) First() uint64 {
 		return 0
 	}
 	return s[0][0]
-}
-
-// mergeOldestOverLimit joins the oldest ranges until there are at most maxSpans.
-func (s Spans) mergeOldestOverLimit() Spans {
-	for len(s) > maxSpans {
-		s[1][0] = s[0][0]
-		s = s[1:]
-	}
-	return s
 }

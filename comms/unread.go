@@ -80,12 +80,9 @@ type RoomUnread struct {
 	Room  string       `json:"r"`
 	To    uint64       `json:"to"`             // the result covers the ranges up to this sequence number
 	Head  uint64       `json:"head"`           // the room's newest sequence number; ask again if To is lower
-	News  Spans        `json:"news,omitempty"` // the messages that make the room unread; see Spans.Limited
+	News  Spans        `json:"news,omitempty"` // the messages that make the room unread
 	Items []UnreadItem `json:"items,omitempty"`
 }
-
-// MaxNewsRanges is the number of ranges to which RoomUnread.News is limited.
-const MaxNewsRanges = 128
 
 // UnreadItem is a record that addresses the user.
 type UnreadItem struct {

@@ -1,6 +1,7 @@
 package chat
 
 import (
+	"slices"
 	"strings"
 
 	"positivity-exchange/client/profile"
@@ -56,6 +57,9 @@ func (c *core) Config() profile.Config { return c.config }
 // applyConfig switches to a configuration.
 func (c *core) applyConfig(config profile.Config) {
 	c.config = config
+	if !slices.Equal(c.st.Highlight, config.Highlight) {
+		*c.st = c.st.Recheck()
+	}
 	c.st.Highlight, c.st.NewFirst = config.Highlight, config.Order == "new"
 	c.emit(ConfigChanged{})
 }

@@ -23,6 +23,7 @@ type Controller struct {
 	history historyLoader
 	threads threadLoader
 	reads   readMarks
+	checks  unreadChecks
 	persist persistence
 	search  Search
 
@@ -38,6 +39,7 @@ type Controller struct {
 	invitationAlerts invitationAlerts // limits how often invitations ring the bell
 	pushFailure      string           // the push notification failure last shown to the user; "" if none
 	linked           linkedMessage
+	resume           resumption
 	away             AwayReporter
 	peerAskedAt      time.Time // when State.Peer was last requested
 	typing           typingReports
@@ -86,6 +88,7 @@ func New(st *state.State, effects *Effects, opts *Options) *Controller {
 	*st = state.State{
 		Page: state.PageConnect, Now: now, Login: state.Login{Since: now},
 		Notice: textio.OneLine(opts.Warning), Shares: opts.Remote, OmitJoins: opts.OmitJoins, Browser: opts.Browser,
+		OpensAtUnread: opts.OpensAtUnread,
 	}
 	shared := &core{
 		st: st, effects: effects, opts: opts,
@@ -100,6 +103,7 @@ func New(st *state.State, effects *Effects, opts *Options) *Controller {
 	}}
 	c.threads = threadLoader{core: shared}
 	c.reads = readMarks{core: shared}
+	c.checks = newUnreadChecks(c)
 	c.search = Search{core: shared, viewports: c}
 	c.persist = persistence{core: shared, reads: &c.reads, runDetached: opts.RunDetached, cached: map[string]cachedRoom{}}
 	if opts.RunDetached == nil {
@@ -160,6 +164,8 @@ func (c *Controller) ReadAll() { c.reads.readAll() }
 // marks to the user's other clients, and saves the state. Call it after every frame and every Tick.
 func (c *Controller) Maintain() {
 	c.showLinked()
+	c.history.loadActive()
+	c.checks.schedule()
 	c.threads.load()
 	c.threads.loadCounts()
 	c.history.fillHole()
@@ -169,6 +175,7 @@ func (c *Controller) Maintain() {
 	c.history.fetchOwnerRole()
 	c.history.reportCaughtUp()
 	c.reads.syncReadMarks()
+	c.reads.storeSeenAhead()
 	c.reads.requestReceipt()
 	c.updateStatus()
 	c.reportDraftChange()

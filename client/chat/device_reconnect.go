@@ -16,11 +16,11 @@ func (c *Controller) ResetDevice() {
 	receipts.pinging = false
 	for name, confirmed := range receipts.confirmed {
 		r := c.st.Room(name)
-		if r == nil || r.LeftUnread || confirmed.Read >= r.Read {
+		if r == nil || r.LeftUnread || confirmed.Read > r.Read || confirmed.SamePosition(&r.Reading) {
 			continue
 		}
-		mark := comms.Mark{Read: confirmed.Read, Unseen: confirmed.Unseen.Remove(confirmed.Read+1, comms.MaxSeq)}
-		*c.st = c.st.LeaveUnread(name, mark).Update(name, func(r *state.Room) { r.LeftUnread = false })
+		*c.st = c.st.LeaveUnread(name, confirmed.Mark()).Update(name, func(r *state.Room) { r.LeftUnread = false })
+		*c.st = c.st.SeenInThreads(name, confirmed.SeenAhead)
 		if shared, known := c.reads.shared[name]; known {
 			*c.st = c.st.ReadElsewhere(comms.Marks{name: shared})
 		}

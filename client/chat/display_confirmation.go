@@ -87,15 +87,9 @@ func (r *receipts) confirm(room *state.Room) {
 // confirmed, or r.stale is set.
 func (r *receipts) needsPing() bool {
 	return r.stale || !r.frame.mentionedAt.Equal(r.mentionedAt) || slices.ContainsFunc(r.frame.st.Rooms, func(room *state.Room) bool {
-		return room.Joined && !samePosition(room.Reading, r.confirmed[room.Name])
+		confirmed := r.confirmed[room.Name]
+		return room.Joined && !confirmed.SamePosition(&room.Reading)
 	})
-}
-
-// samePosition reports whether a and b have the same read position and agree on what is still unread up to it. It
-// ignores unread messages after that position.
-func samePosition(a, b state.Reading) bool {
-	return a.Read == b.Read && a.Unseen.Count(1, a.Read) == b.Unseen.Count(1, a.Read) &&
-		a.Calls.Count(1, a.Read) == b.Calls.Count(1, a.Read) && slices.Equal(a.Before, b.Before)
 }
 
 // requestReceipt pings the device if the last frame needs confirmation. One ping is outstanding at a time.
@@ -184,15 +178,13 @@ func (t *readMarks) confirmedState() state.State {
 		confirmed, known := t.receipts.confirmed[room.Name]
 		// Never move a position forward. The confirmed position is ahead of the current one after the user has marked
 		// messages as unread, or after the storage has lost messages.
-		if known && confirmed.Read <= room.Read && !samePosition(confirmed, room.Reading) {
+		if known && confirmed.Read <= room.Read && !confirmed.SamePosition(&room.Reading) {
 			st = st.Update(room.Name, func(r *state.Room) { r.Reading = confirmed })
 		}
 	}
 	if r := &t.receipts; len(r.mentions) > 0 && r.keys == t.attention.inputCount && st.Room(r.room) != nil {
 		st = st.Update(r.room, func(room *state.Room) {
-			for _, span := range r.mentions.Remove(room.Read+1, comms.MaxSeq) {
-				room.Unseen, room.Calls = room.Unseen.Add(span[0], span[1]), room.Calls.Add(span[0], span[1])
-			}
+			room.Unseen = room.Unseen.Union(r.mentions.Within(comms.Span{1, room.Read})...)
 		})
 	}
 	return st

@@ -66,8 +66,26 @@ func (h *historyLoader) mergePage(room string, p comms.HistoryPage) (taken bool)
 	return taken
 }
 
-// loadMissed loads a room's unread records, newest first, to find mentions of the user. It also loads records that
-// may have edited the mentions shown in other rooms. After a long absence it loads only the newest part.
+// loadAtJoin loads the newest page of a room that has just been joined, unless that can wait until the room is opened.
+// The room may hold messages from an earlier connection, which the missed records may have edited or deleted.
+func (h *historyLoader) loadAtJoin(name string) {
+	r := h.st.Room(name)
+	_, _, hasHole := r.Hole()
+	isOutdated := hasHole || len(r.ForYou) > 0
+	if name == h.st.Active || isOutdated || r.HasLoaded {
+		h.loadMissed(name, comms.MaxSeq, historyPage)
+	}
+}
+
+// loadActive loads the newest page of the active room, once.
+func (h *historyLoader) loadActive() {
+	if r := h.st.Current(); r.Joined && !r.HasLoaded && h.session != nil && !h.fillingHole[r.Name] {
+		h.loadMissed(r.Name, comms.MaxSeq, historyPage)
+	}
+}
+
+// loadMissed loads a room's newest records. It continues with those that may have edited the mentions shown in other
+// rooms, and with the unread ones if the shard cannot list them. After a long absence it loads only the newest part.
 func (h *historyLoader) loadMissed(name string, before uint64, limit int) {
 	// Suspend the loading of other missing ranges in this room: a page from the middle of such a range would not
 	// reveal that the storage has lost its newest records.
@@ -78,15 +96,16 @@ func (h *historyLoader) loadMissed(name string, before uint64, limit int) {
 			return // the session has ended in the meantime
 		}
 		h.missedLoaded()
-		r := h.st.Room(name)
-		if r == nil {
+		if h.st.Room(name) == nil {
 			return
 		}
+		*h.st = h.st.Update(name, func(r *state.Room) { r.HasLoaded = r.Joined })
+		r := h.st.Room(name)
 		_, missingTo, hole := r.Hole()
 		if !hole {
 			missingTo = max(r.Oldest(), 1) - 1
 		}
-		hasNews := len(r.Unseen) > 0 && missingTo >= r.Unseen.First()
+		hasNews := r.HasOldShard && len(r.Unseen) > 0 && missingTo >= r.Unseen.First()
 		mayChange := len(r.ForYou) > 0 && r.MissesAfter(r.ForYou[0].Seq)
 		if (hasNews || mayChange) && missingTo+1 < before && r.Last-missingTo < state.LargeHole {
 			limit := comms.MaxPage

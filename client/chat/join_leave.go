@@ -39,6 +39,7 @@ func (c *Controller) openRoom(name string) bool {
 		return false
 	}
 	c.join(name)
+	c.history.loadActive()
 	return true
 }
 

@@ -114,6 +114,7 @@ func (c *Controller) applyMembership(m membership) {
 // addToRoomList adds a room that another client has joined, unless this client has it too.
 func (c *Controller) addToRoomList(m membership) {
 	if r := c.st.Room(m.room); r != nil && (r.Place > 0 || r.In() || r.Joining) {
+		*c.st = c.st.JoinedAfter(m.room, m.seq)
 		return
 	}
 	st := c.st.Update(m.room, func(r *state.Room) { r.Visited, r.Parted = true, r.Parted && r.Joined })

@@ -1,6 +1,8 @@
 package chat
 
 import (
+	"time"
+
 	"positivity-exchange/client"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
@@ -12,15 +14,17 @@ const alertBytes = 600
 // emitMessageAlert emits an Alert for a message that the user might miss. before is the state
 // before the message.
 func (c *Controller) emitMessageAlert(before state.State, m client.Message) {
-	ring, show := c.shouldAlert(before, m)
-	if !ring && !show {
-		return
+	if ring, show := c.shouldAlert(before, m); ring || show {
+		c.emitAlert(m.Room, m.Record, ring, show)
 	}
-	title := c.st.Author(state.Line{Record: m.Record})
-	if !state.IsConversation(m.Room) {
-		title += " in " + c.st.Label(m.Room)
+}
+
+func (c *Controller) emitAlert(room string, rec comms.Record, ring, show bool) {
+	title := c.st.Author(state.Line{Record: rec})
+	if !state.IsConversation(room) {
+		title += " in " + c.st.Label(room)
 	}
-	c.emit(Alert{Ring: ring, Show: show, Title: title, Room: m.Room, Seq: m.Seq, message: m.Record})
+	c.emit(Alert{Ring: ring, Show: show, Title: title, Room: room, Seq: rec.Seq, message: rec})
 }
 
 // shouldAlert decides whether a message rings the bell and whether it shows a desktop notification. Mentions and direct
@@ -28,17 +32,40 @@ func (c *Controller) emitMessageAlert(before state.State, m client.Message) {
 // unfocused, if the room's level is NotifyAll. Edits, deletions, muted rooms and quiet hours never alert.
 func (c *Controller) shouldAlert(before state.State, m client.Message) (ring, show bool) {
 	r := before.Room(m.Room)
-	if r == nil || m.Kind != comms.KindMessage || m.Fields.ChangesMessages() || m.User == before.User || before.Personal.Ignores(m.User) || r.Level == state.NotifyNone {
+	if r == nil || m.Kind != comms.KindMessage || !before.Reader().Heeds(m.Record) || r.Level == state.NotifyNone {
 		return false, false
 	}
 	if before.Watches(r) || c.inQuietHours() || r.ListsMember(state.Line{Record: m.Record}) {
 		return false, false
 	}
-	mention := before.Mentioned(m.Content) || before.NotifiedByHere(r, m.Record) || r.IsDirect()
-	if r.AlreadyNotified(m.Record, mention) {
+	mention := before.Addresses(r, m.Record)
+	if r.AlreadyNotified(m.Record, mention) || m.Fields.InThread() { // See emitItemAlerts for a thread.
 		return false, false
 	}
 	return mention, mention || before.Blurred && r.Level != state.NotifyMentions
+}
+
+// alertMaxAge is how long after its arrival at the shard an item may still alert.
+const alertMaxAge = 30 * time.Second
+
+// emitItemAlerts alerts the user to the replies and edits that have arrived live, once the shard has confirmed that they
+// address the user. A reply that was displayed in the meantime is no item.
+func (c *Controller) emitItemAlerts(found comms.RoomUnread) {
+	r := c.st.Room(found.Room)
+	if r == nil {
+		return
+	}
+	for _, item := range found.Items {
+		l, isLoaded := r.MessageOf(item.Seq)
+		needsShard := item.Reason == comms.ReasonThread || l.Fields.InThread() || l.Fields.ChangesMessages()
+		isFresh := isLoaded && item.Seq > c.checks.alerted[r.Name] && c.opts.Now().Sub(l.At()) < alertMaxAge
+		_, isUnread := c.st.Item(r.Name, item.Message)
+		if !needsShard || !isFresh || !isUnread || r.Level == state.NotifyNone || c.inQuietHours() {
+			continue
+		}
+		c.checks.alerted[r.Name] = item.Seq
+		c.emitAlert(r.Name, state.ItemRecord(item), true, true)
+	}
 }
 
 // inQuietHours reports whether these are the user's quiet hours.

@@ -60,10 +60,11 @@ type Options struct {
 	// Profiles is a cache that the controllers of a gateway share. If it is nil, each login has its own.
 	Profiles *people.Cache
 
-	ReportsFocus bool                       // the front end reports window focus through SetFocus; otherwise an idle user counts as away
-	OmitJoins    bool                       // joins and leaves add no line to the conversation
-	KeyOf        func(action string) string // the key for an action that a notice suggests; nil or "": omit the hint
-	CanTap       func() bool                // reports whether the user has a touch screen; nil: no
+	ReportsFocus  bool                       // the front end reports window focus through SetFocus; otherwise an idle user counts as away
+	OmitJoins     bool                       // joins and leaves add no line to the conversation
+	OpensAtUnread bool                       // the front end calls Controller.ResumePoint
+	KeyOf         func(action string) string // the key for an action that a notice suggests; nil or "": omit the hint
+	CanTap        func() bool                // reports whether the user has a touch screen; nil: no
 
 	Now    func() time.Time // required
 	Logger *slog.Logger     // required

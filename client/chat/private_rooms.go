@@ -62,6 +62,7 @@ func (c *Controller) loadPersonalRoom() {
 				c.reads.handleReadFact(fact, state.State.ReadBefore)
 				c.reads.handleUnreadFact(fact)
 			}
+			c.checks.schedule()
 			*c.st = c.st.ReadElsewhere(c.reads.shared)                                     // other clients may have sent marks before their rooms were known
 			*c.st = c.st.Update(c.st.Active, func(r *state.Room) { r.LeftUnread = false }) // the user has just opened the active room, which clears its unread mark
 		}

@@ -29,6 +29,7 @@ type readMarks struct {
 	sentAt            time.Time   // when this client last sent marks
 	storedAt          time.Time   // when this client last stored marks for future clients
 	unreadUnsupported bool        // the cluster is too old to share unread marks
+	sentSeenAhead     comms.Fact  // the value of comms.FactSeen that this client last tried to store
 	unstoredSince     time.Time   // when the oldest mark that may not be stored yet was added to shared; zero: all are stored
 
 	pushEnabled bool      // the user gets push notifications for messages that were not seen on any client
@@ -110,6 +111,18 @@ func (t *readMarks) syncReadMarks() {
 	case t.unstoredSince.IsZero():
 	case paused && now.Sub(t.storedAt) >= storeReadEvery, now.Sub(t.unstoredSince) >= storeReadMaxDelay:
 		t.storeRead()
+	}
+}
+
+// storeSeenAhead stores which messages were displayed ahead of their room's read position, if that has changed.
+func (t *readMarks) storeSeenAhead() {
+	hasAny := slices.ContainsFunc(t.st.Rooms, func(r *state.Room) bool { return len(r.SeenAhead) > 0 })
+	if !hasAny || !t.st.Personal.Known || t.session == nil {
+		return
+	}
+	if fact, isNew := t.confirmedState().SeenAheadFact(); isNew && fact != t.sentSeenAhead {
+		t.sentSeenAhead = fact
+		setPersonalFacts(t.st.Personal, []comms.Fact{fact}, t.effects, t.session)
 	}
 }
 

@@ -24,7 +24,7 @@ type Scope int
 const (
 	InRoom     Scope = iota // text in the active room
 	Everywhere              // text in all joined rooms
-	ForUser                 // mentions of the user in all joined rooms
+	ForUser                 // Activity: the unread items, and then earlier mentions of the user
 	Public                  // text in all joined rooms and in the other public rooms
 )
 
@@ -164,6 +164,19 @@ func (s *Search) resolveAuthor() {
 func (s *Search) applyChange(m client.Message) {
 	if s.matches != nil {
 		s.matches.Change(m.Room, m.Record)
+	}
+}
+
+// addActivity adds the new unread items to a listed Activity. The selection stays on the same match.
+func (s *Search) addActivity() {
+	m := s.matches
+	if m == nil || m.scope != ForUser || !s.isListed() {
+		return
+	}
+	before := len(m.Found)
+	s.core.st.AddActivity(m.Search)
+	if s.selected > 0 {
+		s.selected += len(m.Found) - before
 	}
 }
 

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"positivity-exchange/client"
-	"positivity-exchange/comms"
 )
 
 // SessionEvents returns the channel whose events the front end passes to Apply. It changes with every login, and is nil
@@ -22,6 +21,7 @@ func (c *Controller) remindOfSignOn(previous string) {
 
 // Apply applies a session event to the state and starts any follow-up work.
 func (c *Controller) Apply(e client.Event) {
+	defer c.checks.schedule()
 	if c.applyPersonalRoomEvent(e) {
 		return
 	}
@@ -37,6 +37,7 @@ func (c *Controller) Apply(e client.Event) {
 	case client.Message:
 		c.deviceOutbox.acknowledge(e)
 		c.search.applyChange(e)
+		c.search.addActivity()
 		c.persist.invalidateCache(e)
 		if e.Mine && c.persist.failure != "" {
 			// Retry the failed save now. It may have failed because this message was too large, and the message no
@@ -44,7 +45,7 @@ func (c *Controller) Apply(e client.Event) {
 			c.persist.savedAt = time.Time{}
 		}
 		c.emitMessageAlert(before, e)
-		if c.st.Mentioned(e.Content) || e.Fields.Here() || c.st.IsDirect(e.Room) {
+		if r := c.st.Room(e.Room); c.st.Addresses(r, e.Record) || r.Unchecked.Overlaps(e.Seq, e.Seq) {
 			c.reads.mentionedAt = c.opts.Now()
 		}
 	case client.RouterLink:
@@ -81,7 +82,7 @@ func (c *Controller) Apply(e client.Event) {
 		ShareJoined(c.st.Personal, e.Room, c.effects, c.session)
 		c.shareMembership(e.Room)
 		c.search.addJoinedRoom(e.Room)
-		c.history.loadMissed(e.Room, comms.MaxSeq, historyPage)
+		c.history.loadAtJoin(e.Room)
 		if r := before.Room(e.Room); r != nil && r.Last < e.Head.Seq {
 			c.history.pruneDeletedFromInputHistory(e.Room, r.Last+1)
 		}

@@ -53,7 +53,7 @@ func (c *Controller) ReturnTo(p Viewport) {
 
 // ShowNewest shows the end of the active room.
 func (c *core) ShowNewest() {
-	*c.st = c.st.Update(c.st.Active, (*state.Room).ToEnd)
+	*c.st = c.st.Update(c.st.Active, func(r *state.Room) { r.View, r.Resumes = state.View{}, false })
 	c.ViewChanged()
 }
 

@@ -14,6 +14,8 @@ type Personal struct {
 	Known bool                  // the account settings have been loaded; guests have none
 	facts map[string]comms.Fact // account settings by key
 	early []comms.Fact          // changes that the server sent while the settings were being loaded
+
+	ignored []string // the ignore list among facts, sorted
 }
 
 // Has reports whether the account setting is present with the same value.
@@ -33,8 +35,11 @@ func (p Personal) Silences(rec comms.Record) bool {
 	return p.Hides(Line{Record: rec}) || p.Ignores(rec.User) && rec.Fields.ChangesMessages()
 }
 
-// Ignored returns the ignore list, sorted.
-func (p Personal) Ignored() (users []string) {
+// Ignored returns the ignore list, sorted. The caller must not modify it.
+func (p Personal) Ignored() []string { return p.ignored }
+
+// findIgnored returns the value for p.ignored.
+func (p Personal) findIgnored() (users []string) {
 	for key := range p.facts {
 		if user, is := strings.CutPrefix(key, comms.FactIgnored); is {
 			users = append(users, user)
@@ -103,6 +108,7 @@ func cachedPersonal(users []string, zone string) Personal {
 		key := comms.FactIgnored + user
 		p.facts[key] = comms.Fact{Key: key, Value: "yes"}
 	}
+	p.ignored = p.findIgnored()
 	return p
 }
 
@@ -120,7 +126,7 @@ func (s State) WithPersonal(facts []comms.Fact) State {
 	for _, r := range s.Rooms {
 		s = s.withStoredLevel(r.Name)
 	}
-	return s.discountIgnored()
+	return s.withSeenAhead().applyIgnored()
 }
 
 // WithReceivedFact is WithFact for a change that the server has sent.
@@ -131,15 +137,18 @@ func (s State) WithReceivedFact(fact comms.Fact) State {
 	return s.WithFact(fact)
 }
 
-// discountIgnored removes the loaded messages of ignored users from the unread counts.
-func (s State) discountIgnored() State {
-	if len(s.Personal.Ignored()) == 0 {
+// applyIgnored corrects the unread messages after the ignore list may have changed.
+func (s State) applyIgnored() State {
+	s.Personal.ignored = s.Personal.findIgnored()
+	s = s.Recheck()
+	if len(s.Personal.ignored) == 0 {
 		return s
 	}
 	for _, r := range s.Rooms {
 		s = s.Update(r.Name, func(r *Room) {
+			r.removeItems(func(item comms.UnreadItem) bool { return s.Personal.Ignores(item.User) })
 			for _, l := range r.Lines {
-				r.correctMissedCount(l, s.Personal)
+				r.correctMissedCount(l, s)
 			}
 		})
 	}
@@ -159,7 +168,13 @@ func (s State) WithFact(fact comms.Fact) State {
 		return s.withStoredLevel(room)
 	}
 	if strings.HasPrefix(fact.Key, comms.FactIgnored) {
-		return s.discountIgnored()
+		return s.applyIgnored()
+	}
+	if fact.Key == comms.FactSeen {
+		return s.withSeenAhead()
+	}
+	if room, _, is := fact.ThreadChoice(); is && s.Room(room) != nil {
+		return s.Update(room, (*Room).recheck)
 	}
 	return s
 }

@@ -54,7 +54,7 @@ func (s State) Apply(e client.Event) State {
 			if e.State != client.LinkReconnecting || r.Link.State != e.State {
 				r.LinkSince = s.Now
 			}
-			r.Link = e
+			r.Link, r.HasOldShard = e, false
 		})
 	case client.ServerChanged:
 		s.Server = e.Server
@@ -77,7 +77,7 @@ func (s State) Apply(e client.Event) State {
 
 // applyJoined marks a room as joined and counts the missed messages as unread.
 func (s State) applyJoined(e client.Joined) State {
-	return s.forgetExpiredInputs(e.Room, e.First).Take(e.Room).Update(e.Room, func(r *Room) {
+	return s.forgetExpiredInputs(e.Room, e.First).Take(e.Room).withSeenAhead().Update(e.Room, func(r *Room) {
 		if e.Head.Seq < r.Last {
 			r.dropLost(e.Head.Seq, s.Now) // The cache has records that storage has lost.
 		}
@@ -92,6 +92,9 @@ func (s State) applyJoined(e client.Joined) State {
 		if r.isFarBehind(e.Head.Seq) {
 			r.Lines, r.Answered, r.ForYou, r.ThreadPages = nil, nil, nil, nil
 			r.ToEnd()
+		}
+		if r.Last < e.Head.Seq {
+			r.recheck() // The missed records may edit or delete unseen messages.
 		}
 		r.Last = e.Head.Seq
 		r.countMissed(r.Last, s)
@@ -146,7 +149,7 @@ func (s State) applyMessage(e client.Message) State {
 			keep = maxLines
 		}
 		l := recordLine(e.Record, e.User == s.User, s.Now)
-		r.correctMissedCount(l, s.Personal)
+		r.correctMissedCount(l, s)
 		r.trackUserNewest(l)
 		r.add(l, keep)
 		r.countNew(e.Record, s)

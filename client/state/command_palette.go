@@ -48,6 +48,8 @@ func (r *Room) Badge() string {
 	switch {
 	case mentions > 0:
 		return "@" + shortCount(mentions)
+	case r.ForUser() > unread:
+		return shortCount(r.ForUser())
 	case unread > 0 && r.Level == NotifyNone:
 		return "·"
 	case unread > 0:

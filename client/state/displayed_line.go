@@ -19,5 +19,6 @@ func (s State) Displayed(r *Room, i int) (l Line, ok bool) {
 // Highlights reports whether a message is displayed as a mention of the user. It runs on every frame, so it examines
 // only the first part of a multipart message.
 func (s State) Highlights(l Line) bool {
-	return !l.Mine && (l.Fields.Here() || s.Mentioned(l.Content[:min(len(l.Content), comms.MaxContent)]))
+	l.Content = l.Content[:min(len(l.Content), comms.MaxContent)]
+	return !l.Mine && l.Fields.Here() || s.Reader().Reason(l.Record, false) != ""
 }

@@ -221,7 +221,7 @@ func (r *Room) Unload(keep, most int) {
 func (r *Room) ScrollTo(seq uint64, below int) {
 	i := min(r.find(seq), len(r.Lines)-1)
 	_, last := r.Stretch(i)
-	r.Scroll, r.Under = len(r.Lines)-1-min(i+below, last), 0
+	r.Scroll, r.Under, r.Resumes = len(r.Lines)-1-min(i+below, last), 0, false
 }
 
 // Below counts the messages below the screen, loaded or not, excluding hidden ones.

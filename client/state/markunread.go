@@ -7,17 +7,12 @@ import (
 // This file marks messages as unread again. They stay unread until the room is next opened, even though they are
 // still on the screen.
 
-// mark returns the room's read position.
-func (r *Reading) mark() comms.Mark {
-	return comms.Mark{Read: r.Read, Unseen: r.Unseen.Remove(r.Read+1, comms.MaxSeq)}
-}
-
 // News returns the read positions of the rooms that have unseen messages.
 func (s State) News() comms.Marks {
 	news := comms.Marks{}
 	for _, r := range s.Rooms {
-		if len(r.Unseen) > 0 {
-			news[r.Name] = r.mark()
+		if r.hasUnseen() {
+			news[r.Name] = r.Mark()
 		}
 	}
 	return news
@@ -27,7 +22,7 @@ func (s State) News() comms.Marks {
 // user has posted since.
 func (s State) UnreadFrom(seq uint64) (mark comms.Mark, ok bool) {
 	r := s.Current()
-	mark = comms.Mark{Read: seq - min(seq, 1), Unseen: r.Unseen.Remove(seq, comms.MaxSeq)}
+	mark = comms.Mark{Read: seq - min(seq, 1), Unseen: r.Mark().Unseen.Without(comms.Span{seq, comms.MaxSeq})}
 	return mark, s.LeaveUnread(s.Active, mark).Current().Unread() > 0
 }
 
@@ -37,10 +32,11 @@ func (s State) LeaveUnread(room string, mark comms.Mark) State {
 		return s
 	}
 	return s.Update(room, func(r *Room) {
-		r.Read, r.Counted, r.Unseen = mark.Read, mark.Read, mark.Unseen
+		r.Read, r.Counted, r.Unseen, r.SeenAhead = mark.Read, mark.Read, mark.Unseen, nil
+		r.uncheck(mark.Unseen...)
 		r.countMissed(r.Last, s)
 		for _, l := range r.Lines {
-			r.trackMention(l.Record, s)
+			r.trackLoaded(l.Record, s)
 		}
 		r.LeftUnread = true
 		if room == s.Active {

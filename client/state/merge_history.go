@@ -32,10 +32,11 @@ func (s State) WithHistory(room string, page comms.HistoryPage) State {
 				below++
 			}
 			if r.Joined && rec.Seq > r.Last {
+				r.countMissed(rec.Seq-rec.Skipped-1, s)
 				r.countNew(rec, s) // Count the record as unread now: its live event will find it already loaded.
 			}
 			l := recordLine(rec, rec.User == s.User, s.Now.Add(-markAfter)) // Backdate the line, so that its delivery mark is shown immediately.
-			r.correctMissedCount(l, s.Personal)
+			r.correctMissedCount(l, s)
 			r.trackUserNewest(l)
 			added = append(added, l)
 		}
@@ -44,7 +45,7 @@ func (s State) WithHistory(room string, page comms.HistoryPage) State {
 			slices.SortStableFunc(r.Lines, compareLines)
 			r.Scroll += below
 			for _, l := range added {
-				r.trackMention(l.Record, s)
+				r.trackLoaded(l.Record, s)
 			}
 			for _, l := range added {
 				r.applyEdit(l.Record)
@@ -60,6 +61,9 @@ func (s State) WithHistory(room string, page comms.HistoryPage) State {
 			r.applyDeletedBy(r.Lines)
 		} else {
 			r.applyDeletedBy(added)
+		}
+		if r.Joined && r.Last < page.Head {
+			r.countMissed(page.Head, s) // Otherwise they would count as read with the room's end, before they have arrived.
 		}
 		r.Last = max(r.Last, page.Head)
 		if n := len(page.Records); n > 0 {
@@ -123,7 +127,8 @@ func (r *Room) expireBefore(first uint64) {
 	r.Lines = slices.DeleteFunc(slices.Clone(r.Lines), isGone)
 	r.Answered, r.ForYou = slices.DeleteFunc(slices.Clone(r.Answered), isGone), slices.DeleteFunc(slices.Clone(r.ForYou), isGone)
 	r.Scroll = min(r.Scroll, max(len(r.Lines)-1, 0))
-	r.markSeen(1, first-1)
+	r.removeItems(func(item comms.UnreadItem) bool { return item.Message < first })
+	r.markSeen(comms.Span{1, first - 1})
 }
 
 // lowerSeen lowers the Seen of each unacknowledged record to at most at, after storage has lost the records that follow

@@ -1,6 +1,32 @@
 package state
 
-import "positivity-exchange/comms"
+import (
+	"slices"
+
+	"positivity-exchange/comms"
+)
+
+// Mark returns the room's read position. Unlike State.Marks, it ignores Before.
+func (r *Reading) Mark() comms.Mark {
+	unseen := r.Unseen.Union(slices.Concat(r.Unchecked, r.Checking, r.itemSeqs(anyItem))...)
+	return comms.Mark{Read: r.Read, Unseen: unseen.Common(comms.Spans{{1, r.Read}})}
+}
+
+// SamePosition reports whether r and a later version of it have the same read position, and agree on what is still
+// unseen up to it. It ignores unread messages after that position.
+func (r *Reading) SamePosition(other *Reading) bool {
+	unseen := func(r *Reading) (counts [3]int) {
+		for _, item := range r.Items {
+			if item.Seq <= r.Read {
+				counts[0]++
+			}
+		}
+		counts[1], counts[2] = r.Unseen.Count(1, r.Read), r.Unchecked.Count(1, r.Read)+r.Checking.Count(1, r.Read)
+		return counts
+	}
+	return r.Read == other.Read && unseen(r) == unseen(other) &&
+		slices.Equal(r.Before, other.Before) && slices.Equal(r.SeenAhead, other.SeenAhead)
+}
 
 // Marks returns this client's read positions in the user's rooms. Rooms in which nothing has been read are omitted.
 func (s State) Marks() comms.Marks {
@@ -9,10 +35,8 @@ func (s State) Marks() comms.Marks {
 		if r.Place == 0 || r.Before.Count(1, r.Read) == int(r.Read) {
 			continue
 		}
-		mark := comms.Mark{Read: r.Read, Unseen: r.Unseen.Remove(r.Read+1, comms.MaxSeq)}
-		for _, span := range r.Before {
-			mark.Unseen = mark.Unseen.Add(span[0], span[1])
-		}
+		mark := r.Mark()
+		mark.Unseen = mark.Unseen.Union(r.Before...).Common(comms.Spans{{1, r.Read}})
 		marks[r.Name] = mark
 	}
 	return marks
@@ -42,15 +66,65 @@ func (s State) ReadElsewhere(marks comms.Marks) State {
 			continue
 		}
 		s = s.Update(name, func(r *Room) {
-			if r.Place == 0 { // As on a first visit, earlier messages count as read.
+			isListed := r.Place > 0 || r.Joining && r.Visited && comms.IsPrivate(name)
+			if !isListed { // As on a first visit, earlier messages count as read.
 				r.startTrackingAfter(max(r.Read, mark.Read))
 				return
 			}
 			r.countMissed(mark.Read, s)
-			unseen := mark.Unseen.Add(mark.Read+1, comms.MaxSeq)
-			r.Unseen, r.Calls, r.Before = r.Unseen.Common(unseen), r.Calls.Common(unseen), r.Before.Common(unseen)
 			r.Read = max(r.Read, mark.Read)
+			r.markSeen(mark.Seen()...)
 		})
 	}
 	return s
+}
+
+// JoinedAfter records that the user joined a room after record seq, on another client. A client that has since visited
+// the room for the first time has counted the messages in between as read.
+func (s State) JoinedAfter(room string, seq uint64) State {
+	if r := s.Room(room); r == nil || !r.Before.Overlaps(seq+1, comms.MaxSeq) {
+		return s
+	}
+	return s.Update(room, func(r *Room) {
+		later := r.Before.Within(comms.Span{seq + 1, comms.MaxSeq})
+		r.Before = r.Before.Without(later...)
+		r.uncheck(later...)
+	})
+}
+
+// seenAhead returns the stored value of comms.FactSeen.
+func (p Personal) seenAhead() comms.Marks {
+	marks, _ := comms.ParseMarks(p.facts[comms.FactSeen].Value) // The shard has checked the value.
+	return marks
+}
+
+// withSeenAhead applies the stored value of comms.FactSeen.
+func (s State) withSeenAhead() State {
+	for name, mark := range s.Personal.seenAhead() {
+		if s.Room(name) == nil || s.Personal.LeavesUnread(name) {
+			continue
+		}
+		s = s.SeenInThreads(name, mark.Seen())
+	}
+	return s
+}
+
+// SeenAheadFact returns a new value of comms.FactSeen, if the stored one lacks anything. It omits the rooms for which
+// the stored read position has caught up.
+func (s State) SeenAheadFact() (fact comms.Fact, isNew bool) {
+	marks, read := s.Personal.seenAhead(), s.Personal.Marks()
+	for _, r := range s.Rooms {
+		if len(r.SeenAhead) == 0 {
+			continue
+		}
+		last := r.SeenAhead[len(r.SeenAhead)-1][1]
+		marks[r.Name] = marks[r.Name].With(comms.Mark{Read: last, Unseen: comms.Spans{{1, last}}.Without(r.SeenAhead...)})
+	}
+	for name, mark := range marks {
+		if read[name].Covers(mark) {
+			delete(marks, name)
+		}
+	}
+	fact = comms.Fact{Key: comms.FactSeen, Value: marks.Facts()[0].Value}
+	return fact, fact.Value != "" && !s.Personal.Has(fact)
 }

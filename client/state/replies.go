@@ -73,7 +73,7 @@ func (s State) ReplyTarget(seq uint64) (original Line, refused string) {
 	if selected, ok := s.SelectedMessage(); ok {
 		return selected, ""
 	}
-	original = s.NewestInView(func(l Line) bool { return !l.Mine && (s.IsDirect(s.Active) || s.Mentioned(l.Content)) })
+	original = s.NewestInView(func(l Line) bool { return !l.Mine && (s.IsDirect(s.Active) || s.Highlights(l)) })
 	switch {
 	case r.viewMissesAfter(original.Seq):
 		refused = "the last message addressed to you may not be loaded yet; use /reply #1234 TEXT"

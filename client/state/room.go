@@ -98,6 +98,9 @@ type Service struct {
 	Link      client.RoomLink // connection state as last reported by the session
 	LinkSince time.Time       // when Link.State last changed
 	Held      string          // why the shard is temporarily rejecting messages, if it is
+
+	HasOldShard bool // the shard cannot list unread messages, so the client loads them instead
+	HasLoaded   bool // the newest page of history has been loaded since the join
 }
 
 // ClearJoined clears the state that is only valid while the room is joined or being joined.

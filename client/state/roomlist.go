@@ -207,8 +207,8 @@ func (s State) WithoutListedRooms() State {
 	return s
 }
 
-// Open makes a room active at its previous scroll position, and marks it as read if that is the end. Opening the
-// active room again scrolls to its end if it has unread messages.
+// Open makes a room active at its previous scroll position. If that is the end, or the room is active already, it moves
+// on to the unread messages.
 func (s State) Open(name string) State {
 	if comms.CheckRoomName(name) != nil {
 		s.Notice = "a room name must be 1 to 64 characters from a-z, 0-9 and '-'"
@@ -216,7 +216,7 @@ func (s State) Open(name string) State {
 	}
 	again := name == s.Active
 	if !again && s.Current().Name != "" {
-		s = s.CloseThread().Update(s.Active, func(r *Room) { r.New = 0 })
+		s = s.CloseThread().Update(s.Active, func(r *Room) { r.New, r.Resumes = 0, false })
 		s.Previous = s.Active
 	}
 	if !again {

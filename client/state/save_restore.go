@@ -46,7 +46,7 @@ type SavedRoom struct {
 	Aside  string      `json:"aside,omitempty"` // draft text that a command has temporarily replaced
 	Read   uint64      `json:"read,omitempty"`
 	Unseen comms.Spans `json:"unseen,omitempty"` // messages at or before the read position that were never displayed
-	Calls  comms.Spans `json:"calls,omitempty"`  // mentions at or before the read position that were never displayed
+	Calls  comms.Spans `json:"calls,omitempty"`  // the mentions among Unseen, which only older versions of px read
 	Before comms.Spans `json:"before,omitempty"` // like Unseen, for messages from before the user joined
 	Level  string      `json:"level,omitempty"`
 	Place  int         `json:"place,omitempty"`
@@ -163,7 +163,7 @@ func (s State) Save() Saved {
 func (r *Room) save() SavedRoom {
 	saved := SavedRoom{
 		Joined: r.In() || r.Joining || r.Place > 0, Parted: r.Parted, Visited: r.Visited, Draft: r.addressedDraft(), Aside: r.Draft.Aside(),
-		Read: r.Read, Before: r.Before, Unseen: r.Unseen.Remove(r.Read+1, comms.MaxSeq), Calls: r.Calls.Remove(r.Read+1, comms.MaxSeq), Level: r.Level, Place: r.Place,
+		Read: r.Read, Before: r.Before, Unseen: r.Mark().Unseen, Calls: r.itemSeqs(anyItem).Common(comms.Spans{{1, r.Read}}), Level: r.Level, Place: r.Place,
 	}
 	if r.Place > 0 {
 		saved.About = r.Description
@@ -231,7 +231,8 @@ func (r *Room) restore(saved SavedRoom) {
 	}
 	r.Read, r.Level, r.Place, r.Description = saved.Read, saved.Level, saved.Place, saved.About
 	r.Visited, r.Parted, r.Counted = saved.Visited, saved.Parted, saved.Read
-	r.Unseen, r.Calls, r.Before = checkedSpans(saved.Unseen, r.Read), checkedSpans(saved.Calls, r.Read), checkedSpans(saved.Before, r.Read)
+	r.Unseen, r.Before = checkedSpans(saved.Unseen, r.Read), checkedSpans(saved.Before, r.Read)
+	r.uncheck(r.Unseen...)
 }
 
 // checkedSpans normalizes saved spans and limits them to last, because the file may have been edited.

@@ -15,7 +15,7 @@ import (
 type Query struct {
 	Text    string         // the query as typed; see wordsearch.Parse
 	Zone    *time.Location // the time zone of dates in Text; nil means the local zone
-	ForUser bool           // match only mentions of the user; Text may then be empty
+	ForUser bool           // match only the user's Activity and earlier mentions; Text may then be empty
 	Public  bool           // also search the public rooms that the user has not joined, as the filter in:* does
 }
 
@@ -36,8 +36,8 @@ func (s State) Find(q Query, rooms []string) *Search {
 	}
 	var requests []comms.SearchRoom
 	switch {
-	case q.ForUser: // Search for the user's name, @here and highlight words, and keep the real mentions.
-		for _, name := range slices.Concat([]string{s.User, "@here"}, s.Highlight) {
+	case q.ForUser: // Search for the user's name, @here, @channel and highlight words, and keep the real mentions.
+		for _, name := range slices.Concat([]string{s.User, "@here", "@channel"}, s.Highlight) {
 			if request := (comms.SearchRoom{Text: name, Since: words.Words.Since}); !slices.Contains(requests, request) {
 				requests = append(requests, request)
 			}
@@ -47,13 +47,16 @@ func (s State) Find(q Query, rooms []string) *Search {
 	}
 	matches := words.Matcher()
 	search.wanted = func(rec comms.Record) bool {
-		if q.ForUser && (rec.Kind != comms.KindMessage || rec.User == s.User || !s.Highlights(Line{Record: rec})) {
+		if q.ForUser && !s.Highlights(Line{Record: rec, Mine: rec.User == s.User}) {
 			return false
 		}
 		return matches(rec) && !s.Personal.Hides(Line{Record: rec})
 	}
 	search.requests = requests
 	s.AddRooms(search, rooms...)
+	if q.ForUser {
+		s.AddActivity(search)
+	}
 	return search
 }
 

@@ -45,6 +45,8 @@ type State struct {
 	Browser   bool     // the user has a web browser and no terminal
 	OmitJoins bool     // joins and leaves add no line to the conversation
 
+	OpensAtUnread bool // the front end displays a room at its first unread message; see Reading.Resumes
+
 	Asked      bool // the user has been asked whether to register the name
 	HideRooms  bool // the room list is hidden
 	HidePeople bool // the pane to the right of the conversation is hidden

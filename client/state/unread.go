@@ -1,7 +1,6 @@
 package state
 
 import (
-	"cmp"
 	"slices"
 
 	"positivity-exchange/comms"
@@ -9,28 +8,49 @@ import (
 
 // Reading tracks which of a room's messages have been displayed.
 type Reading struct {
-	Read uint64 // newest sequence number displayed; everything after it is unread
-	// Unseen holds other users' messages that were never displayed. Any at or before Read are messages that the user
-	// jumped over.
+	Read uint64 // newest sequence number displayed in the room; everything after it is unread
+	// Unseen holds the messages that make the room unread and were never displayed. Any at or before Read are messages
+	// that the user jumped over. Missed records are included until they have been checked.
 	Unseen comms.Spans
-	Calls  comms.Spans // the loaded messages in Unseen that mention the user
 	// Before holds the messages from before the user joined that were never displayed. This client does not count them
 	// as unread, but the user's other clients may.
-	Before  comms.Spans
-	Counted uint64 // newest sequence number that has been checked for unread messages
-	ForYou  []Line // the newest mentions and direct messages, read or not, oldest first
+	Before    comms.Spans
+	SeenAhead comms.Spans // the messages after Read that were displayed, as in a thread
+	Counted   uint64      // newest sequence number that has been counted as seen or unseen
+
+	Items  []comms.UnreadItem // the unseen records that address the user, in ascending order; see Room.Activity
+	ForYou []Line             // the newest messages that address the user, read or not, oldest first
+
+	Unchecked     comms.Spans // the unseen records about which the shard must be asked
+	Checking      comms.Spans // the unseen records about which it is being asked
+	estimatedFrom uint64      // from here on, Unseen includes other records too; 0 if it is exact
 
 	LeftUnread bool // marked as unread by the user; nothing counts as read until the room is reopened
+	Resumes    bool // the room is about to be displayed at its first unread message; nothing counts as read until then
 
 	New    int    // number of messages below the "new" divider; 0 if there is no divider
 	Marker uint64 // sequence number after which the "new" divider is drawn
 }
 
+// maxUnseenRanges limits the ranges of Reading.Unseen on each side of the read position.
+const maxUnseenRanges = 128
+
+// limitUnseen forgets the oldest messages that the user jumped over, and merges the newest unread ones, once there are
+// too many ranges. Items is not affected.
+func (r *Reading) limitUnseen() {
+	if len(r.Unseen) <= 3*maxUnseenRanges {
+		return
+	}
+	skipped, unread := r.Unseen.Within(comms.Span{1, r.Read}), r.Unseen.Within(comms.Span{r.Read + 1, comms.MaxSeq})
+	if len(unread) > maxUnseenRanges {
+		rest := comms.Span{unread[maxUnseenRanges][0], unread[len(unread)-1][1]}
+		unread, r.estimatedFrom = append(unread[:maxUnseenRanges], rest), rest[0]
+	}
+	r.Unseen = skipped[max(0, len(skipped)-maxUnseenRanges):].Union(unread...)
+}
+
 // Unread counts the messages that have arrived since the user last viewed the room.
 func (r *Reading) Unread() int { return r.Unseen.Count(r.Read+1, comms.MaxSeq) }
-
-// Mentions counts the mentions of the user that have never been displayed.
-func (r *Reading) Mentions() int { return r.Calls.Count(1, comms.MaxSeq) }
 
 // onShown is called when a room is opened, or joined while active. It places the "new" divider. If the user is not
 // looking, the room stays unread until Focus is called.
@@ -38,16 +58,28 @@ func (r *Room) onShown(s State) {
 	if n := r.Unread(); n > 0 {
 		r.Marker, r.New = r.Read, n
 	}
+	r.Resumes = s.OpensAtUnread && r.AtEnd() && r.Unread() > 0
 	if s.isViewing() {
 		r.markEndRead()
 	}
 }
 
+// Resume is called when the active room comes into view again. It continues at the first unread message.
+func (s State) Resume() State { return s.Update(s.Active, func(r *Room) { r.onShown(s) }) }
+
+// FirstUnread returns the sequence number of the first message after the read position, or 0 if there is none.
+func (r *Reading) FirstUnread() uint64 {
+	return r.Unseen.Within(comms.Span{r.Read + 1, comms.MaxSeq}).First()
+}
+
+// isHeld reports whether displaying the room marks nothing as read.
+func (r *Reading) isHeld() bool { return r.LeftUnread || r.Resumes }
+
 // markEndRead marks the room as read if the view is at its end. It does nothing in a room that is not joined yet and
 // has no unread messages: messages missed while away are only counted at the join, and must not be marked as read
 // before that.
 func (r *Room) markEndRead() {
-	if r.AtEnd() && !r.LeftUnread && (r.Joined || r.Unread() > 0) {
+	if r.AtEnd() && !r.isHeld() && (r.Joined || r.Unread() > 0) {
 		r.Read = max(r.Read, r.Last)
 	}
 }
@@ -65,18 +97,17 @@ func (s State) isViewing() bool { return !s.Blurred && !s.Covered() }
 
 // Watches reports whether the user is looking at the end of a room.
 func (s State) Watches(r *Room) bool {
-	return r.Name == s.Active && s.isViewing() && r.AtEnd() && !r.LeftUnread
+	return r.Name == s.Active && s.isViewing() && r.AtEnd() && !r.isHeld()
 }
 
 // countNew counts a newly arrived record as unread, unless the user is watching the room. The user's own record is
 // marked as read if nothing before it is unread.
 func (r *Room) countNew(rec comms.Record, s State) {
-	// counted is true if a read position from another of the user's clients has already covered this record.
-	counted := rec.Seq <= r.Counted
+	// A read position from another of the user's clients may have covered this record already.
+	isCounted := rec.Seq <= r.Counted || r.SeenAhead.Overlaps(rec.Seq, rec.Seq)
 	r.Counted = max(r.Counted, rec.Seq)
 	watched, unread := s.Watches(r), r.Unread()
-	noNews := counted || rec.User == s.User || s.Personal.Ignores(rec.User) || rec.Fields.ChangesMessages() || isLaterPart(rec.ID) ||
-		r.ListsMember(Line{Record: rec})
+	noNews := isCounted || !s.Reader().IsNews(rec, r.IsDirect())
 	if watched || unread == 0 && noNews {
 		r.Read = max(r.Read, rec.Seq)
 	}
@@ -86,58 +117,39 @@ func (r *Room) countNew(rec comms.Record, s State) {
 		} else if r.New > 0 {
 			r.New++
 		}
-		r.Unseen = r.Unseen.Add(rec.Seq, rec.Seq)
+		r.Unseen = r.Unseen.Union(comms.Span{rec.Seq, rec.Seq})
+		r.limitUnseen()
 	}
-	r.trackMentionOrHere(rec, s, s.NotifiedByHere(r, rec))
+	reason := s.liveReason(r, rec)
+	if reason != "" {
+		r.track(rec, reason, !isCounted || r.Unseen.Overlaps(rec.Seq, rec.Seq), s)
+	}
+	if !isCounted || rec.Fields.ChangesMessages() {
+		r.uncheckNew(rec, reason, s)
+	}
 }
 
 // countMissed counts the unexpired records up to last that this client did not receive live.
 func (r *Room) countMissed(last uint64, s State) {
 	first := max(r.Read, r.Counted) + 1
-	r.Unseen, r.Counted = r.Unseen.Add(first, last), max(r.Counted, last)
-	if r.First > 1 {
-		r.Unseen = r.Unseen.Remove(1, r.First-1)
-	}
+	missed := comms.Spans{}.Union(comms.Span{max(first, r.First), last}).Without(r.SeenAhead...)
+	r.Unseen, r.Counted = r.Unseen.Union(missed...), max(r.Counted, last)
+	r.uncheck(missed...)
 	for i := len(r.Lines) - 1; i >= 0 && r.Lines[i].Position() >= first; i-- {
-		r.correctMissedCount(r.Lines[i], s.Personal)
-		r.trackMention(r.Lines[i].Record, s)
+		r.correctMissedCount(r.Lines[i], s)
+		r.trackLoaded(r.Lines[i].Record, s)
 	}
 }
 
-// maxForYou limits the length of Reading.ForYou.
-const maxForYou = 10
-
-// trackMention records rec if it is a mention or a direct message. This is separate from counting unread messages,
-// because missed records are counted at the join and their text only arrives later, in a history page.
-func (r *Room) trackMention(rec comms.Record, s State) { r.trackMentionOrHere(rec, s, false) }
-
-// trackMentionOrHere is like trackMention. If here is true, rec counts as a mention whatever its text.
-func (r *Room) trackMentionOrHere(rec comms.Record, s State, here bool) {
-	if rec.Kind != comms.KindMessage || rec.User == s.User || rec.Fields.ChangesMessages() || (Line{Record: rec}).isDeleted() || s.Personal.Ignores(rec.User) {
-		return
-	}
-	mentioned := here || s.Mentioned(rec.Content)
-	rec.Seq = r.firstPart(rec)
-	if mentioned && r.Unseen.Overlaps(rec.Seq, rec.Seq) {
-		r.Calls = r.Calls.Add(rec.Seq, rec.Seq)
-	}
-	at, known := slices.BinarySearchFunc(r.ForYou, rec.Seq, func(l Line, seq uint64) int { return cmp.Compare(l.Seq, seq) })
-	if !known && (mentioned || r.IsDirect() && !r.ListsMember(Line{Record: rec})) {
-		r.ForYou = slices.Insert(slices.Clone(r.ForYou), at, recordLine(rec, false, s.Now))
-		r.ForYou = r.ForYou[max(0, len(r.ForYou)-maxForYou):]
-	}
-}
-
-// correctMissedCount corrects the unread counts once a missed record has been loaded as l. Missed records are counted
-// before their content is known, but these do not count: an edit, deletion or reaction, a deleted message, a later part
-// of a multipart message, an ignored user's message, and the user's own message from an earlier run or another device.
-func (r *Room) correctMissedCount(l Line, p Personal) {
-	if l.Mine || l.Fields.ChangesMessages() || l.isDeleted() || isLaterPart(l.ID) || p.Hides(l) || r.ListsMember(l) {
+// correctMissedCount corrects the unread count once a missed record has been loaded as l, which may be before its shard
+// has answered, or in place of that if the shard is too old.
+func (r *Room) correctMissedCount(l Line, s State) {
+	if l.Seq != 0 && r.Unseen.Overlaps(l.Seq, l.Seq) && !s.Reader().IsNews(l.Record, r.IsDirect()) {
 		r.uncount(l.Seq)
 	}
 }
 
-// uncount removes record seq from the unread counts.
+// uncount removes record seq from the number of unread messages. It may still address the user.
 func (r *Room) uncount(seq uint64) {
 	if seq == 0 || !r.Unseen.Overlaps(seq, seq) {
 		return
@@ -145,78 +157,115 @@ func (r *Room) uncount(seq uint64) {
 	if r.New > 0 && seq > r.Marker {
 		r.New--
 	}
-	r.markSeen(seq, seq)
+	r.Unseen = r.Unseen.Without(comms.Span{seq, seq})
+	r.advanceIfRead()
 }
 
-// markSeen marks the records from first to last as seen.
-func (r *Room) markSeen(first, last uint64) {
-	r.Unseen, r.Calls, r.Before = r.Unseen.Remove(first, last), r.Calls.Remove(first, last), r.Before.Remove(first, last)
+// markSeen marks ranges of records, in ascending order, as seen or gone.
+func (r *Room) markSeen(ranges ...comms.Span) {
+	r.forget(ranges...)
+	r.advanceIfRead()
+}
+
+// forget removes ranges of records, in ascending order, from everything that is unseen.
+func (r *Reading) forget(ranges ...comms.Span) {
+	for _, set := range []*comms.Spans{&r.Unseen, &r.Before, &r.Unchecked, &r.Checking} {
+		*set = set.Without(ranges...)
+	}
+	r.removeItems(func(item comms.UnreadItem) bool { return comms.Spans(ranges).Overlaps(item.Seq, item.Seq) })
+}
+
+// advanceIfRead moves the read position to the end if no unread message is left.
+func (r *Room) advanceIfRead() {
 	// Unread is only reliable in a joined room, because messages missed while away are counted at the join.
 	if r.Joined && r.Unread() == 0 {
 		r.Read = max(r.Read, r.Last)
 	}
+	r.SeenAhead = r.SeenAhead.Without(comms.Span{1, r.Read})
+	if r.estimatedFrom != 0 && r.Unseen.Count(r.Read+1, r.estimatedFrom) < minExactUnread {
+		r.recheck()
+	}
+}
+
+// unseenAmong returns the records that displaying the given messages would mark as seen.
+func (r *Reading) unseenAmong(messages []uint64) comms.Spans {
+	seqs := r.itemSeqs(func(item comms.UnreadItem) bool { return slices.Contains(messages, item.Message) })
+	for _, seq := range messages {
+		isUnchecked := r.Unchecked.Overlaps(seq, seq) || r.Checking.Overlaps(seq, seq)
+		if isUnchecked || r.Unseen.Overlaps(seq, seq) || r.Before.Overlaps(seq, seq) {
+			seqs = append(seqs, comms.Span{seq, seq})
+		}
+	}
+	return seqs.Union()
 }
 
 // Shown marks the given records of the active room as displayed. Only displayed messages count as seen.
 func (s State) Shown(records []uint64) State {
 	r := s.Current()
-	news := func(seq uint64) bool { return r.Unseen.Overlaps(seq, seq) || r.Before.Overlaps(seq, seq) }
-	if s.Blurred || r.LeftUnread || !slices.ContainsFunc(records, news) {
+	seen := r.unseenAmong(records)
+	if s.Blurred || r.isHeld() || len(seen) == 0 {
 		return s
 	}
 	return s.Update(r.Name, func(r *Room) {
-		for i, first := 0, 0; i < len(records); i++ { // Handle consecutive records as one range.
-			if i+1 == len(records) || records[i+1] != records[i]+1 {
-				r.markSeen(records[first], records[i])
-				first = i + 1
-			}
-		}
 		r.Read = max(r.Read, min(slices.Max(records), r.Counted))
 		r.markEndRead() // More than a screenful may have arrived while an overlay was open.
+		r.SeenAhead = r.SeenAhead.Union(seen...)
+		r.markSeen(seen...)
 	})
 }
 
 // ShownInThread marks records of the active room as displayed. Unlike with Shown, the room itself may be out of sight,
 // and its earlier messages stay unread.
 func (s State) ShownInThread(records []uint64) State {
-	for _, seq := range records {
-		if r := s.Current(); !r.LeftUnread && r.Unseen.Overlaps(seq, seq) {
-			s = s.Update(r.Name, func(r *Room) { r.markSeen(seq, seq) })
-		}
+	seen := s.Current().unseenAmong(records)
+	if s.Current().LeftUnread || len(seen) == 0 {
+		return s
 	}
-	return s
+	return s.SeenInThreads(s.Active, seen)
+}
+
+// SeenInThreads marks records as seen, without moving the room's read position past unread messages.
+func (s State) SeenInThreads(room string, seen comms.Spans) State {
+	return s.Update(room, func(r *Room) {
+		r.SeenAhead = r.SeenAhead.Union(seen...)
+		r.markSeen(seen...)
+	})
 }
 
 // startTrackingAfter starts tracking unread messages after sequence number seq. Earlier messages count as read.
 func (r *Reading) startTrackingAfter(seq uint64) {
-	r.Read, r.Counted, r.Unseen, r.Calls, r.Before = seq, seq, nil, nil, comms.Spans(nil).Add(1, seq)
+	r.forget(comms.Span{1, comms.MaxSeq})
+	r.Read, r.Counted, r.Before = seq, seq, comms.Spans(nil).Add(1, seq)
 }
 
 // discardAfter discards the read state after seq, because storage has lost those records and will reuse their numbers.
 func (r *Reading) discardAfter(seq uint64) {
 	r.Read, r.Counted = min(r.Read, seq), min(r.Counted, seq)
-	for _, set := range []*comms.Spans{&r.Unseen, &r.Calls, &r.Before} {
-		*set = set.Remove(seq+1, comms.MaxSeq)
-	}
+	r.forget(comms.Span{seq + 1, comms.MaxSeq})
+	r.SeenAhead = r.SeenAhead.Within(comms.Span{1, seq})
 }
 
 // markAllRead marks everything in the room as read.
 func (r *Room) markAllRead() {
-	r.Unseen, r.Calls, r.Read, r.LeftUnread = nil, nil, max(r.Read, r.Last), false
+	r.Read, r.LeftUnread, r.Resumes = max(r.Read, r.Last), false, false
+	r.markSeen(comms.Span{1, r.Read})
 }
 
 // ReadUpTo marks the active room's messages up to seq as read, whether or not they were displayed.
 func (s State) ReadUpTo(seq uint64) State {
 	return s.Update(s.Active, func(r *Room) {
-		r.Read, r.LeftUnread = max(r.Read, min(seq, r.Last)), false
-		r.markSeen(1, seq)
+		r.Read, r.LeftUnread, r.Resumes = max(r.Read, min(seq, r.Last)), false, false
+		r.markSeen(comms.Span{1, seq})
 	})
 }
+
+// hasUnseen reports whether marking the room as read would change anything that the user sees.
+func (r *Reading) hasUnseen() bool { return len(r.Unseen) > 0 || len(r.Items) > 0 }
 
 // ReadAll marks everything in all rooms as read.
 func (s State) ReadAll() State {
 	for _, r := range s.Rooms {
-		if len(r.Unseen) > 0 {
+		if r.hasUnseen() {
 			s = s.Update(r.Name, (*Room).markAllRead)
 		}
 	}
@@ -244,53 +293,4 @@ func (s State) Focus(focused bool) State {
 		s = s.Update(s.Active, (*Room).markEndRead)
 	}
 	return s
-}
-
-// NextUnread returns the first room with a mention or an unread direct message, or else the first with any unread
-// messages, or else "". Muted rooms count only for mentions.
-func (l RoomList) NextUnread() string {
-	unread := ""
-	for _, r := range l.Rooms {
-		if r.ForUser() > 0 {
-			return r.Name
-		}
-		if unread == "" && r.Unread() > 0 && r.Level != NotifyNone {
-			unread = r.Name
-		}
-	}
-	return unread
-}
-
-// Mentioned reports whether text mentions the user's name or a word in Highlight.
-func (s State) Mentioned(text string) bool {
-	return comms.Mentions(text, s.User) || slices.ContainsFunc(s.Highlight, func(word string) bool { return comms.Mentions(text, word) })
-}
-
-// ForUser counts the room's messages that are addressed to the user: mentions, or all unread messages in an unmuted
-// direct conversation.
-func (r *Room) ForUser() int {
-	if r.IsDirect() && r.Level != NotifyNone {
-		return max(r.Mentions(), r.Unread())
-	}
-	return r.Mentions()
-}
-
-// FirstForUser returns the sequence number of the oldest message that ForUser counts. ForUser must be positive.
-func (r *Room) FirstForUser() uint64 {
-	if r.Mentions() < r.ForUser() {
-		return r.Unseen.Remove(1, r.Read).First()
-	}
-	return r.Calls.First()
-}
-
-// Totals returns the number of unread messages in unmuted rooms, the sum of ForUser over all rooms, and the number of
-// unmuted rooms with unread messages.
-func (l RoomList) Totals() (unread, mentions, rooms int) {
-	for _, r := range l.Rooms {
-		mentions += r.ForUser()
-		if n := r.Unread(); n > 0 && r.Level != NotifyNone {
-			unread, rooms = unread+n, rooms+1
-		}
-	}
-	return unread, mentions, rooms
 }

@@ -18,6 +18,17 @@ func (a *app) showFirstUnread() {
 	a.chat.GoTo(strconv.FormatUint(seq, 10), a.scrollToRecord) // GoTo loads the message if necessary
 }
 
+// resumeAtUnread scrolls a room that has just been opened, so that its first unread message is at the top of the screen.
+func (a *app) resumeAtUnread() {
+	seq, _ := a.chat.ResumePoint()
+	if seq == 0 {
+		return
+	}
+	a.st = a.st.Update(a.st.Active, func(r *state.Room) { r.ScrollTo(seq, 0) })
+	r := a.st.Current()
+	a.scrollRows(a.lineHeight(r, len(r.Lines)-1-r.Scroll) - a.drawn.height)
+}
+
 // Show scrolls to a loaded record, and selects it if it is a message.
 func (a *app) Show(room string, seq uint64) {
 	a.scrollToRecord(room, seq)
@@ -40,7 +51,7 @@ func (a *app) scrollToRecord(name string, seq uint64) {
 		a.chat.Open(name)
 		a.st.Search = search
 	}
-	a.st = a.st.CloseThread()
+	a.st = a.st.CloseThread().Update(name, func(r *state.Room) { r.Resumes = false })
 	if r := a.st.Current(); r.Name == name {
 		i := len(r.Lines) - 1 - r.Scroll
 		rows := a.view().LineRows(r, i, a.drawn.columns)

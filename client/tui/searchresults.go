@@ -89,7 +89,7 @@ func (m searchList) drawMatch(match state.Match, l matchListLayout, y int, chose
 	end := l.width - 1 - len(when) // screen column at which the timestamp begins
 	m.frame.Canvas.Put(end, y, len(when), m.frame.Theme.Dim, when)
 	x, style := 1, m.frame.Theme.Plain
-	if r := m.frame.State.Room(match.Room); r != nil && r.Calls.Overlaps(match.Seq, match.Seq) { // an unread mention
+	if _, isUnread := m.frame.State.Item(match.Room, match.Seq); isUnread {
 		style = m.frame.Theme.Mention
 	}
 	if l.roomLabels != nil {
@@ -143,12 +143,11 @@ func (m searchList) heading() string {
 	back, count := m.Back, fmt.Sprintf("%d found", len(m.Found))
 	failed, reason := m.Failed, m.Reason
 	switch n := len(m.Found); {
+	case m.Scope == chat.ForUser:
+		_, unread, _ := m.frame.State.Totals()
+		count = fmt.Sprintf("Activity: %d unread, %d listed", unread, n)
 	case n == 0:
 		count = "nothing found"
-	case m.Scope == chat.ForUser && n == 1:
-		count = "1 mention"
-	case m.Scope == chat.ForUser:
-		count = fmt.Sprintf("%d mentions", n)
 	}
 	if len(failed) > 0 && m.Scope != chat.InRoom {
 		count += fmt.Sprintf(" in %d of %s", len(m.Rooms)-len(failed), m.ScopeText)

@@ -56,7 +56,7 @@ func (a *app) statusRows(r *state.Room, w, maxRows int) []string {
 	hint := ""
 	if w < view.Narrow {
 		hint = a.view().Hint(" · ", "palette", "rooms")
-	} else if _, mentions, rooms := a.st.Totals(); mentions+rooms > 0 && a.chat.FocusedState().NextUnread() != "" { // assume that the terminal has focus, as it will when the user presses the hinted key
+	} else if _, mentions, rooms := a.st.Totals(); mentions+rooms > 0 && a.hasNextUnread() {
 		hint = a.view().Hint(" · ", "next-unread", "next")
 	} else if a.st.Offline != "" {
 		hint = " · /connect switches server"

@@ -47,8 +47,10 @@ func (s *session) act(a action) (changed bool) {
 		}
 	case "read":
 		if a.Room == s.st.Active {
-			s.st = s.st.ReadUpTo(a.Seq)
+			s.chat.ReadRoom(a.Seq)
 		}
+	case "next-unread":
+		s.chat.NextUnread(s.show)
 	case "read-all":
 		s.chat.ReadAll()
 	case "expand":
@@ -116,7 +118,7 @@ func (s *session) send(a action) {
 func (s *session) open(a action) {
 	// The page has emptied the conversation and replaced the header, even if the room is the active one.
 	s.choice, s.sent.page.Room, s.sent.header, s.viewport.room, s.viewport.pending = a.Choice, "", roomItem{}, "", nil
-	s.st, s.sent.sums = s.st.CloseThread(), nil
+	s.st, s.sent.sums, s.viewport.isAway = s.st.CloseThread(), nil, false
 	if a.Seq == 0 || a.Resume {
 		s.chat.Open(a.Room)
 		if s.st.Current().AtEnd() { // The page may remember a place from an earlier session.

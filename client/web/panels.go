@@ -1,6 +1,7 @@
 package web
 
 import (
+	"cmp"
 	"context"
 	"math"
 	"slices"
@@ -176,11 +177,12 @@ func (s *session) renderPanel() (html string) {
 // searchPanel lists the results of a search.
 type searchPanel struct {
 	chat.SearchResults
-	Name    string // of the panel
-	Query   string // as typed
-	Room    string
-	Matches []match
-	BackTo  string // the day that the search has reached; empty if it has not started or is complete
+	HasUnread bool   // Activity has unread items
+	Name      string // of the panel
+	Query     string // as typed
+	Room      string
+	Matches   []match
+	BackTo    string // the day that the search has reached; empty if it has not started or is complete
 }
 
 // match is a search result.
@@ -189,7 +191,13 @@ type match struct {
 	Face                      face
 	Seq                       uint64
 	Excerpt                   []excerptPiece
-	Current                   bool // the conversation was last scrolled to this message
+	Current                   bool   // the conversation was last scrolled to this message
+	Unread                    string // why the message is in the unread part of Activity, or ""
+}
+
+// unreadReasons describes the reasons of unread items.
+var unreadReasons = map[string]string{
+	comms.ReasonDirect: "New message", comms.ReasonReply: "New reply", comms.ReasonThread: "New in thread",
 }
 
 // excerptPiece is a part of the text of a search result.
@@ -201,6 +209,8 @@ type excerptPiece struct {
 func (s *session) searchPanel() searchPanel {
 	p := searchPanel{SearchResults: s.chat.Search().Results(), Name: s.panel.Name, Query: s.panel.Text}
 	p.Room = s.st.Label(s.st.Active)
+	_, items, _ := s.st.Totals()
+	p.HasUnread = items > 0
 	if p.Scope == chat.InRoom {
 		p.Room = p.ScopeText // The user may have opened another room since.
 	}
@@ -212,6 +222,9 @@ func (s *session) searchPanel() searchPanel {
 		m := match{Room: found.Room, Label: s.st.Label(found.Room), Author: oneLine(s.st.Author(l)), Seq: l.Seq, When: s.date(l.At(), "2 Jan") + ", " + s.clock(l.At())}
 		m.Face = s.authorFace(l)
 		m.Current = found.Room == s.st.Active && l.Seq == s.viewport.shown
+		if item, isUnread := s.st.Item(found.Room, l.Seq); isUnread {
+			m.Unread = cmp.Or(unreadReasons[item.Reason], "New mention")
+		}
 		m.Excerpt = highlight(markup.Excerpt(l.Record, comms.MaxContent), p.Text)
 		p.Matches = append(p.Matches, m)
 	}

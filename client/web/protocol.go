@@ -41,6 +41,7 @@ type action struct {
 
 	Visible  []uint64 // "view": the messages on the screen, oldest first
 	Obscured []uint64 // "view": those of Visible whose text is cut off or covered
+	Covered  bool     // "view": the room list, a thread or the search pane fills the screen
 	InThread []uint64 // "view": the messages that the user can read in the open thread
 	Focused  bool     // "view": the user can see the conversation
 	Hidden   bool     // "view": the tab is in the background
@@ -114,6 +115,7 @@ type scrollRequest struct {
 const (
 	scrollEnd    = "end"    // the newest message
 	scrollOpened = "opened" // the "New" divider if it would be above the screen, and otherwise the newest message
+	scrollUnread = "unread" // message Seq, or the "New" divider above it, at the top of the screen
 	scrollResume = "resume" // message Seq at the bottom of the screen
 	scrollShow   = "show"   // message Seq in the middle of the screen, highlighted
 )

@@ -24,7 +24,7 @@
 
 /** @typedef {{room: string, label: string}} RoomLink */
 /** @typedef {RoomLink & {seq: number, title: string, text: string, sound: boolean}} Alert */
-/** @typedef {{number: number, to: 'end' | 'opened' | 'resume' | 'show', seq: number}} ScrollRequest */
+/** @typedef {{number: number, to: 'end' | 'opened' | 'unread' | 'resume' | 'show', seq: number}} ScrollRequest */
 /** @typedef {{text: string, word: string, list: string[] | null, names: string[]}} Completions */
 /** @typedef {{pushKey: string, endpoint: string, canSavePasskey: boolean, passkeys: string, offerPasskey: boolean}} DeviceState */
 /** @typedef {{user: string, seq: number}} Reply */

@@ -131,7 +131,8 @@ func (s *session) renderChat() pageState {
 	}
 	page := pageState{User: s.st.User, Hue: hue(s.st.User), Choice: s.choice, Older: true}
 	s.followPins()
-	if s.sent.window.rows != nil || s.rowsAreReady() {
+	hasRows := s.sent.window.rows != nil
+	if isReady := hasRows || s.rowsAreReady(); isReady && (!s.resumeAtUnread() || hasRows) {
 		s.followState()
 		page.Older, page.Newer = s.renderRows()
 		s.sent.sums = nil

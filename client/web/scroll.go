@@ -25,6 +25,7 @@ type viewport struct {
 	legible []uint64 // the visible messages that are not obscured, as last reported
 	atEnd   bool     // as last reported or requested
 	hidden  bool     // as last reported
+	isAway  bool     // the room is hidden or covered, as last reported
 
 	mostVisible int // the largest number of rows that were visible at once
 
@@ -78,6 +79,11 @@ func (s *session) applyView(a action) (changed bool) {
 		return reappeared
 	}
 	resumed := v.resumeRows != chat.SeqRange{}
+	wasAway := v.isAway
+	v.isAway = a.Hidden || a.Covered
+	if wasAway && !v.isAway && a.AtEnd {
+		s.st = s.st.Resume()
+	}
 	v.resumeRows = chat.SeqRange{}
 	visible, obscured := lastScreenful(a.Visible), lastScreenful(a.Obscured)
 	v.atEnd, v.mostVisible = a.AtEnd, max(v.mostVisible, len(visible))
@@ -103,7 +109,9 @@ func (s *session) applyView(a action) (changed bool) {
 		s.chat.LoadAround(false)
 	}
 	after := s.st.Current()
-	if !resumed && !reappeared && after.View == before.View && badge(after) == badge(before) && s.hasMissed() == s.sent.page.Missed {
+	mustScroll := resumed || reappeared || after.Resumes && !v.isAway || after.View != before.View
+	hasSameBadges := badge(after) == badge(before) && len(after.Items) == len(before.Items) && s.hasMissed() == s.sent.page.Missed
+	if !mustScroll && hasSameBadges {
 		if !s.changedAt.After(s.renderedAt) {
 			s.chat.FrameSent() // the usual report after a new message; the page already shows this state
 		}
@@ -165,6 +173,19 @@ func (s *session) rowsAreReady() bool {
 		v.resumeSeq, v.resumeUntil = 0, time.Time{}
 	}
 	return v.resumeUntil.IsZero()
+}
+
+// resumeAtUnread scrolls a room that has just been opened to its first unread message, and reports whether that is
+// still being loaded.
+func (s *session) resumeAtUnread() (isLoading bool) {
+	if s.viewport.isAway {
+		return false
+	}
+	seq, isLoading := s.chat.ResumePoint()
+	if seq != 0 {
+		s.scrollTo(s.st.Active, seq, scrollUnread)
+	}
+	return isLoading
 }
 
 // followState asks the page to scroll if the controller has changed the room or the scroll position.

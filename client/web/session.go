@@ -84,8 +84,9 @@ func newSession(h *Handler, browser Browser, origin string, hello action) *sessi
 	s.opts = chat.Options{
 		Routers: h.opts.Routers, Remote: true, Browser: true, ShowConnectPage: true, Config: profile.Defaults(), TZ: hello.Zone,
 		Web: cmp.Or(h.opts.URL, origin), Welcome: []string{welcome},
-		OmitJoins:    true, // phones cause joins and leaves all day
-		ReportsFocus: true, Ping: s.ping, Now: time.Now, Logger: h.opts.Logger, Profiles: &h.profiles,
+		OpensAtUnread: true,
+		OmitJoins:     true, // phones cause joins and leaves all day
+		ReportsFocus:  true, Ping: s.ping, Now: time.Now, Logger: h.opts.Logger, Profiles: &h.profiles,
 		LogIn: func(ctx context.Context, opts client.Options) (*client.Session, error) {
 			return h.opts.LogIn(ctx, browser, opts)
 		},

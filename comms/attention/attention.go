@@ -42,15 +42,17 @@ func (r Reader) Reason(rec comms.Record, isDirect bool) string {
 	if rec.Kind != comms.KindMessage || !r.Heeds(rec) {
 		return ""
 	}
-	if _, isSetting := rec.Fields.Fact(); isDirect && (isSetting || isLaterPart(rec)) {
+	if _, isSetting := rec.Fields.Fact(); isDirect && isSetting {
 		return ""
 	}
 	to, text, isReply := rec.Answer()
 	switch {
-	case isDirect:
-		return comms.ReasonDirect
 	case r.IsMentionedIn(text):
 		return comms.ReasonMention
+	case isDirect && isLaterPart(rec):
+		return ""
+	case isDirect:
+		return comms.ReasonDirect
 	case isReply && to.User == r.User && !rec.Fields.InThread():
 		return comms.ReasonReply
 	case rec.Fields.Everyone():

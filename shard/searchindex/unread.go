@@ -40,7 +40,7 @@ func (room Room) Unread(ctx context.Context, q UnreadQuery) (comms.RoomUnread, e
 	if len(u.Items) > q.MaxItems {
 		u.To, u.Items = u.Items[q.MaxItems].Seq-1, u.Items[:q.MaxItems]
 	}
-	u.News = u.News.Union().Within(comms.Span{1, u.To}).Limited(comms.MaxNewsRanges)
+	u.News = u.News.Union().Within(comms.Span{1, u.To})
 	return u.RoomUnread, nil
 }
 

@@ -105,7 +105,7 @@ func CommandGroups() []CommandGroup {
 			{Name: "search", Args: "[TEXT]", Does: "search this room"},
 			{Name: "find", Args: "[TEXT]", Does: "search all rooms"},
 			{Name: "unread", Args: "[#NUMBER]", Does: "mark as unread", Needs: NeedsScreen},
-			{Name: "mentions", Does: "list your mentions"},
+			{Name: "mentions", Does: "Activity: messages for you"},
 			{Name: "replies", Args: "[#NUMBER]", Does: "list replies to a message"},
 			{Name: "thread", Args: "[#NUMBER]", Does: "open a message's thread"},
 			{Name: "link", Args: "[#NUMBER]", Does: "show a link to a message", Needs: NeedsScreen},

@@ -97,6 +97,7 @@ function focusInput() {
 input.addEventListener('input', saveDraft)
 input.addEventListener('keydown', e => {
 	if (e.isComposing || e.keyCode === 229 || e.altKey) return // 229: an input method is composing a word
+	if (e.key === 'Escape' && e.shiftKey) return // See keyboard.js.
 	if (handleCompletionKey(e)) return e.preventDefault()
 	if (e.key === 'Escape' && (context.reply || context.edit)) setContext({})
 	else if (e.key === 'Escape' && state.thread) closeThread()

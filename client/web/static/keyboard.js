@@ -30,6 +30,16 @@ function keyOf(e) {
 const stepOf = e => Number(e.key === 'ArrowDown') - Number(e.key === 'ArrowUp')
 
 /**
+ * isAltKey reports whether e is a shortcut with Alt. On a Mac, where Option types characters, it requires an empty input.
+ * @param {KeyboardEvent} e
+ * @param {string} code
+ */
+function isAltKey(e, code) {
+	const typesCharacter = !/^[a-z]$/i.test(e.key) && input.value !== ''
+	return e.altKey && !e.ctrlKey && !e.metaKey && e.code === code && !typesCharacter
+}
+
+/**
  * @param {number} step
  * @param {boolean} onlyUnread
  */
@@ -112,6 +122,8 @@ document.addEventListener('keydown', e => {
 	if (command && keyOf(e) === 'k') openPanel('rooms')
 	else if (command && e.shiftKey && keyOf(e) === 'f') openSearch()
 	else if (dialog.open) return
+	else if (isAltKey(e, 'KeyA')) perform('next-unread', {})
+	else if (e.key === 'Escape' && e.shiftKey) perform('read', {})
 	else if (e.altKey && stepOf(e)) chooseNeighbour(stepOf(e), e.shiftKey)
 	else if (e.ctrlKey || e.metaKey || e.altKey || e.isComposing || !handleMessageKey(e)) {
 		if (!isTyping(e)) return

@@ -111,6 +111,9 @@ export function restoreScroll(anchors = [], request) {
 	if (target && request?.to === 'show') {
 		target.scrollIntoView({block: 'center'})
 		target.querySelector('article')?.focus({preventScroll: true})
+	} else if (target && request?.to === 'unread') {
+		const first = rows.querySelector('.new') ?? target
+		first.scrollIntoView()
 	} else if (atEnd) {
 		conversation.scrollTop = conversation.scrollHeight
 	} else if (anchor) {
@@ -176,7 +179,8 @@ export function reportView() {
 	const area = clearArea()
 	const threadRows = isLooking && thread.offsetHeight ? findAll(thread, 'div[data-seq]') : []
 	const view = {
-		do: 'view', room: state.room, focused, hidden: document.hidden, atEnd, scroll: scrollNumber,
+		do: 'view', room: state.room, focused, hidden: document.hidden, covered: !conversation.offsetHeight,
+		atEnd, scroll: scrollNumber,
 		visible: seqsOf(visible),
 		obscured: seqsOf(visible.filter(row => !isLegible(row, area))),
 		inThread: seqsOf(threadRows.filter(row => isLegible(row, thread.getBoundingClientRect()))),

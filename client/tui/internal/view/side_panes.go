@@ -191,7 +191,7 @@ func (f *Frame) drawMentionList(mentions []mention, x, top, width, bottom int) {
 		if !f.SameDay(c.line.At(), f.State.Now) {
 			when = f.Local(c.line.At()).Format("2 Jan")
 		}
-		if c.room.Unseen.Overlaps(c.line.Seq, c.line.Seq) {
+		if _, isUnread := f.State.Item(c.room.Name, c.line.Seq); isUnread {
 			style = f.Theme.Mention
 		}
 		after := f.Canvas.Put(x+2, y, width-3, f.Theme.Dim, when+" ")

@@ -1,0 +1,67 @@
+package state
+
+import (
+	"cmp"
+	"slices"
+
+	"positivity-exchange/comms"
+)
+
+// maxThreadChoices limits the explicit choices to follow or unfollow a thread that an account stores.
+const maxThreadChoices = 500
+
+// threadChoices returns the user's explicit choices by room, each room's in the order of their roots.
+func (p Personal) threadChoices() map[string][]comms.ThreadChoice {
+	choices := map[string][]comms.ThreadChoice{}
+	for _, fact := range p.facts {
+		if room, choice, ok := fact.ThreadChoice(); ok {
+			choices[room] = append(choices[room], choice)
+		}
+	}
+	for _, list := range choices {
+		slices.SortFunc(list, func(a, b comms.ThreadChoice) int { return cmp.Compare(a.Root, b.Root) })
+	}
+	return choices
+}
+
+// Follows reports whether the user follows a thread, as far as its loaded messages show.
+func (s State) Follows(room string, root uint64) bool {
+	r := s.Room(room)
+	if r == nil {
+		return false
+	}
+	_, choice, _ := s.Personal.facts[comms.ThreadChoice{Root: root}.Fact(room).Key].ThreadChoice()
+	following := s.Reader().Following(choice)
+	if l, isLoaded := r.loaded(root); isLoaded {
+		following.Add(l.Record)
+	}
+	s.eachReply(r, root, func(l *Line) { following.Add(l.Record) })
+	return following.IsOn()
+}
+
+// mayFollow returns false only if the whole thread of a reply is loaded, and the user does not follow it. That spares
+// most members of a room a request for each reply.
+func (s State) mayFollow(r *Room, reply comms.Record) bool {
+	to, _, _ := reply.Answer()
+	root := r.RootOf(to).Seq
+	l, _ := r.loaded(root)
+	_, isIncomplete := r.MissingReplies(root)
+	return isIncomplete || !l.IsMessage() || to.Seq != root || s.Follows(r.Name, root)
+}
+
+// FollowFacts returns the account settings that store a choice to follow a thread, or to stop following it. At the
+// limit, they also remove the choice for the oldest thread of the room that has the most.
+func (s State) FollowFacts(room string, root uint64, follows bool) []comms.Fact {
+	facts := []comms.Fact{comms.ThreadChoice{Root: root, After: s.Room(room).Last, Follows: follows}.Fact(room)}
+	choices, fullest, total := s.Personal.threadChoices(), "", 0
+	for name, list := range choices {
+		total += len(list)
+		if len(list) > len(choices[fullest]) {
+			fullest = name
+		}
+	}
+	if total >= maxThreadChoices {
+		facts = slices.Insert(facts, 0, comms.Fact{Key: choices[fullest][0].Fact(fullest).Key})
+	}
+	return facts
+}
