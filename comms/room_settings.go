@@ -195,6 +195,9 @@ func checkPersonalFact(f Fact) error {
 	if f.Key == FactAway || f.Key == FactHidden {
 		return checkValueOneOf(f, []string{"", "yes"})
 	}
+	if isPreference, err := checkPreference(f); isPreference {
+		return err
+	}
 	if f.Key == FactTimeZone {
 		return checkTimeZone(f.Value)
 	}

@@ -2,6 +2,7 @@ package shard
 
 import (
 	"context"
+	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -187,4 +188,30 @@ func TestRateLimitedPushIsReportedAndRetried(t *testing.T) {
 		t.Errorf("the retry posts %q, want the edited text", got)
 	}
 	awaitResult(bob, false)
+}
+
+func TestDoNotDisturbDropsPushes(t *testing.T) {
+	t.Parallel()
+	now := time.Now().UTC()
+	hours := func(from, to time.Duration) string {
+		return now.Add(from).Format("15:04-") + now.Add(to).Format("15:04 UTC")
+	}
+	rig := newPushRig(t)
+	bob := loginAccount(t, rig.addr, "bob")
+	call := comms.Call{User: "bob", Room: "ada+bob", By: "ada", Seq: rig.send("ada", "ada+bob", "hello")}
+	for _, step := range []struct {
+		key, value string
+		want       int
+	}{
+		{comms.FactPause, fmt.Sprint(now.Add(time.Hour).UnixMilli()), 0},
+		{comms.FactPause, fmt.Sprint(now.UnixMilli()), 1},
+		{comms.FactQuiet, hours(2*time.Hour, 4*time.Hour), 1},
+		{comms.FactQuiet, hours(-time.Hour, time.Hour), 0},
+		{comms.FactTimeZone, "Asia/Tokyo", 1},
+	} {
+		rig.must(bob, comms.SetFact{Room: comms.PersonalRoom("bob"), Key: step.key, Value: step.value})
+		if got, err := rig.server.revalidatePushes(t.Context(), "bob", []comms.Call{call}); err != nil || len(got) != step.want {
+			t.Errorf("with %s=%s: %d notifications (%v), want %d", step.key, step.value, len(got), err, step.want)
+		}
+	}
 }

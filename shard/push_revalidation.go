@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/dnd"
 	"positivity-exchange/comms/group"
 	"positivity-exchange/comms/server/accounts"
 	"positivity-exchange/membership"
@@ -26,6 +27,10 @@ func (s *Server) revalidatePushes(ctx context.Context, user string, pending []co
 	personal, err := s.storedFacts(ctx, comms.PersonalRoom(user))
 	if err != nil {
 		return nil, err
+	}
+	settings := dnd.Parse(personal.Set[comms.FactPause], personal.Set[comms.FactQuiet], personal.Set[comms.FactTimeZone])
+	if settings.Silences(time.Now()) {
+		return nil, nil
 	}
 	readable := map[string]bool{} // whether the user may read the room, by room name
 	for _, call := range pending {

@@ -16,7 +16,7 @@ func (c *commands) Set(args string) bool {
 		found := false
 		for _, s := range c.config.Settings() {
 			if name == "" || name == s.Name {
-				c.Tell("/set " + s.Name + " " + strings.Trim(s.Value, `"`) + " · " + s.About)
+				c.Tell("/set " + s.Name + " " + c.effectiveValue(s) + " · " + s.About)
 				found = true
 			}
 		}
@@ -29,26 +29,61 @@ func (c *commands) Set(args string) bool {
 		}
 		return true
 	}
-	if name == comms.FactTimeZone {
+	value = strings.Trim(strings.TrimSpace(value), `"`)
+	switch name {
+	case comms.FactTimeZone:
 		return c.setZone(value)
+	case comms.FactOrder:
+		return c.setOrder(value)
+	case comms.FactQuiet:
+		if value == "off" {
+			value = ""
+		}
+		if c.session != nil && c.session.Own() {
+			return c.setQuietHours(value)
+		}
 	}
-	set, until := c.config.Set, " and saved"
-	if c.opts.Remote {
-		set = c.config.SetInMemory
+	return c.setConfigured(name, value)
+}
+
+// effectiveValue returns the value of a setting as the user types it. An account setting overrides the configuration.
+func (c *core) effectiveValue(s profile.Setting) string {
+	switch {
+	case s.Name == comms.FactOrder && c.st.Personal.SortsByName():
+		return "name"
+	case s.Name == comms.FactQuiet && c.st.Personal.Value(comms.FactQuiet) != "":
+		return c.DoNotDisturb().Hours.String()
 	}
+	return strings.Trim(s.Value, `"`)
+}
+
+// setConfigured changes a setting of the configuration, and reports the result to the user.
+func (c *Controller) setConfigured(name, value string) bool {
+	if err := c.configure(name, value); err != nil {
+		return c.refuse("%v", err)
+	}
+	until := " and saved"
 	if c.persist.saver == nil {
 		until = " for this session"
 	}
-	next, err := set(name, strings.Trim(strings.TrimSpace(value), `"`))
-	if err != nil {
-		return c.refuse("%v", err)
-	}
-	c.applyConfig(next)
 	if !c.opts.Remote {
-		until += " in " + next.Where()
+		until += " in " + c.config.Where()
 	}
 	c.Say("%s is set%s", name, until)
 	return true
+}
+
+// configure changes and applies a setting of the configuration. A local user's file is changed too.
+func (c *core) configure(name, value string) error {
+	set := c.config.Set
+	if c.opts.Remote {
+		set = c.config.SetInMemory
+	}
+	next, err := set(name, value)
+	if err == nil {
+		c.applyConfig(next)
+	}
+	return err
 }
 
 // Config returns the current configuration.

@@ -64,6 +64,7 @@ type core struct {
 	attention  userActivity
 	staleInput bool // the room or page changed unexpectedly, so typed input must be discarded
 	zones      zoneCache
+	dnd        dndCache
 
 	deviceOutbox deviceOutbox
 }

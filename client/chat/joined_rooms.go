@@ -59,6 +59,7 @@ func membershipsIn(facts []comms.Fact) (all []membership) {
 // restoreRoomList applies the stored list before any room is joined, so that even the first room to open has its
 // unread messages counted. Only a remote user's login fetches the personal room that early.
 func (c *Controller) restoreRoomList(facts []comms.Fact) {
+	*c.st = c.st.WithPreferences(facts)
 	for _, m := range membershipsIn(facts) {
 		if !m.left {
 			c.addToRoomList(m)

@@ -29,13 +29,13 @@ func (c *Controller) emitAlert(room string, rec comms.Record, ring, show bool) {
 
 // shouldAlert decides whether a message rings the bell and whether it shows a desktop notification. Mentions and direct
 // messages do both, unless the user is watching the room. Other messages show a notification while the front end is
-// unfocused, if the room's level is NotifyAll. Edits, deletions, muted rooms and quiet hours never alert.
+// unfocused, if the room's level is NotifyAll. Edits, deletions, muted rooms and do not disturb never alert.
 func (c *Controller) shouldAlert(before state.State, m client.Message) (ring, show bool) {
 	r := before.Room(m.Room)
 	if r == nil || m.Kind != comms.KindMessage || !before.Reader().Heeds(m.Record) || r.Level == state.NotifyNone {
 		return false, false
 	}
-	if before.Watches(r) || c.inQuietHours() || r.ListsMember(state.Line{Record: m.Record}) {
+	if before.Watches(r) || c.IsSilenced() || r.ListsMember(state.Line{Record: m.Record}) {
 		return false, false
 	}
 	mention := before.Addresses(r, m.Record)
@@ -60,13 +60,10 @@ func (c *Controller) emitItemAlerts(found comms.RoomUnread) {
 		needsShard := item.Reason == comms.ReasonThread || l.Fields.InThread() || l.Fields.ChangesMessages()
 		isFresh := isLoaded && item.Seq > c.checks.alerted[r.Name] && c.opts.Now().Sub(l.At()) < alertMaxAge
 		_, isUnread := c.st.Item(r.Name, item.Message)
-		if !needsShard || !isFresh || !isUnread || r.Level == state.NotifyNone || c.inQuietHours() {
+		if !needsShard || !isFresh || !isUnread || r.Level == state.NotifyNone || c.IsSilenced() {
 			continue
 		}
 		c.checks.alerted[r.Name] = item.Seq
 		c.emitAlert(r.Name, state.ItemRecord(item), true, true)
 	}
 }
-
-// inQuietHours reports whether these are the user's quiet hours.
-func (c *Controller) inQuietHours() bool { return c.config.IsQuiet(c.inUserZone(c.opts.Now())) }

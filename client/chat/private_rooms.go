@@ -55,6 +55,8 @@ func (c *Controller) loadPersonalRoom() {
 			c.joinPrivateRooms()
 			c.syncRoomList(facts)
 			c.shareLevels()
+			c.shareQuietHours()
+			c.effects.After(idleCheckDelay, c.findIdleConversations)
 			for _, room := range c.st.RoomsToJoin(facts) { // join first, because read marks apply only to known rooms
 				c.joinListedRoom(room, true)
 			}
@@ -142,7 +144,7 @@ func (c *Controller) applyPersonalRoomEvent(e client.Event) bool {
 			text = "invited you to " + c.st.Label(room)
 			c.Say("%s %s", m.User, text) // announce invitations only; a direct message is visible without a notice
 		}
-		if !c.inQuietHours() && c.invitationAlerts.allow(m.User, c.opts.Now()) {
+		if !c.IsSilenced() && c.invitationAlerts.allow(m.User, c.opts.Now()) {
 			c.emit(Alert{Ring: true, Show: true, Title: m.User, text: text, Room: fact.PrivateRoom()})
 		}
 	}

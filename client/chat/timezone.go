@@ -12,19 +12,8 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/dnd"
 )
-
-// LoadZone returns the zone with an IANA name, or nil if there is none.
-func LoadZone(name string) *time.Location {
-	if name == "" || name == "Local" || name == "localtime" { // these names would select the time zone of this process
-		return nil
-	}
-	zone, err := time.LoadLocation(name)
-	if err != nil {
-		return nil
-	}
-	return zone
-}
 
 // AccountZone returns the time zone of the session's account. It returns nil if none is set or it cannot be read.
 func AccountZone(ctx context.Context, s *client.Session) *time.Location {
@@ -39,7 +28,7 @@ func AccountZone(ctx context.Context, s *client.Session) *time.Location {
 	}
 	for _, fact := range facts {
 		if fact.Key == comms.FactTimeZone {
-			return LoadZone(fact.Value)
+			return dnd.LoadZone(fact.Value)
 		}
 	}
 	return nil
@@ -101,7 +90,7 @@ func ZoneFact(value string) (comms.Fact, error) {
 	if fact.Value == zoneOff || fact.Value == "" {
 		return comms.Fact{Key: fact.Key}, nil
 	}
-	if comms.CheckFact(fact) != nil || LoadZone(fact.Value) == nil {
+	if comms.CheckFact(fact) != nil || dnd.LoadZone(fact.Value) == nil {
 		return fact, fmt.Errorf("unknown time zone %q: use a name such as Europe/Berlin, America/New_York or UTC, or off", fact.Value)
 	}
 	return fact, nil
@@ -133,18 +122,35 @@ type zoneCache struct {
 func (c *core) Location() *time.Location {
 	z := &c.zones
 	if name := c.st.Personal.TimeZone(); name != z.name {
-		z.name, z.account = name, LoadZone(name)
+		z.name, z.account = name, dnd.LoadZone(name)
 	}
 	switch {
 	case z.account != nil:
 		return z.account
 	case c.opts.Remote:
 		if z.remote == nil {
-			z.remote = cmp.Or(LoadZone(strings.TrimPrefix(c.opts.TZ, ":")), time.Local)
+			z.remote = cmp.Or(dnd.LoadZone(strings.TrimPrefix(c.opts.TZ, ":")), time.Local)
 		}
 		return z.remote
 	}
 	return z.system.Location()
+}
+
+// zoneName returns the IANA name of the zone in which times are shown, or "" if the system does not reveal it.
+func (c *core) zoneName() string {
+	zone := c.Location()
+	if dnd.LoadZone(zone.String()) != nil {
+		return zone.String()
+	}
+	// The zone file is usually a link into the zone database.
+	link, _ := os.Readlink(cmp.Or(c.zones.system.file, "/etc/localtime"))
+	if _, name, _ := strings.Cut(link, "zoneinfo/"); dnd.LoadZone(name) != nil {
+		return name
+	}
+	if abbreviation, _ := c.opts.Now().In(zone).Zone(); abbreviation == "UTC" {
+		return abbreviation
+	}
+	return ""
 }
 
 // setZone runs "/set timezone VALUE".

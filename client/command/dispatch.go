@@ -62,6 +62,8 @@ type Screen interface {
 	Link(seq uint64)            // prints the permalink of a message in the active room
 	Hook(room string) bool      // creates a webhook that posts to the room as the user
 	Phone(args string) bool     // configures or shows push notifications
+	Pause(args string) bool     // silences notifications for a time
+	Star(args string) bool      // lists the active room first
 	Retry() bool                // resends the active room's failed messages
 	LeaveUnread(comms.Marks)    // marks messages after the given positions as unread, on all the user's clients
 

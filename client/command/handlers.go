@@ -56,6 +56,8 @@ func handlers() map[string]handler {
 		"topic":          {complete: completeTopic, run: runTopic},
 		"users":          {complete: completeJoinedRoom, run: runNames},
 		"notify":         {complete: completeNotifyLevel, run: fullScreenOnly(runNotify)},
+		"star":           {run: fullScreenOnly(Screen.Star)},
+		"dnd":            {run: fullScreenOnly(Screen.Pause)},
 		"move":           {run: fullScreenOnly(runMove)},
 		"ban":            {run: rejectInDirectMessages(runModeration("ban", ""))},
 		"unban":          {run: rejectInDirectMessages(runModeration("unban", comms.RoleBanned))},
@@ -251,6 +253,8 @@ func runMove(s Screen, place string) bool {
 	case err != nil || to < 1:
 		s.Say("/move requires a position in the room list, as in /move 1")
 		return false
+	case s.State().Personal.SortsByName():
+		s.Say("rooms are still listed alphabetically; to use your own order, type /set order own")
 	case s.State().NewFirst:
 		s.Say("unread rooms are still listed first; to use only your own order, type /set order own")
 	}

@@ -15,6 +15,7 @@ import (
 	"positivity-exchange/client/state"
 	"positivity-exchange/client/textio"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/dnd"
 )
 
 // remoteBacklog is how many earlier records line mode prints when a remote user opens a room.
@@ -45,7 +46,7 @@ func RunRemote(ctx context.Context, opts RemoteOptions) error {
 	}
 	notice("you are " + s.User() + ", in line mode; /help lists the commands")
 	err = Run(ctx, Options{
-		Session: s, Room: state.General, In: in, Out: opts.Out, Zone: chat.LoadZone(strings.TrimPrefix(opts.TZ, ":")), Backlog: remoteBacklog, RegisterHint: "an SSH key", SSH: opts.SSH,
+		Session: s, Room: state.General, In: in, Out: opts.Out, Zone: dnd.LoadZone(strings.TrimPrefix(opts.TZ, ":")), Backlog: remoteBacklog, RegisterHint: "an SSH key", SSH: opts.SSH,
 		AccessInstructions: access.New(access.Config{Remote: true, SSH: opts.SSH}, nil).Instructions(),
 	})
 	return errors.Join(err, s.Close())

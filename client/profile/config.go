@@ -12,10 +12,10 @@ import (
 	"strings"
 	"sync"
 	"syscall"
-	"time"
 
 	"github.com/BurntSushi/toml"
 
+	"positivity-exchange/comms/dnd"
 	"positivity-exchange/resources/textfile"
 )
 
@@ -35,7 +35,7 @@ type Config struct {
 	Keys      map[string]string   `toml:"keys"`      // action name or "none", by key
 	Profiles  map[string]Profiled `toml:"profiles"`  // the [profiles.NAME] tables, by name
 
-	quiet [2]int     // start and end of Quiet, in minutes since midnight
+	quiet dnd.Hours  // see QuietHours
 	file  configFile // source of the settings
 }
 
@@ -142,17 +142,8 @@ func (c Config) With(name string) (Config, error) {
 	return c, nil
 }
 
-// IsQuiet reports whether at is within the quiet hours.
-func (c Config) IsQuiet(at time.Time) bool {
-	if c.Quiet == "" {
-		return false
-	}
-	minute, from, to := at.Hour()*60+at.Minute(), c.quiet[0], c.quiet[1]
-	if from <= to {
-		return minute >= from && minute < to
-	}
-	return minute >= from || minute < to // The quiet hours span midnight.
-}
+// QuietHours returns the parsed value of Quiet.
+func (c Config) QuietHours() dnd.Hours { return c.quiet }
 
 // Sets reports whether a top-level setting is given, as opposed to having its default.
 func (c Config) Sets(name string) bool { return c.file.text != "" && c.file.where(name) != c.file.path }

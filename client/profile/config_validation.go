@@ -6,13 +6,13 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/BurntSushi/toml"
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/dnd"
 )
 
 // anyName is a wildcard key in the tables of the sample configuration.
@@ -92,13 +92,9 @@ func (c *Config) checkValues() error {
 	if c.Quiet == "" {
 		return nil
 	}
-	from, to, ok := strings.Cut(c.Quiet, "-")
-	for i, text := range []string{from, to} {
-		at, err := time.Parse("15:04", strings.TrimSpace(text))
-		if err != nil || !ok {
-			return fmt.Errorf("%s: quiet = %q: use the format 22:00-07:00", c.Where("quiet"), c.Quiet)
-		}
-		c.quiet[i] = at.Hour()*60 + at.Minute()
+	var ok bool
+	if c.quiet, ok = dnd.ParseHours(c.Quiet); !ok {
+		return fmt.Errorf("%s: quiet = %q: use the format 22:00-07:00", c.Where("quiet"), c.Quiet)
 	}
 	return nil
 }

@@ -237,7 +237,7 @@ func TestLoadConfig(t *testing.T) {
 	}
 	at := func(hour int) time.Time { return time.Date(2026, 1, 1, hour, 30, 0, 0, time.Local) }
 	for hour, want := range map[int]bool{21: false, 22: true, 3: true, 6: true, 7: false} {
-		if c.IsQuiet(at(hour)) != want {
+		if c.QuietHours().Contains(at(hour)) != want {
 			t.Errorf("%d:30 quiet: %v", hour, !want)
 		}
 	}

@@ -3,6 +3,7 @@ package state
 import (
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 
 	"positivity-exchange/comms"
@@ -16,10 +17,22 @@ type Personal struct {
 	early []comms.Fact          // changes that the server sent while the settings were being loaded
 
 	ignored []string // the ignore list among facts, sorted
+	// The parts of comms.FactIdle.
+	idle     comms.Marks
+	idleAsOf int64
 }
 
 // Has reports whether the account setting is present with the same value.
 func (p Personal) Has(fact comms.Fact) bool { return p.facts[fact.Key] == fact }
+
+// Value returns the value of an account setting, or "" if there is none.
+func (p Personal) Value(key string) string { return p.facts[key].Value }
+
+// Stars reports whether the user has starred a room.
+func (p Personal) Stars(room string) bool { return p.facts[comms.FactStar+room].Value != "" }
+
+// SortsByName reports whether the user's room list is alphabetical.
+func (p Personal) SortsByName() bool { return p.Value(comms.FactOrder) != "" }
 
 // Ignores reports whether user is on the ignore list.
 func (p Personal) Ignores(user string) bool { return p.facts[comms.FactIgnored+user].Value != "" }
@@ -53,8 +66,23 @@ func (p Personal) findIgnored() (users []string) {
 func (p Personal) TimeZone() string { return p.facts[comms.FactTimeZone].Value }
 
 // Remembered returns only the account settings that stay in effect until the settings are next loaded from the cluster:
-// the ignore list and the time zone.
-func (p Personal) Remembered() Personal { return cachedPersonal(p.Ignored(), p.TimeZone()) }
+// the ignore list, the time zone and the preferences.
+func (p Personal) Remembered() Personal {
+	s := State{Personal: cachedPersonal(p.Ignored(), p.TimeZone())}
+	return s.WithPreferences(slices.Collect(maps.Values(p.facts))).Personal
+}
+
+// WithPreferences applies those of facts that arrange the room list or silence notifications. Applying them before the
+// other account settings keeps the first room list from being rearranged.
+func (s State) WithPreferences(facts []comms.Fact) State {
+	keys := []string{comms.FactPause, comms.FactQuiet, comms.FactOrder, comms.FactIdle}
+	for _, fact := range facts {
+		if slices.Contains(keys, fact.Key) || strings.HasPrefix(fact.Key, comms.FactStar) {
+			s = s.WithFact(fact)
+		}
+	}
+	return s
+}
 
 // Marks returns the user's stored read positions.
 func (p Personal) Marks() comms.Marks {
@@ -88,9 +116,9 @@ func (s State) withStoredLevel(room string) State {
 	return s.Update(room, func(r *Room) { r.Level = level })
 }
 
-// About returns the user's account settings that concern a room: joined, invited, or marked as unread.
+// About returns the user's account settings that concern a room: joined, invited, starred, or marked as unread.
 func (p Personal) About(room string) (facts []comms.Fact) {
-	for _, key := range []string{comms.FactRoom + room, comms.FactInvited + room, comms.FactUnread + room} {
+	for _, key := range []string{comms.FactRoom + room, comms.FactInvited + room, comms.FactUnread + room, comms.FactStar + room} {
 		if fact, known := p.facts[key]; known {
 			facts = append(facts, fact)
 		}
@@ -120,6 +148,7 @@ func (s State) WithPersonal(facts []comms.Fact) State {
 	for _, fact := range facts {
 		s.Personal.facts[fact.Key] = fact
 	}
+	s.Personal.parseIdle()
 	for _, fact := range early {
 		s = s.WithFact(fact)
 	}
@@ -164,6 +193,9 @@ func (s State) WithFact(fact comms.Fact) State {
 	if s.Personal.facts[fact.Key] = fact; fact.Value == "" {
 		delete(s.Personal.facts, fact.Key)
 	}
+	if fact.Key == comms.FactIdle {
+		s.Personal.parseIdle()
+	}
 	if room, is := strings.CutPrefix(fact.Key, comms.FactNotify); is {
 		return s.withStoredLevel(room)
 	}
@@ -177,4 +209,11 @@ func (s State) WithFact(fact comms.Fact) State {
 		return s.Update(room, (*Room).recheck)
 	}
 	return s
+}
+
+// parseIdle updates idle and idleAsOf. A damaged value hides no conversations.
+func (p *Personal) parseIdle() {
+	searchedAt, marks, _ := strings.Cut(p.Value(comms.FactIdle), " ")
+	p.idleAsOf, _ = strconv.ParseInt(searchedAt, 10, 64)
+	p.idle, _ = comms.ParseMarks(marks)
 }

@@ -47,23 +47,26 @@ func (r *Room) Badge() string {
 	unread, mentions := r.Unread(), r.Mentions()
 	switch {
 	case mentions > 0:
-		return "@" + shortCount(mentions)
+		return "@" + Count(mentions)
 	case r.ForUser() > unread:
-		return shortCount(r.ForUser())
+		return Count(r.ForUser())
 	case unread > 0 && r.Level == NotifyNone:
 		return "·"
 	case unread > 0:
-		return shortCount(unread)
+		return Count(unread)
 	case len(r.Unseen) > 0:
 		return "↑"
 	}
 	return ""
 }
 
-// shortCount formats n in at most four characters.
-func shortCount(n int) string {
-	if n > 999 {
-		return "999+"
+// maxCount is the highest count that is displayed. Shards stop counting unread messages soon after it.
+const maxCount = 99
+
+// Count formats a number of unread messages or mentions for display.
+func Count(n int) string {
+	if n > maxCount {
+		return strconv.Itoa(maxCount) + "+"
 	}
 	return strconv.Itoa(n)
 }

@@ -53,8 +53,8 @@ func TestDirectConversationsAreListedAfterRooms(t *testing.T) {
 		for _, r := range s.Mine() {
 			labels = append(labels, s.Label(r.Name))
 		}
-		if got := strings.Join(labels, " "); got != want || s.FirstDirect() != people {
-			t.Errorf("got %s, first conversation at %d", got, s.FirstDirect())
+		if got := strings.Join(labels, " "); got != want || s.Section(s.Mine()[people]) != SectionDirect {
+			t.Errorf("got %s, want %s with a conversation at %d", got, want, people)
 		}
 	}
 	check(s, "#go #board ada mia", 2)

@@ -43,45 +43,22 @@ func (l RoomList) UserRooms() []*Room {
 	return slices.DeleteFunc(slices.Clone(l.Rooms), func(r *Room) bool { return r.Place == 0 })
 }
 
-// Mine returns the rooms to display in the list: the user's rooms and the active room. An active room that is not
-// joined yet appears where it will be after joining.
-func (l RoomList) Mine() []*Room {
-	if l.NewFirst {
-		return sortUnreadFirst(l.manualOrder(), l.Active)
-	}
-	return l.manualOrder()
-}
-
-// manualOrder returns the user's rooms and the active room in the user's chosen order, without sorting unread rooms
-// first.
-func (l RoomList) manualOrder() []*Room {
-	mine, open := l.UserRooms(), l.Current()
-	if open.Name == "" || open.Place > 0 {
-		return mine
-	}
-	at := len(mine)
-	if !open.IsDirect() {
-		at = firstDirect(mine)
-	}
-	return slices.Insert(mine, at, open)
-}
-
 // Next returns the name of the room at the given offset from the active one in the displayed list, wrapping around.
 // Rooms that the user has not joined are skipped, because opening a room joins it.
-func (l RoomList) Next(by int) string {
-	rooms := l.Mine()
+func (s State) Next(by int) string {
+	rooms := s.Mine()
 	for i, r := range rooms {
-		if r.Name == l.Active {
+		if r.Name == s.Active {
 			return rooms[((i+by)%len(rooms)+len(rooms))%len(rooms)].Name
 		}
 	}
-	return l.Active
+	return s.Active
 }
 
 // At returns the name of the room at index i of the displayed list, or "" if there is none or the user has not joined
 // it.
-func (l RoomList) At(i int) string {
-	if mine := l.Mine(); i >= 0 && i < len(mine) && mine[i].Place > 0 {
+func (s State) At(i int) string {
+	if mine := s.Mine(); i >= 0 && i < len(mine) && mine[i].Place > 0 {
 		return mine[i].Name
 	}
 	return ""
@@ -137,17 +114,6 @@ func (r *Room) listSection() int {
 		return 1
 	}
 	return 0
-}
-
-// FirstDirect returns the index in the displayed room list at which the direct-message conversations start.
-func (l RoomList) FirstDirect() int { return firstDirect(l.Mine()) }
-
-// firstDirect returns the index of the first direct conversation, or len(rooms) if there is none.
-func firstDirect(rooms []*Room) int {
-	if i := slices.IndexFunc(rooms, func(r *Room) bool { return r.IsDirect() }); i >= 0 {
-		return i
-	}
-	return len(rooms)
 }
 
 // Take appends a room to the user's room list, unless it is already there.

@@ -3,8 +3,10 @@ package state
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"positivity-exchange/client"
+	"positivity-exchange/comms"
 )
 
 // stateWithRoomList returns a state with four joined rooms and two conversations.
@@ -16,7 +18,7 @@ func stateWithRoomList() State {
 	return st.Open("go")
 }
 
-func names(l RoomList) string {
+func names(l State) string {
 	var all []string
 	for _, r := range l.Mine() {
 		all = append(all, r.Name)
@@ -38,7 +40,7 @@ func TestMoveActiveRoom(t *testing.T) {
 		"a conversation, to the top":    {"ada+mia", 1, "general go music tea ada+mia ada+bob"},
 		"a room that one only looks at": {"other", 1, "general go music tea other ada+bob ada+mia"},
 	} {
-		if got := names(stateWithRoomList().Open(c.open).Move(c.to).RoomList); got != c.want {
+		if got := names(stateWithRoomList().Open(c.open).Move(c.to)); got != c.want {
 			t.Errorf("%s: %s, want %s", name, got, c.want)
 		}
 	}
@@ -51,7 +53,7 @@ func TestUnreadRoomsSortFirst(t *testing.T) {
 	st.NewFirst = true
 	see := func(when, want string) {
 		t.Helper()
-		if got := names(st.RoomList); got != want {
+		if got := names(st); got != want {
 			t.Errorf("%s: %s, want %s", when, got, want)
 		}
 	}
@@ -68,7 +70,65 @@ func TestMoveUsesManualOrderWhileUnreadSortFirst(t *testing.T) {
 	st := stateWithRoomList().Apply(textMessage("music", "bob", "hello", 1)).Open("general")
 	st.NewFirst = true
 	st = st.Move(st.ActivePosition() + 1)
-	if st.NewFirst = false; names(st.RoomList) != "go general music tea ada+bob ada+mia" {
-		t.Errorf("the order is %s", names(st.RoomList))
+	if st.NewFirst = false; names(st) != "go general music tea ada+bob ada+mia" {
+		t.Errorf("the order is %s", names(st))
+	}
+}
+
+func TestStarsAndAlphabeticalOrder(t *testing.T) {
+	star := func(room string) comms.Fact { return comms.Fact{Key: comms.FactStar + room, Value: "yes"} }
+	byName := comms.Fact{Key: comms.FactOrder, Value: "name"}
+	for name, c := range map[string]struct {
+		facts []comms.Fact
+		want  string
+	}{
+		"own order":    {nil, "general go music tea art ada+bob ada+mia abe+ada"},
+		"stars":        {[]comms.Fact{star("ada+mia"), star("tea")}, "tea ada+mia general go music art ada+bob abe+ada"},
+		"alphabetical": {[]comms.Fact{byName}, "art general go music tea abe+ada ada+bob ada+mia"},
+		"both":         {[]comms.Fact{byName, star("ada+mia"), star("tea")}, "ada+mia tea art general go music abe+ada ada+bob"},
+	} {
+		st := stateWithRoomList().Take("art").Take("abe+ada").WithPersonal(c.facts)
+		if got := names(st); got != c.want {
+			t.Errorf("%s: %s, want %s", name, got, c.want)
+		}
+		st.Personal = st.Personal.Remembered()
+		if got := names(st); got != c.want {
+			t.Errorf("%s, during a new login: %s, want %s", name, got, c.want)
+		}
+	}
+	st := stateWithRoomList().WithFact(star("tea")).WithFact(star("go"))
+	if got, want := names(st.Move(st.ActivePosition()+9)), "tea go general music ada+bob ada+mia"; got != want {
+		t.Errorf("after moving a starred room down: %s, want %s", got, want)
+	}
+}
+
+func TestIdleConversationIsHiddenUntilItMatters(t *testing.T) {
+	const room = "ada+bob"
+	for name, c := range map[string]struct {
+		change func(State) State
+		listed bool
+	}{
+		"nothing happens": {func(s State) State { return s }, false},
+		"it is open":      {func(s State) State { return s.Open(room) }, true},
+		"a new message":   {func(s State) State { return s.Apply(textMessage(room, "ada", "hi", 2)) }, true},
+		"a star":          {func(s State) State { return s.WithFact(comms.Fact{Key: comms.FactStar + room, Value: "yes"}) }, true},
+		"an old unread message": {func(s State) State {
+			return s.Apply(textMessage(room, "bob", "hi", 1))
+		}, true},
+	} {
+		st := stateWithRoomList()
+		st.Now = time.UnixMilli(17)
+		st = c.change(st.WithFact(st.IdleFact(comms.Marks{room: {Read: 1}})))
+		if got := strings.Contains(names(st), room); got != c.listed {
+			t.Errorf("%s: listed is %t", name, got)
+		}
+	}
+}
+
+func TestCountIsCapped(t *testing.T) {
+	for n, want := range map[int]string{1: "1", 99: "99", 100: "99+"} {
+		if got := Count(n); got != want {
+			t.Errorf("Count(%d) = %q, want %q", n, got, want)
+		}
 	}
 }

@@ -102,10 +102,10 @@ func (s State) Status(r *Room, width int, narrow bool) string {
 	}
 	if unread, mentions, rooms := s.Totals(); !narrow {
 		if mentions > 0 {
-			add(rankMentions, fmt.Sprintf("@%d", mentions), "")
+			add(rankMentions, "Activity "+Count(mentions), "@"+Count(mentions))
 		}
 		if rooms > 0 {
-			add(rankUnread, fmt.Sprintf("%d unread in %s", unread, plural(rooms, "room")), "")
+			add(rankUnread, Count(unread)+" unread in "+plural(rooms, "room"), "")
 		}
 	}
 	return fitParts(parts, width)
@@ -191,9 +191,9 @@ func (s State) Title() string {
 	unread, mentions, _ := s.Totals()
 	switch {
 	case mentions > 0:
-		return fmt.Sprintf("(@%d) %s", mentions, title)
+		return fmt.Sprintf("(@%s) %s", Count(mentions), title)
 	case unread > 0:
-		return fmt.Sprintf("(%d) %s", unread, title)
+		return fmt.Sprintf("(%s) %s", Count(unread), title)
 	}
 	return title
 }

@@ -34,7 +34,7 @@ func (a *app) handleStatusLineClick(x int) {
 			act.run(a)
 		} else if strings.HasSuffix(part, " below") {
 			a.chat.ShowNewest()
-		} else if strings.HasPrefix(part, "@") || strings.Contains(part, " unread") {
+		} else if strings.HasPrefix(part, "@") || key == "Activity" || strings.Contains(part, " unread") {
 			a.openNextUnread()
 		}
 		return

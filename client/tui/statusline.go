@@ -52,7 +52,11 @@ func (a *app) statusRows(r *state.Room, w, maxRows int) []string {
 	if a.st.Overlay == state.OverlaySearch {
 		return []string{canvas.Shorten(a.searchList().hint(width), width)}
 	}
-	text := a.st.Status(r, width, w < view.Narrow)
+	silenced := ""
+	if a.chat.IsSilenced() {
+		silenced = "DND · "
+	}
+	text := strings.TrimSuffix(silenced+a.st.Status(r, width-canvas.TextWidth(silenced), w < view.Narrow), " · ")
 	hint := ""
 	if w < view.Narrow {
 		hint = a.view().Hint(" · ", "palette", "rooms")

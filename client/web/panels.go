@@ -159,6 +159,8 @@ func (s *session) renderPanel() (html string) {
 		html = s.html("panel-picture", s.picturePanel())
 	case "emoji":
 		html = s.html("panel-emoji", nil)
+	case "dnd":
+		html = s.html("panel-dnd", s.dndPanel())
 	case "settings":
 		html = s.html("panel-settings", s.settingsPanel())
 	case "advanced":
@@ -272,6 +274,7 @@ func (s *session) isOwner() bool {
 // roomPanel has the settings of the active room.
 type roomPanel struct {
 	roomItem
+	Starred             bool
 	Notify, Speak, Slow string
 	Owner, CanSetTopic  bool
 	Direct, CanAdd      bool
@@ -282,6 +285,7 @@ func (s *session) roomPanel() roomPanel {
 	r := s.st.Current()
 	p := roomPanel{roomItem: s.roomItem(r), Notify: r.Level, Speak: s.setting(comms.FactGuests), Slow: s.setting(comms.FactSlow), Owner: s.isOwner()}
 	p.Topic, p.CanSetTopic = oneLine(r.Description), p.Owner || s.setting(comms.FactTopics) == ""
+	p.Starred = s.st.Personal.Stars(r.Name)
 	p.Direct, p.CanAdd, p.HasGuests = r.IsDirect(), s.canAdd(), !s.st.Server.Private
 	return p
 }

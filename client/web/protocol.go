@@ -57,6 +57,7 @@ type frame struct {
 
 	Page  *pageState        `json:"page,omitempty"`
 	Parts map[string]string `json:"parts,omitempty"` // HTML, by the ID of the element that contains it
+	Rooms *roomListChange   `json:"rooms,omitempty"`
 	Last  *uint64           `json:"last,omitempty"`  // the active room's newest sequence number
 	Marks string            `json:"marks,omitempty"` // read positions for the page to keep
 
@@ -89,6 +90,9 @@ type pageState struct {
 	Team  string `json:"team,omitempty"`  // the team's name
 	Setup bool   `json:"setup,omitempty"` // the first-run page replaces the chat
 	Renew string `json:"renew,omitempty"` // the text of the banner that asks for a single sign-on
+
+	Activity string `json:"activity,omitempty"` // the count of unread messages that address the user
+	Silenced string `json:"silenced,omitempty"` // while do not disturb is on, its end, as in "until 15:04"
 
 	// Choice is the last action.Choice that the server has applied. The page changes rooms without waiting, and ignores
 	// Room, Last, the rows and the header until the server has caught up.

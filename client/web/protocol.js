@@ -11,6 +11,8 @@
  * @property {string} [team]
  * @property {boolean} [setup]
  * @property {string} [renew]
+ * @property {string} [activity]
+ * @property {string} [silenced]
  * @property {number} choice
  * @property {string} room
  * @property {string} label
@@ -23,6 +25,7 @@
  */
 
 /** @typedef {{room: string, label: string}} RoomLink */
+/** @typedef {{rows?: Record<string, string>, sections?: string[][]}} RoomListChange */
 /** @typedef {RoomLink & {seq: number, title: string, text: string, sound: boolean}} Alert */
 /** @typedef {{number: number, to: 'end' | 'opened' | 'unread' | 'resume' | 'show', seq: number}} ScrollRequest */
 /** @typedef {{text: string, word: string, list: string[] | null, names: string[]}} Completions */
@@ -36,6 +39,7 @@
  * @property {boolean} [noCookie]
  * @property {PageState} [page]
  * @property {Record<string, string>} [parts]
+ * @property {RoomListChange} [rooms]
  * @property {number} [last]
  * @property {string} [marks]
  * @property {boolean} [reset]

@@ -7,7 +7,6 @@ import (
 	"hash/crc32"
 	"html/template"
 	"reflect"
-	"slices"
 	"strings"
 	"time"
 
@@ -35,7 +34,7 @@ type sentState struct {
 	marks    string
 	profiles uint64 // people.Cache.Version
 	header   roomItem
-	rooms    []roomItem
+	rooms    []listedRoom
 	panel    string // HTML
 	thread   string // HTML
 	listed   bool   // the page knows that the dialog lists the results for its query
@@ -146,6 +145,7 @@ func (s *session) renderChat() pageState {
 		me := s.face(s.st.User)
 		page.Name, page.Picture = me.Name, me.Picture
 	}
+	page.Activity, page.Silenced = s.activityCount(), s.silencedUntil()
 	page.Missed = s.hasMissed()
 	page.Team, page.Setup = s.st.Server.Name, s.renderFirstRun()
 	page.Renew = s.signOnBanner()
@@ -159,16 +159,7 @@ func (s *session) renderChat() pageState {
 		s.sent.header = header
 		s.next.setPart("header", s.roomHTML("header", header))
 	}
-	var rooms []roomItem
-	for _, r := range s.st.Mine() {
-		rooms = append(rooms, s.roomItem(r))
-	}
-	if !slices.Equal(rooms, s.sent.rooms) {
-		direct := s.st.FirstDirect()
-		s.sent.rooms = rooms
-		sections := struct{ Rooms, Direct template.HTML }{s.roomListHTML(rooms[:direct]), s.roomListHTML(rooms[direct:])}
-		s.next.setPart("rooms", s.html("rooms", sections))
-	}
+	s.renderRoomList()
 	if html := s.renderPanel(); html != s.sent.panel {
 		s.sent.panel = html
 		s.next.setPart("panel-body", html)
@@ -247,11 +238,21 @@ func (s *session) roomItem(r *state.Room) roomItem {
 }
 
 // clock formats the time of day as the user prefers it.
-func (s *session) clock(at time.Time) string {
+func (s *session) clock(at time.Time) string { return at.In(s.chat.Location()).Format(s.clockLayout()) }
+
+func (s *session) clockLayout() string {
 	if s.uses12Hours() {
-		return at.In(s.chat.Location()).Format("3:04pm")
+		return "3:04pm"
 	}
-	return at.In(s.chat.Location()).Format("15:04")
+	return "15:04"
+}
+
+// silencedUntil returns the value of pageState.Silenced.
+func (s *session) silencedUntil() string {
+	if !s.st.LoggedIn || !s.chat.IsSilenced() {
+		return ""
+	}
+	return s.chat.SilencedUntil(s.clockLayout())
 }
 
 // date formats a day, with the year unless it is the current one.

@@ -2,8 +2,6 @@ package web
 
 import (
 	"hash/crc32"
-	"html/template"
-	"strings"
 	"sync"
 	"time"
 )
@@ -45,15 +43,6 @@ func (s *session) rowHTML(r row) renderedRow {
 		s.handler.rows.put(r.plainRow, rendered)
 	}
 	return rendered
-}
-
-// roomListHTML renders a section of the room list. Usually only one badge has changed, and the other rows are cached.
-func (s *session) roomListHTML(rooms []roomItem) template.HTML {
-	var list strings.Builder
-	for _, room := range rooms {
-		list.WriteString(s.roomHTML("room", room))
-	}
-	return template.HTML(list.String())
 }
 
 // roomRow is a room with the name of the template that renders it.

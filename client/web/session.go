@@ -202,7 +202,7 @@ func (s *session) loop() {
 			period = s.activity().tickPeriod()
 			ticker.Reset(period)
 			if s.next.Marks == "" && s.sent.profiles == s.st.Profiles.Version() && s.status() == s.sent.page.Status &&
-				s.viewport.resumeUntil.IsZero() {
+				s.viewport.resumeUntil.IsZero() && s.silencedUntil() == s.sent.page.Silenced {
 				continue
 			}
 		case s.st.Now = <-frame.C:
@@ -291,7 +291,7 @@ func (s *session) sendFrame() {
 	if (s.respond || !s.next.isEmpty()) && s.handler.writeFrame(s.attached, &s.next) != nil {
 		s.attached.CloseNow() // its reader then reports the end of the connection
 	}
-	if s.next.Rows != nil || s.next.Parts != nil || s.next.Page != nil {
+	if s.next.Rows != nil || s.next.Parts != nil || s.next.Rooms != nil || s.next.Page != nil {
 		s.framedAt = s.st.Now
 	}
 	s.next, s.respond, s.renderedAt = frame{}, false, s.st.Now

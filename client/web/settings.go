@@ -12,9 +12,9 @@ import (
 
 // settingsPanel has those of the user's settings that apply to a browser.
 type settingsPanel struct {
-	Sound, Hour12, UnreadFirst, Hidden, Guest bool
-	Highlight, Quiet, Zone                    string
-	Ignored                                   []face
+	Sound, Hour12, UnreadFirst, ByName, Hidden, Guest bool
+	Highlight, Zone                                   string
+	Ignored                                           []face
 }
 
 func (s *session) settingsPanel() settingsPanel {
@@ -24,10 +24,32 @@ func (s *session) settingsPanel() settingsPanel {
 		ignored = append(ignored, s.face(user))
 	}
 	return settingsPanel{
-		Sound: config.Bell, Hour12: s.uses12Hours(), UnreadFirst: s.st.NewFirst, Guest: !s.chat.Session().Own(),
-		Highlight: strings.Join(config.Highlight, " "), Quiet: config.Quiet, Zone: personal.TimeZone(),
+		Sound: config.Bell, Hour12: s.uses12Hours(), Guest: !s.chat.Session().Own(),
+		UnreadFirst: s.st.NewFirst && !personal.SortsByName(), ByName: personal.SortsByName(),
+		Highlight: strings.Join(config.Highlight, " "), Zone: personal.TimeZone(),
 		Hidden: personal.Has(comms.Fact{Key: comms.FactHidden, Value: "yes"}), Ignored: ignored,
 	}
+}
+
+// dndPanel has the controls of do not disturb.
+type dndPanel struct {
+	Until          string // see pageState.Silenced
+	Paused         bool
+	Pauses         []struct{ Value, Label string }
+	From, To, Zone string // of the quiet hours; empty if there are none
+}
+
+func (s *session) dndPanel() dndPanel {
+	settings := s.chat.DoNotDisturb()
+	p := dndPanel{Until: s.silencedUntil(), Paused: settings.IsPaused(s.st.Now)}
+	p.Pauses = []struct{ Value, Label string }{
+		{"30m", "30 minutes"}, {"1h", "1 hour"}, {"2h", "2 hours"}, {"24h", "24 hours"}, {"7d", "a week"},
+	}
+	if settings.Hours.From != settings.Hours.To {
+		p.From, p.To, _ = strings.Cut(settings.Hours.String(), "-")
+		p.Zone = settings.Zone.String()
+	}
+	return p
 }
 
 // uses12Hours follows the browser's locale until the user chooses a clock.
@@ -44,7 +66,7 @@ func (s *session) showDialogFor(a action) bool {
 		return false
 	}
 	line, err := syntax.Parse(a.Text)
-	name := map[string]string{"pins": "pins", "set": "settings"}[line.Command]
+	name := map[string]string{"pins": "pins", "set": "settings", "dnd": "dnd"}[line.Command]
 	if err != nil || name == "" || line.Args != "" {
 		return false
 	}
@@ -75,9 +97,10 @@ func (s *session) advancedPanel() advancedPanel {
 	if r.Keeps > 0 {
 		p.Retention = comms.InWords(r.Keeps)
 	}
-	for i, other := range s.st.UserRooms() {
-		if state.IsConversation(other.Name) == p.Direct && !s.st.NewFirst {
-			p.Positions = append(p.Positions, position{i + 1, len(p.Positions) + 1, other.Name == r.Name})
+	if !s.st.NewFirst && !s.st.Personal.SortsByName() {
+		rooms, above := s.st.Neighbours()
+		for i, other := range rooms {
+			p.Positions = append(p.Positions, position{above + i + 1, i + 1, other.Name == r.Name})
 		}
 	}
 	return p

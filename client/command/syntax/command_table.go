@@ -84,6 +84,7 @@ func CommandGroups() []CommandGroup {
 			{Name: "users", Also: []string{"names", "n", "who"}, Args: "[ROOM]", Does: "list the users in a room", split: roomOnly},
 			{Name: "pins", Does: "list pinned messages", Needs: NeedsRoom},
 			{Name: "notify", Args: "all, mentions or none", Does: "choose when to be notified", Needs: NeedsScreen},
+			{Name: "star", Args: "[off]", Does: "list the room first", Needs: NeedsScreen},
 			{Name: "move", Args: "POSITION", Does: "move the room in the list", Needs: NeedsScreen},
 		}},
 		{ForOwners, []Command{
@@ -120,6 +121,7 @@ func CommandGroups() []CommandGroup {
 			{Name: "delete-account", Also: []string{"forget-me"}, Args: "[cancel]", Does: "request deletion", Needs: NeedsScreen},
 			{Name: "device", Also: []string{"devices"}, Args: "[list, remove NAME]", Does: "add or remove a device", Needs: NeedsScreen},
 			{Name: "webhook", Also: []string{"hook"}, Args: "[ROOM]", Does: "create a webhook", Needs: NeedsScreen, split: roomOnly},
+			{Name: "dnd", Args: "[TIME, off]", Does: "pause notifications", Needs: NeedsScreen},
 			{Name: "push", Also: []string{"phone"}, Args: "[URL [text], off]", Does: "set up push notifications", Needs: NeedsScreen},
 			{Name: "set", Also: []string{"settings"}, Args: "[SETTING VALUE]", Does: "show or change settings"},
 			{Name: "where", Args: "[ROOM]", Does: "show a room's shard", Needs: NeedsRoom, split: roomOnly},

@@ -161,7 +161,8 @@ dialog.addEventListener('submit', e => {
 	e.preventDefault()
 	const form = closest(e.target, 'form')
 	if (!form || form.dataset.confirm && !confirm(form.dataset.confirm)) return
-	const {value} = find(form, 'input', HTMLInputElement)
+	const fields = [...form.querySelectorAll('input')].map(field => field.value)
+	const value = form.matches('.hours') ? fields.join('-') : fields[0]
 	if (form.dataset.send) send({do: form.dataset.send, text: `${form.dataset.text} ${value}`})
 	else runFromDialog(`${form.dataset.run} ${value}`)
 })

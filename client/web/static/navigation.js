@@ -211,6 +211,8 @@ export function openList() {
 
 export const closeList = () => reveal()
 
+$('rooms').addEventListener('arranged', showRoom)
+
 input.addEventListener('beforeinput', () => {
 	if (!input.value.startsWith('/')) typedAt = Date.now()
 })

@@ -7,12 +7,12 @@ import {showCompletions} from './completions.js'
 import {offerCorrection} from './composer.js'
 import {checkConnection, close, connect, listen, send} from './connection.js'
 import {$, find, input, parse, updateChildren} from './dom.js'
-import {deleteDraft} from './drafts.js'
-import {abandon, catchUp, choose, follow, linkInURL, linkOf, resolve, roomLinks, showRoom} from './navigation.js'
+import {abandon, catchUp, choose, follow, linkInURL, resolve, showRoom} from './navigation.js'
 import {notify, notLoaded, showIcon, showNotice} from './notices.js'
 import {discard, entryOf, resend, run, settle, showOutbox, showUser, takeRunning} from './outbox.js'
 import {setListed} from './panel_keys.js'
 import {closePanel, openPanel, restorePanel, showPanel} from './panels.js'
+import {applyRoomList, clearRoomList, showIndicators} from './room_list.js'
 import {applyRows, forgetRows, rowSums} from './rows.js'
 import {position, reportView, restoreScroll, setRowsAreCurrent, takeAnchors} from './scroll.js'
 import {applyPanel, closeSearch} from './search.js'
@@ -69,9 +69,9 @@ function applyFrame(frame) {
 	if (device) import('./device.js').then(module => module.updateDevice(device), () => {}) // The chat works without it.
 	if (frame.panel) showPanel(frame.panel.name, frame.panel.text)
 	if (frame.thread && serverHasRoom()) openThread(frame.thread)
+	if (frame.rooms) applyRoomList(frame.rooms, wasOnline)
 	for (const [id, html] of Object.entries(frame.parts ?? {})) {
-		if (id === 'rooms') updateRoomList(html, wasOnline)
-		else if (id === 'thread-rows') applyThread(html)
+		if (id === 'thread-rows') applyThread(html)
 		else if (id === 'panel-body') applyPanel(html)
 		else if (id !== 'header' || serverHasRoom()) updateChildren($(id), parse(html))
 	}
@@ -87,20 +87,6 @@ function applyFrame(frame) {
 	showOutbox()
 	restoreScroll(anchors, serverHasRoom() ? frame.scroll : undefined)
 	if (frame.query !== undefined) setListed(frame.query)
-}
-
-/**
- * updateRoomList also deletes the drafts of private rooms that the user has left or was removed from.
- * @param {string} html
- * @param {boolean} wasOnline is false if the list may be incomplete, because the session is new
- */
-function updateRoomList(html, wasOnline) {
-	const before = roomLinks().filter(link => link.querySelector('[href="#i-lock"]')).map(link => linkOf(link).room)
-	updateChildren($('rooms'), parse(html))
-	const after = roomLinks().map(link => linkOf(link).room)
-	for (const room of before) {
-		if (wasOnline && room !== state.room && !after.includes(room)) deleteDraft(room)
-	}
 }
 
 /** @param {PageState} page */
@@ -129,7 +115,8 @@ function applyPage(page) {
 		signIn.handleSignedIn(page.user)
 	}
 	showUser($('me'))
-	$('back').classList.toggle('unread', page.title.startsWith('('))
+	showIndicators(page)
+	$('back').classList.toggle('unread', page.title.startsWith('(') && !page.activity)
 }
 
 /** clearChat removes the conversation from a page that is not signed in. */
@@ -143,7 +130,8 @@ function clearChat() {
 	input.value = ''
 	$('field').removeAttribute('data-text') // a copy of the draft, for the input's height
 	showNotice('')
-	for (const id of ['rows', 'rooms', 'header', 'outbox', 'thread-outbox', 'panel-body']) $(id).replaceChildren()
+	clearRoomList()
+	for (const id of ['rows', 'header', 'outbox', 'thread-outbox', 'panel-body']) $(id).replaceChildren()
 	closePanel()
 }
 

@@ -53,7 +53,7 @@ func (f *Frame) roomListWidthNeeded() (longest int) {
 		longest = canvas.TextWidth(f.moreRoomsFooter(len(f.State.Rooms)))
 	}
 	for _, r := range mine {
-		longest = max(longest, len(f.State.ListTitle(r.Name))+len(" @9"))
+		longest = max(longest, len(f.listTitle(r))+len(" @9"))
 	}
 	return longest + Margins
 }

@@ -90,7 +90,7 @@ func (f *Frame) separatorRows(r *state.Room, l state.Line, above *state.Line, c 
 		shown = when
 	}
 	if r.New > 0 && l.Seq > r.Marker && (above == nil || above.Position() <= r.Marker) {
-		rows = append(rows, Row{rule: fmt.Sprintf("%d new", r.New), style: f.Theme.Warn})
+		rows = append(rows, Row{rule: state.Count(r.New) + " new", style: f.Theme.Warn})
 	}
 	return rows, shown
 }

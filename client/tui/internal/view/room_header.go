@@ -2,6 +2,7 @@ package view
 
 import (
 	"fmt"
+	"strings"
 
 	"positivity-exchange/client/state"
 	"positivity-exchange/client/textio"
@@ -17,10 +18,12 @@ func (f *Frame) DrawHeader(r *state.Room, w int) {
 	if w < Narrow {
 		unread, mentions, _ := f.State.Totals()
 		if mentions > 0 {
-			counts = fmt.Sprintf("@%d ", mentions)
+			counts = "@" + state.Count(mentions) + " "
 		}
-		if unread > 0 {
-			counts += fmt.Sprintf("+%d ", unread)
+		if count := state.Count(unread); strings.HasSuffix(count, "+") {
+			counts += count + " "
+		} else if unread > 0 {
+			counts += "+" + count + " "
 		}
 	} else if state.IsConversation(r.Name) {
 		if f.State.SharesRoomWith(comms.RoomTitle(r.Name, f.State.User)) { // without a shared room, the other user's presence is unknown

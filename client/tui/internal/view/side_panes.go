@@ -27,47 +27,93 @@ func (f *Frame) moreRoomsFooter(n int) string {
 }
 
 // DrawRoomList draws the user's room list in the rows above bottom. The last row counts the other rooms. It returns
-// the name of the room in each screen row, or "" for a row without one.
-func (f *Frame) DrawRoomList(width, bottom int) (roomRows []string) {
+// the name of the room in each screen row, or "" for a row without one. scroll is the index of the first visible room,
+// which changes only to keep the active room in view.
+func (f *Frame) DrawRoomList(width, bottom int, scroll *int) (roomRows []string) {
 	f.Canvas.Fill(width-1, 1, 1, bottom-1, f.Theme.Dim, "│")
 	rooms, height := f.State.Mine(), bottom-1
 	active := slices.IndexFunc(rooms, func(r *state.Room) bool { return r.Name == f.State.Active })
-	first, last := visibleRooms(len(rooms), height, active)
+	first, last := visibleRooms(len(rooms), height, active, *scroll)
 	more := last < len(f.State.Rooms) && height >= minHeightForRoomCount
 	if more {
-		first, last = visibleRooms(len(rooms), height-1, active)
+		first, last = visibleRooms(len(rooms), height-1, active, *scroll)
 	}
+	*scroll = first
 	roomRows = []string{""} // screen row 0 holds the header, not a room
 	row := func(room, text string) {
 		f.Canvas.Put(1, len(roomRows), width-2, f.Theme.Dim, canvas.Shorten(text, width-2))
 		roomRows = append(roomRows, room)
 	}
 	if first > 0 && height >= minHeightForRoomCount {
-		row("", fmt.Sprintf("↑ %d more", first))
+		if room := f.drawPointer("↑", rooms[:first], len(roomRows), width); room != "" {
+			row(room, "")
+		} else {
+			row("", fmt.Sprintf("↑ %d more", first))
+		}
 	}
 	var names []string
 	badges := 0 // width of the widest badge
 	for _, r := range rooms[first:last] {
-		names, badges = append(names, f.State.ListTitle(r.Name)), max(badges, canvas.TextWidth(f.roomBadge(r))+1)
+		names, badges = append(names, f.listTitle(r)), max(badges, canvas.TextWidth(f.roomBadge(r))+1)
 	}
 	shown := canvas.ShortNames(names, width-3-badges)
-	people := f.State.FirstDirect()
-	apart := people > 0 && people < len(rooms) && len(rooms)+2 <= height // separate direct conversations from rooms with an empty row
+	hasGaps := len(rooms)+f.sectionChanges(rooms)+1 <= height // an empty row separates the sections
 	for i, r := range rooms[first:last] {
-		if apart && i == people {
+		if hasGaps && i > 0 && f.State.Section(r) != f.State.Section(rooms[i-1]) {
 			row("", "")
 		}
-		f.drawRoomRow(r, shown[f.State.ListTitle(r.Name)], len(roomRows), width-1)
+		f.drawRoomRow(r, shown[f.listTitle(r)], len(roomRows), width-1)
 		row(r.Name, "")
 	}
-	if more {
-		text := f.moreRoomsFooter(len(f.State.Rooms) - last)
-		if canvas.TextWidth(text) > width-3 {
-			text = fmt.Sprintf("+%d", len(f.State.Rooms)-last) + f.Hint(" ", "palette", "")
-		}
-		row("", text)
+	if !more {
+		return roomRows
 	}
+	if room := f.drawPointer("↓", rooms[last:], len(roomRows), width); room != "" {
+		return append(roomRows, room)
+	}
+	others := len(f.State.Rooms) - last
+	text := f.moreRoomsFooter(others)
+	if canvas.TextWidth(text) > width-3 {
+		text = fmt.Sprintf("+%d", others) + f.Hint(" ", "palette", "")
+	}
+	row("", text)
 	return roomRows
+}
+
+// listTitle returns a room's name in the room list.
+func (f *Frame) listTitle(r *state.Room) string {
+	if f.State.Personal.Stars(r.Name) {
+		return "*" + f.State.ListTitle(r.Name)
+	}
+	return f.State.ListTitle(r.Name)
+}
+
+// sectionChanges counts the borders between the sections of the room list.
+func (f *Frame) sectionChanges(rooms []*state.Room) (n int) {
+	for i := 1; i < len(rooms); i++ {
+		if f.State.Section(rooms[i]) != f.State.Section(rooms[i-1]) {
+			n++
+		}
+	}
+	return n
+}
+
+// drawPointer draws in row y how many messages address the user in the rooms beyond an edge of the list, and returns
+// the first of those rooms. If there is none, it draws nothing and returns "".
+func (f *Frame) drawPointer(arrow string, beyond []*state.Room, y, width int) (room string) {
+	total := 0
+	for _, r := range beyond {
+		if n := r.ForUser(); n > 0 {
+			room, total = cmp.Or(room, r.Name), total+n
+		}
+	}
+	if room != "" {
+		badge := "@" + state.Count(total)
+		name := canvas.Shorten(arrow+" "+f.State.ListTitle(room), width-4-len(badge))
+		f.Canvas.Put(1, y, width-2, f.Theme.Mention, name)
+		f.Canvas.Put(width-2-len(badge), y, len(badge), f.Theme.Mention, badge)
+	}
+	return room
 }
 
 // roomBadge returns the unread badge of a room in the room list. For an inactive room it instead indicates a failed
@@ -107,10 +153,14 @@ func (f *Frame) drawRoomRow(r *state.Room, name string, y, width int) {
 }
 
 // visibleRooms returns the range [first, last) of the n rooms that fit into rows rows, including the active room. If
-// the list is scrolled, it reserves a row for the count of rooms above.
-func visibleRooms(n, rows, active int) (first, last int) {
+// the list is scrolled, it reserves a row for the count of rooms above. If possible, the range still begins at previous,
+// so that a click on a room does not move the list.
+func visibleRooms(n, rows, active, previous int) (first, last int) {
 	rows = max(rows, 0)
+	end := previous + rows - 1
 	switch {
+	case previous > 0 && previous <= active && active < end && end <= n && n > rows:
+		return previous, end
 	case n <= rows || active < rows:
 		return 0, min(n, rows)
 	case rows < minHeightForRoomCount-1:

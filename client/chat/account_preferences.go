@@ -1,0 +1,89 @@
+package chat
+
+import (
+	"context"
+	"errors"
+
+	"positivity-exchange/client"
+	"positivity-exchange/comms"
+)
+
+// storedIn is where a preference has taken effect.
+type storedIn int
+
+const (
+	inAccount      storedIn = iota
+	inGuestSession          // the user has no account
+	inOldCluster            // only in this client, because the cluster has rejected the key
+)
+
+// caveat returns the end of a notice about a changed preference. loss is the consequence of not storing it.
+func (where storedIn) caveat(loss string) string {
+	switch where {
+	case inGuestSession:
+		return " for this session"
+	case inOldCluster:
+		return "; the server runs an older version of px, so this " + loss
+	}
+	return ""
+}
+
+// storePreference stores an account setting in the background, applies it, and then calls done. It reports whether it
+// could start.
+func (c *core) storePreference(fact comms.Fact, done func(storedIn)) bool {
+	s := c.session
+	if s == nil {
+		return c.refuse(noConnection)
+	}
+	c.effects.Request(func(ctx context.Context) func() {
+		where, err := inGuestSession, error(nil)
+		if s.Own() {
+			where, err = inAccount, s.SetFact(ctx, comms.PersonalRoom(s.User()), fact)
+		}
+		if refused, is := errors.AsType[*client.RefusedError](err); is && refused.Code == comms.CodeBadField {
+			where, err = inOldCluster, nil
+		}
+		return c.orShowError(err, func() {
+			if c.session == s {
+				*c.st = c.st.WithFact(fact)
+				done(where)
+			}
+		})
+	})
+	return true
+}
+
+// endsWithSession is what a user loses if a preference for the room list is not stored in the account.
+const endsWithSession = "lasts only for this session"
+
+// Star runs /star, which lists the active room first. "off" undoes that.
+func (c *commands) Star(args string) bool {
+	r := c.st.Current()
+	fact, notice := comms.Fact{Key: comms.FactStar + r.Name, Value: "yes"}, "starred "
+	switch {
+	case args == "off":
+		fact.Value, notice = "", "removed the star from "
+	case args != "":
+		return c.refuse("usage: /star or /star off")
+	case r.Place == 0 && !r.Joining:
+		return c.refuse("%s", c.st.NotIn(r.Name))
+	}
+	return c.storePreference(fact, func(where storedIn) {
+		c.Say("%s%s%s", notice, c.st.Label(r.Name), where.caveat(endsWithSession))
+	})
+}
+
+// setOrder runs "/set order VALUE". Alphabetical order is an account setting, and overrides the configured order.
+func (c *commands) setOrder(value string) bool {
+	switch {
+	case value == "name":
+		return c.storePreference(comms.Fact{Key: comms.FactOrder, Value: value}, func(where storedIn) {
+			c.Say("rooms are listed alphabetically%s", where.caveat(endsWithSession))
+		})
+	case value != "own" && value != "new":
+		return c.refuse("order = %q: use own, new or name", value)
+	case c.st.Personal.SortsByName():
+		return c.storePreference(comms.Fact{Key: comms.FactOrder}, func(storedIn) { c.setConfigured("order", value) })
+	}
+	return c.setConfigured("order", value)
+}

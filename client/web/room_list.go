@@ -1,0 +1,69 @@
+package web
+
+import (
+	"positivity-exchange/client/state"
+)
+
+// listSections holds the names of the listed rooms, by state.Section.
+type listSections [state.SectionDirect + 1][]string
+
+// roomListChange updates the page's room list.
+type roomListChange struct {
+	Rows     map[string]string `json:"rows,omitempty"`     // HTML of the new and changed rows, by room
+	Sections *listSections     `json:"sections,omitempty"` // nil unless a room was added, removed or moved
+}
+
+// listedRoom is a row of the room list as the page has it.
+type listedRoom struct {
+	roomItem
+	section int
+}
+
+// renderRoomList adds the changes of the room list to the next frame. Usually that is at most one badge.
+func (s *session) renderRoomList() {
+	rooms, sent := s.st.Mine(), s.sent.rooms
+	var change roomListChange
+	isArranged := len(rooms) == len(sent)
+	for i, r := range rooms {
+		isArranged = isArranged && sent[i].Name == r.Name && sent[i].section == s.st.Section(r)
+	}
+	if !isArranged {
+		change.Sections = s.rearrangeRoomList(rooms)
+	}
+	for i, r := range rooms {
+		row := &s.sent.rooms[i]
+		if item := s.roomItem(r); item != row.roomItem {
+			if change.Rows == nil {
+				change.Rows = map[string]string{}
+			}
+			row.roomItem, change.Rows[r.Name] = item, s.roomHTML("room", item)
+		}
+	}
+	if change.Rows != nil || change.Sections != nil {
+		s.next.Rooms = &change
+	}
+}
+
+// rearrangeRoomList puts the sent rows into the order of rooms. The row of a new room is left empty.
+func (s *session) rearrangeRoomList(rooms []*state.Room) *listSections {
+	known := make(map[string]roomItem, len(s.sent.rooms))
+	for _, row := range s.sent.rooms {
+		known[row.Name] = row.roomItem
+	}
+	sections := listSections{{}, {}, {}} // JSON arrays, not null
+	s.sent.rooms = make([]listedRoom, len(rooms))
+	for i, r := range rooms {
+		section := s.st.Section(r)
+		s.sent.rooms[i] = listedRoom{known[r.Name], section}
+		sections[section] = append(sections[section], r.Name)
+	}
+	return &sections
+}
+
+// activityCount returns the number of unread messages that address the user, or "" if there are none.
+func (s *session) activityCount() string {
+	if _, n, _ := s.st.Totals(); n > 0 {
+		return state.Count(n)
+	}
+	return ""
+}
