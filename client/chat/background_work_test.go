@@ -33,7 +33,9 @@ func inTwoRoomsOf(t *testing.T, f *chattest.Server) *frontEnd {
 // TestLateResponseDoesNotRecreateRoom matters because the room may have been private.
 func TestLateResponseDoesNotRecreateRoom(t *testing.T) {
 	for what, ask := range map[string]func(*frontEnd){
-		"a page": func(a *frontEnd) { a.history.loadScrolled(comms.History{Room: "tea", Before: 100, Limit: 10}) },
+		"a page": func(a *frontEnd) {
+			a.history.loadScrolled(comms.History{Room: "tea", Before: 100, Limit: 10}, func() {})
+		},
 		"an answer": func(a *frontEnd) {
 			a.st = a.st.Open("tea")
 			a.printResult(func(context.Context) (string, error) { return "it is so", nil })

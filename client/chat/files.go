@@ -22,11 +22,12 @@ const UploadUsage = "usage: /upload PATH; most terminals insert the path when yo
 // the path would refer to the gateway's, so that user gets instructions instead.
 func (c *commands) Upload(path string, replyTo comms.Answer) bool {
 	room, session := c.st.Active, c.session
+	inThread := replyTo.Seq != 0 && replyTo.Seq == c.st.Current().Thread.Root
 	switch {
 	case c.opts.Remote && c.opts.SSH == "":
 		return c.refuse("to share a file, use the attach button, or paste or drop it into the window")
 	case c.opts.Remote:
-		c.Tell(SSHUploadHint(c.opts.SSH, c.st.User, room, replyTo.Seq))
+		c.Tell(SSHUploadHint(c.opts.SSH, c.st.User, room, replyTo.Seq, inThread))
 		return true
 	case path == "":
 		return c.refuse(UploadUsage)
@@ -43,7 +44,11 @@ func (c *commands) Upload(path string, replyTo comms.Answer) bool {
 				c.printIn(room, "not uploaded: "+err.Error())
 				return
 			}
-			c.Post(state.AsReply(p, replyTo))
+			if inThread {
+				c.Post(c.st.AsThreadReply(p, replyTo))
+			} else {
+				c.Post(state.AsReply(p, replyTo))
+			}
 		}
 	})
 	return true
@@ -87,10 +92,13 @@ func SaveResult(path string, err error) string {
 
 // SSHUploadHint returns the command with which an SSH user shares a file. gateway is the host, or host:port.
 // replyTo is the sequence number of the message that the file replies to, or 0.
-func SSHUploadHint(gateway, user, room string, replyTo uint64) string {
+func SSHUploadHint(gateway, user, room string, replyTo uint64, inThread bool) string {
 	send := access.SSHCommand(gateway, user) + " send " + room
 	if replyTo != 0 {
 		send += fmt.Sprint(" --reply-to ", replyTo)
+	}
+	if inThread {
+		send += " --in-thread"
 	}
 	return "to share a file, run this on your own machine: " + send + " --file NAME < FILE"
 }

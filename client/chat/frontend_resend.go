@@ -28,9 +28,10 @@ type Outgoing struct {
 	// IsNew means that this is the first attempt, so the room's current sequence number can replace an unknown Seen.
 	IsNew bool
 
-	ReplyTo  comms.Answer // the message that the line replies to, if any; it need not be loaded
-	InThread bool         // ReplyTo is the root of the thread in which the line was typed, even if it is itself a reply
-	File     comms.File   // a file that was uploaded under ID; its message is posted instead of Line
+	ReplyTo    comms.Answer // the message that the line replies to, if any; it need not be loaded
+	InThread   bool         // ReplyTo is the root of the thread in which the line was typed, even if it is itself a reply
+	AlsoInRoom bool         // with InThread, the room displays the reply too
+	File       comms.File   // a file that was uploaded under ID; its message is posted instead of Line
 }
 
 // Send is like Run, but posts idempotently, in o.Room and with the message ID o.ID. Sending the same o again posts no
@@ -107,10 +108,13 @@ func (s *outgoingRunner) Write(p client.Pending) bool {
 // already has, whether waiting, failed or stored.
 func (s *outgoingRunner) Post(p client.Pending) bool {
 	if to := s.line.ReplyTo; to.Seq != 0 && p.Kind == comms.KindMessage && p.Room == s.line.Room && p.Answers == 0 {
-		if s.line.InThread {
+		switch {
+		case !s.line.InThread:
+			p = s.State().InReplyTo(p, to)
+		case s.line.AlsoInRoom:
 			p = state.AsReply(p, to)
-		} else {
-			p = s.st.InReplyTo(p, to)
+		default:
+			p = s.st.AsThreadReply(p, to)
 		}
 	}
 	if err := state.CheckText(p.Kind, p.Content); err != nil {

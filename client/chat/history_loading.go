@@ -181,7 +181,7 @@ func (h *historyLoader) loadToFillScreen() {
 	isCut := len(r.Lines)-r.Scroll <= h.view.Lines && r.BeginsWithin()
 	if (h.view.HasSpace || isCut) && h.view.Room == r.Name && !r.HasOldest() && q != h.lastFillRequest && !h.fillingHole[r.Name] && !r.Loading && h.CanQuery(r.Name) {
 		h.lastFillRequest = q
-		h.loadScrolled(q)
+		h.loadScrolled(q, func() {})
 	}
 }
 
@@ -256,8 +256,9 @@ func (h *historyLoader) reportCaughtUp() {
 	}
 }
 
-// loadScrolled loads a page of history that the user has scrolled to. Only one such request runs at a time.
-func (h *historyLoader) loadScrolled(q comms.History) {
+// loadScrolled loads a page of history that the user has scrolled to. Only one such request runs at a time. It calls
+// then afterwards, unless the user has been removed from the room.
+func (h *historyLoader) loadScrolled(q comms.History, then func()) {
 	if !h.CanQuery(q.Room) || h.st.Room(q.Room).Loading {
 		return
 	}
@@ -267,6 +268,7 @@ func (h *historyLoader) loadScrolled(q comms.History) {
 			return // the user has been removed from the room
 		}
 		*h.st = h.st.Update(q.Room, func(r *state.Room) { r.Loading, r.LoadFailed = false, err != nil })
+		then()
 	})
 }
 
@@ -275,10 +277,14 @@ func (h *historyLoader) loadAround(r *state.Room, above bool) {
 	newest := len(r.Lines) - 1
 	at := newest - r.Scroll
 	first, last := r.Stretch(at)
-	soon := 2*h.view.Lines + historyPage/4 // distance, in lines, within which missing records are prefetched
+	// soon is the distance, in displayed lines, within which missing records are prefetched.
+	onScreen := h.st.CountDisplayed(r, at+1-h.view.Lines, at+1)
+	soon := 2*onScreen + historyPage/4
 	q := comms.History{Room: r.Name, Limit: historyPage}
 	switch {
-	case above && (at-first >= soon || first == 0 && r.HasOldest()), !above && (last-at >= soon || last >= newest):
+	case above && first == 0 && r.HasOldest(), !above && last >= newest:
+		return
+	case above && h.st.CountDisplayed(r, first, at) >= soon, !above && h.st.CountDisplayed(r, at+1, last+1) >= soon:
 		return
 	case !above:
 		q.From, _, _ = r.Gap(last + 1)
@@ -291,7 +297,14 @@ func (h *historyLoader) loadAround(r *state.Room, above bool) {
 			h.Say("cannot load messages before #%d: not connected", q.Before)
 		}
 	}
-	h.loadScrolled(q)
+	h.loadScrolled(q, func() {
+		// A page of hidden lines, such as replies in a thread, gives the user nothing to scroll to.
+		after := h.st.Current()
+		hasGrown := after.Name == r.Name && len(after.Lines) > len(r.Lines)
+		if hasGrown && h.st.CountDisplayed(after, 0, len(after.Lines)) == h.st.CountDisplayed(r, 0, len(r.Lines)) {
+			h.loadAround(after, above)
+		}
+	})
 }
 
 // fetchOwnerRole fetches the user's role in the active room when another user's message is selected. Only a room owner

@@ -20,9 +20,15 @@ func (c *Controller) Post(p client.Pending) bool {
 		c.Say("sent to %s", c.st.Label(p.Room))
 		return true
 	}
+	if p.InThread && thread == 0 {
+		c.Say("sent to the thread")
+	}
 	*c.st = c.st.Update(p.Room, func(r *state.Room) {
 		r.LeftUnread = false // posting clears a manual unread mark
-		r.Thread.Under = 0
+		r.Thread.Under, r.Thread.IsPlaced = 0, thread != 0
+		if p.InThread {
+			return // The room keeps its reading position.
+		}
 		if r.ToEnd(); r.Unread() == 0 {
 			r.New = 0 // replying removes the "new" divider, unless unread messages remain
 		}

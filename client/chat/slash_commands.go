@@ -29,8 +29,8 @@ func (c *Controller) Run(line string, views Views) bool {
 // history. Rejected input stays in the draft.
 func (c *Controller) Submit(views Views) bool {
 	r := c.st.Current()
-	line := r.Draft.String()
-	parsed, _ := syntax.Parse(line) // Run reports the error.
+	line, thread := r.Draft.String(), r.Thread.Root // The line may open or close a thread.
+	parsed, _ := syntax.Parse(line)                 // Run reports the error.
 	if parsed.Command == "" && c.groupOrigin == r.Name {
 		return c.refuse("not sent yet: the group is still being started")
 	}
@@ -46,7 +46,7 @@ func (c *Controller) Submit(views Views) bool {
 	if !hasPushCredentials(line) {
 		*c.st = c.st.Remember(line)
 	}
-	*c.st = c.st.Update(r.Name, func(r *state.Room) { r.Draft = r.Draft.Set("") })
+	*c.st = c.st.Update(r.Name, func(r *state.Room) { r.ClearDraft(thread) })
 	c.persist.savedAt = time.Time{} // save immediately, so that a crash cannot restore a line that has already run
 	return true
 }

@@ -97,7 +97,7 @@ func (t *threadLoader) apply(request threadRequest, records []comms.Record, err 
 	if root := records[0].Seq; root != request.root {
 		*t.st = t.st.Update(request.room, func(r *state.Room) {
 			if r.Thread.Root == request.root {
-				r.Thread.Root = root
+				r.CorrectThreadRoot(root)
 			}
 		})
 		return

@@ -43,7 +43,7 @@ func (c *Controller) ReturnTo(p Viewport) {
 			r.ScrollTo(p.seq, 0)
 			r.Under = p.hiddenRows
 		}
-		r.Thread = p.thread
+		r.SetThread(p.thread)
 		if r.New == 0 {
 			r.Marker, r.New = p.marker, p.newCount
 		}

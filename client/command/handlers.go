@@ -76,6 +76,7 @@ func handlers() map[string]handler {
 		"find":           {run: func(p Program, line syntax.Parsed) bool { return p.Search(line.Args, true) }},
 		"replies":        {run: runReplies},
 		"thread":         {run: runThread},
+		"also":           {run: fullScreenOnly(runAlso)},
 		"link":           {run: fullScreenOnly(runLink)},
 		"unread":         {run: fullScreenOnly(runUnread)},
 		"mentions":       {run: infallible(func(p Program, _ syntax.Parsed) { p.Mentions() })},

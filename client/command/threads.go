@@ -24,10 +24,13 @@ func runReplies(p Program, line syntax.Parsed) bool {
 type threadPrinter interface{ PrintThread(seq uint64) }
 
 // runThread opens the thread of the given message, or else of the selected one, or else of the newest reply.
+// With a text after the number, it replies in the thread instead.
 func runThread(p Program, line syntax.Parsed) bool {
+	if seq, text := syntax.CutNumber(line.Args); seq != 0 && !comms.IsBlank(text) {
+		return replyInThread(p, seq, text)
+	}
 	r := p.State().Current()
-	newestReply := p.State().NewestInView(func(l state.Line) bool { return l.Root() != 0 })
-	seq, ok := messageNumber(line.Args, cmp.Or(p.State().Chosen, newestReply.Seq))
+	seq, ok := messageNumber(line.Args, cmp.Or(p.State().Chosen, p.State().NewestReply()))
 	if !ok || seq == 0 {
 		p.Say("usage: /thread #NUMBER, or select a message first")
 		return false
@@ -48,6 +51,27 @@ func runThread(p Program, line syntax.Parsed) bool {
 	return true
 }
 
+// replyInThread posts text in the thread that contains a message, and not in the room.
+func replyInThread(p Program, seq uint64, text string) bool {
+	s := p.State()
+	to, ok := s.AddressOf(s.Current(), s.Current().RootOf(comms.Answer{Seq: seq}).Seq)
+	if !ok {
+		p.Say("not sent: message %d is not loaded; /thread #%d shows its thread", seq, seq)
+		return false
+	}
+	return p.Post(s.AsThreadReply(newMessage(s.Active, text), to))
+}
+
+// runAlso posts a reply in the open thread that the room displays too.
+func runAlso(s Screen, text string) bool {
+	if s.State().Current().Thread.Root == 0 || comms.IsBlank(text) {
+		s.Say("usage: /also TEXT, in an open thread")
+		return false
+	}
+	thread, ok := threadAddress(s)
+	return ok && s.Post(state.AsReply(newMessage(s.State().Active, text), thread))
+}
+
 // threadAddress returns what a message in the open thread replies to, or the zero Answer if no thread is open.
 func threadAddress(p Program) (to comms.Answer, ok bool) {
 	r := p.State().Current()
@@ -63,7 +87,7 @@ func threadAddress(p Program) (to comms.Answer, ok bool) {
 func postTyped(p Program, message client.Pending) bool {
 	thread, ok := threadAddress(p)
 	if !comms.IsBlank(message.Content) {
-		message = state.AsReply(message, thread)
+		message = p.State().AsThreadReply(message, thread)
 	}
 	return ok && p.Post(message)
 }

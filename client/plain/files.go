@@ -19,7 +19,7 @@ func (p *lineClient) Upload(path string, replyTo comms.Answer) bool {
 	room := p.st.Active
 	switch {
 	case !p.LocalFiles:
-		p.Tell(chat.SSHUploadHint(cmp.Or(p.SSH, "HOST"), p.st.User, room, replyTo.Seq))
+		p.Tell(chat.SSHUploadHint(cmp.Or(p.SSH, "HOST"), p.st.User, room, replyTo.Seq, false))
 		return true
 	case path == "":
 		p.Say(chat.UploadUsage)

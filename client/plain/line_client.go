@@ -61,6 +61,7 @@ func Run(ctx context.Context, opts Options) error {
 		defer close(lines)
 		readErr = textio.ReadLines(ctx, opts.In, lines)
 	}()
+	p.st.LineMode = true
 	p.st.Server = opts.Session.Server()
 	p.remindOfSignOn("")
 	p.join(opts.Room)

@@ -218,13 +218,18 @@ func (p *lineClient) PrintThread(seq uint64) {
 					p.printNumbered("", asked.Active, rec)
 				}
 			}
+			if r := p.st.Room(asked.Active); r != nil && len(messages) > 0 { // so that commands accept the printed numbers
+				for _, rec := range p.st.UpToDate(asked, asked.Active, messages) {
+					p.st = p.st.WithOriginal(r.Name, rec)
+				}
+			}
 			switch {
 			case err != nil:
 				p.Say("some messages of the thread are missing: %s", chat.ErrorText(err))
 			case len(messages) == 0:
 				p.Say("there is no message #%d", seq)
 			default:
-				p.Say("end of the thread; /reply #%d TEXT replies to it", messages[len(messages)-1].Seq)
+				p.Say("end of the thread; /thread #%d TEXT replies in it", messages[len(messages)-1].Seq)
 			}
 		}
 	})

@@ -15,11 +15,25 @@ func (s State) NewestInView(matches func(Line) bool) Line {
 		lines = s.ThreadLines(r)
 	}
 	for _, l := range slices.Backward(lines) {
-		if l.IsMessage() && !s.Personal.Hides(l) && matches(l) {
+		if s.IsMessageInView(l) && matches(l) {
 			return l
 		}
 	}
 	return Line{}
+}
+
+// IsMessageInView reports whether one of the view's lines is a message that the view displays.
+func (s State) IsMessageInView(l Line) bool {
+	r := s.Current()
+	omitsReplies := r.Thread.Root == 0 && !s.LineMode
+	return l.IsMessage() && !s.Personal.Hides(l) && (!omitsReplies || !r.IsOnlyInThread(l))
+}
+
+// NewestReply returns the sequence number of the newest reply in the open thread, or else in any thread of the active
+// room. It returns 0 if none is loaded.
+func (s State) NewestReply() uint64 {
+	s.LineMode = true // includes the replies that the room omits
+	return s.NewestInView(func(l Line) bool { return l.Root() != 0 }).Seq
 }
 
 // viewName returns "thread" or "room", for messages to the user.

@@ -11,24 +11,32 @@ import (
 
 func (l Line) isDeleted() bool { return l.Fields.Change() == comms.ChangeDeleted }
 
-// isDeletedOrHidden reports whether line i is a deleted message, an edit, a deletion or a reaction.
-func (c *Conversation) isDeletedOrHidden(i int) bool {
-	return c.Lines[i].Fields.ChangesMessages() || c.Lines[i].isDeleted()
+// isDeletedRoot reports whether l is a deleted message with replies. It keeps its own line, which leads to its thread.
+func (r *Room) isDeletedRoot(l Line) bool {
+	return l.isDeleted() && !l.Fields.InThread() && State{}.CountReplies(r, l.Seq).Known > 0
+}
+
+// isDeletedOrHidden reports whether line i can be part of a run of deleted messages: such a message, an edit, a
+// deletion, a reaction, or a reply that the room omits.
+func (r *Room) isDeletedOrHidden(i int) bool {
+	l := r.Lines[i]
+	return l.Fields.ChangesMessages() || r.IsOnlyInThread(l) || (l.isDeleted() && !r.isDeletedRoot(l))
 }
 
 // deletionNotice returns the notice for the run of deleted messages that starts at line i; ok is false if i is not
 // the first of its run. A single message that its own author deleted remains that author's line.
-func (c *Conversation) deletionNotice(i int) (l Line, ok bool) {
-	l = c.Lines[i]
-	for above := i - 1; above >= 0 && c.isDeletedOrHidden(above); above-- {
-		if c.Lines[above].isDeleted() && !isLaterPart(c.Lines[above].ID) {
+func (r *Room) deletionNotice(i int) (l Line, ok bool) {
+	l = r.Lines[i]
+	isCounted := func(m Line) bool { return m.isDeleted() && !m.Fields.InThread() }
+	for above := i - 1; above >= 0 && r.isDeletedOrHidden(above); above-- {
+		if isCounted(r.Lines[above]) && !isLaterPart(r.Lines[above].ID) {
 			return l, false
 		}
 	}
 	messages, by, author := 0, l.DeletedBy, l.User
-	for ; i < len(c.Lines) && c.isDeletedOrHidden(i); i++ {
-		m := c.Lines[i]
-		if !m.isDeleted() || messages > 0 && isLaterPart(m.ID) {
+	for ; i < len(r.Lines) && r.isDeletedOrHidden(i); i++ {
+		m := r.Lines[i]
+		if !isCounted(m) || messages > 0 && isLaterPart(m.ID) {
 			continue
 		}
 		messages++

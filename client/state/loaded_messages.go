@@ -233,7 +233,7 @@ func (r *Room) Below(p Personal) int {
 	n := int(r.Last-min(r.Last, lowest)) + countMessages(r.Waiting)
 	for _, l := range r.Lines[len(r.Lines)-min(r.Scroll, len(r.Lines)):] {
 		n -= int(l.Skipped)
-		if l.Fields.ChangesMessages() || l.isDeleted() || isLaterPart(l.ID) || p.Hides(l) {
+		if l.Fields.ChangesMessages() || l.isDeleted() || isLaterPart(l.ID) || p.Hides(l) || r.IsOnlyInThread(l) {
 			n--
 		}
 	}

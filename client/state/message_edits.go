@@ -16,12 +16,12 @@ func (l Line) IsMessage() bool {
 
 // Shown returns line i as it should be displayed; ok is false if it is hidden. Edits, deletions and reactions are
 // hidden, because they appear on the original message.
-func (c *Conversation) Shown(i int) (l Line, ok bool) {
-	switch l = c.Lines[i]; {
+func (r *Room) Shown(i int) (l Line, ok bool) {
+	switch l = r.Lines[i]; {
 	case l.Fields.ChangesMessages():
 		return l, false
-	case l.isDeleted():
-		return c.deletionNotice(i)
+	case l.isDeleted() && !r.isDeletedRoot(l):
+		return r.deletionNotice(i)
 	}
 	return l, true
 }

@@ -56,7 +56,7 @@ func (s State) WithOriginal(room string, rec comms.Record) State {
 			r.Answered[i].Record, r.Answered[i].Mine = rec, rec.User == s.User
 			return
 		}
-		r.Answered = append(r.Answered, Line{Record: rec})
+		r.Answered = append(r.Answered, Line{Record: rec, Mine: rec.User == s.User})
 		r.trimAnswered()
 	})
 }

@@ -23,7 +23,9 @@ type Room struct {
 	Keeps   time.Duration  // retention period; 0 means forever
 	Draft   lineedit.Input // the line being written
 	Waiting []Line         // the user's unacknowledged records, oldest first
-	Thread  Thread
+	Thread  Thread         // the open thread; see SetThread
+
+	otherDrafts map[uint64]lineedit.Input // drafts other than Draft, by the root of their thread; 0 is the room itself
 
 	LastPin      uint64 // sequence number of the last pin or unpin that has arrived; 0 if none has
 	LastDeletion uint64 // sequence number of the newest deletion that has been loaded; 0 if none has

@@ -18,7 +18,7 @@ func (s State) RoomToEvict() (room string) {
 		if n := len(r.Lines); n > 0 {
 			saidAt = r.Lines[n-1].Time
 		}
-		busy := r.Name == s.Active || r.Unread() > 0 || len(r.Waiting) > 0 || !r.Draft.Empty()
+		busy := r.Name == s.Active || r.Unread() > 0 || len(r.Waiting) > 0 || r.HasDraft()
 		if IsConversation(r.Name) && !busy && (room == "" || saidAt < since) {
 			room, since = r.Name, saidAt
 		}

@@ -54,6 +54,8 @@ type SavedRoom struct {
 	// Visited distinguishes an empty room that was read up to 0 from one that was never joined. Files from older
 	// versions lack it.
 	Visited bool `json:"visited,omitempty"`
+	// ThreadDrafts holds the unsent text of each thread, by its root. Older versions of px drop it.
+	ThreadDrafts map[uint64]string `json:"thread_drafts,omitempty"`
 }
 
 // SavedMessage is an unacknowledged record.
@@ -100,6 +102,11 @@ func (s Saved) DescribeUnsaved(before Saved) string {
 		if (r.Draft != "" || r.Aside != "") && (r.Draft != old.Draft || r.Aside != old.Aside) {
 			drafts++
 		}
+		for root, text := range r.ThreadDrafts {
+			if text != old.ThreadDrafts[root] {
+				drafts++
+			}
+		}
 	}
 	if drafts > 0 {
 		parts = append(parts, plural(drafts, "draft"))
@@ -126,6 +133,10 @@ func (s Saved) Inherit(old Saved) Saved {
 	for name, before := range old.Rooms {
 		if r := s.Rooms[name]; r.Draft == "" && r.Aside == "" && before.Draft != "" {
 			r.Draft, r.Aside = before.Draft, before.Aside
+			s.Rooms[name] = r
+		}
+		if r := s.Rooms[name]; r.ThreadDrafts == nil && before.ThreadDrafts != nil {
+			r.ThreadDrafts = before.ThreadDrafts
 			s.Rooms[name] = r
 		}
 	}
@@ -162,9 +173,10 @@ func (s State) Save() Saved {
 // save returns the room's persistent state, which is zero if there is nothing to save.
 func (r *Room) save() SavedRoom {
 	saved := SavedRoom{
-		Joined: r.In() || r.Joining || r.Place > 0, Parted: r.Parted, Visited: r.Visited, Draft: r.addressedDraft(), Aside: r.Draft.Aside(),
+		Joined: r.In() || r.Joining || r.Place > 0, Parted: r.Parted, Visited: r.Visited, Draft: r.DraftOf(0).Own(), Aside: r.DraftOf(0).Aside(),
 		Read: r.Read, Before: r.Before, Unseen: r.Mark().Unseen, Calls: r.itemSeqs(anyItem).Common(comms.Spans{{1, r.Read}}), Level: r.Level, Place: r.Place,
 	}
+	saved.ThreadDrafts = r.threadDrafts()
 	if r.Place > 0 {
 		saved.About = r.Description
 	}
@@ -228,6 +240,11 @@ func (r *Room) restore(saved SavedRoom) {
 	r.Draft = lineedit.NewInput(saved.Draft)
 	if saved.Aside != "" {
 		r.Draft = lineedit.NewInput(saved.Aside).Command(saved.Draft)
+	}
+	for root, text := range saved.ThreadDrafts {
+		if root != 0 {
+			r.setOtherDraft(root, lineedit.NewInput(text))
+		}
 	}
 	r.Read, r.Level, r.Place, r.Description = saved.Read, saved.Level, saved.Place, saved.About
 	r.Visited, r.Parted, r.Counted = saved.Visited, saved.Parted, saved.Read

@@ -35,10 +35,15 @@ func (s Saved) shrink(bytes int) Saved {
 		s.Inputs, s.InputRooms, s.InputMessages = s.Inputs[lines:], s.InputRooms[lines:], s.InputMessages[lines:]
 		return s
 	}
-	longest, room, id := 0, "", ""
+	longest, room, thread, id := 0, "", uint64(0), ""
 	for name, r := range s.Rooms {
 		if n := len(r.Draft) + len(r.Aside); n > longest {
-			longest, room = n, name
+			longest, room, thread = n, name, 0
+		}
+		for root, text := range r.ThreadDrafts {
+			if len(text) > longest {
+				longest, room, thread = len(text), name, root
+			}
 		}
 	}
 	for _, m := range s.Outbox {
@@ -55,7 +60,13 @@ func (s Saved) shrink(bytes int) Saved {
 		return s
 	}
 	r := s.Rooms[room]
-	r.Draft, r.Aside, s.Rooms = "", "", maps.Clone(s.Rooms)
+	if thread == 0 {
+		r.Draft, r.Aside = "", ""
+	} else {
+		r.ThreadDrafts = maps.Clone(r.ThreadDrafts)
+		delete(r.ThreadDrafts, thread)
+	}
+	s.Rooms = maps.Clone(s.Rooms)
 	s.Rooms[room] = r
 	return s
 }
@@ -65,7 +76,7 @@ func (s Saved) shrink(bytes int) Saved {
 func (s Saved) Fingerprint() string {
 	done := Saved{Active: s.Active, Outbox: s.Outbox, HideRooms: s.HideRooms, HidePeople: s.HidePeople, Settings: s.Settings, Rooms: map[string]SavedRoom{}}
 	for name, r := range s.Rooms {
-		if one := (SavedRoom{Draft: r.Draft, Aside: r.Aside, Parted: r.Parted, Level: r.Level}); !reflect.ValueOf(one).IsZero() {
+		if one := (SavedRoom{Draft: r.Draft, Aside: r.Aside, ThreadDrafts: r.ThreadDrafts, Parted: r.Parted, Level: r.Level}); !reflect.ValueOf(one).IsZero() {
 			done.Rooms[name] = one
 		}
 	}

@@ -43,6 +43,7 @@ type State struct {
 	Blurred   bool     // the user is not looking at the terminal, as far as is known
 	Shares    bool     // the process hosts many users; to save memory, the active room keeps no more lines than others
 	Browser   bool     // the user has a web browser and no terminal
+	LineMode  bool     // every message is printed as it arrives, including the replies that stay in their threads
 	OmitJoins bool     // joins and leaves add no line to the conversation
 
 	OpensAtUnread bool // the front end displays a room at its first unread message; see Reading.Resumes

@@ -1,12 +1,13 @@
 package state
 
 import (
-	"fmt"
+	"cmp"
 	"slices"
 	"strings"
 	"time"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/markup"
 	"positivity-exchange/comms"
 )
@@ -20,7 +21,15 @@ type Thread struct {
 	Since   time.Time // when it was opened
 	Under   int       // screen rows that client/tui hides below the screen
 	Failure string    // why its missing replies could not be fetched
+
+	Linked   uint64 // the reply at which the user has asked to open it; 0 if none
+	FirstNew uint64 // the first reply that was unread when it was opened; 0 if none
+	New      int    // number of replies that were unread then
+	IsPlaced bool   // client/tui has scrolled to Start, or the user has scrolled
 }
+
+// Start returns the reply at which the thread opens, or 0 for its end.
+func (t Thread) Start() uint64 { return cmp.Or(t.Linked, t.FirstNew) }
 
 // MissingReplies returns the range of records that may contain messages of a thread that are not loaded.
 func (c *Conversation) MissingReplies(root uint64) (seqs comms.Span, missing bool) {
@@ -95,47 +104,64 @@ func (r *Room) trimAnswered() {
 // OpenThread opens the thread of the active room that contains a message.
 func (s State) OpenThread(seq uint64) State {
 	s.Chosen = 0
-	root := s.Current().RootOf(comms.Answer{Seq: seq}).Seq
-	return s.Update(s.Active, func(r *Room) { r.Thread = Thread{Root: root, Since: s.Now} })
+	return s.Update(s.Active, func(r *Room) { r.openThread(seq, s.Now) })
 }
 
-// CloseThread returns to the active room's timeline. A draft becomes a /reply command, so that it still goes to the thread.
+// OpenThreadAt opens the thread of a loaded reply at that reply, if the room does not display it. The room need not be
+// active. ok is false for any other record, which the caller shows in the room.
+func (s State) OpenThreadAt(room string, seq uint64) (_ State, ok bool) {
+	r := s.Room(room)
+	if r == nil {
+		return s, false
+	}
+	l, isLoaded := r.MessageOf(seq)
+	if !isLoaded || !l.Fields.InThread() {
+		return s, false
+	}
+	s.Chosen = 0
+	return s.Update(room, func(r *Room) {
+		r.openThread(l.Seq, s.Now)
+		r.Thread.Linked = l.Seq
+	}), true
+}
+
+func (r *Room) openThread(seq uint64, now time.Time) {
+	r.SetThread(Thread{Root: r.RootOf(comms.Answer{Seq: seq}).Seq, Since: now})
+}
+
+// CorrectThreadRoot replaces the root of the open thread, which has turned out to be a reply in the thread of root.
+func (r *Room) CorrectThreadRoot(root uint64) {
+	draft, corrected := r.Draft, r.Thread
+	r.Draft, corrected.Root = lineedit.Input{}, root
+	r.SetThread(corrected)
+	if !draft.Empty() {
+		r.Draft = lineedit.NewInput(strings.TrimSpace(r.Draft.Own() + "\n" + draft.Own()))
+	}
+}
+
+// CloseThread returns to the active room's timeline.
 func (s State) CloseThread() State {
 	if s.Current().Thread.Root == 0 {
 		return s
 	}
 	s.Chosen = 0
-	return s.Update(s.Active, func(r *Room) {
-		command, hasAside := r.Draft.String(), r.Draft.Aside() != ""
-		if hasAside {
-			r.Draft = r.Draft.Set("") // restores the text that the command replaced
-		}
-		if addressed := r.addressedDraft(); addressed != r.Draft.Own() {
-			r.Draft = r.Draft.Set(addressed)
-		}
-		if hasAside {
-			r.Draft = r.Draft.Command(command)
-		}
-		r.Thread = Thread{}
-	})
+	return s.Update(s.Active, func(r *Room) { r.SetThread(Thread{}) })
 }
 
-// addressedDraft returns the draft in a form that keeps its meaning without the open thread.
-func (r *Room) addressedDraft() string {
-	draft := r.Draft.Own()
-	_, isAction := markup.CutAction(draft)
-	isCommand := strings.HasPrefix(draft, "/") && !strings.HasPrefix(draft, "//") && !isAction
-	if r.Thread.Root == 0 || comms.IsBlank(draft) || isCommand {
-		return draft
-	}
-	return fmt.Sprintf("/reply #%d %s", r.Thread.Root, draft)
+// IsLoadingThread reports whether replies of the open thread are missing, and may still arrive.
+func (r *Room) IsLoadingThread() bool {
+	_, isMissing := r.MissingReplies(r.Thread.Root)
+	return isMissing && r.Thread.Failure == ""
 }
 
 // ThreadLines returns the lines of a room's open thread: the root or a notice in its place, the stored replies, and the
 // output of the commands that were run since it was opened.
 func (s State) ThreadLines(r *Room) []Line {
 	var lines []Line
-	s.eachReply(r, r.Thread.Root, func(l *Line) { lines = append(lines, r.Beginning(*l)) })
+	// Later replies would be displayed, and marked as read, for the moment until the start of the view arrives.
+	if _, hasStart := r.loaded(r.Thread.Start()); hasStart || r.Thread.Start() == 0 || !r.IsLoadingThread() {
+		s.eachReply(r, r.Thread.Root, func(l *Line) { lines = append(lines, r.Beginning(*l)) })
+	}
 	for _, l := range slices.Backward(r.Lines) {
 		if l.Kind == LineNotice && !l.At().Before(r.Thread.Since.Truncate(time.Millisecond)) {
 			lines = append(lines, l)
@@ -182,14 +208,19 @@ func (r *Room) ThreadStatus() string {
 // ThreadAddress returns what a reply in a room's open thread refers to. ok is false if no thread is open, or none of
 // its messages is loaded.
 func (s State) ThreadAddress(r *Room) (to comms.Answer, ok bool) {
-	if r.Thread.Root == 0 {
+	return s.AddressOf(r, r.Thread.Root)
+}
+
+// AddressOf is like ThreadAddress, for the thread of any root.
+func (s State) AddressOf(r *Room, root uint64) (to comms.Answer, ok bool) {
+	if root == 0 {
 		return to, false
 	}
-	if root, isLoaded := r.loaded(r.Thread.Root); isLoaded && comms.CheckUserName(root.User) == nil {
-		return comms.Answer{User: root.User, Seq: root.Seq}, true
+	if l, isLoaded := r.loaded(root); isLoaded && comms.CheckUserName(l.User) == nil {
+		return comms.Answer{User: l.User, Seq: l.Seq}, true
 	}
-	s.eachReply(r, r.Thread.Root, func(l *Line) {
-		if l.Root() == r.Thread.Root {
+	s.eachReply(r, root, func(l *Line) {
+		if l.Root() == root {
 			to, _, ok = l.Answer()
 		}
 	})
@@ -202,6 +233,12 @@ func AsReply(p client.Pending, to comms.Answer) client.Pending {
 		p.Content, p.Answers = to.Content(p.Content), to.Seq
 	}
 	return p
+}
+
+// AsThreadReply is like AsReply, but keeps the reply out of the room. Direct conversations display every reply.
+func (s State) AsThreadReply(p client.Pending, to comms.Answer) client.Pending {
+	p.InThread = to.Seq != 0 && !s.IsDirect(p.Room)
+	return AsReply(p, to)
 }
 
 // RootOf returns the root of the thread that contains a message, as far as the loaded replies lead.
@@ -224,11 +261,13 @@ func (r *Room) RootOf(message comms.Answer) comms.Answer {
 }
 
 // InReplyTo makes p a reply in the thread of a message. If that message is itself a reply, p answers the root, and
-// mentions the message's author.
+// mentions the message's author. p stays out of the room if the message does, or if its thread is open.
 func (s State) InReplyTo(p client.Pending, message comms.Answer) client.Pending {
-	root := message
+	root, staysInThread := message, false
 	if r := s.Room(p.Room); r != nil {
 		root = r.RootOf(message)
+		original, _ := r.loaded(message.Seq)
+		staysInThread = original.Fields.InThread() || root.Seq == r.Thread.Root
 	}
 	mention := "@" + message.User
 	_, isAction := markup.CutAction(p.Content)
@@ -240,6 +279,9 @@ func (s State) InReplyTo(p client.Pending, message comms.Answer) client.Pending 
 		p.Content = mention + "\n" + p.Content // The first line may be a block or an item of a list.
 	default:
 		p.Content = mention + " " + p.Content
+	}
+	if staysInThread {
+		return s.AsThreadReply(p, root)
 	}
 	return AsReply(p, root)
 }

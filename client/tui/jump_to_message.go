@@ -39,17 +39,24 @@ func (a *app) Show(room string, seq uint64) {
 }
 
 // scrollToRecord centres a loaded record on the screen: its first row, or the row with the search match. Another room
-// opens directly at that position, because showing its end would mark it as read.
+// opens directly at that position, because showing its end would mark it as read. A reply that stays in its thread is
+// shown there.
 func (a *app) scrollToRecord(name string, seq uint64) {
-	a.st = a.st.Update(name, func(r *state.Room) {
-		if l, ok := r.MessageOf(seq); ok {
-			seq = l.Seq
-		}
-		r.ScrollTo(seq, 0)
-	})
+	var isInThread bool
+	if a.st, isInThread = a.st.OpenThreadAt(name, seq); !isInThread {
+		a.st = a.st.Update(name, func(r *state.Room) {
+			if l, ok := r.MessageOf(seq); ok {
+				seq = l.Seq
+			}
+			r.ScrollTo(seq, 0)
+		})
+	}
 	if search := a.st.Search; name != a.st.Active {
 		a.chat.Open(name)
 		a.st.Search = search
+	}
+	if isInThread {
+		return
 	}
 	a.st = a.st.CloseThread().Update(name, func(r *state.Room) { r.Resumes = false })
 	if r := a.st.Current(); r.Name == name {

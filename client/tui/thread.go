@@ -5,21 +5,20 @@ import (
 
 	"positivity-exchange/client/state"
 	"positivity-exchange/client/tui/internal/view"
-	"positivity-exchange/comms"
 )
 
 // This file shows the open thread in place of the room's timeline.
+
+// rowsAboveStart is how many rows are visible above the reply at which a thread opens. They include the "new" divider.
+const rowsAboveStart = 3
 
 func (a *app) inThread() bool { return a.st.Current().Thread.Root != 0 }
 
 // toggleThread closes the open thread, or else runs /thread.
 func (a *app) toggleThread() {
-	switch {
-	case a.inThread():
+	if a.inThread() {
 		a.closeThread()
-	case !comms.IsBlank(a.st.Current().Draft.String()):
-		a.Say("send or clear your message before you open a thread")
-	default:
+	} else {
 		a.chat.Run("/thread", a)
 	}
 }
@@ -32,20 +31,30 @@ func (a *app) closeThread() {
 // drawThread draws the open thread, and marks its visible messages as displayed unless an overlay will cover them.
 func (a *app) drawThread(r *state.Room, c view.Columns, height int) {
 	rows := a.view().ThreadRows(r, c)
-	under := min(r.Thread.Under, max(0, len(rows)-height))
-	a.scrollThread(under - r.Thread.Under)
-	v := a.view().DrawThread(r, rows[:len(rows)-under], c, height)
+	under := r.Thread.Under
+	if start := view.RowOf(rows, r.Thread.Start()); r.Thread.Start() != 0 && start >= 0 && !r.Thread.IsPlaced {
+		under = len(rows) - height - (start - min(rowsAboveStart, height-1))
+	}
+	thread := r.Thread
+	thread.Under = max(0, min(under, len(rows)-height))
+	thread.IsPlaced = thread.IsPlaced || !r.IsLoadingThread()
+	if thread != r.Thread {
+		a.st = a.st.Update(r.Name, func(r *state.Room) { r.Thread = thread })
+	}
+	v := a.view().DrawThread(r, rows[:len(rows)-thread.Under], c, height)
 	a.drawn.hasSpace, a.drawn.seqByRow = false, v.ByRow
-	a.drawn.room, a.drawn.records = a.st.Active, nil
-	if a.st.Overlay == state.OverlayNone {
-		a.drawn.records, a.st = v.Records, a.st.Shown(v.Records)
+	a.drawn.room, a.drawn.records = a.st.Active, nil // No row of the room is visible.
+	if a.st.Overlay == state.OverlayNone && !a.st.Blurred {
+		a.st = a.st.ShownInThread(v.Records)
 	}
 }
 
 // scrollThread scrolls the open thread by rows; positive is towards its root.
 func (a *app) scrollThread(by int) {
 	if by != 0 {
-		a.st = a.st.Update(a.st.Active, func(r *state.Room) { r.Thread.Under = max(0, r.Thread.Under+by) })
+		a.st = a.st.Update(a.st.Active, func(r *state.Room) {
+			r.Thread.Under, r.Thread.IsPlaced = max(0, r.Thread.Under+by), true
+		})
 	}
 }
 

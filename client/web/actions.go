@@ -107,6 +107,7 @@ func (s *session) send(a action) {
 	}
 	line := chat.Outgoing{
 		Room: a.Room, Line: a.Text, ID: a.ID, Seen: a.Seen, IsNew: a.IsNew, ReplyTo: a.Reply, InThread: a.Thread, File: a.File,
+		AlsoInRoom: a.Also,
 	}
 	thread := s.st.Current().Thread
 	s.chat.Send(line, views{s})

@@ -23,6 +23,7 @@ type action struct {
 	Hour12 bool   // the browser's locale has a 12-hour clock
 	Marks  string // the last frame.Marks that the browser has received for this name
 	Resume bool   // Room is where the page was, not a room that the user asks for; "open": Seq and Rows are as in "hello"
+	// In "thread", Resume means that the thread is from the page's URL, and that the page waits for frame.Thread.
 
 	Rows chat.SeqRange     // "hello": the first and last record that the page holds
 	Sums map[string]string // "hello": the checksums of the page's rows, by element ID
@@ -33,6 +34,7 @@ type action struct {
 	Opens  bool         // "send": the page waits for frame.Opened
 	Reply  comms.Answer // "send": the message replied to, if any
 	Thread bool         // "send": Reply is the root of the thread in which the text was typed
+	Also   bool         // "send": with Thread, the room displays the reply too
 	File   comms.File   // "send": the file that the page has uploaded under ID, if any
 
 	Data string // "subscribe" and "passkey": the value of comms.SetSubscription or comms.AddPasskey
@@ -73,7 +75,7 @@ type frame struct {
 	Alert       *alert              `json:"alert,omitempty"`
 	Blur        bool                `json:"blur,omitempty"`   // the room has changed unexpectedly, so typing must stop
 	Panel       *panelState         `json:"panel,omitempty"`  // a command has opened a dialog
-	Thread      *threadLink         `json:"thread,omitempty"` // a command has opened a thread
+	Thread      *threadLink         `json:"thread,omitempty"` // the server has opened a thread
 	Query       *string             `json:"query,omitempty"`  // the dialog now lists the results for this query
 	Completions *completions        `json:"completions,omitempty"`
 }

@@ -53,7 +53,7 @@
  * @property {Alert} [alert]
  * @property {boolean} [blur]
  * @property {{name: string, text: string}} [panel]
- * @property {Reply} [thread]
+ * @property {Reply & {at?: number}} [thread]
  * @property {string} [query]
  * @property {Completions} [completions]
  */
@@ -75,6 +75,7 @@
  * @property {string} [panel] the dialog in which the text of a "go" was typed
  * @property {Reply} [reply]
  * @property {boolean} [thread] reply is the root of the thread in which it was written
+ * @property {boolean} [also] the room displays that reply too
  * @property {unknown} [file] as the server has described it
  * @property {boolean} [isNew] it has never been sent
  * @property {boolean} [command] it is a slash command

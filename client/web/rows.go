@@ -39,10 +39,10 @@ type plainRow struct {
 	Author    string // User, marked if a guest wrote under a name that is now registered
 	Face      face   // has no name or picture unless the author was logged in to the account
 	Text      string
-	Day, Time string     // Day is set for the first row of a day
-	SentAs    string     // ID of the user's own message, which the page may still have in its outbox
-	Source    string     // the text as it was typed, if the user can edit it
-	Replies   string     // such as "3 replies"
+	Day, Time string // Day is set for the first row of a day
+	SentAs    string // ID of the user's own message, which the page may still have in its outbox
+	Source    string // the text as it was typed, if the user can edit it
+	Summary   state.ThreadSummary
 	Thread    threadLink // the thread that opens for the row, unless the row is its root
 	Quote     quote      // zero if the row is no reply, or shares the quote of the row above
 	Folded    string     // size of the complete message, if Text is only its start
@@ -69,7 +69,8 @@ func (s *session) newRow(id string, l, above state.Line, in *rowInputs) row {
 		ID: id, Seq: l.Seq, Kind: "message", User: oneLine(l.User), Author: oneLine(st.Author(l)), Text: l.Text(), Time: s.clock(l.At()), New: in.isNew,
 	}}
 	out.Face = s.authorFace(l)
-	out.Literal, out.Replies = markup.IsLiteral(l.Record), in.replies.String()
+	out.Literal, out.Summary = markup.IsLiteral(l.Record), in.thread
+	out.Summary.Participants = oneLine(in.thread.Participants)
 	if day := s.date(l.At(), "Monday, 2 January"); above.Time == 0 || day != s.date(above.At(), "Monday, 2 January") {
 		out.Day = day
 	}
@@ -106,8 +107,8 @@ func (s *session) newRow(id string, l, above state.Line, in *rowInputs) row {
 			}
 		}
 	}
-	if isReply && in.replies.Known == 0 {
-		out.Thread = threadLink{original.User, original.Seq}
+	if isReply && in.thread.Replies.Known == 0 {
+		out.Thread = threadLink{User: original.User, Seq: original.Seq}
 	}
 	out.Continued = continuesThread && above.IsMessage() && st.Author(above) == st.Author(l) && l.At().Sub(above.At()) < groupWindow
 	if s.isPinned(l.Seq) {

@@ -133,8 +133,18 @@ func dropScrolledPast(r *state.Room) {
 	}
 }
 
-// show brings a loaded message into view, opening its room if necessary.
-func (s *session) show(room string, seq uint64) { s.scrollTo(room, seq, scrollShow) }
+// show brings a loaded message into view, opening its room or its thread if necessary.
+func (s *session) show(room string, seq uint64) {
+	var isInThread bool
+	if s.st, isInThread = s.st.OpenThreadAt(room, seq); !isInThread {
+		s.scrollTo(room, seq, scrollShow)
+		return
+	}
+	if room != s.st.Active {
+		s.chat.Open(room)
+	}
+	s.announceThread()
+}
 
 func (s *session) scrollTo(room string, seq uint64, how string) {
 	s.st = s.st.Update(room, func(r *state.Room) {

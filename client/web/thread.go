@@ -15,12 +15,15 @@ type threadView struct {
 	Seq           uint64
 	Root, Replies template.HTML
 	Summary       string
+	IsDirect      bool // the room displays every reply
+	IsLoading     bool
 }
 
 // threadLink names a thread of the active room for the page.
 type threadLink struct {
 	User string `json:"user"` // author of the root
 	Seq  uint64 `json:"seq"`
+	At   uint64 `json:"at,omitempty"` // the reply to scroll to; see state.Thread.Linked
 }
 
 // threadInputs changes whenever the open thread may look different. Messages that are only added below the window's
@@ -34,13 +37,21 @@ type threadInputs struct {
 
 // openThread opens the thread that the page shows, or closes it if a.Seq is 0.
 func (s *session) openThread(a action) {
-	s.st = s.st.CloseThread()
-	if a.Seq != 0 && a.Room == s.st.Active {
+	switch {
+	case a.Seq == 0 || a.Room != s.st.Active:
+		s.st = s.st.CloseThread()
+	case a.Seq != s.st.Current().Thread.Root: // Otherwise the page confirms a thread that the server has opened.
 		s.st = s.st.OpenThread(a.Seq)
 	}
 	s.sent.threadRoot = a.Seq
 	s.sent.thread = "" // The page has emptied it.
+	if a.Resume {
+		s.announceThread()
+	}
 }
+
+// announceThread makes renderThread tell the page to show the open thread.
+func (s *session) announceThread() { s.sent.threadRoot, s.sent.thread = 0, "" }
 
 // adoptThread makes the page show the thread that a command has opened in place of the one before.
 func (s *session) adoptThread(before state.Thread) {
@@ -48,11 +59,11 @@ func (s *session) adoptThread(before state.Thread) {
 	if r.Thread.Root == 0 || r.Thread == before {
 		return
 	}
-	if to, ok := s.st.ThreadAddress(r); ok {
-		s.next.Thread = &threadLink{to.User, to.Seq}
+	if _, ok := s.st.ThreadAddress(r); ok {
+		s.announceThread()
 		return
 	}
-	s.st = s.st.Update(r.Name, func(r *state.Room) { r.Thread = before })
+	s.st = s.st.Update(r.Name, func(r *state.Room) { r.SetThread(before) })
 	s.chat.Say("That message is not loaded. Scroll to it, and open its thread there.")
 }
 
@@ -68,10 +79,11 @@ func (s *session) renderThread() {
 	}
 	// The message on which the page opened the thread may have turned out to be a reply.
 	if to, ok := s.st.ThreadAddress(r); ok && s.sent.threadRoot != to.Seq {
-		s.next.Thread, s.sent.threadRoot = &threadLink{to.User, to.Seq}, to.Seq
+		s.next.Thread, s.sent.threadRoot = &threadLink{to.User, to.Seq, r.Thread.Linked}, to.Seq
 	}
 	s.sent.threadInputs = inputs
-	view := threadView{Room: r.Name, Seq: r.Thread.Root, Summary: oneLine(inputs.status)}
+	view := threadView{Room: r.Name, Seq: r.Thread.Root, Summary: oneLine(inputs.status), IsLoading: r.IsLoadingThread()}
+	view.IsDirect = r.IsDirect()
 	if view.Summary == "" {
 		view.Summary = s.st.CountReplies(r, r.Thread.Root).String()
 	}
@@ -96,7 +108,7 @@ func (s *session) renderThread() {
 // threadRow renders a line of the open thread.
 func (s *session) threadRow(id string, l, above state.Line) string {
 	r := s.st.Current()
-	in := rowInputs{expanded: l.Seq == s.viewport.expanded}
+	in := rowInputs{expanded: l.Seq == s.viewport.expanded, isNew: l.Seq != 0 && l.Seq == r.Thread.FirstNew}
 	out := s.newRow(id, r.Whole(l), above, &in)
 	if l.Root() == r.Thread.Root {
 		out.Quote = quote{}
@@ -107,5 +119,5 @@ func (s *session) threadRow(id string, l, above state.Line) string {
 // threadOf returns the thread that opens for a message.
 func (s *session) threadOf(l state.Line) threadLink {
 	root := s.st.Current().RootOf(comms.Answer{User: l.User, Seq: l.Seq})
-	return threadLink{root.User, root.Seq}
+	return threadLink{User: root.User, Seq: root.Seq}
 }

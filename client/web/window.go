@@ -42,7 +42,7 @@ type rowInputs struct {
 	quotedName              string         // display name
 	isNew, newest, expanded bool
 	pinned                  bool
-	replies                 state.ReplyCount
+	thread                  state.ThreadSummary
 	taken                   [3]bool // whether line, above and quoted are by guests whose names have accounts
 	accounts                int     // size of State.Owned; 0 without reactions, or every new user would render all rows again
 	preferences
@@ -173,7 +173,7 @@ func (s *session) renderRow(r *state.Room, i int) {
 		isNew:       r.New > 0 && l.Seq > r.Marker && above.Position() <= r.Marker && (w.hasBottom || l.Seq == r.Marker+1),
 		taken:       [3]bool{isTaken(&l), isTaken(&above), isTaken(&quoted)},
 		pinned:      s.isPinned(l.Seq),
-		preferences: w.inputs.preferences, replies: s.st.CountReplies(r, l.Seq),
+		preferences: w.inputs.preferences, thread: s.st.Summary(r, l.Seq),
 	}
 	if l.Own {
 		in.profile = s.st.Profiles.Get(l.User)

@@ -1,6 +1,6 @@
 // Files are attached by button, paste or drop, and wait in their room's composer, where they can be renamed or removed.
 // Sending uploads them one at a time, and hands each message to the outbox.
-/** @import {Reply, RoomLink} from '../protocol.js' */
+/** @import {Entry, Reply, RoomLink} from '../protocol.js' */
 import {$, dialog, find, input, instantiate} from './dom.js'
 import {showNotice} from './notices.js'
 import {newEntry, post, release} from './outbox.js'
@@ -18,6 +18,7 @@ import {upload} from './upload.js'
  * @property {HTMLElement} item
  * @property {AbortController} removal
  * @property {Reply} [reply]
+ * @property {boolean} [also] the room displays it, although it is in a thread
  * @property {string} [caption] ID of the text that it was sent with; set while it is on its way
  */
 
@@ -141,13 +142,15 @@ function setSending(attachment, caption, failure = '') {
 
 /**
  * sendAttachments sends the files of the chosen room.
- * @param {string} caption is the ID of the text that follows them; the outbox need not have it
- * @param {Reply} [reply] is answered by the first file
+ * @param {Entry} caption is the text that follows them, which the outbox need not have. The first file takes its reply.
  */
-export function sendAttachments(caption, reply) {
+export function sendAttachments({id, reply, also}) {
 	const files = unsent()
 	files[0].reply = reply ?? files[0].reply
-	for (const attachment of files) setSending(attachment, caption)
+	for (const attachment of files) {
+		attachment.also = also
+		setSending(attachment, id)
+	}
 	uploadAll()
 }
 
@@ -170,8 +173,8 @@ async function uploadAll() {
 	const attachment = attachments.find(a => a.caption && !isPlaceholder(a.to.room))
 	if (uploading || !attachment) return
 	uploading = true
-	const {id, to, item, reply, thread, removal: {signal}} = attachment
-	const entry = {...newEntry(to, ''), id, reply: thread ?? reply, thread: !!thread}
+	const {id, to, item, reply, thread, also, removal: {signal}} = attachment
+	const entry = {...newEntry(to, ''), id, reply: thread ?? reply, thread: !!thread, also}
 	const name = nameField(attachment).value.trim()
 	try {
 		const url = `files/${encodeURIComponent(to.room)}?${new URLSearchParams({user: entry.user, id, name})}`

@@ -11,7 +11,7 @@ import {closePanel} from './panels.js'
 import {hideToolbar, messageOf, textOf} from './rows.js'
 import {goToEnd, scrollByPages} from './scroll.js'
 import {state} from './state.js'
-import {closeThread, showThreadEnd, threadCoversRoom, writeIn} from './thread.js'
+import {alsoInRoom, closeThread, showThreadEnd, threadCoversRoom, writeIn} from './thread.js'
 
 /** The server closes the connection for a larger action. */
 const maxActionBytes = 1e6
@@ -31,7 +31,7 @@ function entryFor(text) {
 	const {edit, reply} = context
 	if (edit) return {...newEntry(state, `/edit #${edit.seq} ${text}`), command: true, repeat: true, shown: text}
 	const entry = {...newEntry(state, text), command: isCommand(text), reply}
-	return state.inThread && state.thread ? {...entry, reply: state.thread, thread: true} : entry
+	return state.inThread && state.thread ? {...entry, reply: state.thread, thread: true, also: alsoInRoom.checked} : entry
 }
 
 function submit() {
@@ -52,8 +52,9 @@ function submit() {
 	} catch {
 		return showNotice('Not sent: the browser has no space to keep the message.')
 	}
-	if (withFiles) sendAttachments(entry.id, entry.reply)
+	if (withFiles) sendAttachments(entry)
 	clearDraft()
+	if (!entry.command) alsoInRoom.checked = false
 	if (entry.thread) showThreadEnd()
 	else if (!entry.command) goToEnd()
 }
@@ -73,9 +74,18 @@ export function offerCorrection(entry) {
 export function startReply(seq) {
 	const message = messageOf(seq)
 	if (!message) return
-	if (threadCoversRoom()) return focusInput()
+	if (threadCoversRoom() || message.closest('#thread')) return replyInThread(message.dataset.user ?? '')
 	writeIn(false, false)
 	setContext({reply: {user: message.dataset.user ?? '', seq}}, textOf(message))
+	focusInput()
+}
+
+/** @param {string} user is mentioned, because all replies in a thread answer its first message */
+function replyInThread(user) {
+	writeIn(true, false)
+	const mention = `@${user} `
+	if (user !== state.page.user && !input.value.includes(mention)) input.value = mention + input.value
+	saveDraft()
 	focusInput()
 }
 
@@ -83,7 +93,9 @@ export function startReply(seq) {
 export function startEdit(seq) {
 	const text = messageOf(seq)?.dataset.source
 	if (text === undefined) return
-	writeIn(threadCoversRoom() || !!closest(document.activeElement, '#thread') && !!$('thread-rows').querySelector(`[data-seq="${seq}"]`), false)
+	const isOnlyInThread = threadCoversRoom() || !!messageOf(seq)?.closest('#thread')
+	const hasThreadFocus = !!closest(document.activeElement, '#thread') && !!$('thread-rows').querySelector(`[data-seq="${seq}"]`)
+	writeIn(isOnlyInThread || hasThreadFocus, false)
 	setContext({edit: {seq, text}})
 	focusInput()
 }

@@ -13,7 +13,7 @@ import {switchRows} from './rows.js'
 import {leaveRoom, position, restoreScroll, returnTo} from './scroll.js'
 import {closeSearch, hasSearch, searchCoversRoom, showResults, uncoverRoom} from './search.js'
 import {isPlaceholder, placeholderFor, serverHasRoom, state} from './state.js'
-import {closeThread, placeholderOf, requestThread, threadCoversRoom} from './thread.js'
+import {address, closeThread, placeholderOf, requestThread, resumeThread, threadCoversRoom} from './thread.js'
 
 /** For each command that opens a room: "again" if it may be repeated, or else "once". */
 const openingCommands = new Map(document.documentElement.dataset.opening?.split(' ').map(word => {
@@ -38,13 +38,17 @@ export const roomLinks = () => findAll($('rooms'), 'a')
  */
 export const linkOf = ({dataset: {room = '', label = room}}) => ({room, label})
 
-/** linkInURL parses #ROOM or #ROOM/NUMBER in the address bar, which may be percent-encoded. Missing parts are "" and 0. */
+/**
+ * linkInURL parses #ROOM, #ROOM/NUMBER or #ROOM/thread/NUMBER in the address bar, which may be percent-encoded. Missing
+ * parts are "" and 0.
+ */
 export function linkInURL() {
+	const numberIn = (text = '') => /^\d{1,15}$/.test(text) ? Number(text) : 0
 	try {
-		const [room, number = ''] = location.hash.includes('=') ? [''] : decodeURIComponent(location.hash.slice(1)).split('/')
-		return {room, seq: /^\d{1,15}$/.test(number) ? Number(number) : 0}
+		const [room, second, third] = location.hash.includes('=') ? [''] : decodeURIComponent(location.hash.slice(1)).split('/')
+		return {room, seq: numberIn(second), thread: second === 'thread' ? numberIn(third) : 0}
 	} catch {
-		return {room: '', seq: 0}
+		return {room: '', seq: 0, thread: 0}
 	}
 }
 
@@ -101,7 +105,7 @@ function enter({room, label}) {
 
 /** reveal uncovers the chosen room for typing. */
 function reveal() {
-	history.replaceState(threadCoversRoom() ? 'thread' : null, '', '#' + state.origin.room)
+	history.replaceState(null, '', address())
 	state.doubtful = false
 	closePanel()
 	uncoverRoom()
@@ -221,11 +225,11 @@ input.addEventListener('beforeinput', () => {
 addEventListener('popstate', e => {
 	if (location.hash.includes('=')) return location.reload()
 	if (!state.page.user) return
-	const {room, seq} = linkInURL()
+	const {room, seq, thread} = linkInURL()
 	const link = roomLinks().find(a => a.dataset.room === room)
 	if (dialog.open && touch.matches) { // On a phone, Back closes only the dialog.
 		closePanel()
-		history.pushState(isListing() ? 'list' : threadCoversRoom() ? 'thread' : null, '', '#' + state.origin.room)
+		history.pushState(isListing() ? 'list' : null, '', address())
 	} else if (e.state === 'search' && hasSearch()) {
 		history.replaceState('search', '', '#' + state.origin.room)
 		showResults()
@@ -237,6 +241,8 @@ addEventListener('popstate', e => {
 		showList(true)
 	} else if (room) {
 		if (searchCoversRoom()) closeSearch()
+		if (thread !== state.thread?.seq) closeThread()
 		choose(link ? linkOf(link) : {room, label: '#' + room}, seq, false)
+		if (thread && !state.thread) resumeThread(thread)
 	}
 })

@@ -178,7 +178,7 @@ export function showOutbox() {
 	const all = entries()
 	const shown = all.filter(entry => hasFailed(entry)
 		? entry.room === state.room || !listed.includes(entry.room)
-		: entry.room === state.room && (!entry.command || entry.shown))
+		: entry.room === state.room && (!entry.command || entry.shown) && !isInClosedThread(entry))
 	for (const row of [...$('outbox').children, ...$('thread-outbox').children]) {
 		if (!shown.some(entry => entry.id === row.id && listOf(entry) === row.parentElement)) row.remove()
 	}
@@ -190,6 +190,9 @@ export function showOutbox() {
 	if ($('status').textContent !== text) $('status').textContent = text
 	$('status').className = state.online ? '' : 'offline'
 }
+
+/** @param {Entry} entry */
+const isInClosedThread = entry => !!entry.thread && !entry.also && listOf(entry) === $('outbox')
 
 /** @param {Entry} entry */
 function listOf({thread, room, reply}) {

@@ -19,7 +19,7 @@ import {applyPanel, closeSearch} from './search.js'
 import * as signIn from './signin.js'
 import {isPlaceholder, newID, serverHasRoom, state} from './state.js'
 import {hasStorage, load, trySave} from './storage.js'
-import {applyThread, closeThread, openThread, requestThread} from './thread.js'
+import {applyThread, closeThread, openThread, requestThread, resumeThread} from './thread.js'
 
 const pageID = newID()
 const wasReloaded = performance.getEntriesByType('navigation').some(e => e instanceof PerformanceNavigationTiming && e.type === 'reload')
@@ -62,6 +62,7 @@ function applyFrame(frame) {
 	const permalink = state.room ? null : linkInURL() // Entering the first room rewrites the address.
 	follow(opened.length > 0, !!frame.blur)
 	if (permalink?.seq && permalink.room === state.room) send({do: 'jump', seq: permalink.seq})
+	if (permalink?.thread && permalink.room === state.room) resumeThread(permalink.thread)
 	if (!wasOnline) resume()
 	if (frame.notice) showNotice(frame.notice)
 	if (frame.marks) trySave('marks.' + state.page.user, frame.marks)

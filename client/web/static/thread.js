@@ -12,6 +12,14 @@ import {uncoverRoom} from './search.js'
 import {placeOf, state} from './state.js'
 
 const scroller = $('thread-scroller')
+export const alsoInRoom = find($('also'), 'input', HTMLInputElement)
+/** @type {number | null} the reply to scroll to once it has arrived; 0 for the first unread one, null once that is done */
+let start = null
+/** The thread that the server will name is from the URL, and so is no new step in the browser's history. */
+let isFromURL = false
+
+/** address returns the URL fragment for the chosen room and its open thread. */
+export const address = () => `#${state.origin.room}${state.thread ? '/thread/' + state.thread.seq : ''}`
 
 /** threadCoversRoom reports whether the screen has no space for both. */
 export const threadCoversRoom = () => !!state.thread && !$('room').offsetWidth
@@ -19,22 +27,38 @@ export const threadCoversRoom = () => !!state.thread && !$('room').offsetWidth
 /** requestThread tells the server which thread is open. */
 export const requestThread = () => send({do: 'thread', room: state.room, seq: state.thread?.seq ?? 0})
 
-/** @param {Reply} root of a thread in the chosen room */
-export function openThread(root) {
+/** @param {number} seq of a root in the URL. The server opens the thread, because the page does not know its author. */
+export function resumeThread(seq) {
+	isFromURL = true
+	send({do: 'thread', room: state.room, seq, resume: true})
+}
+
+/** @param {Reply & {at?: number}} root of a thread in the chosen room, and the reply at which it opens */
+export function openThread({user, seq, at = 0}) {
 	closePanel()
 	uncoverRoom()
-	if (root.seq !== state.thread?.seq) $('thread-rows').replaceChildren()
-	state.thread = root
+	const isOther = seq !== state.thread?.seq
+	const isNewStep = !state.thread && !isFromURL
+	if (isOther) {
+		$('thread-rows').replaceChildren()
+		alsoInRoom.checked = false
+	}
+	if (isOther || at) start = at
+	isFromURL = false
+	state.thread = {user, seq}
 	$('thread').hidden = false
 	$('thread-room').textContent = state.label
-	if (threadCoversRoom() && history.state !== 'thread') history.pushState('thread', '')
+	if (isNewStep) history.pushState(null, '', address())
+	else history.replaceState(null, '', address())
 	requestThread()
 	writeIn(true, !touch.matches)
 }
 
 export function closeThread() {
 	if (!state.thread) return
+	const isInURL = location.hash === address()
 	state.thread = null
+	if (isInURL) history.replaceState(history.state, '', address())
 	$('thread').hidden = true
 	$('thread-rows').replaceChildren()
 	requestThread()
@@ -73,7 +97,18 @@ export function applyThread(html) {
 	if (!state.thread || find(wanted, 'div', HTMLElement).dataset.thread !== placeOf(true)) return
 	const wasAtEnd = scroller.scrollHeight - scroller.scrollTop - scroller.clientHeight < 8
 	updateChildren($('thread-rows'), wanted)
-	if (wasAtEnd) showThreadEnd()
+	if (start !== null) showStart()
+	else if (wasAtEnd) showThreadEnd()
+}
+
+/** showStart scrolls to where the thread opens. Replies that are still loading may move that place. */
+function showStart() {
+	const rows = $('thread-rows')
+	const row = rows.querySelector(start ? `div[data-seq="${start}"]` : '.new')
+	if (row) row.scrollIntoView({block: start ? 'center' : 'start'})
+	else showThreadEnd()
+	if (start) row?.querySelector('article')?.focus({preventScroll: true})
+	if (!rows.querySelector('[data-loading]')) start = null
 }
 
 /** @param {DragEvent} e moves the composer to the room or thread below the files, which are then attached there */

@@ -62,12 +62,13 @@ func (f *Frame) LineRows(r *state.Room, i int, c Columns) (rows []Row) {
 
 // PendingMessageRows lays out the i-th of the user's unacknowledged messages.
 func (f *Frame) PendingMessageRows(r *state.Room, i int, c Columns) []Row {
-	if !r.Begins(r.Waiting[i]) {
+	isDisplayed := func(l state.Line) bool { return r.Begins(l) && !r.IsOnlyInThread(l) }
+	if !isDisplayed(r.Waiting[i]) {
 		return nil
 	}
 	above := f.lineAbove(r, len(r.Lines))
 	for j := range i {
-		if r.Begins(r.Waiting[j]) {
+		if isDisplayed(r.Waiting[j]) {
 			above = &r.Waiting[j]
 		}
 	}

@@ -2,15 +2,18 @@ package view
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
+	"strings"
 
 	"positivity-exchange/client/state"
+	"positivity-exchange/client/textio"
 )
 
 // ThreadRows lays out a room's open thread: the root, a rule, and the replies.
 func (f *Frame) ThreadRows(room *state.Room, c Columns) (rows []Row) {
 	r := *room
-	r.New = 0 // The divider counts the messages of the whole room.
+	r.New, r.Marker = r.Thread.New, max(r.Thread.FirstNew, 1)-1 // for the divider
 	inThread := *f
 	inThread.inThread = true
 	lines := f.State.ThreadLines(&r)
@@ -27,6 +30,25 @@ func (f *Frame) ThreadRows(room *state.Room, c Columns) (rows []Row) {
 		rows = append(rows, inThread.textRows(&r, lines[i], &lines[i-1], c)...)
 	}
 	return rows
+}
+
+// threadNote returns what the room adds to the root of a thread, such as " (3 replies · ada, bob · 2 new)".
+func (f *Frame) threadNote(r *state.Room, l state.Line) string {
+	thread := f.State.Summary(r, l.Seq)
+	parts := []string{thread.Replies.String(), textio.OneLine(thread.Participants)}
+	if thread.New > 0 {
+		parts = append(parts, fmt.Sprintf("%d new", thread.New))
+	}
+	if thread.HasDraft {
+		parts = append(parts, "draft")
+	}
+	if parts = slices.DeleteFunc(parts, func(part string) bool { return part == "" }); len(parts) == 0 {
+		return ""
+	}
+	if !l.IsMessage() { // A deleted message cannot be selected.
+		parts = append(parts, fmt.Sprintf("/thread %d", l.Seq))
+	}
+	return " (" + strings.Join(parts, " · ") + ")"
 }
 
 // DrawThread draws rows of a thread in place of the conversation, aligned to the bottom.

@@ -15,4 +15,4 @@ func (f *Frame) lineAbove(r *state.Room, i int) *state.Line {
 }
 
 // IsSelectable reports whether a line is a message that can be selected and copied.
-func (f *Frame) IsSelectable(l state.Line) bool { return l.IsMessage() && !f.State.Personal.Hides(l) }
+func (f *Frame) IsSelectable(l state.Line) bool { return f.State.IsMessageInView(l) }

@@ -40,8 +40,8 @@ type cachedLayout struct {
 func (f *Frame) layOutMessageCached(r *state.Room, l state.Line, text string, opts layoutOptions) [][]canvas.Cell {
 	opts.incomplete = f.State.Now.Sub(l.At()) >= partsTimeout && r.IsIncomplete(l)
 	opts.note, opts.failure = LineNote(l), f.failureText(l)
-	if count := f.State.CountReplies(r, l.Seq).String(); count != "" && (!f.inThread || l.Seq != r.Thread.Root) {
-		opts.note += " (" + count + ")"
+	if !f.inThread {
+		opts.note += f.threadNote(r, l)
 	}
 	var parts []string
 	for _, part := range r.Parts(l) {
