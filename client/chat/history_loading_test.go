@@ -129,8 +129,9 @@ func TestOldUnreadMentionIsFound(t *testing.T) {
 	a.st = a.st.Take("tea").Update("tea", func(r *state.Room) { r.Read, r.Visited = 200, true })
 	a.logIn(f.Addr(), "ada", true)
 	until("it is found", func() bool { return a.st.Room("tea").Mentions() == 1 })
-	if r := a.st.Room("tea"); r.Unread() != 400 || a.st.NextUnread() != "tea" {
-		t.Errorf("%d unread, and next is %q", r.Unread(), a.st.NextUnread())
+	next, _ := a.st.NextUnread()
+	if r := a.st.Room("tea"); r.Unread() != 400 || next != "tea" {
+		t.Errorf("%d unread, and next is %q", r.Unread(), next)
 	}
 }
 

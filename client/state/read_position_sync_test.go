@@ -152,7 +152,7 @@ func TestReadMarksSyncBetweenTwoDevices(t *testing.T) {
 					for _, rec := range log {
 						isNews := rec.User == "bob" && rec.Seq > c.since && !both[0].shown[rec.Seq] && !both[1].shown[rec.Seq]
 						isMention := isNews && rec.Content == "ada: look"
-						switch unseen, called := r.Unseen.Overlaps(rec.Seq, rec.Seq), r.Calls.Overlaps(rec.Seq, rec.Seq); {
+						switch unseen, called := r.Unseen.Overlaps(rec.Seq, rec.Seq), r.itemSeqs(anyItem).Overlaps(rec.Seq, rec.Seq); {
 						case c.shown[rec.Seq] && unseen:
 							t.Fatalf("#%d was displayed but is unseen on device %d: %+v", rec.Seq, i, r.Reading)
 						case isNews && !unseen, isMention && !called:
@@ -180,7 +180,7 @@ func TestSkippedMentionStaysOnOtherDevices(t *testing.T) {
 		laptop = laptop.Shown([]uint64{seq})
 	}
 	desktop = desktop.ReadElsewhere(laptop.Marks())
-	if r := desktop.Room("tea"); r.Unread() != 0 || r.Badge() != "@1" || desktop.NextUnread() != "tea" {
+	if r := desktop.Room("tea"); r.Unread() != 0 || r.Badge() != "@1" || desktop.nextUnreadRoom() != "tea" {
 		t.Errorf("%d unread, the badge is %q", r.Unread(), r.Badge())
 	}
 	if r := desktop.Apply(textMessage("tea", "bob", "and on", 221)).Room("tea"); r.Unread() != 1 {

@@ -68,7 +68,7 @@ func TestSearchFindsAllMatchesAcrossRooms(t *testing.T) {
 			text := rapid.SampledFrom([]string{"lunch", "Lunch, ada?", "ops: look", "ada, ops", "ada", "tea"}).Draw(t, "text")
 			rec := comms.Record{Kind: comms.KindMessage, Seq: uint64(len(logs[room]) + 1), User: "bob", Time: at, ID: fmt.Sprint(i), Content: text}
 			logs[room] = append(logs[room], rec)
-			if isWanted := comms.NewFinder("lunch").In(text); !forUser && isWanted || forUser && s.Mentioned(text) {
+			if isWanted := comms.NewFinder("lunch").In(text); !forUser && isWanted || forUser && s.Reader().IsMentionedIn(text) {
 				all = append(all, Match{Room: room, Record: rec})
 			}
 		}

@@ -27,7 +27,7 @@ func TestUnreadCountsReachZero(t *testing.T) {
 	if r := s.Room("tea"); r.Unread() != 6 || r.Mentions() != 1 || r.Badge() != "@1" {
 		t.Errorf("%+v", r)
 	}
-	if s.NextUnread() != "tea" {
+	if s.nextUnreadRoom() != "tea" {
 		t.Error("the room with a mention is not next")
 	}
 	s = s.Open("tea").onScreen()
@@ -48,8 +48,8 @@ func TestUnreadCountsReachZero(t *testing.T) {
 	}
 	// A muted room shows a dot for activity, and NextUnread skips it.
 	s = s.Update("go", func(r *Room) { r.Level = NotifyNone }).Apply(textMessage("go", "bob", "x", 1))
-	if s.Room("go").Badge() != "·" || s.NextUnread() != "" {
-		t.Errorf("muted: %q, next %q", s.Room("go").Badge(), s.NextUnread())
+	if s.Room("go").Badge() != "·" || s.nextUnreadRoom() != "" {
+		t.Errorf("muted: %q, next %q", s.Room("go").Badge(), s.nextUnreadRoom())
 	}
 }
 
@@ -57,14 +57,14 @@ func TestUnreadCountsReachZero(t *testing.T) {
 func TestNextUnreadPrefersDirectMessages(t *testing.T) {
 	s := stateInRoom("go").Apply(client.Joined{Room: "tea"}).Apply(client.Joined{Room: "ada+bob"})
 	s = s.Apply(textMessage("tea", "bob", "hello all", 1)).Apply(textMessage("ada+bob", "bob", "lunch?", 1))
-	if got := s.NextUnread(); got != "ada+bob" {
+	if got := s.nextUnreadRoom(); got != "ada+bob" {
 		t.Errorf("next is %q", got)
 	}
 	if r := s.Room("ada+bob"); len(r.ForYou) != 1 || r.Badge() != "1" || len(s.Room("tea").ForYou) != 0 {
 		t.Errorf("for ada are %+v; the list has %q", r.ForYou, r.Badge())
 	}
 	s = s.Update("ada+bob", func(r *Room) { r.Level = NotifyNone })
-	if got := s.NextUnread(); got != "tea" {
+	if got := s.nextUnreadRoom(); got != "tea" {
 		t.Errorf("muted, but next is %q", got)
 	}
 }
@@ -76,7 +76,7 @@ func TestHighlightWordsAreMentions(t *testing.T) {
 	for text, want := range map[string]bool{
 		"S4 is gone": true, "s42": false, "die ÜBUNG!": true, "the Build failed": true, "failed": false, "ada: hi": true, "": false,
 	} {
-		if s.Mentioned(text) != want {
+		if s.Reader().IsMentionedIn(text) != want {
 			t.Errorf("%q: %v", text, !want)
 		}
 	}
@@ -130,7 +130,7 @@ func TestRoomIsReadOnlyWhenEndIsVisible(t *testing.T) {
 		}
 	}
 	s = s.Open("go").Apply(textMessage("go", "bob", "four", 4))
-	if s = s.Open(s.NextUnread()).onScreen(); s.Active != "go" {
+	if s = s.Open(s.nextUnreadRoom()).onScreen(); s.Active != "go" {
 		t.Fatalf("next is %q", s.Active)
 	}
 	if r := s.Room("go"); r.Scroll != 0 || r.Unread() != 0 || r.Mentions() != 0 || r.Read != 4 || r.Marker != 2 || r.New != 2 {

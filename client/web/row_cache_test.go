@@ -46,9 +46,10 @@ func TestCachedRoomListMatchesRenderedList(t *testing.T) {
 	direct := roomItem{Name: "dm", Title: "bob", Face: face{User: "bob", Name: "<b>Bob</b>"}}
 	for _, badge := range []string{"", "1", "2", ""} {
 		room := roomItem{Name: "go", Title: "go", Icon: "hash", Badge: badge}
-		got, want := s.roomListHTML([]roomItem{room, direct}), s.html("room", room)+s.html("room", direct)
-		if string(got) != want {
-			t.Errorf("badge %q: got %s, want %s", badge, got, want)
+		for _, item := range []roomItem{room, direct} {
+			if got, want := s.roomHTML("room", item), s.html("room", item); got != want {
+				t.Errorf("badge %q: got %s, want %s", badge, got, want)
+			}
 		}
 		if got, want := s.roomHTML("header", room), s.html("header", room); got != want {
 			t.Errorf("header: got %s, want %s", got, want)

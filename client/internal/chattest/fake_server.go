@@ -201,6 +201,8 @@ func (f *Server) respond(c comms.Command) []comms.Event {
 			}
 		}
 		return []comms.Event{list}
+	case comms.ListUnread: // as on servers before 0.6.0
+		return []comms.Event{comms.Error{Code: comms.CodeUnknownType, Message: "unknown type", Room: c.Room, Tag: c.Tag}}
 	case comms.SearchRoom:
 		time.Sleep(f.SearchTime)
 		return []comms.Event{f.search(c)}
@@ -212,7 +214,8 @@ func (f *Server) respond(c comms.Command) []comms.Event {
 	case comms.SetFact:
 		f.Mu.Lock()
 		defer f.Mu.Unlock()
-		if !strings.HasPrefix(c.Key, comms.FactJoined) { // The client stores its room list in the background, at any time.
+		isBackground := strings.HasPrefix(c.Key, comms.FactJoined) || c.Key == comms.FactThreadsSince
+		if !isBackground {
 			f.Facts = append(f.Facts, c)
 		}
 		return []comms.Event{comms.Done{Room: c.Room, Tag: c.Tag}}
