@@ -25,7 +25,7 @@ func inTwoRoomsOf(t *testing.T, f *chattest.Server) *frontEnd {
 	a.opts.Dial = f.Dial
 	a.st = a.st.Take("tea")
 	a.logIn(f.Addr(), "ada", true)
-	until("in both rooms", func() bool { return a.st.Room("go").Has(300) && a.st.Room("tea").Has(300) && a.st.Router.Up })
+	until("in both rooms", func() bool { return a.st.Room("go").Has(300) && a.st.Room("tea").Joined && a.st.Router.Up })
 	a.settle() // otherwise the room list may arrive in the middle of a test
 	return a
 }

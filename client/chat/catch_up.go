@@ -80,14 +80,13 @@ func (c *Controller) ReadRoom(last uint64) {
 	c.ShowNewest()
 }
 
-// Follow stores the user's choice to follow a thread, or to stop following it.
-func (c *Controller) Follow(room string, root uint64, follows bool) {
+// Follow stores the user's choice to follow a thread of the active room, or to stop following it.
+func (c *commands) Follow(root uint64, follows bool) bool {
 	s := c.session
-	if !c.st.Personal.Known || s == nil || c.st.Room(room) == nil {
-		c.Say("following a thread requires an account and a connection")
-		return
+	if !c.st.Personal.Known || s == nil {
+		return c.refuse("following a thread requires an account and a connection")
 	}
-	facts := c.st.FollowFacts(room, root, follows)
+	facts := c.st.FollowFacts(c.st.Active, root, follows)
 	c.effects.Request(func(ctx context.Context) func() {
 		var err error
 		for i := 0; i < len(facts) && err == nil; i++ {
@@ -98,6 +97,12 @@ func (c *Controller) Follow(room string, root uint64, follows bool) {
 				*c.st = c.st.WithFact(fact)
 			}
 			c.checks.schedule()
+			if follows {
+				c.Say("replies in this thread now appear in Activity")
+			} else {
+				c.Say("you no longer follow this thread")
+			}
 		})
 	})
+	return true
 }

@@ -63,9 +63,11 @@ type Screen interface {
 	Hook(room string) bool      // creates a webhook that posts to the room as the user
 	Phone(args string) bool     // configures or shows push notifications
 	Pause(args string) bool     // silences notifications for a time
-	Star(args string) bool      // lists the active room first
-	Retry() bool                // resends the active room's failed messages
-	LeaveUnread(comms.Marks)    // marks messages after the given positions as unread, on all the user's clients
+	// Follow stores whether the user follows a thread of the active room.
+	Follow(root uint64, follows bool) bool
+	Star(args string) bool   // lists the active room first
+	Retry() bool             // resends the active room's failed messages
+	LeaveUnread(comms.Marks) // marks messages after the given positions as unread, on all the user's clients
 
 	SetLevel(room, level string) // sets a room's notification level, on all the user's clients
 }

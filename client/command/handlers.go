@@ -77,6 +77,8 @@ func handlers() map[string]handler {
 		"replies":        {run: runReplies},
 		"thread":         {run: runThread},
 		"also":           {run: fullScreenOnly(runAlso)},
+		"follow":         {run: fullScreenOnly(runFollow(true))},
+		"unfollow":       {run: fullScreenOnly(runFollow(false))},
 		"link":           {run: fullScreenOnly(runLink)},
 		"unread":         {run: fullScreenOnly(runUnread)},
 		"mentions":       {run: infallible(func(p Program, _ syntax.Parsed) { p.Mentions() })},

@@ -72,6 +72,25 @@ func runAlso(s Screen, text string) bool {
 	return ok && s.Post(state.AsReply(newMessage(s.State().Active, text), thread))
 }
 
+// runFollow returns the handler of /follow or /unfollow, for the thread of the given message, or else of the selected
+// one, or else the open thread.
+func runFollow(follows bool) func(Screen, string) bool {
+	return func(s Screen, args string) bool {
+		r := s.State().Current()
+		seq, ok := messageNumber(args, cmp.Or(s.State().Chosen, r.Thread.Root))
+		_, isLoaded := r.MessageOf(seq)
+		switch {
+		case r.IsDirect():
+			s.Say("every message in a conversation notifies you; /notify none mutes it")
+		case !ok || seq == 0 || !isLoaded && seq != r.Thread.Root:
+			s.Say("open a thread or select a message first")
+		default:
+			return s.Follow(r.RootOf(comms.Answer{Seq: seq}).Seq, follows)
+		}
+		return false
+	}
+}
+
 // threadAddress returns what a message in the open thread replies to, or the zero Answer if no thread is open.
 func threadAddress(p Program) (to comms.Answer, ok bool) {
 	r := p.State().Current()

@@ -23,7 +23,7 @@ func TestHolesAreFoundAndFilled(t *testing.T) {
 		}
 		s = s.WithHistory("go", pageOf("go", 10, seqs...))
 	}
-	if _, _, ok := s.Room("go").Hole(); ok || s.Status(s.Room("go"), 200, false) != "" {
+	if _, _, ok := s.Room("go").Hole(); ok || s.ReadAll().Status(s.Room("go"), 200, false) != "" {
 		t.Errorf("then: %s", s.Status(s.Room("go"), 200, false))
 	}
 }

@@ -32,8 +32,9 @@ func (s State) LeaveUnread(room string, mark comms.Mark) State {
 		return s
 	}
 	return s.Update(room, func(r *Room) {
-		r.Read, r.Counted, r.Unseen, r.SeenAhead = mark.Read, mark.Read, mark.Unseen, nil
-		r.uncheck(mark.Unseen...)
+		unseen := mark.Unseen.Within(comms.Span{r.First, comms.MaxSeq})
+		r.Read, r.Counted, r.Unseen, r.SeenAhead = mark.Read, mark.Read, unseen, nil
+		r.uncheck(unseen...)
 		r.countMissed(r.Last, s)
 		for _, l := range r.Lines {
 			r.trackLoaded(l.Record, s)

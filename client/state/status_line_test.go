@@ -49,7 +49,7 @@ func TestStatusReportsMissingMessages(t *testing.T) {
 		"nobody can be asked":     {offline, []uint64{8, 9, 10, 12, 13}, "1 message not loaded · offline: no server at r:1"},
 		"not asked, nothing lost": {offline, []uint64{12, 13}, "offline: no server at r:1"},
 	} {
-		s := c.state.WithHistory("go", pageOf("go", 13, c.seqs...))
+		s := c.state.WithHistory("go", pageOf("go", 13, c.seqs...)).ReadAll()
 		if got := s.Status(s.Room("go"), 200, false); got != c.want {
 			t.Errorf("%s: %q, want %q", name, got, c.want)
 		}
@@ -64,11 +64,11 @@ func TestStatusReportsMissingMessages(t *testing.T) {
 func TestStatusCountsMentionsInOtherRooms(t *testing.T) {
 	s := stateInRoom("go").Apply(client.Joined{Room: "tea"}).Apply(client.Joined{Room: "jazz"})
 	s = s.Apply(textMessage("tea", "bob", "ada: look", 1)).Apply(textMessage("tea", "bob", "@ada", 2)).Apply(textMessage("jazz", "bob", "hello", 1))
-	if got := s.Status(s.Room("go"), 200, false); got != "@2 · 3 unread in 2 rooms" {
+	if got := s.Status(s.Room("go"), 200, false); got != "Activity 2 · 3 unread in 2 rooms" {
 		t.Errorf("got %q", got)
 	}
 	s = s.Open("jazz").Update("tea", func(r *Room) { r.Level = NotifyNone })
-	if got := s.Status(s.Room("go"), 200, false); got != "@2" {
+	if got := s.Status(s.Room("go"), 200, false); got != "Activity 2" {
 		t.Errorf("muted, but mentioned: got %q", got)
 	}
 }
@@ -113,7 +113,7 @@ func TestStatusHidesBriefRouterOutage(t *testing.T) {
 
 // The most important items remain, and no word or number is truncated.
 func TestStatusDropsLeastImportantWhenNarrow(t *testing.T) {
-	lost := stateInRoom("go").WithHistory("go", pageOf("go", 2000, 1, 2000)).Apply(client.RoomLink{Room: "go", State: client.LinkReconnecting})
+	lost := stateInRoom("go").WithHistory("go", pageOf("go", 2000, 1, 2000)).ReadAll().Apply(client.RoomLink{Room: "go", State: client.LinkReconnecting})
 	lost = lost.Queue(client.Pending{Room: "go", ID: "1", Content: "hi"}).Queue(client.Pending{Room: "go", ID: "2", Content: "hi"}).Apply(client.RouterLink{Addr: "127.0.0.1:8080"}).Apply(textMessage("tea", "bob", "@ada", 1))
 	lost.Now = lost.Now.Add(5 * time.Second)
 	failed := lost.Apply(client.SendFailed{Room: "go", ID: "2", Err: errors.New("too long")})
@@ -122,8 +122,8 @@ func TestStatusDropsLeastImportantWhenNarrow(t *testing.T) {
 		width int
 		want  string
 	}{
-		"wide":             {lost, 200, "1998 messages in between not loaded · reconnecting (5 s) · 2 waiting to be sent · cannot reach router 127.0.0.1:8080 · @1 · 1 unread in 1 room"},
-		"80 columns":       {lost, 71, "reconnecting (5 s) · 2 waiting to be sent · no router · @1"},
+		"wide":             {lost, 200, "1998 messages in between not loaded · reconnecting (5 s) · 2 waiting to be sent · cannot reach router 127.0.0.1:8080 · Activity 1 · 1 unread in 1 room"},
+		"80 columns":       {lost, 71, "reconnecting (5 s) · 2 waiting to be sent · no router · Activity 1"},
 		"40 columns":       {lost, 31, "reconnecting (5 s) · 2 waiting"},
 		"a failed one":     {failed, 46, "reconnecting (5 s) · 1 waiting · 1 failed · @1"},
 		"hardly any":       {failed, 12, "1 failed"},

@@ -22,6 +22,7 @@ type ThreadSummary struct {
 // Summary returns the summary of the thread that a message begins.
 func (s State) Summary(r *Room, root uint64) (t ThreadSummary) {
 	t.HasDraft = root != 0 && !r.DraftOf(root).Empty()
+	t.New = len(r.NewReplies(root))
 	if t.Replies = s.CountReplies(r, root); t.Replies.Known == 0 {
 		return t
 	}

@@ -126,14 +126,22 @@ func (s State) OpenThreadAt(room string, seq uint64) (_ State, ok bool) {
 }
 
 func (r *Room) openThread(seq uint64, now time.Time) {
-	r.SetThread(Thread{Root: r.RootOf(comms.Answer{Seq: seq}).Seq, Since: now})
+	r.SetThread(r.withNewReplies(Thread{Root: r.RootOf(comms.Answer{Seq: seq}).Seq, Since: now}))
+}
+
+// withNewReplies sets the fields of t that place the "new" divider.
+func (r *Room) withNewReplies(t Thread) Thread {
+	if seqs := r.NewReplies(t.Root); len(seqs) > 0 {
+		t.FirstNew, t.New = seqs[0], len(seqs)
+	}
+	return t
 }
 
 // CorrectThreadRoot replaces the root of the open thread, which has turned out to be a reply in the thread of root.
 func (r *Room) CorrectThreadRoot(root uint64) {
 	draft, corrected := r.Draft, r.Thread
 	r.Draft, corrected.Root = lineedit.Input{}, root
-	r.SetThread(corrected)
+	r.SetThread(r.withNewReplies(corrected))
 	if !draft.Empty() {
 		r.Draft = lineedit.NewInput(strings.TrimSpace(r.Draft.Own() + "\n" + draft.Own()))
 	}

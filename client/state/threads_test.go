@@ -3,6 +3,7 @@ package state
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"testing"
 
 	"positivity-exchange/client"
@@ -129,12 +130,20 @@ func TestReplyToAReplyAnswersTheRoot(t *testing.T) {
 	}
 }
 
-func TestDraftOfAThreadKeepsItsAddress(t *testing.T) {
-	for draft, want := range map[string]string{"": "", "yes": "/reply #1 yes", "/me nods": "/reply #1 /me nods", "/join go": "/join go"} {
-		s := stateInRoom("go").Apply(textMessage("go", "bob", "lunch?", 1)).OpenThread(1)
-		s = s.Edit(func(in lineedit.Input) lineedit.Input { return in.Set(draft) })
-		if got := s.CloseThread().Current().Draft.String(); got != want {
-			t.Errorf("%q becomes %q, want %q", draft, got, want)
+func TestRoomAndThreadsKeepTheirOwnDrafts(t *testing.T) {
+	write := func(s State, text string) State {
+		return s.Edit(func(in lineedit.Input) lineedit.Input { return in.Set(text) })
+	}
+	s := stateInRoom("go").Apply(textMessage("go", "bob", "lunch?", 1)).Apply(textMessage("go", "bob", "tea?", 2))
+	s = write(write(write(s, "room").OpenThread(1), "first").OpenThread(2), "second")
+	restored := State{User: s.User}.Restore(s.Save()).Open("go")
+	for name, s := range map[string]State{"running": s, "restored": restored} {
+		got := []string{}
+		for _, place := range []State{s.CloseThread(), s.OpenThread(1), s.OpenThread(2)} {
+			got = append(got, place.Current().Draft.String())
+		}
+		if want := []string{"room", "first", "second"}; !slices.Equal(got, want) {
+			t.Errorf("%s: got %q, want %q", name, got, want)
 		}
 	}
 }

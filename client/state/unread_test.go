@@ -318,7 +318,9 @@ func TestOnlyDisplayedMessagesAreSeen(t *testing.T) {
 	check("left and opened again", s.Open("go"), 41, 1, 1)
 	check("an answer", s.Apply(textMessage("tea", "ada", "hi", 61)), 41, 1, 1)
 	restored := State{User: "ada", Now: noon}.Restore(s.Save())
-	check("a restart", restored.Apply(client.Joined{Room: "tea", Head: comms.Position{Seq: 60}}), 41, 1, 1)
+	restored, q := restored.Apply(client.Joined{Room: "tea", Head: comms.Position{Seq: 60}}).BeginCheck([]string{"tea"})
+	found := comms.RoomUnread{Room: "tea", To: 60, Head: 60, News: q.Rooms[0].Ranges, Items: s.Room("tea").Items}
+	check("a restart", restored.EndCheck(q, comms.UnreadList{Rooms: []comms.RoomUnread{found}}), 41, 1, 1)
 	s = s.Shown([]uint64{1, 2, 3, 4, 5})
 	check("some were shown", s, 36, 0, 6)
 	if s = s.Focus(false).Shown([]uint64{6}); s.Room("tea").Unseen.First() != 6 {

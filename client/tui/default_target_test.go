@@ -68,13 +68,13 @@ func TestNextUnreadLeavesTheThread(t *testing.T) {
 	})
 }
 
-func TestThreadDraftStaysAReplyBehindACommand(t *testing.T) {
+func TestThreadDraftStaysInItsThreadBehindACommand(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		u := newRandomUser(t, 0)
 		u.types("/thread 1\nunfinished")
 		u.app.applyChoice(state.Choice{Name: "/join"})
 		u.types("tea\n/join go\n")
-		if got, want := u.app.st.Current().Draft.String(), "/reply #1 unfinished"; got != want {
+		if got, want := u.app.st.Current().DraftOf(1).Own(), "unfinished"; got != want {
 			t.Errorf("the draft is %q, want %q", got, want)
 		}
 	})

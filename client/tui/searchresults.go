@@ -145,7 +145,7 @@ func (m searchList) heading() string {
 	switch n := len(m.Found); {
 	case m.Scope == chat.ForUser:
 		_, unread, _ := m.frame.State.Totals()
-		count = fmt.Sprintf("Activity: %d unread, %d listed", unread, n)
+		count = fmt.Sprintf("Activity: %d unread of %d", unread, max(n, unread))
 	case n == 0:
 		count = "nothing found"
 	}

@@ -82,7 +82,7 @@ func inTwoRooms(t *testing.T) *app {
 	a, until := newOfflineApp(t, "go", f.Addr())
 	a.st = a.st.Take("tea")
 	a.logIn(t, f)
-	until("in both rooms", func() bool { return a.st.Room("go").Has(300) && a.st.Room("tea").Has(300) && a.st.Router.Up })
+	until("in both rooms", func() bool { return a.st.Room("go").Has(300) && a.st.Room("tea").Joined && a.st.Router.Up })
 	a.settle() // otherwise the room list may arrive in the middle of a test
 	return a
 }

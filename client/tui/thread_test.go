@@ -32,7 +32,7 @@ func TestThreadReplacesTheTimeline(t *testing.T) {
 		}
 	}
 	press := func(key tcell.Key, r rune, mod tcell.ModMask) { a.handleTerminalEvent(tcell.NewEventKey(key, r, mod)) }
-	expect("message 898 (2 replies)", true)
+	expect("message 898 (2 replies · eve, zoe)", true)
 	expect("zoe ↳ answer of zoe", true)
 
 	press(tcell.KeyEscape, 0, 0) // out of habit, before a word that starts with the key for threads
@@ -60,8 +60,11 @@ func TestThreadReplacesTheTimeline(t *testing.T) {
 
 	a.typed("unfinished")
 	press(tcell.KeyEscape, 0, 0)
-	expect("/reply #898 unfinished", true)
+	expect("unfinished", false)
+	expect("· draft)", true)
 	expect("elsewhere", true)
+	press(tcell.KeyRune, 't', tcell.ModAlt)
+	expect("ada ▸ unfinished", true)
 }
 
 func TestOnlyOpeningAThreadSearches(t *testing.T) {

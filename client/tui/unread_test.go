@@ -203,6 +203,7 @@ func TestCoveredMessagesStayUnread(t *testing.T) {
 func TestNextUnreadShowsWhatIsForTheUser(t *testing.T) {
 	for room, text := range map[string]string{"tea": "@ada please read this", "ada+bob": "please read this"} {
 		st := state.State{Page: state.PageChat, User: "ada"}.Open("go").Apply(client.Joined{Room: "go"}).Apply(client.Joined{Room: room})
+		st.OpensAtUnread = true
 		st = st.Apply(testMessage(room, "bob", text, 1))
 		for seq := uint64(2); seq < 100; seq++ {
 			st = st.Apply(testMessage(room, "bob", fmt.Sprint("noise ", seq), seq))

@@ -17,6 +17,8 @@ type threadView struct {
 	Summary       string
 	IsDirect      bool // the room displays every reply
 	IsLoading     bool
+	CanFollow     bool
+	IsFollowed    bool
 }
 
 // threadLink names a thread of the active room for the page.
@@ -33,6 +35,7 @@ type threadInputs struct {
 	walks   uint32 // see sentWindow
 	hasRoot bool
 	status  string
+	choice  string // the account setting that says whether the user follows it
 }
 
 // openThread opens the thread that the page shows, or closes it if a.Seq is 0.
@@ -73,7 +76,8 @@ func (s *session) renderThread() {
 	if r.Thread.Root == 0 {
 		return
 	}
-	inputs := threadInputs{r.Thread, s.sent.window.walks, r.Has(r.Thread.Root), r.ThreadStatus()}
+	choice := s.st.Personal.Value(comms.ThreadChoice{Root: r.Thread.Root}.Fact(r.Name).Key)
+	inputs := threadInputs{r.Thread, s.sent.window.walks, r.Has(r.Thread.Root), r.ThreadStatus(), choice}
 	if inputs == s.sent.threadInputs && s.sent.thread != "" && s.sent.window.rows != nil {
 		return
 	}
@@ -84,6 +88,7 @@ func (s *session) renderThread() {
 	s.sent.threadInputs = inputs
 	view := threadView{Room: r.Name, Seq: r.Thread.Root, Summary: oneLine(inputs.status), IsLoading: r.IsLoadingThread()}
 	view.IsDirect = r.IsDirect()
+	view.CanFollow, view.IsFollowed = s.st.Personal.Known && !view.IsDirect, s.st.Follows(r.Name, r.Thread.Root)
 	if view.Summary == "" {
 		view.Summary = s.st.CountReplies(r, r.Thread.Root).String()
 	}

@@ -64,6 +64,7 @@ type windowInputs struct {
 	hasNew, isGroup       bool
 	accounts, screenRows  int
 	pinChanges            int
+	newReplies            uint64 // the sum of their sequence numbers
 	holeEnd               uint64 // decides whether reply counts are exact
 	resumeRows            chat.SeqRange
 	preferences
@@ -120,6 +121,11 @@ func (s *session) renderRows() (older, newer bool) {
 		preferences: preferences{strings.Join(s.st.Personal.Ignored(), " "), s.chat.Config().Text(), s.chat.Location()},
 	}
 	_, inputs.holeEnd, _ = r.Hole()
+	for item := range r.Activity {
+		if item.Root != 0 {
+			inputs.newReplies += item.Seq
+		}
+	}
 	if len(r.ThreadPages) > 0 {
 		inputs.threadPages = &r.ThreadPages[0]
 	}

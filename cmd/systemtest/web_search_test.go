@@ -26,7 +26,7 @@ func TestLongWebFormattingSearchAndReplies(t *testing.T) {
 	wynne.press("Enter", 0)
 	wynne.click("dialog button", "Open thread")
 	wynne.see("#thread-rows", "mine")
-	wynne.see("#thread-rows .summary", "1 reply")
+	wynne.see("#thread-rows .summary h2", "1 reply")
 	wynne.press("Escape", 0)
 
 	wynne.click("#input", "")

@@ -22,7 +22,7 @@ func TestLongWebThreadGetsItsKeysAndFiles(t *testing.T) {
 	}
 	p := startChromium(t).signUp(startWeb(t, c.dir, c.router).addr("url")+"/#"+room, "web-dropper")
 	p.eval("void $$('#rows .quote').at(-1).click()")
-	p.see("#thread-rows .summary", "8 replies")
+	p.see("#thread-rows .summary h2", "8 replies")
 
 	p.await("(window.before = $('#thread-scroller').scrollTop) > 0")
 	p.press("PageUp", 0)

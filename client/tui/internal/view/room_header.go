@@ -39,6 +39,9 @@ func (f *Frame) DrawHeader(r *state.Room, w int) {
 	title, subtitle := f.State.DisplayName(r.Name), textio.OneLine(f.State.Subtitle(r))
 	if r.Thread.Root != 0 {
 		title, subtitle = "Thread in "+title, f.Hint("", "clear", "returns to the room")
+		if !r.IsDirect() && f.State.Follows(r.Name, r.Thread.Root) {
+			subtitle += " · following"
+		}
 	}
 	if team := canvas.Shorten(f.State.TeamName(), w/4); team != "" && w >= Narrow {
 		width := canvas.TextWidth(team)
