@@ -14,6 +14,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/attention"
 	"positivity-exchange/comms/server/accounts"
 	"positivity-exchange/router/payload"
 )
@@ -161,10 +162,10 @@ func TestRestartedRouterLooksBackByMessages(t *testing.T) {
 func TestAlertTrackerMemoryIsBounded(t *testing.T) {
 	for _, mark := range []string{"✅", "🔥"} {
 		b := &alertTracker{from: &authenticatedWebhook{Webhook: accounts.Webhook{User: "alerts"}}}
-		b.apply(comms.Record{Seq: 1, User: "alerts", ID: alertIDPrefix + "old.x", Content: "🔥 a disk"})
+		b.apply(comms.Record{Seq: 1, User: "alerts", ID: attention.AlertPrefix + "old.x", Content: "🔥 a disk"})
 		text := mark + strings.Repeat("x", 10_000)
 		for seq := range uint64(1000) {
-			b.apply(comms.Record{Seq: seq + 2, User: "alerts", ID: fmt.Sprint(alertIDPrefix, seq, ".x"), Content: text})
+			b.apply(comms.Record{Seq: seq + 2, User: "alerts", ID: fmt.Sprint(attention.AlertPrefix, seq, ".x"), Content: text})
 		}
 		if len(b.messages)*len(text) > maxTrackerBytes+len(text) || len(b.messagesOfGroup("999")) != 1 {
 			t.Errorf("%s: the tracker has %d messages", mark, len(b.messages))
