@@ -33,6 +33,7 @@ func (p Pending) Parts() (records []Pending, err error) {
 		part := p
 		part.Content = text
 		part.Here = p.Here && i == 0 && comms.MentionsHere(text)
+		part.Everyone = p.Everyone && i == 0
 		if len(texts) > 1 {
 			part.ID = comms.Part{Of: p.ID, Number: i + 1, Count: len(texts)}.ID()
 		}

@@ -13,6 +13,8 @@ type Pending struct {
 
 	File comms.File // the attached file, which is stored under this record's ID; see Session.Upload
 	Here bool       // notify the users who are in the room; Content must contain @here. See comms.SendMessage
+
+	Everyone bool // notify all members of the room; Content must contain @channel or @everyone. See comms.SendMessage
 }
 
 // outgoing is an unacknowledged record.
@@ -38,7 +40,10 @@ type outcome struct {
 func (p Pending) command(repeat bool) comms.Command {
 	switch p.Kind {
 	case comms.KindMessage:
-		return comms.SendMessage{Room: p.Room, Content: p.Content, ID: p.ID, Again: repeat, Seen: p.Seen, Answers: p.Answers, InThread: p.InThread, File: p.File, Here: p.Here}
+		return comms.SendMessage{
+			Room: p.Room, Content: p.Content, ID: p.ID, Again: repeat, Seen: p.Seen,
+			Answers: p.Answers, InThread: p.InThread, File: p.File, Here: p.Here, Everyone: p.Everyone,
+		}
 	case comms.KindTopic:
 		return comms.SetTopic{Room: p.Room, Topic: p.Content, ID: p.ID, Again: repeat, Seen: p.Seen}
 	}

@@ -80,6 +80,9 @@ type SendMessage struct {
 	// Here notifies the users who are in the room. Content must contain @here; see MentionsHere. The shard rejects the
 	// message with CodeNotAllowed if the sender lacks permission, or the room's limit is reached.
 	Here bool `json:"here,omitempty"`
+	// Everyone is like Here for all members of the room, also absent ones. The shard drops it unless Content contains
+	// @channel or @everyone (see MentionsEveryone), and in direct conversations and groups. Older servers always drop it.
+	Everyone bool `json:"everyone,omitempty"`
 }
 
 // SetTopic changes a room's topic. The change is stored as a record, and the sender's own copy of TopicChanged is the

@@ -1,6 +1,9 @@
 package comms
 
-import "testing"
+import (
+	"strings"
+	"testing"
+)
 
 func TestMentions(t *testing.T) {
 	for _, c := range []struct {
@@ -52,17 +55,40 @@ func TestMentionsHere(t *testing.T) {
 	for want, texts := range map[bool][]string{
 		true: {
 			"_@here_", "+@here", "-@here", "ok...@here", "请@here看", "> lunch?\n@here yes", "a > b @here", "ada #12: @here",
-			">_< @here", "```\n> a```\n@here",
+			">_< @here", "```\n> a```\n@here", "type ``` and ask @here", "＠here",
 		},
-		false: {"> @here", "a\n> b _@here_", ">@here", " >> @here", "ada #12: > @here", "me@here", "me_@here.org", "@hereford"},
+		false: {
+			"> @here", "a\n> b _@here_", ">@here", " >> @here", "ada #12: > @here", "me@here", "me_@here.org", "@hereford",
+			"``a ` @here``", "ada #12: ```\n@here\n```", "> ＠here",
+		},
 	} {
 		for _, text := range texts {
 			if MentionsHere(text) != want {
 				t.Errorf("%q: %v, want %v", text, !want, want)
 			}
+			if err := checkHere(SendMessage{Content: text, Here: want}); err != nil {
+				t.Errorf("%q is rejected: %v", text, err)
+			}
+			for _, word := range []string{"channel", "Everyone"} {
+				if text := strings.ReplaceAll(text, "here", word); MentionsEveryone(text) != want {
+					t.Errorf("%q: %v, want %v", text, !want, want)
+				}
+			}
 		}
 	}
 	if err := checkHere(SendMessage{Content: "> @here", Here: true}); err != nil {
 		t.Errorf("the quoted @here of an older client is rejected: %v", err)
+	}
+}
+
+func TestEditKeepsEveryoneWhileTheTextHasIt(t *testing.T) {
+	before := Record{Content: "@channel lnch", Fields: Fields("").WithEveryone()}
+	for text, want := range map[string]bool{"@channel lunch": true, "lunch": false, "": false} {
+		if got := before.WithText(text).Fields.Everyone(); got != want {
+			t.Errorf("edited to %q: got %v, want %v", text, got, want)
+		}
+	}
+	if (Record{Content: "lunch"}).WithText("@channel lunch").Fields.Everyone() {
+		t.Error("an edit has added the field")
 	}
 }

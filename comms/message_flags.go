@@ -16,6 +16,7 @@ func (f Fields) Here() bool { return f.hasFlag(flagHere) }
 func (f Fields) WithHere() Fields { return f.withFlag(flagHere) }
 
 // Everyone reports whether the shard has accepted a message as an @channel, which addresses all members of its room.
+// The field remains after an edit as long as the text has @channel or @everyone.
 func (f Fields) Everyone() bool { return f.hasFlag(flagEveryone) }
 
 // WithEveryone returns f with the field that marks an @channel appended.

@@ -26,6 +26,7 @@ func samples() (commands []Command, events []Event) {
 		PutFile{Room: "go", ID: "x.7", Size: 5, SHA256: file.SHA256}, SendMessage{Room: "go", Content: file.Content(), ID: "x.7", File: file}, GetFile{Room: "go", Seq: 12},
 		SendMessage{Room: "go", Content: "ada #1234: no", ID: "x.7", Answers: 1234, InThread: true},
 		SendMessage{Room: "go", Content: "@here lunch?", ID: "x.9", Here: true}, Whois{Room: "@bob", Tag: "t"}, SetFact{Room: "@ada", Key: FactAway, Value: "yes", Live: true},
+		SendMessage{Room: "go", Content: "@channel lunch!", ID: "x.6", Everyone: true},
 		SetTopic{Room: "go", Topic: "gophers", ID: "x.2", Again: true, Seen: 4},
 		Quit{}, History{Room: "go", Before: 5, Limit: 50, Tag: "t"}, History{Room: "go", From: 1, Limit: 500},
 		CreateRoom{Room: "new", Description: "fresh"}, ListRooms{Prefix: "g", After: "go", Limit: 10, Tag: "t"}, ListRooms{},

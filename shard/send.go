@@ -196,6 +196,9 @@ func (req request) sendMessage(c comms.SendMessage) {
 	if c.Here && comms.MentionsHere(c.Content) {
 		fields = fields.WithHere()
 	}
+	if c.Everyone && !isDirectRoom(c.Room) && comms.MentionsEveryone(c.Content) {
+		fields = fields.WithEveryone()
+	}
 	fields = withThreadField(fields, c)
 	if fields != "" && a.session.server.opts.Accounts.Enabled() { // Fields need the newer storage format, which is in use once accounts are enabled.
 		rec.Kind, rec.Content = roomlog.KindAnswer, comms.JoinContent(c.Content, fields)
@@ -208,12 +211,14 @@ func (req request) sendMessage(c comms.SendMessage) {
 func withThreadField(fields comms.Fields, c comms.SendMessage) comms.Fields {
 	part, _ := comms.FindPart(c.ID)
 	mayBeReply := c.Answers != 0 || part.Number > 1 // Only the first part of a long reply names its target.
-	isDirect := comms.RoomPeople(c.Room) != nil || group.HasName(c.Room)
-	if c.InThread && mayBeReply && !isDirect {
+	if c.InThread && mayBeReply && !isDirectRoom(c.Room) {
 		return fields.WithInThread()
 	}
 	return fields
 }
+
+// isDirectRoom reports whether name is that of a direct conversation or a group.
+func isDirectRoom(name string) bool { return comms.RoomPeople(name) != nil || group.HasName(name) }
 
 // setTopic stores a room's new topic. The record is handled like a message.
 func (req request) setTopic(c comms.SetTopic) {

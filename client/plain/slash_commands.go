@@ -42,8 +42,9 @@ func (p *lineClient) Tell(text string) { p.Say("%s", text) }
 // Post posts a new record. The session keeps it until it is acknowledged.
 func (p *lineClient) Post(record client.Pending) bool {
 	var err error
-	record = state.WithHere(record)
-	record.Here = record.Here && !p.Script // A shard may reject an @here, and a script must not lose the line.
+	if !p.Script { // A shard may reject an @here or @channel, and a script must not lose the line.
+		record = state.WithHere(record)
+	}
 	if record.ID, err = p.Session.PostRecord(record); err == nil {
 		p.st = p.st.Posted(record)
 		return true

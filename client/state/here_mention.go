@@ -10,10 +10,13 @@ import (
 // hereMaxAge keeps a client that catches up after a long suspend from treating an old @here as live.
 const hereMaxAge = 10 * time.Minute
 
-// WithHere returns p with Here set if it is a message that contains @here. Direct messages notify anyway, and the later
-// parts of a long message and file names never do.
+// WithHere returns p with Here set if it is a message that contains @here, and Everyone if it contains @channel or
+// @everyone. Direct messages notify anyway, and the later parts of a long message and file names never do.
 func WithHere(p client.Pending) client.Pending {
-	p.Here = p.Kind != comms.KindTopic && !p.Topic && p.File == (comms.File{}) && !IsConversation(p.Room) && !isLaterPart(p.ID) && comms.MentionsHere(p.Content)
+	isText := p.Kind != comms.KindTopic && !p.Topic && p.File == (comms.File{})
+	mayNotify := isText && !IsConversation(p.Room) && !isLaterPart(p.ID)
+	p.Here = mayNotify && comms.MentionsHere(p.Content)
+	p.Everyone = mayNotify && comms.MentionsEveryone(p.Content)
 	return p
 }
 

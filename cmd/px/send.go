@@ -48,6 +48,7 @@ func sendCommand() *cli.Command {
 			&cli.Uint64Flag{Name: "reply-to", Usage: "reply to message `NUMBER`; if the input has several lines, only the first line is sent as a reply", DefaultText: "none"},
 			&cli.BoolFlag{Name: "in-thread", Usage: "with --reply-to, display the reply only in its thread, and not in the room. Every line of the input is then a reply", DisableDefaultText: true},
 			&cli.BoolFlag{Name: "here", Usage: "notify all users who are connected to the room. The first text that the command sends must contain @here, and the sender must have an account", DisableDefaultText: true},
+			&cli.BoolFlag{Name: "everyone", Usage: "like --here, but notify all members of the room. The text must contain @channel or @everyone", DisableDefaultText: true},
 			&cli.StringFlag{Name: "file", Usage: "share the file at `PATH`; if PATH is \"-\", read the file's content from standard input"},
 			&cli.StringFlag{Name: "file-name", Usage: "`NAME` under which the file is shared (default: the last part of its path)"},
 			cmdline.BoolFlag("whole", "send standard input as one message instead of line by line"),
@@ -89,7 +90,8 @@ func runSend(c *cli.Context) error {
 	}
 	err = pipe.Send(c.Context, connect, pipe.SendOptions{
 		Room: room, Invite: c.String("to"), Text: text, Input: c.App.Reader, Whole: c.Bool("whole"), File: file,
-		ID: id, ReplyTo: c.Uint64("reply-to"), InThread: c.Bool("in-thread"), Here: c.Bool("here"), Timeout: c.Duration("timeout"),
+		ID: id, ReplyTo: c.Uint64("reply-to"), InThread: c.Bool("in-thread"),
+		Here: c.Bool("here"), Everyone: c.Bool("everyone"), Timeout: c.Duration("timeout"),
 		NoTempFile: remoteUserFrom(c.Context) != nil, // Many SSH users could fill the gateway's disk.
 		Notices:    c.App.ErrWriter,
 		WaitNotice: func() *time.Timer { return startWaitNotice(c, shardWaitText(room)) },

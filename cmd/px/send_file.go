@@ -85,6 +85,8 @@ func checkCaption(c *cli.Context, file *pipe.File) error {
 		return nil
 	case c.Bool("here") && !comms.MentionsHere(strings.Join(words, " ")):
 		return cmdline.Usagef("with --file, --here requires a caption that contains @here")
+	case c.Bool("everyone") && !comms.MentionsEveryone(strings.Join(words, " ")):
+		return cmdline.Usagef("with --file, --everyone requires a caption that contains @channel or @everyone")
 	case len(words) > 0 && !isFileInInput(c) && !slices.ContainsFunc(words, isNoOtherFile): // as after --file *.png
 		return cmdline.Usagef("%q is a file, but would be sent as a caption; run px send once for each file. "+
 			"To use a file's name as the caption, pipe it to px send --file PATH -", words[0])

@@ -72,7 +72,8 @@ func (v *remoteUser) run(ctx context.Context, args []string) (exit int) {
 // must never be added. For SSH users, --file is only a name; see fileToSend.
 func remoteFlags() []string {
 	return []string{
-		"room", "to", "direct", "all", "id", "reply-to", "in-thread", "here", "whole", "file", "file-name", "timeout", "json",
+		"room", "to", "direct", "all", "id", "reply-to", "in-thread", "here", "everyone", "whole",
+		"file", "file-name", "timeout", "json",
 		"since", "count", "no-follow", "limit", "prefix",
 	}
 }

@@ -63,7 +63,7 @@ func (r Reader) Reason(rec comms.Record, isDirect bool) string {
 
 // MentionedByEdit returns the message to which the edit rec has added a mention of the reader, or 0.
 func (r Reader) MentionedByEdit(rec comms.Record) uint64 {
-	if !rec.Fields.ChangesMessages() || !slices.Contains(strings.Fields(rec.Fields.Text("mentions")), r.User) {
+	if !rec.Fields.ChangesMessages() || !slices.Contains(rec.Fields.AddedMentions(), r.User) {
 		return 0
 	}
 	fact, _ := rec.Fields.Fact()

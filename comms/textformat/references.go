@@ -14,6 +14,9 @@ type Reference struct{ Room, User string }
 // IsReference reports whether a room or a user is named.
 func (r Reference) IsReference() bool { return r != Reference{} }
 
+// MeansEveryone reports whether @name addresses all members of a room.
+func MeansEveryone(name string) bool { return name == "channel" || name == "everyone" }
+
 var (
 	reference = regexp.MustCompile(`#[A-Za-z0-9](?:[A-Za-z0-9-]*[A-Za-z0-9])?|[@＠][A-Za-z0-9-]+`)
 	// notRoom matches a message or issue number, a colour, and a directive of the C preprocessor.

@@ -24,6 +24,7 @@ type Standing interface {
 	Age(name string) time.Duration      // time since the name was registered
 	Since(name string) int64            // when the name was registered, in Unix milliseconds
 	TokenCreator(key string) string     // the operator who created a read token for another account, or ""
+	Private() bool                      // whether the server is private
 }
 
 // isSameClient reports whether two people are the same client program, possibly on different connections.

@@ -216,13 +216,18 @@ func retryVariants(rec roomlog.Record) (variants []roomlog.Record) {
 	if rec.Kind != roomlog.KindMessage && rec.Kind != roomlog.KindAnswer {
 		return []roomlog.Record{rec}
 	}
-	inThread := string(comms.Fields("").WithInThread())
+	var none comms.Fields
+	optional := []comms.Fields{none.WithHere(), none.WithEveryone(), none.WithInThread()} // in the order of storage
 	text, fields := splitMessage(rec)
-	fields = comms.Fields(strings.TrimSuffix(strings.TrimSuffix(string(fields), inThread), ","))
-	rec = joinMessage(rec, text, fields)
-	for _, variant := range []roomlog.Record{rec, toggleHere(rec)} {
-		text, fields := splitMessage(variant)
-		variants = append(variants, variant, joinMessage(variant, text, fields.WithInThread()))
+	for _, flag := range slices.Backward(optional) {
+		fields = comms.Fields(strings.TrimSuffix(strings.TrimSuffix(string(fields), string(flag)), ","))
+	}
+	variants = append(variants, joinMessage(rec, text, fields))
+	for _, flag := range optional {
+		for _, variant := range variants {
+			_, fields := splitMessage(variant)
+			variants = append(variants, joinMessage(rec, text, comms.Fields(strings.TrimPrefix(string(fields+","+flag), ","))))
+		}
 	}
 	return variants
 }

@@ -11,22 +11,28 @@ import (
 )
 
 const (
-	hereInterval = 10 * time.Minute // the users who are not owners share one @here per room in this time
+	hereInterval = 10 * time.Minute // the users who are not owners share one @here or @channel per room in this time
 	hereOpenTo   = 50               // with more users present, @here requires the owner or member role
 )
 
-// isHere reports whether a record is a message that notifies the users in the room; see comms.SendMessage.Here.
-func isHere(rec *roomlog.Record) bool {
-	if rec.Kind != roomlog.KindAnswer && rec.Kind != roomlog.KindChanged || !strings.Contains(rec.Content, `"here"`) {
-		return false
+// roomMention returns "@channel" or "@here" if a record is a message that notifies its room, and otherwise "".
+func roomMention(rec *roomlog.Record) string {
+	hasFields := rec.Kind == roomlog.KindAnswer || rec.Kind == roomlog.KindChanged
+	if !hasFields || !(strings.Contains(rec.Content, `"here"`) || strings.Contains(rec.Content, `"everyone"`)) {
+		return ""
 	}
-	_, fields, _ := comms.SplitContent(rec.Content)
-	return fields.Here()
+	switch _, fields, _ := comms.SplitContent(rec.Content); {
+	case fields.Everyone():
+		return "@channel"
+	case fields.Here():
+		return "@here"
+	}
+	return ""
 }
 
-// isLimitedHere reports whether a record is an @here that counts towards the room's limit.
+// isLimitedHere reports whether a record is an @here or @channel that counts towards the room's limit.
 func (r *Room) isLimitedHere(rec *roomlog.Record) bool {
-	return isHere(rec) && r.facts.role(rec.User) != comms.RoleOwner
+	return roomMention(rec) != "" && r.facts.role(rec.User) != comms.RoleOwner
 }
 
 // trackHere starts hereInterval if a stored record counts towards the limit.
@@ -36,46 +42,30 @@ func (r *Room) trackHere(rec *roomlog.Record) {
 	}
 }
 
-// checkHere returns why a queued message may not be an @here, or nil. now is in Unix milliseconds. Only stored messages
-// and the current batch count, so that a message whose write failed can be retried.
+// checkHere returns why a queued message may not be an @here or @channel, or nil. now is in Unix milliseconds. Only stored
+// messages and the current batch count, so that a message whose write failed can be retried.
 func (r *Room) checkHere(q *queued, now int64) error {
-	if !isHere(&q.message.Record) || r.canModerate(q.from) {
+	word := roomMention(&q.message.Record)
+	if word == "" || r.canModerate(q.from) {
 		return nil
 	}
-	const fix = "; send the message without @here"
 	wait := time.Duration(r.nextHereAt-now) * time.Millisecond
 	if slices.ContainsFunc(r.batch, func(b queued) bool { return r.isLimitedHere(&b.message.Record) }) {
 		wait = hereInterval
 	}
+	fix, onlyRoles := "; send the message without "+word, "only room owners and users with the member role can use "+word
+	hasRole := r.facts.roleOf(q.from) == comms.RoleMember
+	isPrivateServer := q.from.Standing != nil && q.from.Standing.Private()
 	switch {
 	case q.from.Key == "":
-		return NotAllowed("@here requires an account" + fix + ", or /register first")
-	case len(r.presence.list()) > hereOpenTo && r.facts.roleOf(q.from) != comms.RoleMember:
-		return NotAllowed(fmt.Sprintf("only room owners and users with the member role can use @here when more than %d users are present%s", hereOpenTo, fix))
+		return NotAllowed(word + " requires an account" + fix + ", or /register first")
+	case word == "@channel" && !isPrivateServer && !hasRole:
+		return NotAllowed(onlyRoles + " on a public server" + fix)
+	case len(r.presence.list()) > hereOpenTo && !hasRole:
+		return NotAllowed(fmt.Sprintf("%s when more than %d users are present%s", onlyRoles, hereOpenTo, fix))
 	case wait > 0:
-		return NotAllowed(fmt.Sprintf("@here was used in this room recently%s, or wait %d min", fix, (wait+time.Minute-1)/time.Minute))
+		minutes := (wait + time.Minute - 1) / time.Minute
+		return NotAllowed(fmt.Sprintf("@here or @channel was used in this room recently%s, or wait %d min", fix, minutes))
 	}
 	return nil
-}
-
-// toggleHere returns a message with its @here field added or removed. Older nodes drop the field, so during an upgrade
-// a message and its retry can differ in this way.
-func toggleHere(rec roomlog.Record) roomlog.Record {
-	text, fields := rec.Content, comms.Fields("")
-	if rec.Kind == roomlog.KindAnswer {
-		text, fields, _ = comms.SplitContent(rec.Content)
-	} else if rec.Kind != roomlog.KindMessage {
-		return rec
-	}
-	if fields.Here() {
-		to, _, isReply := comms.Record{Content: text, Fields: fields}.Answer()
-		if fields = to.Fields(); !isReply {
-			rec.Kind, rec.Content = roomlog.KindMessage, text
-			return rec
-		}
-	} else {
-		fields = fields.WithHere()
-	}
-	rec.Kind, rec.Content = roomlog.KindAnswer, comms.JoinContent(text, fields)
-	return rec
 }

@@ -84,21 +84,55 @@ func TestHereLimit(t *testing.T) {
 	want("after a move", 0, hereRecord("cat", "3"))
 }
 
-func TestRetryThroughOlderNodeThatDropsHereIsDuplicate(t *testing.T) {
-	reply := comms.Answer{User: "ada", Seq: 1}
-	plain, answer := hereRecord("bob", "1"), hereRecord("bob", "1")
-	plain.Kind, plain.Content = roomlog.KindMessage, "@here hi"
-	answer.Content = comms.JoinContent(reply.Content("@here hi"), reply.Fields())
-	for _, first := range []roomlog.Record{plain, answer, toggleHere(plain), toggleHere(answer)} {
-		r, retry := newHereRoom(5), toggleHere(first)
-		r.commit(nil, first)
-		if isHere(&retry) == isHere(&first) || toggleHere(retry) != first {
-			t.Errorf("%q becomes %q", first.Content, retry.Content)
+func everyoneRecord(user, id string) roomlog.Record {
+	return joinMessage(hereRecord(user, id), "@channel hi", comms.Fields("").WithEveryone())
+}
+
+func TestEveryonePermission(t *testing.T) {
+	for _, c := range []struct {
+		user            string
+		isPrivate       bool
+		present, stored int
+	}{
+		{"gus", true, 5, 0}, {"bob", true, 5, 1}, {"bob", true, 51, 0},
+		{"bob", false, 5, 0}, {"mia", false, 51, 1}, {"ada", false, 51, 1},
+	} {
+		r := newHereRoom(c.present)
+		r.people[c.user].Standing = &scenario{closed: c.isPrivate}
+		if got := r.commit(nil, everyoneRecord(c.user, "1")); got != c.stored {
+			t.Errorf("%+v: %d stored", c, got)
 		}
-		var effects Effects
-		r.Submit(&effects, r.people["bob"], retry, Resend{Again: true}, 0)
-		if len(effects) != 1 || effects[0].Type != Duplicate {
-			t.Errorf("retrying %q: %+v", first.Content, effects)
+	}
+}
+
+func TestHereAndEveryoneShareTheLimit(t *testing.T) {
+	for _, records := range [][]roomlog.Record{
+		{hereRecord("bob", "1"), everyoneRecord("mia", "1")},
+		{everyoneRecord("mia", "1"), hereRecord("bob", "1")},
+	} {
+		r := newHereRoom(5)
+		if first, second := r.commit(nil, records[0]), r.commit(nil, records[1]); first != 1 || second != 0 {
+			t.Errorf("starting with %q: %d and %d stored, want 1 and 0", records[0].Content, first, second)
+		}
+	}
+}
+
+func TestRetryThroughOlderNodeThatDropsFieldsIsDuplicate(t *testing.T) {
+	for _, base := range []comms.Fields{"", comms.Answer{Seq: 1}.Fields()} {
+		all := []comms.Fields{base, base.WithHere(), base.WithEveryone(), base.WithHere().WithEveryone().WithInThread()}
+		record := func(fields comms.Fields) roomlog.Record {
+			return joinMessage(hereRecord("mia", "1"), "ada #1: @here @channel hi", fields)
+		}
+		for _, first := range all {
+			r := newHereRoom(5)
+			r.commit(nil, record(first))
+			for _, retry := range all {
+				var effects Effects
+				r.Submit(&effects, r.people["mia"], record(retry), Resend{Again: true}, 0)
+				if len(effects) != 1 || effects[0].Type != Duplicate {
+					t.Errorf("retrying %q as %q: %+v", first, retry, effects)
+				}
+			}
 		}
 	}
 }

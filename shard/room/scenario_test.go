@@ -48,6 +48,9 @@ func (s *scenario) CheckPolicy(name, _ string) error {
 	return nil
 }
 
+// Private implements Standing.
+func (s *scenario) Private() bool { return s.closed }
+
 // Since implements Standing.
 func (s *scenario) Since(string) int64 { return 0 }
 

@@ -28,6 +28,7 @@ type SendOptions struct {
 	ReplyTo    uint64        // sequence number of the message that the first one replies to; 0: none
 	InThread   bool          // all messages reply to ReplyTo, and are displayed only in its thread
 	Here       bool          // an @here in the first message notifies the room, which may reject the message
+	Everyone   bool          // like Here, for @channel and @everyone
 	Timeout    time.Duration // limits the whole run; 0: no limit
 	NoTempFile bool          // buffer Input in memory only
 

@@ -154,19 +154,11 @@ func (s *sender) postLine(line textio.InputLine) {
 	if s.replyTo.Seq != 0 && (s.messages == 1 || s.opts.InThread) {
 		p.Content, p.Answers = s.replyTo.Content(line.Text), s.replyTo.Seq
 	}
-	// Only the first text can be an @here, so that the room's limit never rejects the lines of a piped log.
+	// Only the first text can notify the room, so that the room's limit never rejects the lines of a piped log.
 	isFirstText := s.messages == 1 || s.messages == 2 && s.opts.File != nil
-	if mentionsHere := comms.MentionsHere(line.Text); isFirstText && comms.RoomPeople(p.Room) == nil && (mentionsHere || s.opts.Here) {
-		switch {
-		case !mentionsHere:
-			fmt.Fprintln(s.opts.Notices, "px: --here notifies no one, because the first message does not contain @here")
-		case !s.opts.Here:
-			fmt.Fprintln(s.opts.Notices, "px: @here is sent as text and notifies no one; to notify the room, put --here before the text")
-		case !s.session.Own():
-			fmt.Fprintln(s.opts.Notices, "px: @here requires an account, so this message notifies no one")
-		default:
-			p.Here = true
-		}
+	if isFirstText && comms.RoomPeople(p.Room) == nil {
+		p.Here = s.notifiesRoom("@here", comms.MentionsHere(line.Text), "--here", s.opts.Here)
+		p.Everyone = s.notifiesRoom("@channel", comms.MentionsEveryone(line.Text), "--everyone", s.opts.Everyone)
 	}
 	ids, err := s.session.PostLong(p)
 	for _, id := range ids {
@@ -175,6 +167,22 @@ func (s *sender) postLine(line textio.InputLine) {
 	if err != nil {
 		s.recordUnsent(line.Number, err)
 	}
+}
+
+// notifiesRoom reports whether a word such as @here takes effect, which also requires its flag. It prints why not.
+func (s *sender) notifiesRoom(word string, hasWord bool, flag string, hasFlag bool) bool {
+	switch out := s.opts.Notices; {
+	case !hasWord && !hasFlag:
+	case !hasWord:
+		fmt.Fprintf(out, "px: %s notifies no one, because the first message does not contain %s\n", flag, word)
+	case !hasFlag:
+		fmt.Fprintf(out, "px: %s is sent as text and notifies no one; to notify the room, put %s before the text\n", word, flag)
+	case !s.session.Own():
+		fmt.Fprintf(out, "px: %s requires an account, so this message notifies no one\n", word)
+	default:
+		return true
+	}
+	return false
 }
 
 // currentID returns the ID for the message being posted, or "" if the session generates it.

@@ -57,7 +57,11 @@ func (v *Proxy) Handle(command comms.Command, tag string) bool {
 	case comms.LeaveRoom:
 		v.leave(command, tag)
 	case comms.SendMessage:
-		v.post(client.Pending{Room: command.Room, ID: command.ID, Content: command.Content, Seen: command.Seen, Kind: comms.KindMessage, Answers: command.Answers, InThread: command.InThread, File: command.File, Here: command.Here}, command.Again)
+		v.post(client.Pending{
+			Room: command.Room, ID: command.ID, Content: command.Content, Seen: command.Seen, Kind: comms.KindMessage,
+			Answers: command.Answers, InThread: command.InThread, File: command.File,
+			Here: command.Here, Everyone: command.Everyone,
+		}, command.Again)
 	case comms.SetTopic:
 		v.post(client.Pending{Room: command.Room, ID: command.ID, Content: command.Topic, Seen: command.Seen, Topic: true, Kind: comms.KindTopic}, command.Again)
 	case comms.History:
