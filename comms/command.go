@@ -239,8 +239,8 @@ type Offer struct {
 	Draining  bool `json:"draining,omitempty"` // the sender is draining, so the partition table already excludes it
 }
 
-// Call notifies the shard that owns a user's PersonalRoom of a stored mention or direct message, which may require a
-// push notification. Only nodes may send it. The response is Done, Redirect or Error.
+// Call notifies the shard that owns a user's PersonalRoom of a stored message that addresses the user, and may require
+// a push notification. Only nodes may send it. The response is Done, Redirect or Error.
 type Call struct {
 	User  string `json:"u"`               // the user to notify
 	Room  string `json:"r"`               // room of the message
@@ -250,6 +250,9 @@ type Call struct {
 	Joins bool   `json:"joins,omitempty"` // the user currently has a client in the room
 	Seq   uint64 `json:"seq,omitempty"`   // the message's sequence number, used to reread it before notifying; 0 from older shards
 	Tag   string `json:"tag,omitempty"`
+
+	Reason string `json:"reason,omitempty"` // one of the Reason constants; "" from older shards
+	Edit   uint64 `json:"edit,omitempty"`   // the sequence number of the edit that has added the mention, if one has
 
 	// Add asks for Room to be added to the user's room list, with the messages from Seq on unread, instead of for a push
 	// notification.

@@ -20,37 +20,105 @@ const (
 	// addTimeout is how long adding a user is retried. It outlasts a failover.
 	addTimeout    = 30 * time.Second
 	addRetryDelay = 500 * time.Millisecond
+	// repeatWindow is how long before a room's last record under its previous owner a request may have been pending.
+	repeatWindow = 2 * addTimeout
+	// maxRepeatAge keeps an upgrade or an import from adding users because of old messages.
+	maxRepeatAge = 24 * time.Hour
 )
 
-// addRecipients puts a room in the lists of the absent users whom a stored message addresses: all members of a group,
-// and on a private server the users whom it mentions as @name in a public room. The caller holds mu.
-func (p *partition) addRecipients(r *openRoom, rec *roomlog.Record) {
-	s, isGroup := p.server, group.HasName(r.Name())
-	mayMention := strings.Contains(rec.Content, "@") || strings.Contains(rec.Content, "＠")
-	if !rec.IsMessage() || !isGroup && !(mayMention && s.addsMentionedUsers(r.Name())) {
+// addRecipients puts a room in the lists of the absent users whom a stored message or edit addresses: all members of a
+// group, and otherwise those of addedByMention. The caller holds mu.
+func (p *partition) addRecipients(r *openRoom, stored *roomlog.Record) {
+	s, name := p.server, r.Name()
+	if !s.mayAddUsers(stored) {
 		return
 	}
-	text, _ := rec.Text()
-	users := r.Facts().GroupMembers()
-	if !isGroup {
-		users = atname.Find(text, s.opts.Accounts.IsReachable)
-	}
-	for _, user := range users {
-		if user == rec.User || r.IsPresent(user) || !s.opts.Accounts.IsReachable(user) || !mayBeNotified(r.Facts(), user) {
-			continue
-		}
-		call := comms.Call{User: user, Room: r.Name(), Seq: rec.Seq, By: rec.User, Time: rec.Time, Add: true}
-		s.wg.Go(func() {
-			if isGroup || atname.Mentions(text, user) {
-				s.requestAddition(call)
+	rec, members := room.HistoryRecord(stored, s.opts.Accounts), r.Facts().GroupMembers()
+	s.wg.Go(func() {
+		users := append(s.addedByMention(name, rec), members...) // This parses markup, which is too slow for mu.
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		for _, user := range users {
+			isAbsent := !s.reader(user).IsOwn(rec) && !r.IsPresent(user)
+			if isAbsent && s.opts.Accounts.IsReachable(user) && mayBeNotified(r.Facts(), user) {
+				call := comms.Call{User: user, Room: name, Seq: rec.Seq, By: rec.User, Time: rec.Time, Add: true}
+				s.wg.Go(func() { s.requestAddition(call) })
 			}
-		})
+		}
+	})
+}
+
+// mayAddUsers is a quick test for the records that addRecipients must examine.
+func (s *Server) mayAddUsers(rec *roomlog.Record) bool {
+	if group.HasName(rec.Room) {
+		return rec.IsMessage()
 	}
+	mayMention := rec.IsMessage() && (strings.Contains(rec.Content, "@") || strings.Contains(rec.Content, "＠"))
+	isMentioningEdit := rec.Kind == roomlog.KindSet && strings.Contains(rec.Content, `"mentions"`)
+	return (mayMention || isMentioningEdit) && s.addsMentionedUsers(rec.Room)
+}
+
+// addedByMention returns the users whom a message or edit adds to its room by mentioning them as @name.
+func (s *Server) addedByMention(name string, rec comms.Record) []string {
+	switch {
+	case !s.addsMentionedUsers(name):
+		return nil
+	case rec.Fields.ChangesMessages():
+		return rec.Fields.AddedMentions()
+	}
+	_, text, _ := rec.Answer()
+	return atname.Find(text, s.opts.Accounts.IsReachable)
 }
 
 // addsMentionedUsers reports whether @name adds a user to a room. On a public server, strangers could use it for spam.
 func (s *Server) addsMentionedUsers(name string) bool {
 	return s.opts.Accounts.Private() && !comms.IsPrivate(name)
+}
+
+// repeatAdditions sends the requests again that may have been lost with the partition's previous owner.
+func (p *partition) repeatAdditions() {
+	s := p.server
+	if s.opts.SendPush == nil || ctxtime.Sleep(s.ctx, s.timing.indexDelay) != nil { // Clients rejoin first.
+		return
+	}
+	for listed, err := range roomlog.EachRoom(s.ctx, s.opts.Log, p.id, "") {
+		if err == nil && (group.HasName(listed.Name) || s.addsMentionedUsers(listed.Name)) {
+			err = p.repeatAdditionsIn(s.ctx, listed.Name)
+		}
+		if p.hasEnded() || s.ctx.Err() != nil {
+			return
+		}
+		if err != nil {
+			s.logger.Debug("cannot repeat the additions to room lists", "partition", p.id, "err", err)
+		}
+	}
+}
+
+// repeatAdditionsIn is repeatAdditions for one room.
+func (p *partition) repeatAdditionsIn(ctx context.Context, name string) error {
+	s, since := p.server, time.Now().Add(-maxRepeatAge).UnixMilli()
+	newest, err := s.opts.Log.ReadBack(ctx, p.id, name, comms.MaxSeq, 1, 1)
+	if len(newest) == 0 || newest[0].Time < since { // Most rooms need no more than this small read.
+		return err
+	}
+	for rec, err := range roomlog.EachRecordBackward(ctx, s.opts.Log, p.id, name, comms.MaxSeq) {
+		if err != nil || rec.Time < since {
+			return err
+		}
+		if rec.Epoch >= p.firstEpoch {
+			continue
+		}
+		since = max(since, rec.Time-repeatWindow.Milliseconds())
+		if s.mayAddUsers(rec) {
+			r, err := p.openRoom(ctx, name)
+			if err != nil {
+				return err
+			}
+			p.addRecipients(r, rec)
+			p.mu.Unlock()
+		}
+	}
+	return nil
 }
 
 // addUser handles comms.FactAdd. The response does not reveal whether the user is banned or ignores the sender.
@@ -100,8 +168,23 @@ func (s *Server) requestAddition(call comms.Call) {
 	}
 }
 
-// storeAddition adds the room of a comms.Call to the room list in the personal room r. The caller holds p.mu.
+// storeAddition adds the room of a comms.Call to the room list in the personal room r, unless the user has left that
+// room since. The caller holds p.mu, and storeAddition releases it.
 func (req request) storeAddition(p *partition, r *openRoom, c comms.Call) {
+	_, adds := r.Facts().Addition(c, p.server.opts.Accounts)
+	p.mu.Unlock()
+	var err error
+	if adds {
+		adds, err = p.hasNotLeftSince(c)
+	}
+	if adds {
+		r, err = p.openRoom(p.server.ctx, r.Name())
+	}
+	if !adds || err != nil {
+		req.replyToChange(clientError(err, comms.PersonalRoom(c.User)), comms.PersonalRoom(c.User))
+		return
+	}
+	defer p.mu.Unlock()
 	// Clients announce an entry by another user as an invitation to a private room.
 	author := c.User
 	if comms.IsPrivate(c.Room) {
@@ -115,4 +198,20 @@ func (req request) storeAddition(p *partition, r *openRoom, c comms.Call) {
 		},
 		Answer: func(err error) { req.replyToChange(err, r.Name()) },
 	})
+}
+
+// hasNotLeftSince reports whether the user's personal room has no record of leaving the room of c after c.Time.
+func (p *partition) hasNotLeftSince(c comms.Call) (bool, error) {
+	s := p.server
+	for rec, err := range roomlog.EachRecordBackward(s.ctx, s.opts.Log, p.id, comms.PersonalRoom(c.User), comms.MaxSeq) {
+		if err != nil || rec.Time < c.Time {
+			return err == nil, err
+		}
+		switch fact, _ := rec.Fact(); fact {
+		case comms.Fact{Key: comms.FactJoined + c.Room, Value: "left"},
+			comms.Fact{Key: comms.FactRoom + c.Room}, comms.Fact{Key: comms.FactInvited + c.Room}:
+			return false, nil
+		}
+	}
+	return true, nil
 }

@@ -3,13 +3,15 @@ package shard
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"positivity-exchange/comms"
-	"positivity-exchange/comms/atname"
 	"positivity-exchange/membership"
 	"positivity-exchange/shard/push"
+	"positivity-exchange/shard/room"
 	"positivity-exchange/shard/roomlog"
+	"positivity-exchange/shard/searchindex"
 )
 
 // A push notification involves two shards. The shard of the message's room finds the recipients, and sends a
@@ -26,36 +28,61 @@ const (
 	probePush = "push"
 )
 
-// notifyRecipients sends a stored message to the shards of the users who should get a push notification for it.
+// notifyRecipients sends a stored message or edit to the shards of the users who should get a push notification for it.
 // Usually there are none. The caller holds mu.
-func (p *partition) notifyRecipients(r *openRoom, rec *roomlog.Record) {
-	s, text := p.server, rec.Content
-	if !s.opts.Accounts.HasPushTargets() || rec.Kind != roomlog.KindMessage && rec.Kind != roomlog.KindAnswer {
+func (p *partition) notifyRecipients(r *openRoom, stored *roomlog.Record) {
+	s, name := p.server, r.Name()
+	if !s.opts.Accounts.HasPushTargets() || !(stored.IsMessage() || stored.Kind == roomlog.KindSet) {
 		return
 	}
-	if rec.Kind == roomlog.KindAnswer {
-		text, _, _ = comms.SplitContent(text)
+	rec, users := room.HistoryRecord(stored, s.opts.Accounts), directMembers(r.Facts())
+	isDirect := users != nil
+	switch {
+	case stored.Kind == roomlog.KindSet && isDirect:
+		return
+	case stored.Kind == roomlog.KindSet:
+		users = rec.Fields.AddedMentions()
+	case !isDirect:
+		users = s.opts.Accounts.PushCandidates(rec.Content) // A reply starts with the name of the user whom it answers.
+		if _, _, isReply := rec.Answer(); isReply || rec.Fields.Everyone() {
+			records := searchindex.Room{Partition: p.index.Partition, Name: name, First: max(r.First(), 1), Last: rec.Seq}
+			select {
+			case s.fanOuts <- &fanOut{rec: rec, records: records}:
+			default:
+			}
+		}
 	}
-	people := comms.RoomPeople(r.Name())
-	if people == nil {
-		people = r.Facts().GroupMembers()
-	}
-	if people == nil {
-		people = s.opts.Accounts.PushCandidates(text)
-	}
-	for _, user := range people {
-		if user == rec.User || !s.hasPush(user) || !mayBeNotified(r.Facts(), user) {
+	for _, user := range users {
+		if !s.hasPush(user) || !mayBeNotified(r.Facts(), user) {
 			continue
 		}
-		call := comms.Call{User: user, Room: r.Name(), Seq: rec.Seq, By: rec.User, Time: rec.Time, Joins: r.IsPresent(user)}
-		s.wg.Go(func() {
+		isPresent := r.IsPresent(user)
+		s.wg.Go(func() { // The rule parses markup, which is too slow for mu.
+			call, reader := pushRequest(user, name, rec), s.reader(user)
+			call.Reason = reader.Reason(rec, isDirect)
+			if edited := reader.MentionedByEdit(rec); edited != 0 && user != rec.User {
+				call.Reason, call.Seq, call.Edit = comms.ReasonMention, edited, rec.Seq
+			}
 			// A user whom the message adds to the room counts as joined, whichever request arrives first.
-			call.Joins = call.Joins || s.addsMentionedUsers(call.Room) && atname.Mentions(text, user)
-			if call.Text = push.Preview(text); isDirectOrMention(user, call.Room, text) {
+			call.Joins = isPresent || slices.Contains(s.addedByMention(name, rec), user)
+			if call.Reason != "" && call.Reason != comms.ReasonEveryone { // fanOutPushes sends an @channel.
 				s.sendPushRequest(call)
 			}
 		})
 	}
+}
+
+// directMembers returns the members of a direct conversation or a group, and nil for any other room.
+func directMembers(facts *room.Facts) []string {
+	if users := comms.RoomPeople(facts.Room); users != nil {
+		return users
+	}
+	return facts.GroupMembers()
+}
+
+// pushRequest returns the request to notify a user of a message.
+func pushRequest(user, name string, rec comms.Record) comms.Call {
+	return comms.Call{User: user, Room: name, Seq: rec.Seq, By: rec.User, Time: rec.Time, Text: push.Preview(rec.Content)}
 }
 
 // sendPushRequest sends a push request to the shard of the user's personal room. A request that cannot be delivered is
@@ -95,7 +122,6 @@ func (req request) handlePushRequest(c comms.Call) {
 		}
 		if c.Add {
 			req.storeAddition(p, r, c)
-			p.mu.Unlock()
 			return
 		}
 		if c.Room == "" {

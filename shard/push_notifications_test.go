@@ -56,7 +56,7 @@ func newPushRig(t *testing.T, changes ...func(*Options)) *pushRig {
 	for _, change := range changes {
 		change(&opts)
 	}
-	rig.server = run(t, opts)
+	rig.server = run(t, opts, func(s *Server) { s.timing.fanOutPause, s.timing.indexDelay = 0, 0 })
 	registerAccounts(t, rig.addr, "ada", "bob", "cy")
 	rig.must(loginOperator(t, rig.addr), comms.ChangeName{User: "bob", Key: accountKey("bob"), Do: comms.SetPhone, Value: mock.URL + "/topic text"})
 	awaitPush(t, rig.notifications) // the test notification

@@ -8,7 +8,6 @@ import (
 
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/dnd"
-	"positivity-exchange/comms/group"
 	"positivity-exchange/comms/server/accounts"
 	"positivity-exchange/membership"
 	"positivity-exchange/shard/push"
@@ -32,16 +31,16 @@ func (s *Server) revalidatePushes(ctx context.Context, user string, pending []co
 	if settings.Silences(time.Now()) {
 		return nil, nil
 	}
-	readable := map[string]bool{} // whether the user may read the room, by room name
+	rooms := map[string]*room.Facts{}
 	for _, call := range pending {
-		if _, checked := readable[call.Room]; !checked {
+		if rooms[call.Room] == nil {
 			facts, err := s.storedFacts(ctx, call.Room)
 			if err != nil {
 				return nil, err
 			}
-			readable[call.Room] = mayBeNotified(facts.WithoutExpiredSanctions(time.Now()), user)
+			rooms[call.Room] = facts.WithoutExpiredSanctions(time.Now())
 		}
-		if !readable[call.Room] || s.opts.Accounts.IsBlocked(call.By) || !push.Wants(personal.Set, call) {
+		if !mayBeNotified(rooms[call.Room], user) || s.opts.Accounts.IsBlocked(call.By) || !push.Wants(personal.Set, call) {
 			continue
 		}
 		if call.Seq == 0 { // An older shard sent the push request. Its text cannot be verified, so it is left out.
@@ -49,12 +48,18 @@ func (s *Server) revalidatePushes(ctx context.Context, user string, pending []co
 			current = append(current, call)
 			continue
 		}
-		text, err := s.currentMessageText(ctx, call)
+		stored, err := s.readRecord(ctx, call.Room, call.Seq)
 		if err != nil {
 			return nil, err
 		}
-		if text != "" && isDirectOrMention(user, call.Room, text) {
-			call.Text = push.Preview(text)
+		if stored.User != call.By || !stored.IsMessage() { // The message has expired or was lost.
+			continue
+		}
+		rec, reader := room.HistoryRecord(&stored, s.opts.Accounts), s.reader(user)
+		isFollowed := call.Reason == comms.ReasonThread && reader.Heeds(rec)
+		isAddressed := isFollowed || reader.Reason(rec, directMembers(rooms[call.Room]) != nil) != ""
+		if isAddressed && !(rec.Fields.InThread() && push.IsSeen(personal.Set, call)) {
+			call.Text = push.Preview(rec.Content)
 			current = append(current, call)
 		}
 	}
@@ -70,26 +75,19 @@ func (s *Server) storedFacts(ctx context.Context, name string) (room.Facts, erro
 	return room.StoredFacts(name, info), nil
 }
 
-// currentMessageText reads the text of the message that a pending push notification is about. It returns "" if the
-// message was deleted, expired or lost.
-func (s *Server) currentMessageText(ctx context.Context, call comms.Call) (string, error) {
-	records, err := s.opts.Log.Read(ctx, membership.Partition(call.Room), call.Room, call.Seq, 1, comms.MaxContent)
+// readRecord reads one record from storage. It returns the zero Record if there is none.
+func (s *Server) readRecord(ctx context.Context, name string, seq uint64) (roomlog.Record, error) {
+	records, err := s.opts.Log.Read(ctx, membership.Partition(name), name, seq, 1, comms.MaxContent)
 	if err != nil && !errors.Is(err, roomlog.ErrNoRoom) {
-		return "", fmt.Errorf("read message: %w", err)
+		return roomlog.Record{}, fmt.Errorf("read message: %w", err)
 	}
-	if len(records) == 0 || records[0].Seq != call.Seq || records[0].User != call.By || !records[0].IsMessage() {
-		return "", nil
+	if len(records) == 0 || records[0].Seq != seq {
+		return roomlog.Record{}, nil
 	}
-	text, _ := records[0].Text()
-	return text, nil
+	return records[0], nil
 }
 
 // mayBeNotified reports whether a registered user may read a room with these settings.
 func mayBeNotified(facts *room.Facts, user string) bool {
 	return facts.Allowed(&room.Person{User: user, Key: "any"}, room.ActJoin) == nil
-}
-
-// isDirectOrMention reports whether a message is a direct or group message, or mentions the user.
-func isDirectOrMention(user, room, text string) bool {
-	return comms.RoomPeople(room) != nil || group.HasName(room) || comms.Mentions(text, user)
 }

@@ -16,6 +16,11 @@ const (
 	maxListedRanges = 4000
 )
 
+// reader returns a user as the attention rule needs it, without highlight words and ignored users.
+func (s *Server) reader(user string) attention.Reader {
+	return attention.Reader{User: user, IsPrivateServer: s.opts.Accounts.Private()}
+}
+
 // listUnread responds with the unread messages of as many of the requested rooms as fit into one response.
 func (req request) listUnread(c comms.ListUnread) {
 	queries := map[string]comms.UnreadQuery{}
@@ -24,9 +29,8 @@ func (req request) listUnread(c comms.ListUnread) {
 		queries[q.Room] = q
 		cursors = append(cursors, comms.SearchCursor{Room: q.Room})
 	}
-	reader := attention.Reader{
-		User: req.actor.User, Words: c.Words, Ignored: c.Ignored, IsPrivateServer: req.session.server.opts.Accounts.Private(),
-	}
+	reader := req.session.server.reader(req.actor.User)
+	reader.Words, reader.Ignored = c.Words, c.Ignored
 	others := comms.JoinSearchCursors(cursors[1:])
 	req.startSearch(cursors[0], others, func(ctx context.Context, rooms []searchedRoom, deadline time.Time) (logPage, error) {
 		page := make(unreadPage, len(rooms))

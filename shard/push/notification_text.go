@@ -70,5 +70,8 @@ func notificationLine(call comms.Call, withText bool) string {
 	case comms.IsPrivate(call.Room):
 		room = "a private room"
 	}
+	if call.Reason == comms.ReasonReply || call.Reason == comms.ReasonThread {
+		return call.By + " replied in " + room
+	}
 	return call.By + " mentioned you in " + room
 }

@@ -1,6 +1,7 @@
 package push
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -89,7 +90,8 @@ func (c *Queue) IsIdle(now time.Time) bool {
 
 // Wants reports whether a user wants a push notification for a message, given the settings of the user's
 // comms.PersonalRoom. A mention in a public room counts only if the user is present in the room, has it in the
-// room list or has a saved read position for it, because a username may be a common word.
+// room list or has a saved read position for it, because a username may be a common word. Only a mention reaches
+// a user who has left the room.
 func Wants(facts map[string]string, call comms.Call) bool {
 	if facts[comms.FactIgnored+call.By] != "" || facts[comms.FactNotify+call.Room] == "none" {
 		return false
@@ -98,15 +100,28 @@ func Wants(facts map[string]string, call comms.Call) bool {
 	if call.Joins || comms.IsPrivate(call.Room) || joined != "" && joined != "left" {
 		return true
 	}
+	_, hasPosition := markOf(facts, call.Room)
+	return hasPosition && (joined == "" || call.Reason == "" || call.Reason == comms.ReasonMention)
+}
+
+// IsSeen reports whether the settings of the user's comms.PersonalRoom show that a message has been displayed.
+func IsSeen(facts map[string]string, call comms.Call) bool {
+	mark, _ := markOf(facts, call.Room)
+	seq := cmp.Or(call.Edit, call.Seq)
+	return mark.Seen().Overlaps(seq, seq)
+}
+
+// markOf returns the user's stored read position in a room, including the replies that were displayed after it.
+func markOf(facts map[string]string, room string) (mark comms.Mark, isKnown bool) {
 	for key, value := range facts {
-		if !(comms.Fact{Key: key}).TellsRead() || !strings.Contains(value, call.Room+":") {
+		hasMarks := comms.Fact{Key: key}.TellsRead() || key == comms.FactSeen
+		if !hasMarks || !strings.Contains(value, room+":") {
 			continue
 		}
-		if marks, err := comms.ParseMarks(value); err == nil {
-			if _, known := marks[call.Room]; known {
-				return true
-			}
+		marks, _ := comms.ParseMarks(value) // The shard has checked the value.
+		if found, has := marks[room]; has {
+			mark, isKnown = mark.With(found), true
 		}
 	}
-	return false
+	return mark, isKnown
 }

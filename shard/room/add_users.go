@@ -8,7 +8,7 @@ import (
 )
 
 // Addition returns the entry that adds the room of a comms.Call to the room list in this personal room. adds is false
-// if the list has the room already, or if the user does not want it.
+// if the list has the room already with the call's message unread, or if the user does not want it.
 func (f *Facts) Addition(c comms.Call, accounts Inviters) (fact comms.Fact, adds bool) {
 	if f.Closed() || f.Set[comms.FactNotify+c.Room] == "none" {
 		return fact, false
@@ -23,7 +23,13 @@ func (f *Facts) Addition(c comms.Call, accounts Inviters) (fact comms.Fact, adds
 			place++
 		}
 	}
-	fact = comms.Fact{Key: comms.FactJoined + c.Room, Value: fmt.Sprintf("%d:%d", place, max(c.Seq, 1)-1)}
-	isListable := f.Set[fact.Key] == "left" || f.Set[fact.Key] == "" && !f.atSettingLimit(fact.Key)
+	fact.Key = comms.FactJoined + c.Room
+	entry, read := f.Set[fact.Key], max(c.Seq, 1)-1
+	isListable := entry == "left" || (entry == "" && !f.atSettingLimit(fact.Key))
+	var listedAfter uint64
+	if _, err := fmt.Sscanf(entry, "%d:%d", &place, &listedAfter); err == nil {
+		isListable = read < listedAfter // The calls for several mentions arrive in any order.
+	}
+	fact.Value = fmt.Sprintf("%d:%d", place, read)
 	return fact, isListable && f.Set[comms.FactIgnored+c.By] == ""
 }

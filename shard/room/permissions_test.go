@@ -260,6 +260,8 @@ func TestAdditionToAPublicRoom(t *testing.T) {
 		{map[string]string{"joined.general": "1:0"}, "2:6"},
 		{map[string]string{"joined.go": "left"}, "2:6"},
 		{map[string]string{"joined.go": "1:3"}, ""},
+		{map[string]string{"joined.go": "1:6"}, ""},
+		{map[string]string{"joined.go": "5:8"}, "5:6"},
 		{map[string]string{"ignore.bob": "yes"}, ""},
 		{map[string]string{"joined.go": "left", "notify.go": "none"}, ""},
 		{map[string]string{"closed": "yes"}, ""},

@@ -1,6 +1,7 @@
 package accounts
 
 import (
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -31,6 +32,13 @@ func (d *Directory) HasPushTargets() bool {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
 	return len(d.pushUsers) > 0
+}
+
+// PushUsers returns the users who have push notifications enabled.
+func (d *Directory) PushUsers() []string {
+	d.mu.RLock()
+	defer d.mu.RUnlock()
+	return slices.Collect(maps.Keys(d.pushUsers))
 }
 
 // PushCandidates returns the users with push notifications whose names occur as words in text. It is a fast prefilter for
