@@ -72,6 +72,16 @@ func TestRelayedClientsSupportAllOperations(t *testing.T) {
 	if found, err := bob.Search(t.Context(), byWords); err != nil || len(found.Records) != 1 {
 		t.Errorf("a word search found %+v: %v", found, err)
 	}
+	unread := comms.ListUnread{
+		Room: "den", Rooms: []comms.UnreadQuery{{Room: "den", Ranges: comms.Spans{{1, 3}}}}, Words: []string{"1 of 1"},
+	}
+	list, err := bob.Unread(t.Context(), unread)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := list.Rooms[0]; !slices.Equal(got.News, comms.Spans{{1, 2}}) || len(got.Items) != 1 {
+		t.Errorf("got %+v, want the messages of the two other users, and one item", got)
+	}
 	if at, err := ada.Where(t.Context(), "den"); err != nil || at.Shard != "s1" || !slices.Contains([]string{firstAddr, secondAddr}, at.Addr) {
 		t.Errorf("the room is at %+v, %v", at, err)
 	}

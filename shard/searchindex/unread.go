@@ -115,14 +115,18 @@ func (u *unreadScan) examine(ctx context.Context, rec comms.Record) error {
 		}
 	}
 	first := u.firstPart(message)
-	if reason := u.q.Reader.Reason(message, u.q.IsDirect); reason != "" {
+	reason := u.q.Reader.Reason(message, u.q.IsDirect)
+	if message.Seq != rec.Seq && reason != comms.ReasonMention {
+		return nil // A later edit has removed the mention again.
+	}
+	if reason != "" {
 		item := attention.Item(message, reason)
 		item.Seq, item.Message, item.Time = rec.Seq, first, rec.Time
 		u.Items = append(u.Items, item)
 		if message.Fields.InThread() {
 			u.replies[message.Seq] = message
 		}
-	} else if message.Seq == rec.Seq && u.q.Reader.DependsOnThread(rec, u.q.ThreadsSince) {
+	} else if u.q.Reader.DependsOnThread(rec, u.q.ThreadsSince) {
 		u.replies[rec.Seq] = rec
 	}
 	return nil
@@ -150,6 +154,8 @@ func (u *unreadScan) addThreads(ctx context.Context) error {
 		if u.replies[item.Message].Fields.InThread() {
 			u.Items[i].Root = rootOf[item.Message]
 		}
+	}
+	for _, item := range u.Items {
 		delete(u.replies, item.Seq)
 	}
 	choices, following := map[uint64]comms.ThreadChoice{}, map[uint64]*attention.Following{}
@@ -161,12 +167,18 @@ func (u *unreadScan) addThreads(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
+		if rec.Seq == 0 {
+			continue
+		}
 		root := rootOf[seq]
+		to, _, _ := rec.Answer()
 		if following[root] == nil {
 			following[root] = u.q.Reader.Following(choices[root])
+			if to.Seq == root { // The root has expired, but its replies name its author.
+				following[root].Add(comms.Record{Seq: root, User: to.User})
+			}
 		}
 		isFollowed := following[root].Add(rec)
-		to, _, _ := rec.Answer()
 		isReplyToUser := to.User == u.q.Reader.User && to.Seq != root // The thread's input always replies to the root.
 		isAsked := u.replies[seq].Seq != 0 && u.q.Ranges.Overlaps(seq, seq)
 		if !isAsked || !isFollowed && !isReplyToUser {
