@@ -24,14 +24,19 @@ func (p Personal) threadChoices() map[string][]comms.ThreadChoice {
 	return choices
 }
 
+// threadChoice returns the user's explicit choice for a thread, which is zero if there is none.
+func (p Personal) threadChoice(room string, root uint64) comms.ThreadChoice {
+	_, choice, _ := p.facts[comms.ThreadChoice{Root: root}.Fact(room).Key].ThreadChoice()
+	return choice
+}
+
 // Follows reports whether the user follows a thread, as far as its loaded messages show.
 func (s State) Follows(room string, root uint64) bool {
 	r := s.Room(room)
 	if r == nil {
 		return false
 	}
-	_, choice, _ := s.Personal.facts[comms.ThreadChoice{Root: root}.Fact(room).Key].ThreadChoice()
-	following := s.Reader().Following(choice)
+	following := s.Reader().Following(s.Personal.threadChoice(room, root))
 	if l, isLoaded := r.loaded(root); isLoaded {
 		following.Add(l.Record)
 	}
@@ -46,12 +51,16 @@ func (s State) mayFollow(r *Room, reply comms.Record) bool {
 	root := r.RootOf(to).Seq
 	l, _ := r.loaded(root)
 	_, isIncomplete := r.MissingReplies(root)
-	return isIncomplete || !l.IsMessage() || to.Seq != root || s.Follows(r.Name, root)
+	lacksChoices := s.Owned.Has(s.User) && !s.Personal.Known
+	return isIncomplete || lacksChoices || !l.IsMessage() || to.Seq != root || s.Follows(r.Name, root)
 }
 
 // FollowFacts returns the account settings that store a choice to follow a thread, or to stop following it. At the
 // limit, they also remove the choice for the oldest thread of the room that has the most.
 func (s State) FollowFacts(room string, root uint64, follows bool) []comms.Fact {
+	if follows && s.Personal.threadChoice(room, root).Follows {
+		return nil // A later choice would hide the unread replies since the first one.
+	}
 	facts := []comms.Fact{comms.ThreadChoice{Root: root, After: s.Room(room).Last, Follows: follows}.Fact(room)}
 	choices, fullest, total := s.Personal.threadChoices(), "", 0
 	for name, list := range choices {
