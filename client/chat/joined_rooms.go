@@ -67,10 +67,16 @@ func (c *Controller) restoreRoomList(facts []comms.Fact) {
 			*c.st = c.st.Leave(m.room)
 		}
 	}
+	isListed := map[string]bool{}
 	for _, fact := range facts {
 		if room := fact.PrivateRoom(); room != "" {
+			isListed[room] = true
 			*c.st = c.st.Update(room, func(r *state.Room) { r.Visited = true })
 		}
+	}
+	// Reopening a private room that the user has since left would join it again on all devices.
+	if r := c.st.Current(); comms.IsPrivate(r.Name) && len(facts) > 0 && !isListed[r.Name] && len(r.Unposted()) == 0 {
+		*c.st = c.st.Leave(r.Name)
 	}
 }
 
@@ -114,7 +120,7 @@ func (c *Controller) applyMembership(m membership) {
 
 // addToRoomList adds a room that another client has joined, unless this client has it too.
 func (c *Controller) addToRoomList(m membership) {
-	if r := c.st.Room(m.room); r != nil && (r.Place > 0 || r.In() || r.Joining) {
+	if r := c.st.Room(m.room); r != nil && (r.Place > 0 || r.In() || r.Joining && r.Visited) {
 		*c.st = c.st.JoinedAfter(m.room, m.seq)
 		return
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/state"
 )
 
 // SessionEvents returns the channel whose events the front end passes to Apply. It changes with every login, and is nil
@@ -23,6 +24,11 @@ func (c *Controller) remindOfSignOn(previous string) {
 func (c *Controller) Apply(e client.Event) {
 	defer c.checks.schedule()
 	if c.applyPersonalRoomEvent(e) {
+		return
+	}
+	if joined, ok := e.(client.Joined); ok && c.st.Room(joined.Room) != nil && c.st.Room(joined.Room).Parted {
+		// The user has left while this event was queued, and a Left event follows.
+		*c.st = c.st.Update(joined.Room, func(r *state.Room) { r.Joined, r.Joining = true, false })
 		return
 	}
 	before := *c.st

@@ -87,8 +87,12 @@ func (s State) JoinedAfter(room string, seq uint64) State {
 	}
 	return s.Update(room, func(r *Room) {
 		later := r.Before.Within(comms.Span{seq + 1, comms.MaxSeq})
-		r.Before = r.Before.Without(later...)
+		r.SeenAhead = r.SeenAhead.Union(r.Mark().Seen().Without(r.Before...).Without(comms.Span{1, seq})...)
+		r.Read, r.Before, r.Unseen = seq, r.Before.Without(later...), r.Unseen.Union(later...)
 		r.uncheck(later...)
+		if r.Name == s.Active {
+			r.onShown(s)
+		}
 	})
 }
 
