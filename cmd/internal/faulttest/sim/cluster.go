@@ -12,6 +12,7 @@ import (
 	"positivity-exchange/comms"
 	"positivity-exchange/membership"
 	"positivity-exchange/membership/membershiptest"
+	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
@@ -25,6 +26,9 @@ type cluster struct {
 	defect  Defect
 	keys    comms.Keys
 	rooms   []comms.Room // the predefined rooms, as a rooms file would list them
+
+	sharedLog   roomlog.Log // replaces store, unless it is nil
+	hasAccounts bool        // users can register
 
 	running       sync.WaitGroup // the processes' goroutines
 	delayedWrites sync.WaitGroup // writes that take effect after their call has returned
@@ -171,9 +175,17 @@ func (c *cluster) stop() {
 	c.delayedWrites.Wait()
 }
 
+// openLog returns a new process's access to storage.
+func (c *cluster) openLog() roomlog.Log {
+	if c.sharedLog != nil {
+		return c.sharedLog
+	}
+	return c.defect.open(c)
+}
+
 // ownerOf returns the running shard that storage names as the room's owner, or nil.
 func (c *cluster) ownerOf(room string) *process {
-	record, err := c.store.Open().Owner(context.Background(), membership.Partition(room))
+	record, err := c.openLog().Owner(context.Background(), membership.Partition(room))
 	if err != nil {
 		return nil
 	}

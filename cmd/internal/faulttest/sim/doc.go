@@ -38,4 +38,6 @@
 // order of maps with pointer keys, so it yields a different run.
 //
 // injected_storage_bugs.go injects bugs into storage to show that the checker detects them.
+//
+// TestAttention uses the same cluster, on SQLite, to compare the badges of real clients with a model.
 package sim

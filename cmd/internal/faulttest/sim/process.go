@@ -10,32 +10,36 @@ import (
 	"time"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/server/accounts"
 	"positivity-exchange/comms/server/peer"
 	"positivity-exchange/membership"
 	"positivity-exchange/membership/membershiptest"
+	"positivity-exchange/resources/ctxtime"
 	"positivity-exchange/router"
 	"positivity-exchange/shard"
 	"positivity-exchange/shard/liveness"
 	"positivity-exchange/shard/ownership"
 	"positivity-exchange/shard/room"
 	"positivity-exchange/shard/roomlog"
+	"positivity-exchange/shard/roomlog/query"
 )
 
 // process is one shard or router. It runs the real code, except for the clock, network, gossip and storage.
 type process struct {
-	name    string
-	role    membership.Role
-	cluster *cluster
-	host    *membershiptest.Host
-	view    *membershiptest.View // this process's view of the cluster's nodes
-	addr    string               // host:port for clients
-	log     *faultyLog
-	monitor *liveness.Monitor
-	cancel  context.CancelFunc // starts a graceful shutdown, like SIGTERM
-	ending  context.Context    // done once a graceful shutdown has been requested with cancel
-	end     context.CancelFunc // stops the process immediately
-	ended   chan struct{}      // closed when all its goroutines have ended
-	err     error              // why it exited; valid once ended is closed
+	name     string
+	role     membership.Role
+	cluster  *cluster
+	host     *membershiptest.Host
+	view     *membershiptest.View // this process's view of the cluster's nodes
+	addr     string               // host:port for clients
+	log      *faultyLog
+	monitor  *liveness.Monitor
+	accounts *accounts.Directory // nil unless cluster.hasAccounts is set
+	cancel   context.CancelFunc  // starts a graceful shutdown, like SIGTERM
+	ending   context.Context     // done once a graceful shutdown has been requested with cancel
+	end      context.CancelFunc  // stops the process immediately
+	ended    chan struct{}       // closed when all its goroutines have ended
+	err      error               // why it exited; valid once ended is closed
 }
 
 // alive reports whether the process is still running.
@@ -63,7 +67,10 @@ func (c *cluster) start(name string, role membership.Role, at string) *process {
 	logger := c.logger.With("member", name)
 	self := membership.Member{Name: name, Boot: membership.NewBoot(), Role: role, State: membership.StateJoining, Client: p.addr}
 	p.view = c.views.Add(h, self)
-	p.log = &faultyLog{Log: c.defect.open(c), host: h, delayedWrites: &c.delayedWrites, rng: rand.New(rand.NewPCG(c.seed, uint64(len(c.processes))))}
+	p.log = &faultyLog{Log: c.openLog(), host: h, delayedWrites: &c.delayedWrites, rng: rand.New(rand.NewPCG(c.seed, uint64(len(c.processes))))}
+	if c.hasAccounts {
+		p.accounts = accounts.NewUnloaded()
+	}
 	peers := peer.NewPool(c.keys, name, self.Boot, h.Dial)
 	beatsPerRead := 25 * int(c.seed%2) // with odd seeds, the registry is read as rarely as in a cluster of 200 nodes
 	p.monitor = liveness.NewMonitor(p.log, roomlog.Process{Name: name, Boot: self.Boot, Role: string(role), Client: self.Client, Alone: true, Version: roomlog.NewestVersion},
@@ -116,6 +123,9 @@ func (p *process) run(ctx, killed context.Context, serve, drain func(context.Con
 		return err
 	}
 	task(p.monitor.Run)
+	if p.accounts != nil {
+		task(p.watchAccounts)
+	}
 	p.view.SetState(membership.StateActive)
 	select {
 	case <-all.Done():
@@ -136,6 +146,20 @@ func (p *process) run(ctx, killed context.Context, serve, drain func(context.Con
 	return err
 }
 
+// watchAccounts keeps the accounts up to date until ctx is done.
+func (p *process) watchAccounts(ctx context.Context) error {
+	for {
+		p.readAccounts(ctx) //nolint:errcheck // the next read tries again
+		if ctxtime.Sleep(ctx, time.Second/2) != nil {
+			return nil
+		}
+	}
+}
+
+func (p *process) readAccounts(ctx context.Context) error {
+	return query.ReadAccounts(ctx, p.log, membership.Partition(accounts.Room), p.accounts)
+}
+
 // newShard returns the process's shard server.
 func (p *process) newShard(ln net.Listener, peers *peer.Pool, logger *slog.Logger) *shard.Server {
 	self := p.view.Self()
@@ -143,15 +167,20 @@ func (p *process) newShard(ln net.Listener, peers *peer.Pool, logger *slog.Logge
 		Name: p.name, Boot: self.Boot, Cluster: "twin", Listener: ln, Log: p.log, Gossip: p.view, Monitor: p.monitor,
 		Peers: shard.NewPeers(peers, p.name, self.Boot), Keys: p.cluster.keys, Rooms: p.cluster.rooms, Logger: logger,
 		Ownership: ownership.Options{Logger: logger}, Limits: room.Limits{Retention: p.cluster.retention},
+		Accounts: p.accounts,
 	})
 }
 
 // newRouter returns the process's router.
 func (p *process) newRouter(ln net.Listener, peers *peer.Pool, logger *slog.Logger) *router.Router {
-	return router.New(router.Options{
+	opts := router.Options{
 		Name: p.name, Boot: p.view.Self().Boot, Cluster: "twin", Listener: ln, HTTP: listen(p.host, ":0"), Gossip: p.view,
 		Gone: p.monitor.Gone, Peers: peers, Dial: p.host.Dial, Keys: p.cluster.keys, Rooms: p.cluster.rooms, Logger: logger,
-	})
+	}
+	if p.accounts != nil {
+		opts.Names, opts.ReadNames = p.accounts, p.readAccounts
+	}
+	return router.New(opts)
 }
 
 // listen listens on addr and panics on failure.

@@ -1,0 +1,302 @@
+package sim
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"positivity-exchange/client"
+	"positivity-exchange/client/state"
+	"positivity-exchange/comms"
+	"positivity-exchange/membership"
+)
+
+// editMark occurs in the text of a message once for each edit, which tells the model what a screen has displayed.
+const editMark = "!"
+
+// act performs one random action. The user then usually looks away, and otherwise keeps watching the room.
+func (w *team) act() {
+	if w.oneIn(10) {
+		w.moveShards()
+	}
+	if d := pick(w, w.devices); w.oneIn(3) {
+		w.toggle(d)
+	}
+	r := pick(w, slices.Concat(w.rooms, w.rooms[:2], w.rooms[:1]))
+	if len(r.members) == 0 {
+		return
+	}
+	d := w.device(pick(w, r.users()))
+	switch n := w.rng.IntN(100); {
+	case n < 42:
+		w.post(d, r, 1+w.rng.IntN(3))
+	case n < 45:
+		w.post(d, r, 20+w.rng.IntN(100)) // often more than a page of history
+	case n < 55:
+		w.edit(d, r)
+	case n < 67:
+		w.readRoom(d, r)
+	case n < 79:
+		w.readThread(d, r)
+	case n < 82:
+		w.markRead(d, r)
+	case n < 92:
+		w.follow(d, r)
+	case n < 95:
+		w.startConversation(d, pick(w, w.users))
+	default:
+		d = w.device(pick(w, w.users))
+		w.joinOrLeave(d, pick(w, w.rooms[1:3]))
+	}
+	if !w.oneIn(4) {
+		d.acknowledge()
+		d.SetFocus(false)
+	}
+	w.pass(time.Duration(w.rng.IntN(300)) * time.Millisecond)
+}
+
+// moveShards kills a shard, shuts one down or adds one.
+func (w *team) moveShards() {
+	shards := slices.DeleteFunc(w.cluster.living(membership.RoleShard), func(p *process) bool { return p.ending.Err() != nil })
+	switch p := pick(w, shards); {
+	case len(shards) <= 2, len(shards) == 3 && w.oneIn(3):
+		w.t.Log("a shard joins")
+		w.cluster.start(fmt.Sprint("s", len(w.cluster.processes)), membership.RoleShard, "")
+	case w.oneIn(3):
+		w.t.Logf("%s leaves", p.name)
+		p.cancel()
+	case w.oneIn(3):
+		w.t.Logf("%s is killed with its machine", p.name)
+		p.powerOff()
+	default:
+		w.t.Logf("%s is killed", p.name)
+		p.kill()
+	}
+}
+
+// toggle switches a device on or off. A terminal sometimes loses its saved state, which makes it a new device.
+func (w *team) toggle(d *device) {
+	if d.Controller == nil {
+		w.switchOn(d)
+		return
+	}
+	// A client that cannot store its read positions within a second of quitting shares them only at its next start.
+	w.awaitLogin(d)
+	w.awaitCluster()
+	if _, err := d.Session().Facts(w.t.Context(), comms.PersonalRoom(d.user)); err != nil {
+		w.t.Fatal(err)
+	}
+	w.t.Logf("%s quits", d)
+	d.acknowledge()
+	d.stop()
+	if d.kind == terminal && w.oneIn(3) {
+		w.t.Logf("%s is replaced", d)
+		d.home = w.t.TempDir()
+	}
+}
+
+func (w *team) switchOn(d *device) {
+	w.t.Logf("%s starts", d)
+	d.start()
+}
+
+func (w *team) awaitLogin(d *device) {
+	w.await("the login of "+d.String(), func() bool { return d.st.Personal.Known && !d.st.Current().Joining })
+}
+
+// awaitCluster waits until all shards have noticed which ones are running.
+func (w *team) awaitCluster() {
+	w.await("the failover", func() bool { return w.cluster.shutdownsComplete() && w.cluster.tablesAgree() })
+}
+
+// open shows a room in a focused window.
+func (w *team) open(d *device, r *modelRoom) {
+	w.await("the join of "+d.String(), func() bool { return d.hasCaughtUp(r.name, r.head) })
+	if d.st.Active != r.name || d.st.Current().Thread.Root != 0 {
+		d.st = d.st.CloseThread()
+		d.Open(r.name)
+	}
+	d.SetFocus(true)
+	d.draw()
+	w.await("the first page on "+d.String(), func() bool { return d.st.Current().HasLoaded && !d.st.Current().Resumes })
+}
+
+// write calls send, and returns the next n records by the device's user that the room stores.
+func (w *team) write(d *device, r *modelRoom, n int, send func()) (records []client.Message) {
+	d.stored = nil
+	send()
+	if w.oneIn(30) {
+		w.moveShards()
+	}
+	w.await("the acknowledgement for "+d.String(), func() bool {
+		d.stored = slices.DeleteFunc(d.stored, func(m client.Message) bool { return m.Room != r.name || m.Seq <= r.head })
+		return len(d.stored) >= n
+	})
+	r.head = d.stored[n-1].Seq
+	return d.stored
+}
+
+// text returns a new text, and the users whom it mentions.
+func (w *team) text(mentionsOneIn int) (text string, mentioned []string) {
+	w.written++
+	text = fmt.Sprint("text ", w.written)
+	for _, user := range w.users {
+		if w.oneIn(mentionsOneIn) {
+			text, mentioned = text+" @"+user, append(mentioned, user)
+		}
+	}
+	return text, mentioned
+}
+
+// pickPost returns one of the room's messages for which fits returns true, often a recent one, or nil.
+func (w *team) pickPost(r *modelRoom, fits func(*post) bool) *post {
+	posts := slices.DeleteFunc(slices.Clone(r.posts), func(p *post) bool { return p.isDeleted || !fits(p) })
+	if len(posts) == 0 {
+		return nil
+	}
+	if !w.oneIn(3) {
+		posts = posts[max(0, len(posts)-4):]
+	}
+	return pick(w, posts)
+}
+
+// post sends n messages, some of them replies. Half of the time, the user has not opened the room, as with /msg.
+func (w *team) post(d *device, r *modelRoom, n int) {
+	w.await("the join of "+d.String(), func() bool { return d.hasCaughtUp(r.name, r.head) })
+	if d.st.Active == r.name || w.oneIn(2) {
+		w.open(d, r)
+	}
+	var posts []*post
+	var mentioned [][]string
+	records := w.write(d, r, n, func() {
+		for range n {
+			text, users := w.text(8 + n)
+			p, pending := &post{author: d.user}, client.Pending{Room: r.name, Content: text}
+			if target := w.pickPost(r, func(*post) bool { return true }); target != nil && w.oneIn(2+n/20) {
+				p.target, p.inThread = pick(w, []*post{target, target.root(), target.root()}), !r.isDirect() && !w.oneIn(4)
+				pending = state.AsReply(pending, comms.Answer{User: p.target.author, Seq: p.target.seq})
+				pending.InThread = p.inThread
+			}
+			posts, mentioned = append(posts, p), append(mentioned, users)
+			d.Post(pending)
+		}
+		d.draw()
+	})
+	for i, p := range posts {
+		p.seq = records[i].Seq
+		p.setMentions(mentioned[i], p.seq)
+		w.t.Logf("%s posts %s %d: %q, in thread: %v", d, r.name, p.seq, records[i].Content, p.inThread)
+	}
+	r.posts = append(r.posts, posts...)
+}
+
+// edit edits or deletes one of the user's messages.
+func (w *team) edit(d *device, r *modelRoom) {
+	p := w.pickPost(r, func(p *post) bool { return p.author == d.user })
+	if p == nil {
+		return
+	}
+	w.open(d, r)
+	p.version++
+	text, mentioned := w.text(3)
+	line := fmt.Sprintf("/edit #%d %s %s", p.seq, text, strings.Repeat(editMark, p.version))
+	if w.oneIn(3) {
+		line, mentioned, p.isDeleted = fmt.Sprintf("/delete #%d", p.seq), nil, true
+	}
+	w.write(d, r, 1, func() { d.run("%s", line) })
+	p.setMentions(mentioned, r.head)
+	w.t.Logf("%s posts %s %d: %s", d, r.name, r.head, line)
+}
+
+// readRoom opens a room, and may page through it or jump to its end.
+func (w *team) readRoom(d *device, r *modelRoom) {
+	w.open(d, r)
+	for range w.rng.IntN(4) {
+		w.pass(300 * time.Millisecond)
+		if w.oneIn(5) {
+			d.do(d.ShowNewest)
+		} else if len(d.st.Current().Lines) > 0 {
+			d.do(func() { d.scroll(pick(w, []int{-screenLines, -screenLines, screenLines})) })
+		}
+	}
+	w.t.Logf("%s reads %s up to %d", d, r.name, r.members[d.user].position)
+}
+
+// readThread displays the first lines of a thread, or all of them.
+func (w *team) readThread(d *device, r *modelRoom) {
+	reply := w.pickPost(r, func(p *post) bool { return p.target != nil })
+	if reply != nil {
+		w.openThread(d, r, reply.root(), pick(w, []int{2, 3, 1000}))
+	}
+}
+
+func (w *team) openThread(d *device, r *modelRoom, root *post, lines int) {
+	w.t.Logf("%s reads %d lines of the thread %s %d", d, lines, r.name, root.seq)
+	w.await("the join of "+d.String(), func() bool { return d.hasCaughtUp(r.name, r.head) })
+	d.Open(r.name)
+	d.st, d.threadLines = d.st.OpenThread(root.seq), lines
+	d.SetFocus(true)
+	d.draw()
+	w.await("the thread on "+d.String(), func() bool { return !d.st.Current().IsLoadingThread() })
+}
+
+func (w *team) markRead(d *device, r *modelRoom) {
+	w.open(d, r)
+	w.t.Logf("%s marks %s as read up to %d", d, r.name, r.head)
+	d.do(func() { d.ReadRoom(r.head) })
+	r.members[d.user].dismissed = r.head
+}
+
+// follow follows or unfollows a thread, whether or not the user follows it already.
+func (w *team) follow(d *device, r *modelRoom) {
+	p := w.pickPost(r, func(p *post) bool { return p.target != nil || w.oneIn(4) })
+	if p == nil || r.isDirect() {
+		return
+	}
+	w.openThread(d, r, p.root(), 1)
+	root, m, c := p.root(), r.members[d.user], choice{after: r.head, follows: w.oneIn(2)}
+	w.t.Logf("%s follows %s %d after %d: %v", d, r.name, root.seq, c.after, c.follows)
+	d.st.Notice = ""
+	d.run("%s", map[bool]string{true: "/follow", false: "/unfollow"}[c.follows])
+	m.choices[root] = append(m.choices[root], c)
+	w.await("the confirmation for "+d.String(), func() bool { return strings.Contains(d.st.Notice, "this thread") })
+}
+
+// startConversation sends the first direct message to another user.
+func (w *team) startConversation(d *device, other string) {
+	r := newModelRoom(comms.Conversation(d.user, other))
+	if other == d.user || w.room(r.name) != nil {
+		return
+	}
+	w.t.Logf("%s writes to %s", d, other)
+	r.join(d.user)
+	r.join(other)
+	w.rooms = append(w.rooms, r)
+	d.do(func() { d.Open(r.name) })
+	w.post(d, r, 1)
+}
+
+func (w *team) joinOrLeave(d *device, r *modelRoom) {
+	switch {
+	case r.members[d.user] != nil:
+		w.await("the join of "+d.String(), func() bool { return d.hasCaughtUp(r.name, r.head) })
+		w.t.Logf("%s leaves %s", d, r.name)
+		d.run("/leave %s", r.name)
+		r.leave(d.user)
+		w.awaitCluster()
+		w.pass(quietTime / 2) // Until the user's other devices have left too, they would add the room again.
+	case r.away[d.user] != nil:
+		w.join(d, r)
+		w.markRead(d, r) // Devices differ in whether they count the messages since the user left.
+	case !comms.IsPrivate(r.name):
+		w.join(d, r)
+	}
+}
+
+func (w *team) join(d *device, r *modelRoom) {
+	w.t.Logf("%s joins %s after %d", d, r.name, r.head)
+	r.join(d.user)
+	d.do(func() { d.Open(r.name) })
+	w.open(d, r)
+}
