@@ -54,6 +54,8 @@ func Run(ctx context.Context, opts Options) error {
 		Options: opts, invitations: chat.Invitations{}, effects: chat.Effects{Ctx: ctx, Results: make(chan func()), MinTimeout: opts.MinTimeout},
 		st:         state.State{User: opts.Session.User(), Login: state.Login{LoggedIn: true, Since: time.Now(), HowIn: opts.AccessInstructions}},
 		systemZone: chat.NewSystemZone(),
+		unopened:   map[string]bool{},
+		missed:     missedMessages{covered: map[string]comms.Spans{}},
 	}
 	lines := make(chan textio.InputLine)
 	var readErr error // set once lines is closed
@@ -85,6 +87,7 @@ func Run(ctx context.Context, opts Options) error {
 			}
 			p.apply(e)
 		case <-idleCheck.C:
+			p.checkMissed()
 		case <-p.outage.Due:
 			p.printOutage()
 		case result := <-p.effects.Results:
@@ -104,7 +107,7 @@ func Run(ctx context.Context, opts Options) error {
 	return p.endErr
 }
 
-// idleCheckInterval is how often the client checks whether the user has become idle.
+// idleCheckInterval is how often the client checks whether the user has become idle, and for missed messages.
 const idleCheckInterval = 15 * time.Second
 
 // slowJoinThreshold is how long a join may take before the user is assumed to have started typing for that room.
@@ -119,6 +122,8 @@ type lineClient struct {
 	deferredPost *client.Pending  // record to post once its room is joined; may be nil
 	invitations  chat.Invitations // direct-message rooms to which the other user has been invited
 	search       pagedSearch      // the search that /search without arguments continues
+	unopened     map[string]bool  // the rooms that were joined at login without their backlog
+	missed       missedMessages
 	systemZone   chat.SystemZone
 	away         chat.AwayReporter
 	zoneKnown    bool // st has the account's time zone, even if the personal room is not joined
@@ -331,6 +336,7 @@ func (p *lineClient) printRecord(m client.Message) {
 		p.Say("%s: %s", p.st.Label(m.Room), line.DisplayText())
 		return
 	}
+	p.missed.cover(m.Room, m.Seq, comms.MaxSeq)
 	text := m.Content
 	if fact, _ := m.Fields.Fact(); m.Fields.ChangesMessages() && fact.Value != "" {
 		text += ": " + fact.Value
@@ -352,6 +358,9 @@ func (p *lineClient) isReplayedPrivateRecord(m client.Message) bool {
 // handleLeft reports that a room was left, and where input goes now. If the active room changes, the next line is
 // discarded, because the user may have been typing it for the old room.
 func (p *lineClient) handleLeft(e client.Left) {
+	if r := p.st.Room(e.Room); r != nil && r.Last > 0 {
+		p.missed.covered[e.Room] = p.missed.covered[e.Room].Within(comms.Span{1, r.Last})
+	}
 	text := p.st.LeftNotice(e.Room)
 	switch {
 	case comms.IsPrivate(e.Room) && errors.Is(e.Err, client.ErrNoRoom):

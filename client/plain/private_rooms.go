@@ -29,7 +29,9 @@ func (p *lineClient) joinPersonalRoom() {
 			p.st = p.st.WithPersonal(facts)
 			for _, room := range p.st.RoomsToJoin(facts) {
 				p.joinListedRoom(room, nil)
+				p.unopened[room] = true
 			}
+			p.checkMissed()
 		}
 	})
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"strings"
@@ -86,7 +87,9 @@ func (p *lineClient) searchFor(text string, all bool) bool {
 
 // Mentions prints the newest messages that mention the user.
 func (p *lineClient) Mentions() {
-	p.searchAll(state.Query{ForUser: true})
+	rooms := slices.AppendSeq(p.st.InRooms(), maps.Keys(p.st.Personal.ListedRooms()))
+	slices.Sort(rooms)
+	p.beginSearch(state.Query{ForUser: true}, slices.Compact(rooms), "", false)
 	p.search.since = time.Now().Add(-chat.RecentMentions).UnixMilli()
 	p.continueSearch()
 }

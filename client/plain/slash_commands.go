@@ -62,7 +62,11 @@ func (p *lineClient) Post(record client.Pending) bool {
 // Open makes a room the target of input, joining it first if necessary.
 func (p *lineClient) Open(room string) bool {
 	if r := p.st.Room(room); r != nil && r.In() || room == p.lateInitialRoom {
+		needsBacklog := p.Backlog > 0 && p.unopened[room]
 		p.switchTo(room)
+		if needsBacklog && r != nil && r.Last > 0 {
+			p.printPageAt(room, fmt.Sprint("#", r.Last-min(r.Last, pageSize)+1), time.UTC)
+		}
 	} else {
 		p.join(room)
 	}
@@ -75,6 +79,7 @@ func (p *lineClient) switchTo(room string) {
 	if room != p.st.Active && !p.Script {
 		p.Say("what you write goes to %s", p.st.Label(room))
 	}
+	delete(p.unopened, room)
 	p.st = p.st.Open(room)
 }
 

@@ -81,8 +81,8 @@ func (r *Room) NeedsCheck() bool {
 
 // BeginCheck returns the request for as many of the rooms as fit, which must not be empty. Pass its result to EndCheck.
 func (s State) BeginCheck(rooms []string) (State, comms.ListUnread) {
-	q := comms.ListUnread{Room: rooms[0], Ignored: s.Personal.Ignored(), ThreadsSince: s.threadsSince()}
-	q.Words = s.Highlight[:min(len(s.Highlight), comms.MaxUnreadWords)]
+	q := s.unreadRequest()
+	q.Room = rooms[0]
 	choices, ranges := s.Personal.threadChoices(), 0
 	for _, name := range rooms[:min(len(rooms), comms.MaxPage)] {
 		unchecked := s.Room(name).Unchecked
@@ -94,6 +94,12 @@ func (s State) BeginCheck(rooms []string) (State, comms.ListUnread) {
 		s = s.Update(name, func(r *Room) { r.Checking, r.Unchecked = unchecked, nil })
 	}
 	return s, q
+}
+
+// unreadRequest returns a request without rooms.
+func (s State) unreadRequest() comms.ListUnread {
+	words := s.Highlight[:min(len(s.Highlight), comms.MaxUnreadWords)]
+	return comms.ListUnread{Words: words, Ignored: s.Personal.Ignored(), ThreadsSince: s.threadsSince()}
 }
 
 // threadsSince returns the value for comms.ListUnread.ThreadsSince.

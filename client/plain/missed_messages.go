@@ -1,0 +1,93 @@
+package plain
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"positivity-exchange/client"
+	"positivity-exchange/client/state"
+	"positivity-exchange/comms"
+)
+
+// Line mode receives only the new records of the rooms that it has joined. It asks the shards for the other unread
+// messages that address the user: at login, and then at every idleCheckInterval.
+
+// missedMessages tracks these requests.
+type missedMessages struct {
+	covered   map[string]comms.Spans // by room, the records that were checked, or are printed as they arrive
+	isPending bool
+	isOff     bool // the server is too old
+}
+
+// cover records that some records of a room need no further request.
+func (m *missedMessages) cover(room string, first, last uint64) {
+	m.covered[room] = m.covered[room].Union(comms.Span{first, last})
+}
+
+// checkMissed prints the unread messages that address the user, unless this client has printed them before.
+func (p *lineClient) checkMissed() {
+	q := p.st.StoredUnread(p.missed.covered)
+	if len(q.Rooms) == 0 || p.missed.isPending || p.missed.isOff {
+		return
+	}
+	p.missed.isPending = true
+	p.effects.Request(func(ctx context.Context) func() {
+		found, err := listUnread(ctx, p.Session, q)
+		return func() {
+			refused, isRefused := errors.AsType[*client.RefusedError](err)
+			p.missed.isPending, p.missed.isOff = false, isRefused && refused.Code == comms.CodeUnknownType
+			p.printMissed(found)
+		}
+	})
+}
+
+// listUnread repeats a request until each room has a complete result or has failed. It returns the last error.
+func listUnread(ctx context.Context, s *client.Session, q comms.ListUnread) (found []comms.RoomUnread, failure error) {
+	for pending := q.Rooms; len(pending) > 0 && ctx.Err() == nil; {
+		q.Room, q.Rooms = pending[0].Room, slices.Clone(pending[:min(len(pending), comms.MaxPage)])
+		list, err := s.Unread(ctx, q)
+		if err != nil {
+			pending, failure = pending[1:], err
+		}
+		for _, room := range list.Rooms {
+			found = append(found, room)
+			i := slices.IndexFunc(pending, func(asked comms.UnreadQuery) bool { return asked.Room == room.Room })
+			if i >= 0 {
+				pending[i].Ranges = pending[i].Ranges.Within(comms.Span{room.To + 1, room.Head})
+			}
+		}
+		pending = slices.DeleteFunc(pending, func(asked comms.UnreadQuery) bool { return len(asked.Ranges) == 0 })
+	}
+	return found, failure
+}
+
+// printMissed prints the newest page of the items in found, oldest first, and names the rooms of the others.
+func (p *lineClient) printMissed(found []comms.RoomUnread) {
+	var missed []state.Match
+	for _, unread := range found {
+		var r state.Room
+		r.Level, r.Items = p.st.Personal.Level(unread.Room), unread.Items
+		for item := range r.Activity {
+			if !p.missed.covered[unread.Room].Overlaps(item.Seq, item.Seq) {
+				missed = append(missed, state.Match{Room: unread.Room, Record: state.ItemRecord(item)})
+			}
+		}
+		p.missed.cover(unread.Room, 1, unread.To)
+	}
+	slices.SortStableFunc(missed, func(a, b state.Match) int { return cmp.Compare(a.Time, b.Time) })
+	older := max(len(missed)-pageSize, 0)
+	var rooms []string
+	for _, m := range missed[:older] {
+		rooms = append(rooms, p.st.Label(m.Room))
+	}
+	if older > 0 {
+		slices.Sort(rooms)
+		p.Say("%d older unread messages for you are in %s", older, strings.Join(slices.Compact(rooms), ", "))
+	}
+	for _, m := range missed[older:] {
+		p.printNumbered("for you: ", m.Room, m.Record)
+	}
+}

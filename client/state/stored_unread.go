@@ -1,0 +1,41 @@
+package state
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"positivity-exchange/comms"
+)
+
+// ListedRooms returns the rooms of the account's stored room list, each with the record after which the user joined.
+func (p Personal) ListedRooms() map[string]uint64 {
+	rooms := map[string]uint64{}
+	for _, fact := range p.facts {
+		if room := fact.PrivateRoom(); room != "" {
+			rooms[room] = 0
+		}
+		if room, is := strings.CutPrefix(fact.Key, comms.FactJoined); is {
+			var place, seq uint64
+			if _, err := fmt.Sscanf(fact.Value, "%d:%d", &place, &seq); err == nil {
+				rooms[room] = seq
+			}
+		}
+	}
+	return rooms
+}
+
+// StoredUnread is BeginCheck for a client that keeps no read positions of its own. It returns a query for each listed
+// room, which may be too many for one request, and omits the records in except.
+func (s State) StoredUnread(except map[string]comms.Spans) comms.ListUnread {
+	q, p := s.unreadRequest(), s.Personal
+	rooms, read, seen, choices := p.ListedRooms(), p.Marks(), p.seenAhead(), p.threadChoices()
+	for _, name := range slices.Sorted(maps.Keys(rooms)) {
+		known := read[name].With(seen[name]).Seen().Union(except[name]...)
+		if ranges := (comms.Spans{{rooms[name] + 1, comms.MaxSeq}}).Without(known...); len(ranges) > 0 {
+			q.Rooms = append(q.Rooms, comms.UnreadQuery{Room: name, Ranges: ranges, Threads: choices[name]})
+		}
+	}
+	return q
+}
