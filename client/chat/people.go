@@ -13,6 +13,7 @@ import (
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/atname"
+	"positivity-exchange/comms/textformat"
 	"positivity-exchange/comms/wordsearch"
 )
 
@@ -122,24 +123,34 @@ func (c *Controller) findTypedName() {
 	}
 }
 
-// ReportNonMembers calls say if e is a message of the user that mentions accounts which cannot read its private room.
-func ReportNonMembers(st *state.State, e client.Event, effects *Effects, s *client.Session, say func(format string, args ...any)) {
-	m, is := e.(client.Message)
-	if !is || !m.Mine || m.Kind != comms.KindMessage || !comms.IsPrivate(m.Room) || state.IsConversation(m.Room) {
+// ReportUnreached calls say if e is a message of the user with a mention that reaches nobody.
+func ReportUnreached(st *state.State, e client.Event, effects *Effects, s *client.Session, say func(format string, args ...any)) {
+	m, _ := e.(client.Message)
+	r := st.Room(m.Room)
+	if !m.Mine || m.Kind != comms.KindMessage || r == nil || state.IsConversation(m.Room) {
 		return
 	}
-	r := st.Room(m.Room)
-	absent := atname.Find(m.Content, func(user string) bool {
-		return r != nil && !r.Users.Has(user) && user != "here" && comms.CheckOwnName(user) == nil
+	if _, hasFile := m.Fields.File(); hasFile {
+		return
+	}
+	if comms.MentionsEveryone(m.Content) && !m.Fields.Everyone() && !r.IsDirect() {
+		say("@channel was sent as text, and notifies nobody")
+	}
+	_, text, _ := m.Answer()
+	absent := slices.DeleteFunc(textformat.AtNames(text), func(name string) bool {
+		return name == st.User || r.Users.Has(name) || textformat.MeansRoom(name)
 	})
 	if len(absent) == 0 {
 		return
 	}
+	slices.Sort(absent)
+	absent = slices.Compact(absent)
+	profiles := st.Profiles
 	effects.Request(func(ctx context.Context) func() {
-		outsiders := nonMembers(ctx, s, r.Name, absent)
+		notice := describeUnreached(ctx, s, profiles, m.Room, absent[:min(len(absent), atname.Max)])
 		return func() {
-			if outsiders != nil {
-				say("only members can see your message, so it does not reach %s", strings.Join(outsiders, ", "))
+			if notice != "" {
+				say("%s", notice)
 			}
 		}
 	})
@@ -171,20 +182,39 @@ func ReportBlocked(st *state.State, e client.Event, effects *Effects, s *client.
 	})
 }
 
-// nonMembers returns those of users who have an account and cannot read a private room. It returns nil after an error.
-func nonMembers(ctx context.Context, s *client.Session, room string, users []string) (outsiders []string) {
-	facts, err := s.Facts(ctx, room)
+// describeUnreached returns a notice about the names that have no account or cannot read a room. It returns "" if there are
+// none, and after an error.
+func describeUnreached(ctx context.Context, s *client.Session, profiles *people.Cache, room string, names []string) string {
+	valid := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return comms.CheckUserName(name) != nil })
+	var accounts []comms.Profile
+	var facts []comms.Fact
+	var err error
+	if len(valid) > 0 {
+		accounts, err = profiles.Fetch(ctx, s, valid...)
+	}
+	if err == nil && comms.IsPrivate(room) {
+		facts, err = s.Facts(ctx, room)
+	}
 	if err != nil {
-		return nil
+		return ""
 	}
-	accounts, _ := s.People(ctx, comms.ListPeople{Users: users})
-	for _, p := range accounts.People {
+	var unknown, outsiders, notices []string
+	for _, name := range names {
 		hasRole := func(role string) bool {
-			return slices.Contains(facts, comms.Fact{Key: comms.FactRole + p.User, Value: role})
+			return slices.Contains(facts, comms.Fact{Key: comms.FactRole + name, Value: role})
 		}
-		if !hasRole(comms.RoleMember) && !hasRole(comms.RoleOwner) {
-			outsiders = append(outsiders, p.User)
+		switch {
+		case !slices.ContainsFunc(accounts, func(p comms.Profile) bool { return p.User == name }):
+			unknown = append(unknown, "@"+name)
+		case comms.IsPrivate(room) && !hasRole(comms.RoleMember) && !hasRole(comms.RoleOwner):
+			outsiders = append(outsiders, name)
 		}
 	}
-	return outsiders
+	if unknown != nil {
+		notices = append(notices, "no account is named "+strings.Join(unknown, " or ")+", so that mention reaches nobody")
+	}
+	if outsiders != nil {
+		notices = append(notices, "only members can see your message, so it does not reach "+strings.Join(outsiders, ", "))
+	}
+	return strings.Join(notices, "; ")
 }

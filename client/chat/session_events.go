@@ -37,7 +37,7 @@ func (c *Controller) Apply(e client.Event) {
 	FollowMembers(c.st, e, c.effects, c.session)
 	c.applyTyping(e)
 	c.remindOfSignOn(before.SignOnReminder())
-	ReportNonMembers(c.st, e, c.effects, c.session, c.Say)
+	ReportUnreached(c.st, e, c.effects, c.session, c.Say)
 	ReportBlocked(c.st, e, c.effects, c.session, c.Say)
 	switch e := e.(type) {
 	case client.Message:

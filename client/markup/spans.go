@@ -9,6 +9,7 @@ import (
 	"strings"
 	"unicode"
 
+	"positivity-exchange/comms"
 	"positivity-exchange/comms/textformat"
 )
 
@@ -206,13 +207,29 @@ func splitReferences(spans []Span) (all []Span) {
 		}
 		if span.Look&(textformat.Code|textformat.Link) == 0 {
 			textformat.FindReferences(text, func(from, to int, r textformat.Reference) {
-				add(from, textformat.Reference{})
-				add(to, r)
+				if comms.CheckUserName(r.User) == nil || comms.CheckRoomName(r.Room) == nil {
+					add(from, textformat.Reference{})
+					add(to, r)
+				}
 			})
 		}
 		add(len(text), textformat.Reference{})
 	}
 	return all
+}
+
+// KeepMentions turns each @name in blocks that is not among names into ordinary text, and returns blocks.
+func KeepMentions(blocks []Block, names []string) []Block {
+	for _, block := range blocks {
+		for _, run := range block.Runs {
+			for i, span := range run.Spans {
+				if !slices.Contains(names, span.User) {
+					run.Spans[i].User = ""
+				}
+			}
+		}
+	}
+	return blocks
 }
 
 // hostOf returns the host and port of the URL of a link with a label.

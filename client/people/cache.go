@@ -23,6 +23,7 @@ const (
 type Profile struct {
 	Name    string // the display name, or ""
 	Picture string // identifies the picture; "" if there is none
+	Exists  bool   // the name is an account that is not blocked
 }
 
 // Directory looks up accounts. A *client.Session is one.
@@ -117,7 +118,7 @@ func (c *Cache) store(users []string, found []comms.Profile) {
 	profiles := map[string]Profile{}
 	for _, p := range found {
 		if !p.Blocked { // Only operators get blocked accounts.
-			profiles[p.User] = Profile{Name: p.Name, Picture: p.Picture}
+			profiles[p.User] = Profile{Name: p.Name, Picture: p.Picture, Exists: true}
 		}
 	}
 	c.mu.Lock()

@@ -55,7 +55,6 @@ func Run(ctx context.Context, opts Options) error {
 		st:         state.State{User: opts.Session.User(), Login: state.Login{LoggedIn: true, Since: time.Now(), HowIn: opts.AccessInstructions}},
 		systemZone: chat.NewSystemZone(),
 		unopened:   map[string]bool{},
-		missed:     missedMessages{covered: map[string]comms.Spans{}},
 	}
 	lines := make(chan textio.InputLine)
 	var readErr error // set once lines is closed
@@ -252,7 +251,7 @@ func (p *lineClient) apply(e client.Event) {
 	p.invitations.InviteIfAbsent(p.st, e, &p.effects, p.Session.Invite)
 	chat.FollowMembers(&p.st, e, &p.effects, p.Session)
 	if !p.Script {
-		chat.ReportNonMembers(&p.st, e, &p.effects, p.Session, p.Say)
+		chat.ReportUnreached(&p.st, e, &p.effects, p.Session, p.Say)
 		chat.ReportBlocked(&p.st, e, &p.effects, p.Session, p.Say)
 	}
 	p.outage.Observe(e)
@@ -358,7 +357,7 @@ func (p *lineClient) isReplayedPrivateRecord(m client.Message) bool {
 // handleLeft reports that a room was left, and where input goes now. If the active room changes, the next line is
 // discarded, because the user may have been typing it for the old room.
 func (p *lineClient) handleLeft(e client.Left) {
-	if r := p.st.Room(e.Room); r != nil && r.Last > 0 {
+	if r := p.st.Room(e.Room); r != nil && p.missed.covered != nil {
 		p.missed.covered[e.Room] = p.missed.covered[e.Room].Within(comms.Span{1, r.Last})
 	}
 	text := p.st.LeftNotice(e.Room)

@@ -24,6 +24,9 @@ type missedMessages struct {
 
 // cover records that some records of a room need no further request.
 func (m *missedMessages) cover(room string, first, last uint64) {
+	if m.covered == nil {
+		m.covered = map[string]comms.Spans{}
+	}
 	m.covered[room] = m.covered[room].Union(comms.Span{first, last})
 }
 

@@ -28,7 +28,7 @@ func answerUnread(q comms.ListUnread, head uint64) comms.UnreadList {
 
 func TestLineModePrintsEachMissedMessageOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := chattest.ServeInBubble(t, "go")
+		f := chattest.ServeInBubble(t, "go", "@ada")
 		f.GiveNames("fake", map[string]string{})
 		f.Known = []comms.Fact{
 			{Key: "joined.old", Value: "1:0"}, {Key: "joined.tea", Value: "2:27"}, {Key: "joined.gone", Value: "left"},

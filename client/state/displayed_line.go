@@ -1,6 +1,11 @@
 package state
 
-import "positivity-exchange/comms"
+import (
+	"slices"
+
+	"positivity-exchange/comms"
+	"positivity-exchange/comms/textformat"
+)
 
 // Displayed returns line i of a room as front ends display it; ok is false if the line is hidden. A multipart message
 // is displayed at its first part, and has only that part's text; see Room.Whole.
@@ -21,4 +26,25 @@ func (s State) Displayed(r *Room, i int) (l Line, ok bool) {
 func (s State) Highlights(l Line) bool {
 	l.Content = l.Content[:min(len(l.Content), comms.MaxContent)]
 	return !l.Mine && l.Fields.Here() || s.Reader().Reason(l.Record, false) != ""
+}
+
+// maxMentionLookups keeps a message with many made-up names from filling the cache of profiles.
+const maxMentionLookups = 100
+
+// Mentioned returns the @names that are displayed as mentions in a text of a line in the active room: those of accounts and
+// of guests who are present, and @here and @channel if the shard has accepted them.
+func (s State) Mentioned(l Line, text string) []string {
+	names := textformat.AtNames(text)
+	slices.Sort(names)
+	names = slices.Compact(names)
+	return slices.DeleteFunc(names[:min(len(names), maxMentionLookups)], func(name string) bool {
+		switch {
+		case name == "here":
+			return !l.Fields.Here()
+		case textformat.MeansEveryone(name):
+			return !l.Fields.Everyone()
+		}
+		isKnown := name == s.User || s.Owned.Has(name) || s.Current().Users.Has(name)
+		return !isKnown && !s.Profiles.Get(name).Exists
+	})
 }

@@ -7,6 +7,8 @@ import (
 
 	"positivity-exchange/client/command"
 	"positivity-exchange/client/state"
+	"positivity-exchange/comms"
+	"positivity-exchange/comms/textformat"
 )
 
 // wheelRows is how many rows one notch of the wheel scrolls.
@@ -34,9 +36,9 @@ func (a *app) handleMouse(e *tcell.EventMouse) {
 		a.handleStatusLineClick(x)
 	case b&tcell.Button1 != 0 && x < a.drawn.columns.Rooms && y < len(rooms) && rooms[y] != "":
 		a.chat.Open(rooms[y])
-	case b&tcell.Button1 != 0 && named.Room != "":
+	case b&tcell.Button1 != 0 && comms.CheckRoomName(named.Room) == nil:
 		a.chat.Open(a.st.ResolveRoom(named.Room))
-	case b&tcell.Button1 != 0 && named.User != "" && named.User != "here":
+	case b&tcell.Button1 != 0 && comms.CheckUserName(named.User) == nil && !textformat.MeansRoom(named.User):
 		a.chat.Run("/whois "+named.User, a)
 	case b&tcell.Button1 != 0 && x >= a.drawn.columns.Rooms && x < w-a.drawn.columns.Side && y < len(a.drawn.seqByRow):
 		a.chat.Selection().Select(a.drawn.seqByRow[y])

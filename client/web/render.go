@@ -88,7 +88,7 @@ func (f *frame) setOpened(id string, room roomLink) {
 func parseTemplates() (*template.Template, error) {
 	return template.New("").Funcs(template.FuncMap{
 		"hue": hue, "emoji": emojiPresentation, "qrPath": qrPath, "join": strings.Join,
-		"literal": func(text string) []markup.Block { return markup.Blocks(text, markup.Literal) },
+		"literal": func(text string) []markup.Block { return plainRow{Text: text, Literal: true}.Blocks() },
 	}).ParseFS(embedded, "templates/*.html")
 }
 
@@ -274,13 +274,14 @@ func hue(user string) uint32 { return crc32.ChecksumIEEE([]byte(user)) % hues }
 
 // Blocks returns the row's text, sanitized and parsed.
 func (r plainRow) Blocks() []markup.Block {
+	kind := markup.Message
 	switch {
 	case r.Literal:
-		return markup.Blocks(r.Text, markup.Literal)
+		kind = markup.Literal
 	case r.Action:
-		return markup.Blocks(r.Text, markup.Action)
+		kind = markup.Action
 	}
-	return markup.Blocks(r.Text, markup.Message)
+	return markup.KeepMentions(markup.Blocks(r.Text, kind), strings.Fields(r.Mentioned))
 }
 
 // emojiPresentation asks for the coloured form of a symbol. Reactions are stored without the variation selector.

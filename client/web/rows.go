@@ -39,6 +39,7 @@ type plainRow struct {
 	Author    string // User, marked if a guest wrote under a name that is now registered
 	Face      face   // has no name or picture unless the author was logged in to the account
 	Text      string
+	Mentioned string // the @names in Text that are mentions, separated by spaces
 	Day, Time string // Day is set for the first row of a day
 	SentAs    string // ID of the user's own message, which the page may still have in its outbox
 	Source    string // the text as it was typed, if the user can edit it
@@ -94,6 +95,7 @@ func (s *session) newRow(id string, l, above state.Line, in *rowInputs) row {
 	if start := fold(out.Text); !in.expanded && start != out.Text {
 		out.Text, out.Folded = start, describeSize(out.Text)
 	}
+	out.Mentioned = strings.Join(st.Mentioned(l, out.Text), " ")
 	original, loaded, isReply := st.Current().RepliedTo(l)
 	continuesThread := above.Root() == original.Seq && out.Day == "" && !out.New
 	out.Reply = isReply

@@ -45,6 +45,7 @@ type rowInputs struct {
 	thread                  state.ThreadSummary
 	taken                   [3]bool // whether line, above and quoted are by guests whose names have accounts
 	accounts                int     // size of State.Owned; 0 without reactions, or every new user would render all rows again
+	profiles                uint64  // version of State.Profiles; 0 unless the line may mention users
 	preferences
 }
 
@@ -186,6 +187,9 @@ func (s *session) renderRow(r *state.Room, i int) {
 	}
 	if quoted.Own {
 		in.quotedName = s.st.Profiles.Get(quoted.User).Name
+	}
+	if strings.ContainsAny(l.Content, "@＠") || l.IsPart() {
+		in.profiles = w.inputs.profiles
 	}
 	if len(l.Fields.Reactions()) > 0 {
 		in.accounts = len(owned)

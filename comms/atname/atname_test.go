@@ -35,3 +35,18 @@ func TestMentionsAreLimited(t *testing.T) {
 		t.Errorf("got %d users, want %d", got, Max)
 	}
 }
+
+func TestAddedOmitsEarlierMentions(t *testing.T) {
+	for _, c := range []struct{ before, after, want string }{
+		{"look", "@ada look", "ada"},
+		{"@Ada look", "@ada @bob look", "bob"},
+		{"`@ada` ada", "@ada", "ada"},
+		{"@ada", "look", ""},
+		{"look", "@nobody `@ada`", ""},
+	} {
+		got := Added(c.before, c.after, func(user string) bool { return user != "nobody" })
+		if strings.Join(got, " ") != c.want {
+			t.Errorf("%q edited to %q: got %q, want %q", c.before, c.after, got, c.want)
+		}
+	}
+}

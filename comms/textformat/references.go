@@ -17,6 +17,9 @@ func (r Reference) IsReference() bool { return r != Reference{} }
 // MeansEveryone reports whether @name addresses all members of a room.
 func MeansEveryone(name string) bool { return name == "channel" || name == "everyone" }
 
+// MeansRoom reports whether @name addresses a room rather than a user.
+func MeansRoom(name string) bool { return name == "here" || MeansEveryone(name) }
+
 var (
 	reference = regexp.MustCompile(`#[A-Za-z0-9](?:[A-Za-z0-9-]*[A-Za-z0-9])?|[@＠][A-Za-z0-9-]+`)
 	// notRoom matches a message or issue number, a colour, and a directive of the C preprocessor.

@@ -62,3 +62,15 @@ func TestReferenceAt(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+func TestOnlyTheGivenNamesAreBold(t *testing.T) {
+	cells, got := (Theme{}).Styled("日 @Ada `@ada` @adam", tcell.StyleDefault, 1, ""), ""
+	for _, c := range MarkMentions(cells, []string{"ada"}) {
+		if *c.Style == tcell.StyleDefault.Bold(true) {
+			got += c.Text
+		}
+	}
+	if got != "@Ada" {
+		t.Errorf("%q is bold, want @Ada", got)
+	}
+}

@@ -2,6 +2,7 @@ package canvas
 
 import (
 	"hash/fnv"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -135,25 +136,47 @@ func ShortenCells(cells []Cell, width int) []Cell {
 	return nil
 }
 
-// ReferenceAt returns the #room or @name at a column of a row.
-func ReferenceAt(row []Cell, column int) (r textformat.Reference) {
+// eachReference calls found with the range of cells of each #room and @name in a row.
+func eachReference(row []Cell, found func(first, end int, r textformat.Reference)) {
 	var text strings.Builder
-	offset := -1
-	for _, c := range row {
-		if column >= 0 && column < c.Width {
-			offset = text.Len()
-		}
-		column -= c.Width
+	offsets := make([]int, len(row))
+	for i, c := range row {
+		offsets[i] = text.Len()
 		if c.look&(textformat.Code|textformat.Link) != 0 {
 			text.WriteByte(' ')
 		} else {
 			text.WriteString(c.Text)
 		}
 	}
-	textformat.FindReferences(text.String(), func(from, to int, found textformat.Reference) {
-		if from <= offset && offset < to {
+	textformat.FindReferences(text.String(), func(from, to int, r textformat.Reference) {
+		first, _ := slices.BinarySearch(offsets, from)
+		end, _ := slices.BinarySearch(offsets, to)
+		found(first, end, r)
+	})
+}
+
+// ReferenceAt returns the #room or @name at a column of a row.
+func ReferenceAt(row []Cell, column int) (r textformat.Reference) {
+	eachReference(row, func(first, end int, found textformat.Reference) {
+		if CellsWidth(row[:first]) <= column && column < CellsWidth(row[:end]) {
 			r = found
 		}
 	})
 	return r
+}
+
+// MarkMentions makes each @name in a message bold that is among names, and returns message.
+func MarkMentions(message []Cell, names []string) []Cell {
+	if len(names) == 0 {
+		return message
+	}
+	eachReference(message, func(first, end int, r textformat.Reference) {
+		if !slices.Contains(names, r.User) {
+			return
+		}
+		for i := first; i < end; i++ {
+			message[i].Style = new(message[i].Style.Bold(true))
+		}
+	})
+	return message
 }

@@ -178,7 +178,7 @@ func (f *Frame) LineCells(l state.Line, text string, style tcell.Style, search s
 	if markup.IsLiteral(l.Record) {
 		return f.Theme.Literal(text, style, l.Seq, search)
 	}
-	return f.Theme.Styled(text, style, l.Seq, search)
+	return canvas.MarkMentions(f.Theme.Styled(text, style, l.Seq, search), f.State.Mentioned(l, text))
 }
 
 // LineNote returns what the client adds after the text of a line, such as " (edited)".

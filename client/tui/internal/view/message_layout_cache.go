@@ -24,6 +24,7 @@ type layoutOptions struct {
 	marksReply        bool   // the message is a reply without a quote of its own
 	incomplete        bool   // the message's last parts have not arrived
 	number            uint64 // sequence number shown before the text; 0: none
+	profiles          uint64 // version of State.Profiles, which decides what is a mention
 }
 
 // cachedLayout holds the rows of a long message. Layout is slow, and each key press needs the rows several times.
@@ -40,6 +41,7 @@ type cachedLayout struct {
 func (f *Frame) layOutMessageCached(r *state.Room, l state.Line, text string, opts layoutOptions) [][]canvas.Cell {
 	opts.incomplete = f.State.Now.Sub(l.At()) >= partsTimeout && r.IsIncomplete(l)
 	opts.note, opts.failure = LineNote(l), f.failureText(l)
+	opts.profiles = f.State.Profiles.Version()
 	if !f.inThread {
 		opts.note += f.threadNote(r, l)
 	}

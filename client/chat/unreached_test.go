@@ -1,0 +1,36 @@
+package chat
+
+import (
+	"strings"
+	"testing"
+	"testing/synctest"
+
+	"positivity-exchange/client/internal/chattest"
+	"positivity-exchange/comms"
+)
+
+func TestSenderLearnsWhichMentionsReachNobody(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const private = "board~k3f9q2x7"
+		f := chattest.ServeInBubble(t, "go", private)
+		f.Settings = []comms.Fact{{Key: "role.bob", Value: comms.RoleMember}}
+		f.Override = func(c comms.Command) comms.Event {
+			if q, is := c.(comms.ListPeople); is {
+				return comms.PeopleList{People: []comms.Profile{{User: "bob"}, {User: "cy"}}, Tag: q.Tag}
+			}
+			return nil
+		}
+		ctx, s := f.Session(t)
+		overlong := strings.Repeat("b", 99)
+		for _, c := range []struct{ room, names, want string }{
+			{"go", "bob cy", ""},
+			{"go", "bbo bob", "no account is named @bbo, so that mention reaches nobody"},
+			{"go", overlong, "no account is named @" + overlong + ", so that mention reaches nobody"},
+			{private, "bob cy", "only members can see your message, so it does not reach cy"},
+		} {
+			if got := describeUnreached(ctx, s, nil, c.room, strings.Fields(c.names)); got != c.want {
+				t.Errorf("%s in %s: got %q, want %q", c.names, c.room, got, c.want)
+			}
+		}
+	})
+}
