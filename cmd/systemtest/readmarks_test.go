@@ -166,16 +166,16 @@ func TestReadMarksSyncAcrossDevices(t *testing.T) {
 	if err := guest.Join(t.Context(), "there", nil); err != nil {
 		t.Fatal(err)
 	}
-	for _, text := range append([]string{"mona: look"}, slices.Repeat([]string{"and on"}, 50)...) {
+	for _, text := range append(slices.Repeat([]string{"and on"}, 50), "mona: look") {
 		if _, err := guest.Send(t.Context(), "there", text); err != nil {
 			t.Fatal(err)
 		}
 	}
 	screens[1].seeText("52 unread") // Otherwise the mention could arrive while the room is open.
-	screens[1].line("/join there")  // opens at the end, after the mention
-	screens[1].seeText("and on")
-	screens[0].see("the mention alone, which was on no screen", func(screen string) bool {
-		return !strings.Contains(screen, "unread") && strings.Contains(screen, "@1")
+	screens[1].line("/join there")  // opens at the first unread message, far above the mention
+	screens[1].seeText("and this?")
+	screens[0].see("the mention, which was on no screen", func(screen string) bool {
+		return !strings.Contains(screen, "52 unread") && strings.Contains(screen, "Activity 1")
 	})
 	screens[1].keys("M-a")
 	screens[1].seeText("mona: look")

@@ -65,7 +65,7 @@ func TestLineModePrintsAThreadWithRepliesToReplies(t *testing.T) {
 	reply := send("--reply-to", send("the question"), "an answer")
 	send("unrelated")
 	last := send("--reply-to", reply, "a remark")
-	out, _ := pxWithInput("/thread #"+last+"\n", "client", "--plain", "--router", router, "--user", "nora", "--room", room)
+	out, _ := pxWithInput("/thread #"+last+"\n", "client", "--plain", "--router", router, "--user", "nested-reader", "--room", room)
 	if !regexp.MustCompile(`the question\n.*an answer\n.*a remark\n.*end of the thread`).MatchString(out) {
 		t.Errorf("/thread printed:\n%s", out)
 	}

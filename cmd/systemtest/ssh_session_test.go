@@ -304,7 +304,7 @@ func TestDeadSSHConnectionReadsNothing(t *testing.T) {
 		t.Fatal(err)
 	}
 	awaitPush("please call back")
-	dialSSH(t, addr, "pia", key).chat("xterm").see("@1")
+	dialSSH(t, addr, "pia", key).chat("xterm").see("31 new")
 }
 
 // TestPrintedSSHCommandsWork enters the codes of /newcomer and /device as their instructions say.

@@ -188,6 +188,7 @@ func TestLongWebSharesRoomsAndUnreadCountsWithTerminal(t *testing.T) {
 	p.see("#header", "help")
 	postAll(t, bob, "go", "welcome back")
 	ada.seeText("5 unread in 3 rooms")
+	p.click("#input", "") // The list does not move under the mouse.
 	ada.line("/leave general")
 	p.seeRooms("random:3 help go:1 bob")
 

@@ -32,8 +32,10 @@ func TestLongWebReturnsToRecentRooms(t *testing.T) {
 
 	t.Log("skipped messages can be dismissed")
 	fillRoom(t, router, "general", 300)
-	p.seeRooms("general:300 music")
+	p.seeRooms("general:99+ music")
 	p.click("#rooms a", "general")
+	p.await(isOnScreen("#rows .text", "message-000001"))
+	p.click("#newest", "")
 	p.see("#rows", "message-000300")
 	p.click("#missed button", "Mark as read")
 	p.await("!$('#missed').checkVisibility() && !document.title.startsWith('(')")

@@ -69,6 +69,11 @@ export const actions = {
 		send({do: 'read', room: state.room, seq: state.lastSeqs.get(state.room)}) // Newer messages may be on their way.
 		if (!touch.matches) input.focus() // The button disappears.
 	},
+	'next-unread'() {
+		if (!state.online) return showOffline()
+		choose(state.origin) // On a phone, Activity covers the room.
+		send({do: 'next-unread'})
+	},
 	'read-all'() {
 		closePanel()
 		if (!state.online) return showOffline()

@@ -1,0 +1,99 @@
+package systemtest
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+
+	"positivity-exchange/client"
+	"positivity-exchange/comms"
+	"positivity-exchange/resources/testlevel"
+)
+
+// postInThread posts replies that stay in a thread.
+func postInThread(t testing.TB, s *client.Session, room string, root comms.Answer, texts ...string) {
+	t.Helper()
+	for _, text := range texts {
+		reply := client.Pending{Room: room, Content: root.Content(text), Answers: root.Seq, InThread: true}
+		if _, err := s.PostRecord(reply); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+// awaitActivity waits for the count on the Activity button.
+func (p *tab) awaitActivity(count string) {
+	p.t.Helper()
+	p.await(fmt.Sprintf("$('[data-activity]').textContent === %q", count))
+}
+
+// isOnScreen returns a JavaScript condition for a message within the visible part of the page.
+func isOnScreen(selector, text string) string {
+	return fmt.Sprintf("(box => box.top >= 0 && box.bottom <= innerHeight)(%s.getBoundingClientRect())", findElement(selector, text))
+}
+
+func TestLongWebActivityAndFollowing(t *testing.T) {
+	testlevel.Long(t)
+	const room, other = "web-activity", "web-activity-too"
+	c := useSharedCluster(t, room, other)
+	t.Parallel()
+	writer := registerUsers(t, c.router, "activity-writer")["activity-writer"]
+	drainEvents(writer)
+	postAll(t, writer, other)
+	root := comms.Answer{User: "activity-writer", Seq: postAll(t, writer, room, "the plan")}
+	postInThread(t, writer, room, root, "first detail")
+	p := startChromium(t).signUp(startWeb(t, c.dir, c.router).addr("url")+"/#"+room, "activity-reader")
+
+	t.Log("a reply stays in its thread, which can be followed")
+	p.click("#rows .replies", "1 reply")
+	p.see("#thread-rows", "first detail")
+	p.await("!$('#rows').textContent.includes('first detail')")
+	p.click("#thread .summary button", "Follow")
+	p.see("#thread .summary button", "Unfollow")
+	p.press("Escape", 0)
+
+	t.Log("reading the room leaves the replies unread, and the thread opens at the first of them")
+	postInThread(t, writer, room, root, append([]string{"second detail"}, slices.Repeat([]string{"more"}, 39)...)...)
+	p.see("#rows .replies", "40 new")
+	p.awaitActivity("40")
+	p.click("#rows .replies", "")
+	p.await(isOnScreen("#thread-rows .text", "second detail"))
+	p.await("Number($('[data-activity]').textContent) < 40")
+	p.click("#thread .summary button", "Unfollow")
+	p.awaitActivity("")
+
+	t.Log("the user chooses which replies the room displays")
+	p.click("#input", "")
+	p.say("only here")
+	p.click("#also input", "")
+	p.click("#input", "")
+	p.say("for everyone")
+	p.seeStored("for everyone")
+	p.await("!$('#rows').textContent.includes('only here')")
+	p.press("Escape", 0)
+
+	t.Log("on a phone, Activity leads to a reply in another room")
+	p.say("/join " + other)
+	p.see("#header", other)
+	p.resize(390, 844)
+	postInThread(t, writer, room, root, "an answer")
+	p.click("#back", "1")
+	p.click("[data-panel=mentions]", "Activity")
+	p.see(".results", "New in thread")
+	p.click("[data-do=next-unread]", "")
+	p.await(isOnScreen("#thread-rows .text", "an answer"))
+	p.awaitActivity("")
+
+	t.Log("do not disturb is an account setting")
+	p.resize(1280, 800)
+	p.click("[data-panel=dnd]", "")
+	p.click("dialog .hours button", "Turn on")
+	p.see("#notice", "uiet hours are 22:00-07:00")
+	p.click("[data-panel=dnd]", "")
+	p.click("dialog button", "Pause for")
+	p.see("#notice", "not disturb is on")
+	p.reload()
+	p.click(".silenced [data-panel=dnd]", "")
+	p.see("dialog button", "Turn off quiet hours")
+	p.see("dialog button", "End the pause")
+}
