@@ -75,8 +75,11 @@ func (c *Controller) restoreRoomList(facts []comms.Fact) {
 		}
 	}
 	// Reopening a private room that the user has since left would join it again on all devices.
-	if r := c.st.Current(); comms.IsPrivate(r.Name) && len(facts) > 0 && !isListed[r.Name] && len(r.Unposted()) == 0 {
-		*c.st = c.st.Leave(r.Name)
+	for _, r := range c.st.Rooms {
+		isLeft := comms.IsPrivate(r.Name) && r.Place > 0 && len(facts) > 0 && !isListed[r.Name]
+		if isLeft && len(r.Unposted()) == 0 {
+			*c.st = c.st.Leave(r.Name)
+		}
 	}
 }
 

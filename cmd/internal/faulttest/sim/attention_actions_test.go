@@ -105,6 +105,14 @@ func (w *team) awaitLogin(d *device) {
 	w.await("the login of "+d.String(), func() bool { return d.st.Personal.Known && !d.st.Current().Joining })
 }
 
+// awaitRecords waits until a device has joined a room, and has learned of its newest record.
+func (w *team) awaitRecords(d *device, model *modelRoom) {
+	w.await("the join of "+d.String(), func() bool {
+		r := d.st.Room(model.name)
+		return r != nil && r.In() && !r.Joining && r.Last >= model.head && r.Link.State == client.LinkUp
+	})
+}
+
 // awaitCluster waits until all shards have noticed which ones are running.
 func (w *team) awaitCluster() {
 	w.await("the failover", func() bool { return w.cluster.shutdownsComplete() && w.cluster.tablesAgree() })
@@ -112,7 +120,7 @@ func (w *team) awaitCluster() {
 
 // open shows a room in a focused window.
 func (w *team) open(d *device, r *modelRoom) {
-	w.await("the join of "+d.String(), func() bool { return d.hasCaughtUp(r.name, r.head) })
+	w.awaitRecords(d, r)
 	if d.st.Active != r.name || d.st.Current().Thread.Root != 0 {
 		d.st = d.st.CloseThread()
 		d.Open(r.name)
@@ -163,7 +171,7 @@ func (w *team) pickPost(r *modelRoom, fits func(*post) bool) *post {
 
 // post sends n messages, some of them replies. Half of the time, the user has not opened the room, as with /msg.
 func (w *team) post(d *device, r *modelRoom, n int) {
-	w.await("the join of "+d.String(), func() bool { return d.hasCaughtUp(r.name, r.head) })
+	w.awaitRecords(d, r)
 	if d.st.Active == r.name || w.oneIn(2) {
 		w.open(d, r)
 	}
@@ -233,7 +241,7 @@ func (w *team) readThread(d *device, r *modelRoom) {
 
 func (w *team) openThread(d *device, r *modelRoom, root *post, lines int) {
 	w.t.Logf("%s reads %d lines of the thread %s %d", d, lines, r.name, root.seq)
-	w.await("the join of "+d.String(), func() bool { return d.hasCaughtUp(r.name, r.head) })
+	w.awaitRecords(d, r)
 	d.Open(r.name)
 	d.st, d.threadLines = d.st.OpenThread(root.seq), lines
 	d.SetFocus(true)
@@ -280,7 +288,9 @@ func (w *team) startConversation(d *device, other string) {
 func (w *team) joinOrLeave(d *device, r *modelRoom) {
 	switch {
 	case r.members[d.user] != nil:
-		w.await("the join of "+d.String(), func() bool { return d.hasCaughtUp(r.name, r.head) })
+		for _, other := range w.running(d.user) { // A join that is still in progress would override the leave.
+			w.awaitRecords(other, r)
+		}
 		w.t.Logf("%s leaves %s", d, r.name)
 		d.run("/leave %s", r.name)
 		r.leave(d.user)

@@ -214,12 +214,6 @@ func (d *device) scroll(by int) {
 	d.ViewChanged()
 }
 
-// hasCaughtUp reports whether the device has all records of a room up to head.
-func (d *device) hasCaughtUp(room string, head uint64) bool {
-	r := d.st.Room(room)
-	return r != nil && r.In() && !r.Joining && r.Last >= head && r.Link.State == client.LinkUp
-}
-
 // difference describes how the device's badges for a room differ from the model, or returns "" if they agree.
 func (d *device) difference(model *modelRoom) string {
 	r, want := d.st.Room(model.name), badges{}
