@@ -37,7 +37,7 @@ func (s State) Find(q Query, rooms []string) *Search {
 	var requests []comms.SearchRoom
 	switch {
 	case q.ForUser: // Search for the user's name, @here, @channel and highlight words, and keep the real mentions.
-		for _, name := range slices.Concat([]string{s.User, "@here", "@channel"}, s.Highlight) {
+		for _, name := range slices.Concat([]string{s.User, "@here", "@channel", "@everyone"}, s.Highlight) {
 			if request := (comms.SearchRoom{Text: name, Since: words.Words.Since}); !slices.Contains(requests, request) {
 				requests = append(requests, request)
 			}

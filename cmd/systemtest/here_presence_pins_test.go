@@ -160,7 +160,7 @@ func TestHerePresenceAndPinsOverSSH(t *testing.T) {
 	do(petra, "/create pinboard", "you are in #pinboard")
 	do(pat, "/join pinboard", "you are in #pinboard")
 	do(pat, "@here the password is fish", "pat: @here the password")
-	do(pat, "@here again", "not sent to #pinboard: @here was used")
+	do(pat, "@here again", "not sent to #pinboard: @here or @channel was used")
 	page, err := connectTo(t, "", useSharedCluster(t).router).History(testContext(t), comms.History{Room: "pinboard", Before: comms.MaxSeq, Limit: 1})
 	if err != nil {
 		t.Fatal(err)
