@@ -27,8 +27,10 @@ export const requestSearch = () => send({do: 'panel', panel: scope, text: search
 export function showSearch(name = scope, text = searchField.value) {
 	scope = name
 	searchField.value = text
+	const isActivity = name === 'mentions'
+	$('search-title').textContent = isActivity ? 'Activity' : 'Search'
 	showResults()
-	searchField.focus()
+	if (!isActivity || !touch.matches) searchField.focus() // A keyboard would cover the list.
 }
 
 /** showResults uncovers the pane. */
