@@ -10,6 +10,7 @@ import (
 
 	"positivity-exchange/client/internal/chattest"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/attention"
 	"positivity-exchange/comms/group"
 )
 
@@ -59,8 +60,50 @@ func (s *recordingServer) store(user string, c comms.SendMessage) comms.UserMess
 		m.Fields = comms.Answer{Seq: c.Answers}.Fields()
 		s.targets = append(s.targets, target{c.Room, c.Answers})
 	}
+	if c.InThread {
+		m.Fields = m.Fields.WithInThread()
+	}
 	s.records[c.Room] = append(s.records[c.Room], m.Record())
 	return m
+}
+
+// deliver stores a message by a colleague, and sends it to the client.
+func (s *recordingServer) deliver(room, text string, root uint64) (target, error) {
+	s.mu.Lock()
+	message := comms.SendMessage{Room: room, ID: fmt.Sprint("wei.", len(s.records[room])), Content: text}
+	if root != 0 {
+		message.Content = comms.Answer{User: s.records[room][root-1].User, Seq: root}.Content(text)
+		message.Answers, message.InThread = root, true
+	}
+	m := s.store("wei", message)
+	s.mu.Unlock()
+	s.Mu.Lock()
+	shard := s.Shard
+	s.Mu.Unlock()
+	return target{room, m.Seq}, shard.WriteEvent(m)
+}
+
+// unread answers like a shard, except that the user follows no thread.
+func (s *recordingServer) unread(c comms.ListUnread) comms.UnreadList {
+	list, ada := comms.UnreadList{Room: c.Room, Tag: c.Tag}, attention.Reader{User: "ada"}
+	for _, q := range c.Rooms {
+		head := uint64(len(s.records[q.Room]))
+		found := comms.RoomUnread{Room: q.Room, To: head, Head: head}
+		for _, r := range s.records[q.Room] {
+			if ada.IsNews(r, false) {
+				found.News = found.News.Union(comms.Span{r.Seq, r.Seq})
+			}
+			item := attention.Item(r, ada.Reason(r, false))
+			if to, _, _ := r.Answer(); r.Fields.InThread() {
+				item.Root = to.Seq
+			}
+			if item.Reason != "" && q.Ranges.Overlaps(r.Seq, r.Seq) {
+				found.Items = append(found.Items, item)
+			}
+		}
+		list.Rooms = append(list.Rooms, found)
+	}
+	return list
 }
 
 func (s *recordingServer) respond(c comms.Command) comms.Event {
@@ -77,6 +120,8 @@ func (s *recordingServer) respond(c comms.Command) comms.Event {
 			return r.Seq < c.From || c.Before != 0 && r.Seq >= c.Before
 		})
 		return page
+	case comms.ListUnread:
+		return s.unread(c)
 	case comms.SendMessage:
 		return s.store("ada", c)
 	case comms.SetFact:

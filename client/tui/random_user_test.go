@@ -2,11 +2,13 @@ package tui
 
 import (
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/gdamore/tcell/v2"
 
@@ -23,10 +25,12 @@ type randomUser struct {
 
 	room   string // the room that the user chose last
 	thread uint64 // the root of the thread that the user opened there, or 0
+
+	unseen map[string]target // the mentions of the user that were neither on the screen nor dismissed, by their text
 }
 
 // TestRandomUser checks that text is stored where the user last chose, and that a command without a number changes only
-// a message of the room or thread on screen.
+// a message of the room or thread on screen. It also checks that a mention stays in Activity until it was on screen.
 func TestRandomUser(t *testing.T) {
 	for seed := range uint64(12) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
@@ -35,10 +39,12 @@ func TestRandomUser(t *testing.T) {
 				actions := []func(){
 					u.post, u.post, u.changeMessage, u.changeMessage, u.changeMessage, u.joinRoom, u.findRoom, u.findColleague,
 					u.writeToColleagues, u.openThread, u.openThread, u.followLink, u.closeThread, u.findNothing,
+					u.receiveMessages, u.receiveMessages, u.receiveMessages, u.goToNextUnread, u.scroll, u.markAsRead,
 				}
 				for range 80 {
 					actions[u.IntN(len(actions))]()
 					u.checkScreen()
+					u.checkActivity()
 				}
 			})
 		})
@@ -49,6 +55,7 @@ func newRandomUser(t *testing.T, seed uint64) *randomUser {
 	u := &randomUser{T: t, Rand: rand.New(rand.NewPCG(seed, 0)), server: newRecordingServer(t), room: "go"}
 	u.app, _ = newOfflineApp(t, "go", u.server.Addr())
 	u.app.st = u.app.st.Take("tea")
+	u.app.st.OpensAtUnread, u.unseen = true, map[string]target{}
 	u.app.logIn(t, u.server.Server)
 	u.wait()
 	return u
@@ -59,7 +66,10 @@ func (u *randomUser) wait() {
 	for range 3 { // A frame can cause a request, whose result causes the next.
 		u.app.settle()
 		u.app.draw()
+		screen := u.screen()
+		maps.DeleteFunc(u.unseen, func(text string, _ target) bool { return strings.Contains(screen, text) })
 		u.app.chat.Maintain()
+		<-time.After(100 * time.Millisecond) // On the simulated clock, this sends the delayed requests.
 	}
 }
 
@@ -102,6 +112,53 @@ func (u *randomUser) checkScreen() {
 	if showsThread := strings.Contains(u.screen(), "Thread in"); showsThread != (u.thread != 0) {
 		u.fail("the screen shows a thread: %v, want thread %d", showsThread, u.thread)
 	}
+}
+
+func (u *randomUser) checkActivity() {
+	for text, m := range u.unseen {
+		if _, isListed := u.app.st.Item(m.room, m.seq); !isListed {
+			u.fail("%s (%v) was not on the screen, but is not in Activity", text, m)
+		}
+	}
+}
+
+// receiveMessages has a colleague post a few messages, or more than a screenful. Some stay in a thread.
+func (u *randomUser) receiveMessages() {
+	room, n := u.publicRoom(), []int{1, 3, 40}[u.IntN(3)]
+	u.steps = append(u.steps, fmt.Sprintf("%d messages in %s", n, room))
+	for i := range n {
+		text, root := "news", []uint64{0, 0, 0, 0, 1, 2}[u.IntN(6)]
+		isMention := u.IntN(3) == 0
+		if isMention {
+			text = fmt.Sprintf("@ada see-%d-%d.", len(u.steps), i)
+		}
+		m, err := u.server.deliver(room, text, root)
+		if err != nil {
+			u.Fatal(err)
+		}
+		if isMention {
+			u.unseen[text] = m
+		}
+		u.app.settle()
+	}
+	u.wait()
+}
+
+func (u *randomUser) goToNextUnread() {
+	u.alt('a')
+	u.room, u.thread = u.app.st.Active, u.app.st.Current().Thread.Root
+}
+
+func (u *randomUser) scroll() {
+	key := []tcell.Key{tcell.KeyPgUp, tcell.KeyPgDn}[u.IntN(2)]
+	u.steps = append(u.steps, tcell.KeyNames[key])
+	press(u.app, key)
+	u.wait()
+}
+
+func (u *randomUser) markAsRead() {
+	maps.DeleteFunc(u.unseen, func(_ string, m target) bool { return m.room == u.room })
+	u.alt('x')
 }
 
 // checkStored checks that text is stored once, where the user chose, and is on the screen.

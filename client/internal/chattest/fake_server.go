@@ -47,6 +47,7 @@ type Server struct {
 	Searches      int               // number of search requests
 	Pages         int               // number of history requests received before a personal room was joined
 	Open          []*comms.Conn     // all connections, including closed ones
+	Shard         *comms.Conn       // the connection on which a room was last joined
 	Heard         []comms.SetTopic
 	Said          []comms.SendMessage
 	stored        map[string]comms.Event // stored messages and topics, by ID
@@ -104,7 +105,15 @@ func serveOn(t *testing.T, ln net.Listener, rooms ...string) *Server {
 					if err != nil {
 						return
 					}
-					conn.WriteEvent(f.respond(c)...) //nolint:errcheck // the next read reports the error
+					if _, joins := c.(comms.JoinRoom); joins {
+						f.Mu.Lock()
+						f.Shard = conn
+						f.Mu.Unlock()
+					}
+					// A pipe passes an empty write on as an empty read, after which the client reconnects.
+					if events := f.respond(c); len(events) > 0 {
+						conn.WriteEvent(events...) //nolint:errcheck // the next read reports the error
+					}
 					if _, quits := c.(comms.Quit); quits {
 						return // close the connection after Quit, as a shard does; the client waits for that
 					}
