@@ -109,6 +109,7 @@ type userRoom struct {
 
 	sent      []*userMessage
 	reactedTo []uint64
+	mentions  []string // the texts that mention the user, since the room was last marked as read
 }
 
 func (r *userRoom) isDirect() bool { return r.title == r.colleague }
@@ -140,6 +141,7 @@ func newRandomUser(t *testing.T, patience time.Duration) *randomUser {
 	u.public = u.publicRooms()
 	u.link.switchTo(u.gateway)
 	u.page = chromium.signUp(u.link.url, randomUserName)
+	u.watchScreen()
 
 	bob, plans := u.colleagues["bob"], comms.NewPrivateRoom("plans")
 	u.must(bob.Create(t.Context(), plans, ""))
@@ -227,7 +229,7 @@ func (u *randomUser) startChatter(seed uint64) (stop func()) {
 // finish visits every room once more, and waits until nothing is left to be sent.
 func (u *randomUser) finish() {
 	u.link.setDelay(0)
-	u.awaitConnection()
+	u.checkBadges()
 	for _, r := range u.rooms {
 		if r.listed {
 			u.note("return to %s", r.name)
