@@ -18,7 +18,9 @@ const lastBeforeActivity = "57b02605"
 // seeNoBadge waits until the status line reports neither unread messages nor mentions.
 func (w *pane) seeNoBadge() {
 	w.t.Helper()
-	w.see("no badge", func(screen string) bool { return !strings.Contains(screen, "unread") && !strings.Contains(screen, "@1") })
+	w.see("no badge", func(screen string) bool {
+		return !strings.Contains(screen, "unread") && !strings.Contains(screen, "@1")
+	})
 }
 
 // joinAndReturn joins #there, and then returns to #here.

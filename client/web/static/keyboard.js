@@ -122,8 +122,8 @@ document.addEventListener('keydown', e => {
 	if (command && keyOf(e) === 'k') openPanel('rooms')
 	else if (command && e.shiftKey && keyOf(e) === 'f') openSearch()
 	else if (dialog.open) return
-	else if (isAltKey(e, 'KeyA')) perform('next-unread', {})
-	else if (e.key === 'Escape' && e.shiftKey) perform('read', {})
+	else if (isAltKey(e, 'KeyA')) perform('next-unread', {seq: 0})
+	else if (e.key === 'Escape' && e.shiftKey) perform('read', {seq: 0})
 	else if (e.altKey && stepOf(e)) chooseNeighbour(stepOf(e), e.shiftKey)
 	else if (e.ctrlKey || e.metaKey || e.altKey || e.isComposing || !handleMessageKey(e)) {
 		if (!isTyping(e)) return
