@@ -62,13 +62,15 @@ func TestReleasedClientShowsEveryReplyAndSharesReadPositions(t *testing.T) {
 		t.Fatal(err)
 	}
 	args := "client --router " + router + " --user mona --room here"
-	old, current := oldTerm.open("old", 80, 24, "exec "+oldPx+" "+args), newTerm.open("new", 80, 24, "exec "+pxBinary()+" "+args)
+	old := oldTerm.open("old", 80, 24, "exec "+oldPx+" "+args)
+	current := newTerm.open("new", 80, 24, "exec "+pxBinary()+" "+args)
 	old.joinAndReturn()
 	current.joinAndReturn()
 	replyInThread := func(root uint64, text string) {
 		t.Helper()
 		content := comms.Answer{User: "bob", Seq: root}.Content(text)
-		if _, err := bob.PostRecord(client.Pending{Room: "there", Content: content, Answers: root, InThread: true}); err != nil {
+		reply := client.Pending{Room: "there", Content: content, Answers: root, InThread: true}
+		if _, err := bob.PostRecord(reply); err != nil {
 			t.Fatal(err)
 		}
 		awaitEvent(t, bob, func(m client.Message) bool { return m.Content == content && m.Fields.InThread() })
@@ -109,7 +111,8 @@ func TestMentionsHaveBadgesOnAReleasedServer(t *testing.T) {
 	t.Parallel()
 	oldPx, dir := released.Px(t, lastBeforeActivity), t.TempDir()
 	serve := func(args ...string) *process {
-		p, err := launch(t, exec.Command(oldPx, append(args, "--data", dir, "--listen", "127.0.0.1:0", "--gossip", "127.0.0.1:0")...))
+		args = append(args, "--data", dir, "--listen", "127.0.0.1:0", "--gossip", "127.0.0.1:0")
+		p, err := launch(t, exec.Command(oldPx, args...))
 		if err != nil {
 			t.Fatal(err)
 		}
