@@ -231,7 +231,8 @@ func (u *randomUser) writeInThread() {
 	if !u.oneIn(3) {
 		u.submit(u.oneIn(2))
 		u.mistyped = false
-		r.sent = append(r.sent, &userMessage{text: r.threadDrafts[seq], replyTo: seq})
+		inThread := !r.isDirect() && r.title != groupTitle
+		r.sent = append(r.sent, &userMessage{text: r.threadDrafts[seq], replyTo: seq, inThread: inThread})
 		delete(r.threadDrafts, seq)
 	}
 	u.point("[data-do=close-thread]", "")
@@ -260,8 +261,11 @@ func (u *randomUser) editLast() {
 	u.awaitUploads()
 	u.awaitStored()
 	for _, m := range slices.Backward(u.room.sent) {
-		if m.file != "" {
+		if m.file != "" || m.inThread {
 			continue
+		}
+		if !u.sees(fmt.Sprintf(`$('#rows > [data-seq="%d"]')`, m.seq)) {
+			return // The page has only the rows around the reading position.
 		}
 		u.expect("the last message", fmt.Sprintf("!$('.unsent') && $$('#rows .editable').at(-1)?.dataset.source === %q", m.text))
 		u.point("#input", "")

@@ -16,6 +16,7 @@ import (
 type userMessage struct {
 	text, file string // one of them is empty
 	replyTo    uint64
+	inThread   bool   // the room does not display it
 	uploads    bool   // it is a file or a caption, so later messages may overtake it
 	seq        uint64 // 0 until the message has been found in storage
 }
@@ -27,6 +28,9 @@ func (m *userMessage) String() string {
 	}
 	if m.replyTo != 0 {
 		description += fmt.Sprint(" as a reply to ", m.replyTo)
+	}
+	if m.inThread {
+		description += " in its thread"
 	}
 	return description
 }
@@ -104,7 +108,7 @@ func (u *randomUser) compareRoom(r *userRoom) (differences []string) {
 			continue
 		}
 		to, text, _ := record.Answer()
-		got := &userMessage{text: text, replyTo: to.Seq}
+		got := &userMessage{text: text, replyTo: to.Seq, inThread: record.Fields.InThread()}
 		if file, ok := record.Fields.File(); ok {
 			got.text, got.file = "", file.Name
 			if file.SHA256 != fmt.Sprintf("%x", sha256.Sum256(fileContent(file.Name))) {
