@@ -125,8 +125,7 @@ func (w *team) open(d *device, r *modelRoom) {
 		d.st = d.st.CloseThread()
 		d.Open(r.name)
 	}
-	d.SetFocus(true)
-	d.draw()
+	d.focus()
 	w.await("the first page on "+d.String(), func() bool { return d.st.Current().HasLoaded && !d.st.Current().Resumes })
 }
 
@@ -244,8 +243,7 @@ func (w *team) openThread(d *device, r *modelRoom, root *post, lines int) {
 	w.awaitRecords(d, r)
 	d.Open(r.name)
 	d.st, d.threadLines = d.st.OpenThread(root.seq), lines
-	d.SetFocus(true)
-	d.draw()
+	d.focus()
 	w.await("the thread on "+d.String(), func() bool { return !d.st.Current().IsLoadingThread() })
 }
 

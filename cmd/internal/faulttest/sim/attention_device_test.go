@@ -116,6 +116,13 @@ func (d *device) do(action func()) {
 	d.draw()
 }
 
+// focus brings the window into focus. The controller then counts the last frame as displayed, so that must be current.
+func (d *device) focus() {
+	d.draw()
+	d.SetFocus(true)
+	d.draw()
+}
+
 // acknowledge presses a key if the user is looking. Until then, the mentions that have arrived on the screen of a remote
 // device stay marked on the others.
 func (d *device) acknowledge() {
