@@ -178,7 +178,7 @@ func TestLaterExportOnlyAdds(t *testing.T) {
 		t.Errorf("got %q", s.Lines())
 	}
 	stored := dump(t, log)
-	expect(t, stored, `13 cy: {"c":"ada #2: still here","answers":2}`, "typo", "general:13")
+	expect(t, stored, `13 cy: {"c":"ada #2: still here","answers":2,"in_thread":true}`, "typo", "general:13")
 	if strings.Contains(stored, "role.cy") || strings.Count(stored, "bob: joined.general") != 2 || strings.Count(stored, "bob: room.ada+bob") != 2 {
 		t.Errorf("roles or bob's room list changed:\n%s", stored)
 	}
