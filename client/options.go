@@ -5,7 +5,6 @@ import (
 	"crypto/ed25519"
 	"crypto/tls"
 	"errors"
-	"fmt"
 	"log/slog"
 	"net"
 
@@ -15,8 +14,8 @@ import (
 
 // Options configures a Session.
 type Options struct {
-	// Routers lists router addresses as host:port (see ParseRouters), or in any form that Dial accepts. The session
-	// tries them in turn, and also dials the next one if a router is slow to respond.
+	// Routers lists router addresses as host:port or as a web gateway's URL (see ParseRouters), or in any form that Dial
+	// accepts. The session tries them in turn, and also dials the next one if a router is slow to respond.
 	//
 	// One address is enough. The session learns the cluster's other routers from it, moves to a random one after a few
 	// seconds, and uses the rest for failover.
@@ -51,6 +50,7 @@ type Options struct {
 	Logger *slog.Logger // nil disables logging
 	// TLS configures TLS for the default dialer; nil disables TLS. If ServerName is empty, the host in the server's
 	// address is used. A router that the session has learned of may also have a certificate for a host in Routers.
+	// For a URL, the scheme decides whether TLS is used, and nil trusts the system's certificate authorities.
 	TLS *tls.Config
 	// Dial opens connections to routers and shards. If it is nil, the session uses TCP with comms.DialTimeout and the
 	// TLS field.
@@ -69,8 +69,8 @@ func (o *Options) check() error {
 		return errors.New("no router to connect to")
 	}
 	for _, addr := range o.Routers {
-		if _, _, err := net.SplitHostPort(addr); o.Dial == nil && err != nil {
-			return fmt.Errorf("invalid router address %q; use host:port", addr)
+		if err := checkRouter(addr); o.Dial == nil && err != nil {
+			return err
 		}
 	}
 	if o.User == "" {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/wsconn"
 )
 
 const (
@@ -134,7 +135,8 @@ func (s *Session) isRouterHostQuiet(now time.Time) bool {
 // probeShard pings a shard that serves a room although the router names another. A router cannot report the failure
 // of a shard that had already left the cluster when the session connected to that router.
 func (s *Session) probeShard(l *link) {
-	if l.probedAt.IsZero() && len(s.routers.known.all) > 0 {
+	hasAlternative := len(s.routers.known.all) > 0 || wsconn.IsURL(l.addr)
+	if l.probedAt.IsZero() && hasAlternative {
 		l.probedAt = time.Now()
 		l.send(comms.Ping{})
 	}
@@ -142,6 +144,9 @@ func (s *Session) probeShard(l *link) {
 
 // stepShardProbe abandons a shard that has not responded to probeShard, so that its rooms are located again.
 func (s *Session) stepShardProbe(l *link, now time.Time) {
+	if l.welcomed && now.Sub(l.traffic.lastRead) > quietHostAfter && wsconn.IsURL(l.addr) {
+		s.probeShard(l) // No router reports the failure of a gateway or of a proxy.
+	}
 	if l.probedAt.IsZero() || !l.overdue(l.probedAt, now) {
 		return
 	}

@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"encoding/base64"
 	"net/netip"
+	"strconv"
 	"strings"
 )
 
@@ -80,4 +81,29 @@ func HashHostKey(host string) string {
 	}
 	sum := sha256.Sum256([]byte(host))
 	return base64.RawURLEncoding.EncodeToString(sum[:])
+}
+
+// Forward is a web gateway's first command on a router connection that it then hands to a user. It grants no rights:
+// the user logs in as on any other connection. The response is Done or Error.
+type Forward struct {
+	From string `json:"from"`           // the user's IP address
+	URL  string `json:"url"`            // the gateway's public URL
+	HTTP bool   `json:"http,omitempty"` // one HTTP request follows instead of commands
+	Sig  string `json:"sig"`
+}
+
+func (f Forward) signedText(session string) string {
+	return strings.Join([]string{"positivity-exchange forward v1", session, f.From, f.URL, strconv.FormatBool(f.HTTP)}, "\n")
+}
+
+// SignForward signs f for one connection. The session comes from the router's greeting.
+func (k Keys) SignForward(f Forward, session string) Forward {
+	f.Sig = k.mac(f.signedText(session))
+	return f
+}
+
+// IsSignedForward reports whether f is complete, and a result of SignForward for the session.
+func (k Keys) IsSignedForward(f Forward, session string) bool {
+	_, err := netip.ParseAddr(f.From) // No limits would apply to an invalid address.
+	return err == nil && f.URL != "" && k.verifyMAC(f.signedText(session), f.Sig)
 }

@@ -55,7 +55,7 @@ type StatusReport struct {
 	Web        string         `json:"web,omitempty"`      // routers only: URL of the web client; "" if unknown
 	Activity   *Activity      `json:"activity,omitempty"` // load statistics, if the request asked for them; nil from older nodes
 
-	// NoAnonymousRead reports that this router serves the webhook HTTP API itself, and requires a token for reading
+	// NoAnonymousRead reports that this router serves the HTTP API, itself or through gateways, and requires a token for reading
 	// rooms through it.
 	NoAnonymousRead bool `json:"no_anonymous_read,omitempty"`
 

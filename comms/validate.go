@@ -290,7 +290,7 @@ func CheckCommand(c Command) error {
 	case ListFacts:
 		return cmp.Or(CheckRoomName(c.Room), checkOptionalID(c.Tag))
 	case Locate:
-		if len(c.At) > MaxAddr {
+		if len(c.At) > MaxAddr && !strings.Contains(c.At, "://") { // A gateway's URL may be longer.
 			return errorf(CodeBadField, "the address in \"at\" has %d bytes; %d are allowed", len(c.At), MaxAddr)
 		}
 		return CheckRoomName(c.Room)

@@ -50,6 +50,7 @@ func samples() (commands []Command, events []Event) {
 		ListInvitations{Tag: "t"}, ChangeName{User: "ada", Do: RevokeInvitation, Value: "3f9c02b7e1", Tag: "t"},
 		GetPicture{User: "ada", Tag: "t"},
 		ListPeople{Users: []string{"ada", "bob"}, Tag: "t"}, ListPeople{Query: "ev", InvitedBy: "bob", After: "ada", Limit: 1},
+		Forward{From: "192.0.2.7", URL: "https://chat.example.org", HTTP: true, Sig: "x"},
 		ListKeys{User: "ada"}, ListKeys{Key: "0K2mQ9xv7c1bZr8tYw4nHs6dLf3gJp5aEu0iOk2mQ9w"},
 		ChangeName{User: OperatorUser, Do: SetHostKey, Value: "sealed", Tag: "t"},
 		Hello{Version: 1, User: "ada", Discover: true, Cluster: "c"}, ChangeName{User: OperatorUser, Do: PinPartition, Value: "go s2", Tag: "t"},

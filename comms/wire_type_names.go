@@ -8,7 +8,7 @@ var (
 		Hello{}, JoinRoom{}, LeaveRoom{}, SendMessage{}, SetTopic{}, Quit{}, History{}, CreateRoom{}, ListRooms{},
 		Locate{}, Ping{}, Pong{}, Renew{}, Status{}, Drain{}, Yield{}, Offer{}, WatchRooms{}, SearchRoom{},
 		SetFact{}, ListFacts{}, ChangeName{}, ListDevices{}, ListActs{}, ListArrivals{}, Call{}, ListKeys{}, ListSaid{}, ListInvitations{}, PutFile{}, GetFile{}, Whois{},
-		ListPeople{}, GetPicture{}, ListThreads{}, ListUnread{},
+		ListPeople{}, GetPicture{}, ListThreads{}, ListUnread{}, Forward{},
 	)
 	eventTypes = typesByName[Event](Event.EventType,
 		LoginSuccessful{}, RoomParticipation{}, UserJoinedRoom{}, UserMessage{}, TopicChanged{}, HistoryPage{},
@@ -37,6 +37,7 @@ func (Quit) CommandType() string         { return "quit" }
 func (History) CommandType() string      { return "history" }
 func (CreateRoom) CommandType() string   { return "create_room" }
 func (ListRooms) CommandType() string    { return "list_rooms" }
+func (Forward) CommandType() string      { return "forward" }
 func (Locate) CommandType() string       { return "locate" }
 func (Ping) CommandType() string         { return "ping" }
 func (Pong) CommandType() string         { return "pong" }

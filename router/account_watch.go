@@ -33,9 +33,7 @@ func (r *Router) watchAccounts(ctx context.Context) {
 			seen = now
 			r.closeUnauthorized()
 			r.announceServerInfo()
-			if r.api != nil {
-				r.api.CloseRevokedStreams()
-			}
+			r.api.CloseRevokedStreams()
 		}
 	}
 }

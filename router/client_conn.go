@@ -19,6 +19,7 @@ import (
 // conn is a client connection. At most one goroutine, its reader, handles its commands at a time.
 type conn struct {
 	router        *Router
+	nc            net.Conn
 	reader        *comms.Reader   // reads the commands
 	out           *fanout.Writer  // writes the events
 	ctx           context.Context // ends with the connection, or with the router
@@ -36,13 +37,14 @@ type conn struct {
 	canPark   bool       // the OS can signal incoming data, so an idle connection needs no goroutine
 	idleEntry idle.Entry // entry in idleWatcher while the connection has no reader
 
-	remoteAddr   net.Addr // the TCP peer, which may be a gateway
+	remoteAddr   net.Addr // the TCP peer, which may be a gateway; after comms.Forward, the user
 	userAddr     net.Addr // the user's address; differs from the remote address behind a gateway
 	session      string   // id in the greeting, which clients sign to log in
 	binding      []byte   // TLS channel binding, which clients sign with the session ID
 	lacksBinding bool     // the connection has TLS, but no channel binding
 
 	mu          sync.Mutex
+	gatewayURL  string // the URL at which the user has connected; "" unless the connection is forwarded
 	user        string
 	key         string                 // public key with which the client has authenticated; "" for guests
 	helloDone   bool                   // the client has logged in with hello, so it is not a legacy client
@@ -65,10 +67,7 @@ func (r *Router) serve(nc net.Conn, isRelay bool) {
 	}
 	c.ctx, c.cancel = context.WithCancel(r.ctx)
 	if !isRelay {
-		c.leavePreLogin = r.preLogin.Enter(r.limiter.LimitedAddr(nc.RemoteAddr()), func(code string) {
-			r.logger.Debug("closed a connection that did not log in", "code", code)
-			c.cancel()
-		}).Leave
+		c.enterPreLogin()
 		var err error
 		if nc, err = tlsconn.Accept(c.ctx, nc, r.opts.TLS, "router"); err != nil {
 			r.logger.Debug("rejected a connection", redact.Error(err))
@@ -87,6 +86,7 @@ func (r *Router) serve(nc net.Conn, isRelay bool) {
 			c.idleEntry, c.canPark = idle.NewEntry(c, descriptor), true
 		}
 	}
+	c.nc = nc
 	c.reader = comms.NewReader(nc, comms.MaxCommandFrame, 0) // no idle timeout yet: the login deadline applies until the hello
 	c.out = r.pool.NewWriter(nc, func(why error) {
 		if errors.Is(why, fanout.ErrSlow) {
@@ -102,6 +102,15 @@ func (r *Router) serve(nc net.Conn, isRelay bool) {
 	r.mu.Unlock()
 	c.send(comms.LoginSuccessful{Session: c.session, User: c.user, Rooms: r.greetingRooms()})
 	c.runReader(false)
+}
+
+// enterPreLogin starts the login deadline, and counts the connection among those of its address that await a login.
+func (c *conn) enterPreLogin() {
+	r := c.router
+	c.leavePreLogin = r.preLogin.Enter(r.limiter.LimitedAddr(c.remoteAddr), func(code string) {
+		r.logger.Debug("closed a connection that did not log in", "code", code)
+		c.cancel()
+	}).Leave
 }
 
 // runReader handles commands until the connection ends or is parked (handed to the idle watcher). pingDue means that
@@ -173,6 +182,12 @@ func (c *conn) handleLine(line []byte) (reason, tag string) {
 		if (refused.Code == comms.CodeNotJSON || refused.Code == comms.CodeNotUTF8) && !c.helloDone && c.legacy == nil {
 			return refused.Code, ""
 		}
+		return "", ""
+	}
+	if f, is := command.(comms.Forward); is {
+		return c.forward(f, tag), ""
+	}
+	if c.rejectForwarded(command, tag) {
 		return "", ""
 	}
 	if c.rejectStranger(command, tag) || c.proxy != nil && c.proxy.Handle(command, tag) {

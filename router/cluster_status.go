@@ -1,6 +1,7 @@
 package router
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"sync"
@@ -47,7 +48,7 @@ func (r *Router) queryShards(ctx context.Context, timeout time.Duration, focus *
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	members := r.opts.Gossip.Members()
-	report := comms.StatusReport{Cluster: r.opts.Cluster, Hooks: r.opts.WebhookURL, Web: r.opts.WebURL, Partitions: membership.Partitions, Table: fmt.Sprintf("%016x", r.opts.Gossip.Table().Version()), Members: make([]comms.MemberStatus, len(members))}
+	report := comms.StatusReport{Cluster: r.opts.Cluster, Hooks: cmp.Or(r.opts.WebhookURL, r.opts.WebURL), Web: r.opts.WebURL, Partitions: membership.Partitions, Table: fmt.Sprintf("%016x", r.opts.Gossip.Table().Version()), Members: make([]comms.MemberStatus, len(members))}
 	activities := make([]*comms.Activity, len(members))
 	var wg sync.WaitGroup
 	for i, m := range members {
@@ -84,7 +85,10 @@ func (r *Router) queryShards(ctx context.Context, timeout time.Duration, focus *
 		}
 	}
 	report.Faults, report.Pins = r.faults(), r.opts.Names.Pins()
-	report.NoAnonymousRead = (r.opts.NoAnonymousRead || r.opts.Names.Private()) && r.opts.WebhookListener != nil
+	report.NoAnonymousRead = r.opts.WebhookURL == "" && r.opts.WebURL != "" // Gateways always require a token.
+	if r.opts.WebhookListener != nil {
+		report.NoAnonymousRead = r.opts.NoAnonymousRead || r.opts.Names.Private()
+	}
 	if policy := r.opts.Names.Policy(); policy.State != accounts.PolicyOpen {
 		report.Door = policy.String()
 	}

@@ -2,6 +2,7 @@ package router
 
 import (
 	"cmp"
+	"encoding/base64"
 	"fmt"
 	"time"
 
@@ -15,7 +16,7 @@ import (
 // hello logs a client in under the requested name, and issues its ticket, the signed token with which it
 // authenticates to shards.
 func (c *conn) hello(command comms.Hello, tag string) {
-	proxied := command.Ticket != "" && c.router.opts.Public != ""
+	proxied := command.Ticket != "" && c.publicAddr() != ""
 	var key string
 	var err error
 	switch {
@@ -212,6 +213,9 @@ func (c *conn) authenticate(h comms.Hello) (key string, err error) {
 
 // verifyHelloSignature verifies the signature of a hello, made by the user or by a gateway on the user's behalf.
 func (c *conn) verifyHelloSignature(h comms.Hello) error {
+	if c.gatewayURL != "" && h.Key != "" && h.Channel != base64.RawURLEncoding.EncodeToString(c.binding) {
+		return &comms.Error{Code: comms.CodeBadKey, Message: "the login was signed for another address: connect to " + c.gatewayURL}
+	}
 	err := c.router.opts.Keys.CheckLogin(h, c.session, c.binding, c.router.opts.BehindProxy)
 	if err == nil {
 		c.recordAddress(h)

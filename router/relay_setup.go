@@ -15,7 +15,7 @@ const selfAddr = "self"
 // startRelay starts the router's relay.
 func (r *Router) startRelay() *relay.Relay {
 	started := relay.New(r.ctx, relay.Options{
-		Name: r.opts.Name, Boot: r.opts.Boot, Public: r.opts.Public, Router: selfAddr, Dial: r.dialForRelay,
+		Name: r.opts.Name, Boot: r.opts.Boot, Router: selfAddr, Dial: r.dialForRelay,
 		Keys: r.opts.Keys, Names: r.opts.Names, RefreshAccounts: r.refreshAccounts, CloseStreams: r.closeStreams,
 		Limiter: r.limiter, Pool: r.pool, Go: r.wg.Go, Logger: r.logger,
 	})
@@ -42,3 +42,4 @@ func (r relayConn) Writer() *fanout.Writer   { return r.c.out }
 func (r relayConn) UserAddr() net.Addr       { return r.c.userAddr }
 func (r relayConn) Ticket() comms.Ticket     { return r.c.issueTicket() }
 func (r relayConn) AllowIdle()               { r.c.leavePreLogin() }
+func (r relayConn) PublicAddr() string       { return r.c.publicAddr() }

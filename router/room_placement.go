@@ -34,6 +34,9 @@ func (r *Router) placement() placement {
 // and would overload it. The room is not hashed, so that a client needs only one connection for all its rooms.
 func (p placement) nodeFor(c *conn, room string) (m membership.Member, ok bool) {
 	m, ok = p.table.Owner(membership.Partition(room))
+	if ok && c.gatewayURL != "" {
+		return membership.Member{Name: c.router.opts.Name, Boot: c.router.opts.Boot, Client: c.gatewayURL}, true
+	}
 	if !ok || p.routers == nil || c.isRelay || c.hasSecret { // Operator connections are never relayed.
 		return m, ok
 	}

@@ -38,7 +38,7 @@ type Options struct {
 	Listener, HTTP      net.Listener // client port, and port for health, status and metrics; the Router closes both
 	WebhookListener     net.Listener // webhook port, for posting and reading over HTTP; may be nil; the Router closes it
 	WebhookURL          string       // public base URL of this or another router's webhook port, without a trailing slash
-	WebURL              string       // URL of the web client, which clients use in links; empty: none
+	WebURL              string       // URL of the web client, for links, and for webhooks without a WebhookURL; empty: none
 	TLS                 *tls.Config  // for Listener and WebhookListener; nil disables TLS
 	Gossip              Gossip
 	Gone                func(boot string) bool // reports whether a shard has really stopped, and is not just suspected
@@ -86,7 +86,7 @@ type Router struct {
 
 	idleWatcher *idle.Watcher       // watches idle connections, which have no reader goroutine
 	relay       func() *relay.Relay // returns the relay; the first call starts it
-	api         *httpapi.Server     // serves Options.WebhookListener; nil without a webhook port
+	api         *httpapi.Server     // serves Options.WebhookListener, and the requests that gateways forward
 
 	directory *directory.Directory
 	logins    recentLogins
@@ -136,9 +136,7 @@ func New(opts Options) *Router {
 	}
 	r.relay = sync.OnceValue(r.startRelay)
 	r.ctx, r.cancel = context.WithCancel(context.Background())
-	if opts.WebhookListener != nil {
-		r.api = r.newAPIServer()
-	}
+	r.api = r.newAPIServer()
 	return r
 }
 
@@ -149,19 +147,15 @@ func (r *Router) Run(ctx context.Context) error {
 	}
 	defer r.startFanoutPool()()
 	defer r.wg.Wait()
-	if r.api != nil {
-		defer r.api.CloseStreams() // runs after r.cancel, so that a stream that starts later closes itself
-	}
+	defer r.api.CloseStreams() // runs after r.cancel, so that a stream that starts later closes itself
 	defer r.cancel()
 	stop := context.AfterFunc(ctx, r.cancel)
 	defer stop()
 	if r.opts.HTTP != nil {
 		r.wg.Go(func() { r.serveMonitoring(r.ctx) })
 	}
-	if r.api != nil {
-		defer r.api.Close()
-		r.api.Start()
-	}
+	defer r.api.Close()
+	r.api.Start()
 	r.wg.Go(func() {
 		if err := r.idleWatcher.Run(r.ctx); err != nil && r.ctx.Err() == nil {
 			r.logger.Error("cannot start the poller for idle connections, so they will use more memory", "err", err)

@@ -81,7 +81,7 @@ func (r *Router) watchRouters(ctx context.Context) {
 func (c *conn) subscribeToRouters(hello comms.Hello) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.discovers = hello.Discover
+	c.discovers = hello.Discover && c.gatewayURL == "" // A gateway's user may reach no router.
 	if addrs := c.router.routerList.Load(); c.discovers && addrs != nil && len(*addrs) > 0 {
 		c.send(comms.RouterList{Routers: *addrs})
 	}

@@ -2,7 +2,7 @@ package router
 
 import "positivity-exchange/router/internal/httpapi"
 
-// newAPIServer creates the server for Options.WebhookListener.
+// newAPIServer creates the server for webhooks and the HTTP API.
 func (r *Router) newAPIServer() *httpapi.Server {
 	return httpapi.New(r.ctx, httpapi.Options{
 		Listener: r.opts.WebhookListener, URL: r.opts.WebhookURL, TLS: r.opts.TLS, NoAnonymousRead: r.opts.NoAnonymousRead,
@@ -14,14 +14,10 @@ func (r *Router) newAPIServer() *httpapi.Server {
 // DrainWebhooks stops accepting webhook requests and waits for those in flight, because most senders never retry. Call
 // it during shutdown, while the shards still serve.
 func (r *Router) DrainWebhooks() {
-	if r.api != nil {
-		r.api.Drain()
-	}
+	r.api.Drain()
 }
 
 // closeStreams implements relay.Options.CloseStreams.
 func (r *Router) closeStreams(room, user string) {
-	if r.api != nil {
-		r.api.CloseRoomStreams(room, user)
-	}
+	r.api.CloseRoomStreams(room, user)
 }

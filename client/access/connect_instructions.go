@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"positivity-exchange/client/profile"
+	"positivity-exchange/comms/wsconn"
 )
 
 // AnyUser is the placeholder for a username in a suggested command.
@@ -139,6 +140,9 @@ func (e Info) WithCode(user string) string {
 func isLoopbackOnly(routers string) bool {
 	for _, address := range strings.Split(routers, ",") {
 		host, _, err := net.SplitHostPort(strings.TrimSpace(address))
+		if origin, notURL := wsconn.Origin(address); notURL == nil {
+			host, err = origin.Hostname(), nil
+		}
 		if err != nil {
 			host = strings.TrimSpace(address)
 		}

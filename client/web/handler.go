@@ -71,7 +71,7 @@ type Handler struct {
 	logins    loginTurns
 	pushOffer pushOffer
 	previews  *previewCache
-	routes    http.Handler
+	routes    *http.ServeMux
 
 	ctx  context.Context // cancelled by Close
 	stop context.CancelFunc
@@ -142,6 +142,12 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	h.routes.ServeHTTP(w, r)
+}
+
+// HasRoute reports whether a request's method and path belong to the web client.
+func (h *Handler) HasRoute(r *http.Request) bool {
+	_, pattern := h.routes.Handler(r)
+	return pattern != ""
 }
 
 // browserOf describes the sender of a request.

@@ -6,10 +6,13 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/urfave/cli/v2"
 
+	"positivity-exchange/client"
 	"positivity-exchange/cmd/internal/cmdline"
+	"positivity-exchange/comms/wsconn"
 	"positivity-exchange/membership"
 )
 
@@ -27,8 +30,15 @@ func secretFileFlag() cli.Flag {
 
 var errNoSecret = errors.New("there is no cluster secret")
 
+// errSecretAtURL keeps a command from sending a ticket with the secret's rights to a server that would reject it.
+var errSecretAtURL = errors.New("the cluster secret is not accepted at a URL; log in with --user NAME, " +
+	"or run the command on the server with --router HOST:PORT")
+
 // readSecret reads the cluster secret from --secret-file, PX_SECRET or the data directory.
 func readSecret(c *cli.Context) (membership.Secret, error) {
+	if routers, _ := client.ParseRouters(c.String("router")); slices.ContainsFunc(routers, wsconn.IsURL) {
+		return membership.Secret{}, errSecretAtURL
+	}
 	if !hasExplicitSecret(c) {
 		if err := resolveDataDir(c); err != nil {
 			return membership.Secret{}, err

@@ -178,12 +178,12 @@ func (s *webServer) readyLine() string {
 // run serves both ports until ctx is cancelled.
 func (s *webServer) run(ctx context.Context, cluster gateway.Cluster) error {
 	if s.monitoring == nil {
-		return s.Run(ctx, s.listener, cluster)
+		return s.Run(ctx, s.listener, s.link, cluster)
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	monitoringEnded := make(chan error, 1)
 	go func() { monitoringEnded <- s.RunMonitoring(ctx, s.monitoring) }()
-	err := s.Run(ctx, s.listener, cluster)
+	err := s.Run(ctx, s.listener, s.link, cluster)
 	cancel()
 	return errors.Join(err, <-monitoringEnded)
 }

@@ -7,19 +7,18 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"unicode"
 
 	"github.com/urfave/cli/v2"
-	"golang.org/x/net/idna"
 
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/cmd/internal/gateway/webd"
 	"positivity-exchange/comms/tlsconn"
+	"positivity-exchange/comms/wsconn"
 )
 
 // webURLFlag returns the flag that tells a node where the web client is.
 func webURLFlag() cli.Flag {
-	return cmdline.StringFlag("web-url", "", "public `URL` of the web client. px uses this URL for the links in QR codes, invitations and push notifications (default: with px up --web, the URL of that web gateway; otherwise none)")
+	return cmdline.StringFlag("web-url", "", "public `URL` of the web client. px uses this URL for the links in QR codes, invitations and push notifications, and for webhooks (default: with px up --web, the URL of that web gateway; otherwise none)")
 }
 
 // embeddedWebFlags returns the flags of px up for its gateway.
@@ -57,13 +56,8 @@ func parseWebURL(c *cli.Context, flag string) (*url.URL, error) {
 	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "" || text != u.Scheme+"://"+u.Host {
 		return nil, cmdline.Usagef("--%s %q: use a URL without a path, such as https://chat.example.org", flag, c.String(flag))
 	}
-	u.Host = strings.TrimSuffix(u.Host, map[string]string{"http": ":80", "https": ":443"}[u.Scheme])
-	if host := u.Hostname(); strings.ContainsFunc(host, func(r rune) bool { return r > unicode.MaxASCII }) {
-		ascii, err := idna.Lookup.ToASCII(host) // Browsers send this form in Host, Origin and the TLS handshake.
-		if err != nil {
-			return nil, cmdline.Usagef("--%s %q: the host name is invalid: %v", flag, c.String(flag), err)
-		}
-		u.Host = ascii + strings.TrimPrefix(u.Host, host)
+	if u, err = wsconn.Origin(text); err != nil {
+		return nil, cmdline.Usagef("--%s %q: %v", flag, c.String(flag), err)
 	}
 	return u, nil
 }

@@ -23,8 +23,9 @@ Each run of this command creates a new webhook. The webhook can post to ROOM, an
 NAME is normally your own account. An operator can also give an unregistered name as NAME. px then creates an account of that
 name, which has webhooks but no devices. To act as an operator, use the cluster secret, or set --user to an operator's account.
 
-By default, anyone who can connect to the router's webhook port can read the history of every public room. To require a read
-token for this, run the router with --anonymous-read off. Rooms that are published as web pages stay readable without a token.
+If the router has a webhook port, by default anyone who can connect to that port can read the history of every
+public room. To require a read token for this, run the router with --anonymous-read off. Rooms that are published as web pages
+stay readable without a token.
 
 --json prints an object with the keys "user", "room", "url" and, with --read, "token".`
 
@@ -33,7 +34,7 @@ func webhookCommand() *cli.Command {
 	return &cli.Command{
 		Name: "webhook", Usage: "create, list and revoke webhooks and read tokens",
 		UsageText:   "px webhook COMMAND [OPTIONS] NAME\nexample: px webhook create alerts ops",
-		Description: "Webhooks let integrations such as curl and Alertmanager post messages over HTTP. A read token lets a program read one room over HTTP. Both require a router that was started with --webhook-listen. See px help webhooks.",
+		Description: "Webhooks let integrations such as curl and Alertmanager post messages over HTTP. A read token lets a program read one room over HTTP. Both require a web gateway, or a router that was started with --webhook-listen. See px help webhooks.",
 		Subcommands: []*cli.Command{
 			{
 				Name: "create", Usage: "create a webhook and print its URL",

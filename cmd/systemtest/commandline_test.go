@@ -42,7 +42,7 @@ func TestBadCommandLines(t *testing.T) {
 		"no rooms file":    {[]string{"shard", "--name", "s1", "--data", dir, "--rooms", rooms + "x"}, exitFailed, "rooms.jsonx"},
 		"data is a file":   {[]string{"shard", "--name", "s1", "--data", rooms}, exitFailed, "data directory"},
 		"not an address":   {[]string{"shard", "--name", "s1", "--data", dir, "--listen", "0.0.0.0:0"}, exitFailed, "other hosts reach 0.0.0.0:0: add --advertise HOST"},
-		"no plain address": {[]string{"client", "--plain", "--router", "http://x:1"}, exitUsage, `invalid router address "http://x:1"`},
+		"no plain address": {[]string{"client", "--plain", "--router", "ftp://x:1"}, exitUsage, `invalid router address "ftp://x:1"`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			out, errs, code := px(c.args...)

@@ -3,6 +3,7 @@ package systemtest
 import (
 	"errors"
 	"fmt"
+	"net"
 	"net/http"
 	"os"
 	"os/exec"
@@ -21,6 +22,7 @@ import (
 	"positivity-exchange/cmd/internal/app"
 	"positivity-exchange/cmd/internal/released"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/tlsconn"
 	"positivity-exchange/membership"
 	"positivity-exchange/resources/testlevel"
 	"positivity-exchange/shard/roomlog"
@@ -97,9 +99,22 @@ func strangerCommands(t *testing.T) (commands []comms.Command) {
 	return commands
 }
 
+// dialServer is like dialPlain, but also accepts a gateway's URL.
+func dialServer(t *testing.T, addr string) net.Conn {
+	t.Helper()
+	nc, err := tlsconn.Dial(t.Context(), addr, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { nc.Close() })
+	deadline, _ := testContext(t).Deadline()
+	nc.SetDeadline(deadline)
+	return nc
+}
+
 // transcript sends commands on a new connection, and returns the events until the server closes it.
 func transcript(t *testing.T, addr string, commands ...comms.Command) (events []comms.Event) {
-	conn := comms.NewClientConn(dialPlain(t, addr))
+	conn := comms.NewClientConn(dialServer(t, addr))
 	defer conn.Close()
 	if err := conn.WriteCommand(append(commands, comms.Quit{})...); err != nil {
 		t.Fatal(err)
@@ -213,6 +228,11 @@ func TestPrivateServer(t *testing.T) {
 	checkStrangerCommands(t, shard.addr("client"), withTicket)
 
 	bases := map[string]string{"http": "http://" + router.addr("http"), "hooks": router.addr("hooks"), "web": startWeb(t, dir, addr).addr("url")}
+	secret, err := membership.ReadSecret(dir, "", "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	checkStrangerCommands(t, bases["web"], comms.Hello{Version: comms.Version}, withTicket, app.OperatorHello(secret.Present))
 	sources := []string{"router/*.go", "router/internal/*/*.go", "client/web/*.go", "cmd/internal/gateway/webd/*.go"}
 	for _, route := range findInSource(t, `\.Handle(?:Func)?\("([^"]+)"`, sources...) {
 		row := strings.Fields(strangerRoutes[route])
@@ -220,13 +240,19 @@ func TestPrivateServer(t *testing.T) {
 			t.Errorf("strangerRoutes has no row for %q", route)
 			continue
 		}
-		if status, body := request(t, row[1], bases[row[0]]+row[2], "", "x"); confidential.MatchString(body) {
-			t.Errorf("%s: got %d %.200q", route, status, body)
+		for _, base := range []string{bases[row[0]], bases["web"]} { // The gateway forwards the routes of the webhook port.
+			if status, body := request(t, row[1], base+row[2], "", "x"); confidential.MatchString(body) {
+				t.Errorf("%s at %s: got %d %.200q", route, base, status, body)
+			}
 		}
 	}
 	if status, answer := post(t, hook, "still works"); status != http.StatusOK {
 		t.Errorf("webhook: got %d %s", status, answer)
 	}
+	if status, answer := post(t, strings.Replace(hook, bases["hooks"], bases["web"], 1), "here too"); status != http.StatusOK {
+		t.Errorf("webhook at the gateway: got %d %s", status, answer)
+	}
+	awaitOutput(t, home, exitFailed, "is private", "rooms", "--router", bases["web"], "--data", dir)
 	run("merger", "rooms")
 	run("s1", "status")
 	awaitOutput(t, home, exitFailed, "add --user NAME", "create", "--router", addr, "ops")
@@ -252,7 +278,7 @@ func TestPrivateServer(t *testing.T) {
 	awaitOutput(t, home, 0, "", "user", "register", "--router", addr, "--code", link, "mia")
 	awaitOutput(t, home, 0, "merger", "rooms", "--router", addr, "--user", "mia")
 
-	opts := client.Options{Routers: []string{addr}, User: "eve", Key: newKey(t), Claim: true, Code: code}
+	opts := client.Options{Routers: []string{bases["web"]}, User: "eve", Key: newKey(t), Claim: true, Code: code}
 	eve, err := client.Connect(testContext(t), opts)
 	if err != nil {
 		t.Fatal(err)

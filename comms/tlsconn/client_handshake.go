@@ -8,10 +8,19 @@ import (
 	"time"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/wsconn"
 )
 
-// Dial connects to host:port over TCP and then calls Client.
+// Dial connects to host:port over TCP and then calls Client. If addr is a gateway's URL, it calls wsconn.Dial instead,
+// and the URL's scheme decides whether TLS is used.
 func Dial(ctx context.Context, addr string, config *tls.Config, others ...string) (net.Conn, error) {
+	if wsconn.IsURL(addr) {
+		nc, err := wsconn.Dial(ctx, addr, config)
+		if _, isCertificate := errors.AsType[*tls.CertificateVerificationError](err); isCertificate {
+			err = explainHandshakeError(addr, err)
+		}
+		return nc, err
+	}
 	d := net.Dialer{Timeout: comms.DialTimeout}
 	nc, err := d.DialContext(ctx, "tcp", addr)
 	if err != nil {

@@ -81,6 +81,9 @@ func TestImportsFollowArchitecture(t *testing.T) {
 			}) {
 				t.Errorf("%s imports %s, but must have no side effects", pkg, imported)
 			}
+			if pkg == "comms/wsconn" && imported == "github.com/coder/websocket" {
+				continue // The library has two owners: client/web for pages, and this package for the protocol.
+			}
 			for library, folder := range owner {
 				if strings.HasPrefix(imported, library) && pkg != folder && !(strings.Contains(library, "nats-io") && slices.Contains(server, pkg)) && !strings.HasPrefix(pkg, folder+"/") {
 					t.Errorf("%s imports %s, which %s owns", pkg, library, folder)

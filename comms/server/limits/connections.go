@@ -150,6 +150,21 @@ func (p *ConnLimiter) RefundQuota(what Quota, from net.Addr) {
 // Add counts an outgoing connection that the process opens on behalf of a client.
 func (p *ConnLimiter) Add() { p.open.Add(1) }
 
+// Move counts an accepted connection toward the address to instead of from. If that address has exceeded its limits,
+// Move returns the reason, and adds one to l.Rejected.
+func (p *ConnLimiter) Move(from, to net.Addr, l *PreLogin) *comms.Error {
+	if addr := p.CountedAddr(to); addr.IsValid() {
+		if refusal := p.addresses.admitConnection(addr, time.Now(), p.limited()); refusal != nil {
+			l.rejected.Add(1)
+			return refusal
+		}
+	}
+	if addr := p.CountedAddr(from); addr.IsValid() {
+		p.addresses.disconnect(addr)
+	}
+	return nil
+}
+
 // Free releases the slot of a closed connection whose remote address was from.
 func (p *ConnLimiter) Free(from net.Addr) {
 	if addr := p.CountedAddr(from); addr.IsValid() {

@@ -12,6 +12,7 @@ import (
 	"path"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"positivity-exchange/comms/server/accounts"
@@ -31,9 +32,9 @@ const (
 	maxResponsesPerAddr = 50 // concurrent buffered responses per client address
 )
 
-// Options configures a Server. All fields except URL, TLS and NoAnonymousRead are required.
+// Options configures a Server. All fields except Listener, URL, TLS and NoAnonymousRead are required.
 type Options struct {
-	Listener        net.Listener // the Server closes it
+	Listener        net.Listener // the Server closes it; nil: only forwarded requests are served
 	URL             string       // public base URL of the port, without a trailing slash
 	TLS             *tls.Config  // nil disables TLS
 	NoAnonymousRead bool         // /rooms/ROOM requires a token
@@ -60,6 +61,7 @@ type Server struct {
 	ctx        context.Context // ends when the router shuts down
 	http       http.Server
 	dayIndexes dayIndexes // maps dates to records, for each published room
+	draining   atomic.Bool
 
 	mu        cond.Mutex
 	open      int                // number of connections awaiting a response, plus one while the listener is open
@@ -90,6 +92,7 @@ func New(ctx context.Context, opts Options) *Server {
 	protocols.SetHTTP1(true) // HTTP/1 only, because streams hijack their connections
 	s.http.Handler, s.http.Protocols, s.http.ConnState = s.rejectCrossOrigin(withCleanPaths(mux)), protocols, s.trackConn
 	s.http.ReadTimeout, s.http.MaxHeaderBytes = readTimeout, 16<<10
+	s.http.ConnContext = withConn
 	s.http.ErrorLog = redact.ErrorLog(s.opts.Logger)
 	// With keep-alive, a webhook request could arrive on an idle connection just as shutdown closes it.
 	s.http.SetKeepAlivesEnabled(false)
@@ -118,6 +121,9 @@ func withCleanPaths(next http.Handler) http.Handler {
 
 // Start serves requests in the background until the listener is closed.
 func (s *Server) Start() {
+	if s.opts.Listener == nil {
+		return
+	}
 	s.logExposure()
 	s.addOpenConns(1)
 	s.opts.Running.Go(func() {
@@ -187,7 +193,9 @@ func (s *Server) trackConn(nc net.Conn, state http.ConnState) {
 // releaseHTTPConn frees the connection-limit slot of a closed connection, and stops the router's shutdown from waiting
 // for that connection. Code that hijacks a connection must call it after closing the connection.
 func (s *Server) releaseHTTPConn(nc net.Conn) {
-	s.opts.Limiter.Free(nc.RemoteAddr())
+	if _, isForwarded := nc.(forwardedConn); !isForwarded {
+		s.opts.Limiter.Free(nc.RemoteAddr())
+	}
 	s.opts.Running.Done()
 }
 
@@ -195,7 +203,10 @@ func (s *Server) releaseHTTPConn(nc net.Conn) {
 // it during shutdown, while the shards still serve. http.Server.Shutdown is not used because it would drop a request
 // that is still being read.
 func (s *Server) Drain() {
-	s.opts.Listener.Close()
+	s.draining.Store(true)
+	if s.opts.Listener != nil {
+		s.opts.Listener.Close()
+	}
 	ctx, cancel := context.WithTimeout(context.Background(), drainTimeout)
 	defer cancel()
 	if !s.mu.Await(ctx, drainTimeout, func() bool { return s.open == 0 }) {
@@ -263,7 +274,8 @@ func (s *Server) rejectCrossOrigin(next http.Handler) http.Handler {
 	}))
 	guarded := posts.Handler(next)
 	return http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
-		if reads := req.Method == http.MethodGet || req.Method == http.MethodHead; reads && req.TLS == nil && !s.isOurHost(req.Host) {
+		reads := req.Method == http.MethodGet || req.Method == http.MethodHead
+		if reads && req.TLS == nil && !isForwarded(req) && !s.isOurHost(req.Host) {
 			http.Error(w, "this router is not configured for the host "+req.Host+": start it with --webhook-url http://"+req.Host, http.StatusForbidden)
 			return
 		}

@@ -20,6 +20,8 @@ type Conn interface {
 	Writer() *fanout.Writer
 	// UserAddr returns the address whose quotas the client uses.
 	UserAddr() net.Addr
+	// PublicAddr returns the address at which a proxied client reaches the relay.
+	PublicAddr() string
 	// Ticket issues a new signed login token to the connection's user.
 	Ticket() comms.Ticket
 	// AllowIdle lifts the time limit for logging in. A legacy client does not log in, but joins a room.

@@ -11,7 +11,7 @@ import (
 	"positivity-exchange/router/internal/cond"
 )
 
-// Proxy relays the rooms of a px client that cannot reach the shards; see Options.Public. To the client, the router
+// Proxy relays the rooms of a px client that cannot reach the shards; see Conn.PublicAddr. To the client, the router
 // looks like a shard that serves all its rooms.
 //
 // The client resends unacknowledged messages, possibly through another router, and none may be stored twice. Its
@@ -127,7 +127,7 @@ func (v *Proxy) Handle(command comms.Command, tag string) bool {
 		}
 		v.forward(command.Room, tag, comms.CodeNotReady, func(ctx context.Context) (comms.Event, error) {
 			at, err := v.relay.session.Where(ctx, command.Room)
-			at.Addr = v.relay.opts.Public
+			at.Addr = v.conn.PublicAddr()
 			return at, err
 		})
 	default:

@@ -149,7 +149,7 @@ func (s *proxyRoom) Left(a *Room, err error) {
 		ticket := v.conn.Ticket()
 		v.conn.send(comms.RoomMoved{
 			Partition: membership.Partition(s.seat.Room), Rooms: []string{s.seat.Room},
-			Shard: v.relay.opts.Name, Addr: v.relay.opts.Public, Ticket: ticket.Ticket, Expires: ticket.Expires,
+			Shard: v.relay.opts.Name, Addr: v.conn.PublicAddr(), Ticket: ticket.Ticket, Expires: ticket.Expires,
 		})
 	}
 }

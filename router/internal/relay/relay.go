@@ -13,10 +13,9 @@ import (
 	"positivity-exchange/comms/server/limits"
 )
 
-// Options configures a Relay. All fields except Public are required.
+// Options configures a Relay. All fields are required.
 type Options struct {
 	Name, Boot string // the router's name, and the ID of this run of its process
-	Public     string // public address of this router, at which proxied px clients reach it
 	Router     string // address at which Dial reaches the router, to locate rooms
 	Dial       func(ctx context.Context, addr string) (net.Conn, error)
 	Keys       comms.Keys

@@ -3,6 +3,7 @@
 //
 //	server.go    options, the HTTP server and the session limit; read it first
 //	request.go   the Host check, and the address of a user behind a proxy
+//	forward.go   px clients, webhooks and the HTTP API, which routers serve
 //	listener.go  connection limits
 //	acme.go      certificates from an ACME certificate authority
 //	metrics.go   the monitoring port

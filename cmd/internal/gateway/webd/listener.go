@@ -69,4 +69,6 @@ func withConn(ctx context.Context, nc net.Conn) context.Context {
 
 // markLoggedIn exempts a request's connection from the limits of trackConnState until the request ends. A file transfer
 // may outlast those limits, and has its own.
-func markLoggedIn(r *http.Request) { r.Context().Value(connKey{}).(*limitedConn).pending.Leave() }
+func markLoggedIn(r *http.Request) { connOf(r).pending.Leave() }
+
+func connOf(r *http.Request) *limitedConn { return r.Context().Value(connKey{}).(*limitedConn) }

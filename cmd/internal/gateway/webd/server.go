@@ -21,6 +21,7 @@ import (
 	"positivity-exchange/cmd/internal/gateway/openid"
 	"positivity-exchange/comms/server/limits"
 	"positivity-exchange/comms/server/redact"
+	"positivity-exchange/comms/wsconn"
 )
 
 const (
@@ -72,10 +73,13 @@ func New(opts Options) *Server {
 	return &Server{opts: opts, sessions: gateway.NewSessionLimiter(opts.MaxSessions), connLimits: connLimits, preLogin: limits.NewPreLogin(0)}
 }
 
-// Run serves browsers until ctx is cancelled, and returns once all sessions have saved their state. It closes the
-// listener.
-func (s *Server) Run(ctx context.Context, listener net.Listener, cluster gateway.Cluster) error {
+// Run serves until ctx is cancelled, and returns once all sessions have saved their state. It closes the listener. link
+// is the URL at which px clients log in: Options.URL, if that is set.
+func (s *Server) Run(ctx context.Context, listener net.Listener, link string, cluster gateway.Cluster) error {
 	defer listener.Close()
+	if origin, err := wsconn.Origin(link); err == nil {
+		link = origin.String()
+	}
 	cluster.Protocol = "web"
 	opts := web.Options{
 		Routers: cluster.Routers, Accounts: cluster,
@@ -110,9 +114,28 @@ func (s *Server) Run(ctx context.Context, listener net.Listener, cluster gateway
 		defer watching.Wait()
 		defer stop()
 	}
-	server := s.httpServer(s.screenRequests(pages))
+	return s.serveAndDrain(ctx, listener, &forwarder{pages: pages, cluster: cluster, origin: link})
+}
+
+// serveAndDrain serves until ctx is cancelled. It then stops listening, and lets the posts in flight finish.
+func (s *Server) serveAndDrain(ctx context.Context, listener net.Listener, f *forwarder) error {
+	server := s.httpServer(s.screenRequests(f))
 	server.ConnState, server.ConnContext = trackConnState, withConn
-	return serve(ctx, server, listener)
+	stopping, stop := context.WithCancel(ctx)
+	aborted, abort := context.WithCancel(context.WithoutCancel(ctx))
+	defer abort()
+	f.stopping, f.aborted, f.errorLog = stopping, aborted, server.ErrorLog
+	context.AfterFunc(stopping, func() { listener.Close() })
+	context.AfterFunc(aborted, func() { server.Close() })
+	err := server.Serve(listener)
+	stop()
+	defer time.AfterFunc(drainTimeout, abort).Stop()
+	f.drain()
+	server.Close()
+	if ctx.Err() != nil {
+		return nil
+	}
+	return err
 }
 
 func (s *Server) httpServer(handler http.Handler) *http.Server {
