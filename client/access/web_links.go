@@ -4,6 +4,13 @@ import (
 	"strings"
 
 	"rsc.io/qr"
+
+	"positivity-exchange/client/command/syntax"
+	"positivity-exchange/client/profile"
+	"positivity-exchange/client/state"
+	"positivity-exchange/comms"
+	"positivity-exchange/comms/linktext"
+	"positivity-exchange/comms/wsconn"
 )
 
 // Links to the web client carry their codes in the URL fragment, which browsers send to no server. The page only fills
@@ -17,6 +24,49 @@ func InvitationLink(base, code string) string { return base + "/#invite=" + code
 
 // SetupLink returns the link with which a new server's first operator registers. base is the web client's URL.
 func SetupLink(base, code string) string { return base + "/#setup=" + code }
+
+// Link is the content of a link to a web client.
+type Link struct {
+	Server string // the gateway's URL
+	Code   string // of a device, invitation or setup link
+	User   string // of a device link
+	Room   string // of a link to a room or a message
+	Seq    uint64 // of a link to a message
+}
+
+// ParseLink parses a link to a web client. It ignores a fragment that it does not know.
+func ParseLink(text string) (Link, error) {
+	text = strings.TrimSpace(text)
+	origin, err := wsconn.Origin(text)
+	if err != nil {
+		return Link{}, err
+	}
+	link := Link{Server: origin.String()}
+	if code := state.LinkToCode(text); code != text {
+		_, account, _ := strings.Cut(text, "#link=")
+		link.User, _, _ = strings.Cut(strings.ToLower(account), ".")
+		link.Code = strings.ToLower(code)
+		return link, nil
+	}
+	room, seq, isPermalink := linktext.ParsePermalink(text)
+	if !isPermalink {
+		seq = 0
+	}
+	if comms.CheckRoomName(room) == nil {
+		link.Room, link.Seq = room, seq
+	}
+	return link, nil
+}
+
+// CommandVariables returns the advice on running commands such as px send as a user of the server at a URL. trust is
+// as in Config.
+func CommandVariables(server, trust, user string) string {
+	variables := "PX_ROUTER=" + syntax.ShellQuote(server) + " PX_USER=" + user
+	if trust != "" && trust != profile.TrustSystem {
+		variables += " PX_TLS_CA=" + syntax.ShellQuote(trust)
+	}
+	return "For px send and px tail, set: export " + variables
+}
 
 // WebURL returns the URL of a web client that listens on address without TLS.
 func WebURL(address string) string { return "http://" + resolveWildcardHost(address, LocalAddresses()) }

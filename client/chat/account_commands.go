@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/access"
 	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/profile"
 	"positivity-exchange/client/state"
@@ -49,6 +50,9 @@ func (c *Controller) printAccountNotice() {
 		return
 	}
 	lines := []string{c.login.accountNotice}
+	if server := c.serverLink().Server; server != "" && c.session != nil && c.session.Own() {
+		lines = append(lines, access.CommandVariables(server, c.opts.Trust, c.st.User))
+	}
 	switch {
 	case c.login.showWelcome && c.opts.Demo != nil:
 		lines = c.opts.Demo.welcomeLines()

@@ -1,6 +1,7 @@
 package chat
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"strings"
@@ -8,6 +9,7 @@ import (
 	"time"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/access"
 	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/profile"
 	"positivity-exchange/client/state"
@@ -130,10 +132,17 @@ func (c *Controller) Start() {
 		name = profile.LastUser()
 	}
 	c.st.Connect = state.Connect{Router: lineedit.NewInput(router), Name: lineedit.NewInput(name)}
+	link, _ := access.ParseLink(c.opts.Link) // The zero Link if there is none.
+	if link.Code != "" {
+		name = cmp.Or(link.User, c.opts.User) // An invitation must not register the last name without asking.
+		c.st.Connect = state.Connect{Router: lineedit.NewInput(c.opts.Link), Name: lineedit.NewInput(name)}
+	} else if link.Seq > 0 {
+		c.linked = linkedMessage{link.Room, link.Seq, c.opts.Show}
+	}
 	c.st.Connect.GoTo(state.FieldName)
 	switch {
 	case c.opts.ShowConnectPage:
-	case c.opts.Remote:
+	case c.opts.Remote, link.Code != "" && name != "":
 		c.LogIn()
 	case name != "":
 		c.restoreAndLogIn(router, name)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/ed25519"
+	"errors"
 	"strings"
 
 	"positivity-exchange/client"
@@ -58,8 +59,18 @@ func (c *Controller) LogIn() {
 	c.attention.loginInputs = c.attention.inputCount
 	page := &c.st.Connect
 	page.Reason = ""
+	c.moveLinkToServerField()
+	link := c.serverLink()
+	if link.User != "" {
+		page.Name = lineedit.NewInput(link.User)
+	}
 	name, code, err := page.Who()
-	if page.Error = ""; err != nil {
+	code = cmp.Or(code, link.Code)
+	if err == nil && name == "" && code != "" {
+		err = errors.New("choose a username for your account")
+	}
+	page.Error = ""
+	if err != nil {
 		page.Error = err.Error()
 		page.GoTo(state.FieldName)
 		return
@@ -125,6 +136,9 @@ func (c *Controller) handleLoginSuccess(s *client.Session, routers []string, nam
 	c.session, c.sessionEvents = s, s.Events()
 	c.st.Connect.Busy, c.st.Connect.Taken, c.st.Offline = false, "", ""
 	c.st.Connect.Name = lineedit.NewInput(name) // remove any device or invitation code from the field; a code works only once
+	if c.serverLink().Server != "" {
+		c.st.Connect.Router = lineedit.NewInput(strings.Join(routers, ","))
+	}
 	c.login.roomsListed = c.opts.Browser
 	c.updateAccessInstructions()
 	c.st.LoggedIn, c.st.User, c.st.Since, c.st.HasNames = true, s.User(), c.opts.Now(), s.HasNames()

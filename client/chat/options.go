@@ -29,6 +29,10 @@ type Options struct {
 	Config          profile.Config // the initial configuration; a remote user's saved settings replace it
 	Warning         string         // the initial notice, such as a configuration error
 
+	Link              string   // a link to the server in Routers, whose code or message is used; may be empty
+	Show              ShowFunc // shows the message of Link
+	RoutersAreDefault bool     // the user did not choose Routers, so a link on the connect page selects its own server
+
 	RunsCluster bool     // the process also runs the cluster
 	Public      string   // router address for other machines; empty: that of Routers
 	Command     string   // the command that starts px, such as ./px; empty: px

@@ -4,6 +4,7 @@ import (
 	"context"
 	"strconv"
 
+	"positivity-exchange/client/state"
 	"positivity-exchange/comms/linktext"
 )
 
@@ -31,7 +32,7 @@ func (c *Controller) OpenAt(room string, seq uint64, show ShowFunc) bool {
 // showLinked completes OpenAt, unless the user has opened another room in the meantime.
 func (c *Controller) showLinked() {
 	linked := c.linked
-	if linked.show == nil {
+	if linked.show == nil || c.st.Page != state.PageChat {
 		return
 	}
 	if r := c.st.Current(); linked.room == r.Name && (!r.In() || r.Joining) {

@@ -15,6 +15,7 @@ import (
 	"positivity-exchange/client/state"
 	"positivity-exchange/client/textio"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/linktext"
 )
 
 // ErrNotSent is returned by Run if some of its input was not stored.
@@ -25,6 +26,7 @@ type Options struct {
 	Session        *client.Session // a logged-in session, which Run does not close
 	Room           string          // the initial room
 	RoomIsExplicit bool            // the user chose Room explicitly; otherwise it is the default room
+	Seq            uint64          // a message of Room to print at the start; 0: none
 	In             io.Reader       // lines to send, and commands
 	Out            io.Writer       // receives messages and notices
 	// Script means that In is not interactive. If a room cannot be joined or created, Run stops with an error,
@@ -72,6 +74,10 @@ func Run(ctx context.Context, opts Options) error {
 	for !p.ended || p.st.HasPending() {
 		if p.st.Personal.Known {
 			p.away.Update(time.Since(lastInputAt), &p.effects, p.Session.SetAway)
+		}
+		if p.Seq > 0 && !p.busy {
+			p.GoTo(linktext.Permalink("", p.Room, p.Seq))
+			p.Seq = 0
 		}
 		var input <-chan textio.InputLine // nil (never ready) while input must wait for a response
 		if !p.busy && !p.ended {

@@ -131,6 +131,8 @@ func (p connectPage) rows(width int) []connectRow {
 		}
 	case p.frame.State.Notice != "":
 		add(p.frame.Theme.Warn, 0, p.frame.State.Notice)
+	case state.LinkToCode(c.Router.String()) != c.Router.String():
+		add(p.frame.Theme.Plain, 0, "Enter your username to join with this link.")
 	case c.Name.Empty() && c.Field == state.FieldName:
 		add(p.frame.Theme.Plain, 0, "Which name do you want? A new name is registered to you. Leave it empty to log in as a guest.")
 		rows = append(rows, connectRow{dropOrder: 1})

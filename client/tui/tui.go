@@ -35,6 +35,9 @@ type Options struct {
 	SSH             string      // host, or host:port, of the cluster's SSH gateway; empty: none is known
 	Web             string      // URL of the web client; empty: the routers are asked when a link is needed
 
+	Link              string // a link to the server in Routers, whose code or message is used; may be empty
+	RoutersAreDefault bool   // the user did not choose Routers, so a link on the connect page selects its own server
+
 	Demo *Demo // replaces the welcome text in the px demo command; otherwise nil
 
 	MinTimeout time.Duration // minimum timeout for logins and requests; 0: the defaults of a few seconds

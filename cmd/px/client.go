@@ -12,17 +12,20 @@ import (
 	"github.com/urfave/cli/v2"
 	xterm "golang.org/x/term"
 
+	"positivity-exchange/client/access"
 	"positivity-exchange/client/profile"
 	"positivity-exchange/client/tui"
 	"positivity-exchange/client/tui/term"
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/cmd/internal/service"
+	"positivity-exchange/comms/wsconn"
 )
 
 func clientCommand() *cli.Command {
 	return &cli.Command{
-		Name: "client", Usage: "open the chat client", UsageText: "px client [OPTIONS] [ROOM]\nexample: px client --user ada --room general",
-		Description: "Press ? in the client for keyboard shortcuts. See px help terminal and px help slash-commands.",
+		Name: "client", Usage: "open the chat client", UsageText: "px client [OPTIONS] [ROOM | LINK]\nexample: px client --user ada --room general\nexample: px client https://chat.example.org",
+		Description: "LINK is the server's URL, an invitation or device link, or a link to a message. " +
+			"Press ? in the client for keyboard shortcuts. See px help terminal and px help slash-commands.",
 		Flags: []cli.Flag{
 			cmdline.Group(connectionHeading, cmdline.StringFlag("router", "", routerUsage+" (default: the router in the configuration file, else the last one used, else localhost:8080)"))[0],
 			cmdline.StringFlag("user", "", "log in as `NAME` for this run only. By default, px uses the username in the configuration file, or else the one that you chose when you first started the client. If the file has no username and standard input is not a terminal, px logs in as a guest"),
@@ -39,10 +42,7 @@ func clientCommand() *cli.Command {
 }
 
 func runClient(c *cli.Context) error {
-	typed, err := optionalRoomArg(c)
-	if err == nil && c.NArg() == 1 {
-		err = c.Set("room", typed)
-	}
+	link, err := applyClientArg(c)
 	if err != nil {
 		return err
 	}
@@ -74,6 +74,9 @@ func runClient(c *cli.Context) error {
 		return nil
 	}
 	opts := tui.Options{ShowConnectPage: c.Bool("connect"), Command: service.SelfCommand(), MinTimeout: clientTimeout()}
+	if link.Server != "" {
+		opts.Link = c.Args().First()
+	}
 	warn := func(err error) { // A warning is displayed, but does not stop the client from starting.
 		opts.Warning = strings.TrimPrefix(opts.Warning+"; "+err.Error(), "; ")
 	}
@@ -102,6 +105,7 @@ func runClient(c *cli.Context) error {
 		}
 	}
 	if config.Router == "" {
+		opts.RoutersAreDefault = true
 		if config.Router, err = lastRouters(c); err != nil {
 			return err
 		}
@@ -122,7 +126,7 @@ func runClient(c *cli.Context) error {
 			fmt.Fprintln(os.Stderr, "px:", opts.Warning)
 		}
 		config.Room = cmp.Or(room, config.Room)
-		return runPlain(c, config)
+		return runPlain(c, config, link)
 	}
 	if opts.TLS, err = clientTLS(c); err != nil {
 		return err
@@ -135,6 +139,28 @@ func runClient(c *cli.Context) error {
 	}
 	opts.Config, opts.User, opts.Room = config, config.User, room
 	return ignoreCanceled(c.Context, tui.Run(c.Context, opts))
+}
+
+// applyClientArg sets the flags for which the argument of px client stands. It returns the zero Link unless the argument
+// is a link.
+func applyClientArg(c *cli.Context) (access.Link, error) {
+	if c.NArg() != 1 || !wsconn.IsURL(c.Args().First()) {
+		room, err := optionalRoomArg(c)
+		if err == nil && c.NArg() == 1 {
+			err = c.Set("room", room)
+		}
+		return access.Link{}, err
+	}
+	link, err := access.ParseLink(c.Args().First())
+	switch {
+	case err != nil:
+		return link, cmdline.Usagef("%s", err)
+	case isOnCommandLine(c, cmdline.FindFlag(c.Command, "router")):
+		return link, cmdline.Usagef("px client accepts either a link or --router")
+	case link.Room != "":
+		err = c.Set("room", link.Room)
+	}
+	return link, errors.Join(err, c.Set("router", link.Server))
 }
 
 // lastRouters returns the routers that the client last used, and restores that connection's TLS flags unless one is

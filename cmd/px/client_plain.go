@@ -2,6 +2,7 @@ package main
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -22,16 +23,16 @@ import (
 	"positivity-exchange/comms"
 )
 
-func runPlain(c *cli.Context, config profile.Config) (err error) {
-	in, user, interactive := io.Reader(os.Stdin), config.User, term.IsTerminal(int(os.Stdin.Fd()))
-	if interactive && user == "" {
+func runPlain(c *cli.Context, config profile.Config, link access.Link) (err error) {
+	in, user, interactive := io.Reader(os.Stdin), cmp.Or(link.User, config.User), term.IsTerminal(int(os.Stdin.Fd()))
+	if interactive && user == "" && link.Code == "" {
 		user = profile.LastUser()
 	}
 	connect := client.Connect
 	if interactive && user == "" {
 		lines := bufio.NewReader(os.Stdin)
 		in = lines // Keep using the buffered reader, which may hold input typed after the user name.
-		if user, err = askName(c.Context, lines); err != nil {
+		if user, err = askName(c.Context, lines, link.Code == ""); err != nil {
 			return err
 		}
 		if user != "" {
@@ -40,7 +41,13 @@ func runPlain(c *cli.Context, config profile.Config) (err error) {
 			}
 		}
 	}
-	s, err := dialWith(c.Context, c, config.Router, client.Options{User: user}, connect)
+	if link.Code != "" {
+		if user == "" {
+			return cmdline.Usagef("an invitation requires a username; pass --user NAME")
+		}
+		connect = profile.Claim
+	}
+	s, err := dialWith(c.Context, c, config.Router, client.Options{User: user, Code: link.Code}, connect)
 	if err != nil {
 		return err
 	}
@@ -50,11 +57,28 @@ func runPlain(c *cli.Context, config profile.Config) (err error) {
 			fmt.Fprintln(os.Stderr, "px: cannot save the username:", err)
 		}
 	}
-	err = plain.Run(c.Context, plain.Options{Session: s, Room: config.Room, RoomIsExplicit: c.String("room") != "", In: in, Out: os.Stdout, Script: !interactive, LocalFiles: true, MinTimeout: clientTimeout(), RegisterHint: registerCommandLine(c, config.Router, s.User())})
+	if interactive && link.Server != "" {
+		rememberServer(c, link.Server, s)
+	}
+	err = plain.Run(c.Context, plain.Options{Session: s, Room: config.Room, Seq: link.Seq, RoomIsExplicit: c.String("room") != "", In: in, Out: os.Stdout, Script: !interactive, LocalFiles: true, MinTimeout: clientTimeout(), RegisterHint: registerCommandLine(c, config.Router, s.User())})
 	if errors.Is(err, context.Canceled) && c.Context.Err() != nil {
 		return service.ErrInterrupted
 	}
 	return err
+}
+
+// rememberServer saves the server of a link for the next px client, and prints how other commands use it.
+func rememberServer(c *cli.Context, server string, s *client.Session) {
+	trust, err := caCertSource(c)
+	if err == nil {
+		err = profile.SaveRouters([]string{server}, trust)
+	}
+	if err != nil {
+		fmt.Fprintln(os.Stderr, "px: cannot save the server's address:", err)
+	}
+	if s.Own() {
+		fmt.Fprintln(os.Stderr, "px:", access.CommandVariables(server, trust, s.User()))
+	}
 }
 
 // registerCommandLine returns the command that registers user in the cluster at routers.
@@ -96,9 +120,13 @@ func registerOrConnectAsGuest(ctx context.Context, opts client.Options, retryCom
 
 // askName prompts for a username; "" means a guest. The prompt goes to standard error, because standard output may be
 // redirected to a file.
-func askName(ctx context.Context, in *bufio.Reader) (string, error) {
+func askName(ctx context.Context, in *bufio.Reader, offerGuest bool) (string, error) {
+	prompt := "Username: "
+	if offerGuest {
+		prompt = "Username (leave empty to join as a guest): "
+	}
 	for {
-		fmt.Fprint(os.Stderr, "Username (leave empty to join as a guest): ")
+		fmt.Fprint(os.Stderr, prompt)
 		line, err := cmdline.ReadAnswer(ctx, in)
 		if err != nil && !errors.Is(err, service.ErrInterrupted) {
 			err = fmt.Errorf("cannot read the username: %w", err)
@@ -108,7 +136,7 @@ func askName(ctx context.Context, in *bufio.Reader) (string, error) {
 		}
 		name := strings.ToLower(strings.TrimSpace(line)) // Usernames are lower case.
 		err = comms.CheckUserName(name)
-		if name == "" || err == nil {
+		if (name == "" && offerGuest) || err == nil {
 			return name, nil
 		}
 		fmt.Fprintln(os.Stderr, "px:", err)

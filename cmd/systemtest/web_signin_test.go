@@ -138,6 +138,7 @@ func TestLongWebSignInForm(t *testing.T) {
 
 	t.Log("an invitation survives a taken name, a lookalike and a reload")
 	p := chromium.newBrowser().open(url + "/#invite=" + code)
+	p.see("#login-command", "px client '"+url+"/#invite="+code+"'")
 	for _, name := range []string{"web-alex", "web-a1ex"} {
 		p.submitLogin(name)
 		p.see("#login-error", "the name "+name)

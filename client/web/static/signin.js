@@ -75,6 +75,7 @@ function showCodeField() {
 /** resetForm gives the form the text and the fields that it has without a link. */
 function resetForm() {
 	$('login-intro').textContent = usualIntro
+	$('login-command').hidden = true
 	$('login').classList.toggle('only-sso', requiresSSO)
 	if (requiresSSO) $('has-code').hidden = false
 	else if (isPrivate) showCodeField()
@@ -96,6 +97,8 @@ export function startForm() {
 		: location.hash.startsWith('#setup=')
 		? 'Welcome to your new server. First choose a name for yourself, its operator.'
 		: 'You are invited. Choose a name to start chatting.'
+	$('login-command').hidden = false
+	$('login-command').lastElementChild?.replaceChildren(`px client '${location.origin}/${location.hash}'`)
 	if (isPrivate) $('has-code').hidden = true
 	else showCodeField()
 	if (!triesCookie) showForm('')
