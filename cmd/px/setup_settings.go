@@ -58,7 +58,8 @@ func webOptionsLine(c *cli.Context, web *url.URL) string {
 	case web.Scheme == "https" && os.Getenv(cmdline.EnvName("tls-cert")) != "":
 		listen = ":" + cmp.Or(web.Port(), "443")
 	case web.Scheme == "https":
-		listen, flags = proxiedWebAddr, " --trusted-proxy 127.0.0.1"
+		// The empty values keep a certificate that is later added for the nodes from switching this port to HTTPS.
+		listen, flags = proxiedWebAddr, " --trusted-proxy 127.0.0.1 --tls-cert= --tls-key="
 	case isLocalhost(web):
 		listen = "localhost" + listen
 	}

@@ -16,7 +16,7 @@ func TestSetupAddsMissingSettings(t *testing.T) {
 	for _, c := range []struct{ file, flags, options, problem string }{
 		{"TZ=UTC", "--url https://A.example/ --acme", "--listen :443 --acme", ""},
 		{"", "--url https://a.example --acme --listen :8443", "--listen :8443 --acme", ""},
-		{"", "--url https://a.example", "--listen 127.0.0.1:8000 --trusted-proxy 127.0.0.1", ""},
+		{"", "--url https://a.example", "--listen 127.0.0.1:8000 --trusted-proxy 127.0.0.1 --tls-cert= --tls-key=", ""},
 		{"PX_WEB_PUSH=false", "--url https://a.example --acme", "--listen :443 --acme", ""},
 		{"", "--url http://10.0.0.1:8000", "--listen :8000", ""},
 		{"", "--url http://localhost:8000", "--listen localhost:8000", ""},

@@ -45,7 +45,7 @@ func webCommand() *cli.Command {
 			cmdline.StringFlag("listen", "127.0.0.1:8000", "listen for browsers on `ADDR`"),
 			&cli.StringFlag{Name: "url", Usage: "public `URL` of the gateway; required if users reach it by a host name or through a proxy", EnvVars: []string{cmdline.EnvName("web-url")}},
 			// PX_HTTP is the router's port.
-			&cli.StringFlag{Name: "http", Usage: "serve /healthz and /metrics on `ADDR`, without authentication (default: off)", EnvVars: []string{cmdline.EnvName("web-http")}},
+			&cli.StringFlag{Name: "http", Usage: "serve /healthz, /readyz and /metrics on `ADDR`, without authentication (default: off)", EnvVars: []string{cmdline.EnvName("web-http")}},
 			routerFlag(),
 			checkConfigFlag(),
 			logLevelFlag("info"),
@@ -182,7 +182,7 @@ func (s *webServer) run(ctx context.Context, cluster gateway.Cluster) error {
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	monitoringEnded := make(chan error, 1)
-	go func() { monitoringEnded <- s.RunMonitoring(ctx, s.monitoring) }()
+	go func() { monitoringEnded <- s.RunMonitoring(ctx, s.monitoring, cluster) }()
 	err := s.Run(ctx, s.listener, s.link, cluster)
 	cancel()
 	return errors.Join(err, <-monitoringEnded)

@@ -25,7 +25,7 @@ func webURLFlag() cli.Flag {
 func embeddedWebFlags() []cli.Flag {
 	web := cmdline.Group("Web client", append([]cli.Flag{
 		cmdline.StringFlag("web", "", "run the web gateway on `ADDR` (default: off)"),
-		cmdline.StringFlag("web-http", "", "serve the web gateway's /healthz and /metrics on `ADDR`, without authentication (default: off)"),
+		cmdline.StringFlag("web-http", "", "serve the web gateway's /healthz, /readyz and /metrics on `ADDR`, without authentication (default: off)"),
 		trustedProxyFlag(),
 	}, acmeFlags("web-url")...)...)
 	return append(web, oidcFlags()...)

@@ -5,7 +5,8 @@
  * @typedef {object} Listener
  * @property {() => Action} hello returns the first action of a connection
  * @property {(frame: Frame) => void} frame
- * @property {(failures: number) => void} lost is told how many connections in a row have failed
+ * @property {(failures: number, isBlocked: boolean) => void} lost is told how many connections in a row have failed, and
+ *   whether plain requests work nevertheless
  */
 
 const connectTimeout = 10_000
@@ -23,6 +24,8 @@ let deadline = 0
 let retry = 0
 let releaseTimer = 0
 let failures = 0
+/** The gateway responded to a plain request after the previous failure. */
+let isReachable = false
 
 /** @param {Listener} to */
 export function listen(to) {
@@ -61,8 +64,15 @@ function reconnect() {
 	if (!socket) return // One of those frames has closed it.
 	close()
 	failures++
-	listener.lost(failures)
+	listener.lost(failures, failures > 2 && isReachable)
+	if (failures > 1) probe()
 	retry = setTimeout(connect, Math.min(100 * 2 ** failures, 5000) * (1 + Math.random()) / 2)
+}
+
+/** probe finds out whether only WebSockets fail, as behind a proxy that does not pass them. */
+async function probe() {
+	const response = await fetch('live', {signal: AbortSignal.timeout(responseTimeout)}).catch(() => null)
+	isReachable = response?.status === 426 // Upgrade Required
 }
 
 /** checkConnection finds out soon whether the connection works, as after a phone was unlocked. */
@@ -85,6 +95,7 @@ export function send(action) {
 function receive(frame) {
 	clearTimeout(deadline)
 	deadline = 0
+	isReachable = false
 	if (!frame.refused) failures = 0
 	if (held) held.push(frame)
 	else listener.frame(frame)

@@ -172,11 +172,17 @@ function goOffline() {
 	reportView()
 }
 
-/** @param {number} failures */
-function handleLoss(failures) {
+/**
+ * @param {number} failures
+ * @param {boolean} isBlocked
+ */
+function handleLoss(failures, isBlocked) {
 	goOffline()
 	if (state.page.user || failures < 2 && !state.refusal) return
-	signIn.showForm(state.refusal || 'Cannot reach the server. Trying again…')
+	const reason = isBlocked
+		? 'The server is running, but a proxy or firewall blocks the chat connection (WebSocket). Trying again…'
+		: 'Cannot reach the server. Trying again…'
+	signIn.showForm(state.refusal || reason)
 	signIn.setBusy(false)
 }
 

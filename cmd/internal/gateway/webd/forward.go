@@ -51,7 +51,7 @@ func (f *forwarder) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		f.pages.ServeHTTP(w, r)
 	case len(r.Header.Values("Origin")) > 0: // A site could otherwise use its visitors' network access and addresses.
 		http.Error(w, "web pages cannot connect here", http.StatusForbidden)
-	case r.Header.Get("Upgrade") == "":
+	case !isUpgrade(r):
 		http.Error(w, "this path requires a WebSocket; a proxy must pass the Upgrade header", http.StatusUpgradeRequired)
 	default:
 		f.serve(f.stopping, w, r, f.forwardClient)

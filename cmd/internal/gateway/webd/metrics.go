@@ -2,12 +2,16 @@ package webd
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net"
 	"net/http"
 	"strconv"
 	"time"
+
+	"positivity-exchange/cmd/internal/gateway"
+	"positivity-exchange/comms"
 )
 
 // metric is a Prometheus metric without labels. Its name is promised permanently.
@@ -52,10 +56,30 @@ func (s *Server) writeMetrics(w io.Writer) {
 	}
 }
 
-// RunMonitoring serves /healthz and /metrics until ctx is cancelled. It closes the listener.
-func (s *Server) RunMonitoring(ctx context.Context, listener net.Listener) error {
+// checkReady returns why a new user could not chat now.
+func (s *Server) checkReady(ctx context.Context, cluster gateway.Cluster) error {
+	if cert := s.opts.Certificate; cert != nil && time.Now().After(cert.Expires()) {
+		return errors.New("the gateway has no valid TLS certificate")
+	}
+	// Any room will do: the router only checks that a shard is available for it.
+	if _, err := cluster.Ask(ctx, comms.Locate{Room: "general"}); err != nil {
+		return fmt.Errorf("no router can serve: %w", err)
+	}
+	return nil
+}
+
+// RunMonitoring serves /healthz, /readyz and /metrics until ctx is cancelled. It closes the listener.
+func (s *Server) RunMonitoring(ctx context.Context, listener net.Listener, cluster gateway.Cluster) error {
+	cluster.Protocol = "web"
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, "ok") })
+	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, r *http.Request) {
+		if err := s.checkReady(r.Context(), cluster); err != nil {
+			http.Error(w, "not ready: "+err.Error(), http.StatusServiceUnavailable)
+			return
+		}
+		fmt.Fprintln(w, "ready")
+	})
 	mux.HandleFunc("GET /metrics", func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "text/plain; version=0.0.4; charset=utf-8")
 		s.writeMetrics(w)

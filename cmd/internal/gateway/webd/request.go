@@ -25,10 +25,22 @@ func (s *Server) screenRequests(next http.Handler) http.Handler {
 				s.opts.Logger.Warn("ignoring " + forwardedFor + ", so per-address limits cannot tell users apart: pass the proxy's address to --trusted-proxy")
 			})
 		}
+		if r.Header.Get("Sec-WebSocket-Key") != "" && !isUpgrade(r) {
+			s.upgradeWarning.Do(func() {
+				s.opts.Logger.Warn("users cannot connect, because a proxy does not pass WebSockets: " +
+					"make it forward the Upgrade and Connection headers; see px help web-gateway")
+			})
+		}
 		r = r.Clone(r.Context())
 		r.RemoteAddr = netip.AddrPortFrom(userAddr(peer, header, s.opts.TrustedProxies), 0).String()
 		next.ServeHTTP(w, r)
 	})
+}
+
+// isUpgrade reports whether a request has both headers that start a WebSocket.
+func isUpgrade(r *http.Request) bool {
+	connection := strings.ToLower(strings.Join(r.Header.Values("Connection"), ","))
+	return r.Header.Get("Upgrade") != "" && strings.Contains(connection, "upgrade")
 }
 
 // isOwnHost reports whether a Host header is an IP address, localhost or the host of the public URL. Otherwise any site

@@ -63,6 +63,7 @@ type Server struct {
 	unknownHosts     atomic.Uint64 // requests rejected for their Host
 	rejectedSessions atomic.Uint64
 	proxyWarning     sync.Once
+	upgradeWarning   sync.Once
 }
 
 // New returns a gateway.
