@@ -51,7 +51,8 @@ func (s *Server) markAccountUsed(ctx context.Context, user, key string) error {
 // who is granted a role. Storing a read position, the room list or saved client state does not mark the account, because
 // a later holder of the username would not inherit them.
 func (a *actor) markAccountsUsed(in string, fact comms.Fact) error {
-	if comms.IsPersonal(in) && (fact.TellsRead() || fact.Key == comms.FactVisit || strings.HasPrefix(fact.Key, comms.FactJoined)) {
+	isPosition := fact.TellsRead() || fact.Key == comms.FactSeen || fact.Key == comms.FactThreadsSince
+	if comms.IsPersonal(in) && (isPosition || fact.Key == comms.FactVisit || strings.HasPrefix(fact.Key, comms.FactJoined)) {
 		return nil
 	}
 	if err := a.markAccountUsed(); err != nil {

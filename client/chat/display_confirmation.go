@@ -112,8 +112,8 @@ func (t *readMarks) requestReceipt() {
 			}
 			r.pinging = false
 			t.recordReceipt(shown)
-			if shown.st.Active == t.st.Active && unreadMarkIsObsolete(shown.st) {
-				t.clearUnreadMark()
+			if shown.st.Active == t.st.Active && !t.st.Current().LeftUnread {
+				t.syncUnreadMark(shown.st)
 			}
 			r.responded = true
 			t.syncReadMarks()

@@ -15,15 +15,17 @@ import (
 )
 
 // This file implements marking rooms as unread and as read. Read marks only move forward, so "unread" is stored as a
-// separate state entry (fact) in the user's personal room, until one of the user's clients displays the room again.
+// separate state entry (fact) in the user's personal room. That entry then holds the room's read position, until one of
+// the user's clients has read the room again.
 
-// undoReadWindow is how long a second readAll undoes the first even if new messages have arrived.
+// undoReadWindow is how long a second readAll can undo the first.
 const undoReadWindow = 30 * time.Second
 
 // readAllUndo is the undo information for readAll.
 type readAllUndo struct {
 	before comms.Marks // previous marks of the rooms that had unread messages
 	at     time.Time
+	inputs int // userActivity.inputCount
 }
 
 // leaveUnread marks rooms as unread on all of the user's clients.
@@ -63,38 +65,51 @@ func (t *readMarks) shareUnread(facts []comms.Fact) {
 	})
 }
 
-// handleUnreadFact applies a state entry (fact) that sets or clears a room's unread mark.
-func (t *readMarks) handleUnreadFact(fact comms.Fact) {
+// handleUnreadFact applies a state entry (fact) that sets, advances or clears a room's unread mark. before is the
+// account's settings without it.
+func (t *readMarks) handleUnreadFact(fact comms.Fact, before state.Personal) {
 	room, is := strings.CutPrefix(fact.Key, comms.FactUnread)
 	if !is || t.st.Room(room) == nil {
 		return
 	}
-	if fact.Value == "" { // another client has displayed the room
+	mark, isMarked := t.st.Personal.UnreadMark(room)
+	previous, wasMarked := before.UnreadMark(room)
+	switch {
+	case !isMarked: // another client has read the room
 		*t.st = t.st.Update(room, func(r *state.Room) { r.LeftUnread = false })
 		*t.st = t.st.ReadElsewhere(comms.Marks{room: t.shared[room]})
-	} else if marks, err := comms.ParseMarks(room + ":" + fact.Value); err == nil {
-		*t.st = t.st.LeaveUnread(room, marks[room])
+	case wasMarked && mark.Covers(previous):
+		*t.st = t.st.ReadOn(room, mark)
+	default:
+		*t.st = t.st.LeaveUnread(room, mark)
 	}
 }
 
-// clearUnreadMark clears the active room's unread mark on all clients once the room has been read.
-func (t *readMarks) clearUnreadMark() {
-	if unreadMarkIsObsolete(*t.st) {
-		t.shareUnread([]comms.Fact{{Key: comms.FactUnread + t.st.Active}})
+// syncUnreadMark advances the active room's unread mark on all clients to its position in st, or clears it.
+func (t *readMarks) syncUnreadMark(st state.State) {
+	s := t.session
+	fact, isNew := st.UnreadMarkFact()
+	switch {
+	case !isNew || t.isAdvancingMark || t.st.Personal.Has(fact) || !t.st.Personal.LeavesUnread(st.Active):
+	case fact.Value == "":
+		t.shareUnread([]comms.Fact{fact})
+	case s != nil && t.st.Personal.Known && !t.unreadUnsupported:
+		// The state takes the entry only from the server, so that the entries arrive in ascending order.
+		t.isAdvancingMark = true
+		t.effects.Request(func(ctx context.Context) func() {
+			s.SetFact(ctx, comms.PersonalRoom(s.User()), fact) //nolint:errcheck // the next call repeats it
+			return func() { t.effects.After(sendReadEvery, func() { t.isAdvancingMark = false }) }
+		})
 	}
 }
 
-// unreadMarkIsObsolete reports whether the open room is marked as unread and has now been read.
-func unreadMarkIsObsolete(st state.State) bool {
-	r := st.Current()
-	return r.Joined && !r.LeftUnread && r.Unread() == 0 && st.Personal.LeavesUnread(r.Name)
-}
-
-// readAll marks all rooms as read. Called again within undoReadWindow, or while nothing is unread, it undoes the
-// previous call, except in a browser.
+// readAll marks all rooms as read. Within undoReadWindow, it undoes the previous call if it is the user's next input, or
+// if nothing is unread. A browser has no undo.
 func (t *readMarks) readAll() {
 	news, now := t.st.News(), t.opts.Now()
-	if last := t.undo; last.before != nil && (len(news) == 0 || now.Sub(last.at) < undoReadWindow) {
+	last := t.undo
+	meansUndo := len(news) == 0 || t.attention.inputCount <= last.inputs+1
+	if meansUndo && last.before != nil && now.Sub(last.at) < undoReadWindow {
 		t.undo = readAllUndo{}
 		t.leaveUnread(last.before)
 		t.Say("marked as unread again: %s", t.summarizeRooms(last.before))
@@ -105,7 +120,7 @@ func (t *readMarks) readAll() {
 		return
 	}
 	if !t.opts.Browser {
-		t.undo = readAllUndo{news, now}
+		t.undo = readAllUndo{news, now, t.attention.inputCount}
 	}
 	*t.st = t.st.ReadAll()
 	var facts []comms.Fact

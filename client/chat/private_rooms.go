@@ -62,11 +62,13 @@ func (c *Controller) loadPersonalRoom() {
 			}
 			for _, fact := range facts {
 				c.reads.handleReadFact(fact, state.State.ReadBefore)
-				c.reads.handleUnreadFact(fact)
+				c.reads.handleUnreadFact(fact, state.Personal{})
 			}
 			c.checks.schedule()
-			*c.st = c.st.ReadElsewhere(c.reads.shared)                                     // other clients may have sent marks before their rooms were known
-			*c.st = c.st.Update(c.st.Active, func(r *state.Room) { r.LeftUnread = false }) // the user has just opened the active room, which clears its unread mark
+			*c.st = c.st.ReadElsewhere(c.reads.shared) // other clients may have sent marks before their rooms were known
+			if c.st.Current().LeftUnread {             // The user has just opened that room.
+				*c.st = c.st.Update(c.st.Active, func(r *state.Room) { r.LeftUnread = false }).Resume()
+			}
 		}
 	})
 }
@@ -122,7 +124,7 @@ func (c *Controller) applyPersonalRoomEvent(e client.Event) bool {
 	}
 	// Skip an entry that the state already had: this client set it, and has already applied it.
 	if !before.Has(fact) {
-		c.reads.handleUnreadFact(fact)
+		c.reads.handleUnreadFact(fact, before)
 	}
 	c.reads.handleReadFact(fact, state.State.ReadElsewhere)
 	for _, room := range follow.Join {

@@ -29,6 +29,7 @@ type readMarks struct {
 	sentAt            time.Time   // when this client last sent marks
 	storedAt          time.Time   // when this client last stored marks for future clients
 	unreadUnsupported bool        // the cluster is too old to share unread marks
+	isAdvancingMark   bool        // a new position for an unread mark has just been sent
 	sentSeenAhead     comms.Fact  // the value of comms.FactSeen that this client last tried to store
 	unstoredSince     time.Time   // when the oldest mark that may not be stored yet was added to shared; zero: all are stored
 
@@ -76,8 +77,8 @@ func (t *readMarks) handleReadFact(fact comms.Fact, mark func(state.State, comms
 // storeReadMaxDelay at the latest.
 func (t *readMarks) syncReadMarks() {
 	if !t.needsReceipts() {
-		t.clearUnreadMark()
-	} else if unreadMarkIsObsolete(*t.st) {
+		t.syncUnreadMark(*t.st)
+	} else if _, isNew := t.st.UnreadMarkFact(); isNew && !t.isAdvancingMark {
 		t.receipts.stale = true
 	}
 	if !t.st.Personal.Known {

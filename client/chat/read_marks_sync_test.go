@@ -282,3 +282,20 @@ func TestSecondReadAllUndoesOnlyInATerminal(t *testing.T) {
 		}
 	}
 }
+
+func TestReadAllIsUndoneOnlyByTheNextInput(t *testing.T) {
+	for inputs, want := range map[int]int{1: 11, 2: 0} {
+		c, st := newController(t)
+		c.followMembership(joinedFact("tea", "1:0"))
+		*st = st.Apply(client.Joined{Room: "tea", Head: comms.Position{Seq: 10}})
+		c.ReadAll()
+		*st = st.Apply(testMessage("tea", "bob", "hello", 11))
+		for range inputs {
+			c.RecordInput()
+		}
+		c.ReadAll()
+		if got := st.Room("tea").Unread(); got != want {
+			t.Errorf("after %d inputs: %d unread, want %d", inputs, got, want)
+		}
+	}
+}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"time"
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/state"
@@ -18,6 +19,7 @@ import (
 // missedMessages tracks these requests.
 type missedMessages struct {
 	covered   map[string]comms.Spans // by room, the records that were checked, or are printed as they arrive
+	told      comms.Marks            // the read positions that the user's other clients have sent
 	isPending bool
 	isOff     bool // the server is too old
 }
@@ -30,9 +32,26 @@ func (m *missedMessages) cover(room string, first, last uint64) {
 	m.covered[room] = m.covered[room].Union(comms.Span{first, last})
 }
 
+// positionsDelay is how long the first request waits for the read positions of the user's other clients.
+const positionsDelay = time.Second
+
+// observe takes a live setting of the user's personal room.
+func (m *missedMessages) observe(told client.FactTold) {
+	marks, err := comms.ParseMarks(told.Fact.Value)
+	if !told.Fact.TellsRead() || err != nil {
+		return
+	}
+	if m.told == nil {
+		m.told = comms.Marks{}
+	}
+	for room, mark := range marks {
+		m.told[room] = m.told[room].With(mark)
+	}
+}
+
 // checkMissed prints the unread messages that address the user, unless this client has printed them before.
 func (p *lineClient) checkMissed() {
-	q := p.st.StoredUnread(p.missed.covered)
+	q := p.st.StoredUnread(p.missed.told, p.missed.covered)
 	if len(q.Rooms) == 0 || p.missed.isPending || p.missed.isOff {
 		return
 	}

@@ -31,7 +31,7 @@ func (p *lineClient) joinPersonalRoom() {
 				p.joinListedRoom(room, nil)
 				p.unopened[room] = true
 			}
-			p.checkMissed()
+			p.effects.After(positionsDelay, p.checkMissed)
 		}
 	})
 }
@@ -51,6 +51,9 @@ func (p *lineClient) applyPersonalRoomEvent(e client.Event) bool {
 		if p.pushFailure = told.Fact.Value; p.pushFailure != "" {
 			p.Say("%s", chat.PushFailureText(p.pushFailure))
 		}
+	}
+	if told, is := e.(client.FactTold); is {
+		p.missed.observe(told)
 	}
 	m, _ := e.(client.Message)
 	if fact, is := m.Fields.Fact(); is {

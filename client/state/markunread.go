@@ -18,12 +18,48 @@ func (s State) News() comms.Marks {
 	return news
 }
 
-// UnreadFrom returns the read position that makes the active room unread from message seq on; ok is false if no other
-// user has posted since.
+// UnreadFrom returns the read position that makes the active room unread from message seq on; ok is false if that would
+// give the room no badge.
 func (s State) UnreadFrom(seq uint64) (mark comms.Mark, ok bool) {
 	r := s.Current()
 	mark = comms.Mark{Read: seq - min(seq, 1), Unseen: r.Mark().Unseen.Without(comms.Span{seq, comms.MaxSeq})}
-	return mark, s.LeaveUnread(s.Active, mark).Current().Unread() > 0
+	marked := s.LeaveUnread(s.Active, mark).Current()
+	l, _ := r.loaded(seq)
+	isFollowedReply := s.Reader().DependsOnThread(l.Record, 0) && s.Follows(r.Name, r.RootOf(comms.Answer{Seq: seq}).Seq)
+	return mark, marked.Unread() > 0 || len(marked.Items) > len(r.Items) || isFollowedReply
+}
+
+// UnreadMark returns the read position of a room that the user has marked as unread.
+func (p Personal) UnreadMark(room string) (mark comms.Mark, ok bool) {
+	marks, _ := comms.ParseMarks(room + ":" + p.Value(comms.FactUnread+room))
+	mark, ok = marks[room]
+	return mark, ok
+}
+
+// UnreadMarkFact returns the new comms.FactUnread for the active room, if the user has read on since marking it as unread.
+// The value is empty once nothing in the room has a badge.
+func (s State) UnreadMarkFact() (fact comms.Fact, isNew bool) {
+	r := s.Current()
+	stored, isMarked := s.Personal.UnreadMark(r.Name)
+	if !isMarked || !r.Joined || r.isHeld() {
+		return fact, false
+	}
+	fact.Key = comms.FactUnread + r.Name
+	mayHaveItems := !r.HasOldShard && len(r.Unchecked)+len(r.Checking) > 0
+	if r.Unread() == 0 && len(r.Items) == 0 && !mayHaveItems {
+		return fact, true
+	}
+	fact.Value = stored.With(r.Mark()).String()
+	return fact, fact.Value != stored.String()
+}
+
+// ReadOn merges a later read position into that of a room, even if the room is marked as unread.
+func (s State) ReadOn(room string, mark comms.Mark) State {
+	return s.Update(room, func(r *Room) {
+		r.countMissed(mark.Read, s)
+		r.Read = max(r.Read, mark.Read)
+		r.markSeen(mark.Seen()...)
+	})
 }
 
 // LeaveUnread moves a room's read position back to mark, so that later messages count as unread again.

@@ -62,19 +62,13 @@ func (s State) ReadBefore(marks comms.Marks) State {
 // jumped over without displaying them stay unseen, including mentions. Rooms marked as unread are not changed.
 func (s State) ReadElsewhere(marks comms.Marks) State {
 	for name, mark := range marks {
-		if s.Room(name) == nil || s.Personal.LeavesUnread(name) {
-			continue
+		switch r := s.Room(name); {
+		case r == nil || s.Personal.LeavesUnread(name):
+		case r.Place > 0, r.Joining && r.Visited && comms.IsPrivate(name):
+			s = s.ReadOn(name, mark)
+		default: // As on a first visit, earlier messages count as read.
+			s = s.Update(name, func(r *Room) { r.startTrackingAfter(max(r.Read, mark.Read)) })
 		}
-		s = s.Update(name, func(r *Room) {
-			isListed := r.Place > 0 || r.Joining && r.Visited && comms.IsPrivate(name)
-			if !isListed { // As on a first visit, earlier messages count as read.
-				r.startTrackingAfter(max(r.Read, mark.Read))
-				return
-			}
-			r.countMissed(mark.Read, s)
-			r.Read = max(r.Read, mark.Read)
-			r.markSeen(mark.Seen()...)
-		})
 	}
 	return s
 }

@@ -27,12 +27,17 @@ func (p Personal) ListedRooms() map[string]uint64 {
 }
 
 // StoredUnread is BeginCheck for a client that keeps no read positions of its own. It returns a query for each listed
-// room, which may be too many for one request, and omits the records in except.
-func (s State) StoredUnread(except map[string]comms.Spans) comms.ListUnread {
+// room, which may be too many for one request, and omits the records in except. told holds the positions that
+// the user's other clients have sent.
+func (s State) StoredUnread(told comms.Marks, except map[string]comms.Spans) comms.ListUnread {
 	q, p := s.unreadRequest(), s.Personal
 	rooms, read, seen, choices := p.ListedRooms(), p.Marks(), p.seenAhead(), p.threadChoices()
 	for _, name := range slices.Sorted(maps.Keys(rooms)) {
-		known := read[name].With(seen[name]).Seen().Union(except[name]...)
+		mark, isMarkedUnread := p.UnreadMark(name)
+		if !isMarkedUnread {
+			mark = read[name].With(seen[name]).With(told[name])
+		}
+		known := mark.Seen().Union(except[name]...)
 		if ranges := (comms.Spans{{rooms[name] + 1, comms.MaxSeq}}).Without(known...); len(ranges) > 0 {
 			q.Rooms = append(q.Rooms, comms.UnreadQuery{Room: name, Ranges: ranges, Threads: choices[name]})
 		}

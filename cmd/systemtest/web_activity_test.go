@@ -85,6 +85,7 @@ func TestLongWebActivityAndFollowing(t *testing.T) {
 	p.awaitActivity("")
 
 	t.Log("do not disturb is an account setting")
+	p.click("[data-do=close-thread]", "")
 	p.resize(1280, 800)
 	p.click("[data-panel=dnd]", "")
 	p.click("dialog .hours button", "Turn on")

@@ -102,10 +102,12 @@ func TestLongWebReadsOnlyLegibleMessages(t *testing.T) {
 	filler := slices.Repeat([]string{"filler"}, 30)
 	postAll(t, bob, "general", filler...)
 	p.setHidden(true)
+	postAll(t, bob, "general", filler...)
 	mention := postAll(t, bob, "general", "ada: call me")
 	last := postAll(t, bob, "general", filler...)
 	p.see(fmt.Sprintf(`[data-seq="%d"]`, last), "")
 	p.setHidden(false)
+	p.await(isOnScreen("#rows .new", ""))
 	// scrollTo moves the top of the mention's text to a height, and waits until the gateway has applied the page's report.
 	scrollTo := func(y string) {
 		p.eval(fmt.Sprintf(`const pane = $('#conversation').getBoundingClientRect()

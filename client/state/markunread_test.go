@@ -1,0 +1,69 @@
+package state
+
+import (
+	"slices"
+	"testing"
+
+	"positivity-exchange/comms"
+)
+
+// markedFrom returns ada's state after she has marked #go as unread from a message on, and has returned to it.
+func markedFrom(t *testing.T, s State, seq uint64) State {
+	t.Helper()
+	mark, ok := s.ReadAll().UnreadFrom(seq)
+	if !ok {
+		t.Fatalf("#%d cannot be marked as unread", seq)
+	}
+	s = s.ReadAll().LeaveUnread("go", mark).WithFact(comms.Fact{Key: comms.FactUnread + "go", Value: mark.String()})
+	s.OpensAtUnread = true
+	return s.Open("tea").Open("go").Update("go", func(r *Room) { r.Resumes = false })
+}
+
+func TestUnreadMarkAdvancesWithTheReader(t *testing.T) {
+	s := stateInRoom("go")
+	for seq := uint64(1); seq <= 9; seq++ {
+		s = s.Apply(textMessage("go", "bob", "hello", seq))
+	}
+	s = markedFrom(t, s, 3).Update("go", func(r *Room) { r.ScrollTo(5, 0) })
+	if fact, isNew := s.UnreadMarkFact(); isNew {
+		t.Errorf("before reading: %v", fact)
+	}
+	if fact, isNew := s.Shown([]uint64{3, 4, 5}).UnreadMarkFact(); !isNew || fact.Value != "5" {
+		t.Errorf("after reading a part: %v, %t", fact, isNew)
+	}
+	if fact, isNew := s.ReadUpTo(9).UnreadMarkFact(); !isNew || fact.Value != "" {
+		t.Errorf("after reading all: %v, %t", fact, isNew)
+	}
+}
+
+func TestUnreadMarkLastsUntilItsReplyIsDisplayed(t *testing.T) {
+	reply := replyMessage("bob", "yes", 2, comms.Answer{User: "ada", Seq: 1})
+	reply.Fields = reply.Fields.WithInThread()
+	s := markedFrom(t, stateInRoom("go").Apply(textMessage("go", "ada", "lunch?", 1)).Apply(reply), 2)
+	if fact, _ := s.UnreadMarkFact(); fact.Value == "" {
+		t.Error("opening the room clears the mark")
+	}
+	if fact, isNew := s.ShownInThread([]uint64{2}).UnreadMarkFact(); !isNew || fact.Value != "" {
+		t.Errorf("after reading the thread: %v, %t", fact, isNew)
+	}
+}
+
+func TestStoredUnreadUsesTheNewestPosition(t *testing.T) {
+	facts := []comms.Fact{{Key: "joined.go", Value: "1:0"}, {Key: comms.FactRead, Value: "go:5"}}
+	marked := append(slices.Clone(facts), comms.Fact{Key: comms.FactUnread + "go", Value: "2"})
+	told := comms.Marks{"go": {Read: 7}}
+	for name, c := range map[string]struct {
+		facts []comms.Fact
+		told  comms.Marks
+		want  uint64
+	}{
+		"stored":           {facts, nil, 6},
+		"told":             {facts, told, 8},
+		"marked as unread": {marked, told, 3},
+	} {
+		q := State{User: "ada"}.WithPersonal(c.facts).StoredUnread(c.told, nil)
+		if got := q.Rooms[0].Ranges.First(); got != c.want {
+			t.Errorf("%s: asks from #%d, want #%d", name, got, c.want)
+		}
+	}
+}
