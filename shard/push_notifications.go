@@ -82,7 +82,13 @@ func directMembers(facts *room.Facts) []string {
 
 // pushRequest returns the request to notify a user of a message.
 func pushRequest(user, name string, rec comms.Record) comms.Call {
-	return comms.Call{User: user, Room: name, Seq: rec.Seq, By: rec.User, Time: rec.Time, Text: push.Preview(rec.Content)}
+	return comms.Call{User: user, Room: name, Seq: rec.Seq, By: rec.User, Time: rec.Time, Text: previewOf(rec)}
+}
+
+// previewOf returns the text of a notification. It omits the prefix with which a reply names its original.
+func previewOf(rec comms.Record) string {
+	_, text, _ := rec.Answer()
+	return push.Preview(text)
 }
 
 // sendPushRequest sends a push request to the shard of the user's personal room. A request that cannot be delivered is

@@ -59,7 +59,7 @@ func (s *Server) revalidatePushes(ctx context.Context, user string, pending []co
 		isFollowed := call.Reason == comms.ReasonThread && reader.Heeds(rec)
 		isAddressed := isFollowed || reader.Reason(rec, directMembers(rooms[call.Room]) != nil) != ""
 		if isAddressed && !(rec.Fields.InThread() && push.IsSeen(personal.Set, call)) {
-			call.Text = push.Preview(rec.Content)
+			call.Text = previewOf(rec)
 			current = append(current, call)
 		}
 	}

@@ -328,6 +328,9 @@ func (p *lineClient) printJoined(e client.Joined) {
 		p.Say("you are in %s, %d here: %s", p.st.Label(e.Room), e.Count, e.Description)
 		return
 	}
+	if p.unopened[e.Room] && state.IsConversation(e.Room) {
+		return // A user may have hundreds, which would bury the missed messages.
+	}
 	p.Say("also following %s (%s switches to it); what you write goes to %s", p.st.Label(e.Room), p.st.ReopenCommand(e.Room), p.st.Label(target))
 }
 

@@ -32,6 +32,7 @@ type sender struct {
 	posted         map[string]int // input line of each unacknowledged message, by ID
 	unsent         int            // number of input lines that could not be sent
 	lastUnsentLine int            // number of the last input line that could not be sent
+	everyoneID     string         // of the message that notifies everyone, if there is one
 	left           bool           // the session has left the room, so nothing more is sent
 	err            error          // why text was not sent, or why reading the input failed
 }
@@ -166,6 +167,8 @@ func (s *sender) postLine(line textio.InputLine) {
 	}
 	if err != nil {
 		s.recordUnsent(line.Number, err)
+	} else if p.Everyone {
+		s.everyoneID = ids[0]
 	}
 }
 
@@ -216,6 +219,9 @@ func (s *sender) recordUnsent(line int, err error) {
 func (s *sender) handleAck(m client.Message) error {
 	delete(s.posted, m.ID)
 	s.newest = max(s.newest, m.Seq)
+	if m.ID == s.everyoneID && !m.Fields.Everyone() {
+		fmt.Fprintln(s.opts.Notices, "px: @channel was sent as text and notifies no one, because the server is older than 0.6.0")
+	}
 	return s.opts.Stored(m)
 }
 
