@@ -1,0 +1,55 @@
+package plain
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"positivity-exchange/client"
+	"positivity-exchange/client/state"
+	"positivity-exchange/client/textio"
+	"positivity-exchange/comms"
+)
+
+// printJoined announces a joined room. It prints "you are in" only for the room to which the next input line goes, not
+// for private rooms that are joined in the background.
+func (p *lineClient) printJoined(e client.Joined) {
+	target := cmp.Or(p.opening, p.st.Active)
+	if e.Room == target || target == "" {
+		p.Say("you are in %s, %d here: %s", p.st.Label(e.Room), e.Count, e.Description)
+		return
+	}
+	if p.unopened[e.Room] && state.IsConversation(e.Room) {
+		return // A user may have hundreds, which would bury the missed messages.
+	}
+	p.Say("also following %s (%s switches to it); what you write goes to %s", p.st.Label(e.Room), p.st.ReopenCommand(e.Room), p.st.Label(target))
+}
+
+// printRecord prints a message, or a description of any other record.
+func (p *lineClient) printRecord(m client.Message) {
+	line := state.Line{Record: m.Record}
+	switch {
+	case p.st.Personal.Silences(m.Record), p.isReplayedPrivateRecord(m), p.st.StartsGroup(m.Room, line):
+		return
+	case m.Kind != comms.KindMessage:
+		p.Say("%s: %s", p.st.Label(m.Room), line.DisplayText())
+		return
+	}
+	p.missed.cover(m.Room, m.Seq, comms.MaxSeq)
+	text := m.Content
+	if fact, _ := m.Fields.Fact(); m.Fields.ChangesMessages() && fact.Value != "" {
+		text += ": " + fact.Value
+	}
+	if _, hasFile := m.Fields.File(); hasFile {
+		text += fmt.Sprintf(" /save %d", m.Seq)
+	}
+	for _, row := range strings.Split(textio.FormatWithPrefix(p.st.Label(m.Room)+" ", p.st.Author(line), text), "\n") {
+		p.print("%s", row)
+	}
+}
+
+// isReplayedPrivateRecord reports whether a record of a private room predates this client's start. A resumed conversation replays such
+// records.
+func (p *lineClient) isReplayedPrivateRecord(m client.Message) bool {
+	return comms.IsPrivate(m.Room) && m.Time < p.st.Since.Add(-comms.ClockSkew).UnixMilli()
+}
