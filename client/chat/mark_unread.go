@@ -36,6 +36,9 @@ func (t *readMarks) leaveUnread(marks comms.Marks) {
 		*t.st = t.st.LeaveUnread(room, mark)
 		facts = append(facts, comms.Fact{Key: comms.FactUnread + room, Value: mark.String()})
 	}
+	if seen, isNew := t.st.Personal.SeenAheadWithout(marks); isNew {
+		facts, t.sentSeenAhead = append(facts, seen), comms.Fact{}
+	}
 	t.shareUnread(facts)
 }
 

@@ -155,7 +155,7 @@ func (s State) WithPersonal(facts []comms.Fact) State {
 	for _, r := range s.Rooms {
 		s = s.withStoredLevel(r.Name)
 	}
-	return s.withSeenAhead().applyIgnored()
+	return s.WithSeenAhead().applyIgnored()
 }
 
 // WithReceivedFact is WithFact for a change that the server has sent.
@@ -203,7 +203,7 @@ func (s State) WithFact(fact comms.Fact) State {
 		return s.applyIgnored()
 	}
 	if fact.Key == comms.FactSeen {
-		return s.withSeenAhead()
+		return s.WithSeenAhead()
 	}
 	if room, _, is := fact.ThreadChoice(); is && s.Room(room) != nil {
 		return s.Update(room, (*Room).recheck)

@@ -77,7 +77,7 @@ func (s State) Apply(e client.Event) State {
 
 // applyJoined marks a room as joined and counts the missed messages as unread.
 func (s State) applyJoined(e client.Joined) State {
-	return s.forgetExpiredInputs(e.Room, e.First).Take(e.Room).withSeenAhead().Update(e.Room, func(r *Room) {
+	return s.forgetExpiredInputs(e.Room, e.First).Take(e.Room).WithSeenAhead().Update(e.Room, func(r *Room) {
 		if e.Head.Seq < r.Last {
 			r.dropLost(e.Head.Seq, s.Now) // The cache has records that storage has lost.
 		}

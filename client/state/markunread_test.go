@@ -67,3 +67,18 @@ func TestStoredUnreadUsesTheNewestPosition(t *testing.T) {
 		}
 	}
 }
+
+func TestReplyThatIsReadInAMarkedRoomIsShared(t *testing.T) {
+	reply := replyMessage("bob", "@ada yes", 3, comms.Answer{User: "bob", Seq: 1})
+	reply.Fields = reply.Fields.WithInThread()
+	s := stateInRoom("go").Apply(textMessage("go", "bob", "lunch?", 1)).Apply(textMessage("go", "bob", "tea?", 2)).Apply(reply)
+	s = markedFrom(t, s.WithFact(comms.Fact{Key: comms.FactRead, Value: "go:3"}), 2)
+	seen, _ := s.ShownInThread([]uint64{3}).SeenAheadFact()
+	other := s.WithFact(seen)
+	if before, after := s.Current().Unchecked, other.Current().Unchecked; !before.Overlaps(3, 3) || after.Overlaps(3, 3) {
+		t.Errorf("another client asks about %v before %v, and about %v after", before, seen, after)
+	}
+	if again, isNew := other.Personal.SeenAheadWithout(comms.Marks{"go": {}}); !isNew || again.Value != "" {
+		t.Errorf("marking the room as unread again leaves %v", again)
+	}
+}

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"maps"
 	"slices"
 
 	"positivity-exchange/comms"
@@ -96,13 +97,12 @@ func (p Personal) seenAhead() comms.Marks {
 	return marks
 }
 
-// withSeenAhead applies the stored value of comms.FactSeen.
-func (s State) withSeenAhead() State {
+// WithSeenAhead applies the stored value of comms.FactSeen.
+func (s State) WithSeenAhead() State {
 	for name, mark := range s.Personal.seenAhead() {
-		if s.Room(name) == nil || s.Personal.LeavesUnread(name) {
-			continue
+		if s.Room(name) != nil {
+			s = s.SeenInThreads(name, mark.Seen())
 		}
-		s = s.SeenInThreads(name, mark.Seen())
 	}
 	return s
 }
@@ -118,11 +118,19 @@ func (s State) SeenAheadFact() (fact comms.Fact, isNew bool) {
 		last := r.SeenAhead[len(r.SeenAhead)-1][1]
 		marks[r.Name] = marks[r.Name].With(comms.Mark{Read: last, Unseen: comms.Spans{{1, last}}.Without(r.SeenAhead...)})
 	}
-	for name, mark := range marks {
-		if read[name].Covers(mark) {
-			delete(marks, name)
-		}
-	}
+	maps.DeleteFunc(marks, func(name string, mark comms.Mark) bool {
+		return read[name].Covers(mark) && !s.Personal.LeavesUnread(name)
+	})
 	fact = comms.Fact{Key: comms.FactSeen, Value: marks.Facts()[0].Value}
 	return fact, fact.Value != "" && !s.Personal.Has(fact)
+}
+
+// SeenAheadWithout returns comms.FactSeen without some rooms, and whether that differs from the stored value.
+func (p Personal) SeenAheadWithout(rooms comms.Marks) (fact comms.Fact, isNew bool) {
+	marks := p.seenAhead()
+	for name := range rooms {
+		delete(marks, name)
+	}
+	fact = comms.Fact{Key: comms.FactSeen, Value: marks.String()}
+	return fact, fact.Value != p.Value(comms.FactSeen)
 }

@@ -35,9 +35,9 @@ func (s State) StoredUnread(told comms.Marks, except map[string]comms.Spans) com
 	for _, name := range slices.Sorted(maps.Keys(rooms)) {
 		mark, isMarkedUnread := p.UnreadMark(name)
 		if !isMarkedUnread {
-			mark = read[name].With(seen[name]).With(told[name])
+			mark = read[name].With(told[name])
 		}
-		known := mark.Seen().Union(except[name]...)
+		known := mark.With(seen[name]).Seen().Union(except[name]...)
 		if ranges := (comms.Spans{{rooms[name] + 1, comms.MaxSeq}}).Without(known...); len(ranges) > 0 {
 			q.Rooms = append(q.Rooms, comms.UnreadQuery{Room: name, Ranges: ranges, Threads: choices[name]})
 		}
