@@ -80,7 +80,7 @@ func TestPushFollowsTheAttentionRule(t *testing.T) {
 			rig.flush()
 			want := "cy in #tea: @everyone end"
 			if c.want != "" {
-				want = "ada in #go: " + m.Content + "\n" + want
+				want = "ada in #go: " + c.text + "\n" + want
 			}
 			if got := awaitPush(t, rig.notifications); got != want {
 				t.Errorf("got %q, want %q", got, want)
