@@ -67,7 +67,8 @@ async function logIn(request, response) {
 	return provider.interactionFinished(request, response, {login: {accountId}, consent: {grantId: await grant.save()}})
 }
 
-createServer((request, response) => {
+// Closing an idle connection would race with a busy gateway's next request.
+createServer({keepAliveTimeout: 0}, (request, response) => {
 	const serve = request.url === '/control' ? control : request.url.startsWith('/interaction/') ? logIn : provider.callback()
 	serve(request, response).catch(error => response.writeHead(500).end(String(error)))
 }).listen(Number(port), '127.0.0.1')
