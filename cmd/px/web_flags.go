@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"log/slog"
 	"net"
 	"net/url"
@@ -12,6 +13,7 @@ import (
 
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/cmd/internal/gateway/webd"
+	"positivity-exchange/cmd/internal/machine"
 	"positivity-exchange/comms/tlsconn"
 	"positivity-exchange/comms/wsconn"
 )
@@ -110,5 +112,14 @@ func acmeCertificate(c *cli.Context, urlFlag string, public *url.URL, logger *sl
 		return nil, cmdline.Usagef("--acme-directory %q: use a URL such as %s", directory, webd.DefaultACMEDirectory)
 	}
 	// Each authority has its own directory, so that a certificate from a staging server is not reused in production.
-	return webd.NewACME(public.Hostname(), directory, filepath.Join(c.String("data"), "acme", u.Hostname()), logger), nil
+	dir := filepath.Join(c.String("data"), machine.ACMEDir, u.Hostname())
+	peers := func(ctx context.Context, name string) []machine.ACMEFile {
+		machines, _ := openMachines(c) // The roster and the secret change over time. px up reports damaged files.
+		if machines == nil {
+			return nil
+		}
+		defer machines.Close()
+		return machines.ACMEFiles(ctx, u.Hostname()+"/"+name)
+	}
+	return webd.NewACME(public.Hostname(), directory, dir, peers, logger), nil
 }

@@ -147,8 +147,9 @@ func TestLongWebLinkLeadsToStoredMessage(t *testing.T) {
 	})
 }
 
-// serveLoopbackDNS starts a DNS server on TCP, as Pebble requires, for which every name has the address 127.0.0.1.
-func serveLoopbackDNS(t *testing.T) (addr string) {
+// serveLoopbackDNS starts a DNS server on TCP, as Pebble requires, for which every name has the address 127.0.0.N,
+// where host returns N.
+func serveLoopbackDNS(t *testing.T, host func() byte) (addr string) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -165,7 +166,7 @@ func serveLoopbackDNS(t *testing.T) (addr string) {
 			return
 		}
 		if q := m.Questions[0]; q.Type == dnsmessage.TypeA {
-			m.Answers = []dnsmessage.Resource{{Header: dnsmessage.ResourceHeader{Name: q.Name, Class: q.Class}, Body: &dnsmessage.AResource{A: [4]byte{127, 0, 0, 1}}}}
+			m.Answers = []dnsmessage.Resource{{Header: dnsmessage.ResourceHeader{Name: q.Name, Class: q.Class}, Body: &dnsmessage.AResource{A: [4]byte{127, 0, 0, host()}}}}
 		}
 		m.Response = true
 		if response, err := m.Pack(); err == nil {
@@ -181,20 +182,28 @@ func serveLoopbackDNS(t *testing.T) (addr string) {
 }
 
 // startPebble starts a certificate authority that validates names by connecting to the port of gateway. It returns
-// the process, its directory URL, and the root of the certificates that it issues.
-func startPebble(t *testing.T, gateway string, files testcert.Files) (pebble *process, directory string, roots *x509.CertPool) {
+// the process, its directory URL, and the root of the certificates that it issues. They are valid for life. host is as for
+// serveLoopbackDNS.
+func startPebble(
+	t *testing.T, gateway string, files testcert.Files, life time.Duration, host func() byte,
+) (pebble *process, directory string, roots *x509.CertPool) {
 	t.Helper()
+	requireProgram(t, "pebble")
+	if runtime.GOOS != "linux" {
+		t.Skip("px would not trust Pebble, because this system ignores SSL_CERT_FILE")
+	}
 	listen, management := freeAddr(t), freeAddr(t)
 	config, err := json.Marshal(params{"pebble": params{
 		"listenAddress": listen, "managementListenAddress": management, "certificate": files.Cert, "privateKey": files.Key, "keyAlgorithm": "ecdsa",
 		"tlsPort": json.Number(gateway[strings.LastIndex(gateway, ":")+1:]), "retryAfter": params{"authz": 1, "order": 1},
+		"profiles": params{"default": params{"validityPeriod": int(life.Seconds())}},
 	}})
 	path := filepath.Join(t.TempDir(), "pebble.json")
 	if err != nil || os.WriteFile(path, config, 0o600) != nil {
 		t.Fatal("cannot write", path, err)
 	}
-	cmd := exec.Command("pebble", "-config", path, "-dnsserver", serveLoopbackDNS(t))
-	cmd.Env = append(os.Environ(), "PEBBLE_VA_NOSLEEP=1")
+	cmd := exec.Command("pebble", "-config", path, "-dnsserver", serveLoopbackDNS(t, host))
+	cmd.Env = append(os.Environ(), "PEBBLE_VA_NOSLEEP=1", "PEBBLE_AUTHZREUSE=0")
 	if pebble, _, err = spawn(t, cmd); err != nil {
 		t.Fatal(err)
 	}
@@ -218,15 +227,11 @@ func startPebble(t *testing.T, gateway string, files testcert.Files) (pebble *pr
 
 func TestLongWebObtainsCertificateFromACME(t *testing.T) {
 	testlevel.Long(t)
-	requireProgram(t, "pebble")
-	if runtime.GOOS != "linux" {
-		t.Skip("px would not trust Pebble, because this system ignores SSL_CERT_FILE")
-	}
 	c := useSharedCluster(t)
 	t.Parallel()
 	files := newWebCertificate(t)
 	addr, url := freeWebAddr(t, "https")
-	pebble, directory, roots := startPebble(t, addr, files)
+	pebble, directory, roots := startPebble(t, addr, files, 24*time.Hour, func() byte { return 1 })
 	for _, attempt := range []string{"from Pebble", "from the data directory"} {
 		cmd := exec.Command(pxBinary(), "web", "--data", c.dir, "--router", c.router, "--listen", addr, "--url", url, "--acme", "--acme-directory", directory)
 		cmd.Env = append(os.Environ(), "SSL_CERT_FILE="+files.CA)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"positivity-exchange/cmd/internal/app"
@@ -15,6 +16,7 @@ import (
 const (
 	machineTimeout       = 5 * time.Second
 	removeMachineTimeout = 30 * time.Second // allows for an election
+	gatewayTimeout       = 3 * time.Second  // a certificate authority may wait for two such requests in a row
 )
 
 // Machines sends an operator's requests to the machines of a cluster.
@@ -96,4 +98,32 @@ func (m *Machines) SendSecret(ctx context.Context, secret membership.Secret) err
 		}
 	}
 	return errors.Join(errs...)
+}
+
+// ACMEFiles returns the other machines' copies of a file below machine.ACMEDir. It omits machines that do not respond.
+func (m *Machines) ACMEFiles(ctx context.Context, path string) []machine.ACMEFile {
+	others := slices.DeleteFunc(m.state.Roster.Current(), func(other machine.Member) bool { return other.Name == m.state.Name })
+	return callEach(ctx, m.client, machine.GetACME, others, path)
+}
+
+// callEach sends a request to all members at once, and returns the replies that arrive within gatewayTimeout.
+func callEach[Request, Reply any](
+	ctx context.Context, client *machine.Client, endpoint machine.Endpoint[Request, Reply],
+	members []machine.Member, request Request,
+) (replies []Reply) {
+	ctx, cancel := context.WithTimeout(ctx, gatewayTimeout)
+	defer cancel()
+	var calls sync.WaitGroup
+	var mu sync.Mutex
+	for _, member := range members {
+		calls.Go(func() {
+			if reply, err := endpoint.Call(ctx, client, member.Addr, request); err == nil {
+				mu.Lock()
+				defer mu.Unlock()
+				replies = append(replies, reply)
+			}
+		})
+	}
+	calls.Wait()
+	return replies
 }

@@ -1,6 +1,10 @@
 package machine
 
-import "positivity-exchange/membership"
+import (
+	"time"
+
+	"positivity-exchange/membership"
+)
 
 // Endpoint is a request that the control port serves. It is sent as an HTTP POST to this path, with JSON in both
 // directions. Machines of different versions talk to each other, so fields may only be added.
@@ -24,7 +28,19 @@ const (
 	Remove Endpoint[RemoveRequest, struct{}] = "/v1/remove"
 	// SetSecret replaces the machine's secret file with the next step of a rotation.
 	SetSecret Endpoint[membership.Secret, struct{}] = "/v1/secret"
+	// GetACME returns a file of the machine's web gateway, given its path below ACMEDir. The reply is empty if the file is
+	// missing.
+	GetACME Endpoint[string, ACMEFile] = "/v1/acme"
 )
+
+// ACMEDir is the subdirectory of a data directory with the web gateway's certificates.
+const ACMEDir = "acme"
+
+// ACMEFile is the reply to GetACME.
+type ACMEFile struct {
+	Content []byte        `json:"content,omitempty"`
+	Age     time.Duration `json:"age,omitempty"` // since the last change, by the clock of the machine that has the file
+}
 
 // JoinRequest describes a new machine.
 type JoinRequest struct {

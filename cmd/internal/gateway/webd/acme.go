@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"log/slog"
+	"math/rand/v2"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -12,6 +13,7 @@ import (
 
 	"golang.org/x/crypto/acme"
 
+	"positivity-exchange/cmd/internal/machine"
 	"positivity-exchange/resources/ctxtime"
 )
 
@@ -25,16 +27,21 @@ const (
 	firstACMERetry = time.Minute
 	// maxRenewalLead is how long before its expiry a certificate is renewed, unless that exceeds a third of its life.
 	maxRenewalLead = 30 * 24 * time.Hour
+	// peerInterval is the average time between requests for another machine's certificate, while a renewal is due.
+	peerInterval = 4 * time.Second
 )
 
 // ACME obtains and renews the certificate for one host name. The certificate authority validates the name by connecting
-// to its port 443 (TLS-ALPN-01).
+// to its port 443 (TLS-ALPN-01). That connection may reach any machine of a cluster, so the gateways share the pending
+// challenge, and the certificate.
 //
 // Only the goroutine that runs watch contacts the authority. Package autocert is not used, because it lets any visitor
 // start a validation, and discards the reasons for failures.
 type ACME struct {
 	host, directoryURL, dir string
 	logger                  *slog.Logger
+	peers                   PeerFiles
+	lookup                  chan challengeLookup // holds the latest, except while peerChallenge runs
 
 	current   atomic.Pointer[tls.Certificate] // nil until there is one
 	challenge atomic.Pointer[tls.Certificate] // nil except during a validation
@@ -42,9 +49,15 @@ type ACME struct {
 }
 
 // NewACME returns a certificate source that stores its keys and certificates in dir. It accepts the terms of service of
-// the certificate authority at directoryURL.
-func NewACME(host, directoryURL, dir string, logger *slog.Logger) *ACME {
-	return &ACME{host: strings.TrimSuffix(host, "."), directoryURL: directoryURL, dir: dir, logger: logger}
+// the certificate authority at directoryURL. peers may be nil.
+func NewACME(host, directoryURL, dir string, peers PeerFiles, logger *slog.Logger) *ACME {
+	if peers == nil {
+		peers = func(context.Context, string) []machine.ACMEFile { return nil }
+	}
+	a := &ACME{host: strings.TrimSuffix(host, "."), directoryURL: directoryURL, dir: dir, peers: peers, logger: logger}
+	a.lookup = make(chan challengeLookup, 1)
+	a.lookup <- challengeLookup{}
+	return a
 }
 
 // Config returns the server's TLS configuration. It omits HTTP/2, which the WebSocket cannot use.
@@ -56,6 +69,9 @@ func (a *ACME) certificateFor(hello *tls.ClientHelloInfo) (*tls.Certificate, err
 	cert := a.current.Load()
 	if slices.Equal(hello.SupportedProtos, []string{acme.ALPNProto}) {
 		cert = a.challenge.Load()
+		if cert == nil {
+			cert = a.peerChallenge()
+		}
 	}
 	if cert == nil || !strings.EqualFold(hello.ServerName, a.host) {
 		return nil, errors.New("no certificate for the requested name")
@@ -79,28 +95,64 @@ func (a *ACME) watch(ctx context.Context) {
 		if ctx.Err() != nil {
 			return
 		}
-		a.failing.Store(err != nil)
-		if err == nil {
+		switch {
+		case err == nil:
 			retry = firstACMERetry
-		} else {
-			if !errors.Is(err, errValidation) {
-				wait, retry = retry, min(2*retry, acmeInterval)
-			}
+		case errors.Is(err, errPeerOrder):
+			wait, err = 0, nil
+		case !errors.Is(err, errValidation):
+			wait, retry = retry, min(2*retry, acmeInterval)
+		}
+		a.failing.Store(err != nil)
+		if err != nil {
 			a.logFailure(err, wait)
 		}
-		if ctxtime.Sleep(ctx, wait) != nil {
+		if a.pause(ctx, wait) != nil {
 			return
 		}
 	}
 }
 
-// renewIfDue obtains a certificate if there is none, or if it is close to its expiry.
-func (a *ACME) renewIfDue(ctx context.Context) error {
-	if cert := a.current.Load(); cert != nil {
-		life := cert.Leaf.NotAfter.Sub(cert.Leaf.NotBefore)
-		if time.Until(cert.Leaf.NotAfter) > min(life/3, maxRenewalLead) {
+// pause waits between two attempts. It ends early when a renewal becomes due, or when another machine has renewed.
+func (a *ACME) pause(ctx context.Context, wait time.Duration) error {
+	if left := a.untilDue(); left > 0 {
+		return ctxtime.Sleep(ctx, min(wait, left))
+	}
+	for end := time.Now().Add(wait); ; {
+		// The random part separates gateways whose claims have collided.
+		if err := ctxtime.Sleep(ctx, peerInterval/2+rand.N(peerInterval)); err != nil {
+			return err
+		}
+		a.adopt(ctx)
+		if a.untilDue() > 0 || time.Now().After(end) {
 			return nil
 		}
+	}
+}
+
+// untilDue returns the time until the certificate must be renewed, which is zero if there is none.
+func (a *ACME) untilDue() time.Duration {
+	cert := a.current.Load()
+	if cert == nil {
+		return 0
+	}
+	life := cert.Leaf.NotAfter.Sub(cert.Leaf.NotBefore)
+	return time.Until(cert.Leaf.NotAfter) - min(life/3, maxRenewalLead)
+}
+
+// renewIfDue obtains a certificate if no machine has one that is far enough from its expiry.
+func (a *ACME) renewIfDue(ctx context.Context) error {
+	defer a.releaseOrder() // It also removes the claim of a killed process.
+	a.adopt(ctx)
+	if a.untilDue() > 0 {
+		return nil
+	}
+	if err := a.claimOrder(ctx); err != nil {
+		return err
+	}
+	a.adopt(ctx) // Another machine may have finished its order just before the claim.
+	if a.untilDue() > 0 {
+		return nil
 	}
 	cert, err := a.order(ctx)
 	if err != nil {

@@ -31,6 +31,7 @@ const (
 	// Files in ACME.dir. The certificate and its key are in a file that is named after the host.
 	accountKeyFile = "acme_account+key"
 	failuresSuffix = "+failures" // after the host name
+	orderSuffix    = "+order"    // after the host name; exists during an order, and has its challenge for other machines
 )
 
 var errValidation = errors.New("the certificate authority could not validate the host name")
@@ -98,6 +99,13 @@ func (a *ACME) validate(ctx context.Context, client *acme.Client, url string, fa
 	if err != nil {
 		return err
 	}
+	text, err := encodeChain(cert.PrivateKey.(*ecdsa.PrivateKey), cert.Certificate)
+	if err != nil {
+		return err
+	}
+	if err := a.write(a.host+orderSuffix, text); err != nil {
+		return err
+	}
 	a.challenge.Store(&cert)
 	defer a.challenge.Store(nil)
 	// The attempt counts as failed until it succeeds, because the process may be killed while it waits.
@@ -127,21 +135,23 @@ func (a *ACME) finalize(ctx context.Context, client *acme.Client, order *acme.Or
 	if err != nil {
 		return nil, fmt.Errorf("fetch the certificate: %w", err)
 	}
-	text, err := encodeKey(key)
+	text, err := encodeChain(key, chain)
 	if err != nil {
 		return nil, err
-	}
-	for _, der := range chain {
-		text = append(text, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})...)
 	}
 	cert, err := a.parse(text)
 	if err != nil {
 		return nil, fmt.Errorf("the issued certificate is invalid: %w", err)
 	}
+	a.save(text)
+	return cert, nil
+}
+
+// save stores a key and its certificate chain.
+func (a *ACME) save(text []byte) {
 	if err := a.write(a.host, text); err != nil {
 		a.logger.Error("cannot save the TLS certificate, so a restart will request another", "err", err)
 	}
-	return cert, nil
 }
 
 // parse parses a key and its certificate chain, and checks that they are for the host.
@@ -193,6 +203,14 @@ func (a *ACME) accountKey() (*ecdsa.PrivateKey, error) {
 func encodeKey(key *ecdsa.PrivateKey) ([]byte, error) {
 	der, err := x509.MarshalECPrivateKey(key)
 	return pem.EncodeToMemory(&pem.Block{Type: "EC PRIVATE KEY", Bytes: der}), err
+}
+
+func encodeChain(key *ecdsa.PrivateKey, chain [][]byte) ([]byte, error) {
+	text, err := encodeKey(key)
+	for _, der := range chain {
+		text = append(text, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})...)
+	}
+	return text, err
 }
 
 // recentFailures returns the times of the validations that failed in the last hour, oldest first.

@@ -14,12 +14,16 @@ import (
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
+	"os"
+	"path/filepath"
 	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
 
 	"golang.org/x/crypto/acme"
+
+	"positivity-exchange/cmd/internal/machine"
 )
 
 const (
@@ -77,7 +81,7 @@ func TestVisitorsAndRestartsStayBelowTheLimitOnFailedValidations(t *testing.T) {
 	dir := t.TempDir()
 	var a *ACME
 	for start := range 10 {
-		a = NewACME(testHost, directory, dir, slog.New(slog.DiscardHandler))
+		a = NewACME(testHost, directory, dir, nil, slog.New(slog.DiscardHandler))
 		if err := a.renewIfDue(t.Context()); err == nil || strings.Contains(err.Error(), testReason) != (start < maxFailuresPerHour) {
 			t.Errorf("start %d: %v", start+1, err)
 		}
@@ -130,7 +134,7 @@ func TestFailedRenewalIsReportedAtOnce(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
 		log := &cancellingWriter{cancel: cancel}
-		a := NewACME(testHost, directory, t.TempDir(), slog.New(slog.NewTextHandler(log, nil)))
+		a := NewACME(testHost, directory, t.TempDir(), nil, slog.New(slog.NewTextHandler(log, nil)))
 		storeCertificate(t, a, c.life, c.left)
 		a.load()
 		if due := a.renewIfDue(ctx) != nil; due != c.due {
@@ -150,6 +154,46 @@ func TestFailedRenewalIsReportedAtOnce(t *testing.T) {
 		}
 		if _, err := a.certificateFor(&tls.ClientHelloInfo{ServerName: testHost}); err != nil {
 			t.Errorf("%+v: the old certificate is not served: %v", c, err)
+		}
+	}
+}
+
+func TestGatewayOrdersOnlyIfNoOtherMachineHasACertificateOrAnOrder(t *testing.T) {
+	const day = 24 * time.Hour
+	directory, _ := startRejectingAuthority(t)
+	for name, c := range map[string]struct {
+		left     time.Duration // of the other machine's certificate
+		orderAge time.Duration // 0: the other machine has no order
+		want     error
+	}{
+		"a fresh certificate":           {left: 80 * day},
+		"a certificate that is due":     {left: day, want: errValidation},
+		"a pending order":               {left: day, orderAge: time.Second, want: errPeerOrder},
+		"the order of a killed gateway": {left: day, orderAge: orderTimeout, want: errValidation},
+	} {
+		logger := slog.New(slog.DiscardHandler)
+		other := NewACME(testHost, directory, t.TempDir(), nil, logger)
+		storeCertificate(t, other, 90*day, c.left)
+		other.load()
+		if c.orderAge > 0 {
+			if err := other.claimOrder(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+		}
+		a := NewACME(testHost, directory, t.TempDir(), func(_ context.Context, file string) []machine.ACMEFile {
+			content, _ := os.ReadFile(filepath.Join(other.dir, file))
+			return []machine.ACMEFile{{Content: content, Age: c.orderAge}}
+		}, logger)
+		if err := a.renewIfDue(t.Context()); !errors.Is(err, c.want) {
+			t.Errorf("%s: got %v, want %v", name, err, c.want)
+		}
+		if _, err := os.Stat(filepath.Join(a.dir, testHost+orderSuffix)); err == nil {
+			t.Errorf("%s: the claim remains", name)
+		}
+		restarted := NewACME(testHost, directory, a.dir, nil, logger)
+		restarted.load()
+		if got, want := restarted.Expires(), other.Expires(); !got.Equal(want) {
+			t.Errorf("%s: the stored certificate expires at %v, want %v", name, got, want)
 		}
 	}
 }

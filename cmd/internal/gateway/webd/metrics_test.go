@@ -19,7 +19,7 @@ func TestReferencesAreCurrent(t *testing.T) {
 	}
 	want, _, _ := strings.Cut(string(page), heading)
 	want += heading + "\nEach [web gateway](web-gateway.md#metrics) serves only its own metrics.\n\n| Metric | Type | Description |\n|---|---|---|\n"
-	for _, m := range New(Options{Certificate: NewACME("", "", "", nil)}).metrics() {
+	for _, m := range New(Options{Certificate: NewACME("", "", "", nil, nil)}).metrics() {
 		want += fmt.Sprintf("| `%s` | %s | %s |\n", m.name, m.kind, m.help)
 	}
 	if *updateReference {

@@ -6,9 +6,12 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io/fs"
 	"log/slog"
 	"net"
 	"net/http"
+	"os"
+	"path/filepath"
 	"time"
 
 	"positivity-exchange/cmd/internal/machine"
@@ -26,6 +29,7 @@ func (a *Agent) serveControl(ctx context.Context) error {
 	handle(mux, machine.GetCounts, a.keys.Verify, a.handleCounts)
 	handle(mux, machine.List, a.keys.Verify, a.handleList)
 	handle(mux, machine.SetSecret, a.keys.Verify, a.handleSetSecret)
+	handle(mux, machine.GetACME, a.keys.Verify, a.handleGetACME)
 	handle(mux, machine.Identify, a.keys.Verify, func(*http.Request, struct{}) (string, error) { return a.Self().Name, nil })
 	config := a.keys.TLS()
 	config.VerifyConnection = func(state tls.ConnectionState) error {
@@ -87,4 +91,17 @@ func (a *Agent) handleSetSecret(_ *http.Request, secret membership.Secret) (stru
 		return struct{}{}, machine.Reject(errors.New("this machine has missed a step of a secret rotation, so it cannot accept the new secret: copy the current secret file to this machine"))
 	}
 	return struct{}{}, machine.Reject(secret.Save(file))
+}
+
+func (a *Agent) handleGetACME(_ *http.Request, path string) (machine.ACMEFile, error) {
+	dir := os.DirFS(filepath.Join(a.cfg.Data, machine.ACMEDir)) // It rejects paths that lead out of the directory.
+	info, err := fs.Stat(dir, path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return machine.ACMEFile{}, nil
+	}
+	if err != nil {
+		return machine.ACMEFile{}, err
+	}
+	content, err := fs.ReadFile(dir, path)
+	return machine.ACMEFile{Content: content, Age: time.Since(info.ModTime())}, err
 }
