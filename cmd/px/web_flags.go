@@ -67,7 +67,7 @@ func parseWebURL(c *cli.Context, flag string) (*url.URL, error) {
 // webOptions returns the options that px web and px up share, and loads the certificate. urlFlag names the flag with
 // the public URL.
 func webOptions(c *cli.Context, urlFlag string, logger *slog.Logger) (opts webd.Options, err error) {
-	opts = webd.Options{MaxSessions: defaultWebSessions, Logger: logger}
+	opts = webd.Options{MaxSessions: defaultWebSessions, CheckMachine: machineCheck(c), Logger: logger}
 	if opts.URL, err = parseWebURL(c, urlFlag); err != nil {
 		return opts, err
 	}
@@ -92,6 +92,21 @@ func webOptions(c *cli.Context, urlFlag string, logger *slog.Logger) (opts webd.
 		opts.Certificate, err = tlsconn.LoadCertificate(files.Cert, files.Key, logger)
 	}
 	return opts, err
+}
+
+// machineCheck returns the check for the machine that has the gateway's data directory, which may join a cluster later.
+func machineCheck(c *cli.Context) webd.MachineCheck {
+	return func(ctx context.Context) (isOneOfSeveral bool, err error) {
+		machines, _ := openMachines(c) // px up reports damaged files.
+		if machines == nil {
+			return false, nil
+		}
+		defer machines.Close()
+		if machines.HoldsOnlyCopy() {
+			return false, nil
+		}
+		return true, machines.CheckMajority(ctx)
+	}
 }
 
 func acmeCertificate(c *cli.Context, urlFlag string, public *url.URL, logger *slog.Logger) (*webd.ACME, error) {

@@ -4,8 +4,10 @@ import (
 	"crypto/tls"
 	"fmt"
 	"net"
+	"net/http"
 	"strings"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"time"
 
@@ -82,4 +84,38 @@ func TestLongGatewaysShareCertificateAndRenewItWithoutFirstMachine(t *testing.T)
 	nodes[0] = hosts[0].up()
 	startGateway(0)
 	await(t, "the same certificate on the returned machine", func() bool { return servedSerial(addrs...) != "" })
+}
+
+func TestLongGatewayClosesItsPortWhileItsMachineIsCutOff(t *testing.T) {
+	testlevel.Long(t)
+	t.Parallel()
+	hosts, nodes := startThreeMachines(t)
+	addr := freeAddr(t)
+	gateway, err := launch(t, hosts[0].command("web", "--listen", addr, "--http", "127.0.0.1:0"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	awaitReadiness := func(want string) {
+		t.Helper()
+		await(t, "/readyz with "+want, func() bool {
+			_, body := request(t, "GET", "http://"+gateway.addr("http")+"/readyz", "", "")
+			return strings.HasPrefix(body, want)
+		})
+	}
+	awaitReadiness("ready")
+
+	nodes[1].signal(syscall.SIGSTOP)
+	nodes[2].signal(syscall.SIGSTOP)
+	await(t, "a refused connection", func() bool {
+		conn, err := net.Dial("tcp", addr)
+		return err != nil || conn.Close() != nil
+	})
+	awaitReadiness("not ready: only 1 of the 3 machines")
+
+	nodes[1].signal(syscall.SIGCONT) // Two machines are enough.
+	awaitReadiness("ready")
+	await(t, "the web client", func() bool {
+		response, err := http.Get("http://" + addr)
+		return err == nil && response.Body.Close() == nil && response.StatusCode == http.StatusOK
+	})
 }

@@ -11,7 +11,9 @@
 
 const connectTimeout = 10_000
 const responseTimeout = 8000
-const pingInterval = 25_000
+const pingInterval = 5000
+const pingTimeout = 4000
+const keepAliveInterval = 25_000
 const longestPress = 700
 
 /** @type {Listener} */
@@ -30,10 +32,22 @@ let isReachable = false
 /** @param {Listener} to */
 export function listen(to) {
 	listener = to
-	setInterval(() => send({do: 'ping'}), pingInterval)
+	setInterval(() => {
+		if (!document.hidden) send({do: 'ping'}, pingTimeout)
+	}, pingInterval)
+	setInterval(keepAlive, keepAliveInterval)
 	// A click is lost if its target moves between the press and the release.
 	addEventListener('pointerdown', () => holdFrames(longestPress), true)
 	for (const type of ['pointerup', 'pointercancel']) addEventListener(type, () => holdFrames(30), true)
+}
+
+/**
+ * keepAlive also runs in a hidden tab. Firefox moves to another address of the server's name only after a plain request
+ * has failed, and would otherwise retry the WebSocket at a silent address.
+ */
+function keepAlive() {
+	send({do: 'ping'})
+	fetch(import.meta.url, {method: 'HEAD', cache: 'no-store'}).catch(() => null)
 }
 
 /** connect replaces the connection, if there is one. */
@@ -84,11 +98,12 @@ export function checkConnection() {
 /**
  * send sends an action. The server responds to all but two, so silence means that the connection is dead.
  * @param {Action} action
+ * @param {number} [timeout] in milliseconds
  */
-export function send(action) {
+export function send(action, timeout = responseTimeout) {
 	if (socket?.readyState !== WebSocket.OPEN) return
 	socket.send(JSON.stringify(action))
-	if (action.do !== 'view' && action.do !== 'input') deadline ||= setTimeout(reconnect, responseTimeout)
+	if (action.do !== 'view' && action.do !== 'input') deadline ||= setTimeout(reconnect, timeout)
 }
 
 /** @param {Frame} frame */

@@ -106,6 +106,18 @@ func (m *Machines) ACMEFiles(ctx context.Context, path string) []machine.ACMEFil
 	return callEach(ctx, m.client, machine.GetACME, others, path)
 }
 
+// HoldsOnlyCopy reports whether this is the first machine, and its rooms are not replicated yet.
+func (m *Machines) HoldsOnlyCopy() bool { return m.state.SQLite }
+
+// CheckMajority returns an error unless this host reaches enough machines to write to the replicated rooms.
+func (m *Machines) CheckMajority(ctx context.Context) error {
+	stores := m.state.Roster.Stores()
+	if reached := len(callEach(ctx, m.client, machine.Identify, stores, struct{}{})); 2*reached <= len(stores) {
+		return fmt.Errorf("only %d of the %d machines that store replicas respond", reached, len(stores))
+	}
+	return nil
+}
+
 // callEach sends a request to all members at once, and returns the replies that arrive within gatewayTimeout.
 func callEach[Request, Reply any](
 	ctx context.Context, client *machine.Client, endpoint machine.Endpoint[Request, Reply],

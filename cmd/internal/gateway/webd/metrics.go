@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"positivity-exchange/cmd/internal/gateway"
-	"positivity-exchange/comms"
 )
 
 // metric is a Prometheus metric without labels. Its name is promised permanently.
@@ -61,11 +60,10 @@ func (s *Server) checkReady(ctx context.Context, cluster gateway.Cluster) error 
 	if cert := s.opts.Certificate; cert != nil && time.Now().After(cert.Expires()) {
 		return errors.New("the gateway has no valid TLS certificate")
 	}
-	// Any room will do: the router only checks that a shard is available for it.
-	if _, err := cluster.Ask(ctx, comms.Locate{Room: "general"}); err != nil {
-		return fmt.Errorf("no router can serve: %w", err)
+	if _, err := s.opts.CheckMachine(ctx); err != nil {
+		return err
 	}
-	return nil
+	return checkRouter(ctx, cluster)
 }
 
 // RunMonitoring serves /healthz, /readyz and /metrics until ctx is cancelled. It closes the listener.

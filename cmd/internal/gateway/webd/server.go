@@ -44,6 +44,7 @@ type Options struct {
 	LimitExempt    []netip.Prefix   // networks exempt from per-address limits
 	TrustedProxies []netip.Prefix   // networks whose X-Forwarded-For header is used
 	Provider       *openid.Provider // nil: no single sign-on; requires URL
+	CheckMachine   MachineCheck     // nil: the port never closes
 	Logger         *slog.Logger
 }
 
@@ -68,6 +69,9 @@ type Server struct {
 
 // New returns a gateway.
 func New(opts Options) *Server {
+	if opts.CheckMachine == nil {
+		opts.CheckMachine = func(context.Context) (bool, error) { return false, nil }
+	}
 	// Each page opens further connections to the cluster, so reserve as many file descriptors as the limiter allows.
 	connLimits := limits.NewConnLimiter(math.MaxInt32)
 	connLimits.SetExempt(slices.Concat(opts.LimitExempt, opts.TrustedProxies))
@@ -77,11 +81,24 @@ func New(opts Options) *Server {
 // Run serves until ctx is cancelled, and returns once all sessions have saved their state. It closes the listener. link
 // is the URL at which px clients log in: Options.URL, if that is set.
 func (s *Server) Run(ctx context.Context, listener net.Listener, link string, cluster gateway.Cluster) error {
-	defer listener.Close()
 	if origin, err := wsconn.Origin(link); err == nil {
 		link = origin.String()
 	}
 	cluster.Protocol = "web"
+	if acme, is := s.opts.Certificate.(*ACME); is {
+		acme.load()
+		ctx, stop := context.WithCancel(ctx)
+		var watching sync.WaitGroup
+		watching.Go(func() { acme.watch(ctx) })
+		defer watching.Wait()
+		defer stop()
+	}
+	return s.serveWhileAble(ctx, listener, link, cluster)
+}
+
+// serveUsers is Run for one period in which the port is open.
+func (s *Server) serveUsers(ctx context.Context, listener net.Listener, link string, cluster gateway.Cluster) error {
+	defer listener.Close()
 	opts := web.Options{
 		Routers: cluster.Routers, Accounts: cluster,
 		Secure: s.opts.IsSecure(), Admit: s.admit, Counters: &s.counters, Logger: s.opts.Logger,
@@ -106,14 +123,6 @@ func (s *Server) Run(ctx context.Context, listener net.Listener, link string, cl
 	listener = limitedListener{listener, s}
 	if s.opts.Certificate != nil {
 		listener = tls.NewListener(listener, s.opts.Certificate.Config())
-	}
-	if acme, is := s.opts.Certificate.(*ACME); is {
-		acme.load()
-		ctx, stop := context.WithCancel(ctx)
-		var watching sync.WaitGroup
-		watching.Go(func() { acme.watch(ctx) })
-		defer watching.Wait()
-		defer stop()
 	}
 	return s.serveAndDrain(ctx, listener, &forwarder{pages: pages, cluster: cluster, origin: link})
 }
