@@ -27,6 +27,7 @@ prepare_machine() {
 	group=/sys/fs/cgroup/systemd/${dir##*/}
 	trap 'rm -rf "$dir"; [ ! -d "$group" ] || find "$group" -depth -type d -delete' EXIT
 	cp "$0" "$dir/script"
+	cp "${BASH_SOURCE[0]}" "$dir"
 	cd "$(dirname "$0")/.." || exit
 }
 
@@ -55,7 +56,7 @@ install_disk() {
 		StandardOutput=append:/packages/log
 		StandardError=append:/packages/log
 	UNIT
-	mkdir -p packages former
+	mkdir -p packages pristine former
 }
 boot() {
 	cd "$dir/disk/root" || exit
@@ -71,6 +72,7 @@ boot() {
 	mount -o remount,ro sys/fs/cgroup
 	for device in null zero full random urandom tty; do touch "dev/$device" && mount --bind "/dev/$device" "dev/$device"; done
 	mount --bind "$dir" packages
+	mount --bind -o ro "$on" pristine # for start_peer
 	ip link set lo up
 	pivot_root . former
 	umount -l /former
@@ -92,3 +94,26 @@ run_machine() {
 	cat "$dir/log" || tail "$dir/boot" >&2
 	[ -e "$dir/passed" ]
 }
+
+# start_peer N ADDR boots another machine, without px, from inside the first. It has the address ADDR on the bridge
+# "peers", which the caller creates, and the packages in /packages.
+start_peer() {
+	local dir=/srv/peer$1 on=/pristine group=/sys/fs/cgroup/systemd/peer$1
+	mkdir "$dir"
+	cp /packages/*.deb "$dir"
+	printf '#!/bin/sh\ntouch /packages/booted\nexec sleep infinity\n' >"$dir/script"
+	chmod +x "$dir/script"
+	run_machine &
+	until [ -e "$dir/booted" ]; do
+		kill -0 $!
+		sleep 0.2
+	done
+	ip link add "peer$1" up master peers type veth peer name eth0 netns "$(peer_pid "$1")"
+	peer "$1" ip address add "$2" dev eth0
+	peer "$1" ip link set eth0 up
+}
+
+peer_pid() { head -n 1 "/sys/fs/cgroup/systemd/peer$1/init.scope/cgroup.procs"; }
+
+# peer N COMMAND... runs a command on a machine of start_peer.
+peer() { nsenter --target "$(peer_pid "$1")" --all --root --wd "${@:2}"; }

@@ -3,12 +3,12 @@ package main
 import (
 	"cmp"
 	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"net/url"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -17,9 +17,11 @@ import (
 
 	"positivity-exchange/cmd/internal/app"
 	"positivity-exchange/cmd/internal/cmdline"
+	"positivity-exchange/cmd/internal/gateway/webd"
 	"positivity-exchange/cmd/internal/machine"
 	"positivity-exchange/cmd/internal/service"
 	"positivity-exchange/comms/server/accounts"
+	"positivity-exchange/comms/wsconn"
 	"positivity-exchange/resources/ctxtime"
 )
 
@@ -29,7 +31,8 @@ const certificateTimeout = 90 * time.Second
 func setupCommand() *cli.Command {
 	return &cli.Command{
 		Name: "setup", Usage: "set up a private server with the installed package",
-		UsageText: "px setup [OPTIONS]\nexample: sudo px setup --url https://chat.example.org --acme",
+		UsageText: "px setup [OPTIONS]\nexample: sudo px setup --url https://chat.example.org --acme\n" +
+			"example: sudo px setup --machine 10.0.0.1\nexample: sudo px setup --join TOKEN",
 		Description: "px setup creates a private server, adds the web settings to " + packageConfig + ", enables and starts the " +
 			"systemd units, and prints a link. Whoever opens the link becomes the operator, and names the team. The link " +
 			"works once, for a day.\n\nRepeat the command to finish an interrupted setup, or to replace an unused link. " +
@@ -38,6 +41,9 @@ func setupCommand() *cli.Command {
 			&cli.StringFlag{Name: "url", Usage: "public `URL` of the web client; required unless " + packageConfig + " has it"},
 			&cli.StringFlag{Name: "listen", Usage: "listen for browsers on `ADDR` (default: the port of --url; for an https URL " +
 				"without --acme, " + proxiedWebAddr + ", where your reverse proxy must forward to)"},
+			&cli.StringFlag{Name: "machine", Usage: "print a join token for other machines, " +
+				"which reach this one at `ADDR`; optional with --join"},
+			&cli.StringFlag{Name: "join", Usage: "add this machine to the server that printed `TOKEN`"},
 		}, acmeFlags("url"), cmdline.Hide(append(storageAccessFlags(), routerFlag())...)), // set by loadPackageConfig
 		Action: withoutArgs(runSetup),
 	}
@@ -49,14 +55,25 @@ func runSetup(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
+	state, err := machine.Load(c.String("data"))
+	if err != nil {
+		return err
+	}
+	if c.IsSet("join") {
+		return runSetupJoin(c, config, state)
+	}
+	if err := checkHasRouter(c, config, state); err != nil {
+		return err
+	}
 	settings, err := missingSettings(c, config)
 	if err != nil {
 		return err
 	}
-	units, err := nodeUnits(c, config)
+	growth, err := machineSettings(c, config, state)
 	if err != nil {
 		return err
 	}
+	settings = append(settings, growth...)
 	isSetUp, err := preparePackageStorage(c)
 	if err != nil {
 		return err
@@ -65,19 +82,24 @@ func runSetup(c *cli.Context) error {
 		return err
 	}
 	announceWebPush(c.App.ErrWriter, settings)
-	units = append(units, "px-web", "px-backup.timer")
-	if err := startUnits(c, units, !isSetUp || len(settings) > 0); err != nil {
+	// Joining machines copy the settings with which px-machine was started, so --machine always restarts it.
+	grows := c.String("machine") != ""
+	if err := startUnits(c, config, state, grows || !isSetUp || len(settings) > 0); err != nil {
+		return err
+	}
+	if err := awaitCertificate(c, config); err != nil {
 		return err
 	}
 	web := config.flag(c.App, "web", "url")
-	if err := awaitCertificate(c, config, web); err != nil {
+	if !isSetUp {
+		err = printSetupLink(c.Context, c, c.String("router"), "", strings.TrimRight(web, "/"))
+	} else if !grows {
+		fmt.Fprintf(c.App.ErrWriter, "px: the server is already set up, and runs at %s; sudo px invite creates an invitation\n", web)
+	}
+	if err != nil || !grows {
 		return err
 	}
-	if isSetUp {
-		fmt.Fprintf(c.App.ErrWriter, "px: the server is already set up, and runs at %s; sudo px invite creates an invitation\n", web)
-		return nil
-	}
-	return printSetupLink(c.Context, c, c.String("router"), "", strings.TrimRight(web, "/"))
+	return withMachines(printSetupToken)(c)
 }
 
 // configForSetup returns the package's configuration, if px setup can run on this host.
@@ -97,22 +119,20 @@ func configForSetup(c *cli.Context) (unitConfig, error) {
 	return config, nil
 }
 
-// nodeUnits returns the units that run the shards and the router.
-func nodeUnits(c *cli.Context, config unitConfig) ([]string, error) {
-	state, err := machine.Load(c.String("data"))
-	if err != nil {
-		return nil, err
-	}
-	joins := config.flag(c.App, "up", "join-file") != "" || machine.IsToken(config.flag(c.App, "up", "join"))
+// joinsCluster reports whether the configuration has a join token.
+func joinsCluster(app *cli.App, config unitConfig) bool {
+	return config.flag(app, "up", "join-file") != "" || machine.IsToken(config.flag(app, "up", "join"))
+}
+
+// checkHasRouter returns an error if the units would run no router with access to the rooms.
+func checkHasRouter(c *cli.Context, config unitConfig, state *machine.State) error {
 	switch {
-	case state == nil && joins:
-		return nil, errors.New("this machine has not joined its cluster yet; run systemctl enable --now px-machine, and then repeat this command")
+	case state == nil && joinsCluster(c.App, config):
+		return errors.New("this machine has not joined its cluster yet; run px setup --join TOKEN")
 	case state != nil && state.Self().NoStore:
-		return nil, errors.New("this machine has no router, because it joined with --no-store; run px setup on another machine")
-	case state != nil || config.flag(c.App, "up", "machine") != "":
-		return []string{"px-machine"}, nil
+		return errors.New("this machine has no router, because it joined with --no-store; run px setup on another machine")
 	}
-	return []string{"px-shard@s1", "px-shard@s2", "px-router"}, nil
+	return nil
 }
 
 // preparePackageStorage creates the private storage as the package's user, and reports whether it has an operator.
@@ -145,7 +165,19 @@ func prepareStorage(ctx context.Context, cfg app.Config) error {
 }
 
 // startUnits enables the units and starts them one at a time. With restart, running units read their settings again.
-func startUnits(c *cli.Context, units []string, restart bool) error {
+// state is nil unless the data directory already belongs to a machine.
+func startUnits(c *cli.Context, config unitConfig, state *machine.State, restart bool) error {
+	units := []string{"px-shard@s1", "px-shard@s2", "px-router"}
+	becomesMachine := state == nil && (joinsCluster(c.App, config) || config.flag(c.App, "up", "machine") != "")
+	if becomesMachine {
+		if err := retireNodeUnits(c.Context); err != nil {
+			return err
+		}
+	}
+	if becomesMachine || state != nil {
+		units = []string{"px-machine"}
+	}
+	units = append(units, "px-web", "px-backup.timer")
 	fmt.Fprintln(c.App.ErrWriter, "px: starting", strings.Join(units, ", "))
 	if err := systemctl(c.Context, append([]string{"enable"}, units...)...); err != nil {
 		return err
@@ -174,24 +206,37 @@ func systemctl(ctx context.Context, args ...string) error {
 	return nil
 }
 
-// awaitCertificate waits until a gateway with --acme has its certificate, without which no link would open.
-func awaitCertificate(c *cli.Context, config unitConfig, web string) error {
-	u, err := url.Parse(web)
-	if err != nil || config.flag(c.App, "web", "acme") != "true" {
+// awaitCertificate waits until a gateway with --acme has its certificate, without which no link would open. It looks
+// for the file, because the port of a second machine is closed until the third has joined.
+func awaitCertificate(c *cli.Context, config unitConfig) error {
+	web := func(flag string) string { return config.flag(c.App, "web", flag) }
+	if web("acme") != "true" {
+		return nil
+	}
+	origin, err := wsconn.Origin(strings.ToLower(strings.TrimRight(web("url"), "/")))
+	if err != nil {
 		return err
 	}
-	fmt.Fprintln(c.App.ErrWriter, "px: waiting for a TLS certificate for", u.Hostname())
+	host := strings.TrimSuffix(origin.Hostname(), ".")
+	authority := hostOf(cmp.Or(web("acme-directory"), webd.DefaultACMEDirectory))
+	file := filepath.Join(cmp.Or(web("data"), c.String("data")), machine.ACMEDir, authority, host)
+	fmt.Fprintln(c.App.ErrWriter, "px: waiting for a TLS certificate for", host)
 	ctx, cancel := context.WithTimeout(c.Context, certificateTimeout)
 	defer cancel()
-	// Nothing is sent, so any certificate will do. This host need not trust the authority.
-	dialer := tls.Dialer{Config: &tls.Config{ServerName: u.Hostname(), InsecureSkipVerify: true}}
-	addr := cmp.Or(dialableAddr(config.flag(c.App, "web", "listen")), proxiedWebAddr)
 	for ctxtime.Sleep(ctx, 250*time.Millisecond) == nil {
-		if conn, err := dialer.DialContext(ctx, "tcp", addr); err == nil {
-			conn.Close()
+		if exists(file) {
 			return nil
 		}
 	}
 	return cmp.Or(c.Context.Err(), fmt.Errorf("the server runs, but has no certificate for %s; journalctl -u px-web shows why. "+
-		"Check that the name points to this server and that port 443 is open, and then repeat this command", u.Hostname()))
+		"Check that the name points to this server and that port 443 is open, and then repeat this command", host))
+}
+
+// hostOf returns the host name in a URL, or "" if the URL is invalid.
+func hostOf(text string) string {
+	u, err := url.Parse(text)
+	if err != nil {
+		return ""
+	}
+	return u.Hostname()
 }

@@ -114,7 +114,7 @@ func addSettings(path string, config unitConfig, settings []setting) error {
 		err = errors.Join(err, f.Sync(), f.Close())
 	}
 	if err != nil {
-		return fmt.Errorf("cannot add the web settings: %w", err)
+		return fmt.Errorf("cannot add the settings: %w", err)
 	}
 	return nil
 }

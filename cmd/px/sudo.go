@@ -116,16 +116,21 @@ func createPackageData(dir string) error {
 	if slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() != "lost+found" }) {
 		return nil
 	}
+	return createForPackageUser(dir, func() error { return os.MkdirAll(dir, 0o700) })
+}
+
+// createForPackageUser creates the parent directories of path, calls create, and gives path to the package's user.
+func createForPackageUser(path string, create func() error) error {
 	account, err := user.Lookup(packageUser)
 	if err != nil {
-		return fmt.Errorf("cannot create %s for the system user %s: %w; see px help install", dir, packageUser, err)
+		return fmt.Errorf("cannot create %s for the system user %s: %w; see px help install", path, packageUser, err)
 	}
 	uid, uidErr := strconv.Atoi(account.Uid)
 	gid, gidErr := strconv.Atoi(account.Gid)
-	if err := errors.Join(uidErr, gidErr, os.MkdirAll(filepath.Dir(dir), 0o755), os.MkdirAll(dir, 0o700)); err != nil {
-		return fmt.Errorf("data directory: %w", err)
+	if err := errors.Join(uidErr, gidErr, os.MkdirAll(filepath.Dir(path), 0o755), create()); err != nil {
+		return fmt.Errorf("cannot create %s: %w", path, err)
 	}
-	return os.Chown(dir, uid, gid)
+	return os.Chown(path, uid, gid)
 }
 
 // backupDir is the directory of --files, which may be accessible only to the caller of sudo px. It overrides the

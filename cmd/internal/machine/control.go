@@ -10,10 +10,12 @@ import (
 // directions. Machines of different versions talk to each other, so fields may only be added.
 type Endpoint[Request, Reply any] string
 
-// The endpoints of the control port. Only Enroll accepts a join token; the others require the cluster secret.
+// The endpoints of the control port. Enroll and GetSetup require a join token, and the others the cluster secret.
 const (
 	// Enroll checks that a machine could join, and returns what it needs for that. It changes nothing.
 	Enroll Endpoint[JoinRequest, Enrollment] = "/v1/enroll"
+	// GetSetup returns the configuration that px setup copies to a new machine.
+	GetSetup Endpoint[struct{}, Setup] = "/v1/setup"
 	// Admit adds a machine to the roster. It is idempotent.
 	Admit Endpoint[JoinRequest, Roster] = "/v1/admit"
 	// Sync exchanges reports between two machines.
@@ -56,6 +58,12 @@ type Enrollment struct {
 	Secret   membership.Secret `json:"secret"`
 	Roster   Roster            `json:"roster"`
 	Settings Settings          `json:"settings"` // for the machine to inherit; nil from earlier releases
+}
+
+// Setup is the reply to GetSetup.
+type Setup struct {
+	Variables    map[string]string `json:"variables"`               // lines of the configuration file
+	ClientSecret string            `json:"client_secret,omitempty"` // for single sign-on
 }
 
 // Report is what machines regularly tell each other.

@@ -28,6 +28,8 @@ type Options struct {
 
 	NewCluster bool // keep running although machines of another cluster call this address; see old_peers.go
 
+	// Setup returns the reply to machine.GetSetup. It may be nil.
+	Setup func() (machine.Setup, error)
 	// OnWaiting is called when the machine is part of the cluster, but cannot serve until other machines join,
 	// return, or finish the migration.
 	OnWaiting func()

@@ -23,6 +23,7 @@ import (
 func (a *Agent) serveControl(ctx context.Context) error {
 	mux := http.NewServeMux()
 	handle(mux, machine.Enroll, a.authorizeToken, a.handleEnroll)
+	handle(mux, machine.GetSetup, a.authorizeToken, a.handleGetSetup)
 	handle(mux, machine.Admit, a.keys.Verify, a.handleAdmit)
 	handle(mux, machine.Remove, a.keys.Verify, a.handleRemove)
 	handle(mux, machine.Sync, a.keys.Verify, a.handleSync)
@@ -91,6 +92,14 @@ func (a *Agent) handleSetSecret(_ *http.Request, secret membership.Secret) (stru
 		return struct{}{}, machine.Reject(errors.New("this machine has missed a step of a secret rotation, so it cannot accept the new secret: copy the current secret file to this machine"))
 	}
 	return struct{}{}, machine.Reject(secret.Save(file))
+}
+
+func (a *Agent) handleGetSetup(*http.Request, struct{}) (machine.Setup, error) {
+	if a.opts.Setup == nil {
+		return machine.Setup{}, nil
+	}
+	setup, err := a.opts.Setup()
+	return setup, machine.Reject(err)
 }
 
 func (a *Agent) handleGetACME(_ *http.Request, path string) (machine.ACMEFile, error) {
