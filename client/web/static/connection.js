@@ -12,7 +12,6 @@
 const connectTimeout = 10_000
 const responseTimeout = 8000
 const pingInterval = 5000
-const pingTimeout = 4000
 const keepAliveInterval = 25_000
 const longestPress = 700
 
@@ -33,7 +32,7 @@ let isReachable = false
 export function listen(to) {
 	listener = to
 	setInterval(() => {
-		if (!document.hidden) send({do: 'ping'}, pingTimeout)
+		if (!document.hidden) send({do: 'ping'})
 	}, pingInterval)
 	setInterval(keepAlive, keepAliveInterval)
 	// A click is lost if its target moves between the press and the release.
@@ -98,12 +97,11 @@ export function checkConnection() {
 /**
  * send sends an action. The server responds to all but two, so silence means that the connection is dead.
  * @param {Action} action
- * @param {number} [timeout] in milliseconds
  */
-export function send(action, timeout = responseTimeout) {
+export function send(action) {
 	if (socket?.readyState !== WebSocket.OPEN) return
 	socket.send(JSON.stringify(action))
-	if (action.do !== 'view' && action.do !== 'input') deadline ||= setTimeout(reconnect, timeout)
+	if (action.do !== 'view' && action.do !== 'input') deadline ||= setTimeout(reconnect, responseTimeout)
 }
 
 /** @param {Frame} frame */
