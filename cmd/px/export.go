@@ -14,8 +14,10 @@ import (
 	"positivity-exchange/cmd/internal/machine"
 	"positivity-exchange/cmd/internal/machine/agent"
 	"positivity-exchange/cmd/internal/service"
+	"positivity-exchange/comms"
 	"positivity-exchange/membership"
 	"positivity-exchange/shard/roomlog"
+	"positivity-exchange/shard/roomlog/sqlitelog"
 	"positivity-exchange/shard/roomlog/transfer"
 )
 
@@ -71,6 +73,7 @@ func export(c *cli.Context) error {
 			return transfer.Summary{}, err
 		}
 		opts.AccessFile = service.AsCaller
+		opts.CheckSpace = func(bytes int64) error { return checkBackupSpace(filepath.Dir(path), bytes) }
 		opts.Skip = c.IntSlice("skip-partition")
 		if stopped, ok := log.(*agent.StoppedReplicas); ok {
 			opts.Losses = stopped.Losses
@@ -97,6 +100,23 @@ func export(c *cli.Context) error {
 			fmt.Fprintln(os.Stderr, "exported", sum)
 		}
 		return sum, errors.Join(err, filesErr)
+	})
+}
+
+// maxBackupReserve is the free space that a backup leaves on its disk. On a small disk, it leaves a tenth.
+const maxBackupReserve = 2 << 30
+
+// checkBackupSpace returns an error if writing that many bytes to dir would use the disk's reserve, which the cluster
+// may need. The package's backup script matches the beginning of the error.
+func checkBackupSpace(dir string, bytes int64) error {
+	return service.AsCaller(dir, func() error {
+		free, size := sqlitelog.DiskSpace(dir)
+		reserve := min(size/10, maxBackupReserve)
+		if size == 0 || free >= reserve+uint64(bytes) {
+			return nil
+		}
+		return fmt.Errorf("not enough space for the backup, which must leave %s free on the disk of %q: "+
+			"delete older backups, or use another disk", comms.FormatSize(int64(reserve)), dir)
 	})
 }
 

@@ -140,6 +140,11 @@ type backupDir struct{ filestore.Dir }
 func newBackupDir(path string) backupDir { return backupDir{filestore.Dir{Path: path}} }
 
 func (d backupDir) Put(ctx context.Context, key filestore.Key, size int64, content io.Reader) error {
+	if info, _ := d.Stat(ctx, key); !info.Complete { // Put reports an unusable directory.
+		if err := checkBackupSpace(d.Path, size); err != nil {
+			return err
+		}
+	}
 	return service.AsCaller(d.Path, func() error { return d.Dir.Put(ctx, key, size, content) })
 }
 

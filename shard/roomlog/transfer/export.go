@@ -2,7 +2,6 @@ package transfer
 
 import (
 	"bufio"
-	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
@@ -32,6 +31,10 @@ type Options struct {
 	// AccessFile runs the steps of ExportFile that open or rename the file, which may require other permissions than
 	// the log does. It may be nil.
 	AccessFile func(path string, access func() error) error
+
+	// CheckSpace returns an error if ExportFile must not write that many more bytes. ExportFile then deletes its
+	// partial file. It may be nil.
+	CheckSpace func(bytes int64) error
 }
 
 // applyDefaults replaces nil callbacks with no-ops.
@@ -41,6 +44,9 @@ func (o *Options) applyDefaults() {
 	}
 	if o.AccessFile == nil {
 		o.AccessFile = func(_ string, access func() error) error { return access() }
+	}
+	if o.CheckSpace == nil {
+		o.CheckSpace = func(int64) error { return nil }
 	}
 	if o.Note == nil {
 		o.Note = func(string, ...any) {}
@@ -89,8 +95,12 @@ func ExportFile(ctx context.Context, log roomlog.Log, path string, opts Options)
 		return s, err
 	}
 	defer f.Close()
+	out := &spaceWriter{file: f, check: opts.CheckSpace}
 	for err = errTruncated; errors.Is(err, errTruncated); {
-		s, err = exportTo(ctx, log, f, opts)
+		s, err = exportTo(ctx, log, out, opts)
+	}
+	if out.full != nil { // The cluster may need the space that the partial file takes.
+		return s, errors.Join(out.full, opts.AccessFile(path, func() error { return removePartialFile(f) }))
 	}
 	if _, isWritten := errors.AsType[*IncompleteError](err); err != nil && !isWritten {
 		return s, err
@@ -107,12 +117,13 @@ func ExportFile(ctx context.Context, log roomlog.Log, path string, opts Options)
 	return s, cmp.Or(renameErr, err)
 }
 
-// exportTo writes all rooms of log to f, keeping what an interrupted export has already written there.
-func exportTo(ctx context.Context, log roomlog.Log, f *os.File, opts Options) (s Summary, err error) {
+// exportTo writes all rooms of log to out, keeping what an interrupted export has already written there.
+func exportTo(ctx context.Context, log roomlog.Log, out *spaceWriter, opts Options) (s Summary, err error) {
+	f := out.file
 	if _, err := f.Seek(0, io.SeekStart); err != nil {
 		return s, err
 	}
-	e := newExporter(log, f, opts)
+	e := newExporter(log, out, opts)
 	from, err := e.resume(ctx, f)
 	if err != nil {
 		return s, err
@@ -126,48 +137,6 @@ func exportTo(ctx context.Context, log roomlog.Log, f *os.File, opts Options) (s
 		opts.Note("resuming at partition %d: %d records were already exported to %s", from, e.recordsDone, f.Name())
 	}
 	return e.writePartitions(ctx, from)
-}
-
-// openPartialFile opens path's .part file and locks it until it is closed. path must not exist. With
-// replacesIncomplete, it may be an incomplete export.
-func openPartialFile(path string, replacesIncomplete bool) (*os.File, error) {
-	checkMissing := func() error {
-		if _, err := os.Stat(path); err == nil && (!replacesIncomplete || !isIncomplete(path)) {
-			return fmt.Errorf("%s already exists: move it, or choose another file name", path)
-		}
-		return nil
-	}
-	if err := checkMissing(); err != nil {
-		return nil, err
-	}
-	f, err := os.OpenFile(path+".part", os.O_RDWR|os.O_CREATE, 0o600)
-	if err != nil {
-		return nil, err
-	}
-	if tryLock(f) {
-		err = checkMissing() // another export may have renamed the file before it was locked
-	} else {
-		err = fmt.Errorf("another export is writing %s.part: wait for it to finish, or choose another file name", path)
-	}
-	if err != nil {
-		return nil, errors.Join(err, f.Close())
-	}
-	return f, nil
-}
-
-// isIncomplete reports whether path is an export that ended with an IncompleteError.
-func isIncomplete(path string) bool {
-	f, err := os.Open(path)
-	if err != nil {
-		return false
-	}
-	defer f.Close()
-	want := []byte(`,"incomplete":true}` + "\n")
-	if _, err := f.Seek(-int64(len(want)), io.SeekEnd); err != nil {
-		return false
-	}
-	end, err := io.ReadAll(f)
-	return err == nil && bytes.Equal(end, want)
 }
 
 // resume keeps the complete partitions of an interrupted export, up to the first that has since changed in the log,
