@@ -11,6 +11,7 @@ import (
 	"sync"
 
 	"positivity-exchange/resources/atomicfile"
+	"positivity-exchange/resources/checksum"
 )
 
 // FileName is the name of the file in a data directory that holds the State.
@@ -69,7 +70,9 @@ func Load(dir string) (*State, error) {
 		return nil, err
 	}
 	var s State
-	err = json.Unmarshal(data, &s)
+	if err = checksum.VerifyJSON(data); err == nil {
+		err = json.Unmarshal(data, &s)
+	}
 	if s.Format > stateFormat {
 		return nil, fmt.Errorf("%s was written by a newer version of px: upgrade px", path)
 	}
@@ -77,7 +80,7 @@ func Load(dir string) (*State, error) {
 		err = errors.New("this machine is missing from the file's list of machines")
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%s is damaged: %w; replace this machine with px up --join TOKEN --replaces NAME and an empty data directory", path, err)
+		return nil, fmt.Errorf(`%s is damaged: %w; see "Damaged state files" in px help repair`, path, err)
 	}
 	return &s, nil
 }
@@ -89,7 +92,7 @@ func (s State) Save(dir string) error {
 	if err != nil {
 		return err
 	}
-	return WriteFile(dir, FileName, string(data)+"\n")
+	return WriteFile(dir, FileName, string(checksum.AddToJSON(data)))
 }
 
 // WriteFile atomically and durably replaces a file in dir. Only the owner can read the file.

@@ -1,10 +1,14 @@
 package machine
 
 import (
+	"encoding/json"
 	"os"
 	"path/filepath"
 	"reflect"
+	"strings"
 	"testing"
+
+	"positivity-exchange/resources/testdamage"
 )
 
 func TestUpdatesAreSavedBeforeTheyAreVisible(t *testing.T) {
@@ -38,5 +42,44 @@ func TestUnusableStateFilesAreErrors(t *testing.T) {
 		}
 		_, err := Load(dir)
 		checkError(t, text, err, want)
+	}
+}
+
+func TestDamagedStateIsNeverLoaded(t *testing.T) {
+	dir := t.TempDir()
+	path := filepath.Join(dir, FileName)
+	want := State{Format: stateFormat, Name: "m1", Cluster: "px", Roster: NewRoster("m1", "10.0.0.1:8080")}
+	if err := want.Save(dir); err != nil {
+		t.Fatal(err)
+	}
+	saved, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	load := func(content []byte) (*State, error) {
+		if err := os.WriteFile(path, content, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		return Load(dir)
+	}
+	for _, damaged := range testdamage.Copies(saved) {
+		got, err := load(damaged)
+		isRight := err == nil && reflect.DeepEqual(got, &want)
+		isReported := err != nil && strings.Contains(err.Error(), path+" is damaged")
+		if !isRight && !isReported {
+			t.Fatalf("%s: got %+v, %v", damaged, got, err)
+		}
+	}
+
+	var earlier State // Earlier releases decode and encode the file like this.
+	if err := json.Unmarshal(saved, &earlier); err != nil {
+		t.Fatal(err)
+	}
+	rewritten, _ := json.Marshal(earlier)
+	lines := strings.SplitN(string(saved), "\n", 3)
+	for _, unchecked := range []string{string(rewritten), lines[0] + lines[2]} {
+		if got, err := load([]byte(unchecked)); err != nil || !reflect.DeepEqual(got, &want) {
+			t.Errorf("%s: got %+v, %v; want %+v", unchecked, got, err, want)
+		}
 	}
 }

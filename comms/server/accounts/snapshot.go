@@ -10,7 +10,7 @@ import (
 )
 
 // snapshotHeader is the format of a snapshot's first line: the storage identity, the position of the last applied
-// record, and a hash of the remaining lines. Change the first word whenever the snapshot format changes.
+// record, and the snapshotHash. Change the first word whenever the snapshot format changes.
 const snapshotHeader = "px-names-1 %q %d %d %x\n"
 
 // Save returns a snapshot of the directory, with one line per entry. The snapshot includes storageID, so that Load
@@ -48,7 +48,7 @@ func (d *Directory) Save(storageID string) []byte {
 		fact := pinFact(pin)
 		entries.WriteString(fact.Key + " " + fact.Value + "\n")
 	}
-	header := fmt.Sprintf(snapshotHeader, storageID, d.applied.Seq, d.applied.Epoch, sha256.Sum256(entries.Bytes()))
+	header := fmt.Sprintf(snapshotHeader, storageID, d.applied.Seq, d.applied.Epoch, snapshotHash(d.applied, entries.String()))
 	return append([]byte(header), entries.Bytes()...)
 }
 
@@ -64,7 +64,8 @@ func (d *Directory) Load(saved []byte, storageID string) bool {
 	if _, err := fmt.Sscanf(header+"\n", snapshotHeader, &of, &upTo.Seq, &upTo.Epoch, &hash); err != nil || of != storageID || d.applied.Seq != 0 {
 		return false
 	}
-	if sum := sha256.Sum256([]byte(entries)); !bytes.Equal(sum[:], hash) {
+	legacy := sha256.Sum256([]byte(entries)) // Earlier releases did not hash the position.
+	if !bytes.Equal(hash, snapshotHash(upTo, entries)) && !bytes.Equal(hash, legacy[:]) {
 		return false
 	}
 	d.byFoldedName = make(map[string]Entry, strings.Count(entries, "\n"))
@@ -74,4 +75,10 @@ func (d *Directory) Load(saved []byte, storageID string) bool {
 	}
 	d.applied = upTo
 	return true
+}
+
+// snapshotHash includes the position, because a damaged position would make a node skip changes, such as revocations.
+func snapshotHash(upTo comms.Position, entries string) []byte {
+	sum := sha256.Sum256(fmt.Appendf(nil, "%d %d\n%s", upTo.Seq, upTo.Epoch, entries))
+	return sum[:]
 }

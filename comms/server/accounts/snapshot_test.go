@@ -2,11 +2,13 @@ package accounts
 
 import (
 	"bytes"
+	"crypto/sha256"
 	"fmt"
 	"reflect"
 	"testing"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/resources/testdamage"
 )
 
 func TestSnapshotLoadsCompletelyOrNotAtAll(t *testing.T) {
@@ -57,6 +59,15 @@ func TestSnapshotLoadsCompletelyOrNotAtAll(t *testing.T) {
 		if fresh := New(); fresh.Load(spoilt, "log 1") || !reflect.DeepEqual(fresh.byFoldedName, New().byFoldedName) {
 			t.Errorf("%s: the snapshot was loaded", name)
 		}
+	}
+	for _, damaged := range testdamage.Copies(saved) {
+		if fresh := New(); fresh.Load(damaged, "log 1") && fresh.LastApplied() != d.LastApplied() {
+			t.Fatalf("a damaged snapshot was loaded up to %+v, want %+v", fresh.LastApplied(), d.LastApplied())
+		}
+	}
+	_, entries, _ := bytes.Cut(saved, []byte("\n"))
+	if !New().Load(fmt.Appendf(nil, snapshotHeader+"%s", "log 1", 12, 1, sha256.Sum256(entries), entries), "log 1") {
+		t.Error("the snapshot of an earlier release was rejected")
 	}
 	if New().Load(saved, "log 2") {
 		t.Error("a snapshot of another log was loaded")

@@ -14,6 +14,7 @@ import (
 
 	"positivity-exchange/comms"
 	"positivity-exchange/resources/atomicfile"
+	"positivity-exchange/resources/checksum"
 	"positivity-exchange/shard/roomlog"
 )
 
@@ -195,10 +196,13 @@ func (l *Log) SetVersion(_ context.Context, version int) error {
 // readCluster reads and validates cluster.json.
 func readCluster(path string) (f clusterFile, err error) {
 	b, err := os.ReadFile(path)
-	if err == nil && (json.Unmarshal(b, &f) != nil || f.Identity == "") {
-		err = errors.New("cluster.json is damaged: restore it from a backup, or choose another directory with --data")
+	if err != nil {
+		return f, err
 	}
-	return f, err
+	if checksum.VerifyJSON(b) != nil || json.Unmarshal(b, &f) != nil || f.Identity == "" {
+		return f, errors.New(`cluster.json is damaged: see "Damaged state files" in px help repair`)
+	}
+	return f, nil
 }
 
 // write writes the file under a temporary name, then calls publish (os.Link or os.Rename) to publish it at path, so
@@ -210,7 +214,7 @@ func (f clusterFile) write(path string, publish func(from, to string) error) err
 	}
 	tmp := fmt.Sprintf("%s.%s", path, rand.Text())
 	defer os.Remove(tmp)
-	if err := writeFile(tmp, b, true); err != nil {
+	if err := writeFile(tmp, checksum.AddToJSON(b), true); err != nil {
 		return err
 	}
 	return publish(tmp, path)

@@ -95,6 +95,9 @@ func New(ctx context.Context, cfg app.Config, opts Options) (*Agent, error) {
 		}
 		return nil, err
 	}
+	if err := a.file.State().Save(cfg.Data); err != nil { // Earlier releases wrote no checksum.
+		a.logger.Warn("cannot rewrite this machine's state file with a checksum", "err", err)
+	}
 	a.client = machine.NewClient(a.keys)
 	a.cfg.Cluster = state.Cluster
 	a.warnOfLoopback()

@@ -61,6 +61,9 @@ func (a *Agent) checkStore(ctx context.Context) error {
 		a.logger.Warn("cannot check this machine's replicas before starting; they are verified in the background", "err", err)
 		return nil
 	}
+	if found.InventoryErr != nil {
+		a.logger.Warn("cannot use the inventory of this machine's replicas; px creates a new one", "err", found.InventoryErr)
+	}
 	a.logger.Info("checked this machine's replicas", "took", time.Since(began).Round(time.Millisecond))
 	a.replicas.begin(found)
 	return a.consultWitnesses(ctx, found)

@@ -10,6 +10,7 @@ import (
 
 	"positivity-exchange/cmd/internal/machine"
 	"positivity-exchange/cmd/internal/machine/store"
+	"positivity-exchange/resources/checksum"
 	"positivity-exchange/resources/ctxtime"
 	"positivity-exchange/shard/roomlog"
 )
@@ -76,6 +77,7 @@ func (a *Agent) scrub(ctx context.Context, s *store.Store) {
 // replica is right, so it causes a repair only in a stream that has also lost files.
 func (a *Agent) compareReplicas(ctx context.Context, s *store.Store) {
 	forked, err := store.Forked(a.cfg.Data)
+	allForked := errors.Is(err, checksum.ErrMismatch) // The file exists only if some replica has diverged.
 	if err != nil {
 		a.logger.Warn("cannot read which of this machine's replicas have diverged", "err", err)
 	}
@@ -107,7 +109,7 @@ func (a *Agent) compareReplicas(ctx context.Context, s *store.Store) {
 			if differences[stream] >= confirmations && verdict == machine.Lacking && slices.Contains(suspects, stream) {
 				a.onDamage(lostMessages(stream).Reason)
 			}
-			if differences[stream] >= confirmations || slices.Contains(forked, stream) {
+			if differences[stream] >= confirmations || allForked || slices.Contains(forked, stream) {
 				diverged[stream] = true
 			}
 		}

@@ -36,6 +36,8 @@ type Findings struct {
 	// Suspects are the streams that have lost a file, part of a file or messages since the last inventory. Deletions just
 	// before a crash look the same, so only the other replicas can tell whether that is damage.
 	Suspects []string
+	// InventoryErr is why the inventory was ignored, if it was.
+	InventoryErr error
 }
 
 // Check verifies the stopped store in a data directory before it can vote, lead or answer a read.
@@ -56,11 +58,11 @@ func (c *Check) Run(ctx context.Context) (Findings, error) {
 	if err != nil {
 		return Findings{}, err
 	}
-	saved := loadInventory(storeDir)
+	saved, inventoryErr := loadInventory(storeDir)
 	if err := saved.prepare(storeDir, files); err != nil {
 		return Findings{}, err
 	}
-	found := Findings{Counts: machine.Counts{}}
+	found := Findings{Counts: machine.Counts{}, InventoryErr: inventoryErr}
 	if len(files) == 0 {
 		return found, nil
 	}

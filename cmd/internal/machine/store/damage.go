@@ -14,12 +14,13 @@ import (
 
 	"positivity-exchange/cmd/internal/machine"
 	"positivity-exchange/resources/atomicfile"
+	"positivity-exchange/resources/checksum"
 )
 
 // Files that px adds to the server's directory. They describe the replicas, so they are copied and deleted with them.
 const (
 	damagedFile   = "damaged"        // why the store must not run again
-	forkedFile    = "forked"         // the streams whose history differs from their leader's, one per line
+	forkedFile    = "forked"         // a checksum, then the streams whose history differs from their leader's
 	inventoryFile = "inventory.json" // see Inventory
 )
 
@@ -78,16 +79,25 @@ func MarkForked(dir, stream string) error {
 	if err != nil || slices.Contains(streams, stream) {
 		return err
 	}
-	return machine.WriteFile(filepath.Join(dir, subdirectory), forkedFile, strings.Join(append(streams, stream), "\n")+"\n")
+	list := strings.Join(append(streams, stream), "\n") + "\n"
+	// To earlier releases, the checksum is the name of a stream that does not exist.
+	return machine.WriteFile(filepath.Join(dir, subdirectory), forkedFile, string(checksum.AddToText([]byte(list))))
 }
 
 // Forked returns the streams for which MarkForked was called.
 func Forked(dir string) ([]string, error) {
-	text, err := os.ReadFile(filepath.Join(dir, subdirectory, forkedFile))
+	path := filepath.Join(dir, subdirectory, forkedFile)
+	text, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
-	return strings.Fields(string(text)), err
+	if err != nil {
+		return nil, err
+	}
+	if text, err = checksum.VerifyText(text); err != nil {
+		return nil, fmt.Errorf("%s is damaged: %w", path, err)
+	}
+	return strings.Fields(string(text)), nil
 }
 
 // Discard deletes all files of a stopped store. It keeps the store's directory, which may be a mount point or a link.

@@ -1,6 +1,7 @@
 package store
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -14,6 +15,7 @@ import (
 	"github.com/nats-io/nats-server/v2/server"
 
 	"positivity-exchange/cmd/internal/machine"
+	"positivity-exchange/resources/checksum"
 )
 
 // inventoryMaxAge is how long a file may grow before Update records its size again.
@@ -84,14 +86,22 @@ type inventory struct {
 	Streams map[string]fileSizes `json:"streams"`
 }
 
-// loadInventory returns an empty inventory if the file is missing or unreadable, which only costs evidence.
-func loadInventory(storeDir string) inventory {
+// loadInventory returns an empty inventory if the file is missing or, with an error, if it is unusable. Callers can
+// continue, because that only costs evidence.
+func loadInventory(storeDir string) (inventory, error) {
 	var saved inventory
-	data, err := os.ReadFile(filepath.Join(storeDir, inventoryFile))
-	if err != nil || json.Unmarshal(data, &saved) != nil || saved.Streams == nil {
-		return inventory{Streams: map[string]fileSizes{}}
+	path := filepath.Join(storeDir, inventoryFile)
+	data, err := os.ReadFile(path)
+	if err == nil {
+		err = cmp.Or(checksum.VerifyJSON(data), json.Unmarshal(data, &saved))
 	}
-	return saved
+	if err != nil || saved.Streams == nil {
+		saved = inventory{Streams: map[string]fileSizes{}}
+	}
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return saved, fmt.Errorf("%s: %w", path, err)
+	}
+	return saved, nil
 }
 
 func (v inventory) save(storeDir string) error {
@@ -99,7 +109,7 @@ func (v inventory) save(storeDir string) error {
 	if err != nil {
 		return err
 	}
-	return machine.WriteFile(storeDir, inventoryFile, string(data)+"\n")
+	return machine.WriteFile(storeDir, inventoryFile, string(checksum.AddToJSON(data)))
 }
 
 // Inventory records how large a store's message files are, so that Check can notice a file that has shrunk or vanished.
@@ -117,7 +127,8 @@ type listing struct{ at, modified time.Time }
 // OpenInventory returns the inventory of the store in the data directory dir.
 func OpenInventory(dir string) *Inventory {
 	storeDir := filepath.Join(dir, subdirectory)
-	return &Inventory{storeDir: storeDir, saved: loadInventory(storeDir), listed: map[string]listing{}}
+	saved, err := loadInventory(storeDir) // Check has reported the error.
+	return &Inventory{storeDir: storeDir, saved: saved, unsaved: err != nil, listed: map[string]listing{}}
 }
 
 // Update records the files of a running store. The entries of the suspect streams stay, so that the next Check suspects

@@ -50,7 +50,8 @@ func (c *Copy) open(ctx context.Context, dataDir string) error {
 	if err != nil {
 		return fmt.Errorf("cannot read this machine's replicas: %w", err)
 	}
-	if err := cmp.Or(MarkedDamage(dataDir), loadInventory(source).checkShrunk(source, files)); err != nil {
+	saved, _ := loadInventory(source) // A damaged inventory is no evidence against the replicas.
+	if err := cmp.Or(MarkedDamage(dataDir), saved.checkShrunk(source, files)); err != nil {
 		c.Damage = append(c.Damage, err)
 	}
 	c.Streams = slices.Sorted(maps.Keys(files))
