@@ -20,7 +20,7 @@ func withOptionLineCheck(commands []*cli.Command) []*cli.Command {
 		if !isServer(command) {
 			continue
 		}
-		action := command.Action
+		action := checkingAsServiceUser(command.Action)
 		command.Action = func(c *cli.Context) error {
 			if !c.Bool("check-config") || c.App.Metadata[checksLineKey] != nil {
 				return action(c)

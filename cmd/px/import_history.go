@@ -97,7 +97,7 @@ func runHistoryImport(c *cli.Context, progress *historyProgress) error {
 	if err != nil {
 		return err
 	}
-	opts := chatimport.Options{Progress: progress.showStep}
+	opts := chatimport.Options{Progress: progress.showStep, Caller: app.SystemAccount()}
 	if dir := c.String("download"); dir != "" {
 		if err := os.MkdirAll(dir, 0o700); err != nil {
 			return err

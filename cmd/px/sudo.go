@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -92,6 +93,27 @@ func switchToDataOwner(dir string) error {
 		return service.SwitchToOwner(dir)
 	}
 	return nil
+}
+
+// checkingAsServiceUser makes root run a server's --check-config with the permissions that the server will have.
+func checkingAsServiceUser(action cli.ActionFunc) cli.ActionFunc {
+	return func(c *cli.Context) error {
+		if !c.Bool("check-config") || c.String("data") == "" || service.IsSwitched() {
+			return action(c)
+		}
+		dir := c.String("data")
+		err := switchToDataOwner(dir)
+		if isPackageData(dir) && !exists(dir) { // No unit has started yet.
+			err = service.SwitchToUser(packageUser)
+		}
+		if err == nil {
+			err = action(c)
+		}
+		if service.IsSwitched() && errors.Is(err, fs.ErrPermission) {
+			err = fmt.Errorf("%w; the server runs as the system user with UID %d, so give that user access", err, os.Geteuid())
+		}
+		return cmp.Or(service.SwitchBack(), err)
+	}
 }
 
 // isPackageData reports whether px runs as root, and dir is the data directory of the package.

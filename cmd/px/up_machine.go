@@ -186,7 +186,8 @@ func markIfPermanent(err error) error {
 		agent.ErrRemoved, agent.ErrStaleFiles, agent.ErrOldPeers, agent.ErrCopied, agent.ErrForeignToken,
 		machine.ErrDamagedToken, machine.ErrExpiredToken, machine.ErrWrongToken, accounts.ErrNotSetUp,
 	}
-	if slices.ContainsFunc(causes, func(cause error) bool { return errors.Is(err, cause) }) {
+	_, rejected := errors.AsType[*machine.RejectedError](err)
+	if rejected || slices.ContainsFunc(causes, func(cause error) bool { return errors.Is(err, cause) }) {
 		return permanentError{err}
 	}
 	return err

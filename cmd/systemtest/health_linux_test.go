@@ -10,6 +10,9 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
+
+	"positivity-exchange/comms/tlsconn/testcert"
 )
 
 // nobody is the ID of an unprivileged user, to whom file permissions apply.
@@ -133,4 +136,35 @@ func TestFullPartitionDiskIsReported(t *testing.T) {
 		t.Fatal(err)
 	}
 	awaitHealthy(t, router)
+}
+
+func TestCheckConfigReadsFilesAsTheServiceUser(t *testing.T) {
+	t.Parallel()
+	if os.Getuid() != 0 {
+		t.Skip("px runs as another user here")
+	}
+	dir := t.TempDir()
+	authority, err := testcert.NewAuthority(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	files, err := authority.Sign(time.Now().Add(time.Hour), "127.0.0.1")
+	if err != nil {
+		t.Fatal(err)
+	}
+	state := filepath.Join(dir, "cluster.json")
+	err = errors.Join(os.WriteFile(state, nil, 0o600), os.Chmod(filepath.Dir(dir), 0o755), os.Chmod(dir, 0o755))
+	if err := errors.Join(err, os.Chown(state, nobody, nobody), os.Chown(files.Cert, nobody, nobody)); err != nil {
+		t.Fatal(err)
+	}
+	check := []string{"router", "--check-config", "--data", dir, "--tls-cert", files.Cert, "--tls-key", files.Key}
+	if _, errs, code := px(check...); code != exitFailed || !strings.Contains(errs, files.Key+": permission denied") {
+		t.Errorf("with a key that only root can read, the check exited with %d: %s", code, errs)
+	}
+	if err := os.Chown(files.Key, nobody, nobody); err != nil {
+		t.Fatal(err)
+	}
+	if _, errs, code := px(check...); code != 0 {
+		t.Errorf("with a readable key, the check exited with %d: %s", code, errs)
+	}
 }

@@ -145,6 +145,7 @@ func TestLongImportedAccountsBelongToTheirUsers(t *testing.T) {
 		t.Fatalf("ada's private rooms are %q: %v", private, err)
 	}
 	m.checkStrangerIsKeptOut("eve", private...)
+	m.expect(0, "started an import from slack (messages: 11,", "audit", "--router", m.router)
 
 	m.expect(0, "", "user", "delete", "--router", m.router, "--yes", "bob")
 	for _, node := range m.nodes {

@@ -84,7 +84,7 @@ func TestJoinWithExplicitDefaultsIsRejected(t *testing.T) {
 	first.up(flags...)
 	_, errs, status := runCommand(second.command(append(defaults, "--join", strings.TrimSpace(first.px("machine", "token")))...))
 	for _, s := range settings {
-		if status != 1 || !strings.Contains(errs, s[0]+" differs") {
+		if status != exitUsage || !strings.Contains(errs, s[0]+" differs") {
 			t.Errorf("%s: status %d: %s", s[0], status, errs)
 		}
 	}

@@ -39,12 +39,12 @@ func dialAsOperator(ctx context.Context, dial peer.Dial, addr string, secret []b
 // OperatorHello returns the hello that authenticates with the cluster secret at a router or shard.
 func OperatorHello(secret []byte) comms.Hello {
 	ticket, _ := comms.NewKeys(secret).Issue(comms.AsOperator, comms.OperatorUser, time.Now())
-	return comms.Hello{Version: comms.Version, User: comms.OperatorUser, Ticket: ticket, As: comms.AsOperator, Device: systemAccount()}
+	return comms.Hello{Version: comms.Version, User: comms.OperatorUser, Ticket: ticket, As: comms.AsOperator, Device: SystemAccount()}
 }
 
-// systemAccount identifies the system user and host that use the cluster secret. Audit entries record it in
+// SystemAccount identifies the system user and host that use the cluster secret. Audit entries record it in
 // comms.Act.Device. Under sudo, the user is the one who ran sudo.
-func systemAccount() string {
+func SystemAccount() string {
 	host, _ := os.Hostname() // Without a host name, the user alone is recorded.
 	account := ""
 	if who, err := user.Current(); err == nil {

@@ -44,7 +44,7 @@ func Rekey(ctx context.Context, log roomlog.Log, former, secret membership.Secre
 		if err == nil && fact.Key != "" {
 			records = append(records, roomlog.Record{
 				Room: accounts.Room, Seq: names.LastApplied().Seq + uint64(len(records)) + 1, Kind: roomlog.KindName, User: comms.OperatorUser, ID: comms.NewSessionID(), Time: now.UnixMilli(),
-				Content: roomlog.NameContent(fact, comms.Act{By: comms.OperatorUser, Device: systemAccount(), Did: did, Why: "restore from a backup"}),
+				Content: roomlog.NameContent(fact, comms.Act{By: comms.OperatorUser, Device: SystemAccount(), Did: did, Why: "restore from a backup"}),
 			})
 		}
 		return err

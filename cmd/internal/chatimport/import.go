@@ -16,6 +16,7 @@ import (
 // Options configure an Import.
 type Options struct {
 	Downloads *Downloader // nil if files that the export lacks are not downloaded
+	Caller    string      // the system user and host, for the audit log
 	// Progress is called for every message. total is 0 while it is unknown.
 	Progress func(step string, done, total uint64)
 }

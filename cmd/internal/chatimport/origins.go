@@ -123,6 +123,13 @@ func (i *Import) writeAccounts(ctx context.Context, out *transfer.Appender) erro
 		b.add(roomlog.Record{Kind: roomlog.KindName, ID: id, User: user, Time: now.UnixMilli(), Content: content})
 		return b.flushIfFull(ctx)
 	}
+	if s := i.summary(); s.Imported > 0 || s.Accounts > 0 { // The entry comes first, because the import may be interrupted.
+		did := fmt.Sprintf("started an import from %s (messages: %d, accounts: %d)", i.export.Format, s.Imported, s.Accounts)
+		act := comms.Act{By: comms.OperatorUser, Device: i.opts.Caller, Did: did}
+		if err := add(comms.NewSessionID(), comms.OperatorUser, roomlog.NameContent(comms.Fact{}, act)); err != nil {
+			return err
+		}
+	}
 	if i.makesPrivate {
 		entry, err := directory.Change(comms.ChangeName{Do: comms.SetAccess, Value: accounts.AccessPrivate}, now)
 		if err == nil {

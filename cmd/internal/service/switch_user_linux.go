@@ -20,12 +20,28 @@ func SwitchToOwner(path string) error {
 	if os.Geteuid() != 0 || unix.Stat(path, &stat) != nil || stat.Uid == 0 {
 		return nil
 	}
-	uid, gid := int(stat.Uid), int(stat.Gid)
-	err := errors.Join(syscall.Setgroups(groupsOf(uid)), syscall.Setegid(gid), syscall.Seteuid(uid))
-	if err != nil {
-		return fmt.Errorf("cannot switch to the owner of %s (UID %d): %w", path, uid, err)
+	if err := switchTo(int(stat.Uid), int(stat.Gid)); err != nil {
+		return fmt.Errorf("cannot switch to the owner of %s (UID %d): %w", path, stat.Uid, err)
 	}
 	return nil
+}
+
+// SwitchToUser is like SwitchToOwner for the system user with the given name.
+func SwitchToUser(name string) error {
+	account, err := user.Lookup(name)
+	if err != nil || os.Geteuid() != 0 || account.Uid == "0" {
+		return err
+	}
+	uid, _ := strconv.Atoi(account.Uid) // On Linux, the IDs are numbers.
+	gid, _ := strconv.Atoi(account.Gid)
+	if err := switchTo(uid, gid); err != nil {
+		return fmt.Errorf("cannot switch to the system user %s: %w", name, err)
+	}
+	return nil
+}
+
+func switchTo(uid, gid int) error {
+	return errors.Join(syscall.Setgroups(groupsOf(uid)), syscall.Setegid(gid), syscall.Seteuid(uid))
 }
 
 // groupsOf returns the groups of a user, which may give access to files such as TLS keys.
