@@ -27,6 +27,7 @@ type MemberStatus struct {
 	DiskFree        uint64 `json:"disk_free,omitempty"`        // free bytes on the data disk
 	DiskSize        uint64 `json:"disk_size,omitempty"`        // size of the data disk in bytes; 0 if unknown, as with NATS
 	CertificateEnds int64  `json:"certificate_ends,omitempty"` // TLS certificate expiry, Unix milliseconds; 0 without a certificate
+	LastBackup      int64  `json:"last_backup,omitempty"`      // end of the last complete export on the node's host, Unix milliseconds
 	Version         string `json:"version,omitempty"`          // px version
 	Secrets         string `json:"secrets,omitempty"`          // fingerprints of the accepted secrets; see Keys.Secrets
 
@@ -63,6 +64,14 @@ type StatusReport struct {
 
 	FileBytes int64 `json:"file_bytes,omitempty"` // routers only: bytes that uploaded files take in storage
 	FileSpace int64 `json:"file_space,omitempty"` // routers only: the limit on FileBytes; 0 if uploads are off
+}
+
+// LastBackup returns when the last complete export on any node's host finished, in Unix milliseconds, or 0 if unknown.
+func (r StatusReport) LastBackup() (last int64) {
+	for _, m := range r.Members {
+		last = max(last, m.LastBackup)
+	}
+	return last
 }
 
 // PartitionPin assigns a partition to a shard whenever that shard is active.

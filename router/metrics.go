@@ -112,6 +112,10 @@ func writeMetrics(w io.Writer, report comms.StatusReport, missing []string, read
 	fmt.Fprintln(w, "px_file_bytes", report.FileBytes)
 	begin("px_file_space_bytes", "gauge", "The router's limit on px_file_bytes, set with --file-space. 0 if uploads are off.")
 	fmt.Fprintln(w, "px_file_space_bytes", report.FileSpace)
+	if last := report.LastBackup(); last != 0 {
+		begin("px_backup_age_seconds", "gauge", "Seconds since the last complete export. Omitted before the first export.")
+		fmt.Fprintln(w, "px_backup_age_seconds", max(0, time.Now().UnixMilli()-last)/1000)
+	}
 	begin("px_store_seconds", "histogram", "Time in seconds from when a shard accepts a message or topic change until the shard has stored it.")
 	for i := range report.Members {
 		m := &report.Members[i]

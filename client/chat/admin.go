@@ -35,6 +35,8 @@ type AdminResult struct {
 	Invitations []comms.Invitation
 	Audit       []comms.Act // newest first, reworded for display
 	Policy      *Policy
+	LastBackup  int64    // with Policy: see comms.StatusReport.LastBackup
+	Problems    []string // with Policy: the server's lasting faults
 	Reported    *ReportedMessage
 	Next        string // the arguments of /admin that list the next page, if there is one
 

@@ -48,7 +48,8 @@ const closedPolicy = "closed"
 func (a Admin) policy(ctx context.Context, name, rest string) (r AdminResult, err error) {
 	if name == "" {
 		report, err := a.Session.Status(ctx)
-		return AdminResult{Policy: parsePolicy(report.Door)}, err
+		problems := serverProblems(report, time.Now())
+		return AdminResult{Policy: parsePolicy(report.Door), LastBackup: report.LastBackup(), Problems: problems}, err
 	}
 	if !slices.Contains(Policies(), name) || rest != "" {
 		return r, errAdminUsage

@@ -99,6 +99,8 @@ type adminPanel struct {
 	Audit            []adminEntry
 	Policies         []policyChoice
 	PolicyEnds       string // when the registration policy reverts to open, if it does
+	LastBackup       string // empty if there is none
+	Problems         []string
 	Reported         *reportedMessage
 }
 
@@ -186,6 +188,10 @@ func (s *session) adminPanel() adminPanel {
 		if r.Policy.Until != 0 {
 			p.PolicyEnds = s.dateAndTime(r.Policy.Until)
 		}
+	}
+	p.Problems = r.Problems
+	if r.LastBackup != 0 {
+		p.LastBackup = s.dateAndTime(r.LastBackup)
 	}
 	if r.Reported != nil {
 		p.Reported, p.Invited = s.reportedMessage(r.Reported), s.adminAccounts(d.done.Invited...)

@@ -75,7 +75,8 @@ func export(c *cli.Context) error {
 		opts.AccessFile = service.AsCaller
 		opts.CheckSpace = func(bytes int64) error { return checkBackupSpace(filepath.Dir(path), bytes) }
 		opts.Skip = c.IntSlice("skip-partition")
-		if stopped, ok := log.(*agent.StoppedReplicas); ok {
+		stopped, isStopped := log.(*agent.StoppedReplicas)
+		if isStopped {
 			opts.Losses = stopped.Losses
 		} else if c.String("store") == "" {
 			opts.Losses = func(ctx context.Context) ([]string, error) { return divergences(ctx, c, opts.Note) }
@@ -99,7 +100,13 @@ func export(c *cli.Context) error {
 		if err == nil && filesErr != nil && ctx.Err() == nil { // The rooms are saved, although the command fails.
 			fmt.Fprintln(os.Stderr, "exported", sum)
 		}
-		return sum, errors.Join(err, filesErr)
+		err = errors.Join(err, filesErr)
+		if err == nil && !isStopped && exists(c.String("data")) {
+			if err := app.RecordBackup(c.String("data")); err != nil {
+				opts.Note("warning: cannot record the time of this backup for px status: %v", err)
+			}
+		}
+		return sum, err
 	})
 }
 

@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 	"strings"
+	"time"
 
 	"github.com/urfave/cli/v2"
 
@@ -70,6 +71,7 @@ func statusCommand() *cli.Command {
 				default:
 					fmt.Println("door:", describePolicyForScripts(report.Door))
 				}
+				defer printBackupAge(c.App.ErrWriter, report)
 				defer printIndexing(c.App.ErrWriter, report) // Scripts read the standard output.
 				return cmp.Or(printNodes(os.Stdout, report), printPins(os.Stdout, report), printFileSpace(os.Stdout, report), printFaults(os.Stdout, report.Faults))
 			})
@@ -107,6 +109,13 @@ func printIndexing(to io.Writer, report comms.StatusReport) {
 		case m.Unindexed > 0:
 			fmt.Fprintf(to, "px: %s is building its search index; partitions left: %d\n", m.Name, m.Unindexed)
 		}
+	}
+}
+
+// printBackupAge prints the age of the last complete export, if there is one.
+func printBackupAge(to io.Writer, report comms.StatusReport) {
+	if last := report.LastBackup(); last != 0 {
+		fmt.Fprintf(to, "px: the last backup finished %s ago\n", comms.InWords(max(time.Since(time.UnixMilli(last)), 1)))
 	}
 }
 

@@ -70,6 +70,7 @@ func administerInBrowser(t *testing.T, c *cluster, p *tab, users map[string]*cli
 	p.see(".confirmation", "named Chess Club")
 	p.click(".choices button", "By invitation")
 	p.see(".choices [aria-pressed=true]", "By invitation")
+	p.see("dialog", "No backup has been recorded")
 	check("admin-settings")
 	p.click("[data-do=close]", "")
 

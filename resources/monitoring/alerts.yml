@@ -17,7 +17,7 @@ groups:
 
       # Faults that have an alert of their own.
       - record: px:known_fault
-        expr: px:fault{kind=~"store-(read-only|missing|full|sqlite|away|no-majority|limit)|damaged|names|failing|replica|unreachable|tls-(expired|unused|untrusted)"}
+        expr: px:fault{kind=~"store-(read-only|missing|full|sqlite|away|no-majority|limit)|damaged|names|failing|replica|unreachable|backup|tls-(expired|unused|untrusted)"}
 
       # Each storage fault also causes faults of the kinds damaged, names and failing. Their alerts are suppressed in
       # that case, because their runbooks would give the wrong advice.
@@ -150,6 +150,14 @@ groups:
         annotations:
           summary: Clients may reject a router's TLS certificate
           runbook: troubleshooting.md#pxcertificateuntrusted
+          description: *faults
+      - alert: PxBackupOverdue
+        expr: max by (job, kind) (px:known_fault{kind="backup"})
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: The daily backup has failed or has not run
+          runbook: troubleshooting.md#pxbackupoverdue
           description: *faults
 
       # All other faults, including kinds that a later version adds.

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"positivity-exchange/comms"
@@ -22,6 +23,8 @@ type Registry struct {
 	TLS               func() []comms.Fault // problems with the TLS files
 	Secrets           func() string        // returns the fingerprints of the accepted cluster secrets
 	Memory            func() uint64        // returns the process's memory use in bytes
+
+	lastBackup atomic.Int64
 
 	mu     sync.Mutex
 	faults map[string][]comms.Fault // by probe name
@@ -48,6 +51,9 @@ func (b *Registry) Set(probe string, found ...comms.Fault) {
 	b.faults[probe] = found
 }
 
+// SetLastBackup sets comms.MemberStatus.LastBackup.
+func (b *Registry) SetLastBackup(unixMilli int64) { b.lastBackup.Store(unixMilli) }
+
 // Faults returns all current faults.
 func (b *Registry) Faults() (all []comms.Fault) {
 	b.mu.Lock()
@@ -72,6 +78,7 @@ func (b *Registry) certificateExpiry() time.Time {
 // Describe fills in the status fields that routers and shards have in common.
 func (b *Registry) Describe(m *comms.MemberStatus) {
 	m.Version = b.Version
+	m.LastBackup = b.lastBackup.Load()
 	if ends := b.certificateExpiry(); !ends.IsZero() {
 		m.CertificateEnds = ends.UnixMilli()
 	}

@@ -77,3 +77,31 @@ func TestBackupKeepsAReserveAndTheNewestExport(t *testing.T) {
 		t.Errorf("%d of %d bytes are free, want a tenth", free, size)
 	}
 }
+
+func TestOverdueBackupIsReportedUntilOneSucceeds(t *testing.T) {
+	t.Parallel()
+	dir, kept := t.TempDir(), t.TempDir()
+	if errs, code := runBackupScript(t, dir, kept); code != exitFailed {
+		t.Fatalf("a backup without storage exited with %d: %s", code, errs)
+	}
+	then := time.Now().AddDate(0, 0, -2)
+	if err := os.Chtimes(filepath.Join(dir, "backup-scheduled"), then, then); err != nil {
+		t.Fatal(err)
+	}
+	startShard(t, dir, "s1")
+	router := start(t, "router", "--data", dir, "--listen", "127.0.0.1:0", "--http", "127.0.0.1:0", "--gossip", "127.0.0.1:0")
+	if _, errs, code := px("send", "--router", router.addr("client"), "--room", "go", "hello"); code != 0 {
+		t.Fatal(errs)
+	}
+	expectFault(t, router, "the daily backup is overdue")
+	expectAlerts(t, router, "PxBackupOverdue")
+
+	if errs, code := runBackupScript(t, dir, kept); code != 0 {
+		t.Fatal(errs)
+	}
+	await(t, "px status with the backup's age and no fault", func() bool {
+		out, errs, _ := px("status", "--router", router.addr("client"))
+		return strings.Contains(errs, "the last backup finished") && !strings.Contains(out, "overdue")
+	})
+	awaitMetric(t, router, `px_backup_age_seconds \d{1,3}`)
+}

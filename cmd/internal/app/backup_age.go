@@ -1,0 +1,63 @@
+package app
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"time"
+
+	"positivity-exchange/comms"
+	"positivity-exchange/resources/ctxtime"
+)
+
+// Files in the data directory of which only the modification time matters.
+const (
+	backupDoneFile      = "backup-done"      // when the last complete export finished
+	backupScheduledFile = "backup-scheduled" // since when daily backups are expected; the package's script creates it
+)
+
+const (
+	backupCheckInterval = 5 * time.Second
+	// backupOverdueAfter allows for the random delay of the daily timer, and for a slow export.
+	backupOverdueAfter = 30 * time.Hour
+)
+
+// RecordBackup tells the nodes of a data directory that a complete export has just finished.
+func RecordBackup(dir string) error {
+	return os.WriteFile(filepath.Join(dir, backupDoneFile), nil, 0o600)
+}
+
+// watchBackups reports the age of the last backup until ctx is cancelled.
+func (m *node) watchBackups(ctx context.Context) error {
+	for {
+		last, faults := checkBackups(m.cfg.Data, time.Now())
+		m.health.SetLastBackup(last)
+		m.health.Set("backup", faults...)
+		if err := ctxtime.Sleep(ctx, backupCheckInterval); err != nil {
+			return err
+		}
+	}
+}
+
+// checkBackups returns the time of the last backup in Unix milliseconds, or 0, and a fault if the next one is overdue.
+func checkBackups(dir string, now time.Time) (last int64, faults []comms.Fault) {
+	modified := func(name string) int64 {
+		info, err := os.Stat(filepath.Join(dir, name))
+		if dir == "" || err != nil {
+			return 0
+		}
+		return info.ModTime().UnixMilli()
+	}
+	last, scheduled := modified(backupDoneFile), modified(backupScheduledFile)
+	due := max(last, scheduled) + backupOverdueAfter.Milliseconds()
+	if scheduled == 0 || now.UnixMilli() < due {
+		return last, nil
+	}
+	return last, []comms.Fault{{
+		What: "the daily backup is overdue",
+		Remedy: fmt.Sprintf("see journalctl -u px-backup; if this host no longer makes backups, delete %s",
+			filepath.Join(dir, backupScheduledFile)),
+		Since: due,
+	}}
+}
