@@ -40,6 +40,7 @@ type Controller struct {
 	invitations      Invitations      // direct-message rooms to which the other user has been invited
 	invitationAlerts invitationAlerts // limits how often invitations ring the bell
 	pushFailure      string           // the push notification failure last shown to the user; "" if none
+	problems         problemChecks
 	linked           linkedMessage
 	resume           resumption
 	away             AwayReporter
@@ -190,6 +191,7 @@ func (c *Controller) Maintain() {
 	c.updateStatus()
 	c.reportDraftChange()
 	c.maintainPeople()
+	c.checkServerProblems()
 	c.persist.save(false) //nolint:errcheck // save displays errors itself
 	c.persist.storeRemoteState()
 }
