@@ -19,7 +19,7 @@ func TestRoomListPointsBeyondItsEdgesAndStaysInPlace(t *testing.T) {
 	for _, room := range []string{"r3", "r200", "r240"} {
 		st = st.Apply(client.Message{Room: room, Record: comms.Record{Kind: comms.KindMessage, Seq: 1, User: "bob", Content: "@ada"}})
 	}
-	st = st.Open("r100").WithFact(comms.Fact{Key: comms.FactPause, Value: fmt.Sprint(comms.MaxSeq)})
+	st = st.Open("r100").WithFact(comms.Fact{Key: comms.FactPause, Value: fmt.Sprint(uint64(comms.MaxSeq))})
 	a, s := newTestApp(t, 80, 24, st)
 	defer s.Fini()
 	a.draw()
