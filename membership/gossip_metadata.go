@@ -23,9 +23,9 @@ const metaFields = 9
 // encode returns "version|constants|role|state|cut|name|boot|client|log". No field can contain the separator, and the
 // total stays below memberlist's limit of 512 bytes.
 //
-// Two flags are encoded so that older versions ignore them. The cut field (storage is unreachable) does not apply to
+// Three flags are encoded so that older versions ignore them. The cut field (storage is unreachable) does not apply to
 // routers, so a router that relays clients sets it to "public". A leading zero in the version means that the node has
-// an Options.StoreCheck.
+// an Options.StoreCheck, and one in the constants means Member.MachineTLS.
 func (m meta) encode() []byte {
 	cut := strconv.FormatBool(m.Cut)
 	if m.Public {
@@ -35,8 +35,12 @@ func (m meta) encode() []byte {
 	if m.checksStore {
 		version = "0" + version
 	}
+	constants := strconv.FormatUint(m.constants, 16)
+	if m.MachineTLS {
+		constants = "0" + constants
+	}
 	return []byte(strings.Join([]string{
-		version, strconv.FormatUint(m.constants, 16), string(m.Role), string(m.State),
+		version, constants, string(m.Role), string(m.State),
 		cut, m.Name, m.Boot, m.Client, m.logID,
 	}, "|"))
 }
@@ -57,6 +61,7 @@ func parseMeta(b []byte) (meta, error) {
 	m := meta{version: version, constants: constants, logID: parts[8], Member: Member{
 		Role: Role(parts[2]), State: State(parts[3]), Cut: parts[4] == "true", Public: parts[4] == "public",
 		Name: parts[5], Boot: parts[6], Client: parts[7], checksStore: strings.HasPrefix(parts[0], "0"),
+		MachineTLS: len(parts[1]) > 1 && parts[1][0] == '0',
 	}}
 	if err := CheckName(m.Name); err != nil {
 		return meta{}, fmt.Errorf("invalid node name %q: %w", m.Name, err)

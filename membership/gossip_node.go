@@ -71,7 +71,8 @@ func New(opts Options) (*Cluster, error) {
 		changed: make(chan struct{}, 1), ready: make(chan struct{}), left: make(chan struct{}),
 		unreachableShards: map[string]bool{}, otherStorage: map[string]bool{}, watchers: map[chan struct{}]struct{}{},
 		self: meta{version: Version, constants: constantsHash(), logID: opts.LogID, Member: Member{
-			Name: opts.Name, Boot: opts.Boot, Role: opts.Role, State: StateJoining, Client: opts.Client, Public: opts.Public, checksStore: opts.StoreCheck != nil,
+			Name: opts.Name, Boot: opts.Boot, Role: opts.Role, State: StateJoining, Client: opts.Client, Public: opts.Public,
+			MachineTLS: opts.MachineTLS, checksStore: opts.StoreCheck != nil,
 		}},
 	}
 	c.table.Store(NewTable(nil))

@@ -41,5 +41,6 @@ type Member struct {
 	Client string // host:port for clients
 	Gossip string // host:port for gossip
 
+	MachineTLS  bool // the client port also accepts the TLS with which machines authenticate each other
 	checksStore bool // the node verifies that other nodes use the same storage; see Options.StoreCheck
 }

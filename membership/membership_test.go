@@ -204,6 +204,7 @@ func TestTableWithNoShardsOrTooMany(t *testing.T) {
 func FuzzParseMeta(f *testing.F) {
 	f.Add(meta{version: 1, Member: Member{Name: "s1", Boot: "b", Role: RoleShard, State: StateActive, Client: "h:1"}}.encode())
 	f.Add(meta{version: 1, Member: Member{Name: "r1", Boot: "b", Role: RoleRouter, State: StateActive, Client: "h:1", Public: true}}.encode())
+	f.Add(meta{version: 1, Member: Member{Name: "s2", Boot: "b", Role: RoleShard, State: StateActive, MachineTLS: true}}.encode())
 	f.Fuzz(func(t *testing.T, b []byte) {
 		m, err := parseMeta(b)
 		if err != nil {

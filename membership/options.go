@@ -21,6 +21,8 @@ type Options struct {
 	Role    Role   // required: shard or router
 	Client  string // required: advertised client address
 	Public  bool   // the node is a router that relays for clients that cannot reach shards
+
+	MachineTLS bool // see Member.MachineTLS
 	// Bind is the host:port on which gossip listens. Port 0 means any port. "" means 127.0.0.1 with the first free port
 	// from 7946.
 	Bind string

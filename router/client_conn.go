@@ -66,10 +66,11 @@ func (r *Router) serve(nc net.Conn, isRelay bool) {
 		user: accounts.NewGuestName(), session: comms.NewSessionID(),
 	}
 	c.ctx, c.cancel = context.WithCancel(r.ctx)
+	greeted := false
 	if !isRelay {
 		c.enterPreLogin()
 		var err error
-		if nc, err = tlsconn.Accept(c.ctx, nc, r.opts.TLS, "router"); err != nil {
+		if nc, greeted, err = c.handshake(nc); err != nil {
 			r.logger.Debug("rejected a connection", redact.Error(err))
 			c.leavePreLogin()
 			c.cancel()
@@ -100,8 +101,26 @@ func (r *Router) serve(nc net.Conn, isRelay bool) {
 	r.mu.Lock()
 	r.conns[c] = struct{}{}
 	r.mu.Unlock()
-	c.send(comms.LoginSuccessful{Session: c.session, User: c.user, Rooms: r.greetingRooms()})
+	if !greeted {
+		c.send(c.greeting())
+	}
 	c.runReader(false)
+}
+
+func (c *conn) greeting() comms.LoginSuccessful {
+	return comms.LoginSuccessful{Session: c.session, User: c.user, Rooms: c.router.greetingRooms()}
+}
+
+// handshake performs the TLS handshake if the listener has a certificate, or another machine asks for one. In the
+// second case the greeting precedes that decision, because clients wait for it, and is repeated with TLS.
+func (c *conn) handshake(nc net.Conn) (conn net.Conn, greeted bool, err error) {
+	opts := &c.router.opts
+	if opts.TLS != nil || opts.MachineTLS == nil {
+		conn, err = tlsconn.Accept(c.ctx, nc, opts.TLS, "router")
+		return conn, false, err
+	}
+	conn, err = tlsconn.AcceptUpgrade(c.ctx, nc, comms.AppendEvent(nil, c.greeting()), opts.MachineTLS, "router")
+	return conn, conn == nc, err
 }
 
 // enterPreLogin starts the login deadline, and counts the connection among those of its address that await a login.

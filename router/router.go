@@ -40,6 +40,7 @@ type Options struct {
 	WebhookURL          string       // public base URL of this or another router's webhook port, without a trailing slash
 	WebURL              string       // URL of the web client, for links, and for webhooks without a WebhookURL; empty: none
 	TLS                 *tls.Config  // for Listener and WebhookListener; nil disables TLS
+	MachineTLS          *tls.Config  // for connections to Listener that ask to switch from plain TCP; nil: none may
 	Gossip              Gossip
 	Gone                func(boot string) bool // reports whether a shard has really stopped, and is not just suspected
 	Peers               *peer.Pool

@@ -89,15 +89,18 @@ func (s *session) authenticate(role string, h comms.Hello) error {
 	return nil
 }
 
-// handshake performs the TLS handshake if the listener has a certificate. During the handshake, the connection counts
-// against the pre-login limit.
+// handshake performs the TLS handshake if the listener has a certificate, or another machine asks for one. During the
+// handshake, the connection counts against the pre-login limit.
 func (s *Server) handshake(nc net.Conn) (net.Conn, error) {
-	if s.opts.TLS == nil {
+	if s.opts.TLS == nil && s.opts.MachineTLS == nil {
 		return nc, nil
 	}
 	ctx, cancel := context.WithCancel(s.ctx)
 	defer cancel()
 	defer s.preLogin.Enter(s.connLimiter.LimitedAddr(nc.RemoteAddr()), func(string) { cancel() }).Leave()
+	if s.opts.TLS == nil {
+		return tlsconn.AcceptUpgrade(ctx, nc, nil, s.opts.MachineTLS, "shard")
+	}
 	return tlsconn.Accept(ctx, nc, s.opts.TLS, "shard")
 }
 

@@ -139,7 +139,6 @@ func printJoined(c *cli.Context, config unitConfig) error {
 	if state == nil {
 		return errors.New("this machine has not joined; find the cause with journalctl -u px-machine, and then repeat this command")
 	}
-	warnIfUnencrypted(c, state.Self().Addr)
 	if len(state.Roster.Stores()) < machine.Replicas {
 		fmt.Fprintln(c.App.ErrWriter, "px: this machine refuses users until a third machine has joined")
 	}

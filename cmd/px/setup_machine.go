@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"net"
-	"net/netip"
 	"slices"
 	"strconv"
 	"strings"
@@ -130,23 +129,8 @@ func retireNodeUnits(ctx context.Context) error {
 
 // printSetupToken ends px setup --machine.
 func printSetupToken(c *cli.Context, machines *admin.Machines) error {
-	warnIfUnencrypted(c, machines.Addr())
 	fmt.Fprintf(c.App.ErrWriter, "px: within %s, run sudo px setup --join TOKEN on two more machines. Keep this token private:\n",
 		cmdline.ShortDuration(defaultTokenLifetime))
 	_, err := fmt.Fprintln(c.App.Writer, machines.NewToken(time.Now().Add(defaultTokenLifetime)).Encode())
 	return err
-}
-
-// warnIfUnencrypted warns if the nodes have no certificate, and their address is public.
-func warnIfUnencrypted(c *cli.Context, addr machine.Addr) {
-	ips, _ := net.DefaultResolver.LookupNetIP(c.Context, "ip", addr.Host()) // The machine listens there, so the name resolves.
-	if unitConfigOf(c).flag(c.App, "up", "tls-cert") == "" && slices.ContainsFunc(ips, isPublicIP) {
-		fmt.Fprintf(c.App.ErrWriter, "px: warning: %s is a public address, and chat traffic between the machines is unencrypted. "+
-			"Use a private network or a VPN, or configure TLS; see px help security\n", addr.Host())
-	}
-}
-
-func isPublicIP(ip netip.Addr) bool {
-	vpn := netip.MustParsePrefix("100.64.0.0/10") // shared address space, as in Tailscale
-	return ip.IsGlobalUnicast() && !ip.IsPrivate() && !vpn.Contains(ip.Unmap())
 }

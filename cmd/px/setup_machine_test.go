@@ -1,7 +1,6 @@
 package main
 
 import (
-	"net/netip"
 	"os"
 	"path/filepath"
 	"slices"
@@ -92,17 +91,6 @@ func TestSetupCopiesOnlyTheSharedSettings(t *testing.T) {
 		}
 		if !slices.Equal(got, c.want) {
 			t.Errorf("%+v: got %v", c, got)
-		}
-	}
-}
-
-func TestOnlyPublicAddressesGetTheEncryptionWarning(t *testing.T) {
-	for text, want := range map[string]bool{
-		"203.0.113.1": true, "2001:db8::1": true,
-		"10.0.0.1": false, "::ffff:100.64.0.1": false, "127.0.0.1": false, "fd00::1": false,
-	} {
-		if got := isPublicIP(netip.MustParseAddr(text)); got != want {
-			t.Errorf("%s: got %t, want %t", text, got, want)
 		}
 	}
 }

@@ -5,7 +5,9 @@ import (
 	"context"
 	"crypto/tls"
 	"net"
+	"os"
 	"path/filepath"
+	"sync"
 
 	"github.com/urfave/cli/v2"
 
@@ -13,8 +15,11 @@ import (
 	"positivity-exchange/client/profile"
 	"positivity-exchange/cmd/internal/app"
 	"positivity-exchange/cmd/internal/cmdline"
+	"positivity-exchange/cmd/internal/machine"
 	"positivity-exchange/comms/server/peer"
 	"positivity-exchange/comms/tlsconn"
+	"positivity-exchange/comms/wsconn"
+	"positivity-exchange/membership"
 )
 
 // withTLS adds TLS flags to the commands that run nodes (those with --gossip) or connect to them (those with
@@ -89,8 +94,31 @@ func nodeDialer(c *cli.Context) (peer.Dial, error) {
 	dial := func(ctx context.Context, addr string) (net.Conn, error) {
 		return tlsconn.Dial(ctx, addr, secure, hosts...)
 	}
+	if secure == nil {
+		dial = encryptOnMachine(c, dial)
+	}
 	if isLocal {
 		return dialLocalRouter(dial, local.public, local.addr), nil
 	}
 	return dial, nil
+}
+
+// encryptOnMachine returns a function that uses the machines' TLS if the data directory belongs to a machine. A
+// gateway can outlive the switch to a machine, so that is checked for each connection.
+func encryptOnMachine(c *cli.Context, dial peer.Dial) peer.Dial {
+	dir := c.String("data")
+	loadKeys := sync.OnceValues(func() (*machine.Keys, error) {
+		return machine.NewKeys(c.Command.Name, func() (membership.Secret, error) { return readSecret(c) })
+	})
+	return func(ctx context.Context, addr string) (net.Conn, error) {
+		_, err := os.Stat(filepath.Join(dir, machine.FileName))
+		if dir == "" || err != nil || wsconn.IsURL(addr) {
+			return dial(ctx, addr)
+		}
+		keys, err := loadKeys()
+		if err != nil { // Without the secret, the command is an ordinary client.
+			return dial(ctx, addr)
+		}
+		return keys.Encrypt(dial, dir)(ctx, addr)
+	}
 }

@@ -15,11 +15,12 @@ import (
 )
 
 // startThreeMachines returns a cluster whose rooms are replicated.
-func startThreeMachines(t *testing.T) (hosts []machineHost, nodes []*process) {
+func startThreeMachines(t *testing.T, flags ...string) (hosts []machineHost, nodes []*process) {
 	hosts = []machineHost{newFirstMachineHost(t), newMachineHost(t), newMachineHost(t)}
-	nodes = []*process{hosts[0].up()}
+	nodes = []*process{hosts[0].up(flags...)}
 	token := strings.TrimSpace(hosts[0].px("machine", "token"))
-	nodes = append(nodes, hosts[1].up("--join", token), hosts[2].up("--join", token))
+	flags = append([]string{"--join", token}, flags...)
+	nodes = append(nodes, hosts[1].up(flags...), hosts[2].up(flags...))
 	awaitThreeMachines(hosts...)
 	return hosts, nodes
 }

@@ -13,7 +13,7 @@ var ErrWouldBlock = errors.New("the connection would block")
 // Write can use.
 func Of(nc net.Conn) syscall.RawConn {
 	tcp, ok := nc.(*net.TCPConn)
-	if !ok || !available {
+	if !ok || !Available {
 		return nil
 	}
 	raw, err := tcp.SyscallConn()
@@ -21,4 +21,16 @@ func Of(nc net.Conn) syscall.RawConn {
 		return nil
 	}
 	return raw
+}
+
+// Peek waits for the next byte on nc, and returns it without consuming it. It returns 0 at the read deadline, at the
+// end of the stream, and if nc is not supported.
+func Peek(nc net.Conn) (next byte) {
+	if raw := Of(nc); raw != nil {
+		raw.Read(func(fd uintptr) (done bool) { //nolint:errcheck // the next read returns the error again
+			next, done = peek(fd)
+			return done
+		})
+	}
+	return next
 }

@@ -3,12 +3,14 @@
 package rawconn
 
 import (
+	"errors"
 	"io"
 	"os"
 	"syscall"
 )
 
-const available = true
+// Available is whether this system supports the package.
+const Available = true
 
 // Read reads what has arrived. It returns ErrWouldBlock if nothing has, and io.EOF at
 // the end of the stream.
@@ -40,6 +42,15 @@ func Write(fd uintptr, b []byte) (int, error) {
 			return 0, os.NewSyscallError("write", errno)
 		default:
 			return n, nil
+		}
+	}
+}
+
+func peek(fd uintptr) (next byte, done bool) {
+	var b [1]byte
+	for {
+		if _, _, err := syscall.Recvfrom(int(fd), b[:], syscall.MSG_PEEK); !errors.Is(err, syscall.EINTR) {
+			return b[0], !errors.Is(err, syscall.EAGAIN)
 		}
 	}
 }

@@ -46,9 +46,6 @@ func OpenMachines(dir, secretFile, secretEnv string) (*Machines, error) {
 // Close closes the connections.
 func (m *Machines) Close() { m.client.Close() }
 
-// Addr returns the address of this machine.
-func (m *Machines) Addr() machine.Addr { return m.state.Self().Addr }
-
 func (m *Machines) admitters() []machine.Addr {
 	return machine.Addrs(m.state.Roster.Admitters(), m.state.Name)
 }

@@ -95,6 +95,7 @@ type Config struct {
 	GivenFlags  []string
 	customRooms []comms.Room // content of RoomsFile, or the inherited list; set by Inherit
 
+	onMachine  bool                // set by OnMachine
 	connLimits *limits.ConnLimiter // connection limits shared by the nodes of a process; nil: the node creates its own
 	accounts   *accountCache       // account cache shared by the nodes of a process; nil: the node creates its own
 }

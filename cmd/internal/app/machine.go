@@ -60,6 +60,7 @@ func openMachineLog(cfg Config, state machine.State) (roomlog.Log, error) {
 // other machines can reach. gossipPort is the node's gossip port, or 0 for any.
 func (c Config) OnMachine(state machine.State, gossipPort int) Config {
 	host := state.Self().Addr.Host()
+	c.onMachine = true
 	c.Cluster, c.Gossip = state.Cluster, cmp.Or(c.Gossip, net.JoinHostPort(host, fmt.Sprint(gossipPort)))
 	if listenHost, _, _ := net.SplitHostPort(c.Listen); listenHost == "" || isUnspecified(listenHost) {
 		c.Advertise = cmp.Or(c.Advertise, host)

@@ -1,6 +1,7 @@
 package app
 
 import (
+	"context"
 	"net"
 	"net/netip"
 	"slices"
@@ -9,6 +10,33 @@ import (
 	"positivity-exchange/comms/tlsconn"
 	"positivity-exchange/membership"
 )
+
+// machineTLS returns the TLS state of a node on a machine that has no certificate files. Clients connect without TLS,
+// and nodes and gateways with certificates that they derive from the cluster secret.
+func (c Config) machineTLS() (nodeTLS, error) {
+	keys, err := c.MachineKeys(c.Name)
+	if err != nil {
+		return nodeTLS{}, err
+	}
+	return nodeTLS{machines: keys.TLS(), dial: keys.Encrypt(c.dial, c.Data)}, nil
+}
+
+// watchEncryption makes the machine's processes require TLS while all nodes accept it.
+func (m *node) watchEncryption(ctx context.Context) error {
+	changed, stop := m.cluster.Watch()
+	defer stop()
+	for {
+		hasPlaintextNode := slices.ContainsFunc(m.Members(), func(other membership.Member) bool { return !other.MachineTLS })
+		if err := machine.SetTLSRequired(m.cfg.Data, !hasPlaintextNode); err != nil {
+			m.logger.Warn("cannot record whether connections to other machines require TLS", "err", err)
+		}
+		select {
+		case <-changed:
+		case <-ctx.Done():
+			return nil
+		}
+	}
+}
 
 // certifiedName returns host if nodes must advertise that name instead of its IP address, because their certificate is
 // valid only for the name. Otherwise it returns "": users may be unable to resolve the names that machines use.

@@ -74,7 +74,8 @@ func newNode(cfg Config, role membership.Role, client string, log roomlog.Log) (
 	}
 	m.cluster, err = membership.New(membership.Options{
 		Cluster: cfg.Cluster, Name: cfg.Name, Role: role, Client: advertised, Public: public, Boot: m.boot,
-		Bind: cfg.Gossip, Advertise: advertiseHost(cfg.Advertise), Join: cfg.Join, Dir: cfg.Data,
+		MachineTLS: m.tlsState.machines != nil,
+		Bind:       cfg.Gossip, Advertise: advertiseHost(cfg.Advertise), Join: cfg.Join, Dir: cfg.Data,
 		Secret: m.secret.Present, LogID: log.Identity(), StoreCheck: storeCheck{m}, Linker: m.linker, Transport: gossip, Logger: logger,
 	})
 	if err == nil {
@@ -102,6 +103,9 @@ func (m *node) join(ctx context.Context, g *group) error {
 		return g.cause()
 	case <-ctx.Done():
 		return ctx.Err()
+	}
+	if m.cfg.onMachine {
+		g.Go("encryption", m.watchEncryption)
 	}
 	if err := m.liveness.Register(ctx); err != nil {
 		return err

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/rawconn"
 	"positivity-exchange/comms/server/peer"
 	"positivity-exchange/comms/tlsconn"
 	"positivity-exchange/membership"
@@ -42,6 +43,7 @@ func (c Config) publicHosts() []string {
 // nodeTLS holds a node's TLS state. A router behind a proxy may dial with TLS but listen without it.
 type nodeTLS struct {
 	listener    *tls.Config          // TLS configuration of the client listener; nil: plaintext
+	machines    *tls.Config          // for other machines, if the listener has no certificate; nil: plaintext
 	dial        peer.Dial            // connects to shards
 	certificate *tlsconn.Certificate // presented by the listener; nil: plaintext
 	authorities *tlsconn.Authorities // trusted when dialling; nil: plaintext
@@ -62,6 +64,8 @@ func (c Config) loadTLS(role membership.Role, public string) (nodeTLS, error) {
 		return nodeTLS{}, err
 	}
 	switch {
+	case t == TLS{} && c.onMachine && rawconn.Available:
+		return c.machineTLS()
 	case t == TLS{}:
 		return nodeTLS{dial: c.dial}, nil
 	case t.Cert == "" && role == membership.RoleShard:
