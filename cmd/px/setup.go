@@ -78,6 +78,9 @@ func runSetup(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
+	if !isSetUp && state == nil {
+		settings = append(settings, newServerSettings(config)...)
+	}
 	if err := addSettings(packageConfig, config, settings); err != nil {
 		return err
 	}
@@ -174,7 +177,7 @@ func startUnits(c *cli.Context, config unitConfig, state *machine.State, restart
 			return err
 		}
 	}
-	if becomesMachine || state != nil {
+	if becomesMachine || state != nil || config.usesMachineUnit() {
 		units = []string{"px-machine"}
 	}
 	units = append(units, "px-web", "px-backup.timer")

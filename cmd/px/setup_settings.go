@@ -35,6 +35,21 @@ func setupSettings(c *cli.Context, web *url.URL) []setting {
 	return settings
 }
 
+// packagedRouterOptions is ROUTER_OPTIONS in the file that the package installs.
+const packagedRouterOptions = "--listen 127.0.0.1:8080"
+
+// singleShardSetting makes a single machine use the unit px-machine: see unitConfig.usesMachineUnit.
+func singleShardSetting() setting { return setting{"MACHINE_OPTIONS", "--shards 1"} }
+
+// newServerSettings selects px-machine for a new server, unless the units that it replaces are enabled or configured.
+func newServerSettings(config unitConfig) []setting {
+	hasNodeOptions := config["ROUTER_OPTIONS"] != packagedRouterOptions || config["SHARD_OPTIONS"] != ""
+	if hasNodeOptions || config["MACHINE_OPTIONS"] != "" || isEnabled("px-router") {
+		return nil
+	}
+	return []setting{singleShardSetting()}
+}
+
 func webPushSetting() setting { return setting{cmdline.EnvName("web-push"), "true"} }
 
 // announceWebPush names the outside hosts that the server contacts, if the added settings enable Web Push.
@@ -106,6 +121,9 @@ func addSettings(path string, config unitConfig, settings []setting) error {
 	text.WriteString("\n# Added by px setup.\n")
 	for _, s := range settings {
 		config[s.name] = s.value
+		if s.name == "MACHINE_OPTIONS" {
+			text.WriteString("# px-machine runs the router and the shard, and ignores ROUTER_OPTIONS and SHARD_OPTIONS.\n")
+		}
 		fmt.Fprintf(&text, "%s=%s\n", s.name, cmdline.Quote(s.value))
 	}
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_APPEND, 0)

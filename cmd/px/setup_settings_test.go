@@ -63,3 +63,23 @@ func TestSetupAddsMissingSettings(t *testing.T) {
 		}
 	}
 }
+
+func TestNewServerUsesOneUnitUnlessTheOthersAreConfigured(t *testing.T) {
+	for line, want := range map[setting]bool{
+		{"PX_RETENTION", "90d"}:              true,
+		{"ROUTER_OPTIONS", "--listen :8080"}: false,
+		{"SHARD_OPTIONS", "--retention 90d"}: false,
+	} {
+		config, err := cmdline.ReadEnvFile("../../resources/package/px.conf")
+		if err != nil {
+			t.Fatal(err)
+		}
+		config[line.name] = line.value
+		if err := addSettings(writeEnvFile(t, ""), config, newServerSettings(config)); err != nil {
+			t.Fatal(err)
+		}
+		if got := unitConfig(config).usesMachineUnit(); got != want {
+			t.Errorf("%v: got %t, want %t", line, got, want)
+		}
+	}
+}

@@ -90,11 +90,21 @@ type localRouter struct {
 	hookURL   string // its --webhook-url
 }
 
-// router returns the router of px-machine if the data directory belongs to a machine, and otherwise that of px-router.
+// usesMachineUnit reports whether a single machine runs px-machine instead of px-router and px-shard@NAME.
+func (u unitConfig) usesMachineUnit() bool {
+	return !isEnabled("px-router") && (u["MACHINE_OPTIONS"] != "" || isEnabled("px-machine"))
+}
+
+// isEnabled reports whether a service of the package starts at boot. Unlike systemctl, it works in a unit's sandbox.
+func isEnabled(service string) bool {
+	return exists("/etc/systemd/system/multi-user.target.wants/" + service + ".service")
+}
+
+// router returns the router of px-machine if this host uses that unit, and otherwise that of px-router.
 func (u unitConfig) router(app *cli.App) localRouter {
 	command := "router"
 	state, _ := machine.Load(u.flag(app, "up", "data")) // The unit px-machine reports a damaged file.
-	if state != nil {
+	if state != nil || u.usesMachineUnit() {
 		command = "up"
 	}
 	flag := func(name string) string { return u.flag(app, command, name) }

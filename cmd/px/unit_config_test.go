@@ -13,6 +13,7 @@ func TestRouterOfTheUnits(t *testing.T) {
 		{unitConfig{"ROUTER_OPTIONS": "--listen 127.0.0.1:8080"}, localRouter{addr: defaultRouter}},
 		{unitConfig{"ROUTER_OPTIONS": "--behind-proxy --listen=[::]:9000 --public off"}, localRouter{addr: "localhost:9000"}},
 		{unitConfig{"PX_LISTEN": "10.0.0.1:9000", "SSH_OPTIONS": "--listen :22"}, localRouter{addr: "10.0.0.1:9000"}},
+		{unitConfig{"ROUTER_OPTIONS": "--listen :1", "MACHINE_OPTIONS": "--listen :2"}, localRouter{addr: "localhost:2"}},
 		{
 			unitConfig{"ROUTER_OPTIONS": "--listen :80 --public a.example:80 --tls-ca 'my ca'", "PX_TLS_CERT": "c", "PX_TLS_CA": "x"},
 			localRouter{addr: "localhost:80", public: "a.example:80", cert: "c", ca: "my ca"},
