@@ -45,16 +45,18 @@ func setupCommand() *cli.Command {
 				"which reach this one at `ADDR`; optional with --join"},
 			&cli.StringFlag{Name: "join", Usage: "add this machine to the server that printed `TOKEN`"},
 		}, acmeFlags("url"), cmdline.Hide(append(storageAccessFlags(), routerFlag())...)), // set by loadPackageConfig
-		Action: withoutArgs(runSetup),
+		Action: withoutArgs(func(c *cli.Context) error {
+			config, err := configForSetup(c)
+			if err != nil {
+				return err
+			}
+			return packageAttempt().run(c, config, runSetup)
+		}),
 	}
 }
 
 // runSetup runs the steps of px setup. Each may be repeated, and no unit is enabled before the storage is private.
-func runSetup(c *cli.Context) error {
-	config, err := configForSetup(c)
-	if err != nil {
-		return err
-	}
+func runSetup(c *cli.Context, config unitConfig) error {
 	state, err := machine.Load(c.String("data"))
 	if err != nil {
 		return err
@@ -81,7 +83,7 @@ func runSetup(c *cli.Context) error {
 	if !isSetUp && state == nil {
 		settings = append(settings, newServerSettings(config)...)
 	}
-	if err := addSettings(packageConfig, config, settings); err != nil {
+	if err := packageAttempt().add(c, config, settings); err != nil {
 		return err
 	}
 	announceWebPush(c.App.ErrWriter, settings)

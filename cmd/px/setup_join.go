@@ -79,7 +79,7 @@ func runSetupJoin(c *cli.Context, config unitConfig, state *machine.State) error
 			return err
 		}
 	}
-	if err := addSettings(packageConfig, config, append(settings, own...)); err != nil {
+	if err := packageAttempt().add(c, config, append(settings, own...)); err != nil {
 		return err
 	}
 	if err := startUnits(c, config, state, true); err != nil {

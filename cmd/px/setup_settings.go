@@ -111,6 +111,8 @@ func missingSettings(c *cli.Context, config unitConfig) (missing []setting, err 
 	return missing, nil
 }
 
+const settingsHeading = "\n# Added by px setup.\n"
+
 // addSettings adds settings to config, and appends them to its file. A single write to the existing file keeps its
 // owner and permissions, and a killed process adds all lines or none.
 func addSettings(path string, config unitConfig, settings []setting) error {
@@ -118,7 +120,7 @@ func addSettings(path string, config unitConfig, settings []setting) error {
 		return nil
 	}
 	var text strings.Builder
-	text.WriteString("\n# Added by px setup.\n")
+	text.WriteString(settingsHeading)
 	for _, s := range settings {
 		config[s.name] = s.value
 		if s.name == "MACHINE_OPTIONS" {
