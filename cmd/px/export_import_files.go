@@ -52,6 +52,9 @@ func exportFiles(ctx context.Context, c *cli.Context, log roomlog.Log) error {
 
 const lostFilesAdvice = "run px import --files DIR with another backup, or delete the messages listed above"
 
+// errLostFiles marks an import that lacks only some uploaded files.
+var errLostFiles = errors.New("the cluster can start")
+
 // printFileReport prints the repairs and the problems in a report.
 func printFileReport(report transfer.FileReport) {
 	if report.Repaired > 0 {
@@ -106,8 +109,8 @@ func importFiles(c *cli.Context) error {
 		return fmt.Errorf("not all files were imported: %w; to copy the remaining uploaded files, run px import --files DIR without the export file argument", err)
 	}
 	if len(report.Lost) > 0 {
-		return fmt.Errorf("%s has no intact copy of %s. Everything else is restored, and the cluster can start; %s",
-			dir, countFiles(len(report.Lost)), lostFilesAdvice)
+		return fmt.Errorf("%s has no intact copy of %s. Everything else is restored, and %w; %s",
+			dir, countFiles(len(report.Lost)), errLostFiles, lostFilesAdvice)
 	}
 	return nil
 }

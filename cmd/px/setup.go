@@ -32,7 +32,7 @@ func setupCommand() *cli.Command {
 	return &cli.Command{
 		Name: "setup", Usage: "set up a private server with the installed package",
 		UsageText: "px setup [OPTIONS]\nexample: sudo px setup --url https://chat.example.org --acme\n" +
-			"example: sudo px setup --machine 10.0.0.1\nexample: sudo px setup --join TOKEN",
+			"example: sudo px setup --machine 10.0.0.1\nexample: sudo px setup --join TOKEN\nexample: sudo px setup --restore DIR",
 		Description: "px setup creates a private server, adds the web settings to " + packageConfig + ", enables and starts the " +
 			"systemd units, and prints a link. Whoever opens the link becomes the operator, and names the team. The link " +
 			"works once, for a day.\n\nRepeat the command to finish an interrupted setup, or to replace an unused link. " +
@@ -44,11 +44,16 @@ func setupCommand() *cli.Command {
 			&cli.StringFlag{Name: "machine", Usage: "print a join token for other machines, " +
 				"which reach this one at `ADDR`; optional with --join"},
 			&cli.StringFlag{Name: "join", Usage: "add this machine to the server that printed `TOKEN`"},
+			&cli.StringFlag{Name: "restore", Usage: "restore the newest backup in `DIR`, a copy of /var/lib/px-backup, " +
+				"with its configuration; or the export with that path"},
 		}, acmeFlags("url"), cmdline.Hide(append(storageAccessFlags(), routerFlag())...)), // set by loadPackageConfig
 		Action: withoutArgs(func(c *cli.Context) error {
 			config, err := configForSetup(c)
 			if err != nil {
 				return err
+			}
+			if c.IsSet("restore") {
+				return packageAttempt().run(c, config, runSetupRestore)
 			}
 			return packageAttempt().run(c, config, runSetup)
 		}),

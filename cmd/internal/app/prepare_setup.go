@@ -3,6 +3,7 @@ package app
 import (
 	"context"
 	"errors"
+	"math"
 	"time"
 
 	"positivity-exchange/comms"
@@ -35,6 +36,13 @@ func PrepareSetup(ctx context.Context, log roomlog.Log) error {
 		return err
 	}
 	return storeSetupMarker(ctx, log)
+}
+
+// Operators returns the names of the operators who can log in.
+func Operators(ctx context.Context, log roomlog.Log) ([]string, error) {
+	names := accounts.New()
+	err := query.ReadAccounts(ctx, log, membership.Partition(accounts.Room), names)
+	return names.Operators(math.MaxInt), err
 }
 
 // isUnused reports whether no node runs on the storage, and none has ever written to it.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"strings"
+	"time"
 
 	"positivity-exchange/resources/textfile"
 )
@@ -33,4 +34,22 @@ func CheckStart(r io.Reader, partitions int) (io.Reader, error) {
 		return nil, fmt.Errorf("%w; nothing was imported", err)
 	}
 	return io.MultiReader(&start, r), nil
+}
+
+// NewestRecord returns the time of an export's newest record, or an error if the export is truncated.
+func NewestRecord(r io.Reader, partitions int) (time.Time, error) {
+	in := newImportReader(r)
+	_, err := in.readHeader(partitions)
+	var newest int64
+	for err == nil {
+		var line any
+		line, err = in.next()
+		switch line := line.(type) {
+		case *recordLine:
+			newest = max(newest, line.Time)
+		case *totalLine:
+			return time.UnixMilli(newest), nil
+		}
+	}
+	return time.Time{}, err
 }
