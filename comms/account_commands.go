@@ -91,6 +91,9 @@ const (
 	SetHostKey = "hostkey" // store the gateways' shared host key; see KeyList.Host
 	// SignOutKey removes Key from the account, even if it is the last one. A gateway sends it for the key's holder.
 	SignOutKey = "signout"
+	// ReplaceKey gives the device with the key in Value the key Key instead. A gateway sends it for the holder of both.
+	// Older servers reject it with CodeBadField.
+	ReplaceKey = "replacekey"
 
 	// FirstCode is like AddCode for an account without devices, such as an imported one. The code lasts seven days. It
 	// requires the cluster secret.
@@ -175,7 +178,7 @@ func checkAccountAction(c ChangeName) error {
 		hashErr = errorf(CodeBadField, badCode)
 	}
 	switch c.Do {
-	case ClaimName, AddKey, SignOutKey, UsePasskey, SignOn:
+	case ClaimName, AddKey, SignOutKey, ReplaceKey, UsePasskey, SignOn:
 		_, err = decodeKey(c.Key)
 	case AdmitKey:
 		_, err = decodeKey(c.Key)

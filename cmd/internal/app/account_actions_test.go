@@ -135,6 +135,8 @@ func exampleChange(do, user string) comms.ChangeName {
 		c.Key, c.Code = newKey, comms.HashDeviceCode(user, "pending")
 	case comms.SignOutKey:
 		c.Key = comms.PublicKey(deviceKey(user))
+	case comms.ReplaceKey:
+		c.Key, c.Value = newKey, comms.PublicKey(deviceKey(user))
 	case comms.UsePasskey:
 		c.Key, c.Value = newKey, "aWQ 1"
 	case comms.SignOn:

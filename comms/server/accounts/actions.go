@@ -63,6 +63,7 @@ func actionTable() map[string]action {
 		comms.AddKey:      {callers: nobody, account: devices},
 		comms.AdmitKey:    {callers: gateway, account: devices},
 		comms.SignOutKey:  {callers: gateway, account: onEntry((*Entry).signOut)},
+		comms.ReplaceKey:  {callers: gateway, account: onEntry((*Entry).replaceKey)},
 		comms.RemoveKey:   {callers: owner | webhookOperator, account: devices},
 		comms.AddCode:     {callers: owner, quota: codes, account: devices},
 		comms.FirstCode:   {callers: nobody, audit: describeFirstCode, account: (*Directory).setFirstCode},

@@ -71,6 +71,10 @@ func credentials(t *testing.T, d *Directory) map[string]credential {
 		"browser of a passkey": {
 			create: usePasskey("B", 1), needs: []change{passkey}, works: logsIn("B"), endedByOwner: account,
 		},
+		"browser at a new URL": {
+			needs:  []change{passkey, usePasskey("B", 1)},
+			create: change{User: "ada", Do: comms.ReplaceKey, Key: "C", Value: "B"}, works: logsIn("C"), endedByOwner: account,
+		},
 		"identity": {
 			create: signOnAs("ada", "ada", "ada"), endedByOwner: "blocked deleted recovered",
 			works: func(d *Directory) bool { return accepts(signOnAs("ada", "ada", "B"))(d) },

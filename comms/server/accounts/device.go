@@ -99,6 +99,19 @@ func (e *Entry) signOut(c comms.ChangeName, _ time.Time) error {
 	return nil
 }
 
+// replaceKey applies comms.ReplaceKey. The error is a *comms.Error.
+func (e *Entry) replaceKey(c comms.ChangeName, _ time.Time) error {
+	i := e.deviceIndex(c.Value)
+	switch {
+	case e.deviceIndex(c.Key) >= 0: // A retry after a lost response.
+	case i < 0:
+		return &comms.Error{Code: comms.CodeBadKey, Message: "this key has been revoked or replaced"}
+	default:
+		e.Devices[i].Key, e.Devices[i].subscription = c.Key, nil
+	}
+	return nil
+}
+
 // addDevice adds a device and marks the name as registered. If the device already exists with a default name, it is
 // renamed.
 func (e *Entry) addDevice(key, name string, now time.Time) {

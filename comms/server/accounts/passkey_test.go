@@ -84,3 +84,26 @@ func TestPasskeyReplacesTheOldestBrowserWithoutNotifications(t *testing.T) {
 		}
 	}
 }
+
+func TestKeyIsReplacedOnce(t *testing.T) {
+	d := subscribedAda(t)
+	names := deviceNames(d)
+	for _, step := range []struct{ key, want string }{{"C", ""}, {"C", ""}, {"D", comms.CodeBadKey}} {
+		err := applyChanges(t, d, comms.ChangeName{User: "ada", Do: comms.ReplaceKey, Key: step.key, Value: "B"})
+		if codeOf(err) != step.want {
+			t.Errorf("replace B with %s: got %v, want %q", step.key, err, step.want)
+		}
+	}
+	d = reloaded(t, d)
+	for key, want := range map[string]bool{"A": true, "B": false, "C": true, "D": false} {
+		if got, _ := d.Check("ada", key); got != want {
+			t.Errorf("%s is a device: %t, want %t", key, got, want)
+		}
+	}
+	if got := deviceNames(d); got != names {
+		t.Errorf("got the devices %s, want %s", got, names)
+	}
+	if got := d.Subscriptions("ada", ""); len(got) > 0 {
+		t.Errorf("got the subscriptions %v, want none", got)
+	}
+}

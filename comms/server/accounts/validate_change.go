@@ -43,7 +43,8 @@ func (d *Directory) Change(c comms.ChangeName, now time.Time) (fact comms.Fact, 
 		return fact, e.rejectionError(c.User)
 	}
 	err = action.account(d, &e, c, now)
-	if err == nil && e.deviceIndex(c.Key) >= 0 && before.deviceIndex(c.Key) < 0 { // whatever has added the device
+	hasNewKey := e.deviceIndex(c.Key) >= 0 && before.deviceIndex(c.Key) < 0
+	if err == nil && hasNewKey && c.Do != comms.ReplaceKey { // whatever has added the device
 		err = d.settings().signOn.checkNewDevice(&e, now)
 	}
 	if err != nil {
