@@ -43,14 +43,16 @@ type assets struct {
 	files map[string]asset // by URL path
 }
 
-// loadAssets reads and compresses the embedded files.
-func loadAssets() (assets, error) {
+// loadAssets reads and compresses the embedded files. The salt counts toward the build, so that open pages reload when
+// it changes.
+func loadAssets(salt ...string) (assets, error) {
 	// The types are fixed, because package mime would take them from the operating system.
 	types := map[string]string{
 		".html": "text/html; charset=utf-8", ".css": "text/css; charset=utf-8", ".js": "text/javascript; charset=utf-8",
 		".svg": "image/svg+xml", ".png": "image/png", ".json": "application/manifest+json",
 	}
 	hash, contents := sha256.New(), map[string][]byte{}
+	hash.Write([]byte(strings.Join(salt, " ")))
 	err := fs.WalkDir(embedded, ".", func(name string, entry fs.DirEntry, err error) error {
 		if err == nil && !entry.IsDir() {
 			contents[name], err = embedded.ReadFile(name)

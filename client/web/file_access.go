@@ -41,6 +41,9 @@ func (h *Handler) accessFor(w http.ResponseWriter, r *http.Request, user string)
 	cluster, err := h.clusterFor(r, user)
 	_, isRejected := errors.AsType[*client.RefusedError](err)
 	switch {
+	case r.Method == http.MethodGet && h.hasLeftOldURL(r, cluster):
+		http.Redirect(w, r, h.opts.URL+r.URL.RequestURI(), http.StatusSeeOther)
+		return nil
 	case isRejected || errors.Is(err, errNotSignedIn):
 		http.Error(w, "You are not signed in. Open px in this browser, then try again.", http.StatusForbidden)
 		return nil

@@ -36,13 +36,14 @@ type Browser struct {
 	From   netip.Addr // taken from http.Request.RemoteAddr
 }
 
-// Options configures a Handler. All fields except URL, Secure and SSO are required.
+// Options configures a Handler. All fields except URL, Secure, SSO and Move are required.
 type Options struct {
 	Routers  []string
 	Accounts Accounts
 	URL      string // public URL for links, without a trailing slash; empty: the address at which each page was opened
 	Secure   bool   // browsers connect with TLS
 	SSO      *SSO   // nil: no single sign-on
+	Move     Move
 
 	// LogIn is like client.Connect, but adds the browser's credentials; see chat.Options.LogIn.
 	LogIn func(ctx context.Context, browser Browser, opts client.Options) (*client.Session, error)
@@ -72,6 +73,7 @@ type Handler struct {
 	pushOffer pushOffer
 	previews  *previewCache
 	routes    *http.ServeMux
+	policy    string // the Content-Security-Policy
 
 	ctx  context.Context // cancelled by Close
 	stop context.CancelFunc
@@ -91,7 +93,13 @@ func NewHandler(opts Options) (h *Handler, err error) {
 	h.pushOffer.turn = make(chan struct{}, 1)
 	h.previews = newPreviewCache()
 	h.transferLogins = map[string]*transferLogin{}
-	if h.assets, err = loadAssets(); err != nil {
+	var urls []string // Open pages must learn of a move.
+	h.policy = contentSecurityPolicy
+	if len(opts.Move.OldURLs) > 0 {
+		urls = strings.Fields(h.urls())
+		h.policy = strings.Replace(h.policy, "connect-src 'self'", "connect-src 'self' "+h.urls(), 1)
+	}
+	if h.assets, err = loadAssets(urls...); err != nil {
 		return nil, err
 	}
 	if err := h.setTeam(comms.ServerInfo{}); err != nil {
@@ -118,6 +126,10 @@ func NewHandler(opts Options) (h *Handler, err error) {
 	mux.HandleFunc("GET /sso", h.withSSO(h.serveSSOStart))
 	mux.HandleFunc("GET /sso/callback", h.withSSO(h.serveSSOCallback))
 	mux.HandleFunc("POST /sso/finish", h.withSSO(h.serveSSOFinish))
+	mux.HandleFunc("GET "+URLsPath, h.serveURLs)
+	mux.HandleFunc("GET /move", h.withMove(h.serveMoveStart))
+	mux.HandleFunc("GET /move/code", h.withMove(h.serveMoveCode))
+	mux.HandleFunc("GET /move/finish", h.withMove(h.serveMoveFinish))
 	h.routes = mux
 	h.ctx, h.stop = context.WithCancel(context.Background())
 	return h, nil
@@ -133,7 +145,7 @@ func (h *Handler) Close() {
 
 func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	header := w.Header()
-	header.Set("Content-Security-Policy", contentSecurityPolicy)
+	header.Set("Content-Security-Policy", h.policy)
 	header.Set("X-Content-Type-Options", "nosniff")
 	header.Set("Referrer-Policy", "same-origin") // with no-referrer, browsers would send "Origin: null" to /signout
 	header.Set("Cache-Control", "private, no-cache")

@@ -44,8 +44,8 @@ func teamName(server comms.ServerInfo) string { return cmp.Or(oneLine(server.Nam
 // shortTeamName returns the name for the tab and the home screen.
 func shortTeamName(server comms.ServerInfo) string { return cmp.Or(oneLine(server.Name), "px") }
 
-// forTeam returns the page and the manifest with the server's settings and Handler.ssoURL filled in.
-func (a assets) forTeam(server comms.ServerInfo, ssoURL string) (*teamFiles, error) {
+// forTeam returns the page and the manifest with the server's settings, Handler.ssoURL and Handler.urls filled in.
+func (a assets) forTeam(server comms.ServerInfo, ssoURL, urls string) (*teamFiles, error) {
 	name, short := teamName(server), shortTeamName(server)
 	quote := func(text string) string {
 		quoted, _ := json.Marshal(text) // cannot fail for a string
@@ -55,6 +55,7 @@ func (a assets) forTeam(server comms.ServerInfo, ssoURL string) (*teamFiles, err
 	for path, placeholders := range map[string]*strings.Replacer{
 		"/": strings.NewReplacer(
 			"{{team}}", html.EscapeString(name), "{{short}}", html.EscapeString(short), "{{private}}", strconv.FormatBool(server.Private),
+			"{{urls}}", html.EscapeString(urls),
 			"{{sso}}", html.EscapeString(cmp.Or(ssoURL, server.SignOn)), "{{sso-required}}", strconv.FormatBool(server.SignOn != "")),
 		"/manifest.json": strings.NewReplacer(`"{{team}}"`, quote(name), `"{{short}}"`, quote(short)),
 	} {
@@ -64,7 +65,7 @@ func (a assets) forTeam(server comms.ServerInfo, ssoURL string) (*teamFiles, err
 		}
 		files[path] = file
 	}
-	version := crc32.ChecksumIEEE(fmt.Append(nil, name, server.Private, server.SignOn, ssoURL))
+	version := crc32.ChecksumIEEE(fmt.Append(nil, name, server.Private, server.SignOn, ssoURL, urls))
 	return &teamFiles{server, assets{build: fmt.Sprintf("%s-%x", a.build, version), files: files}}, nil
 }
 
@@ -98,7 +99,7 @@ func (h *Handler) setTeam(server comms.ServerInfo) error {
 	if current := h.team.current.Load(); current != nil && current.server == server {
 		return nil
 	}
-	files, err := h.assets.forTeam(server, h.ssoURL())
+	files, err := h.assets.forTeam(server, h.ssoURL(), h.urls())
 	if err == nil {
 		h.team.current.Store(files)
 	}

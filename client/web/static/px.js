@@ -108,6 +108,7 @@ function applyPage(page) {
 	if (page.user) $('team').textContent = page.team ?? 'Positivity Exchange'
 	if (!state.online) {
 		clearChat()
+		if (wasSignedIn && signIn.hasOldURLs) move(true) // Another tab may have taken the sign-in along.
 		return signIn.handleNotSignedIn(page, wasSignedIn)
 	}
 	if (!wasOnline) {
@@ -208,7 +209,9 @@ $('use-passkey').addEventListener('click', () => {
 	import('./passkeys.js').then(module => module.signInWithPasskey(), () => signIn.showForm(notLoaded))
 })
 
-if (hasStorage()) {
+const move = (onlyLeave = false) => import('./move.js').then(module => module.move(onlyLeave)).catch(() => false)
+
+function start() {
 	listen({hello, frame: applyFrame, lost: handleLoss})
 	addEventListener('online', wake)
 	addEventListener('storage', handleStorage)
@@ -216,6 +219,8 @@ if (hasStorage()) {
 	signIn.startForm()
 	if (signIn.returnsFromSSO) import('./sso.js').then(sso => sso.finishSignOn(), () => signIn.showForm(notLoaded))
 	else if (signIn.mayConnect()) connect()
-} else {
-	signIn.showNeedsCookies()
 }
+
+if (!hasStorage()) signIn.showNeedsCookies()
+else if (!signIn.hasOldURLs || signIn.returnsFromSSO) start()
+else move().then(isLeaving => isLeaving || start())

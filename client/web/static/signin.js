@@ -23,6 +23,7 @@ const linkPattern = /^#(?:link=([\w-]+)\.|invite=|setup=)([\w-]+)$/
 const [, linkedName = '', linkedCode = ''] = location.hash.match(linkPattern) ?? []
 /** The provider has sent the browser back; see sso.js. */
 export const returnsFromSSO = location.hash.startsWith('#sso=')
+export const hasOldURLs = $('login').dataset.urls?.includes(' ')
 let followsLink = !!linkedCode
 /** A member who opens an invitation again gets the chat, so the form waits until the cookie has been looked up. */
 let triesCookie = followsLink && !linkedName
@@ -213,6 +214,7 @@ export async function signOut() {
 	}
 	await navigator.serviceWorker?.getRegistration().then(worker => worker?.unregister()).catch(() => {})
 	localStorage.clear() // Other tabs notice this, and reload.
+	if (hasOldURLs) trySave('moved', 'yes') // A cookie that remains there must not undo the sign-out.
 	if (!followsLink) history.replaceState(null, '', location.pathname)
 	location.reload()
 }

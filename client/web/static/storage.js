@@ -7,6 +7,7 @@
 //	marks.USER           read positions
 //	push.USER            "on" or "off": whether this browser should get push notifications
 //	offered.USER         the offers that the user has answered
+//	moved                "yes": do not look for a sign-in at the server's old URLs
 //	sounded              when a tab last played the sound for a mention
 
 const prefix = 'px.'

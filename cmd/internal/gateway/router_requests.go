@@ -73,6 +73,12 @@ func (c Cluster) SignOut(ctx context.Context, name, key string) error {
 	return err
 }
 
+// ReplaceKey gives the device of an account another key.
+func (c Cluster) ReplaceKey(ctx context.Context, name, oldKey, newKey string) error {
+	_, err := c.Ask(ctx, comms.ChangeName{User: name, Do: comms.ReplaceKey, Key: newKey, Value: oldKey})
+	return err
+}
+
 // UsePasskey adds a device to an account, after the caller has verified that the passkey with an ID has signed a
 // challenge that was issued at the given time.
 func (c Cluster) UsePasskey(ctx context.Context, name, id string, issued time.Time, key, device string) error {

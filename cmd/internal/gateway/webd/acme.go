@@ -42,6 +42,7 @@ type ACME struct {
 	logger                  *slog.Logger
 	peers                   PeerFiles
 	lookup                  chan challengeLookup // holds the latest, except while peerChallenge runs
+	others                  []*ACME              // see AddHost
 
 	current   atomic.Pointer[tls.Certificate] // nil until there is one
 	challenge atomic.Pointer[tls.Certificate] // nil except during a validation
@@ -60,12 +61,26 @@ func NewACME(host, directoryURL, dir string, peers PeerFiles, logger *slog.Logge
 	return a
 }
 
+// AddHost makes a serve another host name too, with a certificate of its own, so that a failure for one name does not
+// affect the other. Call it before Server.Run.
+func (a *ACME) AddHost(host string) {
+	a.others = append(a.others, NewACME(host, a.directoryURL, a.dir, a.peers, a.logger))
+}
+
+// all returns the sources of all host names.
+func (a *ACME) all() []*ACME { return append([]*ACME{a}, a.others...) }
+
 // Config returns the server's TLS configuration. It omits HTTP/2, which the WebSocket cannot use.
 func (a *ACME) Config() *tls.Config {
 	return &tls.Config{MinVersion: tls.VersionTLS12, GetCertificate: a.certificateFor, NextProtos: []string{"http/1.1", acme.ALPNProto}}
 }
 
 func (a *ACME) certificateFor(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
+	for _, other := range a.others {
+		if strings.EqualFold(hello.ServerName, other.host) {
+			return other.certificateFor(hello)
+		}
+	}
 	cert := a.current.Load()
 	if slices.Equal(hello.SupportedProtos, []string{acme.ALPNProto}) {
 		cert = a.challenge.Load()

@@ -197,7 +197,12 @@ func (a *ACME) accountKey() (*ecdsa.PrivateKey, error) {
 	if text, err = encodeKey(key); err != nil {
 		return nil, err
 	}
-	return key, a.write(accountKeyFile, text)
+	// The orders of several host names may get here at once. Each may use its own key, and any of them may stay.
+	tmp := a.host + "+" + accountKeyFile
+	if err := a.write(tmp, text); err != nil {
+		return nil, err
+	}
+	return key, os.Rename(filepath.Join(a.dir, tmp), path)
 }
 
 func encodeKey(key *ecdsa.PrivateKey) ([]byte, error) {

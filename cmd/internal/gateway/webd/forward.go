@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/http"
 	"net/http/httputil"
+	"net/url"
 	"strings"
 	"sync"
 	"time"
@@ -30,7 +31,8 @@ const (
 type forwarder struct {
 	pages    *web.Handler
 	cluster  gateway.Cluster
-	origin   string // logins are bound to this URL, so it must not come from a request
+	origin   string     // logins are bound to this URL, so it must not come from a request
+	oldURLs  []*url.URL // a request may select one of these instead
 	errorLog *log.Logger
 
 	stopping context.Context // ends clients and readers
@@ -85,7 +87,11 @@ func (f *forwarder) drain() {
 }
 
 func (f *forwarder) dial(r *http.Request, isHTTP bool) (router net.Conn, greeting []byte, err error) {
-	return f.cluster.Forward(r.Context(), comms.Forward{From: parseAddr(r.RemoteAddr).String(), URL: f.origin, HTTP: isHTTP})
+	origin := f.origin
+	if old := urlWithHost(f.oldURLs, r.Host); old != nil {
+		origin = old.String()
+	}
+	return f.cluster.Forward(r.Context(), comms.Forward{From: parseAddr(r.RemoteAddr).String(), URL: origin, HTTP: isHTTP})
 }
 
 // writeUnavailable responds to a request that no router has served. Only a router's own rejection is passed on, because

@@ -7,6 +7,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"slices"
 	"strconv"
 	"time"
 
@@ -40,7 +41,7 @@ func (s *Server) metrics() []metric {
 	}
 	if acme, is := s.opts.Certificate.(*ACME); is {
 		failing := 0.0
-		if acme.failing.Load() {
+		if slices.ContainsFunc(acme.all(), func(a *ACME) bool { return a.failing.Load() }) {
 			failing = 1
 		}
 		all = append(all, metric{"px_web_acme_failing", "gauge", "With --acme, 1 if the last attempt to obtain or renew the certificate failed, otherwise 0. The gateway's log has the reason.", failing})
@@ -57,13 +58,20 @@ func (s *Server) writeMetrics(w io.Writer) {
 
 // checkReady returns why a new user could not chat now.
 func (s *Server) checkReady(ctx context.Context, cluster gateway.Cluster) error {
-	if cert := s.opts.Certificate; cert != nil && time.Now().After(cert.Expires()) {
+	if cert := s.opts.Certificate; cert != nil && !isValidForAnyHost(cert) {
 		return errors.New("the gateway has no valid TLS certificate")
 	}
 	if _, err := s.opts.CheckMachine(ctx); err != nil {
 		return err
 	}
 	return checkRouter(ctx, cluster)
+}
+
+func isValidForAnyHost(cert Certificate) bool {
+	if acme, is := cert.(*ACME); is {
+		return slices.ContainsFunc(acme.all(), func(a *ACME) bool { return time.Now().Before(a.Expires()) })
+	}
+	return time.Now().Before(cert.Expires())
 }
 
 // RunMonitoring serves /healthz, /readyz and /metrics until ctx is cancelled. It closes the listener.

@@ -13,7 +13,7 @@ const forwardedFor = "X-Forwarded-For"
 // screenRequests rejects requests for an unknown host, and replaces a trusted proxy's address with the user's.
 func (s *Server) screenRequests(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if !isOwnHost(r.Host, s.opts.URL) {
+		if !isOwnHost(r.Host, s.opts.URL) && urlWithHost(s.opts.OldURLs, r.Host) == nil {
 			s.unknownHosts.Add(1)
 			http.Error(w, "Unknown host name. If you run this server, set its public URL with px web --url, or with px up --web-url.",
 				http.StatusMisdirectedRequest)
@@ -49,6 +49,16 @@ func isOwnHost(header string, public *url.URL) bool {
 	host := (&url.URL{Host: header}).Hostname()
 	_, err := netip.ParseAddr(host)
 	return err == nil || strings.EqualFold(host, "localhost") || public != nil && strings.EqualFold(host, public.Hostname())
+}
+
+// urlWithHost returns the URL that has the host name of a Host header, or nil.
+func urlWithHost(urls []*url.URL, header string) *url.URL {
+	for _, u := range urls {
+		if strings.EqualFold(u.Hostname(), (&url.URL{Host: header}).Hostname()) {
+			return u
+		}
+	}
+	return nil
 }
 
 // userAddr returns the address of the user who has sent a request through peer. Each proxy appends the address of its

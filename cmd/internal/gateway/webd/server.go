@@ -39,6 +39,7 @@ type Certificate interface {
 // Options configures a Server. MaxSessions and Logger are required.
 type Options struct {
 	URL            *url.URL         // where users reach the gateway; nil: at any of its IP addresses
+	OldURLs        []*url.URL       // earlier values of URL that still work; each has its scheme, and another host name
 	Certificate    Certificate      // nil: plain HTTP
 	MaxSessions    int              // maximum number of open pages
 	LimitExempt    []netip.Prefix   // networks exempt from per-address limits
@@ -86,10 +87,12 @@ func (s *Server) Run(ctx context.Context, listener net.Listener, link string, cl
 	}
 	cluster.Protocol = "web"
 	if acme, is := s.opts.Certificate.(*ACME); is {
-		acme.load()
 		ctx, stop := context.WithCancel(ctx)
 		var watching sync.WaitGroup
-		watching.Go(func() { acme.watch(ctx) })
+		for _, a := range acme.all() {
+			a.load()
+			watching.Go(func() { a.watch(ctx) })
+		}
 		defer watching.Wait()
 		defer stop()
 	}
@@ -111,8 +114,13 @@ func (s *Server) serveUsers(ctx context.Context, listener net.Listener, link str
 	if s.opts.URL != nil {
 		opts.URL = s.opts.URL.String()
 	}
+	secret := func() []byte { return cluster.Secret().Present }
 	if s.opts.Provider != nil {
-		opts.SSO = &web.SSO{Provider: s.opts.Provider, Identities: cluster, Secret: func() []byte { return cluster.Secret().Present }}
+		opts.SSO = &web.SSO{Provider: s.opts.Provider, Identities: cluster, Secret: secret}
+	}
+	opts.Move = web.Move{Secret: secret, ReplaceKey: cluster.ReplaceKey}
+	for _, old := range s.opts.OldURLs {
+		opts.Move.OldURLs = append(opts.Move.OldURLs, old.String())
 	}
 	pages, err := web.NewHandler(opts)
 	if err != nil {
@@ -124,7 +132,7 @@ func (s *Server) serveUsers(ctx context.Context, listener net.Listener, link str
 	if s.opts.Certificate != nil {
 		listener = tls.NewListener(listener, s.opts.Certificate.Config())
 	}
-	return s.serveAndDrain(ctx, listener, &forwarder{pages: pages, cluster: cluster, origin: link})
+	return s.serveAndDrain(ctx, listener, &forwarder{pages: pages, cluster: cluster, origin: link, oldURLs: s.opts.OldURLs})
 }
 
 // serveAndDrain serves until ctx is cancelled. It then stops listening, and lets the posts in flight finish.
