@@ -36,9 +36,11 @@ func setupCommand() *cli.Command {
 		Description: "px setup creates a private server, adds the web settings to " + packageConfig + ", enables and starts the " +
 			"systemd units, and prints a link. Whoever opens the link becomes the operator, and names the team. The link " +
 			"works once, for a day.\n\nRepeat the command to finish an interrupted setup, or to replace an unused link. " +
+			"With another --url, it changes the domain, and keeps serving the old one until --retire-url. " +
 			"Without the package, use px up --setup.\n\nSee px help setup.md.",
 		Flags: slices.Concat([]cli.Flag{
 			&cli.StringFlag{Name: "url", Usage: "public `URL` of the web client; required unless " + packageConfig + " has it"},
+			retireURLFlag(),
 			&cli.StringFlag{Name: "listen", Usage: "listen for browsers on `ADDR` (default: the port of --url; for an https URL " +
 				"without --acme, " + proxiedWebAddr + ", where your reverse proxy must forward to)"},
 			&cli.StringFlag{Name: "machine", Usage: "print a join token for other machines, " +
@@ -70,6 +72,9 @@ func runSetup(c *cli.Context, config unitConfig) error {
 		return runSetupJoin(c, config, state)
 	}
 	if err := checkHasRouter(c, config, state); err != nil {
+		return err
+	}
+	if err := changeDomain(c, config, state); err != nil {
 		return err
 	}
 	settings, err := missingSettings(c, config)

@@ -22,7 +22,7 @@ const (
 
 // sharedVariables returns the variables of the configuration file that px setup --join copies.
 func sharedVariables() []string {
-	names := []string{"WEB_OPTIONS", "PX_WEB_URL", "PX_WEB_PUSH", "PX_WEBHOOK_URL", "PX_MAX_SESSIONS"}
+	names := []string{"WEB_OPTIONS", "PX_WEB_URL", "PX_OLD_URL", "PX_WEB_PUSH", "PX_WEBHOOK_URL", "PX_MAX_SESSIONS"}
 	for _, flag := range slices.Concat(acmeFlags("url"), oidcFlags(), []cli.Flag{trustedProxyFlag(), limitExemptFlag()}) {
 		if flag.Names()[0] != clientSecretFlag {
 			names = append(names, cmdline.Variables(flag)...)

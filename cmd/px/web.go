@@ -44,6 +44,7 @@ func webCommand() *cli.Command {
 		Flags: slices.Concat([]cli.Flag{
 			cmdline.StringFlag("listen", "127.0.0.1:8000", "listen for browsers on `ADDR`"),
 			&cli.StringFlag{Name: "url", Usage: "public `URL` of the gateway; required if users reach it by a host name or through a proxy", EnvVars: []string{cmdline.EnvName("web-url")}},
+			oldURLFlag(),
 			// PX_HTTP is the router's port.
 			&cli.StringFlag{Name: "http", Usage: "serve /healthz, /readyz and /metrics on `ADDR`, without authentication (default: off)", EnvVars: []string{cmdline.EnvName("web-http")}},
 			routerFlag(),

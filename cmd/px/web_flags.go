@@ -28,6 +28,7 @@ func embeddedWebFlags() []cli.Flag {
 	web := cmdline.Group("Web client", append([]cli.Flag{
 		cmdline.StringFlag("web", "", "run the web gateway on `ADDR` (default: off)"),
 		cmdline.StringFlag("web-http", "", "serve the web gateway's /healthz, /readyz and /metrics on `ADDR`, without authentication (default: off)"),
+		oldURLFlag(),
 		trustedProxyFlag(),
 	}, acmeFlags("web-url")...)...)
 	return append(web, oidcFlags()...)
@@ -41,6 +42,30 @@ func acmeFlags(urlFlag string) []cli.Flag {
 	}
 }
 
+func oldURLFlag() cli.Flag {
+	return cmdline.StringFlag("old-url", "", "keep serving `URL`, which the web client had earlier, and move its browsers to the "+
+		"current URL. Separate several URLs with commas. See px help web-gateway (default: off)")
+}
+
+// parseOldURLs parses the value of --old-url.
+func parseOldURLs(list string) (urls []*url.URL, err error) {
+	for text := range strings.SplitSeq(list, ",") {
+		u, err := parseOrigin("old-url", strings.TrimSpace(text))
+		if err != nil {
+			return nil, err
+		}
+		if u != nil {
+			urls = append(urls, u)
+		}
+	}
+	return urls, nil
+}
+
+// canServeBoth reports whether a gateway can serve an old URL too. It has one listener, and tells the URLs apart by name.
+func canServeBoth(current, old *url.URL) bool {
+	return current != nil && current.Scheme == old.Scheme && current.Hostname() != old.Hostname()
+}
+
 func trustedProxyFlag() cli.Flag {
 	return &cli.StringSliceFlag{
 		Name: "trusted-proxy", EnvVars: []string{cmdline.EnvName("trusted-proxy")},
@@ -50,16 +75,21 @@ func trustedProxyFlag() cli.Flag {
 
 // parseWebURL returns the URL in a flag, written as browsers write an origin, or nil if the flag is not set.
 func parseWebURL(c *cli.Context, flag string) (*url.URL, error) {
-	text := strings.ToLower(strings.TrimRight(c.String(flag), "/"))
+	return parseOrigin(flag, c.String(flag))
+}
+
+// parseOrigin is parseWebURL for a value of the flag.
+func parseOrigin(flag, value string) (*url.URL, error) {
+	text := strings.ToLower(strings.TrimRight(value, "/"))
 	if text == "" || text == "off" {
 		return nil, nil
 	}
 	u, err := url.Parse(text)
 	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "" || text != u.Scheme+"://"+u.Host {
-		return nil, cmdline.Usagef("--%s %q: use a URL without a path, such as https://chat.example.org", flag, c.String(flag))
+		return nil, cmdline.Usagef("--%s %q: use a URL without a path, such as https://chat.example.org", flag, value)
 	}
 	if u, err = wsconn.Origin(text); err != nil {
-		return nil, cmdline.Usagef("--%s %q: %v", flag, c.String(flag), err)
+		return nil, cmdline.Usagef("--%s %q: %v", flag, value, err)
 	}
 	return u, nil
 }
@@ -70,6 +100,14 @@ func webOptions(c *cli.Context, urlFlag string, logger *slog.Logger) (opts webd.
 	opts = webd.Options{MaxSessions: defaultWebSessions, CheckMachine: machineCheck(c), Logger: logger}
 	if opts.URL, err = parseWebURL(c, urlFlag); err != nil {
 		return opts, err
+	}
+	if opts.OldURLs, err = parseOldURLs(c.String("old-url")); err != nil {
+		return opts, err
+	}
+	for _, old := range opts.OldURLs {
+		if !canServeBoth(opts.URL, old) {
+			return opts, cmdline.Usagef("--old-url %s requires --%s with the same scheme and another host name", old, urlFlag)
+		}
 	}
 	if opts.Provider, err = newProvider(c, urlFlag, opts.URL); err != nil {
 		return opts, err
@@ -85,7 +123,7 @@ func webOptions(c *cli.Context, urlFlag string, logger *slog.Logger) (opts webd.
 	switch {
 	case err != nil:
 	case c.Bool("acme"):
-		opts.Certificate, err = acmeCertificate(c, urlFlag, opts.URL, logger)
+		opts.Certificate, err = acmeCertificate(c, urlFlag, opts)
 	case files.Cert != "" && opts.URL != nil && opts.URL.Scheme != "https":
 		err = cmdline.Usagef("--%s %s: with --tls-cert, the URL must start with https://", urlFlag, opts.URL)
 	case files.Cert != "":
@@ -109,7 +147,8 @@ func machineCheck(c *cli.Context) webd.MachineCheck {
 	}
 }
 
-func acmeCertificate(c *cli.Context, urlFlag string, public *url.URL, logger *slog.Logger) (*webd.ACME, error) {
+func acmeCertificate(c *cli.Context, urlFlag string, opts webd.Options) (*webd.ACME, error) {
+	public := opts.URL
 	if c.Command.Name == "web" { // In px up, the files remain in use for the nodes.
 		if err := rejectCombination(c, "acme", "tls-cert"); err != nil {
 			return nil, err
@@ -136,5 +175,9 @@ func acmeCertificate(c *cli.Context, urlFlag string, public *url.URL, logger *sl
 		defer machines.Close()
 		return machines.ACMEFiles(ctx, u.Hostname()+"/"+name)
 	}
-	return webd.NewACME(public.Hostname(), directory, dir, peers, logger), nil
+	source := webd.NewACME(public.Hostname(), directory, dir, peers, opts.Logger)
+	for _, old := range opts.OldURLs {
+		source.AddHost(old.Hostname())
+	}
+	return source, nil
 }
