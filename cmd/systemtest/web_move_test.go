@@ -205,7 +205,8 @@ func TestLongACMENamesAreIndependent(t *testing.T) {
 	old, bad := strings.Replace(good, webHost, oldWebHost, 1), strings.Replace(good, webHost, "bad_name.px.test", 1)
 	_, directory, roots := startPebble(t, addr, files, 24*time.Hour, func() byte { return 1 })
 	for _, urls := range [][2]string{{good, bad + "," + old}, {bad, good + "," + old}} {
-		cmd := exec.Command(pxBinary(), "up", "--no-client", "--shards", "1", "--data", t.TempDir(), "--listen", "127.0.0.1:0",
+		router := freeAddr(t)
+		cmd := exec.Command(pxBinary(), "up", "--no-client", "--shards", "1", "--data", t.TempDir(), "--listen", router,
 			"--gossip", "127.0.0.1:0", "--http", "off", "--web", addr, "--web-url", urls[0], "--old-url", urls[1],
 			"--acme", "--acme-directory", directory)
 		cmd.Env = append(os.Environ(), "SSL_CERT_FILE="+files.CA)
@@ -219,7 +220,10 @@ func TestLongACMENamesAreIndependent(t *testing.T) {
 				return err == nil && conn.Close() == nil
 			})
 		}
-		//FAULT
+		await(t, "the fault", func() bool {
+			out, errs, _ := px("status", "--router", router)
+			return strings.Contains(out+errs, "the certificate for bad_name.px.test cannot be obtained or renewed")
+		})
 		up.kill()
 	}
 }

@@ -122,6 +122,7 @@ func (m *node) join(ctx context.Context, g *group) error {
 	g.Go("names", m.watchAccounts)
 	g.Go("reach", m.watchReachability)
 	g.Go("backups", m.watchBackups)
+	g.Go("certificates", m.watchCertificates)
 	return nil
 }
 

@@ -38,6 +38,10 @@ const (
 // ACMEDir is the subdirectory of a data directory with the web gateway's certificates.
 const ACMEDir = "acme"
 
+// ACMEFailingSuffix follows a host name in a file that a gateway rewrites after each failure to obtain the certificate.
+// The nodes report it as a fault.
+const ACMEFailingSuffix = "+failing"
+
 // ACMEFile is the reply to GetACME.
 type ACMEFile struct {
 	Content []byte        `json:"content,omitempty"`

@@ -6,6 +6,8 @@ import (
 	"errors"
 	"log/slog"
 	"math/rand/v2"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -104,6 +106,7 @@ func (a *ACME) Expires() time.Time {
 
 // watch keeps the certificate current until ctx is cancelled.
 func (a *ACME) watch(ctx context.Context) {
+	defer a.removeFailingFile() // The next start may be without this name.
 	for retry := firstACMERetry; ; {
 		wait := acmeInterval
 		err := a.renewIfDue(ctx)
@@ -118,7 +121,7 @@ func (a *ACME) watch(ctx context.Context) {
 		case !errors.Is(err, errValidation):
 			wait, retry = retry, min(2*retry, acmeInterval)
 		}
-		a.failing.Store(err != nil)
+		a.setFailing(err != nil)
 		if err != nil {
 			a.logFailure(err, wait)
 		}
@@ -127,6 +130,18 @@ func (a *ACME) watch(ctx context.Context) {
 		}
 	}
 }
+
+// setFailing records the outcome of an attempt, for the gateway's metrics and for the nodes' faults.
+func (a *ACME) setFailing(failing bool) {
+	a.failing.Store(failing)
+	if !failing {
+		a.removeFailingFile()
+	} else if err := a.write(a.host+machine.ACMEFailingSuffix, nil); err != nil {
+		a.logger.Warn("cannot report the certificate's failure as a fault", "err", err)
+	}
+}
+
+func (a *ACME) removeFailingFile() { os.Remove(filepath.Join(a.dir, a.host+machine.ACMEFailingSuffix)) }
 
 // pause waits between two attempts. It ends early when a renewal becomes due, or when another machine has renewed.
 func (a *ACME) pause(ctx context.Context, wait time.Duration) error {
