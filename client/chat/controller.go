@@ -40,7 +40,7 @@ type Controller struct {
 	invitations      Invitations      // direct-message rooms to which the other user has been invited
 	invitationAlerts invitationAlerts // limits how often invitations ring the bell
 	pushFailure      string           // the push notification failure last shown to the user; "" if none
-	problems         problemChecks
+	problems         ProblemChecks
 	linked           linkedMessage
 	resume           resumption
 	away             AwayReporter

@@ -30,7 +30,7 @@ func (c *Controller) trimConversations(joined string) {
 func (c *Controller) joinPersonalRoom() {
 	c.st.Personal, c.reads = c.st.Personal.Remembered(), readMarks{core: c.core} // discard the previous login's data
 	c.pushFailure, c.joinedRooms = "", joinedRooms{}
-	c.problems = problemChecks{}
+	c.problems = ProblemChecks{}
 	c.resetPeople()
 	switch {
 	case !c.session.Own():

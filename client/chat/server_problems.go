@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"positivity-exchange/client"
 	"positivity-exchange/client/textio"
 	"positivity-exchange/comms"
 )
@@ -17,38 +18,49 @@ const (
 	problemReminder   = 24 * time.Hour
 )
 
-// problemChecks is the state of checkServerProblems for one login.
-type problemChecks struct {
+// ProblemChecks shows an operator the server's problems when they change, and once a day while they last. Each login
+// starts with the zero value.
+type ProblemChecks struct {
 	next    time.Time
 	shown   string // the last notice
 	shownAt time.Time
 }
 
-// checkServerProblems shows an operator the server's problems when they change, and once a day while they last.
-func (c *Controller) checkServerProblems() {
-	s, now, checks := c.session, c.opts.Now(), &c.problems
-	isReady := s != nil && s.Own() && c.st.Current().Joined
-	if !isReady || now.Before(checks.next) {
+// Update asks for the server's problems if that is due. Call it often from the event loop, which also runs tell.
+func (p *ProblemChecks) Update(now time.Time, effects *Effects, s *client.Session, tell func(notice string)) {
+	if now.Before(p.next) || !s.Own() {
 		return
 	}
-	if checks.next.IsZero() {
-		checks.next = now.Add(firstProblemCheck)
-		c.effects.After(firstProblemCheck, func() {}) // causes a frame
+	if p.next.IsZero() {
+		p.next = now.Add(firstProblemCheck)
+		effects.After(firstProblemCheck, func() {}) // wakes the event loop
 		return
 	}
-	checks.next = now.Add(problemCheckEvery)
-	c.effects.Request(func(ctx context.Context) func() {
+	p.next = now.Add(problemCheckEvery)
+	effects.Request(func(ctx context.Context) func() {
 		var report comms.StatusReport
 		if is, _ := IsOperator(ctx, s); is { // After an error, the next check asks again.
 			report, _ = s.Status(ctx)
 		}
 		notice := strings.Join(serverProblems(report, now), "; ")
 		return func() {
-			isNew := notice != checks.shown || now.Sub(checks.shownAt) >= problemReminder
-			if notice != "" && isNew && c.session == s {
-				checks.shown, checks.shownAt = notice, now
-				c.Tell("The server needs attention: " + notice + ". Only operators see this notice.")
+			isNew := notice != p.shown || now.Sub(p.shownAt) >= problemReminder
+			if notice != "" && isNew {
+				p.shown, p.shownAt = notice, now
+				tell("The server needs attention: " + notice + ". Only operators see this notice.")
 			}
+		}
+	})
+}
+
+func (c *Controller) checkServerProblems() {
+	s := c.session
+	if s == nil || !c.st.Current().Joined {
+		return
+	}
+	c.problems.Update(c.opts.Now(), c.effects, s, func(notice string) {
+		if c.session == s {
+			c.Tell(notice)
 		}
 	})
 }

@@ -73,6 +73,9 @@ func Run(ctx context.Context, opts Options) error {
 		if p.st.Personal.Known {
 			p.away.Update(time.Since(lastInputAt), &p.effects, p.Session.SetAway)
 		}
+		if !p.Script {
+			p.problems.Update(time.Now(), &p.effects, p.Session, func(notice string) { p.Say("%s", notice) })
+		}
 		if p.Seq > 0 && !p.busy {
 			p.GoTo(linktext.Permalink("", p.Room, p.Seq))
 			p.Seq = 0
@@ -129,6 +132,7 @@ type lineClient struct {
 	missed       missedMessages
 	systemZone   chat.SystemZone
 	away         chat.AwayReporter
+	problems     chat.ProblemChecks
 	zoneKnown    bool // st has the account's time zone, even if the personal room is not joined
 
 	linesRead       int    // number of the last input line
