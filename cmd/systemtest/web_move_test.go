@@ -194,6 +194,11 @@ func TestLongWebBrowsersMoveToNewURL(t *testing.T) {
 
 	invited := chromium.newBrowser().open(old + "/#invite=k7m2-9qxe-hz3t")
 	invited.await("location.origin === '" + current + "' && !$('#login').hidden && $('#code').value === 'k7m2-9qxe-hz3t'")
+
+	linked.close()
+	cy.close()
+	restart("--url", old, "--old-url", current)
+	isAt(cy.open(old), old, "move-cy")
 }
 
 func TestLongACMENamesAreIndependent(t *testing.T) {

@@ -1,6 +1,6 @@
 // Carries a sign-in over after a change of the server's URL; see move.go.
 import {$} from './dom.js'
-import {keysOf, load} from './storage.js'
+import {keysOf, load, trySave} from './storage.js'
 
 const urls = $('login').dataset.urls ?? ''
 const [newURL, ...oldURLs] = urls.split(' ')
@@ -29,7 +29,9 @@ export async function move(onlyLeave) {
 	if (oldURLs.includes(location.origin)) {
 		const draft = load(`draft.${load('name')}.${location.hash.slice(1).replace('/thread/', '/')}`)
 		const hasUnsent = !!draft || keysOf('out.').length > 0 // The storage stays behind.
-		return !hasUnsent && await works(newURL) && start(location.origin)
+		if (hasUnsent || !await works(newURL)) return false
+		trySave('name', '') // If the server returns to this URL, the page must look for the sign-in again.
+		return start(location.origin)
 	}
 	if (onlyLeave || location.origin !== newURL || load('name') || load('moved')) return false
 	for (const old of oldURLs) {
