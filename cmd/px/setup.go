@@ -74,7 +74,7 @@ func runSetup(c *cli.Context, config unitConfig) error {
 	if err := checkHasRouter(c, config, state); err != nil {
 		return err
 	}
-	if err := changeDomain(c, config, state); err != nil {
+	if done, err := changeDomain(c, config, state); done || err != nil {
 		return err
 	}
 	settings, err := missingSettings(c, config)

@@ -37,46 +37,43 @@ type domains struct {
 	old     []string
 }
 
-// changeDomain applies a new --url, an edited PX_WEB_URL and --retire-url to a server that has an operator. While the
-// server has old URLs it always restarts the gateway, so that repeating px setup finishes a change that has failed.
-func changeDomain(c *cli.Context, config unitConfig, state *machine.State) error {
+// changeDomain applies a new --url, an edited PX_WEB_URL and --retire-url to a server that has an operator, and reports
+// whether px setup is done. While the server has old URLs it always restarts the gateway, so that repeating px setup
+// finishes a change that has failed.
+func changeDomain(c *cli.Context, config unitConfig, state *machine.State) (done bool, err error) {
 	configured := config.flag(c.App, "web", "url")
-	if configured == "" {
-		return nil
-	}
 	wanted, err := parseOrigin("url", cmp.Or(c.String("url"), configured))
-	if wanted == nil {
-		return err
+	if configured == "" || wanted == nil {
+		return false, err
 	}
 	running := runningURL(c)
 	earlier, err := parseOldURLs(strings.Join([]string{configured, running, config.flag(c.App, "web", "old-url")}, ","))
-	if err != nil {
-		return err
-	}
 	earlier = slices.DeleteFunc(earlier, func(u *url.URL) bool { return *u == *wanted })
-	if len(earlier) == 0 && !c.IsSet("retire-url") {
-		return nil
+	hasNothingToDo := len(earlier) == 0 && !c.IsSet("retire-url")
+	if hasNothingToDo || err != nil {
+		return false, err
 	}
 	if isSetUp, err := preparePackageStorage(c); !isSetUp || err != nil {
-		return err
+		return false, err
 	}
 	next, err := planDomains(c, config, wanted, earlier)
-	if err != nil {
-		return err
+	if err == nil {
+		err = saveDomains(c, config, next)
 	}
-	if err := saveDomains(c, config, next); err != nil {
-		return err
+	if err == nil { // The nodes put the URL into links.
+		err = startUnits(c, config, state, running != next.current)
 	}
-	if running != next.current { // The nodes put the URL into links.
-		err = startUnits(c, config, state, true)
-	} else {
+	if err == nil && running == next.current {
 		err = systemctl(c.Context, "restart", "px-web")
 	}
+	if err == nil {
+		err = checkDomains(c, config, next)
+	}
 	if err != nil {
-		return err
+		return false, err
 	}
 	printDomainAdvice(c, config, next, state != nil && !state.SQLite)
-	return checkDomains(c, config, next)
+	return !c.IsSet("machine"), nil
 }
 
 // runningURL returns the URL with which this host's router was started, or "". After an edit, the file no longer has it.
@@ -131,12 +128,17 @@ func saveDomains(c *cli.Context, config unitConfig, next domains) error {
 			}
 		}
 	}
-	if _, err := missingSettings(c, changed); err != nil {
+	missing, err := missingSettings(c, changed)
+	if err != nil {
 		return err
 	}
 	settings = slices.DeleteFunc(settings, func(s setting) bool { return config[s.name] == s.value })
 	maps.Copy(config, changed)
-	return replaceSettings(packageConfig, settings)
+	if err := replaceSettings(packageConfig, settings); err != nil {
+		return err
+	}
+	announceWebPush(c.App.ErrWriter, missing)
+	return addSettings(packageConfig, config, missing)
 }
 
 // replaceSettings turns the lines that set some variables into comments, and appends the new values. The file only
@@ -165,6 +167,7 @@ func replaceSettings(path string, settings []setting) error {
 // printDomainAdvice prints what the operator and the users have to do after a change.
 func printDomainAdvice(c *cli.Context, config unitConfig, d domains, hasOtherMachines bool) {
 	say := func(format string, args ...any) { fmt.Fprintf(c.App.ErrWriter, "px: "+format+"\n", args...) }
+	say("the server runs at %s", d.current)
 	if hasOtherMachines {
 		say("run the same command on the other machines, one at a time; see px help setup.md")
 	}
@@ -172,14 +175,14 @@ func printDomainAdvice(c *cli.Context, config unitConfig, d domains, hasOtherMac
 		say("retired %s", c.String("retire-url"))
 		return
 	}
-	say("users must set up passkeys, browser notifications and home screen apps again at %s", d.current)
+	say("users must set up passkeys, browser notifications and home screen apps again at the new URL")
 	if config.flag(c.App, "web", "oidc-issuer") != "" {
 		say("register the redirect URI %s at your single sign-on provider. If sign-on is required, "+
 			"run sudo px sso require again, so that clients show the new URL", d.current+web.CallbackPath)
 	}
 	for _, old := range d.old {
-		say("%s keeps working, and signed-in browsers move from there at their next visit. A terminal keeps its account with: "+
-			"px user register --router %s --same-as %[1]s NAME", old, d.current)
+		say("%s keeps working, and signed-in browsers move from there by themselves", old)
+		say("a terminal keeps its account with: px user register --router %s --same-as %s NAME", d.current, old)
 		say("once all users, bots and webhook senders have moved, run: sudo px setup --retire-url %s", old)
 	}
 }
