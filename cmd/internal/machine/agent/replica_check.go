@@ -64,6 +64,9 @@ func (a *Agent) checkStore(ctx context.Context) error {
 	if found.InventoryErr != nil {
 		a.logger.Warn("cannot use the inventory of this machine's replicas; px creates a new one", "err", found.InventoryErr)
 	}
+	if found.RaftErr != nil {
+		a.logger.Warn("cannot check all of this machine's Raft logs before starting", "err", found.RaftErr)
+	}
 	a.logger.Info("checked this machine's replicas", "took", time.Since(began).Round(time.Millisecond))
 	a.replicas.begin(found)
 	return a.consultWitnesses(ctx, found)

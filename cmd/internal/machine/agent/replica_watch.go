@@ -30,6 +30,7 @@ func (a *Agent) watchReplicas(ctx context.Context, s *store.Store) {
 	}
 	var tasks sync.WaitGroup
 	tasks.Go(func() { a.keepInventory(ctx) })
+	tasks.Go(func() { a.recordPositions(ctx, s) })
 	tasks.Go(func() { a.scrub(ctx, s) })
 	tasks.Go(func() { a.compareReplicas(ctx, s) })
 	tasks.Wait()
@@ -40,6 +41,17 @@ func (a *Agent) keepInventory(ctx context.Context) {
 	for ctxtime.Sleep(ctx, inventoryInterval) == nil {
 		if err := inventory.Update(a.replicas.findings().Suspects); err != nil {
 			a.logger.Debug("cannot record the sizes of the replicas' files; retrying", "err", err)
+		}
+	}
+}
+
+// recordPositions records how far the Raft logs have come, regularly and once more when ctx ends.
+func (a *Agent) recordPositions(ctx context.Context, s *store.Store) {
+	recorder := store.NewPositionRecorder(s)
+	for running := true; running; {
+		running = ctxtime.Sleep(ctx, inventoryInterval) == nil
+		if err := recorder.Update(); err != nil {
+			a.logger.Debug("cannot record the positions of the Raft logs; retrying", "err", err)
 		}
 	}
 }

@@ -38,6 +38,8 @@ type Findings struct {
 	Suspects []string
 	// InventoryErr is why the inventory was ignored, if it was.
 	InventoryErr error
+	// RaftErr is why the check of the Raft logs and votes is incomplete, if it is.
+	RaftErr error
 }
 
 // Check verifies the stopped store in a data directory before it can vote, lead or answer a read.
@@ -51,7 +53,7 @@ type Check struct {
 // Percent returns how much of the store Run has read. It may be called concurrently with Run.
 func (c *Check) Percent() int { return int(100 * c.done.Load() / max(c.total.Load(), 1)) }
 
-// Run reads every message. It returns a *DamageError if it can prove that data is lost.
+// Run reads every message and every Raft log. It returns a *DamageError if it can prove that data is lost.
 func (c *Check) Run(ctx context.Context) (Findings, error) {
 	storeDir := filepath.Join(c.Dir, subdirectory)
 	files, err := listAllFiles(storeDir)
@@ -63,6 +65,10 @@ func (c *Check) Run(ctx context.Context) (Findings, error) {
 		return Findings{}, err
 	}
 	found := Findings{Counts: machine.Counts{}, InventoryErr: inventoryErr}
+	found.RaftErr = checkRaftFiles(ctx, storeDir, len(files))
+	if isDamage(found.RaftErr) {
+		return Findings{}, found.RaftErr
+	}
 	if len(files) == 0 {
 		return found, nil
 	}

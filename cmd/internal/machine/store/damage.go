@@ -22,6 +22,7 @@ const (
 	damagedFile   = "damaged"        // why the store must not run again
 	forkedFile    = "forked"         // a checksum, then the streams whose history differs from their leader's
 	inventoryFile = "inventory.json" // see Inventory
+	positionsFile = "positions.json" // see PositionRecorder
 )
 
 // damageWarning matches the NATS warnings which prove that stored data is unreadable. It is anchored, because other

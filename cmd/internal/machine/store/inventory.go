@@ -51,7 +51,12 @@ type fileSizes map[string]int64
 
 // listFiles returns a stream's message files. The server may be deleting them.
 func listFiles(storeDir, stream string) (fileSizes, error) {
-	entries, err := os.ReadDir(messagesDir(storeDir, stream))
+	return listBlocks(messagesDir(storeDir, stream))
+}
+
+// listBlocks returns the files in which a stream or a Raft log has its records.
+func listBlocks(dir string) (fileSizes, error) {
+	entries, err := os.ReadDir(dir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
@@ -90,26 +95,33 @@ type inventory struct {
 // continue, because that only costs evidence.
 func loadInventory(storeDir string) (inventory, error) {
 	var saved inventory
-	path := filepath.Join(storeDir, inventoryFile)
-	data, err := os.ReadFile(path)
-	if err == nil {
-		err = cmp.Or(checksum.VerifyJSON(data), json.Unmarshal(data, &saved))
-	}
+	err := loadJSON(filepath.Join(storeDir, inventoryFile), &saved)
 	if err != nil || saved.Streams == nil {
 		saved = inventory{Streams: map[string]fileSizes{}}
 	}
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return saved, fmt.Errorf("%s: %w", path, err)
-	}
-	return saved, nil
+	return saved, err
 }
 
-func (v inventory) save(storeDir string) error {
-	data, err := json.Marshal(v)
+func (v inventory) save(storeDir string) error { return saveJSON(storeDir, inventoryFile, v) }
+
+// loadJSON reads a file that saveJSON has written. A missing file is no error.
+func loadJSON(path string, value any) error {
+	data, err := os.ReadFile(path)
+	if err == nil {
+		err = cmp.Or(checksum.VerifyJSON(data), json.Unmarshal(data, value))
+	}
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("%s: %w", path, err)
+	}
+	return nil
+}
+
+func saveJSON(dir, name string, value any) error {
+	data, err := json.Marshal(value)
 	if err != nil {
 		return err
 	}
-	return machine.WriteFile(storeDir, inventoryFile, string(checksum.AddToJSON(data)))
+	return machine.WriteFile(dir, name, string(checksum.AddToJSON(data)))
 }
 
 // Inventory records how large a store's message files are, so that Check can notice a file that has shrunk or vanished.

@@ -3,6 +3,7 @@ package store
 import (
 	"context"
 	"fmt"
+	"maps"
 
 	"github.com/nats-io/nats-server/v2/server"
 
@@ -11,12 +12,12 @@ import (
 
 // Counts returns the counts of this store's replicas. It omits the heartbeats, which expire by each server's own clock.
 func (s *Store) Counts() machine.Counts {
-	before := s.raftGroups()
+	before := s.raftGroups(roomsAccount)
 	account, err := s.server.JszAccount(&server.JSzOptions{Account: roomsAccount, Streams: true, Config: true, RaftGroups: true})
 	if err != nil { // JetStream has stopped, so there are no replicas.
 		return nil
 	}
-	after := s.raftGroups()
+	after := s.raftGroups(roomsAccount)
 	counts := machine.Counts{}
 	for _, detail := range account.Streams {
 		if detail.Config == nil || detail.Config.MaxAge != 0 {
@@ -34,11 +35,15 @@ func (s *Store) Counts() machine.Counts {
 
 func isFollowing(g server.RaftzGroup) bool { return g.Leader != "" && !g.CatchingUp && !g.Paused }
 
-func (s *Store) raftGroups() map[string]server.RaftzGroup {
-	if status := s.server.Raftz(&server.RaftzOptions{AccountFilter: roomsAccount}); status != nil {
-		return (*status)[roomsAccount]
+// raftGroups returns the running Raft groups of the accounts, by name.
+func (s *Store) raftGroups(accounts ...string) map[string]server.RaftzGroup {
+	groups := map[string]server.RaftzGroup{}
+	for _, account := range accounts {
+		if status := s.server.Raftz(&server.RaftzOptions{AccountFilter: account}); status != nil {
+			maps.Copy(groups, (*status)[account])
+		}
 	}
-	return nil
+	return groups
 }
 
 func countOf(state server.StreamState) machine.Count {

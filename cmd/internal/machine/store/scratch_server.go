@@ -79,26 +79,37 @@ type fileContent struct {
 
 // inspect opens a copy of a message file. The checksums depend on the names of the stream and the file.
 func (s *scratchServer) inspect(ctx context.Context, stream, file string, data []byte) (fileContent, error) {
+	if err := s.put(stream, file, data); err != nil {
+		return fileContent{}, err
+	}
+	state, err := s.describe(ctx, stream)
+	content := fileContent{intact: int64(len(data)), messages: state.Msgs}
+	if state.Lost != nil {
+		content.intact -= int64(state.Lost.Bytes)
+	}
+	return content, err
+}
+
+// put adds a message file to a stream that is not open.
+func (s *scratchServer) put(stream, file string, data []byte) error {
 	dir := messagesDir(s.dir, stream)
 	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return fileContent{}, err
+		return err
 	}
-	if err := os.WriteFile(filepath.Join(dir, file), data, 0o600); err != nil {
-		return fileContent{}, err
-	}
+	return os.WriteFile(filepath.Join(dir, file), data, 0o600)
+}
+
+// describe returns what NATS finds in the files that put has added to a stream, and deletes them.
+func (s *scratchServer) describe(ctx context.Context, stream string) (server.StreamState, error) {
 	if _, err := s.open(ctx, stream); err != nil {
-		return fileContent{}, err
+		return server.StreamState{}, err
 	}
 	var info server.JSApiStreamInfoResponse
 	details := server.JSApiStreamInfoRequest{DeletedDetails: true} // NATS reports losses only with these details.
 	if err := request(ctx, s.store.rooms, fmt.Sprintf(server.JSApiStreamInfoT, stream), details, &info); err != nil {
-		return fileContent{}, err
-	}
-	content := fileContent{intact: int64(len(data)), messages: info.State.Msgs}
-	if lost := info.State.Lost; lost != nil {
-		content.intact -= int64(lost.Bytes)
+		return server.StreamState{}, err
 	}
 	_, err := s.store.rooms.RequestWithContext(ctx, fmt.Sprintf(server.JSApiStreamDeleteT, stream), nil)
 	// NATS leaves the files in place while it is still removing those of the previous call.
-	return content, errors.Join(err, os.RemoveAll(filepath.Dir(dir)))
+	return info.State, errors.Join(err, os.RemoveAll(filepath.Join(streamsDir(s.dir), stream)))
 }

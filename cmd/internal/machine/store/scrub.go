@@ -30,9 +30,13 @@ type verifiedFile struct {
 
 func (f verifiedFile) isDamaged() bool { return f.intact < f.size }
 
-// readMessageFile returns a *DamageError if the disk reports an unreadable sector.
 func readMessageFile(storeDir, stream, name string) ([]byte, error) {
-	data, err := os.ReadFile(filepath.Join(messagesDir(storeDir, stream), name))
+	return readFile(filepath.Join(messagesDir(storeDir, stream), name))
+}
+
+// readFile returns a *DamageError if the disk reports an unreadable sector.
+func readFile(path string) ([]byte, error) {
+	data, err := os.ReadFile(path)
 	if errors.Is(err, syscall.EIO) {
 		return nil, &DamageError{Reason: err.Error()}
 	}
@@ -59,10 +63,8 @@ func (v *verifier) verify(ctx context.Context, stream, name string, known verifi
 	if found.size == known.size && found.hash == known.hash {
 		return known, nil
 	}
-	if v.scratch == nil {
-		if v.scratch, err = startScratch(v.storeDir, nil); err != nil {
-			return found, err
-		}
+	if err := v.start(); err != nil {
+		return found, err
 	}
 	found.fileContent, err = v.scratch.inspect(ctx, stream, name, data)
 	return found, err
@@ -73,6 +75,13 @@ func (v *verifier) checkIntact(ctx context.Context, stream, name string) error {
 	found, err := v.verify(ctx, stream, name, verifiedFile{})
 	if err == nil && found.isDamaged() {
 		return damagedRecord(v.storeDir, stream, name, found.intact)
+	}
+	return err
+}
+
+func (v *verifier) start() (err error) {
+	if v.scratch == nil {
+		v.scratch, err = startScratch(v.storeDir, nil)
 	}
 	return err
 }
