@@ -143,6 +143,7 @@ func (a *Agent) Run(ctx context.Context) error {
 		defer start(a.syncPeers)()
 		defer start(a.findCluster)()
 		defer start(a.watchRoster)()
+		defer start(a.watchAllocations)()
 		err = a.verifyStore(serving)
 	}
 	if err == nil {

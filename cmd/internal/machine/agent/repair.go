@@ -25,6 +25,14 @@ func (a *Agent) onDamage(reason string) {
 	a.opts.Restart()
 }
 
+// watchAllocations treats it as damage if NATS allocates memory without end, until ctx ends.
+func (a *Agent) watchAllocations(ctx context.Context) error {
+	if damage := store.AwaitRunaway(ctx); damage != nil {
+		a.onDamage(damage.Reason)
+	}
+	return nil
+}
+
 // markDamaged ends the process if it cannot write the mark, because a restart would then run the damaged store.
 func (a *Agent) markDamaged(reason string) {
 	if err := store.MarkDamaged(a.cfg.Data, reason); err != nil {
