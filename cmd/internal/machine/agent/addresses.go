@@ -36,7 +36,7 @@ func explainRunning(self machine.Member, dir string) error {
 	ln, err := net.Listen("tcp", net.JoinHostPort(self.Addr.Host(), "0"))
 	if err != nil { // The address belongs to another host.
 		return fmt.Errorf("machine %s is already running at %s, so %s is a copy of its data directory: "+
-			"to add this machine to the cluster, empty the directory and run px up --join TOKEN", self.Name, self.Addr, dir)
+			"to add this machine to the cluster, move the directory away and run px up --join TOKEN", self.Name, self.Addr, dir)
 	}
 	return errors.Join(fmt.Errorf("machine %s is already running with data directory %s, at address %s", self.Name, dir, self.Addr), ln.Close())
 }
@@ -135,6 +135,7 @@ func explainRefusal(m machine.Member, err error) string {
 			"copy the current secret file to the machine that missed the rotation, and restart px there"
 	}
 	return fmt.Sprintf("cannot connect to a machine, because another cluster responds at its address, %s. "+
-		"If that machine has lost its data, empty its data directory, and run px up --join TOKEN --replaces %s there. "+
-		"If the cluster was restored there from a backup, empty this machine's data directory, and join with a new token", m.Addr, m.Name)
+		"If that machine has lost its data, move its data directory away, and run px up --join TOKEN --replaces %s there. "+
+		"If the cluster was restored there from a backup, move this machine's data directory away, "+
+		"because it is newer than the backup, and join with a new token", m.Addr, m.Name)
 }

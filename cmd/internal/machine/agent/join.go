@@ -101,7 +101,7 @@ func (a *Agent) resume(ctx context.Context, state machine.State) (machine.State,
 	secret := keys.Secret().Present
 	if t := a.opts.Token; t != nil && (!t.IsFor(state.Roster, secret) || leadsElsewhere(ctx, client, *t, state, secret)) {
 		return state, fmt.Errorf("%w %s: to keep the directory's cluster, remove --join or PX_JOIN; "+
-			"to join the token's cluster, empty the directory or pass an empty one with --data", ErrForeignToken, a.cfg.Data)
+			"to join the token's cluster, move the directory away or pass an empty one with --data", ErrForeignToken, a.cfg.Data)
 	}
 	moved := a.opts.Addr != "" && a.opts.Addr != self.Addr
 	if err = a.listen(cmp.Or(a.opts.Addr, self.Addr)); err == nil && !moved {

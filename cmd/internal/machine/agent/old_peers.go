@@ -118,7 +118,7 @@ func (a *Agent) noteForeignCall(from string) {
 	}
 	err = a.file.Update(func(s *machine.State) { s.Contested = true })
 	a.abort(errors.Join(err, fmt.Errorf("%w: a machine of another cluster, at %s, keeps calling this address. "+
-		"If this machine has lost its data, check that the disk of %s is mounted; otherwise empty that directory, and run "+
+		"If this machine has lost its data, check that the disk of %s is mounted; otherwise move that directory away, and run "+
 		"px up --join TOKEN --replaces NAME with the output of px machine token and px machine list on %[2]s. "+
 		"To run a new cluster here anyway, add --new-cluster", ErrOldPeers, host, a.cfg.Data)))
 }
@@ -147,7 +147,7 @@ const oldPeerFault = "a machine of another cluster keeps calling this machine"
 
 func oldPeerRemedy(host string) string {
 	return "if the cluster of " + host + " is still in use, replace this machine in it (px up --join TOKEN --replaces NAME, " +
-		"with an empty data directory). Otherwise stop px on " + host + " and empty its data directory"
+		"with a new data directory). Otherwise stop px on " + host + " and move its data directory away"
 }
 
 // oldPeerFaults reports the old peers of a cluster that does not stop for them.

@@ -177,7 +177,7 @@ func TestTokenOfTheOldClusterIsNotIgnoredByANewOne(t *testing.T) {
 	t.Logf("the machine has stopped: %v", wiped.stop())
 	token := machine.NewToken(membership.NewSecret(), time.Now().Add(time.Hour), []machine.Addr{freeAddr(t), wiped.Self().Addr})
 	_, err := New(t.Context(), wiped.cfg, Options{Token: &token, Replaces: "m000001"})
-	if err == nil || !strings.Contains(err.Error(), "empty the directory") {
+	if err == nil || !strings.Contains(err.Error(), "move the directory away") {
 		t.Errorf("got error %v", err)
 	}
 }

@@ -41,8 +41,10 @@ func (a *Agent) markDamaged(reason string) {
 	}
 }
 
+// replaceAdvice keeps the old files, because the cluster may reject the replacement, or lack some of their messages.
 func replaceAdvice(name string) string {
-	return "replace the machine: stop px there, and run px up --join TOKEN --replaces " + name + " with an empty data directory"
+	return "replace the machine: stop px there, keep its data directory, which may have the only copy of some messages, " +
+		"and run px up --join TOKEN --replaces " + name + " with a new data directory"
 }
 
 // repair waits until the other machines can do without this one's damaged store, and then restarts the machine as its
@@ -99,7 +101,11 @@ func (a *Agent) repairObstacle(ctx context.Context) string {
 			return "the repair begins once the other machines have elected new leaders and caught up"
 		}
 		return "the repair requires two intact replicas on other machines: start the machines that are down, " +
-			`or see "Two damaged machines" in px help repair`
+			`or see "Two damaged machines" in px help repair. Keep this machine's data directory, ` +
+			"which may have the only copy of some messages"
+	}
+	if forked, err := store.Forked(a.cfg.Data); err != nil || len(forked) > 0 {
+		return "its replicas had diverged, so px does not delete them; " + replaceAdvice(state.Name)
 	}
 	if !state.MayRepair(time.Now()) { // Checked last, because a replacement also requires the majority.
 		return fmt.Sprintf("the machine was already repaired %d times within a day: change its disk, and %s",

@@ -179,6 +179,24 @@ func TestLongRepairWaitsForTwoIntactMachines(t *testing.T) {
 	}
 }
 
+func TestLongRepairKeepsADivergedReplica(t *testing.T) {
+	testlevel.Long(t)
+	t.Parallel()
+	c := startSupervised(t)
+	c.put(t, "first text")
+	second, name := c[1], c[1].Self().Name
+	c[1:2].stop(t)
+	must(t, errors.Join(store.MarkForked(second.cfg.Data, filesStream), store.MarkDamaged(second.cfg.Data, "a wrong checksum")))
+	c[1:2].start(t)
+	c.await(t, "the machine declines to repair itself, or has done so", func(o machine.Overview) bool {
+		declines := func(m machine.Status) bool { return strings.Contains(m.Detail, "px does not delete them") }
+		return slices.ContainsFunc(o.Machines, declines) || second.Self().Name != name
+	})
+	if second.Self().Name != name || !second.has("first text") {
+		t.Error("the machine has discarded a replica that may have the only copy of a message")
+	}
+}
+
 func TestLongEmptiedStoresDoNotVote(t *testing.T) {
 	testlevel.Long(t)
 	t.Parallel()

@@ -91,7 +91,7 @@ func (a *Agent) reportIntegrity(ctx context.Context, router *app.Router) {
 			case machine.StateDiverged:
 				faults = append(faults, comms.Fault{
 					What:   fmt.Sprintf("the replicas on machine %s have diverged", m.Name),
-					Remedy: integrity.Detail + "; keep a copy of its data directory, and " + replaceAdvice(m.Name),
+					Remedy: integrity.Detail + "; " + replaceAdvice(m.Name),
 				})
 			}
 		}
