@@ -72,7 +72,7 @@ func TestLongDamagedRaftLogLosesNoMessage(t *testing.T) {
 	held.kill()
 	export := filepath.Join(t.TempDir(), "rooms.jsonl")
 	_, errs, status := runCommand(damaged.command("export", export))
-	if status != exitFailed || !strings.Contains(errs, "has lost committed entries") {
+	if status != exitFailed || !strings.Contains(errs, "has lost entries") {
 		t.Errorf("the export exited with %d: %s", status, errs)
 	}
 	restored := newFirstMachineHost(t)

@@ -37,6 +37,8 @@ func groupsDir(storeDir string) string {
 type position struct {
 	Term      uint64 `json:"term"`
 	Committed uint64 `json:"committed"`
+	// Logged is the newest entry. The leader may have committed it, but may also have made NATS remove it since.
+	Logged uint64 `json:"logged"`
 }
 
 // positions is the content of positionsFile.
@@ -85,7 +87,7 @@ func (r *PositionRecorder) update(groups map[string]server.RaftzGroup) error {
 	for group, g := range groups {
 		before := r.saved[group]
 		// After a restart, NATS has forgotten that the newest entries are committed.
-		p := position{Term: before.Term, Committed: min(max(before.Committed, g.Committed), g.PIndex)}
+		p := position{Term: before.Term, Committed: min(max(before.Committed, g.Committed), g.PIndex), Logged: g.PIndex}
 		if p.Term < g.Term { // The file is the authority, because NATS does not write a term that it learns in a catch-up.
 			term, err := readTerm(filepath.Join(groupsDir(r.storeDir), group, voteFile))
 			if err == nil && term <= g.Term {
@@ -168,11 +170,11 @@ func checkVote(path string, known position) error {
 	return nil
 }
 
-// checkLog returns a *DamageError if a committed entry is neither in a group's snapshot nor readable in its log. NATS
+// checkLog returns a *DamageError if a recorded entry is neither in a group's snapshot nor readable in its log. NATS
 // verifies the snapshot itself; see damageWarning.
 func (v *verifier) checkLog(ctx context.Context, dir string, known position) error {
 	snapshot, err := snapshotIndex(dir)
-	if err != nil || snapshot >= known.Committed {
+	if err != nil || snapshot >= max(known.Committed, known.Logged) {
 		return err
 	}
 	log, err := v.inspectLog(ctx, dir)
@@ -180,8 +182,10 @@ func (v *verifier) checkLog(ctx context.Context, dir string, known position) err
 		return err
 	}
 	hasGap := slices.ContainsFunc(log.Deleted, func(index uint64) bool { return index > snapshot })
-	if hasGap || log.FirstSeq > snapshot+1 || log.LastSeq < known.Committed {
-		return &DamageError{Reason: fmt.Sprintf("the Raft log in %s has lost committed entries", dir)}
+	last := max(log.LastSeq, snapshot)
+	isUnreadable := last < known.Logged && log.Lost != nil // NATS leaves no unreadable bytes when it removes entries.
+	if hasGap || isUnreadable || log.FirstSeq > snapshot+1 || last < known.Committed {
+		return &DamageError{Reason: fmt.Sprintf("the Raft log in %s has lost entries", dir)}
 	}
 	return nil
 }

@@ -43,6 +43,13 @@ func (c crashImage) find(pattern, text string) (found string) {
 
 func (c crashImage) log() string { return c.find("msgs/*.blk", "newer-") }
 
+// record changes the recorded position of the stream's group.
+func (c crashImage) record(t *testing.T, committed, logged uint64) {
+	t.Helper()
+	groups := map[string]position{c.group: {Term: c.raft.Term, Committed: committed, Logged: logged}}
+	check(t, saveJSON(filepath.Join(c.dir, subdirectory), positionsFile, positions{Groups: groups}))
+}
+
 func (c crashImage) clone(t *testing.T) crashImage {
 	t.Helper()
 	dir := t.TempDir()
@@ -90,7 +97,7 @@ func takeCrashImage(t *testing.T) (image crashImage) {
 		check(t, err)
 		snapshot, err := snapshotIndex(image.path(image.group))
 		check(t, err)
-		isSettled := saved[image.group] == position{Term: image.raft.Term, Committed: image.raft.PIndex}
+		isSettled := saved[image.group] == position{image.raft.Term, image.raft.PIndex, image.raft.PIndex}
 		return isSettled && snapshot > 0 && snapshot+10 <= image.raft.PIndex && saved[metaGroup].Term > 0
 	})
 	return image
@@ -137,6 +144,10 @@ func raftDamages() map[string]func(*testing.T, crashImage) {
 			check(t, os.RemoveAll(c.path(metaGroup, "msgs")))
 			check(t, os.RemoveAll(c.path(metaGroup, "snapshots")))
 		},
+	}
+	all["bit in an entry that only the leader knows as committed"] = func(t *testing.T, c crashImage) {
+		c.record(t, 0, c.raft.PIndex)
+		all["bit in the last entry"](t, c)
 	}
 	for kind, groupOf := range map[string]func(crashImage) string{
 		"stream":   func(c crashImage) string { return c.group },
@@ -189,6 +200,7 @@ func TestCheckTellsDamagedRaftFilesFromACrash(t *testing.T) {
 			check(t, os.WriteFile(c.path(c.group, voteFile+".tmp"), nil, 0o600))
 			check(t, os.WriteFile(c.path(c.group, "snapshots", "snap.9.999.tmp"), nil, 0o600))
 		},
+		"entries that the leader has overruled": func(t *testing.T, c crashImage) { c.record(t, c.raft.PIndex, c.raft.PIndex+2) },
 		"moved replica": func(t *testing.T, c crashImage) {
 			check(t, os.RemoveAll(c.path(c.group)))
 			check(t, os.RemoveAll(streamsDir(filepath.Join(c.dir, subdirectory))))
@@ -222,20 +234,20 @@ func TestCheckTellsDamagedRaftFilesFromACrash(t *testing.T) {
 
 func TestRecordedPositionFollowsTheLog(t *testing.T) {
 	const group = "g"
-	before := position{Term: 3, Committed: 10}
+	before := position{Term: 3, Committed: 10, Logged: 10}
 	for name, test := range map[string]struct {
 		running  *server.RaftzGroup
 		fileTerm uint64
 		want     position
 	}{
-		"progress":          {&server.RaftzGroup{Term: 4, Committed: 12, PIndex: 13}, 4, position{4, 12}},
+		"progress":          {&server.RaftzGroup{Term: 4, Committed: 12, PIndex: 13}, 4, position{4, 12, 13}},
 		"restarted":         {&server.RaftzGroup{Term: 3, Committed: 9, PIndex: 10}, 3, before},
 		"not yet started":   {nil, 3, before},
 		"unwritten term":    {&server.RaftzGroup{Term: 4, Committed: 10, PIndex: 10}, 3, before},
 		"zeroed vote":       {&server.RaftzGroup{Term: 4, Committed: 10, PIndex: 10}, 0, before},
 		"raised vote":       {&server.RaftzGroup{Term: 4, Committed: 10, PIndex: 10}, 99, before},
 		"reset by NATS":     {&server.RaftzGroup{}, 0, position{}},
-		"truncated by NATS": {&server.RaftzGroup{Term: 3, Committed: 5, PIndex: 5}, 3, position{3, 5}},
+		"truncated by NATS": {&server.RaftzGroup{Term: 3, Committed: 5, PIndex: 5}, 3, position{3, 5, 5}},
 	} {
 		r := PositionRecorder{storeDir: t.TempDir(), saved: map[string]position{group: before, "moved": before}}
 		dir := filepath.Join(groupsDir(r.storeDir), group)
