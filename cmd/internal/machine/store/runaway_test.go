@@ -2,6 +2,7 @@ package store
 
 import (
 	"bytes"
+	"log/slog"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -62,4 +63,17 @@ func TestOtherLargeAllocationsAreNoRunaway(t *testing.T) {
 		t.Error("found a runaway")
 	}
 	runtime.KeepAlive(large)
+}
+
+// TestCopyWithoutIndexSurvivesADamagedSequence covers the manual's advice for an export that runs out of memory.
+func TestCopyWithoutIndexSurvivesADamagedSequence(t *testing.T) {
+	dir, file := smallStore(t)
+	damages["sequence"](t, file(2))
+	check(t, os.Remove(filepath.Join(filepath.Dir(file(2)), indexFile)))
+	c, err := OpenCopy(t.Context(), dir, t.TempDir(), slog.New(slog.DiscardHandler))
+	check(t, err)
+	defer func() { check(t, c.Close()) }()
+	if hasDropped, err := c.HasDropped(t.Context(), testStream); !hasDropped || err != nil {
+		t.Errorf("got %v, %v; want a reported loss", hasDropped, err)
+	}
 }

@@ -47,6 +47,18 @@ func TestDamagedInventoryIsIgnored(t *testing.T) {
 	})
 }
 
+func TestDamagedPositionsAreIgnored(t *testing.T) {
+	dir := t.TempDir()
+	want := map[string]position{metaGroup: {Term: 2, Committed: 34, Logged: 35}}
+	check(t, saveJSON(dir, positionsFile, positions{Groups: want}))
+	saved, err := os.ReadFile(filepath.Join(dir, positionsFile))
+	check(t, err)
+	checkDamagedCopies(t, filepath.Join(dir, positionsFile), string(saved), func() (bool, error) {
+		got, err := loadPositions(dir)
+		return reflect.DeepEqual(got, want), err
+	})
+}
+
 func TestDamagedListOfForksLosesNoStream(t *testing.T) {
 	dir := t.TempDir()
 	check(t, os.Mkdir(filepath.Join(dir, subdirectory), 0o700))
