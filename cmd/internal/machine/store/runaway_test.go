@@ -48,7 +48,7 @@ func readUntilRunaway(t *testing.T, storeDir string) {
 	check(t, err)
 	ballast := make([]byte, 2*runawayBytes) // It stands for the index, which NATS has dropped by now.
 	runtime.GC()
-	if AwaitRunaway(ctx) == nil {
+	if !hasRunaway() || AwaitRunaway(ctx) == nil { // The first call saves a long wait if the test fails.
 		t.Error("the allocation went unnoticed: has NATS renamed or fixed " + indexFunction + "?")
 	}
 	runtime.KeepAlive(ballast)
