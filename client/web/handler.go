@@ -126,7 +126,7 @@ func NewHandler(opts Options) (h *Handler, err error) {
 	mux.HandleFunc("GET /sso", h.withSSO(h.serveSSOStart))
 	mux.HandleFunc("GET /sso/callback", h.withSSO(h.serveSSOCallback))
 	mux.HandleFunc("POST /sso/finish", h.withSSO(h.serveSSOFinish))
-	mux.HandleFunc("GET "+URLsPath, h.serveURLs)
+	mux.HandleFunc("GET /move/urls", h.serveURLs)
 	mux.HandleFunc("GET /move", h.withMove(h.serveMoveStart))
 	mux.HandleFunc("GET /move/code", h.withMove(h.serveMoveCode))
 	mux.HandleFunc("GET /move/finish", h.withMove(h.serveMoveFinish))

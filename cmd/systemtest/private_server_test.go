@@ -61,6 +61,10 @@ var strangerRoutes = map[string]string{
 	"GET /sso":                    "web GET /sso",
 	"GET /sso/callback":           "web GET /sso/callback",
 	"POST /sso/finish":            "web POST /sso/finish",
+	"GET /move":                   "web GET /move",
+	"GET /move/code":              "web GET /move/code",
+	"GET /move/finish":            "web GET /move/finish",
+	"GET /move/urls":              "web GET /move/urls",
 	"POST /passkey":               "web POST /passkey",
 }
 
