@@ -141,6 +141,8 @@ func printJoined(c *cli.Context, config unitConfig) error {
 	}
 	if len(state.Roster.Stores()) < machine.Replicas {
 		fmt.Fprintln(c.App.ErrWriter, "px: this machine refuses users until a third machine has joined")
+	} else if !state.Roster.Replicated {
+		fmt.Fprintln(c.App.ErrWriter, "px: the new machines refuse users until the rooms are copied; sudo px machine list shows the progress")
 	}
 	_, err = fmt.Fprintf(c.App.Writer, "joined; add a DNS record (A or AAAA, TTL 60) for %s with this machine's public address\n",
 		hostOf(config.flag(c.App, "web", "url")))

@@ -108,7 +108,7 @@ func nodeDialer(c *cli.Context) (peer.Dial, error) {
 func encryptOnMachine(c *cli.Context, dial peer.Dial) peer.Dial {
 	dir := c.String("data")
 	loadKeys := sync.OnceValues(func() (*machine.Keys, error) {
-		return machine.NewKeys(c.Command.Name, func() (membership.Secret, error) { return readSecret(c) })
+		return machine.NewFollowingKeys(c.Command.Name, func() (membership.Secret, error) { return readSecret(c) })
 	})
 	return func(ctx context.Context, addr string) (net.Conn, error) {
 		_, err := os.Stat(filepath.Join(dir, machine.FileName))

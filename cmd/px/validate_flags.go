@@ -13,6 +13,7 @@ import (
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/cmd/internal/machine"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/wsconn"
 	"positivity-exchange/membership"
 	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/jetstreamlog"
@@ -39,6 +40,10 @@ func checkFlag(c *cli.Context, f cli.Flag) error {
 	}
 	if name == "data" && c.String(name) == "" && !c.IsSet(name) {
 		return resolveDataDirEarly(c)
+	}
+	// Commands that prefer the cluster secret ignore PX_USER, but a URL does not accept the secret.
+	if user := os.Getenv(cmdline.EnvName(name)); name == "user" && user != "" && !c.IsSet(name) && wsconn.IsURL(c.String("router")) {
+		return c.Set(name, user)
 	}
 	if name == "router" {
 		if _, err := parseRequestTimeout(); err != nil {

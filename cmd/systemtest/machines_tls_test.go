@@ -2,6 +2,7 @@ package systemtest
 
 import (
 	"bytes"
+	"fmt"
 	"io"
 	"net"
 	"net/http"
@@ -87,4 +88,30 @@ func TestLongMachinesEncryptGatewaysButNotDirectClients(t *testing.T) {
 	if !seen.contains(`"hello"`) {
 		t.Error("the login of a direct client is not plaintext")
 	}
+}
+
+// A process that makes no handshake during a rotation first sees a secret that has nothing in common with its own.
+func TestLongIdleProcessesOfMachinesFollowARotation(t *testing.T) {
+	testlevel.Long(t)
+	t.Parallel()
+	hosts, _ := startThreeMachines(t)
+	addr := freeAddr(t)
+	for _, args := range [][]string{{"web", "--listen", addr}, {"shard", "--name", "extra"}} {
+		if _, err := launch(t, hosts[1].command(args...)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	user := newURLUser(t, "http://"+addr)
+	user.run(0, "send", "--room", "general", "before")
+	hosts[0].px("secret", "rotate")
+	hosts[0].px("secret", "rotate")
+	for i := range 20 { // Some of these rooms are on each shard.
+		user.run(0, "create", fmt.Sprint("room", i))
+		user.run(0, "send", "--room", fmt.Sprint("room", i), "after")
+	}
+	hosts[2].await("extra", "status")
+	await(t, "a healthy cluster", func() bool {
+		_, _, status := runCommand(hosts[2].command("status"))
+		return status == 0
+	})
 }

@@ -77,6 +77,7 @@ func checkEverythingAtURL(t *testing.T, ada urlUser, link string, web *http.Clie
 		t.Cleanup(func() { response.Body.Close() })
 		return bufio.NewReader(response.Body)
 	}
+	urlUser{t, append(ada.env, "PX_USER=ada")}.run(0, "room", "go")
 	hook := ada.run(0, "webhook", "create", "ada", "go")
 	secret, isAtURL := strings.CutPrefix(hook, link+"/hook/")
 	if !isAtURL {

@@ -18,12 +18,16 @@ import (
 
 // MachineKeys returns the keys with which the machine with the given name authenticates to other machines.
 func (c Config) MachineKeys(name string) (*machine.Keys, error) {
-	return machine.NewKeys(name, func() (membership.Secret, error) { return membership.ReadSecret(c.Data, c.SecretFile, c.Secret) })
+	return machine.NewKeys(name, c.readSecret)
+}
+
+func (c Config) readSecret() (membership.Secret, error) {
+	return membership.ReadSecret(c.Data, c.SecretFile, c.Secret)
 }
 
 // OpenStreams opens the rooms in the embedded stores of a cluster of several machines. Only an import creates streams.
 func OpenStreams(cfg Config, state machine.State) (roomlog.Log, error) {
-	keys, err := cfg.MachineKeys(state.Name)
+	keys, err := machine.NewFollowingKeys(state.Name, cfg.readSecret)
 	if err != nil {
 		return nil, err
 	}

@@ -11,14 +11,14 @@ import (
 	"positivity-exchange/membership"
 )
 
-// machineTLS returns the TLS state of a node on a machine that has no certificate files. Clients connect without TLS,
-// and nodes and gateways with certificates that they derive from the cluster secret.
-func (c Config) machineTLS() (nodeTLS, error) {
-	keys, err := c.MachineKeys(c.Name)
-	if err != nil {
-		return nodeTLS{}, err
+// useMachineTLS is for a node on a machine that has no certificate files. Clients then connect without TLS, and nodes and
+// gateways with certificates that they derive from the cluster secret.
+func (m *node) useMachineTLS() error {
+	keys, err := machine.NewFollowingKeys(m.cfg.Name, func() (membership.Secret, error) { return *m.appliedSecret.Load(), nil })
+	if err == nil {
+		m.tlsState = nodeTLS{machines: keys.TLS(), dial: keys.Encrypt(m.cfg.dial, m.cfg.Data)}
 	}
-	return nodeTLS{machines: keys.TLS(), dial: keys.Encrypt(c.dial, c.Data)}, nil
+	return err
 }
 
 // watchEncryption makes the machine's processes require TLS while all nodes accept it.

@@ -4,9 +4,11 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"sync/atomic"
 	"time"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/rawconn"
 	"positivity-exchange/comms/server/health"
 	"positivity-exchange/comms/server/peer"
 	"positivity-exchange/membership"
@@ -30,6 +32,8 @@ type node struct {
 	health   *health.Registry
 	logger   *slog.Logger
 
+	appliedSecret atomic.Pointer[membership.Secret] // a copy of secret, for TLS handshakes
+
 	// Once the node runs, these fields are only used by join and then by watchAccounts.
 	secret        membership.Secret
 	secretChecked time.Time // when checkSecret last compared this node's secret with the shards'
@@ -50,7 +54,12 @@ func newNode(cfg Config, role membership.Role, client string, log roomlog.Log) (
 	if m.accounts == nil {
 		m.accounts = newAccountCache(cfg, log)
 	}
-	if m.tlsState, err = cfg.loadTLS(role, client); err != nil {
+	if cfg.onMachine && cfg.TLS == (TLS{}) && rawconn.Available {
+		err = m.useMachineTLS()
+	} else {
+		m.tlsState, err = cfg.loadTLS(role, client)
+	}
+	if err != nil {
 		return nil, err
 	}
 	var gossip membership.Transport

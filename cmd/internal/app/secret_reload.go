@@ -30,6 +30,7 @@ func (m *node) loadSecret() error {
 	}
 	m.warnIfExposed()
 	m.secret, m.keys = secret, KeysOf(secret)
+	m.appliedSecret.Store(&secret)
 	return nil
 }
 
@@ -65,6 +66,7 @@ func (m *node) reloadSecret(ctx context.Context) error {
 		}
 		m.keys.Replace(secret.Present, secret.Others()...)
 		m.secret = secret
+		m.appliedSecret.Store(&secret)
 		m.logger.Info("reloaded the cluster secret", "accepted", 1+len(secret.Others()))
 		m.warnIfExposed() // A copied file may have different permissions.
 	}

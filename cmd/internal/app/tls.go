@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"positivity-exchange/comms"
-	"positivity-exchange/comms/rawconn"
 	"positivity-exchange/comms/server/peer"
 	"positivity-exchange/comms/tlsconn"
 	"positivity-exchange/membership"
@@ -64,8 +63,6 @@ func (c Config) loadTLS(role membership.Role, public string) (nodeTLS, error) {
 		return nodeTLS{}, err
 	}
 	switch {
-	case t == TLS{} && c.onMachine && rawconn.Available:
-		return c.machineTLS()
 	case t == TLS{}:
 		return nodeTLS{dial: c.dial}, nil
 	case t.Cert == "" && role == membership.RoleShard:

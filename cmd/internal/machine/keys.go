@@ -37,6 +37,8 @@ type Keys struct {
 	key  ed25519.PrivateKey
 	pin  string
 
+	followsBlindly bool // see NewFollowingKeys
+
 	mu          sync.Mutex
 	credentials credentials
 }
@@ -69,6 +71,16 @@ func NewKeys(name string, read func() (membership.Secret, error)) (*Keys, error)
 	return k, err
 }
 
+// NewFollowingKeys is like NewKeys, but the keys adopt any secret that read returns. Use it unless the keys are polled:
+// otherwise a whole rotation between two handshakes would look like a replaced file.
+func NewFollowingKeys(name string, read func() (membership.Secret, error)) (*Keys, error) {
+	k, err := NewKeys(name, read)
+	if err == nil {
+		k.followsBlindly = true
+	}
+	return k, err
+}
+
 func (k *Keys) derive(secret membership.Secret) (c credentials, err error) {
 	c.secret = secret
 	for _, accepted := range acceptedSecrets(secret) {
@@ -84,7 +96,8 @@ func (k *Keys) current() credentials {
 	secret, err := k.read()
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if err == nil && !secret.Equal(k.credentials.secret) && Overlap(secret, k.credentials.secret) {
+	isNew := err == nil && !secret.Equal(k.credentials.secret)
+	if isNew && (k.followsBlindly || Overlap(secret, k.credentials.secret)) {
 		if next, err := k.derive(secret); err == nil {
 			k.credentials = next
 		}
