@@ -28,20 +28,6 @@ func (c *Controller) ResetDevice() {
 	c.reads.recordFrame() // otherwise the next connection would confirm the frame that this one lost
 }
 
-// ConfirmedMarks returns the read positions that the device has confirmed. The cluster stores them only every few
-// minutes, so a device that keeps them loses none when its controller is killed; see RestoreMarks.
-func (c *Controller) ConfirmedMarks() comms.Marks { return c.reads.confirmedState().Marks() }
-
-// RestoreMarks applies the read positions that the device has kept. It requires State.Personal.Known, because rooms
-// that the user has marked as unread are exempt.
-func (c *Controller) RestoreMarks(marks comms.Marks) {
-	for name, mark := range marks {
-		if r := c.st.Room(name); r != nil && (!r.Joined || mark.Read <= r.Last) {
-			*c.st = c.st.ReadBefore(comms.Marks{name: mark})
-		}
-	}
-}
-
 // RecordInput is like RecordActivity, but does not imply that the conversation is visible.
 func (c *Controller) RecordInput() {
 	c.attention.inputCount++

@@ -82,6 +82,10 @@ func (s State) applyJoined(e client.Joined) State {
 			r.dropLost(e.Head.Seq, s.Now) // The cache has records that storage has lost.
 		}
 		r.discardAfter(e.Head.Seq) // Another client may have read records that storage has lost.
+		r.Epoch = e.Head.Epoch
+		if r.Epoch <= r.Kept.Epoch {
+			r.Kept = comms.Position{}
+		}
 		if !r.Visited && r.Read == 0 {
 			r.startTrackingAfter(e.Head.Seq) // On the first visit, earlier messages count as read.
 		}
@@ -130,6 +134,7 @@ func (s State) applyMessage(e client.Message) State {
 		s = s.linkInput(e.Room, e.Record)
 	}
 	return s.recordAccounts(e.Record).forgetInputs(e.Room, e.Record).Update(e.Room, func(r *Room) {
+		r.Epoch = max(r.Epoch, e.Epoch)
 		if e.Mine {
 			r.dropWaiting(e.ID)
 		}

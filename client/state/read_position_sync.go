@@ -33,7 +33,7 @@ func (r *Reading) SamePosition(other *Reading) bool {
 func (s State) Marks() comms.Marks {
 	marks := comms.Marks{}
 	for _, r := range s.Rooms {
-		if r.Place == 0 || r.Before.Count(1, r.Read) == int(r.Read) {
+		if r.Place == 0 || r.Kept.Epoch != 0 || r.Before.Count(1, r.Read) == int(r.Read) {
 			continue
 		}
 		mark := r.Mark()

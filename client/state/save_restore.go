@@ -53,7 +53,8 @@ type SavedRoom struct {
 	About  string      `json:"about,omitempty"` // the topic
 	// Visited distinguishes an empty room that was read up to 0 from one that was never joined. Files from older
 	// versions lack it.
-	Visited bool `json:"visited,omitempty"`
+	Visited bool   `json:"visited,omitempty"`
+	Epoch   uint64 `json:"epoch,omitempty"` // see Reading.Kept; older versions of px drop it
 	// ThreadDrafts holds the unsent text of each thread, by its root. Older versions of px drop it.
 	ThreadDrafts map[uint64]string `json:"thread_drafts,omitempty"`
 }
@@ -177,6 +178,9 @@ func (r *Room) save() SavedRoom {
 		Read: r.Read, Before: r.Before, Unseen: r.Mark().Unseen, Calls: r.itemSeqs(anyItem).Common(comms.Spans{{1, r.Read}}), Level: r.Level, Place: r.Place,
 	}
 	saved.ThreadDrafts = r.threadDrafts()
+	if r.Read > 0 {
+		saved.Epoch = cmp.Or(r.Kept.Epoch, r.Epoch)
+	}
 	if r.Place > 0 {
 		saved.About = r.Description
 	}
@@ -250,6 +254,19 @@ func (r *Room) restore(saved SavedRoom) {
 	r.Visited, r.Parted, r.Counted = saved.Visited, saved.Parted, saved.Read
 	r.Unseen, r.Before = checkedSpans(saved.Unseen, r.Read), checkedSpans(saved.Before, r.Read)
 	r.uncheck(r.Unseen...)
+	r.Epoch, r.Kept = saved.Epoch, comms.Position{Seq: saved.Read, Epoch: saved.Epoch}
+}
+
+// ConfirmKept ends the check of Reading.Kept, which has shown that the records up to valid are those that were read.
+func (s State) ConfirmKept(room string, valid uint64) State {
+	return s.Update(room, func(r *Room) {
+		if valid < r.Kept.Seq {
+			r.discardAfter(valid)
+			r.Before = r.Before.Within(comms.Span{1, valid})
+			r.countMissed(r.Last, s)
+		}
+		r.Kept = comms.Position{}
+	})
 }
 
 // checkedSpans normalizes saved spans and limits them to last, because the file may have been edited.

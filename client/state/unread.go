@@ -18,6 +18,11 @@ type Reading struct {
 	SeenAhead comms.Spans // the messages after Read that were displayed, as in a thread
 	Counted   uint64      // newest sequence number that has been counted as seen or unseen
 
+	Epoch uint64 // of the newest record that this client has received
+	// Kept is the saved read position with the saved Epoch, until it is known not to cover the reused numbers of lost
+	// records. Meanwhile the room's position is not shared.
+	Kept comms.Position
+
 	Items  []comms.UnreadItem // the unseen records that address the user, in ascending order; see Room.Activity
 	ForYou []Line             // the newest messages that address the user, read or not, oldest first
 

@@ -13,7 +13,6 @@ import (
 	"positivity-exchange/client/chat"
 	"positivity-exchange/client/profile"
 	"positivity-exchange/client/state"
-	"positivity-exchange/comms"
 )
 
 const (
@@ -63,8 +62,8 @@ type session struct {
 	choice     int             // see pageState.Choice
 	opening    map[string]bool // IDs of the commands whose room the page waits for
 	signIn     signIn
-	completing string      // the text whose completions wait for the directory
-	marks      comms.Marks // read positions from the page that have not been applied yet
+	completing string // the text whose completions wait for the directory
+	marks      string // read positions from the page that have not been applied yet
 
 	firstRun     *firstRun // nil until the user submits the first-run page
 	firstRunDone bool      // the user has left that page
@@ -256,7 +255,7 @@ func (s *session) attach(conn *websocket.Conn, hello action) {
 	if s.st.Page == state.PageChat {
 		return
 	}
-	s.marks, _ = comms.ParseMarks(hello.Marks) // without them, the positions stored in the cluster apply
+	s.marks = hello.Marks
 	s.viewport.resumeAt(hello.Room, hello.Seq, hello.Rows)
 	s.identify(hello)
 }
@@ -266,7 +265,7 @@ func (s *session) keepMarks() {
 	if !s.st.Personal.Known || s.attached == nil {
 		return
 	}
-	if marks := s.chat.ConfirmedMarks().String(); marks != s.sent.marks {
+	if marks := s.chat.KeptMarks(); marks != s.sent.marks {
 		s.sent.marks, s.next.Marks = marks, marks
 	}
 }
@@ -278,9 +277,9 @@ func (s *session) sendFrame() {
 	} else {
 		s.files.cluster.Store(s.chat.Session())
 	}
-	if s.marks != nil && s.st.Personal.Known {
+	if s.marks != "" && s.st.Personal.Known {
 		s.chat.RestoreMarks(s.marks)
-		s.marks = nil
+		s.marks = ""
 	}
 	s.takeEvents()
 	if s.attached == nil {
