@@ -57,6 +57,11 @@ func changeDomain(c *cli.Context, config unitConfig, state *machine.State) (done
 		return false, err
 	}
 	next, err := planDomains(c, config, wanted, earlier)
+	if err == nil && c.IsSet("retire-url") {
+		if err = awaitGateway(c, config, next.current); err != nil {
+			err = fmt.Errorf("cannot retire %s before the new URL works: %w", c.String("retire-url"), err)
+		}
+	}
 	if err == nil {
 		err = saveDomains(c, config, next)
 	}
@@ -169,10 +174,10 @@ func printDomainAdvice(c *cli.Context, config unitConfig, d domains, hasOtherMac
 	say := func(format string, args ...any) { fmt.Fprintf(c.App.ErrWriter, "px: "+format+"\n", args...) }
 	say("the server runs at %s", d.current)
 	if hasOtherMachines {
-		say("run the same command on the other machines, one at a time; see px help setup.md")
+		say("every machine needs this command, one at a time; see px help setup.md")
 	}
 	if c.IsSet("retire-url") {
-		say("retired %s", c.String("retire-url"))
+		say("retired %s. Earlier backups lack the browsers' new keys: run sudo systemctl start px-backup", c.String("retire-url"))
 		return
 	}
 	say("users must set up passkeys, browser notifications and home screen apps again at the new URL")

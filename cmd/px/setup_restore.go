@@ -208,6 +208,6 @@ func printWayIn(c *cli.Context, operators []string, web string) {
 		fmt.Fprintf(c.App.ErrWriter, "px: the operators are: %s. If you have lost your devices, "+
 			"run sudo px user recover NAME, sign in, and run sudo px operator add NAME\n", strings.Join(operators, ", "))
 	}
-	fmt.Fprintln(c.App.ErrWriter, "px: the server is restored, and its users are still signed in at:")
+	fmt.Fprintln(c.App.ErrWriter, "px: the server is restored, and the devices that the backup knows are still signed in at:")
 	fmt.Fprintln(c.App.Writer, web)
 }

@@ -76,7 +76,7 @@ func readSavedConfig(c *cli.Context, path string) (saved unitConfig, err error) 
 	if c.IsSet("url") {
 		delete(saved, "PX_WEB_URL")
 	}
-	if slices.ContainsFunc([]string{"url", "listen"}, c.IsSet) {
+	if slices.ContainsFunc([]string{"acme", "listen"}, c.IsSet) {
 		delete(saved, "WEB_OPTIONS")
 	}
 	maps.DeleteFunc(before, func(name, value string) bool { return saved[name] == value || name == "PX_DATA" })
