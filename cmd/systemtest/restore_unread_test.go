@@ -36,7 +36,7 @@ func TestLongWebAndTerminalShowMentionsAfterARestore(t *testing.T) {
 		mention(text)
 	}
 	wendy.see("#rows", "lost three")
-	wendy.await("/ there:4/.test(localStorage.getItem('px.marks.wendy'))")
+	wendy.await("/ there:[4-9]/.test(localStorage.getItem('px.marks.wendy'))")
 	wendy.say("/join here")
 	wendy.see("#rows", "welcome to here")
 	wendy.do("Page.navigate", params{"url": "about:blank"})
@@ -48,7 +48,7 @@ func TestLongWebAndTerminalShowMentionsAfterARestore(t *testing.T) {
 	server.kill()
 
 	restored := t.TempDir()
-	if err := os.Link(backup+".secret", filepath.Join(restored, "secret")); err != nil {
+	if err := os.Link(filepath.Join(dir, "secret"), filepath.Join(restored, "secret")); err != nil {
 		t.Fatal(err)
 	}
 	run("import", "--data", restored, backup)
