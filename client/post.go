@@ -132,11 +132,11 @@ func (s *Session) Unacknowledged() (list []Pending) {
 // reports the outcome. To retry in a later session, call Repost with that ID, not Send. The same applies when Send
 // returns ErrClosed.
 func (s *Session) Send(ctx context.Context, name, content string) (Message, error) {
-	return s.postAndWait(ctx, Pending{Room: name, Content: content})
+	return s.SendRecord(ctx, Pending{Room: name, Content: content})
 }
 
-// postAndWait implements Send for any record.
-func (s *Session) postAndWait(ctx context.Context, p Pending) (Message, error) {
+// SendRecord is like Send, for any record that PostRecord accepts.
+func (s *Session) SendRecord(ctx context.Context, p Pending) (Message, error) {
 	s.waitingCalls.Add(1)
 	defer s.waitingCalls.Add(-1)
 	caller := make(chan outcome, 1)

@@ -28,7 +28,7 @@ func (s *Session) SetPicture(ctx context.Context, picture []byte) error {
 	if err != nil {
 		return err
 	}
-	message, err := s.postAndWait(ctx, upload)
+	message, err := s.SendRecord(ctx, upload)
 	if err != nil {
 		return err
 	}

@@ -43,7 +43,7 @@ type ChangeName struct {
 	Key    string `json:"key,omitempty"`    // a public key
 	Code   string `json:"code,omitempty"`   // the hash of a code or secret
 	Device string `json:"device,omitempty"` // name of the device to add, or of the device or webhook to remove
-	By     string `json:"by,omitempty"`     // set only by routers: the requesting operator, who logged in with Key
+	By     string `json:"by,omitempty"`     // set only by routers: the requesting operator or bot's owner, who logged in with Key
 	Did    string `json:"did,omitempty"`    // for NoteAct: the description of the action, for the audit log
 	Value  string `json:"val,omitempty"`    // the operation's argument
 	Places int    `json:"n,omitempty"`      // for invitations: how many accounts the code can register
@@ -185,6 +185,10 @@ func checkAccountAction(c ChangeName) error {
 		err = cmp.Or(err, hashErr)
 	case AddCode, FirstCode, RecoverCode, Invite, InviteOperator:
 		err = hashErr
+	case AddBot:
+		if c.Value != "" {
+			_, err = decodeKey(c.Value)
+		}
 	case AddHook, AddReader:
 		err = checkNewWebhook(c)
 	case RemoveKey:
@@ -206,7 +210,7 @@ func checkAccountAction(c ChangeName) error {
 	case UnclaimName, UseName, LeaveName, StayName, DeleteName, AddPasskey, RequireSignOn, ExemptName,
 		SetDisplayName, SetPicture, ClearProfile, SetSubscription, NotePush, DropSubscription, CreatePushKey, ResetPushKey,
 		KeepName, UnkeepName, UnblockName, AppointName, DismissName, NoteAct, RevokeInvitation,
-		SetDoor, SetAccess, SetTeamName, FinishSetup, SetHostKey:
+		SetDoor, SetAccess, SetTeamName, FinishSetup, SetHostKey, RetireBot, AdoptBot, SetBotCreators:
 	default:
 		err = errorf(CodeBadField, "unknown account action %q", truncateForError(c.Do))
 	}

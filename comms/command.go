@@ -121,6 +121,7 @@ type ListDevices struct {
 
 	// Remaining requests the webhooks of other accounts that outlast User's operator role. Only operators may set it.
 	Remaining bool `json:"remaining,omitempty"`
+	Bots      bool `json:"bots,omitempty"` // requests DeviceList.Bots instead
 }
 
 // Quit ends the session. The server sends Goodbye and closes the connection.

@@ -27,6 +27,11 @@ type DeviceList struct {
 
 	Remaining []Device `json:"remaining,omitempty"` // see ListDevices.Remaining
 
+	// Only a response to ListDevices.Bots has these. Older servers omit them.
+	Bots            []Bot `json:"bots,omitempty"` // the user's bots, or all bots for an operator
+	MayCreateBots   bool  `json:"may_create_bots,omitempty"`
+	BotsByOperators bool  `json:"bots_by_operators,omitempty"` // see SetBotCreators
+
 	PushKey      string `json:"push_key,omitempty"`      // the cluster's public Web Push key, in base64url; "" if it has none
 	PushEndpoint string `json:"push_endpoint,omitempty"` // the endpoint of the requesting device's subscription, if it has one
 

@@ -77,13 +77,16 @@ func (f Fields) WithChange(change string) Fields { return f.With(fieldChange, ch
 // WithText returns the message with its text replaced; "" deletes it. An edited message keeps its reactions, and an
 // edited reply still refers to the same message. A reply that is kept in its thread stays there, also when deleted.
 func (r Record) WithText(text string) Record {
-	isInThread, isForEveryone := r.Fields.InThread(), r.Fields.Everyone()
+	isInThread, isForEveryone, isByBot := r.Fields.InThread(), r.Fields.Everyone(), r.Fields.Bot()
 	r = r.replaceText(text)
 	if isForEveryone && MentionsEveryone(text) {
 		r.Fields = r.Fields.WithEveryone()
 	}
 	if isInThread {
 		r.Fields = r.Fields.WithInThread()
+	}
+	if isByBot {
+		r.Fields = r.Fields.WithBot()
 	}
 	return r
 }

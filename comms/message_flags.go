@@ -7,6 +7,7 @@ const (
 	flagHere     = "here"
 	flagEveryone = "everyone"
 	flagInThread = "in_thread"
+	flagBot      = "bot"
 )
 
 // Here reports whether the shard has accepted a message as an @here; see SendMessage.Here. An edit removes the field.
@@ -27,6 +28,13 @@ func (f Fields) InThread() bool { return f.hasFlag(flagInThread) }
 
 // WithInThread returns f with the field that keeps a reply in its thread appended.
 func (f Fields) WithInThread() Fields { return f.withFlag(flagInThread) }
+
+// Bot reports whether the author is a bot, or an account that exists only for webhooks. Shards add the field when they
+// send a message, and do not store it.
+func (f Fields) Bot() bool { return f.hasFlag(flagBot) }
+
+// WithBot returns f with the field that marks a bot's message appended.
+func (f Fields) WithBot() Fields { return f.withFlag(flagBot) }
 
 func (f Fields) hasFlag(name string) bool {
 	if !f.mayHave(name) {

@@ -39,7 +39,9 @@ type Profile struct {
 	Name     string `json:"name,omitempty"`    // the display name; always show User beside it
 	Picture  string `json:"picture,omitempty"` // the first hexadecimal digits of the picture's SHA-256 hash; see GetPicture
 	Operator bool   `json:"operator,omitempty"`
-	Bot      bool   `json:"bot,omitempty"` // the account exists only for webhooks
+	Bot      bool   `json:"bot,omitempty"`      // the account is a bot, or exists only for webhooks
+	Owner    string `json:"owner,omitempty"`    // for a bot: the user who can read whatever it reads
+	Confined bool   `json:"confined,omitempty"` // the bot was adopted, and is shut out of private rooms and conversations
 
 	// If an operator recovered the account within the last 30 days, these fields hold the operator's name and the time.
 	RecoveredBy string `json:"recovered_by,omitempty"`

@@ -20,6 +20,9 @@ type RecordObject struct {
 	Value   string `json:"val,omitempty"`
 
 	InThread bool `json:"in_thread,omitempty"` // the reply is displayed only in its thread
+	Bot      bool `json:"bot,omitempty"`       // the author is a bot
+
+	Text string `json:"text,omitempty"` // for a message: Content as it was typed, without the prefix of a reply
 
 	Reactions map[string][]string `json:"reactions,omitempty"` // usernames by emoji
 	File      File                `json:"file,omitzero"`       // the attached file
@@ -30,7 +33,7 @@ type RecordObject struct {
 
 // Object converts a record of the given room to its form for scripts.
 func (r Record) Object(room string) RecordObject {
-	to, _, _ := r.Answer()
+	to, text, _ := r.Answer()
 	fact, _ := r.Fields.Fact()
 	part, _ := FindPart(r.ID)
 	o := RecordObject{
@@ -38,7 +41,10 @@ func (r Record) Object(room string) RecordObject {
 		User: r.User, ID: r.ID, Time: r.Time, Content: r.Content, Own: r.Own, Taken: r.Taken,
 		Answers: to.Seq, Changed: r.Fields.Change(), Key: fact.Key, Value: fact.Value, Part: part.Number, Parts: part.Count,
 	}
-	o.InThread = r.Fields.InThread()
+	o.InThread, o.Bot = r.Fields.InThread(), r.Fields.Bot()
+	if r.Kind == KindMessage && o.Key == "" && o.Changed != ChangeDeleted {
+		o.Text = text
+	}
 	o.File, _ = r.Fields.File()
 	for _, one := range r.Fields.Reactions() {
 		if o.Reactions == nil {

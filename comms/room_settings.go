@@ -173,6 +173,9 @@ func checkPersonalFact(f Fact) error {
 	if isKnown, err := checkAttentionFact(f); isKnown {
 		return err
 	}
+	if isKnown, err := checkInboxFact(f); isKnown {
+		return err
+	}
 	if f.TellsRead() {
 		if len(f.Value) > MaxContent {
 			return errorf(CodeTooLong, "the list of read positions has %d bytes; %d are allowed", len(f.Value), MaxContent)

@@ -118,6 +118,10 @@ func (c *conn) listDevices(command comms.ListDevices) comms.Event {
 	c.router.refreshAccounts(c.ctx) // the user may have changed their devices just now
 	names := c.router.opts.Names
 	switch {
+	case key != "" && command.Bots:
+		list := comms.DeviceList{Devices: []comms.Device{}, BotsByOperators: names.BotsByOperators()}
+		list.Bots, list.MayCreateBots = names.Bots(user)
+		return list
 	case key != "" && command.User == user && !command.Remaining:
 		list := comms.DeviceList{Devices: names.Devices(user, key), Phone: names.PushTarget(user).String(), Recoveries: names.Recoveries(user)}
 		list.PushKey = names.PushKey().Public

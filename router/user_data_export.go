@@ -20,6 +20,9 @@ func (c *conn) exportUser(command comms.ListSaid) comms.Event {
 	if !hasSecret && c.router.opts.Names.RecentlyRecovered(command.User, time.Now()) {
 		return *accounts.ErrRecentlyRecovered
 	}
+	if _, confined := c.router.opts.Names.BotOwner(command.User); confined && !hasSecret {
+		return *accounts.ErrNeedsSecret // The export would contain what the bot wrote in private rooms.
+	}
 	select {
 	case c.router.exportSlot <- struct{}{}:
 		defer func() { <-c.router.exportSlot }()

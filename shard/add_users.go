@@ -2,6 +2,7 @@ package shard
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"time"
 
@@ -39,8 +40,9 @@ func (p *partition) addRecipients(r *openRoom, stored *roomlog.Record) {
 		p.mu.Lock()
 		defer p.mu.Unlock()
 		for _, user := range users {
-			isAbsent := !s.reader(user).IsOwn(rec) && !r.IsPresent(user)
-			if isAbsent && s.opts.Accounts.IsReachable(user) && mayBeNotified(r.Facts(), user) {
+			// A bot may be present only to post, without the room in its list.
+			isAbsent := !r.IsPresent(user) || s.opts.Accounts.IsBot(user)
+			if isAbsent && !s.reader(user).IsOwn(rec) && s.opts.Accounts.IsReachable(user) && mayBeNotified(r.Facts(), user) {
 				call := comms.Call{User: user, Room: name, Seq: rec.Seq, By: rec.User, Time: rec.Time, Add: true}
 				s.wg.Go(func() { s.requestAddition(call) })
 			}
@@ -60,19 +62,21 @@ func (s *Server) mayAddUsers(rec *roomlog.Record) bool {
 
 // addedByMention returns the users whom a message or edit adds to its room by mentioning them as @name.
 func (s *Server) addedByMention(name string, rec comms.Record) []string {
-	switch {
-	case !s.addsMentionedUsers(name):
+	if !s.addsMentionedUsers(name) {
 		return nil
-	case rec.Fields.ChangesMessages():
-		return rec.Fields.AddedMentions()
 	}
-	_, text, _ := rec.Answer()
-	return atname.Find(text, s.opts.Accounts.IsReachable)
+	users := rec.Fields.AddedMentions()
+	if !rec.Fields.ChangesMessages() {
+		_, text, _ := rec.Answer()
+		users = atname.Find(text, s.opts.Accounts.IsReachable)
+	}
+	return slices.DeleteFunc(users, func(user string) bool { return !s.opts.Accounts.Private() && !s.opts.Accounts.IsBot(user) })
 }
 
-// addsMentionedUsers reports whether @name adds a user to a room. On a public server, strangers could use it for spam.
+// addsMentionedUsers reports whether @name can add a user to a room. On a public server it adds only bots, because
+// strangers could use it for spam.
 func (s *Server) addsMentionedUsers(name string) bool {
-	return s.opts.Accounts.Private() && !comms.IsPrivate(name)
+	return (s.opts.Accounts.Private() || s.opts.Accounts.HasBots()) && !comms.IsPrivate(name)
 }
 
 // repeatAdditions sends the requests again that may have been lost with the partition's previous owner.
@@ -125,7 +129,8 @@ func (p *partition) repeatAdditionsIn(ctx context.Context, name string) error {
 func (req request) addUser(c comms.SetFact) {
 	s, a, user := req.session.server, req.actor, strings.TrimPrefix(c.Key, comms.FactAdd)
 	isOperator := a.Operator || s.opts.Accounts.IsOperator(a.User, a.Key)
-	if !isOperator && (a.Key == "" || a.Webhook || !s.opts.Accounts.Private()) {
+	mayBeAdded := s.opts.Accounts.Private() || s.opts.Accounts.IsBot(user)
+	if !isOperator && (a.Key == "" || a.Webhook || !mayBeAdded) {
 		req.reject(room.NotAllowed("#"+c.Room+" is public, so "+user+" can join without an invitation"), c.Room)
 		return
 	}

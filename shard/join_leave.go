@@ -25,6 +25,9 @@ func (req request) join(c comms.JoinRoom) {
 	s := req.session
 	var from resumePoint
 	var confirmed *partition // the partition whose ownership was confirmed during this join
+	if _, confined := req.actor.BotOwner(); confined && comms.IsPersonal(c.Room) {
+		c.After = nil // The earlier records name the bot's former private rooms.
+	}
 	for {
 		p, r, _, err := req.actor.enterRoom(c.Room, room.ActJoin)
 		if err != nil {

@@ -2,6 +2,7 @@ package shard
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 	"time"
 
@@ -99,7 +100,17 @@ func (req request) listFacts(c comms.ListFacts) {
 	defer p.mu.Unlock()
 	s := req.session.server
 	facts := r.Facts().SortedList(s.roomLimits())
+	if _, confined := a.BotOwner(); confined && comms.IsPersonal(c.Room) {
+		facts = slices.DeleteFunc(facts, mayNamePrivateRoom)
+	}
 	req.reply(comms.RoomFacts{Room: c.Room, Facts: facts, Operators: s.opts.Accounts.Operators(3), Unreachable: s.unreachableOwners(facts)})
+}
+
+// mayNamePrivateRoom reports whether an entry of a personal room is anything but a bot's place in a public room.
+func mayNamePrivateRoom(fact comms.Fact) bool {
+	kind, name, _ := strings.Cut(fact.Key, ".")
+	isPlace := kind+"." == comms.FactJoined || kind+"." == comms.FactInbox
+	return !isPlace || comms.IsPrivate(name)
 }
 
 // unreachableOwners returns the room owners listed in facts who cannot log in, and so would never read an abuse

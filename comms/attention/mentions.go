@@ -19,9 +19,10 @@ const (
 
 // IsOwn reports whether the reader wrote rec. A webhook may post under its creator's name, but the creator has not seen
 // that message.
-func (r Reader) IsOwn(rec comms.Record) bool { return rec.User == r.User && !isByWebhook(rec) }
+func (r Reader) IsOwn(rec comms.Record) bool { return rec.User == r.User && !IsByWebhook(rec) }
 
-func isByWebhook(rec comms.Record) bool {
+// IsByWebhook reports whether a webhook has posted rec.
+func IsByWebhook(rec comms.Record) bool {
 	hasPrefix := func(prefix string) bool { return strings.HasPrefix(rec.ID, prefix) }
 	return hasPrefix(WebhookPrefix) || hasPrefix(DeliveryPrefix) || hasPrefix(AlertPrefix)
 }

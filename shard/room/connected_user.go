@@ -18,16 +18,25 @@ type Person struct {
 	Handle any // opaque value by which the caller finds the connection
 }
 
-// Standing provides the cluster's registration policy, the age of accounts and the creators of read tokens.
+// Standing provides the cluster's registration policy, the age of accounts, and who is behind tokens and bots.
 type Standing interface {
-	CheckPolicy(name, key string) error // returns nil if the registration policy lets the user post; see accounts.Policy
-	Age(name string) time.Duration      // time since the name was registered
-	Since(name string) int64            // when the name was registered, in Unix milliseconds
-	TokenCreator(key string) string     // the operator who created a read token for another account, or ""
-	Private() bool                      // whether the server is private
+	CheckPolicy(name, key string) error                 // returns nil if the registration policy lets the user post; see accounts.Policy
+	Age(name string) time.Duration                      // time since the name was registered
+	Since(name string) int64                            // when the name was registered, in Unix milliseconds
+	TokenCreator(key string) string                     // the operator who created a read token for another account, or ""
+	BotOwner(name string) (owner string, confined bool) // see accounts.Directory.BotOwner
+	Private() bool                                      // whether the server is private
 }
 
 // isSameClient reports whether two people are the same client program, possibly on different connections.
 func (person *Person) isSameClient(other *Person) bool {
 	return person.User == other.User && person.Client == other.Client
+}
+
+// BotOwner returns the user who owns the person's account, or "" if it is not a bot. See accounts.Entry.Confined.
+func (person *Person) BotOwner() (owner string, confined bool) {
+	if person.Standing == nil || person.Key == "" {
+		return "", false
+	}
+	return person.Standing.BotOwner(person.User)
 }

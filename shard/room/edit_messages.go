@@ -10,11 +10,13 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// MaxChangesAMinute is the rate limit on one user's edits and deletions in a room. Reactions have a separate limit of
-// the same size. Owners and operators are exempt.
-const MaxChangesAMinute = 30
+// Rate limits on one user's changes in a room. Owners and operators are exempt.
+const (
+	MaxChangesAMinute   = 240 // edits and deletions; a bot that streams its answer edits three times a second
+	MaxReactionsAMinute = 30
+)
 
-// maxWebhookChanges replaces MaxChangesAMinute for webhooks. Many alerts can resolve at once, and each edits its
+// maxWebhookChanges replaces those limits for webhooks. Many alerts can resolve at once, and each edits its
 // message.
 const maxWebhookChanges = 3000
 
@@ -39,7 +41,7 @@ func describeChange(fact comms.Fact, messages []roomlog.Record) string {
 }
 
 // allow counts one change. It returns false if the user has exceeded the limit for the current minute.
-func (c *changesPerMinute) allow(person *Person, now time.Time) bool {
+func (c *changesPerMinute) allow(person *Person, limit int, now time.Time) bool {
 	if minute := now.Unix() / 60; c.minute != minute {
 		c.minute, c.byUser = minute, map[string]int{}
 	}
@@ -47,13 +49,13 @@ func (c *changesPerMinute) allow(person *Person, now time.Time) bool {
 	if person.Webhook {
 		return c.byUser[person.User] <= maxWebhookChanges
 	}
-	return c.byUser[person.User] <= MaxChangesAMinute
+	return c.byUser[person.User] <= limit
 }
 
-// errTooManyChanges returns the error for exceeding MaxChangesAMinute.
-func errTooManyChanges(what string, now time.Time) error {
+// errTooManyChanges returns the error for exceeding a limit.
+func errTooManyChanges(limit int, what string, now time.Time) error {
 	next := now.Truncate(time.Minute).Add(time.Minute)
-	return &comms.Error{Code: comms.CodeTooMany, Message: fmt.Sprintf("you have reached the limit of %d %s per minute; try again in a minute", MaxChangesAMinute, what), Retry: next.Sub(now).Milliseconds() + 1}
+	return &comms.Error{Code: comms.CodeTooMany, Message: fmt.Sprintf("you have reached the limit of %d %s per minute; try again in a minute", limit, what), Retry: next.Sub(now).Milliseconds() + 1}
 }
 
 // ChangedMessage returns the sequence of the message that a record edits or deletes. ok is false unless the record
@@ -133,8 +135,8 @@ func (r *Room) DecideChange(person *Person, fact comms.Fact, messages []roomlog.
 	if len(replaced) == 0 {
 		return nil, nil
 	}
-	if !isModerator && !r.edits.allow(person, now) {
-		return nil, errTooManyChanges("changes", now)
+	if !isModerator && !r.edits.allow(person, MaxChangesAMinute, now) {
+		return nil, errTooManyChanges(MaxChangesAMinute, "changes", now)
 	}
 	deletion := comms.DeletionOf(seqs...)
 	if len(seqs) == 0 {

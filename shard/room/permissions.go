@@ -38,6 +38,12 @@ func (f *Facts) Allowed(person *Person, action Action) error {
 	if comms.IsPrivate(room) && person.IsStranger(room, f, action) {
 		return comms.NoRoom(room)
 	}
+	botOwner, confined := person.BotOwner()
+	// A confined bot needs the settings of its personal room, but that room's history names its former private rooms.
+	needsOwnSettings := action != ActHistory && confined && room == comms.PersonalRoom(person.User)
+	if confined && comms.IsPrivate(room) && !needsOwnSettings {
+		return comms.NoRoom(room)
+	}
 	if err := f.checkRegistration(person, action); err != nil {
 		return err
 	}
@@ -57,6 +63,10 @@ func (f *Facts) Allowed(person *Person, action Action) error {
 		return nil
 	case role == comms.RoleBanned:
 		return NotAllowed("you are banned from #" + room + f.suggestOwners("lift the ban"))
+	case botOwner != "" && f.role(botOwner) == comms.RoleBanned:
+		return NotAllowed("the owner of this bot is banned from #" + room)
+	case botOwner != "" && action.posts() && f.role(botOwner) == comms.RoleMuted:
+		return NotAllowed("the owner of this bot is muted in #" + room)
 	case person.Webhook && f.bansTokenCreator(person):
 		return NotAllowed("the creator of this read token is banned from #" + room)
 	case action.posts() && role != comms.RoleOwner:

@@ -30,8 +30,8 @@ func (r *Room) decideReaction(person *Person, to comms.Reaction, message *roomlo
 	if err := checkReactions(changed.Reactions()); err != nil && !to.Back {
 		return nil, err
 	}
-	if !r.canModerate(person) && !r.reactions.allow(person, now) {
-		return nil, errTooManyChanges("reactions", now)
+	if !r.canModerate(person) && !r.reactions.allow(person, MaxReactionsAMinute, now) {
+		return nil, errTooManyChanges(MaxReactionsAMinute, "reactions", now)
 	}
 	words := "reacted " + to.Emoji + " to " + message.User + "'s message"
 	if to.Back {

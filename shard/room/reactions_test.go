@@ -53,7 +53,7 @@ func TestReactionsHaveLimits(t *testing.T) {
 	message, now := roomlog.Record{Room: "go", Seq: 1, Kind: roomlog.KindMessage, User: "bob", Content: "lunch?"}, epoch
 	react := func(user string, emoji rune, back bool) string {
 		t.Helper()
-		now = now.Add(time.Minute / MaxChangesAMinute)
+		now = now.Add(time.Minute / MaxReactionsAMinute)
 		replaced, err := r.DecideChange(&Person{User: user, Key: "k"}, comms.Reaction{Seq: 1, Emoji: string(emoji), Back: back}.Fact(), []roomlog.Record{message}, now, &roomlog.Record{})
 		if len(replaced) > 0 {
 			message = replaced[0]
@@ -83,9 +83,9 @@ func TestReactionsHaveLimits(t *testing.T) {
 		t.Errorf("there is space again: %q", code)
 	}
 	now = now.Truncate(time.Minute).Add(time.Minute)
-	for i := range MaxChangesAMinute + 1 {
-		now = now.Add(-time.Minute / MaxChangesAMinute) // cancels out the time that react adds
-		if code := react("bob", '🍀', i%2 == 0); (code == "") != (i < MaxChangesAMinute) {
+	for i := range MaxReactionsAMinute + 1 {
+		now = now.Add(-time.Minute / MaxReactionsAMinute) // cancels out the time that react adds
+		if code := react("bob", '🍀', i%2 == 0); (code == "") != (i < MaxReactionsAMinute) {
 			t.Errorf("reaction %d in a minute: %q", i+1, code)
 		}
 	}

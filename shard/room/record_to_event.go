@@ -19,8 +19,11 @@ func actOf(kind roomlog.Kind) Action {
 	return actMessage
 }
 
-// RegisteredNames reports whether a username is registered.
-type RegisteredNames interface{ Claimed(name string) bool }
+// RegisteredNames reports whether a username is registered, and whether it is a bot's.
+type RegisteredNames interface {
+	Claimed(name string) bool
+	IsBot(name string) bool
+}
 
 // isGuestNameNowRegistered reports whether a guest wrote a record under a name that has since been registered.
 func isGuestNameNowRegistered(r *roomlog.Record, names RegisteredNames) bool {
@@ -70,6 +73,9 @@ func messageEvent(r *roomlog.Record, names RegisteredNames) comms.UserMessage {
 			words, fields = unreadableText, ""
 		}
 		m.Content, m.Fields = words, fields
+	}
+	if r.Own && r.IsMessage() && names.IsBot(r.User) {
+		m.Fields = m.Fields.WithBot()
 	}
 	return m
 }

@@ -47,3 +47,5 @@ func TestUnknownRecordKindsAreSentAsMessages(t *testing.T) {
 		}
 	}
 }
+
+func (registeredNames) IsBot(string) bool { return false }

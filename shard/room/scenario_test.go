@@ -57,6 +57,8 @@ func (s *scenario) Since(string) int64 { return 0 }
 // TokenCreator implements Standing.
 func (s *scenario) TokenCreator(string) string { return "" }
 
+func (s *scenario) BotOwner(string) (string, bool) { return "", false }
+
 // Age implements Standing. Only cem's account is new.
 func (s *scenario) Age(name string) time.Duration {
 	if name == "cem" {

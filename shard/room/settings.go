@@ -169,7 +169,7 @@ func describeFact(author string, fact comms.Fact) string {
 		return "deleted the saved client state"
 	case fact.Key == comms.FactVisit:
 		return "saved the client state"
-	case fact.TellsRead(), fact.Key == comms.FactSeen:
+	case fact.TellsRead(), fact.Key == comms.FactSeen, strings.HasPrefix(fact.Key, comms.FactInbox):
 		return "updated read positions"
 	case fact.Key == comms.FactClosed:
 		return "closed the room permanently"

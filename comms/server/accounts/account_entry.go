@@ -31,6 +31,11 @@ type Entry struct {
 
 	term int // how often the account has lost the operator role, or was blocked while it had the role
 
+	Owner         string // for a bot: the user who manages it
+	Confined      bool   // the bot has changed hands, and is shut out of private rooms
+	ownerTenure   int64  // the owner's tenure when the owner got the bot
+	renewedTenure int64  // when the account was last recovered while it owned bots, Unix milliseconds
+
 	Identity     *Identity // nil unless the account is linked to a single sign-on provider
 	SignOnExempt bool      // the account works without single sign-on where that is required
 
@@ -127,6 +132,7 @@ func (e *Entry) encode() string {
 	if e.WebhookOnly {
 		tokens = append(tokens, tokenWebhookOnly)
 	}
+	tokens = append(tokens, e.botTokens()...)
 	if e.provisional {
 		tokens = append(tokens, tokenProvisional)
 	}
@@ -220,6 +226,12 @@ func parseEntry(name, value string) (e Entry) {
 			if h, ok := parseWebhook(name, before, rest, kind == tokenReader); ok {
 				e.Webhooks = append(e.Webhooks, h)
 			}
+		case kind == tokenOwner:
+			e.parseOwnerToken(rest)
+		case token == tokenConfined:
+			e.Confined = true
+		case kind == tokenTenure:
+			e.renewedTenure, _ = strconv.ParseInt(rest, 10, 64) // An invalid time stops the account's bots.
 		case kind == tokenCreator:
 			creators = append(creators, rest)
 		case kind == tokenTerm:

@@ -9,7 +9,7 @@ import (
 
 // callers is the set of clients from which a router accepts an action. Shards accept actions only from nodes and from
 // holders of the cluster secret.
-type callers uint8
+type callers uint16
 
 const (
 	owner            callers = 1 << iota // the account's owner
@@ -17,6 +17,10 @@ const (
 	webhookOperator                      // an operator, if the name is unregistered or has only webhooks
 	recoveryOperator                     // an operator; the handler checks the account
 	gateway                              // a gateway, which has the cluster secret
+	anyAccount                           // any account except a bot, for any name; the handler decides
+	botOwner                             // the owner of the bot
+	botOperator                          // an operator, if the account is a bot
+	bot                                  // the bot itself, which is otherwise denied what an account's owner may do
 
 	nobody callers = 0
 )
@@ -64,14 +68,20 @@ func actionTable() map[string]action {
 		comms.AdmitKey:    {callers: gateway, account: devices},
 		comms.SignOutKey:  {callers: gateway, account: onEntry((*Entry).signOut)},
 		comms.ReplaceKey:  {callers: gateway, account: onEntry((*Entry).replaceKey)},
-		comms.RemoveKey:   {callers: owner | webhookOperator, account: devices},
+		comms.RemoveKey:   {callers: owner | webhookOperator | botOwner | botOperator, account: devices},
 		comms.AddCode:     {callers: owner, quota: codes, account: devices},
 		comms.FirstCode:   {callers: nobody, audit: describeFirstCode, account: (*Directory).setFirstCode},
 		comms.RecoverCode: {callers: recoveryOperator, account: (*Directory).recoverAccount},
 		comms.AddPasskey:  {callers: owner, quota: codes, account: onEntry((*Entry).addPasskey)},
 		comms.UsePasskey:  {callers: gateway, account: onEntry((*Entry).usePasskey)},
-		comms.AddHook:     {callers: owner | webhookOperator, audit: describeWebhook, account: webhook},
+		comms.AddHook:     {callers: owner | webhookOperator | botOwner, audit: describeWebhook, account: webhook},
 		comms.AddReader:   {callers: owner | webhookOperator, audit: describeWebhook, account: webhook},
+
+		// Bots
+		comms.AddBot:         {callers: anyAccount, quota: new(limits.AccountQuota), audit: describeBot, account: (*Directory).addBot},
+		comms.RetireBot:      {callers: botOwner | botOperator, audit: describeBot, account: onEntry((*Entry).retireBot)},
+		comms.AdoptBot:       {callers: anyAccount, audit: describeBot, account: (*Directory).adoptBot},
+		comms.SetBotCreators: {callers: operator, audit: describeBot, setting: (*Directory).setBotCreators},
 
 		// Single sign-on
 		comms.SignOn:        {callers: gateway, account: (*Directory).signOn},
@@ -79,8 +89,8 @@ func actionTable() map[string]action {
 		comms.RequireSignOn: {callers: nobody, audit: describeSignOnSetting, setting: (*Directory).requireSignOn},
 
 		// Profiles
-		comms.SetDisplayName: {callers: owner, account: profile},
-		comms.SetPicture:     {callers: owner, account: profile},
+		comms.SetDisplayName: {callers: owner | botOwner | bot, account: profile},
+		comms.SetPicture:     {callers: owner | bot, account: profile},
 		comms.ClearProfile:   {callers: operator, audit: describeClearProfile, account: profile},
 
 		// Push notifications
@@ -151,10 +161,18 @@ var ErrNotOwner = &comms.Error{
 // It returns the value for c.By. Change makes the checks that depend on the account. The error is a *comms.Error.
 func (d *Directory) Authorize(c comms.ChangeName, user, key string) (by string, err error) {
 	a := actionTable()[c.Do]
-	needsRole := a.allows(operator|recoveryOperator) || (a.allows(webhookOperator) && key != "")
+	needsRole := a.allows(operator|recoveryOperator) || (a.allows(webhookOperator|botOperator) && key != "")
+	d.mu.RLock()
+	target, isBot := d.byFoldedName[Fold(c.User)], d.byFoldedName[Fold(user)].Owner != ""
+	managesBot := key != "" && d.managesBot(a, user, &target)
+	d.mu.RUnlock()
 	switch {
+	case isBot && !a.allows(bot):
+		return "", errBotMayNot
 	case a.allows(owner) && key != "" && c.User == user:
 		return "", nil
+	case managesBot:
+		return user, nil
 	case !needsRole:
 		return "", ErrNotOwner
 	case !d.IsOperator(user, key):
@@ -163,15 +181,19 @@ func (d *Directory) Authorize(c comms.ChangeName, user, key string) (by string, 
 	return user, nil
 }
 
-// checkOperator returns nil if the operator c.By may change e without the cluster secret.
+// checkOperator returns nil if c.By, an operator or the owner of a bot, may change e without the cluster secret.
 func (d *Directory) checkOperator(a action, c comms.ChangeName, e *Entry) error {
 	isOtherOperator := e.Operator && c.User != c.By
+	sender := d.byFoldedName[Fold(c.By)]
+	isLoggedIn := sender.Name == c.By && sender.deviceIndex(c.Key) >= 0 && !sender.isBlocked()
 	switch {
+	case isLoggedIn && d.managesBot(a, c.By, e):
+		return nil
 	case !d.isOperator(c.By, c.Key):
 		return ErrNotOperator
 	case a.allows(operator) && !isOtherOperator: // A rogue operator must not be able to block the others.
 		return nil
-	case a.allows(recoveryOperator):
+	case a.allows(recoveryOperator), a.allows(botOperator) && e.Owner != "":
 		return nil
 	case a.allows(webhookOperator) && (e.WebhookOnly || e.isAvailable()): // An operator must not post as another user.
 		return nil

@@ -20,6 +20,7 @@ type Directory struct {
 	enabled atomic.Bool            // whether accounts are enabled; false while storage has the first release's format
 	policy  atomic.Pointer[Policy] // registration policy, or nil if never set; written with mu held
 
+	hasBots  atomic.Bool  // see HasBots
 	deadline atomic.Int64 // the result of nextDeadline, or 0 if it must be computed; written with mu held
 
 	mu           sync.RWMutex
@@ -157,6 +158,9 @@ func (d *Directory) applyFact(fact comms.Fact) {
 		}
 		d.indexWebhooks(before.Webhooks, e.Webhooks)
 		d.indexPushTarget(&e)
+		if e.Owner != "" || e.WebhookOnly {
+			d.hasBots.Store(true)
+		}
 		d.noteDeadline(&e)
 		d.byFoldedName[Fold(e.Name)] = e
 		if delete(d.operators, e.Name); e.Operator {
@@ -197,6 +201,8 @@ func (d *Directory) checkLocked(name, key string) (authenticated bool, err error
 		return false, errRegistrationClosed(time.Now(), d.Policy())
 	case e.isAvailable():
 		return false, nil
+	case hasKey && d.hasStopped(&e):
+		return false, errStopped(&e)
 	case !e.isBlocked() && name == e.Name && hasKey:
 		return true, nil
 	case !e.isBlocked() && name == e.Name && e.Keyless:
@@ -270,7 +276,8 @@ func (d *Directory) CanLogIn(name string) bool {
 // canLogIn is CanLogIn for a caller that holds d.mu.
 func (d *Directory) canLogIn(name string) bool {
 	e := d.byFoldedName[Fold(name)]
-	return e.Name == name && !e.isBlocked() && !d.hasExpired(&e) && (len(e.Devices)+len(e.passkeys) > 0 || e.Identity != nil)
+	isActive := !e.isBlocked() && !d.hasExpired(&e) && !d.hasStopped(&e)
+	return e.Name == name && isActive && (len(e.Devices)+len(e.passkeys) > 0 || e.Identity != nil)
 }
 
 // Registered returns those of the users present in a room who have an account, so that presence events can

@@ -37,6 +37,9 @@ func (d *Directory) Operators(limit int) (names []string) {
 
 // grantRole applies comms.AppointName.
 func (e *Entry) grantRole(comms.ChangeName, time.Time) error {
+	if e.Owner != "" {
+		return notAllowed("a bot cannot be an operator")
+	}
 	if len(e.Devices) == 0 {
 		why := "the name " + e.Name + " is not registered: only a registered user can become an operator"
 		return &comms.Error{Code: comms.CodeBadField, Message: why}

@@ -50,7 +50,7 @@ func (d *Directory) matchingNames(q comms.ListPeople) (names []string) {
 
 // profile returns what other users may know about the account.
 func (e *Entry) profile(forOperator bool) comms.Profile {
-	p := comms.Profile{User: e.Name, Operator: e.Operator, Bot: e.WebhookOnly}
+	p := comms.Profile{User: e.Name, Operator: e.Operator, Bot: e.WebhookOnly || e.Owner != "", Owner: e.Owner, Confined: e.Confined}
 	shown := e.Profile()
 	p.Name, p.Picture = shown.Name, shown.Picture
 	recovery := e.recentRecovery(time.Now())

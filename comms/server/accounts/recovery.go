@@ -32,7 +32,12 @@ var ErrRecentlyRecovered = &comms.Error{
 // recoverAccount revokes all access to the account, and sets the recovery code. If the operator c.By asks for that, it
 // also marks the entry.
 func (d *Directory) recoverAccount(e *Entry, c comms.ChangeName, now time.Time) error {
+	if d.countBots(e.Name) > 0 && c.Code != e.codeHash {
+		e.renewedTenure = max(now.UnixMilli(), e.tenure()+1)
+	}
 	switch {
+	case e.Owner != "":
+		return notAllowed(e.Name + " is a bot, and cannot be recovered; its owner can create a new token")
 	case c.By == "":
 		return e.changeDevices(c, now)
 	case e.Operator:

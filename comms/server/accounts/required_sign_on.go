@@ -78,7 +78,7 @@ func parseRequirementToken(text string) (r Requirement) {
 
 // Applies reports whether an account expires.
 func (r Requirement) Applies(e *Entry) bool {
-	return r.IsOn() && e.Claimed && !e.Deleted && !e.SignOnExempt && !e.WebhookOnly
+	return r.IsOn() && e.Claimed && !e.Deleted && !e.SignOnExempt && !e.WebhookOnly && e.Owner == ""
 }
 
 // needsLink reports whether an account expires, and has no identity with which its user could renew it.

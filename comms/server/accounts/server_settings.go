@@ -40,7 +40,9 @@ type serverSettings struct {
 	name     string
 	recovery bool
 	signOn   Requirement
-	unknown  string // tokens from newer versions, each with a leading space
+
+	botsByOperators bool
+	unknown         string // tokens from newer versions, each with a leading space
 }
 
 // String returns the stored form of the settings.
@@ -48,6 +50,9 @@ func (s serverSettings) String() string {
 	text := s.access + " " + tokenTeamName + url.QueryEscape(s.name)
 	if s.recovery {
 		text += " " + RecoveryOperators
+	}
+	if s.botsByOperators {
+		text += " " + tokenBotsByOperators
 	}
 	if s.signOn.IsOn() {
 		text += " " + s.signOn.token()
@@ -65,6 +70,8 @@ func (s serverSettings) with(text string) serverSettings {
 			s.access = token
 		case token == RecoveryOperators, token == RecoveryOff:
 			s.recovery = token == RecoveryOperators
+		case token == tokenBotsByOperators:
+			s.botsByOperators = true
 		case isName:
 			s.name, _ = url.QueryUnescape(name) // an invalid name becomes empty
 		case isRequirement:

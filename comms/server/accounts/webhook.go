@@ -34,7 +34,7 @@ func (d *Directory) Webhook(key string) (h Webhook, ok bool) {
 	defer d.mu.RUnlock()
 	h, ok = d.webhooks[key]
 	e := d.byFoldedName[Fold(h.User)]
-	hasOwner := ok && !e.isBlocked() && !d.hasExpired(&e)
+	hasOwner := ok && !e.isBlocked() && !d.hasExpired(&e) && !d.hasStopped(&e)
 	if !hasOwner || d.hasLostRole(h.operator()) || d.isSuspended(h.operator()) {
 		return Webhook{}, false
 	}

@@ -1,0 +1,42 @@
+package comms
+
+import "strings"
+
+// Account operations for bots. A bot is an account that belongs to a user, and whose devices are API tokens. The owner
+// may also send AddHook, RemoveKey and SetDisplayName for the bot, and operators RemoveKey. Older servers reject these
+// operations with CodeBadField.
+const (
+	// AddBot registers User as a bot of the sender, unless it is one already. If Value is a public key, it becomes a
+	// token of the bot.
+	AddBot = "bot"
+	// RetireBot revokes the tokens and webhooks of one of the sender's bots, and blocks its name.
+	RetireBot = "retire"
+	// AdoptBot makes the sender the owner of a bot that has stopped, and revokes its tokens. It requires an operator, or
+	// the former owner after a recovery.
+	AdoptBot = "adopt"
+	// SetBotCreators sets who may create bots: Value is "operators" or "members". It requires an operator.
+	SetBotCreators = "bot-creators"
+)
+
+// FactInbox is a key prefix in a PersonalRoom, followed by a room name. The value is the Position up to which a program
+// has processed that room; see package client/bot. Older servers reject it with CodeBadField.
+const FactInbox = "inbox."
+
+// Bot describes a bot to its owner or to an operator.
+type Bot struct {
+	Profile
+	Stopped bool     `json:"stopped,omitempty"` // the owner is blocked, deleted, expired or was recovered; see AdoptBot
+	Devices []Device `json:"devices"`           // the tokens and, with Device.Room set, the webhooks
+}
+
+// checkInboxFact validates FactInbox. For any other key, isKnown is false.
+func checkInboxFact(f Fact) (isKnown bool, err error) {
+	room, isKnown := strings.CutPrefix(f.Key, FactInbox)
+	if !isKnown {
+		return false, nil
+	}
+	if at, err := ParsePosition(f.Value); f.Value != "" && (err != nil || at == nil) {
+		return true, errorf(CodeBadField, "%q is not a valid position", truncateForError(f.Value))
+	}
+	return true, CheckRoomName(room)
+}
