@@ -38,6 +38,16 @@ func Emoji(text string) string {
 	return b.String() + text[done:]
 }
 
+// EmojiName returns the shortest name of an emoji, without colons, or the emoji itself if it has no name.
+func EmojiName(symbol string) string {
+	names := emoji.RevCodeMap()
+	aliases := slices.Concat(names[symbol], names[symbol+"\ufe0f"], names[strings.TrimSuffix(symbol, "\ufe0f")])
+	if len(aliases) == 0 {
+		return symbol
+	}
+	return strings.Trim(slices.MinFunc(aliases, func(a, b string) int { return cmp.Or(len(a)-len(b), strings.Compare(a, b)) }), ":")
+}
+
 // wordCanFollow reports whether a word can start directly after text.
 func wordCanFollow(text string) bool {
 	r, n := utf8.DecodeLastRuneInString(text)

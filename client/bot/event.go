@@ -1,0 +1,140 @@
+package bot
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"time"
+
+	"positivity-exchange/client"
+	"positivity-exchange/comms"
+	"positivity-exchange/comms/attention"
+	"positivity-exchange/comms/group"
+)
+
+// Values of Event.Type. Later versions may add more.
+const (
+	TypeMessage    = "message"
+	TypeEdit       = "edit"       // Message is the edited message
+	TypeDelete     = "delete"     // Message has the deleted message's number, and the user who deleted it
+	TypeReaction   = "reaction"   // Message has the message's number, the user who reacted, and the emoji in Text
+	TypeUnreaction = "unreaction" // like TypeReaction, for a reaction that was removed
+	TypeGap        = "gap"        // messages of Room have expired or were lost before they could be delivered
+)
+
+// Event is something that another user has done in one of the bot's rooms.
+type Event struct {
+	Type string `json:"type"`
+	Message
+	// Reason tells why a message addresses the bot, by the rule of the clients' Activity: comms.ReasonDirect,
+	// ReasonMention, ReasonReply, ReasonThread or ReasonEveryone. An edit that adds a mention has ReasonMention.
+	Reason string `json:"reason,omitempty"`
+	Cursor string `json:"cursor"` // identifies the event, for Bot.Acknowledge and Draft.ID
+}
+
+// cursorOf returns the text that parseCursor parses.
+func cursorOf(room string, at comms.Position) string { return room + ":" + at.String() }
+
+// ErrBadCursor means that a text is not an Event.Cursor.
+var ErrBadCursor = errors.New("the cursor is not that of an event")
+
+func parseCursor(cursor string) (room string, at comms.Position, err error) {
+	room, position, _ := strings.Cut(cursor, ":")
+	parsed, err := comms.ParsePosition(position)
+	if err != nil || parsed == nil || comms.CheckRoomName(room) != nil {
+		return "", at, ErrBadCursor
+	}
+	return room, *parsed, nil
+}
+
+// eventsOf returns the events of a record, without their cursor.
+func (in *inbox) eventsOf(ctx context.Context, m client.Message) (events []Event, err error) {
+	c := newConverter(in.session, m.Room)
+	fact, isChange := m.Fields.Fact()
+	about := Message{Room: m.Room, User: m.User, Own: m.Own, Time: m.Time}
+	changed, _ := fact.Messages()
+	switch reaction, isReaction := fact.Reaction(); {
+	case !isChange:
+		return in.newMessage(ctx, c, m.Record)
+	case isReaction && in.opts.All:
+		about.Seq, about.Text = reaction.Seq, reaction.Emoji
+		if reaction.Back {
+			return []Event{{Type: TypeUnreaction, Message: about}}, nil
+		}
+		return []Event{{Type: TypeReaction, Message: about}}, nil
+	case isReaction || len(changed) == 0:
+		return nil, nil
+	case fact.Value == "":
+		for _, about.Seq = range changed {
+			events = append(events, Event{Type: TypeDelete, Message: about})
+		}
+		return events, nil
+	}
+	edit := Event{Type: TypeEdit}
+	if in.reader.MentionedByEdit(m.Record) != 0 {
+		edit.Reason = comms.ReasonMention
+	} else if !in.opts.All {
+		return nil, nil
+	}
+	edit.Message, err = c.get(ctx, changed[0])
+	if errors.Is(err, ErrNoMessage) {
+		return nil, nil
+	}
+	return []Event{edit}, err
+}
+
+// newMessage returns the event for a message. A long message has one, at its last part.
+func (in *inbox) newMessage(ctx context.Context, c converter, rec comms.Record) ([]Event, error) {
+	if part, _ := comms.FindPart(rec.ID); part.Number < part.Count {
+		return nil, nil
+	}
+	rec, err := c.whole(ctx, rec)
+	if err != nil || !isMessage(rec) {
+		return nil, err
+	}
+	isDirect := comms.RoomPeople(c.room) != nil || group.HasName(c.room)
+	e := Event{Type: TypeMessage, Reason: in.reader.Reason(rec, isDirect)}
+	if e.Reason == "" && in.reader.DependsOnThread(rec, 0) {
+		query := comms.UnreadQuery{Room: c.room, Ranges: comms.Spans{{rec.Seq, rec.Seq}}}
+		list, err := in.session.Unread(ctx, comms.ListUnread{Room: c.room, Rooms: []comms.UnreadQuery{query}})
+		if err != nil {
+			return nil, err
+		}
+		for _, item := range list.Rooms[0].Items {
+			e.Reason = item.Reason
+		}
+	}
+	if e.Reason == "" && !in.opts.All {
+		return nil, nil
+	}
+	e.Message, err = c.message(ctx, rec)
+	return []Event{e}, err
+}
+
+const (
+	maxBotTurns = 20               // how often bots may answer each other before they no longer hear each other
+	botSilence  = 10 * time.Minute // a pause that ends such an exchange
+)
+
+// loopGuard stops bots that answer each other forever in a room.
+type loopGuard struct {
+	turns    int    // how often the author has changed since the last message by a person
+	lastUser string // of the last message by a bot
+	lastTime int64
+}
+
+// suppresses takes a room's next record, and reports whether it must be withheld from bots. A webhook cannot answer,
+// so its messages do not count.
+func (g *loopGuard) suppresses(rec comms.Record) bool {
+	if !isMessage(rec) || attention.IsByWebhook(rec) {
+		return false
+	}
+	if !rec.Fields.Bot() || rec.Time-g.lastTime > botSilence.Milliseconds() {
+		*g = loopGuard{}
+	}
+	if rec.Fields.Bot() && rec.User != g.lastUser {
+		g.turns++
+	}
+	g.lastUser, g.lastTime = rec.User, rec.Time
+	return g.turns > maxBotTurns
+}

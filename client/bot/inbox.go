@@ -1,0 +1,192 @@
+package bot
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"positivity-exchange/client"
+	"positivity-exchange/comms"
+	"positivity-exchange/comms/attention"
+)
+
+const (
+	saveInterval = 2 * time.Second // between writes of the positions
+	saveTimeout  = 3 * time.Second // for the last write, when Follow returns
+	maxUnsaved   = 100             // records without an event after which a position is written
+	syncInterval = time.Minute     // between attempts to join the rooms that have rejected the bot, as during a ban
+)
+
+// InboxOptions configures Follow.
+type InboxOptions struct {
+	All    bool      // deliver all events, and not only the gaps and those with a Reason
+	Manual bool      // leave acknowledging to Bot.Acknowledge
+	Since  time.Time // skip older events
+	Ready  func()    // if set, it is called once the present rooms are followed
+}
+
+// Follow passes the events of the bot's present and future rooms to handle, in order within each room. It returns
+// when ctx ends, the login is revoked, or handle returns an error.
+//
+// An event is acknowledged when handle returns nil. The account stores these positions within seconds, and the next
+// Follow continues there, on any device. After a crash, events can therefore arrive again; see Draft.ID. Without stored
+// positions, a bot starts where it was added to each room, and any other account with new messages.
+func (b *Bot) Follow(ctx context.Context, opts InboxOptions, handle func(Event) error) error {
+	s, err := b.logIn(ctx)
+	if err != nil {
+		return err
+	}
+	defer s.Close()
+	in := &inbox{
+		session: s, opts: opts, handle: handle, personal: comms.PersonalRoom(s.User()), rooms: map[string]*place{},
+		reader: attention.Reader{User: s.User(), IsPrivateServer: s.Server().Private},
+	}
+	err = in.run(ctx)
+	saving, cancel := context.WithTimeout(context.WithoutCancel(ctx), saveTimeout)
+	defer cancel()
+	in.save(saving)
+	return err
+}
+
+// Acknowledge stores that the event with this cursor, and all earlier events of its room, need not be delivered again.
+func (b *Bot) Acknowledge(ctx context.Context, cursor string) error {
+	room, at, err := parseCursor(cursor)
+	if err != nil {
+		return err
+	}
+	return b.SetFact(ctx, comms.PersonalRoom(b.User()), comms.Fact{Key: comms.FactInbox + room, Value: at.String()})
+}
+
+// inbox is the state of one Follow.
+type inbox struct {
+	session  *client.Session
+	opts     InboxOptions
+	handle   func(Event) error
+	reader   attention.Reader
+	personal string            // the account's personal room, which holds its room list and its positions
+	rooms    map[string]*place // the joined rooms
+}
+
+// place is the progress in one room.
+type place struct {
+	done      comms.Position // the last record that was handled or skipped
+	delivered uint64         // the last record that had an event
+	saved     uint64         // the stored position
+	guard     loopGuard
+}
+
+func (in *inbox) run(ctx context.Context) error {
+	if err := in.session.Join(ctx, in.personal, nil); err != nil {
+		return err
+	}
+	err := in.sync(ctx)
+	if err == nil && in.opts.Ready != nil {
+		in.opts.Ready()
+	}
+	saving, syncing := time.NewTicker(saveInterval), time.NewTicker(syncInterval)
+	defer saving.Stop()
+	defer syncing.Stop()
+	for err == nil {
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-saving.C:
+			in.save(ctx)
+		case <-syncing.C:
+			err = in.sync(ctx)
+		case event := <-in.session.Events():
+			err = in.apply(ctx, event)
+		}
+	}
+	return err
+}
+
+func (in *inbox) apply(ctx context.Context, event client.Event) error {
+	switch e := event.(type) {
+	case client.Left:
+		if e.Room == in.personal {
+			return fmt.Errorf("cannot follow the account's room list: %w", e.Err)
+		}
+		if e.Err != nil {
+			delete(in.rooms, e.Room)
+			return in.sync(ctx)
+		}
+	case client.Cut:
+		if e.Room == in.personal {
+			return in.sync(ctx)
+		}
+		if p := in.rooms[e.Room]; p != nil {
+			p.saved = min(p.saved, e.At-min(e.At, 1))
+			return in.deliver(e.Room, comms.Position{Seq: e.At}, Event{Type: TypeGap, Message: Message{Room: e.Room}})
+		}
+	case client.Message:
+		if e.Room == in.personal {
+			fact, _ := e.Fields.Fact()
+			return in.applyFact(ctx, fact)
+		}
+		return in.applyRecord(ctx, e)
+	}
+	return loginError(event)
+}
+
+func (in *inbox) applyRecord(ctx context.Context, m client.Message) (err error) {
+	p := in.rooms[m.Room]
+	if p == nil {
+		return nil
+	}
+	var events []Event
+	isLooping := p.guard.suppresses(m.Record)
+	if !isLooping && m.User != in.reader.User && !time.UnixMilli(m.Time).Before(in.opts.Since) {
+		events, err = in.eventsOf(ctx, m)
+	}
+	if code := codeOf(err); code == comms.CodeNoRoom || code == comms.CodeNotAllowed {
+		return nil // The bot has lost the room, and client.Left follows.
+	}
+	if err != nil {
+		return err
+	}
+	return in.deliver(m.Room, comms.Position{Seq: m.Seq, Epoch: m.Epoch}, events...)
+}
+
+// deliver passes on the events of one record.
+func (in *inbox) deliver(room string, at comms.Position, events ...Event) error {
+	p := in.rooms[room]
+	for _, e := range events {
+		if e.Reason == "" && e.Type != TypeGap && !in.opts.All {
+			continue
+		}
+		e.Cursor = cursorOf(room, at)
+		err := in.handle(e)
+		if err == nil || errors.Is(err, Stop) {
+			p.done, p.delivered = at, at.Seq
+		}
+		if err != nil {
+			return err
+		}
+	}
+	p.done = at
+	return nil
+}
+
+// Stop is an error with which a handler acknowledges its event and ends Follow.
+var Stop = errors.New("the handler has stopped") //nolint:staticcheck // a signal like fs.SkipAll, not a failure
+
+// save stores the positions that have advanced. It tries again next time if that fails.
+func (in *inbox) save(ctx context.Context) {
+	for room, p := range in.rooms {
+		hasUnsavedEvent := p.delivered > p.saved
+		isDue := hasUnsavedEvent || p.done.Seq >= p.saved+maxUnsaved
+		if !isDue || hasUnsavedEvent && in.opts.Manual {
+			continue
+		}
+		if in.setFact(ctx, comms.FactInbox+room, p.done.String()) != nil {
+			return
+		}
+		p.saved = p.done.Seq
+	}
+}
+
+func (in *inbox) setFact(ctx context.Context, key, value string) error {
+	return in.session.SetFact(ctx, in.personal, comms.Fact{Key: key, Value: value})
+}

@@ -1,0 +1,145 @@
+package bot
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"strings"
+	"time"
+
+	"positivity-exchange/client"
+	"positivity-exchange/comms"
+	"positivity-exchange/comms/group"
+)
+
+// additionDelay is how much later a mention can add a bot to a room than a mention that was posted after it. The
+// shards send these additions separately, and repeat them after a failover.
+const additionDelay = 5 * time.Minute
+
+// applyFact handles a change in the personal room.
+func (in *inbox) applyFact(ctx context.Context, fact comms.Fact) error {
+	if room, isPosition := strings.CutPrefix(fact.Key, comms.FactInbox); isPosition {
+		if at, _ := comms.ParsePosition(fact.Value); at != nil && in.rooms[room] != nil {
+			in.rooms[room].saved = at.Seq
+		}
+		return nil
+	}
+	if room, _ := listedRoom(fact); in.rooms[room] != nil {
+		return nil
+	}
+	if strings.HasPrefix(fact.Key, comms.FactJoined) || fact.PrivateRoom() != "" {
+		return in.sync(ctx)
+	}
+	return nil
+}
+
+// sync joins the rooms in the account's room list, and leaves the others.
+func (in *inbox) sync(ctx context.Context) error {
+	facts, err := in.session.Facts(ctx, in.personal)
+	if err != nil {
+		return err
+	}
+	values, listed := map[string]string{}, map[string]uint64{}
+	for _, fact := range facts {
+		values[fact.Key] = fact.Value
+		if room, after := listedRoom(fact); room != "" {
+			listed[room] = after
+		}
+	}
+	for room := range in.rooms {
+		if _, isListed := listed[room]; !isListed {
+			delete(in.rooms, room)
+			in.session.Leave(ctx, room) //nolint:errcheck // The session has left already if the bot was removed.
+		}
+	}
+	skipsHistory, err := in.isFirstRunOfPerson(ctx, values)
+	if err != nil {
+		return err
+	}
+	for room, after := range listed {
+		if in.rooms[room] != nil {
+			continue
+		}
+		err := in.join(ctx, room, after, skipsHistory, values)
+		if errors.Is(err, client.ErrNoRoom) && comms.IsPrivate(room) {
+			err = in.forget(ctx, room)
+		}
+		if code := codeOf(err); err != nil && code != comms.CodeNoRoom && code != comms.CodeNotAllowed && code != comms.CodeTooMany {
+			return err
+		}
+	}
+	if skipsHistory {
+		return in.setFact(ctx, comms.FactInbox+in.personal, "0")
+	}
+	return nil
+}
+
+// isFirstRunOfPerson reports whether the account is not a bot, and has never been followed. Its history may then be
+// years of messages that were answered long ago.
+func (in *inbox) isFirstRunOfPerson(ctx context.Context, values map[string]string) (bool, error) {
+	if values[comms.FactInbox+in.personal] != "" {
+		return false, nil
+	}
+	list, err := in.session.People(ctx, comms.ListPeople{Users: []string{in.reader.User}})
+	return len(list.People) == 1 && list.People[0].Owner == "", err
+}
+
+// forget removes a private room that has rejected the bot from its list. Another invitation would otherwise change
+// nothing there, and go unnoticed.
+func (in *inbox) forget(ctx context.Context, room string) (err error) {
+	for _, prefix := range []string{comms.FactInbox, comms.FactInvited, comms.FactRoom} {
+		err = cmp.Or(err, in.setFact(ctx, prefix+room, ""))
+	}
+	return err
+}
+
+// join follows a room from its stored position, or else stores where it starts. For listedAfter, see listedRoom.
+func (in *inbox) join(ctx context.Context, room string, listedAfter uint64, skipsHistory bool, values map[string]string) error {
+	stored, _ := comms.ParsePosition(values[comms.FactInbox+room])
+	start := stored
+	if stored == nil || stored.Seq < listedAfter { // The bot may have left the room, and have been added again.
+		seq, err := in.findStart(ctx, room, listedAfter, skipsHistory)
+		if err == nil && (stored == nil || stored.Seq < seq) {
+			start = &comms.Position{Seq: seq}
+			err = in.setFact(ctx, comms.FactInbox+room, start.String())
+		}
+		if err != nil {
+			return err
+		}
+	}
+	if err := in.session.Join(ctx, room, start); err != nil {
+		return err
+	}
+	in.rooms[room] = &place{done: *start, saved: start.Seq}
+	if comms.IsPrivate(room) && values[comms.FactRoom+room] == "" { // An account can have only so many open invitations.
+		return in.setFact(ctx, comms.FactRoom+room, "yes")
+	}
+	return nil
+}
+
+// findStart returns the number of the last record before those that concern the bot.
+func (in *inbox) findStart(ctx context.Context, room string, listedAfter uint64, skipsHistory bool) (uint64, error) {
+	isPrivate, newest := comms.IsPrivate(room), comms.History{Room: room, Before: comms.MaxSeq}
+	switch {
+	case skipsHistory:
+	case comms.RoomPeople(room) != nil, group.HasName(room):
+		return 0, nil
+	case !isPrivate:
+		newest.Before = listedAfter + 2
+	}
+	start, oldest := listedAfter, int64(0)
+	for rec, err := range records(ctx, in.session, newest) {
+		fact, _ := rec.Fields.Fact()
+		oldest = cmp.Or(oldest, rec.Time-additionDelay.Milliseconds())
+		switch {
+		case err != nil, skipsHistory, isPrivate && fact.Key == comms.FactRole+in.reader.User:
+			return rec.Seq, err
+		case isPrivate:
+		case rec.Time < oldest:
+			return start, nil
+		case in.reader.Reason(rec, false) == comms.ReasonMention, in.reader.MentionedByEdit(rec) != 0:
+			start = rec.Seq - 1
+		}
+	}
+	return start, nil
+}

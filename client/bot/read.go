@@ -1,0 +1,260 @@
+package bot
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"iter"
+	"slices"
+	"time"
+
+	"positivity-exchange/client"
+	"positivity-exchange/comms"
+	"positivity-exchange/comms/wordsearch"
+)
+
+// ErrNoMessage means that a message does not exist, is deleted or has expired.
+var ErrNoMessage = errors.New("the message does not exist")
+
+// Message is a chat message.
+type Message struct {
+	Room      string              `json:"room"`
+	Seq       uint64              `json:"seq"`              // the message's number in its room
+	Thread    uint64              `json:"thread,omitempty"` // for a reply: the number of its thread's first message
+	User      string              `json:"user"`
+	Own       bool                `json:"own,omitempty"` // the author was logged in to an account, so User is verified
+	Bot       bool                `json:"bot,omitempty"` // the author is a bot
+	Time      int64               `json:"time"`          // Unix milliseconds
+	Text      string              `json:"text"`
+	Edited    bool                `json:"edited,omitempty"`
+	File      comms.File          `json:"file,omitzero"`       // see client.Session.Download
+	Reactions map[string][]string `json:"reactions,omitempty"` // usernames by emoji
+}
+
+// isMessage reports whether a record is a whole message or its first part, and is not deleted.
+func isMessage(rec comms.Record) bool {
+	_, isChange := rec.Fields.Fact()
+	part, _ := comms.FindPart(rec.ID)
+	return rec.Kind == comms.KindMessage && !isChange && rec.Fields.Change() != comms.ChangeDeleted && part.Number <= 1
+}
+
+// converter turns the records of one room into messages.
+type converter struct {
+	session *client.Session
+	room    string
+	roots   map[uint64]uint64 // the thread of each message that a reply has referred to
+}
+
+func newConverter(s *client.Session, room string) converter {
+	return converter{session: s, room: room, roots: map[uint64]uint64{}}
+}
+
+// whole returns the message that rec is a part of, with the text of all parts.
+func (c converter) whole(ctx context.Context, rec comms.Record) (comms.Record, error) {
+	if _, isPart := comms.FindPart(rec.ID); !isPart {
+		return rec, nil
+	}
+	history := func(q comms.History) (comms.HistoryPage, error) { return c.session.History(ctx, q) }
+	parts, err := client.PartsOf(c.room, rec.Seq, history)
+	var joiner client.Joiner
+	for _, part := range parts {
+		if m, isWhole := joiner.Add(client.Message{Record: part}); isWhole {
+			return m.Record, err
+		}
+	}
+	if unfinished := joiner.Unfinished(); len(unfinished) > 0 {
+		rec = unfinished[0].Record
+	}
+	return rec, err
+}
+
+// message converts the result of whole.
+func (c converter) message(ctx context.Context, rec comms.Record) (Message, error) {
+	o := rec.Object(c.room)
+	m := Message{
+		Room: c.room, Seq: rec.Seq, User: rec.User, Own: rec.Own, Bot: o.Bot, Time: rec.Time, Text: o.Text,
+		Edited: o.Changed == comms.ChangeEdited, File: o.File, Reactions: o.Reactions,
+	}
+	if o.Answers != 0 && c.roots[o.Answers] == 0 {
+		page, err := c.session.Search(ctx, threadQuery(c.room, o.Answers, 1))
+		if err != nil && codeOf(err) == "" {
+			return m, err
+		}
+		c.roots[o.Answers] = cmp.Or(page.Root, o.Answers) // The server rejects a reference to a message that is gone.
+	}
+	m.Thread = c.roots[o.Answers]
+	return m, nil
+}
+
+func threadQuery(room string, seq uint64, limit int) comms.SearchRoom {
+	return comms.SearchRoom{Room: room, Text: comms.Answer{Seq: seq}.Content(""), Thread: seq, Limit: limit}
+}
+
+// messages converts a sequence of records, and omits those that are not messages.
+func (c converter) messages(ctx context.Context, records iter.Seq2[comms.Record, error]) iter.Seq2[Message, error] {
+	return func(yield func(Message, error) bool) {
+		for rec, err := range records {
+			if err == nil && !isMessage(rec) {
+				continue
+			}
+			var m Message
+			if err == nil {
+				rec, err = c.whole(ctx, rec)
+			}
+			if err == nil {
+				m, err = c.message(ctx, rec)
+			}
+			if !yield(m, err) || err != nil {
+				return
+			}
+		}
+	}
+}
+
+// historyPage is how many records are requested at a time. Most callers need few.
+const historyPage = 100
+
+// records returns a room's records from q.From on or, newest first, those below q.Before.
+func records(ctx context.Context, s *client.Session, q comms.History) iter.Seq2[comms.Record, error] {
+	return func(yield func(comms.Record, error) bool) {
+		for q.Limit = historyPage; ; {
+			page, err := s.History(ctx, q)
+			if err != nil {
+				yield(comms.Record{}, err)
+				return
+			}
+			if q.Before != 0 {
+				slices.Reverse(page.Records)
+			}
+			for _, rec := range page.Records {
+				if !yield(rec, nil) {
+					return
+				}
+				if q.Before != 0 {
+					q.Before = rec.Seq
+				} else {
+					q.From = rec.Seq + 1
+				}
+			}
+			if !page.More || len(page.Records) == 0 {
+				return
+			}
+		}
+	}
+}
+
+// matches returns the results of a search, newest first.
+func matches(ctx context.Context, s *client.Session, q comms.SearchRoom) iter.Seq2[comms.Record, error] {
+	return func(yield func(comms.Record, error) bool) {
+		for q.Before != 1 {
+			page, err := s.Search(ctx, q)
+			if err != nil {
+				yield(comms.Record{}, err)
+				return
+			}
+			for _, rec := range page.Records {
+				if !yield(rec, nil) {
+					return
+				}
+			}
+			q.Before = max(page.From, 1)
+		}
+	}
+}
+
+// record returns a record of any kind.
+func record(ctx context.Context, s *client.Session, room string, seq uint64) (comms.Record, error) {
+	page, err := s.History(ctx, comms.History{Room: room, From: max(seq, 1), Limit: 1})
+	isMissing := len(page.Records) == 0 || page.Records[0].Seq != seq
+	switch {
+	case err != nil && codeOf(err) != comms.CodeBadRange:
+		return comms.Record{}, err
+	case isMissing:
+		return comms.Record{}, ErrNoMessage
+	}
+	return page.Records[0], nil
+}
+
+func (c converter) get(ctx context.Context, seq uint64) (Message, error) {
+	rec, err := record(ctx, c.session, c.room, seq)
+	if err == nil {
+		rec, err = c.whole(ctx, rec)
+	}
+	if err == nil && !isMessage(rec) {
+		err = ErrNoMessage
+	}
+	if err != nil {
+		return Message{}, err
+	}
+	return c.message(ctx, rec)
+}
+
+// Get returns one message, or ErrNoMessage.
+func (b *Bot) Get(ctx context.Context, room string, seq uint64) (Message, error) {
+	return newConverter(b.Session, room).get(ctx, seq)
+}
+
+// Before returns the messages below a number, newest first. With the number 0, it starts at the newest message.
+func (b *Bot) Before(ctx context.Context, room string, seq uint64) iter.Seq2[Message, error] {
+	q := comms.History{Room: room, Before: cmp.Or(seq, comms.MaxSeq)}
+	return newConverter(b.Session, room).messages(ctx, records(ctx, b.Session, q))
+}
+
+// After returns the messages above a number, oldest first.
+func (b *Bot) After(ctx context.Context, room string, seq uint64) iter.Seq2[Message, error] {
+	return newConverter(b.Session, room).messages(ctx, records(ctx, b.Session, comms.History{Room: room, From: seq + 1}))
+}
+
+// Thread returns the thread that contains a message, oldest first. It has at most comms.MaxThreadReplies replies.
+func (b *Bot) Thread(ctx context.Context, room string, seq uint64) ([]Message, error) {
+	c := newConverter(b.Session, room)
+	thread, err := Collect(c.messages(ctx, matches(ctx, b.Session, threadQuery(room, seq, comms.MaxPage))), comms.MaxThreadReplies)
+	if err != nil {
+		return nil, err
+	}
+	if len(thread) > 0 {
+		seq = thread[0].Thread
+	}
+	root, err := c.get(ctx, seq)
+	if err == nil {
+		thread = append(thread, root)
+	} else if len(thread) == 0 || !errors.Is(err, ErrNoMessage) {
+		return nil, err
+	}
+	slices.Reverse(thread)
+	return thread, nil
+}
+
+// Find returns the newest messages, at most limit, that match a query in the syntax of the clients' search. It skips
+// rooms that the bot may not read.
+func (b *Bot) Find(ctx context.Context, rooms []string, query string, limit int) (found []Message, err error) {
+	parsed := wordsearch.Parse(query, time.Now().UTC())
+	for _, room := range rooms {
+		q := parsed.Request()
+		q.Room, q.Limit = room, min(limit, comms.MaxPage)
+		if len(found) == limit {
+			q.Since = max(q.Since, found[limit-1].Time)
+		}
+		more, err := Collect(newConverter(b.Session, room).messages(ctx, matches(ctx, b.Session, q)), limit)
+		if code := codeOf(err); err != nil && code != comms.CodeNoRoom && code != comms.CodeNotAllowed {
+			return nil, err
+		}
+		found = append(found, more...)
+		slices.SortStableFunc(found, func(x, y Message) int { return cmp.Compare(y.Time, x.Time) })
+		found = found[:min(limit, len(found))]
+	}
+	return found, nil
+}
+
+// Collect returns the first messages of a sequence, at most limit, which must be positive.
+func Collect(messages iter.Seq2[Message, error], limit int) (list []Message, err error) {
+	for m, err := range messages {
+		if err != nil {
+			return nil, err
+		}
+		if list = append(list, m); len(list) == limit {
+			break
+		}
+	}
+	return list, nil
+}
