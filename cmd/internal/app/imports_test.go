@@ -25,26 +25,27 @@ func TestImportsFollowArchitecture(t *testing.T) {
 		"resources":  {"comms"}, // The manual includes the protocol.
 	}
 	owner := map[string]string{
-		"github.com/hashicorp/memberlist":  "membership",
-		"github.com/buraksezer/consistent": "membership",
-		"github.com/cespare/xxhash":        "membership",
-		"github.com/gdamore/tcell":         "client/tui",
-		"modernc.org/sqlite":               "shard/roomlog/sqlitelog",
-		"github.com/nats-io/nats.go":       "shard/roomlog/jetstreamlog",
-		"github.com/nats-io/nkeys":         "shard/roomlog/jetstreamlog",
-		"github.com/urfave/cli":            "cmd",
-		"github.com/HdrHistogram":          "cmd/internal/stress",
-		"github.com/BurntSushi/toml":       "client/profile",
-		"github.com/kyokomi/emoji":         "client",
-		"github.com/coder/websocket":       "client/web",
-		"golang.org/x/image":               "client/web/thumbnail",
-		"github.com/coreos/go-oidc":        "cmd/internal/gateway/openid",
-		"golang.org/x/oauth2":              "cmd/internal/gateway/openid",
-		"rsc.io/qr":                        "client/access",
-		"github.com/sahilm/fuzzy":          "client/command",
-		"golang.org/x/term":                "cmd",
-		"golang.org/x/crypto/ssh":          "cmd",
-		"modernc.org/libc":                 "shard/roomlog/sqlitelog",
+		"github.com/hashicorp/memberlist":        "membership",
+		"github.com/buraksezer/consistent":       "membership",
+		"github.com/cespare/xxhash":              "membership",
+		"github.com/gdamore/tcell":               "client/tui",
+		"modernc.org/sqlite":                     "shard/roomlog/sqlitelog",
+		"github.com/nats-io/nats.go":             "shard/roomlog/jetstreamlog",
+		"github.com/nats-io/nkeys":               "shard/roomlog/jetstreamlog",
+		"github.com/urfave/cli":                  "cmd",
+		"github.com/HdrHistogram":                "cmd/internal/stress",
+		"github.com/BurntSushi/toml":             "client/profile",
+		"github.com/kyokomi/emoji":               "client",
+		"github.com/modelcontextprotocol/go-sdk": "cmd/internal/gateway/botapi",
+		"github.com/coder/websocket":             "client/web",
+		"golang.org/x/image":                     "client/web/thumbnail",
+		"github.com/coreos/go-oidc":              "cmd/internal/gateway/openid",
+		"golang.org/x/oauth2":                    "cmd/internal/gateway/openid",
+		"rsc.io/qr":                              "client/access",
+		"github.com/sahilm/fuzzy":                "client/command",
+		"golang.org/x/term":                      "cmd",
+		"golang.org/x/crypto/ssh":                "cmd",
+		"modernc.org/libc":                       "shard/roomlog/sqlitelog",
 	}
 	// The client's state package is pure: events reach it as actions.
 	pure := "client/state"
@@ -81,7 +82,7 @@ func TestImportsFollowArchitecture(t *testing.T) {
 			}) {
 				t.Errorf("%s imports %s, but must have no side effects", pkg, imported)
 			}
-			if pkg == "comms/wsconn" && imported == "github.com/coder/websocket" {
+			if (pkg == "comms/wsconn" || pkg == "cmd/internal/gateway/botapi") && strings.HasPrefix(imported, "github.com/coder/websocket") {
 				continue // The library has two owners: client/web for pages, and this package for the protocol.
 			}
 			for library, folder := range owner {

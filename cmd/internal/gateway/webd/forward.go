@@ -15,6 +15,7 @@ import (
 
 	"positivity-exchange/client/web"
 	"positivity-exchange/cmd/internal/gateway"
+	"positivity-exchange/cmd/internal/gateway/botapi"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/wsconn"
 	"positivity-exchange/resources/ctxtime"
@@ -26,10 +27,11 @@ const (
 	drainTimeout  = 5 * time.Second // how long a gateway that stops waits for the posts in flight
 )
 
-// forwarder passes px clients, webhooks and the HTTP API to a router, and all other requests to the web client. It
-// authenticates nobody: the router treats a forwarded connection as a stranger's from the user's address.
+// forwarder passes px clients, webhooks and the HTTP API to a router, and all other requests to the bots' API or the
+// web client. It authenticates nobody: the router treats a forwarded connection as a stranger's from the user's address.
 type forwarder struct {
 	pages    *web.Handler
+	bots     *botapi.Handler
 	cluster  gateway.Cluster
 	origin   string     // logins are bound to this URL, so it must not come from a request
 	oldURLs  []*url.URL // a request may select one of these instead
@@ -45,6 +47,10 @@ type forwarder struct {
 func (f *forwarder) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	isPost := r.Method == http.MethodPost || r.Method == http.MethodPut
 	switch path := r.URL.Path; {
+	case botapi.Serves(r) && r.Method == http.MethodGet:
+		f.serve(f.stopping, w, r, f.bots.ServeHTTP)
+	case botapi.Serves(r):
+		f.serve(f.aborted, w, r, f.bots.ServeHTTP)
 	case isPost && !f.pages.HasRoute(r): // Integrations put the webhook's secret in paths of any form.
 		f.serve(f.aborted, w, r, f.forwardRequest)
 	case strings.HasPrefix(path, "/rooms/"), strings.HasPrefix(path, "/pages/"):

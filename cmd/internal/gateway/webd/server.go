@@ -18,6 +18,7 @@ import (
 	"positivity-exchange/client"
 	"positivity-exchange/client/web"
 	"positivity-exchange/cmd/internal/gateway"
+	"positivity-exchange/cmd/internal/gateway/botapi"
 	"positivity-exchange/cmd/internal/gateway/openid"
 	"positivity-exchange/comms/server/limits"
 	"positivity-exchange/comms/server/redact"
@@ -127,12 +128,21 @@ func (s *Server) serveUsers(ctx context.Context, listener net.Listener, link str
 		return err
 	}
 	defer pages.Close()
+	bots := botapi.New(botapi.Options{
+		LogIn: func(ctx context.Context, user, key string, from netip.Addr) (*client.Session, error) {
+			// The bot has proven its key by presenting the token.
+			return cluster.LogIn(ctx, gateway.User{Key: key, Proven: true, From: from.String()}, client.Options{User: user})
+		},
+		Admit:         func(from netip.Addr) (func(), error) { return s.admit(web.Browser{From: from}) },
+		Authenticated: markLoggedIn,
+	})
+	defer bots.Close()
 
 	listener = limitedListener{listener, s}
 	if s.opts.Certificate != nil {
 		listener = tls.NewListener(listener, s.opts.Certificate.Config())
 	}
-	return s.serveAndDrain(ctx, listener, &forwarder{pages: pages, cluster: cluster, origin: link, oldURLs: s.opts.OldURLs})
+	return s.serveAndDrain(ctx, listener, &forwarder{pages: pages, bots: bots, cluster: cluster, origin: link, oldURLs: s.opts.OldURLs})
 }
 
 // serveAndDrain serves until ctx is cancelled. It then stops listening, and lets the posts in flight finish.

@@ -1,0 +1,164 @@
+package botapi
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+
+	"positivity-exchange/comms"
+	"positivity-exchange/comms/group"
+)
+
+type channel struct {
+	ID          string `json:"id"`
+	TeamID      string `json:"team_id"`
+	Type        string `json:"type"`
+	Name        string `json:"name"`
+	DisplayName string `json:"display_name"`
+	Header      string `json:"header"`
+	Purpose     string `json:"purpose"`
+	DeleteAt    int64  `json:"delete_at"`
+}
+
+func (s *session) channelObject(room string) channel {
+	c := channel{ID: s.ids.channel(room), TeamID: teamID, Type: "O", Name: room, DisplayName: comms.RoomTitle(room, s.User())}
+	switch people := comms.RoomPeople(room); {
+	case len(people) == 2:
+		both := []string{s.ids.user(people[0]), s.ids.user(people[1])}
+		slices.Sort(both)
+		c.Type, c.TeamID, c.Name = "D", "", strings.Join(both, "__")
+	case group.HasName(room):
+		c.Type, c.TeamID = "G", ""
+	case comms.IsPrivate(room):
+		c.Type = "P"
+	}
+	return c
+}
+
+// room returns the room that the path names.
+func (q *request) room() (string, error) {
+	return q.bot.roomOf(q.ctx, cmp.Or(q.PathValue("channel_id"), q.PathValue("channel_name")))
+}
+
+func (q *request) getChannel() (any, error) {
+	room, err := q.room()
+	if err == nil {
+		_, err = q.bot.Facts(q.ctx, room) // The bot may have lost access since it learned the ID.
+	}
+	if err != nil {
+		return nil, err
+	}
+	c := q.bot.channelObject(room)
+	if comms.IsPrivate(room) {
+		return c, nil
+	}
+	list, err := q.bot.Rooms(q.ctx, comms.ListRooms{Prefix: room, Limit: 1})
+	if len(list.Rooms) == 1 && list.Rooms[0].Name == room {
+		c.Header = list.Rooms[0].Description
+	}
+	return c, err
+}
+
+func (q *request) listPublicChannels() (any, error) {
+	rooms, err := q.bot.PublicRooms(q.ctx)
+	channels := []channel{}
+	for _, room := range pageOf(rooms, q.page()) {
+		c := q.bot.channelObject(room.Name)
+		c.Header = room.Description
+		channels = append(channels, c)
+	}
+	return channels, err
+}
+
+func (q *request) listOwnChannels() (any, error) {
+	if err := q.requireSelf(q.PathValue("user_id")); err != nil {
+		return nil, err
+	}
+	rooms, err := q.bot.OwnRooms(q.ctx)
+	channels := []channel{}
+	for _, room := range rooms {
+		channels = append(channels, q.bot.channelObject(room))
+	}
+	return channels, err
+}
+
+func (q *request) openDirectChannel() (any, error) {
+	both, err := decode[[]string](q)
+	if err != nil {
+		return nil, err
+	}
+	others := slices.DeleteFunc(slices.Clone(both), func(text string) bool { return q.requireSelf(text) == nil })
+	if len(both) != 2 || len(others) != 1 {
+		return nil, badRequest("the body must list the bot and one other user")
+	}
+	room, err := q.bot.conversationWith(q.ctx, others[0])
+	if err != nil {
+		return nil, err
+	}
+	return q.bot.channelObject(room), q.bot.Enter(q.ctx, room)
+}
+
+// conversationWith returns the bot's conversation with the account that has an ID or a name.
+func (s *session) conversationWith(ctx context.Context, text string) (room string, err error) {
+	name, err := s.userOf(ctx, text)
+	if err != nil {
+		return "", err
+	}
+	list, err := s.People(ctx, comms.ListPeople{Users: []string{name}})
+	if len(list.People) == 0 || name == s.User() {
+		return "", cmp.Or(err, error(errNotFound))
+	}
+	return comms.Conversation(s.User(), name), nil
+}
+
+type member struct {
+	ChannelID string `json:"channel_id"`
+	UserID    string `json:"user_id"`
+	Roles     string `json:"roles"`
+}
+
+func (q *request) joinChannel() (any, error) {
+	body, err := decode[member](q)
+	if err = cmp.Or(err, q.requireSelf(body.UserID)); err != nil {
+		return nil, err
+	}
+	room, err := q.room()
+	if err != nil {
+		return nil, err
+	}
+	return member{q.bot.ids.channel(room), q.bot.ids.user(q.bot.User()), "channel_user"}, q.bot.Enter(q.ctx, room)
+}
+
+func (q *request) leaveChannel() (any, error) {
+	room, err := q.room()
+	if err = cmp.Or(err, q.requireSelf(q.PathValue("user_id"))); err != nil {
+		return nil, err
+	}
+	if comms.IsPrivate(room) {
+		return nil, badRequest("a bot cannot leave a private channel; an owner of the channel can remove it")
+	}
+	return statusOK(), q.bot.Exit(q.ctx, room)
+}
+
+// typing is the body of a request, and the data of a WebSocket action.
+type typing struct {
+	ChannelID string `json:"channel_id"`
+}
+
+func (q *request) sendTyping() (any, error) {
+	body, err := decode[typing](q)
+	if err = cmp.Or(err, q.requireSelf(q.PathValue("user_id"))); err != nil {
+		return nil, err
+	}
+	return statusOK(), q.bot.showTyping(q.ctx, body.ChannelID)
+}
+
+// showTyping does nothing in rooms, where clients do not show who is typing.
+func (s *session) showTyping(ctx context.Context, channelID string) error {
+	room, err := s.roomOf(ctx, channelID)
+	if err != nil || comms.RoomPeople(room) == nil && !group.HasName(room) {
+		return err
+	}
+	return s.Typing(ctx, room)
+}

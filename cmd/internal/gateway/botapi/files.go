@@ -1,0 +1,174 @@
+package botapi
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/base64"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"mime"
+	"net/http"
+	"path"
+	"strings"
+	"time"
+
+	"positivity-exchange/client"
+	"positivity-exchange/client/bot"
+	"positivity-exchange/comms"
+)
+
+// transferTimeout limits an upload or a download.
+const transferTimeout = 10 * time.Minute
+
+type fileInfo struct {
+	ID        string `json:"id"`
+	PostID    string `json:"post_id"`
+	Name      string `json:"name"`
+	Extension string `json:"extension"`
+	Size      int64  `json:"size"`
+	MimeType  string `json:"mime_type"`
+}
+
+func newFileInfo(id string, file comms.File) fileInfo {
+	extension := strings.ToLower(path.Ext(file.Name))
+	mimeType, _, _ := strings.Cut(cmp.Or(mime.TypeByExtension(extension), "application/octet-stream"), ";")
+	return fileInfo{ID: id, Name: file.Name, Extension: strings.TrimPrefix(extension, "."), Size: file.Size, MimeType: mimeType}
+}
+
+// fileInfoOf describes the file of a message, whose ID it shares.
+func (s *session) fileInfoOf(m bot.Message) fileInfo {
+	info := newFileInfo(s.ids.post(m.Room, m.Seq), m.File)
+	info.PostID = info.ID
+	return info
+}
+
+// upload is what any gateway needs to post a file that the cluster has stored. Its encoding is the file's ID until then.
+// It needs no signature, because the shard checks that this user has uploaded this file.
+type upload struct {
+	Room, ID string
+	Seen     uint64
+	File     comms.File
+}
+
+func uploadID(p client.Pending) string {
+	text, _ := json.Marshal(upload{p.Room, p.ID, p.Seen, p.File}) // These types cannot fail.
+	return base64.RawURLEncoding.EncodeToString(text)
+}
+
+func parseUploadID(id string) (p client.Pending, ok bool) {
+	var u upload
+	text, err := base64.RawURLEncoding.DecodeString(id)
+	ok = err == nil && json.Unmarshal(text, &u) == nil && u.ID != ""
+	return client.Pending{Room: u.Room, ID: u.ID, Seen: u.Seen, File: u.File, Content: u.File.Content()}, ok
+}
+
+// allowTransfer replaces the server's time limits.
+func (q *request) allowTransfer() {
+	control, deadline := http.NewResponseController(q.w), time.Now().Add(transferTimeout)
+	control.SetReadDeadline(deadline)
+	control.SetWriteDeadline(deadline)
+}
+
+// readUploads returns the files of a multipart form, or the body as one file.
+func (q *request) readUploads() (files []client.Upload, err error) {
+	if !strings.HasPrefix(q.Header.Get("Content-Type"), "multipart/") {
+		q.Form = q.URL.Query() // Otherwise FormValue would parse a file as a form.
+		content, err := io.ReadAll(q.Body)
+		return []client.Upload{{Name: q.FormValue("filename"), Content: bytes.NewReader(content)}}, err
+	}
+	if err := q.ParseMultipartForm(maxUpload); err != nil { // The body has the same limit, so no file goes to the disk.
+		if _, isTooLarge := errors.AsType[*http.MaxBytesError](err); isTooLarge {
+			return nil, err
+		}
+		return nil, badRequest("cannot read the form: %v", err)
+	}
+	for _, header := range q.MultipartForm.File["files"] {
+		content, err := header.Open()
+		if err != nil {
+			return nil, err
+		}
+		files = append(files, client.Upload{Name: header.Filename, Content: content})
+	}
+	return files, nil
+}
+
+func (q *request) uploadFiles() (any, error) {
+	q.allowTransfer()
+	select {
+	case q.bot.uploading <- struct{}{}:
+		defer func() { <-q.bot.uploading }()
+	case <-q.ctx.Done():
+		return nil, q.ctx.Err()
+	}
+	files, err := q.readUploads()
+	if err == nil && (len(files) == 0 || q.FormValue("channel_id") == "") {
+		err = badRequest("an upload needs the fields channel_id and files")
+	}
+	if err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithTimeout(q.ctx, transferTimeout)
+	defer cancel()
+	room, err := q.bot.roomOf(ctx, q.FormValue("channel_id"))
+	if err != nil {
+		return nil, err
+	}
+	result := struct {
+		Infos     []fileInfo `json:"file_infos"`
+		ClientIDs []string   `json:"client_ids"`
+	}{ClientIDs: append([]string{}, q.Form["client_ids"]...)}
+	for _, file := range files {
+		file.Room = room
+		p, err := q.bot.Upload(ctx, file)
+		if err != nil {
+			return nil, err
+		}
+		result.Infos = append(result.Infos, newFileInfo(uploadID(p), p.File))
+	}
+	return result, nil
+}
+
+// fileMessage returns the message with the file that the path names.
+func (q *request) fileMessage() (bot.Message, error) {
+	m, err := q.message(q.PathValue("file_id"))
+	if err == nil && m.File.Name == "" {
+		err = errNotFound
+	}
+	return m, err
+}
+
+func (q *request) getFileInfo() (any, error) {
+	if p, isUpload := parseUploadID(q.PathValue("file_id")); isUpload {
+		return newFileInfo(q.PathValue("file_id"), p.File), nil
+	}
+	m, err := q.fileMessage()
+	return q.bot.fileInfoOf(m), err
+}
+
+func (q *request) downloadFile() (any, error) {
+	q.allowTransfer()
+	var cancel func()
+	q.ctx, cancel = context.WithTimeout(q.ctx, transferTimeout)
+	defer cancel()
+	m, err := q.fileMessage()
+	if err != nil {
+		return nil, err
+	}
+	hasBegun := false
+	_, err = q.bot.Download(q.ctx, m.Room, m.Seq, q.w, func(file comms.File, _ int64) {
+		if hasBegun {
+			return
+		}
+		hasBegun = true
+		q.w.Header().Set("Content-Type", newFileInfo("", file).MimeType)
+		q.w.Header().Set("Content-Length", fmt.Sprint(file.Size))
+		q.w.Header().Set("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": file.Name}))
+	})
+	if err != nil && hasBegun {
+		panic(http.ErrAbortHandler) // The client must not take what it has for the whole file.
+	}
+	return nil, err
+}

@@ -1,0 +1,142 @@
+package botapi
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+
+	"positivity-exchange/client"
+	"positivity-exchange/comms"
+)
+
+// Mattermost's clients expect IDs of 26 lower-case letters and digits. An ID here is 16 digits of the hash of a user's
+// or a room's name, and a message's number. Every gateway thus computes the same IDs without a table.
+const (
+	hashDigits = 16
+	idLength   = 26
+	userPrefix = "user " // keeps the names of users apart from those of rooms
+	teamID     = "pxteam00000000000000000000"
+)
+
+// ids makes IDs, and remembers the names behind them. Each token has its own, so that it learns no other's rooms.
+type ids struct {
+	names sync.Map // by the ID's hash
+}
+
+// post returns the ID of a message, or that of its room for the number 0.
+func (known *ids) post(room string, seq uint64) string {
+	hash := fmt.Sprintf("%.8x", sha256.Sum256([]byte(room)))
+	known.names.LoadOrStore(hash, room)
+	return fmt.Sprintf("%s%010s", hash, strconv.FormatUint(seq, 36))
+}
+
+func (known *ids) channel(room string) string { return known.post(room, 0) }
+
+func (known *ids) user(name string) string { return known.post(userPrefix+name, 0) }
+
+// parseID returns the parts of an ID. If text has another form, ok is false.
+func parseID(text string) (hash string, seq uint64, ok bool) {
+	if len(text) != idLength || strings.Trim(text[:hashDigits], "0123456789abcdef") != "" {
+		return "", 0, false
+	}
+	seq, err := strconv.ParseUint(text[hashDigits:], 36, 53)
+	return text[:hashDigits], seq, err == nil
+}
+
+// lookUp returns the name behind a hash. If that is unknown, it first calls learn, which makes the IDs of all candidates.
+func (known *ids) lookUp(hash string, learn func() error) (string, error) {
+	if _, isKnown := known.names.Load(hash); !isKnown {
+		if err := learn(); err != nil {
+			return "", err
+		}
+	}
+	name, isKnown := known.names.Load(hash)
+	if !isKnown {
+		return "", errNotFound
+	}
+	return name.(string), nil
+}
+
+// locate returns the room and the message number that an ID stands for.
+func (s *session) locate(ctx context.Context, id string) (room string, seq uint64, err error) {
+	hash, seq, isID := parseID(id)
+	if !isID {
+		return "", 0, badRequest("%.40q is not a valid ID", id)
+	}
+	room, err = s.ids.lookUp(hash, func() error {
+		rooms, err := s.ReadableRooms(ctx)
+		for _, room := range rooms {
+			s.ids.channel(room)
+		}
+		return err
+	})
+	if strings.HasPrefix(room, userPrefix) {
+		return "", 0, errNotFound
+	}
+	return room, seq, err
+}
+
+// roomOf returns the room with an ID or a name. The name of a private room may lack its random suffix.
+func (s *session) roomOf(ctx context.Context, text string) (string, error) {
+	if _, seq, isID := parseID(text); isID && seq == 0 {
+		room, _, err := s.locate(ctx, text)
+		return room, err
+	}
+	name := strings.ToLower(strings.TrimPrefix(text, "#"))
+	if comms.CheckRoomName(name) != nil || comms.IsPersonal(name) {
+		return "", errNotFound
+	}
+	_, err := s.Facts(ctx, name)
+	if !errors.Is(err, client.ErrNoRoom) {
+		return name, err
+	}
+	rooms, err := s.OwnRooms(ctx)
+	rooms = slices.DeleteFunc(rooms, func(room string) bool { return !strings.HasPrefix(room, name+"~") })
+	if len(rooms) != 1 {
+		return "", cmp.Or(err, error(errNotFound))
+	}
+	return rooms[0], nil
+}
+
+// userOf returns the name of the user with an ID or a name, or the bot's for "me".
+func (s *session) userOf(ctx context.Context, text string) (string, error) {
+	hash, _, isID := parseID(text)
+	switch {
+	case text == "me":
+		return s.User(), nil
+	case !isID:
+		return strings.ToLower(strings.TrimPrefix(text, "@")), nil
+	}
+	name, err := s.ids.lookUp(hash, func() error { return s.learnUsers(ctx) })
+	name, isUser := strings.CutPrefix(name, userPrefix)
+	if err == nil && !isUser {
+		err = errNotFound
+	}
+	return name, err
+}
+
+// learnUsers makes the IDs of the users whom the bot can list. A public server lists none, so there the bot knows only
+// those who have written to it, and those whom this session has seen.
+func (s *session) learnUsers(ctx context.Context) error {
+	s.ids.user(s.User())
+	people, err := s.allPeople(ctx)
+	for _, p := range people {
+		s.ids.user(p.User)
+	}
+	if !errors.Is(err, client.ErrNotAllowed) {
+		return err
+	}
+	rooms, err := s.OwnRooms(ctx)
+	for _, room := range rooms {
+		for _, user := range comms.RoomPeople(room) {
+			s.ids.user(user)
+		}
+	}
+	return err
+}

@@ -1,0 +1,323 @@
+package botapi
+
+import (
+	"cmp"
+	"context"
+	"iter"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"positivity-exchange/client/bot"
+	"positivity-exchange/client/markup"
+	"positivity-exchange/comms"
+)
+
+// maxListed limits the posts that a request may page through, and those that the parameter since selects.
+const maxListed = 1000
+
+type post struct {
+	ID        string            `json:"id"`
+	ChannelID string            `json:"channel_id"`
+	UserID    string            `json:"user_id"`
+	RootID    string            `json:"root_id"`
+	Type      string            `json:"type"`
+	Message   string            `json:"message"`
+	CreateAt  int64             `json:"create_at"`
+	UpdateAt  int64             `json:"update_at"`
+	EditAt    int64             `json:"edit_at"` // equals CreateAt if the post is edited, because px keeps no such time
+	DeleteAt  int64             `json:"delete_at"`
+	PendingID string            `json:"pending_post_id"`
+	Props     map[string]string `json:"props"`
+	FileIDs   []string          `json:"file_ids"`
+	Metadata  struct {
+		Files     []fileInfo `json:"files,omitempty"`
+		Reactions []reaction `json:"reactions,omitempty"`
+	} `json:"metadata"`
+}
+
+func (s *session) postObject(m bot.Message) post {
+	p := post{
+		ID: s.ids.post(m.Room, m.Seq), ChannelID: s.ids.channel(m.Room), UserID: s.ids.user(m.User), Message: m.Text,
+		CreateAt: m.Time, UpdateAt: m.Time, Props: map[string]string{}, FileIDs: []string{},
+	}
+	if m.Thread != 0 {
+		p.RootID = s.ids.post(m.Room, m.Thread)
+	}
+	if m.Edited {
+		p.EditAt = m.Time
+	}
+	if m.Bot {
+		p.Props["from_bot"] = "true"
+	}
+	if !m.Own { // Anyone can use a guest's name.
+		p.Props["from_guest"] = "true"
+	}
+	if m.File.Name != "" {
+		p.FileIDs, p.Metadata.Files = []string{p.ID}, []fileInfo{s.fileInfoOf(m)}
+	}
+	for _, emoji := range slices.Sorted(maps.Keys(m.Reactions)) {
+		for _, user := range m.Reactions[emoji] {
+			user = strings.TrimSuffix(user, comms.GuestSign)
+			p.Metadata.Reactions = append(p.Metadata.Reactions, s.reactionObject(m, user, emoji))
+		}
+	}
+	return p
+}
+
+type postList struct {
+	Order  []string        `json:"order"` // newest first
+	Posts  map[string]post `json:"posts"`
+	NextID string          `json:"next_post_id"`
+	PrevID string          `json:"prev_post_id"`
+}
+
+func (s *session) postListOf(newestFirst []bot.Message) postList {
+	list := postList{Order: []string{}, Posts: map[string]post{}}
+	for _, m := range newestFirst {
+		p := s.postObject(m)
+		list.Order, list.Posts[p.ID] = append(list.Order, p.ID), p
+	}
+	return list
+}
+
+// message returns the message that an ID stands for.
+func (q *request) message(id string) (bot.Message, error) {
+	room, seq, err := q.bot.locate(q.ctx, id)
+	if err != nil {
+		return bot.Message{}, err
+	}
+	return q.bot.Get(q.ctx, room, seq)
+}
+
+// seqIn returns the number of a message in a room, or 0 for the empty ID.
+func (q *request) seqIn(room, id string) (uint64, error) {
+	if id == "" {
+		return 0, nil
+	}
+	_, seq, _ := parseID(id)
+	if seq == 0 || id != q.bot.ids.post(room, seq) {
+		return 0, badRequest("%.40q is not the ID of a post in this channel", id)
+	}
+	return seq, nil
+}
+
+func (q *request) getPost() (any, error) {
+	m, err := q.message(q.PathValue("post_id"))
+	return q.bot.postObject(m), err
+}
+
+// createPost posts the text, and then each file as a message of its own. It returns the first of these.
+func (q *request) createPost() (any, error) {
+	body, err := decode[struct {
+		ChannelID string   `json:"channel_id"`
+		RootID    string   `json:"root_id"`
+		PendingID string   `json:"pending_post_id"`
+		Message   string   `json:"message"`
+		FileIDs   []string `json:"file_ids"`
+	}](q)
+	if err == nil && body.ChannelID == "" {
+		err = badRequest("the post needs a channel_id")
+	}
+	if err != nil {
+		return nil, err
+	}
+	text := bot.Draft{Text: body.Message, ID: body.PendingID}
+	if text.Room, err = q.bot.roomOf(q.ctx, body.ChannelID); err == nil {
+		text.Thread, err = q.seqIn(text.Room, body.RootID)
+	}
+	if err != nil {
+		return nil, err
+	}
+	var drafts []bot.Draft
+	if !comms.IsBlank(body.Message) || len(body.FileIDs) == 0 {
+		drafts = append(drafts, text)
+	}
+	for _, id := range body.FileIDs {
+		upload, isUpload := parseUploadID(id)
+		if !isUpload || upload.Room != text.Room {
+			return nil, badRequest("%.40q is not the ID of a file that was uploaded to this channel", id)
+		}
+		drafts = append(drafts, bot.Draft{Room: text.Room, Thread: text.Thread, Upload: upload})
+	}
+	var first post
+	for i, draft := range drafts {
+		m, err := q.bot.Post(q.ctx, draft)
+		if err != nil {
+			return nil, err
+		}
+		if p := q.bot.postObject(m); i == 0 {
+			first = p
+		} else {
+			first.FileIDs = append(first.FileIDs, p.FileIDs...)
+		}
+	}
+	first.PendingID = body.PendingID
+	return first, nil
+}
+
+func (q *request) editPost() (any, error) {
+	body, err := decode[struct{ Message *string }](q)
+	if err != nil {
+		return nil, err
+	}
+	m, err := q.message(q.PathValue("post_id"))
+	switch {
+	case err != nil || body.Message == nil:
+		return q.bot.postObject(m), err
+	case comms.IsBlank(*body.Message): // Rewrite would delete the message.
+		return nil, badRequest("a post cannot be empty; delete it instead")
+	}
+	if err := q.bot.Rewrite(q.ctx, m.Room, m.Seq, *body.Message); err != nil {
+		return nil, err
+	}
+	return q.getPost()
+}
+
+func (q *request) deletePost() (any, error) {
+	m, err := q.message(q.PathValue("post_id"))
+	if err != nil {
+		return nil, err
+	}
+	return statusOK(), q.bot.Rewrite(q.ctx, m.Room, m.Seq, "")
+}
+
+func (q *request) getThread() (any, error) {
+	room, seq, err := q.bot.locate(q.ctx, q.PathValue("post_id"))
+	if err != nil {
+		return nil, err
+	}
+	thread, err := q.bot.Thread(q.ctx, room, seq)
+	slices.Reverse(thread)
+	return q.bot.postListOf(thread), err
+}
+
+func (q *request) listPosts() (any, error) {
+	room, err := q.room()
+	if err != nil {
+		return nil, err
+	}
+	query, p := q.URL.Query(), q.page()
+	before, beforeErr := q.seqIn(room, query.Get("before"))
+	after, afterErr := q.seqIn(room, query.Get("after"))
+	since, sinceErr := strconv.ParseInt(cmp.Or(query.Get("since"), "0"), 10, 64)
+	messages := q.bot.Before(q.ctx, room, before)
+	switch {
+	case beforeErr != nil || afterErr != nil:
+		return nil, cmp.Or(beforeErr, afterErr)
+	case sinceErr != nil:
+		return nil, badRequest("since must be a Unix time in milliseconds")
+	case since > 0:
+		messages, p, after = newerThan(since, messages), page{size: maxListed}, 0
+	case p.skip > 10*maxListed:
+		return nil, badRequest("page reaches only %d posts; continue with before or after", 10*maxListed)
+	case after != 0:
+		messages = q.bot.After(q.ctx, room, after)
+	}
+	all, err := bot.Collect(messages, p.skip+p.size+1)
+	shown := slices.Clone(pageOf(all, p))
+	neighbour := func(i int) string {
+		if i < 0 || i >= len(all) {
+			return ""
+		}
+		return q.bot.ids.post(room, all[i].Seq)
+	}
+	newer, older := cmp.Or(neighbour(p.skip-1), query.Get("before"), query.Get("after")), neighbour(p.skip+p.size)
+	if after != 0 {
+		slices.Reverse(shown)
+		newer, older = older, newer
+	}
+	list := q.bot.postListOf(shown)
+	list.NextID, list.PrevID = newer, older
+	return list, err
+}
+
+// newerThan ends a sequence of messages, newest first, at a time.
+func newerThan(since int64, messages iter.Seq2[bot.Message, error]) iter.Seq2[bot.Message, error] {
+	return func(yield func(bot.Message, error) bool) {
+		messages(func(m bot.Message, err error) bool { return (err != nil || m.Time > since) && yield(m, err) })
+	}
+}
+
+func (q *request) searchPosts() (any, error) {
+	body, err := decode[struct {
+		Terms   string `json:"terms"`
+		Page    int    `json:"page"`
+		PerPage int    `json:"per_page"`
+	}](q)
+	p := newPage(body.Page, body.PerPage)
+	if err == nil && p.skip+p.size > maxListed {
+		err = badRequest("a search returns only its newest %d posts", maxListed)
+	}
+	if err != nil {
+		return nil, err
+	}
+	found, err := q.bot.search(q.ctx, body.Terms, p.skip+p.size)
+	return q.bot.postListOf(pageOf(found, p)), err
+}
+
+// search searches all rooms that the bot can read, or those that the query names with in:ROOM.
+func (s *session) search(ctx context.Context, query string, limit int) (found []bot.Message, err error) {
+	var rooms, words []string
+	for word := range strings.FieldsSeq(query) {
+		name, isRoom := strings.CutPrefix(word, "in:")
+		if !isRoom {
+			words = append(words, word)
+			continue
+		}
+		room, err := s.roomOf(ctx, name)
+		if err != nil {
+			return nil, err
+		}
+		rooms = append(rooms, room)
+	}
+	if len(words) == 0 {
+		return nil, badRequest("the search needs a word or a filter")
+	}
+	if rooms == nil {
+		if rooms, err = s.ReadableRooms(ctx); err != nil {
+			return nil, err
+		}
+	}
+	return s.Find(ctx, rooms, strings.Join(words, " "), limit)
+}
+
+type reaction struct {
+	UserID    string `json:"user_id"`
+	PostID    string `json:"post_id"`
+	ChannelID string `json:"channel_id"`
+	EmojiName string `json:"emoji_name"`
+}
+
+func (s *session) reactionObject(to bot.Message, user, emoji string) reaction {
+	return reaction{s.ids.user(user), s.ids.post(to.Room, to.Seq), s.ids.channel(to.Room), markup.EmojiName(emoji)}
+}
+
+func (q *request) setReaction(r reaction, on bool) (reaction, error) {
+	m, err := q.message(r.PostID)
+	if err = cmp.Or(err, q.requireSelf(cmp.Or(r.UserID, "me"))); err != nil {
+		return r, err
+	}
+	r.UserID, r.ChannelID = q.bot.ids.user(q.bot.User()), q.bot.ids.channel(m.Room)
+	return r, q.bot.SetReaction(q.ctx, m.Room, m.Seq, r.EmojiName, on)
+}
+
+func (q *request) addReaction() (any, error) {
+	body, err := decode[reaction](q)
+	if err != nil {
+		return nil, err
+	}
+	return q.setReaction(body, true)
+}
+
+func (q *request) removeReaction() (any, error) {
+	r := reaction{UserID: q.PathValue("user_id"), PostID: q.PathValue("post_id"), EmojiName: q.PathValue("emoji_name")}
+	_, err := q.setReaction(r, false)
+	return statusOK(), err
+}
+
+func (q *request) listReactions() (any, error) {
+	m, err := q.message(q.PathValue("post_id"))
+	return append([]reaction{}, q.bot.postObject(m).Metadata.Reactions...), err
+}

@@ -1,0 +1,133 @@
+package botapi
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"net/http"
+	"slices"
+
+	"positivity-exchange/comms"
+)
+
+type user struct {
+	ID        string `json:"id"`
+	Username  string `json:"username"`
+	Nickname  string `json:"nickname"`
+	FirstName string `json:"first_name"` // the whole display name
+	LastName  string `json:"last_name"`
+	Email     string `json:"email"`
+	Roles     string `json:"roles"`
+	IsBot     bool   `json:"is_bot"`
+	DeleteAt  int64  `json:"delete_at"`
+}
+
+func (s *session) userObjects(people []comms.Profile) []user {
+	users := []user{}
+	for _, p := range people {
+		u := user{ID: s.ids.user(p.User), Username: p.User, Nickname: p.Name, FirstName: p.Name, Roles: "system_user", IsBot: p.Bot}
+		if p.Operator {
+			u.Roles += " system_admin"
+		}
+		users = append(users, u)
+	}
+	return users
+}
+
+func (s *session) allPeople(ctx context.Context) (people []comms.Profile, err error) {
+	for q := (comms.ListPeople{}); ; {
+		list, err := s.People(ctx, q)
+		people, q.After = append(people, list.People...), list.Next
+		if err != nil || list.Next == "" {
+			return people, err
+		}
+	}
+}
+
+// lookUpUsers returns the users with the given IDs or names, and omits unknown ones. A name without an account, such
+// as a guest's, is known by its ID only, which the bot got from a post.
+func (q *request) lookUpUsers(texts []string) ([]user, error) {
+	var names, authors []string
+	for _, text := range texts {
+		name, err := q.bot.userOf(q.ctx, text)
+		if err != nil && !errors.Is(err, errNotFound) {
+			return nil, err
+		}
+		if comms.CheckUserName(name) == nil {
+			names = append(names, name)
+		}
+		if _, _, isID := parseID(text); isID && err == nil {
+			authors = append(authors, name)
+		}
+	}
+	if len(names) == 0 {
+		return []user{}, nil
+	}
+	list, err := q.bot.People(q.ctx, comms.ListPeople{Users: names})
+	for _, name := range authors {
+		if !slices.ContainsFunc(list.People, func(p comms.Profile) bool { return p.User == name }) {
+			list.People = append(list.People, comms.Profile{User: name})
+		}
+	}
+	return q.bot.userObjects(list.People), err
+}
+
+func (q *request) lookUpUser(text string) (user, error) {
+	users, err := q.lookUpUsers([]string{text})
+	if len(users) == 0 {
+		return user{}, cmp.Or(err, error(errNotFound))
+	}
+	return users[0], err
+}
+
+func (q *request) getUser() (any, error) {
+	if name := q.PathValue("username"); name != "" {
+		return q.lookUpUser("@" + name)
+	}
+	return q.lookUpUser(q.PathValue("user_id"))
+}
+
+func (q *request) findUsers() (any, error) {
+	texts, err := decode[[]string](q)
+	if err == nil && (len(texts) == 0 || len(texts) > comms.MaxPage) {
+		err = badRequest("the body must list 1 to %d users", comms.MaxPage)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return q.lookUpUsers(texts)
+}
+
+func (q *request) listUsers() (any, error) {
+	for _, filter := range []string{"in_channel", "not_in_channel", "not_in_team", "in_group", "role", "roles"} {
+		if q.URL.Query().Get(filter) != "" {
+			return nil, statusError{http.StatusNotImplemented, "px does not support the filter " + filter}
+		}
+	}
+	people, err := q.bot.allPeople(q.ctx)
+	return q.bot.userObjects(pageOf(people, q.page())), err
+}
+
+// requireSelf returns an error unless text names the bot.
+func (q *request) requireSelf(text string) error {
+	if self := q.bot.User(); text != "me" && text != self && text != q.bot.ids.user(self) {
+		return statusError{http.StatusForbidden, "a bot can do this only for itself"}
+	}
+	return nil
+}
+
+// team stands for the whole server. Any ID or name selects it, because bots are configured with one.
+type team struct {
+	ID          string `json:"id"`
+	Name        string `json:"name"`
+	DisplayName string `json:"display_name"`
+	Type        string `json:"type"`
+}
+
+func (s *session) team() team {
+	return team{ID: teamID, Name: "px", DisplayName: cmp.Or(s.Server().Name, "px"), Type: "I"}
+}
+
+func (q *request) getTeam() (any, error) { return q.bot.team(), nil }
+
+func (q *request) listTeams() (any, error) { return pageOf([]team{q.bot.team()}, q.page()), nil }
