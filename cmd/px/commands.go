@@ -31,6 +31,7 @@ func commandGroups() []*cli.Command {
 			userCommand(),
 			deviceCommand(),
 			inviteCommand(),
+			botCommand(),
 			webhookCommand(),
 		),
 		category("Moderation",

@@ -45,6 +45,9 @@ func dialWith(ctx context.Context, c *cli.Context, router string, opts client.Op
 	if c.Command.Name != "status" { // Scripts use px status to check one particular router.
 		opts.RouterCache = profile.RouterCache(opts.Routers)
 	}
+	if err := useBotToken(&opts); err != nil {
+		return nil, err
+	}
 	if opts.Key == nil {
 		if opts.Key, err = loginKey(c, opts.User, opts.Routers); err != nil {
 			return nil, err

@@ -52,7 +52,7 @@ func accountName(c *cli.Context) (string, error) {
 	} else if v != nil {
 		return v.user, nil
 	}
-	user := cmp.Or(c.String("user"), profile.LastUser())
+	user := cmp.Or(c.String("user"), botName(), profile.LastUser())
 	if user == "" {
 		return "", cmdline.Usagef("px %s requires --user for private rooms and direct messages", c.Command.Name)
 	}

@@ -110,7 +110,7 @@ func insertRoomFlag(command *cli.Command, args []string) []string {
 	for i := 0; i < len(args) && (command.Name == "send" || command.Name == "tail"); i++ {
 		known, takesValue := cmdline.KnownFlag(command, args[i])
 		switch {
-		case known && slices.Contains([]string{"room", "to", "direct"}, cmdline.FlagName(args[i])):
+		case known && slices.Contains([]string{"room", "to", "direct", "inbox"}, cmdline.FlagName(args[i])):
 			return args
 		case !strings.HasPrefix(args[i], "-"):
 			return slices.Insert(slices.Clone(args), i, "--room")

@@ -30,6 +30,8 @@ To follow several rooms, repeat --room. Each line then begins with the room's na
   room, seq, epoch  "room" is the room's name, and "seq" is the message number. "epoch" is a counter that increases each time a shard starts serving the room
   pos               the message's position, which combines "seq" and "epoch". Pass it to --since to resume after this message
   user, content     the author and the text
+  text              in a message, the text as it was typed, without the beginning that a reply has in "content"
+  bot               true if the author is a bot
   id                the ID that the sender gave the message, used to detect duplicates
   time              when the message was posted, in milliseconds since 1970 (Unix time), according to the shard's clock
   own               true if the author was logged in to an account. Otherwise the author was a guest, whose name is not verified
@@ -48,11 +50,13 @@ With --whole, px tail waits for all parts of a long message, and then prints the
 
 To continue where an earlier run stopped, set --since to the "pos" value of the last message that your script processed. If storage has lost that message, for
 example because a backup was restored, px tail prints a warning and continues with the next stored message. If --since is a message number instead,
-px tail cannot detect the loss, and may skip new messages that reuse the lost numbers.`
+px tail cannot detect the loss, and may skip new messages that reuse the lost numbers.
+
+` + inboxHelp
 
 func tailCommand() *cli.Command {
 	return &cli.Command{
-		Name: "tail", Usage: "print a room's messages as they arrive", UsageText: "px tail [OPTIONS] ROOM\npx tail --direct [OPTIONS]\nexample: px tail general\nexample: px tail --room general --room ci\nexample: px tail --room general --since 0 --no-follow --json",
+		Name: "tail", Usage: "print a room's messages as they arrive", UsageText: "px tail [OPTIONS] ROOM\npx tail --direct [OPTIONS]\npx tail --inbox [OPTIONS]\nexample: px tail general\nexample: px tail --room general --room ci\nexample: px tail --room general --since 0 --no-follow --json",
 		Description: tailHelp,
 		Flags: []cli.Flag{
 			routerFlag(),
@@ -61,6 +65,8 @@ func tailCommand() *cli.Command {
 				Usage: "the `ROOM` whose messages to print; may be repeated. An alternative to the ROOM argument",
 			},
 			cmdline.BoolFlag("direct", "print the new messages of all your direct conversations and private rooms"),
+			&cli.BoolFlag{Name: "inbox", Usage: "print the messages that address you in any room, including those since the last run", DisableDefaultText: true},
+			&cli.BoolFlag{Name: "all", Usage: "with --inbox, print everything that others do in your rooms", DisableDefaultText: true},
 			cmdline.StringFlag("user", "", "read as user `NAME`. By default, px reads as a guest. For --direct and private rooms, the default is the username last used in px client"), keyFlag(),
 			&cli.StringFlag{Name: "since", Usage: "print the messages that follow message `N`. N is a message number, or a \"pos\" value that --json printed. Use 0 to start at the room's first message", DefaultText: "only new messages, or all stored messages with --no-follow", EnvVars: []string{cmdline.EnvName("since")}},
 			&cli.IntFlag{Name: "count", Usage: "exit after printing `N` messages or topic changes", DefaultText: "never", EnvVars: []string{cmdline.EnvName("count")}},
@@ -73,8 +79,17 @@ func tailCommand() *cli.Command {
 }
 
 func runTail(c *cli.Context) error {
+	if c.Bool("inbox") {
+		if err := cmp.Or(cmdline.NoArgs(c), rejectCombination(c, "inbox", "direct", "room", "since", "no-follow")); err != nil {
+			return err
+		}
+		return tailInbox(c)
+	}
+	if c.Bool("all") {
+		return cmdline.Usagef("--all requires --inbox")
+	}
 	if c.Bool("direct") {
-		if err := cmp.Or(cmdline.NoArgs(c), rejectCombination(c, "direct", "room", "since", "no-follow", "whole")); err != nil {
+		if err := cmp.Or(cmdline.NoArgs(c), rejectCombination(c, "direct", "room", "since", "whole")); err != nil {
 			return err
 		}
 		return tailDirect(c)
@@ -89,19 +104,26 @@ func runTail(c *cli.Context) error {
 		return err
 	}
 	defer s.Close()
-	return pipe.Tail(c.Context, s, pipe.TailOptions{
-		Rooms: rooms, Since: c.String("since"), Count: c.Int("count"), NoFollow: c.Bool("no-follow"), Whole: c.Bool("whole"),
+	opts := tailOptions(c)
+	opts.Rooms = rooms
+	opts.Print = func(pos comms.Position, m client.Message) error {
+		prefix := ""
+		if len(rooms) > 1 {
+			prefix = "#" + m.Room + " "
+		}
+		return printRecordAt(c, pos, prefix, m.Room, m.Record)
+	}
+	return pipe.Tail(c.Context, s, opts)
+}
+
+// tailOptions returns the options that the flags select, without Rooms and Print.
+func tailOptions(c *cli.Context) pipe.TailOptions {
+	return pipe.TailOptions{
+		Since: c.String("since"), Count: c.Int("count"), NoFollow: c.Bool("no-follow"), Whole: c.Bool("whole"),
 		Timeout: requestTimeout(), TimeoutErr: shardTimeoutError,
 		Notices:    c.App.ErrWriter,
 		WaitNotice: func(room string) *time.Timer { return startWaitNotice(c, shardWaitText(room)) },
-		Print: func(pos comms.Position, m client.Message) error {
-			prefix := ""
-			if len(rooms) > 1 {
-				prefix = "#" + m.Room + " "
-			}
-			return printRecordAt(c, pos, prefix, m.Room, m.Record)
-		},
-	})
+	}
 }
 
 // roomsToTail returns the distinct rooms that the argument or the --room flags name.
@@ -132,25 +154,6 @@ func roomsToTail(c *cli.Context) (rooms []string, err error) {
 		return nil, cmdline.Usagef("--since is a position in one room; run px tail once for each room")
 	}
 	return rooms, nil
-}
-
-// tailDirect runs px tail --direct.
-func tailDirect(c *cli.Context) error {
-	user, err := accountName(c)
-	if err != nil {
-		return err
-	}
-	s, err := connectAccount(c.Context, c, client.Options{User: user})
-	if err != nil {
-		return err
-	}
-	defer s.Close()
-	return pipe.TailDirect(c.Context, s, pipe.DirectOptions{
-		User: user, Count: c.Int("count"), Notices: c.App.ErrWriter,
-		Print: func(m client.Message) error {
-			return printRecord(c, "#"+comms.RoomTitle(m.Room, user)+" ", m.Room, m.Record)
-		},
-	})
 }
 
 // printRecord prints a message or topic with prefix before each line, or a JSON object with --json.

@@ -1,0 +1,131 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"positivity-exchange/client"
+	"positivity-exchange/client/bot"
+	"positivity-exchange/client/markup"
+	"positivity-exchange/client/textio"
+	"positivity-exchange/cmd/internal/pipe"
+	"positivity-exchange/cmd/internal/service"
+	"positivity-exchange/comms"
+)
+
+// This file has the forms of px tail that follow an account instead of named rooms.
+
+const inboxHelp = `--inbox prints the messages that address the account, in all its present and future rooms: direct messages, mentions,
+replies, replies in its threads, and @channel. The account stores what was printed, and the next run continues there. After a crash,
+the last messages can be printed again. With --json, each object has these keys:
+
+  type              "message", "edit" or "gap" (messages expired unprinted); with --all also "delete", "reaction" and "unreaction"
+  reason            "direct", "mention", "reply", "thread" or "everyone"
+  cursor            identifies the event
+  room, seq, thread the room, the message's number and, for a reply, the number of its thread's first message
+  user, own, bot    the author, and whether that is an account and a bot
+  time, text, file  as above; "text" is whole, however long it is`
+
+// connectBot logs in to the account of --user.
+func connectBot(c *cli.Context) (*bot.Bot, error) {
+	user, err := accountName(c)
+	if err != nil {
+		return nil, err
+	}
+	return bot.New(c.Context, func(ctx context.Context) (*client.Session, error) {
+		return connectAccount(ctx, c, client.Options{User: user})
+	})
+}
+
+// tailInbox runs px tail --inbox.
+func tailInbox(c *cli.Context) error {
+	b, err := connectBot(c)
+	if err != nil {
+		return err
+	}
+	defer b.Close()
+	printed := 0
+	err = b.Follow(c.Context, bot.InboxOptions{All: c.Bool("all")}, func(e bot.Event) error {
+		err := printInboxEvent(c, b.User(), e)
+		if printed++; err == nil && printed == c.Int("count") {
+			return bot.Stop
+		}
+		return err
+	})
+	switch {
+	case errors.Is(err, bot.Stop):
+		return nil
+	case c.Context.Err() != nil:
+		return service.ErrInterrupted
+	}
+	return err
+}
+
+func printInboxEvent(c *cli.Context, user string, e bot.Event) (err error) {
+	if c.Bool("json") {
+		return printJSON(c, e)
+	}
+	room, text := "#"+comms.RoomTitle(e.Room, user)+" ", e.Text
+	switch e.Type {
+	case bot.TypeGap:
+		_, err = fmt.Fprintf(c.App.ErrWriter, "px: some messages of %swere removed before they could be printed\n", room)
+		return err
+	case bot.TypeMessage:
+	default:
+		text = fmt.Sprintf("(%s of #%d) %s", e.Type, e.Seq, text)
+	}
+	line := textio.FormatMessage(timeInUserZone(c, e.Time), markup.Clean(e.User), text)
+	_, err = fmt.Fprintln(c.App.Writer, room+strings.ReplaceAll(line, "\n", "\n"+room))
+	return err
+}
+
+// tailDirect runs px tail --direct.
+func tailDirect(c *cli.Context) error {
+	user, err := accountName(c)
+	if err != nil {
+		return err
+	}
+	s, err := connectAccount(c.Context, c, client.Options{User: user})
+	if err != nil {
+		return err
+	}
+	defer s.Close()
+	printMessage := func(m client.Message) error {
+		return printRecord(c, "#"+comms.RoomTitle(m.Room, user)+" ", m.Room, m.Record)
+	}
+	if !c.Bool("no-follow") {
+		return pipe.TailDirect(c.Context, s, pipe.DirectOptions{User: user, Count: c.Int("count"), Notices: c.App.ErrWriter, Print: printMessage})
+	}
+	opts := tailOptions(c)
+	opts.Print = func(_ comms.Position, m client.Message) error { return printMessage(m) }
+	if opts.Rooms, err = readablePrivateRooms(c.Context, s); err != nil || len(opts.Rooms) == 0 {
+		return err
+	}
+	return pipe.Tail(c.Context, s, opts)
+}
+
+// readablePrivateRooms returns the user's conversations and private rooms, except those that have removed the user.
+func readablePrivateRooms(ctx context.Context, s *client.Session) (rooms []string, err error) {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout())
+	defer cancel()
+	facts, err := s.Facts(ctx, comms.PersonalRoom(s.User()))
+	for _, fact := range facts {
+		room := fact.PrivateRoom()
+		if room == "" || slices.Contains(rooms, room) {
+			continue
+		}
+		_, err := s.Facts(ctx, room)
+		if _, isRefused := errors.AsType[*client.RefusedError](err); err != nil && !isRefused {
+			return nil, err
+		}
+		if err == nil {
+			rooms = append(rooms, room)
+		}
+	}
+	return rooms, err
+}
