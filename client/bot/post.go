@@ -25,7 +25,7 @@ type Draft struct {
 	// ID makes the post idempotent, also across restarts: if one of the room's last 10,000 records was posted with the
 	// same ID, Post returns that message. Any text will do, such as the Cursor of the event that is being answered.
 	ID string
-	// Upload is the result of client.Session.Upload, and replaces Text and ID.
+	// Upload is the result of Bot.UploadFile, and replaces Text and ID.
 	Upload client.Pending
 }
 
@@ -84,21 +84,36 @@ func (b *Bot) prepareRoom(ctx context.Context, room string) error {
 	return err
 }
 
+// recordID returns the ID of the record for a Draft.ID, and the number after which an earlier attempt may be stored.
+func (b *Bot) recordID(ctx context.Context, room, draftID string) (id string, seen uint64, err error) {
+	head, err := b.head(ctx, room)
+	if draftID == "" {
+		return rand.Text(), head, err
+	}
+	sum := sha256.Sum256([]byte(draftID))
+	return base64.RawURLEncoding.EncodeToString(sum[:18]), head - min(head, duplicateRange), err
+}
+
+// UploadFile stores a file for Draft.Upload. If u.ID is set, it acts like Draft.ID.
+func (b *Bot) UploadFile(ctx context.Context, u client.Upload) (p client.Pending, err error) {
+	var seen uint64
+	if u.ID, seen, err = b.recordID(ctx, u.Room, u.ID); err == nil {
+		p, err = b.Upload(ctx, u)
+	}
+	p.Seen = seen
+	return p, err
+}
+
 // pending returns the record for a draft.
 func (b *Bot) pending(ctx context.Context, d Draft) (p client.Pending, err error) {
 	p = d.Upload
 	if p.ID == "" {
-		p = client.Pending{ID: rand.Text(), Content: d.Text}
-		if p.Seen, err = b.head(ctx, d.Room); err != nil {
+		if p.ID, p.Seen, err = b.recordID(ctx, d.Room, d.ID); err != nil {
 			return p, err
 		}
-		if d.ID != "" {
-			sum := sha256.Sum256([]byte(d.ID))
-			p.ID = base64.RawURLEncoding.EncodeToString(sum[:18])
-			p.Seen = max(p.Seen-min(p.Seen, duplicateRange), d.Thread)
-		}
+		p.Content = d.Text
 	}
-	p.Room = d.Room
+	p.Room, p.Seen = d.Room, max(p.Seen, d.Thread)
 	if d.Thread == 0 {
 		return p, nil
 	}

@@ -6,7 +6,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -33,9 +32,6 @@ const (
 	noCommands   = "it has no shell example"
 	startOwnUp   = "px up --no-client --shards 1"
 	checkWebPage = "until curl -fsS --noproxy '*' -o /dev/null http://127.0.0.1:8000/; do sleep 0.1; done"
-	// checkDateBot sends the trigger repeatedly, because a bot misses the messages from before it joined.
-	checkDateBot = `answers() { px tail --room general --no-follow --json | grep -c '"user":"datebot"'; } && n=$(answers || :) &&
-		until px send --room general '!date' && [ "$(answers)" != "$n" ]; do sleep 0.2; done`
 )
 
 // manualExamples has a row for every page of the manual.
@@ -46,7 +42,6 @@ var manualExamples = map[string]manualExample{
 		before: map[int]string{0: "px send --room general 'keep this'"},
 		check:  "grep -c 'keep this' rooms.jsonl && test -s rooms.jsonl.secret",
 	},
-	"bots":          {user: hostMember, needs: "jq", check: checkDateBot},
 	"clustering":    {user: hostOwner, ownHost: true, check: "px machine token | grep pxjoin_"},
 	"configuration": {user: hostMember},
 	"files":         {user: hostMember, check: "px search --user ci builds disks.txt | grep '\\[file\\]'"},
@@ -83,6 +78,7 @@ var manualExamples = map[string]manualExample{
 	},
 
 	"benchmarks":   {exempt: "its commands measure for minutes on an idle host"},
+	"bots":         {exempt: "TestLongManualBotsDoTheirTask runs its bots"},
 	"commands":     {exempt: "it is generated from the help, whose examples TestDocumentedCommandLinesParse covers"},
 	"contributing": {exempt: "its first example runs the tests"},
 	"install":      {exempt: "its first example builds px, as TestMain does; scripts/setup installs the package"},
@@ -103,15 +99,6 @@ var manualExamples = map[string]manualExample{
 	"upgrading":       {exempt: noCommands},
 	"vulnerabilities": {exempt: noCommands},
 	"web":             {exempt: noCommands},
-}
-
-// codeBlocks returns the code blocks in a language of one page of the manual.
-func codeBlocks(topic, language string) (blocks []string) {
-	page, _ := docs.Page(topic)
-	for _, block := range regexp.MustCompile("(?ms)^ *```"+language+"\n(.*?)^ *```").FindAllStringSubmatch(page, -1) {
-		blocks = append(blocks, block[1])
-	}
-	return blocks
 }
 
 func TestEveryPageOfTheManualHasAnExampleRow(t *testing.T) {
@@ -145,12 +132,6 @@ func TestLongManualExamplesWork(t *testing.T) {
 			t.Run(topic, func(t *testing.T) { example.run(t, shared, topic) })
 		}
 	}
-	t.Run("Go bot", func(t *testing.T) {
-		buildGoBot(t, filepath.Join(shared.dir, hostMember, "datebot"))
-		shared.run(t, hostMember, "px device list datebot || px user register datebot")
-		shared.run(t, hostMember, "./datebot")
-		shared.run(t, hostMember, checkDateBot)
-	})
 }
 
 func (e manualExample) run(t *testing.T, host *manualHost, topic string) {
@@ -187,21 +168,5 @@ func copySlackExport(t *testing.T, to string) {
 	}
 	if err := os.Rename(export.Zip(t), to); err != nil {
 		t.Fatal(err)
-	}
-}
-
-// buildGoBot compiles the program in bots.md. It uses this module's requirements, because the page's go mod tidy needs
-// the network.
-func buildGoBot(t *testing.T, binary string) {
-	t.Helper()
-	programs, source := codeBlocks("bots", "go"), filepath.Join(t.TempDir(), "main.go")
-	if len(programs) == 0 {
-		t.Fatal("bots.md has no Go program")
-	}
-	if err := os.WriteFile(source, []byte(programs[0]), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	if out, err := exec.Command("go", "build", "-ldflags=-w", "-o", binary, source).CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
 	}
 }

@@ -103,6 +103,30 @@ func strangerCommands(t *testing.T) (commands []comms.Command) {
 	return commands
 }
 
+// checkStrangerAPI requests every route of the API for bots without a token, and with wrong tokens for several names.
+func checkStrangerAPI(t *testing.T, base string) {
+	fill := strings.NewReplacer("{channel_id}", "merger", "{channel_name}", "merger", "{username}", "zelda", "{", "", "}", "")
+	requests := []string{"POST /mcp"}
+	for _, route := range findInSource(t, `pattern: "([^"]+)"`, "cmd/internal/gateway/botapi/*.go") {
+		requests = append(requests, strings.Replace(fill.Replace(route), " ", " /api/v4/", 1))
+	}
+	for _, line := range requests {
+		method, path, _ := strings.Cut(line, " ")
+		isOpen := slices.Contains([]string{"/api/v4/openapi.yaml", "/api/v4/system/ping", "/api/v4/websocket"}, path)
+		var bodies []string
+		for _, token := range []string{"", "pxbot_zelda_wrong", "pxbot_nobody_wrong"} {
+			status, body := request(t, method, base+path, token, "{}")
+			if confidential.MatchString(body) || (!isOpen && status != http.StatusUnauthorized) {
+				t.Errorf("%s with the token %q: got %d %.200q", line, token, status, body)
+			}
+			bodies = append(bodies, body)
+		}
+		if bodies[1] != bodies[2] {
+			t.Errorf("%s reveals which names are registered: %q", line, bodies[1:])
+		}
+	}
+}
+
 // dialServer is like dialPlain, but also accepts a gateway's URL.
 func dialServer(t *testing.T, addr string) net.Conn {
 	t.Helper()
@@ -250,6 +274,7 @@ func TestPrivateServer(t *testing.T) {
 			}
 		}
 	}
+	checkStrangerAPI(t, bases["web"])
 	if status, answer := post(t, hook, "still works"); status != http.StatusOK {
 		t.Errorf("webhook: got %d %s", status, answer)
 	}

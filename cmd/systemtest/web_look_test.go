@@ -16,13 +16,14 @@ import (
 // axeCore is the accessibility checker, which npm downloads for the test.
 const axeCore = "axe-core@4.14.1"
 
-// installFromNPM returns a new directory that has a package in node_modules. It skips the test if npm is missing.
-func installFromNPM(t *testing.T, name string) string {
+// installFromNPM returns a new directory that has packages in node_modules. It skips the test if npm is missing.
+func installFromNPM(t *testing.T, names ...string) string {
 	if _, err := exec.LookPath("npm"); err != nil {
-		t.Skip("npm is not installed, which provides " + name)
+		t.Skip("npm is not installed, which provides", names)
 	}
 	dir := t.TempDir()
-	if out, err := exec.Command("npm", "install", "--prefix", dir, "--ignore-scripts", "--no-audit", "--prefer-offline", name).CombinedOutput(); err != nil {
+	args := append([]string{"install", "--prefix", dir, "--ignore-scripts", "--no-audit", "--prefer-offline"}, names...)
+	if out, err := exec.Command("npm", args...).CombinedOutput(); err != nil {
 		t.Fatalf("npm install: %v\n%s", err, out)
 	}
 	return dir

@@ -56,6 +56,13 @@ func credentials(t *testing.T, d *Directory) map[string]credential {
 	}
 	deviceCode := change{User: "ada", Do: comms.AddCode, Key: "ada", Code: "code"}
 	passkey := addPasskey("ada", "AAAA "+ed25519Key)
+	botToken := change{User: "helper", Do: comms.AddBot, By: "ada", Key: "ada", Value: "T"}
+	botWorks := func(key string) func(*Directory) bool {
+		return func(d *Directory) bool {
+			_, isWebhook := d.Webhook(key)
+			return isWebhook || d.CheckLogin("helper", key) == nil
+		}
+	}
 	invites := accepts(claimWithCode("nina", "code"))
 	return map[string]credential{
 		"first device": {create: claimWithCode("ada", ""), works: logsIn("ada"), endedByOwner: device},
@@ -101,6 +108,11 @@ func credentials(t *testing.T, d *Directory) map[string]credential {
 		"read token by the secret":  webhook(comms.AddReader, "ada", "", "", account, ""),
 		"read token by an operator": webhook(comms.AddReader, "bot", "olga", "olga", "blocked deleted recovered", role),
 		"operator's own read token": webhook(comms.AddReader, "olga", "", "olga", account, ""),
+		"token of a bot":            {create: botToken, works: botWorks("T"), endedByOwner: "blocked deleted", endedByCreator: account},
+		"webhook of a bot": {
+			needs: []change{botToken}, create: change{User: "helper", Do: comms.AddHook, By: "ada", Key: "ada", Code: hook, Value: "general"},
+			works: botWorks(hook), endedByOwner: "blocked deleted", endedByCreator: account,
+		},
 		"ntfy topic": {
 			create: change{User: "ada", Do: comms.SetPhone, Key: "ada", Value: "https://ntfy.example.org/topic"},
 			works:  func(d *Directory) bool { return d.PushTarget("ada").URL != "" }, endedByOwner: account,
@@ -206,7 +218,9 @@ func TestEveryCredentialAfterEveryLoss(t *testing.T) {
 					d := reloaded(t, team)
 					c := credentials(t, d)[name] // A sign-in must be recent.
 					applyNow(t, d, append(c.needs, c.create)...)
-					if e, _ := d.Entry(user); l.needsDevice && len(e.Devices) == 0 {
+					e, _ := d.Entry(user)
+					appliesToBots := slices.Contains([]string{"nothing", "blocked", "unblocked", "block-elapsed", "deleted"}, lost)
+					if (l.needsDevice && len(e.Devices) == 0) || (e.Owner != "" && !appliesToBots) {
 						continue
 					}
 					l.apply(t, d, user)
@@ -228,6 +242,7 @@ func TestEveryActionHasItsCredentialRows(t *testing.T) {
 		comms.ClearProfile, comms.NotePush, comms.DropSubscription, comms.KeepName, comms.UnkeepName, comms.BlockName,
 		comms.UnblockName, comms.AppointName, comms.DismissName, comms.NoteAct, comms.RevokeInvitation, comms.SetDoor,
 		comms.SetAccess, comms.SetTeamName, comms.FinishSetup, comms.PinPartition,
+		comms.RetireBot, comms.AdoptBot, comms.SetBotCreators,
 		// These credentials belong to the cluster, and no user creates or owns them.
 		comms.CreatePushKey, comms.ResetPushKey, comms.SetHostKey, comms.ChangeSecret, comms.InviteOperator,
 	}
@@ -241,7 +256,7 @@ func TestEveryActionHasItsCredentialRows(t *testing.T) {
 				return c.create.Do == do && (c.create.By != "") == byOperator
 			})
 		}
-		if !hasRow(false) {
+		if !hasRow(a.allows(anyAccount)) {
 			t.Errorf("the action %q has no row in credentials", do)
 		}
 		if a.allows(operator|webhookOperator|recoveryOperator) && !hasRow(true) {

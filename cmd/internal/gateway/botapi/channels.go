@@ -43,9 +43,6 @@ func (q *request) room() (string, error) {
 
 func (q *request) getChannel() (any, error) {
 	room, err := q.room()
-	if err == nil {
-		_, err = q.bot.Facts(q.ctx, room) // The bot may have lost access since it learned the ID.
-	}
 	if err != nil {
 		return nil, err
 	}

@@ -120,9 +120,12 @@ func (q *request) uploadFiles() (any, error) {
 		Infos     []fileInfo `json:"file_infos"`
 		ClientIDs []string   `json:"client_ids"`
 	}{ClientIDs: append([]string{}, q.Form["client_ids"]...)}
-	for _, file := range files {
+	for i, file := range files {
 		file.Room = room
-		p, err := q.bot.Upload(ctx, file)
+		if i < len(result.ClientIDs) {
+			file.ID = "file " + result.ClientIDs[i] // The text's pending_post_id may be the same.
+		}
+		p, err := q.bot.UploadFile(ctx, file)
 		if err != nil {
 			return nil, err
 		}

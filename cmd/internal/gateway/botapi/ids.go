@@ -82,10 +82,13 @@ func (s *session) locate(ctx context.Context, id string) (room string, seq uint6
 	return room, seq, err
 }
 
-// roomOf returns the room with an ID or a name. The name of a private room may lack its random suffix.
+// roomOf returns the room with an ID or a name, if the bot may read it. The name of a private room may lack its random suffix.
 func (s *session) roomOf(ctx context.Context, text string) (string, error) {
 	if _, seq, isID := parseID(text); isID && seq == 0 {
 		room, _, err := s.locate(ctx, text)
+		if err == nil {
+			_, err = s.Facts(ctx, room) // The bot may have lost access since it learned the ID.
+		}
 		return room, err
 	}
 	name := strings.ToLower(strings.TrimPrefix(text, "#"))
@@ -101,7 +104,7 @@ func (s *session) roomOf(ctx context.Context, text string) (string, error) {
 	if len(rooms) != 1 {
 		return "", cmp.Or(err, error(errNotFound))
 	}
-	return rooms[0], nil
+	return s.roomOf(ctx, rooms[0])
 }
 
 // userOf returns the name of the user with an ID or a name, or the bot's for "me".
