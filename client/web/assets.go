@@ -107,7 +107,8 @@ func initialModules(contents map[string][]byte) []string {
 	return modules
 }
 
-// joinStyles appends all other style sheets to px.css, so that the page needs only one request.
+// joinStyles appends all other style sheets to px.css, so that the page needs only one request, and removes
+// their comments.
 func joinStyles(contents map[string][]byte) {
 	const joined = "static/px.css"
 	for _, name := range slices.Sorted(maps.Keys(contents)) {
@@ -116,6 +117,7 @@ func joinStyles(contents map[string][]byte) {
 			delete(contents, name)
 		}
 	}
+	contents[joined] = regexp.MustCompile(`(?s) ?/\*.*?\*/`).ReplaceAll(contents[joined], nil)
 }
 
 // openingCommands returns the names and aliases of the slash commands that open a room, each followed by a colon and
