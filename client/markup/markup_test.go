@@ -174,6 +174,7 @@ func FuzzParse(f *testing.F) {
 	f.Add("> **a _b_** `c` ~~https://e.org/~~\n>")
 	f.Add("\\*a\\* \\`b\\` f(*c) @d שלום\n```go\n\te\n```")
 	f.Add("- [*a* `b`](https://e.org/(c)) www.e.org/d\n- _a@e.org_ #e")
+	f.Add("# A\n\n## *b*\n| c | `d|e` |\n|:-|-:|\n|| https://e.org/\\|f | g\n|")
 	f.Fuzz(func(t *testing.T, text string) {
 		parsed := textformat.Parse(text)
 		if start := textformat.TrimOpenFence(text); !strings.HasPrefix(text, start) {
@@ -183,9 +184,12 @@ func FuzzParse(f *testing.F) {
 			if len(block.Runs) == 0 {
 				t.Error("a block is empty")
 			}
+			if block.Table && len(block.Rows()[0]) < 2 {
+				t.Errorf("a table has the header %+v", block.Rows()[0])
+			}
 		}
 		for i := range len(text) {
-			if parsed.Drop[i] && !parsed.Block[i] && !strings.Contains("*_~`>[ \t\n\\", text[i:i+1]) {
+			if parsed.Drop[i] && !parsed.Block[i] && !strings.Contains("*_~`>[ \t\n\\#|-:", text[i:i+1]) {
 				t.Errorf("byte %d is hidden", i)
 			}
 		}

@@ -60,6 +60,9 @@ func spansOf(t textformat.Text, text string, onlyHosts bool) (all []Span) {
 func Strip(text string) string {
 	var b strings.Builder
 	for _, span := range Spans(text) {
+		if span.Look&textformat.Border != 0 {
+			span.Text = strings.ReplaceAll(span.Text, "|", " | ")
+		}
 		b.WriteString(span.Text)
 	}
 	return b.String()
@@ -75,10 +78,26 @@ const (
 	Literal      // text without formatting; see textformat.ParseLiteral
 )
 
-// Block is a fenced code block, a quotation, or the text between such blocks.
+// Block is a fenced code block, a quotation, a table, or the text between such blocks.
 type Block struct {
-	Code, Quote bool
-	Runs        []Run
+	Code, Quote, Table bool
+	Runs               []Run
+}
+
+// Rows returns the cells of a table by row. The first row is the header.
+func (b Block) Rows() (rows [][]Run) {
+	for _, spans := range splitLines(b.Runs[0].Spans) {
+		cells := []Run{{}}
+		for _, span := range spans {
+			if span.Look&textformat.Border != 0 {
+				cells = append(cells, make([]Run, len(span.Text))...)
+			} else if span.Text = strings.TrimSuffix(span.Text, "\n"); span.Text != "" {
+				cells[len(cells)-1].Spans = append(cells[len(cells)-1].Spans, span)
+			}
+		}
+		rows = append(rows, cells)
+	}
+	return rows
 }
 
 // Run is a part of a block with one writing direction and indentation. If a text has right-to-left letters or a list,
@@ -111,9 +130,9 @@ func Blocks(text string, kind Kind) (all []Block) {
 	}
 	for _, span := range spans {
 		hasList = hasList || span.Look&textformat.Bullet != 0
-		quote := span.Look&textformat.Quote != 0
-		if n := len(all); n == 0 || all[n-1].Code != span.Block || all[n-1].Quote != quote {
-			all = append(all, Block{Code: span.Block, Quote: quote, Runs: []Run{{}}})
+		quote, table := span.Look&textformat.Quote != 0, span.Look&textformat.Table != 0
+		if n := len(all); n == 0 || all[n-1].Code != span.Block || all[n-1].Quote != quote || all[n-1].Table != table {
+			all = append(all, Block{Code: span.Block, Quote: quote, Table: table, Runs: []Run{{}}})
 		}
 		run := &all[len(all)-1].Runs[0]
 		run.Spans = append(run.Spans, span)
@@ -129,7 +148,7 @@ func Blocks(text string, kind Kind) (all []Block) {
 func splitRuns(blocks []Block, kind Kind) {
 	dir, hasAuthor := "ltr", kind == Action
 	for i, block := range blocks {
-		if block.Code {
+		if block.Code || block.Table {
 			continue
 		}
 		blocks[i].Runs = nil

@@ -1,6 +1,6 @@
 // Package textformat parses the formatting in messages: *bold*, **bold**, _italic_, ~~strike~~, > quotations, `code`,
-// fenced code blocks, lists, links, #room and @name. The display and the mention rule share it, so that they agree on
-// what is code, a link or a quotation. Start with Parse.
+// fenced code blocks, lists, headings, tables, links, #room and @name. The display and the mention rule share it, so
+// that they agree on what is code, a link or a quotation. Start with Parse.
 package textformat
 
 import (
@@ -11,7 +11,7 @@ import (
 )
 
 // Look is a set of text styles.
-type Look byte
+type Look uint16
 
 // Text styles.
 const (
@@ -22,12 +22,14 @@ const (
 	Code
 	Link   // an address or its label; never combined with Code
 	Bullet // the start of a list item, up to its text
+	Table  // a row of a table, with its newline; the first row is the header
+	Border // the pipe between two cells of a table
 
 	Plain Look = 0
 )
 
 // lookNames has the name of each bit of a Look.
-var lookNames = []string{"bold", "italic", "strike", "quote", "code", "link", "bullet"}
+var lookNames = []string{"bold", "italic", "strike", "quote", "code", "link", "bullet", "table", "border"}
 
 // Is reports whether l includes the style with the given name. It is for templates.
 func (l Look) Is(name string) bool {
@@ -55,6 +57,7 @@ func Parse(text string) Text {
 	t.Block = findCodeBlocks(text, t.Drop)
 	at, quoted := 0, false
 	var bullets [][]Look
+	var current table
 	for content := range strings.Lines(text) {
 		end := at + len(content)
 		l := line{content, t.Looks[at:end], t.Drop[at:end]}
@@ -63,13 +66,18 @@ func Parse(text string) Text {
 		} else {
 			l.parseCode()
 		}
-		links := l.parseLinks(true)
-		l.parseEmphasis()
-		for _, link := range links {
-			l.showLabel(link)
-			t.Links = append(t.Links, link.movedBy(at))
+		parts, isRow := current.parseRow(l, text[end:], t.Block[at])
+		if !isRow {
+			parts = [][2]int{{0, len(content)}}
 		}
-		if from, to := l.findBullet(); to > from {
+		for _, part := range parts {
+			t.parseInline(text, at+part[0], at+part[1])
+		}
+		if size := headingMarker(text, at, end); size > 0 && !t.Block[at] && !isRow {
+			paint(l.looks, Bold)
+			mark(l.drop[:size])
+		}
+		if from, to := l.findBullet(); to > from && !isRow {
 			bullets = append(bullets, l.looks[from:to])
 		}
 		at = end
@@ -87,6 +95,17 @@ func Parse(text string) Text {
 	return t
 }
 
+// parseInline finds the links and the emphasis in text[from:to], which is a line or a cell of a table.
+func (t *Text) parseInline(text string, from, to int) {
+	l := line{text[from:to], t.Looks[from:to], t.Drop[from:to]}
+	links := l.parseLinks(true)
+	l.parseEmphasis()
+	for _, link := range links {
+		l.showLabel(link)
+		t.Links = append(t.Links, link.movedBy(from))
+	}
+}
+
 // ParseLiteral is like Parse for text that has no formatting, such as a file name or a topic. It finds only addresses.
 func ParseLiteral(text string) Text {
 	size := len(text) + 1
@@ -97,7 +116,7 @@ func ParseLiteral(text string) Text {
 
 // MayHaveMarkup is a quick test for texts that need no parsing.
 func MayHaveMarkup(text string) bool {
-	return strings.ContainsAny(text, delimiters+"`>@\n") || strings.Contains(text, "://") || mayHaveWWW(text)
+	return strings.ContainsAny(text, delimiters+"`>@#\n") || strings.Contains(text, "://") || mayHaveWWW(text)
 }
 
 // paint adds a style to every element of looks.

@@ -68,6 +68,9 @@ func (t Theme) styleOf(look textformat.Look, base tcell.Style) tcell.Style {
 	if look&textformat.Code != 0 {
 		base = t.code
 	}
+	if look&textformat.Border != 0 {
+		return t.Dim
+	}
 	if look&textformat.Bold != 0 {
 		base = base.Bold(true)
 	}
@@ -92,9 +95,10 @@ func PlainCells(text string, style tcell.Style) []Cell {
 	return cells
 }
 
-// AppendNote appends unformatted text, such as "(edited)", to a message. After a code block, the note starts a new row.
+// AppendNote appends unformatted text, such as "(edited)", to a message. After a code block or a table, the note starts a
+// new row.
 func AppendNote(cells []Cell, note string, style tcell.Style) []Cell {
-	if n := len(cells); n > 0 && cells[n-1].code && note != "" {
+	if n := len(cells); n > 0 && (cells[n-1].code || cells[n-1].inTable()) && note != "" {
 		note = strings.TrimLeft(note, " ")
 	}
 	return append(cells, PlainCells(note, style)...)

@@ -30,7 +30,7 @@ func (c Cell) blank() bool { return c.Text == " " }
 // codeBar and keep their spaces.
 func WrapCells(cells []Cell, width int) (rows [][]Cell) {
 	for first := true; first || len(cells) > 0; first = false {
-		end := slices.IndexFunc(cells, func(c Cell) bool { return c.code != cells[0].code })
+		end := slices.IndexFunc(cells, func(c Cell) bool { return c.code != cells[0].code || c.inTable() != cells[0].inTable() })
 		if end < 0 {
 			end = len(cells)
 		}
@@ -40,6 +40,8 @@ func WrapCells(cells []Cell, width int) (rows [][]Cell) {
 		}
 		if len(part) > 0 && part[0].code {
 			rows = append(rows, codeRows(part, width)...)
+		} else if len(part) > 0 && part[0].inTable() {
+			rows = append(rows, tableRows(part, width)...)
 		} else {
 			rows = append(rows, wrapLines(part, width)...)
 		}
