@@ -305,6 +305,8 @@ func (a Admin) checkRecoverable(ctx context.Context, user string) error {
 			"to let operators do it, run px access --recovery operators")
 	case account.Blocked:
 		return errors.New(user + " is blocked, and cannot be recovered")
+	case account.Owner != "":
+		return errors.New(user + " is a bot, and cannot be recovered; its owner creates its tokens")
 	case account.Bot:
 		return errors.New(user + " exists only for webhooks, and cannot be recovered")
 	}
@@ -340,7 +342,8 @@ func DescribeAccount(p comms.Profile, date func(time.Time) string) (notes []stri
 		}
 	}
 	add(p.Operator, "operator")
-	add(p.Bot, "bot")
+	add(p.Bot && p.Owner == "", "bot")
+	add(p.Owner != "", "bot of "+p.Owner)
 	add(p.Blocked, "blocked")
 	add(p.DeletionRequested != 0, "requested deletion on "+date(time.UnixMilli(p.DeletionRequested)))
 	add(p.RecoveredBy != "", "recovered by "+p.RecoveredBy+" on "+date(time.UnixMilli(p.Recovered)))

@@ -62,15 +62,20 @@ func loadMembers(ctx context.Context, s *client.Session, room string) ([]string,
 	return group.MembersIn(room, facts), err
 }
 
-// FollowMembers loads a group's members into st if e shows that the user has joined it, or that a role has changed.
+// FollowMembers loads a group's members into st if e shows that the user has joined it, or that a role has changed. For
+// any private room, it then makes FindBots look again.
 func FollowMembers(st *state.State, e client.Event, effects *Effects, s *client.Session) {
 	room := state.RoomOf(e)
-	if !group.HasName(room) {
+	if !comms.IsPrivate(room) || st.Room(room) == nil {
 		return
 	}
 	_, joined := e.(client.Joined)
 	m, _ := e.(client.Message)
 	if fact, _ := m.Fields.Fact(); !joined && !strings.HasPrefix(fact.Key, comms.FactRole) {
+		return
+	}
+	*st = st.Update(room, func(r *state.Room) { r.Bots.Changes++ })
+	if !group.HasName(room) {
 		return
 	}
 	effects.RequestWithTimeout(BackgroundTimeout, func(ctx context.Context) func() {

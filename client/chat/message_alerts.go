@@ -20,7 +20,7 @@ func (c *Controller) emitMessageAlert(before state.State, m client.Message) {
 }
 
 func (c *Controller) emitAlert(room string, rec comms.Record, ring, show bool) {
-	title := c.st.Author(state.Line{Record: rec})
+	title := c.st.MarkedAuthor(state.Line{Record: rec})
 	if !state.IsConversation(room) {
 		title += " in " + c.st.Label(room)
 	}

@@ -87,6 +87,7 @@ func (c *Controller) maintainPeople() {
 		return
 	}
 	c.findTypedName()
+	FindBots(c.st, c.effects, c.session, func(string, string) {}) // State.Subtitle shows the notices.
 	if c.opts.Now().Sub(c.peopleSearches.usedAt) > peopleSearchLifetime {
 		c.ForgetPeople()
 	}

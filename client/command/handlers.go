@@ -146,7 +146,14 @@ func runNames(p Program, line syntax.Parsed) bool {
 	if r.Link.State == client.LinkReconnecting {
 		where += " when the connection was lost"
 	}
-	p.Tell(fmt.Sprintf("%d %s: %s", r.Count, where, strings.Join(r.People(), " ")))
+	users := r.People()
+	for i, user := range users {
+		users[i] = p.State().MarkedUser(user)
+	}
+	p.Tell(fmt.Sprintf("%d %s: %s", r.Count, where, strings.Join(users, " ")))
+	for _, notice := range r.Bots.Notices {
+		p.Tell(notice)
+	}
 	return true
 }
 

@@ -54,7 +54,7 @@ func withNamedUsers(s state.State, query string, choices []state.Choice) []state
 		if i < 0 {
 			i, choices = len(choices), append(choices, state.Choice{Name: user})
 		}
-		choices[i].About = cmp.Or(s.Profiles.Get(user).Name, choices[i].About)
+		choices[i].About = cmp.Or(s.Profiles.Get(user).Label(), choices[i].About)
 	}
 	rank := func(c state.Choice) int {
 		isNamedUser := c.Room == "" && slices.Contains(users, c.Name)
@@ -87,7 +87,11 @@ func matchingChoices(query string, all []state.Choice, ignoredPrefixes string) (
 // roomChoices returns all rooms in list order.
 func roomChoices(s state.State) (all []state.Choice) {
 	for _, r := range s.Rooms {
-		all = append(all, state.Choice{Name: s.DisplayName(r.Name), Room: r.Name, About: r.Description, Badge: r.Badge()})
+		choice := state.Choice{Name: s.DisplayName(r.Name), Room: r.Name, About: r.Description, Badge: r.Badge()}
+		if state.IsConversation(r.Name) && s.Profiles.Get(choice.Name).Bot {
+			choice.About = strings.TrimSpace(people.BotMark + " " + choice.About)
+		}
+		all = append(all, choice)
 	}
 	return all
 }

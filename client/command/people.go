@@ -30,7 +30,7 @@ func runPeople(p Program, line syntax.Parsed) {
 				users = users[:min(len(users), people.MaxFound)]
 			}
 			for _, user := range users {
-				lines = append(lines, Named(user, profiles.Get(user).Name))
+				lines = append(lines, Named(user, profiles.Get(user).Label()))
 			}
 			switch {
 			case found.ExactOnly:
@@ -166,10 +166,10 @@ func CompletedUser(completion string) string {
 func NameBefore(s state.State, text string) string {
 	text = strings.TrimRight(text, ": ")
 	user := CompletedUser(text[wordStart(text):])
-	if !slices.Contains(s.KnownUsers(), user) || s.Profiles.Get(user).Name == "" {
+	if !slices.Contains(s.KnownUsers(), user) || s.Profiles.Get(user).Label() == "" {
 		return ""
 	}
-	return Named(user, s.Profiles.Get(user).Name)
+	return Named(user, s.Profiles.Get(user).Label())
 }
 
 // guestsLack returns the error for a guest who uses a feature of accounts.

@@ -126,5 +126,5 @@ func describePinned(pin Pin, atRequest, now state.State) string {
 	if len(text) > pinExcerptLength {
 		text = append(text[:pinExcerptLength], '…')
 	}
-	return now.Author(l) + ": " + string(text)
+	return now.MarkedAuthor(l) + ": " + string(text)
 }

@@ -126,6 +126,8 @@ func runInvite(p Program, line syntax.Parsed) bool {
 
 // invite invites a user to a private room. It shows no confirmation, because the room gets a record of the invitation.
 func invite(p Program, user, room string) {
+	st := p.State()
+	isAnnounced := st.LineMode && st.Current().Bots.Asked > 0 // see chat.FindBots
 	p.Query(QueryOptions{Timeout: RequestTimeout}, func(ctx context.Context, s *client.Session) (Lines, error) {
 		if err := s.Invite(ctx, user, room); err != nil {
 			return nil, err
@@ -133,7 +135,11 @@ func invite(p Program, user, room string) {
 		if warning := people.WarnIfBlocked(ctx, s, []string{user}); warning != "" {
 			return oneLine(warning), nil
 		}
-		return nil, nil
+		bots, _ := st.Profiles.Bots(ctx, s, user)
+		if len(bots) == 0 || isAnnounced {
+			return nil, nil
+		}
+		return oneLine(people.BotNotice(bots[0])), nil
 	})
 }
 

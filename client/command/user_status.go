@@ -8,6 +8,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/command/syntax"
+	"positivity-exchange/client/people"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
@@ -32,8 +33,14 @@ func runWhois(p Program, line syntax.Parsed) bool {
 			return nil, err
 		}
 		lines := []string{user + " is " + status + recoveryMark(ctx, s, user)}
-		if found, _ := st.Profiles.Fetch(ctx, s, user); len(found) > 0 && found[0].Name != "" { // Older servers have no names.
-			lines = append(lines, Named(user, found[0].Name))
+		found, _ := st.Profiles.Fetch(ctx, s, user) // Older servers have no profiles.
+		for _, account := range found {
+			if label := (people.Profile{Name: account.Name, Bot: account.Bot}).Label(); label != "" {
+				lines = append(lines, Named(user, label))
+			}
+			if account.Owner != "" {
+				lines = append(lines, people.BotNotice(account))
+			}
 		}
 		return func(state.State) []string { return lines }, nil
 	})

@@ -24,6 +24,9 @@ type Profile struct {
 	Name    string // the display name, or ""
 	Picture string // identifies the picture; "" if there is none
 	Exists  bool   // the name is an account that is not blocked
+	Bot     bool   // see comms.Profile.Bot
+
+	BotNotice string // see the function BotNotice
 }
 
 // Directory looks up accounts. A *client.Session is one.
@@ -118,7 +121,7 @@ func (c *Cache) store(users []string, found []comms.Profile) {
 	profiles := map[string]Profile{}
 	for _, p := range found {
 		if !p.Blocked { // Only operators get blocked accounts.
-			profiles[p.User] = Profile{Name: p.Name, Picture: p.Picture, Exists: true}
+			profiles[p.User] = Profile{Name: p.Name, Picture: p.Picture, Exists: true, Bot: p.Bot, BotNotice: BotNotice(p)}
 		}
 	}
 	c.mu.Lock()

@@ -21,7 +21,7 @@ type Found struct {
 }
 
 // Search finds the users whose username or display name matches text, and stores their profiles. It omits blocked
-// accounts and bots, which cannot read messages.
+// accounts and those that exist only for webhooks, which cannot read messages.
 func (c *Cache) Search(ctx context.Context, directory Directory, text string) (found Found, err error) {
 	text = strings.ToValidUTF8(text[:min(len(text), comms.MaxDescription)], "")
 	list, err := directory.People(ctx, comms.ListPeople{Query: strings.Join(strings.Fields(text), " "), Limit: MaxFound})
@@ -35,7 +35,7 @@ func (c *Cache) Search(ctx context.Context, directory Directory, text string) (f
 		return Found{ExactOnly: true}, nil
 	}
 	for _, p := range list.People {
-		if !p.Blocked && !p.Bot {
+		if isWebhookOnly := p.Bot && p.Owner == ""; !p.Blocked && !isWebhookOnly {
 			found.Users = append(found.Users, p.User)
 		}
 	}

@@ -69,12 +69,14 @@ func Run(ctx context.Context, opts Options) error {
 	p.joinPersonalRoom()
 	lastInputAt, idleCheck := time.Now(), time.NewTicker(idleCheckInterval)
 	defer idleCheck.Stop()
+	defer p.printEdits(func(client.Message) bool { return true })
 	for !p.ended || p.st.HasPending() {
 		if p.st.Personal.Known {
 			p.away.Update(time.Since(lastInputAt), &p.effects, p.Session.SetAway)
 		}
 		if !p.Script {
 			p.problems.Update(time.Now(), &p.effects, p.Session, func(notice string) { p.Say("%s", notice) })
+			chat.FindBots(&p.st, &p.effects, p.Session, func(room, notice string) { p.Say("%s: %s", p.st.Label(room), notice) })
 		}
 		if p.Seq > 0 && !p.busy {
 			p.GoTo(linktext.Permalink("", p.Room, p.Seq))
@@ -129,6 +131,7 @@ type lineClient struct {
 	invitations  chat.Invitations // direct-message rooms to which the other user has been invited
 	search       pagedSearch      // the search that /search without arguments continues
 	unopened     map[string]bool  // the rooms that were joined at login without their backlog
+	heldEdits    []client.Message // see holdEdit
 	missed       missedMessages
 	systemZone   chat.SystemZone
 	away         chat.AwayReporter

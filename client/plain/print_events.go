@@ -9,6 +9,7 @@ import (
 	"positivity-exchange/client/state"
 	"positivity-exchange/client/textio"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/attention"
 )
 
 // printJoined announces a joined room. It prints "you are in" only for the room to which the next input line goes, not
@@ -36,6 +37,21 @@ func (p *lineClient) printRecord(m client.Message) {
 		return
 	}
 	p.missed.cover(m.Room, m.Seq, comms.MaxSeq)
+	if !p.holdEdit(m) {
+		p.printMessage(m)
+	}
+}
+
+// author returns the name under which a record is printed. The posts of webhooks stay unmarked for scripts, which read
+// them since before there was a mark.
+func (p *lineClient) author(rec comms.Record) string {
+	if p.Script && attention.IsByWebhook(rec) {
+		return p.st.Author(state.Line{Record: rec})
+	}
+	return p.st.MarkedAuthor(state.Line{Record: rec})
+}
+
+func (p *lineClient) printMessage(m client.Message) {
 	text := m.Content
 	if fact, _ := m.Fields.Fact(); m.Fields.ChangesMessages() && fact.Value != "" {
 		text += ": " + fact.Value
@@ -43,7 +59,7 @@ func (p *lineClient) printRecord(m client.Message) {
 	if _, hasFile := m.Fields.File(); hasFile {
 		text += fmt.Sprintf(" /save %d", m.Seq)
 	}
-	for _, row := range strings.Split(textio.FormatWithPrefix(p.st.Label(m.Room)+" ", p.st.Author(line), text), "\n") {
+	for _, row := range strings.Split(textio.FormatWithPrefix(p.st.Label(m.Room)+" ", p.author(m.Record), text), "\n") {
 		p.print("%s", row)
 	}
 }

@@ -206,7 +206,7 @@ func (p *lineClient) printMatches() {
 // printNumbered prints a fetched message on one line, with its room and number.
 func (p *lineClient) printNumbered(before, room string, rec comms.Record) {
 	before += fmt.Sprintf("%s %d ", p.st.Label(room), rec.Seq)
-	author := p.st.Author(state.Line{Record: rec})
+	author := p.author(rec)
 	p.print("%s", textio.FormatWithPrefix(before, author, strings.ReplaceAll(rec.Content, "\n", " / ")))
 }
 

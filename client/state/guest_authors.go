@@ -1,6 +1,9 @@
 package state
 
-import "positivity-exchange/comms"
+import (
+	"positivity-exchange/client/people"
+	"positivity-exchange/comms"
+)
 
 // recordAccounts remembers in the state that an author has an account if one of these messages was authenticated.
 func (s State) recordAccounts(records ...comms.Record) State {
@@ -35,6 +38,22 @@ func (s State) Author(l Line) string {
 		return l.User + "?"
 	}
 	return l.User
+}
+
+// MarkedAuthor is like Author, followed by a mark if the author is a bot.
+func (s State) MarkedAuthor(l Line) string {
+	if l.Fields.Bot() {
+		return s.Author(l) + " " + people.BotMark
+	}
+	return s.Author(l)
+}
+
+// MarkedUser returns a username, followed by a mark if the user is known to be a bot.
+func (s State) MarkedUser(user string) string {
+	if s.Profiles.Get(user).Bot {
+		return user + " " + people.BotMark
+	}
+	return user
 }
 
 // Guest reports whether a line should be shown as a guest's. It is always false in a cluster without accounts.

@@ -32,6 +32,7 @@ type Room struct {
 	CommandAt    uint64 // newest sequence number when the user began typing the command in Draft; 0 if unknown
 
 	Group Group
+	Bots  Bots
 
 	RecipientsChecked bool // the client has looked for blocked accounts among State.Recipients
 
@@ -42,6 +43,13 @@ type Room struct {
 	View
 	Reading
 	Service
+}
+
+// Bots is what the client knows about the bots among a private room's members.
+type Bots struct {
+	Notices []string // see people.BotNotice
+	Changes int      // counts the events after which the members may differ
+	Asked   int      // Changes at the time of the newest request
 }
 
 // Membership tracks whether the user is in a room.

@@ -1,5 +1,10 @@
 package state
 
+import (
+	"slices"
+	"strings"
+)
+
 // PeerStatus is the status of the other user in a direct conversation.
 type PeerStatus struct {
 	Room   string
@@ -7,14 +12,12 @@ type PeerStatus struct {
 }
 
 // Subtitle returns the text next to a room's name: its topic, after the typing indicator or the other user's status in
-// a direct conversation.
+// a direct conversation, and after the notices about the bots in a private room.
 func (s State) Subtitle(r *Room) string {
 	status := s.typingText(r.Name)
 	if status == "" && s.Peer.Room == r.Name {
 		status = s.Peer.Status
 	}
-	if status == "" || r.Description == "" {
-		return status + r.Description
-	}
-	return status + " · " + r.Description
+	parts := slices.Concat([]string{status}, r.Bots.Notices, []string{r.Description})
+	return strings.Join(slices.DeleteFunc(parts, func(part string) bool { return part == "" }), " · ")
 }

@@ -313,6 +313,7 @@ func (s *session) person(name string) person {
 // peoplePanel lists the users who are present, followed by the absent ones who have a role.
 type peoplePanel struct {
 	Present, Absent []person
+	Bots            []string // see state.Bots.Notices
 	CanAdd          bool
 }
 
@@ -331,7 +332,7 @@ func (s *session) peoplePanel() peoplePanel {
 			absent = append(absent, name)
 		}
 	}
-	return peoplePanel{Present: list(r.Users), Absent: list(absent), CanAdd: s.canAdd() && s.panel.Text == ""}
+	return peoplePanel{Present: list(r.Users), Absent: list(absent), Bots: r.Bots.Notices, CanAdd: s.canAdd() && s.panel.Text == ""}
 }
 
 // messagePanel has the actions for a message.

@@ -10,6 +10,7 @@ import (
 
 	"positivity-exchange/client/chat"
 	"positivity-exchange/client/command"
+	"positivity-exchange/client/people"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/displayname"
@@ -24,6 +25,7 @@ type face struct {
 	User    string
 	Name    string // the display name, or ""
 	Picture string // URL, or ""
+	Bot     bool
 }
 
 // authorFace returns the face of a line's author. A guest may have used the name of an account, and gets only the name.
@@ -31,13 +33,15 @@ func (s *session) authorFace(l state.Line) face {
 	if !l.Own {
 		return face{User: oneLine(l.User)}
 	}
-	return s.face(l.User)
+	f := s.face(l.User)
+	f.Bot = f.Bot || l.Fields.Bot() // The profile may not be loaded yet.
+	return f
 }
 
 // face returns the name and picture of an account.
 func (s *session) face(user string) face {
 	profile := s.st.Profiles.Get(user)
-	f := face{User: oneLine(user), Name: oneLine(profile.Name)}
+	f := face{User: oneLine(user), Name: oneLine(profile.Name), Bot: profile.Bot}
 	if profile.Picture != "" {
 		f.Picture = "pictures/" + user + "/" + profile.Picture
 	}
@@ -61,6 +65,7 @@ func isPeopleList(dialog string) bool {
 type peopleList struct {
 	chat.PeopleResult
 	People, Picked []face
+	Bots           []string // notices about the chosen bots
 	Query, Failure string
 	Label, Run     string // the button that applies the choice; Run is empty until users are chosen
 	StartsGroup    bool   // the user adds people to a conversation whose members cannot change
@@ -89,6 +94,9 @@ func (s *session) peopleList() peopleList {
 	}
 	for _, user := range picked {
 		list.Picked = append(list.Picked, s.face(user))
+		if notice := s.st.Profiles.Get(user).BotNotice; notice != "" && (s.picksRecipients() || comms.IsPrivate(s.st.Active)) {
+			list.Bots = append(list.Bots, oneLine(notice))
+		}
 	}
 	list.IsFull = !s.canPick()
 	list.StartsGroup = s.panel.Name == "add" && s.picksRecipients()
@@ -160,8 +168,9 @@ type profilePanel struct {
 	person
 	Account   comms.Profile
 	Marks     []string // status and roles
-	Recovered string   // the day on which an operator recovered the account
-	CanClear  bool     // the user who is looking may remove the name and picture
+	BotNotice string
+	Recovered string // the day on which an operator recovered the account
+	CanClear  bool   // the user who is looking may remove the name and picture
 }
 
 func (s *session) profilePanel() profilePanel {
@@ -178,6 +187,7 @@ func (s *session) profilePanel() profilePanel {
 	}
 	if p.Account.Bot {
 		p.Marks = []string{"bot"}
+		p.BotNotice = oneLine(people.BotNotice(p.Account))
 	}
 	p.Marks = slices.DeleteFunc(append(p.Marks, p.Role), func(mark string) bool { return mark == "" })
 	if p.Account.Recovered != 0 {
@@ -216,7 +226,7 @@ func (s *session) complete(text string) {
 	list = list[:min(len(list), maxCompletions)]
 	names := make([]string, len(list))
 	for i, completion := range list {
-		names[i] = s.face(command.CompletedUser(completion)).Name
+		names[i] = oneLine(s.st.Profiles.Get(command.CompletedUser(completion)).Label())
 	}
 	s.next.Completions = &completions{Text: text, Word: word, List: list, Names: names}
 }

@@ -56,6 +56,7 @@ type quote struct {
 	Seq                uint64
 	User, Author, Text string
 	Name               string // see face.Name
+	Bot                bool
 }
 
 type reaction struct {
@@ -103,7 +104,7 @@ func (s *session) newRow(id string, l, above state.Line, in *rowInputs) row {
 		out.Quote = quote{Seq: original.Seq, User: original.User, Author: oneLine(original.User)}
 		if loaded && !st.Personal.Ignores(original.User) {
 			out.Quote.Author, out.Quote.Text = oneLine(st.Author(original)), markup.Excerpt(original.Record, excerptBytes)
-			out.Quote.Name = s.authorFace(original).Name
+			out.Quote.Name, out.Quote.Bot = s.authorFace(original).Name, original.Fields.Bot()
 			if original.Fields.Change() == comms.ChangeDeleted {
 				out.Quote.Text = deletedText
 			}

@@ -19,7 +19,7 @@ func (s *session) picturePanel() *picturePanel {
 		case l.Seq < s.panel.Seq:
 			p.Previous = l.Seq
 		case l.Seq == s.panel.Seq:
-			p.attachment, p.Seq, p.Author = file, l.Seq, oneLine(s.st.Author(l))
+			p.attachment, p.Seq, p.Author = file, l.Seq, oneLine(s.st.MarkedAuthor(l))
 			p.Face = s.authorFace(l)
 			p.When = s.date(l.At(), "2 Jan") + ", " + s.clock(l.At())
 		case p.Next == 0:

@@ -53,6 +53,7 @@ type Line struct {
 	At        time.Time
 	NewDay    bool // this is the page's first line of a new day
 	User      string
+	Bot       bool
 	GoesOn    bool // continues a run of messages by the same user
 	Notice    bool // shown as a sentence that starts with the user's name, as for /me
 	To        comms.Answer
@@ -120,6 +121,7 @@ func newLine(r comms.Record) Line {
 	for _, one := range r.Fields.Reactions() {
 		l.Reactions = append(l.Reactions, Reaction{one.Emoji, strings.Join(one.Users, ", "), len(one.Users)})
 	}
+	l.Bot = r.Fields.Bot()
 	if r.Taken {
 		l.User += comms.GuestSign
 	}

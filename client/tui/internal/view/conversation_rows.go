@@ -10,6 +10,7 @@ import (
 	"github.com/gdamore/tcell/v2"
 
 	"positivity-exchange/client/markup"
+	"positivity-exchange/client/people"
 	"positivity-exchange/client/state"
 	"positivity-exchange/client/textio"
 	"positivity-exchange/client/tui/internal/canvas"
@@ -173,12 +174,18 @@ func (f *Frame) LineText(l state.Line) (name, text string, style tcell.Style) {
 	return name, text, style
 }
 
-// LineCells converts the text that LineText returns for a line to cells.
-func (f *Frame) LineCells(l state.Line, text string, style tcell.Style, search string) []canvas.Cell {
+// LineCells converts the text that LineText returns for a line to cells. The mark of a bot precedes the text, because
+// the name column would cut it off.
+func (f *Frame) LineCells(l state.Line, text string, style tcell.Style, search string) (cells []canvas.Cell) {
 	if markup.IsLiteral(l.Record) {
-		return f.Theme.Literal(text, style, l.Seq, search)
+		cells = f.Theme.Literal(text, style, l.Seq, search)
+	} else {
+		cells = canvas.MarkMentions(f.Theme.Styled(text, style, l.Seq, search), f.State.Mentioned(l, text))
 	}
-	return canvas.MarkMentions(f.Theme.Styled(text, style, l.Seq, search), f.State.Mentioned(l, text))
+	if l.Fields.Bot() {
+		return append(canvas.PlainCells(people.BotMark+" ", f.Theme.Dim), cells...)
+	}
+	return cells
 }
 
 // LineNote returns what the client adds after the text of a line, such as " (edited)".
@@ -212,7 +219,7 @@ func (f *Frame) replyQuote(r *state.Room, l state.Line) string {
 	case f.State.Personal.Ignores(original.User):
 		return "↳ " + original.User + ": (ignored)"
 	}
-	return "↳ " + textio.OneLine(f.State.Author(original)) + ": " + markup.Excerpt(original.Record, maxExcerpt)
+	return "↳ " + textio.OneLine(f.State.MarkedAuthor(original)) + ": " + markup.Excerpt(original.Record, maxExcerpt)
 }
 
 // maxExcerpt limits how many bytes of a message are parsed for an excerpt, because that happens on every frame.

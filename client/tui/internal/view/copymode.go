@@ -31,7 +31,7 @@ func (f *Frame) CopyRows(r *state.Room, i, w int) (rows []CopyRow) {
 		return nil
 	}
 	if above := f.lineAbove(r, i); above == nil || above.Kind != comms.KindMessage || f.State.Author(*above) != f.State.Author(l) || !f.SameDay(above.At(), l.At()) {
-		rows = append(rows, CopyRow{text: f.Clock(l.At()) + " " + textio.OneLine(f.State.Author(l)), head: true})
+		rows = append(rows, CopyRow{text: f.Clock(l.At()) + " " + textio.OneLine(f.State.MarkedAuthor(l)), head: true})
 	}
 	for line := range strings.SplitSeq(markup.Clean(r.Whole(l).Text()), "\n") {
 		from, at, used := 0, 0, 0

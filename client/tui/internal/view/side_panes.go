@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/gdamore/tcell/v2"
 
@@ -195,7 +196,10 @@ func (f *Frame) drawPeople(r *state.Room, x, width, bottom int) {
 			f.Canvas.Put(x+2, y, width-2, f.Theme.Dim, fmt.Sprintf("and %d more", r.Count-i))
 			return
 		} else if y < bottom {
-			f.Canvas.Put(x+2, y, width-2, f.AuthorStyle(u, f.State.IsGuestIn(r.Name, u)), textio.OneLine(shown[u]))
+			name, mark := textio.OneLine(shown[u]), strings.TrimPrefix(f.State.MarkedUser(u), u)
+			name = canvas.Shorten(name, width-3-len(mark))
+			after := f.Canvas.Put(x+2, y, width-2, f.AuthorStyle(u, f.State.IsGuestIn(r.Name, u)), name)
+			f.Canvas.Put(after, y, len(mark), f.Theme.Dim, mark)
 		}
 	}
 }
@@ -247,7 +251,7 @@ func (f *Frame) drawMentionList(mentions []mention, x, top, width, bottom int) {
 		after := f.Canvas.Put(x+2, y, width-3, f.Theme.Dim, when+" ")
 		after = f.Canvas.Put(after, y, x+width-1-after, style, f.State.DisplayName(c.room.Name)+" ")
 		if !state.IsConversation(c.room.Name) { // a direct conversation's label already names the author
-			f.Canvas.Put(after, y, x+width-1-after, f.AuthorStyle(c.line.User, f.State.Guest(c.line)), canvas.Shorten(textio.OneLine(f.State.Author(c.line)), x+width-1-after))
+			f.Canvas.Put(after, y, x+width-1-after, f.AuthorStyle(c.line.User, f.State.Guest(c.line)), canvas.Shorten(textio.OneLine(f.State.MarkedAuthor(c.line)), x+width-1-after))
 		}
 		for i, text := range rows {
 			f.Canvas.Put(x+4, y+1+i, width-5, f.Theme.Plain, text)

@@ -1,0 +1,43 @@
+package people
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"positivity-exchange/comms"
+)
+
+// BotMark accompanies the name of a bot in plain text.
+const BotMark = "[bot]"
+
+// Label returns the text that describes a user after the username: the mark of a bot, and the display name.
+func (p Profile) Label() string {
+	if p.Bot {
+		return strings.TrimSpace(BotMark + " " + p.Name)
+	}
+	return p.Name
+}
+
+// Bots looks up users, and returns those who are bots with an owner.
+func (c *Cache) Bots(ctx context.Context, directory Directory, users ...string) (bots []comms.Profile, err error) {
+	for page := range slices.Chunk(users, comms.MaxPage) {
+		found, err := c.Fetch(ctx, directory, page...)
+		if err != nil {
+			return nil, err
+		}
+		bots = append(bots, slices.DeleteFunc(found, func(p comms.Profile) bool { return p.Owner == "" || p.Blocked })...)
+	}
+	return bots, nil
+}
+
+// BotNotice explains who can read what a bot reads. It returns "" if the account has no owner.
+func BotNotice(p comms.Profile) string {
+	switch {
+	case p.Owner == "":
+		return ""
+	case p.Confined:
+		return "@" + p.Owner + "'s bot " + p.User + " reads no private rooms or direct messages"
+	}
+	return "@" + p.Owner + " can read what their bot " + p.User + " reads"
+}
