@@ -2,8 +2,10 @@ package state
 
 import (
 	"slices"
+	"strings"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/attention"
 	"positivity-exchange/comms/textformat"
 )
 
@@ -19,6 +21,19 @@ func (s State) Displayed(r *Room, i int) (l Line, ok bool) {
 		l, ok = r.Shown(i)
 	}
 	return l, ok && !s.Personal.Hides(l)
+}
+
+// The size up to which a bot's answer is not folded.
+const (
+	maxAnswerLines = 80
+	maxAnswerBytes = 8000
+)
+
+// StaysUnfolded reports whether a message is displayed whole although it may be long. A bot's answer is meant to be
+// read, unlike a pasted log, and would otherwise collapse while it is being streamed.
+func (l Line) StaysUnfolded() bool {
+	isAnswer := l.Fields.Bot() && !attention.IsByWebhook(l.Record) && !l.IsPart()
+	return isAnswer && len(l.Content) <= maxAnswerBytes && strings.Count(l.Content, "\n") < maxAnswerLines
 }
 
 // Highlights reports whether a message is displayed as a mention of the user. It runs on every frame, so it examines

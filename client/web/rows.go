@@ -93,7 +93,7 @@ func (s *session) newRow(id string, l, above state.Line, in *rowInputs) row {
 	if what, isAction := markup.CutAction(out.Text); isAction {
 		out.Action, out.Text = true, out.Author+" "+what
 	}
-	if start := fold(out.Text); !in.expanded && start != out.Text {
+	if start := fold(out.Text); !in.expanded && start != out.Text && !l.StaysUnfolded() {
 		out.Text, out.Folded = start, describeSize(out.Text)
 	}
 	out.Mentioned = strings.Join(st.Mentioned(l, out.Text), " ")

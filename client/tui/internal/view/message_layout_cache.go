@@ -78,7 +78,7 @@ func (f *Frame) PruneLayoutCache() {
 // layOutText returns the rows of a line with the given text.
 func (f *Frame) layOutText(l state.Line, text string, opts layoutOptions) (rows [][]canvas.Cell) {
 	hiddenLabel := ""
-	if !opts.expanded && !f.matchesSearch(text) {
+	if !opts.expanded && !l.StaysUnfolded() && !f.matchesSearch(text) {
 		text, hiddenLabel = foldText(text, opts.width, opts.foldedRows)
 	}
 	cells := f.LineCells(l, text, opts.style, opts.search)
