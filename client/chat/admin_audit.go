@@ -27,6 +27,8 @@ var auditWordings = []struct {
 	{regexp.MustCompile(`^took (\S+) off the name`), "revoked $1 of"},
 	{regexp.MustCompile(`^let a tool speak as`), "created a webhook for"},
 	{regexp.MustCompile(`^let a tool read as`), "created a read token for"},
+	{regexp.MustCompile(`^let operators create bots$`), "restricted the creation of bots to operators"},
+	{regexp.MustCompile(`^let members create bots$`), "allowed all members to create bots"},
 	{regexp.MustCompile(`^made a new secret$`), "began to rotate the cluster secret"},
 	{regexp.MustCompile(`^had the new secret take the place of the former one$`), "switched to the new cluster secret"},
 	{regexp.MustCompile(`^gave the former secret up$`), "retired the old cluster secret"},

@@ -90,6 +90,7 @@ func handlers() map[string]handler {
 		"delete-account": {run: fullScreenOnly(Screen.ForgetMe)},
 		"device":         {run: fullScreenOnly(Screen.Device)},
 		"webhook":        {complete: completeAnyRoom, run: func(p Program, line syntax.Parsed) bool { return p.(Screen).Hook(cmp.Or(line.Room, p.State().Active)) }},
+		"bot":            {complete: completeBot, run: runBot},
 		"push":           {run: fullScreenOnly(Screen.Phone)},
 		"set":            {run: func(p Program, line syntax.Parsed) bool { return p.Set(line.Args) }},
 		"where":          {complete: completeAnyRoom, run: infallible(runWhere)},
