@@ -87,10 +87,8 @@ func (s *session) act(a action) (changed bool) {
 		s.subscribe(a)
 	case "passkey":
 		s.savePasskey(a)
-	case "add-webhook", "revoke-webhook":
-		if s.panel.Name == "webhooks" {
-			s.loadWebhooks(a)
-		}
+	case "bot":
+		s.manageBots(a.Text)
 	case "revoke":
 		s.revokeDevice(a.Text)
 	}

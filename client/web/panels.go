@@ -35,6 +35,7 @@ type panel struct {
 	devices    []comms.Device   // nil until loaded
 	code       string           // device or invitation code; empty until created
 	admin      *adminDialog     // nil in other dialogs
+	bots       *botsDialog      // nil in other dialogs
 	recoveries []comms.Recovery // of the user's account, by operators
 	identity   string           // see comms.DeviceList.Identity
 	err        string           // why a request failed
@@ -82,8 +83,9 @@ func (s *session) setPanel(p panelState) {
 	case "admin", "report":
 		s.panel.admin = &adminDialog{view: "members"}
 		s.administer(p.Text)
-	case "webhooks":
-		s.loadWebhooks(action{})
+	case "bots":
+		s.panel.bots = &botsDialog{}
+		s.manageBots("")
 	case "account":
 		s.loadOperatorRole()
 		s.loadDevices(nil)
@@ -165,8 +167,8 @@ func (s *session) renderPanel() (html string) {
 		html = s.html("panel-settings", s.settingsPanel())
 	case "advanced":
 		html = s.html("panel-advanced", s.advancedPanel())
-	case "webhooks":
-		html = s.html("panel-webhooks", s.webhooksPanel())
+	case "bots":
+		html = s.html("panel-bots", s.botsPanel())
 	case "help":
 		html = s.html("panel-help", helpPanel(s.panel.Text))
 	}

@@ -1,8 +1,6 @@
 package web
 
 import (
-	"context"
-	"slices"
 	"strings"
 
 	"positivity-exchange/client/command/syntax"
@@ -66,8 +64,9 @@ func (s *session) showDialogFor(a action) bool {
 		return false
 	}
 	line, err := syntax.Parse(a.Text)
-	name := map[string]string{"pins": "pins", "set": "settings", "dnd": "dnd"}[line.Command]
-	if err != nil || name == "" || line.Args != "" {
+	name := map[string]string{"pins": "pins", "set": "settings", "dnd": "dnd", "bot": "bots"}[line.Command]
+	// /bot ignores its arguments, so that a token does not stay in the conversation.
+	if err != nil || name == "" || line.Args != "" && name != "bots" {
 		return false
 	}
 	s.showPanel(panelState{Name: name})
@@ -104,47 +103,4 @@ func (s *session) advancedPanel() advancedPanel {
 		}
 	}
 	return p
-}
-
-// webhooksPanel lists the user's webhooks.
-type webhooksPanel struct {
-	Room     string // where a new webhook would post
-	URL      string // of the webhook that was just created
-	Webhooks []webhook
-}
-
-type webhook struct {
-	Name, Room string
-	Reads      bool
-}
-
-func (s *session) webhooksPanel() webhooksPanel {
-	p := webhooksPanel{Room: s.st.Label(s.st.Active), URL: s.panel.code}
-	for _, d := range s.panel.devices {
-		p.Webhooks = append(p.Webhooks, webhook{oneLine(d.Name), s.st.Label(d.Room), d.Reads})
-	}
-	return p
-}
-
-// loadWebhooks loads the user's webhooks into the dialog, after carrying out an action that adds or revokes one.
-func (s *session) loadWebhooks(a action) {
-	cluster, room := s.chat.Session(), s.st.Active
-	s.loadPanel(func(ctx context.Context) (func(), error) {
-		var url string
-		switch a.Do {
-		case "add-webhook":
-			hook, err := cluster.NewHook(ctx, cluster.User(), room, false)
-			if err != nil {
-				return nil, err
-			}
-			url = oneLine(hook.Address)
-		case "revoke-webhook":
-			if err := cluster.RemoveDevice(ctx, a.Text); err != nil {
-				return nil, err
-			}
-		}
-		devices, err := cluster.Devices(ctx)
-		devices = slices.DeleteFunc(devices, func(d comms.Device) bool { return d.Room == "" })
-		return func() { s.panel.devices, s.panel.code, s.panel.err = devices, url, "" }, err
-	})
 }

@@ -126,7 +126,7 @@ func TestLongWebAccessibility(t *testing.T) {
 		{"picture", []string{".picture", ""}, "Save"},
 		{"settings", []string{"#me", "", "[data-panel=settings]", ""}, "Clock"},
 		{"advanced", []string{"[data-panel=room]", "", "[data-panel=advanced]", ""}, "Keep messages"},
-		{"webhooks", []string{"#me", "", "[data-panel=settings]", "", "[data-panel=webhooks]", ""}, "Create a webhook"},
+		{"bots", []string{"#me", "", "[data-panel=bots]", ""}, "Create a webhook"},
 		{"help", []string{"#me", "", "[data-panel=help]", ""}, "/ban"},
 	} {
 		for i := 0; i < len(dialog.clicks); i += 2 {

@@ -100,6 +100,11 @@ async function copy(text, what) {
 	if (await writeClipboard(text)) showNotice(what + ' copied.')
 }
 
+/** @param {HTMLElement} button whose dialog stays open, because it shows a secret only once */
+async function copyInPlace(button) {
+	if (await writeClipboard(button.dataset.text ?? '')) button.textContent = 'Copied'
+}
+
 /**
  * writeClipboard reports whether the browser has allowed it. If not, the user is shown the text to copy.
  * @param {string} text
@@ -134,6 +139,7 @@ function activate(control) {
 	const subject = {text, seq: Number(closest(control, '[data-seq]')?.dataset.seq ?? 0), id: control.closest('article')?.id}
 	if (room) choose(linkOf(control), subject.seq)
 	else if (panel) openPanel(panel, subject)
+	else if (action === 'copy-here') copyInPlace(control)
 	else if (action) perform(action, subject)
 	else if (command) runFromDialog(command)
 }
@@ -167,7 +173,7 @@ dialog.addEventListener('submit', e => {
 	const form = closest(e.target, 'form')
 	if (!form || form.dataset.confirm && !confirm(form.dataset.confirm)) return
 	const fields = [...form.querySelectorAll('input')].map(field => field.value)
-	const value = form.matches('.hours') ? fields.join('-') : fields[0]
+	const value = fields.join(form.matches('.hours') ? '-' : ' ')
 	if (form.dataset.send) send({do: form.dataset.send, text: `${form.dataset.text} ${value}`})
 	else runFromDialog(`${form.dataset.run} ${value}`)
 })
