@@ -9,6 +9,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/command/syntax"
+	"positivity-exchange/client/people"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
@@ -147,13 +148,23 @@ func runNames(p Program, line syntax.Parsed) bool {
 	if r.Link.State == client.LinkReconnecting {
 		where += " when the connection was lost"
 	}
-	users := r.People()
-	for i, user := range users {
-		users[i] = p.State().MarkedUser(user)
+	st, users := p.State(), r.People()
+	describe := func(state.State) []string {
+		for i, user := range users {
+			users[i] = st.MarkedUser(user)
+		}
+		return append([]string{fmt.Sprintf("%d %s: %s", r.Count, where, strings.Join(users, " "))}, r.Bots.Notices...)
 	}
-	p.Tell(fmt.Sprintf("%d %s: %s", r.Count, where, strings.Join(users, " ")))
-	for _, notice := range r.Bots.Notices {
-		p.Tell(notice)
+	if st.LineMode && len(st.Owned) > 0 && st.Router.Up { // Line mode keeps no profiles.
+		st.Profiles = &people.Cache{}
+		p.Query(QueryOptions{}, func(ctx context.Context, s *client.Session) (Lines, error) {
+			_, _ = st.Profiles.Bots(ctx, s, users...) // After an error, the list has no marks.
+			return describe, nil
+		})
+		return true
+	}
+	for _, line := range describe(st) {
+		p.Tell(line)
 	}
 	return true
 }

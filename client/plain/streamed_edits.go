@@ -1,16 +1,18 @@
 package plain
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/state"
 )
 
 // streamPause is how long a bot must leave a message unchanged before its last edit is printed.
 const streamPause = 3 * time.Second
 
-// holdEdit reports whether m is a bot's edit, which is printed later unless another one replaces it. Bots stream an
+// holdEdit reports whether m may be a bot's edit, which is printed later unless another one replaces it. Bots stream an
 // answer by editing it several times a second, and each edit has the whole text.
 func (p *lineClient) holdEdit(m client.Message) bool {
 	fact, _ := m.Fields.Fact()
@@ -25,25 +27,20 @@ func (p *lineClient) holdEdit(m client.Message) bool {
 		edited, _ := edit.Messages()
 		return held.Room == m.Room && slices.Contains(seqs, edited[0])
 	})
-	if fact.Value == "" || !p.isByBot(m, seqs[0]) {
+	// Shards mark a bot's message, but not its edits. The message is missing if the user has joined during the stream.
+	original, isLoaded := cmp.Or(p.st.Room(m.Room), &state.Room{}).MessageOf(seqs[0])
+	mayBeStream := original.Fields.Bot() || !isLoaded && !p.Script
+	if fact.Value == "" || !mayBeStream {
 		return false
 	}
-	m.Fields = m.Fields.WithBot()
+	if original.Fields.Bot() {
+		m.Fields = m.Fields.WithBot()
+	}
 	p.heldEdits = append(p.heldEdits, m)
 	p.effects.After(streamPause, func() {
 		p.printEdits(func(held client.Message) bool { return held.Room == m.Room && held.Seq == m.Seq })
 	})
 	return true
-}
-
-// isByBot reports whether a bot has written the message that an edit changes. Shards do not mark the edit itself.
-func (p *lineClient) isByBot(edit client.Message, seq uint64) bool {
-	r := p.st.Room(edit.Room)
-	if r == nil {
-		return false
-	}
-	original, _ := r.MessageOf(seq)
-	return original.Fields.Bot()
 }
 
 // printEdits prints the held edits that are due.

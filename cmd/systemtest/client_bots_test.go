@@ -106,4 +106,6 @@ func TestStreamedAnswerInTerminals(t *testing.T) {
 	if screen := lines.seeText("helpbot [bot]: df -h | grep /srv"); strings.Count(screen, "Disk usage") != 1 {
 		t.Errorf("line mode prints more than the last edit:\n%s", screen)
 	}
+	lines.line("/users")
+	lines.seeText("2 here: ada helpbot [bot]")
 }
