@@ -33,7 +33,7 @@ func TestUsageErrors(t *testing.T) {
 		"room behind it":   {[]string{"send", "hi", "--room", "go"}, "inside the message text"},
 		"tail nowhere":     {[]string{"tail"}, "px tail requires a room"},
 		"two rooms":        {[]string{"tail", "--room", "a", "go"}, "accepts one room"},
-		"direct, no end":   {[]string{"tail", "--direct", "--no-follow"}, "--direct and --no-follow cannot be combined"},
+		"inbox, no end":    {[]string{"tail", "--inbox", "--no-follow"}, "--inbox and --no-follow cannot be combined"},
 		"to and room":      {[]string{"send", "--user", "ada", "--to", "bob", "--room", "go", "hi"}, "--to and --room cannot be combined"},
 		"invite to open":   {[]string{"create", "--invite", "bob", "board"}, "--invite requires --private"},
 		"bad shard name":   {[]string{"shard", "--name", "S 1", "--data", dir}, `"S 1": use 1 to 32 characters: a-z`},
