@@ -24,6 +24,7 @@ const (
 	keepAliveInterval = 15 * time.Second
 	writeTimeout      = 30 * time.Second
 	tokenTimeout      = 10 * time.Second // for a WebSocket's first frame
+	pongLifetime      = time.Second      // how long a pong proves that a WebSocket's client is there
 	// maxReplay limits what a WebSocket delivers after an absence. Bots for Mattermost do not expect old commands.
 	maxReplay = time.Hour
 )
@@ -139,8 +140,13 @@ type socketEvent struct {
 // socket is Mattermost's WebSocket. Its clients acknowledge nothing, so an event counts as handled once it is written.
 type socket struct {
 	*request
-	conn *websocket.Conn
-	seq  int64
+	conn  *websocket.Conn
+	seq   int64
+	tasks sync.WaitGroup // the reader and the pings
+
+	mu     sync.Mutex
+	pongAt time.Time
+	pong   chan struct{} // is closed and replaced at each pong
 }
 
 func (q *request) serveSocket() (any, error) {
@@ -151,13 +157,15 @@ func (q *request) serveSocket() (any, error) {
 		}
 		defer release()
 	}
+	s := &socket{request: q, pong: make(chan struct{})}
 	// Mattermost's clients send various origins. A page on another site gains nothing, because cookies are ignored.
-	conn, err := websocket.Accept(q.w, q.Request, &websocket.AcceptOptions{InsecureSkipVerify: true})
+	opts := &websocket.AcceptOptions{InsecureSkipVerify: true, OnPongReceived: s.notePong}
+	conn, err := websocket.Accept(q.w, q.Request, opts)
 	if err != nil {
 		return nil, nil //nolint:nilerr // Accept has responded.
 	}
 	defer conn.CloseNow()
-	s := &socket{request: q, conn: conn}
+	s.conn = conn
 	if q.bot == nil {
 		release, err := s.awaitToken()
 		if err != nil {
@@ -181,13 +189,12 @@ func (s *socket) awaitToken() (release func(), err error) {
 }
 
 func (s *socket) run() {
-	var reading sync.WaitGroup
-	defer reading.Wait()
+	defer s.tasks.Wait()
 	defer s.conn.CloseNow()
 	var cancel func()
 	s.ctx, cancel = context.WithCancel(s.ctx)
 	defer cancel()
-	reading.Go(func() {
+	s.tasks.Go(func() {
 		defer cancel()
 		for {
 			var next action
@@ -203,11 +210,37 @@ func (s *socket) run() {
 		return
 	}
 	opts := bot.InboxOptions{All: true, Since: time.Now().Add(-maxReplay)}
-	s.follow(opts, s.deliver, func() error { //nolint:errcheck // The next connection gets the reason.
+	s.follow(opts, s.deliver, s.awaitPong) //nolint:errcheck // The next connection gets the reason.
+}
+
+func (s *socket) notePong(context.Context, []byte) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	close(s.pong)
+	s.pongAt, s.pong = time.Now(), make(chan struct{})
+}
+
+// awaitPong returns nil once the client has shown that it is there. Any pong will do: Mattermost's Go client does not
+// echo the ping's payload, which Conn.Ping waits for.
+func (s *socket) awaitPong() error {
+	s.mu.Lock()
+	pongAt, pong := s.pongAt, s.pong
+	s.mu.Unlock()
+	if time.Since(pongAt) < pongLifetime {
+		return nil
+	}
+	ended := make(chan error, 1)
+	s.tasks.Go(func() {
 		ctx, cancel := context.WithTimeout(s.ctx, writeTimeout)
 		defer cancel()
-		return s.conn.Ping(ctx)
+		ended <- s.conn.Ping(ctx)
 	})
+	select {
+	case <-pong:
+		return nil
+	case err := <-ended:
+		return err
+	}
 }
 
 func (s *socket) perform(a action) error {
@@ -269,6 +302,9 @@ func (s *socket) deliver(e bot.Event) error {
 		out.Event, out.Data["reaction"] = "reaction_removed", jsonText(s.bot.reactionObject(e.Message, e.User, e.Text))
 	default:
 		return nil
+	}
+	if err := s.awaitPong(); err != nil { // Writing to a host that is asleep or cut off would succeed, and lose the event.
+		return err
 	}
 	return s.send(out)
 }

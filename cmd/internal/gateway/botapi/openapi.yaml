@@ -29,8 +29,8 @@ paths:
       description: |
         Send the token in the Authorization header, or within 10 s in the action authentication_challenge. The other actions are
         ping and user_typing. The events are hello, posted, post_edited, post_deleted, reaction_added and reaction_removed; the bot's
-        own are omitted. An event counts as acknowledged once it is sent. A new connection first gets the unacknowledged events of the
-        last hour.
+        own are omitted. The client must answer pings within 30 s, and gets events only while it does. An event counts as acknowledged
+        once it is sent. A new connection first gets the unacknowledged events of the last hour.
       security: []
       responses:
         '101': {description: Success}
