@@ -26,15 +26,16 @@ import (
 type apiObject struct {
 	ID, Username, Type, Name, Message, Cursor string
 
-	RootID string   `json:"root_id"`
-	Files  []string `json:"file_ids"`
-	Order  []string
-	Posts  map[string]apiObject
-	Next   string      `json:"next_post_id"`
-	Prev   string      `json:"prev_post_id"`
-	Infos  []apiObject `json:"file_infos"`
-	list   []apiObject // if the response is an array
-	body   string
+	RootID  string   `json:"root_id"`
+	Files   []string `json:"file_ids"`
+	Order   []string
+	Posts   map[string]apiObject
+	Next    string      `json:"next_post_id"`
+	Prev    string      `json:"prev_post_id"`
+	HasNext bool        `json:"has_next"`
+	Infos   []apiObject `json:"file_infos"`
+	list    []apiObject // if the response is an array
+	body    string
 }
 
 // texts returns the messages of a list of posts, in its order.
@@ -174,6 +175,7 @@ func TestEveryRouteMatchesTheOpenAPIFile(t *testing.T) {
 	checkUserRoutes(api)
 	checkPostRoutes(api)
 	checkPaging(api)
+	checkThreadPaging(api)
 	checkStreams(api)
 	if len(api.untested) > 0 {
 		t.Errorf("the test does not call %v", api.untested)
@@ -199,6 +201,8 @@ func checkUserRoutes(api *specifiedAPI) {
 	api.check("a page of channels", len(api.call(200, "GET teams/{team_id}/channels?per_page=1", "", team).list), 1)
 	direct := api.call(201, "POST channels/direct", `["`+me.ID+`","`+ada.ID+`"]`)
 	api.check("the type of a conversation", direct.Type, "D")
+	byName := api.call(200, "GET teams/{team_id}/channels/name/{channel_name}", "", team, direct.Name)
+	api.check("a conversation by name", byName.ID, direct.ID)
 	api.call(200, "POST users/{user_id}/typing", `{"channel_id":"`+direct.ID+`"}`, "me")
 	api.call(403, "POST channels/{channel_id}/members", `{"user_id":"`+ada.ID+`"}`, general)
 	api.call(201, "POST channels/{channel_id}/members", `{"user_id":"`+me.ID+`"}`, general)
@@ -225,7 +229,7 @@ func checkPostRoutes(api *specifiedAPI) {
 	api.check("an edited reply", api.call(200, "PUT posts/{post_id}", `{"message":"2"}`, reply.ID).Message, "2")
 	api.check("a thread", api.call(200, "GET posts/{post_id}/thread", "", reply.ID).texts(), "2 one needle")
 	api.check("a search", api.call(200, "POST teams/{team_id}/posts/search", `{"terms":"needle from:helpbot"}`, "any").texts(), "needle")
-	api.call(201, "POST reactions", `{"post_id":"`+root.ID+`","emoji_name":"thumbsup"}`)
+	api.call(200, "POST reactions", `{"post_id":"`+root.ID+`","emoji_name":"ThumbsUp"}`)
 	api.call(400, "POST reactions", `{"post_id":"`+root.ID+`","emoji_name":"no_such_emoji"}`)
 	api.check("reactions", len(api.call(200, "GET posts/{post_id}/reactions", "", root.ID).list), 1)
 	api.call(200, "DELETE users/{user_id}/posts/{post_id}/reactions/{emoji_name}", "", "me", root.ID, "+1")
@@ -265,6 +269,24 @@ func checkPaging(api *specifiedAPI) {
 		page := api.call(200, "GET channels/{channel_id}/posts?"+query, "", room)
 		api.check(query, [3]string{page.texts(), page.Next, page.Prev}, [3]string{want.texts, ids[want.next], ids[want.prev]})
 	}
+}
+
+func checkThreadPaging(api *specifiedAPI) {
+	ids := []string{api.post("paging", "", "root").ID}
+	for i := 1; i <= 4; i++ {
+		ids = append(ids, api.post("paging", ids[0], strconv.Itoa(i)).ID)
+	}
+	for query, want := range map[string]string{
+		"":                                  "root 4 3 2 1 false",
+		"perPage=2&direction=down":          "root 1 2 true",
+		"perPage=2&fromPost=" + ids[4]:      "root 3 2 true",
+		"direction=down&fromPost=" + ids[2]: "root 3 4 false",
+		"direction=up&fromCreateAt=1":       "root false",
+	} {
+		page := api.call(200, "GET posts/{post_id}/thread?"+query, "", ids[0])
+		api.check(query, fmt.Sprint(page.texts(), " ", page.HasNext), want)
+	}
+	api.call(400, "GET posts/{post_id}/thread?direction=left", "", ids[0])
 }
 
 func checkStreams(api *specifiedAPI) {

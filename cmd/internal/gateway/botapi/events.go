@@ -205,6 +205,7 @@ func (s *socket) run() {
 		}
 	})
 	hello := socketEvent{Event: "hello", Data: map[string]string{"connection_id": strings.ToLower(rand.Text())}}
+	hello.Data["server_version"] = "0.0.0" // Clients expect the field, but px matches no version of Mattermost.
 	hello.Broadcast.UserID = s.bot.ids.user(s.bot.User())
 	if s.send(hello) != nil {
 		return

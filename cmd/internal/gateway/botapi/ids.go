@@ -91,6 +91,14 @@ func (s *session) roomOf(ctx context.Context, text string) (string, error) {
 		}
 		return room, err
 	}
+	if first, second, isDirect := strings.Cut(text, "__"); isDirect { // the name in channelObject
+		switch s.ids.user(s.User()) {
+		case first:
+			return s.conversationWith(ctx, second)
+		case second:
+			return s.conversationWith(ctx, first)
+		}
+	}
 	name := strings.ToLower(strings.TrimPrefix(text, "#"))
 	if comms.CheckRoomName(name) != nil || comms.IsPersonal(name) {
 		return "", errNotFound

@@ -235,6 +235,12 @@ paths:
     parameters: [{$ref: '#/components/parameters/post_id'}]
     get:
       summary: Get the thread that contains a post, with its newest 1,000 replies
+      description: The requested post comes first, on every page.
+      parameters:
+        - {name: perPage, in: query, schema: {type: integer, default: 0}, description: How many other posts to list; 0 means all.}
+        - {name: direction, in: query, schema: {enum: [up, down], default: up}, description: up lists the newest first.}
+        - {name: fromPost, in: query, schema: {type: string}, description: Continue beyond this post.}
+        - {name: fromCreateAt, in: query, schema: {type: integer}, description: 'Without fromPost, continue beyond this time.'}
       responses:
         '200': {description: Success, content: {application/json: {schema: {$ref: '#/components/schemas/PostList'}}}}
         default: {$ref: '#/components/responses/Error'}
@@ -267,7 +273,7 @@ paths:
       requestBody:
         content: {application/json: {schema: {type: object, required: [post_id, emoji_name], properties: {user_id: {type: string}, post_id: {$ref: '#/components/schemas/ID'}, emoji_name: {type: string}}}}}
       responses:
-        '201': {description: Success, content: {application/json: {schema: {$ref: '#/components/schemas/Reaction'}}}}
+        '200': {description: Success, content: {application/json: {schema: {$ref: '#/components/schemas/Reaction'}}}}
         default: {$ref: '#/components/responses/Error'}
   /posts/{post_id}/reactions:
     parameters: [{$ref: '#/components/parameters/post_id'}]
@@ -420,10 +426,11 @@ components:
       type: object
       required: [order, posts, next_post_id, prev_post_id]
       properties:
-        order: {type: array, items: {$ref: '#/components/schemas/ID'}, description: Newest first.}
+        order: {type: array, items: {$ref: '#/components/schemas/ID'}, description: 'Newest first, except in a thread.'}
         posts: {type: object, additionalProperties: {$ref: '#/components/schemas/Post'}}
         next_post_id: {type: string, description: Empty if there is no newer post.}
         prev_post_id: {type: string, description: Empty if there is no older post.}
+        has_next: {type: boolean, description: Whether a thread has another page.}
     Reaction:
       type: object
       required: [user_id, post_id, emoji_name]

@@ -67,15 +67,16 @@ func (s *session) postObject(m bot.Message) post {
 }
 
 type postList struct {
-	Order  []string        `json:"order"` // newest first
-	Posts  map[string]post `json:"posts"`
-	NextID string          `json:"next_post_id"`
-	PrevID string          `json:"prev_post_id"`
+	Order   []string        `json:"order"`
+	Posts   map[string]post `json:"posts"`
+	NextID  string          `json:"next_post_id"`
+	PrevID  string          `json:"prev_post_id"`
+	HasNext *bool           `json:"has_next,omitempty"` // whether a thread has another page
 }
 
-func (s *session) postListOf(newestFirst []bot.Message) postList {
+func (s *session) postListOf(ordered []bot.Message) postList {
 	list := postList{Order: []string{}, Posts: map[string]post{}}
-	for _, m := range newestFirst {
+	for _, m := range ordered {
 		p := s.postObject(m)
 		list.Order, list.Posts[p.ID] = append(list.Order, p.ID), p
 	}
@@ -183,14 +184,43 @@ func (q *request) deletePost() (any, error) {
 	return statusOK(), q.bot.Rewrite(q.ctx, m.Room, m.Seq, "")
 }
 
+// getThread returns the requested post, followed by a page of the others in its thread.
 func (q *request) getThread() (any, error) {
+	query := q.URL.Query()
+	size, sizeErr := strconv.ParseUint(cmp.Or(query.Get("perPage"), "0"), 10, 31)
+	fromTime, timeErr := strconv.ParseInt(cmp.Or(query.Get("fromCreateAt"), "0"), 10, 64)
+	sign, isDirection := map[string]int{"": -1, "up": -1, "down": 1}[query.Get("direction")]
+	if sizeErr != nil || timeErr != nil || !isDirection {
+		return nil, badRequest("perPage and fromCreateAt must be numbers, and direction must be up or down")
+	}
 	room, seq, err := q.bot.locate(q.ctx, q.PathValue("post_id"))
 	if err != nil {
 		return nil, err
 	}
+	fromSeq, err := q.seqIn(room, query.Get("fromPost"))
+	if err != nil {
+		return nil, err
+	}
 	thread, err := q.bot.Thread(q.ctx, room, seq)
-	slices.Reverse(thread)
-	return q.bot.postListOf(thread), err
+	if sign < 0 {
+		slices.Reverse(thread)
+	}
+	var requested, others []bot.Message
+	for _, m := range thread {
+		isAhead := fromTime == 0 || cmp.Compare(m.Time, fromTime) == sign
+		if fromSeq != 0 {
+			isAhead = cmp.Compare(m.Seq, fromSeq) == sign
+		}
+		if m.Seq == seq {
+			requested = append(requested, m)
+		} else if isAhead {
+			others = append(others, m)
+		}
+	}
+	shown := pageOf(others, page{size: cmp.Or(int(size), len(others))})
+	list := q.bot.postListOf(append(requested, shown...))
+	list.HasNext = new(len(shown) < len(others))
+	return list, err
 }
 
 func (q *request) listPosts() (any, error) {
@@ -299,6 +329,7 @@ func (q *request) setReaction(r reaction, on bool) (reaction, error) {
 	if err = cmp.Or(err, q.requireSelf(cmp.Or(r.UserID, "me"))); err != nil {
 		return r, err
 	}
+	r.EmojiName = strings.ToLower(r.EmojiName)
 	r.UserID, r.ChannelID = q.bot.ids.user(q.bot.User()), q.bot.ids.channel(m.Room)
 	return r, q.bot.SetReaction(q.ctx, m.Room, m.Seq, r.EmojiName, on)
 }

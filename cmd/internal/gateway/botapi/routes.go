@@ -60,7 +60,7 @@ func routeTable() []route {
 		{pattern: "GET channels/{channel_id}/posts", serve: (*request).listPosts},
 		{pattern: "POST teams/{team_id}/posts/search", serve: (*request).searchPosts},
 
-		{pattern: "POST reactions", serve: (*request).addReaction, status: created},
+		{pattern: "POST reactions", serve: (*request).addReaction},
 		{pattern: "GET posts/{post_id}/reactions", serve: (*request).listReactions},
 		{pattern: "DELETE users/{user_id}/posts/{post_id}/reactions/{emoji_name}", serve: (*request).removeReaction},
 
