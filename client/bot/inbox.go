@@ -152,13 +152,14 @@ func (in *inbox) applyRecord(ctx context.Context, m client.Message) (err error) 
 // deliver passes on the events of one record.
 func (in *inbox) deliver(room string, at comms.Position, events ...Event) error {
 	p := in.rooms[room]
-	for _, e := range events {
+	for i, e := range events {
 		if e.Reason == "" && e.Type != TypeGap && !in.opts.All {
 			continue
 		}
 		e.Cursor = cursorOf(room, at)
 		err := in.handle(e)
-		if err == nil || errors.Is(err, Stop) {
+		isHandled := err == nil && i == len(events)-1 // A position cannot point into a record.
+		if isHandled || errors.Is(err, Stop) {
 			p.done, p.delivered = at, at.Seq
 		}
 		if err != nil {
