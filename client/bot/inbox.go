@@ -109,7 +109,7 @@ func (in *inbox) apply(ctx context.Context, event client.Event) error {
 			return fmt.Errorf("cannot follow the account's room list: %w", e.Err)
 		}
 		if e.Err != nil {
-			delete(in.rooms, e.Room)
+			in.drop(ctx, e.Room)
 			return in.sync(ctx)
 		}
 	case client.Cut:
@@ -186,6 +186,12 @@ func (in *inbox) save(ctx context.Context) {
 		}
 		p.saved = p.done.Seq
 	}
+}
+
+// drop stops following a room. Without its stored position, the last events would arrive again if the bot returns.
+func (in *inbox) drop(ctx context.Context, room string) {
+	in.save(ctx)
+	delete(in.rooms, room)
 }
 
 func (in *inbox) setFact(ctx context.Context, key, value string) error {

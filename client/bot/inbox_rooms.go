@@ -48,7 +48,7 @@ func (in *inbox) sync(ctx context.Context) error {
 	}
 	for room := range in.rooms {
 		if _, isListed := listed[room]; !isListed {
-			delete(in.rooms, room)
+			in.drop(ctx, room)
 			in.session.Leave(ctx, room) //nolint:errcheck // The session has left already if the bot was removed.
 		}
 	}

@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/coder/websocket"
+
+	"positivity-exchange/client/bot"
 )
 
 // readSocket opens the bot's WebSocket, and returns its first posted event, or "" if the connection ends. onPing
@@ -46,5 +48,29 @@ func TestSocketDeliversOnlyToAClientThatAnswersPings(t *testing.T) {
 	emptyPong := []byte{0x8a, 0x80, 0, 0, 0, 0} // as Mattermost's Go client sends it
 	if got := team.readSocket(func(raw net.Conn) { raw.Write(emptyPong) }); !strings.Contains(got, "wake up") {
 		t.Errorf("the next connection got %q, want the mention", got)
+	}
+}
+
+func TestBotThatLeavesARoomGetsNoMentionTwice(t *testing.T) {
+	t.Parallel()
+	team, texts := startBotTeam(t), make(chan string, 10)
+	team.follow(team.token, bot.InboxOptions{}, func(b *bot.Bot, e bot.Event) (err error) {
+		if e.Text == "@helpbot leave" {
+			err = b.Exit(t.Context(), e.Room)
+		}
+		texts <- e.Text
+		return err
+	})
+	// The second room's event shows that the inbox has read the departure from the first.
+	for _, m := range []bot.Message{
+		{Room: "general", Text: "@helpbot leave"},
+		{Room: team.createRoom("other"), Text: "@helpbot here"},
+		{Room: "general", Text: "@helpbot return"},
+	} {
+		team.say(m.Room, 0, m.Text)
+		await(t, m.Text, func() bool { return len(texts) > 0 })
+		if got := <-texts; got != m.Text {
+			t.Fatalf("got %q, want %q", got, m.Text)
+		}
 	}
 }
