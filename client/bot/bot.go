@@ -60,8 +60,8 @@ type Bot struct {
 	ended   context.Context // its cause is why the session has ended
 	drained sync.WaitGroup
 
-	joining sync.Mutex // a room must not be used until its first Join has returned
-	listed  sync.Map   // the set of rooms that Post has found in the bot's room list
+	joining sync.Map // a *sync.Mutex for each room, which must not be used until its first Join has returned
+	listed  sync.Map // the set of rooms that Post has found in the bot's room list
 }
 
 // Connect logs in with a bot's token at a server's URL, or at routers as client.ParseRouters accepts them.

@@ -14,6 +14,7 @@ import (
 const (
 	saveInterval = 2 * time.Second // between writes of the positions
 	saveTimeout  = 3 * time.Second // for the last write, when Follow returns
+	maxSaveBurst = 200             // writes at once; each saveInterval allows one more, which is half of the shard's limit
 	maxUnsaved   = 100             // records without an event after which a position is written
 	syncInterval = time.Minute     // between attempts to join the rooms that have rejected the bot, as during a ban
 )
@@ -39,12 +40,13 @@ func (b *Bot) Follow(ctx context.Context, opts InboxOptions, handle func(Event) 
 	}
 	defer s.Close()
 	in := &inbox{
-		session: s, opts: opts, handle: handle, personal: comms.PersonalRoom(s.User()), rooms: map[string]*place{},
+		session: s, opts: opts, handle: handle, personal: comms.PersonalRoom(s.User()), rooms: map[string]*place{}, saves: maxSaveBurst,
 		reader: attention.Reader{User: s.User(), IsPrivateServer: s.Server().Private},
 	}
 	err = in.run(ctx)
 	saving, cancel := context.WithTimeout(context.WithoutCancel(ctx), saveTimeout)
 	defer cancel()
+	in.saves = len(in.rooms)
 	in.save(saving)
 	return err
 }
@@ -66,6 +68,7 @@ type inbox struct {
 	reader   attention.Reader
 	personal string            // the account's personal room, which holds its room list and its positions
 	rooms    map[string]*place // the joined rooms
+	saves    int               // how many positions may be written now
 }
 
 // place is the progress in one room.
@@ -92,6 +95,7 @@ func (in *inbox) run(ctx context.Context) error {
 		case <-ctx.Done():
 			return ctx.Err()
 		case <-saving.C:
+			in.saves = min(in.saves+1, maxSaveBurst)
 			in.save(ctx)
 		case <-syncing.C:
 			err = in.sync(ctx)
@@ -181,15 +185,17 @@ func (in *inbox) save(ctx context.Context) {
 		if !isDue || hasUnsavedEvent && in.opts.Manual {
 			continue
 		}
-		if in.setFact(ctx, comms.FactInbox+room, p.done.String()) != nil {
+		if in.saves == 0 || in.setFact(ctx, comms.FactInbox+room, p.done.String()) != nil {
 			return
 		}
+		in.saves--
 		p.saved = p.done.Seq
 	}
 }
 
 // drop stops following a room. Without its stored position, the last events would arrive again if the bot returns.
 func (in *inbox) drop(ctx context.Context, room string) {
+	in.saves = max(in.saves, len(in.rooms))
 	in.save(ctx)
 	delete(in.rooms, room)
 }

@@ -6,6 +6,7 @@ import (
 	"crypto/sha256"
 	"encoding/base64"
 	"strings"
+	"sync"
 	"time"
 
 	"positivity-exchange/client"
@@ -69,9 +70,11 @@ func (b *Bot) prepareRoom(ctx context.Context, room string) error {
 	if comms.IsPersonal(room) {
 		return client.ErrNoRoom
 	}
-	b.joining.Lock()
+	stored, _ := b.joining.LoadOrStore(room, new(sync.Mutex))
+	joining := stored.(*sync.Mutex)
+	joining.Lock()
 	err := b.Join(ctx, room, nil)
-	b.joining.Unlock()
+	joining.Unlock()
 	if err != nil && codeOf(err) != comms.CodeJoined {
 		return err
 	}

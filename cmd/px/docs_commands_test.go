@@ -92,6 +92,9 @@ func checkCommandLine(t *testing.T, args []string, isFragment, allowOld bool) er
 	}
 	if command.Before = checkFlags; shellPlaceholder.MatchString(strings.Join(args, " ")) {
 		command.Before = nil
+		if i := slices.Index(args, "$seq"); i >= 0 { // A flag for a number accepts no variable.
+			args[i] = "1"
+		}
 	}
 	command.Action = func(c *cli.Context) error { return checkWords(app, command, c.Args().Slice(), false) }
 	return cmdline.Run(t.Context(), app, append([]string{"px"}, args...))
