@@ -3,14 +3,17 @@ package comms
 // RecordObject is the JSON form of a record for scripts, as output by px tail --json and the router's HTTP API. The
 // help for px tail documents the keys.
 type RecordObject struct {
-	Kind    string `json:"kind"`
-	Room    string `json:"room"`
-	Seq     uint64 `json:"seq"`
-	Epoch   uint64 `json:"epoch"`
-	Pos     string `json:"pos"` // position to resume from; see ParsePosition
-	User    string `json:"user"`
-	ID      string `json:"id"`
-	Time    int64  `json:"time"` // Unix milliseconds
+	Kind  string `json:"kind"`
+	Room  string `json:"room"`
+	Seq   uint64 `json:"seq"`
+	Epoch uint64 `json:"epoch"`
+	Pos   string `json:"pos"` // position to resume from; see ParsePosition
+	User  string `json:"user"`
+	ID    string `json:"id"`
+	// The new keys stand between two unpredictable values, where they break no script that matches the line as text.
+	Bot     bool   `json:"bot,omitempty"`  // the author is a bot
+	Text    string `json:"text,omitempty"` // for a message: Content as it was typed, without the prefix of a reply
+	Time    int64  `json:"time"`           // Unix milliseconds
 	Content string `json:"content"`
 	Own     bool   `json:"own,omitempty"`
 	Taken   bool   `json:"taken,omitempty"`
@@ -20,9 +23,6 @@ type RecordObject struct {
 	Value   string `json:"val,omitempty"`
 
 	InThread bool `json:"in_thread,omitempty"` // the reply is displayed only in its thread
-	Bot      bool `json:"bot,omitempty"`       // the author is a bot
-
-	Text string `json:"text,omitempty"` // for a message: Content as it was typed, without the prefix of a reply
 
 	Reactions map[string][]string `json:"reactions,omitempty"` // usernames by emoji
 	File      File                `json:"file,omitzero"`       // the attached file
