@@ -102,7 +102,9 @@ func (api *specifiedAPI) call(want int, operation, body string, values ...string
 			Content map[string]struct{ Schema *jsonschema.Schema }
 		}
 	}
-	json.Unmarshal(api.spec.Paths["/"+name[len(method)+1:]][strings.ToLower(method)], &described)
+	if text, isSpecified := api.spec.Paths["/"+name[len(method)+1:]][strings.ToLower(method)]; isSpecified {
+		api.must(json.Unmarshal(text, &described))
+	}
 	response, isListed := described.Responses[strconv.Itoa(status)]
 	switch schema := response.Content["application/json"].Schema; {
 	case status >= http.StatusBadRequest:
@@ -112,8 +114,11 @@ func (api *specifiedAPI) call(want int, operation, body string, values ...string
 	case schema != nil:
 		api.validate(operation, schema, answer)
 	}
-	json.Unmarshal([]byte(answer), &o)
-	json.Unmarshal([]byte(answer), &o.list)
+	if strings.HasPrefix(answer, "{") {
+		api.must(json.Unmarshal([]byte(answer), &o))
+	} else if strings.HasPrefix(answer, "[") {
+		api.must(json.Unmarshal([]byte(answer), &o.list))
+	}
 	o.body = answer
 	return o
 }
@@ -144,7 +149,7 @@ func (api *specifiedAPI) nextEvent(lines *bufio.Scanner) (event apiObject) {
 	for lines.Scan() {
 		if data, is := strings.CutPrefix(lines.Text(), "data: "); is {
 			api.validate("an event", &jsonschema.Schema{Ref: "#/$defs/Event"}, data)
-			json.Unmarshal([]byte(data), &event)
+			api.must(json.Unmarshal([]byte(data), &event))
 			event.body = data
 			break
 		}

@@ -363,7 +363,10 @@ func TestAdoptedBotLosesItsPrivateRooms(t *testing.T) {
 		t.Errorf("an export: got %v", err)
 	}
 	team.say(team.createRoom("public"), 0, "@helpbot hello")
-	<-team.follow(team.token, bot.InboxOptions{}, func(*bot.Bot, bot.Event) error { return bot.Stop })
+	ended = team.follow(team.token, bot.InboxOptions{}, func(*bot.Bot, bot.Event) error { return bot.Stop })
+	if err := <-ended; !errors.Is(err, bot.Stop) {
+		t.Errorf("the inbox ended with %v, want a mention in a public room", err)
+	}
 }
 
 func TestBotSharesItsOwnersBan(t *testing.T) {
