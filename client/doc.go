@@ -1,6 +1,6 @@
 // Package client is the Go SDK for px, a clustered chat server. Use it to write
 // bots, integrations and other clients. It has no user interface; the terminal
-// client is in client/tui.
+// client is in client/tui. Package client/bot is simpler for most bots.
 //
 // A [Session] presents the cluster as a single connection. It logs in at a
 // router, finds the shard (server process) that owns each room, follows

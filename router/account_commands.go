@@ -109,14 +109,15 @@ func (c *conn) checkWebhookRoom(command comms.ChangeName) error {
 	return &comms.Error{Code: comms.CodeNotAllowed, Message: why}
 }
 
-// listDevices returns the user's devices and webhooks. Operators can also list those of accounts that were created
-// for webhooks.
+// listDevices returns the user's devices and webhooks. It also lists those of the user's bots and, for operators,
+// of all bots and of accounts that were created for webhooks.
 func (c *conn) listDevices(command comms.ListDevices) comms.Event {
 	c.mu.Lock()
 	user, key := c.user, c.key
 	c.mu.Unlock()
 	c.router.refreshAccounts(c.ctx) // the user may have changed their devices just now
 	names := c.router.opts.Names
+	botOwner, _ := names.BotOwner(command.User)
 	switch {
 	case key != "" && command.Bots:
 		list := comms.DeviceList{Devices: []comms.Device{}, BotsByOperators: names.BotsByOperators()}
@@ -131,11 +132,12 @@ func (c *conn) listDevices(command comms.ListDevices) comms.Event {
 			list.PushEndpoint = own[0].Endpoint
 		}
 		return list
+	case key != "" && botOwner == user && !command.Remaining:
 	case !names.IsOperator(user, key):
 		return *accounts.ErrNotOwner
 	case command.Remaining:
 		return comms.DeviceList{Devices: []comms.Device{}, Remaining: names.RemainingWebhooks(command.User)}
-	case !names.IsWebhookAccount(command.User):
+	case botOwner == "" && !names.IsWebhookAccount(command.User):
 		return *accounts.ErrNeedsSecret
 	}
 	return comms.DeviceList{Devices: names.Devices(command.User, "")}

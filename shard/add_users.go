@@ -65,18 +65,23 @@ func (s *Server) addedByMention(name string, rec comms.Record) []string {
 	if !s.addsMentionedUsers(name) {
 		return nil
 	}
-	users := rec.Fields.AddedMentions()
-	if !rec.Fields.ChangesMessages() {
-		_, text, _ := rec.Answer()
-		users = atname.Find(text, s.opts.Accounts.IsReachable)
+	accounts := s.opts.Accounts
+	addsAnyone := accounts.Private() || comms.IsPrivate(name)
+	if rec.Fields.ChangesMessages() {
+		return slices.DeleteFunc(rec.Fields.AddedMentions(), func(user string) bool { return !addsAnyone && !accounts.IsBot(user) })
 	}
-	return slices.DeleteFunc(users, func(user string) bool { return !s.opts.Accounts.Private() && !s.opts.Accounts.IsBot(user) })
+	_, text, _ := rec.Answer()
+	users := atname.Find(text, func(user string) bool { return addsAnyone && accounts.IsReachable(user) && !accounts.IsBot(user) })
+	return append(users, atname.Find(text, accounts.IsBot)...) // Bots have a limit of their own.
 }
 
-// addsMentionedUsers reports whether @name can add a user to a room. On a public server it adds only bots, because
-// strangers could use it for spam.
+// addsMentionedUsers reports whether @name can add a room to a user's list. In the public rooms of a public server it
+// adds only bots, because strangers could use it for spam. In a private room it adds members who got no invitation.
 func (s *Server) addsMentionedUsers(name string) bool {
-	return (s.opts.Accounts.Private() || s.opts.Accounts.HasBots()) && !comms.IsPrivate(name)
+	if comms.IsPrivate(name) {
+		return comms.RoomPeople(name) == nil && !group.HasName(name)
+	}
+	return s.opts.Accounts.Private() || s.opts.Accounts.HasBots()
 }
 
 // repeatAdditions sends the requests again that may have been lost with the partition's previous owner.

@@ -19,7 +19,7 @@ const (
 	TypeDelete     = "delete"     // Message has the deleted message's number, and the user who deleted it
 	TypeReaction   = "reaction"   // Message has the message's number, the user who reacted, and the emoji in Text
 	TypeUnreaction = "unreaction" // like TypeReaction, for a reaction that was removed
-	TypeGap        = "gap"        // messages of Room have expired or were lost before they could be delivered
+	TypeGap        = "gap"        // messages of Room were not delivered: they expired, were lost, or are part of a bot loop
 )
 
 // Event is something that another user has done in one of the bot's rooms.
@@ -71,7 +71,7 @@ func (in *inbox) eventsOf(ctx context.Context, m client.Message) (events []Event
 		return events, nil
 	}
 	edit := Event{Type: TypeEdit}
-	if in.reader.MentionedByEdit(m.Record) != 0 {
+	if p := in.rooms[m.Room]; in.reader.MentionedByEdit(m.Record) != 0 && !p.editedMentions[changed[0]] {
 		edit.Reason = comms.ReasonMention
 	} else if !in.opts.All {
 		return nil, nil
@@ -107,6 +107,9 @@ func (in *inbox) newMessage(ctx context.Context, c converter, rec comms.Record) 
 	if e.Reason == "" && !in.opts.All {
 		return nil, nil
 	}
+	if e.Reason == comms.ReasonMention && rec.Fields.Change() == comms.ChangeEdited {
+		in.rooms[c.room].editedMentions[rec.Seq] = true
+	}
 	e.Message, err = c.message(ctx, rec)
 	return []Event{e}, err
 }
@@ -116,11 +119,14 @@ const (
 	botSilence  = 10 * time.Minute // a pause that ends such an exchange
 )
 
-// loopGuard stops bots that answer each other forever in a room.
+// loopGuard stops bots that answer each other forever in a room. Replies and other messages are counted apart, so that a
+// bot that only posts jobs is not cut off by the replies to them.
 type loopGuard struct {
-	turns    int    // how often the author has changed since the last message by a person
-	lastUser string // of the last message by a bot
+	replies  int    // by bots, since the last message by a person
+	turns    int    // how often the author has changed among the bots' other messages since then
+	lastUser string // of those other messages
 	lastTime int64
+	hasGap   bool // a gap event has reported the suppression
 }
 
 // suppresses takes a room's next record, and reports whether it must be withheld from bots. A webhook cannot answer,
@@ -132,9 +138,16 @@ func (g *loopGuard) suppresses(rec comms.Record) bool {
 	if !rec.Fields.Bot() || rec.Time-g.lastTime > botSilence.Milliseconds() {
 		*g = loopGuard{}
 	}
-	if rec.Fields.Bot() && rec.User != g.lastUser {
+	g.lastTime = rec.Time
+	switch _, _, isReply := rec.Answer(); {
+	case !rec.Fields.Bot():
+		return false
+	case isReply:
+		g.replies++
+		return g.replies > maxBotTurns
+	case rec.User != g.lastUser:
 		g.turns++
+		g.lastUser = rec.User
 	}
-	g.lastUser, g.lastTime = rec.User, rec.Time
 	return g.turns > maxBotTurns
 }

@@ -16,7 +16,7 @@ const (
 	saveTimeout  = 3 * time.Second // for the last write, when Follow returns
 	maxSaveBurst = 200             // writes at once; each saveInterval allows one more, which is half of the shard's limit
 	maxUnsaved   = 100             // records without an event after which a position is written
-	syncInterval = time.Minute     // between attempts to join the rooms that have rejected the bot, as during a ban
+	syncInterval = 5 * time.Second // between attempts to join the rooms that have rejected the bot, as during a ban
 )
 
 // InboxOptions configures Follow.
@@ -69,6 +69,8 @@ type inbox struct {
 	personal string            // the account's personal room, which holds its room list and its positions
 	rooms    map[string]*place // the joined rooms
 	saves    int               // how many positions may be written now
+
+	isIncomplete bool // a listed room has rejected the bot
 }
 
 // place is the progress in one room.
@@ -77,6 +79,9 @@ type place struct {
 	delivered uint64         // the last record that had an event
 	saved     uint64         // the stored position
 	guard     loopGuard
+	// editedMentions has the messages that were already edited when they were delivered as mentions. The edit that has
+	// added the mention is then no news.
+	editedMentions map[uint64]bool
 }
 
 func (in *inbox) run(ctx context.Context) error {
@@ -98,7 +103,9 @@ func (in *inbox) run(ctx context.Context) error {
 			in.saves = min(in.saves+1, maxSaveBurst)
 			in.save(ctx)
 		case <-syncing.C:
-			err = in.sync(ctx)
+			if in.isIncomplete {
+				err = in.sync(ctx)
+			}
 		case event := <-in.session.Events():
 			err = in.apply(ctx, event)
 		}
@@ -141,7 +148,8 @@ func (in *inbox) applyRecord(ctx context.Context, m client.Message) (err error) 
 	}
 	var events []Event
 	isLooping := p.guard.suppresses(m.Record)
-	if !isLooping && m.User != in.reader.User && !time.UnixMilli(m.Time).Before(in.opts.Since) {
+	isSkipped := (isLooping && p.guard.hasGap) || m.User == in.reader.User || time.UnixMilli(m.Time).Before(in.opts.Since)
+	if !isSkipped {
 		events, err = in.eventsOf(ctx, m)
 	}
 	if code := codeOf(err); code == comms.CodeNoRoom || code == comms.CodeNotAllowed {
@@ -149,6 +157,9 @@ func (in *inbox) applyRecord(ctx context.Context, m client.Message) (err error) 
 	}
 	if err != nil {
 		return err
+	}
+	if isLooping && len(events) > 0 {
+		p.guard.hasGap, events = true, []Event{{Type: TypeGap, Message: Message{Room: m.Room}}}
 	}
 	return in.deliver(m.Room, comms.Position{Seq: m.Seq, Epoch: m.Epoch}, events...)
 }

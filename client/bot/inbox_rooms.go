@@ -68,6 +68,7 @@ func (in *inbox) sync(ctx context.Context) error {
 			return err
 		}
 	}
+	in.isIncomplete = len(in.rooms) < len(listed)
 	if skipsHistory {
 		return in.setFact(ctx, comms.FactInbox+in.personal, "0")
 	}
@@ -110,7 +111,7 @@ func (in *inbox) join(ctx context.Context, room string, listedAfter uint64, skip
 	if err := in.session.Join(ctx, room, start); err != nil {
 		return err
 	}
-	in.rooms[room] = &place{done: *start, saved: start.Seq}
+	in.rooms[room] = &place{done: *start, saved: start.Seq, editedMentions: map[uint64]bool{}}
 	if comms.IsPrivate(room) && values[comms.FactRoom+room] == "" { // An account can have only so many open invitations.
 		return in.setFact(ctx, comms.FactRoom+room, "yes")
 	}

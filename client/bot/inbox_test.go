@@ -2,7 +2,11 @@ package bot
 
 import (
 	"errors"
+	"maps"
+	"slices"
+	"strings"
 	"testing"
+	"unicode"
 
 	"positivity-exchange/comms"
 )
@@ -19,6 +23,36 @@ func TestRecordIsAcknowledgedOnlyAfterItsLastEvent(t *testing.T) {
 		in.deliver("ops", comms.Position{Seq: 9}, Event{Message: Message{Seq: 1}}, Event{Message: Message{Seq: 2}}) //nolint:errcheck // the handler's error
 		if got := in.rooms["ops"].done.Seq; got != want {
 			t.Errorf("after a failure at event %d: got position %d, want %d", failsAt, got, want)
+		}
+	}
+}
+
+func TestLoopGuard(t *testing.T) {
+	// A lower-case letter is a message by that bot, an upper-case one its reply, and a dot a person's message.
+	for pattern, want := range map[string]string{
+		"ab":                           "ab",
+		"AB":                           "AB",
+		"aB":                           "B", // The jobs of a bot that reads nothing keep arriving.
+		"a":                            "",
+		"AABB":                         "AB",
+		strings.Repeat("AB", 10) + ".": "",
+	} {
+		var g loopGuard
+		suppressed := map[rune]bool{}
+		for _, c := range strings.Repeat(pattern, 30) {
+			rec := comms.Record{Kind: comms.KindMessage, User: strings.ToLower(string(c)), Content: "x"}
+			if unicode.IsUpper(c) {
+				rec.Content, rec.Fields = comms.Answer{User: "a", Seq: 1}.Content("x"), comms.Answer{Seq: 1}.Fields()
+			}
+			if c != '.' {
+				rec.Fields = rec.Fields.WithBot()
+			}
+			if g.suppresses(rec) {
+				suppressed[c] = true
+			}
+		}
+		if got := string(slices.Sorted(maps.Keys(suppressed))); got != want {
+			t.Errorf("%s: suppresses %q, want %q", pattern, got, want)
 		}
 	}
 }

@@ -24,7 +24,7 @@ const inboxHelp = `--inbox prints the messages that address the account, in all 
 replies, replies in its threads, and @channel. The account stores what was printed, and the next run continues there. After a crash,
 the last messages can be printed again. With --json, each object has these keys:
 
-  type              "message", "edit" or "gap" (messages expired unprinted); with --all also "delete", "reaction" and "unreaction"
+  type              "message", "edit" or "gap" (messages are missing); with --all also "delete", "reaction" and "unreaction"
   reason            "direct", "mention", "reply", "thread" or "everyone"
   cursor            identifies the event
   room, seq, thread the room, the message's number and, for a reply, the number of its thread's first message
@@ -73,7 +73,7 @@ func printInboxEvent(c *cli.Context, user string, e bot.Event) (err error) {
 	room, text := "#"+comms.RoomTitle(e.Room, user)+" ", e.Text
 	switch e.Type {
 	case bot.TypeGap:
-		_, err = fmt.Fprintf(c.App.ErrWriter, "px: some messages of %swere removed before they could be printed\n", room)
+		_, err = fmt.Fprintf(c.App.ErrWriter, "px: some messages of %sare missing: they were removed, or belong to a loop between bots\n", room)
 		return err
 	case bot.TypeMessage:
 	default:

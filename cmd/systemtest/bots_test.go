@@ -276,7 +276,7 @@ func TestInboxTypesEventsAndResumes(t *testing.T) {
 	team, ctx := startBotTeam(t), testContext(t)
 	room := team.createRoom(comms.NewPrivateRoom("board"))
 	team.say(room, 0, "@helpbot from before the invitation")
-	team.must(team.ada.Invite(ctx, "helpbot", room))
+	team.must(team.ada.SetFact(ctx, room, comms.Fact{Key: comms.FactRole + "helpbot", Value: comms.RoleMember})) // no invitation
 	read := func(all bool, want ...string) {
 		t.Helper()
 		var got []string
@@ -298,7 +298,7 @@ func TestInboxTypesEventsAndResumes(t *testing.T) {
 	team.must(team.ada.React(ctx, room, root.Seq, "👍"))
 	team.say(room, 0, strings.Repeat("long ", 8000)+"@helpbot stop")
 	read(false, "message/mention/11/@helpbot hi", "message/thread/7/a reply", "message/thread/12/to the reply",
-		"message/mention/12/for @helpbot", "edit/mention/12/for @helpbot", "message/mention/40013/long long long long ")
+		"message/mention/12/for @helpbot", "message/mention/40013/long long long long ")
 
 	team.must(errors.Join(team.ada.TakeBack(ctx, room, root.Seq, "👍"), team.ada.Delete(ctx, room, edited.Seq)))
 	team.say(room, 0, "stop")
@@ -312,6 +312,9 @@ func TestBotsStopAnsweringEachOther(t *testing.T) {
 	for other, token := range map[string]string{"otherbot": team.token, "helpbot": team.newToken(team.ada, "otherbot")} {
 		team.follow(token, bot.InboxOptions{}, func(b *bot.Bot, e bot.Event) error {
 			text := "@" + other + " your turn"
+			if e.Type == bot.TypeGap {
+				return nil
+			}
 			if e.Text == "@helpbot @otherbot enough" {
 				text = "fine"
 			}

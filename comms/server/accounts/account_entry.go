@@ -266,7 +266,7 @@ func parseEntry(name, value string) (e Entry) {
 // of it.
 func (e *Entry) rejectionError(name string) error {
 	switch {
-	case e.Deleted:
+	case e.Deleted, e.isRetired():
 		return &comms.Error{Code: comms.CodeNameBlocked, Message: "the account " + e.Name + " was deleted, and its name cannot be reused; choose another"}
 	case e.isBlocked():
 		return &comms.Error{Code: comms.CodeNameBlocked, Message: "the name " + name + " is blocked; ask an operator to unblock it"}

@@ -193,9 +193,15 @@ func (e *Entry) retireBot(comms.ChangeName, time.Time) error {
 	if e.Owner == "" {
 		return notAllowed(e.Name + " is not a bot")
 	}
-	e.Devices, e.Webhooks, e.Blocked = nil, nil, true
+	e.Devices, e.Webhooks = nil, nil
+	e.Blocked, e.Confined, e.ownerTenure = true, true, retiredTenure
 	return nil
 }
+
+// retiredTenure is the Entry.ownerTenure of a deleted bot, whose name stays blocked.
+const retiredTenure = -1
+
+func (e *Entry) isRetired() bool { return e.Owner != "" && e.ownerTenure == retiredTenure }
 
 // adoptBot applies comms.AdoptBot. The webhooks of public rooms keep working, which is the point of an adoption.
 func (d *Directory) adoptBot(e *Entry, c comms.ChangeName, _ time.Time) error {
@@ -204,6 +210,8 @@ func (d *Directory) adoptBot(e *Entry, c comms.ChangeName, _ time.Time) error {
 	switch {
 	case err != nil:
 		return err
+	case e.isRetired():
+		return e.rejectionError(c.User)
 	case !isFormerOwner && !adopter.Operator:
 		return ErrNotOperator
 	case e.Owner == adopter.Name && !d.hasStopped(e): // A retry after a lost response.

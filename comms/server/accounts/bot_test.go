@@ -136,3 +136,16 @@ func TestOperatorsDoNotSeeThePrivateRoomsOfABot(t *testing.T) {
 		t.Errorf("another member sees %+v", bots)
 	}
 }
+
+func TestDeletedBotNeverReturns(t *testing.T) {
+	d := teamWithBot(t)
+	applyNow(t, d, asUser("ada", comms.RetireBot, ""))
+	d = reloaded(t, d)
+	for _, c := range []comms.ChangeName{
+		asUser("olga", comms.UnblockName, ""), asUser("olga", comms.AdoptBot, ""), asUser("ada", comms.AdoptBot, ""), asUser("ada", comms.AddBot, "U"),
+	} {
+		if got := request(d, c.By, c.Key, c); got != comms.CodeNameBlocked {
+			t.Errorf("%s by %s: got %q", c.Do, c.By, got)
+		}
+	}
+}

@@ -123,6 +123,9 @@ func (e *Entry) block(c comms.ChangeName, now time.Time) error {
 
 // unblock applies comms.UnblockName.
 func (e *Entry) unblock(comms.ChangeName, time.Time) error {
+	if e.isRetired() {
+		return e.rejectionError(e.Name)
+	}
 	e.Blocked, e.BlockedUntil = false, 0
 	return nil
 }
