@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
 
@@ -31,34 +32,28 @@ func lastKnown(ctx context.Context, s *client.Session, room string, kept comms.P
 	}
 }
 
-// checkKept calls then with the result of lastKnown, or with kept.Seq if the shard does not respond.
-func (c *Controller) checkKept(room string, kept comms.Position, then func(valid uint64)) {
-	s := c.session
+// checkKeptMark verifies the kept read position of a joined room, if that is necessary.
+func (c *Controller) checkKeptMark(room string) {
+	r := c.st.Room(room)
+	if r == nil || !r.Joined || r.Kept.Epoch == 0 {
+		return
+	}
+	s, kept := c.session, r.Kept
 	c.effects.Request(func(ctx context.Context) func() {
 		valid, err := lastKnown(ctx, s, room, kept)
-		if err != nil {
+		if err != nil { // Otherwise the room's position would never be shared.
 			valid = kept.Seq
 		}
 		return func() {
-			if c.session == s && c.st.Room(room) != nil {
-				then(valid)
+			if c.session != s || c.st.Room(room) == nil {
+				return
 			}
+			*c.st = c.st.ConfirmKept(room, valid)
+			if mark, isShared := c.reads.shared[room]; isShared {
+				*c.st = c.st.ReadElsewhere(comms.Marks{room: mark})
+			}
+			c.checks.schedule()
 		}
-	})
-}
-
-// checkSavedMark verifies the saved read position of a room that has just been joined, if that is necessary.
-func (c *Controller) checkSavedMark(room string) {
-	r := c.st.Room(room)
-	if r == nil || r.Kept.Epoch == 0 {
-		return
-	}
-	c.checkKept(room, r.Kept, func(valid uint64) {
-		*c.st = c.st.ConfirmKept(room, valid)
-		if mark, isShared := c.reads.shared[room]; isShared {
-			*c.st = c.st.ReadElsewhere(comms.Marks{room: mark})
-		}
-		c.checks.schedule()
 	})
 }
 
@@ -82,16 +77,19 @@ func (c *Controller) RestoreMarks(text string) {
 	first, rest, _ := strings.Cut(text, " ")
 	epoch, err := strconv.ParseUint(first, 10, 64)
 	if err != nil { // Earlier releases kept no epoch.
-		epoch, rest = comms.MaxSeq, text
+		epoch, rest = 0, text
 	}
 	marks, _ := comms.ParseMarks(rest) // Without them, the positions stored in the cluster apply.
 	for room, mark := range marks {
-		if c.st.Room(room) == nil || c.reads.shared[room].Covers(mark) {
+		r := c.st.Room(room)
+		if r == nil || r.Joined && mark.Read > r.Last {
 			continue
 		}
-		c.checkKept(room, comms.Position{Seq: mark.Read, Epoch: epoch}, func(valid uint64) {
-			mark := comms.Mark{Read: valid, Unseen: mark.Unseen.Within(comms.Span{1, valid})}
-			*c.st = c.st.ReadBefore(comms.Marks{room: mark})
-		})
+		// The position applies at once, because the room would otherwise open at messages that the user has read.
+		*c.st = c.st.ReadBefore(comms.Marks{room: mark})
+		if mayBeReused := !r.Joined || r.Epoch > epoch; mayBeReused && !c.reads.shared[room].Covers(mark) {
+			*c.st = c.st.Update(room, func(r *state.Room) { r.Kept = comms.Position{Seq: mark.Read, Epoch: epoch} })
+			c.checkKeptMark(room)
+		}
 	}
 }

@@ -83,7 +83,7 @@ func (c *Controller) Apply(e client.Event) {
 		c.reads.initReceipt(before, e.Room)
 		c.printAccountNotice()
 		c.reads.clampToLogEnd(e.Room, e.Head.Seq)
-		c.checkSavedMark(e.Room)
+		c.checkKeptMark(e.Room)
 		c.submitQueuedRecords(e.Room)
 		c.trimConversations(e.Room)
 		ShareJoined(c.st.Personal, e.Room, c.effects, c.session)
