@@ -129,11 +129,10 @@ type loopGuard struct {
 	hasGap   bool // a gap event has reported the suppression
 }
 
-// suppresses takes a room's next record, and reports whether it must be withheld from bots. A webhook cannot answer,
-// so its messages do not count.
-func (g *loopGuard) suppresses(rec comms.Record) bool {
+// observe takes a room's next record. A webhook cannot answer, so its messages do not count.
+func (g *loopGuard) observe(rec comms.Record) {
 	if !isMessage(rec) || attention.IsByWebhook(rec) {
-		return false
+		return
 	}
 	if !rec.Fields.Bot() || rec.Time-g.lastTime > botSilence.Milliseconds() {
 		*g = loopGuard{}
@@ -141,13 +140,18 @@ func (g *loopGuard) suppresses(rec comms.Record) bool {
 	g.lastTime = rec.Time
 	switch _, _, isReply := rec.Answer(); {
 	case !rec.Fields.Bot():
-		return false
 	case isReply:
 		g.replies++
-		return g.replies > maxBotTurns
 	case rec.User != g.lastUser:
 		g.turns++
 		g.lastUser = rec.User
 	}
-	return g.turns > maxBotTurns
+}
+
+// withholds reports whether a bot must not get a message, or an edit of it.
+func (g *loopGuard) withholds(m Message) bool {
+	if m.Thread != 0 {
+		return m.Bot && g.replies > maxBotTurns
+	}
+	return m.Bot && g.turns > maxBotTurns
 }

@@ -147,9 +147,8 @@ func (in *inbox) applyRecord(ctx context.Context, m client.Message) (err error) 
 		return nil
 	}
 	var events []Event
-	isLooping := p.guard.suppresses(m.Record)
-	isSkipped := (isLooping && p.guard.hasGap) || m.User == in.reader.User || time.UnixMilli(m.Time).Before(in.opts.Since)
-	if !isSkipped {
+	p.guard.observe(m.Record)
+	if m.User != in.reader.User && !time.UnixMilli(m.Time).Before(in.opts.Since) {
 		events, err = in.eventsOf(ctx, m)
 	}
 	if code := codeOf(err); code == comms.CodeNoRoom || code == comms.CodeNotAllowed {
@@ -158,8 +157,11 @@ func (in *inbox) applyRecord(ctx context.Context, m client.Message) (err error) 
 	if err != nil {
 		return err
 	}
-	if isLooping && len(events) > 0 {
-		p.guard.hasGap, events = true, []Event{{Type: TypeGap, Message: Message{Room: m.Room}}}
+	if len(events) == 1 && p.guard.withholds(events[0].Message) && !attention.IsByWebhook(m.Record) {
+		events = nil
+		if !p.guard.hasGap {
+			p.guard.hasGap, events = true, []Event{{Type: TypeGap, Message: Message{Room: m.Room}}}
+		}
 	}
 	return in.deliver(m.Room, comms.Position{Seq: m.Seq, Epoch: m.Epoch}, events...)
 }

@@ -47,7 +47,8 @@ func TestLoopGuard(t *testing.T) {
 			if c != '.' {
 				rec.Fields = rec.Fields.WithBot()
 			}
-			if g.suppresses(rec) {
+			g.observe(rec)
+			if g.withholds(Message{Bot: rec.Fields.Bot(), Thread: rec.Object("r").Answers}) {
 				suppressed[c] = true
 			}
 		}

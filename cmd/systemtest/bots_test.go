@@ -14,6 +14,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 
 	"positivity-exchange/client"
@@ -309,22 +310,24 @@ func TestBotsStopAnsweringEachOther(t *testing.T) {
 	t.Parallel()
 	team := startBotTeam(t)
 	room := team.createRoom("loop", "helpbot")
+	var gaps atomic.Int32
 	for other, token := range map[string]string{"otherbot": team.token, "helpbot": team.newToken(team.ada, "otherbot")} {
 		team.follow(token, bot.InboxOptions{}, func(b *bot.Bot, e bot.Event) error {
 			text := "@" + other + " your turn"
 			if e.Type == bot.TypeGap {
+				gaps.Add(1)
 				return nil
 			}
 			if e.Text == "@helpbot @otherbot enough" {
 				text = "fine"
 			}
-			_, err := b.Post(t.Context(), bot.Draft{Room: room, Text: text})
-			return err
+			m, err := b.Post(t.Context(), bot.Draft{Room: room, Text: "thinking"}) // A streamed mention must count too.
+			return cmp.Or(err, b.Edit(t.Context(), room, m.Seq, text))
 		})
 	}
 	count := func() int { return len(team.messages(room, "helpbot")) + len(team.messages(room, "otherbot")) }
 	team.say(room, 0, "@helpbot go")
-	await(t, "the exchange", func() bool { return count() > 20 })
+	await(t, "the end of the exchange", func() bool { return gaps.Load() > 0 })
 	team.say(room, 0, "@helpbot @otherbot enough")
 	await(t, "both bots to hear a user again", func() bool { return count() >= 23 })
 	if got := count(); got != 23 {
