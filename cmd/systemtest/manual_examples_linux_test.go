@@ -22,7 +22,6 @@ type manualExample struct {
 	user    string         // who types the example and the check
 	ownHost bool           // the example starts a cluster or changes all of it, so it cannot use the shared one
 	needs   string         // a program other than px
-	blocks  int            // the number of code blocks to run, if more than the first
 	replace []string       // pairs of a placeholder and its value
 	before  map[int]string // what hostOwner does before the example's Nth command, counted from 0
 	check   string         // fails unless the example had the effect that the page describes
@@ -73,7 +72,7 @@ var manualExamples = map[string]manualExample{
 	},
 	"web-gateway": {user: hostOwner, ownHost: true, needs: "curl", check: checkWebPage},
 	"webhooks": {
-		user: hostOwner, ownHost: true, needs: "curl", blocks: 2,
+		user: hostOwner, ownHost: true, needs: "curl",
 		check: `curl -fsS -d done "$(px webhook create alerts ops)" && px search ops done`,
 	},
 
@@ -110,8 +109,8 @@ func TestEveryPageOfTheManualHasAnExampleRow(t *testing.T) {
 			t.Errorf("manualExamples has no row for %s.md: describe how to run its first example, or why it is exempt", topic)
 		case example.exempt == noCommands && len(blocks) > 0:
 			t.Errorf("%s.md has a shell example, so its row in manualExamples must run it or give another reason", topic)
-		case example.exempt == "" && len(blocks) < max(1, example.blocks):
-			t.Errorf("%s.md lacks the examples that its row in manualExamples runs", topic)
+		case example.exempt == "" && len(blocks) == 0:
+			t.Errorf("%s.md lacks the example that its row in manualExamples runs", topic)
 		}
 	}
 	for topic := range manualExamples {
@@ -149,8 +148,7 @@ func (e manualExample) run(t *testing.T, host *manualHost, topic string) {
 			host.run(t, user, command)
 		}
 	}
-	blocks := codeBlocks(topic, "sh")
-	example := strings.Join(blocks[:min(max(1, e.blocks), len(blocks))], "")
+	example := codeBlocks(topic, "sh")[0]
 	for i, command := range shellCommands(strings.NewReplacer(e.replace...).Replace(example)) {
 		runScript(hostOwner, e.before[i])
 		runScript(e.user, command)

@@ -140,7 +140,7 @@ func TestLongStorageRollbackIsReportedToReaders(t *testing.T) {
 				}
 			}
 			out, errs, code := px("tail", "--router", router, "--room", "go", "--no-follow", "--json", "--since", fmt.Sprintf("%d@%d", saved.Seq, saved.Epoch))
-			if code != 0 || strings.Count(out, "new") != 3 || !strings.Contains(errs, "lost the messages after #3, up to #6") {
+			if code != 0 || strings.Count(out, `"content":"new`) != 3 || !strings.Contains(errs, "lost the messages after #3, up to #6") {
 				t.Errorf("px tail --since exited with %d: %s%s", code, out, errs)
 			}
 			if now := time.Now().UnixMilli(); saved.Epoch > uint64(now) {
