@@ -56,7 +56,10 @@ px tail cannot detect the loss, and may skip new messages that reuse the lost nu
 
 func tailCommand() *cli.Command {
 	return &cli.Command{
-		Name: "tail", Usage: "print a room's messages as they arrive", UsageText: "px tail [OPTIONS] ROOM\npx tail --direct [OPTIONS]\npx tail --inbox [OPTIONS]\nexample: px tail general\nexample: px tail --room general --room ci\nexample: px tail --room general --since 0 --no-follow --json",
+		Name: "tail", Usage: "print a room's messages as they arrive",
+		UsageText: "px tail [OPTIONS] ROOM\npx tail --direct [OPTIONS]\npx tail --inbox [OPTIONS]\n" +
+			"example: px tail general\nexample: px tail --room general --room ci\n" +
+			"example: px tail --room general --since 0 --no-follow --json",
 		Description: tailHelp,
 		Flags: []cli.Flag{
 			routerFlag(),

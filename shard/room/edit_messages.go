@@ -55,7 +55,8 @@ func (c *changesPerMinute) allow(person *Person, limit int, now time.Time) bool 
 // errTooManyChanges returns the error for exceeding a limit.
 func errTooManyChanges(limit int, what string, now time.Time) error {
 	next := now.Truncate(time.Minute).Add(time.Minute)
-	return &comms.Error{Code: comms.CodeTooMany, Message: fmt.Sprintf("you have reached the limit of %d %s per minute; try again in a minute", limit, what), Retry: next.Sub(now).Milliseconds() + 1}
+	message := fmt.Sprintf("you have reached the limit of %d %s per minute; try again in a minute", limit, what)
+	return &comms.Error{Code: comms.CodeTooMany, Message: message, Retry: next.Sub(now).Milliseconds() + 1}
 }
 
 // ChangedMessage returns the sequence of the message that a record edits or deletes. ok is false unless the record

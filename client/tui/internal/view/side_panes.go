@@ -251,7 +251,9 @@ func (f *Frame) drawMentionList(mentions []mention, x, top, width, bottom int) {
 		after := f.Canvas.Put(x+2, y, width-3, f.Theme.Dim, when+" ")
 		after = f.Canvas.Put(after, y, x+width-1-after, style, f.State.DisplayName(c.room.Name)+" ")
 		if !state.IsConversation(c.room.Name) { // a direct conversation's label already names the author
-			f.Canvas.Put(after, y, x+width-1-after, f.AuthorStyle(c.line.User, f.State.Guest(c.line)), canvas.Shorten(textio.OneLine(f.State.MarkedAuthor(c.line)), x+width-1-after))
+			remaining := x + width - 1 - after
+			authorText := canvas.Shorten(textio.OneLine(f.State.MarkedAuthor(c.line)), remaining)
+			f.Canvas.Put(after, y, remaining, f.AuthorStyle(c.line.User, f.State.Guest(c.line)), authorText)
 		}
 		for i, text := range rows {
 			f.Canvas.Put(x+4, y+1+i, width-5, f.Theme.Plain, text)
