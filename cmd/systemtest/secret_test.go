@@ -87,9 +87,12 @@ func TestSecretRotationWithConnectedUsers(t *testing.T) {
 		out, _, _ := px("status", "--router", addr)
 		return strings.Contains(out, "s2: the secret was changed by hand")
 	})
-	stop = follow()
+	// A whole rotation waits for a slow node for longer than a single step does.
+	following := make(chan func(), 1)
+	time.AfterFunc(6*time.Second, func() { following <- follow() })
 	secret("change", 0, "the former secret opens nothing")
 	secret("drop", 0, "the former secret opens nothing") // idempotent
+	stop = <-following
 	stop()
 
 	if _, err := ada.Post("general", "still here"); err != nil {

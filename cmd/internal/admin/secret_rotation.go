@@ -34,15 +34,19 @@ type Rotation struct {
 	client  *Client
 	session *client.Session
 	opts    RotationOptions
+
+	reloadTimeout time.Duration // how long nodes may take to load a new secret
 }
 
 // NewRotation returns a rotation that replaces the secret of c. session is a router session with c.SessionOptions.
 func NewRotation(c *Client, session *client.Session, opts RotationOptions) *Rotation {
-	return &Rotation{client: c, session: session, opts: opts}
+	return &Rotation{client: c, session: session, opts: opts, reloadTimeout: secretReloadTimeout}
 }
 
 // RunAll runs all remaining steps. It requires a secret file that all nodes read, or RotationOptions.Distribute.
 func (r *Rotation) RunAll(ctx context.Context) error {
+	// No node waits for the operator to copy a file, so one that lags is probably busy, or reconnecting to storage.
+	r.reloadTimeout = secretReloadTimeout + r.client.opts.Timeout
 	if err := r.distribute(ctx); err != nil { // This completes an interrupted step, and finds unreachable machines before anything changes.
 		return err
 	}

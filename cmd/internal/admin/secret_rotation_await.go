@@ -14,13 +14,14 @@ import (
 	"positivity-exchange/resources/ctxtime"
 )
 
-// secretReloadTimeout is how long nodes may take to load a new secret. They check twice a second.
+// secretReloadTimeout is how long a single step waits for nodes to load a new secret. They check twice a second.
 const secretReloadTimeout = 3 * time.Second
 
 // awaitNodeSecrets waits until wanted accepts every node's secret fingerprints (comms.MemberStatus.Secrets). Its error
 // lists the lagging nodes; expectedText describes the expected state in that error.
 func (r *Rotation) awaitNodeSecrets(ctx context.Context, expectedText string, wanted func(fingerprints string) bool) error {
-	for deadline := time.Now().Add(secretReloadTimeout); ; {
+	for deadline := time.Now().Add(r.reloadTimeout); ; {
+		isLastAttempt := time.Now().After(deadline) // A slow response may describe the nodes as they were long before.
 		members, err := r.nodeStatuses(ctx)
 		if err == nil {
 			err = r.checkFileUnchanged()
@@ -44,7 +45,7 @@ func (r *Rotation) awaitNodeSecrets(ctx context.Context, expectedText string, wa
 		if len(lagging) == 0 {
 			return nil
 		}
-		if time.Now().After(deadline) || r.opts.File == "" { // With PX_SECRET, nodes must be restarted, so waiting is pointless.
+		if isLastAttempt || r.opts.File == "" { // With PX_SECRET, nodes must be restarted, so waiting is pointless.
 			return fmt.Errorf("not all nodes %s yet: %s", expectedText, strings.Join(lagging, "; "))
 		}
 		if ctxtime.Sleep(ctx, 100*time.Millisecond) != nil {
