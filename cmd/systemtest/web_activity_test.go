@@ -72,9 +72,23 @@ func TestLongWebActivityAndFollowing(t *testing.T) {
 	p.await("!$('#rows').textContent.includes('only here')")
 	p.press("Escape", 0)
 
-	t.Log("on a phone, Activity leads to a reply in another room")
+	t.Log("a mention that leaves the page before the browser has drawn it stays unread")
 	p.say("/join " + other)
 	p.see("#header", other)
+	p.eval(fmt.Sprintf(`new MutationObserver((_, observer) => {
+		if (!$('#rows').textContent.includes('too brief')) return
+		observer.disconnect()
+		$('#rooms [data-room=%q]').click()
+	}).observe($('#rows'), {childList: true})`, room))
+	postAll(t, writer, other, "@activity-reader too brief")
+	p.seeStored("for everyone")
+	p.say("elsewhere")
+	p.seeStored("elsewhere")
+	p.awaitActivity("1")
+	p.say("/join " + other)
+	p.awaitActivity("")
+
+	t.Log("on a phone, Activity leads to a reply in another room")
 	p.resize(390, 844)
 	postInThread(t, writer, room, root, "an answer")
 	p.click("#back", "1")

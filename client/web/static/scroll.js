@@ -25,6 +25,7 @@ let noted = {top: 0, layout: ''}
 let scrollNumber = 0
 let lastReport = ''
 let reportTimer = 0
+let reportFrame = 0
 
 const layout = () => [conversation.clientWidth, conversation.clientHeight, rows.offsetHeight].join()
 /** lowerEdge includes the status line, so that rows stay where they are when it comes and goes. */
@@ -167,17 +168,27 @@ function adapt() {
 	}
 }
 
-/** reportView tells the server what is on the screen. Nothing else counts as read. */
+const isLooking = () => !document.hidden && document.hasFocus() && !dialog.open
+
+/**
+ * reportView tells the server what is on the screen. Nothing else counts as read. While the user is looking, it waits
+ * for the browser to draw the page, because a busy browser may never draw rows that are soon scrolled away.
+ */
 export function reportView() {
 	$('newest').hidden = atEnd
-	const isLooking = !document.hidden && document.hasFocus() && !dialog.open
-	const focused = isLooking && conversation.offsetHeight > 0
+	cancelAnimationFrame(reportFrame)
+	if (isLooking()) reportFrame = requestAnimationFrame(sendView)
+	else sendView()
+}
+
+function sendView() {
+	const focused = isLooking() && conversation.offsetHeight > 0
 	const isLive = state.online && rowsAreCurrent && serverHasRoom()
 	setReading(isLive && focused && atEnd ? state.room : '')
 	if (!isLive) return
 	const visible = visibleRows()
 	const area = clearArea()
-	const threadRows = isLooking && thread.offsetHeight ? findAll(thread, 'div[data-seq]') : []
+	const threadRows = isLooking() && thread.offsetHeight ? findAll(thread, 'div[data-seq]') : []
 	const view = {
 		do: 'view', room: state.room, focused, hidden: document.hidden, covered: !conversation.offsetHeight,
 		atEnd, scroll: scrollNumber,
