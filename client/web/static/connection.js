@@ -84,8 +84,9 @@ function reconnect() {
 
 /** probe finds out whether only WebSockets fail, as behind a proxy that does not pass them. */
 async function probe() {
-	const response = await fetch('live', {signal: AbortSignal.timeout(responseTimeout)}).catch(() => null)
-	isReachable = response?.status === 426 // Upgrade Required
+	const signal = AbortSignal.timeout(responseTimeout)
+	const response = await fetch('manifest.json', {method: 'HEAD', cache: 'no-store', signal}).catch(() => null)
+	isReachable = !!response?.ok
 }
 
 /** checkConnection finds out soon whether the connection works, as after a phone was unlocked. */
