@@ -25,6 +25,9 @@ func InvitationLink(base, code string) string { return base + "/#invite=" + code
 // SetupLink returns the link with which a new server's first operator registers. base is the web client's URL.
 func SetupLink(base, code string) string { return base + "/#setup=" + code }
 
+// LinkCommand returns the shell command that opens a link in the terminal client.
+func LinkCommand(link string) string { return "px client " + syntax.ShellQuote(link) }
+
 // Link is the content of a link to a web client.
 type Link struct {
 	Server string // the gateway's URL

@@ -2,7 +2,9 @@ package chat
 
 import (
 	"net"
+	"strings"
 	"testing"
+	"testing/synctest"
 
 	"positivity-exchange/client/profile"
 )
@@ -23,6 +25,19 @@ func TestCommandsForCodesWorkOnOtherComputers(t *testing.T) {
 			t.Errorf("got %q, want %q", got, c.want)
 		}
 	}
+}
+
+func TestCodesComeWithACommandForTheirLink(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f, _ := serveDirectory(t)
+		a := startOnDevice(t, f, t.TempDir())
+		a.opts.Web = "https://chat.example.org"
+		for line, fragment := range map[string]string{"/device": "#link=ada.", "/invite-code": "#invite="} {
+			if got, want := a.outputOf(line), "px client 'https://chat.example.org/"+fragment; !strings.Contains(got, want) {
+				t.Errorf("%s printed %q, want %q", line, got, want)
+			}
+		}
+	})
 }
 
 // TestAccessInstructions checks that each command works on the machine where it is to be typed.

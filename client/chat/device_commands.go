@@ -82,6 +82,7 @@ func (c *commands) addDevice() {
 			if web != "" {
 				link := access.DeviceLink(web, s.User(), code)
 				c.printIn(active, "Or open this link in its browser: "+link)
+				c.printIn(active, "Or use the link in its terminal: "+access.LinkCommand(link))
 				c.emit(DeviceLinkCreated{link})
 			}
 		}

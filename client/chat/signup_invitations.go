@@ -107,7 +107,8 @@ func (c *commands) Newcomer(args string) bool {
 				return fmt.Sprintf("Send this link to new users: %s It expires in a week. Maximum uses: %d.", link, places), nil
 			}
 			if web := WebURL(ctx, s, c.opts.Web); web != "" {
-				text += " In a browser, they open " + access.InvitationLink(web, code)
+				link := access.InvitationLink(web, code)
+				text += " They can also run " + access.LinkCommand(link) + " or, in a browser, open " + link
 			}
 			return text, nil
 		})

@@ -35,6 +35,7 @@ func clusterWebURL(c *cli.Context) (web string) {
 // printWebLink prints a link on standard error, with its QR code if that is a terminal.
 func printWebLink(link string) {
 	fmt.Fprintf(os.Stderr, "px: in a browser, open %s\n", link)
+	fmt.Fprintln(os.Stderr, "px: in a terminal, run", access.LinkCommand(link))
 	printQRCode(link)
 }
 
