@@ -7,8 +7,10 @@ import (
 	"slices"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/access"
 	"positivity-exchange/client/markup"
 	"positivity-exchange/client/textio"
+	"positivity-exchange/comms"
 )
 
 // fatalSessionError returns an error if the event means that the session cannot recover: another cluster answers at
@@ -23,6 +25,19 @@ func fatalSessionError(e client.Event) error {
 		return refused
 	}
 	return nil
+}
+
+// explainRevocation replaces the error with which a server rejects the key of a session that was logged in to an
+// account. The server's text is meant for strangers, so it does not mention the revocation.
+func explainRevocation(s *client.Session, err error) error {
+	refused, ok := errors.AsType[*client.RefusedError](err)
+	if !ok || refused.Code != comms.CodeNameTaken || !s.Own() {
+		return err
+	}
+	if reason := access.Reason(err); reason != "" && reason != comms.ReasonPrivate {
+		return err // Single sign-on also rejects valid keys.
+	}
+	return fmt.Errorf("this device was removed from the account %s; see px device add --help", s.User())
 }
 
 // recordOutage updates outage, which tracks why the cluster is unavailable, with a session event, and immediately

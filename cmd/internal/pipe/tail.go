@@ -58,7 +58,7 @@ func Tail(ctx context.Context, s *client.Session, opts TailOptions) error {
 			t.joined <- joinResult{room, end, err}
 		}()
 	}
-	return t.printMessages(ctx)
+	return explainRevocation(s, t.printMessages(ctx))
 }
 
 // tailer holds the state of one run of px tail.

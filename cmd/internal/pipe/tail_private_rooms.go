@@ -50,7 +50,7 @@ func TailDirect(ctx context.Context, s *client.Session, opts DirectOptions) erro
 		facts: make(chan []comms.Fact, 1), denied: make(chan string), failed: make(chan error, 1),
 	}
 	go d.loadPersonalRoom(ctx)
-	return d.printMessages(ctx)
+	return explainRevocation(s, d.printMessages(ctx))
 }
 
 // loadPersonalRoom joins the user's personal room if necessary, and sends its state entries to d.facts.
