@@ -71,9 +71,13 @@ func logInByLines(ctx context.Context, in *bufio.Reader, notice func(string), re
 		case !errors.As(err, &refused):
 			return nil, err
 		}
+		prompt := "type a username, followed by an invitation or device code if you have one"
+		if why := access.Reason(refused); why == "" || why == comms.ReasonInvitation {
+			prompt += "; an empty line logs you in as a guest"
+		}
 		for reason := refused.Message; reason != ""; {
 			notice(reason)
-			notice("type a username, followed by an invitation or device code if you have one; an empty line logs you in as a guest")
+			notice(prompt)
 			line, err := in.ReadSlice('\n') // a longer line than the buffer holds is an error
 			if err != nil {
 				return nil, fmt.Errorf("no username was entered: %w", err)

@@ -12,6 +12,7 @@ import (
 	"positivity-exchange/client/tui/internal/canvas"
 	"positivity-exchange/client/tui/internal/view"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/wsconn"
 )
 
 // handleConnectPageKey handles a key of the connect page.
@@ -134,7 +135,11 @@ func (p connectPage) rows(width int) []connectRow {
 	case state.LinkToCode(c.Router.String()) != c.Router.String():
 		add(p.frame.Theme.Plain, 0, "Enter your username to join with this link.")
 	case c.Name.Empty() && c.Field == state.FieldName:
-		add(p.frame.Theme.Plain, 0, "Which name do you want? A new name is registered to you. Leave it empty to log in as a guest.")
+		prompt := "Which name do you want? A new name is registered to you."
+		if !wsconn.IsURL(c.Router.String()) { // Most servers with a URL are private, which only a login reveals.
+			prompt += " Leave it empty to log in as a guest."
+		}
+		add(p.frame.Theme.Plain, 0, prompt)
 		rows = append(rows, connectRow{dropOrder: 1})
 		add(p.frame.Theme.Dim, 1, "Already have an account? Run /device on your other device and enter the code here.")
 		rows = append(rows, connectRow{dropOrder: 1})

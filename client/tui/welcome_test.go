@@ -6,6 +6,7 @@ import (
 	"testing/synctest"
 
 	"positivity-exchange/client/internal/chattest"
+	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/profile"
 	"positivity-exchange/client/state"
 )
@@ -39,6 +40,12 @@ func TestUnclaimPromptsForAnotherName(t *testing.T) {
 		if got := shown(); !strings.Contains(got, "ada is unregistered. Choose a username.") || profile.LastUser() != "" || len(f.Owners) != 0 {
 			t.Errorf("%q is kept, and the page says\n%s", profile.LastUser(), got)
 		}
+		router := a.st.Connect.Router
+		a.st.Notice, a.st.Connect.Router = "", lineedit.NewInput("https://chat.example.org")
+		if got := shown(); !strings.Contains(got, "Which name") || strings.Contains(got, "guest") {
+			t.Errorf("want no offer of a guest login at a URL, got\n%s", got)
+		}
+		a.st.Connect.Router = router
 		a.typed("eda\n")
 		a.until(t, "eda is told", func() bool { return strings.Contains(shown(), "eda is now registered to you") })
 		a.leave(t)

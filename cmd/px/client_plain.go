@@ -123,7 +123,7 @@ func registerOrConnectAsGuest(ctx context.Context, opts client.Options, retryCom
 func askName(ctx context.Context, in *bufio.Reader, offerGuest bool) (string, error) {
 	prompt := "Username: "
 	if offerGuest {
-		prompt = "Username (leave empty to join as a guest): "
+		prompt = "Username (leave empty to join a public server as a guest): "
 	}
 	for {
 		fmt.Fprint(os.Stderr, prompt)
