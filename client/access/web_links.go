@@ -1,6 +1,7 @@
 package access
 
 import (
+	"net"
 	"strings"
 
 	"rsc.io/qr"
@@ -69,6 +70,16 @@ func CommandVariables(server, trust, user string) string {
 		variables += " PX_TLS_CA=" + syntax.ShellQuote(trust)
 	}
 	return "For px send and px tail, set: export " + variables
+}
+
+// GuessURL returns the URL that a user may have meant by a domain name, or "" for any other router address. Without a
+// scheme, the name selects the router's own port, which px setup does not open.
+func GuessURL(router string) string {
+	host := strings.TrimSuffix(strings.TrimSuffix(router, ":8080"), ":443")
+	if !strings.Contains(host, ".") || strings.ContainsAny(host, ":,/#@ ") || net.ParseIP(host) != nil {
+		return ""
+	}
+	return "https://" + host
 }
 
 // WebURL returns the URL of a web client that listens on address without TLS.

@@ -23,6 +23,9 @@ func (c *Controller) handleLoginFailure(reason error) {
 	page.Error, page.Reason = c.st.Advice(reason.Error(), BrowserErrorText(reason)), access.Reason(reason)
 	var refused *client.RefusedError
 	if !errors.As(reason, &refused) {
+		if url := access.GuessURL(page.Router.String()); url != "" && !c.opts.Remote {
+			page.Error += "; if the server has a web client, enter " + url
+		}
 		page.GoTo(page.Field)
 		c.suggestFallbackRouter(page.Router.String())
 		return

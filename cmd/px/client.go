@@ -145,6 +145,10 @@ func runClient(c *cli.Context) error {
 // is a link.
 func applyClientArg(c *cli.Context) (access.Link, error) {
 	if c.NArg() != 1 || !wsconn.IsURL(c.Args().First()) {
+		if url := access.GuessURL(c.Args().First()); url != "" {
+			return access.Link{}, cmdline.Usagef("%q is not a valid room name; to connect to that server, run px client %s",
+				c.Args().First(), url)
+		}
 		room, err := optionalRoomArg(c)
 		if err == nil && c.NArg() == 1 {
 			err = c.Set("room", room)

@@ -11,6 +11,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/access"
 	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/profile"
 	"positivity-exchange/cmd/internal/cmdline"
@@ -96,6 +97,9 @@ func explainUnreachable(err error, command string, tried []string) error {
 // itself, because a script must not depend on where a user last chatted.
 func routerHint(tried []string) string {
 	hint := "select a router with --router ADDR, or start a cluster with px up"
+	if url := access.GuessURL(strings.Join(tried, ",")); url != "" {
+		hint = "if the server has a web client, use --router " + url
+	}
 	last, trust := profile.LastRouters()
 	switch {
 	case last == "" || last == strings.Join(tried, ","):

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"io"
+	"strings"
 	"testing"
 	"time"
 
@@ -35,5 +36,17 @@ func TestStatusSurvivesAnAccountChangeWithRegistrationClosed(t *testing.T) {
 	app := &cli.App{HideHelp: true, ErrWriter: io.Discard, Flags: []cli.Flag{routerFlag()}, Action: func(c *cli.Context) error { return runQuery(c, nil, "", status) }}
 	if err := app.RunContext(t.Context(), []string{"px", "--router", router}); err != nil {
 		t.Errorf("got %v, want a second attempt to succeed", err)
+	}
+}
+
+func TestAnUnreachableHostNameSuggestsItsURL(t *testing.T) {
+	t.Setenv("XDG_STATE_HOME", t.TempDir())
+	for router, want := range map[string]bool{
+		"chat.example.org:8080": true, "chat.example.org:443": true, "chat.example.org:9000": false,
+		"localhost:8080": false, "10.0.0.1:8080": false, "https://chat.example.org": false,
+	} {
+		if got := routerHint([]string{router}); strings.Contains(got, "https://") != want {
+			t.Errorf("%s: got %q, want a URL: %t", router, got, want)
+		}
 	}
 }

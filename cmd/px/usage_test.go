@@ -32,6 +32,7 @@ func TestUsageErrors(t *testing.T) {
 		"send nowhere":     {[]string{"send", "hi"}, "px send requires --room"},
 		"room behind it":   {[]string{"send", "hi", "--room", "go"}, "inside the message text"},
 		"tail nowhere":     {[]string{"tail"}, "px tail requires a room"},
+		"host as room":     {[]string{"client", "chat.example.org"}, "px client https://chat.example.org"},
 		"two rooms":        {[]string{"tail", "--room", "a", "go"}, "accepts one room"},
 		"inbox, no end":    {[]string{"tail", "--inbox", "--no-follow"}, "--inbox and --no-follow cannot be combined"},
 		"to and room":      {[]string{"send", "--user", "ada", "--to", "bob", "--room", "go", "hi"}, "--to and --room cannot be combined"},
