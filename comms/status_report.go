@@ -66,6 +66,9 @@ type StatusReport struct {
 	FileSpace int64 `json:"file_space,omitempty"` // routers only: the limit on FileBytes; 0 if uploads are off
 }
 
+// IsDiskLow reports whether less than a tenth of the node's data disk is free.
+func (m MemberStatus) IsDiskLow() bool { return m.DiskFree < m.DiskSize/10 }
+
 // LastBackup returns when the last complete export on any node's host finished, in Unix milliseconds, or 0 if unknown.
 func (r StatusReport) LastBackup() (last int64) {
 	for _, m := range r.Members {

@@ -72,7 +72,7 @@ func serverProblems(report comms.StatusReport, now time.Time) (problems []string
 			problems = append(problems, textio.OneLine(f.What))
 		}
 	}
-	if slices.ContainsFunc(report.Members, func(m comms.MemberStatus) bool { return m.DiskFree < m.DiskSize/10 }) {
+	if slices.ContainsFunc(report.Members, comms.MemberStatus.IsDiskLow) {
 		problems = append(problems, "less than 10% of the disk is free")
 	}
 	slices.Sort(problems)

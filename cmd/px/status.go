@@ -72,7 +72,7 @@ func statusCommand() *cli.Command {
 					fmt.Println("door:", describePolicyForScripts(report.Door))
 				}
 				defer printBackupAge(c.App.ErrWriter, report)
-				defer printIndexing(c.App.ErrWriter, report) // Scripts read the standard output.
+				defer printShardNotices(c.App.ErrWriter, report) // Scripts read the standard output.
 				return cmp.Or(printNodes(os.Stdout, report), printPins(os.Stdout, report), printFileSpace(os.Stdout, report), printFaults(os.Stdout, report.Faults))
 			})
 		},
@@ -100,9 +100,13 @@ func printNodes(to io.Writer, report comms.StatusReport) error {
 	})
 }
 
-// printIndexing names the shards whose search index is incomplete.
-func printIndexing(to io.Writer, report comms.StatusReport) {
+// printShardNotices names the shards whose disk is nearly full, or whose search index is incomplete.
+func printShardNotices(to io.Writer, report comms.StatusReport) {
 	for _, m := range report.Members {
+		if m.IsDiskLow() {
+			fmt.Fprintf(to, "px: warning: the disk of %s is nearly full: %s of %s free\n",
+				m.Name, comms.FormatSize(int64(m.DiskFree)), comms.FormatSize(int64(m.DiskSize)))
+		}
 		switch {
 		case m.IndexFull:
 			fmt.Fprintf(to, "px: the search index of %s is full, so some searches are slower; add a shard\n", m.Name)

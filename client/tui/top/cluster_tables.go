@@ -10,9 +10,6 @@ import (
 	"positivity-exchange/comms"
 )
 
-// lowDisk is the fraction of free disk space below which the figure is highlighted.
-const lowDisk = 0.1
-
 func number[N int | uint64](n N) span { return plain(fmt.Sprint(n)) }
 
 // flowCells returns the cells for the columns MSG/S, IN/S, OUT/S and P99.
@@ -74,7 +71,7 @@ func (p *model) shardCells(m comms.MemberStatus) tableRow {
 	}
 	free := plain("-")
 	if m.DiskSize > 0 {
-		free = badIf(float64(m.DiskFree) < lowDisk*float64(m.DiskSize), formatBytes(m.DiskFree))
+		free = badIf(m.IsDiskLow(), formatBytes(m.DiskFree))
 	}
 	return tableRow{shardRow(m.Name), append(all, memory(m), free, plain(m.Client))}
 }
