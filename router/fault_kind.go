@@ -28,7 +28,7 @@ var faultKinds = []struct {
 	{"tls-expired", faultPattern(`the TLS certificate has expired|.* cannot be reached at .*certificate of .* expired on `)},
 	{"unreachable", faultPattern(`(shard|router) .* cannot be reached at `)},
 	{"tls-unused", faultPattern(`the new TLS certificate is not used`)},
-	{"backup", faultPattern(`the daily backup is overdue`)},
+	{"backup", faultPattern(`the daily backup (is overdue|has failed)`)},
 	{"tls-untrusted", faultPattern(`clients may refuse the TLS certificate`)},
 }
 

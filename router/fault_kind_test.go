@@ -23,6 +23,7 @@ func TestFaultKind(t *testing.T) {
 		{"damaged", "the rooms of partition 23 cannot be listed: what is stored is damaged"},
 		{"failing", "the store has not answered for 5s"},
 		{"failing", "rooms cannot be opened: refused by the room log"},
+		{"backup", "the daily backup has failed"},
 		{"backup", "the daily backup is overdue"},
 		{"replica", "NATS server n3 does not answer, so rooms lack a copy"},
 		{"unreachable", "shard s2 cannot be reached at h:1: no answer"},

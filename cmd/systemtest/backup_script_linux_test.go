@@ -84,6 +84,9 @@ func TestOverdueBackupIsReportedUntilOneSucceeds(t *testing.T) {
 	if errs, code := runBackupScript(t, dir, kept); code != exitFailed {
 		t.Fatalf("a backup without storage exited with %d: %s", code, errs)
 	}
+	if _, err := os.Stat(filepath.Join(dir, "backup-failed")); err != nil {
+		t.Errorf("the failure was not recorded: %v", err)
+	}
 	then := time.Now().AddDate(0, 0, -2)
 	if err := os.Chtimes(filepath.Join(dir, "backup-scheduled"), then, then); err != nil {
 		t.Fatal(err)
@@ -101,7 +104,7 @@ func TestOverdueBackupIsReportedUntilOneSucceeds(t *testing.T) {
 	}
 	await(t, "px status with the backup's age and no fault", func() bool {
 		out, errs, _ := px("status", "--router", router.addr("client"))
-		return strings.Contains(errs, "the last backup finished") && !strings.Contains(out, "overdue")
+		return strings.Contains(errs, "the last backup finished") && !strings.Contains(out, "daily backup")
 	})
 	awaitMetric(t, router, `px_backup_age_seconds \d{1,3}`)
 }

@@ -2,7 +2,6 @@ package app
 
 import (
 	"context"
-	"fmt"
 	"os"
 	"path/filepath"
 	"time"
@@ -14,6 +13,7 @@ import (
 // Files in the data directory of which only the modification time matters.
 const (
 	backupDoneFile      = "backup-done"      // when the last complete export finished
+	backupFailedFile    = "backup-failed"    // when the package's script last failed
 	backupScheduledFile = "backup-scheduled" // since when daily backups are expected; the package's script creates it
 )
 
@@ -40,7 +40,8 @@ func (m *node) watchBackups(ctx context.Context) error {
 	}
 }
 
-// checkBackups returns the time of the last backup in Unix milliseconds, or 0, and a fault if the next one is overdue.
+// checkBackups returns the time of the last backup in Unix milliseconds, or 0, and a fault if the next one has failed
+// or is overdue.
 func checkBackups(dir string, now time.Time) (last int64, faults []comms.Fault) {
 	modified := func(name string) int64 {
 		info, err := os.Stat(filepath.Join(dir, name))
@@ -51,13 +52,18 @@ func checkBackups(dir string, now time.Time) (last int64, faults []comms.Fault) 
 	}
 	last, scheduled := modified(backupDoneFile), modified(backupScheduledFile)
 	due := max(last, scheduled) + backupOverdueAfter.Milliseconds()
-	if scheduled == 0 || now.UnixMilli() < due {
+	fault := comms.Fault{
+		Remedy: "see journalctl -u px-backup; if this host no longer makes backups, delete " + filepath.Join(dir, backupScheduledFile),
+	}
+	switch failed := modified(backupFailedFile); {
+	case scheduled == 0:
+		return last, nil
+	case now.UnixMilli() >= due:
+		fault.What, fault.Since = "the daily backup is overdue", due
+	case failed > last:
+		fault.What, fault.Since = "the daily backup has failed", failed
+	default:
 		return last, nil
 	}
-	return last, []comms.Fault{{
-		What: "the daily backup is overdue",
-		Remedy: fmt.Sprintf("see journalctl -u px-backup; if this host no longer makes backups, delete %s",
-			filepath.Join(dir, backupScheduledFile)),
-		Since: due,
-	}}
+	return last, []comms.Fault{fault}
 }

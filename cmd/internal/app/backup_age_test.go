@@ -8,11 +8,11 @@ import (
 	"time"
 )
 
-func TestOnlyScheduledBackupsBecomeOverdue(t *testing.T) {
+func TestOnlyScheduledBackupsCauseFaults(t *testing.T) {
 	now := time.Now()
 	for _, test := range []struct {
 		hoursAgo map[string]int
-		overdue  bool
+		isFault  bool
 	}{
 		{nil, false},
 		{map[string]int{backupDoneFile: 100}, false},
@@ -20,6 +20,9 @@ func TestOnlyScheduledBackupsBecomeOverdue(t *testing.T) {
 		{map[string]int{backupDoneFile: 26, backupScheduledFile: 100}, false},
 		{map[string]int{backupDoneFile: 31, backupScheduledFile: 100}, true},
 		{map[string]int{backupScheduledFile: 31}, true},
+		{map[string]int{backupDoneFile: 24, backupFailedFile: 0, backupScheduledFile: 100}, true},
+		{map[string]int{backupDoneFile: 1, backupFailedFile: 2, backupScheduledFile: 100}, false},
+		{map[string]int{backupFailedFile: 2}, false},
 	} {
 		dir := t.TempDir()
 		for name, hours := range test.hoursAgo {
@@ -28,8 +31,8 @@ func TestOnlyScheduledBackupsBecomeOverdue(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if _, faults := checkBackups(dir, now); (len(faults) > 0) != test.overdue {
-			t.Errorf("%v: got the faults %v, want overdue: %v", test.hoursAgo, faults, test.overdue)
+		if _, faults := checkBackups(dir, now); (len(faults) > 0) != test.isFault {
+			t.Errorf("%v: got the faults %v, want one: %v", test.hoursAgo, faults, test.isFault)
 		}
 	}
 }
