@@ -74,7 +74,7 @@ type backup struct {
 }
 
 // findBackup returns the export at path, or the newest one if path is a directory. It compares the records, because a
-// copy of the directory may lack the files' times.
+// copy of the directory may lack the files' times. Those decide a tie, which one record from a wrong clock can cause.
 func findBackup(path string, warnings io.Writer) (found backup, err error) {
 	exports := []string{path}
 	if entries, err := os.ReadDir(path); err == nil {
@@ -92,7 +92,7 @@ func findBackup(path string, warnings io.Writer) (found backup, err error) {
 			return found, fmt.Errorf("--restore %s: %w", path, err)
 		case err != nil:
 			fmt.Fprintf(warnings, "px: warning: skipping %s: %v\n", export, err)
-		case newest.After(found.newest):
+		case newest.After(found.newest), newest.Equal(found.newest) && isNewerFile(export, found.export):
 			found = backup{export: export, newest: newest}
 		}
 	}
@@ -108,6 +108,12 @@ func findBackup(path string, warnings io.Writer) (found backup, err error) {
 		return found, fmt.Errorf("the backup lacks the cluster secret; copy it to %s, or restore with px import", found.secret)
 	}
 	return found, nil
+}
+
+func isNewerFile(path, other string) bool {
+	a, errA := os.Stat(path)
+	b, errB := os.Stat(other)
+	return errA == nil && errB == nil && a.ModTime().After(b.ModTime())
 }
 
 func newestRecord(export string) (time.Time, error) {
@@ -208,6 +214,7 @@ func printWayIn(c *cli.Context, operators []string, web string) {
 		fmt.Fprintf(c.App.ErrWriter, "px: the operators are: %s. If you have lost your devices, "+
 			"run sudo px user recover NAME, sign in, and run sudo px operator add NAME\n", strings.Join(operators, ", "))
 	}
-	fmt.Fprintln(c.App.ErrWriter, "px: the server is restored, and the devices that the backup knows are still signed in at:")
+	fmt.Fprintln(c.App.ErrWriter, "px: the server is restored. Unless its URL has changed, "+
+		"the devices that the backup knows are still signed in at:")
 	fmt.Fprintln(c.App.Writer, web)
 }

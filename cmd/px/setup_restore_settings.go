@@ -5,12 +5,14 @@ import (
 	"fmt"
 	"io/fs"
 	"maps"
+	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/cmd/internal/cmdline"
+	"positivity-exchange/cmd/internal/machine"
 )
 
 // restoreSettings returns the lines that a restore adds to the configuration file: those of the backup's file at path,
@@ -74,6 +76,13 @@ func readSavedConfig(c *cli.Context, path string) (saved unitConfig, err error) 
 	before := maps.Clone(saved)
 	removeMachineSettings(c.App, saved)
 	if c.IsSet("url") {
+		old, _ := parseOrigin("url", saved["PX_WEB_URL"])
+		wanted, _ := parseWebURL(c, "url") // missingSettings reports an invalid URL.
+		if old != nil && wanted != nil && *old != *wanted {
+			fmt.Fprintf(c.App.ErrWriter, "px: warning: browsers are signed in at %s, and webhooks use that URL. "+
+				"To keep them working, set PX_OLD_URL=%[1]s in %s, and run sudo px setup\n", old, packageConfig)
+			delete(saved, "PX_OLD_URL") // The gateway would not start if one of them conflicted with the new URL.
+		}
 		delete(saved, "PX_WEB_URL")
 	}
 	if slices.ContainsFunc([]string{"acme", "listen"}, c.IsSet) {
@@ -85,13 +94,33 @@ func readSavedConfig(c *cli.Context, path string) (saved unitConfig, err error) 
 			path, strings.Join(slices.Sorted(maps.Keys(before)), ", "))
 	}
 	if wasMachine {
-		fmt.Fprintln(c.App.ErrWriter, "px: the backup is from one of several machines, and lacks any settings that it had "+
-			"inherited from them, such as --retention. The server now runs on one machine; px setup --machine grows it again")
+		fmt.Fprintln(c.App.ErrWriter, "px: the backup is from one of several machines. "+
+			"The server now runs on one machine; px setup --machine grows it again")
 		if s := singleShardSetting(); saved[s.name] == "" {
 			saved[s.name] = s.value
 		}
 	}
+	state, err := machine.Load(filepath.Dir(path))
+	if state != nil {
+		addInheritedSettings(c.App, saved, state.Settings)
+	} else if wasMachine || err != nil {
+		fmt.Fprintf(c.App.ErrWriter, "px: warning: the backup has no usable %s, so it lacks any settings that the machine "+
+			"had inherited, such as --retention\n", machine.FileName)
+	}
 	return saved, nil
+}
+
+// addInheritedSettings adds the settings that a machine received when it joined, unless config overrides them.
+func addInheritedSettings(app *cli.App, config unitConfig, inherited machine.Settings) {
+	for flag, value := range inherited {
+		switch name := cmdline.EnvName(flag); {
+		case config[name] != "", config.flag(app, "up", flag) != "":
+		case flag == "rooms", flag == "web-push": // These values do not have the syntax of their flags.
+			fmt.Fprintf(app.ErrWriter, "px: this machine does not adopt the inherited setting --%s\n", flag)
+		default:
+			config[name] = value
+		}
+	}
 }
 
 // removeMachineSettings removes the settings that locate a machine's storage, its secret and the other machines.

@@ -8,10 +8,12 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/cmd/internal/cmdline"
+	"positivity-exchange/cmd/internal/machine"
 )
 
 func dirWith(t *testing.T, files map[string]string) string {
@@ -34,7 +36,14 @@ func TestRestoreChoosesTheNewestUsableExport(t *testing.T) {
 		"rooms-Mon.jsonl": truncated(2) + end, "rooms-Mon.jsonl.secret": "", "rooms-Sun.jsonl": truncated(1) + end,
 		"rooms-Tue.jsonl": truncated(3), "incomplete.jsonl": truncated(4) + end, "secret": "",
 	})
+	tied := dirWith(t, map[string]string{
+		"rooms-Fri.jsonl": truncated(9) + end, "rooms-Sat.jsonl": truncated(9) + end, "secret": "",
+	})
+	if err := os.Chtimes(tied+"/rooms-Fri.jsonl", time.Time{}, time.Now().AddDate(0, 0, -1)); err != nil {
+		t.Fatal(err)
+	}
 	for path, want := range map[string]string{
+		tied:                      "rooms-Sat.jsonl secret",
 		dir:                       "rooms-Mon.jsonl rooms-Mon.jsonl.secret",
 		dir + "/incomplete.jsonl": "incomplete.jsonl secret",
 		dir + "/rooms-Tue.jsonl":  "--restore",
@@ -76,6 +85,7 @@ func TestRestoreAdoptsThePortableSettings(t *testing.T) {
 	for _, c := range []struct {
 		saved, flags, problem string
 		own                   unitConfig
+		inherited             machine.Settings
 		want                  []setting
 	}{
 		{saved: web + "TZ=UTC\nPX_DATA=/a\nPX_SECRET=a\nPX_STORE=a\nNATS_CA=/a", want: []setting{url, {"TZ", "UTC"}, options, single}},
@@ -85,6 +95,14 @@ func TestRestoreAdoptsThePortableSettings(t *testing.T) {
 		{saved: web + "MACHINE_OPTIONS=--machine 10.0.0.1 --retention 9d",
 			want: []setting{{"MACHINE_OPTIONS", "--retention=9d"}, url, options}},
 		{saved: web, flags: "--url http://b.example", want: []setting{options, {url.name, "http://b.example"}, single}},
+		{saved: web + "PX_OLD_URL=http://b.example", flags: "--url http://b.example",
+			want: []setting{options, {url.name, "http://b.example"}, single}},
+		{saved: web + "PX_OLD_URL=http://b.example", flags: "--url http://a.example/",
+			want: []setting{{"PX_OLD_URL", "http://b.example"}, options, url, single}},
+		{saved: web, inherited: machine.Settings{"retention": "9d", "rooms": "[]"},
+			want: []setting{{"PX_RETENTION", "9d"}, url, options, single}},
+		{saved: web + "PX_RETENTION=off", inherited: machine.Settings{"retention": "9d"},
+			want: []setting{{"PX_RETENTION", "off"}, url, options, single}},
 		{saved: web, flags: "--listen :2", want: []setting{url, {options.name, "--listen :2"}, single}},
 		{flags: "--url http://a.example", want: []setting{url, {options.name, "--listen :80"}, single}},
 		{problem: "as in --url"},
@@ -101,6 +119,12 @@ func TestRestoreAdoptsThePortableSettings(t *testing.T) {
 		path := filepath.Join(t.TempDir(), "missing")
 		if c.saved != "" {
 			path = writeEnvFile(t, c.saved)
+		}
+		if c.inherited != nil {
+			state := machine.State{Name: "a", Roster: machine.NewRoster("a", "10.0.0.1:8080"), Settings: c.inherited}
+			if err := state.Save(filepath.Dir(path)); err != nil {
+				t.Fatal(err)
+			}
 		}
 		got, err := runSetupStep(t, c.flags, func(ctx *cli.Context) ([]setting, error) {
 			ctx.App.ErrWriter = io.Discard
