@@ -61,7 +61,8 @@ func (s *Session) PageAddress(ctx context.Context, room string) (string, error) 
 func (s *Session) webAddress(ctx context.Context) (string, error) {
 	report, err := s.Status(ctx)
 	if err == nil && report.Hooks == "" {
-		err = errors.New("this router has no webhook URL: start it with --web-url URL or --webhook-listen ADDR, or with --webhook-url URL if another router serves webhooks")
+		err = errors.New("this router has no webhook URL: start it with --web-url URL or --webhook-listen ADDR, " +
+			"or with --webhook-url URL if another router serves webhooks")
 	}
 	return report.Hooks, err
 }

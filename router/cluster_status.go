@@ -48,7 +48,11 @@ func (r *Router) queryShards(ctx context.Context, timeout time.Duration, focus *
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	members := r.opts.Gossip.Members()
-	report := comms.StatusReport{Cluster: r.opts.Cluster, Hooks: cmp.Or(r.opts.WebhookURL, r.opts.WebURL), Web: r.opts.WebURL, Partitions: membership.Partitions, Table: fmt.Sprintf("%016x", r.opts.Gossip.Table().Version()), Members: make([]comms.MemberStatus, len(members))}
+	report := comms.StatusReport{
+		Cluster: r.opts.Cluster, Hooks: cmp.Or(r.opts.WebhookURL, r.opts.WebURL), Web: r.opts.WebURL,
+		Partitions: membership.Partitions, Table: fmt.Sprintf("%016x", r.opts.Gossip.Table().Version()),
+		Members: make([]comms.MemberStatus, len(members)),
+	}
 	activities := make([]*comms.Activity, len(members))
 	var wg sync.WaitGroup
 	for i, m := range members {

@@ -20,8 +20,9 @@ var updateReference = flag.Bool("update", false, "rewrite the generated metrics 
 func metricsReference(t *testing.T) string {
 	var exported strings.Builder
 	writeMetrics(&exported, comms.StatusReport{
-		Members: []comms.MemberStatus{{Name: "s1", Role: string(membership.RoleShard), Version: "v1", Memory: 1, DiskSize: 1, CertificateEnds: 1, LastBackup: 1}},
-		Faults:  []comms.Fault{{What: "fault"}},
+		Members: []comms.MemberStatus{{Name: "s1", Role: string(membership.RoleShard), Version: "v1",
+			Memory: 1, DiskSize: 1, CertificateEnds: 1, LastBackup: 1}},
+		Faults: []comms.Fault{{What: "fault"}},
 	}, []string{"s2"}, true)
 
 	var page strings.Builder

@@ -23,7 +23,9 @@ import (
 
 func clientCommand() *cli.Command {
 	return &cli.Command{
-		Name: "client", Usage: "open the chat client", UsageText: "px client [OPTIONS] [ROOM | LINK]\nexample: px client --user ada --room general\nexample: px client https://chat.example.org",
+		Name: "client", Usage: "open the chat client",
+		UsageText: "px client [OPTIONS] [ROOM | LINK]\nexample: px client --user ada --room general\n" +
+			"example: px client https://chat.example.org",
 		Description: "LINK is the server's URL, an invitation or device link, or a link to a message. " +
 			"Press ? in the client for keyboard shortcuts. See px help terminal and px help slash-commands.",
 		Flags: []cli.Flag{

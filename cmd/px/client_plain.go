@@ -60,7 +60,11 @@ func runPlain(c *cli.Context, config profile.Config, link access.Link) (err erro
 	if interactive && link.Server != "" {
 		rememberServer(c, link.Server, s)
 	}
-	err = plain.Run(c.Context, plain.Options{Session: s, Room: config.Room, Seq: link.Seq, RoomIsExplicit: c.String("room") != "", In: in, Out: os.Stdout, Script: !interactive, LocalFiles: true, MinTimeout: clientTimeout(), RegisterHint: registerCommandLine(c, config.Router, s.User())})
+	err = plain.Run(c.Context, plain.Options{
+		Session: s, Room: config.Room, Seq: link.Seq, RoomIsExplicit: c.String("room") != "",
+		In: in, Out: os.Stdout, Script: !interactive, LocalFiles: true, MinTimeout: clientTimeout(),
+		RegisterHint: registerCommandLine(c, config.Router, s.User()),
+	})
 	if errors.Is(err, context.Canceled) && c.Context.Err() != nil {
 		return service.ErrInterrupted
 	}

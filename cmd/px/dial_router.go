@@ -154,7 +154,8 @@ const defaultRouter = "localhost:8080"
 const connectionHeading = "Connection"
 
 // routerUsage describes --router.
-const routerUsage = "connect to the router at `ADDR`, given as HOST, HOST:PORT or the URL of the web client. The default port is 8080. To list several routers, separate their addresses with commas"
+const routerUsage = "connect to the router at `ADDR`, given as HOST, HOST:PORT or the URL of the web client. " +
+	"The default port is 8080. To list several routers, separate their addresses with commas"
 
 func routerFlag() cli.Flag {
 	return cmdline.Group(connectionHeading, cmdline.StringFlag("router", defaultRouter, routerUsage))[0]

@@ -46,9 +46,11 @@ func sendCommand() *cli.Command {
 			// --id has no environment variable, which would give all messages of a script the same ID.
 			&cli.StringFlag{Name: "id", Usage: "give the message this `ID`, so that repeating the command stores no duplicate. An ID has 1 to 64 characters from A-Z, a-z, 0-9, '-', '_' and '.'"},
 			&cli.Uint64Flag{Name: "reply-to", Usage: "reply to message `NUMBER`; if the input has several lines, only the first line is sent as a reply", DefaultText: "none"},
-			&cli.BoolFlag{Name: "in-thread", Usage: "with --reply-to, display the reply only in its thread, and not in the room. Every line of the input is then a reply", DisableDefaultText: true},
+			&cli.BoolFlag{Name: "in-thread", Usage: "with --reply-to, display the reply only in its thread, " +
+				"and not in the room. Every line of the input is then a reply", DisableDefaultText: true},
 			&cli.BoolFlag{Name: "here", Usage: "notify all users who are connected to the room. The first text that the command sends must contain @here, and the sender must have an account", DisableDefaultText: true},
-			&cli.BoolFlag{Name: "everyone", Usage: "like --here, but notify all members of the room. The text must contain @channel or @everyone", DisableDefaultText: true},
+			&cli.BoolFlag{Name: "everyone", Usage: "like --here, but notify all members of the room. " +
+				"The text must contain @channel or @everyone", DisableDefaultText: true},
 			&cli.StringFlag{Name: "file", Usage: "share the file at `PATH`; if PATH is \"-\", read the file's content from standard input"},
 			&cli.StringFlag{Name: "file-name", Usage: "`NAME` under which the file is shared (default: the last part of its path)"},
 			cmdline.BoolFlag("whole", "send standard input as one message instead of line by line"),

@@ -73,7 +73,9 @@ func routerAccessFlags() []cli.Flag {
 		cmdline.StringFlag("public", "", "public `ADDR` of this router. With this flag, the router relays all traffic between clients and shards, so clients need to reach only this address"),
 		cmdline.BoolFlag("behind-proxy", "allow account logins through a proxy that terminates TLS in front of this router. This weakens security: an attacker's server can log in as any user who connects to it. See px help security."),
 		cmdline.StringFlag("webhook-listen", "", "serve webhooks and the HTTP API on `ADDR`. The value \"systemd\" uses the socket that systemd passes to px through socket activation (default: off)"),
-		cmdline.StringFlag("webhook-url", "", "public base `URL` that px puts at the start of each new webhook URL. Set this flag if a proxy or another router serves the webhooks (default: this router's host and webhook port if it has one, otherwise --web-url)"),
+		cmdline.StringFlag("webhook-url", "", "public base `URL` that px puts at the start of each new webhook URL. "+
+			"Set this flag if a proxy or another router serves the webhooks "+
+			"(default: this router's host and webhook port if it has one, otherwise --web-url)"),
 		cmdline.StringFlag("anonymous-read", "on", "whether the HTTP API on the webhook port lets anyone read public rooms without a token (`on|off`)"),
 	)
 }

@@ -68,7 +68,8 @@ func tailCommand() *cli.Command {
 				Usage: "the `ROOM` whose messages to print; may be repeated. An alternative to the ROOM argument",
 			},
 			cmdline.BoolFlag("direct", "print the new messages of all your direct conversations and private rooms"),
-			&cli.BoolFlag{Name: "inbox", Usage: "print the messages that address you in any room, including those since the last run", DisableDefaultText: true},
+			&cli.BoolFlag{Name: "inbox", Usage: "print the messages that address you in any room, " +
+				"including those since the last run", DisableDefaultText: true},
 			&cli.BoolFlag{Name: "all", Usage: "with --inbox, print everything that others do in your rooms", DisableDefaultText: true},
 			cmdline.StringFlag("user", "", "read as user `NAME`. By default, px reads as a guest. For --direct and private rooms, the default is the username last used in px client"), keyFlag(),
 			&cli.StringFlag{Name: "since", Usage: "print the messages that follow message `N`. N is a message number, or a \"pos\" value that --json printed. Use 0 to start at the room's first message", DefaultText: "only new messages, or all stored messages with --no-follow", EnvVars: []string{cmdline.EnvName("since")}},

@@ -46,7 +46,8 @@ func webCommand() *cli.Command {
 			&cli.StringFlag{Name: "url", Usage: "public `URL` of the gateway; required if users reach it by a host name or through a proxy", EnvVars: []string{cmdline.EnvName("web-url")}},
 			oldURLFlag(),
 			// PX_HTTP is the router's port.
-			&cli.StringFlag{Name: "http", Usage: "serve /healthz, /readyz and /metrics on `ADDR`, without authentication (default: off)", EnvVars: []string{cmdline.EnvName("web-http")}},
+			&cli.StringFlag{Name: "http", Usage: "serve /healthz, /readyz and /metrics on `ADDR`, " +
+				"without authentication (default: off)", EnvVars: []string{cmdline.EnvName("web-http")}},
 			routerFlag(),
 			checkConfigFlag(),
 			logLevelFlag("info"),

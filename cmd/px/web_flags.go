@@ -20,7 +20,9 @@ import (
 
 // webURLFlag returns the flag that tells a node where the web client is.
 func webURLFlag() cli.Flag {
-	return cmdline.StringFlag("web-url", "", "public `URL` of the web client. px uses this URL for the links in QR codes, invitations and push notifications, and for webhooks (default: with px up --web, the URL of that web gateway; otherwise none)")
+	return cmdline.StringFlag("web-url", "", "public `URL` of the web client. px uses this URL for the links in QR codes, "+
+		"invitations and push notifications, and for webhooks "+
+		"(default: with px up --web, the URL of that web gateway; otherwise none)")
 }
 
 // embeddedWebFlags returns the flags of px up for its gateway.

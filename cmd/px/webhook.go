@@ -33,8 +33,10 @@ func webhookCommand() *cli.Command {
 	const access = "Requires either the cluster secret, or the key of account NAME on this device. If the account has only webhooks and no devices, you can instead set --user to an operator's account."
 	return &cli.Command{
 		Name: "webhook", Usage: "create, list and revoke webhooks and read tokens",
-		UsageText:   "px webhook COMMAND [OPTIONS] NAME\nexample: px webhook create alerts ops",
-		Description: "Webhooks let integrations such as curl and Alertmanager post messages over HTTP. A read token lets a program read one room over HTTP. Both require a web gateway, or a router that was started with --webhook-listen. See px help webhooks.",
+		UsageText: "px webhook COMMAND [OPTIONS] NAME\nexample: px webhook create alerts ops",
+		Description: "Webhooks let integrations such as curl and Alertmanager post messages over HTTP. " +
+			"A read token lets a program read one room over HTTP. " +
+			"Both require a web gateway, or a router that was started with --webhook-listen. See px help webhooks.",
 		Subcommands: []*cli.Command{
 			{
 				Name: "create", Usage: "create a webhook and print its URL",

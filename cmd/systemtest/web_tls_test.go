@@ -166,7 +166,8 @@ func serveLoopbackDNS(t *testing.T, host func() byte) (addr string) {
 			return
 		}
 		if q := m.Questions[0]; q.Type == dnsmessage.TypeA {
-			m.Answers = []dnsmessage.Resource{{Header: dnsmessage.ResourceHeader{Name: q.Name, Class: q.Class}, Body: &dnsmessage.AResource{A: [4]byte{127, 0, 0, host()}}}}
+			m.Answers = []dnsmessage.Resource{{Header: dnsmessage.ResourceHeader{Name: q.Name, Class: q.Class},
+				Body: &dnsmessage.AResource{A: [4]byte{127, 0, 0, host()}}}}
 		}
 		m.Response = true
 		if response, err := m.Pack(); err == nil {
