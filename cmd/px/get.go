@@ -15,7 +15,7 @@ func getCommand() *cli.Command {
 	return &cli.Command{
 		Name: "get", Usage: "download the file shared in a message", UsageText: "px get [OPTIONS] ROOM NUMBER > FILE\nexample: px get general 1234 > shot.png",
 		Description: "The file is written to standard output, which must not be a terminal. NUMBER is the number of the message that shared the file. " +
-			"px search --json and px tail --json print this number under the key \"seq\". If px get exits with status 1, discard its output, which is incomplete or damaged. See px help files.",
+			"px search --json and px tail --json print this number under the key \"seq\". If px get exits with status 1, discard its output, which is incomplete or damaged. See px help bots.",
 		Flags: []cli.Flag{
 			cmdline.RoomFlag(), routerFlag(), cmdline.StringFlag("user", "", "log in as user `NAME`. By default, px logs in as a guest. For private rooms, the default is the username last used in px client"), keyFlag(),
 		},

@@ -70,7 +70,7 @@ func roomSubcommands() []*cli.Command {
 		roomChange{name: "slow", args: "TIME|off", example: "30s", usage: "set slow mode: the minimum time between a user's messages"}.command(),
 		roomChange{
 			name: "retention", action: "history", args: "TIME|off", example: "30d", usage: "set the age at which the room's messages are deleted", deletes: true,
-			details: "Permanently deletes the room's messages that are older than TIME. From then on, px deletes each message after it reaches that age. TIME must be at least 1h. To keep all of the room's messages, pass \"off\" instead of TIME. Either value overrides the cluster's default retention. See px help retention.",
+			details: "Permanently deletes the room's messages that are older than TIME. From then on, px deletes each message after it reaches that age. TIME must be at least 1h. To keep all of the room's messages, pass \"off\" instead of TIME. Either value overrides the cluster's default retention. See px help storage.",
 		}.command(),
 		roomChange{
 			name: "describe", args: "owners|everyone", example: "owners", usage: "set who may change the room's topic",

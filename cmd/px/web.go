@@ -32,14 +32,14 @@ const defaultWebSessions = 1000
 const webGCPercent = 50
 
 // plainHTTPWarning is logged by a gateway that other hosts reach without TLS.
-const plainHTTPWarning = "the web client uses plain HTTP, so anyone on the network can read messages and take over accounts: see px help web-gateway"
+const plainHTTPWarning = "the web client uses plain HTTP, so anyone on the network can read messages and take over accounts: see px help networking"
 
 func webCommand() *cli.Command {
 	return &cli.Command{
 		Name: "web", Usage: "run the web gateway, for browsers and phones",
 		UsageText: "px web [OPTIONS]\nexample: px web --listen 192.168.1.5:8000\nexample: px web --listen :443 --url https://chat.example.org --acme",
 		Description: "Users open the URL that px web prints at startup, and choose a username. They do not need px installed. The gateway requires a router " +
-			"and the cluster secret.\n\nSee px help web-gateway.",
+			"and the cluster secret.\n\nSee px help networking.",
 		Before: relaxTimers,
 		Flags: slices.Concat([]cli.Flag{
 			cmdline.StringFlag("listen", "127.0.0.1:8000", "listen for browsers on `ADDR`"),

@@ -39,14 +39,14 @@ func embeddedWebFlags() []cli.Flag {
 // acmeFlags returns the flags for obtaining a certificate for the URL in the flag urlFlag.
 func acmeFlags(urlFlag string) []cli.Flag {
 	return []cli.Flag{
-		cmdline.BoolFlag("acme", "automatically obtain and renew a TLS certificate for the host name in --"+urlFlag+". By setting this flag, you accept the certificate authority's terms of service. Connections to port 443 of that host must reach the web gateway. See px help web-gateway."),
+		cmdline.BoolFlag("acme", "automatically obtain and renew a TLS certificate for the host name in --"+urlFlag+". By setting this flag, you accept the certificate authority's terms of service. Connections to port 443 of that host must reach the web gateway. See px help networking."),
 		cmdline.StringFlag("acme-directory", "", "ACME directory `URL` of the certificate authority that --acme uses (default: Let's Encrypt)"),
 	}
 }
 
 func oldURLFlag() cli.Flag {
 	return cmdline.StringFlag("old-url", "", "keep serving `URL`, which the web client had earlier, and move its browsers to the "+
-		"current URL. Separate several URLs with commas. See px help web-gateway (default: off)")
+		"current URL. Separate several URLs with commas. See px help networking (default: off)")
 }
 
 // parseOldURLs parses the value of --old-url.

@@ -43,7 +43,11 @@ var manualExamples = map[string]manualExample{
 	},
 	"clustering":    {user: hostOwner, ownHost: true, check: "px machine token | grep pxjoin_"},
 	"configuration": {user: hostMember},
-	"files":         {user: hostMember, check: "px search --user ci builds disks.txt | grep '\\[file\\]'"},
+	"join": {
+		user: hostOwner, ownHost: true,
+		replace: []string{"'https://chat.example.org/#invite=CODE'", `"$(cat link)"`},
+		before:  map[int]string{0: startOwnUp + " --web 127.0.0.1:8000\npx invite 2>&1 | grep -om1 'http[^ ]*#invite=[a-z0-9-]*' > link"},
+	},
 	"moderation": {
 		user: hostOwner, ownHost: true,
 		before: map[int]string{0: startOwnUp},
@@ -55,22 +59,21 @@ var manualExamples = map[string]manualExample{
 		before: map[int]string{1: `sed -i 's/\t?\t/\tprivate\t/' plan.tsv`, 2: startOwnUp},
 		check:  "grep ada links.tsv",
 	},
-	"networking": {user: hostOwner, ownHost: true, before: map[int]string{0: "px shard --name s1"}},
+	"networking": {user: hostOwner, ownHost: true, needs: "curl", check: checkWebPage},
 	// No certificate authority is reachable here, so this shows only that the gateway starts.
-	"push-notifications": {user: hostOwner, ownHost: true},
-	"retention":          {user: hostOwner, check: "until px audit | grep 'in #general'; do sleep 0.1; done"},
+	"notifications": {user: hostOwner, ownHost: true},
 	"security": {
 		user: hostOwner, ownHost: true,
 		before: map[int]string{0: startOwnUp + "\ncp /var/lib/px/secret old"},
 		check:  "! cmp old /var/lib/px/secret && px send --room general hello",
 	},
+	"storage":  {user: hostOwner, check: "until px audit | grep 'in #general'; do sleep 0.1; done"},
 	"terminal": {user: hostMember, ownHost: true, before: map[int]string{0: startOwnUp}},
 	"troubleshooting": {
 		user: hostOwner, needs: "sqlite3",
 		replace: []string{"DIR", "/var/lib/px"},
 		before:  map[int]string{0: "px send --room general hello"},
 	},
-	"web-gateway": {user: hostOwner, ownHost: true, needs: "curl", check: checkWebPage},
 	"webhooks": {
 		user: hostOwner, ownHost: true, needs: "curl",
 		check: `curl -fsS -d done "$(px webhook create alerts ops)" && px search ops done`,
@@ -87,17 +90,14 @@ var manualExamples = map[string]manualExample{
 	"sso":          {exempt: "its first example requires an OIDC provider and systemd"},
 	"tutorial":     {exempt: "its first example is px demo, which the tests in demo_test.go run"},
 
-	"architecture":    {exempt: noCommands},
-	"bugs":            {exempt: noCommands},
-	"chatting":        {exempt: noCommands},
-	"metrics":         {exempt: noCommands},
-	"people":          {exempt: noCommands},
-	"protocol":        {exempt: noCommands},
-	"release-notes":   {exempt: noCommands},
-	"slash-commands":  {exempt: noCommands},
-	"upgrading":       {exempt: noCommands},
-	"vulnerabilities": {exempt: noCommands},
-	"web":             {exempt: noCommands},
+	"architecture":   {exempt: noCommands},
+	"chatting":       {exempt: noCommands},
+	"metrics":        {exempt: noCommands},
+	"protocol":       {exempt: noCommands},
+	"release-notes":  {exempt: noCommands},
+	"slash-commands": {exempt: noCommands},
+	"upgrading":      {exempt: noCommands},
+	"web":            {exempt: noCommands},
 }
 
 func TestEveryPageOfTheManualHasAnExampleRow(t *testing.T) {

@@ -72,7 +72,7 @@ func startUpWithWeb(t *testing.T, flags ...string) *process {
 // startNginx runs the server block of the manual, with the test's addresses and certificate.
 func startNginx(t *testing.T, addr, upstream string, files testcert.Files) {
 	t.Helper()
-	manual, err := os.ReadFile(filepath.Join(root, "resources/docs/web-gateway.md"))
+	manual, err := os.ReadFile(filepath.Join(root, "resources/docs/networking.md"))
 	block := regexp.MustCompile("(?s)```nginx\n(.*?)```").FindSubmatch(manual)
 	if block == nil {
 		t.Fatalf("the manual has no configuration for nginx: %v", err)

@@ -1,6 +1,7 @@
 package docs
 
 import (
+	"cmp"
 	"embed"
 	"io/fs"
 	"slices"
@@ -11,6 +12,18 @@ import (
 
 // protocolTopic is the only page that is not a file of this directory.
 const protocolTopic = "protocol"
+
+// formerTopics maps the names of merged and renamed pages to their successors. Messages of released servers, and
+// installed configuration files, still refer to these names.
+var formerTopics = map[string]string{
+	"bugs":               "contributing",
+	"files":              "storage",
+	"people":             "chatting",
+	"push-notifications": "notifications",
+	"retention":          "storage",
+	"vulnerabilities":    "contributing",
+	"web-gateway":        "networking",
+}
 
 //go:embed *.md
 var pages embed.FS
@@ -24,12 +37,12 @@ func Topics() []string {
 	return slices.Sorted(slices.Values(append(names, protocolTopic)))
 }
 
-// Page returns the Markdown text of a topic.
+// Page returns the Markdown text of a topic. For a former topic, it returns the page that replaced it.
 func Page(topic string) (text string, ok bool) {
 	if topic == protocolTopic {
 		return comms.ProtocolReference(), true
 	}
-	b, err := pages.ReadFile(topic + ".md")
+	b, err := pages.ReadFile(cmp.Or(formerTopics[topic], topic) + ".md")
 	return string(b), err == nil
 }
 

@@ -200,8 +200,8 @@ func (a *ACME) use(cert *tls.Certificate) {
 func (a *ACME) logFailure(err error, retry time.Duration) {
 	logger := a.logger.With("host", a.host, "err", err, "retry", retry)
 	if expires := a.Expires(); !expires.IsZero() {
-		logger.Error("cannot renew the TLS certificate; see px help web-gateway", "expires", expires)
+		logger.Error("cannot renew the TLS certificate; see px help networking", "expires", expires)
 		return
 	}
-	logger.Error("cannot obtain a TLS certificate; see px help web-gateway")
+	logger.Error("cannot obtain a TLS certificate; see px help networking")
 }

@@ -18,7 +18,7 @@ func TestReferencesAreCurrent(t *testing.T) {
 		t.Fatal(err)
 	}
 	want, _, _ := strings.Cut(string(page), heading)
-	want += heading + "\nEach [web gateway](web-gateway.md#metrics) serves only its own metrics.\n\n| Metric | Type | Description |\n|---|---|---|\n"
+	want += heading + "\nEach [web gateway](monitoring.md#web-gateway) serves only its own metrics.\n\n| Metric | Type | Description |\n|---|---|---|\n"
 	for _, m := range New(Options{Certificate: NewACME("", "", "", nil, nil)}).metrics() {
 		want += fmt.Sprintf("| `%s` | %s | %s |\n", m.name, m.kind, m.help)
 	}

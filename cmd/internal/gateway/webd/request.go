@@ -28,7 +28,7 @@ func (s *Server) screenRequests(next http.Handler) http.Handler {
 		if r.Header.Get("Sec-WebSocket-Key") != "" && !isUpgrade(r) {
 			s.upgradeWarning.Do(func() {
 				s.opts.Logger.Warn("users cannot connect, because a proxy does not pass WebSockets: " +
-					"make it forward the Upgrade and Connection headers; see px help web-gateway")
+					"make it forward the Upgrade and Connection headers; see px help networking")
 			})
 		}
 		r = r.Clone(r.Context())
