@@ -82,8 +82,9 @@ func category(heading string, commands ...*cli.Command) []*cli.Command {
 
 func newApp() *cli.App {
 	app := &cli.App{
-		Name: "px", Usage: "a self-hosted chat server and terminal client",
-		UsageText: "px COMMAND [OPTIONS]\nexample: px up\nexample: px client https://chat.example.org\nexample: px send --room general Hello",
+		Name: "px", Usage: "a self-hosted chat server for browsers and terminals",
+		UsageText: "px COMMAND [OPTIONS]\nexample: px up\nexample: px client https://chat.example.org\n" +
+			"example: px send --user ada --room general Hello",
 		Description: "px up starts a local cluster and opens the client. px COMMAND --help describes a command, and px help TOPIC " +
 			"prints a page of the manual.",
 		Commands:       withFlagValidation(withOptionLineCheck(withEnvFile(withTLS(cmdline.Flatten(commandGroups()))))),

@@ -23,7 +23,8 @@ func inviteCommand() *cli.Command {
 	return &cli.Command{
 		Name: "invite", Usage: "create, list and revoke invitation codes",
 		UsageText: "px invite [OPTIONS] [COMMAND]\nexample: px invite --user ada\nexample: px invite --uses 10",
-		Description: "Without a subcommand, px invite creates an invitation and prints its code. New users need such a code to register while the registration " +
+		Description: "Without a subcommand, px invite creates an invitation and prints its code, and its link if the server has a web gateway. " +
+			"New users need an invitation to register on a private server, or while the registration " +
 			"policy is \"invited\". The code is valid for a week. Requires either the cluster secret, or --user with the name of your account. Unless you are an operator, " +
 			"your account must be at least a week old.\n\n--json prints an object with the keys \"code\" and \"uses\" (how many users can register with the code).",
 		Flags: append(moderatorFlags(), usesFlag(), objectJSONFlag()),
