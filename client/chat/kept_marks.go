@@ -2,6 +2,7 @@ package chat
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -35,17 +36,21 @@ func lastKnown(ctx context.Context, s *client.Session, room string, kept comms.P
 // checkKeptMark verifies the kept read position of a joined room, if that is necessary.
 func (c *Controller) checkKeptMark(room string) {
 	r := c.st.Room(room)
-	if r == nil || !r.Joined || r.Kept.Epoch == 0 {
+	if c.session == nil || r == nil || !r.Joined || r.Kept.Epoch == 0 {
 		return
 	}
 	s, kept := c.session, r.Kept
 	c.effects.Request(func(ctx context.Context) func() {
 		valid, err := lastKnown(ctx, s, room, kept)
-		if err != nil { // Otherwise the room's position would never be shared.
-			valid = kept.Seq
+		if _, isRefused := errors.AsType[*client.RefusedError](err); isRefused && ctx.Err() == nil {
+			valid, err = kept.Seq, nil // Otherwise the position in a damaged room would never be shared.
 		}
 		return func() {
 			if c.session != s || c.st.Room(room) == nil {
+				return
+			}
+			if err != nil {
+				c.effects.After(checkRetryDelay, func() { c.checkKeptMark(room) })
 				return
 			}
 			*c.st = c.st.ConfirmKept(room, valid)
