@@ -199,8 +199,12 @@ func checkUserRoutes(api *specifiedAPI) {
 	api.call(200, "GET teams/{team_id}", "", team)
 	api.call(200, "GET teams/name/{team_name}", "", "any")
 
-	api.createRoom(comms.NewPrivateRoom("board"), "helpbot")
-	api.check("a private channel", api.call(200, "GET teams/name/{team_name}/channels/name/{channel_name}", "", "any", "board").Type, "P")
+	board := api.createRoom(comms.NewPrivateRoom("board"), "helpbot")
+	api.check("a private channel", api.call(200, "GET teams/name/{team_name}/channels/name/{channel_name}", "", "any", board).Type, "P")
+	// Any user could divert such posts by creating the public room board.
+	status, hint := request(api.t, "POST", api.url+"/api/v4/posts", api.token, `{"channel_id":"board","message":"x"}`)
+	api.check("a post to a private room's title", status, http.StatusNotFound)
+	api.check("the error has the full name", strings.Contains(hint, board), true)
 	general := api.call(200, "GET teams/{team_id}/channels/name/{channel_name}", "", team, "general").ID
 	api.check("a channel by ID", api.call(200, "GET channels/{channel_id}", "", general).Name, "general")
 	api.check("a page of channels", len(api.call(200, "GET teams/{team_id}/channels?per_page=1", "", team).list), 1)
@@ -220,7 +224,7 @@ func checkPostRoutes(api *specifiedAPI) {
 	root := api.post("general", "", "needle")
 	reply := api.post("general", api.post("general", root.ID, "one").ID, "two")
 	api.check("the root of a reply to a reply", reply.RootID, root.ID)
-	api.call(400, "POST posts", `{"channel_id":"board","message":"x","root_id":"`+root.ID+`"}`)
+	api.call(400, "POST posts", `{"channel_id":"ada+helpbot","message":"x","root_id":"`+root.ID+`"}`)
 	api.call(400, "POST posts", `{"channel_id":"general"}`)
 	api.call(400, "POST posts", `{"channel_id":`)
 	api.call(413, "POST posts", strings.Repeat(" ", 3<<20))

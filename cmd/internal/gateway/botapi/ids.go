@@ -6,6 +6,7 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -82,7 +83,8 @@ func (s *session) locate(ctx context.Context, id string) (room string, seq uint6
 	return room, seq, err
 }
 
-// roomOf returns the room with an ID or a name, if the bot may read it. The name of a private room may lack its random suffix.
+// roomOf returns the room with an ID or a name, if the bot may read it. A private room requires its full name: any
+// user could otherwise divert the bot's posts, by creating a public room with the private room's title.
 func (s *session) roomOf(ctx context.Context, text string) (string, error) {
 	if _, seq, isID := parseID(text); isID && seq == 0 {
 		room, _, err := s.locate(ctx, text)
@@ -109,10 +111,10 @@ func (s *session) roomOf(ctx context.Context, text string) (string, error) {
 	}
 	rooms, err := s.OwnRooms(ctx)
 	rooms = slices.DeleteFunc(rooms, func(room string) bool { return !strings.HasPrefix(room, name+"~") })
-	if len(rooms) != 1 {
+	if len(rooms) == 0 {
 		return "", cmp.Or(err, error(errNotFound))
 	}
-	return s.roomOf(ctx, rooms[0])
+	return "", statusError{http.StatusNotFound, "a private channel requires its ID or its full name, such as " + rooms[0]}
 }
 
 // userOf returns the name of the user with an ID or a name, or the bot's for "me".

@@ -5,7 +5,8 @@ info:
   description: |
     A subset of Mattermost's API v4. Other routes return status 501, and parameters that are not listed here are ignored.
     A channel is a room, and the server is the one team, whatever its name or ID in a path.
-    The name of a room or a user works in place of its ID, and "me" stands for the bot.
+    The name of a room or a user works in place of its ID, and "me" stands for the bot. The name of a private channel
+    includes its suffix, as in board~k3f9q2x7.
 servers: [{url: /api/v4}]
 security: [{token: []}]
 paths:
