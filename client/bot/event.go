@@ -95,13 +95,8 @@ func (in *inbox) newMessage(ctx context.Context, c converter, rec comms.Record) 
 	isDirect := comms.RoomPeople(c.room) != nil || group.HasName(c.room)
 	e := Event{Type: TypeMessage, Reason: in.reader.Reason(rec, isDirect)}
 	if e.Reason == "" && in.reader.DependsOnThread(rec, 0) {
-		query := comms.UnreadQuery{Room: c.room, Ranges: comms.Spans{{rec.Seq, rec.Seq}}}
-		list, err := in.session.Unread(ctx, comms.ListUnread{Room: c.room, Rooms: []comms.UnreadQuery{query}})
-		if err != nil {
+		if e.Reason, err = storedReason(ctx, in.session.Unread, c.room, rec.Seq); err != nil {
 			return nil, err
-		}
-		for _, item := range list.Rooms[0].Items {
-			e.Reason = item.Reason
 		}
 	}
 	if e.Reason == "" && !in.opts.All {
@@ -112,6 +107,26 @@ func (in *inbox) newMessage(ctx context.Context, c converter, rec comms.Record) 
 	}
 	e.Message, err = c.message(ctx, rec)
 	return []Event{e}, err
+}
+
+// unreadFunc is client.Session.Unread.
+type unreadFunc func(context.Context, comms.ListUnread) (comms.UnreadList, error)
+
+// storedReason asks the room's shard why a message addresses the account.
+func storedReason(ctx context.Context, unread unreadFunc, room string, seq uint64) (string, error) {
+	query := comms.ListUnread{Room: room, Rooms: []comms.UnreadQuery{{Room: room, Ranges: comms.Spans{{seq, seq}}}}}
+	for {
+		list, err := unread(ctx, query)
+		if err != nil || len(list.Rooms) == 0 {
+			return "", err
+		}
+		switch found := list.Rooms[0]; {
+		case len(found.Items) > 0:
+			return found.Items[0].Reason, nil
+		case found.To >= min(seq, found.Head): // The result ends earlier if the message was edited meanwhile.
+			return "", nil
+		}
+	}
 }
 
 const (

@@ -1,6 +1,7 @@
 package bot
 
 import (
+	"context"
 	"errors"
 	"maps"
 	"slices"
@@ -55,5 +56,16 @@ func TestLoopGuard(t *testing.T) {
 		if got := string(slices.Sorted(maps.Keys(suppressed))); got != want {
 			t.Errorf("%s: suppresses %q, want %q", pattern, got, want)
 		}
+	}
+}
+
+func TestReplyThatIsEditedDuringTheQueryIsNotMissed(t *testing.T) {
+	results := []comms.RoomUnread{{To: 6, Head: 7}, {To: 8, Head: 8, Items: []comms.UnreadItem{{Reason: comms.ReasonThread}}}}
+	unread := func(context.Context, comms.ListUnread) (list comms.UnreadList, err error) {
+		list.Rooms, results = results[:1], results[1:]
+		return list, nil
+	}
+	if got, err := storedReason(t.Context(), unread, "ops", 7); got != comms.ReasonThread {
+		t.Errorf("got %q, %v; want %q", got, err, comms.ReasonThread)
 	}
 }
