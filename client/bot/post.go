@@ -97,8 +97,12 @@ func (b *Bot) recordID(ctx context.Context, room, draftID string) (id string, se
 	return base64.RawURLEncoding.EncodeToString(sum[:18]), head - min(head, duplicateRange), err
 }
 
-// UploadFile stores a file for Draft.Upload. If u.ID is set, it acts like Draft.ID.
+// UploadFile stores a file for Draft.Upload. If u.ID is set, it acts like Draft.ID among the files, so a text and
+// its file can have the same ID.
 func (b *Bot) UploadFile(ctx context.Context, u client.Upload) (p client.Pending, err error) {
+	if u.ID != "" {
+		u.ID = "\x00file " + u.ID
+	}
 	var seen uint64
 	if u.ID, seen, err = b.recordID(ctx, u.Room, u.ID); err == nil {
 		p, err = b.Upload(ctx, u)

@@ -254,6 +254,11 @@ func checkPostRoutes(api *specifiedAPI) {
 	api.check("a file's name", api.call(200, "GET files/{file_id}/info", "", withFile.Files[0]).Name, "a.txt")
 	api.check("a file", api.call(200, "GET files/{file_id}", "", withFile.Files[0]).body, "a=b&c")
 	api.call(404, "GET files/{file_id}", "", root.ID)
+	for _, content := range []string{"first", "second"} {
+		upload := api.call(201, "POST files?channel_id=general&filename=a.txt&client_ids=", content).Infos[0].ID
+		posted := api.call(201, "POST posts", `{"channel_id":"general","file_ids":["`+upload+`"]}`)
+		api.check("a file with an empty client ID", api.call(200, "GET files/{file_id}", "", posted.ID).body, content)
+	}
 }
 
 func checkPaging(api *specifiedAPI) {

@@ -123,7 +123,7 @@ func (q *request) uploadFiles() (any, error) {
 	for i, file := range files {
 		file.Room = room
 		if i < len(result.ClientIDs) {
-			file.ID = "file " + result.ClientIDs[i] // The text's pending_post_id may be the same.
+			file.ID = result.ClientIDs[i]
 		}
 		p, err := q.bot.UploadFile(ctx, file)
 		if err != nil {
