@@ -104,7 +104,7 @@ func New(ctx context.Context, logIn LogIn) (*Bot, error) {
 // Err returns nil while the bot is logged in, and otherwise the reason, such as a revoked token.
 func (b *Bot) Err() error { return context.Cause(b.ended) }
 
-// Close ends the bot's session. It does not end Follow.
+// Close ends the bot's session. A Follow that is still running fails, and cannot store its last positions.
 func (b *Bot) Close() error {
 	defer b.drained.Wait()
 	return b.Session.Close()

@@ -40,10 +40,11 @@ func (b *Bot) Follow(ctx context.Context, opts InboxOptions, handle func(Event) 
 	}
 	defer s.Close()
 	in := &inbox{
-		session: s, opts: opts, handle: handle, personal: comms.PersonalRoom(s.User()), rooms: map[string]*place{}, saves: maxSaveBurst,
+		stream: s, session: b.Session, opts: opts, handle: handle,
+		personal: comms.PersonalRoom(s.User()), rooms: map[string]*place{}, saves: maxSaveBurst,
 		reader: attention.Reader{User: s.User(), IsPrivateServer: s.Server().Private},
 	}
-	err = in.run(ctx)
+	err = in.run(ctx, b.ended)
 	saving, cancel := context.WithTimeout(context.WithoutCancel(ctx), saveTimeout)
 	defer cancel()
 	in.saves = len(in.rooms)
@@ -62,7 +63,10 @@ func (b *Bot) Acknowledge(ctx context.Context, cursor string) error {
 
 // inbox is the state of one Follow.
 type inbox struct {
-	session  *client.Session
+	// stream only joins rooms, and session makes all other requests. A session that awaits a response buffers events
+	// without limit, whereas an idle one leaves a slow handler's backlog on the server.
+	stream, session *client.Session
+
 	opts     InboxOptions
 	handle   func(Event) error
 	reader   attention.Reader
@@ -84,8 +88,9 @@ type place struct {
 	editedMentions map[uint64]bool
 }
 
-func (in *inbox) run(ctx context.Context) error {
-	if err := in.session.Join(ctx, in.personal, nil); err != nil {
+// run delivers events until ctx ends, or loggedIn, which is Bot.ended.
+func (in *inbox) run(ctx, loggedIn context.Context) error {
+	if err := in.stream.Join(ctx, in.personal, nil); err != nil {
 		return err
 	}
 	err := in.sync(ctx)
@@ -99,14 +104,16 @@ func (in *inbox) run(ctx context.Context) error {
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
+		case <-loggedIn.Done():
+			return context.Cause(loggedIn)
 		case <-saving.C:
 			in.saves = min(in.saves+1, maxSaveBurst)
 			in.save(ctx)
 		case <-syncing.C:
-			if in.isIncomplete {
+			if events := in.stream.Events(); in.isIncomplete && len(events) < cap(events) { // A join would buffer more.
 				err = in.sync(ctx)
 			}
-		case event := <-in.session.Events():
+		case event := <-in.stream.Events():
 			err = in.apply(ctx, event)
 		}
 	}

@@ -49,7 +49,7 @@ func (in *inbox) sync(ctx context.Context) error {
 	for room := range in.rooms {
 		if _, isListed := listed[room]; !isListed {
 			in.drop(ctx, room)
-			in.session.Leave(ctx, room) //nolint:errcheck // The session has left already if the bot was removed.
+			in.stream.Leave(ctx, room) //nolint:errcheck // The session has left already if the bot was removed.
 		}
 	}
 	skipsHistory, err := in.isFirstRunOfPerson(ctx, values)
@@ -108,7 +108,7 @@ func (in *inbox) join(ctx context.Context, room string, listedAfter uint64, skip
 			return err
 		}
 	}
-	if err := in.session.Join(ctx, room, start); err != nil {
+	if err := in.stream.Join(ctx, room, start); err != nil {
 		return err
 	}
 	in.rooms[room] = &place{done: *start, saved: start.Seq, editedMentions: map[uint64]bool{}}

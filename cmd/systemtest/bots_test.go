@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"net"
 	"net/http"
 	"os"
 	"os/exec"
@@ -304,6 +305,44 @@ func TestInboxTypesEventsAndResumes(t *testing.T) {
 	team.must(errors.Join(team.ada.TakeBack(ctx, room, root.Seq, "👍"), team.ada.Delete(ctx, room, edited.Seq)))
 	team.say(room, 0, "stop")
 	read(true, "unreaction//4/👍", "delete//0/", "message//4/stop")
+	checkInboxQueriesOnAnotherSession(team, room)
+}
+
+// A session buffers events without limit while it awaits a response, so a slow handler would exhaust memory.
+func checkInboxQueriesOnAnotherSession(team *botTeam, room string) {
+	var queries atomic.Int32
+	logins := 0
+	user, key, _ := bot.ParseToken(team.token)
+	b, err := bot.New(testContext(team.t), func(ctx context.Context) (*client.Session, error) {
+		opts := client.Options{Routers: []string{team.router}, User: user, Key: key}
+		if logins++; logins > 1 {
+			opts.Dial = func(ctx context.Context, addr string) (net.Conn, error) {
+				conn, err := new(net.Dialer).DialContext(ctx, "tcp", addr)
+				return queryCounter{conn, &queries}, err
+			}
+		}
+		return client.Connect(ctx, opts)
+	})
+	team.must(err)
+	defer b.Close()
+	team.say(room, team.say(room, 0, "a root").Seq, "@helpbot in a thread")
+	err = b.Follow(testContext(team.t), bot.InboxOptions{}, func(bot.Event) error { return bot.Stop })
+	if !errors.Is(err, bot.Stop) || queries.Load() > 0 {
+		team.t.Errorf("got %v after %d queries on the session that receives the events, want none", err, queries.Load())
+	}
+}
+
+// queryCounter counts the commands that read or change a room.
+type queryCounter struct {
+	net.Conn
+	count *atomic.Int32
+}
+
+func (c queryCounter) Write(p []byte) (int, error) {
+	for _, query := range []comms.Command{comms.History{}, comms.SearchRoom{}, comms.ListFacts{}, comms.SetFact{}} {
+		c.count.Add(int32(strings.Count(string(p), `:"`+query.CommandType()+`"`)))
+	}
+	return c.Conn.Write(p)
 }
 
 func TestBotsStopAnsweringEachOther(t *testing.T) {
