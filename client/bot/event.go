@@ -130,8 +130,11 @@ func storedReason(ctx context.Context, unread unreadFunc, room string, seq uint6
 }
 
 const (
-	maxBotTurns = 20               // how often bots may answer each other before they no longer hear each other
-	botSilence  = 10 * time.Minute // a pause that ends such an exchange
+	maxBotTurns = 20 // how often bots may answer each other before they no longer hear each other
+	// attachedFileReplies is what a file counts after a text in a thread. Both get an answer, so such a loop has posted
+	// twice as many messages as were delivered.
+	attachedFileReplies = 3
+	botSilence          = 10 * time.Minute // a pause that ends such an exchange
 )
 
 // loopGuard stops bots that answer each other forever in a room. Replies and other messages are counted apart, so that a
@@ -139,6 +142,7 @@ const (
 type loopGuard struct {
 	replies  int    // by bots, since the last message by a person
 	turns    int    // how often the author has changed among the bots' other messages since then
+	captions int    // the counted texts that no file has followed
 	lastUser string // of those other messages
 	lastTime int64
 	hasGap   bool // a gap event has reported the suppression
@@ -153,13 +157,25 @@ func (g *loopGuard) observe(rec comms.Record) {
 		*g = loopGuard{}
 	}
 	g.lastTime = rec.Time
+	_, isFile := rec.Fields.File()
+	isAttached := isFile && g.captions > 0
 	switch _, _, isReply := rec.Answer(); {
 	case !rec.Fields.Bot():
+		return
+	case isReply && isAttached:
+		g.replies += attachedFileReplies
 	case isReply:
 		g.replies++
-	case rec.User != g.lastUser:
+	case rec.User != g.lastUser, isAttached && g.turns > 1:
 		g.turns++
 		g.lastUser = rec.User
+	default:
+		return
+	}
+	if isAttached {
+		g.captions--
+	} else if !isFile {
+		g.captions++
 	}
 }
 

@@ -69,3 +69,28 @@ func TestReplyThatIsEditedDuringTheQueryIsNotMissed(t *testing.T) {
 		t.Errorf("got %q, %v; want %q", got, err, comms.ReasonThread)
 	}
 }
+
+func TestBotsThatAnswerWithATextAndAFileStopWithin25Messages(t *testing.T) {
+	for _, thread := range []uint64{0, 1} {
+		var g loopGuard
+		log := []comms.Record{{User: "a", Content: "x"}}
+		for i := 0; i < len(log) && i < 100; i++ {
+			rec := log[i]
+			rec.Kind = comms.KindMessage
+			if thread != 0 {
+				to := comms.Answer{User: "a", Seq: thread}
+				rec.Content, rec.Fields = to.Content(rec.Content), comms.Fields(strings.Trim(string(rec.Fields+","+to.Fields()), ","))
+			}
+			rec.Fields = rec.Fields.WithBot()
+			g.observe(rec)
+			isAddressed := thread != 0 || log[i].Fields == "" // A file mentions no user.
+			if isAddressed && !g.withholds(Message{Bot: true, Thread: thread}) {
+				other, file := map[string]string{"a": "b", "b": "a"}[rec.User], comms.File{Name: "x", Size: 1, SHA256: strings.Repeat("0", 64)}
+				log = append(log, comms.Record{User: other, Content: "x"}, comms.Record{User: other, Content: "x", Fields: file.Fields()})
+			}
+		}
+		if len(log) > 25 {
+			t.Errorf("thread %d: got %d messages, want at most 25", thread, len(log))
+		}
+	}
+}
