@@ -94,3 +94,9 @@ func TestBotsThatAnswerWithATextAndAFileStopWithin25Messages(t *testing.T) {
 		}
 	}
 }
+
+func TestFindWithoutALimitFindsNothing(t *testing.T) {
+	if found, err := new(Bot).Find(t.Context(), []string{"ops"}, "word", 0); found != nil || err != nil {
+		t.Errorf("got %v, %v; want nothing", found, err)
+	}
+}

@@ -228,8 +228,11 @@ func (b *Bot) Thread(ctx context.Context, room string, seq uint64) ([]Message, e
 // Find returns the newest messages, at most limit, that match a query in the syntax of the clients' search. It skips
 // rooms that the bot may not read.
 func (b *Bot) Find(ctx context.Context, rooms []string, query string, limit int) (found []Message, err error) {
+	if limit <= 0 {
+		return nil, nil
+	}
 	parsed := wordsearch.Parse(query, time.Now().UTC())
-	for _, room := range rooms {
+	for _, room := range slices.Compact(slices.Sorted(slices.Values(rooms))) {
 		q := parsed.Request()
 		q.Room, q.Limit = room, min(limit, comms.MaxPage)
 		if len(found) == limit {

@@ -238,6 +238,8 @@ func checkPostRoutes(api *specifiedAPI) {
 	api.check("an edited reply", api.call(200, "PUT posts/{post_id}", `{"message":"2"}`, reply.ID).Message, "2")
 	api.check("a thread", api.call(200, "GET posts/{post_id}/thread", "", reply.ID).texts(), "2 one needle")
 	api.check("a search", api.call(200, "POST teams/{team_id}/posts/search", `{"terms":"needle from:helpbot"}`, "any").texts(), "needle")
+	twice := api.call(200, "POST teams/{team_id}/posts/search", `{"terms":"needle in:general in:general"}`, "any")
+	api.check("a search that names a channel twice", twice.texts(), "needle")
 	api.call(200, "POST reactions", `{"post_id":"`+root.ID+`","emoji_name":"ThumbsUp"}`)
 	api.call(400, "POST reactions", `{"post_id":"`+root.ID+`","emoji_name":"no_such_emoji"}`)
 	api.check("reactions", len(api.call(200, "GET posts/{post_id}/reactions", "", root.ID).list), 1)
