@@ -239,13 +239,13 @@ func (q *request) listPosts() (any, error) {
 	case sinceErr != nil:
 		return nil, badRequest("since must be a Unix time in milliseconds")
 	case since > 0:
-		messages, p, after = newerThan(since, messages), page{size: maxListed}, 0
+		p, after = page{size: maxListed}, 0
 	case p.skip > 10*maxListed:
 		return nil, badRequest("page reaches only %d posts; continue with before or after", 10*maxListed)
 	case after != 0:
 		messages = q.bot.After(q.ctx, room, after)
 	}
-	all, err := bot.Collect(messages, p.skip+p.size+1)
+	all, err := readThroughPage(messages, p, since)
 	shown := slices.Clone(pageOf(all, p))
 	neighbour := func(i int) string {
 		if i < 0 || i >= len(all) {
@@ -263,11 +263,22 @@ func (q *request) listPosts() (any, error) {
 	return list, err
 }
 
-// newerThan ends a sequence of messages, newest first, at a time.
-func newerThan(since int64, messages iter.Seq2[bot.Message, error]) iter.Seq2[bot.Message, error] {
-	return func(yield func(bot.Message, error) bool) {
-		messages(func(m bot.Message, err error) bool { return (err != nil || m.Time > since) && yield(m, err) })
+// readThroughPage reads messages up to the first after a page, or until one is no newer than a positive since. Skipped
+// messages have only their numbers, because their texts could take gigabytes.
+func readThroughPage(messages iter.Seq2[bot.Message, error], p page, since int64) (all []bot.Message, err error) {
+	for m, err := range messages {
+		if isTooOld := since > 0 && m.Time <= since; err != nil || isTooOld {
+			return all, err
+		}
+		if len(all) < p.skip {
+			m = bot.Message{Seq: m.Seq}
+		}
+		all = append(all, m)
+		if len(all) > p.skip+p.size {
+			break
+		}
 	}
+	return all, nil
 }
 
 func (q *request) searchPosts() (any, error) {
