@@ -28,6 +28,8 @@ type apiObject struct {
 
 	RootID  string   `json:"root_id"`
 	Files   []string `json:"file_ids"`
+	UserID  string   `json:"user_id"`
+	Total   int      `json:"total_count"`
 	Order   []string
 	Posts   map[string]apiObject
 	Next    string      `json:"next_post_id"`
@@ -138,7 +140,7 @@ func (api *specifiedAPI) check(what string, got, want any) {
 // openInbox returns the lines of the event stream, once the gateway follows the bot's rooms.
 func (api *specifiedAPI) openInbox() *bufio.Scanner {
 	delete(api.untested, "GET inbox")
-	req, _ := http.NewRequestWithContext(testContext(api.t), "GET", api.url+"/api/v4/inbox", nil)
+	req, _ := http.NewRequestWithContext(testContext(api.t), "GET", api.url+"/api/v4/inbox?all=false", nil)
 	response, err := bearer(api.token).RoundTrip(req)
 	api.must(err)
 	api.t.Cleanup(func() { response.Body.Close() })
@@ -196,6 +198,12 @@ func checkUserRoutes(api *specifiedAPI) {
 	api.check("the second page of users", api.call(200, "GET users?page=1&per_page=2", "").list[0].Username, "helpbot")
 	team := api.call(200, "GET users/{user_id}/teams", "", "me").list[0].ID
 	api.check("the second page of teams", api.call(200, "GET teams?page=1", "").body, "[]\n")
+	api.check("the count of teams", api.call(200, "GET teams?include_total_count=true", "").Total, 1)
+	api.call(200, "GET users?inactive=false", "")
+	for _, filter := range []string{"inactive=true", "without_team=1", "team_roles=team_admin"} {
+		status, _ := request(api.t, "GET", api.url+"/api/v4/users?"+filter, api.token, "")
+		api.check(filter, status, http.StatusNotImplemented)
+	}
 	api.call(200, "GET teams/{team_id}", "", team)
 	api.call(200, "GET teams/name/{team_name}", "", "any")
 
@@ -254,6 +262,7 @@ func checkPostRoutes(api *specifiedAPI) {
 	api.startGateway()
 	withFile := api.call(201, "POST posts", `{"channel_id":"general","message":"see","file_ids":["`+upload+`"]}`)
 	api.check("a file's name", api.call(200, "GET files/{file_id}/info", "", withFile.Files[0]).Name, "a.txt")
+	api.check("a file's author", api.call(200, "GET files/{file_id}/info", "", withFile.Files[0]).UserID, withFile.UserID)
 	api.check("a file", api.call(200, "GET files/{file_id}", "", withFile.Files[0]).body, "a=b&c")
 	api.call(404, "GET files/{file_id}", "", root.ID)
 	for _, content := range []string{"first", "second"} {
@@ -307,6 +316,7 @@ func checkThreadPaging(api *specifiedAPI) {
 
 func checkStreams(api *specifiedAPI) {
 	api.say("general", 0, "@helpbot one")
+	api.say("general", 0, "not for the bot")
 	api.say("general", 0, "@helpbot two")
 	api.call(200, "POST inbox", `{"cursor":"`+api.nextEvent(api.openInbox()).Cursor+`"}`)
 	api.call(400, "POST inbox", `{"cursor":"x"}`)
@@ -318,7 +328,7 @@ func checkStreams(api *specifiedAPI) {
 	socket, _, err := websocket.Dial(ctx, api.url+"/api/v4/websocket", &websocket.DialOptions{HTTPClient: &http.Client{Transport: bearer(api.token)}})
 	api.must(err)
 	defer socket.CloseNow()
-	for _, want := range []string{`"event":"hello","seq":0`, `"event":"posted","seq":1`} {
+	for _, want := range []string{`"event":"hello","seq":0`, `"event":"posted","seq":1`, "@helpbot two"} {
 		_, frame, err := socket.Read(ctx)
 		api.check(fmt.Sprint(string(frame), err, " has ", want), strings.Contains(string(frame), want), true)
 	}

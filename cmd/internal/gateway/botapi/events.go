@@ -79,7 +79,7 @@ func (q *request) serveInbox() (any, error) {
 		return control.Flush()
 	}
 	keepAlive := func() error { return write(":\n\n") }
-	opts := bot.InboxOptions{Manual: true, All: q.URL.Query().Has("all")}
+	opts := bot.InboxOptions{Manual: true, All: q.isSet("all")}
 	opts.Ready = func() { keepAlive() } //nolint:errcheck // The next write fails too.
 	err := q.follow(opts, func(e bot.Event) error {
 		out := inboxEvent{Type: e.Type, Reason: e.Reason, Cursor: e.Cursor, Username: e.User, Channel: e.Room}

@@ -26,6 +26,8 @@ const transferTimeout = 10 * time.Minute
 type fileInfo struct {
 	ID        string `json:"id"`
 	PostID    string `json:"post_id"`
+	UserID    string `json:"user_id"`
+	CreateAt  int64  `json:"create_at"`
 	Name      string `json:"name"`
 	Extension string `json:"extension"`
 	Size      int64  `json:"size"`
@@ -41,7 +43,7 @@ func newFileInfo(id string, file comms.File) fileInfo {
 // fileInfoOf describes the file of a message, whose ID it shares.
 func (s *session) fileInfoOf(m bot.Message) fileInfo {
 	info := newFileInfo(s.ids.post(m.Room, m.Seq), m.File)
-	info.PostID = info.ID
+	info.PostID, info.UserID, info.CreateAt = info.ID, s.ids.user(m.User), m.Time
 	return info
 }
 

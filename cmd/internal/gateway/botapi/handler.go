@@ -132,6 +132,12 @@ func decode[T any](q *request) (body T, err error) {
 	return body, err
 }
 
+// isSet reports whether the query has a parameter, with any value except false.
+func (q *request) isSet(name string) bool {
+	isTrue, err := strconv.ParseBool(q.URL.Query().Get(name))
+	return q.URL.Query().Has(name) && (isTrue || err != nil)
+}
+
 // page is the range that the query parameters page and per_page select.
 type page struct{ skip, size int }
 
@@ -234,6 +240,9 @@ func writeError(w http.ResponseWriter, err error) {
 	e, retry := describe(err)
 	if retry > 0 {
 		w.Header().Set("Retry-After", fmt.Sprint(int((retry+time.Second-1)/time.Second)))
+	}
+	if retry > 0 && e.status == http.StatusTooManyRequests { // Mattermost's clients read this header instead.
+		w.Header().Set("X-Ratelimit-Reset", w.Header().Get("Retry-After"))
 	}
 	if e.status == http.StatusUnauthorized {
 		w.Header().Set("WWW-Authenticate", "Bearer")

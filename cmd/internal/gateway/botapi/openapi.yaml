@@ -57,6 +57,7 @@ paths:
   /users:
     get:
       summary: List users, on a private server
+      description: Filters that would omit users, such as in_channel, role and inactive, return status 501.
       parameters: [{$ref: '#/components/parameters/page'}, {$ref: '#/components/parameters/per_page'}]
       responses:
         '200': {description: Success, content: {application/json: {schema: {type: array, items: {$ref: '#/components/schemas/User'}}}}}
@@ -88,6 +89,9 @@ paths:
     parameters: [{$ref: '#/components/parameters/user_id'}]
     get:
       summary: Get a user
+      description: |
+        On a public server, an ID works only for the bot's direct channels, and for users whom this gateway has shown to the token
+        since it was last idle for 5 minutes. A username always works.
       responses:
         '200': {description: Success, content: {application/json: {schema: {$ref: '#/components/schemas/User'}}}}
         default: {$ref: '#/components/responses/Error'}
@@ -103,9 +107,19 @@ paths:
   /teams:
     get:
       summary: List the one team
-      parameters: [{$ref: '#/components/parameters/page'}, {$ref: '#/components/parameters/per_page'}]
+      parameters:
+        - {$ref: '#/components/parameters/page'}
+        - {$ref: '#/components/parameters/per_page'}
+        - {name: include_total_count, in: query, schema: {type: boolean}, description: Respond with an object.}
       responses:
-        '200': {description: Success, content: {application/json: {schema: {type: array, items: {$ref: '#/components/schemas/Team'}}}}}
+        '200':
+          description: Success
+          content:
+            application/json:
+              schema:
+                oneOf:
+                  - {type: array, items: {$ref: '#/components/schemas/Team'}}
+                  - {type: object, required: [teams, total_count]}
         default: {$ref: '#/components/responses/Error'}
   /users/{user_id}/teams:
     parameters: [{$ref: '#/components/parameters/user_id'}]
@@ -262,7 +276,9 @@ paths:
     parameters: [{$ref: '#/components/parameters/team_id'}]
     post:
       summary: Search all channels that the bot can read
-      description: terms has the syntax of the search in px, and may contain in:CHANNEL. Only the newest 1,000 matches can be reached.
+      description: |
+        terms has the syntax of the search in px, and may contain in:CHANNEL. All words must match, even with is_or_search, and
+        dates are in UTC. Only the newest 1,000 matches can be reached.
       requestBody:
         content: {application/json: {schema: {type: object, required: [terms], properties: {terms: {type: string}, page: {type: integer}, per_page: {type: integer}}}}}
       responses:
@@ -345,7 +361,7 @@ components:
       in: query
       schema: {type: integer}
       description: List the newest 1,000 posts created after this Unix time in milliseconds, without paging. Edits do not count.
-    all: {name: all, in: query, schema: {type: string}, description: Also send the events that do not address the bot.}
+    all: {name: all, in: query, schema: {type: string}, description: 'Unless false, also send the events that do not address the bot.'}
     upload_channel_id: {name: channel_id, in: query, schema: {type: string}}
     filename: {name: filename, in: query, schema: {type: string}, description: 'The name of the file, if the body is the file.'}
     client_ids:

@@ -99,8 +99,10 @@ func (q *request) findUsers() (any, error) {
 }
 
 func (q *request) listUsers() (any, error) {
-	for _, filter := range []string{"in_channel", "not_in_channel", "not_in_team", "in_group", "role", "roles"} {
-		if q.URL.Query().Get(filter) != "" {
+	for _, filter := range []string{
+		"in_channel", "not_in_channel", "not_in_team", "without_team", "in_group", "inactive", "role", "roles", "team_roles",
+	} {
+		if q.URL.Query().Get(filter) != "" && q.isSet(filter) {
 			return nil, statusError{http.StatusNotImplemented, "px does not support the filter " + filter}
 		}
 	}
@@ -130,4 +132,10 @@ func (s *session) team() team {
 
 func (q *request) getTeam() (any, error) { return q.bot.team(), nil }
 
-func (q *request) listTeams() (any, error) { return pageOf([]team{q.bot.team()}, q.page()), nil }
+func (q *request) listTeams() (any, error) {
+	teams := pageOf([]team{q.bot.team()}, q.page())
+	if q.isSet("include_total_count") && q.PathValue("user_id") == "" {
+		return map[string]any{"teams": teams, "total_count": 1}, nil
+	}
+	return teams, nil
+}
