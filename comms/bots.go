@@ -25,8 +25,7 @@ const FactInbox = "inbox."
 // Bot describes a bot to its owner or to an operator.
 type Bot struct {
 	Profile
-	Stopped bool     `json:"stopped,omitempty"` // the owner is blocked, deleted, expired or was recovered; see AdoptBot
-	Devices []Device `json:"devices"`           // the tokens and, with Device.Room set, the webhooks
+	Devices []Device `json:"devices"` // the tokens and, with Device.Room set, the webhooks
 }
 
 // checkInboxFact validates FactInbox. For any other key, isKnown is false.

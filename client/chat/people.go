@@ -158,23 +158,25 @@ func ReportUnreached(st *state.State, e client.Event, effects *Effects, s *clien
 }
 
 // ReportBlocked calls say if e is the user's first message in the active direct conversation or group since the
-// client started, and a recipient's account is blocked.
+// client started, and a recipient cannot read it. A conversation with a bot is checked at each message, because its user
+// awaits an immediate answer.
 func ReportBlocked(st *state.State, e client.Event, effects *Effects, s *client.Session, say func(format string, args ...any)) {
 	m, is := e.(client.Message)
 	if !is || !m.Mine || m.Room != st.Active {
 		return
 	}
 	r := st.Room(m.Room)
-	if r == nil || r.RecipientsChecked || !(state.Line{Record: m.Record}).IsMessage() {
+	if r == nil || !(state.Line{Record: m.Record}).IsMessage() {
 		return
 	}
 	recipients := st.Recipients(m.Room)
-	if recipients == nil {
+	isWithBot := len(recipients) == 1 && len(r.Bots.Notices) > 0
+	if recipients == nil || (r.RecipientsChecked && !isWithBot) {
 		return
 	}
 	*st = st.Update(m.Room, func(r *state.Room) { r.RecipientsChecked = true })
 	effects.Request(func(ctx context.Context) func() {
-		warning := people.WarnIfBlocked(ctx, s, recipients)
+		warning := people.WarnIfUnreachable(ctx, s, m.Room, recipients)
 		return func() {
 			if warning != "" {
 				say("%s", warning)

@@ -132,7 +132,7 @@ func invite(p Program, user, room string) {
 		if err := s.Invite(ctx, user, room); err != nil {
 			return nil, err
 		}
-		if warning := people.WarnIfBlocked(ctx, s, []string{user}); warning != "" {
+		if warning := people.WarnIfUnreachable(ctx, s, room, []string{user}); warning != "" {
 			return oneLine(warning), nil
 		}
 		bots, _ := st.Profiles.Bots(ctx, s, user)
@@ -156,7 +156,7 @@ func addToPublicRoom(p Program, users []string, room string) {
 			}
 		}
 		result := "added " + strings.Join(users, ", ") + " to #" + room
-		if warning := people.WarnIfBlocked(ctx, s, users); warning != "" {
+		if warning := people.WarnIfUnreachable(ctx, s, room, users); warning != "" {
 			result = "not everyone was added: " + warning
 		}
 		return oneLine(result), nil

@@ -70,3 +70,26 @@ func TestSearchFindsOnlyCompleteUsernamesOnAPublicServer(t *testing.T) {
 		}
 	}
 }
+
+func TestWarningNamesBotsThatCannotRead(t *testing.T) {
+	const direct = "ada+helper"
+	for _, tc := range []struct {
+		room    string
+		account comms.Profile
+		want    string
+	}{
+		{direct, comms.Profile{Owner: "bob"}, ""},
+		{direct, comms.Profile{Owner: "bob", Confined: true}, "helper cannot read messages here, because the bot was adopted"},
+		{"general", comms.Profile{Owner: "bob", Confined: true}, ""},
+		{direct, comms.Profile{Owner: "bob", Stopped: true}, "helper cannot read messages, because the bot has stopped"},
+		{direct, comms.Profile{Confined: true, Blocked: true}, "helper cannot read messages, because the account is blocked or deleted"},
+	} {
+		tc.account.User = "helper"
+		directory := func(comms.ListPeople) (comms.PeopleList, error) {
+			return comms.PeopleList{People: []comms.Profile{tc.account}}, nil
+		}
+		if got := WarnIfUnreachable(t.Context(), directoryFunc(directory), tc.room, []string{"helper"}); got != tc.want {
+			t.Errorf("%+v in %s: got %q, want %q", tc.account, tc.room, got, tc.want)
+		}
+	}
+}

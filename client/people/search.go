@@ -44,32 +44,44 @@ func (c *Cache) Search(ctx context.Context, directory Directory, text string) (f
 	return found, err
 }
 
-// WarnIfBlocked returns a warning that names those of users whose account is blocked or deleted. It returns "" if
-// there are none, or if the directory cannot tell.
-func WarnIfBlocked(ctx context.Context, directory Directory, users []string) string {
+// WarnIfUnreachable returns a warning that names those of users who cannot read a room: blocked and deleted accounts
+// and, in a private room, stopped and adopted bots. It returns "" if there are none, or if the directory cannot tell.
+func WarnIfUnreachable(ctx context.Context, directory Directory, room string, users []string) string {
+	active := map[string]comms.Profile{}
 	missing := func(users []string) []string {
 		list, err := directory.People(ctx, comms.ListPeople{Users: users})
 		if err != nil {
 			return nil
 		}
-		return slices.DeleteFunc(slices.Clone(users), func(user string) bool {
-			return slices.ContainsFunc(list.People, func(p comms.Profile) bool { return p.User == user && !p.Blocked })
-		})
+		for _, p := range list.People {
+			if !p.Blocked {
+				active[p.User] = p
+			}
+		}
+		return slices.DeleteFunc(slices.Clone(users), func(user string) bool { return active[user].User != "" })
 	}
-	var blocked []string
+	var blocked, warnings []string
 	for _, user := range missing(users) {
 		// A router may lack a new account until it is asked for that name alone.
 		if len(users) == 1 || len(missing([]string{user})) > 0 {
 			blocked = append(blocked, user)
 		}
 	}
-	switch len(blocked) {
-	case 0:
-		return ""
-	case 1:
-		return blocked[0] + " cannot read messages, because the account is blocked or deleted"
+	if len(blocked) == 1 {
+		warnings = []string{blocked[0] + " cannot read messages, because the account is blocked or deleted"}
+	} else if len(blocked) > 1 {
+		warnings = []string{strings.Join(blocked, ", ") + " cannot read messages, because the accounts are blocked or deleted"}
 	}
-	return strings.Join(blocked, ", ") + " cannot read messages, because the accounts are blocked or deleted"
+	for _, user := range users {
+		switch {
+		case !comms.IsPrivate(room):
+		case active[user].Confined:
+			warnings = append(warnings, user+" cannot read messages here, because the bot was adopted")
+		case active[user].Stopped:
+			warnings = append(warnings, user+" cannot read messages, because the bot has stopped")
+		}
+	}
+	return strings.Join(warnings, "; ")
 }
 
 // hasCode reports whether err is a server's refusal with the code.

@@ -108,4 +108,9 @@ func TestStreamedAnswerInTerminals(t *testing.T) {
 	}
 	lines.line("/users")
 	lines.seeText("2 here: ada helpbot [bot]")
+
+	lines.line("/bot delete helpbot yes")
+	lines.seeText("is deleted")
+	full.line("Are you there?")
+	full.seeText("helpbot cannot read messages")
 }

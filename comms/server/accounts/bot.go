@@ -94,7 +94,7 @@ func (d *Directory) Bots(user string) (bots []comms.Bot, mayCreate bool) {
 		if e.Owner == "" || e.isBlocked() || !isOwn && !viewer.Operator {
 			continue
 		}
-		bot := comms.Bot{Profile: e.profile(false), Stopped: d.hasStopped(&e), Devices: []comms.Device{}}
+		bot := comms.Bot{Profile: d.profileOf(&e, false), Devices: []comms.Device{}}
 		for _, token := range e.Devices {
 			bot.Devices = append(bot.Devices, comms.Device{Name: token.Name, Added: token.Added})
 		}

@@ -83,6 +83,9 @@ func TestAdoption(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			d := teamWithBot(t)
 			applyNow(t, d, tc.loss...)
+			if list, err := d.People(comms.ListPeople{Users: []string{"helper"}}, false); err != nil || !list.People[0].Stopped {
+				t.Errorf("other users get %+v, %v; want a stopped bot", list, err)
+			}
 			for _, c := range []comms.ChangeName{asUser("", comms.AddBot, "U"), asUser("", comms.AddHook, "general")} {
 				if request(d, tc.adopter, tc.adopter, c) == "" {
 					t.Errorf("%s works before the adoption", c.Do)

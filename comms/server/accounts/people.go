@@ -32,7 +32,7 @@ func (d *Directory) People(q comms.ListPeople, forOperator bool) (comms.PeopleLi
 			list.Next = list.People[len(list.People)-1].User
 			break
 		}
-		list.People = append(list.People, e.profile(forOperator))
+		list.People = append(list.People, d.profileOf(&e, forOperator))
 	}
 	return list, nil
 }
@@ -48,9 +48,10 @@ func (d *Directory) matchingNames(q comms.ListPeople) (names []string) {
 	return names
 }
 
-// profile returns what other users may know about the account.
-func (e *Entry) profile(forOperator bool) comms.Profile {
+// profileOf returns what other users may know about an account. The caller holds d.mu.
+func (d *Directory) profileOf(e *Entry, forOperator bool) comms.Profile {
 	p := comms.Profile{User: e.Name, Operator: e.Operator, Bot: e.WebhookOnly || e.Owner != "", Owner: e.Owner, Confined: e.Confined}
+	p.Stopped = d.hasStopped(e)
 	shown := e.Profile()
 	p.Name, p.Picture = shown.Name, shown.Picture
 	recovery := e.recentRecovery(time.Now())
