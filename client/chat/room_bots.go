@@ -12,7 +12,7 @@ import (
 )
 
 // FindBots loads the bots among the members of the active room into st, if the room is private and its members may
-// have changed. It passes the notice about each bot that is new to announce.
+// have changed. It passes each new notice about them to announce.
 func FindBots(st *state.State, effects *Effects, s *client.Session, announce func(room, notice string)) {
 	r := st.Current()
 	if !comms.IsPrivate(r.Name) || !r.In() || r.Bots.Asked == r.Bots.Changes {
@@ -27,17 +27,13 @@ func FindBots(st *state.State, effects *Effects, s *client.Session, announce fun
 			if err != nil || r == nil || r.Bots.Asked != asked {
 				return
 			}
-			for _, bot := range bots {
-				if !slices.Contains(r.Bots.Notices, people.BotNotice(bot)) {
-					announce(room, people.BotNotice(bot))
+			notices := people.BotNotices(bots)
+			for _, notice := range notices {
+				if !slices.Contains(r.Bots.Notices, notice) {
+					announce(room, notice)
 				}
 			}
-			*st = st.Update(room, func(r *state.Room) {
-				r.Bots.Notices = nil
-				for _, bot := range bots {
-					r.Bots.Notices = append(r.Bots.Notices, people.BotNotice(bot))
-				}
-			})
+			*st = st.Update(room, func(r *state.Room) { r.Bots.Notices = notices })
 		}
 	})
 }

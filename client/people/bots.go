@@ -39,5 +39,32 @@ func BotNotice(p comms.Profile) string {
 	case p.Confined:
 		return "@" + p.Owner + "'s bot " + p.User + " reads no private rooms or direct messages"
 	}
-	return "@" + p.Owner + " can read what their bot " + p.User + " reads"
+	return ownersNotice([]string{"@" + p.Owner}, []string{p.User})
+}
+
+// BotNotices is BotNotice for the bots of a private room. It begins with all owners who can read the room, because a
+// room's header may show only the first words.
+func BotNotices(bots []comms.Profile) (notices []string) {
+	var owners, readers []string
+	for _, p := range bots {
+		if p.Confined {
+			notices = append(notices, BotNotice(p))
+			continue
+		}
+		readers = append(readers, p.User)
+		if !slices.Contains(owners, "@"+p.Owner) {
+			owners = append(owners, "@"+p.Owner)
+		}
+	}
+	if readers == nil {
+		return notices
+	}
+	return slices.Insert(notices, 0, ownersNotice(owners, readers))
+}
+
+func ownersNotice(owners, bots []string) string {
+	if len(bots) == 1 {
+		return owners[0] + " can read what their bot " + bots[0] + " reads"
+	}
+	return strings.Join(owners, ", ") + " can read what their bots " + strings.Join(bots, ", ") + " read"
 }

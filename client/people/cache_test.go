@@ -93,3 +93,11 @@ func TestWarningNamesBotsThatCannotRead(t *testing.T) {
 		}
 	}
 }
+
+func TestNoticeAboutSeveralBotsBeginsWithAllOwners(t *testing.T) {
+	adopted := comms.Profile{User: "a", Owner: "olga", Confined: true}
+	got := BotNotices([]comms.Profile{adopted, {User: "b", Owner: "bob"}, {User: "c", Owner: "ada"}, {User: "d", Owner: "bob"}})
+	if want := []string{"@bob, @ada can read what their bots b, c, d read", BotNotice(adopted)}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
