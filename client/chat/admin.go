@@ -12,6 +12,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/access"
+	"positivity-exchange/client/people"
 	"positivity-exchange/comms"
 )
 
@@ -194,7 +195,11 @@ func (a Admin) block(ctx context.Context, typed, reason string) (r AdminResult, 
 		return AdminResult{Notice: user + " is blocked. No account has this name, so the block affects only a guest."}, nil
 	}
 	invited, _ := a.Session.People(ctx, comms.ListPeople{InvitedBy: user}) // The block has succeeded in any case.
-	return AdminResult{Notice: user + " is blocked." + a.rejoinWarning(ctx, account), Invited: invited.People}, nil
+	notice := user + " is blocked."
+	if bots, _ := people.BotsOf(ctx, a.Session, user); bots != nil {
+		notice += " Their bots have stopped: " + strings.Join(bots, ", ") + ". An operator can adopt them."
+	}
+	return AdminResult{Notice: notice + a.rejoinWarning(ctx, account), Invited: invited.People}, nil
 }
 
 // rejoinWarning returns a sentence to append if the invitation that a blocked user has used may still work. Profiles

@@ -68,3 +68,19 @@ func ownersNotice(owners, bots []string) string {
 	}
 	return strings.Join(owners, ", ") + " can read what their bots " + strings.Join(bots, ", ") + " read"
 }
+
+// BotsOf returns the names of a user's bots. On a public server, it requires an operator.
+func BotsOf(ctx context.Context, directory Directory, owner string) (names []string, err error) {
+	for q := (comms.ListPeople{}); ; {
+		list, err := directory.People(ctx, q)
+		for _, p := range list.People {
+			if p.Owner == owner && !p.Blocked {
+				names = append(names, p.User)
+			}
+		}
+		if err != nil || list.Next == "" {
+			return names, err
+		}
+		q.After = list.Next
+	}
+}

@@ -12,6 +12,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/bot"
+	"positivity-exchange/client/people"
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/comms"
 )
@@ -124,6 +125,24 @@ func revokeBotCredential(c *cli.Context) error {
 		}
 		return s.ChangeName(ctx, comms.ChangeName{User: name, Do: comms.RemoveKey, Device: credential})
 	})
+}
+
+// printStoppedBots names the bots of a user who was just blocked or deleted. After an error, only this notice is missing.
+func printStoppedBots(c *cli.Context, owner string) {
+	var bots []string
+	find := func(ctx context.Context, s *client.Session) (err error) {
+		bots, err = people.BotsOf(ctx, s, owner)
+		return err
+	}
+	if user := c.String("user"); user != "" {
+		_ = queryAs(c, user, "", find)
+	} else if operator, err := newOperator(c); err == nil {
+		_ = operator.query("", find)
+	}
+	if bots != nil {
+		fmt.Fprintf(c.App.ErrWriter, "px: the bots of %s have stopped: %s; an operator can adopt them with /bot adopt\n",
+			owner, strings.Join(bots, ", "))
+	}
 }
 
 // useBotToken makes opts log in as the bot of botTokenVariable, unless they name another user.

@@ -36,6 +36,9 @@ func changeAccount(do string) func(c *cli.Context, name string) error {
 			fmt.Fprintf(os.Stderr, "px: done, but cannot list the webhooks that keep working: %s\n", err)
 		}
 		printRemainingWebhooks(os.Stderr, name, remaining)
+		if do == comms.BlockName && err == nil {
+			printStoppedBots(c, name)
+		}
 		return nil
 	}
 }

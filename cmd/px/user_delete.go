@@ -78,6 +78,7 @@ func deleteAccount(ctx context.Context, c *cli.Context, p *admin.Purge, name str
 		return err
 	}
 	printRemainingWebhooks(os.Stderr, name, remaining)
+	printStoppedBots(c, name)
 	if data := c.String("data"); data != "" { // Earlier versions of px ssh stored each user's drafts in the data directory.
 		if err := os.RemoveAll(filepath.Join(data, "visitors", name)); err != nil {
 			return err

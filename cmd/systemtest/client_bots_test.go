@@ -63,13 +63,19 @@ func TestBotCommand(t *testing.T) {
 	}...)
 	run("ada", [2]string{"/bot", "only operators can create bots on this server"})
 	run("olga", [][2]string{
-		{"/admin block ada", "ada is blocked"},
+		{"/admin block ada", "ada is blocked. Their bots have stopped: alerts, helpbot."},
 		{"/bot", "stopped, because"},
 		{"/bot adopt helpbot", "it loses its tokens, its private rooms and its conversations"},
 		{"/bot adopt helpbot yes", "You own the bot helpbot now"},
 		{"/whois helpbot", "reads no private rooms or direct messages"},
 		{"/admin audit", "olga adopted the bot helpbot"},
 	}...)
+	for _, do := range []string{"block", "delete"} {
+		out, _ := pxInHome(t.TempDir(), "user", do, "ada", "--router", c.router, "--data", c.dir)
+		if want := "the bots of ada have stopped: alerts;"; !strings.Contains(out, want) {
+			t.Errorf("px user %s: got %q, want %q", do, out, want)
+		}
+	}
 }
 
 // TestStreamedAnswerInTerminals shows a bot's answer in the full-screen client and in line mode.
