@@ -21,7 +21,8 @@ func TestRecordIsAcknowledgedOnlyAfterItsLastEvent(t *testing.T) {
 			}
 			return nil
 		}
-		in.deliver("ops", comms.Position{Seq: 9}, Event{Message: Message{Seq: 1}}, Event{Message: Message{Seq: 2}}) //nolint:errcheck // the handler's error
+		events := []Event{{Message: Message{Seq: 1}}, {Message: Message{Seq: 2}}}
+		in.deliver("ops", comms.Position{Seq: 9}, events...) //nolint:errcheck // the handler's error
 		if got := in.rooms["ops"].done.Seq; got != want {
 			t.Errorf("after a failure at event %d: got position %d, want %d", failsAt, got, want)
 		}

@@ -325,7 +325,9 @@ func checkStreams(api *specifiedAPI) {
 
 	delete(api.untested, "GET websocket")
 	ctx := testContext(api.t)
-	socket, _, err := websocket.Dial(ctx, api.url+"/api/v4/websocket", &websocket.DialOptions{HTTPClient: &http.Client{Transport: bearer(api.token)}})
+	socket, _, err := websocket.Dial(ctx, api.url+"/api/v4/websocket", &websocket.DialOptions{
+		HTTPClient: &http.Client{Transport: bearer(api.token)},
+	})
 	api.must(err)
 	defer socket.CloseNow()
 	for _, want := range []string{`"event":"hello","seq":0`, `"event":"posted","seq":1`, "@helpbot two"} {
@@ -353,8 +355,10 @@ func TestOtherUsersPrivateRoomLooksNonexistentOnEveryRoute(t *testing.T) {
 	api.must(api.ada.SetFact(testContext(t), room, comms.Fact{Key: comms.FactRole + "helpbot"}))
 
 	responses := func(channel, post string) map[string]string {
-		fill := strings.NewReplacer("{channel_id}", channel, "{channel_name}", channel, "{post_id}", post, "{file_id}", post, "{user_id}", "me", "{", "", "}", "")
-		body := fmt.Sprintf(`{"channel_id":%q,"post_id":%q,"user_id":"me","message":"x","emoji_name":"eyes","terms":"takeover in:%[1]s"}`, channel, post)
+		fill := strings.NewReplacer("{channel_id}", channel, "{channel_name}", channel, "{post_id}", post,
+			"{file_id}", post, "{user_id}", "me", "{", "", "}", "")
+		body := fmt.Sprintf(`{"channel_id":%q,"post_id":%q,"user_id":"me","message":"x","emoji_name":"eyes","terms":"takeover in:%[1]s"}`,
+			channel, post)
 		got := map[string]string{}
 		for operation := range newSpecifiedAPI(api.botTeam).untested {
 			method, path, _ := strings.Cut(operation, " ")

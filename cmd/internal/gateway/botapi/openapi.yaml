@@ -200,7 +200,9 @@ paths:
       requestBody:
         content: {application/json: {schema: {type: object, required: [user_id], properties: {user_id: {type: string}}}}}
       responses:
-        '201': {description: Success, content: {application/json: {schema: {type: object, required: [channel_id, user_id], properties: {channel_id: {$ref: '#/components/schemas/ID'}, user_id: {$ref: '#/components/schemas/ID'}, roles: {type: string}}}}}}
+        '201': {description: Success,
+          content: {application/json: {schema: {type: object, required: [channel_id, user_id],
+          properties: {channel_id: {$ref: '#/components/schemas/ID'}, user_id: {$ref: '#/components/schemas/ID'}, roles: {type: string}}}}}}
         default: {$ref: '#/components/responses/Error'}
   /channels/{channel_id}/members/{user_id}:
     parameters: [{$ref: '#/components/parameters/channel_id'}, {$ref: '#/components/parameters/user_id'}]
@@ -280,7 +282,8 @@ paths:
         terms has the syntax of the search in px, and may contain in:CHANNEL. All words must match, even with is_or_search, and
         dates are in UTC. Only the newest 1,000 matches can be reached.
       requestBody:
-        content: {application/json: {schema: {type: object, required: [terms], properties: {terms: {type: string}, page: {type: integer}, per_page: {type: integer}}}}}
+        content: {application/json: {schema: {type: object, required: [terms], properties: {terms: {type: string},
+          page: {type: integer}, per_page: {type: integer}}}}}
       responses:
         '200': {description: Success, content: {application/json: {schema: {$ref: '#/components/schemas/PostList'}}}}
         default: {$ref: '#/components/responses/Error'}
@@ -288,7 +291,8 @@ paths:
     post:
       summary: Add a reaction
       requestBody:
-        content: {application/json: {schema: {type: object, required: [post_id, emoji_name], properties: {user_id: {type: string}, post_id: {$ref: '#/components/schemas/ID'}, emoji_name: {type: string}}}}}
+        content: {application/json: {schema: {type: object, required: [post_id, emoji_name],
+          properties: {user_id: {type: string}, post_id: {$ref: '#/components/schemas/ID'}, emoji_name: {type: string}}}}}
       responses:
         '200': {description: Success, content: {application/json: {schema: {$ref: '#/components/schemas/Reaction'}}}}
         default: {$ref: '#/components/responses/Error'}
@@ -321,9 +325,13 @@ paths:
         content:
           application/octet-stream: {}
           multipart/form-data:
-            schema: {type: object, required: [channel_id, files], properties: {channel_id: {type: string}, files: {type: array}, client_ids: {type: array, items: {type: string}}}}
+            schema: {type: object, required: [channel_id, files], properties: {channel_id: {type: string},
+              files: {type: array}, client_ids: {type: array, items: {type: string}}}}
       responses:
-        '201': {description: Success, content: {application/json: {schema: {type: object, required: [file_infos, client_ids], properties: {file_infos: {type: array, items: {$ref: '#/components/schemas/FileInfo'}}, client_ids: {type: array, items: {type: string}}}}}}}
+        '201': {description: Success,
+          content: {application/json: {schema: {type: object, required: [file_infos, client_ids],
+          properties: {file_infos: {type: array, items: {$ref: '#/components/schemas/FileInfo'}}, client_ids: {type: array,
+          items: {type: string}}}}}}}
         default: {$ref: '#/components/responses/Error'}
   /files/{file_id}:
     parameters: [{$ref: '#/components/parameters/file_id'}]
