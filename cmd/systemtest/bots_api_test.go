@@ -238,6 +238,10 @@ func checkPostRoutes(api *specifiedAPI) {
 	api.call(413, "POST posts", strings.Repeat(" ", 3<<20))
 	first := api.call(201, "POST posts", `{"channel_id":"general","message":"a","pending_post_id":"me:1"}`)
 	api.check("a repeated post", api.call(201, "POST posts", `{"channel_id":"general","message":"b","pending_post_id":"me:1"}`).ID, first.ID)
+	const props = `"props":{"attachments":[{"text":"disk full"}]}}`
+	alert := api.call(201, "POST posts", `{"channel_id":"general","message":"alert",`+props)
+	api.check("a post with an attachment", alert.Message, "alert\ndisk full")
+	api.check("an edit with an attachment", api.call(200, "PUT posts/{post_id}", `{"message":"",`+props, alert.ID).Message, "disk full")
 	long := strings.Repeat("word ", 20_000) + "end"
 	api.check("a long post is whole", api.call(200, "GET posts/{post_id}", "", api.post("general", "", long).ID).Message == long, true)
 

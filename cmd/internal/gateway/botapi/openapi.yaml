@@ -420,6 +420,7 @@ components:
       properties:
         channel_id: {type: string}
         message: {type: string, description: Up to 256 KiB.}
+        props: {description: 'The text of props.attachments is appended to message, as in an edit that has message.'}
         root_id: {type: string, description: Any post of the thread to reply in.}
         file_ids: {type: array, items: {type: string}}
         pending_post_id:

@@ -3,6 +3,7 @@ package botapi
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"iter"
 	"maps"
 	"slices"
@@ -12,6 +13,7 @@ import (
 	"positivity-exchange/client/bot"
 	"positivity-exchange/client/markup"
 	"positivity-exchange/comms"
+	"positivity-exchange/router/payload"
 )
 
 // maxListed limits the posts that a request may page through, and those that the parameter since selects.
@@ -109,15 +111,36 @@ func (q *request) getPost() (any, error) {
 	return q.bot.postObject(m), err
 }
 
+// withAttachments appends the text of a post's message attachments, in which many bots put their whole answer.
+func withAttachments(text string, props json.RawMessage) (string, error) {
+	var parsed struct{ Attachments []json.RawMessage }
+	if json.Unmarshal(props, &parsed) != nil || len(parsed.Attachments) == 0 { // Props can have any form.
+		return text, nil
+	}
+	var objects [][]byte
+	for _, attachment := range parsed.Attachments {
+		objects = append(objects, attachment)
+	}
+	more, err := payload.Flatten(objects, text, func(text string) string { return text })
+	if err != nil {
+		return "", badRequest("cannot read the attachments: %v", err)
+	}
+	return strings.Trim(text+"\n"+more, "\n"), nil
+}
+
 // createPost posts the text, and then each file as a message of its own. It returns the first of these.
 func (q *request) createPost() (any, error) {
 	body, err := decode[struct {
-		ChannelID string   `json:"channel_id"`
-		RootID    string   `json:"root_id"`
-		PendingID string   `json:"pending_post_id"`
-		Message   string   `json:"message"`
-		FileIDs   []string `json:"file_ids"`
+		ChannelID string          `json:"channel_id"`
+		RootID    string          `json:"root_id"`
+		PendingID string          `json:"pending_post_id"`
+		Message   string          `json:"message"`
+		FileIDs   []string        `json:"file_ids"`
+		Props     json.RawMessage `json:"props"`
 	}](q)
+	if err == nil {
+		body.Message, err = withAttachments(body.Message, body.Props)
+	}
 	if err == nil && body.ChannelID == "" {
 		err = badRequest("the post needs a channel_id")
 	}
@@ -159,7 +182,13 @@ func (q *request) createPost() (any, error) {
 }
 
 func (q *request) editPost() (any, error) {
-	body, err := decode[struct{ Message *string }](q)
+	body, err := decode[struct {
+		Message *string
+		Props   json.RawMessage
+	}](q)
+	if err == nil && body.Message != nil {
+		*body.Message, err = withAttachments(*body.Message, body.Props)
+	}
 	if err != nil {
 		return nil, err
 	}
