@@ -13,6 +13,7 @@ import (
 	"sync"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/refusal"
 	"positivity-exchange/comms"
 )
 
@@ -113,16 +114,8 @@ func (b *Bot) Close() error {
 // loginError returns an error if event means that the session will never work again.
 func loginError(event client.Event) error {
 	link, _ := event.(client.RouterLink)
-	if codeOf(link.Err) != "" || errors.Is(link.Err, client.ErrAnotherCluster) {
+	if refusal.Code(link.Err) != "" || errors.Is(link.Err, client.ErrAnotherCluster) {
 		return link.Err
 	}
 	return nil
-}
-
-// codeOf returns the code of a server's rejection, or "" for any other error.
-func codeOf(err error) string {
-	if refused, ok := errors.AsType[*client.RefusedError](err); ok {
-		return refused.Code
-	}
-	return ""
 }

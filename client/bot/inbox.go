@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/refusal"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/attention"
 )
@@ -158,7 +159,7 @@ func (in *inbox) applyRecord(ctx context.Context, m client.Message) (err error) 
 	if m.User != in.reader.User && !time.UnixMilli(m.Time).Before(in.opts.Since) {
 		events, err = in.eventsOf(ctx, m)
 	}
-	if code := codeOf(err); code == comms.CodeNoRoom || code == comms.CodeNotAllowed {
+	if code := refusal.Code(err); code == comms.CodeNoRoom || code == comms.CodeNotAllowed {
 		return nil // The bot has lost the room, and client.Left follows.
 	}
 	if err != nil {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/refusal"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/group"
 )
@@ -64,7 +65,7 @@ func (in *inbox) sync(ctx context.Context) error {
 		if errors.Is(err, client.ErrNoRoom) && comms.IsPrivate(room) {
 			err = in.forget(ctx, room)
 		}
-		if code := codeOf(err); err != nil && code != comms.CodeNoRoom && code != comms.CodeNotAllowed && code != comms.CodeTooMany {
+		if code := refusal.Code(err); err != nil && code != comms.CodeNoRoom && code != comms.CodeNotAllowed && code != comms.CodeTooMany {
 			return err
 		}
 	}

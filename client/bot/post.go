@@ -11,6 +11,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/markup"
+	"positivity-exchange/client/refusal"
 	"positivity-exchange/comms"
 	"positivity-exchange/resources/ctxtime"
 )
@@ -75,7 +76,7 @@ func (b *Bot) prepareRoom(ctx context.Context, room string) error {
 	joining.Lock()
 	err := b.Join(ctx, room, nil)
 	joining.Unlock()
-	if err != nil && codeOf(err) != comms.CodeJoined {
+	if err != nil && refusal.Code(err) != comms.CodeJoined {
 		return err
 	}
 	if _, isListed := b.listed.Load(room); isListed {
@@ -136,10 +137,10 @@ func (b *Bot) pending(ctx context.Context, d Draft) (p client.Pending, err error
 // store posts one record, and returns the record that is stored under its ID.
 func (b *Bot) store(ctx context.Context, p client.Pending) (comms.Record, error) {
 	m, err := b.SendRecord(ctx, p)
-	for codeOf(err) == comms.CodePending && ctxtime.Sleep(ctx, 100*time.Millisecond) == nil { // an earlier attempt
+	for refusal.Code(err) == comms.CodePending && ctxtime.Sleep(ctx, 100*time.Millisecond) == nil { // an earlier attempt
 		m, err = b.SendRecord(ctx, p)
 	}
-	if codeOf(err) != comms.CodeConflict {
+	if refusal.Code(err) != comms.CodeConflict {
 		return m.Record, err
 	}
 	for rec, err := range records(ctx, b.Session, comms.History{Room: p.Room, From: p.Seen + 1}) {

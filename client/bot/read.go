@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/refusal"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/wordsearch"
 )
@@ -77,7 +78,7 @@ func (c converter) message(ctx context.Context, rec comms.Record) (Message, erro
 	}
 	if o.Answers != 0 && c.roots[o.Answers] == 0 {
 		page, err := c.session.Search(ctx, threadQuery(c.room, o.Answers, 1))
-		if err != nil && codeOf(err) == "" {
+		if err != nil && refusal.Code(err) == "" {
 			return m, err
 		}
 		c.roots[o.Answers] = cmp.Or(page.Root, o.Answers) // The server rejects a reference to a message that is gone.
@@ -167,7 +168,7 @@ func record(ctx context.Context, s *client.Session, room string, seq uint64) (co
 	page, err := s.History(ctx, comms.History{Room: room, From: max(seq, 1), Limit: 1})
 	isMissing := len(page.Records) == 0 || page.Records[0].Seq != seq
 	switch {
-	case err != nil && codeOf(err) != comms.CodeBadRange:
+	case err != nil && refusal.Code(err) != comms.CodeBadRange:
 		return comms.Record{}, err
 	case isMissing:
 		return comms.Record{}, ErrNoMessage
@@ -239,7 +240,7 @@ func (b *Bot) Find(ctx context.Context, rooms []string, query string, limit int)
 			q.Since = max(q.Since, found[limit-1].Time)
 		}
 		more, err := Collect(newConverter(b.Session, room).messages(ctx, matches(ctx, b.Session, q)), limit)
-		if code := codeOf(err); err != nil && code != comms.CodeNoRoom && code != comms.CodeNotAllowed {
+		if code := refusal.Code(err); err != nil && code != comms.CodeNoRoom && code != comms.CodeNotAllowed {
 			return nil, err
 		}
 		found = append(found, more...)

@@ -2,11 +2,10 @@ package people
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"strings"
 
-	"positivity-exchange/client"
+	"positivity-exchange/client/refusal"
 	"positivity-exchange/comms"
 )
 
@@ -25,13 +24,13 @@ type Found struct {
 func (c *Cache) Search(ctx context.Context, directory Directory, text string) (found Found, err error) {
 	text = strings.ToValidUTF8(text[:min(len(text), comms.MaxDescription)], "")
 	list, err := directory.People(ctx, comms.ListPeople{Query: strings.Join(strings.Fields(text), " "), Limit: MaxFound})
-	if hasCode(err, comms.CodeNotAllowed) {
+	if refusal.Code(err) == comms.CodeNotAllowed {
 		found.ExactOnly, err = true, nil
 		if user := strings.ToLower(strings.TrimPrefix(strings.TrimSpace(text), "@")); comms.CheckOwnName(user) == nil {
 			list, err = directory.People(ctx, comms.ListPeople{Users: []string{user}})
 		}
 	}
-	if hasCode(err, comms.CodeUnknownType) {
+	if refusal.Code(err) == comms.CodeUnknownType {
 		return Found{ExactOnly: true}, nil
 	}
 	for _, p := range list.People {
@@ -82,10 +81,4 @@ func WarnIfUnreachable(ctx context.Context, directory Directory, room string, us
 		}
 	}
 	return strings.Join(warnings, "; ")
-}
-
-// hasCode reports whether err is a server's refusal with the code.
-func hasCode(err error, code string) bool {
-	refused, ok := errors.AsType[*client.RefusedError](err)
-	return ok && refused.Code == code
 }

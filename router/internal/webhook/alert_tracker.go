@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/refusal"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/attention"
 	"positivity-exchange/resources/ctxtime"
@@ -89,7 +90,7 @@ func (b *alertTracker) post(ctx context.Context, group string, plan payload.Aler
 			return slices.ContainsFunc(b.messagesOfGroup(group), func(m payload.AlertMessage) bool { return m.Key == key })
 		}
 		p := client.Pending{Room: b.from.Room, ID: attention.AlertPrefix + group + "." + key, Content: plan.Text, Kind: comms.KindMessage}
-		if err := b.handler.Rooms.Say(ctx, b.from.person(), p, true); err != nil && !isRefused(err, comms.CodeConflict) {
+		if err := b.handler.Rooms.Say(ctx, b.from.person(), p, true); err != nil && refusal.Code(err) != comms.CodeConflict {
 			return err
 		}
 		for range maxRecordPolls {
@@ -104,11 +105,6 @@ func (b *alertTracker) post(ctx context.Context, group string, plan payload.Aler
 		// tracker has dropped. Post it again under a new ID.
 		key = fmt.Sprint(plan.Key, ".", time.Now().Unix()/60)
 	}
-}
-
-func isRefused(err error, code string) bool {
-	refused, ok := errors.AsType[*client.RefusedError](err)
-	return ok && refused.Code == code
 }
 
 // acquireTracker returns a webhook's tracker, and starts one if necessary. Call releaseTracker afterwards.
@@ -353,7 +349,7 @@ func (b *alertTracker) edit(ctx context.Context, seq uint64, text string) error 
 		return nil
 	}
 	err := b.handler.Rooms.Edit(ctx, b.from.person(), b.from.Room, seq, text)
-	if isRefused(err, comms.CodeBadRange) {
+	if refusal.Code(err) == comms.CodeBadRange {
 		b.mu.Lock()
 		defer b.mu.Unlock()
 		m.Expired = true

@@ -1,0 +1,16 @@
+// Package refusal examines the errors with which servers reject requests.
+package refusal
+
+import (
+	"errors"
+
+	"positivity-exchange/client"
+)
+
+// Code returns the code of the client.RefusedError that err wraps, or "" for any other error.
+func Code(err error) string {
+	if refused, ok := errors.AsType[*client.RefusedError](err); ok {
+		return refused.Code
+	}
+	return ""
+}
