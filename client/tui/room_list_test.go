@@ -28,6 +28,11 @@ func TestRoomListPointsBeyondItsEdgesAndStaysInPlace(t *testing.T) {
 			t.Errorf("the screen lacks %q:\n%s", want, got)
 		}
 	}
+	a.st.Notice = "bob invited you to #board"
+	a.draw()
+	if got := dump(s); !strings.Contains(got, "  @3") {
+		t.Errorf("a notice hides the count of Activity:\n%s", got)
+	}
 	before := slices.Clone(a.drawn.roomRows)
 	if got := before[1] + " " + before[len(before)-1]; got != "r3 r200" {
 		t.Errorf("the pointers lead to %s", got)

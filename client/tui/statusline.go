@@ -83,7 +83,12 @@ func (a *app) drawStatus(lines []string, w, h int) {
 	for i, line := range lines {
 		a.canvas.Put(1, h-len(lines)+i, w-len(statusHelp)-2, style, line)
 	}
-	a.canvas.Put(w-len(statusHelp), h-1, len(statusHelp), a.theme.Dim, statusHelp)
+	corner, style := statusHelp, a.theme.Dim
+	hidesActivity := a.st.Notice != "" && w >= view.Narrow // A narrow screen has the count in its header.
+	if _, forUser, _ := a.st.Totals(); hidesActivity && forUser > 0 {
+		corner, style = "@"+state.Count(forUser)+" ", a.theme.Bold
+	}
+	a.canvas.Put(w-len(corner), h-1, len(corner), style, corner)
 }
 
 // timeDependentText returns the screen's time-dependent text: the status line and the delivery marks. While it is
