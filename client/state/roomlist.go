@@ -204,7 +204,7 @@ func (s State) Open(name string) State {
 // active room.
 func (s State) Forget(name string) State {
 	r := s.Room(name)
-	if r == nil || !r.Draft.Empty() || len(r.Waiting) > 0 {
+	if r == nil || r.HasDraft() || len(r.Waiting) > 0 {
 		return s
 	}
 	with := s

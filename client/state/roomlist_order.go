@@ -125,7 +125,7 @@ func (s State) hides(r *Room) bool {
 		return false
 	}
 	isUnread := r.Unread() > 0 || r.ForUser() > 0 || r.LeftUnread
-	isUnsent := len(r.Waiting) > 0 || !r.Draft.Empty()
+	isUnsent := len(r.Waiting) > 0 || r.HasDraft()
 	return !isUnread && !isUnsent && !s.Personal.Stars(r.Name)
 }
 

@@ -112,6 +112,9 @@ func TestIdleConversationIsHiddenUntilItMatters(t *testing.T) {
 		"it is open":      {func(s State) State { return s.Open(room) }, true},
 		"a new message":   {func(s State) State { return s.Apply(textMessage(room, "ada", "hi", 2)) }, true},
 		"a star":          {func(s State) State { return s.WithFact(comms.Fact{Key: comms.FactStar + room, Value: "yes"}) }, true},
+		"a draft in a closed thread": {func(s State) State {
+			return s.Update(room, func(r *Room) { r.setOtherDraft(1, r.Draft.Set("dear bob")) })
+		}, true},
 		"an old unread message": {func(s State) State {
 			return s.Apply(textMessage(room, "bob", "hi", 1))
 		}, true},
