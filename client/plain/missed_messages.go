@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/chat"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
@@ -86,20 +87,49 @@ func listUnread(ctx context.Context, s *client.Session, q comms.ListUnread) (fou
 	return found, failure
 }
 
-// printMissed prints the newest page of the items in found, oldest first, and names the rooms of the others.
-func (p *lineClient) printMissed(found []comms.RoomUnread) {
-	var missed []state.Match
+// activityIn returns the messages of the items in found, oldest first, without those of the records in except.
+func (p *lineClient) activityIn(found []comms.RoomUnread, except map[string]comms.Spans) (missed []state.Match) {
 	for _, unread := range found {
 		var r state.Room
 		r.Level, r.Items = p.st.Personal.Level(unread.Room), unread.Items
 		for item := range r.Activity {
-			if !p.missed.covered[unread.Room].Overlaps(item.Seq, item.Seq) {
+			if !except[unread.Room].Overlaps(item.Seq, item.Seq) {
 				missed = append(missed, state.Match{Room: unread.Room, Record: state.ItemRecord(item)})
 			}
 		}
-		p.missed.cover(unread.Room, 1, unread.To)
 	}
 	slices.SortStableFunc(missed, func(a, b state.Match) int { return cmp.Compare(a.Time, b.Time) })
+	return missed
+}
+
+// printActivity prints all unread messages that address the user, and then passes them to next.
+func (p *lineClient) printActivity(next func(printed []state.Match)) {
+	q := p.st.StoredUnread(p.missed.told, nil)
+	if p.Script || p.missed.isOff {
+		next(nil)
+		return
+	}
+	p.request(func(ctx context.Context) func() {
+		found, err := listUnread(ctx, p.Session, q)
+		return func() {
+			unread := p.activityIn(found, nil)
+			for _, m := range unread {
+				p.printNumbered("for you: ", m.Room, m.Record)
+			}
+			if err != nil {
+				p.Say("cannot list the unread messages of all rooms: %s", chat.ErrorText(err))
+			}
+			next(unread)
+		}
+	})
+}
+
+// printMissed prints the newest page of the items in found, oldest first, and names the rooms of the others.
+func (p *lineClient) printMissed(found []comms.RoomUnread) {
+	missed := p.activityIn(found, p.missed.covered)
+	for _, unread := range found {
+		p.missed.cover(unread.Room, 1, unread.To)
+	}
 	older := max(len(missed)-pageSize, 0)
 	var rooms []string
 	for _, m := range missed[:older] {
@@ -107,7 +137,7 @@ func (p *lineClient) printMissed(found []comms.RoomUnread) {
 	}
 	if older > 0 {
 		slices.Sort(rooms)
-		p.Say("%d older unread messages for you are in %s", older, strings.Join(slices.Compact(rooms), ", "))
+		p.Say("older unread messages for you: %d in %s; /mentions prints all", older, strings.Join(slices.Compact(rooms), ", "))
 	}
 	for _, m := range missed[older:] {
 		p.printNumbered("for you: ", m.Room, m.Record)

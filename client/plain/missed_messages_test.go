@@ -51,20 +51,25 @@ func TestLineModePrintsEachMissedMessageOnce(t *testing.T) {
 		defer s.Close()
 		in, typing := io.Pipe()
 		time.AfterFunc(idleCheckInterval/2, func() { teaHead.Store(31) })
+		time.AfterFunc(5*idleCheckInterval/2, func() { io.WriteString(typing, "/search\n/mentions\n") })
 		time.AfterFunc(3*idleCheckInterval, func() { typing.Close() })
 		var out strings.Builder
 		if err := Run(t.Context(), Options{Session: s, Room: "go", In: in, Out: &out}); err != nil {
 			t.Fatal(err)
 		}
+		unasked, listed, _ := strings.Cut(out.String(), "usage: /search")
+		if got, want := strings.Count(listed, "for you: #"), pageSize+3; got != want {
+			t.Errorf("/mentions prints %d unread messages, want %d:\n%s", got, want, listed)
+		}
 		for text, want := range map[string]int{
-			"* 2 older unread messages for you are in #old\n": 1,
+			"* older unread messages for you: 2 in #old;": 1,
 			"for you: #old":                pageSize - 2,
 			"for you: #tea 28 bob: @ada\n": 1,
 			"for you: #tea 31 bob: @ada\n": 1,
 			"for you: #tea":                3,
 			"#gone":                        0,
 		} {
-			if got := strings.Count(out.String(), text); got != want {
+			if got := strings.Count(unasked, text); got != want {
 				t.Errorf("%q is printed %d times, want %d:\n%s", text, got, want, &out)
 			}
 		}

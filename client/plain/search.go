@@ -30,6 +30,11 @@ type pagedSearch struct {
 	since        int64         // oldest message time for the first request, in Unix milliseconds; 0: no limit
 	initialState state.State   // the state when the search began
 	printed      []state.Match // matches already printed; unordered, since retrying a failed room may yield newer ones
+	unread       []state.Match // messages that /mentions has printed before the search
+}
+
+func hasMessage(list []state.Match, m state.Match) bool {
+	return slices.ContainsFunc(list, func(other state.Match) bool { return other.Room == m.Room && other.Seq == m.Seq })
 }
 
 // scope describes the rooms of the search.
@@ -40,8 +45,7 @@ func (s *pagedSearch) scope() string {
 // nextPage returns the newest matches that were not printed.
 func (s *pagedSearch) nextPage() (page []state.Match) {
 	for _, m := range s.Found[:s.Final()] {
-		isPrinted := slices.ContainsFunc(s.printed, func(p state.Match) bool { return p.Room == m.Room && p.Seq == m.Seq })
-		if !isPrinted && len(page) < pageSize {
+		if !hasMessage(s.printed, m) && len(page) < pageSize {
 			page = append(page, m)
 		}
 	}
@@ -85,13 +89,16 @@ func (p *lineClient) searchFor(text string, all bool) bool {
 	return true
 }
 
-// Mentions prints the newest messages that mention the user.
+// Mentions prints the unread messages that address the user, and then the newest other mentions.
 func (p *lineClient) Mentions() {
 	rooms := slices.AppendSeq(p.st.InRooms(), maps.Keys(p.st.Personal.ListedRooms()))
 	slices.Sort(rooms)
 	p.beginSearch(state.Query{ForUser: true}, slices.Compact(rooms), "", false)
 	p.search.since = time.Now().Add(-chat.RecentMentions).UnixMilli()
-	p.continueSearch()
+	p.printActivity(func(printed []state.Match) {
+		p.search.unread = printed
+		p.continueSearch()
+	})
 }
 
 // searchAll begins a search in all rooms that the user is in.
@@ -169,6 +176,9 @@ func (p *lineClient) printMatches() {
 	page, zone := s.nextPage(), p.location()
 	s.printed = append(s.printed, page...)
 	for _, m := range page {
+		if hasMessage(s.unread, m) {
+			continue
+		}
 		r := p.st.Room(m.Room)
 		isOut := r == nil || !s.singleRoom && !r.In()
 		if isOut && (comms.IsPrivate(m.Room) || slices.Contains(s.initialState.InRooms(), m.Room)) {
