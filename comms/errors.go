@@ -20,14 +20,15 @@ type Error struct {
 	Reason  string `json:"reason,omitempty"`  // one of the Reason constants, or empty; older servers never set it
 }
 
-// Reasons tell apart rejections of a login that share a code, because older clients handle only that code. Reasons may
-// be added, so treat an unknown one as none.
+// Reasons tell apart rejections that share a code, because older clients handle only that code. Reasons may be added,
+// so treat an unknown one as none.
 const (
 	ReasonPrivate    = "private"    // the server is private; the login requires a valid invitation or device code
 	ReasonInvitation = "invitation" // the name is available, but registration requires an invitation
 	ReasonSignOn     = "sign_on"    // a new device requires a code from single sign-on
 	ReasonExpired    = "expired"    // the account's required sign-in has expired
 	ReasonUnlinked   = "unlinked"   // the account has expired, and is not linked to single sign-on
+	ReasonBanned     = "banned"     // the user is banned from the public room
 )
 
 // Codes used in Error and Goodbye. Codes may be added, but their meanings never change. The code "slow" is reserved.

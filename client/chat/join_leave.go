@@ -12,7 +12,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// joinRetryDelay is the delay before retrying a join that was rejected because of clock skew.
+// joinRetryDelay is the delay before retrying a join that was rejected because of clock skew or a ban.
 const joinRetryDelay = 10 * time.Second
 
 // roomCommand is the user's last command to open or leave a room.
@@ -66,6 +66,11 @@ func (c *Controller) join(name string) {
 			joinedAgain := errors.Is(err, client.ErrLeft) && r != nil && !r.Parted // true if the user left the room and opened it again while this join was pending
 			if err != nil && !joinedAgain {
 				*c.st = c.st.Update(name, func(r *state.Room) { r.Joining = false })
+				if isBan(err) && name != c.st.Active { // Every login tries the room, but must not announce the ban again.
+					*c.st = c.st.Apply(client.Left{Room: name, Err: err})
+					c.rejoinAfterBan(name, joinRetryDelay)
+					return
+				}
 				c.handleJoinError(name, err)
 			}
 		}
@@ -176,7 +181,9 @@ func (c *Controller) handleJoinError(name string, err error) {
 		})
 	default:
 		*c.st = c.st.Apply(client.Left{Room: name, Err: err}) // drops the cached messages, which may have been deleted
-		if refused.Code == comms.CodeNoRoom || refused.Code == comms.CodeNotAllowed {
+		if isBan(err) {
+			c.rejoinAfterBan(name, joinRetryDelay)
+		} else if refused.Code == comms.CodeNoRoom || refused.Code == comms.CodeNotAllowed {
 			c.forgetMembership(name)
 		}
 		if refused.Code == comms.CodeNoRoom {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/command/syntax"
@@ -24,6 +25,7 @@ const leftRoom = "left"
 type joinedRooms struct {
 	storing     map[string]bool    // rooms with a request in progress; one at a time keeps a room's changes in order
 	echoes      map[comms.Fact]int // changes that this client has made, and has yet to receive as records
+	banned      map[string]bool    // rooms for which rejoinAfterBan is waiting
 	unsupported bool               // the cluster is too old to store the entries
 }
 
@@ -123,12 +125,57 @@ func (c *Controller) applyMembership(m membership) {
 
 // addToRoomList adds a room that another client has joined, unless this client has it too.
 func (c *Controller) addToRoomList(m membership) {
-	if r := c.st.Room(m.room); r != nil && (r.Place > 0 || r.In() || r.Joining && r.Visited) {
-		*c.st = c.st.JoinedAfter(m.room, m.seq)
+	r := c.st.Room(m.room)
+	isListed := r != nil && (r.Place > 0 || r.In() || (r.Joining && r.Visited))
+	if !isListed {
+		st := c.st.Update(m.room, func(r *state.Room) { r.Visited, r.Parted = true, r.Parted && r.Joined })
+		*c.st = st.ReadElsewhere(comms.Marks{m.room: {Read: m.seq}}).Take(m.room)
+	}
+	// This client may have stopped counting the room's messages, as during a ban.
+	*c.st = c.st.JoinedAfter(m.room, m.seq)
+	if mark, isShared := c.reads.shared[m.room]; isShared {
+		*c.st = c.st.ReadElsewhere(comms.Marks{m.room: mark})
+	}
+}
+
+// maxBanCheckDelay is the longest time between two checks whether a ban has ended.
+const maxBanCheckDelay = time.Minute
+
+func isBan(err error) bool {
+	refused, ok := errors.AsType[*client.RefusedError](err)
+	return ok && refused.Reason == comms.ReasonBanned
+}
+
+// rejoinAfterBan puts a room back into the list once the user can read it again. The room keeps its entry meanwhile, so
+// that a ban has the same result whether or not the user was online.
+func (c *Controller) rejoinAfterBan(room string, delay time.Duration) {
+	s, j := c.session, &c.joinedRooms
+	if s == nil || j.banned[room] {
 		return
 	}
-	st := c.st.Update(m.room, func(r *state.Room) { r.Visited, r.Parted = true, r.Parted && r.Joined })
-	*c.st = st.ReadElsewhere(comms.Marks{m.room: {Read: m.seq}}).Take(m.room)
+	if j.banned == nil {
+		j.banned = map[string]bool{}
+	}
+	j.banned[room] = true
+	check := func(ctx context.Context) func() {
+		_, err := s.History(ctx, comms.History{Room: room, Before: comms.MaxSeq, Limit: 1})
+		mayBeBanned := isBan(err) || ctx.Err() != nil
+		return func() {
+			if c.session != s {
+				return
+			}
+			delete(j.banned, room)
+			m, hasEntry := parseMembership(comms.Fact{Key: comms.FactJoined + room, Value: c.st.Personal.Joined(room)})
+			switch {
+			case !hasEntry, m.left:
+			case mayBeBanned:
+				c.rejoinAfterBan(room, min(2*delay, maxBanCheckDelay))
+			default:
+				c.applyMembership(m)
+			}
+		}
+	}
+	c.effects.After(delay, func() { c.effects.Request(check) })
 }
 
 // shareMembership stores that the user has joined or left a public room, unless its entry already shows that.

@@ -112,3 +112,37 @@ func TestLongWebActivityAndFollowing(t *testing.T) {
 	p.see("dialog button", "Turn off quiet hours")
 	p.see("dialog button", "End the pause")
 }
+
+func TestLongWebActivityReturnsAfterABan(t *testing.T) {
+	testlevel.Long(t)
+	const room, reader = "web-ban", "ban-reader"
+	c := useSharedCluster(t, "web-ban-too")
+	t.Parallel()
+	owner := registerUsers(t, c.router, "ban-owner")["ban-owner"]
+	drainEvents(owner)
+	if err := owner.Create(t.Context(), room, ""); err != nil {
+		t.Fatal(err)
+	}
+	setRole := func(role string) {
+		if err := owner.SetFact(t.Context(), room, comms.Fact{Key: comms.FactRole + reader, Value: role}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	root := comms.Answer{User: "ban-owner", Seq: postAll(t, owner, room, "the plan")}
+	p := startChromium(t).signUp(startWeb(t, c.dir, c.relay).addr("url")+"/#"+room, reader)
+	p.see("#rows", "the plan")
+	postInThread(t, owner, room, root, "@ban-reader in a thread")
+	p.awaitActivity("1")
+	p.say("hello") // The read position passes the unread reply.
+	p.seeStored("hello")
+	p.say("/join web-ban-too")
+	p.see("#header", "web-ban-too")
+	postAll(t, owner, room, "@ban-reader before the ban")
+	p.awaitActivity("2")
+
+	setRole(comms.RoleBanned)
+	p.awaitActivity("")
+	setRole("")
+	postAll(t, owner, room, "@ban-reader after the ban")
+	p.awaitActivity("5") // The records of the ban and of its end name the user too.
+}

@@ -62,7 +62,8 @@ func (f *Facts) Allowed(person *Person, action Action) error {
 	case person.Operator, person.Router: // A router's relayed clients are checked individually.
 		return nil
 	case role == comms.RoleBanned:
-		return NotAllowed("you are banned from #" + room + f.suggestOwners("lift the ban"))
+		why := "you are banned from #" + room + f.suggestOwners("lift the ban")
+		return &comms.Error{Code: comms.CodeNotAllowed, Message: why, Reason: comms.ReasonBanned}
 	case botOwner != "" && f.role(botOwner) == comms.RoleBanned:
 		return NotAllowed("the owner of this bot is banned from #" + room)
 	case botOwner != "" && action.posts() && f.role(botOwner) == comms.RoleMuted:

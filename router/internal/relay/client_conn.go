@@ -48,7 +48,9 @@ func (c clientConn) write(lines []byte) {
 // the room's shard did not respond, and gets timeoutCode.
 func errorEvent(err error, timeoutCode, room string) comms.Error {
 	if refused, ok := errors.AsType[*client.RefusedError](err); ok {
-		return comms.Error{Code: refused.Code, Message: refused.Message, Room: room, Retry: refused.Retry.Milliseconds()}
+		return comms.Error{
+			Code: refused.Code, Message: refused.Message, Reason: refused.Reason, Room: room, Retry: refused.Retry.Milliseconds(),
+		}
 	}
 	return comms.Error{Code: timeoutCode, Message: "the room's shard is not responding; try again", Room: room, Retry: 200}
 }

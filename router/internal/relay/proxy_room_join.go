@@ -34,7 +34,8 @@ const lateJoinGrace = 10 * time.Second
 func (v *Proxy) chargeNewRoom() error {
 	if err := v.relay.opts.Limiter.TakeQuota(limits.RoomQuota, v.conn.UserAddr()); err != nil {
 		refused := comms.AsError(err)
-		return &client.RefusedError{Code: refused.Code, Message: refused.Message, Retry: time.Duration(refused.Retry) * time.Millisecond}
+		retry := time.Duration(refused.Retry) * time.Millisecond
+		return &client.RefusedError{Code: refused.Code, Message: refused.Message, Reason: refused.Reason, Retry: retry}
 	}
 	return nil
 }
