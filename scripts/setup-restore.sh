@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2154 # scripts/setup sets the variables
-# The steps of scripts/setup that restore backups, fill the disk, and upgrade an earlier release.
+# The steps of scripts/setup that restore backups, fill the disk, upgrade an earlier release, and change the domain.
 
 # save_backup copies a new backup to /srv/backup, without the files' times.
 save_backup() {
@@ -95,4 +95,25 @@ from_earlier_release() {
 	systemctl restart px-machine
 	clients_work
 	no_root_data
+}
+
+change_domain() {
+	echo "15. change the domain"
+	local old=$name name=chat.example.com path
+	path=/$(cut -d/ -f4- /srv/hook)
+	echo "127.0.0.1 $name" >>/etc/hosts
+	terminal=(--router "https://$old" --tls-ca /packages/pebble.pem)
+	member fay user register "${terminal[@]}" --same-as localhost:8080 fay
+	echo "https://$old$path" >/srv/hook
+	bash -ec "$(example "Change the domain" 1)"
+	fetch "/move?from=https://$old" --location --cookie /srv/cookies --cookie-jar /srv/cookies
+	sed -i "/$old/d" /srv/cookies # The function browser sends every cookie in the file.
+	clients_work
+
+	terminal=(--router "https://$name" --tls-ca /packages/pebble.pem)
+	member fay user register "${terminal[@]}" --same-as "https://$old" fay
+	echo "https://$name$path" >/srv/hook
+	bash -ec "$(example "Change the domain" 2)"
+	clients_work
+	! name=$old fetch / || fail "the old name is still served"
 }
