@@ -14,6 +14,7 @@ import (
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/textformat"
+	"positivity-exchange/resources/testlevel"
 )
 
 // steps is a log that needs many records.
@@ -47,6 +48,7 @@ func inParts(st state.State, user, text string, tell func(client.Message)) {
 
 // TestMultipartMessageIsShownAsOne has other users' messages between the parts.
 func TestMultipartMessageIsShownAsOne(t *testing.T) {
+	testlevel.Sequential(t)
 	a, s := newTestApp(t, 80, 24, pastedBy(chatState(), "ada", steps))
 	defer s.Fini()
 	shows := func(want ...string) {

@@ -11,6 +11,7 @@ import (
 	"positivity-exchange/client/internal/chattest"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
+	"positivity-exchange/resources/testlevel"
 )
 
 // pasted returns a conversation with a message of 40 lines, followed by an unsent one of 30 lines. Neither is folded.
@@ -44,6 +45,7 @@ func press(a *app, key tcell.Key) {
 
 // TestPagingReachesEveryRowOfATallMessage covers both directions, and expects the author's name in the first row.
 func TestPagingReachesEveryRowOfATallMessage(t *testing.T) {
+	testlevel.Sequential(t)
 	t.Parallel()
 	want := []string{"zoe row00", "bob before", "bob after"}
 	for i := range 40 {

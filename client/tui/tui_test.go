@@ -248,6 +248,7 @@ func golden(t *testing.T, file, got string) {
 }
 
 func TestGoldenScreens(t *testing.T) {
+	testlevel.Sequential(t)
 	t.Parallel()
 	screens := states()
 	delete(screens, "help") // TestLists covers it
@@ -267,6 +268,7 @@ func TestGoldenScreens(t *testing.T) {
 // TestNothingCrashesInTinyWindows draws every state at each small width and height. The long test draws it at
 // each pair of them.
 func TestNothingCrashesInTinyWindows(t *testing.T) {
+	testlevel.Sequential(t)
 	testNothingCrashesInTinyWindows(t, 4)
 }
 

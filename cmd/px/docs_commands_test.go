@@ -13,6 +13,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/cmd/internal/cmdline"
+	"positivity-exchange/resources/testlevel"
 )
 
 var (
@@ -119,6 +120,7 @@ func checkWords(app *cli.App, command *cli.Command, args []string, isFragment bo
 // TestDocumentedCommandLinesParse covers shell blocks and inline code. The command reference has the examples of the
 // help, so it covers those too.
 func TestDocumentedCommandLinesParse(t *testing.T) {
+	testlevel.Sequential(t)
 	t.Setenv("HOME", t.TempDir())
 	checked := map[string]bool{}
 	for path, text := range pages(t) {

@@ -13,6 +13,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/cmd/internal/cmdline"
+	"positivity-exchange/resources/testlevel"
 )
 
 // standardOutputOf runs a command line in this process, and returns its standard output. It redirects the standard
@@ -114,6 +115,7 @@ func TestOldCommandsBesideNewOnes(t *testing.T) {
 
 // TestOldFlagsBesideNewOnes sets every renamed flag of every command, and its variable, in both spellings.
 func TestOldFlagsBesideNewOnes(t *testing.T) {
+	testlevel.Sequential(t)
 	commands := newApp().VisibleCommands()
 	for _, a := range cmdline.Aliases {
 		found := 0

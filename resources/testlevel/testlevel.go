@@ -42,6 +42,15 @@ func System(t testing.TB) {
 // SystemEnabled reports whether PX_SYSTEM, PX_LONG, PX_SOAK or PX_FAULTS is set.
 func SystemEnabled() bool { return system.enabled }
 
+// Sequential skips a test with -short, which the run with the race detector uses. Call it in a CPU-heavy test of code
+// that starts no goroutines: the detector would slow it tenfold, and find nothing.
+func Sequential(t testing.TB) {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("CPU-heavy test without concurrency")
+	}
+}
+
 // Long skips the test unless PX_LONG is set. It fails a test whose name does not start with TestLong.
 func Long(t testing.TB) {
 	t.Helper()

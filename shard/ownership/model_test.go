@@ -5,6 +5,8 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"positivity-exchange/resources/testlevel"
 )
 
 // allFaults enables every kind of fault.
@@ -64,6 +66,7 @@ func TestModelSatisfiesInvariants(t *testing.T) {
 // TestModelCatchesRejectedDesigns enables rejected designs, past defects and storage defects one at a time. Each must
 // violate the expected property.
 func TestModelCatchesRejectedDesigns(t *testing.T) {
+	testlevel.Sequential(t)
 	t.Parallel()
 	table := "\n| Fallen design | what it breaks | states searched | steps | s |\n|---|---|---|---|---|\n"
 	for _, c := range []struct {

@@ -15,6 +15,7 @@ import (
 
 	"positivity-exchange/membership"
 	"positivity-exchange/membership/membershiptest"
+	"positivity-exchange/resources/testlevel"
 	"positivity-exchange/shard/liveness"
 	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/memlog"
@@ -246,6 +247,7 @@ func (f *fleet) moved() (partitions int) {
 // TestHandOverInALargeCluster logs the interruptions that a join, a drain and a crash cause. Set PX_SIM_MEMBERS=100
 // for a larger cluster.
 func TestHandOverInALargeCluster(t *testing.T) {
+	testlevel.Sequential(t)
 	t.Parallel()
 	size := 20
 	if n, err := strconv.Atoi(os.Getenv("PX_SIM_MEMBERS")); err == nil && n > 2 {
