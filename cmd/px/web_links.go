@@ -32,10 +32,12 @@ func clusterWebURL(c *cli.Context) (web string) {
 	return web
 }
 
-// printWebLink prints a link on standard error, with its QR code if that is a terminal.
+// printWebLink prints a link on standard error, with its command and QR code if that is a terminal.
 func printWebLink(link string) {
 	fmt.Fprintf(os.Stderr, "px: in a browser, open %s\n", link)
-	fmt.Fprintln(os.Stderr, "px: in a terminal, run", access.LinkCommand(link))
+	if term.IsTerminal(int(os.Stderr.Fd())) { // A script that extracts the link expects it once.
+		fmt.Fprintln(os.Stderr, "px: in a terminal, run", access.LinkCommand(link))
+	}
 	printQRCode(link)
 }
 

@@ -46,7 +46,7 @@ var manualExamples = map[string]manualExample{
 	"join": {
 		user: hostOwner, ownHost: true,
 		replace: []string{"'https://chat.example.org/#invite=CODE'", `--user ada "$(cat link)"`}, // The form suggests no name.
-		before:  map[int]string{0: startOwnUp + " --web 127.0.0.1:8000\npx invite 2>&1 | grep -om1 'http[^ ]*#invite=[a-z0-9-]*' > link"},
+		before:  map[int]string{0: startOwnUp + " --web 127.0.0.1:8000\npx invite 2>&1 | grep -o 'http[^ ]*#invite=[a-z0-9-]*' > link"},
 		check:   "until px user list | grep ada; do sleep 0.1; done",
 	},
 	"moderation": {
