@@ -88,8 +88,12 @@ func matchingChoices(query string, all []state.Choice, ignoredPrefixes string) (
 func roomChoices(s state.State) (all []state.Choice) {
 	for _, r := range s.Rooms {
 		choice := state.Choice{Name: s.DisplayName(r.Name), Room: r.Name, About: r.Description, Badge: r.Badge()}
-		if state.IsConversation(r.Name) && s.Profiles.Get(choice.Name).Bot {
-			choice.About = strings.TrimSpace(people.BotMark + " " + choice.About)
+		if state.IsConversation(r.Name) { // The query may be either name.
+			user := s.Recipients(r.Name)[0]
+			choice.Name = s.Profiles.FullName(user)
+			if s.Profiles.Get(user).Bot {
+				choice.About = strings.TrimSpace(people.BotMark + " " + choice.About)
+			}
 		}
 		all = append(all, choice)
 	}

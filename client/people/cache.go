@@ -42,16 +42,19 @@ type Cache struct {
 	version atomic.Uint64
 
 	mu          sync.RWMutex
-	profiles    map[string]Profile // also has the users who have no profile
-	wanted      map[string]bool    // the users to fetch next
-	notBefore   time.Time          // a request is in progress, or has failed
+	profiles    map[string]entry // also has the users who have no profile
+	looks       map[string]int   // how many users have each of entry.looks
+	wanted      map[string]bool  // the users to fetch next
+	notBefore   time.Time        // a request is in progress, or has failed
 	refreshedAt time.Time
 }
 
 // Get returns a user's profile without waiting. It is empty until Due and Fetch have loaded it.
-func (c *Cache) Get(user string) Profile {
+func (c *Cache) Get(user string) Profile { return c.entry(user).Profile }
+
+func (c *Cache) entry(user string) entry {
 	if c == nil {
-		return Profile{}
+		return entry{}
 	}
 	c.mu.RLock()
 	profile, known := c.profiles[user]
@@ -68,7 +71,7 @@ func (c *Cache) Get(user string) Profile {
 	return c.profiles[user]
 }
 
-// Version returns a number that changes whenever a result of Get does.
+// Version returns a number that changes whenever a result of Get or Name does.
 func (c *Cache) Version() uint64 {
 	if c == nil {
 		return 0
@@ -140,10 +143,24 @@ func (c *Cache) put(user string, profile Profile) {
 		c.version.Add(1)
 	}
 	if c.profiles == nil {
-		c.profiles, c.wanted = map[string]Profile{}, map[string]bool{}
+		c.profiles, c.wanted, c.looks = map[string]entry{}, map[string]bool{}, map[string]int{}
 	}
-	if c.profiles[user] != profile {
+	old, known := c.profiles[user]
+	if known && old.Profile == profile {
+		return
+	}
+	for _, look := range old.looks {
+		if c.looks[look]--; c.looks[look] == 0 {
+			delete(c.looks, look)
+		}
+	}
+	c.profiles[user] = newEntry(user, profile)
+	hasChanged := old.Profile != profile
+	for _, look := range c.profiles[user].looks {
+		c.looks[look]++
+		hasChanged = hasChanged || c.looks[look] > 1 // Another user's name has become ambiguous.
+	}
+	if hasChanged {
 		c.version.Add(1)
 	}
-	c.profiles[user] = profile
 }

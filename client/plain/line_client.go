@@ -293,7 +293,7 @@ func (p *lineClient) apply(e client.Event) {
 		others := func(names []string) []string {
 			return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return name == p.st.User })
 		}
-		if text := state.PresenceText(others(e.Joined), others(e.Left)); text != "" {
+		if text := p.st.PresenceText(others(e.Joined), others(e.Left)); text != "" {
 			p.Say("%s: %s, %d here", p.st.Label(e.Room), text, e.Count)
 		}
 	case client.Cut:

@@ -105,18 +105,22 @@ func CheckText(kind, text string) error {
 	return parts.Check(text)
 }
 
-// DisplayText returns the line's display text.
+// DisplayText returns the line's text, with usernames. See also State.Describe.
 func (l Line) DisplayText() string {
+	return l.describe(l.User, func(user string) string { return user })
+}
+
+func (l Line) describe(author string, name func(user string) string) string {
 	switch l.Kind {
 	case comms.KindMessage, LineNotice, LineCut:
 		return l.Content
 	case LinePresence:
-		return PresenceText(l.Joined, l.Left)
+		return presenceText(l.Joined, l.Left, name)
 	case comms.KindTopic:
 		if l.Seq == 0 {
-			return l.User + " sets the topic: " + l.Content
+			return author + " sets the topic: " + l.Content
 		}
-		return l.User + " set the topic: " + l.Content
+		return author + " set the topic: " + l.Content
 	}
 	return "(unsupported message type; upgrade px to see it)"
 }

@@ -31,7 +31,7 @@ func (s State) IsGuestIn(room, user string) bool {
 // reports whether the user has an account.
 func (s State) authenticated(l Line) bool { return l.Own || l.Seq == 0 && s.Owned.Has(l.User) }
 
-// Author returns the display name of a line's author. A guest who used a name that is now registered gets a question
+// Author returns the username of a line's author. A guest who used a name that is now registered gets a question
 // mark: "ada?".
 func (s State) Author(l Line) string {
 	if !s.authenticated(l) && (l.Taken || s.Owned.Has(l.User)) {
@@ -40,12 +40,12 @@ func (s State) Author(l Line) string {
 	return l.User
 }
 
-// MarkedAuthor is like Author, followed by a mark if the author is a bot.
+// MarkedAuthor is like AuthorName, followed by a mark if the author is a bot.
 func (s State) MarkedAuthor(l Line) string {
 	if l.Fields.Bot() {
-		return s.Author(l) + " " + people.BotMark
+		return s.AuthorName(l) + " " + people.BotMark
 	}
-	return s.Author(l)
+	return s.AuthorName(l)
 }
 
 // MarkedUser returns a username, followed by a mark if the user is known to be a bot.

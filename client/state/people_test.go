@@ -18,18 +18,26 @@ func (d fixedDirectory) People(context.Context, comms.ListPeople) (comms.PeopleL
 	return comms.PeopleList{People: d}, nil
 }
 
-// withColleagues returns the state of ada, whose client has found some users in the directory.
-func withColleagues(t *testing.T) State {
+// withProfiles returns the state of ada, whose client has loaded display names, by username.
+func withProfiles(t *testing.T, names map[string]string) State {
 	s := State{User: "ada", Profiles: &people.Cache{}}.Apply(client.Joined{Room: "go"}).Open("go")
-	found, err := s.Profiles.Search(t.Context(), fixedDirectory{
-		{User: "jg", Name: "José García"}, {User: "lopez", Name: "Ana Ruiz"}, {User: "m1", Name: "Maria Lopez"},
-		{User: "m2", Name: "Maria Lopez"}, {User: "ming", Name: "李明"},
-	}, "")
+	var directory fixedDirectory
+	for user, name := range names {
+		directory = append(directory, comms.Profile{User: user, Name: name})
+	}
+	found, err := s.Profiles.Search(t.Context(), directory, "")
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.Found = found.Users
+	s.Found = Names{}.With(found.Users...)
 	return s
+}
+
+// withColleagues returns the state of ada, whose client has found some users in the directory.
+func withColleagues(t *testing.T) State {
+	return withProfiles(t, map[string]string{
+		"jg": "José García", "lopez": "Ana Ruiz", "m1": "Maria Lopez", "m2": "Maria Lopez", "ming": "李明",
+	})
 }
 
 func TestUsersAreMatchedByUsernameFirst(t *testing.T) {
@@ -119,5 +127,32 @@ func TestDisplayNameAtTheStartOfAText(t *testing.T) {
 		if got := s.UserNamedAtStart(text); got != want {
 			t.Errorf("%q: got %q, want %q", text, got, want)
 		}
+	}
+}
+
+func TestNamesIncludeTheUsernameIfTheyCouldBeConfused(t *testing.T) {
+	s := withProfiles(t, map[string]string{
+		"ps": "Priya Sharma", "l1": "Lena Meyer", "l2": "Lena Park", "mia-wong": "", "eve": "Mia Wong", "ada": "Ada",
+		"j1": "Jo Li", "j2": "J\u043e Ll", "b": "[board]", "owner": "Olga",
+	})
+	for user, want := range map[string]string{
+		"ps": "Priya Sharma/Priya", "l1": "Lena Meyer/Lena Meyer", "mia-wong": "mia-wong/mia-wong", "ada": "Ada/Ada",
+		"eve": "eve (Mia Wong)/eve", "j1": "j1 (Jo Li)/j1", "b": "b ([board])/b",
+	} {
+		if got := s.Profiles.Name(user) + "/" + s.Profiles.ShortName(user); got != want {
+			t.Errorf("%s is displayed as %q, want %q", user, got, want)
+		}
+	}
+	change := Line{Record: comms.Record{Seq: 1, User: "ps", Taken: true, Content: "removed the owner role from owner"}}
+	change.Fields = comms.Fact{Key: comms.FactRole + "owner"}.Fields()
+	if got, want := s.AuthorName(change)+" "+s.DescribeChange(change), "ps? removed the owner role from Olga"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+	const group = "group~aaaaaaaa"
+	s = s.Apply(client.Joined{Room: group}).WithMembers(group, []string{"ada", "owner", "ps"})
+	s = s.WithTypist(Typist{group, "ps", s.Now.Add(time.Second)})
+	got := strings.Join([]string{s.DisplayName(group), s.ShortTitle(group), s.Subtitle(s.Room(group)), s.ReopenCommand("ada+ps")}, "/")
+	if want := "Olga, Priya Sharma/Olga, Priya/Priya Sharma is typing…//dm ps"; got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -90,13 +90,17 @@ func foldPresence(joined, left, joinedLater, leftLater []string) (in, out []stri
 }
 
 // PresenceText describes joins and leaves, with up to three names each, and otherwise a count.
-func PresenceText(joined, left []string) string {
+func (s State) PresenceText(joined, left []string) string {
+	return presenceText(joined, left, s.Profiles.Name)
+}
+
+func presenceText(joined, left []string, name func(user string) string) string {
 	var parts []string
 	add := func(names []string, what string) {
 		if n := len(names); n > 3 {
 			parts = append(parts, fmt.Sprintf("%d %s", n, what))
 		} else if n > 0 {
-			parts = append(parts, strings.Join(names, ", ")+" "+what)
+			parts = append(parts, joinNames(names, name)+" "+what)
 		}
 	}
 	add(joined, "joined")

@@ -35,21 +35,24 @@ func (s State) Label(room string) string {
 	return "#" + s.RoomTitle(room)
 }
 
-// RoomTitle returns a room's short name: general, board for a private room, or the other users' names for a direct
-// conversation or a group. If another room has the same title, a private room gets its full name, so that it cannot be
+// RoomTitle returns a room's short name: general, board for a private room, or the other users' display names for a
+// direct conversation or a group. If another room has the same title, a private room gets its full name, so that it cannot be
 // impersonated.
 func (s State) RoomTitle(room string) string {
 	title := comms.RoomTitle(room, s.User)
-	if title == room || IsConversation(room) {
+	if IsConversation(room) {
+		return s.Profiles.Name(title)
+	}
+	if title == room {
 		return title
 	}
 	switch others := s.Recipients(room); {
 	case s.isOnlyMember(room):
-		return s.User + " (only you)"
+		return s.Profiles.Name(s.User) + " (only you)"
 	case len(others) == 1: // The other members were deleted. The group must not look like a direct conversation.
-		return others[0] + " (group)"
+		return s.Profiles.Name(others[0]) + " (group)"
 	case len(others) > 1:
-		return strings.Join(others, ", ")
+		return joinNames(others, s.Profiles.Name)
 	}
 	for _, r := range s.Rooms {
 		if r.Name != room && s.hasTitle(r.Name, title) {

@@ -88,17 +88,16 @@ func sortBy(rooms []*Room, key func(*Room) string) {
 	}
 }
 
-// sortName returns the text by which a room is sorted alphabetically. A browser lists a direct conversation under the
-// other user's display name.
+// sortName returns the text by which a room is sorted alphabetically.
 func (s State) sortName(r *Room) string {
 	if !r.IsDirect() {
 		return comms.RoomTitle(r.Name, s.User)
 	}
-	title := s.RoomTitle(r.Name)
-	if s.Browser && IsConversation(r.Name) {
-		return strings.ToLower(cmp.Or(s.Profiles.Get(title).Name, title))
+	if s.Browser && IsConversation(r.Name) { // A browser shows the display name first, even if it is ambiguous.
+		user := comms.RoomTitle(r.Name, s.User)
+		return strings.ToLower(cmp.Or(s.Profiles.Get(user).Name, user))
 	}
-	return title
+	return strings.ToLower(s.RoomTitle(r.Name))
 }
 
 // unreadRank sorts rooms that address the user first, then those with other unread messages. The active room counts as

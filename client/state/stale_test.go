@@ -29,7 +29,7 @@ func TestPresenceLineFollowsReconnects(t *testing.T) {
 		}
 		got := ""
 		for _, l := range s.Current().Lines {
-			got += PresenceText(l.Joined, l.Left)
+			got += l.DisplayText()
 		}
 		if got != c.want {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)

@@ -29,9 +29,6 @@ func (s State) Summary(r *Room, root uint64) (t ThreadSummary) {
 	var authors []string // ordered by their newest replies
 	s.eachReply(r, root, func(l *Line) {
 		author := s.MarkedAuthor(*l)
-		if name := s.Profiles.Get(l.User).Name; s.Browser && l.Own && name != "" {
-			author = name + strings.TrimPrefix(author, l.User)
-		}
 		authors = append(slices.DeleteFunc(authors, func(other string) bool { return other == author }), author)
 	})
 	omitted := max(0, len(authors)-maxParticipants)

@@ -28,7 +28,7 @@ func (s State) typingText(room string) string {
 	var users []string
 	for _, t := range s.Typists {
 		if t.Room == room && t.Until.After(s.Now) {
-			users = append(users, t.User)
+			users = append(users, s.Profiles.Name(t.User))
 		}
 	}
 	slices.Sort(users)

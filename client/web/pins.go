@@ -93,10 +93,10 @@ func (s *session) pinsPanel() *pinsPanel {
 }
 
 // describeEvent returns a change to the room, without the message number that a pin has in the terminal.
-func describeEvent(l state.Line) string {
+func describeEvent(st *state.State, l state.Line) string {
 	switch fact, _ := l.Fields.Fact(); {
 	case fact.PinnedMessage() == 0:
-		return oneLine(l.Text())
+		return oneLine(st.DescribeChange(l))
 	case fact.Value == "":
 		return "unpinned a message"
 	}

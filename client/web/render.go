@@ -228,6 +228,7 @@ func (s *session) roomItem(r *state.Room) roomItem {
 		Badge: badge(r), ForUser: r.ForUser() > 0, Removed: r.LastDeletion + r.First,
 	}
 	if state.IsConversation(r.Name) {
+		item.Title = comms.RoomTitle(r.Name, s.st.User)
 		item.Icon, item.Face = "", s.face(item.Title)
 	} else if r.IsGroup() {
 		item.Icon = "people"

@@ -78,20 +78,20 @@ func (s *session) newRow(id string, l, above state.Line, in *rowInputs) row {
 	}
 	switch {
 	case l.Seq == 0:
-		out.Kind, out.Text = "output", l.DisplayText()
+		out.Kind, out.Text = "output", st.Describe(l)
 		return out
 	case l.Kind != comms.KindMessage:
-		out.Kind, out.Text = "event", oneLine(l.DisplayText())
+		out.Kind, out.Text = "event", oneLine(st.Describe(l))
 		return out
 	case l.Fields.Change() == comms.ChangeDeleted:
-		out.Kind, out.Text = "event", "A message from "+out.Author+" was deleted."
+		out.Kind, out.Text = "event", "A message from "+oneLine(st.AuthorName(l))+" was deleted."
 		return out
 	case !l.IsMessage() && len(st.Current().Parts(l)) == 0: // such as a ban, which a message must not be able to imitate
-		out.Kind, out.Text = "event", out.Author+" "+describeEvent(l)
+		out.Kind, out.Text = "event", oneLine(st.AuthorName(l))+" "+describeEvent(st, l)
 		return out
 	}
 	if what, isAction := markup.CutAction(out.Text); isAction {
-		out.Action, out.Text = true, out.Author+" "+what
+		out.Action, out.Text = true, oneLine(st.AuthorName(l))+" "+what
 	}
 	if start := fold(out.Text); !in.expanded && start != out.Text && !l.StaysUnfolded() {
 		out.Text, out.Folded = start, describeSize(out.Text)

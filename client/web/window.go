@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"positivity-exchange/client/chat"
+	"positivity-exchange/client/markup"
 	"positivity-exchange/client/people"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
@@ -45,7 +46,7 @@ type rowInputs struct {
 	thread                  state.ThreadSummary
 	taken                   [3]bool // whether line, above and quoted are by guests whose names have accounts
 	accounts                int     // size of State.Owned; 0 without reactions, or every new user would render all rows again
-	profiles                uint64  // version of State.Profiles; 0 unless the line may mention users
+	profiles                uint64  // version of State.Profiles; 0 unless the line may name users
 	preferences
 }
 
@@ -188,7 +189,8 @@ func (s *session) renderRow(r *state.Room, i int) {
 	if quoted.Own {
 		in.quotedName = s.st.Profiles.Get(quoted.User).Name
 	}
-	if strings.ContainsAny(l.Content, "@＠") || l.IsPart() {
+	_, isAction := markup.CutAction(l.Text())
+	if strings.ContainsAny(l.Content, "@＠") || l.IsPart() || isAction || !l.IsMessage() {
 		in.profiles = w.inputs.profiles
 	}
 	if len(l.Fields.Reactions()) > 0 {

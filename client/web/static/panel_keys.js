@@ -28,7 +28,11 @@ function chooseFirst() {
 function goTo(name) {
 	if (!name) return
 	const labels = dialog.dataset.name === 'direct' || name.startsWith('@') ? [name.replace(/^@/, '')] : [name, '#' + name]
-	const known = roomLinks().map(linkOf).find(link => labels.includes(link.label))
+	const known = roomLinks().map(linkOf).find(({room, label}) => {
+		// The label of a direct conversation is a display name, which could be another user's username.
+		const peer = room.includes('+') && room.split('+').find(user => user !== state.page.user)
+		return labels.includes(peer || label)
+	})
 	if (known) choose(known)
 	else openWith({...newEntry(state, name), do: 'go', panel: dialog.dataset.name})
 }
