@@ -75,7 +75,7 @@ func TestCodeAndArithmeticStayAsTyped(t *testing.T) {
 	for _, text := range []string{
 		"snake_case_name and MAX_SIZE_", "__init__ and __main__", "_private, _other", "_, err := f(_)", "_config_.yml", "a _ b _ c",
 		"2 * 3 * 4", "2**3 + x**2", "a ** b ** c", "f(*args, **kwargs)", "*p = a*b*", "**/testdata/** src/**/*.go", "*.go *.md",
-		"~/a ~/b", "~5 to 7~", "~~~", "****", "-_- ^_^", ">", ">_<", ">>> 1", ">= 3", "a -> b", "**a\nb**",
+		"~/a ~/b", "~5 to 7~", "cp ~ada/notes notes~", "~~~", "****", "-_- ^_^", ">", ">_<", ">>> 1", ">= 3", "a -> b", "**a\nb**",
 		`{"Action": "*", "Resource": "*"}`, "count(*) and count(*)", "rm -rf *.log tmp*", `¯\_(ツ)_/¯`, `C:\*.txt D:\*.txt`,
 		`^\*+\s\*$`, `\\*a*`, "*_* ^*^", "***.***.1.1", "*️⃣ and a*", "a\n```", "a\n```b", `\>a`, "a \\` b", "重**「a」**要",
 		"_fields_ = _order_", "extern T f (_Mdouble_ x);", "Tree(Factory *f, Tree* l,", "int _arch; /* ARCH_* */", "*linux*) make ;;",
@@ -93,7 +93,7 @@ func TestProseIsFormatted(t *testing.T) {
 		"*done.*", "(*really*)", `"*never* again"`, "*don't*", "_@bob_", "*#12*, ok", "*$5*", "*100%*", "*C++*", "*well*-known",
 		"*[FIRING:1] disk (db)*", `*"quoted"*`, "*🔥*", "**--force**", "**/join**", "**1) first**", "**a = b**", "**Note:** x",
 		"**「重要」**、です", "说明(**重要**)", "*`a = b` fails*", "*see https://e.org/?a=(b*",
-		"1) *thanks* :)", "~~*both*~~",
+		"1) *thanks* :)", "~~*both*~~", "see you ~on Monday~ on Tuesday",
 	} {
 		if got := Strip(text); got != strings.NewReplacer("*", "", "_", "", "~", "", "`", "").Replace(text) {
 			t.Errorf("%s is displayed as %s", text, got)

@@ -11,7 +11,7 @@ import (
 // meaning. The rules in this file are therefore stricter than CommonMark's flanking rules: in doubt, a marker is text.
 
 // emphasis maps each delimiter to its style. __ is missing on purpose: it is more often a name, such as __init__.
-var emphasis = map[string]Look{"*": Bold, "**": Bold, "***": Bold | Italic, "_": Italic, "~~": Strike}
+var emphasis = map[string]Look{"*": Bold, "**": Bold, "***": Bold | Italic, "_": Italic, "~": Strike, "~~": Strike}
 
 const (
 	delimiters = "*_~"
@@ -203,6 +203,9 @@ func (l line) enclosesProse(opener, closer marker) bool {
 	}
 	first, _ := utf8.DecodeRuneInString(content)
 	last, _ := utf8.DecodeLastRuneInString(content)
+	if opener.run == "~" && (unicode.IsDigit(first) || strings.ContainsAny(content, `/\`)) {
+		return false // an estimate or a path, as in ~5 to 7~ and ~ada/notes~
+	}
 	return isEdge(first, mayStart) && isEdge(last, mayEnd) && isBalanced(content) && !codeSigns.MatchString(content)
 }
 

@@ -1,6 +1,6 @@
-// Package textformat parses the formatting in messages: *bold*, **bold**, _italic_, ~~strike~~, > quotations, `code`,
-// fenced code blocks, lists, headings, tables, links, #room and @name. The display and the mention rule share it, so
-// that they agree on what is code, a link or a quotation. Start with Parse.
+// Package textformat parses the formatting in messages: *bold*, **bold**, _italic_, ~strike~, ~~strike~~,
+// > quotations, `code`, fenced code blocks, lists, headings, tables, links, #room and @name. The display and the mention
+// rule share it, so that they agree on what is code, a link or a quotation. Start with Parse.
 package textformat
 
 import (
