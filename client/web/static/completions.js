@@ -69,8 +69,11 @@ export function handleCompletionKey(e) {
 	return true
 }
 
+/** A command, a room, a user or an emoji before the cursor. A display name may have up to three words. */
+const completable = /(^\/[\w-]*|(^|\s)([@#][\p{L}\p{M}\w-]*|@\S+( [\p{L}\p{M}'-]+){1,2}|:[\w+-]{2,}))$/u
+
 input.addEventListener('input', () => {
-	if (/(^\/[\w-]*|(^|\s)([@#][\p{L}\p{M}\w-]*|:[\w+-]{2,}))$/u.test(beforeCursor())) send({do: 'complete', text: beforeCursor()})
+	if (completable.test(beforeCursor())) send({do: 'complete', text: beforeCursor()})
 	else hideCompletions()
 })
 input.addEventListener('blur', hideCompletions)
