@@ -15,6 +15,9 @@ type ListKeys struct {
 	Key  string `json:"key,omitempty"` // instead of User: requests the accounts that have this key
 
 	Identity string `json:"identity,omitempty"` // instead of User: requests the account of this value of a SignOn
+
+	// Invitation is a result of HashInvitation. The response is an Error if that invitation cannot be used.
+	Invitation string `json:"invitation,omitempty"`
 }
 
 // KeyList is the response to ListKeys.

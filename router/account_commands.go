@@ -2,6 +2,7 @@ package router
 
 import (
 	"context"
+	"time"
 
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/accounts"
@@ -155,6 +156,9 @@ func (c *conn) listKeys(command comms.ListKeys) comms.Event {
 	list, err := c.router.opts.Names.Keys(command.User)
 	if err == nil && command.Key != "" {
 		list.Users, err = c.router.opts.Names.UsersOfKey(command.Key)
+	}
+	if err == nil && command.Invitation != "" {
+		err = c.router.opts.Names.CheckInvitation(command.Invitation, time.Now())
 	}
 	if err == nil && command.Identity != "" {
 		list.Users, err = c.router.opts.Names.UsersOfIdentity(command.Identity)

@@ -119,6 +119,7 @@ func NewHandler(opts Options) (h *Handler, err error) {
 	mux.HandleFunc("GET /pictures/{user}/{hash}", h.servePicture)
 	mux.HandleFunc("POST /picture", h.servePictureUpload)
 	mux.HandleFunc("POST /username", h.serveUsername)
+	mux.HandleFunc("POST /invitation", h.serveInvitation)
 	mux.HandleFunc("POST /signin", h.serveSignIn)
 	mux.HandleFunc("POST /signout", h.serveSignOut)
 	mux.HandleFunc("POST /passkey/challenge", h.servePasskeyChallenge)

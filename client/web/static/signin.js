@@ -76,6 +76,7 @@ function showCodeField() {
 /** resetForm gives the form the text and the fields that it has without a link. */
 function resetForm() {
 	$('login-intro').textContent = usualIntro
+	$('login-intro').className = ''
 	$('login-command').hidden = true
 	$('login').classList.toggle('only-sso', requiresSSO)
 	if (requiresSSO) $('has-code').hidden = false
@@ -93,16 +94,31 @@ export function startForm() {
 	}
 	if (!followsLink || requiresSSO) return resetForm()
 	if (location.hash.startsWith('#setup=')) $('login').dataset.sso = '' // The provider would create no operator.
-	$('login-intro').textContent = linkedName
-		? `Continue to sign in as ${linkedName} on this device.`
-		: location.hash.startsWith('#setup=')
-		? 'Welcome to your new server. First choose a name for yourself, its operator.'
-		: 'You are invited. Choose a name to start chatting.'
+	$('login-intro').textContent = linkedName ? `Continue to sign in as ${linkedName} on this device.` : 'Checking your link…'
+	if (!linkedName) checkInvitation()
 	$('login-command').hidden = false
 	$('login-command').lastElementChild?.replaceChildren(`px client '${location.origin}/${location.hash}'`)
 	if (isPrivate) $('has-code').hidden = true
 	else showCodeField()
 	if (!triesCookie) showForm('')
+}
+
+/** checkInvitation tells the user whether the invitation or setup link still works. */
+async function checkInvitation() {
+	const response = await post('invitation', linkedCode)
+	const problem = response?.ok ? await response.text().catch(() => '') : ''
+	if (!followsLink || entered) return
+	if (!problem) {
+		$('login-intro').textContent = location.hash.startsWith('#setup=')
+			? 'Welcome to your new server. First choose a name for yourself, its operator.'
+			: 'You are invited. Choose a name to start chatting.'
+		return
+	}
+	resetForm()
+	if (code.value === linkedCode) code.value = ''
+	$('login-intro').textContent = problem + '.'
+	$('login-intro').className = 'warning'
+	$('login-help').hidden = false
 }
 
 /** handleNoCookie shows the form to a browser without a cookie. Only submitting it creates one. */
@@ -143,7 +159,8 @@ export function handleNotSignedIn(page, wasSignedIn) {
 	if (!mayConnect()) close()
 	const isInvited = followsLink && !linkedName
 	const needsCode = page.taken && !isInvited && !requiresSSO
-	$('login-help').hidden = !needsCode
+	if (isInvited && page.error) checkInvitation() // Someone else may have used it since the page was loaded.
+	$('login-help').hidden = !needsCode && !$('login-intro').className
 	if (needsCode) showCodeField()
 	if (requiresSSO && page.error && !page.taken) $('use-passkey').hidden = true // It cannot renew a sign-in.
 	// A private server does not reveal whether the account still exists.

@@ -67,6 +67,13 @@ func (c Cluster) UsersOfKey(ctx context.Context, key string) ([]string, error) {
 	return list.Users, err
 }
 
+// CheckInvitation returns the error that a registration with an invitation code would get. An older router accepts
+// every code.
+func (c Cluster) CheckInvitation(ctx context.Context, code string) error {
+	_, err := listKeys(ctx, c.Ask, comms.ListKeys{User: comms.OperatorUser, Invitation: comms.HashInvitation(code)})
+	return err
+}
+
 // SignOut removes a device key from an account, even its last one.
 func (c Cluster) SignOut(ctx context.Context, name, key string) error {
 	_, err := c.Ask(ctx, comms.ChangeName{User: name, Do: comms.SignOutKey, Key: key})

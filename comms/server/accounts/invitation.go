@@ -94,6 +94,17 @@ func (d *Directory) checkInvitation(code string, now time.Time) error {
 	return nil
 }
 
+// CheckInvitation returns why the invitation with this code hash cannot register an account under any name, or nil.
+func (d *Directory) CheckInvitation(code string, now time.Time) error {
+	d.mu.RLock()
+	defer d.mu.RUnlock()
+	if i := d.invitations[code]; !d.isSetupCode(code) && !i.revoked && !d.isInvitationLive(i, now) {
+		why := "this invitation has expired, or its link is incomplete; ask for a new invitation"
+		return &comms.Error{Code: comms.CodeBadCode, Message: why}
+	}
+	return d.checkRegistration("", code, now)
+}
+
 // IsInvitation reports whether an invitation with this code hash was ever created.
 func (d *Directory) IsInvitation(code string) bool {
 	d.mu.RLock()
