@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"slices"
+	"strings"
 	"testing"
 
 	"positivity-exchange/client/state"
@@ -12,20 +13,25 @@ import (
 
 func TestEveryListedEmojiIsAReaction(t *testing.T) {
 	data, err := emojiList()
-	var list [][]string
-	if err = errors.Join(err, json.Unmarshal(data, &list)); err != nil || len(list) < 1500 {
-		t.Fatalf("%d emoji: %v", len(list), err)
+	var file emojiFile
+	if err = errors.Join(err, json.Unmarshal(data, &file)); err != nil {
+		t.Fatal(err)
 	}
-	if !slices.Contains(list[0], "thumbsup") {
-		t.Errorf("the first emoji is %q", list[0])
-	}
-	seen := map[string]bool{}
-	for _, entry := range list {
-		symbol, ok := state.EmojiOf(entry[0])
-		if !ok || seen[symbol] || len(entry) < 2 {
-			t.Errorf("%q is not a reaction, is repeated, or has no name", entry)
+	seen := map[string]listedEmoji{}
+	for _, category := range file.Categories {
+		for _, entry := range category.Emoji {
+			symbol, ok := state.EmojiOf(entry.Symbol)
+			if !ok || seen[symbol].Symbol != "" || len(entry.Names) == 0 {
+				t.Errorf("%q is not a reaction, is repeated, or has no name", entry)
+			}
+			seen[symbol] = entry
 		}
-		seen[symbol] = true
+		if !slices.ContainsFunc(category.Emoji, func(e listedEmoji) bool { return strings.HasPrefix(e.Symbol, category.Icon) }) {
+			t.Errorf("the category %s lacks its icon", category.Name)
+		}
+	}
+	if len(seen) < 1500 || seen["👍"].Toned != "👍"+lightTone {
+		t.Errorf("got %d emoji and %q, want at least 1500, with skin tones", len(seen), seen["👍"])
 	}
 }
 

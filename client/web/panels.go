@@ -159,8 +159,6 @@ func (s *session) renderPanel() (html string) {
 		html = s.html("panel-pins", s.pinsPanel())
 	case "picture":
 		html = s.html("panel-picture", s.picturePanel())
-	case "emoji":
-		html = s.html("panel-emoji", nil)
 	case "dnd":
 		html = s.html("panel-dnd", s.dndPanel())
 	case "settings":

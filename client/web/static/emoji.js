@@ -1,19 +1,38 @@
-// The emoji picker, which is loaded on first use.
-import {$, closest, dialog, find, findAll, input} from './dom.js'
+// The emoji picker, which is loaded on first use; see emoji.go.
+import {$, closest, dialog, findAll, input} from './dom.js'
 import {run} from './outbox.js'
-import {closePanel, search} from './panels.js'
+import {closePanel, query, search} from './panels.js'
 import {state} from './state.js'
+import {load, trySave} from './storage.js'
 
-const query = find(document, '#query', HTMLInputElement)
-const grid = document.createElement('div')
-grid.className = 'emoji all'
-grid.dataset.keep = ''
-const actionButton = Object.assign(document.createElement('button'), {id: 'write-action', className: 'link'})
-actionButton.dataset.keep = ''
-/** @type {string[][]} each emoji, followed by its names */
-let list = []
+/** @typedef {{symbol: string, toned?: string, names: string[]}} Emoji */
+/** @typedef {{name: string, icon: string, emoji: Emoji[]}} Category */
+
+const maxRecent = 16
+const tones = ['', '🏻', '🏼', '🏽', '🏾', '🏿']
+
+/**
+ * @param {'div' | 'h3' | 'button'} tag
+ * @param {Partial<HTMLButtonElement>} properties
+ * @returns {HTMLElement}
+ */
+const create = (tag, properties) => Object.assign(document.createElement(tag), properties)
+
+const tabs = create('div', {className: 'emoji categories'})
+const toneList = Object.assign(document.createElement('select'), {ariaLabel: 'Skin tone', title: 'Skin tone'})
+const grid = create('div', {className: 'emoji all'})
+const actionButton = create('button', {id: 'write-action', className: 'link'})
+for (const element of [tabs, grid, actionButton]) element.dataset.keep = ''
+toneList.append(...tones.map(tone => new Option('✋' + tone, tone)))
+
+/** @type {{common: string[], categories: Category[]} | undefined} */
+let file
+/** @type {Category[]} the user's recent emoji, followed by those of the file */
+let categories = []
 /** The message to react to, or 0 to write the emoji. */
 let target = 0
+
+const recentSymbols = () => load('emoji.' + state.page.user).split(' ').filter(Boolean)
 
 /**
  * showEmoji fills the open dialog.
@@ -21,35 +40,65 @@ let target = 0
  */
 export async function showEmoji(seq) {
 	target = seq
-	if (!list.length) list = await (await fetch(new URL('emoji.json', import.meta.url))).json()
-	if (dialog.dataset.name !== 'emoji') return
+	file ??= await (await fetch(new URL('emoji.json', import.meta.url))).json()
+	if (!file || dialog.dataset.name !== 'emoji') return
+	const all = file.categories.flatMap(category => category.emoji)
+	const recent = [...recentSymbols(), ...file.common]
+		.flatMap(symbol => all.find(entry => entry.symbol === symbol || entry.symbol === symbol + '\ufe0f') ?? [])
+	categories = [{name: 'Recent and common', icon: '🕘', emoji: [...new Set(recent)].slice(0, maxRecent)}, ...file.categories]
+	tabs.replaceChildren(...categories.map(({name, icon}, i) => {
+		return create('button', {textContent: icon, title: name, ariaLabel: name, onclick: () => showCategory(i)})
+	}))
+	toneList.value = load('tone.' + state.page.user)
 	actionButton.textContent = `Write an action, such as “${state.page.user} waves”`
-	$('panel-body').append(...target ? [] : [actionButton], grid)
+	$('panel-body').append(tabs, grid)
+	if (!target) { // Reactions have no skin tones.
+		tabs.append(toneList)
+		tabs.before(actionButton)
+	}
 	draw()
 	if (search.enterPressed) grid.querySelector('button')?.click()
 }
 
-function draw() {
-	const typed = query.value.toLowerCase().replace(/^[\s:]+|[\s:]+$/g, '')
-	const words = typed.split(/[\s_]+/)
-	/** @param {string[]} entry */
-	const rank = entry => entry.includes(words.join('_')) ? 0 : entry.some(name => name.startsWith(words[0])) ? 1 : 2
-	const found = list.filter(entry => words.every(word => entry.some(name => name.includes(word))))
-	grid.replaceChildren(...found.sort((a, b) => rank(a) - rank(b)).map(([symbol, name], i) => {
-		const button = document.createElement('button')
-		button.textContent = symbol
-		button.title = `:${name}:`
-		button.tabIndex = i ? -1 : 0 // The arrow keys reach the others.
-		return button
-	}))
-	if (!found.length) grid.textContent = 'No emoji has this name.'
+/** @param {number} index */
+function showCategory(index) {
+	query.value = ''
+	draw()
+	findAll(grid, 'h3')[index].scrollIntoView()
+	findAll(grid, 'h3 + button')[index].focus({preventScroll: true})
 }
 
-/** @param {string} symbol */
-function pick(symbol) {
+/** @param {Emoji} entry */
+function buttonFor({symbol, toned, names}) {
+	const textContent = toned && toneList.value && !target ? toned.replaceAll(tones[1], toneList.value) : symbol
+	return create('button', {textContent, value: symbol, title: `:${names[0]}:`, tabIndex: -1})
+}
+
+/** @param {string[]} words */
+function matching(words) {
+	/** @param {Emoji} entry */
+	const rank = ({names}) => names.includes(words.join('_')) ? 0 : names.some(name => name.startsWith(words[0])) ? 1 : 2
+	return [...new Set(categories.flatMap(category => category.emoji))]
+		.filter(({names}) => words.every(word => names.some(name => name.includes(word))))
+		.sort((a, b) => rank(a) - rank(b))
+}
+
+function draw() {
+	const typed = query.value.toLowerCase().replace(/^[\s:]+|[\s:]+$/g, '')
+	grid.replaceChildren(...typed
+		? matching(typed.split(/[\s_]+/)).map(buttonFor)
+		: categories.flatMap(({name, emoji}) => [create('h3', {textContent: name}), ...emoji.map(buttonFor)]))
+	const first = grid.querySelector('button')
+	if (first) first.tabIndex = 0 // The arrow keys reach the others.
+	else grid.append(create('h3', {textContent: 'No emoji has this name.'}))
+}
+
+/** @param {HTMLButtonElement} button */
+function pick({value, textContent}) {
+	trySave('emoji.' + state.page.user, [...new Set([value, ...recentSymbols()])].slice(0, maxRecent).join(' '))
 	closePanel()
-	if (target) return run(`/react #${target} ${symbol}`)
-	input.setRangeText(symbol, input.selectionStart, input.selectionEnd, 'end')
+	if (target) return run(`/react #${target} ${value}`)
+	input.setRangeText(textContent ?? value, input.selectionStart, input.selectionEnd, 'end')
 	returnToInput()
 }
 
@@ -65,27 +114,41 @@ function returnToInput() {
 	input.focus()
 }
 
+/**
+ * neighbourOf returns where an arrow key leads from an emoji.
+ * @param {HTMLElement} button
+ * @param {string} key
+ */
+function neighbourOf(button, key) {
+	const buttons = findAll(grid, 'button')
+	const candidates = key === 'ArrowUp' || key === 'ArrowDown' ? buttons.filter(b => b.offsetLeft === button.offsetLeft) : buttons
+	const index = candidates.indexOf(button) + (key === 'ArrowUp' || key === 'ArrowLeft' ? -1 : 1)
+	return index < 0 ? query : candidates[index]
+}
+
 /** @param {KeyboardEvent} e */
 function handleKey(e) {
 	if (!grid.isConnected || e.isComposing) return
-	const buttons = findAll(grid, 'button')
-	const at = buttons.findIndex(button => button === e.target)
-	const columns = getComputedStyle(grid).gridTemplateColumns.split(' ').length
-	const step = new Map([['ArrowLeft', -1], ['ArrowRight', 1], ['ArrowUp', -columns], ['ArrowDown', columns]]).get(e.key)
-	if (e.target === query && e.key === 'Enter') buttons[0]?.click()
-	else if (e.target === query && e.key === 'ArrowDown') buttons[0]?.focus()
-	else if (at >= 0 && step) (at + step < 0 ? query : buttons[at + step])?.focus()
+	const button = closest(e.target, '.all button')
+	if (e.target === query && e.key === 'Enter') grid.querySelector('button')?.click()
+	else if (e.target === query && e.key === 'ArrowDown') grid.querySelector('button')?.focus()
+	else if (button && e.key.startsWith('Arrow')) neighbourOf(button, e.key)?.focus()
 	else return
 	e.preventDefault()
 	e.stopPropagation()
 }
 
 grid.addEventListener('click', e => {
-	const symbol = closest(e.target, 'button')?.textContent
-	if (symbol) pick(symbol)
+	if (e.target instanceof HTMLButtonElement) pick(e.target)
+})
+toneList.addEventListener('change', () => {
+	trySave('tone.' + state.page.user, toneList.value)
+	draw()
 })
 actionButton.addEventListener('click', writeAction)
 query.addEventListener('input', () => {
-	if (grid.isConnected) draw()
+	if (!grid.isConnected) return
+	draw()
+	$('panel-body').scrollTop = 0
 })
 dialog.addEventListener('keydown', handleKey, true)

@@ -6,6 +6,8 @@
 //	context.USER.ROOM    the reply or edit in progress
 //	marks.USER           read positions
 //	push.USER            "on" or "off": whether this browser should get push notifications
+//	emoji.USER           the emoji that were picked last, separated by spaces
+//	tone.USER            the skin tone for emoji
 //	offered.USER         the offers that the user has answered
 //	moved                "yes": do not look for a sign-in at the server's old URLs
 //	sounded              when a tab last played the sound for a mention
