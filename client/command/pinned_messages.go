@@ -63,6 +63,11 @@ type Pin struct {
 	page []comms.Record // the history page that starts at Seq
 }
 
+// Exists reports whether the message was neither deleted nor expired when it was fetched.
+func (p Pin) Exists() bool {
+	return len(p.page) > 0 && p.page[0].Seq == p.Seq && p.page[0].Fields.Change() != comms.ChangeDeleted
+}
+
 // FetchPins fetches each pinned message of a room, oldest first.
 func FetchPins(ctx context.Context, s *client.Session, room string) (pins []Pin, err error) {
 	seqs, err := PinnedMessages(ctx, s, room)

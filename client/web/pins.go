@@ -10,7 +10,8 @@ import (
 	"positivity-exchange/comms"
 )
 
-// pins are the pinned messages of the active room. They are loaded when a room is opened, and when its pins change.
+// pins are the pinned messages of the active room that still exist. They are loaded when a room is opened, and when its
+// pins change.
 type pins struct {
 	room    string
 	lastPin uint64 // state.Room.LastPin at the last request
@@ -29,13 +30,23 @@ func (s *session) followPins() {
 	if room != s.pins.room {
 		s.pins = pins{changes: s.pins.changes}
 	}
+	s.pins.seqs = slices.DeleteFunc(s.pins.seqs, func(seq uint64) bool {
+		l, loaded := r.MessageOf(seq)
+		return loaded && l.Fields.Change() == comms.ChangeDeleted
+	})
 	if cluster == nil || !r.Joined || room == s.pins.room && lastPin == s.pins.lastPin {
 		return
 	}
 	s.pins.room, s.pins.lastPin = room, lastPin
 	s.effects.Request(func(ctx context.Context) func() {
-		seqs, err := command.PinnedMessages(ctx, cluster, room)
+		found, err := command.FetchPins(ctx, cluster, room)
 		return func() {
+			var seqs []uint64
+			for _, pin := range found {
+				if pin.Exists() {
+					seqs = append(seqs, pin.Seq)
+				}
+			}
 			if err == nil && room == s.pins.room && lastPin == s.pins.lastPin && !slices.Equal(seqs, s.pins.seqs) {
 				s.pins.seqs = seqs
 				s.pins.changes++
@@ -69,6 +80,7 @@ type pinItem struct {
 	Seq                uint64
 	Face               face
 	Author, When, Text string // Author is empty if the message cannot be shown, and Text is then the reason
+	Blocks             []markup.Block
 }
 
 func (s *session) pinsPanel() *pinsPanel {
@@ -84,10 +96,16 @@ func (s *session) pinsPanel() *pinsPanel {
 		case comms.DeletedWords:
 			item.Text = deletedText
 		case "":
-			item.Face, item.Author, item.Text = s.authorFace(l), oneLine(s.st.Author(l)), markup.Excerpt(l.Record, 2*excerptBytes)
+			row := s.newRow("", l, state.Line{}, &rowInputs{})
+			item.Face, item.Author, item.Blocks = row.Face, row.Author, row.Blocks()
+			if _, hasFile := l.Fields.File(); hasFile {
+				item.Blocks = plainRow{Text: markup.Excerpt(l.Record, excerptBytes), Literal: true}.Blocks()
+			}
 			item.When = s.date(l.At(), "2 Jan") + ", " + s.clock(l.At())
 		}
-		p.Pins = append(p.Pins, item)
+		if missing != comms.DeletedWords || p.CanUnpin { // A deleted message occupies a pin until it is unpinned.
+			p.Pins = append(p.Pins, item)
+		}
 	}
 	return p
 }
