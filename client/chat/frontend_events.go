@@ -30,7 +30,7 @@ func (a Alert) Body() string {
 }
 
 // NoticeChanged reports that State.Notice has been set, possibly to the same text, so its display time starts again.
-type NoticeChanged struct{}
+type NoticeChanged struct{ IsError bool }
 
 // ConfigChanged reports that Controller.Config has changed.
 type ConfigChanged struct{}

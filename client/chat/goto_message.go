@@ -93,7 +93,7 @@ func (c *Controller) jumpTo(name string, seq uint64, inputCount int, show ShowFu
 		return
 	}
 	if !c.CanQuery(name) {
-		c.Say("cannot load the message: not connected")
+		c.Fail("cannot load the message: not connected")
 		return
 	}
 	c.effects.Request(func(ctx context.Context) func() {

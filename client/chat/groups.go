@@ -138,7 +138,7 @@ func (c *Controller) openWithDraft(room string) {
 // a notice disappears at the next key. The line returns to the room's input if that is empty and still belongs to the
 // same login, and is otherwise part of the report.
 func (c *core) returnLine(room, line, failure string, sameLogin bool) {
-	c.Say("%s", failure)
+	c.Fail("%s", failure)
 	if r := c.st.Room(room); r == nil {
 		room = c.st.Active
 	} else if sameLogin && r.Draft.Empty() && !c.opts.Browser {

@@ -294,7 +294,7 @@ func (h *historyLoader) loadAround(r *state.Room, above bool) {
 	default:
 		q.Before = r.Oldest()
 		if !h.CanQuery(r.Name) && len(r.Lines)-r.Scroll <= h.view.Lines { // the oldest line is on the screen
-			h.Say("cannot load messages before #%d: not connected", q.Before)
+			h.Fail("cannot load messages before #%d: not connected", q.Before)
 		}
 	}
 	h.loadScrolled(q, func() {

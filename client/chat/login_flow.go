@@ -183,7 +183,7 @@ func (c *Controller) openRemoteState(name string) {
 		}
 		config, err := profile.ParseConfig(c.persist.lastSaved.Settings)
 		if c.applyConfig(config); err != nil {
-			c.Say("%v", err)
+			c.Fail("%v", err)
 		}
 	}
 	c.persist.rejectedProfile = ""
@@ -213,7 +213,7 @@ func (c *Controller) openClusterProfile(cluster string, routers []string, name s
 	}
 	// A read-only profile has already been reported, and this error must not replace that notice.
 	if err := profile.SetPlace(place, routers, cluster); err != nil && c.persist.readOnlyErr == nil {
-		c.Say("%v", err)
+		c.Fail("%v", err)
 	}
 	if replaced && c.st.Page == state.PageChat {
 		c.showOtherCluster(strings.Join(routers, ","))

@@ -181,7 +181,7 @@ func (c *Controller) forgetPrivateRoom(room string) {
 	if c.session != nil && !c.session.Own() {
 		reason = c.accountRequiredText()
 	}
-	c.Say("%s", reason)
+	c.Fail("%s", reason)
 }
 
 // abortConversation removes a direct conversation that the cluster has rejected, perhaps because of a mistyped name.
@@ -204,7 +204,7 @@ func (c *Controller) abortConversation(room, reason string) {
 		reason += c.keyHint("; ", "history-older", "restores your text")
 	}
 	c.join(c.st.Active)
-	c.Say("%s", reason)
+	c.Fail("%s", reason)
 }
 
 // accountRequiredText returns the notice that private rooms require an account, with the command that gets the

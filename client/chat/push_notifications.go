@@ -67,7 +67,7 @@ func (c *Controller) handlePushFailure(told client.FactTold) {
 		c.Tell(PushFailureText(c.pushFailure))
 	default:
 		// Until the room is joined, a printed line would end up above its history, so use the status line.
-		c.Say("%s", PushFailureText(c.pushFailure))
+		c.Fail("%s", PushFailureText(c.pushFailure))
 	}
 }
 

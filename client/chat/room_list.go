@@ -74,7 +74,7 @@ func roomsWithPrefix(ctx context.Context, s *client.Session, prefix string) (roo
 // ListRooms fetches the rooms whose names begin with prefix into the room list, at the user's request.
 func (c *Controller) ListRooms(prefix string) {
 	if !c.CanQuery("") {
-		c.Say("not connected: showing only previously seen rooms")
+		c.Fail("not connected: showing only previously seen rooms")
 		return
 	}
 	c.listRooms(prefix, true)

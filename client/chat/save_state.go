@@ -79,7 +79,7 @@ func (d *persistence) openProfile(place, name string) bool {
 		problems = append(problems, "drafts and unsent messages will not be saved")
 	}
 	if d.lastSaved = saved; len(problems) > 0 {
-		d.Say("%s", strings.Join(problems, "; "))
+		d.Fail("%s", strings.Join(problems, "; "))
 	}
 	if d.profile != nil {
 		for _, room := range d.profile.Rooms() {
@@ -102,7 +102,7 @@ func (d *persistence) leaveProfile() (lost error) {
 	d.selection.Select(0)
 	if lost = d.save(true); lost != nil {
 		d.saveErrs = errors.Join(d.saveErrs, lost)
-		d.Say("%v", lost)
+		d.Fail("%v", lost)
 	}
 	d.closeProfile()
 	d.st.RoomList, d.st.Sent = d.st.Empty(), nil
@@ -160,7 +160,7 @@ func (d *persistence) reportSave(failed error) {
 	case errors.Is(failed, errNoSpace) && d.st.HasPending() && d.st.Unsent() == 0:
 	case failed.Error() != d.failure:
 		d.failure = failed.Error()
-		d.Say("%s%s", notSaved, d.failure)
+		d.Fail("%s%s", notSaved, d.failure)
 	}
 }
 
@@ -203,7 +203,7 @@ func (d *persistence) saveCache(final bool) {
 		if r := d.st.Room(name); r == nil || r.Place == 0 {
 			delete(d.cached, name)
 			if err := d.profile.ForgetRoom(name); err != nil {
-				d.Say("%v", err)
+				d.Fail("%v", err)
 			}
 		}
 	}
@@ -249,7 +249,7 @@ func (d *persistence) loadCache(name string) {
 	}
 	records, head, err := d.profile.LoadRoom(name)
 	if err != nil {
-		d.Say("%v", err)
+		d.Fail("%v", err)
 	}
 	if len(records) > 0 {
 		*d.st = d.st.WithHistory(name, comms.HistoryPage{Room: name, Records: records, Head: head})

@@ -65,7 +65,7 @@ func (c *Controller) Apply(e client.Event) {
 		} else if c.st.Foreign != "" && before.Foreign == "" {
 			// A different cluster now responds at the router's address. Report that only once, although the routers are
 			// polled every few seconds.
-			c.Say("a different cluster is now at %s, so your messages are not sent; %s to use the new cluster",
+			c.Fail("a different cluster is now at %s, so your messages are not sent; %s to use the new cluster",
 				c.st.Advice(e.Addr, "this address"), c.st.Advice("restart px client", "reload the page"))
 		}
 	case client.RoomLink:

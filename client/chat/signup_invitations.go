@@ -89,7 +89,7 @@ func (c *commands) Newcomer(args string) bool {
 	case err != nil || places < 1:
 		c.Say("usage: /invite-code [COUNT], /invite-code list or /invite-code revoke ID")
 	case s == nil:
-		c.Say(noConnection)
+		c.Fail(noConnection)
 	default:
 		start := c.accessInfo().WithCode(access.AnyUser)
 		c.printResult(func(ctx context.Context) (string, error) {

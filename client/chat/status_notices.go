@@ -12,8 +12,15 @@ import (
 )
 
 // Say shows a notice in the status line, until the next key or for some seconds.
-func (c *core) Say(format string, args ...any) {
-	c.emit(NoticeChanged{})
+func (c *core) Say(format string, args ...any) { c.showNotice(NoticeChanged{}, format, args...) }
+
+// Fail is like Say, for an error.
+func (c *core) Fail(format string, args ...any) {
+	c.showNotice(NoticeChanged{IsError: true}, format, args...)
+}
+
+func (c *core) showNotice(event NoticeChanged, format string, args ...any) {
+	c.emit(event)
 	c.st.Notice = strings.Join(strings.Fields(markup.Clean(fmt.Sprintf(format, args...))), " ")
 	if !c.opts.Remote {
 		c.st.Notice = access.RewriteCommands(c.opts.Command, c.st.Connect.Router.String(), c.opts.Trust, c.st.Notice)
@@ -38,7 +45,7 @@ func (c *core) forUser(failure string) string {
 
 // refuse shows a notice that explains why a command was rejected, and returns false.
 func (c *core) refuse(format string, args ...any) bool {
-	c.Say(format, args...)
+	c.Fail(format, args...)
 	return false
 }
 
@@ -60,7 +67,7 @@ func (c *core) printIn(room, text string) {
 // already been reported.
 func (c *core) showError(err error) {
 	if !errors.Is(err, client.ErrClosed) {
-		c.Say("%s", c.errorText(err))
+		c.Fail("%s", c.errorText(err))
 	}
 }
 
