@@ -25,9 +25,9 @@ func (c *Controller) reportAccountStatus(request LoginRequest, result LoginResul
 	case name == "":
 		news, c.login.showWelcome = c.guestNotice(), true
 	case request.Claim && result.ClaimErr != nil:
-		c.Say("%s", c.errorText(result.ClaimErr))
+		c.Fail("%s", c.errorText(result.ClaimErr))
 	case request.Claim && isGuest:
-		c.Say("cannot register %s: registration is unavailable. %s again later", name, c.st.Advice("Try /register", "Try"))
+		c.Fail("cannot register %s: registration is unavailable. %s again later", name, c.st.Advice("Try /register", "Try"))
 	case isGuest && result.ClaimErr == nil && result.Session.HasNames() && !c.st.Asked:
 		news = "To make " + name + " your account, " + c.st.Advice("use /register", "register "+state.InAccountPanel) +
 			". Bots and scripts on other devices will then need a device key to use this name."
@@ -56,6 +56,8 @@ func (c *Controller) printAccountNotice() {
 	switch {
 	case c.login.showWelcome && c.opts.Demo != nil:
 		lines = c.opts.Demo.welcomeLines()
+	case c.login.showWelcome && c.opts.Welcome != nil && c.session != nil && c.session.Own():
+		lines = c.opts.Welcome
 	case c.login.showWelcome:
 		lines = append(lines, c.welcomeLines()...)
 	}
@@ -72,14 +74,14 @@ const noConnection = "not connected; try again after reconnecting"
 func (c *commands) Claim() {
 	switch {
 	case c.session == nil:
-		c.Say(noConnection)
+		c.Fail(noConnection)
 	case c.session.Own():
 		c.Say("%s is already registered to you", c.st.User)
 	case !c.session.HasNames():
-		c.Say("accounts are not enabled on this cluster; %s",
+		c.Fail("accounts are not enabled on this cluster; %s",
 			c.st.Advice("an operator can run px user enable-accounts", "ask an operator"))
 	case c.st.Connect.Name.Empty():
-		c.Say("you have no username to register; %s to choose a username", c.st.Advice("use /connect", "sign out"))
+		c.Fail("you have no username to register; %s to choose a username", c.st.Advice("use /connect", "sign out"))
 	default:
 		c.endSession()
 		c.startLogin(c.st.Connect.Router.String(), LoginRequest{Name: c.st.User, Claim: true, Persist: true})
@@ -91,13 +93,13 @@ func (c *commands) Unclaim() {
 	s, name := c.session, c.st.User
 	switch {
 	case s == nil:
-		c.Say(noConnection)
+		c.Fail(noConnection)
 		return
 	case !s.Own():
-		c.Say("%s is not registered to you; %s to change your username", name, c.st.Advice("use /connect", "sign out"))
+		c.Fail("%s is not registered to you; %s to change your username", name, c.st.Advice("use /connect", "sign out"))
 		return
 	case c.st.HasPending():
-		c.Say("cannot unregister %s while a message is being sent; try again shortly", name)
+		c.Fail("cannot unregister %s while a message is being sent; try again shortly", name)
 		return
 	}
 	routers, _ := client.ParseRouters(c.st.Connect.Router.String()) // already parsed at login
@@ -151,10 +153,10 @@ func (c *commands) ForgetMe(args string) bool {
 func (c *core) requireAccount() bool {
 	switch s := c.session; {
 	case s == nil:
-		c.Say(noConnection)
+		c.Fail(noConnection)
 		return false
 	case !s.Own():
-		c.Say("this command requires an account; %s",
+		c.Fail("this command requires an account; %s",
 			c.st.Advice("use /register to register "+c.st.User, "register "+state.InAccountPanel))
 		return false
 	}

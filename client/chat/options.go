@@ -39,7 +39,7 @@ type Options struct {
 	SSH         string   // host, or host:port, of the cluster's SSH gateway; empty: none is known
 	Web         string   // URL of the web client; empty: the routers are asked when a link is needed
 	Demo        *Demo    // the demo's welcome text; nil unless the client runs under px demo
-	Welcome     []string // replaces the advice for a new account, and omits that for a guest; nil: the advice for a terminal
+	Welcome     []string // replaces all text for a new account, and omits a guest's advice; nil: the advice for a terminal
 	// BecomeOperator grants the operator role to the session's user. It is nil unless the user runs the cluster.
 	BecomeOperator func(ctx context.Context, s *client.Session) error
 

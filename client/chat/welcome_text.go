@@ -8,10 +8,7 @@ import "fmt"
 // first is at the bottom, directly above the input line, where it is visible even on a phone.
 func (c *Controller) welcomeLines() []string {
 	if c.opts.Welcome != nil {
-		if c.session == nil || !c.session.Own() {
-			return nil
-		}
-		return c.opts.Welcome
+		return nil
 	}
 	lines := []string{c.st.HowIn}
 	if others := len(c.st.Rooms) - len(c.st.Mine()); others > 0 {

@@ -2,6 +2,7 @@ package web
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -34,7 +35,7 @@ type row struct {
 type plainRow struct {
 	ID        string
 	Seq       uint64
-	Kind      string // "message", "event" for a change to the room, or "output" for a command's output
+	Kind      string // "message", "welcome", "event" for a change to the room, or "output" for a command's output
 	User      string
 	Author    string // User, marked if a guest wrote under a name that is now registered
 	Face      face   // has no name or picture unless the author was logged in to the account
@@ -47,6 +48,8 @@ type plainRow struct {
 	Thread    threadLink // the thread that opens for the row, unless the row is its root
 	Quote     quote      // zero if the row is no reply, or shares the quote of the row above
 	Folded    string     // size of the complete message, if Text is only its start
+
+	FoldedMention string // the words that mention the user, if they are not in Text
 
 	New, Continued, Reply, Literal, Action, Mention, Guest, Edited, Editable, Stored, Pinned bool
 }
@@ -77,6 +80,9 @@ func (s *session) newRow(id string, l, above state.Line, in *rowInputs) row {
 		out.Day = day
 	}
 	switch {
+	case l.Seq == 0 && l.Text() == welcome:
+		out.Kind, out.Face = "welcome", face{User: oneLine(st.User)}
+		return out
 	case l.Seq == 0:
 		out.Kind, out.Text = "output", st.Describe(l)
 		return out
@@ -133,6 +139,9 @@ func (s *session) newRow(id string, l, above state.Line, in *rowInputs) row {
 	for _, part := range st.Current().Parts(l) {
 		out.Mention = out.Mention || st.Highlights(*part)
 	}
+	if out.Mention && out.Folded != "" {
+		out.FoldedMention = foldedMention(st, l, out.Text)
+	}
 	out.Edited, out.Editable = l.Fields.Change() == comms.ChangeEdited, l.CanChange()
 	if out.Editable && out.File == nil {
 		out.Source = l.Text()
@@ -148,6 +157,28 @@ func fold(text string) string {
 	}
 	lines := strings.SplitN(strings.ToValidUTF8(text[:min(len(text), foldBytes/2)], ""), "\n", foldLines/2+1)
 	return textformat.TrimOpenFence(strings.Join(lines[:min(len(lines), foldLines/2)], "\n"))
+}
+
+// foldedMention returns the first words that mention the user in the folded part of a message, or "". Without it, the
+// mention would count as read although it was never displayed.
+func foldedMention(st *state.State, l state.Line, shown string) string {
+	const excerptWords = 40
+	mentions := func(text string) bool {
+		part := l
+		part.Content = text
+		return st.Highlights(part)
+	}
+	if mentions(shown) {
+		return ""
+	}
+	for line := range strings.Lines(l.Text()) {
+		for words := range slices.Chunk(strings.Fields(line), excerptWords) {
+			if excerpt := strings.Join(words, " "); mentions(excerpt) {
+				return oneLine(excerpt)
+			}
+		}
+	}
+	return ""
 }
 
 // describeSize returns the size of a folded text.

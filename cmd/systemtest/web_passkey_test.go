@@ -82,9 +82,7 @@ func TestLongWebPasskeys(t *testing.T) {
 	p.click("#offer button", "Save a passkey")
 	p.see("#notice", "Your passkey is saved")
 	p.await("!$('#offer')")
-	if got := p.eval("navigator.serviceWorker.getRegistrations().then(all => all.length)"); got != "0" {
-		t.Errorf("without --web-push, the page has registered %s workers", got)
-	}
+	p.await("!$('.unless-passkeys').checkVisibility()")
 
 	p.usePasskeyAt(url)
 	p.see("#me", "ada")

@@ -21,7 +21,7 @@ func TestLongWebOnAPhone(t *testing.T) {
 	p.await("$('#login').checkVisibility() && !localStorage['px.name']")
 	p.eval("$('#name').value = ''")
 	p.submitLogin("wendy")
-	p.see("#rows", "wendy is now registered")
+	p.see("#rows", "Welcome, wendy")
 
 	p.click("#input", "")
 	p.say("one")
