@@ -1,4 +1,5 @@
-// The service worker, which displays notifications while no page is open. It intercepts no requests. Browsers keep it
+// The service worker, which displays notifications while no page is open, and replaces the browser's error page while
+// the server is unreachable. It caches nothing, so it cannot serve an old build or keep a user's data. Browsers keep it
 // across upgrades of px, and package shard/push writes its input, so the format of a notice must stay readable.
 
 /** @typedef {{title?: string, body?: string, tag?: string, navigate?: string}} Notice */
@@ -27,9 +28,12 @@ function parse(data) {
 	}
 }
 
+/** @param {string} url */
+const isPage = url => url.split(/[?#]/)[0] === worker.registration.scope
+
 async function findPage() {
 	const windows = await worker.clients.matchAll({type: 'window', includeUncontrolled: true})
-	return windows.find(({url}) => url.split(/[?#]/)[0] === worker.registration.scope)
+	return windows.find(({url}) => isPage(url))
 }
 
 /** renewSubscription requires a page, because only a page is logged in. A page also renews when it loads. */
@@ -48,6 +52,44 @@ async function openLink(link) {
 	return page.focus()
 }
 
+/** The page reloads itself once the server responds, which keeps the room in the address. */
+const offlinePage = `<!doctype html>
+<html lang="en"><meta charset="utf-8"><meta name="viewport" content="width=device-width, initial-scale=1">
+<title>Offline</title>
+<style>
+	:root { color-scheme: light dark; background: #fff; color: #1f2422; font: 1rem/1.5 Inter, system-ui, sans-serif; }
+	@media (prefers-color-scheme: dark) { :root { background: #1b1d1f; color: #e3e6e4; } }
+	main { max-width: 21rem; margin: 30vh auto 0; padding: 0 1rem; }
+	h1 { margin: .8rem 0 0; font-size: 1.5rem; font-weight: 600; letter-spacing: -.02em; }
+	p { margin: .4rem 0; opacity: .75; }
+</style>
+<main id="offline">
+	<svg width="52" height="52" viewBox="0 0 20 20" fill="none" stroke="#3a9b79" stroke-width="1.2" stroke-linecap="round"
+		stroke-linejoin="round" aria-hidden="true"><path d="M2.5 3.5h15v10H9L5 17v-3.5H2.5zM6.5 8.5h.1m3.4 0h.1m3.4 0h.1"/></svg>
+	<h1>Cannot reach the chat</h1>
+	<p>You are offline, or the server is not available. Your drafts and unsent messages are kept.</p>
+	<p role="status">Reconnecting automatically…</p>
+</main>
+<script>
+	async function retry() {
+		const request = fetch('.', {method: 'HEAD', cache: 'no-store', redirect: 'manual', signal: AbortSignal.timeout(8000)})
+		const response = await request.catch(() => null)
+		if (response && response.status < 500) location.reload()
+		else setTimeout(retry, 2000)
+	}
+	setTimeout(retry, 1000)
+</script>`
+
+/** @param {Request} request for the page. A proxy responds with the status 502 to 504 while the server is down. */
+async function loadPage(request) {
+	const response = await fetch(request).catch(() => null)
+	if (response && ![502, 503, 504].includes(response.status)) return response
+	return new Response(offlinePage, {headers: {'Content-Type': 'text/html', 'Cache-Control': 'no-store'}})
+}
+
+worker.addEventListener('fetch', e => {
+	if (e.request.mode === 'navigate' && isPage(e.request.url)) e.respondWith(loadPage(e.request))
+})
 worker.addEventListener('install', () => worker.skipWaiting())
 worker.addEventListener('push', e => {
 	const {notification, app_badge: badge} = parse(e.data)
