@@ -23,8 +23,17 @@ func (s State) WithTypist(t Typist) State {
 	return s
 }
 
-// typingText returns the typing indicator of a room, or "".
+// typingText is like Typing, for the place beside a room's name.
 func (s State) typingText(room string) string {
+	text := s.Typing(room)
+	if text != "" && IsConversation(room) {
+		return "typing…"
+	}
+	return text
+}
+
+// Typing returns the typing indicator of a room, or "".
+func (s State) Typing(room string) string {
 	var users []string
 	for _, t := range s.Typists {
 		if t.Room == room && t.Until.After(s.Now) {
@@ -35,8 +44,6 @@ func (s State) typingText(room string) string {
 	switch {
 	case len(users) == 0:
 		return ""
-	case IsConversation(room):
-		return "typing…"
 	case len(users) == 1:
 		return users[0] + " is typing…"
 	}

@@ -129,7 +129,7 @@ func (s *session) changeDevice(change comms.ChangeName, success string) {
 		err := login.ChangeName(ctx, change)
 		return func() {
 			if err != nil {
-				s.chat.Say("%s", errorText(err))
+				s.chat.Fail("%s", errorText(err))
 			} else if success != "" {
 				s.chat.Say("%s", success)
 			}

@@ -39,7 +39,7 @@ type action struct {
 
 	Data string // "subscribe" and "passkey": the value of comms.SetSubscription or comms.AddPasskey
 
-	Panel string // "panel": the dialog to show; empty closes it
+	Panel string // "panel": the dialog to show; empty closes it. "hello": the dialog that is open
 
 	Visible  []uint64 // "view": the messages on the screen, oldest first
 	Obscured []uint64 // "view": those of Visible whose text is cut off or covered
@@ -72,6 +72,7 @@ type frame struct {
 	Opened      map[string]roomLink `json:"opened,omitempty"`   // the rooms that commands and "go" actions lead to, by ID
 	Device      *deviceState        `json:"device,omitempty"`
 	Notice      string              `json:"notice,omitempty"`
+	Failed      bool                `json:"failed,omitempty"` // Notice reports an error
 	Alert       *alert              `json:"alert,omitempty"`
 	Blur        bool                `json:"blur,omitempty"`   // the room has changed unexpectedly, so typing must stop
 	Panel       *panelState         `json:"panel,omitempty"`  // a command has opened a dialog
@@ -95,6 +96,7 @@ type pageState struct {
 
 	Activity string `json:"activity,omitempty"` // the count of unread messages that address the user
 	Silenced string `json:"silenced,omitempty"` // while do not disturb is on, its end, as in "until 15:04"
+	Typing   string `json:"typing,omitempty"`   // who is typing in the room, as a sentence
 
 	// Choice is the last action.Choice that the server has applied. The page changes rooms without waiting, and ignores
 	// Room, Last, the rows and the header until the server has caught up.

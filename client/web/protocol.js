@@ -13,6 +13,7 @@
  * @property {string} [renew]
  * @property {string} [activity]
  * @property {string} [silenced]
+ * @property {string} [typing]
  * @property {number} choice
  * @property {string} room
  * @property {string} label
@@ -50,6 +51,7 @@
  * @property {Record<string, RoomLink>} [opened]
  * @property {DeviceState} [device]
  * @property {string} [notice]
+ * @property {boolean} [failed]
  * @property {Alert} [alert]
  * @property {boolean} [blur]
  * @property {{name: string, text: string}} [panel]

@@ -153,9 +153,12 @@ func (s *session) renderChat() pageState {
 		s.sent.last, s.next.Last = last, &last
 	}
 
+	page.Typing = oneLine(s.st.Typing(r.Name))
+	withoutTyping := s.st
+	withoutTyping.Typists = nil
 	header := s.roomItem(r)
 	header.Pins = len(s.pins.seqs)
-	if header.Topic, header.Count, header.Badge, header.ForUser = oneLine(s.st.Subtitle(r)), r.Count, "", false; header != s.sent.header {
+	if header.Topic, header.Count, header.Badge, header.ForUser = oneLine(withoutTyping.Subtitle(r)), r.Count, "", false; header != s.sent.header {
 		s.sent.header = header
 		s.next.setPart("header", s.roomHTML("header", header))
 	}

@@ -22,9 +22,8 @@ const (
 	saveTimeout = 5 * time.Second
 )
 
-// welcome is shown to a user who has just registered.
-const welcome = "This browser holds the only key to your account. To keep access if the browser's site data is cleared, " +
-	"link a second device under “Account and devices”."
+// welcome is the local line of a user who has just registered. The template "welcome" displays it.
+const welcome = "Welcome!"
 
 // received is an action, or the error that ended the connection.
 type received struct {
@@ -247,7 +246,9 @@ func (s *session) attach(conn *websocket.Conn, hello action) {
 	s.attached, s.respond, s.sent, s.choice = conn, true, sentState{sums: hello.Sums, sumsRoom: hello.Room}, hello.Choice
 	s.viewport.hidden = false
 	s.chat.ResetDevice()
-	s.closePanel()
+	if hello.Panel != s.panel.Name {
+		s.closePanel()
+	}
 	s.st = s.st.CloseThread()                               // The page opens it again.
 	if s.st.LoggedIn && !hello.Resume && hello.Room != "" { // the user chose another room while offline
 		s.chat.Open(hello.Room)
@@ -316,14 +317,19 @@ func (s *session) takeEvents() {
 		s.next.Alert, s.alert = &alert{s.roomLink(a.Room), a.Seq, oneLine(a.Title), a.Body(), sound}, chat.Alert{}
 	}
 	s.next.Notice, s.next.Blur = oneLine(s.st.Notice), s.chat.InputIsStale()
+	s.next.Failed = s.next.Failed && s.st.Notice != ""
 	s.chat.ResumeInput() // also clears the notice
 }
 
 // takeAlerts keeps the controller's newest alert for the next frame, and prefers that of a mention or direct message.
+// It also notes whether the notice is an error.
 func (s *session) takeAlerts() {
 	for _, e := range s.chat.TakeEvents() {
 		if a, is := e.(chat.Alert); is && a.Show && (a.Ring || !s.alert.Ring) {
 			s.alert = a
+		}
+		if notice, is := e.(chat.NoticeChanged); is {
+			s.next.Failed = notice.IsError
 		}
 	}
 }

@@ -67,7 +67,7 @@ func (s *session) adoptThread(before state.Thread) {
 		return
 	}
 	s.st = s.st.Update(r.Name, func(r *state.Room) { r.SetThread(before) })
-	s.chat.Say("That message is not loaded. Scroll to it, and open its thread there.")
+	s.chat.Fail("That message is not loaded. Scroll to it, and open its thread there.")
 }
 
 // renderThread adds the open thread to the next frame if it has changed.

@@ -49,6 +49,7 @@ func userActions() []userAction {
 		{"edit", 2, noContext, andWrite((*user).startEdit)},
 		{"edit: Up", 1, func(u *user) bool { return !u.phone && inputIsFree(u) }, andWrite((*user).editLast)},
 		{"emoji", 1, nil, andWrite((*user).pickEmoji)},
+		{"format", 1, nil, andWrite((*user).writeBold)},
 		{"cancel", 1, hasContext, (*user).cancel},
 		{"attach", 2, notEditing, andWrite((*user).attach)},
 		{"mentions", 3, nil, (*user).receiveMentions},
@@ -282,6 +283,18 @@ func (u *randomUser) pickEmoji() {
 	u.point("#add-emoji", "")
 	u.point(".emoji.all button", "🚀")
 	*u.room.input() += "🚀"
+}
+
+// writeBold formats a word with the composer's buttons.
+func (u *randomUser) writeBold() {
+	u.write()
+	u.point("#add-format", "")
+	u.point("[data-style=bold]", "")
+	u.typeKeys("bold")
+	u.point("[data-style=bold]", "")
+	u.point("#add-format", "")
+	u.typeKeys(" ")
+	*u.room.input() += "**bold** "
 }
 
 func (u *randomUser) cancel() {

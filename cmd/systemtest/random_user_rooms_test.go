@@ -95,6 +95,9 @@ func (u *randomUser) goBack() {
 	if history.CurrentIndex == 0 || !strings.HasPrefix(previous.URL, u.link.url+"/#") {
 		return
 	}
+	if u.sees("history.state === 'closed'") { // Back would take two steps; the test of threads covers that.
+		return
+	}
 	u.page.eval("window.wentBack = false; addEventListener('popstate', () => setTimeout(() => wentBack = true), {once: true})")
 	u.page.do("Page.navigateToHistoryEntry", params{"entryId": previous.ID})
 	u.expect("the previous page", "wentBack")

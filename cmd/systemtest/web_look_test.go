@@ -97,10 +97,18 @@ func TestLongWebAccessibility(t *testing.T) {
 	stageLinks(t, p, users["noor"])
 	check("links")
 
-	p.click("#input", "")
+	p.click("#add-format", "")
 	p.typeText("@")
 	p.see("#completions", "@noor")
 	check("completions")
+	p.eval("$('#input').value = ''; $('#input').dispatchEvent(new Event('input'))")
+	p.click("#add-format", "")
+	p.click("#header [data-panel=pins]", "")
+	p.click(".pin button", "Show in room")
+	p.see("[data-target]", "slides")
+	p.say("/nonsense")
+	p.see("#notice.failure", "nonsense")
+	check("target")
 	p.eval("$('#input').value = ''; $('#input').dispatchEvent(new Event('input'))")
 
 	for _, dialog := range []struct {

@@ -106,7 +106,7 @@ func TestLongWebPeople(t *testing.T) {
 	room, dana := p.eval(`location.hash.slice(1)`), c.users["dana"]
 	postAll(t, dana, room, "yes")
 	await(t, "dana to be shown as typing", func() bool {
-		return dana.Typing(ctx, room) == nil && p.eval(`$('#header p').textContent`) == "dana is typing…"
+		return dana.Typing(ctx, room) == nil && p.eval(`$('#typing').textContent`) == "dana is typing…"
 	})
 	await(t, "a report of José's typing", func() bool {
 		p.typeText("x")

@@ -71,6 +71,14 @@ func TestLongWebThreadsAndPermalinks(t *testing.T) {
 	p.eval("history.back()")
 	p.await("$('#room #input').checkVisibility()")
 
+	t.Log("Back skips the step of a thread that was closed")
+	p.click("#back", "")
+	p.click("#rooms a", room)
+	p.click("#rows .quote", "the question")
+	p.click("[data-do=close-thread]", "")
+	p.eval("history.back()")
+	p.click("#rooms a", room)
+
 	t.Log("a permalink to a direct message opens after sign-in, and tells outsiders nothing")
 	direct := comms.Conversation("web-asker", "web-helper")
 	secret := postAll(t, asker, direct, "the secret")

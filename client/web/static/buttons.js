@@ -3,10 +3,10 @@ import {startEdit, startReply} from './composer.js'
 import {send} from './connection.js'
 import {closest, dialog, find, input, touch} from './dom.js'
 import {setContext} from './drafts.js'
-import {choose, closeList, linkOf, openList, opensRoom, openWith} from './navigation.js'
-import {notLoaded, showNotice, showOffline} from './notices.js'
+import {choose, closeList, linkOf, openList, opensRoom, openWith, rememberPlace} from './navigation.js'
+import {notLoaded, showConfirmation, showNotice, showOffline} from './notices.js'
 import {discard, newEntry, retry, run} from './outbox.js'
-import {closePanel, openPanel, openSearch} from './panels.js'
+import {closePanel, openPanel, openSearch, releasePanel} from './panels.js'
 import {threadOf} from './rows.js'
 import {goToEnd} from './scroll.js'
 import {closeSearch, searchField, showResults} from './search.js'
@@ -16,7 +16,7 @@ import {closeThread, openThread, writeIn} from './thread.js'
 
 const picture = find(document, '#picture', HTMLInputElement)
 
-/** @typedef {{seq: number, text?: string, id?: string}} Subject what a button is about */
+/** @typedef {{seq: number, text?: string, id?: string, from?: HTMLElement}} Subject what a button is about */
 
 /** @type {Record<string, (subject: Subject) => void>} the actions that need more than sending their name */
 export const actions = {
@@ -42,8 +42,8 @@ export const actions = {
 		run(`/react #${seq} ${text}`)
 		if (touch.matches) closest(document.activeElement, '*')?.blur() // hides the toolbar
 	},
-	emoji({seq}) {
-		openPanel('emoji')
+	emoji({seq, from}) {
+		openPanel('emoji', {from})
 		if (!state.online) return
 		import('./emoji.js').then(picker => picker.showEmoji(seq)).catch(() => {
 			closePanel()
@@ -97,7 +97,7 @@ export function perform(name, subject) {
  */
 async function copy(text, what) {
 	closePanel()
-	if (await writeClipboard(text)) showNotice(what + ' copied.')
+	if (await writeClipboard(text)) showConfirmation(what + ' copied.')
 }
 
 /** @param {HTMLElement} button whose dialog stays open, because it shows a secret only once */
@@ -127,6 +127,7 @@ export async function writeClipboard(text) {
 
 /** @param {string} command */
 function runFromDialog(command) {
+	if (!state.online && !opensRoom(command)) return showOffline() // The dialog stays, with what the user has typed.
 	closeList()
 	if (opensRoom(command)) openWith(newEntry(state, command))
 	else run(command)
@@ -136,19 +137,24 @@ function runFromDialog(command) {
 function activate(control) {
 	const {text, room, panel, do: action, run: command, confirm: question} = control.dataset
 	if (question && !confirm(question)) return
-	const subject = {text, seq: Number(closest(control, '[data-seq]')?.dataset.seq ?? 0), id: control.closest('article')?.id}
-	if (room) choose(linkOf(control), subject.seq)
+	const seq = Number(closest(control, '[data-seq]')?.dataset.seq ?? 0)
+	const subject = {text, seq, id: control.closest('article')?.id, from: control}
+	if (room) choose(linkOf(control), seq)
 	else if (panel) openPanel(panel, subject)
 	else if (action === 'copy-here') copyInPlace(control)
 	else if (action) perform(action, subject)
 	else if (command) runFromDialog(command)
+	if (state.online && action !== 'copy-here') releasePanel()
 }
 
 document.addEventListener('click', e => {
 	if (e.target === dialog) closePanel()
-	const link = closest(e.target, '.text a[target]')
+	const link = closest(e.target, '.text a[rel]')
 	// A permalink to this server opens in this page.
-	if (link?.getAttribute('href')?.startsWith(new URL('#', location.href).href)) link.removeAttribute('target')
+	if (link?.getAttribute('href')?.startsWith(new URL('#', location.href).href)) {
+		if (!e.ctrlKey && !e.metaKey && !e.shiftKey) rememberPlace()
+		link.removeAttribute('target')
+	}
 	const control = closest(e.target, '[data-room], [data-do], [data-panel], :is(a, button)[data-run]')
 	if (!control || control.matches('a') && (e.ctrlKey || e.metaKey || e.shiftKey)) return // Those open another tab.
 	e.preventDefault()
@@ -160,7 +166,8 @@ document.addEventListener('click', e => {
 document.addEventListener('change', ({target}) => {
 	if (!(target instanceof HTMLSelectElement) || !target.dataset.run) return
 	const question = target.selectedOptions[0].dataset.confirm
-	if (!question || confirm(question)) run(`${target.dataset.run} ${target.value}`)
+	const isConfirmed = !question || confirm(question)
+	if (isConfirmed && state.online) run(`${target.dataset.run} ${target.value}`)
 	else target.selectedIndex = Math.max(0, [...target.options].findIndex(option => option.defaultSelected))
 })
 picture.addEventListener('change', async () => {
@@ -171,9 +178,11 @@ picture.addEventListener('change', async () => {
 dialog.addEventListener('submit', e => {
 	e.preventDefault()
 	const form = closest(e.target, 'form')
+	if (!state.online) return showOffline()
 	if (!form || form.dataset.confirm && !confirm(form.dataset.confirm)) return
 	const fields = [...form.querySelectorAll('input')].map(field => field.value)
 	const value = fields.join(form.matches('.hours') ? '-' : ' ')
 	if (form.dataset.send) send({do: form.dataset.send, text: `${form.dataset.text} ${value}`})
 	else runFromDialog(`${form.dataset.run} ${value}`)
+	releasePanel()
 })

@@ -4,6 +4,7 @@ import {hasAttachments, sendAttachments} from './attachments.js'
 import {handleCompletionKey, hideCompletions} from './completions.js'
 import {$, closest, input, touch} from './dom.js'
 import {clearDraft, context, saveDraft, setContext} from './drafts.js'
+import {isInCodeBlock} from './formatting.js'
 import {opensRoom, openWith} from './navigation.js'
 import {showNotice} from './notices.js'
 import {holdBack, newEntry, post} from './outbox.js'
@@ -111,10 +112,11 @@ input.addEventListener('keydown', e => {
 	if (e.isComposing || e.keyCode === 229 || e.altKey) return // 229: an input method is composing a word
 	if (e.key === 'Escape' && e.shiftKey) return // See keyboard.js.
 	if (handleCompletionKey(e)) return e.preventDefault()
+	const enterSends = e.ctrlKey || e.metaKey || !touch.matches && !isInCodeBlock()
 	if (e.key === 'Escape' && (context.reply || context.edit)) setContext({})
 	else if (e.key === 'Escape' && state.thread) closeThread()
 	else if (e.key === 'Escape') goToEnd()
-	else if (e.key === 'Enter' && !e.shiftKey && (!touch.matches || e.ctrlKey || e.metaKey)) submit()
+	else if (e.key === 'Enter' && !e.shiftKey && enterSends) submit()
 	else if (e.key === 'PageUp' || e.key === 'PageDown') scrollByPages(e.key === 'PageUp' ? -1 : 1)
 	else return
 	e.preventDefault()

@@ -61,7 +61,8 @@ function identityOf(node) {
 
 /**
  * update makes a node equal to wanted, but keeps the nodes that both have. Replacing them would lose the focus, the
- * selection, typed text and a click in progress. Inline styles and elements with data-keep belong to the page, and stay.
+ * selection, typed text and a click in progress. Inline styles, data-target and elements with data-keep belong to
+ * the page, and stay.
  * @param {Node} node
  * @param {Node} wanted
  */
@@ -72,7 +73,7 @@ export function update(node, wanted) {
 		return
 	}
 	for (const name of node.getAttributeNames()) {
-		if (!wanted.hasAttribute(name) && name !== 'style') node.removeAttribute(name)
+		if (!wanted.hasAttribute(name) && name !== 'style' && name !== 'data-target') node.removeAttribute(name)
 	}
 	for (const {name, value} of wanted.attributes) {
 		if (node.getAttribute(name) !== value) node.setAttribute(name, value)

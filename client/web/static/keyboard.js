@@ -3,6 +3,7 @@ import {perform} from './buttons.js'
 import {send} from './connection.js'
 import {$, closest, dialog, findAll, input} from './dom.js'
 import {context} from './drafts.js'
+import {format} from './formatting.js'
 import {choose, linkOf, roomLinks} from './navigation.js'
 import {openPanel, openSearch} from './panels.js'
 import {visibleRows} from './scroll.js'
@@ -25,6 +26,12 @@ function keyOf(e) {
 	if (e.key.length > 1) return e.key
 	return (/^[ -~]$/.test(e.key) ? e.key : e.code.replace(/^Key/, '')).toLowerCase()
 }
+
+/** @type {Record<string, string>} the formatting for each key with Ctrl. A capital letter requires Shift too. */
+const styleKeys = {b: 'bold', i: 'italic', X: 'strike'}
+
+/** @param {KeyboardEvent} e */
+const styleOf = e => styleKeys[e.shiftKey ? keyOf(e).toUpperCase() : keyOf(e)]
 
 /** @param {KeyboardEvent} e */
 const stepOf = e => Number(e.key === 'ArrowDown') - Number(e.key === 'ArrowUp')
@@ -93,7 +100,7 @@ function handleMessageKey(e) {
 		const next = all[Math.max(0, all.indexOf(message) + stepOf(e))] ?? input
 		next.focus()
 	} else if (message && selecting) {
-		const subject = {seq: Number(message.parentElement?.dataset.seq)}
+		const subject = {seq: Number(message.parentElement?.dataset.seq), from: message}
 		if (keyOf(e) in messageKeys) perform(messageKeys[keyOf(e)], subject)
 		else if (e.target === message && (e.key === 'Enter' || e.key === '+')) openPanel('message', subject)
 		else return false
@@ -122,6 +129,7 @@ document.addEventListener('keydown', e => {
 	if (command && keyOf(e) === 'k') openPanel('rooms')
 	else if (command && e.shiftKey && keyOf(e) === 'f') openSearch()
 	else if (dialog.open) return
+	else if (command && e.target === input && styleOf(e)) format(styleOf(e))
 	else if (isAltKey(e, 'KeyA')) perform('next-unread', {seq: 0})
 	else if (e.key === 'Escape' && e.shiftKey) perform('read', {seq: 0})
 	else if (e.altKey && stepOf(e)) chooseNeighbour(stepOf(e), e.shiftKey)

@@ -1,16 +1,18 @@
 // Which room the user is in. The page decides that at once, and the server follows, so that text goes to the room that
 // the user chose last, however slow the connection is.
 /** @import {Entry, RoomLink} from '../protocol.js' */
+/** @import {Place} from './scroll.js' */
 import {moveAttachments, showAttachments} from './attachments.js'
 import {hideCompletions} from './completions.js'
 import {send} from './connection.js'
 import {$, dialog, find, findAll, input, instantiate, touch} from './dom.js'
 import {hasDraft, moveDraft, showDraft} from './drafts.js'
+import {leaveStep, pushStep, replaceStep} from './history.js'
 import {showNotice} from './notices.js'
 import {entryOf, moveEntries, post, showIn, showOutbox} from './outbox.js'
 import {closePanel} from './panels.js'
 import {switchRows} from './rows.js'
-import {leaveRoom, position, restoreScroll, returnTo} from './scroll.js'
+import {currentPlace, goToEnd, leaveRoom, position, restoreScroll, returnTo} from './scroll.js'
 import {closeSearch, hasSearch, searchCoversRoom, showResults, uncoverRoom} from './search.js'
 import {isPlaceholder, placeholderFor, serverHasRoom, state} from './state.js'
 import {address, closeThread, placeholderOf, requestThread, resumeThread, threadCoversRoom} from './thread.js'
@@ -60,7 +62,9 @@ export function linkInURL() {
  */
 export function choose(link, seq = 0, isNewStep = true) {
 	const changesView = link.room !== state.origin.room || isListing() || searchCoversRoom()
-	if (isNewStep && changesView) history.pushState(null, '', '#' + link.room)
+	const movesInRoom = !changesView && seq > 0 && !threadCoversRoom()
+	if (isNewStep && movesInRoom) rememberPlace()
+	if (isNewStep && (changesView || movesInRoom)) pushStep(null, '#' + link.room)
 	if (link.room === state.room && serverHasRoom()) {
 		if (threadCoversRoom()) closeThread()
 		reveal()
@@ -69,6 +73,16 @@ export function choose(link, seq = 0, isNewStep = true) {
 	}
 	enter(link)
 	request(seq)
+}
+
+/** rememberPlace lets Back return to the reading position, which a link is about to leave. */
+export const rememberPlace = () => replaceStep({place: currentPlace(), seq: position().seq})
+
+/** @param {{place?: Place, seq?: number}} remembered by rememberPlace in the chosen room */
+function returnToPlace({place, seq}) {
+	if (!place) goToEnd()
+	else if (document.getElementById(place.id)) returnTo(place)
+	else send({do: 'jump', seq})
 }
 
 /** @param {number} seq */
@@ -92,6 +106,7 @@ function enter({room, label}) {
 	find(heading, 'span', HTMLElement).textContent = label.replace(/^#/, '')
 	$('header').replaceChildren(heading)
 	$('missed').hidden = true
+	$('typing').replaceChildren()
 	leaveRoom()
 	hideCompletions()
 	showNotice('')
@@ -105,7 +120,7 @@ function enter({room, label}) {
 
 /** reveal uncovers the chosen room for typing. */
 function reveal() {
-	history.replaceState(null, '', address())
+	replaceStep(null, address())
 	state.doubtful = false
 	closePanel()
 	uncoverRoom()
@@ -119,7 +134,8 @@ export function showRoom() {
 	if (isLoaded) state.label = state.origin.label = state.page.label
 	input.placeholder = placeholderOf(state.inThread)
 	const what = state.label.startsWith('#') ? state.label : 'your conversation with ' + state.label
-	$('start').textContent = isLoaded && !state.page.older ? `This is the beginning of ${what}.` : 'Loading…'
+	const loading = state.online ? 'Loading…' : 'Messages will load when you are back online.'
+	$('start').textContent = isLoaded && !state.page.older ? `This is the beginning of ${what}.` : loading
 	for (const link of roomLinks()) {
 		if (link.dataset.room === state.room) link.setAttribute('aria-current', 'page')
 		else link.removeAttribute('aria-current')
@@ -209,7 +225,7 @@ function showList(shown) {
 }
 
 export function openList() {
-	history.pushState('list', '')
+	pushStep('list')
 	showList(true)
 }
 
@@ -224,25 +240,30 @@ input.addEventListener('beforeinput', () => {
 // Browsers also send popstate when the user edits the address or follows a link to it.
 addEventListener('popstate', e => {
 	if (location.hash.includes('=')) return location.reload()
+	const wasClosed = leaveStep()
 	if (!state.page.user) return
 	const {room, seq, thread} = linkInURL()
+	const isSameRoom = room === state.room
 	const link = roomLinks().find(a => a.dataset.room === room)
 	if (dialog.open && touch.matches) { // On a phone, Back closes only the dialog.
 		closePanel()
-		history.pushState(isListing() ? 'list' : null, '', address())
+		pushStep(isListing() ? 'list' : null, address())
+	} else if (wasClosed && !e.state && location.hash === address()) { // This step would change nothing.
+		history.back()
 	} else if (e.state === 'search' && hasSearch()) {
-		history.replaceState('search', '', '#' + state.origin.room)
+		replaceStep('search', '#' + state.origin.room)
 		showResults()
 	} else if (e.state === 'list') {
 		if (searchCoversRoom()) closeSearch()
 		closePanel()
 		closeThread()
-		history.replaceState('list', '', '#' + state.origin.room)
+		replaceStep('list', '#' + state.origin.room)
 		showList(true)
 	} else if (room) {
 		if (searchCoversRoom()) closeSearch()
 		if (thread !== state.thread?.seq) closeThread()
 		choose(link ? linkOf(link) : {room, label: '#' + room}, seq, false)
 		if (thread && !state.thread) resumeThread(thread)
+		if (isSameRoom && e.state instanceof Object) returnToPlace(e.state)
 	}
 })

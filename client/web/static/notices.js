@@ -5,14 +5,20 @@ import {load, trySave} from './storage.js'
 
 let noticeTimer = 0
 
-/** @param {string} text an error or a confirmation; empty removes it */
-export function showNotice(text) {
+/** @param {string} text empty removes the notice */
+export function showNotice(text, isError = true) {
 	const places = [$('notice'), $('list-notice')] // On a narrow screen, the room list covers the first.
-	for (const place of places) place.textContent = text
+	for (const place of places) {
+		place.textContent = text
+		place.classList.toggle('failure', isError)
+	}
 	$('notice').classList.toggle('verbatim', text.startsWith('/')) // A command must not be capitalized.
 	clearTimeout(noticeTimer)
 	noticeTimer = setTimeout(() => places.forEach(place => place.replaceChildren()), 10_000)
 }
+
+/** @param {string} text */
+export const showConfirmation = text => showNotice(text, false)
 
 /** notLoaded reports a failed import(). Some browsers do not try again before a reload. */
 export const notLoaded = 'A part of the page could not be loaded. Check your connection, and reload the page.'

@@ -1,9 +1,9 @@
 // The dialog. The server renders its content; index.html has the title of each kind.
 import {send} from './connection.js'
-import {$, dialog, find} from './dom.js'
+import {$, dialog, find, findAll, parse, updateChildren} from './dom.js'
 import {canNotify, showOffline} from './notices.js'
 import {reportView} from './scroll.js'
-import {hasSearch, isSearch, repeatSearch, requestSearch, searchField, showSearch} from './search.js'
+import {applyResults, hasSearch, isSearch, repeatSearch, requestSearch, searchField, showSearch} from './search.js'
 import {state} from './state.js'
 
 export const query = find(document, '#query', HTMLInputElement)
@@ -13,6 +13,14 @@ export const search = {
 	/** Enter in the search field is waiting for the results. */
 	enterPressed: false,
 }
+
+/** @typedef {{text?: string, seq?: number, from?: HTMLElement}} About the subject of a dialog, and its opener */
+
+const body = $('panel-body')
+/** @type {About} of the open dialog */
+let subject = {}
+/** @type {{update?: DocumentFragment} | null} set while the dialog ignores the server; see restorePanel */
+let frozen = null
 
 /** @param {string} name */
 const infoOf = name => find(find(document, '#panels', HTMLTemplateElement).content, `[data-name="${name}"]`, HTMLElement)
@@ -26,17 +34,20 @@ export const findsRooms = (name = dialog.dataset.name ?? '') => name === 'rooms'
 /**
  * showPanel opens a dialog that the server already knows about.
  * @param {string} name
- * @param {string} text of its search field
+ * @param {About} about its text also fills the search field
  */
-export function showPanel(name, text = '') {
+export function showPanel(name, about) {
+	const {text = '', from} = about
+	subject = about
+	releasePanel()
 	if (isSearch(name)) {
 		dialog.dataset.name = ''
 		dialog.close()
 		return showSearch(name, text)
 	}
-	const {textContent: title, dataset: {placeholder = ''}} = infoOf(name)
+	const {textContent: title, dataset: {placeholder = '', anchored}} = infoOf(name)
 	if (dialog.dataset.name !== name) {
-		$('panel-body').replaceChildren()
+		body.replaceChildren()
 		search.listed = null
 	}
 	search.enterPressed = false
@@ -46,23 +57,38 @@ export function showPanel(name, text = '') {
 	query.hidden = !placeholder
 	query.placeholder = placeholder
 	query.value = text
+	if (anchored === undefined || !dialog.open) anchorTo(anchored === undefined ? undefined : from)
 	if (!dialog.open) dialog.showModal()
 	find(dialog, placeholder ? '#query' : 'button', HTMLElement).focus()
 }
 
 /**
+ * anchorTo makes the dialog a popover below or above a control. dialogs.css keeps it on the screen.
+ * @param {HTMLElement | undefined} control is undefined for a dialog in the middle of the screen
+ */
+function anchorTo(control) {
+	dialog.classList.toggle('anchored', !!control)
+	if (!control) return
+	const {left, top, bottom} = control.getBoundingClientRect()
+	const isAbove = top > innerHeight * 0.6
+	dialog.style.setProperty('--x', left + 'px')
+	dialog.style.setProperty('--y', (isAbove ? top - 8 : bottom + 4) + 'px')
+	dialog.style.setProperty('--shift', isAbove ? '-100%' : '0%')
+}
+
+/**
  * openPanel opens a dialog at the user's request.
  * @param {string} name
- * @param {{text?: string, seq?: number}} about
+ * @param {About} about
  */
-export function openPanel(name, {text, seq} = {}) {
+export function openPanel(name, {text, seq, from} = {}) {
 	if (!state.online && !findsRooms(name)) return showOffline()
 	if (isSearch(name)) {
-		showPanel(name, text ?? searchField.value)
+		showPanel(name, {text: text ?? searchField.value})
 		return repeatSearch()
 	}
 	if (dialog.open && infoOf(name).textContent === $('panel-title').textContent) text ??= query.value
-	showPanel(name, text)
+	showPanel(name, {text, seq, from})
 	send({do: 'panel', panel: name, text, seq})
 	reportView()
 }
@@ -78,16 +104,43 @@ export function openSearch() {
 export function closePanel() {
 	if (!dialog.dataset.name) return
 	dialog.dataset.name = ''
+	frozen = null
 	dialog.close()
 	requestSearch()
 	reportView()
 }
 
-/** restorePanel runs on a new connection, which has no dialog. One in which the user may be typing stays open. */
+/** @param {string} html of the server's panel, which is either search results or the content of the dialog */
+export function applyPanel(html) {
+	const wanted = parse(html)
+	if (wanted.querySelector('[data-query]')) applyResults(wanted)
+	else if (frozen) frozen.update = wanted
+	else updateChildren(body, wanted)
+}
+
+/**
+ * restorePanel runs on a new connection. If that has a new session, the server starts the dialog from its beginning.
+ * A dialog with typed text, or with a code that is shown only once, therefore stays as it is until releasePanel.
+ */
 export function restorePanel() {
-	if (dialog.open && !query.hidden) sendQuery()
-	else if (dialog.open) closePanel()
-	else if (hasSearch()) requestSearch()
+	if (!dialog.open) {
+		if (hasSearch()) requestSearch()
+		return
+	}
+	const {name} = dialog.dataset
+	const hasCode = !!body.querySelector('.code')
+	const hasInput = [...body.querySelectorAll('input')].some(field => field.value !== field.defaultValue)
+	if (hasCode || hasInput) frozen ??= {}
+	if (hasCode && (name === 'link' || name === 'invitation')) return // The server would create another code.
+	if (query.hidden) send({do: 'panel', panel: name, text: subject.text, seq: subject.seq})
+	else sendQuery()
+	for (const {dataset: {text}} of findAll(body, '[data-do=unpick]')) send({do: 'pick', text})
+}
+
+/** releasePanel makes the dialog follow the server again, after the user has acted in it. */
+export function releasePanel() {
+	if (frozen?.update) updateChildren(body, frozen.update)
+	frozen = null
 }
 
 function sendQuery() {

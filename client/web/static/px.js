@@ -6,16 +6,16 @@ import {discardAttachments} from './attachments.js'
 import {showCompletions} from './completions.js'
 import {offerCorrection} from './composer.js'
 import {checkConnection, close, connect, listen, send} from './connection.js'
-import {$, find, input, parse, updateChildren} from './dom.js'
+import {$, dialog, find, input, parse, updateChildren} from './dom.js'
 import {abandon, catchUp, choose, follow, linkInURL, resolve, showRoom} from './navigation.js'
 import {notify, notLoaded, showIcon, showNotice} from './notices.js'
 import {discard, entryOf, resend, run, settle, showOutbox, showUser, takeRunning} from './outbox.js'
 import {setListed} from './panel_keys.js'
-import {closePanel, openPanel, restorePanel, showPanel} from './panels.js'
+import {applyPanel, closePanel, openPanel, restorePanel, showPanel} from './panels.js'
 import {applyRoomList, clearRoomList, showIndicators} from './room_list.js'
 import {applyRows, forgetRows, rowSums} from './rows.js'
 import {position, reportView, restoreScroll, setRowsAreCurrent, takeAnchors} from './scroll.js'
-import {applyPanel, closeSearch} from './search.js'
+import {closeSearch} from './search.js'
 import * as signIn from './signin.js'
 import {isPlaceholder, newID, serverHasRoom, state} from './state.js'
 import {hasStorage, load, trySave} from './storage.js'
@@ -25,6 +25,8 @@ const pageID = newID()
 const wasReloaded = performance.getEntriesByType('navigation').some(e => e instanceof PerformanceNavigationTiming && e.type === 'reload')
 /** The user has signed in to get a code for a terminal. */
 let wantsDeviceCode = location.hash === '#device=new'
+/** The display name from the sign-up form is being saved, which needs no confirmation. */
+let isSavingName = false
 
 function hello() {
 	const text = signIn.loginText()
@@ -40,6 +42,7 @@ function hello() {
 		room: state.room ? state.origin.room : linkInURL().room,
 		resume: state.room ? serverHasRoom() : wasReloaded,
 		choice: state.choice,
+		panel: dialog.dataset.name,
 		sums: rowSums(),
 		...position(),
 	}
@@ -64,11 +67,12 @@ function applyFrame(frame) {
 	if (permalink?.seq && permalink.room === state.room) send({do: 'jump', seq: permalink.seq})
 	if (permalink?.thread && permalink.room === state.room) resumeThread(permalink.thread)
 	if (!wasOnline) resume()
-	if (frame.notice) showNotice(frame.notice)
+	if (frame.notice && (frame.failed || !isSavingName)) showNotice(frame.notice, !!frame.failed)
+	if (frame.notice) isSavingName = false
 	if (frame.marks) trySave('marks.' + state.page.user, frame.marks)
 	const {device} = frame
 	if (device) import('./device.js').then(module => module.updateDevice(device), () => {}) // The chat works without it.
-	if (frame.panel) showPanel(frame.panel.name, frame.panel.text)
+	if (frame.panel) showPanel(frame.panel.name, frame.panel)
 	if (frame.thread && serverHasRoom()) openThread(frame.thread)
 	if (frame.rooms) applyRoomList(frame.rooms, wasOnline)
 	for (const [id, html] of Object.entries(frame.parts ?? {})) {
@@ -79,6 +83,7 @@ function applyFrame(frame) {
 	if (serverHasRoom()) {
 		if (frame.last !== undefined) state.lastSeqs.set(state.room, frame.last)
 		$('missed').hidden = !state.page.missed
+		$('typing').textContent = state.page.typing ?? ''
 		applyRows(frame)
 	}
 	for (const [id, failure] of Object.entries(frame.outcomes ?? {})) applyOutcome(id, failure)
@@ -115,6 +120,7 @@ function applyPage(page) {
 		state.connections++
 		setRowsAreCurrent(false)
 		signIn.handleSignedIn(page.user)
+		navigator.serviceWorker?.register('worker.js').catch(() => {}) // Private windows allow no worker.
 	}
 	showUser($('me'))
 	showIndicators(page)
@@ -151,6 +157,7 @@ function resume() {
 	if (wantsDeviceCode) openPanel('link', {text: 'terminal'})
 	wantsDeviceCode = false
 	const name = signIn.takeDisplayName()
+	isSavingName = !!name
 	if (name) run('/profile name ' + name)
 	for (const id of resend()) applyOutcome(id, 'The command may not have run.')
 }
@@ -168,6 +175,7 @@ function applyOutcome(id, failure) {
 
 function goOffline() {
 	state.online = false
+	$('typing').replaceChildren()
 	for (const id of takeRunning()) applyOutcome(id, 'The connection was lost. The command may not have run.')
 	if (state.page.user) showOutbox()
 	reportView()

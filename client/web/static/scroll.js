@@ -22,6 +22,8 @@ let rowsAreCurrent = false
 let place = {id: '', hidden: 0}
 /** The scroll position and the layout that place was noted in. */
 let noted = {top: 0, layout: ''}
+/** @type {HTMLElement | null | undefined} see markTarget */
+let marked
 let scrollNumber = 0
 let lastReport = ''
 let reportTimer = 0
@@ -71,6 +73,7 @@ export const currentPlace = () => atEnd ? undefined : place
 
 /** @param {Place} earlier */
 export function returnTo(earlier) {
+	markTarget()
 	atEnd = false
 	place = earlier
 	noted.layout = ''
@@ -85,6 +88,7 @@ export function setRowsAreCurrent(current) {
 
 /** leaveRoom forgets the position, and stops the server from counting new messages as read. */
 export function leaveRoom() {
+	markTarget()
 	atEnd = true
 	setRowsAreCurrent(false)
 	setReading('')
@@ -111,7 +115,7 @@ export function restoreScroll(anchors = [], request) {
 	}
 	if (target && request?.to === 'show') {
 		target.scrollIntoView({block: 'center'})
-		target.querySelector('article')?.focus({preventScroll: true})
+		markTarget(target)
 	} else if (target && request?.to === 'unread') {
 		const first = rows.querySelector('.new') ?? target
 		first.scrollIntoView()
@@ -129,7 +133,16 @@ export function restoreScroll(anchors = [], request) {
 	reportView()
 }
 
+/** @param {Element | null} [row] to which a link or search result has led; it stands out until the user moves on */
+export function markTarget(row) {
+	marked?.removeAttribute('data-target')
+	marked = row?.querySelector('article')
+	marked?.setAttribute('data-target', '')
+	marked?.focus({preventScroll: true})
+}
+
 export function goToEnd() {
+	markTarget()
 	if (!atEnd) send({do: 'end'})
 	atEnd = true
 	restoreScroll()

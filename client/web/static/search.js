@@ -1,6 +1,7 @@
 // The search pane. The server renders one panel at a time: the open dialog, or else this pane.
 import {send} from './connection.js'
-import {$, find, findAll, input, parse, touch, updateChildren} from './dom.js'
+import {$, find, findAll, input, touch, updateChildren} from './dom.js'
+import {closeStep, pushStep} from './history.js'
 import {restoreScroll} from './scroll.js'
 
 const pane = $('search')
@@ -38,7 +39,7 @@ export function showResults() {
 	pane.dispatchEvent(new Event('uncover')) // thread.js closes the thread, which has the same place.
 	pane.hidden = false
 	$('chat').classList.add('searching')
-	if (searchCoversRoom() && history.state !== 'search') history.pushState('search', '')
+	if (searchCoversRoom() && history.state !== 'search') pushStep('search')
 	restoreScroll()
 }
 
@@ -47,6 +48,7 @@ export const uncoverRoom = () => $('chat').classList.remove('searching')
 
 export function closeSearch() {
 	if (!scope) return
+	if (history.state === 'search') closeStep()
 	scope = ''
 	searchField.value = ''
 	pane.hidden = true
@@ -57,11 +59,9 @@ export function closeSearch() {
 	if (!touch.matches) input.focus()
 }
 
-/** @param {string} html of the server's panel, which is either search results or the content of a dialog */
-export function applyPanel(html) {
-	const wanted = parse(html)
-	if (!wanted.querySelector('[data-query]')) updateChildren($('panel-body'), wanted)
-	else if (scope) updateChildren($('search-body'), wanted)
+/** @param {DocumentFragment} results are ignored if the pane is closed */
+export function applyResults(results) {
+	if (scope) updateChildren($('search-body'), results)
 }
 
 /** repeatSearch discards the results, which lack the newest messages, and searches again. */

@@ -5,9 +5,10 @@ import {hideCompletions} from './completions.js'
 import {send} from './connection.js'
 import {$, closest, find, input, parse, touch, updateChildren} from './dom.js'
 import {draftOf, showDraft} from './drafts.js'
+import {closeStep, pushStep, replaceStep} from './history.js'
 import {showOutbox} from './outbox.js'
 import {closePanel} from './panels.js'
-import {restoreScroll} from './scroll.js'
+import {markTarget, restoreScroll} from './scroll.js'
 import {uncoverRoom} from './search.js'
 import {placeOf, state} from './state.js'
 
@@ -48,8 +49,8 @@ export function openThread({user, seq, at = 0}) {
 	state.thread = {user, seq}
 	$('thread').hidden = false
 	$('thread-room').textContent = state.label
-	if (isNewStep) history.pushState(null, '', address())
-	else history.replaceState(null, '', address())
+	if (isNewStep) pushStep('thread', address())
+	else replaceStep(history.state === 'thread' ? 'thread' : null, address())
 	requestThread()
 	writeIn(true, !touch.matches)
 }
@@ -58,7 +59,8 @@ export function closeThread() {
 	if (!state.thread) return
 	const isInURL = location.hash === address()
 	state.thread = null
-	if (isInURL) history.replaceState(history.state, '', address())
+	if (isInURL && history.state === 'thread') closeStep(address())
+	else if (isInURL) replaceStep(history.state, address())
 	$('thread').hidden = true
 	$('thread-rows').replaceChildren()
 	requestThread()
@@ -107,7 +109,7 @@ function showStart() {
 	const row = rows.querySelector(start ? `div[data-seq="${start}"]` : '.new')
 	if (row) row.scrollIntoView({block: start ? 'center' : 'start'})
 	else showThreadEnd()
-	if (start) row?.querySelector('article')?.focus({preventScroll: true})
+	if (start) markTarget(row)
 	if (!rows.querySelector('[data-loading]')) start = null
 }
 

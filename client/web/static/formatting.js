@@ -1,0 +1,63 @@
+// The formatting buttons and keys, which write the markup of comms/textformat.
+import {$, closest, input} from './dom.js'
+
+const fence = '```'
+/** @type {Record<string, string>} */
+const delimiters = {bold: '**', italic: '_', strike: '~~', code: '`'}
+/** @type {Record<string, string>} */
+const prefixes = {quote: '> ', list: '- '}
+
+/** isInCodeBlock reports whether the cursor follows a fence that is not closed yet. */
+export const isInCodeBlock = () => /^ *```/m.test(input.value.slice(0, input.selectionStart).replace(/```[^]*?```/g, 'x'))
+
+/**
+ * replace changes a range of the input, and selects the new text without its margins.
+ * @param {number} from
+ * @param {number} to
+ * @param {string} text
+ */
+function replace(from, to, text, before = 0, after = before) {
+	input.focus()
+	input.setSelectionRange(from, to)
+	document.execCommand(text ? 'insertText' : 'delete', false, text) // Unlike setRangeText, this can be undone.
+	input.setSelectionRange(from + before, from + text.length - after)
+}
+
+/** @param {string} delimiter is put around the selection, or removed there */
+function toggleDelimiter(delimiter) {
+	const {value, selectionStart, selectionEnd} = input
+	const selected = value.slice(selectionStart, selectionEnd)
+	const text = selected.trim() // Markup must touch its text, and a double click may select a space.
+	const from = selectionStart + selected.indexOf(text)
+	const to = from + text.length
+	const size = delimiter.length
+	const isAtEnd = value.startsWith(delimiter, to)
+	if (isAtEnd && value.endsWith(delimiter, from)) replace(from - size, to + size, text)
+	else if (isAtEnd && !text) input.setSelectionRange(to + size, to + size) // The user has typed the formatted text.
+	else replace(from, to, text.split('\n').map(line => text && !line ? '' : delimiter + line + delimiter).join('\n'), size)
+}
+
+/** @param {string} style of the selection: a key of delimiters or prefixes, or "block" */
+export function format(style) {
+	if (style in delimiters) return toggleDelimiter(delimiters[style])
+	const {value, selectionStart, selectionEnd} = input
+	const from = value.slice(0, selectionStart).lastIndexOf('\n') + 1
+	const to = (value + '\n').indexOf('\n', Math.max(selectionStart, selectionEnd - 1))
+	const lines = value.slice(from, to).split('\n')
+	if (style === 'block') return replace(from, to, [fence, ...lines, fence].join('\n'), fence.length + 1)
+	const prefix = prefixes[style]
+	const hasPrefix = lines.every(line => line.startsWith(prefix))
+	const text = lines.map(line => hasPrefix ? line.slice(prefix.length) : prefix + line).join('\n')
+	replace(from, to, text, text.length, 0)
+}
+
+$('add-format').addEventListener('click', () => {
+	$('formats').hidden = !$('formats').hidden
+	$('add-format').ariaExpanded = String(!$('formats').hidden)
+	input.focus()
+})
+$('formats').addEventListener('click', e => {
+	const style = closest(e.target, 'button')?.dataset.style
+	if (style) format(style)
+})
+$('formats').addEventListener('pointerdown', e => e.preventDefault()) // keeps a phone's keyboard open
