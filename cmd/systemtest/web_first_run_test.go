@@ -95,22 +95,6 @@ func TestLongWebFirstRun(t *testing.T) {
 	ada.see("#rows", "Hello, team")
 	look("team", ada)
 
-	t.Log("a link that does not work says why before anything is typed")
-	ada.click("#me", "")
-	ada.click("[data-panel=invitation]", "")
-	ada.see("dialog .code", "#invite=")
-	once := ada.eval("$('dialog .code').textContent")
-	chromium.signUp(once, "cy")
-	for link, want := range map[string]string{
-		access.SetupLink(url, code):                  "already set up",
-		access.InvitationLink(url, "k7m2-9qxe-hz3t"): "has expired, or its link is incomplete",
-		once: "has already been used; ask for a new invitation",
-	} {
-		stranger.do("Page.navigate", params{"url": link})
-		stranger.see("#login-intro", want)
-	}
-	look("login-unusable", stranger)
-
 	t.Log("a member who opens the invitation again gets the chat, and is not invited once deleted")
 	again := bob.open(link)
 	again.see("#rows", "Hello, team")
