@@ -3,7 +3,6 @@ package chat
 import (
 	"context"
 	"slices"
-	"strings"
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/people"
@@ -11,8 +10,8 @@ import (
 	"positivity-exchange/comms"
 )
 
-// FindBots loads the bots among the members of the active room into st, if the room is private and its members may
-// have changed. It passes each new notice about them to announce.
+// FindBots loads the members of the active room and the bots among them into st, if the room is private and its members
+// may have changed. It passes each new notice about the bots to announce.
 func FindBots(st *state.State, effects *Effects, s *client.Session, announce func(room, notice string)) {
 	r := st.Current()
 	if !comms.IsPrivate(r.Name) || !r.In() || r.Bots.Asked == r.Bots.Changes {
@@ -21,10 +20,22 @@ func FindBots(st *state.State, effects *Effects, s *client.Session, announce fun
 	room, asked, profiles := r.Name, r.Bots.Changes, st.Profiles
 	*st = st.Update(room, func(r *state.Room) { r.Bots.Asked = asked })
 	effects.RequestWithTimeout(BackgroundTimeout, func(ctx context.Context) func() {
-		bots, err := loadBots(ctx, s, profiles, room)
+		readers, err := people.Readers(ctx, s, room)
+		if err != nil {
+			return func() {}
+		}
+		others := state.Names(readers)
+		if state.IsConversation(room) {
+			others = others.Without(s.User())
+		}
+		bots, err := profiles.Bots(ctx, s, others...)
 		return func() {
 			r := st.Room(room)
-			if err != nil || r == nil || r.Bots.Asked != asked {
+			if r == nil || r.Bots.Asked != asked {
+				return
+			}
+			*st = st.Update(room, func(r *state.Room) { r.Group.Readers = readers })
+			if err != nil {
 				return
 			}
 			notices := people.BotNotices(bots)
@@ -36,22 +47,4 @@ func FindBots(st *state.State, effects *Effects, s *client.Session, announce fun
 			*st = st.Update(room, func(r *state.Room) { r.Bots.Notices = notices })
 		}
 	})
-}
-
-// loadBots returns the bots among the members of a private room.
-func loadBots(ctx context.Context, s *client.Session, profiles *people.Cache, room string) ([]comms.Profile, error) {
-	if state.IsConversation(room) {
-		return profiles.Bots(ctx, s, comms.RoomTitle(room, s.User()))
-	}
-	facts, err := s.Facts(ctx, room)
-	if err != nil {
-		return nil, err
-	}
-	var members []string
-	for _, fact := range facts {
-		if user, isRole := strings.CutPrefix(fact.Key, comms.FactRole); isRole && fact.Value != comms.RoleBanned {
-			members = append(members, user)
-		}
-	}
-	return profiles.Bots(ctx, s, members...)
 }

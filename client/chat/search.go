@@ -49,12 +49,14 @@ type Search struct {
 type matches struct {
 	*state.Search
 	scope    Scope
-	text     string             // the text to highlight; equals State.Search while this query is active
-	resolved string             // the query, with a username in its from: filter
-	since    int64              // current limit on how far back to search, in Unix milliseconds; 0: no limit
-	cancel   context.CancelFunc // cancels the pending request; nil if there is none
-	delay    time.Duration      // wait before the next request
-	timedOut TimedOutShards
+	text     string // the text to highlight; equals State.Search while this query is active
+	resolved string // the query, with a username in its from: filter
+
+	isAmbiguous bool               // the from: filter names several users
+	since       int64              // current limit on how far back to search, in Unix milliseconds; 0: no limit
+	cancel      context.CancelFunc // cancels the pending request; nil if there is none
+	delay       time.Duration      // wait before the next request
+	timedOut    TimedOutShards
 }
 
 // Open reopens the results of the active search, or starts a new search. Changing the scope keeps the query.
@@ -138,8 +140,8 @@ func (s *Search) startSearch(where Scope) {
 		m.text, m.since = s.core.st.User, s.core.st.Now.Add(-RecentMentions).UnixMilli()
 	}
 	typed := q.Text
-	q.Text = s.resolvedQuery()
-	m.resolved = q.Text
+	resolved, err := s.core.st.ResolveAuthor(strings.TrimSpace(s.query.String())) // State.Find reports the error.
+	q.Text, m.resolved, m.isAmbiguous = resolved, resolved, err != nil
 	if m.Search = s.core.st.Find(q, rooms); !m.Query.IsEmpty() {
 		m.text = typed
 	}
@@ -147,14 +149,10 @@ func (s *Search) startSearch(where Scope) {
 	s.addPublicRooms()
 }
 
-// resolvedQuery returns the query with a username in place of a display name in its from: filter.
-func (s *Search) resolvedQuery() string {
-	return s.core.st.ResolveAuthor(strings.TrimSpace(s.query.String()))
-}
-
 // resolveAuthor searches again if the directory has changed which user the from: filter names.
 func (s *Search) resolveAuthor() {
-	if s.matches != nil && s.matches.resolved != s.resolvedQuery() {
+	query, err := s.core.st.ResolveAuthor(strings.TrimSpace(s.query.String()))
+	if s.matches != nil && (s.matches.resolved != query || s.matches.isAmbiguous != (err != nil)) {
 		s.startSearch(s.matches.scope)
 		s.findMore()
 	}

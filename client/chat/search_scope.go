@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"positivity-exchange/client"
-	"positivity-exchange/client/people"
+	"positivity-exchange/client/command"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/wordsearch"
@@ -73,21 +73,13 @@ func PublicRooms(ctx context.Context, s *client.Session) ([]comms.Room, error) {
 
 // ResolveAuthor is state.State.ResolveAuthor for a program that keeps no profiles. It waits for the directory, and
 // treats the name as a username if the directory cannot be searched.
-func ResolveAuthor(ctx context.Context, s *client.Session, st state.State, query string) string {
-	name := wordsearch.AuthorFilter(query)
-	if name == "" || name[0] == '@' || strings.EqualFold(name, "me") {
-		return st.ResolveAuthor(query)
+func ResolveAuthor(ctx context.Context, s *client.Session, st state.State, query string) (string, error) {
+	if name := wordsearch.AuthorFilter(query); name != "" && name[0] != '@' && !strings.EqualFold(name, "me") {
+		var err error
+		if st, err = command.LookUpUsers(ctx, s, st, name); err != nil {
+			return query, nil
+		}
 	}
-	st.Profiles = &people.Cache{}
-	found, err := st.Profiles.Search(ctx, s, name)
-	if err == nil && found.ExactOnly { // The server does not list its accounts, so compare the users of the rooms.
-		known := append(st.KnownUsers(), st.User)
-		_, err = st.Profiles.Fetch(ctx, s, known[:min(len(known), comms.MaxPage)]...)
-	}
-	if err != nil {
-		return query
-	}
-	st.Found = found.Users
 	return st.ResolveAuthor(query)
 }
 

@@ -119,7 +119,7 @@ func TestResolveAuthorWithAndWithoutADirectory(t *testing.T) {
 		if !listsAccounts {
 			st = st.Open("go").Apply(testMessage("go", "jg", "lunch", 1))
 		}
-		if got := ResolveAuthor(ctx, session, st, `from:"jose garcia" lunch`); got != "from:jg lunch" {
+		if got, _ := ResolveAuthor(ctx, session, st, `from:"jose garcia" lunch`); got != "from:jg lunch" {
 			t.Errorf("with a directory: %v; got %q, want from:jg lunch", listsAccounts, got)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 
 	"positivity-exchange/client/command"
 	"positivity-exchange/client/command/syntax"
+	"positivity-exchange/client/people"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
@@ -61,6 +62,14 @@ var _ command.Screen = (*commands)(nil)
 
 // State returns the current state.
 func (c *commands) State() state.State { return *c.st }
+
+// Directory returns the session, or nil if it cannot reach a router.
+func (c *commands) Directory() people.Directory {
+	if !c.CanQuery("") {
+		return nil
+	}
+	return c.session
+}
 
 // GoTo runs /goto, which jumps to a message number or a date.
 func (c *commands) GoTo(place string) bool { return c.Controller.GoTo(place, c.Show) }

@@ -47,7 +47,7 @@ func runBot(p Program, line syntax.Parsed) bool {
 // ParseBot parses the arguments of /bot.
 func ParseBot(st state.State, args string) (botadmin.Request, error) {
 	words := append(strings.Fields(args), "", "")
-	r := botadmin.Request{Do: words[0], Bot: normalizeUser(words[1]), Value: strings.TrimSpace(strings.Join(words[2:], " "))}
+	r := botadmin.Request{Do: words[0], Bot: state.NormalizeUser(words[1]), Value: strings.TrimSpace(strings.Join(words[2:], " "))}
 	isValid := r.Bot != ""
 	switch r.Do {
 	case "", "list":

@@ -7,6 +7,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/command/syntax"
+	"positivity-exchange/client/people"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
@@ -20,6 +21,7 @@ type Program interface {
 	Has(need syntax.Need, room string) bool // reports whether need is currently met for the room
 	Say(format string, args ...any)         // shows a brief confirmation or error
 	Tell(text string)                       // shows a command's output
+	Directory() people.Directory            // nil while no router is reachable
 	Post(record client.Pending) bool
 	Open(room string) bool            // makes the room active, joining it if necessary
 	Write(record client.Pending) bool // opens a direct conversation and posts the record there

@@ -128,7 +128,7 @@ func runTopic(p Program, line syntax.Parsed) bool {
 	return true
 }
 
-// runNames implements /users, which lists the participants of a joined room.
+// runNames implements /users, which lists the participants of a joined room, and the other members of a private one.
 func runNames(p Program, line syntax.Parsed) bool {
 	open := p.State().Active
 	room := cmp.Or(line.Room, open)
@@ -148,18 +148,30 @@ func runNames(p Program, line syntax.Parsed) bool {
 	if r.Link.State == client.LinkReconnecting {
 		where += " when the connection was lost"
 	}
-	st, users := p.State(), r.People()
+	st, readers := p.State(), r.Group.Readers
+	name := st.Profiles.FullName // Scripts have no profiles, and get only usernames.
 	describe := func(state.State) []string {
-		for i, user := range users {
-			users[i] = st.MarkedUser(user)
+		list := func(users []string) string {
+			names := make([]string, len(users))
+			for i, user := range users {
+				names[i] = name(user) + strings.TrimPrefix(st.MarkedUser(user), user)
+			}
+			return strings.Join(names, " ")
 		}
-		return append([]string{fmt.Sprintf("%d %s: %s", r.Count, where, strings.Join(users, " "))}, r.Bots.Notices...)
+		lines := []string{fmt.Sprintf("%d %s: %s", r.Count, where, list(r.Users))}
+		if absent := readers.Without(r.Users...); len(absent) > 0 {
+			lines = append(lines, fmt.Sprintf("%d more can read it: %s", len(absent), list(absent)))
+		}
+		return append(lines, r.Bots.Notices...)
 	}
-	if st.LineMode && len(st.Owned) > 0 && st.Router.Up { // Line mode keeps no profiles.
-		st.Profiles = &people.Cache{}
-		p.Query(QueryOptions{}, func(ctx context.Context, s *client.Session) (Lines, error) {
-			_, _ = st.Profiles.Bots(ctx, s, users...) // After an error, the list has no marks.
-			return describe, nil
+	if len(st.Owned) > 0 && st.Router.Up && r.Link.State != client.LinkReconnecting {
+		st.Profiles = cmp.Or(st.Profiles, &people.Cache{})
+		p.Query(QueryOptions{}, func(ctx context.Context, s *client.Session) (_ Lines, err error) {
+			if comms.IsPrivate(room) {
+				readers, err = people.Readers(ctx, s, room)
+			}
+			_, _ = st.Profiles.Bots(ctx, s, readers.With(r.Users...)...) // After an error, the list has only usernames.
+			return describe, err
 		})
 		return true
 	}
@@ -182,8 +194,8 @@ func rejectInDirectMessages(run func(Program, syntax.Parsed) bool) func(Program,
 
 // runClaim implements /register, which registers the user's current name.
 func runClaim(s Screen, name string) bool {
-	if name != "" && normalizeUser(name) != s.State().User {
-		s.Say("/register applies to your current name, %s; use /connect to log in as %s", s.State().User, normalizeUser(name))
+	if name != "" && state.NormalizeUser(name) != s.State().User {
+		s.Say("/register applies to your current name, %s; use /connect to log in as %s", s.State().User, state.NormalizeUser(name))
 		return false
 	}
 	s.Claim()
@@ -195,7 +207,7 @@ func runNotify(s Screen, level string) bool {
 	switch level {
 	case state.NotifyAll, state.NotifyMentions, state.NotifyNone:
 	default:
-		s.Say("usage: /notify all, mentions or none")
+		s.Say("usage: /notify all, mentions or none; the level here is %s", cmp.Or(s.State().Current().Level, state.NotifyAll))
 		return false
 	}
 	open := s.State().Active

@@ -11,6 +11,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/command/syntax"
+	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
 
@@ -55,7 +56,7 @@ func roleFacts(typed, role string, args []string) ([]comms.Fact, error) {
 	if len(args) == 0 || len(args) > 2 {
 		return nil, errors.New(typed + " requires a username")
 	}
-	user := normalizeUser(args[0])
+	user := state.NormalizeUser(args[0])
 	facts := []comms.Fact{{Key: comms.FactRole + user, Value: role}}
 	if len(args) == 1 {
 		return facts, nil
@@ -159,7 +160,15 @@ func webPageFacts(typed string, args []string) ([]comms.Fact, error) {
 // the target user must currently have that ban or mute.
 func runModeration(action, requiredSanction string) func(Program, syntax.Parsed) bool {
 	return func(p Program, line syntax.Parsed) bool {
-		facts, err := ModerationFacts("/"+line.Command, action, strings.Fields(line.Args))
+		args := strings.Fields(line.Args)
+		if _, isRole := roleWords[action]; isRole {
+			user, duration, ok := namedUserAndTime(p, line.Args)
+			if !ok {
+				return false
+			}
+			args = strings.Fields(user + " " + duration)
+		}
+		facts, err := ModerationFacts("/"+line.Command, action, args)
 		if err != nil {
 			p.Say("%v", err)
 			return false
@@ -189,13 +198,15 @@ func runMute(p Program, line syntax.Parsed) bool {
 
 // runClean implements /purge, which deletes a user's recent messages in the active room.
 func runClean(p Program, line syntax.Parsed) bool {
-	user, typed, _ := strings.Cut(line.Args, " ")
-	lately, ok := comms.ParseTime(cmp.Or(strings.TrimSpace(typed), "1h"))
+	user, typed, ok := namedUserAndTime(p, line.Args)
+	if !ok {
+		return false
+	}
+	lately, ok := comms.ParseTime(cmp.Or(typed, "1h"))
 	if user == "" || !ok {
 		p.Say("usage: /purge NAME [TIME]; /purge eve 2h deletes eve's messages of the last 2 hours (default: 1h)")
 		return false
 	}
-	user = normalizeUser(user)
 	room, opts := p.State().Active, QueryOptions{Timeout: RewriteTimeout, Notice: true, Moderates: true}
 	p.Query(opts, func(ctx context.Context, s *client.Session) (Lines, error) {
 		seqs, err := s.SaidBy(ctx, room, user, time.Now().Add(-lately))

@@ -68,8 +68,8 @@ func runProfile(p Program, line syntax.Parsed) bool {
 		change.Do, change.Value = comms.SetDisplayName, value
 	case what == "picture" && value == "off":
 		change.Do = comms.SetPicture
-	case what == "clear" && comms.CheckOwnName(normalizeUser(value)) == nil:
-		change.Do, change.User = comms.ClearProfile, normalizeUser(value)
+	case what == "clear" && comms.CheckOwnName(state.NormalizeUser(value)) == nil:
+		change.Do, change.User = comms.ClearProfile, state.NormalizeUser(value)
 	default:
 		p.Say("usage: /profile name TEXT, /profile name off or /profile picture off; operators: /profile clear NAME")
 		return false
@@ -145,9 +145,10 @@ func isUserArgument(before string) bool {
 	}
 	switch command, _ := syntax.Lookup(word[1:]); command.Name {
 	case "dm":
-		_, _, hasText := cutRecipients(args)
-		return !hasText
-	case "invite", "whois":
+		return !hasText(args)
+	case "ban", "mute", "purge":
+		return !strings.Contains(args, " ")
+	case "invite", "whois", "ignore", "unignore", "owner", "member", "unban", "unmute":
 		return true
 	}
 	return false

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -20,18 +21,22 @@ func runMsg(p Program, line syntax.Parsed) bool {
 		return runMsgRoom(p, line)
 	}
 	st := p.State()
-	list, text, _ := cutRecipients(line.Args)
 	var others state.Names
-	for name := range strings.SplitSeq(list, ",") {
-		others = others.With(normalizeUser(name))
+	text := "," + line.Args
+	for strings.HasPrefix(text, ",") {
+		m, err := resolveUser(p, text[1:], true)
+		if err != nil {
+			p.Say("not sent: %v", err)
+			if lines, ok := p.(interface{ LoseTarget() }); ok {
+				lines.LoseTarget()
+			}
+			return false
+		}
+		others, text = others.With(m.User), strings.TrimPrefix(m.Rest, " ") // Completion adds a space before a comma.
 	}
 	others = others.Without(st.User)
 	if len(others) == 0 || slices.ContainsFunc(others, func(user string) bool { return comms.CheckOwnName(user) != nil }) {
 		p.Say("usage: /dm NAME [TEXT], /dm NAME,NAME [TEXT] or /dm #ROOM TEXT")
-		return false
-	}
-	if user := st.UserNamedAtStart(line.Args); user != "" && user != others[0] {
-		p.Say("not sent: %s is a display name; /dm requires a username, such as %s", st.Profiles.Get(user).Name, user)
 		return false
 	}
 	room := comms.Conversation(st.User, others[0])
@@ -51,17 +56,9 @@ func runMsg(p Program, line syntax.Parsed) bool {
 	return p.Write(newMessage(room, text))
 }
 
-// cutRecipients splits the arguments of /dm after the list of names. A space before a comma is part of the list, because
-// completion adds one after each name.
-func cutRecipients(args string) (list, text string, hasText bool) {
-	list, text, hasText = strings.Cut(args, " ")
-	for strings.HasPrefix(text, ",") {
-		var more string
-		more, text, hasText = strings.Cut(text, " ")
-		list += more
-	}
-	return list, text, hasText
-}
+// hasText reports whether the arguments of /dm go beyond a list of usernames. A space before a comma is part of the
+// list, because completion adds one after each name.
+func hasText(args string) bool { return strings.Contains(strings.ReplaceAll(args, " ,", ","), " ") }
 
 // runMsgRoom posts a message to a room that need not be the active one.
 func runMsgRoom(p Program, line syntax.Parsed) bool {
@@ -80,15 +77,6 @@ func runMsgRoom(p Program, line syntax.Parsed) bool {
 	return p.Post(newMessage(line.Room, line.Text))
 }
 
-// normalizeUser strips a leading '@' from a typed user name, and lowercases it if the result is a valid name.
-func normalizeUser(typed string) string {
-	typed = strings.TrimPrefix(strings.TrimSpace(typed), "@")
-	if name := strings.ToLower(typed); comms.CheckUserName(name) == nil {
-		return name
-	}
-	return typed
-}
-
 // runPrivate implements /private, which creates and opens a private room.
 func runPrivate(p Program, line syntax.Parsed) bool {
 	return p.Create(comms.NewPrivateRoom(line.Room), line.Text)
@@ -96,13 +84,15 @@ func runPrivate(p Program, line syntax.Parsed) bool {
 
 // runInvite implements /invite, which adds users to the active room.
 func runInvite(p Program, line syntax.Parsed) bool {
-	s, names := p.State(), strings.FieldsFunc(line.Args, func(r rune) bool { return r == ' ' || r == ',' })
-	for i, name := range names {
-		names[i] = normalizeUser(name)
-		if err := comms.CheckUserName(names[i]); err != nil {
+	s := p.State()
+	var names []string
+	for rest := strings.TrimLeft(line.Args, " ,"); rest != ""; {
+		m, err := resolveUser(p, rest, true)
+		if err = cmp.Or(err, comms.CheckUserName(m.User)); err != nil {
 			p.Say("%v", err)
 			return false
 		}
+		names, rest = append(names, m.User), strings.TrimLeft(m.Rest, " ,")
 	}
 	switch {
 	case len(names) == 0 && !comms.IsPrivate(s.Active) && s.HowIn != "":
@@ -166,7 +156,11 @@ func addToPublicRoom(p Program, users []string, room string) {
 // runIgnore returns the implementation of /ignore or /unignore. Without a name, it shows the ignore list.
 func runIgnore(value string) func(Program, syntax.Parsed) bool {
 	return func(p Program, line syntax.Parsed) bool {
-		s, user := p.State(), normalizeUser(line.Args)
+		user, ok := namedUser(p, line.Args)
+		if !ok {
+			return false
+		}
+		s := p.State()
 		if user == "" && len(s.Personal.Ignored()) > 0 {
 			p.Tell("ignored users: " + strings.Join(s.Personal.Ignored(), " "))
 			return true

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -10,8 +11,10 @@ import (
 	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/internal/chattest"
 	"positivity-exchange/client/internal/lineedit"
+	"positivity-exchange/client/people"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/displayname"
 )
 
 // recordingProgram is a Program that records its notices, the rooms that it opens and the users that it invites.
@@ -20,6 +23,19 @@ type recordingProgram struct {
 	t   *testing.T
 	st  state.State
 	did string
+
+	directory people.Directory
+}
+
+func (p *recordingProgram) Directory() people.Directory { return p.directory }
+
+func (p *recordingProgram) Write(record client.Pending) bool {
+	p.did += fmt.Sprintf(" writes %q to %s", record.Content, record.Room)
+	return true
+}
+
+func (p *recordingProgram) SetFact(_ string, fact comms.Fact, _ string, then ...comms.Fact) {
+	p.did += fmt.Sprintf(" sets %s and %d more", fact.Key, len(then))
 }
 
 func (p *recordingProgram) State() state.State { return p.st }
@@ -159,6 +175,65 @@ func TestDirectMessageToSeveralUsers(t *testing.T) {
 		p := &recordingProgram{t: t, st: s}
 		if Run(p, typed); p.did != want {
 			t.Errorf("%s:%s, not%s", typed, p.did, want)
+		}
+	}
+}
+
+// namedAccounts implements people.Directory. It maps usernames to display names.
+type namedAccounts map[string]string
+
+func (d namedAccounts) People(_ context.Context, q comms.ListPeople) (list comms.PeopleList, _ error) {
+	for user, name := range d {
+		if slices.Contains(q.Users, user) || q.Users == nil && displayname.NewQuery(q.Query).Matches(user, name) {
+			list.People = append(list.People, comms.Profile{User: user, Name: name})
+		}
+	}
+	return list, nil
+}
+
+func TestCommandsAcceptDisplayNames(t *testing.T) {
+	accounts := namedAccounts{
+		"ps": "Priya Sharma", "mia": "", "mw": "Mia Wong", "l1": "Lena Meyer", "l2": "Lena Park", "jg": "José García",
+		"eve": "", "e2": "eve 1h", "e3": "Guest", "tom": "Tom Hill",
+	}
+	public := state.State{User: "ada"}.Apply(client.Joined{Room: board, Users: []string{"guest"}}).Open(board)
+	private := public
+	private.Server.Private = true
+	const ambiguous = " says not sent: the name is ambiguous; use @ and a username: "
+	for _, c := range []struct {
+		st          state.State
+		typed, want string
+	}{
+		{private, "/dm priya sharma hi", ` writes "hi" to ada+ps`},
+		{private, "/dm Priya hi", ` writes "hi" to ada+ps`},
+		{private, "/dm Tom Hill hi", ` writes "hi" to ada+tom`},
+		{private, "/dm lena  park,jose garcia hi", ` starts [ada jg l2] with "hi"`},
+		{private, "/dm mia hi", ` writes "hi" to ada+mia`},
+		{private, "/dm @mia wong hi", ` writes "wong hi" to ada+mia`},
+		{private, "/dm mia wong hi", ambiguous + "@mia or @mw (Mia Wong)"},
+		{private, "/dm Lena hi", ambiguous + "@l1 (Lena Meyer) or @l2 (Lena Park)"},
+		{private, "/invite Priya Sharma, lena park eve", " invites ps invites l2 invites eve"},
+		{private, "/owner mia wong", " sets role.mw and 0 more"},
+		{private, "/owner mia", " sets role.mia and 0 more"},
+		{private, "/ban Lena Park 2d", " sets role.l2 and 1 more"},
+		{private, "/ban eve 1h", " sets role.eve and 1 more"},
+		{private, "/ignore José", " sets ignore.jg and 0 more"},
+		{private, "/ban Priya Shah", " says no user is named Priya Shah; /people TEXT finds users"},
+		{private, "/whois " + chattest.BlockedUser, " says no active account is named blocked-user; /people TEXT finds users"},
+		{public, "/ban Guest", " sets role.guest and 0 more"},
+		{public, "/dm priya sharma hi", ` writes "hi" to ada+ps`},
+		{public, "/dm Priya hi", " says not sent: Priya is not a known username; did you mean @ps (Priya Sharma)?"},
+	} {
+		p := &recordingProgram{t: t, st: c.st, directory: accounts}
+		if Run(p, c.typed); p.did != c.want {
+			t.Errorf("%s:%s, not%s", c.typed, p.did, c.want)
+		}
+	}
+
+	known, _ := LookUpUsers(t.Context(), accounts, private, "lena")
+	for typed, want := range map[string]string{"/dm lena p": "/dm l2 ", "ask @Lena M": "ask @l1 ", "ask Lena M": "ask Lena M"} {
+		if got := Complete(known, lineedit.NewInput(typed), 1).String(); got != want {
+			t.Errorf("%q is completed to %q, want %q", typed, got, want)
 		}
 	}
 }

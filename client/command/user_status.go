@@ -15,11 +15,23 @@ import (
 
 // runWhois implements /whois. In a direct conversation, the name defaults to the other user.
 func runWhois(p Program, line syntax.Parsed) bool {
-	st, user := p.State(), normalizeUser(line.Args)
+	m, err := resolveUser(p, line.Args, false)
+	if m.Rest != "" {
+		err = errNoUser(line.Args)
+	}
+	if err != nil && (m.User == "" || m.Rest != "") { // A guess does no harm here, because the output names the user.
+		p.Say("%v", err)
+		return false
+	}
+	st, user := p.State(), m.User
+	if user != "" && comms.CheckUserName(user) != nil {
+		p.Say("%v", errNoUser(user))
+		return false
+	}
 	if user == "" && state.IsConversation(st.Active) {
 		user = comms.RoomTitle(st.Active, st.User)
 	}
-	if comms.CheckUserName(user) != nil {
+	if user == "" {
 		p.Say("usage: /whois NAME")
 		return false
 	}
@@ -28,13 +40,21 @@ func runWhois(p Program, line syntax.Parsed) bool {
 		return true
 	}
 	p.Query(QueryOptions{}, func(ctx context.Context, s *client.Session) (Lines, error) {
+		found, err := st.Profiles.Fetch(ctx, s, user)
+		hasNoAccount := err == nil && len(found) == 0 // Older servers have no profiles.
+		switch {
+		case hasNoAccount && st.SharesRoomWith(user):
+			return oneLine(user + " is a guest, and is in one of your rooms"), nil
+		case hasNoAccount:
+			return oneLine("no active account is named " + user + "; /people TEXT finds users"), nil
+		}
 		status, err := s.Whois(ctx, user)
 		if err != nil {
 			return nil, err
 		}
-		lines := []string{user + " is " + status + recoveryMark(ctx, s, user)}
-		found, _ := st.Profiles.Fetch(ctx, s, user) // Older servers have no profiles.
+		lines := []string{user + " is " + status}
 		for _, account := range found {
+			lines[0] += recoveryMark(account)
 			if label := (people.Profile{Name: account.Name, Bot: account.Bot}).Label(); label != "" {
 				lines = append(lines, Named(user, label))
 			}
@@ -48,12 +68,10 @@ func runWhois(p Program, line syntax.Parsed) bool {
 }
 
 // recoveryMark returns a clause about a recent recovery of the user's account by an operator, or "" if there was none.
-func recoveryMark(ctx context.Context, s *client.Session, user string) string {
-	list, _ := s.People(ctx, comms.ListPeople{Users: []string{user}}) // Older routers reject the request.
-	if len(list.People) == 0 || list.People[0].RecoveredBy == "" {
+func recoveryMark(p comms.Profile) string {
+	if p.RecoveredBy == "" {
 		return ""
 	}
-	p := list.People[0]
 	return "; the operator " + p.RecoveredBy + " recovered this account on " + time.UnixMilli(p.Recovered).UTC().Format("2006-01-02 15:04 MST")
 }
 

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"positivity-exchange/client"
 	"positivity-exchange/comms"
 )
 
@@ -83,4 +84,19 @@ func BotsOf(ctx context.Context, directory Directory, owner string) (names []str
 		}
 		q.After = list.Next
 	}
+}
+
+// Readers returns the users who can read a private room, sorted.
+func Readers(ctx context.Context, s *client.Session, room string) (users []string, err error) {
+	if pair := comms.RoomPeople(room); pair != nil {
+		return pair, nil
+	}
+	facts, err := s.Facts(ctx, room)
+	for _, fact := range facts {
+		if user, isRole := strings.CutPrefix(fact.Key, comms.FactRole); isRole && fact.Value != comms.RoleBanned {
+			users = append(users, user)
+		}
+	}
+	slices.Sort(users)
+	return users, err
 }

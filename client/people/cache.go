@@ -50,22 +50,26 @@ type Cache struct {
 }
 
 // Get returns a user's profile without waiting. It is empty until Due and Fetch have loaded it.
-func (c *Cache) Get(user string) Profile { return c.entry(user).Profile }
+func (c *Cache) Get(user string) Profile { return c.entry(user, false).Profile }
 
-func (c *Cache) entry(user string) entry {
+// entry returns a user's entry. isUser means that the name is known to be in use, if only by a guest, so that display
+// names must not be confused with it.
+func (c *Cache) entry(user string, isUser bool) entry {
 	if c == nil {
 		return entry{}
 	}
 	c.mu.RLock()
 	profile, known := c.profiles[user]
 	c.mu.RUnlock()
-	if known || comms.CheckOwnName(user) != nil {
+	isComplete := known && (!isUser || profile.looks != nil)
+	if isComplete || comms.CheckOwnName(user) != nil {
 		return profile
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if _, known := c.profiles[user]; !known {
-		c.put(user, Profile{})
+	profile, known = c.profiles[user]
+	c.put(user, profile.Profile, isUser)
+	if !known {
 		c.wanted[user] = true
 	}
 	return c.profiles[user]
@@ -131,13 +135,13 @@ func (c *Cache) store(users []string, found []comms.Profile) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, user := range users {
-		c.put(user, profiles[user])
+		c.put(user, profiles[user], profiles[user].Exists)
 		delete(c.wanted, user)
 	}
 }
 
 // put stores one profile. The caller holds c.mu.
-func (c *Cache) put(user string, profile Profile) {
+func (c *Cache) put(user string, profile Profile, isUser bool) {
 	if len(c.profiles) >= maxCached {
 		c.profiles = nil
 		c.version.Add(1)
@@ -146,7 +150,12 @@ func (c *Cache) put(user string, profile Profile) {
 		c.profiles, c.wanted, c.looks = map[string]entry{}, map[string]bool{}, map[string]int{}
 	}
 	old, known := c.profiles[user]
-	if known && old.Profile == profile {
+	isUser = isUser || old.looks != nil
+	if known && old.Profile == profile && isUser == (old.looks != nil) {
+		return
+	}
+	if !isUser {
+		c.profiles[user] = entry{}
 		return
 	}
 	for _, look := range old.looks {

@@ -14,7 +14,7 @@ type entry struct {
 	Profile
 	name, first     string   // the sanitized display name, and its first word
 	look, firstLook string   // see lookOf
-	looks           []string // look, firstLook and the look of the username, each once
+	looks           []string // look, firstLook and the look of the username, each once; nil if nobody has the name
 	needsUsername   bool     // the display name is never shown by itself
 }
 
@@ -70,14 +70,14 @@ func (c *Cache) ShortName(user string) string {
 
 // FullName is like Name, but always includes the username.
 func (c *Cache) FullName(user string) string {
-	if e := c.entry(user); e.name != "" && !strings.EqualFold(e.name, user) {
+	if e := c.entry(user, true); e.name != "" && !strings.EqualFold(e.name, user) {
 		return user + " (" + e.name + ")"
 	}
 	return user
 }
 
 func (c *Cache) names(user string) (name, short string) {
-	e := c.entry(user)
+	e := c.entry(user, true)
 	if e.name == "" {
 		return user, user
 	}

@@ -10,6 +10,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/chat"
+	"positivity-exchange/client/people"
 	"positivity-exchange/client/state"
 	"positivity-exchange/client/textio"
 	"positivity-exchange/comms"
@@ -31,6 +32,8 @@ type Options struct {
 	// because the following lines were meant only for that room. A failure to join the initial room is tolerated
 	// unless RoomIsExplicit is set.
 	Script bool
+	// DisplayNames means that a user reads Out, so that display names can replace the usernames that programs expect.
+	DisplayNames bool
 
 	MinTimeout time.Duration // lower bound for request timeouts; 0: use the defaults
 
@@ -63,6 +66,9 @@ func Run(ctx context.Context, opts Options) error {
 		readErr = textio.ReadLines(ctx, opts.In, lines)
 	}()
 	p.st.LineMode = true
+	if opts.DisplayNames {
+		p.st.Profiles = &people.Cache{}
+	}
 	p.st.Server = opts.Session.Server()
 	p.remindOfSignOn("")
 	p.join(opts.Room)
@@ -132,6 +138,7 @@ type lineClient struct {
 	search       pagedSearch      // the search that /search without arguments continues
 	unopened     map[string]bool  // the rooms that were joined at login without their backlog
 	heldEdits    []client.Message // see holdEdit
+	askedGroups  state.Names      // the groups whose members label has requested
 	missed       missedMessages
 	systemZone   chat.SystemZone
 	away         chat.AwayReporter
@@ -259,6 +266,7 @@ func (p *lineClient) apply(e client.Event) {
 	}
 	before := p.st
 	p.st = p.st.Apply(e)
+	p.loadNamesIn(e)
 	p.invitations.InviteIfAbsent(p.st, e, &p.effects, p.Session.Invite)
 	chat.FollowMembers(&p.st, e, &p.effects, p.Session)
 	if !p.Script {

@@ -133,7 +133,7 @@ func (p *lineClient) printMissed(found []comms.RoomUnread) {
 	older := max(len(missed)-pageSize, 0)
 	var rooms []string
 	for _, m := range missed[:older] {
-		rooms = append(rooms, p.st.Label(m.Room))
+		rooms = append(rooms, p.label(m.Room))
 	}
 	if older > 0 {
 		slices.Sort(rooms)

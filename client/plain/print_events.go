@@ -33,7 +33,7 @@ func (p *lineClient) printRecord(m client.Message) {
 	case p.st.Personal.Silences(m.Record), p.isReplayedPrivateRecord(m), p.st.StartsGroup(m.Room, line):
 		return
 	case m.Kind != comms.KindMessage:
-		p.Say("%s: %s", p.st.Label(m.Room), line.DisplayText())
+		p.Say("%s: %s", p.st.Label(m.Room), p.st.Describe(line))
 		return
 	}
 	p.missed.cover(m.Room, m.Seq, comms.MaxSeq)
@@ -45,6 +45,7 @@ func (p *lineClient) printRecord(m client.Message) {
 // author returns the name under which a record is printed. The posts of webhooks stay unmarked for scripts, which read
 // them since before there was a mark.
 func (p *lineClient) author(rec comms.Record) string {
+	p.loadNames(rec.User)
 	if p.Script && attention.IsByWebhook(rec) {
 		return p.st.Author(state.Line{Record: rec})
 	}
@@ -53,13 +54,16 @@ func (p *lineClient) author(rec comms.Record) string {
 
 func (p *lineClient) printMessage(m client.Message) {
 	text := m.Content
+	if fact, _ := m.Fields.Fact(); strings.HasPrefix(fact.Key, comms.FactRole) || strings.HasPrefix(fact.Key, comms.FactUntil) {
+		text = p.st.DescribeChange(state.Line{Record: m.Record})
+	}
 	if fact, _ := m.Fields.Fact(); m.Fields.ChangesMessages() && fact.Value != "" {
 		text += ": " + fact.Value
 	}
 	if _, hasFile := m.Fields.File(); hasFile {
 		text += fmt.Sprintf(" /save %d", m.Seq)
 	}
-	for _, row := range strings.Split(textio.FormatWithPrefix(p.st.Label(m.Room)+" ", p.author(m.Record), text), "\n") {
+	for _, row := range strings.Split(textio.FormatWithPrefix(p.prefix(m.Room)+" ", p.author(m.Record), text), "\n") {
 		p.print("%s", row)
 	}
 }

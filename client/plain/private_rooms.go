@@ -155,6 +155,14 @@ func (p *lineClient) StartGroup(members []string, first client.Pending) bool {
 	return true
 }
 
+// LoseTarget ends a script after a /dm with an unclear recipient, because its next lines must not go to the previous room.
+func (p *lineClient) LoseTarget() {
+	if p.Script {
+		p.ended, p.failed = true, true
+		p.Say("the remaining input was not sent")
+	}
+}
+
 // maySendDirectMessage reports whether the user may send direct messages. If not, it prints the reason.
 func (p *lineClient) maySendDirectMessage() bool {
 	if !p.Session.Own() {

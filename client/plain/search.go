@@ -59,7 +59,10 @@ func (p *lineClient) Search(text string, all bool) bool {
 	case wordsearch.AuthorFilter(text) != "":
 		st := p.st
 		p.request(func(ctx context.Context) func() {
-			resolved := chat.ResolveAuthor(ctx, p.Session, st, text)
+			resolved, err := chat.ResolveAuthor(ctx, p.Session, st, text)
+			if err != nil {
+				return func() { p.Say("%v", err) }
+			}
 			return func() { p.searchFor(resolved, all) }
 		})
 		return true
@@ -199,23 +202,27 @@ func (p *lineClient) printMatches() {
 	if len(page) == pageSize {
 		back = page[pageSize-1].Time
 	}
+	found := len(page)
+	if len(s.printed) == len(page) { // The unread items precede the first page.
+		found += len(slices.DeleteFunc(slices.Clone(s.unread), func(m state.Match) bool { return hasMessage(page, m) }))
+	}
 	switch {
 	case s.Next() == nil && len(s.printed) == len(s.Found) && len(failed) == 0:
-		p.Say("%d found in all of %s", len(page), s.scope())
+		p.Say("%d found in all of %s", found, s.scope())
 	case s.singleRoom && len(page) < pageSize && len(failed) == 0 && back < math.MaxInt64:
 		p.Say("%d found, searched back to %s; enter /search for older matches", len(page), time.UnixMilli(back).In(zone).Format("2006-01-02 15:04"))
 	case len(page) > 0 && s.singleRoom:
 		p.Say("%d found, searched back to #%d; enter /search for older matches", len(page), page[len(page)-1].Seq)
 	case !s.singleRoom && back == 0: // complete except for the rooms that failed
-		p.Say("%d found; enter /find to retry the rooms that failed", len(page))
+		p.Say("%d found; enter /find to retry the rooms that failed", found)
 	case !s.singleRoom && back < math.MaxInt64:
-		p.Say("%d found, searched back to %s; enter /find for older matches", len(page), time.UnixMilli(back).In(zone).Format("2006-01-02 15:04"))
+		p.Say("%d found, searched back to %s; enter /find for older matches", found, time.UnixMilli(back).In(zone).Format("2006-01-02 15:04"))
 	}
 }
 
 // printNumbered prints a fetched message on one line, with its room and number.
 func (p *lineClient) printNumbered(before, room string, rec comms.Record) {
-	before += fmt.Sprintf("%s %d ", p.st.Label(room), rec.Seq)
+	before += fmt.Sprintf("%s %d ", p.prefix(room), rec.Seq)
 	author := p.author(rec)
 	p.print("%s", textio.FormatWithPrefix(before, author, strings.ReplaceAll(rec.Content, "\n", " / ")))
 }

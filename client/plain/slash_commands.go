@@ -12,6 +12,7 @@ import (
 	"positivity-exchange/client/chat"
 	"positivity-exchange/client/command"
 	"positivity-exchange/client/command/syntax"
+	"positivity-exchange/client/people"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/linktext"
@@ -32,6 +33,9 @@ func (p *lineClient) State() state.State {
 // full-screen client. Requests wait for a connection instead of failing, because a script's next line may depend on
 // the result.
 func (p *lineClient) Has(need syntax.Need, _ string) bool { return need != syntax.NeedsScreen }
+
+// Directory returns the session.
+func (p *lineClient) Directory() people.Directory { return p.Session }
 
 // Say prints a notice, which a leading star distinguishes from messages.
 func (p *lineClient) Say(format string, args ...any) { p.print("* "+format, args...) }

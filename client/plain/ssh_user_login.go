@@ -47,7 +47,7 @@ func RunRemote(ctx context.Context, opts RemoteOptions) error {
 	notice("you are " + s.User() + ", in line mode; /help lists the commands")
 	err = Run(ctx, Options{
 		Session: s, Room: state.General, In: in, Out: opts.Out, Zone: dnd.LoadZone(strings.TrimPrefix(opts.TZ, ":")),
-		Backlog: remoteBacklog, RegisterHint: "an SSH key", SSH: opts.SSH,
+		DisplayNames: true, Backlog: remoteBacklog, RegisterHint: "an SSH key", SSH: opts.SSH,
 		AccessInstructions: access.New(access.Config{Remote: true, SSH: opts.SSH}, nil).Instructions(),
 	})
 	return errors.Join(err, s.Close())

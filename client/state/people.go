@@ -4,9 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"positivity-exchange/comms"
 	"positivity-exchange/comms/displayname"
-	"positivity-exchange/comms/wordsearch"
 )
 
 const (
@@ -24,7 +22,7 @@ func (s State) RoomUsers() []string {
 	for _, l := range slices.Backward(r.Lines[max(0, len(r.Lines)-recentLines):]) {
 		users = append(users, l.User)
 	}
-	return s.distinctOthers(slices.Concat(users, s.Recipients(r.Name), r.Users))
+	return s.distinctOthers(slices.Concat(users, s.Recipients(r.Name), r.Users, r.Group.Readers))
 }
 
 // KnownUsers returns RoomUsers, followed by the users of the other rooms and those that the directory has found.
@@ -69,55 +67,4 @@ func (s State) MatchUsers(users []string, text string) []string {
 		}
 	}
 	return append(first, others...)
-}
-
-// ResolveAuthor replaces the value of a search query's from: filter with a username, if the value is "me", or if it is
-// not a known username and names exactly one known user. A whole display name takes precedence over some of its words.
-func (s State) ResolveAuthor(query string) string {
-	value := wordsearch.AuthorFilter(query)
-	switch {
-	case value == "" || value[0] == '@':
-		return query
-	case strings.EqualFold(value, "me"):
-		return wordsearch.WithAuthor(query, s.User)
-	}
-	typed := displayname.Fold(value)
-	var whole, partial []string
-	for _, user := range s.MatchUsers(append(s.KnownUsers(), s.User), value) {
-		name := displayname.Fold(s.Profiles.Get(user).Name)
-		switch {
-		case user == strings.ToLower(value):
-			return query
-		case name == typed:
-			whole = append(whole, user)
-		case slices.Contains(strings.Fields(name), typed):
-			partial = append(partial, user)
-		case comms.CheckUserName(typed) != nil && strings.Contains(name, typed):
-			partial = append(partial, user)
-		}
-	}
-	if whole == nil {
-		whole = partial
-	}
-	if len(whole) != 1 {
-		return query
-	}
-	return wordsearch.WithAuthor(query, whole[0])
-}
-
-// UserNamedAtStart returns the known user with whose display name text begins, or "". The name must have several words,
-// of which the first is no username as typed, so that a display name cannot interfere with a correct command.
-func (s State) UserNamedAtStart(text string) string {
-	first, _, _ := strings.Cut(text, " ")
-	if comms.CheckUserName(strings.TrimPrefix(first, "@")) == nil {
-		return ""
-	}
-	folded := displayname.Fold(text) + " "
-	for _, user := range s.KnownUsers() {
-		name := displayname.Fold(s.Profiles.Get(user).Name)
-		if strings.Contains(name, " ") && strings.HasPrefix(folded, name+" ") {
-			return user
-		}
-	}
-	return ""
 }

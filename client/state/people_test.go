@@ -65,7 +65,7 @@ func TestAuthorFilterAcceptsAnUnambiguousName(t *testing.T) {
 		"from:@jose":           "from:@jose",
 		"jose from:":           "jose from:",
 	} {
-		if got := s.ResolveAuthor(query); got != want {
+		if got, _ := s.ResolveAuthor(query); got != want {
 			t.Errorf("ResolveAuthor(%q) = %q, want %q", query, got, want)
 		}
 	}
@@ -115,17 +115,6 @@ func TestGroupOmitsOnlyTheRolesWithWhichItWasCreated(t *testing.T) {
 		s := State{User: "ada"}.Apply(client.Joined{Room: room}).WithMembers(room, c.members).Apply(m)
 		if _, got := s.Displayed(s.Room(room), 0); got != c.displayed {
 			t.Errorf("%s: displayed is %v, want %v", name, got, c.displayed)
-		}
-	}
-}
-
-func TestDisplayNameAtTheStartOfAText(t *testing.T) {
-	s := withColleagues(t)
-	for text, want := range map[string]string{
-		"Ana Ruiz hello": "lopez", "Ana Ruiz": "lopez", "Ana hello": "", "Ana Ruizes": "", "ana ruiz hello": "", "@ana Ruiz": "",
-	} {
-		if got := s.UserNamedAtStart(text); got != want {
-			t.Errorf("%q: got %q, want %q", text, got, want)
 		}
 	}
 }

@@ -32,7 +32,10 @@ func (s State) Find(q Query, rooms []string) *Search {
 		}
 	}
 	if name := wordsearch.AuthorFilter(q.Text); name != "" && words.Words.Author == "" {
-		search.Query.Problem = fmt.Sprintf("no user, or more than one, is named %q; use from: with a username", name)
+		search.Query.Problem = fmt.Sprintf("no user is named %q; use from: with a username", name)
+	}
+	if _, err := s.ResolveAuthor(q.Text); err != nil {
+		search.Query.Problem = err.Error()
 	}
 	var requests []comms.SearchRoom
 	switch {

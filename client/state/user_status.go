@@ -3,6 +3,8 @@ package state
 import (
 	"slices"
 	"strings"
+
+	"positivity-exchange/comms"
 )
 
 // PeerStatus is the status of the other user in a direct conversation.
@@ -17,6 +19,9 @@ func (s State) Subtitle(r *Room) string {
 	status := s.typingText(r.Name)
 	if status == "" && s.Peer.Room == r.Name {
 		status = s.Peer.Status
+	}
+	if status == comms.StatusOffline && !s.Profiles.Get(comms.RoomTitle(r.Name, s.User)).Exists {
+		status = "" // Shards report any name without an account as offline.
 	}
 	parts := slices.Concat([]string{status}, r.Bots.Notices, []string{r.Description})
 	return strings.Join(slices.DeleteFunc(parts, func(part string) bool { return part == "" }), " · ")

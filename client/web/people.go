@@ -103,9 +103,9 @@ func (s *session) peopleList() peopleList {
 	switch {
 	case len(picked) == 0:
 	case s.picksRecipients():
-		list.Label, list.Run = "Start conversation", "/dm "+strings.Join(slices.Concat(s.alreadyIncluded(), picked), ",")
+		list.Label, list.Run = "Start conversation", "/dm @"+strings.Join(slices.Concat(s.alreadyIncluded(), picked), ",@")
 	default:
-		list.Label, list.Run = "Add to "+s.st.Label(s.st.Active), "/invite "+strings.Join(picked, " ")
+		list.Label, list.Run = "Add to "+s.st.Label(s.st.Active), "/invite @"+strings.Join(picked, " @")
 	}
 	return list
 }

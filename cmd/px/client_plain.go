@@ -63,6 +63,7 @@ func runPlain(c *cli.Context, config profile.Config, link access.Link) (err erro
 	err = plain.Run(c.Context, plain.Options{
 		Session: s, Room: config.Room, Seq: link.Seq, RoomIsExplicit: c.String("room") != "",
 		In: in, Out: os.Stdout, Script: !interactive, LocalFiles: true, MinTimeout: clientTimeout(),
+		DisplayNames: interactive && term.IsTerminal(int(os.Stdout.Fd())),
 		RegisterHint: registerCommandLine(c, config.Router, s.User()),
 	})
 	if errors.Is(err, context.Canceled) && c.Context.Err() != nil {

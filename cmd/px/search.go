@@ -89,7 +89,7 @@ func parseSearch(c *cli.Context, s *client.Session, text string) wordsearch.Quer
 	if author := wordsearch.Parse(text, now).Words.Author; author == "" || author == "me" {
 		ctx, cancel := context.WithTimeout(c.Context, chat.RequestTimeout)
 		defer cancel()
-		text = chat.ResolveAuthor(ctx, s, state.State{User: s.User()}, text)
+		text, _ = chat.ResolveAuthor(ctx, s, state.State{User: s.User()}, text) // An ambiguous name is a username.
 	}
 	query := wordsearch.Parse(text, now)
 	if slices.Contains(query.Rooms, wordsearch.AllRooms) {

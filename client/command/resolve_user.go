@@ -1,0 +1,100 @@
+package command
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"positivity-exchange/client/people"
+	"positivity-exchange/client/state"
+	"positivity-exchange/comms"
+)
+
+// lookUpTimeout limits how long a command waits for the directory before it accepts only usernames.
+const lookUpTimeout = 3 * time.Second
+
+// LookUpUsers returns st with the users whom the start of text may name, for state.State.ResolveUser.
+func LookUpUsers(ctx context.Context, directory people.Directory, st state.State, text string) (state.State, error) {
+	if st.Profiles == nil {
+		st.Profiles = &people.Cache{}
+	}
+	first, words := state.FirstWord(text), strings.Fields(text)
+	found, err := st.Profiles.Search(ctx, directory, first)
+	st.Found = st.Found.With(found.Users...)
+	if err == nil && found.More && len(words) > 1 { // The first name is too common.
+		found, err = st.Profiles.Search(ctx, directory, words[0]+" "+state.FirstWord(words[1]))
+		st.Found = st.Found.With(found.Users...)
+	}
+	var users []string
+	if user := state.NormalizeUser(first); comms.CheckOwnName(user) == nil && !st.Found.Has(user) {
+		users = append(users, user) // A search omits some accounts.
+	}
+	if found.ExactOnly { // The server does not list its accounts, so compare the users of the rooms.
+		users = slices.Concat(users, []string{st.User}, st.KnownUsers())
+	}
+	users = slices.DeleteFunc(users, func(user string) bool { return comms.CheckOwnName(user) != nil })
+	if err != nil || len(users) == 0 {
+		return st, err
+	}
+	accounts, err := st.Profiles.Fetch(ctx, directory, users[:min(len(users), comms.MaxPage)]...)
+	for _, account := range accounts {
+		st.Found = st.Found.With(account.User)
+	}
+	return st, err
+}
+
+// resolveUser is state.State.ResolveUser with the cluster's directory. It waits for the directory instead of using
+// Program.Query, because the user's next line would otherwise overtake "/dm NAME" and be posted in the previous room.
+//
+// If the only match is a guess, it returns the match and an error that suggests the username.
+func resolveUser(p Program, text string, hasRest bool) (state.UserMatch, error) {
+	st, first := p.State(), state.FirstWord(text)
+	isUsername := first == "" || first[0] == '@' || first == text && st.KnowsUser(state.NormalizeUser(first))
+	isLookedUp := false
+	if directory := p.Directory(); directory != nil && !isUsername {
+		ctx, cancel := context.WithTimeout(context.Background(), lookUpTimeout)
+		defer cancel()
+		var err error
+		st, err = LookUpUsers(ctx, directory, st, text)
+		isLookedUp = err == nil
+	}
+	m, err := st.ResolveUser(text, hasRest)
+	if err != nil || m.IsUsername || m.User == state.NormalizeUser(first) {
+		return m, err
+	}
+	// On a public server, the name may belong to a guest or a stranger whom the client has not seen.
+	typed := strings.TrimSuffix(text, m.Rest)
+	isDistinct := !m.IsPartial && comms.CheckUserName(typed) != nil
+	if isLookedUp && (st.Server.Private || isDistinct) {
+		return m, nil
+	}
+	return m, fmt.Errorf("%s is not a known username; did you mean @%s?", typed, st.Profiles.FullName(m.User))
+}
+
+// namedUser returns the user whom all of text names, or "" if text is empty. On failure it shows the reason.
+func namedUser(p Program, text string) (user string, ok bool) {
+	m, err := resolveUser(p, text, false)
+	if err == nil && m.Rest != "" {
+		err = errNoUser(text)
+	}
+	if err != nil {
+		p.Say("%v", err)
+	}
+	return m.User, err == nil
+}
+
+func errNoUser(name string) error {
+	return fmt.Errorf("no user is named %s; /people TEXT finds users", name)
+}
+
+// namedUserAndTime is like namedUser for a name that a duration may follow. Any last word that begins with a digit is
+// the duration, so that a display name such as "eve 1h" cannot keep eve from being muted.
+func namedUserAndTime(p Program, text string) (user, duration string, ok bool) {
+	if i := strings.LastIndexByte(text, ' '); i > 0 && strings.IndexAny(text[i+1:], "0123456789") == 0 {
+		text, duration = strings.TrimSpace(text[:i]), text[i+1:]
+	}
+	user, ok = namedUser(p, text)
+	return user, duration, ok
+}

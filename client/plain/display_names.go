@@ -1,0 +1,74 @@
+package plain
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"positivity-exchange/client"
+	"positivity-exchange/comms"
+	"positivity-exchange/comms/group"
+)
+
+// namesTimeout limits how long output waits for display names.
+const namesTimeout = time.Second
+
+// loadNames fetches the display names of users, and the others that are due. It waits for them, because a printed line
+// cannot be corrected.
+func (p *lineClient) loadNames(users ...string) {
+	for _, user := range users {
+		p.st.Profiles.Get(user)
+	}
+	if !p.st.Router.Up {
+		return
+	}
+	if due := p.st.Profiles.Due(time.Now()); due != nil {
+		ctx, cancel := context.WithTimeout(p.effects.Ctx, max(namesTimeout, p.MinTimeout))
+		defer cancel()
+		_, _ = p.st.Profiles.Fetch(ctx, p.Session, due...) // After an error, usernames are printed for a while.
+	}
+}
+
+// loadNamesIn is loadNames for the users whom the output for an event names.
+func (p *lineClient) loadNamesIn(e client.Event) {
+	switch e := e.(type) {
+	case client.Joined:
+		p.label(e.Room)
+	case client.Presence:
+		p.loadNames(slices.Concat(e.Joined, e.Left)...)
+	case client.Message:
+		fact, _ := e.Fields.Fact()
+		if user, isRole := strings.CutPrefix(fact.Key, comms.FactRole); isRole {
+			p.loadNames(user)
+		}
+		p.loadNames(e.User)
+	}
+}
+
+// label is State.Label, after loading the members of a group and their display names. Otherwise the first lines about a
+// group would name it differently.
+func (p *lineClient) label(room string) string {
+	if group.HasName(room) && p.st.Recipients(room) == nil && !p.askedGroups.Has(room) {
+		p.askedGroups = p.askedGroups.With(room)
+		ctx, cancel := context.WithTimeout(p.effects.Ctx, max(namesTimeout, p.MinTimeout))
+		defer cancel()
+		if facts, err := p.Session.Facts(ctx, room); err == nil {
+			p.st = p.st.WithMembers(room, group.MembersIn(room, facts))
+		}
+	}
+	p.loadNames(p.st.Recipients(room)...)
+	return p.st.Label(room)
+}
+
+// prefix returns the room's name as it precedes the author of a message. Display names have spaces, so they need
+// a delimiter.
+func (p *lineClient) prefix(room string) string {
+	label := p.label(room)
+	for _, user := range p.st.Recipients(room) {
+		if p.st.Profiles.Get(user).Name != "" {
+			return "(with " + p.st.ShortTitle(room) + ")"
+		}
+	}
+	return label
+}

@@ -1,0 +1,121 @@
+package state
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"unicode"
+
+	"positivity-exchange/comms"
+	"positivity-exchange/comms/displayname"
+	"positivity-exchange/comms/wordsearch"
+)
+
+// maxCandidates is how many users the error for an ambiguous name lists.
+const maxCandidates = 5
+
+// UserMatch is a user whom the start of a text may name.
+type UserMatch struct {
+	User       string
+	Rest       string // the text after the name, including the space or comma before it
+	IsUsername bool
+	IsPartial  bool // the text has only one word of the display name
+}
+
+// NormalizeUser strips a leading '@' from a typed username, and lowercases it if the result is a valid name.
+func NormalizeUser(typed string) string {
+	typed = strings.TrimPrefix(strings.TrimSpace(typed), "@")
+	if name := strings.ToLower(typed); comms.CheckUserName(name) == nil {
+		return name
+	}
+	return typed
+}
+
+// FirstWord returns text up to its first space or comma.
+func FirstWord(text string) string { return text[:strings.IndexAny(text+" ", " ,")] }
+
+// KnowsUser reports whether the client has seen a username, as an account or as a guest.
+func (s State) KnowsUser(user string) bool {
+	isListed := user == s.User || s.Owned.Has(user) || s.Personal.Ignores(user)
+	return isListed || slices.Contains(s.KnownUsers(), user) ||
+		slices.ContainsFunc(s.Current().Lines, func(l Line) bool { return l.User == user })
+}
+
+// ResolveUser returns the known user whom text names or, if hasRest is true, whom its start names. Display names match
+// without regard to case and accents, and so does one of their words. Text that names no known user is a username, as
+// is a word that begins with '@'.
+//
+// A display name never replaces a known username. If text could mean several users, the error lists them.
+func (s State) ResolveUser(text string, hasRest bool) (UserMatch, error) {
+	first := FirstWord(text)
+	asUsername := UserMatch{User: NormalizeUser(first), Rest: text[len(first):], IsUsername: true}
+	if first == "" || first[0] == '@' {
+		return asUsername, nil
+	}
+	matches := slices.DeleteFunc(s.matchDisplayNames(text), func(m UserMatch) bool { return m.Rest != "" && !hasRest })
+	hasOneWord := func(m UserMatch) bool { return m.Rest == asUsername.Rest }
+	if s.KnowsUser(asUsername.User) && (hasRest || asUsername.Rest == "") {
+		matches = slices.DeleteFunc(matches, hasOneWord)
+		if !slices.ContainsFunc(matches, func(m UserMatch) bool { return m.User == asUsername.User }) {
+			matches = slices.Insert(matches, 0, asUsername)
+		}
+	} else if slices.ContainsFunc(matches, func(m UserMatch) bool { return !hasOneWord(m) }) {
+		matches = slices.DeleteFunc(matches, func(m UserMatch) bool { return m.IsPartial })
+	}
+	switch len(matches) {
+	case 0:
+		return asUsername, nil
+	case 1:
+		return matches[0], nil
+	}
+	var names []string
+	for _, m := range matches[:min(len(matches), maxCandidates)] {
+		names = append(names, "@"+s.Profiles.FullName(m.User))
+	}
+	if more := len(matches) - maxCandidates; more > 0 {
+		names = append(names, fmt.Sprint(more, " more"))
+	}
+	return UserMatch{}, fmt.Errorf("the name is ambiguous; use @ and a username: %s", strings.Join(names, " or "))
+}
+
+// matchDisplayNames returns the known users whose display name begins text, or contains its first word.
+func (s State) matchDisplayNames(text string) (matches []UserMatch) {
+	ends := map[string]int{} // where each folded prefix of text ends
+	for i, r := range text[:min(len(text), 2*displayname.MaxBytes)] + " " {
+		if r != ' ' && r != ',' {
+			continue
+		}
+		if prefix := displayname.Fold(strings.Join(strings.Fields(text[:i]), " ")); ends[prefix] == 0 {
+			ends[prefix] = i
+		}
+		if r == ',' && !strings.HasPrefix(text[i:], ", ") { // This comma separates users.
+			break
+		}
+	}
+	first := FirstWord(text)
+	word := displayname.Fold(first)
+	isUnspaced := strings.ContainsFunc(word, func(r rune) bool { return unicode.In(r, unicode.Han, unicode.Hangul) })
+	for _, user := range s.MatchUsers(append(s.KnownUsers(), s.User), first) {
+		name := displayname.Fold(s.Profiles.Get(user).Name)
+		if end := ends[name]; end > 0 {
+			matches = append(matches, UserMatch{User: user, Rest: text[end:]})
+		} else if slices.Contains(strings.Fields(name), word) || isUnspaced && strings.Contains(name, word) {
+			matches = append(matches, UserMatch{User: user, Rest: text[len(first):], IsPartial: true})
+		}
+	}
+	return matches
+}
+
+// ResolveAuthor replaces the value of a search query's from: filter with a username, if the value is "me" or a display
+// name; see ResolveUser. After an error, the query is unchanged.
+func (s State) ResolveAuthor(query string) (string, error) {
+	value := wordsearch.AuthorFilter(query)
+	if strings.EqualFold(value, "me") {
+		return wordsearch.WithAuthor(query, s.User), nil
+	}
+	m, err := s.ResolveUser(value, false)
+	if err != nil || m.IsUsername {
+		return query, err
+	}
+	return wordsearch.WithAuthor(query, m.User), nil
+}
