@@ -25,7 +25,8 @@ const undoReadWindow = 30 * time.Second
 type readAllUndo struct {
 	before comms.Marks // previous marks of the rooms that had unread messages
 	at     time.Time
-	inputs int // userActivity.inputCount
+	inputs int    // userActivity.inputCount
+	hint   string // the notice that offers to undo
 }
 
 // leaveUnread marks rooms as unread on all of the user's clients.
@@ -122,9 +123,6 @@ func (t *readMarks) readAll() {
 		t.Say("no unread messages")
 		return
 	}
-	if !t.opts.Browser {
-		t.undo = readAllUndo{news, now, t.attention.inputCount}
-	}
 	*t.st = t.st.ReadAll()
 	var facts []comms.Fact
 	for room := range news {
@@ -134,6 +132,16 @@ func (t *readMarks) readAll() {
 	}
 	t.shareUnread(facts)
 	t.Say("marked as read: %s%s", t.summarizeRooms(news), t.keyHint("; ", "read-all", "to undo"))
+	if !t.opts.Browser {
+		t.undo = readAllUndo{news, now, t.attention.inputCount, t.st.Notice}
+	}
+}
+
+// ExpireUndo keeps ReadAll from undoing its previous call, unless the notice still offers that.
+func (c *Controller) ExpireUndo() {
+	if c.st.Notice != c.reads.undo.hint {
+		c.reads.undo = readAllUndo{}
+	}
 }
 
 // summarizeRooms lists the rooms' names. For five or more, it names three and counts the rest.

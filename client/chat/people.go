@@ -87,6 +87,11 @@ func (c *Controller) maintainPeople() {
 		return
 	}
 	c.findTypedName()
+	if users := c.st.Current().Users; !c.opts.Browser { // A terminal omits usernames, so it must know which names are alike.
+		for _, user := range users[:min(len(users), comms.MaxPage)] {
+			c.st.Profiles.Name(user)
+		}
+	}
 	FindBots(c.st, c.effects, c.session, func(string, string) {}) // State.Subtitle shows the notices.
 	if c.opts.Now().Sub(c.peopleSearches.usedAt) > peopleSearchLifetime {
 		c.ForgetPeople()

@@ -46,7 +46,8 @@ type State struct {
 	LineMode  bool     // every message is printed as it arrives, including the replies that stay in their threads
 	OmitJoins bool     // joins and leaves add no line to the conversation
 
-	OpensAtUnread bool // the front end displays a room at its first unread message; see Reading.Resumes
+	ThreadIsBeside bool // the terminal is wide enough to display a room beside its open thread
+	OpensAtUnread  bool // the front end displays a room at its first unread message; see Reading.Resumes
 
 	Asked      bool // the user has been asked whether to register the name
 	HideRooms  bool // the room list is hidden

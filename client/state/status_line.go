@@ -45,7 +45,7 @@ func (s State) Status(r *Room, width int, narrow bool) string {
 		}
 		parts = append(parts, statusPart{rank, text, short})
 	}
-	showsRoom := r.Thread.Root == 0
+	showsRoom := r.Thread.Root == 0 || s.ThreadIsBeside
 	if from, to, hole := r.Hole(); hole && len(r.Lines) > 0 && showsRoom {
 		switch missing := to - from + 1; {
 		case missing >= LargeHole:

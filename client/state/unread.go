@@ -92,7 +92,7 @@ func (r *Room) markEndRead() {
 // Covered reports whether an overlay hides the active conversation.
 func (s State) Covered() bool {
 	if s.Overlay == OverlayNone { // A browser shows a thread beside the conversation, or reports that it is hidden.
-		return !s.Browser && s.Current().Thread.Root != 0
+		return !s.Browser && !s.ThreadIsBeside && s.Current().Thread.Root != 0
 	}
 	return s.Overlay != OverlayBare
 }

@@ -95,15 +95,30 @@ func (p *palette) draw(f *view.Frame, w, bottom int) {
 	f.Canvas.Fill(0, bottom-rows, w, rows, f.Theme.Plain, " ")
 	nameWidth := 0 // width of the longest name, visible or not, so that the columns do not shift while scrolling
 	for _, c := range choices {
-		nameWidth = min(max(nameWidth, canvas.TextWidth(textio.OneLine(c.Name))), max(1, w/2))
+		nameWidth = min(max(nameWidth, canvas.TextWidth(textio.OneLine(withDisplayName(f.State, c).Name))), max(1, w/2))
 	}
 	p.visible, p.top = choices[first:min(first+rows, len(choices))], bottom-rows
 	for i, c := range p.visible {
-		drawChoice(f, c, bottom-rows+i, w, nameWidth, first+i == chosen)
+		drawChoice(f, withDisplayName(f.State, c), bottom-rows+i, w, nameWidth, first+i == chosen)
 	}
 	if len(choices) == 0 {
 		f.Canvas.Put(3, bottom-1, w-3, f.Theme.Dim, canvas.Shorten(noMatchText(f.State.Palette), w-3))
 	}
+}
+
+// withDisplayName returns an entry as it is drawn. That of a user or a direct conversation has the display name,
+// followed by the username.
+func withDisplayName(st *state.State, c state.Choice) state.Choice {
+	user := c.Name
+	if state.IsConversation(c.Room) {
+		user = st.Recipients(c.Room)[0]
+	} else if c.Room != "" {
+		return c
+	}
+	if name := st.Profiles.Name(user); name != user {
+		c.Name, c.About, c.Marks = name, "@"+st.MarkedUser(user), nil
+	}
+	return c
 }
 
 // drawChoice draws one palette entry in row y, underlining the matched characters.

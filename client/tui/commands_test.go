@@ -79,7 +79,7 @@ func TestCommandsKeepTheScrollPosition(t *testing.T) {
 		{"/msg", "/msg", "usage: /dm NAME [TEXT], /dm NAME,NAME [TEXT] or /dm #ROOM TEXT"},
 		{"/msg ada a secret", "/msg ada a secret", "usage: /dm NAME [TEXT], /dm NAME,NAME [TEXT] or /dm #ROOM TEXT"},
 		{"/msg #tea a long text", "/msg #tea a long text", "you are not in #tea: /join it first"},
-		{"/notify xx", "/notify xx", "usage: /notify all, mentions or none"},
+		{"/notify xx", "/notify xx", "usage: /notify all, mentions or none; the level here is all"},
 		{"/names tea", "/names tea", "you are not in #tea"},
 		{"/goto tomorrow", "/goto tomorrow", "/goto requires a message number or a date such as 2026-11-24"},
 		{"/join Bad Room", "/join Bad Room", "a room name must be 1 to 64 characters from a-z, 0-9 and '-'"},

@@ -121,6 +121,9 @@ func (a *app) handleCopyModeKey(e *tcell.EventKey) {
 
 // handleChatKey handles a key on the chat page: it inserts a character or runs the key's action.
 func (a *app) handleChatKey(e *tcell.EventKey) {
+	if e.Key() != tcell.KeyEscape && !a.altPrefixPending() { // Esc dismisses the notice before it can stand for Alt.
+		a.chat.ExpireUndo()
+	}
 	e, ok := a.applyAltPrefix(e)
 	if !ok {
 		return

@@ -1,11 +1,14 @@
 package tui
 
 import (
+	"regexp"
 	"slices"
 	"strconv"
 
 	"positivity-exchange/client/state"
 	"positivity-exchange/client/tui/internal/view"
+	"positivity-exchange/comms"
+	"positivity-exchange/comms/linktext"
 )
 
 // showFirstUnread shows the first new message of the active room.
@@ -26,7 +29,29 @@ func (a *app) resumeAtUnread() {
 	}
 	a.st = a.st.Update(a.st.Active, func(r *state.Room) { r.ScrollTo(seq, 0) })
 	r := a.st.Current()
-	a.scrollRows(a.lineHeight(r, len(r.Lines)-1-r.Scroll) - a.drawn.height)
+	a.scrollRoom(a.lineHeight(r, len(r.Lines)-1-r.Scroll) - a.drawn.height)
+}
+
+// permalinkPattern matches the part of a permalink that names the message.
+var permalinkPattern = regexp.MustCompile(`#[^\s#/]+/\d+`)
+
+// permalinkIn returns the first permalink in a message, or "".
+func permalinkIn(l state.Line) string {
+	for _, link := range permalinkPattern.FindAllString(l.Text(), -1) {
+		if room, _, ok := linktext.ParsePermalink(link); ok && comms.CheckRoomName(room) == nil {
+			return link
+		}
+	}
+	return ""
+}
+
+// followPermalink goes to the message to which the selected one links.
+func (a *app) followPermalink() {
+	if l, ok := a.st.SelectedMessage(); ok && permalinkIn(l) != "" {
+		a.chat.GoTo(permalinkIn(l), a.Show)
+	} else {
+		a.Say("select a message that links to another message first%s", a.view().Hint("; ", "choose-older", "selects"))
+	}
 }
 
 // Show scrolls to a loaded record, and selects it if it is a message.

@@ -46,6 +46,7 @@ func actionGroups() []actionGroup {
 			{"history-older", []string{"Up"}, "previous input in this room", func(a *app) { a.moveCursorOrRecallHistory(a.st.InputsIn(a.st.Active), 1) }},
 			{"choose-older", []string{"Shift-Up"}, "select a message", func(a *app) { a.selectNext(-1) }},
 			{"copy", []string{"Alt-C"}, "copy the selected message", func(a *app) { a.Copy("") }},
+			{"open-link", []string{"Alt-J"}, "go to the linked message", (*app).followPermalink},
 			{"retry", []string{"Alt-Y"}, "resend failed messages", func(a *app) { a.chat.Retry() }},
 		}},
 		{syntax.ForRooms, []action{

@@ -93,6 +93,10 @@ func TestReadAllCanBeUndone(t *testing.T) {
 	if pressAlt(a, 'h'); a.st.Notice != "marked as read: #music; Alt-H to undo" {
 		t.Errorf("an hour later: %q", a.st.Notice)
 	}
+	a.typed("x")
+	if pressAlt(a, 'h'); a.st.Notice != "no unread messages" {
+		t.Errorf("after the hint has gone: %q", a.st.Notice)
+	}
 }
 
 // TestPostingClearsUnreadMark also checks that a visible reply does not count as unread.

@@ -69,7 +69,7 @@ func (a *app) actionableSelection() (l state.Line, actionable bool) {
 // to edit the message or, if it cannot be edited, to reply to it.
 func (a *app) activateSelected() {
 	switch l, actionable := a.actionableSelection(); {
-	case actionable && a.view().IsFolded(l, a.drawn.columns):
+	case actionable && a.view().IsFolded(l, a.drawn.thread):
 		a.expandSelected()
 	case actionable && l.CanChange():
 		a.prefillCommand("/edit #%d %s", l.Seq, a.st.Current().Whole(l).Text())
@@ -104,7 +104,7 @@ func (a *app) selectionHint(width int) string {
 		return a.quickEmojiHint()
 	case a.chat.Selection().DraftDeletes():
 		hint = a.view().Hint(" · ", "send", "deletes")
-	case actionable && a.view().IsFolded(l, a.drawn.columns):
+	case actionable && a.view().IsFolded(l, a.drawn.thread):
 		hint = a.view().Hint(" · ", "send", "opens")
 	case actionable && l.CanChange():
 		hint = a.view().Hint(" · ", "send", "edits") + a.view().Hint(" · ", "delete-right", "deletes")
@@ -116,6 +116,9 @@ func (a *app) selectionHint(width int) string {
 		if !l.Mine && a.st.Personal.Known && !a.st.Personal.Ignores(l.User) {
 			ignores = " · /ignore " + l.User
 		}
+	}
+	if permalinkIn(l) != "" {
+		hint += a.view().Hint(" · ", "open-link", "follows the link")
 	}
 	reacts, later := "", ""
 	if actionable {

@@ -22,9 +22,9 @@ func (a *app) handleMouse(e *tcell.EventMouse) {
 	switch b := e.Buttons(); {
 	case a.st.Page != state.PageChat:
 	case b&tcell.WheelUp != 0:
-		a.scrollByWheel(1)
+		a.scrollByWheel(1, x)
 	case b&tcell.WheelDown != 0:
-		a.scrollByWheel(-1)
+		a.scrollByWheel(-1, x)
 	case a.st.Overlay == state.OverlayPalette && b&tcell.Button1 != 0 && !a.st.Paste.Arriving:
 		if choice, ok := a.palette.choiceAtRow(y); ok {
 			a.st.Overlay = state.OverlayNone
@@ -40,7 +40,7 @@ func (a *app) handleMouse(e *tcell.EventMouse) {
 		a.chat.Open(a.st.ResolveRoom(named.Room))
 	case b&tcell.Button1 != 0 && comms.CheckUserName(named.User) == nil && !textformat.MeansRoom(named.User):
 		a.chat.Run("/whois "+named.User, a)
-	case b&tcell.Button1 != 0 && x >= a.drawn.columns.Rooms && x < w-a.drawn.columns.Side && y < len(a.drawn.seqByRow):
+	case b&tcell.Button1 != 0 && x >= a.drawn.thread.Rooms && x < w-a.drawn.columns.Side && y < len(a.drawn.seqByRow):
 		a.chat.Selection().Select(a.drawn.seqByRow[y])
 		if _, ok := a.st.SelectedMessage(); !ok {
 			a.chat.Selection().Select(0)
@@ -48,8 +48,8 @@ func (a *app) handleMouse(e *tcell.EventMouse) {
 	}
 }
 
-// scrollByWheel scrolls the topmost view by notches; positive is up.
-func (a *app) scrollByWheel(notches int) {
+// scrollByWheel scrolls the topmost view at column x by notches; positive is up.
+func (a *app) scrollByWheel(notches, x int) {
 	switch a.st.Overlay {
 	case state.OverlayHelp:
 		a.help.scrollBy(-notches * wheelRows)
@@ -61,7 +61,11 @@ func (a *app) scrollByWheel(notches int) {
 	case state.OverlaySearch:
 		a.chat.Search().Move(-notches)
 	case state.OverlayNone, state.OverlayBare:
-		a.scrollRows(notches * wheelRows)
+		if a.st.ThreadIsBeside && x < a.drawn.thread.Rooms {
+			a.scrollRoom(notches * wheelRows)
+		} else {
+			a.scrollRows(notches * wheelRows)
+		}
 	}
 }
 

@@ -11,13 +11,18 @@ import (
 // scrollPages scrolls by pages; positive is towards older lines. Pages overlap by one row.
 func (a *app) scrollPages(by int) { a.scrollRows(by * max(1, a.drawn.height-1)) }
 
-// scrollRows scrolls by rows (positive is towards older lines) and loads missing records nearby. It stops at a gap
-// until its records arrive; otherwise holding the key down would skip them.
+// scrollRows scrolls the open thread, or else the room, by rows; positive is towards older lines.
 func (a *app) scrollRows(by int) {
 	if a.inThread() && a.st.Overlay != state.OverlayBare {
 		a.scrollThread(by)
-		return
+	} else {
+		a.scrollRoom(by)
 	}
+}
+
+// scrollRoom scrolls the room's timeline and loads missing records nearby. It stops at a gap until its records arrive;
+// otherwise holding the key down would skip them.
+func (a *app) scrollRoom(by int) {
 	r := a.st.Current()
 	newest := len(r.Lines) - 1
 	at := newest - r.Scroll // index of the line at the bottom of the screen

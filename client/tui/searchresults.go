@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	maxMatchName = 12 // width of the author column in search results
+	maxMatchName = 16 // width of the author column in search results
 	maxMatchRoom = 16 // width of the room column
 	oneRowMatch  = 70 // screen width below which a result of a multi-room search takes two rows
 )
@@ -41,19 +41,13 @@ func (m searchList) layoutMatches(w, bottom int) matchListLayout {
 	if m.Scope == chat.InRoom && len(m.Rooms) <= 1 {
 		return l
 	}
-	var labels []string
 	for _, room := range m.Rooms {
-		labels = append(labels, m.frame.State.DisplayName(room))
 		l.roomWidth = max(l.roomWidth, canvas.TextWidth(m.frame.State.DisplayName(room)))
 	}
 	if l.roomWidth = min(l.roomWidth, maxMatchRoom); w < oneRowMatch {
 		l.rowsPerMatch = 2
 	}
-	l.roomLabels = map[string]string{}
-	short := canvas.ShortNames(labels, l.roomWidth)
-	for i, room := range m.Rooms {
-		l.roomLabels[room] = short[labels[i]]
-	}
+	l.roomLabels = m.frame.RoomLabels(m.Rooms, l.roomWidth, m.frame.State.DisplayName)
 	return l
 }
 
@@ -99,7 +93,7 @@ func (m searchList) drawMatch(match state.Match, l matchListLayout, y int, chose
 	name, text, style := m.frame.LineText(line)
 	// For a /me action, show the author instead of the star, since the author's name in the text may be truncated.
 	if name != "" {
-		name = textio.OneLine(m.frame.State.Author(line))
+		name = m.frame.AuthorIn(line, l.authorWidth)
 	}
 	name = canvas.Shorten(name, max(1, min(l.authorWidth, end-x-1)))
 	m.frame.Canvas.Put(x, y, max(0, end-x-1), m.frame.AuthorStyle(match.User, m.frame.State.Guest(line)), name)

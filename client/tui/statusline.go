@@ -128,5 +128,6 @@ func (a *app) expireNotice() {
 		a.drawn.noticeSince = a.opts.Now()
 	case a.opts.Now().Sub(a.drawn.noticeSince) >= noticeDuration*time.Duration(len(a.noticeRows(w, maxNotice))):
 		a.st.Notice, a.drawn.noticeSince = "", time.Time{}
+		a.chat.ExpireUndo()
 	}
 }

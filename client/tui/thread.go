@@ -7,7 +7,8 @@ import (
 	"positivity-exchange/client/tui/internal/view"
 )
 
-// This file shows the open thread in place of the room's timeline.
+// This file shows the open thread in place of the room's timeline or, on a wide screen, beside it. Keys and clicks act on
+// the thread in either case.
 
 // rowsAboveStart is how many rows are visible above the reply at which a thread opens. They include the "new" divider.
 const rowsAboveStart = 3
@@ -42,8 +43,7 @@ func (a *app) drawThread(r *state.Room, c view.Columns, height int) {
 		a.st = a.st.Update(r.Name, func(r *state.Room) { r.Thread = thread })
 	}
 	v := a.view().DrawThread(r, rows[:len(rows)-thread.Under], c, height)
-	a.drawn.hasSpace, a.drawn.seqByRow = false, v.ByRow
-	a.drawn.room, a.drawn.records = a.st.Active, nil // No row of the room is visible.
+	a.drawn.seqByRow, a.drawn.text = v.ByRow, v.Text
 	if a.st.Overlay == state.OverlayNone && !a.st.Blurred {
 		a.st = a.st.ShownInThread(v.Records)
 	}
@@ -71,7 +71,7 @@ func (a *app) selectInThread(by int) {
 		return
 	}
 	a.chat.Selection().Select(lines[at].Seq)
-	rows := a.view().ThreadRows(r, a.drawn.columns)
+	rows := a.view().ThreadRows(r, a.drawn.thread)
 	below := len(rows) - 1 - view.RowOf(rows, lines[at].Seq)
 	a.scrollThread(min(below, max(r.Thread.Under, below-a.drawn.height+1)) - r.Thread.Under)
 }

@@ -11,6 +11,9 @@ const (
 	MinNames, maxNames = 8, 19  // width of the name column; the minimum fits most names, so text rarely shifts
 
 	enoughText = 90 // text width above which the right pane may take space
+
+	Wide            = 140 // screen width from which an open thread is beside its room
+	maxNamesInPanes = 12  // width of the name column then
 )
 
 // Columns holds the widths of the chat page's parts, from left to right. A hidden pane has width 0.
@@ -46,6 +49,15 @@ func (f *Frame) LayoutColumns(w int) (c Columns) {
 	return c
 }
 
+// Split divides the space beside the room list between a room and its thread. The thread's Rooms is all that is left of
+// it, including the border.
+func (c Columns) Split(w int) (room, thread Columns) {
+	names, border := min(c.Names, maxNamesInPanes), c.Rooms+(w-c.Rooms)/2
+	room = Columns{Rooms: c.Rooms, Names: names, Text: border - c.Rooms - Margins - names}
+	thread = Columns{Rooms: border + 1, Names: names, Text: w - border - 1 - Margins - names}
+	return room, thread
+}
+
 // roomListWidthNeeded returns the width that the room list needs to show every row in full.
 func (f *Frame) roomListWidthNeeded() (longest int) {
 	mine := f.State.Mine()
@@ -53,7 +65,7 @@ func (f *Frame) roomListWidthNeeded() (longest int) {
 		longest = canvas.TextWidth(f.moreRoomsFooter(len(f.State.Rooms)))
 	}
 	for _, r := range mine {
-		longest = max(longest, len(f.listTitle(r))+len(" @9"))
+		longest = max(longest, canvas.TextWidth(f.listTitle(r.Name))+len(" @9"))
 	}
 	return longest + Margins
 }

@@ -20,6 +20,7 @@ import (
 const (
 	pauseThreshold = 10 * time.Minute // gap between messages from which a separator row shows the time
 	sameAuthorSign = "·"              // replaces the name for consecutive messages by one author
+	actionSign     = "*"              // replaces the name for a /me action
 	alarmSign      = "🔴 "             // prefix of messages that are shown in red
 )
 
@@ -30,6 +31,7 @@ type Row struct {
 	name         string      // the author or a placeholder; empty unless a message starts here
 	nameIsAuthor bool        // the name field holds the author's name, not a placeholder
 	author       string      // the message's author; unlike name, set in every row of the message
+	user         string      // the author's username, which decides the colour
 	guest        bool        // the author is a guest
 	Cells        []canvas.Cell
 	deliveryMark string        // delivery mark in the last row of the user's own message; see state.Delivery
@@ -106,7 +108,10 @@ func (f *Frame) textRows(r *state.Room, l state.Line, above *state.Line, c Colum
 	name, text, style := f.LineText(l)
 	one, search := Row{record: l.Seq}, f.State.Search
 	if name != "" {
-		one.author, one.guest = textio.OneLine(f.State.Author(l)), f.State.Guest(l)
+		one.author, one.user, one.guest = f.AuthorIn(l, c.Names), l.User, f.State.Guest(l)
+		if name != actionSign {
+			name = one.author
+		}
 	} else if l.Seq == 0 {
 		// This line is local, not a stored record. Searches do not cover it, so highlight nothing.
 		search = ""
@@ -149,17 +154,17 @@ func (f *Frame) textRows(r *state.Room, l state.Line, above *state.Line, c Colum
 // text. A change to the room, such as a ban, is styled unlike any message, so that users cannot imitate it.
 func (f *Frame) LineText(l state.Line) (name, text string, style tcell.Style) {
 	if l.Kind != comms.KindMessage && (!l.Mine || l.Seq != 0) {
-		return "", textio.OneLine(l.DisplayText()), f.Theme.Dim
+		return "", textio.OneLine(f.State.Describe(l)), f.Theme.Dim
 	}
-	name, text, style = textio.OneLine(f.State.Author(l)), markup.Clean(l.Text()), f.Theme.Plain
+	name, text, style = textio.OneLine(f.State.AuthorName(l)), markup.Clean(l.Text()), f.Theme.Plain
 	what, isMe := markup.CutAction(text)
 	switch {
 	case changesRoom(l):
-		name, text, style = "", name+" "+textio.OneLine(text), f.Theme.Dim
+		name, text, style = "", name+" "+textio.OneLine(f.State.DescribeChange(l)), f.Theme.Dim
 	case l.Kind != comms.KindMessage:
-		name, text, style = "*", markup.Clean(l.DisplayText()), f.Theme.Plain.Italic(true)
+		name, text, style = actionSign, markup.Clean(f.State.Describe(l)), f.Theme.Plain.Italic(true)
 	case isMe:
-		name, text, style = "*", name+" "+what, f.Theme.Plain.Italic(true)
+		name, text, style = actionSign, name+" "+what, f.Theme.Plain.Italic(true)
 	case strings.TrimSpace(text) == "":
 		text, style = "(blank)", f.Theme.Dim // an empty row would look like a bug
 	}
@@ -172,6 +177,15 @@ func (f *Frame) LineText(l state.Line) (name, text string, style tcell.Style) {
 		style = f.Theme.Mention
 	}
 	return name, text, style
+}
+
+// AuthorIn returns the name of a line's author for a column of the given width, which the name may still exceed.
+func (f *Frame) AuthorIn(l state.Line, width int) string {
+	name := f.State.AuthorName(l)
+	if name != f.State.Author(l) && canvas.TextWidth(name) > width {
+		name = f.State.Profiles.ShortName(l.User)
+	}
+	return textio.OneLine(name)
 }
 
 // LineCells converts the text that LineText returns for a line to cells. The mark of a bot precedes the text, because
@@ -217,7 +231,7 @@ func (f *Frame) replyQuote(r *state.Room, l state.Line) string {
 	case !loaded:
 		return fmt.Sprintf("↳ %s #%d", original.User, original.Seq)
 	case f.State.Personal.Ignores(original.User):
-		return "↳ " + original.User + ": (ignored)"
+		return "↳ " + textio.OneLine(f.State.AuthorName(original)) + ": (ignored)"
 	}
 	return "↳ " + textio.OneLine(f.State.MarkedAuthor(original)) + ": " + markup.Excerpt(original.Record, maxExcerpt)
 }

@@ -78,7 +78,7 @@ func (f *Frame) drawRow(one Row, name string, c Columns, y int) {
 	}
 	style := f.Theme.Dim
 	if one.nameIsAuthor {
-		style = f.AuthorStyle(one.author, one.guest)
+		style = f.AuthorStyle(one.user, one.guest)
 	}
 	f.Canvas.Put(text-1-canvas.TextWidth(name), y, c.Names, style, name)
 	f.Canvas.PutCells(text, y, c.Text, one.Cells)

@@ -51,7 +51,7 @@ func (f *Frame) threadNote(r *state.Room, l state.Line) string {
 	return " (" + strings.Join(parts, " · ") + ")"
 }
 
-// DrawThread draws rows of a thread in place of the conversation, aligned to the bottom.
+// DrawThread draws rows of a thread, aligned to the bottom.
 func (f *Frame) DrawThread(r *state.Room, rows []Row, c Columns, height int) Visible {
 	v := Visible{ByRow: make([]uint64, 1+height)}
 	f.drawRows(r, rows[max(0, len(rows)-height):], c, &v)

@@ -14,13 +14,13 @@ type draftLayout struct {
 	Rows      []string // the draft, as many rows as fit
 	row       int      // index in Rows of the row with the cursor
 	column    int      // the cursor's column in its row
-	textStart int      // column of the screen where the rows begin
+	textStart int      // column of the input where the rows begin
 }
 
 // LayoutDraft lays out the draft in at most maxRows rows, which include the cursor's row.
 func (f *Frame) LayoutDraft(in lineedit.Input, w, maxRows int) draftLayout {
 	l := draftLayout{prompt: "▸ "}
-	if w >= Narrow {
+	if f.Canvas.Width >= Narrow {
 		l.prompt = canvas.Shorten(f.State.User, 12) + " ▸ "
 	}
 	l.textStart = 1 + canvas.TextWidth(l.prompt)
@@ -52,11 +52,11 @@ func linesAround(before, after string, lines int) (near, next string) {
 	return before[from+1:], after[:to]
 }
 
-// DrawDraft draws the input line and the cursor, starting at row y.
-func (f *Frame) DrawDraft(l draftLayout, w, y int) {
-	f.Canvas.Put(1, y, w-1, f.AuthorStyle(f.State.User, f.State.HasNames && !f.State.Owned.Has(f.State.User)), l.prompt)
+// DrawDraft draws the input line and the cursor, starting at row y, in the w columns from x on.
+func (f *Frame) DrawDraft(l draftLayout, x, w, y int) {
+	f.Canvas.Put(x+1, y, w-1, f.AuthorStyle(f.State.User, f.State.HasNames && !f.State.Owned.Has(f.State.User)), l.prompt)
 	for i, row := range l.Rows {
-		f.Canvas.Put(l.textStart, y+i, w-l.textStart, f.Theme.Plain, row)
+		f.Canvas.Put(x+l.textStart, y+i, w-l.textStart, f.Theme.Plain, row)
 	}
-	f.Canvas.ShowCursor(min(w-1, l.textStart+l.column), y+l.row)
+	f.Canvas.ShowCursor(x+min(w-1, l.textStart+l.column), y+l.row)
 }

@@ -10,12 +10,12 @@ import (
 	"positivity-exchange/comms"
 )
 
-// DrawHeader draws the room's name and topic, the team's name, retention and presence. Presence is the number of users
-// or, in a direct conversation, whether the other user is online. A narrow screen shows the unread totals of all
-// rooms instead.
+// DrawHeader draws the room's name and topic, the team's name, the notification level, retention and presence.
+// Presence is the number of users or, in a direct conversation, whether the other user is online. A narrow screen shows
+// the unread totals of all rooms instead.
 func (f *Frame) DrawHeader(r *state.Room, w int) {
-	counts := ""
-	if w < Narrow {
+	counts, isNarrow := "", f.Canvas.Width < Narrow
+	if isNarrow {
 		unread, mentions, _ := f.State.Totals()
 		if mentions > 0 {
 			counts = "@" + state.Count(mentions) + " "
@@ -32,23 +32,47 @@ func (f *Frame) DrawHeader(r *state.Room, w int) {
 	} else if r.Joined {
 		counts = fmt.Sprintf("%d here ", r.Count)
 	}
-	if r.Keeps > 0 && w >= Narrow {
+	if r.Keeps > 0 && !isNarrow {
 		counts = "retention " + comms.InWords(r.Keeps) + "  " + counts
 	}
-	end := w - 1 - len(counts) // leave one space between the topic and the counts at the right
-	title, subtitle := f.State.DisplayName(r.Name), textio.OneLine(f.State.Subtitle(r))
-	if r.Thread.Root != 0 {
-		title, subtitle = "Thread in "+title, f.Hint("", "clear", "returns to the room")
-		if !r.IsDirect() && f.State.Follows(r.Name, r.Thread.Root) {
-			subtitle += " · following"
-		}
+	if r.Level == state.NotifyNone {
+		counts = "notify off  " + counts
+	} else if r.Level == state.NotifyMentions && !isNarrow {
+		counts = "mentions only  " + counts
 	}
-	if team := canvas.Shorten(f.State.TeamName(), w/4); team != "" && w >= Narrow {
+	end := w - 1 - len(counts) // leave one space between the topic and the counts at the right
+	title, subtitle := textio.OneLine(f.State.DisplayName(r.Name)), textio.OneLine(f.State.Subtitle(r))
+	key := "" // what users type for the room, if the title does not show it
+	if state.IsConversation(r.Name) {
+		key = f.handle(comms.RoomTitle(r.Name, f.State.User), title)
+	}
+	if r.Thread.Root != 0 && !f.State.ThreadIsBeside {
+		title, subtitle = "Thread in "+title, f.threadHint(r, "returns to the room")
+	}
+	if team := canvas.Shorten(f.State.TeamName(), w/4); team != "" && !isNarrow {
 		width := canvas.TextWidth(team)
 		f.Canvas.Put(end-width-1, 0, width, f.Theme.Bold, team)
 		end -= width + 3
 	}
-	x := f.Canvas.Put(1, 0, end-1, f.Theme.Bold, canvas.Shorten(title, end-1)) + 2
+	key = canvas.Shorten(key, end/2)
+	x := f.Canvas.Put(1, 0, end-1, f.Theme.Bold, canvas.Shorten(title, end-1-canvas.TextWidth(key)))
+	x = f.Canvas.Put(x, 0, end-x, f.Theme.Dim, key) + 2
 	f.Canvas.PutCells(x, 0, end-x, canvas.ShortenCells(f.Theme.Literal(subtitle, f.Theme.Dim, 0, ""), end-x))
 	f.Canvas.Put(w-len(counts), 0, len(counts), f.Theme.Plain, counts)
+}
+
+// DrawThreadHeader draws the title and the left border of a thread that is beside its room, down to the row bottom.
+func (f *Frame) DrawThreadHeader(r *state.Room, c Columns, bottom int) {
+	f.Canvas.Fill(c.Rooms-1, 0, 1, bottom, f.Theme.Dim, "│")
+	x := f.Canvas.Put(c.Rooms+1, 0, c.Text, f.Theme.Bold, "Thread") + 2
+	f.Canvas.Put(x, 0, f.Canvas.Width-x, f.Theme.Dim, f.threadHint(r, "closes it"))
+}
+
+// threadHint returns the text after the title of the open thread.
+func (f *Frame) threadHint(r *state.Room, escape string) string {
+	hint := f.Hint("", "clear", escape)
+	if !r.IsDirect() && f.State.Follows(r.Name, r.Thread.Root) {
+		hint += " · following"
+	}
+	return hint
 }

@@ -55,15 +55,15 @@ func (f *Frame) DrawRoomList(width, bottom int, scroll *int) (roomRows []string)
 	var names []string
 	badges := 0 // width of the widest badge
 	for _, r := range rooms[first:last] {
-		names, badges = append(names, f.listTitle(r)), max(badges, canvas.TextWidth(f.roomBadge(r))+1)
+		names, badges = append(names, r.Name), max(badges, canvas.TextWidth(f.roomBadge(r))+1)
 	}
-	shown := canvas.ShortNames(names, width-3-badges)
+	shown := f.RoomLabels(names, width-3-badges, f.listTitle)
 	hasGaps := len(rooms)+f.sectionChanges(rooms)+1 <= height // an empty row separates the sections
 	for i, r := range rooms[first:last] {
 		if hasGaps && i > 0 && f.State.Section(r) != f.State.Section(rooms[i-1]) {
 			row("", "")
 		}
-		f.drawRoomRow(r, shown[f.listTitle(r)], len(roomRows), width-1)
+		f.drawRoomRow(r, shown[r.Name], len(roomRows), width-1)
 		row(r.Name, "")
 	}
 	if !more {
@@ -79,14 +79,6 @@ func (f *Frame) DrawRoomList(width, bottom int, scroll *int) (roomRows []string)
 	}
 	row("", text)
 	return roomRows
-}
-
-// listTitle returns a room's name in the room list.
-func (f *Frame) listTitle(r *state.Room) string {
-	if f.State.Personal.Stars(r.Name) {
-		return "*" + f.State.ListTitle(r.Name)
-	}
-	return f.State.ListTitle(r.Name)
 }
 
 // sectionChanges counts the borders between the sections of the room list.
@@ -110,7 +102,7 @@ func (f *Frame) drawPointer(arrow string, beyond []*state.Room, y, width int) (r
 	}
 	if room != "" {
 		badge := "@" + state.Count(total)
-		name := canvas.Shorten(arrow+" "+f.State.ListTitle(room), width-4-len(badge))
+		name := canvas.Shorten(arrow+" "+f.State.ShortTitle(room), width-4-len(badge))
 		f.Canvas.Put(1, y, width-2, f.Theme.Mention, name)
 		f.Canvas.Put(width-2-len(badge), y, len(badge), f.Theme.Mention, badge)
 	}
@@ -175,33 +167,81 @@ func visibleRooms(n, rows, active, previous int) (first, last int) {
 // minForYou is the minimum width at which the right pane shows the "for you" list.
 const minForYou = 24
 
-// DrawRightPane draws the right pane at column x, in the rows above bottom: the users present and, below them, the "for
+// DrawRightPane draws the right pane at column x, in the rows above bottom: the user list and, below them, the "for
 // you" list of mentions and direct messages in other rooms.
 func (f *Frame) DrawRightPane(r *state.Room, x, width, bottom int) {
 	f.Canvas.Fill(x, 1, 1, bottom-1, f.Theme.Dim, "│")
 	if mentions := f.mentionsElsewhere(); width >= minForYou && len(mentions) > 0 {
-		top := min(1+len(r.People())+1, bottom/2)
+		top := min(1+len(f.paneUsers(r))+1, bottom/2)
 		f.drawMentionList(mentions, x, top, width, bottom)
 		bottom = top - 1
 	}
 	f.drawPeople(r, x, width, bottom)
 }
 
-// drawPeople draws the participants of a room from column x on, in the rows above bottom.
+// maxSortedUsers is the number of users above which the pane sorts by username, so that it needs only the display names
+// that it shows.
+const maxSortedUsers = 200
+
+// paneUsers returns the rows of the user list: the participants and, after an empty name, the other members of a private
+// room.
+func (f *Frame) paneUsers(r *state.Room) []string {
+	sorted := func(users []string) []string {
+		if len(users) > maxSortedUsers {
+			return users
+		}
+		return slices.SortedStableFunc(slices.Values(users), func(a, b string) int {
+			return strings.Compare(strings.ToLower(f.State.Profiles.Name(a)), strings.ToLower(f.State.Profiles.Name(b)))
+		})
+	}
+	if absent := r.Group.Readers.Without(r.Users...); len(absent) > 0 && r.Joined {
+		return slices.Concat(sorted(r.Users), []string{""}, sorted(absent))
+	}
+	return sorted(r.Users)
+}
+
+// drawPeople draws the user list from column x on, in the rows above bottom.
 func (f *Frame) drawPeople(r *state.Room, x, width, bottom int) {
-	people := r.People()
-	shown := canvas.ShortNames(people, width-3)
-	for i, u := range people {
-		if y := 1 + i; y == bottom-1 && len(people) > i+1 {
-			f.Canvas.Put(x+2, y, width-2, f.Theme.Dim, fmt.Sprintf("and %d more", r.Count-i))
-			return
-		} else if y < bottom {
-			name, mark := textio.OneLine(shown[u]), strings.TrimPrefix(f.State.MarkedUser(u), u)
-			name = canvas.Shorten(name, width-3-len(mark))
-			after := f.Canvas.Put(x+2, y, width-2, f.AuthorStyle(u, f.State.IsGuestIn(r.Name, u)), name)
-			f.Canvas.Put(after, y, len(mark), f.Theme.Dim, mark)
+	users, space := f.paneUsers(r), width-3
+	if rows := max(0, bottom-1); len(users) > rows && rows > 0 {
+		total := max(r.Count, len(r.Group.Readers.With(r.Users...)))
+		users = users[:rows-1]
+		listed := len(slices.DeleteFunc(slices.Clone(users), func(user string) bool { return user == "" }))
+		f.Canvas.Put(x+2, rows, width-2, f.Theme.Dim, fmt.Sprintf("and %d more", total-listed))
+	} else if rows == 0 {
+		return
+	}
+	names := make([]string, len(users))
+	for i, user := range users {
+		if names[i] = f.State.Profiles.Name(user); canvas.TextWidth(names[i]) > space {
+			names[i] = f.State.Profiles.ShortName(user)
 		}
 	}
+	shown := canvas.ShortNames(names, space)
+	for i, user := range users {
+		if user == "" {
+			f.Canvas.Rule(x+2, 1+i, space, f.Theme.Dim, "not here")
+			continue
+		}
+		mark := strings.TrimPrefix(f.State.MarkedUser(user), user)
+		name := canvas.Shorten(textio.OneLine(shown[names[i]]), space-len(mark))
+		if handle := f.handle(user, names[i]); canvas.TextWidth(name+handle+mark) <= space {
+			mark = handle + mark
+		}
+		style := f.Theme.Dim
+		if r.Users.Has(user) {
+			style = f.AuthorStyle(user, f.State.IsGuestIn(r.Name, user))
+		}
+		f.Canvas.Put(f.Canvas.Put(x+2, 1+i, width-2, style, name), 1+i, len(mark), f.Theme.Dim, mark)
+	}
+}
+
+// handle returns " @user" for display after a name, unless that name already shows the username.
+func (f *Frame) handle(user, name string) string {
+	if strings.EqualFold(name, user) || strings.HasPrefix(name, user+" (") {
+		return ""
+	}
+	return " @" + user
 }
 
 // forYouRows is the maximum number of text rows per message in the "for you" list.
@@ -249,7 +289,7 @@ func (f *Frame) drawMentionList(mentions []mention, x, top, width, bottom int) {
 			style = f.Theme.Mention
 		}
 		after := f.Canvas.Put(x+2, y, width-3, f.Theme.Dim, when+" ")
-		after = f.Canvas.Put(after, y, x+width-1-after, style, f.State.DisplayName(c.room.Name)+" ")
+		after = f.Canvas.Put(after, y, x+width-1-after, style, canvas.Shorten(f.State.DisplayName(c.room.Name), x+width-1-after)+" ")
 		if !state.IsConversation(c.room.Name) { // a direct conversation's label already names the author
 			remaining := x + width - 1 - after
 			authorText := canvas.Shorten(textio.OneLine(f.State.MarkedAuthor(c.line)), remaining)

@@ -7,7 +7,6 @@ import (
 	"github.com/gdamore/tcell/v2"
 
 	"positivity-exchange/client/state"
-	"positivity-exchange/client/textio"
 	"positivity-exchange/client/tui/internal/canvas"
 )
 
@@ -94,10 +93,10 @@ func (f *Frame) UpdateNameWidth(r *state.Room, justOpened bool) {
 	if looks.width > 0 && !r.AtEnd() {
 		return
 	}
-	looks.width = max(looks.width, MinNames, canvas.TextWidth(f.State.User)) // lower bound, which lets the loop skip short names
+	looks.width = max(looks.width, MinNames, canvas.TextWidth(f.State.User))
 	for i := max(0, len(r.Lines)-nameWidthLines); i < len(r.Lines); i++ {
-		if l := &r.Lines[i]; len(l.User)+len("?") > looks.width && l.IsMessage() && !f.State.Personal.Hides(*l) {
-			looks.width = max(looks.width, canvas.TextWidth(textio.OneLine(f.State.Author(*l))))
+		if l := &r.Lines[i]; l.IsMessage() && !f.State.Personal.Hides(*l) {
+			looks.width = max(looks.width, canvas.TextWidth(f.AuthorIn(*l, maxNames)))
 		}
 	}
 }
