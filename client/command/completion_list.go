@@ -1,7 +1,6 @@
 package command
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
@@ -9,21 +8,26 @@ import (
 	"positivity-exchange/comms/displayname"
 )
 
-// spacedMention matches a mention of two or three words at the end of a text.
-var spacedMention = regexp.MustCompile(`(?:^|\s)@([^\s@]+(?: [^\s@]+){1,2})$`)
+// maxNameWords is how many words of a display name completion looks back.
+const maxNameWords = 4
 
 // Completions returns the last word of text, and the candidates that Complete would cycle through, best first. The
-// word has spaces if it is the start of a display name after an @.
+// word has spaces if it is the start of a display name, as in "@Lena M" or "/dm Lena M".
 func Completions(s state.State, text string) (word string, list []string) {
-	if found := spacedMention.FindStringSubmatch(text); found != nil && !strings.HasPrefix(text, "/") {
-		// The name must continue exactly so, because most words after a mention are part of the message.
-		users := slices.DeleteFunc(s.MatchUsers(s.KnownUsers(), found[1]), func(user string) bool {
-			return !strings.HasPrefix(displayname.Fold(s.Profiles.Get(user).Name), displayname.Fold(found[1]))
+	last := wordStart(text)
+	for from, words := last, 1; words < maxNameWords && last < len(text) && strings.HasSuffix(text[:from], " "); words++ {
+		from = wordStart(text[:from-1])
+		typed, isMention := strings.CutPrefix(text[from:], "@")
+		if !isMention && !isUserArgument(text[:from]) {
+			continue
+		}
+		// The name must continue exactly so, because most words after a name are part of the message.
+		users := slices.DeleteFunc(s.MatchUsers(s.KnownUsers(), typed), func(user string) bool {
+			return !strings.HasPrefix(displayname.Fold(s.Profiles.Get(user).Name), displayname.Fold(typed))
 		})
 		if len(users) > 0 {
-			return "@" + found[1], withAffixes("@", users, " ")
+			return text[from:], withAffixes(strings.TrimSuffix(text[from:], typed), users, " ")
 		}
 	}
-	from := wordStart(text)
-	return text[from:], candidates(s, strings.ToLower(text[from:]), text[:from])
+	return text[last:], candidates(s, strings.ToLower(text[last:]), text[:last])
 }

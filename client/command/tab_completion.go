@@ -17,8 +17,8 @@ import (
 // if it is -1.
 func Complete(s state.State, in lineedit.Input, by int) lineedit.Input {
 	return in.Complete(by, func(before string) (int, []string) {
-		from := wordStart(before)
-		return from, candidates(s, strings.ToLower(before[from:]), before[:from])
+		word, list := Completions(s, before)
+		return len(before) - len(word), list
 	})
 }
 
