@@ -65,7 +65,7 @@ func (f *Frame) roomListWidthNeeded() (longest int) {
 		longest = canvas.TextWidth(f.moreRoomsFooter(len(f.State.Rooms)))
 	}
 	for _, r := range mine {
-		longest = max(longest, canvas.TextWidth(f.listTitle(r.Name))+len(" @9"))
+		longest = max(longest, canvas.TextWidth(f.listTitle(r.Name)+f.roomKey(r.Name))+len(" @9"))
 	}
 	return longest + Margins
 }

@@ -125,10 +125,10 @@ func (f *Frame) roomBadge(r *state.Room) string {
 
 // drawRoomRow draws one room of the list in row y, in width columns.
 func (f *Frame) drawRoomRow(r *state.Room, name string, y, width int) {
-	style, badgeStyle := f.Theme.Plain, f.Theme.Bold
+	style, badgeStyle, keyStyle := f.Theme.Plain, f.Theme.Bold, f.Theme.Dim
 	switch {
 	case r.Name == f.State.Active:
-		style, badgeStyle = f.Theme.Selected, f.Theme.Selected
+		style, badgeStyle, keyStyle = f.Theme.Selected, f.Theme.Selected, f.Theme.Selected
 		f.Canvas.Fill(0, y, width, 1, style, " ")
 	case r.ForUser() > 0:
 		style, badgeStyle = f.Theme.Mention, f.Theme.Mention
@@ -141,7 +141,10 @@ func (f *Frame) drawRoomRow(r *state.Room, name string, y, width int) {
 	if badge == string(state.Failed) {
 		badgeStyle = f.Theme.Bad
 	}
-	f.Canvas.Put(1, y, width-1, style, name)
+	after := f.Canvas.Put(1, y, width-1, style, name)
+	if key := f.roomKey(r.Name); after+len(key)+canvas.TextWidth(badge) < width-1 && name == f.listTitle(r.Name) {
+		f.Canvas.Put(after, y, len(key), keyStyle, key)
+	}
 	f.Canvas.Put(width-1-canvas.TextWidth(badge), y, len(badge), badgeStyle, badge)
 }
 
@@ -242,6 +245,14 @@ func (f *Frame) handle(user, name string) string {
 		return ""
 	}
 	return " @" + user
+}
+
+// roomKey returns " @user" for a direct conversation whose title lacks the username, and otherwise "".
+func (f *Frame) roomKey(room string) string {
+	if !state.IsConversation(room) {
+		return ""
+	}
+	return f.handle(comms.RoomTitle(room, f.State.User), f.State.ListTitle(room))
 }
 
 // forYouRows is the maximum number of text rows per message in the "for you" list.
