@@ -41,6 +41,9 @@ type Joined struct {
 	Keeps       time.Duration  // retention period; 0 means forever
 	First       uint64         // sequence number of the oldest remaining record; 0 if none has expired
 	Own         []string       // the Users who are logged in to an account rather than guests
+	Title       string         // see comms.FactTitle
+	Archived    bool           // see comms.FactArchived
+	ReadOnly    string         // see Session.ReadOnly
 }
 
 // Left reports that the session is no longer in a room. It follows Leave, or a permanent rejection of an automatic

@@ -178,7 +178,11 @@ func (r *room) handleJoined(e comms.UserJoinedRoom) {
 		r.join.caller <- nil
 		r.join.caller = nil
 		r.position.begin(r.join.after)
-		s.events.add(Joined{e.Room, e.Users, e.Count, e.Description, r.position.head, e.Epoch, time.Duration(e.Keeps) * time.Millisecond, e.First, e.Own})
+		s.events.add(Joined{
+			Room: e.Room, Users: e.Users, Count: e.Count, Own: e.Own, Description: e.Description,
+			Head: r.position.head, Epoch: e.Epoch, Keeps: time.Duration(e.Keeps) * time.Millisecond, First: e.First,
+			Title: e.Title, Archived: e.Archived, ReadOnly: e.ReadOnly,
+		})
 	} else if !e.Silent {
 		s.events.add(People{e.Room, e.Users, e.Count, e.Head, e.Own})
 	}

@@ -21,8 +21,15 @@ func (s *Session) setFact(ctx context.Context, c comms.SetFact, who comms.Person
 	c.Tag = newTag()
 	done, err := ask[comms.Done](ctx, s, &query{request: request{command: c, person: who, room: c.Room, tag: c.Tag}, mutating: true})
 	explainUnsupportedReaction(err, c)
-	if refused, ok := errors.AsType[*RefusedError](err); ok && refused.Code == comms.CodeBadField && (comms.Fact{Key: c.Key}).PinnedMessage() != 0 && comms.CheckCommand(c) == nil {
+	refused, isRefused := errors.AsType[*RefusedError](err)
+	if !isRefused || refused.Code != comms.CodeBadField || comms.CheckCommand(c) != nil {
+		return done, err
+	}
+	switch {
+	case comms.Fact{Key: c.Key}.PinnedMessage() != 0:
 		refused.Message = "the server runs an older version of px, which cannot pin messages"
+	case c.Key == comms.FactTitle, c.Key == comms.FactArchived, c.Key == comms.FactReactions:
+		refused.Message = "the server runs an older version of px, which lacks the setting " + c.Key
 	}
 	return done, err
 }
@@ -31,6 +38,13 @@ func (s *Session) setFact(ctx context.Context, c comms.SetFact, who comms.Person
 func (s *Session) Facts(ctx context.Context, name string) ([]comms.Fact, error) {
 	answer, err := s.facts(ctx, name, comms.Person{})
 	return answer.Facts, err
+}
+
+// ReadOnly returns why the user cannot post in a room, such as a mute. It returns "" if the user can, or if the server
+// is too old to report it.
+func (s *Session) ReadOnly(ctx context.Context, name string) (string, error) {
+	answer, err := s.facts(ctx, name, comms.Person{})
+	return answer.ReadOnly, err
 }
 
 // facts implements Facts, optionally on behalf of a relayed user.

@@ -255,6 +255,8 @@ type Call struct {
 	Reason string `json:"reason,omitempty"` // one of the Reason constants; "" from older shards
 	Edit   uint64 `json:"edit,omitempty"`   // the sequence number of the edit that has added the mention, if one has
 
+	Title string `json:"title,omitempty"` // the room's FactTitle, which the notifying shard reads from storage
+
 	// Add asks for Room to be added to the user's room list, with the messages from Seq on unread, instead of for a push
 	// notification.
 	Add bool `json:"add,omitempty"`

@@ -35,7 +35,7 @@ func TestLegacySessionExchange(t *testing.T) {
 		}
 		conn := NewServerConn(nc, time.Minute)
 		defer conn.Close()
-		if r.err = conn.WriteEvent(LoginSuccessful{Session: "s", User: "a1b2c", Rooms: []Room{{"general", "d"}}}); r.err != nil {
+		if r.err = conn.WriteEvent(LoginSuccessful{Session: "s", User: "a1b2c", Rooms: []Room{{Name: "general", Description: "d"}}}); r.err != nil {
 			return
 		}
 		for {

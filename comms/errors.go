@@ -29,6 +29,7 @@ const (
 	ReasonExpired    = "expired"    // the account's required sign-in has expired
 	ReasonUnlinked   = "unlinked"   // the account has expired, and is not linked to single sign-on
 	ReasonBanned     = "banned"     // the user is banned from the public room
+	ReasonClosed     = "closed"     // the room was closed, which deletes it; see FactClosed
 )
 
 // Codes used in Error and Goodbye. Codes may be added, but their meanings never change. The code "slow" is reserved.

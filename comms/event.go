@@ -6,10 +6,12 @@ type Event interface {
 	EventType() string
 }
 
-// Room is a room's name and description (its topic).
+// Room is an entry of a room list.
 type Room struct {
 	Name        string `json:"n"`
-	Description string `json:"d"`
+	Description string `json:"d"`                  // the topic
+	Title       string `json:"title,omitempty"`    // see FactTitle
+	Archived    bool   `json:"archived,omitempty"` // see FactArchived
 }
 
 // LoginSuccessful is the greeting that a router sends on every new connection. It is part of the legacy protocol.
@@ -48,6 +50,10 @@ type UserJoinedRoom struct {
 	First uint64 `json:"first,omitempty"` // sequence number of the oldest retained record; 0 if none has expired
 
 	Own []string `json:"own,omitempty"` // the subset of Users who have an account; omitted in private rooms
+
+	Title    string `json:"title,omitempty"`     // see FactTitle
+	Archived bool   `json:"archived,omitempty"`  // see FactArchived
+	ReadOnly string `json:"read_only,omitempty"` // why the user cannot post; empty if the user can
 }
 
 // UserMessage is a stored chat message. If Seq is 0, it uses the legacy encoding, which has only Room, User and
@@ -242,6 +248,8 @@ type RoomFacts struct {
 	Operators []string `json:"operators,omitempty"` // some of the cluster's operators, whom users can contact
 
 	Unreachable []string `json:"unreachable,omitempty"` // room owners who cannot log in, such as blocked users
+
+	ReadOnly string `json:"read_only,omitempty"` // see UserJoinedRoom
 
 	Tag string `json:"tag,omitempty"`
 }

@@ -17,6 +17,7 @@ const (
 	MaxDeviceName   = 24        // a device name: 1 to 24 characters from a-z, 0-9 and '-'
 	MaxContent      = 16 << 10  // 1 byte to 16 KiB of valid UTF-8, see CheckContent
 	MaxDescription  = 512       // a room topic: 0 to 512 bytes of UTF-8 on one line
+	MaxTitle        = 256       // a room's title; see FactTitle
 	MaxClientID     = 64        // client message id: 1 to 64 of A-Z a-z 0-9 '-' '_' '.'
 	MaxAddr         = 64        // maximum length of a host:port address
 	MaxPage         = 500       // records in a history page, or rooms in a list page

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"unicode"
 )
 
 // Keys of room settings; see Fact. A setting keeps its value until it is set again.
@@ -23,6 +24,12 @@ const (
 	FactKeeps  = "keeps"  // retention in milliseconds, "0" for unlimited; if unset, unlimited in private rooms and the cluster's default in others
 	FactPage   = "page"   // whether routers publish the room as a web page; see the Page constants
 	FactClosed = "closed" // "yes": the room cannot be joined, is unlisted, and its messages are deleted
+
+	// Older servers reject the following settings with CodeBadField, and do not enforce them.
+
+	FactTitle     = "title"     // shown instead of the room's name; at most MaxTitle bytes in any script
+	FactArchived  = "archived"  // "yes": the room can be read, but not even its owners can post or react
+	FactReactions = "reactions" // "yes": users whom FactGuests keeps from posting may still react
 )
 
 // Keys that are valid only in a PersonalRoom. Each room and each user has a separate key, so that two devices can
@@ -144,7 +151,9 @@ func CheckFact(f Fact) error {
 		values = []string{SpeakAll, SpeakNames, SpeakKnown, SpeakMembers}
 	case f.Key == FactPage:
 		values = []string{PageNone, PageQuiet, PageFound}
-	case f.PinnedMessage() != 0:
+	case f.Key == FactTitle:
+		return checkTitle(f.Value)
+	case f.PinnedMessage() != 0, f.Key == FactArchived, f.Key == FactReactions:
 		values = []string{"", "yes"}
 	case f.Key == FactClosed:
 		values = []string{"yes"}
@@ -152,6 +161,24 @@ func CheckFact(f Fact) error {
 		return checkPersonalFact(f)
 	}
 	return checkValueOneOf(f, values)
+}
+
+// checkTitle validates a value of FactTitle. A title cannot imitate the marks with which clients show private rooms
+// and users, or change the direction of the text around it.
+func checkTitle(title string) error {
+	isDirection := func(r rune) bool { return unicode.Is(unicode.Bidi_Control, r) }
+	visible := strings.TrimLeftFunc(title, func(r rune) bool { return IsBlank(string(r)) })
+	switch {
+	case title == "":
+		return nil
+	case len(title) > MaxTitle:
+		return errorf(CodeTooLong, "the title has %d bytes; %d are allowed", len(title), MaxTitle)
+	case visible == "" || strings.ContainsFunc(title, isDirection):
+		return errorf(CodeBadContent, "a title must be visible text, without direction marks")
+	case strings.ContainsAny(visible[:1], "#@["):
+		return errorf(CodeBadContent, "a title cannot begin with #, @ or [")
+	}
+	return checkText(title, "")
 }
 
 // maxSlowSeconds is the largest value of FactSlow.

@@ -12,6 +12,11 @@ type ServerInfo struct {
 	// SignOnExpires is when this user's sign-in expires, in Unix milliseconds. It is 0 until the user should renew it.
 	SignOnExpires int64 `json:"sso_expires,omitempty"`
 	Unlinked      bool  `json:"unlinked,omitempty"` // this user must link the account to single sign-on before then
+
+	// DefaultRooms has the names of the public rooms in which new users start, separated by spaces. Only users with an
+	// account receive it.
+	DefaultRooms string `json:"default_rooms,omitempty"`
+	JoinsDefault bool   `json:"joins_default,omitempty"` // this user has registered since DefaultRooms was set
 }
 
 // EventType implements Event.
@@ -24,6 +29,8 @@ const (
 	SetAccess = "access"
 	// SetTeamName sets ServerInfo.Name to Value, which may be empty. Operators may send it.
 	SetTeamName = "team"
+	// SetDefaultRooms sets ServerInfo.DefaultRooms to Value, which may be empty. Operators may send it.
+	SetDefaultRooms = "default-rooms"
 	// InviteOperator replaces the setup invitation, which registers the server's first operator. Code is the
 	// HashInvitation of its code. It requires the cluster secret.
 	InviteOperator = "setup-invite"

@@ -57,7 +57,7 @@ func samples() (commands []Command, events []Event) {
 		ChangeName{User: OperatorUser, Do: ChangeSecret, Code: "u7RkUD8js21g5VjU", Value: SecretUse + " k3f9q2x7 p8ndZ4wc", Tag: "t"},
 	}
 	events = []Event{
-		LoginSuccessful{Session: "sid", User: "a1b2c", Rooms: []Room{{"general", "General discussions"}}},
+		LoginSuccessful{Session: "sid", User: "a1b2c", Rooms: []Room{{Name: "general", Description: "General discussions"}}},
 		LoginSuccessful{Session: "sid", User: "a1b2c"},
 		RoomParticipation{Room: "general", User: "a1b2c", Status: "joined"},
 		UserJoinedRoom{Room: "general", Users: []string{"a1b2c", "x9y8z"}},
@@ -85,7 +85,7 @@ func samples() (commands []Command, events []Event) {
 		Welcome{Version: 1, Session: "s", User: "ada", Role: "router", Name: "r1", Boot: "b", Ticket: "t", Expires: 5, Cluster: "c"},
 		Welcome{Version: 1, Session: "s", User: "ada", Role: "router", Name: "r1", Boot: "b", Ticket: "t", Expires: 5, Cluster: "c", Own: true, Names: true},
 		Welcome{Version: 1, Session: "s", User: "ada", Role: "router", Name: "r1", Boot: "b", Ticket: "t", Expires: 5, Cluster: "c", Guest: "too many", Names: true},
-		Ticket{"t", 5}, RoomLeft{"go"}, RoomCreated{"go", "d", 2}, RoomList{Rooms: []Room{{"go", "d"}}, Next: "go", Tag: "t"},
+		Ticket{"t", 5}, RoomLeft{"go"}, RoomCreated{"go", "d", 2}, RoomList{Rooms: []Room{{Name: "go", Description: "d"}}, Next: "go", Tag: "t"},
 		Presence{Room: "go", Joined: []string{"a"}, Left: []string{"b"}, Count: 2}, PresenceList{Room: "go", Users: []string{"a"}, Count: 1},
 		Located{Room: "go", Partition: 3, Shard: "s1", Addr: "h:1", Epoch: 4},
 		Located{Room: "go", Partition: 3, Shard: "s1", Addr: "h:1", Epoch: 4, Pinned: "s2", Moving: true}, RouterList{Routers: []string{"a:8080", "b:8080"}},
@@ -118,7 +118,7 @@ func samples() (commands []Command, events []Event) {
 				Table:   []string{"s1", "s1"}, Missing: []string{"s2"},
 			},
 		},
-		DrainProgress{"s1", 2, 3, true}, Yielded{3, YieldQueued}, Offered{3, true}, RoomReport{3, []Room{{"go", "d"}}, true, true, ""}, RoomReport{3, nil, true, false, "damaged"},
+		DrainProgress{"s1", 2, 3, true}, Yielded{3, YieldQueued}, Offered{3, true}, RoomReport{3, []Room{{Name: "go", Description: "d"}}, true, true, ""}, RoomReport{3, nil, true, false, "damaged"},
 		Done{"go", "t"}, RoomFacts{Room: "go", Facts: []Fact{{"role.bob", RoleOwner}}, Operators: []string{"ada"}, Tag: "t"}, FactTold{Room: "@ada", Key: FactRead, Value: "go:7"}, FactTold{Room: "@ada", Key: FactRead, Clients: 2}, FactTold{Room: "@ada", Key: FactRead, Clients: 2, Phone: true}, NamesTaken{"go", []string{"ada"}},
 		ArrivalList{[]Arrival{{"eve", 1700000000000, "192.0.2.7", true}}, "t"},
 		ActList{[]Act{{Seq: 4, Time: 1700000000000, By: OperatorUser, Device: "ada-laptop", Did: "banned eve in #go", Why: "spam"}}, "t"},
@@ -195,7 +195,7 @@ func TestLegacyWireFormat(t *testing.T) {
 		`{"_et":"room_participation","r":"general","u":"a1b2c","s":"joined"}`: AppendEvent(nil, RoomParticipation{"general", "a1b2c", "joined"}),
 		`{"_et":"user_joined_room","r":"general","us":["a1b2c","x9y8z"]}`:     AppendEvent(nil, UserJoinedRoom{Room: "general", Users: []string{"a1b2c", "x9y8z"}}),
 		`{"_et":"user_message","r":"general","u":"a1b2c","c":"hello"}`:        AppendEvent(nil, UserMessage{Room: "general", User: "a1b2c", Content: "hello"}),
-		`{"_et":"login_successful","s":"<session id>","u":"<user id>","rs":[{"n":"general","d":"General discussions"}]}`: AppendEvent(nil, LoginSuccessful{"<session id>", "<user id>", []Room{{"general", "General discussions"}}}),
+		`{"_et":"login_successful","s":"<session id>","u":"<user id>","rs":[{"n":"general","d":"General discussions"}]}`: AppendEvent(nil, LoginSuccessful{"<session id>", "<user id>", []Room{{Name: "general", Description: "General discussions"}}}),
 	} {
 		if string(line) != want+"\r\n" {
 			t.Errorf("got %q, want %q and CR LF", line, want)

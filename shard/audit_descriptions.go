@@ -36,6 +36,15 @@ func describeAction(c comms.SetFact) string {
 		return "closed the room for ever" + where
 	case comms.FactGuests:
 		return "let " + describePosters(c.Value) + " speak" + where
+	case comms.FactTitle:
+		return "changed the title" + where
+	case comms.FactArchived:
+		if c.Value == "" {
+			return "unarchived the room" + where
+		}
+		return "archived the room" + where
+	case comms.FactReactions:
+		return "changed who can react" + where
 	case comms.FactSlow:
 		return "changed the pause between messages" + where
 	case comms.FactTopics:

@@ -141,8 +141,7 @@ func (req request) joinLocked(p *partition, r *openRoom, c comms.JoinRoom, from 
 		r.Enter(&p.effects, &s.actor.Person)
 		p.applyEffects(r)
 	}
-	head := r.Head()
-	joined := comms.UserJoinedRoom{Room: c.Room, Description: r.Facts().Topic, Head: head.Seq, HeadEpoch: head.Epoch, Epoch: p.epoch, Keeps: r.retentionPeriod().Milliseconds(), First: r.First()}
+	head, joined := r.Head(), r.joinResponse(&req.actor.Person)
 	if users, count, known := r.PresenceForJoin(); known || c.After == nil {
 		joined.Users, joined.Count, joined.Own = users, count, p.server.opts.Accounts.Registered(c.Room, users)
 	} else {
@@ -185,13 +184,23 @@ func (req request) joinRelayed(p *partition, r *openRoom, from resumePoint) {
 	a.assignSeatNumber()
 	r.Enter(&p.effects, &a.Person)
 	p.applyEffects(r)
-	head := r.Head()
-	joined := comms.UserJoinedRoom{Room: r.Name(), Description: r.Facts().Topic, Head: head.Seq, HeadEpoch: head.Epoch, Epoch: p.epoch, Seat: a.seat, Keeps: r.retentionPeriod().Milliseconds(), First: r.First()}
+	joined := r.joinResponse(&a.Person)
+	joined.Seat = a.seat
 	if from.historyLost {
-		at := min(from.after, head.Seq)
+		at := min(from.after, joined.Head)
 		joined.Cut = &at
 	}
 	req.reply(joined)
+}
+
+// joinResponse describes the room to a person who joins it. The caller holds the partition's mu.
+func (r *openRoom) joinResponse(person *room.Person) comms.UserJoinedRoom {
+	entry, head := r.Facts().Entry(), r.Head()
+	return comms.UserJoinedRoom{
+		Room: r.Name(), Description: entry.Description, Title: entry.Title, Archived: entry.Archived,
+		Head: head.Seq, HeadEpoch: head.Epoch, Epoch: r.partition.epoch,
+		Keeps: r.retentionPeriod().Milliseconds(), First: r.First(), ReadOnly: r.Facts().ReadOnly(person),
+	}
 }
 
 // leave removes the session, or one of a router's relayed clients, from a room.

@@ -43,6 +43,7 @@ func (s *Server) revalidatePushes(ctx context.Context, user string, pending []co
 		if !mayBeNotified(rooms[call.Room], user) || s.opts.Accounts.IsBlocked(call.By) || !push.Wants(personal.Set, call) {
 			continue
 		}
+		call.Title = rooms[call.Room].Entry().Title
 		if call.Seq == 0 { // An older shard sent the push request. Its text cannot be verified, so it is left out.
 			call.Text = ""
 			current = append(current, call)

@@ -168,7 +168,7 @@ func (s *Server) listRooms(sess *session, partition int) (list []comms.Room, err
 		for _, r := range page {
 			have[r.Name] = true
 			if known := room.StoredFacts(r.Name, r); !known.Closed() && !comms.IsPrivate(r.Name) {
-				list = append(list, comms.Room{Name: r.Name, Description: r.Description})
+				list = append(list, known.Entry())
 			}
 		}
 		if len(page) < pageSize {

@@ -103,7 +103,10 @@ func (req request) listFacts(c comms.ListFacts) {
 	if _, confined := a.BotOwner(); confined && comms.IsPersonal(c.Room) {
 		facts = slices.DeleteFunc(facts, mayNamePrivateRoom)
 	}
-	req.reply(comms.RoomFacts{Room: c.Room, Facts: facts, Operators: s.opts.Accounts.Operators(3), Unreachable: s.unreachableOwners(facts)})
+	req.reply(comms.RoomFacts{
+		Room: c.Room, Facts: facts, Operators: s.opts.Accounts.Operators(3), Unreachable: s.unreachableOwners(facts),
+		ReadOnly: r.Facts().ReadOnly(&req.actor.Person),
+	})
 }
 
 // mayNamePrivateRoom reports whether an entry of a personal room is anything but a bot's place in a public room.

@@ -93,14 +93,14 @@ func TestLineModeContinuesIfDefaultRoomIsClosed(t *testing.T) {
 	}
 	args := []string{"client", "--plain", "--config", config, "--router", c.router}
 	out, code := pxWithInput("/join ajar\nhello\n", args...)
-	if code != 0 || !strings.Contains(out, "* #shut is permanently closed; /rooms finds other rooms") || !strings.Contains(out, "* you are in #ajar") {
+	if code != 0 || !strings.Contains(out, "* #shut was deleted, and its name cannot be used again; /rooms finds other rooms") || !strings.Contains(out, "* you are in #ajar") {
 		t.Errorf("a script: %d, %s", code, out)
 	}
-	if out, code = pxWithInput("/join ajar\nhello\n", append(args, "--room", "shut")...); code != exitFailed || !strings.Contains(out, "permanently closed: the remaining input was not sent") {
+	if out, code = pxWithInput("/join ajar\nhello\n", append(args, "--room", "shut")...); code != exitFailed || !strings.Contains(out, "cannot be used again: the remaining input was not sent") {
 		t.Errorf("a script that names the room: %d, %s", code, out)
 	}
 	w := newTerminal(t).client("lines", 80, 24, append(args[1:], "--user", "ajay")...)
-	w.seeText("* #shut is permanently closed")
+	w.seeText("* #shut was deleted")
 	w.line("/join ajar")
 	w.seeText("* you are in #ajar")
 	w.line("/quit")

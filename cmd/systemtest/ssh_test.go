@@ -240,7 +240,7 @@ func TestSSHClientStateFollowsUserAcrossGateways(t *testing.T) {
 	laptop.line("/join sshquiet")
 	laptop.seeText("#sshquiet  ")
 	laptop.line("hear me")
-	laptop.seeText("only members can post")
+	laptop.seeText("only owners and exempt users can post")
 	laptop.line("/join sshdraft")
 	laptop.seeText("#sshdraft  ")
 	laptop.typeText("half a thought")

@@ -57,13 +57,18 @@ func isHidden(r rune) bool {
 // SuggestUsername returns a username for a display name: "jose-garcia" for "José García". It returns "" if the name
 // has no Latin letters or digits, or if the result could never be registered. The username may be taken.
 func SuggestUsername(name string) string {
-	isSeparator := func(r rune) bool { return (r < 'a' || r > 'z') && (r < '0' || r > '9') }
-	username := strings.Join(strings.FieldsFunc(Fold(name), isSeparator), "-")
+	username := Slug(name)
 	username = strings.TrimRight(username[:min(len(username), comms.MaxOwnName)], "-")
 	if comms.CheckOwnName(username) != nil || username == comms.OperatorUser {
 		return ""
 	}
 	return username
+}
+
+// Slug returns text in lower case, without accents, and with hyphens for all other characters.
+func Slug(text string) string {
+	isSeparator := func(r rune) bool { return (r < 'a' || r > 'z') && (r < '0' || r > '9') }
+	return strings.Join(strings.FieldsFunc(Fold(text), isSeparator), "-")
 }
 
 // Fold returns text in lower case, without accents and invisible characters, for comparison.

@@ -1,6 +1,7 @@
 package push
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -55,7 +56,7 @@ func LinkedRoom(calls []comms.Call, withText bool) string {
 // notificationLine returns the line for one message. Without withText, it also hides the name of a private room.
 func notificationLine(call comms.Call, withText bool) string {
 	isConversation := comms.RoomPeople(call.Room) != nil
-	room := "#" + comms.RoomTitle(call.Room, call.User)
+	room := "#" + cmp.Or(call.Title, comms.RoomTitle(call.Room, call.User))
 	switch {
 	case isConversation && withText:
 		return call.By + ": " + call.Text

@@ -58,7 +58,8 @@ func (f *Facts) Allowed(person *Person, action Action) error {
 	role := f.roleOf(person)
 	switch {
 	case f.Closed():
-		return NotAllowed("#" + room + " is permanently closed")
+		why := "#" + comms.RoomTitle(room, person.User) + " was deleted, and its name cannot be used again"
+		return &comms.Error{Code: comms.CodeNotAllowed, Message: why, Reason: comms.ReasonClosed}
 	case person.Operator, person.Router: // A router's relayed clients are checked individually.
 		return nil
 	case role == comms.RoleBanned:
@@ -70,6 +71,8 @@ func (f *Facts) Allowed(person *Person, action Action) error {
 		return NotAllowed("the owner of this bot is muted in #" + room)
 	case person.Webhook && f.bansTokenCreator(person):
 		return NotAllowed("the creator of this read token is banned from #" + room)
+	case action.posts() && f.Archived():
+		return NotAllowed(f.label(person.User) + " is archived" + f.suggestOwners("unarchive it"))
 	case action.posts() && role != comms.RoleOwner:
 		return f.allowedToPost(person, role, action)
 	}
@@ -88,20 +91,29 @@ func (f *Facts) bansTokenCreator(person *Person) bool {
 // AllowedToSend checks whether a person may send a message.
 func (f *Facts) AllowedToSend(person *Person) error { return f.Allowed(person, actMessage) }
 
+// ReadOnly returns why a person cannot send a message, or "" if the person can.
+func (f *Facts) ReadOnly(person *Person) string {
+	if err := f.AllowedToSend(person); err != nil {
+		return comms.AsError(err).Message
+	}
+	return ""
+}
+
 // allowedToPost checks whether a person who is not an owner may post in the room.
 func (f *Facts) allowedToPost(person *Person, role string, action Action) error {
 	speaks := f.Set[comms.FactGuests]
 	age, known := comms.SpeaksFrom(speaks)
-	room := "#" + comms.RoomTitle(f.Room, person.User)
+	room := f.label(person.User)
+	mayOnlyReact := action == actReact && f.Set[comms.FactReactions] != ""
 	switch {
 	case role == comms.RoleMuted:
 		return NotAllowed("you are muted in " + room + f.suggestOwners("unmute you"))
 	case action == actTopic && f.Set[comms.FactTopics] != "":
 		return NotAllowed("only owners can change the topic of " + room + f.suggestOwners("do it"))
-	case speaks == comms.SpeakAll, role == comms.RoleMember:
+	case speaks == comms.SpeakAll, role == comms.RoleMember, mayOnlyReact:
 		return nil
 	case speaks == comms.SpeakMembers:
-		return NotAllowed("only members can post in " + room + f.suggestOwners("make you one"))
+		return NotAllowed("only owners and exempt users can post in " + room + f.suggestOwners("exempt you"))
 	case person.Key == "":
 		return NotAllowed("guests cannot post in " + room + ": register an account with /claim" + f.suggestOwners("make you a member"))
 	case known && person.Standing != nil && person.Standing.Age(person.User) < age:
@@ -140,6 +152,7 @@ func (f *Facts) allowedToSet(person *Person, fact comms.Fact, targetRegistered b
 		!slices.ContainsFunc(f.owners(), func(owner string) bool { return owner != user })
 	ends, isEnd := strings.CutPrefix(fact.Key, comms.FactUntil)
 	givesUp := isRole && person.dropsOwnRole(user, fact.Value)
+	isNamedAfterUsers := comms.RoomPeople(room) != nil || f.GroupMembers() != nil
 	switch {
 	case isRole && user == person.User && person.Key != "" && (fact.Value == comms.RoleBanned || fact.Value == comms.RoleMuted):
 		return &comms.Error{Code: comms.CodeBadField, Message: user + " is your own account: you cannot ban or mute yourself"}
@@ -154,6 +167,8 @@ func (f *Facts) allowedToSet(person *Person, fact comms.Fact, targetRegistered b
 		return NotRegistered(user)
 	case RequiresAccount(room, fact) && !targetRegistered:
 		return NotAllowed("the name " + user + " is not registered, so it cannot own a room: the user must register first, with /claim or px user register " + user)
+	case isNamedAfterUsers && (fact.Key == comms.FactTitle || fact.Key == comms.FactArchived):
+		return NotAllowed("a direct conversation or a group cannot have a title or be archived")
 	case person.Operator, comms.IsPersonal(room): // Allowed has already rejected everyone but the personal room's owner.
 		return nil
 	case !givesUp && f.GroupMembers() != nil:

@@ -155,8 +155,8 @@ func TestPostingRestrictions(t *testing.T) {
 	runScenarios(t, Limits{}, map[string][2]string{
 		"names that are not new": {"o=guests:known store a1 y1 g1 store", "[restricted posting to established accounts] y!1 g!1 1"},
 		"names of 30 s":          {"o=guests:known:30000 store a1 y1 g1 store", "[restricted posting to established accounts] g!1 1 1"},
-		"members":                {"o=guests:members o=cem:member o=bob:owner store a1 y1 x1 g1 store", "[restricted posting to members] [made cem a member of the room] [made bob an owner of the room] a!1 g!1 1 1"},
-		"everybody again":        {"o=guests:members o=guests: store a1 g1 store", "[restricted posting to members] [allowed everyone to post] 1 1"},
+		"members":                {"o=guests:members o=cem:member o=bob:owner store a1 y1 x1 g1 store", "[restricted posting to owners and exempt users] [made cem a member of the room] [made bob an owner of the room] a!1 g!1 1 1"},
+		"everybody again":        {"o=guests:members o=guests: store a1 g1 store", "[restricted posting to owners and exempt users] [allowed everyone to post] 1 1"},
 		"the door is closed":     {"door y1 a1 store o=cem:member store y2 store", "y!1 1 [made cem a member of the room] 2"},
 		"somebody muted":         {"o=bob:muted store x1 a1 store o=bob: store x2 store", "[muted bob] x!1 1 [unmuted bob] 2"},
 		"somebody muted edits":   {"x1 x2 store o=bob:muted store x#1:y x#2: store", "1 2 [muted bob] x! [deleted #2]"},
@@ -270,6 +270,51 @@ func TestAdditionToAPublicRoom(t *testing.T) {
 		fact, adds := f.Addition(comms.Call{User: "ada", By: "bob", Room: "go", Seq: 7}, inviters{})
 		if adds != (c.want != "") || adds && (fact.Value != c.want || comms.CheckFact(fact) != nil) {
 			t.Errorf("%v: got %v, %v; want %q", c.personal, fact, adds, c.want)
+		}
+	}
+}
+
+// TestArchivesAndReactions checks who may post and react under each combination of settings.
+func TestArchivesAndReactions(t *testing.T) {
+	people := []*Person{{User: "owner", Key: "O"}, {User: "member", Key: "M"}, {User: "user", Key: "U"}, {User: "muted", Key: "X"}}
+	for _, test := range []struct{ settings, post, react string }{
+		{"", "owner member user", "owner member user"},
+		{"guests=members", "owner member", "owner member"},
+		{"guests=members reactions=yes", "owner member", "owner member user"},
+		{"archived=yes", "", ""},
+		{"archived=yes guests=members reactions=yes", "", ""},
+	} {
+		f := Facts{Room: "go", Set: map[string]string{"role.owner": "owner", "role.member": "member", "role.muted": "muted"}}
+		for setting := range strings.FieldsSeq(test.settings) {
+			key, value, _ := strings.Cut(setting, "=")
+			f.Set[key] = value
+		}
+		for action, want := range map[Action]string{actMessage: test.post, actTopic: test.post, actReact: test.react, ActHistory: "owner member user muted"} {
+			var allowed []string
+			for _, person := range people {
+				if f.Allowed(person, action) == nil {
+					allowed = append(allowed, person.User)
+				}
+			}
+			if got := strings.Join(allowed, " "); got != want {
+				t.Errorf("%q, action %d: got %q, want %q", test.settings, action, got, want)
+			}
+		}
+	}
+}
+
+func TestArchivedRoomCanStillBeModerated(t *testing.T) {
+	runScenarios(t, Limits{}, map[string][2]string{
+		"edit and delete": {"x1 x2 store o=archived:yes store x#1:y x#2: store", "1 2 [archived the room] x! [deleted #2]"},
+		"unarchive":       {"o=ada:owner o=archived:yes store a1 store x=archived: a=archived: store a2 store", "[made ada an owner of the room] [archived the room] a!1 x! [unarchived the room] 2"},
+	})
+}
+
+func TestConversationsHaveNoTitleOrArchive(t *testing.T) {
+	f := Facts{Room: "ada+bob"}
+	for _, key := range []string{comms.FactTitle, comms.FactArchived} {
+		if f.allowedToSet(&Person{Operator: true}, comms.Fact{Key: key, Value: "yes"}, false) == nil {
+			t.Errorf("%s was accepted", key)
 		}
 	}
 }

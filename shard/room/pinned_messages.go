@@ -17,7 +17,8 @@ func (r *Room) allowedToPin(person *Person, fact comms.Fact) error {
 			pinned++
 		}
 	}
-	if err := r.facts.Allowed(person, actMessage); err != nil && comms.IsPrivate(r.Name()) { // Each pin posts a line.
+	mustPost := comms.IsPrivate(r.Name()) || r.facts.Archived() // Each pin posts a line.
+	if err := r.facts.Allowed(person, actMessage); err != nil && mustPost {
 		return err
 	}
 	switch seq := fact.PinnedMessage(); {

@@ -1,6 +1,7 @@
 package room
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strconv"
@@ -43,13 +44,26 @@ func (f *Facts) add(r *roomlog.Record) (listed bool) {
 		f.Set = roomlog.WithFact(f.Set, fact)
 		f.nextExpiry = f.firstExpiry()
 		f.trackClientState(fact, r)
-		listed = fact.Key == comms.FactClosed
+		listed = fact.Key == comms.FactClosed || fact.Key == comms.FactTitle || fact.Key == comms.FactArchived
 	}
 	return listed
 }
 
 // Closed reports whether the room is closed.
 func (f *Facts) Closed() bool { return f.Set[comms.FactClosed] != "" }
+
+// Archived reports whether the room is archived.
+func (f *Facts) Archived() bool { return f.Set[comms.FactArchived] != "" }
+
+// Entry returns the room as room lists describe it.
+func (f *Facts) Entry() comms.Room {
+	return comms.Room{Name: f.Room, Description: f.Topic, Title: f.Set[comms.FactTitle], Archived: f.Archived()}
+}
+
+// label returns the room's title or name for an error that user receives.
+func (f *Facts) label(user string) string {
+	return "#" + cmp.Or(f.Set[comms.FactTitle], comms.RoomTitle(f.Room, user))
+}
 
 // Retention returns the room's retention period, or 0 if it keeps messages forever.
 func (f *Facts) Retention(limits Limits) time.Duration {
@@ -173,10 +187,22 @@ func describeFact(author string, fact comms.Fact) string {
 		return "updated read positions"
 	case fact.Key == comms.FactClosed:
 		return "closed the room permanently"
+	case fact.Key == comms.FactTitle && fact.Value != "":
+		return "changed the title to " + fact.Value
+	case fact.Key == comms.FactTitle:
+		return "removed the title"
+	case fact.Key == comms.FactArchived && fact.Value != "":
+		return "archived the room"
+	case fact.Key == comms.FactArchived:
+		return "unarchived the room"
+	case fact.Key == comms.FactReactions && fact.Value != "":
+		return "allowed everyone to react"
+	case fact.Key == comms.FactReactions:
+		return "restricted reactions to users who can post"
 	case fact.Key == comms.FactGuests && fact.Value == "no":
 		return "restricted posting to registered users"
 	case fact.Key == comms.FactGuests && fact.Value == comms.SpeakMembers:
-		return "restricted posting to members"
+		return "restricted posting to owners and exempt users"
 	case fact.Key == comms.FactGuests && fact.Value != "":
 		return "restricted posting to established accounts"
 	case fact.Key == comms.FactGuests:

@@ -154,6 +154,8 @@ func exampleChange(do, user string) comms.ChangeName {
 		c.Device, c.Value = "passkey", "aWQ MCowBQYDK2VwAyEAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA"
 	case comms.SetDisplayName, comms.SetTeamName:
 		c.Value = "The Example"
+	case comms.SetDefaultRooms:
+		c.Value = "general"
 	case comms.SetDoor:
 		c.Value = accounts.PolicyOpen + " for:3600000"
 	case comms.SetAccess:

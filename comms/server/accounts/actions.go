@@ -123,6 +123,8 @@ func actionTable() map[string]action {
 		comms.SetHostKey:   {callers: gateway, setting: (*Directory).changeHostKey},
 		comms.ChangeSecret: {callers: nobody, audit: describeRotation, setting: (*Directory).rotateSecret},
 		comms.PinPartition: {callers: nobody},
+
+		comms.SetDefaultRooms: {callers: operator, audit: describeSettings, setting: (*Directory).changeDefaultRooms},
 	}
 }
 

@@ -1,6 +1,7 @@
 package accounts
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -66,6 +67,8 @@ func describeSettings(c comms.ChangeName) string {
 	switch {
 	case c.Do == comms.InviteOperator:
 		return "created a setup link"
+	case c.Do == comms.SetDefaultRooms:
+		return "set the default rooms to " + cmp.Or(c.Value, "none")
 	case c.Do == comms.FinishSetup:
 		access, name, _ := strings.Cut(c.Value, " ")
 		return strings.TrimSpace("set up the " + access + " server " + name)

@@ -166,3 +166,25 @@ func TestOnlyTheWaitingPeriodStopsAPrivateServersNewAccountsFromPosting(t *testi
 		}
 	}
 }
+
+func TestDefaultRoomsApplyToLaterAccounts(t *testing.T) {
+	d := invitingUsers(t)
+	at := time.Now().Add(time.Hour)
+	for _, value := range []string{"board~k3f9q2x7", "Bad", strings.Repeat("a ", maxDefaultRooms+1)} {
+		if applyAt(d, at, serverChange(comms.SetDefaultRooms, value)) == "" {
+			t.Errorf("%q was accepted", value)
+		}
+	}
+	applyAt(d, at, serverChange(comms.SetDefaultRooms, "news  random"))
+	applyAt(d, at, serverChange(comms.SetTeamName, "Acme"))
+	applyAt(d, at, comms.ChangeName{User: "zoe", Do: comms.ClaimName, Key: "Z"})
+	for user, want := range map[string]comms.ServerInfo{
+		"":    {Name: "Acme"},
+		"ada": {Name: "Acme", DefaultRooms: "news random"},
+		"zoe": {Name: "Acme", DefaultRooms: "news random", JoinsDefault: true},
+	} {
+		if got := d.ServerInfo(user); got != want {
+			t.Errorf("%q: got %+v, want %+v", user, got, want)
+		}
+	}
+}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -22,10 +23,15 @@ const (
 	RecoveryOff       = "recovery:off"
 
 	tokenTeamName = "name:" // followed by the URL-escaped name
+	// tokenDefaultRooms is followed by the time of the change in Unix milliseconds, a colon and the URL-escaped rooms.
+	tokenDefaultRooms = "rooms:"
 )
 
 // MaxTeamName is the maximum number of characters in a team's name.
 const MaxTeamName = 40
+
+// maxDefaultRooms is the maximum number of rooms in comms.ServerInfo.DefaultRooms.
+const maxDefaultRooms = 20
 
 // RequiresVersion5 reports whether the words of a comms.SetAccess choose something that earlier releases would ignore.
 func RequiresVersion5(words []string) bool {
@@ -41,6 +47,9 @@ type serverSettings struct {
 	recovery bool
 	signOn   Requirement
 
+	defaultRooms      string // see comms.ServerInfo.DefaultRooms
+	defaultRoomsSince int64  // Unix milliseconds
+
 	botsByOperators bool
 	unknown         string // tokens from newer versions, each with a leading space
 }
@@ -54,6 +63,9 @@ func (s serverSettings) String() string {
 	if s.botsByOperators {
 		text += " " + tokenBotsByOperators
 	}
+	if s.defaultRooms != "" {
+		text += fmt.Sprint(" ", tokenDefaultRooms, s.defaultRoomsSince, ":", url.QueryEscape(s.defaultRooms))
+	}
 	if s.signOn.IsOn() {
 		text += " " + s.signOn.token()
 	}
@@ -65,6 +77,7 @@ func (s serverSettings) with(text string) serverSettings {
 	for _, token := range strings.Fields(text) {
 		name, isName := strings.CutPrefix(token, tokenTeamName)
 		requirement, isRequirement := strings.CutPrefix(token, tokenRequirement)
+		rooms, isRooms := strings.CutPrefix(token, tokenDefaultRooms)
 		switch {
 		case token == AccessPrivate, token == AccessPublic:
 			s.access = token
@@ -74,6 +87,10 @@ func (s serverSettings) with(text string) serverSettings {
 			s.botsByOperators = true
 		case isName:
 			s.name, _ = url.QueryUnescape(name) // an invalid name becomes empty
+		case isRooms:
+			since, names, _ := strings.Cut(rooms, ":")
+			s.defaultRoomsSince, _ = strconv.ParseInt(since, 10, 64) // An invalid time applies the rooms to everyone.
+			s.defaultRooms, _ = url.QueryUnescape(names)
 		case isRequirement:
 			s.signOn = parseRequirementToken(requirement)
 		default:
@@ -133,7 +150,11 @@ func (d *Directory) serverInfo(user string) comms.ServerInfo {
 		Name: s.name, Private: d.isPrivate(), Recovery: s.recovery && !s.signOn.IsOn(), Setup: d.mayFinishSetup(user),
 		SignOn: s.signOn.link(),
 	}
-	if e := d.byFoldedName[Fold(user)]; s.signOn.Applies(&e) && time.Now().UnixMilli() >= s.signOn.reminderTime(&e) {
+	e := d.byFoldedName[Fold(user)]
+	if e.Claimed && s.defaultRooms != "" {
+		info.DefaultRooms, info.JoinsDefault = s.defaultRooms, e.Since >= s.defaultRoomsSince
+	}
+	if s.signOn.Applies(&e) && time.Now().UnixMilli() >= s.signOn.reminderTime(&e) {
 		info.SignOnExpires, info.Unlinked = s.signOn.Expiry(&e), s.signOn.needsLink(&e)
 	}
 	return info
@@ -178,7 +199,8 @@ func (d *Directory) changeSettings(c comms.ChangeName, _ time.Time) (fact comms.
 		access, name, _ = strings.Cut(c.Value, " ")
 	}
 	asked := serverSettings{}.with(access)
-	if asked.unknown != "" || asked.name != "" || asked.signOn.IsOn() || c.Do == comms.FinishSetup && asked.access == "" {
+	hasOtherSetting := asked.unknown != "" || asked.name != "" || asked.defaultRooms != "" || asked.signOn.IsOn()
+	if hasOtherSetting || (c.Do == comms.FinishSetup && asked.access == "") {
 		return fact, &comms.Error{Code: comms.CodeBadField, Message: "invalid access setting; see px access --help"}
 	}
 	if asked.access == AccessPublic && s.signOn.IsOn() {
@@ -194,5 +216,28 @@ func (d *Directory) changeSettings(c comms.ChangeName, _ time.Time) (fact comms.
 	case c.Do == comms.FinishSetup && !d.mayFinishSetup(c.By):
 		return fact, notAllowed("this server is already set up; changing its access requires the cluster secret: see px access --help")
 	}
+	return comms.Fact{Key: serverKey, Value: s.String()}, nil
+}
+
+// changeDefaultRooms validates a comms.SetDefaultRooms, and returns the record to store for it.
+func (d *Directory) changeDefaultRooms(c comms.ChangeName, now time.Time) (fact comms.Fact, err error) {
+	rooms := strings.Fields(c.Value)
+	if len(rooms) > maxDefaultRooms {
+		why := fmt.Sprintf("a server can have at most %d default rooms", maxDefaultRooms)
+		return fact, &comms.Error{Code: comms.CodeTooMany, Message: why}
+	}
+	for _, room := range rooms {
+		if err := comms.CheckRoomName(room); err != nil {
+			return fact, err
+		}
+		if comms.IsPrivate(room) {
+			return fact, &comms.Error{Code: comms.CodeBadRoom, Message: "a private room cannot be a default room"}
+		}
+	}
+	s, names := d.settings(), strings.Join(rooms, " ")
+	if s.defaultRooms == names {
+		return fact, nil
+	}
+	s.defaultRooms, s.defaultRoomsSince = names, now.UnixMilli()
 	return comms.Fact{Key: serverKey, Value: s.String()}, nil
 }

@@ -82,6 +82,9 @@ func (p *pageHandler) render(req *http.Request) (text []byte, redirect string, e
 		return nil, "", errNoPage
 	}
 	found := page.Page{Room: room, Topic: p.server.opts.Topic(room), Found: facts.Facts[i].Value == comms.PageFound}
+	if i := slices.IndexFunc(facts.Facts, func(f comms.Fact) bool { return f.Key == comms.FactTitle }); i >= 0 {
+		found.RoomTitle = facts.Facts[i].Value
+	}
 	pages := roomPages{a.page, p.server.dayIndexes.indexFor(room)}
 	if redirect, err = pages.fillPage(ctx, &found, which, req.URL.Query().Get("part")); err != nil || redirect != "" {
 		return nil, redirect, err

@@ -3,8 +3,8 @@
 package page
 
 import (
+	"cmp"
 	"embed"
-	"fmt"
 	"html/template"
 	"io"
 	"strings"
@@ -36,6 +36,7 @@ const Policy = "default-src 'none'; style-src 'self'; base-uri 'none'; form-acti
 // Page is a web page that shows part of a room's history.
 type Page struct {
 	Room, Topic string
+	RoomTitle   string    // see comms.FactTitle
 	Found       bool      // search engines may index the page
 	Day         time.Time // the day shown; zero for the page of newest messages
 	Top         string    // relative URL of the directory of all pages
@@ -160,12 +161,15 @@ func (p *Page) Write(to io.Writer) error {
 // TopicBlocks returns the topic with its links.
 func (p *Page) TopicBlocks() []markup.Block { return markup.Blocks(p.Topic, markup.Literal) }
 
+// Heading returns the room's title or name.
+func (p *Page) Heading() string { return "#" + markup.Clean(cmp.Or(p.RoomTitle, p.Room)) }
+
 // Title returns the page's HTML title.
 func (p *Page) Title() string {
 	if p.Day.IsZero() {
-		return "#" + p.Room
+		return p.Heading()
 	}
-	return fmt.Sprintf("#%s, %s", p.Room, DayText(p.Day))
+	return p.Heading() + ", " + DayText(p.Day)
 }
 
 // DayText formats a date for display.
