@@ -9,11 +9,13 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unicode"
 
 	"positivity-exchange/cmd/internal/chatimport/plan"
 	"positivity-exchange/cmd/internal/chatimport/source"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/displayname"
+	"positivity-exchange/resources/textfile"
 )
 
 const (
@@ -57,7 +59,7 @@ func (c *choices) chooseRooms(rows map[string]*channelRows) (rooms []*room) {
 	// Channels whose names need no change come first, so that "meetup-" does not take the name of "meetup".
 	changes := map[string]int{}
 	for id, channel := range c.export.Channels {
-		name := roomName(channel.Name)
+		name := displayname.Slug(channel.Name)
 		changes[id], c.wantedRooms[name] = nameChange(channel.Name, name), true
 	}
 	slices.SortStableFunc(ids, func(a, b string) int { return changes[a] - changes[b] })
@@ -148,17 +150,28 @@ func (c *choices) fillNewLine(r *room, used map[string]bool) {
 	case len(r.earlier) > 0:
 		l.Name = comms.RoomTitle(r.earlier[len(r.earlier)-1].name, "")
 	default:
-		l.Name = numbered(cmp.Or(roomName(from.Name), roomName(from.ID), "room"), maxTitle, c.wantedRooms, func(name string) bool {
+		l.Name = numbered(cmp.Or(displayname.Slug(from.Name), displayname.Slug(from.ID), "room"), maxTitle, c.wantedRooms, func(name string) bool {
 			return !used[name] && (name != groupTitle || from.Access == source.Public)
 		})
 		used[l.Name] = true
 	}
 }
 
-// roomName returns text in lower case, without accents, and with hyphens for all other characters.
-func roomName(text string) string {
-	isSeparator := func(r rune) bool { return (r < 'a' || r > 'z') && (r < '0' || r > '9') }
-	return strings.Join(strings.FieldsFunc(displayname.Fold(text), isSeparator), "-")
+// title returns the channel's title or name as a valid comms.FactTitle. It returns "" if the room's name is the same, or
+// if the plan has replaced a name that px could have kept.
+func (r *room) title() string {
+	title := strings.Map(func(c rune) rune {
+		if unicode.Is(unicode.Bidi_Control, c) {
+			return -1
+		}
+		return c
+	}, cleanTopic(cmp.Or(r.channel.Title, r.channel.Name)))
+	title = textfile.Shorten(strings.TrimLeft(title, "#@[ "), comms.MaxTitle, "…")
+	isValid := comms.CheckFact(comms.Fact{Key: comms.FactTitle, Value: title}) == nil
+	if !isValid || title == displayname.Slug(r.channel.Name) {
+		return ""
+	}
+	return title
 }
 
 // chooseConversation names the room of a direct or group conversation.

@@ -29,7 +29,7 @@ func TestSlackContentIsImportedOrCounted(t *testing.T) {
 			{"user": "U1", "ts": "1601000008.000000", "files": [{"name": "Budget", "is_external": true, "external_url": "https://a.org/b"}]},
 			{"user": "U1", "ts": "1601000009.000000", "attachments": [{"is_share": true, "files": [{"id": "F1", "name": "again.txt"}]}]}]`,
 	}, "").mustRun(t, log)
-	expect(t, dump(t, log), "2025 開発-2025: plans", "#1: in the huddle", "#2: below the deleted", `"changed":"deleted"`,
+	expect(t, dump(t, log), "2025 plans\n  1 px: title=開発-2025", "#1: in the huddle", "#2: below the deleted", `"changed":"deleted"`,
 		`"in_thread":true`,
 		"see #empty/3.", "archives/G1/", "Bolt | 47", "Budget https://a.org/b", "[file] again.txt")
 	if s.Omitted[omitUnknown] != 1 || s.Omitted[omitSlackLinks] != 1 {

@@ -195,22 +195,19 @@ func (c *converter) createRoom() {
 	}
 	at, isPrivate := created.UnixMilli(), comms.IsPrivate(r.name)
 	owner, topic := r.owner, ""
-	if r.channel.Archived && !isPrivate { // An owner could still post.
-		owner = ""
-	}
-	if r.channel.Access != source.Direct {
-		topic = c.choices.withNames(r.channel.Topic)
-		if isRenamed(r.channel.Name, roomName(r.channel.Name)) { // Room names have only Latin letters.
-			topic = strings.TrimSuffix(r.channel.Name+": "+topic, ": ")
-		}
-		topic = cleanTopic(topic)
+	isNamed := r.channel.Access != source.Direct
+	if isNamed {
+		topic = cleanTopic(c.choices.withNames(r.channel.Topic))
 	}
 	c.batch.create(roomlog.Record{User: owner, Time: at, Content: topic})
 	if owner != "" {
 		c.set(owner, at, roomlog.RoomCreatedText, comms.Fact{Key: comms.FactRole + owner, Value: comms.RoleOwner})
 	}
-	if r.channel.Archived && !isPrivate {
-		c.set(comms.NoticeUser, at, "archived the room", comms.Fact{Key: comms.FactGuests, Value: comms.SpeakMembers})
+	if title := r.title(); isNamed && title != "" {
+		c.set(comms.NoticeUser, at, "set the title to "+title, comms.Fact{Key: comms.FactTitle, Value: title})
+	}
+	if r.channel.Archived && isNamed {
+		c.set(comms.NoticeUser, at, "archived the room", comms.Fact{Key: comms.FactArchived, Value: "yes"})
 	}
 	if !isPrivate || comms.RoomPeople(r.name) != nil {
 		return

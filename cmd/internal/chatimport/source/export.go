@@ -56,6 +56,7 @@ const (
 type Channel struct {
 	ID       string
 	Name     string
+	Title    string // empty unless the source has one besides Name
 	Topic    string
 	Access   Access
 	Archived bool

@@ -139,7 +139,7 @@ func (r *mattermostReader) readLines(s *stream) error {
 		case line.Channel != nil:
 			c := line.Channel
 			channel := &Channel{ID: c.Team + "/" + c.Name, Name: c.Name, Access: Private, Archived: c.DeletedAt != 0}
-			channel.Topic = convertMattermost(cmp.Or(c.Header, c.Purpose))
+			channel.Title, channel.Topic = c.DisplayName, convertMattermost(cmp.Or(c.Header, c.Purpose))
 			if c.Type == "O" {
 				channel.Access = Public
 			}
