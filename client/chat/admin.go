@@ -13,6 +13,7 @@ import (
 	"positivity-exchange/client"
 	"positivity-exchange/client/access"
 	"positivity-exchange/client/people"
+	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
 
@@ -60,6 +61,7 @@ func adminCommands() []adminCommand {
 		{"invitations", "[create [COUNT], revoke ID]", "list, create or revoke invitations", Admin.invitations},
 		{"policy", "[open, known, invited or closed]", "show or set the registration policy", Admin.policy},
 		{"name", "[TEXT or off]", "show or set the team's name", Admin.teamName},
+		{"rooms", "[ROOM ... or off]", "show or set the rooms in which new users start", Admin.defaultRooms},
 		{"audit", "[NUMBER]", "list the audit log, or its entries before a number", Admin.audit},
 		{"report", "[ROOM NUMBER] [delete, block [REASON]]", "show or act on a reported message", Admin.report},
 		{"recover", "NAME", "create a login link for a locked-out user", Admin.recoverAccount},
@@ -268,6 +270,32 @@ func (a Admin) teamName(ctx context.Context, first, rest string) (r AdminResult,
 		return AdminResult{Notice: "The team has no name."}, err
 	}
 	return AdminResult{Notice: "The team is named " + name + "."}, err
+}
+
+func (a Admin) defaultRooms(ctx context.Context, first, rest string) (r AdminResult, err error) {
+	rooms := strings.Fields(strings.NewReplacer("#", " ", ",", " ").Replace(strings.ToLower(first + " " + rest)))
+	if len(rooms) == 0 {
+		rooms = strings.Fields(a.Session.Server().DefaultRooms)
+	} else {
+		if slices.Equal(rooms, []string{"off"}) {
+			rooms = nil
+		}
+		err = a.setDefaultRooms(ctx, rooms)
+	}
+	if len(rooms) == 0 {
+		return AdminResult{Notice: "New users start in #" + state.General + " only."}, err
+	}
+	return AdminResult{Notice: "New users also start in #" + strings.Join(rooms, ", #") + "."}, err
+}
+
+func (a Admin) setDefaultRooms(ctx context.Context, rooms []string) error {
+	for _, room := range rooms {
+		if _, err := a.Session.Facts(ctx, room); err != nil {
+			return fmt.Errorf("#%s cannot be a default room: %w", room, err)
+		}
+	}
+	change := comms.ChangeName{User: a.Session.User(), Do: comms.SetDefaultRooms, Value: strings.Join(rooms, " ")}
+	return a.Session.ChangeName(ctx, change)
 }
 
 func (a Admin) audit(ctx context.Context, number, rest string) (r AdminResult, err error) {

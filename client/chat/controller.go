@@ -191,6 +191,7 @@ func (c *Controller) Maintain() {
 	c.updateStatus()
 	c.reportDraftChange()
 	c.maintainPeople()
+	c.checkPosting()
 	c.checkServerProblems()
 	c.persist.save(false) //nolint:errcheck // save displays errors itself
 	c.persist.storeRemoteState()

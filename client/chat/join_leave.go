@@ -170,6 +170,9 @@ func (c *Controller) handleJoinError(name string, err error) {
 	case refused.Code == comms.CodeNoRoom && comms.IsPrivate(name):
 		c.forgetPrivateRoom(name)
 		return
+	case refused.Reason == comms.ReasonClosed && c.st.Room(name).Visited:
+		c.forgetDeletedRoom(name, err)
+		return
 	case refused.Code == comms.CodeNotAllowed && state.IsConversation(name) && !c.st.Room(name).Visited:
 		c.abortConversation(name, c.errorText(refused))
 		return
@@ -201,6 +204,19 @@ func (c *Controller) handleJoinError(name string, err error) {
 		}
 	}
 	c.Say("%s", c.forUser(RoomErrorText(c.st.Label(name), err)))
+}
+
+// forgetDeletedRoom removes a room that its owner has deleted from the room list of all the user's clients. The room
+// stays open if it has a draft or an unsent message, which the user may want to copy.
+func (c *Controller) forgetDeletedRoom(name string, err error) {
+	label := c.st.Label(name)
+	ShareLeft(c.st.Personal, name, c.effects, c.session)
+	c.forgetMembership(name)
+	*c.st = c.st.Apply(client.Left{Room: name, Err: err}).Forget(name)
+	if c.st.Active != name {
+		c.join(c.st.Active)
+	}
+	c.Say("%s was deleted", label)
 }
 
 // Leave leaves a room at the user's request.

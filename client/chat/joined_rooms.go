@@ -96,6 +96,30 @@ func (c *Controller) syncRoomList(facts []comms.Fact) {
 	for _, r := range c.st.UserRooms() {
 		c.shareMembership(r.Name)
 	}
+	if c.st.Server.JoinsDefault {
+		c.joinDefaultRooms()
+	}
+}
+
+// joinDefaultRooms joins the server's default rooms, except those that the user has joined or left before. It skips
+// archived rooms and those that the user cannot read, without a notice.
+func (c *Controller) joinDefaultRooms() {
+	for room := range strings.FieldsSeq(c.st.Server.DefaultRooms) {
+		if c.st.Personal.Joined(room) != "" {
+			continue
+		}
+		s := c.session
+		c.effects.RequestWithTimeout(BackgroundTimeout, func(ctx context.Context) func() {
+			facts, err := s.Facts(ctx, room)
+			isOpen := err == nil && !slices.Contains(facts, comms.Fact{Key: comms.FactArchived, Value: "yes"})
+			return func() {
+				if isOpen && c.session == s && c.st.Personal.Joined(room) == "" {
+					*c.st = c.st.Take(room)
+					c.join(room)
+				}
+			}
+		})
+	}
 }
 
 // followMembership joins or leaves a room if fact shows that another of the user's clients has.

@@ -25,8 +25,9 @@ func (c *core) CanQuery(room string) bool {
 
 // Create creates a room and opens it, unless the user has pressed a key in the meantime. A room that already exists
 // is opened too, because the client does not know every room. A browser opens the room itself; see Opened.
-func (c *commands) Create(name, description string) bool {
-	if err := cmp.Or(comms.CheckRoomName(name), comms.CheckDescription(description)); err != nil {
+func (c *commands) Create(room comms.Room) bool {
+	name := room.Name
+	if err := cmp.Or(comms.CheckRoomName(name), comms.CheckDescription(room.Description)); err != nil {
 		return c.refuse("%v", err)
 	}
 	if comms.IsPrivate(name) && !c.session.Own() {
@@ -42,7 +43,7 @@ func (c *commands) Create(name, description string) bool {
 		}
 	}
 	c.effects.RequestWithTimeout(PageTimeout, func(ctx context.Context) func() { // long enough for a failover
-		err := s.Create(ctx, name, description)
+		err := CreateRoom(ctx, s, room)
 		return func() {
 			switch {
 			case errors.Is(err, client.ErrRoomExists):
@@ -54,7 +55,7 @@ func (c *commands) Create(name, description string) bool {
 				c.showError(err)
 				return
 			}
-			*c.st = c.st.WithRooms([]comms.Room{{Name: name, Description: description}})
+			*c.st = c.st.WithRooms([]comms.Room{room})
 			if c.attention.inputCount != keys && !c.opts.Browser {
 				c.Say("created %s; %s opens it", c.st.Label(name), c.st.ReopenCommand(name))
 				return
@@ -109,6 +110,24 @@ func (c *commands) SetFact(room string, fact comms.Fact, requiredSanction string
 				c.Say("%s deletes the messages that %s sent here in the last hour", purge, user)
 			case fact.Key == comms.FactGuests && fact.Value != comms.SpeakAll:
 				c.Say("%s exempts a user from the room's posting restriction", c.st.Advice("/member NAME", "“More settings”"))
+			}
+		}
+	})
+}
+
+// checkPosting asks whether the user can post in the active room, unless that is known.
+func (c *Controller) checkPosting() {
+	if !c.st.PostingIsOutdated() || !c.CanQuery(c.st.Active) {
+		return
+	}
+	s, room, asked := c.session, c.st.Active, c.st.Current().Posting.Changes
+	*c.st = c.st.Update(room, func(r *state.Room) { r.Posting.Asked, r.Posting.AskedAt = asked, c.st.Now })
+	c.effects.RequestWithTimeout(BackgroundTimeout, func(ctx context.Context) func() {
+		refusal, err := s.ReadOnly(ctx, room)
+		return func() {
+			r := c.st.Room(room)
+			if err == nil && c.session == s && r != nil && r.Posting.Asked == asked {
+				*c.st = c.st.Update(room, func(r *state.Room) { r.Posting.Refusal = refusal })
 			}
 		}
 	})

@@ -90,6 +90,17 @@ func ChangeNotice(ctx context.Context, s *client.Session, room string, fact comm
 	return "the room is published at " + address
 }
 
+// CreateRoom creates a room with its topic and title. A guest cannot own a room, so its title becomes the topic.
+func CreateRoom(ctx context.Context, s *client.Session, room comms.Room) error {
+	if !s.Own() {
+		room.Description, room.Title = cmp.Or(room.Description, room.Title), ""
+	}
+	if err := s.Create(ctx, room.Name, room.Description); err != nil || room.Title == "" {
+		return err
+	}
+	return s.SetFact(ctx, room.Name, comms.Fact{Key: comms.FactTitle, Value: room.Title})
+}
+
 // LeaveRoom leaves a room, and returns the new state or else a notice about the failure. The state changes immediately,
 // because the next command may rejoin the room before the Left event arrives.
 func LeaveRoom(ctx context.Context, s *client.Session, st state.State, room string) (next state.State, failure string) {

@@ -32,8 +32,8 @@ type Program interface {
 	// Upload shares a file in the active room, as a reply unless replyTo is zero.
 	Upload(path string, replyTo comms.Answer) bool
 	Leave(room string)
-	Create(room, description string) bool // creates and opens a room
-	List(prefix string)                   // shows the rooms whose names begin with prefix
+	Create(room comms.Room) bool // creates and opens a room
+	List(prefix string)          // shows the rooms whose names begin with prefix
 	// SetFact changes a room setting, followed by the further settings in then. If only names a sanction (a ban or
 	// mute), the change applies only if the target user currently has that sanction. Each change becomes a record of
 	// the room.

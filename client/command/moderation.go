@@ -38,6 +38,14 @@ func ModerationFacts(typed, action string, args []string) (facts []comms.Fact, e
 		facts, err = topicPolicyFacts(typed, args)
 	case action == "publish":
 		facts, err = webPageFacts(typed, args)
+	case action == "title":
+		facts, err = titleFacts(typed, args)
+	case action == "reactions":
+		facts, err = reactionPolicyFacts(typed, args)
+	case action == "archive" && len(args) == 0:
+		facts = []comms.Fact{{Key: comms.FactArchived, Value: "yes"}}
+	case action == "unarchive" && len(args) == 0:
+		facts = []comms.Fact{{Key: comms.FactArchived}}
 	case action == "close" && len(args) == 0:
 		facts = []comms.Fact{{Key: comms.FactClosed, Value: "yes"}}
 	default:
@@ -144,6 +152,27 @@ func topicPolicyFacts(typed string, args []string) ([]comms.Fact, error) {
 		return []comms.Fact{{Key: comms.FactTopics}}, nil
 	}
 	return nil, errors.New(typed + " requires one of these values: owners, everyone")
+}
+
+// titleFacts returns the setting for a room's title.
+func titleFacts(typed string, args []string) ([]comms.Fact, error) {
+	switch title := cleanTitle(strings.Join(args, " ")); title {
+	case "":
+		return nil, errors.New(typed + " requires a title, or off to show the room's name")
+	case "off":
+		return []comms.Fact{{Key: comms.FactTitle}}, nil
+	default:
+		return []comms.Fact{{Key: comms.FactTitle, Value: title}}, nil
+	}
+}
+
+// reactionPolicyFacts returns the setting for who may react in a room that restricts posting.
+func reactionPolicyFacts(typed string, args []string) ([]comms.Fact, error) {
+	value, known := map[string]string{"everyone": "yes", "posters": ""}[strings.Join(args, " ")]
+	if !known {
+		return nil, errors.New(typed + " requires one of these values: everyone, posters")
+	}
+	return []comms.Fact{{Key: comms.FactReactions, Value: value}}, nil
 }
 
 // webPageFacts returns the setting for whether a room is published on the web.

@@ -10,6 +10,7 @@ import (
 	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/people"
 	"positivity-exchange/client/state"
+	"positivity-exchange/comms"
 )
 
 // OpenPalette shows the palette with an empty query.
@@ -58,10 +59,13 @@ func withNamedUsers(s state.State, query string, choices []state.Choice) []state
 	}
 	rank := func(c state.Choice) int {
 		isNamedUser := c.Room == "" && slices.Contains(users, c.Name)
-		if isNamedUser || strings.Contains(c.Name, strings.ToLower(query)) {
+		switch {
+		case isNamedUser || strings.Contains(c.Name, strings.ToLower(query)):
 			return 0
+		case !s.IsDirect(c.Room) && strings.Contains(strings.ToLower(c.Name), strings.ToLower(query)): // in a room's title
+			return 1
 		}
-		return 1
+		return 2
 	}
 	slices.SortStableFunc(choices, func(a, b state.Choice) int { return cmp.Compare(rank(a), rank(b)) })
 	return choices
@@ -87,7 +91,11 @@ func matchingChoices(query string, all []state.Choice, ignoredPrefixes string) (
 // roomChoices returns all rooms in list order.
 func roomChoices(s state.State) (all []state.Choice) {
 	for _, r := range s.Rooms {
-		choice := state.Choice{Name: s.DisplayName(r.Name), Room: r.Name, About: r.Description, Badge: r.Badge()}
+		choice := state.Choice{Name: s.DisplayName(r.Name), Room: r.Name, Badge: r.Badge()}
+		choice.About = DescribeRoom(comms.Room{Description: r.Description, Archived: r.Archived})
+		if r.Title != "" { // The query may be the title or the name.
+			choice.Name = withRoomName(s, r, choice.Name)
+		}
 		if state.IsConversation(r.Name) { // The query may be either name.
 			user := s.Recipients(r.Name)[0]
 			choice.Name = s.Profiles.FullName(user)
@@ -98,6 +106,17 @@ func roomChoices(s state.State) (all []state.Choice) {
 		all = append(all, choice)
 	}
 	return all
+}
+
+// withRoomName completes the displayed name of a room that has a title, so that it has both.
+func withRoomName(s state.State, r *state.Room, displayed string) string {
+	switch name := s.ShortName(r.Name); {
+	case s.RoomTitle(r.Name) == name:
+		return displayed + " (" + r.Title + ")"
+	case !strings.EqualFold(r.Title, name):
+		return displayed + " (" + name + ")"
+	}
+	return displayed
 }
 
 // unreadFirstChoices returns all rooms, starting with those that were unread when the palette was opened.

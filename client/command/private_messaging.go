@@ -77,11 +77,6 @@ func runMsgRoom(p Program, line syntax.Parsed) bool {
 	return p.Post(newMessage(line.Room, line.Text))
 }
 
-// runPrivate implements /private, which creates and opens a private room.
-func runPrivate(p Program, line syntax.Parsed) bool {
-	return p.Create(comms.NewPrivateRoom(line.Room), line.Text)
-}
-
 // runInvite implements /invite, which adds users to the active room.
 func runInvite(p Program, line syntax.Parsed) bool {
 	s := p.State()

@@ -87,7 +87,7 @@ func completeRoom(s state.State, rooms []*state.Room, word, end string) (list []
 	for _, r := range rooms {
 		name := r.Name
 		if !r.IsDirect() {
-			name = sign + s.RoomTitle(name)
+			name = sign + s.ShortName(name)
 		}
 		if strings.HasPrefix(name, word) {
 			list = append(list, name+end)

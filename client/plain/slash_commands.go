@@ -168,9 +168,10 @@ func (p *lineClient) Admin(args string) {
 }
 
 // Create creates a room and opens it. A room that already exists is opened too.
-func (p *lineClient) Create(room, description string) bool {
+func (p *lineClient) Create(entry comms.Room) bool {
+	room := entry.Name
 	p.request(func(ctx context.Context) func() {
-		err := p.Session.Create(ctx, room, description)
+		err := chat.CreateRoom(ctx, p.Session, entry)
 		return func() {
 			if err != nil {
 				p.Say("%s", chat.ErrorText(err))
@@ -195,7 +196,7 @@ func (p *lineClient) List(prefix string) {
 				p.Say("%s", chat.ErrorText(err))
 			}
 			for _, r := range list.Rooms {
-				p.Say("#%s: %s", r.Name, r.Description)
+				p.Say("#%s: %s", r.Name, command.DescribeRoom(r))
 			}
 			if list.Next != "" {
 				p.Say("there are more rooms: /rooms PREFIX lists those whose names start with PREFIX")

@@ -37,6 +37,9 @@ func (s State) Apply(e client.Event) State {
 	case client.SendFailed:
 		var refused *client.RefusedError
 		unsure := errors.As(e.Err, &refused) && refused.Code == comms.CodeUnknownFate
+		if refused != nil && refused.Code == comms.CodeNotAllowed {
+			s = s.Update(e.Room, func(r *Room) { r.Posting.Changes++ })
+		}
 		return s.updateWaiting(e.Room, func(l *Line) {
 			if l.ID == e.ID {
 				l.Mark, l.Reason, l.Unsure = Failed, e.Err.Error(), unsure
@@ -92,6 +95,8 @@ func (s State) applyJoined(e client.Joined) State {
 		r.Membership = Membership{Joined: true, Visited: true}
 		r.replaceParticipants(e.Users, e.Count, s.Now)
 		r.Topic, r.Keeps = Topic{e.Description, e.Head.Seq}, e.Keeps
+		r.SetTitle(e.Title)
+		r.Archived, r.Posting = e.Archived, Posting{Refusal: e.ReadOnly, AskedAt: s.Now}
 		// Too many records were missed to fetch them all. They may edit or delete the loaded messages, so drop those.
 		if r.isFarBehind(e.Head.Seq) {
 			r.Lines, r.Answered, r.ForYou, r.ThreadPages = nil, nil, nil, nil
@@ -146,6 +151,7 @@ func (s State) applyMessage(e client.Message) State {
 		if fact.PinnedMessage() != 0 {
 			r.LastPin = e.Seq
 		}
+		r.applySetting(fact, s.User)
 		if r.Has(e.Seq) {
 			return // Already loaded from a history page.
 		}

@@ -39,6 +39,7 @@ type Room struct {
 	Membership
 	Participants
 	Topic
+	Settings
 	Conversation
 	View
 	Reading

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"slices"
 	"strings"
 
 	"positivity-exchange/comms"
@@ -12,15 +13,12 @@ func (s State) DisplayName(room string) string {
 	if comms.IsPrivate(room) {
 		return s.ListTitle(room)
 	}
-	return "#" + room
+	return "#" + s.RoomTitle(room)
 }
 
 // ListTitle is like DisplayName, but omits the '#', for lists that contain only rooms.
 func (s State) ListTitle(room string) string {
-	switch {
-	case !comms.IsPrivate(room):
-		return room
-	case s.isNamedAfterUsers(room):
+	if !comms.IsPrivate(room) || s.isNamedAfterUsers(room) {
 		return s.RoomTitle(room)
 	}
 	return "[" + s.RoomTitle(room) + "]"
@@ -35,10 +33,28 @@ func (s State) Label(room string) string {
 	return "#" + s.RoomTitle(room)
 }
 
-// RoomTitle returns a room's short name: general, board for a private room, or the other users' display names for a
-// direct conversation or a group. If another room has the same title, a private room gets its full name, so that it cannot be
-// impersonated.
+// RoomTitle returns the title that a room's owners have set, or else its ShortName. A title that could be taken for
+// another of the user's rooms is not used. Line mode uses no titles, because scripts read its output.
 func (s State) RoomTitle(room string) string {
+	r := s.Room(room)
+	if r == nil || r.Title == "" || s.LineMode {
+		return s.ShortName(room)
+	}
+	for _, other := range s.Rooms {
+		if other.Place == 0 { // The user's rooms come first.
+			break
+		}
+		if other.Name != room && (other.titleKey == r.titleKey || s.hasTitle(other.Name, r.titleKey)) {
+			return s.ShortName(room)
+		}
+	}
+	return r.Title
+}
+
+// ShortName returns a room's short name: general, board for a private room, or the other users' display names for a
+// direct conversation or a group. If another room has the same short name, a private room gets its full name, so that it
+// cannot be impersonated.
+func (s State) ShortName(room string) string {
 	title := comms.RoomTitle(room, s.User)
 	if IsConversation(room) {
 		return s.Profiles.Name(title)
@@ -77,6 +93,14 @@ func (s State) ResolveRoom(title string) string {
 		if s.hasTitle(r.Name, title) {
 			return r.Name
 		}
+	}
+	if s.Browser && comms.CheckRoomName(title) == nil { // A room with this name may exist, because the state lacks most.
+		return title
+	}
+	key := nameLike(title)
+	titled := slices.DeleteFunc(slices.Clone(s.Rooms), func(r *Room) bool { return r.Title == "" || r.titleKey != key })
+	if len(titled) == 1 {
+		return titled[0].Name
 	}
 	return title
 }

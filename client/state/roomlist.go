@@ -105,9 +105,11 @@ func sorted(rooms []*Room) []*Room {
 }
 
 // listSection returns the room's section of the list: 0 for the user's rooms, 1 for the user's direct conversations, and 2
-// for all others.
+// for all others, which are followed by the archived ones.
 func (r *Room) listSection() int {
 	switch {
+	case r.Place == 0 && r.Archived:
+		return 3
 	case r.Place == 0:
 		return 2
 	case r.IsDirect():
@@ -140,25 +142,23 @@ func (s State) Leave(name string) State {
 	return s.forgetRoomInputs(name).Update(name, func(r *Room) { r.Parted, r.Place = true, 0 })
 }
 
-// WithRooms adds the rooms listed by a server to the known rooms, and updates their topics.
+// WithRooms adds the rooms listed by a server to the known rooms, and updates their topics and titles.
 func (s State) WithRooms(rooms []comms.Room) State {
-	listed := make(map[string]string, len(rooms)) // topics by room name
+	listed := make(map[string]comms.Room, len(rooms))
 	for _, room := range rooms {
 		if comms.CheckRoomName(room.Name) == nil { // Room names from a server are untrusted input.
-			listed[room.Name] = room.Description
+			listed[room.Name] = room
 		}
 	}
 	list := slices.Clone(s.Rooms)
 	for i, known := range list {
-		if about, ok := listed[known.Name]; ok {
-			r := *known
-			r.Description = about
-			list[i] = &r
-			delete(listed, r.Name)
+		if entry, ok := listed[known.Name]; ok {
+			list[i] = known.withEntry(entry)
+			delete(listed, known.Name)
 		}
 	}
-	for name, about := range listed {
-		list = append(list, &Room{Name: name, Topic: Topic{Description: about}})
+	for name, entry := range listed {
+		list = append(list, Room{Name: name}.withEntry(entry))
 	}
 	s.Rooms = sorted(list)
 	return s
@@ -167,7 +167,7 @@ func (s State) WithRooms(rooms []comms.Room) State {
 // WithoutListedRooms removes the rooms that only WithRooms has added.
 func (s State) WithoutListedRooms() State {
 	s.Rooms = slices.DeleteFunc(slices.Clone(s.Rooms), func(r *Room) bool {
-		return r.Name != s.Active && reflect.DeepEqual(*r, Room{Name: r.Name, Topic: r.Topic})
+		return r.Name != s.Active && reflect.DeepEqual(*r, Room{Name: r.Name, Topic: r.Topic, Settings: r.Settings})
 	})
 	s.Rooms = slices.Clone(s.Rooms) // frees the larger array
 	return s

@@ -91,7 +91,7 @@ func sortBy(rooms []*Room, key func(*Room) string) {
 // sortName returns the text by which a room is sorted alphabetically.
 func (s State) sortName(r *Room) string {
 	if !r.IsDirect() {
-		return comms.RoomTitle(r.Name, s.User)
+		return cmp.Or(r.titleKey, comms.RoomTitle(r.Name, s.User))
 	}
 	if s.Browser && IsConversation(r.Name) { // A browser shows the display name first, even if it is ambiguous.
 		user := comms.RoomTitle(r.Name, s.User)
@@ -118,9 +118,10 @@ func (s State) isIdle(r *Room) bool {
 	return isListed && r.Last <= mark.Read && r.IsDirect()
 }
 
-// hides reports whether the room list omits a room: an idle conversation in which nothing needs the user's attention.
+// hides reports whether the room list omits a room: an idle conversation or an archived room in which nothing needs the
+// user's attention.
 func (s State) hides(r *Room) bool {
-	if !s.isIdle(r) {
+	if !r.Archived && !s.isIdle(r) {
 		return false
 	}
 	isUnread := r.Unread() > 0 || r.ForUser() > 0 || r.LeftUnread

@@ -57,6 +57,9 @@ type SavedRoom struct {
 	Epoch   uint64 `json:"epoch,omitempty"` // see Reading.Kept; older versions of px drop it
 	// ThreadDrafts holds the unsent text of each thread, by its root. Older versions of px drop it.
 	ThreadDrafts map[uint64]string `json:"thread_drafts,omitempty"`
+	// Title and Archived arrange the room list until the room is joined. Older versions of px drop them.
+	Title    string `json:"title,omitempty"`
+	Archived bool   `json:"archived,omitempty"`
 }
 
 // SavedMessage is an unacknowledged record.
@@ -182,7 +185,7 @@ func (r *Room) save() SavedRoom {
 		saved.Epoch = cmp.Or(r.Kept.Epoch, r.Epoch)
 	}
 	if r.Place > 0 {
-		saved.About = r.Description
+		saved.About, saved.Title, saved.Archived = r.Description, r.Title, r.Archived
 	}
 	return saved
 }
@@ -251,6 +254,8 @@ func (r *Room) restore(saved SavedRoom) {
 		}
 	}
 	r.Read, r.Level, r.Place, r.Description = saved.Read, saved.Level, saved.Place, saved.About
+	r.SetTitle(saved.Title)
+	r.Archived = saved.Archived
 	r.Visited, r.Parted, r.Counted = saved.Visited, saved.Parted, saved.Read
 	r.Unseen, r.Before = checkedSpans(saved.Unseen, r.Read), checkedSpans(saved.Before, r.Read)
 	r.uncheck(r.Unseen...)

@@ -50,8 +50,8 @@ func (s *session) administer(args string) {
 	switch args = strings.TrimSpace(args); {
 	case isAdminView(args):
 		d.view, d.loaded = cmp.Or(args, "members"), nil
-	case args == "name": // The field was emptied.
-		action = "name off"
+	case args == "name", args == "rooms": // The field was emptied.
+		action = args + " off"
 	default:
 		action = args
 	}

@@ -35,17 +35,6 @@ func TestEveryListedEmojiIsAReaction(t *testing.T) {
 	}
 }
 
-func TestRoomNameFor(t *testing.T) {
-	for typed, want := range map[string]string{
-		"Product Launch": "product-launch", " #Q3 / Café & Bar! ": "q3-cafe-bar", "on-call": "on-call", "a--b": "a--b", "日本語": "", "": "",
-		"Straße_2": "strasse-2", "board~abcdefgh": "board-abcdefgh",
-	} {
-		if got := roomNameFor(typed); got != want {
-			t.Errorf("%q: got %q, want %q", typed, got, want)
-		}
-	}
-}
-
 func TestPreviewCacheIsBoundedAndRemembersFailures(t *testing.T) {
 	cache, downloads := newPreviewCache(), 0
 	for range 2 {

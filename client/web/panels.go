@@ -271,25 +271,6 @@ func (s *session) isOwner() bool {
 	return s.setting(comms.FactRole+s.st.User) == comms.RoleOwner || s.panel.operator && !comms.IsPrivate(s.st.Active)
 }
 
-// roomPanel has the settings of the active room.
-type roomPanel struct {
-	roomItem
-	Starred             bool
-	Notify, Speak, Slow string
-	Owner, CanSetTopic  bool
-	Direct, CanAdd      bool
-	HasGuests           bool // the server admits users without an account
-}
-
-func (s *session) roomPanel() roomPanel {
-	r := s.st.Current()
-	p := roomPanel{roomItem: s.roomItem(r), Notify: r.Level, Speak: s.setting(comms.FactGuests), Slow: s.setting(comms.FactSlow), Owner: s.isOwner()}
-	p.Topic, p.CanSetTopic = oneLine(r.Description), p.Owner || s.setting(comms.FactTopics) == ""
-	p.Starred = s.st.Personal.Stars(r.Name)
-	p.Direct, p.CanAdd, p.HasGuests = r.IsDirect(), s.canAdd(), !s.st.Server.Private
-	return p
-}
-
 // person is a user in relation to the active room.
 type person struct {
 	Name, Role           string

@@ -110,6 +110,8 @@ type pageState struct {
 	Older  bool   `json:"older"`  // there are messages above the rows
 	Newer  bool   `json:"newer"`  // there are messages below the rows
 	Missed bool   `json:"missed"` // there are unread messages above the screen
+
+	ReadOnly string `json:"readOnly,omitempty"` // why the user cannot post, which replaces the input
 }
 
 // scrollRequest moves the page's viewport.

@@ -23,6 +23,7 @@
  * @property {boolean} older
  * @property {boolean} newer
  * @property {boolean} missed
+ * @property {string} [readOnly]
  */
 
 /** @typedef {{room: string, label: string}} RoomLink */

@@ -146,7 +146,7 @@ func (s *session) renderChat() pageState {
 		page.Name, page.Picture = me.Name, me.Picture
 	}
 	page.Activity, page.Silenced = s.activityCount(), s.silencedUntil()
-	page.Missed = s.hasMissed()
+	page.Missed, page.ReadOnly = s.hasMissed(), access.ForBrowser(s.st.PostingRefusal(r))
 	page.Team, page.Setup = s.st.Server.Name, s.renderFirstRun()
 	page.Renew = s.signOnBanner()
 	if last := r.Last; last != s.sent.last || s.sent.page.Room != r.Name {

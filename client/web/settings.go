@@ -1,6 +1,7 @@
 package web
 
 import (
+	"cmp"
 	"strings"
 
 	"positivity-exchange/client/command/syntax"
@@ -72,6 +73,35 @@ func (s *session) showDialogFor(a action) bool {
 	s.showPanel(panelState{Name: name})
 	s.next.setOutcome(a.ID, "")
 	return true
+}
+
+// roomPanel has the settings of the active room.
+type roomPanel struct {
+	roomItem
+	OwnTitle            string // the title or name, even if roomItem cannot use the title
+	Starred, Archived   bool
+	Notify, Speak, Slow string
+	AllReact            bool
+	Owner, CanSetTopic  bool
+	Manages, CanDelete  bool // Manages: the user can set the title and archive the room
+	Direct, CanAdd      bool
+	HasGuests           bool // the server admits users without an account
+}
+
+func (s *session) roomPanel() roomPanel {
+	r := s.st.Current()
+	p := roomPanel{
+		roomItem: s.roomItem(r), OwnTitle: cmp.Or(r.Title, comms.RoomTitle(r.Name, s.st.User)), Archived: r.Archived,
+		Notify: r.Level, Starred: s.st.Personal.Stars(r.Name), Speak: s.setting(comms.FactGuests), Slow: s.setting(comms.FactSlow),
+		AllReact: s.setting(comms.FactReactions) != "", Owner: s.isOwner(),
+		Direct: r.IsDirect(), CanAdd: s.canAdd(), HasGuests: !s.st.Server.Private,
+	}
+	mayChangeTopic := p.Owner || s.setting(comms.FactTopics) == ""
+	p.Topic, p.CanSetTopic = oneLine(r.Description), mayChangeTopic && r.Posting.Refusal == ""
+	_, isDelegated := state.StatusOf(s.panel.facts, s.st.User)
+	p.Manages = p.Owner && !p.Direct
+	p.CanDelete = p.Manages && s.setting(comms.FactRole+s.st.User) == comms.RoleOwner && !isDelegated
+	return p
 }
 
 // advancedPanel has the settings of the active room that are rarely changed.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strconv"
 	"strings"
 
 	"positivity-exchange/client/chat"
@@ -34,7 +35,7 @@ type switcherPanel struct {
 	Query     string
 	OnlyUsers bool
 	Rooms     []roomItem // best first
-	NewRoom   string     // the query as a room name, if such a room could be created
+	NewRoom   *newRoom   // nil unless a room could be created with the query as its title
 	Pending   bool       // the list may still change
 	err       error      // why it is unknown whether the query names an account
 }
@@ -69,6 +70,7 @@ func (s *session) lookUpAccount(name string) (known bool, err error) {
 // users. Unless the user may search the directory, a user who is offline is found only by the complete username.
 func (s *session) switcherPanel(dialog, text string) switcherPanel {
 	var directory chat.PeopleResult
+	typed := text
 	if text = strings.ToLower(strings.TrimSpace(text)); !strings.HasPrefix(text, "#") && (text != "" || dialog == "direct") {
 		directory = s.chat.FindPeople(strings.TrimLeft(text, "@"))
 	}
@@ -81,7 +83,7 @@ func (s *session) switcherPanel(dialog, text string) switcherPanel {
 			return
 		}
 		item := s.roomItem(r)
-		item.Topic = oneLine(r.Description)
+		item.Topic = oneLine(command.DescribeRoom(comms.Room{Description: r.Description, Archived: r.Archived}))
 		p.Rooms = append(p.Rooms, item)
 	}
 	addUser := func(user string) {
@@ -123,35 +125,42 @@ func (s *session) switcherPanel(dialog, text string) switcherPanel {
 		}
 	}
 	if !p.OnlyUsers && !comms.IsPrivate(p.Query) {
-		if name := roomNameFor(p.Query); st.Room(name) != nil {
-			add(st.Room(name))
+		if room := command.RoomFor(typed); st.Room(room.Name) != nil {
+			add(st.Room(room.Name))
 		} else {
-			p.NewRoom = name
+			p.NewRoom = offerRoom(room)
 		}
 	}
 	return p
 }
 
-// roomNameFor returns a valid room name for a title, such as product-launch for "Product Launch". It returns "" if the
-// title has no Latin letters or digits.
-func roomNameFor(title string) string {
-	title = displayname.Fold(title)
-	if comms.CheckRoomName(title) == nil && !comms.IsPrivate(title) {
-		return title
+// newRoom is a room that a dialog offers to create.
+type newRoom struct {
+	Title string
+	Args  string // of /create and /private
+}
+
+// offerRoom returns nil if the room has no name or an invalid title.
+func offerRoom(room comms.Room) *newRoom {
+	switch {
+	case room.Name == "" || comms.CheckFact(comms.Fact{Key: comms.FactTitle, Value: room.Title}) != nil:
+		return nil
+	case room.Title == "":
+		return &newRoom{room.Name, room.Name}
 	}
-	name := strings.Join(strings.FieldsFunc(title, func(r rune) bool { return (r < 'a' || r > 'z') && (r < '0' || r > '9') }), "-")
-	return strings.TrimRight(name[:min(len(name), comms.MaxRoomName)], "-")
+	return &newRoom{oneLine(room.Title), strconv.Quote(room.Title)}
 }
 
 // createPanel offers to create the room for a title, unless it exists.
 type createPanel struct {
-	Name     string
+	Room     *newRoom
 	Existing *roomItem
 }
 
 func (s *session) createPanel(title string) createPanel {
-	p := createPanel{Name: roomNameFor(title)}
-	if r := s.st.Room(s.st.ResolveRoom(p.Name)); r != nil && p.Name != "" {
+	room := command.RoomFor(title)
+	p := createPanel{Room: offerRoom(room)}
+	if r := cmp.Or(s.st.Room(s.st.ResolveRoom(room.Name)), s.st.Room(s.st.ResolveRoom(room.Title))); r != nil {
 		item := s.roomItem(r)
 		p.Existing = &item
 	}
@@ -160,7 +169,7 @@ func (s *session) createPanel(title string) createPanel {
 
 // rank orders the matches of a query: names that begin with it come first, and among them the user's own rooms.
 func rank(st state.State, choice state.Choice, query string) (rank int) {
-	if !strings.HasPrefix(strings.TrimLeft(choice.Name, "#[@"), query) {
+	if !strings.HasPrefix(strings.ToLower(strings.TrimLeft(choice.Name, "#[@")), query) {
 		rank += 3
 	}
 	if r := st.Room(choice.Room); r == nil {
@@ -201,7 +210,8 @@ func (s *session) answerQueries() {
 	}
 }
 
-// beginsWith reports whether the room's title, or a word of its user's display name, begins with query.
+// beginsWith reports whether the room's title or name, or a word of its user's display name, begins with query.
 func (r roomItem) beginsWith(query string) bool {
-	return strings.HasPrefix(r.Title, query) || r.Face.Name != "" && displayname.NewQuery(query).Matches("", r.Face.Name)
+	isRoom := strings.HasPrefix(strings.ToLower(r.Title), query) || (r.Icon == "hash" && strings.HasPrefix(r.Name, query))
+	return isRoom || (r.Face.Name != "" && displayname.NewQuery(query).Matches("", r.Face.Name))
 }

@@ -55,7 +55,16 @@ func showRoom(c *cli.Context, room string) error {
 
 			Suspended map[string][]string `json:"suspended,omitempty"`
 			Delegated []string            `json:"delegated,omitempty"`
-		}{room, names[comms.RoleOwner], names[comms.RoleMember], names[comms.RoleMuted], names[comms.RoleBanned], others[comms.FactGuests] == "", speak, others[comms.FactPage], comms.Keeps(others[comms.FactKeeps]).Milliseconds(), suspended, delegated})
+
+			Title     string `json:"title,omitempty"`
+			Archived  bool   `json:"archived,omitempty"`
+			Reactions bool   `json:"reactions,omitempty"`
+		}{
+			room, names[comms.RoleOwner], names[comms.RoleMember], names[comms.RoleMuted], names[comms.RoleBanned],
+			others[comms.FactGuests] == "", speak, others[comms.FactPage], comms.Keeps(others[comms.FactKeeps]).Milliseconds(),
+			suspended, delegated,
+			others[comms.FactTitle], others[comms.FactArchived] != "", others[comms.FactReactions] != "",
+		})
 	}
 	people := func(role string) string { return cmp.Or(strings.Join(names[role], " "), terminalText("none")) }
 	rows := [][2]string{
@@ -70,6 +79,11 @@ func showRoom(c *cli.Context, room string) error {
 	}
 	if len(delegated) > 0 {
 		rows = append(rows, [2]string{"cannot close", strings.Join(delegated, " ")})
+	}
+	for _, key := range []string{comms.FactTitle, comms.FactArchived, comms.FactReactions} {
+		if others[key] != "" {
+			rows = append(rows, [2]string{key, others[key]})
+		}
 	}
 	if slow := others[comms.FactSlow]; slow != "" {
 		rows = append(rows, [2]string{terminalText("slow mode"), "one message every " + slow + " s"})

@@ -21,6 +21,9 @@ const roomHelp = `Without a subcommand, px room prints the room's roles and sett
   speak  a description of who may post besides the room's owners and members
   page  "yes" if the room is published as a web page, or "search" if it is published and search engines may index the page
   keeps  the room's retention: the age in milliseconds at which its messages are deleted
+  title  the room's title, if it has one
+  archived  true if the room is archived
+  reactions  true if users who may not post may still react
   suspended  for each banned or muted user, a list of the roles that the user regains when the ban or mute ends. The list includes "muted" if a banned user will still be muted after the ban
   delegated  the delegated owners, who cannot close the room. They were appointed by a user with the operator role or by another delegated owner`
 
@@ -81,6 +84,19 @@ func roomSubcommands() []*cli.Command {
 			name: "publish", args: "[search|off]", example: "search", usage: "publish the room as a public web page",
 			details: "Prints the URL of the room's web page. To let search engines index the page, add the argument \"search\". To stop publishing the room, pass \"off\".",
 		}.command(),
+		roomChange{
+			name: "reactions", args: "everyone|posters", example: "everyone", usage: "set who may react if the room restricts posting",
+			details: "By default, only users who may post may react. Archiving, mutes and the registration policy prevent reactions in any case.",
+		}.command(),
+		roomChange{
+			name: "title", args: "TEXT|off", example: "'Town square'", usage: "set the title that clients show instead of the name",
+			details: "A title can be in any script. Commands, links and webhooks keep using the room's name.",
+		}.command(),
+		roomChange{
+			name: "archive", usage: "make the room read-only, also for its owners and webhooks",
+			details: "Users can still read and search the room. It leaves their room lists once they have read it.",
+		}.command(),
+		roomChange{name: "unarchive", usage: "reopen an archived room"}.command(),
 		roomMoveCommand(),
 		roomChange{
 			name: "close", example: "--dry-run", usage: "close the room permanently and delete its messages", deletes: true,
@@ -108,7 +124,7 @@ func (r roomChange) command() *cli.Command {
 	}
 	return &cli.Command{
 		Name: r.name, Usage: r.usage, Description: r.details + "\n\n" + roomChangeAccess,
-		UsageText: "px room ROOM " + strings.TrimSpace(r.name+" "+r.args) + " [OPTIONS]\nexample: px room general " + r.name + " " + r.example,
+		UsageText: "px room ROOM " + strings.TrimSpace(r.name+" "+r.args) + " [OPTIONS]\nexample: px room general " + strings.TrimSpace(r.name+" "+r.example),
 		Flags:     slices.Concat([]cli.Flag{cmdline.RoomFlag()}, confirm, moderatorFlags(), cmdline.Hide(objectJSONFlag())),
 		Action:    withGuestHint(r.run),
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/command"
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/comms"
 )
@@ -18,7 +19,8 @@ import (
 func roomsCommand() *cli.Command {
 	return &cli.Command{
 		Name: "rooms", Usage: "list the public rooms", UsageText: "px rooms [OPTIONS]\nexample: px rooms --prefix go",
-		Description: "--json prints an array of objects with the keys \"name\" and \"description\" (the topic).",
+		Description: "--json prints an array of objects with the keys \"name\" and \"description\" (the topic), " +
+			"and \"title\" and \"archived\" if they are set.",
 		Flags: append([]cli.Flag{
 			routerFlag(), cmdline.StringFlag("prefix", "", "list only rooms whose names begin with `TEXT`"), cmdline.JSONFlag("print a JSON array"),
 		}, privateQueryFlags()...),
@@ -28,6 +30,8 @@ func roomsCommand() *cli.Command {
 				type line struct {
 					Name        string `json:"name"`
 					Description string `json:"description"`
+					Title       string `json:"title,omitempty"`
+					Archived    bool   `json:"archived,omitempty"`
 				}
 				rooms, err := listRooms(ctx, s, prefix)
 				if err != nil {
@@ -35,14 +39,14 @@ func roomsCommand() *cli.Command {
 				}
 				lines := []line{}
 				for _, r := range rooms {
-					lines = append(lines, line{r.Name, r.Description})
+					lines = append(lines, line{r.Name, r.Description, r.Title, r.Archived})
 				}
 				if c.Bool("json") {
 					return json.NewEncoder(c.App.Writer).Encode(lines)
 				}
 				return printTable(c.App.Writer, func(w io.Writer) {
-					for _, l := range lines {
-						fmt.Fprintf(w, "#%s\t%s\n", l.Name, l.Description)
+					for _, r := range rooms {
+						fmt.Fprintf(w, "#%s\t%s\n", r.Name, command.DescribeRoom(r))
 					}
 				})
 			})

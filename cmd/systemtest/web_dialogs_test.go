@@ -76,12 +76,12 @@ func TestLongWebEverydayUseWithoutCommands(t *testing.T) {
 	p.typeText("unfinished")
 	p.click("[data-panel=create]", "")
 	p.typeText("Web Café Launch")
-	p.click("dialog button", "Create the room "+room)
+	p.click("dialog button", "Create the room Web Café Launch")
 	p.seeRooms(lobby + " " + room)
 	p.see("#rooms .draft", lobby)
 	p.click("#rooms a", lobby)
 	p.click(".reference", "#"+room)
-	p.see("#start", "beginning of #"+room)
+	p.see("#start", "beginning of #Web Café Launch")
 
 	// Write with the emoji picker, edit with Up, react and copy. Enter and Up are pressed before the page can respond.
 	p.typeText("*go*\t")
@@ -189,7 +189,7 @@ func TestLongWebEverydayUseWithoutCommands(t *testing.T) {
 
 	// The rarer settings of a room.
 	p.click("#rooms a", room)
-	p.see("#start", "beginning of #"+room)
+	p.see("#start", "beginning of #Web Café Launch")
 	p.click("[data-panel=room]", "")
 	p.see("dialog", "Slow mode")
 	p.click("[data-panel=advanced]", "")

@@ -100,6 +100,11 @@ func CommandGroups() []CommandGroup {
 			{Name: "retention", Also: []string{"history"}, Args: "TIME or off", Does: "set message retention", Needs: NeedsRoom},
 			{Name: "describe", Args: "owners or everyone", Does: "set who can edit the topic", Needs: NeedsRoom},
 			{Name: "publish", Args: "[search or off]", Does: "publish the room on the web", Needs: NeedsRoom},
+			{Name: "reactions", Args: "everyone or posters", Does: "set who can react", Needs: NeedsRoom},
+			{Name: "title", Args: "TEXT or off", Does: "set the room's title", Needs: NeedsRoom},
+			{Name: "archive", Does: "make the room read-only", Needs: NeedsRoom},
+			{Name: "unarchive", Does: "reopen an archived room", Needs: NeedsRoom},
+			{Name: "delete-room", Args: "ROOM", Does: "delete the room", Needs: NeedsRoom},
 			{Name: "admin", Args: "[SUBCOMMAND]", Does: "administer the server", Needs: NeedsRouter},
 		}},
 		{ForReading, []Command{

@@ -136,10 +136,19 @@ export function showRoom() {
 	const what = state.label.startsWith('#') ? state.label : 'your conversation with ' + state.label
 	const loading = state.online ? 'Loading…' : 'Messages will load when you are back online.'
 	$('start').textContent = isLoaded && !state.page.older ? `This is the beginning of ${what}.` : loading
+	showReadOnly(isLoaded ? state.page.readOnly : '')
 	for (const link of roomLinks()) {
 		if (link.dataset.room === state.room) link.setAttribute('aria-current', 'page')
 		else link.removeAttribute('aria-current')
 		link.classList.toggle('draft', hasDraft(link.dataset.room ?? ''))
+	}
+}
+
+/** @param {string} reason why the user cannot post, which replaces the input */
+function showReadOnly(reason = '') {
+	$('chat').classList.toggle('cannot-post', !!reason)
+	for (const line of findAll($('chat'), '.read-only')) {
+		if (line.textContent !== reason) line.textContent = reason // Screen readers announce every change.
 	}
 }
 
@@ -154,7 +163,7 @@ export function openWith(entry, posted = () => {}) {
 	post({...entry, ...state.origin, seen: isPlaceholder(entry.room) ? 0 : entry.seen, command: true, opens: true, repeat})
 	posted()
 	typedAt = 0
-	const name = entry.do === 'go' ? entry.text : entry.text.split(/\s+/)[1]
+	const name = entry.do === 'go' ? entry.text : entry.text.match(/^\S+\s+(?:"([^"]*)|(\S+))/)?.slice(1).join('') ?? ''
 	state.choice++
 	enter({room: placeholderFor(entry.id), label: name.slice(0, 64) + '…'})
 }

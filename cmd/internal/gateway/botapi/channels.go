@@ -36,6 +36,14 @@ func (s *session) channelObject(room string) channel {
 	return c
 }
 
+// describe adds what the room list has about a public room. px has no time of archiving, and clients only test for 0.
+func (c *channel) describe(room comms.Room) {
+	c.Header, c.DisplayName = room.Description, cmp.Or(room.Title, c.DisplayName)
+	if room.Archived {
+		c.DeleteAt = 1
+	}
+}
+
 // room returns the room that the path names.
 func (q *request) room() (string, error) {
 	return q.bot.roomOf(q.ctx, cmp.Or(q.PathValue("channel_id"), q.PathValue("channel_name")))
@@ -52,7 +60,7 @@ func (q *request) getChannel() (any, error) {
 	}
 	list, err := q.bot.Rooms(q.ctx, comms.ListRooms{Prefix: room, Limit: 1})
 	if len(list.Rooms) == 1 && list.Rooms[0].Name == room {
-		c.Header = list.Rooms[0].Description
+		c.describe(list.Rooms[0])
 	}
 	return c, err
 }
@@ -62,7 +70,7 @@ func (q *request) listPublicChannels() (any, error) {
 	channels := []channel{}
 	for _, room := range pageOf(rooms, q.page()) {
 		c := q.bot.channelObject(room.Name)
-		c.Header = room.Description
+		c.describe(room)
 		channels = append(channels, c)
 	}
 	return channels, err

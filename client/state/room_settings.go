@@ -1,0 +1,78 @@
+package state
+
+import (
+	"cmp"
+	"strings"
+	"time"
+
+	"positivity-exchange/client/textio"
+	"positivity-exchange/comms"
+	"positivity-exchange/comms/displayname"
+)
+
+// postingCheckInterval is how often a client asks whether a restriction still applies. One that depends on an account's
+// age or on the registration policy ends without a record in the room.
+const postingCheckInterval = time.Minute
+
+// Settings are the room's settings that every client displays.
+type Settings struct {
+	Title    string // sanitized; empty if the room has none. See State.RoomTitle
+	titleKey string // see nameLike
+	Archived bool
+	Posting  Posting
+}
+
+// Posting is whether the user can post in a room. Only the shard knows the rules, so the client asks it.
+type Posting struct {
+	Refusal string    // why the user cannot post; empty if the user can
+	Changes int       // counts the events after which Refusal may differ
+	Asked   int       // Changes at the time of the newest request
+	AskedAt time.Time // time of the newest request
+}
+
+// SetTitle sets the room's title. It ignores an invalid title, because servers and files are untrusted input.
+func (s *Settings) SetTitle(title string) {
+	if comms.CheckFact(comms.Fact{Key: comms.FactTitle, Value: title}) != nil {
+		title = ""
+	}
+	s.Title, s.titleKey = textio.OneLine(title), nameLike(title)
+}
+
+// nameLike returns the room name that a reader could take a title for: "team-a" for "Team A".
+func nameLike(title string) string {
+	return cmp.Or(strings.Join(strings.Fields(displayname.Skeleton(title)), "-"), title)
+}
+
+// withEntry returns a copy of r with what a room list shows. A joined room has newer settings than the list.
+func (r Room) withEntry(entry comms.Room) *Room {
+	r.Description = entry.Description
+	if !r.Joined {
+		r.SetTitle(entry.Title)
+		r.Archived = entry.Archived
+	}
+	return &r
+}
+
+// applySetting applies a setting that has changed while user is in the room.
+func (r *Room) applySetting(fact comms.Fact, user string) {
+	switch fact.Key {
+	case comms.FactTitle:
+		r.SetTitle(fact.Value)
+		r.Posting.Changes++ // The refusal names the room.
+	case comms.FactArchived:
+		r.Archived = fact.Value != ""
+		r.Posting.Changes++
+	case comms.FactGuests, comms.FactRole + user:
+		r.Posting.Changes++
+	}
+}
+
+// PostingRefusal returns why the user cannot post in a room, or "" if the user can.
+func (s State) PostingRefusal(r *Room) string { return textio.OneLine(r.Posting.Refusal) }
+
+// PostingIsOutdated reports whether to ask the shard again if the user can post in the active room.
+func (s State) PostingIsOutdated() bool {
+	r := s.Current()
+	mayHaveEnded := r.Posting.Refusal != "" && s.Now.Sub(r.Posting.AskedAt) >= postingCheckInterval
+	return r.In() && (r.Posting.Asked != r.Posting.Changes || mayHaveEnded)
+}
