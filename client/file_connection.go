@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	// transferRetryTime is how long a file transfer is retried after its first failure.
+	// transferRetryTime is how long a file transfer is retried without advancing.
 	transferRetryTime = time.Minute
 	// maxTransferDelay is the longest retry hint for which a transfer waits. An exhausted quota has a longer one.
 	maxTransferDelay = 5 * time.Second
@@ -21,8 +21,9 @@ const (
 // transferConn is a connection to a router that carries one file.
 type transferConn struct {
 	*comms.Conn
-	nc      net.Conn // for writes without a deadline
-	onEvent func()   // called for each received event; may be nil
+	nc       net.Conn // for writes without a deadline
+	onEvent  func()   // called for each received event; may be nil
+	advanced bool     // the attempt has transferred bytes that no later attempt must repeat
 }
 
 // permanentError marks the failure of a transfer that a retry would not fix.
@@ -38,7 +39,13 @@ func (s *Session) transfer(ctx context.Context, attempt func(*transferConn) erro
 	defer s.waitingCalls.Add(-1)
 	var giveUpAt time.Time
 	for failures := 0; ; failures++ {
-		err := s.tryTransfer(ctx, attempt)
+		err := s.tryTransfer(ctx, func(t *transferConn) error {
+			err := attempt(t)
+			if t.advanced {
+				failures = 0
+			}
+			return err
+		})
 		if err == nil {
 			return nil
 		}

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -20,7 +21,7 @@ type Upload struct {
 	// ID is the ID of the file's message. Set it to retry an upload from an earlier session idempotently. If it is
 	// empty, the session generates one.
 	ID string
-	// Content provides 1 to comms.MaxFileSize bytes. It is read from its start, at least twice.
+	// Content provides at most comms.ServerInfo.FileSizeLimit bytes. It is read from its start, at least twice.
 	Content io.ReadSeeker
 	// Progress is called as bytes are sent, and starts again at 0 if the transfer is retried. It may be nil.
 	Progress func(done, total int64)
@@ -41,7 +42,7 @@ const transferBuffer = 64 << 10
 // Uploading requires an account. The transfer has its own connection, so it does not delay messages. If it is
 // interrupted, Upload retries for a minute. A *RefusedError reports a missing permission or an exceeded quota.
 func (s *Session) Upload(ctx context.Context, u Upload) (Pending, error) {
-	file, err := describeFile(u.Name, u.Content)
+	file, err := describeFile(u.Name, u.Content, s.Server())
 	if err != nil {
 		return Pending{}, err
 	}
@@ -68,13 +69,16 @@ func (s *Session) Upload(ctx context.Context, u Upload) (Pending, error) {
 	return p, nil
 }
 
-// describeFile measures and hashes content. It stops just beyond the size limit.
-func describeFile(name string, content io.ReadSeeker) (comms.File, error) {
+// describeFile measures and hashes content. It stops just beyond the server's size limit.
+func describeFile(name string, content io.ReadSeeker, server comms.ServerInfo) (comms.File, error) {
 	if _, err := content.Seek(0, io.SeekStart); err != nil {
 		return comms.File{}, err
 	}
 	hash := sha256.New()
-	size, err := io.Copy(hash, io.LimitReader(content, comms.MaxFileSize+1))
+	size, err := io.Copy(hash, io.LimitReader(content, server.FileSizeLimit()+1))
+	if err == nil {
+		err = asRefusal(server.CheckFileSize(size))
+	}
 	return comms.File{Name: name, Size: size, SHA256: hex.EncodeToString(hash.Sum(nil))}, err
 }
 
@@ -140,16 +144,9 @@ func sendContent(w io.Writer, u Upload, size int64, written func()) error {
 //
 // Unless progress is nil, it is called with done 0 before the first write, and then after each write.
 func (s *Session) Download(ctx context.Context, room string, seq uint64, w io.Writer, progress func(file comms.File, done int64)) (comms.File, error) {
-	command := comms.GetFile{Room: room, Seq: seq}
-	if err := asRefusal(comms.CheckCommand(command)); err != nil {
-		return comms.File{}, err
-	}
 	hash := sha256.New()
-	d := download{out: io.MultiWriter(w, hash), progress: progress}
-	if progress == nil {
-		d.progress = func(comms.File, int64) {}
-	}
-	if err := s.transfer(ctx, func(t *transferConn) error { return d.attempt(t, command) }); err != nil {
+	d := download{request: comms.GetFile{Room: room, Seq: seq}, out: io.MultiWriter(w, hash), progress: progress}
+	if err := d.run(ctx, s); err != nil {
 		return d.file, err
 	}
 	if hex.EncodeToString(hash.Sum(nil)) != d.file.SHA256 {
@@ -158,43 +155,68 @@ func (s *Session) Download(ctx context.Context, room string, seq uint64, w io.Wr
 	return d.file, nil
 }
 
+// DownloadPart is like Download for the bytes that a request selects, or as many of them as the file has. It cannot
+// verify the file's hash.
+func (s *Session) DownloadPart(ctx context.Context, request comms.GetFile, w io.Writer) (comms.File, error) {
+	d := download{request: request, out: w}
+	err := d.run(ctx, s)
+	return d.file, err
+}
+
 // download is the state of a Download across its attempts.
 type download struct {
+	request  comms.GetFile
 	out      io.Writer
-	progress func(comms.File, int64)
-	file     comms.File // zero until a router has responded
+	progress func(comms.File, int64) // may be nil
+	file     comms.File              // zero until a router has responded
 	written  int64
 }
 
-// attempt requests the file, and writes the bytes that earlier attempts did not receive.
-func (d *download) attempt(t *transferConn, command comms.GetFile) error {
-	start, err := exchange[comms.FileStart](t, command)
+func (d *download) run(ctx context.Context, s *Session) error {
+	if err := asRefusal(comms.CheckCommand(d.request)); err != nil {
+		return err
+	}
+	if d.progress == nil {
+		d.progress = func(comms.File, int64) {}
+	}
+	return s.transfer(ctx, d.attempt)
+}
+
+// attempt requests and writes the bytes that earlier attempts did not receive. An older router sends the whole file.
+func (d *download) attempt(t *transferConn) error {
+	request := d.request
+	request.Offset += d.written
+	request.Length = max(request.Length-d.written, 0)
+	start, err := exchange[comms.FileStart](t, request)
 	if err != nil {
 		return err
 	}
-	if _, valid := start.File.Fields().File(); !valid {
+	if _, valid := start.File.Fields().File(); !valid || start.Offset < 0 || start.Offset > request.Offset {
 		return permanentError{errors.New("the router sent invalid metadata for the file")}
 	}
 	if d.file == (comms.File{}) {
 		d.file = start.File
 		d.progress(d.file, 0)
 	}
+	last := request.Offset + min(d.file.Size-request.Offset, cmp.Or(request.Length, d.file.Size))
 	buf := make([]byte, transferBuffer)
-	for received := int64(0); received < d.file.Size; {
+	for at := start.Offset; at < last; {
 		chunk, err := await[comms.FileChunk](t)
 		if err != nil {
 			return err
 		}
-		for end := min(received+chunk.Size, d.file.Size); received < end; {
-			n, err := t.ReadRaw(buf[:min(end-received, transferBuffer)])
-			if received += int64(n); received > d.written {
-				if _, err := d.out.Write(buf[int64(n)-(received-d.written) : n]); err != nil {
+		for end := min(at+chunk.Size, last); at < end; {
+			n, err := t.ReadRaw(buf[:min(end-at, transferBuffer)])
+			at += int64(n)
+			if wanted := min(int64(n), at-request.Offset); wanted > 0 {
+				if _, err := d.out.Write(buf[int64(n)-wanted : n]); err != nil {
 					return permanentError{err}
 				}
-				d.written = received
+				d.written += wanted
+				t.advanced = true
 				d.progress(d.file, d.written)
 			}
-			if err != nil && received < end {
+			if err != nil && at < end {
 				return err
 			}
 		}

@@ -14,14 +14,14 @@ import (
 
 // Limits on files, in bytes.
 const (
-	MaxFileSize = 10 << 20
+	MaxFileSize = 10 << 20 // unless the server has a higher limit; see ServerInfo.FileSizeLimit
 	MaxFileName = 200
 )
 
 // File describes the file that is attached to a message. The zero value means no file.
 type File struct {
 	Name   string `json:"name"`   // chosen by the sender; see CheckFileName
-	Size   int64  `json:"size"`   // 1 to MaxFileSize bytes
+	Size   int64  `json:"size"`   // 1 byte to the server's limit at the time of the upload
 	SHA256 string `json:"sha256"` // hash of the bytes, in lower-case hexadecimal
 }
 
@@ -40,6 +40,9 @@ type PutFile struct {
 type GetFile struct {
 	Room string `json:"r"`
 	Seq  uint64 `json:"seq"`
+	// Offset and Length select a part of the file. Length 0 selects everything from Offset on.
+	Offset int64 `json:"offset,omitempty"`
+	Length int64 `json:"length,omitempty"`
 }
 
 // FileReady tells the client to send the bytes that PutFile has announced.
@@ -49,7 +52,8 @@ type FileReady struct {
 
 // FileStart is the first response to GetFile.
 type FileStart struct {
-	File File `json:"file"`
+	File   File  `json:"file"`
+	Offset int64 `json:"offset,omitempty"` // of the first chunk; 0 from a router that ignores GetFile.Offset
 }
 
 // FileChunk announces the next bytes of a download, which follow its line ending unencoded; see Conn.ReadRaw. Other
@@ -128,13 +132,12 @@ func CheckFileName(name string) error {
 
 func checkFile(f File) error { return cmp.Or(CheckFileName(f.Name), checkFileBytes(f.Size, f.SHA256)) }
 
-// checkFileBytes validates the size and hash of a file.
+// checkFileBytes validates the size and hash of a file. It applies no upper limit: shards delete the file of a message
+// that fails this check, so any limit here could only be raised with a new storage version.
 func checkFileBytes(size int64, hash string) error {
 	switch {
 	case size < 1:
 		return errorf(CodeBadContent, "the file is empty")
-	case size > MaxFileSize:
-		return errorf(CodeTooLong, "the file is larger than the limit of %s", FormatSize(MaxFileSize))
 	case len(hash) != 2*sha256.Size || strings.Trim(hash, "0123456789abcdef") != "":
 		return errorf(CodeBadField, "field \"sha256\" must be 64 lower-case hexadecimal digits")
 	}

@@ -27,7 +27,7 @@ func TestFileMessagesAreValidated(t *testing.T) {
 		{good, "[file] a.png (10.0 MB)", ""},
 		{good, "[file] b.png (10.0 MB)", CodeBadField},
 		{good, good.Content() + " and some hidden text", CodeBadField},
-		{File{"a.png", MaxFileSize + 1, hash}, good.Content(), CodeTooLong},
+		{File{"a.png", 1 << 40, hash}, "[file] a.png (1024.0 GB)", ""},
 		{File{"a.png", 0, hash}, good.Content(), CodeBadContent},
 		{File{"a.png", 1, strings.ToUpper(hash)}, good.Content(), CodeBadField},
 		{File{"a/png", 1, hash}, "[file] a/png (1 B)", CodeBadField},

@@ -17,6 +17,19 @@ type ServerInfo struct {
 	// account receive it.
 	DefaultRooms string `json:"default_rooms,omitempty"`
 	JoinsDefault bool   `json:"joins_default,omitempty"` // this user has registered since DefaultRooms was set
+
+	FileLimit int64 `json:"file_limit,omitempty"` // see FileSizeLimit
+}
+
+// FileSizeLimit returns the size of the largest file that the server accepts, in bytes.
+func (s ServerInfo) FileSizeLimit() int64 { return max(s.FileLimit, MaxFileSize) }
+
+// CheckFileSize returns a *Error if the server rejects files of this size.
+func (s ServerInfo) CheckFileSize(size int64) error {
+	if size > s.FileSizeLimit() {
+		return errorf(CodeTooLong, "the file is larger than the limit of %s", FormatSize(s.FileSizeLimit()))
+	}
+	return nil
 }
 
 // EventType implements Event.
@@ -24,8 +37,8 @@ func (ServerInfo) EventType() string { return "server_info" }
 
 // Operations on the server's settings, for ChangeName.Do.
 const (
-	// SetAccess requires the cluster secret. Value has one or two words: "private" or "public", and "recovery:operators"
-	// or "recovery:off".
+	// SetAccess requires the cluster secret. Value has one or more words: "private" or "public", "recovery:operators"
+	// or "recovery:off", and "files:" followed by ServerInfo.FileLimit.
 	SetAccess = "access"
 	// SetTeamName sets ServerInfo.Name to Value, which may be empty. Operators may send it.
 	SetTeamName = "team"

@@ -192,6 +192,9 @@ func CheckCommand(c Command) error {
 	case PutFile:
 		return cmp.Or(CheckRoomName(c.Room), CheckID(c.ID), checkFileBytes(c.Size, c.SHA256))
 	case GetFile:
+		if c.Offset < 0 || c.Length < 0 {
+			return errorf(CodeBadField, "fields \"offset\" and \"length\" must not be negative")
+		}
 		return CheckRoomName(c.Room)
 	case SetTopic:
 		return cmp.Or(CheckRoomName(c.Room), checkOptionalID(c.ID), CheckDescription(c.Topic))

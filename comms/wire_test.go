@@ -125,7 +125,7 @@ func samples() (commands []Command, events []Event) {
 		DeviceList{Devices: []Device{{Name: "laptop", Added: 1700000000000}, {Name: "desk", Asks: true}}, Tag: "t"},
 		DeviceList{Devices: []Device{{Name: "laptop", Asks: true}}, Phone: "https://ntfy.sh/k3f9q2x7"},
 		SaidPage{Room: "go", Facts: []Fact{{"role.ada", RoleOwner}}, Records: []Record{{Kind: KindMessage, Seq: 1, Epoch: 1, User: "ada", ID: "x.1", Time: 5, Content: "hi"}}, Next: &Place{Partition: 3, Room: "go"}, Tag: "t"},
-		FileReady{Head: 11}, FileStart{file}, FileChunk{Size: 5},
+		FileReady{Head: 11}, FileStart{File: file}, FileChunk{Size: 5},
 		UserStatus{Room: "@bob", Status: StatusAway, Tag: "t"},
 		KeyList{Claimed: true, Keys: []string{"k"}, Host: "sealed"},
 		DeviceList{Devices: []Device{{Name: "hook-go", Added: 1700000000000, Room: "go"}, {Name: "reader-go", Added: 1700000000000, Room: "go", Reads: true}}},

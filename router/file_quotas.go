@@ -14,8 +14,8 @@ import (
 // Limits on file transfers. Each router counts its own.
 const (
 	transfersPerUser = 4
-	maxTransfers     = 256 // bounds the router's memory and temporary files
-	dailyUpload      = 100 << 20
+	maxTransfers     = 256      // bounds the router's memory and temporary files
+	dailyUpload      = 10       // times the size of the largest file
 	minUploadCharge  = 64 << 10 // limits the number of tiny files
 	minFreeDisk      = 10       // percent
 
@@ -74,7 +74,8 @@ type upload struct {
 }
 
 // reserve admits an upload of size bytes. The caller must call end, which refunds the quota unless the file was stored.
-func (q *uploadQuotas) reserve(ctx context.Context, opts FileOptions, user string, size int64, now time.Time) (end func(stored bool), err error) {
+// quota is the number of bytes that the user may upload per day.
+func (q *uploadQuotas) reserve(ctx context.Context, opts FileOptions, user string, size, quota int64, now time.Time) (end func(stored bool), err error) {
 	if err := q.measureIfNeeded(ctx, opts, size, now); err != nil {
 		return nil, err
 	}
@@ -84,9 +85,9 @@ func (q *uploadQuotas) reserve(ctx context.Context, opts FileOptions, user strin
 		return nil, err
 	}
 	charge := &upload{at: now, bytes: max(size, minUploadCharge)}
-	if wait := q.waitForQuota(user, charge.bytes, now); wait > 0 {
+	if wait := q.waitForQuota(user, charge.bytes, quota, now); wait > 0 {
 		return nil, &comms.Error{Code: comms.CodeTooMany, Retry: wait.Milliseconds() + 1, Message: fmt.Sprintf(
-			"this file would exceed your upload quota of %s per day; try again in %s", comms.FormatSize(dailyUpload), comms.InWords(wait))}
+			"this file would exceed your upload quota of %s per day; try again in %s", comms.FormatSize(quota), comms.InWords(wait))}
 	}
 	if q.byUser == nil {
 		q.byUser = map[string][]*upload{}
@@ -153,13 +154,13 @@ func (q *uploadQuotas) checkSpace(limit, size int64) error {
 }
 
 // waitForQuota returns how long the user must wait before uploading the given number of bytes. The caller holds mu.
-func (q *uploadQuotas) waitForQuota(user string, bytes int64, now time.Time) time.Duration {
+func (q *uploadQuotas) waitForQuota(user string, bytes, quota int64, now time.Time) time.Duration {
 	uploads := slices.DeleteFunc(q.byUser[user], func(u *upload) bool { return now.Sub(u.at) >= 24*time.Hour })
 	if uploads != nil {
 		q.byUser[user] = uploads
 	}
 	for _, u := range slices.Backward(uploads) {
-		if bytes += u.bytes; bytes > dailyUpload {
+		if bytes += u.bytes; bytes > quota {
 			return u.at.Add(24 * time.Hour).Sub(now)
 		}
 	}

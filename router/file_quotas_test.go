@@ -22,7 +22,7 @@ func TestDailyUploadQuota(t *testing.T) {
 	var q uploadQuotas
 	opts, start := FileOptions{Store: &measuredStore{}, Space: 1 << 40}, time.Now()
 	upload := func(user string, after time.Duration, stored bool) error {
-		end, err := q.reserve(t.Context(), opts, user, comms.MaxFileSize, start.Add(after))
+		end, err := q.reserve(t.Context(), opts, user, comms.MaxFileSize, dailyUpload*comms.MaxFileSize, start.Add(after))
 		if err == nil {
 			end(stored)
 		}
@@ -52,7 +52,7 @@ func TestSpaceLimitsCountRunningUploadsAndDeletions(t *testing.T) {
 	store := &measuredStore{usage: filestore.Usage{Bytes: 50}}
 	want := func(size int64, refusal string) {
 		t.Helper()
-		_, err := q.reserve(t.Context(), FileOptions{Store: store, Space: 100}, "ada", size, time.Now())
+		_, err := q.reserve(t.Context(), FileOptions{Store: store, Space: 100}, "ada", size, comms.MaxFileSize, time.Now())
 		if (err == nil) != (refusal == "") || err != nil && !strings.Contains(err.Error(), refusal) {
 			t.Errorf("%d bytes with %+v: %v, want %q", size, store.usage, err, refusal)
 		}

@@ -1,6 +1,7 @@
 package router
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -22,9 +23,9 @@ type FileOptions struct {
 	SpoolDir string          // holds uploads until they are verified; empty: the system's temporary directory
 	// MayPost returns a *comms.Error if the user may not post in the room. It is required if Store is set.
 	MayPost func(ctx context.Context, room string, user comms.Person) error
-	// Prepare is called before each upload. It fails while the cluster has nodes that do not support files. It may be
-	// nil.
-	Prepare func(context.Context) error
+	// Prepare is called before each upload. It fails while the cluster has nodes that do not support files of this
+	// size. It may be nil.
+	Prepare func(ctx context.Context, size int64) error
 }
 
 const (
@@ -69,17 +70,14 @@ func (c *conn) putFile(command comms.PutFile, tag string) (reason string) {
 	defer spool.Close()
 	c.reply(comms.FileReady{Head: head}, tag)
 	hash, buf := sha256.New(), make([]byte, transferBuffer)
-	reportedAt := time.Now()
+	progress := &uploadProgress{conn: c, reportedAt: time.Now()}
 	for left := command.Size; left > 0; {
 		n, readErr := c.reader.ReadRaw(buf[:min(left, transferBuffer)])
 		if left -= int64(n); readErr != nil && left > 0 {
 			release(false)
 			return comms.CodeFrameTimeout
 		}
-		if time.Since(reportedAt) >= uploadKeepAlive {
-			c.send(comms.PongEvent{}) // A client would respond to a ping in the middle of the file.
-			reportedAt = time.Now()
-		}
+		progress.report()
 		hash.Write(buf[:n])
 		if err == nil { // After a write error, keep reading, so that the client receives the response.
 			_, err = spool.Write(buf[:n])
@@ -92,10 +90,29 @@ func (c *conn) putFile(command comms.PutFile, tag string) (reason string) {
 		err = c.checkMayPost(command)
 	}
 	if err == nil {
-		err = c.router.opts.Files.Store.Put(c.ctx, c.uploadKey(command), command.Size, io.NewSectionReader(spool, 0, command.Size))
+		content := io.TeeReader(io.NewSectionReader(spool, 0, command.Size), progress)
+		err = c.router.opts.Files.Store.Put(c.ctx, c.uploadKey(command), command.Size, content)
 	}
 	finish(err)
 	return ""
+}
+
+// uploadProgress sends keep-alives while an upload is being received or stored.
+type uploadProgress struct {
+	conn       *conn
+	reportedAt time.Time
+}
+
+func (u *uploadProgress) report() {
+	if time.Since(u.reportedAt) >= uploadKeepAlive {
+		u.conn.send(comms.PongEvent{}) // A client would respond to a ping in the middle of the file.
+		u.reportedAt = time.Now()
+	}
+}
+
+func (u *uploadProgress) Write(p []byte) (int, error) {
+	u.report()
+	return len(p), nil
 }
 
 func (c *conn) uploadKey(command comms.PutFile) filestore.Key {
@@ -114,6 +131,10 @@ func (c *conn) admitUpload(command comms.PutFile) (head uint64, release func(sto
 	case c.key == "":
 		return 0, nil, errGuestUpload
 	}
+	server := c.router.opts.Names.ServerInfo("")
+	if err := server.CheckFileSize(command.Size); err != nil {
+		return 0, nil, err
+	}
 	page, err := c.readAsUser(comms.History{Room: command.Room, Before: comms.MaxSeq, Limit: 1})
 	if err != nil {
 		return 0, nil, err
@@ -129,7 +150,7 @@ func (c *conn) admitUpload(command comms.PutFile) (head uint64, release func(sto
 	if c.isStored(command) {
 		return page.Head, func(bool) { endTransfer() }, nil
 	}
-	endUpload, err := c.router.uploads.reserve(c.ctx, opts, c.user, command.Size, time.Now())
+	endUpload, err := c.router.uploads.reserve(c.ctx, opts, c.user, command.Size, dailyUpload*server.FileSizeLimit(), time.Now())
 	if err != nil {
 		endTransfer()
 		return 0, nil, err
@@ -139,7 +160,7 @@ func (c *conn) admitUpload(command comms.PutFile) (head uint64, release func(sto
 		endTransfer()
 	}
 	if opts.Prepare != nil {
-		if err := opts.Prepare(c.ctx); err != nil {
+		if err := opts.Prepare(c.ctx, command.Size); err != nil {
 			release(false)
 			return 0, nil, err
 		}
@@ -198,9 +219,13 @@ func (c *conn) streamFile(command comms.GetFile, tag string) error {
 		return err
 	}
 	defer content.Close()
-	c.reply(comms.FileStart{File: file}, tag)
+	offset := min(command.Offset, file.Size)
+	if _, err := content.Seek(offset, io.SeekStart); err != nil {
+		return err
+	}
+	c.reply(comms.FileStart{File: file, Offset: offset}, tag)
 	buf := make([]byte, 0, transferBuffer+256) // with room for the chunk's line
-	for left := file.Size; left > 0; left -= transferBuffer {
+	for left := min(file.Size-offset, cmp.Or(command.Length, file.Size)); left > 0; left -= transferBuffer {
 		size := min(left, transferBuffer)
 		line := comms.AppendAnswer(buf, comms.FileChunk{Size: size}, tag)
 		chunk := line[:len(line)+int(size)]

@@ -8,6 +8,7 @@ import (
 	"positivity-exchange/comms/signon"
 	"positivity-exchange/membership"
 	"positivity-exchange/shard/push"
+	"positivity-exchange/shard/roomlog"
 )
 
 // prepareRequirement upgrades the storage before sign-on is required, because nodes of earlier releases would ignore that.
@@ -16,7 +17,7 @@ func (s *Server) prepareRequirement(ctx context.Context, c comms.ChangeName) err
 	if err != nil || !required.IsOn() {
 		return err
 	}
-	return s.requireVersion5(ctx, c.User, true)
+	return s.requirePrivateVersion(ctx, roomlog.Version5, c.User, true)
 }
 
 // remindOfSignOn asks a user's push targets for a sign-in, if this shard serves the user's personal room.

@@ -17,13 +17,13 @@ import (
 )
 
 // Spool copies a stream to a temporary file, because an upload reads its content more than once. It stops one byte
-// beyond comms.MaxFileSize, which Session.Upload then rejects.
-func Spool(r io.Reader) (*atomicfile.Spool, error) {
+// beyond the server's size limit, which Session.Upload then rejects.
+func Spool(r io.Reader, server comms.ServerInfo) (*atomicfile.Spool, error) {
 	spool, err := atomicfile.NewSpool("")
 	if err != nil {
 		return nil, fmt.Errorf("cannot create a temporary file: %w", err)
 	}
-	if _, err := io.Copy(spool, io.LimitReader(r, comms.MaxFileSize+1)); err != nil {
+	if _, err := io.Copy(spool, io.LimitReader(r, server.FileSizeLimit()+1)); err != nil {
 		return nil, errors.Join(err, spool.Close())
 	}
 	return spool, nil

@@ -29,6 +29,8 @@ const (
 	// maxUploadsPerUser and maxUploads limit the uploads in progress, each of which has a temporary file.
 	maxUploadsPerUser = 4
 	maxUploads        = 64
+	// storeTimeout limits how long an upload that has arrived may wait for the cluster without progress.
+	storeTimeout = 10 * time.Minute
 	// sniffLength is how many bytes http.DetectContentType examines.
 	sniffLength = 512
 	// filePolicy keeps a file from running scripts or loading anything, even if a browser renders it.
@@ -93,12 +95,13 @@ func (h *Handler) serveUpload(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	upload := client.Upload{Room: r.PathValue("room"), Name: r.URL.Query().Get("name"), ID: r.URL.Query().Get("id")}
+	tooLarge := cluster.Server().CheckFileSize(r.ContentLength)
 	switch {
 	case !cluster.Own():
 		http.Error(w, "sharing files requires an account: register your name first", http.StatusForbidden)
 		return
-	case r.ContentLength > comms.MaxFileSize:
-		http.Error(w, "the file is larger than the limit of "+comms.FormatSize(comms.MaxFileSize), http.StatusRequestEntityTooLarge)
+	case tooLarge != nil:
+		http.Error(w, comms.AsError(tooLarge).Message, http.StatusRequestEntityTooLarge)
 		return
 	case comms.CheckID(upload.ID) != nil:
 		http.Error(w, "the upload has no valid message ID; reload the page and try again", http.StatusBadRequest)
@@ -110,7 +113,7 @@ func (h *Handler) serveUpload(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	defer h.uploads.end(user)
-	spool, err := filetransfer.Spool(progressingReader{r.Body, w})
+	spool, err := filetransfer.Spool(progressingReader{r.Body, w}, cluster.Server())
 	if err != nil {
 		if _, isLocal := errors.AsType[*fs.PathError](err); isLocal {
 			h.opts.Logger.Error("cannot write an upload to a temporary file; set TMPDIR to a directory with free space", "err", err)
@@ -122,7 +125,8 @@ func (h *Handler) serveUpload(w http.ResponseWriter, r *http.Request) {
 	}
 	defer spool.Close()
 	upload.Content = spool
-	extendDeadlines(w, 3*comms.WriteTimeout) // Upload may retry for a minute.
+	upload.Progress = func(int64, int64) { extendDeadlines(w, storeTimeout) }
+	extendDeadlines(w, storeTimeout)
 	message, err := cluster.Upload(r.Context(), upload)
 	if err != nil {
 		h.failTransfer(w, err)

@@ -58,9 +58,6 @@ func runAccess(c *cli.Context) error {
 	if len(words) == 0 {
 		return runQuery(c, nil, "", func(_ context.Context, s *client.Session) error { return printAccess(c, s.Server()) })
 	}
-	if c.String("user") != "" {
-		return cmdline.Usagef("px access requires the cluster secret; remove --user")
-	}
 	return changeAccess(c, words)
 }
 
@@ -90,6 +87,9 @@ func printAccess(c *cli.Context, server comms.ServerInfo) error {
 
 // changeAccess describes the effects of a comms.SetAccess with these words, and sends it after confirmation.
 func changeAccess(c *cli.Context, words []string) error {
+	if c.String("user") != "" {
+		return cmdline.Usagef("px %s requires the cluster secret; remove --user", c.Command.Name)
+	}
 	log, err := openStorage(c)
 	if err != nil {
 		return err
@@ -100,7 +100,13 @@ func changeAccess(c *cli.Context, words []string) error {
 		return err
 	}
 	effects := accessEffects(names, words)
-	if accounts.RequiresVersion5(words) {
+	if accounts.RequiresVersion6(words) {
+		upgrade, err := version6Effects(c.Context, log)
+		if err != nil {
+			return err
+		}
+		effects = append(effects, upgrade...)
+	} else if accounts.RequiresVersion5(words) {
 		upgrade, err := version5Effects(c.Context, log)
 		if err != nil {
 			return err

@@ -59,6 +59,7 @@ func commandGroups() []*cli.Command {
 			machineCommand(),
 			secretCommand(),
 			pushCommand(),
+			fileLimitCommand(),
 			exportCommand(),
 			importCommand(),
 			stressCommand(),

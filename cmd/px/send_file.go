@@ -46,7 +46,9 @@ func fileToSend(c *cli.Context) (*pipe.File, error) {
 	file.Progress, file.Uploaded = fileProgress(c)
 	switch {
 	case isFileInInput(c):
-		file.Open = func() (io.ReadSeekCloser, error) { return filetransfer.Spool(c.App.Reader) }
+		file.Open = func(server comms.ServerInfo) (io.ReadSeekCloser, error) {
+			return filetransfer.Spool(c.App.Reader, server)
+		}
 	default:
 		info, err := os.Stat(source)
 		if err != nil {
@@ -55,7 +57,7 @@ func fileToSend(c *cli.Context) (*pipe.File, error) {
 		if info.IsDir() {
 			return nil, fmt.Errorf("%s is a directory; pack it into an archive first", source)
 		}
-		file.Open = func() (io.ReadSeekCloser, error) { return openSeekable(source, info) }
+		file.Open = func(server comms.ServerInfo) (io.ReadSeekCloser, error) { return openSeekable(source, info, server) }
 	}
 	if err := comms.CheckFileName(file.Name); err != nil {
 		if c.String("file-name") != "" {
@@ -157,13 +159,13 @@ func uploaderName(c *cli.Context) (string, error) {
 }
 
 // openSeekable opens a file. It spools anything that can be read only once, such as a pipe.
-func openSeekable(path string, info os.FileInfo) (io.ReadSeekCloser, error) {
+func openSeekable(path string, info os.FileInfo, server comms.ServerInfo) (io.ReadSeekCloser, error) {
 	f, err := os.Open(path)
 	if err != nil || info.Mode().IsRegular() {
 		return f, err
 	}
 	defer f.Close()
-	return filetransfer.Spool(f)
+	return filetransfer.Spool(f, server)
 }
 
 // fileProgress returns the functions that show a transfer's progress on standard error, and remove it. A terminal gets

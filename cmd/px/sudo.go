@@ -170,7 +170,7 @@ func (d backupDir) Put(ctx context.Context, key filestore.Key, size int64, conte
 	return service.AsCaller(d.Path, func() error { return d.Dir.Put(ctx, key, size, content) })
 }
 
-func (d backupDir) Open(ctx context.Context, key filestore.Key) (content io.ReadCloser, err error) {
+func (d backupDir) Open(ctx context.Context, key filestore.Key) (content io.ReadSeekCloser, err error) {
 	err = service.AsCaller(d.Path, func() error {
 		content, err = d.Dir.Open(ctx, key)
 		return err

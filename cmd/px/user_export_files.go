@@ -12,6 +12,7 @@ import (
 	"positivity-exchange/client/filetransfer"
 	"positivity-exchange/cmd/internal/service"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/server/accounts"
 	"positivity-exchange/comms/server/filestore"
 	"positivity-exchange/shard/roomlog"
 )
@@ -65,17 +66,13 @@ func (u *userFiles) save(room string, r comms.Record, file comms.File) (path str
 
 // read returns the verified content of a message's file.
 func (u *userFiles) read(room string, r comms.Record, file comms.File) ([]byte, error) {
+	content := bytes.NewBuffer(make([]byte, 0, min(file.Size, accounts.MaxFileLimit)))
 	if u.store == nil {
-		var content bytes.Buffer
-		_, err := u.session.Download(u.c.Context, room, r.Seq, &content, nil)
+		_, err := u.session.Download(u.c.Context, room, r.Seq, content, nil)
 		return content.Bytes(), err
 	}
-	stored, err := u.store.Open(u.c.Context, filestore.KeyOf(room, r.User, r.ID, file.SHA256))
-	if err != nil {
-		return nil, err
-	}
-	defer stored.Close()
-	return filestore.ReadVerified(stored, file)
+	err := filestore.CopyVerified(u.c.Context, content, u.store, filestore.KeyOf(room, r.User, r.ID, file.SHA256), file)
+	return content.Bytes(), err
 }
 
 // finish reports the files that were not saved. Omitting --files is not an error.

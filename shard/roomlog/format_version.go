@@ -12,18 +12,31 @@ const (
 	VersionCuts   = 3 // rooms may be truncated; see AllowCuts
 	Version4      = 4 // JetStream partitions may have the narrow fence, among other features; see RequireVersion
 	Version5      = 5 // the server is private, unless a record in accounts.Room makes it public
-	NewestVersion = Version5
+	Version6      = 6 // files may exceed comms.MaxFileSize; shards of earlier releases would delete those as orphans
+	NewestVersion = Version6
 )
 
 // accountsRoom must equal accounts.Room. It is repeated here so that storage does not depend on package accounts.
 const accountsRoom = "@people"
 
-// CheckNodeVersions returns an error if any live node does not support the given storage format version.
+// CheckNodeVersions returns an error if any live node does not support the given storage format version. For
+// Version6, it also fails for an older shard that is unresponsive but may still run: when that shard resumes, it can delete
+// large files before it notices the upgrade and exits.
 func CheckNodeVersions(ctx context.Context, log Log, version int) error {
 	living, err := LiveNodes(ctx, log)
 	for _, e := range living {
 		if e.Version < version {
 			return fmt.Errorf("%s %s runs an older version of px: upgrade it, then try again", e.Role, e.Name)
+		}
+	}
+	if err != nil || version < Version6 {
+		return err
+	}
+	entries, err := log.Entries(ctx)
+	for _, e := range entries {
+		if _, gone := ProcessGone(e.OS); e.Role == "shard" && e.Version < Version6 && !gone {
+			return fmt.Errorf("shard %s has an older version of px and is not responding: "+
+				"start the new version under that name, then try again", e.Name)
 		}
 	}
 	return err
@@ -54,9 +67,8 @@ func AllowCuts(ctx context.Context, log Log, room string) error {
 	return log.SetVersion(ctx, VersionCuts)
 }
 
-// PrivateByDefault reports whether a stored version, with or without the markers Importing and Retired, is at least
-// Version5.
-func PrivateByDefault(stored int) bool {
+// WithoutMarkers returns a stored version without the markers Importing and Retired.
+func WithoutMarkers(stored int) int {
 	version, _ := WithoutRetired(stored % Importing)
-	return version >= Version5
+	return version
 }

@@ -63,3 +63,26 @@ func TestAllowCutsDoesNotUndoVersion4(t *testing.T) {
 		}
 	})
 }
+
+func TestVersion6WaitsForOlderShardsThatMayResume(t *testing.T) {
+	for name, c := range map[string]struct {
+		role       string
+		node, want int // versions of the silent node, and of the log afterwards
+	}{
+		"an older shard":  {"shard", 5, 5},
+		"an older router": {"router", 5, 6},
+		"a current shard": {"shard", 6, 6},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			log, ctx := memlog.NewStore().Open(), t.Context()
+			node := roomlog.Process{Name: "n", Boot: "1", Role: c.role, Version: c.node}
+			if err := errors.Join(log.SetVersion(ctx, roomlog.Version5), log.Register(ctx, node)); err != nil {
+				t.Fatal(err)
+			}
+			err := roomlog.RequireVersion(ctx, log, roomlog.Version6)
+			if got, _ := log.Version(ctx); got != c.want || errors.Is(err, roomlog.ErrRefused) != (c.want == 5) {
+				t.Errorf("%s: got version %d, %v; want %d", name, got, err, c.want)
+			}
+		})
+	}
+}

@@ -36,13 +36,19 @@ func (c Config) fileOptions(log roomlog.Log, names *accountCache) router.FileOpt
 		return router.FileOptions{}
 	}
 	space := max(c.WithStorageDefaults(log).FileSpace, 0)
-	var upgraded atomic.Bool
-	return router.FileOptions{Store: storer.Files(), Space: space, SpoolDir: c.Data, MayPost: names.mayPost, Prepare: func(ctx context.Context) error {
-		if upgraded.Load() {
+	var upgraded atomic.Int64 // a version that the storage is known to have
+	return router.FileOptions{Store: storer.Files(), Space: space, SpoolDir: c.Data, MayPost: names.mayPost, Prepare: func(ctx context.Context, size int64) error {
+		version := roomlog.Version4
+		if size > comms.MaxFileSize { // Raising the limit has set this version, but a partial restore can undo that.
+			version = roomlog.Version6
+		}
+		if upgraded.Load() >= int64(version) {
 			return nil
 		}
-		err := roomlog.RequireVersion(ctx, log, roomlog.Version4)
-		upgraded.Store(err == nil)
+		err := roomlog.RequireVersion(ctx, log, version)
+		if err == nil {
+			upgraded.Store(int64(version))
+		}
 		if errors.Is(err, roomlog.ErrRefused) && !errors.Is(err, roomlog.ErrNoAnswer) {
 			why := strings.TrimPrefix(err.Error(), roomlog.ErrRefused.Error()+": ")
 			return &comms.Error{Code: comms.CodeNotAllowed, Message: "this cluster cannot store files yet: " + why}

@@ -24,7 +24,7 @@ func PrepareSetup(ctx context.Context, log roomlog.Log) error {
 		return err
 	}
 	if unused {
-		if err := roomlog.RequireVersion(ctx, log, roomlog.Version5); err != nil {
+		if err := roomlog.RequireVersion(ctx, log, roomlog.Version6); err != nil {
 			return err
 		}
 	}

@@ -21,7 +21,7 @@ import (
 const (
 	slackFileHost    = "files.slack.com"
 	downloadAttempts = 6
-	downloadTimeout  = 5 * time.Minute
+	downloadTimeout  = 30 * time.Minute
 	maxRetryAfter    = 15 * time.Minute
 	maxRedirects     = 5
 )
@@ -55,21 +55,21 @@ func isSlackFile(u *url.URL) bool {
 	return u.Scheme == "https" && u.Host == slackFileHost && u.User == nil
 }
 
-// get returns the content of a file.
-func (d *Downloader) get(ctx context.Context, f source.File) ([]byte, error) {
+// get returns the content of a file of at most limit bytes.
+func (d *Downloader) get(ctx context.Context, f source.File, limit int64) ([]byte, error) {
 	if reason, ok := d.missing[f.ID]; ok {
 		return nil, reason
 	}
 	name := recordID("slack-", f.ID)
 	var content []byte
 	err := d.Access(func() (err error) {
-		content, err = readAtMost(func() (io.ReadCloser, error) { return d.cache.Open(name) }, f.Size)
+		content, err = readAtMost(func() (io.ReadCloser, error) { return d.cache.Open(name) }, f.Size, limit)
 		return err
 	})
 	if _, isWrong := errors.AsType[missingFile](err); !isWrong && !errors.Is(err, fs.ErrNotExist) {
 		return content, err
 	}
-	content, err = d.download(ctx, f)
+	content, err = d.download(ctx, f, limit)
 	if reason, ok := errors.AsType[missingFile](err); ok {
 		d.missing[f.ID] = reason
 		return nil, reason
@@ -89,14 +89,14 @@ func (d *Downloader) get(ctx context.Context, f source.File) ([]byte, error) {
 var urlInError = regexp.MustCompile(`"[^"]*[/?][^"]*"|\S*xox\S*`)
 
 // download requests a file, and retries while the failure may be temporary.
-func (d *Downloader) download(ctx context.Context, f source.File) ([]byte, error) {
+func (d *Downloader) download(ctx context.Context, f source.File, limit int64) ([]byte, error) {
 	u, err := url.Parse(f.URL)
 	if err != nil || !isSlackFile(u) {
 		return nil, fileForeign
 	}
 	for attempt := 1; ; attempt++ {
 		wait := time.Second << (attempt - 1)
-		content, err := readAtMost(func() (io.ReadCloser, error) { return d.request(ctx, f, &wait) }, f.Size)
+		content, err := readAtMost(func() (io.ReadCloser, error) { return d.request(ctx, f, &wait) }, f.Size, limit)
 		if _, isFinal := errors.AsType[missingFile](err); isFinal || err == nil {
 			return content, err
 		}

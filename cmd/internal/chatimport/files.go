@@ -26,7 +26,7 @@ type missingFile string
 func (m missingFile) Error() string { return string(m) }
 
 const (
-	fileTooLarge     missingFile = "files larger than 10 MB"
+	fileTooLarge     missingFile = "files larger than the server's limit (see px file-limit)"
 	fileEmpty        missingFile = "empty files"
 	fileAbsent       missingFile = "files that the export does not include"
 	fileNeedsFlag    missingFile = "files that the export only links to (see --download)"
@@ -63,41 +63,42 @@ func (c *converter) filePiece(ctx context.Context, f source.File, author, id str
 // readFile returns a file's content from the export, or else from Slack. The check reads it too, so that a damaged
 // archive is found before the first write.
 func (c *converter) readFile(ctx context.Context, f source.File) (content []byte, err error) {
+	limit := c.cluster.accounts.ServerInfo("").FileSizeLimit()
 	switch {
-	case f.Size > comms.MaxFileSize || f.Size == 0 && c.archive.Size(f.Path) > comms.MaxFileSize:
+	case f.Size > limit || f.Size == 0 && c.archive.Size(f.Path) > limit:
 		return nil, fileTooLarge
 	case f.Path != "":
-		content, err = readAtMost(func() (io.ReadCloser, error) { return c.archive.OpenFile(f.Path) }, f.Size)
+		content, err = readAtMost(func() (io.ReadCloser, error) { return c.archive.OpenFile(f.Path) }, f.Size, limit)
 	case f.URL != "":
 		err = fileNeedsFlag
 	default:
 		err = fileAbsent
 	}
 	if _, isMissing := errors.AsType[missingFile](err); isMissing && f.URL != "" && c.opts.Downloads != nil {
-		return c.opts.Downloads.get(ctx, f)
+		return c.opts.Downloads.get(ctx, f, limit)
 	}
 	return content, err
 }
 
-// readAtMost reads a file, and checks it against px's limits and the declared size, if that is not 0.
-func readAtMost(open func() (io.ReadCloser, error), declared int64) ([]byte, error) {
+// readAtMost reads a file, and checks it against the limit and the declared size, if that is not 0.
+func readAtMost(open func() (io.ReadCloser, error), declared, limit int64) ([]byte, error) {
 	r, err := open()
 	if err != nil {
 		return nil, err
 	}
 	defer r.Close()
-	content, err := io.ReadAll(io.LimitReader(r, comms.MaxFileSize+1))
-	switch size := int64(len(content)); {
+	content := bytes.NewBuffer(make([]byte, 0, max(declared, 0)+bytes.MinRead))
+	switch size, err := content.ReadFrom(io.LimitReader(r, limit+1)); {
 	case err != nil:
 		return nil, err
-	case size > comms.MaxFileSize:
+	case size > limit:
 		return nil, fileTooLarge
 	case declared != 0 && size != declared:
 		return nil, fileWrongSize
 	case size == 0:
 		return nil, fileEmpty
 	}
-	return content, nil
+	return content.Bytes(), nil
 }
 
 // cleanFileName returns a name that comms.CheckFileName accepts. A shortened name keeps its extension.

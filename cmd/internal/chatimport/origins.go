@@ -74,6 +74,9 @@ func readCluster(ctx context.Context, log roomlog.Log) (*cluster, error) {
 		return nil, err
 	}
 	c.accounts.SetPrivateByDefault(version%roomlog.Importing >= roomlog.Version5)
+	if version%roomlog.Importing >= roomlog.Version6 {
+		c.accounts.SetDefaultFileLimit(accounts.DefaultFileLimit)
+	}
 	c.accountsHead = c.accounts.LastApplied().Seq
 	for r, err := range roomlog.EachRecord(ctx, log, partition, accounts.Room, 1) {
 		if errors.Is(err, roomlog.ErrNoRoom) {

@@ -10,6 +10,7 @@ import (
 	"positivity-exchange/client/filetransfer"
 	"positivity-exchange/client/state"
 	"positivity-exchange/cmd/internal/service"
+	"positivity-exchange/comms"
 )
 
 // File is a file for Send to share.
@@ -18,7 +19,7 @@ type File struct {
 	// CaptionInInput makes Send post the lines of SendOptions.Input after the file.
 	CaptionInInput bool
 	// Open returns the content. It is called after the room is joined, because it may read a long stream.
-	Open func() (io.ReadSeekCloser, error)
+	Open func(comms.ServerInfo) (io.ReadSeekCloser, error)
 	// Progress is called during the upload, and Uploaded after it, whether or not it succeeded.
 	Progress func(filetransfer.Progress)
 	Uploaded func()
@@ -70,7 +71,7 @@ func (s *sender) openFile() (io.ReadSeekCloser, error) {
 	}
 	opened := make(chan result)
 	go func() {
-		content, err := s.opts.File.Open()
+		content, err := s.opts.File.Open(s.session.Server())
 		select {
 		case opened <- result{content, err}:
 		case <-s.ctx.Done():

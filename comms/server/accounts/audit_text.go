@@ -77,6 +77,9 @@ func describeSettings(c comms.ChangeName) string {
 	case c.Do == comms.SetTeamName:
 		return "named the team " + c.Value
 	}
+	if limit, ok := parseFileLimit(c.Value); ok {
+		return "limited the size of a file to " + comms.FormatSize(limit)
+	}
 	return strings.NewReplacer(
 		AccessPrivate, "made the server private",
 		AccessPublic, "made the server public",

@@ -40,6 +40,7 @@ type Directory struct {
 	server           *serverSettings  // nil if never stored
 	setup            *setupInvitation // nil unless the storage was created by setup
 	privateByDefault bool             // see SetPrivateByDefault
+	defaultFileLimit int64            // see SetDefaultFileLimit
 }
 
 // New returns an empty directory that is ready for use, with accounts enabled.
@@ -108,6 +109,7 @@ func (d *Directory) Replace(by *Directory) {
 	defer d.mu.Unlock()
 	d.applied, d.byFoldedName, d.webhooks, d.pushUsers, d.operators, d.invitations, d.sshHostKey, d.lastRotation, d.deletedCount = by.applied, by.byFoldedName, by.webhooks, by.pushUsers, by.operators, by.invitations, by.sshHostKey, by.lastRotation, by.deletedCount
 	d.pins, d.server, d.setup, d.privateByDefault = by.pins, by.server, by.setup, by.privateByDefault
+	d.defaultFileLimit = by.defaultFileLimit
 	d.pushKey = by.pushKey
 	d.deadline.Store(0)
 	d.policy.Store(by.policy.Load())

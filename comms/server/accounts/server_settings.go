@@ -1,6 +1,7 @@
 package accounts
 
 import (
+	"cmp"
 	"fmt"
 	"net/url"
 	"slices"
@@ -21,6 +22,7 @@ const (
 	AccessPublic      = "public"
 	RecoveryOperators = "recovery:operators"
 	RecoveryOff       = "recovery:off"
+	FileLimitPrefix   = "files:" // followed by the size of the largest file, in bytes
 
 	tokenTeamName = "name:" // followed by the URL-escaped name
 	// tokenDefaultRooms is followed by the time of the change in Unix milliseconds, a colon and the URL-escaped rooms.
@@ -32,6 +34,17 @@ const MaxTeamName = 40
 
 // maxDefaultRooms is the maximum number of rooms in comms.ServerInfo.DefaultRooms.
 const maxDefaultRooms = 20
+
+// Limits on the size of a file with storage version 6, in bytes.
+const (
+	DefaultFileLimit = 64 << 20
+	MaxFileLimit     = 100 << 20
+)
+
+// RequiresVersion6 reports whether the words of a comms.SetAccess allow files that earlier releases would delete.
+func RequiresVersion6(words []string) bool {
+	return serverSettings{}.with(strings.Join(words, " ")).fileLimit > comms.MaxFileSize
+}
 
 // RequiresVersion5 reports whether the words of a comms.SetAccess choose something that earlier releases would ignore.
 func RequiresVersion5(words []string) bool {
@@ -50,6 +63,7 @@ type serverSettings struct {
 	defaultRooms      string // see comms.ServerInfo.DefaultRooms
 	defaultRoomsSince int64  // Unix milliseconds
 
+	fileLimit       int64 // 0 if it was never chosen
 	botsByOperators bool
 	unknown         string // tokens from newer versions, each with a leading space
 }
@@ -66,6 +80,9 @@ func (s serverSettings) String() string {
 	if s.defaultRooms != "" {
 		text += fmt.Sprint(" ", tokenDefaultRooms, s.defaultRoomsSince, ":", url.QueryEscape(s.defaultRooms))
 	}
+	if s.fileLimit != 0 {
+		text += fmt.Sprint(" ", FileLimitPrefix, s.fileLimit)
+	}
 	if s.signOn.IsOn() {
 		text += " " + s.signOn.token()
 	}
@@ -78,6 +95,7 @@ func (s serverSettings) with(text string) serverSettings {
 		name, isName := strings.CutPrefix(token, tokenTeamName)
 		requirement, isRequirement := strings.CutPrefix(token, tokenRequirement)
 		rooms, isRooms := strings.CutPrefix(token, tokenDefaultRooms)
+		limit, isLimit := parseFileLimit(token)
 		switch {
 		case token == AccessPrivate, token == AccessPublic:
 			s.access = token
@@ -85,6 +103,8 @@ func (s serverSettings) with(text string) serverSettings {
 			s.recovery = token == RecoveryOperators
 		case token == tokenBotsByOperators:
 			s.botsByOperators = true
+		case isLimit:
+			s.fileLimit = limit
 		case isName:
 			s.name, _ = url.QueryUnescape(name) // an invalid name becomes empty
 		case isRooms:
@@ -98,6 +118,20 @@ func (s serverSettings) with(text string) serverSettings {
 		}
 	}
 	return s
+}
+
+// parseFileLimit returns the size in a token that begins with FileLimitPrefix, provided that it is an allowed limit.
+func parseFileLimit(token string) (limit int64, ok bool) {
+	digits, ok := strings.CutPrefix(token, FileLimitPrefix)
+	limit, err := strconv.ParseInt(digits, 10, 64)
+	return limit, ok && err == nil && limit >= comms.MaxFileSize && limit <= MaxFileLimit
+}
+
+// SetDefaultFileLimit sets the size of the largest file, unless a record sets another.
+func (d *Directory) SetDefaultFileLimit(limit int64) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.defaultFileLimit = limit
 }
 
 // settings returns the stored settings or their defaults. The caller holds d.mu.
@@ -148,7 +182,7 @@ func (d *Directory) serverInfo(user string) comms.ServerInfo {
 	s := d.settings()
 	info := comms.ServerInfo{
 		Name: s.name, Private: d.isPrivate(), Recovery: s.recovery && !s.signOn.IsOn(), Setup: d.mayFinishSetup(user),
-		SignOn: s.signOn.link(),
+		SignOn: s.signOn.link(), FileLimit: cmp.Or(s.fileLimit, d.defaultFileLimit),
 	}
 	e := d.byFoldedName[Fold(user)]
 	if e.Claimed && s.defaultRooms != "" {
@@ -200,7 +234,8 @@ func (d *Directory) changeSettings(c comms.ChangeName, _ time.Time) (fact comms.
 	}
 	asked := serverSettings{}.with(access)
 	hasOtherSetting := asked.unknown != "" || asked.name != "" || asked.defaultRooms != "" || asked.signOn.IsOn()
-	if hasOtherSetting || (c.Do == comms.FinishSetup && asked.access == "") {
+	isBadSetup := c.Do == comms.FinishSetup && (asked.access == "" || asked.fileLimit != 0)
+	if hasOtherSetting || isBadSetup {
 		return fact, &comms.Error{Code: comms.CodeBadField, Message: "invalid access setting; see px access --help"}
 	}
 	if asked.access == AccessPublic && s.signOn.IsOn() {

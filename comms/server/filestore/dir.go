@@ -69,7 +69,7 @@ func create(path string, size int64, content io.Reader) error {
 }
 
 // Open implements Store.
-func (d Dir) Open(_ context.Context, key Key) (io.ReadCloser, error) {
+func (d Dir) Open(_ context.Context, key Key) (io.ReadSeekCloser, error) {
 	f, err := os.Open(d.pathOf(key))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, ErrNotFound

@@ -18,16 +18,21 @@ var ErrNotFound = errors.New("the file is not stored")
 // ErrDamaged means that a file's content does not match its message.
 var ErrDamaged = errors.New("the file is damaged: its SHA-256 differs from the one in the message")
 
-// ReadVerified reads the content of a file, and returns ErrDamaged unless it matches the description.
-func ReadVerified(stored io.Reader, file comms.File) ([]byte, error) {
-	content, err := io.ReadAll(io.LimitReader(stored, file.Size+1))
+// CopyVerified writes the content of a stored file to w, and then returns ErrDamaged unless it matches the description.
+func CopyVerified(ctx context.Context, w io.Writer, store Store, key Key, file comms.File) error {
+	stored, err := store.Open(ctx, key)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	if sum := sha256.Sum256(content); hex.EncodeToString(sum[:]) != file.SHA256 {
-		return nil, ErrDamaged
+	defer stored.Close()
+	hash := sha256.New()
+	if _, err := io.Copy(io.MultiWriter(w, hash), io.LimitReader(stored, file.Size+1)); err != nil {
+		return err
 	}
-	return content, nil
+	if hex.EncodeToString(hash.Sum(nil)) != file.SHA256 {
+		return ErrDamaged
+	}
+	return nil
 }
 
 // Key identifies a stored file.
@@ -67,7 +72,7 @@ type Store interface {
 	// does not read content. Every Put of a key must have the same content.
 	Put(ctx context.Context, key Key, size int64, content io.Reader) error
 	// Open returns the content of a complete file, or ErrNotFound.
-	Open(ctx context.Context, key Key) (io.ReadCloser, error)
+	Open(ctx context.Context, key Key) (io.ReadSeekCloser, error)
 	// Stat describes a file, which may be incomplete, or returns ErrNotFound.
 	Stat(ctx context.Context, key Key) (Info, error)
 	// Delete removes a file, complete or not. A missing file is not an error.

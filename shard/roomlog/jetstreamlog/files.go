@@ -28,7 +28,7 @@ import (
 // because it neither lists interrupted uploads nor overwrites deleted data.
 const (
 	chunkSize   = 256 << 10
-	fileTimeout = time.Minute // time limit for one operation on a file
+	fileTimeout = time.Minute // time limit for one operation on a file; see timeoutFor
 
 	// metaUploads is in the metadata of streams that were created by a release with files.
 	metaUploads = "px-uploads"
@@ -41,6 +41,9 @@ type fileHeader struct {
 }
 
 func (h fileHeader) chunks() int { return int((h.Size + chunkSize - 1) / chunkSize) }
+
+// timeoutFor returns the time limit for writing or erasing a file: fileTimeout for each 10 MiB.
+func timeoutFor(size int64) time.Duration { return fileTimeout * time.Duration(max(1, size/(10<<20))) }
 
 // fileStore implements filestore.Store.
 type fileStore struct {
@@ -78,7 +81,7 @@ func (s fileStore) chunkSubject(key filestore.Key, i int) string {
 
 // Put implements filestore.Store.
 func (s fileStore) Put(ctx context.Context, key filestore.Key, size int64, content io.Reader) error {
-	ctx, done, err := s.log.calls.begin(ctx, fileTimeout)
+	ctx, done, err := s.log.calls.begin(ctx, timeoutFor(size))
 	if err != nil {
 		return err
 	}
@@ -234,49 +237,68 @@ func (s fileStore) Stat(ctx context.Context, key filestore.Key) (filestore.Info,
 }
 
 // Open implements filestore.Store. The reader fetches one chunk at a time.
-func (s fileStore) Open(ctx context.Context, key filestore.Key) (io.ReadCloser, error) {
+func (s fileStore) Open(ctx context.Context, key filestore.Key) (io.ReadSeekCloser, error) {
 	info, err := s.Stat(ctx, key)
 	if err != nil || !info.Complete {
 		return nil, cmp.Or(err, filestore.ErrNotFound)
 	}
-	return io.NopCloser(&chunkReader{ctx: ctx, store: s, key: key, chunks: fileHeader{Size: info.Size}.chunks()}), nil
+	chunks := &chunkReader{ctx: ctx, store: s, key: key, index: -1}
+	return fileReader{io.NewSectionReader(chunks, 0, info.Size)}, nil
 }
 
-// chunkReader reads the content of a file.
+// fileReader is an open file.
+type fileReader struct{ io.ReadSeeker }
+
+func (fileReader) Close() error { return nil }
+
+// chunkReader reads the content of a file. It is not safe for concurrent use.
 type chunkReader struct {
-	ctx          context.Context
-	store        fileStore
-	key          filestore.Key
-	next, chunks int    // index of the next chunk to fetch, and the number of chunks
-	unread       []byte // rest of the current chunk
+	ctx   context.Context
+	store fileStore
+	key   filestore.Key
+	index int // of chunk
+	chunk []byte
 }
 
-func (r *chunkReader) Read(p []byte) (int, error) {
-	if len(r.unread) == 0 {
-		if r.next == r.chunks {
-			return 0, io.EOF
+func (r *chunkReader) ReadAt(p []byte, offset int64) (n int, err error) {
+	for n < len(p) {
+		at := offset + int64(n)
+		if err := r.fetch(int(at / chunkSize)); err != nil {
+			return n, err
 		}
-		ctx, done, err := r.store.log.calls.begin(r.ctx, appendTimeout)
-		if err != nil {
-			return 0, err
+		if int(at%chunkSize) >= len(r.chunk) {
+			return n, io.EOF
 		}
-		defer done()
-		m, err := r.store.getChunk(ctx, r.key, r.next)
-		if err != nil {
-			return 0, err
-		}
-		r.unread = m.data
-		r.next++
+		n += copy(p[n:], r.chunk[at%chunkSize:])
 	}
-	n := copy(p, r.unread)
-	r.unread = r.unread[n:]
 	return n, nil
+}
+
+// fetch makes a chunk the current one.
+func (r *chunkReader) fetch(index int) error {
+	if index == r.index {
+		return nil
+	}
+	ctx, done, err := r.store.log.calls.begin(r.ctx, appendTimeout)
+	if err != nil {
+		return err
+	}
+	defer done()
+	m, err := r.store.getChunk(ctx, r.key, index)
+	if err == nil {
+		r.index, r.chunk = index, m.data
+	}
+	return err
 }
 
 // Delete implements filestore.Store. All replicas overwrite the file's messages. Delete fails while a replica is
 // offline, because that replica could keep the bytes permanently.
 func (s fileStore) Delete(ctx context.Context, key filestore.Key) error {
-	ctx, done, err := s.log.calls.begin(ctx, fileTimeout)
+	info, err := s.Stat(ctx, key)
+	if err != nil && !errors.Is(err, filestore.ErrNotFound) {
+		return err
+	}
+	ctx, done, err := s.log.calls.begin(ctx, timeoutFor(info.Size))
 	if err != nil {
 		return err
 	}

@@ -26,7 +26,10 @@ func applyAccountRecords(ctx context.Context, log roomlog.Log, partition int, d 
 		if err != nil {
 			return err
 		}
-		d.SetPrivateByDefault(roomlog.PrivateByDefault(version))
+		d.SetPrivateByDefault(roomlog.WithoutMarkers(version) >= roomlog.Version5)
+		if roomlog.WithoutMarkers(version) >= roomlog.Version6 {
+			d.SetDefaultFileLimit(accounts.DefaultFileLimit)
+		}
 		if version < roomlog.VersionFacts {
 			return nil
 		}

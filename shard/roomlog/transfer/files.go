@@ -1,10 +1,10 @@
 package transfer
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"slices"
 
 	"positivity-exchange/comms/server/filestore"
@@ -38,17 +38,17 @@ func ExportFiles(ctx context.Context, log roomlog.Log, backup filestore.Store, o
 	cluster, checked := roomlog.Files(log), map[filestore.Key]bool{}
 	err := report.eachAttachment(ctx, log, opts, func(a roomlog.Attachment) error {
 		checked[a.Key] = true
-		content, fault := readVerified(ctx, cluster, a)
+		fault := verify(ctx, cluster, a)
 		if fault != nil && wasDeleted(ctx, log, a) {
 			return nil
 		}
-		saved, backupFault := readVerified(ctx, backup, a)
+		backupFault := verify(ctx, backup, a)
 		switch {
 		case fault == nil:
-			return report.store(ctx, backup, a, content, backupFault)
+			return report.store(ctx, backup, cluster, a, backupFault)
 		case backupFault == nil:
 			report.OnlyInBackup = append(report.OnlyInBackup, FileFault{a, fault})
-			return report.store(ctx, backup, a, saved, nil) // which keeps the only good copy from being pruned
+			return report.store(ctx, backup, backup, a, nil) // which keeps the only good copy from being pruned
 		}
 		report.Lost = append(report.Lost, FileFault{a, fault})
 		return nil
@@ -70,7 +70,7 @@ func ImportFiles(ctx context.Context, log roomlog.Log, backup filestore.Store, o
 	var report FileReport
 	cluster := roomlog.Files(log)
 	err := report.eachAttachment(ctx, log, opts, func(a roomlog.Attachment) error {
-		_, fault := readVerified(ctx, cluster, a)
+		fault := verify(ctx, cluster, a)
 		if fault == nil {
 			report.count(a)
 			return nil
@@ -78,12 +78,11 @@ func ImportFiles(ctx context.Context, log roomlog.Log, backup filestore.Store, o
 		if wasDeleted(ctx, log, a) {
 			return nil
 		}
-		content, backupFault := readVerified(ctx, backup, a)
-		if backupFault != nil {
+		if backupFault := verify(ctx, backup, a); backupFault != nil {
 			report.Lost = append(report.Lost, FileFault{a, backupFault})
 			return nil
 		}
-		return report.store(ctx, cluster, a, content, fault)
+		return report.store(ctx, cluster, backup, a, fault)
 	})
 	return report, err
 }
@@ -110,7 +109,11 @@ func (r *FileReport) eachAttachment(ctx context.Context, log roomlog.Log, opts O
 				r.Unchecked = append(r.Unchecked, fmt.Errorf("partition %d: %w", partition, err))
 			}
 			for _, a := range attachments {
-				if err := errors.Join(visit(a), ctx.Err()); err != nil {
+				err := visit(a)
+				if errors.Is(err, filestore.ErrNotFound) && wasDeleted(ctx, log, a) { // while its file was being copied
+					err = nil
+				}
+				if err := errors.Join(err, ctx.Err()); err != nil {
 					return fmt.Errorf("the file of message %d in %s: %w", a.Seq, room.Name, err)
 				}
 			}
@@ -120,14 +123,19 @@ func (r *FileReport) eachAttachment(ctx context.Context, log roomlog.Log, opts O
 	return nil
 }
 
-// store gives dst the verified content of a file. fault is what is wrong with the copy in dst, if anything.
-func (r *FileReport) store(ctx context.Context, dst filestore.Store, a roomlog.Attachment, content []byte, fault error) error {
+// store copies a file that is intact in src. fault is what is wrong with the copy in dst, if anything.
+func (r *FileReport) store(ctx context.Context, dst, src filestore.Store, a roomlog.Attachment, fault error) error {
+	content, err := src.Open(ctx, a.Key)
+	if err != nil {
+		return err
+	}
+	defer content.Close()
 	if fault != nil {
 		if err := dst.Delete(ctx, a.Key); err != nil { // Put would keep what is there.
 			return err
 		}
 	}
-	if err := dst.Put(ctx, a.Key, a.File.Size, bytes.NewReader(content)); err != nil {
+	if err := dst.Put(ctx, a.Key, a.File.Size, content); err != nil {
 		return err
 	}
 	if fault != nil && !errors.Is(fault, filestore.ErrNotFound) {
@@ -142,14 +150,9 @@ func (r *FileReport) count(a roomlog.Attachment) {
 	r.Bytes += a.File.Size
 }
 
-// readVerified returns the content of a file if it matches the hash in its message.
-func readVerified(ctx context.Context, store filestore.Store, a roomlog.Attachment) ([]byte, error) {
-	stored, err := store.Open(ctx, a.Key)
-	if err != nil {
-		return nil, err
-	}
-	defer stored.Close()
-	return filestore.ReadVerified(stored, a.File)
+// verify returns an error unless a stored file matches the hash in its message.
+func verify(ctx context.Context, store filestore.Store, a roomlog.Attachment) error {
+	return filestore.CopyVerified(ctx, io.Discard, store, a.Key, a.File)
 }
 
 // wasDeleted reports whether a running cluster has removed a message, or closed its room, since the room was scanned.

@@ -76,9 +76,17 @@ func Run(t *testing.T, s filestore.Store) {
 	r, err := s.Open(ctx, key)
 	must(err)
 	got, err := io.ReadAll(r)
-	if must(errors.Join(err, r.Close())); !bytes.Equal(got, content) {
+	if must(err); !bytes.Equal(got, content) {
 		t.Fatalf("read %d bytes that differ from the %d stored", len(got), size)
 	}
+	for _, offset := range []int64{size, 1, 256<<10 - 1, 256 << 10, size - 1} {
+		_, err := r.Seek(offset, io.SeekStart)
+		must(err)
+		if got, err := io.ReadAll(r); err != nil || !bytes.Equal(got, content[offset:]) {
+			t.Fatalf("from offset %d: read %d bytes, %v; want the last %d", offset, len(got), err, size-offset)
+		}
+	}
+	must(r.Close())
 	wantList("", key, other)
 	wantList("go", other)
 	if u, err := s.Usage(ctx); err != nil || u.Bytes < size || u.Bytes > size+size/10 {
