@@ -1,7 +1,6 @@
 package botapi
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"encoding/base64"
@@ -9,7 +8,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"mime"
+	"mime/multipart"
 	"net/http"
 	"path"
 	"strings"
@@ -18,10 +19,17 @@ import (
 	"positivity-exchange/client"
 	"positivity-exchange/client/bot"
 	"positivity-exchange/comms"
+	"positivity-exchange/resources/atomicfile"
 )
 
-// transferTimeout limits an upload or a download.
+// transferTimeout limits how long an upload or a download may make no progress.
 const transferTimeout = 10 * time.Minute
+
+// Limits on the memory that a multipart form takes.
+const (
+	maxFormParts  = 1000
+	maxFieldBytes = 4 << 10
+)
 
 type fileInfo struct {
 	ID        string `json:"id"`
@@ -74,30 +82,61 @@ func (q *request) allowTransfer() {
 	control.SetWriteDeadline(deadline)
 }
 
-// readUploads returns the files of a multipart form, or the body as one file.
-func (q *request) readUploads() (files []client.Upload, err error) {
+// transferBody is a request's body that may take any time as long as it makes progress.
+type transferBody struct {
+	io.ReadCloser
+	request *request
+}
+
+func (b transferBody) Read(p []byte) (int, error) {
+	b.request.allowTransfer()
+	return b.ReadCloser.Read(p)
+}
+
+// readUploads returns the files of a multipart form, or the body as one file. It writes their content to spool, and the
+// other fields to q.Form.
+func (q *request) readUploads(spool *atomicfile.Spool) (files []client.Upload, err error) {
+	q.Body = transferBody{q.Body, q}
+	q.Form = q.URL.Query() // Otherwise FormValue would parse a file as a form.
+	var spooled int64
+	add := func(name string, content io.Reader) error {
+		size, err := io.Copy(spool, content)
+		files = append(files, client.Upload{Name: name, Content: io.NewSectionReader(spool, spooled, size)})
+		spooled += size
+		return err
+	}
 	if !strings.HasPrefix(q.Header.Get("Content-Type"), "multipart/") {
-		q.Form = q.URL.Query() // Otherwise FormValue would parse a file as a form.
-		content, err := io.ReadAll(q.Body)
-		return []client.Upload{{Name: q.FormValue("filename"), Content: bytes.NewReader(content)}}, err
+		err := add(q.FormValue("filename"), q.Body)
+		return files, err
 	}
-	if err := q.ParseMultipartForm(maxUpload); err != nil { // The body has the same limit, so no file goes to the disk.
-		if _, isTooLarge := errors.AsType[*http.MaxBytesError](err); isTooLarge {
-			return nil, err
+	form, err := q.MultipartReader()
+	for parts := 0; err == nil; parts++ {
+		var part *multipart.Part
+		switch part, err = form.NextPart(); {
+		case err == io.EOF: // A wrapped EOF is a truncated form.
+			return files, nil
+		case err != nil:
+		case parts == maxFormParts:
+			err = fmt.Errorf("it has more than %d parts", maxFormParts)
+		case part.FormName() == "files" && part.FileName() != "":
+			err = add(part.FileName(), part)
+		default:
+			var value []byte
+			value, err = io.ReadAll(io.LimitReader(part, maxFieldBytes))
+			q.Form.Add(part.FormName(), string(value))
 		}
-		return nil, badRequest("cannot read the form: %v", err)
 	}
-	for _, header := range q.MultipartForm.File["files"] {
-		content, err := header.Open()
-		if err != nil {
-			return nil, err
-		}
-		files = append(files, client.Upload{Name: header.Filename, Content: content})
+	_, isTooLarge := errors.AsType[*http.MaxBytesError](err)
+	if _, isLocal := errors.AsType[*fs.PathError](err); isLocal || isTooLarge {
+		return nil, err
 	}
-	return files, nil
+	return nil, badRequest("cannot read the form: %v", err)
 }
 
 func (q *request) uploadFiles() (any, error) {
+	if err := q.limitBody(q.bot.Server().FileSizeLimit() + maxFormBytes); err != nil {
+		return nil, err
+	}
 	q.allowTransfer()
 	select {
 	case q.bot.uploading <- struct{}{}:
@@ -105,7 +144,12 @@ func (q *request) uploadFiles() (any, error) {
 	case <-q.ctx.Done():
 		return nil, q.ctx.Err()
 	}
-	files, err := q.readUploads()
+	spool, err := atomicfile.NewSpool("")
+	if err != nil {
+		return nil, err
+	}
+	defer spool.Close()
+	files, err := q.readUploads(spool)
 	if err == nil && (len(files) == 0 || q.FormValue("channel_id") == "") {
 		err = badRequest("an upload needs the fields channel_id and files")
 	}
@@ -123,6 +167,7 @@ func (q *request) uploadFiles() (any, error) {
 		ClientIDs []string   `json:"client_ids"`
 	}{ClientIDs: append([]string{}, q.Form["client_ids"]...)}
 	for i, file := range files {
+		q.allowTransfer()
 		file.Room = room
 		if i < len(result.ClientIDs) {
 			file.ID = result.ClientIDs[i]
@@ -155,15 +200,17 @@ func (q *request) getFileInfo() (any, error) {
 
 func (q *request) downloadFile() (any, error) {
 	q.allowTransfer()
+	transfer := q.ctx
 	var cancel func()
-	q.ctx, cancel = context.WithTimeout(q.ctx, transferTimeout)
+	q.ctx, cancel = context.WithTimeout(q.ctx, requestTimeout)
 	defer cancel()
 	m, err := q.fileMessage()
 	if err != nil {
 		return nil, err
 	}
 	hasBegun := false
-	_, err = q.bot.Download(q.ctx, m.Room, m.Seq, q.w, func(file comms.File, _ int64) {
+	_, err = q.bot.Download(transfer, m.Room, m.Seq, q.w, func(file comms.File, _ int64) {
+		q.allowTransfer()
 		if hasBegun {
 			return
 		}

@@ -26,7 +26,7 @@ const (
 
 	requestTimeout = 30 * time.Second // outlasts a failover
 	maxBody        = 2 << 20          // fits the longest message, even if JSON escapes every character
-	maxUpload      = comms.MaxFileSize + 64<<10
+	maxFormBytes   = 64 << 10         // what an upload may have besides its files
 )
 
 // Options configures a Handler. All fields are required.
@@ -73,12 +73,12 @@ func (h *Handler) serve(w http.ResponseWriter, r *http.Request) (err error) {
 	if !isRoute {
 		return statusError{http.StatusNotImplemented, "px does not support this route; " + apiPrefix + "openapi.yaml lists those that it does"}
 	}
-	limit := max(found.maxBody, maxBody)
-	if r.ContentLength > limit {
-		return &http.MaxBytesError{Limit: limit}
-	}
-	r.Body = http.MaxBytesReader(w, r.Body, limit)
 	q := &request{Request: r, w: w, handler: h, ctx: r.Context()}
+	if !found.isUpload {
+		if err := q.limitBody(maxBody); err != nil {
+			return err
+		}
+	}
 	if !found.isOpen {
 		release, err := q.logIn(bearerToken(r))
 		if err != nil {
@@ -111,6 +111,15 @@ type request struct {
 	handler *Handler
 	ctx     context.Context
 	bot     *session // nil until logIn
+}
+
+// limitBody rejects a body of more than limit bytes, if possible before it is sent.
+func (q *request) limitBody(limit int64) error {
+	if q.ContentLength > limit {
+		return &http.MaxBytesError{Limit: limit}
+	}
+	q.Body = http.MaxBytesReader(q.w, q.Body, limit)
+	return nil
 }
 
 func (q *request) logIn(token string) (release func(), err error) {

@@ -315,7 +315,7 @@ paths:
         default: {$ref: '#/components/responses/Error'}
   /files:
     post:
-      summary: Upload files of up to 10 MiB in total
+      summary: Upload files up to the server's file size limit in total
       description: Post the IDs within a few hours. They are longer than other IDs, and a file gets a new ID when it is posted.
       parameters:
         - {$ref: '#/components/parameters/upload_channel_id'}

@@ -11,12 +11,12 @@ var openAPI []byte
 
 // route is one operation of openapi.yaml.
 type route struct {
-	pattern string                      // the method, and the path below apiPrefix
-	serve   func(*request) (any, error) // returns the JSON response, or nil if it has responded itself
-	status  int                         // of a success; 0 means 200
-	maxBody int64                       // 0 means the constant of that name
-	isOpen  bool                        // it requires no Authorization header
-	isSlow  bool                        // it is exempt from requestTimeout
+	pattern  string                      // the method, and the path below apiPrefix
+	serve    func(*request) (any, error) // returns the JSON response, or nil if it has responded itself
+	status   int                         // of a success; 0 means 200
+	isUpload bool                        // serve limits the size of the body
+	isOpen   bool                        // it requires no Authorization header
+	isSlow   bool                        // it is exempt from requestTimeout
 }
 
 // routeTable returns all routes. The first match wins; Mattermost's patterns overlap in ways that http.ServeMux rejects.
@@ -64,7 +64,7 @@ func routeTable() []route {
 		{pattern: "GET posts/{post_id}/reactions", serve: (*request).listReactions},
 		{pattern: "DELETE users/{user_id}/posts/{post_id}/reactions/{emoji_name}", serve: (*request).removeReaction},
 
-		{pattern: "POST files", serve: (*request).uploadFiles, status: created, maxBody: maxUpload, isSlow: true},
+		{pattern: "POST files", serve: (*request).uploadFiles, status: created, isUpload: true, isSlow: true},
 		{pattern: "GET files/{file_id}", serve: (*request).downloadFile, isSlow: true},
 		{pattern: "GET files/{file_id}/info", serve: (*request).getFileInfo},
 	}

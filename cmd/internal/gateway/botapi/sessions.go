@@ -26,7 +26,7 @@ var requestRate = ratelimit.PerSecond(100, 500)
 type session struct {
 	*bot.Bot
 	ids       ids
-	uploading chan struct{} // holds a value while an upload is in memory
+	uploading chan struct{} // holds a value while an upload is in progress
 	release   func()
 
 	// sessions.mu guards these.
