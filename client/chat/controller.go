@@ -182,6 +182,7 @@ func (c *Controller) Maintain() {
 	c.history.fillHole()
 	c.history.loadToFillScreen()
 	c.history.unloadAboveView()
+	c.history.dropExpired()
 	c.history.loadReplyTargets()
 	c.history.fetchOwnerRole()
 	c.history.reportCaughtUp()

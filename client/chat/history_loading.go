@@ -35,6 +35,7 @@ type historyLoader struct {
 
 	fillingHole     map[string]bool // rooms whose missing records are being loaded
 	lastFillRequest comms.History   // the last page requested to fill the screen, which is not requested again
+	expiryCheckedAt time.Time       // see dropExpired
 	gapStatus       gapStatus       // when the client began to lack some of the active room's records
 }
 

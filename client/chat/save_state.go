@@ -51,8 +51,9 @@ type persistence struct {
 
 // cachedRoom describes the cache entry of one room.
 type cachedRoom struct {
-	last uint64    // the room's newest sequence number when it was cached
-	at   time.Time // when the room was cached; zero: write the room at the next save if it has changed
+	first uint64    // the records before this sequence number have been removed
+	last  uint64    // the room's newest sequence number when it was cached
+	at    time.Time // when the room was cached; zero: write the room at the next save if it has changed
 }
 
 // openProfile opens a user's profile for a place (a cluster), restores its saved state, and reports whether there was
@@ -213,6 +214,7 @@ func (d *persistence) saveCache(final bool) {
 		return d.cached[r.Name].at.Compare(d.cached[other.Name].at)
 	})
 	for _, r := range rooms {
+		d.trimCache(r)
 		done := d.cached[r.Name]
 		if r.Place == 0 || r.Last == done.last || !final && d.savedAt.Sub(done.at) < cacheEvery {
 			continue
@@ -221,7 +223,7 @@ func (d *persistence) saveCache(final bool) {
 		if len(records) == 0 {
 			continue
 		}
-		d.cached[r.Name] = cachedRoom{r.Last, d.savedAt}
+		d.cached[r.Name] = cachedRoom{r.First, r.Last, d.savedAt}
 		if err := d.profile.SaveRoom(r.Name, records, r.Last); err != nil {
 			d.opts.Logger.Warn("cannot save a room's messages to the local cache", "room", r.Name, "err", err)
 		}
