@@ -34,7 +34,7 @@ func FindBots(st *state.State, effects *Effects, s *client.Session, announce fun
 			if r == nil || r.Bots.Asked != asked {
 				return
 			}
-			*st = st.Update(room, func(r *state.Room) { r.Group.Readers = readers })
+			*st = st.Update(room, func(r *state.Room) { r.Readers = readers })
 			if err != nil {
 				return
 			}

@@ -153,7 +153,7 @@ func runNames(p Program, line syntax.Parsed) bool {
 	if r.Link.State == client.LinkReconnecting {
 		where += " when the connection was lost"
 	}
-	st, readers := p.State(), r.Group.Readers
+	st, readers := p.State(), r.Readers
 	name := st.Profiles.FullName // Scripts have no profiles, and get only usernames.
 	describe := func(state.State) []string {
 		list := func(users []string) string {

@@ -56,6 +56,10 @@ func withNamedUsers(s state.State, query string, choices []state.Choice) []state
 			i, choices = len(choices), append(choices, state.Choice{Name: user})
 		}
 		choices[i].About = cmp.Or(s.Profiles.Get(user).Label(), choices[i].About)
+		if r := s.Room(comms.Conversation(s.User, user)); r != nil && s.Profiles.Get(user).Name != "" { // one entry for both
+			choices[i].Badge = r.Badge()
+			choices = slices.DeleteFunc(choices, func(c state.Choice) bool { return c.Room == r.Name })
+		}
 	}
 	rank := func(c state.Choice) int {
 		isNamedUser := c.Room == "" && slices.Contains(users, c.Name)

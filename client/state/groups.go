@@ -12,8 +12,6 @@ import (
 type Group struct {
 	Members Names // including the user; nil until the room's settings are loaded
 	Owned   bool  // the room has an owner, so it is an ordinary private room
-
-	Readers Names // the members of any private room, present or not; nil until the room has been open
 }
 
 // IsGroup reports whether the room holds group messages. Until its settings are loaded, its name decides.
@@ -52,7 +50,7 @@ func (s State) StartsGroup(room string, l Line) bool {
 
 // WithMembers records the result of group.Members for a room.
 func (s State) WithMembers(room string, members []string) State {
-	s = s.Update(room, func(r *Room) { r.Group.Members, r.Group.Owned = members, members == nil })
+	s = s.Update(room, func(r *Room) { r.Group = Group{Members: members, Owned: members == nil} })
 	s.Rooms = sorted(s.Rooms)
 	return s
 }

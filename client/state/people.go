@@ -22,7 +22,7 @@ func (s State) RoomUsers() []string {
 	for _, l := range slices.Backward(r.Lines[max(0, len(r.Lines)-recentLines):]) {
 		users = append(users, l.User)
 	}
-	return s.distinctOthers(slices.Concat(users, s.Recipients(r.Name), r.Users, r.Group.Readers))
+	return s.distinctOthers(slices.Concat(users, s.Recipients(r.Name), r.Users, r.Readers))
 }
 
 // KnownUsers returns RoomUsers, followed by the users of the other rooms and those that the directory has found.

@@ -3,6 +3,7 @@ package tui
 import (
 	"fmt"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/gdamore/tcell/v2"
 
@@ -131,8 +132,8 @@ func drawChoice(f *view.Frame, c state.Choice, y, w, nameWidth int, chosen bool)
 	shown := canvas.Shorten(name, nameWidth)
 	f.Canvas.Put(3, y, w-3, style, shown)
 	for _, m := range c.Marks {
-		if m < len(shown) && name == c.Name && shown[m] == name[m] {
-			f.Canvas.Put(3+m, y, 1, style.Underline(true), name[m:m+1])
+		if m < len(shown) && name == c.Name && strings.HasPrefix(shown, name[:m+1]) && name[m] < utf8.RuneSelf {
+			f.Canvas.Put(3+canvas.TextWidth(name[:m]), y, 1, style.Underline(true), name[m:m+1])
 		}
 	}
 	about := 3 + nameWidth + 2

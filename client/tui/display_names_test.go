@@ -63,7 +63,7 @@ func TestDisplayNamesAtEightyColumns(t *testing.T) {
 
 func TestWideScreenListsMembersAndShowsAThreadBesideItsRoom(t *testing.T) {
 	a, expect := newColleaguesApp(t, 160)
-	a.st = a.st.Update(a.st.Active, func(r *state.Room) { r.Group.Readers = state.Names{"ada", "l2", "u1"} })
+	a.st = a.st.Update(a.st.Active, func(r *state.Room) { r.Readers = state.Names{"ada", "l2", "u1"} })
 	expect("Priya Sharma see", "n2 (Noor) see", "not here", "│ Lena Park")
 
 	a.handleTerminalEvent(tcell.NewEventKey(tcell.KeyUp, 0, tcell.ModShift))
@@ -79,4 +79,15 @@ func TestWideScreenListsMembersAndShowsAThreadBesideItsRoom(t *testing.T) {
 	if n := a.st.Current().Unread(); n != 0 {
 		t.Errorf("%d displayed messages are unread", n)
 	}
+}
+
+func TestReadOnlyRoomShowsTheReasonAndKeepsTheDraft(t *testing.T) {
+	a, expect := newColleaguesApp(t, 80)
+	a.st = a.st.Update(a.st.Active, func(r *state.Room) {
+		r.SetTitle("取締役会")
+		r.Posting.Refusal = "the room is archived"
+	})
+	expect("] #board", "\n the room is archived")
+	a.typed("hello\n")
+	expect("ada ▸ hello", "not sent: the room is archived")
 }

@@ -15,10 +15,15 @@ type draftLayout struct {
 	row       int      // index in Rows of the row with the cursor
 	column    int      // the cursor's column in its row
 	textStart int      // column of the input where the rows begin
+	isRefusal bool     // Rows explain why the user cannot post, in place of an empty draft
 }
 
 // LayoutDraft lays out the draft in at most maxRows rows, which include the cursor's row.
 func (f *Frame) LayoutDraft(in lineedit.Input, w, maxRows int) draftLayout {
+	if reason := f.State.PostingRefusal(f.State.Current()); reason != "" && in.Empty() {
+		rows := canvas.Wrap(reason, max(1, w-2))
+		return draftLayout{Rows: rows[:min(len(rows), maxRows)], textStart: 1, isRefusal: true}
+	}
 	l := draftLayout{prompt: "▸ "}
 	if f.Canvas.Width >= Narrow {
 		l.prompt = canvas.Shorten(f.State.User, 12) + " ▸ "
@@ -55,8 +60,12 @@ func linesAround(before, after string, lines int) (near, next string) {
 // DrawDraft draws the input line and the cursor, starting at row y, in the w columns from x on.
 func (f *Frame) DrawDraft(l draftLayout, x, w, y int) {
 	f.Canvas.Put(x+1, y, w-1, f.AuthorStyle(f.State.User, f.State.HasNames && !f.State.Owned.Has(f.State.User)), l.prompt)
-	for i, row := range l.Rows {
-		f.Canvas.Put(x+l.textStart, y+i, w-l.textStart, f.Theme.Plain, row)
+	style := f.Theme.Dim
+	if !l.isRefusal {
+		style = f.Theme.Plain
+		f.Canvas.ShowCursor(x+min(w-1, l.textStart+l.column), y+l.row)
 	}
-	f.Canvas.ShowCursor(x+min(w-1, l.textStart+l.column), y+l.row)
+	for i, row := range l.Rows {
+		f.Canvas.Put(x+l.textStart, y+i, w-l.textStart, style, row)
+	}
 }

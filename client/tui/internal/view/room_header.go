@@ -43,6 +43,9 @@ func (f *Frame) DrawHeader(r *state.Room, w int) {
 	end := w - 1 - len(counts) // leave one space between the topic and the counts at the right
 	title, subtitle := textio.OneLine(f.State.DisplayName(r.Name)), textio.OneLine(f.State.Subtitle(r))
 	key := f.roomKey(r.Name) // what users type for the room, if the title does not show it
+	if name := f.State.ShortName(r.Name); !strings.EqualFold(name, f.State.RoomTitle(r.Name)) {
+		key = " #" + name
+	}
 	if r.Thread.Root != 0 && !f.State.ThreadIsBeside {
 		title, subtitle = "Thread in "+title, f.threadHint(r, "returns to the room")
 	}

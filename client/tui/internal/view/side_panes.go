@@ -197,7 +197,7 @@ func (f *Frame) paneUsers(r *state.Room) []string {
 			return strings.Compare(strings.ToLower(f.State.Profiles.Name(a)), strings.ToLower(f.State.Profiles.Name(b)))
 		})
 	}
-	if absent := r.Group.Readers.Without(r.Users...); len(absent) > 0 && r.Joined {
+	if absent := r.Readers.Without(r.Users...); len(absent) > 0 && r.Joined {
 		return slices.Concat(sorted(r.Users), []string{""}, sorted(absent))
 	}
 	return sorted(r.Users)
@@ -207,7 +207,7 @@ func (f *Frame) paneUsers(r *state.Room) []string {
 func (f *Frame) drawPeople(r *state.Room, x, width, bottom int) {
 	users, space := f.paneUsers(r), width-3
 	if rows := max(0, bottom-1); len(users) > rows && rows > 0 {
-		total := max(r.Count, len(r.Group.Readers.With(r.Users...)))
+		total := max(r.Count, len(r.Readers.With(r.Users...)))
 		users = users[:rows-1]
 		listed := len(slices.DeleteFunc(slices.Clone(users), func(user string) bool { return user == "" }))
 		f.Canvas.Put(x+2, rows, width-2, f.Theme.Dim, fmt.Sprintf("and %d more", total-listed))
