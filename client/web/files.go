@@ -72,14 +72,20 @@ func (u *uploadCounter) end(user string) {
 type attachment struct {
 	Name, Size, URL string
 	Preview         string // URL of what the conversation shows of a picture
-	Picture         bool   // the name suggests a picture; the content decides whether it is served as one
+	// The name suggests how the conversation shows the file. The content decides whether it is served as that.
+	Picture, Video, Audio bool
 }
 
 func newAttachment(room, user string, seq uint64, file comms.File) *attachment {
+	hasExtension := func(list string) bool {
+		return slices.Contains(strings.Fields(list), strings.ToLower(path.Ext(file.Name)))
+	}
 	a := &attachment{
 		Name: file.Name, Size: comms.FormatSize(file.Size),
 		URL:     fmt.Sprintf("files/%s/%d?user=%s", url.PathEscape(room), seq, url.QueryEscape(user)),
-		Picture: slices.Contains([]string{".png", ".jpg", ".jpeg", ".gif", ".webp"}, strings.ToLower(path.Ext(file.Name))),
+		Picture: hasExtension(".png .jpg .jpeg .gif .webp") && file.Size <= maxPreviewSource,
+		Video:   hasExtension(".mp4 .m4v .mov .webm .mkv .ogv"),
+		Audio:   hasExtension(".mp3 .m4a .aac .wav .flac .ogg .oga .opus .weba"),
 	}
 	a.Preview = a.URL
 	if file.Size > previewAbove {
@@ -169,6 +175,9 @@ func (h *Handler) serveDownload(w http.ResponseWriter, r *http.Request) {
 		h.servePreview(w, r, cluster, room, seq)
 		return
 	}
+	if r.Header.Get("Range") != "" && h.serveRange(w, r, cluster, comms.GetFile{Room: room, Seq: seq}) {
+		return
+	}
 	out := &fileResponse{w: w}
 	_, err = cluster.Download(r.Context(), room, seq, out, func(file comms.File, _ int64) { out.file = file })
 	if err == nil {
@@ -221,16 +230,17 @@ func (f *fileResponse) flush(keep int) error {
 	return err
 }
 
-// setFileHeaders describes a file that begins with head. Only raster pictures are displayed. Anything else, such as HTML
-// or SVG, could run scripts, and is always saved instead.
+// setFileHeaders describes a file that begins with head. Only raster pictures, video and audio are displayed. Anything
+// else, such as HTML or SVG, could run scripts, and is always saved instead.
 func setFileHeaders(header http.Header, file comms.File, head []byte) {
-	contentType, disposition := http.DetectContentType(head), "inline"
-	if !slices.Contains([]string{"image/png", "image/jpeg", "image/gif", "image/webp"}, contentType) {
+	contentType, disposition := inlineType(head), "inline"
+	if contentType == "" {
 		contentType, disposition = "application/octet-stream", "attachment"
 	}
 	header.Set("Content-Type", contentType)
 	header.Set("Content-Disposition", mime.FormatMediaType(disposition, map[string]string{"filename": filetransfer.SafeName(file.Name)}))
 	header.Set("Content-Length", strconv.FormatInt(file.Size, 10))
+	header.Set("Accept-Ranges", "bytes")
 	header.Set("ETag", strconv.Quote(file.SHA256))
 }
 

@@ -21,7 +21,7 @@ import (
 
 const (
 	contentSecurityPolicy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; " +
-		"connect-src 'self'; manifest-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
+		"media-src 'self'; connect-src 'self'; manifest-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
 
 	helloTimeout = 10 * time.Second
 	// readTimeout ends a silent connection. Browsers run the timers of a hidden page only once a minute.

@@ -3,7 +3,7 @@ package web
 import (
 	"bytes"
 	"context"
-	"errors"
+	"io"
 	"net/http"
 	"strconv"
 	"sync"
@@ -17,6 +17,8 @@ import (
 const (
 	// previewAbove is the size of the largest picture that a conversation shows as it is.
 	previewAbove = 256 << 10
+	// maxPreviewSource is the size of the largest picture that has a preview, which is made in memory.
+	maxPreviewSource = 32 << 20
 	// previewCacheBytes limits the thumbnails in memory.
 	previewCacheBytes = 16 << 20
 	// previewLifetime limits how long the thumbnail of a deleted file stays in memory. It is never served.
@@ -24,8 +26,6 @@ const (
 	// previewTimeout limits the download of an original, during which no other thumbnail is made.
 	previewTimeout = 20 * time.Second
 )
-
-var errOnlyDescription = errors.New("the file's content is not needed")
 
 // previewKey includes the message, so that a message which claims the hash of another file gets nothing from the cache.
 type previewKey struct {
@@ -107,16 +107,19 @@ func (c *previewCache) remove(key previewKey) {
 // servePreview sends the thumbnail of a message's file. It always begins to download the file, so that the cluster
 // decides whether the user may have it.
 func (h *Handler) servePreview(w http.ResponseWriter, r *http.Request, cluster *client.Session, room string, seq uint64) {
-	file, err := cluster.Download(r.Context(), room, seq, rejectingWriter{}, nil)
-	if err != nil && !errors.Is(err, errOnlyDescription) {
+	file, err := cluster.DownloadPart(r.Context(), comms.GetFile{Room: room, Seq: seq, Length: 1}, io.Discard)
+	if err != nil {
 		h.failTransfer(w, err)
 		return
 	}
 	extendDeadlines(w, 3*comms.WriteTimeout) // for the thumbnails that are made first
 	small, err := h.previews.get(r.Context(), previewKey{room, seq, file.SHA256}, func() ([]byte, error) {
+		if file.Size > maxPreviewSource {
+			return nil, nil
+		}
 		ctx, cancel := context.WithTimeout(r.Context(), previewTimeout)
 		defer cancel()
-		content := bytes.NewBuffer(make([]byte, 0, min(file.Size, comms.MaxFileSize)))
+		content := bytes.NewBuffer(make([]byte, 0, file.Size))
 		_, err := cluster.Download(ctx, room, seq, content, nil)
 		return content.Bytes(), err
 	})
@@ -131,8 +134,3 @@ func (h *Handler) servePreview(w http.ResponseWriter, r *http.Request, cluster *
 		http.ServeContent(w, r, "", time.Time{}, bytes.NewReader(small))
 	}
 }
-
-// rejectingWriter ends a download at its first bytes.
-type rejectingWriter struct{}
-
-func (rejectingWriter) Write([]byte) (int, error) { return 0, errOnlyDescription }

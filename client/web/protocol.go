@@ -94,6 +94,8 @@ type pageState struct {
 	Setup bool   `json:"setup,omitempty"` // the first-run page replaces the chat
 	Renew string `json:"renew,omitempty"` // the text of the banner that asks for a single sign-on
 
+	FileLimit int64 `json:"fileLimit,omitempty"` // the size of the largest file that the server accepts
+
 	Activity string `json:"activity,omitempty"` // the count of unread messages that address the user
 	Silenced string `json:"silenced,omitempty"` // while do not disturb is on, its end, as in "until 15:04"
 	Typing   string `json:"typing,omitempty"`   // who is typing in the room, as a sentence

@@ -11,6 +11,7 @@
  * @property {string} [team]
  * @property {boolean} [setup]
  * @property {string} [renew]
+ * @property {number} [fileLimit]
  * @property {string} [activity]
  * @property {string} [silenced]
  * @property {string} [typing]

@@ -149,6 +149,7 @@ func (s *session) renderChat() pageState {
 	page.Missed, page.ReadOnly = s.hasMissed(), access.ForBrowser(s.st.PostingRefusal(r))
 	page.Team, page.Setup = s.st.Server.Name, s.renderFirstRun()
 	page.Renew = s.signOnBanner()
+	page.FileLimit = s.st.Server.FileSizeLimit()
 	if last := r.Last; last != s.sent.last || s.sent.page.Room != r.Name {
 		s.sent.last, s.next.Last = last, &last
 	}

@@ -27,6 +27,7 @@ const (
 type row struct {
 	plainRow
 	File      *attachment // shown instead of Text
+	Tiled     bool        // its picture continues a grid that begins in a row above
 	Reactions []reaction
 	Report    *chat.Report // the message that this one reports, if any
 }
@@ -128,6 +129,7 @@ func (s *session) newRow(id string, l, above state.Line, in *rowInputs) row {
 	}
 	if file, ok := l.Fields.File(); ok {
 		out.File = newAttachment(st.Active, st.User, l.Seq, file)
+		out.Tiled = out.File.Picture && out.Continued && s.pictureOf(above) != nil
 	}
 	if report, ok := chat.ParseReport(st, l); ok {
 		out.Report = new(report)

@@ -119,7 +119,7 @@ function handleMessageKey(e) {
 function isTyping(e) {
 	if (closest(e.target, 'input, textarea')) return false
 	if ((e.ctrlKey || e.metaKey) && !e.getModifierState('AltGraph')) return keyOf(e) === 'v'
-	if (e.key === ' ' || e.key === 'Enter') return !closest(e.target, 'a, button, #conversation:focus')
+	if (e.key === ' ' || e.key === 'Enter') return !closest(e.target, 'a, button, .player, #conversation:focus')
 	return [...e.key].length === 1 || ['Escape', 'Backspace', 'Dead', 'Process'].includes(e.key)
 }
 

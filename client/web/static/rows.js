@@ -127,6 +127,11 @@ function offerToolbar(e) {
 	if (message && !isTouch && !message.contains(toolbar)) message.append(toolbar)
 }
 
+/** @param {Event} e */
+function handlePlayer({type, target}) {
+	if (target instanceof HTMLMediaElement) import('./player.js').then(module => module.handle(type, target), () => {})
+}
+
 for (const list of [rows, $('thread-rows')]) {
 	list.addEventListener('pointerover', offerToolbar)
 	list.addEventListener('focusin', offerToolbar)
@@ -134,4 +139,5 @@ for (const list of [rows, $('thread-rows')]) {
 	list.addEventListener('load', e => closest(e.target, 'img')?.style.setProperty('height', 'auto'), true)
 	// A file with the name of a picture may be something else. Its link remains.
 	list.addEventListener('error', e => closest(e.target, '.picture')?.remove(), true)
+	for (const type of ['play', 'error']) list.addEventListener(type, handlePlayer, true)
 }

@@ -56,7 +56,7 @@ function clearArea() {
  * @param {HTMLElement} row
  * @param {{top: number, bottom: number}} area of the screen
  */
-const isLegible = (row, area) => findAll(row, '.text, .picture').some(content => {
+const isLegible = (row, area) => findAll(row, '.text, .picture, .player').some(content => {
 	const {top, bottom} = content.getBoundingClientRect()
 	return Math.min(bottom, area.bottom) - Math.max(top, area.top) >= Math.min(legibleHeight, bottom - top)
 })
