@@ -30,6 +30,7 @@ func (a Alert) Body() string {
 }
 
 // NoticeChanged reports that State.Notice has been set, possibly to the same text, so its display time starts again.
+// IsError is false for a confirmation or a hint.
 type NoticeChanged struct{ IsError bool }
 
 // ConfigChanged reports that Controller.Config has changed.

@@ -93,7 +93,7 @@ func (c *Controller) submitQueuedRecords(name string) {
 			l.Seen = c.st.Room(name).Last
 		}
 		if _, err := c.session.PostRecord(l.Pending(name)); err != nil {
-			c.Say("%v", err)
+			c.Fail("%v", err)
 			return
 		}
 		*c.st = c.st.Submitted(name, l.ID, l.Seen)
@@ -141,7 +141,7 @@ func (c *Controller) rejectIfLeft(name string) bool {
 	if !c.st.Room(name).Parted {
 		return false
 	}
-	c.Say("%s: use %s first", c.st.LeftNotice(name), c.reopener(name))
+	c.Fail("%s: use %s first", c.st.LeftNotice(name), c.reopener(name))
 	return true
 }
 
@@ -165,7 +165,7 @@ func (c *Controller) handleJoinError(name string, err error) {
 	case refused.Code == comms.CodeNoRoom && comms.IsPrivate(name) && c.st.Room(name).Visited && c.session != nil && !c.session.Own():
 		// The room may still exist, so do not forget it. The user was logged in as a guest, as happens while the
 		// cluster cannot verify accounts, and guests have no access to private rooms.
-		c.Say("%s", c.registerText())
+		c.Fail("%s", c.registerText())
 		return
 	case refused.Code == comms.CodeNoRoom && comms.IsPrivate(name):
 		c.forgetPrivateRoom(name)
@@ -194,7 +194,7 @@ func (c *Controller) handleJoinError(name string, err error) {
 			if *c.st = c.st.Forget(name); c.st.Active != active {
 				c.join(c.st.Active)
 			}
-			c.Say("room #%s does not exist%s", name, c.st.Advice("; /create "+name+" creates it", ""))
+			c.Fail("room #%s does not exist%s", name, c.st.Advice("; /create "+name+" creates it", ""))
 			return
 		}
 		// Print the error in the room too. The status line notice expires, and nothing else would explain why the room
@@ -203,7 +203,7 @@ func (c *Controller) handleJoinError(name string, err error) {
 			c.printIn(name, c.forUser(RoomErrorText(c.st.Label(name), err))+c.keyHint("; ", "palette", "finds other rooms"))
 		}
 	}
-	c.Say("%s", c.forUser(RoomErrorText(c.st.Label(name), err)))
+	c.Fail("%s", c.forUser(RoomErrorText(c.st.Label(name), err)))
 }
 
 // forgetDeletedRoom removes a room that its owner has deleted from the room list of all the user's clients. The room
@@ -229,6 +229,6 @@ func (c *commands) Leave(room string) {
 func (c *Controller) leaveRoom(room string) {
 	var failure string
 	if *c.st, failure = LeaveRoom(c.effects.Ctx, c.session, *c.st, room); failure != "" {
-		c.Say("%s", failure)
+		c.Fail("%s", failure)
 	}
 }

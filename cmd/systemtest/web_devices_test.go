@@ -80,7 +80,7 @@ func TestLongWebLinksAndRevokesDevices(t *testing.T) {
 	desk := chromium.signUp(startWeb(t, c.dir, c.router).addr("url")+"/#web-link", "winona")
 	scan := func() string {
 		desk.click("#me", "")
-		desk.click("[data-panel=link]", "")
+		desk.click("dialog [data-panel=link]", "")
 		desk.see(".qr", "")
 		defer desk.press("Escape", 0)
 		return scanQRCode(t, desk.screenshot())

@@ -6,6 +6,8 @@ import (
 	"image"
 	"image/jpeg"
 	"math/rand/v2"
+	"slices"
+	"strings"
 	"testing"
 
 	"positivity-exchange/client"
@@ -68,7 +70,7 @@ func TestLongWebEverydayUseWithoutCommands(t *testing.T) {
 	p.see("dialog", "direct message")
 	p.click("[data-do=close]", "")
 	p.click(".reference", "#"+room)
-	p.await(`$('#notice').textContent.endsWith('does not exist')`)
+	p.await(`$('#notice.failure').textContent.endsWith('does not exist')`)
 	p.seeRooms(lobby)
 
 	// Create it, and leave a draft behind.
@@ -111,6 +113,7 @@ func TestLongWebEverydayUseWithoutCommands(t *testing.T) {
 	p.eval(`void (navigator.clipboard.writeText = async text => window.copied = text)`)
 	p.click("[data-do=copy]", "")
 	p.await(`window.copied === '*go*\t🚀 now'`)
+	p.see("#notice:not(.failure)", "copied")
 
 	// A pin is marked, also after a reload, and listed.
 	openMenu("#rows article .text")
@@ -122,6 +125,28 @@ func TestLongWebEverydayUseWithoutCommands(t *testing.T) {
 	p.see(".pin", "now")
 	p.click(".pin button", "Unpin")
 	p.await(`!$('.pinned') && !$('#header [data-panel=pins]')`)
+
+	// Formatting, a code block that Enter does not send, and an emoji with a skin tone.
+	p.press("b", withCtrl)
+	p.typeText("see")
+	p.press("b", withCtrl)
+	p.say("\n```")
+	p.typeText("https://example.org/code\n```\nhttps://example.org/plan ")
+	p.click("#add-emoji", "")
+	p.await(`$('.emoji.all button').textContent === '🌮'`) // the last one used
+	p.eval(`$('.categories select').selectedIndex = 3; void $('.categories select').dispatchEvent(new Event('change'))`)
+	p.click(".emoji.all button", "👍🏽")
+	p.press("Enter", 0)
+	p.see("#rows .text:has(b):has(pre)", "👍🏽")
+
+	// A pin's links work, and a deleted message does not count as a pin.
+	formatted := p.eval(`$('#rows pre').closest('[data-seq]').dataset.seq`)
+	p.say("/pin #" + formatted)
+	p.click("#header [data-panel=pins]", "")
+	p.see("dialog.anchored .pin a", "example.org/plan")
+	p.click("[data-do=close]", "")
+	p.say("/delete #" + formatted)
+	p.await(`!$('#header [data-panel=pins]')`)
 
 	// An action is written with a button. Its deletion does not read as that of its author.
 	p.click("#add-emoji", "")
@@ -165,6 +190,15 @@ func TestLongWebEverydayUseWithoutCommands(t *testing.T) {
 	p.await(`window.sounded && $('[rel=icon]').href.endsWith('/icon-mention.svg')`)
 	p.click("#rooms a", lobby)
 	p.await(`$('[rel=icon]').href.endsWith('/icon.svg')`)
+
+	// A mention in the folded part of a message is displayed, and Back returns from a link within the room.
+	first := postAll(t, bot, lobby, strings.Repeat("a line\n", 30)+"over to @wanda")
+	p.see(".folded-mention", "over to @wanda")
+	postAll(t, bot, lobby, append(slices.Repeat([]string{"filler"}, 40), fmt.Sprint(p.eval("location.href"), "/", first))...)
+	p.click("#rows .text a", lobby)
+	p.await(`$('[data-target] .folded') && !$('#newest').hidden`)
+	p.eval("history.back()")
+	p.await(`!$('[data-target]') && $('#newest').hidden`)
 
 	// The clock follows the locale until the user chooses one.
 	for locale, has12Hours := range map[string]bool{"de-DE": false, "en-US": true} {

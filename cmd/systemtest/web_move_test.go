@@ -193,7 +193,8 @@ func TestLongWebBrowsersMoveToNewURL(t *testing.T) {
 	isAt(cy, current, "move-cy")
 
 	invited := chromium.newBrowser().open(old + "/#invite=k7m2-9qxe-hz3t")
-	invited.await("location.origin === '" + current + "' && !$('#login').hidden && $('#code').value === 'k7m2-9qxe-hz3t'")
+	invited.await("location.origin === '" + current + "' && !$('#login').hidden && location.hash === '#invite=k7m2-9qxe-hz3t'")
+	invited.see("#login-intro", "this invitation has expired")
 
 	linked.close()
 	cy.close()

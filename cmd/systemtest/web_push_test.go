@@ -302,7 +302,7 @@ func TestLongWebHomeScreenAndLevels(t *testing.T) {
 func (p *tab) runInWorker(url, expression string) {
 	p.t.Helper()
 	var found struct {
-		TargetInfos []struct{ Type, TargetID string }
+		TargetInfos []struct{ Type, TargetID, BrowserContextID string }
 		SessionID   string
 	}
 	p.do("ServiceWorker.enable", nil)
@@ -310,7 +310,7 @@ func (p *tab) runInWorker(url, expression string) {
 		p.do("ServiceWorker.startWorker", params{"scopeURL": url + "/"})
 		p.call("", "Target.getTargets", nil, &found)
 		for _, target := range found.TargetInfos {
-			if target.Type == "service_worker" {
+			if target.Type == "service_worker" && target.BrowserContextID == p.context {
 				return p.try("", "Target.attachToTarget", params{"targetId": target.TargetID, "flatten": true}, &found) == nil
 			}
 		}

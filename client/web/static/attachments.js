@@ -2,7 +2,7 @@
 // Sending uploads them one at a time, and hands each message to the outbox.
 /** @import {Entry, Reply, RoomLink} from '../protocol.js' */
 import {$, dialog, find, input, instantiate} from './dom.js'
-import {showNotice} from './notices.js'
+import {showConfirmation, showNotice} from './notices.js'
 import {newEntry, post, release} from './outbox.js'
 import {scaledDown, withoutLocation} from './photo.js'
 import {isPlaceholder, newID, state} from './state.js'
@@ -72,7 +72,7 @@ function attach(file, name) {
 	const thread = state.inThread ? state.thread : null
 	const isLarge = file.size > maxSize
 	const content = isLarge ? scaledDown(file, maxSize) : withoutLocation(file)
-	if (isLarge) showNotice(`${tooLarge(file)}, so a smaller copy is attached.`)
+	if (isLarge) showConfirmation(`${tooLarge(file)}, so a smaller copy is attached.`)
 	const attachment = {id: newID(), to, thread, content, item, removal: new AbortController()}
 	attachments.push(attachment)
 	attachment.content.catch(() => {

@@ -154,6 +154,7 @@ document.addEventListener('click', e => {
 	if (link?.getAttribute('href')?.startsWith(new URL('#', location.href).href)) {
 		if (!e.ctrlKey && !e.metaKey && !e.shiftKey) rememberPlace()
 		link.removeAttribute('target')
+		closePanel()
 	}
 	const control = closest(e.target, '[data-room], [data-do], [data-panel], :is(a, button)[data-run]')
 	if (!control || control.matches('a') && (e.ctrlKey || e.metaKey || e.shiftKey)) return // Those open another tab.

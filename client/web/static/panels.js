@@ -21,6 +21,8 @@ const body = $('panel-body')
 let subject = {}
 /** @type {{update?: DocumentFragment} | null} set while the dialog ignores the server; see restorePanel */
 let frozen = null
+/** The user has typed into one of the dialog's forms, and has not submitted it. */
+let hasInput = false
 
 /** @param {string} name */
 const infoOf = name => find(find(document, '#panels', HTMLTemplateElement).content, `[data-name="${name}"]`, HTMLElement)
@@ -49,6 +51,7 @@ export function showPanel(name, about) {
 	if (dialog.dataset.name !== name) {
 		body.replaceChildren()
 		search.listed = null
+		hasInput = false
 	}
 	search.enterPressed = false
 	dialog.dataset.name = name
@@ -129,7 +132,6 @@ export function restorePanel() {
 	}
 	const {name} = dialog.dataset
 	const hasCode = !!body.querySelector('.code')
-	const hasInput = [...body.querySelectorAll('input')].some(field => field.value !== field.defaultValue)
 	if (hasCode || hasInput) frozen ??= {}
 	if (hasCode && (name === 'link' || name === 'invitation')) return // The server would create another code.
 	if (query.hidden) send({do: 'panel', panel: name, text: subject.text, seq: subject.seq})
@@ -149,6 +151,12 @@ function sendQuery() {
 }
 
 query.addEventListener('input', sendQuery)
+body.addEventListener('input', e => {
+	hasInput ||= e.target instanceof HTMLInputElement
+})
+body.addEventListener('submit', () => {
+	hasInput &&= !state.online
+})
 dialog.addEventListener('cancel', closePanel)
 dialog.addEventListener('close', () => {
 	if (!dialog.open) closePanel() // The event can arrive after the next dialog has opened.
