@@ -127,7 +127,6 @@ func (u *randomUser) writeAndSend() {
 	}
 	for _, name := range r.files {
 		r.sent = append(r.sent, &userMessage{file: name, replyTo: r.replyTo, uploads: true})
-		r.replyTo = 0 // Only the first file is the reply.
 	}
 	if r.draft != "" {
 		r.sent = append(r.sent, &userMessage{text: strings.TrimRight(r.draft, " "), replyTo: r.replyTo, uploads: r.files != nil})

@@ -88,3 +88,53 @@ func TestLongWebPastedScreenshotIsSharedFoundAndDeleted(t *testing.T) {
 		t.Errorf("an upload and its retry stored %d files", added)
 	}
 }
+
+func TestLongWebPlaysRecordingsAndGroupsPictures(t *testing.T) {
+	testlevel.Long(t)
+	const room = "web-media"
+	c := useSharedCluster(t, room)
+	t.Parallel()
+	network := newFaultyNetwork(t)
+	network.switchTo(startWeb(t, c.dir, c.router))
+	p := startChromium(t).signUp(network.url+"/#"+room, "web-listener")
+
+	// The header describes 8,000 one-byte samples per second.
+	const header = "RIFF\xff\xff\xff\xffWAVEfmt \x10\x00\x00\x00\x01\x00\x01\x00@\x1f\x00\x00@\x1f\x00\x00\x01\x00\x08\x00data\x00\x00\x40\x00"
+	p.attachFile("long.wav", append([]byte(header), make([]byte, 4<<20)...))
+	p.attachFile("page.mp4", []byte("<!doctype html>"))
+	p.say("listen")
+	p.await(`$('#rows video') && (window.player = $('#rows audio')).readyState === 0`)
+	p.eval(`player.currentTime = 300; void player.play()`)
+	p.await(`player.currentTime > 300`)
+	p.say("/react #" + p.eval(`player.closest('[data-seq]').dataset.seq`) + " 👍")
+	p.await(`$('#rows .reactions')`)
+	network.cut()
+	p.say("still playing")
+	p.seeStored("still playing")
+	p.await(`player.isConnected && !player.paused`)
+	for ranges, want := range map[string]string{
+		"8-11": "206 bytes 8-11/4194348 audio/wav WAVE", "5000000-": "416 bytes */4194348",
+	} {
+		p.eval(`void fetch(player.src, {cache: 'no-store', headers: {Range: 'bytes=` + ranges + `'}}).then(async r => window.got =
+			[r.status, r.headers.get('Content-Range'), r.headers.get('Content-Type'), await r.text()].join(' ').trim())`)
+		p.await(`window.got === '` + want + `'`)
+	}
+	p.eval(`void $('#rows video').play().catch(() => {})`)
+	p.see("#notice", "Cannot play page.mp4")
+
+	for _, name := range []string{"1.png", "2.png", "3.png"} {
+		p.attachFile(name, p.screenshot())
+	}
+	p.say("three views")
+	const inOneLine = `new Set($$('#rows .picture').map(e => Math.round(e.getBoundingClientRect().top))).size === 1`
+	p.await(`$$('#rows .continued .picture').length === 3 && ` + inOneLine)
+	first := `$('#rows .picture').closest('[data-seq]')`
+	p.await(first + `.previousElementSibling.textContent.includes('three views')`)
+	p.say("/react #" + p.eval(`$('.tile').dataset.seq`) + " 🎉")
+	p.see(".tile .reactions", "🎉")
+	p.eval(loadAxe(t) + ";0")
+	checkView(t, p, "media")
+	p.click("#input", "")
+	p.say("/delete #" + p.eval(first+`.dataset.seq`))
+	p.await(`$$('#rows .picture').length === 2 && ` + inOneLine)
+}

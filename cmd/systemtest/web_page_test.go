@@ -70,8 +70,8 @@ func TestLongWebTextWaitsForItsRoom(t *testing.T) {
 	p.say("the caption")
 	p.see(".unsent:not(.failed)", "the caption")
 	reconnect()
-	p.seeStored("the caption")
-	p.await("$('#rows .file').closest('article').querySelector('.quote')")
+	p.seeStored("report.txt")
+	p.await("$('#rows .reply.continued .file')")
 
 	t.Log("an edit keeps the indentation, and survives a lost connection")
 	p.click("#rows .text", "question")
@@ -98,8 +98,8 @@ func TestLongWebTextWaitsForItsRoom(t *testing.T) {
 	p.await("!JSON.stringify(localStorage).includes('secret five')")
 
 	out, _ := mustPx(t, 0, "tail", "--router", c.router, "--room", "web-origin", "--since", "0", "--no-follow")
-	if strings.Contains(out, "secret") || strings.Index(out, "report.txt") > strings.Index(out, "the caption") {
-		t.Errorf("want no secret, and the file before its caption:\n%s", out)
+	if strings.Contains(out, "secret") || strings.Index(out, "report.txt") < strings.Index(out, "the caption") {
+		t.Errorf("want no secret, and the file after its caption:\n%s", out)
 	}
 	if rooms, _ := mustPx(t, 0, "rooms", "--router", c.router); strings.Contains(rooms, "web-nobody") {
 		t.Errorf("the typo has created a room:\n%s", rooms)

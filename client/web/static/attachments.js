@@ -22,7 +22,7 @@ import {upload} from './upload.js'
  * @property {string} [caption] ID of the text that it was sent with; set while it is on its way
  */
 
-const maxSize = 10 << 20
+const maxSize = () => state.page.fileLimit ?? 0
 const picker = find(document, '#picker', HTMLInputElement)
 /** @type {Attachment[]} of all rooms */
 let attachments = []
@@ -43,7 +43,7 @@ export function showAttachments() {
 }
 
 /** @param {File} file */
-const tooLarge = file => `${file.name} is larger than the limit of 10 MB`
+const tooLarge = file => `${file.name} is larger than the limit of ${maxSize() >> 20} MB`
 
 /**
  * @param {Iterable<File>} files
@@ -54,8 +54,8 @@ function attachAll(files, rename = name => name) {
 	const rejected = []
 	for (const file of files) {
 		const isPhoto = /^image\/(jpeg|png|webp|hei[cf]|avif)$/.test(file.type)
-		if (file.size > maxSize && isPhoto) attach(file, rename(file.name).replace(/(\.\w+)?$/, '.jpg'))
-		else if (file.size > maxSize) rejected.push(tooLarge(file))
+		if (file.size > maxSize() && isPhoto) attach(file, rename(file.name).replace(/(\.\w+)?$/, '.jpg'))
+		else if (file.size > maxSize()) rejected.push(tooLarge(file))
 		else if (!file.size) rejected.push(`${file.name} is empty`)
 		else attach(file, rename(file.name))
 	}
@@ -70,13 +70,13 @@ function attach(file, name) {
 	const item = $('attachments').appendChild(instantiate('attachment'))
 	const to = {room: state.room, label: state.label}
 	const thread = state.inThread ? state.thread : null
-	const isLarge = file.size > maxSize
-	const content = isLarge ? scaledDown(file, maxSize) : withoutLocation(file)
+	const isLarge = file.size > maxSize()
+	const content = isLarge ? scaledDown(file, maxSize()) : withoutLocation(file)
 	if (isLarge) showConfirmation(`${tooLarge(file)}, so a smaller copy is attached.`)
 	const attachment = {id: newID(), to, thread, content, item, removal: new AbortController()}
 	attachments.push(attachment)
 	attachment.content.catch(() => {
-		remove(attachment, false)
+		remove(attachment)
 		showNotice(`Not attached: ${isLarge ? tooLarge(file) : name + ' is a folder, or cannot be read'}.`)
 	})
 	nameField(attachment).value = name
@@ -86,7 +86,7 @@ function attach(file, name) {
 		input.focus()
 	})
 	find(item, 'button', HTMLElement).addEventListener('click', () => {
-		remove(attachment, false)
+		remove(attachment)
 		input.focus()
 	})
 	drawPreview(find(item, 'canvas', HTMLCanvasElement), file)
@@ -109,21 +109,20 @@ async function drawPreview(canvas, file) {
 }
 
 /**
- * remove removes a file from the composer. Its caption follows the last file that it was sent with.
+ * remove removes a file from the composer. Its caption fails with the last file, unless it has been sent.
  * @param {Attachment} attachment
- * @param {boolean} uploaded
  */
-function remove(attachment, uploaded) {
+function remove(attachment) {
 	attachment.removal.abort()
 	attachment.item.remove()
 	attachments = attachments.filter(a => a !== attachment)
 	const {caption} = attachment
-	if (caption && !attachments.some(a => a.caption === caption)) release(caption, uploaded)
+	if (caption && !attachments.some(a => a.caption === caption)) release(caption, false)
 }
 
 /** discardAttachments removes the files of all rooms, and cancels their uploads. */
 export function discardAttachments() {
-	for (const attachment of attachments) remove(attachment, false)
+	for (const attachment of attachments) remove(attachment)
 }
 
 /**
@@ -142,12 +141,11 @@ function setSending(attachment, caption, failure = '') {
 
 /**
  * sendAttachments sends the files of the chosen room.
- * @param {Entry} caption is the text that follows them, which the outbox need not have. The first file takes its reply.
+ * @param {Entry} caption is the text that precedes them, which the outbox need not have. The files share its reply.
  */
 export function sendAttachments({id, reply, also}) {
-	const files = unsent()
-	files[0].reply = reply ?? files[0].reply
-	for (const attachment of files) {
+	for (const attachment of unsent()) {
+		attachment.reply = reply ?? attachment.reply
 		attachment.also = also
 		setSending(attachment, id)
 	}
@@ -179,8 +177,9 @@ async function uploadAll() {
 	try {
 		const url = `files/${encodeURIComponent(to.room)}?${new URLSearchParams({user: entry.user, id, name})}`
 		const {text, file} = await upload(url, await attachment.content, find(item, 'progress', HTMLProgressElement), signal)
-		post({...entry, text, file})
-		remove(attachment, true)
+		release(attachment.caption ?? '', true)
+		post({...entry, at: newEntry(to, '').at, text, file})
+		remove(attachment)
 	} catch (error) {
 		if (!signal.aborted) {
 			const failure = error instanceof Error ? error.message : String(error)

@@ -49,7 +49,7 @@ function submit() {
 	try {
 		if (opensRoom(entry.text)) return openWith(entry, clearDraft)
 		if (!withFiles) post(entry)
-		else if (text) holdBack(entry.thread ? entry : {...entry, reply: undefined})
+		else if (text) holdBack(entry)
 	} catch {
 		return showNotice('Not sent: the browser has no space to keep the message.')
 	}

@@ -79,7 +79,7 @@ export function holdBack(entry) {
  */
 export function release(id, uploaded) {
 	const entry = entryOf(id)
-	if (captions.delete(id) && entry && uploaded) post({...entry, at: Date.now() + 1, failure: ''})
+	if (captions.delete(id) && entry && uploaded) post({...entry, at: newEntry(entry, '').at, failure: ''})
 	showOutbox()
 }
 
