@@ -15,6 +15,7 @@ import (
 
 	"positivity-exchange/cmd/internal/chatimport/source"
 	"positivity-exchange/cmd/internal/chatimport/source/sourcetest"
+	"positivity-exchange/shard/roomlog"
 )
 
 // mockSlack serves files. All connections go to it, whatever host they are for.
@@ -40,7 +41,7 @@ func (m *mockSlack) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		http.Redirect(w, r, "/good?"+r.URL.RawQuery, http.StatusFound)
 	case name == "revoked":
 		w.WriteHeader(http.StatusForbidden)
-	case name == "understated":
+	case name == "understated", name == "large":
 		fmt.Fprint(w, strings.Repeat("x", 11<<20))
 	case name == "down":
 		w.WriteHeader(http.StatusBadGateway)
@@ -80,6 +81,15 @@ func downloadJob(t *testing.T, mock *mockSlack, cacheDir string, urls ...string)
 		"a/1.json": `[{"user": "U1", "ts": "1600000000.000000", "files": [` + strings.Join(files, ",") + `]}]`,
 	}
 	return job{format: source.Slack, path: export.Zip(t), plan: keepPublic, opts: Options{Downloads: NewDownloader(cache, transport)}}
+}
+
+func TestStorageVersion6ImportsLargeFiles(t *testing.T) {
+	log := newLog(t)
+	if err := log.SetVersion(t.Context(), roomlog.Version6); err != nil {
+		t.Fatal(err)
+	}
+	downloadJob(t, &mockSlack{requests: map[string]int{}}, t.TempDir(), "large").mustRun(t, log)
+	expect(t, dump(t, log), "[file] large (11.0 MB)")
 }
 
 func TestDownloads(t *testing.T) {
