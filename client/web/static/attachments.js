@@ -3,7 +3,7 @@
 /** @import {Entry, Reply, RoomLink} from '../protocol.js' */
 import {$, dialog, find, input, instantiate} from './dom.js'
 import {showConfirmation, showNotice} from './notices.js'
-import {newEntry, post, release} from './outbox.js'
+import {newEntry, nextTime, post, release} from './outbox.js'
 import {scaledDown, withoutLocation} from './photo.js'
 import {isPlaceholder, newID, state} from './state.js'
 import {load} from './storage.js'
@@ -178,7 +178,7 @@ async function uploadAll() {
 		const url = `files/${encodeURIComponent(to.room)}?${new URLSearchParams({user: entry.user, id, name})}`
 		const {text, file} = await upload(url, await attachment.content, find(item, 'progress', HTMLProgressElement), signal)
 		release(attachment.caption ?? '', true)
-		post({...entry, at: newEntry(to, '').at, text, file})
+		post({...entry, at: nextTime(), text, file})
 		remove(attachment)
 	} catch (error) {
 		if (!signal.aborted) {

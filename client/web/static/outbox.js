@@ -33,6 +33,9 @@ const runsOnce = entry => !!entry.command && !entry.repeat
 /** @param {Entry} entry */
 const hasFailed = entry => !!entry.failure && !captions.has(entry.id)
 
+/** nextTime returns a value of Entry.at that follows all entries. */
+export const nextTime = () => Math.max(Date.now(), ...entries().map(entry => entry.at + 1))
+
 /**
  * newEntry returns an entry for a room, which is not in the outbox yet.
  * @param {RoomLink} to
@@ -40,8 +43,7 @@ const hasFailed = entry => !!entry.failure && !captions.has(entry.id)
  * @returns {Entry}
  */
 export function newEntry({room, label}, text) {
-	const at = Math.max(Date.now(), ...entries().map(entry => entry.at + 1))
-	return {do: 'send', id: newID(), at, user: state.page.user, room, label, text, seen: state.lastSeqs.get(room) ?? 0, isNew: true}
+	return {do: 'send', id: newID(), at: nextTime(), user: state.page.user, room, label, text, seen: state.lastSeqs.get(room) ?? 0, isNew: true}
 }
 
 /**
@@ -79,7 +81,7 @@ export function holdBack(entry) {
  */
 export function release(id, uploaded) {
 	const entry = entryOf(id)
-	if (captions.delete(id) && entry && uploaded) post({...entry, at: newEntry(entry, '').at, failure: ''})
+	if (captions.delete(id) && entry && uploaded) post({...entry, at: nextTime(), failure: ''})
 	showOutbox()
 }
 
