@@ -57,7 +57,7 @@ func (p *tab) release() { p.eval("void release()") }
 
 func TestLongWebEverydayUseWithoutCommands(t *testing.T) {
 	testlevel.Long(t)
-	const lobby, room = "web-mouse", "web-cafe-launch"
+	const lobby, room, title = "web-mouse", "web-cafe-launch", "Web Café Launch"
 	c := useSharedCluster(t, lobby)
 	t.Parallel()
 	p := startChromium(t).signUp(startWeb(t, c.dir, c.router).addr("url")+"/#"+lobby, "wanda")
@@ -77,9 +77,9 @@ func TestLongWebEverydayUseWithoutCommands(t *testing.T) {
 	p.click("#input", "")
 	p.typeText("unfinished")
 	p.click("[data-panel=create]", "")
-	p.typeText("Web Café Launch")
-	p.click("dialog button", "Create the room Web Café Launch")
-	p.seeRooms(lobby + " " + room)
+	p.typeText(title)
+	p.click("dialog button", "Create the room "+title)
+	p.seeRooms(lobby + " " + title)
 	p.see("#rooms .draft", lobby)
 	p.click("#rooms a", lobby)
 	p.click(".reference", "#"+room)
@@ -222,7 +222,7 @@ func TestLongWebEverydayUseWithoutCommands(t *testing.T) {
 	p.see(".mention", "have a look")
 
 	// The rarer settings of a room.
-	p.click("#rooms a", room)
+	p.click("#rooms a", title)
 	p.see("#start", "beginning of #Web Café Launch")
 	p.click("[data-panel=room]", "")
 	p.see("dialog", "Slow mode")
@@ -230,5 +230,5 @@ func TestLongWebEverydayUseWithoutCommands(t *testing.T) {
 	p.selectOption("/retention", "30d yes")
 	p.see("#rows .event", "30")
 	p.selectOption("/move", "1")
-	p.seeRooms(room + " " + lobby)
+	p.seeRooms(title + " " + lobby)
 }

@@ -46,6 +46,9 @@ func TestLongWebPeople(t *testing.T) {
 	p.see("dialog .preview", "Maria Lopez @maria")
 	p.press("Escape", 0)
 	p.click("#input", "")
+	p.typeText("@Maria L")
+	p.see("#completions", "@m-lopez")
+	p.eval(`$('#input').select()`)
 	p.typeText("@李")
 	p.see("#completions", "李明")
 	p.press("Enter", 0)
@@ -60,7 +63,7 @@ func TestLongWebPeople(t *testing.T) {
 	marias, err := maria.CreateGroup(ctx, []string{"jose-garcia", "m-lopez"})
 	c.must(err)
 	postAll(t, maria, marias, "coffee?")
-	p.seeRooms("general launch:@1 m-lopez, maria:1")
+	p.seeRooms("general launch:@1 m-lopez (Maria Lopez), maria (Maria Lopez):1")
 
 	// A large photo becomes a small square.
 	p.click("#me", "")
@@ -101,12 +104,12 @@ func TestLongWebPeople(t *testing.T) {
 	p.press("Enter", 0) // The field is empty, so this picks nobody else.
 	p.say("lunch?")
 	p.seeStored("lunch?")
-	p.see("#header", "dana, ming")
+	p.see("#header", "李明")
 	p.await(`!$('#rows .event')`)
 	room, dana := p.eval(`location.hash.slice(1)`), c.users["dana"]
 	postAll(t, dana, room, "yes")
 	await(t, "dana to be shown as typing", func() bool {
-		return dana.Typing(ctx, room) == nil && p.eval(`$('#typing').textContent`) == "dana is typing…"
+		return dana.Typing(ctx, room) == nil && p.eval(`/דנה.* is typing…$/.test($('#typing').textContent)`) == "true"
 	})
 	await(t, "a report of José's typing", func() bool {
 		p.typeText("x")
