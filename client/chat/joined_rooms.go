@@ -96,14 +96,15 @@ func (c *Controller) syncRoomList(facts []comms.Fact) {
 	for _, r := range c.st.UserRooms() {
 		c.shareMembership(r.Name)
 	}
-	if c.st.Server.JoinsDefault {
-		c.joinDefaultRooms()
-	}
+	c.joinDefaultRooms()
 }
 
-// joinDefaultRooms joins the server's default rooms, except those that the user has joined or left before. It skips
+// joinDefaultRooms joins a new user's default rooms, except those that the user has joined or left before. It skips
 // archived rooms and those that the user cannot read, without a notice.
 func (c *Controller) joinDefaultRooms() {
+	if !c.st.Server.JoinsDefault || !c.st.Personal.Known {
+		return
+	}
 	for room := range strings.FieldsSeq(c.st.Server.DefaultRooms) {
 		if c.st.Personal.Joined(room) != "" {
 			continue

@@ -68,6 +68,8 @@ func (c *Controller) Apply(e client.Event) {
 			c.Fail("a different cluster is now at %s, so your messages are not sent; %s to use the new cluster",
 				c.st.Advice(e.Addr, "this address"), c.st.Advice("restart px client", "reload the page"))
 		}
+	case client.ServerChanged:
+		c.joinDefaultRooms() // The router may have read the new account only after the login.
 	case client.RoomLink:
 		if e.State == client.LinkUp {
 			c.search.Retry(e.Room)

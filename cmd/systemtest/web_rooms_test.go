@@ -54,7 +54,7 @@ func TestLongWebRoomLifecycle(t *testing.T) {
 	// New users start in the room, where they can only react.
 	bob := chromium.signUp(url, "bob")
 	bob.click("#rooms a", "お知らせ")
-	bob.see("#room .read-only", "Only owners and exempt users can post")
+	bob.see("#room .read-only", "only owners and exempt users can post")
 	bob.await("!$('#composer').checkVisibility()")
 	bob.click("#rows .text", "Welcome")
 	bob.click(".toolbar [data-do=react]", "🎉")
