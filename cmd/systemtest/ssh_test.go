@@ -239,8 +239,9 @@ func TestSSHClientStateFollowsUserAcrossGateways(t *testing.T) {
 	laptop.seeRegistered("kim")
 	laptop.line("/join sshquiet")
 	laptop.seeText("#sshquiet  ")
-	laptop.line("hear me")
 	laptop.seeText("only owners and exempt users can post")
+	laptop.line("/dm #sshquiet hear me") // Plain text would stay in the draft, and never reach the outbox.
+	laptop.seeText("1 failed")
 	laptop.line("/join sshdraft")
 	laptop.seeText("#sshdraft  ")
 	laptop.typeText("half a thought")
