@@ -56,7 +56,7 @@ func (u *randomUser) checkScreen() {
 		u.needsServer = false
 	}
 	r := u.room
-	want := composerView{Header: r.title, Placeholder: r.title, Input: *r.input(), Files: strings.Join(r.files, ",")}
+	want := composerView{Header: r.shown(), Placeholder: r.shown(), Input: *r.input(), Files: strings.Join(r.files, ",")}
 	if r.editing != nil {
 		want.Context = "Editing"
 	} else if r.replyTo != 0 {

@@ -158,7 +158,7 @@ func (u *randomUser) chooseOfflineColleague() {
 func (u *randomUser) switchTo(r *userRoom) {
 	u.typeInSwitcher(r.title)
 	if u.oneIn(2) {
-		u.awaitListing(r.title)
+		u.awaitListing(r.shown())
 	}
 	u.page.press("Enter", 0)
 	u.expect("the dialog to close", dialogIsClosed)
@@ -204,8 +204,8 @@ func (u *randomUser) createRoomInDialog() {
 	u.point("[data-panel=create]", "")
 	u.typeKeys(title)
 	u.public = append(u.public, name)
-	u.point("dialog button", "Create the room "+name)
-	u.rooms = append(u.rooms, &userRoom{name: name, title: name, colleague: "bob"})
+	u.point("dialog button", "Create the room "+title)
+	u.rooms = append(u.rooms, &userRoom{name: name, title: name, heading: title, colleague: "bob"})
 	u.chose(u.rooms[len(u.rooms)-1])
 }
 

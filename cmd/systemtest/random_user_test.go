@@ -95,6 +95,8 @@ type randomUser struct {
 
 // userRoom is what the user knows about a room.
 type userRoom struct {
+	heading string // displayed in place of title, if the room was given one
+
 	name, title string
 	colleague   string // a user who can read the room
 	listed      bool   // the room list has it
@@ -111,6 +113,8 @@ type userRoom struct {
 	reactedTo []uint64
 	mentions  []string // the texts that mention the user, since the room was last marked as read
 }
+
+func (r *userRoom) shown() string { return cmp.Or(r.heading, r.title) }
 
 func (r *userRoom) isDirect() bool { return r.title == r.colleague }
 
