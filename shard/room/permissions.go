@@ -71,6 +71,8 @@ func (f *Facts) Allowed(person *Person, action Action) error {
 		return NotAllowed("the owner of this bot is muted in #" + room)
 	case person.Webhook && f.bansTokenCreator(person):
 		return NotAllowed("the creator of this read token is banned from #" + room)
+	case action.posts() && f.Archived() && role == comms.RoleOwner:
+		return NotAllowed(f.label(person.User) + " is archived; as an owner, you can unarchive it")
 	case action.posts() && f.Archived():
 		return NotAllowed(f.label(person.User) + " is archived" + f.suggestOwners("unarchive it"))
 	case action.posts() && role != comms.RoleOwner:
