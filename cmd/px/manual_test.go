@@ -50,7 +50,7 @@ func TestBashCompletes(t *testing.T) {
 		"px user un":           "unregister unblock unreserve undelete",
 		"px user register --c": "--code",
 		"px room un":           "",
-		"px room go un":        "unban unmute",
+		"px room go un":        "unban unmute unarchive",
 		"px room go close --d": "--dry-run --data",
 		"px help comm":         "commands",
 		"px peo":               "",
