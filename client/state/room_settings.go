@@ -67,8 +67,18 @@ func (r *Room) applySetting(fact comms.Fact, user string) {
 	}
 }
 
-// PostingRefusal returns why the user cannot post in a room, or "" if the user can.
-func (s State) PostingRefusal(r *Room) string { return textio.OneLine(r.Posting.Refusal) }
+// PostingRefusal returns why the user cannot post in a room, or "" if the user can. It names the owners whom the shard
+// suggests, as in "; ada, bob could unmute you", by their display names.
+func (s State) PostingRefusal(r *Room) string {
+	refusal := r.Posting.Refusal
+	if i := strings.LastIndex(refusal, "; "); i >= 0 {
+		owners, help, suggests := strings.Cut(refusal[i+len("; "):], " could ")
+		if users := strings.Split(owners, ", "); suggests && comms.CheckUserName(users[0]) == nil {
+			refusal = refusal[:i] + "; " + joinNames(users, s.Profiles.Name) + " could " + help
+		}
+	}
+	return textio.OneLine(refusal)
+}
 
 // PostingIsOutdated reports whether to ask the shard again if the user can post in the active room.
 func (s State) PostingIsOutdated() bool {
