@@ -28,6 +28,8 @@ type PeopleList struct {
 	// Group is the room name that the router suggests for a group of the user and ListPeople.Users. All members get the
 	// same name, and nobody else can compute it. Older routers leave it empty.
 	Group string `json:"group,omitempty"`
+
+	Inactive []string `json:"inactive,omitempty"` // those of ListPeople.Users that People omits because they are blocked or deleted
 }
 
 // EventType implements Event.

@@ -179,7 +179,7 @@ func TestDirectMessageToSeveralUsers(t *testing.T) {
 	}
 }
 
-// namedAccounts implements people.Directory. It maps usernames to display names.
+// namedAccounts implements people.Directory. It maps usernames to display names. The user gone is blocked.
 type namedAccounts map[string]string
 
 func (d namedAccounts) People(_ context.Context, q comms.ListPeople) (list comms.PeopleList, _ error) {
@@ -188,17 +188,22 @@ func (d namedAccounts) People(_ context.Context, q comms.ListPeople) (list comms
 			list.People = append(list.People, comms.Profile{User: user, Name: name})
 		}
 	}
+	if slices.Contains(q.Users, "gone") {
+		list.Inactive = []string{"gone"}
+	}
 	return list, nil
 }
 
 func TestCommandsAcceptDisplayNames(t *testing.T) {
 	accounts := namedAccounts{
 		"ps": "Priya Sharma", "mia": "", "mw": "Mia Wong", "l1": "Lena Meyer", "l2": "Lena Park", "jg": "José García",
-		"eve": "", "e2": "eve 1h", "e3": "Guest", "tom": "Tom Hill",
+		"eve": "", "e2": "eve 1h", "e3": "Guest", "tom": "Tom Hill", "gg": "Gone Girl",
 	}
 	public := state.State{User: "ada"}.Apply(client.Joined{Room: board, Users: []string{"guest"}}).Open(board)
 	private := public
 	private.Server.Private = true
+	script := private
+	script.LineMode = true
 	const ambiguous = " says not sent: the name is ambiguous; use @ and a username: "
 	for _, c := range []struct {
 		st          state.State
@@ -208,6 +213,10 @@ func TestCommandsAcceptDisplayNames(t *testing.T) {
 		{private, "/dm Priya hi", ` writes "hi" to ada+ps`},
 		{private, "/dm Tom Hill hi", ` writes "hi" to ada+tom`},
 		{private, "/dm lena  park,jose garcia hi", ` starts [ada jg l2] with "hi"`},
+		{private, "/dm Gone hi", ` writes "hi" to ada+gone`},
+		{script, "/dm mia wong hi", ` writes "wong hi" to ada+mia`},
+		{script, "/dm priya hi", ` writes "hi" to ada+priya`},
+		{script, "/dm Priya Sharma hi", ` writes "hi" to ada+ps`},
 		{private, "/dm mia hi", ` writes "hi" to ada+mia`},
 		{private, "/dm @mia wong hi", ` writes "wong hi" to ada+mia`},
 		{private, "/dm mia wong hi", ambiguous + "@mia or @mw (Mia Wong)"},

@@ -27,20 +27,22 @@ func LookUpUsers(ctx context.Context, directory people.Directory, st state.State
 		found, err = st.Profiles.Search(ctx, directory, words[0]+" "+state.FirstWord(words[1]))
 		st.Found = st.Found.With(found.Users...)
 	}
-	var users []string
-	if user := state.NormalizeUser(first); comms.CheckOwnName(user) == nil && !st.Found.Has(user) {
-		users = append(users, user) // A search omits some accounts.
+	// A search omits some accounts. Text for a blocked or deleted user must not go to a colleague with that first name.
+	if user := state.NormalizeUser(first); err == nil && comms.CheckOwnName(user) == nil && !st.Found.Has(user) {
+		var list comms.PeopleList
+		list, err = directory.People(ctx, comms.ListPeople{Users: []string{user}})
+		if len(list.People)+len(list.Inactive) > 0 {
+			st.Found = st.Found.With(user)
+		}
 	}
-	if found.ExactOnly { // The server does not list its accounts, so compare the users of the rooms.
-		users = slices.Concat(users, []string{st.User}, st.KnownUsers())
-	}
-	users = slices.DeleteFunc(users, func(user string) bool { return comms.CheckOwnName(user) != nil })
-	if err != nil || len(users) == 0 {
+	if err != nil || !found.ExactOnly {
 		return st, err
 	}
-	accounts, err := st.Profiles.Fetch(ctx, directory, users[:min(len(users), comms.MaxPage)]...)
-	for _, account := range accounts {
-		st.Found = st.Found.With(account.User)
+	// The server does not list its accounts, so compare the users of the rooms.
+	users := append([]string{st.User}, st.KnownUsers()...)
+	users = slices.DeleteFunc(users, func(user string) bool { return comms.CheckOwnName(user) != nil })
+	if len(users) > 0 {
+		_, err = st.Profiles.Fetch(ctx, directory, users[:min(len(users), comms.MaxPage)]...)
 	}
 	return st, err
 }
@@ -51,7 +53,10 @@ func LookUpUsers(ctx context.Context, directory people.Directory, st state.State
 // If the only match is a guess, it returns the match and an error that suggests the username.
 func resolveUser(p Program, text string, hasRest bool) (state.UserMatch, error) {
 	st, first := p.State(), state.FirstWord(text)
-	isUsername := first == "" || first[0] == '@' || first == text && st.KnowsUser(state.NormalizeUser(first))
+	isKnown := first == text && st.KnowsUser(state.NormalizeUser(first))
+	// What a script means by a username must not depend on the display names that other users choose.
+	isInScript := st.LineMode && st.Profiles == nil && comms.CheckUserName(first) == nil
+	isUsername := first == "" || first[0] == '@' || isKnown || isInScript
 	isLookedUp := false
 	if directory := p.Directory(); directory != nil && !isUsername {
 		ctx, cancel := context.WithTimeout(context.Background(), lookUpTimeout)

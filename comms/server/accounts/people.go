@@ -25,7 +25,13 @@ func (d *Directory) People(q comms.ListPeople, forOperator bool) (comms.PeopleLi
 	list := comms.PeopleList{People: []comms.Profile{}}
 	for _, name := range slices.Compact(names) {
 		e := d.byFoldedName[Fold(name)]
-		if e.Name != name || !e.Claimed || e.Deleted || e.isBlocked() && !forOperator {
+		if e.Name != name || !e.Claimed {
+			continue
+		}
+		if e.Deleted || (e.isBlocked() && !forOperator) {
+			if len(q.Users) > 0 {
+				list.Inactive = append(list.Inactive, name)
+			}
 			continue
 		}
 		if len(list.People) == cmp.Or(q.Limit, comms.MaxPage) {
