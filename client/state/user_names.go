@@ -48,6 +48,16 @@ func (s State) ShortTitle(room string) string {
 	return s.ListTitle(room)
 }
 
+// Reactors lists the users of one of Reactions by the names that name returns. A guest keeps the marked username.
+func (s State) Reactors(one comms.Reactions, name func(user string) string) string {
+	return joinNames(one.Users, func(user string) string {
+		if comms.CheckUserName(user) != nil {
+			return user
+		}
+		return name(user)
+	})
+}
+
 // joinNames lists users by the names that name returns.
 func joinNames(users []string, name func(user string) string) string {
 	names := make([]string, len(users))

@@ -26,10 +26,10 @@ func TestReactionsFollowTheLastRowIfTheyFit(t *testing.T) {
 		fields comms.Fields
 		want   string
 	}{
-		"names":                  {"lunch?", two, "lunch?  👍 ada mia  👀 zoe"},
+		"names":                  {"lunch?", two, "lunch?  👍 ada, mia  👀 zoe"},
 		"a number of many":       {"lunch?", four, "lunch?  👍 4"},
 		"numbers, without space": {strings.Repeat("x", 44), two, strings.Repeat("x", 44) + "  👍 2  👀 1"},
-		"a row of their own":     {strings.Repeat("x", 54), two, strings.Repeat("x", 54) + "\n            │          👍 ada mia  👀 zoe"},
+		"a row of their own":     {strings.Repeat("x", 54), two, strings.Repeat("x", 54) + "\n            │          👍 ada, mia  👀 zoe"},
 	} {
 		a, s := newTestApp(t, 80, 24, reactedTo(test.text, test.fields))
 		a.draw()

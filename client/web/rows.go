@@ -65,7 +65,8 @@ type quote struct {
 
 type reaction struct {
 	comms.Reactions
-	Mine bool
+	Mine  bool
+	Names string // of the users
 }
 
 // newRow describes how a line is shown. above is the displayed line above it, if any.
@@ -82,7 +83,7 @@ func (s *session) newRow(id string, l, above state.Line, in *rowInputs) row {
 	}
 	switch {
 	case l.Seq == 0 && l.Text() == welcome:
-		out.Kind, out.Face = "welcome", face{User: oneLine(st.User)}
+		out.Kind, out.Face = "welcome", s.face(st.User)
 		return out
 	case l.Seq == 0:
 		out.Kind, out.Text = "output", st.Describe(l)
@@ -125,7 +126,8 @@ func (s *session) newRow(id string, l, above state.Line, in *rowInputs) row {
 		out.Pinned, out.Continued = true, false // The mark is beside the author's name.
 	}
 	for _, one := range st.Reactions(l) {
-		out.Reactions = append(out.Reactions, reaction{one, st.HasReacted(l, one.Emoji)})
+		names := oneLine(st.Reactors(one, st.Profiles.Name))
+		out.Reactions = append(out.Reactions, reaction{one, st.HasReacted(l, one.Emoji), names})
 	}
 	if file, ok := l.Fields.File(); ok {
 		out.File = newAttachment(st.Active, st.User, l.Seq, file)

@@ -194,7 +194,7 @@ func (s *session) renderRow(r *state.Room, i int) {
 		in.profiles = w.inputs.profiles
 	}
 	if len(l.Fields.Reactions()) > 0 {
-		in.accounts = len(owned)
+		in.accounts, in.profiles = len(owned), w.inputs.profiles
 	}
 
 	sent, hash := w.rows[key], s.hashInputs(&in, r.Parts(l))

@@ -36,7 +36,10 @@ func (f *Frame) withReactions(rows []Row, l state.Line, width int) []Row {
 	if last.reactions = nil; canvas.CellsWidth(named) > width {
 		named = canvas.PlainCells(canvas.Shorten(counted, width), f.Theme.Dim)
 	}
-	extraRow := Row{author: last.author, guest: last.guest, record: last.record, Cells: named, shownTime: last.shownTime, lineTime: last.lineTime}
+	extraRow := Row{
+		author: last.author, user: last.user, guest: last.guest, record: last.record, Cells: named,
+		shownTime: last.shownTime, lineTime: last.lineTime,
+	}
 	last.shownTime, last.lineTime = "", ""
 	return append(rows, extraRow)
 }
@@ -48,7 +51,7 @@ func (f *Frame) reactionText(all []comms.Reactions, named int) string {
 	for _, one := range all {
 		people := fmt.Sprint(len(one.Users))
 		if len(one.Users) <= named {
-			people = strings.Join(one.Users, " ")
+			people = f.State.Reactors(one, f.State.Profiles.ShortName)
 		}
 		said = append(said, f.EmojiText(one.Emoji)+" "+textio.OneLine(people))
 	}
