@@ -164,6 +164,13 @@ func stageConversation(t *testing.T, ada *tab, users map[string]*client.Session)
 		drainEvents(s)
 	}
 	noor, kofi, bob := users["noor"], users["kofi"], users["bob"]
+	for s, name := range map[*client.Session]string{noor: "Noor Haddad", kofi: "Kofi Mensah", bob: "Bob Stone"} {
+		if err := s.ChangeName(t.Context(), comms.ChangeName{User: s.User(), Do: comms.SetDisplayName, Value: name}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	ada.say("/profile name Ada King")
+	ada.see("#me", "Ada King")
 	for _, command := range []string{"/join help", "/join random", "/private launch", "/create backend Services, storage and on-call"} {
 		ada.say(command)
 		ada.see("#start", "beginning of #"+strings.Fields(command)[1])
@@ -199,7 +206,7 @@ func stageConversation(t *testing.T, ada *tab, users map[string]*client.Session)
 	if err := noor.Invite(t.Context(), "ada", direct); err != nil {
 		t.Fatal(err)
 	}
-	ada.seeRooms("general:3 help:@1 random launch backend noor:1")
+	ada.seeRooms("general:3 help:@1 random launch backend Noor Haddad @noor:1")
 	ada.do("Input.dispatchMouseEvent", params{"type": "mouseMoved", "x": 0, "y": 0})
 }
 
