@@ -37,7 +37,7 @@ func TestRejectedCreateStaysInTheInputLine(t *testing.T) {
 	f := chattest.Serve(t, "go")
 	a, _ := inRooms(t, f, "go")
 	for line, notice := range map[string]string{
-		"/create Foo all about it":                     `"Foo" is not a valid room name; use 1 to 64 characters: a-z, 0-9 and '-'`,
+		"/create Foo all about it":                     `"Foo" is not a valid room name; use 1 to 64 characters: a-z, 0-9 and '-'; or use /create "TITLE"`,
 		"/create foo " + strings.Repeat("about ", 400): comms.CheckDescription(strings.TrimSpace(strings.Repeat("about ", 400))).Error(),
 	} {
 		a.edit(func(in lineedit.Input) lineedit.Input { return in.Set(line) })

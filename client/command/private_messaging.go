@@ -96,7 +96,8 @@ func runInvite(p Program, line syntax.Parsed) bool {
 	case len(names) == 0:
 		p.Say("usage: /invite NAME ...")
 	case s.IsDirect(s.Active):
-		p.Say("cannot add users to a conversation; /dm %s starts a group", strings.Join(slices.Concat(s.Recipients(s.Active), names), ","))
+		members := state.Names{}.With(s.Recipients(s.Active)...).With(names...)
+		p.Say("cannot add users to a conversation; /dm %s starts a group", strings.Join(members, ","))
 	case !comms.IsPrivate(s.Active):
 		addToPublicRoom(p, names, s.Active)
 		return true

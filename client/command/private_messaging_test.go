@@ -210,7 +210,10 @@ func TestCommandsAcceptDisplayNames(t *testing.T) {
 		typed, want string
 	}{
 		{private, "/dm priya sharma hi", ` writes "hi" to ada+ps`},
-		{private, "/dm Priya hi", ` writes "hi" to ada+ps`},
+		{private, "/dm Priya,tom hi", ` starts [ada ps tom] with "hi"`},
+		{private, "/dm Priya Shah hi", " says not sent: Priya is not a known username; did you mean @ps (Priya Sharma)?"},
+		{private, "/invite Priya Wong", " says Priya is not a known username; did you mean @ps (Priya Sharma)?"},
+		{private, "/invite Priya, Wong", " invites ps invites mw"},
 		{private, "/dm Tom Hill hi", ` writes "hi" to ada+tom`},
 		{private, "/dm lena  park,jose garcia hi", ` starts [ada jg l2] with "hi"`},
 		{private, "/dm Gone hi", ` writes "hi" to ada+gone`},

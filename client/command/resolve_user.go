@@ -72,7 +72,9 @@ func resolveUser(p Program, text string, hasRest bool) (state.UserMatch, error) 
 	// On a public server, the name may belong to a guest or a stranger whom the client has not seen.
 	typed := strings.TrimSuffix(text, m.Rest)
 	isDistinct := !m.IsPartial && comms.CheckUserName(typed) != nil
-	if isLookedUp && (st.Server.Private || isDistinct) {
+	// The word after a first name may be a mistyped surname, and then the name is another user's.
+	mayContinue := m.IsPartial && strings.HasPrefix(m.Rest, " ")
+	if isLookedUp && !mayContinue && (st.Server.Private || isDistinct) {
 		return m, nil
 	}
 	return m, fmt.Errorf("%s is not a known username; did you mean @%s?", typed, st.Profiles.FullName(m.User))

@@ -24,6 +24,9 @@ func runCreate(p Program, line syntax.Parsed) bool {
 		title, _ := strconv.Unquote(quoted) // QuotedPrefix has validated it.
 		room = RoomFor(title)
 		room.Description = strings.TrimSpace(line.Args[len(quoted):])
+	} else if err := comms.CheckRoomName(room.Name); err != nil && room.Name != "" {
+		p.Say(`%v; or use /%s "TITLE"`, err, line.Command)
+		return false
 	}
 	if err := comms.CheckFact(comms.Fact{Key: comms.FactTitle, Value: room.Title}); err != nil {
 		p.Say("%v", err)
@@ -48,7 +51,9 @@ func RoomFor(typed string) comms.Room {
 		return comms.Room{Name: title}
 	}
 	folded, name := displayname.Fold(title), displayname.Slug(title)
-	isLost := func(r rune) bool { return r > unicode.MaxASCII && (unicode.IsLetter(r) || unicode.IsNumber(r)) }
+	isLost := func(r rune) bool {
+		return r == '+' || r == '#' || r > unicode.MaxASCII && (unicode.IsLetter(r) || unicode.IsNumber(r))
+	}
 	if name == "" || len(name) > maxDerivedName || strings.ContainsFunc(folded, isLost) {
 		name = strings.TrimRight(name[:min(len(name), maxDerivedName)], "-")
 		name = fmt.Sprintf("%s-%06x", cmp.Or(name, "room"), crc32.ChecksumIEEE([]byte(folded))>>8)
