@@ -85,6 +85,10 @@ func createPrivate(c *cli.Context, title string) error {
 		} else {
 			fmt.Fprintln(c.App.Writer, room)
 		}
+		entry := comms.Fact{Key: comms.FactRoom + room, Value: "yes"}
+		if err := s.SetFact(ctx, comms.PersonalRoom(user), entry); err != nil {
+			fmt.Fprintf(c.App.ErrWriter, "px: the room is not in your room list yet (%v); /join %s adds it\n", err, room)
+		}
 		for _, name := range invited {
 			if err := s.Invite(ctx, name, room); err != nil {
 				failed = append(failed, fmt.Errorf("cannot invite %s: %w", name, err))

@@ -62,6 +62,7 @@ func TestDirectMessagesAndPrivateRoomInScripts(t *testing.T) {
 	step("fay", exitFailed, "px user register guest", "send", "--user", "guest", "--to", "gil", "hello")
 	step("fay", exitUsage, `--invite: "Bob" is not a valid username`, "create", "--user", "fay", "--private", "--invite", "hob,Bob", "board")
 	board := strings.TrimSpace(step("fay", 0, "board~", "create", "--user", "fay", "--private", "--invite", "gil,hob", "board"))
+	step("fay", 0, `"room.`+board+`"`, "tail", "--user", "fay", "--room", "@fay", "--no-follow", "--json") // her room list
 	step("hob", 0, "", "send", "--user", "hob", "--room", board, "I am in")
 	step("hob", 0, "", "room", "--data", c.dir, board, "none", "hob") // as an operator
 	step("hob", 0, "fay", "room", "--data", c.dir, board)
