@@ -36,7 +36,7 @@ func (s *Session) NewHookBy(ctx context.Context, change func(context.Context, co
 	if name == s.User() {
 		_, err = s.Facts(ctx, room) // Fails if the user has no access to the room.
 	} else if !comms.IsPrivate(room) {
-		_, err = s.Where(ctx, room)
+		err = s.checkExists(ctx, room)
 	}
 	if err != nil {
 		return Hook{}, err
@@ -48,6 +48,18 @@ func (s *Session) NewHookBy(ctx context.Context, change func(context.Context, co
 		c.Do, hook.Address = comms.AddReader, url+"/rooms/"+room
 	}
 	return hook, change(ctx, c)
+}
+
+// checkExists returns an error if a public room does not exist or was deleted. The user need not have access to it.
+func (s *Session) checkExists(ctx context.Context, room string) error {
+	if _, err := s.Where(ctx, room); err != nil {
+		return err
+	}
+	_, err := s.Facts(ctx, room)
+	if refused, ok := errors.AsType[*RefusedError](err); ok && refused.Reason == comms.ReasonClosed {
+		return err
+	}
+	return nil
 }
 
 // PageAddress returns the URL of a room's public web page, which exists once a room owner has published it. See
