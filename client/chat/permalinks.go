@@ -3,6 +3,7 @@ package chat
 import (
 	"context"
 	"strconv"
+	"strings"
 
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms/linktext"
@@ -27,6 +28,29 @@ func (c *Controller) OpenAt(room string, seq uint64, show ShowFunc) bool {
 	c.linked = linkedMessage{c.st.Active, seq, show}
 	c.showLinked()
 	return true
+}
+
+// FollowLink goes to the message that a permalink names, unless the link is for another server.
+func (c *Controller) FollowLink(link string, show ShowFunc) {
+	site, message, _ := strings.Cut(link, "#")
+	if site == "" {
+		c.GoTo(link, show)
+		return
+	}
+	session, keys := c.session, c.attention.inputCount
+	c.effects.Request(func(ctx context.Context) func() {
+		web := c.opts.Web
+		if session != nil {
+			web = WebURL(ctx, session, web)
+		}
+		return func() {
+			if !strings.EqualFold(strings.TrimSuffix(site, "/"), strings.TrimSuffix(web, "/")) {
+				c.Say("the link has another server's address; /goto #%s opens that message here", message)
+			} else if c.attention.inputCount == keys {
+				c.GoTo(link, show)
+			}
+		}
+	})
 }
 
 // showLinked completes OpenAt, unless the user has opened another room in the meantime.

@@ -61,6 +61,15 @@ func TestDisplayNamesAtEightyColumns(t *testing.T) {
 	expect("Priya Sharma @u1", "mentions only")
 }
 
+func TestPermalinkKeepsItsServer(t *testing.T) {
+	const link = "https://other.example/#news/3"
+	a, _ := newColleaguesApp(t, 80)
+	a.applySessionEvent(testMessage(a.st.Active, "u1", "see ("+link+")", 4))
+	if l, _ := a.st.Current().MessageOf(4); permalinkIn(l) != link {
+		t.Errorf("got the link %q, want %q", permalinkIn(l), link)
+	}
+}
+
 func TestWideScreenListsMembersAndShowsAThreadBesideItsRoom(t *testing.T) {
 	a, expect := newColleaguesApp(t, 160)
 	a.st = a.st.Update(a.st.Active, func(r *state.Room) { r.Readers = state.Names{"ada", "l2", "u1"} })

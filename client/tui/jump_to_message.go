@@ -32,8 +32,8 @@ func (a *app) resumeAtUnread() {
 	a.scrollRoom(a.lineHeight(r, len(r.Lines)-1-r.Scroll) - a.drawn.height)
 }
 
-// permalinkPattern matches the part of a permalink that names the message.
-var permalinkPattern = regexp.MustCompile(`#[^\s#/]+/\d+`)
+// permalinkPattern matches a permalink, which has no URL if the server has no web client.
+var permalinkPattern = regexp.MustCompile(`(https?://[^\s#]+)?#[^\s#/]+/\d+`)
 
 // permalinkIn returns the first permalink in a message, or "".
 func permalinkIn(l state.Line) string {
@@ -48,7 +48,7 @@ func permalinkIn(l state.Line) string {
 // followPermalink goes to the message to which the selected one links.
 func (a *app) followPermalink() {
 	if l, ok := a.st.SelectedMessage(); ok && permalinkIn(l) != "" {
-		a.chat.GoTo(permalinkIn(l), a.Show)
+		a.chat.FollowLink(permalinkIn(l), a.Show)
 	} else {
 		a.Say("select a message that links to another message first%s", a.view().Hint("; ", "choose-older", "selects"))
 	}
