@@ -100,7 +100,7 @@ func (c *Controller) syncRoomList(facts []comms.Fact) {
 }
 
 // joinDefaultRooms joins a new user's default rooms, except those that the user has joined or left before. It skips
-// archived rooms and those that the user cannot read, without a notice.
+// rooms that the user cannot read, without a notice.
 func (c *Controller) joinDefaultRooms() {
 	if !c.st.Server.JoinsDefault || !c.st.Personal.Known {
 		return
@@ -111,10 +111,9 @@ func (c *Controller) joinDefaultRooms() {
 		}
 		s := c.session
 		c.effects.RequestWithTimeout(BackgroundTimeout, func(ctx context.Context) func() {
-			facts, err := s.Facts(ctx, room)
-			isOpen := err == nil && !slices.Contains(facts, comms.Fact{Key: comms.FactArchived, Value: "yes"})
+			_, err := s.Facts(ctx, room)
 			return func() {
-				if isOpen && c.session == s && c.st.Personal.Joined(room) == "" {
+				if err == nil && c.session == s && c.st.Personal.Joined(room) == "" {
 					*c.st = c.st.Take(room)
 					c.join(room)
 				}

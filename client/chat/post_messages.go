@@ -15,13 +15,18 @@ func (c *Controller) Post(p client.Pending) bool {
 	if !c.post(p) {
 		return false
 	}
+	confirm := func(target string) {
+		if c.st.Room(p.Room).Posting.Refusal == "" { // Otherwise the shard is about to reject the record.
+			c.Say("sent to %s", target)
+		}
+	}
 	thread := c.st.Current().Thread.Root
 	if isOutsideThread := thread != 0 && p.Answers != thread; p.Room != c.st.Active || isOutsideThread {
-		c.Say("sent to %s", c.st.Label(p.Room))
+		confirm(c.st.Label(p.Room))
 		return true
 	}
 	if p.InThread && thread == 0 {
-		c.Say("sent to the thread")
+		confirm("the thread")
 	}
 	*c.st = c.st.Update(p.Room, func(r *state.Room) {
 		r.LeftUnread = false // posting clears a manual unread mark

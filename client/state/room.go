@@ -84,7 +84,8 @@ func (p Participants) People() []string { return slices.Clone(p.Users) }
 // HasSeen reports whether user may be present in a room, or is the author of one of its loaded lines.
 func (s State) HasSeen(room, user string) bool {
 	r := s.Room(room)
-	return r == nil || r.Users.Has(user) || r.Count > len(r.Users) || slices.ContainsFunc(r.Lines, func(l Line) bool { return l.User == user })
+	mayBeMember := r == nil || r.Users.Has(user) || r.Readers.Has(user) || r.Count > len(r.Users)
+	return mayBeMember || slices.ContainsFunc(r.Lines, func(l Line) bool { return l.User == user })
 }
 
 // Topic is a room's topic.

@@ -109,7 +109,9 @@ func (a *app) selectionHint(width int) string {
 	case actionable && l.CanChange():
 		hint = a.view().Hint(" · ", "send", "edits") + a.view().Hint(" · ", "delete-right", "deletes")
 	case actionable:
-		hint = a.view().Hint(" · ", "send", "replies")
+		if a.st.Current().Posting.Refusal == "" {
+			hint = a.view().Hint(" · ", "send", "replies")
+		}
 		if !l.Mine && a.st.Current().Role.Name == comms.RoleOwner {
 			hint += a.view().Hint(" · ", "delete-right", "deletes")
 		}
