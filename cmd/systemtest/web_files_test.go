@@ -137,4 +137,18 @@ func TestLongWebPlaysRecordingsAndGroupsPictures(t *testing.T) {
 	p.click("#input", "")
 	p.say("/delete #" + p.eval(first+`.dataset.seq`))
 	p.await(`$$('#rows .picture').length === 2 && ` + inOneLine)
+
+	p.resize(390, 844)
+	p.click(".tile .picture", "")
+	p.await(`$('dialog').open && $('dialog').dataset.name === 'picture'`)
+	p.eval(`$('dialog').close()`)
+	p.resize(1280, 800)
+
+	p.attachFile("lost.txt", []byte("1"))
+	p.attachFile("kept.txt", []byte("2"))
+	p.eval(`const {open} = XMLHttpRequest.prototype
+		XMLHttpRequest.prototype.open = function (method, url) { open.call(this, method, url.replace(/.*lost.txt/, 'missing')) }; 0`)
+	p.say("a caption outlives its first file")
+	p.seeStored("kept.txt")
+	p.see("#rows .text", "a caption outlives its first file")
 }

@@ -108,15 +108,16 @@ async function drawPreview(canvas, file) {
 	}
 }
 
-/**
- * remove removes a file from the composer. Its caption fails with the last file, unless it has been sent.
- * @param {Attachment} attachment
- */
+/** @param {Attachment} attachment is removed from the composer */
 function remove(attachment) {
 	attachment.removal.abort()
 	attachment.item.remove()
 	attachments = attachments.filter(a => a !== attachment)
-	const {caption} = attachment
+	abandon(attachment.caption)
+}
+
+/** @param {string | undefined} caption fails with the last of its files, unless it has been sent */
+function abandon(caption) {
 	if (caption && !attachments.some(a => a.caption === caption)) release(caption, false)
 }
 
@@ -132,8 +133,9 @@ export function discardAttachments() {
  * @param {string} failure
  */
 function setSending(attachment, caption, failure = '') {
-	if (attachment.caption) release(attachment.caption, false)
+	const previous = attachment.caption
 	attachment.caption = caption
+	abandon(previous)
 	nameField(attachment).disabled = !!caption
 	find(attachment.item, 'progress', HTMLElement).hidden = !caption
 	find(attachment.item, '.error', HTMLElement).textContent = failure && 'Not sent: ' + failure

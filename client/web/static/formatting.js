@@ -44,11 +44,17 @@ export function format(style) {
 	const from = value.slice(0, selectionStart).lastIndexOf('\n') + 1
 	const to = (value + '\n').indexOf('\n', Math.max(selectionStart, selectionEnd - 1))
 	const lines = value.slice(from, to).split('\n')
-	if (style === 'block') return replace(from, to, [fence, ...lines, fence].join('\n'), fence.length + 1)
+	if (style === 'block') {
+		const size = fence.length + 1
+		const isFenced = value.endsWith(fence + '\n', from) && value.startsWith('\n' + fence, to)
+		if (isFenced && isInCodeBlock()) replace(from - size, to + size, lines.join('\n'))
+		else replace(from, to, [fence, ...lines, fence].join('\n'), size)
+		return
+	}
 	const prefix = prefixes[style]
 	const hasPrefix = lines.every(line => line.startsWith(prefix))
 	const text = lines.map(line => hasPrefix ? line.slice(prefix.length) : prefix + line).join('\n')
-	replace(from, to, text, text.length, 0)
+	replace(from, to, text, lines.length > 1 ? 0 : text.length, 0) // Several lines stay selected, for another style.
 }
 
 $('add-format').addEventListener('click', () => {

@@ -148,6 +148,7 @@ export function showRoom() {
 function showReadOnly(reason = '') {
 	$('chat').classList.toggle('cannot-post', !!reason)
 	for (const line of findAll($('chat'), '.read-only')) {
+		line.classList.toggle('verbatim', reason.startsWith('#'))
 		if (line.textContent !== reason) line.textContent = reason // Screen readers announce every change.
 	}
 }

@@ -12,7 +12,7 @@ export function showNotice(text, isError = true) {
 		place.textContent = text
 		place.classList.toggle('failure', isError)
 	}
-	$('notice').classList.toggle('verbatim', text.startsWith('/')) // A command must not be capitalized.
+	$('notice').classList.toggle('verbatim', /^[/#@]/.test(text)) // A command or a name must not be capitalized.
 	clearTimeout(noticeTimer)
 	noticeTimer = setTimeout(() => places.forEach(place => place.replaceChildren()), 10_000)
 }
