@@ -54,6 +54,7 @@ var strangerRoutes = map[string]string{
 	"GET /files/{room}/{seq}":     "web GET /files/merger/2",
 	"POST /signin":                "web POST /signin",
 	"POST /username":              "web POST /username",
+	"POST /invitation":            "web POST /invitation",
 	"POST /picture":               "web POST /picture",
 	"GET /pictures/{user}/{hash}": "web GET /pictures/zelda/0",
 	"POST /signout":               "web POST /signout",
