@@ -37,7 +37,7 @@ func (c Config) fileOptions(log roomlog.Log, names *accountCache) router.FileOpt
 	}
 	space := max(c.WithStorageDefaults(log).FileSpace, 0)
 	var upgraded atomic.Int64 // a version that the storage is known to have
-	return router.FileOptions{Store: storer.Files(), Space: space, SpoolDir: c.Data, MayPost: names.mayPost, Prepare: func(ctx context.Context, size int64) error {
+	prepare := func(ctx context.Context, size int64) error {
 		version := roomlog.Version4
 		if size > comms.MaxFileSize { // Raising the limit has set this version, but a partial restore can undo that.
 			version = roomlog.Version6
@@ -54,7 +54,8 @@ func (c Config) fileOptions(log roomlog.Log, names *accountCache) router.FileOpt
 			return &comms.Error{Code: comms.CodeNotAllowed, Message: "this cluster cannot store files yet: " + why}
 		}
 		return err
-	}}
+	}
+	return router.FileOptions{Store: storer.Files(), Space: space, SpoolDir: c.Data, MayPost: names.mayPost, Prepare: prepare}
 }
 
 // mayPost applies the rule by which a shard accepts or rejects a user's message; see router.FileOptions.
