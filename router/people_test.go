@@ -35,13 +35,14 @@ func TestPeopleShowsEachUserWhatTheyMaySee(t *testing.T) {
 		bot := comms.Profile{User: "bot", Bot: true}
 		eve := comms.Profile{User: "eve", InvitedBy: "bob", Blocked: true}
 		names := comms.ListPeople{Users: []string{"eve", "bob", "b0b", "gone", "reserved", "nobody", "ada", "bob"}}
-		public := page("", comms.Profile{User: "ada", Operator: true}, comms.Profile{User: "bob"})
+		public := comms.PeopleList{People: []comms.Profile{{User: "ada", Operator: true}, {User: "bob"}}, Inactive: []string{"eve", "gone"}}
+		complete := comms.PeopleList{People: []comms.Profile{ada, bob, eve}, Inactive: []string{"gone"}}
 		for name, test := range map[string]struct {
 			from  *conn
 			query comms.ListPeople
 			want  comms.Event
 		}{
-			"names, operator":  {operator, names, page("", ada, bob, eve)},
+			"names, operator":  {operator, names, complete},
 			"names, member":    {member, names, public},
 			"names, guest":     {guest, names, public},
 			"first page":       {operator, comms.ListPeople{Limit: 2}, page("bob", ada, bob)},

@@ -81,7 +81,7 @@ func TestDocumentedPermissionsMatchBehaviour(t *testing.T) {
 		"post after `/speak accounts`": {comms.SpeakNames, say},
 		"post after `/speak known`":    {comms.SpeakKnown, say},
 		"post after `/speak members`":  {comms.SpeakMembers, say},
-		"grant roles, ban users, restrict posting, publish the room": {by: func(user string) comms.Command {
+		"grant roles, ban users, change settings, archive the room": {by: func(user string) comms.Command {
 			return comms.SetFact{Room: "go", Key: comms.FactRole + "banned-by-" + user, Value: comms.RoleBanned, Tag: "t"}
 		}},
 		"delete other users' messages": {by: func(string) comms.Command {
