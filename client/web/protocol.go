@@ -114,6 +114,7 @@ type pageState struct {
 	Missed bool   `json:"missed"` // there are unread messages above the screen
 
 	ReadOnly string `json:"readOnly,omitempty"` // why the user cannot post, which replaces the input
+	Archived bool   `json:"archived,omitempty"`
 }
 
 // scrollRequest moves the page's viewport.

@@ -25,6 +25,7 @@
  * @property {boolean} newer
  * @property {boolean} missed
  * @property {string} [readOnly]
+ * @property {boolean} [archived]
  */
 
 /** @typedef {{room: string, label: string}} RoomLink */

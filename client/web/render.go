@@ -147,6 +147,7 @@ func (s *session) renderChat() pageState {
 	}
 	page.Activity, page.Silenced = s.activityCount(), s.silencedUntil()
 	page.Missed, page.ReadOnly = s.hasMissed(), access.ForBrowser(s.st.PostingRefusal(r))
+	page.Archived = r.Archived
 	page.Team, page.Setup = s.st.Server.Name, s.renderFirstRun()
 	page.Renew = s.signOnBanner()
 	page.FileLimit = s.st.Server.FileSizeLimit()

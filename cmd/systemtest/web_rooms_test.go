@@ -79,6 +79,7 @@ func TestLongWebRoomLifecycle(t *testing.T) {
 	checkView(t, ada, "archived")
 	bob.see("#room .read-only", "is archived")
 	bob.see("#rows", "archived the room")
+	bob.await(`$('#chat.archived')`)
 	bob.click("#rooms a", "general")
 	bob.seeRooms("general")
 	choose("Unarchive room")

@@ -51,6 +51,7 @@ const tooLarge = file => `${file.name} is larger than the limit of ${maxSize() >
  */
 function attachAll(files, rename = name => name) {
 	if (!state.page.user) return
+	showNotice('') // The previous files may have been rejected.
 	const rejected = []
 	for (const file of files) {
 		const isPhoto = /^image\/(jpeg|png|webp|hei[cf]|avif)$/.test(file.type)

@@ -137,6 +137,7 @@ export function showRoom() {
 	const loading = state.online ? 'Loading…' : 'Messages will load when you are back online.'
 	$('start').textContent = isLoaded && !state.page.older ? `This is the beginning of ${what}.` : loading
 	showReadOnly(isLoaded ? state.page.readOnly : '')
+	$('chat').classList.toggle('archived', isLoaded && !!state.page.archived)
 	for (const link of roomLinks()) {
 		if (link.dataset.room === state.room) link.setAttribute('aria-current', 'page')
 		else link.removeAttribute('aria-current')
