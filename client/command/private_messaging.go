@@ -89,6 +89,10 @@ func runInvite(p Program, line syntax.Parsed) bool {
 		}
 		names, rest = append(names, m.User), strings.TrimLeft(m.Rest, " ,")
 	}
+	if err := checkAccounts(p, names); err != nil {
+		p.Say("nobody was added: %v", err)
+		return false
+	}
 	switch {
 	case len(names) == 0 && !comms.IsPrivate(s.Active) && s.HowIn != "":
 		p.Tell(s.HowIn)

@@ -198,6 +198,7 @@ func TestCommandsAcceptDisplayNames(t *testing.T) {
 	accounts := namedAccounts{
 		"ps": "Priya Sharma", "mia": "", "mw": "Mia Wong", "l1": "Lena Meyer", "l2": "Lena Park", "jg": "José García",
 		"eve": "", "e2": "eve 1h", "e3": "Guest", "tom": "Tom Hill", "gg": "Gone Girl",
+		"m1": "Mary Jane", "m2": "Mary Jane Watson",
 	}
 	public := state.State{User: "ada"}.Apply(client.Joined{Room: board, Users: []string{"guest"}}).Open(board)
 	private := public
@@ -223,6 +224,11 @@ func TestCommandsAcceptDisplayNames(t *testing.T) {
 		{private, "/dm mia hi", ` writes "hi" to ada+mia`},
 		{private, "/dm @mia wong hi", ` writes "wong hi" to ada+mia`},
 		{private, "/dm mia wong hi", ambiguous + "@mia or @mw (Mia Wong)"},
+		{private, "/dm mia wnog hi", ambiguous + "@mia or @mw (Mia Wong)"},
+		{private, "/dm Mary Jane watsn hi", ambiguous + "@m1 (Mary Jane) or @m2 (Mary Jane Watson)"},
+		{private, `/dm "Mary Jane","mia wong" well "done"`, ` starts [ada m1 mw] with "well \"done\""`},
+		{private, `/dm "Mary Jane Watsn" hi`, " says not sent: no user is named Mary Jane Watsn; /people TEXT finds users"},
+		{private, "/invite eve adams", " says nobody was added: no user is named adams; /people TEXT finds users"},
 		{private, "/dm Lena hi", ambiguous + "@l1 (Lena Meyer) or @l2 (Lena Park)"},
 		{private, "/invite Priya Sharma, lena park eve", " invites ps invites l2 invites eve"},
 		{private, "/owner mia wong", " sets role.mw and 0 more"},

@@ -52,10 +52,15 @@ func LookUpUsers(ctx context.Context, directory people.Directory, st state.State
 //
 // If the only match is a guess, it returns the match and an error that suggests the username.
 func resolveUser(p Program, text string, hasRest bool) (state.UserMatch, error) {
+	if name, rest, isClosed := strings.Cut(strings.TrimPrefix(text, `"`), `"`); isClosed && text[0] == '"' {
+		m, err := resolveWholeName(p, name)
+		m.Rest = rest
+		return m, err
+	}
 	st, first := p.State(), state.FirstWord(text)
 	isKnown := first == text && st.KnowsUser(state.NormalizeUser(first))
 	// What a script means by a username must not depend on the display names that other users choose.
-	isInScript := st.LineMode && st.Profiles == nil && comms.CheckUserName(first) == nil
+	isInScript := isScript(st) && comms.CheckUserName(first) == nil
 	isUsername := first == "" || first[0] == '@' || isKnown || isInScript
 	isLookedUp := false
 	if directory := p.Directory(); directory != nil && !isUsername {
@@ -80,12 +85,39 @@ func resolveUser(p Program, text string, hasRest bool) (state.UserMatch, error) 
 	return m, fmt.Errorf("%s is not a known username; did you mean @%s?", typed, st.Profiles.FullName(m.User))
 }
 
-// namedUser returns the user whom all of text names, or "" if text is empty. On failure it shows the reason.
-func namedUser(p Program, text string) (user string, ok bool) {
+// isScript reports whether st belongs to line mode with piped input.
+func isScript(st state.State) bool { return st.LineMode && st.Profiles == nil }
+
+// resolveWholeName is resolveUser for a text that is only a name.
+func resolveWholeName(p Program, text string) (state.UserMatch, error) {
 	m, err := resolveUser(p, text, false)
 	if err == nil && m.Rest != "" {
 		err = errNoUser(text)
 	}
+	return m, err
+}
+
+// checkAccounts returns an error if one of several typed users has no account. That word may be a mistyped surname, and
+// then the user before it is the wrong one. If the directory does not answer, the server rejects each name separately.
+func checkAccounts(p Program, users []string) error {
+	directory := p.Directory()
+	if len(users) < 2 || directory == nil || isScript(p.State()) {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), lookUpTimeout)
+	defer cancel()
+	list, err := directory.People(ctx, comms.ListPeople{Users: users})
+	for _, user := range users {
+		if err == nil && !slices.ContainsFunc(list.People, func(account comms.Profile) bool { return account.User == user }) {
+			return errNoUser(user)
+		}
+	}
+	return nil
+}
+
+// namedUser returns the user whom all of text names, or "" if text is empty. On failure it shows the reason.
+func namedUser(p Program, text string) (user string, ok bool) {
+	m, err := resolveWholeName(p, text)
 	if err != nil {
 		p.Say("%v", err)
 	}

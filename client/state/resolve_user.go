@@ -62,6 +62,9 @@ func (s State) ResolveUser(text string, hasRest bool) (UserMatch, error) {
 	} else if slices.ContainsFunc(matches, func(m UserMatch) bool { return !hasOneWord(m) }) {
 		matches = slices.DeleteFunc(matches, func(m UserMatch) bool { return m.IsPartial })
 	}
+	if len(matches) == 1 && hasRest {
+		matches = append(matches, s.mistypedNames(text, matches[0])...)
+	}
 	switch len(matches) {
 	case 0:
 		return asUsername, nil
@@ -104,6 +107,23 @@ func (s State) matchDisplayNames(text string) (matches []UserMatch) {
 		}
 	}
 	return matches
+}
+
+// mistypedNames returns the other users whose display name continues the matched name with the same initial as text
+// does: Sam Lee, if "sam le" has matched sam.
+func (s State) mistypedNames(text string, m UserMatch) (others []UserMatch) {
+	next := []rune(displayname.Fold(FirstWord(strings.TrimLeft(m.Rest, " "))))
+	if len(next) == 0 {
+		return nil
+	}
+	words := strings.Fields(displayname.Fold(strings.TrimSuffix(text, m.Rest)))
+	prefix := strings.Join(words, " ") + " " + string(next[0])
+	for _, user := range s.MatchUsers(s.KnownUsers(), FirstWord(text)) {
+		if user != m.User && strings.HasPrefix(displayname.Fold(s.Profiles.Get(user).Name), prefix) {
+			others = append(others, UserMatch{User: user})
+		}
+	}
+	return others
 }
 
 // ResolveAuthor replaces the value of a search query's from: filter with a username, if the value is "me" or a display
