@@ -108,6 +108,7 @@ func TestLongEveryCommandWithRegistrationClosed(t *testing.T) {
 		{secret, "people export bob", 0, "bob"},
 		{secret, "people out eve", 0, "1 name put out"},
 		{secret, "access", 0, "access: public"},
+		{secret, "file-limit", 0, "10"},
 		{secret, "sso", 0, "(not linked)"},
 		{secret, "push reset --yes", 0, ""},
 		{secret, "user invite bob", exitFailed, "device"},
