@@ -230,5 +230,6 @@ func TestLongWebEverydayUseWithoutCommands(t *testing.T) {
 	p.selectOption("/retention", "30d yes")
 	p.see("#rows .event", "30")
 	p.selectOption("/move", "1")
-	p.seeRooms(title + " " + lobby)
+	// The lobby may have a badge, because its last mention was displayed only for a moment.
+	p.await(fmt.Sprintf(`$$('#rooms a').map(a => a.dataset.room).join() === '%s,%s'`, room, lobby))
 }

@@ -224,11 +224,17 @@ func TestLongWebModerationAndRejectedMessages(t *testing.T) {
 	owner.see("#start", "beginning of #web-muted")
 	p := chromium.signUp(url+"/#web-muted", "wes")
 	p.say("first")
+	p.seeStored("first")
+
+	// A muted user has no input, so the message must be on its way already.
+	p.hold("WebSocket.prototype", "send")
+	p.say("let me speak")
 	owner.click("#rows [data-panel=user]", "wes")
 	owner.click("dialog button", "Mute")
+	owner.see(".event", "muted wes")
+	p.release()
 	p.see(".event", "wes")
-
-	p.say("let me speak")
+	p.see("#room .read-only", "are muted")
 	p.see(".failed .text", "let me speak")
 	reason := p.eval("$('.failed .error span').textContent")
 	p.reload()
