@@ -68,7 +68,7 @@ func (c *Controller) NextUnread(show ShowFunc) {
 	case room == "":
 		c.Say("no unread messages")
 	case seq != 0 && (c.st.Room(room).Has(seq) || c.CanQuery(room)):
-		c.JumpTo(room, seq, show)
+		c.OpenAt(room, seq, show)
 	default:
 		c.Open(room)
 	}

@@ -32,7 +32,6 @@ type Controller struct {
 	sessionEvents    <-chan client.Event
 	login            loginAttempt     // the current or most recent login attempt
 	ids              *comms.IDSource  // generates IDs for records that are queued without a session
-	roomCommand      roomCommand      // the pending join or leave, whose result may change the active room
 	roomsListed      time.Time        // when the full room list was last requested
 	hasRoomList      bool             // that request has finished or failed, or an earlier one has
 	joinedRooms      joinedRooms      // changes to the stored list of public rooms
@@ -41,13 +40,14 @@ type Controller struct {
 	invitationAlerts invitationAlerts // limits how often invitations ring the bell
 	pushFailure      string           // the push notification failure last shown to the user; "" if none
 	problems         ProblemChecks
-	linked           linkedMessage
+	linked           []linkedMessage
 	resume           resumption
 	away             AwayReporter
 	peerAskedAt      time.Time // when State.Peer was last requested
 	typing           typingReports
 	peopleSearches   peopleSearches
-	groupOrigin      string     // the room in which the user waits for a new group to open; text typed there is for the group
+	isLookingAhead   bool       // see lookAhead
+	views            Views      // for the lines that wait in a destination
 	startingGroup    sync.Mutex // held by the effect that finds or creates a group, so that a repeated command finds it
 }
 
@@ -65,7 +65,7 @@ type core struct {
 	view       View
 	selection  Selection
 	attention  userActivity
-	staleInput bool // the room or page changed unexpectedly, so typed input must be discarded
+	staleInput bool // the login or the cluster changed unexpectedly, so typed input must be discarded
 	zones      zoneCache
 	dnd        dndCache
 
@@ -76,6 +76,7 @@ type core struct {
 type View struct {
 	Room     string
 	Records  []uint64 // sequence numbers of the records that start on the screen
+	Messages []uint64 // the messages of the room and of its open thread that are at least partly visible
 	Lines    int      // number of lines that are at least partly visible; the lowest is at Room.Scroll
 	Height   int      // rows available; a search fetches twice as many matches
 	Gap      SeqRange // missing records between two visible lines; zero if none
@@ -138,7 +139,7 @@ func (c *Controller) Start() {
 		name = cmp.Or(link.User, c.opts.User) // An invitation must not register the last name without asking.
 		c.st.Connect = state.Connect{Router: lineedit.NewInput(c.opts.Link), Name: lineedit.NewInput(name)}
 	} else if link.Seq > 0 {
-		c.linked = linkedMessage{link.Room, link.Seq, c.opts.Show}
+		c.linked = []linkedMessage{{room: link.Room, seq: link.Seq, show: c.opts.Show}}
 	}
 	c.st.Connect.GoTo(state.FieldName)
 	switch {

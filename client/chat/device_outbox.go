@@ -13,10 +13,15 @@ import (
 type Outcome struct {
 	ID      string
 	Failure string // why the line failed, for a browser; empty if its message is stored or its command has run
+	// Question is set if the line has not run, and the device must send the line of one of the options instead.
+	Question *state.Intent
 }
 
 // Opened is the room in which the user continues after an Outgoing line, such as the room that /join names.
-type Opened struct{ ID, Room string }
+type Opened struct {
+	ID, Room string
+	Seq      uint64 // the record to show there; 0 for the reading position
+}
 
 // deviceOutbox tracks the lines passed to Send until their outcome is known.
 type deviceOutbox struct {
@@ -28,17 +33,17 @@ type deviceOutbox struct {
 
 // postpone is for a command that waits for the cluster. It returns the function that reports the command's result and
 // the room that is active afterwards. Outside Send, that function does nothing.
-func (o *deviceOutbox) postpone() (report func(room string, err error)) {
+func (o *deviceOutbox) postpone() (report func(room string, seq uint64, err error)) {
 	id := o.running
 	o.running = ""
-	return func(room string, err error) {
+	return func(room string, seq uint64, err error) {
 		switch {
 		case id == "":
 		case err != nil:
-			o.outcomes = append(o.outcomes, Outcome{id, BrowserErrorText(err)})
+			o.outcomes = append(o.outcomes, Outcome{ID: id, Failure: BrowserErrorText(err)})
 		default:
 			o.outcomes = append(o.outcomes, Outcome{ID: id})
-			o.opened = append(o.opened, Opened{id, room})
+			o.opened = append(o.opened, Opened{id, room, seq})
 		}
 	}
 }
@@ -99,7 +104,7 @@ func (c *Controller) TakeOutcomes() (outcomes []Outcome) {
 			continue
 		}
 		delete(o.pending, id)
-		o.outcomes = append(o.outcomes, Outcome{id, failure})
+		o.outcomes = append(o.outcomes, Outcome{ID: id, Failure: failure})
 		if st := c.st; st.Room(p.room) != nil {
 			*st = st.Update(p.room, func(r *state.Room) {
 				r.Waiting = slices.DeleteFunc(slices.Clone(r.Waiting), func(l state.Line) bool { return messageID(l.ID) == id })

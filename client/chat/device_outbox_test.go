@@ -23,8 +23,8 @@ func TestOutcomeOfAMultipartMessage(t *testing.T) {
 		want   []Outcome
 	}{
 		"stored":                       {stored, []Outcome{{ID: "a1"}}},
-		"rejected":                     {rejected, []Outcome{{"a1", "Not sent: muted"}}},
-		"removed from the room":        {removed, []Outcome{{"a1", "Not sent: banned"}}},
+		"rejected":                     {rejected, []Outcome{{ID: "a1", Failure: "Not sent: muted"}}},
+		"removed from the room":        {removed, []Outcome{{ID: "a1", Failure: "Not sent: banned"}}},
 		"another user has used the ID": {imitated, nil},
 	} {
 		c, st := newController(t)
@@ -60,6 +60,7 @@ func TestRoomOfARejectedMessageIsForgottenUnlessInUse(t *testing.T) {
 		"active":  {func(st *state.State, r *state.Room) { st.Active = r.Name }, true},
 	} {
 		c, st := newController(t)
+		c.opts.Browser = true
 		c.Send(Outgoing{Room: "typo", ID: "a1", Line: "hello"}, nil)
 		refused := &client.RefusedError{Code: comms.CodeNoRoom, Message: "no such room"}
 		c.handleJoinError("typo", refused)

@@ -1,6 +1,6 @@
 // Package chat drives a user's session for an interactive front end: login and accounts, posting and the outbox, slash
 // commands, history, read marks, private rooms, search, and saving the state on disk or in the cluster. It does not
-// draw, read keys or run an event loop. Read controller.go first, then frontend_events.go and post_messages.go.
+// draw, read keys or run an event loop. Read controller.go first, then frontend_events.go and input_lines.go.
 //
 // # Driving a Controller
 //
@@ -44,12 +44,12 @@
 //
 //   - Login. While State.Page is PageConnect, show State.Connect, and call EditLoginField and LogIn. If Connect.Known
 //     is set, ask the user and call ConfirmKnownCluster.
-//   - Input. Submit runs the active room's draft, Run runs any line, and Send runs a line that the user's device may
+//   - Input. Intent describes the draft, Submit runs it, and Run runs any line. While State.Destination is set, show
+//     it, and call Pick, Answer and Cancel. Describe and Send are for lines that the user's device keeps and may
 //     repeat. Discard input while InputIsStale.
-//   - Navigation. Use Open, GoTo, JumpTo and ShowNewest, and call LoadAround after scrolling. [Search] and [Selection]
+//   - Navigation. Use Open, OpenAt, JumpTo and ShowNewest, and call LoadAround after scrolling. [Search] and [Selection]
 //     have their own methods.
-//   - Attention. RecordActivity and SetFocus decide what counts as read, what causes an [Alert], and whether a late
-//     response may still switch rooms.
+//   - Attention. RecordActivity and SetFocus decide what counts as read, and what causes an [Alert].
 //
 // A server that runs one controller per remote user sets Options.Remote, Options.LogIn and Options.Ping. If the device
 // keeps its own outbox and may reconnect, as in client/web, see also TakeOutcomes and device_reconnect.go.

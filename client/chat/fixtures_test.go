@@ -139,7 +139,7 @@ func (a *frontEnd) typed(text string) {
 			a.edit(func(in lineedit.Input) lineedit.Input { return in.Insert(string(r)) })
 		case a.st.Page == state.PageConnect:
 			a.LogIn()
-		case !a.st.Current().Draft.Empty():
+		case !a.st.Draft().Empty():
 			a.Submit(a)
 		}
 	}

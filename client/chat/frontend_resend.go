@@ -9,6 +9,7 @@ import (
 	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/linktext"
 )
 
 // A device cannot make its server hold more than maxWaitingBytes of unstored messages, each of whose records counts
@@ -32,6 +33,10 @@ type Outgoing struct {
 	InThread   bool         // ReplyTo is the root of the thread in which the line was typed, even if it is itself a reply
 	AlsoInRoom bool         // with InThread, the room displays the reply too
 	File       comms.File   // a file that was uploaded under ID; its message is posted instead of Line
+
+	Sight   state.Sight // what the device displayed
+	Linked  uint64      // the message of Room that the user had asked for, and that the device had not shown yet
+	IsExact bool        // Line is from a button, a description or an answer, and is not resolved again
 }
 
 // Send is like Run, but posts idempotently, in o.Room and with the message ID o.ID. Sending the same o again posts no
@@ -46,13 +51,13 @@ func (c *Controller) Send(o Outgoing, views Views) bool {
 	}
 	outbox := &c.deviceOutbox
 	if err != nil {
-		outbox.outcomes = append(outbox.outcomes, Outcome{o.ID, err.Error()})
+		outbox.outcomes = append(outbox.outcomes, Outcome{ID: o.ID, Failure: err.Error()})
 		return false
 	}
-	runner, ok := &outgoingRunner{commands: commands{c, views}, line: o}, false
+	runner, ok := &outgoingRunner{commands: commands{Controller: c, Views: views}, line: o}, false
 	outbox.running = o.ID
 	if o.File == (comms.File{}) {
-		ok = command.Run(runner, o.Line)
+		ok = runner.run()
 	} else {
 		ok = runner.Post(client.Pending{Room: o.Room, Kind: comms.KindMessage, Content: o.File.Content(), File: o.File})
 	}
@@ -60,10 +65,10 @@ func (c *Controller) Send(o Outgoing, views Views) bool {
 	outbox.running = ""
 	switch {
 	case !ok:
-		outbox.outcomes = append(outbox.outcomes, Outcome{o.ID, cmp.Or(c.st.Notice, "the command failed")})
+		outbox.outcomes = append(outbox.outcomes, Outcome{ID: o.ID, Failure: cmp.Or(c.st.Notice, "the command failed")})
 		c.st.Notice = ""
 	case !postponed:
-		outbox.opened = append(outbox.opened, Opened{o.ID, cmp.Or(runner.opened, o.Room)})
+		outbox.opened = append(outbox.opened, Opened{ID: o.ID, Room: cmp.Or(runner.opened, o.Room)})
 		if !outbox.has(o.ID) {
 			outbox.outcomes = append(outbox.outcomes, Outcome{ID: o.ID})
 		}
@@ -79,6 +84,68 @@ type outgoingRunner struct {
 	opened string // the room that the line has opened, if any
 }
 
+// Describe returns what Send would do with a line. Call it again while the result has a lookup. clock is the layout of
+// a time of day.
+func (c *Controller) Describe(o Outgoing, clock string) state.Intent {
+	resolver := c.resolver((&outgoingRunner{commands: commands{Controller: c}, line: o}).State())
+	resolver.Clock = clock
+	intent := resolver.Resolve(o.Line, o.Sight)
+	c.lookAhead(intent)
+	return intent
+}
+
+// run resolves and runs the line. After a lookup it starts again, and a question goes back to the device.
+func (s *outgoingRunner) run() bool {
+	intent := state.Intent{Line: s.line.Line}
+	if !s.line.IsExact {
+		intent = s.resolver(s.State()).Resolve(s.line.Line, s.line.Sight)
+	}
+	if link := s.followLinked(); link != "" {
+		intent = state.Intent{Lookup: link}
+	}
+	switch {
+	case intent.IsRefused:
+		return s.refuseIntent(intent)
+	case intent.Lookup != "":
+		report := s.deviceOutbox.postpone()
+		s.lookUp(s.State(), intent.Lookup, func(err error) {
+			if err != nil {
+				report("", 0, err)
+			} else {
+				s.Send(s.line, s.Views)
+			}
+		})
+	case intent.Options != nil:
+		s.deviceOutbox.postpone()
+		s.deviceOutbox.outcomes = append(s.deviceOutbox.outcomes, Outcome{ID: s.line.ID, Question: &intent})
+	default:
+		return command.Run(s, intent.Line)
+	}
+	return true
+}
+
+// followLinked moves the line to the thread of Outgoing.Linked, if that message stays in one. It returns the lookup that
+// is required first, or "".
+func (s *outgoingRunner) followLinked() (lookup string) {
+	o := &s.line
+	if o.Linked == 0 || o.ReplyTo.Seq != 0 {
+		return ""
+	}
+	r := s.State().Current()
+	l, isLoaded := r.MessageOf(o.Linked)
+	link := linktext.Permalink("", o.Room, o.Linked)
+	if _, isLookedUp := s.st.Lookups[link]; !isLoaded && !isLookedUp {
+		return link
+	}
+	if l.Fields.InThread() {
+		o.ReplyTo, o.InThread = r.RootOf(comms.Answer{User: l.User, Seq: l.Seq}), true
+	}
+	return ""
+}
+
+// GoTo runs /goto in Outgoing.Room.
+func (s *outgoingRunner) GoTo(target string) bool { return s.goTo(s.State().Current(), target) }
+
 // Open opens a room, and records that the line has done so.
 func (s *outgoingRunner) Open(room string) bool {
 	ok := s.commands.Open(room)
@@ -89,13 +156,11 @@ func (s *outgoingRunner) Open(room string) bool {
 // State returns the state as if Outgoing.Room were the active room. A command sees the thread in which it was typed. A
 // message sees none, because only ReplyTo makes it a reply.
 func (s *outgoingRunner) State() state.State {
-	var thread state.Thread
+	var thread uint64
 	if line, _ := syntax.Parse(s.line.Line); s.line.InThread && line.Command != "" {
-		thread.Root = s.line.ReplyTo.Seq
+		thread = s.line.ReplyTo.Seq
 	}
-	st := s.st.Update(s.line.Room, func(r *state.Room) { r.Thread = thread })
-	st.Active = s.line.Room
-	return st
+	return stateAt(*s.st, s.line.Room, thread)
 }
 
 // Write opens a direct conversation and posts a record there.

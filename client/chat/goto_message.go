@@ -3,11 +3,11 @@ package chat
 import (
 	"context"
 	"errors"
-	"fmt"
 	"strconv"
 	"strings"
 	"time"
 
+	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/linktext"
 	"positivity-exchange/comms/timeline"
@@ -46,78 +46,98 @@ func ParseGoToTarget(text string, zone *time.Location) (seq uint64, day time.Tim
 	return 0, day, err
 }
 
-// GoTo jumps to a message number, a permalink, or the first message of a date. If the message has to be loaded, the jump
-// happens only if the user has pressed no key in the meantime.
-func (c *Controller) GoTo(target string, show ShowFunc) bool {
-	if room, seq, isLink := linktext.ParsePermalink(target); isLink {
-		return c.OpenAt(room, seq, show)
+// GoTo runs /goto, which jumps to a message number, a permalink, or the first message that the room displays of a date.
+func (c *commands) GoTo(target string) bool { return c.goTo(c.State().Current(), target) }
+
+func (c *commands) goTo(r *state.Room, target string) bool {
+	room, seq, isLink := linktext.ParsePermalink(target)
+	var day time.Time
+	err := comms.CheckRoomName(room)
+	if !isLink {
+		room = r.Name
+		seq, day, err = ParseGoToTarget(target, c.Location())
 	}
-	r := c.st.Current()
-	seq, day, err := ParseGoToTarget(target, c.Location())
 	switch {
 	case err != nil:
 		return c.refuse("%v", err)
-	case day.IsZero() && r.Has(seq):
-		show(r.Name, seq)
-		return true
-	case r.Last == 0:
-		return c.refuse("%s has no messages yet", c.st.Label(r.Name))
-	case seq > r.Last:
-		c.ShowNewest()
-		c.Say("the newest message in %s is #%d", c.st.Label(r.Name), r.Last)
-		return true
-	case !c.CanQuery(r.Name):
+	case !day.IsZero() && r.Last == 0:
+		return c.refuse("%s has no messages yet", c.st.Label(room))
+	case !day.IsZero() && !c.CanQuery(room):
 		return c.refuse("cannot load the message: not connected")
 	}
-	name, last, s, inputCount := r.Name, r.Last, c.session, c.attention.inputCount
+	s, report := c.session, c.postpone()
 	if day.IsZero() {
-		c.jumpTo(name, seq, inputCount, show)
+		report(room, seq, nil)
 		return true
 	}
 	c.effects.Start(func(ctx context.Context) func() {
-		seq, err := FirstSince(WithPageTimeout(ctx, s.History), name, day.UnixMilli(), last)
-		return c.orShowError(err, func() { c.jumpTo(name, min(seq, last), inputCount, show) })
+		history := WithPageTimeout(ctx, s.History)
+		seq, err := FirstSince(history, room, day.UnixMilli(), r.Last)
+		if err == nil {
+			seq, err = firstInRoom(history, room, min(seq, r.Last))
+		}
+		return func() { report(room, seq, err) }
 	})
 	return true
 }
 
-// jumpTo calls show for a record of any room. If the record has to be loaded first, show is called only if the user
-// has pressed no key since inputCount was sampled.
-func (c *Controller) jumpTo(name string, seq uint64, inputCount int, show ShowFunc) {
+// firstInRoom returns the first record from seq on that does not stay in a thread, or 0 if there is none.
+func firstInRoom(history historyFunc, room string, seq uint64) (uint64, error) {
+	for {
+		page, err := history(comms.History{Room: room, From: seq, Limit: historyPage})
+		for _, rec := range page.Records {
+			if !rec.Fields.InThread() {
+				return rec.Seq, nil
+			}
+			seq = rec.Seq + 1
+		}
+		if err != nil || len(page.Records) == 0 || seq > page.Head {
+			return 0, err
+		}
+	}
+}
+
+// loadRecord loads a record of any room with its surroundings, unless it is loaded or beyond the end, and calls then.
+func (c *Controller) loadRecord(name string, seq uint64, then func(failure string)) {
 	r, s := c.st.Room(name), c.session
-	if r == nil {
-		return // the user has been removed from the room
-	}
-	if r.Has(seq) {
-		show(name, seq)
-		return
-	}
-	if !c.CanQuery(name) {
-		c.Fail("cannot load the message: not connected")
-		return
-	}
-	c.effects.Request(func(ctx context.Context) func() {
-		page, err := s.History(ctx, comms.History{Room: name, From: seq - min(seq-1, historyPage/2), Limit: historyPage})
-		return c.orShowError(err, func() {
-			switch {
-			case !c.history.mergePage(name, page):
-			case c.attention.inputCount != inputCount:
-				label := c.st.Label(name)
-				c.Say("the message is now loaded%s", c.st.Advice(fmt.Sprintf("; use /goto %d in %s to show it", seq, label), " in "+label))
-			default:
-				show(name, seq)
+	switch {
+	case r == nil:
+		then(c.st.NotIn(name))
+	case r.Has(seq) || seq > r.Last:
+		then("")
+	case !c.CanQuery(name):
+		then("cannot load the message: not connected")
+	default:
+		c.effects.RequestWithTimeout(PageTimeout, func(ctx context.Context) func() {
+			page, err := s.History(ctx, comms.History{Room: name, From: seq - min(seq-1, historyPage/2), Limit: historyPage})
+			return func() {
+				switch {
+				case err != nil:
+					then(c.errorText(err))
+				case !c.history.mergePage(name, page):
+					then(c.st.NotIn(name))
+				default:
+					then("")
+				}
 			}
 		})
-	})
+	}
 }
 
 // ShowFunc brings a loaded record into view, opening its room if necessary.
 type ShowFunc func(room string, seq uint64)
 
-// JumpTo calls show for a record of any room. If the record has to be loaded first, show is called only if the user has
-// pressed no key in the meantime.
+// JumpTo calls show for a record that the active room displays, so that the input stays where it is. If the record has
+// to be loaded first, show is called only if the user has not moved on in the meantime.
 func (c *Controller) JumpTo(room string, seq uint64, show ShowFunc) {
-	c.jumpTo(room, seq, c.attention.inputCount, show)
+	inputCount := c.attention.inputCount
+	c.loadRecord(room, seq, func(failure string) {
+		if failure != "" {
+			c.Fail("%s", failure)
+		} else if c.attention.inputCount == inputCount && c.st.Active == room {
+			show(room, seq)
+		}
+	})
 }
 
 // LoadRange loads as much of a range of records as fits in one page of history. It calls then on both success and failure.

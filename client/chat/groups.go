@@ -3,12 +3,12 @@ package chat
 import (
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
 	"positivity-exchange/client"
-	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/group"
@@ -88,65 +88,22 @@ func FollowMembers(st *state.State, e client.Event, effects *Effects, s *client.
 	})
 }
 
-// StartGroup opens a group that the state does not have, unless the user has gone elsewhere in the meantime, and posts
-// first there. If that fails, the user gets the text back.
+// StartGroup opens a group that the state does not have, and posts first there.
 func (c *commands) StartGroup(members []string, first client.Pending) bool {
-	origin, thread, s := c.st.Active, c.st.Current().Thread.Root, c.session
-	chosen, keys := c.roomCommand, c.attention.inputCount
-	hasOwnDraft := c.st.Current().Draft.Aside() != ""
-	others := strings.Join(state.Names(members).Without(c.st.User), ",")
-	waiting := "starting a group with " + others + "…"
-	started := c.startGroup(members, func(room string, err error) {
-		if c.st.Notice == waiting {
-			c.st.Notice = ""
-		}
-		c.groupOrigin = ""
-		isWaiting := c.st.Active == origin && c.st.Current().Thread.Root == thread && c.roomCommand == chosen
-		line := strings.TrimSpace("/dm " + others + " " + first.Content)
-		switch {
-		case err != nil:
-			c.returnLine(origin, line, "cannot start a group with "+others+": "+c.errorText(err), c.session == s)
+	report := c.postpone()
+	return c.startGroup(members, func(room string, err error) {
+		if err != nil {
+			others := strings.Join(state.Names(members).Without(c.st.User), ",")
+			report("", 0, fmt.Errorf("cannot start a group with %s: %w", others, err))
 			return
-		case c.attention.inputCount == keys:
-			c.Open(room)
-		case isWaiting && !hasOwnDraft:
-			c.openWithDraft(room)
-		default:
-			c.join(room)
-			c.Say("started a group with %s; %s opens it", c.st.Label(room), c.reopener(room))
 		}
-		if first.Room = room; !comms.IsBlank(first.Content) && !c.Post(first) {
-			c.returnLine(c.st.Active, line, c.st.Notice, true)
+		first.Room = room
+		if !c.hasEnded(c.destination) && !comms.IsBlank(first.Content) && !c.post(first) {
+			report("", 0, errors.New(c.st.Notice))
+			return
 		}
+		report(room, 0, nil)
 	})
-	if started {
-		c.groupOrigin = origin
-		c.Say("%s", waiting)
-	}
-	return started
-}
-
-// openWithDraft opens a room, and moves the text that the user has already typed for it there.
-func (c *Controller) openWithDraft(room string) {
-	draft := c.st.Current().Draft
-	*c.st = c.st.Edit(func(in lineedit.Input) lineedit.Input { return in.Set("") })
-	c.Open(room)
-	*c.st = c.st.Edit(func(in lineedit.Input) lineedit.Input { return in.Insert(draft.String()) })
-}
-
-// returnLine reports a command that has failed after the input was cleared. The report is printed in the room, because
-// a notice disappears at the next key. The line returns to the room's input if that is empty and still belongs to the
-// same login, and is otherwise part of the report.
-func (c *core) returnLine(room, line, failure string, sameLogin bool) {
-	c.Fail("%s", failure)
-	if r := c.st.Room(room); r == nil {
-		room = c.st.Active
-	} else if sameLogin && r.Draft.Empty() && !c.opts.Browser {
-		*c.st = c.st.Update(room, func(r *state.Room) { r.Draft = r.Draft.Set(line) })
-		c.printIn(room, failure)
-		return
-	}
-	c.printIn(room, failure+"; not sent: "+line)
 }
 
 // StartGroup runs the line again once the state has its group. If that fails, the device keeps the line.
@@ -154,7 +111,7 @@ func (s *outgoingRunner) StartGroup(members []string, _ client.Pending) bool {
 	report := s.deviceOutbox.postpone()
 	return s.startGroup(members, func(_ string, err error) {
 		if err != nil {
-			report("", err)
+			report("", 0, err)
 			s.showError(err)
 			return
 		}

@@ -1,24 +1,25 @@
 package chat
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/internal/chattest"
+	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
 
 func TestTextIsKeptIfItsGroupCannotBeStarted(t *testing.T) {
 	const line = "/dm bob,cy lunch at one?"
 	for name, c := range map[string]struct {
-		outage                    bool // otherwise the server creates an ordinary private room, as an older one does
-		meanwhile, draft, printed string
+		outage bool // otherwise the server creates an ordinary private room, as an older one does
+		reason string
 	}{
-		"timeout":      {outage: true, draft: line, printed: "cannot start a group with bob,cy: timed out"},
-		"older server": {draft: line, printed: "older version"},
-		"input in use": {outage: true, meanwhile: "next", draft: "next", printed: "not sent: " + line},
+		"timeout":      {true, "timed out"},
+		"older server": {false, "older version"},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			f, a, _ := newAccountFrontEnd(t)
@@ -27,16 +28,17 @@ func TestTextIsKeptIfItsGroupCannotBeStarted(t *testing.T) {
 			if c.outage {
 				f.Kill() // the controller has not seen the connection fail, so it starts the request
 			}
-			a.typed(line + "\n")
-			if want := "starting a group with bob,cy…"; a.st.Notice != want {
-				t.Errorf("%s: the notice is %q, want %q", name, a.st.Notice, want)
-			}
-			a.typed(c.meanwhile)
-			for !a.hasLocalLine("go", c.printed) {
+			a.typed(line + "\nor two?\nnext")
+			d := a.st.Destination
+			for d.Failure == "" {
 				(<-a.effects.Results)()
 			}
-			if got := a.st.Current().Draft.String(); got != c.draft {
-				t.Errorf("%s: the input holds %q, want %q", name, got, c.draft)
+			if !strings.Contains(d.Failure, c.reason) || a.st.Draft().String() != "next" {
+				t.Errorf("%s: failed with %q, and the input holds %q", name, d.Failure, a.st.Draft().String())
+			}
+			want := []state.NotSent{{For: "bob,cy", Line: line}, {For: "bob,cy", Line: "or two?"}, {For: "bob,cy", Line: "next"}}
+			if got := a.st.Save().NotSent; !slices.Equal(got, want) {
+				t.Errorf("%s: saved %q as not sent, want %q", name, got, want)
 			}
 		})
 	}

@@ -15,18 +15,17 @@ import (
 // joinRetryDelay is the delay before retrying a join that was rejected because of clock skew or a ban.
 const joinRetryDelay = 10 * time.Second
 
-// roomCommand is the user's last command to open or leave a room.
-type roomCommand struct {
-	room       string // the room that the command names; empty if no command is pending
-	inputCount int    // userActivity.inputCount when the command was given
+// Open opens a room at the user's request, and makes it the destination of the input.
+func (c *Controller) Open(name string) bool {
+	c.Return()
+	return c.showRoom(name)
 }
 
-// Open opens a room at the user's request. In a terminal, it also closes a thread that covers the room.
-func (c *Controller) Open(name string) bool {
+// showRoom is like openRoom. In a terminal, it also closes a thread that covers the room.
+func (c *Controller) showRoom(name string) bool {
 	if syntax.RoomName(name) == c.st.Active && !c.opts.Browser {
 		*c.st = c.st.CloseThread()
 	}
-	c.roomCommand = roomCommand{syntax.RoomName(name), c.attention.inputCount}
 	return c.openRoom(name)
 }
 
@@ -106,34 +105,27 @@ func (c *Controller) handleLeft(name string) {
 	if name != c.st.Active {
 		return
 	}
-	next := c.st.First()
+	if !c.openNextRoom() {
+		c.printIn(name, fmt.Sprintf("%s; %s reopens it", c.st.LeftNotice(name), c.reopener(name))+c.keyHint(", ", "palette", "finds other rooms"))
+	}
+}
+
+// openNextRoom replaces the active room, which the user has left, and reports whether there is another.
+func (c *Controller) openNextRoom() bool {
+	left, next := c.st.Active, c.st.First()
 	if r := c.st.Room(c.st.Previous); r != nil && r.Place > 0 {
 		next = r.Name
 	}
 	if next != "" {
 		c.openRoom(next)
-		c.Say("%s", c.st.LeftNotice(name))
-		return
+		c.Say("%s", c.st.LeftNotice(left))
 	}
-	c.printIn(name, fmt.Sprintf("%s; %s reopens it", c.st.LeftNotice(name), c.reopener(name))+c.keyHint(", ", "palette", "finds other rooms"))
+	return next != ""
 }
 
 // reopener returns the command or the control that reopens a room.
 func (c *core) reopener(room string) string {
 	return c.st.Advice(c.st.ReopenCommand(room), "“Go to…”")
-}
-
-// discardInputIfRoomChanged makes the front end discard keys until Enter if the active room has changed since the state
-// before and the user did not request that, because the next input may be meant for the old room. This applies even if
-// the input line is empty, since the user may be about to type another message. Nothing is discarded if the change
-// results from the user's command and no key was pressed since.
-func (c *Controller) discardInputIfRoomChanged(before state.State) {
-	asked := c.roomCommand == roomCommand{before.Active, c.attention.inputCount} && c.opts.Now().Sub(c.attention.lastInputAt) < RequestTimeout
-	if asked || c.st.Active == before.Active {
-		return
-	}
-	c.staleInput = true
-	c.st.Overlay, c.st.Paste = state.OverlayNone, state.Paste{Arriving: c.st.Paste.Arriving}
 }
 
 // rejectIfLeft reports whether the user has left a room and, if so, shows that posting requires rejoining.
@@ -157,7 +149,7 @@ func (c *Controller) handleJoinError(name string, err error) {
 	if c.login.newName && c.session != nil {
 		c.loadPersonalRoom()
 	}
-	defer c.discardInputIfRoomChanged(*c.st)
+	defer c.failIfRoomChanged(*c.st, name)
 	*c.st = c.st.Update(name, (*state.Room).ClearJoined)
 	var refused *client.RefusedError
 	switch {
@@ -174,7 +166,8 @@ func (c *Controller) handleJoinError(name string, err error) {
 		c.forgetDeletedRoom(name, err)
 		return
 	case refused.Code == comms.CodeNotAllowed && state.IsConversation(name) && !c.st.Room(name).Visited:
-		c.abortConversation(name, c.errorText(refused))
+		c.evict(name) // The name may be mistyped.
+		c.Fail("%s", c.errorText(refused))
 		return
 	case refused.Code == comms.CodeExpired: // clock skew between two machines; the room itself is fine
 		c.effects.After(joinRetryDelay, func() {
@@ -190,9 +183,14 @@ func (c *Controller) handleJoinError(name string, err error) {
 			c.forgetMembership(name)
 		}
 		if refused.Code == comms.CodeNoRoom {
-			active := c.st.Active
-			if *c.st = c.st.Forget(name); c.st.Active != active {
-				c.join(c.st.Active)
+			// The messages of a visited room may be stored already, and keep their IDs. A page awaits its outcomes.
+			if c.st.Room(name).Visited || (c.opts.Browser && name != c.st.Active) {
+				active := c.st.Active
+				if *c.st = c.st.Forget(name); c.st.Active != active {
+					c.join(c.st.Active)
+				}
+			} else {
+				c.evict(name)
 			}
 			c.Fail("room #%s does not exist%s", name, c.st.Advice("; /create "+name+" creates it", ""))
 			return
@@ -204,6 +202,15 @@ func (c *Controller) handleJoinError(name string, err error) {
 		}
 	}
 	c.Fail("%s", c.forUser(RoomErrorText(c.st.Label(name), err)))
+}
+
+// evict removes a room that the user cannot enter. failIfRoomChanged keeps what the user has written there.
+func (c *Controller) evict(name string) {
+	active := c.st.Active
+	*c.st = c.st.Evict(name)
+	if c.st.Active != active {
+		c.join(c.st.Active)
+	}
 }
 
 // forgetDeletedRoom removes a room that its owner has deleted from the room list of all the user's clients. The room
@@ -221,10 +228,12 @@ func (c *Controller) forgetDeletedRoom(name string, err error) {
 	c.Say("%s was deleted", label)
 }
 
-// Leave leaves a room at the user's request.
+// Leave leaves a room at the user's request. The next room opens at once, before the user can type for either.
 func (c *commands) Leave(room string) {
-	c.roomCommand = roomCommand{room, c.attention.inputCount}
 	c.leaveRoom(room)
+	if room == c.st.Active && c.st.Current().Parted {
+		c.openNextRoom()
+	}
 }
 
 // leaveRoom leaves a room, or shows why it cannot.

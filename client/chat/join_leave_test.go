@@ -86,7 +86,7 @@ func TestRefusedRoomStopsConnecting(t *testing.T) {
 			t.Fatalf("before, in #%s: %q", a.st.Active, status())
 		}
 		a.handleJoinError("milk", &client.RefusedError{Code: code, Message: "no"})
-		if a.st.Active != "milk" || strings.Contains(status(), "connecting") {
+		if a.st.Draft().String() != "kept" || strings.Contains(status(), "connecting") {
 			t.Errorf("%s: in #%s: %q", code, a.st.Active, status())
 		}
 	}
@@ -99,9 +99,9 @@ func TestJoinRightAfterPart(t *testing.T) {
 	a.logIn(f.Addr(), "ada", true)
 	a.Open("go")
 	until("in both", func() bool { return a.st.Room("go").Joined && a.st.Room("tea").Joined })
-	a.typed("/part\nnot in it\n")
-	if r := a.st.Current(); r.Draft.String() != "not in it" || a.st.Notice != "you have left #go: use /join go first" {
-		t.Errorf("the line is %q, the notice %q", r.Draft.String(), a.st.Notice)
+	a.typed("/part\n/dm #go not in it\n")
+	if got := a.st.Draft().String(); got != "/dm #go not in it" || a.st.Notice != "you are not in #go: /join it first" {
+		t.Errorf("the line is %q, the notice %q", got, a.st.Notice)
 	}
 	a.edit(func(in lineedit.Input) lineedit.Input { return in.Set("") })
 	a.typed("/join go\nhello\n")
@@ -142,38 +142,19 @@ func TestLeavingTwoRooms(t *testing.T) {
 	}
 }
 
-// TestMissingRoomIsJoinedOnlyOnce checks that a draft or a message keeps the room open with its text, and that only
-// the user retries.
-func TestMissingRoomIsJoinedOnlyOnce(t *testing.T) {
-	for name, c := range map[string]struct {
-		keys   string
-		failed int
-	}{
-		"with a message": {"hello\n", 1},
-		"with a draft":   {"hello", 0},
-	} {
-		t.Run(name, func(t *testing.T) {
-			f := chattest.Serve(t, "go")
-			a, until := newOfflineFrontEnd(t, "go", f.Addr())
-			a.typed("/join tpyo\n" + c.keys)
-			a.logIn(f.Addr(), "ada", true)
-			refused := func() bool { return strings.HasPrefix(a.st.Notice, "room #tpyo does not exist") }
-			until("refused", refused)
-			r := a.st.Current()
-			if r.Name != "tpyo" || r.Joining || len(r.Waiting) != c.failed || c.failed == 0 && r.Draft.String() != "hello" {
-				t.Errorf("in #%s, joining %v, waiting %+v, draft %q", r.Name, r.Joining, r.Waiting, r.Draft.String())
-			}
-			a.st.Notice = ""
-			if c.failed > 0 {
-				a.Retry()
-			} else {
-				a.typed("\n")
-			}
-			until("refused again", refused)
-			if r := a.st.Current(); r.Joining || len(r.Waiting) != 1 || r.Waiting[0].Mark != state.Failed || r.Waiting[0].Content != "hello" {
-				t.Errorf("then: joining %v, waiting %+v", r.Joining, r.Waiting)
-			}
-		})
+func TestTextForAMissingRoomMovesOnlyByTheUsersAction(t *testing.T) {
+	f := chattest.Serve(t, "go")
+	a, until := newOfflineFrontEnd(t, "go", f.Addr())
+	a.typed("/join tpyo\nhello\nand")
+	a.logIn(f.Addr(), "ada", true)
+	until("refused", func() bool { return a.st.Destination != nil && a.st.Room("go").Joined })
+	if d := a.st.Destination; !strings.HasPrefix(d.Failure, "room #tpyo does not exist") || d.Draft.String() != "and" {
+		t.Errorf("failed with %q, and the draft is %q", d.Failure, d.Draft.String())
+	}
+	a.typed(" more\n/join go\n/retry\n\n")
+	until("the text is stored", func() bool { return len(f.Texts()) > 0 })
+	if got, want := f.Texts(), []string{"hello\nand more"}; !slices.Equal(got, want) || len(a.st.NotSent) > 0 {
+		t.Errorf("stored %q, want %q; not sent: %q", got, want, a.st.NotSent)
 	}
 }
 

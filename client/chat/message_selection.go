@@ -37,7 +37,7 @@ func (s *Selection) Select(seq uint64) {
 
 // DraftDeletes reports whether the input line holds the command that deletes the selected message.
 func (s *Selection) DraftDeletes() bool {
-	return s.st.Chosen != 0 && s.st.Current().Draft.String() == DeleteCommand(s.st.Chosen)
+	return s.st.Chosen != 0 && s.st.Draft().String() == DeleteCommand(s.st.Chosen)
 }
 
 // DeleteCommand returns the command that deletes a message.
@@ -51,7 +51,7 @@ func (s *Selection) Index(lines []state.Line) int {
 // Clear clears the selection and removes its command from the input line, since the next Enter would run it.
 // The text of a reply is kept.
 func (s *Selection) Clear() {
-	line, _ := syntax.Parse(s.st.Current().Draft.String()) // Args is empty for anything but a command
+	line, _ := syntax.Parse(s.st.Draft().String()) // Args is empty for anything but a command
 	number, text, _ := strings.Cut(line.Args, " ")
 	switch {
 	case s.st.Chosen == 0 || number != fmt.Sprintf("#%d", s.st.Chosen):
@@ -78,5 +78,5 @@ func ReactCommand(seq uint64) string { return fmt.Sprintf("/react #%d ", seq) }
 
 // DraftReacts reports whether the input line holds exactly the ReactCommand of the selected message.
 func (s *Selection) DraftReacts() bool {
-	return s.st.Chosen != 0 && s.st.Current().Draft.String() == ReactCommand(s.st.Chosen)
+	return s.st.Chosen != 0 && s.st.Draft().String() == ReactCommand(s.st.Chosen)
 }

@@ -3,6 +3,7 @@ package chat
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -69,8 +70,41 @@ func (c *Controller) FindPeople(text string) PeopleResult {
 	return PeopleResult{Pending: true}
 }
 
+// FindLater handles Enter in the palette if the directory may still find a better match than the selected one, and
+// reports whether it did. It opens an exact match, or else the selected room, or else the result of command.Find.
+func (c *Controller) FindLater() bool {
+	query, anyRoom := strings.TrimSpace(c.st.Palette.Query.String()), func(string) bool { return true }
+	selected := command.RoomOf(*c.st, c.st.Palette.Chosen)
+	isCommand := selected == "" && c.st.Palette.Chosen.Name != ""
+	_, isExact, _ := command.Find(*c.st, query, anyRoom)
+	isFinal := isExact || isCommand || c.st.Palette.IsMoved || query == "" || strings.ContainsAny(query, "#/")
+	if isFinal || !c.FindPeople(query).Pending {
+		return false
+	}
+	d := c.depart(query)
+	d.IsBusy = true
+	c.lookUp(*c.st, query, func(error) { // After an error, the known rooms and users count.
+		st := *c.st
+		st.Found = st.Lookups[query].Users
+		room, isExact, err := command.Find(st, query, anyRoom)
+		switch {
+		case c.hasEnded(d):
+		case !isExact && selected != "":
+			c.travel(d, selected, 0, nil)
+		case err != nil:
+			c.Fail("%v", err)
+			c.fail(d, c.st.Notice)
+		default:
+			c.travel(d, room, 0, nil)
+		}
+	})
+	return true
+}
+
 // ForgetPeople discards the results of FindPeople, so that the next search finds new accounts.
-func (c *Controller) ForgetPeople() { c.peopleSearches.results, c.st.Found = nil, nil }
+func (c *Controller) ForgetPeople() {
+	c.peopleSearches.results, c.st.Found, c.st.Lookups = nil, nil, nil
+}
 
 // resetPeople discards what the previous login has learned about users, who may belong to another cluster.
 func (c *Controller) resetPeople() {
@@ -87,6 +121,7 @@ func (c *Controller) maintainPeople() {
 		return
 	}
 	c.findTypedName()
+	c.lookAhead(c.Intent())
 	if users := c.st.Current().Users; !c.opts.Browser { // A terminal omits usernames, so it must know which names are alike.
 		for _, user := range users[:min(len(users), comms.MaxPage)] {
 			c.st.Profiles.Name(user)
@@ -118,7 +153,7 @@ func (c *Controller) findTypedName() {
 	case c.search.isListed():
 		text = wordsearch.AuthorFilter(c.search.query.String())
 	default:
-		text = command.TypedUser(c.st.Current().Draft.Before())
+		text = command.TypedUser(c.st.Draft().Before())
 	}
 	if text == "" {
 		return
@@ -129,7 +164,8 @@ func (c *Controller) findTypedName() {
 	}
 }
 
-// ReportUnreached calls say if e is a message of the user with a mention that reaches nobody.
+// ReportUnreached calls say if e is a message of the user with a mention that reaches nobody, or that misses
+// the user whose display name it has.
 func ReportUnreached(st *state.State, e client.Event, effects *Effects, s *client.Session, say func(format string, args ...any)) {
 	m, _ := e.(client.Message)
 	r := st.Room(m.Room)
@@ -146,20 +182,38 @@ func ReportUnreached(st *state.State, e client.Event, effects *Effects, s *clien
 	absent := slices.DeleteFunc(textformat.AtNames(text), func(name string) bool {
 		return name == st.User || r.Users.Has(name) || textformat.MeansRoom(name)
 	})
-	if len(absent) == 0 {
+	written := command.WrittenNames(text)
+	if len(absent)+len(written) == 0 {
 		return
 	}
 	slices.Sort(absent)
 	absent = slices.Compact(absent)
-	profiles := st.Profiles
+	atSending := *st
 	effects.Request(func(ctx context.Context) func() {
-		notice := describeUnreached(ctx, s, profiles, m.Room, absent[:min(len(absent), atname.Max)])
+		notice := describeMissed(ctx, s, atSending, text, written)
+		if notice == "" && len(absent) > 0 {
+			notice = describeUnreached(ctx, s, atSending.Profiles, m.Room, absent[:min(len(absent), atname.Max)])
+		}
 		return func() {
 			if notice != "" {
 				say("%s", notice)
 			}
 		}
 	})
+}
+
+// describeMissed returns a notice about a user whom a message addresses by display name in vain, or "".
+func describeMissed(ctx context.Context, s *client.Session, st state.State, text string, written []string) string {
+	for _, name := range written {
+		if name, hasSign := strings.CutPrefix(name, "@"); hasSign || strings.HasPrefix(text, name+":") {
+			st, _ = command.LookUpUsers(ctx, s, st, name) // After an error, the known users count.
+		}
+	}
+	users, name := command.MissedUsers(st, text)
+	if users == nil {
+		return ""
+	}
+	return fmt.Sprintf("%s was not notified; write @%s", strings.TrimPrefix(name, "@"), strings.Join(users[:min(len(users), 3)], " or @"))
 }
 
 // ReportBlocked calls say if e is the user's first message in the active direct conversation or group since the

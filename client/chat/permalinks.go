@@ -1,71 +1,142 @@
 package chat
 
 import (
+	"cmp"
 	"context"
-	"strconv"
+	"slices"
 	"strings"
 
 	"positivity-exchange/client/state"
+	"positivity-exchange/comms"
 	"positivity-exchange/comms/linktext"
 )
 
-// linkedMessage is a message that is shown as soon as its room is joined.
+// linkedMessage is a record that is shown as soon as its room is joined.
 type linkedMessage struct {
-	room string
-	seq  uint64
-	show ShowFunc
+	room        string
+	seq         uint64
+	show        ShowFunc
+	destination *state.Destination // nil for the link with which the client was started
 }
 
-// OpenAt opens a room, joining it if necessary, and then calls show for one of its records.
-func (c *Controller) OpenAt(room string, seq uint64, show ShowFunc) bool {
-	if r := c.st.Room(room); r != nil && r.In() && !r.Joining && seq <= r.Last {
-		c.JumpTo(room, seq, show)
-		return true
+// OpenAt opens a room, joining it if necessary, and then calls show for one of its records. Input waits until then,
+// because the record may be in a thread.
+func (c *Controller) OpenAt(room string, seq uint64, show ShowFunc) {
+	c.travel(c.depart(c.st.Label(room)), room, seq, show)
+}
+
+// travel opens the room of a destination, at a record unless seq is 0, and then runs the lines that wait for it.
+func (c *Controller) travel(d *state.Destination, room string, seq uint64, show ShowFunc) {
+	d.IsBusy = seq != 0
+	r := c.st.Room(room)
+	isJoined := r != nil && r.In() && !r.Joining
+	isCached := r != nil && r.Place > 0 && r.Has(seq)
+	switch {
+	case comms.CheckRoomName(room) != nil:
+		c.Fail("%v", comms.CheckRoomName(room))
+		c.fail(d, c.st.Notice)
+	case seq == 0:
+		c.arrive(d, room)
+		c.advance(d)
+	case isJoined || isCached:
+		c.loadLinked(linkedMessage{room, seq, show, d})
+	default:
+		label := d.Label
+		c.arrive(d, room)
+		d.Label, c.linked = label, append(c.linked, linkedMessage{room, seq, show, d})
 	}
-	if !c.Open(room) {
-		return false
+}
+
+// showLinked continues travel for the rooms whose join has ended.
+func (c *Controller) showLinked() {
+	if c.session == nil || c.st.Page != state.PageChat {
+		return
 	}
-	c.linked = linkedMessage{c.st.Active, seq, show}
-	c.showLinked()
-	return true
+	for _, linked := range slices.Clone(c.linked) {
+		r, d := c.st.Room(linked.room), linked.destination
+		if r != nil && r.Joining {
+			continue
+		}
+		c.linked = slices.DeleteFunc(c.linked, func(other linkedMessage) bool { return other.destination == d })
+		switch isJoined := r != nil && r.In(); {
+		case d == nil && isJoined && linked.room == c.st.Active:
+			c.OpenAt(linked.room, linked.seq, linked.show)
+		case d == nil || c.hasEnded(d):
+		case isJoined:
+			c.loadLinked(linked)
+		default:
+			c.fail(d, cmp.Or(c.st.Notice, c.st.NotIn(linked.room)))
+		}
+	}
+}
+
+// loadLinked completes travel in a joined room. It shows the record only if the user has chosen no other place since.
+func (c *Controller) loadLinked(linked linkedMessage) {
+	d, room := linked.destination, linked.room
+	c.loadRecord(room, linked.seq, func(failure string) {
+		if c.hasEnded(d) {
+			return
+		}
+		if failure != "" {
+			c.Fail("%s", failure)
+			c.fail(d, failure)
+			return
+		}
+		r := c.st.Room(room)
+		if d == c.st.Destination {
+			c.st.Destination = nil // The front end opens the room, which must not count as another choice.
+			c.showRecord(r, linked)
+			c.st.Destination = d
+		}
+		shown, isInThread := c.st.OpenThreadAt(room, linked.seq)
+		d.Label, d.Room, d.Thread, d.IsBusy = "", room, 0, false
+		if isInThread {
+			d.Thread = shown.Room(room).Thread.Root
+		}
+		c.advance(d)
+	})
+}
+
+func (c *Controller) showRecord(r *state.Room, linked linkedMessage) {
+	if linked.seq <= r.Last {
+		linked.show(r.Name, linked.seq)
+		return
+	}
+	c.showRoom(r.Name)
+	c.ShowNewest()
+	if r.Last == 0 {
+		c.Say("%s has no messages yet", c.st.Label(r.Name))
+	} else {
+		c.Say("the newest message in %s is #%d", c.st.Label(r.Name), r.Last)
+	}
 }
 
 // FollowLink goes to the message that a permalink names, unless the link is for another server.
 func (c *Controller) FollowLink(link string, show ShowFunc) {
 	site, message, _ := strings.Cut(link, "#")
+	room, seq, _ := linktext.ParsePermalink(link)
 	if site == "" {
-		c.GoTo(link, show)
+		c.OpenAt(room, seq, show)
 		return
 	}
-	session, keys := c.session, c.attention.inputCount
+	session, d := c.session, c.depart(c.st.Label(room))
+	d.IsBusy = true
 	c.effects.Request(func(ctx context.Context) func() {
 		web := c.opts.Web
 		if session != nil {
 			web = WebURL(ctx, session, web)
 		}
 		return func() {
-			if !strings.EqualFold(strings.TrimSuffix(site, "/"), strings.TrimSuffix(web, "/")) {
+			switch {
+			case c.hasEnded(d):
+			case strings.EqualFold(strings.TrimSuffix(site, "/"), strings.TrimSuffix(web, "/")):
+				c.travel(d, room, seq, show)
+			default:
 				c.Say("the link has another server's address; /goto #%s opens that message here", message)
-			} else if c.attention.inputCount == keys {
-				c.GoTo(link, show)
+				c.fail(d, c.st.Notice)
 			}
 		}
 	})
-}
-
-// showLinked completes OpenAt, unless the user has opened another room in the meantime.
-func (c *Controller) showLinked() {
-	linked := c.linked
-	if linked.show == nil || c.st.Page != state.PageChat {
-		return
-	}
-	if r := c.st.Current(); linked.room == r.Name && (!r.In() || r.Joining) {
-		return
-	}
-	c.linked = linkedMessage{}
-	if linked.room == c.st.Active {
-		c.GoTo(strconv.FormatUint(linked.seq, 10), linked.show)
-	}
 }
 
 // Link runs /link, which prints the permalink of a message in the active room.

@@ -89,9 +89,13 @@ func (c *Controller) postParts(p client.Pending) bool {
 	return true
 }
 
-// Retry resends the failed messages of the active room.
+// Retry resends the failed messages of the active room. If there are none, it moves State.NotSent into the input line.
 func (c *Controller) Retry() bool {
 	room := c.st.Active
+	if _, failed := c.st.Discard(room); len(c.st.NotSent) > 0 && (len(failed) == 0 || c.st.Destination != nil) {
+		c.recallNotSent()
+		return true
+	}
 	if c.rejectIfLeft(room) {
 		return false
 	}

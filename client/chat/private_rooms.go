@@ -2,11 +2,9 @@ package chat
 
 import (
 	"context"
-	"strings"
 	"time"
 
 	"positivity-exchange/client"
-	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/group"
@@ -163,7 +161,7 @@ func (c *Controller) joinListedRoom(room string, atLogin bool) {
 	c.join(room)
 }
 
-// forgetPrivateRoom forgets a private room to which the user has no access, including its messages and the user's drafts.
+// forgetPrivateRoom forgets a private room to which the user has no access, including its messages.
 func (c *Controller) forgetPrivateRoom(room string) {
 	reason, active := "room "+c.st.Label(room)+" does not exist, or you are not a member", c.st.Active
 	if r := c.st.Room(room); r != nil && r.Visited {
@@ -173,37 +171,11 @@ func (c *Controller) forgetPrivateRoom(room string) {
 		c.search.End()
 	}
 	ShareLeft(c.st.Personal, room, c.effects, c.session)
-	*c.st = c.st.Evict(room)
+	c.evict(room)
 	c.persist.savedAt = time.Time{} // save immediately
-	if c.st.Active != active {
-		c.join(c.st.Active)
-	}
 	if c.session != nil && !c.session.Own() {
 		reason = c.accountRequiredText()
 	}
-	c.Fail("%s", reason)
-}
-
-// abortConversation removes a direct conversation that the cluster has rejected, perhaps because of a mistyped name.
-// It puts the unsent text back into the input line, or into the input history if the line holds a draft.
-func (c *Controller) abortConversation(room, reason string) {
-	r := c.st.Room(room)
-	var written []string
-	for _, l := range r.Waiting {
-		written = append(written, l.Content)
-	}
-	if draft := r.Draft.Own(); draft != "" {
-		written = append(written, draft)
-	}
-	line := "/msg " + comms.RoomTitle(room, c.st.User) + " " + strings.Join(written, "\n")
-	*c.st = c.st.Evict(room)
-	if c.st.Current().Draft.Empty() {
-		*c.st = c.st.Edit(func(in lineedit.Input) lineedit.Input { return in.Set(line) })
-	} else {
-		*c.st = c.st.Remember(line)
-		reason += c.keyHint("; ", "history-older", "restores your text")
-	}
-	c.join(c.st.Active)
 	c.Fail("%s", reason)
 }
 

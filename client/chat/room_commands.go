@@ -23,8 +23,8 @@ func (c *core) CanQuery(room string) bool {
 	return c.session != nil && (c.st.Router.Up || r != nil && r.Joined && r.Link.State != client.LinkReconnecting)
 }
 
-// Create creates a room and opens it, unless the user has pressed a key in the meantime. A room that already exists
-// is opened too, because the client does not know every room. A browser opens the room itself; see Opened.
+// Create creates a room and opens it. A room that already exists is opened too, because the client does not know every
+// room.
 func (c *commands) Create(room comms.Room) bool {
 	name := room.Name
 	if err := cmp.Or(comms.CheckRoomName(name), comms.CheckDescription(room.Description)); err != nil {
@@ -33,38 +33,23 @@ func (c *commands) Create(room comms.Room) bool {
 	if comms.IsPrivate(name) && !c.session.Own() {
 		return c.refuse("%s", c.accountRequiredText())
 	}
-	s, keys, report := c.session, c.attention.inputCount, c.deviceOutbox.postpone()
-	open := func() {
-		report(name, nil)
-		if c.opts.Browser {
-			c.join(name)
-		} else {
-			c.Open(name)
-		}
-	}
+	s, report := c.session, c.postpone()
 	c.effects.RequestWithTimeout(PageTimeout, func(ctx context.Context) func() { // long enough for a failover
 		err := CreateRoom(ctx, s, room)
 		return func() {
 			switch {
 			case errors.Is(err, client.ErrRoomExists):
-				open()
 				c.showError(err)
-				return
-			case err != nil:
-				report("", err)
-				c.showError(err)
-				return
+				err = nil
+			case err == nil && c.session == s:
+				*c.st = c.st.WithRooms([]comms.Room{room})
+				c.join(name)
+				if comms.IsPrivate(name) {
+					c.Say("you are the only member of %s; %s others", c.st.Label(name),
+						c.st.Advice("/invite NAME adds", "click the room's name to add"))
+				}
 			}
-			*c.st = c.st.WithRooms([]comms.Room{room})
-			if c.attention.inputCount != keys && !c.opts.Browser {
-				c.Say("created %s; %s opens it", c.st.Label(name), c.st.ReopenCommand(name))
-				return
-			}
-			open()
-			if comms.IsPrivate(name) {
-				c.Say("you are the only member of %s; %s others", c.st.Label(name),
-					c.st.Advice("/invite NAME adds", "click the room's name to add"))
-			}
+			report(name, 0, err)
 		}
 	})
 	return true
@@ -93,7 +78,7 @@ func (c *commands) SetFact(room string, fact comms.Fact, requiredSanction string
 			notice = ChangeNotice(ctx, s, room, fact)
 		}
 		return func() {
-			report(room, err)
+			report(room, 0, err)
 			switch {
 			case err != nil:
 				c.showError(err)
@@ -144,7 +129,7 @@ func (c *core) grantOperatorIfDenied(ctx context.Context, s *client.Session, err
 // Query runs a request in the background. Unless its lines are a notice, it prints them in the room that is active at
 // the time of the call.
 func (c *commands) Query(opts command.QueryOptions, request command.Request) {
-	s, active := c.session, c.st.Active
+	s, active := c.session, c.State().Active
 	c.effects.RequestWithTimeout(cmp.Or(opts.Timeout, PageTimeout), func(ctx context.Context) func() {
 		lines, err := request(ctx, s)
 		if opts.Moderates && c.grantOperatorIfDenied(ctx, s, err) {

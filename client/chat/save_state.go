@@ -106,7 +106,7 @@ func (d *persistence) leaveProfile() (lost error) {
 		d.Fail("%v", lost)
 	}
 	d.closeProfile()
-	d.st.RoomList, d.st.Sent = d.st.Empty(), nil
+	d.st.RoomList, d.st.Typed = d.st.Empty(), state.Typed{Killed: d.st.Killed}
 	clear(d.cached)
 	return lost
 }

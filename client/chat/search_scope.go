@@ -106,10 +106,6 @@ func YourRooms(st state.State, search *state.Search) string {
 
 // OpenMatch calls show for a search result. It first opens and joins the result's room if the user is not in it.
 func (c *Controller) OpenMatch(match state.Match, show ShowFunc) {
-	if r := c.st.Room(match.Room); r != nil && r.Place > 0 {
-		c.JumpTo(match.Room, match.Seq, show)
-		return
-	}
 	search := c.st.Search // Opening a room would end the search.
 	c.OpenAt(match.Room, match.Seq, show)
 	c.st.Search = search

@@ -79,9 +79,6 @@ func (c *Controller) Apply(e client.Event) {
 			c.reads.clampToLogEnd(e.Room, e.At)
 		}
 	case client.Joined:
-		if e.Room == c.roomCommand.room {
-			c.roomCommand = roomCommand{}
-		}
 		c.reads.initReceipt(before, e.Room)
 		c.printAccountNotice()
 		c.reads.clampToLogEnd(e.Room, e.Head.Seq)
@@ -106,7 +103,7 @@ func (c *Controller) Apply(e client.Event) {
 			ShareLeft(c.st.Personal, e.Room, c.effects, c.session)
 			c.shareMembership(e.Room)
 			c.handleLeft(e.Room)
-			c.discardInputIfRoomChanged(before)
+			c.failIfRoomChanged(before, e.Room)
 		}
 	}
 }

@@ -1,11 +1,8 @@
 package chat
 
 import (
-	"time"
-
 	"positivity-exchange/client/command"
 	"positivity-exchange/client/command/syntax"
-	"positivity-exchange/client/people"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
@@ -20,59 +17,39 @@ type Views interface {
 	Quit()
 }
 
-// Run posts a line to the active room or runs its slash command, and reports whether it succeeded. On failure,
-// State.Notice has the reason.
-func (c *Controller) Run(line string, views Views) bool {
-	return command.Run(&commands{c, views}, line)
-}
-
-// Submit runs the active room's draft. On success it clears the draft and the selection, and adds the line to the input
-// history. Rejected input stays in the draft.
-func (c *Controller) Submit(views Views) bool {
-	r := c.st.Current()
-	line, thread := r.Draft.String(), r.Thread.Root // The line may open or close a thread.
-	parsed, _ := syntax.Parse(line)                 // Run reports the error.
-	if parsed.Command == "" && c.groupOrigin == r.Name {
-		return c.refuse("not sent yet: the group is still being started")
-	}
-	if !c.Run(line, views) {
-		return false
-	}
-	if c.selection.expanded {
-		c.selection.collapse()
-	}
-	if parsed.Command != "goto" { // /goto has just selected its message.
-		c.st.Chosen = 0
-	}
-	if !hasPushCredentials(line) {
-		*c.st = c.st.Remember(line)
-	}
-	*c.st = c.st.Update(r.Name, func(r *state.Room) { r.ClearDraft(thread) })
-	c.persist.savedAt = time.Time{} // save immediately, so that a crash cannot restore a line that has already run
-	return true
-}
-
 // commands implements command.Screen. It holds the operations that are reachable only through slash commands.
 type commands struct {
 	*Controller
 	Views
+	destination *state.Destination // where the line has waited; nil if it runs at once
 }
 
 var _ command.Screen = (*commands)(nil)
 
-// State returns the current state.
-func (c *commands) State() state.State { return *c.st }
-
-// Directory returns the session, or nil if it cannot reach a router.
-func (c *commands) Directory() people.Directory {
-	if !c.CanQuery("") {
-		return nil
+// State returns the current state, as if the line's destination were the active room.
+func (c *commands) State() state.State {
+	d := c.destination
+	if d == nil {
+		return *c.st
 	}
-	return c.session
+	return stateAt(*c.st, d.Room, d.Thread)
 }
 
-// GoTo runs /goto, which jumps to a message number or a date.
-func (c *commands) GoTo(place string) bool { return c.Controller.GoTo(place, c.Show) }
+// stateAt returns st as if a room and one of its threads, unless that is 0, were open.
+func stateAt(st state.State, room string, thread uint64) state.State {
+	if room != st.Active {
+		st.Active, st.Chosen = room, 0
+	}
+	return st.Update(room, func(r *state.Room) { r.Thread.Root = thread })
+}
+
+// Open runs /join and /dm, for the line's destination.
+func (c *commands) Open(room string) bool {
+	if c.destination == nil {
+		return c.Controller.Open(room)
+	}
+	return c.arrive(c.destination, syntax.RoomName(room))
+}
 
 // Search runs /search and /find.
 func (c *commands) Search(text string, all bool) bool { return c.search.Run(text, all, c.ShowMatch) }

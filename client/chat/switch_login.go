@@ -7,6 +7,7 @@ import (
 
 // endSession ends the session before another login. Unsent messages are kept for the next session.
 func (c *Controller) endSession() {
+	c.failAll()
 	c.persist.closeSession()
 	c.session, c.sessionEvents = nil, nil
 	*c.st = c.st.LoggedOut()
@@ -22,12 +23,13 @@ func (c *Controller) Connect(server string) bool {
 		return c.refuse("cannot switch servers in this session%s", c.st.Advice("; run px client on your own device", ""))
 	}
 	c.login.abandon()
+	c.failAll()
 	if c.session != nil {
 		c.endSession()
 	}
 	// No profile is open, as for a guest, so closing one will not clear these rooms. Clear them here.
 	if c.persist.saver == nil {
-		c.st.RoomList = c.st.Empty()
+		c.st.RoomList, c.st.NotSent = c.st.Empty(), nil
 	}
 	page := &c.st.Connect
 	if c.st.Page, page.Busy, page.Error, page.Taken = state.PageConnect, false, "", ""; server != "" {

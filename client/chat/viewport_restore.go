@@ -34,6 +34,7 @@ func (c *Controller) ReturnTo(p Viewport) {
 		return
 	}
 	if p.room != c.st.Active {
+		c.Return()
 		c.openRoom(p.room)
 		c.st.Previous = p.previous
 	}

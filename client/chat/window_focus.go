@@ -12,7 +12,7 @@ const idleTimeout = time.Minute
 
 // userActivity tracks whether the user is watching the front end.
 type userActivity struct {
-	inputCount   int       // number of keys, clicks and pastes; a late response switches rooms only if this is unchanged
+	inputCount   int       // number of keys, clicks and pastes
 	loginInputs  int       // inputCount when the login form was submitted
 	lastInputAt  time.Time // time of the last key, click, paste or focus gain
 	reportsFocus bool
@@ -67,7 +67,7 @@ func (c *core) RegainFocus() {
 // Idle returns the time since the user's last activity.
 func (c *core) Idle() time.Duration { return c.opts.Now().Sub(c.attention.lastInputAt) }
 
-// InputIsStale reports whether the room or page has changed without the user asking, so that input may be meant for
+// InputIsStale reports whether the login or the cluster has changed without the user asking, so that input may be meant for
 // the previous one. The front end should discard input until the user confirms, and then call ResumeInput.
 func (c *core) InputIsStale() bool { return c.staleInput }
 

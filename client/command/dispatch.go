@@ -7,7 +7,6 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/command/syntax"
-	"positivity-exchange/client/people"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
@@ -21,7 +20,6 @@ type Program interface {
 	Has(need syntax.Need, room string) bool // reports whether need is currently met for the room
 	Say(format string, args ...any)         // shows a brief confirmation or error
 	Tell(text string)                       // shows a command's output
-	Directory() people.Directory            // nil while no router is reachable
 	Post(record client.Pending) bool
 	Open(room string) bool            // makes the room active, joining it if necessary
 	Write(record client.Pending) bool // opens a direct conversation and posts the record there
@@ -74,8 +72,8 @@ type Screen interface {
 	SetLevel(room, level string) // sets a room's notification level, on all the user's clients
 }
 
-// Run executes an input line and reports whether it succeeded. On failure the reason has been shown, and the caller
-// may keep the line for correction.
+// Run executes a script's line or an Intent.Line, and reports whether it succeeded. On failure the reason has been
+// shown, and the caller may keep the line for correction.
 func Run(p Program, typed string) bool {
 	line, err := syntax.Parse(typed)
 	if err != nil {

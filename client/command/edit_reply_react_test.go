@@ -176,7 +176,7 @@ func TestReplyTargetSelection(t *testing.T) {
 }
 
 // A message that arrives while the user is typing must not become the target of the reply.
-func TestReplyIsRefusedIfTargetChangedWhileTyping(t *testing.T) {
+func TestReplyKeepsItsTargetWhileTyping(t *testing.T) {
 	write := func(s state.State, text string) state.State {
 		for _, r := range text {
 			s = s.Edit(func(in lineedit.Input) lineedit.Input { return in.Insert(string(r)) })
@@ -193,7 +193,7 @@ func TestReplyIsRefusedIfTargetChangedWhileTyping(t *testing.T) {
 	}{
 		{written, "/answer yes", 1},
 		{written.Apply(textMessage("go", "eve", "hello", 2)), "/answer yes", 1},
-		{late, "/answer yes", 0},
+		{late, "/answer yes", 1},
 		{late, "/answer #1 yes", 1},
 		{write(late.Edit(func(in lineedit.Input) lineedit.Input { return in.Set("") }), "/answer no"), "/answer no", 2},
 	} {

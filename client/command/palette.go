@@ -33,7 +33,7 @@ func Choices(s state.State) []state.Choice {
 	case query == "/":
 		return commandChoices()
 	case strings.HasPrefix(query, "#"):
-		return matchingChoices(query, roomChoices(s), "")
+		return ranked(s, query, matchingChoices(query, roomChoices(s), ""))
 	case strings.HasPrefix(query, "/"):
 		if c, ok := syntax.Lookup(query[1:]); ok && len(query) > len("/xx") { // a shorter alias is more likely the start of a name
 			query = "/" + c.Name
@@ -41,12 +41,12 @@ func Choices(s state.State) []state.Choice {
 		return matchingChoices(query, append(commandChoices(), userChoices(s)...), "")
 	default:
 		all := append(roomChoices(s), commandChoices()...)
-		return withNamedUsers(s, query, matchingChoices(query, append(all, userChoices(s)...), "#/"))
+		return ranked(s, query, withNamedUsers(s, query, matchingChoices(query, append(all, userChoices(s)...), "#/")))
 	}
 }
 
 // withNamedUsers adds the further users whose username or display name matches query, and describes all users by their
-// display names. Such users rank before the choices that only contain the letters of query apart from each other.
+// display names.
 func withNamedUsers(s state.State, query string, choices []state.Choice) []state.Choice {
 	users := s.MatchUsers(s.KnownUsers(), query)
 	users = users[:min(len(users), people.MaxFound)]
@@ -61,17 +61,6 @@ func withNamedUsers(s state.State, query string, choices []state.Choice) []state
 			choices = slices.DeleteFunc(choices, func(c state.Choice) bool { return c.Room == r.Name })
 		}
 	}
-	rank := func(c state.Choice) int {
-		isNamedUser := c.Room == "" && slices.Contains(users, c.Name)
-		switch {
-		case isNamedUser || strings.Contains(c.Name, strings.ToLower(query)):
-			return 0
-		case !s.IsDirect(c.Room) && strings.Contains(strings.ToLower(c.Name), strings.ToLower(query)): // in a room's title
-			return 1
-		}
-		return 2
-	}
-	slices.SortStableFunc(choices, func(a, b state.Choice) int { return cmp.Compare(rank(a), rank(b)) })
 	return choices
 }
 
@@ -164,6 +153,17 @@ func userChoices(s state.State) (all []state.Choice) {
 
 // Choose moves the palette's selection by the given number of lines, wrapping around.
 func Choose(s state.State, by int) state.State {
-	s.Palette = s.Palette.Choose(Choices(s), by)
+	choices := Choices(s)
+	s.Palette.IsMoved = s.Palette.IsMoved || by != 0
+	s.Palette = Highlight(s, choices).Choose(choices, by)
 	return s
+}
+
+// Highlight returns the palette with its selection among choices. The user whose exact name the query is, who may
+// arrive late from the directory, replaces a selection that the user has not moved.
+func Highlight(s state.State, choices []state.Choice) state.Palette {
+	if !s.Palette.IsMoved && len(choices) > 0 && rank(s, s.Palette.Query.String(), choices[0]) == rankPerson {
+		s.Palette.Chosen = choices[0]
+	}
+	return s.Palette.Choose(choices, 0)
 }

@@ -1,7 +1,6 @@
 package command
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -20,8 +19,8 @@ const pinExcerptLength = 200
 // runPin implements /pin, which pins the given message, or else the selected or newest displayed one.
 func runPin(p Program, line syntax.Parsed) bool {
 	st := p.State()
-	newest := st.NewestInView(func(state.Line) bool { return true })
-	seq, ok := messageNumber(line.Args, cmp.Or(st.Chosen, newest.Seq))
+	implied, _ := st.PinTarget()
+	seq, ok := messageNumber(line.Args, implied.Seq)
 	if !ok || seq == 0 {
 		p.Say("usage: /pin #NUMBER")
 		return false

@@ -27,9 +27,6 @@ func runMsg(p Program, line syntax.Parsed) bool {
 		m, err := resolveUser(p, text[1:], true)
 		if err != nil {
 			p.Say("not sent: %v", err)
-			if lines, ok := p.(interface{ LoseTarget() }); ok {
-				lines.LoseTarget()
-			}
 			return false
 		}
 		others, text = others.With(m.User), strings.TrimPrefix(m.Rest, " ") // Completion adds a space before a comma.
@@ -88,10 +85,6 @@ func runInvite(p Program, line syntax.Parsed) bool {
 			return false
 		}
 		names, rest = append(names, m.User), strings.TrimLeft(m.Rest, " ,")
-	}
-	if err := checkAccounts(p, names); err != nil {
-		p.Say("nobody was added: %v", err)
-		return false
 	}
 	switch {
 	case len(names) == 0 && !comms.IsPrivate(s.Active) && s.HowIn != "":

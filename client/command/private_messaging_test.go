@@ -194,7 +194,7 @@ func (d namedAccounts) People(_ context.Context, q comms.ListPeople) (list comms
 	return list, nil
 }
 
-func TestCommandsAcceptDisplayNames(t *testing.T) {
+func TestScriptsAcceptDisplayNames(t *testing.T) {
 	accounts := namedAccounts{
 		"ps": "Priya Sharma", "mia": "", "mw": "Mia Wong", "l1": "Lena Meyer", "l2": "Lena Park", "jg": "José García",
 		"eve": "", "e2": "eve 1h", "e3": "Guest", "tom": "Tom Hill", "gg": "Gone Girl",
@@ -203,35 +203,33 @@ func TestCommandsAcceptDisplayNames(t *testing.T) {
 	public := state.State{User: "ada"}.Apply(client.Joined{Room: board, Users: []string{"guest"}}).Open(board)
 	private := public
 	private.Server.Private = true
-	script := private
-	script.LineMode = true
 	const ambiguous = " says not sent: the name is ambiguous; use @ and a username: "
 	for _, c := range []struct {
 		st          state.State
 		typed, want string
 	}{
-		{private, "/dm priya sharma hi", ` writes "hi" to ada+ps`},
+		{private, "/dm Priya sharma hi", ` writes "hi" to ada+ps`},
 		{private, "/dm Priya,tom hi", ` starts [ada ps tom] with "hi"`},
 		{private, "/dm Priya Shah hi", " says not sent: Priya is not a known username; did you mean @ps (Priya Sharma)?"},
 		{private, "/invite Priya Wong", " says Priya is not a known username; did you mean @ps (Priya Sharma)?"},
 		{private, "/invite Priya, Wong", " invites ps invites mw"},
 		{private, "/dm Tom Hill hi", ` writes "hi" to ada+tom`},
-		{private, "/dm lena  park,jose garcia hi", ` starts [ada jg l2] with "hi"`},
+		{private, "/dm Lena  park,Jose garcia hi", ` starts [ada jg l2] with "hi"`},
 		{private, "/dm Gone hi", ` writes "hi" to ada+gone`},
-		{script, "/dm mia wong hi", ` writes "wong hi" to ada+mia`},
-		{script, "/dm priya hi", ` writes "hi" to ada+priya`},
-		{script, "/dm Priya Sharma hi", ` writes "hi" to ada+ps`},
+		{private, "/dm mia wong hi", ` writes "wong hi" to ada+mia`},
+		{private, "/dm priya hi", ` writes "hi" to ada+priya`},
+		{private, "/dm Priya Sharma hi", ` writes "hi" to ada+ps`},
 		{private, "/dm mia hi", ` writes "hi" to ada+mia`},
 		{private, "/dm @mia wong hi", ` writes "wong hi" to ada+mia`},
-		{private, "/dm mia wong hi", ambiguous + "@mia or @mw (Mia Wong)"},
-		{private, "/dm mia wnog hi", ambiguous + "@mia or @mw (Mia Wong)"},
+		{private, "/dm Mia wong hi", ambiguous + "@mia or @mw (Mia Wong)"},
+		{private, "/dm Mia wnog hi", ambiguous + "@mia or @mw (Mia Wong)"},
 		{private, "/dm Mary Jane watsn hi", ambiguous + "@m1 (Mary Jane) or @m2 (Mary Jane Watson)"},
-		{private, `/dm "Mary Jane","mia wong" well "done"`, ` starts [ada m1 mw] with "well \"done\""`},
+		{private, `/dm "Mary Jane","Mia wong" well "done"`, ` starts [ada m1 mw] with "well \"done\""`},
 		{private, `/dm "Mary Jane Watsn" hi`, " says not sent: no user is named Mary Jane Watsn; /people TEXT finds users"},
-		{private, "/invite eve adams", " says nobody was added: no user is named adams; /people TEXT finds users"},
+		{private, "/invite eve adams", " invites eve invites adams"},
 		{private, "/dm Lena hi", ambiguous + "@l1 (Lena Meyer) or @l2 (Lena Park)"},
-		{private, "/invite Priya Sharma, lena park eve", " invites ps invites l2 invites eve"},
-		{private, "/owner mia wong", " sets role.mw and 0 more"},
+		{private, "/invite Priya Sharma, Lena park eve", " invites ps invites l2 invites eve"},
+		{private, "/owner Mia wong", " sets role.mw and 0 more"},
 		{private, "/owner mia", " sets role.mia and 0 more"},
 		{private, "/ban Lena Park 2d", " sets role.l2 and 1 more"},
 		{private, "/ban eve 1h", " sets role.eve and 1 more"},
@@ -239,7 +237,7 @@ func TestCommandsAcceptDisplayNames(t *testing.T) {
 		{private, "/ban Priya Shah", " says no user is named Priya Shah; /people TEXT finds users"},
 		{private, "/whois " + chattest.BlockedUser, " says no active account is named blocked-user; /people TEXT finds users"},
 		{public, "/ban Guest", " sets role.guest and 0 more"},
-		{public, "/dm priya sharma hi", ` writes "hi" to ada+ps`},
+		{public, "/dm Priya sharma hi", ` writes "hi" to ada+ps`},
 		{public, "/dm Priya hi", " says not sent: Priya is not a known username; did you mean @ps (Priya Sharma)?"},
 	} {
 		p := &recordingProgram{t: t, st: c.st, directory: accounts}

@@ -1,32 +1,180 @@
 package plain
 
 import (
+	"cmp"
+	"context"
+	"strconv"
 	"strings"
 
+	"positivity-exchange/client/chat"
 	"positivity-exchange/client/command"
+	"positivity-exchange/client/command/syntax"
+	"positivity-exchange/client/state"
 	"positivity-exchange/client/textio"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/linktext"
 )
+
+// Line mode reads no input while a place is opening or a lookup is in progress, so its destination is the active room,
+// or else has failed.
 
 // handleLine posts an input line or runs its command.
 func (p *lineClient) handleLine(line textio.InputLine) {
 	p.linesRead = line.Number
 	isCommand := strings.HasPrefix(line.Text, "/") && !strings.HasPrefix(line.Text, "//")
 	switch {
-	case p.dropNextLine:
-		p.dropNextLine, p.skippedLine = false, line.Number
-		if !comms.IsBlank(line.Text) {
-			p.Say("that line was dropped, because you may have meant it for the previous room; what you write next goes to %s", p.st.Label(p.st.Active))
-		}
 	case comms.IsBlank(line.Text):
 	case line.Part == 0 && line.More && isCommand:
 		// The rest of the command would be posted to the active room, for which it may not be meant.
 		p.skippedLine, p.failed = line.Number, true
 		p.Say("line %d of the input was not sent: the command exceeds the message size limit", line.Number)
+		if leadsElsewhere(line.Text) {
+			p.loseDestination()
+		}
 	case line.Number == p.skippedLine:
 	case line.Part > 0 && strings.HasPrefix(line.Text, "/"):
-		command.Run(p, "/"+line.Text) // this part continues a long message; doubling its leading slash keeps it from being a command
+		p.enter("/" + line.Text) // this part continues a long message; doubling its leading slash keeps it from being a command
 	default:
-		command.Run(p, line.Text)
+		p.enter(line.Text)
 	}
+}
+
+// enter runs a line, unless it must wait behind a question or has no destination.
+func (p *lineClient) enter(line string) {
+	number, err := strconv.Atoi(strings.TrimPrefix(strings.TrimSpace(line), "/"))
+	isAnswer := err == nil && strings.HasPrefix(line, "/") && number >= 1 && number <= len(p.question.Options)
+	switch {
+	case p.Script:
+		p.run(line)
+	case isAnswer:
+		p.answer(p.question.Options[number-1])
+	case p.question.Options != nil && (leadsElsewhere(line) || line == "/quit"):
+		p.held = append(p.held, line)
+		p.answer(state.Option{})
+	case p.question.Options != nil && command.NeedsDestination(line):
+		p.held = append(p.held, line)
+		p.Say("that line waits for your answer: /1 to /%d", len(p.question.Options))
+	case p.hasNoDestination && command.NeedsDestination(line) && !leadsElsewhere(line):
+		p.Say("not sent: %s; %s", line, p.chooseRoomHint())
+	default:
+		p.pursue(p.resolver().Resolve(line, p.sight()))
+	}
+}
+
+// pursue runs a resolved line, after its lookup or its question.
+func (p *lineClient) pursue(intent state.Intent) {
+	giveUp := func(reason string) {
+		p.Say("%s", reason)
+		if intent.Opens != "" {
+			p.loseDestination()
+		}
+	}
+	switch {
+	case intent.IsRefused:
+		giveUp(intent.Does)
+	case intent.Lookup != "":
+		st := p.resolver().State
+		p.request(func(ctx context.Context) func() {
+			apply, err := command.LookUp(ctx, p.Session, st, intent.Lookup)
+			return func() {
+				if err != nil {
+					giveUp(chat.ErrorText(err))
+					return
+				}
+				p.st = apply(p.st)
+				p.pursue(p.resolver().Continue(intent, state.Option{Line: intent.Line}))
+			}
+		})
+		return
+	case intent.Options != nil:
+		p.question = intent
+		p.Say("%s", intent.Does)
+		for i, option := range intent.Options {
+			p.Say("/%d %s", i+1, option.Label)
+		}
+	default:
+		p.run(intent.Line)
+	}
+	p.st.Lookups = nil // The next line must find new accounts.
+}
+
+// answer ends the open question. The lines that have waited behind it run next.
+func (p *lineClient) answer(chosen state.Option) {
+	question := p.question
+	p.question = state.Intent{}
+	switch {
+	case chosen.Line == "" && question.Opens != "":
+		p.Say("cancelled")
+		p.loseDestination()
+	case chosen.Line == "":
+		p.Say("cancelled")
+	case question.Opens == "" && leadsElsewhere(chosen.Line): // The waiting lines were written for this room.
+		p.held = append(p.held, chosen.Line)
+	default:
+		p.pursue(p.resolver().Continue(question, chosen))
+	}
+}
+
+// enterHeld runs the lines that have waited behind a question, until one has to wait again.
+func (p *lineClient) enterHeld() {
+	for len(p.held) > 0 && !p.busy && p.question.Options == nil {
+		line := p.held[0]
+		p.held = p.held[1:]
+		p.enter(line)
+	}
+}
+
+func (p *lineClient) run(line string) {
+	if !command.Run(p, line) && leadsElsewhere(line) {
+		p.loseDestination()
+	}
+}
+
+// leadsElsewhere reports whether the lines that follow a line are meant for another room.
+func leadsElsewhere(line string) bool {
+	parsed, _ := syntax.Parse(line)
+	if parsed.Command == "goto" { // It only prints messages, unless it has a link.
+		_, _, isLink := linktext.ParsePermalink(parsed.Args)
+		return isLink
+	}
+	return command.Opens(line) != ""
+}
+
+// loseDestination keeps further lines from the active room, because they are meant for a place that did not open.
+func (p *lineClient) loseDestination() {
+	if p.Script {
+		p.ended, p.failed = true, true
+		p.Say("the remaining input was not sent")
+		return
+	}
+	p.hasNoDestination = true
+	p.Say("%s", p.chooseRoomHint())
+}
+
+func (p *lineClient) chooseRoomHint() string {
+	if !p.st.Current().In() {
+		return "/rooms finds other rooms, /join ROOM opens one"
+	}
+	return "nothing is sent until you choose a room; " + p.st.ReopenCommand(p.st.Active) + " opens " + p.st.Label(p.st.Active)
+}
+
+func (p *lineClient) resolver() command.Resolver {
+	st := p.State()
+	st.Profiles = cmp.Or(st.Profiles, &p.unprintedProfiles)
+	return command.Resolver{State: st, Zone: p.location(), Clock: "15:04"}
+}
+
+// sight treats the messages among the last pageSize lines of output as being on the screen.
+func (p *lineClient) sight() (sight state.Sight) {
+	for _, m := range p.printed {
+		if m.Room == p.st.Active {
+			sight.OnScreen = append(sight.OnScreen, m.Seq)
+		}
+	}
+	return sight
+}
+
+// notePrinted records the message that the last line of output has shown.
+func (p *lineClient) notePrinted(room string, seq uint64) {
+	p.printed[p.linesPrinted%len(p.printed)] = state.SentMessage{Room: room, Seq: seq}
 }

@@ -88,6 +88,7 @@ func Run(ctx context.Context, opts Options) error {
 			p.GoTo(linktext.Permalink("", p.Room, p.Seq))
 			p.Seq = 0
 		}
+		p.enterHeld()
 		var input <-chan textio.InputLine // nil (never ready) while input must wait for a response
 		if !p.busy && !p.ended {
 			input = lines
@@ -124,9 +125,6 @@ func Run(ctx context.Context, opts Options) error {
 // idleCheckInterval is how often the client checks whether the user has become idle, and for missed messages.
 const idleCheckInterval = 15 * time.Second
 
-// slowJoinThreshold is how long a join may take before the user is assumed to have started typing for that room.
-const slowJoinThreshold = time.Second
-
 // lineClient is the running line-mode client. Only the goroutine that called Run may access its fields.
 type lineClient struct {
 	Options
@@ -145,8 +143,14 @@ type lineClient struct {
 	problems     chat.ProblemChecks
 	zoneKnown    bool // st has the account's time zone, even if the personal room is not joined
 
+	question          state.Intent                // the line that waits for an answer, if it has options
+	held              []string                    // the lines that wait behind it
+	hasNoDestination  bool                        // the user has asked for a place that did not open, or has lost the active room
+	printed           [pageSize]state.SentMessage // the last lines of output, as a ring; see sight
+	linesPrinted      int
+	unprintedProfiles people.Cache // the display names that commands accept if the output has none
+
 	linesRead       int    // number of the last input line
-	dropNextLine    bool   // discard the next line, which may have been meant for another room
 	skippedLine     int    // number of the last discarded line, whose remaining parts are discarded too
 	busy            bool   // a join or request is pending; no input is read until it completes
 	requests        int    // pending requests; one command may start several
@@ -162,6 +166,8 @@ type lineClient struct {
 
 // print writes one line.
 func (p *lineClient) print(format string, args ...any) {
+	p.linesPrinted++
+	p.notePrinted("", 0)
 	fmt.Fprintln(p.Out, textio.OneLine(fmt.Sprintf(format, args...)))
 }
 
@@ -169,7 +175,6 @@ func (p *lineClient) print(format string, args ...any) {
 // room stays active until then.
 func (p *lineClient) join(room string) {
 	p.busy, p.opening, p.st = true, room, p.st.Join(room)
-	asked := time.Now()
 	p.effects.Start(func(ctx context.Context) func() {
 		err := p.Session.Join(ctx, room, p.backlogStart(ctx, room))
 		return func() {
@@ -194,9 +199,8 @@ func (p *lineClient) join(room string) {
 			case err != nil:
 				p.busy = false
 				p.joinFailed(room, err)
-				p.dropNextLine = !p.Script && p.st.Current().In() && time.Since(asked) > slowJoinThreshold // the next line was probably meant for the failed room
 			default:
-				p.st = p.st.Open(room)
+				p.st, p.hasNoDestination = p.st.Open(room), false
 				if p.busy = !p.st.Current().In(); p.busy {
 					p.entering = room // the room's Joined event has not arrived yet
 				} else {
@@ -221,8 +225,7 @@ func (p *lineClient) backlogStart(ctx context.Context, room string) *comms.Posit
 	return &comms.Position{Seq: max(page.Head-min(page.Head, p.Backlog), page.Records[0].Seq-1)}
 }
 
-// joinFailed handles a failed join. The previous room stays active. If the failed room is the initial one, it becomes
-// active anyway, and input is rejected until another room is joined.
+// joinFailed handles a failed join. Input is rejected until the user chooses another room.
 func (p *lineClient) joinFailed(room string, err error) {
 	p.deferredPost = nil
 	isFirst := p.st.Active == ""
@@ -233,11 +236,8 @@ func (p *lineClient) joinFailed(room string, err error) {
 	if isFirst {
 		p.st = p.st.Open(room)
 	}
-	next := "you are still in " + p.st.Label(p.st.Active)
-	if !p.st.Current().In() {
-		next = "/rooms finds other rooms, /join ROOM opens one"
-	}
-	p.Say("%s; %s", chat.RoomErrorText(p.st.Label(room), err), next)
+	p.hasNoDestination = !p.Script
+	p.Say("%s; %s", chat.RoomErrorText(p.st.Label(room), err), p.chooseRoomHint())
 }
 
 // endScript ends a script whose remaining lines were meant for an unavailable room.
@@ -333,8 +333,8 @@ func (p *lineClient) remindOfSignOn(previous string) {
 	}
 }
 
-// handleLeft reports that a room was left, and where input goes now. If the active room changes, the next line is
-// discarded, because the user may have been typing it for the old room.
+// handleLeft reports that a room was left, and where input goes now. If the active room changes, the user must choose
+// one, because the next line may be meant for the old room.
 func (p *lineClient) handleLeft(e client.Left) {
 	if r := p.st.Room(e.Room); r != nil && p.missed.covered != nil {
 		p.missed.covered[e.Room] = p.missed.covered[e.Room].Within(comms.Span{1, r.Last})
@@ -353,9 +353,9 @@ func (p *lineClient) handleLeft(e client.Left) {
 		p.switchAwayFrom(e.Room)
 	}
 	if p.st.Active != active {
-		p.dropNextLine = true
-		text += "; press Enter, and what you write after that goes to " + p.st.Label(p.st.Active)
-	} else if p.st.Active != e.Room && p.st.Current().In() && !p.Script {
+		p.hasNoDestination = true
+		text += "; " + p.chooseRoomHint()
+	} else if p.st.Active != e.Room && p.st.Current().In() && !p.Script && !p.hasNoDestination {
 		text += "; what you write goes to " + p.st.Label(p.st.Active)
 	}
 	p.Say("%s", text)

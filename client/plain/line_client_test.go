@@ -39,10 +39,10 @@ func TestRefusedJoinKeepsTheRoom(t *testing.T) {
 		}
 		f.Mu.Lock()
 		defer f.Mu.Unlock()
-		if len(f.Said) != 2 || f.Said[0].Room != "go" || f.Said[1].Room != "tea" || len(f.Heard) != 1 || f.Heard[0].Room != "tea" {
+		if len(f.Said) != 1 || f.Said[0].Room != "tea" || len(f.Heard) != 1 || f.Heard[0].Room != "tea" {
 			t.Errorf("said %+v, topics %+v", f.Said, f.Heard)
 		}
-		if want := "* #typo: no such room; you are still in #go\n"; !strings.Contains(out.String(), want) {
+		if want := "* #typo: no such room; nothing is sent until you choose a room; /join go opens #go\n* not sent: still here;"; !strings.Contains(out.String(), want) {
 			t.Errorf("got\n%swant %s", out.String(), want)
 		}
 	})
@@ -57,7 +57,7 @@ func TestPlainContinuesAfterInitialJoinFails(t *testing.T) {
 		script, named bool
 		want, err     string
 	}{
-		"a person":                     {"hello\n/join tea\nhi\n", false, false, refused + "* not sent: not in the room: join it first\n", ""},
+		"a person":                     {"hello\n/join tea\nhi\n", false, false, refused + "* not sent: hello; ", ""},
 		"a person who has named it":    {"/join tea\nhi\n", false, true, refused, ""},
 		"a script":                     {"/join tea\nhi\n", true, false, refused, ""},
 		"a script that speaks at once": {"hello\n/join tea\nhi\n", true, false, refused + "* line 1 of the input was not sent", "some of the input was not sent"},
@@ -219,7 +219,7 @@ func TestPlainDoesNotWaitForItsFirstRoom(t *testing.T) {
 	})
 }
 
-func TestPlainDropsLineAfterUnexpectedLeave(t *testing.T) {
+func TestPlainSendsNothingAfterUnexpectedLeave(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := chattest.ServeInBubble(t, "go", "tea", "milk", "jam")
 		ctx, s := f.Session(t)
@@ -232,10 +232,11 @@ func TestPlainDropsLineAfterUnexpectedLeave(t *testing.T) {
 			if err := s.Leave(ctx, room); err != nil { // as another client does
 				t.Fatal(err)
 			}
-			until("you have left #" + room + "; press Enter, and what you write after that goes to #go")
+			until("you have left #" + room + "; nothing is sent until you choose a room; /join go opens #go")
 			if typed(next); next != "" {
-				until("that line was dropped")
+				until("not sent: " + next)
 			}
+			typed("/join go")
 			typed("here")
 			until("#go ada: here")
 		}
@@ -505,5 +506,39 @@ func TestFetchedMessageOfGuestIsMarked(t *testing.T) {
 	p.printNumbered("", "go", comms.Record{Kind: comms.KindMessage, Seq: 7, User: "mia", Taken: true, Content: "a\nb"})
 	if want := "#go 7 mia?: a / b\n"; out.String() != want {
 		t.Errorf("printed %q, want %q", out.String(), want)
+	}
+}
+
+func TestPlainAsksAndHoldsLaterLines(t *testing.T) {
+	for answer, want := range map[string][]string{"/2": {" /dm #tea secret", "1"}, "/3": {"1"}, "/1": {"secret", "1"}} {
+		synctest.Test(t, func(t *testing.T) {
+			f := chattest.ServeInBubble(t, "go", "tea")
+			ctx, s := f.Session(t)
+			var out strings.Builder
+			in := strings.NewReader("/join tea\n/join go\n /dm #tea secret\n1\n" + answer + "\n")
+			if err := Run(ctx, Options{Session: s, Room: "go", In: in, Out: &out}); err != nil {
+				t.Errorf("ended with %v", err)
+			}
+			got := f.Texts()
+			slices.Sort(got)
+			slices.Sort(want)
+			if !slices.Equal(got, want) {
+				t.Errorf("%s: said %q, want %q:\n%s", answer, got, want, out.String())
+			}
+		})
+	}
+}
+
+func TestScriptEndsAfterAUsageErrorThatLeadsElsewhere(t *testing.T) {
+	for _, line := range []string{"/dm ada hello", "/create Bad_Name", "/private Bad_Name"} {
+		synctest.Test(t, func(t *testing.T) {
+			f := chattest.ServeInBubble(t, "go")
+			ctx, s := f.Session(t)
+			var out strings.Builder
+			err := Run(ctx, Options{Session: s, Room: "go", In: strings.NewReader(line + "\nsecret\n"), Out: &out, Script: true})
+			if !errors.Is(err, ErrNotSent) || len(f.Texts()) > 0 {
+				t.Errorf("%s: ended with %v, and said %q", line, err, f.Texts())
+			}
+		})
 	}
 }

@@ -63,6 +63,7 @@ func (p *lineClient) printMessage(m client.Message) {
 	if _, hasFile := m.Fields.File(); hasFile {
 		text += fmt.Sprintf(" /save %d", m.Seq)
 	}
+	defer p.notePrinted(m.Room, m.Seq)
 	for _, row := range strings.Split(textio.FormatWithPrefix(p.prefix(m.Room)+" ", p.author(m.Record), text), "\n") {
 		p.print("%s", row)
 	}

@@ -143,6 +143,7 @@ func (p *lineClient) StartGroup(members []string, first client.Pending) bool {
 				p.endScript(p.st.Active, err)
 			case err != nil:
 				p.Say("%s", chat.ErrorText(err))
+				p.loseDestination()
 			case comms.IsBlank(first.Content):
 				p.st = p.st.WithMembers(room, members)
 				p.Open(room)
@@ -153,14 +154,6 @@ func (p *lineClient) StartGroup(members []string, first client.Pending) bool {
 		}
 	})
 	return true
-}
-
-// LoseTarget ends a script after a /dm with an unclear recipient, because its next lines must not go to the previous room.
-func (p *lineClient) LoseTarget() {
-	if p.Script {
-		p.ended, p.failed = true, true
-		p.Say("the remaining input was not sent")
-	}
 }
 
 // maySendDirectMessage reports whether the user may send direct messages. If not, it prints the reason.

@@ -224,6 +224,7 @@ func (p *lineClient) printMatches() {
 func (p *lineClient) printNumbered(before, room string, rec comms.Record) {
 	before += fmt.Sprintf("%s %d ", p.prefix(room), rec.Seq)
 	author := p.author(rec)
+	defer p.notePrinted(room, rec.Seq)
 	p.print("%s", textio.FormatWithPrefix(before, author, strings.ReplaceAll(rec.Content, "\n", " / ")))
 }
 

@@ -34,7 +34,7 @@ func (p *lineClient) State() state.State {
 // the result.
 func (p *lineClient) Has(need syntax.Need, _ string) bool { return need != syntax.NeedsScreen }
 
-// Directory returns the session.
+// Directory implements command.Script. Interactive lines have only usernames, and so do not use it.
 func (p *lineClient) Directory() people.Directory { return p.Session }
 
 // Say prints a notice, which a leading star distinguishes from messages.
@@ -80,11 +80,11 @@ func (p *lineClient) Open(room string) bool {
 // switchTo makes a joined room the target of input. It tells an interactive user, since nothing else on the terminal
 // shows the target.
 func (p *lineClient) switchTo(room string) {
-	if room != p.st.Active && !p.Script {
+	if (room != p.st.Active || p.hasNoDestination) && !p.Script {
 		p.Say("what you write goes to %s", p.st.Label(room))
 	}
 	delete(p.unopened, room)
-	p.st = p.st.Open(room)
+	p.st, p.hasNoDestination = p.st.Open(room), false
 }
 
 // Leave leaves a room.
@@ -181,6 +181,8 @@ func (p *lineClient) Create(entry comms.Room) bool {
 				p.Open(room)
 			} else if p.Script {
 				p.endScript(room, err)
+			} else {
+				p.loseDestination()
 			}
 		}
 	})
@@ -256,6 +258,9 @@ func (p *lineClient) printPageAt(room, target string, zone *time.Location) {
 		return func() {
 			if err != nil {
 				p.Say("%s", chat.ErrorText(err))
+				if room != p.st.Active {
+					p.loseDestination()
+				}
 				return
 			}
 			records := p.st.UpToDate(asked, room, page.Records)

@@ -142,6 +142,7 @@ func (s State) applyMessage(e client.Message) State {
 		r.Epoch = max(r.Epoch, e.Epoch)
 		if e.Mine {
 			r.dropWaiting(e.ID)
+			r.LastPosted = max(r.LastPosted, e.Seq)
 		}
 		// A topic record older than the current topic is the late acknowledgement of a resend, and must not replace it.
 		if e.Kind == comms.KindTopic && e.Seq > r.Described {

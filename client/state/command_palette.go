@@ -9,8 +9,9 @@ import (
 
 // Palette is the state of the fuzzy finder for rooms, users and commands.
 type Palette struct {
-	Query  lineedit.Input
-	Chosen Choice // the selected choice, tracked by value because the list can change; zero if none
+	Query   lineedit.Input
+	Chosen  Choice // the selected choice, tracked by value because the list can change; zero if none
+	IsMoved bool   // the user has moved the selection since the query changed
 	// News holds the rooms that had a badge when the palette was opened, which are listed first for an empty query.
 	// It is not updated while the palette is open, so that the choices do not move.
 	News map[string]bool

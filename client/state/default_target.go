@@ -22,6 +22,27 @@ func (s State) NewestInView(matches func(Line) bool) Line {
 	return Line{}
 }
 
+// newestBeforeCommand is like NewestInView, but skips the messages that have arrived while the user was typing, except
+// those from this client.
+func (s State) newestBeforeCommand(matches func(Line) bool) Line {
+	r := s.Current()
+	return s.NewestInView(func(l Line) bool {
+		wasThere := r.CommandAt == 0 || l.Seq <= r.CommandAt || l.Seq == r.LastPosted
+		return wasThere && matches(l)
+	})
+}
+
+// PinTarget returns the message that /pin pins without a number: the selected one, or else the view's newest.
+func (s State) PinTarget() (l Line, refused string) {
+	if selected, ok := s.SelectedMessage(); ok {
+		return selected, ""
+	}
+	if l = s.newestBeforeCommand(func(Line) bool { return true }); l.Seq == 0 {
+		refused = "usage: /pin #NUMBER"
+	}
+	return l, refused
+}
+
 // IsMessageInView reports whether one of the view's lines is a message that the view displays.
 func (s State) IsMessageInView(l Line) bool {
 	r := s.Current()

@@ -11,10 +11,14 @@ import (
 // maxInputs is the maximum length of the input history.
 const maxInputs = 500
 
-// Typed holds the input history and the kill buffer.
+// Typed holds the user's text that belongs to no room.
 type Typed struct {
 	Sent   []SentLine // input history, oldest first
 	Killed string     // most recently cut text, shared by all rooms
+
+	Destination  *Destination   // nil while input goes to the active room
+	Destinations []*Destination // Destination, and those that the user has left while they were opening
+	NotSent      []NotSent
 }
 
 // SentLine is an entry in the input history.

@@ -128,9 +128,9 @@ func (s State) ReactTarget(seq uint64) (l Line, refused string) {
 	if l, loaded := r.MessageOf(seq); seq > 0 && loaded {
 		return l, ""
 	} else if seq > 0 {
-		return l, s.notLoaded(seq)
+		return l, s.NotLoaded(seq)
 	}
-	l = s.NewestInView(func(l Line) bool { return !l.Mine && (r.CommandAt == 0 || l.Seq <= r.CommandAt) })
+	l = s.newestBeforeCommand(func(l Line) bool { return !l.Mine })
 	if l.Seq != 0 {
 		return l, ""
 	}

@@ -62,25 +62,23 @@ func (s State) WithOriginal(room string, rec comms.Record) State {
 }
 
 // ReplyTarget returns the message that /reply refers to. If seq is 0, that is the selected message, or else the view's
-// newest that mentions the user or is a direct message. On failure, refused is the explanation for the user.
+// newest that addressed the user when the user began typing. On failure, refused is the explanation for the user.
 func (s State) ReplyTarget(seq uint64) (original Line, refused string) {
 	r := s.Current()
 	if l, isLoaded := r.loaded(seq); seq > 0 && isLoaded {
 		return l, ""
 	} else if seq > 0 {
-		return original, s.notLoaded(seq)
+		return original, s.NotLoaded(seq)
 	}
 	if selected, ok := s.SelectedMessage(); ok {
 		return selected, ""
 	}
-	original = s.NewestInView(func(l Line) bool { return !l.Mine && (s.IsDirect(s.Active) || s.Highlights(l)) })
+	original = s.newestBeforeCommand(func(l Line) bool { return !l.Mine && (s.IsDirect(s.Active) || s.Highlights(l)) })
 	switch {
 	case r.viewMissesAfter(original.Seq):
 		refused = "the last message addressed to you may not be loaded yet; use /reply #1234 TEXT"
 	case original.Seq == 0:
 		refused = "no message here is addressed to you; use /reply #1234 TEXT to reply to any message"
-	case r.CommandAt > 0 && original.Seq > r.CommandAt:
-		refused = fmt.Sprintf("%s has just sent you a newer message; give the message number, as in /reply #%d", original.User, original.Seq)
 	}
 	return original, refused
 }
@@ -100,7 +98,7 @@ func pendingFields(p client.Pending) comms.Fields {
 	return comms.Fields(strings.Join(fields, ","))
 }
 
-// notLoaded explains that a command requires a message which the client does not have.
-func (s State) notLoaded(seq uint64) string {
+// NotLoaded explains that a command requires a message which the client does not have.
+func (s State) NotLoaded(seq uint64) string {
 	return fmt.Sprintf("message %d is not loaded", seq) + s.Advice(fmt.Sprintf(": /goto %d shows it", seq), "")
 }

@@ -41,9 +41,45 @@ func (s State) KnowsUser(user string) bool {
 		slices.ContainsFunc(s.Current().Lines, func(l Line) bool { return l.User == user })
 }
 
-// ResolveUser returns the known user whom text names or, if hasRest is true, whom its start names. Display names match
-// without regard to case and accents, and so does one of their words. Text that names no known user is a username, as
-// is a word that begins with '@'.
+// NamedUsers returns the known users whose username or complete display name is text or, if hasRest is true, its start.
+// If there are none, isExact is false, and it returns the users whose names have a word that begins as text does.
+func (s State) NamedUsers(text string, hasRest bool) (matches []UserMatch, isExact bool) {
+	first := FirstWord(text)
+	rest := text[len(first):]
+	matches = slices.DeleteFunc(s.matchDisplayNames(text), func(m UserMatch) bool {
+		return m.IsPartial || (m.Rest != "" && !hasRest)
+	})
+	username := NormalizeUser(first)
+	isListed := slices.ContainsFunc(matches, func(m UserMatch) bool { return m.User == username })
+	if !isListed && s.KnowsUser(username) && (hasRest || rest == "") {
+		matches = append(matches, UserMatch{User: username, Rest: rest})
+	}
+	if len(matches) > 0 {
+		return matches, true
+	}
+	if !hasRest {
+		rest = ""
+	}
+	for _, user := range s.MatchUsers(s.KnownUsers(), first) {
+		matches = append(matches, UserMatch{User: user, Rest: rest})
+	}
+	return matches, false
+}
+
+// UsersByDisplayName returns the known users whose complete display name is text or, if hasRest is true, its start. If
+// there are none, it returns those whose display name has the first word of text, unless that is a username.
+func (s State) UsersByDisplayName(text string, hasRest bool) []UserMatch {
+	matches := slices.DeleteFunc(s.matchDisplayNames(text), func(m UserMatch) bool { return m.Rest != "" && !hasRest })
+	hasComplete := slices.ContainsFunc(matches, func(m UserMatch) bool { return !m.IsPartial })
+	if hasComplete || s.KnowsUser(NormalizeUser(FirstWord(text))) {
+		return slices.DeleteFunc(matches, func(m UserMatch) bool { return m.IsPartial })
+	}
+	return matches
+}
+
+// ResolveUser is the rule for scripts and search filters, which cannot ask. It returns the known user whom text names
+// or, if hasRest is true, whom its start names. Display names match without regard to case and accents, and so does one
+// of their words. Text that names no known user is a username, as is a word that begins with '@'.
 //
 // A display name never replaces a known username. If text could mean several users, the error lists them.
 func (s State) ResolveUser(text string, hasRest bool) (UserMatch, error) {

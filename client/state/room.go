@@ -28,6 +28,7 @@ type Room struct {
 	otherDrafts map[uint64]lineedit.Input // drafts other than Draft, by the root of their thread; 0 is the room itself
 
 	LastPin      uint64 // sequence number of the last pin or unpin that has arrived; 0 if none has
+	LastPosted   uint64 // sequence number of the newest record that this client has posted; 0 if none
 	LastDeletion uint64 // sequence number of the newest deletion that has been loaded; 0 if none has
 	CommandAt    uint64 // newest sequence number when the user began typing the command in Draft; 0 if unknown
 

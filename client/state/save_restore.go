@@ -36,6 +36,8 @@ type Saved struct {
 	NotesShown bool `json:"notes_shown,omitempty"`
 	// Settings is the configuration text of a user who has no configuration file, such as an SSH user.
 	Settings string `json:"settings,omitempty"`
+	// NotSent has the lines whose destination did not open. Older versions of px drop it.
+	NotSent []NotSent `json:"not_sent,omitempty"`
 }
 
 // SavedRoom is the persistent state of a room. Most fields match those of Room.
@@ -86,7 +88,7 @@ type SavedMessage struct {
 // not saved. It returns "" if there are none.
 func (s Saved) DescribeUnsaved(before Saved) string {
 	var parts []string
-	unsent := 0
+	unsent := max(0, len(s.NotSent)-len(before.NotSent))
 	for i, m := range s.Outbox {
 		isCounted := i > 0 && sameMessage(s.Outbox[i-1].ID, m.ID)
 		if !isCounted && !slices.ContainsFunc(before.Outbox, func(old SavedMessage) bool { return old.Room == m.Room && old.ID == m.ID }) {
@@ -155,6 +157,7 @@ func (s Saved) Inherit(old Saved) Saved {
 // Save returns the state to persist.
 func (s State) Save() Saved {
 	saved := Saved{User: s.User, Active: s.Active, Rooms: map[string]SavedRoom{}, Asked: s.Asked, HideRooms: s.HideRooms, HidePeople: s.HidePeople, Ignored: s.Personal.Ignored(), TimeZone: s.Personal.TimeZone(), NotesShown: true}
+	saved.NotSent = s.notSentAtExit()
 	for _, line := range s.Sent {
 		saved.Inputs, saved.InputRooms, saved.InputMessages = append(saved.Inputs, line.Text), append(saved.InputRooms, line.Room), append(saved.InputMessages, line.Message)
 	}
@@ -194,6 +197,7 @@ func (r *Room) save() SavedRoom {
 // the queued records.
 func (s State) Restore(saved Saved) State {
 	s.Sent, s.User = saved.inputHistory(), cmp.Or(s.User, saved.User)
+	s.NotSent = saved.NotSent
 	s.Asked, s.HideRooms, s.HidePeople, s.Personal = saved.Asked, saved.HideRooms, saved.HidePeople, cachedPersonal(saved.Ignored, saved.TimeZone)
 	for _, name := range slices.Sorted(maps.Keys(saved.Rooms)) {
 		if comms.CheckRoomName(name) != nil {

@@ -9,8 +9,8 @@ import (
 )
 
 // EncodeWithin encodes s as JSON of at most maxBytes, which must be at least 1,000, and also returns what was kept.
-// To fit, it drops the oldest input history first, then the longest drafts and unsent messages, and finally all rooms
-// except the active one.
+// To fit, it drops the oldest input history first, then the oldest of NotSent, then the longest drafts and unsent
+// messages, and finally all rooms except the active one.
 func (s Saved) EncodeWithin(maxBytes int) (text string, kept Saved) {
 	for {
 		b, err := json.Marshal(s)
@@ -33,6 +33,10 @@ func (s Saved) shrink(bytes int) Saved {
 	}
 	if lines > 0 {
 		s.Inputs, s.InputRooms, s.InputMessages = s.Inputs[lines:], s.InputRooms[lines:], s.InputMessages[lines:]
+		return s
+	}
+	if len(s.NotSent) > 0 {
+		s.NotSent = s.NotSent[1:]
 		return s
 	}
 	longest, room, thread, id := 0, "", uint64(0), ""
@@ -75,6 +79,7 @@ func (s Saved) shrink(bytes int) Saved {
 // that also change when messages arrive or when the user uses another client.
 func (s Saved) Fingerprint() string {
 	done := Saved{Active: s.Active, Outbox: s.Outbox, HideRooms: s.HideRooms, HidePeople: s.HidePeople, Settings: s.Settings, Rooms: map[string]SavedRoom{}}
+	done.NotSent = s.NotSent
 	for name, r := range s.Rooms {
 		if one := (SavedRoom{Draft: r.Draft, Aside: r.Aside, ThreadDrafts: r.ThreadDrafts, Parted: r.Parted, Level: r.Level}); !reflect.ValueOf(one).IsZero() {
 			done.Rooms[name] = one

@@ -60,8 +60,9 @@ type State struct {
 	Personal Personal
 	Peer     PeerStatus
 	Typists  []Typist
-	Profiles *people.Cache // display names and pictures; shared, and changed in place
-	Found    Names         // the users that the last search of the directory has found
+	Profiles *people.Cache     // display names and pictures; shared, and changed in place
+	Found    Names             // the users that the last search of the directory has found
+	Lookups  map[string]Lookup // by Intent.Lookup
 	Login
 	Typed
 }
@@ -84,7 +85,6 @@ type Login struct {
 // Paste is a multiline paste, which is previewed before it is added to a draft.
 type Paste struct {
 	Text     string // the pasted text, not sanitized
-	Room     string // the room that was active when the text was pasted
 	Arriving bool   // the terminal is still sending the paste
 }
 
@@ -93,9 +93,14 @@ func (s State) Online() string {
 	return s.Now.Sub(s.Since).Truncate(time.Second).String()
 }
 
-// Edit changes the active room's draft. All rooms share one kill buffer.
+// Edit changes the draft of the destination, or else of the active room. All drafts share one kill buffer.
 func (s State) Edit(change func(lineedit.Input) lineedit.Input) State {
 	killed := s.Killed
+	if d := s.Destination; d != nil {
+		d.Draft, d.Picked = change(d.Draft.WithKilled(killed)), 0 // Typing never answers a question.
+		s.Killed = d.Draft.Killed()
+		return s
+	}
 	s = s.Update(s.Active, func(r *Room) {
 		if !strings.HasPrefix(r.Draft.String(), "/") {
 			r.CommandAt = r.Last

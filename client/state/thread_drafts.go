@@ -28,12 +28,12 @@ func (r *Room) DraftOf(root uint64) lineedit.Input {
 	return r.otherDrafts[root]
 }
 
-// ClearDraft empties the draft of a thread, or that of the room if root is 0.
-func (r *Room) ClearDraft(root uint64) {
+// SetDraft replaces the draft of a thread, or that of the room if root is 0.
+func (r *Room) SetDraft(root uint64, draft lineedit.Input) {
 	if root == r.Thread.Root {
-		r.Draft = r.Draft.Set("")
+		r.Draft = draft
 	} else {
-		r.setOtherDraft(root, r.otherDrafts[root].Set(""))
+		r.setOtherDraft(root, draft)
 	}
 }
 

@@ -1,12 +1,12 @@
 package tui
 
 import (
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/gdamore/tcell/v2"
 
-	"positivity-exchange/client/chat"
 	"positivity-exchange/client/tui/internal/canvas"
 	"positivity-exchange/client/tui/term"
 )
@@ -14,17 +14,15 @@ import (
 // altPrefixTimeout is how long after Esc the next key is treated as pressed with Alt.
 const altPrefixTimeout = 2 * time.Second
 
-// typingWindow is the longest pause between an Esc-prefixed character and the next character for which both count as
-// typed text, not as an Alt shortcut.
+// typingWindow is how long a shortcut that was typed as Esc and a character waits for the next character, which would
+// make both of them text. A shortcut that marks as read waits for altPrefixTimeout, because users also type slowly.
 const typingWindow = 300 * time.Millisecond
 
 // altPrefix is the state for entering Alt as Esc followed by a key.
 type altPrefix struct {
-	lastAltRune    rune // the last character that was treated as pressed with Alt
-	lastAltRuneAt  time.Time
-	viewportBefore chat.Viewport // the room and scroll position before lastAltRune ran its action
-	escPressedAt   time.Time     // when Esc was pressed as a prefix; zero if it was not
-	hadNotice      bool          // the key being handled has dismissed a status line notice
+	escPressedAt time.Time       // when Esc was pressed as a prefix; zero if it was not
+	held         *tcell.EventKey // the shortcut that waits for typingWindow, or nil
+	hadNotice    bool            // the key being handled has dismissed a status line notice
 }
 
 // altPrefixPending reports whether the next key is treated as pressed with Alt.
@@ -32,9 +30,12 @@ func (a *app) altPrefixPending() bool {
 	return !a.alt.escPressedAt.IsZero() && a.opts.Now().Sub(a.alt.escPressedAt) < altPrefixTimeout
 }
 
-// handleEscKey ends the search and clears the selection. If there was no search, selection or notice, it acts as an Alt
-// prefix for the next key.
+// handleEscKey cancels a question or a destination, or else ends the search and clears the selection. If there was
+// none of these and no notice, it acts as an Alt prefix for the next key.
 func (a *app) handleEscKey() {
+	if a.chat.Cancel() {
+		return
+	}
 	closes := a.alt.hadNotice || a.st.Chosen != 0 || a.st.Search != "" || a.chat.Search().Active()
 	a.chat.Selection().Clear()
 	a.chat.Search().End()
@@ -45,8 +46,8 @@ func (a *app) handleEscKey() {
 	}
 }
 
-// applyAltPrefix adds Alt to a key that follows an Esc prefix, if that combination is bound. A second Esc cancels the
-// prefix and returns false.
+// applyAltPrefix adds Alt to a key that follows an Esc prefix, if that combination is bound. It returns false for a
+// second Esc, which cancels the prefix, and for a shortcut that must wait.
 func (a *app) applyAltPrefix(e *tcell.EventKey) (meant *tcell.EventKey, ok bool) {
 	waits := a.altPrefixPending()
 	a.alt.escPressedAt = time.Time{}
@@ -58,25 +59,41 @@ func (a *app) applyAltPrefix(e *tcell.EventKey) (meant *tcell.EventKey, ok bool)
 	case e.Key() == tcell.KeyEscape:
 		return nil, false
 	default:
-		if _, bound := a.keys.find(with); !bound {
+		act, bound := a.keys.find(with)
+		if !bound {
 			return e, true
 		}
-		if term.KeyName(e) == "" {
-			a.alt.lastAltRune, a.alt.lastAltRuneAt, a.alt.viewportBefore = e.Rune(), a.opts.Now(), a.chat.Viewport()
+		opensList := slices.Contains([]string{"palette", "mentions", "search", "find", "bare"}, act.name) // It takes the next keys.
+		if term.KeyName(e) != "" || opensList {
+			return with, true
 		}
-		return with, true
+		wait := typingWindow
+		if act.name == "read" || act.name == "read-all" {
+			wait = altPrefixTimeout
+		}
+		a.alt.held = with
+		a.effects.After(wait, func() {
+			if a.alt.held == with {
+				a.settleAltShortcut(nil)
+			}
+		})
+		return nil, false
 	}
 }
 
-// revertAltShortcutIfTyping is called for each typed character. If the previous character was treated as an Alt shortcut less than
-// typingWindow ago, the user is typing text and pressed Esc only out of habit. In that case it restores the viewport
-// from before the shortcut, and inserts the previous character as text.
-func (a *app) revertAltShortcutIfTyping() {
-	if a.opts.Now().Sub(a.alt.lastAltRuneAt) < typingWindow {
-		a.chat.ReturnTo(a.alt.viewportBefore)
-		a.insert(string(a.alt.lastAltRune))
+// settleAltShortcut ends the wait of a shortcut. If the next key continues a text, the user has pressed Esc only out of
+// habit, and the character is text too. next is nil if no key has followed in time.
+func (a *app) settleAltShortcut(next *tcell.EventKey) {
+	held := a.alt.held
+	if held == nil {
+		return
 	}
-	a.alt.lastAltRuneAt = time.Time{}
+	a.alt.held = nil
+	if next != nil && (term.KeyName(next) == "" || slices.Contains([]string{"Enter", "Backspace", "Tab"}, term.KeyName(next))) {
+		a.insert(string(held.Rune()))
+	} else if act, ok := a.keys.find(held); ok {
+		act.run(a)
+	}
 }
 
 // altHint returns the status line for a pending Alt prefix: as many common Alt keys as fit into width columns.

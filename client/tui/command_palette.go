@@ -48,7 +48,10 @@ func (a *app) handlePaletteKey(e *tcell.EventKey) {
 	case tcell.KeyUp, tcell.KeyCtrlP, tcell.KeyBacktab:
 		a.st = command.Choose(a.st, -1)
 	case tcell.KeyEnter:
-		if p.Chosen.Name != "" { // Without a match it stays open, so that the next line is not posted in this room.
+		a.st = command.Choose(a.st, 0)
+		if a.chat.FindLater() {
+			a.st.Overlay = state.OverlayNone
+		} else if p.Chosen.Name != "" { // Without a match it stays open, so that the next line is not posted in this room.
 			a.st.Overlay = state.OverlayNone
 			a.applyChoice(p.Chosen)
 		}
@@ -68,23 +71,20 @@ func noMatchText(p state.Palette) string {
 
 // applyChoice opens the selected room or the conversation with the selected user, or inserts the selected command.
 func (a *app) applyChoice(c state.Choice) {
-	switch {
-	case c.Room != "":
-		a.chat.Open(c.Room)
-	case strings.HasPrefix(c.Name, "/"):
-		a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return in.Command(c.Name + " ") })
-		if a.st.Current().Draft.Aside() != "" {
-			a.Say("your draft will be restored after the command")
-		}
-	default:
-		a.chat.Open(comms.Conversation(a.st.User, c.Name))
+	if room := command.RoomOf(a.st, c); room != "" {
+		a.chat.Open(room)
+		return
+	}
+	a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return in.Command(c.Name + " ") })
+	if a.st.Draft().Aside() != "" {
+		a.Say("your draft will be restored after the command")
 	}
 }
 
 // draw draws the palette in the rows above bottom.
 func (p *palette) draw(f *view.Frame, w, bottom int) {
 	choices := command.Choices(*f.State)
-	f.State.Palette = f.State.Palette.Choose(choices, 0) // Enter must apply the entry that is highlighted in this frame
+	f.State.Palette = command.Highlight(*f.State, choices) // Enter must apply the entry that is highlighted in this frame
 	chosen := f.State.Palette.IndexOfChosen(choices)
 	rows := min(max(1, len(choices)), max(1, bottom-2))
 	first := max(0, min(chosen-rows+1, len(choices)-rows))

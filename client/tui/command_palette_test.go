@@ -70,7 +70,8 @@ func TestPaletteKeepsSelectionWhenEntriesArrive(t *testing.T) {
 		"the best match":         {"dep", 0, "deploy-old", ""},
 		"the second match":       {"#old", 1, "deploy-old", ""},
 		"a room, without a word": {"", 1, "deploy-old", ""},
-		"a person":               {"zo", 0, "ada+zoran", ""},
+		"a person":               {"z", 0, "ada+zoran", ""},
+		"an exact name":          {"zo", 0, "ada+zo", ""},
 		"a room of no list":      {"xyz", 0, "general", ""},
 		"no name of a room":      {"x y z", 0, "general", ""},
 	} {

@@ -57,11 +57,12 @@ func TestCommandsFailAtOnceWithoutAServer(t *testing.T) {
 	} {
 		a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return in.Set(c.line) })
 		a.typed("\n")
-		stays := c.line != "/list g"
+		stays := strings.HasPrefix(c.line, "/where") // The others fail as a destination, or open a list.
 		if got := a.st.Current().Draft.String(); a.st.Notice != c.notice || stays != (got == c.line) {
 			t.Errorf("%s: the notice is %q, the line %q", c.line, a.st.Notice, got)
 		}
 		a.st.Overlay = state.OverlayNone
+		a.chat.Return()
 	}
 	a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return in.Set("") })
 	a.typed("/whoami\n/names\n")
@@ -71,18 +72,18 @@ func TestCommandsFailAtOnceWithoutAServer(t *testing.T) {
 }
 
 // TestCommandsKeepTheScrollPosition excludes commands that print at the end. A rejected command stays in the input
-// line.
+// line, unless it leads elsewhere.
 func TestCommandsKeepTheScrollPosition(t *testing.T) {
 	for _, c := range []struct{ line, stays, notice string }{
 		{"/copy", "", "1 copied"},
 		{"/copy x", "/copy x", "/copy requires a message count, as in /copy 3"},
 		{"/msg", "/msg", "usage: /dm NAME [TEXT], /dm NAME,NAME [TEXT] or /dm #ROOM TEXT"},
-		{"/msg ada a secret", "/msg ada a secret", "usage: /dm NAME [TEXT], /dm NAME,NAME [TEXT] or /dm #ROOM TEXT"},
+		{"/msg ada a secret", "", "usage: /dm NAME [TEXT], /dm NAME,NAME [TEXT] or /dm #ROOM TEXT"},
 		{"/msg #tea a long text", "/msg #tea a long text", "you are not in #tea: /join it first"},
 		{"/notify xx", "/notify xx", "usage: /notify all, mentions or none; the level here is all"},
 		{"/names tea", "/names tea", "you are not in #tea"},
-		{"/goto tomorrow", "/goto tomorrow", "/goto requires a message number or a date such as 2026-11-24"},
-		{"/join Bad Room", "/join Bad Room", "a room name must be 1 to 64 characters from a-z, 0-9 and '-'"},
+		{"/goto tomorrow", "", "/goto requires a message number or a date such as 2026-11-24"},
+		{"/join Bad Room", "", "a room name must be 1 to 64 characters from a-z, 0-9 and '-'"},
 		{"/search nobody said it", "", ""}, // the result list reports it
 		{"/discard", "", "no failed messages in this room"},
 		{"/notify all", "", "notifications in #go: all"},

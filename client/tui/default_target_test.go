@@ -49,7 +49,8 @@ func TestCommandSentFromAThreadActsThere(t *testing.T) {
 		u := newRandomUser(t, 0)
 		u.server.takeTargets()
 		root := comms.Answer{User: "wei", Seq: 1}
-		u.app.chat.Send(chat.Outgoing{Room: "go", Line: "/delete", ID: "a", ReplyTo: root, InThread: true}, u.app)
+		sight := state.Sight{OnScreen: []uint64{1, 3}}
+		u.app.chat.Send(chat.Outgoing{Room: "go", Line: "/delete", ID: "a", ReplyTo: root, InThread: true, Sight: sight}, u.app)
 		u.wait()
 		if got, want := u.server.takeTargets(), []target{{"go", 3}}; !slices.Equal(got, want) {
 			t.Errorf("deleted %v, want %v", got, want)

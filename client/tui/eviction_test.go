@@ -1,6 +1,7 @@
 package tui
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -54,11 +55,16 @@ func TestInputForClosedRoomReachesNoOtherRoom(t *testing.T) {
 				leave(a)
 				a.typed("ter2")
 				a.draw()
-				if shown := dump(a.screen.(tcell.SimulationScreen)); a.st.Active != "go" || !strings.Contains(shown, "#board") || !strings.Contains(shown, "press Enter to continue") {
+				if shown := dump(a.screen.(tcell.SimulationScreen)); a.st.Active != "go" || !strings.Contains(shown, "#board") || !strings.Contains(shown, "Esc returns to #go") {
 					t.Errorf("in #%s:\n%s", a.st.Active, shown)
 				}
 				a.handleTerminalEvent(tcell.NewEventPaste(false))
-				a.typed("\nhello\n")
+				a.typed("\nand more\n")
+				press(a, tcell.KeyEscape)
+				a.typed("hello\n")
+				if kept := fmt.Sprint(a.st.NotSent); !strings.Contains(kept, "ter2") || !strings.Contains(kept, "and more") {
+					t.Errorf("listed as not sent: %s", kept)
+				}
 				if said := a.st.Current().Waiting; len(said) != 1 || said[0].Content != "hello" {
 					t.Errorf("#go gets %+v", said)
 				}
@@ -99,21 +105,16 @@ func TestSearchResultsOfClosedRoomAreRemoved(t *testing.T) {
 	}
 }
 
-// TestInputContinuesAfterVoluntaryLeave also checks that input typed in the meantime, which was meant for the old
-// room, is dropped.
-func TestInputContinuesAfterVoluntaryLeave(t *testing.T) {
-	for meanwhile, want := range map[string]string{"": "hello", "and ": ""} {
-		f := chattest.Serve(t, "go", "tea")
-		a, until := newOfflineApp(t, "go", f.Addr())
-		a.logIn(t, f)
-		until("in the first room", func() bool { return a.st.Room("go").Joined })
-		a.typed("/join tea\n")
-		until("in the second one", func() bool { return a.st.Room("tea").Joined })
-		a.typed("/part\n" + meanwhile)
-		until("back in the first", func() bool { return a.st.Active == "go" })
-		a.typed("hello")
-		if got := a.st.Current().Draft.String(); got != want {
-			t.Errorf("with %q typed meanwhile, the line is %q, want %q", meanwhile, got, want)
-		}
+func TestLeaveOpensTheNextRoomAtOnce(t *testing.T) {
+	f := chattest.Serve(t, "go", "tea")
+	a, until := inRooms(t, f, "go", "tea")
+	a.typed("/part\nand ")
+	if a.st.Active != "go" {
+		t.Errorf("#%s is open", a.st.Active)
+	}
+	until("the shard has confirmed", func() bool { return !a.st.Room("tea").Joined })
+	a.typed("hello")
+	if got := a.st.Current().Draft.String(); got != "and hello" {
+		t.Errorf("the line is %q", got)
 	}
 }

@@ -58,6 +58,10 @@ func editorCommand() (words []string, err error) {
 
 // openEditor edits the draft in $EDITOR. Events are still applied, but not drawn until the editor exits.
 func (a *app) openEditor() {
+	if a.st.Destination != nil { // The room that it would edit for is not known.
+		a.Say("the editor requires an open room")
+		return
+	}
 	r := a.st.Current()
 	words, err := editorCommand()
 	if err != nil {
@@ -65,7 +69,7 @@ func (a *app) openEditor() {
 		return
 	}
 	name := strings.Join(words, " ")
-	draft := r.Draft.String()
+	draft := a.st.Draft().String()
 	file, err := writeDraftToTempFile(draft)
 	if err == nil {
 		err = a.screen.Suspend()

@@ -121,6 +121,7 @@ func (a *app) handleCopyModeKey(e *tcell.EventKey) {
 
 // handleChatKey handles a key on the chat page: it inserts a character or runs the key's action.
 func (a *app) handleChatKey(e *tcell.EventKey) {
+	a.settleAltShortcut(e)
 	if e.Key() != tcell.KeyEscape && !a.altPrefixPending() { // Esc dismisses the notice before it can stand for Alt.
 		a.chat.ExpireUndo()
 	}
@@ -131,11 +132,8 @@ func (a *app) handleChatKey(e *tcell.EventKey) {
 	a.alt.hadNotice = a.st.Notice != ""
 	a.st.Notice, a.drawn.noticeSince = "", time.Time{}
 	name := term.KeyName(e)
-	if name == "" {
-		a.revertAltShortcutIfTyping()
-	}
 	switch {
-	case name == "" && e.Rune() == '?' && a.st.Current().Draft.Empty():
+	case name == "" && e.Rune() == '?' && a.st.Draft().Empty():
 		a.Help("")
 	case name == "" && a.handleReactionKey(e.Rune()):
 	case name == "":
@@ -183,7 +181,7 @@ func (a *app) editFocusedInput(change func(lineedit.Input) lineedit.Input) {
 	case a.st.Page == state.PageConnect:
 		a.chat.EditLoginField(change)
 	case a.st.Overlay == state.OverlayPalette:
-		p.Query, p.Chosen = change(p.Query), state.Choice{}
+		p.Query, p.Chosen, p.IsMoved = change(p.Query), state.Choice{}, false
 		a.st = command.Choose(a.st, 0)
 	case a.st.Overlay == state.OverlaySearch:
 		a.chat.Search().Edit(change)
@@ -195,8 +193,11 @@ func (a *app) editFocusedInput(change func(lineedit.Input) lineedit.Input) {
 }
 
 // moveCursorOrRecallHistory moves the cursor up (by is 1) or down (by is -1) in a multi-line draft. Past the first or
-// last line, it steps through history, the lines that the user has sent.
+// last line, it steps through history, the lines that the user has sent. While a question is open, it selects an answer.
 func (a *app) moveCursorOrRecallHistory(history []string, by int) {
+	if a.chat.Pick(-by) {
+		return
+	}
 	a.editFocusedInput(func(in lineedit.Input) lineedit.Input {
 		if !in.Recalling() {
 			if moved, ok := in.Vertical(-by); ok {

@@ -3,7 +3,6 @@ package tui
 import (
 	"regexp"
 	"slices"
-	"strconv"
 
 	"positivity-exchange/client/state"
 	"positivity-exchange/client/tui/internal/view"
@@ -18,7 +17,7 @@ func (a *app) showFirstUnread() {
 		a.Say("no new messages here")
 		return
 	}
-	a.chat.GoTo(strconv.FormatUint(seq, 10), a.scrollToRecord) // GoTo loads the message if necessary
+	a.chat.OpenAt(a.st.Active, seq, a.scrollToRecord)
 }
 
 // resumeAtUnread scrolls a room that has just been opened, so that its first unread message is at the top of the screen.

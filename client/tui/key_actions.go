@@ -126,14 +126,18 @@ func actions() (all []action) {
 // commands.
 func completeAction(by int) func(*app) {
 	return func(a *app) {
-		if a.st.Current().Draft.String() == "/" {
+		if a.st.Draft().String() == "/" {
 			a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return in.Set("") })
 			a.openPalette()
 			a.insert("/")
 			return
 		}
+		if fix := a.chat.Intent().Fix; fix != "" {
+			a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return in.Set(fix) })
+			return
+		}
 		a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return command.Complete(a.st, in, by) })
-		if named := command.NameBefore(a.st, a.st.Current().Draft.Before()); named != "" {
+		if named := command.NameBefore(a.st, a.st.Draft().Before()); named != "" {
 			a.Say("%s", named)
 		}
 	}

@@ -62,7 +62,8 @@ func (a *app) scrollToSelected(by int) {
 // is blank and no overlay is open.
 func (a *app) actionableSelection() (l state.Line, actionable bool) {
 	l, ok := a.st.SelectedMessage()
-	return l, ok && a.st.Page == state.PageChat && a.st.Overlay == state.OverlayNone && comms.IsBlank(a.st.Current().Draft.String())
+	isInRoom := a.st.Page == state.PageChat && a.st.Overlay == state.OverlayNone && a.st.Destination == nil
+	return l, ok && isInRoom && comms.IsBlank(a.st.Draft().String())
 }
 
 // activateSelected expands the selected message if it is folded. Otherwise it fills the input line with the command

@@ -3,11 +3,11 @@ package tui
 import (
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/gdamore/tcell/v2"
 
-	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/state"
 	"positivity-exchange/client/tui/internal/canvas"
 )
@@ -53,26 +53,36 @@ func TestEscActsAsAltPrefix(t *testing.T) {
 	}
 }
 
-// TestTextAfterEscStaysInItsRoom covers a first letter that would open another room with Alt. A user who means Alt
-// looks at that room before typing.
-func TestTextAfterEscStaysInItsRoom(t *testing.T) {
-	for wait, want := range map[time.Duration]string{typingWindow / 2: "general: are you there?", typingWindow: "go: re you there?"} {
-		a, s := newTestApp(t, 44, 22, chatState())
-		defer s.Fini()
-		now := noon
-		a.opts.Now = func() time.Time { return now }
-		press(a, tcell.KeyEscape)
-		a.typed("a")
-		now = now.Add(wait)
-		a.typed("re you there?")
-		if got := a.st.Active + ": " + a.st.Current().Draft.String(); got != want {
-			t.Errorf("after %v: %q, want %q", wait, got, want)
-		}
-		a.st = a.st.Edit(func(in lineedit.Input) lineedit.Input { return in.Set("") })
-		press(a, tcell.KeyEscape)
-		if a.typed("/ban eve"); wait < typingWindow && a.st.Current().Draft.String() != "/ban eve" {
-			t.Errorf("a command becomes %q", a.st.Current().Draft.String())
-		}
+// TestTextAfterEscIsNoShortcut covers first letters that would open another room, or mark rooms as read, with Alt.
+func TestTextAfterEscIsNoShortcut(t *testing.T) {
+	for _, c := range []struct {
+		first  string
+		wait   time.Duration
+		rest   string
+		want   string
+		isRead bool
+	}{
+		{"a", typingWindow / 2, "re you there?", "general: are you there?", false},
+		{"a", typingWindow, "re you there?", "go: re you there?", false},
+		{"/", 0, "ban eve", "general: /ban eve", false},
+		{"h", time.Second, "ello", "general: hello", false},
+		{"h", altPrefixTimeout, "ello", "general: ello", true},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			a, s := newTestApp(t, 44, 22, chatState())
+			defer s.Fini()
+			press(a, tcell.KeyEscape)
+			a.typed(c.first)
+			<-time.After(c.wait)
+			a.settle()
+			a.typed(c.rest)
+			if got := a.st.Active + ": " + a.st.Draft().String(); got != c.want {
+				t.Errorf("after %v: %q, want %q", c.wait, got, c.want)
+			}
+			if isRead := len(a.st.News()) == 0; isRead != c.isRead && a.st.Active == "general" {
+				t.Errorf("%s after %v: all rooms are read: %v", c.first, c.wait, isRead)
+			}
+		})
 	}
 }
 

@@ -31,6 +31,8 @@ func (a *app) handleMouse(e *tcell.EventMouse) {
 			a.applyChoice(choice)
 		}
 	case a.st.Overlay != state.OverlayNone || a.st.Paste.Arriving:
+	case b&tcell.Button1 != 0 && y >= a.drawn.pendingTop && y < a.canvas.Height-1:
+		a.pickAt(y - a.drawn.pendingTop)
 	case b&tcell.Button1 != 0 && y == a.canvas.Height-1:
 		a.alt.escPressedAt = time.Time{}
 		a.handleStatusLineClick(x)

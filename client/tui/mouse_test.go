@@ -7,7 +7,6 @@ import (
 
 	"github.com/gdamore/tcell/v2"
 
-	"positivity-exchange/client"
 	"positivity-exchange/client/command"
 	"positivity-exchange/client/profile"
 	"positivity-exchange/client/state"
@@ -23,7 +22,7 @@ func TestMouseReachesOnlyTheTopmostView(t *testing.T) {
 		a, s := newTestApp(t, 80, 20, pasted())
 		defer s.Fini()
 		a.draw() // lays out the room list
-		a.st.Overlay, a.st.Paste = overlay, state.Paste{Text: strings.Repeat("a line\n", 9) + "end", Room: "general"}
+		a.st.Overlay, a.st.Paste = overlay, state.Paste{Text: strings.Repeat("a line\n", 9) + "end"}
 		a.draw()
 		before := dump(s)
 		a.clicked(2, 2, tcell.Button1)
@@ -69,17 +68,16 @@ func TestMouseReachesOnlyTheTopmostView(t *testing.T) {
 	}
 }
 
-// TestAPasteStaysInItsRoom opens another room before the paste is confirmed.
-func TestAPasteStaysInItsRoom(t *testing.T) {
-	a, s := newTestApp(t, 80, 24, chatState())
-	defer s.Fini()
+// TestAPasteReachesNoOtherRoom removes the user from the room before the paste is confirmed.
+func TestAPasteReachesNoOtherRoom(t *testing.T) {
+	a := inBoard(t)
 	a.handleTerminalEvent(tcell.NewEventPaste(true))
 	a.typed(strings.Repeat("a secret\n", 6))
 	a.handleTerminalEvent(tcell.NewEventPaste(false))
-	a.st = a.st.Open("go").Apply(client.Joined{Room: "go", Users: []string{"ada"}, Count: 1})
-	a.typed("\n")
-	if r := a.st.Room("general"); !strings.HasPrefix(r.Draft.String(), "a secret\n") || !a.st.Room("go").Draft.Empty() || a.st.Notice != "the pasted text was added to your draft in #general" {
-		t.Errorf("#general has %q, #go %q; the notice is %q", r.Draft.String(), a.st.Room("go").Draft.String(), a.st.Notice)
+	roomClosures()["put out"](a)
+	a.typed("\n\n")
+	if r := a.st.Room("go"); !r.Draft.Empty() || len(r.Waiting) > 0 || len(a.st.NotSent) != 1 {
+		t.Errorf("#go has %q and %v; not sent: %q", r.Draft.String(), r.Waiting, a.st.NotSent)
 	}
 }
 

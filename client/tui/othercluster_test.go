@@ -69,21 +69,17 @@ func TestDifferentClusterAtSameAddress(t *testing.T) {
 	}
 }
 
-// TestDroppedKeysHintStaysVisible includes times when there is another notice.
-func TestDroppedKeysHintStaysVisible(t *testing.T) {
-	for _, notice := range []string{"room #general does not exist; /create general creates it", strings.Repeat("many words ", 50)} {
-		a, s := newTestApp(t, 80, 24, chatState())
-		defer s.Fini()
-		a.st = a.st.Open("lost")
-		a.applySessionEvent(client.Left{Room: "lost", Err: &client.RefusedError{Code: comms.CodeNoRoom}})
-		a.Say("%s", notice)
-		a.typed("/create general")
-		if a.draw(); !strings.Contains(dump(s), "press Enter to continue") || !strings.Contains(dump(s), notice[:30]) {
-			t.Errorf("on the screen:\n%s", dump(s))
-		}
-		a.typed("\nx")
-		if a.draw(); strings.Contains(dump(s), "press Enter to continue") || a.st.Current().Draft.String() != "x" {
-			t.Errorf("behind it:\n%s", dump(s))
+func TestFailedDestinationStaysVisibleBesideANotice(t *testing.T) {
+	a, s := newTestApp(t, 80, 24, chatState())
+	defer s.Fini()
+	a.st = a.st.Open("lost")
+	a.applySessionEvent(client.Left{Room: "lost", Err: &client.RefusedError{Code: comms.CodeNoRoom}})
+	a.typed("hello")
+	a.Say("%s", strings.Repeat("many words ", 50))
+	a.draw()
+	for _, want := range []string{"room #lost does not exist", "Esc returns to #general", "many words"} {
+		if !strings.Contains(dump(s), want) {
+			t.Errorf("%q is not on the screen:\n%s", want, dump(s))
 		}
 	}
 }

@@ -67,7 +67,7 @@ func (a *app) pasteEnds() {
 	case a.paste.size > maxPaste:
 		a.Say("paste rejected: too long (%d KiB, limit %d KiB). Split it or send a link", a.paste.size>>10, parts.MaxText>>10)
 	case strings.Count(text, "\n")+1 >= previewFrom:
-		a.st.Paste, a.st.Overlay = state.Paste{Text: text, Room: a.st.Active}, state.OverlayPreview
+		a.st.Paste, a.st.Overlay = state.Paste{Text: text}, state.OverlayPreview
 	default:
 		a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return withPaste(in, text) })
 	}
@@ -87,17 +87,13 @@ func truncateForField(text string) string {
 	return strings.ToValidUTF8(text[:min(len(text), comms.MaxSearchText)], "")
 }
 
-// handlePastePreviewKey inserts the previewed paste into its room's draft, or discards it. A command's response may
-// have switched rooms in the meantime.
+// handlePastePreviewKey inserts the previewed paste into the draft, or discards it.
 func (a *app) handlePastePreviewKey(e *tcell.EventKey) {
-	text, room := a.st.Paste.Text, a.st.Paste.Room
-	switch {
-	case e.Key() == tcell.KeyEnter && room == a.st.Active:
+	text := a.st.Paste.Text
+	switch e.Key() {
+	case tcell.KeyEnter:
 		a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return withPaste(in, text) })
-	case e.Key() == tcell.KeyEnter:
-		a.st = a.st.Update(room, func(r *state.Room) { r.Draft = withPaste(r.Draft, text) })
-		a.Say("the pasted text was added to your draft in %s", a.st.Label(room))
-	case e.Key() == tcell.KeyEscape:
+	case tcell.KeyEscape:
 	default:
 		return
 	}

@@ -4,8 +4,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/gdamore/tcell/v2"
-
 	"positivity-exchange/client"
 	"positivity-exchange/client/chat"
 	"positivity-exchange/client/state"
@@ -29,23 +27,23 @@ func TestPrivateRoomsAreShownByShortName(t *testing.T) {
 	}
 }
 
-// TestRejectedDirectMessageGoesToInputHistory covers an input line that already has a draft.
-func TestRejectedDirectMessageGoesToInputHistory(t *testing.T) {
+// TestRejectedDirectMessageIsListedAsNotSent covers an input line that already has a draft.
+func TestRejectedDirectMessageIsListedAsNotSent(t *testing.T) {
 	a, _ := newOfflineApp(t, "go", "nowhere:1")
 	a.typed("a draft")
 	a.applyChoice(state.Choice{Name: "/msg"})
 	a.typed("bbo are you there?\nit is ur")
 	unknown := &client.RefusedError{Code: comms.CodeNotAllowed, Message: "nobody has claimed the name bbo"}
 	a.applySessionEvent(client.Left{Room: "ada+bbo", Err: unknown})
-	if a.st.Notice != "nobody has claimed the name bbo; Up restores your text" {
+	if a.st.Notice != "nobody has claimed the name bbo" {
 		t.Errorf("the notice is %q", a.st.Notice)
 	}
 	a.typed("gent\n")
 	if r := a.st.Current(); r.Name != "go" || r.Draft.String() != "a draft" || len(r.Waiting) > 0 {
 		t.Errorf("in #%s, with %q, waiting is %+v", r.Name, r.Draft.String(), r.Waiting)
 	}
-	press(a, tcell.KeyUp)
-	if got := a.st.Current().Draft.String(); got != "/msg bbo are you there?\nit is ur" {
-		t.Errorf("Up brings %q", got)
+	a.typed("/retry\n")
+	if got := a.st.Draft().String(); got != "are you there?\nit is urgent" {
+		t.Errorf("/retry brings %q", got)
 	}
 }

@@ -15,7 +15,7 @@ const qrCodeHint = "Scan to link a phone. Esc closes."
 func (a *app) showQRCode(link string) {
 	rows := access.NewQRCode(link).Lines()
 	w, h := a.screen.Size()
-	if a.st.Overlay == state.OverlayNone && a.st.Current().Draft.Empty() && len(rows) < h && canvas.TextWidth(rows[0]) <= w {
+	if a.st.Overlay == state.OverlayNone && a.st.Draft().Empty() && len(rows) < h && canvas.TextWidth(rows[0]) <= w {
 		a.st.Overlay, a.qrCode = state.OverlayQRCode, rows
 	}
 }

@@ -23,10 +23,10 @@ type quitState struct {
 func (a *app) confirmingQuit() bool { return a.st.Notice != "" && a.st.Notice == a.quitting.question }
 
 // clearLineOrQuit clears the input line, which Undo can restore. It requests to quit instead if the line is empty. It
-// also does so while keys are being discarded after an unexpected room change, since the line on the screen is then not
+// also does so while keys are being discarded after an unexpected change of cluster, since the line on the screen is then not
 // the one that the user was editing.
 func (a *app) clearLineOrQuit() {
-	if a.chat.InputIsStale() || a.st.Current().Draft.Empty() {
+	if a.chat.InputIsStale() || a.st.Draft().Empty() {
 		a.quitting.wanted, a.quitting.interrupted = true, true
 		return
 	}

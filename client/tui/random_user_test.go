@@ -219,7 +219,7 @@ func (u *randomUser) findColleague() {
 func (u *randomUser) findNothing() {
 	text := u.newText()
 	u.alt('k')
-	u.types("qqq\n%s\n", text)
+	u.types("q_q\n%s\n", text)
 	if got := u.server.placesOf(text); got != nil {
 		u.fail("%s is stored in %q, want nowhere", text, got)
 	}

@@ -38,10 +38,8 @@ func (a *app) handleSearchKey(e *tcell.EventKey) {
 
 // ShowMatch jumps to a match in its room. It selects the message, because nearby messages may match too.
 func (a *app) ShowMatch(match state.Match) {
-	a.chat.OpenMatch(match, func(room string, seq uint64) {
-		a.Show(room, seq)
-		a.st.Overlay = state.OverlayNone
-	})
+	a.chat.OpenMatch(match, a.Show)
+	a.st.Overlay = state.OverlayNone
 }
 
 // searchList returns the search results for drawing.

@@ -17,7 +17,7 @@ const (
 	noticeDuration = 8 * time.Second // display time per row of a notice
 )
 
-// droppingKeysHint is shown while keys are discarded because the room or page changed unexpectedly; see
+// droppingKeysHint is shown while keys are discarded because the login or the cluster changed unexpectedly; see
 // chat.Controller.InputIsStale.
 const droppingKeysHint = "press Enter to continue; input is ignored until then"
 
@@ -26,7 +26,8 @@ func statusWidth(w int) int { return max(1, w-len(statusHelp)-2) }
 
 // noticeRows returns at most maxRows rows of the notice, which replaces the status line, or nil if there is none.
 func (a *app) noticeRows(w, maxRows int) []string {
-	if a.st.Notice == "" && !a.chat.InputIsStale() {
+	isAboveInput := a.st.Destination != nil && a.st.Destination.Failure == a.st.Notice
+	if (a.st.Notice == "" || isAboveInput) && !a.chat.InputIsStale() {
 		return nil
 	}
 	width := statusWidth(w)

@@ -139,7 +139,7 @@ func (a *app) rings(m client.Message) bool {
 }
 
 // goTo runs /goto.
-func (a *app) goTo(place string) bool { return a.chat.GoTo(place, a.Show) }
+func (a *app) goTo(place string) bool { return a.chat.Run("/goto "+place, a) }
 
 // results returns the results of the latest search.
 func (a *app) results() chat.SearchResults { return a.chat.Search().Results() }

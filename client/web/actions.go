@@ -1,10 +1,10 @@
 package web
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
-	"positivity-exchange/client/chat"
 	"positivity-exchange/client/state"
 )
 
@@ -50,7 +50,7 @@ func (s *session) act(a action) (changed bool) {
 			s.chat.ReadRoom(a.Seq)
 		}
 	case "next-unread":
-		s.chat.NextUnread(s.show)
+		s.goToNextUnread(a)
 	case "read-all":
 		s.chat.ReadAll()
 	case "expand":
@@ -60,6 +60,8 @@ func (s *session) act(a action) (changed bool) {
 			s.chat.RefreshRooms()
 		}
 		s.complete(a.Text)
+	case "describe":
+		s.describing = a.outgoing()
 	case "typing":
 		if a.Room == s.st.Active {
 			s.chat.ReportTyping()
@@ -103,12 +105,8 @@ func (s *session) send(a action) {
 	if a.Opens {
 		s.opening[a.ID] = true
 	}
-	line := chat.Outgoing{
-		Room: a.Room, Line: a.Text, ID: a.ID, Seen: a.Seen, IsNew: a.IsNew, ReplyTo: a.Reply, InThread: a.Thread, File: a.File,
-		AlsoInRoom: a.Also,
-	}
 	thread := s.st.Current().Thread
-	s.chat.Send(line, views{s})
+	s.chat.Send(a.outgoing(), views{s})
 	s.adoptOverlay()
 	s.adoptThread(thread)
 }
@@ -125,14 +123,20 @@ func (s *session) open(a action) {
 		}
 		return
 	}
-	s.chat.OpenAt(a.Room, a.Seq, func(room string, seq uint64) {
-		if s.choice == a.Choice {
-			s.show(room, seq)
-		}
-	})
-	if s.st.Active != a.Room { // The message is still being loaded.
+	if r := s.st.Room(a.Room); r == nil || !r.Has(a.Seq) { // Otherwise the room opens directly at the message.
 		s.chat.Open(a.Room)
 	}
+	s.chat.OpenAt(a.Room, a.Seq, s.show)
+}
+
+// goToNextUnread tells the page where the next unread item or room is.
+func (s *session) goToNextUnread(a action) {
+	room, seq := s.st.NextUnread()
+	if room == "" {
+		s.chat.Say("no unread messages")
+	}
+	s.next.setOpened(a.ID, s.roomLink(cmp.Or(room, a.Room)), seq)
+	s.next.setOutcome(a.ID, "")
 }
 
 // adoptOverlay replaces a terminal overlay that a command has opened with its counterpart in the page.

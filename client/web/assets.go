@@ -16,6 +16,7 @@ import (
 	"strings"
 	"time"
 
+	"positivity-exchange/client/command"
 	"positivity-exchange/client/command/syntax"
 )
 
@@ -70,7 +71,7 @@ func loadAssets(salt ...string) (assets, error) {
 		fmt.Fprintf(&preloads, `<link rel="modulepreload" href="build/%s/%s">`, a.build, name)
 	}
 	joinStyles(contents)
-	placeholders := strings.NewReplacer("{{build}}", a.build, "{{preloads}}", preloads.String(), "{{opening}}", openingCommands())
+	placeholders := strings.NewReplacer("{{build}}", a.build, "{{preloads}}", preloads.String(), "{{commands}}", commandKinds())
 	// Comments are a third of the scripts. The lines stay, so that stack traces match the source.
 	commentLine := regexp.MustCompile(`(?m)^\t*(//.*|/\*\*|/\*\*[^*\n]*\*/| \*( .*|/)?)$`)
 	for name, content := range contents {
@@ -120,16 +121,23 @@ func joinStyles(contents map[string][]byte) {
 	contents[joined] = regexp.MustCompile(`(?s) ?/\*.*?\*/`).ReplaceAll(contents[joined], nil)
 }
 
-// openingCommands returns the names and aliases of the slash commands that open a room, each followed by a colon and
-// "again" or "once": whether the page may repeat the command after a lost connection.
-func openingCommands() string {
+// commandKinds returns the names and aliases of the slash commands, each followed by a colon and its kind. A command that
+// opens a room is "again" or "once", which says whether the page may repeat it after a lost connection. A command that
+// needs no room is "anywhere".
+func commandKinds() string {
 	var words []string
-	for _, command := range syntax.Commands() {
-		repeats, opens := map[string]string{"join": "again", "dm": "again", "create": "again", "private": "once"}[command.Name]
-		if opens {
-			for _, name := range append([]string{command.Name}, command.Also...) {
-				words = append(words, name+":"+repeats)
-			}
+	for _, c := range syntax.Commands() {
+		kind := ""
+		switch repeats, opens := command.OpeningCommands()[c.Name]; {
+		case repeats:
+			kind = "again"
+		case opens:
+			kind = "once"
+		case !command.NeedsDestination("/" + c.Name):
+			kind = "anywhere"
+		}
+		for _, name := range append([]string{c.Name}, c.Also...) {
+			words = append(words, name+":"+kind)
 		}
 	}
 	return strings.Join(words, " ")

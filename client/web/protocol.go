@@ -2,6 +2,7 @@ package web
 
 import (
 	"positivity-exchange/client/chat"
+	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
 
@@ -37,6 +38,10 @@ type action struct {
 	Also   bool         // "send": with Thread, the room displays the reply too
 	File   comms.File   // "send": the file that the page has uploaded under ID, if any
 
+	Line   string      // "send": what to run instead of Text, without resolving it; see chat.Outgoing
+	Sight  state.Sight // "send" and "describe"
+	Linked uint64      // "send": see chat.Outgoing
+
 	Data string // "subscribe" and "passkey": the value of comms.SetSubscription or comms.AddPasskey
 
 	Panel string // "panel": the dialog to show; empty closes it. "hello": the dialog that is open
@@ -68,17 +73,19 @@ type frame struct {
 	Gone   []string       `json:"gone,omitempty"`  // IDs of the rows to remove
 	Scroll *scrollRequest `json:"scroll,omitempty"`
 
-	Outcomes    map[string]string   `json:"outcomes,omitempty"` // chat.Outcome.Failure by ID
-	Opened      map[string]roomLink `json:"opened,omitempty"`   // the rooms that commands and "go" actions lead to, by ID
-	Device      *deviceState        `json:"device,omitempty"`
-	Notice      string              `json:"notice,omitempty"`
-	Failed      bool                `json:"failed,omitempty"` // Notice reports an error
-	Alert       *alert              `json:"alert,omitempty"`
-	Blur        bool                `json:"blur,omitempty"`   // the room has changed unexpectedly, so typing must stop
-	Panel       *panelState         `json:"panel,omitempty"`  // a command has opened a dialog
-	Thread      *threadLink         `json:"thread,omitempty"` // the server has opened a thread
-	Query       *string             `json:"query,omitempty"`  // the dialog now lists the results for this query
-	Completions *completions        `json:"completions,omitempty"`
+	Outcomes    map[string]string      `json:"outcomes,omitempty"`  // chat.Outcome.Failure by ID
+	Opened      map[string]openedPlace `json:"opened,omitempty"`    // the rooms that commands and "go" actions lead to, by ID
+	Questions   map[string]question    `json:"questions,omitempty"` // by ID
+	Description *description           `json:"description,omitempty"`
+	Device      *deviceState           `json:"device,omitempty"`
+	Notice      string                 `json:"notice,omitempty"`
+	Failed      bool                   `json:"failed,omitempty"` // Notice reports an error
+	Alert       *alert                 `json:"alert,omitempty"`
+	Lost        string                 `json:"lost,omitempty"`   // why the server has left the room that the user had chosen
+	Panel       *panelState            `json:"panel,omitempty"`  // a command has opened a dialog
+	Thread      *threadLink            `json:"thread,omitempty"` // the server has opened a thread
+	Query       *string                `json:"query,omitempty"`  // the dialog now lists the results for this query
+	Completions *completions           `json:"completions,omitempty"`
 }
 
 // pageState is what the script needs besides HTML.
@@ -144,6 +151,12 @@ type panelState struct {
 type roomLink struct {
 	Room  string `json:"room"`
 	Label string `json:"label"`
+}
+
+// openedPlace is where a line leads.
+type openedPlace struct {
+	roomLink
+	Seq uint64 `json:"seq"` // the message to show; 0 for the reading position
 }
 
 // alert is a desktop notification.

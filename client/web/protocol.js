@@ -35,6 +35,10 @@
 /** @typedef {{text: string, word: string, list: string[] | null, names: string[]}} Completions */
 /** @typedef {{pushKey: string, endpoint: string, canSavePasskey: boolean, passkeys: string, offerPasskey: boolean}} DeviceState */
 /** @typedef {{user: string, seq: number}} Reply */
+/** @typedef {{onScreen: number[], newest: number}} Sight */
+/** @typedef {{room: string, text: string, does: string, seq: number, line: string, fix: string}} Description */
+/** @typedef {{label: string, line: string, exact: boolean}} Option */
+/** @typedef {{text: string, seq: number, options: Option[]}} Question */
 
 /**
  * @typedef {object} Frame
@@ -51,12 +55,14 @@
  * @property {string[]} [gone]
  * @property {ScrollRequest} [scroll]
  * @property {Record<string, string>} [outcomes]
- * @property {Record<string, RoomLink>} [opened]
+ * @property {Record<string, RoomLink & {seq: number}>} [opened]
+ * @property {Record<string, Question>} [questions]
+ * @property {Description} [description]
  * @property {DeviceState} [device]
  * @property {string} [notice]
  * @property {boolean} [failed]
  * @property {Alert} [alert]
- * @property {boolean} [blur]
+ * @property {string} [lost]
  * @property {{name: string, text: string}} [panel]
  * @property {Reply & {at?: number}} [thread]
  * @property {string} [query]
@@ -68,7 +74,7 @@
 /**
  * An entry of the outbox, which is also the action that sends it. Later versions must be able to read these.
  * @typedef {object} Entry
- * @property {'send' | 'go'} do
+ * @property {'send' | 'go' | 'next-unread'} do
  * @property {string} id
  * @property {number} at orders the entries
  * @property {string} user
@@ -77,6 +83,10 @@
  * @property {number} seen
  * @property {string} [label] of the room
  * @property {string} [shown] displayed in place of text
+ * @property {string} [line] runs in place of text, without being resolved
+ * @property {Sight} [sight] what the user saw while typing a command
+ * @property {number} [linked] the message that was still being opened, whose thread gets the text
+ * @property {Question} [question] waits for the user's answer
  * @property {string} [panel] the dialog in which the text of a "go" was typed
  * @property {Reply} [reply]
  * @property {boolean} [thread] reply is the root of the thread in which it was written

@@ -29,6 +29,8 @@ var serverTerms = strings.NewReplacer("no router", "the server is not available"
 
 // sentState is what the page has been sent on its current connection.
 type sentState struct {
+	description description
+
 	page     pageState
 	last     uint64
 	marks    string
@@ -78,11 +80,11 @@ func (f *frame) setOutcome(id, failure string) {
 }
 
 // setOpened reports the room that the line with an ID leads to.
-func (f *frame) setOpened(id string, room roomLink) {
+func (f *frame) setOpened(id string, room roomLink, seq uint64) {
 	if f.Opened == nil {
-		f.Opened = map[string]roomLink{}
+		f.Opened = map[string]openedPlace{}
 	}
-	f.Opened[id] = room
+	f.Opened[id] = openedPlace{room, seq}
 }
 
 func parseTemplates() (*template.Template, error) {

@@ -61,8 +61,9 @@ type session struct {
 	choice     int             // see pageState.Choice
 	opening    map[string]bool // IDs of the commands whose room the page waits for
 	signIn     signIn
-	completing string // the text whose completions wait for the directory
-	marks      string // read positions from the page that have not been applied yet
+	describing chat.Outgoing // the text in the page's input, if the page wants its description
+	completing string        // the text whose completions wait for the directory
+	marks      string        // read positions from the page that have not been applied yet
 
 	firstRun     *firstRun // nil until the user submits the first-run page
 	firstRunDone bool      // the user has left that page
@@ -302,21 +303,18 @@ func (s *session) sendFrame() {
 func (s *session) takeEvents() {
 	s.answerQueries()
 	s.completeAgain()
-	for _, opened := range s.chat.TakeOpened() {
-		if s.opening[opened.ID] {
-			s.next.setOpened(opened.ID, s.roomLink(opened.Room))
-		}
-	}
-	for _, outcome := range s.chat.TakeOutcomes() {
-		delete(s.opening, outcome.ID)
-		s.next.setOutcome(outcome.ID, oneLine(outcome.Failure))
-	}
+	s.describe()
+	s.takeOutcomes()
 	s.takeAlerts()
 	if a := s.alert; a.Show {
 		sound := a.Ring && s.chat.Config().Bell
 		s.next.Alert, s.alert = &alert{s.roomLink(a.Room), a.Seq, oneLine(a.Title), a.Body(), sound}, chat.Alert{}
 	}
-	s.next.Notice, s.next.Blur = oneLine(s.st.Notice), s.chat.InputIsStale()
+	if d := s.st.Destination; d != nil && d.Failure != "" { // The page has the destination.
+		s.next.Lost = oneLine(d.Failure)
+		s.chat.Return()
+	}
+	s.next.Notice = oneLine(s.st.Notice)
 	s.next.Failed = s.next.Failed && s.st.Notice != ""
 	s.chat.ResumeInput() // also clears the notice
 }

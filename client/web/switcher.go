@@ -13,7 +13,6 @@ import (
 	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
-	"positivity-exchange/comms/displayname"
 )
 
 const (
@@ -38,6 +37,8 @@ type switcherPanel struct {
 	NewRoom   *newRoom   // nil unless a room could be created with the query as its title
 	Pending   bool       // the list may still change
 	err       error      // why it is unknown whether the query names an account
+
+	find func() (room string, err error) // see command.Find
 }
 
 // lookUpAccount returns whether a name is an account that has a device; see switcher.accounts. If the result is not
@@ -77,9 +78,15 @@ func (s *session) switcherPanel(dialog, text string) switcherPanel {
 	st := s.st
 	p := switcherPanel{Query: strings.TrimLeft(text, "#@"), OnlyUsers: dialog == "direct" || strings.HasPrefix(text, "@")}
 	onlyRooms := strings.HasPrefix(text, "#")
+	accepts := func(room string) bool {
+		if st.IsDirect(room) {
+			return !onlyRooms
+		}
+		return !p.OnlyUsers
+	}
 	add := func(r *state.Room) {
 		isListed := slices.ContainsFunc(p.Rooms, func(item roomItem) bool { return item.Name == r.Name })
-		if direct := r.IsDirect(); isListed || direct && onlyRooms || !direct && p.OnlyUsers || len(p.Rooms) >= maxListed {
+		if isListed || !accepts(r.Name) || len(p.Rooms) >= maxListed {
 			return
 		}
 		item := s.roomItem(r)
@@ -92,27 +99,22 @@ func (s *session) switcherPanel(dialog, text string) switcherPanel {
 		}
 	}
 
-	for _, r := range st.Mine() {
-		if comms.RoomTitle(r.Name, st.User) == p.Query {
-			add(r)
-		}
-	}
 	known, err := s.lookUpAccount(p.Query)
 	if known && err == nil {
-		addUser(p.Query)
+		st.Found = st.Found.With(p.Query)
 	} else if !errors.Is(err, errNoAccount) {
 		p.err = err
 	}
 	p.Pending = !known || directory.Pending || !s.chat.HasRoomList() || s.chat.Session().Own() && !st.Personal.Known
-	if r := st.Room(p.Query); r != nil && p.Query != "" {
-		add(r)
+	p.find = func() (string, error) {
+		room, _, err := command.Find(st, p.Query, accepts)
+		return room, err
 	}
 	st.Palette.Query = lineedit.NewInput(p.Query)
-	choices := command.Choices(st)
-	if p.Query != "" {
-		slices.SortStableFunc(choices, func(a, b state.Choice) int { return cmp.Compare(rank(st, a, p.Query), rank(st, b, p.Query)) })
+	if r := st.Room(p.Query); r != nil && comms.IsPrivate(r.Name) { // by its full name
+		add(r)
 	}
-	for _, choice := range choices {
+	for _, choice := range command.Choices(st) {
 		if r := st.Room(choice.Room); r != nil {
 			add(r)
 		} else if !strings.HasPrefix(choice.Name, "/") {
@@ -167,19 +169,6 @@ func (s *session) createPanel(title string) createPanel {
 	return p
 }
 
-// rank orders the matches of a query: names that begin with it come first, and among them the user's own rooms.
-func rank(st state.State, choice state.Choice, query string) (rank int) {
-	if !strings.HasPrefix(strings.ToLower(strings.TrimLeft(choice.Name, "#[@")), query) {
-		rank += 3
-	}
-	if r := st.Room(choice.Room); r == nil {
-		rank++
-	} else if r.Place == 0 {
-		rank += 2
-	}
-	return rank
-}
-
 // listIsComplete reports whether the first entry of the open dialog is final, so that Enter may choose it.
 func (s *session) listIsComplete() bool {
 	if isPeopleList(s.panel.Name) {
@@ -188,8 +177,7 @@ func (s *session) listIsComplete() bool {
 	return s.panel.Name != "rooms" && s.panel.Name != "direct" || !s.switcherPanel(s.panel.Name, s.panel.Text).Pending
 }
 
-// answerQueries responds to the "go" actions. The page sends one if the user presses Enter before the list has
-// arrived. The user has not seen the result, so it must begin with the query.
+// answerQueries responds to the "go" actions. The page sends one if the user presses Enter before the list has arrived.
 func (s *session) answerQueries() {
 	for len(s.switcher.waiting) > 0 && s.st.LoggedIn {
 		a := s.switcher.waiting[0]
@@ -198,20 +186,12 @@ func (s *session) answerQueries() {
 			return
 		}
 		s.switcher.waiting = s.switcher.waiting[1:]
-		switch {
-		case p.err != nil:
-			s.next.setOutcome(a.ID, errorText(p.err))
-		case len(p.Rooms) == 0 || !p.Rooms[0].beginsWith(p.Query):
-			s.next.setOutcome(a.ID, "No room or user is named “"+oneLine(p.Query)+"”.")
-		default:
-			s.next.setOpened(a.ID, s.roomLink(p.Rooms[0].Name))
-			s.next.setOutcome(a.ID, "")
+		room, err := p.find()
+		if err = cmp.Or(p.err, err); err != nil {
+			s.next.setOutcome(a.ID, errorText(err))
+			continue
 		}
+		s.next.setOpened(a.ID, s.roomLink(room), 0)
+		s.next.setOutcome(a.ID, "")
 	}
-}
-
-// beginsWith reports whether the room's title or name, or a word of its user's display name, begins with query.
-func (r roomItem) beginsWith(query string) bool {
-	isRoom := strings.HasPrefix(strings.ToLower(r.Title), query) || (r.Icon == "hash" && strings.HasPrefix(r.Name, query))
-	return isRoom || (r.Face.Name != "" && displayname.NewQuery(query).Matches("", r.Face.Name))
 }

@@ -207,6 +207,8 @@ func (f *Server) respond(c comms.Command) []comms.Event {
 		for _, user := range c.Users {
 			if user != BlockedUser {
 				list.People = append(list.People, comms.Profile{User: user})
+			} else {
+				list.Inactive = append(list.Inactive, user)
 			}
 		}
 		return []comms.Event{list}

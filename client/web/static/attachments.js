@@ -122,6 +122,14 @@ function abandon(caption) {
 	if (caption && !attachments.some(a => a.caption === caption)) release(caption, false)
 }
 
+/** @param {string} placeholder whose files are removed, because its room did not open */
+export function dropAttachments(placeholder) {
+	const dropped = attachments.filter(a => a.to.room === placeholder)
+	for (const attachment of dropped) remove(attachment)
+	const names = dropped.map(a => nameField(a).value).join(', ')
+	if (names) setTimeout(showNotice, 0, `Not sent, because the room did not open: ${names}`) // after the change of room
+}
+
 /** discardAttachments removes the files of all rooms, and cancels their uploads. */
 export function discardAttachments() {
 	for (const attachment of attachments) remove(attachment)
@@ -158,13 +166,12 @@ export function sendAttachments({id, reply, also}) {
 /**
  * moveAttachments gives the files of a placeholder their room.
  * @param {string} placeholder
- * @param {RoomLink} to
- * @param {boolean} opened is false if that is not the room that they were meant for
+ * @param {RoomLink | null} to is null if the room did not open
  */
-export function moveAttachments(placeholder, {room, label}, opened) {
+export function moveAttachments(placeholder, to) {
 	for (const attachment of attachments.filter(a => a.to.room === placeholder)) {
-		attachment.to = {room, label}
-		if (!opened && attachment.caption) setSending(attachment, undefined, 'the room for this file did not open.')
+		if (to) attachment.to = {room: to.room, label: to.label}
+		else if (attachment.caption) setSending(attachment, undefined, 'the room for this file did not open.')
 	}
 	showAttachments()
 	uploadAll()

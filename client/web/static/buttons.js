@@ -1,11 +1,13 @@
 // The buttons, links and forms that the templates and index.html declare with data attributes.
-import {startEdit, startReply} from './composer.js'
+import {placeIn} from './commands.js'
+import {retryEntry, startEdit, startReply} from './composer.js'
 import {send} from './connection.js'
+import {openWith} from './destination.js'
 import {closest, dialog, find, input, touch} from './dom.js'
 import {setContext} from './drafts.js'
-import {choose, closeList, linkOf, openList, opensRoom, openWith, rememberPlace} from './navigation.js'
+import {choose, closeList, linkOf, openList, rememberPlace} from './navigation.js'
 import {notLoaded, showConfirmation, showNotice, showOffline} from './notices.js'
-import {discard, newEntry, retry, run} from './outbox.js'
+import {discard, newEntry, post, run} from './outbox.js'
 import {closePanel, openPanel, openSearch, releasePanel} from './panels.js'
 import {threadOf} from './rows.js'
 import {goToEnd} from './scroll.js'
@@ -36,7 +38,8 @@ export const actions = {
 	'show-root': () => choose(state.origin, state.thread?.seq),
 	'copy-link': ({text = ''}) => copy(text, 'Link'),
 	copy: ({text = ''}) => copy(text, 'Text'),
-	retry: ({id = ''}) => retry(id),
+	retry: ({id = ''}) => retryEntry(id),
+	return: () => choose(state.origin),
 	discard: ({id = ''}) => discard(id),
 	react({seq, text}) {
 		run(`/react #${seq} ${text}`)
@@ -71,8 +74,7 @@ export const actions = {
 	},
 	'next-unread'() {
 		if (!state.online) return showOffline()
-		choose(state.origin) // On a phone, Activity covers the room.
-		send({do: 'next-unread'})
+		openWith({...newEntry(state, 'Next unread'), do: 'next-unread'})
 	},
 	'read-all'() {
 		closePanel()
@@ -125,11 +127,15 @@ export async function writeClipboard(text) {
 	}
 }
 
-/** @param {string} command */
-function runFromDialog(command) {
-	if (!state.online && !opensRoom(command)) return showOffline() // The dialog stays, with what the user has typed.
+/**
+ * @param {string} command
+ * @param {boolean} hasName whether the user has typed a name into it, which can lead to a question
+ */
+function runFromDialog(command, hasName = false) {
+	if (!state.online && !placeIn(command)) return showOffline() // The dialog stays, with what the user has typed.
 	closeList()
-	if (opensRoom(command)) openWith(newEntry(state, command))
+	if (placeIn(command)) openWith(newEntry(state, command))
+	else if (hasName) post({...newEntry(state, command), command: true})
 	else run(command)
 }
 
@@ -184,6 +190,6 @@ dialog.addEventListener('submit', e => {
 	const fields = [...form.querySelectorAll('input')].map(field => field.value)
 	const value = fields.join(form.matches('.hours') ? '-' : ' ')
 	if (form.dataset.send) send({do: form.dataset.send, text: `${form.dataset.text} ${value}`})
-	else runFromDialog(`${form.dataset.run} ${value}`)
+	else runFromDialog(`${form.dataset.run} ${value}`, form.dataset.run === '/member')
 	releasePanel()
 })

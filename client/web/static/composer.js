@@ -1,27 +1,24 @@
 // Sending what the user has written.
 /** @import {Entry} from '../protocol.js' */
 import {hasAttachments, sendAttachments} from './attachments.js'
+import {isCommand, isUnknown, needsNoRoom, placeIn} from './commands.js'
 import {handleCompletionKey, hideCompletions} from './completions.js'
+import {cancel, openWith} from './destination.js'
 import {$, closest, input, touch} from './dom.js'
 import {clearDraft, context, saveDraft, setContext} from './drafts.js'
 import {isInCodeBlock} from './formatting.js'
-import {opensRoom, openWith} from './navigation.js'
+import {describe, describedLine, handleIntentKey, sight} from './intent.js'
+import {choose} from './navigation.js'
 import {showNotice} from './notices.js'
-import {holdBack, newEntry, post} from './outbox.js'
+import {answer, discard, entryOf, holdBack, newEntry, notOpened, onAnswer, post, retry, run} from './outbox.js'
 import {closePanel} from './panels.js'
 import {hideToolbar, messageOf, textOf} from './rows.js'
 import {goToEnd, scrollByPages} from './scroll.js'
-import {state} from './state.js'
+import {isPlaceholder, state} from './state.js'
 import {alsoInRoom, closeThread, showThreadEnd, threadCoversRoom, writeIn} from './thread.js'
 
 /** The server closes the connection for a larger action. */
 const maxActionBytes = 1e6
-
-/**
- * isCommand reports whether a text may be a slash command. "//text", "/me" and paths are messages.
- * @param {string} text
- */
-const isCommand = text => /^\/(?!me )[^\s/]+(\s|$)/.test(text)
 
 /**
  * entryFor returns the outbox entry for a text in the composer.
@@ -30,31 +27,36 @@ const isCommand = text => /^\/(?!me )[^\s/]+(\s|$)/.test(text)
  */
 function entryFor(text) {
 	const {edit, reply} = context
-	if (edit) return {...newEntry(state, `/edit #${edit.seq} ${text}`), command: true, repeat: true, shown: text}
-	const entry = {...newEntry(state, text), command: isCommand(text), reply}
+	if (edit) {
+		const line = `/edit #${edit.seq} ${text}`
+		return {...newEntry(state, line), line, command: true, repeat: true, shown: text}
+	}
+	/** @type {Entry} */
+	const entry = {...newEntry(state, text), reply, linked: state.linked.seq}
+	if (isCommand(text)) Object.assign(entry, {command: true, sight: sight(), line: describedLine(text)})
+	if (state.failure && !placeIn(text)) entry.failure = notOpened
 	return state.inThread && state.thread ? {...entry, reply: state.thread, thread: true, also: alsoInRoom.checked} : entry
 }
 
 function submit() {
 	const text = input.value.trimEnd()
 	const entry = entryFor(text)
-	const withFiles = !entry.command && hasAttachments()
+	const withFiles = !entry.command && !state.failure && hasAttachments()
 	if (!text && !withFiles) return
 	if (new Blob([JSON.stringify(entry)]).size > maxActionBytes) return showNotice('Not sent: the message is too long.')
-	if (state.doubtful && !entry.command) {
-		state.doubtful = false
-		return showNotice(`Not sent yet, because you are now in ${state.label}. Send again to post here.`)
-	}
+	if (!context.edit && isUnknown(text)) return run(text, state.origin) // It stays in the input, and the server suggests another.
 	hideCompletions()
 	try {
-		if (opensRoom(entry.text)) return openWith(entry, clearDraft)
-		if (!withFiles) post(entry)
+		if (placeIn(entry.text)) return openWith(entry, clearDraft)
+		if (isPlaceholder(state.room) && needsNoRoom(text)) run(text, state.origin)
+		else if (!withFiles) post(entry)
 		else if (text) holdBack(entry)
 	} catch {
 		return showNotice('Not sent: the browser has no space to keep the message.')
 	}
 	if (withFiles) sendAttachments(entry)
 	clearDraft()
+	describe()
 	if (!entry.command) alsoInRoom.checked = false
 	if (entry.thread) showThreadEnd()
 	else if (!entry.command) goToEnd()
@@ -68,8 +70,33 @@ export function offerCorrection(entry) {
 	if (!entry.command || entry.shown || entry.room !== state.room || !!entry.thread !== state.inThread || input.value || context.edit) return false
 	input.value = entry.text
 	saveDraft()
+	describe()
 	return true
 }
+
+/** @param {string} id of a failed entry. If its room did not open, the user decides where its text goes. */
+export function retryEntry(id) {
+	const entry = entryOf(id)
+	if (!entry || !isPlaceholder(entry.room)) return retry(id)
+	if (context.edit) setContext({})
+	const texts = isCommand(entry.text) ? [entry.text, input.value] : [input.value, entry.text]
+	input.value = texts.filter(Boolean).join('\n')
+	saveDraft()
+	describe()
+	discard(id)
+}
+
+onAnswer((entry, option) => {
+	if (!option.line) {
+		cancel(entry)
+		if (!entry.opens) offerCorrection(entry)
+	} else if (placeIn(option.line) && !option.exact && !entry.opens) {
+		discard(entry.id)
+		openWith(newEntry(state, option.line))
+	} else {
+		answer(entry, option)
+	}
+})
 
 /** @param {number} seq */
 export function startReply(seq) {
@@ -111,9 +138,10 @@ input.addEventListener('input', saveDraft)
 input.addEventListener('keydown', e => {
 	if (e.isComposing || e.keyCode === 229 || e.altKey) return // 229: an input method is composing a word
 	if (e.key === 'Escape' && e.shiftKey) return // See keyboard.js.
-	if (handleCompletionKey(e)) return e.preventDefault()
+	if (handleCompletionKey(e) || handleIntentKey(e)) return e.preventDefault()
 	const enterSends = e.ctrlKey || e.metaKey || !touch.matches && !isInCodeBlock()
 	if (e.key === 'Escape' && (context.reply || context.edit)) setContext({})
+	else if (e.key === 'Escape' && isPlaceholder(state.room)) choose(state.origin)
 	else if (e.key === 'Escape' && state.thread) closeThread()
 	else if (e.key === 'Escape') goToEnd()
 	else if (e.key === 'Enter' && !e.shiftKey && enterSends) submit()

@@ -81,18 +81,24 @@ export function clearDraft() {
 	setContext({})
 }
 
+/** @param {string} place whose draft is removed and returned */
+export function takeDraft(place) {
+	const text = draftOf(place)
+	write(keyOf('draft', place), '')
+	return text
+}
+
 /**
- * moveDraft appends a placeholder's draft to that of a room, and reports whether there was one.
- * @param {string} placeholder
- * @param {string} room
+ * moveDraft adds the draft of one place to that of another. A command comes first, or it would be posted as text.
+ * @param {string} from
+ * @param {string} to
  */
-export function moveDraft(placeholder, room) {
-	const text = read(keyOf('draft', placeholder))
-	if (!text) return false
-	write(keyOf('draft', room), [read(keyOf('draft', room)), text].filter(Boolean).join('\n'))
-	write(keyOf('draft', placeholder), '')
-	write(keyOf('context', room), '') // The text was not written as that room's reply or edit.
-	return true
+export function moveDraft(from, to) {
+	const text = takeDraft(from)
+	if (!text) return
+	const texts = text.startsWith('/') ? [text, draftOf(to)] : [draftOf(to), text]
+	write(keyOf('draft', to), texts.filter(Boolean).join('\n'))
+	write(keyOf('context', to), '') // The text was not written as that room's reply or edit.
 }
 
 /** @param {string} room whose draft, reply and edit are deleted, with those of its threads */

@@ -1,36 +1,22 @@
 // Which room the user is in. The page decides that at once, and the server follows, so that text goes to the room that
 // the user chose last, however slow the connection is.
-/** @import {Entry, RoomLink} from '../protocol.js' */
+/** @import {RoomLink} from '../protocol.js' */
 /** @import {Place} from './scroll.js' */
-import {moveAttachments, showAttachments} from './attachments.js'
+import {showAttachments} from './attachments.js'
 import {hideCompletions} from './completions.js'
 import {send} from './connection.js'
 import {$, dialog, find, findAll, input, instantiate, touch} from './dom.js'
-import {hasDraft, moveDraft, showDraft} from './drafts.js'
+import {hasDraft, showDraft} from './drafts.js'
 import {leaveStep, pushStep, replaceStep} from './history.js'
+import {describe} from './intent.js'
 import {showNotice} from './notices.js'
-import {entryOf, moveEntries, post, showIn, showOutbox} from './outbox.js'
+import {showOutbox} from './outbox.js'
 import {closePanel} from './panels.js'
 import {switchRows} from './rows.js'
 import {currentPlace, goToEnd, leaveRoom, position, restoreScroll, returnTo} from './scroll.js'
 import {closeSearch, hasSearch, searchCoversRoom, showResults, uncoverRoom} from './search.js'
-import {isPlaceholder, placeholderFor, serverHasRoom, state} from './state.js'
-import {address, closeThread, placeholderOf, requestThread, resumeThread, threadCoversRoom} from './thread.js'
-
-/** For each command that opens a room: "again" if it may be repeated, or else "once". */
-const openingCommands = new Map(document.documentElement.dataset.opening?.split(' ').map(word => {
-	const [name, repeats] = word.split(':')
-	return [name, repeats]
-}))
-/** A user who has typed this recently may not have noticed a change of room. */
-const typingPause = 2000
-let typedAt = 0
-
-/** @param {string} text */
-const commandOf = text => text.match(/^\/(\S+) +\S/)?.[1].toLowerCase() ?? ''
-
-/** @param {string} text of the input */
-export const opensRoom = text => openingCommands.has(commandOf(text))
+import {isPlaceholder, serverHasRoom, state} from './state.js'
+import {address, closeThread, placeholderOf, resumeThread, threadCoversRoom} from './thread.js'
 
 export const roomLinks = () => findAll($('rooms'), 'a')
 
@@ -69,10 +55,11 @@ export function choose(link, seq = 0, isNewStep = true) {
 		if (threadCoversRoom()) closeThread()
 		reveal()
 		if (seq) send({do: 'jump', seq})
-		return
+	} else {
+		enter(link)
+		request(seq)
 	}
-	enter(link)
-	request(seq)
+	state.linked = {seq, draft: input.value}
 }
 
 /** rememberPlace lets Back return to the reading position, which a link is about to leave. */
@@ -86,7 +73,7 @@ function returnToPlace({place, seq}) {
 }
 
 /** @param {number} seq */
-function request(seq = 0) {
+export function request(seq = 0) {
 	state.choice++
 	const where = seq ? {seq} : {resume: true, ...position()}
 	if (state.online) send({do: 'open', room: state.room, choice: state.choice, ...where})
@@ -96,8 +83,10 @@ function request(seq = 0) {
  * enter changes the page to a room whose rows have not arrived yet.
  * @param {RoomLink} link
  */
-function enter({room, label}) {
+export function enter({room, label}) {
 	closeThread()
+	$('composer').dispatchEvent(new Event('leaving'))
+	state.linked.seq = 0
 	const place = switchRows(state.room, room)
 	state.room = room
 	state.label = label
@@ -116,12 +105,12 @@ function enter({room, label}) {
 	showOutbox()
 	reveal()
 	if (place) returnTo(place)
+	describe()
 }
 
 /** reveal uncovers the chosen room for typing. */
 function reveal() {
 	replaceStep(null, address())
-	state.doubtful = false
 	closePanel()
 	uncoverRoom()
 	showList(false)
@@ -134,7 +123,8 @@ export function showRoom() {
 	if (isLoaded) state.label = state.origin.label = state.page.label
 	input.placeholder = placeholderOf(state.inThread)
 	const what = state.label.startsWith('#') ? state.label : 'your conversation with ' + state.label
-	const loading = state.online ? 'Loading…' : 'Messages will load when you are back online.'
+	const waiting = state.online ? 'Loading…' : 'Messages will load when you are back online.'
+	const loading = state.failure ? '' : waiting
 	$('start').textContent = isLoaded && !state.page.older ? `This is the beginning of ${what}.` : loading
 	showReadOnly(isLoaded ? state.page.readOnly : '')
 	$('chat').classList.toggle('archived', isLoaded && !!state.page.archived)
@@ -154,78 +144,6 @@ function showReadOnly(reason = '') {
 	}
 }
 
-/**
- * openWith posts an entry that opens a room which only the server can name, and enters a placeholder for that room. It
- * throws if the browser has no space.
- * @param {Entry} entry a command for which opensRoom is true, or a "go"
- * @param {() => void} posted is called while the previous room is still the chosen one
- */
-export function openWith(entry, posted = () => {}) {
-	const repeat = openingCommands.get(commandOf(entry.text)) !== 'once'
-	post({...entry, ...state.origin, seen: isPlaceholder(entry.room) ? 0 : entry.seen, command: true, opens: true, repeat})
-	posted()
-	typedAt = 0
-	const name = entry.do === 'go' ? entry.text : entry.text.match(/^\S+\s+(?:"([^"]*)|(\S+))/)?.slice(1).join('') ?? ''
-	state.choice++
-	enter({room: placeholderFor(entry.id), label: name.slice(0, 64) + '…'})
-}
-
-/**
- * resolve replaces the placeholder of a command with the room that the command has opened.
- * @param {string} id
- * @param {RoomLink} link
- */
-export function resolve(id, link) {
-	const placeholder = placeholderFor(id)
-	showIn(id, link)
-	moveDraft(placeholder, link.room)
-	moveAttachments(placeholder, link, true)
-	if (state.room === placeholder) choose(link)
-	else if (state.room === link.room) showDraft()
-	moveEntries(placeholder, link, '')
-}
-
-/**
- * abandon returns to the previous room after a command has failed. Nothing that was written for its room is sent.
- * @param {string} id
- */
-export function abandon(id) {
-	const placeholder = placeholderFor(id)
-	const entry = entryOf(id)
-	const origin = entry ? {room: entry.room, label: entry.label ?? entry.room} : state.origin
-	const hadEntries = moveEntries(placeholder, origin, 'Not sent: the room for this message did not open. Retry posts it here.')
-	const hadDraft = moveDraft(placeholder, origin.room)
-	moveAttachments(placeholder, origin, false)
-	if (state.room !== placeholder) return
-	choose(origin, 0, false)
-	state.doubtful = hadEntries || hadDraft || Date.now() - typedAt < typingPause
-}
-
-/** catchUp tells a new connection what the user has chosen since it was opened. */
-export function catchUp() {
-	if (!isPlaceholder(state.room)) {
-		if (state.room && state.page.choice !== state.choice) request()
-	} else if (!entryOf(state.room.slice(1))) {
-		abandon(state.room.slice(1)) // Another tab has received the outcome.
-	}
-}
-
-/**
- * follow handles a room that the server has opened by itself, as after /leave or a ban.
- * @param {boolean} isStray whether an old command has opened it, which the user's later choice overrides
- * @param {boolean} isUnexpected
- */
-export function follow(isStray, isUnexpected) {
-	if (state.page.choice !== state.choice || isPlaceholder(state.room) || state.page.room === state.room) return
-	if (isStray) {
-		request()
-		return requestThread()
-	}
-	const wasTyping = !!state.room && (isUnexpected || !!input.value || Date.now() - typedAt < typingPause)
-	enter(state.page)
-	state.doubtful = wasTyping
-}
-
 const isListing = () => $('chat').classList.contains('listing')
 
 /** @param {boolean} shown whether the room list covers the conversation on a narrow screen */
@@ -243,10 +161,6 @@ export function openList() {
 export const closeList = () => reveal()
 
 $('rooms').addEventListener('arranged', showRoom)
-
-input.addEventListener('beforeinput', () => {
-	if (!input.value.startsWith('/')) typedAt = Date.now()
-})
 
 // Browsers also send popstate when the user edits the address or follows a link to it.
 addEventListener('popstate', e => {

@@ -1,10 +1,21 @@
 // The outbox. A message stays in the storage, and is resent under the same ID, until its outcome arrives.
-/** @import {Entry, RoomLink} from '../protocol.js' */
+/** @import {Entry, Option, Question, RoomLink} from '../protocol.js' */
+import {isCommand} from './commands.js'
 import {send} from './connection.js'
 import {$, find, findAll, instantiate} from './dom.js'
+import {showIntent, showQuestion} from './intent.js'
 import {showNotice, showOffline} from './notices.js'
-import {isPlaceholder, newID, state} from './state.js'
+import {isPlaceholder, newID, placeholderFor, state} from './state.js'
 import {load, loadAll, save, trySave} from './storage.js'
+
+export const notOpened = 'Not sent: the room did not open.'
+/** @type {(entry: Entry, option: Option) => void} */
+let handleAnswer = () => {}
+
+/** @param {typeof handleAnswer} handler is called when the user has answered the question of an entry */
+export function onAnswer(handler) {
+	handleAnswer = handler
+}
 
 /** @type {Set<string>} this page's commands that must not be sent again, and have no outcome yet */
 const running = new Set()
@@ -56,12 +67,55 @@ export function post(entry) {
 	showOutbox()
 }
 
+/**
+ * mayWait reports whether the server may need a lookup or an answer for an entry, which later ones must not overtake.
+ * @param {Entry} entry
+ */
+function mayWait(entry) {
+	const isUnresolved = !!entry.sight && !entry.line
+	return !entry.failure && !entry.opens && (isUnresolved || !!entry.linked)
+}
+
 /** @param {Entry} entry */
 function transmit(entry) {
-	if (!state.online || entry.failure || isPlaceholder(entry.room)) return
+	const isBehind = entries().some(other => other.at < entry.at && other.room === entry.room && mayWait(other))
+	if (!state.online || entry.failure || entry.question || isPlaceholder(entry.room) || (isBehind && entry.isNew && !entry.opens)) return
 	rewrite({...entry, isNew: false})
 	if (runsOnce(entry)) running.add(entry.id)
 	send(entry)
+}
+
+/** transmitWaiting sends the entries that have waited behind another. */
+function transmitWaiting() {
+	for (const entry of entries().filter(entry => entry.isNew)) transmit(entry)
+}
+
+/** questions returns the entries whose question is for the chosen place. */
+export const questions = () => entries().filter(entry => entry.question && isHere(entry))
+
+/** @param {Entry} entry */
+const isHere = entry => state.room === (entry.opens ? placeholderFor(entry.id) : entry.room)
+
+/**
+ * ask stores the question that the server has returned for an entry, and reports whether the user is there to answer.
+ * @param {Entry} entry
+ * @param {Question} question
+ */
+export function ask(entry, question) {
+	running.delete(entry.id)
+	rewrite({...entry, question, isNew: true})
+	return isHere(entry)
+}
+
+/**
+ * answer sends an entry again, as the line of one of its options.
+ * @param {Entry} entry
+ * @param {Option} option
+ */
+export function answer(entry, {line, exact}) {
+	const isText = !isCommand(line) || (exact && !line.startsWith('/'))
+	post({...entry, question: undefined, text: line, line: exact ? line : '', command: !isText})
+	transmitWaiting()
 }
 
 /**
@@ -88,12 +142,13 @@ export function release(id, uploaded) {
 /**
  * run runs the command of a button, which has no entry.
  * @param {string} text
+ * @param {RoomLink} to
  */
-export function run(text) {
-	if (!state.online || isPlaceholder(state.room)) return showOffline()
-	const entry = newEntry(state, text)
+export function run(text, to = state) {
+	if (!state.online || isPlaceholder(to.room)) return showOffline()
+	const entry = newEntry(to, text)
 	running.add(entry.id)
-	send(entry)
+	send({...entry, line: text})
 }
 
 /** resend sends the waiting entries on a new connection. It returns the IDs of the commands that it may not send. */
@@ -101,7 +156,7 @@ export function resend() {
 	const waiting = entries().filter(entry => !entry.failure)
 	const lost = waiting.filter(entry => runsOnce(entry) && !entry.isNew)
 	for (const entry of waiting) {
-		if (!lost.includes(entry)) transmit(entry)
+		if (!lost.includes(entry)) transmit(isHere(entry) ? entry : {...entry, question: undefined})
 	}
 	return lost.map(entry => entry.id)
 }
@@ -124,22 +179,34 @@ export function settle(id, failure) {
 	if (!failure) save('out.' + id, '')
 	else if (entry) rewrite({...entry, failure})
 	else showNotice(failure)
+	if (entry && mayWait(entry)) transmitWaiting()
 }
 
 /**
- * moveEntries gives the entries of a placeholder their room. They are sent, unless there is a failure.
+ * moveEntries gives the entries of a placeholder their room, and sends them.
  * @param {string} placeholder
- * @param {RoomLink} to
- * @param {string} failure
+ * @param {RoomLink & {seq: number}} to
  */
-export function moveEntries(placeholder, {room, label}, failure) {
-	const held = entries().filter(entry => entry.room === placeholder)
-	for (const entry of held) {
-		const moved = {...entry, room, label, seen: state.lastSeqs.get(room) ?? 0, failure: failure || entry.failure}
+export function moveEntries(placeholder, {room, label, seq}) {
+	for (const entry of entries().filter(entry => entry.room === placeholder)) {
+		const moved = {...entry, room, label, seen: state.lastSeqs.get(room) ?? 0, linked: seq}
 		rewrite(moved)
 		transmit(moved)
 	}
-	return held.length > 0
+}
+
+/**
+ * failEntries lists the entries of a placeholder as not sent, with the command that was to open it if that has a text.
+ * @param {string} id of the command
+ * @param {RoomLink} placeholder
+ */
+export function failEntries(id, {room, label}) {
+	const hasText = /^\s*\/\S+ +\S+ +\S/
+	running.delete(id)
+	for (const entry of entries().filter(entry => entry.room === room || entry.id === id)) {
+		if (entry.id === id && !hasText.test(entry.text)) save('out.' + id, '')
+		else rewrite({...entry, room, label, question: undefined, failure: entry.failure || notOpened})
+	}
 }
 
 /**
@@ -161,6 +228,7 @@ export function retry(id) {
 /** @param {string} id */
 export function discard(id) {
 	save('out.' + id, '')
+	transmitWaiting()
 	showOutbox()
 }
 
@@ -185,6 +253,9 @@ export function showOutbox() {
 		if (!shown.some(entry => entry.id === row.id && listOf(entry) === row.parentElement)) row.remove()
 	}
 	for (const entry of shown) showEntry(entry)
+	const [asked] = questions()
+	showQuestion(asked, option => handleAnswer(asked, option))
+	showIntent()
 
 	const waiting = all.filter(entry => !hasFailed(entry) && entry.do === 'send').length
 	const offline = `${state.refusal || 'Offline. Reconnecting…'} ${waiting ? waiting + ' waiting to be sent.' : ''}`
@@ -216,6 +287,8 @@ function showEntry(entry) {
 	row.classList.toggle('failed', hasFailed(entry))
 	const elsewhere = entry.room === state.room ? '' : `For ${entry.label ?? entry.room}. `
 	const failure = hasFailed(entry) ? elsewhere + entry.failure : ''
+	const retryButton = find(row, '[data-do=retry]', HTMLElement)
+	if (isPlaceholder(entry.room) && hasFailed(entry) && retryButton.textContent === 'Retry') retryButton.textContent = 'Move to the input'
 	const error = find(row, '.error span', HTMLElement)
 	if (error.textContent !== failure) error.textContent = failure
 }

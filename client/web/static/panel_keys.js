@@ -1,6 +1,7 @@
 // What Enter and the arrow keys choose in the dialog.
+import {openWith} from './destination.js'
 import {closest, dialog, findAll} from './dom.js'
-import {choose, linkOf, openWith, roomLinks} from './navigation.js'
+import {choose, linkOf, roomLinks} from './navigation.js'
 import {newEntry} from './outbox.js'
 import {findsRooms, query, search} from './panels.js'
 import {state} from './state.js'
@@ -8,6 +9,7 @@ import {state} from './state.js'
 /** @param {string} text the query whose results the dialog lists */
 export function setListed(text) {
 	search.listed = text
+	dialog.classList.toggle('listed', findsRooms() && text === query.value) // highlights the row that Enter opens
 	if (search.enterPressed && dialog.open) chooseFirst()
 }
 

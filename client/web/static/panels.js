@@ -51,6 +51,7 @@ export function showPanel(name, about) {
 	if (dialog.dataset.name !== name) {
 		body.replaceChildren()
 		search.listed = null
+		dialog.classList.remove('listed')
 		hasInput = false
 	}
 	search.enterPressed = false
@@ -146,6 +147,7 @@ export function releasePanel() {
 }
 
 function sendQuery() {
+	dialog.classList.remove('listed')
 	search.enterPressed = false
 	send({do: 'panel', panel: dialog.dataset.name, text: query.value})
 }

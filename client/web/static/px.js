@@ -6,10 +6,13 @@ import {discardAttachments} from './attachments.js'
 import {showCompletions} from './completions.js'
 import {offerCorrection} from './composer.js'
 import {checkConnection, close, connect, listen, send} from './connection.js'
+import {abandon, cancel, catchUp, follow, resolve, takeLinkedText} from './destination.js'
 import {$, dialog, find, input, parse, updateChildren} from './dom.js'
-import {abandon, catchUp, choose, follow, linkInURL, resolve, showRoom} from './navigation.js'
+import {saveDraft} from './drafts.js'
+import {applyDescription} from './intent.js'
+import {choose, linkInURL, showRoom} from './navigation.js'
 import {notify, notLoaded, showIcon, showNotice} from './notices.js'
-import {discard, entryOf, resend, run, settle, showOutbox, showUser, takeRunning} from './outbox.js'
+import {ask, discard, entryOf, resend, run, settle, showOutbox, showUser, takeRunning} from './outbox.js'
 import {setListed} from './panel_keys.js'
 import {applyPanel, closePanel, openPanel, restorePanel, showPanel} from './panels.js'
 import {applyRoomList, clearRoomList, showIndicators} from './room_list.js'
@@ -63,17 +66,18 @@ function applyFrame(frame) {
 	const opened = Object.entries(frame.opened ?? {})
 	for (const [id, link] of opened) resolve(id, link)
 	const permalink = state.room ? null : linkInURL() // Entering the first room rewrites the address.
-	follow(opened.length > 0, !!frame.blur)
+	follow(opened.length > 0, frame.lost ?? '')
 	if (permalink?.seq && permalink.room === state.room) send({do: 'jump', seq: permalink.seq})
 	if (permalink?.thread && permalink.room === state.room) resumeThread(permalink.thread)
 	if (!wasOnline) resume()
-	if (frame.notice && (frame.failed || !isSavingName)) showNotice(frame.notice, !!frame.failed)
+	if (frame.notice && frame.notice !== state.failure && (frame.failed || !isSavingName)) showNotice(frame.notice, !!frame.failed)
 	if (frame.notice) isSavingName = false
 	if (frame.marks) trySave('marks.' + state.page.user, frame.marks)
 	const {device} = frame
 	if (device) import('./device.js').then(module => module.updateDevice(device), () => {}) // The chat works without it.
 	if (frame.panel) showPanel(frame.panel.name, frame.panel)
-	if (frame.thread && serverHasRoom()) openThread(frame.thread)
+	if (frame.thread && serverHasRoom()) showThread(frame.thread)
+	if ((frame.thread || frame.scroll || frame.lost) && serverHasRoom()) state.linked.seq = 0
 	if (frame.rooms) applyRoomList(frame.rooms, wasOnline)
 	for (const [id, html] of Object.entries(frame.parts ?? {})) {
 		if (id === 'thread-rows') applyThread(html)
@@ -87,12 +91,25 @@ function applyFrame(frame) {
 		applyRows(frame)
 	}
 	for (const [id, failure] of Object.entries(frame.outcomes ?? {})) applyOutcome(id, failure)
+	for (const [id, question] of Object.entries(frame.questions ?? {})) {
+		const entry = entryOf(id)
+		if (entry && !ask(entry, question)) cancel(entry)
+	}
+	if (frame.description) applyDescription(frame.description)
 	if (frame.completions) showCompletions(frame.completions)
 	if (frame.alert) notify(frame.alert, alert => choose(alert, alert.seq))
 	showRoom()
 	showOutbox()
 	restoreScroll(anchors, serverHasRoom() ? frame.scroll : undefined)
 	if (frame.query !== undefined) setListed(frame.query)
+}
+
+/** @param {NonNullable<Frame['thread']>} thread that the server has opened */
+function showThread(thread) {
+	const text = takeLinkedText()
+	openThread(thread)
+	input.value += text
+	if (text) saveDraft()
 }
 
 /** @param {PageState} page */
@@ -132,6 +149,7 @@ function clearChat() {
 	closeThread()
 	closeSearch()
 	state.room = ''
+	state.failure = ''
 	state.page = {...state.page, user: ''}
 	forgetRows()
 	discardAttachments()
@@ -168,8 +186,8 @@ function resume() {
  */
 function applyOutcome(id, failure) {
 	const entry = entryOf(id)
-	if (failure && entry?.opens) abandon(id)
-	if (failure && entry && (entry.do === 'go' || !entry.opened && offerCorrection(entry))) discard(id)
+	if (failure && entry?.opens && !entry.opened) return abandon(id, failure)
+	if (failure && entry && !entry.opened && offerCorrection(entry)) discard(id)
 	settle(id, failure)
 }
 

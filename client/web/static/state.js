@@ -24,8 +24,10 @@ export const state = {
 	choice: 0,
 	/** @type {RoomLink} the last chosen room that is not a placeholder */
 	origin: {room: '', label: ''},
-	/** The room has changed unexpectedly while the user was typing, so sending requires a confirmation. */
-	doubtful: false,
+	/** Why the chosen placeholder did not open. The input stays there until the user chooses a room. */
+	failure: '',
+	/** The message of the chosen room that the user has asked for, until the server has shown it, and the draft until then. */
+	linked: {seq: 0, draft: ''},
 	/** @type {Map<string, number>} the newest sequence number of each room that the page has displayed */
 	lastSeqs: new Map(),
 }

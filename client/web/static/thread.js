@@ -6,6 +6,7 @@ import {send} from './connection.js'
 import {$, closest, find, input, parse, touch, updateChildren} from './dom.js'
 import {draftOf, showDraft} from './drafts.js'
 import {closeStep, pushStep, replaceStep} from './history.js'
+import {describe} from './intent.js'
 import {showOutbox} from './outbox.js'
 import {closePanel} from './panels.js'
 import {markTarget, restoreScroll} from './scroll.js'
@@ -84,12 +85,16 @@ export function writeIn(inThread, focus = true) {
 	showDraft()
 	showAttachments()
 	showOutbox()
+	describe()
 	restoreScroll()
 	if (focus) input.focus()
 }
 
 /** @param {boolean} inThread */
-export const placeholderOf = inThread => inThread ? 'Reply in thread' : 'Message ' + state.label
+export function placeholderOf(inThread) {
+	if (state.failure) return 'Choose a room first'
+	return inThread ? 'Reply in thread' : 'Message ' + state.label
+}
 
 export const showThreadEnd = () => scroller.scrollTo(0, scroller.scrollHeight)
 

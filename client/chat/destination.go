@@ -1,0 +1,140 @@
+package chat
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"positivity-exchange/client/internal/lineedit"
+	"positivity-exchange/client/state"
+)
+
+// This file has the transitions of the input's destination. Input goes to the active room unless State.Destination is
+// set. A destination ends only when its place opens or by the user's choice, so text never falls back to another room.
+// The page of client/web has its own copy of these rules, in navigation.js.
+
+// depart gives the input a new destination. label names the place that is opening, or is "" for the active room.
+func (c *Controller) depart(label string) *state.Destination {
+	c.Return()
+	d := &state.Destination{Label: label, Room: c.st.Active, Thread: c.st.Current().Thread.Root}
+	c.st.Destination, c.st.Destinations = d, append(slices.Clone(c.st.Destinations), d)
+	return d
+}
+
+// Return gives the input back to the active room. What the user has written stays with the previous destination.
+func (c *Controller) Return() {
+	d := c.st.Destination
+	if d == nil {
+		return
+	}
+	c.st.Destination = nil
+	if d.Failure != "" {
+		c.fail(d, d.Failure)
+	} else {
+		c.advance(d)
+	}
+}
+
+// arrive opens the room of a destination, in the background if the user has chosen another place since.
+func (c *Controller) arrive(d *state.Destination, room string) bool {
+	if d != c.st.Destination {
+		*c.st = c.st.Update(room, func(*state.Room) {})
+		c.join(room)
+	} else if !c.showRoom(room) {
+		return false
+	}
+	d.Label, d.Room, d.Thread = "", room, 0
+	return true
+}
+
+// fail lists the lines of a destination as not sent. If it still has the input, it keeps it.
+func (c *Controller) fail(d *state.Destination, reason string) {
+	*c.st = c.st.Abandon(d)
+	d.Label, d.Failure, d.Lines, d.IsBusy = cmp.Or(d.Label, c.st.Label(d.Room)), reason, nil, false
+	if d != c.st.Destination {
+		*c.st = c.st.WithNotSent(d.Label, d.Draft.Own())
+		c.end(d)
+	}
+}
+
+// finish ends a destination whose lines have run, and moves its draft to its room or thread.
+func (c *Controller) finish(d *state.Destination) {
+	c.end(d)
+	if d.Draft.Empty() {
+		return
+	}
+	*c.st = c.st.Update(d.Room, func(r *state.Room) {
+		draft := d.Draft
+		if old := r.DraftOf(d.Thread); !old.Empty() {
+			draft = old.Command(draft.Own()) // The old draft returns afterwards. Joined, they could post a command as text.
+		}
+		r.SetDraft(d.Thread, draft)
+	})
+}
+
+func (c *core) end(d *state.Destination) {
+	c.st.Destinations = slices.DeleteFunc(slices.Clone(c.st.Destinations), func(other *state.Destination) bool { return other == d })
+	if d == c.st.Destination {
+		c.st.Destination = nil
+	}
+}
+
+// hasEnded reports whether a response comes too late for its destination.
+func (c *core) hasEnded(d *state.Destination) bool {
+	return d.Failure != "" || !slices.Contains(c.st.Destinations, d)
+}
+
+// failAll ends all destinations, because their login has ended.
+func (c *Controller) failAll() {
+	c.st.Destination = nil
+	for _, d := range c.st.Destinations {
+		c.fail(d, "you were logged out")
+	}
+}
+
+// failIfRoomChanged makes the destination fail if the active room has changed without the user's request since the
+// state before, and keeps the user's text of a room that is gone. State.Notice has the reason.
+func (c *Controller) failIfRoomChanged(before state.State, room string) {
+	label, lost := before.Label(room), before.Room(room)
+	isGone := lost != nil && c.st.Room(room) == nil
+	var draft lineedit.Input
+	if isGone && !c.opts.Browser { // The page keeps its own text.
+		draft = lost.Draft
+		for _, l := range lost.Waiting {
+			*c.st = c.st.WithNotSent(label, asTyped(l.Text()))
+		}
+	}
+	if c.st.Active == before.Active || c.st.Destination.IsElsewhere() {
+		*c.st = c.st.WithNotSent(label, draft.Own())
+		return
+	}
+	if c.st.Overlay == state.OverlaySearch { // Its results were those of the lost room.
+		c.st.Overlay = state.OverlayNone
+	}
+	reason := cmp.Or(c.st.Notice, c.st.NotIn(room))
+	d := c.st.Destination
+	if d == nil {
+		d = c.depart(label)
+		d.Draft = draft
+	}
+	d.Label = label
+	c.fail(d, reason)
+}
+
+// asTyped returns the input line that posts a text.
+func asTyped(text string) string {
+	if strings.HasPrefix(text, "/") && !strings.HasPrefix(text, "/me ") {
+		return "/" + text
+	}
+	return text
+}
+
+// recallNotSent moves State.NotSent into the input line, where the user decides what becomes of it.
+func (c *Controller) recallNotSent() {
+	var lines []string
+	for _, one := range c.st.NotSent {
+		lines = append(lines, one.Line)
+	}
+	c.st.NotSent = nil
+	*c.st = c.st.Edit(func(in lineedit.Input) lineedit.Input { return in.Command(strings.Join(lines, "\n")) })
+}

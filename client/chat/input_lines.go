@@ -1,0 +1,276 @@
+package chat
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"positivity-exchange/client"
+	"positivity-exchange/client/command"
+	"positivity-exchange/client/command/syntax"
+	"positivity-exchange/client/internal/lineedit"
+	"positivity-exchange/client/state"
+)
+
+// This file runs the lines of a front end without an outbox of its own. A line that leads elsewhere, or needs a lookup
+// or an answer, waits in a state.Destination, and later lines wait behind it.
+
+// resolver returns the resolver for lines that are typed in the active room of st.
+func (c *Controller) resolver(st state.State) command.Resolver {
+	clock := "15:04"
+	if c.config.Clock == "12h" {
+		clock = "3:04pm"
+	}
+	return command.Resolver{State: st, Zone: c.Location(), Clock: clock, IsOffline: !c.CanQuery("")}
+}
+
+// resolve returns what a line does if the user enters it now.
+func (c *Controller) resolve(line string, newest uint64) state.Intent {
+	st := *c.st
+	if st.Destination.IsElsewhere() {
+		st.Active = "" // The messages on the screen are not those of the destination.
+		return c.resolver(st).Resolve(line, state.Sight{})
+	}
+	sight := state.Sight{Selected: st.Chosen, Newest: newest}
+	if c.view.Room == st.Active {
+		sight.OnScreen = c.view.Messages
+	}
+	return c.resolver(st).Resolve(line, sight)
+}
+
+// Intent returns what Submit would do, for the front end to describe.
+func (c *Controller) Intent() state.Intent {
+	line := c.st.Draft().String()
+	if line == "" {
+		return state.Intent{}
+	}
+	if c.st.Destination != nil {
+		return c.resolve(line, 0)
+	}
+	return c.resolve(line, c.st.Current().CommandAt)
+}
+
+// Run posts a line or runs its slash command, and reports whether it was accepted. If not, State.Notice has the reason.
+func (c *Controller) Run(line string, views Views) bool { return c.enter(c.resolve(line, 0), views) }
+
+// Submit runs the draft. If that is accepted, it clears the draft and the selection, and adds the line to the input
+// history. Rejected input stays in the draft.
+func (c *Controller) Submit(views Views) bool {
+	intent, draft := c.Intent(), c.st.Draft()
+	*c.st = c.st.Edit(func(in lineedit.Input) lineedit.Input { return in.Set("") }) // The line may change the input.
+	if !c.enter(intent, views) {
+		*c.st = c.st.Edit(func(lineedit.Input) lineedit.Input { return draft })
+		return false
+	}
+	if c.selection.expanded {
+		c.selection.collapse()
+	}
+	if parsed, _ := syntax.Parse(intent.Line); parsed.Command != "goto" { // /goto has just selected its message.
+		c.st.Chosen = 0
+	}
+	if !hasPushCredentials(intent.Typed) {
+		*c.st = c.st.Remember(intent.Typed)
+	}
+	c.persist.savedAt = time.Time{} // save immediately, so that a crash cannot restore a line that has already run
+	return true
+}
+
+func (c *Controller) enter(intent state.Intent, views Views) bool {
+	c.views = views
+	d := c.st.Destination
+	switch {
+	case intent.Opens != "":
+		d = c.depart(intent.Opens)
+	case intent.IsRefused:
+		return c.refuseIntent(intent)
+	case d != nil && command.NeedsDestination(intent.Typed):
+	case intent.Waits():
+		d = c.depart("")
+	default:
+		return command.Run(&commands{Controller: c, Views: views}, intent.Line)
+	}
+	d.Lines = append(d.Lines, intent)
+	if d.Failure != "" {
+		c.fail(d, d.Failure)
+		c.Fail("choose a room first")
+	} else {
+		c.advance(d)
+	}
+	return true
+}
+
+// refuseIntent shows why a line cannot run. The next attempt looks its names up again, and so finds new accounts.
+func (c *Controller) refuseIntent(intent state.Intent) bool {
+	c.st.Lookups = nil
+	return c.refuse("%s", intent.Does)
+}
+
+// advance runs the lines of a destination until one has to wait.
+func (c *Controller) advance(d *state.Destination) {
+	for !d.IsBusy && !c.hasEnded(d) {
+		if len(d.Lines) == 0 {
+			c.finish(d)
+			return
+		}
+		runner, next := &commands{Controller: c, Views: c.views, destination: d}, d.Lines[0]
+		if next.Lookup != "" {
+			next = c.resolver(runner.State()).Continue(next, state.Option{Line: next.Line})
+			d.Lines[0] = next
+		}
+		switch {
+		case next.Lookup != "":
+			c.awaitLookup(d, runner.State(), next.Lookup)
+		case next.Options != nil && d == c.st.Destination:
+			return
+		case next.Options != nil:
+			c.dropLine(d, "you did not answer the question")
+		case next.IsRefused:
+			c.refuseIntent(next)
+			c.dropLine(d, next.Does)
+		case d != c.st.Destination && !command.RunsInAnyRoom(next.Line):
+			c.Fail("not run, because you have left %s: %s", c.st.Label(d.Room), next.Typed)
+			c.dropLine(d, c.st.Notice)
+		case !command.Run(runner, next.Line):
+			c.dropLine(d, cmp.Or(c.st.Notice, "the command failed"))
+		case !d.IsBusy && !c.hasEnded(d):
+			d.Label, d.Lines = "", d.Lines[1:]
+		}
+	}
+}
+
+// dropLine gives up the first line of a destination. If that was to open its place, the later lines fail too.
+func (c *Controller) dropLine(d *state.Destination, reason string) {
+	if d.IsElsewhere() {
+		c.fail(d, reason)
+		return
+	}
+	*c.st = c.st.WithNotSent(c.st.Label(d.Room), d.Lines[0].Typed)
+	d.Lines = d.Lines[1:]
+}
+
+func (c *Controller) awaitLookup(d *state.Destination, st state.State, query string) {
+	d.IsBusy = true
+	c.lookUp(st, query, func(err error) {
+		if c.hasEnded(d) {
+			return
+		}
+		d.IsBusy = false
+		if err != nil {
+			c.showError(err)
+			c.dropLine(d, c.errorText(err))
+		}
+		c.advance(d)
+	})
+}
+
+// lookUp fetches an Intent.Lookup into the state, and calls then.
+func (c *Controller) lookUp(st state.State, query string, then func(error)) {
+	s := c.session
+	if s == nil {
+		then(client.ErrClosed)
+		return
+	}
+	c.effects.RequestWithTimeout(PageTimeout, func(ctx context.Context) func() {
+		apply, err := command.LookUp(ctx, s, st, query)
+		return func() {
+			if c.session != s {
+				err = client.ErrClosed
+			} else if err == nil {
+				*c.st, c.peopleSearches.usedAt = apply(*c.st), c.opts.Now()
+			}
+			then(err)
+		}
+	})
+}
+
+// lookAhead fetches what the description of an unfinished line lacks. It runs one lookup at a time, so that fast typing
+// skips most of them.
+func (c *Controller) lookAhead(intent state.Intent) {
+	if intent.Lookup == "" || c.isLookingAhead {
+		return
+	}
+	c.isLookingAhead = true
+	done := func() { c.isLookingAhead = false }
+	c.lookUp(*c.st, intent.Lookup, func(err error) {
+		if err != nil {
+			c.effects.After(RequestTimeout, done)
+		} else {
+			done()
+		}
+	})
+}
+
+// Pick moves the selection among the options of the open question, and reports whether there is one.
+func (c *Controller) Pick(by int) bool {
+	d := c.st.Destination
+	question, isOpen := d.Question()
+	if isOpen {
+		n := len(question.Options) + 1 // One position selects nothing.
+		d.Picked = (d.Picked + by + n) % n
+	}
+	return isOpen
+}
+
+// Answer confirms the selected option of the open question, and reports whether there is one.
+func (c *Controller) Answer() bool {
+	d := c.st.Destination
+	question, isOpen := d.Question()
+	if !isOpen || d.Picked == 0 {
+		return false
+	}
+	chosen := question.Options[d.Picked-1]
+	d.Picked = 0
+	if chosen.Line == "" {
+		return c.Cancel()
+	}
+	st := (&commands{Controller: c, destination: d}).State()
+	next := c.resolver(st).Continue(question, chosen)
+	if next.Opens != "" && !d.IsElsewhere() { // The waiting lines were written for this room.
+		d.Lines = d.Lines[1:]
+		return c.enter(next, c.views)
+	}
+	d.Label, d.Lines[0] = next.Opens, next
+	c.advance(d)
+	return true
+}
+
+// Cancel closes the open question, or else returns the input to the active room. It reports whether it did either.
+func (c *Controller) Cancel() bool {
+	d := c.st.Destination
+	question, isOpen := d.Question()
+	switch {
+	case d == nil:
+		return false
+	case isOpen && len(d.Lines) == 1 && d.Draft.Empty(): // Nothing else was written, so the user can correct the line.
+		d.Lines, d.Draft = nil, lineedit.NewInput(question.Typed)
+		c.advance(d)
+	case isOpen:
+		d.Picked = 0
+		c.dropLine(d, "you cancelled the question")
+		c.advance(d)
+	default:
+		c.Return()
+	}
+	return true
+}
+
+// postpone is for a command that learns from the cluster where it leads. It returns the function that reports the room,
+// with the record to show there unless that is 0.
+func (c *commands) postpone() (report func(room string, seq uint64, err error)) {
+	d := c.destination
+	if d == nil { // The device has the destination.
+		return c.deviceOutbox.postpone()
+	}
+	d.IsBusy = true
+	return func(room string, seq uint64, err error) {
+		switch {
+		case c.hasEnded(d):
+		case err != nil:
+			c.showError(err)
+			c.fail(d, c.errorText(err))
+		default:
+			d.Lines = d.Lines[1:]
+			c.travel(d, room, seq, func(room string, seq uint64) { c.Show(room, seq) })
+		}
+	}
+}

@@ -1,0 +1,193 @@
+package command
+
+import (
+	"fmt"
+	"strings"
+	"time"
+	"unicode"
+
+	"positivity-exchange/client/command/syntax"
+	"positivity-exchange/client/state"
+	"positivity-exchange/client/textio"
+	"positivity-exchange/comms"
+)
+
+// Resolver decides what input lines do. Every interactive client describes that value, and passes its Line to Run.
+// Scripts call Run directly, because nobody can answer their questions.
+type Resolver struct {
+	State     state.State
+	Zone      *time.Location
+	Clock     string // the layout of a time of day
+	IsOffline bool   // nothing can be looked up, so only the users in State count
+}
+
+// Resolve returns what a line does. It has no effects.
+func (r Resolver) Resolve(typed string, sight state.Sight) state.Intent {
+	r.State.Chosen = sight.Selected
+	r.State = r.State.Update(r.State.Active, func(room *state.Room) { room.CommandAt = sight.Newest })
+	intent := r.resolve(typed, sight)
+	intent.Typed, intent.Sight, intent.Does = typed, sight, textio.OneLine(intent.Does)
+	if intent.Line == "" {
+		intent.Line = typed
+	}
+	if intent.Opens == "" {
+		intent.Opens = Opens(typed)
+	}
+	if intent.Options != nil {
+		intent.Options = append(intent.Options, state.Option{Label: "Cancel"})
+	}
+	return intent
+}
+
+// Continue resolves a line again after its lookup, or with the option that the user has chosen.
+func (r Resolver) Continue(intent state.Intent, chosen state.Option) state.Intent {
+	next := state.Intent{Line: chosen.Line, Opens: Opens(chosen.Line)}
+	if !chosen.IsExact {
+		next = r.Resolve(chosen.Line, intent.Sight)
+	}
+	next.Typed = intent.Typed
+	return next
+}
+
+func (r Resolver) resolve(typed string, sight state.Sight) state.Intent {
+	if trimmed := strings.TrimLeftFunc(typed, unicode.IsSpace); trimmed != typed && looksLikeCommand(trimmed) {
+		return r.askAboutSpace(typed, trimmed)
+	}
+	line, err := syntax.Parse(typed)
+	if err != nil {
+		return state.Intent{} // Run reports the error. A command is unknown until its last letter is typed.
+	}
+	switch line.Command {
+	case "":
+		return r.describeMentions(typed)
+	case "edit", "delete", "reply", "react", "report", "pin":
+		return r.resolveMessage(line, sight)
+	case "topic":
+		return r.resolveTopic(line, typed)
+	case "create", "private":
+		return describeNewRoom(line)
+	}
+	return r.resolveUsers(line)
+}
+
+// looksLikeCommand reports whether text starts with a slash and a word, which may be a mistyped command.
+func looksLikeCommand(text string) bool {
+	word, _, _ := strings.Cut(text, " ")
+	name, hasSlash := strings.CutPrefix(word, "/")
+	_, isCommand := syntax.Lookup(name)
+	isWord := name != "" && !strings.ContainsFunc(name, func(r rune) bool { return !unicode.IsLetter(r) })
+	return hasSlash && (isCommand || isWord)
+}
+
+func (r Resolver) askAboutSpace(typed, trimmed string) state.Intent {
+	intent := state.Intent{Does: "The line starts with a space. Is it a command?", Opens: Opens(trimmed)}
+	intent.Options = []state.Option{{Label: "Run " + quote(trimmed), Line: trimmed}}
+	if r.State.Active != "" {
+		post := state.Option{Label: "Post it as text in " + r.place(), Line: typed, IsExact: true}
+		intent.Options = append(intent.Options, post)
+	}
+	return intent
+}
+
+func (r Resolver) resolveTopic(line syntax.Parsed, typed string) state.Intent {
+	if line.Args == "" {
+		return state.Intent{}
+	}
+	does := "Set the topic of " + r.place()
+	first, _, _ := strings.Cut(line.Args, " ")
+	room, hasSign := strings.CutPrefix(strings.ToLower(first), "#")
+	if !hasSign || comms.CheckRoomName(room) != nil || !strings.ContainsFunc(room, unicode.IsLetter) {
+		return state.Intent{Does: does}
+	}
+	return state.Intent{Does: "/topic applies to the open room. What do you mean by " + first + "?", Options: []state.Option{
+		{Label: "Open " + first + ", and change no topic", Line: "/join " + room},
+		{Label: does + " to " + quote(line.Args), Line: typed, IsExact: true},
+	}}
+}
+
+func describeNewRoom(line syntax.Parsed) state.Intent {
+	name := firstName(line.Args)
+	if name == "" {
+		return state.Intent{}
+	}
+	kind := map[string]string{"create": "public", "private": "private"}[line.Command]
+	return state.Intent{Does: fmt.Sprintf("Create the %s room %s", kind, quote(name))}
+}
+
+// place names the room in which the line was typed. The state has no active room while another is opening.
+func (r Resolver) place() string {
+	if r.State.Active == "" {
+		return "the room that is opening"
+	}
+	return r.State.Label(r.State.Active)
+}
+
+// Opens returns the place to which a line leads, as the user wrote it, or "" if the line leads nowhere.
+func Opens(typed string) string {
+	line, _ := syntax.Parse(typed)
+	_, opens := OpeningCommands()[line.Command]
+	postsElsewhere := line.Command == "dm" && strings.HasPrefix(line.Args, "#")
+	if !opens || postsElsewhere || line.Args == "" {
+		return ""
+	}
+	if name := firstName(line.Args); name != "" {
+		return excerpt(name)
+	}
+	return excerpt(line.Args)
+}
+
+// OpeningCommands returns the commands that lead to another place, each with whether running it twice is harmless.
+func OpeningCommands() map[string]bool {
+	return map[string]bool{"join": true, "dm": true, "create": true, "goto": true, "private": false}
+}
+
+// NeedsDestination reports whether a line belongs to the place in which it was typed, and must wait until that is open.
+func NeedsDestination(typed string) bool {
+	line, err := syntax.Parse(typed)
+	switch line.Command {
+	case "dm", "join", "create", "private", "rooms", "people", "find", "mentions", "retry", "discard", "connect", "profile",
+		"register", "device", "dnd", "push", "set", "whoami", "help", "quit":
+		return false
+	}
+	return err == nil
+}
+
+// RunsInAnyRoom reports whether a line can still run after the user has left the room in which it was typed. Other
+// commands act on the screen.
+func RunsInAnyRoom(typed string) bool {
+	line, _ := syntax.Parse(typed)
+	switch line.Command {
+	case "", "topic", "reply", "also", "edit", "delete", "react", "report", "pin":
+		return true
+	}
+	_, namesUsers := userCommands()[line.Command]
+	return namesUsers
+}
+
+// firstName returns the first word of args, or its text in quotation marks.
+func firstName(args string) string {
+	end := " "
+	if strings.HasPrefix(args, `"`) {
+		args, end = args[1:], `"`
+	}
+	name, _, _ := strings.Cut(args, end)
+	return name
+}
+
+func refusal(format string, args ...any) state.Intent {
+	return state.Intent{IsRefused: true, Does: fmt.Sprintf(format, args...)}
+}
+
+// maxQuoted is how many characters of a text a description repeats.
+const maxQuoted = 32
+
+func quote(text string) string { return "“" + excerpt(text) + "”" }
+
+func excerpt(text string) string {
+	start := strings.ToValidUTF8(text[:min(len(text), 16*maxQuoted)], "")
+	letters := []rune(strings.Join(strings.Fields(textio.OneLine(start)), " "))
+	if len(letters) > maxQuoted {
+		letters = append(letters[:maxQuoted-1], '…')
+	}
+	return string(letters)
+}

@@ -1,0 +1,129 @@
+package command
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"positivity-exchange/client/command/syntax"
+	"positivity-exchange/client/state"
+	"positivity-exchange/comms"
+	"positivity-exchange/comms/linktext"
+)
+
+// resolveMessage resolves a command that acts on one message.
+func (r Resolver) resolveMessage(line syntax.Parsed, sight state.Sight) state.Intent {
+	first, text, _ := strings.Cut(line.Args, " ")
+	if seq, _ := syntax.CutNumber(first); seq != 0 {
+		return r.withMessage(line.Command, seq, text, sight)
+	}
+	number, _ := syntax.CutNumber("#" + first)
+	takesNoText := line.Command == "delete" || line.Command == "pin"
+	if number != 0 && (takesNoText || line.Command == "react" && text != "") {
+		return r.withMessage(line.Command, number, text, sight)
+	}
+	implied := r.withImpliedMessage(line, sight)
+	if number == 0 || number > r.State.Current().Last || line.Command == "react" {
+		return implied
+	}
+
+	// The number is either a message or the first word of the text.
+	numbered := r.withMessage(line.Command, number, text, sight)
+	l, _ := r.State.Current().MessageOf(number)
+	switch {
+	case numbered.Lookup != "":
+		return state.Intent{Lookup: numbered.Lookup}
+	case numbered.IsRefused, line.Command == "edit" && !l.Mine:
+		return implied
+	case implied.IsRefused:
+		return numbered
+	}
+	option := func(reading state.Intent, text string) state.Option {
+		target, _ := r.State.Current().MessageOf(reading.Seq)
+		label := r.describeAction(line.Command, target) + ", with " + quote(text)
+		return state.Option{Label: label, Line: explicit(line.Command, reading.Seq, text), IsExact: true}
+	}
+	return state.Intent{
+		Does:    fmt.Sprintf("Is %d a message's number, or a part of your text?", number),
+		Options: []state.Option{option(numbered, text), option(implied, line.Args)},
+	}
+}
+
+// withImpliedMessage resolves a command that has no message number.
+func (r Resolver) withImpliedMessage(line syntax.Parsed, sight state.Sight) state.Intent {
+	var l state.Line
+	var refused string
+	switch line.Command {
+	case "edit", "delete":
+		l, refused = r.State.EditTarget(line.Command)
+	case "reply":
+		l, refused = r.State.ReplyTarget(0)
+	case "pin":
+		l, refused = r.State.PinTarget()
+	default:
+		l, refused = r.State.ReactTarget(0)
+	}
+	if refused != "" {
+		return refusal("%s", refused)
+	}
+	// Another of the user's devices, or a deletion, may have changed which message is the user's last.
+	room := r.State.Current()
+	isNewer := l.Seq > sight.Newest && l.Seq > room.LastPosted
+	if sight.Newest > 0 && sight.Selected == 0 && (isNewer || room.LastDeletion > sight.Newest) {
+		sight.OnScreen = nil
+	}
+	return r.withMessage(line.Command, l.Seq, line.Args, sight)
+}
+
+// withMessage resolves a command for the message seq.
+func (r Resolver) withMessage(command string, seq uint64, text string, sight state.Sight) state.Intent {
+	intent := state.Intent{Line: explicit(command, seq, text)}
+	destroys := command == "edit" || command == "delete"
+	l, isLoaded := r.State.Current().MessageOf(seq)
+	link := linktext.Permalink("", r.State.Active, seq)
+	_, isLookedUp := r.State.Lookups[link]
+	switch {
+	case r.State.Active == "":
+		return refusal("wait until the room is open")
+	case !isLoaded && command == "pin":
+		return intent
+	case !isLoaded && destroys && !isLookedUp && !r.IsOffline:
+		return state.Intent{Lookup: link}
+	case !isLoaded && isLookedUp:
+		return refusal("%s has no message %d", r.place(), seq)
+	case !isLoaded:
+		return refusal("%s", r.State.NotLoaded(seq))
+	case !l.IsMessage() && !destroys:
+		return intent // Run or the shard decides.
+	}
+	intent.Does, intent.Seq = r.describeAction(command, l), l.Seq
+	isComplete := (command == "edit") != comms.IsBlank(text) // Otherwise Run explains the usage.
+	if destroys && isComplete && !slices.Contains(sight.OnScreen, l.Seq) {
+		verb, _, _ := strings.Cut(intent.Does, " ")
+		intent.Does += "?"
+		intent.Options = []state.Option{{Label: verb + " it", Line: intent.Line, IsExact: true}}
+	}
+	return intent
+}
+
+func explicit(command string, seq uint64, text string) string {
+	return strings.TrimSpace("/" + command + " #" + strconv.FormatUint(seq, 10) + " " + text)
+}
+
+// describeAction returns a text such as: Replace your message of 12:40, “lunch at one?”
+func (r Resolver) describeAction(command string, l state.Line) string {
+	verb := map[string]string{
+		"edit": "Replace", "delete": "Delete", "reply": "Reply to", "react": "React to", "report": "Report", "pin": "Pin",
+	}[command]
+	whose := "your"
+	if !l.Mine {
+		whose = r.State.Author(l) + "'s"
+	}
+	at, layout := l.At().In(r.Zone), r.Clock
+	if at.Format(time.DateOnly) != r.State.Now.In(r.Zone).Format(time.DateOnly) {
+		layout = "2 Jan 2006"
+	}
+	return fmt.Sprintf("%s %s message of %s, %s", verb, whose, at.Format(layout), quote(l.Text()))
+}

@@ -1,0 +1,189 @@
+package command
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"positivity-exchange/client"
+	"positivity-exchange/client/internal/lineedit"
+	"positivity-exchange/client/people"
+	"positivity-exchange/client/state"
+	"positivity-exchange/comms"
+)
+
+func colleagues() namedAccounts {
+	return namedAccounts{
+		"ps42": "Priya Sharma", "alex": "Alex Meyer", "awong": "Alex Wong", "bob": "", "jg": "José García",
+		"s1": "Sam Lee", "s2": "Sam Lee", "gg": "Gone Girl",
+	}
+}
+
+// office returns a private server's room with the messages 2 to 6, in which all colleagues are present.
+func office(tb testing.TB) state.State {
+	users := []string{"alex", "awong", "bob", "jg", "ps42", "s1", "s2"}
+	s := stateInRoom("go").Apply(client.People{Room: "go", Users: users, Count: len(users)})
+	s.Server.Private, s.Profiles = true, &people.Cache{}
+	if _, err := s.Profiles.Fetch(tb.Context(), colleagues(), users...); err != nil {
+		tb.Fatal(err)
+	}
+	for i, said := range []string{"ada old minutes", "bob ada: tea?", "ada at three", "ada lunch at one?", "bob fine"} {
+		user, text, _ := strings.Cut(said, " ")
+		m := textMessage("go", user, text, uint64(i+2))
+		m.Time = noon.UnixMilli()
+		s = s.Apply(m)
+	}
+	return s
+}
+
+// resolved resolves a line with all its lookups. No message is found.
+func resolved(tb testing.TB, s state.State, typed string, sight state.Sight) state.Intent {
+	s.Lookups = map[string]state.Lookup{}
+	for {
+		intent := Resolver{State: s, Zone: time.UTC, Clock: "15:04"}.Resolve(typed, sight)
+		if intent.Lookup == "" {
+			return intent
+		}
+		if _, isRepeated := s.Lookups[intent.Lookup]; isRepeated {
+			tb.Fatalf("%q looks up %q twice", typed, intent.Lookup)
+		}
+		s.Lookups[intent.Lookup], _ = findUsers(tb.Context(), colleagues(), s, intent.Lookup)
+	}
+}
+
+// outcome is "LINE | DESCRIPTION", "refused: REASON" or "asks: LINE | LINE".
+func outcome(intent state.Intent) string {
+	switch {
+	case intent.IsRefused:
+		return "refused: " + intent.Does
+	case intent.Options == nil:
+		return intent.Line + " | " + intent.Does
+	}
+	var lines []string
+	for _, option := range intent.Options[:len(intent.Options)-1] {
+		lines = append(lines, option.Line)
+	}
+	return "asks: " + strings.Join(lines, " | ")
+}
+
+func TestResolve(t *testing.T) {
+	sight := state.Sight{OnScreen: []uint64{3, 4, 5, 6}, Newest: 6}
+	for typed, want := range map[string]string{
+		"hello":           "hello | ",
+		"Thanks, all":     "Thanks, all | ",
+		" /* a comment":   " /* a comment | ",
+		" /dm bob secret": "asks: /dm bob secret |  /dm bob secret",
+		" /dn bob secret": "asks: /dn bob secret |  /dn bob secret",
+
+		"/edit at two":    "/edit #5 at two | Replace your message of 12:00, “lunch at one?”",
+		"/edit #4 at two": "/edit #4 at two | Replace your message of 12:00, “at three”",
+		"/edit 4 apples":  "asks: /edit #4 apples | /edit #5 4 apples",
+		"/edit 3 apples":  "/edit #5 3 apples | Replace your message of 12:00, “lunch at one?”",
+		"/edit 1 apple":   "/edit #5 1 apple | Replace your message of 12:00, “lunch at one?”",
+		"/edit 99 apples": "/edit #5 99 apples | Replace your message of 12:00, “lunch at one?”",
+		"/edit #2 new":    "asks: /edit #2 new",
+		"/delete 2":       "asks: /delete #2",
+		"/delete 4":       "/delete #4 | Delete your message of 12:00, “at three”",
+		"/delete #1":      "refused: #go has no message 1",
+		"/reply yes":      "/reply #3 yes | Reply to bob's message of 12:00, “ada: tea?”",
+		"/reply 6 yes":    "asks: /reply #6 yes | /reply #3 6 yes",
+		"/react 2":        "/react #6 2 | React to bob's message of 12:00, “fine”",
+		"/react 3 👍":      "/react #3 👍 | React to bob's message of 12:00, “ada: tea?”",
+		"/pin":            "/pin #6 | Pin bob's message of 12:00, “fine”",
+
+		"/topic #tea":        "asks: /join tea | /topic #tea",
+		"/topic #1 priority": "/topic #1 priority | Set the topic of #go",
+		"/private layoffs":   "/private layoffs | Create the private room “layoffs”",
+
+		"/dm priya sharma hi":   "/dm @ps42 hi | Direct message to Priya Sharma (ps42)",
+		"/dm alex hi":           "/dm @alex hi | Direct message to Alex Meyer (alex)",
+		"/dm alex meyer hi":     "/dm @alex hi | Direct message to Alex Meyer (alex)",
+		"/dm @alex wong hi":     "/dm @alex wong hi | Direct message to Alex Meyer (alex)",
+		"/dm alex wong hi":      "asks: /dm @awong hi | /dm @alex wong hi",
+		`/dm "alex wong"hi`:     "/dm @awong hi | Direct message to Alex Wong (awong)",
+		"/dm priya hi":          "asks: /dm @ps42 hi",
+		"/dm bob,pri hi":        "asks: /dm @bob,@ps42 hi",
+		"/dm sam lee hi":        "asks: /dm @s1 hi | /dm @s2 hi",
+		"/dm jose garcia ,bob":  "/dm @jg,@bob | Direct message to José García (jg), bob",
+		"/dm Gone hi":           "/dm @gone hi | Direct message to gone",
+		"/dm zed hi":            "refused: no user is named zed; /people TEXT finds users",
+		"/invite bob adams":     "refused: no user is named adams; /people TEXT finds users",
+		"/invite Alex Meyer jg": "/invite @alex,@jg | Add Alex Meyer (alex), José García (jg) to #go",
+		"/ban alex wong 2d":     "/ban @awong 2d | Ban Alex Wong (awong) from #go",
+		"/ban Priya Shah":       "asks: /ban @ps42",
+		"/ban guest7":           "/ban @guest7 | Ban guest7 from #go",
+
+		"@alex can you look?":  "@alex can you look? | Notifies Alex Meyer (alex)",
+		"@Alex Wong, look":     "@Alex Wong, look | Notifies Alex Meyer (alex). Tab inserts @awong",
+		"Priya: can you look?": "Priya: can you look? | Notifies nobody. Tab inserts @ps42",
+		"ask @José García!":    "ask @José García! | Notifies nobody. Tab inserts @jg",
+		"@Sam Lee look":        "@Sam Lee look | Notifies nobody. For Sam Lee, write @s1 or @s2",
+		"`@Priya` is code":     "`@Priya` is code | ",
+	} {
+		if got := outcome(resolved(t, office(t), typed, sight)); got != want {
+			t.Errorf("%q:\n got %s\nwant %s", typed, got, want)
+		}
+	}
+}
+
+func TestArrivalsDoNotChangeTheTarget(t *testing.T) {
+	own := textMessage("go", "ada", "newer", 7)
+	fromHere := own
+	fromHere.Mine = true
+	for name, c := range map[string]struct {
+		arrival     client.Message
+		typed, want string
+	}{
+		"another user's message": {textMessage("go", "bob", "ada: no", 7), "/reply yes", "/reply #3 yes"},
+		"for a pin":              {textMessage("go", "bob", "no", 7), "/pin", "/pin #6"},
+		"this client's message":  {fromHere, "/delete", "/delete #7"},
+		"another device's":       {own, "/delete", "asks: /delete #7"},
+		"a deletion":             {changeRecord("ada", comms.DeletionOf(5), 7), "/delete", "asks: /delete #4"},
+	} {
+		sight := state.Sight{OnScreen: []uint64{3, 4, 5, 6, 7}, Newest: 6}
+		if got := outcome(resolved(t, office(t).Apply(c.arrival), c.typed, sight)); !strings.HasPrefix(got, c.want) {
+			t.Errorf("%s: got %s, want %s", name, got, c.want)
+		}
+	}
+}
+
+func TestFinderRanksAPersonBeforeWhatContainsTheName(t *testing.T) {
+	const group = "group~k3f9q2x7"
+	s := office(t).Apply(client.Joined{Room: group}).WithMembers(group, []string{"ada", "awong", "ps42"})
+	s = s.Apply(client.Joined{Room: "bob-fans"}).WithRooms([]comms.Room{{Name: "bob"}, {Name: "golf"}})
+	for query, want := range map[string]struct{ first, unseen string }{
+		"Alex Wong": {"ada+awong", "ada+awong"},
+		"bob":       {"ada+bob", "ada+bob"},
+		"#bob":      {"bob", "bob"},
+		"go":        {"go", "go"},
+		"gol":       {"golf", "golf"},
+		"pri":       {"ada+ps42", "ada+ps42"},
+		"Sam Lee":   {"ada+s1", ""},
+		"glf":       {"golf", ""},
+	} {
+		s.Palette.Query = lineedit.NewInput(query)
+		if got := RoomOf(s, Choices(s)[0]); got != want.first {
+			t.Errorf("%q lists %s first, want %s", query, got, want.first)
+		}
+		if got, _, _ := Find(s, query, func(string) bool { return true }); got != want.unseen {
+			t.Errorf("%q opens %q unseen, want %q", query, got, want.unseen)
+		}
+	}
+}
+
+// A line that Enter runs must mean the same when it is resolved again, as after a resend.
+func FuzzResolve(f *testing.F) {
+	for _, typed := range []string{`/dm "alex wong",bob hi`, "/edit 4 x", " /ban sam 1h", "@Alex Wong: hi", "/invite a, b", "/topic #x"} {
+		f.Add(typed)
+	}
+	s, sight := office(f), state.Sight{OnScreen: []uint64{3, 4, 5, 6}}
+	f.Fuzz(func(t *testing.T, typed string) {
+		intent := resolved(t, s, typed, sight)
+		if intent.Waits() || intent.IsRefused {
+			return
+		}
+		if again := resolved(t, s, intent.Line, sight); again.Seq != intent.Seq || again.Waits() {
+			t.Errorf("%q is %s, and that is %s", typed, outcome(intent), outcome(again))
+		}
+	})
+}

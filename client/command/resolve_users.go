@@ -1,0 +1,209 @@
+package command
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"positivity-exchange/client"
+	"positivity-exchange/client/command/syntax"
+	"positivity-exchange/client/people"
+	"positivity-exchange/client/state"
+	"positivity-exchange/comms"
+	"positivity-exchange/comms/linktext"
+)
+
+// maxUserOptions is how many users a question lists. With Cancel, each option has one digit.
+const maxUserOptions = 8
+
+// userCommand is the grammar of a command that names users.
+type userCommand struct {
+	does      string         // the description; the first %s is the users, and a second one the room
+	separator *regexp.Regexp // matches at the start of a further name; nil if the command takes one user
+	hasTime   bool           // a duration may follow the name
+}
+
+var (
+	betweenRecipients = regexp.MustCompile(`^ ?,\S`) // Completion adds a space before a comma.
+	betweenInvitees   = regexp.MustCompile(`^[ ,]+[^ ,]`)
+)
+
+func userCommands() map[string]userCommand {
+	return map[string]userCommand{
+		"dm":       {does: "Direct message to %s", separator: betweenRecipients},
+		"invite":   {does: "Add %s to %s", separator: betweenInvitees},
+		"member":   {does: "Make %s a member of %s"},
+		"owner":    {does: "Make %s an owner of %s"},
+		"ban":      {does: "Ban %s from %s", hasTime: true},
+		"unban":    {does: "Lift the ban of %s in %s"},
+		"mute":     {does: "Mute %s in %s", hasTime: true},
+		"unmute":   {does: "Lift the mute of %s in %s"},
+		"purge":    {does: "Delete the recent messages of %s in %s", hasTime: true},
+		"ignore":   {does: "Hide the messages of %s"},
+		"unignore": {does: "Show the messages of %s again"},
+		"whois":    {},
+	}
+}
+
+// resolveUsers replaces the names in a command with usernames. It leaves other commands unchanged.
+func (r Resolver) resolveUsers(line syntax.Parsed) state.Intent {
+	grammar, namesUsers := userCommands()[line.Command]
+	if line.Command == "member" && comms.IsPrivate(r.State.Active) { // see runMember
+		grammar = userCommands()["invite"]
+	}
+	if line.Command == "dm" && line.Room != "" {
+		return state.Intent{Does: "Post in " + r.State.Label(r.State.ResolveRoom(line.Room))}
+	}
+	if !namesUsers || state.FirstWord(line.Args) == "" {
+		return state.Intent{}
+	}
+	done, text, end := "/"+line.Command+" ", line.Args, ""
+	if name, duration := cutDuration(text); grammar.hasTime && duration != "" {
+		text, end = name, " "+duration
+	}
+	var users []string
+	for {
+		m, undecided := r.resolveName(text, grammar.separator != nil, func(m state.UserMatch) string {
+			return done + "@" + m.User + m.Rest + end
+		})
+		if m.User == "" {
+			return undecided
+		}
+		done, text = done+"@"+m.User, m.Rest
+		users = append(users, r.fullName(m.User))
+		if grammar.separator == nil || !grammar.separator.MatchString(text) {
+			break
+		}
+		done, text = done+",", strings.TrimLeft(text, " ,")
+	}
+	args := []any{strings.Join(users, ", "), r.place()}[:strings.Count(grammar.does, "%s")]
+	return state.Intent{Line: done + text + end, Does: fmt.Sprintf(grammar.does, args...)}
+}
+
+// resolveName returns the user whom text names, or else the lookup, question or refusal. isListed means that more may
+// follow the name, and that the user must have an account. lineWith returns the line for an answer.
+func (r Resolver) resolveName(text string, isListed bool, lineWith func(state.UserMatch) string) (state.UserMatch, state.Intent) {
+	name, hasRest, rest := text, isListed, ""
+	if quoted, after, isClosed := strings.Cut(text[1:], `"`); isClosed && text[0] == '"' {
+		name, hasRest, rest = quoted, false, after
+		if state.FirstWord(after) != "" {
+			rest = " " + after
+		}
+	}
+	first := state.FirstWord(name)
+	asUsername := state.UserMatch{User: state.NormalizeUser(first), Rest: name[len(first):] + rest}
+	if strings.HasPrefix(first, "@") || first == "" {
+		return asUsername, state.Intent{}
+	}
+	st, lookup := withFoundUsers(r.State, name)
+	if lookup != "" && !r.IsOffline {
+		return state.UserMatch{}, state.Intent{Lookup: lookup}
+	}
+	matches, isExact := st.NamedUsers(name, hasRest)
+	for i := range matches {
+		matches[i].Rest += rest
+	}
+	mayBeUnseen := !isListed || r.IsOffline // such as a guest
+	switch {
+	case isExact && len(matches) == 1:
+		return matches[0], state.Intent{}
+	case len(matches) == 0 && mayBeUnseen && (hasRest || name == first):
+		return asUsername, state.Intent{}
+	case len(matches) == 0 && hasRest:
+		return state.UserMatch{}, refusal("%v", errNoUser(first))
+	case len(matches) == 0:
+		return state.UserMatch{}, refusal("%v", errNoUser(name))
+	}
+	question := state.Intent{Does: "Which user do you mean by " + quote(first) + "?"}
+	if more := len(matches) - maxUserOptions; more > 0 {
+		question.Does += fmt.Sprintf(" %d more match.", more)
+	}
+	for _, m := range matches[:min(len(matches), maxUserOptions)] {
+		label := r.fullName(m.User)
+		if !comms.IsBlank(m.Rest) {
+			label += ": " + quote(m.Rest)
+		}
+		question.Options = append(question.Options, state.Option{Label: label, Line: lineWith(m)})
+	}
+	return state.UserMatch{}, question
+}
+
+// fullName returns a user's display name and username. The username comes first if the display name could mislead.
+func (r Resolver) fullName(user string) string {
+	name := r.State.Profiles.Name(user)
+	if strings.EqualFold(name, user) || name == r.State.Profiles.FullName(user) {
+		return name
+	}
+	return name + " (" + user + ")"
+}
+
+// withFoundUsers adds the users whom the lookups for the start of text have found, or returns the lookup that is missing.
+func withFoundUsers(st state.State, text string) (_ state.State, missing string) {
+	query := state.FirstWord(text)
+	found, isDone := st.Lookups[query]
+	st.Found = st.Found.With(found.Users...)
+	if words := strings.Fields(text); found.More && len(words) > 1 { // The first name is too common.
+		query += " " + state.FirstWord(words[1])
+		found, isDone = st.Lookups[query]
+		st.Found = st.Found.With(found.Users...)
+	}
+	if isDone {
+		return st, ""
+	}
+	return st, query
+}
+
+// LookUp fetches what Intent.Lookup names: a message, or the users who match a name. It returns the function that adds
+// the result to the state.
+func LookUp(ctx context.Context, s *client.Session, st state.State, query string) (func(state.State) state.State, error) {
+	var found state.Lookup
+	var page comms.HistoryPage
+	var err error
+	room, seq, isMessage := linktext.ParsePermalink(query)
+	if isMessage {
+		page, err = s.History(ctx, comms.History{Room: room, From: seq, Limit: 1})
+	} else {
+		found, err = findUsers(ctx, s, st, query)
+	}
+	if refused, ok := errors.AsType[*client.RefusedError](err); ok && !comms.Retryable(refused.Code) {
+		err = nil // There is no such message, or the server has no directory and checks the name later.
+		found.Users = found.Users.With(state.NormalizeUser(query))
+	}
+	return func(now state.State) state.State {
+		if len(page.Records) == 1 && page.Records[0].Seq == seq && now.Room(room) != nil {
+			now = now.WithOriginal(room, now.UpToDate(st, room, page.Records)[0])
+		}
+		lookups := map[string]state.Lookup{query: found}
+		maps.Copy(lookups, now.Lookups)
+		now.Lookups = lookups
+		return now
+	}, err
+}
+
+// findUsers returns the users who match a name, and stores their profiles.
+func findUsers(ctx context.Context, directory people.Directory, st state.State, name string) (state.Lookup, error) {
+	matches, err := st.Profiles.Search(ctx, directory, name)
+	found := state.Lookup{Users: state.Names{}.With(matches.Users...), More: matches.More}
+	// A search omits some accounts. Text for a blocked or deleted user must not go to a colleague with that first name.
+	if user := state.NormalizeUser(name); err == nil && comms.CheckOwnName(user) == nil && !found.Users.Has(user) {
+		var list comms.PeopleList
+		list, err = directory.People(ctx, comms.ListPeople{Users: []string{user}})
+		if len(list.People)+len(list.Inactive) > 0 {
+			found.Users = found.Users.With(user)
+		}
+	}
+	if err != nil || !matches.ExactOnly {
+		return found, err
+	}
+	// The server does not list its accounts, so compare the users of the rooms.
+	users := append([]string{st.User}, st.KnownUsers()...)
+	users = slices.DeleteFunc(users, func(user string) bool { return comms.CheckOwnName(user) != nil })
+	if len(users) > 0 {
+		_, err = st.Profiles.Fetch(ctx, directory, users[:min(len(users), comms.MaxPage)]...)
+	}
+	return found, err
+}

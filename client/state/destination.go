@@ -1,0 +1,131 @@
+package state
+
+import (
+	"slices"
+	"strings"
+
+	"positivity-exchange/client/command/syntax"
+	"positivity-exchange/client/internal/lineedit"
+	"positivity-exchange/comms"
+)
+
+// Intent is what an input line will do; see command.Resolve.
+type Intent struct {
+	Typed string // the line as the user entered it
+	Line  string // the line to run, which names its message by number and its users by @username
+	Sight Sight
+	Opens string // the place to which the line leads, as the user wrote it; "" if it leads nowhere
+
+	Does string // the description, the question or the reason for a refusal; "" if there is nothing to tell
+	Seq  uint64 // the message that Does names
+	Fix  string // the corrected line that Does offers for Tab
+
+	// If one of these is set, Line must not run.
+	IsRefused bool
+	Lookup    string   // what command.LookUp must fetch before Line is resolved again
+	Options   []Option // the answers to a question
+}
+
+// Waits reports whether the line requires a lookup or an answer.
+func (i Intent) Waits() bool { return i.Lookup != "" || i.Options != nil }
+
+// Option is an answer to a question.
+type Option struct {
+	Label   string `json:"label"`
+	Line    string `json:"line"`  // "" cancels the line
+	IsExact bool   `json:"exact"` // Line runs without being resolved again
+}
+
+// Sight is what the user had on the screen while typing a line.
+type Sight struct {
+	OnScreen []uint64 // the messages of the active room and of its open thread
+	Selected uint64
+	Newest   uint64 // the room's newest record when the user began the line; 0 if unknown
+}
+
+// Lookup is the result of command.LookUp.
+type Lookup struct {
+	Users Names
+	More  bool // too many users match
+}
+
+// Destination takes the input in place of the active room: while a place is opening, after it has failed to open, and
+// while a line waits for a lookup or an answer. It is shared, and changed in place.
+type Destination struct {
+	Label   string // the place that the user has asked for; "" once that is Room
+	Failure string // why the place did not open
+	Room    string // the room in which Lines run
+	Thread  uint64 // the root of the thread in which they run, or 0
+
+	Draft  lineedit.Input
+	Lines  []Intent // the entered lines that have not run, oldest first
+	Picked int      // the selected option of Question, counted from 1; 0 if none
+	IsBusy bool     // a request is in progress
+}
+
+// Question returns the line that waits for an answer. d may be nil.
+func (d *Destination) Question() (_ Intent, ok bool) {
+	if d == nil || len(d.Lines) == 0 {
+		return Intent{}, false
+	}
+	return d.Lines[0], d.Lines[0].Options != nil
+}
+
+// IsElsewhere reports whether the user has asked for a place that is not open. d may be nil.
+func (d *Destination) IsElsewhere() bool { return d != nil && d.Label != "" }
+
+// NotSent is a line whose destination did not open.
+type NotSent struct {
+	For  string `json:"for"`
+	Line string `json:"line"`
+}
+
+// Draft returns the text of the input line.
+func (s State) Draft() lineedit.Input {
+	if s.Destination != nil {
+		return s.Destination.Draft
+	}
+	return s.Current().Draft
+}
+
+// WithNotSent lists those of lines that have a text, which the user would otherwise have to write again.
+func (s State) WithNotSent(label string, lines ...string) State {
+	for _, line := range lines {
+		if hasText(line) {
+			s.NotSent = append(slices.Clone(s.NotSent), NotSent{label, line})
+		}
+	}
+	return s
+}
+
+func hasText(typed string) bool {
+	switch line, _ := syntax.Parse(typed); line.Command {
+	case "", "reply", "edit", "topic", "also":
+		return !comms.IsBlank(typed)
+	case "dm", "thread":
+		return strings.Contains(line.Args, " ")
+	}
+	return false
+}
+
+// Abandon lists the waiting lines of a destination as not sent.
+func (s State) Abandon(d *Destination) State {
+	label := d.Label
+	if label == "" {
+		label = s.Label(d.Room)
+	}
+	for _, intent := range d.Lines {
+		s = s.WithNotSent(label, intent.Typed)
+	}
+	return s
+}
+
+// notSentAtExit returns NotSent as it would be if no destination opened any more.
+func (s State) notSentAtExit() []NotSent {
+	for _, d := range s.Destinations {
+		closed := *d
+		closed.Lines = append(slices.Clone(d.Lines), Intent{Typed: d.Draft.Own()})
+		s = s.Abandon(&closed)
+	}
+	return s.NotSent
+}

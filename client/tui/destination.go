@@ -1,0 +1,108 @@
+package tui
+
+import (
+	"fmt"
+
+	"github.com/gdamore/tcell/v2"
+
+	"positivity-exchange/client/parts"
+	"positivity-exchange/client/state"
+	"positivity-exchange/client/textio"
+	"positivity-exchange/client/tui/internal/canvas"
+	"positivity-exchange/client/tui/internal/view"
+	"positivity-exchange/comms"
+)
+
+// This file shows where the input goes: in the horizontal line above it, and in the rows between the two.
+
+// maxPendingLines is how many waiting lines, and how many that were not sent, are listed.
+const maxPendingLines = 3
+
+// pendingRow is a row between the horizontal line and the input.
+type pendingRow struct {
+	text   string
+	style  tcell.Style
+	option int // the answer in this row, counted from 1; 0 if none
+}
+
+// inputNote returns the text in the horizontal line of a screen with w columns.
+func (a *app) inputNote(intent state.Intent, w int) string {
+	r, d := a.st.Current(), a.st.Destination
+	_, isAsking := d.Question()
+	switch n := len(a.st.Draft().String()); {
+	case n > parts.MaxText*9/10:
+		return fmt.Sprintf("%d of %d KiB", (n+1023)>>10, parts.MaxText>>10)
+	case intent.Does != "" && a.queryInput() == nil:
+		return intent.Does
+	case isAsking:
+		return "↑ ↓ select · Enter confirms" + a.view().Hint(" · ", "clear", "cancels")
+	case d.IsElsewhere() && d.Failure != "":
+		return "choose a room" + a.view().Hint(" · ", "palette", "finds one") + a.view().Hint(" · ", "clear", "returns to "+a.st.Label(r.Name))
+	case d.IsElsewhere():
+		return "opening " + textio.OneLine(d.Label) + "…"
+	case a.st.PostingRefusal(r) != "":
+		return "read-only · / starts a command"
+	case a.inThread() && !r.IsDirect() && w >= view.Narrow:
+		return "reply in thread · /also TEXT also sends to the room"
+	case a.inThread():
+		return "reply in thread"
+	case r.IsGroup():
+		return "group"
+	case comms.IsPrivate(r.Name):
+		return "private"
+	}
+	return ""
+}
+
+// pendingRows returns at most maxRows rows of w columns: the text that was not sent, the destination's failure or
+// question, and the lines that wait for it.
+func (a *app) pendingRows(w, maxRows int) (rows []pendingRow) {
+	add := func(style tcell.Style, text string) { rows = append(rows, pendingRow{text: text, style: style}) }
+	wrap := func(style tcell.Style, text string) {
+		for _, row := range canvas.Wrap(textio.OneLine(text), max(1, w-2)) {
+			add(style, row)
+		}
+	}
+	notSent := a.st.NotSent
+	for _, one := range notSent[max(0, len(notSent)-maxPendingLines):] {
+		add(a.theme.Bad, fmt.Sprintf("%c not sent to %s: %s", state.Failed, one.For, one.Line))
+	}
+	if len(notSent) > 0 {
+		add(a.theme.Dim, fmt.Sprintf("  %d not sent · /retry moves the text to the input · /discard", len(notSent)))
+	}
+	if d := a.st.Destination; d != nil {
+		waiting := d.Lines
+		if question, isOpen := d.Question(); isOpen {
+			wrap(a.theme.Bold, question.Does)
+			for i, option := range question.Options {
+				row := pendingRow{"  " + option.Label, a.theme.Plain, i + 1}
+				if row.option == d.Picked {
+					row.text, row.style = "▸ "+option.Label, a.theme.Selected
+				}
+				rows = append(rows, row)
+			}
+			waiting = waiting[1:]
+		} else if d.Failure != "" {
+			wrap(a.theme.Warn, d.Failure)
+		}
+		for _, line := range waiting[max(0, len(waiting)-maxPendingLines):] {
+			add(a.theme.Dim, fmt.Sprintf("%c %s", state.Queued, line.Typed))
+		}
+	}
+	return rows[max(0, len(rows)-max(0, maxRows)):]
+}
+
+// drawPending draws rows from row y on, between the columns x and end.
+func (a *app) drawPending(rows []pendingRow, x, end, y int) {
+	for i, row := range rows {
+		text := textio.OneLine(truncateForField(row.text))
+		a.canvas.Put(x+1, y+i, end-x-1, row.style, canvas.Shorten(text, max(1, end-x-2)))
+	}
+}
+
+// pickAt selects the answer in one of the drawn pendingRows.
+func (a *app) pickAt(row int) {
+	if _, isOpen := a.st.Destination.Question(); isOpen && row < len(a.drawn.pending) {
+		a.st.Destination.Picked = a.drawn.pending[row].option
+	}
+}

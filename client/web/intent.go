@@ -1,0 +1,73 @@
+package web
+
+import (
+	"positivity-exchange/client/chat"
+	"positivity-exchange/client/state"
+)
+
+// description tells what Enter will do with the text in the input; see state.Intent.
+type description struct {
+	Room string `json:"room"`
+	Text string `json:"text"`
+	Does string `json:"does"`
+	Seq  uint64 `json:"seq"`
+	Line string `json:"line"` // what the page sends for Text; empty if the server must resolve it again
+	Fix  string `json:"fix"`
+}
+
+// question is the outcome of a line that has not run.
+type question struct {
+	Text    string         `json:"text"`
+	Seq     uint64         `json:"seq"`
+	Options []state.Option `json:"options"`
+}
+
+// outgoing returns the line of a "send" or "describe" action.
+func (a action) outgoing() chat.Outgoing {
+	o := chat.Outgoing{
+		Room: a.Room, Line: a.Text, ID: a.ID, Seen: a.Seen, IsNew: a.IsNew, ReplyTo: a.Reply, InThread: a.Thread, File: a.File,
+		AlsoInRoom: a.Also, Sight: a.Sight, Linked: a.Linked,
+	}
+	if a.Line != "" {
+		o.Line, o.IsExact = a.Line, true
+	}
+	return o
+}
+
+// describe adds the description of the page's input to the next frame if it has changed, as after a lookup.
+func (s *session) describe() {
+	o := s.describing
+	if o.Line == "" || !s.st.LoggedIn {
+		s.sent.description = description{}
+		return
+	}
+	intent := s.chat.Describe(o, s.clockLayout())
+	d := description{Room: o.Room, Text: o.Line, Does: intent.Does, Seq: intent.Seq, Fix: intent.Fix}
+	if !intent.Waits() && !intent.IsRefused && intent.Line != o.Line {
+		d.Line = intent.Line
+	}
+	if d != s.sent.description {
+		s.sent.description, s.next.Description = d, &d
+	}
+}
+
+// takeOutcomes adds the results of the page's lines to the next frame.
+func (s *session) takeOutcomes() {
+	for _, opened := range s.chat.TakeOpened() {
+		if s.opening[opened.ID] {
+			s.next.setOpened(opened.ID, s.roomLink(opened.Room), opened.Seq)
+		}
+	}
+	for _, outcome := range s.chat.TakeOutcomes() {
+		delete(s.opening, outcome.ID)
+		asked := outcome.Question
+		if asked == nil {
+			s.next.setOutcome(outcome.ID, oneLine(outcome.Failure))
+			continue
+		}
+		if s.next.Questions == nil {
+			s.next.Questions = map[string]question{}
+		}
+		s.next.Questions[outcome.ID] = question{asked.Does, asked.Seq, asked.Options}
+	}
+}

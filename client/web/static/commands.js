@@ -1,0 +1,34 @@
+// What the page must know about slash commands before the server has responded; see commandKinds in assets.go.
+
+/** @type {Map<string, string>} the kind of each command, by its names */
+const kinds = new Map(document.documentElement.dataset.commands?.split(' ').map(word => {
+	const [name, kind] = word.split(':')
+	return [name, kind]
+}))
+
+/**
+ * nameIn returns the word after the slash, or "" for a message: also for "//text", "/me" and paths.
+ * @param {string} text
+ */
+const nameIn = text => (text.match(/^\/(?!me )([^\s/]+)(\s|$)/) ?? text.match(/^\s+\/(?!me )(\p{L}+)( |$)/u))?.[1] ?? ''
+
+/** @param {string} text */
+export const isCommand = text => !!nameIn(text)
+
+/** @param {string} text */
+export const isUnknown = text => text.startsWith('/') && isCommand(text) && !kinds.has(nameIn(text))
+
+/** @param {string} text */
+export const isRepeatable = text => kinds.get(nameIn(text)) === 'again'
+
+/** @param {string} text */
+export const needsNoRoom = text => kinds.get(nameIn(text)) === 'anywhere'
+
+/**
+ * placeIn returns the place to which a line leads, as the user wrote it, or "" if it leads nowhere.
+ * @param {string} text
+ */
+export function placeIn(text) {
+	const opens = isRepeatable(text) || kinds.get(nameIn(text)) === 'once'
+	return opens ? text.match(/^\s*\S+ +(?:"([^"]+)|(\S+))/)?.slice(1).join('') ?? '' : ''
+}

@@ -1,0 +1,133 @@
+// What Enter will do: the line that describes it while the user types, and the question that a line can lead to.
+/** @import {Description, Entry, Option, Sight} from '../protocol.js' */
+import {send} from './connection.js'
+import {$, findAll, input} from './dom.js'
+import {context} from './drafts.js'
+import {visibleRows} from './scroll.js'
+import {isPlaceholder, placeOf, state} from './state.js'
+
+/** A command, or a text that may address a user. */
+const describable = /^\s*\/|@|^[^\n:,]{1,64}[:,：，]/u
+const maxDescribed = 16_000
+
+/** @type {Description | null} the server's newest description, which may be of an earlier text */
+let described = null
+/** The place and the text that the server was last asked about. */
+let asked = {place: '', text: ''}
+/** The room's newest record when the user began the command in the input. */
+let newest = 0
+/** @type {{entry: Entry, answer: (option: Option) => void} | null} */
+let question = null
+let picked = -1
+
+/** @returns {Sight} what the user has on the screen */
+export function sight() {
+	const edges = $('thread-scroller').getBoundingClientRect()
+	const inThread = findAll($('thread-rows'), 'div[data-seq]').filter(row => {
+		const {top, bottom} = row.getBoundingClientRect()
+		return bottom > edges.top && top < edges.bottom
+	})
+	return {onScreen: [...visibleRows(), ...inThread].map(row => Number(row.dataset.seq ?? 0)), newest}
+}
+
+/**
+ * describedLine returns the line whose description the user has seen, or "".
+ * @param {string} text of the input
+ */
+export const describedLine = text => described?.text === text && asked.place === placeOf() ? described.line : ''
+
+/** describe asks what Enter would do with the input, if that has changed. */
+export function describe() {
+	const value = input.value.trimEnd()
+	const isWanted = !context.edit && !isPlaceholder(state.room) && value.length < maxDescribed && describable.test(value)
+	const text = isWanted ? value : ''
+	if (asked.place === placeOf() && asked.text === text) return
+	if (asked.place !== placeOf() || !text) described = null
+	if (asked.place !== placeOf() || !asked.text.startsWith('/')) newest = state.lastSeqs.get(state.room) ?? 0
+	const thread = state.inThread ? {thread: true, reply: state.thread} : {}
+	if (text || asked.text) send({do: 'describe', room: state.room, text, sight: sight(), ...thread})
+	asked = {place: placeOf(), text}
+	showIntent()
+}
+
+/** @param {Description} description */
+export function applyDescription(description) {
+	if (asked.text && description.room === state.room) described = description
+}
+
+/** showIntent draws the destination or the description, and marks the message that Enter will act on. */
+export function showIntent() {
+	const isAway = isPlaceholder(state.room)
+	const destination = state.failure ? 'failed' : 'opening'
+	if (isAway) $('composer').dataset.destination = destination
+	else delete $('composer').dataset.destination
+	const text = isAway ? state.failure : described?.does ?? ''
+	const line = $('intent').firstElementChild
+	if (line && line.textContent !== text) line.textContent = text
+	$('intent').hidden = !text
+	$('return').textContent = 'Back to ' + state.origin.label
+	const seq = question?.entry.question?.seq || described?.seq
+	for (const row of findAll($('chat'), '.described')) row.classList.remove('described')
+	if (seq) for (const row of findAll($('chat'), `div[data-seq="${seq}"]`)) row.classList.add('described')
+}
+
+/**
+ * showQuestion draws the question of an entry, or removes the previous one.
+ * @param {Entry | undefined} entry
+ * @param {(option: Option) => void} answer
+ */
+export function showQuestion(entry, answer) {
+	const isSame = JSON.stringify(entry) === JSON.stringify(question?.entry)
+	question = entry ? {entry, answer} : null
+	if (isSame) return
+	$('question').hidden = !entry
+	$('question-text').textContent = entry?.question?.text ?? ''
+	$('options').replaceChildren(...(entry?.question?.options ?? []).map((option, i) => {
+		const row = Object.assign(document.createElement('div'), {id: 'option-' + i, textContent: option.label})
+		row.setAttribute('role', 'option')
+		row.onclick = () => question?.answer(option)
+		return row
+	}))
+	pick(-1)
+}
+
+/** @param {number} index of the selected answer; -1 for none */
+function pick(index) {
+	picked = index
+	for (const [i, row] of [...$('options').children].entries()) row.setAttribute('aria-selected', String(i === index))
+	if (index < 0) input.removeAttribute('aria-activedescendant')
+	else input.setAttribute('aria-activedescendant', 'option-' + index)
+}
+
+/**
+ * handleIntentKey reports whether a key in the input was meant for the question or the description.
+ * @param {KeyboardEvent} e
+ */
+export function handleIntentKey(e) {
+	const options = question?.entry.question?.options ?? []
+	const fix = described?.text === input.value.trimEnd() ? described.fix : ''
+	if (e.key === 'Tab' && !e.shiftKey && fix) {
+		input.setRangeText(fix, 0, input.value.trimEnd().length, 'preserve')
+		input.setSelectionRange(input.value.length, input.value.length)
+		input.dispatchEvent(new Event('input'))
+	} else if (!question) {
+		return false
+	} else if (e.key === 'ArrowDown') {
+		pick((picked + 1) % options.length)
+	} else if (e.key === 'ArrowUp') {
+		pick((picked > 0 ? picked : options.length) - 1)
+	} else if (e.key === 'Enter' && !e.shiftKey && picked >= 0) {
+		question.answer(options[picked])
+	} else if (e.key === 'Escape') {
+		question.answer({label: '', line: '', exact: false})
+	} else {
+		return false
+	}
+	return true
+}
+
+input.addEventListener('input', () => {
+	if (picked >= 0) pick(-1) // Typing never answers a question.
+	describe()
+})
+$('question').addEventListener('pointerdown', e => e.preventDefault()) // keeps a phone's keyboard open
