@@ -1,6 +1,7 @@
 package chat
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -41,15 +42,15 @@ func TestInvitationShowsANotice(t *testing.T) {
 	}
 }
 
-func TestMessageToMistypedNameReturnsToTheInputLine(t *testing.T) {
+func TestMessageToMistypedNameIsListedAsNotSent(t *testing.T) {
 	a, _ := newOfflineFrontEnd(t, "go", "nowhere:1")
 	a.typed("/msg bbo are you there?\n")
 	if a.st.Active != "ada+bbo" || len(a.st.Current().Waiting) != 1 {
 		t.Fatalf("in #%s, waiting is %+v", a.st.Active, a.st.Current().Waiting)
 	}
 	a.handleJoinError("ada+bbo", &client.RefusedError{Code: comms.CodeNotAllowed, Message: "nobody has claimed the name bbo"})
-	if got := a.st.Current().Draft.String(); a.st.Active != "go" || got != "/msg bbo are you there?" || a.st.Room("ada+bbo") != nil || a.st.Notice != "nobody has claimed the name bbo" {
-		t.Errorf("in #%s, the line is %q, the notice %q", a.st.Active, got, a.st.Notice)
+	if got := fmt.Sprint(a.st.NotSent); a.st.Active != "go" || got != "[{bbo are you there?}]" || a.st.Room("ada+bbo") != nil || a.st.Notice != "nobody has claimed the name bbo" {
+		t.Errorf("in #%s, not sent is %s, the notice %q", a.st.Active, got, a.st.Notice)
 	}
 }
 

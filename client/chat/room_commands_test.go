@@ -62,7 +62,7 @@ func TestQueryShowsItsResultAsItsOptionsRequire(t *testing.T) {
 // TestPurgeOutlastsOtherRequests matters because the shard's rate limit delays the deletion of many messages.
 func TestPurgeOutlastsOtherRequests(t *testing.T) {
 	for line, want := range map[string]time.Duration{
-		"/purge bob":   command.RewriteTimeout,
+		"/purge @bob":  command.RewriteTimeout,
 		"/report spam": RequestTimeout,
 		"/pins":        PageTimeout,
 		"/create new":  PageTimeout,

@@ -1,6 +1,7 @@
 package chat
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -33,7 +34,7 @@ func TestCommandsActOnTheNamedOrActiveRoom(t *testing.T) {
 	}
 }
 
-func TestRejectedCreateStaysInTheInputLine(t *testing.T) {
+func TestRejectedCreateFailsAndCanBeRecalled(t *testing.T) {
 	f := chattest.Serve(t, "go")
 	a, _ := inRooms(t, f, "go")
 	for line, notice := range map[string]string{
@@ -42,8 +43,8 @@ func TestRejectedCreateStaysInTheInputLine(t *testing.T) {
 	} {
 		a.edit(func(in lineedit.Input) lineedit.Input { return in.Set(line) })
 		a.typed("\n")
-		if got := a.st.Current().Draft.String(); got != line || a.st.Notice != notice {
-			t.Errorf("the line is %q, the notice %q", got, a.st.Notice)
+		if got := a.st.InputsIn("go"); !slices.Contains(got, line) || a.st.Destination.Failure != notice {
+			t.Errorf("the history is %q, the failure %q", got, a.st.Destination.Failure)
 		}
 	}
 }
@@ -87,8 +88,8 @@ func TestRefusedTopicIsShown(t *testing.T) {
 
 func TestCommandStaysInTheInputLineWithoutAConnection(t *testing.T) {
 	a, _ := newOfflineFrontEnd(t, "go", "nowhere:1")
-	a.typed("/create tea all about it\n")
-	if got := a.st.Current().Draft.String(); got != "/create tea all about it" || a.st.Notice != "/create requires a connection; try again after reconnecting" {
+	a.typed("/title All about it\n")
+	if got := a.st.Current().Draft.String(); got != "/title All about it" || a.st.Notice != "/title requires a connection; try again after reconnecting" {
 		t.Errorf("the line is %q, the notice %q", got, a.st.Notice)
 	}
 }

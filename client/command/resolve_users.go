@@ -100,7 +100,8 @@ func (r Resolver) resolveName(text string, isListed bool, lineWith func(state.Us
 		return asUsername, state.Intent{}
 	}
 	st, lookup := withFoundUsers(r.State, name)
-	if lookup != "" && !r.IsOffline {
+	isKnownUsername := name == first && st.KnowsUser(asUsername.User) // No display name can be an account's username.
+	if lookup != "" && !r.IsOffline && !isKnownUsername {
 		return state.UserMatch{}, state.Intent{Lookup: lookup}
 	}
 	matches, isExact := st.NamedUsers(name, hasRest)
