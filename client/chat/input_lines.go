@@ -29,7 +29,7 @@ func (c *Controller) resolve(line string, newest uint64) state.Intent {
 	st := *c.st
 	if st.Destination.IsElsewhere() {
 		st.Active = "" // The messages on the screen are not those of the destination.
-		return c.resolver(st).Resolve(line, state.Sight{})
+		return c.resolver(st).Resolve(line, state.Sight{IsBlank: true})
 	}
 	sight := state.Sight{Selected: st.Chosen, Newest: newest}
 	if c.view.Room == st.Active {

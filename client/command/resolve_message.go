@@ -65,6 +65,9 @@ func (r Resolver) withImpliedMessage(line syntax.Parsed, sight state.Sight) stat
 	default:
 		l, refused = r.State.ReactTarget(0)
 	}
+	if sight.IsBlank {
+		refused = "no message is displayed yet"
+	}
 	if refused != "" {
 		return refusal("%s", refused)
 	}

@@ -41,6 +41,7 @@ type Sight struct {
 	OnScreen []uint64 // the messages of the active room and of its open thread
 	Selected uint64
 	Newest   uint64 // the room's newest record when the user began the line; 0 if unknown
+	IsBlank  bool   // the room had not been displayed yet
 }
 
 // Lookup is the result of command.LookUp.

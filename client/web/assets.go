@@ -123,12 +123,14 @@ func joinStyles(contents map[string][]byte) {
 
 // commandKinds returns the names and aliases of the slash commands, each followed by a colon and its kind. A command that
 // opens a room is "again" or "once", which says whether the page may repeat it after a lost connection. A command that
-// needs no room is "anywhere".
+// needs no room is "anywhere". /dm is either, depending on its arguments.
 func commandKinds() string {
 	var words []string
 	for _, c := range syntax.Commands() {
 		kind := ""
 		switch repeats, opens := command.OpeningCommands()[c.Name]; {
+		case c.Name == "dm":
+			kind = "dm"
 		case repeats:
 			kind = "again"
 		case opens:

@@ -19,10 +19,13 @@ export const isCommand = text => !!nameIn(text)
 export const isUnknown = text => text.startsWith('/') && isCommand(text) && !kinds.has(nameIn(text))
 
 /** @param {string} text */
-export const isRepeatable = text => kinds.get(nameIn(text)) === 'again'
+export const isRepeatable = text => ['again', 'dm'].includes(kinds.get(nameIn(text)) ?? '')
 
 /** @param {string} text */
-export const needsNoRoom = text => kinds.get(nameIn(text)) === 'anywhere'
+const postsInNamedRoom = text => kinds.get(nameIn(text)) === 'dm' && /^\S+ +#/.test(text)
+
+/** @param {string} text */
+export const needsNoRoom = text => kinds.get(nameIn(text)) === 'anywhere' || postsInNamedRoom(text)
 
 /**
  * placeIn returns the place to which a line leads, as the user wrote it, or "" if it leads nowhere.
@@ -30,5 +33,5 @@ export const needsNoRoom = text => kinds.get(nameIn(text)) === 'anywhere'
  */
 export function placeIn(text) {
 	const opens = isRepeatable(text) || kinds.get(nameIn(text)) === 'once'
-	return opens ? text.match(/^\s*\S+ +(?:"([^"]+)|(\S+))/)?.slice(1).join('') ?? '' : ''
+	return opens && !postsInNamedRoom(text) ? text.match(/^\s*\S+ +(?:"([^"]+)|(\S+))/)?.slice(1).join('') ?? '' : ''
 }

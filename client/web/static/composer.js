@@ -1,7 +1,7 @@
 // Sending what the user has written.
 /** @import {Entry} from '../protocol.js' */
 import {hasAttachments, sendAttachments} from './attachments.js'
-import {isCommand, isUnknown, needsNoRoom, placeIn} from './commands.js'
+import {isCommand, isRepeatable, isUnknown, needsNoRoom, placeIn} from './commands.js'
 import {handleCompletionKey, hideCompletions} from './completions.js'
 import {cancel, openWith} from './destination.js'
 import {$, closest, input, touch} from './dom.js'
@@ -33,7 +33,7 @@ function entryFor(text) {
 	}
 	/** @type {Entry} */
 	const entry = {...newEntry(state, text), reply, linked: state.linked.seq}
-	if (isCommand(text)) Object.assign(entry, {command: true, sight: sight(), line: describedLine(text)})
+	if (isCommand(text)) Object.assign(entry, {command: true, repeat: isRepeatable(text), sight: sight(), line: describedLine(text)})
 	if (state.failure && !placeIn(text)) entry.failure = notOpened
 	return state.inThread && state.thread ? {...entry, reply: state.thread, thread: true, also: alsoInRoom.checked} : entry
 }

@@ -27,7 +27,8 @@ export function sight() {
 		const {top, bottom} = row.getBoundingClientRect()
 		return bottom > edges.top && top < edges.bottom
 	})
-	return {onScreen: [...visibleRows(), ...inThread].map(row => Number(row.dataset.seq ?? 0)), newest}
+	const onScreen = [...visibleRows(), ...inThread].map(row => Number(row.dataset.seq ?? 0))
+	return {onScreen, newest, isBlank: !newest}
 }
 
 /**
@@ -42,8 +43,8 @@ export function describe() {
 	const isWanted = !context.edit && !isPlaceholder(state.room) && value.length < maxDescribed && describable.test(value)
 	const text = isWanted ? value : ''
 	if (asked.place === placeOf() && asked.text === text) return
-	if (asked.place !== placeOf() || !text) described = null
-	if (asked.place !== placeOf() || !asked.text.startsWith('/')) newest = state.lastSeqs.get(state.room) ?? 0
+	if (asked.place !== placeOf() || !text || !state.online) described = null
+	if (asked.place !== placeOf() || !asked.text.startsWith('/') || !newest) newest = state.lastSeqs.get(state.room) ?? 0
 	const thread = state.inThread ? {thread: true, reply: state.thread} : {}
 	if (text || asked.text) send({do: 'describe', room: state.room, text, sight: sight(), ...thread})
 	asked = {place: placeOf(), text}

@@ -19,6 +19,8 @@ export function onAnswer(handler) {
 
 /** @type {Set<string>} this page's commands that must not be sent again, and have no outcome yet */
 const running = new Set()
+/** @type {Set<string>} the entries that this page has tried to send. Those of a closed tab must hold back nothing. */
+const own = new Set()
 /** @type {Set<string>} the captions whose files this page is uploading; see holdBack */
 const captions = new Set()
 
@@ -73,13 +75,16 @@ export function post(entry) {
  */
 function mayWait(entry) {
 	const isUnresolved = !!entry.sight && !entry.line
-	return !entry.failure && !entry.opens && (isUnresolved || !!entry.linked)
+	return own.has(entry.id) && !entry.failure && !entry.opens && (isUnresolved || !!entry.linked)
 }
 
 /** @param {Entry} entry */
 function transmit(entry) {
-	const isBehind = entries().some(other => other.at < entry.at && other.room === entry.room && mayWait(other))
-	if (!state.online || entry.failure || entry.question || isPlaceholder(entry.room) || (isBehind && entry.isNew && !entry.opens)) return
+	if (!state.online || entry.failure || isPlaceholder(entry.room)) return
+	own.add(entry.id)
+	const mustKeepOrder = entry.isNew && !entry.opens
+	const isBehind = mustKeepOrder && entries().some(other => other.at < entry.at && other.room === entry.room && mayWait(other))
+	if (entry.question || isBehind) return
 	rewrite({...entry, isNew: false})
 	if (runsOnce(entry)) running.add(entry.id)
 	send(entry)
@@ -87,7 +92,7 @@ function transmit(entry) {
 
 /** transmitWaiting sends the entries that have waited behind another. */
 function transmitWaiting() {
-	for (const entry of entries().filter(entry => entry.isNew)) transmit(entry)
+	for (const entry of entries().filter(entry => entry.isNew && own.has(entry.id))) transmit(entry)
 }
 
 /** questions returns the entries whose question is for the chosen place. */
@@ -180,6 +185,7 @@ export function settle(id, failure) {
 	else if (entry) rewrite({...entry, failure})
 	else showNotice(failure)
 	if (entry && mayWait(entry)) transmitWaiting()
+	own.delete(id)
 }
 
 /**

@@ -169,6 +169,7 @@ function handleNoCookie() {
 
 /** resume continues on a new connection what the user has begun. */
 function resume() {
+	state.linked.seq = 0
 	catchUp()
 	if (state.thread) requestThread()
 	restorePanel()
