@@ -1,7 +1,7 @@
 // What Enter will do: the line that describes it while the user types, and the question that a line can lead to.
 /** @import {Description, Entry, Option, Sight} from '../protocol.js' */
 import {send} from './connection.js'
-import {$, findAll, input} from './dom.js'
+import {$, findAll, input, touch} from './dom.js'
 import {context} from './drafts.js'
 import {visibleRows} from './scroll.js'
 import {isPlaceholder, placeOf, state} from './state.js'
@@ -62,7 +62,8 @@ export function showIntent() {
 	const destination = state.failure ? 'failed' : 'opening'
 	if (isAway) $('composer').dataset.destination = destination
 	else delete $('composer').dataset.destination
-	const text = isAway ? state.failure : described?.does ?? ''
+	const does = described?.does ?? ''
+	const text = isAway ? state.failure : touch.matches ? does.replace('. Tab inserts @', '. Tap to insert @') : does
 	const line = $('intent').firstElementChild
 	if (line && line.textContent !== text) line.textContent = text
 	$('intent').hidden = !text
@@ -100,17 +101,23 @@ function pick(index) {
 	else input.setAttribute('aria-activedescendant', 'option-' + index)
 }
 
+/** applyFix makes the correction that the description offers, and reports whether there is one. */
+function applyFix() {
+	const text = input.value.trimEnd()
+	if (described?.text !== text || !described.fix) return false
+	input.value = described.fix + input.value.slice(text.length)
+	input.dispatchEvent(new Event('input'))
+	return true
+}
+
 /**
  * handleIntentKey reports whether a key in the input was meant for the question or the description.
  * @param {KeyboardEvent} e
  */
 export function handleIntentKey(e) {
 	const options = question?.entry.question?.options ?? []
-	const fix = described?.text === input.value.trimEnd() ? described.fix : ''
-	if (e.key === 'Tab' && !e.shiftKey && fix) {
-		input.setRangeText(fix, 0, input.value.trimEnd().length, 'preserve')
-		input.setSelectionRange(input.value.length, input.value.length)
-		input.dispatchEvent(new Event('input'))
+	if (e.key === 'Tab' && !e.shiftKey) {
+		return applyFix()
 	} else if (!question) {
 		return false
 	} else if (e.key === 'ArrowDown') {
@@ -131,4 +138,5 @@ input.addEventListener('input', () => {
 	if (picked >= 0) pick(-1) // Typing never answers a question.
 	describe()
 })
-$('question').addEventListener('pointerdown', e => e.preventDefault()) // keeps a phone's keyboard open
+$('intent').addEventListener('click', applyFix)
+for (const id of ['intent', 'question']) $(id).addEventListener('pointerdown', e => e.preventDefault()) // keeps a phone's keyboard open

@@ -258,7 +258,7 @@ export function showOutbox() {
 	for (const row of [...$('outbox').children, ...$('thread-outbox').children]) {
 		if (!shown.some(entry => entry.id === row.id && listOf(entry) === row.parentElement)) row.remove()
 	}
-	for (const entry of shown) showEntry(entry)
+	for (const entry of shown) showEntry(entry, shown)
 	const [asked] = questions()
 	showQuestion(asked, option => handleAnswer(asked, option))
 	showIntent()
@@ -278,18 +278,22 @@ function listOf({thread, room, reply}) {
 	return $(thread && room === state.room && reply?.seq === state.thread?.seq ? 'thread-outbox' : 'outbox')
 }
 
-/** @param {Entry} entry */
-function showEntry(entry) {
+/**
+ * @param {Entry} entry
+ * @param {Entry[]} shown all entries that have a row, oldest first
+ */
+function showEntry(entry, shown) {
 	let row = document.getElementById(entry.id)
 	if (!row) {
-		row = listOf(entry).appendChild(instantiate('unsent'))
+		const next = [...listOf(entry).children].find(row => shown.some(other => other.id === row.id && other.at > entry.at))
+		row = listOf(entry).insertBefore(instantiate('unsent'), next ?? null)
 		row.id = entry.id
 		row.dataset.user = entry.user
 		find(row, '.text span', HTMLElement).textContent = entry.shown ?? entry.text
 		showUser(row)
 	}
 	const above = row.previousElementSibling ?? (entry.thread ? null : $('rows').lastElementChild?.querySelector('article'))
-	row.classList.toggle('continued', above?.getAttribute('data-user') === entry.user)
+	row.classList.toggle('continued', entry.room === state.room && above?.getAttribute('data-user') === entry.user)
 	row.classList.toggle('failed', hasFailed(entry))
 	const elsewhere = entry.room === state.room ? '' : `For ${entry.label ?? entry.room}. `
 	const failure = hasFailed(entry) ? elsewhere + entry.failure : ''
