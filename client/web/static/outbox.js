@@ -2,11 +2,12 @@
 /** @import {Entry, Option, Question, RoomLink} from '../protocol.js' */
 import {isCommand} from './commands.js'
 import {send} from './connection.js'
-import {$, find, findAll, instantiate} from './dom.js'
+import {$} from './dom.js'
 import {showIntent, showQuestion} from './intent.js'
 import {showNotice, showOffline} from './notices.js'
 import {isPlaceholder, newID, placeholderFor, state} from './state.js'
 import {load, loadAll, save, trySave} from './storage.js'
+import {showUnsent} from './unsent_rows.js'
 
 export const notOpened = 'Not sent: the room did not open.'
 /** @type {(entry: Entry, option: Option) => void} */
@@ -238,27 +239,10 @@ export function discard(id) {
 	showOutbox()
 }
 
-/** @param {HTMLElement} element with an avatar and a name, which become the user's */
-export function showUser(element) {
-	const avatar = find(element, '.avatar', HTMLElement)
-	const {user, name, picture} = state.page
-	avatar.textContent = [...name || user][0]
-	if (picture) avatar.append(Object.assign(new Image(), {src: picture, alt: ''}))
-	avatar.className = 'avatar h' + state.page.hue
-	find(element, 'b', HTMLElement).textContent = name || user
-}
-
-/** showOutbox shows the room's unsent messages, and the failed ones of rooms that the user is not in. */
+/** showOutbox shows the unsent messages, the open question and the state of the connection. */
 export function showOutbox() {
-	const listed = findAll($('rooms'), 'a').map(link => link.dataset.room)
 	const all = entries()
-	const shown = all.filter(entry => hasFailed(entry)
-		? entry.room === state.room || !listed.includes(entry.room)
-		: entry.room === state.room && (!entry.command || entry.shown) && !isInClosedThread(entry))
-	for (const row of [...$('outbox').children, ...$('thread-outbox').children]) {
-		if (!shown.some(entry => entry.id === row.id && listOf(entry) === row.parentElement)) row.remove()
-	}
-	for (const entry of shown) showEntry(entry, shown)
+	showUnsent(all, hasFailed)
 	const [asked] = questions()
 	showQuestion(asked, option => handleAnswer(asked, option))
 	showIntent()
@@ -268,37 +252,4 @@ export function showOutbox() {
 	const text = state.online ? state.page.status : offline
 	if ($('status').textContent !== text) $('status').textContent = text
 	$('status').className = state.online ? '' : 'offline'
-}
-
-/** @param {Entry} entry */
-const isInClosedThread = entry => !!entry.thread && !entry.also && listOf(entry) === $('outbox')
-
-/** @param {Entry} entry */
-function listOf({thread, room, reply}) {
-	return $(thread && room === state.room && reply?.seq === state.thread?.seq ? 'thread-outbox' : 'outbox')
-}
-
-/**
- * @param {Entry} entry
- * @param {Entry[]} shown all entries that have a row, oldest first
- */
-function showEntry(entry, shown) {
-	let row = document.getElementById(entry.id)
-	if (!row) {
-		const next = [...listOf(entry).children].find(row => shown.some(other => other.id === row.id && other.at > entry.at))
-		row = listOf(entry).insertBefore(instantiate('unsent'), next ?? null)
-		row.id = entry.id
-		row.dataset.user = entry.user
-		find(row, '.text span', HTMLElement).textContent = entry.shown ?? entry.text
-		showUser(row)
-	}
-	const above = row.previousElementSibling ?? (entry.thread ? null : $('rows').lastElementChild?.querySelector('article'))
-	row.classList.toggle('continued', entry.room === state.room && above?.getAttribute('data-user') === entry.user)
-	row.classList.toggle('failed', hasFailed(entry))
-	const elsewhere = entry.room === state.room ? '' : `For ${entry.label ?? entry.room}. `
-	const failure = hasFailed(entry) ? elsewhere + entry.failure : ''
-	const retryButton = find(row, '[data-do=retry]', HTMLElement)
-	if (isPlaceholder(entry.room) && hasFailed(entry) && retryButton.textContent === 'Retry') retryButton.textContent = 'Move to the input'
-	const error = find(row, '.error span', HTMLElement)
-	if (error.textContent !== failure) error.textContent = failure
 }

@@ -12,7 +12,7 @@ import {saveDraft} from './drafts.js'
 import {applyDescription} from './intent.js'
 import {choose, linkInURL, showRoom} from './navigation.js'
 import {notify, notLoaded, showIcon, showNotice} from './notices.js'
-import {ask, discard, entryOf, resend, run, settle, showOutbox, showUser, takeRunning} from './outbox.js'
+import {ask, discard, entryOf, resend, run, settle, showOutbox, takeRunning} from './outbox.js'
 import {setListed} from './panel_keys.js'
 import {applyPanel, closePanel, openPanel, restorePanel, showPanel} from './panels.js'
 import {applyRoomList, clearRoomList, showIndicators} from './room_list.js'
@@ -23,6 +23,7 @@ import * as signIn from './signin.js'
 import {isPlaceholder, newID, serverHasRoom, state} from './state.js'
 import {hasStorage, load, trySave} from './storage.js'
 import {applyThread, closeThread, openThread, requestThread, resumeThread} from './thread.js'
+import {showUser} from './unsent_rows.js'
 
 const pageID = newID()
 const wasReloaded = performance.getEntriesByType('navigation').some(e => e instanceof PerformanceNavigationTiming && e.type === 'reload')
