@@ -104,7 +104,8 @@ func (c *Controller) failIfRoomChanged(before state.State, room string) {
 			*c.st = c.st.WithNotSent(label, asTyped(l.Text()))
 		}
 	}
-	if c.st.Active == before.Active || c.st.Destination.IsElsewhere() {
+	isExpected := room == c.deleting && draft.Empty() && c.st.Destination == nil
+	if c.st.Active == before.Active || isExpected || c.st.Destination.IsElsewhere() {
 		*c.st = c.st.WithNotSent(label, draft.Own())
 		return
 	}

@@ -65,6 +65,9 @@ func (c *commands) SetFact(room string, fact comms.Fact, requiredSanction string
 	// editing a message, which only its author may do.
 	requiresOwner := !reacts && !(ofMessages && fact.Value != "")
 	report := c.deviceOutbox.postpone()
+	if fact.Key == comms.FactClosed {
+		c.deleting = room
+	}
 	setFact, timeout := ChangeFor(*c.st, room, fact)
 	user, isRole := strings.CutPrefix(fact.Key, comms.FactRole)
 	seen := isRole && c.st.HasSeen(room, user) // whether the user was seen in the room; checked now, before a ban removes the user
@@ -81,6 +84,7 @@ func (c *commands) SetFact(room string, fact comms.Fact, requiredSanction string
 			report(room, 0, err)
 			switch {
 			case err != nil:
+				c.deleting = ""
 				c.showError(err)
 				c.restoreRejectedEdit(room, fact)
 			case notice != "":

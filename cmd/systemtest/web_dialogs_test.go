@@ -70,7 +70,8 @@ func TestLongWebEverydayUseWithoutCommands(t *testing.T) {
 	p.see("dialog", "direct message")
 	p.click("[data-do=close]", "")
 	p.click(".reference", "#"+room)
-	p.await(`$('#notice.failure').textContent.endsWith('does not exist')`)
+	p.see("#intent", "does not exist")
+	p.click("#intent button", "Back to #"+lobby)
 	p.seeRooms(lobby)
 
 	// Create it, and leave a draft behind.
