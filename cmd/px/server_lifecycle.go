@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -30,10 +31,13 @@ func serve(ctx context.Context, ready <-chan struct{}, printReady func(), run fu
 	return ignoreCanceled(ctx, <-done)
 }
 
-// relaxTimers must run before a server opens anything, because service.RelaxTimers may re-execute the process.
-func relaxTimers(c *cli.Context) error {
+// prepareServer must run before a server opens anything, because service.RelaxTimers may re-execute the process.
+func prepareServer(c *cli.Context) error {
 	if c.Context.Err() == nil && !c.Bool("check-config") { // Re-executing would lose a signal that has already arrived.
 		service.RelaxTimers()
+	}
+	if err := service.AbortOnCrash(); err != nil {
+		return fmt.Errorf("cannot disable core dumps: %w", err)
 	}
 	return nil
 }

@@ -16,7 +16,7 @@ func shardCommand() *cli.Command {
 	return &cli.Command{
 		Name: "shard", Usage: "run a shard, which serves rooms", UsageText: "px shard --name NAME [OPTIONS]\nexample: px shard --name s1",
 		Description: "See px help clustering and px help configuration.",
-		Before:      relaxTimers,
+		Before:      prepareServer,
 		Flags: append([]cli.Flag{
 			cmdline.StringFlag("name", "", "`NAME` of the shard; use the same name after a restart"),
 			cmdline.StringFlag("listen", "127.0.0.1:0", "listen for clients on `ADDR`; port 0 selects a free port"),

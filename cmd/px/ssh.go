@@ -28,7 +28,7 @@ func sshCommand() *cli.Command {
 			"an SSH key, px creates the account NAME for that key. The gateway offers no shell, but scripts can run the commands " +
 			"\"send\", \"get\", \"tail\", \"search\" and \"rooms\":\n" +
 			"  make 2>&1 | ssh HOST send ci\n\nSee px help networking.",
-		Before: relaxTimers,
+		Before: prepareServer,
 		Flags: append([]cli.Flag{
 			cmdline.StringFlag("listen", "127.0.0.1:2222", "listen for SSH connections on `ADDR`"),
 			cmdline.StringFlag("advertise", "", "public `ADDR` (HOST or HOST:PORT) of the gateway, shown in invitations (default: the address at which the inviting user connected to the gateway)"),

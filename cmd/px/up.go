@@ -26,7 +26,7 @@ func upCommand() *cli.Command {
 		Name: "up", Usage: "run a router and shards in one process, and open the client", UsageText: "px up [OPTIONS]\nexample: px up\nexample: px up --no-client --env-file /etc/px.conf\nexample: px up --setup --web :443 --web-url https://chat.example.org --acme\nexample: px up --machine 10.0.0.1\nexample: px up --join TOKEN",
 		Description: "With --machine or --join TOKEN, this machine becomes part of a cluster of several machines, which replicate the rooms. In this mode, px up runs one shard by default,\n" +
 			"listens on the machine's address, and opens no client. See px help tutorial, px help clustering and px help configuration.",
-		Before: relaxTimers,
+		Before: prepareServer,
 		Flags: append([]cli.Flag{
 			&cli.IntFlag{Name: "shards", Value: 3, Usage: "run `N` shards", EnvVars: []string{cmdline.EnvName("shards")}},
 			cmdline.StringFlag("listen", "127.0.0.1:8080", "listen for clients on `ADDR`"),

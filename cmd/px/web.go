@@ -40,7 +40,7 @@ func webCommand() *cli.Command {
 		UsageText: "px web [OPTIONS]\nexample: px web --listen 192.168.1.5:8000\nexample: px web --listen :443 --url https://chat.example.org --acme",
 		Description: "Users open the URL that px web prints at startup, and choose a username. They do not need px installed. The gateway requires a router " +
 			"and the cluster secret.\n\nSee px help networking.",
-		Before: relaxTimers,
+		Before: prepareServer,
 		Flags: slices.Concat([]cli.Flag{
 			cmdline.StringFlag("listen", "127.0.0.1:8000", "listen for browsers on `ADDR`"),
 			&cli.StringFlag{Name: "url", Usage: "public `URL` of the gateway; required if users reach it by a host name or through a proxy", EnvVars: []string{cmdline.EnvName("web-url")}},

@@ -40,7 +40,8 @@ func (p *Process) usage() (u usage, err error) {
 	return u, err
 }
 
-var goroutineLine = regexp.MustCompile(`(?m)^goroutine \d+ `)
+// goroutineLine omits goroutine 0, which the runtime prints once for each thread.
+var goroutineLine = regexp.MustCompile(`(?m)^goroutine [1-9]\d* `)
 
 // goroutines counts a process's goroutines. It terminates the process with SIGQUIT, which makes the Go runtime print
 // them.

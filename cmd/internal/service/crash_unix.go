@@ -1,0 +1,27 @@
+//go:build unix
+
+package service
+
+import (
+	"os"
+	"runtime/debug"
+	"syscall"
+)
+
+// AbortOnCrash makes a panic or a fatal error end the process with SIGABRT, and without a core dump, which would
+// contain messages and the cluster secret. By default Go exits with status 2, which systemd cannot distinguish from a
+// usage error, after which the units do not restart px.
+//
+// PR_SET_DUMPABLE is no alternative: it hides files in /proc that a shard reads before it kills a frozen shard.
+func AbortOnCrash() error {
+	if err := syscall.Setrlimit(syscall.RLIMIT_CORE, &syscall.Rlimit{}); err != nil {
+		return os.NewSyscallError("setrlimit", err)
+	}
+	// Linux ignores the limit if it pipes core dumps to a program. This filter omits all memory from such a dump.
+	if filter, err := os.OpenFile("/proc/self/coredump_filter", os.O_WRONLY, 0); err == nil {
+		filter.WriteString("0") //nolint:errcheck // the limit still applies
+		filter.Close()
+	}
+	debug.SetTraceback("crash")
+	return nil
+}

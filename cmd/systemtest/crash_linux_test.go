@@ -1,0 +1,39 @@
+package systemtest
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"strings"
+	"syscall"
+	"testing"
+
+	"positivity-exchange/resources/testlevel"
+)
+
+// TestCrashAbortsWithoutCoreDump checks that a crash does not end with status 2, after which the units do not restart
+// px. The Go runtime handles SIGSEGV like a fatal error.
+func TestCrashAbortsWithoutCoreDump(t *testing.T) {
+	testlevel.System(t)
+	t.Parallel()
+	const script = `ulimit -c "$(ulimit -H -c)"; exec "$0" shard --name s1 --data data --gossip 127.0.0.1:0`
+	cmd := exec.Command("bash", "-c", script, pxBinary())
+	cmd.Dir = t.TempDir()
+	shard, err := launch(t, cmd)
+	if err != nil {
+		t.Fatal(err)
+	}
+	filter, err := os.ReadFile(fmt.Sprintf("/proc/%d/coredump_filter", cmd.Process.Pid))
+	if strings.Trim(string(filter), "0") != "\n" {
+		t.Errorf("coredump_filter is %q (%v), want 0", filter, err)
+	}
+	shard.signal(syscall.SIGSEGV)
+	<-shard.exited
+	if status := cmd.ProcessState.Sys().(syscall.WaitStatus); status.Signal() != syscall.SIGABRT {
+		t.Errorf("the shard ended with %v, want SIGABRT", cmd.ProcessState)
+	}
+	if files, _ := os.ReadDir(cmd.Dir); len(files) != 1 {
+		t.Errorf("the working directory contains %v, want only data", files)
+	}
+	awaitLog(t, shard, "goroutine 1 ")
+}
