@@ -1,9 +1,13 @@
 package systemtest
 
 import (
+	"bufio"
+	"crypto/sha256"
 	"errors"
+	"fmt"
 	"io/fs"
 	"net"
+	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -29,6 +33,7 @@ func TestLongDataOfEveryReleaseOpens(t *testing.T) {
 		"0.3.0": {checkModerationAndIntegrations},
 		"0.4.0": {checkFilesPinsAndBrowser, checkThreeMachines},
 		"0.5.0": {checkPrivateServer, checkPrivateServerOnThreeMachines},
+		"0.6.0": {checkTitlesBotAndUnread},
 	}
 	for _, r := range released.All()[1:] {
 		if checks[r.Number] == nil {
@@ -62,7 +67,15 @@ func unpackRelease(t *testing.T, r released.Release) *releaseData {
 // release used with a free one.
 func (d *releaseData) up(oldPort, flags string) {
 	d.Helper()
-	_, port, _ := net.SplitHostPort(d.router)
+	d.moveClient(oldPort, d.router)
+	d.serve("up --no-client --data data --http= --gossip 127.0.0.1:0 --listen " + d.router + " " + flags)
+	d.awaitPort(d.router)
+}
+
+// moveClient copies the users' files to the directory home, with addr in place of the old port's address.
+func (d *releaseData) moveClient(oldPort, addr string) {
+	d.Helper()
+	_, port, _ := net.SplitHostPort(addr)
 	moved := filepath.Join(d.dir, "home")
 	source := os.DirFS(filepath.Join(d.dir, "client"))
 	err := fs.WalkDir(source, ".", func(path string, entry fs.DirEntry, err error) error {
@@ -70,15 +83,13 @@ func (d *releaseData) up(oldPort, flags string) {
 			return err
 		}
 		content, err := fs.ReadFile(source, path)
-		text := strings.ReplaceAll(string(content), "127.0.0.1:"+oldPort, d.router)
+		text := strings.ReplaceAll(string(content), "127.0.0.1:"+oldPort, addr)
 		to := filepath.Join(moved, strings.ReplaceAll(path, oldPort, port))
 		return errors.Join(err, os.MkdirAll(filepath.Dir(to), 0o700), os.WriteFile(to, []byte(text), 0o600))
 	})
 	if err != nil {
 		d.Fatal(err)
 	}
-	d.serve("up --no-client --data data --http= --gossip 127.0.0.1:0 --listen " + d.router + " " + flags)
-	d.awaitPort(d.router)
 }
 
 // command returns a px command that runs in the directory, with a subdirectory as its home directory.
@@ -308,4 +319,64 @@ func (d *releaseData) expectPrivateServer(data string) {
 	d.expect("user export --data "+data+" --files noor noor", "Noor Müller", `"notify.studio":"none"`)
 	d.expect("user list --data "+data, "operator")
 	d.expect("device list --data "+data+" noor", "web-linux", "passkey-linux")
+}
+
+// checkTitlesBotAndUnread reaches the server through its URL, as the release's users did.
+func checkTitlesBotAndUnread(d *releaseData) {
+	term := newTerminal(d)
+	gateway := freeAddr(d)
+	url := "http://" + gateway
+	d.moveClient("23487", gateway)
+	d.serve("up --no-client --data data --http= --gossip 127.0.0.1:0 --listen " + d.router + " --web " + gateway)
+	d.awaitPort(d.router)
+	d.expect("room --data data --json launch", `"title":"Produktstart 発売"`)
+	d.expect("room --data data --json old-plans", `"archived":true`)
+	d.expect("room --data data --json news", `"reactions":true`)
+	d.expect("user export --data data ada", `"star.launch":"yes"`, `"timezone":"Asia/Tokyo"`)
+	d.expect("import --data second --files files export.jsonl",
+		"b2fc4d58e547b59a31b8e303174afc8f49d86049cda979121c2d5ade1b236f1f")
+
+	d.router = url
+	await(d.T, "the gateway", func() bool {
+		_, _, code := runCommand(d.command("home", "rooms --user ada"))
+		return code == 0
+	})
+	d.expect("tail --user ada --no-follow --room old-plans", "kept in an archive")
+	d.expectRejection("home", "send --user ada --room old-plans late", "archived")
+	d.expect("tail --user ada --no-follow --json --room launch", "teal, only in the thread", `"answers":3`)
+	d.contains("the large file", fmt.Sprintf("%x", sha256.Sum256([]byte(d.expect("get --user ada launch 4")))),
+		"1936797b06165cfb5699506667cc9bf3085b2ca88cabe684c5fc4d520b1dd56a")
+
+	d.expect("bot list --user ada", "helpbot")
+	kept := func(name string) string { return strings.TrimSpace(d.kept(name)) }
+	_, body := request(d.T, "GET", url+"/api/v4/posts/"+kept("post-id"), kept("token"), "")
+	d.contains("the bot's post", body, "from the bot", kept("channel-id"))
+	d.contains("the bot's inbox", d.firstQuestion(url+"/api/v4/inbox", kept("token")), "second question")
+
+	term.env = d.environment("home")
+	ada := term.client("ada", 160, 35, "--user", "ada", "--room", "general")
+	ada.seeText("a draft")
+	ada.keys("C-u")
+	ada.line("/activity")
+	ada.seeText("an unread mention")
+}
+
+// firstQuestion returns the first line with a question in a bot's inbox, which is an endless stream.
+func (d *releaseData) firstQuestion(url, token string) string {
+	req, err := http.NewRequestWithContext(testContext(d), "GET", url, nil)
+	if err != nil {
+		d.Fatal(err)
+	}
+	req.Header.Set("Authorization", "Bearer "+token)
+	response, err := http.DefaultClient.Do(req)
+	if err != nil {
+		d.Fatal(err)
+	}
+	defer response.Body.Close()
+	for lines := bufio.NewScanner(response.Body); lines.Scan(); {
+		if strings.Contains(lines.Text(), " question") {
+			return lines.Text()
+		}
+	}
+	return ""
 }
