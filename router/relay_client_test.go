@@ -77,6 +77,32 @@ func TestRelayedClientGetsPresenceOfLargeRoom(t *testing.T) {
 	})
 }
 
+// TestRelayedClientDoesNotListAbsentAuthor covers a sender such as px send, which leaves before the shard has announced
+// its join. The shard then announces neither.
+func TestRelayedClientDoesNotListAbsentAuthor(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r, stop := newPipeRouter()
+		defer stop()
+		r.opts.Dial = fakeShard{onJoin: func(room string) []comms.Event {
+			return []comms.Event{
+				comms.UserJoinedRoom{Room: room, Users: []string{"eve"}, Count: 1, Epoch: 1},
+				comms.Presence{Room: room, Joined: []string{"ada", "mia"}, Left: []string{"eve"}, Count: 2},
+				comms.UserMessage{Room: room, User: "bob", Content: "the build is green", ID: "b.1", Seq: 1, Epoch: 1},
+			}
+		}}.dial(r)
+		ada := dialRelayed(t, r, "ada")
+		defer ada.nc.Close()
+		ada.send(`{"_ct":"join_room","r":"go"}`)
+		ada.expect(`"user_joined_room"`)
+		ada.expect(`"presence"`)
+		ada.expect("the build is green")
+		zoe := dialRelayed(t, r, "zoe")
+		defer zoe.nc.Close()
+		zoe.send(`{"_ct":"join_room","r":"go"}`)
+		zoe.expect(`"user_joined_room"`, `"us":["ada","mia","zoe"]`)
+	})
+}
+
 // TestReplacedSeatDoesNotRejectPendingMessages covers an abandoned join that arrives late and replaces the seat. The
 // client must be told that the seat was replaced, not that its messages were rejected, because it does not resend
 // rejected messages.

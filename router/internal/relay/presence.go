@@ -1,7 +1,6 @@
 package relay
 
 import (
-	"maps"
 	"slices"
 	"time"
 
@@ -48,15 +47,33 @@ func (a *Room) markDirty() {
 
 // setUserList records a new user list from the shard.
 func (a *Room) setUserList(users []string, count int) {
-	a.count, a.partialList, a.listed = count, count > len(users), slices.Clip(users)
+	a.count, a.partialList, a.listed = count, count > len(users), slices.Clone(users)
+}
+
+// updateUserList applies joins and leaves to the shard's user list, unless that list is partial. The caller holds mu.
+func (a *Room) updateUserList(e client.Presence) {
+	a.count = e.Count
+	if a.partialList {
+		return
+	}
+	for _, u := range e.Joined {
+		if i, listed := slices.BinarySearch(a.listed, u); !listed {
+			a.listed = slices.Insert(a.listed, i, u)
+		}
+	}
+	for _, u := range e.Left {
+		if i, listed := slices.BinarySearch(a.listed, u); listed {
+			a.listed = slices.Delete(a.listed, i, i+1)
+		}
+	}
 }
 
 // userList returns the sorted names of present users and their total count, as sent to px clients. The names include
 // user, unless it is empty. The caller holds mu.
+//
+// It does not use present, which also has the authors of messages whose join and leave the shard never announced.
 func (a *Room) userList(user string) (users []string, count int) {
-	if users = a.listed; !a.partialList {
-		users = slices.Sorted(maps.Keys(a.present))
-	}
+	users = slices.Clone(a.listed)
 	if i, listed := slices.BinarySearch(users, user); !listed && user != "" {
 		users = slices.Insert(users, i, user)
 	}
@@ -95,7 +112,7 @@ func (a *Room) handlePresence(e client.Presence) {
 	a.notifyProxies(comms.Presence{Room: a.room, Joined: e.Joined, Left: e.Left, Count: e.Count, Own: e.Own})
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.count = e.Count
+	a.updateUserList(e)
 	for _, u := range e.Joined {
 		if !a.isLocal(u) {
 			a.setPresent(u, true)

@@ -38,7 +38,7 @@ type Room struct {
 	local       map[string]localPresence // users who are connected to this router as legacy clients, by name
 	count       int                      // the shard's last count of present users
 	partialList bool                     // the shard lists only some of the users, but counts all
-	listed      []string                 // the shard's last user list
+	listed      []string                 // the shard's sorted user list; see updateUserList
 	listedAt    uint64                   // the room's newest sequence when the last user list arrived; authors of older messages may have left
 	seqs        seqMap                   // maps the numbers of legacyRing to sequences
 }
