@@ -85,6 +85,16 @@ func (t *Table) Owner(partition int) (Member, bool) {
 	return t.shards[t.owners[partition]], true
 }
 
+// Share returns the number of partitions that the named shard should own.
+func (t *Table) Share(name string) (partitions int) {
+	for _, i := range t.owners {
+		if t.shards[i].Name == name {
+			partitions++
+		}
+	}
+	return partitions
+}
+
 // Version returns a hash of the shards' names, the pins in effect and the placement constants.
 func (t *Table) Version() uint64 { return t.version }
 

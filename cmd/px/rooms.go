@@ -33,7 +33,7 @@ func roomsCommand() *cli.Command {
 					Title       string `json:"title,omitempty"`
 					Archived    bool   `json:"archived,omitempty"`
 				}
-				rooms, err := listRooms(ctx, s, prefix)
+				rooms, err := listRooms(ctx, s.Rooms, prefix)
 				if err != nil {
 					return err
 				}
@@ -54,10 +54,13 @@ func roomsCommand() *cli.Command {
 	}
 }
 
+// roomLister requests one page of the room list.
+type roomLister func(context.Context, comms.ListRooms) (comms.RoomList, error)
+
 // listRooms returns the rooms whose names begin with prefix.
-func listRooms(ctx context.Context, s *client.Session, prefix string) (rooms []comms.Room, err error) {
+func listRooms(ctx context.Context, list roomLister, prefix string) (rooms []comms.Room, err error) {
 	for after := ""; ; {
-		page, err := s.Rooms(ctx, comms.ListRooms{Prefix: prefix, After: after})
+		page, err := list(ctx, comms.ListRooms{Prefix: prefix, After: after})
 		if err != nil {
 			return nil, err
 		}

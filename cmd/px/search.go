@@ -102,7 +102,7 @@ func parseSearch(c *cli.Context, s *client.Session, text string) wordsearch.Quer
 func searchAll(c *cli.Context, s *client.Session, query wordsearch.Query, text string) error {
 	var rooms []comms.Room
 	err := askWithTimeout(c, "", func(ctx context.Context) (err error) {
-		rooms, err = listRooms(ctx, s, "")
+		rooms, err = listRooms(ctx, s.Rooms, "")
 		return err
 	})
 	found, searched, skipped, limit := 0, 0, 0, c.Int("limit")

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -16,6 +17,7 @@ import (
 	"positivity-exchange/client/markup"
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/comms"
+	"positivity-exchange/resources/natural"
 )
 
 const statusHelp = `A row shows "-" instead of numbers for a shard that did not respond, and for every router except the one that px status asked.
@@ -83,7 +85,8 @@ func statusCommand() *cli.Command {
 func printNodes(to io.Writer, report comms.StatusReport) error {
 	return printTable(to, func(w io.Writer) {
 		fmt.Fprintf(w, "cluster %s, table %s\n\nNAME\tROLE\tSTATE\tCLIENT\tOWNED\tROOMS\tSESSIONS\n", report.Cluster, report.Table)
-		for _, m := range report.Members {
+		byName := func(a, b comms.MemberStatus) int { return natural.Compare(a.Name, b.Name) }
+		for _, m := range slices.SortedStableFunc(slices.Values(report.Members), byName) {
 			numbers := fmt.Sprintf("%d\t%d\t%d", m.Owned, m.Rooms, m.Sessions)
 			if m.Unknown {
 				numbers = "-\t-\t-"

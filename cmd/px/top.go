@@ -21,6 +21,7 @@ import (
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/tlsconn"
+	"positivity-exchange/membership"
 )
 
 // topLegend explains the keys and the screen of px top.
@@ -33,9 +34,10 @@ const topLegend = "Keys:\n" +
 	"  d  drain the selected shard, after confirmation. The drain continues if you quit\n" +
 	"  q  quit\n\n" +
 	"Screen (+18 in a heading counts the rows that do not fit):\n" +
-	"  RING  one character for each partition. It identifies the owning shard, and also starts that shard's row. " +
-	"A partition that moves is highlighted for 3 s, and ? marks a shard that does not respond\n" +
-	"  OWNED  the shard's partitions\n" +
+	"  RING  one character for each partition. It identifies the partition's shard, and also starts that shard's row. " +
+	"An idle partition is dimmed, one that moves is highlighted for 3 s, and ? marks a shard that does not respond\n" +
+	"  SHARE  the percentage of all partitions that are assigned to the shard\n" +
+	"  OWNED  the shard's partitions in use\n" +
 	"  ROOMS  rooms in the shard's memory\n" +
 	"  SESSIONS  connections to the shard\n" +
 	"  MSG/S  messages stored per second. Rates are averages over 5 to 10 s\n" +
@@ -47,7 +49,7 @@ const topLegend = "Keys:\n" +
 	"  ROOM  up to 100 rooms: slow rooms first, then the busiest. Names of private rooms are hidden\n" +
 	"  READER  slow clients, and the records that each has yet to receive, excluding up to several megabytes in socket buffers. " +
 	"Relayed clients are listed only if they use the same router as px top\n" +
-	"  RECENT EVENTS  room moves, and nodes that joined or left, since px top started\n\n" +
+	"  RECENT EVENTS  shards that joined or left, reassigned partitions with their public rooms, and moves of rooms in use, since px top started\n\n" +
 	"A shard that has left is \"drained\" (it handed over its rooms), \"missing\" (killed or frozen) or \"gone\" (for an unknown reason). " +
 	"If px top was running before the shard left, Enter shows the command that restarts the shard, without passwords."
 
@@ -81,13 +83,14 @@ func runTop(c *cli.Context) error {
 			defer cancel()
 			return requireActivity(s.Activity(ctx, focus))
 		}
+		opts.Rooms = roomPartitions(s.Rooms)
 	} else {
 		routers, err := parseRouters(c.String("router"))
 		if err != nil {
 			return err
 		}
 		w := &topAdmin{c: c, routers: routers}
-		opts.Fetch, opts.Drain = w.fetch, w.drain
+		opts.Fetch, opts.Rooms, opts.Drain = w.fetch, roomPartitions(w.rooms), w.drain
 	}
 	switch {
 	case c.Bool("json"):
@@ -100,6 +103,20 @@ func runTop(c *cli.Context) error {
 		return top.Print(c.Context, opts, os.Stdout, width)
 	}
 	return top.Run(c.Context, opts)
+}
+
+// roomPartitions returns a function for top.Options.Rooms.
+func roomPartitions(list roomLister) func(context.Context) (map[string]int, error) {
+	return func(ctx context.Context) (map[string]int, error) {
+		ctx, cancel := context.WithTimeout(ctx, topTimeout())
+		defer cancel()
+		rooms, err := listRooms(ctx, list, "")
+		partitions := map[string]int{}
+		for _, r := range rooms {
+			partitions[r.Name] = membership.Partition(r.Name)
+		}
+		return partitions, err
+	}
 }
 
 // printReports prints one JSON line per report. While no router responds, it prints a warning and keeps trying.
@@ -179,6 +196,17 @@ func (w *topAdmin) fetch(ctx context.Context, focus comms.Focus) (comms.StatusRe
 		w.routers = slices.Concat(w.routers[1:], w.routers[:1])
 	}
 	return comms.StatusReport{}, err
+}
+
+// rooms requests a page of the room list from the router that responded last.
+func (w *topAdmin) rooms(ctx context.Context, q comms.ListRooms) (comms.RoomList, error) {
+	o, err := newOperator(w.c)
+	if err != nil {
+		return comms.RoomList{}, err
+	}
+	answer, err := o.AskNode(ctx, w.routers[0], q)
+	page, _ := answer.(comms.RoomList)
+	return page, err
 }
 
 // drain drains a shard like px drain, but prints nothing.

@@ -1,12 +1,14 @@
 package top
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
 	"time"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/resources/natural"
 )
 
 const (
@@ -34,6 +36,7 @@ type model struct {
 	seen   int               // number of entries ever added to shards
 	owners []partitionOwner  // indexed by partition
 	events []event           // newest first
+	rooms  map[string]int    // the result of Options.Rooms, if the newest report has a new table
 
 	printed bool // the page goes to standard output; see printedWords
 }
@@ -48,8 +51,11 @@ type shard struct {
 	goneAt  time.Time // when the shard was found to have left
 }
 
-// partitionOwner is the shard that was last seen to own a partition.
+// partitionOwner is the shard that was last seen to own a partition, and the one that should own it.
 type partitionOwner struct {
+	assigned   string    // the partition's shard in the table; empty if there is no shard
+	assignedAt time.Time // when assigned last changed
+
 	name    string // the shard's name; empty if no owner has been seen
 	current bool   // confirmed by the newest report
 	rooms   int    // number of loaded rooms
@@ -70,8 +76,15 @@ func (p *model) update(report comms.StatusReport, focus comms.Focus, at time.Tim
 		p.shards = map[string]*shard{}
 	}
 	p.report, p.focus, p.at = report, focus, at
-	p.report.Members = slices.SortedStableFunc(slices.Values(report.Members), func(a, b comms.MemberStatus) int { return compareNames(a.Name, b.Name) })
+	p.report.Members = slices.SortedStableFunc(slices.Values(report.Members), func(a, b comms.MemberStatus) int { return natural.Compare(a.Name, b.Name) })
+	if len(p.owners) != len(report.Activity.Table) {
+		p.owners = make([]partitionOwner, len(report.Activity.Table))
+		for i, name := range report.Activity.Table {
+			p.owners[i].assigned = name
+		}
+	}
 	p.recordShards()
+	p.recordTable()
 	p.recordMoves()
 	if isFirst {
 		p.events = nil // The first report is a baseline, not a change.
@@ -103,7 +116,7 @@ func (p *model) recordShards() {
 	for _, name := range p.report.Activity.Missing {
 		p.shardNamed(name)
 	}
-	for _, name := range slices.SortedFunc(maps.Keys(p.shards), compareNames) {
+	for _, name := range slices.SortedFunc(maps.Keys(p.shards), natural.Compare) {
 		if !members[name] {
 			p.recordGone(name)
 		}
@@ -149,12 +162,40 @@ func (p *model) shardNamed(name string) (s *shard, isNew bool) {
 	return s, true
 }
 
+// recordTable adds events if the partition table has changed. Unlike recordMoves, it also covers idle rooms, whose
+// partitions have no owner.
+func (p *model) recordTable() {
+	var from, to []string
+	for i, name := range p.report.Activity.Table {
+		if h := &p.owners[i]; h.assigned != name {
+			from, to = append(from, h.assigned), append(to, name)
+			h.assigned, h.assignedAt = name, p.at
+		}
+	}
+	if len(from) == 0 {
+		return
+	}
+	var rooms []string
+	for _, room := range slices.Sorted(maps.Keys(p.rooms)) {
+		if p.ownerOf(p.rooms[room]).assignedAt.Equal(p.at) {
+			rooms = append(rooms, roomName(room))
+		}
+	}
+	if len(rooms) > 0 {
+		p.addEvent(plain(countNoun(len(rooms), "room") + " reassigned: " + strings.Join(rooms, " ")))
+	}
+	p.addEvent(plain(countNoun(len(from), "partition") + " reassigned from " + shardList(from) + " to " + shardList(to)))
+}
+
+// shardList abbreviates the distinct names of shards. An empty name means that the table has no shards.
+func shardList(names []string) string {
+	distinct := slices.Compact(slices.SortedFunc(slices.Values(names), natural.Compare))
+	return cmp.Or(abbreviateNames(distinct, 4), "no shard")
+}
+
 // recordMoves records each partition's owner, and adds an event if rooms have moved.
 func (p *model) recordMoves() {
 	claims := make([]partitionOwner, len(p.report.Activity.Table))
-	if len(p.owners) != len(claims) {
-		p.owners = slices.Clone(claims)
-	}
 	for _, m := range p.report.Members {
 		if a := p.activityOf(m); a != nil {
 			for _, held := range a.Held {
@@ -188,14 +229,11 @@ func (p *model) recordMoves() {
 
 // describeMoves describes the moves since the previous report. from and to have one shard name per moved partition.
 func (p *model) describeMoves(from, to []string, rooms int) string {
-	shards := func(names []string) string {
-		return abbreviateNames(slices.Compact(slices.SortedFunc(slices.Values(names), compareNames)), 4)
-	}
 	what := countNoun(rooms, "room")
 	if rooms == 0 {
 		what = countNoun(len(from), "partition")
 	}
-	words, before := what+" moved from "+shards(from)+" to "+shards(to), ": "
+	words, before := what+" moved from "+shardList(from)+" to "+shardList(to), ": "
 	for _, r := range p.report.Activity.Rooms {
 		if r.Room != "" && p.ownerOf(r.Partition).movedAt.Equal(p.at) {
 			words, before = words+before+roomName(r.Room), " "

@@ -16,17 +16,17 @@ func TestEvents(t *testing.T) {
 	silent := changed(func(r *comms.StatusReport) {
 		memberIn(r, "s2").Unknown, r.Activity.Shards = true, slices.Delete(r.Activity.Shards, 1, 2)
 	})
-	const moved = "rooms moved from s2 to s1, s3"
+	const moved, reassigned = "rooms moved from s2 to s1, s3", "112 partitions reassigned from s2 to s1, s3"
 	for name, c := range map[string]struct {
 		steps []step
 		want  []string // parts of the events, the oldest first
 	}{
 		"nothing happens":                {[]step{changed(nil)}, nil},
-		"a shard is killed":              {[]step{remove, func(s *scene) { s.missing = []string{"s2"} }}, []string{"s2 is gone", moved, "s2 crashed"}},
-		"a shard is drained":             {[]step{changed(func(r *comms.StatusReport) { memberIn(r, "s2").State = "draining" }), remove}, []string{"s2 was drained", moved}},
+		"a shard is killed":              {[]step{remove, func(s *scene) { s.missing = []string{"s2"} }}, []string{"s2 is gone", reassigned, moved, "s2 crashed"}},
+		"a shard is drained":             {[]step{changed(func(r *comms.StatusReport) { memberIn(r, "s2").State = "draining" }), remove}, []string{"s2 was drained", reassigned, moved}},
 		"a silent shard keeps its rooms": {[]step{silent, changed(nil)}, nil},
-		"a silent shard loses them":      {[]step{silent, remove}, []string{"s2 is gone", moved}},
-		"a shard comes back":             {[]step{remove, func(s *scene) { s.shards = append(s.shards, "s2") }}, []string{"s2 is gone", moved, "s2 has joined"}},
+		"a silent shard loses them":      {[]step{silent, remove}, []string{"s2 is gone", reassigned, moved}},
+		"a shard comes back":             {[]step{remove, func(s *scene) { s.shards = append(s.shards, "s2") }}, []string{"s2 is gone", reassigned, moved, "s2 has joined"}},
 		"two name the same partition": {[]step{changed(func(r *comms.StatusReport) {
 			r.Activity.Shards[0].Held = append(r.Activity.Shards[0].Held, r.Activity.Shards[1].Held...)
 			r.Activity.Shards[2].Held = append(r.Activity.Shards[2].Held, r.Activity.Shards[1].Held...)
@@ -42,6 +42,23 @@ func TestEvents(t *testing.T) {
 		if !slices.EqualFunc(v.events, c.want, func(e event, part string) bool { return strings.Contains(e.what.text, part) }) {
 			t.Errorf("%s: got %v, want %q", name, v.events, c.want)
 		}
+	}
+}
+
+func TestTableChangeNamesIdleRooms(t *testing.T) {
+	v, s := &view{}, newScene(3)
+	s.change = func(r *comms.StatusReport) { r.Activity.Shards, r.Activity.Rooms = nil, nil }
+	s.show(v)
+	moving := slices.Index(s.table, "s2")
+	v.rooms = map[string]int{"moves": moving, "stays": slices.Index(s.table, "s1")}
+	s.remove("s2")
+	s.show(v)
+	if got, want := v.events[1].what.text, "1 room reassigned: #moves"; got != want {
+		t.Errorf("got the event %q, want %q", got, want)
+	}
+	cell, _ := v.partitionCell(moving)
+	if want := (span{s.table[moving][1:], cell.style.Dim(true).Reverse(true)}); cell != want {
+		t.Errorf("the idle partition is drawn as %v, want %v", cell, want)
 	}
 }
 

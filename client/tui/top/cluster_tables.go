@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/resources/natural"
 )
 
 func number[N int | uint64](n N) span { return plain(fmt.Sprint(n)) }
@@ -21,7 +22,7 @@ func flowCells(f comms.Flow) []span {
 // may fit. If onlyShard is set, no other node is listed.
 func (p *model) nodeTable(onlyShard string, width int) section {
 	var unusual, usual, routers []tableRow
-	for _, name := range slices.SortedFunc(maps.Keys(p.shards), compareNames) {
+	for _, name := range slices.SortedFunc(maps.Keys(p.shards), natural.Compare) {
 		if s := p.shards[name]; s.gone != "" && onlyShard == "" {
 			unusual = append(unusual, tableRow{shardRow(name), []span{plain(""), plain(name), badIf(s.gone != stateDrained, s.gone), plain("to start it: " + p.restartCommand(name))}})
 		}
@@ -37,10 +38,27 @@ func (p *model) nodeTable(onlyShard string, width int) section {
 			usual = append(usual, p.shardCells(m))
 		}
 	}
-	return table([]column{
-		{}, {title: "SHARD"}, {title: "STATE"}, {"OWNED", true, 3}, {"ROOMS", true, 0}, {"SESSIONS", true, 2},
+	columns := []column{
+		{}, {title: "SHARD"}, {title: "STATE"}, {"SHARE", true, 0}, {"OWNED", true, 3}, {"ROOMS", true, 0}, {"SESSIONS", true, 2},
 		{"MSG/S", true, 0}, {"IN/S", true, 4}, {"OUT/S", true, 1}, {"   P99", true, 0}, {"MEMORY", true, 1}, {"FREE", true, 1}, {"ADDRESS", false, 5},
-	}, slices.Concat(unusual, usual, routers), width)
+	}
+	rows := slices.Concat(unusual, usual, routers)
+	if p.printed { // Scripts expect the columns of earlier releases.
+		columns, rows = withoutColumn("SHARE", columns, rows)
+		return table(columns, rows, width)
+	}
+	return table(columns, rows, width-len(" +99")) // The heading may end with the number of hidden rows.
+}
+
+// share returns the percentage of all partitions that the table assigns to a shard.
+func (p *model) share(name string) span {
+	assigned := 0
+	for _, h := range p.owners {
+		if h.assigned == name {
+			assigned++
+		}
+	}
+	return plain(fmt.Sprintf("%.0f%%", 100*float64(assigned)/float64(max(1, len(p.owners)))))
 }
 
 // shardRow returns the row that opens a shard's page.
@@ -63,7 +81,7 @@ func (p *model) shardCells(m comms.MemberStatus) tableRow {
 	case m.Stuck:
 		all[2] = errorSpan("stuck")
 	}
-	all = append(all, number(m.Owned), number(m.Rooms), number(m.Sessions))
+	all = append(all, p.share(m.Name), number(m.Owned), number(m.Rooms), number(m.Sessions))
 	if a := p.activityOf(m); a != nil {
 		all = append(all, flowCells(a.Flow)...)
 	} else { // Older shards report no activity.
@@ -82,7 +100,7 @@ func routerCells(m comms.MemberStatus) tableRow {
 	if m.Unknown {
 		sessions = plain("-")
 	}
-	return tableRow{row{id: "router " + m.Boot}, []span{none, plain(m.Name), plain("router"), none, none, sessions, none, none, none, none, memory(m), none, plain(m.Client)}}
+	return tableRow{row{id: "router " + m.Boot}, []span{none, plain(m.Name), plain("router"), none, none, none, sessions, none, none, none, none, memory(m), none, plain(m.Client)}}
 }
 
 func memory(m comms.MemberStatus) span {

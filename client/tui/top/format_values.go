@@ -1,7 +1,6 @@
 package top
 
 import (
-	"cmp"
 	"fmt"
 	"strings"
 	"time"
@@ -76,10 +75,4 @@ func roomName(room string) string {
 		return "(private)"
 	}
 	return "#" + room
-}
-
-// compareNames orders names so that s9 comes before s10.
-func compareNames(a, b string) int {
-	const digits = "0123456789"
-	return cmp.Or(strings.Compare(strings.TrimRight(a, digits), strings.TrimRight(b, digits)), len(a)-len(b), strings.Compare(a, b))
 }

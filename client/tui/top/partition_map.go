@@ -9,6 +9,8 @@ import (
 // moveHighlightTime is how long a partition is highlighted after it has moved.
 const moveHighlightTime = 3 * time.Second
 
+const ringLegend = "each partition is marked with its shard, and dimmed if idle"
+
 // maxRingRows is the maximum height of the partition map. If the screen is so narrow that the map would need more rows,
 // it is omitted to leave space for the tables.
 const maxRingRows = 4
@@ -23,7 +25,7 @@ func (s *shard) style() tcell.Style {
 // partitionMap draws all partitions, in rows of equal length. If onlyShard is set, other shards' partitions are
 // dimmed.
 func (p *model) partitionMap(onlyShard string, width int) section {
-	s := section{heading: line{bold("RING"), dim("  each partition is marked with its shard, or · if unused")}, priority: true}
+	s := section{heading: line{bold("RING"), dim("  " + p.word(ringLegend))}, priority: true}
 	rows := max(1, (len(p.owners)+width-1)/width)
 	if rows > maxRingRows {
 		return s
@@ -55,7 +57,11 @@ func (p *model) partitionCell(partition int) (cell span, of string) {
 		return errorSpan("?"), h.name
 	}
 	if s := p.shards[should]; s != nil {
-		return span{"·", s.style()}, should
+		if p.printed { // Plain text cannot be dimmed.
+			return plain("·"), should
+		}
+		isNew := p.at.Sub(h.assignedAt) < moveHighlightTime
+		return span{string(s.mark), s.style().Dim(true).Reverse(isNew)}, should
 	}
 	return errorSpan("·"), ""
 }

@@ -3,6 +3,7 @@ package top
 // printedWords maps the screen's column names, section titles and notes to the ones that Print writes. Scripts parse
 // that output, so it keeps the words of earlier releases.
 var printedWords = map[string]string{
+	ringLegend:            "each partition is marked with its shard, or · if unused",
 	"USERS":               "PEOPLE",
 	"FAULTS":              "WHAT DOES NOT WORK",
 	"RECENT EVENTS":       "LATELY",

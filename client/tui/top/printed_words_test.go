@@ -15,7 +15,7 @@ func TestPrintKeepsReleasedWords(t *testing.T) {
 	if err := Print(t.Context(), Options{Fetch: fetch}, &out, 160); err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{" PEOPLE ", "\nWHAT DOES NOT WORK\n", "too fast: ci"} {
+	for _, want := range []string{" PEOPLE ", "\nWHAT DOES NOT WORK\n", "too fast: ci", "or · if unused\n·", " STATE    OWNED "} {
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("%q is missing from\n%s", want, &out)
 		}

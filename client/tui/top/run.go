@@ -18,6 +18,9 @@ import (
 type Options struct {
 	// Fetch fetches a report, which must have an Activity. It is never called concurrently.
 	Fetch func(context.Context, comms.Focus) (comms.StatusReport, error)
+	// Rooms returns the partition of every public room. Run calls it after Fetch, if the partition table has changed.
+	// If it is nil or fails, the event for that change names no rooms.
+	Rooms func(context.Context) (map[string]int, error)
 	// Drain drains shard, which is one of the nodes in report, and returns once the shard has left the cluster. It is
 	// nil if the operator may not drain.
 	Drain func(ctx context.Context, report comms.StatusReport, shard comms.MemberStatus) error
@@ -186,10 +189,16 @@ func (s *eventLoop) refresh(ctx context.Context) {
 	}
 	s.fetching = true
 	v, focus, began := &s.view, s.view.open, time.Now()
+	table := v.report.Table
 	s.async(ctx, func() func() {
 		report, err := s.opts.Fetch(ctx, *withLimit(focus))
+		var rooms map[string]int
+		if err == nil && report.Table != table && s.opts.Rooms != nil {
+			rooms, _ = s.opts.Rooms(ctx) // The next Fetch reports a lasting failure.
+		}
 		return func() {
 			if s.fetching, v.outage = false, err; err == nil {
+				v.rooms = rooms
 				v.update(report, focus, time.Now())
 			}
 			s.due.Reset(RefreshInterval(v.report) - time.Since(began))

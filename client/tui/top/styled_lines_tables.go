@@ -125,6 +125,17 @@ type tableRow struct {
 	cells []span
 }
 
+// withoutColumn removes a column from a table, except from rows whose last cell spans several columns.
+func withoutColumn(title string, columns []column, rows []tableRow) ([]column, []tableRow) {
+	at := slices.IndexFunc(columns, func(c column) bool { return c.title == title })
+	for i, r := range rows {
+		if len(r.cells) == len(columns) {
+			rows[i].cells = slices.Delete(r.cells, at, at+1)
+		}
+	}
+	return slices.Delete(columns, at, at+1), rows
+}
+
 // minNoteWidth is the width reserved for the last column, whose text may have any length.
 const minNoteWidth = 16
 
