@@ -175,6 +175,9 @@ func (p *partition) readRoom(ctx context.Context, name string) error {
 			clientState = &records[0]
 		}
 	}
+	if time.Since(p.openedAt) < moveGrace { // The clients of a room that was in use rejoin within that time.
+		p.server.logRoomMove("took over a room", name, "from", p.from)
+	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if !p.ended {

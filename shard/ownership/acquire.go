@@ -183,7 +183,8 @@ func (k *Manager) acquire(ctx context.Context, partition int, v decisionInputs) 
 	if err != nil {
 		return Holding{}, err // If the write's outcome is unknown, the next Hold learns it from the owner record.
 	}
-	h := &Holding{Partition: partition, Epoch: own.Epoch, Crashed: v.record.Epoch != 0 && !v.record.Released}
+	h := &Holding{Partition: partition, Epoch: own.Epoch, From: v.record.Name}
+	h.Crashed = v.record.Epoch != 0 && !v.record.Released
 	if v.record.Released {
 		h.Handover = NewHandover(v.record.Handover)
 	}

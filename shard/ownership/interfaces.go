@@ -78,6 +78,7 @@ type Holding struct {
 	Partition int
 	Epoch     uint64
 	Handover  *Handover // state left by the previous owner; nil unless that owner released the partition
+	From      string    // name of the previous owner; empty if there was none
 	Crashed   bool      // the previous owner did not release the partition, so presence is unknown at first
 }
 
