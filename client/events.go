@@ -125,6 +125,10 @@ type RoomLink struct {
 	Addr  string // address of the shard that serves the room
 	Epoch uint64 // ownership epoch of the shard that serves the room
 	Err   error  // why no shard serves the room
+
+	// ServedBy names the room's shard even in a relayed session, where Shard and Addr are the router's. It is set only
+	// with LinkUp, and not by servers before 0.7.0.
+	ServedBy string
 }
 
 // RouterLink reports whether the session is connected to a router. Joined rooms keep working without one.

@@ -191,6 +191,6 @@ func (r *room) handleJoined(e comms.UserJoinedRoom) {
 		r.watch.addr, r.watch.routerDisagrees = "", false
 	}
 	r.reportShard()
-	s.events.add(RoomLink{Room: r.name, State: LinkUp, Shard: r.shard.name, Addr: r.shard.addr, Epoch: e.Epoch})
+	s.events.add(RoomLink{Room: r.name, State: LinkUp, Shard: r.shard.name, Addr: r.shard.addr, Epoch: e.Epoch, ServedBy: e.Shard})
 	r.renewSeats()
 }

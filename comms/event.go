@@ -54,6 +54,8 @@ type UserJoinedRoom struct {
 	Title    string `json:"title,omitempty"`     // see FactTitle
 	Archived bool   `json:"archived,omitempty"`  // see FactArchived
 	ReadOnly string `json:"read_only,omitempty"` // why the user cannot post; empty if the user can
+
+	Shard string `json:"shard,omitempty"` // name of the room's shard, also if a router relayed the join; empty before 0.7.0
 }
 
 // UserMessage is a stored chat message. If Seq is 0, it uses the legacy encoding, which has only Room, User and

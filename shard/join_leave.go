@@ -198,7 +198,7 @@ func (r *openRoom) joinResponse(person *room.Person) comms.UserJoinedRoom {
 	entry, head := r.Facts().Entry(), r.Head()
 	return comms.UserJoinedRoom{
 		Room: r.Name(), Description: entry.Description, Title: entry.Title, Archived: entry.Archived,
-		Head: head.Seq, HeadEpoch: head.Epoch, Epoch: r.partition.epoch,
+		Head: head.Seq, HeadEpoch: head.Epoch, Epoch: r.partition.epoch, Shard: r.partition.server.opts.Name,
 		Keeps: r.retentionPeriod().Milliseconds(), First: r.First(), ReadOnly: r.Facts().ReadOnly(person),
 	}
 }

@@ -19,7 +19,7 @@ import (
 func (c *Controller) handleLoginFailure(reason error) {
 	page := &c.st.Connect
 	c.staleInput = c.staleInput || c.st.Page == state.PageChat
-	c.st.Page, page.Busy = state.PageConnect, false
+	c.st.Page, page.Busy, page.Waiting = state.PageConnect, false, false
 	page.Error, page.Reason = c.st.Advice(reason.Error(), BrowserErrorText(reason)), access.Reason(reason)
 	var refused *client.RefusedError
 	if !errors.As(reason, &refused) {
@@ -28,6 +28,7 @@ func (c *Controller) handleLoginFailure(reason error) {
 		}
 		page.GoTo(page.Field)
 		c.suggestFallbackRouter(page.Router.String())
+		c.waitForServer(reason)
 		return
 	}
 	c.search.reset() // another user may log in next
@@ -43,6 +44,25 @@ func (c *Controller) handleLoginFailure(reason error) {
 	if errors.Is(refused, client.ErrSignOnExpired) {
 		c.retryExpiredLogin(name, refused.Retry)
 	}
+}
+
+// waitForServer repeats a login that reached no server, until one responds or the user changes the form. It skips a
+// login with a code, which works only once.
+func (c *Controller) waitForServer(reason error) {
+	page := &c.st.Connect
+	name, code, err := page.Who()
+	hasCode := code != "" || c.serverLink().Code != ""
+	if _, isUnreachable := errors.AsType[*client.UnreachableError](reason); !isUnreachable || hasCode || err != nil {
+		return
+	}
+	c.logIn(strings.TrimSpace(page.Router.String()), name, true)
+	page.Waiting = true
+}
+
+// cancelLogin cancels the login that is in progress or waits for a server, if there is one.
+func (c *Controller) cancelLogin() {
+	c.login.abandon()
+	c.st.Connect.Waiting = false
 }
 
 // retryExpiredLogin logs in again after a delay, unless the user has changed the form, so that a renewal in any browser

@@ -95,7 +95,7 @@ func (c *Controller) startLogin(router string, request LoginRequest) {
 		c.st.Connect.GoTo(state.FieldServer)
 		return
 	}
-	c.login.abandon()
+	c.cancelLogin()
 	request.MinTimeout, request.LogIn = c.opts.MinTimeout, c.opts.LogIn
 	number := c.login.number
 	ctx, cancel := context.WithCancel(c.effects.Ctx)
@@ -135,6 +135,7 @@ func (c *Controller) startLogin(router string, request LoginRequest) {
 func (c *Controller) handleLoginSuccess(s *client.Session, routers []string, name string) {
 	c.session, c.sessionEvents = s, s.Events()
 	c.st.Connect.Busy, c.st.Connect.Taken, c.st.Offline = false, "", ""
+	c.st.Connect.Waiting = false
 	c.st.Connect.Name = lineedit.NewInput(name) // remove any device or invitation code from the field; a code works only once
 	if c.serverLink().Server != "" {
 		c.st.Connect.Router = lineedit.NewInput(strings.Join(routers, ","))
@@ -280,6 +281,7 @@ func (c *Controller) suggestFallbackRouter(last string) {
 			switch {
 			case c.session != nil:
 			case c.st.Page == state.PageConnect && !page.Busy && page.Router.String() == last:
+				c.cancelLogin()
 				page.Router = lineedit.NewInput(c.opts.FallbackRouter)
 				page.Error = "Cannot reach your last server, " + last + ". Press Enter to connect to " + c.opts.FallbackRouter + " instead."
 			case c.st.Page == state.PageChat:
@@ -298,8 +300,8 @@ func (c *Controller) EditLoginField(change func(lineedit.Input) lineedit.Input) 
 	if *field = change(*field); field.String() == before {
 		return
 	}
-	if page.Busy {
-		c.login.abandon()
+	if page.Busy || page.Waiting {
+		c.cancelLogin()
 		page.Busy = false
 	}
 	c.login.knownKey = nil

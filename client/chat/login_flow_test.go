@@ -1,12 +1,17 @@
 package chat
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"net"
 	"slices"
 	"strings"
+	"sync/atomic"
+	"syscall"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/internal/chattest"
@@ -87,6 +92,35 @@ func TestEditingServerCancelsLogin(t *testing.T) {
 			t.Errorf("page %d, %q", a.st.Page, a.st.Connect.Error)
 		}
 	})
+}
+
+// TestFirstStartWaitsForTheServer expects a login as soon as the server responds, unless the user has changed the form.
+func TestFirstStartWaitsForTheServer(t *testing.T) {
+	for _, edits := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			a, until := newOfflineFrontEnd(t, "general", "")
+			f := chattest.ServeInBubble(t, "general")
+			var isUp atomic.Bool
+			a.opts.Dial = func(ctx context.Context, addr string) (net.Conn, error) {
+				if !isUp.Load() {
+					return nil, syscall.ECONNREFUSED
+				}
+				return f.Dial(ctx, addr)
+			}
+			a.st, a.opts.Routers, a.opts.User = state.State{Now: noon}, []string{f.Addr()}, "ada"
+			a.Start()
+			until("the error", func() bool { return a.st.Connect.Error != "" })
+			if edits {
+				a.typed("bob")
+			}
+			isUp.Store(true)
+			time.Sleep(time.Minute)
+			a.settle()
+			if loggedIn := a.Session() != nil; loggedIn == edits || a.st.Connect.Waiting {
+				t.Errorf("after edits %t: logged in %t, waiting %t", edits, loggedIn, a.st.Connect.Waiting)
+			}
+		})
+	}
 }
 
 // TestLoginSkipsUnresponsiveRouters has three routers, of which the first two accept connections and never respond.

@@ -73,6 +73,7 @@ func (c *Controller) Apply(e client.Event) {
 	case client.RoomLink:
 		if e.State == client.LinkUp {
 			c.search.Retry(e.Room)
+			c.reportMove(before)
 		}
 	case client.Cut:
 		if !e.Removed {

@@ -21,7 +21,7 @@ func (c *Controller) Connect(server string) bool {
 	case server != "" && c.opts.Remote:
 		return c.refuse("cannot switch servers in this session%s", c.st.Advice("; run px client on your own device", ""))
 	}
-	c.login.abandon()
+	c.cancelLogin()
 	if c.session != nil {
 		c.endSession()
 	}

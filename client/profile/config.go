@@ -26,6 +26,7 @@ type Config struct {
 	Mouse   bool   `toml:"mouse"`   // px handles clicks and the wheel instead of the terminal
 	Order   string `toml:"order"`   // room list order: own (manual) or new (unread first)
 	Clock   string `toml:"clock"`   // 24h or 12h
+	Shard   string `toml:"shard"`   // show the open room's shard: auto (unless the server is private), on or off
 	Bell    bool   `toml:"bell"`    // ring the bell on a mention
 	Desktop string `toml:"desktop"` // notifications: none, osc9, osc99 or osc777
 	Quiet   string `toml:"quiet"`   // hours without bell and notifications, as 22:00-07:00

@@ -29,7 +29,7 @@ var startOnly = []string{"user", "router", "room", "log"}
 
 // newerSettings lists the settings that older versions do not know, and for which they would reject the whole file.
 // These are written after newerPrefix, which older versions treat as a comment.
-var newerSettings = []string{"order", "clock"}
+var newerSettings = []string{"order", "clock", "shard"}
 
 const newerPrefix = "#px "
 

@@ -82,6 +82,7 @@ func (c *Config) checkValues() error {
 		c.checkOneOf("theme", c.Theme, "auto", "dark", "light", "mono", "rich"),
 		c.checkOneOf("order", c.Order, "own", "new"),
 		c.checkOneOf("clock", c.Clock, "24h", "12h"),
+		c.checkOneOf("shard", c.Shard, "auto", "on", "off"),
 		c.checkOneOf("desktop", c.Desktop, "none", "osc9", "osc99", "osc777"),
 	); err != nil {
 		return err

@@ -58,6 +58,9 @@ func (s State) Apply(e client.Event) State {
 				r.LinkSince = s.Now
 			}
 			r.Link, r.HasOldShard = e, false
+			if e.State == client.LinkUp {
+				r.Shard = e.ServedBy
+			}
 		})
 	case client.ServerChanged:
 		s.Server = e.Server

@@ -29,6 +29,8 @@ type Connect struct {
 	// address at which this device has reached that cluster before. The form then asks for confirmation.
 	Known string
 	Busy  bool // a login is in progress
+	// Waiting means that no server has responded, and that the login is repeated in the background.
+	Waiting bool
 }
 
 // Input returns the focused field.

@@ -110,6 +110,7 @@ func (v *View) ToEnd() { *v = View{} }
 type Service struct {
 	Link      client.RoomLink // connection state as last reported by the session
 	LinkSince time.Time       // when Link.State last changed
+	Shard     string          // the newest Link.ServedBy from a working connection
 	Held      string          // why the shard is temporarily rejecting messages, if it is
 
 	HasOldShard bool // the shard cannot list unread messages, so the client loads them instead

@@ -109,8 +109,10 @@ func (s State) Edit(change func(lineedit.Input) lineedit.Input) State {
 
 // Tell adds a local line to a room, such as a command's output.
 func (s State) Tell(room, text string) State {
-	return s.Update(room, func(r *Room) {
-		r.ToEnd()
-		r.add(localLine(LineNotice, text, r.Last, s.Now), maxLines)
-	})
+	return s.Update(room, (*Room).ToEnd).AddNotice(room, text)
+}
+
+// AddNotice is like Tell, but keeps the scroll position.
+func (s State) AddNotice(room, text string) State {
+	return s.Update(room, func(r *Room) { r.add(localLine(LineNotice, text, r.Last, s.Now), maxLines) })
 }

@@ -117,6 +117,9 @@ func (p connectPage) rows(width int) []connectRow {
 		add(p.frame.Theme.Dim, 0, "Press y only if you are sure: a malicious server could imitate your cluster and then post as you.")
 	case c.Error != "":
 		add(p.frame.Theme.Bad, 0, textio.OneLine(c.Error))
+		if c.Waiting {
+			add(p.frame.Theme.Plain, 1, "Waiting for the server. px connects as soon as it responds.")
+		}
 		if c.Reason == comms.ReasonSignOn {
 			rows = append(rows, connectRow{dropOrder: 1})
 			add(p.frame.Theme.Plain, 0, "Open the link in a browser, and enter here the username and code that the page shows.")

@@ -19,6 +19,7 @@ type Frame struct {
 	Zone        *time.Location // the zone in which times are shown
 	TwelveHours bool           // use the 12-hour clock
 	ShowNumbers bool           // show message sequence numbers
+	ShowShard   bool           // show the room's shard in the header
 	Expanded    bool           // the selected message is unfolded
 	Console     bool           // the terminal is the Linux console
 

@@ -4,15 +4,16 @@ import (
 	"fmt"
 	"strings"
 
+	"positivity-exchange/client"
 	"positivity-exchange/client/state"
 	"positivity-exchange/client/textio"
 	"positivity-exchange/client/tui/internal/canvas"
 	"positivity-exchange/comms"
 )
 
-// DrawHeader draws the room's name and topic, the team's name, the notification level, retention and presence.
-// Presence is the number of users or, in a direct conversation, whether the other user is online. A narrow screen shows
-// the unread totals of all rooms instead.
+// DrawHeader draws the room's name and topic, its shard, the team's name, the notification level, retention and
+// presence. Presence is the number of users or, in a direct conversation, whether the other user is online. A narrow
+// screen shows the unread totals of all rooms instead.
 func (f *Frame) DrawHeader(r *state.Room, w int) {
 	counts, isNarrow := "", f.Canvas.Width < Narrow
 	if isNarrow {
@@ -48,6 +49,13 @@ func (f *Frame) DrawHeader(r *state.Room, w int) {
 	}
 	if r.Thread.Root != 0 && !f.State.ThreadIsBeside {
 		title, subtitle = "Thread in "+title, f.threadHint(r, "returns to the room")
+	}
+	isServed := r.Joined && r.Link.State != client.LinkReconnecting
+	if f.ShowShard && r.Shard != "" && isServed && !isNarrow {
+		shard := canvas.Shorten("on "+textio.OneLine(r.Shard), w/4)
+		width := canvas.TextWidth(shard)
+		f.Canvas.Put(end-width-1, 0, width, f.Theme.Dim, shard)
+		end -= width + 3
 	}
 	if team := canvas.Shorten(f.State.TeamName(), w/4); team != "" && !isNarrow {
 		width := canvas.TextWidth(team)
