@@ -1,0 +1,41 @@
+name: Release
+
+on:
+  push:
+    tags: ['v[0-9]+.[0-9]+.[0-9]+']
+
+permissions:
+  contents: write
+
+jobs:
+  release:
+    runs-on: ubuntu-latest
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0 # scripts/package clones the repository.
+          persist-credentials: false
+      - uses: actions/setup-go@v6
+        with:
+          go-version: '1.26'
+          check-latest: true
+          cache: false
+      - name: Check that the tag names this release
+        run: |
+          grep -Fx "const Release = \"${GITHUB_REF_NAME#v}\"" cmd/internal/app/version.go || {
+            echo "the tag $GITHUB_REF_NAME differs from Release in cmd/internal/app/version.go" >&2
+            exit 1
+          }
+      - name: Build
+        run: scripts/package "$RUNNER_TEMP/release"
+      - name: Verify the sums
+        run: cd "$RUNNER_TEMP/release" && sha256sum --check SHA256SUMS
+      - name: Upload
+        env:
+          GH_TOKEN: ${{ github.token }}
+          GH_REPO: ${{ github.repository }}
+        run: |
+          notes="$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/$GITHUB_REF_NAME/resources/docs/release-notes.md"
+          gh release create "$GITHUB_REF_NAME" "$RUNNER_TEMP"/release/* --verify-tag \
+            --title "px ${GITHUB_REF_NAME#v}" --notes "Read the [release notes]($notes) before you upgrade."
