@@ -89,7 +89,7 @@ var manualExamples = map[string]manualExample{
 	"repair":       {exempt: "it requires three machines, one of them lost; the fault tests replace a machine"},
 	"setup":        {exempt: "scripts/setup runs it under systemd"},
 	"sso":          {exempt: "its first example requires an OIDC provider and systemd"},
-	"tutorial":     {exempt: "its first example is px demo, which the tests in demo_test.go run"},
+	"tutorial":     {exempt: "its first example is the README's scenario, which TestReadmeScenario runs"},
 
 	"architecture":   {exempt: noCommands},
 	"chatting":       {exempt: noCommands},

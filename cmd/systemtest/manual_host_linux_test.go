@@ -116,14 +116,14 @@ var longRunning = []struct{ command, screen *regexp.Regexp }{
 	{regexp.MustCompile(`^px (up|client)\b`), regexp.MustCompile(`\w ▸`)},
 	{regexp.MustCompile(`^px (shard|router|web|ssh)\b`), regexp.MustCompile(`ready \w+`)},
 	{regexp.MustCompile(`^(sudo )?px top\b`), regexp.MustCompile(`ROOM`)},
-	{regexp.MustCompile(`^px tail [^|]*\|(?s:.*)while read|^\./datebot`), regexp.MustCompile(``)},
+	{regexp.MustCompile(`^px tail [^|]*\|(?s:.*)while read|^datebot`), regexp.MustCompile(``)},
 }
 
 var exitStatus = regexp.MustCompile(`\[exit status (\d+)\]`)
 
 // run runs one command in a new terminal, and accepts its prompt. It returns once the command has succeeded, or is in
-// longRunning and works. Such a command is stopped when t ends.
-func (h *manualHost) run(t *testing.T, user, command string) {
+// longRunning and works. Such a command is stopped when t ends, as is one that ends with &.
+func (h *manualHost) run(t *testing.T, user, command string) *pane {
 	t.Helper()
 	h.windows++
 	name := fmt.Sprint("w", h.windows)
@@ -141,8 +141,9 @@ func (h *manualHost) run(t *testing.T, user, command string) {
 		}
 	})
 	var works *regexp.Regexp
+	inBackground := strings.HasSuffix(strings.TrimSpace(command), " &")
 	for _, l := range longRunning {
-		if works == nil && l.command.MatchString(command) {
+		if works == nil && !inBackground && l.command.MatchString(strings.TrimPrefix(command, "./")) {
 			works = l.screen
 		}
 	}
@@ -162,6 +163,7 @@ func (h *manualHost) run(t *testing.T, user, command string) {
 	if status := exitStatus.FindStringSubmatch(screen); status != nil && (works != nil || status[1] != "0") {
 		t.Fatalf("%s $ %s\n%s", user, command, strings.TrimSpace(screen))
 	}
+	return w
 }
 
 // shellCommands splits a script into its commands. A line continues after a backslash, a pipe or &&.
