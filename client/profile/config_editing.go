@@ -27,17 +27,28 @@ type Setting struct {
 // startOnly lists the settings that only take effect at startup.
 var startOnly = []string{"user", "router", "room", "log"}
 
-// newerSettings lists the settings that older versions do not know, and for which they would reject the whole file.
-// These are written after newerPrefix, which older versions treat as a comment.
-var newerSettings = []string{"order", "clock", "shard"}
+// newerSettings maps the settings that older versions do not know, and for which they would reject the whole file, to
+// a prefix that those versions treat as a comment. Release 0.6.0 rejects an unknown setting after "#px ", so every later
+// setting needs "#px+ ".
+var newerSettings = map[string]string{"order": "#px ", "clock": "#px ", "shard": "#px+ "}
 
-const newerPrefix = "#px "
+// newerPrefix is a pattern for the prefixes in newerSettings.
+const newerPrefix = `#px\+? `
 
-// newerLine matches the start of a line with one of newerSettings.
-var newerLine = regexp.MustCompile(`(?m)^` + newerPrefix + `(\w+\s*=)`)
+// newerLine matches the start of a line with a prefixed setting.
+var newerLine = regexp.MustCompile(`(?m)^` + newerPrefix + `((\w+)\s*=)`)
 
-// uncommentNewer removes newerPrefix from the settings in a configuration text.
-func uncommentNewer(text string) string { return newerLine.ReplaceAllString(text, "$1") }
+// uncommentNewer removes the prefixes from the settings in a configuration text. A setting of a later version stays a
+// comment.
+func uncommentNewer(text string) string {
+	return newerLine.ReplaceAllStringFunc(text, func(start string) string {
+		parts := newerLine.FindStringSubmatch(start)
+		if strings.HasPrefix(start, "#px+") && newerSettings[parts[2]] == "" {
+			return start
+		}
+		return parts[1]
+	})
+}
 
 // sampleLine matches a setting in the sample and its trailing comment.
 var sampleLine = regexp.MustCompile(`(?m)^(\w+) = .*?# (.*)$`)
@@ -159,9 +170,6 @@ func withSetting(text, name, value string) string {
 	if at > 0 && !strings.HasSuffix(lines[at-1], "\n") {
 		lines[at-1] += "\n"
 	}
-	setting := name + " = " + value + "\n"
-	if slices.Contains(newerSettings, name) {
-		setting = newerPrefix + setting
-	}
+	setting := newerSettings[name] + name + " = " + value + "\n"
 	return strings.Join(slices.Insert(lines, at, setting), "")
 }

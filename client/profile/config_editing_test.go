@@ -3,6 +3,7 @@ package profile
 import (
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 )
@@ -72,5 +73,28 @@ func TestSetInMemory(t *testing.T) {
 		if refused := text == want; (err != nil) != refused || (setErr != nil) != refused || next.Text() != want {
 			t.Errorf("%q: read with %v, set with %v, and then %q", text, err, setErr, next.Text())
 		}
+	}
+}
+
+// TestShardSettingIsACommentForRelease060 uses the pattern with which that release finds settings in comments.
+func TestShardSettingIsACommentForRelease060(t *testing.T) {
+	config, err := Defaults().SetInMemory("shard", "off")
+	if err == nil {
+		config, err = ParseConfig(config.Text()) // as the SSH gateway does at the next login
+	}
+	if err != nil || config.Shard != "off" {
+		t.Fatalf("the setting is %q (%v), want off", config.Shard, err)
+	}
+	visible := regexp.MustCompile(`(?m)^(#px )?shard\s*=`)
+	for _, text := range []string{Sample, config.Text(), withSetting("", "shard", `"off"`), withSetting(Sample, "shard", `"off"`)} {
+		if visible.MatchString(text) {
+			t.Errorf("release 0.6.0 would reject:\n%s", text)
+		}
+	}
+}
+
+func TestSettingOfALaterVersionIsIgnored(t *testing.T) {
+	if _, err := ParseConfig("#px+ future = 1\n"); err != nil {
+		t.Error(err)
 	}
 }
