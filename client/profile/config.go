@@ -26,6 +26,7 @@ type Config struct {
 	Mouse   bool   `toml:"mouse"`   // px handles clicks and the wheel instead of the terminal
 	Order   string `toml:"order"`   // room list order: own (manual) or new (unread first)
 	Clock   string `toml:"clock"`   // 24h or 12h
+	Shard   string `toml:"shard"`   // show the open room's shard: auto (unless the server is private), on or off
 	Bell    bool   `toml:"bell"`    // ring the bell on a mention
 	Desktop string `toml:"desktop"` // notifications: none, osc9, osc99 or osc777
 	Quiet   string `toml:"quiet"`   // hours without bell and notifications, as 22:00-07:00
@@ -83,12 +84,19 @@ func Defaults() Config {
 func ParseConfig(text string) (Config, error) {
 	c, err := parseConfig("your settings", text)
 	// Keep the text even if it is invalid. Otherwise, the next SetInMemory would discard the user's other settings.
-	c.file.path, c.file.text = "your settings", text
+	c.file.path, c.file.text = "your settings", uncommentNewer(text)
 	return c, err
 }
 
-// Text returns the configuration's source text.
-func (c Config) Text() string { return c.file.text }
+// Text returns the configuration's source text, in a form that older versions can read.
+func (c Config) Text() string {
+	var text strings.Builder
+	for line := range strings.Lines(c.file.text) {
+		name, _, _ := strings.Cut(line, " =")
+		text.WriteString(newerSettings[name] + line)
+	}
+	return text.String()
+}
 
 // parseSample parses Sample only once, because a gateway needs the defaults at every login.
 var parseSample = sync.OnceValues(func() (c Config, err error) {

@@ -20,6 +20,7 @@ type Frame struct {
 	TwelveHours bool           // use the 12-hour clock
 	ShowNumbers bool           // show message sequence numbers
 	Described   uint64         // the message on which the draft will act; 0 if none
+	ShowShard   bool           // show the room's shard in the header
 	Expanded    bool           // the selected message is unfolded
 	Console     bool           // the terminal is the Linux console
 
