@@ -54,7 +54,7 @@ func (c *Controller) ResumePoint() (seq uint64, isLoading bool) {
 	}
 	*c.st = c.st.Update(r.Name, func(r *state.Room) {
 		r.Resumes = false
-		r.Marker, r.New = r.Read, r.Unread()
+		r.Marker, r.New = r.Read(), r.Unread()
 	})
 	if seq == 0 {
 		c.ViewChanged()

@@ -16,11 +16,13 @@ func (c *Controller) ResetDevice() {
 	receipts.pinging = false
 	for name, confirmed := range receipts.confirmed {
 		r := c.st.Room(name)
-		if r == nil || r.LeftUnread || confirmed.Read > r.Read || confirmed.SamePosition(&r.Reading) {
+		if r == nil || r.LeftUnread() || confirmed.Read() > r.Read() || confirmed.SamePosition(&r.Tracker) {
 			continue
 		}
-		*c.st = c.st.LeaveUnread(name, confirmed.Mark()).Update(name, func(r *state.Room) { r.LeftUnread = false })
-		*c.st = c.st.SeenInThreads(name, confirmed.SeenAhead)
+		*c.st = c.st.LeaveUnread(name, confirmed.Mark()).Update(name, func(r *state.Room) {
+			r.EndUnreadMark()
+			r.See(confirmed.SeenAhead())
+		})
 		if shared, known := c.reads.shared[name]; known {
 			*c.st = c.st.ReadElsewhere(comms.Marks{name: shared})
 		}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"positivity-exchange/client/state"
+	"positivity-exchange/client/state/unread"
 	"positivity-exchange/comms"
 )
 
@@ -15,8 +16,8 @@ import (
 // A phone in a pocket may still answer pings. So a mention that appears in the open room also keeps its badge on the
 // user's other clients until the user presses a key.
 type receipts struct {
-	confirmed   map[string]state.Reading // read positions that the device has confirmed, by room name
-	mentionedAt time.Time                // arrival time of the newest mention in the last confirmed frame
+	confirmed   map[string]unread.Tracker // read positions that the device has confirmed, by room name
+	mentionedAt time.Time                 // arrival time of the newest mention in the last confirmed frame
 
 	mentions comms.Spans // mentions shown in the active room since the last key press
 	room     string      // the room in which the mentions field was collected
@@ -78,9 +79,9 @@ func (t *readMarks) recordMentions() {
 
 func (r *receipts) confirm(room *state.Room) {
 	if r.confirmed == nil {
-		r.confirmed = map[string]state.Reading{}
+		r.confirmed = map[string]unread.Tracker{}
 	}
-	r.confirmed[room.Name] = room.Reading
+	r.confirmed[room.Name] = room.Tracker
 }
 
 // needsPing reports whether to ping the device: the last frame has read positions or mentions that the device has not
@@ -88,7 +89,7 @@ func (r *receipts) confirm(room *state.Room) {
 func (r *receipts) needsPing() bool {
 	return r.stale || !r.frame.mentionedAt.Equal(r.mentionedAt) || slices.ContainsFunc(r.frame.st.Rooms, func(room *state.Room) bool {
 		confirmed := r.confirmed[room.Name]
-		return room.Joined && !confirmed.SamePosition(&room.Reading)
+		return room.Joined && !confirmed.SamePosition(&room.Tracker)
 	})
 }
 
@@ -112,7 +113,7 @@ func (t *readMarks) requestReceipt() {
 			}
 			r.pinging = false
 			t.recordReceipt(shown)
-			if shown.st.Active == t.st.Active && !t.st.Current().LeftUnread {
+			if shown.st.Active == t.st.Active && !t.st.Current().LeftUnread() {
 				t.syncUnreadMark(shown.st)
 			}
 			r.responded = true
@@ -178,14 +179,12 @@ func (t *readMarks) confirmedState() state.State {
 		confirmed, known := t.receipts.confirmed[room.Name]
 		// Never move a position forward. The confirmed position is ahead of the current one after the user has marked
 		// messages as unread, or after the storage has lost messages.
-		if known && confirmed.Read <= room.Read && !confirmed.SamePosition(&room.Reading) {
-			st = st.Update(room.Name, func(r *state.Room) { r.Reading = confirmed })
+		if known && confirmed.Read() <= room.Read() && !confirmed.SamePosition(&room.Tracker) {
+			st = st.Update(room.Name, func(r *state.Room) { r.Tracker = confirmed })
 		}
 	}
 	if r := &t.receipts; len(r.mentions) > 0 && r.keys == t.attention.inputCount && st.Room(r.room) != nil {
-		st = st.Update(r.room, func(room *state.Room) {
-			room.Unseen = room.Unseen.Union(r.mentions.Within(comms.Span{1, room.Read})...)
-		})
+		st = st.Update(r.room, func(room *state.Room) { room.Uncheck(r.mentions...) })
 	}
 	return st
 }

@@ -92,7 +92,10 @@ func TestEditsOfMentionsAreLoaded(t *testing.T) {
 	f.Past = 500
 	a, until := newOfflineFrontEnd(t, "tea", f.Addr())
 	shown := comms.HistoryPage{Room: "go", Head: 100, Records: []comms.Record{testMessage("go", "bob", "ada: lunch?", 100).Record}}
-	a.st = a.st.Take("go").WithHistory("go", shown).Update("go", func(r *state.Room) { r.Read, r.Visited = f.Past, true })
+	a.st = a.st.Take("go").WithHistory("go", shown).Update("go", func(r *state.Room) {
+		r.ReadTo(f.Past)
+		r.Visited = true
+	})
 	a.logIn(f.Addr(), "ada", true)
 	until("nothing is missing", func() bool { r := a.st.Room("go"); return r.Has(f.Past) && !r.MissesAfter(100) })
 }
@@ -126,7 +129,10 @@ func TestOldUnreadMentionIsFound(t *testing.T) {
 	f.Past = 600
 	a, until := newOfflineFrontEnd(t, "go", f.Addr())
 	a.st.Highlight = []string{"205"}
-	a.st = a.st.Take("tea").Update("tea", func(r *state.Room) { r.Read, r.Visited = 200, true })
+	a.st = a.st.Take("tea").Update("tea", func(r *state.Room) {
+		r.ReadTo(200)
+		r.Visited = true
+	})
 	a.logIn(f.Addr(), "ada", true)
 	until("it is found", func() bool { return a.st.Room("tea").Mentions() == 1 })
 	next, _ := a.st.NextUnread()

@@ -208,7 +208,7 @@ func (c *Controller) shareMembership(room string) {
 	switch {
 	case r == nil:
 	case r.In() && (stored == "" || stored == leftRoom):
-		c.storeMembership(room, fmt.Sprintf("%d:%d", r.Place, r.Read))
+		c.storeMembership(room, fmt.Sprintf("%d:%d", r.Place, r.Read()))
 	case r.Parted && stored != leftRoom:
 		c.storeMembership(room, leftRoom)
 	}

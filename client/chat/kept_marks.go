@@ -36,10 +36,10 @@ func lastKnown(ctx context.Context, s *client.Session, room string, kept comms.P
 // checkKeptMark verifies the kept read position of a joined room, if that is necessary.
 func (c *Controller) checkKeptMark(room string) {
 	r := c.st.Room(room)
-	if c.session == nil || r == nil || !r.Joined || r.Kept.Epoch == 0 {
+	if c.session == nil || r == nil || !r.Joined || r.Kept().Epoch == 0 {
 		return
 	}
-	s, kept := c.session, r.Kept
+	s, kept := c.session, r.Kept()
 	c.effects.Request(func(ctx context.Context) func() {
 		valid, err := lastKnown(ctx, s, room, kept)
 		if _, isRefused := errors.AsType[*client.RefusedError](err); isRefused && ctx.Err() == nil {
@@ -67,7 +67,7 @@ func (c *Controller) checkKeptMark(room string) {
 func (c *Controller) KeptMarks() string {
 	var epoch uint64
 	for _, r := range c.st.Rooms {
-		epoch = max(epoch, r.Epoch)
+		epoch = max(epoch, r.Epoch())
 	}
 	marks := c.reads.confirmedState().Marks()
 	if len(marks) == 0 {
@@ -92,8 +92,8 @@ func (c *Controller) RestoreMarks(text string) {
 		}
 		// The position applies at once, because the room would otherwise open at messages that the user has read.
 		*c.st = c.st.ReadBefore(comms.Marks{room: mark})
-		if mayBeReused := !r.Joined || r.Epoch > epoch; mayBeReused && !c.reads.shared[room].Covers(mark) {
-			*c.st = c.st.Update(room, func(r *state.Room) { r.Kept = comms.Position{Seq: mark.Read, Epoch: epoch} })
+		if mayBeReused := !r.Joined || r.Epoch() > epoch; mayBeReused && !c.reads.shared[room].Covers(mark) {
+			*c.st = c.st.Update(room, func(r *state.Room) { r.SetKept(comms.Position{Seq: mark.Read, Epoch: epoch}) })
 			c.checkKeptMark(room)
 		}
 	}

@@ -32,7 +32,7 @@ func TestKeptMarkIsCheckedAgainAfterATimeout(t *testing.T) {
 		}
 		a, until := inRooms(t, f, "go")
 		a.settle()
-		a.st = a.st.Focus(false).Update("go", func(r *state.Room) { r.Kept = comms.Position{Seq: 2, Epoch: 1} })
+		a.st = a.st.Focus(false).Update("go", func(r *state.Room) { r.SetKept(comms.Position{Seq: 2, Epoch: 1}) })
 		a.effects.MinTimeout = 0
 
 		isBusy.Store(true)
@@ -40,7 +40,7 @@ func TestKeptMarkIsCheckedAgainAfterATimeout(t *testing.T) {
 		handleTimeout := <-a.effects.Results
 		isBusy.Store(false)
 		handleTimeout()
-		until("checked", func() bool { return a.st.Current().Kept.Epoch == 0 })
+		until("checked", func() bool { return a.st.Current().Kept().Epoch == 0 })
 		if got := a.st.Current().Unread(); got != 1 {
 			t.Errorf("got %d unread messages, want 1", got)
 		}

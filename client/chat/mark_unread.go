@@ -80,7 +80,7 @@ func (t *readMarks) handleUnreadFact(fact comms.Fact, before state.Personal) {
 	previous, wasMarked := before.UnreadMark(room)
 	switch {
 	case !isMarked: // another client has read the room
-		*t.st = t.st.Update(room, func(r *state.Room) { r.LeftUnread = false })
+		*t.st = t.st.Update(room, (*state.Room).EndUnreadMark)
 		*t.st = t.st.ReadElsewhere(comms.Marks{room: t.shared[room]})
 	case wasMarked && mark.Covers(previous):
 		*t.st = t.st.ReadOn(room, mark)

@@ -29,7 +29,7 @@ func (c *Controller) Post(p client.Pending) bool {
 		confirm("the thread")
 	}
 	*c.st = c.st.Update(p.Room, func(r *state.Room) {
-		r.LeftUnread = false // posting clears a manual unread mark
+		r.EndUnreadMark() // posting clears a manual unread mark
 		r.Thread.Under, r.Thread.IsPlaced = 0, thread != 0
 		if p.InThread {
 			return // The room keeps its reading position.

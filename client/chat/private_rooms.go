@@ -67,8 +67,8 @@ func (c *Controller) loadPersonalRoom() {
 			}
 			c.checks.schedule()
 			*c.st = c.st.WithSeenAhead().ReadElsewhere(c.reads.shared) // other clients may have sent marks before their rooms were known
-			if c.st.Current().LeftUnread {                             // The user has just opened that room.
-				*c.st = c.st.Update(c.st.Active, func(r *state.Room) { r.LeftUnread = false }).Resume()
+			if c.st.Current().LeftUnread() {                           // The user has just opened that room.
+				*c.st = c.st.Update(c.st.Active, (*state.Room).EndUnreadMark).Resume()
 			}
 		}
 	})

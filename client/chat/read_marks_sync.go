@@ -117,7 +117,7 @@ func (t *readMarks) syncReadMarks() {
 
 // storeSeenAhead stores which messages were displayed ahead of their room's read position, if that has changed.
 func (t *readMarks) storeSeenAhead() {
-	hasAny := slices.ContainsFunc(t.st.Rooms, func(r *state.Room) bool { return len(r.SeenAhead) > 0 })
+	hasAny := slices.ContainsFunc(t.st.Rooms, func(r *state.Room) bool { return len(r.SeenAhead()) > 0 })
 	if !hasAny || !t.st.Personal.Known || t.session == nil {
 		return
 	}

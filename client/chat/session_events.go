@@ -51,7 +51,7 @@ func (c *Controller) Apply(e client.Event) {
 			c.persist.savedAt = time.Time{}
 		}
 		c.emitMessageAlert(before, e)
-		if r := c.st.Room(e.Room); c.st.Addresses(r, e.Record) || r.Unchecked.Overlaps(e.Seq, e.Seq) {
+		if r := c.st.Room(e.Room); c.st.Addresses(r, e.Record) || r.IsUnchecked(e.Seq) {
 			c.reads.mentionedAt = c.opts.Now()
 		}
 	case client.RouterLink:

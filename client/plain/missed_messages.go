@@ -91,7 +91,10 @@ func listUnread(ctx context.Context, s *client.Session, q comms.ListUnread) (fou
 func (p *lineClient) activityIn(found []comms.RoomUnread, except map[string]comms.Spans) (missed []state.Match) {
 	for _, unread := range found {
 		var r state.Room
-		r.Level, r.Items = p.st.Personal.Level(unread.Room), unread.Items
+		r.Level = p.st.Personal.Level(unread.Room)
+		for _, item := range unread.Items {
+			r.AddItem(item)
+		}
 		for item := range r.Activity {
 			if !except[unread.Room].Overlaps(item.Seq, item.Seq) {
 				missed = append(missed, state.Match{Room: unread.Room, Record: state.ItemRecord(item)})

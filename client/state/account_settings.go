@@ -175,7 +175,7 @@ func (s State) applyIgnored() State {
 	}
 	for _, r := range s.Rooms {
 		s = s.Update(r.Name, func(r *Room) {
-			r.removeItems(func(item comms.UnreadItem) bool { return s.Personal.Ignores(item.User) })
+			r.RemoveItems(func(item comms.UnreadItem) bool { return s.Personal.Ignores(item.User) })
 			for _, l := range r.Lines {
 				r.correctMissedCount(l, s)
 			}
@@ -206,7 +206,7 @@ func (s State) WithFact(fact comms.Fact) State {
 		return s.WithSeenAhead()
 	}
 	if room, _, is := fact.ThreadChoice(); is && s.Room(room) != nil {
-		return s.Update(room, (*Room).recheck)
+		return s.Update(room, (*Room).Recheck)
 	}
 	return s
 }

@@ -4,21 +4,16 @@ import (
 	"cmp"
 	"slices"
 
+	"positivity-exchange/client/state/unread"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/attention"
 )
 
 // Activity consists of the messages that address the user and have not been displayed. The room's shard lists them (see
-// unread_check.go), and the records that arrive later keep the list current.
+// package unread), and the records that arrive later keep the list current.
 
-const (
-	// maxItems limits Reading.Items. Further records stay unchecked until there is space.
-	maxItems = 500
-	// maxForYou limits Reading.ForYou.
-	maxForYou = 10
-	// reasonHere marks an @here, which counts only if it arrives live. The shard does not list it.
-	reasonHere = "here"
-)
+// maxForYou limits Reading.ForYou.
+const maxForYou = 10
 
 // Reader returns the user as the attention rule needs it.
 func (s State) Reader() attention.Reader {
@@ -33,7 +28,7 @@ func (s State) liveReason(r *Room, rec comms.Record) string {
 	reader := s.Reader()
 	reason := reader.Reason(rec, r.IsDirect())
 	if reason == "" && s.NotifiedByHere(r, rec) && reader.Heeds(rec) {
-		return reasonHere
+		return unread.ReasonHere
 	}
 	return reason
 }
@@ -45,7 +40,7 @@ func (r *Room) trackLoaded(rec comms.Record, s State) {
 		return
 	}
 	first := r.firstPart(rec)
-	r.track(rec, reason, r.Unseen.Overlaps(first, first), s)
+	r.track(rec, reason, r.Unseen().Overlaps(first, first), s)
 }
 
 // track adds a record that addresses the user to ForYou, and to Items if it has not been displayed.
@@ -57,45 +52,11 @@ func (r *Room) track(rec comms.Record, reason string, isUnseen bool, s State) {
 		item.Root = r.RootOf(to).Seq
 	}
 	if isUnseen {
-		r.addItem(item)
+		r.AddItem(item)
 	}
 	rec.Seq = item.Message
 	r.addForYou(rec, s)
 }
-
-// addItem adds an item, unless the room has it already.
-func (r *Reading) addItem(item comms.UnreadItem) {
-	at, isKnown := slices.BinarySearchFunc(r.Items, item.Seq, func(old comms.UnreadItem, seq uint64) int {
-		return cmp.Compare(old.Seq, seq)
-	})
-	switch {
-	case isKnown:
-	case len(r.Items) >= maxItems:
-		r.uncheck(comms.Span{item.Seq, item.Seq})
-	default:
-		r.Items = slices.Insert(slices.Clip(r.Items), at, item)
-	}
-}
-
-// removeItems removes the items for which isGone returns true.
-func (r *Reading) removeItems(isGone func(comms.UnreadItem) bool) {
-	if slices.ContainsFunc(r.Items, isGone) {
-		r.Items = slices.DeleteFunc(slices.Clone(r.Items), isGone)
-	}
-}
-
-// itemSeqs returns the sequence numbers of the items for which matches returns true.
-func (r *Reading) itemSeqs(matches func(comms.UnreadItem) bool) comms.Spans {
-	var seqs []comms.Span
-	for _, item := range r.Items {
-		if matches(item) {
-			seqs = append(seqs, comms.Span{item.Seq, item.Seq})
-		}
-	}
-	return comms.Spans(seqs).Union()
-}
-
-func anyItem(comms.UnreadItem) bool { return true }
 
 func (r *Reading) addForYou(rec comms.Record, s State) {
 	at, isKnown := slices.BinarySearchFunc(r.ForYou, rec.Seq, func(l Line, seq uint64) int { return cmp.Compare(l.Seq, seq) })
@@ -113,10 +74,10 @@ func ItemRecord(item comms.UnreadItem) comms.Record {
 // Activity yields the room's unread items, oldest first, and each message once. A muted room omits those that address
 // all of its members.
 func (r *Room) Activity(yield func(comms.UnreadItem) bool) {
-	for i, item := range r.Items {
+	for i, item := range r.Items() {
 		isToAll := item.Reason == comms.ReasonDirect || item.Reason == comms.ReasonEveryone
 		isSameMessage := func(earlier comms.UnreadItem) bool { return earlier.Message == item.Message }
-		isRepeated := item.Seq != item.Message && slices.ContainsFunc(r.Items[:i], isSameMessage)
+		isRepeated := item.Seq != item.Message && slices.ContainsFunc(r.Items()[:i], isSameMessage)
 		if isRepeated || isToAll && r.Level == NotifyNone {
 			continue
 		}
@@ -176,7 +137,7 @@ func (r *Room) NewReplies(root uint64) (seqs []uint64) {
 func (l RoomList) NextUnread() (room string, seq uint64) {
 	for _, r := range slices.Concat([]*Room{l.Current()}, l.Rooms) {
 		for item := range r.Activity {
-			if item.Reason == comms.ReasonDirect && item.Seq > r.Read && r.Name != l.Active {
+			if item.Reason == comms.ReasonDirect && item.Seq > r.Read() && r.Name != l.Active {
 				return r.Name, 0
 			}
 			return r.Name, item.Message
@@ -217,7 +178,7 @@ func (s State) AddActivity(search *Search) {
 	}
 	matches := search.Query.Matcher()
 	for _, r := range s.Rooms {
-		if len(r.Items) == 0 || !slices.Contains(search.Rooms, r.Name) {
+		if len(r.Items()) == 0 || !slices.Contains(search.Rooms, r.Name) {
 			continue
 		}
 		for item := range r.Activity {

@@ -84,13 +84,9 @@ func (s State) applyJoined(e client.Joined) State {
 		if e.Head.Seq < r.Last {
 			r.dropLost(e.Head.Seq, s.Now) // The cache has records that storage has lost.
 		}
-		r.discardAfter(e.Head.Seq) // Another client may have read records that storage has lost.
-		r.Epoch = e.Head.Epoch
-		if r.Epoch <= r.Kept.Epoch {
-			r.Kept = comms.Position{}
-		}
-		if !r.Visited && r.Read == 0 {
-			r.startTrackingAfter(e.Head.Seq) // On the first visit, earlier messages count as read.
+		r.Connect(e.Head)
+		if !r.Visited && r.Read() == 0 {
+			r.StartAfter(e.Head.Seq) // On the first visit, earlier messages count as read.
 		}
 		r.Membership = Membership{Joined: true, Visited: true}
 		r.replaceParticipants(e.Users, e.Count, s.Now)
@@ -103,7 +99,7 @@ func (s State) applyJoined(e client.Joined) State {
 			r.ToEnd()
 		}
 		if r.Last < e.Head.Seq {
-			r.recheck() // The missed records may edit or delete unseen messages.
+			r.Recheck() // The missed records may edit or delete unseen messages.
 		}
 		r.Last = e.Head.Seq
 		r.countMissed(r.Last, s)
@@ -127,7 +123,7 @@ func (s State) applyLeft(e client.Left) State {
 	return s.FailUnposted(e.Room, why).Update(e.Room, func(r *Room) {
 		r.ClearJoined()
 		r.Parted, r.Place = e.Err == nil, 0
-		r.startTrackingAfter(r.Read)                                      // A later join counts unread messages again.
+		r.StartAfter(r.Read())                                            // A later join counts unread messages again.
 		r.Lines, r.Answered, r.ForYou, r.ThreadPages = nil, nil, nil, nil // Drop the loaded messages, because this client will not see their later deletion.
 		r.ToEnd()
 	})
@@ -139,7 +135,6 @@ func (s State) applyMessage(e client.Message) State {
 		s = s.linkInput(e.Room, e.Record)
 	}
 	return s.recordAccounts(e.Record).forgetInputs(e.Room, e.Record).Update(e.Room, func(r *Room) {
-		r.Epoch = max(r.Epoch, e.Epoch)
 		if e.Mine {
 			r.dropWaiting(e.ID)
 		}

@@ -54,7 +54,7 @@ func (r *Room) Badge() string {
 		return "·"
 	case unread > 0:
 		return Count(unread)
-	case len(r.Unseen) > 0:
+	case len(r.Unseen()) > 0:
 		return "↑"
 	}
 	return ""

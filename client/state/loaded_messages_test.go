@@ -159,8 +159,8 @@ func TestPresenceChangesDoNotScroll(t *testing.T) {
 	s = s.Update("go", func(r *Room) { r.Scroll = 1 }).Apply(textMessage("go", "bob", "new", 10))
 	s = s.Apply(client.Presence{Room: "go", Joined: []string{"eve"}}).Update("go", (*Room).ToEnd)
 	s = s.Apply(client.Presence{Room: "go", Left: []string{"eve"}})
-	if r := s.Room("go"); r.Scroll != 0 || r.Unread() != 0 || r.Read != 10 {
-		t.Errorf("scroll %d, %d unread, read %d", r.Scroll, r.Unread(), r.Read)
+	if r := s.Room("go"); r.Scroll != 0 || r.Unread() != 0 || r.Read() != 10 {
+		t.Errorf("scroll %d, %d unread, read %d", r.Scroll, r.Unread(), r.Read())
 	}
 }
 

@@ -11,7 +11,7 @@ import (
 func (s State) News() comms.Marks {
 	news := comms.Marks{}
 	for _, r := range s.Rooms {
-		if r.hasUnseen() {
+		if r.HasUnseen() {
 			news[r.Name] = r.Mark()
 		}
 	}
@@ -26,7 +26,7 @@ func (s State) UnreadFrom(seq uint64) (mark comms.Mark, ok bool) {
 	marked := s.LeaveUnread(s.Active, mark).Current()
 	l, _ := r.loaded(seq)
 	isFollowedReply := s.Reader().DependsOnThread(l.Record, 0) && s.Follows(r.Name, r.RootOf(comms.Answer{Seq: seq}).Seq)
-	return mark, marked.Unread() > 0 || len(marked.Items) > len(r.Items) || isFollowedReply
+	return mark, marked.Unread() > 0 || len(marked.Items()) > len(r.Items()) || isFollowedReply
 }
 
 // UnreadMark returns the read position of a room that the user has marked as unread.
@@ -45,8 +45,8 @@ func (s State) UnreadMarkFact() (fact comms.Fact, isNew bool) {
 		return fact, false
 	}
 	fact.Key = comms.FactUnread + r.Name
-	mayHaveItems := !r.HasOldShard && len(r.Unchecked)+len(r.Checking) > 0
-	if r.Unread() == 0 && len(r.Items) == 0 && !mayHaveItems {
+	mayHaveItems := !r.HasOldShard && !r.IsChecked()
+	if r.Unread() == 0 && len(r.Items()) == 0 && !mayHaveItems {
 		return fact, true
 	}
 	fact.Value = stored.With(r.Mark()).String()
@@ -57,8 +57,7 @@ func (s State) UnreadMarkFact() (fact comms.Fact, isNew bool) {
 func (s State) ReadOn(room string, mark comms.Mark) State {
 	return s.Update(room, func(r *Room) {
 		r.countMissed(mark.Read, s)
-		r.Read = max(r.Read, mark.Read)
-		r.markSeen(mark.Seen()...)
+		r.Merge(mark)
 	})
 }
 
@@ -68,16 +67,13 @@ func (s State) LeaveUnread(room string, mark comms.Mark) State {
 		return s
 	}
 	return s.Update(room, func(r *Room) {
-		unseen := mark.Unseen.Within(comms.Span{r.First, comms.MaxSeq})
-		r.Read, r.Counted, r.Unseen, r.SeenAhead = mark.Read, mark.Read, unseen, nil
-		r.uncheck(unseen...)
+		r.MarkUnread(comms.Mark{Read: mark.Read, Unseen: mark.Unseen.Within(comms.Span{r.First, comms.MaxSeq})})
 		r.countMissed(r.Last, s)
 		for _, l := range r.Lines {
 			r.trackLoaded(l.Record, s)
 		}
-		r.LeftUnread = true
 		if room == s.Active {
-			r.Marker, r.New = r.Read, r.Unread()
+			r.Marker, r.New = r.Read(), r.Unread()
 		}
 	})
 }

@@ -75,7 +75,7 @@ func TestReplyThatIsReadInAMarkedRoomIsShared(t *testing.T) {
 	s = markedFrom(t, s.WithFact(comms.Fact{Key: comms.FactRead, Value: "go:3"}), 2)
 	seen, _ := s.ShownInThread([]uint64{3}).SeenAheadFact()
 	other := s.WithFact(seen)
-	if before, after := s.Current().Unchecked, other.Current().Unchecked; !before.Overlaps(3, 3) || after.Overlaps(3, 3) {
+	if before, after := s.Current().Unchecked(), other.Current().Unchecked(); !before.Overlaps(3, 3) || after.Overlaps(3, 3) {
 		t.Errorf("another client asks about %v before %v, and about %v after", before, seen, after)
 	}
 	if again, isNew := other.Personal.SeenAheadWithout(comms.Marks{"go": {}}); !isNew || again.Value != "" {

@@ -111,7 +111,7 @@ func (r *Room) dropLost(at uint64, now time.Time) {
 	for _, l := range kept {
 		r.trackUserNewest(l)
 	}
-	r.discardAfter(at)
+	r.LoseAfter(at)
 	r.lowerSeen(at)
 	r.ToEnd()
 }
@@ -127,8 +127,7 @@ func (r *Room) expireBefore(first uint64) {
 	r.Lines = slices.DeleteFunc(slices.Clone(r.Lines), isGone)
 	r.Answered, r.ForYou = slices.DeleteFunc(slices.Clone(r.Answered), isGone), slices.DeleteFunc(slices.Clone(r.ForYou), isGone)
 	r.Scroll = min(r.Scroll, max(len(r.Lines)-1, 0))
-	r.removeItems(func(item comms.UnreadItem) bool { return item.Message < first })
-	r.markSeen(comms.Span{1, first - 1})
+	r.Remove(1, first-1)
 }
 
 // lowerSeen lowers the Seen of each unacknowledged record to at most at, after storage has lost the records that follow

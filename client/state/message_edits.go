@@ -35,8 +35,7 @@ func (r *Room) applyEdit(rec comms.Record) {
 		r.updateMessage(seq, func(old comms.Record) comms.Record { return withText(old, fact.Value) })
 		if fact.Value == "" {
 			r.uncount(seq)
-			r.removeItems(func(item comms.UnreadItem) bool { return item.Message == seq })
-			r.forget(comms.Span{seq, seq})
+			r.Remove(seq, seq)
 			r.LastDeletion = max(r.LastDeletion, rec.Seq)
 		}
 	}

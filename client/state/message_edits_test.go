@@ -88,7 +88,7 @@ func TestDeletedSpamCollapsesAndIsNotUnread(t *testing.T) {
 				t.Errorf("%s, %s: shown is %q", how, when, shown)
 			}
 			if when == "from history" { // the client knows nothing about the unused sequence numbers
-				r.Unseen = r.Unseen.Remove(10, 29)
+				r.Remove(10, 29)
 			}
 			if r.Unread() != 1 || r.Mentions() != 0 || len(r.ForYou) != 0 {
 				t.Errorf("%s, %s: %d unread, %d mentions, %+v", how, when, r.Unread(), r.Mentions(), r.ForYou)

@@ -96,7 +96,7 @@ func TestHighestReadMarkWins(t *testing.T) {
 	}
 	s = s.Apply(client.Message{Room: "go", Record: comms.Record{Kind: comms.KindMessage, Seq: 10, User: "bob", Content: "x"}})
 	if r := s.Room("go"); r.Badge() != "" || s.Room("elsewhere") != nil || s.Marks()["go"].Read != 10 {
-		t.Errorf("a message that was read before it came: %+v, marks %v", r.Reading, s.Marks())
+		t.Errorf("a message that was read before it came: %+v, marks %v", r.Tracker, s.Marks())
 	}
 }
 
@@ -106,13 +106,16 @@ func TestMessagesReadElsewhereAreNotNew(t *testing.T) {
 	for marked, want := range map[uint64]struct{ below, unseen int }{20: {10, 12}, 26: {4, 6}, 30: {0, 2}} {
 		passedOver := comms.Spans{{5, 6}}
 		s := State{User: "ada"}.Open("go").Take("go").Update("go", func(r *Room) {
-			r.Read, r.Last, r.Counted, r.Unseen = 20, 30, 30, passedOver.Add(21, 30)
+			r.Last = 30
+			r.MarkUnread(comms.Mark{Read: 20, Unseen: passedOver})
+			r.EndUnreadMark()
+			r.Miss(1, 30)
 			r.Joined = true
 			r.onShown(State{})
 		})
 		r := s.ReadBefore(comms.Marks{"go": {Read: marked, Unseen: passedOver}}).Room("go")
-		if r.New != want.below || r.Unseen.Count(1, comms.MaxSeq) != want.unseen {
-			t.Errorf("read up to %d elsewhere: %d below the line, %d not seen; want %+v", marked, r.New, r.Unseen.Count(1, comms.MaxSeq), want)
+		if r.New != want.below || r.Unseen().Count(1, comms.MaxSeq) != want.unseen {
+			t.Errorf("read up to %d elsewhere: %d below the line, %d not seen; want %+v", marked, r.New, r.Unseen().Count(1, comms.MaxSeq), want)
 		}
 	}
 }
@@ -123,7 +126,7 @@ func TestReadMarkIsClampedToRoomHead(t *testing.T) {
 	s = s.Apply(client.Joined{Room: "go", Head: comms.Position{Seq: 5}})
 	s = s.Apply(client.Message{Room: "go", Record: comms.Record{Kind: comms.KindMessage, Seq: 6, User: "bob", Content: "x"}})
 	if r := s.Room("go"); r.Unread() != 1 {
-		t.Errorf("%d unread, read up to %d", r.Unread(), r.Read)
+		t.Errorf("%d unread, read up to %d", r.Unread(), r.Read())
 	}
 }
 

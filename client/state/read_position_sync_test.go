@@ -152,11 +152,11 @@ func TestReadMarksSyncBetweenTwoDevices(t *testing.T) {
 					for _, rec := range log {
 						isNews := rec.User == "bob" && rec.Seq > c.since && !both[0].shown[rec.Seq] && !both[1].shown[rec.Seq]
 						isMention := isNews && rec.Content == "ada: look"
-						switch unseen, called := r.Unseen.Overlaps(rec.Seq, rec.Seq), r.itemSeqs(anyItem).Overlaps(rec.Seq, rec.Seq); {
+						switch unseen, called := r.Unseen().Overlaps(rec.Seq, rec.Seq), hasItem(r, rec.Seq); {
 						case c.shown[rec.Seq] && unseen:
-							t.Fatalf("#%d was displayed but is unseen on device %d: %+v", rec.Seq, i, r.Reading)
+							t.Fatalf("#%d was displayed but is unseen on device %d: %+v", rec.Seq, i, r.Tracker)
 						case isNews && !unseen, isMention && !called:
-							t.Fatalf("#%d was never displayed but is not unseen on device %d: %+v", rec.Seq, i, r.Reading)
+							t.Fatalf("#%d was never displayed but is not unseen on device %d: %+v", rec.Seq, i, r.Tracker)
 						}
 					}
 				}
@@ -227,4 +227,8 @@ func TestManyMentionsAreCounted(t *testing.T) {
 	if got := s.Room("tea").Badge(); got != "@40" {
 		t.Errorf("the badge is %q", got)
 	}
+}
+
+func hasItem(r *Room, seq uint64) bool {
+	return slices.ContainsFunc(r.Items(), func(item comms.UnreadItem) bool { return item.Seq == seq })
 }

@@ -18,12 +18,12 @@ func TestExpiredMessagesAreNotUnread(t *testing.T) {
 		"a page does":                     away.Apply(client.Joined{Room: "go", Head: comms.Position{Seq: 40}}).WithHistory("go", page),
 		"the news of it does":             away.Apply(client.Joined{Room: "go", Head: comms.Position{Seq: 40}}).Apply(client.Cut{Room: "go", At: 30, Removed: true}),
 	} {
-		if r := s.Room("go"); r.Unread() != 10 || r.Unseen.First() != 31 {
-			t.Errorf("%s: %d unread from #%d on", name, r.Unread(), r.Unseen.First())
+		if r := s.Room("go"); r.Unread() != 10 || r.Unseen().First() != 31 {
+			t.Errorf("%s: %d unread from #%d on", name, r.Unread(), r.Unseen().First())
 		}
 	}
-	if r := joined.LeaveUnread("go", comms.Mark{Read: 20, Unseen: comms.Spans{{7, 9}}}).Room("go"); r.Unread() != 10 || r.Unseen.First() != 31 {
-		t.Errorf("another client leaves the room unread from #21 on: %d unread from #%d on", r.Unread(), r.Unseen.First())
+	if r := joined.LeaveUnread("go", comms.Mark{Read: 20, Unseen: comms.Spans{{7, 9}}}).Room("go"); r.Unread() != 10 || r.Unseen().First() != 31 {
+		t.Errorf("another client leaves the room unread from #21 on: %d unread from #%d on", r.Unread(), r.Unseen().First())
 	}
 	s := joined.WithHistory("go", page)
 	if r := s.Room("go"); !r.HasOldest() || r.Oldest() != 31 {

@@ -6,6 +6,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/internal/lineedit"
+	"positivity-exchange/client/state/unread"
 )
 
 // Notification levels of a room.
@@ -43,6 +44,7 @@ type Room struct {
 	Settings
 	Conversation
 	View
+	unread.Tracker
 	Reading
 	Service
 }

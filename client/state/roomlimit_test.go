@@ -16,7 +16,7 @@ func TestIdleConversationIsEvictedAtRoomLimit(t *testing.T) {
 	}{
 		"there is space":             {softRoomLimit - 4, nil, ""},
 		"the oldest goes":            {softRoomLimit - 3, nil, with("bob")},
-		"something is unread there":  {softRoomLimit, func(r *Room) { r.Unseen, r.Read = r.Unseen.Add(5, 6), 4 }, with("eve")},
+		"something is unread there":  {softRoomLimit, func(r *Room) { r.Miss(5, 6) }, with("eve")},
 		"something is being written": {softRoomLimit, func(r *Room) { r.Draft = r.Draft.Set("dear bob") }, with("eve")},
 		"it was left already":        {softRoomLimit, func(r *Room) { r.Parted = true }, with("eve")},
 	} {

@@ -194,7 +194,7 @@ func (s State) Open(name string) State {
 		if again && r.Unread() > 0 {
 			r.ToEnd()
 		}
-		r.LeftUnread = false
+		r.EndUnreadMark()
 		r.onShown(s)
 	})
 }

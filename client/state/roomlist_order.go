@@ -124,7 +124,7 @@ func (s State) hides(r *Room) bool {
 	if !r.Archived && !s.isIdle(r) {
 		return false
 	}
-	isUnread := r.Unread() > 0 || r.ForUser() > 0 || r.LeftUnread
+	isUnread := r.Unread() > 0 || r.ForUser() > 0 || r.LeftUnread()
 	isUnsent := len(r.Waiting) > 0 || r.HasDraft()
 	return !isUnread && !isUnsent && !s.Personal.Stars(r.Name)
 }

@@ -10,6 +10,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/internal/lineedit"
+	"positivity-exchange/client/state/unread"
 	"positivity-exchange/comms"
 )
 
@@ -54,7 +55,7 @@ type SavedRoom struct {
 	// Visited distinguishes an empty room that was read up to 0 from one that was never joined. Files from older
 	// versions lack it.
 	Visited bool   `json:"visited,omitempty"`
-	Epoch   uint64 `json:"epoch,omitempty"` // see Reading.Kept; older versions of px drop it
+	Epoch   uint64 `json:"epoch,omitempty"` // see unread.Tracker.Kept; older versions of px drop it
 	// ThreadDrafts holds the unsent text of each thread, by its root. Older versions of px drop it.
 	ThreadDrafts map[uint64]string `json:"thread_drafts,omitempty"`
 	// Title and Archived arrange the room list until the room is joined. Older versions of px drop them.
@@ -176,14 +177,12 @@ func (s State) Save() Saved {
 
 // save returns the room's persistent state, which is zero if there is nothing to save.
 func (r *Room) save() SavedRoom {
+	seen := r.Saved()
 	saved := SavedRoom{
 		Joined: r.In() || r.Joining || r.Place > 0, Parted: r.Parted, Visited: r.Visited, Draft: r.DraftOf(0).Own(), Aside: r.DraftOf(0).Aside(),
-		Read: r.Read, Before: r.Before, Unseen: r.Mark().Unseen, Calls: r.itemSeqs(anyItem).Common(comms.Spans{{1, r.Read}}), Level: r.Level, Place: r.Place,
+		Read: seen.Read, Before: seen.Before, Unseen: seen.Unseen, Calls: seen.Calls, Epoch: seen.Epoch, Level: r.Level, Place: r.Place,
 	}
 	saved.ThreadDrafts = r.threadDrafts()
-	if r.Read > 0 {
-		saved.Epoch = cmp.Or(r.Kept.Epoch, r.Epoch)
-	}
 	if r.Place > 0 {
 		saved.About, saved.Title, saved.Archived = r.Description, r.Title, r.Archived
 	}
@@ -253,31 +252,19 @@ func (r *Room) restore(saved SavedRoom) {
 			r.setOtherDraft(root, lineedit.NewInput(text))
 		}
 	}
-	r.Read, r.Level, r.Place, r.Description = saved.Read, saved.Level, saved.Place, saved.About
+	r.Level, r.Place, r.Description = saved.Level, saved.Place, saved.About
 	r.SetTitle(saved.Title)
 	r.Archived = saved.Archived
-	r.Visited, r.Parted, r.Counted = saved.Visited, saved.Parted, saved.Read
-	r.Unseen, r.Before = checkedSpans(saved.Unseen, r.Read), checkedSpans(saved.Before, r.Read)
-	r.uncheck(r.Unseen...)
-	r.Epoch, r.Kept = saved.Epoch, comms.Position{Seq: saved.Read, Epoch: saved.Epoch}
+	r.Visited, r.Parted = saved.Visited, saved.Parted
+	mark := comms.Mark{Read: saved.Read, Unseen: saved.Unseen}
+	r.Tracker = unread.Restore(unread.Saved{Mark: mark, Before: saved.Before, Epoch: saved.Epoch})
 }
 
-// ConfirmKept ends the check of Reading.Kept, which has shown that the records up to valid are those that were read.
+// ConfirmKept ends the check of Room.Kept, which has shown that the records up to valid are those that were read.
 func (s State) ConfirmKept(room string, valid uint64) State {
 	return s.Update(room, func(r *Room) {
-		if valid < r.Kept.Seq {
-			r.discardAfter(valid)
-			r.Before = r.Before.Within(comms.Span{1, valid})
+		if r.ConfirmKept(valid) {
 			r.countMissed(r.Last, s)
 		}
-		r.Kept = comms.Position{}
 	})
-}
-
-// checkedSpans normalizes saved spans and limits them to last, because the file may have been edited.
-func checkedSpans(saved comms.Spans, last uint64) (set comms.Spans) {
-	for _, one := range saved {
-		set = set.Add(one[0], min(one[1], last))
-	}
-	return set
 }

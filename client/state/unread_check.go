@@ -4,43 +4,15 @@ import (
 	"slices"
 	"strconv"
 
+	"positivity-exchange/client/state/unread"
 	"positivity-exchange/comms"
 )
-
-// The client asks a room's shard about the records that it has not received, and about those whose meaning depends on
-// other records. Until the answer arrives, such a record counts as unseen in the stored read position, so nothing is lost
-// if the client ends first.
-
-const (
-	// maxRequestRanges keeps a request within a frame.
-	maxRequestRanges = 2000
-	// minExactUnread is how far unread messages are always counted exactly.
-	minExactUnread = 100
-)
-
-// uncheck records that the shard must be asked about ranges of records.
-func (r *Reading) uncheck(ranges ...comms.Span) {
-	r.Unchecked = r.Unchecked.Union(ranges...)
-	if len(r.Unchecked) > maxRequestRanges { // as after days without an answer
-		r.Unchecked = r.Unchecked.Limited(maxRequestRanges / 2)
-	}
-}
-
-// recheck makes the shard's next answer replace everything that is known about the unseen records.
-func (r *Room) recheck() {
-	if r.Place == 0 {
-		return
-	}
-	later := comms.Spans{}.Union(comms.Span{r.Read + 1, r.Counted}).Without(r.SeenAhead...)
-	r.uncheck(slices.Concat(later, r.Unseen, r.itemSeqs(anyItem))...)
-	r.estimatedFrom = 0
-}
 
 // Recheck must be called when the rule has changed for the user, as through a new highlight word.
 func (s State) Recheck() State {
 	for _, r := range s.Rooms {
 		if r.Place > 0 {
-			s = s.Update(r.Name, (*Room).recheck)
+			s = s.Update(r.Name, (*Room).Recheck)
 		}
 	}
 	return s
@@ -52,7 +24,7 @@ func (r *Room) uncheckNew(rec comms.Record, reason string, s State) {
 	if !rec.Fields.ChangesMessages() {
 		hasUnknownRoot := reason != "" && rec.Fields.InThread()
 		if hasUnknownRoot || reason == "" && reader.DependsOnThread(rec, 0) && s.mayFollow(r, rec) {
-			r.uncheck(comms.Span{rec.Seq, rec.Seq})
+			r.Uncheck(comms.Span{rec.Seq, rec.Seq})
 		}
 		return
 	}
@@ -61,23 +33,17 @@ func (r *Room) uncheckNew(rec comms.Record, reason string, s State) {
 	if !isEdit {
 		return
 	}
-	// The change may also remove the reason why the user follows a thread.
-	r.uncheck(r.itemSeqs(func(item comms.UnreadItem) bool {
-		return item.Reason == comms.ReasonThread || slices.Contains(seqs, item.Message) || slices.Contains(seqs, item.Seq)
-	})...)
-	r.uncheck(r.Checking...) // The pending answer may be older than the change.
+	r.RecheckEdited(seqs)
 	if reader.IsMentionedIn(fact.Value) {
-		r.recheck()
+		r.Recheck()
 	}
 	if reader.MentionedByEdit(rec) != 0 {
-		r.uncheck(comms.Span{rec.Seq, rec.Seq})
+		r.Uncheck(comms.Span{rec.Seq, rec.Seq})
 	}
 }
 
 // NeedsCheck reports whether the room has records about which its shard should be asked now.
-func (r *Room) NeedsCheck() bool {
-	return len(r.Unchecked) > 0 && len(r.Checking) == 0 && r.Joined && !r.HasOldShard && len(r.Items) < maxItems
-}
+func (r *Room) NeedsCheck() bool { return r.Joined && !r.HasOldShard && r.CanCheck() }
 
 // BeginCheck returns the request for as many of the rooms as fit, which must not be empty. Pass its result to EndCheck.
 func (s State) BeginCheck(rooms []string) (State, comms.ListUnread) {
@@ -85,13 +51,13 @@ func (s State) BeginCheck(rooms []string) (State, comms.ListUnread) {
 	q.Room = rooms[0]
 	choices, ranges := s.Personal.threadChoices(), 0
 	for _, name := range rooms[:min(len(rooms), comms.MaxPage)] {
-		unchecked := s.Room(name).Unchecked
+		unchecked := s.Room(name).Unchecked()
 		ranges += len(unchecked)
-		if ranges > maxRequestRanges {
+		if ranges > unread.MaxRequestRanges {
 			break
 		}
 		q.Rooms = append(q.Rooms, comms.UnreadQuery{Room: name, Ranges: unchecked, Threads: choices[name]})
-		s = s.Update(name, func(r *Room) { r.Checking, r.Unchecked = unchecked, nil })
+		s = s.Update(name, (*Room).BeginCheck)
 	}
 	return s, q
 }
@@ -132,27 +98,14 @@ func (s State) EndCheck(q comms.ListUnread, list comms.UnreadList) State {
 	return s
 }
 
-// applyCheck replaces what is known about the records that the shard has checked, and that are still unseen.
+// applyCheck applies the shard's answer about the room.
 func (r *Room) applyCheck(found comms.RoomUnread, s State) {
-	checked := r.Checking.Within(comms.Span{1, found.To})
-	r.uncheck(r.Checking.Within(comms.Span{found.To + 1, found.Head})...)
-	r.Checking = nil
-	belowDivider := r.Unseen.Count(r.Marker+1, comms.MaxSeq)
-	r.Unseen = r.Unseen.Without(checked...).Union(found.News.Union().Within(checked...)...)
+	belowDivider := r.Unseen().Count(r.Marker+1, comms.MaxSeq)
+	r.EndCheck(found)
 	if r.New > 0 {
-		r.New = max(0, r.New+r.Unseen.Count(r.Marker+1, comms.MaxSeq)-belowDivider)
+		r.New = max(0, r.New+r.Unseen().Count(r.Marker+1, comms.MaxSeq)-belowDivider)
 	}
-	r.limitUnseen()
-	r.removeItems(func(item comms.UnreadItem) bool {
-		return item.Reason != reasonHere && checked.Overlaps(item.Seq, item.Seq)
-	})
-	for _, item := range found.Items {
-		if checked.Overlaps(item.Seq, item.Seq) {
-			r.addItem(item)
-		}
-	}
-	for _, item := range r.Items[max(0, len(r.Items)-maxForYou):] {
+	for _, item := range r.Items()[max(0, len(r.Items())-maxForYou):] {
 		r.addForYou(ItemRecord(item), s)
 	}
-	r.advanceIfRead()
 }

@@ -31,7 +31,7 @@ func TestUnreadCountsReachZero(t *testing.T) {
 		t.Error("the room with a mention is not next")
 	}
 	s = s.Open("tea").onScreen()
-	if r := s.Room("tea"); r.Unread() != 0 || r.Mentions() != 0 || r.Read != 6 {
+	if r := s.Room("tea"); r.Unread() != 0 || r.Mentions() != 0 || r.Read() != 6 {
 		t.Errorf("%+v", r)
 	}
 	if unread, _, _ := s.Totals(); unread != 0 || s.Previous != "go" {
@@ -85,7 +85,7 @@ func TestHighlightWordsAreMentions(t *testing.T) {
 	}
 	p := pageOf("tea", 2, 1, 2)
 	p.Records[1].Content = "look at s4"
-	if r := s.Apply(client.Joined{Room: "tea", Head: comms.Position{Seq: 2}}).Update("tea", func(r *Room) { r.Read, r.Counted = 0, 0 }).WithHistory("tea", p).Room("tea"); r.Mentions() != 1 {
+	if r := s.Apply(client.Joined{Room: "tea", Head: comms.Position{Seq: 2}}).WithHistory("tea", p).Room("tea"); r.Mentions() != 1 {
 		t.Errorf("missed: %d", r.Mentions())
 	}
 }
@@ -94,8 +94,8 @@ func TestHighlightWordsAreMentions(t *testing.T) {
 func TestMissedMessagesAreUnread(t *testing.T) {
 	s := State{User: "ada", Now: noon}.Restore(Saved{User: "ada", Rooms: map[string]SavedRoom{"go": {Read: 10}, "tea": {Read: 5}}})
 	s = s.Open("go").Apply(client.Joined{Room: "go", Head: comms.Position{Seq: 14}}).Apply(client.Joined{Room: "tea", Head: comms.Position{Seq: 8}}).Apply(client.Joined{Room: "new", Head: comms.Position{Seq: 90}})
-	if r := s.Room("go"); r.Marker != 10 || r.Unread() != 0 || r.Read != 14 {
-		t.Errorf("the open room: marker %d, unread %d, read %d", r.Marker, r.Unread(), r.Read)
+	if r := s.Room("go"); r.Marker != 10 || r.Unread() != 0 || r.Read() != 14 {
+		t.Errorf("the open room: marker %d, unread %d, read %d", r.Marker, r.Unread(), r.Read())
 	}
 	if r := s.Room("tea"); r.Unread() != 3 {
 		t.Errorf("another room: %d unread", r.Unread())
@@ -103,7 +103,7 @@ func TestMissedMessagesAreUnread(t *testing.T) {
 	if s = s.Open("tea"); s.Room("tea").Marker != 5 {
 		t.Errorf("opened: marker %d", s.Room("tea").Marker)
 	}
-	if r := s.Room("new"); r.Unread() != 0 || r.Read != 90 {
+	if r := s.Room("new"); r.Unread() != 0 || r.Read() != 90 {
 		t.Errorf("a first visit: %d unread", r.Unread())
 	}
 }
@@ -125,31 +125,31 @@ func TestRoomIsReadOnlyWhenEndIsVisible(t *testing.T) {
 	s := stateInRoom("go").Apply(textMessage("go", "bob", "one", 1)).Apply(textMessage("go", "bob", "two", 2))
 	s = s.Update("go", func(r *Room) { r.Scroll = 1 }).Open("tea").Apply(textMessage("go", "bob", "ada: three", 3))
 	for name, s := range map[string]State{"reopened": s.Open("go"), "looked at again": s.Open("go").Focus(false).Focus(true)} {
-		if r := s.Room("go"); r.Scroll != 2 || r.Unread() != 1 || r.Mentions() != 1 || r.Read != 2 || r.Marker != 2 {
-			t.Errorf("%s: scroll %d, %d unread, %d mentions, read %d, marker %d", name, r.Scroll, r.Unread(), r.Mentions(), r.Read, r.Marker)
+		if r := s.Room("go"); r.Scroll != 2 || r.Unread() != 1 || r.Mentions() != 1 || r.Read() != 2 || r.Marker != 2 {
+			t.Errorf("%s: scroll %d, %d unread, %d mentions, read %d, marker %d", name, r.Scroll, r.Unread(), r.Mentions(), r.Read(), r.Marker)
 		}
 	}
 	s = s.Open("go").Apply(textMessage("go", "bob", "four", 4))
 	if s = s.Open(s.nextUnreadRoom()).onScreen(); s.Active != "go" {
 		t.Fatalf("next is %q", s.Active)
 	}
-	if r := s.Room("go"); r.Scroll != 0 || r.Unread() != 0 || r.Mentions() != 0 || r.Read != 4 || r.Marker != 2 || r.New != 2 {
-		t.Errorf("asked for again: scroll %d, %d unread, %d mentions, read %d, marker %d, %d new", r.Scroll, r.Unread(), r.Mentions(), r.Read, r.Marker, r.New)
+	if r := s.Room("go"); r.Scroll != 0 || r.Unread() != 0 || r.Mentions() != 0 || r.Read() != 4 || r.Marker != 2 || r.New != 2 {
+		t.Errorf("asked for again: scroll %d, %d unread, %d mentions, read %d, marker %d, %d new", r.Scroll, r.Unread(), r.Mentions(), r.Read(), r.Marker, r.New)
 	}
 }
 
 // Posting to a room that is not visible leaves its unread messages unread, also after a restart.
 func TestOwnMessageDoesNotMarkOthersRead(t *testing.T) {
 	s := stateInRoom("go").Apply(client.Joined{Room: "tea", Head: comms.Position{Seq: 5}})
-	if s = s.Apply(textMessage("tea", "ada", "hi", 6)); s.Room("tea").Read != 6 || s.Room("tea").Unread() != 0 {
-		t.Errorf("with nothing unread: read %d, %d unread", s.Room("tea").Read, s.Room("tea").Unread())
+	if s = s.Apply(textMessage("tea", "ada", "hi", 6)); s.Room("tea").Read() != 6 || s.Room("tea").Unread() != 0 {
+		t.Errorf("with nothing unread: read %d, %d unread", s.Room("tea").Read(), s.Room("tea").Unread())
 	}
 	s = s.Apply(textMessage("tea", "bob", "seven", 7)).Apply(textMessage("tea", "ada", "hi", 8))
-	if r := s.Room("tea"); r.Unread() != 1 || r.Read != 6 {
-		t.Errorf("%d unread, read %d", r.Unread(), r.Read)
+	if r := s.Room("tea"); r.Unread() != 1 || r.Read() != 6 {
+		t.Errorf("%d unread, read %d", r.Unread(), r.Read())
 	}
-	if r := s.Open("tea").Room("tea"); r.Marker != 6 || r.New != 1 || r.Read != 8 {
-		t.Errorf("opened: marker %d, %d new, read %d", r.Marker, r.New, r.Read)
+	if r := s.Open("tea").Room("tea"); r.Marker != 6 || r.New != 1 || r.Read() != 8 {
+		t.Errorf("opened: marker %d, %d new, read %d", r.Marker, r.New, r.Read())
 	}
 	back := State{User: "ada", Now: noon}.Restore(s.Save()).Apply(client.Joined{Room: "tea", Head: comms.Position{Seq: 8}})
 	if r := back.Room("tea"); r.Unread() == 0 {
@@ -170,8 +170,8 @@ func TestVisitToEmptyRoomIsRemembered(t *testing.T) {
 	// A join that never completed is not a visit.
 	s = stateInRoom("go").Update("new", func(r *Room) { r.Joining = true })
 	s = State{User: "ada", Now: noon}.Restore(s.Save()).Apply(client.Joined{Room: "new", Head: comms.Position{Seq: 90}})
-	if r := s.Room("new"); r.Unread() != 0 || r.Read != 90 {
-		t.Errorf("a first visit: %d unread, read %d", r.Unread(), r.Read)
+	if r := s.Room("new"); r.Unread() != 0 || r.Read() != 90 {
+		t.Errorf("a first visit: %d unread, read %d", r.Unread(), r.Read())
 	}
 }
 
@@ -199,8 +199,8 @@ func TestLoadingCacheMarksNothingRead(t *testing.T) {
 		s := State{User: "ada", Now: noon}.Restore(Saved{User: "ada", Rooms: map[string]SavedRoom{"go": {Read: 10}}})
 		s = before(s.Open("go").WithHistory("go", pageOf("go", 14, 11, 12, 13, 14)))
 		s = s.Apply(client.Joined{Room: "go", Head: comms.Position{Seq: 14}})
-		if r := s.Room("go"); r.Marker != 10 || r.New != 4 || r.Read != 14 {
-			t.Errorf("%s: %d new behind #%d, read %d", name, r.New, r.Marker, r.Read)
+		if r := s.Room("go"); r.Marker != 10 || r.New != 4 || r.Read() != 14 {
+			t.Errorf("%s: %d new behind #%d, read %d", name, r.New, r.Marker, r.Read())
 		}
 	}
 }
@@ -217,8 +217,8 @@ func TestNothingIsReadWithoutFocus(t *testing.T) {
 		if r := s.Room("go"); r.Unread() != 4 || s.Marks()["go"].Read != 10 {
 			t.Errorf("%s: %d unread, marks %v", name, r.Unread(), s.Marks())
 		}
-		if r := s.Focus(true).Room("go"); r.Unread() != 0 || r.Read != 14 || r.Marker != 10 || r.New != 4 {
-			t.Errorf("%s, then looked at: %d unread, read %d, %d new after #%d", name, r.Unread(), r.Read, r.New, r.Marker)
+		if r := s.Focus(true).Room("go"); r.Unread() != 0 || r.Read() != 14 || r.Marker != 10 || r.New != 4 {
+			t.Errorf("%s, then looked at: %d unread, read %d, %d new after #%d", name, r.Unread(), r.Read(), r.New, r.Marker)
 		}
 	}
 }
@@ -232,12 +232,12 @@ func TestMessageInPageAndLiveCountsOnce(t *testing.T) {
 	for seq := uint64(6); seq <= 7; seq++ {
 		s = s.Apply(textMessage("tea", "bob", "more", seq))
 	}
-	if r := s.Room("tea"); r.Unread() != 2 || r.Mentions() != 1 || r.Read != 5 {
-		t.Errorf("%d unread, %d mentions, read %d", r.Unread(), r.Mentions(), r.Read)
+	if r := s.Room("tea"); r.Unread() != 2 || r.Mentions() != 1 || r.Read() != 5 {
+		t.Errorf("%d unread, %d mentions, read %d", r.Unread(), r.Mentions(), r.Read())
 	}
 	s = s.Focus(false).WithHistory("go", pageOf("go", 1, 1))
-	if r := s.Room("go"); r.Unread() != 1 || r.Read != 0 {
-		t.Errorf("behind one's back: %d unread, read %d", r.Unread(), r.Read)
+	if r := s.Room("go"); r.Unread() != 1 || r.Read() != 0 {
+		t.Errorf("behind one's back: %d unread, read %d", r.Unread(), r.Read())
 	}
 }
 
@@ -280,9 +280,9 @@ func TestOwnMessagesAreNotUnread(t *testing.T) {
 		}
 	}
 	own.Records = own.Records[1:]
-	s := back.Update("go", func(r *Room) { r.Read = 4 }).Open("go").Apply(joined).WithHistory("go", own)
-	if r := s.Room("go"); r.New != 0 || r.Unread() != 0 || r.Read != 5 {
-		t.Errorf("in the open room: %d new, %d unread, read %d", r.New, r.Unread(), r.Read)
+	s := back.Update("go", func(r *Room) { r.ReadTo(4) }).Open("go").Apply(joined).WithHistory("go", own)
+	if r := s.Room("go"); r.New != 0 || r.Unread() != 0 || r.Read() != 5 {
+		t.Errorf("in the open room: %d new, %d unread, read %d", r.New, r.Unread(), r.Read())
 	}
 }
 
@@ -304,8 +304,8 @@ func TestOnlyDisplayedMessagesAreSeen(t *testing.T) {
 	check := func(what string, s State, unseen, mentions int, first uint64) {
 		t.Helper()
 		r := s.Room("tea")
-		if r.Unread() != 0 || r.Unseen.Count(1, 100) != unseen || r.Mentions() != mentions {
-			t.Errorf("%s: %d unread, unseen %v, %d mentions", what, r.Unread(), r.Unseen, r.Mentions())
+		if r.Unread() != 0 || r.Unseen().Count(1, 100) != unseen || r.Mentions() != mentions {
+			t.Errorf("%s: %d unread, unseen %v, %d mentions", what, r.Unread(), r.Unseen(), r.Mentions())
 		}
 		if s, seq := s.Open("tea").FirstNew(); seq != first || s.Room("tea").New != unseen {
 			t.Errorf("%s: the first new one is #%d, of %d", what, seq, s.Room("tea").New)
@@ -319,15 +319,15 @@ func TestOnlyDisplayedMessagesAreSeen(t *testing.T) {
 	check("an answer", s.Apply(textMessage("tea", "ada", "hi", 61)), 41, 1, 1)
 	restored := State{User: "ada", Now: noon}.Restore(s.Save())
 	restored, q := restored.Apply(client.Joined{Room: "tea", Head: comms.Position{Seq: 60}}).BeginCheck([]string{"tea"})
-	found := comms.RoomUnread{Room: "tea", To: 60, Head: 60, News: q.Rooms[0].Ranges, Items: s.Room("tea").Items}
+	found := comms.RoomUnread{Room: "tea", To: 60, Head: 60, News: q.Rooms[0].Ranges, Items: s.Room("tea").Items()}
 	check("a restart", restored.EndCheck(q, comms.UnreadList{Rooms: []comms.RoomUnread{found}}), 41, 1, 1)
 	s = s.Shown([]uint64{1, 2, 3, 4, 5})
 	check("some were shown", s, 36, 0, 6)
-	if s = s.Focus(false).Shown([]uint64{6}); s.Room("tea").Unseen.First() != 6 {
+	if s = s.Focus(false).Shown([]uint64{6}); s.Room("tea").Unseen().First() != 6 {
 		t.Error("a message was marked as seen without focus")
 	}
-	if r := s.ReadAll().Room("tea"); len(r.Unseen) != 0 {
-		t.Errorf("all are read but %v", r.Unseen)
+	if r := s.ReadAll().Room("tea"); len(r.Unseen()) != 0 {
+		t.Errorf("all are read but %v", r.Unseen())
 	}
 }
 
@@ -370,8 +370,8 @@ func TestMessagesStayUnseenUntilDisplayed(t *testing.T) {
 			},
 			"": func(t *rapid.T) {
 				for seq := uint64(1); seq <= last; seq++ {
-					if got := s.Room("tea").Unseen.Overlaps(seq, seq); unseen[seq] && !got {
-						t.Fatalf("#%d was never displayed but is not unseen: %v", seq, s.Room("tea").Unseen)
+					if got := s.Room("tea").Unseen().Overlaps(seq, seq); unseen[seq] && !got {
+						t.Fatalf("#%d was never displayed but is not unseen: %v", seq, s.Room("tea").Unseen())
 					}
 				}
 			},

@@ -21,7 +21,10 @@ func TestIgnoredUsersAreHidden(t *testing.T) {
 	st = st.Apply(banned)
 	a, s := newTestApp(t, 80, 24, st)
 	defer s.Fini()
-	a.st = a.st.Update("general", func(r *state.Room) { r.Unseen = comms.Spans{{5, 6}, {8, 8}} })
+	a.st = a.st.Update("general", func(r *state.Room) {
+		r.MarkUnread(comms.Mark{Read: r.Read(), Unseen: comms.Spans{{5, 6}, {8, 8}}})
+		r.EndUnreadMark()
+	})
 	a.st = a.st.WithPersonal([]comms.Fact{{Key: comms.FactIgnored + "eve", Value: "yes"}})
 	for _, overlay := range []int{state.OverlayBare, state.OverlayNone} {
 		a.st.Overlay = overlay
@@ -33,7 +36,7 @@ func TestIgnoredUsersAreHidden(t *testing.T) {
 	if got := dump(s); !strings.Contains(got, "banned zoe") {
 		t.Errorf("what was done to the room is not told:\n%s", got)
 	}
-	if n := a.st.Current().Unseen.Count(1, comms.MaxSeq); n > 0 {
+	if n := a.st.Current().Unseen().Count(1, comms.MaxSeq); n > 0 {
 		t.Errorf("%d messages wait to be seen", n)
 	}
 	a.handleTerminalEvent(tcell.NewEventKey(tcell.KeyUp, 0, tcell.ModShift))

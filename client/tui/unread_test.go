@@ -74,8 +74,8 @@ func TestReadAllIncludesScrolledActiveRoom(t *testing.T) {
 	before := a.st
 	a.handleTerminalEvent(tcell.NewEventKey(tcell.KeyRune, 'h', tcell.ModAlt))
 	for _, r := range a.st.Rooms {
-		if r.Unread() != 0 || r.Mentions() != 0 || r.Read != r.Last {
-			t.Errorf("#%s: %d unread, %d mentions, read %d of %d", r.Name, r.Unread(), r.Mentions(), r.Read, r.Last)
+		if r.Unread() != 0 || r.Mentions() != 0 || r.Read() != r.Last {
+			t.Errorf("#%s: %d unread, %d mentions, read %d of %d", r.Name, r.Unread(), r.Mentions(), r.Read(), r.Last)
 		}
 	}
 	if unread, _, _ := before.Totals(); unread != 3 || a.st.Current().AtEnd() {
@@ -115,8 +115,8 @@ func TestSkippedUnreadMessagesAreCountedAndReachable(t *testing.T) {
 		for range 20 {
 			press(a, tcell.KeyPgDn)
 		}
-		if r := a.st.Current(); len(r.Unseen) > 0 || strings.Contains(dump(s), "↑ Alt-U") {
-			t.Errorf("%v: all were on the screen, but %v\n%s", size, r.Unseen, dump(s))
+		if r := a.st.Current(); len(r.Unseen()) > 0 || strings.Contains(dump(s), "↑ Alt-U") {
+			t.Errorf("%v: all were on the screen, but %v\n%s", size, r.Unseen(), dump(s))
 		}
 	}
 }
@@ -153,8 +153,8 @@ func TestTypingImpliesFocus(t *testing.T) {
 		if a.draw(); a.st.Current().Unread() != 1 {
 			t.Errorf("%s: read by nobody", name)
 		}
-		if a.handleTerminalEvent(e); a.st.Current().Unread() != 0 || len(a.st.Current().Unseen) != 0 {
-			t.Errorf("%s: %d unread, unseen %v", name, a.st.Current().Unread(), a.st.Current().Unseen)
+		if a.handleTerminalEvent(e); a.st.Current().Unread() != 0 || len(a.st.Current().Unseen()) != 0 {
+			t.Errorf("%s: %d unread, unseen %v", name, a.st.Current().Unread(), a.st.Current().Unseen())
 		}
 		s.Fini()
 	}
@@ -194,8 +194,8 @@ func TestCoveredMessagesStayUnread(t *testing.T) {
 			a.applySessionEvent(testMessage("general", "bob", "news", seq))
 		}
 		press(a, tcell.KeyEscape)
-		if r := a.st.Current(); a.st.Overlay != state.OverlayNone || r.Unread() != 0 || r.Read != 60 || !r.Unseen.Overlaps(5, 5) || r.Unseen.Overlaps(60, 60) {
-			t.Errorf("%s, closed: %d unread, read up to %d, not seen %v", name, r.Unread(), r.Read, r.Unseen)
+		if r := a.st.Current(); a.st.Overlay != state.OverlayNone || r.Unread() != 0 || r.Read() != 60 || !r.Unseen().Overlaps(5, 5) || r.Unseen().Overlaps(60, 60) {
+			t.Errorf("%s, closed: %d unread, read up to %d, not seen %v", name, r.Unread(), r.Read(), r.Unseen())
 		}
 	}
 }

@@ -188,7 +188,7 @@ func (s *session) signOnBanner() string {
 
 // hasMissed reports whether there are unread messages above the screen.
 func (s *session) hasMissed() bool {
-	first, legible := s.st.Current().Unseen.First(), s.viewport.legible
+	first, legible := s.st.Current().Unseen().First(), s.viewport.legible
 	return first > 0 && len(legible) > 0 && first < legible[0]
 }
 

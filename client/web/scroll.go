@@ -110,7 +110,7 @@ func (s *session) applyView(a action) (changed bool) {
 	}
 	after := s.st.Current()
 	mustScroll := resumed || reappeared || after.Resumes && !v.isAway || after.View != before.View
-	hasSameBadges := badge(after) == badge(before) && len(after.Items) == len(before.Items) && s.hasMissed() == s.sent.page.Missed
+	hasSameBadges := badge(after) == badge(before) && len(after.Items()) == len(before.Items()) && s.hasMissed() == s.sent.page.Missed
 	if !mustScroll && hasSameBadges {
 		if !s.changedAt.After(s.renderedAt) {
 			s.chat.FrameSent() // the usual report after a new message; the page already shows this state

@@ -152,7 +152,7 @@ func countUnreadAbove(r *state.Room, rows []Row) int {
 		if one.Begins == 0 {
 			continue
 		}
-		if n := r.Unseen.Count(1, one.Begins-1); n > 1 || rows[0].Begins == 0 {
+		if n := r.Unseen().Count(1, one.Begins-1); n > 1 || rows[0].Begins == 0 {
 			return n
 		}
 		break

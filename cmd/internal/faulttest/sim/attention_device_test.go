@@ -200,7 +200,7 @@ func (d *device) display(lines []state.Line, last *[]uint64) (records []uint64) 
 		records = append(records, l.Seq)
 		if m := d.member(); m != nil {
 			r := d.st.Current()
-			m.display(l.Seq, strings.Count(l.Content, editMark), len(r.Unchecked)+len(r.Checking) == 0)
+			m.display(l.Seq, strings.Count(l.Content, editMark), r.IsChecked())
 		}
 	}
 	if d.member() != nil && !slices.Equal(records, *last) {
@@ -246,5 +246,5 @@ func (d *device) difference(model *modelRoom) string {
 		return ""
 	}
 	return fmt.Sprintf("got %d unread and Activity %v (badge %d), want %d and %v; read up to %d, unchecked %v, %+v",
-		r.Unread(), activity, r.ForUser(), want.unread, want.activity, r.Read, r.Unchecked, r.Membership)
+		r.Unread(), activity, r.ForUser(), want.unread, want.activity, r.Read(), r.Unchecked(), r.Membership)
 }
