@@ -14,7 +14,7 @@ import (
 const (
 	// MaxRequestRanges keeps a request within a frame.
 	MaxRequestRanges = 2000
-	// MaxItems limits Tracker.Items. Further records stay unchecked until there is space.
+	// MaxItems limits Tracker.Items. Newer records stay unchecked until there is space.
 	MaxItems = 500
 	// ReasonHere marks an @here, which counts only if it arrives live. The shard does not list it.
 	ReasonHere = "here"
@@ -27,12 +27,13 @@ func (t *Tracker) AddItem(item comms.UnreadItem) {
 	at, isKnown := slices.BinarySearchFunc(t.items, item.Seq, func(old comms.UnreadItem, seq uint64) int {
 		return cmp.Compare(old.Seq, seq)
 	})
-	switch {
-	case isKnown:
-	case len(t.items) >= MaxItems:
-		t.Uncheck(comms.Span{item.Seq, item.Seq})
-	default:
-		t.items = slices.Insert(slices.Clip(t.items), at, item)
+	if isKnown {
+		return
+	}
+	t.items = slices.Insert(slices.Clip(t.items), at, item)
+	if len(t.items) > MaxItems {
+		t.Uncheck(comms.Span{t.items[MaxItems].Seq, t.items[MaxItems].Seq})
+		t.items = t.items[:MaxItems]
 	}
 }
 
@@ -90,7 +91,8 @@ func (t *Tracker) IsChecked() bool { return len(t.unchecked)+len(t.checking) == 
 
 // CanCheck reports whether there is anything for BeginCheck, and no check is in progress.
 func (t *Tracker) CanCheck() bool {
-	return len(t.unchecked) > 0 && len(t.checking) == 0 && len(t.items) < MaxItems
+	mayChangeItems := len(t.items) < MaxItems || t.unchecked.First() <= t.items[MaxItems-1].Seq
+	return len(t.unchecked) > 0 && len(t.checking) == 0 && mayChangeItems
 }
 
 // Unchecked returns the records about which the next check asks.

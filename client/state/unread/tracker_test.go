@@ -187,3 +187,19 @@ func TestInvariantsHoldAfterEveryTransition(t *testing.T) {
 		}
 	}
 }
+
+// TestFullListOfItemsIsRechecked covers unfollowing a thread with more replies than the list holds.
+func TestFullListOfItemsIsRechecked(t *testing.T) {
+	w := &world{log: slices.Repeat([]record{{isForUser: true}}, 1+2*MaxItems)}
+	w.Miss(1, w.head())
+	w.settle()
+	if got := len(w.Items()); got != MaxItems {
+		t.Fatalf("got %d items, want %d", got, MaxItems)
+	}
+	clear(w.log)
+	w.Recheck()
+	w.settle()
+	if got := len(w.Items()); got != 0 {
+		t.Errorf("got %d items after the rule has changed, want 0", got)
+	}
+}
