@@ -144,6 +144,9 @@ func (s *outgoingRunner) Post(p client.Pending) bool {
 			})
 		}
 	}
+	if s.line.IsNew && p.Room == s.st.Active {
+		s.endUnreadMark(p.Room)
+	}
 	s.deviceOutbox.track(p.ID, s.st.Room(p.Room))
 	s.postQueued(p.Room)
 	return true

@@ -27,6 +27,7 @@ func (c *Controller) Open(name string) bool {
 		*c.st = c.st.CloseThread()
 	}
 	c.roomCommand = roomCommand{syntax.RoomName(name), c.attention.inputCount}
+	c.endUnreadMark(syntax.RoomName(name))
 	return c.openRoom(name)
 }
 

@@ -247,7 +247,11 @@ func (c *Controller) openInitialRoom() {
 		notice, room = cmp.Or(notice, textio.OneLine(err.Error())), last
 	}
 	c.st.Active = ""
-	if r := c.st.Room(room); (c.opts.Room == "" || c.opts.RoomIsResumed) && r != nil && r.Parted {
+	isChosen := c.opts.Room != "" && !c.opts.RoomIsResumed
+	if isChosen {
+		c.endUnreadMark(room)
+	}
+	if r := c.st.Room(room); !isChosen && r != nil && r.Parted {
 		*c.st = c.st.Open(room)
 		c.handleLeft(room)
 	} else {

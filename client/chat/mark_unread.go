@@ -89,6 +89,34 @@ func (t *readMarks) handleUnreadFact(fact comms.Fact, before state.Personal) {
 	}
 }
 
+// loadUnreadMarks applies the unread marks among the account's settings, which have just replaced before.
+func (t *readMarks) loadUnreadMarks(before state.Personal) {
+	if !before.Known {
+		before = state.Personal{} // An entry that arrived early may name a room that was not known yet.
+	}
+	for _, r := range t.st.Rooms {
+		if key := comms.FactUnread + r.Name; t.st.Personal.Value(key) != before.Value(key) {
+			t.handleUnreadFact(comms.Fact{Key: key}, before)
+		}
+	}
+	if t.attention.openedEarly == t.st.Active && t.st.Current().LeftUnread() {
+		t.endUnreadMark(t.st.Active)
+		*t.st = t.st.Resume()
+	}
+	t.attention.openedEarly = ""
+}
+
+// endUnreadMark lets a room that was marked as unread be read again. Call it only if the user has opened the room or
+// posted there, and not for a room that the client has restored or fallen back to.
+func (c *core) endUnreadMark(room string) {
+	if !c.st.Personal.Known {
+		c.attention.openedEarly = room
+	}
+	if r := c.st.Room(room); r != nil && r.LeftUnread() {
+		*c.st = c.st.Update(room, (*state.Room).EndUnreadMark)
+	}
+}
+
 // syncUnreadMark advances the active room's unread mark on all clients to its position in st, or clears it.
 func (t *readMarks) syncUnreadMark(st state.State) {
 	s := t.session

@@ -28,8 +28,8 @@ func (c *Controller) Post(p client.Pending) bool {
 	if p.InThread && thread == 0 {
 		confirm("the thread")
 	}
+	c.endUnreadMark(p.Room)
 	*c.st = c.st.Update(p.Room, func(r *state.Room) {
-		r.EndUnreadMark() // posting clears a manual unread mark
 		r.Thread.Under, r.Thread.IsPlaced = 0, thread != 0
 		if p.InThread {
 			return // The room keeps its reading position.

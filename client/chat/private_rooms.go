@@ -52,6 +52,7 @@ func (c *Controller) loadPersonalRoom() {
 				c.opts.Logger.Warn("cannot load the account's settings and private rooms", "err", err)
 				return
 			}
+			before := c.st.Personal
 			*c.st = c.st.WithPersonal(facts)
 			c.joinPrivateRooms()
 			c.syncRoomList(facts)
@@ -63,13 +64,10 @@ func (c *Controller) loadPersonalRoom() {
 			}
 			for _, fact := range facts {
 				c.reads.handleReadFact(fact, state.State.ReadBefore)
-				c.reads.handleUnreadFact(fact, state.Personal{})
 			}
+			c.reads.loadUnreadMarks(before)
 			c.checks.schedule()
 			*c.st = c.st.WithSeenAhead().ReadElsewhere(c.reads.shared) // other clients may have sent marks before their rooms were known
-			if c.st.Current().LeftUnread() {                           // The user has just opened that room.
-				*c.st = c.st.Update(c.st.Active, (*state.Room).EndUnreadMark).Resume()
-			}
 		}
 	})
 }

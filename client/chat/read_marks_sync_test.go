@@ -242,7 +242,7 @@ func TestUnreadMarkReachesOtherDevices(t *testing.T) {
 		if len(unread()) != 1 {
 			t.Errorf("nobody has shown it, and told is %q", unread())
 		}
-		a.openRoom("go")
+		a.Open("go")
 		a.display()
 		until("told that it was shown", func() bool { return len(unread()) == 2 && unread()[1] == "" })
 		if tell(comms.Fact{Key: comms.FactUnread + "go"}); other.st.Room("go").Unread() != 0 {

@@ -16,6 +16,7 @@ type userActivity struct {
 	loginInputs  int       // inputCount when the login form was submitted
 	lastInputAt  time.Time // time of the last key, click, paste or focus gain
 	reportsFocus bool
+	openedEarly  string // the last room that the user opened before the account's unread marks were known
 }
 
 func (a userActivity) hasInputSinceLogin() bool { return a.inputCount > a.loginInputs }

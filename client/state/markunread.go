@@ -4,8 +4,8 @@ import (
 	"positivity-exchange/comms"
 )
 
-// This file marks messages as unread again. They stay unread until the room is next opened, even though they are
-// still on the screen.
+// This file marks messages as unread again. They stay unread until the user opens the room or posts there, even
+// though they are still on the screen.
 
 // News returns the read positions of the rooms that have unseen messages.
 func (s State) News() comms.Marks {
@@ -63,7 +63,7 @@ func (s State) ReadOn(room string, mark comms.Mark) State {
 
 // LeaveUnread moves a room's read position back to mark, so that later messages count as unread again.
 func (s State) LeaveUnread(room string, mark comms.Mark) State {
-	if r := s.Room(room); r == nil || r.Place == 0 {
+	if r := s.Room(room); r == nil || r.Place == 0 && !r.Joining {
 		return s
 	}
 	return s.Update(room, func(r *Room) {

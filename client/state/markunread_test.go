@@ -16,7 +16,10 @@ func markedFrom(t *testing.T, s State, seq uint64) State {
 	}
 	s = s.ReadAll().LeaveUnread("go", mark).WithFact(comms.Fact{Key: comms.FactUnread + "go", Value: mark.String()})
 	s.OpensAtUnread = true
-	return s.Open("tea").Open("go").Update("go", func(r *Room) { r.Resumes = false })
+	return s.Open("tea").Open("go").Update("go", func(r *Room) {
+		r.EndUnreadMark()
+		r.Resumes = false
+	})
 }
 
 func TestUnreadMarkAdvancesWithTheReader(t *testing.T) {

@@ -194,7 +194,6 @@ func (s State) Open(name string) State {
 		if again && r.Unread() > 0 {
 			r.ToEnd()
 		}
-		r.EndUnreadMark()
 		r.onShown(s)
 	})
 }
