@@ -75,7 +75,7 @@ type core struct {
 // View describes the part of a conversation that the front end displays.
 type View struct {
 	Room     string
-	Records  []uint64 // sequence numbers of the records that start on the screen
+	Records  []uint64 // sequence numbers of the records whose last line is on the screen
 	Lines    int      // number of lines that are at least partly visible; the lowest is at Room.Scroll
 	Height   int      // rows available; a search fetches twice as many matches
 	Gap      SeqRange // missing records between two visible lines; zero if none

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"positivity-exchange/client/textio"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/attention"
 	"positivity-exchange/comms/textformat"
@@ -41,6 +42,30 @@ func (l Line) StaysUnfolded() bool {
 func (s State) Highlights(l Line) bool {
 	l.Content = l.Content[:min(len(l.Content), comms.MaxContent)]
 	return !l.Mine && l.Fields.Here() || s.Reader().Reason(l.Record, false) != ""
+}
+
+// FoldedMention returns the first words that mention the user in the whole text of a line, or "" if there are none, or
+// if the part that is shown mentions the user. A fold must display them, because the folded message counts as read.
+func (s State) FoldedMention(l Line, whole, shown string) string {
+	const excerptWords = 40
+	reader := s.Reader()
+	mentions := func(text string) bool {
+		isToAll := l.Fields.Here() && comms.MentionsHere(text) || l.Fields.Everyone() && comms.MentionsEveryone(text)
+		return isToAll || reader.IsMentionedIn(text)
+	}
+	if l.Mine || l.Seq == 0 || mentions(shown) || !mentions(whole) {
+		return ""
+	}
+	for _, text := range []string{textformat.WithoutCode(whole), whole} { // Only highlight words count inside code.
+		for line := range strings.Lines(text) {
+			for words := range slices.Chunk(strings.Fields(line), excerptWords) {
+				if excerpt := strings.Join(words, " "); mentions(excerpt) {
+					return textio.OneLine(excerpt)
+				}
+			}
+		}
+	}
+	return ""
 }
 
 // maxMentionLookups keeps a message with many made-up names from filling the cache of profiles.

@@ -42,7 +42,7 @@ type action struct {
 	Panel string // "panel": the dialog to show; empty closes it. "hello": the dialog that is open
 
 	Visible  []uint64 // "view": the messages on the screen, oldest first
-	Obscured []uint64 // "view": those of Visible whose text is cut off or covered
+	Obscured []uint64 // "view": those of Visible whose last line is cut off or covered
 	Covered  bool     // "view": the room list, a thread or the search pane fills the screen
 	InThread []uint64 // "view": the messages that the user can read in the open thread
 	Focused  bool     // "view": the user can see the conversation

@@ -2,7 +2,6 @@ package web
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -144,7 +143,7 @@ func (s *session) newRow(id string, l, above state.Line, in *rowInputs) row {
 		out.Mention = out.Mention || st.Highlights(*part)
 	}
 	if out.Mention && out.Folded != "" {
-		out.FoldedMention = foldedMention(st, l, out.Text)
+		out.FoldedMention = st.FoldedMention(l, l.Text(), out.Text)
 	}
 	out.Edited, out.Editable = l.Fields.Change() == comms.ChangeEdited, l.CanChange()
 	if out.Editable && out.File == nil {
@@ -161,28 +160,6 @@ func fold(text string) string {
 	}
 	lines := strings.SplitN(strings.ToValidUTF8(text[:min(len(text), foldBytes/2)], ""), "\n", foldLines/2+1)
 	return textformat.TrimOpenFence(strings.Join(lines[:min(len(lines), foldLines/2)], "\n"))
-}
-
-// foldedMention returns the first words that mention the user in the folded part of a message, or "". Without it, the
-// mention would count as read although it was never displayed.
-func foldedMention(st *state.State, l state.Line, shown string) string {
-	const excerptWords = 40
-	mentions := func(text string) bool {
-		part := l
-		part.Content = text
-		return st.Highlights(part)
-	}
-	if mentions(shown) {
-		return ""
-	}
-	for line := range strings.Lines(l.Text()) {
-		for words := range slices.Chunk(strings.Fields(line), excerptWords) {
-			if excerpt := strings.Join(words, " "); mentions(excerpt) {
-				return oneLine(excerpt)
-			}
-		}
-	}
-	return ""
 }
 
 // describeSize returns the size of a folded text.

@@ -11,7 +11,7 @@ import {serverHasRoom, state} from './state.js'
 const conversation = $('conversation')
 const rows = $('rows')
 const thread = $('thread-scroller')
-/** How many pixels of a message's text must be in view for it to count as read: most of a line. */
+/** How many pixels of a line of text must be in view for it to be legible. */
 const legibleHeight = 14
 
 /** The page follows new messages. */
@@ -53,13 +53,16 @@ function clearArea() {
 }
 
 /**
+ * isLegible reports whether the last line of a message is in view, which makes the message count as read.
  * @param {HTMLElement} row
  * @param {{top: number, bottom: number}} area of the screen
  */
-const isLegible = (row, area) => findAll(row, '.text, .picture, .player').some(content => {
-	const {top, bottom} = content.getBoundingClientRect()
-	return Math.min(bottom, area.bottom) - Math.max(top, area.top) >= Math.min(legibleHeight, bottom - top)
-})
+function isLegible(row, area) {
+	const last = findAll(row, '.text, .picture, .player, .folded-mention').at(-1)?.getBoundingClientRect()
+	if (!last) return false
+	const lineTop = Math.max(last.top, last.bottom - legibleHeight)
+	return lineTop >= area.top && Math.floor(last.bottom) <= area.bottom
+}
 
 /** position describes the reading position for a new session. */
 export function position() {

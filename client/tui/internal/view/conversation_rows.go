@@ -39,6 +39,7 @@ type Row struct {
 	shownTime    string        // timestamp to draw at the right edge if it fits; may be empty
 	lineTime     string        // the message's timestamp, set in its last row even if shownTime is empty
 	Begins       uint64        // sequence number of the record whose text starts here; 0: none
+	ends         uint64        // sequence number of the record whose text ends here; 0: none
 	record       uint64        // sequence number of the record to which the row belongs
 }
 
@@ -143,7 +144,7 @@ func (f *Frame) textRows(r *state.Room, l state.Line, above *state.Line, c Colum
 	}
 	rows[begin].Begins = l.Seq
 	last := &rows[len(rows)-1]
-	last.shownTime, last.lineTime = when, f.Clock(l.At())
+	last.ends, last.shownTime, last.lineTime = l.Seq, when, f.Clock(l.At())
 	if mark := f.State.MarkShown(r, l); name != "" && mark != 0 {
 		last.deliveryMark = string(mark)
 	}

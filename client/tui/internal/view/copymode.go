@@ -47,7 +47,7 @@ func (f *Frame) CopyRows(r *state.Room, i, w int) (rows []CopyRow) {
 	return rows
 }
 
-// DrawCopyMode draws a room in copy mode. It returns the screen's rows, and the records that start on the screen.
+// DrawCopyMode draws a room in copy mode. It returns the screen's rows, and the records that end on the screen.
 func (f *Frame) DrawCopyMode(r *state.Room, w, h int) (screen []CopyRow, records []uint64) {
 	screen = make([]CopyRow, h)
 	y, hidden := h-1, r.Under
@@ -60,7 +60,8 @@ func (f *Frame) DrawCopyMode(r *state.Room, w, h int) (screen []CopyRow, records
 			}
 			f.Canvas.Put(0, y, w, style, rows[j].text)
 			screen[y] = rows[j]
-			if y--; j == 0 {
+			y--
+			if j == len(rows)-1 {
 				records = append(records, r.Lines[i].Seq)
 			}
 		}

@@ -14,7 +14,7 @@ type Visible struct {
 	Lines    int      // lines that are at least partly visible
 	Gap      SeqRange // missing records between two visible lines; zero if none
 	HasSpace bool     // the loaded messages do not fill the screen, so its top rows are empty
-	Records  []uint64 // sequence numbers of the records that start on the screen
+	Records  []uint64 // sequence numbers of the records that end on the screen
 	ByRow    []uint64 // for each screen row, the sequence number of the message that a click selects
 	Text     ScreenText
 }
@@ -55,8 +55,8 @@ func (f *Frame) drawRows(r *state.Room, rows []Row, c Columns, v *Visible) {
 	var names []string
 	for _, one := range rows {
 		names = append(names, one.name)
-		if one.Begins != 0 {
-			v.Records = append(v.Records, one.Begins)
+		if one.ends != 0 {
+			v.Records = append(v.Records, one.ends)
 		}
 	}
 	shown := f.nameStylesOf(r.Name).shortenNames(names, c.Names)
@@ -149,10 +149,10 @@ func (f *Frame) addScrolledOffContext(r *state.Room, rows []Row, lines int) {
 // It returns 0 if that header would hide the only such message.
 func countUnreadAbove(r *state.Room, rows []Row) int {
 	for _, one := range rows[1:] {
-		if one.Begins == 0 {
+		if one.ends == 0 {
 			continue
 		}
-		if n := r.Unseen().Count(1, one.Begins-1); n > 1 || rows[0].Begins == 0 {
+		if n := r.Unseen().Count(1, one.ends-1); n > 1 || rows[0].ends == 0 {
 			return n
 		}
 		break

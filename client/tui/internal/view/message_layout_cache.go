@@ -77,7 +77,7 @@ func (f *Frame) PruneLayoutCache() {
 
 // layOutText returns the rows of a line with the given text.
 func (f *Frame) layOutText(l state.Line, text string, opts layoutOptions) (rows [][]canvas.Cell) {
-	hiddenLabel := ""
+	whole, hiddenLabel := text, ""
 	if !opts.expanded && !l.StaysUnfolded() && !f.matchesSearch(text) {
 		text, hiddenLabel = foldText(text, opts.width, opts.foldedRows)
 	}
@@ -93,6 +93,9 @@ func (f *Frame) layOutText(l state.Line, text string, opts layoutOptions) (rows 
 	}
 	rows = canvas.WrapCells(cells, opts.width)
 	if hiddenLabel != "" {
+		if mention := f.State.FoldedMention(l, whole, text); mention != "" {
+			rows = append(rows, canvas.WrapCells(canvas.PlainCells("… "+mention, opts.style), opts.width)...)
+		}
 		rows = append(rows, canvas.PlainCells(hiddenLabel+opts.note, f.Theme.Dim))
 	}
 	if opts.incomplete {

@@ -1,0 +1,47 @@
+package tui
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/gdamore/tcell/v2"
+
+	"positivity-exchange/client/state"
+)
+
+func TestMessageIsDisplayedWithItsLastLine(t *testing.T) {
+	for name, overlay := range map[string]int{"the room": state.OverlayNone, "copy mode": state.OverlayBare} {
+		st := chatState().ReadAll().Update("general", func(r *state.Room) { r.Waiting = nil })
+		for seq := uint64(5); seq < 40; seq++ {
+			st = st.Apply(testMessage("general", "bob", "ticket", seq))
+		}
+		st = st.Apply(testMessage("general", "bob", "minutes\none\ntwo\n@ada please sign", 40))
+		st.Overlay = overlay
+		a, s := newTestApp(t, 80, 24, st.Update("general", func(r *state.Room) { r.Under = 1 }))
+		defer s.Fini()
+		a.draw()
+		if got := dump(s); !strings.Contains(got, "minutes") || a.st.Current().Mentions() != 1 {
+			t.Errorf("%s: %d mentions, want 1, on\n%s", name, a.st.Current().Mentions(), got)
+		}
+		press(a, tcell.KeyPgDn)
+		if got := a.st.Current().Mentions(); got != 0 {
+			t.Errorf("%s: %d mentions after scrolling, want 0, on\n%s", name, got, dump(s))
+		}
+	}
+}
+
+func TestFoldShowsTheMention(t *testing.T) {
+	log := strings.Repeat("a line of the log\n", 30)
+	for _, text := range []string{
+		log + "@ada please sign\n" + log,
+		log + "```\n@ada is quoted\n```\n@ada please sign",
+		strings.Repeat("word ", 1000) + "@ada please sign",
+	} {
+		a, s := newTestApp(t, 80, 24, chatState().Apply(testMessage("general", "bob", text, 5)))
+		defer s.Fini()
+		a.draw()
+		if got := dump(s); !strings.Contains(got, "@ada please sign") || !strings.Contains(got, " more") {
+			t.Errorf("the message is not folded around its mention:\n%s", got)
+		}
+	}
+}
