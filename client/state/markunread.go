@@ -22,7 +22,7 @@ func (s State) News() comms.Marks {
 // give the room no badge.
 func (s State) UnreadFrom(seq uint64) (mark comms.Mark, ok bool) {
 	r := s.Current()
-	mark = comms.Mark{Read: seq - min(seq, 1), Unseen: r.Mark().Unseen.Without(comms.Span{seq, comms.MaxSeq})}
+	mark = comms.Mark{Read: min(r.Read(), seq-min(seq, 1)), Unseen: r.Mark().Unseen.Without(comms.Span{seq, comms.MaxSeq})}
 	marked := s.LeaveUnread(s.Active, mark).Current()
 	l, _ := r.loaded(seq)
 	isFollowedReply := s.Reader().DependsOnThread(l.Record, 0) && s.Follows(r.Name, r.RootOf(comms.Answer{Seq: seq}).Seq)

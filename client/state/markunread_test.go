@@ -10,6 +10,7 @@ import (
 // markedFrom returns ada's state after she has marked #go as unread from a message on, and has returned to it.
 func markedFrom(t *testing.T, s State, seq uint64) State {
 	t.Helper()
+	s = s.Acknowledge()
 	mark, ok := s.ReadAll().UnreadFrom(seq)
 	if !ok {
 		t.Fatalf("#%d cannot be marked as unread", seq)
@@ -83,5 +84,12 @@ func TestReplyThatIsReadInAMarkedRoomIsShared(t *testing.T) {
 	}
 	if again, isNew := other.Personal.SeenAheadWithout(comms.Marks{"go": {}}); !isNew || again.Value != "" {
 		t.Errorf("marking the room as unread again leaves %v", again)
+	}
+}
+
+func TestMarkingAMessageAsUnreadKeepsEarlierUnreadOnes(t *testing.T) {
+	s := stateInRoom("go").Focus(false).Apply(textMessage("go", "bob", "ada: first", 1)).Apply(textMessage("go", "bob", "second", 2))
+	if mark, _ := s.UnreadFrom(2); mark.Seen().Overlaps(1, 1) {
+		t.Errorf("the position %v covers a message that was never displayed", mark)
 	}
 }
