@@ -12,11 +12,10 @@ import (
 func (c *Controller) ResetDevice() {
 	c.SetFocus(false)
 	c.view.Records = nil
-	receipts := &c.reads.receipts
-	receipts.pinging = false
-	for name, confirmed := range receipts.confirmed {
-		r := c.st.Room(name)
-		if r == nil || r.LeftUnread() || confirmed.Read() > r.Read() || confirmed.SamePosition(&r.Tracker) {
+	c.reads.receipts.pinging = false
+	for _, confirmed := range c.reads.confirmedState().Rooms {
+		name := confirmed.Name
+		if r := c.st.Room(name); r.LeftUnread() || confirmed.SamePosition(&r.Tracker) {
 			continue
 		}
 		*c.st = c.st.LeaveUnread(name, confirmed.Mark()).Update(name, func(r *state.Room) {
@@ -30,8 +29,11 @@ func (c *Controller) ResetDevice() {
 	c.reads.recordFrame() // otherwise the next connection would confirm the frame that this one lost
 }
 
-// RecordInput is like RecordActivity, but does not imply that the conversation is visible.
-func (c *Controller) RecordInput() {
-	c.attention.inputCount++
-	c.attention.lastInputAt = c.opts.Now()
+// ContinueView treats a device that kept the active room in view during an outage as if it had been connected: it still
+// follows the room's end if it did, and may be unattended.
+func (c *Controller) ContinueView(followsEnd bool) {
+	*c.st = c.st.Update(c.st.Active, func(r *state.Room) { r.AwaitUser(1) })
+	if followsEnd {
+		c.ShowNewest()
+	}
 }

@@ -6,22 +6,14 @@ import (
 
 	"positivity-exchange/client/state"
 	"positivity-exchange/client/state/unread"
-	"positivity-exchange/comms"
 )
 
 // receipts records what a remote device is known to have received. Writes to a dead connection succeed until a
 // keep-alive times out, so drawing a message does not prove that the user saw it. After drawing, the client pings the
 // device. Only read positions from before an answered ping are shared with other clients or stored.
-//
-// A phone in a pocket may still answer pings. So a mention that appears in the open room also keeps its badge on the
-// user's other clients until the user presses a key.
 type receipts struct {
 	confirmed   map[string]unread.Tracker // read positions that the device has confirmed, by room name
 	mentionedAt time.Time                 // arrival time of the newest mention in the last confirmed frame
-
-	mentions comms.Spans // mentions shown in the active room since the last key press
-	room     string      // the room in which the mentions field was collected
-	keys     int         // userActivity.inputCount when collection of the mentions began
 
 	frame     drawnFrame // the last frame drawn
 	stale     bool       // a ping must be sent even if the last frame changed no read position
@@ -42,7 +34,6 @@ func (t *readMarks) needsReceipts() bool { return t.opts.Ping != nil }
 // recordFrame records that the current state has been written to the device.
 func (t *readMarks) recordFrame() {
 	if t.needsReceipts() {
-		t.recordMentions()
 		t.receipts.frame = drawnFrame{*t.st, t.mentionedAt}
 	}
 }
@@ -58,23 +49,6 @@ func (t *readMarks) initReceipt(before state.State, room string) {
 		r = t.st.Room(room)
 	}
 	t.receipts.confirm(r)
-}
-
-// recordMentions records the mentions that have arrived since the last frame in the room that the user is watching.
-func (t *readMarks) recordMentions() {
-	r := &t.receipts
-	last := r.frame.st.Room(t.st.Active)
-	if last == nil || !last.Joined || !r.frame.st.Watches(last) {
-		return
-	}
-	if r.keys != t.attention.inputCount || r.room != last.Name {
-		r.mentions, r.room, r.keys = nil, last.Name, t.attention.inputCount
-	}
-	for _, line := range t.st.Current().ForYou {
-		if line.Seq > last.Last && t.st.Highlights(line) {
-			r.mentions = r.mentions.Add(line.Seq, line.Seq)
-		}
-	}
 }
 
 func (r *receipts) confirm(room *state.Room) {
@@ -180,11 +154,8 @@ func (t *readMarks) confirmedState() state.State {
 		// Never move a position forward. The confirmed position is ahead of the current one after the user has marked
 		// messages as unread, or after the storage has lost messages.
 		if known && confirmed.Read() <= room.Read() && !confirmed.SamePosition(&room.Tracker) {
-			st = st.Update(room.Name, func(r *state.Room) { r.Tracker = confirmed })
+			st = st.Update(room.Name, func(r *state.Room) { r.RollBack(confirmed) })
 		}
-	}
-	if r := &t.receipts; len(r.mentions) > 0 && r.keys == t.attention.inputCount && st.Room(r.room) != nil {
-		st = st.Update(r.room, func(room *state.Room) { room.Uncheck(r.mentions...) })
 	}
 	return st
 }

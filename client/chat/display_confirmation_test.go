@@ -9,6 +9,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/internal/chattest"
+	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
 
@@ -157,5 +158,36 @@ func TestRemoteClientStoresOnlyConfirmedPositionsAtExit(t *testing.T) {
 				t.Errorf("%s: stored %d, want %d", c.name, got, c.want)
 			}
 		})
+	}
+}
+
+func TestMessageForTheUserKeepsItsMarkUntilSheActs(t *testing.T) {
+	inThread := testMessage("go", "bob", "", 2)
+	root := comms.Answer{User: "ada", Seq: 1}
+	inThread.Content, inThread.Fields = root.Content("yes"), root.Fields().WithInThread()
+	for name, m := range map[string]client.Message{
+		"a mention":           testMessage("go", "bob", "ada: call me", 2),
+		"a direct message":    testMessage("ada+bob", "bob", "call me", 2),
+		"a reply in a thread": inThread,
+	} {
+		a := newFrontEnd(t, state.State{Page: state.PageChat, User: "ada", Now: noon}.Apply(client.Joined{Room: m.Room}).Open(m.Room))
+		a.st = a.st.Apply(testMessage(m.Room, "ada", "lunch?", 1))
+		a.RecordActivity()
+		a.st = a.st.Apply(m).ShownInThread([]uint64{2})
+		isSeen := func() (shared, saved bool) {
+			room := a.persist.stateToSave().Rooms[m.Room]
+			mark := comms.Mark{Read: room.Read, Unseen: room.Unseen}
+			return a.reads.confirmedState().Marks()[m.Room].Seen().Overlaps(2, 2), mark.Seen().Overlaps(2, 2)
+		}
+		if shared, saved := isSeen(); shared || saved {
+			t.Errorf("%s, before a key: shared as seen %t, saved as seen %t", name, shared, saved)
+		}
+		if badge := a.st.Current().Badge(); badge != "" {
+			t.Errorf("%s: the client that displays it has the badge %q", name, badge)
+		}
+		a.RecordActivity()
+		if shared, saved := isSeen(); !shared || !saved {
+			t.Errorf("%s, after a key: shared as seen %t, saved as seen %t", name, shared, saved)
+		}
 	}
 }

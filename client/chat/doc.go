@@ -48,8 +48,8 @@
 //     repeat. Discard input while InputIsStale.
 //   - Navigation. Use Open, GoTo, JumpTo and ShowNewest, and call LoadAround after scrolling. [Search] and [Selection]
 //     have their own methods.
-//   - Attention. RecordActivity and SetFocus decide what counts as read, what causes an [Alert], and whether a late
-//     response may still switch rooms.
+//   - Attention. RecordActivity, RecordPresence and SetFocus decide what counts as read, what causes an [Alert], and
+//     whether a late response may still switch rooms.
 //
 // A server that runs one controller per remote user sets Options.Remote, Options.LogIn and Options.Ping. If the device
 // keeps its own outbox and may reconnect, as in client/web, see also TakeOutcomes and device_reconnect.go.

@@ -42,11 +42,12 @@ func TestUnreadMarkEndsOnlyByTheUsersAction(t *testing.T) {
 		}, true},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			_, a, _ := newAccountFrontEnd(t)
+			f, a, _ := newAccountFrontEnd(t)
 			a.Apply(testMessage("go", "bob", "ada: renew the certificate", 1))
 			a.display()
 			a.typed("/unread #1\n")
 			a.settle()
+			f.Known = []comms.Fact{{Key: comms.FactUnread + "go", Value: "0"}}
 			c.event(a)
 			a.settle()
 			a.display()

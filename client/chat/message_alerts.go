@@ -28,19 +28,27 @@ func (c *Controller) emitAlert(room string, rec comms.Record, ring, show bool) {
 }
 
 // shouldAlert decides whether a message rings the bell and whether it shows a desktop notification. Mentions and direct
-// messages do both, unless the user is watching the room. Other messages show a notification while the front end is
-// unfocused, if the room's level is NotifyAll. Edits, deletions, muted rooms and do not disturb never alert.
+// messages do both, unless the user is watching the room; if the front end does not report focus, they still ring. Other
+// messages show a notification while the front end is unfocused, if the room's level is NotifyAll. Edits, deletions,
+// muted rooms and do not disturb never alert.
 func (c *Controller) shouldAlert(before state.State, m client.Message) (ring, show bool) {
 	r := before.Room(m.Room)
 	if r == nil || m.Kind != comms.KindMessage || !before.Reader().Heeds(m.Record) || r.Level == state.NotifyNone {
 		return false, false
 	}
-	if before.Watches(r) || c.IsSilenced() || r.ListsMember(state.Line{Record: m.Record}) {
+	mention := before.Addresses(r, m.Record)
+	if c.IsSilenced() || r.ListsMember(state.Line{Record: m.Record}) || r.AlreadyNotified(m.Record, mention) {
 		return false, false
 	}
-	mention := before.Addresses(r, m.Record)
-	if r.AlreadyNotified(m.Record, mention) || m.Fields.InThread() { // See emitItemAlerts for a thread.
-		return false, false
+	mayBeHidden := !c.attention.reportsFocus
+	switch {
+	case m.Fields.InThread(): // emitItemAlerts covers the replies that are not displayed.
+		to, _, _ := m.Answer()
+		root := r.RootOf(to).Seq
+		isDisplayed := r.Name == before.Active && !before.Blurred && root == r.Thread.Root
+		return isDisplayed && mayBeHidden && (mention || before.Follows(r.Name, root)), false
+	case before.Watches(r):
+		return mention && mayBeHidden, false
 	}
 	return mention, mention || before.Blurred && r.Level != state.NotifyMentions
 }

@@ -53,12 +53,13 @@ func TestAlertRules(t *testing.T) {
 		ring, show              bool
 	}{
 		"a mention elsewhere":               {room: "go", text: "ada!", ring: true, show: true},
-		"a mention on the screen":           {room: "general", text: "ada!"},
+		"a mention on the screen":           {room: "general", text: "ada!", tellsFocus: true},
 		"a word that counts as one":         {room: "go", text: "S4 is gone", ring: true, show: true},
 		"a mention below what is shown":     {room: "general", text: "ada!", scrolled: true, ring: true, show: true},
 		"anything below what is shown":      {room: "general", text: "hi", scrolled: true},
 		"a mention while one looks away":    {room: "general", text: "ada!", blurred: true, ring: true, show: true},
-		"a mention after a key":             {room: "general", text: "ada!", idle: 50 * time.Second},
+		"a mention after a key":             {room: "general", text: "ada!", idle: 50 * time.Second, ring: true},
+		"anything after a key":              {room: "general", text: "hi"},
 		"a mention long after a key":        {room: "general", text: "ada!", idle: 5 * time.Minute, ring: true, show: true},
 		"the same, in a focused terminal":   {room: "general", text: "ada!", idle: 5 * time.Minute, tellsFocus: true},
 		"anything elsewhere":                {room: "go", text: "hi"},

@@ -24,11 +24,24 @@ func (a userActivity) hasInputSinceLogin() bool { return a.inputCount > a.loginI
 // RecordActivity records a key, click or paste, which implies that the window has focus. If the terminal had reported
 // losing focus, that report was wrong, so focus is inferred from activity until the next report.
 func (c *core) RecordActivity() {
-	c.attention.inputCount++
-	if c.attention.lastInputAt = c.opts.Now(); c.st.Blurred {
+	c.RecordInput()
+	if c.st.Blurred {
 		c.attention.reportsFocus = false
 		*c.st = c.FocusedState()
 	}
+}
+
+// RecordInput is like RecordActivity, but does not imply that the conversation is visible.
+func (c *core) RecordInput() {
+	c.attention.inputCount++
+	c.RecordPresence()
+}
+
+// RecordPresence records an action that has no other effect, such as a movement of the pointer. Like any input, it
+// clears on the user's other devices the marks of the messages that have arrived on this screen.
+func (c *core) RecordPresence() {
+	c.attention.lastInputAt = c.opts.Now()
+	*c.st = c.st.Acknowledge()
 }
 
 // FocusedState returns the state as it would be if the window had focus, with the visible records marked as read.

@@ -1,6 +1,8 @@
 package state
 
 import (
+	"slices"
+
 	"positivity-exchange/comms"
 )
 
@@ -62,6 +64,9 @@ func (r *Room) countNew(rec comms.Record, s State) {
 	watched, wasRead := s.Watches(r), r.Unread() == 0
 	isNews := s.Reader().IsNews(rec, r.IsDirect())
 	isNew := r.Arrive(comms.Position{Seq: rec.Seq, Epoch: rec.Epoch}, isNews, watched)
+	if r.Name == s.Active && !s.Blurred {
+		r.AwaitUser(rec.Seq)
+	}
 	switch {
 	case !isNew || !isNews:
 	case r.Name == s.Active && !watched && wasRead:
@@ -106,25 +111,48 @@ func (r *Room) uncount(seq uint64) {
 	r.Uncount(seq)
 }
 
+// withParts returns messages with the further parts of the long ones, which are displayed as part of the first.
+func (r *Room) withParts(messages []uint64) []uint64 {
+	all := slices.Clip(messages)
+	for _, seq := range messages {
+		l, _ := r.loaded(seq)
+		for _, part := range r.partsOf(l) {
+			all = append(all, part.Seq)
+		}
+	}
+	return all
+}
+
+// Acknowledge records an action of the user; see unread.Tracker.AwaitUser.
+func (s State) Acknowledge() State {
+	for _, r := range s.Rooms {
+		if r.AwaitsUser() {
+			s = s.Update(r.Name, (*Room).Acknowledge)
+		}
+	}
+	return s
+}
+
 // Shown marks the given records of the active room as displayed. Only displayed messages count as seen.
 func (s State) Shown(records []uint64) State {
 	r := s.Current()
-	if s.Blurred || r.isHeld() || len(r.UnseenAmong(records)) == 0 {
+	if s.Blurred || r.isHeld() || len(r.UnseenAmong(r.withParts(records))) == 0 {
 		return s
 	}
 	return s.Update(r.Name, func(r *Room) {
 		r.markEndRead() // More than a screenful may have arrived while an overlay was open.
 		r.Display(records)
+		r.DisplayInThread(r.withParts(records))
 	})
 }
 
 // ShownInThread marks records of the active room as displayed. Unlike with Shown, the room itself may be out of sight,
 // and its earlier messages stay unread.
 func (s State) ShownInThread(records []uint64) State {
-	if r := s.Current(); r.LeftUnread() || len(r.UnseenAmong(records)) == 0 {
+	if r := s.Current(); r.LeftUnread() || len(r.UnseenAmong(r.withParts(records))) == 0 {
 		return s
 	}
-	return s.Update(s.Active, func(r *Room) { r.DisplayInThread(records) })
+	return s.Update(s.Active, func(r *Room) { r.DisplayInThread(r.withParts(records)) })
 }
 
 // dismiss marks the room's messages up to seq as read, whether or not they were displayed.

@@ -15,10 +15,11 @@ func TestMessageIsDisplayedWithItsLastLine(t *testing.T) {
 		for seq := uint64(5); seq < 40; seq++ {
 			st = st.Apply(testMessage("general", "bob", "ticket", seq))
 		}
-		st = st.Apply(testMessage("general", "bob", "minutes\none\ntwo\n@ada please sign", 40))
-		st.Overlay = overlay
-		a, s := newTestApp(t, 80, 24, st.Update("general", func(r *state.Room) { r.Under = 1 }))
+		a, s := newTestApp(t, 80, 24, st)
 		defer s.Fini()
+		a.st = a.st.Apply(testMessage("general", "bob", "minutes\none\ntwo\n@ada please sign", 40))
+		a.st = a.st.Update("general", func(r *state.Room) { r.Under = 1 })
+		a.st.Overlay = overlay
 		a.draw()
 		if got := dump(s); !strings.Contains(got, "minutes") || a.st.Current().Mentions() != 1 {
 			t.Errorf("%s: %d mentions, want 1, on\n%s", name, a.st.Current().Mentions(), got)

@@ -12,13 +12,16 @@ import (
 const maxCompletions = 8
 
 // act carries out an action of the page, and reports whether a frame may be needed. The page treats a missing response
-// as a dead connection, so every action except "view" and "input" gets one.
+// as a dead connection, so every action except "view", "input" and "pointer" gets one.
 func (s *session) act(a action) (changed bool) {
 	switch a.Do {
 	case "view":
 		return s.applyView(a)
 	case "input":
 		s.chat.RecordInput()
+		return true
+	case "pointer":
+		s.chat.RecordPresence()
 		return true
 	}
 	s.respond = true

@@ -46,7 +46,7 @@ type action struct {
 	Covered  bool     // "view": the room list, a thread or the search pane fills the screen
 	InThread []uint64 // "view": the messages that the user can read in the open thread
 	Focused  bool     // "view": the user can see the conversation
-	Hidden   bool     // "view": the tab is in the background
+	Hidden   bool     // "view": the tab is in the background; "hello": it has been since the last "view"
 	AtEnd    bool     // "view": the newest message is on the screen
 	Scroll   int      // "view": the Number of the last scrollRequest that the page has applied
 }
@@ -109,9 +109,10 @@ type pageState struct {
 	Title  string `json:"title"`
 	Status string `json:"status"` // connection problems
 	Hue    uint32 `json:"hue"`
-	Older  bool   `json:"older"`  // there are messages above the rows
-	Newer  bool   `json:"newer"`  // there are messages below the rows
-	Missed bool   `json:"missed"` // there are unread messages above the screen
+	Older  bool   `json:"older"`          // there are messages above the rows
+	Newer  bool   `json:"newer"`          // there are messages below the rows
+	Missed bool   `json:"missed"`         // there are unread messages above the screen
+	Held   bool   `json:"held,omitempty"` // a displayed message stays marked on other devices until the user acts
 
 	ReadOnly string `json:"readOnly,omitempty"` // why the user cannot post, which replaces the input
 	Archived bool   `json:"archived,omitempty"`

@@ -24,6 +24,7 @@
  * @property {boolean} older
  * @property {boolean} newer
  * @property {boolean} missed
+ * @property {boolean} [held]
  * @property {string} [readOnly]
  * @property {boolean} [archived]
  */

@@ -139,15 +139,15 @@ func (s *session) renderChat() pageState {
 	}
 	s.reportView()
 	s.renderThread()
-	r := s.st.Current()
-	page.Room, page.Label, page.Title, page.Status = r.Name, s.st.Label(r.Name), s.st.Title(), s.status()
+	r, badges := s.st.Current(), s.withArrivalsShown()
+	page.Room, page.Label, page.Title, page.Status = r.Name, s.st.Label(r.Name), badges.Title(), s.status()
 	if s.st.Personal.Known {
 		me := s.face(s.st.User)
 		page.Name, page.Picture = me.Name, me.Picture
 	}
-	page.Activity, page.Silenced = s.activityCount(), s.silencedUntil()
+	page.Activity, page.Silenced = activityCount(badges), s.silencedUntil()
 	page.Missed, page.ReadOnly = s.hasMissed(), access.ForBrowser(s.st.PostingRefusal(r))
-	page.Archived = r.Archived
+	page.Archived, page.Held = r.Archived, r.HoldsMarks()
 	page.Team, page.Setup = s.st.Server.Name, s.renderFirstRun()
 	page.Renew = s.signOnBanner()
 	page.FileLimit = s.st.Server.FileSizeLimit()
@@ -164,7 +164,7 @@ func (s *session) renderChat() pageState {
 		s.sent.header = header
 		s.next.setPart("header", s.roomHTML("header", header))
 	}
-	s.renderRoomList()
+	s.renderRoomList(badges.Mine())
 	if html := s.renderPanel(); html != s.sent.panel {
 		s.sent.panel = html
 		s.next.setPart("panel-body", html)
@@ -184,6 +184,23 @@ func (s *session) signOnBanner() string {
 		return "Your sign-in expires soon."
 	}
 	return ""
+}
+
+// withArrivalsShown returns the state for badges. It counts the messages for the user that are arriving on the screen as
+// displayed, because their badges would otherwise flash until the page reports them.
+func (s *session) withArrivalsShown() state.State {
+	r, legible := s.st.Current(), s.viewport.legible
+	if !s.st.Watches(r) {
+		return s.st
+	}
+	var arriving []uint64
+	for item := range r.Activity {
+		isBelow := len(legible) == 0 || item.Message > legible[len(legible)-1]
+		if isBelow && item.Root == 0 {
+			arriving = append(arriving, item.Message)
+		}
+	}
+	return s.st.Shown(arriving)
 }
 
 // hasMissed reports whether there are unread messages above the screen.

@@ -20,8 +20,8 @@ type listedRoom struct {
 }
 
 // renderRoomList adds the changes of the room list to the next frame. Usually that is at most one badge.
-func (s *session) renderRoomList() {
-	rooms, sent := s.st.Mine(), s.sent.rooms
+func (s *session) renderRoomList(rooms []*state.Room) {
+	sent := s.sent.rooms
 	var change roomListChange
 	isArranged := len(rooms) == len(sent)
 	for i, r := range rooms {
@@ -61,8 +61,8 @@ func (s *session) rearrangeRoomList(rooms []*state.Room) *listSections {
 }
 
 // activityCount returns the number of unread messages that address the user, or "" if there are none.
-func (s *session) activityCount() string {
-	if _, n, _ := s.st.Totals(); n > 0 {
+func activityCount(st state.State) string {
+	if _, n, _ := st.Totals(); n > 0 {
 		return state.Count(n)
 	}
 	return ""

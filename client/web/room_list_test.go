@@ -39,7 +39,7 @@ func TestRoomListSendsOnlyChanges(t *testing.T) {
 	s := sessionWithRooms(t)
 	next := func() (change *roomListChange, size int) {
 		s.next = frame{}
-		s.renderRoomList()
+		s.renderRoomList(s.st.Mine())
 		var b bytes.Buffer
 		s.next.encode(&b)
 		return s.next.Rooms, b.Len()
@@ -67,7 +67,7 @@ func BenchmarkBadgeChange(b *testing.B) {
 			var buffer bytes.Buffer
 			for seq := uint64(0); b.Loop(); seq++ {
 				s.st, s.next = s.st.Apply(messageIn(fmt.Sprint("room-", 1+seq%249), 1+seq/249)), frame{}
-				s.renderRoomList()
+				s.renderRoomList(s.st.Mine())
 				buffer.Reset()
 				s.next.encode(&buffer)
 			}

@@ -27,6 +27,10 @@ type viewport struct {
 	hidden  bool     // as last reported
 	isAway  bool     // the room is hidden or covered, as last reported
 
+	// stayedIn is the room that the page kept in view while it had no connection, until its rows are sent.
+	stayedIn    string
+	stayedAtEnd bool
+
 	mostVisible int // the largest number of rows that were visible at once
 
 	pending  *scrollRequest // for the next frame with rows
@@ -111,7 +115,8 @@ func (s *session) applyView(a action) (changed bool) {
 	after := s.st.Current()
 	mustScroll := resumed || reappeared || after.Resumes && !v.isAway || after.View != before.View
 	hasSameBadges := badge(after) == badge(before) && len(after.Items()) == len(before.Items()) && s.hasMissed() == s.sent.page.Missed
-	if !mustScroll && hasSameBadges {
+	hasSameActivity := activityCount(s.st) == s.sent.page.Activity && after.HoldsMarks() == s.sent.page.Held
+	if !mustScroll && hasSameBadges && hasSameActivity {
 		if !s.changedAt.After(s.renderedAt) {
 			s.chat.FrameSent() // the usual report after a new message; the page already shows this state
 		}
@@ -188,7 +193,12 @@ func (s *session) rowsAreReady() bool {
 // resumeAtUnread scrolls a room that has just been opened to its first unread message, and reports whether that is
 // still being loaded.
 func (s *session) resumeAtUnread() (isLoading bool) {
-	if s.viewport.isAway {
+	v := &s.viewport
+	if v.stayedIn == s.st.Active {
+		s.chat.ContinueView(v.stayedAtEnd)
+	}
+	v.stayedIn = ""
+	if v.isAway {
 		return false
 	}
 	seq, isLoading := s.chat.ResumePoint()

@@ -31,6 +31,8 @@ type Tracker struct {
 	unchecked comms.Spans        // the unseen records about which the shard must be asked
 	checking  comms.Spans        // the unseen records about which it is being asked
 
+	awaitsFrom uint64      // the user has not acted since this record arrived; 0 if the user has
+	held       comms.Spans // the records for the user that were displayed meanwhile
 	leftUnread bool
 
 	epoch uint64
@@ -57,15 +59,22 @@ func (t *Tracker) Items() []comms.UnreadItem { return t.items }
 // HasUnseen reports whether marking the room as read would change anything that the user sees.
 func (t *Tracker) HasUnseen() bool { return len(t.unseen) > 0 || len(t.items) > 0 }
 
-// SeenAhead returns the messages after the read position that were displayed, as in a thread.
-func (t *Tracker) SeenAhead() comms.Spans { return t.seenAhead }
+// SeenAhead returns the messages after the read position that were displayed, as in a thread, and are not held.
+func (t *Tracker) SeenAhead() comms.Spans { return t.seenAhead.Without(t.held...) }
+
+// AwaitsUser reports whether AwaitUser is in effect.
+func (t *Tracker) AwaitsUser() bool { return t.awaitsFrom != 0 }
+
+// HoldsMarks reports whether Acknowledge would let the user's other clients count more as seen.
+func (t *Tracker) HoldsMarks() bool { return len(t.held) > 0 }
 
 // LeftUnread reports whether MarkUnread is in effect. The caller must then count nothing as displayed.
 func (t *Tracker) LeftUnread() bool { return t.leftUnread }
 
-// Mark returns the read position. Unlike in SharedMark, the messages from before the user joined count as seen.
+// Mark returns the read position, in which held records are unseen. Unlike in SharedMark, the messages from before the
+// user joined count as seen.
 func (t *Tracker) Mark() comms.Mark {
-	unseen := t.unseen.Union(slices.Concat(t.unchecked, t.checking, t.itemSeqs(anyItem))...)
+	unseen := t.unseen.Union(slices.Concat(t.unchecked, t.checking, t.held, t.itemSeqs(anyItem))...)
 	return comms.Mark{Read: t.read, Unseen: unseen.Common(comms.Spans{{1, t.read}})}
 }
 
@@ -80,7 +89,7 @@ func (t *Tracker) SharedMark() (mark comms.Mark, ok bool) {
 }
 
 // SamePosition reports whether t and a later version of it have the same read position, and agree on what is still
-// unseen up to it. It ignores unread messages after that position.
+// unseen up to it. It ignores unread messages after that position, and held records.
 func (t *Tracker) SamePosition(other *Tracker) bool {
 	unseen := func(t *Tracker) (counts [3]int) {
 		for _, item := range t.items {

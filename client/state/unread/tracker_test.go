@@ -13,6 +13,8 @@ import (
 type record struct {
 	isNews, isForUser bool
 	isSeen            bool // displayed on any client, dismissed or removed
+	isHeld            bool // displayed only here, and the user has not acted since it arrived
+	isAwaited         bool // the user has not acted since it arrived
 }
 
 // world is a room's log, and a tracker that follows it.
@@ -27,11 +29,21 @@ func (w *world) head() uint64 { return uint64(len(w.log) - 1) }
 // anySeq returns the number of a record, or 0.
 func (w *world) anySeq() uint64 { return w.rng.Uint64N(w.head() + 1) }
 
+// act records an action of the user.
+func (w *world) act() {
+	for seq := range w.log {
+		w.log[seq].isHeld, w.log[seq].isAwaited = false, false
+	}
+	w.Acknowledge()
+}
+
 // screen returns some consecutive records, and marks them as seen in the model.
-func (w *world) screen() (seqs []uint64) {
+func (w *world) screen(isHere bool) (seqs []uint64) {
 	first := 1 + w.rng.Uint64N(w.head())
 	for seq := first; seq <= min(first+3, w.head()); seq++ {
-		seqs, w.log[seq].isSeen = append(seqs, seq), true
+		rec := &w.log[seq]
+		rec.isHeld = isHere && (rec.isHeld || rec.isAwaited && !rec.isSeen)
+		seqs, rec.isSeen = append(seqs, seq), true
 	}
 	return seqs
 }
@@ -74,6 +86,8 @@ type transition struct {
 func transitions() []transition {
 	arrive := transition{"arrive", func(w *world) {
 		rec := w.store()
+		w.log[w.head()].isAwaited = true
+		w.AwaitUser(w.head())
 		w.Arrive(comms.Position{Seq: w.head()}, rec.isNews, w.rng.IntN(3) == 0)
 		switch {
 		case rec.isForUser && rec.isNews:
@@ -89,8 +103,9 @@ func transitions() []transition {
 			w.store()
 			w.Miss(1, w.head())
 		}},
-		{"display", func(w *world) { w.Display(w.screen()) }},
-		{"display in a thread", func(w *world) { w.DisplayInThread(w.screen()) }},
+		{"display", func(w *world) { w.Display(w.screen(true)) }},
+		{"display in a thread", func(w *world) { w.DisplayInThread(w.screen(true)) }},
+		{"act", (*world).act},
 		{"jump to the end", func(w *world) { w.ReadTo(w.head()) }},
 		{"begin a check", func(w *world) {
 			if w.CanCheck() {
@@ -100,10 +115,11 @@ func transitions() []transition {
 		{"end a check early", func(w *world) { w.EndCheck(w.answer(w.anySeq())) }},
 		{"recheck", func(w *world) { w.RecheckEdited([]uint64{w.anySeq()}) }},
 		{"read elsewhere", func(w *world) {
-			seqs := w.screen()
+			seqs := w.screen(false)
 			w.Merge(comms.Mark{Read: slices.Max(seqs), Unseen: comms.Spans{}.Add(1, seqs[0]-1)})
 		}},
 		{"dismiss", func(w *world) {
+			w.act()
 			last := w.anySeq()
 			for seq := range last + 1 {
 				w.log[seq].isSeen = true
@@ -111,6 +127,7 @@ func transitions() []transition {
 			w.Dismiss(last)
 		}},
 		{"mark as unread", func(w *world) {
+			w.act()
 			read := min(w.anySeq(), w.Read())
 			for seq := read + 1; seq <= w.head(); seq++ {
 				w.log[seq].isSeen = false
@@ -129,6 +146,7 @@ func transitions() []transition {
 			w.LoseAfter(w.head())
 		}},
 		{"restart", func(w *world) {
+			w.act()
 			seenAhead := w.SeenAhead()
 			w.Tracker = Restore(w.Saved())
 			w.See(seenAhead)
@@ -155,6 +173,10 @@ func (w *world) violation() string {
 		switch {
 		case rec.isForUser && !rec.isSeen && has(stored):
 			return fmt.Sprintf("#%d is for the user and unseen, but stored as seen", seq)
+		case rec.isForUser && rec.isHeld && has(stored):
+			return fmt.Sprintf("#%d is stored as seen before the user has acted", seq)
+		case rec.isForUser && rec.isSeen && !w.AwaitsUser() && !has(stored):
+			return fmt.Sprintf("#%d was seen and the user has acted, but it is not stored as seen", seq)
 		case rec.isSeen && (rec.isNews && has(w.unseen) || has(w.itemSeqs(anyItem))):
 			return fmt.Sprintf("#%d was seen, but is marked", seq)
 		case has(settled.itemSeqs(anyItem)) != (rec.isForUser && !rec.isSeen):

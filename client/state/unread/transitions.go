@@ -1,6 +1,7 @@
 package unread
 
 import (
+	"cmp"
 	"slices"
 
 	"positivity-exchange/comms"
@@ -91,7 +92,27 @@ func (t *Tracker) Display(messages []uint64) {
 }
 
 // DisplayInThread records that messages were displayed, and leaves earlier ones unread.
-func (t *Tracker) DisplayInThread(messages []uint64) { t.See(t.UnseenAmong(messages)) }
+func (t *Tracker) DisplayInThread(messages []uint64) {
+	seen := t.UnseenAmong(messages)
+	if t.AwaitsUser() {
+		forUser := t.itemSeqs(anyItem).Union(slices.Concat(t.unchecked, t.checking)...)
+		t.held = t.held.Union(seen.Within(forUser...).Within(comms.Span{t.awaitsFrom, comms.MaxSeq})...)
+	}
+	t.See(seen)
+}
+
+// AwaitUser holds the records from first on that may address the user, until Acknowledge. Displaying a held record
+// clears its mark on this client only, because the screen may be unattended.
+func (t *Tracker) AwaitUser(first uint64) { t.awaitsFrom = min(first, cmp.Or(t.awaitsFrom, first)) }
+
+// Acknowledge records an action of the user, which shows that the screen is attended.
+func (t *Tracker) Acknowledge() { t.awaitsFrom, t.held = 0, nil }
+
+// RollBack returns to an earlier copy, except for what is held, since the user may have acted meanwhile.
+func (t *Tracker) RollBack(to Tracker) {
+	to.awaitsFrom, to.held = t.awaitsFrom, t.held
+	*t = to
+}
 
 // See records that records were displayed on any client, without moving the read position past unread messages.
 func (t *Tracker) See(records comms.Spans) {
@@ -134,7 +155,8 @@ func (t *Tracker) Remove(first, last uint64) {
 func (t *Tracker) LoseAfter(seq uint64) {
 	t.read, t.counted = min(t.read, seq), min(t.counted, seq)
 	t.forget(comms.Span{seq + 1, comms.MaxSeq})
-	t.seenAhead = t.seenAhead.Within(comms.Span{1, seq})
+	t.seenAhead, t.held = t.seenAhead.Within(comms.Span{1, seq}), t.held.Within(comms.Span{1, seq})
+	t.awaitsFrom = min(t.awaitsFrom, seq+1)
 }
 
 // forget removes ranges of records, in ascending order, from everything that is unseen.

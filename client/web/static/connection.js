@@ -96,13 +96,13 @@ export function checkConnection() {
 }
 
 /**
- * send sends an action. The server responds to all but two, so silence means that the connection is dead.
+ * send sends an action. The server responds to all but three, so silence means that the connection is dead.
  * @param {Action} action
  */
 export function send(action) {
 	if (socket?.readyState !== WebSocket.OPEN) return
 	socket.send(JSON.stringify(action))
-	if (action.do !== 'view' && action.do !== 'input') deadline ||= setTimeout(reconnect, responseTimeout)
+	if (!['view', 'input', 'pointer'].includes(action.do)) deadline ||= setTimeout(reconnect, responseTimeout)
 }
 
 /** @param {Frame} frame */

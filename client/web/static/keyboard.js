@@ -146,11 +146,13 @@ function stopSelecting() {
 	selecting = false
 }
 
-/** reportInput tells the server that the user is active. */
-function reportInput() {
-	if (Date.now() - reportedAt < 500) return
+/** @param {Event} e shows that the user is present, which the server needs to know soon while it holds a mark */
+function reportInput(e) {
+	const isMove = e.type === 'pointermove'
+	const pause = state.page.held ? 50 : 500
+	if (isMove && !state.page.held || Date.now() - reportedAt < pause) return
 	reportedAt = Date.now()
-	send({do: 'input'})
+	send({do: isMove ? 'pointer' : 'input'})
 }
 
 /** reportTyping feeds the typing indicator of a direct conversation or a group. */
@@ -164,4 +166,6 @@ input.addEventListener('input', reportTyping)
 addEventListener('pointerdown', stopSelecting, true)
 input.addEventListener('focus', stopSelecting)
 for (const type of ['keydown', 'pointerdown', 'input']) addEventListener(type, cancelEdit, true)
-for (const type of ['keydown', 'pointerdown', 'wheel']) addEventListener(type, reportInput, {capture: true, passive: true})
+for (const type of ['keydown', 'pointerdown', 'pointermove', 'wheel']) {
+	addEventListener(type, reportInput, {capture: true, passive: true})
+}

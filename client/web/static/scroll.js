@@ -24,6 +24,8 @@ let place = {id: '', hidden: 0}
 let noted = {top: 0, layout: ''}
 /** @type {HTMLElement | null | undefined} see markTarget */
 let marked
+/** The tab has been in the background since the server last knew. */
+let wasHidden = document.hidden
 let scrollNumber = 0
 let lastReport = ''
 let reportTimer = 0
@@ -67,7 +69,7 @@ function isLegible(row, area) {
 /** position describes the reading position for a new session. */
 export function position() {
 	const seqs = seqsOf(allRows())
-	return {seq: atEnd ? 0 : seqsOf(visibleRows()).at(-1), rows: {from: seqs[0], to: seqs.at(-1)}}
+	return {seq: atEnd ? 0 : seqsOf(visibleRows()).at(-1), rows: {from: seqs[0], to: seqs.at(-1)}, hidden: wasHidden}
 }
 
 export const isAtEnd = () => atEnd
@@ -201,6 +203,7 @@ function sendView() {
 	const focused = isLooking() && conversation.offsetHeight > 0
 	const isLive = state.online && rowsAreCurrent && serverHasRoom()
 	setReading(isLive && focused && atEnd ? state.room : '')
+	wasHidden = document.hidden || wasHidden && !isLive
 	if (!isLive) return
 	const visible = visibleRows()
 	const area = clearArea()
