@@ -125,3 +125,17 @@ func TestEditThatAddsAMentionPushes(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+func TestEditThatAddsAMentionPushesInAConversation(t *testing.T) {
+	t.Parallel()
+	rig := newPushRig(t)
+	ada, room := loginAccount(t, rig.addr, "ada"), comms.Conversation("ada", "bob")
+	ada.join(room, nil)
+	ada.send(comms.SendMessage{Room: room, ID: comms.NewSessionID(), Content: "thinking"})
+	edit := comms.ChangeOf(ada.message().Seq, "@bob look")
+	awaitPush(t, rig.calls)
+	rig.must(loginAccount(t, rig.addr, "ada"), comms.SetFact{Room: room, Key: edit.Key, Value: edit.Value})
+	if got := awaitPush(t, rig.calls); got.Reason != comms.ReasonMention || got.Edit == 0 {
+		t.Errorf("got %+v, want a request for the edit's mention", got)
+	}
+}

@@ -38,8 +38,6 @@ func (p *partition) notifyRecipients(r *openRoom, stored *roomlog.Record) {
 	rec, users := room.HistoryRecord(stored, s.opts.Accounts), directMembers(r.Facts())
 	isDirect := users != nil
 	switch {
-	case stored.Kind == roomlog.KindSet && isDirect:
-		return
 	case stored.Kind == roomlog.KindSet:
 		users = rec.Fields.AddedMentions()
 	case !isDirect:

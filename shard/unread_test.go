@@ -105,7 +105,7 @@ func TestUnreadListsWhatAddressesTheUser(t *testing.T) {
 		{name: "highlight word", log: "bob deploy", request: comms.ListUnread{Words: []string{"deploy"}},
 			want: "[[1 1]], 1 mention"},
 		{name: "conversation", room: "ada+bob", log: "bob hi|ada hi|bob >>2 ok|bob =1 @ada",
-			want: "[[1 1] [3 3]], 1 mention, 3 direct"},
+			want: "[[1 1] [3 3]], 1 mention, 3 direct, 4>1 mention"},
 		{name: "reply in the room", log: "ada q|bob >1 a", want: "[[2 2]], 2 reply"},
 		{name: "only the ranges", log: "bob @ada|bob @ada", from: 2, want: "[[2 2]], 2 mention"},
 

@@ -74,11 +74,13 @@ func ItemRecord(item comms.UnreadItem) comms.Record {
 // Activity yields the room's unread items, oldest first, and each message once. A muted room omits those that address
 // all of its members.
 func (r *Room) Activity(yield func(comms.UnreadItem) bool) {
+	isMuted := func(item comms.UnreadItem) bool {
+		return r.Level == NotifyNone && (item.Reason == comms.ReasonDirect || item.Reason == comms.ReasonEveryone)
+	}
 	for i, item := range r.Items() {
-		isToAll := item.Reason == comms.ReasonDirect || item.Reason == comms.ReasonEveryone
-		isSameMessage := func(earlier comms.UnreadItem) bool { return earlier.Message == item.Message }
-		isRepeated := item.Seq != item.Message && slices.ContainsFunc(r.Items()[:i], isSameMessage)
-		if isRepeated || isToAll && r.Level == NotifyNone {
+		isListed := func(earlier comms.UnreadItem) bool { return earlier.Message == item.Message && !isMuted(earlier) }
+		isRepeated := item.Seq != item.Message && slices.ContainsFunc(r.Items()[:i], isListed)
+		if isRepeated || isMuted(item) {
 			continue
 		}
 		if !yield(item) {

@@ -108,7 +108,7 @@ func (u *unreadScan) examine(ctx context.Context, rec comms.Record) error {
 		u.News = append(u.News, comms.Span{rec.Seq, rec.Seq})
 	}
 	message := rec
-	if seq := u.q.Reader.MentionedByEdit(rec); seq != 0 && !u.q.IsDirect {
+	if seq := u.q.Reader.MentionedByEdit(rec); seq != 0 {
 		var err error
 		if message, err = u.record(ctx, seq); err != nil {
 			return err
