@@ -30,10 +30,12 @@ func (c *Controller) ResetDevice() {
 }
 
 // ContinueView treats a device that kept the active room in view during an outage as if it had been connected: it still
-// follows the room's end if it did, and may be unattended.
-func (c *Controller) ContinueView(followsEnd bool) {
+// follows the room's end if it did, and may be unattended. Call it before ResumePoint until it is done, because the
+// account's read positions may arrive later than the room.
+func (c *Controller) ContinueView(followsEnd bool) (isDone bool) {
 	*c.st = c.st.Update(c.st.Active, func(r *state.Room) { r.AwaitUser(1) })
 	if followsEnd {
 		c.ShowNewest()
 	}
+	return c.hasPositions()
 }

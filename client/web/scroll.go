@@ -27,7 +27,7 @@ type viewport struct {
 	hidden  bool     // as last reported
 	isAway  bool     // the room is hidden or covered, as last reported
 
-	// stayedIn is the room that the page kept in view while it had no connection, until its rows are sent.
+	// stayedIn is the room that the page kept in view while it had no connection; see chat.Controller.ContinueView.
 	stayedIn    string
 	stayedAtEnd bool
 
@@ -68,6 +68,18 @@ func (v *viewport) resumeAt(room string, seq uint64, rows chat.SeqRange) {
 	const reach = comms.MaxPage/2 - 1 // both sides must fit in one page of history
 	v.resumeRows = chat.SeqRange{From: seq - min(seq-rows.From, reach), To: seq + min(rows.To-seq, reach)}
 	v.resumeRoom, v.resumeSeq, v.resumeUntil = room, seq, time.Now().Add(chat.PageTimeout)
+}
+
+// reconnect records what a page has kept on its screen while it had no connection.
+func (v *viewport) reconnect(hello action) {
+	v.hidden, v.stayedIn = false, ""
+	if !hello.Resume || hello.Hidden {
+		return
+	}
+	v.stayedIn, v.stayedAtEnd = hello.Room, hello.Seq == 0 && hello.Rows.To > 0
+	if v.stayedAtEnd {
+		v.request(scrollEnd, 0)
+	}
 }
 
 // applyView records what the page displays, and reports whether that may change the page.
@@ -194,10 +206,9 @@ func (s *session) rowsAreReady() bool {
 // still being loaded.
 func (s *session) resumeAtUnread() (isLoading bool) {
 	v := &s.viewport
-	if v.stayedIn == s.st.Active {
-		s.chat.ContinueView(v.stayedAtEnd)
+	if v.stayedIn != s.st.Active || s.chat.ContinueView(v.stayedAtEnd && v.atEnd) {
+		v.stayedIn = ""
 	}
-	v.stayedIn = ""
 	if v.isAway {
 		return false
 	}

@@ -244,10 +244,7 @@ func (s *session) updatePage(now activity) {
 // attach starts sending frames to a new connection, whose first action was hello.
 func (s *session) attach(conn *websocket.Conn, hello action) {
 	s.attached, s.respond, s.sent, s.choice = conn, true, sentState{sums: hello.Sums, sumsRoom: hello.Room}, hello.Choice
-	s.viewport.hidden, s.viewport.stayedIn = false, ""
-	if hello.Resume && !hello.Hidden {
-		s.viewport.stayedIn, s.viewport.stayedAtEnd = hello.Room, hello.Seq == 0 && hello.Rows.To > 0
-	}
+	s.viewport.reconnect(hello)
 	s.chat.ResetDevice()
 	if hello.Panel != s.panel.Name {
 		s.closePanel()
