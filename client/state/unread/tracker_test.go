@@ -225,3 +225,11 @@ func TestFullListOfItemsIsRechecked(t *testing.T) {
 		t.Errorf("got %d items after the rule has changed, want 0", got)
 	}
 }
+
+func TestUnreadMarkReplacesAnOlderSavedPosition(t *testing.T) {
+	tracker, mark := Restore(Saved{Mark: comms.Mark{Read: 9, Unseen: comms.Spans{{2, 5}}}}), comms.Mark{Read: 7}
+	tracker.MarkUnread(mark)
+	if got := tracker.Mark(); got.String() != mark.String() {
+		t.Errorf("got the position %v, want %v", got, mark)
+	}
+}

@@ -134,8 +134,11 @@ func (t *Tracker) Dismiss(last uint64) {
 	t.Merge(comms.Mark{Read: last})
 }
 
-// MarkUnread moves the read position back to mark, until EndUnreadMark. Call Miss for the later records next.
+// MarkUnread replaces the read position with mark; see LeftUnread. Call Miss for the later records next.
 func (t *Tracker) MarkUnread(mark comms.Mark) {
+	before := t.before
+	t.forget(mark.Seen()...)
+	t.before = before
 	t.read, t.counted, t.unseen, t.seenAhead = mark.Read, mark.Read, mark.Unseen, nil
 	t.leftUnread = true
 	t.Uncheck(mark.Unseen...)
