@@ -3,6 +3,7 @@ package systemtest
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	"positivity-exchange/resources/testlevel"
@@ -126,6 +127,21 @@ func TestLongWebReadsOnlyLegibleMessages(t *testing.T) {
 		}
 	}
 	scrollTo("pane.top + 200")
+	p.await("!" + hasMention)
+
+	t.Log("a long message is read with its last line")
+	p.click("#newest", "")
+	p.setHidden(true)
+	postAll(t, bob, "general", filler...)
+	mention = postAll(t, bob, "general", strings.Repeat("minutes\n", 8)+"@ada please sign")
+	p.see(fmt.Sprintf(`[data-seq="%d"]`, postAll(t, bob, "general", filler...)), "")
+	p.setHidden(false)
+	p.await(isOnScreen("#rows .new", ""))
+	scrollTo("pane.bottom - 150")
+	if p.eval(hasMention) != "true" {
+		t.Fatal("the top of a long message clears the mention in its last line")
+	}
+	scrollTo("pane.top + 100")
 	p.await("!" + hasMention)
 
 	t.Log("a reply is read in a thread that covers the room")
