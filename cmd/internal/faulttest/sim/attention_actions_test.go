@@ -29,8 +29,16 @@ func (w *team) act() {
 	}
 	d := w.device(pick(w, r.users()))
 	switch n := w.rng.IntN(100); {
-	case n < 42:
+	case n < 32:
 		w.post(d, r, 1+w.rng.IntN(3))
+	case n < 35:
+		w.postLong(d, r)
+	case n < 38:
+		w.markUnread(d, r)
+	case n < 40:
+		w.restartGateway(d)
+	case n < 42:
+		w.leaveUnattended(d, r)
 	case n < 45:
 		w.post(d, r, 20+w.rng.IntN(100)) // often more than a page of history
 	case n < 55:
@@ -81,12 +89,7 @@ func (w *team) toggle(d *device) {
 		w.switchOn(d)
 		return
 	}
-	// A client that cannot store its read positions within a second of quitting shares them only at its next start.
-	w.awaitLogin(d)
-	w.awaitCluster()
-	if _, err := d.Session().Facts(w.t.Context(), comms.PersonalRoom(d.user)); err != nil {
-		w.t.Fatal(err)
-	}
+	w.awaitStorage(d)
 	w.t.Logf("%s quits", d)
 	d.acknowledge()
 	d.stop()
@@ -96,9 +99,115 @@ func (w *team) toggle(d *device) {
 	}
 }
 
+// awaitStorage waits until a device can store its read positions. A client that cannot do so within a second of quitting
+// shares them only at its next start.
+func (w *team) awaitStorage(d *device) {
+	w.awaitLogin(d)
+	w.awaitCluster()
+	if _, err := d.Session().Facts(w.t.Context(), comms.PersonalRoom(d.user)); err != nil {
+		w.t.Fatal(err)
+	}
+}
+
+// restartGateway replaces the controller of a page, without any action of the user.
+func (w *team) restartGateway(d *device) {
+	r := w.room(d.st.Active)
+	if d.kind != browser || r == nil || r.members[d.user] == nil {
+		return
+	}
+	w.awaitStorage(d)
+	w.t.Logf("the gateway of %s restarts", d)
+	isFocused, followsEnd := !d.st.Blurred, d.st.Current().AtEnd()
+	d.stop()
+	d.start(r.name)
+	w.awaitLogin(d)
+	w.awaitRecords(d, r)
+	d.ContinueView(followsEnd)
+	if isFocused {
+		d.focus()
+	}
+}
+
+// leaveUnattended checks that a mention that arrives on a screen stays marked on another device until the user acts.
+func (w *team) leaveUnattended(d *device, r *modelRoom) {
+	sender := pick(w, r.users())
+	if sender == d.user {
+		return
+	}
+	for _, other := range w.running(d.user) {
+		other.acknowledge()
+		other.SetFocus(false)
+	}
+	w.open(d, r)
+	d.do(d.ShowNewest)
+	w.t.Logf("%s is unattended", d)
+	from, p := w.device(sender), &post{author: sender}
+	w.open(from, r)
+	w.write(from, r, 1, func() { from.run("@%s are you there?", d.user) })
+	p.seq, r.posts = r.head, append(r.posts, p)
+	p.setMentions([]string{d.user}, p.seq)
+	hasItem := func(d *device) bool {
+		_, ok := d.st.Item(r.name, p.seq)
+		return ok
+	}
+	w.await("the display on "+d.String(), func() bool { return d.st.Current().Has(p.seq) && !hasItem(d) })
+	if w.oneIn(2) {
+		w.restartGateway(d)
+	}
+	w.pass(quietTime / 4)
+	for _, other := range w.devices {
+		if other.user != d.user || other == d {
+			continue
+		}
+		if other.Controller == nil {
+			w.switchOn(other)
+		}
+		w.awaitLogin(other)
+		w.pass(quietTime / 4)
+		w.await("the mark on "+other.String(), func() bool { return hasItem(other) })
+	}
+}
+
+// markUnread marks a room as unread from one of the other users' messages on. The mark lasts until returnTo.
+func (w *team) markUnread(d *device, r *modelRoom) {
+	p := w.pickPost(r, func(p *post) bool { return p.author != d.user && !p.inThread && p.seq > r.members[d.user].joined })
+	if p == nil {
+		return
+	}
+	w.awaitCluster()
+	w.open(d, r)
+	for _, other := range w.running(d.user) {
+		w.awaitLogin(other)
+		other.acknowledge()
+	}
+	d.do(d.ShowNewest)
+	w.pass(quietTime) // The mark replaces the read position, so that must include what the other devices have displayed.
+	w.t.Logf("%s marks %s as unread from %d", d, r.name, p.seq)
+	d.run("/unread #%d", p.seq)
+	r.markUnread(d.user, p.seq)
+	w.pass(quietTime / 4)
+	if w.oneIn(2) {
+		w.restartGateway(d)
+	}
+}
+
+// returnTo opens a room that the user has marked as unread, and marks it as read.
+func (w *team) returnTo(d *device, r *modelRoom) {
+	if !r.isMarkedBy(d.user) {
+		return
+	}
+	w.t.Logf("%s returns to %s, and marks it as read up to %d", d, r.name, r.head)
+	w.awaitCluster()
+	d.do(func() { d.Open(r.name) })
+	d.do(func() { d.ReadRoom(r.head) })
+	m := r.members[d.user]
+	m.dismissed, m.isMarked = r.head, false
+	w.pass(quietTime)
+}
+
 func (w *team) switchOn(d *device) {
 	w.t.Logf("%s starts", d)
-	d.start()
+	d.start("")
 }
 
 func (w *team) awaitLogin(d *device) {
@@ -121,6 +230,7 @@ func (w *team) awaitCluster() {
 // open shows a room in a focused window.
 func (w *team) open(d *device, r *modelRoom) {
 	w.awaitRecords(d, r)
+	w.returnTo(d, r)
 	if d.st.Active != r.name || d.st.Current().Thread.Root != 0 {
 		d.st = d.st.CloseThread()
 		d.Open(r.name)
@@ -198,9 +308,24 @@ func (w *team) post(d *device, r *modelRoom, n int) {
 	r.posts = append(r.posts, posts...)
 }
 
+// postLong sends a message in two parts.
+func (w *team) postLong(d *device, r *modelRoom) {
+	w.open(d, r)
+	end, mentioned := w.text(2)
+	text := strings.Repeat("a line\n", comms.MaxContent/6) + end
+	records := w.write(d, r, 2, func() {
+		d.Post(client.Pending{Room: r.name, Content: text})
+		d.draw()
+	})
+	p := &post{seq: records[0].Seq, author: d.user, isLong: true}
+	p.setMentions(mentioned, p.seq)
+	r.posts = append(r.posts, p)
+	w.t.Logf("%s posts %s %d, which is long and ends with %q", d, r.name, p.seq, end)
+}
+
 // edit edits or deletes one of the user's messages.
 func (w *team) edit(d *device, r *modelRoom) {
-	p := w.pickPost(r, func(p *post) bool { return p.author == d.user })
+	p := w.pickPost(r, func(p *post) bool { return p.author == d.user && !p.isLong })
 	if p == nil {
 		return
 	}
@@ -241,6 +366,7 @@ func (w *team) readThread(d *device, r *modelRoom) {
 func (w *team) openThread(d *device, r *modelRoom, root *post, lines int) {
 	w.t.Logf("%s reads %d lines of the thread %s %d", d, lines, r.name, root.seq)
 	w.awaitRecords(d, r)
+	w.returnTo(d, r)
 	d.Open(r.name)
 	d.st, d.threadLines = d.st.OpenThread(root.seq), lines
 	d.focus()
@@ -286,6 +412,8 @@ func (w *team) startConversation(d *device, other string) {
 func (w *team) joinOrLeave(d *device, r *modelRoom) {
 	switch {
 	case r.members[d.user] != nil:
+		w.awaitRecords(d, r)
+		w.returnTo(d, r)
 		for _, other := range w.running(d.user) { // A join that is still in progress would override the leave.
 			w.awaitRecords(other, r)
 		}

@@ -51,14 +51,14 @@ func (d *device) useHome() {
 	d.team.t.Setenv("XDG_CACHE_HOME", filepath.Join(d.home, "cache"))
 }
 
-// start starts the client, in a window without focus.
-func (d *device) start() {
+// start starts the client, in a window without focus. resumed is the room of a page that reconnects, or "".
+func (d *device) start(resumed string) {
 	c, host := d.team.cluster, d.team.cluster.network.Host()
 	seed := sha256.Sum256([]byte(d.user))
 	opts := &chat.Options{
 		Routers: []string{c.current["r1"].addr, c.current["r2"].addr}, Dial: host.Dial, User: d.user,
 		Remote: d.kind != terminal, Browser: d.kind == browser, ReportsFocus: true, OpensAtUnread: true,
-		Now: time.Now, Logger: c.logger,
+		Room: resumed, RoomIsResumed: resumed != "", Now: time.Now, Logger: c.logger,
 		LogIn: func(ctx context.Context, opts client.Options) (*client.Session, error) {
 			opts.Key = ed25519.NewKeyFromSeed(seed[:])
 			return client.Connect(ctx, opts)
@@ -123,8 +123,8 @@ func (d *device) focus() {
 	d.draw()
 }
 
-// acknowledge presses a key if the user is looking. Until then, the mentions that have arrived on the screen of a remote
-// device stay marked on the others.
+// acknowledge presses a key if the user is looking. Until then, the mentions that have arrived on the screen
+// stay marked on the others.
 func (d *device) acknowledge() {
 	if !d.st.Blurred {
 		d.do(func() {})
@@ -183,9 +183,9 @@ func (d *device) drawRoom(view *chat.View) {
 	}
 }
 
-// member returns the user's part of the model of the active room, or nil if the user is not looking.
+// member returns the user's part of the model of the active room, or nil if the screen counts for nothing.
 func (d *device) member() *member {
-	if r := d.team.room(d.st.Active); r != nil && !d.st.Blurred {
+	if r := d.team.room(d.st.Active); r != nil && !d.st.Blurred && !r.isMarkedBy(d.user) {
 		return r.members[d.user]
 	}
 	return nil

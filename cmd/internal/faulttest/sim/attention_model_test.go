@@ -16,6 +16,7 @@ type post struct {
 	author    string
 	target    *post // the message that it replies to, or nil
 	inThread  bool
+	isLong    bool // it is stored in two parts, and the second has the mentions
 	isDeleted bool
 	version   int                // number of edits
 	mentions  map[string]mention // by user
@@ -43,6 +44,8 @@ type choice struct {
 // member is what a user has done in a room.
 type member struct {
 	dismissed uint64             // records up to this one are from before the user joined, or were marked as read
+	joined    uint64             // the room's newest record when the user joined
+	isMarked  bool               // the user has marked the room as unread, so displaying it counts for nothing
 	position  uint64             // the newest record that was displayed in the room itself
 	displayed map[uint64]int     // the newest version of each message that was displayed
 	settled   map[uint64]int     // the same, while the device was waiting for no answer from the shard
@@ -71,6 +74,10 @@ func newModelRoom(name string) *modelRoom {
 
 func (r *modelRoom) isDirect() bool { return len(comms.RoomPeople(r.name)) == 2 }
 
+func (r *modelRoom) isMarkedBy(user string) bool {
+	return r.members[user] != nil && r.members[user].isMarked
+}
+
 func (r *modelRoom) users() []string { return slices.Sorted(maps.Keys(r.members)) }
 
 // join adds a user, for whom the existing messages count as read.
@@ -79,12 +86,28 @@ func (r *modelRoom) join(user string) {
 	if m == nil {
 		m = &member{displayed: map[uint64]int{}, settled: map[uint64]int{}, choices: map[*post][]choice{}}
 	}
-	m.dismissed, r.members[user] = r.head, m
+	m.dismissed, m.joined, m.isMarked, r.members[user] = r.head, r.head, false, m
 }
 
 func (r *modelRoom) leave(user string) {
 	r.away[user] = r.members[user]
 	delete(r.members, user)
+}
+
+// markUnread makes a user's records from seq on unread, including the edits.
+func (r *modelRoom) markUnread(user string, seq uint64) {
+	m := r.members[user]
+	m.dismissed, m.position, m.isMarked = min(m.dismissed, seq-1), seq-1, true
+	for _, p := range r.posts {
+		_, isDisplayed := m.displayed[p.seq]
+		switch named := p.mentions[user]; {
+		case p.seq >= seq:
+			delete(m.displayed, p.seq)
+			delete(m.settled, p.seq)
+		case named.seq >= seq && isDisplayed:
+			m.displayed[p.seq] = min(m.displayed[p.seq], named.version-1)
+		}
+	}
 }
 
 // post returns the message with a sequence number, or nil.
@@ -131,8 +154,7 @@ func (r *modelRoom) badges(user string) (b badges) {
 			b.unread++
 		}
 		named, isNamed := p.mentions[user]
-		// Every direct message addresses the user anyway, so an edit adds nothing.
-		isNamed = isNamed && !r.isDirect() && named.seq > m.dismissed
+		isNamed = isNamed && named.seq > m.dismissed
 		isNewlyNamed := isNamed && (!isDisplayed || named.version > version)
 		// The thread's input replies to the root, whatever the reply is about.
 		isReply := p.target != nil && p.target.author == user && (!p.inThread || p.target.target != nil)
@@ -161,7 +183,7 @@ func (r *modelRoom) follows(user string, reply *post, choices []choice, asOf uin
 	}
 	return last.follows || slices.ContainsFunc(r.posts, func(p *post) bool {
 		named, isNamed := p.mentions[user]
-		isInvolved := p.author == user || isNamed && named.seq <= asOf
+		isInvolved := p.author == user || isNamed && named.seq <= asOf && !p.isLong // Only a first part counts.
 		isGone := p.isDeleted && p.target != nil // The author of a deleted root has still started the thread.
 		return isInvolved && !isGone && p.root() == reply.root() && p.seq > last.after && p.seq < reply.seq
 	})
