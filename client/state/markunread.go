@@ -41,7 +41,7 @@ func (p Personal) UnreadMark(room string) (mark comms.Mark, ok bool) {
 func (s State) UnreadMarkFact() (fact comms.Fact, isNew bool) {
 	r := s.Current()
 	stored, isMarked := s.Personal.UnreadMark(r.Name)
-	if !isMarked || !r.Joined || r.isHeld() {
+	if !isMarked || !r.Joined || r.isPaused() {
 		return fact, false
 	}
 	fact.Key = comms.FactUnread + r.Name

@@ -30,14 +30,14 @@ func (r *Room) onShown(s State) {
 // Resume is called when the active room comes into view again. It continues at the first unread message.
 func (s State) Resume() State { return s.Update(s.Active, func(r *Room) { r.onShown(s) }) }
 
-// isHeld reports whether displaying the room marks nothing as read.
-func (r *Room) isHeld() bool { return r.LeftUnread() || r.Resumes }
+// isPaused reports whether displaying the room marks nothing as read.
+func (r *Room) isPaused() bool { return r.LeftUnread() || r.Resumes }
 
 // markEndRead marks the room as read if the view is at its end. It does nothing in a room that is not joined yet and
 // has no unread messages: messages missed while away are only counted at the join, and must not be marked as read
 // before that.
 func (r *Room) markEndRead() {
-	if r.AtEnd() && !r.isHeld() && (r.Joined || r.Unread() > 0) {
+	if r.AtEnd() && !r.isPaused() && (r.Joined || r.Unread() > 0) {
 		r.ReadTo(r.Last)
 	}
 }
@@ -55,7 +55,7 @@ func (s State) isViewing() bool { return !s.Blurred && !s.Covered() }
 
 // Watches reports whether the user is looking at the end of a room.
 func (s State) Watches(r *Room) bool {
-	return r.Name == s.Active && s.isViewing() && r.AtEnd() && !r.isHeld()
+	return r.Name == s.Active && s.isViewing() && r.AtEnd() && !r.isPaused()
 }
 
 // countNew counts a newly arrived record as unread, unless the user is watching the room. The user's own record is
@@ -136,7 +136,7 @@ func (s State) Acknowledge() State {
 // Shown marks the given records of the active room as displayed. Only displayed messages count as seen.
 func (s State) Shown(records []uint64) State {
 	r := s.Current()
-	if s.Blurred || r.isHeld() || len(r.UnseenAmong(r.withParts(records))) == 0 {
+	if s.Blurred || r.isPaused() || len(r.UnseenAmong(r.withParts(records))) == 0 {
 		return s
 	}
 	return s.Update(r.Name, func(r *Room) {

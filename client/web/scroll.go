@@ -126,9 +126,10 @@ func (s *session) applyView(a action) (changed bool) {
 	}
 	after := s.st.Current()
 	mustScroll := resumed || reappeared || after.Resumes && !v.isAway || after.View != before.View
-	hasSameBadges := badge(after) == badge(before) && len(after.Items()) == len(before.Items()) && s.hasMissed() == s.sent.page.Missed
-	hasSameActivity := activityCount(s.st) == s.sent.page.Activity && after.HoldsMarks() == s.sent.page.Held
-	if !mustScroll && hasSameBadges && hasSameActivity {
+	hasSameBadges := badge(after) == badge(before) && len(after.Items()) == len(before.Items())
+	page := &s.sent.page
+	isPageCurrent := activityCount(s.st) == page.Activity && after.HoldsMarks() == page.Held && s.hasMissed() == page.Missed
+	if !mustScroll && hasSameBadges && isPageCurrent {
 		if !s.changedAt.After(s.renderedAt) {
 			s.chat.FrameSent() // the usual report after a new message; the page already shows this state
 		}
