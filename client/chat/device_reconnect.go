@@ -12,15 +12,16 @@ import (
 func (c *Controller) ResetDevice() {
 	c.SetFocus(false)
 	c.view.Records = nil
-	receipts := &c.reads.receipts
-	receipts.pinging = false
-	for name, confirmed := range receipts.confirmed {
-		r := c.st.Room(name)
-		if r == nil || r.LeftUnread || confirmed.Read > r.Read || confirmed.SamePosition(&r.Reading) {
+	c.reads.receipts.pinging = false
+	for _, confirmed := range c.reads.confirmedState().Rooms {
+		name := confirmed.Name
+		if r := c.st.Room(name); r.LeftUnread() || confirmed.SamePosition(&r.Tracker) {
 			continue
 		}
-		*c.st = c.st.LeaveUnread(name, confirmed.Mark()).Update(name, func(r *state.Room) { r.LeftUnread = false })
-		*c.st = c.st.SeenInThreads(name, confirmed.SeenAhead)
+		*c.st = c.st.LeaveUnread(name, confirmed.Mark()).Update(name, func(r *state.Room) {
+			r.EndUnreadMark()
+			r.See(confirmed.SeenAhead())
+		})
 		if shared, known := c.reads.shared[name]; known {
 			*c.st = c.st.ReadElsewhere(comms.Marks{name: shared})
 		}
@@ -28,8 +29,13 @@ func (c *Controller) ResetDevice() {
 	c.reads.recordFrame() // otherwise the next connection would confirm the frame that this one lost
 }
 
-// RecordInput is like RecordActivity, but does not imply that the conversation is visible.
-func (c *Controller) RecordInput() {
-	c.attention.inputCount++
-	c.attention.lastInputAt = c.opts.Now()
+// ContinueView treats a device that kept the active room in view during an outage as if it had been connected: it still
+// follows the room's end if it did, and may be unattended. Call it before ResumePoint until it is done, because the
+// account's read positions may arrive later than the room.
+func (c *Controller) ContinueView(followsEnd bool) (isDone bool) {
+	*c.st = c.st.Update(c.st.Active, func(r *state.Room) { r.AwaitUser(1) })
+	if followsEnd {
+		c.ShowNewest()
+	}
+	return c.hasPositions()
 }

@@ -49,7 +49,7 @@
 //     repeat. Discard input while InputIsStale.
 //   - Navigation. Use Open, OpenAt, JumpTo and ShowNewest, and call LoadAround after scrolling. [Search] and [Selection]
 //     have their own methods.
-//   - Attention. RecordActivity and SetFocus decide what counts as read, and what causes an [Alert].
+//   - Attention. RecordActivity, RecordPresence and SetFocus decide what counts as read, and what causes an [Alert].
 //
 // A server that runs one controller per remote user sets Options.Remote, Options.LogIn and Options.Ping. If the device
 // keeps its own outbox and may reconnect, as in client/web, see also TakeOutcomes and device_reconnect.go.

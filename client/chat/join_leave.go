@@ -26,6 +26,7 @@ func (c *Controller) showRoom(name string) bool {
 	if syntax.RoomName(name) == c.st.Active && !c.opts.Browser {
 		*c.st = c.st.CloseThread()
 	}
+	c.endUnreadMark(syntax.RoomName(name))
 	return c.openRoom(name)
 }
 

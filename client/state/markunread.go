@@ -4,14 +4,14 @@ import (
 	"positivity-exchange/comms"
 )
 
-// This file marks messages as unread again. They stay unread until the room is next opened, even though they are
-// still on the screen.
+// This file marks messages as unread again. They stay unread until the user opens the room or posts there, even
+// though they are still on the screen.
 
 // News returns the read positions of the rooms that have unseen messages.
 func (s State) News() comms.Marks {
 	news := comms.Marks{}
 	for _, r := range s.Rooms {
-		if r.hasUnseen() {
+		if r.HasUnseen() {
 			news[r.Name] = r.Mark()
 		}
 	}
@@ -22,11 +22,11 @@ func (s State) News() comms.Marks {
 // give the room no badge.
 func (s State) UnreadFrom(seq uint64) (mark comms.Mark, ok bool) {
 	r := s.Current()
-	mark = comms.Mark{Read: seq - min(seq, 1), Unseen: r.Mark().Unseen.Without(comms.Span{seq, comms.MaxSeq})}
+	mark = comms.Mark{Read: min(r.Read(), seq-min(seq, 1)), Unseen: r.Mark().Unseen.Without(comms.Span{seq, comms.MaxSeq})}
 	marked := s.LeaveUnread(s.Active, mark).Current()
 	l, _ := r.loaded(seq)
 	isFollowedReply := s.Reader().DependsOnThread(l.Record, 0) && s.Follows(r.Name, r.RootOf(comms.Answer{Seq: seq}).Seq)
-	return mark, marked.Unread() > 0 || len(marked.Items) > len(r.Items) || isFollowedReply
+	return mark, marked.Unread() > 0 || len(marked.Items()) > len(r.Items()) || isFollowedReply
 }
 
 // UnreadMark returns the read position of a room that the user has marked as unread.
@@ -41,12 +41,12 @@ func (p Personal) UnreadMark(room string) (mark comms.Mark, ok bool) {
 func (s State) UnreadMarkFact() (fact comms.Fact, isNew bool) {
 	r := s.Current()
 	stored, isMarked := s.Personal.UnreadMark(r.Name)
-	if !isMarked || !r.Joined || r.isHeld() {
+	if !isMarked || !r.Joined || r.isPaused() {
 		return fact, false
 	}
 	fact.Key = comms.FactUnread + r.Name
-	mayHaveItems := !r.HasOldShard && len(r.Unchecked)+len(r.Checking) > 0
-	if r.Unread() == 0 && len(r.Items) == 0 && !mayHaveItems {
+	mayHaveItems := !r.HasOldShard && !r.IsChecked()
+	if r.Unread() == 0 && len(r.Items()) == 0 && !mayHaveItems {
 		return fact, true
 	}
 	fact.Value = stored.With(r.Mark()).String()
@@ -57,27 +57,23 @@ func (s State) UnreadMarkFact() (fact comms.Fact, isNew bool) {
 func (s State) ReadOn(room string, mark comms.Mark) State {
 	return s.Update(room, func(r *Room) {
 		r.countMissed(mark.Read, s)
-		r.Read = max(r.Read, mark.Read)
-		r.markSeen(mark.Seen()...)
+		r.Merge(mark)
 	})
 }
 
 // LeaveUnread moves a room's read position back to mark, so that later messages count as unread again.
 func (s State) LeaveUnread(room string, mark comms.Mark) State {
-	if r := s.Room(room); r == nil || r.Place == 0 {
+	if r := s.Room(room); r == nil || r.Place == 0 && !r.Joining {
 		return s
 	}
 	return s.Update(room, func(r *Room) {
-		unseen := mark.Unseen.Within(comms.Span{r.First, comms.MaxSeq})
-		r.Read, r.Counted, r.Unseen, r.SeenAhead = mark.Read, mark.Read, unseen, nil
-		r.uncheck(unseen...)
+		r.MarkUnread(comms.Mark{Read: mark.Read, Unseen: mark.Unseen.Within(comms.Span{r.First, comms.MaxSeq})})
 		r.countMissed(r.Last, s)
 		for _, l := range r.Lines {
 			r.trackLoaded(l.Record, s)
 		}
-		r.LeftUnread = true
 		if room == s.Active {
-			r.Marker, r.New = r.Read, r.Unread()
+			r.Marker, r.New = r.Read(), r.Unread()
 		}
 	})
 }

@@ -10,13 +10,17 @@ import (
 // markedFrom returns ada's state after she has marked #go as unread from a message on, and has returned to it.
 func markedFrom(t *testing.T, s State, seq uint64) State {
 	t.Helper()
+	s = s.Acknowledge()
 	mark, ok := s.ReadAll().UnreadFrom(seq)
 	if !ok {
 		t.Fatalf("#%d cannot be marked as unread", seq)
 	}
 	s = s.ReadAll().LeaveUnread("go", mark).WithFact(comms.Fact{Key: comms.FactUnread + "go", Value: mark.String()})
 	s.OpensAtUnread = true
-	return s.Open("tea").Open("go").Update("go", func(r *Room) { r.Resumes = false })
+	return s.Open("tea").Open("go").Update("go", func(r *Room) {
+		r.EndUnreadMark()
+		r.Resumes = false
+	})
 }
 
 func TestUnreadMarkAdvancesWithTheReader(t *testing.T) {
@@ -75,10 +79,17 @@ func TestReplyThatIsReadInAMarkedRoomIsShared(t *testing.T) {
 	s = markedFrom(t, s.WithFact(comms.Fact{Key: comms.FactRead, Value: "go:3"}), 2)
 	seen, _ := s.ShownInThread([]uint64{3}).SeenAheadFact()
 	other := s.WithFact(seen)
-	if before, after := s.Current().Unchecked, other.Current().Unchecked; !before.Overlaps(3, 3) || after.Overlaps(3, 3) {
+	if before, after := s.Current().Unchecked(), other.Current().Unchecked(); !before.Overlaps(3, 3) || after.Overlaps(3, 3) {
 		t.Errorf("another client asks about %v before %v, and about %v after", before, seen, after)
 	}
 	if again, isNew := other.Personal.SeenAheadWithout(comms.Marks{"go": {}}); !isNew || again.Value != "" {
 		t.Errorf("marking the room as unread again leaves %v", again)
+	}
+}
+
+func TestMarkingAMessageAsUnreadKeepsEarlierUnreadOnes(t *testing.T) {
+	s := stateInRoom("go").Focus(false).Apply(textMessage("go", "bob", "ada: first", 1)).Apply(textMessage("go", "bob", "second", 2))
+	if mark, _ := s.UnreadFrom(2); mark.Seen().Overlaps(1, 1) {
+		t.Errorf("the position %v covers a message that was never displayed", mark)
 	}
 }

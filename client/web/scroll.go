@@ -27,6 +27,10 @@ type viewport struct {
 	hidden  bool     // as last reported
 	isAway  bool     // the room is hidden or covered, as last reported
 
+	// stayedIn is the room that the page kept in view while it had no connection; see chat.Controller.ContinueView.
+	stayedIn    string
+	stayedAtEnd bool
+
 	mostVisible int // the largest number of rows that were visible at once
 
 	pending  *scrollRequest // for the next frame with rows
@@ -64,6 +68,18 @@ func (v *viewport) resumeAt(room string, seq uint64, rows chat.SeqRange) {
 	const reach = comms.MaxPage/2 - 1 // both sides must fit in one page of history
 	v.resumeRows = chat.SeqRange{From: seq - min(seq-rows.From, reach), To: seq + min(rows.To-seq, reach)}
 	v.resumeRoom, v.resumeSeq, v.resumeUntil = room, seq, time.Now().Add(chat.PageTimeout)
+}
+
+// reconnect records what a page has kept on its screen while it had no connection.
+func (v *viewport) reconnect(hello action) {
+	v.hidden, v.stayedIn = false, ""
+	if !hello.Resume || hello.Hidden {
+		return
+	}
+	v.stayedIn, v.stayedAtEnd = hello.Room, hello.Seq == 0 && hello.Rows.To > 0
+	if v.stayedAtEnd {
+		v.request(scrollEnd, 0)
+	}
 }
 
 // applyView records what the page displays, and reports whether that may change the page.
@@ -110,8 +126,10 @@ func (s *session) applyView(a action) (changed bool) {
 	}
 	after := s.st.Current()
 	mustScroll := resumed || reappeared || after.Resumes && !v.isAway || after.View != before.View
-	hasSameBadges := badge(after) == badge(before) && len(after.Items) == len(before.Items) && s.hasMissed() == s.sent.page.Missed
-	if !mustScroll && hasSameBadges {
+	hasSameBadges := badge(after) == badge(before) && len(after.Items()) == len(before.Items())
+	page := &s.sent.page
+	isPageCurrent := activityCount(s.st) == page.Activity && after.HoldsMarks() == page.Held && s.hasMissed() == page.Missed
+	if !mustScroll && hasSameBadges && isPageCurrent {
 		if !s.changedAt.After(s.renderedAt) {
 			s.chat.FrameSent() // the usual report after a new message; the page already shows this state
 		}
@@ -188,7 +206,11 @@ func (s *session) rowsAreReady() bool {
 // resumeAtUnread scrolls a room that has just been opened to its first unread message, and reports whether that is
 // still being loaded.
 func (s *session) resumeAtUnread() (isLoading bool) {
-	if s.viewport.isAway {
+	v := &s.viewport
+	if v.stayedIn != s.st.Active || s.chat.ContinueView(v.stayedAtEnd && v.atEnd) {
+		v.stayedIn = ""
+	}
+	if v.isAway {
 		return false
 	}
 	seq, isLoading := s.chat.ResumePoint()
