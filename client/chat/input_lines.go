@@ -31,7 +31,7 @@ func (c *Controller) resolve(line string, newest uint64) state.Intent {
 		st.Active = "" // The messages on the screen are not those of the destination.
 		return c.resolver(st).Resolve(line, state.Sight{IsBlank: true})
 	}
-	sight := state.Sight{Selected: st.Chosen, Newest: newest}
+	sight := state.Sight{Selected: st.Chosen, Newest: newest, IsSending: st.Destination != nil}
 	if c.view.Room == st.Active {
 		sight.OnScreen = c.view.Messages
 	}
@@ -82,12 +82,20 @@ func (c *Controller) enter(intent state.Intent, views Views) bool {
 	case intent.Opens != "":
 		d = c.depart(intent.Opens)
 	case intent.IsRefused:
-		return c.refuseIntent(intent)
+		c.refuseIntent(intent)
+		return c.setAside(intent)
 	case d != nil && command.NeedsDestination(intent.Typed):
 	case intent.Waits():
 		d = c.depart("")
 	default:
-		return command.Run(&commands{Controller: c, Views: views}, intent.Line)
+		runner := &commands{Controller: c, Views: views}
+		if command.Run(runner, intent.Line) {
+			return true
+		}
+		line, _ := syntax.Parse(intent.Line)
+		needs, _ := syntax.Lookup(line.Command)
+		lacksConnection := !runner.Has(needs.Needs, cmp.Or(line.Room, c.st.Active))
+		return lacksConnection && c.setAside(intent)
 	}
 	d.Lines = append(d.Lines, intent)
 	if d.Failure != "" {
@@ -96,6 +104,13 @@ func (c *Controller) enter(intent state.Intent, views Views) bool {
 	} else {
 		c.advance(d)
 	}
+	return true
+}
+
+// setAside takes a command out of the input that may succeed at a later Enter. Whatever the user types next would
+// otherwise become a part of it. It returns true.
+func (c *Controller) setAside(intent state.Intent) bool {
+	*c.st = c.st.WithNotSent(c.st.Label(c.st.Active), intent.Typed)
 	return true
 }
 

@@ -86,10 +86,10 @@ func TestRefusedTopicIsShown(t *testing.T) {
 	until("set", func() bool { r := a.st.Current(); return r.Description == "refuse me once" && len(r.Waiting) == 0 })
 }
 
-func TestCommandStaysInTheInputLineWithoutAConnection(t *testing.T) {
+func TestCommandWithoutAConnectionGoesToTheHistory(t *testing.T) {
 	a, _ := newOfflineFrontEnd(t, "go", "nowhere:1")
 	a.typed("/title All about it\n")
-	if got := a.st.Current().Draft.String(); got != "/title All about it" || a.st.Notice != "/title requires a connection; try again after reconnecting" {
+	if got := a.st.Inputs(); !a.st.Draft().Empty() || !slices.Contains(got, "/title All about it") || a.st.Notice != "/title requires a connection; try again after reconnecting" {
 		t.Errorf("the line is %q, the notice %q", got, a.st.Notice)
 	}
 }

@@ -58,6 +58,9 @@ func (r Resolver) withImpliedMessage(line syntax.Parsed, sight state.Sight) stat
 	switch line.Command {
 	case "edit", "delete":
 		l, refused = r.State.EditTarget(line.Command)
+		if sight.IsSending && sight.Selected == 0 {
+			refused = "your last line is still waiting; to change an older message, give its number"
+		}
 	case "reply":
 		l, refused = r.State.ReplyTarget(0)
 	case "pin":

@@ -38,10 +38,11 @@ type Option struct {
 
 // Sight is what the user had on the screen while typing a line.
 type Sight struct {
-	OnScreen []uint64 // the messages of the active room and of its open thread
-	Selected uint64
-	Newest   uint64 // the room's newest record when the user began the line; 0 if unknown
-	IsBlank  bool   // the room had not been displayed yet
+	OnScreen  []uint64 // the messages of the active room and of its open thread
+	Selected  uint64
+	Newest    uint64 // the room's newest record when the user began the line; 0 if unknown
+	IsBlank   bool   // the room had not been displayed yet
+	IsSending bool   // an earlier line was still waiting in the front end
 }
 
 // Lookup is the result of command.LookUp.

@@ -54,6 +54,8 @@ func (a *app) handlePaletteKey(e *tcell.EventKey) {
 		} else if p.Chosen.Name != "" { // Without a match it stays open, so that the next line is not posted in this room.
 			a.st.Overlay = state.OverlayNone
 			a.applyChoice(p.Chosen)
+		} else {
+			a.st = a.st.Remember(p.Query.String()) // The user may have typed a message into it.
 		}
 	default:
 		a.handleFieldKey(e)

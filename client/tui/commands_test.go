@@ -57,8 +57,7 @@ func TestCommandsFailAtOnceWithoutAServer(t *testing.T) {
 	} {
 		a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return in.Set(c.line) })
 		a.typed("\n")
-		stays := strings.HasPrefix(c.line, "/where") // The others fail as a destination, or open a list.
-		if got := a.st.Current().Draft.String(); a.st.Notice != c.notice || stays != (got == c.line) {
+		if got := a.st.Current().Draft.String(); a.st.Notice != c.notice || got != "" {
 			t.Errorf("%s: the notice is %q, the line %q", c.line, a.st.Notice, got)
 		}
 		a.st.Overlay = state.OverlayNone

@@ -36,7 +36,7 @@
 /** @typedef {{text: string, word: string, list: string[] | null, names: string[]}} Completions */
 /** @typedef {{pushKey: string, endpoint: string, canSavePasskey: boolean, passkeys: string, offerPasskey: boolean}} DeviceState */
 /** @typedef {{user: string, seq: number}} Reply */
-/** @typedef {{onScreen: number[], newest: number, isBlank: boolean}} Sight */
+/** @typedef {{onScreen: number[], newest: number, isBlank: boolean, isSending: boolean}} Sight */
 /** @typedef {{room: string, text: string, does: string, seq: number, line: string, fix: string}} Description */
 /** @typedef {{label: string, line: string, exact: boolean}} Option */
 /** @typedef {{text: string, seq: number, options: Option[]}} Question */

@@ -128,6 +128,7 @@ export function follow(isStray, reason) {
 	const hasFailed = !!lost.room && (!!reason || !!input.value)
 	const failed = {room: placeholderFor(newID()), label: lost.label}
 	if (hasFailed) moveDraft(placeOf(), failed.room)
+	if (hasFailed) failEntries('', failed, lost.room)
 	enter(state.page)
 	if (!hasFailed) return
 	state.choice++

@@ -28,7 +28,7 @@ export function sight() {
 		return bottom > edges.top && top < edges.bottom
 	})
 	const onScreen = [...visibleRows(), ...inThread].map(row => Number(row.dataset.seq ?? 0))
-	return {onScreen, newest, isBlank: !newest}
+	return {onScreen, newest, isBlank: !newest, isSending: !!$('chat').querySelector('.unsent:not(.failed)')}
 }
 
 /**

@@ -206,11 +206,12 @@ export function moveEntries(placeholder, {room, label, seq}) {
  * failEntries lists the entries of a placeholder as not sent, with the command that was to open it if that has a text.
  * @param {string} id of the command
  * @param {RoomLink} placeholder
+ * @param {string} from the room of the entries, if the placeholder stands for one that the user has lost
  */
-export function failEntries(id, {room, label}) {
+export function failEntries(id, {room, label}, from = room) {
 	const hasText = /^\s*\/\S+ +\S+ +\S/
 	running.delete(id)
-	for (const entry of entries().filter(entry => entry.room === room || entry.id === id)) {
+	for (const entry of entries().filter(entry => (entry.room === from && !entry.file) || entry.id === id)) {
 		if (entry.id === id && !hasText.test(entry.text)) save('out.' + id, '')
 		else rewrite({...entry, room, label, question: undefined, failure: entry.failure || notOpened})
 	}

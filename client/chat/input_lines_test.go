@@ -1,0 +1,34 @@
+package chat
+
+import (
+	"slices"
+	"testing"
+	"testing/synctest"
+
+	"positivity-exchange/client/internal/chattest"
+	"positivity-exchange/client/state"
+)
+
+func TestEditBehindAQuestionSparesTheOlderMessage(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a, until := inRooms(t, chattest.ServeInBubble(t, "go"), "go")
+		a.typed("keep me\n")
+		until("it is stored", func() bool { return len(a.st.Current().Waiting) == 0 })
+		a.SetView(View{Room: "go", Messages: loadedRecords(a.st)})
+		a.typed("/topic #tea\ntypo\n/edit fixed\n")
+		want := []state.NotSent{{For: "#go", Line: "/edit fixed"}}
+		if !slices.Equal(a.st.NotSent, want) || len(a.st.Destination.Lines) != 2 {
+			t.Errorf("not sent: %q, want %q; waiting: %+v", a.st.NotSent, want, a.st.Destination.Lines)
+		}
+	})
+}
+
+func TestNextLineIsNotAppendedToARefusedEdit(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a, _ := inRooms(t, chattest.ServeInBubble(t, "go", "tea"), "go")
+		a.typed("typo\n/edit fixed\n/join tea\n")
+		if a.st.Active != "tea" || len(a.st.NotSent) != 1 {
+			t.Errorf("in #%s, with %q; not sent: %q", a.st.Active, a.st.Draft().String(), a.st.NotSent)
+		}
+	})
+}
