@@ -57,6 +57,7 @@ func (c *Controller) Run(line string, views Views) bool { return c.enter(c.resol
 // history. Rejected input stays in the draft.
 func (c *Controller) Submit(views Views) bool {
 	intent, draft := c.Intent(), c.st.Draft()
+	isForElsewhere := c.st.Destination.IsElsewhere() && intent.Opens == "" && command.NeedsDestination(intent.Typed)
 	*c.st = c.st.Edit(func(in lineedit.Input) lineedit.Input { return in.Set("") }) // The line may change the input.
 	if !c.enter(intent, views) {
 		*c.st = c.st.Edit(func(lineedit.Input) lineedit.Input { return draft })
@@ -68,7 +69,7 @@ func (c *Controller) Submit(views Views) bool {
 	if parsed, _ := syntax.Parse(intent.Line); parsed.Command != "goto" { // /goto has just selected its message.
 		c.st.Chosen = 0
 	}
-	if !hasPushCredentials(intent.Typed) {
+	if !hasPushCredentials(intent.Typed) && !isForElsewhere { // The history is that of the active room.
 		*c.st = c.st.Remember(intent.Typed)
 	}
 	c.persist.savedAt = time.Time{} // save immediately, so that a crash cannot restore a line that has already run

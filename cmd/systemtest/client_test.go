@@ -16,9 +16,9 @@ func TestPlainClient(t *testing.T) {
 	router := useSharedCluster(t, "pipes").router
 	t.Parallel()
 	client := exec.Command(pxBinary(), "client", "--plain", "--router", router, "--user", "ada", "--room", "pipes")
-	client.Stdin = strings.NewReader("hello\n/fly\n//slash\n/me waves\n/where\n/list gen\n/goto 1\n/goto 2020-01-01\n/goto yesterday\n/msg pipes a secret\n/msg #tea hi\n/create new-room All of us\n/msg #pipes from afar\n")
+	client.Stdin = strings.NewReader("hello\n/fly\n//slash\n/me waves\n/where\n/list gen\n/goto 1\n/goto 2020-01-01\n/goto yesterday\n/msg #tea hi\n/create new-room All of us\n/msg #pipes from afar\n/msg pipes a secret\nand more\n")
 	out, err := client.CombinedOutput()
-	if err != nil {
+	if err == nil || !strings.Contains(string(out), "the remaining input was not sent") { // A guest cannot send a direct message.
 		t.Fatalf("%v: %s", err, out)
 	}
 	for _, want := range []string{"* you are in #pipes, 1 here", "#pipes ada: hello\n", "unknown command /fly", "#pipes ada: /slash\n", "#pipes * ada waves\n", "* #general: Everything", "* /goto requires a message number or a date", "px user register --router " + router + " ada\n", "\n* you are not in #tea\n", "* you are in #new-room, 1 here: All of us\n", "#pipes ada: from afar\n"} {

@@ -57,17 +57,14 @@ func TestDirectMessagesAndPrivateRoomInTerminals(t *testing.T) {
 	cat.seeText("a draft of mine")
 	ann.line("/ban cat")
 	screen := cat.seeText("you are not in #board any more")
-	if strings.Contains(screen, "plan") || strings.Contains(screen, "draft") {
+	if strings.Contains(screen, "plan") {
 		t.Errorf("cat still has\n%s", screen)
 	}
 	cat.typeText("of yours") // the rest of the draft
 	cat.keys("Enter")
-	// Text that is typed before the client has read Enter counts as one paste with it, and is dropped.
-	cat.see("keys that count again", func(screen string) bool { return !strings.Contains(screen, "press Enter to continue") })
-	cat.line("a new sentence")
-	if screen := cat.seeText("a new sentence"); strings.Contains(screen, "of yours") {
-		t.Errorf("the next room gets\n%s", screen)
-	}
+	cat.seeText("not sent to #board: a draft of mineof yours")
+	cat.line("/discard")
+	cat.see("no unsent text", func(screen string) bool { return !strings.Contains(screen, "not sent") })
 	pid := strconv.Itoa(cat.pid())
 	cat.keys("C-q")
 	awaitExits([]string{pid})

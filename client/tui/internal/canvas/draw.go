@@ -46,6 +46,11 @@ func (c *Canvas) Fill(x, y, width, height int, style tcell.Style, character stri
 // Rule draws a horizontal line with a text in its middle.
 func (c *Canvas) Rule(x, y, width int, style tcell.Style, text string) {
 	c.Fill(x, y, width, 1, style, "─")
+	c.RuleText(x, y, width, style, text)
+}
+
+// RuleText draws only the text of Rule.
+func (c *Canvas) RuleText(x, y, width int, style tcell.Style, text string) {
 	if text != "" {
 		text = " " + Shorten(text, max(1, width-4)) + " "
 		c.Put(x+max(0, (width-TextWidth(text))/2), y, width, style, text)
