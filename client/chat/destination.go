@@ -95,6 +95,7 @@ func (c *Controller) failAll() {
 // failIfRoomChanged makes the destination fail if the active room has changed without the user's request since the
 // state before, and keeps the user's text of a room that is gone. State.Notice has the reason.
 func (c *Controller) failIfRoomChanged(before state.State, room string) {
+	c.showLinked() // A link into that room fails now, and not one frame later.
 	label, lost := before.Label(room), before.Room(room)
 	isGone := lost != nil && c.st.Room(room) == nil
 	var draft lineedit.Input

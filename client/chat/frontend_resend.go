@@ -35,6 +35,7 @@ type Outgoing struct {
 	File       comms.File   // a file that was uploaded under ID; its message is posted instead of Line
 
 	Sight   state.Sight // what the device displayed
+	Clock   string      // the layout of a time of day in descriptions; "" for that of the configuration
 	Linked  uint64      // the message of Room that the user had asked for, and that the device had not shown yet
 	IsExact bool        // Line is from a button, a description or an answer, and is not resolved again
 }
@@ -84,21 +85,24 @@ type outgoingRunner struct {
 	opened string // the room that the line has opened, if any
 }
 
-// Describe returns what Send would do with a line. Call it again while the result has a lookup. clock is the layout of
-// a time of day.
-func (c *Controller) Describe(o Outgoing, clock string) state.Intent {
-	resolver := c.resolver((&outgoingRunner{commands: commands{Controller: c}, line: o}).State())
-	resolver.Clock = clock
-	intent := resolver.Resolve(o.Line, o.Sight)
+// Describe returns what Send would do with a line. Call it again while the result has a lookup.
+func (c *Controller) Describe(o Outgoing) state.Intent {
+	intent := (&outgoingRunner{commands: commands{Controller: c}, line: o}).resolveLine()
 	c.lookAhead(intent)
 	return intent
+}
+
+func (s *outgoingRunner) resolveLine() state.Intent {
+	resolver := s.resolver(s.State())
+	resolver.Clock = cmp.Or(s.line.Clock, resolver.Clock)
+	return resolver.Resolve(s.line.Line, s.line.Sight)
 }
 
 // run resolves and runs the line. After a lookup it starts again, and a question goes back to the device.
 func (s *outgoingRunner) run() bool {
 	intent := state.Intent{Line: s.line.Line}
 	if !s.line.IsExact {
-		intent = s.resolver(s.State()).Resolve(s.line.Line, s.line.Sight)
+		intent = s.resolveLine()
 	}
 	if link := s.followLinked(); link != "" {
 		intent = state.Intent{Lookup: link}

@@ -250,12 +250,13 @@ func (c *Controller) Answer() bool {
 	return true
 }
 
-// Cancel closes the open question, or else returns the input to the active room. It reports whether it did either.
+// Cancel closes the open question, or returns the input from a failed destination to the active room. It reports whether
+// it did either. A place that is opening is not cancelled, or the result of a stray Esc would depend on the network.
 func (c *Controller) Cancel() bool {
 	d := c.st.Destination
 	question, isOpen := d.Question()
 	switch {
-	case d == nil:
+	case d == nil, !isOpen && d.Failure == "":
 		return false
 	case isOpen && len(d.Lines) == 1 && d.Draft.Empty(): // Nothing else was written, so the user can correct the line.
 		d.Lines, d.Draft = nil, lineedit.NewInput(question.Typed)

@@ -32,3 +32,28 @@ func TestNextLineIsNotAppendedToARefusedEdit(t *testing.T) {
 		}
 	})
 }
+
+func TestEscDoesNotLeaveARoomThatIsOpening(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a, until := inRooms(t, chattest.ServeInBubble(t, "go"), "go")
+		a.typed("/create tea\nhalf")
+		a.Cancel()
+		a.typed(" and the rest")
+		until("#tea is open", func() bool { return len(a.st.Destinations) == 0 })
+		if got := a.st.Room("tea").Draft.String(); got != "half and the rest" {
+			t.Errorf("the draft of #tea is %q", got)
+		}
+	})
+}
+
+// A page learns of the failure with the change of room, or not at all.
+func TestLinkIntoAMissingRoomFailsWithTheJoin(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a, until := inRooms(t, chattest.ServeInBubble(t, "go"), "go")
+		a.OpenAt("typo", 3, a.Show)
+		until("the join has failed", func() bool { return a.st.Active == "go" })
+		if d := a.st.Destination; d == nil || d.Failure == "" {
+			t.Errorf("the destination is %+v", d)
+		}
+	})
+}

@@ -154,16 +154,39 @@ func userChoices(s state.State) (all []state.Choice) {
 // Choose moves the palette's selection by the given number of lines, wrapping around.
 func Choose(s state.State, by int) state.State {
 	choices := Choices(s)
+	if !s.Palette.IsMoved && by > 0 && IsTie(s, choices) {
+		by-- // Nothing is selected yet.
+		s.Palette.IsMoved = true
+	}
 	s.Palette.IsMoved = s.Palette.IsMoved || by != 0
-	s.Palette = Highlight(s, choices).Choose(choices, by)
+	s.Palette = s.Palette.Choose(choices, by)
+	s.Palette = Highlight(s, choices)
 	return s
 }
 
-// Highlight returns the palette with its selection among choices. The user whose exact name the query is, who may
-// arrive late from the directory, replaces a selection that the user has not moved.
+// Highlight returns the palette with its selection among choices. Until the user moves that, it is the user whose exact
+// name the query is, who may arrive late from the directory, and nothing if several users have that name.
 func Highlight(s state.State, choices []state.Choice) state.Palette {
-	if !s.Palette.IsMoved && len(choices) > 0 && rank(s, s.Palette.Query.String(), choices[0]) == rankPerson {
+	switch {
+	case s.Palette.IsMoved:
+	case IsTie(s, choices):
+		s.Palette.Chosen = state.Choice{}
+		return s.Palette
+	case len(choices) > 0 && rank(s, s.Palette.Query.String(), choices[0]) == rankPerson:
 		s.Palette.Chosen = choices[0]
 	}
 	return s.Palette.Choose(choices, 0)
+}
+
+// IsTie reports whether the best choices are different users with exactly the name in the palette's query.
+func IsTie(s state.State, choices []state.Choice) bool {
+	for _, c := range choices {
+		if rank(s, s.Palette.Query.String(), c) != rankPerson {
+			return false
+		}
+		if userOf(s, c) != userOf(s, choices[0]) {
+			return true
+		}
+	}
+	return false
 }

@@ -96,6 +96,7 @@ func TestResolve(t *testing.T) {
 		"/private layoffs":   "/private layoffs | Create the private room “layoffs”",
 
 		"/dm priya sharma hi":   "/dm @ps42 hi | Direct message to Priya Sharma (ps42)",
+		"/dm bob\nhi":           "/dm @bob hi | Direct message to bob",
 		"/dm alex hi":           "/dm @alex hi | Direct message to Alex Meyer (alex)",
 		"/dm alex meyer hi":     "/dm @alex hi | Direct message to Alex Meyer (alex)",
 		"/dm @alex wong hi":     "/dm @alex wong hi | Direct message to Alex Meyer (alex)",
@@ -186,4 +187,14 @@ func FuzzResolve(f *testing.F) {
 			t.Errorf("%q is %s, and that is %s", typed, outcome(intent), outcome(again))
 		}
 	})
+}
+
+func TestFinderSelectsNoneOfTwoNamesakes(t *testing.T) {
+	s := OpenPalette(office(t))
+	s.Palette.Query = lineedit.NewInput("sam lee")
+	for i, want := range []string{"", "s1", "s2"} {
+		if s = Choose(s, min(i, 1)); s.Palette.Chosen.Name != want {
+			t.Errorf("after %d steps, %q is selected, want %q", i, s.Palette.Chosen.Name, want)
+		}
+	}
 }

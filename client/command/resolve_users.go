@@ -62,6 +62,9 @@ func (r Resolver) resolveUsers(line syntax.Parsed) state.Intent {
 		return state.Intent{}
 	}
 	done, text, end := "/"+line.Command+" ", line.Args, ""
+	if strings.Contains(state.FirstWord(text), "\n") { // A text may start in the line below the name.
+		text = strings.Replace(text, "\n", " ", 1)
+	}
 	if name, duration := cutDuration(text); grammar.hasTime && duration != "" {
 		text, end = name, " "+duration
 	}

@@ -115,6 +115,15 @@ func (p *lineClient) answer(chosen state.Option) {
 	}
 }
 
+// endInput handles the end of the input.
+func (p *lineClient) endInput(err error) {
+	p.ended, p.endErr = true, err
+	if p.question.Options != nil {
+		p.failed = true
+		p.Say("not sent, because the question has no answer: %s", strings.Join(append([]string{p.question.Typed}, p.held...), " / "))
+	}
+}
+
 // enterHeld runs the lines that have waited behind a question, until one has to wait again.
 func (p *lineClient) enterHeld() {
 	for len(p.held) > 0 && !p.busy && p.question.Options == nil {
@@ -125,7 +134,12 @@ func (p *lineClient) enterHeld() {
 }
 
 func (p *lineClient) run(line string) {
-	if !command.Run(p, line) && leadsElsewhere(line) {
+	if command.Run(p, line) {
+		return
+	}
+	// A script may post a line that starts with a slash by mistake, and has always continued after that.
+	isTypo := !p.Script && leadsElsewhere(syntax.Corrected(line))
+	if isTypo || leadsElsewhere(line) {
 		p.loseDestination()
 	}
 }
@@ -137,7 +151,8 @@ func leadsElsewhere(line string) bool {
 		_, _, isLink := linktext.ParsePermalink(parsed.Args)
 		return isLink
 	}
-	return command.Opens(line) != ""
+	_, opens := command.OpeningCommands()[parsed.Command]
+	return opens && (parsed.Args == "" || command.Opens(line) != "")
 }
 
 // loseDestination keeps further lines from the active room, because they are meant for a place that did not open.

@@ -112,7 +112,7 @@ func Run(ctx context.Context, opts Options) error {
 				lastInputAt = time.Now()
 				p.handleLine(line)
 			} else {
-				p.ended, p.endErr = true, readErr
+				p.endInput(readErr)
 			}
 		}
 	}

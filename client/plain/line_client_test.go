@@ -530,7 +530,7 @@ func TestPlainAsksAndHoldsLaterLines(t *testing.T) {
 }
 
 func TestScriptEndsAfterAUsageErrorThatLeadsElsewhere(t *testing.T) {
-	for _, line := range []string{"/dm ada hello", "/create Bad_Name", "/private Bad_Name"} {
+	for _, line := range []string{"/dm", "/dm ada hello", "/create Bad_Name", "/private Bad_Name"} {
 		synctest.Test(t, func(t *testing.T) {
 			f := chattest.ServeInBubble(t, "go")
 			ctx, s := f.Session(t)
@@ -541,4 +541,16 @@ func TestScriptEndsAfterAUsageErrorThatLeadsElsewhere(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestPlainHoldsTextAfterAMistypedJoin(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := chattest.ServeInBubble(t, "go", "tea")
+		ctx, s := f.Session(t)
+		var out strings.Builder
+		in := strings.NewReader("/shrug\nhello\n/jion tea\nsecret\n")
+		if err := Run(ctx, Options{Session: s, Room: "go", In: in, Out: &out}); err != nil || !slices.Equal(f.Texts(), []string{"hello"}) {
+			t.Errorf("ended with %v, and said %q:\n%s", err, f.Texts(), out.String())
+		}
+	})
 }

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -55,6 +56,8 @@ func (s State) NamedUsers(text string, hasRest bool) (matches []UserMatch, isExa
 		matches = append(matches, UserMatch{User: username, Rest: rest})
 	}
 	if len(matches) > 0 {
+		// The longest name comes first. Namesakes keep their order, whoever has posted last.
+		slices.SortFunc(matches, func(a, b UserMatch) int { return cmp.Or(len(a.Rest)-len(b.Rest), strings.Compare(a.User, b.User)) })
 		return matches, true
 	}
 	if !hasRest {

@@ -102,7 +102,7 @@ func (p *palette) draw(f *view.Frame, w, bottom int) {
 	}
 	p.visible, p.top = choices[first:min(first+rows, len(choices))], bottom-rows
 	for i, c := range p.visible {
-		drawChoice(f, withDisplayName(f.State, c), bottom-rows+i, w, nameWidth, first+i == chosen)
+		drawChoice(f, withDisplayName(f.State, c), bottom-rows+i, w, nameWidth, first+i == chosen && f.State.Palette.Chosen.Name != "")
 	}
 	if len(choices) == 0 {
 		f.Canvas.Put(3, bottom-1, w-3, f.Theme.Dim, canvas.Shorten(noMatchText(f.State.Palette), w-3))

@@ -5,7 +5,9 @@ import (
 	"slices"
 	"strings"
 
+	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/state"
+	"positivity-exchange/comms"
 )
 
 // maxCompletions is how many completions the page lists.
@@ -64,7 +66,7 @@ func (s *session) act(a action) (changed bool) {
 		}
 		s.complete(a.Text)
 	case "describe":
-		s.describing = a.outgoing()
+		s.describing = a.outgoing(s.clockLayout())
 	case "typing":
 		if a.Room == s.st.Active {
 			s.chat.ReportTyping()
@@ -106,12 +108,14 @@ func (s *session) send(a action) {
 		return
 	}
 	if a.Opens {
-		s.opening[a.ID] = true
+		s.opening[a.ID] = comms.Answer{}
 	}
-	thread := s.st.Current().Thread
-	s.chat.Send(a.outgoing(), views{s})
+	before := s.st.Current().Thread
+	hasRun := s.chat.Send(a.outgoing(s.clockLayout()), views{s})
 	s.adoptOverlay()
-	s.adoptThread(thread)
+	if line, _ := syntax.Parse(a.Text); line.Command == "thread" && a.Opens && hasRun {
+		s.adoptThread(a, before)
+	}
 }
 
 // open opens the room that the user has chosen, at message a.Seq unless that is 0.
@@ -138,7 +142,7 @@ func (s *session) goToNextUnread(a action) {
 	if room == "" {
 		s.chat.Say("no unread messages")
 	}
-	s.next.setOpened(a.ID, s.roomLink(cmp.Or(room, a.Room)), seq)
+	s.next.setOpened(a.ID, openedPlace{roomLink: s.roomLink(cmp.Or(room, a.Room)), Seq: seq})
 	s.next.setOutcome(a.ID, "")
 }
 

@@ -72,8 +72,8 @@ func loadAssets(salt ...string) (assets, error) {
 	}
 	joinStyles(contents)
 	placeholders := strings.NewReplacer("{{build}}", a.build, "{{preloads}}", preloads.String(), "{{commands}}", commandKinds())
-	// Comments are a third of the scripts. The lines stay, so that stack traces match the source.
-	commentLine := regexp.MustCompile(`(?m)^\t*(//.*|/\*\*|/\*\*[^*\n]*\*/| \*( .*|/)?)$`)
+	// Comments and indentation are a third of the scripts. The lines stay, so that stack traces match the source.
+	commentLine := regexp.MustCompile(`(?m)^\t*(//.*|/\*\*|/\*\*[^*\n]*\*/| \*( .*|/)?)$|^\t+`)
 	for name, content := range contents {
 		url, isStatic := strings.CutPrefix(name, "static")
 		if !isStatic {
@@ -123,14 +123,14 @@ func joinStyles(contents map[string][]byte) {
 
 // commandKinds returns the names and aliases of the slash commands, each followed by a colon and its kind. A command that
 // opens a room is "again" or "once", which says whether the page may repeat it after a lost connection. A command that
-// needs no room is "anywhere". /dm is either, depending on its arguments.
+// needs no room is "anywhere". /dm and /thread depend on their arguments.
 func commandKinds() string {
 	var words []string
 	for _, c := range syntax.Commands() {
 		kind := ""
 		switch repeats, opens := command.OpeningCommands()[c.Name]; {
-		case c.Name == "dm":
-			kind = "dm"
+		case c.Name == "dm", c.Name == "thread":
+			kind = c.Name
 		case repeats:
 			kind = "again"
 		case opens:

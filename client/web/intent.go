@@ -23,10 +23,10 @@ type question struct {
 }
 
 // outgoing returns the line of a "send" or "describe" action.
-func (a action) outgoing() chat.Outgoing {
+func (a action) outgoing(clock string) chat.Outgoing {
 	o := chat.Outgoing{
 		Room: a.Room, Line: a.Text, ID: a.ID, Seen: a.Seen, IsNew: a.IsNew, ReplyTo: a.Reply, InThread: a.Thread, File: a.File,
-		AlsoInRoom: a.Also, Sight: a.Sight, Linked: a.Linked,
+		AlsoInRoom: a.Also, Sight: a.Sight, Linked: a.Linked, Clock: clock,
 	}
 	if a.Line != "" {
 		o.Line, o.IsExact = a.Line, true
@@ -41,7 +41,7 @@ func (s *session) describe() {
 		s.sent.description = description{}
 		return
 	}
-	intent := s.chat.Describe(o, s.clockLayout())
+	intent := s.chat.Describe(o)
 	d := description{Room: o.Room, Text: o.Line, Does: intent.Does, Seq: intent.Seq, Fix: intent.Fix}
 	if !intent.Waits() && !intent.IsRefused && intent.Line != o.Line {
 		d.Line = intent.Line
@@ -54,8 +54,8 @@ func (s *session) describe() {
 // takeOutcomes adds the results of the page's lines to the next frame.
 func (s *session) takeOutcomes() {
 	for _, opened := range s.chat.TakeOpened() {
-		if s.opening[opened.ID] {
-			s.next.setOpened(opened.ID, s.roomLink(opened.Room), opened.Seq)
+		if root, isAwaited := s.opening[opened.ID]; isAwaited {
+			s.next.setOpened(opened.ID, openedPlace{s.roomLink(opened.Room), opened.Seq, threadLink{User: root.User, Seq: root.Seq}})
 		}
 	}
 	for _, outcome := range s.chat.TakeOutcomes() {

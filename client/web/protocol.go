@@ -157,7 +157,8 @@ type roomLink struct {
 // openedPlace is where a line leads.
 type openedPlace struct {
 	roomLink
-	Seq uint64 `json:"seq"` // the message to show; 0 for the reading position
+	Seq    uint64     `json:"seq"` // the message to show; 0 for the reading position
+	Thread threadLink `json:"thread,omitzero"`
 }
 
 // alert is a desktop notification.

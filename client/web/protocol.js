@@ -36,6 +36,7 @@
 /** @typedef {{text: string, word: string, list: string[] | null, names: string[]}} Completions */
 /** @typedef {{pushKey: string, endpoint: string, canSavePasskey: boolean, passkeys: string, offerPasskey: boolean}} DeviceState */
 /** @typedef {{user: string, seq: number}} Reply */
+/** @typedef {RoomLink & {seq: number, thread?: Reply}} OpenedPlace */
 /** @typedef {{onScreen: number[], newest: number, isBlank: boolean, isSending: boolean}} Sight */
 /** @typedef {{room: string, text: string, does: string, seq: number, line: string, fix: string}} Description */
 /** @typedef {{label: string, line: string, exact: boolean}} Option */
@@ -56,7 +57,7 @@
  * @property {string[]} [gone]
  * @property {ScrollRequest} [scroll]
  * @property {Record<string, string>} [outcomes]
- * @property {Record<string, RoomLink & {seq: number}>} [opened]
+ * @property {Record<string, OpenedPlace>} [opened]
  * @property {Record<string, Question>} [questions]
  * @property {Description} [description]
  * @property {DeviceState} [device]

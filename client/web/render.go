@@ -2,6 +2,7 @@ package web
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"hash/crc32"
@@ -71,20 +72,20 @@ func (f *frame) setPart(id, html string) {
 	f.Parts[id] = html
 }
 
-// setOutcome reports that the line with an ID has succeeded, or why it has failed.
+// setOutcome reports that the line with an ID has succeeded, or why it has failed. The first failure counts.
 func (f *frame) setOutcome(id, failure string) {
 	if f.Outcomes == nil {
 		f.Outcomes = map[string]string{}
 	}
-	f.Outcomes[id] = failure
+	f.Outcomes[id] = cmp.Or(f.Outcomes[id], failure)
 }
 
 // setOpened reports the room that the line with an ID leads to.
-func (f *frame) setOpened(id string, room roomLink, seq uint64) {
+func (f *frame) setOpened(id string, place openedPlace) {
 	if f.Opened == nil {
 		f.Opened = map[string]openedPlace{}
 	}
-	f.Opened[id] = openedPlace{room, seq}
+	f.Opened[id] = place
 }
 
 func parseTemplates() (*template.Template, error) {

@@ -13,6 +13,7 @@ import (
 	"positivity-exchange/client/chat"
 	"positivity-exchange/client/profile"
 	"positivity-exchange/client/state"
+	"positivity-exchange/comms"
 )
 
 const (
@@ -58,8 +59,8 @@ type session struct {
 	panel      panel
 	switcher   switcher
 	pins       pins
-	choice     int             // see pageState.Choice
-	opening    map[string]bool // IDs of the commands whose room the page waits for
+	choice     int                     // see pageState.Choice
+	opening    map[string]comms.Answer // by ID of a command whose room the page waits for: the root of its thread, if any
 	signIn     signIn
 	describing chat.Outgoing // the text in the page's input, if the page wants its description
 	completing string        // the text whose completions wait for the directory
@@ -76,7 +77,7 @@ type session struct {
 }
 
 func newSession(h *Handler, browser Browser, origin string, hello action) *session {
-	s := &session{handler: h, key: browser.Key, received: make(chan received), opening: map[string]bool{}}
+	s := &session{handler: h, key: browser.Key, received: make(chan received), opening: map[string]comms.Answer{}}
 	s.device = ownDevice{name: browser.Device, origin: origin}
 	s.localeHas12Hours = hello.Hour12
 	s.ctx, s.stop = context.WithCancel(h.ctx)

@@ -35,6 +35,7 @@ type switcherPanel struct {
 	OnlyUsers bool
 	Rooms     []roomItem // best first
 	NewRoom   *newRoom   // nil unless a room could be created with the query as its title
+	IsTie     bool       // Enter opens nothing; see command.IsTie
 	Pending   bool       // the list may still change
 	err       error      // why it is unknown whether the query names an account
 
@@ -114,7 +115,9 @@ func (s *session) switcherPanel(dialog, text string) switcherPanel {
 	if r := st.Room(p.Query); r != nil && comms.IsPrivate(r.Name) { // by its full name
 		add(r)
 	}
-	for _, choice := range command.Choices(st) {
+	choices := command.Choices(st)
+	p.IsTie = command.IsTie(st, choices)
+	for _, choice := range choices {
 		if r := st.Room(choice.Room); r != nil {
 			add(r)
 		} else if !strings.HasPrefix(choice.Name, "/") {
@@ -191,7 +194,7 @@ func (s *session) answerQueries() {
 			s.next.setOutcome(a.ID, errorText(err))
 			continue
 		}
-		s.next.setOpened(a.ID, s.roomLink(room), 0)
+		s.next.setOpened(a.ID, openedPlace{roomLink: s.roomLink(room)})
 		s.next.setOutcome(a.ID, "")
 	}
 }

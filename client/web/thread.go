@@ -56,18 +56,16 @@ func (s *session) openThread(a action) {
 // announceThread makes renderThread tell the page to show the open thread.
 func (s *session) announceThread() { s.sent.threadRoot, s.sent.thread = 0, "" }
 
-// adoptThread makes the page show the thread that a command has opened in place of the one before.
-func (s *session) adoptThread(before state.Thread) {
-	r := s.st.Current()
-	if r.Thread.Root == 0 || r.Thread == before {
+// adoptThread hands the thread that a command has opened to the page, which opens it if the user still waits for it.
+func (s *session) adoptThread(a action, before state.Thread) {
+	root, isLoaded := s.st.ThreadAddress(s.st.Current())
+	s.st = s.st.Update(s.st.Active, func(r *state.Room) { r.SetThread(before) })
+	if isLoaded && a.Room == s.st.Active {
+		s.opening[a.ID] = root
 		return
 	}
-	if _, ok := s.st.ThreadAddress(r); ok {
-		s.announceThread()
-		return
-	}
-	s.st = s.st.Update(r.Name, func(r *state.Room) { r.SetThread(before) })
-	s.chat.Fail("That message is not loaded. Scroll to it, and open its thread there.")
+	delete(s.opening, a.ID)
+	s.next.setOutcome(a.ID, "That message is not loaded. Scroll to it, and open its thread there.")
 }
 
 // renderThread adds the open thread to the next frame if it has changed.

@@ -1,6 +1,6 @@
 // Files are attached by button, paste or drop, and wait in their room's composer, where they can be renamed or removed.
 // Sending uploads them one at a time, and hands each message to the outbox.
-/** @import {Entry, Reply, RoomLink} from '../protocol.js' */
+/** @import {Entry, OpenedPlace, Reply, RoomLink} from '../protocol.js' */
 import {$, dialog, find, input, instantiate} from './dom.js'
 import {showConfirmation, showNotice} from './notices.js'
 import {newEntry, nextTime, post, release} from './outbox.js'
@@ -166,11 +166,11 @@ export function sendAttachments({id, reply, also}) {
 /**
  * moveAttachments gives the files of a placeholder their room.
  * @param {string} placeholder
- * @param {RoomLink | null} to is null if the room did not open
+ * @param {OpenedPlace | null} to is null if the room did not open
  */
 export function moveAttachments(placeholder, to) {
 	for (const attachment of attachments.filter(a => a.to.room === placeholder)) {
-		if (to) attachment.to = {room: to.room, label: to.label}
+		if (to) Object.assign(attachment, {to: {room: to.room, label: to.label}, thread: to.thread ?? null})
 		else if (attachment.caption) setSending(attachment, undefined, 'the room for this file did not open.')
 	}
 	showAttachments()

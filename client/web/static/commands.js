@@ -15,8 +15,12 @@ const nameIn = text => (text.match(/^\/(?!me )([^\s/]+)(\s|$)/) ?? text.match(/^
 /** @param {string} text */
 export const isCommand = text => !!nameIn(text)
 
-/** @param {string} text */
-export const isUnknown = text => text.startsWith('/') && isCommand(text) && !kinds.has(nameIn(text))
+/** @param {string} text is an unknown command, or one that opens a room but names none */
+export function isIncomplete(text) {
+	const kind = kinds.get(nameIn(text))
+	const lacksRoom = ['again', 'once', 'dm'].includes(kind ?? '') && !text.includes(' ')
+	return text.startsWith('/') && isCommand(text) && (kind === undefined || lacksRoom)
+}
 
 /** @param {string} text */
 export const isRepeatable = text => ['again', 'dm'].includes(kinds.get(nameIn(text)) ?? '')
@@ -32,6 +36,7 @@ export const needsNoRoom = text => kinds.get(nameIn(text)) === 'anywhere' || pos
  * @param {string} text
  */
 export function placeIn(text) {
+	if (kinds.get(nameIn(text)) === 'thread') return /^\S+( +#?\d+)?$/.test(text) ? 'Thread' : ''
 	const opens = isRepeatable(text) || kinds.get(nameIn(text)) === 'once'
 	return opens && !postsInNamedRoom(text) ? text.match(/^\s*\S+ +(?:"([^"]+)|(\S+))/)?.slice(1).join('') ?? '' : ''
 }

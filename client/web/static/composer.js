@@ -1,7 +1,7 @@
 // Sending what the user has written.
 /** @import {Entry} from '../protocol.js' */
 import {hasAttachments, sendAttachments} from './attachments.js'
-import {isCommand, isRepeatable, isUnknown, needsNoRoom, placeIn} from './commands.js'
+import {isCommand, isIncomplete, isRepeatable, needsNoRoom, placeIn} from './commands.js'
 import {handleCompletionKey, hideCompletions} from './completions.js'
 import {cancel, openWith} from './destination.js'
 import {$, closest, input, touch} from './dom.js'
@@ -44,7 +44,7 @@ function submit() {
 	const withFiles = !entry.command && !state.failure && hasAttachments()
 	if (!text && !withFiles) return
 	if (new Blob([JSON.stringify(entry)]).size > maxActionBytes) return showNotice('Not sent: the message is too long.')
-	if (!context.edit && isUnknown(text)) return run(text, state.origin) // It stays in the input, and the server suggests another.
+	if (!context.edit && isIncomplete(text)) return run(text, state.origin) // It stays in the input, and the server explains why.
 	hideCompletions()
 	try {
 		if (placeIn(entry.text)) return openWith(entry, clearDraft)
@@ -141,7 +141,7 @@ input.addEventListener('keydown', e => {
 	if (handleCompletionKey(e) || handleIntentKey(e)) return e.preventDefault()
 	const enterSends = e.ctrlKey || e.metaKey || !touch.matches && !isInCodeBlock()
 	if (e.key === 'Escape' && (context.reply || context.edit)) setContext({})
-	else if (e.key === 'Escape' && isPlaceholder(state.room)) choose(state.origin)
+	else if (e.key === 'Escape' && state.failure) choose(state.origin)
 	else if (e.key === 'Escape' && state.thread) closeThread()
 	else if (e.key === 'Escape') goToEnd()
 	else if (e.key === 'Enter' && !e.shiftKey && enterSends) submit()

@@ -1,6 +1,6 @@
 // The input's destination: a room, a placeholder for a place that is opening, or a placeholder that has failed. Text
 // never falls back to another room. client/chat/destination.go has the same rules for the terminal.
-/** @import {Entry, RoomLink} from '../protocol.js' */
+/** @import {Entry, OpenedPlace, RoomLink} from '../protocol.js' */
 import {dropAttachments, moveAttachments} from './attachments.js'
 import {isRepeatable, placeIn} from './commands.js'
 import {$, find, input} from './dom.js'
@@ -8,7 +8,7 @@ import {draftOf, hasDraft, moveDraft, saveDraft, showDraft, takeDraft} from './d
 import {choose, enter, request, showRoom} from './navigation.js'
 import {discard, entryOf, failEntries, moveEntries, newEntry, notOpened, post, questions, showIn, showOutbox} from './outbox.js'
 import {isPlaceholder, newID, placeholderFor, placeOf, state} from './state.js'
-import {requestThread} from './thread.js'
+import {openThread, requestThread} from './thread.js'
 
 /** takeLinkedText removes what the user has typed for state.linked from the input, because that is in a thread. */
 export function takeLinkedText() {
@@ -60,17 +60,18 @@ const labelOf = entry => (entry.do === 'send' ? placeIn(entry.text) : entry.text
 /**
  * resolve replaces the placeholder of a command with the room that the command has opened.
  * @param {string} id
- * @param {RoomLink & {seq: number}} link
+ * @param {OpenedPlace} link
  */
 export function resolve(id, link) {
 	const placeholder = placeholderFor(id)
 	showIn(id, link)
 	const ownDraft = draftOf(link.room)
-	moveDraft(placeholder, link.room)
+	moveDraft(placeholder, link.thread ? `${link.room}/${link.thread.seq}` : link.room)
 	moveAttachments(placeholder, link)
 	if (state.room === placeholder) {
 		choose(link, link.seq)
 		state.linked.draft = ownDraft
+		if (link.thread) openThread(link.thread)
 	} else if (state.room === link.room) {
 		showDraft()
 	}

@@ -11,7 +11,7 @@ import {leaveStep, pushStep, replaceStep} from './history.js'
 import {describe} from './intent.js'
 import {showNotice} from './notices.js'
 import {showOutbox} from './outbox.js'
-import {closePanel} from './panels.js'
+import {closePanel, keepsFocus} from './panels.js'
 import {switchRows} from './rows.js'
 import {currentPlace, goToEnd, leaveRoom, position, restoreScroll, returnTo} from './scroll.js'
 import {closeSearch, hasSearch, searchCoversRoom, showResults, uncoverRoom} from './search.js'
@@ -111,6 +111,7 @@ export function enter({room, label}) {
 /** reveal uncovers the chosen room for typing. */
 function reveal() {
 	replaceStep(null, address())
+	if (keepsFocus()) return
 	closePanel()
 	uncoverRoom()
 	showList(false)

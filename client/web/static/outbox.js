@@ -1,5 +1,5 @@
 // The outbox. A message stays in the storage, and is resent under the same ID, until its outcome arrives.
-/** @import {Entry, Option, Question, RoomLink} from '../protocol.js' */
+/** @import {Entry, OpenedPlace, Option, Question, RoomLink} from '../protocol.js' */
 import {isCommand} from './commands.js'
 import {send} from './connection.js'
 import {$} from './dom.js'
@@ -192,11 +192,11 @@ export function settle(id, failure) {
 /**
  * moveEntries gives the entries of a placeholder their room, and sends them.
  * @param {string} placeholder
- * @param {RoomLink & {seq: number}} to
+ * @param {OpenedPlace} to
  */
-export function moveEntries(placeholder, {room, label, seq}) {
+export function moveEntries(placeholder, {room, label, seq, thread}) {
 	for (const entry of entries().filter(entry => entry.room === placeholder)) {
-		const moved = {...entry, room, label, seen: state.lastSeqs.get(room) ?? 0, linked: seq}
+		const moved = {...entry, room, label, seen: state.lastSeqs.get(room) ?? 0, linked: seq, reply: thread, thread: !!thread}
 		rewrite(moved)
 		transmit(moved)
 	}

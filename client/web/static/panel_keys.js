@@ -18,7 +18,7 @@ function chooseFirst() {
 	search.enterPressed = false
 	if (dialog.dataset.name === 'emoji') search.enterPressed = true // emoji.js is still loading
 	else if (!query.value && dialog.querySelector('.picked')) findAll(dialog, '.picked .primary')[0]?.click()
-	else if (search.listed === query.value) findAll(dialog, findsRooms() ? '.list > a' : '.list > :is(a, button)')[0]?.click()
+	else if (search.listed === query.value) findAll(dialog, findsRooms() ? '.list:not(.tie) > a' : '.list > :is(a, button)')[0]?.click()
 	else if (findsRooms()) goTo(query.value.trim().toLowerCase())
 	else search.enterPressed = true
 }

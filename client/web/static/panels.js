@@ -105,6 +105,9 @@ export function openSearch() {
 	searchField.select()
 }
 
+/** keepsFocus reports whether a late response must leave a search field alone, or the rest of the query would be posted. */
+export const keepsFocus = () => state.inFrame && ((dialog.open && !query.hidden) || document.activeElement === searchField)
+
 export function closePanel() {
 	if (!dialog.dataset.name) return
 	dialog.dataset.name = ''

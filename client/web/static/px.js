@@ -53,6 +53,16 @@ function hello() {
 }
 
 /** @param {Frame} frame */
+function handleFrame(frame) {
+	state.inFrame = true
+	try {
+		applyFrame(frame)
+	} finally {
+		state.inFrame = false
+	}
+}
+
+/** @param {Frame} frame */
 function applyFrame(frame) {
 	if (frame.reload) return location.reload()
 	if (frame.noCookie) return handleNoCookie()
@@ -240,7 +250,7 @@ $('use-passkey').addEventListener('click', () => {
 const move = (onlyLeave = false) => import('./move.js').then(module => module.move(onlyLeave)).catch(() => false)
 
 function start() {
-	listen({hello, frame: applyFrame, lost: handleLoss})
+	listen({hello, frame: handleFrame, lost: handleLoss})
 	addEventListener('online', wake)
 	addEventListener('storage', handleStorage)
 	document.addEventListener('visibilitychange', wake)

@@ -9,6 +9,8 @@ export const state = {
 	},
 	/** The page is connected and logged in. */
 	online: false,
+	/** A frame is being applied, so a change is not the user's doing. */
+	inFrame: false,
 	/** Counts how often it has become online. */
 	connections: 0,
 	/** Why the server has no session for the page, if it has said so. */

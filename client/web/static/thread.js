@@ -8,7 +8,7 @@ import {draftOf, showDraft} from './drafts.js'
 import {closeStep, pushStep, replaceStep} from './history.js'
 import {describe} from './intent.js'
 import {showOutbox} from './outbox.js'
-import {closePanel} from './panels.js'
+import {closePanel, keepsFocus} from './panels.js'
 import {markTarget, restoreScroll} from './scroll.js'
 import {uncoverRoom} from './search.js'
 import {placeOf, state} from './state.js'
@@ -37,8 +37,10 @@ export function resumeThread(seq) {
 
 /** @param {Reply & {at?: number}} root of a thread in the chosen room, and the reply at which it opens */
 export function openThread({user, seq, at = 0}) {
-	closePanel()
-	uncoverRoom()
+	if (!keepsFocus()) {
+		closePanel()
+		uncoverRoom()
+	}
 	const isOther = seq !== state.thread?.seq
 	const isNewStep = !state.thread && !isFromURL
 	if (isOther) {
@@ -87,7 +89,7 @@ export function writeIn(inThread, focus = true) {
 	showOutbox()
 	describe()
 	restoreScroll()
-	if (focus) input.focus()
+	if (focus && !keepsFocus()) input.focus()
 }
 
 /** @param {boolean} inThread */
