@@ -107,6 +107,7 @@ func TestUnreadListsWhatAddressesTheUser(t *testing.T) {
 		{name: "conversation", room: "ada+bob", log: "bob hi|ada hi|bob >>2 ok|bob =1 @ada",
 			want: "[[1 1] [3 3]], 1 mention, 3 direct, 4>1 mention"},
 		{name: "reply in the room", log: "ada q|bob >1 a", want: "[[2 2]], 2 reply"},
+		{name: "only a later part", log: "bob 1/2 a|bob 2/2 @ada", from: 2, want: "[], 2>1 mention"},
 		{name: "only the ranges", log: "bob @ada|bob @ada", from: 2, want: "[[2 2]], 2 mention"},
 
 		{name: "another user's thread", log: "bob q|eve >>1 a|eve >1 b", want: "[[1 1] [3 3]]"},

@@ -23,7 +23,8 @@ func (r *Room) uncheckNew(rec comms.Record, reason string, s State) {
 	reader := s.Reader()
 	if !rec.Fields.ChangesMessages() {
 		hasUnknownRoot := reason != "" && rec.Fields.InThread()
-		if hasUnknownRoot || reason == "" && reader.DependsOnThread(rec, 0) && s.mayFollow(r, rec) {
+		hasUnknownStart := reason != "" && isLaterPart(rec.ID) && r.firstPart(rec) == rec.Seq
+		if hasUnknownRoot || hasUnknownStart || reason == "" && reader.DependsOnThread(rec, 0) && s.mayFollow(r, rec) {
 			r.Uncheck(comms.Span{rec.Seq, rec.Seq})
 		}
 		return

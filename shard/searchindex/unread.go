@@ -15,6 +15,9 @@ import (
 // maxUnreadRecords is how many records one call of Unread examines.
 const maxUnreadRecords = 10_000
 
+// partSearchRange is how many records before a part of a long message are searched for its first part.
+const partSearchRange = 500
+
 // UnreadQuery describes what Unread looks for; see comms.ListUnread.
 type UnreadQuery struct {
 	comms.UnreadQuery
@@ -28,7 +31,7 @@ type UnreadQuery struct {
 // Unread applies the attention rule to ranges of records. It reads only those, and the threads of the replies among
 // them. It may return ErrIndexing.
 func (room Room) Unread(ctx context.Context, q UnreadQuery) (comms.RoomUnread, error) {
-	u := unreadScan{reader: reader{Room: room}, q: q, replies: map[uint64]comms.Record{}, firstParts: map[string]uint64{}}
+	u := unreadScan{reader: reader{Room: room}, q: q, replies: map[uint64]comms.Record{}}
 	u.RoomUnread = comms.RoomUnread{Room: room.Name, To: room.Last, Head: room.Last}
 	if err := u.scan(ctx); err != nil {
 		return comms.RoomUnread{}, err
@@ -48,10 +51,9 @@ func (room Room) Unread(ctx context.Context, q UnreadQuery) (comms.RoomUnread, e
 type unreadScan struct {
 	reader
 	comms.RoomUnread
-	q          UnreadQuery
-	current    []entry                 // the block of the last record that was read
-	replies    map[uint64]comms.Record // the messages whose threads are needed, by sequence number
-	firstParts map[string]uint64       // of long messages, by author and shared ID
+	q       UnreadQuery
+	current []entry                 // the block of the last record that was read
+	replies map[uint64]comms.Record // the messages whose threads are needed, by sequence number
 }
 
 // record returns a record, or the zero Record if it has expired.
@@ -114,12 +116,15 @@ func (u *unreadScan) examine(ctx context.Context, rec comms.Record) error {
 			return err
 		}
 	}
-	first := u.firstPart(message)
 	reason := u.q.Reader.Reason(message, u.q.IsDirect)
 	if message.Seq != rec.Seq && reason != comms.ReasonMention {
 		return nil // A later edit has removed the mention again.
 	}
 	if reason != "" {
+		first, err := u.firstPart(ctx, message)
+		if err != nil {
+			return err
+		}
 		item := attention.Item(message, reason)
 		item.Seq, item.Message, item.Time = rec.Seq, first, rec.Time
 		u.Items = append(u.Items, item)
@@ -132,16 +137,19 @@ func (u *unreadScan) examine(ctx context.Context, rec comms.Record) error {
 	return nil
 }
 
-// firstPart returns the first part of a long message if the scan has passed it, and otherwise the record itself.
-func (u *unreadScan) firstPart(rec comms.Record) uint64 {
+// firstPart returns the first part of a long message, or the record itself if there is none nearby.
+func (u *unreadScan) firstPart(ctx context.Context, rec comms.Record) (uint64, error) {
 	part, isPart := comms.FindPart(rec.ID)
-	if isPart && part.Number == 1 {
-		u.firstParts[rec.User+" "+part.Of] = rec.Seq
+	if !isPart || part.Number == 1 {
+		return rec.Seq, nil
 	}
-	if !isPart {
-		return rec.Seq
+	first := comms.Part{Of: part.Of, Number: 1, Count: part.Count}.ID()
+	for seq := rec.Seq - 1; seq >= max(u.First, 1) && rec.Seq-seq <= partSearchRange; seq-- {
+		if earlier, err := u.record(ctx, seq); err != nil || earlier.ID == first && earlier.User == rec.User {
+			return seq, err
+		}
 	}
-	return cmp.Or(u.firstParts[rec.User+" "+part.Of], rec.Seq)
+	return rec.Seq, nil
 }
 
 // addThreads adds the replies that address the user as a follower, and the roots of the items.
