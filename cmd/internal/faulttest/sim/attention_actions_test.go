@@ -36,6 +36,7 @@ func (w *team) act() {
 	case n < 38:
 		w.markUnread(d, r)
 	case n < 40:
+		d.acknowledge() // The model counts held messages as displayed; leaveUnattended covers them.
 		w.restartGateway(d)
 	case n < 42:
 		w.leaveUnattended(d, r)
