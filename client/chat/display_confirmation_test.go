@@ -3,6 +3,7 @@ package chat
 import (
 	"context"
 	"io"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -190,4 +191,23 @@ func TestMessageForTheUserKeepsItsMarkUntilSheActs(t *testing.T) {
 			t.Errorf("%s, after a key: shared as seen %t, saved as seen %t", name, shared, saved)
 		}
 	}
+}
+
+func TestReplyIsStoredAsSeenWhenTheNextKeyQuits(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f, a, _ := newAccountFrontEnd(t)
+		reply, root := testMessage("go", "bob", "", 2), comms.Answer{User: "bob", Seq: 1}
+		reply.Content, reply.Fields = root.Content("@ada yes"), root.Fields().WithInThread()
+		a.st.Overlay = state.OverlayHelp // keeps the first message unread
+		a.st = a.st.Apply(testMessage("go", "bob", "lunch?", 1)).Apply(reply).ShownInThread([]uint64{2})
+		a.RecordActivity()
+		if err := a.reads.prepareStoreRead()(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		f.Mu.Lock()
+		defer f.Mu.Unlock()
+		if !slices.ContainsFunc(f.Facts, func(c comms.SetFact) bool { return c.Key == comms.FactSeen && c.Value == "go:2!1" }) {
+			t.Errorf("stored %v, want the reply as seen", f.Facts)
+		}
+	})
 }

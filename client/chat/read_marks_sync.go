@@ -166,6 +166,9 @@ func (t *readMarks) prepareStoreRead() func(ctx context.Context) error {
 		return func(context.Context) error { return nil }
 	}
 	s, changed := t.session, slices.DeleteFunc(t.shared.Facts(), t.st.Personal.Has)
+	if seen, isNew := t.confirmedState().SeenAheadFact(); isNew {
+		changed = append(changed, seen) // The key that quits may have acknowledged a reply.
+	}
 	return func(ctx context.Context) (err error) {
 		for _, fact := range changed {
 			err = errors.Join(err, s.SetFact(ctx, comms.PersonalRoom(s.User()), fact))
