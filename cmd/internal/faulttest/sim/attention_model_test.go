@@ -184,7 +184,7 @@ func (r *modelRoom) follows(user string, reply *post, choices []choice, asOf uin
 	return last.follows || slices.ContainsFunc(r.posts, func(p *post) bool {
 		named, isNamed := p.mentions[user]
 		isInvolved := p.author == user || isNamed && named.seq <= asOf && !p.isLong // Only a first part counts.
-		isGone := p.isDeleted && p.target != nil // The author of a deleted root has still started the thread.
+		isGone := p.isDeleted && p.target != nil                                    // The author of a deleted root has still started the thread.
 		return isInvolved && !isGone && p.root() == reply.root() && p.seq > last.after && p.seq < reply.seq
 	})
 }
