@@ -40,6 +40,7 @@ func (r *remoteReader) show(room, text string, seq uint64) {
 	r.Apply(testMessage(room, "bob", text, seq))
 	if room == r.st.Active {
 		r.st = r.st.Shown([]uint64{seq})
+		r.SetView(View{Room: room, Records: loadedRecords(r.st)})
 	}
 	r.FrameSent()
 	r.tick()
@@ -175,6 +176,7 @@ func TestMessageForTheUserKeepsItsMarkUntilSheActs(t *testing.T) {
 		a.st = a.st.Apply(testMessage(m.Room, "ada", "lunch?", 1))
 		a.RecordActivity()
 		a.st = a.st.Apply(m).ShownInThread([]uint64{2})
+		a.SetView(View{Room: a.st.Active, Messages: []uint64{2}})
 		isSeen := func() (shared, saved bool) {
 			room := a.persist.stateToSave().Rooms[m.Room]
 			mark := comms.Mark{Read: room.Read, Unseen: room.Unseen}
@@ -200,6 +202,7 @@ func TestReplyIsStoredAsSeenWhenTheNextKeyQuits(t *testing.T) {
 		reply.Content, reply.Fields = root.Content("@ada yes"), root.Fields().WithInThread()
 		a.st.Overlay = state.OverlayHelp // keeps the first message unread
 		a.st = a.st.Apply(testMessage("go", "bob", "lunch?", 1)).Apply(reply).ShownInThread([]uint64{2})
+		a.SetView(View{Room: a.st.Active, Messages: []uint64{2}})
 		a.RecordActivity()
 		if err := a.reads.prepareStoreRead()(t.Context()); err != nil {
 			t.Fatal(err)

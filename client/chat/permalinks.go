@@ -85,6 +85,7 @@ func (c *Controller) loadLinked(linked linkedMessage) {
 		r := c.st.Room(room)
 		if d == c.st.Destination {
 			c.st.Destination = nil // The front end opens the room, which must not count as another choice.
+			c.endUnreadMark(room)
 			c.showRecord(r, linked)
 			c.st.Destination = d
 		}

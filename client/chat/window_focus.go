@@ -1,6 +1,7 @@
 package chat
 
 import (
+	"slices"
 	"time"
 
 	"positivity-exchange/client/state"
@@ -38,10 +39,10 @@ func (c *core) RecordInput() {
 }
 
 // RecordPresence records an action that has no other effect, such as a movement of the pointer. Like any input, it
-// clears on the user's other devices the marks of the messages that have arrived on this screen.
+// clears on the user's other devices the marks of the messages that have arrived on this screen, and are still there.
 func (c *core) RecordPresence() {
 	c.attention.lastInputAt = c.opts.Now()
-	*c.st = c.st.Acknowledge()
+	*c.st = c.st.Acknowledge(slices.Concat(c.view.Records, c.view.Messages))
 }
 
 // FocusedState returns the state as it would be if the window had focus, with the visible records marked as read.

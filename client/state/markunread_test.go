@@ -10,7 +10,7 @@ import (
 // markedFrom returns ada's state after she has marked #go as unread from a message on, and has returned to it.
 func markedFrom(t *testing.T, s State, seq uint64) State {
 	t.Helper()
-	s = s.Acknowledge()
+	s = s.Acknowledge(loadedSeqs(s))
 	mark, ok := s.ReadAll().UnreadFrom(seq)
 	if !ok {
 		t.Fatalf("#%d cannot be marked as unread", seq)
@@ -92,4 +92,11 @@ func TestMarkingAMessageAsUnreadKeepsEarlierUnreadOnes(t *testing.T) {
 	if mark, _ := s.UnreadFrom(2); mark.Seen().Overlaps(1, 1) {
 		t.Errorf("the position %v covers a message that was never displayed", mark)
 	}
+}
+
+func loadedSeqs(s State) (seqs []uint64) {
+	for _, l := range s.Current().Lines {
+		seqs = append(seqs, l.Seq)
+	}
+	return seqs
 }

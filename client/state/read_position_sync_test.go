@@ -186,7 +186,7 @@ func TestSkippedMentionStaysOnOtherDevices(t *testing.T) {
 	if r := desktop.Apply(textMessage("tea", "bob", "and on", 221)).Room("tea"); r.Unread() != 1 {
 		t.Errorf("%d unread after another message", r.Unread())
 	}
-	laptop = laptop.Acknowledge().Shown([]uint64{20})
+	laptop = laptop.Acknowledge(loadedSeqs(laptop)).Shown([]uint64{20})
 	if r := desktop.ReadElsewhere(laptop.Marks()).Room("tea"); r.Badge() != "↑" {
 		t.Errorf("once the laptop has shown it, the badge is %q", r.Badge())
 	}

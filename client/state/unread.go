@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"slices"
 
 	"positivity-exchange/comms"
@@ -123,11 +124,17 @@ func (r *Room) withParts(messages []uint64) []uint64 {
 	return all
 }
 
-// Acknowledge records an action of the user; see unread.Tracker.AwaitUser.
-func (s State) Acknowledge() State {
+// Acknowledge records an action of the user, who has these messages of the active room on the screen; see
+// unread.Tracker.AwaitUser.
+func (s State) Acknowledge(onScreen []uint64) State {
 	for _, r := range s.Rooms {
+		isOnScreen := func(seq uint64) bool {
+			l, _ := r.MessageOf(seq)
+			message := cmp.Or(s.Reader().MentionedByEdit(l.Record), l.Seq, seq)
+			return r.Name == s.Active && slices.Contains(onScreen, message)
+		}
 		if r.AwaitsUser() {
-			s = s.Update(r.Name, (*Room).Acknowledge)
+			s = s.Update(r.Name, func(r *Room) { r.Acknowledge(isOnScreen) })
 		}
 	}
 	return s

@@ -50,7 +50,7 @@ func (a *app) run(ctx context.Context) error {
 			// the response to that key, so it does not count as such activity.
 			byOthers = a.opts.Terminal != nil && a.chat.Idle() > time.Second
 		case <-a.resumeSignals: // resumed after an external stop: redraw, as other programs may have written to the terminal
-			if !a.editor.open {
+			if !a.editor.open { // This is no action of the user: a terminal that hangs up sends the signal too.
 				a.suspendScreenDuring(func() {})
 			}
 		case result := <-a.effects.Results:

@@ -112,19 +112,18 @@ func runEditor(ctx context.Context, command []string, noColor string) error {
 	return cmd.Run()
 }
 
-// suspendScreenDuring suspends the screen while meanwhile runs, and then redraws it.
-func (a *app) suspendScreenDuring(meanwhile func()) {
+// suspendScreenDuring suspends the screen while meanwhile runs, and reports whether it has the screen again.
+func (a *app) suspendScreenDuring(meanwhile func()) bool {
 	if err := a.screen.Suspend(); err != nil {
 		a.Say("%v", err)
-		return
+		return false
 	}
 	meanwhile()
-	a.resumeTerminal()
+	return a.resumeTerminal()
 }
 
 // resumeTerminal resumes the screen and reports whether it succeeded.
 func (a *app) resumeTerminal() bool {
-	a.chat.RegainFocus()
 	a.canvas.Invalidate()
 	if err := a.screen.Resume(); err != nil {
 		a.opts.Logger.Error("cannot restore the screen after running the external editor", "err", err)
@@ -140,6 +139,7 @@ func (a *app) editorEnded(name, file, draft string, err error) {
 	if !a.resumeTerminal() {
 		return
 	}
+	a.chat.RegainFocus()
 	wanted := a.editor.file == file
 	a.editor.file = ""
 	saved, readErr := os.ReadFile(file)

@@ -27,7 +27,7 @@ func (a *app) suspend() {
 		a.Say("cannot suspend: this process also serves other users")
 		return
 	}
-	a.suspendScreenDuring(func() {
+	hasResumed := a.suspendScreenDuring(func() {
 		if err := syscall.Kill(0, syscall.SIGTSTP); err != nil { // signals the whole process group
 			a.opts.Logger.Warn("stop", "err", err)
 		}
@@ -36,4 +36,7 @@ func (a *app) suspend() {
 		case <-time.After(suspendTimeout):
 		}
 	})
+	if hasResumed {
+		a.chat.RegainFocus()
+	}
 }

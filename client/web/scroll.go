@@ -31,7 +31,8 @@ type viewport struct {
 	stayedIn    string
 	stayedAtEnd bool
 
-	mostVisible int // the largest number of rows that were visible at once
+	onScreen    []uint64 // the messages of the room and of its open thread, as last reported
+	mostVisible int      // the largest number of rows that were visible at once
 
 	pending  *scrollRequest // for the next frame with rows
 	requests int            // number of scroll requests; reports that precede the last one are obsolete
@@ -113,6 +114,7 @@ func (s *session) applyView(a action) (changed bool) {
 			dropScrolledPast(r)
 		})
 	}
+	v.onScreen = slices.Concat(visible, lastScreenful(a.InThread))
 	v.legible = slices.DeleteFunc(visible, func(seq uint64) bool { return slices.Contains(obscured, seq) })
 	s.reportView()
 	if a.Focused == s.st.Blurred {
@@ -280,7 +282,7 @@ func (s *session) window() (first, last int, hasSpace bool) {
 // reportView tells the controller what the page displays, so that it loads what is missing there.
 func (s *session) reportView() {
 	r, w := s.st.Current(), &s.sent.window
-	view := chat.View{Room: r.Name, Records: s.viewport.legible, Lines: w.linesAbove, Height: searchPageRows}
+	view := chat.View{Room: r.Name, Records: s.viewport.legible, Messages: s.viewport.onScreen, Lines: w.linesAbove, Height: searchPageRows}
 	if w.hasSpace {
 		view.Gap, view.HasSpace = w.gapAbove, w.gapAbove == chat.SeqRange{}
 	}

@@ -1,15 +1,19 @@
 package systemtest
 
 import (
+	"cmp"
+	"encoding/json"
 	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 	"testing"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
 
@@ -180,4 +184,30 @@ func TestReadMarksSyncAcrossDevices(t *testing.T) {
 	screens[1].keys("M-a")
 	screens[1].seeText("mona: look")
 	screens[0].see("no mention any more", func(screen string) bool { return !strings.Contains(screen, "@1") })
+}
+
+// A terminal that hangs up sends SIGHUP and SIGCONT, neither of which shows that the user has seen anything.
+func TestClosedTerminalKeepsAnUnattendedMention(t *testing.T) {
+	router := useSharedCluster(t, "hangup").router
+	t.Parallel()
+	term := newTerminal(t)
+	w := term.client("hana", 80, 24, "--router", router, "--user", "hana", "--room", "hangup")
+	w.seeText("no messages yet")
+	mustPx(t, 0, "send", "--router", router, "--room", "hangup", "@hana call me")
+	w.seeText("call me")
+	pid := strconv.Itoa(w.pid())
+	term.tmux("kill-session", "-t", "="+w.name)
+	awaitExits([]string{pid})
+	files, _ := filepath.Glob(filepath.Join(strings.TrimPrefix(term.env[0], "XDG_STATE_HOME="), "*", "hana*", "client.json"))
+	if len(files) != 1 {
+		t.Fatalf("the saved states are %q, want one", files)
+	}
+	var saved state.Saved
+	text, err := os.ReadFile(files[0])
+	if err = cmp.Or(err, json.Unmarshal(text, &saved)); err != nil {
+		t.Fatal(err)
+	}
+	if room := saved.Rooms["hangup"]; room.Read > 0 && len(room.Unseen) == 0 {
+		t.Errorf("the mention is saved as seen: %+v", room)
+	}
 }

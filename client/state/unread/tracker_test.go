@@ -34,7 +34,7 @@ func (w *world) act() {
 	for seq := range w.log {
 		w.log[seq].isHeld, w.log[seq].isAwaited = false, false
 	}
-	w.Acknowledge()
+	w.Acknowledge(func(uint64) bool { return true })
 }
 
 // screen returns some consecutive records, and marks them as seen in the model.
@@ -231,5 +231,24 @@ func TestUnreadMarkReplacesAnOlderSavedPosition(t *testing.T) {
 	tracker.MarkUnread(mark)
 	if got := tracker.Mark(); got.String() != mark.String() {
 		t.Errorf("got the position %v, want %v", got, mark)
+	}
+}
+
+func TestHeldRecordThatLeftTheScreenStaysUnseen(t *testing.T) {
+	var tracker Tracker
+	tracker.AwaitUser(1)
+	for seq := uint64(1); seq <= 2; seq++ {
+		tracker.Arrive(comms.Position{Seq: seq}, true, true)
+		tracker.AddItem(comms.UnreadItem{Seq: seq, Message: seq})
+		tracker.Display([]uint64{seq})
+	}
+	confirmed := tracker
+	tracker.Acknowledge(func(seq uint64) bool { return seq == 2 })
+	rolledBack := tracker
+	rolledBack.RollBack(confirmed)
+	for name, mark := range map[string]comms.Mark{"now": tracker.Mark(), "as a remote device has confirmed": rolledBack.Mark()} {
+		if want := (comms.Spans{{1, 1}}); !slices.Equal(mark.Unseen, want) {
+			t.Errorf("%s: %v is unseen, want %v", name, mark.Unseen, want)
+		}
 	}
 }

@@ -95,8 +95,7 @@ func (t *Tracker) Display(messages []uint64) {
 func (t *Tracker) DisplayInThread(messages []uint64) {
 	seen := t.UnseenAmong(messages)
 	if t.AwaitsUser() {
-		forUser := t.itemSeqs(anyItem).Union(slices.Concat(t.unchecked, t.checking)...)
-		t.held = t.held.Union(seen.Within(forUser...).Within(comms.Span{t.awaitsFrom, comms.MaxSeq})...)
+		t.held = t.held.Union(seen.Within(t.mayBeForUser()...).Within(comms.Span{t.awaitsFrom, comms.MaxSeq})...)
 	}
 	t.See(seen)
 }
@@ -105,13 +104,34 @@ func (t *Tracker) DisplayInThread(messages []uint64) {
 // clears its mark on this client only, because the screen may be unattended.
 func (t *Tracker) AwaitUser(first uint64) { t.awaitsFrom = min(first, cmp.Or(t.awaitsFrom, first)) }
 
-// Acknowledge records an action of the user, which shows that the screen is attended.
-func (t *Tracker) Acknowledge() { t.awaitsFrom, t.held = 0, nil }
+// Acknowledge records an action of the user, which shows that the screen is attended. The held records that have left
+// the screen before that become unseen again.
+func (t *Tracker) Acknowledge(isOnScreen func(seq uint64) bool) {
+	for _, span := range t.held {
+		for seq := span[0]; seq <= span[1]; seq++ {
+			if !isOnScreen(seq) {
+				t.unsee(comms.Span{seq, seq})
+			}
+		}
+	}
+	t.awaitsFrom, t.held = 0, nil
+}
 
-// RollBack returns to an earlier copy, except for what is held, since the user may have acted meanwhile.
+func (t *Tracker) unsee(ranges ...comms.Span) {
+	t.seenAhead = t.seenAhead.Without(ranges...)
+	t.Uncheck(ranges...)
+}
+
+// RollBack returns to an earlier copy, except for what depends on the user's actions since.
 func (t *Tracker) RollBack(to Tracker) {
 	to.awaitsFrom, to.held = t.awaitsFrom, t.held
+	to.unsee(t.mayBeForUser()...)
 	*t = to
+}
+
+// mayBeForUser returns the unseen records that address the user, or may do so.
+func (t *Tracker) mayBeForUser() comms.Spans {
+	return t.itemSeqs(anyItem).Union(slices.Concat(t.unchecked, t.checking)...)
 }
 
 // See records that records were displayed on any client, without moving the read position past unread messages.

@@ -142,6 +142,8 @@ func (w *team) leaveUnattended(d *device, r *modelRoom) {
 	w.open(d, r)
 	d.do(d.ShowNewest)
 	w.t.Logf("%s is unattended", d)
+	d.isUnattended = true
+	defer func() { d.isUnattended = false }()
 	from, p := w.device(sender), &post{author: sender}
 	w.open(from, r)
 	w.write(from, r, 1, func() { from.run("@%s are you there?", d.user) })

@@ -33,12 +33,13 @@ type device struct {
 	user, kind string
 	home       string // the directory with the saved state of a terminal
 
-	st          state.State
-	effects     *chat.Effects
-	cancel      context.CancelFunc
-	drawnAt     time.Time
-	threadLines int              // how many lines of the open thread the user has scrolled through
-	stored      []client.Message // the records that have arrived since team.write began
+	st           state.State
+	effects      *chat.Effects
+	cancel       context.CancelFunc
+	drawnAt      time.Time
+	isUnattended bool
+	threadLines  int              // how many lines of the open thread the user has scrolled through
+	stored       []client.Message // the records that have arrived since team.write began
 
 	inRoom, inThread []uint64 // the records in the last frame, so that only changes are logged
 }
@@ -131,12 +132,18 @@ func (d *device) acknowledge() {
 	}
 }
 
-// run runs a slash command.
+// run runs a slash command, and confirms it if its message is not on the screen.
 func (d *device) run(format string, args ...any) {
 	d.do(func() {
 		if line := fmt.Sprintf(format, args...); !d.Run(line, nil) {
 			d.team.t.Fatalf("%s: %s: %s", d, line, d.st.Notice)
 		}
+	})
+	d.team.await("the lookup for "+d.String(), func() bool {
+		if d.Pick(1) {
+			d.Answer()
+		}
+		return d.st.Destination == nil
 	})
 }
 
@@ -149,12 +156,16 @@ func (d *device) draw() {
 	view := chat.View{Room: d.st.Active, Height: screenLines}
 	if r := d.st.Current(); r.Thread.Root != 0 && !d.st.Blurred {
 		lines := d.st.ThreadLines(r)
-		d.st = d.st.ShownInThread(d.display(lines[:min(len(lines), d.threadLines)], &d.inThread))
+		view.Messages = d.display(lines[:min(len(lines), d.threadLines)], &d.inThread)
+		d.st = d.st.ShownInThread(view.Messages)
 	}
 	if !d.st.Covered() {
 		d.drawRoom(&view)
 	}
 	d.SetView(view)
+	if !d.st.Blurred && !d.isUnattended { // The model counts what is on the screen as seen.
+		d.RecordPresence()
+	}
 	d.FrameSent()
 	d.Maintain()
 }
