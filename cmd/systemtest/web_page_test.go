@@ -46,7 +46,7 @@ func TestLongWebTextWaitsForItsRoom(t *testing.T) {
 	p.typeText("secret two")
 	reconnect()
 	p.see(".failed", "secret one")
-	p.see("#intent", "No room or user is named")
+	p.see("#intent", "no room or user is named")
 	p.press("Enter", 0)
 	p.see(".failed", "secret two")
 	p.press("Escape", 0)

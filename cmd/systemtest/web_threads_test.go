@@ -99,9 +99,10 @@ func TestLongWebThreadsAndPermalinks(t *testing.T) {
 	outsider.see("#rows .replies", "6 replies")
 	var notices []string
 	for _, name := range []string{direct, comms.Conversation("web-asker", "web-reader")} { // The second has no messages.
-		outsider.eval(fmt.Sprintf("$('#notice').textContent = '', location.hash = '%s/1'", name))
-		outsider.await("$('#notice').textContent && $('#header').textContent.includes('" + room + "')")
-		notices = append(notices, strings.NewReplacer("web-reader", "NAME", "web-helper", "NAME").Replace(outsider.eval("$('#notice').textContent")))
+		outsider.eval(fmt.Sprintf("location.hash = '%s/1'", name))
+		outsider.see("#intent", name)
+		reason := outsider.eval("$('#intent').textContent")
+		notices = append(notices, strings.NewReplacer("web-reader", "NAME", "web-helper", "NAME").Replace(reason))
 	}
 	if notices[0] != notices[1] {
 		t.Errorf("the notices differ: %q", notices)

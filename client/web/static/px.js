@@ -77,7 +77,8 @@ function applyFrame(frame) {
 	const opened = Object.entries(frame.opened ?? {})
 	for (const [id, link] of opened) resolve(id, link)
 	const permalink = state.room ? null : linkInURL() // Entering the first room rewrites the address.
-	follow(opened.length > 0, frame.lost ?? '')
+	const mayHaveMissedLoss = !wasOnline && !!state.room
+	follow(opened.length > 0, frame.lost ?? (mayHaveMissedLoss ? `you are not in ${state.label} any more` : ''))
 	if (permalink?.seq && permalink.room === state.room) send({do: 'jump', seq: permalink.seq})
 	if (permalink?.thread && permalink.room === state.room) resumeThread(permalink.thread)
 	if (!wasOnline) resume()
