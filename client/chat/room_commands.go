@@ -84,7 +84,6 @@ func (c *commands) SetFact(room string, fact comms.Fact, requiredSanction string
 			report(room, 0, err)
 			switch {
 			case err != nil:
-				c.deleting = ""
 				c.showError(err)
 				c.restoreRejectedEdit(room, fact)
 			case notice != "":
