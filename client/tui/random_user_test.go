@@ -183,6 +183,10 @@ func (u *randomUser) changeMessage() {
 	commands := []string{"/delete", "/edit changed", "/edit \t!", "/react :thumbsup:", "/pin", "/reply to you"}
 	u.server.takeTargets()
 	u.types("%s\n", commands[u.IntN(len(commands))])
+	if _, isAsked := u.app.st.Destination.Question(); isAsked { // The message is off screen, and the user confirms.
+		press(u.app, tcell.KeyDown)
+		u.types("\n")
+	}
 	for _, got := range u.server.takeTargets() {
 		isInThread := got.seq == u.thread || u.server.rootOf(got) == u.thread
 		if got.room != u.room || u.thread != 0 && !isInThread {
