@@ -71,7 +71,7 @@ function applyFrame(frame) {
 	const anchors = takeAnchors()
 	const wasOnline = state.online
 	if (frame.page) applyPage(frame.page)
-	if (frame.notice && !state.page.user) signIn.showForm(frame.notice)
+	if (frame.notice && !state.page.user && !state.page.error) signIn.showForm(frame.notice)
 	if (!state.online) return
 
 	const opened = Object.entries(frame.opened ?? {})
