@@ -99,14 +99,11 @@ func (u *randomUser) write() {
 	*u.room.input() += text
 }
 
-// submit sends the content of the composer, and confirms the room if the page asks for that.
+// submit sends the content of the composer.
 func (u *randomUser) submit(byKey bool) {
 	if byKey && !u.phone {
 		u.page.press("Enter", 0)
 	} else {
-		u.point("#send", "")
-	}
-	if u.mistyped && u.sees(findElement("#notice", "Send again")) {
 		u.point("#send", "")
 	}
 }
@@ -119,7 +116,6 @@ func (u *randomUser) writeAndSend() {
 	} else {
 		u.submit(false)
 	}
-	u.mistyped = false
 	if r.editing != nil {
 		r.editing.text = strings.TrimRight(r.edited, " ")
 		r.editing = nil
@@ -230,7 +226,6 @@ func (u *randomUser) writeInThread() {
 	r.threadDrafts[seq] += text
 	if !u.oneIn(3) {
 		u.submit(u.oneIn(2))
-		u.mistyped = false
 		inThread := !r.isDirect() && r.title != groupTitle
 		r.sent = append(r.sent, &userMessage{text: r.threadDrafts[seq], replyTo: seq, inThread: inThread})
 		delete(r.threadDrafts, seq)

@@ -166,7 +166,7 @@ func (u *randomUser) switchTo(r *userRoom) {
 	u.chose(r)
 }
 
-// mistypeInSwitcher presses Enter on a name that matches nothing, and then closes the dialog.
+// mistypeInSwitcher presses Enter on a name that matches nothing, and then returns to the room.
 func (u *randomUser) mistypeInSwitcher() {
 	title, _, _ := strings.Cut(u.otherRoom(true).title, ",") // The dialog would convert a group's title to a room name.
 	at := 1 + u.random.IntN(len(title))
@@ -177,12 +177,15 @@ func (u *randomUser) mistypeInSwitcher() {
 	}
 	u.page.press("Enter", 0)
 	u.expect("the result for "+typo, dialogIsClosed+" || "+findElement("dialog .list", typo))
-	if !u.sees(dialogIsClosed) {
+	if u.sees(dialogIsClosed) {
+		u.link.switchTo(u.gateway)
+		u.expect("the failure", "$('#composer').dataset.destination === 'failed'")
+		u.point("#return", "")
+	} else {
 		u.page.press("Escape", 0)
 		u.expect("the dialog to close", dialogIsClosed)
 	}
 	u.needsServer = true
-	u.mistyped = true
 	u.leaveRoomList()
 }
 

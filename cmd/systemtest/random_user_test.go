@@ -88,7 +88,6 @@ type randomUser struct {
 	phone       bool
 	wasCut      bool // the link was cut, and the page may not have reconnected yet
 	needsServer bool // only the server can complete the user's last choice of a room
-	mistyped    bool // the user has not sent anything since a choice that failed
 	counter     int  // makes texts and names unique
 	history     []string
 }
