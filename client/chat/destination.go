@@ -11,7 +11,7 @@ import (
 
 // This file has the transitions of the input's destination. Input goes to the active room unless State.Destination is
 // set. A destination ends only when its place opens or by the user's choice, so text never falls back to another room.
-// The page of client/web has its own copy of these rules, in navigation.js.
+// The page of client/web has its own copy of these rules, in destination.js.
 
 // depart gives the input a new destination. label names the place that is opening, or is "" for the active room.
 func (c *Controller) depart(label string) *state.Destination {
