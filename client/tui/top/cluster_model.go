@@ -76,7 +76,8 @@ func (p *model) update(report comms.StatusReport, focus comms.Focus, at time.Tim
 		p.shards = map[string]*shard{}
 	}
 	p.report, p.focus, p.at = report, focus, at
-	p.report.Members = slices.SortedStableFunc(slices.Values(report.Members), func(a, b comms.MemberStatus) int { return natural.Compare(a.Name, b.Name) })
+	byName := func(a, b comms.MemberStatus) int { return natural.Compare(a.Name, b.Name) }
+	p.report.Members = slices.SortedStableFunc(slices.Values(report.Members), byName)
 	if len(p.owners) != len(report.Activity.Table) {
 		p.owners = make([]partitionOwner, len(report.Activity.Table))
 		for i, name := range report.Activity.Table {

@@ -100,7 +100,9 @@ func routerCells(m comms.MemberStatus) tableRow {
 	if m.Unknown {
 		sessions = plain("-")
 	}
-	return tableRow{row{id: "router " + m.Boot}, []span{none, plain(m.Name), plain("router"), none, none, none, sessions, none, none, none, none, memory(m), none, plain(m.Client)}}
+	return tableRow{row{id: "router " + m.Boot}, []span{
+		none, plain(m.Name), plain("router"), none, none, none, sessions, none, none, none, none, memory(m), none, plain(m.Client),
+	}}
 }
 
 func memory(m comms.MemberStatus) span {
