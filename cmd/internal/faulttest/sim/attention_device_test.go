@@ -135,6 +135,7 @@ func (d *device) acknowledge() {
 // run runs a slash command, and confirms it if its message is not on the screen.
 func (d *device) run(format string, args ...any) {
 	d.do(func() {
+		d.Cancel() // Esc frees the input, which is held if the user has left the open room on another device.
 		if line := fmt.Sprintf(format, args...); !d.Run(line, nil) {
 			d.team.t.Fatalf("%s: %s: %s", d, line, d.st.Notice)
 		}
