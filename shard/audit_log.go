@@ -162,3 +162,8 @@ func (req request) listAuditEntries(c comms.ListActs) {
 	}
 	req.reply(comms.ActList{Acts: acts})
 }
+
+// describeAction returns the audit log's description of a command.
+func describeAction(c comms.SetFact) string {
+	return room.DescribeAction(comms.Fact{Key: c.Key, Value: c.Value}, accounts.DescribeRoom(c.Room))
+}
