@@ -8,6 +8,7 @@ import (
 
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/group"
+	"positivity-exchange/comms/roles"
 )
 
 // CreateGroup creates a private room for group messages between the user and two to eight other accounts, and returns
@@ -31,7 +32,7 @@ func (s *Session) CreateGroup(ctx context.Context, users []string) (room string,
 		if err != nil && !isRefusal(err) {
 			return "", err
 		}
-		if slices.Equal(group.MembersIn(list.Group, facts), members) {
+		if slices.Equal(group.Members(list.Group, roles.In(facts)), members) {
 			return list.Group, nil
 		}
 	}
@@ -48,7 +49,7 @@ func (s *Session) createGroupAs(ctx context.Context, room string, members []stri
 		return "", err
 	}
 	// An older server has created an ordinary private room, which no client lists.
-	if !slices.Equal(group.MembersIn(room, facts), members) {
+	if !slices.Equal(group.Members(room, roles.In(facts)), members) {
 		return "", errors.New("the server runs an older version of px, which has no group messages; create a private room instead")
 	}
 	return room, nil

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/roles"
 )
 
 // maxReportRecipients is the maximum number of users who receive a report.
@@ -22,11 +23,8 @@ func (s *Session) Report(ctx context.Context, room string, seq uint64, why strin
 	if err != nil {
 		return nil, err
 	}
-	for _, fact := range facts.Facts {
-		if user, isRole := strings.CutPrefix(fact.Key, comms.FactRole); isRole && fact.Value == comms.RoleOwner && !slices.Contains(facts.Unreachable, user) {
-			recipients = append(recipients, user)
-		}
-	}
+	isUnreachable := func(user string) bool { return slices.Contains(facts.Unreachable, user) }
+	recipients = slices.DeleteFunc(roles.In(facts.Facts).Users(comms.RoleOwner), isUnreachable)
 	isOther := func(user string) bool { return user != s.User() }
 	if !slices.ContainsFunc(recipients, isOther) {
 		recipients = append(recipients, facts.Operators...)

@@ -3,9 +3,10 @@ package client
 import (
 	"context"
 	"errors"
-	"slices"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/roles"
+	"positivity-exchange/comms/setting"
 )
 
 // SetFact changes a room setting, such as its owners, its bans or whether guests may post. The session need not have
@@ -25,10 +26,10 @@ func (s *Session) setFact(ctx context.Context, c comms.SetFact, who comms.Person
 	if !isRefused || refused.Code != comms.CodeBadField || comms.CheckCommand(c) != nil {
 		return done, err
 	}
-	switch {
+	switch _, isSetting := setting.Find(c.Key); {
 	case comms.Fact{Key: c.Key}.PinnedMessage() != 0:
 		refused.Message = "the server runs an older version of px, which cannot pin messages"
-	case c.Key == comms.FactTitle, c.Key == comms.FactArchived, c.Key == comms.FactReactions:
+	case isSetting:
 		refused.Message = "the server runs an older version of px, which lacks the setting " + c.Key
 	}
 	return done, err
@@ -82,9 +83,8 @@ func (s *Session) Invite(ctx context.Context, user, room string) error {
 		if err != nil {
 			return err
 		}
-		isOwner := slices.Contains(facts, comms.Fact{Key: comms.FactRole + user, Value: comms.RoleOwner})
-		if member := (comms.Fact{Key: comms.FactRole + user, Value: comms.RoleMember}); !isOwner && !slices.Contains(facts, member) {
-			if err := s.SetFact(ctx, room, member); err != nil {
+		if !roles.In(facts).Has(user, comms.RoleOwner, comms.RoleMember) {
+			if err := s.SetFact(ctx, room, comms.Fact{Key: comms.FactRole + user, Value: comms.RoleMember}); err != nil {
 				return err
 			}
 		}

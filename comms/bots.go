@@ -1,7 +1,5 @@
 package comms
 
-import "strings"
-
 // Account operations for bots. A bot is an account that belongs to a user, and whose devices are API tokens. The owner
 // may also send AddHook, RemoveKey and SetDisplayName for the bot, and operators RemoveKey. Older servers reject these
 // operations with CodeBadField.
@@ -26,16 +24,4 @@ const FactInbox = "inbox."
 type Bot struct {
 	Profile
 	Devices []Device `json:"devices"` // the tokens and, with Device.Room set, the webhooks
-}
-
-// checkInboxFact validates FactInbox. For any other key, isKnown is false.
-func checkInboxFact(f Fact) (isKnown bool, err error) {
-	room, isKnown := strings.CutPrefix(f.Key, FactInbox)
-	if !isKnown {
-		return false, nil
-	}
-	if at, err := ParsePosition(f.Value); f.Value != "" && (err != nil || at == nil) {
-		return true, errorf(CodeBadField, "%q is not a valid position", truncateForError(f.Value))
-	}
-	return true, CheckRoomName(room)
 }

@@ -1,6 +1,9 @@
 package comms
 
-import "strings"
+import (
+	"cmp"
+	"strings"
+)
 
 // Keys that require SetFact.Live, and have no value. Older servers reject them with CodeBadField.
 const (
@@ -20,10 +23,8 @@ func checkRoomSignal(c SetFact) error {
 	switch {
 	case !c.Live || c.Value != "":
 		return errorf(CodeBadField, `%q cannot be stored; set "live" to true, and omit "val"`, truncateForError(c.Key))
-	case adds && IsPrivate(c.Room):
-		return errorf(CodeBadRoom, "%q is not a public room", truncateForError(c.Room))
 	case adds:
-		return CheckOwnName(user)
+		return cmp.Or(checkPublicRoom(c.Room), CheckOwnName(user))
 	}
 	return nil
 }

@@ -14,10 +14,10 @@ func FuzzThreadChoice(f *testing.F) {
 		if !ok {
 			return
 		}
-		if err := checkPersonalFact(fact); err != nil {
+		if err := checkFactInRoom("@ada", fact); err != nil {
 			t.Errorf("%+v is a choice, but is rejected: %v", fact, err)
 		}
-		if err := checkPersonalFact(Fact{Key: key}); err != nil {
+		if err := checkFactInRoom("@ada", Fact{Key: key}); err != nil {
 			t.Errorf("%+v cannot be removed: %v", fact, err)
 		}
 		if got := choice.Fact(room); got != fact || choice.Root > MaxSeq || choice.After > MaxSeq {

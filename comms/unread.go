@@ -2,7 +2,6 @@ package comms
 
 import (
 	"cmp"
-	"strings"
 )
 
 // Reasons why a message addresses a user. Package attention has the rule.
@@ -96,21 +95,4 @@ type UnreadItem struct {
 	Own     bool   `json:"own,omitempty"` // see Record
 	Time    int64  `json:"t"`
 	Text    string `json:"c"` // the beginning of the text
-}
-
-// checkAttentionFact validates FactSeen, FactThreadsSince and FactFollow. For any other key, isKnown is false.
-func checkAttentionFact(f Fact) (isKnown bool, err error) {
-	switch {
-	case f.Key == FactSeen:
-		return true, checkPersonalFact(Fact{Key: FactRead, Value: f.Value})
-	case f.Key == FactThreadsSince:
-		return true, checkNumericValue(f, MaxSeq)
-	case !strings.HasPrefix(f.Key, FactFollow):
-		return false, nil
-	}
-	f.Value = cmp.Or(f.Value, "no:0")
-	if _, _, ok := f.ThreadChoice(); !ok {
-		return true, errorf(CodeBadField, `%q must be named "follow.ROOM.ROOT", and be "yes:SEQ" or "no:SEQ"`, truncateForError(f.Key))
-	}
-	return true, nil
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/roles"
 )
 
 // markAccountUsed marks the actor's account as used, after which the account can no longer be unregistered. It must be
@@ -59,7 +60,7 @@ func (a *actor) markAccountsUsed(in string, fact comms.Fact) error {
 		return err
 	}
 	s := a.session
-	if user, isRole := strings.CutPrefix(fact.Key, comms.FactRole); isRole && fact.Value != "" && s.server.isRegistered(s.ctx, user) {
+	if user, isRole := roles.UserOf(fact.Key); isRole && fact.Value != "" && s.server.isRegistered(s.ctx, user) {
 		return s.server.markAccountUsed(s.ctx, user, "")
 	}
 	return nil

@@ -9,6 +9,7 @@ import (
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/atname"
 	"positivity-exchange/comms/group"
+	"positivity-exchange/comms/roomlist"
 	"positivity-exchange/resources/ctxtime"
 	"positivity-exchange/shard/room"
 	"positivity-exchange/shard/roomlog"
@@ -217,9 +218,8 @@ func (p *partition) hasNotLeftSince(c comms.Call) (bool, error) {
 		if err != nil || rec.Time < c.Time {
 			return err == nil, err
 		}
-		switch fact, _ := rec.Fact(); fact {
-		case comms.Fact{Key: comms.FactJoined + c.Room, Value: "left"},
-			comms.Fact{Key: comms.FactRoom + c.Room}, comms.Fact{Key: comms.FactInvited + c.Room}:
+		fact, _ := rec.Fact()
+		if entry := roomlist.Parse(fact); entry.Room == c.Room && entry.IsLeft {
 			return false, nil
 		}
 	}

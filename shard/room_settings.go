@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/roles"
 	"positivity-exchange/shard/room"
 	"positivity-exchange/shard/roomlog"
 )
@@ -84,7 +85,7 @@ func (req request) setFact(c comms.SetFact) {
 
 // targetIsRegistered reports whether a setting is the role of a user who has an account.
 func (r *openRoom) targetIsRegistered(fact comms.Fact) bool {
-	user, isRole := strings.CutPrefix(fact.Key, comms.FactRole)
+	user, isRole := roles.UserOf(fact.Key)
 	return isRole && r.partition.server.opts.Accounts.Claimed(user)
 }
 
@@ -118,11 +119,6 @@ func mayNamePrivateRoom(fact comms.Fact) bool {
 
 // unreachableOwners returns the room owners listed in facts who cannot log in, and so would never read an abuse
 // report sent to them.
-func (s *Server) unreachableOwners(facts []comms.Fact) (users []string) {
-	for _, fact := range facts {
-		if user, isRole := strings.CutPrefix(fact.Key, comms.FactRole); isRole && fact.Value == comms.RoleOwner && !s.opts.Accounts.CanLogIn(user) {
-			users = append(users, user)
-		}
-	}
-	return users
+func (s *Server) unreachableOwners(facts []comms.Fact) []string {
+	return slices.DeleteFunc(roles.In(facts).Users(comms.RoleOwner), s.opts.Accounts.CanLogIn)
 }

@@ -11,6 +11,8 @@ import (
 	"positivity-exchange/client/refusal"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/group"
+	"positivity-exchange/comms/roles"
+	"positivity-exchange/comms/roomlist"
 )
 
 // additionDelay is how much later a mention can add a bot to a room than a mention that was posted after it. The
@@ -25,13 +27,11 @@ func (in *inbox) applyFact(ctx context.Context, fact comms.Fact) error {
 		}
 		return nil
 	}
-	if room, _ := listedRoom(fact); in.rooms[room] != nil {
+	entry := roomlist.Parse(fact)
+	if isFollowed := entry.IsListed && in.rooms[entry.Room] != nil; entry.Room == "" || isFollowed {
 		return nil
 	}
-	if strings.HasPrefix(fact.Key, comms.FactJoined) || fact.PrivateRoom() != "" {
-		return in.sync(ctx)
-	}
-	return nil
+	return in.sync(ctx)
 }
 
 // sync joins the rooms in the account's room list, and leaves the others.
@@ -40,13 +40,7 @@ func (in *inbox) sync(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	values, listed := map[string]string{}, map[string]uint64{}
-	for _, fact := range facts {
-		values[fact.Key] = fact.Value
-		if room, after := listedRoom(fact); room != "" {
-			listed[room] = after
-		}
-	}
+	values, listed := roles.In(facts), roomlist.Rooms(facts)
 	for room := range in.rooms {
 		if _, isListed := listed[room]; !isListed {
 			in.drop(ctx, room)
@@ -95,7 +89,7 @@ func (in *inbox) forget(ctx context.Context, room string) (err error) {
 	return err
 }
 
-// join follows a room from its stored position, or else stores where it starts. For listedAfter, see listedRoom.
+// join follows a room from its stored position, or else stores where it starts. For listedAfter, see roomlist.Entry.After.
 func (in *inbox) join(ctx context.Context, room string, listedAfter uint64, skipsHistory bool, values map[string]string) error {
 	stored, _ := comms.ParsePosition(values[comms.FactInbox+room])
 	start := stored

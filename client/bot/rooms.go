@@ -2,39 +2,17 @@ package bot
 
 import (
 	"context"
-	"fmt"
+	"maps"
 	"slices"
-	"strings"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/roomlist"
 )
-
-// listedRoom returns the room that an entry of the personal room adds to the account's room list, or "". For a public
-// room, after is the number of the last record before the account was added.
-func listedRoom(fact comms.Fact) (room string, after uint64) {
-	if room, isPublic := strings.CutPrefix(fact.Key, comms.FactJoined); isPublic {
-		var place int
-		if _, err := fmt.Sscanf(fact.Value, "%d:%d", &place, &after); err != nil {
-			return "", 0
-		}
-		return room, after
-	}
-	if fact.Value == "" {
-		return "", 0
-	}
-	return fact.PrivateRoom(), 0
-}
 
 // OwnRooms returns the rooms and conversations that the bot is in, sorted by name.
 func (b *Bot) OwnRooms(ctx context.Context) (rooms []string, err error) {
 	facts, err := b.Facts(ctx, comms.PersonalRoom(b.User()))
-	for _, fact := range facts {
-		if room, _ := listedRoom(fact); room != "" {
-			rooms = append(rooms, room)
-		}
-	}
-	slices.Sort(rooms)
-	return slices.Compact(rooms), err
+	return slices.Sorted(maps.Keys(roomlist.Rooms(facts))), err
 }
 
 // PublicRooms returns all public rooms, sorted by name.
@@ -71,21 +49,19 @@ func (b *Bot) Enter(ctx context.Context, room string) error {
 	if _, err := b.Facts(ctx, room); err != nil { // This checks the bot's access, and creates a conversation.
 		return err
 	}
-	fact := comms.Fact{Key: comms.FactRoom + room, Value: "yes"}
+	entry := roomlist.Entry{Room: room, IsListed: true, Place: len(rooms) + 1}
 	if !comms.IsPrivate(room) {
-		head, err := b.head(ctx, room)
-		if err != nil {
+		if entry.After, err = b.head(ctx, room); err != nil {
 			return err
 		}
-		fact = comms.Fact{Key: comms.FactJoined + room, Value: fmt.Sprint(len(rooms)+1, ":", head)}
 	}
-	return b.SetFact(ctx, comms.PersonalRoom(b.User()), fact)
+	return b.SetFact(ctx, comms.PersonalRoom(b.User()), entry.Fact())
 }
 
 // Exit removes a public room from the bot's rooms, until the bot posts there or is mentioned again.
 func (b *Bot) Exit(ctx context.Context, room string) error {
 	b.listed.Delete(room)
-	return b.SetFact(ctx, comms.PersonalRoom(b.User()), comms.Fact{Key: comms.FactJoined + room, Value: "left"})
+	return b.SetFact(ctx, comms.PersonalRoom(b.User()), roomlist.Entry{Room: room, IsLeft: true}.Fact())
 }
 
 // head returns the number of a room's newest record.

@@ -12,6 +12,7 @@ import (
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/group"
+	"positivity-exchange/comms/roles"
 )
 
 // StartGroup returns the user's group with exactly these sorted members, and creates it if there is none. It asks the
@@ -59,7 +60,7 @@ func groupsIn(personal []comms.Fact) []string {
 // loadMembers returns the members of a group, or nil if the room is not a group.
 func loadMembers(ctx context.Context, s *client.Session, room string) ([]string, error) {
 	facts, err := s.Facts(ctx, room)
-	return group.MembersIn(room, facts), err
+	return group.Members(room, roles.In(facts)), err
 }
 
 // FollowMembers loads a group's members into st if e shows that the user has joined it, or that a role has changed. For
@@ -71,7 +72,7 @@ func FollowMembers(st *state.State, e client.Event, effects *Effects, s *client.
 	}
 	_, joined := e.(client.Joined)
 	m, _ := e.(client.Message)
-	if fact, _ := m.Fields.Fact(); !joined && !strings.HasPrefix(fact.Key, comms.FactRole) {
+	if fact, _ := m.Fields.Fact(); !joined && !roles.IsKey(fact.Key) {
 		return
 	}
 	*st = st.Update(room, func(r *state.Room) { r.Bots.Changes++ })

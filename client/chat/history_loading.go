@@ -7,6 +7,7 @@ import (
 
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/roles"
 )
 
 // This file loads history: records missed while offline, holes between loaded records, and pages that the user
@@ -321,7 +322,7 @@ func (h *historyLoader) fetchOwnerRole() {
 	setRole("") // prevent repeated requests
 	h.effects.Start(func(ctx context.Context) func() {
 		facts, err := s.Facts(ctx, r.Name)
-		owns := err == nil && slices.Contains(facts, comms.Fact{Key: comms.FactRole + s.User(), Value: comms.RoleOwner})
+		owns := err == nil && roles.In(facts).Has(s.User(), comms.RoleOwner)
 		if !owns && !comms.IsPrivate(r.Name) {
 			owns, _ = IsOperator(ctx, s) // After an error, the owner's keys are not offered.
 		}

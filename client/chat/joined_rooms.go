@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -13,13 +12,11 @@ import (
 	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/roomlist"
 )
 
 // This file keeps the list of public rooms the same on all of a user's devices. Each room has an entry in the personal
 // room (comms.FactJoined). Leaving a room is stored too, or a device that was offline would add the room again.
-
-// leftRoom is the value of the entry for a room that the user has left.
-const leftRoom = "left"
 
 // joinedRooms tracks this client's changes to the entries.
 type joinedRooms struct {
@@ -29,32 +26,14 @@ type joinedRooms struct {
 	unsupported bool               // the cluster is too old to store the entries
 }
 
-// membership is a parsed entry.
-type membership struct {
-	room  string
-	left  bool
-	place int
-	seq   uint64 // later messages count as unread, unless a read mark covers them
-}
-
-// parseMembership parses an entry. ok is false for other facts, and for a removed entry.
-func parseMembership(fact comms.Fact) (m membership, ok bool) {
-	if m.room, ok = strings.CutPrefix(fact.Key, comms.FactJoined); !ok || comms.CheckFact(fact) != nil {
-		return m, false
-	}
-	m.left = fact.Value == leftRoom
-	_, err := fmt.Sscanf(fact.Value, "%d:%d", &m.place, &m.seq)
-	return m, m.left || err == nil
-}
-
-// membershipsIn returns the entries among facts, in the order of the room list.
-func membershipsIn(facts []comms.Fact) (all []membership) {
+// membershipsIn returns the entries of public rooms among facts, in the order of the room list.
+func membershipsIn(facts ...comms.Fact) (all []roomlist.Entry) {
 	for _, fact := range facts {
-		if m, ok := parseMembership(fact); ok {
+		if m := roomlist.Parse(fact); m.Exists() && !comms.IsPrivate(m.Room) {
 			all = append(all, m)
 		}
 	}
-	slices.SortStableFunc(all, func(a, b membership) int { return cmp.Compare(a.place, b.place) })
+	slices.SortStableFunc(all, func(a, b roomlist.Entry) int { return cmp.Compare(a.Place, b.Place) })
 	return all
 }
 
@@ -62,11 +41,11 @@ func membershipsIn(facts []comms.Fact) (all []membership) {
 // unread messages counted. Only a remote user's login fetches the personal room that early.
 func (c *Controller) restoreRoomList(facts []comms.Fact) {
 	*c.st = c.st.WithPreferences(facts)
-	for _, m := range membershipsIn(facts) {
-		if !m.left {
+	for _, m := range membershipsIn(facts...) {
+		if !m.IsLeft {
 			c.addToRoomList(m)
-		} else if m.room == state.General || m.room == c.opts.Room || c.st.Room(m.room) != nil { // the rooms that could open first
-			*c.st = c.st.Leave(m.room)
+		} else if m.Room == state.General || m.Room == c.opts.Room || c.st.Room(m.Room) != nil { // the rooms that could open first
+			*c.st = c.st.Leave(m.Room)
 		}
 	}
 	isListed := map[string]bool{}
@@ -87,9 +66,9 @@ func (c *Controller) restoreRoomList(facts []comms.Fact) {
 
 // syncRoomList merges the stored list with this client's, once the personal room has been loaded.
 func (c *Controller) syncRoomList(facts []comms.Fact) {
-	for _, m := range membershipsIn(facts) {
-		requested := m.room == syntax.RoomName(c.opts.Room) && !c.opts.RoomIsResumed || m.room == c.st.Active && c.attention.hasInputSinceLogin()
-		if !m.left || !requested {
+	for _, m := range membershipsIn(facts...) {
+		requested := m.Room == syntax.RoomName(c.opts.Room) && !c.opts.RoomIsResumed || m.Room == c.st.Active && c.attention.hasInputSinceLogin()
+		if !m.IsLeft || !requested {
 			c.applyMembership(m)
 		}
 	}
@@ -106,14 +85,14 @@ func (c *Controller) joinDefaultRooms() {
 		return
 	}
 	for room := range strings.FieldsSeq(c.st.Server.DefaultRooms) {
-		if c.st.Personal.Joined(room) != "" {
+		if c.st.Personal.Entry(room).Exists() {
 			continue
 		}
 		s := c.session
 		c.effects.RequestWithTimeout(BackgroundTimeout, func(ctx context.Context) func() {
 			_, err := s.Facts(ctx, room)
 			return func() {
-				if err == nil && c.session == s && c.st.Personal.Joined(room) == "" {
+				if err == nil && c.session == s && !c.st.Personal.Entry(room).Exists() {
 					*c.st = c.st.Take(room)
 					c.join(room)
 				}
@@ -128,37 +107,39 @@ func (c *Controller) followMembership(fact comms.Fact) {
 		if c.joinedRooms.echoes[fact]--; c.joinedRooms.echoes[fact] == 0 {
 			delete(c.joinedRooms.echoes, fact)
 		}
-	} else if m, ok := parseMembership(fact); ok {
+		return
+	}
+	for _, m := range membershipsIn(fact) {
 		c.applyMembership(m)
 	}
 }
 
 // applyMembership joins or leaves a room to match its entry. It stays in a room that has unsent messages.
-func (c *Controller) applyMembership(m membership) {
-	switch r := c.st.Room(m.room); {
-	case !m.left:
+func (c *Controller) applyMembership(m roomlist.Entry) {
+	switch r := c.st.Room(m.Room); {
+	case !m.IsLeft:
 		c.addToRoomList(m)
-		c.join(m.room)
+		c.join(m.Room)
 	case r == nil || r.Parted || len(r.Waiting) > 0:
 	case r.Joined || r.Joining:
-		c.leaveRoom(m.room)
+		c.leaveRoom(m.Room)
 	default:
-		*c.st = c.st.Leave(m.room)
+		*c.st = c.st.Leave(m.Room)
 	}
 }
 
 // addToRoomList adds a room that another client has joined, unless this client has it too.
-func (c *Controller) addToRoomList(m membership) {
-	r := c.st.Room(m.room)
+func (c *Controller) addToRoomList(m roomlist.Entry) {
+	r := c.st.Room(m.Room)
 	isListed := r != nil && (r.Place > 0 || r.In() || (r.Joining && r.Visited))
 	if !isListed {
-		st := c.st.Update(m.room, func(r *state.Room) { r.Visited, r.Parted = true, r.Parted && r.Joined })
-		*c.st = st.ReadElsewhere(comms.Marks{m.room: {Read: m.seq}}).Take(m.room)
+		st := c.st.Update(m.Room, func(r *state.Room) { r.Visited, r.Parted = true, r.Parted && r.Joined })
+		*c.st = st.ReadElsewhere(comms.Marks{m.Room: {Read: m.After}}).Take(m.Room)
 	}
 	// This client may have stopped counting the room's messages, as during a ban.
-	*c.st = c.st.JoinedAfter(m.room, m.seq)
-	if mark, isShared := c.reads.shared[m.room]; isShared {
-		*c.st = c.st.ReadElsewhere(comms.Marks{m.room: mark})
+	*c.st = c.st.JoinedAfter(m.Room, m.After)
+	if mark, isShared := c.reads.shared[m.Room]; isShared {
+		*c.st = c.st.ReadElsewhere(comms.Marks{m.Room: mark})
 	}
 }
 
@@ -189,9 +170,8 @@ func (c *Controller) rejoinAfterBan(room string, delay time.Duration) {
 				return
 			}
 			delete(j.banned, room)
-			m, hasEntry := parseMembership(comms.Fact{Key: comms.FactJoined + room, Value: c.st.Personal.Joined(room)})
-			switch {
-			case !hasEntry, m.left:
+			switch m := c.st.Personal.Entry(room); {
+			case !m.IsListed:
 			case mayBeBanned:
 				c.rejoinAfterBan(room, min(2*delay, maxBanCheckDelay))
 			default:
@@ -204,32 +184,31 @@ func (c *Controller) rejoinAfterBan(room string, delay time.Duration) {
 
 // shareMembership stores that the user has joined or left a public room, unless its entry already shows that.
 func (c *Controller) shareMembership(room string) {
-	r, stored := c.st.Room(room), c.st.Personal.Joined(room)
-	switch {
+	switch r, stored := c.st.Room(room), c.st.Personal.Entry(room); {
 	case r == nil:
-	case r.In() && (stored == "" || stored == leftRoom):
-		c.storeMembership(room, fmt.Sprintf("%d:%d", r.Place, r.Read()))
-	case r.Parted && stored != leftRoom:
-		c.storeMembership(room, leftRoom)
+	case r.In() && !stored.IsListed:
+		c.storeMembership(roomlist.Entry{Room: room, IsListed: true, Place: r.Place, After: r.Read()})
+	case r.Parted && !stored.IsLeft:
+		c.storeMembership(roomlist.Entry{Room: room, IsLeft: true})
 	}
 }
 
 // forgetMembership removes the entry of a room that the user cannot join, so that new devices do not try.
 func (c *Controller) forgetMembership(room string) {
-	if c.st.Personal.Joined(room) != "" {
-		c.storeMembership(room, "")
+	if c.st.Personal.Entry(room).Exists() {
+		c.storeMembership(roomlist.Entry{Room: room})
 	}
 }
 
-func (c *Controller) storeMembership(room, value string) {
-	s, j := c.session, &c.joinedRooms
+func (c *Controller) storeMembership(entry roomlist.Entry) {
+	s, j, room := c.session, &c.joinedRooms, entry.Room
 	if s == nil || !c.st.Personal.Known || comms.IsPrivate(room) || j.unsupported || j.storing[room] {
 		return
 	}
 	if j.storing == nil {
 		j.storing, j.echoes = map[string]bool{}, map[comms.Fact]int{}
 	}
-	fact := comms.Fact{Key: comms.FactJoined + room, Value: value}
+	fact := entry.Fact()
 	j.storing[room] = true
 	j.echoes[fact]++
 	*c.st = c.st.WithFact(fact)

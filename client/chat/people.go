@@ -14,6 +14,7 @@ import (
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/atname"
+	"positivity-exchange/comms/roles"
 	"positivity-exchange/comms/textformat"
 	"positivity-exchange/comms/wordsearch"
 )
@@ -262,13 +263,10 @@ func describeUnreached(ctx context.Context, s *client.Session, profiles *people.
 	}
 	var unknown, outsiders, notices []string
 	for _, name := range names {
-		hasRole := func(role string) bool {
-			return slices.Contains(facts, comms.Fact{Key: comms.FactRole + name, Value: role})
-		}
 		switch {
 		case !slices.ContainsFunc(accounts, func(p comms.Profile) bool { return p.User == name }):
 			unknown = append(unknown, "@"+name)
-		case comms.IsPrivate(room) && !hasRole(comms.RoleMember) && !hasRole(comms.RoleOwner):
+		case comms.IsPrivate(room) && !roles.In(facts).Has(name, comms.RoleMember, comms.RoleOwner):
 			outsiders = append(outsiders, name)
 		}
 	}

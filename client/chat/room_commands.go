@@ -6,12 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/command"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/roles"
 )
 
 // This file implements the slash commands that send a request about a room to the cluster, such as creating the room
@@ -69,7 +69,7 @@ func (c *commands) SetFact(room string, fact comms.Fact, requiredSanction string
 		c.deleting = room
 	}
 	setFact, timeout := ChangeFor(*c.st, room, fact)
-	user, isRole := strings.CutPrefix(fact.Key, comms.FactRole)
+	user, isRole := roles.UserOf(fact.Key)
 	seen := isRole && c.st.HasSeen(room, user) // whether the user was seen in the room; checked now, before a ban removes the user
 	c.effects.RequestWithTimeout(timeout, func(ctx context.Context) func() {
 		err := setFact(ctx, s, room, requiredSanction, append([]comms.Fact{fact}, then...))

@@ -21,11 +21,42 @@ var roleWords = map[string]string{
 	"mute": comms.RoleMuted, "unmute": comms.LiftMute, "ban": comms.RoleBanned, "unban": comms.LiftBan,
 }
 
+// choiceAction is an action of ModerationFacts that sets a key to one of a few values.
+type choiceAction struct {
+	key    string
+	values map[string]string // by the action's arguments
+	usage  string            // follows the action's name in the error for other arguments
+}
+
+var choiceActions = map[string]choiceAction{
+	"archive":   {key: comms.FactArchived, values: map[string]string{"": "yes"}},
+	"unarchive": {key: comms.FactArchived, values: map[string]string{"": ""}},
+	"close":     {key: comms.FactClosed, values: map[string]string{"": "yes"}},
+	"describe": {
+		comms.FactTopics, map[string]string{"owners": "owners", "everyone": "", "everybody": ""},
+		"requires one of these values: owners, everyone",
+	},
+	"reactions": {
+		comms.FactReactions, map[string]string{"everyone": "yes", "posters": ""},
+		"requires one of these values: everyone, posters",
+	},
+	"publish": {
+		comms.FactPage, map[string]string{"": comms.PageQuiet, "search": comms.PageFound, "off": comms.PageNone, "no": comms.PageNone},
+		"accepts no argument (publish the room), search (publish it and allow search engines) or off (unpublish it)",
+	},
+}
+
 // ModerationFacts translates a moderation action, such as ban or speak, and its arguments into room settings, which must
 // be set in order. typed is the action as the user typed it, for error messages.
 func ModerationFacts(typed, action string, args []string) (facts []comms.Fact, err error) {
 	role, isRole := roleWords[action]
+	choice := choiceActions[action]
+	value, isChoice := choice.values[strings.Join(args, " ")]
 	switch {
+	case isChoice:
+		facts = []comms.Fact{{Key: choice.key, Value: value}}
+	case choice.usage != "":
+		err = errors.New(typed + " " + choice.usage)
 	case isRole:
 		facts, err = roleFacts(typed, role, args)
 	case action == "speak" || action == "guests":
@@ -34,20 +65,8 @@ func ModerationFacts(typed, action string, args []string) (facts []comms.Fact, e
 		facts, err = slowModeFacts(typed, args)
 	case action == "retention" || action == "history":
 		facts, err = retentionFacts(typed, args)
-	case action == "describe":
-		facts, err = topicPolicyFacts(typed, args)
-	case action == "publish":
-		facts, err = webPageFacts(typed, args)
 	case action == "title":
 		facts, err = titleFacts(typed, args)
-	case action == "reactions":
-		facts, err = reactionPolicyFacts(typed, args)
-	case action == "archive" && len(args) == 0:
-		facts = []comms.Fact{{Key: comms.FactArchived, Value: "yes"}}
-	case action == "unarchive" && len(args) == 0:
-		facts = []comms.Fact{{Key: comms.FactArchived}}
-	case action == "close" && len(args) == 0:
-		facts = []comms.Fact{{Key: comms.FactClosed, Value: "yes"}}
 	default:
 		err = fmt.Errorf("unknown room action %q", strings.Join(append([]string{typed}, args...), " "))
 	}
@@ -143,17 +162,6 @@ func runRetention(p Program, line syntax.Parsed) bool {
 	return true
 }
 
-// topicPolicyFacts returns the setting for who may change a room's topic.
-func topicPolicyFacts(typed string, args []string) ([]comms.Fact, error) {
-	switch strings.Join(args, " ") {
-	case "owners":
-		return []comms.Fact{{Key: comms.FactTopics, Value: "owners"}}, nil
-	case "everyone", "everybody":
-		return []comms.Fact{{Key: comms.FactTopics}}, nil
-	}
-	return nil, errors.New(typed + " requires one of these values: owners, everyone")
-}
-
 // titleFacts returns the setting for a room's title.
 func titleFacts(typed string, args []string) ([]comms.Fact, error) {
 	switch title := cleanTitle(strings.Join(args, " ")); title {
@@ -164,25 +172,6 @@ func titleFacts(typed string, args []string) ([]comms.Fact, error) {
 	default:
 		return []comms.Fact{{Key: comms.FactTitle, Value: title}}, nil
 	}
-}
-
-// reactionPolicyFacts returns the setting for who may react in a room that restricts posting.
-func reactionPolicyFacts(typed string, args []string) ([]comms.Fact, error) {
-	value, known := map[string]string{"everyone": "yes", "posters": ""}[strings.Join(args, " ")]
-	if !known {
-		return nil, errors.New(typed + " requires one of these values: everyone, posters")
-	}
-	return []comms.Fact{{Key: comms.FactReactions, Value: value}}, nil
-}
-
-// webPageFacts returns the setting for whether a room is published on the web.
-func webPageFacts(typed string, args []string) ([]comms.Fact, error) {
-	values := map[string]string{"": comms.PageQuiet, "search": comms.PageFound, "off": comms.PageNone, "no": comms.PageNone}
-	value, known := values[strings.Join(args, " ")]
-	if !known {
-		return nil, errors.New(typed + " accepts no argument (publish the room), search (publish it and allow search engines) or off (unpublish it)")
-	}
-	return []comms.Fact{{Key: comms.FactPage, Value: value}}, nil
 }
 
 // runModeration returns the implementation of a moderation command for the active room. If requiredSanction is set,

@@ -7,6 +7,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/roles"
 )
 
 // BotMark accompanies the name of a bot in plain text.
@@ -92,11 +93,5 @@ func Readers(ctx context.Context, s *client.Session, room string) (users []strin
 		return pair, nil
 	}
 	facts, err := s.Facts(ctx, room)
-	for _, fact := range facts {
-		if user, isRole := strings.CutPrefix(fact.Key, comms.FactRole); isRole && fact.Value != comms.RoleBanned {
-			users = append(users, user)
-		}
-	}
-	slices.Sort(users)
-	return users, err
+	return roles.In(facts).Users(comms.RoleOwner, comms.RoleMember, comms.RoleMuted), err
 }

@@ -3,12 +3,11 @@ package plain
 import (
 	"context"
 	"slices"
-	"strings"
 	"time"
 
 	"positivity-exchange/client"
-	"positivity-exchange/comms"
 	"positivity-exchange/comms/group"
+	"positivity-exchange/comms/roles"
 )
 
 // namesTimeout limits how long output waits for display names.
@@ -39,7 +38,7 @@ func (p *lineClient) loadNamesIn(e client.Event) {
 		p.loadNames(slices.Concat(e.Joined, e.Left)...)
 	case client.Message:
 		fact, _ := e.Fields.Fact()
-		if user, isRole := strings.CutPrefix(fact.Key, comms.FactRole); isRole {
+		if user, isRole := roles.UserOf(fact.Key); isRole {
 			p.loadNames(user)
 		}
 		p.loadNames(e.User)
@@ -54,7 +53,7 @@ func (p *lineClient) label(room string) string {
 		ctx, cancel := context.WithTimeout(p.effects.Ctx, max(namesTimeout, p.MinTimeout))
 		defer cancel()
 		if facts, err := p.Session.Facts(ctx, room); err == nil {
-			p.st = p.st.WithMembers(room, group.MembersIn(room, facts))
+			p.st = p.st.WithMembers(room, group.Members(room, roles.In(facts)))
 		}
 	}
 	p.loadNames(p.st.Recipients(room)...)

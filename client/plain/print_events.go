@@ -10,6 +10,7 @@ import (
 	"positivity-exchange/client/textio"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/attention"
+	"positivity-exchange/comms/roles"
 )
 
 // printJoined announces a joined room. It prints "you are in" only for the room to which the next input line goes, not
@@ -54,7 +55,7 @@ func (p *lineClient) author(rec comms.Record) string {
 
 func (p *lineClient) printMessage(m client.Message) {
 	text := m.Content
-	if fact, _ := m.Fields.Fact(); strings.HasPrefix(fact.Key, comms.FactRole) || strings.HasPrefix(fact.Key, comms.FactUntil) {
+	if fact, _ := m.Fields.Fact(); roles.IsKey(fact.Key) || strings.HasPrefix(fact.Key, comms.FactUntil) {
 		text = p.st.DescribeChange(state.Line{Record: m.Record})
 	}
 	if fact, _ := m.Fields.Fact(); m.Fields.ChangesMessages() && fact.Value != "" {

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/roomlist"
 )
 
 // Personal holds the account settings that all of a user's clients share. They are stored as key-value pairs (facts)
@@ -101,8 +102,10 @@ func (p Personal) LeavesUnread(room string) bool { return p.facts[comms.FactUnre
 // IsIn reports whether the user has joined a private room on any client.
 func (p Personal) IsIn(room string) bool { return p.facts[comms.FactRoom+room].Value != "" }
 
-// Joined returns the value of a public room's comms.FactJoined entry, or "" if there is none.
-func (p Personal) Joined(room string) string { return p.facts[comms.FactJoined+room].Value }
+// Entry returns a public room's entry in the room list.
+func (p Personal) Entry(room string) roomlist.Entry {
+	return roomlist.Parse(comms.Fact{Key: comms.FactJoined + room, Value: p.Value(comms.FactJoined + room)})
+}
 
 // Level returns a room's stored notification level, or "" if there is none.
 func (p Personal) Level(room string) string { return p.facts[comms.FactNotify+room].Value }

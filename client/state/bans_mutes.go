@@ -8,6 +8,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/roles"
 )
 
 // StatusOf reads a user's comms.FactStatus entry, which supplements the user's role, from a room's settings. suspended
@@ -46,7 +47,7 @@ func HasSanction(facts []comms.Fact, user, sanction string) bool {
 // returns, show that this would lift the ban or mute and change nothing else.
 func SetWithFallback(fact comms.Fact, set func(comms.Fact) error, list func() ([]comms.Fact, error)) error {
 	err := set(fact)
-	user, isRole := strings.CutPrefix(fact.Key, comms.FactRole)
+	user, isRole := roles.UserOf(fact.Key)
 	sanction, lifts := map[string]string{comms.LiftBan: comms.RoleBanned, comms.LiftMute: comms.RoleMuted}[fact.Value]
 	if !isRole || !lifts || !isBadField(err) {
 		return err

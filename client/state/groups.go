@@ -2,10 +2,10 @@ package state
 
 import (
 	"slices"
-	"strings"
 
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/group"
+	"positivity-exchange/comms/roles"
 )
 
 // Group is what the client knows about a room that is named like a group.
@@ -35,7 +35,7 @@ func (r *Room) ListsMember(l Line) bool {
 		return false
 	}
 	fact, _ := l.Fields.Fact()
-	return strings.HasPrefix(fact.Key, comms.FactRole)
+	return roles.IsKey(fact.Key)
 }
 
 // StartsGroup reports whether l names one of the members with whom a group was created. Clients omit such lines,
@@ -45,7 +45,7 @@ func (s State) StartsGroup(room string, l Line) bool {
 		return false
 	}
 	fact, _ := l.Fields.Fact()
-	return strings.HasPrefix(fact.Key, comms.FactRole) && fact.Value == comms.RoleMember && l.User != comms.OperatorUser
+	return roles.IsKey(fact.Key) && fact.Value == comms.RoleMember && l.User != comms.OperatorUser
 }
 
 // WithMembers records the result of group.Members for a room.

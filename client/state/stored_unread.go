@@ -1,29 +1,16 @@
 package state
 
 import (
-	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/roomlist"
 )
 
 // ListedRooms returns the rooms of the account's stored room list, each with the record after which the user joined.
 func (p Personal) ListedRooms() map[string]uint64 {
-	rooms := map[string]uint64{}
-	for _, fact := range p.facts {
-		if room := fact.PrivateRoom(); room != "" {
-			rooms[room] = 0
-		}
-		if room, is := strings.CutPrefix(fact.Key, comms.FactJoined); is {
-			var place, seq uint64
-			if _, err := fmt.Sscanf(fact.Value, "%d:%d", &place, &seq); err == nil {
-				rooms[room] = seq
-			}
-		}
-	}
-	return rooms
+	return roomlist.Rooms(slices.Collect(maps.Values(p.facts)))
 }
 
 // StoredUnread is BeginCheck for a client that keeps no read positions of its own. It returns a query for each listed

@@ -16,6 +16,7 @@ import (
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/linktext"
+	"positivity-exchange/comms/roles"
 	"positivity-exchange/comms/wordsearch"
 )
 
@@ -309,7 +310,7 @@ func (s *session) peoplePanel() peoplePanel {
 	}
 	var absent []string
 	for _, fact := range s.panel.facts {
-		if name, isRole := strings.CutPrefix(fact.Key, comms.FactRole); isRole && !r.Users.Has(name) {
+		if name, isRole := roles.UserOf(fact.Key); isRole && !r.Users.Has(name) {
 			absent = append(absent, name)
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/displayname"
 	"positivity-exchange/comms/group"
+	"positivity-exchange/comms/roles"
 )
 
 // maxPicked is how many users the dialog "add" adds to a room at once.
@@ -126,12 +127,7 @@ func (s *session) alreadyIncluded() (users []string) {
 	case !comms.IsPrivate(r.Name):
 		return r.Users
 	}
-	for _, fact := range s.panel.facts {
-		if user, isRole := strings.CutPrefix(fact.Key, comms.FactRole); isRole && fact.Value != comms.RoleBanned {
-			users = append(users, user)
-		}
-	}
-	return users
+	return roles.In(s.panel.facts).Users(comms.RoleOwner, comms.RoleMember, comms.RoleMuted)
 }
 
 // canAdd reports whether the user is offered to add others to the active room.

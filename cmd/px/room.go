@@ -16,6 +16,8 @@ import (
 	"positivity-exchange/client/state"
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/roles"
+	roomsetting "positivity-exchange/comms/setting"
 )
 
 // showRoom prints a room's roles and settings.
@@ -28,11 +30,11 @@ func showRoom(c *cli.Context, room string) error {
 	others, suspended := map[string]string{}, map[string][]string{}
 	var delegated, suspensions []string
 	for _, f := range facts {
-		if user, isRole := strings.CutPrefix(f.Key, comms.FactRole); isRole {
+		if user, isRole := roles.UserOf(f.Key); isRole {
 			names[f.Value] = append(names[f.Value], user)
-			roles, isDelegated := state.StatusOf(facts, user)
-			if len(roles) > 0 {
-				suspended[user], suspensions = roles, append(suspensions, user+" ("+strings.Join(roles, ", ")+")")
+			regains, isDelegated := state.StatusOf(facts, user)
+			if len(regains) > 0 {
+				suspended[user], suspensions = regains, append(suspensions, user+" ("+strings.Join(regains, ", ")+")")
 			}
 			if isDelegated {
 				delegated = append(delegated, user)
@@ -80,25 +82,14 @@ func showRoom(c *cli.Context, room string) error {
 	if len(delegated) > 0 {
 		rows = append(rows, [2]string{"cannot close", strings.Join(delegated, " ")})
 	}
-	for _, key := range []string{comms.FactTitle, comms.FactArchived, comms.FactReactions} {
-		if others[key] != "" {
-			rows = append(rows, [2]string{key, others[key]})
+	for _, s := range roomsetting.All() {
+		shown := s.Describe(others[s.Key], comms.InWords).Shown
+		if s.Format != roomsetting.Title { // A title is the user's text.
+			shown = terminalText(shown)
 		}
-	}
-	if slow := others[comms.FactSlow]; slow != "" {
-		rows = append(rows, [2]string{terminalText("slow mode"), "one message every " + slow + " s"})
-	}
-	if keeps := comms.Keeps(others[comms.FactKeeps]); keeps > 0 {
-		rows = append(rows, [2]string{terminalText("retention"), comms.InWords(keeps)})
-	}
-	if others[comms.FactTopics] != "" {
-		rows = append(rows, [2]string{terminalText("topic"), terminalText("only owners can change it")})
-	}
-	switch others[comms.FactPage] {
-	case comms.PageQuiet:
-		rows = append(rows, [2]string{"on the web", "yes; search engines leave it out"})
-	case comms.PageFound:
-		rows = append(rows, [2]string{"on the web", "yes; search engines find it"})
+		if shown != "" {
+			rows = append(rows, [2]string{terminalText(s.Label), shown})
+		}
 	}
 	return printTable(os.Stdout, func(w io.Writer) {
 		for _, row := range rows {

@@ -16,6 +16,7 @@ import (
 	"positivity-exchange/cmd/internal/admin"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/group"
+	"positivity-exchange/comms/roles"
 	"positivity-exchange/membership"
 )
 
@@ -153,7 +154,7 @@ func (o *office) placeOf(room string) place {
 		facts, err := o.sessions[randomUserName].Facts(o.t.Context(), room)
 		o.must(err)
 		isUser := func(user string) bool { return user == randomUserName }
-		where = conversationWith(slices.DeleteFunc(group.MembersIn(room, facts), isUser)...)
+		where = conversationWith(slices.DeleteFunc(group.Members(room, roles.In(facts)), isUser)...)
 	} else if people := comms.RoomPeople(room); people != nil {
 		where = conversationWith(comms.RoomTitle(room, randomUserName))
 	} else if comms.IsPrivate(room) {

@@ -24,6 +24,7 @@ import (
 	"positivity-exchange/cmd/internal/released"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/group"
+	"positivity-exchange/comms/roles"
 	"positivity-exchange/membership"
 	"positivity-exchange/resources/testlevel"
 )
@@ -283,7 +284,7 @@ func TestLongGroupWorksWithAnOlderClient(t *testing.T) {
 	// Deleting a member leaves the group to the others.
 	c.admin("user delete", "--yes", "bob")
 	facts, err := ada.Facts(ctx, room)
-	if members := group.MembersIn(room, facts); err != nil || !slices.Equal(members, []string{"ada", "cy"}) {
+	if members := group.Members(room, roles.In(facts)); err != nil || !slices.Equal(members, []string{"ada", "cy"}) {
 		t.Errorf("after bob's deletion, the members are %q (%v)", members, err)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/roles"
 )
 
 // Reader is the user to whom the rule is applied.
@@ -33,7 +34,7 @@ func (r Reader) IsNews(rec comms.Record, isDirect bool) bool {
 		return true
 	}
 	fact, _ := rec.Fields.Fact()
-	return !strings.HasPrefix(fact.Key, comms.FactRole) // A group lists its members in its first records.
+	return !roles.IsKey(fact.Key) // A group lists its members in its first records.
 }
 
 // Reason returns why rec addresses the reader, as one of the comms.Reason constants, or "" if it does not. It does not

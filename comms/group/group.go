@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/roles"
 )
 
 // Limits on the number of members with which a group is created.
@@ -32,31 +33,17 @@ func HasName(room string) bool { return strings.HasPrefix(room, title+"~") }
 
 // Members returns the sorted members of a group, given the room's settings by key. It returns nil if the room is not
 // a group.
-func Members(room string, settings map[string]string) (members []string) {
-	if !HasName(room) {
+func Members(room string, settings roles.Settings) []string {
+	if !HasName(room) || settings.Users(comms.RoleOwner) != nil {
 		return nil
 	}
-	for key, value := range settings {
-		user, isRole := strings.CutPrefix(key, comms.FactRole)
-		switch {
-		case !isRole:
-		case value == comms.RoleOwner:
-			return nil
-		case value == comms.RoleMember:
-			members = append(members, user)
-		}
-	}
-	slices.Sort(members)
-	return members
+	return settings.Users(comms.RoleMember)
 }
 
-// MembersIn is Members for a list of settings.
-func MembersIn(room string, facts []comms.Fact) []string {
-	settings := map[string]string{}
-	for _, fact := range facts {
-		settings[fact.Key] = fact.Value
-	}
-	return Members(room, settings)
+// IsDirect reports whether a room is a direct conversation or a group, where every message addresses all readers and
+// there are no threads. It needs the room's settings only if HasName is true.
+func IsDirect(room string, settings roles.Settings) bool {
+	return comms.RoomPeople(room) != nil || Members(room, settings) != nil
 }
 
 // Normalize returns the sorted members of the group that creator starts with others, who may include the creator and

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/roomlist"
 )
 
 const (
@@ -96,12 +97,12 @@ func Wants(facts map[string]string, call comms.Call) bool {
 	if facts[comms.FactIgnored+call.By] != "" || facts[comms.FactNotify+call.Room] == "none" {
 		return false
 	}
-	joined := facts[comms.FactJoined+call.Room]
-	if call.Joins || comms.IsPrivate(call.Room) || joined != "" && joined != "left" {
+	entry := roomlist.Public(facts, call.Room)
+	if call.Joins || comms.IsPrivate(call.Room) || entry.IsListed {
 		return true
 	}
 	_, hasPosition := markOf(facts, call.Room)
-	return hasPosition && (joined == "" || call.Reason == "" || call.Reason == comms.ReasonMention)
+	return hasPosition && (!entry.IsLeft || call.Reason == "" || call.Reason == comms.ReasonMention)
 }
 
 // IsSeen reports whether the settings of the user's comms.PersonalRoom show that a message has been displayed.

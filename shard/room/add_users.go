@@ -1,10 +1,8 @@
 package room
 
 import (
-	"fmt"
-	"strings"
-
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/roomlist"
 )
 
 // Addition returns the entry that adds the room of a comms.Call to the room list in this personal room. adds is false
@@ -17,19 +15,16 @@ func (f *Facts) Addition(c comms.Call, accounts Inviters) (fact comms.Fact, adds
 		accepts, displaced := f.AcceptsInvitation(c.By, c.Room, accounts)
 		return comms.Fact{Key: comms.FactInvited + c.Room, Value: c.By}, accepts && displaced == ""
 	}
-	place := 1
-	for key := range f.Set {
-		if strings.HasPrefix(key, comms.FactJoined) {
-			place++
-		}
+	if f.Set[comms.FactIgnored+c.By] != "" {
+		return fact, false
 	}
-	fact.Key = comms.FactJoined + c.Room
-	entry, read := f.Set[fact.Key], max(c.Seq, 1)-1
-	isListable := entry == "left" || (entry == "" && !f.atSettingLimit(fact.Key))
-	var listedAfter uint64
-	if _, err := fmt.Sscanf(entry, "%d:%d", &place, &listedAfter); err == nil {
-		isListable = read < listedAfter // The calls for several mentions arrive in any order.
+	entry, read := roomlist.Public(f.Set, c.Room), max(c.Seq, 1)-1
+	if entry.IsListed { // The calls for several mentions arrive in any order.
+		adds = read < entry.After
+	} else {
+		entry.Place = f.countKind(comms.FactJoined) + 1
+		adds = entry.IsLeft || entry.Place <= maxFacts
 	}
-	fact.Value = fmt.Sprintf("%d:%d", place, read)
-	return fact, isListable && f.Set[comms.FactIgnored+c.By] == ""
+	entry.IsListed, entry.After = true, read
+	return entry.Fact(), adds
 }

@@ -6,10 +6,15 @@ import (
 	"time"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/roles"
+	"positivity-exchange/comms/setting"
 )
 
 // describeFact returns the readable text of a record in which author changes a setting. For roles, see describeStatus.
 func describeFact(author string, fact comms.Fact) string {
+	if s, isSetting := setting.Find(fact.Key); isSetting {
+		return s.Describe(fact.Value, comms.InWords).Record
+	}
 	ignored, ignores := strings.CutPrefix(fact.Key, comms.FactIgnored)
 	switch {
 	case ignores && fact.Value != "":
@@ -42,48 +47,6 @@ func describeFact(author string, fact comms.Fact) string {
 		return "saved the client state"
 	case fact.TellsRead(), fact.Key == comms.FactSeen, strings.HasPrefix(fact.Key, comms.FactInbox):
 		return "updated read positions"
-	case fact.Key == comms.FactClosed:
-		return "closed the room permanently"
-	case fact.Key == comms.FactTitle && fact.Value != "":
-		return "changed the title to " + fact.Value
-	case fact.Key == comms.FactTitle:
-		return "removed the title"
-	case fact.Key == comms.FactArchived && fact.Value != "":
-		return "archived the room"
-	case fact.Key == comms.FactArchived:
-		return "unarchived the room"
-	case fact.Key == comms.FactReactions && fact.Value != "":
-		return "allowed everyone to react"
-	case fact.Key == comms.FactReactions:
-		return "restricted reactions to users who can post"
-	case fact.Key == comms.FactGuests && fact.Value == "no":
-		return "restricted posting to registered users"
-	case fact.Key == comms.FactGuests && fact.Value == comms.SpeakMembers:
-		return "restricted posting to owners and exempt users"
-	case fact.Key == comms.FactGuests && fact.Value != "":
-		return "restricted posting to established accounts"
-	case fact.Key == comms.FactGuests:
-		return "allowed everyone to post"
-	case fact.Key == comms.FactSlow && fact.Value != "":
-		return "set slow mode to one message every " + fact.Value + " s"
-	case fact.Key == comms.FactSlow:
-		return "turned slow mode off"
-	case fact.Key == comms.FactTopics && fact.Value != "":
-		return "restricted topic changes to owners"
-	case fact.Key == comms.FactTopics:
-		return "allowed everyone to change the topic"
-	case fact.Key == comms.FactKeeps && fact.Value == "0":
-		return "set retention to keep all messages"
-	case fact.Key == comms.FactKeeps && fact.Value != "":
-		return "set retention to " + comms.InWords(comms.Keeps(fact.Value))
-	case fact.Key == comms.FactKeeps:
-		return "reset retention to the default"
-	case fact.Key == comms.FactPage && fact.Value == comms.PageFound:
-		return "published the room on the web, with search engine indexing"
-	case fact.Key == comms.FactPage && fact.Value != comms.PageNone:
-		return "published the room on the web"
-	case fact.Key == comms.FactPage:
-		return "unpublished the room"
 	}
 	return "changed " + fact.Key
 }
@@ -96,7 +59,7 @@ func DescribeAction(c comms.Fact, where string) string {
 	if strings.HasPrefix(c.Key, comms.FactMessage) {
 		return "deleted messages" + where
 	}
-	if user, isRole := strings.CutPrefix(c.Key, comms.FactRole); isRole {
+	if user, isRole := roles.UserOf(c.Key); isRole {
 		return describeRole(user, c.Value) + where
 	}
 	if user, isEnd := strings.CutPrefix(c.Key, comms.FactUntil); isEnd {
@@ -109,28 +72,8 @@ func DescribeAction(c comms.Fact, where string) string {
 	if strings.HasPrefix(c.Key, comms.FactPinnedMessage) {
 		return "changed the pinned messages" + where
 	}
-	switch c.Key {
-	case comms.FactClosed:
-		return "closed the room for ever" + where
-	case comms.FactGuests:
-		return "let " + describePosters(c.Value) + " speak" + where
-	case comms.FactTitle:
-		return "changed the title" + where
-	case comms.FactArchived:
-		if c.Value == "" {
-			return "unarchived the room" + where
-		}
-		return "archived the room" + where
-	case comms.FactReactions:
-		return "changed who can react" + where
-	case comms.FactSlow:
-		return "changed the pause between messages" + where
-	case comms.FactTopics:
-		return "changed who describes the room" + where
-	case comms.FactPage:
-		return "changed whether the web has the room" + where
-	case comms.FactKeeps:
-		return "changed for how long the room keeps what is said" + where
+	if s, isSetting := setting.Find(c.Key); isSetting {
+		return s.Describe(c.Value, comms.InWords).Audit + where
 	}
 	return "changed " + c.Key + where
 }
@@ -150,17 +93,4 @@ func describeRole(user, role string) string {
 		return "made " + user + " an owner"
 	}
 	return "took the role or the ban from " + user
-}
-
-// describePosters describes who may post under a value of comms.FactGuests.
-func describePosters(value string) string {
-	switch value {
-	case comms.SpeakAll:
-		return "everybody"
-	case comms.SpeakNames:
-		return "no guests"
-	case comms.SpeakMembers:
-		return "members alone"
-	}
-	return "no new names"
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/roles"
 	"positivity-exchange/shard/roomlog"
 )
 
@@ -146,7 +147,7 @@ func (f *Facts) checkRegistration(person *Person, action Action) error {
 // targetRegistered tells whether the user who gets it has an account.
 func (f *Facts) allowedToSet(person *Person, fact comms.Fact, targetRegistered bool) error {
 	room := f.Room
-	user, isRole := strings.CutPrefix(fact.Key, comms.FactRole)
+	user, isRole := roles.UserOf(fact.Key)
 	_, known := f.Set[fact.Key]
 	isOwner := f.roleOf(person) == comms.RoleOwner
 	// An owner who is banned or muted cannot moderate, and so does not count as a remaining owner.
@@ -201,7 +202,7 @@ func (f *Facts) rejectSelfUnmute(person *Person, fact comms.Fact) error {
 
 // RequiresAccount reports whether a setting grants a role that requires an account.
 func RequiresAccount(room string, fact comms.Fact) bool {
-	return strings.HasPrefix(fact.Key, comms.FactRole) && (fact.Value == comms.RoleOwner || fact.Value == comms.RoleMember && comms.IsPrivate(room))
+	return roles.IsKey(fact.Key) && (fact.Value == comms.RoleOwner || fact.Value == comms.RoleMember && comms.IsPrivate(room))
 }
 
 // NotAllowed returns a permission error with the given message.

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/roles"
 	"positivity-exchange/shard/roomlog"
 )
 
@@ -182,7 +183,7 @@ func (f *Facts) liftsPrivateRoomBan(r *roomlog.Record) bool {
 		return false
 	}
 	fact, _ := r.Fact()
-	user, isRole := strings.CutPrefix(fact.Key, comms.FactRole)
+	user, isRole := roles.UserOf(fact.Key)
 	return isRole && f.role(user) == comms.RoleBanned && (fact.Value == comms.RoleOwner || fact.Value == comms.RoleMember)
 }
 

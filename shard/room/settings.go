@@ -10,6 +10,8 @@ import (
 
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/group"
+	"positivity-exchange/comms/roles"
+	"positivity-exchange/comms/setting"
 	"positivity-exchange/shard/roomlog"
 )
 
@@ -44,7 +46,8 @@ func (f *Facts) add(r *roomlog.Record) (listed bool) {
 		f.Set = roomlog.WithFact(f.Set, fact)
 		f.nextExpiry = f.firstExpiry()
 		f.trackClientState(fact, r)
-		listed = fact.Key == comms.FactClosed || fact.Key == comms.FactTitle || fact.Key == comms.FactArchived
+		s, _ := setting.Find(fact.Key)
+		listed = s.IsListed
 	}
 	return listed
 }
@@ -89,15 +92,7 @@ func (f *Facts) roleOf(person *Person) string {
 }
 
 // owners returns the names of the room's owners who are neither banned nor muted, sorted.
-func (f *Facts) owners() (names []string) {
-	for key, value := range f.Set {
-		if user, isRole := strings.CutPrefix(key, comms.FactRole); isRole && value == comms.RoleOwner {
-			names = append(names, user)
-		}
-	}
-	slices.Sort(names)
-	return names
-}
+func (f *Facts) owners() []string { return roles.Settings(f.Set).Users(comms.RoleOwner) }
 
 // GroupMembers returns the sorted members of a group, or nil if the room is not a group.
 func (f *Facts) GroupMembers() []string { return group.Members(f.Room, f.Set) }
@@ -112,16 +107,17 @@ func (f *Facts) someOwners() []string {
 // comms.FactGuests and comms.FactClosed can always be set, so that moderators can act when no more bans fit.
 func (f *Facts) atSettingLimit(key string) bool {
 	kind, _, many := strings.Cut(key, ".")
-	if !many || len(f.Set) < maxFacts {
-		return false
-	}
-	n := 0
-	for known := range f.Set {
-		if strings.HasPrefix(known, kind+".") {
+	return many && len(f.Set) >= maxFacts && f.countKind(kind+".") >= maxFacts
+}
+
+// countKind returns the number of settings with a key prefix.
+func (f *Facts) countKind(prefix string) (n int) {
+	for key := range f.Set {
+		if strings.HasPrefix(key, prefix) {
 			n++
 		}
 	}
-	return n >= maxFacts
+	return n
 }
 
 // SortedList returns the room's settings sorted by key. It includes the default retention period if the room has not set
@@ -182,7 +178,7 @@ func (r *Room) DecideFact(person *Person, fact comms.Fact, targetRegistered bool
 
 // settingRecordContent returns the content of the record that changes a setting, or "" if nothing would change.
 func (r *Room) settingRecordContent(person *Person, fact comms.Fact, now time.Time) (content string) {
-	if user, isRole := strings.CutPrefix(fact.Key, comms.FactRole); isRole {
+	if user, isRole := roles.UserOf(fact.Key); isRole {
 		return r.facts.roleRecordContent(person, user, fact.Value, now)
 	}
 	if user, isEnd := strings.CutPrefix(fact.Key, comms.FactUntil); isEnd {

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/roles"
 )
 
 // RoleChange holds the new values of the three room settings (facts) about one user: the role, the sanction (such as
@@ -37,7 +38,7 @@ func (r *Record) RoomFacts() []comms.Fact {
 		return nil
 	}
 	facts := []comms.Fact{fact}
-	if user, isRole := strings.CutPrefix(fact.Key, comms.FactRole); isRole {
+	if user, isRole := roles.UserOf(fact.Key); isRole {
 		_, fields, _ := comms.SplitContent(r.Content)
 		if status := fields.Text("status"); status != "" {
 			facts = append(facts, comms.Fact{Key: comms.FactStatus + user, Value: status})
@@ -54,7 +55,7 @@ func (r *Record) RoomFacts() []comms.Fact {
 // expire at the end time of an earlier one. Those two keys sort after the role's key, so restoring settings in key
 // order loses neither.
 func ResetBy(fact comms.Fact) (keys []string) {
-	if user, isRole := strings.CutPrefix(fact.Key, comms.FactRole); isRole {
+	if user, isRole := roles.UserOf(fact.Key); isRole {
 		return []string{comms.FactStatus + user, comms.FactUntil + user}
 	}
 	return nil

@@ -13,6 +13,7 @@ import (
 	"positivity-exchange/client/people"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/group"
+	"positivity-exchange/comms/roles"
 )
 
 // The values of Request.Do, which are also the subcommands of /bot.
@@ -165,18 +166,16 @@ func createToken(ctx context.Context, s *client.Session, r Request) (Result, err
 func createWebhook(ctx context.Context, s *client.Session, r Request, b comms.Bot) (Result, error) {
 	room := r.Value
 	facts, err := s.Facts(ctx, room)
-	hasRole := func(user, role string) bool {
-		return slices.Contains(facts, comms.Fact{Key: comms.FactRole + user, Value: role})
-	}
-	mustJoin := comms.IsPrivate(room) && !hasRole(r.Bot, comms.RoleMember) && !hasRole(r.Bot, comms.RoleOwner)
+	settings := roles.In(facts)
+	mustJoin := comms.IsPrivate(room) && !settings.Has(r.Bot, comms.RoleMember, comms.RoleOwner)
 	switch {
 	case err != nil:
 		return Result{}, fmt.Errorf("%s: %w", r.Label, err)
 	case b.Confined && comms.IsPrivate(room):
 		return Result{}, errors.New(people.BotNotice(b.Profile))
-	case comms.RoomPeople(room) != nil, mustJoin && group.MembersIn(room, facts) != nil:
+	case comms.RoomPeople(room) != nil, mustJoin && group.Members(room, settings) != nil:
 		return Result{}, errors.New("a bot cannot be added to a conversation; choose a room")
-	case mustJoin && !hasRole(s.User(), comms.RoleOwner):
+	case mustJoin && !settings.Has(s.User(), comms.RoleOwner):
 		return Result{}, fmt.Errorf("%s is private, so one of its owners must first add the bot %s to it", r.Label, r.Bot)
 	}
 	notice := "Copy this webhook URL now: it is shown only once. Anyone who has it can post to " + r.Label + " as " + r.Bot + "."

@@ -9,6 +9,7 @@ import (
 	"positivity-exchange/cmd/internal/chatimport/plan"
 	"positivity-exchange/cmd/internal/chatimport/source"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/roles"
 )
 
 // accessWarnings describes the users who have more access in px than in the export. A later import changes no roles or
@@ -41,7 +42,7 @@ func (i *Import) accessWarnings() (warnings []string) {
 // extraMembers returns the sorted members of a private room who can log in, and whom its channel does not list.
 func (i *Import) extraMembers(r *room) (names []string) {
 	for key := range r.stored.facts {
-		name, isRole := strings.CutPrefix(key, comms.FactRole)
+		name, isRole := roles.UserOf(key)
 		if isRole && comms.IsPrivate(r.name) && r.admits(name) && !slices.Contains(r.members, name) && !i.cluster.accounts.IsBlocked(name) {
 			names = append(names, name)
 		}

@@ -3,14 +3,12 @@ package chatimport
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"maps"
 	"slices"
-	"strconv"
-	"strings"
 	"time"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/roomlist"
 	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/transfer"
 )
@@ -77,22 +75,18 @@ func roomListChanges(facts map[string]string, rooms []*room) (changes []comms.Fa
 		if (comms.Fact{Key: key}).TellsRead() {
 			stored, _ := comms.ParseMarks(value) // validated by the shard that stored it
 			maps.Copy(marks, stored)
-		} else if strings.HasPrefix(key, comms.FactRoom) || strings.HasPrefix(key, comms.FactJoined) && value != "left" {
+		} else if e := roomlist.Parse(comms.Fact{Key: key, Value: value}); e.IsListed && e.Fact().Key == key { // not an invitation
 			listed++
 		}
 	}
 	hasRead := false
 	for _, r := range rooms {
-		entry := comms.Fact{Key: comms.FactJoined + r.name, Value: fmt.Sprintf("%d:%d", listed+1, r.stored.lastImported)}
-		if comms.IsPrivate(r.name) {
-			entry = comms.Fact{Key: comms.FactRoom + r.name, Value: "yes"}
-		}
+		entry := roomlist.Entry{Room: r.name, IsListed: true, Place: listed + 1, After: r.stored.lastImported}.Fact()
 		mark, wasIn := marks[r.name] // Leaving a private room removes its entry, but not its read position.
 		read := comms.Mark{Read: r.stored.lastImported}
 		if wasIn || facts[entry.Key] != "" || facts[comms.FactInvited+r.name] != "" {
-			_, since, _ := strings.Cut(facts[entry.Key], ":")
-			joinedAt, _ := strconv.ParseUint(since, 10, 64) // 0 for other entries
-			if r.stored.lastOther > joinedAt {              // Messages that were posted in px stay unread.
+			// Messages that were posted in px stay unread.
+			if joinedAt := roomlist.Public(facts, r.name).After; r.stored.lastOther > joinedAt {
 				read.Unseen = read.Unseen.Add(joinedAt+1, r.stored.lastOther)
 			}
 		} else if listed < maxListedRooms {

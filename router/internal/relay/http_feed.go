@@ -2,9 +2,9 @@ package relay
 
 import (
 	"context"
-	"strings"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/roles"
 	"positivity-exchange/comms/server/fanout"
 )
 
@@ -142,7 +142,7 @@ func (f *Feed) GiveUp(o *fanout.Writer, err error) {
 // closeStreamsDeniedBy disconnects the HTTP readers that lose access through a changed room setting (fact), such as a
 // ban. The shard cannot do this, because it does not know the individual readers.
 func (a *Room) closeStreamsDeniedBy(fact comms.Fact) {
-	user, isRole := strings.CutPrefix(fact.Key, comms.FactRole)
+	user, isRole := roles.UserOf(fact.Key)
 	switch {
 	case fact.Key == comms.FactClosed, isRole && comms.IsPrivate(a.room):
 		a.relay.opts.CloseStreams(a.room, "")

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/roles"
 	"positivity-exchange/comms/timeline"
 	"positivity-exchange/shard/roomlog"
 )
@@ -80,7 +81,7 @@ func FindUserActivity(ctx context.Context, log roomlog.Log, partition int, isSel
 // findFacts collects the users' invitations and roles from the room's settings (facts).
 func (d *UserActivity) findFacts(facts map[string]string, isSelected func(user string) bool) {
 	for key, value := range facts {
-		user, isRole := strings.CutPrefix(key, comms.FactRole)
+		user, isRole := roles.UserOf(key)
 		if name, isStatus := strings.CutPrefix(key, comms.FactStatus); isStatus && facts[comms.FactRole+name] == "" {
 			user, isRole = name, true // an older version of px removed the role but left the status
 		}

@@ -1,0 +1,77 @@
+// Package roomlist reads and builds the entries of a user's room list, which are facts of the personal room.
+package roomlist
+
+import (
+	"fmt"
+	"strings"
+
+	"positivity-exchange/comms"
+)
+
+// left is the value of comms.FactJoined for a room that the user has left.
+const left = "left"
+
+// Entry is what one fact of a personal room says about a room of the user's room list.
+type Entry struct {
+	Room     string
+	IsListed bool // the user is in the room, or is invited to it
+	IsLeft   bool // the user has left the room or dismissed its invitation; a public room without an entry is neither
+
+	// The remaining fields are set only for a listed public room.
+
+	Place int    // the room's position in the list
+	After uint64 // later messages count as unread, unless a read position covers them
+}
+
+// Parse parses a fact with the key comms.FactJoined, FactRoom or FactInvited. For any other fact, or an invalid
+// one, it returns the zero Entry.
+func Parse(fact comms.Fact) (e Entry) {
+	room, isPublic := strings.CutPrefix(fact.Key, comms.FactJoined)
+	if !isPublic {
+		room = fact.PrivateRoom()
+	}
+	switch {
+	case room == "" || comms.CheckFact(fact) != nil:
+		return e
+	case !isPublic:
+		return Entry{Room: room, IsListed: fact.Value != "", IsLeft: fact.Value == ""}
+	}
+	_, err := fmt.Sscanf(fact.Value, "%d:%d", &e.Place, &e.After)
+	e.Room, e.IsListed, e.IsLeft = room, err == nil, fact.Value == left
+	return e
+}
+
+// Public returns the entry of a public room, given the values of a personal room by key.
+func Public(values map[string]string, room string) Entry {
+	return Parse(comms.Fact{Key: comms.FactJoined + room, Value: values[comms.FactJoined+room]})
+}
+
+// Exists reports whether the room is listed or left.
+func (e Entry) Exists() bool { return e.IsListed || e.IsLeft }
+
+// Fact reverses Parse. For a private room it returns the membership, not the invitation.
+func (e Entry) Fact() comms.Fact {
+	fact := comms.Fact{Key: comms.FactJoined + e.Room}
+	switch isPrivate := comms.IsPrivate(e.Room); {
+	case isPrivate && e.IsListed:
+		return comms.Fact{Key: comms.FactRoom + e.Room, Value: "yes"}
+	case isPrivate:
+		return comms.Fact{Key: comms.FactRoom + e.Room}
+	case e.IsListed:
+		fact.Value = fmt.Sprint(e.Place, ":", e.After)
+	case e.IsLeft:
+		fact.Value = left
+	}
+	return fact
+}
+
+// Rooms returns the rooms that the facts of a personal room list, each with its Entry.After.
+func Rooms(list []comms.Fact) map[string]uint64 {
+	rooms := map[string]uint64{}
+	for _, fact := range list {
+		if e := Parse(fact); e.IsListed {
+			rooms[e.Room] = e.After
+		}
+	}
+	return rooms
+}
