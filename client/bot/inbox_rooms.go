@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/query"
 	"positivity-exchange/client/refusal"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/group"
@@ -124,7 +125,7 @@ func (in *inbox) findStart(ctx context.Context, room string, listedAfter uint64,
 		newest.Before = listedAfter + 2
 	}
 	start, oldest := listedAfter, int64(0)
-	for rec, err := range records(ctx, in.session, newest) {
+	for rec, err := range query.Records(ctx, in.session, newest) {
 		fact, _ := rec.Fields.Fact()
 		oldest = cmp.Or(oldest, rec.Time-additionDelay.Milliseconds())
 		switch {

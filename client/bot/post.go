@@ -11,6 +11,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/markup"
+	"positivity-exchange/client/query"
 	"positivity-exchange/client/refusal"
 	"positivity-exchange/comms"
 	"positivity-exchange/resources/ctxtime"
@@ -128,7 +129,7 @@ func (b *Bot) pending(ctx context.Context, d Draft) (p client.Pending, err error
 	if comms.IsBlank(p.Content) { // The server would complain about the reply's prefix.
 		return p, comms.CheckContent(p.Content)
 	}
-	to, err := record(ctx, b.Session, d.Room, d.Thread)
+	to, err := query.Record(ctx, b.Session, d.Room, d.Thread)
 	p.Answers, p.InThread = to.Seq, true
 	p.Content = comms.Answer{User: to.User, Seq: to.Seq}.Content(p.Content)
 	return p, err
@@ -143,7 +144,7 @@ func (b *Bot) store(ctx context.Context, p client.Pending) (comms.Record, error)
 	if refusal.Code(err) != comms.CodeConflict {
 		return m.Record, err
 	}
-	for rec, err := range records(ctx, b.Session, comms.History{Room: p.Room, From: p.Seen + 1}) {
+	for rec, err := range query.Records(ctx, b.Session, comms.History{Room: p.Room, From: p.Seen + 1}) {
 		if err != nil || rec.ID == p.ID && rec.User == b.User() {
 			return rec, err
 		}

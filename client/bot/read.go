@@ -9,13 +9,14 @@ import (
 	"time"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/query"
 	"positivity-exchange/client/refusal"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/wordsearch"
 )
 
 // ErrNoMessage means that a message does not exist, is deleted or has expired.
-var ErrNoMessage = errors.New("the message does not exist")
+var ErrNoMessage = query.ErrNoMessage
 
 // Message is a chat message.
 type Message struct {
@@ -112,72 +113,8 @@ func (c converter) messages(ctx context.Context, records iter.Seq2[comms.Record,
 	}
 }
 
-// historyPage is how many records are requested at a time. Most callers need few.
-const historyPage = 100
-
-// records returns a room's records from q.From on or, newest first, those below q.Before.
-func records(ctx context.Context, s *client.Session, q comms.History) iter.Seq2[comms.Record, error] {
-	return func(yield func(comms.Record, error) bool) {
-		for q.Limit = historyPage; ; {
-			page, err := s.History(ctx, q)
-			if err != nil {
-				yield(comms.Record{}, err)
-				return
-			}
-			if q.Before != 0 {
-				slices.Reverse(page.Records)
-			}
-			for _, rec := range page.Records {
-				if !yield(rec, nil) {
-					return
-				}
-				if q.Before != 0 {
-					q.Before = rec.Seq
-				} else {
-					q.From = rec.Seq + 1
-				}
-			}
-			if !page.More || len(page.Records) == 0 {
-				return
-			}
-		}
-	}
-}
-
-// matches returns the results of a search, newest first.
-func matches(ctx context.Context, s *client.Session, q comms.SearchRoom) iter.Seq2[comms.Record, error] {
-	return func(yield func(comms.Record, error) bool) {
-		for q.Before != 1 {
-			page, err := s.Search(ctx, q)
-			if err != nil {
-				yield(comms.Record{}, err)
-				return
-			}
-			for _, rec := range page.Records {
-				if !yield(rec, nil) {
-					return
-				}
-			}
-			q.Before = max(page.From, 1)
-		}
-	}
-}
-
-// record returns a record of any kind.
-func record(ctx context.Context, s *client.Session, room string, seq uint64) (comms.Record, error) {
-	page, err := s.History(ctx, comms.History{Room: room, From: max(seq, 1), Limit: 1})
-	isMissing := len(page.Records) == 0 || page.Records[0].Seq != seq
-	switch {
-	case err != nil && refusal.Code(err) != comms.CodeBadRange:
-		return comms.Record{}, err
-	case isMissing:
-		return comms.Record{}, ErrNoMessage
-	}
-	return page.Records[0], nil
-}
-
 func (c converter) get(ctx context.Context, seq uint64) (Message, error) {
-	rec, err := record(ctx, c.session, c.room, seq)
+	rec, err := query.Record(ctx, c.session, c.room, seq)
 	if err == nil {
 		rec, err = c.whole(ctx, rec)
 	}
@@ -198,18 +135,18 @@ func (b *Bot) Get(ctx context.Context, room string, seq uint64) (Message, error)
 // Before returns the messages below a number, newest first. With the number 0, it starts at the newest message.
 func (b *Bot) Before(ctx context.Context, room string, seq uint64) iter.Seq2[Message, error] {
 	q := comms.History{Room: room, Before: cmp.Or(seq, comms.MaxSeq)}
-	return newConverter(b.Session, room).messages(ctx, records(ctx, b.Session, q))
+	return newConverter(b.Session, room).messages(ctx, query.Records(ctx, b.Session, q))
 }
 
 // After returns the messages above a number, oldest first.
 func (b *Bot) After(ctx context.Context, room string, seq uint64) iter.Seq2[Message, error] {
-	return newConverter(b.Session, room).messages(ctx, records(ctx, b.Session, comms.History{Room: room, From: seq + 1}))
+	return newConverter(b.Session, room).messages(ctx, query.Records(ctx, b.Session, comms.History{Room: room, From: seq + 1}))
 }
 
 // Thread returns the thread that contains a message, oldest first. It has at most comms.MaxThreadReplies replies.
 func (b *Bot) Thread(ctx context.Context, room string, seq uint64) ([]Message, error) {
 	c := newConverter(b.Session, room)
-	thread, err := Collect(c.messages(ctx, matches(ctx, b.Session, threadQuery(room, seq, comms.MaxPage))), comms.MaxThreadReplies)
+	thread, err := Collect(c.messages(ctx, query.Matches(ctx, b.Session, threadQuery(room, seq, comms.MaxPage))), comms.MaxThreadReplies)
 	if err != nil {
 		return nil, err
 	}
@@ -228,18 +165,18 @@ func (b *Bot) Thread(ctx context.Context, room string, seq uint64) ([]Message, e
 
 // Find returns the newest messages, at most limit, that match a query in the syntax of the clients' search. It skips
 // rooms that the bot may not read.
-func (b *Bot) Find(ctx context.Context, rooms []string, query string, limit int) (found []Message, err error) {
+func (b *Bot) Find(ctx context.Context, rooms []string, text string, limit int) (found []Message, err error) {
 	if limit <= 0 {
 		return nil, nil
 	}
-	parsed := wordsearch.Parse(query, time.Now().UTC())
+	parsed := wordsearch.Parse(text, time.Now().UTC())
 	for _, room := range slices.Compact(slices.Sorted(slices.Values(rooms))) {
 		q := parsed.Request()
 		q.Room, q.Limit = room, min(limit, comms.MaxPage)
 		if len(found) == limit {
 			q.Since = max(q.Since, found[limit-1].Time)
 		}
-		more, err := Collect(newConverter(b.Session, room).messages(ctx, matches(ctx, b.Session, q)), limit)
+		more, err := Collect(newConverter(b.Session, room).messages(ctx, query.Matches(ctx, b.Session, q)), limit)
 		if code := refusal.Code(err); err != nil && code != comms.CodeNoRoom && code != comms.CodeNotAllowed {
 			return nil, err
 		}

@@ -63,5 +63,5 @@
 // # Operations without a Controller
 //
 // Line mode (client/plain) receives a session that is already logged in, waits for each request and keeps no history,
-// so it has its own loop. It shares the package-level functions, such as [LogIn], [SetFact] and [PersonalFacts].
+// so it has its own loop. It shares the package-level functions, such as [LogIn] and [SetFact].
 package chat

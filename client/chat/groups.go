@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/query"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/group"
@@ -19,7 +20,7 @@ import (
 // cluster, so that a repeated command finds the group even in a new session. The other members' clients list the group
 // once it has a message. A room is returned with an error if the group exists, but is not in the user's room list.
 func StartGroup(ctx context.Context, s *client.Session, members []string) (room string, err error) {
-	personal, err := PersonalFacts(ctx, s)
+	personal, err := query.PersonalFacts(ctx, s)
 	if err != nil {
 		return "", err
 	}

@@ -2,7 +2,6 @@ package chat
 
 import (
 	"context"
-	"errors"
 	"strings"
 
 	"positivity-exchange/client"
@@ -34,17 +33,6 @@ func (i Invitations) InviteIfAbsent(st state.State, e client.Event, effects *Eff
 			}
 		}
 	})
-}
-
-// PersonalFacts joins the user's personal room, unless it is already joined, and returns its facts (the account's
-// settings).
-func PersonalFacts(ctx context.Context, s *client.Session) ([]comms.Fact, error) {
-	room := comms.PersonalRoom(s.User())
-	err := s.Join(ctx, room, nil)
-	if refused := (*client.RefusedError)(nil); err != nil && !(errors.As(err, &refused) && refused.Code == comms.CodeJoined) {
-		return nil, err
-	}
-	return s.Facts(ctx, room)
 }
 
 // ShareJoined records a joined private room in the personal room, so that the user's other clients join it too.

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/query"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/group"
@@ -44,7 +45,7 @@ func (c *Controller) loadPersonalRoom() {
 	c.login.newName = false
 	s := c.session
 	c.effects.Start(func(ctx context.Context) func() {
-		facts, err := PersonalFacts(ctx, s)
+		facts, err := query.PersonalFacts(ctx, s)
 		return func() {
 			if err != nil || c.session != s {
 				c.opts.Logger.Warn("cannot load the account's settings and private rooms", "err", err)

@@ -7,6 +7,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/chat"
+	"positivity-exchange/client/query"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
@@ -20,7 +21,7 @@ func (p *lineClient) joinPersonalRoom() {
 		return
 	}
 	p.effects.Start(func(ctx context.Context) func() {
-		facts, err := chat.PersonalFacts(ctx, p.Session)
+		facts, err := query.PersonalFacts(ctx, p.Session)
 		return func() {
 			if err != nil {
 				p.Say("cannot show direct messages: %s", chat.ErrorText(err))

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"positivity-exchange/client"
-	"positivity-exchange/client/chat"
+	"positivity-exchange/client/query"
 	"positivity-exchange/cmd/internal/admin"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/group"
@@ -122,7 +122,7 @@ func (o *office) createPrivateRoom(title string) {
 
 // addUser adds rooms to the user's room list.
 func (o *office) addUser(names ...string) {
-	_, err := chat.PersonalFacts(o.t.Context(), o.sessions[randomUserName])
+	_, err := query.PersonalFacts(o.t.Context(), o.sessions[randomUserName])
 	o.must(err)
 	for _, name := range names {
 		postAll(o.t, o.sessions["bob"], name)

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"positivity-exchange/client/chat"
+	"positivity-exchange/client/query"
 	"positivity-exchange/comms"
 	"positivity-exchange/resources/testlevel"
 )
@@ -75,7 +75,7 @@ func TestTimedBanInPrivateRoomEnds(t *testing.T) {
 	drainEvents(owner)
 	drainEvents(member)
 	room, ctx := comms.NewPrivateRoom("timed"), testContext(t)
-	if _, err := chat.PersonalFacts(ctx, member); err != nil {
+	if _, err := query.PersonalFacts(ctx, member); err != nil {
 		t.Fatal(err)
 	}
 	if err := owner.Create(ctx, room, ""); err != nil {

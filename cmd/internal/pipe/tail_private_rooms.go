@@ -10,6 +10,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/chat"
+	"positivity-exchange/client/query"
 	"positivity-exchange/client/state"
 	"positivity-exchange/client/textio"
 	"positivity-exchange/cmd/internal/service"
@@ -55,7 +56,7 @@ func TailDirect(ctx context.Context, s *client.Session, opts DirectOptions) erro
 
 // loadPersonalRoom joins the user's personal room if necessary, and sends its state entries to d.facts.
 func (d *privateRoomsTail) loadPersonalRoom(ctx context.Context) {
-	facts, err := chat.PersonalFacts(ctx, d.session)
+	facts, err := query.PersonalFacts(ctx, d.session)
 	if err != nil {
 		d.fail(err)
 		return
