@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"positivity-exchange/client/query"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/roomlist"
 )
@@ -16,14 +17,8 @@ func (b *Bot) OwnRooms(ctx context.Context) (rooms []string, err error) {
 }
 
 // PublicRooms returns all public rooms, sorted by name.
-func (b *Bot) PublicRooms(ctx context.Context) (rooms []comms.Room, err error) {
-	for q := (comms.ListRooms{}); ; {
-		page, err := b.Rooms(ctx, q)
-		rooms, q.After = append(rooms, page.Rooms...), page.Next
-		if err != nil || page.Next == "" {
-			return rooms, err
-		}
-	}
+func (b *Bot) PublicRooms(ctx context.Context) ([]comms.Room, error) {
+	return query.Rooms(ctx, b.Rooms, "")
 }
 
 // ReadableRooms returns the names of OwnRooms and PublicRooms.

@@ -2,9 +2,8 @@ package chat
 
 import (
 	"context"
-	"errors"
 
-	"positivity-exchange/client"
+	"positivity-exchange/client/refusal"
 	"positivity-exchange/comms"
 )
 
@@ -40,7 +39,7 @@ func (c *core) storePreference(fact comms.Fact, done func(storedIn)) bool {
 		if s.Own() {
 			where, err = inAccount, s.SetFact(ctx, comms.PersonalRoom(s.User()), fact)
 		}
-		if refused, is := errors.AsType[*client.RefusedError](err); is && refused.Code == comms.CodeBadField {
+		if refusal.Code(err) == comms.CodeBadField {
 			where, err = inOldCluster, nil
 		}
 		return c.orShowError(err, func() {

@@ -13,6 +13,7 @@ import (
 	"positivity-exchange/client"
 	"positivity-exchange/client/access"
 	"positivity-exchange/client/people"
+	"positivity-exchange/client/refusal"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
@@ -113,7 +114,7 @@ func IsOperator(ctx context.Context, s *client.Session) (bool, error) {
 
 func (a Admin) requireOperator(ctx context.Context) error {
 	is, err := IsOperator(ctx, a.Session)
-	if refused, ok := errors.AsType[*client.RefusedError](err); ok && refused.Code == comms.CodeUnknownType {
+	if refusal.Code(err) == comms.CodeUnknownType {
 		return errors.New("administration requires a newer version of px on the server")
 	}
 	if err == nil && !is {

@@ -1,7 +1,6 @@
 package chat
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"positivity-exchange/client/query"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/linktext"
@@ -88,14 +88,12 @@ func (a Admin) report(ctx context.Context, room, args string) (r AdminResult, er
 	if err != nil || seq == 0 || !slices.Contains([]string{"", "delete", "block"}, do) {
 		return r, errAdminUsage
 	}
-	page, err := a.Session.History(ctx, comms.History{Room: room, From: seq, Limit: 1})
-	missing := errors.New("the reported message does not exist, or has expired")
-	if err != nil || len(page.Records) == 0 || page.Records[0].Seq != seq {
-		return r, cmp.Or(err, missing)
+	message, err := query.Record(ctx, a.Session, room, seq)
+	if _, isSetting := message.Fields.Fact(); isSetting || errors.Is(err, query.ErrNoMessage) {
+		err = errors.New("the reported message does not exist, or has expired")
 	}
-	message := page.Records[0]
-	if _, isSetting := message.Fields.Fact(); isSetting {
-		return r, missing
+	if err != nil {
+		return r, err
 	}
 	switch {
 	case do == "delete":

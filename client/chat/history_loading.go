@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"positivity-exchange/client/query"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/roles"
@@ -223,10 +224,10 @@ func (h *historyLoader) loadReplyTargets() {
 		}
 		*h.st = h.st.WithOriginal(r.Name, comms.Record{Seq: seq})
 		h.effects.Start(func(ctx context.Context) func() {
-			page, err := s.History(ctx, comms.History{Room: r.Name, From: seq, Limit: 1})
+			original, err := query.Record(ctx, s, r.Name, seq)
 			return func() {
-				if err == nil && len(page.Records) == 1 && page.Records[0].Seq == seq && h.st.Room(r.Name) != nil {
-					*h.st = h.st.WithOriginal(r.Name, page.Records[0])
+				if err == nil && h.st.Room(r.Name) != nil {
+					*h.st = h.st.WithOriginal(r.Name, original)
 				}
 			}
 		})

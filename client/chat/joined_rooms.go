@@ -10,6 +10,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/command/syntax"
+	"positivity-exchange/client/refusal"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/roomlist"
@@ -224,7 +225,7 @@ func (c *Controller) storeMembership(entry roomlist.Entry) {
 				return
 			}
 			delete(j.echoes, fact)
-			if refused, is := errors.AsType[*client.RefusedError](err); is && refused.Code == comms.CodeBadField {
+			if refusal.Code(err) == comms.CodeBadField {
 				j.unsupported = true
 			}
 		}

@@ -2,13 +2,13 @@ package chat
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strconv"
 	"strings"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/refusal"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
@@ -42,7 +42,7 @@ func (c *Controller) checkKeptMark(room string) {
 	s, kept := c.session, r.Kept()
 	c.effects.Request(func(ctx context.Context) func() {
 		valid, err := lastKnown(ctx, s, room, kept)
-		if _, isRefused := errors.AsType[*client.RefusedError](err); isRefused && ctx.Err() == nil {
+		if refusal.Is(err) && ctx.Err() == nil {
 			valid, err = kept.Seq, nil // Otherwise the position in a damaged room would never be shared.
 		}
 		return func() {

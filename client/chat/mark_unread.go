@@ -2,14 +2,13 @@ package chat
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
 	"time"
 
-	"positivity-exchange/client"
+	"positivity-exchange/client/refusal"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
@@ -61,7 +60,7 @@ func (t *readMarks) shareUnread(facts []comms.Fact) {
 			err = s.SetFact(ctx, comms.PersonalRoom(s.User()), facts[i])
 		}
 		return func() {
-			if refused := (*client.RefusedError)(nil); errors.As(err, &refused) && refused.Code == comms.CodeBadField {
+			if refusal.Code(err) == comms.CodeBadField {
 				t.unreadUnsupported = true
 				t.Say("marked as unread on this device only, because the cluster runs an older version of px")
 			}

@@ -2,10 +2,9 @@ package chat
 
 import (
 	"context"
-	"errors"
 	"time"
 
-	"positivity-exchange/client"
+	"positivity-exchange/client/refusal"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
@@ -65,7 +64,7 @@ func (c *Controller) storeLevels() {
 		err := s.SetFact(ctx, comms.PersonalRoom(s.User()), comms.Fact{Key: comms.FactNotify + room, Value: level})
 		return func() {
 			c.levels.storing = false
-			if _, refused := errors.AsType[*client.RefusedError](err); err != nil && !refused {
+			if err != nil && !refusal.Is(err) {
 				c.effects.After(levelRetry, c.storeLevels)
 				return
 			}

@@ -4,8 +4,7 @@ import (
 	"context"
 	"time"
 
-	"positivity-exchange/client"
-	"positivity-exchange/comms"
+	"positivity-exchange/client/query"
 )
 
 const (
@@ -21,7 +20,7 @@ func (c *Controller) listRooms(prefix string, userRequested bool) {
 	}
 	s := c.session
 	c.effects.Request(func(ctx context.Context) func() {
-		rooms, more, err := roomsWithPrefix(ctx, s, prefix)
+		rooms, more, err := query.FirstRooms(ctx, s.Rooms, prefix, maxListed)
 		return func() {
 			*c.st = c.st.WithRooms(rooms)
 			switch {
@@ -54,21 +53,6 @@ func (c *Controller) ForgetRoomList() {
 	if c.hasRoomList && c.opts.Now().Sub(c.roomsListed) >= relistInterval {
 		*c.st, c.hasRoomList = c.st.WithoutListedRooms(), false
 	}
-}
-
-// roomsWithPrefix fetches pages of the rooms whose names begin with prefix until it has maxListed, and reports
-// whether more exist.
-func roomsWithPrefix(ctx context.Context, s *client.Session, prefix string) (rooms []comms.Room, more bool, err error) {
-	q := comms.ListRooms{Prefix: prefix}
-	for more = true; more && len(rooms) < maxListed; {
-		list, err := s.Rooms(ctx, q)
-		if err != nil {
-			return rooms, false, err
-		}
-		rooms = append(rooms, list.Rooms...)
-		q.After, more = list.Next, list.Next != ""
-	}
-	return rooms, more, nil
 }
 
 // ListRooms fetches the rooms whose names begin with prefix into the room list, at the user's request.

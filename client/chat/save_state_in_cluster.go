@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/refusal"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
@@ -107,7 +108,7 @@ func (v *remoteState) prepareStore(s *client.Session) func(ctx context.Context) 
 	v.stored, v.dirtySince = text, time.Time{}
 	return func(ctx context.Context) error {
 		err := s.SetFact(ctx, comms.PersonalRoom(s.User()), comms.Fact{Key: comms.FactVisit, Value: text})
-		if refused := (*client.RefusedError)(nil); errors.As(err, &refused) && refused.Code == comms.CodeBadField {
+		if refusal.Code(err) == comms.CodeBadField {
 			return errors.New("a shard runs an older version of px, which cannot store drafts")
 		}
 		return err

@@ -9,6 +9,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/command"
+	"positivity-exchange/client/query"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/wordsearch"
@@ -67,7 +68,7 @@ func (s *Search) addJoinedRoom(room string) {
 
 // PublicRooms returns the rooms for state.State.AddPublicRooms.
 func PublicRooms(ctx context.Context, s *client.Session) ([]comms.Room, error) {
-	rooms, _, err := roomsWithPrefix(ctx, s, "")
+	rooms, _, err := query.FirstRooms(ctx, s.Rooms, "", maxListed)
 	return rooms, err
 }
 

@@ -4,13 +4,13 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"strings"
 	"time"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/refusal"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/dnd"
 )
@@ -104,7 +104,7 @@ func StoreZone(ctx context.Context, s *client.Session, fact comms.Fact) (notice 
 		return notice + " for this session", nil
 	}
 	err = s.SetFact(ctx, comms.PersonalRoom(s.User()), fact)
-	if refused := (*client.RefusedError)(nil); errors.As(err, &refused) && refused.Code == comms.CodeBadField {
+	if refusal.Code(err) == comms.CodeBadField {
 		return notice + " for this session: the cluster runs an older version of px, which cannot store time zones", nil
 	}
 	return notice + " on all your devices", err

@@ -2,11 +2,11 @@ package chat
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"time"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/refusal"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
@@ -104,7 +104,7 @@ func (u *unreadChecks) send(shard string, rooms []string) {
 // handleFailure delays the next attempt. If the server does not know the request, it loads the unread records instead.
 func (u *unreadChecks) handleFailure(q comms.ListUnread, err error) {
 	c := u.c
-	if refused, ok := errors.AsType[*client.RefusedError](err); !ok || refused.Code != comms.CodeUnknownType {
+	if refusal.Code(err) != comms.CodeUnknownType {
 		u.failedRooms[q.Room] = true
 		c.effects.After(checkRetryDelay, func() {
 			delete(u.failedRooms, q.Room)

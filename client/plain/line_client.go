@@ -11,6 +11,7 @@ import (
 	"positivity-exchange/client"
 	"positivity-exchange/client/chat"
 	"positivity-exchange/client/people"
+	"positivity-exchange/client/refusal"
 	"positivity-exchange/client/state"
 	"positivity-exchange/client/textio"
 	"positivity-exchange/comms"
@@ -178,7 +179,7 @@ func (p *lineClient) join(room string) {
 	p.effects.Start(func(ctx context.Context) func() {
 		err := p.Session.Join(ctx, room, p.backlogStart(ctx, room))
 		return func() {
-			if refused, is := errors.AsType[*client.RefusedError](err); is && refused.Code == comms.CodeJoined {
+			if refusal.Code(err) == comms.CodeJoined {
 				if r := p.st.Room(room); r != nil && (r.In() || r.Joining) { // joinListedRoom was first
 					err = nil
 				}

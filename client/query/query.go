@@ -2,9 +2,11 @@
 package query
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"iter"
+	"math"
 	"slices"
 
 	"positivity-exchange/client"
@@ -18,10 +20,10 @@ var ErrNoMessage = errors.New("the message does not exist")
 // historyPage is how many records are requested at a time. Most callers need few.
 const historyPage = 100
 
-// Records returns a room's records from q.From on or, newest first, those below q.Before.
+// Records returns a room's records from q.From on or, newest first, those below q.Before. q.Limit is the size of a page.
 func Records(ctx context.Context, s *client.Session, q comms.History) iter.Seq2[comms.Record, error] {
 	return func(yield func(comms.Record, error) bool) {
-		for q.Limit = historyPage; ; {
+		for q.Limit = cmp.Or(q.Limit, historyPage); ; {
 			page, err := s.History(ctx, q)
 			if err != nil {
 				yield(comms.Record{}, err)
@@ -66,8 +68,13 @@ func Matches(ctx context.Context, s *client.Session, q comms.SearchRoom) iter.Se
 	}
 }
 
-// Record returns a record of any kind.
-func Record(ctx context.Context, s *client.Session, room string, seq uint64) (comms.Record, error) {
+// HistoryReader reads a page of a room's history, as a client.Session does.
+type HistoryReader interface {
+	History(context.Context, comms.History) (comms.HistoryPage, error)
+}
+
+// Record returns a record of any kind, or ErrNoMessage.
+func Record(ctx context.Context, s HistoryReader, room string, seq uint64) (comms.Record, error) {
 	page, err := s.History(ctx, comms.History{Room: room, From: max(seq, 1), Limit: 1})
 	isMissing := len(page.Records) == 0 || page.Records[0].Seq != seq
 	switch {
@@ -79,12 +86,31 @@ func Record(ctx context.Context, s *client.Session, room string, seq uint64) (co
 	return page.Records[0], nil
 }
 
-// PersonalFacts joins the user's personal room, unless it is already joined, and returns its facts (the account's
-// settings).
+// RoomLister requests one page of the list of public rooms, as client.Session.Rooms does.
+type RoomLister func(context.Context, comms.ListRooms) (comms.RoomList, error)
+
+// Rooms returns the public rooms whose names begin with prefix, sorted by name.
+func Rooms(ctx context.Context, list RoomLister, prefix string) ([]comms.Room, error) {
+	rooms, _, err := FirstRooms(ctx, list, prefix, math.MaxInt)
+	return rooms, err
+}
+
+// FirstRooms is like Rooms, but requests no further page once it has enough rooms. It reports whether more exist.
+func FirstRooms(ctx context.Context, list RoomLister, prefix string, enough int) (rooms []comms.Room, more bool, err error) {
+	for q := (comms.ListRooms{Prefix: prefix}); len(rooms) < enough; {
+		page, err := list(ctx, q)
+		rooms, q.After = append(rooms, page.Rooms...), page.Next
+		if err != nil || page.Next == "" {
+			return rooms, false, err
+		}
+	}
+	return rooms, true, nil
+}
+
+// PersonalFacts joins the user's personal room, unless it is already joined, and returns the account's settings.
 func PersonalFacts(ctx context.Context, s *client.Session) ([]comms.Fact, error) {
 	room := comms.PersonalRoom(s.User())
-	err := s.Join(ctx, room, nil)
-	if refused := (*client.RefusedError)(nil); err != nil && !(errors.As(err, &refused) && refused.Code == comms.CodeJoined) {
+	if err := s.Join(ctx, room, nil); err != nil && refusal.Code(err) != comms.CodeJoined {
 		return nil, err
 	}
 	return s.Facts(ctx, room)

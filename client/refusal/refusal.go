@@ -14,3 +14,9 @@ func Code(err error) string {
 	}
 	return ""
 }
+
+// Is reports whether err wraps a client.RefusedError.
+func Is(err error) bool {
+	_, isRefused := errors.AsType[*client.RefusedError](err)
+	return isRefused
+}

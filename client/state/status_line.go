@@ -2,7 +2,6 @@ package state
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -11,6 +10,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/markup"
+	"positivity-exchange/client/refusal"
 	"positivity-exchange/comms"
 )
 
@@ -201,7 +201,7 @@ func (s State) Title() string {
 // linkText returns the long and short status texts for a room that has been disconnected for the given number of
 // seconds.
 func (r *Room) linkText(seconds int) (text, short string) {
-	if refused, ok := errors.AsType[*client.RefusedError](r.Link.Err); ok && refused.Code == comms.CodeNoShard {
+	if refusal.Code(r.Link.Err) == comms.CodeNoShard {
 		return fmt.Sprintf("no shard available (%d s)", seconds), fmt.Sprintf("no shard (%d s)", seconds)
 	}
 	what := "reconnecting"

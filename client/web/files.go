@@ -18,6 +18,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/filetransfer"
+	"positivity-exchange/client/query"
 	"positivity-exchange/comms"
 )
 
@@ -163,12 +164,10 @@ func (h *Handler) serveDownload(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	if cached := r.Header.Get("If-None-Match"); cached != "" {
-		found, err := cluster.History(r.Context(), comms.History{Room: room, From: seq, Limit: 1})
-		if err == nil && len(found.Records) > 0 && found.Records[0].Seq == seq {
-			if file, ok := found.Records[0].Fields.File(); ok && cached == strconv.Quote(file.SHA256) {
-				w.WriteHeader(http.StatusNotModified)
-				return
-			}
+		message, _ := query.Record(r.Context(), cluster, room, seq) // The download below reports any error.
+		if file, ok := message.Fields.File(); ok && cached == strconv.Quote(file.SHA256) {
+			w.WriteHeader(http.StatusNotModified)
+			return
 		}
 	}
 	if r.URL.Query().Has("preview") {

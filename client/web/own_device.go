@@ -2,11 +2,11 @@ package web
 
 import (
 	"context"
-	"errors"
 	"strings"
 	"time"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/refusal"
 	"positivity-exchange/comms"
 )
 
@@ -86,7 +86,7 @@ func (s *session) loadDevice(login *client.Session) {
 			list, err = login.DeviceList(ctx)
 		}
 		return func() {
-			if _, refused := errors.AsType[*client.RefusedError](err); refused || login != s.device.login {
+			if refusal.Is(err) || login != s.device.login {
 				return
 			}
 			if err != nil {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
-	"errors"
 	"io"
 	"net/http"
 	"strings"
@@ -12,6 +11,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/chat"
+	"positivity-exchange/client/refusal"
 	"positivity-exchange/comms"
 )
 
@@ -108,7 +108,7 @@ func (h *Handler) servePictureUpload(w http.ResponseWriter, r *http.Request) {
 // setPicture joins the personal room, as a transferLogin has not, and stores the picture there.
 func setPicture(ctx context.Context, cluster *client.Session, picture []byte) error {
 	err := cluster.Join(ctx, comms.PersonalRoom(cluster.User()), nil)
-	if refused, ok := errors.AsType[*client.RefusedError](err); ok && refused.Code == comms.CodeJoined {
+	if refusal.Code(err) == comms.CodeJoined {
 		err = nil
 	}
 	if err != nil {

@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"slices"
@@ -10,6 +9,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/refusal"
 	"positivity-exchange/cmd/internal/admin"
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/comms"
@@ -62,7 +62,7 @@ func newOperator(c *cli.Context) (*operator, error) {
 func (o *operator) connect() (*client.Session, error) {
 	c := o.c
 	s, err := dial(c.Context, c, c.String("router"), o.SessionOptions())
-	if _, ok := errors.AsType[*client.RefusedError](err); ok {
+	if refusal.Is(err) {
 		s, err = dial(c.Context, c, c.String("router"), client.Options{EventBuffer: -1})
 	}
 	if isLoginRejected(err) {

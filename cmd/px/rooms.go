@@ -12,6 +12,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/command"
+	"positivity-exchange/client/query"
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/comms"
 )
@@ -33,7 +34,7 @@ func roomsCommand() *cli.Command {
 					Title       string `json:"title,omitempty"`
 					Archived    bool   `json:"archived,omitempty"`
 				}
-				rooms, err := listRooms(ctx, s.Rooms, prefix)
+				rooms, err := query.Rooms(ctx, s.Rooms, prefix)
 				if err != nil {
 					return err
 				}
@@ -51,23 +52,6 @@ func roomsCommand() *cli.Command {
 				})
 			})
 		},
-	}
-}
-
-// roomLister requests one page of the room list.
-type roomLister func(context.Context, comms.ListRooms) (comms.RoomList, error)
-
-// listRooms returns the rooms whose names begin with prefix.
-func listRooms(ctx context.Context, list roomLister, prefix string) (rooms []comms.Room, err error) {
-	for after := ""; ; {
-		page, err := list(ctx, comms.ListRooms{Prefix: prefix, After: after})
-		if err != nil {
-			return nil, err
-		}
-		rooms = append(rooms, page.Rooms...)
-		if after = page.Next; after == "" {
-			return rooms, nil
-		}
 	}
 }
 

@@ -13,6 +13,7 @@ import (
 	"positivity-exchange/client"
 	"positivity-exchange/client/chat"
 	"positivity-exchange/client/markup"
+	"positivity-exchange/client/query"
 	"positivity-exchange/client/state"
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/comms"
@@ -99,16 +100,16 @@ func parseSearch(c *cli.Context, s *client.Session, text string) wordsearch.Quer
 }
 
 // searchAll searches the public rooms one after another and prints the matches.
-func searchAll(c *cli.Context, s *client.Session, query wordsearch.Query, text string) error {
+func searchAll(c *cli.Context, s *client.Session, words wordsearch.Query, text string) error {
 	var rooms []comms.Room
 	err := askWithTimeout(c, "", func(ctx context.Context) (err error) {
-		rooms, err = listRooms(ctx, s.Rooms, "")
+		rooms, err = query.Rooms(ctx, s.Rooms, "")
 		return err
 	})
 	found, searched, skipped, limit := 0, 0, 0, c.Int("limit")
 	for ; err == nil && searched < len(rooms) && (limit == 0 || found < limit); searched++ {
 		var more int
-		more, _, _, err = searchRoom(c, s, rooms[searched].Name, query, text, max(0, limit-found))
+		more, _, _, err = searchRoom(c, s, rooms[searched].Name, words, text, max(0, limit-found))
 		found += more
 		if refused, ok := errors.AsType[*client.RefusedError](err); ok && refused.Code == comms.CodeNotAllowed {
 			fmt.Fprintf(c.App.ErrWriter, "px: skipping #%s: %s\n", rooms[searched].Name, markup.Clean(refused.Error()))

@@ -12,6 +12,7 @@ import (
 	"positivity-exchange/client"
 	"positivity-exchange/client/bot"
 	"positivity-exchange/client/markup"
+	"positivity-exchange/client/refusal"
 	"positivity-exchange/client/textio"
 	"positivity-exchange/cmd/internal/pipe"
 	"positivity-exchange/cmd/internal/service"
@@ -120,7 +121,7 @@ func readablePrivateRooms(ctx context.Context, s *client.Session) (rooms []strin
 			continue
 		}
 		_, err := s.Facts(ctx, room)
-		if _, isRefused := errors.AsType[*client.RefusedError](err); err != nil && !isRefused {
+		if err != nil && !refusal.Is(err) {
 			return nil, err
 		}
 		if err == nil {

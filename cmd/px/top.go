@@ -15,6 +15,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/markup"
+	"positivity-exchange/client/query"
 	"positivity-exchange/client/tui/term"
 	"positivity-exchange/client/tui/top"
 	"positivity-exchange/cmd/internal/admin"
@@ -106,11 +107,11 @@ func runTop(c *cli.Context) error {
 }
 
 // roomPartitions returns a function for top.Options.Rooms.
-func roomPartitions(list roomLister) func(context.Context) (map[string]int, error) {
+func roomPartitions(list query.RoomLister) func(context.Context) (map[string]int, error) {
 	return func(ctx context.Context) (map[string]int, error) {
 		ctx, cancel := context.WithTimeout(ctx, topTimeout())
 		defer cancel()
-		rooms, err := listRooms(ctx, list, "")
+		rooms, err := query.Rooms(ctx, list, "")
 		partitions := map[string]int{}
 		for _, r := range rooms {
 			partitions[r.Name] = membership.Partition(r.Name)

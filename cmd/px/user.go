@@ -15,6 +15,7 @@ import (
 	"positivity-exchange/client"
 	"positivity-exchange/client/markup"
 	"positivity-exchange/client/profile"
+	"positivity-exchange/client/refusal"
 	"positivity-exchange/client/state"
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/comms"
@@ -51,7 +52,7 @@ func fetchRemainingWebhooks(c *cli.Context, name string) (remaining []comms.Devi
 			remaining, err = s.RemainingWebhooks(ctx, name)
 			return err
 		})
-		if refused, ok := errors.AsType[*client.RefusedError](err); ok && refused.Code == comms.CodeNotAllowed {
+		if refusal.Code(err) == comms.CodeNotAllowed {
 			return nil, nil // An older router rejects the request.
 		}
 		return remaining, err

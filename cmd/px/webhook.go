@@ -2,14 +2,13 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"strings"
 
 	"github.com/urfave/cli/v2"
 
-	"positivity-exchange/client"
+	"positivity-exchange/client/refusal"
 	"positivity-exchange/cmd/internal/app"
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/comms"
@@ -88,7 +87,7 @@ func runWebhookCreate(c *cli.Context) error {
 func createWebhook(ctx context.Context, c *cli.Context, n accountAccess, name, room string) error {
 	reads := c.Bool("read")
 	hook, err := n.session.NewHookBy(ctx, n.change, name, room, reads)
-	if refused, ok := errors.AsType[*client.RefusedError](err); ok && refused.Code == comms.CodeNoRoom && !comms.IsPrivate(room) {
+	if refusal.Code(err) == comms.CodeNoRoom && !comms.IsPrivate(room) {
 		return fmt.Errorf("there is no room #%s; create it with px create %s", room, room)
 	}
 	if err != nil {

@@ -14,6 +14,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/markup"
+	"positivity-exchange/client/query"
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/comms"
 	"positivity-exchange/membership"
@@ -90,7 +91,7 @@ func printPlacement(ctx context.Context, c *cli.Context, s *client.Session) erro
 	if err != nil {
 		return err
 	}
-	rooms, err := listRooms(ctx, s.Rooms, "")
+	rooms, err := query.Rooms(ctx, s.Rooms, "")
 	if err != nil {
 		return err
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/query"
 	"positivity-exchange/client/textio"
 	"positivity-exchange/cmd/internal/service"
 	"positivity-exchange/comms"
@@ -93,14 +94,11 @@ func replyTarget(ctx context.Context, s *client.Session, room string, seq uint64
 	if seq == 0 {
 		return to, nil
 	}
-	page, err := s.History(ctx, comms.History{Room: room, From: seq, Limit: 1})
-	if err != nil {
-		return to, err
+	target, err := query.Record(ctx, s, room, seq)
+	if errors.Is(err, query.ErrNoMessage) {
+		err = fmt.Errorf("#%s has no message %d to reply to", room, seq)
 	}
-	if len(page.Records) == 0 || page.Records[0].Seq != seq {
-		return to, fmt.Errorf("#%s has no message %d to reply to", room, seq)
-	}
-	return comms.Answer{User: page.Records[0].User, Seq: seq}, nil
+	return comms.Answer{User: target.User, Seq: seq}, err
 }
 
 // watchSession forwards the results of posts to acks and refusals, and reports outages, until the session is closed.

@@ -10,6 +10,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/markup"
+	"positivity-exchange/client/refusal"
 	"positivity-exchange/client/textio"
 	"positivity-exchange/cmd/internal/service"
 	"positivity-exchange/comms"
@@ -198,7 +199,7 @@ func (s *sender) currentID() string {
 
 // recordUnsent records that a line was not sent. For lines of standard input, it also prints the reason.
 func (s *sender) recordUnsent(line int, err error) {
-	if refused, ok := errors.AsType[*client.RefusedError](err); ok && refused.Code == comms.CodeConflict && s.opts.ID != "" {
+	if refusal.Code(err) == comms.CodeConflict && s.opts.ID != "" {
 		err = errors.New("a different message was already sent with this --id; use a new ID for a new message")
 	}
 	if s.text != "" {

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/query"
+	"positivity-exchange/client/refusal"
 	"positivity-exchange/client/textio"
 	"positivity-exchange/cmd/internal/service"
 	"positivity-exchange/comms"
@@ -123,28 +125,23 @@ func (t *tailer) join(parent context.Context, room string) (*stopPosition, error
 func (t *tailer) findEnd(ctx context.Context, room string) (end stopPosition, err error) {
 	if t.after.Epoch != 0 {
 		page, err := t.session.History(ctx, comms.History{Room: room, From: max(t.after.Seq, 1), Limit: 1})
-		if _, refused := errors.AsType[*client.RefusedError](err); err != nil && !refused {
+		if err != nil && !refusal.Is(err) {
 			return end, err
 		}
 		end.cut = len(page.Records) == 0 || page.Records[0].Seq != t.after.Seq || page.Records[0].Epoch != t.after.Epoch
 	}
-	for before := uint64(comms.MaxSeq); ; {
-		page, err := t.session.History(ctx, comms.History{Room: room, Before: before, Limit: 1})
-		if err != nil || len(page.Records) == 0 {
+	for rec, err := range query.Records(ctx, t.session, comms.History{Room: room, Before: comms.MaxSeq, Limit: 1}) {
+		if err != nil || rec.Kind == comms.KindMessage || rec.Kind == comms.KindTopic {
+			end.at = rec.Seq
 			return end, err
 		}
-		newest := page.Records[0]
-		if newest.Kind == comms.KindMessage || newest.Kind == comms.KindTopic {
-			end.at = newest.Seq
-			return end, nil
-		}
-		before = newest.Seq
 	}
+	return end, nil
 }
 
 // explainSinceError explains a rejected --since by naming the room's newest record. Other errors are returned unchanged.
 func (t *tailer) explainSinceError(ctx context.Context, room string, err error) error {
-	if refused, ok := errors.AsType[*client.RefusedError](err); !ok || refused.Code != comms.CodeBadRange {
+	if refusal.Code(err) != comms.CodeBadRange {
 		return err
 	}
 	page, pageErr := t.session.History(ctx, comms.History{Room: room, Before: comms.MaxSeq, Limit: 1})

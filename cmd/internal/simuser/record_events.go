@@ -1,10 +1,10 @@
 package simuser
 
 import (
-	"errors"
 	"fmt"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/refusal"
 	"positivity-exchange/cmd/internal/checker"
 	"positivity-exchange/comms"
 )
@@ -41,7 +41,7 @@ func (p *Person) record(e client.Event) {
 	case client.SendFailed:
 		add(checker.Error, e.Room, checker.Event{ID: e.ID, Code: fmt.Sprint(e.Err)})
 		tooOld := false // whether the rejection is expected, because a resent message may have expired
-		if refused, ok := errors.AsType[*client.RefusedError](e.Err); ok && refused.Code == comms.CodeBadRange {
+		if refusal.Code(e.Err) == comms.CodeBadRange {
 			p.History.Query(func(c *checker.Checker) { tooOld = c.HasRetention(e.Room) })
 		}
 		if !tooOld {

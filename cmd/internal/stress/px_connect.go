@@ -3,13 +3,13 @@ package stress
 import (
 	"context"
 	"crypto/tls"
-	"errors"
 	"fmt"
 	"net"
 	"sync"
 	"time"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/refusal"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/tlsconn"
 )
@@ -147,7 +147,7 @@ func (p *Px) Prepare(ctx context.Context, rooms []string) error {
 	defer session.Close()
 	for _, room := range rooms {
 		err := session.Create(ctx, room, "made by px stress")
-		if refused, ok := errors.AsType[*client.RefusedError](err); err != nil && !(ok && refused.Code == comms.CodeRoomExists) {
+		if err != nil && refusal.Code(err) != comms.CodeRoomExists {
 			return fmt.Errorf("create #%s: %w", room, err)
 		}
 		at, err := session.Where(ctx, room)
