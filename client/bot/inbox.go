@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/follow"
 	"positivity-exchange/client/refusal"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/attention"
@@ -41,7 +42,7 @@ func (b *Bot) Follow(ctx context.Context, opts InboxOptions, handle func(Event) 
 	}
 	defer s.Close()
 	in := &inbox{
-		stream: s, session: b.Session, opts: opts, handle: handle,
+		stream: s, session: b.Session, opts: opts, handle: handle, follower: follow.Follower{Public: true},
 		personal: comms.PersonalRoom(s.User()), rooms: map[string]*place{}, saves: maxSaveBurst,
 		reader: attention.Reader{User: s.User(), IsPrivateServer: s.Server().Private},
 	}
@@ -71,6 +72,7 @@ type inbox struct {
 	opts     InboxOptions
 	handle   func(Event) error
 	reader   attention.Reader
+	follower follow.Follower
 	personal string            // the account's personal room, which holds its room list and its positions
 	rooms    map[string]*place // the joined rooms
 	saves    int               // how many positions may be written now
@@ -133,7 +135,7 @@ func (in *inbox) apply(ctx context.Context, event client.Event) error {
 		}
 	case client.Cut:
 		if e.Room == in.personal {
-			return in.sync(ctx)
+			return in.applyPersonal(ctx, e)
 		}
 		if p := in.rooms[e.Room]; p != nil {
 			p.saved = min(p.saved, e.At-min(e.At, 1))
@@ -141,8 +143,7 @@ func (in *inbox) apply(ctx context.Context, event client.Event) error {
 		}
 	case client.Message:
 		if e.Room == in.personal {
-			fact, _ := e.Fields.Fact()
-			return in.applyFact(ctx, fact)
+			return in.applyPersonal(ctx, e)
 		}
 		return in.applyRecord(ctx, e)
 	}

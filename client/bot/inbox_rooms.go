@@ -3,16 +3,15 @@ package bot
 import (
 	"cmp"
 	"context"
-	"errors"
 	"strings"
 	"time"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/follow"
 	"positivity-exchange/client/query"
 	"positivity-exchange/client/refusal"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/group"
-	"positivity-exchange/comms/roles"
 	"positivity-exchange/comms/roomlist"
 )
 
@@ -20,20 +19,22 @@ import (
 // shards send these additions separately, and repeat them after a failover.
 const additionDelay = 5 * time.Minute
 
-// applyFact handles a change in the personal room.
-func (in *inbox) applyFact(ctx context.Context, fact comms.Fact) error {
-	if room, isPosition := strings.CutPrefix(fact.Key, comms.FactInbox); isPosition {
-		if at, _ := comms.ParsePosition(fact.Value); at != nil && in.rooms[room] != nil {
+// applyPersonal handles an event of the personal room.
+func (in *inbox) applyPersonal(ctx context.Context, event client.Event) error {
+	steps := in.follower.Apply(in.personal, event, in)
+	if room, isPosition := strings.CutPrefix(steps.Fact.Key, comms.FactInbox); isPosition {
+		if at, _ := comms.ParsePosition(steps.Fact.Value); at != nil && in.rooms[room] != nil {
 			in.rooms[room].saved = at.Seq
 		}
-		return nil
 	}
-	entry := roomlist.Parse(fact)
-	if isFollowed := entry.IsListed && in.rooms[entry.Room] != nil; entry.Room == "" || isFollowed {
-		return nil
+	if steps.Reload || steps.Join != "" || steps.Leave != "" {
+		return in.sync(ctx)
 	}
-	return in.sync(ctx)
+	return nil
 }
+
+// Membership implements follow.Rooms.
+func (in *inbox) Membership(room string) (isIn, isJoining bool) { return in.rooms[room] != nil, false }
 
 // sync joins the rooms in the account's room list, and leaves the others.
 func (in *inbox) sync(ctx context.Context) error {
@@ -41,7 +42,10 @@ func (in *inbox) sync(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	values, listed := roles.In(facts), roomlist.Rooms(facts)
+	values, listed := map[string]string{}, roomlist.Rooms(facts)
+	for _, fact := range facts {
+		values[fact.Key] = fact.Value
+	}
 	for room := range in.rooms {
 		if _, isListed := listed[room]; !isListed {
 			in.drop(ctx, room)
@@ -52,13 +56,10 @@ func (in *inbox) sync(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	for room, after := range listed {
-		if in.rooms[room] != nil {
-			continue
-		}
-		err := in.join(ctx, room, after, skipsHistory, values)
-		if errors.Is(err, client.ErrNoRoom) && comms.IsPrivate(room) {
-			err = in.forget(ctx, room)
+	for _, room := range in.follower.Missing(facts, in) {
+		err := in.join(ctx, room, listed[room], skipsHistory, values)
+		if follow.IsLost(room, err, true) {
+			err = in.forget(ctx, room, values)
 		}
 		if code := refusal.Code(err); err != nil && code != comms.CodeNoRoom && code != comms.CodeNotAllowed && code != comms.CodeTooMany {
 			return err
@@ -81,11 +82,11 @@ func (in *inbox) isFirstRunOfPerson(ctx context.Context, values map[string]strin
 	return len(list.People) == 1 && list.People[0].Owner == "", err
 }
 
-// forget removes a private room that has rejected the bot from its list. Another invitation would otherwise change
-// nothing there, and go unnoticed.
-func (in *inbox) forget(ctx context.Context, room string) (err error) {
-	for _, prefix := range []string{comms.FactInbox, comms.FactInvited, comms.FactRoom} {
-		err = cmp.Or(err, in.setFact(ctx, prefix+room, ""))
+// forget removes a private room that has rejected the bot from its list, and the position in it.
+func (in *inbox) forget(ctx context.Context, room string, values map[string]string) error {
+	err := in.setFact(ctx, comms.FactInbox+room, "")
+	for _, fact := range follow.Removals(room, func(key string) string { return values[key] }) {
+		err = cmp.Or(err, in.setFact(ctx, fact.Key, ""))
 	}
 	return err
 }

@@ -10,6 +10,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/access"
+	"positivity-exchange/client/follow"
 	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/profile"
 	"positivity-exchange/client/state"
@@ -30,19 +31,18 @@ type Controller struct {
 	search  Search
 
 	sessionEvents    <-chan client.Event
-	login            loginAttempt     // the current or most recent login attempt
-	ids              *comms.IDSource  // generates IDs for records that are queued without a session
-	roomsListed      time.Time        // when the full room list was last requested
-	hasRoomList      bool             // that request has finished or failed, or an earlier one has
-	joinedRooms      joinedRooms      // changes to the stored list of public rooms
-	levels           unsentLevels     // notification levels that are not stored yet
-	invitations      Invitations      // direct-message rooms to which the other user has been invited
+	login            loginAttempt    // the current or most recent login attempt
+	ids              *comms.IDSource // generates IDs for records that are queued without a session
+	roomsListed      time.Time       // when the full room list was last requested
+	hasRoomList      bool            // that request has finished or failed, or an earlier one has
+	joinedRooms      joinedRooms     // changes to the stored list of public rooms
+	levels           unsentLevels    // notification levels that are not stored yet
+	follower         follow.Follower
 	invitationAlerts invitationAlerts // limits how often invitations ring the bell
 	pushFailure      string           // the push notification failure last shown to the user; "" if none
 	problems         ProblemChecks
 	linked           []linkedMessage
 	resume           resumption
-	away             AwayReporter
 	peerAskedAt      time.Time // when State.Peer was last requested
 	typing           typingReports
 	peopleSearches   peopleSearches
@@ -101,7 +101,7 @@ func New(st *state.State, effects *Effects, opts *Options) *Controller {
 		selection: Selection{st: st}, attention: userActivity{lastInputAt: now, reportsFocus: opts.ReportsFocus},
 	}
 	shared.deviceOutbox.pending = map[string]pendingLine{}
-	c := &Controller{core: shared, ids: comms.NewIDSource(), invitations: Invitations{}}
+	c := &Controller{core: shared, ids: comms.NewIDSource()}
 	c.history = historyLoader{core: shared, fillingHole: map[string]bool{}, missedLoaded: func() {
 		if c.login.newName {
 			c.loadPersonalRoom()

@@ -3,36 +3,43 @@ package chat
 import (
 	"context"
 	"strings"
+	"time"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/follow"
 	"positivity-exchange/client/state"
 	"positivity-exchange/client/textio"
 	"positivity-exchange/comms"
 )
 
-// Invitations is the set of direct conversations to which this session has invited the other user.
-type Invitations map[string]bool
+// Follow passes an event to f, and applies a changed account setting to st.
+func Follow(f *follow.Follower, st *state.State, e client.Event) follow.Steps {
+	steps := f.Apply(state.RoomOf(e), e, st)
+	if steps.Fact.Key != "" {
+		*st = st.WithReceivedFact(steps.Fact)
+	}
+	return steps
+}
 
-// InviteIfAbsent invites the recipient to a direct-message room if e is a message that this user sent there and the
-// recipient is not present. It calls invite in the background.
-func (i Invitations) InviteIfAbsent(st state.State, e client.Event, effects *Effects, invite func(ctx context.Context, user, room string) error) {
-	room := state.RoomOf(e)
-	if p, is := e.(client.Presence); is && len(p.Left) > 0 {
-		delete(i, room)
+// ReportIdle sends an idle report if one is due. idle is the time since the user's last input.
+func ReportIdle(f *follow.Follower, idle time.Duration, effects *Effects, s *client.Session) {
+	if away, isDue := f.BeginIdleReport(idle); isDue {
+		effects.RequestWithTimeout(BackgroundTimeout, func(ctx context.Context) func() {
+			_ = s.SetAway(ctx, away) // The session retries by itself. Older servers reject the report, and show no status.
+			return f.EndIdleReport
+		})
 	}
-	user := st.UserToInvite(e)
-	if user == "" || i[room] {
-		return
+}
+
+// InviteIfAbsent invites the recipient to a direct conversation if e is a message that this user sent there, and the
+// recipient is not present.
+func InviteIfAbsent(f *follow.Follower, st state.State, e client.Event, effects *Effects, s *client.Session) {
+	if user, room := st.UserToInvite(e), state.RoomOf(e); user != "" && f.BeginInvitation(room) {
+		effects.Request(func(ctx context.Context) func() {
+			err := s.Invite(ctx, user, room)
+			return func() { f.EndInvitation(room, err) }
+		})
 	}
-	i[room] = true
-	effects.Request(func(ctx context.Context) func() {
-		err := invite(ctx, user, room)
-		return func() {
-			if err != nil {
-				delete(i, room) // retry with the next message
-			}
-		}
-	})
 }
 
 // ShareJoined records a joined private room in the personal room, so that the user's other clients join it too.
@@ -42,14 +49,9 @@ func ShareJoined(personal state.Personal, room string, effects *Effects, s *clie
 	}
 }
 
-// ShareLeft makes the user's other clients leave a private room too. It also clears any invitation, which would
-// otherwise bring the room back.
+// ShareLeft makes the user's other clients leave a private room too.
 func ShareLeft(personal state.Personal, room string, effects *Effects, s *client.Session) {
-	var changes []comms.Fact
-	for _, fact := range personal.About(room) {
-		changes = append(changes, comms.Fact{Key: fact.Key})
-	}
-	setPersonalFacts(personal, changes, effects, s)
+	setPersonalFacts(personal, follow.Removals(room, personal.Value), effects, s)
 }
 
 // setPersonalFacts changes account settings (facts of the user's personal room) in the background.

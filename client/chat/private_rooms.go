@@ -58,7 +58,8 @@ func (c *Controller) loadPersonalRoom() {
 			c.shareLevels()
 			c.shareQuietHours()
 			c.effects.After(idleCheckDelay, c.findIdleConversations)
-			for _, room := range c.st.RoomsToJoin(facts) { // join first, because read marks apply only to known rooms
+			// Join first, because read marks apply only to known rooms.
+			for _, room := range c.follower.Missing(c.st.Personal.Facts(), c.st) {
 				c.joinListedRoom(room, true)
 			}
 			for _, fact := range facts {
@@ -89,14 +90,12 @@ func (c *Controller) joinPrivateRooms() {
 
 // applyPersonalRoomEvent handles an event of the user's personal room. It returns false for other events.
 func (c *Controller) applyPersonalRoomEvent(e client.Event) bool {
-	if !comms.IsPersonal(state.RoomOf(e)) {
+	before := c.st.Personal
+	steps := Follow(&c.follower, c.st, e)
+	if !steps.IsPersonal {
 		return false
 	}
-	c.away.Observe(e)
-	before := c.st.Personal
-	var follow state.Follow
-	*c.st, follow = c.st.ApplyPersonal(e)
-	if follow.Reload {
+	if steps.Reload {
 		c.loadPersonalRoom()
 	}
 	if told, is := e.(client.FactTold); is {
@@ -125,11 +124,11 @@ func (c *Controller) applyPersonalRoomEvent(e client.Event) bool {
 		c.reads.handleUnreadFact(fact, before)
 	}
 	c.reads.handleReadFact(fact, state.State.ReadElsewhere)
-	for _, room := range follow.Join {
-		c.joinListedRoom(room, false)
+	if steps.Join != "" {
+		c.joinListedRoom(steps.Join, false)
 	}
-	for _, room := range follow.Leave {
-		c.leaveRoom(room)
+	if steps.Leave != "" {
+		c.leaveRoom(steps.Leave)
 	}
 	c.followMembership(fact)
 	if c.persist.remote != nil && fact.Key == comms.FactVisit {

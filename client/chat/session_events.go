@@ -33,7 +33,7 @@ func (c *Controller) Apply(e client.Event) {
 	}
 	before := *c.st
 	*c.st = c.st.Apply(e)
-	c.invitations.InviteIfAbsent(*c.st, e, c.effects, c.session.Invite)
+	InviteIfAbsent(&c.follower, *c.st, e, c.effects, c.session)
 	FollowMembers(c.st, e, c.effects, c.session)
 	c.applyTyping(e)
 	c.remindOfSignOn(before.SignOnReminder())

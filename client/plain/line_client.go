@@ -10,6 +10,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/chat"
+	"positivity-exchange/client/follow"
 	"positivity-exchange/client/people"
 	"positivity-exchange/client/refusal"
 	"positivity-exchange/client/state"
@@ -55,7 +56,7 @@ func Run(ctx context.Context, opts Options) error {
 	// A terminal read cannot be interrupted, so the reading goroutine may live until the process exits.
 	defer cancel()
 	p := &lineClient{
-		Options: opts, invitations: chat.Invitations{}, effects: chat.Effects{Ctx: ctx, Results: make(chan func()), MinTimeout: opts.MinTimeout},
+		Options: opts, effects: chat.Effects{Ctx: ctx, Results: make(chan func()), MinTimeout: opts.MinTimeout},
 		st:         state.State{User: opts.Session.User(), Login: state.Login{LoggedIn: true, Since: time.Now(), HowIn: opts.AccessInstructions}},
 		systemZone: chat.NewSystemZone(),
 		unopened:   map[string]bool{},
@@ -79,7 +80,7 @@ func Run(ctx context.Context, opts Options) error {
 	defer p.printEdits(func(client.Message) bool { return true })
 	for !p.ended || p.st.HasPending() {
 		if p.st.Personal.Known {
-			p.away.Update(time.Since(lastInputAt), &p.effects, p.Session.SetAway)
+			chat.ReportIdle(&p.follower, time.Since(lastInputAt), &p.effects, p.Session)
 		}
 		if !p.Script {
 			p.problems.Update(time.Now(), &p.effects, p.Session, func(notice string) { p.Say("%s", notice) })
@@ -133,14 +134,13 @@ type lineClient struct {
 	st           state.State  // input goes to st.Active, which is empty until the first room is joined
 	outage       textio.Outage
 	deferredPost *client.Pending  // record to post once its room is joined; may be nil
-	invitations  chat.Invitations // direct-message rooms to which the other user has been invited
 	search       pagedSearch      // the search that /search without arguments continues
 	unopened     map[string]bool  // the rooms that were joined at login without their backlog
 	heldEdits    []client.Message // see holdEdit
 	askedGroups  state.Names      // the groups whose members label has requested
 	missed       missedMessages
 	systemZone   chat.SystemZone
-	away         chat.AwayReporter
+	follower     follow.Follower
 	problems     chat.ProblemChecks
 	zoneKnown    bool // st has the account's time zone, even if the personal room is not joined
 
@@ -268,7 +268,7 @@ func (p *lineClient) apply(e client.Event) {
 	before := p.st
 	p.st = p.st.Apply(e)
 	p.loadNamesIn(e)
-	p.invitations.InviteIfAbsent(p.st, e, &p.effects, p.Session.Invite)
+	chat.InviteIfAbsent(&p.follower, p.st, e, &p.effects, p.Session)
 	chat.FollowMembers(&p.st, e, &p.effects, p.Session)
 	if !p.Script {
 		chat.ReportUnreached(&p.st, e, &p.effects, p.Session, p.Say)

@@ -292,7 +292,7 @@ func TestPlainHidesTextDeletedDuringRequest(t *testing.T) {
 // TestPlainInviteHasNoDataRace relies on the race detector to catch a request that reads the changing state.
 func TestPlainInviteHasNoDataRace(t *testing.T) {
 	ctx, s := chattest.Serve(t, "go").Session(t)
-	p := &lineClient{Options: Options{Session: s, Out: io.Discard}, effects: chat.Effects{Ctx: ctx, Results: make(chan func())}, invitations: chat.Invitations{}}
+	p := &lineClient{Options: Options{Session: s, Out: io.Discard}, effects: chat.Effects{Ctx: ctx, Results: make(chan func())}}
 	p.st, p.deferredPost = state.State{User: "ada"}.Open("ada+bob"), &client.Pending{Room: "ada+bob", Content: "hi"}
 	p.postDeferred()
 	for range 100 {

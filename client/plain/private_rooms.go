@@ -3,11 +3,12 @@ package plain
 import (
 	"cmp"
 	"context"
-	"errors"
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/chat"
+	"positivity-exchange/client/follow"
 	"positivity-exchange/client/query"
+	"positivity-exchange/client/refusal"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
@@ -28,7 +29,7 @@ func (p *lineClient) joinPersonalRoom() {
 				return
 			}
 			p.st = p.st.WithPersonal(facts)
-			for _, room := range p.st.RoomsToJoin(facts) {
+			for _, room := range p.follower.Missing(p.st.Personal.Facts(), &p.st) {
 				p.joinListedRoom(room, nil)
 				p.unopened[room] = true
 			}
@@ -39,13 +40,11 @@ func (p *lineClient) joinPersonalRoom() {
 
 // applyPersonalRoomEvent handles an event of the user's personal room. It returns false for other events.
 func (p *lineClient) applyPersonalRoomEvent(e client.Event) bool {
-	if !comms.IsPersonal(state.RoomOf(e)) {
+	steps := chat.Follow(&p.follower, &p.st, e)
+	if !steps.IsPersonal {
 		return false
 	}
-	p.away.Observe(e)
-	var follow state.Follow
-	p.st, follow = p.st.ApplyPersonal(e)
-	if follow.Reload {
+	if steps.Reload {
 		p.joinPersonalRoom()
 	}
 	if told, is := e.(client.FactTold); is && told.Fact.Key == comms.FactPushFailure && told.Fact.Value != p.pushFailure {
@@ -56,13 +55,10 @@ func (p *lineClient) applyPersonalRoomEvent(e client.Event) bool {
 	if told, is := e.(client.FactTold); is {
 		p.missed.observe(told)
 	}
-	m, _ := e.(client.Message)
-	if fact, is := m.Fields.Fact(); is {
-		chat.ReportIgnored(p.st, fact, p.Say)
-	}
-	// Ignore follow.Leave: the next input line, which the user may be typing, would go to another room.
-	for _, room := range follow.Join {
-		p.joinListedRoom(room, client.FromStart)
+	chat.ReportIgnored(p.st, steps.Fact, p.Say)
+	// Ignore steps.Leave: the next input line, which the user may be typing, would go to another room.
+	if steps.Join != "" {
+		p.joinListedRoom(steps.Join, client.FromStart)
 	}
 	return true
 }
@@ -82,11 +78,10 @@ func (p *lineClient) joinListedRoom(room string, after *comms.Position) {
 				p.joinFailed(room, err)
 				return
 			}
-			var refused *client.RefusedError
-			if !errors.As(err, &refused) {
-				p.Say("%s: %v", p.st.Label(room), err)
-			} else if refused.Code == comms.CodeNoRoom && p.Session.Own() { // the user has been removed from the room
+			if follow.IsLost(room, err, p.Session.Own()) {
 				chat.ShareLeft(p.st.Personal, room, &p.effects, p.Session)
+			} else if !refusal.Is(err) || refusal.Code(err) == comms.CodeTooMany {
+				p.Say("%s: %v", p.st.Label(room), err)
 			}
 		}
 	})
@@ -118,14 +113,12 @@ func (p *lineClient) postDeferred() {
 		p.Post(*first)
 		return
 	}
-	p.invitations[first.Room] = true
+	p.follower.BeginInvitation(first.Room)
 	user := comms.RoomTitle(first.Room, p.st.User)
 	p.request(func(ctx context.Context) func() {
 		err := p.Session.Invite(ctx, user, first.Room)
 		return func() {
-			if err != nil {
-				delete(p.invitations, first.Room) // retry with the next message
-			}
+			p.follower.EndInvitation(first.Room, err)
 			p.Post(*first)
 		}
 	})

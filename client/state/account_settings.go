@@ -119,14 +119,9 @@ func (s State) withStoredLevel(room string) State {
 	return s.Update(room, func(r *Room) { r.Level = level })
 }
 
-// About returns the user's account settings that concern a room: joined, invited, starred, or marked as unread.
-func (p Personal) About(room string) (facts []comms.Fact) {
-	for _, key := range []string{comms.FactRoom + room, comms.FactInvited + room, comms.FactUnread + room, comms.FactStar + room} {
-		if fact, known := p.facts[key]; known {
-			facts = append(facts, fact)
-		}
-	}
-	return facts
+// Facts returns the account settings, sorted by key.
+func (p Personal) Facts() []comms.Fact {
+	return slices.SortedFunc(maps.Values(p.facts), func(a, b comms.Fact) int { return strings.Compare(a.Key, b.Key) })
 }
 
 // cachedPersonal returns a Personal that has only the ignore list and time zone.

@@ -1,12 +1,12 @@
 package state
 
 import (
-	"reflect"
 	"slices"
 	"strings"
 	"testing"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/follow"
 	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/comms"
 )
@@ -164,44 +164,7 @@ func TestIgnoredUsersAreRestoredFromDisk(t *testing.T) {
 	}
 }
 
-func TestPersonalRoomEventsDecideWhichRoomsToFollow(t *testing.T) {
-	personal := comms.PersonalRoom("ada")
-	set := func(key, value string) client.Event {
-		fields := comms.Fact{Key: key, Value: value}.Fields()
-		return client.Message{Room: personal, Record: comms.Record{Kind: comms.KindMessage, Fields: fields}}
-	}
-	member, invited := comms.FactRoom+board, comms.FactInvited+board
-	out := State{User: "ada"}.WithPersonal(nil)
-	in := out.Apply(client.Joined{Room: board}).WithFact(comms.Fact{Key: member, Value: "yes"})
-	join, leave := Follow{Join: []string{board}}, Follow{Leave: []string{board}}
-	for name, c := range map[string]struct {
-		st    State
-		event client.Event
-		want  Follow
-	}{
-		"an invitation":                    {out, set(invited, "bob"), join},
-		"an invitation while loading":      {State{User: "ada"}, set(invited, "bob"), join},
-		"an invitation after leaving":      {in.Leave(board), set(invited, "bob"), join},
-		"an invitation to a joined room":   {in, set(invited, "bob"), Follow{}},
-		"an invitation during the join":    {out.Join(board), set(invited, "bob"), Follow{}},
-		"a removed invitation":             {out, set(invited, ""), Follow{}},
-		"a member's removed invitation":    {in, set(invited, ""), Follow{}},
-		"a join elsewhere":                 {out, set(member, "yes"), join},
-		"a leave elsewhere":                {in, set(member, ""), leave},
-		"a leave of an unknown room":       {out, set(member, ""), Follow{}},
-		"the echo of a leave":              {in.Leave(board), set(member, ""), Follow{}},
-		"the echo of a leave, in a rejoin": {in.Leave(board).Join(board), set(member, ""), Follow{}},
-		"another setting":                  {in, set(comms.FactUnread+board, ""), Follow{}},
-		"another event":                    {in, client.Joined{Room: personal}, Follow{}},
-		"lost records":                     {in, client.Cut{Room: personal}, Follow{Reload: true}},
-	} {
-		if _, got := c.st.ApplyPersonal(c.event); !reflect.DeepEqual(got, c.want) {
-			t.Errorf("%s: got %+v, want %+v", name, got, c.want)
-		}
-	}
-}
-
-func TestRoomsToJoinSkipsDuplicatesAndRoomsLeftWhileLoading(t *testing.T) {
+func TestMissingRoomsOmitDuplicatesAndRoomsLeftWhileLoading(t *testing.T) {
 	snapshot := []comms.Fact{
 		{Key: comms.FactInvited + board, Value: "bob"},
 		{Key: comms.FactIgnored + "eve", Value: "yes"},
@@ -210,7 +173,7 @@ func TestRoomsToJoinSkipsDuplicatesAndRoomsLeftWhileLoading(t *testing.T) {
 		{Key: comms.FactRoom + board, Value: "yes"},
 	}
 	s := State{User: "ada"}.WithReceivedFact(comms.Fact{Key: comms.FactRoom + "ada+bob"}).WithPersonal(snapshot)
-	if got, want := s.RoomsToJoin(snapshot), []string{board, "ada+mia"}; !slices.Equal(got, want) {
+	if got, want := new(follow.Follower).Missing(s.Personal.Facts(), s), []string{board, "ada+mia"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -10,7 +10,7 @@ import (
 
 // ListedRooms returns the rooms of the account's stored room list, each with the record after which the user joined.
 func (p Personal) ListedRooms() map[string]uint64 {
-	return roomlist.Rooms(slices.Collect(maps.Values(p.facts)))
+	return roomlist.Rooms(p.Facts())
 }
 
 // StoredUnread is BeginCheck for a client that keeps no read positions of its own. It returns a query for each listed

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -17,6 +18,7 @@ import (
 	"positivity-exchange/cmd/internal/pipe"
 	"positivity-exchange/cmd/internal/service"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/roomlist"
 )
 
 // This file has the forms of px tail that follow an account instead of named rooms.
@@ -115,9 +117,8 @@ func readablePrivateRooms(ctx context.Context, s *client.Session) (rooms []strin
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout())
 	defer cancel()
 	facts, err := s.Facts(ctx, comms.PersonalRoom(s.User()))
-	for _, fact := range facts {
-		room := fact.PrivateRoom()
-		if room == "" || slices.Contains(rooms, room) {
+	for _, room := range slices.Sorted(maps.Keys(roomlist.Rooms(facts))) {
+		if !comms.IsPrivate(room) {
 			continue
 		}
 		_, err := s.Facts(ctx, room)
