@@ -50,7 +50,7 @@
 // If the application stops reading events and has no call in progress, the
 // session stops reading from its servers, which eventually disconnect it. A bot
 // that only sends must set Options.EventBuffer to -1 to discard events.
-// Otherwise its calls fail with [ErrUnread] once the buffer is full.
+// Otherwise its calls, except Join, fail with [ErrUnread] once the buffer is full.
 //
 // Message.Mine is true only for records posted by this session. Compare
 // Message.User as well, or a bot will respond to its own messages from an

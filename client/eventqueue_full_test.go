@@ -36,7 +36,6 @@ func TestCallsFailWithErrUnreadWhenEventQueueIsFull(t *testing.T) {
 				synctest.Wait()
 				for what, call := range map[string]func(context.Context) error{
 					"send": func(ctx context.Context) error { _, err := s.Send(ctx, "go", "x"); return err },
-					"join": func(ctx context.Context) error { return s.Join(ctx, "tea", nil) },
 					"history": func(ctx context.Context) error {
 						_, err := s.History(ctx, comms.History{Room: "go", Limit: 1})
 						return err
@@ -51,6 +50,9 @@ func TestCallsFailWithErrUnreadWhenEventQueueIsFull(t *testing.T) {
 						t.Errorf("%s: got %v, want %v", what, err, test.want)
 					}
 					cancel()
+				}
+				if err := s.Join(t.Context(), "tea", nil); err != nil {
+					t.Errorf("join: got %v, want nil", err)
 				}
 			})
 		})

@@ -34,8 +34,8 @@ func (s *Session) Join(ctx context.Context, name string, after *comms.Position) 
 	if err := asRefusal(comms.CheckRoomName(name)); err != nil {
 		return err
 	}
-	s.waitingCalls.Add(1)
-	defer s.waitingCalls.Add(-1)
+	s.waitingJoins.Add(1)
+	defer s.waitingJoins.Add(-1)
 	if after != nil {
 		position := *after // The caller may modify *after once Join returns.
 		after = &position

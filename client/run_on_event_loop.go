@@ -28,7 +28,10 @@ func (s *Session) inspect(f func()) {
 }
 
 // readsPaused reports whether the session must stop reading from its connections because too many events are unread.
-func (s *Session) readsPaused() bool { return s.events.full(s.waitingCalls.Load() > 0) }
+// A Join never pauses them, because an application may join all its rooms before it reads the first event.
+func (s *Session) readsPaused() bool {
+	return s.waitingJoins.Load() == 0 && s.events.full(s.waitingCalls.Load() > 0)
+}
 
 // runFromReader runs f on the event loop for a connection's reader. It blocks while too many events are unread, which
 // applies backpressure to the connection.

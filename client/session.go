@@ -23,7 +23,8 @@ type Session struct {
 
 	relay *relayState // nil unless the session belongs to a Relay
 
-	waitingCalls atomic.Int64 // number of API calls waiting for a server
+	waitingJoins atomic.Int64 // number of Join calls waiting for a server
+	waitingCalls atomic.Int64 // number of other API calls waiting for a server
 
 	// Only the loop changes the fields below.
 
