@@ -37,7 +37,10 @@ func (p *partition) addRecipients(r *openRoom, stored *roomlog.Record) {
 	}
 	rec, members := room.HistoryRecord(stored, s.opts.Accounts), r.Facts().GroupMembers()
 	s.wg.Go(func() {
-		users := append(s.addedByMention(name, rec), members...) // This parses markup, which is too slow for mu.
+		users := members
+		if users == nil || rec.Fields.ChangesMessages() {
+			users = s.addedByMention(name, rec) // This parses markup, which is too slow for mu.
+		}
 		p.mu.Lock()
 		defer p.mu.Unlock()
 		for _, user := range users {
@@ -53,8 +56,8 @@ func (p *partition) addRecipients(r *openRoom, stored *roomlog.Record) {
 
 // mayAddUsers is a quick test for the records that addRecipients must examine.
 func (s *Server) mayAddUsers(rec *roomlog.Record) bool {
-	if group.HasName(rec.Room) {
-		return rec.IsMessage()
+	if group.HasName(rec.Room) && rec.IsMessage() {
+		return true
 	}
 	mayMention := rec.IsMessage() && (strings.Contains(rec.Content, "@") || strings.Contains(rec.Content, "＠"))
 	isMentioningEdit := rec.Kind == roomlog.KindSet && strings.Contains(rec.Content, `"mentions"`)
@@ -80,7 +83,7 @@ func (s *Server) addedByMention(name string, rec comms.Record) []string {
 // adds only bots, because strangers could use it for spam. In a private room it adds members who got no invitation.
 func (s *Server) addsMentionedUsers(name string) bool {
 	if comms.IsPrivate(name) {
-		return comms.RoomPeople(name) == nil && !group.HasName(name)
+		return comms.RoomPeople(name) == nil
 	}
 	return s.opts.Accounts.Private() || s.opts.Accounts.HasBots()
 }
@@ -92,7 +95,7 @@ func (p *partition) repeatAdditions() {
 		return
 	}
 	for listed, err := range roomlog.EachRoom(s.ctx, s.opts.Log, p.id, "") {
-		if err == nil && (group.HasName(listed.Name) || s.addsMentionedUsers(listed.Name)) {
+		if err == nil && s.addsMentionedUsers(listed.Name) {
 			err = p.repeatAdditionsIn(s.ctx, listed.Name)
 		}
 		if p.hasEnded() || s.ctx.Err() != nil {

@@ -1,6 +1,7 @@
 package shard
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -44,6 +45,9 @@ func (s *Server) revalidatePushes(ctx context.Context, user string, pending []co
 			continue
 		}
 		call.Title = rooms[call.Room].Entry().Title
+		if !rooms[call.Room].IsDirect() { // The text tells a group from a room named "group" by its lack of a title.
+			call.Title = cmp.Or(call.Title, comms.RoomTitle(call.Room, user))
+		}
 		if call.Seq == 0 { // An older shard sent the push request. Its text cannot be verified, so it is left out.
 			call.Text = ""
 			current = append(current, call)

@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"positivity-exchange/comms"
-	"positivity-exchange/comms/group"
 	"positivity-exchange/shard/ownership"
 	"positivity-exchange/shard/room"
 	"positivity-exchange/shard/roomlog"
@@ -196,10 +195,10 @@ func (req request) sendMessage(c comms.SendMessage) {
 	if c.Here && comms.MentionsHere(c.Content) {
 		fields = fields.WithHere()
 	}
-	if c.Everyone && !isDirectRoom(c.Room) && comms.MentionsEveryone(c.Content) {
+	if c.Everyone && !a.isDirectRoom(c.Room) && comms.MentionsEveryone(c.Content) {
 		fields = fields.WithEveryone()
 	}
-	fields = withThreadField(fields, c)
+	fields = a.withThreadField(fields, c)
 	if fields != "" && a.session.server.opts.Accounts.Enabled() { // Fields need the newer storage format, which is in use once accounts are enabled.
 		rec.Kind, rec.Content = roomlog.KindAnswer, comms.JoinContent(c.Content, fields)
 	}
@@ -208,17 +207,25 @@ func (req request) sendMessage(c comms.SendMessage) {
 
 // withThreadField appends the field that keeps a reply in its thread, if c requests it and may have it. It must be the
 // last field, where the room's search for duplicates expects it.
-func withThreadField(fields comms.Fields, c comms.SendMessage) comms.Fields {
+func (a *actor) withThreadField(fields comms.Fields, c comms.SendMessage) comms.Fields {
 	part, _ := comms.FindPart(c.ID)
 	mayBeReply := c.Answers != 0 || part.Number > 1 // Only the first part of a long reply names its target.
-	if c.InThread && mayBeReply && !isDirectRoom(c.Room) {
+	if c.InThread && mayBeReply && !a.isDirectRoom(c.Room) {
 		return fields.WithInThread()
 	}
 	return fields
 }
 
-// isDirectRoom reports whether name is that of a direct conversation or a group.
-func isDirectRoom(name string) bool { return comms.RoomPeople(name) != nil || group.HasName(name) }
+// isDirectRoom reports whether a room that the actor has joined is a direct conversation or a group. A message for any
+// other room is rejected anyway.
+func (a *actor) isDirectRoom(name string) bool {
+	p, r := a.lockJoinedRoom(name)
+	if r == nil {
+		return false
+	}
+	defer p.mu.Unlock()
+	return r.Facts().IsDirect()
+}
 
 // setTopic stores a room's new topic. The record is handled like a message.
 func (req request) setTopic(c comms.SetTopic) {

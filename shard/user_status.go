@@ -50,7 +50,7 @@ func (req request) reportTyping(c comms.SetFact) {
 		req.reject(err, c.Room)
 		return
 	}
-	if isDirect := len(comms.RoomPeople(c.Room)) == 2 || r.Facts().GroupMembers() != nil; !isDirect || a.Webhook {
+	if !r.Facts().IsDirect() || comms.IsPersonal(c.Room) || a.Webhook {
 		p.mu.Unlock()
 		req.reject(room.NotAllowed("typing is shown only between users in direct conversations and groups"), c.Room)
 		return

@@ -63,6 +63,7 @@ type Bot struct {
 
 	joining sync.Map // a *sync.Mutex for each room, which must not be used until its first Join has returned
 	listed  sync.Map // the set of rooms that Post has found in the bot's room list
+	direct  sync.Map // the result of IsDirect for each room that is named like a group
 }
 
 // Connect logs in with a bot's token at a server's URL, or at routers as client.ParseRouters accepts them.

@@ -9,7 +9,6 @@ import (
 	"positivity-exchange/client"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/attention"
-	"positivity-exchange/comms/group"
 )
 
 // Values of Event.Type. Later versions may add more.
@@ -92,7 +91,10 @@ func (in *inbox) newMessage(ctx context.Context, c converter, rec comms.Record) 
 	if err != nil || !isMessage(rec) {
 		return nil, err
 	}
-	isDirect := comms.RoomPeople(c.room) != nil || group.HasName(c.room)
+	isDirect, err := in.isDirect(ctx, c.room)
+	if err != nil {
+		return nil, err
+	}
 	e := Event{Type: TypeMessage, Reason: in.reader.Reason(rec, isDirect)}
 	if e.Reason == "" && in.reader.DependsOnThread(rec, 0) {
 		if e.Reason, err = storedReason(ctx, in.session.Unread, c.room, rec.Seq); err != nil {

@@ -42,7 +42,7 @@ func (b *Bot) Follow(ctx context.Context, opts InboxOptions, handle func(Event) 
 	}
 	defer s.Close()
 	in := &inbox{
-		stream: s, session: b.Session, opts: opts, handle: handle, follower: follow.Follower{Public: true},
+		stream: s, session: b.Session, isDirect: b.IsDirect, opts: opts, handle: handle, follower: follow.Follower{Public: true},
 		personal: comms.PersonalRoom(s.User()), rooms: map[string]*place{}, saves: maxSaveBurst,
 		reader: attention.Reader{User: s.User(), IsPrivateServer: s.Server().Private},
 	}
@@ -71,6 +71,7 @@ type inbox struct {
 
 	opts     InboxOptions
 	handle   func(Event) error
+	isDirect func(ctx context.Context, room string) (bool, error)
 	reader   attention.Reader
 	follower follow.Follower
 	personal string            // the account's personal room, which holds its room list and its positions

@@ -11,7 +11,6 @@ import (
 	"positivity-exchange/client/query"
 	"positivity-exchange/client/refusal"
 	"positivity-exchange/comms"
-	"positivity-exchange/comms/group"
 	"positivity-exchange/comms/roomlist"
 )
 
@@ -118,10 +117,10 @@ func (in *inbox) join(ctx context.Context, room string, listedAfter uint64, skip
 // findStart returns the number of the last record before those that concern the bot.
 func (in *inbox) findStart(ctx context.Context, room string, listedAfter uint64, skipsHistory bool) (uint64, error) {
 	isPrivate, newest := comms.IsPrivate(room), comms.History{Room: room, Before: comms.MaxSeq}
-	switch {
+	switch isDirect, err := in.isDirect(ctx, room); {
 	case skipsHistory:
-	case comms.RoomPeople(room) != nil, group.HasName(room):
-		return 0, nil
+	case isDirect, err != nil:
+		return 0, err
 	case !isPrivate:
 		newest.Before = listedAfter + 2
 	}

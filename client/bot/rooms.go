@@ -7,6 +7,8 @@ import (
 
 	"positivity-exchange/client/query"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/group"
+	"positivity-exchange/comms/roles"
 	"positivity-exchange/comms/roomlist"
 )
 
@@ -63,4 +65,20 @@ func (b *Bot) Exit(ctx context.Context, room string) error {
 func (b *Bot) head(ctx context.Context, room string) (uint64, error) {
 	page, err := b.History(ctx, comms.History{Room: room, Before: comms.MaxSeq, Limit: 1})
 	return page.Head, err
+}
+
+// IsDirect reports whether a room is a direct conversation or a group.
+func (b *Bot) IsDirect(ctx context.Context, room string) (bool, error) {
+	if !group.HasName(room) {
+		return group.IsDirect(room, nil), nil
+	}
+	if isDirect, isKnown := b.direct.Load(room); isKnown {
+		return isDirect.(bool), nil
+	}
+	facts, err := b.Facts(ctx, room)
+	isDirect := group.IsDirect(room, roles.In(facts))
+	if err == nil {
+		b.direct.Store(room, isDirect)
+	}
+	return isDirect, err
 }

@@ -4,7 +4,9 @@ import (
 	"fmt"
 	"testing"
 
+	"positivity-exchange/client"
 	"positivity-exchange/client/bot"
+	"positivity-exchange/client/query"
 	"positivity-exchange/comms"
 )
 
@@ -43,5 +45,28 @@ func TestBotInManyRoomsReceivesEvents(t *testing.T) {
 	})
 	if got := <-texts; got != "are you there" {
 		t.Errorf("got %q, want the direct message", got)
+	}
+}
+
+func TestPrivateRoomNamedGroupIsAnOrdinaryRoom(t *testing.T) {
+	t.Parallel()
+	team, ctx, events := startBotTeam(t), testContext(t), make(chan bot.Event, 10)
+	room := team.createRoom(comms.NewPrivateRoom("group"), "helpbot")
+	root := team.say(room, 0, "not for the bot")
+	reply := team.say(room, root.Seq, "@helpbot in a thread")
+	everyone, err := team.ada.SendRecord(ctx, client.Pending{Room: room, Content: "@channel lunch", Everyone: true})
+	team.must(err)
+	if !everyone.Fields.Everyone() {
+		t.Errorf("@channel was stored with the fields %s", everyone.Fields)
+	}
+	if stored, err := query.Record(ctx, team.ada, room, reply.Seq); !stored.Fields.InThread() {
+		t.Errorf("the reply was stored with the fields %s, %v", stored.Fields, err)
+	}
+	team.follow(team.token, bot.InboxOptions{}, func(_ *bot.Bot, e bot.Event) error {
+		events <- e
+		return nil
+	})
+	if e := <-events; e.Seq != reply.Seq {
+		t.Errorf("the bot's first event is %+v, want the mention", e)
 	}
 }

@@ -56,15 +56,16 @@ func LinkedRoom(calls []comms.Call, withText bool) string {
 // notificationLine returns the line for one message. Without withText, it also hides the name of a private room.
 func notificationLine(call comms.Call, withText bool) string {
 	isConversation := comms.RoomPeople(call.Room) != nil
+	isGroup := group.HasName(call.Room) && call.Title == ""
 	room := "#" + cmp.Or(call.Title, comms.RoomTitle(call.Room, call.User))
 	switch {
 	case isConversation && withText:
 		return call.By + ": " + call.Text
 	case isConversation:
 		return call.By + " sent you a direct message"
-	case group.HasName(call.Room) && !withText:
+	case isGroup && !withText:
 		return call.By + " sent you a group message"
-	case group.HasName(call.Room):
+	case isGroup:
 		return call.By + " in a group: " + call.Text
 	case withText:
 		return call.By + " in " + room + ": " + call.Text

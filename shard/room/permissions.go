@@ -155,7 +155,6 @@ func (f *Facts) allowedToSet(person *Person, fact comms.Fact, targetRegistered b
 		!slices.ContainsFunc(f.owners(), func(owner string) bool { return owner != user })
 	ends, isEnd := strings.CutPrefix(fact.Key, comms.FactUntil)
 	givesUp := isRole && person.dropsOwnRole(user, fact.Value)
-	isNamedAfterUsers := comms.RoomPeople(room) != nil || f.GroupMembers() != nil
 	switch {
 	case isRole && user == person.User && person.Key != "" && (fact.Value == comms.RoleBanned || fact.Value == comms.RoleMuted):
 		return &comms.Error{Code: comms.CodeBadField, Message: user + " is your own account: you cannot ban or mute yourself"}
@@ -170,7 +169,7 @@ func (f *Facts) allowedToSet(person *Person, fact comms.Fact, targetRegistered b
 		return NotRegistered(user)
 	case RequiresAccount(room, fact) && !targetRegistered:
 		return NotAllowed("the name " + user + " is not registered, so it cannot own a room: the user must register first, with /claim or px user register " + user)
-	case isNamedAfterUsers && (fact.Key == comms.FactTitle || fact.Key == comms.FactArchived):
+	case f.IsDirect() && (fact.Key == comms.FactTitle || fact.Key == comms.FactArchived):
 		return NotAllowed("a direct conversation or a group cannot have a title or be archived")
 	case person.Operator, comms.IsPersonal(room): // Allowed has already rejected everyone but the personal room's owner.
 		return nil

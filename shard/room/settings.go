@@ -97,6 +97,9 @@ func (f *Facts) owners() []string { return roles.Settings(f.Set).Users(comms.Rol
 // GroupMembers returns the sorted members of a group, or nil if the room is not a group.
 func (f *Facts) GroupMembers() []string { return group.Members(f.Room, f.Set) }
 
+// IsDirect reports whether the room is a direct conversation or a group.
+func (f *Facts) IsDirect() bool { return group.IsDirect(f.Room, f.Set) }
+
 // someOwners returns up to three owners, for error messages that suggest whom to ask.
 func (f *Facts) someOwners() []string {
 	owners := f.owners()

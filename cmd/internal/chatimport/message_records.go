@@ -142,7 +142,7 @@ func (c *converter) addMessage(ctx context.Context, m *source.Message, id, text 
 	}
 	first := c.batch.head + 1
 	reactions := c.reactionsOf(m, first)
-	isDirect := comms.RoomPeople(c.room.name) != nil || group.HasName(c.room.name)
+	isDirect := comms.RoomPeople(c.room.name) != nil || group.HasName(c.room.name) // An import gives no channel that name.
 	for n, p := range pieces {
 		if m.InThread && answer.Seq != 0 && !isDirect {
 			p.fields = p.fields.WithInThread()

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"positivity-exchange/comms"
-	"positivity-exchange/comms/group"
 )
 
 type channel struct {
@@ -21,14 +20,15 @@ type channel struct {
 	DeleteAt    int64  `json:"delete_at"`
 }
 
-func (s *session) channelObject(room string) channel {
+func (s *session) channelObject(ctx context.Context, room string) channel {
+	isDirect, _ := s.IsDirect(ctx, room) // A group that the bot cannot read is described as a private channel.
 	c := channel{ID: s.ids.channel(room), TeamID: teamID, Type: "O", Name: room, DisplayName: comms.RoomTitle(room, s.User())}
 	switch people := comms.RoomPeople(room); {
 	case len(people) == 2:
 		both := []string{s.ids.user(people[0]), s.ids.user(people[1])}
 		slices.Sort(both)
 		c.Type, c.TeamID, c.Name = "D", "", strings.Join(both, "__")
-	case group.HasName(room):
+	case isDirect:
 		c.Type, c.TeamID = "G", ""
 	case comms.IsPrivate(room):
 		c.Type = "P"
@@ -54,7 +54,7 @@ func (q *request) getChannel() (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := q.bot.channelObject(room)
+	c := q.bot.channelObject(q.ctx, room)
 	if comms.IsPrivate(room) {
 		return c, nil
 	}
@@ -69,7 +69,7 @@ func (q *request) listPublicChannels() (any, error) {
 	rooms, err := q.bot.PublicRooms(q.ctx)
 	channels := []channel{}
 	for _, room := range pageOf(rooms, q.page()) {
-		c := q.bot.channelObject(room.Name)
+		c := q.bot.channelObject(q.ctx, room.Name)
 		c.describe(room)
 		channels = append(channels, c)
 	}
@@ -83,7 +83,7 @@ func (q *request) listOwnChannels() (any, error) {
 	rooms, err := q.bot.OwnRooms(q.ctx)
 	channels := []channel{}
 	for _, room := range rooms {
-		channels = append(channels, q.bot.channelObject(room))
+		channels = append(channels, q.bot.channelObject(q.ctx, room))
 	}
 	return channels, err
 }
@@ -101,7 +101,7 @@ func (q *request) openDirectChannel() (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return q.bot.channelObject(room), q.bot.Enter(q.ctx, room)
+	return q.bot.channelObject(q.ctx, room), q.bot.Enter(q.ctx, room)
 }
 
 // conversationWith returns the bot's conversation with the account that has an ID or a name.
@@ -162,7 +162,10 @@ func (q *request) sendTyping() (any, error) {
 // showTyping does nothing in rooms, where clients do not show who is typing.
 func (s *session) showTyping(ctx context.Context, channelID string) error {
 	room, err := s.roomOf(ctx, channelID)
-	if err != nil || comms.RoomPeople(room) == nil && !group.HasName(room) {
+	if err != nil {
+		return err
+	}
+	if isDirect, err := s.IsDirect(ctx, room); !isDirect {
 		return err
 	}
 	return s.Typing(ctx, room)

@@ -280,7 +280,7 @@ func (s *socket) send(e socketEvent) error {
 }
 
 func (s *socket) deliver(e bot.Event) error {
-	p, c := s.bot.postObject(e.Message), s.bot.channelObject(e.Room)
+	p, c := s.bot.postObject(e.Message), s.bot.channelObject(s.ctx, e.Room)
 	out := socketEvent{Data: map[string]string{}}
 	out.Broadcast.ChannelID = c.ID
 	switch e.Type {
