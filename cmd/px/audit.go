@@ -9,7 +9,6 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"positivity-exchange/client"
 	"positivity-exchange/client/chat"
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/comms"
@@ -66,17 +65,13 @@ func auditCommand() *cli.Command {
 
 // readAuditLog returns up to last of the newest audit entries, oldest first.
 func readAuditLog(c *cli.Context, last int) (acts []comms.Act, err error) {
-	s, operator, err := logInAsUserOrOperator(c, c.String("user"))
-	if err != nil {
-		return nil, err
-	}
-	err = askAndClose(c, s, "", func(ctx context.Context, s *client.Session) error {
+	err = runAuthorized(c, "", func(ctx context.Context, l login) error {
 		for len(acts) < last {
-			ask := comms.ListActs{Limit: min(last-len(acts), comms.MaxPage)}
+			var before uint64
 			if len(acts) > 0 {
-				ask.Before = acts[0].Seq
+				before = acts[0].Seq
 			}
-			page, err := auditPage(ctx, s, operator, ask)
+			page, err := l.Acts(ctx, before, min(last-len(acts), comms.MaxPage))
 			if err != nil || len(page) == 0 {
 				return err
 			}
@@ -85,15 +80,4 @@ func readAuditLog(c *cli.Context, last int) (acts []comms.Act, err error) {
 		return nil
 	})
 	return acts, err
-}
-
-// auditPage fetches one page of the audit log. It authenticates with the cluster secret, or as the session's user if
-// operator is nil.
-func auditPage(ctx context.Context, s *client.Session, operator *operator, ask comms.ListActs) ([]comms.Act, error) {
-	if operator == nil {
-		return s.Acts(ctx, ask.Before, ask.Limit)
-	}
-	answer, err := operator.Ask(ctx, s, ask)
-	list, _ := answer.(comms.ActList)
-	return list.Acts, err
 }

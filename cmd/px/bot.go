@@ -130,15 +130,10 @@ func revokeBotCredential(c *cli.Context) error {
 // printStoppedBots names the bots of a user who was just blocked or deleted. After an error, only this notice is missing.
 func printStoppedBots(c *cli.Context, owner string) {
 	var bots []string
-	find := func(ctx context.Context, s *client.Session) (err error) {
-		bots, err = people.BotsOf(ctx, s, owner)
+	_ = runAuthorized(c, "", func(ctx context.Context, l login) (err error) {
+		bots, err = people.BotsOf(ctx, l.session, owner)
 		return err
-	}
-	if user := c.String("user"); user != "" {
-		_ = queryAs(c, user, "", find)
-	} else if operator, err := newOperator(c); err == nil {
-		_ = operator.query("", find)
-	}
+	})
 	if bots != nil {
 		fmt.Fprintf(c.App.ErrWriter, "px: the bots of %s have stopped: %s; an operator can adopt them with /bot adopt\n",
 			owner, strings.Join(bots, ", "))

@@ -40,13 +40,8 @@ func createCommand() *cli.Command {
 			if err != nil {
 				return err
 			}
-			return queryPublic(c, room, func(ctx context.Context, s *client.Session, operator *operator) (err error) {
-				if operator == nil {
-					err = s.Create(ctx, room, c.String("topic"))
-				} else {
-					err = operator.Change(ctx, s, comms.CreateRoom{Room: room, Description: c.String("topic")})
-				}
-				if err != nil || !c.Bool("json") {
+			return runAsAnyone(c, room, func(ctx context.Context, l login) error {
+				if err := l.Create(ctx, room, c.String("topic")); err != nil || !c.Bool("json") {
 					return err
 				}
 				return printJSON(c, map[string]string{"room": room})

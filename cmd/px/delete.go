@@ -9,6 +9,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/client"
+	"positivity-exchange/cmd/internal/admin"
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/comms"
 )
@@ -45,12 +46,12 @@ func runDelete(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	s, operator, err := logInAsUserOrOperator(c, user)
+	l, err := logIn(c, user, "")
 	if err != nil {
 		return err
 	}
-	defer s.Close()
-	d := deletion{c, s, operator, room}
+	defer l.session.Close()
+	d := deletion{c, l, room}
 	var seqs []uint64
 	if from != "" {
 		seqs, err = d.confirmRecent(from, last)
@@ -71,22 +72,15 @@ func runDelete(c *cli.Context) error {
 
 // deletion holds the state of one run of px delete.
 type deletion struct {
-	c        *cli.Context
-	session  *client.Session
-	operator *operator // nil with --user: the session's user deletes, without the cluster secret
-	room     string
+	c      *cli.Context
+	access admin.Access
+	room   string
 }
 
-// history fetches a page of the room's history. Without --user it authenticates with the cluster secret, because
-// private rooms are invisible to guests.
+// history fetches a page of the room's history.
 func (d *deletion) history(q comms.History) (page comms.HistoryPage, err error) {
 	err = d.requestWithTimeout(func(ctx context.Context) (err error) {
-		if d.operator == nil {
-			page, err = d.session.History(ctx, q)
-			return err
-		}
-		answer, err := d.operator.Ask(ctx, d.session, q)
-		page, _ = answer.(comms.HistoryPage)
+		page, err = d.access.History(ctx, q)
 		return err
 	})
 	return page, err
@@ -125,13 +119,10 @@ func (d *deletion) confirmMessage(seq uint64) (seqs []uint64, err error) {
 func (d *deletion) delete(seqs []uint64) error {
 	slices.Sort(seqs)
 	for some := range slices.Chunk(seqs, comms.MaxChanged) {
-		change := comms.DeletionOf(some...)
-		if err := d.requestWithTimeout(func(ctx context.Context) error {
-			if d.operator == nil {
-				return d.session.SetFact(ctx, d.room, change)
-			}
-			return d.operator.Change(ctx, d.session, comms.SetFact{Room: d.room, Key: change.Key})
-		}); err != nil {
+		remove := func(ctx context.Context) error {
+			return d.access.SetFactBecause(ctx, d.room, comms.DeletionOf(some...), "")
+		}
+		if err := d.requestWithTimeout(remove); err != nil {
 			return err
 		}
 	}

@@ -129,14 +129,16 @@ func printCodeWithAdvice(c *cli.Context, name, code, advice string) error {
 // listDevices returns an action that prints the selected devices and webhooks of an account.
 func listDevices(selected func(comms.Device) bool) func(c *cli.Context, name string) error {
 	return func(c *cli.Context, name string) error {
-		return withAccount(c, name, func(ctx context.Context, n accountAccess) error {
-			devices, err := n.devices(ctx)
+		return withAccount(c, name, func(ctx context.Context, l login) error {
+			devices, err := l.DevicesOf(ctx, name)
 			if err != nil {
 				return err
 			}
-			recoveries, err := n.recoveries(ctx)
-			if err != nil {
-				return err
+			var recoveries []comms.Recovery
+			if l.usesSecret() || l.session.User() == name { // An operator's account would get its own.
+				if recoveries, err = l.Recoveries(ctx); err != nil {
+					return err
+				}
 			}
 			for _, r := range recoveries {
 				fmt.Fprintf(os.Stderr, "px: %s\n", chat.DescribeRecovery(r, time.Local))
@@ -168,30 +170,21 @@ func removeDevice(kind string, selected func(comms.Device) bool) cli.ActionFunc 
 			return err
 		}
 		device := c.Args().Get(1)
-		err = withAccount(c, name, func(ctx context.Context, n accountAccess) error {
-			devices, err := n.devices(ctx)
+		err = withAccount(c, name, func(ctx context.Context, l login) error {
+			devices, err := l.DevicesOf(ctx, name)
 			switch {
 			case err != nil:
 				return err
 			case !slices.ContainsFunc(devices, func(d comms.Device) bool { return d.Name == device && selected(d) }): // The server would report success.
 				return fmt.Errorf("%s has no %s %s; px %[2]s list %[1]s shows them", name, kind, device)
 			}
-			return n.change(ctx, comms.ChangeName{User: name, Do: comms.RemoveKey, Device: device, Why: c.String("reason")})
+			return l.ChangeName(ctx, comms.ChangeName{User: name, Do: comms.RemoveKey, Device: device, Why: c.String("reason")})
 		})
 		if err == nil {
 			fmt.Printf(outputText(c, "revoked %s of %s; its sessions end within seconds\n"), device, name)
 		}
 		return err
 	}
-}
-
-// accountAccess lists and changes one account's devices and webhooks, as its owner or as an operator.
-type accountAccess struct {
-	session *client.Session // a router session, not necessarily logged in to this account
-	devices func(context.Context) ([]comms.Device, error)
-	change  func(context.Context, comms.ChangeName) error
-
-	recoveries func(context.Context) ([]comms.Recovery, error) // by operators
 }
 
 // actingUser returns the user to log in as in order to manage the account called name. That is the account's owner if
@@ -211,44 +204,12 @@ func actingUser(c *cli.Context, name string) (user string, err error) {
 
 // withAccount logs in as the actingUser and calls do. An operator without the cluster secret may only change accounts
 // that were created for webhooks.
-func withAccount(c *cli.Context, name string, do func(context.Context, accountAccess) error) error {
+func withAccount(c *cli.Context, name string, do loginFunc) error {
 	user, err := actingUser(c, name)
 	if err != nil {
 		return err
 	}
-	if user != "" {
-		return queryAs(c, user, "", func(ctx context.Context, s *client.Session) error {
-			devices := func(ctx context.Context) ([]comms.Device, error) { return s.DevicesOf(ctx, name) }
-			recoveries := func(ctx context.Context) ([]comms.Recovery, error) {
-				if user != name { // The account exists only for webhooks, and operators cannot recover those.
-					return nil, nil
-				}
-				return s.Recoveries(ctx)
-			}
-			return do(ctx, accountAccess{s, devices, s.ChangeName, recoveries})
-		})
-	}
-	operator, err := newOperator(c)
-	if err != nil {
-		return fmt.Errorf("this device has no key for %s, so the cluster secret is required: %w", name, err)
-	}
-	return operator.query("", func(ctx context.Context, s *client.Session) error {
-		fetch := func(ctx context.Context) (comms.DeviceList, error) {
-			answer, err := operator.Ask(ctx, s, comms.ListDevices{User: name})
-			list, _ := answer.(comms.DeviceList)
-			return list, err
-		}
-		devices := func(ctx context.Context) ([]comms.Device, error) {
-			list, err := fetch(ctx)
-			return list.Devices, err
-		}
-		recoveries := func(ctx context.Context) ([]comms.Recovery, error) {
-			list, err := fetch(ctx)
-			return list.Recoveries, err
-		}
-		change := func(ctx context.Context, change comms.ChangeName) error { return operator.Change(ctx, s, change) }
-		return do(ctx, accountAccess{s, devices, change, recoveries})
-	})
+	return runLoggedIn(c, user, name, "", do)
 }
 
 // printDevices prints a table of devices and webhooks.

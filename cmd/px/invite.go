@@ -9,7 +9,6 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"positivity-exchange/client"
 	"positivity-exchange/client/access"
 	"positivity-exchange/client/chat"
 	"positivity-exchange/client/markup"
@@ -90,23 +89,10 @@ func listInvitations(c *cli.Context) error {
 	})
 }
 
-// fetchInvitations asks a router as --user, or a shard with the cluster's secret.
+// fetchInvitations lists the invitations as --user, or with the cluster secret.
 func fetchInvitations(c *cli.Context) (list []comms.Invitation, err error) {
-	if user := c.String("user"); user != "" {
-		err = queryAs(c, user, "", func(ctx context.Context, s *client.Session) error {
-			list, err = s.Invitations(ctx)
-			return err
-		})
-		return list, err
-	}
-	operator, err := newOperator(c)
-	if err != nil {
-		return nil, err
-	}
-	err = operator.query("", func(ctx context.Context, s *client.Session) error {
-		answer, err := operator.Ask(ctx, s, comms.ListInvitations{})
-		page, _ := answer.(comms.InvitationList)
-		list = page.Invitations
+	err = runAuthorized(c, "", func(ctx context.Context, l login) error {
+		list, err = l.Invitations(ctx)
 		return err
 	})
 	return list, err

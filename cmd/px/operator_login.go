@@ -45,6 +45,9 @@ func secretOnlyFlags() []cli.Flag {
 
 // newOperator returns an operator with the secret that the flags select.
 func newOperator(c *cli.Context) (*operator, error) {
+	if remoteUserFrom(c.Context) != nil { // An SSH user must not borrow the gateway's secret.
+		return nil, errGuest
+	}
 	secret, err := readSecret(c)
 	if err != nil {
 		return nil, err
@@ -79,21 +82,6 @@ func (o *operator) query(room string, ask func(context.Context, *client.Session)
 		return err
 	}
 	return askAndClose(o.c, s, room, ask)
-}
-
-// logInAsUserOrOperator opens a session as user, or with the cluster secret if user is empty. The returned operator is
-// nil unless the secret is used.
-func logInAsUserOrOperator(c *cli.Context, user string) (*client.Session, *operator, error) {
-	if user != "" {
-		s, err := dial(c.Context, c, c.String("router"), client.Options{User: user, EventBuffer: -1})
-		return s, nil, err
-	}
-	o, err := newOperator(c)
-	if err != nil {
-		return nil, nil, err
-	}
-	s, err := o.connect()
-	return s, o, err
 }
 
 // operatorName returns the user who runs an operator command: --user, or the reserved name for the cluster secret.

@@ -44,19 +44,24 @@ func connectForRoom(ctx context.Context, c *cli.Context, room string, opts clien
 	return connectAccount(ctx, c, opts)
 }
 
-// accountName returns the account to use in private rooms: the SSH user, else --user, else the last user of px
-// client.
+// chosenAccount returns the account for an action that guests cannot take: the SSH user, else --user, else the bot of
+// the token, else the last user of px client. It returns "" if there is none.
+func chosenAccount(c *cli.Context) string {
+	if v := remoteUserFrom(c.Context); v != nil {
+		return v.user
+	}
+	return cmp.Or(c.String("user"), botName(), profile.LastUser())
+}
+
+// accountName returns the chosenAccount for use in private rooms.
 func accountName(c *cli.Context) (string, error) {
-	if v := remoteUserFrom(c.Context); v != nil && v.user == "" {
+	switch user := chosenAccount(c); {
+	case user != "":
+		return user, nil
+	case remoteUserFrom(c.Context) != nil:
 		return "", errGuest
-	} else if v != nil {
-		return v.user, nil
 	}
-	user := cmp.Or(c.String("user"), botName(), profile.LastUser())
-	if user == "" {
-		return "", cmdline.Usagef("px %s requires --user for private rooms and direct messages", c.Command.Name)
-	}
-	return user, nil
+	return "", cmdline.Usagef("px %s requires --user for private rooms and direct messages", c.Command.Name)
 }
 
 // checkAccountNames returns a usage error if one of a flag's names is not a valid account name.

@@ -8,37 +8,93 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/refusal"
+	"positivity-exchange/cmd/internal/admin"
 	"positivity-exchange/cmd/internal/service"
 	"positivity-exchange/comms"
 )
 
-// runQuery connects as a guest and calls ask with a deadline of requestTimeout. If usage is not nil, it returns that
-// error instead. room is the room whose shard ask contacts, or "" for a router; it is only used in messages.
-//
-// ask must be safe to repeat: while registration is closed, a router admits guests for such queries, but disconnects
-// them whenever an account changes. If guests are rejected, as by a private server, runQuery logs in as --user, or with
-// the cluster secret.
-func runQuery(c *cli.Context, usage error, room string, ask func(context.Context, *client.Session) error) error {
-	if usage != nil {
-		return usage
+// login is a session, and the rights with which a command has logged in.
+type login struct {
+	admin.Access
+	session *client.Session // for the requests that need no rights
+}
+
+// usesSecret reports whether the command has logged in with the cluster secret.
+func (l login) usesSecret() bool { return l.Access != l.session }
+
+// loginFunc is the part of a command that runs while it is logged in.
+type loginFunc func(context.Context, login) error
+
+// logIn logs in as user, or with the cluster secret if user is empty. account is the account that the command concerns,
+// if any; it explains why the secret is required.
+func logIn(c *cli.Context, user, account string) (login, error) {
+	if user != "" {
+		s, err := dial(c.Context, c, c.String("router"), client.Options{User: user, EventBuffer: -1})
+		return login{s, s}, err
 	}
-	var err error
+	o, err := newOperator(c)
+	if err != nil && account != "" {
+		err = fmt.Errorf("this device has no key for %s, so the cluster secret is required: %w", account, err)
+	}
+	if err != nil {
+		return login{}, err
+	}
+	s, err := o.connect()
+	return login{o.Access(s, account), s}, err
+}
+
+// runLoggedIn is logIn followed by askAndClose. room is the room whose shard ask contacts, or "" for a router; it is
+// only used in messages.
+func runLoggedIn(c *cli.Context, user, account, room string, ask loginFunc) error {
+	l, err := logIn(c, user, account)
+	if err != nil {
+		return err
+	}
+	return askAndClose(c, l.session, room, func(ctx context.Context, _ *client.Session) error { return ask(ctx, l) })
+}
+
+// runAuthorized runs a request that requires rights: as --user, or else with the cluster secret.
+func runAuthorized(c *cli.Context, room string, ask loginFunc) error {
+	return runLoggedIn(c, c.String("user"), "", room, ask)
+}
+
+// runAsAnyone runs a request for which a guest suffices: as --user, or else like runAsGuest.
+func runAsAnyone(c *cli.Context, room string, ask loginFunc) error {
+	if c.String("user") != "" {
+		return runAuthorized(c, room, ask)
+	}
+	return runAsGuest(c, room, ask)
+}
+
+// runAsGuest runs a request as a guest. If guests are rejected, as by a private server, it continues like
+// runAuthorized, provided that there is a user or a secret.
+//
+// ask must be safe to repeat: while registration is closed, a router admits guests for such requests, but disconnects
+// them whenever an account changes.
+func runAsGuest(c *cli.Context, room string, ask loginFunc) (err error) {
 	for range guestAttempts {
-		if err = queryAs(c, "", room, ask); !isLoginRejected(err) {
+		err = queryAs(c, "", room, func(ctx context.Context, s *client.Session) error { return ask(ctx, login{s, s}) })
+		if !isLoginRejected(err) {
 			return err
 		}
 	}
-	if remoteUserFrom(c.Context) != nil { // An SSH user must not borrow the gateway's secret.
+	if _, noSecret := newOperator(c); noSecret != nil && c.String("user") == "" {
 		return err
 	}
-	if user := c.String("user"); user != "" {
-		return queryAs(c, user, room, ask)
+	return runAuthorized(c, room, ask)
+}
+
+// runQuery is runAsGuest for a request to a router. If usage is not nil, it returns that error instead.
+func runQuery(c *cli.Context, usage error, ask func(context.Context, *client.Session) error) error {
+	if usage != nil {
+		return usage
 	}
-	operator, noSecret := newOperator(c)
-	if noSecret != nil {
+	err := runAsGuest(c, "", func(ctx context.Context, l login) error { return ask(ctx, l.session) })
+	if isLoginRejected(err) && c.String("user") == "" && remoteUserFrom(c.Context) == nil {
 		return fmt.Errorf("%w (log in with --user NAME, or select the cluster secret with --data)", err)
 	}
-	return operator.query(room, ask)
+	return err
 }
 
 // privateQueryFlags returns the flags with which runQuery logs in to a private server.
@@ -47,11 +103,11 @@ func privateQueryFlags() []cli.Flag {
 	return append([]cli.Flag{user}, secretFlags()...)
 }
 
-// guestAttempts is how many times runQuery logs in as a guest before it gives up.
+// guestAttempts is how many times runAsGuest logs in as a guest before it gives up.
 const guestAttempts = 5
 
-// queryAs logs in as user, calls ask with a timeout, and closes the session. An empty user means a guest. Unlike
-// runQuery, it does not retry.
+// queryAs logs in as user, calls ask with a timeout, and closes the session. An empty user means a guest. It does
+// not retry.
 func queryAs(c *cli.Context, user, room string, ask func(context.Context, *client.Session) error) error {
 	s, err := dial(c.Context, c, c.String("router"), client.Options{User: user, EventBuffer: -1})
 	if err != nil {
@@ -60,27 +116,9 @@ func queryAs(c *cli.Context, user, room string, ask func(context.Context, *clien
 	return askAndClose(c, s, room, ask)
 }
 
-// queryPublic is like runQuery, for a request that any guest may make while registration is open. It logs in as
-// --user if that is set. Otherwise it falls back to the cluster secret if guests are rejected. Only then does ask receive
-// an operator, through which it must send any command for a shard, because routers do not relay an operator's commands.
-func queryPublic(c *cli.Context, room string, ask func(context.Context, *client.Session, *operator) error) error {
-	err := queryAs(c, c.String("user"), room, func(ctx context.Context, s *client.Session) error { return ask(ctx, s, nil) })
-	if c.String("user") != "" || !isLoginRejected(err) {
-		return err
-	}
-	operator, noSecret := newOperator(c)
-	if noSecret != nil {
-		return err
-	}
-	return operator.query(room, func(ctx context.Context, s *client.Session) error { return ask(ctx, s, operator) })
-}
-
 // isLoginRejected reports whether a router rejected the login's name. For a generated guest name, that means that
 // registration is closed.
-func isLoginRejected(err error) bool {
-	refused, ok := errors.AsType[*client.RefusedError](err)
-	return ok && refused.Code == comms.CodeNameTaken
-}
+func isLoginRejected(err error) bool { return refusal.Code(err) == comms.CodeNameTaken }
 
 // withGuestHint adds the fix to the error of a command that was rejected because it logged in as a guest.
 func withGuestHint(action cli.ActionFunc) cli.ActionFunc {

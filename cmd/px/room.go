@@ -116,27 +116,17 @@ func describeWhoMayPost(value string, wording func(string) string) string {
 // roomFacts returns a room's settings and roles (its facts). For a private room it uses the cluster secret, or --user
 // if there is no secret.
 func roomFacts(c *cli.Context, room string) (facts []comms.Fact, err error) {
-	read := func(ctx context.Context, s *client.Session, operator *operator) (err error) {
-		if operator == nil {
-			facts, err = s.Facts(ctx, room)
-			return err
-		}
-		answer, err := operator.Ask(ctx, s, comms.ListFacts{Room: room})
-		list, _ := answer.(comms.RoomFacts)
-		facts = list.Facts
+	read := func(ctx context.Context, l login) error {
+		facts, err = l.Facts(ctx, room)
 		return err
 	}
-	if comms.IsPrivate(room) {
-		operator, err := newOperator(c)
-		if err == nil {
-			err = operator.query(room, func(ctx context.Context, s *client.Session) error { return read(ctx, s, operator) })
-			return facts, err
-		}
-		if c.String("user") == "" {
-			return nil, err
-		}
+	if !comms.IsPrivate(room) {
+		err = runAsAnyone(c, room, read)
+	} else if _, noSecret := newOperator(c); noSecret != nil {
+		err = runAuthorized(c, room, read)
+	} else {
+		err = runLoggedIn(c, "", "", room, read)
 	}
-	err = queryPublic(c, room, read)
 	return facts, err
 }
 
@@ -165,23 +155,11 @@ func confirmRoomChange(c *cli.Context, room string, fact comms.Fact) error {
 
 // changeRoom changes a room setting or role (a fact), as --user or with the cluster secret.
 func changeRoom(c *cli.Context, room string, fact comms.Fact) error {
-	if user := c.String("user"); user != "" {
-		return queryAs(c, user, room, func(ctx context.Context, s *client.Session) error {
-			if err := s.SetFactBecause(ctx, room, fact, c.String("reason")); err != nil {
-				return err
-			}
-			return printPageURL(ctx, s, room, fact)
-		})
-	}
-	operator, err := newOperator(c)
-	if err != nil {
-		return err
-	}
-	return operator.query(room, func(ctx context.Context, s *client.Session) error {
-		if err := operator.SetFact(ctx, s, room, fact); err != nil {
+	return runAuthorized(c, room, func(ctx context.Context, l login) error {
+		if err := l.SetFactBecause(ctx, room, fact, c.String("reason")); err != nil {
 			return err
 		}
-		return printPageURL(ctx, s, room, fact)
+		return printPageURL(ctx, l.session, room, fact)
 	})
 }
 

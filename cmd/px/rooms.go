@@ -27,7 +27,7 @@ func roomsCommand() *cli.Command {
 		}, privateQueryFlags()...),
 		Action: func(c *cli.Context) error {
 			prefix := strings.TrimPrefix(c.String("prefix"), "#")
-			return runQuery(c, cmp.Or(cmdline.NoArgs(c), checkPrefix(prefix)), "", func(ctx context.Context, s *client.Session) error {
+			return runQuery(c, cmp.Or(cmdline.NoArgs(c), checkPrefix(prefix)), func(ctx context.Context, s *client.Session) error {
 				type line struct {
 					Name        string `json:"name"`
 					Description string `json:"description"`

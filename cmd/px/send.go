@@ -85,7 +85,7 @@ func runSend(c *cli.Context) error {
 	}
 	id := c.String("id")
 	if id != "" && !comms.IsPrivate(room) {
-		user = cmp.Or(user, guestNameForID(id))
+		user = cmp.Or(user, botName(), guestNameForID(id))
 	}
 	connect := func(ctx context.Context) (*client.Session, error) {
 		return connectForRoom(ctx, c, room, client.Options{User: user})

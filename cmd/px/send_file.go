@@ -15,7 +15,6 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/client/filetransfer"
-	"positivity-exchange/client/profile"
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/cmd/internal/pipe"
 	"positivity-exchange/comms"
@@ -143,19 +142,15 @@ func hasUnreadInput(in *os.File) bool {
 	return err == nil && offset == 0 && info.Size() > 0
 }
 
-// uploaderName returns the account that shares a file: the SSH user, else --user, else the last user of px client.
+// uploaderName returns the chosenAccount for sharing a file.
 func uploaderName(c *cli.Context) (string, error) {
-	if v := remoteUserFrom(c.Context); v != nil {
-		if v.user == "" {
-			return "", errors.New("sharing files requires an account: connect with an SSH key")
-		}
-		return v.user, nil
+	switch user := chosenAccount(c); {
+	case user != "":
+		return user, nil
+	case remoteUserFrom(c.Context) != nil:
+		return "", errors.New("sharing files requires an account: connect with an SSH key")
 	}
-	user := cmp.Or(c.String("user"), profile.LastUser())
-	if user == "" {
-		return "", cmdline.Usagef("sharing files requires an account: run px user register NAME, then add --user NAME")
-	}
-	return user, nil
+	return "", cmdline.Usagef("sharing files requires an account: run px user register NAME, then add --user NAME")
 }
 
 // openSeekable opens a file. It spools anything that can be read only once, such as a pipe.

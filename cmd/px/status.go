@@ -58,7 +58,7 @@ func statusCommand() *cli.Command {
 		Description: statusHelp,
 		Flags:       append([]cli.Flag{routerFlag(), objectJSONFlag()}, privateQueryFlags()...),
 		Action: func(c *cli.Context) error {
-			return runQuery(c, cmdline.NoArgs(c), "", func(ctx context.Context, s *client.Session) error {
+			return runQuery(c, cmdline.NoArgs(c), func(ctx context.Context, s *client.Session) error {
 				report, err := s.Status(ctx)
 				if err != nil {
 					return err

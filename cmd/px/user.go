@@ -47,26 +47,13 @@ func changeAccount(do string) func(c *cli.Context, name string) error {
 // fetchRemainingWebhooks requests the webhooks that outlast a user's operator role, as --user or with the cluster
 // secret. Nodes from before 0.6.0 report none.
 func fetchRemainingWebhooks(c *cli.Context, name string) (remaining []comms.Device, err error) {
-	if user := c.String("user"); user != "" {
-		err = queryAs(c, user, "", func(ctx context.Context, s *client.Session) (err error) {
-			remaining, err = s.RemainingWebhooks(ctx, name)
-			return err
-		})
-		if refusal.Code(err) == comms.CodeNotAllowed {
-			return nil, nil // An older router rejects the request.
-		}
-		return remaining, err
-	}
-	operator, err := newOperator(c)
-	if err != nil {
-		return nil, err
-	}
-	err = operator.query("", func(ctx context.Context, s *client.Session) error {
-		answer, err := operator.Ask(ctx, s, comms.ListDevices{User: name, Remaining: true})
-		list, _ := answer.(comms.DeviceList)
-		remaining = list.Remaining
+	err = runAuthorized(c, "", func(ctx context.Context, l login) error {
+		remaining, err = l.RemainingWebhooks(ctx, name)
 		return err
 	})
+	if refusal.Code(err) == comms.CodeNotAllowed {
+		return nil, nil // An older router rejects the request.
+	}
 	return remaining, err
 }
 
@@ -156,18 +143,11 @@ func useKnownKey(name string, routers []string, known string) error {
 // sendAccountChange sends an account or registration change, as --user or with the cluster secret.
 func sendAccountChange(c *cli.Context, change comms.ChangeName) error {
 	change.Why = c.String("reason")
-	if user := c.String("user"); user != "" && !accounts.OperatorsMay(change.Do) && change.Do != comms.Invite && change.Do != comms.RevokeInvitation {
+	accountMay := accounts.OperatorsMay(change.Do) || change.Do == comms.Invite || change.Do == comms.RevokeInvitation
+	if c.String("user") != "" && !accountMay {
 		return cmdline.Usagef("px %s requires the cluster secret; remove --user", c.Command.Name)
-	} else if user != "" {
-		return queryAs(c, user, "", func(ctx context.Context, s *client.Session) error {
-			return s.ChangeName(ctx, change)
-		})
 	}
-	operator, err := newOperator(c)
-	if err != nil {
-		return err
-	}
-	return operator.query("", func(ctx context.Context, s *client.Session) error { return operator.Change(ctx, s, change) })
+	return runAuthorized(c, "", func(ctx context.Context, l login) error { return l.ChangeName(ctx, change) })
 }
 
 // listUsers prints all registered, reserved and blocked names.

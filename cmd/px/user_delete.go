@@ -45,8 +45,8 @@ func deleteUser(c *cli.Context, name string) error {
 
 // undeleteUser withdraws a deletion request.
 func undeleteUser(c *cli.Context, name string) error {
-	err := withAccount(c, name, func(ctx context.Context, n accountAccess) error {
-		return n.change(ctx, comms.ChangeName{User: name, Do: comms.StayName})
+	err := withAccount(c, name, func(ctx context.Context, l login) error {
+		return l.ChangeName(ctx, comms.ChangeName{User: name, Do: comms.StayName})
 	})
 	if err == nil {
 		fmt.Printf(outputText(c, "cancelled the deletion of %s\n"), name)

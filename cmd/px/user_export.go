@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"encoding/json"
-	"fmt"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -21,18 +20,13 @@ func exportUser(c *cli.Context, name string) error {
 	if user != "" && user != name {
 		return cmdline.Usagef("exporting another user's data requires the cluster secret; remove --user")
 	}
-	if user == "" {
-		if _, err := readSecret(c); err != nil {
-			return fmt.Errorf("this device has no key for %s, so the cluster secret is required: %w", name, err)
-		}
-	}
-	s, operator, err := logInAsUserOrOperator(c, user)
+	l, err := logIn(c, user, name)
 	if err != nil {
 		return err
 	}
-	defer s.Close()
-	files := &userFiles{c: c, session: s}
-	if operator != nil {
+	defer l.session.Close()
+	files := &userFiles{c: c, session: l.session}
+	if l.usesSecret() {
 		closeStore, err := files.openStore()
 		if err != nil {
 			return err
@@ -42,12 +36,7 @@ func exportUser(c *cli.Context, name string) error {
 	for from := new(comms.Place); from != nil; {
 		var page comms.SaidPage
 		err := askWithTimeout(c, "", func(ctx context.Context) (err error) {
-			if operator == nil {
-				page, err = s.Said(ctx, *from)
-				return err
-			}
-			answer, err := operator.AskRouter(ctx, s, comms.ListSaid{User: name, From: *from})
-			page, _ = answer.(comms.SaidPage)
+			page, err = l.Said(ctx, *from)
 			return err
 		})
 		if err == nil {

@@ -8,7 +8,6 @@ import (
 	"github.com/urfave/cli/v2"
 	"golang.org/x/term"
 
-	"positivity-exchange/client"
 	"positivity-exchange/client/access"
 	"positivity-exchange/client/chat"
 )
@@ -16,19 +15,10 @@ import (
 // clusterWebURL returns the URL of the cluster's web client, or "" if it has none or cannot be asked. It logs in as
 // --user, or with the cluster secret.
 func clusterWebURL(c *cli.Context) (web string) {
-	ask := func(ctx context.Context, s *client.Session) error {
-		web = chat.WebURL(ctx, s, "")
+	_ = runAuthorized(c, "", func(ctx context.Context, l login) error {
+		web = chat.WebURL(ctx, l.session, "")
 		return nil
-	}
-	var err error
-	if user := c.String("user"); user != "" {
-		err = queryAs(c, user, "", ask)
-	} else if operator, missing := newOperator(c); missing == nil {
-		err = operator.query("", ask)
-	}
-	if err != nil {
-		return ""
-	}
+	})
 	return web
 }
 

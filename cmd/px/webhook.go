@@ -79,14 +79,14 @@ func runWebhookCreate(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	return withAccount(c, name, func(ctx context.Context, n accountAccess) error { return createWebhook(ctx, c, n, name, room) })
+	return withAccount(c, name, func(ctx context.Context, l login) error { return createWebhook(ctx, c, l, name, room) })
 }
 
 // createWebhook creates a webhook and prints its URL, or its token if it is for reading. Instructions go to standard
 // error.
-func createWebhook(ctx context.Context, c *cli.Context, n accountAccess, name, room string) error {
+func createWebhook(ctx context.Context, c *cli.Context, l login, name, room string) error {
 	reads := c.Bool("read")
-	hook, err := n.session.NewHookBy(ctx, n.change, name, room, reads)
+	hook, err := l.session.NewHookBy(ctx, l.ChangeName, name, room, reads)
 	if refusal.Code(err) == comms.CodeNoRoom && !comms.IsPrivate(room) {
 		return fmt.Errorf("there is no room #%s; create it with px create %s", room, room)
 	}
@@ -111,7 +111,7 @@ func createWebhook(ctx context.Context, c *cli.Context, n accountAccess, name, r
 	}
 	fmt.Println(prints)
 	fmt.Fprintf(os.Stderr, "px: %s\n", hint)
-	if status, err := n.session.Status(ctx); err == nil && status.NoAnonymousRead {
+	if status, err := l.session.Status(ctx); err == nil && status.NoAnonymousRead {
 		fmt.Fprintln(os.Stderr, "px: requests to the webhook port without a read token can read only the published pages of rooms")
 	} else {
 		fmt.Fprintln(os.Stderr, "px: anyone who can connect to the webhook port can also read every public room; to prevent that, run the router with --anonymous-read off")

@@ -38,16 +38,14 @@ func whereCommand() *cli.Command {
 			&cli.StringFlag{Name: "user", Usage: "log in to the account `NAME`. Without this flag, px logs in as a guest, or uses the cluster secret if the cluster rejects guests"}),
 		Action: func(c *cli.Context) error {
 			if c.NArg() == 0 {
-				return queryPublic(c, "", func(ctx context.Context, s *client.Session, _ *operator) error {
-					return printPlacement(ctx, c, s)
-				})
+				return runAsAnyone(c, "", func(ctx context.Context, l login) error { return printPlacement(ctx, c, l.session) })
 			}
 			room, err := roomArg(c)
 			if err != nil {
 				return err
 			}
-			return queryPublic(c, room, func(ctx context.Context, s *client.Session, _ *operator) error {
-				at, err := s.Where(ctx, room)
+			return runAsAnyone(c, room, func(ctx context.Context, l login) error {
+				at, err := l.session.Where(ctx, room)
 				if err != nil {
 					return err
 				}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -84,5 +85,21 @@ func TestLoginChoiceMatchesGolden(t *testing.T) {
 		if wanted := wantLines[min(i, len(wantLines)-1)]; line != wanted {
 			t.Errorf("got  %s\nwant %s", line, wanted)
 		}
+	}
+}
+
+func TestBotTokenLogsInForFilesAndIDs(t *testing.T) {
+	t.Parallel()
+	team, path := startBotTeam(t), filepath.Join(t.TempDir(), "report.txt")
+	team.must(os.WriteFile(path, []byte("report"), 0o600))
+	for _, args := range [][]string{{"--file", path}, {"--id", "nightly-7", "hello"}} {
+		cmd := exec.Command(pxBinary(), append([]string{"send", "--router", team.router, "--room", "general"}, args...)...)
+		cmd.Env = append(os.Environ(), "PX_BOT_TOKEN="+team.token, "HOME="+t.TempDir())
+		if _, stderr, code := runCommand(cmd); code != 0 {
+			t.Fatalf("px send %s: status %d: %s", args, code, stderr)
+		}
+	}
+	if got := team.messages("general", "helpbot"); len(got) != 2 || got[0].File.Name != "report.txt" {
+		t.Errorf("the bot's messages are %+v, want the file and the text", got)
 	}
 }
