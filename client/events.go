@@ -44,6 +44,8 @@ type Joined struct {
 	Title       string         // see comms.FactTitle
 	Archived    bool           // see comms.FactArchived
 	ReadOnly    string         // see Session.ReadOnly
+
+	ReadOnlyNamesAt string // see comms.UserJoinedRoom
 }
 
 // Left reports that the session is no longer in a room. It follows Leave, or a permanent rejection of an automatic

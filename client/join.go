@@ -181,7 +181,7 @@ func (r *room) handleJoined(e comms.UserJoinedRoom) {
 		s.events.add(Joined{
 			Room: e.Room, Users: e.Users, Count: e.Count, Own: e.Own, Description: e.Description,
 			Head: r.position.head, Epoch: e.Epoch, Keeps: time.Duration(e.Keeps) * time.Millisecond, First: e.First,
-			Title: e.Title, Archived: e.Archived, ReadOnly: e.ReadOnly,
+			Title: e.Title, Archived: e.Archived, ReadOnly: e.ReadOnly, ReadOnlyNamesAt: e.ReadOnlyNamesAt,
 		})
 	} else if !e.Silent {
 		s.events.add(People{e.Room, e.Users, e.Count, e.Head, e.Own})

@@ -48,6 +48,11 @@ func (s *Session) ReadOnly(ctx context.Context, name string) (string, error) {
 	return answer.ReadOnly, err
 }
 
+// RoomFacts returns the whole response from which Facts and ReadOnly take their results.
+func (s *Session) RoomFacts(ctx context.Context, name string) (comms.RoomFacts, error) {
+	return s.facts(ctx, name, comms.Person{})
+}
+
 // facts implements Facts, optionally on behalf of a relayed user.
 func (s *Session) facts(ctx context.Context, name string, who comms.Person) (comms.RoomFacts, error) {
 	command := comms.ListFacts{Room: name, Tag: newTag()}

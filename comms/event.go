@@ -54,6 +54,8 @@ type UserJoinedRoom struct {
 	Title    string `json:"title,omitempty"`     // see FactTitle
 	Archived bool   `json:"archived,omitempty"`  // see FactArchived
 	ReadOnly string `json:"read_only,omitempty"` // why the user cannot post; empty if the user can
+	// ReadOnlyNamesAt has the byte offsets of the usernames in ReadOnly, separated by spaces. It is empty before 0.7.0.
+	ReadOnlyNamesAt string `json:"read_only_names_at,omitempty"`
 
 	Shard string `json:"shard,omitempty"` // name of the room's shard, also if a router relayed the join; empty before 0.7.0
 }
@@ -251,7 +253,8 @@ type RoomFacts struct {
 
 	Unreachable []string `json:"unreachable,omitempty"` // room owners who cannot log in, such as blocked users
 
-	ReadOnly string `json:"read_only,omitempty"` // see UserJoinedRoom
+	ReadOnly        string `json:"read_only,omitempty"` // see UserJoinedRoom
+	ReadOnlyNamesAt string `json:"read_only_names_at,omitempty"`
 
 	Tag string `json:"tag,omitempty"`
 }

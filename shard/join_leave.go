@@ -196,10 +196,11 @@ func (req request) joinRelayed(p *partition, r *openRoom, from resumePoint) {
 // joinResponse describes the room to a person who joins it. The caller holds the partition's mu.
 func (r *openRoom) joinResponse(person *room.Person) comms.UserJoinedRoom {
 	entry, head := r.Facts().Entry(), r.Head()
+	readOnly, namesAt := r.Facts().ReadOnly(person)
 	return comms.UserJoinedRoom{
 		Room: r.Name(), Description: entry.Description, Title: entry.Title, Archived: entry.Archived,
 		Head: head.Seq, HeadEpoch: head.Epoch, Epoch: r.partition.epoch, Shard: r.partition.server.opts.Name,
-		Keeps: r.retentionPeriod().Milliseconds(), First: r.First(), ReadOnly: r.Facts().ReadOnly(person),
+		Keeps: r.retentionPeriod().Milliseconds(), First: r.First(), ReadOnly: readOnly, ReadOnlyNamesAt: namesAt,
 	}
 }
 

@@ -104,9 +104,10 @@ func (req request) listFacts(c comms.ListFacts) {
 	if _, confined := a.BotOwner(); confined && comms.IsPersonal(c.Room) {
 		facts = slices.DeleteFunc(facts, mayNamePrivateRoom)
 	}
+	readOnly, namesAt := r.Facts().ReadOnly(&req.actor.Person)
 	req.reply(comms.RoomFacts{
 		Room: c.Room, Facts: facts, Operators: s.opts.Accounts.Operators(3), Unreachable: s.unreachableOwners(facts),
-		ReadOnly: r.Facts().ReadOnly(&req.actor.Person),
+		ReadOnly: readOnly, ReadOnlyNamesAt: namesAt,
 	})
 }
 

@@ -221,7 +221,7 @@ func (c *Controller) forgetDeletedRoom(name string, err error) {
 	ShareLeft(c.st.Personal, name, c.effects, c.session)
 	c.forgetMembership(name)
 	*c.st = c.st.Apply(client.Left{Room: name, Err: err}).Update(name, func(r *state.Room) {
-		r.Description, r.Posting.Refusal = "", label+" was deleted"
+		r.Description, r.Posting.Refusal, r.Posting.NamesAt = "", label+" was deleted", ""
 	}).Forget(name)
 	if c.st.Active != name {
 		c.join(c.st.Active)

@@ -111,11 +111,13 @@ func (c *Controller) checkPosting() {
 	s, room, asked := c.session, c.st.Active, c.st.Current().Posting.Changes
 	*c.st = c.st.Update(room, func(r *state.Room) { r.Posting.Asked, r.Posting.AskedAt = asked, c.st.Now })
 	c.effects.RequestWithTimeout(BackgroundTimeout, func(ctx context.Context) func() {
-		refusal, err := s.ReadOnly(ctx, room)
+		answer, err := s.RoomFacts(ctx, room)
 		return func() {
 			r := c.st.Room(room)
 			if err == nil && c.session == s && r != nil && r.Posting.Asked == asked {
-				*c.st = c.st.Update(room, func(r *state.Room) { r.Posting.Refusal = refusal })
+				*c.st = c.st.Update(room, func(r *state.Room) {
+					r.Posting.Refusal, r.Posting.NamesAt = answer.ReadOnly, answer.ReadOnlyNamesAt
+				})
 			}
 		}
 	})

@@ -95,7 +95,7 @@ func (s State) applyJoined(e client.Joined) State {
 		r.replaceParticipants(e.Users, e.Count, s.Now)
 		r.Topic, r.Keeps = Topic{e.Description, e.Head.Seq}, e.Keeps
 		r.SetTitle(e.Title)
-		r.Archived, r.Posting = e.Archived, Posting{Refusal: e.ReadOnly, AskedAt: s.Now}
+		r.Archived, r.Posting = e.Archived, Posting{Refusal: e.ReadOnly, NamesAt: e.ReadOnlyNamesAt, AskedAt: s.Now}
 		// Too many records were missed to fetch them all. They may edit or delete the loaded messages, so drop those.
 		if r.isFarBehind(e.Head.Seq) {
 			r.Lines, r.Answered, r.ForYou, r.ThreadPages = nil, nil, nil, nil

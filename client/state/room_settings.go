@@ -8,6 +8,7 @@ import (
 	"positivity-exchange/client/textio"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/displayname"
+	"positivity-exchange/comms/roles"
 )
 
 // postingCheckInterval is how often a client asks whether a restriction still applies. One that depends on an account's
@@ -25,6 +26,7 @@ type Settings struct {
 // Posting is whether the user can post in a room. Only the shard knows the rules, so the client asks it.
 type Posting struct {
 	Refusal string    // why the user cannot post; empty if the user can
+	NamesAt string    // locates the usernames in Refusal; see roles.Rename
 	Changes int       // counts the events after which Refusal may differ
 	Asked   int       // Changes at the time of the newest request
 	AskedAt time.Time // time of the newest request
@@ -71,7 +73,9 @@ func (r *Room) applySetting(fact comms.Fact, user string) {
 // suggests, as in "; ada, bob could unmute you", by their display names.
 func (s State) PostingRefusal(r *Room) string {
 	refusal := r.Posting.Refusal
-	if i := strings.LastIndex(refusal, "; "); i >= 0 {
+	if r.Posting.NamesAt != "" {
+		refusal = roles.Rename(refusal, r.Posting.NamesAt, s.Profiles.Name)
+	} else if i := strings.LastIndex(refusal, "; "); i >= 0 { // A server before 0.7.0 sends only the text.
 		owners, help, suggests := strings.Cut(refusal[i+len("; "):], " could ")
 		if users := strings.Split(owners, ", "); suggests && comms.CheckUserName(users[0]) == nil {
 			refusal = refusal[:i] + "; " + joinNames(users, s.Profiles.Name) + " could " + help

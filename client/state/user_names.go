@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/roles"
 )
 
 // AuthorName returns the name under which a line's author is displayed; see people.Cache.Name. A guest never gets the
@@ -29,6 +30,10 @@ func (s State) DescribeChange(l Line) string {
 	if kind += "."; kind != comms.FactRole && kind != comms.FactUntil {
 		return l.Text()
 	}
+	if namesAt := l.Fields.Text(roles.FieldNamesAt); namesAt != "" {
+		return roles.Rename(l.Text(), namesAt, s.Profiles.Name)
+	}
+	// A record from before 0.7.0 has only the text.
 	beforeUser := []string{"banned", "muted", "unmuted", "unban", "unmute", "made", "from", "on", "of", "for"}
 	words := strings.Split(l.Text(), " ")
 	for i := 1; i < len(words); i++ {

@@ -104,7 +104,7 @@ func (f *Facts) expiryRecordContent(user string, now time.Time) (content string)
 	if after == before {
 		return ""
 	}
-	return after.toRoleChange(user).Content(describeStatus(comms.NoticeUser, user, before, after, ""))
+	return fillUser(after.toRoleChange(user).Content(describeStatus(false, before, after, "")), user)
 }
 
 // systemRecord returns a record authored by the room itself. plan is called when the batch is built, and returns the

@@ -94,12 +94,23 @@ func (f *Facts) bansTokenCreator(person *Person) bool {
 // AllowedToSend checks whether a person may send a message.
 func (f *Facts) AllowedToSend(person *Person) error { return f.Allowed(person, actMessage) }
 
-// ReadOnly returns why a person cannot send a message, or "" if the person can.
-func (f *Facts) ReadOnly(person *Person) string {
-	if err := f.AllowedToSend(person); err != nil {
-		return comms.AsError(err).Message
+// ReadOnly returns why a person cannot send a message, or "" if the person can. namesAt locates the owners whom the
+// reason suggests; see roles.NamesAt.
+func (f *Facts) ReadOnly(person *Person) (reason, namesAt string) {
+	err := f.AllowedToSend(person)
+	if err == nil {
+		return "", ""
 	}
-	return ""
+	reason = comms.AsError(err).Message
+	var offsets []int
+	if at := strings.LastIndex(reason, f.suggestOwners("")); at >= 0 {
+		for _, owner := range f.someOwners() {
+			at += len(", ") // The first name follows "; ".
+			offsets = append(offsets, at)
+			at += len(owner)
+		}
+	}
+	return reason, roles.NamesAt(offsets)
 }
 
 // allowedToPost checks whether a person who is not an owner may post in the room.

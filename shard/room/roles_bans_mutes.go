@@ -194,16 +194,17 @@ func (f *Facts) roleRecordContent(person *Person, user, value string, now time.T
 	if after == before && !leftBehind {
 		return ""
 	}
-	return after.withoutExpired(now).toRoleChange(user).Content(describeStatus(person.User, user, before, after, value))
+	words := describeStatus(person.User == user, before, after, value)
+	return fillUser(after.withoutExpired(now).toRoleChange(user).Content(words), user)
 }
 
 // timeLimitRecordContent returns the content of the record that sets the end of a user's latest sanction, or "" if
 // nothing would change. value is a time in Unix milliseconds, "+" and a duration in milliseconds, or "" for no limit.
 func (f *Facts) timeLimitRecordContent(user, value string, now time.Time) (content string) {
 	s := f.statusOf(user)
-	timed, words := &s.ban, "will unban "+user
+	timed, words := &s.ban, "will unban {}"
 	if s.muteLast || !s.ban.on {
-		timed, words = &s.mute, "will unmute "+user
+		timed, words = &s.mute, "will unmute {}"
 	}
 	at, isTimed := parseMillis(value)
 	if strings.HasPrefix(value, "+") {
@@ -215,49 +216,62 @@ func (f *Facts) timeLimitRecordContent(user, value string, now time.Time) (conte
 	if timed.until = at; isTimed {
 		words += " in " + comms.InWords(time.Duration(at-now.UnixMilli())*time.Millisecond)
 	} else {
-		words = "removed the time limit for " + user
+		words = "removed the time limit for {}"
 	}
 	if s.muteLast { // comms.FactUntil holds the end of the ban, so store the mute's end in the full status.
-		return s.toRoleChange(user).Content(words + describeRemaining(user, s))
+		return fillUser(s.toRoleChange(user).Content(words+describeRemaining(s)), user)
 	}
-	return roomlog.SetContent(words, comms.Fact{Key: comms.FactUntil + user, Value: timed.untilText()})
+	return fillUser(roomlog.SetContent(words, comms.Fact{Key: comms.FactUntil + user, Value: timed.untilText()}), user)
 }
 
-// describeStatus describes a change of a user's status for the room's history. value is what author has set.
-func describeStatus(author, user string, before, after userStatus, value string) string {
+// describeStatus describes a change of a user's status for the room's history. value is what was set.
+func describeStatus(isOwnChange bool, before, after userStatus, value string) string {
 	var words string
 	switch {
 	case value == comms.RoleBanned:
-		return "banned " + user
+		return "banned {}"
 	case value == comms.RoleMuted && !after.ban.on:
-		return "muted " + user
+		return "muted {}"
 	case value == comms.RoleMuted:
-		words = "muted " + user
+		words = "muted {}"
 	case value == comms.RoleOwner:
-		words = "made " + user + " an owner of the room"
+		words = "made {} an owner of the room"
 	case value == comms.RoleMember:
-		words = "made " + user + " a member of the room"
-	case before.role != after.role && user == author:
+		words = "made {} a member of the room"
+	case before.role != after.role && isOwnChange:
 		words = "gave up the " + before.role + " role"
 	case before.role != after.role:
-		words = "removed the " + before.role + " role from " + user
+		words = "removed the " + before.role + " role from {}"
 		if before.ban.on || before.mute.on {
 			words += ", and lifted the ban or mute"
 		}
 	case before.ban.on && !after.ban.on:
-		words = "lifted the ban on " + user
+		words = "lifted the ban on {}"
 	case before.mute.on:
-		words = "unmuted " + user
+		words = "unmuted {}"
 	default:
-		words = "removed the former role of " + user
+		words = "removed the former role of {}"
 	}
-	return words + describeRemaining(user, after)
+	return words + describeRemaining(after)
 }
 
 // describeRemaining returns the text that tells which ban or mute a user still has after a change.
-func describeRemaining(user string, s userStatus) string {
+func describeRemaining(s userStatus) string {
 	if effective, _ := s.effective(); effective != s.role {
-		return "; " + user + " is still " + effective
+		return "; {} is still " + effective
 	}
 	return ""
+}
+
+// fillUser replaces each {} in the text of a record's content with a username, and adds the field that locates them.
+func fillUser(content, user string) string {
+	text, fields, _ := comms.SplitContent(content)
+	var offsets []int
+	for at := strings.Index(text, "{}"); at >= 0; at = strings.Index(text, "{}") {
+		text, offsets = strings.Replace(text, "{}", user, 1), append(offsets, at)
+	}
+	if offsets != nil {
+		fields = fields.With(roles.FieldNamesAt, roles.NamesAt(offsets))
+	}
+	return comms.JoinContent(text, fields)
 }
