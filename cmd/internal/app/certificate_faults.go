@@ -16,7 +16,7 @@ import (
 
 const (
 	certificateCheckInterval = 5 * time.Second
-	// acmeFailureLifetime outlasts the time between a gateway's attempts. An older file is from a name or a gateway that
+	// acmeFailureLifetime outlasts the time between a gateway's reports. An older file is from a name or a gateway that
 	// is no longer in use.
 	acmeFailureLifetime = 30 * time.Minute
 )

@@ -38,7 +38,7 @@ const (
 // ACMEDir is the subdirectory of a data directory with the web gateway's certificates.
 const ACMEDir = "acme"
 
-// ACMEFailingSuffix follows a host name in a file that a gateway rewrites after each failure to obtain the certificate.
+// ACMEFailingSuffix follows a host name in a file that a gateway keeps rewriting while it cannot obtain the certificate.
 // The nodes report it as a fault.
 const ACMEFailingSuffix = "+failing"
 

@@ -1,6 +1,7 @@
 package webd
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -23,10 +24,13 @@ import (
 const DefaultACMEDirectory = acme.LetsEncryptURL
 
 const (
-	// acmeInterval is the time between checks of the certificate, and between attempts after a failed validation.
+	// acmeInterval is the time between checks of the certificate, and the shortest delay after a failed validation.
 	acmeInterval = 20 * time.Minute
-	// firstACMERetry is the first delay after any other failure, such as a network that is not up yet. It doubles.
-	firstACMERetry = time.Minute
+	// minACMERetry is the shortest delay after any other failure, such as a network that is not up yet.
+	minACMERetry = time.Minute
+	// maxACMERetry is the longest delay. Let's Encrypt forgives one failed validation a day, and pauses a name once
+	// 1,152 others have accumulated.
+	maxACMERetry = 24 * time.Hour
 	// maxRenewalLead is how long before its expiry a certificate is renewed, unless that exceeds a third of its life.
 	maxRenewalLead = 30 * 24 * time.Hour
 	// peerInterval is the average time between requests for another machine's certificate, while a renewal is due.
@@ -107,7 +111,8 @@ func (a *ACME) Expires() time.Time {
 // watch keeps the certificate current until ctx is cancelled.
 func (a *ACME) watch(ctx context.Context) {
 	defer a.removeFailingFile() // The next start may be without this name.
-	for retry := firstACMERetry; ; {
+	var failingSince time.Time
+	for {
 		wait := acmeInterval
 		err := a.renewIfDue(ctx)
 		if ctx.Err() != nil {
@@ -115,11 +120,12 @@ func (a *ACME) watch(ctx context.Context) {
 		}
 		switch {
 		case err == nil:
-			retry = firstACMERetry
+			failingSince = time.Time{}
 		case errors.Is(err, errPeerOrder):
 			wait, err = 0, nil
-		case !errors.Is(err, errValidation):
-			wait, retry = retry, min(2*retry, acmeInterval)
+		default:
+			failingSince = cmp.Or(failingSince, time.Now())
+			wait = retryDelay(err, time.Since(failingSince))
 		}
 		a.setFailing(err != nil)
 		if err != nil {
@@ -129,6 +135,18 @@ func (a *ACME) watch(ctx context.Context) {
 			return
 		}
 	}
+}
+
+// retryDelay returns the time until the next attempt, after attempts have been failing for the given time.
+func retryDelay(err error, failing time.Duration) time.Duration {
+	delay := min(max(failing/4, minACMERetry), maxACMERetry)
+	if errors.Is(err, errValidation) {
+		delay = max(delay, acmeInterval)
+	}
+	if response, ok := errors.AsType[*acme.Error](err); ok {
+		delay = max(delay, retryAfter(response.Header))
+	}
+	return delay
 }
 
 // setFailing records the outcome of an attempt, for the gateway's metrics and for the nodes' faults.
@@ -148,7 +166,12 @@ func (a *ACME) pause(ctx context.Context, wait time.Duration) error {
 	if left := a.untilDue(); left > 0 {
 		return ctxtime.Sleep(ctx, min(wait, left))
 	}
+	reported := time.Now()
 	for end := time.Now().Add(wait); ; {
+		if time.Since(reported) > acmeInterval { // The nodes ignore an old report of a failure.
+			a.setFailing(a.failing.Load())
+			reported = time.Now()
+		}
 		// The random part separates gateways whose claims have collided.
 		if err := ctxtime.Sleep(ctx, peerInterval/2+rand.N(peerInterval)); err != nil {
 			return err

@@ -77,12 +77,20 @@ func (a *ACME) register(ctx context.Context) (*acme.Client, error) {
 	return client, nil
 }
 
-// requestBackoff retries a request a few times, as an expired nonce requires. A rate limit is reported at once.
+// requestBackoff retries a request a few times, as an expired nonce requires. If the authority asks for a longer delay,
+// or reports a rate limit, the order fails at once.
 func requestBackoff(attempt int, _ *http.Request, response *http.Response) time.Duration {
-	if attempt > 5 || response.StatusCode == http.StatusTooManyRequests {
+	if attempt > 5 || response.StatusCode == http.StatusTooManyRequests || retryAfter(response.Header) > time.Second {
 		return 0
 	}
 	return time.Second
+}
+
+// retryAfter returns the delay that a response asks for, if any. The library exports its parser only for rate limits,
+// but an authority also sends the header during maintenance.
+func retryAfter(header http.Header) time.Duration {
+	delay, _ := acme.RateLimit(&acme.Error{ProblemType: "urn:ietf:params:acme:error:rateLimited", Header: header})
+	return delay
 }
 
 // validate proves control of the host name, unless the authority remembers an earlier proof.

@@ -19,6 +19,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"golang.org/x/crypto/acme"
@@ -196,4 +197,59 @@ func TestGatewayOrdersOnlyIfNoOtherMachineHasACertificateOrAnOrder(t *testing.T)
 			t.Errorf("%s: the stored certificate expires at %v, want %v", name, got, want)
 		}
 	}
+}
+
+func TestAuthorityDecidesTheDelay(t *testing.T) {
+	for _, c := range []struct {
+		status     int
+		retryAfter string
+		want       time.Duration
+	}{
+		{http.StatusTooManyRequests, "", minACMERetry},
+		{http.StatusTooManyRequests, "nonsense", minACMERetry},
+		{http.StatusTooManyRequests, "172800", 48 * time.Hour},
+		{http.StatusServiceUnavailable, time.Now().Add(3 * time.Hour).UTC().Format(http.TimeFormat), 3 * time.Hour},
+	} {
+		var requests atomic.Int64
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			requests.Add(1)
+			w.Header().Set("Retry-After", c.retryAfter)
+			w.WriteHeader(c.status)
+		}))
+		defer server.Close()
+		err := NewACME(testHost, server.URL, t.TempDir(), nil, slog.New(slog.DiscardHandler)).renewIfDue(t.Context())
+		if got := retryDelay(err, 0); got > c.want || got < c.want*9/10 {
+			t.Errorf("%+v: the delay after %q is %v", c, err, got)
+		}
+		if n := requests.Load(); n != 1 {
+			t.Errorf("%+v: %d requests, want 1", c, n)
+		}
+	}
+}
+
+func TestFailedValidationsSlowDownToOneADay(t *testing.T) {
+	const day = 24 * time.Hour
+	var attempts [10]int
+	for at := time.Duration(0); at < 10*day; at += retryDelay(errValidation, at) {
+		attempts[at/day]++
+	}
+	for i, limit := range []int{20, 4, 2, 2, 1, 1, 1, 1, 1, 1} {
+		if attempts[i] < 1 || attempts[i] > limit {
+			t.Errorf("day %d has %d attempts, want 1 to %d", i+1, attempts[i], limit)
+		}
+	}
+}
+
+func TestFailureStaysReportedDuringALongDelay(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a := NewACME(testHost, "", t.TempDir(), nil, slog.New(slog.DiscardHandler))
+		a.setFailing(true)
+		a.removeFailingFile() // A file's time is not virtual, so only a new file shows that it was written again.
+		if err := a.pause(t.Context(), acmeInterval+time.Minute); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := os.Stat(filepath.Join(a.dir, testHost+machine.ACMEFailingSuffix)); err != nil {
+			t.Errorf("the failure was not reported again: %v", err)
+		}
+	})
 }
