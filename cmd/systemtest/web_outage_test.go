@@ -1,6 +1,11 @@
 package systemtest
 
 import (
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
+	"sync/atomic"
 	"testing"
 
 	"positivity-exchange/resources/testlevel"
@@ -51,5 +56,34 @@ func TestLongWebOutageKeepsDialogsAndReloads(t *testing.T) {
 	p.see("#header", "Launch on Tuesday")
 	if got := p.eval("caches.keys()"); got != "[]" {
 		t.Errorf("the worker has the caches %s, want none", got)
+	}
+}
+
+func TestLongWebOfflinePageReplacesAProxysErrorPage(t *testing.T) {
+	testlevel.Long(t)
+	c := useSharedCluster(t, "web-proxy-error")
+	t.Parallel()
+	gateway, err := url.Parse(startWeb(t, c.dir, c.router).addr("url"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	var status atomic.Int64
+	forward := httputil.NewSingleHostReverseProxy(gateway)
+	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if code := int(status.Load()); code != 0 {
+			http.Error(w, "the origin is down", code)
+			return
+		}
+		forward.ServeHTTP(w, r)
+	}))
+	t.Cleanup(proxy.Close)
+	p := startChromium(t).signUp(proxy.URL+"/#web-proxy-error", "web-pavel")
+	p.eval("navigator.serviceWorker.ready.then(() => '')")
+	for _, code := range []int64{502, 521, 530} {
+		status.Store(code)
+		p.reload()
+		p.see("#offline", "Reconnecting")
+		status.Store(0)
+		p.see("#header", "web-proxy-error")
 	}
 }

@@ -80,10 +80,10 @@ const offlinePage = `<!doctype html>
 	setTimeout(retry, 1000)
 </script>`
 
-/** @param {Request} request for the page. A proxy responds with the status 502 to 504 while the server is down. */
+/** @param {Request} request for the page. While the server is down, proxies respond with 502 to 504, Cloudflare with 520 to 530. */
 async function loadPage(request) {
 	const response = await fetch(request).catch(() => null)
-	if (response && ![502, 503, 504].includes(response.status)) return response
+	if (response && response.status < 502) return response
 	return new Response(offlinePage, {headers: {'Content-Type': 'text/html', 'Cache-Control': 'no-store'}})
 }
 
