@@ -19,7 +19,7 @@ var (
 
 // pendingNotice matches the notice that px send prints if messages are still pending a while after its input has ended, as
 // on a busy machine.
-var pendingNotice = regexp.MustCompile(`(?m)^px: all input has been read, but #\S+ is throttled .*\n`)
+var pendingNotice = regexp.MustCompile(`(?m)^px: all input has been read, but #\S+ has not stored .*\n`)
 
 // px runs a command to completion. Notices about waiting are removed from stderr.
 func px(args ...string) (stdout, stderr string, code int) {

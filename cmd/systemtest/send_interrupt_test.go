@@ -1,6 +1,7 @@
 package systemtest
 
 import (
+	"fmt"
 	"os"
 	"os/exec"
 	"regexp"
@@ -66,5 +67,29 @@ func TestInterruptedSendReportsLastStoredLine(t *testing.T) {
 				break
 			}
 		}
+	}
+}
+
+func TestSendBlamesNoRateLimitDuringAnOutage(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	shard := startShard(t, dir, "s1")
+	cmd := exec.Command(pxBinary(), "send", "--router", startRouter(t, dir).addr("client"), "--room", "go", "--json")
+	input, err := cmd.StdinPipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	send, stored, err := spawn(t, cmd)
+	if err != nil {
+		t.Fatal(err)
+	}
+	fmt.Fprintln(input, "one")
+	<-stored
+	shard.kill()
+	fmt.Fprintln(input, "two")
+	input.Close()
+	await(t, "the notice about pending messages", func() bool { return strings.Contains(send.log(), "all input has been read") })
+	if strings.Contains(send.log(), "rate limit") {
+		t.Errorf("px send printed: %s", send.log())
 	}
 }

@@ -121,7 +121,7 @@ func (s *sender) startReadingInput(lines chan<- textio.InputLine) <-chan error {
 }
 
 // printBacklogNotice explains why px send is still running backlogNoticeDelay after its input has ended. Closing done
-// cancels the notice.
+// cancels the notice. It names no cause, because a client cannot tell a rate limit from a shard that hangs.
 func (s *sender) printBacklogNotice(done <-chan struct{}) {
 	select {
 	case <-s.input.ended:
@@ -130,7 +130,7 @@ func (s *sender) printBacklogNotice(done <-chan struct{}) {
 	}
 	select {
 	case <-time.After(backlogNoticeDelay):
-		fmt.Fprintf(s.opts.Notices, "px: all input has been read, but #%s is throttled by a rate limit; px send keeps running until all messages are stored\n", s.opts.Room)
+		fmt.Fprintf(s.opts.Notices, "px: all input has been read, but #%s has not stored all messages yet; px send keeps running until it has\n", s.opts.Room)
 	case <-done:
 	}
 }
