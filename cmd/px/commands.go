@@ -60,6 +60,7 @@ func commandGroups() []*cli.Command {
 			secretCommand(),
 			pushCommand(),
 			fileLimitCommand(),
+			backupCommand(),
 			exportCommand(),
 			importCommand(),
 			stressCommand(),

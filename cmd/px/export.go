@@ -10,14 +10,13 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/cmd/internal/app"
+	"positivity-exchange/cmd/internal/backupdir"
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/cmd/internal/machine"
 	"positivity-exchange/cmd/internal/machine/agent"
 	"positivity-exchange/cmd/internal/service"
-	"positivity-exchange/comms"
 	"positivity-exchange/membership"
 	"positivity-exchange/shard/roomlog"
-	"positivity-exchange/shard/roomlog/sqlitelog"
 	"positivity-exchange/shard/roomlog/transfer"
 )
 
@@ -28,7 +27,7 @@ func exportCommand() *cli.Command {
 			"To resume an interrupted export, run the same command again. An export to standard output cannot be resumed.\n\n" +
 			"If a cluster of several machines is stopped or has lost its majority, stop px on one machine and run px export there. " +
 			"That export may lack the newest messages.\n\n" +
-			"If storage is damaged, px export writes everything readable, names what is missing, and exits with status 1. See px help backup.",
+			"If storage is damaged, px export writes everything readable, names what is missing, and exits with status 1. See px help backup.md.",
 		Flags: append(storageAccessFlags(), &cli.IntSliceFlag{
 			Name: "skip-partition", Usage: "do not export the rooms in partition `N`; may be repeated. Use this flag if the partition's SQLite file is damaged",
 		}, &cli.StringFlag{
@@ -50,37 +49,20 @@ func exportCommand() *cli.Command {
 
 func export(c *cli.Context) error {
 	open := func(cfg app.Config) (roomlog.Log, error) {
-		if cfg.Log != "" {
-			return openExistingLog(cfg)
-		}
 		tempDir := filepath.Dir(c.Args().First())            // The disk of the export is likelier to have space than /tmp.
 		if c.Args().First() == "-" || service.IsSwitched() { // The data's owner may have no access to that directory.
 			tempDir = os.TempDir()
 		}
-		stopped, err := agent.OpenIfStopped(c.Context, cfg, tempDir)
-		if err != nil {
-			return nil, err
-		}
-		if stopped == nil {
-			return openExistingLog(cfg)
-		}
-		fmt.Fprintf(os.Stderr, "px: warning: the cluster is not running, so the export has only the replicas of machine %s, "+
-			"and may lack the newest messages\n", stopped.Machine)
-		return stopped, nil
+		return openForExport(c.Context, cfg, tempDir)
 	}
 	return runTransfer(c, "exported", open, func(ctx context.Context, log roomlog.Log, path string, opts transfer.Options) (transfer.Summary, error) {
 		if err := requireRooms(ctx, log); err != nil {
 			return transfer.Summary{}, err
 		}
 		opts.AccessFile = service.AsCaller
-		opts.CheckSpace = func(bytes int64) error { return checkBackupSpace(filepath.Dir(path), bytes) }
+		opts.CheckSpace = func(bytes int64) error { return backupdir.CheckSpace(filepath.Dir(path), bytes) }
 		opts.Skip = c.IntSlice("skip-partition")
-		stopped, isStopped := log.(*agent.StoppedReplicas)
-		if isStopped {
-			opts.Losses = stopped.Losses
-		} else if c.String("store") == "" {
-			opts.Losses = func(ctx context.Context) ([]string, error) { return divergences(ctx, c, opts.Note) }
-		}
+		opts.Losses = replicaLosses(c, log)
 		var sum transfer.Summary
 		var err error
 		if path == "-" {
@@ -92,7 +74,7 @@ func export(c *cli.Context) error {
 			for _, loss := range incomplete.Losses {
 				opts.Note("%s", loss)
 			}
-			err = fmt.Errorf("the export is incomplete, but has everything that is readable (%s); see px help backup", sum)
+			err = fmt.Errorf("the export is incomplete, but has everything that is readable (%s); see px help backup.md", sum)
 		} else if err != nil {
 			return sum, err
 		}
@@ -101,6 +83,7 @@ func export(c *cli.Context) error {
 			fmt.Fprintln(os.Stderr, "exported", sum)
 		}
 		err = errors.Join(err, filesErr)
+		_, isStopped := log.(*agent.StoppedReplicas)
 		if err == nil && !isStopped && exists(c.String("data")) {
 			if err := app.RecordBackup(c.String("data")); err != nil {
 				opts.Note("warning: cannot record the time of this backup for px status: %v", err)
@@ -110,25 +93,36 @@ func export(c *cli.Context) error {
 	})
 }
 
-// maxBackupReserve is the free space that a backup leaves on its disk. On a small disk, it leaves a tenth.
-const maxBackupReserve = 2 << 30
+// openForExport opens the running cluster's storage, or else a copy in tempDir of a stopped machine's replicas.
+func openForExport(ctx context.Context, cfg app.Config, tempDir string) (roomlog.Log, error) {
+	if cfg.Log != "" {
+		return openExistingLog(cfg)
+	}
+	stopped, err := agent.OpenIfStopped(ctx, cfg, tempDir)
+	if err != nil {
+		return nil, err
+	}
+	if stopped == nil {
+		return openExistingLog(cfg)
+	}
+	printNote("warning: the cluster is not running, so the export has only the replicas of machine %s, "+
+		"and may lack the newest messages", stopped.Machine)
+	return stopped, nil
+}
 
-// checkBackupSpace returns an error if writing that many bytes to dir would use the disk's reserve, which the cluster
-// may need. The package's backup script matches the beginning of the error.
-func checkBackupSpace(dir string, bytes int64) error {
-	return service.AsCaller(dir, func() error {
-		free, size := sqlitelog.DiskSpace(dir)
-		reserve := min(size/10, maxBackupReserve)
-		if size == 0 || free >= reserve+uint64(bytes) {
-			return nil
-		}
-		return fmt.Errorf("not enough space for the backup, which must leave %s free on the disk of %q: "+
-			"delete older backups, or use another disk", comms.FormatSize(int64(reserve)), dir)
-	})
+// replicaLosses returns transfer.Options.Losses for the result of openForExport.
+func replicaLosses(c *cli.Context, log roomlog.Log) func(context.Context) ([]string, error) {
+	if stopped, ok := log.(*agent.StoppedReplicas); ok {
+		return stopped.Losses
+	}
+	if c.String("store") != "" {
+		return nil
+	}
+	return func(ctx context.Context) ([]string, error) { return divergences(ctx, c) }
 }
 
 // divergences describes the diverged replicas of a running cluster of several machines. Any replica may answer a read.
-func divergences(ctx context.Context, c *cli.Context, note func(format string, args ...any)) ([]string, error) {
+func divergences(ctx context.Context, c *cli.Context) ([]string, error) {
 	if state, err := machine.Load(c.String("data")); state == nil || !state.Roster.Replicated {
 		return nil, err
 	}
@@ -139,7 +133,7 @@ func divergences(ctx context.Context, c *cli.Context, note func(format string, a
 	defer machines.Close()
 	overview, err := machines.List(ctx)
 	if err != nil && ctx.Err() == nil { // The rooms were readable, so the export is worth keeping.
-		note("warning: cannot check whether the replicas agree: %v", err)
+		printNote("warning: cannot check whether the replicas agree: %v", err)
 	}
 	return overview.Divergences(), ctx.Err()
 }

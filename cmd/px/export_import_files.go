@@ -9,6 +9,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"positivity-exchange/cmd/internal/backupdir"
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/cmd/internal/service"
 	"positivity-exchange/comms"
@@ -32,10 +33,16 @@ func exportFiles(ctx context.Context, c *cli.Context, log roomlog.Log) error {
 		return err
 	}
 	opts := transfer.Options{Partitions: membership.Partitions, Skip: c.IntSlice("skip-partition")}
-	report, err := transfer.ExportFiles(ctx, log, newBackupDir(dir), opts)
+	opts.CheckSpace = func(bytes int64) error { return backupdir.CheckSpace(dir, bytes) }
+	report, err := transfer.ExportFiles(ctx, log, backupdir.NewFiles(dir), opts)
 	if err != nil {
 		return fmt.Errorf("the rooms were exported, but some uploaded files could not be copied: %w", err)
 	}
+	return reportExportedFiles(report, dir)
+}
+
+// reportExportedFiles prints the result of copying the uploaded files to dir, and returns an error if some are missing.
+func reportExportedFiles(report transfer.FileReport, dir string) (err error) {
 	if report.Files > 0 {
 		fmt.Fprintf(os.Stderr, "exported %s (%s) to %s\n", countFiles(report.Files), comms.FormatSize(report.Bytes), dir)
 	}
@@ -45,9 +52,13 @@ func exportFiles(ctx context.Context, c *cli.Context, log roomlog.Log) error {
 			countFiles(len(report.OnlyInBackup)), dir)
 	}
 	if len(report.Lost) > 0 {
-		return fmt.Errorf("the backup lacks %s, of which the cluster has no intact copy; %s", countFiles(len(report.Lost)), lostFilesAdvice)
+		err = fmt.Errorf("the backup lacks %s, of which the cluster has no intact copy; %s", countFiles(len(report.Lost)), lostFilesAdvice)
 	}
-	return nil
+	if len(report.Omitted) > 0 {
+		err = errors.Join(err, fmt.Errorf("the rooms were exported, but there is not enough space for %s on the disk of %q: "+
+			"free some space, or use another disk", countFiles(len(report.Omitted)), dir))
+	}
+	return err
 }
 
 const lostFilesAdvice = "run px import --files DIR with another backup, or delete the messages listed above"
@@ -63,7 +74,7 @@ func printFileReport(report transfer.FileReport) {
 	for _, err := range report.Unchecked {
 		fmt.Fprintln(os.Stderr, "px: warning: cannot compare a room's files with its messages:", err)
 	}
-	for _, fault := range slices.Concat(report.OnlyInBackup, report.Lost) {
+	for _, fault := range slices.Concat(report.OnlyInBackup, report.Lost, report.Omitted) {
 		fmt.Fprintln(os.Stderr, "px:", fault)
 	}
 }
@@ -97,7 +108,7 @@ func importFiles(c *cli.Context) error {
 		}
 		return err
 	}
-	report, err := transfer.ImportFiles(c.Context, log, newBackupDir(dir), opts)
+	report, err := transfer.ImportFiles(c.Context, log, backupdir.NewFiles(dir), opts)
 	if err == nil {
 		fmt.Fprintf(os.Stderr, "imported %s (%s)\n", countFiles(report.Files), comms.FormatSize(report.Bytes))
 		printFileReport(report)

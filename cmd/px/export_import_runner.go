@@ -29,10 +29,7 @@ func runTransfer(c *cli.Context, done string, open func(app.Config) (roomlog.Log
 	}
 	defer log.Close()
 	p := &transferProgress{ProgressLine: cmdline.NewProgressLine(os.Stderr)}
-	sum, err := run(c.Context, log, c.Args().First(), transfer.Options{
-		Partitions: membership.Partitions, Progress: p.show,
-		Note: func(format string, args ...any) { fmt.Fprintf(os.Stderr, "px: "+format+"\n", args...) },
-	})
+	sum, err := run(c.Context, log, c.Args().First(), transfer.Options{Partitions: membership.Partitions, Progress: p.show, Note: printNote})
 	p.Clear()
 	if err != nil && c.Context.Err() != nil {
 		next := "run the same command to resume"
@@ -48,6 +45,8 @@ func runTransfer(c *cli.Context, done string, open func(app.Config) (roomlog.Log
 	fmt.Fprintf(os.Stderr, "%s %s\n", done, sum)
 	return nil
 }
+
+func printNote(format string, args ...any) { fmt.Fprintf(os.Stderr, "px: "+format+"\n", args...) }
 
 // transferProgress shows the progress of an export or import.
 type transferProgress struct {

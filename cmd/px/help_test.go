@@ -94,7 +94,7 @@ func TestMistypedCommandsGetSuggestions(t *testing.T) {
 		"user claim ada": "px user register?", "people clam ada": "px user register?", "room go bna eve": "px room ROOM ban?",
 		"secret --data d rotat": "px secret rotate?", "invite lsit": "px invite list?", "help comands": "px help commands?",
 		"status --jsno": "--json?", "xyzzy": "", "user xyzzy": "", "status --xyzzy": "",
-		"serve": "px up?", "Start": "px up?", "login": "px client?", "backup": "px export?", "restore x": "px import?",
+		"serve": "px up?", "Start": "px up?", "login": "px client?", "dump": "px export?", "restore x": "px import?",
 		"upgrade": "px help upgrading?", "user start": "",
 	} {
 		_, err := outputOf(t, line)

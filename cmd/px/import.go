@@ -22,7 +22,7 @@ func importCommand() *cli.Command {
 			"example: px import --from slack --plan plan.tsv --dry-run export.zip",
 		Description: "FILE is the output of px export, or \"-\" for standard input. The target cluster must be new and empty. Stop all its shards first. After writing the data, px import reads it back " +
 			"to verify it. To resume an interrupted import, run the same command again. The cluster cannot start until the import is complete. " +
-			"See px help backup.\n\n" +
+			"See px help backup.md.\n\n" +
 			"If you pass --files DIR and omit FILE, px import restores no rooms or messages. It only copies missing and damaged uploaded files from DIR into an " +
 			"existing cluster. That cluster may be running.\n\n" +
 			"The restored cluster may use a new cluster secret. In that case, pass the old secret with --backup-secret, so that clients still recognize\n" +

@@ -2,10 +2,8 @@ package main
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"os"
 	"os/user"
@@ -19,7 +17,6 @@ import (
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/cmd/internal/machine"
 	"positivity-exchange/cmd/internal/service"
-	"positivity-exchange/comms/server/filestore"
 )
 
 // The configuration file and the system user of the package.
@@ -153,39 +150,4 @@ func createForPackageUser(path string, create func() error) error {
 		return fmt.Errorf("cannot create %s: %w", path, err)
 	}
 	return os.Chown(path, uid, gid)
-}
-
-// backupDir is the directory of --files, which may be accessible only to the caller of sudo px. It overrides the
-// methods that a backup uses.
-type backupDir struct{ filestore.Dir }
-
-func newBackupDir(path string) backupDir { return backupDir{filestore.Dir{Path: path}} }
-
-func (d backupDir) Put(ctx context.Context, key filestore.Key, size int64, content io.Reader) error {
-	if info, _ := d.Stat(ctx, key); !info.Complete { // Put reports an unusable directory.
-		if err := checkBackupSpace(d.Path, size); err != nil {
-			return err
-		}
-	}
-	return service.AsCaller(d.Path, func() error { return d.Dir.Put(ctx, key, size, content) })
-}
-
-func (d backupDir) Open(ctx context.Context, key filestore.Key) (content io.ReadSeekCloser, err error) {
-	err = service.AsCaller(d.Path, func() error {
-		content, err = d.Dir.Open(ctx, key)
-		return err
-	})
-	return content, err
-}
-
-func (d backupDir) Stat(ctx context.Context, key filestore.Key) (info filestore.Info, err error) {
-	err = service.AsCaller(d.Path, func() error {
-		info, err = d.Dir.Stat(ctx, key)
-		return err
-	})
-	return info, err
-}
-
-func (d backupDir) Delete(ctx context.Context, key filestore.Key) error {
-	return service.AsCaller(d.Path, func() error { return d.Dir.Delete(ctx, key) })
 }

@@ -35,7 +35,8 @@ func checkFlag(c *cli.Context, f cli.Flag) error {
 	if strings.HasPrefix(name, "nats-") && c.String("store") == "" && isOnCommandLine(c, f) {
 		return cmdline.Usagef("--%s requires NATS storage; add --store nats://host[,host...]", name)
 	}
-	if slices.Contains([]string{"http", "ssh", "web", "web-url", "webhook-listen", "webhook-url", "public"}, name) && c.String(name) == "off" {
+	acceptsOff := []string{"http", "ssh", "web", "web-url", "webhook-listen", "webhook-url", "public", "after-backup"}
+	if slices.Contains(acceptsOff, name) && c.String(name) == "off" {
 		return c.Set(name, "")
 	}
 	if name == "data" && c.String(name) == "" && !c.IsSet(name) {

@@ -60,7 +60,7 @@ func TestBackupKeepsAReserveAndTheNewestExport(t *testing.T) {
 	if errs, code := runBackupScript(t, dir, kept); code != exitFailed {
 		t.Errorf("a backup into the reserve exited with %d: %s", code, errs)
 	}
-	if got, want := find("*"), []string{"rooms-a.jsonl"}; !slices.Equal(got, want) {
+	if got, want := find("*"), []string{"rooms-a.jsonl", "rooms-b.jsonl"}; !slices.Equal(got, want) { // Deleting would not have helped.
 		t.Errorf("the failed backups left %q, want %q", got, want)
 	}
 

@@ -13,8 +13,8 @@ import (
 // Files in the data directory of which only the modification time matters.
 const (
 	backupDoneFile      = "backup-done"      // when the last complete export finished
-	backupFailedFile    = "backup-failed"    // when the package's script last failed
-	backupScheduledFile = "backup-scheduled" // since when daily backups are expected; the package's script creates it
+	backupFailedFile    = "backup-failed"    // when px backup last failed
+	backupScheduledFile = "backup-scheduled" // since when daily backups are expected; px backup creates it
 )
 
 const (
@@ -26,6 +26,20 @@ const (
 // RecordBackup tells the nodes of a data directory that a complete export has just finished.
 func RecordBackup(dir string) error {
 	return os.WriteFile(filepath.Join(dir, backupDoneFile), nil, 0o600)
+}
+
+// RecordFailedBackup makes the nodes of a data directory report a fault until the next RecordBackup.
+func RecordFailedBackup(dir string) error {
+	return os.WriteFile(filepath.Join(dir, backupFailedFile), nil, 0o600)
+}
+
+// ScheduleBackups makes the nodes of a data directory expect daily backups, unless they already do.
+func ScheduleBackups(dir string) error {
+	f, err := os.OpenFile(filepath.Join(dir, backupScheduledFile), os.O_CREATE, 0o600)
+	if err != nil {
+		return err
+	}
+	return f.Close()
 }
 
 // watchBackups reports the age of the last backup until ctx is cancelled.

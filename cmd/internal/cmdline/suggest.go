@@ -23,7 +23,7 @@ var Synonyms = map[string][]string{
 	"rooms":              {"channel", "channels", "ls"},
 	"room ROOM ban":      {"kick"},
 	"status":             {"health", "nodes", "ps"},
-	"export":             {"backup", "dump"},
+	"export":             {"dump"},
 	"import":             {"restore", "migrate"},
 	"help":               {"man", "docs"},
 	"help configuration": {"config", "configure"},

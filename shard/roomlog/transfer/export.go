@@ -13,6 +13,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"positivity-exchange/resources/atomicfile"
 	"positivity-exchange/shard/roomlog"
@@ -32,10 +33,17 @@ type Options struct {
 	// the log does. It may be nil.
 	AccessFile func(path string, access func() error) error
 
-	// CheckSpace returns an error if ExportFile must not write that many more bytes. ExportFile then deletes its
-	// partial file. It may be nil.
+	// CheckSpace returns ErrNoSpace if an export must not write that many more bytes. ExportFile then deletes its
+	// partial file, and ExportFiles omits the file. It may be nil.
 	CheckSpace func(bytes int64) error
+
+	// VerifyInterval makes ExportFiles read each file that the backup already has only once in this time. If it is
+	// zero, ExportFiles reads all files.
+	VerifyInterval time.Duration
 }
+
+// ErrNoSpace means that the destination of an export is too full.
+var ErrNoSpace = errors.New("not enough space for the backup")
 
 // applyDefaults replaces nil callbacks with no-ops.
 func (o *Options) applyDefaults() {

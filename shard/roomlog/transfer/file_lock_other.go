@@ -4,5 +4,5 @@ package transfer
 
 import "os"
 
-// tryLock locks nothing on this system.
-func tryLock(*os.File) bool { return true }
+// TryLock locks nothing on this system.
+func TryLock(*os.File) bool { return true }

@@ -4,8 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"io"
 	"slices"
+	"time"
 
 	"positivity-exchange/comms/server/filestore"
 	"positivity-exchange/shard/roomlog"
@@ -14,7 +16,7 @@ import (
 // FileFault describes a message whose file is missing or damaged.
 type FileFault struct {
 	roomlog.Attachment
-	Err error // filestore.ErrNotFound, filestore.ErrDamaged or a read error
+	Err error // filestore.ErrNotFound, filestore.ErrDamaged, ErrNoSpace or a read error
 }
 
 func (f FileFault) String() string {
@@ -27,17 +29,33 @@ type FileReport struct {
 	Repaired          int         // damaged files in the destination that were replaced
 	Lost              []FileFault // files of which neither side has an intact copy, with the fault of the source
 	OnlyInBackup      []FileFault // files that are intact in the backup, but not in the cluster
+	Omitted           []FileFault // files for which the backup has no space
 	Unchecked         []error     // why rooms could not be read to their end
+
+	Used map[filestore.Key]bool // the files to which the messages refer; only ExportFiles sets it
 }
 
 // ExportFiles copies the log's files to a backup, verifies both copies against their messages, and replaces damaged
 // copies in the backup. Files without a message are omitted. If some messages were skipped or unreadable, such files
 // may be in use, and are copied without verification.
 func ExportFiles(ctx context.Context, log roomlog.Log, backup filestore.Store, opts Options) (FileReport, error) {
-	var report FileReport
-	cluster, checked := roomlog.Files(log), map[filestore.Key]bool{}
+	opts.applyDefaults()
+	report := FileReport{Used: map[filestore.Key]bool{}}
+	cluster, now := roomlog.Files(log), time.Now()
 	err := report.eachAttachment(ctx, log, opts, func(a roomlog.Attachment) error {
-		checked[a.Key] = true
+		report.Used[a.Key] = true
+		verified, isSaved := storedAt(ctx, backup, a)
+		_, isInCluster := storedAt(ctx, cluster, a)
+		if isSaved && isInCluster && !isDue(a.Key, verified, now, opts.VerifyInterval) {
+			report.count(a)
+			return nil
+		}
+		if !isSaved && isInCluster {
+			if err := opts.CheckSpace(a.File.Size); err != nil {
+				report.Omitted = append(report.Omitted, FileFault{a, ErrNoSpace})
+				return nil
+			}
+		}
 		fault := verify(ctx, cluster, a)
 		if fault != nil && wasDeleted(ctx, log, a) {
 			return nil
@@ -48,6 +66,10 @@ func ExportFiles(ctx context.Context, log roomlog.Log, backup filestore.Store, o
 			return report.store(ctx, backup, cluster, a, backupFault)
 		case backupFault == nil:
 			report.OnlyInBackup = append(report.OnlyInBackup, FileFault{a, fault})
+			if opts.VerifyInterval > 0 { // The file stays due, so that every backup reports it.
+				report.count(a)
+				return nil
+			}
 			return report.store(ctx, backup, backup, a, nil) // which keeps the only good copy from being pruned
 		}
 		report.Lost = append(report.Lost, FileFault{a, fault})
@@ -57,11 +79,42 @@ func ExportFiles(ctx context.Context, log roomlog.Log, backup filestore.Store, o
 		return report, err
 	}
 	copier := filestore.NewCopier(backup, cluster)
-	copier.Include = func(key filestore.Key) (bool, error) { return !checked[key], nil }
+	copier.Include = func(key filestore.Key) (bool, error) { return !report.Used[key], nil }
 	rest, err := copier.Copy(ctx)
 	report.Files += rest.Files
 	report.Bytes += rest.Bytes
 	return report, err
+}
+
+// storedAt returns when a file was last stored, and whether it is there with the right size. It does not read the file.
+func storedAt(ctx context.Context, store filestore.Store, a roomlog.Attachment) (at time.Time, ok bool) {
+	info, err := store.Stat(ctx, a.Key)
+	return info.Uploaded, err == nil && info.Complete && info.Size == a.File.Size
+}
+
+// isDue reports whether a file must be verified again. Each file has its own moment in the interval, so that every
+// backup reads a similar share, however many files were copied on one day.
+func isDue(key filestore.Key, verified, now time.Time, interval time.Duration) bool {
+	if interval == 0 {
+		return true
+	}
+	offset := (interval >> 32) * time.Duration(crc32.ChecksumIEEE([]byte(key.Hash)))
+	return !verified.Add(offset).Truncate(interval).Equal(now.Add(offset).Truncate(interval))
+}
+
+// SpareCopies returns files in a backup that the cluster has intact, and their size. It stops at the wanted size.
+func SpareCopies(ctx context.Context, log roomlog.Log, backup filestore.Store, opts Options, want int64) ([]roomlog.Attachment, int64, error) {
+	var report FileReport
+	var spare []roomlog.Attachment
+	err := report.eachAttachment(ctx, log, opts, func(a roomlog.Attachment) error {
+		_, isSaved := storedAt(ctx, backup, a)
+		if isSaved && report.Bytes < want && verify(ctx, roomlog.Files(log), a) == nil {
+			spare = append(spare, a)
+			report.count(a)
+		}
+		return nil
+	})
+	return spare, report.Bytes, err
 }
 
 // ImportFiles restores the missing and damaged files of the log's messages from a backup. The log may be in use. A

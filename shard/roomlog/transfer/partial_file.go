@@ -26,7 +26,7 @@ func openPartialFile(path string, replacesIncomplete bool) (*os.File, error) {
 	if err != nil {
 		return nil, err
 	}
-	if tryLock(f) {
+	if TryLock(f) {
 		err = checkMissing() // another export may have renamed the file before it was locked
 	} else {
 		err = fmt.Errorf("another export is writing %s.part: wait for it to finish, or choose another file name", path)

@@ -1,0 +1,153 @@
+package backupdir
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"slices"
+	"time"
+
+	"positivity-exchange/cmd/internal/machine"
+	"positivity-exchange/resources/atomicfile"
+	"positivity-exchange/shard/roomlog/transfer"
+)
+
+const (
+	newExport        = "new"             // until it is saved
+	replacedExport   = "rooms-old.jsonl" // last week's export, while it is being replaced
+	weekdayExports   = "rooms-*.jsonl"   // a pattern, which also matches replacedExport
+	incompleteExport = "incomplete.jsonl"
+	secretSuffix     = ".secret"
+)
+
+// week is a little less than seven days, because a daily backup does not start at the same time every day.
+const week = 7*24*time.Hour - 2*time.Hour
+
+// saveRooms exports the rooms, and saves the export with its secret.
+func (b *backup) saveRooms(ctx context.Context) error {
+	defer os.Remove(b.path(newExport + ".part"))
+	defer os.Remove(b.path(newExport))
+	sum, secret, err := b.export(ctx)
+	name := "rooms-" + time.Now().Format("Mon") + ".jsonl"
+	incomplete, isIncomplete := errors.AsType[*transfer.IncompleteError](err)
+	if isIncomplete {
+		name = incompleteExport
+		for _, loss := range incomplete.Losses {
+			b.note("%s", loss)
+		}
+	} else if err != nil {
+		return err
+	}
+	if err := b.install(name, secret); err != nil {
+		return err
+	}
+	b.isSaved = true
+	fmt.Fprintf(b.Output, "exported %s to %s\n", sum, b.path(name))
+	if isIncomplete {
+		return fmt.Errorf("the backup is incomplete: it was saved as %s, and the complete backups were kept", b.path(name))
+	}
+	for _, old := range b.exports(incompleteExport) {
+		if time.Since(old.ModTime()) > week {
+			return b.removeExport(old.Name())
+		}
+	}
+	return nil
+}
+
+// export writes newExport, and returns the secret that belongs to it. It starts over after making space, or if the
+// secret was rotated meanwhile.
+func (b *backup) export(ctx context.Context) (sum transfer.Summary, secret string, err error) {
+	path := b.path(newExport)
+	for {
+		secret, err = b.Secret()
+		if err := errors.Join(err, remove(path), remove(path+".part")); err != nil {
+			return sum, "", err
+		}
+		sum, err = transfer.ExportFile(ctx, b.log, path, b.transfer)
+		if errors.Is(err, transfer.ErrNoSpace) {
+			if isFreed, freeErr := b.makeSpaceForExport(ctx); !isFreed {
+				return sum, "", errors.Join(err, freeErr)
+			}
+		} else if now, _ := b.Secret(); now == secret { // The next round reports an error.
+			return sum, secret, err
+		}
+	}
+}
+
+// install gives newExport its name and its secret. Wherever a crash interrupts it, no export has another export's
+// secret, and the export that is being replaced, which may be the only one, still exists.
+func (b *backup) install(name, secret string) error {
+	for _, export := range b.exports(weekdayExports) { // Early releases kept one secret for all exports.
+		if own := export.Name() + secretSuffix; !exists(b.path(own)) {
+			if err := b.copyFile(b.path("secret"), own); err != nil {
+				return err
+			}
+		}
+	}
+	isComplete := name != incompleteExport
+	if isComplete && exists(b.path(name)) {
+		if err := b.setAside(name); err != nil {
+			return err
+		}
+	}
+	if err := b.removeExport(name); err != nil {
+		return err
+	}
+	if secret == "" {
+		b.note("the backup does not include the cluster's secret: set PX_SECRET_FILE in /etc/px.conf")
+	} else if err := errors.Join(machine.WriteFile(b.Dir, name+secretSuffix, secret), machine.WriteFile(b.Dir, "secret", secret)); err != nil {
+		return err
+	}
+	if err := errors.Join(os.Rename(b.path(newExport), b.path(name)), atomicfile.SyncDir(b.Dir)); err != nil || !isComplete {
+		return err
+	}
+	return b.removeExport(replacedExport)
+}
+
+// setAside renames an export to replacedExport.
+func (b *backup) setAside(name string) error {
+	if err := b.removeExport(replacedExport); err != nil {
+		return err
+	}
+	if err := b.copyFile(b.path(name+secretSuffix), replacedExport+secretSuffix); err != nil {
+		return err
+	}
+	return os.Rename(b.path(name), b.path(replacedExport))
+}
+
+// removeExport removes an export, if it exists, and then its secret.
+func (b *backup) removeExport(name string) error {
+	if err := remove(b.path(name)); err != nil {
+		return err
+	}
+	return remove(b.path(name + secretSuffix))
+}
+
+// exports returns the files in Dir that match any of the patterns, oldest first.
+func (b *backup) exports(patterns ...string) (found []fs.FileInfo) {
+	for _, pattern := range patterns {
+		names, _ := fs.Glob(os.DirFS(b.Dir), pattern) // The patterns are valid.
+		for _, name := range names {
+			if info, err := os.Stat(b.path(name)); err == nil {
+				found = append(found, info)
+			}
+		}
+	}
+	slices.SortFunc(found, func(x, y fs.FileInfo) int { return x.ModTime().Compare(y.ModTime()) })
+	return found
+}
+
+// remove removes a file, if it exists.
+func remove(path string) error {
+	if err := os.Remove(path); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return nil
+}
+
+func exists(path string) bool {
+	_, err := os.Stat(path)
+	return err == nil
+}
