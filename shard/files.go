@@ -38,7 +38,7 @@ func (a *actor) sendFile(c comms.SendMessage) {
 	if c.Answers != 0 {
 		fields += "," + comms.Answer{Seq: c.Answers}.Fields()
 	}
-	fields = a.withThreadField(fields, c)
+	fields = withThreadField(fields, c, a.isDirectRoom)
 	rec := roomlog.Record{Room: c.Room, Kind: roomlog.KindAnswer, User: a.User, ID: c.ID, Content: comms.JoinContent(c.Content, fields)}
 	a.session.flushAndDelegate() // The file store may block, and must not delay commits.
 	refusal, err := a.checkUpload(c)

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/group"
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
@@ -102,7 +103,7 @@ func TestOnlyRepliesInRoomsGetThreadField(t *testing.T) {
 		{Room: comms.Conversation("ada", "bob"), Answers: 1}:            false,
 	} {
 		m.InThread = true
-		if got := withThreadField("", m).InThread(); got != want {
+		if got := withThreadField("", m, func(room string) bool { return group.IsDirect(room, nil) }).InThread(); got != want {
 			t.Errorf("%+v: got %v, want %v", m, got, want)
 		}
 	}

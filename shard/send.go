@@ -198,7 +198,7 @@ func (req request) sendMessage(c comms.SendMessage) {
 	if c.Everyone && !a.isDirectRoom(c.Room) && comms.MentionsEveryone(c.Content) {
 		fields = fields.WithEveryone()
 	}
-	fields = a.withThreadField(fields, c)
+	fields = withThreadField(fields, c, a.isDirectRoom)
 	if fields != "" && a.session.server.opts.Accounts.Enabled() { // Fields need the newer storage format, which is in use once accounts are enabled.
 		rec.Kind, rec.Content = roomlog.KindAnswer, comms.JoinContent(c.Content, fields)
 	}
@@ -207,10 +207,10 @@ func (req request) sendMessage(c comms.SendMessage) {
 
 // withThreadField appends the field that keeps a reply in its thread, if c requests it and may have it. It must be the
 // last field, where the room's search for duplicates expects it.
-func (a *actor) withThreadField(fields comms.Fields, c comms.SendMessage) comms.Fields {
+func withThreadField(fields comms.Fields, c comms.SendMessage, isDirectRoom func(name string) bool) comms.Fields {
 	part, _ := comms.FindPart(c.ID)
 	mayBeReply := c.Answers != 0 || part.Number > 1 // Only the first part of a long reply names its target.
-	if c.InThread && mayBeReply && !a.isDirectRoom(c.Room) {
+	if c.InThread && mayBeReply && !isDirectRoom(c.Room) {
 		return fields.WithInThread()
 	}
 	return fields
