@@ -188,10 +188,9 @@ func (a Admin) block(ctx context.Context, typed, reason string) (r AdminResult, 
 		return r, cmp.Or(err, errNoAccount(user))
 	}
 	err = a.Session.ChangeName(ctx, comms.ChangeName{User: user, Do: comms.BlockName, Why: reason})
-	refused, isRefused := errors.AsType[*client.RefusedError](err)
 	switch {
-	case isRefused && refused.Code == comms.CodeNotAllowed && account != nil && account.Operator:
-		return r, &client.RefusedError{Code: refused.Code, Message: user + " is an operator, and blocking one requires the cluster secret"}
+	case refusal.Code(err) == comms.CodeNotAllowed && account != nil && account.Operator:
+		return r, &client.RefusedError{Code: comms.CodeNotAllowed, Message: user + " is an operator, and blocking one requires the cluster secret"}
 	case err != nil:
 		return r, err
 	case account == nil:

@@ -2,11 +2,11 @@ package chat
 
 import (
 	"context"
-	"errors"
 	"time"
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/profile"
+	"positivity-exchange/client/refusal"
 )
 
 const (
@@ -109,8 +109,7 @@ func (r *LoginRequest) NewSession(ctx context.Context, opts client.Options) (s *
 	}
 	for {
 		s, err := connect(ctx, opts)
-		var refused *client.RefusedError
-		if err == nil || errors.As(err, &refused) {
+		if err == nil || refusal.Is(err) {
 			return s, err
 		}
 		select {

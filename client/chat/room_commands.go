@@ -9,6 +9,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/command"
+	"positivity-exchange/client/refusal"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/roles"
@@ -126,9 +127,8 @@ func (c *Controller) checkPosting() {
 // grantOperatorIfDenied grants the operator role to the user who runs the cluster, if err is a refusal for lack of
 // permission or one of the given codes. It reports whether the request should be repeated.
 func (c *core) grantOperatorIfDenied(ctx context.Context, s *client.Session, err error, codes ...string) bool {
-	var refused *client.RefusedError
-	return c.opts.BecomeOperator != nil && s.Own() && errors.As(err, &refused) &&
-		(refused.Code == comms.CodeNotAllowed || slices.Contains(codes, refused.Code)) && c.opts.BecomeOperator(ctx, s) == nil
+	isDenied := errors.Is(err, client.ErrNotAllowed) || slices.Contains(codes, refusal.Code(err))
+	return c.opts.BecomeOperator != nil && s.Own() && isDenied && c.opts.BecomeOperator(ctx, s) == nil
 }
 
 // Query runs a request in the background. Unless its lines are a notice, it prints them in the room that is active at

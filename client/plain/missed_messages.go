@@ -3,13 +3,13 @@ package plain
 import (
 	"cmp"
 	"context"
-	"errors"
 	"slices"
 	"strings"
 	"time"
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/chat"
+	"positivity-exchange/client/refusal"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
@@ -60,8 +60,7 @@ func (p *lineClient) checkMissed() {
 	p.effects.Request(func(ctx context.Context) func() {
 		found, err := listUnread(ctx, p.Session, q)
 		return func() {
-			refused, isRefused := errors.AsType[*client.RefusedError](err)
-			p.missed.isPending, p.missed.isOff = false, isRefused && refused.Code == comms.CodeUnknownType
+			p.missed.isPending, p.missed.isOff = false, refusal.Code(err) == comms.CodeUnknownType
 			p.printMissed(found)
 		}
 	})

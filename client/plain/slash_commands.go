@@ -176,8 +176,7 @@ func (p *lineClient) Create(entry comms.Room) bool {
 			if err != nil {
 				p.Say("%s", chat.ErrorText(err))
 			}
-			var refused *client.RefusedError
-			if err == nil || errors.As(err, &refused) && refused.Code == comms.CodeRoomExists {
+			if err == nil || errors.Is(err, client.ErrRoomExists) {
 				p.Open(room)
 			} else if p.Script {
 				p.endScript(room, err)

@@ -2,11 +2,11 @@ package profile
 
 import (
 	"context"
-	"errors"
 	"os"
 	"slices"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/refusal"
 	"positivity-exchange/comms"
 )
 
@@ -41,9 +41,8 @@ func Claim(ctx context.Context, opts client.Options) (*client.Session, error) {
 	}
 	opts.Claim = true
 	s, err := client.Connect(ctx, opts)
-	var refused *client.RefusedError
 	switch {
-	case before == nil && (errors.As(err, &refused) || err == nil && !s.HasNames() && !s.Own()):
+	case before == nil && (refusal.Is(err) || err == nil && !s.HasNames() && !s.Own()):
 		removeKey(opts.User, opts.Routers, opts.Key)
 	case err == nil: // Record which cluster the routers belong to, so that KnownKey finds the key.
 		SetPlace(Place(opts.User, opts.Routers, s.Cluster()), opts.Routers, s.Cluster()) //nolint:errcheck // registration has succeeded anyway, and the client reports the problem later
@@ -77,13 +76,12 @@ func loginWithExistingKey(ctx context.Context, opts client.Options) (*client.Ses
 	}
 	opts.Key, opts.Code, opts.Claim = key, "", false
 	s, err := client.Connect(ctx, opts)
-	var refused *client.RefusedError
 	switch {
 	case err == nil && s.Own():
 		return s, nil
 	case err == nil:
 		s.Close()
-	case errors.As(err, &refused) && refused.Code == comms.CodeNameTaken:
+	case refusal.Code(err) == comms.CodeNameTaken:
 		removeKey(opts.User, opts.Routers, key)
 	default:
 		return nil, err

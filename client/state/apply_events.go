@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/refusal"
 	"positivity-exchange/comms"
 )
 
@@ -35,9 +36,8 @@ func (s State) Apply(e client.Event) State {
 			}
 		})
 	case client.SendFailed:
-		var refused *client.RefusedError
-		unsure := errors.As(e.Err, &refused) && refused.Code == comms.CodeUnknownFate
-		if refused != nil && refused.Code == comms.CodeNotAllowed {
+		unsure := refusal.Code(e.Err) == comms.CodeUnknownFate
+		if errors.Is(e.Err, client.ErrNotAllowed) {
 			s = s.Update(e.Room, func(r *Room) { r.Posting.Changes++ })
 		}
 		return s.updateWaiting(e.Room, func(l *Line) {

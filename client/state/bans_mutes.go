@@ -1,12 +1,11 @@
 package state
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
-	"positivity-exchange/client"
+	"positivity-exchange/client/refusal"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/roles"
 )
@@ -49,7 +48,7 @@ func SetWithFallback(fact comms.Fact, set func(comms.Fact) error, list func() ([
 	err := set(fact)
 	user, isRole := roles.UserOf(fact.Key)
 	sanction, lifts := map[string]string{comms.LiftBan: comms.RoleBanned, comms.LiftMute: comms.RoleMuted}[fact.Value]
-	if !isRole || !lifts || !isBadField(err) {
+	if !isRole || !lifts || refusal.Code(err) != comms.CodeBadField {
 		return err
 	}
 	facts, err := list()
@@ -60,10 +59,4 @@ func SetWithFallback(fact comms.Fact, set func(comms.Fact) error, list func() ([
 		return fmt.Errorf("cannot %s %s: the server runs an older px, which would also remove the user's role or mute; upgrade the server, or clear the user's ban, mute and role together with px room ROOM none %[2]s", fact.Value, user)
 	}
 	return set(comms.Fact{Key: fact.Key})
-}
-
-// isBadField reports whether a server has rejected a command with comms.CodeBadField.
-func isBadField(err error) bool {
-	refused, ok := errors.AsType[*client.RefusedError](err)
-	return ok && refused.Code == comms.CodeBadField || comms.AsError(err).Code == comms.CodeBadField
 }

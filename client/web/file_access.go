@@ -10,6 +10,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/chat"
+	"positivity-exchange/client/refusal"
 )
 
 const (
@@ -39,12 +40,11 @@ type transferLogin struct {
 // browser is signed in as user, it responds with an error and returns nil.
 func (h *Handler) accessFor(w http.ResponseWriter, r *http.Request, user string) *client.Session {
 	cluster, err := h.clusterFor(r, user)
-	_, isRejected := errors.AsType[*client.RefusedError](err)
 	switch {
 	case r.Method == http.MethodGet && h.hasLeftOldURL(r, cluster):
 		http.Redirect(w, r, h.opts.URL+r.URL.RequestURI(), http.StatusSeeOther)
 		return nil
-	case isRejected || errors.Is(err, errNotSignedIn):
+	case refusal.Is(err) || errors.Is(err, errNotSignedIn):
 		http.Error(w, "You are not signed in. Open px in this browser, then try again.", http.StatusForbidden)
 		return nil
 	case err != nil:

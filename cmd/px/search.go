@@ -111,8 +111,8 @@ func searchAll(c *cli.Context, s *client.Session, words wordsearch.Query, text s
 		var more int
 		more, _, _, err = searchRoom(c, s, rooms[searched].Name, words, text, max(0, limit-found))
 		found += more
-		if refused, ok := errors.AsType[*client.RefusedError](err); ok && refused.Code == comms.CodeNotAllowed {
-			fmt.Fprintf(c.App.ErrWriter, "px: skipping #%s: %s\n", rooms[searched].Name, markup.Clean(refused.Error()))
+		if errors.Is(err, client.ErrNotAllowed) {
+			fmt.Fprintf(c.App.ErrWriter, "px: skipping #%s: %s\n", rooms[searched].Name, markup.Clean(err.Error()))
 			err = nil // A ban from one room does not end the search.
 			skipped++
 		}

@@ -11,6 +11,7 @@ import (
 	"positivity-exchange/client"
 	"positivity-exchange/client/bot"
 	"positivity-exchange/client/people"
+	"positivity-exchange/client/refusal"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/group"
 	"positivity-exchange/comms/roles"
@@ -138,8 +139,7 @@ func Run(ctx context.Context, s *client.Session, r Request) (Result, error) {
 
 // explainTaken rewords the rejection of a name that is not a bot of the user. The server's text is meant for a login.
 func explainTaken(err error, name string, isOwn bool) error {
-	refused, ok := errors.AsType[*client.RefusedError](err)
-	if ok && !isOwn && (refused.Code == comms.CodeNameTaken || refused.Code == comms.CodeNameBlocked) {
+	if code := refusal.Code(err); !isOwn && (code == comms.CodeNameTaken || code == comms.CodeNameBlocked) {
 		return fmt.Errorf("the name %s is taken, or too similar to a name that is; choose another name for the bot", name)
 	}
 	return err

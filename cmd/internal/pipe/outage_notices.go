@@ -9,6 +9,7 @@ import (
 	"positivity-exchange/client"
 	"positivity-exchange/client/access"
 	"positivity-exchange/client/markup"
+	"positivity-exchange/client/refusal"
 	"positivity-exchange/client/textio"
 	"positivity-exchange/comms"
 )
@@ -30,8 +31,7 @@ func fatalSessionError(e client.Event) error {
 // explainRevocation replaces the error with which a server rejects the key of a session that was logged in to an
 // account. The server's text is meant for strangers, so it does not mention the revocation.
 func explainRevocation(s *client.Session, err error) error {
-	refused, ok := errors.AsType[*client.RefusedError](err)
-	if !ok || refused.Code != comms.CodeNameTaken || !s.Own() {
+	if refusal.Code(err) != comms.CodeNameTaken || !s.Own() {
 		return err
 	}
 	if reason := access.Reason(err); reason != "" && reason != comms.ReasonPrivate {
