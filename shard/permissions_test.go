@@ -129,7 +129,8 @@ func TestBanRemovesUserFromRoom(t *testing.T) {
 	if code := operator.setFact("role.eve", comms.RoleBanned); code != "" {
 		t.Fatal(code)
 	}
-	if m := ada.message(); m.User != "operator" || m.Content != "banned eve" || m.Fields != (comms.Fact{Key: "role.eve", Value: comms.RoleBanned}).Fields() {
+	want := comms.Fact{Key: "role.eve", Value: comms.RoleBanned}.Fields().With("names_at", "7")
+	if m := ada.message(); m.User != "operator" || m.Content != "banned eve" || m.Fields != want {
 		t.Errorf("ada got %+v", m)
 	}
 	for _, c := range []*testClient{eve, eve2} {
