@@ -47,7 +47,7 @@ func applyWebPushFlags(c *cli.Context, cfg *app.Config) error {
 	if err != nil {
 		return err
 	}
-	if web == nil || web.Scheme != "https" && !isLocalhost(web) {
+	if web == nil || web.Scheme != "https" && !cmdline.IsLocalhost(web) {
 		return cmdline.Usagef("--web-push requires --web-url with https, such as https://chat.example.org, because browsers allow notifications only there")
 	}
 	cfg.WebPushURL = web.String()

@@ -42,12 +42,12 @@ type domains struct {
 // finishes a change that has failed.
 func changeDomain(c *cli.Context, config unitConfig, state *machine.State) (done bool, err error) {
 	configured := config.flag(c.App, "web", "url")
-	wanted, err := parseOrigin("url", cmp.Or(c.String("url"), configured))
+	wanted, err := cmdline.ParseOrigin("url", cmp.Or(c.String("url"), configured))
 	if configured == "" || wanted == nil {
 		return false, err
 	}
 	running := runningURL(c)
-	earlier, err := parseOldURLs(strings.Join([]string{configured, running, config.flag(c.App, "web", "old-url")}, ","))
+	earlier, err := cmdline.ParseOldURLs(strings.Join([]string{configured, running, config.flag(c.App, "web", "old-url")}, ","))
 	earlier = slices.DeleteFunc(earlier, func(u *url.URL) bool { return *u == *wanted })
 	hasNothingToDo := len(earlier) == 0 && !c.IsSet("retire-url")
 	if hasNothingToDo || err != nil {
@@ -101,14 +101,14 @@ func planDomains(c *cli.Context, config unitConfig, wanted *url.URL, earlier []*
 		return next, fmt.Errorf("cannot retire %s: this server has no such old URL; see PX_OLD_URL in %s",
 			c.String("retire-url"), packageConfig)
 	}
-	configured, _ := parseOrigin("url", config.flag(c.App, "web", "url")) // changeDomain has parsed it.
+	configured, _ := cmdline.ParseOrigin("url", config.flag(c.App, "web", "url")) // changeDomain has parsed it.
 	for _, old := range earlier {
-		switch fits := canServeBoth(wanted, old) && wanted.Port() == old.Port(); {
+		switch fits := cmdline.CanServeBoth(wanted, old) && wanted.Port() == old.Port(); {
 		case !fits && *old == *configured:
 			return next, fmt.Errorf("px setup changes only the host name in %s; for another scheme or port, "+
 				"edit PX_WEB_URL and WEB_OPTIONS in %s, and then repeat this command", old, packageConfig)
 		case isRetired(old), slices.Contains(next.old, old.String()):
-		case fits, canServeBoth(wanted, old) && strings.Contains(config["PX_OLD_URL"], old.String()):
+		case fits, cmdline.CanServeBoth(wanted, old) && strings.Contains(config["PX_OLD_URL"], old.String()):
 			next.old = append(next.old, old.String())
 		default:
 			fmt.Fprintf(c.App.ErrWriter, "px: warning: %s stops working, because it has another scheme or port. "+

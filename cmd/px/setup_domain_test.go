@@ -26,7 +26,7 @@ func TestSetupPlansDomains(t *testing.T) {
 		app := newApp()
 		app.Before = nil // This host may have the package.
 		app.Command("setup").Action = func(ctx *cli.Context) (err error) {
-			earlier, _ := parseOldURLs(c.earlier)
+			earlier, _ := cmdline.ParseOldURLs(c.earlier)
 			wanted, _ := parseWebURL(ctx, "url")
 			got, err = planDomains(ctx, unitConfig{"PX_WEB_URL": earlier[0].String()}, wanted, earlier)
 			return err

@@ -76,7 +76,7 @@ func readSavedConfig(c *cli.Context, path string) (saved unitConfig, err error) 
 	before := maps.Clone(saved)
 	removeMachineSettings(c.App, saved)
 	if c.IsSet("url") {
-		old, _ := parseOrigin("url", saved["PX_WEB_URL"])
+		old, _ := cmdline.ParseOrigin("url", saved["PX_WEB_URL"])
 		wanted, _ := parseWebURL(c, "url") // missingSettings reports an invalid URL.
 		if old != nil && wanted != nil && *old != *wanted {
 			fmt.Fprintf(c.App.ErrWriter, "px: warning: browsers are signed in at %s, and webhooks use that URL. "+

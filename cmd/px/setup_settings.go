@@ -75,7 +75,7 @@ func webOptionsLine(c *cli.Context, web *url.URL) string {
 	case web.Scheme == "https":
 		// The empty values keep a certificate that is later added for the nodes from switching this port to HTTPS.
 		listen, flags = proxiedWebAddr, " --trusted-proxy 127.0.0.1 --tls-cert= --tls-key="
-	case isLocalhost(web):
+	case cmdline.IsLocalhost(web):
 		listen = "localhost" + listen
 	}
 	return "--listen " + cmp.Or(c.String("listen"), listen) + flags

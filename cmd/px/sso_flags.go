@@ -43,7 +43,7 @@ func newProvider(c *cli.Context, urlFlag string, public *url.URL) (*openid.Provi
 		return nil, nil
 	case opts.Issuer == "":
 		return nil, cmdline.Usagef("--oidc-client-id requires --oidc-issuer")
-	case err != nil || issuer.Host == "" || issuer.Scheme != "https" && (issuer.Scheme != "http" || !isLocalhost(issuer)):
+	case err != nil || issuer.Host == "" || issuer.Scheme != "https" && (issuer.Scheme != "http" || !cmdline.IsLocalhost(issuer)):
 		return nil, cmdline.Usagef("--oidc-issuer %q: use the provider's issuer URL, which starts with https://", opts.Issuer)
 	case strings.Contains(issuer.Path, "/.well-known/"):
 		return nil, cmdline.Usagef("--oidc-issuer %q: omit the part from /.well-known/ on", opts.Issuer)

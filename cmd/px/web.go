@@ -158,15 +158,11 @@ func newWebServer(addr, monitoringAddr string, opts webd.Options) (*webServer, e
 	case opts.Certificate != nil:
 		s.link = "https" + strings.TrimPrefix(s.link, "http")
 	}
-	isLocal := isLocalhost(&url.URL{Host: listener.Addr().String()}) && (opts.URL == nil || isLocalhost(opts.URL))
+	isLocal := cmdline.IsLocalhost(&url.URL{Host: listener.Addr().String()}) && (opts.URL == nil || cmdline.IsLocalhost(opts.URL))
 	if s.exposed = !isLocal && !opts.IsSecure(); s.exposed {
 		opts.Logger.Warn(plainHTTPWarning)
 	}
 	return s, nil
-}
-
-func isLocalhost(u *url.URL) bool {
-	return slices.Contains([]string{"localhost", "127.0.0.1", "::1"}, u.Hostname())
 }
 
 func (s *webServer) readyLine() string {

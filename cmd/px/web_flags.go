@@ -15,7 +15,6 @@ import (
 	"positivity-exchange/cmd/internal/gateway/webd"
 	"positivity-exchange/cmd/internal/machine"
 	"positivity-exchange/comms/tlsconn"
-	"positivity-exchange/comms/wsconn"
 )
 
 // webURLFlag returns the flag that tells a node where the web client is.
@@ -49,25 +48,6 @@ func oldURLFlag() cli.Flag {
 		"current URL. Separate several URLs with commas. See px help networking (default: off)")
 }
 
-// parseOldURLs parses the value of --old-url.
-func parseOldURLs(list string) (urls []*url.URL, err error) {
-	for text := range strings.SplitSeq(list, ",") {
-		u, err := parseOrigin("old-url", strings.TrimSpace(text))
-		if err != nil {
-			return nil, err
-		}
-		if u != nil {
-			urls = append(urls, u)
-		}
-	}
-	return urls, nil
-}
-
-// canServeBoth reports whether a gateway can serve an old URL too. It has one listener, and tells the URLs apart by name.
-func canServeBoth(current, old *url.URL) bool {
-	return current != nil && current.Scheme == old.Scheme && current.Hostname() != old.Hostname()
-}
-
 func trustedProxyFlag() cli.Flag {
 	return &cli.StringSliceFlag{
 		Name: "trusted-proxy", EnvVars: []string{cmdline.EnvName("trusted-proxy")},
@@ -77,23 +57,7 @@ func trustedProxyFlag() cli.Flag {
 
 // parseWebURL returns the URL in a flag, written as browsers write an origin, or nil if the flag is not set.
 func parseWebURL(c *cli.Context, flag string) (*url.URL, error) {
-	return parseOrigin(flag, c.String(flag))
-}
-
-// parseOrigin is parseWebURL for a value of the flag.
-func parseOrigin(flag, value string) (*url.URL, error) {
-	text := strings.ToLower(strings.TrimRight(value, "/"))
-	if text == "" || text == "off" {
-		return nil, nil
-	}
-	u, err := url.Parse(text)
-	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "" || text != u.Scheme+"://"+u.Host {
-		return nil, cmdline.Usagef("--%s %q: use a URL without a path, such as https://chat.example.org", flag, value)
-	}
-	if u, err = wsconn.Origin(text); err != nil {
-		return nil, cmdline.Usagef("--%s %q: %v", flag, value, err)
-	}
-	return u, nil
+	return cmdline.ParseOrigin(flag, c.String(flag))
 }
 
 // webOptions returns the options that px web and px up share, and loads the certificate. urlFlag names the flag with
@@ -103,11 +67,11 @@ func webOptions(c *cli.Context, urlFlag string, logger *slog.Logger) (opts webd.
 	if opts.URL, err = parseWebURL(c, urlFlag); err != nil {
 		return opts, err
 	}
-	if opts.OldURLs, err = parseOldURLs(c.String("old-url")); err != nil {
+	if opts.OldURLs, err = cmdline.ParseOldURLs(c.String("old-url")); err != nil {
 		return opts, err
 	}
 	for _, old := range opts.OldURLs {
-		if !canServeBoth(opts.URL, old) {
+		if !cmdline.CanServeBoth(opts.URL, old) {
 			return opts, cmdline.Usagef("--old-url %s requires --%s with the same scheme and another host name", old, urlFlag)
 		}
 	}
