@@ -12,6 +12,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/cmd/internal/cmdline"
+	"positivity-exchange/cmd/internal/setup"
 )
 
 // withOptionLineCheck extends the --check-config of all servers to the whole configuration file.
@@ -47,22 +48,22 @@ func checkConfigFile(c *cli.Context, checkFlagsAlone cli.ActionFunc) error {
 	}
 	warnOfUnknownLines(c, config)
 	hasOwnLine := false
-	for _, line := range optionLines() {
-		args := cmdline.SplitOptions(config[line.variable])
+	for _, line := range setup.OptionLines() {
+		args := cmdline.SplitOptions(config[line.Variable])
 		if len(args) == 0 {
 			continue
 		}
-		isOwn := line.command == c.Command.Name
+		isOwn := line.Command == c.Command.Name
 		if isOwn {
 			hasOwnLine = true
 			args = append(args, c.Lineage()[1].Args().Tail()...)
 		}
-		switch err := checkUnitFlags(c, line.command, args); {
+		switch err := checkUnitFlags(c, line.Command, args); {
 		case err == nil:
 		case isOwn || errors.Is(err, cmdline.ErrUsage):
-			return fmt.Errorf("%s in %s: %w", line.variable, c.String("env-file"), err)
+			return fmt.Errorf("%s in %s: %w", line.Variable, c.String("env-file"), err)
 		case !errors.Is(err, errNoSecret): // The unit may not be in use on this host. The first start generates the secret.
-			fmt.Fprintf(c.App.ErrWriter, "px: warning: the unit that uses %s cannot start: %v\n", line.variable, err)
+			fmt.Fprintf(c.App.ErrWriter, "px: warning: the unit that uses %s cannot start: %v\n", line.Variable, err)
 		}
 	}
 	if hasOwnLine {
@@ -116,10 +117,10 @@ func warnOfUnknownVariables(c *cli.Context) {
 
 // warnOfUnknownLines reports the variables of a file that resemble a setting, but lack the prefix PX_. Others, such as
 // TZ, are meant for the units' environment.
-func warnOfUnknownLines(c *cli.Context, config unitConfig) {
+func warnOfUnknownLines(c *cli.Context, config map[string]string) {
 	var known []string
-	for _, line := range optionLines() {
-		known = append(known, line.variable)
+	for _, line := range setup.OptionLines() {
+		known = append(known, line.Variable)
 	}
 	for _, name := range slices.Sorted(maps.Keys(config)) {
 		if strings.HasPrefix(name, "PX_") || slices.Contains(known, name) {

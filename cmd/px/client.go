@@ -34,7 +34,7 @@ func clientCommand() *cli.Command {
 			cmdline.StringFlag("room", "", "open `ROOM` at startup (default: the room that you last had open, or else the room in the configuration file)"),
 			cmdline.BoolFlag("connect", "prompt for the username and the server before connecting"),
 			cmdline.BoolFlag("plain", "print plain lines of text instead of the full-screen interface; use this with screen readers and pipes"),
-			cmdline.StringFlag("config", "", "configuration `FILE` (default: "+profile.ConfigPath()+")"),
+			cmdline.FileFlag("config", "configuration `FILE` (default: "+profile.ConfigPath()+")"),
 			cmdline.StringFlag("profile", "", "use the settings in the section [profiles.`NAME`] of the configuration file"),
 			cmdline.BoolFlag("check-config", "check the configuration file for errors and exit"),
 			cmdline.BoolFlag("print-config", "print a sample configuration with all settings and their defaults, and exit"),

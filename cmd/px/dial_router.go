@@ -127,7 +127,7 @@ func explainLogin(e *client.LoginError, opts client.Options) error {
 
 // keyFlag returns the --key flag of commands that log in to an account.
 func keyFlag() cli.Flag {
-	return cmdline.StringFlag("key", "", "`FILE` with the account's private key (default: the key that px saved on this device for the account)")
+	return cmdline.FileFlag("key", "`FILE` with the account's private key (default: the key that px saved on this device for the account)")
 }
 
 // loginKey returns the user's private key, or nil for a guest.

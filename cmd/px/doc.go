@@ -3,8 +3,8 @@
 //
 // This package handles flags, wiring, signals, exit codes and output. It does not implement the servers or the
 // client: cmd/internal/app runs cluster nodes, client/tui draws the screen, and package client provides the
-// connections. The logic of larger commands is below cmd/internal: admin has the operator actions, and pipe has px send
-// and px tail. cmdline has the shared flag helpers and prompts, and service has signals and log files.
+// connections. The logic of larger commands is below cmd/internal: admin has the operator actions, setup has px setup,
+// and pipe has px send and px tail. cmdline has the shared flag helpers and prompts, and service has signals and log files.
 //
 // Start with commands.go, which lists the commands. main turns signals into context cancellation and calls cmdline.Run,
 // which selects the command and parses its flags. checkFlags rejects invalid values before anything is

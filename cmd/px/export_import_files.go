@@ -80,15 +80,15 @@ func checkFilesDir(c *cli.Context) error {
 	return err
 }
 
-// importFiles restores the files of the cluster's messages from the directory of --files. Without that flag, it only
-// warns if files are missing.
-func importFiles(c *cli.Context) error {
+// importFiles restores the files of the cluster's messages from dir. If that is empty, it only warns if files are
+// missing.
+func importFiles(c *cli.Context, dir string) error {
 	log, err := openStorageWith(c, openExistingLog)
 	if err != nil {
 		return err
 	}
 	defer log.Close()
-	dir, opts := c.String("files"), transfer.Options{Partitions: membership.Partitions}
+	opts := transfer.Options{Partitions: membership.Partitions}
 	if dir == "" { // The cluster is its own backup, so nothing is copied.
 		report, err := transfer.ImportFiles(c.Context, log, roomlog.Files(log), opts)
 		if len(report.Lost) > 0 {

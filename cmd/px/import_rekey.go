@@ -23,29 +23,40 @@ import (
 func restoreFlags() []cli.Flag {
 	return []cli.Flag{
 		&cli.StringFlag{Name: "backup-secret", Usage: "`FILE` with the secret that the cluster had at the time of the export (default: the export's file name plus \".secret\", if that file exists)"},
-		cmdline.StringFlag("secret-file", "", "`FILE` with the secret that the restored cluster will use (default: PX_SECRET, else the file \"secret\" in the data directory, which is generated if it is missing)"),
+		cmdline.FileFlag("secret-file", "`FILE` with the secret that the restored cluster will use (default: PX_SECRET, else the file \"secret\" in the data directory, which is generated if it is missing)"),
 	}
 }
 
 // importer is the function with which px import loads the rooms into storage.
 type importer = func(context.Context, roomlog.Log, string, transfer.Options) (transfer.Summary, error)
 
-// runImport imports the rooms with load. If the secret of the exported cluster is known, it then moves the imported
-// cluster from that secret to the one that the flags select.
+// importSource is what accompanies an export.
+type importSource struct {
+	secret membership.Secret // of the exported cluster; zero if it is unknown
+	files  string            // the directory with the uploaded files, or ""
+}
+
+// runImport is importFrom for the source that the flags of px import name.
 func runImport(c *cli.Context, done string, open func(app.Config) (roomlog.Log, error), load importer) error {
 	former, err := readBackupSecret(c)
 	if err != nil {
 		return err
 	}
+	return importFrom(c, importSource{former, c.String("files")}, done, open, load)
+}
+
+// importFrom imports the rooms with load. If the secret of the exported cluster is known, it then moves the imported
+// cluster from that secret to the one that the flags select.
+func importFrom(c *cli.Context, from importSource, done string, open func(app.Config) (roomlog.Log, error), load importer) error {
 	if err := createPackageData(c.String("data")); err != nil {
 		return err
 	}
-	err = runTransfer(c, done, allowUnfinishedImport(open), func(ctx context.Context, log roomlog.Log, path string, opts transfer.Options) (transfer.Summary, error) {
+	err := runTransfer(c, done, allowUnfinishedImport(open), func(ctx context.Context, log roomlog.Log, path string, opts transfer.Options) (transfer.Summary, error) {
 		sum, err := load(ctx, log, path, opts)
-		if err != nil || former.Present == nil {
+		if err != nil || from.secret.Present == nil {
 			return sum, err
 		}
-		if err := rekey(c, log, former, opts.Note); err != nil {
+		if err := rekey(c, log, from.secret, opts.Note); err != nil {
 			return sum, fmt.Errorf("the rooms were imported, but the secret cannot be replaced: %w; do not start the cluster, and repeat the import into empty storage", err)
 		}
 		return sum, nil
@@ -53,7 +64,7 @@ func runImport(c *cli.Context, done string, open func(app.Config) (roomlog.Log, 
 	if err != nil {
 		return err
 	}
-	return importFiles(c)
+	return importFiles(c, from.files)
 }
 
 // readBackupSecret returns the secret that belongs to the export, or the zero Secret if there is none. It also checks

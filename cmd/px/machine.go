@@ -26,7 +26,7 @@ func machineCommand() *cli.Command {
 		Description: "Run these commands on a machine that was started with px up --machine ADDR or px up --join TOKEN. See px help clustering.",
 		Subcommands: []*cli.Command{{
 			Name: "token", Usage: "print a token with which machines can join the cluster", UsageText: "px machine token [OPTIONS]\nexample: px machine token\nexample: px machine token --expires 10m",
-			Description: "Run px up --join TOKEN on each new machine. Any number of machines can use the token until it expires or the " +
+			Description: "Run px up --join TOKEN on each new machine, or with the package, sudo px setup --join TOKEN. Any number of machines can use the token until it expires or the " +
 				"cluster secret is rotated. A machine that joins receives the cluster secret, so keep the token private.\n\n--json prints an object with the keys \"token\" and \"expires\" (a time in RFC 3339 format).",
 			Flags:  append(secretFlags(), cmdline.TimeFlag("expires", defaultTokenLifetime, "make the token expire after `TIME`"), objectJSONFlag()),
 			Action: withoutArgs(withMachines(printJoinToken)),
@@ -94,7 +94,11 @@ func printJoinToken(c *cli.Context, machines *admin.Machines) error {
 	}
 	_, err := fmt.Fprintln(c.App.Writer, token.Encode())
 	if cmdline.IsTerminal(c.App.Writer) {
-		fmt.Fprintf(os.Stderr, "px: run px up --join TOKEN on each new machine within %s\n", cmdline.ShortDuration(c.Duration("expires")))
+		command := "px up"
+		if _, isPackaged := unitConfigOf(c); isPackaged {
+			command = "sudo px setup"
+		}
+		fmt.Fprintf(os.Stderr, "px: run %s --join TOKEN on each new machine within %s\n", command, cmdline.ShortDuration(c.Duration("expires")))
 	}
 	return err
 }

@@ -25,7 +25,7 @@ func secretFlags() []cli.Flag {
 const clusterAccessHeading = "Cluster access"
 
 func secretFileFlag() cli.Flag {
-	return cmdline.StringFlag("secret-file", "", "`FILE` with the cluster secret (default: the secret in the variable PX_SECRET if that is set, otherwise the file \"secret\" in the data directory)")
+	return cmdline.FileFlag("secret-file", "`FILE` with the cluster secret (default: the secret in the variable PX_SECRET if that is set, otherwise the file \"secret\" in the data directory)")
 }
 
 var errNoSecret = errors.New("there is no cluster secret")

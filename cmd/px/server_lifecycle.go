@@ -7,7 +7,6 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
-	"strings"
 	"sync"
 
 	"github.com/urfave/cli/v2"
@@ -82,7 +81,7 @@ func commandLine(c *cli.Context, store string) string {
 		case *cli.StringSliceFlag:
 			values = withoutTokens(c.StringSlice(name))
 		case *cli.StringFlag:
-			if isPath := strings.Contains(f.Usage, "`FILE`") || strings.Contains(f.Usage, "`DIR`"); isPath && values[0] != "" {
+			if isPath := f.TakesFile || name == "data"; isPath && values[0] != "" {
 				values[0], _ = filepath.Abs(values[0]) // the file was already found, so its path can be resolved
 			}
 		}

@@ -27,13 +27,13 @@ import (
 func nodeFlags() []cli.Flag {
 	return slices.Concat([]cli.Flag{
 		dataFlag("keep the cluster's data in `DIR`. Nodes that use the same directory find each other without --join"),
-		cmdline.StringFlag("rooms", "", "JSON `FILE` with the initial rooms of a new cluster (default: 24 built-in rooms)"),
+		cmdline.FileFlag("rooms", "JSON `FILE` with the initial rooms of a new cluster (default: 24 built-in rooms)"),
 		cmdline.StringFlag("retention", "", "permanently delete messages older than `TIME`, such as 30d. This flag does not apply to private rooms, direct messages, or rooms that have their own retention period (default: off)"),
 		webURLFlag(),
 		logLevelFlag("info"),
 		checkConfigFlag(),
 	}, cmdline.Group("Cluster",
-		cmdline.StringFlag("secret-file", "", "`FILE` with the cluster secret (default: PX_SECRET, else the file \"secret\" in the data directory, which px generates when it first starts)"),
+		cmdline.FileFlag("secret-file", "`FILE` with the cluster secret (default: PX_SECRET, else the file \"secret\" in the data directory, which px generates when it first starts)"),
 		cmdline.StringFlag("advertise", "", "`ADDR` at which other nodes and clients reach this node, if it differs from the listen address"),
 		cmdline.StringFlag("gossip", "", "listen on `ADDR` for gossip, the protocol with which nodes find and monitor each other (default: 127.0.0.1:7946 or the next free port)"),
 		&cli.StringSliceFlag{Name: "join", Usage: "join the cluster through the node with gossip address `ADDR`; may be repeated. For px up, the value may instead be a join token, which px machine token prints", EnvVars: []string{cmdline.EnvName("join")}},
@@ -86,7 +86,7 @@ func pushFlags() []cli.Flag {
 		cmdline.BoolFlag("web-push", "let shards send notifications to browsers, through the push services of Apple, Google, Microsoft and Mozilla. Requires --web-url with https. See px help notifications."),
 		&cli.StringSliceFlag{Name: "web-push-host", Usage: "with --web-push, also allow the push service `HOST`; may be repeated, and accepts networks like --push-host (default: off)", EnvVars: []string{cmdline.EnvName("web-push-host")}},
 		&cli.StringSliceFlag{Name: "push-host", Usage: "let shards send push notifications to the push server `HOST`, such as ntfy.sh; may be repeated. If HOST resolves to a private IP address, also allow its network, as in --push-host 10.0.0.0/8 (default: off)", EnvVars: []string{cmdline.EnvName("push-host")}},
-		cmdline.StringFlag("push-token-file", "", "`FILE` with ntfy access tokens; each line has the URL of an ntfy server and the token for that server, such as https://ntfy.sh tk_abc"),
+		cmdline.FileFlag("push-token-file", "`FILE` with ntfy access tokens; each line has the URL of an ntfy server and the token for that server, such as https://ntfy.sh tk_abc"),
 		&cli.DurationFlag{Name: "push-delay", Value: app.DefaultPushDelay, Usage: "send a push notification if a message is still unread after `TIME`", EnvVars: []string{cmdline.EnvName("push-delay")}},
 	)
 }

@@ -38,7 +38,11 @@ func prepareUp(c *cli.Context, cfg app.Config, joins bool) error {
 	if state != nil {
 		cfg.Cluster = state.Cluster
 	}
-	if err := prepareStorage(c.Context, cfg); !errors.Is(err, accounts.ErrSetUp) {
+	log, err := app.OpenLog(cfg)
+	if err == nil {
+		err = errors.Join(app.PrepareSetup(c.Context, log), log.Close())
+	}
+	if !errors.Is(err, accounts.ErrSetUp) {
 		return markIfPermanent(ignoreCanceled(c.Context, err))
 	}
 	return nil

@@ -31,8 +31,8 @@ func shardCommand() *cli.Command {
 				return err
 			}
 			cfg.Name, cfg.Listen, cfg.ShardsOnly = c.String("name"), c.String("listen"), true
-			if config := unitConfigOf(c); config != nil && cfg.TLS.Cert != "" {
-				cfg.Public = config.router(c.App).public // The shards may then share the router's certificate.
+			if config, ok := unitConfigOf(c); ok && cfg.TLS.Cert != "" {
+				cfg.Public = unitRouter(config).public // The shards may then share the router's certificate.
 			}
 			cfg.RestartCommand = service.RestartCommand(commandLine(c, cfg.StoreLocation()))
 			if cfg, err = joinLocalMachine(c, cfg); err != nil {

@@ -26,7 +26,7 @@ func oidcFlags() []cli.Flag {
 		cmdline.StringFlag("oidc-issuer", "", "let users sign in at the OpenID Connect provider with the issuer `URL`. See px help sso.md (default: off)"),
 		cmdline.StringFlag("oidc-previous-issuer", "", "earlier issuer `URL` of the same provider; its users keep their accounts (default: off)"),
 		cmdline.StringFlag("oidc-client-id", "", "`ID` under which px is registered at the provider"),
-		cmdline.StringFlag("oidc-client-secret-file", "", "`FILE` with the client secret (default: none, for a public client)"),
+		cmdline.FileFlag("oidc-client-secret-file", "`FILE` with the client secret (default: none, for a public client)"),
 		cmdline.StringFlag("oidc-scopes", "openid profile email", "`SCOPES` to request, separated by spaces"),
 		rules("oidc-allow", "admit the users who match `CLAIM=VALUE`, or \"any\" for everyone whom the provider authenticates; required, and may be repeated"),
 		rules("oidc-operator", "at each sign-in, grant the operator role to the users who match `CLAIM=VALUE`, and revoke it from all others; may be repeated (default: off)"),

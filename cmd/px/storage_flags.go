@@ -20,7 +20,7 @@ import (
 // the nats command.
 func storeFlags() []cli.Flag {
 	file := func(name, theirs, usage string) cli.Flag {
-		return &cli.StringFlag{Name: name, Usage: usage, EnvVars: []string{cmdline.EnvName(name), theirs}}
+		return &cli.StringFlag{Name: name, Usage: usage, TakesFile: true, EnvVars: []string{cmdline.EnvName(name), theirs}}
 	}
 	return append(cmdline.Group("Storage",
 		cmdline.StringFlag("store", "", "`URL` of the external NATS servers that store the rooms, in the form nats://host[,host...] (default: rooms are stored in the data directory)"),

@@ -19,12 +19,13 @@ import (
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/cmd/internal/machine"
 	"positivity-exchange/cmd/internal/service"
+	"positivity-exchange/cmd/internal/setup"
 	"positivity-exchange/comms/server/filestore"
 )
 
 // The configuration file and the system user of the package.
 const (
-	packageConfig = "/etc/px.conf"
+	packageConfig = setup.ConfigFile
 	packageUser   = "px"
 )
 
@@ -56,10 +57,10 @@ func loadPackageConfig(c *cli.Context) error {
 		delete(variables, "PX_TLS")
 		delete(variables, "PX_TLS_CA")
 	}
-	config := unitConfig(variables)
+	config := setup.Config{Values: variables, Commands: c.App}
 	for _, f := range storageAccessFlags() { // They may be in an option line instead of a variable.
 		name := f.Names()[0]
-		if value := config.nodeFlag(c.App, name); value != "" && name != "log-level" {
+		if value := config.NodeFlag(name); value != "" && name != "log-level" {
 			variables[cmdline.EnvName(name)] = value
 		}
 	}

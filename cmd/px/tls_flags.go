@@ -29,13 +29,13 @@ func withTLS(commands []*cli.Command) []*cli.Command {
 		switch {
 		case cmdline.FindFlag(c, "gossip") != nil:
 			c.Flags = append(c.Flags, cmdline.Group("TLS",
-				cmdline.StringFlag("tls-cert", "", "`FILE` with this node's TLS certificate and its chain (PEM). If this flag is set, clients and other nodes must connect with TLS"),
-				cmdline.StringFlag("tls-key", "", "`FILE` with the private key for the certificate in --tls-cert"),
-				cmdline.StringFlag("tls-ca", "", "`FILE` with the CA certificates that this node uses to verify the certificates of other nodes (default: the system's CA certificates)"))...)
+				cmdline.FileFlag("tls-cert", "`FILE` with this node's TLS certificate and its chain (PEM). If this flag is set, clients and other nodes must connect with TLS"),
+				cmdline.FileFlag("tls-key", "`FILE` with the private key for the certificate in --tls-cert"),
+				cmdline.FileFlag("tls-ca", "`FILE` with the CA certificates that this node uses to verify the certificates of other nodes (default: the system's CA certificates)"))...)
 		case cmdline.FindFlag(c, "router") != nil:
 			flags := cmdline.Group(connectionHeading,
 				cmdline.BoolFlag("tls", "connect with TLS, and verify the server with the system's CA certificates"),
-				cmdline.StringFlag("tls-ca", "", "connect with TLS, and verify the server with the CA certificates in `FILE` (PEM)"))
+				cmdline.FileFlag("tls-ca", "connect with TLS, and verify the server with the CA certificates in `FILE` (PEM)"))
 			if router, ok := cmdline.FindFlag(c, "router").(*cli.StringFlag); ok && router.Hidden {
 				cmdline.Hide(flags...)
 			}

@@ -24,7 +24,7 @@ import (
 func machineFlags() []cli.Flag {
 	return cmdline.Group("Several machines",
 		cmdline.StringFlag("machine", "", "make this machine part of a cluster of several machines. `ADDR` (HOST or HOST:PORT) is the address at which the other machines reach this one. With --join TOKEN, this flag is optional: px then uses the local IP address of its connection to the cluster"),
-		cmdline.StringFlag("join-file", "", "like --join TOKEN, but read the token from `FILE`"),
+		cmdline.FileFlag("join-file", "like --join TOKEN, but read the token from `FILE`"),
 		cmdline.BoolFlag("no-store", "run only a shard on this machine, with no router and no replicas of the cluster's data. Requires a join token"),
 		cmdline.StringFlag("replaces", "", "join the cluster as the replacement for the permanently lost machine `NAME`. Requires a join token"),
 		cmdline.IgnoreEnvironment(cmdline.BoolFlag("new-cluster", "run a new cluster at the address in --machine, even if the machines of an earlier cluster keep calling that address")),
@@ -116,7 +116,7 @@ func runMachine(c *cli.Context, opts agent.Options) error {
 	if err != nil {
 		return err
 	}
-	opts.Setup = func() (machine.Setup, error) { return sharedSetup(c.App, unitConfigOf(c)) }
+	opts.Setup = func() (machine.Setup, error) { return sharedSetup(environmentConfig(c.App)) }
 	opts.OnWaiting = service.NotifySystemd // The wait for other machines may exceed any start timeout.
 	opts.OnChecking, opts.Restart, opts.Abort = service.ExtendStartTimeout, service.Restart, service.Abort
 	a, err := agent.New(c.Context, cfg, opts)

@@ -52,8 +52,8 @@ func webCommand() *cli.Command {
 			checkConfigFlag(),
 			logLevelFlag("info"),
 		}, cmdline.Group("TLS for browsers", append([]cli.Flag{
-			cmdline.StringFlag("tls-cert", "", "serve HTTPS with the certificate in `FILE` (PEM, with its chain)"),
-			cmdline.StringFlag("tls-key", "", "`FILE` with the private key of the certificate"),
+			cmdline.FileFlag("tls-cert", "serve HTTPS with the certificate in `FILE` (PEM, with its chain)"),
+			cmdline.FileFlag("tls-key", "`FILE` with the private key of the certificate"),
 		}, acmeFlags("url")...)...), oidcFlags(), cmdline.Group("Limits",
 			&cli.IntFlag{Name: "max-sessions", Value: defaultWebSessions, Usage: "allow at most `N` connected browser tabs in total, and at most N/2 from one IP address", EnvVars: []string{cmdline.EnvName("max-sessions")}},
 			limitExemptFlag(),

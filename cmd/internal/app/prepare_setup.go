@@ -38,6 +38,16 @@ func PrepareSetup(ctx context.Context, log roomlog.Log) error {
 	return storeSetupMarker(ctx, log)
 }
 
+// CheckSetup returns nil if the server awaits its first operator, and otherwise accounts.ErrSetUp or
+// accounts.ErrNotSetUp. It changes nothing.
+func CheckSetup(ctx context.Context, log roomlog.Log) error {
+	names := accounts.NewUnloaded()
+	if err := query.ReadAccounts(ctx, log, membership.Partition(accounts.Room), names); err != nil {
+		return err
+	}
+	return names.CheckSetup()
+}
+
 // Operators returns the names of the operators who can log in.
 func Operators(ctx context.Context, log roomlog.Log) ([]string, error) {
 	names := accounts.New()

@@ -17,7 +17,7 @@ import (
 
 // EnvFileFlag returns the --env-file flag. Run loads the file before it parses the other flags.
 func EnvFileFlag() cli.Flag {
-	return StringFlag("env-file", "", "read settings from `FILE`, such as /etc/px.conf, which has one PX_ variable per line. Flags and environment variables override the settings in the file")
+	return FileFlag("env-file", "read settings from `FILE`, such as /etc/px.conf, which has one PX_ variable per line. Flags and environment variables override the settings in the file")
 }
 
 // loadEnvFile applies the file that --env-file or its variable names. args is the result of FlagsFirst.
@@ -46,7 +46,7 @@ func ReadEnvFile(path string) (map[string]string, error) {
 	if err != nil {
 		return nil, fmt.Errorf("cannot read --env-file: %w", err)
 	}
-	variables, err := parseEnvFile(string(text))
+	variables, err := ParseEnvFile(string(text))
 	if err != nil {
 		return nil, Usagef("--env-file %s: %v", path, err)
 	}
@@ -143,9 +143,9 @@ func Quote(text string) string {
 // assignment matches the start of a line that sets a variable.
 var assignment = regexp.MustCompile(`^(?:export\s+)?([A-Za-z_]\w*)[ \t]*=[ \t]*`)
 
-// parseEnvFile returns the variables of a file in the format of systemd's EnvironmentFile. Errors never quote the
+// ParseEnvFile returns the variables of a file in the format of systemd's EnvironmentFile. Errors never quote the
 // file, which may contain secrets.
-func parseEnvFile(text string) (map[string]string, error) {
+func ParseEnvFile(text string) (map[string]string, error) {
 	text = textfile.NormalizeLineEnds(text)
 	variables := map[string]string{}
 	for rest := text; ; {

@@ -19,7 +19,7 @@ func TestParseEnvFile(t *testing.T) {
 		"PX_A=1\nhunter2":                             "line 2: expected NAME=VALUE",
 		"\n\nPX_A=\"hunter2":                          "line 3: the closing quote is missing",
 	} {
-		variables, err := parseEnvFile(text)
+		variables, err := ParseEnvFile(text)
 		got := fmt.Sprint(variables)
 		if err != nil {
 			got = err.Error()
@@ -34,11 +34,11 @@ func TestParseEnvFile(t *testing.T) {
 func FuzzEnvFileValue(f *testing.F) {
 	f.Add("PX_A=\"a\\\"\n'b' \\")
 	f.Fuzz(func(t *testing.T, value string) {
-		if variables, err := parseEnvFile(value); err != nil && variables != nil {
+		if variables, err := ParseEnvFile(value); err != nil && variables != nil {
 			t.Errorf("got both %v and %v", variables, err)
 		}
 		value = strings.ReplaceAll(value, "\r", "")
-		variables, err := parseEnvFile("PX_A=" + Quote(value))
+		variables, err := ParseEnvFile("PX_A=" + Quote(value))
 		if err != nil || variables["PX_A"] != value {
 			t.Errorf("%q was read as %q, %v", value, variables["PX_A"], err)
 		}

@@ -16,6 +16,13 @@ func StringFlag(name, value, usage string) *cli.StringFlag {
 	return &cli.StringFlag{Name: name, Value: value, Usage: usage, EnvVars: []string{EnvName(name)}}
 }
 
+// FileFlag returns a StringFlag whose value is the path of a file.
+func FileFlag(name, usage string) *cli.StringFlag {
+	flag := StringFlag(name, "", usage)
+	flag.TakesFile = true
+	return flag
+}
+
 // BoolFlag returns a boolean flag that can also be set with its PX_ environment variable.
 func BoolFlag(name, usage string) *cli.BoolFlag {
 	return &cli.BoolFlag{Name: name, Usage: usage, DisableDefaultText: true, EnvVars: []string{EnvName(name)}}

@@ -14,8 +14,8 @@ type Endpoint[Request, Reply any] string
 const (
 	// Enroll checks that a machine could join, and returns what it needs for that. It changes nothing.
 	Enroll Endpoint[JoinRequest, Enrollment] = "/v1/enroll"
-	// GetSetup returns the configuration that px setup copies to a new machine.
-	GetSetup Endpoint[struct{}, Setup] = "/v1/setup"
+	// GetSetup returns the configuration that px setup copies to a new machine. It reads only the request's Replaces.
+	GetSetup Endpoint[JoinRequest, Setup] = "/v1/setup"
 	// Admit adds a machine to the roster. It is idempotent.
 	Admit Endpoint[JoinRequest, Roster] = "/v1/admit"
 	// Sync exchanges reports between two machines.

@@ -36,10 +36,11 @@ func CheckStart(r io.Reader, partitions int) (io.Reader, error) {
 	return io.MultiReader(&start, r), nil
 }
 
-// NewestRecord returns the time of an export's newest record, or an error if the export is truncated.
-func NewestRecord(r io.Reader, partitions int) (time.Time, error) {
+// NewestRecord returns the time of an export's newest record, and whether the export ended with an IncompleteError. It
+// returns an error if the export is truncated.
+func NewestRecord(r io.Reader, partitions int) (at time.Time, isIncomplete bool, err error) {
 	in := newImportReader(r)
-	_, err := in.readHeader(partitions)
+	_, err = in.readHeader(partitions)
 	var newest int64
 	for err == nil {
 		var line any
@@ -48,8 +49,8 @@ func NewestRecord(r io.Reader, partitions int) (time.Time, error) {
 		case *recordLine:
 			newest = max(newest, line.Time)
 		case *totalLine:
-			return time.UnixMilli(newest), nil
+			return time.UnixMilli(newest), line.Incomplete, nil
 		}
 	}
-	return time.Time{}, err
+	return time.Time{}, false, err
 }

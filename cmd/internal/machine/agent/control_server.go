@@ -94,7 +94,12 @@ func (a *Agent) handleSetSecret(_ *http.Request, secret membership.Secret) (stru
 	return struct{}{}, machine.Reject(secret.Save(file))
 }
 
-func (a *Agent) handleGetSetup(*http.Request, struct{}) (machine.Setup, error) {
+func (a *Agent) handleGetSetup(r *http.Request, req machine.JoinRequest) (machine.Setup, error) {
+	if req.Replaces != "" { // A wrong name must be noticed before px setup changes the new machine.
+		if err := a.checkJoin(r.Context(), machine.JoinRequest{Replaces: req.Replaces}); err != nil {
+			return machine.Setup{}, err
+		}
+	}
 	if a.opts.Setup == nil {
 		return machine.Setup{}, nil
 	}

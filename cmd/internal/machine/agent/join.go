@@ -180,14 +180,15 @@ func (a *Agent) enroll(ctx context.Context) (state machine.State, err error) {
 	return state, state.Save(a.cfg.Data)
 }
 
-// FetchSetup asks the cluster of a token for the configuration of a new machine. It changes nothing.
-func FetchSetup(ctx context.Context, token machine.Token) (machine.Setup, error) {
+// FetchSetup asks the cluster of a token for the configuration of a new machine, and whether that may replace the
+// named machine. It changes nothing.
+func FetchSetup(ctx context.Context, token machine.Token, replaces string) (machine.Setup, error) {
 	client, err := machine.NewTokenClient(token)
 	if err != nil {
 		return machine.Setup{}, err
 	}
 	defer client.Close()
-	setup, err := machine.GetSetup.CallAny(ctx, client, token.Addrs, enrollTimeout, struct{}{})
+	setup, err := machine.GetSetup.CallAny(ctx, client, token.Addrs, enrollTimeout, machine.JoinRequest{Replaces: replaces})
 	if err != nil {
 		return setup, explainEnrollError(token, err)
 	}

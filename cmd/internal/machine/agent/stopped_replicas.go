@@ -59,7 +59,7 @@ func OpenIfStopped(ctx context.Context, cfg app.Config, tempDir string) (*Stoppe
 	if err != nil || state == nil || state.SQLite || !state.Roster.Replicated || state.Self().Stage == machine.Removed {
 		return nil, err
 	}
-	down, err := downStores(ctx, cfg, *state)
+	down, err := DownStores(ctx, cfg, *state)
 	stores := len(state.Roster.Stores())
 	if err != nil || 2*len(down) < stores {
 		return nil, err
@@ -83,8 +83,8 @@ func OpenIfStopped(ctx context.Context, cfg app.Config, tempDir string) (*Stoppe
 	return r, nil
 }
 
-// downStores returns the names of the machines with a store on which px does not run.
-func downStores(ctx context.Context, cfg app.Config, state machine.State) ([]string, error) {
+// DownStores returns the names of the machines with a store on which px does not run.
+func DownStores(ctx context.Context, cfg app.Config, state machine.State) ([]string, error) {
 	keys, err := cfg.MachineKeys(state.Name)
 	if err != nil {
 		return nil, err
