@@ -63,6 +63,7 @@ func (p *planner) planRecovery() error {
 	p.save(false)
 	if progress != imported {
 		p.add(Import, export, files, "")
+		p.advise("; fix the cause, and then repeat this command")
 		p.add(Write, progressFile, imported)
 	}
 	p.startUnits(true)
