@@ -35,7 +35,7 @@ repair() {
 	member fay user register "${terminal[@]}" --code "$(sudo px setup --url "https://$name" --acme)" fay
 	member fay send "${terminal[@]}" --user fay --room general --file /etc/os-release hello </dev/null
 	member fay bot create "${terminal[@]}" --user fay helpbot | grep -o 'pxbot_[^ ]*' >/srv/bot
-	sudo px webhook create alerts general >/srv/hook
+	sudo px webhook create alerts general | tee /srv/hook
 	browser hello gus "$(sudo px invite)"
 	sed -i /^ROUTER_OPTIONS/d /etc/px.conf
 	token=$(sudo px setup --machine "$net.1")
