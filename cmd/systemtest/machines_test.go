@@ -190,3 +190,14 @@ func TestLongOperatorToolsWorkOnThreeMachines(t *testing.T) {
 		t.Errorf("the restored file has %d bytes that differ from the original", len(got))
 	}
 }
+
+// A recovery leaves such a machine, and advises a rotation.
+func TestOnlyMachineRotatesItsSecret(t *testing.T) {
+	if testing.Short() {
+		t.Skip("starts a cluster")
+	}
+	t.Parallel()
+	h := newFirstMachineHost(t)
+	h.up()
+	h.px("secret", "rotate")
+}
