@@ -146,7 +146,10 @@ func (h *fakeHost) Do(ctx context.Context, step setup.Step) error {
 	case setup.PrepareStorage:
 		h.write(fakeData+"cluster.json", "private")
 	case setup.ExportReplicas:
-		h.write(args[0], h.read(fakeData+"store/replica"))
+		if h.read(fakeData+"store/replica") == "" {
+			return errors.New("there are no replicas")
+		}
+		h.write(args[0], fakeExport(1, intactEnd))
 	case setup.Import:
 		if len(h.running) > 0 || h.read(strings.TrimPrefix(args[0], h.Root)) == "" {
 			return errors.New("units are running, or the export has no rooms")

@@ -83,6 +83,12 @@ func (d Disk) do(step Step) error {
 		return os.Rename(d.path(args[0]), d.path(args[1]))
 	case MoveData:
 		return moveData(d.path("."), d.path(args[0]), args[1:])
+	case ReportEnd:
+		e, err := readExport(d.path(args[0]))
+		if err == nil {
+			fmt.Fprintf(d.Stderr, "px: recovering %s; any later messages, accounts and bans are lost\n", e)
+		}
+		return err
 	case ReportJoin:
 		return d.reportJoin()
 	}

@@ -35,7 +35,7 @@ func (p *planner) planRecovery() error {
 	old := oldDataPrefix + state.Name
 	p.add(Confirm, "Create a new cluster from this machine?",
 		"this machine leaves its cluster permanently, and serves the rooms alone",
-		"messages that had not reached this machine are lost, usually only those of the last seconds before the failure",
+		"messages that had not reached this machine are lost: those of the last seconds, or of any time when it was down",
 		"px must never start on the other machines again: two of them would accept messages that this server never receives",
 		"this machine's current data is kept in "+filepath.Join(p.Data, old))
 
@@ -62,6 +62,7 @@ func (p *planner) planRecovery() error {
 	p.addInheritedSettings(p.config, state.Settings)
 	p.save(false)
 	if progress != imported {
+		p.add(ReportEnd, export)
 		p.add(Import, export, files, "")
 		p.advise("; fix the cause, and then repeat this command")
 		p.add(Write, progressFile, imported)

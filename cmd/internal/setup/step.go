@@ -30,6 +30,7 @@ const (
 	Remove     Op = "remove"      // PATH, which may be a directory or missing
 	Rename     Op = "rename"      // PATH NEW
 	MoveData   Op = "move-data"   // DIR, and patterns for the entries of the data directory that do not move there
+	ReportEnd  Op = "report-end"  // EXPORT, of which it prints the time of the newest record
 	ReportJoin Op = "report-join" // fails unless the machine has joined
 )
 
