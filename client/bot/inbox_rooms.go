@@ -3,36 +3,37 @@ package bot
 import (
 	"cmp"
 	"context"
-	"errors"
 	"strings"
 	"time"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/follow"
+	"positivity-exchange/client/query"
 	"positivity-exchange/client/refusal"
 	"positivity-exchange/comms"
-	"positivity-exchange/comms/group"
+	"positivity-exchange/comms/roomlist"
 )
 
 // additionDelay is how much later a mention can add a bot to a room than a mention that was posted after it. The
 // shards send these additions separately, and repeat them after a failover.
 const additionDelay = 5 * time.Minute
 
-// applyFact handles a change in the personal room.
-func (in *inbox) applyFact(ctx context.Context, fact comms.Fact) error {
-	if room, isPosition := strings.CutPrefix(fact.Key, comms.FactInbox); isPosition {
-		if at, _ := comms.ParsePosition(fact.Value); at != nil && in.rooms[room] != nil {
+// applyPersonal handles an event of the personal room.
+func (in *inbox) applyPersonal(ctx context.Context, event client.Event) error {
+	steps := in.follower.Apply(in.personal, event, in)
+	if room, isPosition := strings.CutPrefix(steps.Fact.Key, comms.FactInbox); isPosition {
+		if at, _ := comms.ParsePosition(steps.Fact.Value); at != nil && in.rooms[room] != nil {
 			in.rooms[room].saved = at.Seq
 		}
-		return nil
 	}
-	if room, _ := listedRoom(fact); in.rooms[room] != nil {
-		return nil
-	}
-	if strings.HasPrefix(fact.Key, comms.FactJoined) || fact.PrivateRoom() != "" {
+	if steps.Reload || steps.Join != "" || steps.Leave != "" {
 		return in.sync(ctx)
 	}
 	return nil
 }
+
+// Membership implements follow.Rooms.
+func (in *inbox) Membership(room string) (isIn, isJoining bool) { return in.rooms[room] != nil, false }
 
 // sync joins the rooms in the account's room list, and leaves the others.
 func (in *inbox) sync(ctx context.Context) error {
@@ -40,12 +41,9 @@ func (in *inbox) sync(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	values, listed := map[string]string{}, map[string]uint64{}
+	values, listed := map[string]string{}, roomlist.Rooms(facts)
 	for _, fact := range facts {
 		values[fact.Key] = fact.Value
-		if room, after := listedRoom(fact); room != "" {
-			listed[room] = after
-		}
 	}
 	for room := range in.rooms {
 		if _, isListed := listed[room]; !isListed {
@@ -57,13 +55,10 @@ func (in *inbox) sync(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	for room, after := range listed {
-		if in.rooms[room] != nil {
-			continue
-		}
-		err := in.join(ctx, room, after, skipsHistory, values)
-		if errors.Is(err, client.ErrNoRoom) && comms.IsPrivate(room) {
-			err = in.forget(ctx, room)
+	for _, room := range in.follower.Missing(facts, in) {
+		err := in.join(ctx, room, listed[room], skipsHistory, values)
+		if follow.IsLost(room, err, true) {
+			err = in.forget(ctx, room, values)
 		}
 		if code := refusal.Code(err); err != nil && code != comms.CodeNoRoom && code != comms.CodeNotAllowed && code != comms.CodeTooMany {
 			return err
@@ -86,16 +81,16 @@ func (in *inbox) isFirstRunOfPerson(ctx context.Context, values map[string]strin
 	return len(list.People) == 1 && list.People[0].Owner == "", err
 }
 
-// forget removes a private room that has rejected the bot from its list. Another invitation would otherwise change
-// nothing there, and go unnoticed.
-func (in *inbox) forget(ctx context.Context, room string) (err error) {
-	for _, prefix := range []string{comms.FactInbox, comms.FactInvited, comms.FactRoom} {
-		err = cmp.Or(err, in.setFact(ctx, prefix+room, ""))
+// forget removes a private room that has rejected the bot from its list, and the position in it.
+func (in *inbox) forget(ctx context.Context, room string, values map[string]string) error {
+	err := in.setFact(ctx, comms.FactInbox+room, "")
+	for _, fact := range follow.Removals(room, func(key string) string { return values[key] }) {
+		err = cmp.Or(err, in.setFact(ctx, fact.Key, ""))
 	}
 	return err
 }
 
-// join follows a room from its stored position, or else stores where it starts. For listedAfter, see listedRoom.
+// join follows a room from its stored position, or else stores where it starts. For listedAfter, see roomlist.Entry.After.
 func (in *inbox) join(ctx context.Context, room string, listedAfter uint64, skipsHistory bool, values map[string]string) error {
 	stored, _ := comms.ParsePosition(values[comms.FactInbox+room])
 	start := stored
@@ -122,15 +117,15 @@ func (in *inbox) join(ctx context.Context, room string, listedAfter uint64, skip
 // findStart returns the number of the last record before those that concern the bot.
 func (in *inbox) findStart(ctx context.Context, room string, listedAfter uint64, skipsHistory bool) (uint64, error) {
 	isPrivate, newest := comms.IsPrivate(room), comms.History{Room: room, Before: comms.MaxSeq}
-	switch {
+	switch isDirect, err := in.isDirect(ctx, room); {
 	case skipsHistory:
-	case comms.RoomPeople(room) != nil, group.HasName(room):
-		return 0, nil
+	case isDirect, err != nil:
+		return 0, err
 	case !isPrivate:
 		newest.Before = listedAfter + 2
 	}
 	start, oldest := listedAfter, int64(0)
-	for rec, err := range records(ctx, in.session, newest) {
+	for rec, err := range query.Records(ctx, in.session, newest) {
 		fact, _ := rec.Fields.Fact()
 		oldest = cmp.Or(oldest, rec.Time-additionDelay.Milliseconds())
 		switch {

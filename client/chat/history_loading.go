@@ -5,8 +5,10 @@ import (
 	"slices"
 	"time"
 
+	"positivity-exchange/client/query"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/roles"
 )
 
 // This file loads history: records missed while offline, holes between loaded records, and pages that the user
@@ -222,10 +224,10 @@ func (h *historyLoader) loadReplyTargets() {
 		}
 		*h.st = h.st.WithOriginal(r.Name, comms.Record{Seq: seq})
 		h.effects.Start(func(ctx context.Context) func() {
-			page, err := s.History(ctx, comms.History{Room: r.Name, From: seq, Limit: 1})
+			original, err := query.Record(ctx, s, r.Name, seq)
 			return func() {
-				if err == nil && len(page.Records) == 1 && page.Records[0].Seq == seq && h.st.Room(r.Name) != nil {
-					*h.st = h.st.WithOriginal(r.Name, page.Records[0])
+				if err == nil && h.st.Room(r.Name) != nil {
+					*h.st = h.st.WithOriginal(r.Name, original)
 				}
 			}
 		})
@@ -321,7 +323,7 @@ func (h *historyLoader) fetchOwnerRole() {
 	setRole("") // prevent repeated requests
 	h.effects.Start(func(ctx context.Context) func() {
 		facts, err := s.Facts(ctx, r.Name)
-		owns := err == nil && slices.Contains(facts, comms.Fact{Key: comms.FactRole + s.User(), Value: comms.RoleOwner})
+		owns := err == nil && roles.In(facts).Has(s.User(), comms.RoleOwner)
 		if !owns && !comms.IsPrivate(r.Name) {
 			owns, _ = IsOperator(ctx, s) // After an error, the owner's keys are not offered.
 		}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/roomlist"
 )
 
 // Personal holds the account settings that all of a user's clients share. They are stored as key-value pairs (facts)
@@ -101,8 +102,10 @@ func (p Personal) LeavesUnread(room string) bool { return p.facts[comms.FactUnre
 // IsIn reports whether the user has joined a private room on any client.
 func (p Personal) IsIn(room string) bool { return p.facts[comms.FactRoom+room].Value != "" }
 
-// Joined returns the value of a public room's comms.FactJoined entry, or "" if there is none.
-func (p Personal) Joined(room string) string { return p.facts[comms.FactJoined+room].Value }
+// Entry returns a public room's entry in the room list.
+func (p Personal) Entry(room string) roomlist.Entry {
+	return roomlist.Parse(comms.Fact{Key: comms.FactJoined + room, Value: p.Value(comms.FactJoined + room)})
+}
 
 // Level returns a room's stored notification level, or "" if there is none.
 func (p Personal) Level(room string) string { return p.facts[comms.FactNotify+room].Value }
@@ -116,14 +119,9 @@ func (s State) withStoredLevel(room string) State {
 	return s.Update(room, func(r *Room) { r.Level = level })
 }
 
-// About returns the user's account settings that concern a room: joined, invited, starred, or marked as unread.
-func (p Personal) About(room string) (facts []comms.Fact) {
-	for _, key := range []string{comms.FactRoom + room, comms.FactInvited + room, comms.FactUnread + room, comms.FactStar + room} {
-		if fact, known := p.facts[key]; known {
-			facts = append(facts, fact)
-		}
-	}
-	return facts
+// Facts returns the account settings, sorted by key.
+func (p Personal) Facts() []comms.Fact {
+	return slices.SortedFunc(maps.Values(p.facts), func(a, b comms.Fact) int { return strings.Compare(a.Key, b.Key) })
 }
 
 // cachedPersonal returns a Personal that has only the ignore list and time zone.

@@ -16,6 +16,8 @@ import (
 	"positivity-exchange/client/state"
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/roles"
+	roomsetting "positivity-exchange/comms/setting"
 )
 
 // showRoom prints a room's roles and settings.
@@ -28,11 +30,11 @@ func showRoom(c *cli.Context, room string) error {
 	others, suspended := map[string]string{}, map[string][]string{}
 	var delegated, suspensions []string
 	for _, f := range facts {
-		if user, isRole := strings.CutPrefix(f.Key, comms.FactRole); isRole {
+		if user, isRole := roles.UserOf(f.Key); isRole {
 			names[f.Value] = append(names[f.Value], user)
-			roles, isDelegated := state.StatusOf(facts, user)
-			if len(roles) > 0 {
-				suspended[user], suspensions = roles, append(suspensions, user+" ("+strings.Join(roles, ", ")+")")
+			regains, isDelegated := state.StatusOf(facts, user)
+			if len(regains) > 0 {
+				suspended[user], suspensions = regains, append(suspensions, user+" ("+strings.Join(regains, ", ")+")")
 			}
 			if isDelegated {
 				delegated = append(delegated, user)
@@ -80,25 +82,14 @@ func showRoom(c *cli.Context, room string) error {
 	if len(delegated) > 0 {
 		rows = append(rows, [2]string{"cannot close", strings.Join(delegated, " ")})
 	}
-	for _, key := range []string{comms.FactTitle, comms.FactArchived, comms.FactReactions} {
-		if others[key] != "" {
-			rows = append(rows, [2]string{key, others[key]})
+	for _, s := range roomsetting.All() {
+		shown := s.Describe(others[s.Key], comms.InWords).Shown
+		if s.Format != roomsetting.Title { // A title is the user's text.
+			shown = terminalText(shown)
 		}
-	}
-	if slow := others[comms.FactSlow]; slow != "" {
-		rows = append(rows, [2]string{terminalText("slow mode"), "one message every " + slow + " s"})
-	}
-	if keeps := comms.Keeps(others[comms.FactKeeps]); keeps > 0 {
-		rows = append(rows, [2]string{terminalText("retention"), comms.InWords(keeps)})
-	}
-	if others[comms.FactTopics] != "" {
-		rows = append(rows, [2]string{terminalText("topic"), terminalText("only owners can change it")})
-	}
-	switch others[comms.FactPage] {
-	case comms.PageQuiet:
-		rows = append(rows, [2]string{"on the web", "yes; search engines leave it out"})
-	case comms.PageFound:
-		rows = append(rows, [2]string{"on the web", "yes; search engines find it"})
+		if shown != "" {
+			rows = append(rows, [2]string{terminalText(s.Label), shown})
+		}
 	}
 	return printTable(os.Stdout, func(w io.Writer) {
 		for _, row := range rows {
@@ -125,27 +116,17 @@ func describeWhoMayPost(value string, wording func(string) string) string {
 // roomFacts returns a room's settings and roles (its facts). For a private room it uses the cluster secret, or --user
 // if there is no secret.
 func roomFacts(c *cli.Context, room string) (facts []comms.Fact, err error) {
-	read := func(ctx context.Context, s *client.Session, operator *operator) (err error) {
-		if operator == nil {
-			facts, err = s.Facts(ctx, room)
-			return err
-		}
-		answer, err := operator.Ask(ctx, s, comms.ListFacts{Room: room})
-		list, _ := answer.(comms.RoomFacts)
-		facts = list.Facts
+	read := func(ctx context.Context, l login) error {
+		facts, err = l.Facts(ctx, room)
 		return err
 	}
-	if comms.IsPrivate(room) {
-		operator, err := newOperator(c)
-		if err == nil {
-			err = operator.query(room, func(ctx context.Context, s *client.Session) error { return read(ctx, s, operator) })
-			return facts, err
-		}
-		if c.String("user") == "" {
-			return nil, err
-		}
+	if !comms.IsPrivate(room) {
+		err = runAsAnyone(c, room, read)
+	} else if _, noSecret := newOperator(c); noSecret != nil {
+		err = runAuthorized(c, room, read)
+	} else {
+		err = runLoggedIn(c, "", "", room, read)
 	}
-	err = queryPublic(c, room, read)
 	return facts, err
 }
 
@@ -174,23 +155,11 @@ func confirmRoomChange(c *cli.Context, room string, fact comms.Fact) error {
 
 // changeRoom changes a room setting or role (a fact), as --user or with the cluster secret.
 func changeRoom(c *cli.Context, room string, fact comms.Fact) error {
-	if user := c.String("user"); user != "" {
-		return queryAs(c, user, room, func(ctx context.Context, s *client.Session) error {
-			if err := s.SetFactBecause(ctx, room, fact, c.String("reason")); err != nil {
-				return err
-			}
-			return printPageURL(ctx, s, room, fact)
-		})
-	}
-	operator, err := newOperator(c)
-	if err != nil {
-		return err
-	}
-	return operator.query(room, func(ctx context.Context, s *client.Session) error {
-		if err := operator.SetFact(ctx, s, room, fact); err != nil {
+	return runAuthorized(c, room, func(ctx context.Context, l login) error {
+		if err := l.SetFactBecause(ctx, room, fact, c.String("reason")); err != nil {
 			return err
 		}
-		return printPageURL(ctx, s, room, fact)
+		return printPageURL(ctx, l.session, room, fact)
 	})
 }
 

@@ -12,10 +12,11 @@ import (
 	"time"
 
 	"positivity-exchange/client"
-	"positivity-exchange/client/chat"
+	"positivity-exchange/client/query"
 	"positivity-exchange/cmd/internal/admin"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/group"
+	"positivity-exchange/comms/roles"
 	"positivity-exchange/membership"
 )
 
@@ -121,7 +122,7 @@ func (o *office) createPrivateRoom(title string) {
 
 // addUser adds rooms to the user's room list.
 func (o *office) addUser(names ...string) {
-	_, err := chat.PersonalFacts(o.t.Context(), o.sessions[randomUserName])
+	_, err := query.PersonalFacts(o.t.Context(), o.sessions[randomUserName])
 	o.must(err)
 	for _, name := range names {
 		postAll(o.t, o.sessions["bob"], name)
@@ -153,7 +154,7 @@ func (o *office) placeOf(room string) place {
 		facts, err := o.sessions[randomUserName].Facts(o.t.Context(), room)
 		o.must(err)
 		isUser := func(user string) bool { return user == randomUserName }
-		where = conversationWith(slices.DeleteFunc(group.MembersIn(room, facts), isUser)...)
+		where = conversationWith(slices.DeleteFunc(group.Members(room, roles.In(facts)), isUser)...)
 	} else if people := comms.RoomPeople(room); people != nil {
 		where = conversationWith(comms.RoomTitle(room, randomUserName))
 	} else if comms.IsPrivate(room) {

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/roles"
 	"positivity-exchange/shard/roomlog"
 )
 
@@ -146,7 +147,7 @@ func (f *Facts) checkRegistration(person *Person, action Action) error {
 // targetRegistered tells whether the user who gets it has an account.
 func (f *Facts) allowedToSet(person *Person, fact comms.Fact, targetRegistered bool) error {
 	room := f.Room
-	user, isRole := strings.CutPrefix(fact.Key, comms.FactRole)
+	user, isRole := roles.UserOf(fact.Key)
 	_, known := f.Set[fact.Key]
 	isOwner := f.roleOf(person) == comms.RoleOwner
 	// An owner who is banned or muted cannot moderate, and so does not count as a remaining owner.
@@ -154,7 +155,6 @@ func (f *Facts) allowedToSet(person *Person, fact comms.Fact, targetRegistered b
 		!slices.ContainsFunc(f.owners(), func(owner string) bool { return owner != user })
 	ends, isEnd := strings.CutPrefix(fact.Key, comms.FactUntil)
 	givesUp := isRole && person.dropsOwnRole(user, fact.Value)
-	isNamedAfterUsers := comms.RoomPeople(room) != nil || f.GroupMembers() != nil
 	switch {
 	case isRole && user == person.User && person.Key != "" && (fact.Value == comms.RoleBanned || fact.Value == comms.RoleMuted):
 		return &comms.Error{Code: comms.CodeBadField, Message: user + " is your own account: you cannot ban or mute yourself"}
@@ -169,7 +169,7 @@ func (f *Facts) allowedToSet(person *Person, fact comms.Fact, targetRegistered b
 		return NotRegistered(user)
 	case RequiresAccount(room, fact) && !targetRegistered:
 		return NotAllowed("the name " + user + " is not registered, so it cannot own a room: the user must register first, with /claim or px user register " + user)
-	case isNamedAfterUsers && (fact.Key == comms.FactTitle || fact.Key == comms.FactArchived):
+	case f.IsDirect() && (fact.Key == comms.FactTitle || fact.Key == comms.FactArchived):
 		return NotAllowed("a direct conversation or a group cannot have a title or be archived")
 	case person.Operator, comms.IsPersonal(room): // Allowed has already rejected everyone but the personal room's owner.
 		return nil
@@ -201,7 +201,7 @@ func (f *Facts) rejectSelfUnmute(person *Person, fact comms.Fact) error {
 
 // RequiresAccount reports whether a setting grants a role that requires an account.
 func RequiresAccount(room string, fact comms.Fact) bool {
-	return strings.HasPrefix(fact.Key, comms.FactRole) && (fact.Value == comms.RoleOwner || fact.Value == comms.RoleMember && comms.IsPrivate(room))
+	return roles.IsKey(fact.Key) && (fact.Value == comms.RoleOwner || fact.Value == comms.RoleMember && comms.IsPrivate(room))
 }
 
 // NotAllowed returns a permission error with the given message.

@@ -10,6 +10,8 @@ import (
 
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/group"
+	"positivity-exchange/comms/roles"
+	"positivity-exchange/comms/setting"
 	"positivity-exchange/shard/roomlog"
 )
 
@@ -44,7 +46,8 @@ func (f *Facts) add(r *roomlog.Record) (listed bool) {
 		f.Set = roomlog.WithFact(f.Set, fact)
 		f.nextExpiry = f.firstExpiry()
 		f.trackClientState(fact, r)
-		listed = fact.Key == comms.FactClosed || fact.Key == comms.FactTitle || fact.Key == comms.FactArchived
+		s, _ := setting.Find(fact.Key)
+		listed = s.IsListed
 	}
 	return listed
 }
@@ -89,18 +92,13 @@ func (f *Facts) roleOf(person *Person) string {
 }
 
 // owners returns the names of the room's owners who are neither banned nor muted, sorted.
-func (f *Facts) owners() (names []string) {
-	for key, value := range f.Set {
-		if user, isRole := strings.CutPrefix(key, comms.FactRole); isRole && value == comms.RoleOwner {
-			names = append(names, user)
-		}
-	}
-	slices.Sort(names)
-	return names
-}
+func (f *Facts) owners() []string { return roles.Settings(f.Set).Users(comms.RoleOwner) }
 
 // GroupMembers returns the sorted members of a group, or nil if the room is not a group.
 func (f *Facts) GroupMembers() []string { return group.Members(f.Room, f.Set) }
+
+// IsDirect reports whether the room is a direct conversation or a group.
+func (f *Facts) IsDirect() bool { return group.IsDirect(f.Room, f.Set) }
 
 // someOwners returns up to three owners, for error messages that suggest whom to ask.
 func (f *Facts) someOwners() []string {
@@ -112,16 +110,17 @@ func (f *Facts) someOwners() []string {
 // comms.FactGuests and comms.FactClosed can always be set, so that moderators can act when no more bans fit.
 func (f *Facts) atSettingLimit(key string) bool {
 	kind, _, many := strings.Cut(key, ".")
-	if !many || len(f.Set) < maxFacts {
-		return false
-	}
-	n := 0
-	for known := range f.Set {
-		if strings.HasPrefix(known, kind+".") {
+	return many && len(f.Set) >= maxFacts && f.countKind(kind+".") >= maxFacts
+}
+
+// countKind returns the number of settings with a key prefix.
+func (f *Facts) countKind(prefix string) (n int) {
+	for key := range f.Set {
+		if strings.HasPrefix(key, prefix) {
 			n++
 		}
 	}
-	return n >= maxFacts
+	return n
 }
 
 // SortedList returns the room's settings sorted by key. It includes the default retention period if the room has not set
@@ -149,86 +148,6 @@ func (f *Facts) suggestOwners(do string) string {
 		return "; an operator could " + do
 	}
 	return "; " + strings.Join(owners, ", ") + " could " + do
-}
-
-// describeFact returns the readable text of a record in which author changes a setting. For roles, see describeStatus.
-func describeFact(author string, fact comms.Fact) string {
-	ignored, ignores := strings.CutPrefix(fact.Key, comms.FactIgnored)
-	switch {
-	case ignores && fact.Value != "":
-		return "ignores " + ignored
-	case ignores:
-		return "no longer ignores " + ignored
-	case fact.Key == comms.FactInvited+fact.PrivateRoom():
-		// This text is for the invited user removing the invitation. Package shard writes the text for a new
-		// invitation.
-		return "has seen the invitation to #" + comms.RoomTitle(fact.PrivateRoom(), author)
-	case fact.Key == comms.FactRoom+fact.PrivateRoom() && fact.Value != "":
-		return "is in #" + comms.RoomTitle(fact.PrivateRoom(), author)
-	case fact.Key == comms.FactRoom+fact.PrivateRoom():
-		return "has left #" + comms.RoomTitle(fact.PrivateRoom(), author)
-	case strings.HasPrefix(fact.Key, comms.FactJoined):
-		return "changed the room list"
-	case fact.PinnedMessage() != 0 && fact.Value != "":
-		return "pinned #" + fact.Key[len(comms.FactPinnedMessage):]
-	case fact.PinnedMessage() != 0:
-		return "unpinned #" + fact.Key[len(comms.FactPinnedMessage):]
-	case strings.HasPrefix(fact.Key, comms.FactNotify):
-		return "changed a room's notification level"
-	case fact.Key == comms.FactTimeZone:
-		return "changed the time zone"
-	case strings.HasPrefix(fact.Key, comms.FactUnread):
-		return "changed a room's unread mark"
-	case fact.Key == comms.FactVisit && fact.Value == "":
-		return "deleted the saved client state"
-	case fact.Key == comms.FactVisit:
-		return "saved the client state"
-	case fact.TellsRead(), fact.Key == comms.FactSeen, strings.HasPrefix(fact.Key, comms.FactInbox):
-		return "updated read positions"
-	case fact.Key == comms.FactClosed:
-		return "closed the room permanently"
-	case fact.Key == comms.FactTitle && fact.Value != "":
-		return "changed the title to " + fact.Value
-	case fact.Key == comms.FactTitle:
-		return "removed the title"
-	case fact.Key == comms.FactArchived && fact.Value != "":
-		return "archived the room"
-	case fact.Key == comms.FactArchived:
-		return "unarchived the room"
-	case fact.Key == comms.FactReactions && fact.Value != "":
-		return "allowed everyone to react"
-	case fact.Key == comms.FactReactions:
-		return "restricted reactions to users who can post"
-	case fact.Key == comms.FactGuests && fact.Value == "no":
-		return "restricted posting to registered users"
-	case fact.Key == comms.FactGuests && fact.Value == comms.SpeakMembers:
-		return "restricted posting to owners and exempt users"
-	case fact.Key == comms.FactGuests && fact.Value != "":
-		return "restricted posting to established accounts"
-	case fact.Key == comms.FactGuests:
-		return "allowed everyone to post"
-	case fact.Key == comms.FactSlow && fact.Value != "":
-		return "set slow mode to one message every " + fact.Value + " s"
-	case fact.Key == comms.FactSlow:
-		return "turned slow mode off"
-	case fact.Key == comms.FactTopics && fact.Value != "":
-		return "restricted topic changes to owners"
-	case fact.Key == comms.FactTopics:
-		return "allowed everyone to change the topic"
-	case fact.Key == comms.FactKeeps && fact.Value == "0":
-		return "set retention to keep all messages"
-	case fact.Key == comms.FactKeeps && fact.Value != "":
-		return "set retention to " + comms.InWords(comms.Keeps(fact.Value))
-	case fact.Key == comms.FactKeeps:
-		return "reset retention to the default"
-	case fact.Key == comms.FactPage && fact.Value == comms.PageFound:
-		return "published the room on the web, with search engine indexing"
-	case fact.Key == comms.FactPage && fact.Value != comms.PageNone:
-		return "published the room on the web"
-	case fact.Key == comms.FactPage:
-		return "unpublished the room"
-	}
-	return "changed " + fact.Key
 }
 
 // DecideFact checks whether a user may change a setting, and fills in the content of its record. It returns false if the
@@ -262,7 +181,7 @@ func (r *Room) DecideFact(person *Person, fact comms.Fact, targetRegistered bool
 
 // settingRecordContent returns the content of the record that changes a setting, or "" if nothing would change.
 func (r *Room) settingRecordContent(person *Person, fact comms.Fact, now time.Time) (content string) {
-	if user, isRole := strings.CutPrefix(fact.Key, comms.FactRole); isRole {
+	if user, isRole := roles.UserOf(fact.Key); isRole {
 		return r.facts.roleRecordContent(person, user, fact.Value, now)
 	}
 	if user, isEnd := strings.CutPrefix(fact.Key, comms.FactUntil); isEnd {

@@ -1,0 +1,72 @@
+package systemtest
+
+import (
+	"fmt"
+	"testing"
+
+	"positivity-exchange/client"
+	"positivity-exchange/client/bot"
+	"positivity-exchange/client/query"
+	"positivity-exchange/comms"
+)
+
+// TestTailDirectStaysAwayAfterFailover checks that the idle report is repeated at the personal room's next shard.
+func TestTailDirectStaysAwayAfterFailover(t *testing.T) {
+	t.Parallel()
+	team, key := startBotTeam(t), newKey(t)
+	connectWithKey(t, "cat", key, team.router).Close()
+	team.run("px", "tail", "--direct", "--router", team.router, "--user", "cat", "--key", keyFile(t, key))
+	isAway := func() bool {
+		status, err := team.ada.Whois(testContext(t), "cat")
+		return err == nil && status == comms.StatusAway
+	}
+	await(t, "the status away", isAway)
+	// The second kill moves the room for certain, and the first may.
+	team.shards[0].kill()
+	startShard(t, team.dir, "s3")
+	team.shards[1].kill()
+	await(t, "the status away after the failover", isAway)
+}
+
+func TestBotInManyRoomsReceivesEvents(t *testing.T) {
+	t.Parallel()
+	team, texts := startBotTeam(t), make(chan string, 1)
+	helpbot, err := bot.Connect(testContext(t), team.router, team.token)
+	team.must(err)
+	defer helpbot.Close()
+	for i := range 250 { // Their Joined events exceed a session's buffer.
+		room := team.createRoom(fmt.Sprint("project-", i))
+		team.must(helpbot.Enter(testContext(t), room))
+	}
+	team.say(comms.Conversation("ada", "helpbot"), 0, "are you there")
+	team.follow(team.token, bot.InboxOptions{}, func(_ *bot.Bot, e bot.Event) error {
+		texts <- e.Text
+		return nil
+	})
+	if got := <-texts; got != "are you there" {
+		t.Errorf("got %q, want the direct message", got)
+	}
+}
+
+func TestPrivateRoomNamedGroupIsAnOrdinaryRoom(t *testing.T) {
+	t.Parallel()
+	team, ctx, events := startBotTeam(t), testContext(t), make(chan bot.Event, 10)
+	room := team.createRoom(comms.NewPrivateRoom("group"), "helpbot")
+	root := team.say(room, 0, "not for the bot")
+	reply := team.say(room, root.Seq, "@helpbot in a thread")
+	everyone, err := team.ada.SendRecord(ctx, client.Pending{Room: room, Content: "@channel lunch", Everyone: true})
+	team.must(err)
+	if !everyone.Fields.Everyone() {
+		t.Errorf("@channel was stored with the fields %s", everyone.Fields)
+	}
+	if stored, err := query.Record(ctx, team.ada, room, reply.Seq); !stored.Fields.InThread() {
+		t.Errorf("the reply was stored with the fields %s, %v", stored.Fields, err)
+	}
+	team.follow(team.token, bot.InboxOptions{}, func(_ *bot.Bot, e bot.Event) error {
+		events <- e
+		return nil
+	})
+	if e := <-events; e.Seq != reply.Seq {
+		t.Errorf("the bot's first event is %+v, want the mention", e)
+	}
+}
