@@ -50,7 +50,7 @@ func machineCommand() *cli.Command {
 			Name: "remove", Usage: "move a machine's replicas to the other machines, then remove the machine", UsageText: "px machine remove [OPTIONS] NAME\nexample: px machine remove m3f9a01",
 			Description: "The px process on the removed machine exits, and that machine's data directory cannot be used again. The removal continues even if you interrupt this command.\n\n" +
 				"Once three machines store replicas, px rejects a removal that would leave fewer than three. In that case, replace the machine instead: " +
-				"stop px on the old machine, and run px up --join TOKEN --replaces NAME on a new machine.",
+				"stop px on the old machine, and run px setup --join TOKEN --replaces NAME on a new machine; without the package, run px up with these flags.",
 			Flags: append(secretFlags(), cmdline.ConfirmFlags()...),
 			Action: func(c *cli.Context) error {
 				if err := cmdline.RequireArgs(c, 1, "the name of one machine"); err != nil {

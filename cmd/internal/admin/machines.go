@@ -84,7 +84,7 @@ func (m *Machines) Remove(ctx context.Context, req machine.RemoveRequest) error 
 
 // SendSecret writes a step of a secret rotation to the secret files of all other machines.
 func (m *Machines) SendSecret(ctx context.Context, secret membership.Secret) error {
-	m.client.Close() // The step may have dropped the secret with which a connection was opened.
+	m.client.Close()             // The step may have dropped the secret with which a connection was opened.
 	overview, err := m.List(ctx) // This machine's own roster is outdated if px does not run here.
 	if err != nil {
 		return err

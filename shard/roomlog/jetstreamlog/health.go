@@ -117,7 +117,8 @@ func (l *Log) lostServerRemedy(server string, hasMajority bool) string {
 		return "start px on machine " + server
 	}
 	if l.embedded != nil {
-		return fmt.Sprintf("start px on machine %s; if that machine is permanently lost, replace it (px up --join TOKEN --replaces %[1]s)", server)
+		return fmt.Sprintf("start px on machine %s; if that machine is permanently lost, replace it "+
+			"(px setup --join TOKEN --replaces %[1]s; without the package, px up with these flags)", server)
 	}
 	return fmt.Sprintf("restart the NATS server; if it is permanently lost, add a replacement, then remove the old one (nats server cluster peer-remove %s)", server)
 }

@@ -44,7 +44,7 @@ func (a *Agent) markDamaged(reason string) {
 // replaceAdvice keeps the old files, because the cluster may reject the replacement, or lack some of their messages.
 func replaceAdvice(name string) string {
 	return "replace the machine: stop px there, keep its data directory, which may have the only copy of some messages, " +
-		"and run px up --join TOKEN --replaces " + name + " with a new data directory"
+		"and run px setup (without the package, px up) --join TOKEN --replaces " + name + " with a new data directory"
 }
 
 // repair waits until the other machines can do without this one's damaged store, and then restarts the machine as its
