@@ -56,7 +56,8 @@ func runBackup(c *cli.Context) error {
 	if c.Bool("config-from-stdin") {
 		opts.Config = c.App.Reader
 	}
-	for name, value := range unitConfigOf(c) { // With sudo, the command gets the same variables as in the unit.
+	config, _ := unitConfigOf(c) // With sudo, the command gets the same variables as in the unit.
+	for name, value := range config.Values {
 		opts.Env = append(opts.Env, name+"="+value)
 	}
 	if err := switchToDataOwner(opts.Data); err != nil {

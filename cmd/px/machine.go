@@ -26,7 +26,7 @@ func machineCommand() *cli.Command {
 		Description: "Run these commands on a machine that was started with px up --machine ADDR or px up --join TOKEN. See px help clustering.",
 		Subcommands: []*cli.Command{{
 			Name: "token", Usage: "print a token with which machines can join the cluster", UsageText: "px machine token [OPTIONS]\nexample: px machine token\nexample: px machine token --expires 10m",
-			Description: "Run px up --join TOKEN on each new machine. Any number of machines can use the token until it expires or the " +
+			Description: "Run px up --join TOKEN on each new machine, or with the package, sudo px setup --join TOKEN. Any number of machines can use the token until it expires or the " +
 				"cluster secret is rotated. A machine that joins receives the cluster secret, so keep the token private.\n\n--json prints an object with the keys \"token\" and \"expires\" (a time in RFC 3339 format).",
 			Flags:  append(secretFlags(), cmdline.TimeFlag("expires", defaultTokenLifetime, "make the token expire after `TIME`"), objectJSONFlag()),
 			Action: withoutArgs(withMachines(printJoinToken)),
@@ -50,7 +50,7 @@ func machineCommand() *cli.Command {
 			Name: "remove", Usage: "move a machine's replicas to the other machines, then remove the machine", UsageText: "px machine remove [OPTIONS] NAME\nexample: px machine remove m3f9a01",
 			Description: "The px process on the removed machine exits, and that machine's data directory cannot be used again. The removal continues even if you interrupt this command.\n\n" +
 				"Once three machines store replicas, px rejects a removal that would leave fewer than three. In that case, replace the machine instead: " +
-				"stop px on the old machine, and run px up --join TOKEN --replaces NAME on a new machine.",
+				"stop px on the old machine, and run px setup --join TOKEN --replaces NAME on a new machine; without the package, run px up with these flags.",
 			Flags: append(secretFlags(), cmdline.ConfirmFlags()...),
 			Action: func(c *cli.Context) error {
 				if err := cmdline.RequireArgs(c, 1, "the name of one machine"); err != nil {
@@ -94,7 +94,11 @@ func printJoinToken(c *cli.Context, machines *admin.Machines) error {
 	}
 	_, err := fmt.Fprintln(c.App.Writer, token.Encode())
 	if cmdline.IsTerminal(c.App.Writer) {
-		fmt.Fprintf(os.Stderr, "px: run px up --join TOKEN on each new machine within %s\n", cmdline.ShortDuration(c.Duration("expires")))
+		command := "px up"
+		if _, isPackaged := unitConfigOf(c); isPackaged {
+			command = "sudo px setup"
+		}
+		fmt.Fprintf(os.Stderr, "px: run %s --join TOKEN on each new machine within %s\n", command, cmdline.ShortDuration(c.Duration("expires")))
 	}
 	return err
 }

@@ -16,6 +16,7 @@ import (
 
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/cmd/internal/released"
+	"positivity-exchange/comms/setting"
 )
 
 // flagsOf lists every name and environment variable of the flags, also of hidden ones. The name of a flag that takes
@@ -103,6 +104,12 @@ func TestOldWordingsMatchTheirCalls(t *testing.T) {
 		"terminalText": scriptOutput,
 	} {
 		direct, indirect := textsPassedTo(t, function)
+		for _, s := range setting.All() { // px room passes these.
+			indirect = append(indirect, s.Label)
+			for _, choice := range s.Choices {
+				indirect = append(indirect, choice.Shown)
+			}
+		}
 		for _, text := range direct {
 			if table[text] == "" {
 				t.Errorf("%s is called with %q, which its table lacks", function, text)

@@ -17,7 +17,7 @@ import (
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/roles"
-	roomsetting "positivity-exchange/comms/setting"
+	"positivity-exchange/comms/setting"
 )
 
 // showRoom prints a room's roles and settings.
@@ -82,9 +82,9 @@ func showRoom(c *cli.Context, room string) error {
 	if len(delegated) > 0 {
 		rows = append(rows, [2]string{"cannot close", strings.Join(delegated, " ")})
 	}
-	for _, s := range roomsetting.All() {
+	for _, s := range setting.All() {
 		shown := s.Describe(others[s.Key], comms.InWords).Shown
-		if s.Format != roomsetting.Title { // A title is the user's text.
+		if s.Format != setting.Title { // A title is the user's text.
 			shown = terminalText(shown)
 		}
 		if shown != "" {

@@ -26,7 +26,7 @@ func oidcFlags() []cli.Flag {
 		cmdline.StringFlag("oidc-issuer", "", "let users sign in at the OpenID Connect provider with the issuer `URL`. See px help sso.md (default: off)"),
 		cmdline.StringFlag("oidc-previous-issuer", "", "earlier issuer `URL` of the same provider; its users keep their accounts (default: off)"),
 		cmdline.StringFlag("oidc-client-id", "", "`ID` under which px is registered at the provider"),
-		cmdline.StringFlag("oidc-client-secret-file", "", "`FILE` with the client secret (default: none, for a public client)"),
+		cmdline.FileFlag("oidc-client-secret-file", "`FILE` with the client secret (default: none, for a public client)"),
 		cmdline.StringFlag("oidc-scopes", "openid profile email", "`SCOPES` to request, separated by spaces"),
 		rules("oidc-allow", "admit the users who match `CLAIM=VALUE`, or \"any\" for everyone whom the provider authenticates; required, and may be repeated"),
 		rules("oidc-operator", "at each sign-in, grant the operator role to the users who match `CLAIM=VALUE`, and revoke it from all others; may be repeated (default: off)"),
@@ -43,7 +43,7 @@ func newProvider(c *cli.Context, urlFlag string, public *url.URL) (*openid.Provi
 		return nil, nil
 	case opts.Issuer == "":
 		return nil, cmdline.Usagef("--oidc-client-id requires --oidc-issuer")
-	case err != nil || issuer.Host == "" || issuer.Scheme != "https" && (issuer.Scheme != "http" || !isLocalhost(issuer)):
+	case err != nil || issuer.Host == "" || issuer.Scheme != "https" && (issuer.Scheme != "http" || !cmdline.IsLocalhost(issuer)):
 		return nil, cmdline.Usagef("--oidc-issuer %q: use the provider's issuer URL, which starts with https://", opts.Issuer)
 	case strings.Contains(issuer.Path, "/.well-known/"):
 		return nil, cmdline.Usagef("--oidc-issuer %q: omit the part from /.well-known/ on", opts.Issuer)

@@ -52,8 +52,8 @@ func webCommand() *cli.Command {
 			checkConfigFlag(),
 			logLevelFlag("info"),
 		}, cmdline.Group("TLS for browsers", append([]cli.Flag{
-			cmdline.StringFlag("tls-cert", "", "serve HTTPS with the certificate in `FILE` (PEM, with its chain)"),
-			cmdline.StringFlag("tls-key", "", "`FILE` with the private key of the certificate"),
+			cmdline.FileFlag("tls-cert", "serve HTTPS with the certificate in `FILE` (PEM, with its chain)"),
+			cmdline.FileFlag("tls-key", "`FILE` with the private key of the certificate"),
 		}, acmeFlags("url")...)...), oidcFlags(), cmdline.Group("Limits",
 			&cli.IntFlag{Name: "max-sessions", Value: defaultWebSessions, Usage: "allow at most `N` connected browser tabs in total, and at most N/2 from one IP address", EnvVars: []string{cmdline.EnvName("max-sessions")}},
 			limitExemptFlag(),
@@ -158,15 +158,11 @@ func newWebServer(addr, monitoringAddr string, opts webd.Options) (*webServer, e
 	case opts.Certificate != nil:
 		s.link = "https" + strings.TrimPrefix(s.link, "http")
 	}
-	isLocal := isLocalhost(&url.URL{Host: listener.Addr().String()}) && (opts.URL == nil || isLocalhost(opts.URL))
+	isLocal := cmdline.IsLocalhost(&url.URL{Host: listener.Addr().String()}) && (opts.URL == nil || cmdline.IsLocalhost(opts.URL))
 	if s.exposed = !isLocal && !opts.IsSecure(); s.exposed {
 		opts.Logger.Warn(plainHTTPWarning)
 	}
 	return s, nil
-}
-
-func isLocalhost(u *url.URL) bool {
-	return slices.Contains([]string{"localhost", "127.0.0.1", "::1"}, u.Hostname())
 }
 
 func (s *webServer) readyLine() string {
