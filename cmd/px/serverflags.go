@@ -16,6 +16,7 @@ import (
 	"positivity-exchange/client/command"
 	"positivity-exchange/cmd/internal/app"
 	"positivity-exchange/cmd/internal/cmdline"
+	"positivity-exchange/cmd/internal/service"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/limits"
 	"positivity-exchange/membership"
@@ -92,7 +93,7 @@ func pushFlags() []cli.Flag {
 }
 
 func nodeConfig(c *cli.Context, logTo io.Writer) (app.Config, error) {
-	logger, err := loggerTo(c, logTo)
+	logger, err := loggerTo(c, service.NewQueuedLog(logTo))
 	if err != nil {
 		return app.Config{}, err
 	}
