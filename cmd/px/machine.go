@@ -41,8 +41,8 @@ func machineCommand() *cli.Command {
 				"Each machine's object has these keys:\n" +
 				"  name, address  the machine's name and address\n" +
 				"  store  true if the machine stores replicas of the streams\n" +
-				"  state  \"up\", \"down\", \"leaving\", \"checking\", \"damaged\" or \"diverged\"\n" +
-				"  detail  the progress of the check, or what is wrong with the replicas; omitted in the other states\n" +
+				"  state  \"up\", \"down\", \"leaving\", \"checking\", \"damaged\", \"diverged\", \"slow\" or \"isolated\"\n" +
+				"  detail  the progress of the check, or what is wrong with the replicas or the disk; omitted in the other states\n" +
 				"  replicas  the number of stream replicas on the machine\n" +
 				"  leaders  the number of stream leaders on the machine. A stream's leader is the replica that accepts writes",
 			Flags: append(secretFlags(), objectJSONFlag()), Action: withoutArgs(withMachines(listMachines)),

@@ -32,6 +32,8 @@ type node struct {
 	health   *health.Registry
 	logger   *slog.Logger
 
+	abandoned chan struct{} // closed by Up.Abandon
+
 	appliedSecret atomic.Pointer[membership.Secret] // a copy of secret, for TLS handshakes
 
 	// Once the node runs, these fields are only used by join and then by watchAccounts.
@@ -46,7 +48,7 @@ func newNode(cfg Config, role membership.Role, client string, log roomlog.Log) (
 		logger = slog.New(slog.DiscardHandler)
 	}
 	logger = logger.With("member", cfg.Name)
-	m := &node{cfg: cfg, boot: membership.NewBoot(), log: log, accounts: cfg.accounts, logger: logger}
+	m := &node{cfg: cfg, boot: membership.NewBoot(), log: log, accounts: cfg.accounts, logger: logger, abandoned: make(chan struct{})}
 	err := m.loadSecret()
 	if err != nil {
 		return nil, err

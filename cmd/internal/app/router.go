@@ -117,6 +117,9 @@ func (r *Router) Run(ctx context.Context) error {
 	select {
 	case <-g.failed():
 		return g.cause()
+	case <-r.abandoned:
+		r.cluster.Leave()
+		return nil
 	case <-ctx.Done():
 	}
 	r.router.DrainWebhooks()

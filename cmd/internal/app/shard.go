@@ -91,6 +91,9 @@ func (s *Shard) Run(ctx context.Context) error {
 		// The node has been replaced by another with the same name or is no longer part of the cluster, or a task has
 		// failed, so an orderly handover is impossible.
 		return g.cause()
+	case <-s.abandoned:
+		s.cluster.Leave()
+		return nil
 	case <-s.drained:
 	case <-ctx.Done():
 		if err := s.server.Drain(context.WithoutCancel(ctx), nil); err != nil {

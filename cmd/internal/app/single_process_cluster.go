@@ -216,6 +216,15 @@ func (u *Up) Run(ctx context.Context) error {
 	return errors.Join(append(errs, u.closeLog())...)
 }
 
+// Abandon makes all nodes leave at once, without the handover that requires storage. They close their connections even
+// if Run then waits for a hung disk. Call it at most once.
+func (u *Up) Abandon() {
+	close(u.Router.abandoned)
+	for _, s := range u.Shards {
+		close(s.abandoned)
+	}
+}
+
 // Reload rereads the TLS certificates and CA certificates of all nodes.
 func (u *Up) Reload() {
 	u.Router.Reload()

@@ -81,11 +81,15 @@ type Report struct {
 	Settings Settings `json:"settings,omitempty"`
 
 	Integrity Integrity `json:"integrity,omitzero"` // empty from releases that do not check their replicas
+
+	// Dependable means that the machine's store is intact, can vote and has a fast disk, and that the machine will
+	// disconnect one that reports StateIsolated. Releases up to 0.6.0 never set it.
+	Dependable bool `json:"dependable,omitempty"`
 }
 
-// Integrity is what a machine has found out about its own replicas.
+// Integrity is what a machine has found out about its own replicas and their disk.
 type Integrity struct {
-	State    string   `json:"state"`              // StateUp, StateChecking, StateDamaged or StateDiverged
+	State    string   `json:"state"`              // a value of Status.State, except StateDown and StateLeaving
 	Detail   string   `json:"detail,omitempty"`   // the progress of the check, or what is wrong
 	Diverged []string `json:"diverged,omitempty"` // the streams whose replica differs from the other two
 }
@@ -139,8 +143,10 @@ type Status struct {
 	Detail string `json:"detail,omitempty"` // see Integrity.Detail
 }
 
-// IsStoreHeld reports whether the machine is running, but does not start its store yet.
-func (s Status) IsStoreHeld() bool { return s.State == StateChecking || s.State == StateDamaged }
+// IsStoreHeld reports whether the machine is running, but its store takes no part in the cluster.
+func (s Status) IsStoreHeld() bool {
+	return s.State == StateChecking || s.State == StateDamaged || s.State == StateIsolated
+}
 
 // The values of Status.State.
 const (
@@ -151,6 +157,8 @@ const (
 	StateChecking = "checking" // it verifies its replicas before it starts its store
 	StateDamaged  = "damaged"  // its store stays stopped until it can be repaired
 	StateDiverged = "diverged" // its store runs, but a replica differs from the other two
+	StateSlow     = "slow"     // its disk is slow or hangs, but the others cannot serve without it
+	StateIsolated = "isolated" // its disk is or was slow, and the others have disconnected its store
 )
 
 // RejectedError is a machine's final answer that it will not execute a request. Repeating the request, or sending it to

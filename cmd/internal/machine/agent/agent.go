@@ -60,6 +60,8 @@ type Agent struct {
 	settings atomic.Pointer[machine.Settings] // as reported to other machines
 
 	replicas replicaState
+	disk     atomic.Pointer[machine.DiskHealth]
+	canVote  atomic.Bool // the last result of Store.CanVote, which waits for the disk
 
 	closingFiles sync.WaitGroup // the SQLite files, after the migration
 
@@ -74,6 +76,7 @@ type Agent struct {
 func New(ctx context.Context, cfg app.Config, opts Options) (*Agent, error) {
 	a := &Agent{cfg: cfg, opts: opts, logger: cfg.Logger, ready: make(chan struct{})}
 	a.markReady = sync.OnceFunc(func() { close(a.ready) })
+	a.disk.Store(&machine.DiskHealth{})
 	var err error
 	if a.cfg, err = cfg.Inherit(nil); err != nil { // A join compares the content of the rooms file.
 		return nil, err

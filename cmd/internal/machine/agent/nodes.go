@@ -27,6 +27,8 @@ type nodes struct {
 	router *app.Router // nil on a machine without a store
 	shards []*app.Shard
 
+	abandon func() // see app.Up.Abandon; nil on a machine without a store
+
 	cancel context.CancelFunc
 	done   chan struct{} // closed when the nodes have ended
 	err    error         // set before done is closed
@@ -75,6 +77,12 @@ func (a *Agent) runNodes(ctx context.Context) error {
 		// A node gives up if storage does not respond while it registers. Exiting would also stop this machine's store,
 		// which the others may need for a majority.
 		err := a.serveStreams(ctx, log)
+		if errors.Is(err, errIsolated) {
+			if err := a.awaitIsolated(ctx, false); err != nil {
+				return err
+			}
+			continue
+		}
 		if ctx.Err() != nil || !errors.Is(err, roomlog.ErrNoAnswer) {
 			return err
 		}
@@ -85,7 +93,7 @@ func (a *Agent) runNodes(ctx context.Context) error {
 	}
 }
 
-// serveStreams runs the nodes on the replicated rooms until they end, or ctx does.
+// serveStreams runs the nodes on the replicated rooms until they end, ctx does, or the machine is isolated.
 func (a *Agent) serveStreams(ctx context.Context, log roomlog.Log) error {
 	n, err := a.startNodes(log)
 	if err != nil {
@@ -95,13 +103,24 @@ func (a *Agent) serveStreams(ctx context.Context, log roomlog.Log) error {
 	var cleanup sync.WaitGroup
 	cleanup.Go(func() { a.forgetRemovedNodes(untilDone, log) })
 	cleanup.Go(func() { a.removeMigratedFiles(untilDone) })
+	var isAbandoned bool
+	cleanup.Go(func() { // Without storage, the router would serve outdated accounts and no files. Clients switch machines.
+		if a.awaitIsolated(untilDone, true) == nil {
+			isAbandoned = true
+			n.abandon()
+			cancel()
+		}
+	})
 	select {
-	case <-ctx.Done():
+	case <-untilDone.Done():
 	case <-n.done:
 	}
 	cancel()
 	cleanup.Wait()
-	return n.stop()
+	if err := n.stop(); !isAbandoned {
+		return err
+	}
+	return errIsolated
 }
 
 // awaitStreams waits until the rooms are replicated, and opens them.
@@ -156,7 +175,7 @@ func (a *Agent) startNodes(log roomlog.Log) (*nodes, error) {
 		if err != nil {
 			return nil, err
 		}
-		n.router, n.shards, run = up.Router, up.Shards, up.Run
+		n.router, n.shards, n.abandon, run = up.Router, up.Shards, up.Abandon, up.Run
 	}
 	a.nodes.Store(n)
 	ctx, cancel := context.WithCancel(context.Background())

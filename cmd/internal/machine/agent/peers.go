@@ -36,7 +36,15 @@ type peerReport struct {
 	nodes    []string
 	settings machine.Settings
 
-	integrity machine.Integrity
+	integrity  machine.Integrity
+	dependable bool
+}
+
+func newPeerReport(r machine.Report) peerReport {
+	return peerReport{
+		at: time.Now(), pin: r.Pin, routes: r.Routes, progress: r.Progress, nodes: r.Nodes, settings: r.Settings,
+		integrity: r.Integrity, dependable: r.Dependable,
+	}
 }
 
 func (p *peerReports) set(r machine.Report) {
@@ -45,16 +53,19 @@ func (p *peerReports) set(r machine.Report) {
 	if p.byName == nil {
 		p.byName = map[string]peerReport{}
 	}
-	p.byName[r.Name] = peerReport{
-		at: time.Now(), pin: r.Pin, routes: r.Routes, progress: r.Progress, nodes: r.Nodes, settings: r.Settings, integrity: r.Integrity,
-	}
+	p.byName[r.Name] = newPeerReport(r)
+}
+
+// last returns a machine's newest report, however old, or the zero value.
+func (p *peerReports) last(m machine.Member) peerReport {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.byName[m.Name]
 }
 
 // get returns a machine's report, or false if it has not sent one recently.
 func (p *peerReports) get(m machine.Member) (peerReport, bool) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if r, ok := p.byName[m.Name]; ok && time.Since(r.at) < missedSyncs*intervalOf(m) {
+	if r := p.last(m); time.Since(r.at) < missedSyncs*intervalOf(m) {
 		return r, true
 	}
 	return peerReport{}, false
@@ -72,15 +83,22 @@ func (a *Agent) reportOf(m machine.Member) (peerReport, bool) {
 	if m.Name != a.Self().Name {
 		return a.peers.get(m)
 	}
-	own := a.report()
-	return peerReport{routes: own.Routes, progress: own.Progress, settings: own.Settings, integrity: own.Integrity}, true
+	return newPeerReport(a.report()), true
 }
 
+// report must not wait for the disk, because it tells the other machines that the disk hangs.
 func (a *Agent) report() machine.Report {
 	state := a.file.State()
 	r := machine.Report{Name: state.Name, Roster: state.Roster, Pin: a.keys.Pin(), Nodes: a.activeNodes(), Settings: *a.settings.Load()}
 	r.Integrity = a.replicas.integrity()
-	if s := a.store.Load(); s != nil {
+	disk := a.disk.Load()
+	diskState, diskDetail := disk.Describe()
+	isIntact := r.Integrity.State == machine.StateUp
+	r.Dependable = isIntact && disk.IsFast() && a.canVote.Load()
+	if isIntact || disk.IsIsolated() {
+		r.Integrity.State, r.Integrity.Detail = diskState, diskDetail
+	}
+	if s := a.store.Load(); s != nil && diskState == machine.StateUp { // Routes takes locks of NATS.
 		r.Routes = s.Routes()
 	}
 	if progress := a.progress.Load(); progress != nil {

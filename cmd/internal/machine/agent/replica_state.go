@@ -77,8 +77,8 @@ func (a *Agent) hasDiverged(s store.Stream) bool {
 	})
 }
 
-// reportIntegrity shows all machines' damaged and diverged replicas in the router's status, until ctx ends. A damaged
-// machine runs no router, so the others report for it.
+// reportIntegrity shows all machines' damaged and diverged replicas and slow disks in the router's status, until ctx
+// ends. A damaged machine runs no router, so the others report for it.
 func (a *Agent) reportIntegrity(ctx context.Context, router *app.Router) {
 	for ctxtime.Sleep(ctx, syncInterval) == nil {
 		var faults []comms.Fault
@@ -92,6 +92,11 @@ func (a *Agent) reportIntegrity(ctx context.Context, router *app.Router) {
 				faults = append(faults, comms.Fault{
 					What:   fmt.Sprintf("the replicas on machine %s have diverged", m.Name),
 					Remedy: integrity.Detail + "; " + replaceAdvice(m.Name),
+				})
+			case machine.StateSlow, machine.StateIsolated:
+				faults = append(faults, comms.Fault{
+					What:   fmt.Sprintf("the disk of machine %s is slow or hangs", m.Name),
+					Remedy: "check that disk and the kernel log (dmesg); " + integrity.Detail,
 				})
 			}
 		}

@@ -31,6 +31,7 @@ func (a *Agent) steer(ctx context.Context, s *store.Store) {
 	var lastRoutes map[string][]string
 	var stalled store.StalledLeaders
 	for ctxtime.Sleep(ctx, steerInterval) == nil {
+		a.canVote.Store(s.CanVote())
 		self, routes := a.Self(), a.storeRoutes()
 		better := store.BetterConnected(self.Name, routes)
 		if !maps.EqualFunc(routes, lastRoutes, slices.Equal) {
@@ -60,11 +61,11 @@ func (a *Agent) steer(ctx context.Context, s *store.Store) {
 	}
 }
 
-// storeRoutes returns the connections of each store that is up.
+// storeRoutes returns the connections of each store that is up and not isolated.
 func (a *Agent) storeRoutes() map[string][]string {
 	routes := map[string][]string{}
 	for _, m := range a.roster().Stores() {
-		if report, up := a.reportOf(m); up {
+		if report, up := a.reportOf(m); up && report.integrity.State != machine.StateIsolated {
 			routes[m.Name] = report.routes
 		}
 	}

@@ -53,6 +53,7 @@ func (a *Agent) runStore(ctx context.Context) error {
 	defer cancel()
 	steering.Go(func() { a.steer(ctx, s) })
 	steering.Go(func() { a.reportDisk(ctx, s) })
+	steering.Go(func() { a.watchDisk(ctx, s) })
 	steering.Go(func() { a.watchReplicas(ctx, s) })
 	failures := roomlog.NewOutage(a.logger, "cannot update the embedded NATS server with the current machine list and cluster secret; retrying", "")
 	for {
@@ -64,7 +65,7 @@ func (a *Agent) runStore(ctx context.Context) error {
 			}
 			return err
 		}
-		failures.Observe(errors.Join(s.RefreshRoutes(), revoked.check(a, s)))
+		failures.Observe(errors.Join(s.RefreshRoutes(), revoked.check(a, s), a.enforceIsolation(s)))
 		select {
 		case <-ctx.Done():
 			return nil

@@ -11,7 +11,7 @@
 //
 // Elections are left to NATS, which waits 4 to 9 s after losing a leader. px only asks leaders to step down: before an
 // orderly stop, to balance the stores, when a follower makes no progress, and when another replica reaches more stores
-// than the leader does.
+// than the leader does. A store with a hung disk cannot step down, so the others disconnect it (isolation.go).
 //
 // The goroutines are those of the NATS server and client. All end with Close.
 package store

@@ -2,6 +2,7 @@ package store
 
 import (
 	"crypto/tls"
+	"errors"
 	"fmt"
 	"net/url"
 	"path/filepath"
@@ -63,15 +64,22 @@ func (s *Store) serverOptions() *server.Options {
 	return o
 }
 
-// newRouteTLS returns the TLS configuration for routes. It also rejects removed machines, which NATS would admit as
-// voters again after five minutes.
-func newRouteTLS(keys *machine.Keys, roster func() machine.Roster) *tls.Config {
-	config := keys.TLS()
-	config.VerifyConnection = func(state tls.ConnectionState) error {
-		if m, _ := roster().Find(machine.PeerName(state)); m.Stage == machine.Removed {
-			return fmt.Errorf("machine %s was removed from the cluster", m.Name)
-		}
-		return keys.Verify(state)
+// verifyClient decides whether the store accepts a connection.
+func (s *Store) verifyClient(state tls.ConnectionState) error {
+	if s.isIsolated(s.opts.Self.Name) {
+		return errors.New("this machine is isolated")
 	}
-	return config
+	return s.opts.Keys.Verify(state)
+}
+
+// verifyRoute is verifyClient for both ends of a route. It also rejects removed machines, which NATS would admit as
+// voters again after five minutes.
+func (s *Store) verifyRoute(state tls.ConnectionState) error {
+	switch m, _ := s.opts.Roster().Find(machine.PeerName(state)); {
+	case m.Stage == machine.Removed:
+		return fmt.Errorf("machine %s was removed from the cluster", m.Name)
+	case s.isIsolated(m.Name):
+		return fmt.Errorf("machine %s is isolated", m.Name)
+	}
+	return s.verifyClient(state)
 }

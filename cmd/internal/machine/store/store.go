@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"net"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/nats-io/nats-server/v2/server"
@@ -42,11 +43,14 @@ type Store struct {
 	server              *server.Server
 	rooms, system       *nats.Conn // in-process connections to the two accounts
 	routes              []string   // route addresses of all stores, including this one
+
+	isolated atomic.Pointer[string] // see SetIsolated
 }
 
 // Start starts the server and recovers its data. It does not wait for other stores.
 func Start(opts Options) (*Store, error) {
-	s := &Store{opts: opts, clientTLS: opts.Keys.TLS(), routeTLS: newRouteTLS(opts.Keys, opts.Roster)}
+	s := &Store{opts: opts, clientTLS: opts.Keys.TLS(), routeTLS: opts.Keys.TLS()}
+	s.clientTLS.VerifyConnection, s.routeTLS.VerifyConnection = s.verifyClient, s.verifyRoute
 	s.log = &serverLog{logger: opts.Logger, onDamage: opts.OnDamage}
 	s.routes = s.wantedRoutes()
 	var err error
