@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"positivity-exchange/cmd/internal/child"
@@ -40,7 +41,7 @@ type Options struct {
 	Fill          func(data string) error // optional; prepares the data directory before any process starts
 	HostFor       func(name string) HostConfig
 	Site          *Site // optional virtual network and disk on which the processes run; Cluster.Close closes it
-	// DiskSize is the size of the disk that Site mounts at the data directory. Zero means no disk.
+	// DiskSize is the size of the disk that Site mounts at each data directory. Zero means no disk.
 	DiskSize int64
 	Args     []string // extra flags for every process
 	Public   bool     // routers relay all client traffic; requires Site
@@ -52,6 +53,8 @@ type Cluster struct {
 	data  string
 	keys  comms.Keys
 	peers *peer.Pool
+
+	hasStalledDisk atomic.Bool // a machine has had a reason to isolate itself
 
 	mu          sync.Mutex
 	all         []*Process // every process ever started, in start order
@@ -85,8 +88,8 @@ func StartCluster(ctx context.Context, opts Options) (*Cluster, error) {
 }
 
 func (c *Cluster) start(ctx context.Context) error {
-	if c.opts.Site != nil {
-		if err := c.opts.Site.mount(c.data, c.opts.DiskSize); err != nil {
+	for i := 0; c.opts.Site != nil && i < max(c.opts.Machines, 1); i++ {
+		if err := c.opts.Site.mount(c.dataOf(hostName(i)), c.opts.DiskSize); err != nil {
 			return err
 		}
 	}

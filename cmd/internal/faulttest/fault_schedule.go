@@ -74,7 +74,7 @@ func SequentialSchedule(seed uint64, names ...string) (phases []Phase) {
 }
 
 func nemesisByName(name string) (Nemesis, error) {
-	all := append(Nemeses(), MachineNemeses()...)
+	all := slices.Concat(Nemeses(), MachineNemeses(), machineDiskNemeses())
 	if i := slices.IndexFunc(all, func(n Nemesis) bool { return n.Name == name }); i >= 0 {
 		return all[i], nil
 	}

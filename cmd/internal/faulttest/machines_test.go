@@ -118,8 +118,8 @@ func cpuTime(t *testing.T, p *Process) (total time.Duration) {
 func TestMachinesBriefly(t *testing.T) {
 	plan := machinePlan(t, "PX_FAULTS")
 	t.Parallel()
-	plan.Load = minimalLoad
-	plan.Phases = SequentialSchedule(plan.Seed, "machine-restart", "machine-secret", "machine-kill", "machine-damage")
+	plan.Load, plan.Cluster.DiskSize = minimalLoad, longDiskSize
+	plan.Phases = SequentialSchedule(plan.Seed, "machine-restart", "machine-secret", "machine-kill", "machine-damage", "machine-disk-hang")
 	Execute(t, plan)
 }
 
@@ -130,6 +130,15 @@ func TestSoakMachinesSurviveTheLossOfEach(t *testing.T) {
 	for _, fault := range []string{"machine-kill", "machine-cut", "machine-freeze"} {
 		plan.Phases = append(plan.Phases, SequentialSchedule(plan.Seed, slices.Repeat([]string{fault}, 5)...)...)
 	}
+	Execute(t, plan)
+}
+
+func TestSoakMachinesWithStalledDisks(t *testing.T) {
+	testlevel.Soak(t)
+	plan := machinePlan(t, "PX_SOAK")
+	plan.Cluster.DiskSize, plan.Load.Every = longDiskSize, time.Second
+	plan.Phases = SequentialSchedule(plan.Seed,
+		"machine-disks-slow", "machine-disk-hang", "machine-disk-slow", "machine-disk-hang", "machine-disk-slow")
 	Execute(t, plan)
 }
 

@@ -140,8 +140,8 @@ func damageMessageFile(data, kind string, which, where float64) (path string, pe
 	}, errors.Join(err, f.Close())
 }
 
-// checkNoFalseAlarm returns an error if a machine has repaired itself more often than its disk was damaged, or if any
-// replica has diverged.
+// checkNoFalseAlarm returns an error if a machine has repaired itself more often than its disk was damaged, if any
+// replica has diverged, or if a machine with a healthy disk has isolated itself.
 func (c *Cluster) checkNoFalseAlarm() (err error) {
 	c.disks.mu.Lock()
 	defer c.disks.mu.Unlock()
@@ -155,6 +155,9 @@ func (c *Cluster) checkNoFalseAlarm() (err error) {
 	}
 	if n := c.countLogged(divergedWarning); n > 0 {
 		err = errors.Join(err, fmt.Errorf("machines have logged %q %d times", divergedWarning, n))
+	}
+	if n := c.countLogged(isolationWarning); n > 0 && !c.hasStalledDisk.Load() {
+		err = errors.Join(err, fmt.Errorf("machines have isolated themselves %d times, although no disk was stalled", n))
 	}
 	return err
 }

@@ -1,6 +1,7 @@
 package faulttest
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os/exec"
@@ -16,6 +17,8 @@ import (
 type Site struct {
 	Net  *netns.Network
 	Disk *disk.Disk // nil if the data is in an ordinary directory
+
+	disks map[string]*disk.Disk // all disks by directory; each machine of Options.Machines has its own
 
 	mu       sync.Mutex
 	machines map[string]*netns.Machine
@@ -43,10 +46,10 @@ func NewSite() (*Site, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Site{Net: n, machines: map[string]*netns.Machine{}, starts: map[string]int{}}, nil
+	return &Site{Net: n, disks: map[string]*disk.Disk{}, machines: map[string]*netns.Machine{}, starts: map[string]int{}}, nil
 }
 
-// mount mounts a disk at the data directory, if the host supports it.
+// mount mounts a disk at a data directory, if the host supports it.
 func (s *Site) mount(dir string, size int64) error {
 	if size == 0 {
 		return nil
@@ -55,7 +58,9 @@ func (s *Site) mount(dir string, size int64) error {
 	if errors.Is(err, disk.ErrUnavailable) {
 		return nil // Without a disk, the disk faults are skipped.
 	}
-	s.Disk = d
+	if err == nil {
+		s.Disk, s.disks[dir] = cmp.Or(s.Disk, d), d
+	}
 	return err
 }
 
@@ -95,11 +100,11 @@ func (s *Site) addrs(processes ...*Process) (list []string) {
 	return list
 }
 
-// Close removes the network and the disk. All processes must have exited.
+// Close removes the network and the disks. All processes must have exited.
 func (s *Site) Close() error {
 	err := s.Net.Close()
-	if s.Disk != nil {
-		err = errors.Join(err, s.Disk.Close())
+	for _, d := range s.disks {
+		err = errors.Join(err, d.Close())
 	}
 	return err
 }
