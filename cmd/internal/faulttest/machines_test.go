@@ -5,9 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"runtime"
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -139,6 +141,33 @@ func TestSoakMachinesWithStalledDisks(t *testing.T) {
 	plan.Cluster.DiskSize, plan.Load.Every = longDiskSize, time.Second
 	plan.Phases = SequentialSchedule(plan.Seed,
 		"machine-disks-slow", "machine-disk-hang", "machine-disk-slow", "machine-disk-hang", "machine-disk-slow")
+	Execute(t, plan)
+}
+
+// TestSoakMachinesWithHealthyDisksAreNotIsolated injects other faults for ten minutes beside busy loops. The assertion is
+// in checkNoFalseAlarm.
+func TestSoakMachinesWithHealthyDisksAreNotIsolated(t *testing.T) {
+	testlevel.Soak(t)
+	const length = 10 * time.Minute
+	plan := machinePlan(t, "PX_SOAK")
+	plan.Load.Every, plan.SkipLimits = time.Second, true
+	plan.CustomSteps = func(ctx context.Context, r *run) {
+		busy, stop := context.WithTimeout(ctx, length)
+		var loops sync.WaitGroup
+		defer loops.Wait()
+		defer stop()
+		for range runtime.NumCPU() {
+			loops.Go(func() {
+				for busy.Err() == nil {
+				}
+			})
+		}
+		for _, phase := range RandomSchedule(plan.Seed, MachineNemeses(), length) {
+			if busy.Err() == nil {
+				r.phase(ctx, phase)
+			}
+		}
+	}
 	Execute(t, plan)
 }
 
