@@ -76,7 +76,8 @@ func (h DiskHealth) Describe() (state, detail string) {
 		return StateIsolated, waited + ", so the other machines serve without it; it returns by itself once the disk is healthy"
 	case h.isolated:
 		left := time.Duration(h.required()-h.punctual) * DiskCheckInterval
-		return StateIsolated, fmt.Sprintf("its disk was stalled, so the other machines serve without it; it returns in %s if the disk stays healthy", left)
+		return StateIsolated, fmt.Sprintf("its disk was stalled, so the other machines serve without it; "+
+			"it returns in %s if the disk stays healthy", left)
 	case h.isSlow():
 		return StateSlow, waited + "; it keeps its role unless all other machines are healthy and run release 0.7.0 or later"
 	}
