@@ -1,6 +1,7 @@
 package filetransfer
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,6 +11,7 @@ import (
 	"path/filepath"
 	"runtime"
 	"strings"
+	"unicode"
 
 	"positivity-exchange/client"
 	"positivity-exchange/comms"
@@ -70,4 +72,23 @@ func resolveTypedPath(typed string) string {
 		}
 	}
 	return path
+}
+
+// CompletePath returns the paths that begin with a typed one, sorted. A directory ends with a slash. Hidden files require
+// a typed dot.
+func CompletePath(typed string) (paths []string) {
+	dir, start := filepath.Split(typed)
+	entries, _ := os.ReadDir(resolveTypedPath(cmp.Or(dir, "."))) // Uploading reports a wrong path.
+	for _, entry := range entries {
+		name := entry.Name()
+		isHidden := start == "" && strings.HasPrefix(name, ".")
+		if !strings.HasPrefix(name, start) || isHidden || strings.ContainsFunc(name, unicode.IsControl) {
+			continue
+		}
+		if info, err := os.Stat(resolveTypedPath(dir + name)); err == nil && info.IsDir() { // Stat follows links.
+			name += "/"
+		}
+		paths = append(paths, dir+name)
+	}
+	return paths
 }

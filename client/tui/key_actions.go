@@ -2,10 +2,12 @@ package tui
 
 import (
 	"fmt"
+	"regexp"
 
 	"positivity-exchange/client/chat"
 	"positivity-exchange/client/command"
 	"positivity-exchange/client/command/syntax"
+	"positivity-exchange/client/filetransfer"
 	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/state"
 	"positivity-exchange/client/tui/internal/view"
@@ -46,6 +48,7 @@ func actionGroups() []actionGroup {
 			{"history-older", []string{"Up"}, "previous input in this room", func(a *app) { a.moveCursorOrRecallHistory(a.st.InputsIn(a.st.Active), 1) }},
 			{"choose-older", []string{"Shift-Up"}, "select a message", func(a *app) { a.selectNext(-1) }},
 			{"copy", []string{"Alt-C"}, "copy the selected message", func(a *app) { a.Copy("") }},
+			{"copy-links", []string{"Alt-W"}, "copy its links", (*app).copyLinks},
 			{"open-link", []string{"Alt-J"}, "go to the linked message", (*app).followPermalink},
 			{"retry", []string{"Alt-Y"}, "resend failed messages", func(a *app) { a.chat.Retry() }},
 		}},
@@ -122,6 +125,18 @@ func actions() (all []action) {
 	return all
 }
 
+// uploadCommand matches a line up to the path of a file to share.
+var uploadCommand = regexp.MustCompile(`^(/reply #\d+ +)?/upload +(#\d+ +)?`)
+
+// completePath completes the path that begins at an offset. After the only candidate, the next Tab continues from there.
+func completePath(in lineedit.Input, from, by int) lineedit.Input {
+	paths := filetransfer.CompletePath(in.Before()[from:])
+	if len(paths) == 1 && !in.IsCompleting() {
+		return in.Insert(paths[0][len(in.Before())-from:])
+	}
+	return in.Complete(by, func(string) (int, []string) { return from, paths })
+}
+
 // completeAction returns an action that completes the word before the cursor. After a lone slash it lists the
 // commands.
 func completeAction(by int) func(*app) {
@@ -134,6 +149,10 @@ func completeAction(by int) func(*app) {
 		}
 		if fix := a.chat.Intent().Fix; fix != "" {
 			a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return in.Set(fix) })
+			return
+		}
+		if upload := uploadCommand.FindString(a.st.Draft().Before()); upload != "" && !a.opts.Remote {
+			a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return completePath(in, len(upload), by) })
 			return
 		}
 		a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return command.Complete(a.st, in, by) })

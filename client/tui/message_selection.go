@@ -14,6 +14,7 @@ import (
 	"positivity-exchange/client/tui/internal/canvas"
 	"positivity-exchange/client/tui/internal/view"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/linktext"
 )
 
 // selectNext moves the selection to the previous message (by -1) or the next (by 1). Without a selection, moving up
@@ -122,6 +123,8 @@ func (a *app) selectionHint(width int) string {
 	}
 	if permalinkIn(l) != "" {
 		hint += a.view().Hint(" · ", "open-link", "follows the link")
+	} else if linktext.Find(l.Text()) != nil {
+		hint += a.view().Hint(" · ", "copy-links", "copies links")
 	}
 	reacts, later := "", ""
 	if actionable {
@@ -168,13 +171,37 @@ func (a *app) Copy(count string) bool {
 		return a.rejectWithNotice("no message to copy")
 	}
 	slices.Reverse(texts)
+	a.copyLines(texts)
+	return true
+}
+
+// copyLinks copies the URLs in the selected message. A terminal may not make them clickable, or may wrap them.
+func (a *app) copyLinks() {
+	l, isSelected := a.st.SelectedMessage()
+	if !isSelected {
+		a.Say("select a message first%s", a.view().Hint("; ", "choose-older", "selects"))
+		return
+	}
+	var links []string
+	text := a.st.Current().Whole(l).Text()
+	for _, at := range linktext.Find(text) {
+		links = append(links, clipboardText(text[at[0]:at[1]]))
+	}
+	if links == nil {
+		a.Say("this message has no links")
+		return
+	}
+	a.copyLines(links)
+}
+
+// copyLines puts texts on the clipboard, each on a new line.
+func (a *app) copyLines(texts []string) {
 	a.setClipboard(strings.Join(texts, "\n"))
 	note := ""
 	if a.opts.Terminal.Env("TMUX") != "" {
 		note = ` (tmux needs "set -g set-clipboard on")`
 	}
 	a.Say("%d copied%s", len(texts), note)
-	return true
 }
 
 // clipboardText removes the characters that could control the program into which text is pasted. It keeps tabs and

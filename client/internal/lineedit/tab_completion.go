@@ -11,7 +11,7 @@ type completion struct {
 // the word's offset and its candidates, best first. Repeated calls cycle through the candidates, forward if by is 1 and
 // backward from the last if it is -1.
 func (in Input) Complete(by int, find func(before string) (from int, candidates []string)) Input {
-	if len(in.completion.candidates) > 0 {
+	if in.IsCompleting() {
 		return in.writeCandidate(in.completion, by)
 	}
 	from, candidates := find(in.Before())
@@ -20,6 +20,9 @@ func (in Input) Complete(by int, find func(before string) (from int, candidates 
 	}
 	return in.writeCandidate(completion{from: from, candidates: candidates}, min(by, 0))
 }
+
+// IsCompleting reports whether Complete would select the next candidate.
+func (in Input) IsCompleting() bool { return len(in.completion.candidates) > 0 }
 
 // writeCandidate moves the selection by the given offset and inserts that candidate.
 func (in Input) writeCandidate(c completion, by int) Input {
