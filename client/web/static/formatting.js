@@ -57,6 +57,20 @@ export function format(style) {
 	replace(from, to, text, lines.length > 1 ? 0 : text.length, 0) // Several lines stay selected, for another style.
 }
 
+/** @param {InputEvent} e for a new line begins the next item of a list. After an empty item, it ends the list. */
+function continueList(e) {
+	const {value, selectionStart, selectionEnd} = input
+	const from = value.slice(0, selectionStart).lastIndexOf('\n') + 1
+	const [item, indent, sign, number] = /^( *)(?:([-*+])|(\d{1,9})\.) /.exec(value.slice(from, selectionStart)) ?? []
+	if (e.inputType !== 'insertLineBreak' || !item || isInCodeBlock()) return
+	e.preventDefault()
+	const isEmpty = (value + '\n').startsWith(item + '\n', from)
+	const next = `\n${indent}${sign ?? Number(number) + 1 + '.'} `
+	if (isEmpty) replace(from, selectionEnd, '')
+	else replace(selectionStart, selectionEnd, next, next.length, 0)
+}
+
+input.addEventListener('beforeinput', continueList)
 $('add-format').addEventListener('click', () => {
 	$('formats').hidden = !$('formats').hidden
 	$('add-format').ariaExpanded = String(!$('formats').hidden)
