@@ -34,8 +34,9 @@ const (
 	storeTimeout = 10 * time.Minute
 	// sniffLength is how many bytes http.DetectContentType examines.
 	sniffLength = 512
-	// filePolicy keeps a file from running scripts or loading anything, even if a browser renders it.
-	filePolicy = "default-src 'none'; frame-ancestors 'none'; sandbox"
+	// filePolicy keeps a file from running scripts or loading anything, even if a browser renders it. Only the browser's
+	// own player, in a tab of its own, may load a recording.
+	filePolicy = "default-src 'none'; media-src 'self'; frame-ancestors 'none'; sandbox allow-same-origin"
 )
 
 // uploadCounter counts the uploads in progress. It belongs to the Handler, because an upload can outlive its page.
@@ -165,7 +166,8 @@ func (h *Handler) serveDownload(w http.ResponseWriter, r *http.Request) {
 	}
 	if cached := r.Header.Get("If-None-Match"); cached != "" {
 		message, _ := query.Record(r.Context(), cluster, room, seq) // The download below reports any error.
-		if file, ok := message.Fields.File(); ok && cached == strconv.Quote(file.SHA256) {
+		if file, ok := message.Fields.File(); ok && namesVersion(cached, file) {
+			w.Header().Set("ETag", strconv.Quote(file.SHA256))
 			w.WriteHeader(http.StatusNotModified)
 			return
 		}
@@ -174,7 +176,8 @@ func (h *Handler) serveDownload(w http.ResponseWriter, r *http.Request) {
 		h.servePreview(w, r, cluster, room, seq)
 		return
 	}
-	if r.Header.Get("Range") != "" && h.serveRange(w, r, cluster, comms.GetFile{Room: room, Seq: seq}) {
+	needsPart := r.Method == http.MethodHead || r.Header.Get("Range") != ""
+	if needsPart && h.servePart(w, r, cluster, comms.GetFile{Room: room, Seq: seq}) {
 		return
 	}
 	out := &fileResponse{w: w}
@@ -185,6 +188,11 @@ func (h *Handler) serveDownload(w http.ResponseWriter, r *http.Request) {
 	if err != nil && !out.started { // Otherwise the response is shorter than its Content-Length, and the browser discards it.
 		h.failTransfer(w, err)
 	}
+}
+
+// namesVersion reports whether an If-None-Match header matches a file. A proxy that compresses makes the tag weak.
+func namesVersion(header string, file comms.File) bool {
+	return header == "*" || strings.Contains(header, strconv.Quote(file.SHA256))
 }
 
 // failTransfer responds with the reason for a failed upload or download.

@@ -61,9 +61,9 @@ func parseRange(header string, size int64) (offset, length int64, ok bool) {
 	return first, max(min(last+1, size)-first, 0), first <= last
 }
 
-// serveRange sends the part of a file that the Range header selects. It returns false, without responding, if the whole
-// file must be sent instead.
-func (h *Handler) serveRange(w http.ResponseWriter, r *http.Request, cluster *client.Session, part comms.GetFile) bool {
+// servePart sends the part of a file that the Range header selects, or only its headers for a HEAD request. It returns
+// false, without responding, if the whole file must be sent instead.
+func (h *Handler) servePart(w http.ResponseWriter, r *http.Request, cluster *client.Session, part comms.GetFile) bool {
 	var head bytes.Buffer
 	part.Length = sniffLength
 	file, err := cluster.DownloadPart(r.Context(), part, &head)
@@ -74,6 +74,9 @@ func (h *Handler) serveRange(w http.ResponseWriter, r *http.Request, cluster *cl
 	offset, length, ok := parseRange(r.Header.Get("Range"), file.Size)
 	version := r.Header.Get("If-Range")
 	switch isOtherFile := version != "" && version != strconv.Quote(file.SHA256); {
+	case r.Method == http.MethodHead:
+		setFileHeaders(w.Header(), file, head.Bytes())
+		return true
 	case !ok || isOtherFile:
 		return false
 	case length == 0:

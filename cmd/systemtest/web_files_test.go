@@ -104,6 +104,7 @@ func TestLongWebPlaysRecordingsAndGroupsPictures(t *testing.T) {
 	p.attachFile("page.mp4", []byte("<!doctype html>"))
 	p.say("listen")
 	p.await(`$('#rows video') && (window.player = $('#rows audio')).readyState === 0`)
+	recordingURL := p.eval(`window.recording = player.src`)
 	p.eval(`player.currentTime = 300; void player.play()`)
 	p.await(`player.currentTime > 300`)
 	p.say("/react #" + p.eval(`player.closest('[data-seq]').dataset.seq`) + " 👍")
@@ -121,6 +122,18 @@ func TestLongWebPlaysRecordingsAndGroupsPictures(t *testing.T) {
 	}
 	p.eval(`void $('#rows video').play().catch(() => {})`)
 	p.see("#notice", "Cannot play page.mp4")
+	for request, want := range map[string]string{
+		`{method: 'HEAD', headers: {Range: 'bytes=0-1'}}`: "200 true",
+		`{headers: {'If-None-Match': '"x", W/' + tag}}`:   "304 true",
+	} {
+		p.eval(`void fetch(recording, {method: 'HEAD'}).then(r => r.headers.get('ETag')).then(async tag => {
+			const r = await fetch(recording, {cache: 'no-store', ...` + request + `})
+			window.got = r.status + ' ' + (r.headers.get('ETag') === tag)})`)
+		p.await(`window.got === '` + want + `'`)
+	}
+	// Like a video whose codec the browser lacks, this file has sound, but no picture.
+	p.eval(`void Object.assign($('#rows video'), {src: recording}).play()`)
+	p.see("#notice", "only the sound of page.mp4")
 
 	for _, name := range []string{"1.png", "2.png", "3.png"} {
 		p.attachFile(name, p.screenshot())
@@ -151,4 +164,14 @@ func TestLongWebPlaysRecordingsAndGroupsPictures(t *testing.T) {
 	p.say("a caption outlives its first file")
 	p.seeStored("kept.txt")
 	p.see("#rows .text", "a caption outlives its first file")
+
+	const shift = 8
+	for _, line := range []string{"9. nine", "ten", "", "  - dash", ""} {
+		p.typeText(line)
+		p.press("Enter", shift)
+	}
+	p.await(`$('#input').value === '9. nine\n10. ten\n  - dash\n'`)
+
+	p.do("Page.navigate", params{"url": recordingURL})
+	p.await(`location.pathname.startsWith('/files/') && document.querySelector('video, audio')?.readyState > 0`)
 }

@@ -47,6 +47,10 @@ func pngChunk(kind string, content []byte) []byte {
 	return binary.BigEndian.AppendUint32(chunk, crc32.ChecksumIEEE(body))
 }
 
+func mp4Box(kind, content string) []byte {
+	return append(binary.BigEndian.AppendUint32(nil, uint32(8+len(content))), kind+content...)
+}
+
 func TestLongWebPhotosLoseTheirLocation(t *testing.T) {
 	testlevel.Long(t)
 	const room = "web-photos"
@@ -75,8 +79,11 @@ func TestLongWebPhotosLoseTheirLocation(t *testing.T) {
 		"JPEG with a second picture": {slices.Concat(photo, photo, []byte("ftypmp42\xa9xyz+48.8577+002.2950/")), true},
 		"PNG": {slices.Concat(plainPNG.Bytes()[:pngHeader], pngChunk("eXIf", big),
 			pngChunk("iTXt", []byte("XML:com.adobe.xmp\x00\x00\x00\x00\x00"+photoXMP)), plainPNG.Bytes()[pngHeader:]), true},
-		"WebP":           {slices.Concat([]byte("RIFF\x00\x00\x00\x00WEBPEXIF\x50\x00\x00\x00"), little, []byte("XMP "+photoXMP)), false},
-		"HEIC":           {slices.Concat([]byte("\x00\x00\x00\x18ftypheic...mdat\x00\x00\x00\x06"), exif, big), false},
+		"WebP":                     {slices.Concat([]byte("RIFF\x00\x00\x00\x00WEBPEXIF\x50\x00\x00\x00"), little, []byte("XMP "+photoXMP)), false},
+		"HEIC":                     {slices.Concat([]byte("\x00\x00\x00\x18ftypheic...mdat\x00\x00\x00\x06"), exif, big), false},
+		"HEIC with a box of items": {slices.Concat(mp4Box("ftyp", "heic"), mp4Box("meta", "...."), mp4Box("mdat", string(big))), false},
+		"MP4": {slices.Concat(mp4Box("ftyp", "isom"), mp4Box("mdat", "frames"),
+			mp4Box("moov", string(mp4Box("loci", "\x00\x00\x00\x00LATITUDE"))+"\xa9xyz+48.8577+002.2950/")), false},
 		"TIFF":           {little, false},
 		"truncated JPEG": {photo[:len(exif)+len(big)], false},
 	} {

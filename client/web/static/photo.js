@@ -20,18 +20,45 @@ function textOf(bytes) {
 	return text
 }
 
+/** @param {Blob} blob */
+const bytesOf = async blob => new Uint8Array(await blob.arrayBuffer())
+
 /**
- * withoutLocation returns a file's content, without location data if it is a picture. It rejects if the file cannot be
- * read. The result is a copy, so a later change of the file does not break its upload.
+ * withoutLocation returns a file's content, without location data if it is a picture or a video. It rejects if the file
+ * cannot be read. Except for a video's frames, the result is a copy, so a later change of the file does not break its upload.
  * @param {Blob} file
  */
 export async function withoutLocation(file) {
-	const bytes = new Uint8Array(await file.arrayBuffer())
-	const head = textOf(bytes.subarray(0, 12))
-	if (!pictureSignature.test(head)) return new Blob([bytes])
+	const head = textOf(await bytesOf(file.slice(0, 12)))
+	const video = head.endsWith('ftyp', 8) && await cleanVideo(file)
+	if (video) return video
+	const bytes = await bytesOf(file)
 	if (head.startsWith('\x89PNG')) return new Blob(cleanPNG(bytes))
-	clearMetadata(bytes)
+	if (pictureSignature.test(head)) clearMetadata(bytes)
 	return new Blob([bytes])
+}
+
+/**
+ * cleanVideo cleans the top-level boxes of an MP4 or QuickTime file. It does not read the frames, which would take seconds.
+ * It returns null for a damaged file, and for a HEIC or AVIF picture, which keeps its metadata among the pixels.
+ * @param {Blob} file
+ */
+async function cleanVideo(file) {
+	const parts = []
+	for (let at = 0, size = 0; at < file.size; at += size) {
+		const header = new Uint8Array(16)
+		header.set(await bytesOf(file.slice(at, at + header.length)))
+		const view = new DataView(header.buffer)
+		const type = textOf(header.subarray(4, 8))
+		size = view.getUint32(0) || file.size - at
+		if (size === 1) size = Number(view.getBigUint64(8))
+		if (type === 'meta' || size < 8 || !/^[\w ]+$/.test(type)) return null
+		const box = file.slice(at, at + size)
+		const bytes = type === 'mdat' ? null : await bytesOf(box)
+		if (bytes) clearMetadata(bytes)
+		parts.push(bytes ?? box)
+	}
+	return new Blob(parts)
 }
 
 /** @param {Uint8Array} bytes */
@@ -50,6 +77,11 @@ function clearMetadata(bytes) {
 	// Videos, including the one in a motion photo, have coordinates such as +48.8577+002.2950/.
 	for (const {index, 0: match} of text.matchAll(/[+-]\d\d\.\d{2,20}[+-]\d{3}\.\d{2,20}(?:[+-][\d.]{1,20})?\//g)) {
 		bytes.set(new TextEncoder().encode(match.replace(/\d/g, '0')), index)
+	}
+	// MP4 has them as numbers in the box "loci", which becomes padding. A box begins with its size.
+	for (const {index} of text.matchAll(/\0\0[\0-\x03].loci\0{4}/gs)) {
+		bytes.fill(0, index + 4, index + bytes[index + 2] * 256 + bytes[index + 3])
+		bytes.set(new TextEncoder().encode('free'), index + 4)
 	}
 }
 

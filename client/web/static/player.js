@@ -31,4 +31,15 @@ export function handle(event, player) {
 	}
 	if (current && current !== player) unload(current)
 	current = player
+	if (!(player instanceof HTMLVideoElement)) return
+	if (player.readyState) checkPicture(player)
+	else player.addEventListener('loadedmetadata', () => checkPicture(player), {once: true})
+}
+
+/**
+ * checkPicture explains a black picture. A browser that lacks a video's codec plays its sound, and reports no error.
+ * @param {HTMLVideoElement} player
+ */
+function checkPicture(player) {
+	if (!player.videoWidth) showNotice(`This browser can play only the sound of ${player.ariaLabel}. Download the file by its name.`)
 }
