@@ -45,18 +45,19 @@ export async function withoutLocation(file) {
  */
 async function cleanVideo(file) {
 	const parts = []
-	for (let at = 0, size = 0; at < file.size; at += size) {
+	for (let at = 0; at < file.size;) {
 		const header = new Uint8Array(16)
 		header.set(await bytesOf(file.slice(at, at + header.length)))
 		const view = new DataView(header.buffer)
 		const type = textOf(header.subarray(4, 8))
-		size = view.getUint32(0) || file.size - at
+		let size = view.getUint32(0) || file.size - at
 		if (size === 1) size = Number(view.getBigUint64(8))
 		if (type === 'meta' || size < 8 || !/^[\w ]+$/.test(type)) return null
 		const box = file.slice(at, at + size)
 		const bytes = type === 'mdat' ? null : await bytesOf(box)
 		if (bytes) clearMetadata(bytes)
 		parts.push(bytes ?? box)
+		at += size
 	}
 	return new Blob(parts)
 }
@@ -79,7 +80,7 @@ function clearMetadata(bytes) {
 		bytes.set(new TextEncoder().encode(match.replace(/\d/g, '0')), index)
 	}
 	// MP4 has them as numbers in the box "loci", which becomes padding. A box begins with its size.
-	for (const {index} of text.matchAll(/\0\0[\0-\x03].loci\0{4}/gs)) {
+	for (const {index} of text.matchAll(/\0\0..loci\0{4}/gs)) {
 		bytes.fill(0, index + 4, index + bytes[index + 2] * 256 + bytes[index + 3])
 		bytes.set(new TextEncoder().encode('free'), index + 4)
 	}
