@@ -9,6 +9,7 @@ type Pending struct {
 	Topic             bool   // equivalent to Kind == comms.KindTopic
 	Kind              string // comms.KindMessage (the default), or comms.KindTopic to set the topic to Content
 	Answers           uint64 // sequence number of the message replied to, or 0; build a reply's Content with comms.Answer.Content
+	AnswersTime       int64  // the Time of that message, or 0; see comms.SendMessage
 	InThread          bool   // display the reply only in its thread, and not in the room; see comms.SendMessage
 
 	File comms.File // the attached file, which is stored under this record's ID; see Session.Upload
@@ -42,7 +43,7 @@ func (p Pending) command(repeat bool) comms.Command {
 	case comms.KindMessage:
 		return comms.SendMessage{
 			Room: p.Room, Content: p.Content, ID: p.ID, Again: repeat, Seen: p.Seen,
-			Answers: p.Answers, InThread: p.InThread, File: p.File, Here: p.Here, Everyone: p.Everyone,
+			Answers: p.Answers, AnswersTime: p.AnswersTime, InThread: p.InThread, File: p.File, Here: p.Here, Everyone: p.Everyone,
 		}
 	case comms.KindTopic:
 		return comms.SetTopic{Room: p.Room, Topic: p.Content, ID: p.ID, Again: repeat, Seen: p.Seen}

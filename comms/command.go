@@ -72,6 +72,9 @@ type SendMessage struct {
 	// Answers is the sequence number of the message that this one replies to, or 0. The Content of a reply must be
 	// built with Answer.Content.
 	Answers uint64 `json:"answers,omitempty"`
+	// AnswersTime is the Record.Time of that message as the sender saw it, or 0. The shard rejects the reply if storage has
+	// since lost the message, whose number another may have taken. Servers before 0.7.0 ignore it.
+	AnswersTime int64 `json:"answers_t,omitempty"`
 	// InThread keeps a reply in its thread; see Fields.InThread. Set it on every part of a long reply. The shard drops it
 	// from other messages, and in direct conversations and groups.
 	InThread bool `json:"in_thread,omitempty"`

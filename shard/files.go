@@ -42,11 +42,10 @@ func (a *actor) sendFile(c comms.SendMessage) {
 	rec := roomlog.Record{Room: c.Room, Kind: roomlog.KindAnswer, User: a.User, ID: c.ID, Content: comms.JoinContent(c.Content, fields)}
 	a.session.flushAndDelegate() // The file store may block, and must not delay commits.
 	refusal, err := a.checkUpload(c)
-	if err == nil {
-		a.submitUnlessRefused(rec, c.Again, c.Seen, refusal)
-	} else if a.isInOrder(rec) {
-		a.rejectUnqueued(storageError(err, c.Room), rec, c.Again)
+	if refusal == nil && err == nil {
+		refusal, err = a.checkReplyTarget(c)
 	}
+	a.submitChecked(rec, c, refusal, err)
 }
 
 // checkUpload returns the reason why a message's file cannot be posted, or nil. err is a storage error.

@@ -202,8 +202,46 @@ func (req request) sendMessage(c comms.SendMessage) {
 	if fields != "" && a.session.server.opts.Accounts.Enabled() { // Fields need the newer storage format, which is in use once accounts are enabled.
 		rec.Kind, rec.Content = roomlog.KindAnswer, comms.JoinContent(c.Content, fields)
 	}
-	a.submit(rec, c.Again, c.Seen)
+	refusal, err := a.checkReplyTarget(c)
+	a.submitChecked(rec, c, refusal, err)
 }
+
+// submitChecked submits the record of a message after a check that has read from storage. err is that read's error.
+func (a *actor) submitChecked(rec roomlog.Record, c comms.SendMessage, refusal, err error) {
+	if err == nil {
+		a.submitUnlessRefused(rec, c.Again, c.Seen, refusal)
+	} else if a.isInOrder(rec) {
+		a.rejectUnqueued(storageError(err, c.Room), rec, c.Again)
+	}
+}
+
+// checkReplyTarget returns a refusal if the message that c replies to is not the one that its sender saw.
+func (a *actor) checkReplyTarget(c comms.SendMessage) (refusal, err error) {
+	if c.Answers == 0 || c.AnswersTime == 0 {
+		return nil, nil
+	}
+	p, r := a.lockJoinedRoom(c.Room)
+	if r == nil { // The message is rejected anyway.
+		return nil, nil
+	}
+	head := r.Head().Seq
+	p.mu.Unlock()
+	if c.Answers > head {
+		return errReplyTargetLost, nil
+	}
+	a.session.flushAndDelegate() // The read may block, and must not delay commits.
+	found, err := p.server.opts.Log.Read(a.session.ctx, p.id, c.Room, c.Answers, 1, 1)
+	isRetained := len(found) > 0 && found[0].Seq == c.Answers
+	if isRetained && found[0].Time != c.AnswersTime {
+		return errReplyTargetLost, nil
+	}
+	if errors.Is(err, roomlog.ErrDamaged) { // A retry would block the sender's later messages forever.
+		return nil, nil
+	}
+	return nil, err
+}
+
+var errReplyTargetLost = &comms.Error{Code: comms.CodeBadRange, Message: "the server has lost the message that this one replies to"}
 
 // withThreadField appends the field that keeps a reply in its thread, if c requests it and may have it. It must be the
 // last field, where the room's search for duplicates expects it.

@@ -30,6 +30,7 @@ type Outgoing struct {
 	IsNew bool
 
 	ReplyTo    comms.Answer // the message that the line replies to, if any; it need not be loaded
+	ReplyTime  int64        // that message's Time on the device, or 0
 	InThread   bool         // ReplyTo is the root of the thread in which the line was typed, even if it is itself a reply
 	AlsoInRoom bool         // with InThread, the room displays the reply too
 	File       comms.File   // a file that was uploaded under ID; its message is posted instead of Line
@@ -177,13 +178,19 @@ func (s *outgoingRunner) Write(p client.Pending) bool {
 // already has, whether waiting, failed or stored.
 func (s *outgoingRunner) Post(p client.Pending) bool {
 	if to := s.line.ReplyTo; to.Seq != 0 && p.Kind == comms.KindMessage && p.Room == s.line.Room && p.Answers == 0 {
+		// If another message has taken the number, its thread is irrelevant, and the shard will reject the reply.
+		loadedTime := s.st.TimeOf(p.Room, to.Seq)
+		isSameMessage := s.line.ReplyTime == 0 || loadedTime == 0 || loadedTime == s.line.ReplyTime
 		switch {
-		case !s.line.InThread:
+		case !s.line.InThread && isSameMessage:
 			p = s.State().InReplyTo(p, to)
 		case s.line.AlsoInRoom:
 			p = state.AsReply(p, to)
 		default:
 			p = s.st.AsThreadReply(p, to)
+		}
+		if p.Answers == to.Seq {
+			p.AnswersTime = s.line.ReplyTime
 		}
 	}
 	if err := state.CheckText(p.Kind, p.Content); err != nil {

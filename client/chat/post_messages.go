@@ -1,6 +1,7 @@
 package chat
 
 import (
+	"cmp"
 	"time"
 
 	"positivity-exchange/client"
@@ -52,6 +53,7 @@ func (c *Controller) post(p client.Pending) bool {
 	if err := state.CheckText(p.Kind, p.Content); err != nil {
 		return c.refuse("%v", err)
 	}
+	p.AnswersTime = cmp.Or(p.AnswersTime, c.st.TimeOf(p.Room, p.Answers))
 	c.persist.savedAt = time.Time{} // save immediately
 	if len(p.Content) > comms.MaxContent {
 		return c.postParts(p)

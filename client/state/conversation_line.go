@@ -24,6 +24,7 @@ type Line struct {
 	Mine         bool   // written by the user
 	DeletedBy    string // who deleted the message, if known
 	RepliesUpTo  uint64 // in Conversation.Answered: the replies up to this sequence number are there too
+	AnswersTime  int64  // for a waiting reply; see client.Pending
 	Delivery
 
 	Joined, Left []string // user names, for LinePresence
@@ -55,7 +56,7 @@ func recordLine(rec comms.Record, mine bool, now time.Time) Line {
 // waitingLine returns the line for an unacknowledged record.
 func waitingLine(p client.Pending, user string, now time.Time) Line {
 	rec := comms.Record{Kind: cmp.Or(p.Kind, comms.KindMessage), User: user, ID: p.ID, Time: now.UnixMilli(), Content: p.Content, Fields: pendingFields(p)}
-	return Line{Record: rec, Mine: true, Delivery: Delivery{Mark: Queued, Since: now, Seen: p.Seen}}
+	return Line{Record: rec, Mine: true, AnswersTime: p.AnswersTime, Delivery: Delivery{Mark: Queued, Since: now, Seen: p.Seen}}
 }
 
 // localLine returns a local line that follows record after.
@@ -78,7 +79,10 @@ func (l Line) At() time.Time { return time.UnixMilli(l.Time) }
 func (l Line) Pending(room string) client.Pending {
 	to, _, _ := l.Answer()
 	file, _ := l.Fields.File()
-	return WithHere(client.Pending{Room: room, ID: l.ID, Content: l.Content, Seen: l.Seen, Kind: l.Kind, Answers: to.Seq, InThread: l.Fields.InThread(), File: file})
+	return WithHere(client.Pending{
+		Room: room, ID: l.ID, Content: l.Content, Seen: l.Seen, Kind: l.Kind,
+		Answers: to.Seq, AnswersTime: l.AnswersTime, InThread: l.Fields.InThread(), File: file,
+	})
 }
 
 // markAfter is the delay before a delivery mark is shown. Most messages are stored sooner, and the mark would

@@ -34,6 +34,16 @@ func (c *Conversation) RepliedTo(l Line) (original Line, loaded, ok bool) {
 	return original, false, true
 }
 
+// TimeOf returns the Time of a loaded record, or 0. Unlike its number, that is not reused after a restore.
+func (s State) TimeOf(room string, seq uint64) int64 {
+	r := s.Room(room)
+	if r == nil || seq == 0 {
+		return 0
+	}
+	l, _ := r.loaded(seq)
+	return l.Time
+}
+
 // fetchedIndex returns the index of a message in Answered, or -1 if it has not been requested.
 func (c *Conversation) fetchedIndex(seq uint64) int {
 	return slices.IndexFunc(c.Answered, func(l Line) bool { return l.Seq == seq })

@@ -76,9 +76,10 @@ type SavedMessage struct {
 	Topic bool `json:"topic,omitempty"`
 	// Answers is the sequence number of the message replied to; see client.Pending. Older versions of px drop this
 	// field, but still send the same text.
-	Answers uint64 `json:"answers,omitempty"`
-	Failed  string `json:"failed,omitempty"` // the error, if it failed
-	Unsure  bool   `json:"unsure,omitempty"` // the message failed, but may have been stored anyway
+	Answers     uint64 `json:"answers,omitempty"`
+	AnswersTime int64  `json:"answers_time,omitempty"`
+	Failed      string `json:"failed,omitempty"` // the error, if it failed
+	Unsure      bool   `json:"unsure,omitempty"` // the message failed, but may have been stored anyway
 
 	InThread bool `json:"in_thread,omitempty"` // see client.Pending
 
@@ -170,7 +171,8 @@ func (s State) Save() Saved {
 			to, _, _ := l.Answer()
 			file, _ := l.Fields.File()
 			saved.Outbox = append(saved.Outbox, SavedMessage{
-				Room: r.Name, ID: l.ID, Text: l.Content, Seen: l.Seen, Kind: l.Kind, Topic: l.Kind == comms.KindTopic, Failed: l.Reason, Unsure: l.Unsure, Answers: to.Seq, File: file,
+				Room: r.Name, ID: l.ID, Text: l.Content, Seen: l.Seen, Kind: l.Kind, Topic: l.Kind == comms.KindTopic, Failed: l.Reason, Unsure: l.Unsure,
+				Answers: to.Seq, AnswersTime: l.AnswersTime, File: file,
 				InThread: l.Fields.InThread(),
 			})
 		}
@@ -218,7 +220,10 @@ func (s State) Restore(saved Saved) State {
 		if m.Kind == "" && m.Topic {
 			m.Kind = comms.KindTopic
 		}
-		l := waitingLine(client.Pending{ID: m.ID, Content: m.Text, Seen: m.Seen, Kind: m.Kind, Answers: m.Answers, InThread: m.InThread, File: m.File}, s.User, s.Now)
+		l := waitingLine(client.Pending{
+			ID: m.ID, Content: m.Text, Seen: m.Seen, Kind: m.Kind,
+			Answers: m.Answers, AnswersTime: m.AnswersTime, InThread: m.InThread, File: m.File,
+		}, s.User, s.Now)
 		l.Unsure = m.Unsure
 		if m.Failed != "" {
 			l.Mark, l.Reason = Failed, m.Failed

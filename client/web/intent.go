@@ -25,8 +25,8 @@ type question struct {
 // outgoing returns the line of a "send" or "describe" action.
 func (a action) outgoing(clock string) chat.Outgoing {
 	o := chat.Outgoing{
-		Room: a.Room, Line: a.Text, ID: a.ID, Seen: a.Seen, IsNew: a.IsNew, ReplyTo: a.Reply, InThread: a.Thread, File: a.File,
-		AlsoInRoom: a.Also, Sight: a.Sight, Linked: a.Linked, Clock: clock,
+		Room: a.Room, Line: a.Text, ID: a.ID, Seen: a.Seen, IsNew: a.IsNew, ReplyTo: a.Reply.Answer, ReplyTime: a.Reply.Time,
+		InThread: a.Thread, File: a.File, AlsoInRoom: a.Also, Sight: a.Sight, Linked: a.Linked, Clock: clock,
 	}
 	if a.Line != "" {
 		o.Line, o.IsExact = a.Line, true

@@ -35,7 +35,7 @@
 /** @typedef {{number: number, to: 'end' | 'opened' | 'unread' | 'resume' | 'show', seq: number}} ScrollRequest */
 /** @typedef {{text: string, word: string, list: string[] | null, names: string[]}} Completions */
 /** @typedef {{pushKey: string, endpoint: string, canSavePasskey: boolean, passkeys: string, offerPasskey: boolean}} DeviceState */
-/** @typedef {{user: string, seq: number}} Reply */
+/** @typedef {{user: string, seq: number, time?: number}} Reply */
 /** @typedef {RoomLink & {seq: number, thread?: Reply}} OpenedPlace */
 /** @typedef {{onScreen: number[], newest: number, isBlank: boolean, isSending: boolean}} Sight */
 /** @typedef {{room: string, text: string, does: string, seq: number, line: string, fix: string}} Description */

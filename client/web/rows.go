@@ -35,6 +35,7 @@ type row struct {
 type plainRow struct {
 	ID        string
 	Seq       uint64
+	StoredAt  int64  // Unix milliseconds; it tells a message from one that had its number before a restore
 	Kind      string // "message", "welcome", "event" for a change to the room, or "output" for a command's output
 	User      string
 	Author    string // User, marked if a guest wrote under a name that is now registered
@@ -72,7 +73,8 @@ type reaction struct {
 func (s *session) newRow(id string, l, above state.Line, in *rowInputs) row {
 	st := &s.st
 	out := row{plainRow: plainRow{
-		ID: id, Seq: l.Seq, Kind: "message", User: oneLine(l.User), Author: oneLine(st.Author(l)), Text: l.Text(), Time: s.clock(l.At()), New: in.isNew,
+		ID: id, Seq: l.Seq, Kind: "message", User: oneLine(l.User), Author: oneLine(st.Author(l)), Text: l.Text(),
+		StoredAt: l.Time, Time: s.clock(l.At()), New: in.isNew,
 	}}
 	out.Face = s.authorFace(l)
 	out.Literal, out.Summary = markup.IsLiteral(l.Record), in.thread

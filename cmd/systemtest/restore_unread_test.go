@@ -61,3 +61,45 @@ func TestLongWebAndTerminalShowMentionsAfterARestore(t *testing.T) {
 	mention("new three") // The page's positions have been applied by the time that this arrives.
 	wendy.awaitActivity("3")
 }
+
+// Replies that wait during the outage must not answer the messages that reuse the lost ones' numbers.
+func TestLongWebAndTerminalRejectRepliesToLostMessages(t *testing.T) {
+	testlevel.Long(t)
+	t.Parallel()
+	dir, router, web := t.TempDir(), freeAddr(t), freeAddr(t)
+	up := func(data, router string, more ...string) *process {
+		return start(t, append([]string{"up", "--no-client", "--shards", "1", "--data", data, "--listen", router,
+			"--gossip", "127.0.0.1:0", "--http", "off"}, more...)...)
+	}
+	run := func(args ...string) string { return awaitOutput(t, t.TempDir(), 0, "", args...) }
+	server := up(dir, router, "--web", web)
+	term := newTerminal(t)
+	mona := term.open("mona", 100, 24, "exec "+pxBinary()+" client --router "+router+" --user mona --room general")
+	wendy := startChromium(t).signUp("http://"+web+"/#general", "wendy")
+	backup := filepath.Join(t.TempDir(), "rooms.jsonl")
+	run("export", "--data", dir, backup)
+	run("send", "--router", router, "--user", "sam", "--room", "general", "shall we deploy?")
+	mona.seeText("shall we deploy?")
+	wendy.see("#rows", "shall we deploy?")
+	seq := wendy.eval(`$$('#rows [data-seq]').at(-1).dataset.seq`)
+	server.kill()
+	mona.line("/reply #" + seq + " yes from mona")
+	wendy.eval(`void import('./composer.js').then(m => m.startReply(` + seq + `))`)
+	wendy.see("#context", "Replying")
+	wendy.say("yes from wendy")
+
+	restored, elsewhere := t.TempDir(), freeAddr(t)
+	if err := os.Link(filepath.Join(dir, "secret"), filepath.Join(restored, "secret")); err != nil {
+		t.Fatal(err)
+	}
+	run("import", "--data", restored, backup)
+	hidden := up(restored, elsewhere) // The number is reused before the clients reconnect.
+	run("send", "--router", elsewhere, "--user", "sam", "--room", "general", "shall we delete everything?")
+	hidden.kill()
+	up(restored, router, "--web", web)
+	mona.seeText("has lost the message")
+	wendy.see("#outbox", "has lost the message")
+	if stored := run("tail", "--router", router, "--room", "general", "--no-follow"); strings.Contains(stored, "yes from") {
+		t.Errorf("a reply was stored:\n%s", stored)
+	}
+}

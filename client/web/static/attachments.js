@@ -182,7 +182,8 @@ async function uploadAll() {
 	if (uploading || !attachment) return
 	uploading = true
 	const {id, to, item, reply, thread, also, removal: {signal}} = attachment
-	const entry = {...newEntry(to, ''), id, reply: thread ?? reply, thread: !!thread, also}
+	const target = thread && thread.seq !== reply?.seq ? thread : reply // Only the caption's reply has the message's time.
+	const entry = {...newEntry(to, ''), id, reply: target, thread: !!thread, also}
 	const name = nameField(attachment).value.trim()
 	try {
 		const url = `files/${encodeURIComponent(to.room)}?${new URLSearchParams({user: entry.user, id, name})}`

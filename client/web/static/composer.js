@@ -35,8 +35,12 @@ function entryFor(text) {
 	const entry = {...newEntry(state, text), reply, linked: state.linked.seq}
 	if (isCommand(text)) Object.assign(entry, {command: true, repeat: isRepeatable(text), sight: sight(), line: describedLine(text)})
 	if (state.failure && !placeIn(text)) entry.failure = notOpened
-	return state.inThread && state.thread ? {...entry, reply: state.thread, thread: true, also: alsoInRoom.checked} : entry
+	if (!state.inThread || !state.thread) return entry
+	return {...entry, reply: {...state.thread, time: timeOf(state.thread.seq)}, thread: true, also: alsoInRoom.checked}
 }
+
+/** @param {number} seq of a displayed message. Its time lets the server notice if a restore has lost it. */
+const timeOf = seq => Number(messageOf(seq)?.dataset.t ?? 0)
 
 function submit() {
 	const text = input.value.trimEnd()
@@ -104,7 +108,7 @@ export function startReply(seq) {
 	if (!message) return
 	if (threadCoversRoom() || message.closest('#thread')) return replyInThread(message.dataset.user ?? '')
 	writeIn(false, false)
-	setContext({reply: {user: message.dataset.user ?? '', seq}}, textOf(message))
+	setContext({reply: {user: message.dataset.user ?? '', seq, time: timeOf(seq)}}, textOf(message))
 	focusInput()
 }
 

@@ -46,7 +46,11 @@ func (p *planner) planJoin() error {
 	if err := p.checkJoiningMachine(); err != nil {
 		return err
 	}
-	offer, err := p.probes.Offer(p.req.Token, p.req.Replaces)
+	replaces := p.req.Replaces
+	if p.Machine != nil { // This is a repeat, and the replacement may be complete.
+		replaces = ""
+	}
+	offer, err := p.probes.Offer(p.req.Token, replaces)
 	if err != nil {
 		return err
 	}
@@ -73,6 +77,7 @@ func (p *planner) planJoin() error {
 	if p.req.Replaces != "" {
 		p.say("this machine has replaced %s, and copies the rooms in the background; sudo px machine list shows the progress. "+
 			"If the old machine had another public address, remove its DNS record for %s", p.req.Replaces, host)
+		p.say("if the old machine copied its backups to another host, add PX_AFTER_BACKUP and its variables to %s here", ConfigFile)
 	}
 	p.add(Print, "joined; add a DNS record (A or AAAA, TTL 60) for "+host+" with this machine's public address")
 	p.finish()

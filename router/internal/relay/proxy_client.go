@@ -59,7 +59,7 @@ func (v *Proxy) Handle(command comms.Command, tag string) bool {
 	case comms.SendMessage:
 		v.post(client.Pending{
 			Room: command.Room, ID: command.ID, Content: command.Content, Seen: command.Seen, Kind: comms.KindMessage,
-			Answers: command.Answers, InThread: command.InThread, File: command.File,
+			Answers: command.Answers, AnswersTime: command.AnswersTime, InThread: command.InThread, File: command.File,
 			Here: command.Here, Everyone: command.Everyone,
 		}, command.Again)
 	case comms.SetTopic:

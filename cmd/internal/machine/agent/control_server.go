@@ -95,6 +95,9 @@ func (a *Agent) handleSetSecret(_ *http.Request, secret membership.Secret) (stru
 }
 
 func (a *Agent) handleGetSetup(r *http.Request, req machine.JoinRequest) (machine.Setup, error) {
+	if old, ok := a.roster().Find(req.Replaces); ok && old.Stage == machine.Removed {
+		return machine.Setup{}, machine.Reject(fmt.Errorf("machine %s is already replaced or removed: to add a machine, omit --replaces", old.Name))
+	}
 	if req.Replaces != "" { // A wrong name must be noticed before px setup changes the new machine.
 		if err := a.checkJoin(r.Context(), machine.JoinRequest{Replaces: req.Replaces}); err != nil {
 			return machine.Setup{}, err
