@@ -14,6 +14,7 @@ type joining struct {
 	after  *comms.Position // position passed to Session.Join
 	caller chan error      // delivers the result to Session.Join; nil once the first join has succeeded
 	began  time.Time       // when Join was called
+	isSent bool            // the current attempt has sent its command
 }
 
 // FromStart is the position to pass to Join to receive a room's whole history. It is shared by all sessions and must
@@ -79,7 +80,7 @@ func (s *Session) Join(ctx context.Context, name string, after *comms.Position) 
 func (r *room) joinAt(addr string, now time.Time) {
 	r.shard = r.session.shardAt(addr)
 	r.state, r.locating.hint, r.locating.askedAt = stateJoining, "", now
-	r.position.aheadSince = time.Time{}
+	r.position.aheadSince, r.join.isSent = time.Time{}, false
 	r.outbox.inFlight, r.outbox.waitingSince = 0, time.Time{}
 	if r.mayJoin() {
 		r.sendJoin(now) // Do not wait for the loop's next tick.
@@ -91,6 +92,9 @@ func (r *room) joinAt(addr string, now time.Time) {
 // mayJoin reports whether the join can be sent. It must wait for the response to any earlier join or leave of the
 // room, because the shard rejects a join while the user is still in the room.
 func (r *room) mayJoin() bool {
+	if r.join.isSent { // Searching the requests for each pending join after each event would take seconds with 1,000 rooms.
+		return false
+	}
 	return r.shard.welcomed && !slices.ContainsFunc(r.shard.requests, func(q *request) bool {
 		switch q.command.(type) {
 		case comms.JoinRoom, comms.LeaveRoom:
@@ -106,7 +110,7 @@ func (r *room) sendJoin(now time.Time) {
 	if r.join.caller == nil {
 		after = &r.position.last
 	}
-	r.locating.askedAt = now
+	r.locating.askedAt, r.join.isSent = now, true
 	l.ask(&request{
 		command: comms.JoinRoom{Room: r.name, After: after}, room: r.name, response: comms.UserJoinedRoom{},
 		done: func(e comms.Event) { r.handleJoinResponse(l, e) },
