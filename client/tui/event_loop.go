@@ -38,6 +38,9 @@ func (a *app) run(ctx context.Context) error {
 				return cmp.Or(ctx.Err(), errors.New("the terminal was disconnected")) // prefer ctx.Err, because cancellation also closes the input channel
 			}
 			a.handleTerminalEvent(e)
+			if _, isKey := e.(*tcell.EventKey); isKey && a.st.Paste.Arriving {
+				continue // Nothing visible has changed, and frames would slow down a long paste.
+			}
 		case e, ok := <-a.chat.SessionEvents():
 			if !ok {
 				return client.ErrClosed

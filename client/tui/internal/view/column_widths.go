@@ -60,7 +60,11 @@ func (c Columns) Split(w int) (room, thread Columns) {
 
 // roomListWidthNeeded returns the width that the room list needs to show every row in full.
 func (f *Frame) roomListWidthNeeded() (longest int) {
+	const maxMeasured = 200 // Each title is compared with all others, which takes too long for every frame.
 	mine := f.State.Mine()
+	if len(mine) > maxMeasured {
+		return maxRooms
+	}
 	if len(mine) < len(f.State.Rooms) || len(mine) > f.Canvas.Height-minHeightForRoomCount {
 		longest = canvas.TextWidth(f.moreRoomsFooter(len(f.State.Rooms)))
 	}
