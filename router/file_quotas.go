@@ -36,7 +36,8 @@ func (t *transferCounter) begin(user string) (end func(), err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.byUser[user] >= transfersPerUser || t.total >= maxTransfers {
-		return nil, &comms.Error{Code: comms.CodeTooMany, Message: "too many file transfers are in progress; try again", Retry: 250}
+		why := fmt.Sprintf("too many file transfers are in progress (%d per user, %d in total); try again", transfersPerUser, maxTransfers)
+		return nil, &comms.Error{Code: comms.CodeTooMany, Message: why, Retry: 250}
 	}
 	if t.byUser == nil {
 		t.byUser = map[string]int{}

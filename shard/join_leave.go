@@ -4,6 +4,7 @@ import (
 	"sort"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/roomlist"
 	"positivity-exchange/shard/room"
 )
 
@@ -125,7 +126,7 @@ func (req request) joinLocked(p *partition, r *openRoom, c comms.JoinRoom, from 
 		s.mu.Unlock()
 		return
 	}
-	full := len(s.joined) >= maxJoined && !req.actor.Router
+	full := !req.actor.Router && !roomlist.HasSpace(s.joined, req.actor.User, c.Room)
 	if !full {
 		// The key is r.Name() rather than the equal c.Room, so that the map shares the room's string and does not keep
 		// the command's memory alive.
@@ -133,7 +134,7 @@ func (req request) joinLocked(p *partition, r *openRoom, c comms.JoinRoom, from 
 	}
 	s.mu.Unlock()
 	if full {
-		req.reject(&comms.Error{Code: comms.CodeTooMany, Message: "a session can join at most 1000 rooms; leave one first"}, c.Room)
+		req.reject(roomlist.ErrFull, c.Room)
 		return
 	}
 	r.subscribers[s] = true

@@ -18,7 +18,7 @@ const (
 	TypeDelete     = "delete"     // Message has the deleted message's number, and the user who deleted it
 	TypeReaction   = "reaction"   // Message has the message's number, the user who reacted, and the emoji in Text
 	TypeUnreaction = "unreaction" // like TypeReaction, for a reaction that was removed
-	TypeGap        = "gap"        // messages of Room were not delivered: they expired, were lost, or are part of a bot loop
+	TypeGap        = "gap"        // messages of Room were not delivered: they expired, were lost or are part of a bot loop, or Text says why
 )
 
 // Event is something that another user has done in one of the bot's rooms.

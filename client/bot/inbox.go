@@ -43,7 +43,7 @@ func (b *Bot) Follow(ctx context.Context, opts InboxOptions, handle func(Event) 
 	defer s.Close()
 	in := &inbox{
 		stream: s, session: b.Session, isDirect: b.IsDirect, opts: opts, handle: handle, follower: follow.Follower{Public: true},
-		personal: comms.PersonalRoom(s.User()), rooms: map[string]*place{}, saves: maxSaveBurst,
+		personal: comms.PersonalRoom(s.User()), rooms: map[string]*place{}, skipped: map[string]bool{}, saves: maxSaveBurst,
 		reader: attention.Reader{User: s.User(), IsPrivateServer: s.Server().Private},
 	}
 	err = in.run(ctx, b.ended)
@@ -76,6 +76,7 @@ type inbox struct {
 	follower follow.Follower
 	personal string            // the account's personal room, which holds its room list and its positions
 	rooms    map[string]*place // the joined rooms
+	skipped  map[string]bool   // the rooms that reportSkipped has reported
 	saves    int               // how many positions may be written now
 
 	isIncomplete bool // a listed room has rejected the bot

@@ -60,7 +60,10 @@ func (in *inbox) sync(ctx context.Context) error {
 		if follow.IsLost(room, err, true) {
 			err = in.forget(ctx, room, values)
 		}
-		if code := refusal.Code(err); err != nil && code != comms.CodeNoRoom && code != comms.CodeNotAllowed && code != comms.CodeTooMany {
+		if refusal.Code(err) == comms.CodeTooMany {
+			err = in.reportSkipped(room, values[comms.FactInbox+room], err)
+		}
+		if code := refusal.Code(err); err != nil && code != comms.CodeNoRoom && code != comms.CodeNotAllowed {
 			return err
 		}
 	}
@@ -69,6 +72,16 @@ func (in *inbox) sync(ctx context.Context) error {
 		return in.setFact(ctx, comms.FactInbox+in.personal, "0")
 	}
 	return nil
+}
+
+// reportSkipped delivers a gap for a room that exceeds a limit, once. Ending Follow instead would let any user stop the bot.
+func (in *inbox) reportSkipped(room, position string, why error) error {
+	if in.skipped[room] {
+		return nil
+	}
+	in.skipped[room] = true
+	gap := Message{Room: room, Text: why.Error()}
+	return in.handle(Event{Type: TypeGap, Message: gap, Cursor: room + ":" + cmp.Or(position, "0")})
 }
 
 // isFirstRunOfPerson reports whether the account is not a bot, and has never been followed. Its history may then be
@@ -98,9 +111,16 @@ func (in *inbox) join(ctx context.Context, room string, listedAfter uint64, skip
 		seq, err := in.findStart(ctx, room, listedAfter, skipsHistory)
 		if err == nil && (stored == nil || stored.Seq < seq) {
 			start = &comms.Position{Seq: seq}
+			values[comms.FactInbox+room] = start.String()
 			err = in.setFact(ctx, comms.FactInbox+room, start.String())
 		}
 		if err != nil {
+			return err
+		}
+	}
+	if comms.IsPrivate(room) && values[comms.FactRoom+room] == "" { // Accept the invitation, unless the room list is full.
+		values[comms.FactRoom+room] = "yes"
+		if err := in.setFact(ctx, comms.FactRoom+room, "yes"); err != nil {
 			return err
 		}
 	}
@@ -108,9 +128,6 @@ func (in *inbox) join(ctx context.Context, room string, listedAfter uint64, skip
 		return err
 	}
 	in.rooms[room] = &place{done: *start, saved: start.Seq, editedMentions: map[uint64]bool{}}
-	if comms.IsPrivate(room) && values[comms.FactRoom+room] == "" { // An account can have only so many open invitations.
-		return in.setFact(ctx, comms.FactRoom+room, "yes")
-	}
 	return nil
 }
 

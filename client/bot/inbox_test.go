@@ -101,3 +101,20 @@ func TestFindWithoutALimitFindsNothing(t *testing.T) {
 		t.Errorf("got %v, %v; want nothing", found, err)
 	}
 }
+
+func TestBotsStopHearingEachOtherAfterTwentyTurns(t *testing.T) {
+	for thread := range uint64(2) {
+		var g loopGuard
+		for turn := 1; turn <= 21; turn++ {
+			rec := comms.Record{Kind: comms.KindMessage, User: []string{"a", "b"}[turn%2], Content: "x"}
+			if thread != 0 {
+				rec.Content, rec.Fields = comms.Answer{User: "a", Seq: thread}.Content("x"), comms.Answer{Seq: thread}.Fields()
+			}
+			rec.Fields = rec.Fields.WithBot()
+			g.observe(rec)
+			if got := g.withholds(Message{Bot: true, Thread: thread}); got != (turn > 20) {
+				t.Errorf("thread %d, turn %d: withheld is %t", thread, turn, got)
+			}
+		}
+	}
+}

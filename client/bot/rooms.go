@@ -58,6 +58,7 @@ func (b *Bot) Enter(ctx context.Context, room string) error {
 // Exit removes a public room from the bot's rooms, until the bot posts there or is mentioned again.
 func (b *Bot) Exit(ctx context.Context, room string) error {
 	b.listed.Delete(room)
+	b.Leave(ctx, room) //nolint:errcheck // The session is in the room only if it has posted there.
 	return b.SetFact(ctx, comms.PersonalRoom(b.User()), roomlist.Entry{Room: room, IsLeft: true}.Fact())
 }
 

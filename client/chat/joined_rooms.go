@@ -225,8 +225,11 @@ func (c *Controller) storeMembership(entry roomlist.Entry) {
 				return
 			}
 			delete(j.echoes, fact)
-			if refusal.Code(err) == comms.CodeBadField {
+			switch refusal.Code(err) {
+			case comms.CodeBadField:
 				j.unsupported = true
+			case comms.CodeTooMany:
+				c.Fail("cannot save %s in your room list: %s", c.st.Label(room), c.errorText(err))
 			}
 		}
 	})

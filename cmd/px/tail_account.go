@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -76,7 +77,8 @@ func printInboxEvent(c *cli.Context, user string, e bot.Event) (err error) {
 	room, text := "#"+comms.RoomTitle(e.Room, user)+" ", e.Text
 	switch e.Type {
 	case bot.TypeGap:
-		_, err = fmt.Fprintf(c.App.ErrWriter, "px: some messages of %sare missing: they were removed, or belong to a loop between bots\n", room)
+		why := cmp.Or(text, "they were removed, or belong to a loop between bots")
+		_, err = fmt.Fprintf(c.App.ErrWriter, "px: some messages of %sare missing: %s\n", room, why)
 		return err
 	case bot.TypeMessage:
 	default:

@@ -8,6 +8,21 @@ import (
 	"positivity-exchange/comms"
 )
 
+// MaxRooms is the number of rooms that a user can be in, besides the personal room.
+const MaxRooms = 1000
+
+// ErrFull rejects a room beyond MaxRooms.
+var ErrFull = &comms.Error{Code: comms.CodeTooMany, Message: fmt.Sprintf("you can be in at most %d rooms; leave one first", MaxRooms)}
+
+// HasSpace reports whether a user's connection may join another room, given the rooms that it has joined.
+func HasSpace[T any](joined map[string]*T, user, room string) bool {
+	personal := comms.PersonalRoom(user)
+	if room == personal || joined[personal] != nil {
+		return len(joined) <= MaxRooms
+	}
+	return len(joined) < MaxRooms
+}
+
 // left is the value of comms.FactJoined for a room that the user has left.
 const left = "left"
 

@@ -19,12 +19,10 @@ func (f *Facts) Addition(c comms.Call, accounts Inviters) (fact comms.Fact, adds
 		return fact, false
 	}
 	entry, read := roomlist.Public(f.Set, c.Room), max(c.Seq, 1)-1
-	if entry.IsListed { // The calls for several mentions arrive in any order.
-		adds = read < entry.After
-	} else {
+	isNews := !entry.IsListed || read < entry.After // The calls for several mentions arrive in any order.
+	if !entry.IsListed {
 		entry.Place = f.countKind(comms.FactJoined) + 1
-		adds = entry.IsLeft || entry.Place <= maxFacts
 	}
 	entry.IsListed, entry.After = true, read
-	return entry.Fact(), adds
+	return entry.Fact(), isNews && f.checkSpace(entry.Fact()) == nil
 }

@@ -40,20 +40,18 @@ func describeChange(fact comms.Fact, messages []roomlog.Record) string {
 	return fmt.Sprintf("deleted %d messages", len(messages))
 }
 
-// allow counts one change. It returns false if the user has exceeded the limit for the current minute.
-func (c *changesPerMinute) allow(person *Person, limit int, now time.Time) bool {
+// count counts one change. It returns an error if the user has exceeded the limit for the current minute.
+func (c *changesPerMinute) count(person *Person, limit int, what string, now time.Time) error {
 	if minute := now.Unix() / 60; c.minute != minute {
 		c.minute, c.byUser = minute, map[string]int{}
 	}
 	c.byUser[person.User]++
 	if person.Webhook {
-		return c.byUser[person.User] <= maxWebhookChanges
+		limit = maxWebhookChanges
 	}
-	return c.byUser[person.User] <= limit
-}
-
-// errTooManyChanges returns the error for exceeding a limit.
-func errTooManyChanges(limit int, what string, now time.Time) error {
+	if c.byUser[person.User] <= limit {
+		return nil
+	}
 	next := now.Truncate(time.Minute).Add(time.Minute)
 	message := fmt.Sprintf("you have reached the limit of %d %s per minute; try again in a minute", limit, what)
 	return &comms.Error{Code: comms.CodeTooMany, Message: message, Retry: next.Sub(now).Milliseconds() + 1}
@@ -136,8 +134,10 @@ func (r *Room) DecideChange(person *Person, fact comms.Fact, messages []roomlog.
 	if len(replaced) == 0 {
 		return nil, nil
 	}
-	if !isModerator && !r.edits.allow(person, MaxChangesAMinute, now) {
-		return nil, errTooManyChanges(MaxChangesAMinute, "changes", now)
+	if !isModerator {
+		if err := r.edits.count(person, MaxChangesAMinute, "changes", now); err != nil {
+			return nil, err
+		}
 	}
 	deletion := comms.DeletionOf(seqs...)
 	if len(seqs) == 0 {

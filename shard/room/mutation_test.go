@@ -40,7 +40,7 @@ var mutations = map[string]struct{ file, text, broken string }{
 	"limits: people speak at a pace":                     {"ratelimit.go", "if !sender.messages.Take(limit, now) {", "if sender.messages.Take(limit, now); false {"},
 	"limits: what is held keeps its order":               {"ratelimit.go", "if len(sender.held) == 0 {\n\t\tif r.allowMessage", "if true {\n\t\tif r.allowMessage"},
 	"limits: two who only answer each other are slowed":  {"ratelimit.go", "begins = d.turns == botLoopTurns", "begins = false"},
-	"limits: changes a minute":                           {"edit_messages.go", "return c.byUser[person.User] <= limit", "return true"},
+	"limits: changes a minute":                           {"edit_messages.go", "if c.byUser[person.User] <= limit {", "if true {"},
 }
 
 // TestEveryRuleMutationApplies checks that every mutation still applies. The soak test applies each in turn, and

@@ -1,7 +1,6 @@
 package room
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
@@ -159,7 +158,7 @@ func (f *Facts) checkRegistration(person *Person, action Action) error {
 func (f *Facts) allowedToSet(person *Person, fact comms.Fact, targetRegistered bool) error {
 	room := f.Room
 	user, isRole := roles.UserOf(fact.Key)
-	_, known := f.Set[fact.Key]
+	errFull := f.checkSpace(fact)
 	isOwner := f.roleOf(person) == comms.RoleOwner
 	// An owner who is banned or muted cannot moderate, and so does not count as a remaining owner.
 	lastOwner := isRole && user == person.User && fact.Value != comms.RoleOwner && f.statusOf(user).role == comms.RoleOwner &&
@@ -169,8 +168,8 @@ func (f *Facts) allowedToSet(person *Person, fact comms.Fact, targetRegistered b
 	switch {
 	case isRole && user == person.User && person.Key != "" && (fact.Value == comms.RoleBanned || fact.Value == comms.RoleMuted):
 		return &comms.Error{Code: comms.CodeBadField, Message: user + " is your own account: you cannot ban or mute yourself"}
-	case !known && fact.Value != "" && f.atSettingLimit(fact.Key):
-		return &comms.Error{Code: comms.CodeTooMany, Message: fmt.Sprintf("a room can have at most %d roles and bans; remove some first", maxFacts)}
+	case errFull != nil:
+		return errFull
 	case isEnd && !f.canExpire(ends):
 		return &comms.Error{Code: comms.CodeBadField, Message: "only bans and mutes can expire, and " + ends + " is neither banned nor muted"}
 	case isRole && fact.Value == comms.RoleMuted && comms.IsPrivate(room):

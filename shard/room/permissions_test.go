@@ -96,7 +96,7 @@ func TestAcceptedInvitationsDoNotCountTowardsLimits(t *testing.T) {
 		}
 		f.Set[comms.FactInvited+name(i)], f.Set[comms.FactRoom+name(i)] = "bob", "yes"
 	}
-	if f.atSettingLimit(comms.FactIgnored + "eve") {
+	if f.checkSpace(comms.Fact{Key: comms.FactIgnored + "eve", Value: "yes"}) != nil {
 		t.Error("nobody can be ignored")
 	}
 }

@@ -56,7 +56,10 @@ var botLoopRate = ratelimit.Limit{Burst: 1, Every: botLoopGap}
 var factRate = ratelimit.Limit{Burst: 1000, Every: time.Second}
 
 // errTooManyFacts rejects a change of settings that exceeds factRate.
-var errTooManyFacts = &comms.Error{Code: comms.CodeTooMany, Message: "you have made too many changes to this room's settings; wait a second before each further change", Retry: factRate.Every.Milliseconds()}
+var errTooManyFacts = &comms.Error{
+	Code: comms.CodeTooMany, Retry: factRate.Every.Milliseconds(),
+	Message: "you have reached the limit of 1000 changes to this room's settings; wait a second before each further change",
+}
 
 // throttles reports whether a sender is part of a detected bot loop.
 func (d *botLoop) throttles(sender *senderLimit) bool {

@@ -30,8 +30,10 @@ func (r *Room) decideReaction(person *Person, to comms.Reaction, message *roomlo
 	if err := checkReactions(changed.Reactions()); err != nil && !to.Back {
 		return nil, err
 	}
-	if !r.canModerate(person) && !r.reactions.allow(person, MaxReactionsAMinute, now) {
-		return nil, errTooManyChanges(MaxReactionsAMinute, "reactions", now)
+	if !r.canModerate(person) {
+		if err := r.reactions.count(person, MaxReactionsAMinute, "reactions", now); err != nil {
+			return nil, err
+		}
 	}
 	words := "reacted " + to.Emoji + " to " + message.User + "'s message"
 	if to.Back {

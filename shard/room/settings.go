@@ -2,6 +2,7 @@ package room
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"slices"
 	"strconv"
@@ -11,6 +12,7 @@ import (
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/group"
 	"positivity-exchange/comms/roles"
+	"positivity-exchange/comms/roomlist"
 	"positivity-exchange/comms/setting"
 	"positivity-exchange/shard/roomlog"
 )
@@ -106,11 +108,47 @@ func (f *Facts) someOwners() []string {
 	return owners[:min(3, len(owners))]
 }
 
-// atSettingLimit reports whether the room already has maxFacts settings of the same kind as key, such as roles.
+// checkSpace returns an error if a change would exceed roomlist.MaxRooms, or the limit on settings of its kind.
 // comms.FactGuests and comms.FactClosed can always be set, so that moderators can act when no more bans fit.
-func (f *Facts) atSettingLimit(key string) bool {
-	kind, _, many := strings.Cut(key, ".")
-	return many && len(f.Set) >= maxFacts && f.countKind(kind+".") >= maxFacts
+func (f *Facts) checkSpace(fact comms.Fact) error {
+	if len(f.Set) < maxFacts {
+		return nil
+	}
+	limit := maxFacts
+	if isRoomEntry(fact.Key) {
+		limit += roomlist.MaxRooms // for rooms that the user has left, or is only invited to
+	}
+	kind, _, hasKind := strings.Cut(fact.Key, ".")
+	isNew := hasKind && fact.Value != "" && f.Set[fact.Key] == ""
+	switch {
+	case isMembership(fact) && !isMembership(comms.Fact{Key: fact.Key, Value: f.Set[fact.Key]}) && f.countRooms() >= roomlist.MaxRooms:
+		return roomlist.ErrFull
+	case !isNew || f.countKind(kind+".") < limit:
+		return nil
+	case comms.IsPersonal(f.Room):
+		return &comms.Error{Code: comms.CodeTooMany, Message: fmt.Sprintf("an account can have at most %d settings of this kind; remove some first", limit)}
+	}
+	return &comms.Error{Code: comms.CodeTooMany, Message: fmt.Sprintf("a room can have at most %d roles and bans; remove some first", limit)}
+}
+
+// isRoomEntry reports whether a key is one that a client stores in the personal room for each room that it follows.
+func isRoomEntry(key string) bool {
+	return strings.HasPrefix(key, comms.FactJoined) || strings.HasPrefix(key, comms.FactRoom) || strings.HasPrefix(key, comms.FactInbox)
+}
+
+// isMembership reports whether a fact lists a room. Invitations do not count, or other users could fill the list.
+func isMembership(fact comms.Fact) bool {
+	return isRoomEntry(fact.Key) && roomlist.Parse(fact).IsListed
+}
+
+// countRooms returns the number of rooms that the user of a personal room is in.
+func (f *Facts) countRooms() (n int) {
+	for key, value := range f.Set {
+		if isMembership(comms.Fact{Key: key, Value: value}) {
+			n++
+		}
+	}
+	return n
 }
 
 // countKind returns the number of settings with a key prefix.
@@ -172,7 +210,9 @@ func (r *Room) DecideFact(person *Person, fact comms.Fact, targetRegistered bool
 	if err != nil {
 		return false, err
 	}
-	if !r.allowSettingChange(person, now) {
+	// A client stores the entries of all its rooms at once. checkSpace limits their number, and a removal is counted.
+	isNewEntry := isRoomEntry(fact.Key) && r.facts.Set[fact.Key] == ""
+	if !isNewEntry && !r.allowSettingChange(person, now) {
 		return false, errTooManyFacts
 	}
 	record.Content = content

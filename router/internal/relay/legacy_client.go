@@ -7,6 +7,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/roomlist"
 	"positivity-exchange/router/internal/cond"
 )
 
@@ -72,8 +73,8 @@ func (o *Legacy) join(room string) {
 	case err != nil:
 	case o.rooms[room] != nil:
 		err = &client.RefusedError{Code: comms.CodeJoined, Message: "you have already joined the room"}
-	case len(o.rooms) >= maxRoomsPerClient:
-		err = &client.RefusedError{Code: comms.CodeTooMany, Message: "you can join at most 1000 rooms; leave one first"}
+	case !roomlist.HasSpace(o.rooms, o.user, room):
+		err = &client.RefusedError{Code: roomlist.ErrFull.Code, Message: roomlist.ErrFull.Message}
 	default:
 		o.rooms[room] = s
 		o.backlog += commandSize

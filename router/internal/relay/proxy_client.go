@@ -7,6 +7,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/roomlist"
 	"positivity-exchange/comms/server/limits"
 	"positivity-exchange/router/internal/cond"
 )
@@ -152,8 +153,8 @@ func (v *Proxy) join(c comms.JoinRoom, tag string) {
 	switch {
 	case v.rooms[c.Room] != nil:
 		refusal.Code, refusal.Message = comms.CodeJoined, "you have already joined the room"
-	case len(v.rooms) >= maxRoomsPerClient:
-		refusal.Code, refusal.Message = comms.CodeTooMany, "a session can join at most 1000 rooms; leave one first"
+	case !roomlist.HasSpace(v.rooms, v.user, c.Room):
+		refusal.Code, refusal.Message = roomlist.ErrFull.Code, roomlist.ErrFull.Message
 	default:
 		v.rooms[c.Room] = s
 		s.joinTimer = time.AfterFunc(queryTimeout, s.onJoinTimeout)

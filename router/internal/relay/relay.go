@@ -75,10 +75,9 @@ type Subscriber interface {
 
 // Limits for each relayed client.
 const (
-	maxRoomsPerClient = 1000              // rooms that one client may join
-	maxBacklog        = comms.MaxUnstored // bytes of pending commands above which no more commands are read
-	commandSize       = 1 << 10           // bytes that a command adds to the backlog besides its text
-	progressTimeout   = time.Second       // how long a leaving client's pending messages may make no progress
+	maxBacklog      = comms.MaxUnstored // bytes of pending commands above which no more commands are read
+	commandSize     = 1 << 10           // bytes that a command adds to the backlog besides its text
+	progressTimeout = time.Second       // how long a leaving client's pending messages may make no progress
 )
 
 const (

@@ -474,7 +474,9 @@ components:
       properties:
         type:
           enum: [message, edit, delete, reaction, unreaction, gap]
-          description: A gap means that posts expired, were lost, or are withheld to end a loop between bots. More types may be added.
+          description: >-
+            A gap means that posts expired, were lost, or are withheld to end a loop between bots, unless its post's message
+            names a limit. More types may be added.
         reason: {enum: [direct, mention, reply, thread, everyone, ''], description: Why the event addresses the bot.}
         cursor: {type: string}
         username: {type: string, description: The user who caused the event.}
