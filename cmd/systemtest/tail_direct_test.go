@@ -18,21 +18,28 @@ import (
 // storeOldMessage stores an hour-old message from ada in a stopped cluster.
 func storeOldMessage(t *testing.T, dir, room, text string) {
 	t.Helper()
+	then := time.Now().Add(-time.Hour).UnixMilli()
+	storeRecords(t, dir, []roomlog.Record{
+		{Room: room, Kind: roomlog.KindCreated, Time: then},
+		{Room: room, Seq: 1, Kind: roomlog.KindMessage, User: "ada", ID: "1", Time: then, Content: text},
+	})
+}
+
+// storeRecords stores records of one partition in a stopped cluster.
+func storeRecords(t *testing.T, dir string, records []roomlog.Record) {
+	t.Helper()
 	log, err := app.OpenLog(app.Config{Data: dir})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer log.Close()
-	ctx, partition, then := t.Context(), membership.Partition(room), time.Now().Add(-time.Hour).UnixMilli()
+	ctx, partition := t.Context(), membership.Partition(records[0].Room)
 	owner, err := log.Acquire(ctx, partition, roomlog.Owner{}, roomlog.Owner{Name: "s0", Boot: "b0"})
 	if err != nil {
 		t.Fatal(err)
 	}
 	if err := errors.Join(
-		log.Append(ctx, partition, owner.Epoch, []roomlog.Record{
-			{Room: room, Kind: roomlog.KindCreated, Time: then},
-			{Room: room, Seq: 1, Kind: roomlog.KindMessage, User: "ada", ID: "1", Time: then, Content: text},
-		}),
+		log.Append(ctx, partition, owner.Epoch, records),
 		log.Release(ctx, partition, owner.Epoch, roomlog.Release{}),
 	); err != nil {
 		t.Fatal(err)

@@ -43,7 +43,7 @@ function submit() {
 	const entry = entryFor(text)
 	const withFiles = !entry.command && !state.failure && hasAttachments()
 	if (!text && !withFiles) return
-	if (new Blob([JSON.stringify(entry)]).size > maxActionBytes) return showNotice('Not sent: the message is too long.')
+	if (new Blob([JSON.stringify(entry)]).size > maxActionBytes) return showNotice('Not sent: the message is too long (limit 256 KiB).')
 	if (!context.edit && isIncomplete(text)) return run(text, state.origin) // It stays in the input, and the server explains why.
 	hideCompletions()
 	try {
