@@ -1,11 +1,13 @@
 package systemtest
 
 import (
+	"bufio"
 	"bytes"
 	"context"
 	"crypto/ed25519"
 	"encoding/json"
 	"fmt"
+	"net"
 	"net/http"
 	"os"
 	"os/exec"
@@ -60,7 +62,7 @@ func TestLongWebAndOtherClientsAtTheirLimits(t *testing.T) {
 		name string
 		try  func(*fullServer)
 	}{
-		{"tail", tailAtLimits}, {"inbox", inboxAtLimits}, {"HTTP API", apiAtLimits}, {"MCP", mcpAtLimits},
+		{"tail", tailAtLimits}, {"inbox", inboxAtLimits}, {"HTTP API", apiAtLimits}, {"requests", requestsAtLimit}, {"MCP", mcpAtLimits},
 		{"line mode", lineModeAtLimits}, {"terminal", terminalAtLimits}, {"browser", browserAtLimits},
 	} {
 		t.Run(c.name, func(sub *testing.T) {
@@ -283,6 +285,22 @@ func apiAtLimits(s *fullServer) {
 		event = api.nextEvent(inbox)
 	}
 	s.expect("the event stream", event.body, tooManyRooms)
+}
+
+// requestsAtLimit holds requests open by withholding their bodies. The gateway asks for a body once it has admitted the request.
+func requestsAtLimit(s *fullServer) {
+	host, token := strings.TrimPrefix(s.url, "http://"), s.newToken(s.ada, "busybot")
+	for range 32 {
+		conn, err := net.Dial("tcp", host)
+		s.must(err)
+		defer conn.Close()
+		const head = "POST /api/v4/posts HTTP/1.1\r\nHost: %s\r\nAuthorization: Bearer %s\r\nContent-Length: 2\r\nExpect: 100-continue\r\n\r\n"
+		fmt.Fprintf(conn, head, host, token)
+		status, _ := bufio.NewReader(conn).ReadString('\n')
+		s.expect("a request", status, "100 Continue")
+	}
+	_, answer := request(s.t, "GET", s.url+"/api/v4/users/me", token, "")
+	s.expect("another request", answer, "32 at a time")
 }
 
 func mcpAtLimits(s *fullServer) {
