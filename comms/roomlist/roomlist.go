@@ -56,6 +56,13 @@ func Parse(fact comms.Fact) (e Entry) {
 	return e
 }
 
+// IsMembership reports whether a valid setting counts towards MaxRooms. An invitation does not, or other users could
+// fill the list. Unlike Parse, it is fast enough for a shard to call on every setting.
+func IsMembership(key, value string) bool {
+	isEntry := strings.HasPrefix(key, comms.FactJoined) || strings.HasPrefix(key, comms.FactRoom)
+	return isEntry && value != "" && value != left
+}
+
 // Public returns the entry of a public room, given the values of a personal room by key.
 func Public(values map[string]string, room string) Entry {
 	return Parse(comms.Fact{Key: comms.FactJoined + room, Value: values[comms.FactJoined+room]})

@@ -120,8 +120,9 @@ func (f *Facts) checkSpace(fact comms.Fact) error {
 	}
 	kind, _, hasKind := strings.Cut(fact.Key, ".")
 	isNew := hasKind && fact.Value != "" && f.Set[fact.Key] == ""
+	addsRoom := roomlist.IsMembership(fact.Key, fact.Value) && !roomlist.IsMembership(fact.Key, f.Set[fact.Key])
 	switch {
-	case isMembership(fact) && !isMembership(comms.Fact{Key: fact.Key, Value: f.Set[fact.Key]}) && f.countRooms() >= roomlist.MaxRooms:
+	case addsRoom && f.countRooms() >= roomlist.MaxRooms:
 		return roomlist.ErrFull
 	case !isNew || f.countKind(kind+".") < limit:
 		return nil
@@ -136,15 +137,10 @@ func isRoomEntry(key string) bool {
 	return strings.HasPrefix(key, comms.FactJoined) || strings.HasPrefix(key, comms.FactRoom) || strings.HasPrefix(key, comms.FactInbox)
 }
 
-// isMembership reports whether a fact lists a room. Invitations do not count, or other users could fill the list.
-func isMembership(fact comms.Fact) bool {
-	return isRoomEntry(fact.Key) && roomlist.Parse(fact).IsListed
-}
-
 // countRooms returns the number of rooms that the user of a personal room is in.
 func (f *Facts) countRooms() (n int) {
 	for key, value := range f.Set {
-		if isMembership(comms.Fact{Key: key, Value: value}) {
+		if roomlist.IsMembership(key, value) {
 			n++
 		}
 	}
