@@ -8,6 +8,21 @@ import (
 	"positivity-exchange/comms"
 )
 
+// MaxRooms is the number of rooms that a user can be in, besides the personal room.
+const MaxRooms = 1000
+
+// ErrFull rejects a room beyond MaxRooms.
+var ErrFull = &comms.Error{Code: comms.CodeTooMany, Message: fmt.Sprintf("you can be in at most %d rooms; leave one first", MaxRooms)}
+
+// HasSpace reports whether a user's connection may join another room, given the rooms that it has joined.
+func HasSpace[T any](joined map[string]*T, user, room string) bool {
+	personal := comms.PersonalRoom(user)
+	if room == personal || joined[personal] != nil {
+		return len(joined) <= MaxRooms
+	}
+	return len(joined) < MaxRooms
+}
+
 // left is the value of comms.FactJoined for a room that the user has left.
 const left = "left"
 
@@ -39,6 +54,13 @@ func Parse(fact comms.Fact) (e Entry) {
 	_, err := fmt.Sscanf(fact.Value, "%d:%d", &e.Place, &e.After)
 	e.Room, e.IsListed, e.IsLeft = room, err == nil, fact.Value == left
 	return e
+}
+
+// IsMembership reports whether a valid setting counts towards MaxRooms. An invitation does not, or other users could
+// fill the list. Unlike Parse, it is fast enough for a shard to call on every setting.
+func IsMembership(key, value string) bool {
+	isEntry := strings.HasPrefix(key, comms.FactJoined) || strings.HasPrefix(key, comms.FactRoom)
+	return isEntry && value != "" && value != left
 }
 
 // Public returns the entry of a public room, given the values of a personal room by key.
