@@ -82,10 +82,10 @@ func TestLongWebAndTerminalRejectRepliesToLostMessages(t *testing.T) {
 	mona.seeText("shall we deploy?")
 	wendy.see("#rows", "shall we deploy?")
 	seq := wendy.eval(`$$('#rows [data-seq]').at(-1).dataset.seq`)
+	wendy.click("#rows .text", "shall we deploy?")
+	wendy.click(".toolbar [data-do=reply]", "")
 	server.kill()
 	mona.line("/reply #" + seq + " yes from mona")
-	wendy.eval(`void import('./composer.js').then(m => m.startReply(` + seq + `))`)
-	wendy.see("#context", "Replying")
 	wendy.say("yes from wendy")
 
 	restored, elsewhere := t.TempDir(), freeAddr(t)
