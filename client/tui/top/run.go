@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"sync"
 	"time"
 
@@ -198,7 +199,7 @@ func (s *eventLoop) refresh(ctx context.Context) {
 		}
 		return func() {
 			if s.fetching, v.outage = false, err; err == nil {
-				v.rooms = rooms
+				v.addRooms(rooms)
 				v.update(report, focus, time.Now())
 			}
 			s.due.Reset(RefreshInterval(v.report) - time.Since(began))
@@ -207,6 +208,14 @@ func (s *eventLoop) refresh(ctx context.Context) {
 			}
 		}
 	})
+}
+
+// addRooms keeps the earlier rooms, because a router can omit those that are just changing shards.
+func (v *view) addRooms(rooms map[string]int) {
+	if v.rooms == nil {
+		v.rooms = map[string]int{}
+	}
+	maps.Copy(v.rooms, rooms)
 }
 
 // drain starts draining a shard. The drain continues if the operator quits.
