@@ -288,7 +288,9 @@ func (p *lineClient) apply(e client.Event) {
 			p.Say("%s: retention is %s", p.st.Label(e.Room), comms.InWords(e.Keeps))
 		}
 	case client.Left:
-		chat.ShareLeft(p.st.Personal, e.Room, &p.effects, p.Session)
+		if _, isRejoining := p.st.Membership(e.Room); !isRejoining {
+			chat.ShareLeft(p.st.Personal, e.Room, &p.effects, p.Session)
+		}
 		p.handleLeft(e)
 	case client.Held:
 		if e.Err != nil {

@@ -56,7 +56,10 @@ func (p *lineClient) applyPersonalRoomEvent(e client.Event) bool {
 		p.missed.observe(told)
 	}
 	chat.ReportIgnored(p.st, steps.Fact, p.Say)
-	// Ignore steps.Leave: the next input line, which the user may be typing, would go to another room.
+	// Senders invite only a recipient who is not present. If the room is active, handleLeft holds back the next line.
+	if steps.Leave != "" && p.Session.Leave(p.effects.Ctx, steps.Leave) == nil {
+		p.st = p.st.Update(steps.Leave, func(r *state.Room) { r.Parted = true })
+	}
 	if steps.Join != "" {
 		p.joinListedRoom(steps.Join, client.FromStart)
 	}

@@ -1,12 +1,14 @@
 package systemtest
 
 import (
+	"strings"
 	"testing"
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/bot"
 	"positivity-exchange/client/query"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/roomlist"
 )
 
 // TestTailDirectStaysAwayAfterFailover checks that the idle report is repeated at the personal room's next shard.
@@ -48,4 +50,34 @@ func TestPrivateRoomNamedGroupIsAnOrdinaryRoom(t *testing.T) {
 	if e := <-events; e.Seq != reply.Seq {
 		t.Errorf("the bot's first event is %+v, want the mention", e)
 	}
+}
+
+// A client that stayed present would keep the shard from listing the group again on the user's other devices.
+func TestLeftGroupReturnsWhileTailAndLineModeRun(t *testing.T) {
+	t.Parallel()
+	team, ctx, key := startBotTeam(t), testContext(t), newKey(t)
+	cat := connectWithKey(t, "cat", key, team.router)
+	drainEvents(cat)
+	room, err := team.ada.CreateGroup(ctx, []string{"bob", "cat"})
+	team.must(err)
+	personal := comms.PersonalRoom("cat")
+	team.must(cat.SetFact(ctx, personal, comms.Fact{Key: comms.FactRoom + room, Value: "yes"}))
+	login := []string{"--router", team.router, "--user", "cat", "--key", keyFile(t, key)}
+	tail := team.run("px", append([]string{"tail", "--direct"}, login...)...)
+	lines := newTerminal(t).client("cat", 100, 24, append([]string{"--plain"}, login...)...)
+	await(t, "a message in the tail", func() bool { return team.say(room, 0, "first").Seq > 0 && strings.Contains(tail.log(), "first") })
+	lines.seeText("also following")
+
+	for _, prefix := range []string{comms.FactInvited, comms.FactRoom} {
+		team.must(cat.SetFact(ctx, personal, comms.Fact{Key: prefix + room}))
+	}
+	await(t, "the group in the room list", func() bool {
+		team.say(room, 0, "second")
+		facts, err := cat.Facts(ctx, personal)
+		_, isListed := roomlist.Rooms(facts)[room]
+		return err == nil && isListed
+	})
+	team.say(room, 0, "third")
+	await(t, "the next message in the tail", func() bool { return strings.Contains(tail.log(), "third") })
+	lines.seeText("third")
 }

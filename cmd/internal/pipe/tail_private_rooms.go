@@ -2,6 +2,7 @@ package pipe
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"time"
@@ -27,7 +28,7 @@ type DirectOptions struct {
 }
 
 // privateRoomsTail holds the state of px tail --direct. It follows all private rooms of a user, including those created
-// while it runs. Rooms that the user leaves on another client stay joined, so that their messages are still printed.
+// while it runs. It leaves a room with the user, because senders invite only a recipient who is not present.
 type privateRoomsTail struct {
 	opts     DirectOptions
 	session  *client.Session
@@ -77,7 +78,7 @@ func (d *privateRoomsTail) join(room string, after *comms.Position) {
 			if err != nil {
 				d.drop(room, err)
 			}
-			if !refusal.Is(err) { // Rejections, such as for a closed room, are not fatal.
+			if !refusal.Is(err) && !errors.Is(err, client.ErrLeft) { // Rejections, such as for a closed room, are not fatal.
 				d.err = err
 			}
 		}
@@ -139,12 +140,15 @@ func (d *privateRoomsTail) apply(e client.Event) bool {
 	switch left, isLeft := e.(client.Left); {
 	case isLeft && steps.IsPersonal:
 		d.err = fmt.Errorf("stopped following the direct messages of %s: %w", d.opts.User, left.Err)
-	case isLeft:
+	case isLeft && left.Err != nil:
 		d.drop(left.Room, left.Err)
 	case steps.Reload:
 		d.load(client.FromStart)
 	case steps.Join != "":
 		d.join(steps.Join, client.FromStart)
+	case steps.Leave != "":
+		delete(d.joined, steps.Leave)
+		d.session.Leave(d.effects.Ctx, steps.Leave) //nolint:errcheck // The session has left already if the user was removed.
 	}
 	return steps.IsPersonal
 }
