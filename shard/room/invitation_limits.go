@@ -10,12 +10,9 @@ import (
 // An invitation is open until the user has joined the room. Accepted invitations do not count towards these limits,
 // so there is no lifetime limit.
 const (
-	MaxOpenFromOne = 10  // open invitations per user from one sender
+	MaxOpenFromOne = 10  // open invitations per user from one sender, on a public server
 	MaxOpen        = 900 // open invitations per user in total
 )
-
-// maxOpenFromColleague replaces MaxOpenFromOne on a private server, where a new user may be added to many rooms at once.
-const maxOpenFromColleague = 100
 
 // Inviters describes the accounts that send invitations; see accounts.Directory.
 type Inviters interface {
@@ -48,12 +45,12 @@ func (f *Facts) AcceptsInvitation(from, room string, accounts Inviters) (takes b
 	for _, invitation := range open {
 		by[invitation.Value]++
 	}
-	limit := MaxOpenFromOne
-	if accounts.Private() {
-		limit = maxOpenFromColleague
+	// A sender has only one conversation with the user, and colleagues may add a new user to many rooms at once.
+	if by[from] > MaxOpenFromOne && !accounts.Private() && comms.RoomPeople(room) == nil {
+		return false, ""
 	}
-	if by[from] > limit || len(open) < MaxOpen {
-		return by[from] <= limit, ""
+	if len(open) < MaxOpen {
+		return true, ""
 	}
 	most := from
 	for sender, n := range by {

@@ -238,7 +238,7 @@ func (inviters) Since(user string) int64 {
 }
 
 func TestPrivateServerAllowsMoreOpenInvitations(t *testing.T) {
-	for private, want := range map[bool]int{false: MaxOpenFromOne, true: maxOpenFromColleague} {
+	for private, want := range map[bool]int{false: MaxOpenFromOne, true: MaxOpen} {
 		f := Facts{Set: map[string]string{}}
 		for i := range 2 * want {
 			if fact, adds := f.Addition(comms.Call{By: "bob", Room: fmt.Sprintf("r~%08d", i)}, inviters{private}); adds {
