@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -155,6 +156,9 @@ func useBotToken(opts *client.Options) error {
 	}
 	return nil
 }
+
+// userOrBot returns the account of a command that acts in a room: --user, or else the bot of botTokenVariable.
+func userOrBot(c *cli.Context) string { return cmp.Or(c.String("user"), botName()) }
 
 // botName returns the bot of botTokenVariable, or "".
 func botName() string {

@@ -31,7 +31,7 @@ func deleteCommand() *cli.Command {
 }
 
 func runDelete(c *cli.Context) error {
-	from, last, user := c.String("from"), c.Duration("last"), c.String("user")
+	from, last, user := c.String("from"), c.Duration("last"), userOrBot(c)
 	var room string
 	var seq uint64
 	var err error

@@ -29,7 +29,7 @@ func editCommand() *cli.Command {
 			"and changes nothing. To store a hyphen, put the argument \"--\" before ROOM.",
 		Flags: []cli.Flag{cmdline.RoomFlag(), routerFlag(), authorFlag(), keyFlag()},
 		Action: func(c *cli.Context) error {
-			if c.Args().Len() < 3 || c.String("user") == "" {
+			if c.Args().Len() < 3 || userOrBot(c) == "" {
 				return cmdline.Usagef("px edit requires --user, a room, a message number and the new text; px edit --help shows an example")
 			}
 			room, seq, err := messageArgs(c)
@@ -47,7 +47,7 @@ func editCommand() *cli.Command {
 			if err != nil {
 				return cmdline.Usagef("the text cannot be sent: %v", err)
 			}
-			return queryAs(c, c.String("user"), room, func(ctx context.Context, s *client.Session) error { return s.Rewrite(ctx, room, seq, text) })
+			return queryAs(c, userOrBot(c), room, func(ctx context.Context, s *client.Session) error { return s.Rewrite(ctx, room, seq, text) })
 		},
 	}
 }

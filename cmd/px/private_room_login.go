@@ -50,7 +50,7 @@ func chosenAccount(c *cli.Context) string {
 	if v := remoteUserFrom(c.Context); v != nil {
 		return v.user
 	}
-	return cmp.Or(c.String("user"), botName(), profile.LastUser())
+	return cmp.Or(userOrBot(c), profile.LastUser())
 }
 
 // accountName returns the chosenAccount for use in private rooms.

@@ -20,7 +20,7 @@ func reactCommand() *cli.Command {
 			cmdline.BoolFlag("remove", "remove the reaction"),
 		},
 		Action: func(c *cli.Context) error {
-			if c.Args().Len() != 3 || c.String("user") == "" {
+			if c.Args().Len() != 3 || userOrBot(c) == "" {
 				return cmdline.Usagef("px react requires --user, a room, a message number and an emoji; px react --help shows an example")
 			}
 			room, seq, err := messageArgs(c)
@@ -31,7 +31,7 @@ func reactCommand() *cli.Command {
 			if !ok {
 				return cmdline.Usagef("%q is not an emoji; use an emoji or its name, such as :thumbsup:", c.Args().Get(2))
 			}
-			return queryAs(c, c.String("user"), room, func(ctx context.Context, s *client.Session) error {
+			return queryAs(c, userOrBot(c), room, func(ctx context.Context, s *client.Session) error {
 				if c.Bool("remove") {
 					return s.TakeBack(ctx, room, seq, emoji)
 				}

@@ -122,8 +122,8 @@ func roomFacts(c *cli.Context, room string) (facts []comms.Fact, err error) {
 	}
 	if !comms.IsPrivate(room) {
 		err = runAsAnyone(c, room, read)
-	} else if _, noSecret := newOperator(c); noSecret != nil {
-		err = runAuthorized(c, room, read)
+	} else if _, noSecret := newOperator(c); noSecret != nil || botName() != "" {
+		err = runLoggedIn(c, userOrBot(c), "", room, read)
 	} else {
 		err = runLoggedIn(c, "", "", room, read)
 	}
@@ -155,7 +155,7 @@ func confirmRoomChange(c *cli.Context, room string, fact comms.Fact) error {
 
 // changeRoom changes a room setting or role (a fact), as --user or with the cluster secret.
 func changeRoom(c *cli.Context, room string, fact comms.Fact) error {
-	return runAuthorized(c, room, func(ctx context.Context, l login) error {
+	return runLoggedIn(c, userOrBot(c), "", room, func(ctx context.Context, l login) error {
 		if err := l.SetFactBecause(ctx, room, fact, c.String("reason")); err != nil {
 			return err
 		}

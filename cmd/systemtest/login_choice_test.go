@@ -88,18 +88,30 @@ func TestLoginChoiceMatchesGolden(t *testing.T) {
 	}
 }
 
-func TestBotTokenLogsInForFilesAndIDs(t *testing.T) {
+func TestCommandsActAsTheBotOfTheToken(t *testing.T) {
 	t.Parallel()
 	team, path := startBotTeam(t), filepath.Join(t.TempDir(), "report.txt")
 	team.must(os.WriteFile(path, []byte("report"), 0o600))
-	for _, args := range [][]string{{"--file", path}, {"--id", "nightly-7", "hello"}} {
-		cmd := exec.Command(pxBinary(), append([]string{"send", "--router", team.router, "--room", "general"}, args...)...)
-		cmd.Env = append(os.Environ(), "PX_BOT_TOKEN="+team.token, "HOME="+t.TempDir())
-		if _, stderr, code := runCommand(cmd); code != 0 {
-			t.Fatalf("px send %s: status %d: %s", args, code, stderr)
+	room := team.createRoom("reports")
+	byAda := team.say(room, 0, "not the bot's").Seq
+	for _, c := range []struct {
+		line string
+		code int
+	}{
+		{"send --room reports --file " + path, 0},
+		{"send --room reports --id nightly-7 hello", 0},
+		{fmt.Sprint("edit reports ", byAda+2, " edited"), 0},
+		{fmt.Sprint("react reports ", byAda, " :eyes:"), 0},
+		{fmt.Sprint("delete --yes reports ", byAda), 1}, // The cluster secret is readable, but is not used.
+		{"room reports slow 5s", 1},
+	} {
+		cmd := exec.Command(pxBinary(), strings.Fields(c.line)...)
+		cmd.Env = append(os.Environ(), "PX_BOT_TOKEN="+team.token, "HOME="+t.TempDir(), "PX_ROUTER="+team.router, "PX_DATA="+team.dir)
+		if _, stderr, code := runCommand(cmd); code != c.code {
+			t.Errorf("px %s: got status %d, want %d: %s", c.line, code, c.code, stderr)
 		}
 	}
-	if got := team.messages("general", "helpbot"); len(got) != 2 || got[0].File.Name != "report.txt" {
-		t.Errorf("the bot's messages are %+v, want the file and the text", got)
+	if got := team.messages(room, "helpbot"); len(got) != 2 || got[0].File.Name != "report.txt" || got[1].Text != "edited" {
+		t.Errorf("the bot's messages are %+v, want the file and the edited text", got)
 	}
 }
