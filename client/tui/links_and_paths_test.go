@@ -11,7 +11,7 @@ import (
 )
 
 func TestKeyCopiesTheSelectedMessagesLinks(t *testing.T) {
-	const text = "see [the plan](https://example.org/plan), and https://example.org/a_(b)."
+	const text = "see [the plan](https://example.org/plan), and https://example.org/a_(b). `https://code.example` https://example.org/plan"
 	a, s := newTestApp(t, 80, 24, room(1, 3))
 	defer s.Fini()
 	a.st = a.st.Apply(client.Message{Room: a.st.Active, Record: comms.Record{Kind: comms.KindMessage, Seq: 4, User: "bob", Content: text}})

@@ -14,7 +14,7 @@ import (
 	"positivity-exchange/client/tui/internal/canvas"
 	"positivity-exchange/client/tui/internal/view"
 	"positivity-exchange/comms"
-	"positivity-exchange/comms/linktext"
+	"positivity-exchange/comms/textformat"
 )
 
 // selectNext moves the selection to the previous message (by -1) or the next (by 1). Without a selection, moving up
@@ -123,7 +123,7 @@ func (a *app) selectionHint(width int) string {
 	}
 	if permalinkIn(l) != "" {
 		hint += a.view().Hint(" · ", "open-link", "follows the link")
-	} else if linktext.Find(l.Text()) != nil {
+	} else if len(textformat.Parse(l.Text()).Links) > 0 {
 		hint += a.view().Hint(" · ", "copy-links", "copies links")
 	}
 	reacts, later := "", ""
@@ -183,9 +183,10 @@ func (a *app) copyLinks() {
 		return
 	}
 	var links []string
-	text := a.st.Current().Whole(l).Text()
-	for _, at := range linktext.Find(text) {
-		links = append(links, clipboardText(text[at[0]:at[1]]))
+	for _, link := range textformat.Parse(a.st.Current().Whole(l).Text()).Links {
+		if url := clipboardText(link.URL); !slices.Contains(links, url) {
+			links = append(links, url)
+		}
 	}
 	if links == nil {
 		a.Say("this message has no links")
