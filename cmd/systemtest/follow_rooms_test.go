@@ -1,11 +1,13 @@
 package systemtest
 
 import (
+	"path/filepath"
 	"strings"
 	"testing"
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/bot"
+	"positivity-exchange/client/profile"
 	"positivity-exchange/client/query"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/roomlist"
@@ -55,16 +57,20 @@ func TestPrivateRoomNamedGroupIsAnOrdinaryRoom(t *testing.T) {
 // A client that stayed present would keep the shard from listing the group again on the user's other devices.
 func TestLeftGroupReturnsWhileTailAndLineModeRun(t *testing.T) {
 	t.Parallel()
-	team, ctx, key := startBotTeam(t), testContext(t), newKey(t)
+	team, ctx, term := startBotTeam(t), testContext(t), newTerminal(t)
+	home := strings.TrimPrefix(term.env[0], "XDG_STATE_HOME=")
+	awaitOutput(t, home, 0, "", "user", "register", "--router", team.router, "cat")
+	keys, _ := filepath.Glob(filepath.Join(home, "*", "keys", "cat*"))
+	key, err := profile.ReadKey(strings.Join(keys, " "))
+	team.must(err)
 	cat := connectWithKey(t, "cat", key, team.router)
 	drainEvents(cat)
 	room, err := team.ada.CreateGroup(ctx, []string{"bob", "cat"})
 	team.must(err)
 	personal := comms.PersonalRoom("cat")
 	team.must(cat.SetFact(ctx, personal, comms.Fact{Key: comms.FactRoom + room, Value: "yes"}))
-	login := []string{"--router", team.router, "--user", "cat", "--key", keyFile(t, key)}
-	tail := team.run("px", append([]string{"tail", "--direct"}, login...)...)
-	lines := newTerminal(t).client("cat", 100, 24, append([]string{"--plain"}, login...)...)
+	tail := team.run("px", "tail", "--direct", "--router", team.router, "--user", "cat", "--key", keys[0])
+	lines := term.client("cat", 100, 24, "--plain", "--router", team.router, "--user", "cat")
 	await(t, "a message in the tail", func() bool { return team.say(room, 0, "first").Seq > 0 && strings.Contains(tail.log(), "first") })
 	lines.seeText("also following")
 
