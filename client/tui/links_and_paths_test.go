@@ -17,7 +17,7 @@ func TestKeyCopiesTheSelectedMessagesLinks(t *testing.T) {
 	a.st = a.st.Apply(client.Message{Room: a.st.Active, Record: comms.Record{Kind: comms.KindMessage, Seq: 4, User: "bob", Content: text}})
 	a.chat.Selection().Select(4)
 	a.copyLinks()
-	if got, want := string(s.GetClipboardData()), "https://example.org/plan\nhttps://example.org/a_(b)"; got != want {
+	if got, want := string(s.GetClipboardData()), "https://example.org/plan\nhttps://example.org/a_(b)\nhttps://code.example"; got != want {
 		t.Errorf("copied %q, want %q", got, want)
 	}
 }
