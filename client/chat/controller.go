@@ -37,6 +37,7 @@ type Controller struct {
 	hasRoomList      bool            // that request has finished or failed, or an earlier one has
 	joinedRooms      joinedRooms     // changes to the stored list of public rooms
 	levels           unsentLevels    // notification levels that are not stored yet
+	cutUnderDraft    client.Cut      // storage lost records while the input had text, which may reply to one of them
 	follower         follow.Follower
 	invitationAlerts invitationAlerts // limits how often invitations ring the bell
 	pushFailure      string           // the push notification failure last shown to the user; "" if none

@@ -53,6 +53,12 @@ func (c *Controller) post(p client.Pending) bool {
 	if err := state.CheckText(p.Kind, p.Content); err != nil {
 		return c.refuse("%v", err)
 	}
+	if cut := c.cutUnderDraft; cut.Room == p.Room {
+		c.cutUnderDraft = client.Cut{}
+		if p.Answers > cut.At && p.AnswersTime == 0 {
+			return c.refuse("not sent: the server lost messages while you typed, so #%d may be another one; check it, and send again", p.Answers)
+		}
+	}
 	p.AnswersTime = cmp.Or(p.AnswersTime, c.st.TimeOf(p.Room, p.Answers))
 	c.persist.savedAt = time.Time{} // save immediately
 	if len(p.Content) > comms.MaxContent {

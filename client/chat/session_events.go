@@ -79,6 +79,9 @@ func (c *Controller) Apply(e client.Event) {
 		if !e.Removed {
 			c.reads.clampToLogEnd(e.Room, e.At)
 		}
+		if !e.Removed && e.Room == c.st.Active && !before.Draft().Empty() {
+			c.cutUnderDraft = e
+		}
 	case client.Joined:
 		c.reads.initReceipt(before, e.Room)
 		c.printAccountNotice()

@@ -1,6 +1,7 @@
 package systemtest
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"net"
@@ -132,6 +133,9 @@ func checkStrangerAPI(t *testing.T, base string) {
 func dialServer(t *testing.T, addr string) net.Conn {
 	t.Helper()
 	nc, err := tlsconn.Dial(t.Context(), addr, nil)
+	for ctx := testContext(t); errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil; { // A busy machine can be that slow.
+		nc, err = tlsconn.Dial(ctx, addr, nil)
+	}
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -76,6 +76,7 @@ func TestLongWebAndTerminalRejectRepliesToLostMessages(t *testing.T) {
 	term := newTerminal(t)
 	mona := term.open("mona", 100, 24, "exec "+pxBinary()+" client --router "+router+" --user mona --room general")
 	wendy := startChromium(t).signUp("http://"+web+"/#general", "wendy")
+	walt := startChromium(t).signUp("http://"+web+"/#general", "walt")
 	backup := filepath.Join(t.TempDir(), "rooms.jsonl")
 	run("export", "--data", dir, backup)
 	run("send", "--router", router, "--user", "sam", "--room", "general", "shall we deploy?")
@@ -84,9 +85,14 @@ func TestLongWebAndTerminalRejectRepliesToLostMessages(t *testing.T) {
 	seq := wendy.eval(`$$('#rows [data-seq]').at(-1).dataset.seq`)
 	wendy.click("#rows .text", "shall we deploy?")
 	wendy.click(".toolbar [data-do=reply]", "")
+	walt.click("#rows .text", "shall we deploy?")
+	walt.click(".toolbar [data-do=thread]", "")
+	walt.see("#thread", "shall we deploy?")
 	server.kill()
 	mona.line("/reply #" + seq + " yes from mona")
 	wendy.say("yes from wendy")
+	mona.typeText("/reply #" + seq + " yes from a draft")
+	walt.typeText("yes from a thread's draft")
 
 	restored, elsewhere := t.TempDir(), freeAddr(t)
 	if err := os.Link(filepath.Join(dir, "secret"), filepath.Join(restored, "secret")); err != nil {
@@ -99,6 +105,12 @@ func TestLongWebAndTerminalRejectRepliesToLostMessages(t *testing.T) {
 	up(restored, router, "--web", web)
 	mona.seeText("has lost the message")
 	wendy.see("#outbox", "has lost the message")
+	mona.seeText("shall we delete everything?")
+	mona.keys("Enter")
+	mona.seeText("the server lost messages")
+	walt.see("#thread", "shall we delete everything?")
+	walt.press("Enter", 0)
+	walt.see("#thread-outbox", "has lost the message")
 	if stored := run("tail", "--router", router, "--room", "general", "--no-follow"); strings.Contains(stored, "yes from") {
 		t.Errorf("a reply was stored:\n%s", stored)
 	}

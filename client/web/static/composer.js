@@ -36,11 +36,20 @@ function entryFor(text) {
 	if (isCommand(text)) Object.assign(entry, {command: true, repeat: isRepeatable(text), sight: sight(), line: describedLine(text)})
 	if (state.failure && !placeIn(text)) entry.failure = notOpened
 	if (!state.inThread || !state.thread) return entry
-	return {...entry, reply: {...state.thread, time: timeOf(state.thread.seq)}, thread: true, also: alsoInRoom.checked}
+	const root = draftRoot?.seq === state.thread.seq ? draftRoot : withTime(state.thread)
+	return {...entry, reply: root, thread: true, also: alsoInRoom.checked}
 }
 
-/** @param {number} seq of a displayed message. Its time lets the server notice if a restore has lost it. */
-const timeOf = seq => Number(messageOf(seq)?.dataset.t ?? 0)
+/** @type {Reply | null} the thread's first message, as it was displayed when the user began the draft */
+let draftRoot = null
+
+/** @param {Reply} message is displayed. Its time lets the server notice if a restore has lost it. */
+const withTime = message => ({...message, time: Number(messageOf(message.seq)?.dataset.t ?? 0)})
+
+function noteDraftRoot() {
+	if (!input.value || !state.inThread || !state.thread) draftRoot = null
+	else if (draftRoot?.seq !== state.thread.seq) draftRoot = withTime(state.thread)
+}
 
 function submit() {
 	const text = input.value.trimEnd()
@@ -60,6 +69,7 @@ function submit() {
 	}
 	if (withFiles) sendAttachments(entry)
 	clearDraft()
+	draftRoot = null
 	describe()
 	if (!entry.command) alsoInRoom.checked = false
 	if (entry.thread) showThreadEnd()
@@ -108,7 +118,7 @@ export function startReply(seq) {
 	if (!message) return
 	if (threadCoversRoom() || message.closest('#thread')) return replyInThread(message.dataset.user ?? '')
 	writeIn(false, false)
-	setContext({reply: {user: message.dataset.user ?? '', seq, time: timeOf(seq)}}, textOf(message))
+	setContext({reply: withTime({user: message.dataset.user ?? '', seq})}, textOf(message))
 	focusInput()
 }
 
@@ -139,6 +149,7 @@ function focusInput() {
 }
 
 input.addEventListener('input', saveDraft)
+input.addEventListener('input', noteDraftRoot)
 input.addEventListener('keydown', e => {
 	if (e.isComposing || e.keyCode === 229 || e.altKey) return // 229: an input method is composing a word
 	if (e.key === 'Escape' && e.shiftKey) return // See keyboard.js.
