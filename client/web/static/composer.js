@@ -1,5 +1,5 @@
 // Sending what the user has written.
-/** @import {Entry} from '../protocol.js' */
+/** @import {Entry, Reply} from '../protocol.js' */
 import {hasAttachments, sendAttachments} from './attachments.js'
 import {isCommand, isIncomplete, isRepeatable, needsNoRoom, placeIn} from './commands.js'
 import {handleCompletionKey, hideCompletions} from './completions.js'
