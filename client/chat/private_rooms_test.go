@@ -21,7 +21,10 @@ func TestLatePageDoesNotRestoreRoomAfterRemoval(t *testing.T) {
 	a.logIn(f.Addr(), "ada", true)
 	until("in the first room", func() bool { return a.st.Room("go").Joined })
 	a.Open(board)
-	until("in the private room", func() bool { r := a.st.Room(board); return r != nil && r.Joined && len(r.Lines) > 0 })
+	until("in the private room", func() bool { // The session stays joined, so a later event would add the room again.
+		r := a.st.Room(board)
+		return r != nil && r.Joined && len(r.Lines) > 0 && r.Link.Addr != ""
+	})
 	answered := false
 	a.history.loadPage(comms.History{Room: board, From: 1, Limit: 10}, BackgroundTimeout, func(error) { answered = true })
 	a.forgetPrivateRoom(board)
