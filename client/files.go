@@ -39,6 +39,9 @@ const transferBuffer = 64 << 10
 //	}
 //	_, err = session.PostRecord(p)
 //
+// To send files and a comment as one message, upload all files first. Then post them and the comment, in that order, each
+// with the ID of the record before it in AfterFile.
+//
 // Uploading requires an account. The transfer has its own connection, so it does not delay messages. If it is
 // interrupted, Upload retries for a minute. A *RefusedError reports a missing permission or an exceeded quota.
 func (s *Session) Upload(ctx context.Context, u Upload) (Pending, error) {

@@ -38,7 +38,7 @@ func (p Pending) Parts() (records []Pending, err error) {
 			part.ID = comms.Part{Of: p.ID, Number: i + 1, Count: len(texts)}.ID()
 		}
 		if i > 0 {
-			part.Answers = 0
+			part.Answers, part.AfterFile = 0, ""
 		}
 		records = append(records, part)
 	}

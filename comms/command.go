@@ -80,6 +80,10 @@ type SendMessage struct {
 	InThread bool `json:"in_thread,omitempty"`
 	// File attaches the file that was uploaded with PutFile under the same ID. Content must then be File.Content.
 	File File `json:"file,omitzero"`
+	// AfterFile is the ID of a file that the sender has just posted, with the same Answers and InThread; it need not be
+	// acknowledged yet. This record, a further file or the comment, then forms one message with it; see Fields.Files.
+	// If there is no such file, or the server is older than 0.7.0, the record is stored as a message of its own.
+	AfterFile string `json:"after_file,omitempty"`
 	// Here notifies the users who are in the room. Content must contain @here; see MentionsHere. The shard rejects the
 	// message with CodeNotAllowed if the sender lacks permission, or the room's limit is reached.
 	Here bool `json:"here,omitempty"`

@@ -18,6 +18,9 @@ const (
 	MaxFileName = 200
 )
 
+// MaxFiles is the number of files that one message can have. A further file begins a new message.
+const MaxFiles = 10
+
 // File describes the file that is attached to a message. The zero value means no file.
 type File struct {
 	Name   string `json:"name"`   // chosen by the sender; see CheckFileName
@@ -96,6 +99,40 @@ func (f Fields) File() (file File, ok bool) {
 		return File{}, false
 	}
 	return field.File, true
+}
+
+// filesField is the message field that lists the earlier records of a message with files.
+type filesField struct {
+	Files []uint64 `json:"files,omitempty"`
+}
+
+// Files returns the sequence numbers of the earlier files that form one message with this record, in ascending order.
+// Each file of a message lists those before it, and the comment lists them all, so the newest record stands for the whole
+// message. A listed file may have been deleted or have expired. Deleting a comment deletes its files; deleting a file
+// deletes nothing else.
+func (f Fields) Files() []uint64 {
+	if !f.mayHave(`"files"`) {
+		return nil
+	}
+	var field filesField
+	members, err := scanObject([]byte("{"+f+"}"), nil)
+	if err != nil || decodeStruct(reflect.ValueOf(&field).Elem(), members) != nil || len(field.Files) > MaxChanged {
+		return nil
+	}
+	return field.Files
+}
+
+// WithFiles returns f with its list of files replaced, or removed if seqs is empty.
+func (f Fields) WithFiles(seqs []uint64) Fields {
+	if f.mayHave(`"files"`) {
+		members, _ := scanObject([]byte("{"+f+"}"), nil)
+		f = fieldsWithout(members, func(name string) bool { return name == "files" })
+	}
+	if len(seqs) == 0 {
+		return f
+	}
+	list := appendFields(nil, reflect.ValueOf(filesField{seqs}), false)
+	return Fields(strings.TrimPrefix(string(f)+","+string(list), ","))
 }
 
 // FormatSize formats a number of bytes for display, in units of 1,024: "812 B", "34 KB" or "1.2 MB".

@@ -74,7 +74,7 @@ const changeFieldsPrefix = `"kind":"` + KindSet + `","key":"` + FactMessage
 // WithChange returns the fields with the message marked as ChangeEdited or ChangeDeleted.
 func (f Fields) WithChange(change string) Fields { return f.With(fieldChange, change) }
 
-// WithText returns the message with its text replaced; "" deletes it. An edited message keeps its reactions, and an
+// WithText returns the message with its text replaced; "" deletes it. An edited message keeps its reactions and files, and an
 // edited reply still refers to the same message. A reply that is kept in its thread stays there, also when deleted.
 func (r Record) WithText(text string) Record {
 	isInThread, isForEveryone, isByBot := r.Fields.InThread(), r.Fields.Everyone(), r.Fields.Bot()
@@ -92,7 +92,7 @@ func (r Record) WithText(text string) Record {
 }
 
 func (r Record) replaceText(text string) Record {
-	reactions, reacted := r.Fields.Reactions(), r.Fields.Reacted()
+	reactions, reacted, files := r.Fields.Reactions(), r.Fields.Reacted(), r.Fields.Files()
 	to, _, answers := r.Answer()
 	switch _, _, repeated := parseReply(text, to.Seq); {
 	case text == "":
@@ -105,7 +105,7 @@ func (r Record) replaceText(text string) Record {
 	default:
 		r.Content, r.Fields = to.Content(text), to.Fields()
 	}
-	r.Fields = r.Fields.WithChange(ChangeEdited).withReactions(reactions, reacted)
+	r.Fields = r.Fields.WithFiles(files).WithChange(ChangeEdited).withReactions(reactions, reacted)
 	return r
 }
 

@@ -11,16 +11,17 @@ type RecordObject struct {
 	User  string `json:"user"`
 	ID    string `json:"id"`
 	// The new keys stand between two unpredictable values, where they break no script that matches the line as text.
-	Bot     bool   `json:"bot,omitempty"`  // the author is a bot
-	Text    string `json:"text,omitempty"` // for a message: Content as it was typed, without the prefix of a reply
-	Time    int64  `json:"time"`           // Unix milliseconds
-	Content string `json:"content"`
-	Own     bool   `json:"own,omitempty"`
-	Taken   bool   `json:"taken,omitempty"`
-	Answers uint64 `json:"answers,omitempty"` // sequence number of the message replied to
-	Changed string `json:"changed,omitempty"` // "edited" or "deleted" if the message was changed
-	Key     string `json:"key,omitempty"`     // key of the room setting that the record changes
-	Value   string `json:"val,omitempty"`
+	Bot     bool     `json:"bot,omitempty"`   // the author is a bot
+	Text    string   `json:"text,omitempty"`  // for a message: Content as it was typed, without the prefix of a reply
+	Files   []uint64 `json:"files,omitempty"` // see Fields.Files
+	Time    int64    `json:"time"`            // Unix milliseconds
+	Content string   `json:"content"`
+	Own     bool     `json:"own,omitempty"`
+	Taken   bool     `json:"taken,omitempty"`
+	Answers uint64   `json:"answers,omitempty"` // sequence number of the message replied to
+	Changed string   `json:"changed,omitempty"` // "edited" or "deleted" if the message was changed
+	Key     string   `json:"key,omitempty"`     // key of the room setting that the record changes
+	Value   string   `json:"val,omitempty"`
 
 	InThread bool `json:"in_thread,omitempty"` // the reply is displayed only in its thread
 
@@ -43,7 +44,7 @@ func (r Record) Object(room string) RecordObject {
 	}
 	o.InThread, o.Bot = r.Fields.InThread(), r.Fields.Bot()
 	if r.Kind == KindMessage && o.Key == "" && o.Changed != ChangeDeleted {
-		o.Text = text
+		o.Text, o.Files = text, r.Fields.Files()
 	}
 	o.File, _ = r.Fields.File()
 	for _, one := range r.Fields.Reactions() {

@@ -186,7 +186,8 @@ func CheckCommand(c Command) error {
 	case LeaveRoom:
 		return CheckRoomName(c.Room)
 	case SendMessage:
-		return cmp.Or(CheckRoomName(c.Room), checkOptionalID(c.ID), CheckContent(c.Content), checkReply(c), checkFileMessage(c), checkHere(c))
+		return cmp.Or(CheckRoomName(c.Room), checkOptionalID(c.ID), checkOptionalID(c.AfterFile),
+			CheckContent(c.Content), checkReply(c), checkFileMessage(c), checkHere(c))
 	case Whois:
 		return checkWhois(c)
 	case PutFile:

@@ -25,6 +25,9 @@ func (req request) changeMessages(c comms.SetFact) {
 		since, isOperator := p.beginRead(c.Room), a.Operator
 		p.mu.Unlock()
 		messages, err := p.readMessages(req.session.ctx, c.Room, fact, isOperator)
+		if _, changes := fact.Messages(); err == nil && changes && fact.Value == "" {
+			messages, err = p.withCommentsFiles(req.session.ctx, c.Room, messages)
+		}
 		var former *room.FormerTopic
 		if err == nil {
 			messages, former, err = p.findFormerTopic(req.session.ctx, r, a.User, messages)

@@ -1,8 +1,10 @@
 package shard
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"positivity-exchange/comms"
@@ -27,8 +29,9 @@ const (
 )
 
 var (
-	errGuestFile   = room.NotAllowed("sharing files requires an account: register your name first")
-	errFileMissing = &comms.Error{Code: comms.CodeBadRange, Message: "the file was not uploaded, or the upload has expired; upload it again"}
+	errGuestFile    = room.NotAllowed("sharing files requires an account: register your name first")
+	errFileMissing  = &comms.Error{Code: comms.CodeBadRange, Message: "the file was not uploaded, or the upload has expired; upload it again"}
+	errTooManyFiles = &comms.Error{Code: comms.CodeBadRange, Message: "these messages have too many files for one deletion; delete fewer at a time"}
 )
 
 // sendFile stores a message that has a file, provided that its author has uploaded the file. A router has then upgraded
@@ -71,6 +74,40 @@ func (a *actor) checkUpload(c comms.SendMessage) (refusal, err error) {
 
 // fileCheckTimeout is short because the check blocks a connection, which a router shares among its relayed clients.
 const fileCheckTimeout = time.Second
+
+// withCommentsFiles adds the files of the comments to the messages of a deletion. Its errors can be sent to the client.
+func (p *partition) withCommentsFiles(ctx context.Context, name string, messages []roomlog.Record) ([]roomlog.Record, error) {
+	for _, comment := range messages {
+		if comment.HasFile() || !includesLastPart(messages, comment) {
+			continue
+		}
+		for _, seq := range comment.Files() {
+			if slices.ContainsFunc(messages, func(m roomlog.Record) bool { return m.Seq == seq }) {
+				continue
+			}
+			file, err := p.readRecord(ctx, name, seq)
+			if err != nil {
+				return nil, storageError(err, name)
+			}
+			if file != nil && file.User == comment.User && file.HasFile() {
+				messages = append(messages, *file)
+			}
+		}
+		if len(messages) > comms.MaxChanged {
+			return nil, errTooManyFiles
+		}
+	}
+	slices.SortFunc(messages, func(a, b roomlog.Record) int { return cmp.Compare(a.Seq, b.Seq) })
+	return messages, nil
+}
+
+// includesLastPart reports whether messages include the end of the message that begins with first. Deleting only the start
+// of a long message is an edit, which must not delete its files.
+func includesLastPart(messages []roomlog.Record, first roomlog.Record) bool {
+	last, isPart := comms.FindPart(first.ID)
+	last.Number = last.Count
+	return !isPart || slices.ContainsFunc(messages, func(m roomlog.Record) bool { return m.ID == last.ID() })
+}
 
 // deleteFiles removes the files of deleted messages in the background. It takes the messages as they were before the
 // deletion.

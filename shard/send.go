@@ -30,13 +30,13 @@ func (s *session) submitFromReadBuffer(v comms.SendView) {
 // again is true if the client has sent the message before. seen is then the newest sequence up to which the client
 // has read the room without finding the message, so only later records can be duplicates.
 func (a *actor) submit(rec roomlog.Record, again bool, seen uint64) {
-	a.submitUnlessRefused(rec, again, seen, nil)
+	a.submitUnlessRefused(rec, room.Resend{Again: again, Seen: seen})
 }
 
-// submitUnlessRefused is like submit, but rejects the record with refusal if that is not nil. A duplicate of a stored
-// record is still acknowledged.
-func (a *actor) submitUnlessRefused(rec roomlog.Record, again bool, seen uint64, refusal error) {
-	s := a.session
+// submitUnlessRefused is like submit, but rejects the record with hints.Refusal if that is not nil. A duplicate of a
+// stored record is still acknowledged.
+func (a *actor) submitUnlessRefused(rec roomlog.Record, hints room.Resend) {
+	s, again, seen := a.session, hints.Again, hints.Seen
 	if !again {
 		a.dedup = nil
 	}
@@ -58,7 +58,8 @@ func (a *actor) submitUnlessRefused(rec roomlog.Record, again bool, seen uint64,
 		}
 		seen = r.ClampSeenSeq(&a.Person, seen)
 		upTo := r.DedupCompleteAfter()
-		search := p.enqueue(a, r, rec, room.Resend{Again: again, Seen: seen, Refusal: refusal})
+		hints.Seen = seen
+		search := p.enqueue(a, r, rec, hints)
 		if search == nil {
 			return
 		}
@@ -209,7 +210,7 @@ func (req request) sendMessage(c comms.SendMessage) {
 // submitChecked submits the record of a message after a check that has read from storage. err is that read's error.
 func (a *actor) submitChecked(rec roomlog.Record, c comms.SendMessage, refusal, err error) {
 	if err == nil {
-		a.submitUnlessRefused(rec, c.Again, c.Seen, refusal)
+		a.submitUnlessRefused(rec, room.Resend{Again: c.Again, Seen: c.Seen, Refusal: refusal, AfterFile: c.AfterFile})
 	} else if a.isInOrder(rec) {
 		a.rejectUnqueued(storageError(err, c.Room), rec, c.Again)
 	}

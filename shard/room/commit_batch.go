@@ -46,7 +46,7 @@ func (r *Room) BeginBatch(effects *Effects, records []roomlog.Record, limit int,
 
 // addToBatch assigns a record its sequence number and appends it to the batch.
 func (r *Room) addToBatch(records []roomlog.Record, q *queued, epoch uint64, now int64) []roomlog.Record {
-	rec := q.message.Record
+	rec := r.withFiles(q.message, records)
 	rec.Seq, rec.Epoch, rec.Time, rec.Own = r.sequencer.assign(), epoch, now, q.from.Key != ""
 	r.batch = append(r.batch, *q)
 	return append(records, rec)

@@ -38,6 +38,7 @@ type Message struct {
 	Record      roomlog.Record // Record.Seq is 0 until the message is stored
 	textDropped bool           // Record.Content was replaced by textHash to save memory
 	textHash    uint16
+	chain       *fileChain // nil unless the record is one of several of a message with files
 }
 
 // id returns the key that identifies the message in its room.
@@ -68,14 +69,20 @@ func isDuplicate(stored, rec *roomlog.Record) bool {
 	if stored.Kind == roomlog.KindChanged {
 		return rec.IsMessage() || rec.Kind == roomlog.KindTopic
 	}
-	return stored.Kind == rec.Kind && stored.Content == rec.Content
+	sent := withoutFiles(*stored)
+	return sent.Kind == rec.Kind && sent.Content == rec.Content
+}
+
+// needsText reports whether a hash cannot replace the text. The acknowledgement of a duplicate must contain an edited text
+// and the list of files, and a file may yet be continued.
+func (m *Message) needsText() bool {
+	return m.Record.Kind == roomlog.KindChanged || m.Record.HasFile() || len(m.Record.Files()) > 0
 }
 
 // dropText replaces a long text by its hash, and reports whether it did.
 func (m *Message) dropText() bool {
 	text := m.Record.Content
-	// An edited message keeps its text, because the acknowledgement of a duplicate must contain the edited text.
-	if len(text) <= maxKeptText || m.Record.Kind == roomlog.KindChanged {
+	if len(text) <= maxKeptText || m.needsText() {
 		return false
 	}
 	m.textDropped, m.textHash, m.Record.Content = true, hashText(text), ""
@@ -180,7 +187,7 @@ func (r *dedupWindow) replace(messages []roomlog.Record) {
 		switch known := r.byID[messageID{m.User, m.ID}]; {
 		case known == nil:
 		case known.Record.Seq == m.Seq:
-			*known = Message{Record: m}
+			*known = Message{Record: m, chain: known.chain}
 		}
 	}
 }

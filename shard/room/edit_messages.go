@@ -109,11 +109,11 @@ func (r *Room) DecideChange(person *Person, fact comms.Fact, messages []roomlog.
 	var seqs []uint64
 	deletedReplies := map[uint64]uint64{}
 	for _, m := range messages {
-		isCopy := m.Seq > 0 && !slices.Contains(named, m.Seq) // a copy of a deleted topic; see FormerTopic
+		isCopy := m.Seq > 0 && !slices.Contains(named, m.Seq) && !m.HasFile() // a copy of a deleted topic; see FormerTopic
 		if err := r.facts.allowedToChange(person, &m, isCopy || isModerator && fact.Value == ""); err != nil {
 			return nil, err
 		}
-		if _, hasFile := m.FileKey(); hasFile && fact.Value != "" {
+		if m.HasFile() && fact.Value != "" {
 			return nil, NotAllowed("a message with a file cannot be edited; delete it, or add a comment in a reply")
 		}
 		changed := m.WithText(fact.Value)
@@ -146,6 +146,8 @@ func (r *Room) DecideChange(person *Person, fact comms.Fact, messages []roomlog.
 	fields := deletion.Fields().WithDeletedReplies(deletedReplies)
 	if fact.Value != "" {
 		fields = fields.WithAddedMentions(r.addedMentions(person, &messages[0], &replaced[0]))
+	} else {
+		fields = fields.WithFiles(filesAmong(seqs, messages))
 	}
 	record.Content = comms.JoinContent(describeChange(fact, replaced), fields)
 	return replaced, nil

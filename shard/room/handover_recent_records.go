@@ -17,11 +17,11 @@ type HandoverRecord struct {
 }
 
 // Tail returns the room's newest TailRecords in ascending order, and their approximate size in a handover. It returns
-// none if one of them was edited or deleted, because acknowledging a duplicate of that requires its current text.
+// none if one of them requires its text; see Message.needsText.
 func (r *Room) Tail() (records []HandoverRecord, size int) {
 	stored := r.dedup.stored
 	for _, m := range stored[max(0, len(stored)-TailRecords):] {
-		if m.Record.Kind == roomlog.KindChanged {
+		if m.needsText() {
 			return nil, 0
 		}
 		end := HandoverRecord{m.Record, m.hash()}

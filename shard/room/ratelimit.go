@@ -102,7 +102,7 @@ func (r *Room) delayIfThrottled(q *queued, seat *seat, now int64) (held bool) {
 		seat.sender = sender
 	}
 	if len(sender.held) == 0 {
-		if r.allowMessage(sender, &q.message.Record, now) {
+		if r.allowMessage(sender, q.message, now) {
 			return false
 		}
 		r.limiter.holding = append(r.limiter.holding, sender)
@@ -165,13 +165,13 @@ func (t *rateLimiter) senderOf(user string) *senderLimit {
 }
 
 // allowMessage reports whether the sender's next record may be queued now, and if so counts it against the limit.
-func (r *Room) allowMessage(sender *senderLimit, next *roomlog.Record, now int64) bool {
+func (r *Room) allowMessage(sender *senderLimit, next *Message, now int64) bool {
 	limit := &r.limits.MessageRate
 	if r.limiter.botLoop.throttles(sender) {
 		limit = &botLoopRate
 	}
 	if slow := r.slowModeRate(sender.user); slow.Every != 0 {
-		if r.isContinuation(next) {
+		if r.isContinuation(&next.Record) || next.continuesFile() {
 			return true
 		}
 		limit = &slow
@@ -201,7 +201,7 @@ func (r *Room) ReleaseThrottled(effects *Effects, now time.Time, all bool, forbi
 	}
 	for _, sender := range r.limiter.holding {
 		n := 0
-		for n < len(sender.held) && (all || r.allowMessage(sender, &sender.held[n].message.Record, now.UnixNano())) {
+		for n < len(sender.held) && (all || r.allowMessage(sender, sender.held[n].message, now.UnixNano())) {
 			n++
 		}
 		for _, q := range sender.held[:n] {

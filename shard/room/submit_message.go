@@ -12,7 +12,8 @@ type Resend struct {
 	Again bool
 	Seen  uint64 // the client has read the room up to this sequence without finding the message
 
-	Refusal error // if not nil, the message is rejected with this error unless it is a duplicate
+	Refusal   error  // if not nil, the message is rejected with this error unless it is a duplicate
+	AfterFile string // see comms.SendMessage
 }
 
 // Verdict tells the caller of Submit what happened to the message.
@@ -72,12 +73,14 @@ func (r *Room) Submit(effects *Effects, person *Person, rec roomlog.Record, repe
 		effects.add(Effect{Type: Rejected, To: person, ID: rec.ID, Err: repeat.Refusal})
 		return Settled
 	}
-	if err := r.checkSlowMode(&rec); err != nil {
+	file := r.attachableFile(&rec, repeat.AfterFile)
+	if err := r.checkSlowMode(&rec); err != nil && file == nil {
 		effects.add(Effect{Type: Rejected, To: person, ID: rec.ID, Err: err})
 		return Settled
 	}
 	seat.deferred = nil
 	q := queued{from: person, message: r.trackPending(rec), size: int64(queuedRecordOverhead + len(rec.ID) + len(rec.Content)), accepted: now, again: repeat.Again}
+	q.message.attach(file)
 	effects.add(Effect{To: person, Bytes: q.size})
 	if r.delayIfThrottled(&q, seat, now) {
 		return Held

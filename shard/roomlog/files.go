@@ -3,6 +3,7 @@ package roomlog
 import (
 	"context"
 	"fmt"
+	"strings"
 
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/filestore"
@@ -34,6 +35,28 @@ func (r *Record) FileKey() (key filestore.Key, ok bool) {
 		return key, false
 	}
 	return filestore.KeyOf(r.Room, r.User, r.ID, file.SHA256), true
+}
+
+// HasFile reports whether the record is the message of a file.
+func (r *Record) HasFile() bool {
+	if (r.Kind != KindAnswer && r.Kind != KindChanged) || !strings.Contains(r.Content, `"file"`) {
+		return false
+	}
+	_, ok := r.message().Fields.File()
+	return ok
+}
+
+// Files returns the earlier files that belong to the message; see comms.Fields.Files.
+func (r *Record) Files() []uint64 {
+	if (r.Kind != KindAnswer && r.Kind != KindChanged) || !strings.Contains(r.Content, `"files"`) {
+		return nil
+	}
+	return r.message().Fields.Files()
+}
+
+// IsInSamePlace reports whether two messages of a room are displayed in the same thread, or both in none.
+func (r *Record) IsInSamePlace(other *Record) bool {
+	return r.Target() == other.Target() && r.message().Fields.InThread() == other.message().Fields.InThread()
 }
 
 // Attachment is the file of a message.
