@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"positivity-exchange/comms"
@@ -33,6 +34,7 @@ func (s *Server) revalidatePushes(ctx context.Context, user string, pending []co
 		return nil, nil
 	}
 	rooms := map[string]*room.Facts{}
+	attached := map[string][]uint64{} // by room: the files for which a later record of their message notifies
 	for _, call := range pending {
 		if rooms[call.Room] == nil {
 			facts, err := s.storedFacts(ctx, call.Room)
@@ -65,10 +67,11 @@ func (s *Server) revalidatePushes(ctx context.Context, user string, pending []co
 		isAddressed := isFollowed || reader.Reason(rec, directMembers(rooms[call.Room]) != nil) != ""
 		if isAddressed && !(rec.Fields.InThread() && push.IsSeen(personal.Set, call)) {
 			call.Text = previewOf(rec)
+			attached[call.Room] = append(attached[call.Room], rec.Fields.Files()...)
 			current = append(current, call)
 		}
 	}
-	return current, nil
+	return slices.DeleteFunc(current, func(call comms.Call) bool { return slices.Contains(attached[call.Room], call.Seq) }), nil
 }
 
 // storedFacts reads a room's settings from storage. A room that does not exist has none.

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"positivity-exchange/client"
 	"positivity-exchange/client/access"
 	"positivity-exchange/client/filetransfer"
 	"positivity-exchange/client/state"
@@ -16,9 +17,9 @@ import (
 const progressInterval = 200 * time.Millisecond
 
 // UploadUsage explains /upload without a path.
-const UploadUsage = "usage: /upload PATH; most terminals insert the path when you drag a file into the window"
+const UploadUsage = "usage: /upload PATH... [-- COMMENT]; most terminals insert the path when you drag a file into the window"
 
-// Upload runs /upload, which shares a local file in the active room. A remote user's files are on another machine, and
+// Upload runs /upload, which shares local files in the active room. A remote user's files are on another machine, and
 // the path would refer to the gateway's, so that user gets instructions instead.
 func (c *commands) Upload(path string, replyTo comms.Answer) bool {
 	room, session := c.st.Active, c.session
@@ -35,7 +36,7 @@ func (c *commands) Upload(path string, replyTo comms.Answer) bool {
 		return false
 	}
 	c.effects.Start(func(ctx context.Context) func() {
-		p, err := filetransfer.UploadPath(ctx, session, room, path, c.showProgress())
+		records, err := filetransfer.UploadPaths(ctx, session, room, path, c.showProgress())
 		return func() {
 			if c.session != session { // The user has logged in again, possibly under another name.
 				return
@@ -44,29 +45,33 @@ func (c *commands) Upload(path string, replyTo comms.Answer) bool {
 				c.printIn(room, "not uploaded: "+err.Error())
 				return
 			}
-			if inThread {
-				c.Post(c.st.AsThreadReply(p, replyTo))
-			} else {
-				c.Post(state.AsReply(p, replyTo))
+			for _, p := range records {
+				if inThread {
+					c.Post(c.st.AsThreadReply(p, replyTo))
+				} else {
+					c.Post(state.AsReply(p, replyTo))
+				}
 			}
 		}
 	})
 	return true
 }
 
-// SaveFile runs /save, which downloads the file of a message in the active room.
+// SaveFile runs /save, which downloads the files of a message in the active room.
 func (c *commands) SaveFile(seq uint64) bool {
-	room, session := c.st.Active, c.session
+	room, session, files := c.st.Active, c.session, c.st.Current().FilesToSave(seq)
 	switch {
 	case c.opts.Remote && c.opts.SSH == "":
 		return c.refuse("to save a file, click its name")
 	case c.opts.Remote:
-		line, _ := c.st.Current().MessageOf(seq)
-		c.Tell(SSHSaveHint(c.opts.SSH, c.st.User, room, seq, line.Fields))
+		for _, seq := range files {
+			line, _ := c.st.Current().MessageOf(seq)
+			c.Tell(SSHSaveHint(c.opts.SSH, c.st.User, room, seq, line.Fields))
+		}
 		return true
 	}
 	c.effects.Start(func(ctx context.Context) func() {
-		text := SaveResult(filetransfer.Save(ctx, session, room, seq, c.showProgress()))
+		text, _ := SaveFiles(ctx, session, room, files, c.showProgress())
 		return func() {
 			c.st.Notice = ""
 			c.printIn(room, text)
@@ -82,12 +87,19 @@ func (c *core) showProgress() func(filetransfer.Progress) {
 	})
 }
 
-// SaveResult describes the result of filetransfer.Save.
-func SaveResult(path string, err error) string {
-	if err != nil {
-		return "not saved: " + err.Error()
+// SaveFiles downloads files, and describes the results. ok is false if a download has failed.
+func SaveFiles(ctx context.Context, s *client.Session, room string, seqs []uint64, progress func(filetransfer.Progress)) (text string, ok bool) {
+	var results []string
+	ok = true
+	for _, seq := range seqs {
+		path, err := filetransfer.Save(ctx, s, room, seq, progress)
+		result := "saved as " + path
+		if err != nil {
+			result, ok = "not saved: "+err.Error(), false
+		}
+		results = append(results, result)
 	}
-	return "saved as " + path
+	return strings.Join(results, "; "), ok
 }
 
 // SSHUploadHint returns the command with which an SSH user shares a file. gateway is the host, or host:port.

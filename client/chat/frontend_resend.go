@@ -34,6 +34,7 @@ type Outgoing struct {
 	InThread   bool         // ReplyTo is the root of the thread in which the line was typed, even if it is itself a reply
 	AlsoInRoom bool         // with InThread, the room displays the reply too
 	File       comms.File   // a file that was uploaded under ID; its message is posted instead of Line
+	AfterFile  string       // see client.Pending
 
 	Sight   state.Sight // what the device displayed
 	Clock   string      // the layout of a time of day in descriptions; "" for that of the configuration
@@ -44,7 +45,7 @@ type Outgoing struct {
 // Send is like Run, but posts idempotently, in o.Room and with the message ID o.ID. Sending the same o again posts no
 // duplicate, but does repeat any other effect of a slash command. TakeOutcomes reports the result.
 func (c *Controller) Send(o Outgoing, views Views) bool {
-	err := cmp.Or(comms.CheckID(o.ID), comms.CheckRoomName(o.Room))
+	err := cmp.Or(comms.CheckID(o.ID), comms.CheckID(cmp.Or(o.AfterFile, o.ID)), comms.CheckRoomName(o.Room))
 	if err == nil && o.File != (comms.File{}) {
 		err = comms.CheckCommand(comms.SendMessage{Room: o.Room, Content: o.File.Content(), File: o.File})
 	}
@@ -196,7 +197,7 @@ func (s *outgoingRunner) Post(p client.Pending) bool {
 	if err := state.CheckText(p.Kind, p.Content); err != nil {
 		return s.refuse("%v", err)
 	}
-	p.ID = s.line.ID
+	p.ID, p.AfterFile = s.line.ID, s.line.AfterFile
 	if !s.deviceOutbox.has(p.ID) && waitingBytes(s.st) > maxWaitingBytes {
 		return s.refuse("too many of your messages are waiting to be stored; try again later")
 	}

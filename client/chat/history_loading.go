@@ -211,17 +211,22 @@ func (h *historyLoader) unloadAboveView() {
 	}
 }
 
-// loadReplyTargets loads the messages to which visible messages reply, each only once.
+// loadReplyTargets loads the files of visible messages, and the messages to which they reply, each only once.
 func (h *historyLoader) loadReplyTargets() {
 	r, s := h.st.Current(), h.session
 	if s == nil || !r.Joined || h.view.Room != r.Name {
 		return
 	}
+	var needed []uint64
 	for _, l := range r.Lines[max(0, len(r.Lines)-r.Scroll-h.view.Lines) : len(r.Lines)-r.Scroll] {
-		seq, lacks := h.st.Current().NeedsOriginal(l)
-		if !lacks {
-			continue
-		}
+		needed = append(needed, r.NeededBy(l)...)
+	}
+	if r.Thread.Root != 0 && !r.IsLoadingThread() {
+		root, _ := r.MessageOf(r.Thread.Root)
+		needed = append(needed, r.NeededBy(root)...)
+	}
+	slices.Sort(needed)
+	for _, seq := range slices.Compact(needed) {
 		*h.st = h.st.WithOriginal(r.Name, comms.Record{Seq: seq})
 		h.effects.Start(func(ctx context.Context) func() {
 			original, err := query.Record(ctx, s, r.Name, seq)

@@ -1,6 +1,7 @@
 package chat
 
 import (
+	"cmp"
 	"time"
 
 	"positivity-exchange/client"
@@ -19,7 +20,29 @@ func (c *Controller) emitMessageAlert(before state.State, m client.Message) {
 	}
 }
 
+// fileAlertDelay is how long the alert for a file waits for the rest of its message, which then alerts instead.
+const fileAlertDelay = time.Second
+
 func (c *Controller) emitAlert(room string, rec comms.Record, ring, show bool) {
+	loaded := func() (*state.Room, state.Line) {
+		r := cmp.Or(c.st.Room(room), &state.Room{})
+		l, _ := r.MessageOf(rec.Seq)
+		return r, l
+	}
+	if _, l := loaded(); !l.HasFile() {
+		c.emitAlertNow(room, rec, ring, show)
+		return
+	}
+	c.effects.After(fileAlertDelay, func() {
+		r, l := loaded()
+		_, isMarked := c.st.Item(room, rec.Seq)
+		if isMarked || (l.HasFile() && !r.IsAttached(l)) {
+			c.emitAlertNow(room, rec, ring, show)
+		}
+	})
+}
+
+func (c *Controller) emitAlertNow(room string, rec comms.Record, ring, show bool) {
 	title := c.st.MarkedAuthor(state.Line{Record: rec})
 	if !state.IsConversation(room) {
 		title += " in " + c.st.Label(room)

@@ -114,7 +114,7 @@ func (c *Controller) Retry() bool {
 	for _, l := range failed {
 		// Reuse the message ID. Either the record may already be stored and must not be duplicated, or it is a part of
 		// a multipart message or has a file, to which its ID links it.
-		if _, hasFile := l.Fields.File(); l.Unsure || l.IsPart() || hasFile {
+		if l.Unsure || l.IsPart() || l.HasFile() || l.AfterFile != "" {
 			c.postAgain(room, l)
 		} else {
 			p := l.Pending(room)

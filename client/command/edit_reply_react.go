@@ -37,6 +37,10 @@ func runEdit(p Program, line syntax.Parsed) bool {
 		text = indented // Only the first space separates the number from the text.
 	}
 	change := comms.ChangeOf(seq, syntax.Content(text))
+	r := p.State().Current()
+	if l, _ := r.MessageOf(seq); text == "" && l.HasFile() { // The shard adds only the files of a comment.
+		change = comms.DeletionOf(append(r.FileNumbers(l), seq)...)
+	}
 	err := comms.CheckFact(change)
 	// Text that exceeds one record is allowed if it replaces a multipart message.
 	if len(change.Value) > comms.MaxContent {

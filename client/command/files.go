@@ -1,6 +1,8 @@
 package command
 
 import (
+	"strings"
+
 	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
@@ -24,6 +26,11 @@ func runUpload(p Program, line syntax.Parsed) bool {
 	return p.Upload(path, p.State().Current().RootOf(comms.Answer{User: original.User, Seq: original.Seq}))
 }
 
+// runFiles implements /files, which is a search for the active room's files.
+func runFiles(p Program, line syntax.Parsed) bool {
+	return p.Search(strings.TrimSpace("has:file "+line.Args), false)
+}
+
 // runSave implements /save. It saves the file of the given message, or else of the selected one, or else the newest
 // file in the view.
 func runSave(p Program, line syntax.Parsed) bool {
@@ -33,7 +40,7 @@ func runSave(p Program, line syntax.Parsed) bool {
 		return false
 	}
 	if seq == 0 {
-		p.Say("no file among the loaded messages; find older files with /search [file], then use /save NUMBER")
+		p.Say("no file among the loaded messages; find older files with /files, then use /save NUMBER")
 		return false
 	}
 	return p.SaveFile(seq)
@@ -45,8 +52,5 @@ func defaultFileMessage(s state.State) uint64 {
 	if selected, ok := s.SelectedMessage(); ok {
 		return selected.Seq
 	}
-	return s.NewestInView(func(l state.Line) bool {
-		_, hasFile := l.Fields.File()
-		return hasFile
-	}).Seq
+	return s.NewestInView(func(l state.Line) bool { return l.HasFile() || len(s.Current().Files(l)) > 0 }).Seq
 }

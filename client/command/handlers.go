@@ -32,6 +32,7 @@ func handlers() map[string]handler {
 		"delete":         {run: runEdit},
 		"react":          {run: runReact},
 		"upload":         {run: runUpload},
+		"files":          {run: runFiles},
 		"save":           {run: runSave},
 		"copy":           {run: fullScreenOnly(Screen.Copy)},
 		"retry":          {run: fullScreenOnly(func(s Screen, _ string) bool { return s.Retry() })},

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"positivity-exchange/client/command/syntax"
+	"positivity-exchange/client/markup"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/linktext"
@@ -85,8 +86,11 @@ func (r Resolver) withImpliedMessage(line syntax.Parsed, sight state.Sight) stat
 
 // withMessage resolves a command for the message seq.
 func (r Resolver) withMessage(command string, seq uint64, text string, sight state.Sight) state.Intent {
-	intent := state.Intent{Line: explicit(command, seq, text)}
 	destroys := command == "edit" || command == "delete"
+	if !destroys {
+		seq = r.State.Current().DisplayedAt(seq)
+	}
+	intent := state.Intent{Line: explicit(command, seq, text)}
 	l, isLoaded := r.State.Current().MessageOf(seq)
 	link := linktext.Permalink("", r.State.Active, seq)
 	_, isLookedUp := r.State.Lookups[link]
@@ -131,5 +135,5 @@ func (r Resolver) describeAction(command string, l state.Line) string {
 	if at.Format(time.DateOnly) != r.State.Now.In(r.Zone).Format(time.DateOnly) {
 		layout = "2 Jan 2006"
 	}
-	return fmt.Sprintf("%s %s message of %s, %s", verb, whose, at.Format(layout), quote(l.Text()))
+	return fmt.Sprintf("%s %s message of %s, %s", verb, whose, at.Format(layout), quote(l.Text())+markup.FilesNote(l.Record))
 }

@@ -9,7 +9,9 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"runtime"
+	"slices"
 	"strings"
 	"unicode"
 
@@ -31,10 +33,47 @@ func Spool(r io.Reader, server comms.ServerInfo) (*atomicfile.Spool, error) {
 	return spool, nil
 }
 
-// UploadPath uploads the regular file at a path that the user has typed or dragged into a terminal, and returns the
-// message to post.
-func UploadPath(ctx context.Context, s *client.Session, room, typed string, progress func(Progress)) (client.Pending, error) {
-	path := resolveTypedPath(typed)
+// UploadPaths uploads the files in the arguments of /upload, "PATH... [-- COMMENT]", and returns the records to post.
+func UploadPaths(ctx context.Context, s *client.Session, room, args string, progress func(Progress)) (records []client.Pending, err error) {
+	paths, comment := splitArguments(args)
+	previous := ""
+	for _, path := range paths {
+		p, err := uploadPath(ctx, s, room, resolveTypedPath(path), progress)
+		if err != nil {
+			return nil, err
+		}
+		p.AfterFile, previous = previous, p.ID
+		records = append(records, p)
+	}
+	if !comms.IsBlank(comment) {
+		records = append(records, client.Pending{Room: room, Kind: comms.KindMessage, Content: comment, AfterFile: previous})
+	}
+	return records, nil
+}
+
+// typedPath matches one of several paths, as a terminal inserts them for dragged files.
+var typedPath = regexp.MustCompile(`(?:'[^']*'|"[^"]*"|\\.|\S)+`)
+
+// splitArguments parses the arguments of /upload. A single path needs no quotes, whatever it contains.
+func splitArguments(args string) (paths []string, comment string) {
+	exists := func(typed string) bool {
+		_, err := os.Lstat(resolveTypedPath(typed))
+		return err == nil
+	}
+	if exists(args) {
+		return []string{args}, ""
+	}
+	list, comment, _ := strings.Cut(args+" ", " -- ")
+	list = strings.TrimSpace(list)
+	paths = typedPath.FindAllString(list, -1)
+	if exists(list) || !slices.ContainsFunc(paths, exists) {
+		paths = []string{list}
+	}
+	return paths, strings.TrimSpace(comment)
+}
+
+// uploadPath uploads a regular file, and returns its record.
+func uploadPath(ctx context.Context, s *client.Session, room, path string, progress func(Progress)) (client.Pending, error) {
 	switch info, err := os.Stat(path); {
 	case errors.Is(err, fs.ErrNotExist):
 		return client.Pending{}, fmt.Errorf("%s does not exist", path)

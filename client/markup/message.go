@@ -1,6 +1,7 @@
 package markup
 
 import (
+	"fmt"
 	"strings"
 
 	"positivity-exchange/comms"
@@ -21,7 +22,19 @@ func Excerpt(r comms.Record, limit int) string {
 	if !IsLiteral(r) {
 		text = Strip(text)
 	}
-	return strings.ReplaceAll(text, "\n", " ")
+	return strings.ReplaceAll(text, "\n", " ") + FilesNote(r)
+}
+
+// FilesNote returns what follows the text of a message where its files are not displayed, such as " [+3 files]".
+func FilesNote(r comms.Record) string {
+	switch n := len(r.Fields.Files()); {
+	case n == 0 || r.Fields.ChangesMessages():
+		return ""
+	case n == 1:
+		return " [+1 file]"
+	default:
+		return fmt.Sprintf(" [+%d files]", n)
+	}
 }
 
 // CutAction returns the rest of a message that starts with "/me ", and reports whether it does. Such a message is

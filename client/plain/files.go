@@ -14,7 +14,7 @@ import (
 // progressInterval is the time between progress lines. It is long, because a screen reader speaks each of them.
 const progressInterval = 3 * time.Second
 
-// Upload shares a local file in the active room.
+// Upload shares local files in the active room.
 func (p *lineClient) Upload(path string, replyTo comms.Answer) bool {
 	room := p.st.Active
 	switch {
@@ -26,14 +26,16 @@ func (p *lineClient) Upload(path string, replyTo comms.Answer) bool {
 		return false
 	}
 	p.transfer(func(ctx context.Context, progress func(filetransfer.Progress)) func() {
-		record, err := filetransfer.UploadPath(ctx, p.Session, room, path, progress)
+		records, err := filetransfer.UploadPaths(ctx, p.Session, room, path, progress)
 		return func() {
 			if err != nil {
 				p.failed = p.failed || p.Script
 				p.Say("not uploaded: %v", err)
 				return
 			}
-			p.Post(state.AsReply(record, replyTo))
+			for _, record := range records {
+				p.Post(state.AsReply(record, replyTo))
+			}
 		}
 	})
 	return true
@@ -41,17 +43,19 @@ func (p *lineClient) Upload(path string, replyTo comms.Answer) bool {
 
 // SaveFile downloads the file of a message in the active room.
 func (p *lineClient) SaveFile(seq uint64) bool {
-	room := p.st.Active
+	room, files := p.st.Active, p.st.Current().FilesToSave(seq)
 	if !p.LocalFiles {
-		line, _ := p.st.Current().MessageOf(seq)
-		p.Tell(chat.SSHSaveHint(cmp.Or(p.SSH, "HOST"), p.st.User, room, seq, line.Fields))
+		for _, seq := range files {
+			line, _ := p.st.Current().MessageOf(seq)
+			p.Tell(chat.SSHSaveHint(cmp.Or(p.SSH, "HOST"), p.st.User, room, seq, line.Fields))
+		}
 		return true
 	}
 	p.transfer(func(ctx context.Context, progress func(filetransfer.Progress)) func() {
-		path, err := filetransfer.Save(ctx, p.Session, room, seq, progress)
+		text, ok := chat.SaveFiles(ctx, p.Session, room, files, progress)
 		return func() {
-			p.failed = p.failed || p.Script && err != nil
-			p.Tell(chat.SaveResult(path, err))
+			p.failed = p.failed || (p.Script && !ok)
+			p.Tell(text)
 		}
 	})
 	return true

@@ -36,7 +36,7 @@ func (s State) liveReason(r *Room, rec comms.Record) string {
 // trackLoaded adds a record from a page of history to the room's lists if it addresses the user.
 func (r *Room) trackLoaded(rec comms.Record, s State) {
 	reason := s.Reader().Reason(rec, r.IsDirect())
-	if reason == "" {
+	if reason == "" || (reason != comms.ReasonMention && r.IsAttached(Line{Record: rec})) {
 		return
 	}
 	first := r.firstPart(rec)

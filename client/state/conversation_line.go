@@ -25,6 +25,8 @@ type Line struct {
 	DeletedBy    string // who deleted the message, if known
 	RepliesUpTo  uint64 // in Conversation.Answered: the replies up to this sequence number are there too
 	AnswersTime  int64  // for a waiting reply; see client.Pending
+	AfterFile    string // for a waiting record; see client.Pending
+	WasAttached  bool   // the line is a file that was deleted as part of a later message
 	Delivery
 
 	Joined, Left []string // user names, for LinePresence
@@ -56,7 +58,8 @@ func recordLine(rec comms.Record, mine bool, now time.Time) Line {
 // waitingLine returns the line for an unacknowledged record.
 func waitingLine(p client.Pending, user string, now time.Time) Line {
 	rec := comms.Record{Kind: cmp.Or(p.Kind, comms.KindMessage), User: user, ID: p.ID, Time: now.UnixMilli(), Content: p.Content, Fields: pendingFields(p)}
-	return Line{Record: rec, Mine: true, AnswersTime: p.AnswersTime, Delivery: Delivery{Mark: Queued, Since: now, Seen: p.Seen}}
+	delivery := Delivery{Mark: Queued, Since: now, Seen: p.Seen}
+	return Line{Record: rec, Mine: true, AnswersTime: p.AnswersTime, AfterFile: p.AfterFile, Delivery: delivery}
 }
 
 // localLine returns a local line that follows record after.
@@ -81,7 +84,7 @@ func (l Line) Pending(room string) client.Pending {
 	file, _ := l.Fields.File()
 	return WithHere(client.Pending{
 		Room: room, ID: l.ID, Content: l.Content, Seen: l.Seen, Kind: l.Kind,
-		Answers: to.Seq, AnswersTime: l.AnswersTime, InThread: l.Fields.InThread(), File: file,
+		Answers: to.Seq, AnswersTime: l.AnswersTime, InThread: l.Fields.InThread(), File: file, AfterFile: l.AfterFile,
 	})
 }
 

@@ -47,7 +47,7 @@ func (s State) PinTarget() (l Line, refused string) {
 func (s State) IsMessageInView(l Line) bool {
 	r := s.Current()
 	omitsReplies := r.Thread.Root == 0 && !s.LineMode
-	return l.IsMessage() && !s.Personal.Hides(l) && (!omitsReplies || !r.IsOnlyInThread(l))
+	return l.IsMessage() && !s.Personal.Hides(l) && !r.IsAttached(l) && (!omitsReplies || !r.IsOnlyInThread(l))
 }
 
 // NewestReply returns the sequence number of the newest reply in the open thread, or else in any thread of the active

@@ -27,7 +27,7 @@ func (r *Room) isDeletedOrHidden(i int) bool {
 // the first of its run. A single message that its own author deleted remains that author's line.
 func (r *Room) deletionNotice(i int) (l Line, ok bool) {
 	l = r.Lines[i]
-	isCounted := func(m Line) bool { return m.isDeleted() && !m.Fields.InThread() }
+	isCounted := func(m Line) bool { return m.isDeleted() && !m.Fields.InThread() && !m.WasAttached }
 	for above := i - 1; above >= 0 && r.isDeletedOrHidden(above); above-- {
 		if isCounted(r.Lines[above]) && !isLaterPart(r.Lines[above].ID) {
 			return l, false
@@ -64,7 +64,7 @@ func (r *Room) deletionNotice(i int) (l Line, ok bool) {
 	return l, true
 }
 
-// applyDeletedBy sets Line.DeletedBy from the deletion records among lines.
+// applyDeletedBy sets Line.DeletedBy and Line.WasAttached from the deletion records among lines.
 func (r *Room) applyDeletedBy(lines []Line) {
 	copied := false
 	for _, l := range lines {
@@ -81,7 +81,7 @@ func (r *Room) applyDeletedBy(lines []Line) {
 			if !copied {
 				r.Lines, copied = slices.Clone(r.Lines), true
 			}
-			r.Lines[i].DeletedBy = l.User
+			r.Lines[i].DeletedBy, r.Lines[i].WasAttached = l.User, slices.Contains(l.Fields.Files(), seq)
 		}
 	}
 }

@@ -208,7 +208,7 @@ func (r *Room) Unload(keep, most int) {
 	r.trim(keep, most)
 	r.Answered = nil
 	for _, l := range slices.Concat(r.Lines, r.Waiting) {
-		if seq, lacks := r.NeedsOriginal(l); lacks {
+		for _, seq := range r.NeededBy(l) {
 			if original, isLoaded := before.loaded(seq); isLoaded {
 				original.RepliesUpTo = 0
 				r.Answered = append(r.Answered, original)
@@ -233,7 +233,7 @@ func (r *Room) Below(p Personal) int {
 	n := int(r.Last-min(r.Last, lowest)) + countMessages(r.Waiting)
 	for _, l := range r.Lines[len(r.Lines)-min(r.Scroll, len(r.Lines)):] {
 		n -= int(l.Skipped)
-		if l.Fields.ChangesMessages() || l.isDeleted() || isLaterPart(l.ID) || p.Hides(l) || r.IsOnlyInThread(l) {
+		if l.Fields.ChangesMessages() || l.isDeleted() || isLaterPart(l.ID) || p.Hides(l) || r.IsOnlyInThread(l) || r.IsAttached(l) {
 			n--
 		}
 	}

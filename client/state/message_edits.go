@@ -18,7 +18,7 @@ func (l Line) IsMessage() bool {
 // hidden, because they appear on the original message.
 func (r *Room) Shown(i int) (l Line, ok bool) {
 	switch l = r.Lines[i]; {
-	case l.Fields.ChangesMessages():
+	case l.Fields.ChangesMessages(), l.WasAttached && !r.isDeletedRoot(l):
 		return l, false
 	case l.isDeleted() && !r.isDeletedRoot(l):
 		return r.deletionNotice(i)

@@ -125,7 +125,7 @@ func (s State) ReactTarget(seq uint64) (l Line, refused string) {
 	if chosen, ok := s.SelectedMessage(); ok && seq == 0 {
 		return chosen, ""
 	}
-	if l, loaded := r.MessageOf(seq); seq > 0 && loaded {
+	if l, loaded := r.MessageOf(r.DisplayedAt(seq)); seq > 0 && loaded {
 		return l, ""
 	} else if seq > 0 {
 		return l, s.NotLoaded(seq)

@@ -75,7 +75,7 @@ func (s State) WithOriginal(room string, rec comms.Record) State {
 // newest that addressed the user when the user began typing. On failure, refused is the explanation for the user.
 func (s State) ReplyTarget(seq uint64) (original Line, refused string) {
 	r := s.Current()
-	if l, isLoaded := r.loaded(seq); seq > 0 && isLoaded {
+	if l, isLoaded := r.loaded(r.DisplayedAt(seq)); seq > 0 && isLoaded {
 		return l, ""
 	} else if seq > 0 {
 		return original, s.NotLoaded(seq)

@@ -83,7 +83,7 @@ func (s State) eachReply(r *Room, root uint64, visit func(*Line)) {
 			continue
 		}
 		members = append(members, l.Position())
-		if !s.Personal.Hides(*l) {
+		if !s.Personal.Hides(*l) && !r.IsAttached(*l) {
 			visit(l)
 		}
 	}

@@ -83,7 +83,8 @@ type SavedMessage struct {
 
 	InThread bool `json:"in_thread,omitempty"` // see client.Pending
 
-	File comms.File `json:"file,omitzero"` // the attached file, which is already uploaded
+	File      comms.File `json:"file,omitzero"` // the attached file, which is already uploaded
+	AfterFile string     `json:"after_file,omitempty"`
 }
 
 // DescribeUnsaved describes the drafts and unsent messages that s has and before lacks, which the user would lose if s were
@@ -172,7 +173,7 @@ func (s State) Save() Saved {
 			file, _ := l.Fields.File()
 			saved.Outbox = append(saved.Outbox, SavedMessage{
 				Room: r.Name, ID: l.ID, Text: l.Content, Seen: l.Seen, Kind: l.Kind, Topic: l.Kind == comms.KindTopic, Failed: l.Reason, Unsure: l.Unsure,
-				Answers: to.Seq, AnswersTime: l.AnswersTime, File: file,
+				Answers: to.Seq, AnswersTime: l.AnswersTime, File: file, AfterFile: l.AfterFile,
 				InThread: l.Fields.InThread(),
 			})
 		}
@@ -222,7 +223,7 @@ func (s State) Restore(saved Saved) State {
 		}
 		l := waitingLine(client.Pending{
 			ID: m.ID, Content: m.Text, Seen: m.Seen, Kind: m.Kind,
-			Answers: m.Answers, AnswersTime: m.AnswersTime, InThread: m.InThread, File: m.File,
+			Answers: m.Answers, AnswersTime: m.AnswersTime, InThread: m.InThread, File: m.File, AfterFile: m.AfterFile,
 		}, s.User, s.Now)
 		l.Unsure = m.Unsure
 		if m.Failed != "" {

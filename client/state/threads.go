@@ -89,8 +89,15 @@ func (r *Room) trimAnswered() {
 	}
 	isOpen := map[uint64]bool{}
 	if root := r.Thread.Root; root != 0 {
-		isOpen[root] = true
-		State{}.eachReply(r, root, func(l *Line) { isOpen[l.Seq] = true })
+		keep := func(l *Line) {
+			for _, seq := range append(l.Fields.Files(), l.Seq) {
+				isOpen[seq] = true
+			}
+		}
+		first, _ := r.loaded(root)
+		first.Seq = root
+		keep(&first)
+		State{}.eachReply(r, root, keep)
 	}
 	r.Answered = slices.DeleteFunc(r.Answered, func(l Line) bool {
 		if excess <= 0 || isOpen[l.Seq] {
@@ -114,7 +121,7 @@ func (s State) OpenThreadAt(room string, seq uint64) (_ State, ok bool) {
 	if r == nil {
 		return s, false
 	}
-	l, isLoaded := r.MessageOf(seq)
+	l, isLoaded := r.MessageOf(r.DisplayedAt(seq))
 	if !isLoaded || !l.Fields.InThread() {
 		return s, false
 	}
@@ -126,7 +133,7 @@ func (s State) OpenThreadAt(room string, seq uint64) (_ State, ok bool) {
 }
 
 func (r *Room) openThread(seq uint64, now time.Time) {
-	r.SetThread(r.withNewReplies(Thread{Root: r.RootOf(comms.Answer{Seq: seq}).Seq, Since: now}))
+	r.SetThread(r.withNewReplies(Thread{Root: r.RootOf(comms.Answer{Seq: r.DisplayedAt(seq)}).Seq, Since: now}))
 }
 
 // withNewReplies sets the fields of t that place the "new" divider.

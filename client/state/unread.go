@@ -75,6 +75,7 @@ func (r *Room) countNew(rec comms.Record, s State) {
 	case r.New > 0:
 		r.New++
 	}
+	r.uncountFiles(rec)
 	reason := s.liveReason(r, rec)
 	if reason != "" {
 		r.track(rec, reason, isNew || r.Unseen().Overlaps(rec.Seq, rec.Seq), s)
@@ -96,6 +97,7 @@ func (r *Room) countMissed(last uint64, s State) {
 // correctMissedCount corrects the unread count once a missed record has been loaded as l, which may be before its shard
 // has answered, or in place of that if the shard is too old.
 func (r *Room) correctMissedCount(l Line, s State) {
+	r.uncountFiles(l.Record)
 	if l.Seq != 0 && r.Unseen().Overlaps(l.Seq, l.Seq) && !s.Reader().IsNews(l.Record, r.IsDirect()) {
 		r.uncount(l.Seq)
 	}
@@ -112,11 +114,12 @@ func (r *Room) uncount(seq uint64) {
 	r.Uncount(seq)
 }
 
-// withParts returns messages with the further parts of the long ones, which are displayed as part of the first.
+// withParts returns messages with the records that are displayed as part of them: their files and further parts.
 func (r *Room) withParts(messages []uint64) []uint64 {
 	all := slices.Clip(messages)
 	for _, seq := range messages {
 		l, _ := r.loaded(seq)
+		all = append(all, l.Fields.Files()...)
 		for _, part := range r.partsOf(l) {
 			all = append(all, part.Seq)
 		}
@@ -129,7 +132,7 @@ func (r *Room) withParts(messages []uint64) []uint64 {
 func (s State) Acknowledge(onScreen []uint64) State {
 	for _, r := range s.Rooms {
 		isOnScreen := func(seq uint64) bool {
-			l, _ := r.MessageOf(seq)
+			l, _ := r.MessageOf(r.DisplayedAt(seq))
 			message := cmp.Or(s.Reader().MentionedByEdit(l.Record), l.Seq, seq)
 			return r.Name == s.Active && slices.Contains(onScreen, message)
 		}

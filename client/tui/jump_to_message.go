@@ -57,7 +57,7 @@ func (a *app) followPermalink() {
 func (a *app) Show(room string, seq uint64) {
 	a.scrollToRecord(room, seq)
 	a.chat.Selection().Select(0)
-	if l, ok := a.st.Current().MessageOf(seq); ok && a.st.Active == room && a.view().IsSelectable(l) {
+	if l, ok := a.st.Current().MessageOf(a.st.Current().DisplayedAt(seq)); ok && a.st.Active == room && a.view().IsSelectable(l) {
 		a.chat.Selection().Select(l.Seq)
 	}
 }
@@ -69,7 +69,7 @@ func (a *app) scrollToRecord(name string, seq uint64) {
 	var isInThread bool
 	if a.st, isInThread = a.st.OpenThreadAt(name, seq); !isInThread {
 		a.st = a.st.Update(name, func(r *state.Room) {
-			if l, ok := r.MessageOf(seq); ok {
+			if l, ok := r.MessageOf(r.DisplayedAt(seq)); ok {
 				seq = l.Seq
 			}
 			r.ScrollTo(seq, 0)

@@ -19,6 +19,7 @@ import (
 	"positivity-exchange/client"
 	"positivity-exchange/client/filetransfer"
 	"positivity-exchange/client/query"
+	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
 
@@ -72,10 +73,28 @@ func (u *uploadCounter) end(user string) {
 
 // attachment is the file in a row.
 type attachment struct {
+	Seq             uint64
 	Name, Size, URL string
 	Preview         string // URL of what the conversation shows of a picture
 	// The name suggests how the conversation shows the file. The content decides whether it is served as that.
 	Picture, Video, Audio bool
+}
+
+// attachments returns all files of a message, or nil if it has at most its own.
+func (s *session) attachments(l state.Line) (all []*attachment) {
+	files := s.st.Current().Files(l)
+	if files != nil && l.HasFile() {
+		files = append(files, l)
+	}
+	for _, one := range files {
+		file, isLoaded := one.Fields.File()
+		a := newAttachment(s.st.Active, s.st.User, one.Seq, file)
+		if !isLoaded { // The link needs only the number.
+			a.Name, a.Size = "File", ""
+		}
+		all = append(all, a)
+	}
+	return all
 }
 
 func newAttachment(room, user string, seq uint64, file comms.File) *attachment {
@@ -83,7 +102,7 @@ func newAttachment(room, user string, seq uint64, file comms.File) *attachment {
 		return slices.Contains(strings.Fields(list), strings.ToLower(path.Ext(file.Name)))
 	}
 	a := &attachment{
-		Name: file.Name, Size: comms.FormatSize(file.Size),
+		Seq: seq, Name: file.Name, Size: comms.FormatSize(file.Size),
 		URL:     fmt.Sprintf("files/%s/%d?user=%s", url.PathEscape(room), seq, url.QueryEscape(user)),
 		Picture: hasExtension(".png .jpg .jpeg .gif .webp") && file.Size <= maxPreviewSource,
 		Video:   hasExtension(".mp4 .m4v .mov .webm .mkv .ogv"),

@@ -26,7 +26,7 @@ type question struct {
 func (a action) outgoing(clock string) chat.Outgoing {
 	o := chat.Outgoing{
 		Room: a.Room, Line: a.Text, ID: a.ID, Seen: a.Seen, IsNew: a.IsNew, ReplyTo: a.Reply.Answer, ReplyTime: a.Reply.Time,
-		InThread: a.Thread, File: a.File, AlsoInRoom: a.Also, Sight: a.Sight, Linked: a.Linked, Clock: clock,
+		InThread: a.Thread, File: a.File, AfterFile: a.After, AlsoInRoom: a.Also, Sight: a.Sight, Linked: a.Linked, Clock: clock,
 	}
 	if a.Line != "" {
 		o.Line, o.IsExact = a.Line, true

@@ -194,6 +194,7 @@ type match struct {
 	Face                      face
 	Seq                       uint64
 	Excerpt                   []excerptPiece
+	File                      *attachment
 	Current                   bool   // the conversation was last scrolled to this message
 	Unread                    string // why the message is in the unread part of Activity, or ""
 }
@@ -224,6 +225,9 @@ func (s *session) searchPanel() searchPanel {
 		l := state.Line{Record: found.Record}
 		m := match{Room: found.Room, Label: s.st.Label(found.Room), Author: oneLine(s.st.Author(l)), Seq: l.Seq, When: s.date(l.At(), "2 Jan") + ", " + s.clock(l.At())}
 		m.Face = s.authorFace(l)
+		if file, ok := l.Fields.File(); ok {
+			m.File = newAttachment(found.Room, s.st.User, l.Seq, file)
+		}
 		m.Current = found.Room == s.st.Active && l.Seq == s.viewport.shown
 		if item, isUnread := s.st.Item(found.Room, l.Seq); isUnread {
 			m.Unread = cmp.Or(unreadReasons[item.Reason], "New mention")

@@ -100,6 +100,8 @@ func (s *session) pinsPanel() *pinsPanel {
 			item.Face, item.Author, item.Blocks = row.Face, row.Author, row.Blocks()
 			if _, hasFile := l.Fields.File(); hasFile {
 				item.Blocks = plainRow{Text: markup.Excerpt(l.Record, excerptBytes), Literal: true}.Blocks()
+			} else if note := markup.FilesNote(l.Record); note != "" {
+				item.Blocks = append(slices.Clip(item.Blocks), plainRow{Text: note, Literal: true}.Blocks()...)
 			}
 			item.When = s.date(l.At(), "2 Jan") + ", " + s.clock(l.At())
 		}

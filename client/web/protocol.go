@@ -37,6 +37,7 @@ type action struct {
 	Thread bool        // "send": Reply is the root of the thread in which the text was typed
 	Also   bool        // "send": with Thread, the room displays the reply too
 	File   comms.File  // "send": the file that the page has uploaded under ID, if any
+	After  string      // "send": see client.Pending.AfterFile
 
 	Line   string      // "send": what to run instead of Text, without resolving it; see chat.Outgoing
 	Sight  state.Sight // "send" and "describe"

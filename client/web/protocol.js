@@ -94,6 +94,7 @@
  * @property {boolean} [thread] reply is the root of the thread in which it was written
  * @property {boolean} [also] the room displays that reply too
  * @property {unknown} [file] as the server has described it
+ * @property {string} [after] ID of the file with which it forms one message
  * @property {boolean} [isNew] it has never been sent
  * @property {boolean} [command] it is a slash command
  * @property {boolean} [repeat] it is a command that may be sent again, as every message may

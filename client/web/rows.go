@@ -25,8 +25,9 @@ const (
 // row is the data of the template "row".
 type row struct {
 	plainRow
-	File      *attachment // shown instead of Text
-	Tiled     bool        // its picture continues a grid that begins in a row above
+	File      *attachment   // shown instead of Text
+	Files     []*attachment // of a message with a comment or several files, including File
+	Tiled     bool          // its picture continues a grid that begins in a row above
 	Reactions []reaction
 	Report    *chat.Report // the message that this one reports, if any
 }
@@ -130,9 +131,11 @@ func (s *session) newRow(id string, l, above state.Line, in *rowInputs) row {
 		names := oneLine(st.Reactors(one, st.Profiles.Name))
 		out.Reactions = append(out.Reactions, reaction{one, st.HasReacted(l, one.Emoji), names})
 	}
+	out.Files = s.attachments(l)
 	if file, ok := l.Fields.File(); ok {
 		out.File = newAttachment(st.Active, st.User, l.Seq, file)
-		out.Tiled = out.File.Picture && out.Continued && s.pictureOf(above) != nil
+		areSingle := out.Files == nil && above.Fields.Files() == nil
+		out.Tiled = areSingle && out.File.Picture && out.Continued && s.pictureOf(above) != nil
 	}
 	if report, ok := chat.ParseReport(st, l); ok {
 		out.Report = new(report)

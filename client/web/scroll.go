@@ -168,7 +168,7 @@ func (s *session) show(room string, seq uint64) {
 
 func (s *session) scrollTo(room string, seq uint64, how string) {
 	s.st = s.st.Update(room, func(r *state.Room) {
-		if l, ok := r.MessageOf(seq); ok {
+		if l, ok := r.MessageOf(r.DisplayedAt(seq)); ok {
 			seq = l.Seq
 		}
 		r.ScrollTo(seq, 0)

@@ -1,6 +1,10 @@
 package web
 
-import "positivity-exchange/client/state"
+import (
+	"slices"
+
+	"positivity-exchange/client/state"
+)
 
 // picturePanel shows a picture at its full size.
 type picturePanel struct {
@@ -12,17 +16,17 @@ type picturePanel struct {
 
 func (s *session) picturePanel() *picturePanel {
 	var p picturePanel
-	for _, l := range s.st.Current().Lines {
+	for _, l := range slices.Concat(s.st.Current().Lines, s.st.Current().Answered) {
 		file := s.pictureOf(l)
 		switch {
 		case file == nil:
 		case l.Seq < s.panel.Seq:
-			p.Previous = l.Seq
+			p.Previous = max(p.Previous, l.Seq)
 		case l.Seq == s.panel.Seq:
 			p.attachment, p.Seq, p.Author = file, l.Seq, oneLine(s.st.MarkedAuthor(l))
 			p.Face = s.authorFace(l)
 			p.When = s.date(l.At(), "2 Jan") + ", " + s.clock(l.At())
-		case p.Next == 0:
+		case p.Next == 0 || l.Seq < p.Next:
 			p.Next = l.Seq
 		}
 	}

@@ -36,7 +36,7 @@ type preferences struct {
 	zone            *time.Location
 }
 
-// rowInputs is everything that a row is rendered from, except the further parts of a long message.
+// rowInputs is everything that a row is rendered from, except its files and the further parts of a long message.
 type rowInputs struct {
 	line, above, quoted     comms.Record
 	profile                 people.Profile // of the author
@@ -102,10 +102,10 @@ func (w *sentWindow) onlyGrew(r *state.Room, inputs windowInputs) bool {
 	if added > 0 && (!r.AtEnd() || w.appended+added > maxAppended) {
 		return false
 	}
-	// Only a whole message that follows without a gap, and is no reply, leaves the rest alone.
+	// Only a whole message that follows without a gap, and is no reply and lists no files, leaves the rest alone.
 	for i := len(w.lines); i < len(r.Lines); i++ {
 		l := &r.Lines[i]
-		if _, _, gap := r.Gap(i); gap || l.Seq == 0 || !l.IsMessage() || l.IsPart() || l.Root() != 0 {
+		if _, _, gap := r.Gap(i); gap || l.Seq == 0 || !l.IsMessage() || l.IsPart() || l.Root() != 0 || l.Fields.Files() != nil {
 			return false
 		}
 	}
@@ -197,7 +197,7 @@ func (s *session) renderRow(r *state.Room, i int) {
 		in.accounts, in.profiles = len(owned), w.inputs.profiles
 	}
 
-	sent, hash := w.rows[key], s.hashInputs(&in, r.Parts(l))
+	sent, hash := w.rows[key], s.hashInputs(&in, r.Parts(l), r.Files(l))
 	if hash != sent.inputs {
 		id, aboveID := key.id(), ""
 		if w.hasBottom {
@@ -218,10 +218,13 @@ func (s *session) renderRow(r *state.Room, i int) {
 }
 
 // hashInputs returns the hash of what a row is rendered from. It takes less memory than the inputs themselves.
-func (s *session) hashInputs(in *rowInputs, parts []*state.Line) uint64 {
+func (s *session) hashInputs(in *rowInputs, parts []*state.Line, files []state.Line) uint64 {
 	hash := maphash.Comparable(s.handler.seed, *in)
 	for _, part := range parts {
 		hash = hash*31 + maphash.String(s.handler.seed, part.Content)
+	}
+	for _, file := range files {
+		hash = hash*31 + maphash.Comparable(s.handler.seed, file.Record)
 	}
 	return hash
 }

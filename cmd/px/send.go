@@ -32,7 +32,7 @@ func sendCommand() *cli.Command {
 			"router's address now leads to a different cluster. Whenever it stops early, it reports the last line that was stored.\n\n" +
 			"With --whole, all of standard input is one message of up to 256 KiB. A message over 16 KiB is stored in several parts. " +
 			"px client displays the parts as one message.\n\n" +
-			"With --file, px send shares a file up to the size that px file-limit prints, and then sends any TEXT as a second message. To read that caption from standard input, pass \"-\" as TEXT. Sharing a file " +
+			"With --file, px send shares a file up to the size that px file-limit prints, with any TEXT as its caption. To read that caption from standard input, pass \"-\" as TEXT. Sharing a file " +
 			"requires an account. To download a shared file, use px get. See px help bots.\n\n" +
 			"With --id, the command is idempotent: repeating it stores no duplicates. Each line of standard " +
 			"input gets its own message ID: if --id is \"job\", the IDs are job, job.2, job.3 and so on. Duplicates are detected per user, so repeat the command with the same " +

@@ -31,6 +31,7 @@ type block struct {
 	oldest, newest int64    // clocks differ, so these need not belong to the first and last record
 	replies        []reply  // in ascending order, apart from the deleted ones
 	parts          []part   // of long messages, in ascending order
+	files          []uint64 // the files that belong to replies, and do not count as further ones
 	text           textCopy
 }
 
@@ -62,6 +63,7 @@ func newBlock(entries []entry, keys *wordsearch.KeySet) *block {
 		isLaterPart := isPart && id.Number > 1
 		if to, _, isReply := e.Answer(); isReply && to.Seq < e.Seq && !isLaterPart {
 			b.replies = append(b.replies, reply{seq: e.Seq, target: to.Seq})
+			b.files = append(b.files, e.Fields.Files()...)
 		}
 		for seq, target := range e.Fields.DeletedReplies() {
 			b.replies = append(b.replies, reply{seq, target, true})
@@ -111,7 +113,7 @@ func (b *block) mayHave(keys []uint64) bool {
 func (b *block) memory() int64 {
 	const mapEntry = 24
 	links := int(unsafe.Sizeof(reply{}))*cap(b.replies) + int(unsafe.Sizeof(part{}))*cap(b.parts)
-	return int64(mapEntry + int(unsafe.Sizeof(*b)) + 8*len(b.filter) + links)
+	return int64(mapEntry + int(unsafe.Sizeof(*b)) + 8*(len(b.filter)+cap(b.files)) + links)
 }
 
 // entry is a record with its text and fields separated, which otherwise takes a third of a scan's time.

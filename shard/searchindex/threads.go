@@ -14,11 +14,21 @@ const maxPartDistance = 256
 var ErrIndexing = errors.New("the room is being indexed")
 
 // Threads returns the replies to each message from the sequence number first to last that is no reply itself. They
-// include replies to replies, and are in ascending order. It may return ErrIndexing.
+// include replies to replies but not the files of replies, and are in ascending order. It may return ErrIndexing.
 func (room Room) Threads(ctx context.Context, first, last uint64, deadline time.Time) (map[uint64][]uint64, error) {
 	r := reader{Room: room, loadSize: maxLoadBlocks}
 	links, err := r.linksFrom(ctx, first, deadline)
-	return links.threads(first, last), err
+	isAttached := map[uint64]bool{}
+	for _, b := range links.blocks {
+		for _, seq := range b.files {
+			isAttached[seq] = true
+		}
+	}
+	threads := links.threads(first, last)
+	for root, replies := range threads {
+		threads[root] = slices.DeleteFunc(replies, func(seq uint64) bool { return isAttached[seq] })
+	}
+	return threads, err
 }
 
 // links holds the replies among consecutive records.

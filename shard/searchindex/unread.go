@@ -106,6 +106,7 @@ func (u *unreadScan) scan(ctx context.Context) error {
 
 // examine adds what can be decided about a record without its thread.
 func (u *unreadScan) examine(ctx context.Context, rec comms.Record) error {
+	u.dropFiles(rec)
 	if u.q.Reader.IsNews(rec, u.q.IsDirect) {
 		u.News = append(u.News, comms.Span{rec.Seq, rec.Seq})
 	}
@@ -135,6 +136,23 @@ func (u *unreadScan) examine(ctx context.Context, rec comms.Record) error {
 		u.replies[rec.Seq] = rec
 	}
 	return nil
+}
+
+// dropFiles leaves rec as the only unread record of its message. A file whose own name mentions the user stays an item.
+func (u *unreadScan) dropFiles(rec comms.Record) {
+	files := rec.Fields.Files()
+	if len(files) == 0 {
+		return
+	}
+	u.News = slices.DeleteFunc(u.News, func(news comms.Span) bool { return slices.Contains(files, news[0]) })
+	u.Items = slices.DeleteFunc(u.Items, func(item comms.UnreadItem) bool {
+		return item.Reason != comms.ReasonMention && slices.Contains(files, item.Seq)
+	})
+	for _, seq := range files {
+		if u.q.Reader.Reason(u.replies[seq], u.q.IsDirect) != comms.ReasonMention {
+			delete(u.replies, seq)
+		}
+	}
 }
 
 // firstPart returns the first part of a long message, or the record itself if there is none nearby.

@@ -1,5 +1,5 @@
 // Files are attached by button, paste or drop, and wait in their room's composer, where they can be renamed or removed.
-// Sending uploads them one at a time, and hands each message to the outbox.
+// Sending uploads them one at a time, and then hands them and their caption to the outbox, as one message.
 /** @import {Entry, OpenedPlace, Reply, RoomLink} from '../protocol.js' */
 import {$, dialog, find, input, instantiate} from './dom.js'
 import {showConfirmation, showNotice} from './notices.js'
@@ -20,6 +20,7 @@ import {upload} from './upload.js'
  * @property {Reply} [reply]
  * @property {boolean} [also] the room displays it, although it is in a thread
  * @property {string} [caption] ID of the text that it was sent with; set while it is on its way
+ * @property {Entry} [uploaded] its entry, which waits for the other files of the caption
  */
 
 const maxSize = () => state.page.fileLimit ?? 0
@@ -114,12 +115,25 @@ function remove(attachment) {
 	attachment.removal.abort()
 	attachment.item.remove()
 	attachments = attachments.filter(a => a !== attachment)
-	abandon(attachment.caption)
+	postIfComplete(attachment.caption)
 }
 
-/** @param {string | undefined} caption fails with the last of its files, unless it has been sent */
-function abandon(caption) {
-	if (caption && !attachments.some(a => a.caption === caption)) release(caption, false)
+/** @param {string | undefined} caption is posted after its files once none is uploading, and fails if it has none left */
+function postIfComplete(caption) {
+	const files = attachments.filter(a => a.caption === caption)
+	if (!caption || files.some(a => !a.uploaded)) return
+	let after
+	for (const file of files) {
+		file.caption = undefined
+		try {
+			if (file.uploaded) post({...file.uploaded, at: nextTime(), after})
+			after = file.id
+			remove(file)
+		} catch {
+			setSending(file, undefined, 'the browser has no space to keep the message.')
+		}
+	}
+	release(caption, after)
 }
 
 /** @param {string} placeholder whose files are removed, because its room did not open */
@@ -144,7 +158,8 @@ export function discardAttachments() {
 function setSending(attachment, caption, failure = '') {
 	const previous = attachment.caption
 	attachment.caption = caption
-	abandon(previous)
+	attachment.uploaded = undefined
+	postIfComplete(previous)
 	nameField(attachment).disabled = !!caption
 	find(attachment.item, 'progress', HTMLElement).hidden = !caption
 	find(attachment.item, '.error', HTMLElement).textContent = failure && 'Not sent: ' + failure
@@ -152,7 +167,7 @@ function setSending(attachment, caption, failure = '') {
 
 /**
  * sendAttachments sends the files of the chosen room.
- * @param {Entry} caption is the text that precedes them, which the outbox need not have. The files share its reply.
+ * @param {Entry} caption is the text that follows them, which the outbox need not have. The files share its reply.
  */
 export function sendAttachments({id, reply, also}) {
 	for (const attachment of unsent()) {
@@ -178,7 +193,7 @@ export function moveAttachments(placeholder, to) {
 }
 
 async function uploadAll() {
-	const attachment = attachments.find(a => a.caption && !isPlaceholder(a.to.room))
+	const attachment = attachments.find(a => a.caption && !a.uploaded && !isPlaceholder(a.to.room))
 	if (uploading || !attachment) return
 	uploading = true
 	const {id, to, item, reply, thread, also, removal: {signal}} = attachment
@@ -188,9 +203,8 @@ async function uploadAll() {
 	try {
 		const url = `files/${encodeURIComponent(to.room)}?${new URLSearchParams({user: entry.user, id, name})}`
 		const {text, file} = await upload(url, await attachment.content, find(item, 'progress', HTMLProgressElement), signal)
-		release(attachment.caption ?? '', true)
-		post({...entry, at: nextTime(), text, file})
-		remove(attachment)
+		attachment.uploaded = {...entry, text, file}
+		postIfComplete(attachment.caption)
 	} catch (error) {
 		if (!signal.aborted) {
 			const failure = error instanceof Error ? error.message : String(error)

@@ -137,11 +137,11 @@ export function holdBack(entry) {
 /**
  * release ends holdBack.
  * @param {string} id
- * @param {boolean} uploaded
+ * @param {string} [after] ID of its last file; without one, the caption fails
  */
-export function release(id, uploaded) {
+export function release(id, after) {
 	const entry = entryOf(id)
-	if (captions.delete(id) && entry && uploaded) post({...entry, at: nextTime(), failure: ''})
+	if (captions.delete(id) && entry && after) post({...entry, at: nextTime(), failure: '', after})
 	showOutbox()
 }
 

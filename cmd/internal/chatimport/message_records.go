@@ -70,10 +70,11 @@ func (c *converter) convertMessage(ctx context.Context, m *source.Message) error
 		counts.skip(reason, 1)
 		return nil
 	}
-	stored := storedMessage{author: author.name, seq: c.batch.head + 1}
-	if err := c.addMessage(ctx, m, id, text); err != nil {
+	seq, err := c.addMessage(ctx, m, id, text)
+	if err != nil {
 		return err
 	}
+	stored := storedMessage{author: author.name, seq: seq}
 	if err := c.sorter.rememberStored(id, stored); err != nil {
 		return err
 	}
@@ -104,12 +105,13 @@ func (c *converter) findParent(m *source.Message) (comms.Answer, error) {
 	return comms.Answer{}, err
 }
 
-// addMessage adds the text of a message, then its files, reactions and pin. All get the same time.
-func (c *converter) addMessage(ctx context.Context, m *source.Message, id, text string) error {
+// addMessage adds the files of a message, then its text, reactions and pin. All get the same time. It returns the number of
+// the record that stands for the message: its text, or else its last file.
+func (c *converter) addMessage(ctx context.Context, m *source.Message, id, text string) (seq uint64, err error) {
 	counts, author := &c.room.counts, c.choices.users[m.Author].name
 	answer, err := c.findParent(m)
 	if err != nil {
-		return err
+		return 0, err
 	}
 	if answer.Seq == 0 && m.Title != "" {
 		text = strings.TrimSpace(cleanText(m.Title) + "\n" + text)
@@ -124,31 +126,39 @@ func (c *converter) addMessage(ctx context.Context, m *source.Message, id, text 
 		pieces = []piece{{id: id, text: comms.DeletedWords, fields: comms.Fields("").WithChange(comms.ChangeDeleted)}}
 	}
 	if err := c.convertLinks(pieces); err != nil {
-		return err
-	}
-	for n, f := range m.Files {
-		fileID := id
-		if len(pieces) > 0 {
-			fileID += ".f" + strconv.Itoa(n+1)
-		}
-		p, err := c.filePiece(ctx, f, author, fileID)
-		if err != nil {
-			return err
-		}
-		pieces = append(pieces, p.replyingTo(answer))
+		return 0, err
 	}
 	if m.Edited && text != "" {
 		pieces[0].fields = pieces[0].fields.WithChange(comms.ChangeEdited)
 	}
+	lead := len(m.Files)
+	if len(pieces) == 0 {
+		lead--
+	}
+	for n, f := range m.Files {
+		fileID := id
+		if n != lead {
+			fileID += ".f" + strconv.Itoa(n+1)
+		}
+		p, err := c.filePiece(ctx, f, author, fileID)
+		if err != nil {
+			return 0, err
+		}
+		pieces = slices.Insert(pieces, n, p.replyingTo(answer))
+	}
 	first := c.batch.head + 1
-	reactions := c.reactionsOf(m, first)
+	seq = first + uint64(lead)
+	if !m.Deleted {
+		listFiles(pieces[:lead+1], first)
+	}
+	reactions := c.reactionsOf(m, seq)
 	isDirect := comms.RoomPeople(c.room.name) != nil || group.HasName(c.room.name) // An import gives no channel that name.
 	for n, p := range pieces {
 		if m.InThread && answer.Seq != 0 && !isDirect {
 			p.fields = p.fields.WithInThread()
 		}
 		r := p.record(author, at)
-		if n == 0 && c.batch.out != nil { // A dry run needs only the counts.
+		if n == lead && c.batch.out != nil { // A dry run needs only the counts.
 			for k, given := range reactions {
 				r, _ = r.WithReaction(given.Reaction, given.user, true, first+uint64(len(pieces)+k))
 			}
@@ -160,7 +170,7 @@ func (c *converter) addMessage(ctx context.Context, m *source.Message, id, text 
 		c.add(roomlog.Record{Kind: roomlog.KindSet, Own: true, User: given.user, ID: id + ".r" + strconv.Itoa(n+1), Time: at, Content: content})
 	}
 	if m.Pinned {
-		c.pin(first, at)
+		c.pin(seq, at)
 	}
 	counts.Imported++
 	counts.Reactions += len(reactions)
@@ -168,7 +178,22 @@ func (c *converter) addMessage(ctx context.Context, m *source.Message, id, text 
 	counts.omit(omitUnknown, m.Unknown)
 	counts.includeTime(at)
 	c.room.stored.active = at
-	return nil
+	return seq, nil
+}
+
+// listFiles makes each file, and the last piece, list the files before it, as a shard does. first is the first piece's number.
+func listFiles(pieces []piece, first uint64) {
+	var files []uint64
+	for n, p := range pieces {
+		_, isFile := p.fields.File()
+		if isFile && len(files) == comms.MaxFiles {
+			files = nil
+		}
+		if isFile || n == len(pieces)-1 {
+			pieces[n].fields = p.fields.WithFiles(files)
+			files = append(files, first+uint64(n))
+		}
+	}
 }
 
 // slackLink matches the link to a Slack message. Its groups are the channel's ID and the two parts of the message's ts.

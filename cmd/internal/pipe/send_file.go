@@ -37,7 +37,7 @@ func (s *sender) sendFile(acks <-chan client.Message, refusals <-chan client.Sen
 	}
 	select {
 	case m := <-acks:
-		s.messages, s.newest = 1, m.Seq
+		s.messages, s.newest, s.fileID = 1, m.Seq, m.ID
 		if err := s.opts.Stored(m); err != nil || s.text == "" && !s.opts.File.CaptionInInput {
 			return err
 		}

@@ -33,6 +33,7 @@ type sender struct {
 	posted         map[string]int // input line of each unacknowledged message, by ID
 	unsent         int            // number of input lines that could not be sent
 	lastUnsentLine int            // number of the last input line that could not be sent
+	fileID         string         // of the file to which the next message is the comment, if there is one
 	everyoneID     string         // of the message that notifies everyone, if there is one
 	left           bool           // the session has left the room, so nothing more is sent
 	err            error          // why text was not sent, or why reading the input failed
@@ -153,11 +154,12 @@ func (s *sender) postLine(line textio.InputLine) {
 		s.text = line.Text // With --whole, the input is a single message, handled like one given as an argument.
 	}
 	p := client.Pending{Room: s.opts.Room, Content: line.Text, ID: s.currentID(), Seen: s.newest, InThread: s.opts.InThread}
-	if s.replyTo.Seq != 0 && (s.messages == 1 || s.opts.InThread) {
+	isFirstText := s.messages == 1 || s.fileID != ""
+	p.AfterFile, s.fileID = s.fileID, ""
+	if s.replyTo.Seq != 0 && (isFirstText || s.opts.InThread) {
 		p.Content, p.Answers = s.replyTo.Content(line.Text), s.replyTo.Seq
 	}
 	// Only the first text can notify the room, so that the room's limit never rejects the lines of a piped log.
-	isFirstText := s.messages == 1 || s.messages == 2 && s.opts.File != nil
 	if isFirstText && comms.RoomPeople(p.Room) == nil {
 		p.Here = s.notifiesRoom("@here", comms.MentionsHere(line.Text), "--here", s.opts.Here)
 		p.Everyone = s.notifiesRoom("@channel", comms.MentionsEveryone(line.Text), "--everyone", s.opts.Everyone)

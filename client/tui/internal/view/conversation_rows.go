@@ -133,7 +133,7 @@ func (f *Frame) textRows(r *state.Room, l state.Line, above *state.Line, c Colum
 	if f.ShowNumbers {
 		opts.number = l.Seq
 	}
-	said := f.layOutMessageCached(r, l, text, opts)
+	said := f.withFileRows(f.layOutMessageCached(r, l, text, opts), r, l, c.Text)
 	rows = slices.Grow(rows, len(said))
 	for _, cells := range said {
 		add(cells)

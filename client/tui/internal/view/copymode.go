@@ -7,7 +7,6 @@ import (
 
 	"github.com/rivo/uniseg"
 
-	"positivity-exchange/client/markup"
 	"positivity-exchange/client/state"
 	"positivity-exchange/client/textio"
 	"positivity-exchange/client/tui/internal/canvas"
@@ -33,7 +32,7 @@ func (f *Frame) CopyRows(r *state.Room, i, w int) (rows []CopyRow) {
 	if above := f.lineAbove(r, i); above == nil || above.Kind != comms.KindMessage || f.State.Author(*above) != f.State.Author(l) || !f.SameDay(above.At(), l.At()) {
 		rows = append(rows, CopyRow{text: f.Clock(l.At()) + " " + textio.OneLine(f.State.MarkedAuthor(l)), head: true})
 	}
-	for line := range strings.SplitSeq(markup.Clean(r.Whole(l).Text()), "\n") {
+	for line := range strings.SplitSeq(textWithFiles(r, l), "\n") {
 		from, at, used := 0, 0, 0
 		for cluster, columns := range canvas.Clusters(line) {
 			if used+columns > w && used > 0 { // the terminal would wrap here too
