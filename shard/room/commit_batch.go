@@ -24,6 +24,9 @@ func (r *Room) BeginBatch(effects *Effects, records []roomlog.Record, limit int,
 			if !r.validateChange(effects, q) {
 				continue
 			}
+			for _, removal := range r.botRemovals(q) {
+				records = r.addToBatch(records, &removal, epoch, now)
+			}
 		} else if err := r.facts.Allowed(q.from, actOf(q.message.Record.Kind)); err != nil {
 			r.reject(effects, q, err)
 			continue
