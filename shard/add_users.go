@@ -2,6 +2,7 @@ package shard
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"strings"
 	"time"
@@ -10,6 +11,7 @@ import (
 	"positivity-exchange/comms/atname"
 	"positivity-exchange/comms/group"
 	"positivity-exchange/comms/roomlist"
+	"positivity-exchange/membership"
 	"positivity-exchange/resources/ctxtime"
 	"positivity-exchange/shard/room"
 	"positivity-exchange/shard/roomlog"
@@ -94,41 +96,77 @@ func (p *partition) repeatAdditions() {
 	if s.opts.SendPush == nil || ctxtime.Sleep(s.ctx, s.timing.indexDelay) != nil { // Clients rejoin first.
 		return
 	}
-	for listed, err := range roomlog.EachRoom(s.ctx, s.opts.Log, p.id, "") {
-		if err == nil && s.addsMentionedUsers(listed.Name) {
-			err = p.repeatAdditionsIn(s.ctx, listed.Name)
+	s.findLastAdditions(p.id, p.firstEpoch, func(rec *roomlog.Record) error { //nolint:errcheck // It logs its errors.
+		r, err := p.openRoom(s.ctx, rec.Room)
+		if err == nil {
+			p.addRecipients(r, rec)
+			p.mu.Unlock()
 		}
-		if p.hasEnded() || s.ctx.Err() != nil {
-			return
-		}
-		if err != nil {
-			s.logger.Debug("cannot repeat the additions to room lists", "partition", p.id, "err", err)
+		return err
+	})
+}
+
+// openPartitionsWithAdditions runs until the shard stops. It opens each partition that is assigned to the shard if
+// repeatAdditions has work there, because a bot that waits for its first mention opens no room.
+func (s *Server) openPartitionsWithAdditions() {
+	var isChecked [membership.Partitions]bool
+	for s.opts.SendPush != nil && ctxtime.Sleep(s.ctx, indexDelay) == nil {
+		table, self := s.opts.Gossip.Table(), s.opts.Gossip.Self()
+		for id := range isChecked {
+			owner, _ := table.Owner(id)
+			switch {
+			case owner.Boot != self.Boot, !s.opts.Accounts.HasBots():
+				isChecked[id] = false
+			case isChecked[id], s.findPartition(id) != nil:
+				isChecked[id] = true
+			default:
+				err := s.findLastAdditions(id, comms.MaxSeq, func(*roomlog.Record) error {
+					_, err := s.acquirePartition(s.ctx, id)
+					return err
+				})
+				isChecked[id] = err == nil || errors.Is(err, roomlog.ErrDamaged)
+			}
 		}
 	}
 }
 
-// repeatAdditionsIn is repeatAdditions for one room.
-func (p *partition) repeatAdditionsIn(ctx context.Context, name string) error {
-	s, since := p.server, time.Now().Add(-maxRepeatAge).UnixMilli()
-	newest, err := s.opts.Log.ReadBack(ctx, p.id, name, comms.MaxSeq, 1, 1)
+// findLastAdditions calls found for a partition's last records before an epoch that may have added users. It continues
+// after an error in one room.
+func (s *Server) findLastAdditions(id int, epoch uint64, found func(*roomlog.Record) error) (lastErr error) {
+	for listed, err := range roomlog.EachRoom(s.ctx, s.opts.Log, id, "") {
+		if err == nil && s.addsMentionedUsers(listed.Name) {
+			err = s.findLastAdditionsIn(id, listed.Name, epoch, found)
+		}
+		if errors.Is(err, errPartitionEnded) || s.ctx.Err() != nil {
+			return err
+		}
+		if err != nil {
+			s.logger.Debug("cannot repeat the additions to room lists", "partition", id, "err", err)
+			lastErr = err
+		}
+	}
+	return lastErr
+}
+
+// findLastAdditionsIn is findLastAdditions for one room.
+func (s *Server) findLastAdditionsIn(id int, name string, epoch uint64, found func(*roomlog.Record) error) error {
+	ctx, since := s.ctx, time.Now().Add(-maxRepeatAge).UnixMilli()
+	newest, err := s.opts.Log.ReadBack(ctx, id, name, comms.MaxSeq, 1, 1)
 	if len(newest) == 0 || newest[0].Time < since { // Most rooms need no more than this small read.
 		return err
 	}
-	for rec, err := range roomlog.EachRecordBackward(ctx, s.opts.Log, p.id, name, comms.MaxSeq) {
+	for rec, err := range roomlog.EachRecordBackward(ctx, s.opts.Log, id, name, comms.MaxSeq) {
 		if err != nil || rec.Time < since {
 			return err
 		}
-		if rec.Epoch >= p.firstEpoch {
+		if rec.Epoch >= epoch {
 			continue
 		}
 		since = max(since, rec.Time-repeatWindow.Milliseconds())
 		if s.mayAddUsers(rec) {
-			r, err := p.openRoom(ctx, name)
-			if err != nil {
+			if err := found(rec); err != nil {
 				return err
 			}
-			p.addRecipients(r, rec)
-			p.mu.Unlock()
 		}
 	}
 	return nil

@@ -2,12 +2,15 @@ package shard
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"testing"
+	"time"
 
 	"positivity-exchange/comms"
 	"positivity-exchange/membership"
 	"positivity-exchange/shard/roomlog"
+	"positivity-exchange/shard/roomlog/memlog"
 )
 
 // newAdditionRig returns a private server whose requests to add a user are lost, and appear in lost.
@@ -78,5 +81,32 @@ func TestNewOwnerRepeatsAdditionsByMessagesAndEdits(t *testing.T) {
 	loginAccount(t, rig.addr, "ada").join("go", nil)
 	if first, second := awaitPush(t, lost), awaitPush(t, lost); first.Seq+second.Seq != 2*seq+1 {
 		t.Errorf("got %+v and %+v, want requests for the message and its edit", first, second)
+	}
+}
+
+func TestFirstMentionOfBotIsRepeatedWithoutAnyClient(t *testing.T) {
+	t.Parallel()
+	store, lost := memlog.NewStore(), make(chan comms.Call, 10)
+	log, id := store.Open(), membership.Partition("idle")
+	crashed, err := log.Acquire(t.Context(), id, roomlog.Owner{}, roomlog.Owner{Name: "s0", Boot: "gone"})
+	err = errors.Join(err, log.Append(t.Context(), id, crashed.Epoch, []roomlog.Record{
+		{Room: "idle", Kind: roomlog.KindCreated},
+		{Room: "idle", Seq: 1, Kind: roomlog.KindMessage, User: "eve", ID: "a", Time: time.Now().UnixMilli(), Content: "@helpbot hi"},
+	}), log.Release(t.Context(), id, crashed.Epoch, roomlog.Release{}))
+	if err != nil {
+		t.Fatal(err)
+	}
+	opts := optionsOn(t, store.Open())
+	opts.SendPush = func(_ context.Context, call comms.Call) error {
+		lost <- call
+		return nil
+	}
+	run(t, opts, func(s *Server) { s.timing.indexDelay = 0 })
+	addr := opts.Listener.Addr().String()
+	registerAccounts(t, addr, "ada")
+	add := comms.ChangeName{User: "helpbot", By: "ada", Key: accountKey("ada"), Do: comms.AddBot, Value: accountKey("helpbot")}
+	(&pushRig{t: t}).must(loginRouter(t, addr, "r1"), add)
+	if got := awaitPush(t, lost); got.User != "helpbot" {
+		t.Errorf("got %+v, want a request for helpbot", got)
 	}
 }
