@@ -71,6 +71,7 @@ func tailCommand() *cli.Command {
 			&cli.BoolFlag{Name: "inbox", Usage: "print the messages that address you in any room, " +
 				"including those since the last run", DisableDefaultText: true},
 			&cli.BoolFlag{Name: "all", Usage: "with --inbox, print everything that others do in your rooms", DisableDefaultText: true},
+			&cli.StringFlag{Name: "exec", Usage: "with --inbox, run the shell `COMMAND` for each event, and then acknowledge it"},
 			cmdline.StringFlag("user", "", "read as user `NAME`. By default, px reads as a guest. For --direct and private rooms, the default is the username last used in px client"), keyFlag(),
 			&cli.StringFlag{Name: "since", Usage: "print the messages that follow message `N`. N is a message number, or a \"pos\" value that --json printed. Use 0 to start at the room's first message", DefaultText: "only new messages, or all stored messages with --no-follow", EnvVars: []string{cmdline.EnvName("since")}},
 			&cli.IntFlag{Name: "count", Usage: "exit after printing `N` messages or topic changes", DefaultText: "never", EnvVars: []string{cmdline.EnvName("count")}},
@@ -91,6 +92,9 @@ func runTail(c *cli.Context) error {
 	}
 	if c.Bool("all") {
 		return cmdline.Usagef("--all requires --inbox")
+	}
+	if c.IsSet("exec") {
+		return cmdline.Usagef("--exec requires --inbox")
 	}
 	if c.Bool("direct") {
 		if err := cmp.Or(cmdline.NoArgs(c), rejectCombination(c, "direct", "room", "since", "whole")); err != nil {

@@ -1,11 +1,15 @@
 package main
 
 import (
+	"bytes"
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
+	"os"
+	"os/exec"
 	"slices"
 	"strings"
 
@@ -33,7 +37,11 @@ the last messages can be printed again. With --json, each object has these keys:
   cursor            identifies the event
   room, seq, thread the room, the message's number and, for a reply, the number of its thread's first message
   user, own, bot    the author, and whether that is an account and a bot
-  time, text, file  as above; "text" is whole, however long it is`
+  time, text, file  as above; "text" is whole, however long it is
+  files             for a comment, the messages of its files
+
+--exec runs a shell command for each event instead, with that object on its standard input. The event counts as handled once the
+command succeeds. If it fails, px tail exits with status 1, and the next run begins with that event.`
 
 // connectBot logs in to the account of --user.
 func connectBot(c *cli.Context) (*bot.Bot, error) {
@@ -55,7 +63,7 @@ func tailInbox(c *cli.Context) error {
 	defer b.Close()
 	printed := 0
 	err = b.Follow(c.Context, bot.InboxOptions{All: c.Bool("all")}, func(e bot.Event) error {
-		err := printInboxEvent(c, b.User(), e)
+		err := handleInboxEvent(c, b.User(), e)
 		if printed++; err == nil && printed == c.Int("count") {
 			return bot.Stop
 		}
@@ -70,7 +78,21 @@ func tailInbox(c *cli.Context) error {
 	return err
 }
 
-func printInboxEvent(c *cli.Context, user string, e bot.Event) (err error) {
+// runForEvent runs the command of --exec.
+func runForEvent(c *cli.Context, e bot.Event) error {
+	line, _ := json.Marshal(e) // This type cannot fail.
+	command := exec.CommandContext(c.Context, "sh", "-c", c.String("exec"))
+	command.Stdin, command.Stdout, command.Stderr = bytes.NewReader(append(line, '\n')), os.Stdout, os.Stderr
+	if err := command.Run(); err != nil { // A wrapped error would determine px's own exit status.
+		return fmt.Errorf("the command of --exec failed, so the event %s stays in the inbox: %v", e.Cursor, err)
+	}
+	return nil
+}
+
+func handleInboxEvent(c *cli.Context, user string, e bot.Event) (err error) {
+	if c.String("exec") != "" {
+		return runForEvent(c, e)
+	}
 	if c.Bool("json") {
 		return printJSON(c, e)
 	}
