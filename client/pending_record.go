@@ -18,6 +18,7 @@ type Pending struct {
 	Everyone bool // notify all members of the room; Content must contain @channel or @everyone. See comms.SendMessage
 
 	AfterFile string // ID of the file, posted just before, with which this record forms one message; see comms.SendMessage
+	NoWait    bool   // fail instead of waiting for slow mode; see comms.SendMessage
 }
 
 // outgoing is an unacknowledged record.
@@ -46,7 +47,7 @@ func (p Pending) command(repeat bool) comms.Command {
 		return comms.SendMessage{
 			Room: p.Room, Content: p.Content, ID: p.ID, Again: repeat, Seen: p.Seen,
 			Answers: p.Answers, AnswersTime: p.AnswersTime, InThread: p.InThread, File: p.File, Here: p.Here, Everyone: p.Everyone,
-			AfterFile: p.AfterFile,
+			AfterFile: p.AfterFile, NoWait: p.NoWait,
 		}
 	case comms.KindTopic:
 		return comms.SetTopic{Room: p.Room, Topic: p.Content, ID: p.ID, Again: repeat, Seen: p.Seen}

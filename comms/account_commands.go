@@ -211,7 +211,7 @@ func checkAccountAction(c ChangeName) error {
 		SetDisplayName, SetPicture, ClearProfile, SetSubscription, NotePush, DropSubscription, CreatePushKey, ResetPushKey,
 		KeepName, UnkeepName, UnblockName, AppointName, DismissName, NoteAct, RevokeInvitation,
 		SetDoor, SetAccess, SetTeamName, FinishSetup, SetHostKey, RetireBot, AdoptBot, SetBotCreators,
-		SetDefaultRooms:
+		SetDefaultRooms, StampPosts:
 	default:
 		err = errorf(CodeBadField, "unknown account action %q", truncateForError(c.Do))
 	}

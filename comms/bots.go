@@ -14,6 +14,8 @@ const (
 	AdoptBot = "adopt"
 	// SetBotCreators sets who may create bots: Value is "operators" or "members". It requires an operator.
 	SetBotCreators = "bot-creators"
+	// StampPosts sets ServerInfo.StampsSince to the current time, unless it is set. Any account may send it for itself.
+	StampPosts = "stamp-posts"
 )
 
 // FactInbox is a key prefix in a PersonalRoom, followed by a room name. The value is the Position up to which a program

@@ -84,6 +84,8 @@ type SendMessage struct {
 	// acknowledged yet. This record, a further file or the comment, then forms one message with it; see Fields.Files.
 	// If there is no such file, or the server is older than 0.7.0, the record is stored as a message of its own.
 	AfterFile string `json:"after_file,omitempty"`
+	// NoWait makes the shard reject the message with CodeTooMany if slow mode would delay it. Older servers ignore it.
+	NoWait bool `json:"no_wait,omitempty"`
 	// Here notifies the users who are in the room. Content must contain @here; see MentionsHere. The shard rejects the
 	// message with CodeNotAllowed if the sender lacks permission, or the room's limit is reached.
 	Here bool `json:"here,omitempty"`

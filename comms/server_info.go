@@ -19,6 +19,10 @@ type ServerInfo struct {
 	JoinsDefault bool   `json:"joins_default,omitempty"` // this user has registered since DefaultRooms was set
 
 	FileLimit int64 `json:"file_limit,omitempty"` // see FileSizeLimit
+
+	// StampsSince is the time, in Unix milliseconds, from which the bots' HTTP API includes a message's time in its ID.
+	// Only bots receive it. See StampPosts.
+	StampsSince int64 `json:"stamps_since,omitempty"`
 }
 
 // FileSizeLimit returns the size of the largest file that the server accepts, in bytes.

@@ -210,7 +210,7 @@ func (req request) sendMessage(c comms.SendMessage) {
 // submitChecked submits the record of a message after a check that has read from storage. err is that read's error.
 func (a *actor) submitChecked(rec roomlog.Record, c comms.SendMessage, refusal, err error) {
 	if err == nil {
-		a.submitUnlessRefused(rec, room.Resend{Again: c.Again, Seen: c.Seen, Refusal: refusal, AfterFile: c.AfterFile})
+		a.submitUnlessRefused(rec, room.Resend{Again: c.Again, Seen: c.Seen, Refusal: refusal, AfterFile: c.AfterFile, NoWait: c.NoWait})
 	} else if a.isInOrder(rec) {
 		a.rejectUnqueued(storageError(err, c.Room), rec, c.Again)
 	}

@@ -48,6 +48,8 @@ func NewToken(ctx context.Context, owner *client.Session, name string) (token st
 	if err != nil {
 		return "", err
 	}
+	// The bot's first mention may precede its first request. If this fails, the gateway repeats it.
+	_ = owner.ChangeName(ctx, comms.ChangeName{User: owner.User(), Do: comms.StampPosts})
 	return token, nil
 }
 

@@ -29,6 +29,8 @@ type Event struct {
 	// ReasonMention, ReasonReply, ReasonThread or ReasonEveryone. An edit that adds a mention has ReasonMention.
 	Reason string `json:"reason,omitempty"`
 	Cursor string `json:"cursor"` // identifies the event, for Bot.Acknowledge and Draft.ID
+	// TargetTime is, for a deletion or a reaction, when its message was posted. It is 0 if that message has expired.
+	TargetTime int64 `json:"-"`
 }
 
 // cursorOf returns the text that parseCursor parses.
@@ -57,15 +59,21 @@ func (in *inbox) eventsOf(ctx context.Context, m client.Message) (events []Event
 		return in.newMessage(ctx, c, m.Record)
 	case isReaction && in.opts.All:
 		about.Seq, about.Text = reaction.Seq, reaction.Emoji
+		e := Event{Type: TypeReaction, Message: about}
 		if reaction.Back {
-			return []Event{{Type: TypeUnreaction, Message: about}}, nil
+			e.Type = TypeUnreaction
 		}
-		return []Event{{Type: TypeReaction, Message: about}}, nil
-	case isReaction || len(changed) == 0:
+		e.TargetTime, err = c.timeOf(ctx, about.Seq)
+		return []Event{e}, err
+	case isReaction, len(changed) == 0, fact.Value == "" && !in.opts.All:
 		return nil, nil
 	case fact.Value == "":
 		for _, about.Seq = range changed {
-			events = append(events, Event{Type: TypeDelete, Message: about})
+			posted, err := c.timeOf(ctx, about.Seq)
+			if err != nil {
+				return nil, err
+			}
+			events = append(events, Event{Type: TypeDelete, Message: about, TargetTime: posted})
 		}
 		return events, nil
 	}
@@ -108,6 +116,9 @@ func (in *inbox) newMessage(ctx context.Context, c converter, rec comms.Record) 
 		in.rooms[c.room].editedMentions[rec.Seq] = true
 	}
 	e.Message, err = c.message(ctx, rec)
+	if e.File.Name != "" { // The earlier files have had events of their own.
+		e.Files = nil
+	}
 	return []Event{e}, err
 }
 
@@ -160,7 +171,7 @@ func (g *loopGuard) observe(rec comms.Record) {
 	}
 	g.lastTime = rec.Time
 	_, isFile := rec.Fields.File()
-	isAttached := isFile && g.captions > 0
+	isAttached := (isFile && g.captions > 0) || len(rec.Fields.Files()) > 0
 	switch _, _, isReply := rec.Answer(); {
 	case !rec.Fields.Bot():
 		return
@@ -175,7 +186,7 @@ func (g *loopGuard) observe(rec comms.Record) {
 		return
 	}
 	if isAttached {
-		g.captions--
+		g.captions = max(g.captions-1, 0)
 	} else if !isFile {
 		g.captions++
 	}

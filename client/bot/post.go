@@ -1,10 +1,14 @@
 package bot
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"crypto/sha256"
 	"encoding/base64"
+	"errors"
+	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -30,41 +34,71 @@ type Draft struct {
 	ID string
 	// Upload is the result of Bot.UploadFile, and replaces Text and ID.
 	Upload client.Pending
+
+	// ThreadTime, if set, is the Time of message Thread. Post then fails if a restore has given that number to another message.
+	ThreadTime int64
+	NoWait     bool // fail with comms.CodeTooMany instead of waiting for slow mode
 }
 
-// Post stores a message, and adds its room to the bot's rooms.
-func (b *Bot) Post(ctx context.Context, d Draft) (Message, error) {
+// Post stores a message, and adds its room to the bot's rooms. After a *client.RefusedError that is not comms.Retryable,
+// the room does not have the message.
+func (b *Bot) Post(ctx context.Context, d Draft) (Message, error) { return b.PostFiles(ctx, d, nil) }
+
+// PostFiles is like Post for up to comms.MaxFiles results of UploadFile, with d.Text as their optional comment.
+func (b *Bot) PostFiles(ctx context.Context, d Draft, uploads []client.Pending) (Message, error) {
 	if err := b.prepareRoom(ctx, d.Room); err != nil {
 		return Message{}, err
 	}
-	p, err := b.pending(ctx, d)
+	head, err := b.head(ctx, d.Room)
 	if err != nil {
 		return Message{}, err
 	}
-	parts, err := p.Parts()
+	records, err := b.recordsOf(ctx, d, uploads, head)
 	if err != nil {
 		return Message{}, err
 	}
-	var first comms.Record
-	for i, part := range parts {
-		stored, err := b.store(ctx, part)
-		if err != nil {
-			return Message{}, err
+	var last comms.Record
+	var added []uint64
+	for _, p := range records {
+		if last, err = b.store(ctx, p); err != nil {
+			return Message{}, b.withdraw(ctx, d.Room, added, err)
 		}
-		if i == 0 {
-			first = stored
-		}
-	}
-	if len(comms.RoomPeople(d.Room)) == 2 { // The other user's clients do not list the conversation otherwise.
-		if err := b.Invite(ctx, comms.RoomTitle(d.Room, b.User()), d.Room); err != nil {
-			return Message{}, err
+		if last.Seq > head {
+			added = append(added, last.Seq)
 		}
 	}
-	c := newConverter(b.Session, d.Room)
-	if first, err = c.whole(ctx, first); err != nil {
+	m, err := b.finishPost(ctx, d.Room, last)
+	if refusal.Is(err) {
+		err = fmt.Errorf("the message is stored, but cannot be read: %v", err)
+	}
+	return m, err
+}
+
+// withdraw deletes the first records of a message whose next record was rejected permanently. It returns the error for Post.
+func (b *Bot) withdraw(ctx context.Context, room string, added []uint64, cause error) error {
+	refused, isRefused := errors.AsType[*client.RefusedError](cause)
+	if len(added) == 0 || !isRefused {
+		return cause
+	}
+	if refused.Retry > 0 || comms.Retryable(refused.Code) || b.Delete(ctx, room, added...) != nil {
+		return fmt.Errorf("only a part of the message is stored: %v", cause)
+	}
+	return cause
+}
+
+// finishPost returns the message that ends with a record.
+func (b *Bot) finishPost(ctx context.Context, room string, last comms.Record) (Message, error) {
+	if len(comms.RoomPeople(room)) == 2 { // The other user's clients do not list the conversation otherwise.
+		if err := b.Invite(ctx, comms.RoomTitle(room, b.User()), room); err != nil && !refusal.Is(err) {
+			return Message{}, err
+		}
+	}
+	c := newConverter(b.Session, room)
+	whole, err := c.whole(ctx, last)
+	if err != nil {
 		return Message{}, err
 	}
-	return c.message(ctx, first)
+	return c.message(ctx, whole)
 }
 
 // prepareRoom joins and lists a room.
@@ -90,13 +124,12 @@ func (b *Bot) prepareRoom(ctx context.Context, room string) error {
 }
 
 // recordID returns the ID of the record for a Draft.ID, and the number after which an earlier attempt may be stored.
-func (b *Bot) recordID(ctx context.Context, room, draftID string) (id string, seen uint64, err error) {
-	head, err := b.head(ctx, room)
+func recordID(draftID string, head uint64) (id string, seen uint64) {
 	if draftID == "" {
-		return rand.Text(), head, err
+		return rand.Text(), head
 	}
 	sum := sha256.Sum256([]byte(draftID))
-	return base64.RawURLEncoding.EncodeToString(sum[:18]), head - min(head, duplicateRange), err
+	return base64.RawURLEncoding.EncodeToString(sum[:18]), head - min(head, duplicateRange)
 }
 
 // UploadFile stores a file for Draft.Upload. If u.ID is set, it acts like Draft.ID among the files, so a text and
@@ -105,34 +138,46 @@ func (b *Bot) UploadFile(ctx context.Context, u client.Upload) (p client.Pending
 	if u.ID != "" {
 		u.ID = "\x00file " + u.ID
 	}
-	var seen uint64
-	if u.ID, seen, err = b.recordID(ctx, u.Room, u.ID); err == nil {
+	seen, err := b.head(ctx, u.Room)
+	if err == nil {
+		u.ID, seen = recordID(u.ID, seen)
 		p, err = b.Upload(ctx, u)
 	}
 	p.Seen = seen
 	return p, err
 }
 
-// pending returns the record for a draft.
-func (b *Bot) pending(ctx context.Context, d Draft) (p client.Pending, err error) {
-	p = d.Upload
-	if p.ID == "" {
-		if p.ID, p.Seen, err = b.recordID(ctx, d.Room, d.ID); err != nil {
-			return p, err
+// recordsOf returns the records of a message: its files, and then the parts of its text.
+func (b *Bot) recordsOf(ctx context.Context, d Draft, uploads []client.Pending, head uint64) (records []client.Pending, err error) {
+	items := slices.Clone(uploads)
+	if d.Upload.ID != "" {
+		items = append(items, d.Upload)
+	} else if len(uploads) == 0 || !comms.IsBlank(d.Text) {
+		id, seen := recordID(d.ID, head)
+		items = append(items, client.Pending{ID: id, Seen: seen, Content: d.Text})
+	}
+	var to comms.Record
+	if d.Thread != 0 {
+		if to, err = query.Record(ctx, b.Session, d.Room, d.Thread); err != nil {
+			return nil, err
 		}
-		p.Content = d.Text
 	}
-	p.Room, p.Seen = d.Room, max(p.Seen, d.Thread)
-	if d.Thread == 0 {
-		return p, nil
+	for i, p := range items {
+		p.Room, p.Seen, p.NoWait = d.Room, max(p.Seen, d.Thread), d.NoWait
+		if i > 0 {
+			p.AfterFile = items[i-1].ID
+		}
+		if d.Thread != 0 && !comms.IsBlank(p.Content) { // Otherwise the server would complain about the reply's prefix.
+			p.Answers, p.AnswersTime, p.InThread = to.Seq, cmp.Or(d.ThreadTime, to.Time), true
+			p.Content = comms.Answer{User: to.User, Seq: to.Seq}.Content(p.Content)
+		}
+		parts, err := p.Parts()
+		if err != nil {
+			return nil, err
+		}
+		records = append(records, parts...)
 	}
-	if comms.IsBlank(p.Content) { // The server would complain about the reply's prefix.
-		return p, comms.CheckContent(p.Content)
-	}
-	to, err := query.Record(ctx, b.Session, d.Room, d.Thread)
-	p.Answers, p.InThread = to.Seq, true
-	p.Content = comms.Answer{User: to.User, Seq: to.Seq}.Content(p.Content)
-	return p, err
+	return records, nil
 }
 
 // store posts one record, and returns the record that is stored under its ID.

@@ -31,6 +31,10 @@ type Message struct {
 	Edited    bool                `json:"edited,omitempty"`
 	File      comms.File          `json:"file,omitzero"`       // see client.Session.Download
 	Reactions map[string][]string `json:"reactions,omitempty"` // usernames by emoji
+
+	// Files has the messages of the earlier files that were sent with this one, usually as its comment.
+	Files      []Message `json:"files,omitempty"`
+	ThreadTime int64     `json:"-"` // the Time of message Thread, or 0 if that has expired
 }
 
 // isMessage reports whether a record is a whole message or its first part, and is not deleted.
@@ -45,10 +49,24 @@ type converter struct {
 	session *client.Session
 	room    string
 	roots   map[uint64]uint64 // the thread of each message that a reply has referred to
+	times   map[uint64]int64  // the results of timeOf
 }
 
 func newConverter(s *client.Session, room string) converter {
-	return converter{session: s, room: room, roots: map[uint64]uint64{}}
+	return converter{session: s, room: room, roots: map[uint64]uint64{}, times: map[uint64]int64{}}
+}
+
+// timeOf returns when a message was posted, even if it is deleted, or 0 if it has expired.
+func (c converter) timeOf(ctx context.Context, seq uint64) (int64, error) {
+	if at, isKnown := c.times[seq]; isKnown || seq == 0 {
+		return at, nil
+	}
+	rec, err := query.Record(ctx, c.session, c.room, seq)
+	if err != nil && !errors.Is(err, ErrNoMessage) {
+		return 0, err
+	}
+	c.times[seq] = rec.Time
+	return rec.Time, nil
 }
 
 // whole returns the message that rec is a part of, with the text of all parts.
@@ -72,8 +90,27 @@ func (c converter) whole(ctx context.Context, rec comms.Record) (comms.Record, e
 
 // message converts the result of whole.
 func (c converter) message(ctx context.Context, rec comms.Record) (Message, error) {
+	m, err := c.withoutFiles(ctx, rec)
+	if err != nil {
+		return m, err
+	}
+	for _, seq := range rec.Fields.Files() {
+		var file Message
+		stored, err := query.Record(ctx, c.session, c.room, seq)
+		if err == nil && isMessage(stored) {
+			file, err = c.withoutFiles(ctx, stored)
+			m.Files = append(m.Files, file)
+		}
+		if err != nil && !errors.Is(err, ErrNoMessage) {
+			return m, err
+		}
+	}
+	return m, nil
+}
+
+func (c converter) withoutFiles(ctx context.Context, rec comms.Record) (m Message, err error) {
 	o := rec.Object(c.room)
-	m := Message{
+	m = Message{
 		Room: c.room, Seq: rec.Seq, User: rec.User, Own: rec.Own, Bot: o.Bot, Time: rec.Time, Text: o.Text,
 		Edited: o.Changed == comms.ChangeEdited, File: o.File, Reactions: o.Reactions,
 	}
@@ -85,7 +122,8 @@ func (c converter) message(ctx context.Context, rec comms.Record) (Message, erro
 		c.roots[o.Answers] = cmp.Or(page.Root, o.Answers) // The server rejects a reference to a message that is gone.
 	}
 	m.Thread = c.roots[o.Answers]
-	return m, nil
+	m.ThreadTime, err = c.timeOf(ctx, m.Thread)
+	return m, err
 }
 
 func threadQuery(room string, seq uint64, limit int) comms.SearchRoom {
@@ -143,10 +181,17 @@ func (b *Bot) After(ctx context.Context, room string, seq uint64) iter.Seq2[Mess
 	return newConverter(b.Session, room).messages(ctx, query.Records(ctx, b.Session, comms.History{Room: room, From: seq + 1}))
 }
 
+// Replies is like Before for the replies in the thread that contains message seq.
+func (b *Bot) Replies(ctx context.Context, room string, seq, before uint64) iter.Seq2[Message, error] {
+	q := threadQuery(room, seq, comms.MaxPage)
+	q.Before = before
+	return newConverter(b.Session, room).messages(ctx, query.Matches(ctx, b.Session, q))
+}
+
 // Thread returns the thread that contains a message, oldest first. It has at most comms.MaxThreadReplies replies.
 func (b *Bot) Thread(ctx context.Context, room string, seq uint64) ([]Message, error) {
 	c := newConverter(b.Session, room)
-	thread, err := Collect(c.messages(ctx, query.Matches(ctx, b.Session, threadQuery(room, seq, comms.MaxPage))), comms.MaxThreadReplies)
+	thread, err := Collect(b.Replies(ctx, room, seq, 0), comms.MaxThreadReplies)
 	if err != nil {
 		return nil, err
 	}
@@ -166,6 +211,30 @@ func (b *Bot) Thread(ctx context.Context, room string, seq uint64) ([]Message, e
 // Find returns the newest messages, at most limit, that match a query in the syntax of the clients' search. It skips
 // rooms that the bot may not read.
 func (b *Bot) Find(ctx context.Context, rooms []string, text string, limit int) (found []Message, err error) {
+	return Collect(b.Matches(ctx, rooms, text, 0, limit), limit)
+}
+
+// Matches is like Find, but omits the newest skip messages, and holds only one text in memory at a time.
+func (b *Bot) Matches(ctx context.Context, rooms []string, text string, skip, limit int) iter.Seq2[Message, error] {
+	return func(yield func(Message, error) bool) {
+		found, err := b.locateMatches(ctx, rooms, text, skip+limit)
+		if err != nil {
+			yield(Message{}, err)
+		}
+		for _, match := range found[min(max(skip, 0), len(found)):] {
+			m, err := b.Get(ctx, match.Room, match.Seq)
+			if errors.Is(err, ErrNoMessage) {
+				continue
+			}
+			if !yield(m, err) || err != nil {
+				return
+			}
+		}
+	}
+}
+
+// locateMatches returns the Room, Seq and Time of the messages for Find.
+func (b *Bot) locateMatches(ctx context.Context, rooms []string, text string, limit int) (found []Message, err error) {
 	if limit <= 0 {
 		return nil, nil
 	}
@@ -176,11 +245,18 @@ func (b *Bot) Find(ctx context.Context, rooms []string, text string, limit int) 
 		if len(found) == limit {
 			q.Since = max(q.Since, found[limit-1].Time)
 		}
-		more, err := Collect(newConverter(b.Session, room).messages(ctx, query.Matches(ctx, b.Session, q)), limit)
-		if code := refusal.Code(err); err != nil && code != comms.CodeNoRoom && code != comms.CodeNotAllowed {
-			return nil, err
+		enough := len(found) + limit
+		for rec, err := range query.Matches(ctx, b.Session, q) {
+			if code := refusal.Code(err); err != nil && code != comms.CodeNoRoom && code != comms.CodeNotAllowed {
+				return nil, err
+			}
+			if isMessage(rec) {
+				found = append(found, Message{Room: room, Seq: rec.Seq, Time: rec.Time})
+			}
+			if len(found) == enough {
+				break
+			}
 		}
-		found = append(found, more...)
 		slices.SortStableFunc(found, func(x, y Message) int { return cmp.Compare(y.Time, x.Time) })
 		found = found[:min(limit, len(found))]
 	}

@@ -183,6 +183,9 @@ func TestEveryRouteMatchesTheOpenAPIFile(t *testing.T) {
 	checkPostRoutes(api)
 	checkPaging(api)
 	checkThreadPaging(api)
+	checkIntegrationRoutes(api)
+	checkStatuses(api)
+	checkLongLists(api)
 	checkStreams(api)
 	if len(api.untested) > 0 {
 		t.Errorf("the test does not call %v", api.untested)
@@ -393,6 +396,7 @@ func TestMCPClientSearchesReadsAndPosts(t *testing.T) {
 	agent, err := mcp.NewClient(&mcp.Implementation{Name: "test", Version: "1"}, nil).Connect(ctx, transport, nil)
 	team.must(err)
 	defer agent.Close()
+	checkMCPGuards(team)
 	for _, tc := range []struct{ tool, arguments, want string }{
 		{"list_rooms", `{}`, `"ops"`},
 		{"search", `{"query":"printer"}`, fmt.Sprintf(`"room":"ops","seq":%d`, root.Seq)},
@@ -401,6 +405,12 @@ func TestMCPClientSearchesReadsAndPosts(t *testing.T) {
 		{"post", `{"room":"@ada","text":"done"}`, "ada+helpbot"},
 		{"react", fmt.Sprintf(`{"room":"ops","seq":%d,"emoji":"eyes"}`, root.Seq), "{}"},
 		{"read_room", `{"room":"#ops","limit":1}`, "ordered"},
+		{"read_room", `{"room":"ops","limit":1}`, "with before="},
+		{"read_thread", fmt.Sprintf(`{"room":"ops","seq":%d,"before":%[1]d}`, root.Seq+1), "is broken"},
+		{"post", `{"room":"ops","text":"printer\r\n` + strings.Repeat("é", 9000) + `end"}`, `"next_offset":16384`},
+		{"read_message", fmt.Sprintf(`{"room":"ops","seq":%d,"offset":16384}`, root.Seq+4), "éend"},
+		{"search", `{"query":"printer","limit":1}`, "offset=1"},
+		{"search", `{"query":"printer","offset":1}`, "is broken"},
 		{"read_room", `{"room":"ada+bob"}`, "there is no such"},
 	} {
 		result, err := agent.CallTool(ctx, &mcp.CallToolParams{Name: tc.tool, Arguments: json.RawMessage(tc.arguments)})

@@ -179,7 +179,7 @@ func TestLongManualBotsDoTheirTask(t *testing.T) {
 		team, blocks := startBotTeam(t), codeBlocks("bots", "sh")
 		question := team.say(comms.Conversation("ada", "helpbot"), 0, "!date")
 		script := blocks[slices.IndexFunc(blocks, func(b string) bool { return strings.Contains(b, "--inbox") })]
-		team.run("sh", "-c", strings.Replace(script, "--inbox", "--inbox --count 1", 1))
+		team.run("sh", "-c", "cd\n"+strings.Replace(script, "--inbox", "--inbox --count 1", 1))
 		await(t, "the date", func() bool { return len(team.messages(question.Room, "helpbot")) == 1 })
 	})
 }

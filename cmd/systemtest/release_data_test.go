@@ -350,7 +350,7 @@ func checkTitlesBotAndUnread(d *releaseData) {
 	d.expect("bot list --user ada", "helpbot")
 	kept := func(name string) string { return strings.TrimSpace(d.kept(name)) }
 	_, body := request(d.T, "GET", url+"/api/v4/posts/"+kept("post-id"), kept("token"), "")
-	d.contains("the bot's post", body, "from the bot", kept("channel-id"))
+	d.contains("the bot's post", body, "from the bot", kept("channel-id"), kept("post-id"))
 	d.contains("the bot's inbox", d.firstQuestion(url+"/api/v4/inbox", kept("token")), "second question")
 
 	term.env = d.environment("home")

@@ -128,3 +128,6 @@ func Bold(text string) string { return bold(oneLine(text)) }
 
 // Quote returns text as a quotation.
 func Quote(text string) string { return quote(text) }
+
+// Clean returns what a terminal would display of a text, without colours and other control characters.
+func Clean(text string) string { return sanitizeAndRedact(applyTerminalControls(text), nil) }

@@ -135,10 +135,23 @@ func (r *Room) slowModeRate(user string) ratelimit.Limit {
 }
 
 // checkSlowMode rejects a record if the room is in slow mode and is already delaying maxHeldInSlowMode records from its
-// author.
-func (r *Room) checkSlowMode(rec *roomlog.Record) error {
-	if len(r.limiter.heldOf(rec.User)) < maxHeldInSlowMode || r.slowModeRate(rec.User).Every == 0 || r.isContinuation(rec) {
+// author. With noWait, it rejects any record that slow mode would delay.
+func (r *Room) checkSlowMode(rec *roomlog.Record, noWait bool, now int64) error {
+	held := len(r.limiter.heldOf(rec.User))
+	if held < maxHeldInSlowMode && !noWait {
 		return nil
+	}
+	slow := r.slowModeRate(rec.User)
+	if slow.Every == 0 || r.isContinuation(rec) {
+		return nil
+	}
+	if noWait {
+		wait := r.limiter.senderOf(rec.User).messages.Wait(&slow, now) + time.Duration(held)*slow.Every
+		if wait == 0 {
+			return nil
+		}
+		why := "slow mode allows one message every " + r.facts.Set[comms.FactSlow] + " s in #" + r.Name() + "; try again later"
+		return &comms.Error{Code: comms.CodeTooMany, Message: why, Retry: wait.Milliseconds() + 1}
 	}
 	return NotAllowed("slow mode allows one message every " + r.facts.Set[comms.FactSlow] + " s in #" + r.Name() + "; " + strconv.Itoa(maxHeldInSlowMode) + " of your messages are already waiting to be posted, so try again later")
 }

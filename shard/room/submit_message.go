@@ -14,6 +14,7 @@ type Resend struct {
 
 	Refusal   error  // if not nil, the message is rejected with this error unless it is a duplicate
 	AfterFile string // see comms.SendMessage
+	NoWait    bool   // see comms.SendMessage
 }
 
 // Verdict tells the caller of Submit what happened to the message.
@@ -74,7 +75,7 @@ func (r *Room) Submit(effects *Effects, person *Person, rec roomlog.Record, repe
 		return Settled
 	}
 	file := r.attachableFile(&rec, repeat.AfterFile)
-	if err := r.checkSlowMode(&rec); err != nil && file == nil {
+	if err := r.checkSlowMode(&rec, repeat.NoWait, now); err != nil && file == nil {
 		effects.add(Effect{Type: Rejected, To: person, ID: rec.ID, Err: err})
 		return Settled
 	}

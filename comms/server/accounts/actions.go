@@ -82,6 +82,7 @@ func actionTable() map[string]action {
 		comms.RetireBot:      {callers: botOwner | botOperator, audit: describeBot, account: onEntry((*Entry).retireBot)},
 		comms.AdoptBot:       {callers: anyAccount, audit: describeBot, account: (*Directory).adoptBot},
 		comms.SetBotCreators: {callers: operator, audit: describeBot, setting: (*Directory).setBotCreators},
+		comms.StampPosts:     {callers: owner | bot, setting: (*Directory).stampPosts},
 
 		// Single sign-on
 		comms.SignOn:        {callers: gateway, account: (*Directory).signOn},

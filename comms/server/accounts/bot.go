@@ -19,6 +19,7 @@ const (
 	tokenTenure   = "tenure:"  // followed by Entry.renewedTenure
 
 	tokenBotsByOperators = "bots:operators" // in the server's settings
+	tokenStamps          = "stamps:"        // in the server's settings, followed by comms.ServerInfo.StampsSince
 )
 
 // tenure identifies the period in which one person has held the account. It changes when the name is registered again,
@@ -237,6 +238,16 @@ func (d *Directory) setBotCreators(c comms.ChangeName, _ time.Time) (comms.Fact,
 		return comms.Fact{}, nil
 	}
 	s.botsByOperators = !s.botsByOperators
+	return comms.Fact{Key: serverKey, Value: s.String()}, nil
+}
+
+// stampPosts returns the record to store for a comms.StampPosts.
+func (d *Directory) stampPosts(_ comms.ChangeName, now time.Time) (comms.Fact, error) {
+	s := d.settings()
+	if s.stampsSince != 0 {
+		return comms.Fact{}, nil
+	}
+	s.stampsSince = now.UnixMilli()
 	return comms.Fact{Key: serverKey, Value: s.String()}, nil
 }
 

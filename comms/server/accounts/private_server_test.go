@@ -123,6 +123,7 @@ func TestSetupInvitation(t *testing.T) {
 		{comms.ChangeName{User: "ada", Key: "ada", Do: comms.Invite, Code: "team", Places: 50}, 0, ""},
 		{claimWithCode("bob", "team"), 0, ""},
 		{comms.ChangeName{User: "bob", Do: comms.AppointName}, 0, ""},
+		{comms.ChangeName{User: "bob", Key: "bob", Do: comms.StampPosts}, 0, ""},
 		{finish("bob", "public Acme"), 0, comms.CodeNotAllowed},
 		{finish("ada", "Acme"), 0, comms.CodeBadField},
 		{finish("ada", "private \x1b[2J"), 0, comms.CodeBadContent},

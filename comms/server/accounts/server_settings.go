@@ -65,6 +65,7 @@ type serverSettings struct {
 
 	fileLimit       int64 // 0 if it was never chosen
 	botsByOperators bool
+	stampsSince     int64  // see comms.ServerInfo.StampsSince
 	unknown         string // tokens from newer versions, each with a leading space
 }
 
@@ -79,6 +80,9 @@ func (s serverSettings) String() string {
 	}
 	if s.defaultRooms != "" {
 		text += fmt.Sprint(" ", tokenDefaultRooms, s.defaultRoomsSince, ":", url.QueryEscape(s.defaultRooms))
+	}
+	if s.stampsSince != 0 {
+		text += fmt.Sprint(" ", tokenStamps, s.stampsSince)
 	}
 	if s.fileLimit != 0 {
 		text += fmt.Sprint(" ", FileLimitPrefix, s.fileLimit)
@@ -103,6 +107,8 @@ func (s serverSettings) with(text string) serverSettings {
 			s.recovery = token == RecoveryOperators
 		case token == tokenBotsByOperators:
 			s.botsByOperators = true
+		case strings.HasPrefix(token, tokenStamps):
+			s.stampsSince, _ = strconv.ParseInt(token[len(tokenStamps):], 10, 64) // An invalid time is set again.
 		case isLimit:
 			s.fileLimit = limit
 		case isName:
@@ -185,6 +191,9 @@ func (d *Directory) serverInfo(user string) comms.ServerInfo {
 		SignOn: s.signOn.link(), FileLimit: cmp.Or(s.fileLimit, d.defaultFileLimit),
 	}
 	e := d.byFoldedName[Fold(user)]
+	if e.Owner != "" {
+		info.StampsSince = s.stampsSince
+	}
 	if e.Claimed && s.defaultRooms != "" {
 		info.DefaultRooms, info.JoinsDefault = s.defaultRooms, e.Since >= s.defaultRoomsSince
 	}

@@ -97,5 +97,7 @@ func (d *Directory) checkSetupInvitation(now time.Time) error {
 // who registered with the setup invitation may, and only in the first record of the server's settings.
 func (d *Directory) mayFinishSetup(user string) bool {
 	e := d.byFoldedName[Fold(user)]
-	return d.server == nil && e.Name == user && e.Operator && d.isSetupCode(e.invitationHash)
+	s := d.settings()
+	hasOnlyStamps := s.stampsSince != 0 && s == serverSettings{recovery: true, stampsSince: s.stampsSince}
+	return (d.server == nil || hasOnlyStamps) && e.Name == user && e.Operator && d.isSetupCode(e.invitationHash)
 }

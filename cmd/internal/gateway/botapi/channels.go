@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/roles"
 )
 
 type channel struct {
@@ -18,6 +19,7 @@ type channel struct {
 	Header      string `json:"header"`
 	Purpose     string `json:"purpose"`
 	DeleteAt    int64  `json:"delete_at"`
+	TeamName    string `json:"team_display_name,omitempty"`
 }
 
 func (s *session) channelObject(ctx context.Context, room string) channel {
@@ -76,6 +78,39 @@ func (q *request) listPublicChannels() (any, error) {
 	return channels, err
 }
 
+// findChannels returns a page of the public channels and the bot's private ones that have term in a name.
+func (q *request) findChannels(term string, p page) ([]channel, error) {
+	rooms, publicErr := q.bot.PublicRooms(q.ctx)
+	own, err := q.bot.OwnRooms(q.ctx)
+	for _, room := range own {
+		if isDirect, _ := q.bot.IsDirect(q.ctx, room); comms.IsPrivate(room) && !isDirect {
+			rooms = append(rooms, comms.Room{Name: room})
+		}
+	}
+	term = strings.ToLower(term)
+	rooms = slices.DeleteFunc(rooms, func(room comms.Room) bool {
+		return !strings.Contains(room.Name, term) && !strings.Contains(strings.ToLower(room.Title), term)
+	})
+	channels := []channel{}
+	for _, room := range pageOf(rooms, p) {
+		c := q.bot.channelObject(q.ctx, room.Name)
+		c.describe(room)
+		c.TeamName = q.bot.team().DisplayName
+		channels = append(channels, c)
+	}
+	return channels, cmp.Or(publicErr, err)
+}
+
+func (q *request) listChannels() (any, error) { return q.findChannels("", q.page()) }
+
+func (q *request) searchChannels() (any, error) {
+	body, err := decode[struct{ Term string }](q)
+	if err != nil {
+		return nil, err
+	}
+	return q.findChannels(body.Term, q.page())
+}
+
 func (q *request) listOwnChannels() (any, error) {
 	if err := q.requireSelf(q.PathValue("user_id")); err != nil {
 		return nil, err
@@ -121,6 +156,42 @@ type member struct {
 	ChannelID string `json:"channel_id"`
 	UserID    string `json:"user_id"`
 	Roles     string `json:"roles"`
+}
+
+// readers returns the accounts that can read the path's room. A public room has no list of members.
+func (q *request) readers() (room string, users []string, err error) {
+	if room, err = q.room(); err != nil || comms.RoomPeople(room) != nil {
+		return room, comms.RoomPeople(room), err
+	}
+	facts, err := q.bot.Facts(q.ctx, room)
+	settings := roles.In(facts)
+	if err != nil || comms.IsPrivate(room) {
+		return room, settings.Users(comms.RoleOwner, comms.RoleMember), err
+	}
+	people, err := q.bot.allPeople(q.ctx)
+	for _, p := range people {
+		if !settings.Has(p.User, comms.RoleBanned) {
+			users = append(users, p.User)
+		}
+	}
+	return room, users, err
+}
+
+func (q *request) listMembers() (any, error) {
+	room, users, err := q.readers()
+	members := []member{}
+	for _, user := range pageOf(users, q.page()) {
+		members = append(members, member{q.bot.ids.channel(room), q.bot.ids.user(user), "channel_user"})
+	}
+	return members, err
+}
+
+func (q *request) getStats() (any, error) {
+	room, users, err := q.readers()
+	if err != nil {
+		return nil, err
+	}
+	return map[string]any{"channel_id": q.bot.ids.channel(room), "member_count": len(users)}, nil
 }
 
 func (q *request) joinChannel() (any, error) {

@@ -15,7 +15,6 @@ import (
 	"github.com/coder/websocket/wsjson"
 
 	"positivity-exchange/client/bot"
-	"positivity-exchange/client/markup"
 	"positivity-exchange/comms"
 	"positivity-exchange/resources/ctxtime"
 )
@@ -60,6 +59,14 @@ type inboxEvent struct {
 	EmojiName string `json:"emoji_name,omitempty"`
 }
 
+func (s *session) postOfEvent(e bot.Event) post {
+	p := s.postObject(e.Message)
+	if e.Type != bot.TypeMessage && e.Type != bot.TypeEdit {
+		p.ID = s.postID(e.Room, e.Seq, e.TargetTime)
+	}
+	return p
+}
+
 // serveInbox streams the events that the bot has not acknowledged.
 func (q *request) serveInbox() (any, error) {
 	control := http.NewResponseController(q.w)
@@ -84,9 +91,9 @@ func (q *request) serveInbox() (any, error) {
 	err := q.follow(opts, func(e bot.Event) error {
 		out := inboxEvent{Type: e.Type, Reason: e.Reason, Cursor: e.Cursor, Username: e.User, Channel: e.Room}
 		if e.Type == bot.TypeReaction || e.Type == bot.TypeUnreaction {
-			out.EmojiName, e.Text = markup.EmojiName(e.Text), ""
+			out.EmojiName, e.Text = emojiName(e.Text), ""
 		}
-		out.Post = q.bot.postObject(e.Message)
+		out.Post = q.bot.postOfEvent(e)
 		return write("data: " + jsonText(out) + "\n\n")
 	}, keepAlive)
 	if hasBegun {
@@ -205,7 +212,7 @@ func (s *socket) run() {
 		}
 	})
 	hello := socketEvent{Event: "hello", Data: map[string]string{"connection_id": strings.ToLower(rand.Text())}}
-	hello.Data["server_version"] = "0.0.0" // Clients expect the field, but px matches no version of Mattermost.
+	hello.Data["server_version"] = serverVersion
 	hello.Broadcast.UserID = s.bot.ids.user(s.bot.User())
 	if s.send(hello) != nil {
 		return
@@ -280,7 +287,7 @@ func (s *socket) send(e socketEvent) error {
 }
 
 func (s *socket) deliver(e bot.Event) error {
-	p, c := s.bot.postObject(e.Message), s.bot.channelObject(s.ctx, e.Room)
+	p, c := s.bot.postOfEvent(e), s.bot.channelObject(s.ctx, e.Room)
 	out := socketEvent{Data: map[string]string{}}
 	out.Broadcast.ChannelID = c.ID
 	switch e.Type {
@@ -293,14 +300,15 @@ func (s *socket) deliver(e bot.Event) error {
 			out.Data["mentions"] = jsonText([]string{s.bot.ids.user(s.bot.User())})
 		}
 	case bot.TypeEdit:
+		p.UpdateAt = time.Now().UnixMilli() // matterbridge drops a post that equals an earlier one, as after undoing an edit.
 		out.Event, out.Data["post"] = "post_edited", jsonText(p)
 	case bot.TypeDelete:
 		p.DeleteAt = e.Time
 		out.Event, out.Data["post"] = "post_deleted", jsonText(p)
 	case bot.TypeReaction:
-		out.Event, out.Data["reaction"] = "reaction_added", jsonText(s.bot.reactionObject(e.Message, e.User, e.Text))
+		out.Event, out.Data["reaction"] = "reaction_added", jsonText(s.bot.reactionObject(p, e.User, e.Text))
 	case bot.TypeUnreaction:
-		out.Event, out.Data["reaction"] = "reaction_removed", jsonText(s.bot.reactionObject(e.Message, e.User, e.Text))
+		out.Event, out.Data["reaction"] = "reaction_removed", jsonText(s.bot.reactionObject(p, e.User, e.Text))
 	default:
 		return nil
 	}

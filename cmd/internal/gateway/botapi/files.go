@@ -50,7 +50,7 @@ func newFileInfo(id string, file comms.File) fileInfo {
 
 // fileInfoOf describes the file of a message, whose ID it shares.
 func (s *session) fileInfoOf(m bot.Message) fileInfo {
-	info := newFileInfo(s.ids.post(m.Room, m.Seq), m.File)
+	info := newFileInfo(s.idOf(m), m.File)
 	info.PostID, info.UserID, info.CreateAt = info.ID, s.ids.user(m.User), m.Time
 	return info
 }
@@ -138,12 +138,10 @@ func (q *request) uploadFiles() (any, error) {
 		return nil, err
 	}
 	q.allowTransfer()
-	select {
-	case q.bot.uploading <- struct{}{}:
-		defer func() { <-q.bot.uploading }()
-	case <-q.ctx.Done():
-		return nil, q.ctx.Err()
+	if err := q.bot.uploading.enter(q.ctx); err != nil {
+		return nil, err
 	}
+	defer q.bot.uploading.leave()
 	spool, err := atomicfile.NewSpool("")
 	if err != nil {
 		return nil, err

@@ -4,6 +4,7 @@
 package botapi
 
 import (
+	"bufio"
 	"context"
 	"encoding/json"
 	"errors"
@@ -27,6 +28,8 @@ const (
 	requestTimeout = 30 * time.Second // outlasts a failover
 	maxBody        = 2 << 20          // fits the longest message, even if JSON escapes every character
 	maxFormBytes   = 64 << 10         // what an upload may have besides its files
+	// smallBody is the size from which a token's requests take turns. Decoded JSON can take 50 times its size.
+	smallBody = 32 << 10
 )
 
 // Options configures a Handler. All fields are required.
@@ -57,7 +60,7 @@ func (h *Handler) Close() { h.sessions.close() }
 
 // Serves reports whether a request is for this package.
 func Serves(r *http.Request) bool {
-	return r.URL.Path == mcpPath || strings.HasPrefix(r.URL.Path, apiPrefix)
+	return r.URL.Path == mcpPath || strings.HasPrefix("/"+strings.TrimLeft(r.URL.Path, "/"), apiPrefix)
 }
 
 func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -72,6 +75,9 @@ func (h *Handler) serve(w http.ResponseWriter, r *http.Request) (err error) {
 	found, isRoute := findRoute(h.routes, r)
 	if !isRoute {
 		return statusError{http.StatusNotImplemented, "px does not support this route; " + apiPrefix + "openapi.yaml lists those that it does"}
+	}
+	if r.URL.Path == mcpPath && hasForeignOrigin(r) {
+		return statusError{http.StatusForbidden, "pages of other sites cannot use this server"}
 	}
 	q := &request{Request: r, w: w, handler: h, ctx: r.Context()}
 	if !found.isUpload {
@@ -91,6 +97,13 @@ func (h *Handler) serve(w http.ResponseWriter, r *http.Request) (err error) {
 		var cancel func()
 		q.ctx, cancel = context.WithTimeout(q.ctx, requestTimeout)
 		defer cancel()
+	}
+	if !found.isOpen && !found.isSlow && q.hasLargeBody() {
+		if err := q.bot.largeBody.enter(q.ctx); err != nil {
+			return err
+		}
+		defer q.bot.largeBody.leave()
+		http.NewResponseController(w).SetReadDeadline(time.Now().Add(requestTimeout))
 	}
 	result, err := found.serve(q)
 	if err == nil && result != nil {
@@ -120,6 +133,17 @@ func (q *request) limitBody(limit int64) error {
 	}
 	q.Body = http.MaxBytesReader(q.w, q.Body, limit)
 	return nil
+}
+
+// hasLargeBody reports whether the body has at least smallBody bytes.
+func (q *request) hasLargeBody() bool {
+	if q.ContentLength >= 0 {
+		return q.ContentLength >= smallBody
+	}
+	body := bufio.NewReaderSize(q.Body, smallBody)
+	q.Body = io.NopCloser(body)
+	_, err := body.Peek(smallBody)
+	return err == nil
 }
 
 func (q *request) logIn(token string) (release func(), err error) {
@@ -216,8 +240,10 @@ func describe(err error) (e statusError, retry time.Duration) {
 		return statusError{http.StatusBadRequest, err.Error()}, 0
 	case errors.Is(err, bot.ErrBadToken), isRefused && refused.Code == comms.CodeNameTaken:
 		return statusError{http.StatusUnauthorized, bot.ErrBadToken.Error()}, 0
-	case !isRefused || comms.Retryable(refused.Code) && refused.Code != comms.CodeTooMany: // These errors name internal addresses.
+	case !isRefused, comms.Retryable(refused.Code), refused.Code == comms.CodeInternal: // These errors name internal addresses.
 		return statusError{http.StatusServiceUnavailable, "the cluster did not respond in time; try again"}, time.Second
+	case refused.Code == comms.CodeTooMany && refused.Retry == 0: // Waiting does not help, as when the file space is full.
+		return statusError{http.StatusForbidden, refused.Message}, 0
 	}
 	status, isSpecial := map[string]int{
 		comms.CodeNameBlocked: http.StatusUnauthorized, comms.CodeNotAllowed: http.StatusForbidden,

@@ -11,15 +11,23 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"time"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/bot"
 	"positivity-exchange/comms"
+	"positivity-exchange/resources/ctxtime"
 )
 
 // Mattermost's clients expect IDs of 26 lower-case letters and digits. An ID here is 16 digits of the hash of a user's
 // or a room's name, and a message's number. Every gateway thus computes the same IDs without a table.
+//
+// A restore reuses the numbers of lost messages, so a stamp of the message's time precedes the number. The stamp is 0 for
+// messages from before comms.ServerInfo.StampsSince, which keep the IDs that release 0.6.0 gave them.
 const (
 	hashDigits = 16
+	stampUnit  = 36 * 36 * 36 * 36 * 36 * 36 * 36 // leaves seven digits for the number
+	stamps     = 36*36*36 - 1
 	idLength   = 26
 	userPrefix = "user " // keeps the names of users apart from those of rooms
 	teamID     = "pxteam00000000000000000000"
@@ -30,16 +38,72 @@ type ids struct {
 	names sync.Map // by the ID's hash
 }
 
-// post returns the ID of a message, or that of its room for the number 0.
-func (known *ids) post(room string, seq uint64) string {
+// format returns the ID for a stamped message number, or that of the room for 0.
+func (known *ids) format(room string, seq uint64) string {
 	hash := fmt.Sprintf("%.8x", sha256.Sum256([]byte(room)))
 	known.names.LoadOrStore(hash, room)
 	return fmt.Sprintf("%s%010s", hash, strconv.FormatUint(seq, 36))
 }
 
-func (known *ids) channel(room string) string { return known.post(room, 0) }
+func (known *ids) channel(room string) string { return known.format(room, 0) }
 
-func (known *ids) user(name string) string { return known.post(userPrefix+name, 0) }
+func (known *ids) user(name string) string { return known.format(userPrefix+name, 0) }
+
+func stamped(seq uint64, postedAt int64) uint64 { return (uint64(postedAt)%stamps+1)*stampUnit + seq }
+
+// postID returns the ID of a message. postedAt is 0 if the message has expired.
+func (s *session) postID(room string, seq uint64, postedAt int64) string {
+	if since := s.Server().StampsSince; since != 0 && postedAt >= since {
+		seq = stamped(seq, postedAt)
+	}
+	return s.ids.format(room, seq)
+}
+
+func (s *session) idOf(m bot.Message) string { return s.postID(m.Room, m.Seq, m.Time) }
+
+// enableStamps waits until the session has comms.ServerInfo.StampsSince, so that no message changes its ID later.
+func (s *session) enableStamps(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, 5*time.Second) // Bots can read while accounts cannot be changed.
+	defer cancel()
+	if s.Server().StampsSince != 0 || s.ChangeName(ctx, comms.ChangeName{User: s.User(), Do: comms.StampPosts}) != nil {
+		return
+	}
+	for s.Server().StampsSince == 0 && ctxtime.Sleep(ctx, 20*time.Millisecond) == nil {
+	}
+}
+
+// locatePost returns the Room, Seq and Time of the message with an ID. The message may be deleted. If it has expired,
+// Time is 0.
+func (s *session) locatePost(ctx context.Context, id string) (bot.Message, error) {
+	room, number, err := s.locate(ctx, id)
+	m := bot.Message{Room: room, Seq: number % stampUnit}
+	if err != nil || m.Seq == 0 {
+		return m, cmp.Or(err, error(errNotFound))
+	}
+	page, err := s.History(ctx, comms.History{Room: room, Before: m.Seq + 1, Limit: 1})
+	if err != nil {
+		return m, err
+	}
+	if len(page.Records) > 0 {
+		m.Time = page.Records[0].Time
+	}
+	isReused := m.Time != 0 && number != m.Seq && number != stamped(m.Seq, m.Time)
+	if isReused || m.Seq > page.Head {
+		return m, errNotFound
+	}
+	return m, nil
+}
+
+// locateIn is like locatePost for an optional ID that must belong to a room.
+func (s *session) locateIn(ctx context.Context, room, id string) (bot.Message, error) {
+	if id == "" {
+		return bot.Message{Room: room}, nil
+	}
+	if _, number, _ := parseID(id); number == 0 || id != s.ids.format(room, number) {
+		return bot.Message{}, badRequest("%.40q is not the ID of a post in this channel", id)
+	}
+	return s.locatePost(ctx, id)
+}
 
 // parseID returns the parts of an ID. If text has another form, ok is false.
 func parseID(text string) (hash string, seq uint64, ok bool) {
@@ -64,7 +128,7 @@ func (known *ids) lookUp(hash string, learn func() error) (string, error) {
 	return name.(string), nil
 }
 
-// locate returns the room and the message number that an ID stands for.
+// locate returns the room and the stamped message number that an ID stands for.
 func (s *session) locate(ctx context.Context, id string) (room string, seq uint64, err error) {
 	hash, seq, isID := parseID(id)
 	if !isID {

@@ -6,7 +6,8 @@ info:
     A subset of Mattermost's API v4. Other routes return status 501, and parameters that are not listed here are ignored.
     A channel is a room, and the server is the one team, whatever its name or ID in a path.
     The name of a room or a user works in place of its ID, and "me" stands for the bot. The name of a private channel
-    includes its suffix, as in board~k3f9q2x7.
+    includes its suffix, as in board~k3f9q2x7. A list with the parameter page continues until a page is empty.
+    The ID of a post that a restore has lost gets status 404.
 servers: [{url: /api/v4}]
 security: [{token: []}]
 paths:
@@ -20,6 +21,19 @@ paths:
   /system/ping:
     get:
       summary: Check that the gateway responds
+      security: []
+      responses:
+        '200': {description: Success, content: {application/json: {schema: {$ref: '#/components/schemas/Status'}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /config/client:
+    get:
+      summary: Get the server's name
+      responses:
+        '200': {description: Success, content: {application/json: {schema: {required: [SiteName, Version]}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /users/logout:
+    post:
+      summary: Get the header X-Version-Id; the token stays valid
       security: []
       responses:
         '200': {description: Success, content: {application/json: {schema: {$ref: '#/components/schemas/Status'}}}}
@@ -56,7 +70,7 @@ paths:
         default: {$ref: '#/components/responses/Error'}
   /users:
     get:
-      summary: List users, on a private server
+      summary: List users, on a private server; on a public one, in_team lists only the bot
       description: Filters that would omit users, such as in_channel, role and inactive, return status 501.
       parameters: [{$ref: '#/components/parameters/page'}, {$ref: '#/components/parameters/per_page'}]
       responses:
@@ -142,6 +156,43 @@ paths:
       responses:
         '200': {description: Success, content: {application/json: {schema: {$ref: '#/components/schemas/Team'}}}}
         default: {$ref: '#/components/responses/Error'}
+  /teams/search:
+    post:
+      summary: List the one team
+      responses:
+        '200': {description: Success, content: {application/json: {schema: {type: array, items: {$ref: '#/components/schemas/Team'}}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /teams/{team_id}/members/{user_id}:
+    parameters: [{$ref: '#/components/parameters/team_id'}, {$ref: '#/components/parameters/user_id'}]
+    get:
+      summary: Get a user's membership in the team
+      responses:
+        '200': {description: Success, content: {application/json: {schema: {required: [team_id, user_id]}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /channels:
+    get:
+      summary: List the public channels and the bot's private ones
+      parameters: [{$ref: '#/components/parameters/page'}, {$ref: '#/components/parameters/per_page'}]
+      responses:
+        '200': {description: Success, content: {application/json: {schema: {type: array, items: {$ref: '#/components/schemas/Channel'}}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /teams/{team_id}/channels/search:
+    parameters: [{$ref: '#/components/parameters/team_id'}]
+    post:
+      summary: Search the public channels and the bot's private ones by name
+      parameters: [{$ref: '#/components/parameters/page'}, {$ref: '#/components/parameters/per_page'}]
+      requestBody:
+        content: {application/json: {schema: {type: object, properties: {term: {type: string}}}}}
+      responses:
+        '200': {description: Success, content: {application/json: {schema: {type: array, items: {$ref: '#/components/schemas/Channel'}}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /channels/{channel_id}/stats:
+    parameters: [{$ref: '#/components/parameters/channel_id'}]
+    get:
+      summary: Count a channel's members
+      responses:
+        '200': {description: Success, content: {application/json: {schema: {required: [channel_id, member_count]}}}}
+        default: {$ref: '#/components/responses/Error'}
   /teams/{team_id}/channels:
     parameters: [{$ref: '#/components/parameters/team_id'}]
     get:
@@ -153,14 +204,14 @@ paths:
   /users/{user_id}/channels:
     parameters: [{$ref: '#/components/parameters/user_id'}]
     get:
-      summary: List the bot's channels
+      summary: List all the bot's channels and invitations, at most 2,000
       responses:
         '200': {description: Success, content: {application/json: {schema: {type: array, items: {$ref: '#/components/schemas/Channel'}}}}}
         default: {$ref: '#/components/responses/Error'}
   /users/{user_id}/teams/{team_id}/channels:
     parameters: [{$ref: '#/components/parameters/user_id'}, {$ref: '#/components/parameters/team_id'}]
     get:
-      summary: List the bot's channels
+      summary: List all the bot's channels and invitations, at most 2,000
       responses:
         '200': {description: Success, content: {application/json: {schema: {type: array, items: {$ref: '#/components/schemas/Channel'}}}}}
         default: {$ref: '#/components/responses/Error'}
@@ -195,6 +246,12 @@ paths:
         default: {$ref: '#/components/responses/Error'}
   /channels/{channel_id}/members:
     parameters: [{$ref: '#/components/parameters/channel_id'}]
+    get:
+      summary: List the accounts that can read a channel, unless both it and the server are public
+      parameters: [{$ref: '#/components/parameters/page'}, {$ref: '#/components/parameters/per_page'}]
+      responses:
+        '200': {description: Success, content: {application/json: {schema: {type: array, items: {required: [channel_id, user_id]}}}}}
+        default: {$ref: '#/components/responses/Error'}
     post:
       summary: Add the bot to a public channel
       requestBody:
@@ -214,7 +271,7 @@ paths:
   /posts:
     post:
       summary: Post a message
-      description: Each file becomes a post of its own, after the text. The response is the first post, with the IDs of all files.
+      description: Lists and events also have each file as a post of its own, before the post that has all file_ids.
       requestBody:
         content: {application/json: {schema: {$ref: '#/components/schemas/NewPost'}}}
       responses:
@@ -235,7 +292,7 @@ paths:
         '200': {description: Success, content: {application/json: {schema: {$ref: '#/components/schemas/Post'}}}}
         default: {$ref: '#/components/responses/Error'}
     delete:
-      summary: Delete a post
+      summary: Delete a post and its files
       responses:
         '200': {description: Success, content: {application/json: {schema: {$ref: '#/components/schemas/Status'}}}}
         default: {$ref: '#/components/responses/Error'}
@@ -251,10 +308,10 @@ paths:
   /posts/{post_id}/thread:
     parameters: [{$ref: '#/components/parameters/post_id'}]
     get:
-      summary: Get the thread that contains a post, with its newest 1,000 replies
+      summary: Get the thread that contains a post
       description: The requested post comes first, on every page.
       parameters:
-        - {name: perPage, in: query, schema: {type: integer, default: 0}, description: How many other posts to list; 0 means all.}
+        - {name: perPage, in: query, schema: {type: integer, default: 0}, description: How many other posts to list; 0 means 1000.}
         - {name: direction, in: query, schema: {enum: [up, down], default: up}, description: up lists the newest first.}
         - {name: fromPost, in: query, schema: {type: string}, description: Continue beyond this post.}
         - {name: fromCreateAt, in: query, schema: {type: integer}, description: 'Without fromPost, continue beyond this time.'}
@@ -283,7 +340,7 @@ paths:
         dates are in UTC. Only the newest 1,000 matches can be reached.
       requestBody:
         content: {application/json: {schema: {type: object, required: [terms], properties: {terms: {type: string},
-          page: {type: integer}, per_page: {type: integer}}}}}
+          page: {type: integer}, per_page: {type: integer}, offset: {type: integer, description: Further matches to skip.}}}}}
       responses:
         '200': {description: Success, content: {application/json: {schema: {$ref: '#/components/schemas/PostList'}}}}
         default: {$ref: '#/components/responses/Error'}
@@ -368,7 +425,7 @@ components:
       name: since
       in: query
       schema: {type: integer}
-      description: List the newest 1,000 posts created after this Unix time in milliseconds, without paging. Edits do not count.
+      description: List the newest 1,000 posts created after this Unix time in milliseconds; continue with before. Edits do not count.
     all: {name: all, in: query, schema: {type: string}, description: 'Unless false, also send the events that do not address the bot.'}
     upload_channel_id: {name: channel_id, in: query, schema: {type: string}}
     filename: {name: filename, in: query, schema: {type: string}, description: 'The name of the file, if the body is the file.'}
@@ -380,8 +437,8 @@ components:
   responses:
     Error:
       description: |
-        400 invalid request; 401 wrong or revoked token, or stopped bot; 403 not allowed; 404 missing, or hidden from the bot;
-        413 body too large; 429 rate limit; 501 not supported; 503 the cluster did not respond. Retry 429 and 503 after Retry-After.
+        400 invalid request; 401 wrong or revoked token, or stopped bot; 403 not allowed, or no space; 404 missing, or hidden from the bot;
+        413 body too large; 429 rate limit or slow mode; 501 not supported; 503 the cluster did not respond. Retry 429 and 503 after Retry-After.
       content: {application/json: {schema: {$ref: '#/components/schemas/Error'}}}
   schemas:
     ID: {type: string, pattern: '^[a-z0-9]{26}$'}
@@ -420,9 +477,9 @@ components:
       properties:
         channel_id: {type: string}
         message: {type: string, description: Up to 256 KiB.}
-        props: {description: 'The text of props.attachments is appended to message, as in an edit that has message.'}
+        props: {description: 'Up to 512 KiB. The text of props.attachments is appended to message. An edit keeps the one that it omits.'}
         root_id: {type: string, description: Any post of the thread to reply in.}
-        file_ids: {type: array, items: {type: string}}
+        file_ids: {type: array, items: {type: string}, maxItems: 10}
         pending_post_id:
           type: string
           description: If one of the channel's last 10,000 records was posted with this text, the response is that post.
@@ -456,7 +513,12 @@ components:
         posts: {type: object, additionalProperties: {$ref: '#/components/schemas/Post'}}
         next_post_id: {type: string, description: Empty if there is no newer post.}
         prev_post_id: {type: string, description: Empty if there is no older post.}
-        has_next: {type: boolean, description: Whether a thread has another page.}
+        has_next: {type: boolean, description: Whether there is another page.}
+        truncated:
+          const: true
+          description: >-
+            The page was shortened to 1 MiB, or to one post, so the next page number would skip posts. Continue with before or
+            after, in a thread with fromPost, and in a search with offset.
     Reaction:
       type: object
       required: [user_id, post_id, emoji_name]

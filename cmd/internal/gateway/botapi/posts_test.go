@@ -1,22 +1,60 @@
 package botapi
 
 import (
+	"encoding/json"
+	"strings"
 	"testing"
 
 	"positivity-exchange/client/bot"
+	"positivity-exchange/client/markup"
 )
 
-func TestSkippedPostsAreNotKeptInMemory(t *testing.T) {
-	endless := func(yield func(bot.Message, error) bool) {
-		for yield(bot.Message{Seq: 1, Time: 1, Text: "x"}, nil) {
+func TestListingKeepsWithinItsBytes(t *testing.T) {
+	messages := func(yield func(bot.Message, error) bool) {
+		for _, text := range []string{"a", "b", "cccccccc", "d", "e"} {
+			if !yield(bot.Message{Text: text}, nil) {
+				return
+			}
 		}
 	}
-	all, err := readThroughPage(endless, page{skip: 100, size: 2}, 0)
-	texts := ""
-	for _, m := range all {
-		texts += m.Text
+	for limit, want := range map[int]string{1: "a e", 9: "ab ed", 16: "abcccccccc edcccccccc"} {
+		first := listing[string]{convert: func(m bot.Message) string { return m.Text }, maxItems: 9, maxBytes: limit}
+		last := first
+		_, _ = first.takeFirst(messages), last.takeLast(messages)
+		if got := strings.Join(first.items, "") + " " + strings.Join(last.items, ""); got != want {
+			t.Errorf("%d bytes: got %q, want %q", limit, got, want)
+		}
 	}
-	if texts != "xxx" || err != nil {
-		t.Errorf("got the texts %q, %v; want those of the page and the next post", texts, err)
+}
+
+func TestEditKeepsWhatItOmits(t *testing.T) {
+	former, _ := composeText("", new("alert"), []byte(`{"attachments":[{"text":"firing"}]}`))
+	for body, want := range map[string]string{
+		`{}`: "alert\nfiring",
+		`{"message":"\u001b[31ma\u001b[0m\r\nb","props":null}`: "a\nb\nfiring",
+		`{"message":""}`:                                  "firing",
+		`{"message":"alert\nfiring again"}`:               "alert\nfiring again",
+		`{"props":{"attachments":[{"text":"resolved"}]}}`: "alert\nresolved",
+		`{"props":{}}`:                                    "alert",
+	} {
+		var edit struct {
+			Message *string
+			Props   json.RawMessage
+		}
+		_ = json.Unmarshal([]byte(body), &edit)
+		got, err := composeText(former, edit.Message, edit.Props)
+		if withoutMark(got) != want || markup.Clean(got) != want {
+			t.Errorf("%s: got %q, %v; want %q", body, got, err, want)
+		}
 	}
+}
+
+func FuzzComposedTextSplitsAgain(f *testing.F) {
+	f.Add("\na\r\n\u2060b\n", `{"attachments":[{"text":"\u2060c"}]}`)
+	f.Fuzz(func(t *testing.T, message, props string) {
+		text, _ := composeText("", &message, []byte(props))
+		if got, _ := splitText(text); got != cleanText(message) {
+			t.Errorf("got %q, want %q", got, cleanText(message))
+		}
+	})
 }

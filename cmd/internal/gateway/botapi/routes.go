@@ -25,6 +25,8 @@ func routeTable() []route {
 	return []route{
 		{pattern: "GET openapi.yaml", serve: (*request).getOpenAPI, isOpen: true},
 		{pattern: "GET system/ping", serve: func(*request) (any, error) { return statusOK(), nil }, isOpen: true},
+		{pattern: "GET config/client", serve: (*request).getConfig},
+		{pattern: "POST users/logout", serve: (*request).logOut, isOpen: true},
 		{pattern: "GET websocket", serve: (*request).serveSocket, isOpen: true, isSlow: true},
 		{pattern: "GET inbox", serve: (*request).serveInbox, isSlow: true},
 		{pattern: "POST inbox", serve: (*request).acknowledge},
@@ -40,7 +42,13 @@ func routeTable() []route {
 		{pattern: "GET users/{user_id}/teams", serve: (*request).listTeams},
 		{pattern: "GET teams/name/{team_name}", serve: (*request).getTeam},
 		{pattern: "GET teams/{team_id}", serve: (*request).getTeam},
+		{pattern: "POST teams/search", serve: (*request).listTeams},
+		{pattern: "GET teams/{team_id}/members/{user_id}", serve: (*request).getTeamMember},
 
+		{pattern: "GET channels", serve: (*request).listChannels},
+		{pattern: "POST teams/{team_id}/channels/search", serve: (*request).searchChannels},
+		{pattern: "GET channels/{channel_id}/members", serve: (*request).listMembers},
+		{pattern: "GET channels/{channel_id}/stats", serve: (*request).getStats},
 		{pattern: "GET teams/{team_id}/channels", serve: (*request).listPublicChannels},
 		{pattern: "GET users/{user_id}/channels", serve: (*request).listOwnChannels},
 		{pattern: "GET users/{user_id}/teams/{team_id}/channels", serve: (*request).listOwnChannels},
@@ -75,7 +83,7 @@ func findRoute(routes []route, r *http.Request) (found route, ok bool) {
 	if r.URL.Path == mcpPath {
 		return route{serve: (*request).serveMCP}, true
 	}
-	path := strings.Split(strings.TrimSuffix(strings.TrimPrefix(r.URL.Path, apiPrefix), "/"), "/")
+	path := strings.FieldsFunc(r.URL.Path, func(c rune) bool { return c == '/' })[2:] // n8n doubles a slash.
 	for _, candidate := range routes {
 		method, pattern, _ := strings.Cut(candidate.pattern, " ")
 		segments := strings.Split(pattern, "/")
@@ -98,6 +106,19 @@ func (q *request) getOpenAPI() (any, error) {
 	q.w.Header().Set("Content-Type", "application/yaml")
 	q.w.Write(openAPI) //nolint:errcheck // The client has gone.
 	return nil, nil
+}
+
+// serverVersion fills the fields that clients expect. px matches no version of Mattermost.
+const serverVersion = "0.0.0"
+
+// logOut revokes nothing. matterbridge calls it to find out whether the server is up.
+func (q *request) logOut() (any, error) {
+	q.w.Header().Set("X-Version-Id", serverVersion)
+	return statusOK(), nil
+}
+
+func (q *request) getConfig() (any, error) {
+	return map[string]string{"Version": serverVersion, "SiteName": q.bot.team().DisplayName}, nil
 }
 
 func statusOK() map[string]string { return map[string]string{"status": "OK"} }

@@ -26,7 +26,8 @@ var requestRate = ratelimit.PerSecond(100, 500)
 type session struct {
 	*bot.Bot
 	ids       ids
-	uploading chan struct{} // holds a value while an upload is in progress
+	uploading gate
+	largeBody gate // see smallBody
 	release   func()
 
 	// sessions.mu guards these.
@@ -34,6 +35,20 @@ type session struct {
 	rate     ratelimit.Bucket
 	idle     *time.Timer
 }
+
+// gate admits as many requests at a time as its capacity.
+type gate chan struct{}
+
+func (g gate) enter(ctx context.Context) error {
+	select {
+	case g <- struct{}{}:
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+func (g gate) leave() { <-g }
 
 // sessions holds the sessions of the tokens that were used recently.
 type sessions struct {
@@ -95,7 +110,9 @@ func (all *sessions) logIn(ctx context.Context, user, key string, from netip.Add
 		release()
 		return nil, err
 	}
-	return &session{Bot: b, uploading: make(chan struct{}, 1), release: sync.OnceFunc(release)}, nil
+	s := &session{Bot: b, uploading: make(gate, 1), largeBody: make(gate, 1), release: sync.OnceFunc(release)}
+	s.enableStamps(ctx)
+	return s, nil
 }
 
 func (all *sessions) expire(key string, s *session) {

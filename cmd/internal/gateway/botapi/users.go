@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"slices"
 
+	"positivity-exchange/client"
 	"positivity-exchange/comms"
 )
 
@@ -107,6 +108,10 @@ func (q *request) listUsers() (any, error) {
 		}
 	}
 	people, err := q.bot.allPeople(q.ctx)
+	if errors.Is(err, client.ErrNotAllowed) && q.URL.Query().Has("in_team") { // matterbridge does not start without a list.
+		self, err := q.lookUpUsers([]string{"me"})
+		return pageOf(self, q.page()), err
+	}
 	return q.bot.userObjects(pageOf(people, q.page())), err
 }
 
@@ -124,6 +129,7 @@ type team struct {
 	Name        string `json:"name"`
 	DisplayName string `json:"display_name"`
 	Type        string `json:"type"`
+	DeleteAt    int64  `json:"delete_at"`
 }
 
 func (s *session) team() team {
@@ -131,6 +137,11 @@ func (s *session) team() team {
 }
 
 func (q *request) getTeam() (any, error) { return q.bot.team(), nil }
+
+func (q *request) getTeamMember() (any, error) {
+	u, err := q.lookUpUser(q.PathValue("user_id"))
+	return map[string]string{"team_id": teamID, "user_id": u.ID, "roles": "team_user"}, err
+}
 
 func (q *request) listTeams() (any, error) {
 	teams := pageOf([]team{q.bot.team()}, q.page())

@@ -1,0 +1,268 @@
+package botapi
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"iter"
+	"slices"
+	"strconv"
+	"strings"
+
+	"positivity-exchange/client/bot"
+	"positivity-exchange/comms"
+)
+
+const (
+	maxListed    = 1000    // posts in one response, and matches that a search can reach
+	maxListBytes = 1 << 20 // of the posts in one response, as JSON
+)
+
+type messageSeq = iter.Seq2[bot.Message, error]
+
+// listing holds the messages of one response in their form T. The first always fits, so that paging makes progress.
+type listing[T any] struct {
+	convert            func(bot.Message) T
+	maxItems, maxBytes int
+
+	items []T
+	sizes []int
+	bytes int
+	next  *T // the nearest item that does not fit, if any
+}
+
+func (l *listing[T]) add(m bot.Message) {
+	item := l.convert(m)
+	size := len(jsonText(item))
+	l.items, l.sizes, l.bytes = append(l.items, item), append(l.sizes, size), l.bytes+size
+}
+
+// dropIfFull removes item i if a limit is exceeded, and reports whether it did.
+func (l *listing[T]) dropIfFull(i int) bool {
+	fits := len(l.items) <= l.maxItems && l.bytes <= l.maxBytes
+	if fits || len(l.items) == 1 {
+		return false
+	}
+	l.next, l.bytes = new(l.items[i]), l.bytes-l.sizes[i]
+	l.items, l.sizes = slices.Delete(l.items, i, i+1), slices.Delete(l.sizes, i, i+1)
+	return true
+}
+
+// takeFirst lists the first messages that fit.
+func (l *listing[T]) takeFirst(messages messageSeq) error {
+	for m, err := range messages {
+		if err != nil {
+			return err
+		}
+		l.add(m)
+		if l.dropIfFull(len(l.items) - 1) {
+			break
+		}
+	}
+	return nil
+}
+
+// takeLast lists the last messages that fit, in reverse order.
+func (l *listing[T]) takeLast(messages messageSeq) error {
+	for m, err := range messages {
+		if err != nil {
+			return err
+		}
+		l.add(m)
+		for l.dropIfFull(0) {
+		}
+	}
+	slices.Reverse(l.items)
+	return nil
+}
+
+// selected returns the messages that choose keeps, until it reports the end.
+func selected(messages messageSeq, choose func(bot.Message) (keep, end bool)) messageSeq {
+	return func(yield func(bot.Message, error) bool) {
+		for m, err := range messages {
+			if err != nil {
+				yield(m, err)
+				return
+			}
+			if keep, end := choose(m); end || (keep && !yield(m, nil)) {
+				return
+			}
+		}
+	}
+}
+
+type postList struct {
+	Order     []string        `json:"order"`
+	Posts     map[string]post `json:"posts"`
+	NextID    string          `json:"next_post_id"`
+	PrevID    string          `json:"prev_post_id"`
+	HasNext   bool            `json:"has_next"`
+	Truncated bool            `json:"truncated,omitempty"` // maxListBytes has shortened the page
+}
+
+func (s *session) newListing(size int) *listing[post] {
+	return &listing[post]{convert: s.postObject, maxItems: size, maxBytes: maxListBytes}
+}
+
+func postListOf(l *listing[post], leading ...post) postList {
+	list := postList{Order: []string{}, Posts: map[string]post{}, HasNext: l.next != nil}
+	list.Truncated = list.HasNext && len(l.items) < l.maxItems
+	for _, p := range append(leading, l.items...) {
+		list.Order, list.Posts[p.ID] = append(list.Order, p.ID), p
+	}
+	return list
+}
+
+// thread returns the thread that contains a message, newest first. Unless before is 0, it begins below that number.
+func (s *session) thread(ctx context.Context, of bot.Message, before uint64) messageSeq {
+	return func(yield func(bot.Message, error) bool) {
+		root := of.Seq
+		for m, err := range s.Replies(ctx, of.Room, of.Seq, before) {
+			if !yield(m, err) || err != nil {
+				return
+			}
+			root = m.Thread
+			before = m.Seq
+		}
+		m, err := s.Get(ctx, of.Room, root)
+		if err == nil && m.Thread != 0 {
+			m, err = s.Get(ctx, of.Room, m.Thread)
+		}
+		// A thread outlasts its first message.
+		if before == 0 || (m.Seq < before && !errors.Is(err, bot.ErrNoMessage)) {
+			yield(m, err)
+		}
+	}
+}
+
+// getThread returns the requested post, followed by a page of the others in its thread.
+func (q *request) getThread() (any, error) {
+	query := q.URL.Query()
+	size, sizeErr := strconv.ParseUint(cmp.Or(query.Get("perPage"), "0"), 10, 31)
+	fromTime, timeErr := strconv.ParseInt(cmp.Or(query.Get("fromCreateAt"), "0"), 10, 64)
+	sign, isDirection := map[string]int{"": -1, "up": -1, "down": 1}[query.Get("direction")]
+	if sizeErr != nil || timeErr != nil || !isDirection {
+		return nil, badRequest("perPage and fromCreateAt must be numbers, and direction must be up or down")
+	}
+	of, err := q.bot.locatePost(q.ctx, q.PathValue("post_id"))
+	if err != nil {
+		return nil, err
+	}
+	from, err := q.bot.locateIn(q.ctx, of.Room, query.Get("fromPost"))
+	if err != nil {
+		return nil, err
+	}
+	others := q.bot.newListing(min(cmp.Or(int(size), maxListed), maxListed))
+	take, before, after := others.takeFirst, from.Seq, uint64(0)
+	if sign > 0 {
+		take, before, after = others.takeLast, 0, from.Seq
+	}
+	err = take(selected(q.bot.thread(q.ctx, of, before), func(m bot.Message) (keep, end bool) {
+		isAhead := from.Seq != 0 || fromTime == 0 || cmp.Compare(m.Time, fromTime) == sign
+		return isAhead && m.Seq != of.Seq, m.Seq <= after
+	}))
+	if err != nil {
+		return nil, err
+	}
+	requested, err := q.bot.Get(q.ctx, of.Room, of.Seq)
+	if errors.Is(err, bot.ErrNoMessage) {
+		return postListOf(others), nil
+	}
+	return postListOf(others, q.bot.postObject(requested)), err
+}
+
+func (q *request) listPosts() (any, error) {
+	room, err := q.room()
+	if err != nil {
+		return nil, err
+	}
+	query, p := q.URL.Query(), q.page()
+	before, beforeErr := q.bot.locateIn(q.ctx, room, query.Get("before"))
+	after, afterErr := q.bot.locateIn(q.ctx, room, query.Get("after"))
+	since, sinceErr := strconv.ParseInt(cmp.Or(query.Get("since"), "0"), 10, 64)
+	messages := q.bot.Before(q.ctx, room, before.Seq)
+	switch {
+	case beforeErr != nil || afterErr != nil:
+		return nil, cmp.Or(beforeErr, afterErr)
+	case sinceErr != nil:
+		return nil, badRequest("since must be a Unix time in milliseconds")
+	case since > 0:
+		p, after.Seq = page{size: maxListed}, 0
+	case p.skip > 10*maxListed:
+		return nil, badRequest("page reaches only %d posts; continue with before or after", 10*maxListed)
+	case after.Seq != 0:
+		messages = q.bot.After(q.ctx, room, after.Seq)
+	}
+	newer, older := cmp.Or(query.Get("before"), query.Get("after")), ""
+	shown, read := q.bot.newListing(p.size), 0
+	err = shown.takeFirst(selected(messages, func(m bot.Message) (keep, end bool) {
+		read++
+		if read == p.skip {
+			newer = q.bot.idOf(m)
+		}
+		return read > p.skip, since > 0 && m.Time <= since
+	}))
+	if shown.next != nil {
+		older = shown.next.ID
+	}
+	if after.Seq != 0 {
+		slices.Reverse(shown.items)
+		newer, older = older, newer
+	}
+	list := postListOf(shown)
+	list.NextID, list.PrevID = newer, older
+	return list, err
+}
+
+func (q *request) searchPosts() (any, error) {
+	body, err := decode[struct {
+		Terms   string `json:"terms"`
+		Page    int    `json:"page"`
+		PerPage int    `json:"per_page"`
+		Offset  uint16 `json:"offset"`
+	}](q)
+	if err != nil {
+		return nil, err
+	}
+	p := newPage(body.Page, body.PerPage)
+	p.skip += int(body.Offset)
+	matches, err := q.bot.search(q.ctx, body.Terms, p)
+	if err != nil {
+		return nil, err
+	}
+	found := q.bot.newListing(p.size)
+	err = found.takeFirst(matches)
+	return postListOf(found), err
+}
+
+// search returns a page of matches and the next match, in the rooms that the query names with in:ROOM or else in all.
+func (s *session) search(ctx context.Context, query string, p page) (_ messageSeq, err error) {
+	if p.skip >= maxListed {
+		return nil, badRequest("a search reaches only its newest %d matches; continue with before:DATE", maxListed)
+	}
+	if limit := 8 * comms.MaxSearchText; len(query) > limit {
+		return nil, badRequest("a search can have at most %d bytes", limit)
+	}
+	var rooms, words []string
+	for word := range strings.FieldsSeq(query) {
+		name, isRoom := strings.CutPrefix(word, "in:")
+		if !isRoom {
+			words = append(words, word)
+			continue
+		}
+		room, err := s.roomOf(ctx, name)
+		if err != nil {
+			return nil, err
+		}
+		rooms = append(rooms, room)
+	}
+	if len(words) == 0 {
+		return nil, badRequest("the search needs a word or a filter")
+	}
+	if rooms == nil {
+		if rooms, err = s.ReadableRooms(ctx); err != nil {
+			return nil, err
+		}
+	}
+	return s.Matches(ctx, rooms, strings.Join(words, " "), p.skip, p.size+1), nil
+}
