@@ -105,6 +105,7 @@ func (b Block) Rows() (rows [][]Run) {
 type Run struct {
 	Dir    string // "ltr" or "rtl" for a line, and otherwise empty
 	Bullet string // the indentation and sign of a list item, which precede Spans
+	Dot    bool   // the sign is displayed as a dot
 	Spans  []Span
 }
 
@@ -118,13 +119,16 @@ func (r Run) Depth() int {
 }
 
 // Blocks sanitizes and parses a text for display in a browser. Unlike Clean, it keeps tabs, so that they are copied.
-func Blocks(text string, kind Kind) (all []Block) {
+func Blocks(text string, kind Kind) []Block { return BlocksWith(textformat.Parse, text, kind) }
+
+// BlocksWith is like Blocks with another parser for formatted text, such as highlight.Parse.
+func BlocksWith(parse func(string) textformat.Text, text string, kind Kind) (all []Block) {
 	text = CleanKeepingTabs(text)
-	parse := textformat.Parse
 	if kind == Literal {
 		parse = textformat.ParseLiteral
 	}
-	spans, hasList := spansOf(parse(text), text, true), false
+	parsed := parse(text)
+	spans, hasList := spansOf(parsed, text, true), false
 	if strings.ContainsAny(text, "#@＠") {
 		spans = splitReferences(spans)
 	}
@@ -138,14 +142,14 @@ func Blocks(text string, kind Kind) (all []Block) {
 		run.Spans = append(run.Spans, span)
 	}
 	if hasList || strings.ContainsFunc(text, isRightToLeft) {
-		splitRuns(all, kind)
+		splitRuns(all, kind, parsed)
 	}
 	return all
 }
 
 // splitRuns splits the blocks into lines, and gives each line its direction and bullet. A line without letters keeps the
 // direction of the line above.
-func splitRuns(blocks []Block, kind Kind) {
+func splitRuns(blocks []Block, kind Kind, parsed textformat.Text) {
 	dir, hasAuthor := "ltr", kind == Action
 	for i, block := range blocks {
 		if block.Code || block.Table {
@@ -161,6 +165,7 @@ func splitRuns(blocks []Block, kind Kind) {
 			run := Run{Dir: dir, Spans: spans}
 			if spans[0].Look&textformat.Bullet != 0 {
 				run.Bullet, run.Spans = spans[0].Text, spans[1:]
+				run.Dot = parsed.ShowsDot(strings.TrimSpace(run.Bullet))
 			}
 			blocks[i].Runs = append(blocks[i].Runs, run)
 			hasAuthor = false

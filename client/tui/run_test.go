@@ -28,7 +28,8 @@ func TestMain(m *testing.M) {
 		os.Unsetenv(v)
 	}
 	signal.Ignore(syscall.SIGTSTP) // Ctrl-Z in a test would stop the shell's whole command, go test included
-	goleak.VerifyTestMain(m)
+	// The clock for the timeouts of syntax highlighting stops a second after its last use.
+	goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction("github.com/dlclark/regexp2/v2.runClock"))
 }
 
 // tempHome gives the test its own home directory, and returns it.

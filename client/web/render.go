@@ -13,6 +13,7 @@ import (
 
 	"positivity-exchange/client/access"
 	"positivity-exchange/client/chat"
+	codehighlight "positivity-exchange/client/highlight"
 	"positivity-exchange/client/markup"
 	"positivity-exchange/client/state"
 	"positivity-exchange/client/textio"
@@ -307,7 +308,7 @@ func (r plainRow) Blocks() []markup.Block {
 	case r.Action:
 		kind = markup.Action
 	}
-	return markup.KeepMentions(markup.Blocks(r.Text, kind), strings.Fields(r.Mentioned))
+	return markup.KeepMentions(markup.BlocksWith(codehighlight.Parse, r.Text, kind), strings.Fields(r.Mentioned))
 }
 
 // emojiPresentation asks for the coloured form of a symbol. Reactions are stored without the variation selector.

@@ -96,8 +96,7 @@ func (l line) parseQuote(continued bool) bool {
 	return true
 }
 
-// bullet matches the start of a list item, possibly in a quotation. The sign is displayed as typed, because the line may
-// also come from a diff.
+// bullet matches the start of a list item, possibly in a quotation.
 var bullet = regexp.MustCompile(`^(?:> )?([ \t]{0,16}(?:[-*+•]|\d{1,3}[.)]) )[^\s]`)
 
 // findBullet returns the offsets of the line's indentation and list sign, which are equal if it is not a list item.

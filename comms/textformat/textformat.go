@@ -5,6 +5,7 @@ package textformat
 
 import (
 	"cmp"
+	"math/bits"
 	"regexp"
 	"slices"
 	"strings"
@@ -25,11 +26,31 @@ const (
 	Table  // a row of a table, with its newline; the first row is the header
 	Border // the pipe between two cells of a table
 
-	Plain Look = 0
+	// Package highlight adds one of these to parts of a code block.
+	Keyword
+	String // also an added line of a diff
+	Constant
+	Comment
+	Symbol  // the name of a function, type or key
+	Removed // a removed line of a diff
+
+	Plain  Look = 0
+	Syntax      = Keyword | String | Constant | Comment | Symbol | Removed
 )
 
 // lookNames has the name of each bit of a Look.
-var lookNames = []string{"bold", "italic", "strike", "quote", "code", "link", "bullet", "table", "border"}
+var lookNames = []string{
+	"bold", "italic", "strike", "quote", "code", "link", "bullet", "table", "border",
+	"keyword", "string", "constant", "comment", "symbol", "removed",
+}
+
+// SyntaxName returns the name of the style of Syntax that l includes, or "".
+func (l Look) SyntaxName() string {
+	if l&Syntax == 0 {
+		return ""
+	}
+	return lookNames[bits.TrailingZeros16(uint16(l&Syntax))]
+}
 
 // Is reports whether l includes the style with the given name. It is for templates.
 func (l Look) Is(name string) bool {
@@ -49,12 +70,24 @@ type Text struct {
 	Drop  []bool   // markup characters, which are not displayed
 	Block []bool   // the byte is in a fenced code block
 	Links []Target // in the order of the text
+
+	Fences    []Fence
+	mayBeDiff bool // a line outside code blocks starts with a plus
 }
+
+// Fence is a code block that names its language.
+type Fence struct {
+	From, To int    // offsets of the code
+	Language string // in lowercase
+}
+
+// ShowsDot reports whether the sign of a list item is displayed as a dot. The minus of a diff is not.
+func (t Text) ShowsDot(sign string) bool { return !t.mayBeDiff && (sign == "-" || sign == "*") }
 
 // Parse finds the formatting in text.
 func Parse(text string) Text {
 	t := Text{Looks: make([]Look, len(text)+1), Drop: make([]bool, len(text)+1)}
-	t.Block = findCodeBlocks(text, t.Drop)
+	t.Block, t.Fences = findCodeBlocks(text, t.Drop)
 	at, quoted := 0, false
 	var bullets [][]Look
 	var current table
@@ -65,6 +98,7 @@ func Parse(text string) Text {
 			paint(l.looks, Code)
 		} else {
 			l.parseCode()
+			t.mayBeDiff = t.mayBeDiff || strings.HasPrefix(strings.TrimLeft(content, "> \t"), "+")
 		}
 		parts, isRow := current.parseRow(l, text[end:], t.Block[at])
 		if !isRow {
@@ -129,7 +163,7 @@ func paint(looks []Look, with Look) {
 // findCodeBlocks returns which bytes of text are in fenced code blocks, including the fences, and marks the fences in drop.
 // An unclosed block extends to the end of the text. A fence that opens a block on the last line is displayed literally,
 // and so are the fences of a text that has nothing else.
-func findCodeBlocks(text string, drop []bool) (code []bool) {
+func findCodeBlocks(text string, drop []bool) (code []bool, fences []Fence) {
 	code = make([]bool, len(text)+1)
 	inside, at, kept := false, 0, false // at is the line's offset; kept is whether any line has visible content
 	lastContent := len(strings.TrimRight(text, blanks))
@@ -146,6 +180,9 @@ func findCodeBlocks(text string, drop []bool) (code []bool) {
 			if language.MatchString(rest) {
 				mark(drop[begin:end])
 				mark(code[begin:end])
+				if name := strings.TrimSpace(rest); name != "" {
+					fences = append(fences, Fence{end, end, strings.ToLower(name)})
+				}
 				continue
 			}
 			mark(drop[begin : begin+3]) // The code starts on the fence's line.
@@ -156,19 +193,23 @@ func findCodeBlocks(text string, drop []bool) (code []bool) {
 			continue
 		}
 		mark(code[end-len(line) : end])
+		codeEnd := end
 		if rest, fence := strings.CutSuffix(content, "```"); fence {
-			inside = false
+			inside, codeEnd = false, begin+len(rest)
 			if content = rest; rest == "" {
 				mark(drop[begin:end])
 			} else {
 				mark(drop[begin+len(rest) : begin+len(rest)+3])
 			}
 		}
+		if n := len(fences); n > 0 && fences[n-1].To == begin {
+			fences[n-1].To = codeEnd
+		}
 		kept = kept || content != ""
 	}
 	if !kept {
 		clear(drop)
-		return make([]bool, len(text)+1)
+		return make([]bool, len(text)+1), nil
 	}
 	last := len(text) - 1
 	for drop[last] {
@@ -177,7 +218,7 @@ func findCodeBlocks(text string, drop []bool) (code []bool) {
 	if text[last] == '\n' && last < len(text)-1 { // Drop the newline before a final closing fence.
 		drop[last] = true
 	}
-	return code
+	return code, fences
 }
 
 // TrimOpenFence removes the last line from the start of a folded message if that line opens a code block. Without the
@@ -185,7 +226,7 @@ func findCodeBlocks(text string, drop []bool) (code []bool) {
 func TrimOpenFence(start string) string {
 	continued := start + "\ncode"
 	drop := make([]bool, len(continued)+1)
-	if code := findCodeBlocks(continued, drop); drop[len(start)] && code[len(start)+1] {
+	if code, _ := findCodeBlocks(continued, drop); drop[len(start)] && code[len(start)+1] {
 		return start[:max(0, strings.LastIndexByte(start, '\n'))]
 	}
 	return start

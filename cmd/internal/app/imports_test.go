@@ -35,6 +35,7 @@ func TestImportsFollowArchitecture(t *testing.T) {
 		"github.com/urfave/cli":                  "cmd",
 		"github.com/HdrHistogram":                "cmd/internal/stress",
 		"github.com/BurntSushi/toml":             "client/profile",
+		"github.com/alecthomas/chroma":           "client/highlight",
 		"github.com/kyokomi/emoji":               "client",
 		"github.com/modelcontextprotocol/go-sdk": "cmd/internal/gateway/botapi",
 		"github.com/coder/websocket":             "client/web",

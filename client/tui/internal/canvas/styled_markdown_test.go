@@ -34,7 +34,7 @@ func TestListItemsWrapBelowTheirText(t *testing.T) {
 	for _, row := range WrapCells((Theme{}).Styled("to do\n- one two three\n\n10. four five\nsix seven eight", tcell.StyleDefault, 1, ""), 10) {
 		got += textOf(row) + "|"
 	}
-	if want := "to do|- one two|  three||10. four|    five|six seven|eight|"; got != want {
+	if want := "to do|• one two|  three||10. four|    five|six seven|eight|"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/gdamore/tcell/v2"
 
+	"positivity-exchange/client/highlight"
 	"positivity-exchange/comms/textformat"
 	"positivity-exchange/comms/wordsearch"
 )
@@ -18,7 +19,7 @@ func (t Theme) Styled(text string, base tcell.Style, id uint64, search string) [
 	if search == "" && !textformat.MayHaveMarkup(text) {
 		return PlainCells(text, base)
 	}
-	return t.cells(text, textformat.Parse(text), base, id, search)
+	return t.cells(text, highlight.Parse(text), base, id, search)
 }
 
 // Literal is like Styled for text that has no formatting.
@@ -44,16 +45,23 @@ func (t Theme) cells(text string, marked textformat.Text, base tcell.Style, id u
 		}
 	}
 	if search != "" {
-		highlight(text, search, styles)
+		markMatches(text, search, styles)
 	}
 	cells := make([]Cell, 0, len(text))
-	at := 0
+	at, bar := 0, new(t.code)
 	for cluster, columns := range Clusters(text) {
 		if marked.Looks[at]&textformat.Quote != 0 && (at == 0 || text[at-1] == '\n') {
 			cells = append(cells, PlainCells(quoteBar, t.Dim)...)
 		}
 		if !marked.Drop[at] {
-			cells = append(cells, Cell{cluster, columns, &styles[at], marked.Block[at], marked.Looks[at]})
+			cell := Cell{Text: cluster, Width: columns, Style: &styles[at], look: marked.Looks[at]}
+			if marked.Block[at] {
+				cell.bar = bar
+			}
+			if cell.look&textformat.Bullet != 0 && marked.ShowsDot(cluster) {
+				cell.Text = "•"
+			}
+			cells = append(cells, cell)
 		}
 		at += len(cluster)
 	}
@@ -67,6 +75,9 @@ const quoteBar = "│ "
 func (t Theme) styleOf(look textformat.Look, base tcell.Style) tcell.Style {
 	if look&textformat.Code != 0 {
 		base = t.code
+	}
+	if look&textformat.Syntax != 0 && t.syntax != nil {
+		base = t.syntax[look&textformat.Syntax]
 	}
 	if look&textformat.Border != 0 {
 		return t.Dim
@@ -98,7 +109,7 @@ func PlainCells(text string, style tcell.Style) []Cell {
 // AppendNote appends unformatted text, such as "(edited)", to a message. After a code block or a table, the note starts a
 // new row.
 func AppendNote(cells []Cell, note string, style tcell.Style) []Cell {
-	if n := len(cells); n > 0 && (cells[n-1].code || cells[n-1].inTable()) && note != "" {
+	if n := len(cells); n > 0 && (cells[n-1].inCode() || cells[n-1].inTable()) && note != "" {
 		note = strings.TrimLeft(note, " ")
 	}
 	return append(cells, PlainCells(note, style)...)
@@ -114,8 +125,8 @@ func JoinLines(cells []Cell) []Cell {
 	return cells
 }
 
-// highlight applies reverse video to the parts of text that match a search query.
-func highlight(text, search string, styles []tcell.Style) {
+// markMatches applies reverse video to the parts of text that match a search query.
+func markMatches(text, search string, styles []tcell.Style) {
 	for _, hit := range wordsearch.Hits(search, text) {
 		for i := hit.From; i < hit.To; i++ {
 			styles[i] = styles[i].Reverse(true)

@@ -1,6 +1,10 @@
 package canvas
 
-import "github.com/gdamore/tcell/v2"
+import (
+	"github.com/gdamore/tcell/v2"
+
+	"positivity-exchange/comms/textformat"
+)
 
 // Theme holds the styles of the interface. Colour is never the only carrier of information.
 type Theme struct {
@@ -15,6 +19,8 @@ type Theme struct {
 
 	Guest tcell.Style   // names of guests
 	Names []tcell.Color // colours for user names; if empty, names are bold
+
+	syntax map[textformat.Look]tcell.Style // highlighted code; nil without colours
 }
 
 // NewTheme returns the named theme for a terminal with the given number of colours and background, which is
@@ -46,6 +52,11 @@ func NewTheme(name string, colours int, background tcell.Color) Theme {
 			t.Dim = p.Foreground(tcell.ColorGray)
 			t.Names = append(t.Names, tcell.ColorNavy)
 		}
+	}
+	t.syntax = map[textformat.Look]tcell.Style{
+		textformat.Keyword: p.Foreground(tcell.ColorPurple), textformat.String: p.Foreground(tcell.ColorGreen),
+		textformat.Constant: t.Warn, textformat.Comment: t.Dim,
+		textformat.Symbol: t.code.Bold(true), textformat.Removed: p.Foreground(tcell.ColorMaroon),
 	}
 	if colours >= 256 {
 		t.Names = nameColours(background)

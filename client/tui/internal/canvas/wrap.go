@@ -15,12 +15,14 @@ type Cell struct {
 	Text  string
 	Width int          // width in screen columns
 	Style *tcell.Style // colours and hyperlink; shared by many cells
-	code  bool         // part of a fenced code block
+	bar   *tcell.Style // the style of codeBar in a fenced code block, and otherwise nil
 	look  textformat.Look
 }
 
 // codeBar precedes each row of a fenced code block.
 const codeBar = "▌ "
+
+func (c Cell) inCode() bool { return c.bar != nil }
 
 // blank reports whether the cell is a space, at which a row may break.
 func (c Cell) blank() bool { return c.Text == " " }
@@ -30,7 +32,7 @@ func (c Cell) blank() bool { return c.Text == " " }
 // codeBar and keep their spaces.
 func WrapCells(cells []Cell, width int) (rows [][]Cell) {
 	for first := true; first || len(cells) > 0; first = false {
-		end := slices.IndexFunc(cells, func(c Cell) bool { return c.code != cells[0].code || c.inTable() != cells[0].inTable() })
+		end := slices.IndexFunc(cells, func(c Cell) bool { return c.inCode() != cells[0].inCode() || c.inTable() != cells[0].inTable() })
 		if end < 0 {
 			end = len(cells)
 		}
@@ -38,7 +40,7 @@ func WrapCells(cells []Cell, width int) (rows [][]Cell) {
 		if cells = cells[end:]; len(cells) > 0 && part[end-1].Text == "\n" {
 			part = part[:end-1] // drop the trailing newline; the following cells start a new row anyway
 		}
-		if len(part) > 0 && part[0].code {
+		if len(part) > 0 && part[0].inCode() {
 			rows = append(rows, codeRows(part, width)...)
 		} else if len(part) > 0 && part[0].inTable() {
 			rows = append(rows, tableRows(part, width)...)
@@ -53,7 +55,7 @@ func WrapCells(cells []Cell, width int) (rows [][]Cell) {
 func codeRows(cells []Cell, width int) (rows [][]Cell) {
 	var bar []Cell
 	for _, r := range codeBar {
-		bar = append(bar, Cell{Text: string(r), Width: 1, Style: cells[0].Style, code: true})
+		bar = append(bar, Cell{Text: string(r), Width: 1, Style: cells[0].bar, bar: cells[0].bar})
 	}
 	row, used := slices.Clone(bar), len(bar)
 	for _, c := range cells {
