@@ -29,6 +29,7 @@ type Controller struct {
 	checks  unreadChecks
 	persist persistence
 	search  Search
+	links   previewLoader
 
 	sessionEvents    <-chan client.Event
 	login            loginAttempt    // the current or most recent login attempt
@@ -109,6 +110,7 @@ func New(st *state.State, effects *Effects, opts *Options) *Controller {
 		}
 	}}
 	c.threads = threadLoader{core: shared}
+	c.links = previewLoader{core: shared}
 	c.reads = readMarks{core: shared}
 	c.checks = newUnreadChecks(c)
 	c.search = Search{core: shared, viewports: c}
@@ -187,6 +189,7 @@ func (c *Controller) Maintain() {
 	c.history.unloadAboveView()
 	c.history.dropExpired()
 	c.history.loadReplyTargets()
+	c.links.load()
 	c.history.fetchOwnerRole()
 	c.history.reportCaughtUp()
 	c.reads.syncReadMarks()

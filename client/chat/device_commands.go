@@ -7,6 +7,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/access"
+	"positivity-exchange/client/command"
 	"positivity-exchange/client/state"
 	"positivity-exchange/client/textio"
 	"positivity-exchange/comms"
@@ -89,22 +90,13 @@ func (c *commands) addDevice() {
 	})
 }
 
-// webURLTimeout is short, because a code is useful without a link.
-const webURLTimeout = 2 * time.Second
-
 // WebURL returns the URL of the cluster's web client: known if that is not empty, or else what a router reports. It
 // returns "" if there is none, or if the request fails.
 func WebURL(ctx context.Context, s *client.Session, known string) string {
 	if known != "" {
 		return known
 	}
-	ctx, cancel := context.WithTimeout(ctx, webURLTimeout)
-	defer cancel()
-	report, err := s.Status(ctx)
-	if err != nil {
-		return ""
-	}
-	return textio.OneLine(report.Web)
+	return command.FetchWebURL(ctx, s)
 }
 
 // Hook creates a webhook that posts to a room as the user, and prints its URL.

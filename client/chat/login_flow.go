@@ -142,6 +142,7 @@ func (c *Controller) handleLoginSuccess(s *client.Session, routers []string, nam
 	}
 	c.login.roomsListed = c.opts.Browser
 	c.updateAccessInstructions()
+	c.links.reset()
 	c.st.LoggedIn, c.st.User, c.st.Since, c.st.HasNames = true, s.User(), c.opts.Now(), s.HasNames()
 	c.st.Server = s.Server()
 	if s.Own() {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"positivity-exchange/client"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/linktext"
@@ -130,7 +131,7 @@ func (c *Controller) FollowLink(link string, show ShowFunc) {
 		return func() {
 			switch {
 			case c.hasEnded(d):
-			case strings.EqualFold(strings.TrimSuffix(site, "/"), strings.TrimSuffix(web, "/")):
+			case state.IsOnSite(link, web):
 				c.travel(d, room, seq, show)
 			default:
 				c.Say("the link has another server's address; /goto #%s opens that message here", message)
@@ -147,4 +148,24 @@ func (c *commands) Link(seq uint64) {
 		link := linktext.Permalink(WebURL(ctx, session, c.opts.Web), room, seq)
 		return func() { c.printIn(room, link) }
 	})
+}
+
+// Share posts a record in any room, without opening that room.
+func (c *commands) Share(record client.Pending) bool {
+	return c.joinUnopened(record.Room) && c.Post(record)
+}
+
+// Share posts a record in the room itself, even if the line was typed in one of its threads.
+func (s *outgoingRunner) Share(record client.Pending) bool {
+	s.line.ReplyTo = comms.Answer{}
+	return s.joinUnopened(record.Room) && s.Post(record)
+}
+
+func (c *commands) joinUnopened(room string) bool {
+	if state.IsConversation(room) && !c.maySendDirectMessage() {
+		return false
+	}
+	*c.st = c.st.Update(room, func(*state.Room) {})
+	c.join(room)
+	return true
 }

@@ -36,6 +36,7 @@ func (c *Controller) Apply(e client.Event) {
 	InviteIfAbsent(&c.follower, *c.st, e, c.effects, c.session)
 	FollowMembers(c.st, e, c.effects, c.session)
 	c.applyTyping(e)
+	c.links.apply(e)
 	c.remindOfSignOn(before.SignOnReminder())
 	ReportUnreached(c.st, e, c.effects, c.session, c.Say)
 	ReportBlocked(c.st, e, c.effects, c.session, c.Say)

@@ -11,6 +11,7 @@ func (c *Controller) endSession() {
 	c.persist.closeSession()
 	c.session, c.sessionEvents = nil, nil
 	*c.st = c.st.LoggedOut()
+	c.links.reset()
 }
 
 // Connect shows the connect page, where the user chooses another name or server. Drafts and unsent messages stay with

@@ -60,6 +60,7 @@ type Screen interface {
 	ForgetMe(args string) bool  // requests deletion of the account; "cancel" withdraws the request
 	Device(args string) bool    // adds, lists or removes the account's devices
 	Link(seq uint64)            // prints the permalink of a message in the active room
+	Share(client.Pending) bool  // posts a record in any room, without opening that room
 	Hook(room string) bool      // creates a webhook that posts to the room as the user
 	Phone(args string) bool     // configures or shows push notifications
 	Pause(args string) bool     // silences notifications for a time

@@ -86,6 +86,7 @@ func handlers() map[string]handler {
 		"also":           {run: fullScreenOnly(runAlso)},
 		"follow":         {run: fullScreenOnly(runFollow(true))},
 		"unfollow":       {run: fullScreenOnly(runFollow(false))},
+		"share":          {complete: completeRecipient, run: fullScreenOnly(runShare)},
 		"link":           {run: fullScreenOnly(runLink)},
 		"unread":         {run: fullScreenOnly(runUnread)},
 		"mentions":       {run: infallible(func(p Program, _ syntax.Parsed) { p.Mentions() })},

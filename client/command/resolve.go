@@ -62,6 +62,8 @@ func (r Resolver) resolve(typed string, sight state.Sight) state.Intent {
 		return r.describeMentions(typed)
 	case "edit", "delete", "reply", "react", "report", "pin":
 		return r.resolveMessage(line, sight)
+	case "share":
+		return r.resolveShare(line, sight)
 	case "topic":
 		return r.resolveTopic(line, typed)
 	case "create", "private":
@@ -157,7 +159,7 @@ func NeedsDestination(typed string) bool {
 func RunsInAnyRoom(typed string) bool {
 	line, _ := syntax.Parse(typed)
 	switch line.Command {
-	case "", "topic", "reply", "also", "edit", "delete", "react", "report", "pin":
+	case "", "topic", "share", "reply", "also", "edit", "delete", "react", "report", "pin":
 		return true
 	}
 	_, namesUsers := userCommands()[line.Command]

@@ -66,6 +66,10 @@ func (r Resolver) withImpliedMessage(line syntax.Parsed, sight state.Sight) stat
 		l, refused = r.State.ReplyTarget(0)
 	case "pin":
 		l, refused = r.State.PinTarget()
+	case "share":
+		if l, _ = r.State.PinTarget(); l.Seq == 0 {
+			refused = "there is no message to share"
+		}
 	default:
 		l, refused = r.State.ReactTarget(0)
 	}
@@ -126,6 +130,7 @@ func explicit(command string, seq uint64, text string) string {
 func (r Resolver) describeAction(command string, l state.Line) string {
 	verb := map[string]string{
 		"edit": "Replace", "delete": "Delete", "reply": "Reply to", "react": "React to", "report": "Report", "pin": "Pin",
+		"share": "Share",
 	}[command]
 	whose := "your"
 	if !l.Mine {

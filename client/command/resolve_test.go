@@ -91,6 +91,12 @@ func TestResolve(t *testing.T) {
 		"/react 3 👍":      "/react #3 👍 | React to bob's message of 12:00, “ada: tea?”",
 		"/pin":            "/pin #6 | Pin bob's message of 12:00, “fine”",
 
+		"/share #go see":             "/share #6 #go see | Share in #go: bob's message of 12:00, “fine”",
+		"/share #4 priya sharma see": "/share #4 @ps42 see | Share with Priya Sharma (ps42): your message of 12:00, “at three”",
+		"/share sam lee see":         "asks: /share #6 @s1 see | /share #6 @s2 see",
+		"/share #nowhere see":        "refused: you are not in #nowhere",
+		"/share @ada":                "refused: " + shareUsage,
+
 		"/topic #tea":        "asks: /join tea | /topic #tea",
 		"/topic #1 priority": "/topic #1 priority | Set the topic of #go",
 		"/private layoffs":   "/private layoffs | Create the private room “layoffs”",

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -161,16 +162,20 @@ func withFoundUsers(st state.State, text string) (_ state.State, missing string)
 	return st, query
 }
 
-// LookUp fetches what Intent.Lookup names: a message, or the users who match a name. It returns the function that adds
-// the result to the state.
+// LookUp fetches what Intent.Lookup names: a message, the users who match a name, or State.Web. It returns the function
+// that adds the result to the state.
 func LookUp(ctx context.Context, s *client.Session, st state.State, query string) (func(state.State) state.State, error) {
 	var found state.Lookup
 	var page comms.HistoryPage
 	var err error
 	room, seq, isMessage := linktext.ParsePermalink(query)
-	if isMessage {
+	var web string
+	switch {
+	case query == webLookup:
+		web = FetchWebURL(ctx, s)
+	case isMessage:
 		page, err = s.History(ctx, comms.History{Room: room, From: seq, Limit: 1})
-	} else {
+	default:
 		found, err = findUsers(ctx, s, st, query)
 	}
 	if refused, ok := errors.AsType[*client.RefusedError](err); ok && !comms.Retryable(refused.Code) {
@@ -183,7 +188,7 @@ func LookUp(ctx context.Context, s *client.Session, st state.State, query string
 		}
 		lookups := map[string]state.Lookup{query: found}
 		maps.Copy(lookups, now.Lookups)
-		now.Lookups = lookups
+		now.Lookups, now.Web = lookups, cmp.Or(now.Web, web)
 		return now
 	}, err
 }

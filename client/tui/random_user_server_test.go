@@ -120,6 +120,8 @@ func (s *recordingServer) respond(c comms.Command) comms.Event {
 			return r.Seq < c.From || c.Before != 0 && r.Seq >= c.Before
 		})
 		return page
+	case comms.Status:
+		return comms.StatusReport{Web: "https://px.test"}
 	case comms.ListUnread:
 		return s.unread(c)
 	case comms.SendMessage:

@@ -40,6 +40,7 @@ func TestRandomUser(t *testing.T) {
 					u.post, u.post, u.changeMessage, u.changeMessage, u.changeMessage, u.joinRoom, u.findRoom, u.findColleague,
 					u.writeToColleagues, u.openThread, u.openThread, u.followLink, u.closeThread, u.findNothing,
 					u.receiveMessages, u.receiveMessages, u.receiveMessages, u.goToNextUnread, u.scroll, u.markAsRead,
+					u.share,
 				}
 				for range 80 {
 					actions[u.IntN(len(actions))]()
@@ -194,6 +195,22 @@ func (u *randomUser) changeMessage() {
 		}
 	}
 	press(u.app, tcell.KeyCtrlU)
+}
+
+// share shares a new message in a public room, where it must have a preview.
+func (u *randomUser) share() {
+	shared := u.newText()
+	u.post()
+	comment, room := u.newText(), u.publicRoom()
+	u.types("/share #%s %s\n", room, comment)
+	u.checkScreen()
+	u.choose(room)
+	u.types("/join %s\n", room)
+	u.post()
+	u.checkStored(comment)
+	if !strings.Contains(u.screen(), "┃ "+shared) {
+		u.fail("%s has no preview", shared)
+	}
 }
 
 func (u *randomUser) publicRoom() string { return []string{"go", "tea"}[u.IntN(2)] }

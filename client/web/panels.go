@@ -142,6 +142,10 @@ func (s *session) renderPanel() (html string) {
 		html = s.html("panel-pick", s.peopleList())
 	case "message":
 		html = s.html("panel-message", s.messagePanel())
+	case "share":
+		html = s.html("panel-share", s.sharePanel())
+	case "date":
+		html = s.html("panel-date", s.panel.Text)
 	case "account":
 		html = s.html("panel-account", s.accountPanel())
 	case "link", "invitation":
@@ -335,6 +339,7 @@ type messagePanel struct {
 	Thread   threadLink
 	Link     string
 
+	Reactions      []reaction
 	CanPin, Pinned bool
 }
 
@@ -348,7 +353,7 @@ func (s *session) messagePanel() *messagePanel {
 		Seq: l.Seq, Author: s.person(oneLine(l.User)), Text: markup.Excerpt(l.Record, excerptBytes), Editable: l.CanChange(), HasFile: hasFile,
 		Sent: s.date(time.UnixMilli(l.Time), "2 Jan") + ", " + s.clock(l.At()), Emoji: strings.Split(commonEmoji, ""),
 		Thread: s.threadOf(l), Link: linktext.Permalink(s.opts.Web, s.st.Active, l.Seq),
-		Source: markup.CleanKeepingTabs(s.st.Current().Whole(l).Text()), Face: s.authorFace(l),
+		Source: markup.CleanKeepingTabs(s.st.Current().Whole(l).Text()), Face: s.authorFace(l), Reactions: s.reactions(l),
 		CanPin: s.isOwner() || comms.IsPrivate(s.st.Active), Pinned: s.setting(comms.FactPinnedMessage+strconv.FormatUint(l.Seq, 10)) != "",
 	}
 }

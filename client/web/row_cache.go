@@ -31,7 +31,8 @@ type rowCache[Row comparable] struct {
 
 // rowHTML renders a row, or takes it from the handler's cache.
 func (s *session) rowHTML(r row) renderedRow {
-	isPlain := r.File == nil && r.Files == nil && r.Report == nil && len(r.Reactions) == 0 && r.Kind != "output"
+	hasAttachments := r.File != nil || r.Files != nil || r.Linked != nil
+	isPlain := !hasAttachments && r.Report == nil && len(r.Reactions) == 0 && r.Kind != "output"
 	if isPlain {
 		if rendered, cached := s.handler.rows.get(r.plainRow); cached {
 			return rendered

@@ -29,6 +29,7 @@ type row struct {
 	Files     []*attachment // of a message with a comment or several files, including File
 	Tiled     bool          // its picture continues a grid that begins in a row above
 	Reactions []reaction
+	Linked    []linkPreview
 	Report    *chat.Report // the message that this one reports, if any
 }
 
@@ -44,6 +45,7 @@ type plainRow struct {
 	Text      string
 	Mentioned string // the @names in Text that are mentions, separated by spaces
 	Day, Time string // Day is set for the first row of a day
+	Date      string // Day as YYYY-MM-DD
 	SentAs    string // ID of the user's own message, which the page may still have in its outbox
 	Source    string // the text as it was typed, if the user can edit it
 	Summary   state.ThreadSummary
@@ -70,6 +72,14 @@ type reaction struct {
 	Names string // of the users
 }
 
+func (s *session) reactions(l state.Line) (all []reaction) {
+	for _, one := range s.st.Reactions(l) {
+		names := oneLine(s.st.Reactors(one, s.st.Profiles.Name))
+		all = append(all, reaction{one, s.st.HasReacted(l, one.Emoji), names})
+	}
+	return all
+}
+
 // newRow describes how a line is shown. above is the displayed line above it, if any.
 func (s *session) newRow(id string, l, above state.Line, in *rowInputs) row {
 	st := &s.st
@@ -81,7 +91,7 @@ func (s *session) newRow(id string, l, above state.Line, in *rowInputs) row {
 	out.Literal, out.Summary = markup.IsLiteral(l.Record), in.thread
 	out.Summary.Participants = oneLine(in.thread.Participants)
 	if day := s.date(l.At(), "Monday, 2 January"); above.Time == 0 || day != s.date(above.At(), "Monday, 2 January") {
-		out.Day = day
+		out.Day, out.Date = day, l.At().In(s.chat.Location()).Format(time.DateOnly)
 	}
 	switch {
 	case l.Seq == 0 && l.Text() == welcome:
@@ -127,10 +137,7 @@ func (s *session) newRow(id string, l, above state.Line, in *rowInputs) row {
 	if s.isPinned(l.Seq) {
 		out.Pinned, out.Continued = true, false // The mark is beside the author's name.
 	}
-	for _, one := range st.Reactions(l) {
-		names := oneLine(st.Reactors(one, st.Profiles.Name))
-		out.Reactions = append(out.Reactions, reaction{one, st.HasReacted(l, one.Emoji), names})
-	}
+	out.Reactions, out.Linked = s.reactions(l), s.linkPreviews(l)
 	out.Files = s.attachments(l)
 	if file, ok := l.Fields.File(); ok {
 		out.File = newAttachment(st.Active, st.User, l.Seq, file)

@@ -238,7 +238,8 @@ func isWholeMessage(e client.Event) bool {
 func (s *session) updatePage(now activity) {
 	walks := s.sent.window.walks
 	s.sendFrame()
-	if now.isInteractive() || s.sent.window.walks != walks { // A frame that only adds rows leaves this to the next tick.
+	// A frame that only adds rows without links leaves this to the next tick.
+	if now.isInteractive() || s.sent.window.walks != walks || s.sent.window.bottom.MayHaveLinks() {
 		s.chat.Maintain()
 	}
 }

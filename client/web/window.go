@@ -36,7 +36,7 @@ type preferences struct {
 	zone            *time.Location
 }
 
-// rowInputs is everything that a row is rendered from, except its files and the further parts of a long message.
+// rowInputs is everything that a row is rendered from, except files, previews and the further parts of a long message.
 type rowInputs struct {
 	line, above, quoted     comms.Record
 	profile                 people.Profile // of the author
@@ -60,6 +60,7 @@ type sentRow struct {
 // windowInputs is everything except the room's lines that decides which rows the page has, and how they look.
 type windowInputs struct {
 	threadPages           *state.ThreadPage // identifies the slice, which every change replaces
+	previews              *state.LinkPreviews
 	view                  state.View
 	own, marker, expanded uint64
 	profiles              uint64 // people.Cache.Version
@@ -119,7 +120,7 @@ func (s *session) renderRows() (older, newer bool) {
 	inputs := windowInputs{
 		view: r.View, profiles: s.st.Profiles.Version(), own: r.Own, marker: r.Marker, expanded: s.viewport.expanded, hasNew: r.New > 0,
 		accounts: len(s.st.Owned), screenRows: s.viewport.screenRows(), resumeRows: s.viewport.resumeRows, pinChanges: s.pins.changes,
-		isGroup:     r.IsGroup(),
+		isGroup: r.IsGroup(), previews: s.st.Previews,
 		preferences: preferences{strings.Join(s.st.Personal.Ignored(), " "), s.chat.Config().Text(), s.chat.Location()},
 	}
 	_, inputs.holeEnd, _ = r.Hole()
@@ -198,6 +199,9 @@ func (s *session) renderRow(r *state.Room, i int) {
 	}
 
 	sent, hash := w.rows[key], s.hashInputs(&in, r.Parts(l), r.Files(l))
+	for _, preview := range s.linkPreviews(l) {
+		hash = hash*31 + maphash.Comparable(s.handler.seed, preview)
+	}
 	if hash != sent.inputs {
 		id, aboveID := key.id(), ""
 		if w.hasBottom {

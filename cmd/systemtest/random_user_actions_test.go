@@ -50,6 +50,8 @@ func userActions() []userAction {
 		{"edit: Up", 1, func(u *user) bool { return !u.phone && inputIsFree(u) }, andWrite((*user).editLast)},
 		{"emoji", 1, nil, andWrite((*user).pickEmoji)},
 		{"format", 1, nil, andWrite((*user).writeBold)},
+		{"paste", 1, nil, andWrite((*user).pasteRichText)},
+		{"share", 1, nil, andWrite((*user).share)},
 		{"cancel", 1, hasContext, (*user).cancel},
 		{"attach", 2, notEditing, andWrite((*user).attach)},
 		{"mentions", 3, nil, (*user).receiveMentions},
@@ -151,7 +153,7 @@ func (u *randomUser) pickMessage(selector string) uint64 {
 	u.awaitConnection()
 	var seqs []uint64
 	script := fmt.Sprintf("$$(%q).slice(-4).map(e => +e.closest('[data-seq]').dataset.seq)",
-		"#rows article"+selector+":not(:has(.file, .reference))")
+		"#rows article"+selector+":not(:has(.file, .reference, a[rel]))")
 	if len(u.room.sent) > 0 || u.room.name == "general" {
 		u.expect("the room's messages", "$('#rows article')")
 	}

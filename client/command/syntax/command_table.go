@@ -55,6 +55,7 @@ func CommandGroups() []CommandGroup {
 			{Name: "edit", Args: "[#NUMBER] TEXT", Does: "edit one of your messages", Needs: NeedsRoom},
 			{Name: "delete", Args: "[#NUMBER]", Does: "delete a message", Needs: NeedsRoom},
 			{Name: "react", Also: []string{"+"}, Args: "[#NUMBER] :EMOJI", Does: ReactsTo, Needs: NeedsRoom},
+			{Name: "share", Args: "[#NUMBER] NAME or #ROOM [TEXT]", Does: "post a link to a message", Needs: NeedsScreen},
 			{Name: "pin", Args: "[#NUMBER]", Does: "pin a message", Needs: NeedsRoom},
 			{Name: "unpin", Args: "#NUMBER", Does: "unpin a message", Needs: NeedsRoom},
 			{Name: "upload", Args: "[#NUMBER] PATH...", Does: "share files", Needs: NeedsRouter},

@@ -129,13 +129,13 @@ export async function writeClipboard(text) {
 
 /**
  * @param {string} command
- * @param {boolean} hasName whether the user has typed a name into it, which can lead to a question
+ * @param {boolean} hasText whether the user has typed a name or a comment into it, which the outbox must keep
  */
-function runFromDialog(command, hasName = false) {
+function runFromDialog(command, hasText = false) {
 	if (!state.online && !placeIn(command)) return showOffline() // The dialog stays, with what the user has typed.
 	closeList()
 	if (placeIn(command)) openWith(newEntry(state, command))
-	else if (hasName) post({...newEntry(state, command), command: true})
+	else if (hasText) post({...newEntry(state, command), command: true})
 	else run(command)
 }
 
@@ -187,9 +187,9 @@ dialog.addEventListener('submit', e => {
 	const form = closest(e.target, 'form')
 	if (!state.online) return showOffline()
 	if (!form || form.dataset.confirm && !confirm(form.dataset.confirm)) return
-	const fields = [...form.querySelectorAll('input')].map(field => field.value)
+	const fields = [...form.querySelectorAll('select'), ...form.querySelectorAll('input')].map(field => field.value)
 	const value = fields.join(form.matches('.hours') ? '-' : ' ')
 	if (form.dataset.send) send({do: form.dataset.send, text: `${form.dataset.text} ${value}`})
-	else runFromDialog(`${form.dataset.run} ${value}`, form.dataset.run === '/member')
+	else runFromDialog(`${form.dataset.run} ${value}`, /^\/(member|share)/.test(form.dataset.run ?? ''))
 	releasePanel()
 })

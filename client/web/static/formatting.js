@@ -1,4 +1,5 @@
 // The formatting buttons and keys, which write the markup of comms/textformat.
+import {isCommand} from './commands.js'
 import {$, closest, input} from './dom.js'
 
 const fence = '```'
@@ -70,6 +71,31 @@ function continueList(e) {
 	else replace(selectionStart, selectionEnd, next, next.length, 0)
 }
 
+/** Some browsers offer the HTML even for Ctrl-Shift-V. */
+let pastesPlain = false
+
+/** @param {ClipboardEvent} e inserts the plain text, which is then replaced, so that Undo returns to it */
+async function pasteMarkdown(e) {
+	const html = e.clipboardData?.getData('text/html')
+	const plain = e.clipboardData?.getData('text/plain').replace(/\r\n?/g, '\n')
+	const before = input.value.slice(0, input.selectionStart)
+	const after = input.value.slice(input.selectionEnd)
+	if (!html || !plain || pastesPlain || isInCodeBlock() || isCommand(before + plain)) return
+	await new Promise(pasted => setTimeout(pasted))
+	let text = await import('./paste.js').then(module => module.markdownOf(html, plain)).catch(() => plain)
+	const hasMovedOn = input.value !== before + plain + after || document.activeElement !== input
+	if (text === plain || hasMovedOn) return
+	if (text.includes('\n')) text = (/.$/.test(before) ? '\n' : '') + text + '\n' // Blocks need lines of their own.
+	replace(before.length, before.length + plain.length, text, text.length, 0)
+}
+
+input.addEventListener('paste', pasteMarkdown)
+document.addEventListener('keydown', e => {
+	pastesPlain = e.shiftKey && (e.ctrlKey || e.metaKey)
+})
+document.addEventListener('keyup', () => {
+	pastesPlain = false
+})
 input.addEventListener('beforeinput', continueList)
 $('add-format').addEventListener('click', () => {
 	$('formats').hidden = !$('formats').hidden

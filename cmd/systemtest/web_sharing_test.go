@@ -1,0 +1,179 @@
+package systemtest
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"positivity-exchange/comms"
+	"positivity-exchange/comms/linktext"
+	"positivity-exchange/resources/testlevel"
+)
+
+// seePreviews waits until the room has exactly the previews with these texts.
+func (p *tab) seePreviews(texts string) {
+	p.t.Helper()
+	p.await(fmt.Sprintf("$$('#rows .linked > :last-child').map(e => e.textContent).join(' ') === %q", texts))
+}
+
+// TestLongWebPreviewAccess has two users of one gateway read the same links, in open pages and after a reload.
+func TestLongWebPreviewAccess(t *testing.T) {
+	testlevel.Long(t)
+	t.Parallel()
+	const board = "board~k3f9q2x7"
+	c := startTeam(t, t.TempDir(), []string{"s1"})
+	url, chromium, ctx := startWeb(t, c.dir, c.router).addr("url"), startChromium(t), t.Context()
+	ada := registerUsers(t, c.router, "ada")["ada"]
+	drainEvents(ada)
+	mia, otto := chromium.signUp(url, "mia"), chromium.signUp(url, "otto")
+	c.must(ada.Create(ctx, board, ""))
+	first, second := postAll(t, ada, board, "first"), postAll(t, ada, board, "second")
+	c.must(ada.Invite(ctx, "mia", board))
+	// A message's links are fetched in order, so the last preview shows that the shard has decided about the others.
+	postAll(t, ada, "general", strings.Join([]string{
+		linktext.Permalink(url, board, first), linktext.Permalink("", board, second),
+		linktext.Permalink(url, "random", postAll(t, ada, "random", "public")),
+	}, " "))
+
+	for _, step := range []struct {
+		name      string
+		apply     func() error
+		mia, otto string
+	}{
+		{"outsider beside a member", func() error { return nil }, "first second public", "public"},
+		{"edit", func() error { return ada.Edit(ctx, board, first, "**edited**") }, "edited second public", "public"},
+		{"deletion", func() error { return ada.Delete(ctx, board, second) }, "edited public", "public"},
+		{"invitation", func() error { return ada.Invite(ctx, "otto", board) }, "edited public", "edited public"},
+		{"removal", func() error { return ada.SetFact(ctx, board, comms.Fact{Key: "role.mia"}) }, "public", "edited public"},
+		{"expiry", func() error {
+			err := ada.SetFact(ctx, board, comms.Fact{Key: comms.FactKeeps, Value: "1000"})
+			await(t, "the messages to expire", func() bool {
+				page, _ := ada.History(ctx, comms.History{Room: board, From: 1, Limit: 1})
+				return page.First > first
+			})
+			otto.reload() // An open page takes until its next refresh; see TestPreviewIsRefreshed.
+			return err
+		}, "public", "public"},
+	} {
+		t.Log(step.name)
+		c.must(step.apply())
+		for page, want := range map[*tab]string{mia: step.mia, otto: step.otto} {
+			page.seePreviews(want)
+			page.reload()
+			page.seePreviews(want)
+		}
+	}
+}
+
+// shortcut presses Ctrl and a key, for which the browser runs an editing command.
+func (p *tab) shortcut(key string, modifiers int) {
+	event := params{"type": "rawKeyDown", "key": key, "windowsVirtualKeyCode": strings.ToUpper(key)[0], "modifiers": withCtrl | modifiers}
+	p.do("Input.dispatchKeyEvent", event)
+	event["type"] = "keyUp"
+	p.do("Input.dispatchKeyEvent", event)
+}
+
+// paste copies the two forms of a text to the clipboard, and pastes it.
+func (p *tab) paste(html, plain string, modifiers int) {
+	p.eval(fmt.Sprintf(`document.addEventListener('copy', e => {
+		e.preventDefault()
+		e.clipboardData.setData('text/html', %q)
+		e.clipboardData.setData('text/plain', %q)
+	}, {once: true})`, html, plain))
+	p.shortcut("c", 0)
+	p.shortcut("v", modifiers)
+}
+
+func checkPasting(t *testing.T, p *tab) {
+	const plain = "plain\ntext"
+	seeInput := func(want string) { p.await(fmt.Sprintf("$('#input').value === %q", want)) }
+	for html, want := range map[string]string{
+		`<style>td{color:red}</style><table><tr><td style="color:red">a|b<td>c<br>d<tr><td><td>2</table>`: "| a\\|b | c d |\n| --- | --- |\n|  | 2 |",
+		`<table><tr><td colspan=2>a<td rowspan=2>b<tr><td>c<td>d</table>`:                                 "| a |  | b |\n| --- | --- | --- |\n| c | d |  |",
+		"<p>See <a href='https://example.org/a_(b)'>the <b>plan</b> </a>now</p>\n<p><code>x</code></p>":   "See [the **plan**](https://example.org/a_%28b%29) now\n\n`x`",
+		"<ol start=3>\n<li>a\n<ul><li><p>b</p></ul><li><i>c</i></ol>":                                     "3. a\n  - b\n4. _c_",
+		`<b id=docs-internal-guid-1><ul><li><p>a</p></li><ul><li>b</ul><li>c</ul></b>`:                    "- a\n  - b\n- c",
+		"Run<pre><code class=language-go>if a {\n\n\tb(&lt;-c)<br>}\n</code></pre>it":                     "Run\n```go\nif a {\n\n\tb(<-c)\n}\n```\nit",
+		`<script>a()</script><img src=missing onerror=a()><a href="javascript:a()">b</a> <code>c</code>`:  "b `c`",
+		`<div><span>code from</span></div><div><b>an editor</b></div>`:                                    plain,
+		`<table><tr><td>one cell</table>`:                                                                 plain,
+	} {
+		got := p.eval(fmt.Sprintf("import('./paste.js').then(m => m.markdownOf(%q, %q))", html, plain))
+		if got != want {
+			t.Errorf("%s is pasted as %q, want %q", html, got, want)
+		}
+	}
+	const cells, tabs = "<table><tr><td>Region<td>Errors<tr><td>Europe<td>12</table>", "Region\tErrors\nEurope\t12"
+	const table = "\n| Region | Errors |\n| --- | --- |\n| Europe | 12 |\n"
+	p.typeText("Today:")
+	p.paste(cells, tabs, 0)
+	seeInput("Today:" + table)
+	p.shortcut("z", 0)
+	seeInput("Today:" + tabs)
+	p.shortcut("a", 0)
+	p.paste(cells, tabs, withShift)
+	p.paste(cells, tabs, 0)
+	seeInput(tabs + table)
+	p.shortcut("a", 0)
+	p.paste(cells, tabs, 0)
+	seeInput(table[1:])
+	p.press("Enter", 0)
+	p.see("#rows th", "Errors")
+}
+
+func TestLongWebWritingAndSharing(t *testing.T) {
+	testlevel.Long(t)
+	t.Parallel()
+	axe, c := loadAxe(t), startTeam(t, t.TempDir(), []string{"s1"})
+	p := startChromium(t).signUp(startWeb(t, c.dir, c.router).addr("url"), "ada")
+	p.eval(axe + ";0")
+	noor := registerUsers(t, c.router, "noor")["noor"]
+	drainEvents(noor)
+	checkPasting(t, p)
+
+	const code = "// Retry up to three times.\nfor i := range 3 {\n\tlog.Print(\"attempt <b>\", i)\n}"
+	seq := postAll(t, noor, "general", "```go\n"+code+"\n```", "Still open:\n- the alert\n  - and its runbook\n- the notes")
+	c.must(noor.React(t.Context(), "general", seq, "🎉"))
+	p.see("pre .keyword", "range")
+	if got := p.eval("getSelection().selectAllChildren($('#rows pre')); getSelection().toString()"); got != code {
+		t.Errorf("the code is copied as %q, want %q", got, code)
+	}
+	p.click("#rows .text", "Still open")
+	p.click("[data-panel=message]", "")
+	p.see("dialog .hint", "noor")
+	checkView(t, p, "reactions")
+	p.click("[data-do=close]", "")
+
+	p.say("/private launch")
+	p.see("#start", "#launch")
+	p.say("We ship on **Monday** at nine, unless the error rate in Europe is still above one percent.")
+	p.seeStored("Monday")
+	p.say("/share noor for you")
+	p.see("#notice", "private")
+	await(t, "the link in a new conversation", func() bool {
+		facts, _ := noor.Facts(t.Context(), "@noor")
+		return strings.Contains(fmt.Sprint(facts), "ada+noor")
+	})
+	p.click("#rows .text", "Monday")
+	p.click("[data-panel=message]", "")
+	p.click("[data-panel=share]", "")
+	p.see("dialog", "is private")
+	p.eval("$('dialog select').value = '#general'")
+	p.click("dialog form input", "")
+	p.typeText("The date is set")
+	checkView(t, p, "share")
+	p.press("Enter", 0)
+	p.see("#notice", "#general")
+	p.click("#rooms a", "general")
+	p.see(".linked", "ship on Monday")
+	checkView(t, p, "reading")
+
+	p.click(".divider button", "")
+	p.see("dialog form", "Go")
+	checkView(t, p, "date")
+	p.click("dialog form button", "")
+	p.see("[data-target]", "")
+	p.click(".linked", "")
+	p.see("#header", "launch")
+	p.see("[data-target]", "Monday")
+}
