@@ -66,3 +66,27 @@ func TestTypedPathsAcceptWhatTerminalsPaste(t *testing.T) {
 		}
 	}
 }
+
+func FuzzUploadArguments(f *testing.F) {
+	dir := f.TempDir()
+	for _, name := range []string{"a", "a b", "c -- d"} {
+		if err := os.WriteFile(filepath.Join(dir, name), nil, 0o600); err != nil {
+			f.Fatal(err)
+		}
+	}
+	examples := map[string]string{ // the paths, and then the comment
+		"a b": "a b|", "a 'a b'": "a|'a b'|", `a\ b a -- it's -- fine`: `a\ b|a|it's -- fine`, "a b -- hi": "a b|hi",
+		"c -- d": "c -- d|", "a 'c -- d' -- hi": "a|'c -- d'|hi", "no such file": "no such file|", "a typo": "a|typo|", "a --": "a|",
+	}
+	for args := range examples {
+		f.Add(args)
+	}
+	f.Fuzz(func(t *testing.T, args string) {
+		t.Chdir(dir)
+		paths, comment := splitArguments(args)
+		got := strings.Join(append(paths, comment), "|")
+		if want, isExample := examples[args]; len(paths) == 0 || (isExample && got != want) {
+			t.Errorf("%q is split into %q, want %q", args, got, want)
+		}
+	})
+}

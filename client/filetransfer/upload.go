@@ -52,7 +52,7 @@ func UploadPaths(ctx context.Context, s *client.Session, room, args string, prog
 }
 
 // typedPath matches one of several paths, as a terminal inserts them for dragged files.
-var typedPath = regexp.MustCompile(`(?:'[^']*'|"[^"]*"|\\.|\S)+`)
+var typedPath = regexp.MustCompile(`'(?:[^']|'\\'')*'|"[^"]*"|(?:\\.|\S)+`)
 
 // splitArguments parses the arguments of /upload. A single path needs no quotes, whatever it contains.
 func splitArguments(args string) (paths []string, comment string) {
@@ -63,9 +63,15 @@ func splitArguments(args string) (paths []string, comment string) {
 	if exists(args) {
 		return []string{args}, ""
 	}
-	list, comment, _ := strings.Cut(args+" ", " -- ")
-	list = strings.TrimSpace(list)
-	paths = typedPath.FindAllString(list, -1)
+	list := args
+	for _, at := range typedPath.FindAllStringIndex(args, -1) {
+		word := args[at[0]:at[1]]
+		if word == "--" && paths != nil {
+			list, comment = strings.TrimSpace(args[:at[0]]), args[at[1]:]
+			break
+		}
+		paths = append(paths, word)
+	}
 	if exists(list) || !slices.ContainsFunc(paths, exists) {
 		paths = []string{list}
 	}

@@ -123,11 +123,11 @@ func (u *randomUser) writeAndSend() {
 		r.editing = nil
 		return
 	}
-	for _, name := range r.files {
-		r.sent = append(r.sent, &userMessage{file: name, replyTo: r.replyTo, uploads: true})
+	for i, name := range r.files {
+		r.sent = append(r.sent, &userMessage{file: name, replyTo: r.replyTo, uploads: true, attached: i})
 	}
 	if r.draft != "" {
-		r.sent = append(r.sent, &userMessage{text: strings.TrimRight(r.draft, " "), replyTo: r.replyTo, uploads: r.files != nil})
+		r.sent = append(r.sent, &userMessage{text: strings.TrimRight(r.draft, " "), replyTo: r.replyTo, uploads: r.files != nil, attached: len(r.files)})
 	}
 	r.draft, r.files, r.replyTo = "", nil, 0
 }
@@ -153,7 +153,7 @@ func (u *randomUser) pickMessage(selector string) uint64 {
 	u.awaitConnection()
 	var seqs []uint64
 	script := fmt.Sprintf("$$(%q).slice(-4).map(e => +e.closest('[data-seq]').dataset.seq)",
-		"#rows article"+selector+":not(:has(.file, .reference, a[rel]))")
+		"#rows article"+selector+":not(:has(> .text > :is(.file, small:first-child), .reference, a[rel]))")
 	if len(u.room.sent) > 0 || u.room.name == "general" {
 		u.expect("the room's messages", "$('#rows article')")
 	}

@@ -18,6 +18,7 @@ type userMessage struct {
 	replyTo    uint64
 	inThread   bool   // the room does not display it
 	uploads    bool   // it is a file or a caption, so later messages may overtake it
+	attached   int    // number of earlier files that belong to it
 	seq        uint64 // 0 until the message has been found in storage
 }
 
@@ -28,6 +29,9 @@ func (m *userMessage) String() string {
 	}
 	if m.replyTo != 0 {
 		description += fmt.Sprint(" as a reply to ", m.replyTo)
+	}
+	if m.attached > 0 {
+		description += fmt.Sprint(" with ", m.attached, " files")
 	}
 	if m.inThread {
 		description += " in its thread"
@@ -108,7 +112,7 @@ func (u *randomUser) compareRoom(r *userRoom) (differences []string) {
 			continue
 		}
 		to, text, _ := record.Answer()
-		got := &userMessage{text: text, replyTo: to.Seq, inThread: record.Fields.InThread()}
+		got := &userMessage{text: text, replyTo: to.Seq, inThread: record.Fields.InThread(), attached: len(record.Fields.Files())}
 		if file, ok := record.Fields.File(); ok {
 			got.text, got.file = "", file.Name
 			if file.SHA256 != fmt.Sprintf("%x", sha256.Sum256(fileContent(file.Name))) {

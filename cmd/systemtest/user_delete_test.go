@@ -94,6 +94,8 @@ func deleteAda(t *testing.T, router string, secret ...string) (key string) {
 		must(err)
 		_, err = ada.PostRecord(file)
 		must(err)
+		_, err = ada.SendRecord(ctx, client.Pending{Room: room, Content: adaPrefix + " comment", AfterFile: file.ID})
+		must(err)
 	}
 	must(bob.Join(ctx, "garden", nil))
 	answer, err := bob.Send(ctx, "garden", "ada #2: yes, ada")
