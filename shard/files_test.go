@@ -92,3 +92,28 @@ func TestSweepRemovesOnlyOldUnreferencedFiles(t *testing.T) {
 	}))
 	sweep("a closed room", true, false, "recent", "reuploaded")
 }
+
+func TestMessageWithFilesPushesOnce(t *testing.T) {
+	t.Parallel()
+	files := filestore.Dir{Path: t.TempDir()}
+	rig := newPushRig(t, func(opts *Options) { opts.Log = &logWithFiles{Log: opts.Log, files: files} })
+	const room = "ada+bob"
+	ada, file := loginAccount(t, rig.addr, "ada"), comms.File{Name: "a.txt", Size: 1, SHA256: strings.Repeat("0", 64)}
+	ada.join(room, nil)
+	var calls []comms.Call
+	for _, m := range []comms.SendMessage{
+		{Room: room, ID: "1", Content: file.Content(), File: file},
+		{Room: room, ID: "2", Content: file.Content(), File: file, AfterFile: "1"},
+		{Room: room, ID: "3", Content: "the comment", AfterFile: "2"},
+	} {
+		if err := files.Put(t.Context(), filestore.KeyOf(room, "ada", m.ID, file.SHA256), 1, strings.NewReader("x")); err != nil {
+			t.Fatal(err)
+		}
+		ada.send(m)
+		calls = append(calls, awaitPush(t, rig.calls))
+		got, err := rig.server.revalidatePushes(t.Context(), "bob", calls)
+		if err != nil || len(got) != 1 || got[0].Text != m.Content {
+			t.Errorf("after record %s: %+v, %v, want only %q", m.ID, got, err, m.Content)
+		}
+	}
+}

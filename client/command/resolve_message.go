@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"positivity-exchange/client/command/syntax"
-	"positivity-exchange/client/markup"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/linktext"
@@ -140,5 +139,9 @@ func (r Resolver) describeAction(command string, l state.Line) string {
 	if at.Format(time.DateOnly) != r.State.Now.In(r.Zone).Format(time.DateOnly) {
 		layout = "2 Jan 2006"
 	}
-	return fmt.Sprintf("%s %s message of %s, %s", verb, whose, at.Format(layout), quote(l.Text())+markup.FilesNote(l.Record))
+	what := quote(l.Text())
+	if r.State.Current().Files(l) != nil {
+		what += " with its files"
+	}
+	return fmt.Sprintf("%s %s message of %s, %s", verb, whose, at.Format(layout), what)
 }

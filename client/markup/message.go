@@ -25,10 +25,11 @@ func Excerpt(r comms.Record, limit int) string {
 	return strings.ReplaceAll(text, "\n", " ") + FilesNote(r)
 }
 
-// FilesNote returns what follows the text of a message where its files are not displayed, such as " [+3 files]".
+// FilesNote returns what follows the text of a comment where its files are not displayed, such as " [+3 files]".
 func FilesNote(r comms.Record) string {
+	_, isFile := r.Fields.File()
 	switch n := len(r.Fields.Files()); {
-	case n == 0 || r.Fields.ChangesMessages():
+	case n == 0 || isFile || r.Fields.ChangesMessages():
 		return ""
 	case n == 1:
 		return " [+1 file]"

@@ -38,6 +38,7 @@ To follow several rooms, repeat --room. Each line then begins with the room's na
   taken             true if the author was a guest, and an account with the guest's name was registered later
   answers           in a reply, the number of the original message. The "content" of a reply begins with the original message's author and number
   in_thread         true if the reply is displayed only in its thread; px send --in-thread replies there
+  files             the numbers of the earlier files that form one message with this comment or file
   changed           "edited" or "deleted", if the message was changed after it was posted
   reactions         for each emoji, the users who reacted with it. The names of guests end with "?"
   part, parts       for a message over 16 KiB: the number of this part, and the total number of parts

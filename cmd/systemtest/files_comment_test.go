@@ -10,6 +10,7 @@ import (
 	"positivity-exchange/client/state"
 	"positivity-exchange/cmd/internal/released"
 	"positivity-exchange/comms"
+	"positivity-exchange/resources/testlevel"
 )
 
 // postWithFiles posts files and a comment as one message, and returns the comment's first record.
@@ -113,5 +114,68 @@ func TestCommentWithFilesInCurrentAndReleasedTerminals(t *testing.T) {
 	current.line("/delete")
 	for _, w := range []*pane{old, current} {
 		w.see("no file", func(screen string) bool { return !strings.Contains(screen, "[file]") })
+	}
+}
+
+// TestLongWebFileListAccess has a member and an outsider, on one gateway, ask for the same room's files.
+func TestLongWebFileListAccess(t *testing.T) {
+	testlevel.Long(t)
+	t.Parallel()
+	const board = "board~k3f9q2x7"
+	c := startTeam(t, t.TempDir(), []string{"s1"})
+	url, chromium, ctx := startWeb(t, c.dir, c.router).addr("url"), startChromium(t), t.Context()
+	pages := map[string]*tab{"mia": chromium.signUp(url, "mia"), "otto": chromium.signUp(url, "otto")}
+	ada := registerUsers(t, c.router, "ada")["ada"]
+	c.must(errors.Join(ada.Create(ctx, board, ""), ada.Join(ctx, board, nil)))
+	file := shareFile(t, ada, board, []byte("plans"))
+	other := postWithFiles(t, ada, client.Pending{Room: board, Content: "other"}, comms.Answer{}, "b.bin")
+	drainEvents(ada)
+	for range 300 { // The first page of history then has the comment, but not its file.
+		_, err := ada.Post(board, "in between")
+		c.must(err)
+	}
+	_, err := ada.SendRecord(ctx, client.Pending{Room: board, Content: "the comment", AfterFile: file.ID})
+	c.must(err)
+	invite := func(user string) {
+		c.must(ada.Invite(ctx, user, board))
+		pages[user].see("#rooms a", "board")
+	}
+	invite("mia")
+	pages["mia"].click("#rooms a", "board")
+	pages["mia"].see("#rows .files", "a.bin")
+	pages["mia"].say("/files")
+	pages["mia"].see("#search", "2 found")
+
+	for _, step := range []struct {
+		name      string
+		apply     func()
+		mia, otto string
+	}{
+		{"outsider beside a member", func() {}, "b.bin,a.bin", ""},
+		{"deletion", func() { c.must(ada.Delete(ctx, board, other.Seq)) }, "a.bin", ""},
+		{"removal", func() { c.must(ada.SetFact(ctx, board, comms.Fact{Key: "role.mia"})) }, "", ""},
+		{"invitation", func() { invite("otto") }, "", "a.bin"},
+		{"expiry", func() {
+			c.must(ada.SetFact(ctx, board, comms.Fact{Key: comms.FactKeeps, Value: "1000"}))
+			await(t, "the file to expire", func() bool {
+				page, _ := ada.History(ctx, comms.History{Room: board, From: 1, Limit: 1})
+				return page.First > file.Seq
+			})
+		}, "", ""},
+	} {
+		t.Log(step.name)
+		step.apply()
+		for user, want := range map[string]string{"mia": step.mia, "otto": step.otto} {
+			p := pages[user]
+			p.eval(`void $('[data-do=close-search]').click()`)
+			p.click("[data-do=search]", "")
+			p.typeText("has:file")
+			p.see(`#search-body:has([data-query="has:file"])`, "found")
+			p.await(fmt.Sprintf(`String($('#search-body').textContent.match(/\w\.bin/g) ?? '') === %q`, want))
+			thumbnail := fmt.Sprintf("files/%s/%d?user=%s&preview", board, file.Seq, user)
+			if got := p.eval(fmt.Sprintf("fetch(%q).then(r => r.ok)", thumbnail)); got != fmt.Sprint(want != "") {
+				t.Errorf("%s: %s can fetch the thumbnail: %s", step.name, user, got)
+			}
+		}
 	}
 }

@@ -81,6 +81,9 @@ func TestLongFilesSurviveBackupAndMoveToJetStream(t *testing.T) {
 	}
 	wantFile := func(seq string, want []byte) {
 		t.Helper()
+		if out, _ := mustPx(t, 0, "tail", "--router", router, "--no-follow", "--json", "go"); !strings.Contains(out, `"files":[2]`) {
+			t.Errorf("the caption does not list its file:\n%s", out)
+		}
 		if got, _ := mustPx(t, 0, "get", "--router", router, "go", seq); got != string(want) {
 			t.Fatalf("message %s has %d bytes that differ from the %d sent", seq, len(got), len(want))
 		}

@@ -188,8 +188,8 @@ func TestLongWebPlaysRecordingsAndGroupsPictures(t *testing.T) {
 	p.eval(`const {open} = XMLHttpRequest.prototype
 		XMLHttpRequest.prototype.open = function (method, url) { open.call(this, method, url.replace(/.*lost.txt/, 'missing')) }; 0`)
 	p.say("a caption outlives its first file")
-	p.seeStored("kept.txt")
-	p.see("#rows .text", "a caption outlives its first file")
+	p.seeStored("a caption outlives its first file")
+	p.see("#rows .files", "kept.txt")
 
 	const shift = 8
 	for _, line := range []string{"9. nine", "ten", "", "  - dash", ""} {

@@ -74,8 +74,8 @@ func TestLongWebTextWaitsForItsRoom(t *testing.T) {
 	p.say("the caption")
 	p.see(".unsent:not(.failed)", "the caption")
 	reconnect()
-	p.seeStored("report.txt")
-	p.await("$('#rows .reply.continued .file')")
+	p.seeStored("the caption")
+	p.await("$('#rows .reply .files .file')")
 
 	t.Log("an edit keeps the indentation, and survives a lost connection")
 	p.click("#rows .text", "question")

@@ -27,6 +27,9 @@ func (room Room) Threads(ctx context.Context, first, last uint64, deadline time.
 	threads := links.threads(first, last)
 	for root, replies := range threads {
 		threads[root] = slices.DeleteFunc(replies, func(seq uint64) bool { return isAttached[seq] })
+		if len(threads[root]) == 0 { // The comment was indexed after room.Last was read.
+			delete(threads, root)
+		}
 	}
 	return threads, err
 }
