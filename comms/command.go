@@ -169,6 +169,9 @@ type SearchRoom struct {
 	// Thread replaces Text and Words: it selects the replies in the thread that contains the message with this sequence
 	// number. It excludes Also. Older servers ignore it, and then leave SearchPage.Root 0.
 	Thread uint64 `json:"thread,omitempty"`
+	// Followed replaces Text, Words and Thread: it selects the threads that the user follows, in the order of their
+	// newest replies, for SearchPage.Followed. Older servers ignore it.
+	Followed bool `json:"followed,omitempty"`
 }
 
 // WordQuery makes a SearchRoom a word search. A record matches if it meets all conditions except Literal. It also

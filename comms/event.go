@@ -163,6 +163,8 @@ type SearchPage struct {
 	// older than the record at From: the records that remain to be searched are no newer than Time.
 	Also []SearchPage `json:"also,omitempty"`
 	Root uint64       `json:"root,omitempty"` // the root of the thread that SearchRoom.Thread selects
+
+	Followed []FollowedThread `json:"followed,omitempty"` // replaces Records if SearchRoom.Followed is set
 }
 
 // HistoryCut notifies a client that the room's stream continues at At+1. If the client has seen later records,

@@ -8,6 +8,7 @@ import (
 	"unicode"
 
 	"positivity-exchange/comms/dnd"
+	"positivity-exchange/comms/later"
 	"positivity-exchange/comms/setting"
 )
 
@@ -45,6 +46,7 @@ var factRules = map[string]factRule{
 	FactTimeZone:     {isPersonal: true, value: func(f Fact) error { return checkTimeZone(f.Value) }},
 	FactUnread:       {isPersonal: true, value: checkUnreadMark, ending: CheckRoomName},
 	FactVisit:        {isPersonal: true, value: checkClientState},
+	later.Prefix:     {isPersonal: true, value: checkLater},
 }
 
 // ruleFor returns the rule for a key, and what follows the key's prefix.
@@ -219,6 +221,14 @@ func checkThreadChoice(f Fact) error {
 		return errorf(CodeBadField, `%q must be named "follow.ROOM.ROOT", and be "yes:SEQ" or "no:SEQ"`, truncateForError(f.Key))
 	}
 	return nil
+}
+
+func checkLater(f Fact) error {
+	entry, ok := later.Parse(f.Key, cmp.Or(f.Value, later.Entry{}.Value()))
+	if !ok {
+		return errorf(CodeBadField, `%q must be named "later.ROOM.SEQ", and be "SENT:DUE:STAGE"`, truncateForError(f.Key))
+	}
+	return CheckRoomName(entry.Room)
 }
 
 func checkClientState(f Fact) error {

@@ -53,6 +53,13 @@ type Thread struct {
 	Older   int      `json:"older,omitempty"` // number of replies before those
 }
 
+// FollowedThread summarizes a thread. Its records have only the beginning of their texts, and no Fields.
+type FollowedThread struct {
+	Root    Record `json:"root"` // has no text if it is deleted or has expired
+	Newest  Record `json:"newest"`
+	Replies int    `json:"replies"`
+}
+
 // fieldAnswered is the field of a deletion's record that names the targets of the deleted replies. A deleted message has
 // no fields of its own, and the replies to it would otherwise leave their thread.
 const fieldAnswered = "answered"

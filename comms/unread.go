@@ -95,4 +95,6 @@ type UnreadItem struct {
 	Own     bool   `json:"own,omitempty"` // see Record
 	Time    int64  `json:"t"`
 	Text    string `json:"c"` // the beginning of the text
+
+	Thread uint64 `json:"thread,omitempty"` // like Root, but for every reply; 0 from older servers
 }

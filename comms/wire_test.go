@@ -74,7 +74,7 @@ func samples() (commands []Command, events []Event) {
 		SearchPage{Room: "go", Records: []Record{{Kind: KindMessage, Seq: 4, Epoch: 1, User: "ada", ID: "x.1", Time: 5, Content: "Lunch?"}}, From: 2, Time: 3, Epoch: 2, Tag: "t"},
 		SearchPage{Room: "go", Records: []Record{}, From: 1, Time: 3, Epoch: 2, Also: []SearchPage{{Room: "sales", Records: []Record{}, From: 1, Time: 4, Epoch: 1}}},
 		ThreadList{Room: "go", Threads: []Thread{{Root: 4, Replies: []uint64{7, 950}}}, To: 100, Head: 2000},
-		UnreadList{Room: "go", Rooms: []RoomUnread{{"go", 90, 90, Spans{{41, 60}}, []UnreadItem{{61, 61, 4, ReasonThread, "bob", true, 1766400000000, "yes"}}}}},
+		UnreadList{Room: "go", Rooms: []RoomUnread{{"go", 90, 90, Spans{{41, 60}}, []UnreadItem{{61, 61, 4, ReasonThread, "bob", true, 1766400000000, "yes", 4}}}}},
 		InvitationList{[]Invitation{{ID: "3f9c02b7e1", By: "eve", Uses: 5, Used: 1, Expires: 1700000000000, Suspended: "its author is blocked"}}, "t"},
 		Picture{Data: "iVBORw0K", Tag: "t"},
 		PeopleList{People: []Profile{{User: "ada", Operator: true}, {User: "bob", RecoveredBy: "ada", Recovered: 1700000000000}}, Tag: "t"},

@@ -2,9 +2,11 @@ package shard
 
 import (
 	"errors"
+	"strings"
 	"time"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/later"
 	"positivity-exchange/comms/server/fanout"
 	"positivity-exchange/shard/room"
 	"positivity-exchange/shard/roomlog"
@@ -112,6 +114,8 @@ func (p *partition) publish(r *openRoom, effect *room.Effect) {
 	}
 	if fact, _ := effect.Record.Fact(); fact.Key == comms.FactKeeps {
 		p.retention.next = time.Time{}
+	} else if strings.HasPrefix(fact.Key, later.Prefix) {
+		p.server.reminders[p.id].Store(0)
 	}
 	p.commits.event = room.AppendRecord(p.commits.event[:0], effect.Shown, p.server.opts.Accounts)
 	r.ring.Append(effect.Record.Seq, p.commits.event)

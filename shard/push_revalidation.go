@@ -10,6 +10,7 @@ import (
 
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/dnd"
+	"positivity-exchange/comms/later"
 	"positivity-exchange/comms/server/accounts"
 	"positivity-exchange/membership"
 	"positivity-exchange/shard/push"
@@ -65,7 +66,9 @@ func (s *Server) revalidatePushes(ctx context.Context, user string, pending []co
 		rec, reader := room.HistoryRecord(&stored, s.opts.Accounts), s.reader(user)
 		isFollowed := call.Reason == comms.ReasonThread && reader.Heeds(rec)
 		isAddressed := isFollowed || reader.Reason(rec, directMembers(rooms[call.Room]) != nil) != ""
-		if isAddressed && !(rec.Fields.InThread() && push.IsSeen(personal.Set, call)) {
+		isSeen := rec.Fields.InThread() && push.IsSeen(personal.Set, call)
+		isReminder := call.Reason == later.Reason && !stored.IsDeleted()
+		if isReminder || (isAddressed && !isSeen) {
 			call.Text = previewOf(rec)
 			attached[call.Room] = append(attached[call.Room], rec.Fields.Files()...)
 			current = append(current, call)

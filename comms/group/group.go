@@ -47,12 +47,13 @@ func IsDirect(room string, settings roles.Settings) bool {
 }
 
 // Normalize returns the sorted members of the group that creator starts with others, who may include the creator and
-// duplicates. The error is a *comms.Error.
+// duplicates. A creator who names only herself gets a group of one, for her notes. The error is a *comms.Error.
 func Normalize(creator string, others []string) ([]string, error) {
 	members := append(slices.Clone(others), creator)
 	slices.Sort(members)
 	members = slices.Compact(members)
-	if len(members) < MinMembers || len(members) > MaxMembers {
+	isNotes := len(members) == 1 && len(others) > 0
+	if !isNotes && (len(members) < MinMembers || len(members) > MaxMembers) {
 		why := fmt.Sprintf("a group has %d to %d members, including you", MinMembers, MaxMembers)
 		if len(members) > MaxMembers {
 			why += "; create a private room for more"

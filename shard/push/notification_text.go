@@ -7,6 +7,7 @@ import (
 
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/group"
+	"positivity-exchange/comms/later"
 	"positivity-exchange/resources/textfile"
 )
 
@@ -55,6 +56,13 @@ func LinkedRoom(calls []comms.Call, withText bool) string {
 
 // notificationLine returns the line for one message. Without withText, it also hides the name of a private room.
 func notificationLine(call comms.Call, withText bool) string {
+	if call.Reason == later.Reason {
+		if !withText {
+			return "Reminder: a message from " + call.By
+		}
+		call.Reason = ""
+		return "Reminder: " + notificationLine(call, true)
+	}
 	isConversation := comms.RoomPeople(call.Room) != nil
 	isGroup := group.HasName(call.Room) && call.Title == ""
 	room := "#" + cmp.Or(call.Title, comms.RoomTitle(call.Room, call.User))

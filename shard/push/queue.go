@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/later"
 	"positivity-exchange/comms/roomlist"
 )
 
@@ -94,6 +95,9 @@ func (c *Queue) IsIdle(now time.Time) bool {
 // room list or has a saved read position for it, because a username may be a common word. Only a mention reaches
 // a user who has left the room.
 func Wants(facts map[string]string, call comms.Call) bool {
+	if call.Reason == later.Reason { // The user has asked for this message.
+		return true
+	}
 	if facts[comms.FactIgnored+call.By] != "" || facts[comms.FactNotify+call.Room] == "none" {
 		return false
 	}

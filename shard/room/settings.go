@@ -11,6 +11,7 @@ import (
 
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/group"
+	"positivity-exchange/comms/later"
 	"positivity-exchange/comms/roles"
 	"positivity-exchange/comms/roomlist"
 	"positivity-exchange/comms/setting"
@@ -126,6 +127,8 @@ func (f *Facts) checkSpace(fact comms.Fact) error {
 		return roomlist.ErrFull
 	case !isNew || f.countKind(kind+".") < limit:
 		return nil
+	case kind+"." == later.Prefix:
+		return &comms.Error{Code: comms.CodeTooMany, Message: fmt.Sprintf("Later holds at most %d messages; mark some as done", limit)}
 	case comms.IsPersonal(f.Room):
 		return &comms.Error{Code: comms.CodeTooMany, Message: fmt.Sprintf("an account can have at most %d settings of this kind; remove some first", limit)}
 	}
@@ -215,6 +218,25 @@ func (r *Room) DecideFact(person *Person, fact comms.Fact, targetRegistered bool
 	return true, nil
 }
 
+// Outcome is the result of SetBySystem.
+type Outcome struct {
+	IsStored bool // false after an error, or if nothing has changed
+	Err      error
+}
+
+// SetBySystem queues a change of a setting in the server's name. The channel must have room for the outcome.
+func (r *Room) SetBySystem(fact comms.Fact, outcome chan<- Outcome) {
+	var content string
+	q := r.systemRecord(nil, func() string {
+		if !r.facts.Closed() {
+			content = r.settingRecordContent(&Person{User: comms.NoticeUser}, fact, time.Time{})
+		}
+		return content
+	})
+	q.change.Answer = func(err error) { outcome <- Outcome{err == nil && content != "", err} }
+	r.queue = append(r.queue, q)
+}
+
 // settingRecordContent returns the content of the record that changes a setting, or "" if nothing would change.
 func (r *Room) settingRecordContent(person *Person, fact comms.Fact, now time.Time) (content string) {
 	if user, isRole := roles.UserOf(fact.Key); isRole {
@@ -223,7 +245,7 @@ func (r *Room) settingRecordContent(person *Person, fact comms.Fact, now time.Ti
 	if user, isEnd := strings.CutPrefix(fact.Key, comms.FactUntil); isEnd {
 		return r.facts.timeLimitRecordContent(user, fact.Value, now)
 	}
-	if r.facts.Set[fact.Key] == fact.Value {
+	if stored := r.facts.Set[fact.Key]; stored == fact.Value || later.IsOutdated(fact.Key, stored, fact.Value) {
 		return ""
 	}
 	if fact.Key == comms.FactVisit {

@@ -2,10 +2,13 @@ package searchindex
 
 import (
 	"context"
+	"slices"
 	"time"
 
+	"positivity-exchange/comms"
 	"positivity-exchange/comms/wordsearch"
 	"positivity-exchange/resources/ctxtime"
+	"positivity-exchange/shard/roomlog"
 )
 
 const (
@@ -149,4 +152,37 @@ func (r *reader) entries(ctx context.Context, number uint64) ([]entry, error) {
 		return nil, err
 	}
 	return r.loaded[number].entries, nil
+}
+
+// recordReader reads single records, and is fastest for neighbouring ones.
+type recordReader struct {
+	reader
+	deadline time.Time
+	current  []entry // the block of the last record that was read
+}
+
+// record returns a record, or the zero Record if it has expired.
+func (r *recordReader) record(ctx context.Context, seq uint64) (comms.Record, error) {
+	if seq < r.First || seq > r.Last {
+		return comms.Record{}, nil
+	}
+	if len(r.current) == 0 || blockOf(r.current[0].Seq) != blockOf(seq) {
+		_, err := r.block(ctx, blockOf(seq), forward, r.deadline)
+		if err == nil {
+			r.current, err = r.entries(ctx, blockOf(seq))
+		}
+		if err != nil {
+			return comms.Record{}, err
+		}
+	}
+	i := slices.IndexFunc(r.current, func(e entry) bool { return e.Seq == seq })
+	if i < 0 {
+		return comms.Record{}, nil
+	}
+	rec := r.current[i].Record
+	rec.Kind = comms.KindMessage
+	if r.current[i].kind == roomlog.KindTopic {
+		rec.Kind = comms.KindTopic
+	}
+	return rec, nil
 }

@@ -9,7 +9,6 @@ import (
 
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/attention"
-	"positivity-exchange/shard/roomlog"
 )
 
 // maxUnreadRecords is how many records one call of Unread examines.
@@ -31,7 +30,8 @@ type UnreadQuery struct {
 // Unread applies the attention rule to ranges of records. It reads only those, and the threads of the replies among
 // them. It may return ErrIndexing.
 func (room Room) Unread(ctx context.Context, q UnreadQuery) (comms.RoomUnread, error) {
-	u := unreadScan{reader: reader{Room: room}, q: q, replies: map[uint64]comms.Record{}}
+	u := unreadScan{q: q, replies: map[uint64]comms.Record{}}
+	u.recordReader = recordReader{reader: reader{Room: room}, deadline: q.Deadline}
 	u.RoomUnread = comms.RoomUnread{Room: room.Name, To: room.Last, Head: room.Last}
 	if err := u.scan(ctx); err != nil {
 		return comms.RoomUnread{}, err
@@ -49,37 +49,10 @@ func (room Room) Unread(ctx context.Context, q UnreadQuery) (comms.RoomUnread, e
 
 // unreadScan is the state of one call of Unread.
 type unreadScan struct {
-	reader
+	recordReader
 	comms.RoomUnread
 	q       UnreadQuery
-	current []entry                 // the block of the last record that was read
 	replies map[uint64]comms.Record // the messages whose threads are needed, by sequence number
-}
-
-// record returns a record, or the zero Record if it has expired.
-func (u *unreadScan) record(ctx context.Context, seq uint64) (comms.Record, error) {
-	if seq < u.First || seq > u.Last {
-		return comms.Record{}, nil
-	}
-	if len(u.current) == 0 || blockOf(u.current[0].Seq) != blockOf(seq) {
-		_, err := u.block(ctx, blockOf(seq), forward, u.q.Deadline)
-		if err == nil {
-			u.current, err = u.entries(ctx, blockOf(seq))
-		}
-		if err != nil {
-			return comms.Record{}, err
-		}
-	}
-	i := slices.IndexFunc(u.current, func(e entry) bool { return e.Seq == seq })
-	if i < 0 {
-		return comms.Record{}, nil
-	}
-	rec := u.current[i].Record
-	rec.Kind = comms.KindMessage
-	if u.current[i].kind == roomlog.KindTopic {
-		rec.Kind = comms.KindTopic
-	}
-	return rec, nil
 }
 
 // scan examines the records in the query's ranges.
@@ -129,7 +102,7 @@ func (u *unreadScan) examine(ctx context.Context, rec comms.Record) error {
 		item := attention.Item(message, reason)
 		item.Seq, item.Message, item.Time = rec.Seq, first, rec.Time
 		u.Items = append(u.Items, item)
-		if message.Fields.InThread() {
+		if _, _, isReply := message.Answer(); isReply || message.Fields.InThread() {
 			u.replies[message.Seq] = message
 		}
 	} else if u.q.Reader.DependsOnThread(rec, u.q.ThreadsSince) {
@@ -177,6 +150,7 @@ func (u *unreadScan) addThreads(ctx context.Context) error {
 		return err
 	}
 	for i, item := range u.Items {
+		u.Items[i].Thread = rootOf[item.Message]
 		if u.replies[item.Message].Fields.InThread() {
 			u.Items[i].Root = rootOf[item.Message]
 		}
@@ -211,6 +185,7 @@ func (u *unreadScan) addThreads(ctx context.Context) error {
 			continue
 		}
 		item := attention.Item(rec, comms.ReasonThread)
+		item.Thread = root
 		if rec.Fields.InThread() {
 			item.Root = root
 		}
