@@ -67,7 +67,7 @@ func (c *Controller) NextUnread(show ShowFunc) {
 	switch room, seq := c.st.NextUnread(); {
 	case room == "":
 		c.Say("no unread messages")
-	case seq != 0 && (c.st.Room(room).Has(seq) || c.CanQuery(room)):
+	case seq != 0 && (c.st.Room(room) == nil || c.st.Room(room).Has(seq) || c.CanQuery(room)):
 		c.OpenAt(room, seq, show)
 	default:
 		c.Open(room)

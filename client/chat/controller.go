@@ -42,6 +42,7 @@ type Controller struct {
 	follower         follow.Follower
 	invitationAlerts invitationAlerts // limits how often invitations ring the bell
 	pushFailure      string           // the push notification failure last shown to the user; "" if none
+	reminders        Announced
 	problems         ProblemChecks
 	linked           []linkedMessage
 	resume           resumption
@@ -195,6 +196,7 @@ func (c *Controller) Maintain() {
 	c.reads.syncReadMarks()
 	c.reads.storeSeenAhead()
 	c.reads.requestReceipt()
+	c.reminders.Announce(*c.st, c.effects, c.session, c.alertOfReminder)
 	c.updateStatus()
 	c.reportDraftChange()
 	c.maintainPeople()

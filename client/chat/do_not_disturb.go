@@ -62,11 +62,7 @@ func (c *core) SilencedUntil(clock string) string {
 
 // describeSilence returns the notice that reports whether do not disturb is on.
 func (c *core) describeSilence() string {
-	clock := "15:04"
-	if c.config.Clock == "12h" {
-		clock = "3:04pm"
-	}
-	switch until := c.SilencedUntil(clock); {
+	switch until := c.SilencedUntil(c.ClockLayout()); {
 	case until == "":
 		return "do not disturb is off"
 	case c.DoNotDisturb().IsPaused(c.opts.Now()):

@@ -17,11 +17,7 @@ import (
 
 // resolver returns the resolver for lines that are typed in the active room of st.
 func (c *Controller) resolver(st state.State) command.Resolver {
-	clock := "15:04"
-	if c.config.Clock == "12h" {
-		clock = "3:04pm"
-	}
-	return command.Resolver{State: st, Zone: c.Location(), Clock: clock, IsOffline: !c.CanQuery("")}
+	return command.Resolver{State: st, Zone: c.Location(), Clock: c.ClockLayout(), IsOffline: !c.CanQuery("")}
 }
 
 // resolve returns what a line does if the user enters it now.

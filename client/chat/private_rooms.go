@@ -67,6 +67,7 @@ func (c *Controller) loadPersonalRoom() {
 			}
 			c.reads.loadUnreadMarks(before)
 			c.checks.schedule()
+			c.search.refresh()
 			*c.st = c.st.WithSeenAhead().ReadElsewhere(c.reads.shared) // other clients may have sent marks before their rooms were known
 		}
 	})
@@ -131,6 +132,7 @@ func (c *Controller) applyPersonalRoomEvent(e client.Event) bool {
 		c.leaveRoom(steps.Leave)
 	}
 	c.followMembership(fact)
+	c.search.applyRecord(m)
 	if c.persist.remote != nil && fact.Key == comms.FactVisit {
 		c.persist.remote.handleFact(fact, c.persist.stateToSave())
 	}

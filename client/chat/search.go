@@ -6,7 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"positivity-exchange/client"
 	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/state"
 )
@@ -26,7 +25,12 @@ const (
 	Everywhere              // text in all joined rooms
 	ForUser                 // Activity: the unread items, and then earlier mentions of the user
 	Public                  // text in all joined rooms and in the other public rooms
+	Threads                 // the threads that the user follows
+	Later                   // the messages that the user keeps for later
 )
+
+// IsList reports whether the scope has results without a query.
+func (s Scope) IsList() bool { return s == ForUser || s == Threads || s == Later }
 
 // Search runs the user's searches. Its results are listed while State.Overlay is OverlaySearch, or after Dock.
 // The search stays active, and its results can be reopened, while State.Search holds its text. Call Open or Run
@@ -42,6 +46,8 @@ type Search struct {
 	drawn    state.Match  // the highlighted match in the last frame; Enter opens it even if newer ones have arrived
 	docked   bool         // the results are listed beside the conversation
 	public   *publicRooms // nil until a query needs them
+
+	referenced *referenced // nil until rows are listed
 }
 
 // matches holds the results of one query. Each query gets a new value, so that late responses cannot mix with newer
@@ -57,15 +63,21 @@ type matches struct {
 	cancel      context.CancelFunc // cancels the pending request; nil if there is none
 	delay       time.Duration      // wait before the next request
 	timedOut    TimedOutShards
+	outdated    state.Names // the rooms whose threads have changed since they were listed
 }
 
 // Open reopens the results of the active search, or starts a new search. Changing the scope keeps the query.
 func (s *Search) Open(where Scope) {
+	if !s.isListed() {
+		s.referenced = nil // No events announce expiry, or changes in rooms that the user has left.
+	}
 	switch {
 	case !s.Active() && !s.isListed():
 		s.query = lineedit.Input{}
 		s.startSearch(where)
 	case s.matches.scope != where:
+		s.startSearch(where)
+	case where == Threads && !s.isListed(): // It has missed the replies since.
 		s.startSearch(where)
 	}
 	s.core.st.Overlay = state.OverlaySearch
@@ -135,9 +147,12 @@ func (s *Search) startSearch(where Scope) {
 		rooms = s.core.st.InRooms()
 	}
 	q := state.Query{Text: strings.TrimSpace(s.query.String()), Zone: s.core.Location(), ForUser: where == ForUser}
-	q.Public = where == Public
-	if q.ForUser {
-		m.text, m.since = s.core.st.User, s.core.st.Now.Add(-RecentMentions).UnixMilli()
+	q.Public, q.Threads, q.Later = where == Public, where == Threads, where == Later
+	if where.IsList() {
+		m.text = s.core.st.User
+	}
+	if q.ForUser || (q.Threads && q.Text == "") {
+		m.since = s.core.st.Now.Add(-RecentMentions).UnixMilli()
 	}
 	typed := q.Text
 	resolved, err := s.core.st.ResolveAuthor(strings.TrimSpace(s.query.String())) // State.Find reports the error.
@@ -147,6 +162,7 @@ func (s *Search) startSearch(where Scope) {
 	}
 	s.matches, s.selected, s.drawn, s.core.st.Search = m, 0, state.Match{}, m.text
 	s.addPublicRooms()
+	s.refresh()
 }
 
 // resolveAuthor searches again if the directory has changed which user the from: filter names.
@@ -158,31 +174,12 @@ func (s *Search) resolveAuthor() {
 	}
 }
 
-// applyChange updates the matches after a message is edited or deleted.
-func (s *Search) applyChange(m client.Message) {
-	if s.matches != nil {
-		s.matches.Change(m.Room, m.Record)
-	}
-}
-
-// addActivity adds the new unread items to a listed Activity. The selection stays on the same match.
-func (s *Search) addActivity() {
-	m := s.matches
-	if m == nil || m.scope != ForUser || !s.isListed() {
-		return
-	}
-	before := len(m.Found)
-	s.core.st.AddActivity(m.Search)
-	if s.selected > 0 {
-		s.selected += len(m.Found) - before
-	}
-}
-
 // forgetRoom removes the matches of a room that the user is no longer in.
 func (s *Search) forgetRoom(room string) {
 	if s.matches != nil {
-		s.matches.Forget(room)
-		s.selected = max(0, min(s.selected, len(s.matches.Found)-1))
+		s.keepingSelection(func() { s.matches.Forget(room) })
+		s.referenced = nil
+		s.refresh()
 	}
 }
 
@@ -309,8 +306,16 @@ func (s *Search) Confirm(show func(state.Match)) {
 		s.Retry("")
 		return
 	}
-	if drawn := s.matches.Index(s.drawn); drawn >= 0 {
-		s.selected = drawn
+	if i := s.highlighted(); i >= 0 {
+		s.selected = i
 	}
 	show(s.matches.Found[s.selected])
+}
+
+// highlighted returns the index of the match that the user sees as selected, or -1 if it is gone.
+func (s *Search) highlighted() int {
+	if s.drawn.Room == "" && len(s.matches.Found) > 0 {
+		return s.selected
+	}
+	return s.matches.Index(s.drawn)
 }

@@ -62,6 +62,7 @@ func (s *Search) addPublicRooms() {
 func (s *Search) addJoinedRoom(room string) {
 	if m := s.matches; s.isListed() && m.scope != InRoom && m.Query.Rooms == nil {
 		s.core.st.AddRooms(m.Search, room)
+		s.refetch(func(ref state.MessageLink) bool { return ref.Room == room }) // The user may have gained access.
 		s.findMore()
 	}
 }
@@ -108,6 +109,6 @@ func YourRooms(st state.State, search *state.Search) string {
 // OpenMatch calls show for a search result. It first opens and joins the result's room if the user is not in it.
 func (c *Controller) OpenMatch(match state.Match, show ShowFunc) {
 	search := c.st.Search // Opening a room would end the search.
-	c.OpenAt(match.Room, match.Seq, show)
+	c.OpenAt(match.Room, c.search.Mark(match, "").Target, show)
 	c.st.Search = search
 }

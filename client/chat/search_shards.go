@@ -7,7 +7,6 @@ import (
 
 	"positivity-exchange/client/state"
 	"positivity-exchange/client/textio"
-	"positivity-exchange/comms"
 )
 
 // This file fetches search results: first from loaded records, then from the shards. Requests are sent one at a time,
@@ -16,9 +15,14 @@ import (
 // findMore fetches older matches until there are enough for two screens: first from loaded records, then from the
 // shards.
 func (s *Search) findMore() {
+	if m := s.matches; m.cancel == nil {
+		m.Repeat(m.outdated)
+		m.outdated = nil
+	}
 	for s.findLoaded(time.Hour) {
 		s.requestMatches(s.matches.Next())
 	}
+	s.refresh()
 }
 
 // findLoaded searches the records in memory for older matches, for roughly the given time. It reports whether more
@@ -71,25 +75,14 @@ func (s *Search) requestMatches(part *state.SearchPart) {
 			m.cancel, m.delay = nil, m.PauseAfter(took)
 			if err != nil {
 				m.timedOut.RecordFailure(m.Search, part.Room, shard, err)
-			} else {
-				s.addMatches(m, part, s.core.st.PageUpToDate(asked, part.Room, page))
+			} else if s.matches == m {
+				s.keepingSelection(func() { m.Take(part, s.core.st.PageUpToDate(asked, part.Room, page)) })
 			}
 			if s.isListing(m) {
 				s.findMore()
 			}
 		}
 	})
-}
-
-// addMatches merges a page of matches. The selection stays on the same match, unless it is on the newest.
-func (s *Search) addMatches(m *matches, part *state.SearchPart, page comms.SearchPage) {
-	if s.matches != m || s.selected == 0 {
-		m.Take(part, page)
-		return
-	}
-	chosen := m.Found[s.selected]
-	m.Take(part, page)
-	s.selected = m.Index(chosen)
 }
 
 // Retry retries the search in a room where it failed, or in all such rooms if room is empty.

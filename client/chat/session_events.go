@@ -43,8 +43,7 @@ func (c *Controller) Apply(e client.Event) {
 	switch e := e.(type) {
 	case client.Message:
 		c.deviceOutbox.acknowledge(e)
-		c.search.applyChange(e)
-		c.search.addActivity()
+		c.search.applyRecord(e)
 		c.persist.invalidateCache(e)
 		if e.Mine && c.persist.failure != "" {
 			// Retry the failed save now. It may have failed because this message was too large, and the message no

@@ -57,6 +57,9 @@ func (c *commands) Search(text string, all bool) bool { return c.search.Run(text
 // Mentions runs /mentions, which lists the messages that mention the user.
 func (c *commands) Mentions() { c.search.Open(ForUser) }
 
+// Threads runs /threads.
+func (c *commands) Threads() { c.search.Open(Threads) }
+
 // LeaveUnread runs /unread, which marks rooms as unread from the given positions.
 func (c *commands) LeaveUnread(marks comms.Marks) { c.reads.leaveUnread(marks) }
 

@@ -177,3 +177,11 @@ func (c *commands) setZone(value string) bool {
 
 // inUserZone converts a time to the zone in which times are shown.
 func (c *core) inUserZone(at time.Time) time.Time { return at.In(c.Location()) }
+
+// ClockLayout returns the configured layout of a time of day.
+func (c *core) ClockLayout() string {
+	if c.config.Clock == "12h" {
+		return "3:04pm"
+	}
+	return "15:04"
+}

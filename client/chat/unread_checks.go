@@ -95,7 +95,7 @@ func (u *unreadChecks) send(shard string, rooms []string) {
 			for _, found := range list.Rooms {
 				c.emitItemAlerts(found)
 			}
-			c.search.addActivity()
+			c.search.refresh()
 			u.schedule()
 		}
 	})

@@ -9,6 +9,7 @@ import (
 	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/later"
 )
 
 // Program is the client that runs commands: line mode, or the chat.Controller of the full-screen client or the web
@@ -69,6 +70,11 @@ type Screen interface {
 	Star(args string) bool   // lists the active room first
 	Retry() bool             // resends the active room's failed messages
 	LeaveUnread(comms.Marks) // marks messages after the given positions as unread, on all the user's clients
+
+	Threads() // lists the followed threads
+	ListLater()
+	Keep(entry later.Entry, when string) bool // adds a message to Later, with a reminder unless when is ""
+	MarkDone(room string, seq uint64) bool    // removes a message from Later
 
 	SetLevel(room, level string) // sets a room's notification level, on all the user's clients
 }

@@ -90,6 +90,8 @@ func handlers() map[string]handler {
 		"link":           {run: fullScreenOnly(runLink)},
 		"unread":         {run: fullScreenOnly(runUnread)},
 		"mentions":       {run: infallible(func(p Program, _ syntax.Parsed) { p.Mentions() })},
+		"threads":        {run: infallible(func(p Program, _ syntax.Parsed) { p.(Screen).Threads() })},
+		"later":          {run: fullScreenOnly(runLater)},
 		"goto":           {run: func(p Program, line syntax.Parsed) bool { return p.GoTo(line.Args) }},
 		"bare":           {run: fullScreenOnly(runBare)},
 		"connect":        {run: fullScreenOnly(Screen.Connect)},

@@ -31,13 +31,16 @@ func runMsg(p Program, line syntax.Parsed) bool {
 		}
 		others, text = others.With(m.User), strings.TrimPrefix(m.Rest, " ") // Completion adds a space before a comma.
 	}
-	others = others.Without(st.User)
-	if len(others) == 0 || slices.ContainsFunc(others, func(user string) bool { return comms.CheckOwnName(user) != nil }) {
+	isNote := len(others) == 1 && others.Has(st.User)
+	if !isNote {
+		others = others.Without(st.User)
+	}
+	if slices.ContainsFunc(others, func(user string) bool { return comms.CheckOwnName(user) != nil }) {
 		p.Say("usage: /dm NAME [TEXT], /dm NAME,NAME [TEXT] or /dm #ROOM TEXT")
 		return false
 	}
 	room := comms.Conversation(st.User, others[0])
-	if len(others) > 1 {
+	if isNote || len(others) > 1 {
 		members, err := group.Normalize(st.User, others)
 		if err != nil {
 			p.Say("%v", err)

@@ -151,7 +151,7 @@ func TestNamesInCommandsIgnoreCase(t *testing.T) {
 		"/msg #Rust hello":      " says you are not in #rust",
 		"/invite Bob, Mia":      " invites bob invites mia",
 		"/msg Mr.Bob are you?":  " says usage: /dm NAME [TEXT], /dm NAME,NAME [TEXT] or /dm #ROOM TEXT",
-		"/msg ADA to myself ;)": " says usage: /dm NAME [TEXT], /dm NAME,NAME [TEXT] or /dm #ROOM TEXT",
+		"/msg ADA to myself ;)": ` starts [ada] with "to myself ;)"`,
 	} {
 		p := &recordingProgram{t: t, st: s}
 		if Run(p, typed); p.did != want {

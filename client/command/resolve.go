@@ -64,6 +64,8 @@ func (r Resolver) resolve(typed string, sight state.Sight) state.Intent {
 		return r.resolveMessage(line, sight)
 	case "share":
 		return r.resolveShare(line, sight)
+	case "later":
+		return r.resolveLater(line, sight)
 	case "topic":
 		return r.resolveTopic(line, typed)
 	case "create", "private":
@@ -148,7 +150,7 @@ func NeedsDestination(typed string) bool {
 	line, err := syntax.Parse(typed)
 	switch line.Command {
 	case "dm", "join", "create", "private", "rooms", "people", "find", "mentions", "retry", "discard", "connect", "profile",
-		"register", "device", "dnd", "push", "set", "whoami", "help", "quit":
+		"register", "device", "dnd", "push", "set", "whoami", "threads", "help", "quit":
 		return false
 	}
 	return err == nil
@@ -159,7 +161,7 @@ func NeedsDestination(typed string) bool {
 func RunsInAnyRoom(typed string) bool {
 	line, _ := syntax.Parse(typed)
 	switch line.Command {
-	case "", "topic", "share", "reply", "also", "edit", "delete", "react", "report", "pin":
+	case "", "topic", "share", "later", "reply", "also", "edit", "delete", "react", "report", "pin":
 		return true
 	}
 	_, namesUsers := userCommands()[line.Command]

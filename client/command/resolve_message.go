@@ -63,7 +63,7 @@ func (r Resolver) withImpliedMessage(line syntax.Parsed, sight state.Sight) stat
 		}
 	case "reply":
 		l, refused = r.State.ReplyTarget(0)
-	case "pin":
+	case "pin", "later":
 		l, refused = r.State.PinTarget()
 	case "share":
 		if l, _ = r.State.PinTarget(); l.Seq == 0 {

@@ -84,6 +84,9 @@ func (r Resolver) resolveUsers(line syntax.Parsed) state.Intent {
 		}
 		done, text = done+",", strings.TrimLeft(text, " ,")
 	}
+	if done == "/dm @"+r.State.User {
+		grammar.does = "Note to yourself"
+	}
 	args := []any{strings.Join(users, ", "), r.place()}[:strings.Count(grammar.does, "%s")]
 	return state.Intent{Line: done + text + end, Does: fmt.Sprintf(grammar.does, args...)}
 }

@@ -12,6 +12,7 @@ import (
 	"positivity-exchange/client/refusal"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/later"
 )
 
 // Line mode receives only the new records of the rooms that it has joined. It asks the shards for the other unread
@@ -21,6 +22,7 @@ import (
 type missedMessages struct {
 	covered   map[string]comms.Spans // by room, the records that were checked, or are printed as they arrive
 	told      comms.Marks            // the read positions that the user's other clients have sent
+	reminders chat.Announced
 	isPending bool
 	isOff     bool // the server is too old
 }
@@ -52,6 +54,11 @@ func (m *missedMessages) observe(told client.FactTold) {
 
 // checkMissed prints the unread messages that address the user, unless this client has printed them before.
 func (p *lineClient) checkMissed() {
+	if !p.Script {
+		p.missed.reminders.Announce(p.State(), &p.effects, p.Session, func(entry later.Entry, rec comms.Record) {
+			p.printNumbered("reminder: ", entry.Room, rec)
+		})
+	}
 	q := p.st.StoredUnread(p.missed.told, p.missed.covered)
 	if len(q.Rooms) == 0 || p.missed.isPending || p.missed.isOff {
 		return

@@ -115,3 +115,9 @@ func PersonalFacts(ctx context.Context, s *client.Session) ([]comms.Fact, error)
 	}
 	return s.Facts(ctx, room)
 }
+
+// IsAnswered reports whether Record has found the record, or that the user cannot read it. Otherwise a retry may succeed.
+func IsAnswered(err error) bool {
+	isRefused := refusal.Is(err) && !comms.Retryable(refusal.Code(err))
+	return err == nil || isRefused || errors.Is(err, ErrNoMessage)
+}

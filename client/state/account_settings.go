@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/later"
 	"positivity-exchange/comms/roomlist"
 )
 
@@ -17,7 +18,8 @@ type Personal struct {
 	facts map[string]comms.Fact // account settings by key
 	early []comms.Fact          // changes that the server sent while the settings were being loaded
 
-	ignored []string // the ignore list among facts, sorted
+	ignored []string      // the ignore list among facts, sorted
+	later   []later.Entry // the entries among facts, by their due time
 	// The parts of comms.FactIdle.
 	idle     comms.Marks
 	idleAsOf int64
@@ -147,6 +149,7 @@ func (s State) WithPersonal(facts []comms.Fact) State {
 		s.Personal.facts[fact.Key] = fact
 	}
 	s.Personal.parseIdle()
+	s.Personal.later = s.Personal.findLater()
 	for _, fact := range early {
 		s = s.WithFact(fact)
 	}
@@ -193,6 +196,9 @@ func (s State) WithFact(fact comms.Fact) State {
 	}
 	if fact.Key == comms.FactIdle {
 		s.Personal.parseIdle()
+	}
+	if strings.HasPrefix(fact.Key, later.Prefix) {
+		s.Personal.later = s.Personal.findLater()
 	}
 	if room, is := strings.CutPrefix(fact.Key, comms.FactNotify); is {
 		return s.withStoredLevel(room)

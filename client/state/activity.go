@@ -47,9 +47,11 @@ func (r *Room) trackLoaded(rec comms.Record, s State) {
 func (r *Room) track(rec comms.Record, reason string, isUnseen bool, s State) {
 	item := attention.Item(rec, reason)
 	item.Message = r.firstPart(rec)
+	if to, _, isReply := rec.Answer(); isReply {
+		item.Thread = r.RootOf(to).Seq
+	}
 	if rec.Fields.InThread() {
-		to, _, _ := rec.Answer()
-		item.Root = r.RootOf(to).Seq
+		item.Root = item.Thread
 	}
 	if isUnseen {
 		r.AddItem(item)
@@ -133,19 +135,22 @@ func (r *Room) NewReplies(root uint64) (seqs []uint64) {
 	return seqs
 }
 
-// NextUnread returns where the user should read on: the oldest item in the Activity of the active room, or else in that
-// of the first room that has any, or else the first unmuted room with unread messages. The sequence number is 0 if the
-// room should simply be opened, and the room is "" if nothing is unread.
-func (l RoomList) NextUnread() (room string, seq uint64) {
-	for _, r := range slices.Concat([]*Room{l.Current()}, l.Rooms) {
+// NextUnread returns where the user should read on: a reminder, or else the oldest item in the Activity of the active
+// room, or else in that of the first room that has any, or else the first unmuted room with unread messages. The sequence
+// number is 0 if the room should simply be opened, and the room is "" if nothing is unread.
+func (s State) NextUnread() (room string, seq uint64) {
+	if back := s.Reminders(); back != nil {
+		return back[0].Room, back[0].Seq
+	}
+	for _, r := range slices.Concat([]*Room{s.Current()}, s.Rooms) {
 		for item := range r.Activity {
-			if item.Reason == comms.ReasonDirect && item.Seq > r.Read() && r.Name != l.Active {
+			if item.Reason == comms.ReasonDirect && item.Seq > r.Read() && r.Name != s.Active {
 				return r.Name, 0
 			}
 			return r.Name, item.Message
 		}
 	}
-	for _, r := range l.Rooms {
+	for _, r := range s.Rooms {
 		if r.Unread() > 0 && r.Level != NotifyNone {
 			return r.Name, 0
 		}
@@ -153,41 +158,15 @@ func (l RoomList) NextUnread() (room string, seq uint64) {
 	return "", 0
 }
 
-// Totals returns the number of unread messages in unmuted rooms, the sum of ForUser over all rooms, and the number of
+// Totals returns the number of unread messages in unmuted rooms, the number of unread items in Activity, and the number of
 // unmuted rooms with unread messages.
-func (l RoomList) Totals() (unread, mentions, rooms int) {
-	for _, r := range l.Rooms {
+func (s State) Totals() (unread, mentions, rooms int) {
+	mentions = len(s.Reminders())
+	for _, r := range s.Rooms {
 		mentions += r.ForUser()
 		if n := r.Unread(); n > 0 && r.Level != NotifyNone {
 			unread, rooms = unread+n, rooms+1
 		}
 	}
 	return unread, mentions, rooms
-}
-
-// unreadFirst is added to the sort key of the unread items in a search, which puts them before all other matches.
-const unreadFirst = 1 << 60
-
-// AddActivity adds the unread items that a search with Query.ForUser lacks to the top of its results.
-func (s State) AddActivity(search *Search) {
-	type message struct {
-		room string
-		seq  uint64
-	}
-	isListed := map[message]bool{}
-	for _, m := range search.Found {
-		isListed[message{m.Room, m.Seq}] = true
-	}
-	matches := search.Query.Matcher()
-	for _, r := range s.Rooms {
-		if len(r.Items()) == 0 || !slices.Contains(search.Rooms, r.Name) {
-			continue
-		}
-		for item := range r.Activity {
-			m := Match{Room: r.Name, Record: ItemRecord(item), at: unreadFirst + item.Time}
-			if !isListed[message{m.Room, m.Seq}] && matches(m.Record) {
-				search.Found = slices.Insert(search.Found, search.countSince(m.at+1), m)
-			}
-		}
-	}
 }

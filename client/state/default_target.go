@@ -32,13 +32,13 @@ func (s State) newestBeforeCommand(matches func(Line) bool) Line {
 	})
 }
 
-// PinTarget returns the message that /pin pins without a number: the selected one, or else the view's newest.
+// PinTarget returns the message on which /pin and /later act without a number: the selected one, or else the view's newest.
 func (s State) PinTarget() (l Line, refused string) {
 	if selected, ok := s.SelectedMessage(); ok {
 		return selected, ""
 	}
 	if l = s.newestBeforeCommand(func(Line) bool { return true }); l.Seq == 0 {
-		refused = "usage: /pin #NUMBER"
+		refused = "this " + s.viewName() + " has no message yet"
 	}
 	return l, refused
 }

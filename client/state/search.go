@@ -22,6 +22,8 @@ type Search struct {
 	Public  bool // the search covers public rooms that the user has not joined; see AddPublicRooms
 	Bounded bool // there are more such rooms than it covers
 
+	asked    Query
+	asRow    func(Match) Match  // nil unless the matches are rows of Activity
 	requests []comms.SearchRoom // what to search each room for
 	parts    []*SearchPart
 	wanted   func(comms.Record) bool // filters the records that contain a text
@@ -31,7 +33,10 @@ type Search struct {
 type Match struct {
 	Room string
 	comms.Record
+	First comms.Record // the first message of a row that has several; Record is the newest
 
+	row     rowID
+	replies int // of a followed thread
 	// at is the sort key. It is the record's Time, capped at the times of the room's newer records, because the clocks
 	// of the shards that stored them may differ.
 	at int64
@@ -165,8 +170,15 @@ func (s State) PageUpToDate(atRequest State, room string, page comms.SearchPage)
 
 // takePage adds the matches of one room. A page may leave part.From unchanged, and only report an older time.
 func (s *Search) takePage(part *SearchPart, page comms.SearchPage) {
+	if part.request.Followed {
+		s.takeFollowed(part, page)
+		page.Records = nil
+	}
 	for _, rec := range page.Records {
-		m := Match{part.Room, rec, part.backTo(rec.Time)}
+		m := Match{Room: part.Room, Record: rec, at: part.backTo(rec.Time)}
+		if s.asRow != nil {
+			m = s.asRow(m)
+		}
 		mayBeFound := len(s.requests) > 1 || Line{Record: rec}.IsPart() // The message may already have matched another search text, or in another of its parts.
 		if s.wanted(rec) && (!mayBeFound || s.Index(m) < 0) {
 			s.Found = slices.Insert(s.Found, s.countSince(m.at), m)
@@ -190,6 +202,9 @@ func (p *SearchPart) backTo(at int64) int64 {
 // TakeLoaded searches the room's loaded records before part.From, up to the next gap. It returns false if there are
 // none, and the shard must then be asked.
 func (s *Search) TakeLoaded(part *SearchPart, r *Room, limit int) bool {
+	if part.request.Followed {
+		return false
+	}
 	seq := part.From - 1
 	if part.From == 0 {
 		seq = r.Last
@@ -227,10 +242,14 @@ func (s *Search) PauseAfter(took time.Duration) time.Duration {
 	return min(took, comms.SearchTime) / 2 // Any time beyond the shard's search limit was spent waiting, not searching.
 }
 
-// Index returns the index in Found of m or another part of its message, or -1.
+// Index returns the index in Found of m, of its row or of another part of its message, or -1.
 func (s *Search) Index(m Match) int {
 	return slices.IndexFunc(s.Found, func(other Match) bool {
-		return other.Room == m.Room && (other.Seq == m.Seq || other.User == m.User && sameMessage(other.ID, m.ID))
+		if other.Room != m.Room || other.row.isLater != m.row.isLater {
+			return false
+		}
+		isSameRow := m.row.seq != 0 && other.row == m.row
+		return isSameRow || other.Seq == m.Seq || (other.User == m.User && sameMessage(other.ID, m.ID))
 	})
 }
 
@@ -279,8 +298,22 @@ func (s *Search) Change(room string, rec comms.Record) {
 	fact, _ := rec.Fields.Fact()
 	seqs, _ := fact.Messages()
 	for _, seq := range seqs {
-		if i := s.Index(Match{Room: room, Record: comms.Record{Seq: seq}}); i >= 0 {
-			s.Found[i].Record = withText(s.Found[i].Record, fact.Value)
+		for i, m := range s.Found {
+			if m.Room == room && m.Seq == seq {
+				s.Found[i].Record = withText(m.Record, fact.Value)
+			}
+			if m.Room == room && m.First.Seq == seq {
+				s.Found[i].First = withText(m.First, fact.Value)
+			}
+		}
+	}
+}
+
+// Repeat searches rooms again from their newest records, and keeps their rows meanwhile. No request may be pending.
+func (s *Search) Repeat(rooms Names) {
+	for _, part := range s.parts {
+		if rooms.Has(part.Room) {
+			part.From, part.Back = 0, math.MaxInt64
 		}
 	}
 }

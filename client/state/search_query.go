@@ -16,13 +16,15 @@ type Query struct {
 	Text    string         // the query as typed; see wordsearch.Parse
 	Zone    *time.Location // the time zone of dates in Text; nil means the local zone
 	ForUser bool           // match only the user's Activity and earlier mentions; Text may then be empty
+	Threads bool           // list the followed threads, which Text only filters
+	Later   bool           // list the messages kept for later, which Text only filters; see Refresh
 	Public  bool           // also search the public rooms that the user has not joined, as the filter in:* does
 }
 
 // Find starts a search in the given rooms, or in those that the query names.
 func (s State) Find(q Query, rooms []string) *Search {
 	words := wordsearch.Parse(q.Text, time.Now().In(cmp.Or(q.Zone, time.Local)))
-	search := &Search{Query: words}
+	search := &Search{Query: words, asked: q}
 	switch {
 	case slices.Contains(words.Rooms, wordsearch.AllRooms), q.Public && words.Rooms == nil:
 		rooms, search.Public, search.Query.Rooms = s.InRooms(), true, nil
@@ -45,7 +47,9 @@ func (s State) Find(q Query, rooms []string) *Search {
 				requests = append(requests, request)
 			}
 		}
-	case !words.IsEmpty():
+	case q.Threads: // An older server searches for the text, which every reply contains, and so reveals its age.
+		requests = append(requests, comms.SearchRoom{Followed: true, Text: " #"})
+	case !words.IsEmpty() && !q.Later:
 		requests = append(requests, words.Request())
 	}
 	matches := words.Matcher()
@@ -58,7 +62,10 @@ func (s State) Find(q Query, rooms []string) *Search {
 	search.requests = requests
 	s.AddRooms(search, rooms...)
 	if q.ForUser {
-		s.AddActivity(search)
+		s.addActivity(search)
+	}
+	if q.ForUser && !s.LineMode {
+		search.asRow = s.asRow
 	}
 	return search
 }

@@ -10,9 +10,9 @@ import (
 	"positivity-exchange/client/state"
 )
 
-// TestTheHelpFitsOnAPage uses 120 columns and 44 rows. Every command must be described, if only by its equivalent key.
+// TestTheHelpFitsOnAPage uses 120 columns and 47 rows. Every command must be described, if only by its equivalent key.
 func TestTheHelpFitsOnAPage(t *testing.T) {
-	a, s := newTestApp(t, 120, 44, chatState())
+	a, s := newTestApp(t, 120, 47, chatState())
 	defer s.Fini()
 	a.typed("?")
 	a.draw()

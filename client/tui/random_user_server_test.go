@@ -12,6 +12,7 @@ import (
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/attention"
 	"positivity-exchange/comms/group"
+	"positivity-exchange/comms/later"
 )
 
 // firstMessages is the number of messages with which each public room starts.
@@ -157,6 +158,9 @@ func (s *recordingServer) membersOf(c comms.ListFacts) comms.Event {
 }
 
 func (s *recordingServer) noteTargets(room string, fact comms.Fact) {
+	if entry, is := later.Parse(fact.Key, fact.Value); is {
+		s.targets = append(s.targets, target{entry.Room, entry.Seq})
+	}
 	seqs, _ := fact.Messages()
 	reaction, _ := fact.Reaction()
 	for _, seq := range append(seqs, reaction.Seq, fact.PinnedMessage()) {

@@ -181,7 +181,7 @@ func (u *randomUser) post() {
 
 // changeMessage runs a command without a number, which may be rejected.
 func (u *randomUser) changeMessage() {
-	commands := []string{"/delete", "/edit changed", "/edit \t!", "/react :thumbsup:", "/pin", "/reply to you"}
+	commands := []string{"/delete", "/edit changed", "/edit \t!", "/react :thumbsup:", "/pin", "/later 2h", "/reply to you"}
 	u.server.takeTargets()
 	u.types("%s\n", commands[u.IntN(len(commands))])
 	if _, isAsked := u.app.st.Destination.Question(); isAsked { // The message is off screen, and the user confirms.
@@ -250,9 +250,12 @@ func (u *randomUser) findNothing() {
 // writeToColleagues completes one name or more after /dm. The text follows on the same line, or hastily on the next.
 func (u *randomUser) writeToColleagues() {
 	members, typed := []string{"ada"}, []string{}
-	for _, i := range u.Perm(len(colleagues))[:1+u.IntN(len(colleagues))] {
+	for _, i := range u.Perm(len(colleagues))[:u.IntN(len(colleagues)+1)] {
 		members = append(members, colleagues[i].User)
 		typed = append(typed, colleagues[i].User[:2]+"\t")
+	}
+	if len(typed) == 0 {
+		typed = []string{"@ada "} // a note to herself
 	}
 	text := u.newText()
 	if u.IntN(2) == 0 {

@@ -140,7 +140,7 @@ func TestMentionsAreListed(t *testing.T) {
 	if got, want := a.foundIn(), []string{"ada+bob#1", "build-frontend-west#1", "general#5", "go#1", "music#3", "music#4"}; !slices.Equal(got, want) {
 		t.Errorf("found %v, want %v", got, want)
 	}
-	if got := a.searchList().heading(); got != "Activity: 5 unread of 6 in all of your 7 rooms" {
+	if got := a.searchList().heading(); got != "Activity: 5 unread" {
 		t.Errorf("it says %q", got)
 	}
 	a.typed("from:bob look")
@@ -167,7 +167,7 @@ func TestOldMentionsLoadOnlyOnRequest(t *testing.T) {
 	}
 	press(a, tcell.KeyDown)
 	until("all is searched", func() bool { return a.results().Back == 0 && !a.results().Pending })
-	if got := a.foundIn(); !slices.Equal(got, []string{"go#12"}) || a.searchList().heading() != "Activity: 0 unread of 1 in all of your only room" {
+	if got := a.foundIn(); !slices.Equal(got, []string{"go#12"}) || a.searchList().heading() != "Activity: 0 unread" {
 		t.Errorf("then found %v: %s", got, a.searchList().heading())
 	}
 }

@@ -7,6 +7,19 @@ import (
 	"positivity-exchange/client/state"
 )
 
+// nextScopes has the scope to which Tab leads from each, and the hint for that.
+var nextScopes = map[chat.Scope]struct {
+	scope chat.Scope
+	hint  string
+}{
+	chat.InRoom:     {chat.Everywhere, "Tab searches all rooms"},
+	chat.Everywhere: {chat.Public, "Tab adds other public rooms"},
+	chat.Public:     {chat.InRoom, "Tab searches this room"},
+	chat.ForUser:    {chat.Threads, "Tab lists threads"},
+	chat.Threads:    {chat.Later, "Tab lists Later"},
+	chat.Later:      {chat.ForUser, "Tab lists Activity"},
+}
+
 // handleSearchKey handles a key in the search overlay: it moves the selection, opens it, or edits the query.
 func (a *app) handleSearchKey(e *tcell.EventKey) {
 	search := a.chat.Search()
@@ -15,12 +28,12 @@ func (a *app) handleSearchKey(e *tcell.EventKey) {
 		search.End()
 	case e.Key() == tcell.KeyEnter:
 		search.Confirm(a.ShowMatch)
-	case e.Key() == tcell.KeyTab && search.Results().Scope == chat.InRoom, act.name == "find":
+	case act.name == "find":
 		search.Open(chat.Everywhere)
-	case e.Key() == tcell.KeyTab && search.Results().Scope == chat.Everywhere:
-		search.Open(chat.Public)
 	case e.Key() == tcell.KeyTab:
-		search.Open(chat.InRoom)
+		search.Open(nextScopes[search.Results().Scope].scope)
+	case e.Key() == tcell.KeyCtrlX:
+		search.Done()
 	case act.name == "mentions":
 		search.Open(chat.ForUser)
 	case e.Key() == tcell.KeyDown, e.Key() == tcell.KeyCtrlN, act.name == "search", act.name == "search-again":
@@ -43,4 +56,8 @@ func (a *app) ShowMatch(match state.Match) {
 }
 
 // searchList returns the search results for drawing.
-func (a *app) searchList() searchList { return searchList{a.chat.Search().Results(), a.view()} }
+func (a *app) searchList() searchList {
+	search := a.chat.Search()
+	mark := func(m state.Match) state.Mark { return search.Mark(m, a.chat.ClockLayout()) }
+	return searchList{search.Results(), a.view(), mark}
+}

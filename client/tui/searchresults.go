@@ -1,6 +1,7 @@
 package tui
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"time"
@@ -12,6 +13,7 @@ import (
 	"positivity-exchange/client/textio"
 	"positivity-exchange/client/tui/internal/canvas"
 	"positivity-exchange/client/tui/internal/view"
+	"positivity-exchange/comms"
 )
 
 const (
@@ -24,6 +26,7 @@ const (
 type searchList struct {
 	chat.SearchResults
 	frame *view.Frame
+	mark  func(state.Match) state.Mark
 }
 
 // matchListLayout is the layout of the search results. It does not depend on the matches, so nothing shifts as more
@@ -41,13 +44,19 @@ func (m searchList) layoutMatches(w, bottom int) matchListLayout {
 	if m.Scope == chat.InRoom && len(m.Rooms) <= 1 {
 		return l
 	}
-	for _, room := range m.Rooms {
+	rooms := state.Names{}.With(m.Rooms...)
+	for _, match := range m.Found {
+		if !rooms.Has(match.Room) { // Later also has messages of rooms that the user has left.
+			rooms = rooms.With(match.Room)
+		}
+	}
+	for _, room := range rooms {
 		l.roomWidth = max(l.roomWidth, canvas.TextWidth(m.frame.State.DisplayName(room)))
 	}
 	if l.roomWidth = min(l.roomWidth, maxMatchRoom); w < oneRowMatch {
 		l.rowsPerMatch = 2
 	}
-	l.roomLabels = m.frame.RoomLabels(m.Rooms, l.roomWidth, m.frame.State.DisplayName)
+	l.roomLabels = m.frame.RoomLabels(rooms, l.roomWidth, m.frame.State.DisplayName)
 	return l
 }
 
@@ -65,29 +74,58 @@ func (m searchList) draw(w, bottom int) (highlighted state.Match) {
 		height--
 		m.frame.Canvas.Put(1, bottom-1, w-2, m.frame.Theme.Warn, text)
 	}
-	fit := max(1, height/l.rowsPerMatch)
-	first := max(0, min(m.Selected-fit+1, len(found)-fit))
-	for i, match := range found[first:min(first+fit, len(found))] {
-		if first+i == m.Selected {
-			highlighted = match
+	rows := func(match state.Match) int {
+		if match.First.Seq != 0 {
+			return 2 * l.rowsPerMatch
 		}
-		m.drawMatch(match, l, top+i*l.rowsPerMatch, first+i == m.Selected)
+		return l.rowsPerMatch
+	}
+	first := m.Selected
+	for above := 0; first > 0; first-- {
+		above += rows(found[first-1])
+		if above+rows(found[m.Selected]) > height {
+			break
+		}
+	}
+	for i, y := first, top; i < len(found) && (i == first || y+rows(found[i]) <= top+height); i++ {
+		m.drawMatch(found[i], l, y)
+		if i == m.Selected {
+			highlighted = found[i]
+			for row := range rows(found[i]) {
+				m.frame.Canvas.Reverse(0, y+row, l.width)
+			}
+		}
+		y += rows(found[i])
 	}
 	return highlighted
 }
 
-// drawMatch draws one match at row y: its room, its author, the matching part of its text, and its time.
-func (m searchList) drawMatch(match state.Match, l matchListLayout, y int, chosen bool) {
-	line := state.Line{Record: match.Record}
-	when := m.formatTime(match.Time)
-	end := l.width - 1 - len(when) // screen column at which the timestamp begins
-	m.frame.Canvas.Put(end, y, len(when), m.frame.Theme.Dim, when)
-	x, style := 1, m.frame.Theme.Plain
-	if _, isUnread := m.frame.State.Item(match.Room, match.Seq); isUnread {
-		style = m.frame.Theme.Mention
+// drawMatch draws a result at row y. A thread or a conversation has its first message and its count above the newest.
+func (m searchList) drawMatch(match state.Match, l matchListLayout, y int) {
+	mark, room, when := m.mark(match), l.roomLabels[match.Room], m.formatTime(match.Time)
+	switch {
+	case match.First.Seq != 0:
+		m.drawMessage(match.First, room, mark, l, y)
+		m.drawMessage(match.Record, " └", state.Mark{Text: when}, l, y+l.rowsPerMatch)
+	case mark.IsLater && mark.Text != "":
+		m.drawMessage(match.Record, room, mark, l, y)
+	default:
+		mark.Text = when
+		m.drawMessage(match.Record, room, mark, l, y)
 	}
+}
+
+// drawMessage draws one message at row y: its room, its author, the matching part of its text, and a mark.
+func (m searchList) drawMessage(rec comms.Record, room string, mark state.Mark, l matchListLayout, y int) {
+	line := state.Line{Record: rec}
+	x, style, markStyle := 1, m.frame.Theme.Plain, m.frame.Theme.Dim
+	if mark.IsUnread {
+		style, markStyle = m.frame.Theme.Mention, m.frame.Theme.Mention
+	}
+	end := max(x+1, l.width-1-canvas.TextWidth(mark.Text)) // screen column at which the mark begins
+	m.frame.Canvas.Put(end, y, l.width-end, markStyle, mark.Text)
 	if l.roomLabels != nil {
-		m.frame.Canvas.Put(x, y, min(l.roomWidth, end-x-1), style, l.roomLabels[match.Room])
+		m.frame.Canvas.Put(x, y, min(l.roomWidth, end-x-1), style, room)
 		x += l.roomWidth + 1
 	}
 	name, text, style := m.frame.LineText(line)
@@ -96,7 +134,7 @@ func (m searchList) drawMatch(match state.Match, l matchListLayout, y int, chose
 		name = m.frame.AuthorIn(line, l.authorWidth)
 	}
 	name = canvas.Shorten(name, max(1, min(l.authorWidth, end-x-1)))
-	m.frame.Canvas.Put(x, y, max(0, end-x-1), m.frame.AuthorStyle(match.User, m.frame.State.Guest(line)), name)
+	m.frame.Canvas.Put(x, y, max(0, end-x-1), m.frame.AuthorStyle(rec.User, m.frame.State.Guest(line)), name)
 	x += l.authorWidth + 1
 	if l.rowsPerMatch > 1 {
 		x, y, end = 3, y+1, l.width
@@ -105,11 +143,6 @@ func (m searchList) drawMatch(match state.Match, l matchListLayout, y int, chose
 	cells := m.frame.LineCells(line, text, style, textio.OneLine(m.Text))
 	cells = canvas.JoinLines(canvas.AppendNote(cells, view.LineNote(line), style))
 	m.frame.Canvas.PutCells(x, y, width, trimToShowMatch(cells, width))
-	if chosen {
-		for row := range l.rowsPerMatch {
-			m.frame.Canvas.Reverse(0, y-row, l.width)
-		}
-	}
 }
 
 // trimToShowMatch drops the start of a text if the match would otherwise not fit into width columns.
@@ -139,7 +172,11 @@ func (m searchList) heading() string {
 	switch n := len(m.Found); {
 	case m.Scope == chat.ForUser:
 		_, unread, _ := m.frame.State.Totals()
-		count = fmt.Sprintf("Activity: %d unread of %d", unread, max(n, unread))
+		count = fmt.Sprintf("Activity: %d unread", unread)
+	case m.Scope == chat.Threads:
+		count = fmt.Sprintf("Threads that you follow: %d", n)
+	case m.Scope == chat.Later:
+		return cmp.Or(m.Problem, fmt.Sprintf("Later: %d", n))
 	case n == 0:
 		count = "nothing found"
 	}
@@ -151,6 +188,8 @@ func (m searchList) heading() string {
 		return "search " + m.ScopeText + ` for words, "a phrase", from: in: has: on: before: after:`
 	case m.Problem != "" && len(m.Found) == 0:
 		return m.Problem
+	case back == 0 && len(failed) == 0 && m.Scope.IsList():
+		return count
 	case back == 0 && len(failed) == 0:
 		return count + " in all of " + m.ScopeText
 	case back > 0 && back < math.MaxInt64:
@@ -167,14 +206,12 @@ func (m searchList) heading() string {
 
 // hint returns the key hints for the search results, in at most width columns.
 func (m searchList) hint(width int) string {
-	more := "Tab searches all rooms"
+	more := nextScopes[m.Scope].hint
 	switch {
-	case m.Limited && m.Back > 0:
+	case len(m.Found) > 0 && m.mark(m.Found[m.Selected]).IsLater:
+		more = "Ctrl-X marks as done · " + more
+	case m.Limited && m.Back > 0 && m.Selected >= len(m.Found)-1:
 		more = "Down on the last match loads more"
-	case m.Scope == chat.Everywhere:
-		more = "Tab adds other public rooms"
-	case m.Scope != chat.InRoom:
-		more = "Tab searches this room"
 	}
 	for _, hint := range []string{"Enter opens · " + more + " · Esc closes", more + " · Esc closes"} {
 		if canvas.TextWidth(hint) <= width {

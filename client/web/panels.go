@@ -1,7 +1,6 @@
 package web
 
 import (
-	"cmp"
 	"context"
 	"math"
 	"slices"
@@ -25,7 +24,10 @@ const maxListed = 100
 
 // searchPanels names the panel for each chat.Scope. The page shows these panels in the side pane, and names the panel
 // again after a dialog has closed.
-var searchPanels = []string{chat.InRoom: "search", chat.Everywhere: "find", chat.ForUser: "mentions", chat.Public: "public"}
+var searchPanels = []string{
+	chat.InRoom: "search", chat.Everywhere: "find", chat.Public: "public",
+	chat.ForUser: "mentions", chat.Threads: "threads", chat.Later: "later",
+}
 
 // panel is the open dialog, with the data that was fetched for it.
 type panel struct {
@@ -126,7 +128,7 @@ func (s *session) renderPanel() (html string) {
 	switch name := s.panel.Name; name {
 	case "rooms", "direct":
 		html = s.html("panel-rooms", s.switcherPanel(name, s.panel.Text))
-	case "search", "find", "mentions", "public":
+	case "search", "find", "mentions", "public", "threads", "later":
 		html = s.html("panel-search", s.searchPanel())
 	case "room":
 		html = s.html("panel-room", s.roomPanel())
@@ -140,12 +142,12 @@ func (s *session) renderPanel() (html string) {
 		html = s.html("panel-directory", s.peopleList())
 	case "group", "add":
 		html = s.html("panel-pick", s.peopleList())
-	case "message":
-		html = s.html("panel-message", s.messagePanel())
 	case "share":
 		html = s.html("panel-share", s.sharePanel())
 	case "date":
 		html = s.html("panel-date", s.panel.Text)
+	case "message", "remind":
+		html = s.html("panel-"+name, s.messagePanel())
 	case "account":
 		html = s.html("panel-account", s.accountPanel())
 	case "link", "invitation":
@@ -198,14 +200,10 @@ type match struct {
 	Face                      face
 	Seq                       uint64
 	Excerpt                   []excerptPiece
+	Current                   bool // the conversation was last scrolled to this message
 	File                      *attachment
-	Current                   bool   // the conversation was last scrolled to this message
-	Unread                    string // why the message is in the unread part of Activity, or ""
-}
-
-// unreadReasons describes the reasons of unread items.
-var unreadReasons = map[string]string{
-	comms.ReasonDirect: "New message", comms.ReasonReply: "New reply", comms.ReasonThread: "New in thread",
+	Mark                      state.Mark
+	Newest                    *match // of a row that has several messages
 }
 
 // excerptPiece is a part of the text of a search result.
@@ -226,20 +224,32 @@ func (s *session) searchPanel() searchPanel {
 		p.BackTo = s.date(time.UnixMilli(p.Back), "2 Jan")
 	}
 	for _, found := range p.Found[:min(len(p.Found), p.Selected+2*searchPageRows)] {
-		l := state.Line{Record: found.Record}
-		m := match{Room: found.Room, Label: s.st.Label(found.Room), Author: oneLine(s.st.Author(l)), Seq: l.Seq, When: s.date(l.At(), "2 Jan") + ", " + s.clock(l.At())}
-		m.Face = s.authorFace(l)
-		if file, ok := l.Fields.File(); ok {
-			m.File = newAttachment(found.Room, s.st.User, l.Seq, file)
+		m := s.newMatch(found.Record, p.Text)
+		if found.First.Seq != 0 {
+			newest := m
+			m = s.newMatch(found.First, p.Text)
+			m.Newest = &newest
 		}
-		m.Current = found.Room == s.st.Active && l.Seq == s.viewport.shown
-		if item, isUnread := s.st.Item(found.Room, l.Seq); isUnread {
-			m.Unread = cmp.Or(unreadReasons[item.Reason], "New mention")
+		if file, ok := found.Fields.File(); ok {
+			m.File = newAttachment(found.Room, s.st.User, found.Seq, file)
 		}
-		m.Excerpt = highlight(markup.Excerpt(l.Record, comms.MaxContent), p.Text)
+		at := time.UnixMilli(found.Time)
+		m.Room, m.Label, m.When = found.Room, s.st.Label(found.Room), s.date(at, "2 Jan")+", "+s.clock(at)
+		m.Mark = s.chat.Search().Mark(found, s.clockLayout())
+		m.Seq = m.Mark.Target
+		m.Current = found.Room == s.st.Active && m.Seq == s.viewport.shown
 		p.Matches = append(p.Matches, m)
 	}
 	return p
+}
+
+// newMatch returns the author and the excerpt of a message.
+func (s *session) newMatch(rec comms.Record, query string) match {
+	m := match{Excerpt: highlight(markup.Excerpt(rec, comms.MaxContent), query)}
+	if l := (state.Line{Record: rec}); l.User != "" {
+		m.Author, m.Face = oneLine(s.st.Author(l)), s.authorFace(l)
+	}
+	return m
 }
 
 // highlight returns an excerpt of a sanitized line that starts near the first match of query, with the matches marked.
@@ -341,6 +351,7 @@ type messagePanel struct {
 
 	Reactions      []reaction
 	CanPin, Pinned bool
+	IsKept         bool // for later
 }
 
 func (s *session) messagePanel() *messagePanel {
@@ -349,10 +360,11 @@ func (s *session) messagePanel() *messagePanel {
 		return nil
 	}
 	_, hasFile := l.Fields.File()
+	_, isKept := s.st.Personal.Later(s.st.Active, l.Seq)
 	return &messagePanel{
 		Seq: l.Seq, Author: s.person(oneLine(l.User)), Text: markup.Excerpt(l.Record, excerptBytes), Editable: l.CanChange(), HasFile: hasFile,
 		Sent: s.date(time.UnixMilli(l.Time), "2 Jan") + ", " + s.clock(l.At()), Emoji: strings.Split(commonEmoji, ""),
-		Thread: s.threadOf(l), Link: linktext.Permalink(s.opts.Web, s.st.Active, l.Seq),
+		Thread: s.threadOf(l), Link: linktext.Permalink(s.opts.Web, s.st.Active, l.Seq), IsKept: isKept,
 		Source: markup.CleanKeepingTabs(s.st.Current().Whole(l).Text()), Face: s.authorFace(l), Reactions: s.reactions(l),
 		CanPin: s.isOwner() || comms.IsPrivate(s.st.Active), Pinned: s.setting(comms.FactPinnedMessage+strconv.FormatUint(l.Seq, 10)) != "",
 	}

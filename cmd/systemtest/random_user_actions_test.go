@@ -54,6 +54,7 @@ func userActions() []userAction {
 		{"share", 1, nil, andWrite((*user).share)},
 		{"cancel", 1, hasContext, (*user).cancel},
 		{"attach", 2, notEditing, andWrite((*user).attach)},
+		{"later", 1, nil, andWrite((*user).keepForLater)},
 		{"mentions", 3, nil, (*user).receiveMentions},
 		{"check badges", 3, nil, (*user).checkBadges},
 		{"mark as read", 1, nil, (*user).markAsRead},

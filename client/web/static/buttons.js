@@ -30,6 +30,7 @@ export const actions = {
 	cancel: () => setContext({}),
 	end: goToEnd,
 	signout: signOut,
+	notes: () => runFromDialog('/dm @' + state.page.user),
 	reply: ({seq}) => startReply(seq),
 	edit: ({seq}) => startEdit(seq),
 	thread: ({seq, text}) => openThread(text ? {user: text, seq} : threadOf(seq)),

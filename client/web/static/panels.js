@@ -3,7 +3,7 @@ import {send} from './connection.js'
 import {$, dialog, find, findAll, parse, updateChildren} from './dom.js'
 import {canNotify, showOffline} from './notices.js'
 import {reportView} from './scroll.js'
-import {applyResults, hasSearch, isSearch, repeatSearch, requestSearch, searchField, showSearch} from './search.js'
+import {applyResults, hasSearch, isActivity, isSearch, repeatSearch, requestSearch, searchField, showSearch} from './search.js'
 import {state} from './state.js'
 
 export const query = find(document, '#query', HTMLInputElement)
@@ -88,7 +88,7 @@ function anchorTo(control) {
 export function openPanel(name, {text, seq, from} = {}) {
 	if (!state.online && !findsRooms(name)) return showOffline()
 	if (isSearch(name)) {
-		showPanel(name, {text: text ?? searchField.value})
+		showPanel(name, {text: text ?? (isActivity(name) ? '' : searchField.value)}) // A leftover query would hide rows.
 		return repeatSearch()
 	}
 	if (dialog.open && infoOf(name).textContent === $('panel-title').textContent) text ??= query.value
@@ -99,7 +99,7 @@ export function openPanel(name, {text, seq, from} = {}) {
 
 /** openSearch returns to the open search, or begins one in all rooms. */
 export function openSearch() {
-	if (!hasSearch()) return openPanel('find')
+	if (!hasSearch() || isActivity()) return openPanel('find')
 	closePanel()
 	showSearch()
 	searchField.select()

@@ -10,7 +10,10 @@ export const searchField = find(pane, 'input', HTMLInputElement)
 let scope = ''
 
 /** @param {string} name of a panel */
-export const isSearch = name => ['search', 'find', 'public', 'mentions'].includes(name)
+export const isActivity = (name = scope) => ['mentions', 'threads', 'later'].includes(name)
+
+/** @param {string} name of a panel */
+export const isSearch = name => ['search', 'find', 'public'].includes(name) || isActivity(name)
 
 export const hasSearch = () => !!scope
 
@@ -28,10 +31,10 @@ export const requestSearch = () => send({do: 'panel', panel: scope, text: search
 export function showSearch(name = scope, text = searchField.value) {
 	scope = name
 	searchField.value = text
-	const isActivity = name === 'mentions'
-	$('search-title').textContent = isActivity ? 'Activity' : 'Search'
+	$('search-title').textContent = isActivity() ? 'Activity' : 'Search'
+	searchField.placeholder = isActivity() ? 'Filter this list' : 'Search messages'
 	showResults()
-	if (!isActivity || !touch.matches) searchField.focus() // A keyboard would cover the list.
+	if (!isActivity() || !touch.matches) searchField.focus() // A keyboard would cover the list.
 }
 
 /** showResults uncovers the pane. */

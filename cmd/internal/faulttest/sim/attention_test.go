@@ -57,8 +57,8 @@ type team struct {
 }
 
 // newTeam starts a cluster. All users are in #general, all but one in #tea, and all but another in a private room.
-func newTeam(t *testing.T, seed uint64) *team {
-	w := &team{t: t, cluster: startOnSQLite(t, seed), users: []string{"ada", "bob", "eve", "kim"}}
+func newTeam(t *testing.T, seed uint64, changes ...func(*cluster)) *team {
+	w := &team{t: t, cluster: startOnSQLite(t, seed, changes), users: []string{"ada", "bob", "eve", "kim"}}
 	w.rng = w.cluster.rng(0)
 	t.Cleanup(func() {
 		for _, d := range w.running("") {
@@ -90,7 +90,7 @@ func newTeam(t *testing.T, seed uint64) *team {
 	return w
 }
 
-func startOnSQLite(t *testing.T, seed uint64) *cluster {
+func startOnSQLite(t *testing.T, seed uint64, changes []func(*cluster)) *cluster {
 	log, err := sqlitelog.Open(t.TempDir(), sqlitelog.Options{})
 	if err != nil {
 		t.Fatal(err)
@@ -98,6 +98,9 @@ func startOnSQLite(t *testing.T, seed uint64) *cluster {
 	c := newCluster(seed, Options{})
 	c.sharedLog, c.hasAccounts, c.retention = log, true, 0
 	c.rooms = []comms.Room{{Name: "general"}, {Name: "tea"}}
+	for _, change := range changes {
+		change(c)
+	}
 	ctx, cancel := context.WithCancel(context.Background())
 	var gossip sync.WaitGroup
 	gossip.Go(func() { c.views.Run(ctx) })

@@ -12,6 +12,7 @@ import (
 	"positivity-exchange/comms"
 	"positivity-exchange/membership"
 	"positivity-exchange/membership/membershiptest"
+	"positivity-exchange/shard/push"
 	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/memlog"
 )
@@ -29,6 +30,7 @@ type cluster struct {
 
 	sharedLog   roomlog.Log // replaces store, unless it is nil
 	hasAccounts bool        // users can register
+	push        push.Poster
 
 	running       sync.WaitGroup // the processes' goroutines
 	delayedWrites sync.WaitGroup // writes that take effect after their call has returned

@@ -1,0 +1,104 @@
+package chat
+
+import (
+	"context"
+	"slices"
+
+	"positivity-exchange/client"
+	"positivity-exchange/client/command"
+	"positivity-exchange/client/markup"
+	"positivity-exchange/client/refusal"
+	"positivity-exchange/client/state"
+	"positivity-exchange/comms"
+	"positivity-exchange/comms/later"
+)
+
+// ListLater runs "/later list".
+func (c *commands) ListLater() { c.search.Open(Later) }
+
+// Keep adds a message to Later, or changes its reminder. when is a time as the user wrote it, or "" for no reminder.
+func (c *commands) Keep(entry later.Entry, when string) bool {
+	notice := "kept for later" + c.st.Advice("; /later list shows all", "")
+	if when != "" {
+		now := c.inUserZone(c.opts.Now())
+		due, err := later.ParseDue(when, now)
+		if err != nil {
+			return c.refuse("%v", err)
+		}
+		entry.Due = due.UnixMilli()
+		notice = "reminder set for " + command.FormatDue(due, now, c.ClockLayout())
+	}
+	return c.storeLater(comms.Fact{Key: entry.Key(), Value: entry.Value()}, notice)
+}
+
+// MarkDone removes a message from Later.
+func (c *core) MarkDone(room string, seq uint64) bool {
+	entry, isKept := c.st.Personal.Later(room, seq)
+	if !isKept {
+		return c.refuse("this message is not in Later")
+	}
+	return c.storeLater(comms.Fact{Key: entry.Key()}, "marked as done")
+}
+
+// storeLater changes an entry, and shows the notice once it is stored. The personal room's record updates the state.
+func (c *core) storeLater(fact comms.Fact, notice string) bool {
+	s := c.session
+	switch {
+	case !c.CanQuery(""):
+		return c.refuse(noConnection)
+	case !s.Own():
+		return c.refuse("Later requires an account")
+	}
+	c.effects.RequestWithTimeout(PageTimeout, func(ctx context.Context) func() {
+		err := s.SetFact(ctx, comms.PersonalRoom(s.User()), fact)
+		if refusal.Code(err) == comms.CodeBadField {
+			return func() { c.Fail("not kept: the server runs an older version of px") }
+		}
+		return c.orShowError(err, func() { c.Say("%s", notice) })
+	})
+	return true
+}
+
+// dismissReminders removes reminders from the unread items, on all the user's devices. They stay in Later.
+func (c *core) dismissReminders(entries ...later.Entry) {
+	var facts []comms.Fact
+	for _, entry := range entries {
+		if entry.IsBack(c.st.Now) && c.session != nil {
+			entry.Stage = later.Seen
+			fact := comms.Fact{Key: entry.Key(), Value: entry.Value()}
+			*c.st = c.st.WithFact(fact)
+			facts = append(facts, fact)
+		}
+	}
+	setPersonalFacts(c.st.Personal, facts, c.effects, c.session)
+}
+
+// Announced holds the reminders that a client has announced.
+type Announced []later.Entry
+
+// Announce calls show once for each reminder that has come back, with its message.
+func (a *Announced) Announce(st state.State, effects *Effects, s *client.Session, show func(later.Entry, comms.Record)) {
+	for _, entry := range st.Reminders() {
+		entry.Stage = later.Waiting // Its push does not make it new.
+		if s == nil || slices.Contains(*a, entry) {
+			continue
+		}
+		*a = append(*a, entry)
+		effects.Request(func(ctx context.Context) func() {
+			rec := fetchReferenced(ctx, s, state.MessageLink{Room: entry.Room, Seq: entry.Seq})
+			return func() { show(entry, state.KeptMessage(entry, rec)) }
+		})
+	}
+}
+
+// alertOfReminder is the Controller's function for Announce. Like a mention, a reminder from before the login only waits
+// in Activity.
+func (c *Controller) alertOfReminder(entry later.Entry, rec comms.Record) {
+	c.search.refresh()
+	if entry.Due < c.st.Since.UnixMilli() || c.IsSilenced() {
+		return
+	}
+	const noticeBytes = 60
+	c.Say("reminder in %s: %s", c.st.Label(entry.Room), markup.Excerpt(rec, noticeBytes))
+	c.emit(Alert{Ring: true, Show: true, Title: "Reminder", Room: entry.Room, Seq: entry.Seq, message: rec})
+}

@@ -1,0 +1,129 @@
+package chat
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"positivity-exchange/client"
+	"positivity-exchange/client/command"
+	"positivity-exchange/client/query"
+	"positivity-exchange/client/state"
+	"positivity-exchange/comms"
+)
+
+// This file keeps the rows of Activity, the followed threads and Later up to date while they are listed.
+
+// fetchedAtOnce is how many of the messages to which rows refer are requested at a time.
+const fetchedAtOnce = 8
+
+// referenced holds the messages to which rows refer. Replacing it discards the pending responses.
+type referenced struct {
+	messages   state.Fetched
+	isFetching bool
+}
+
+// refresh updates the listed rows. The selection stays on the same row, unless it is on the first.
+func (s *Search) refresh() {
+	m := s.matches
+	if m == nil || !s.isListed() {
+		return
+	}
+	if s.referenced == nil {
+		s.referenced = &referenced{messages: state.Fetched{}}
+	}
+	var missing []state.MessageLink
+	s.keepingSelection(func() { missing = s.core.st.Refresh(m.Search, s.referenced.messages) })
+	if len(missing) > 0 && !s.referenced.isFetching && s.core.session != nil {
+		s.fetch(missing[:min(len(missing), fetchedAtOnce)])
+	}
+}
+
+// keepingSelection runs a change of the results.
+func (s *Search) keepingSelection(change func()) {
+	var chosen state.Match
+	if s.selected > 0 {
+		chosen = s.matches.Found[s.selected]
+	}
+	change()
+	if i := s.matches.Index(chosen); i >= 0 {
+		s.selected = i
+	}
+	s.selected = max(0, min(s.selected, len(s.matches.Found)-1))
+}
+
+func (s *Search) fetch(refs []state.MessageLink) {
+	into, session, asked := s.referenced, s.core.session, *s.core.st
+	into.isFetching = true
+	s.core.effects.RequestWithTimeout(PageTimeout, func(ctx context.Context) func() {
+		records := make([]comms.Record, len(refs))
+		var requests sync.WaitGroup
+		for i, ref := range refs {
+			requests.Go(func() { records[i] = fetchReferenced(ctx, session, ref) })
+		}
+		requests.Wait()
+		return func() {
+			into.isFetching = false
+			for i, ref := range refs {
+				into.messages[ref] = s.core.st.UpToDate(asked, ref.Room, records[i:i+1])[0]
+			}
+			s.refresh()
+		}
+	})
+}
+
+// refetch makes the next refresh fetch some messages again.
+func (s *Search) refetch(isOutdated func(state.MessageLink) bool) {
+	if s.referenced != nil {
+		maps.DeleteFunc(s.referenced.messages, func(ref state.MessageLink, _ comms.Record) bool { return isOutdated(ref) })
+	}
+}
+
+// fetchReferenced returns an entry for state.Fetched.
+func fetchReferenced(ctx context.Context, s *client.Session, ref state.MessageLink) comms.Record {
+	rec, err := query.Record(ctx, s, ref.Room, ref.Seq)
+	if !query.IsAnswered(err) {
+		return state.Placeholder(ref.Seq, "(not loaded: the server did not respond)")
+	}
+	return rec
+}
+
+// applyRecord updates the results after a record has arrived.
+func (s *Search) applyRecord(e client.Message) {
+	m := s.matches
+	if m == nil {
+		return
+	}
+	m.Change(e.Room, e.Record)
+	fact, _ := e.Fields.Fact()
+	if changed, is := fact.Messages(); is {
+		s.refetch(func(ref state.MessageLink) bool { return ref.Room == e.Room && slices.Contains(changed, ref.Seq) })
+	}
+	_, _, isReply := e.Answer()
+	switch {
+	case m.scope != Threads || !s.isListed():
+		s.refresh()
+	case strings.HasPrefix(fact.Key, comms.FactFollow):
+		s.startSearch(Threads)
+		s.findMore()
+	case isReply || e.Fields.DeletedReplies() != nil:
+		m.outdated = m.outdated.With(e.Room)
+		s.findMore()
+	}
+}
+
+// Mark returns the current state of a result. clock is the layout of a time of day.
+func (s *Search) Mark(m state.Match, clock string) state.Mark {
+	now := s.core.inUserZone(s.core.st.Now)
+	return s.core.st.MarkOf(m, func(due time.Time) string { return command.FormatDue(due, now, clock) })
+}
+
+// Done removes the highlighted row's message from Later.
+func (s *Search) Done() {
+	if i := s.highlighted(); i >= 0 && s.Mark(s.matches.Found[i], "").IsLater {
+		s.core.MarkDone(s.matches.Found[i].Room, s.matches.Found[i].Seq)
+	}
+}
