@@ -138,8 +138,11 @@ func (f *Frame) textRows(r *state.Room, l state.Line, above *state.Line, c Colum
 	for _, cells := range said {
 		add(cells)
 	}
-	for _, cells := range f.previewRows(l, c.Text) {
+	for i, cells := range f.previewRows(l, c.Text) {
 		add(cells)
+		if i == 0 {
+			rows[len(rows)-1].name = previewSign
+		}
 	}
 	rows[first].name, rows[first].nameIsAuthor = name, name != ""
 	if first == 0 && name == one.author && above.IsMessage() && !isAction(*above) && f.State.Author(*above) == f.State.Author(l) {

@@ -10,7 +10,8 @@ import (
 
 const (
 	previewBar     = "┃ "
-	maxPreviewRows = 3 // of text
+	previewSign    = "→" // in the name column, where a message cannot imitate it
+	maxPreviewRows = 3   // of text
 )
 
 // previewRows lays out the messages to which a line links.
