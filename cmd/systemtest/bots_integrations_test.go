@@ -1,6 +1,7 @@
 package systemtest
 
 import (
+	"bufio"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -95,7 +96,13 @@ func (team *botTeam) postMCP(origin, body string) (int, string) {
 }
 
 func checkMCPGuards(team *botTeam) {
-	newSpecifiedAPI(team).openInbox() // This is one of the token's 32 requests.
+	api := newSpecifiedAPI(team)
+	for range 4 {
+		api.openInbox() // Each is one of the token's 32 requests.
+	}
+	api.call(429, "GET inbox", "")
+	_, answer := team.postMCP("", `{"params":[`+strings.Repeat("0,", 10_000)+`0]}`)
+	api.check(answer, strings.Contains(answer, "JSON tokens"), true)
 	for _, tc := range []struct {
 		origin      string
 		calls, want int
@@ -110,10 +117,33 @@ func checkMCPGuards(team *botTeam) {
 	}
 }
 
+func checkEventsShareTheID(api *specifiedAPI) {
+	ctx := testContext(api.t)
+	req, _ := http.NewRequestWithContext(ctx, "GET", api.url+"/api/v4/inbox?all", nil)
+	response, err := bearer(api.token).RoundTrip(req)
+	api.must(err)
+	defer response.Body.Close()
+	events, seq := bufio.NewScanner(response.Body), api.say("general", 0, "root").Seq
+	id := api.call(200, "GET channels/{channel_id}/posts", "", "general").Order[0]
+	expect := func(err error) {
+		api.must(err)
+		event := api.nextEvent(events).body
+		api.check(event+" has "+id, strings.Contains(event, id), true)
+	}
+	expect(nil)
+	expect(api.ada.React(ctx, "general", seq, "👍"))
+	expect(api.ada.Edit(ctx, "general", seq, "edited"))
+	api.say("general", seq, "reply")
+	expect(nil)
+	expect(api.ada.Delete(ctx, "general", seq))
+	api.check("a reply to a deleted post", api.post("general", id, "late").RootID, id)
+}
+
 func TestIDOfLostPostIsRejectedAfterRestore(t *testing.T) {
 	t.Parallel()
 	api := newSpecifiedAPI(startBotTeam(t))
 	kept := api.post("general", "", "kept").ID
+	checkEventsShareTheID(api)
 	backup, restored := filepath.Join(t.TempDir(), "rooms.jsonl"), t.TempDir()
 	awaitOutput(t, t.TempDir(), 0, "", "export", "--data", api.dir, backup)
 	postFile := func() string {

@@ -30,6 +30,11 @@ const (
 
 // follow runs bot.Follow, and calls keepAlive periodically. Either ends the other.
 func (q *request) follow(opts bot.InboxOptions, handle func(bot.Event) error, keepAlive func() error) error {
+	defer q.bot.streams.Add(-1)
+	if q.bot.streams.Add(1) > maxStreams {
+		why := fmt.Sprintf("a token can have %d event streams at a time", maxStreams)
+		return &comms.Error{Code: comms.CodeTooMany, Message: why, Retry: 1000}
+	}
 	from, _ := netip.ParseAddrPort(q.RemoteAddr)
 	release, err := q.handler.opts.Admit(from.Addr()) // Follow opens a session of its own.
 	if err != nil {

@@ -226,7 +226,8 @@ var errNotFound = statusError{http.StatusNotFound, "there is no such user, chann
 func describe(err error) (e statusError, retry time.Duration) {
 	refused, isRefused := errors.AsType[*client.RefusedError](err)
 	if invalid, is := errors.AsType[*comms.Error](err); is && !isRefused {
-		refused, isRefused = &client.RefusedError{Code: invalid.Code, Message: invalid.Message}, true
+		wait := time.Duration(invalid.Retry) * time.Millisecond
+		refused, isRefused = &client.RefusedError{Code: invalid.Code, Message: invalid.Message, Retry: wait}, true
 	}
 	tooLarge, isTooLarge := errors.AsType[*http.MaxBytesError](err)
 	switch {

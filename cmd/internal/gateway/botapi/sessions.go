@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"net/netip"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"positivity-exchange/client"
@@ -17,6 +18,7 @@ import (
 const (
 	idleTimeout = 5 * time.Minute // how long a session stays open without requests
 	maxRequests = 32              // concurrent requests and streams per token and gateway
+	maxStreams  = 4               // of these, the inboxes and WebSockets, each of which can buffer 8 MiB
 )
 
 // requestRate is the limit for one token at one gateway. It equals that of a page in the browser.
@@ -28,6 +30,7 @@ type session struct {
 	ids       ids
 	uploading gate
 	largeBody gate // see smallBody
+	streams   atomic.Int32
 	release   func()
 
 	// sessions.mu guards these.
