@@ -9,6 +9,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/command/syntax"
+	"positivity-exchange/client/markup"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
@@ -130,5 +131,5 @@ func describePinned(pin Pin, atRequest, now state.State) string {
 	if len(text) > pinExcerptLength {
 		text = append(text[:pinExcerptLength], '…')
 	}
-	return now.MarkedAuthor(l) + ": " + string(text)
+	return now.MarkedAuthor(l) + ": " + string(text) + markup.FilesNote(l.Record)
 }

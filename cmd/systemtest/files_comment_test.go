@@ -124,25 +124,30 @@ func TestLongWebFileListAccess(t *testing.T) {
 	const board = "board~k3f9q2x7"
 	c := startTeam(t, t.TempDir(), []string{"s1"})
 	url, chromium, ctx := startWeb(t, c.dir, c.router).addr("url"), startChromium(t), t.Context()
-	pages := map[string]*tab{"mia": chromium.signUp(url, "mia"), "otto": chromium.signUp(url, "otto")}
 	ada := registerUsers(t, c.router, "ada")["ada"]
-	c.must(errors.Join(ada.Create(ctx, board, ""), ada.Join(ctx, board, nil)))
+	c.must(errors.Join(ada.Create(ctx, board, ""), ada.Join(ctx, board, nil), ada.Join(ctx, "general", nil)))
 	file := shareFile(t, ada, board, []byte("plans"))
 	other := postWithFiles(t, ada, client.Pending{Room: board, Content: "other"}, comms.Answer{}, "b.bin")
+	early, err := ada.Upload(ctx, client.Upload{Room: "general", Name: "early.txt", Content: strings.NewReader("x")})
+	c.must(err)
+	_, err = ada.PostRecord(early)
+	c.must(err)
 	drainEvents(ada)
 	for range 300 { // The first page of history then has the comment, but not its file.
-		_, err := ada.Post(board, "in between")
+		_, err := ada.Post("general", "in between")
 		c.must(err)
 	}
-	_, err := ada.SendRecord(ctx, client.Pending{Room: board, Content: "the comment", AfterFile: file.ID})
+	_, err = ada.SendRecord(ctx, client.Pending{Room: "general", Content: "the comment", AfterFile: early.ID})
 	c.must(err)
+	pages := map[string]*tab{"mia": chromium.signUp(url, "mia"), "otto": chromium.signUp(url, "otto")}
+	pages["otto"].see("#rows .files", "early.txt")
 	invite := func(user string) {
 		c.must(ada.Invite(ctx, user, board))
 		pages[user].see("#rooms a", "board")
 	}
 	invite("mia")
 	pages["mia"].click("#rooms a", "board")
-	pages["mia"].see("#rows .files", "a.bin")
+	pages["mia"].see("#rows .files", "b.bin")
 	pages["mia"].say("/files")
 	pages["mia"].see("#search", "2 found")
 
@@ -153,7 +158,10 @@ func TestLongWebFileListAccess(t *testing.T) {
 	}{
 		{"outsider beside a member", func() {}, "b.bin,a.bin", ""},
 		{"deletion", func() { c.must(ada.Delete(ctx, board, other.Seq)) }, "a.bin", ""},
-		{"removal", func() { c.must(ada.SetFact(ctx, board, comms.Fact{Key: "role.mia"})) }, "", ""},
+		{"removal", func() {
+			c.must(ada.SetFact(ctx, board, comms.Fact{Key: "role.mia"}))
+			pages["mia"].await(`!$('#search-body').textContent.includes('.bin')`)
+		}, "", ""},
 		{"invitation", func() { invite("otto") }, "", "a.bin"},
 		{"expiry", func() {
 			c.must(ada.SetFact(ctx, board, comms.Fact{Key: comms.FactKeeps, Value: "1000"}))
@@ -172,9 +180,9 @@ func TestLongWebFileListAccess(t *testing.T) {
 			p.typeText("has:file")
 			p.see(`#search-body:has([data-query="has:file"])`, "found")
 			p.await(fmt.Sprintf(`String($('#search-body').textContent.match(/\w\.bin/g) ?? '') === %q`, want))
-			thumbnail := fmt.Sprintf("files/%s/%d?user=%s&preview", board, file.Seq, user)
-			if got := p.eval(fmt.Sprintf("fetch(%q).then(r => r.ok)", thumbnail)); got != fmt.Sprint(want != "") {
-				t.Errorf("%s: %s can fetch the thumbnail: %s", step.name, user, got)
+			link := fmt.Sprintf("files/%s/%d?user=%s", board, file.Seq, user)
+			if got := p.eval(fmt.Sprintf("fetch(%q).then(r => r.ok)", link)); got != fmt.Sprint(want != "") {
+				t.Errorf("%s: %s can fetch the file: %s", step.name, user, got)
 			}
 		}
 	}

@@ -102,8 +102,8 @@ func TestLongWebTextWaitsForItsRoom(t *testing.T) {
 	p.await("!JSON.stringify(localStorage).includes('secret five')")
 
 	out, _ := mustPx(t, 0, "tail", "--router", c.router, "--room", "web-origin", "--since", "0", "--no-follow")
-	if strings.Contains(out, "secret") || strings.Index(out, "report.txt") < strings.Index(out, "the caption") {
-		t.Errorf("want no secret, and the file after its caption:\n%s", out)
+	if strings.Contains(out, "secret") || strings.Index(out, "report.txt") > strings.Index(out, "the caption") {
+		t.Errorf("want no secret, and the file before its caption:\n%s", out)
 	}
 	if rooms, _ := mustPx(t, 0, "rooms", "--router", c.router); strings.Contains(rooms, "web-nobody") {
 		t.Errorf("the typo has created a room:\n%s", rooms)

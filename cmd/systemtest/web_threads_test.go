@@ -51,7 +51,8 @@ func TestLongWebThreadsAndPermalinks(t *testing.T) {
 	p.click("#stand-in", "unfinished")
 	p.attachFile("thread.txt", []byte("notes"))
 	p.press("Enter", 0)
-	p.see("#thread-rows .summary h2", "5 replies")
+	p.see("#thread-rows .files", "thread.txt")
+	p.see("#thread-rows .summary h2", "4 replies")
 	p.press("Escape", 0)
 
 	t.Log("a reply to a reply joins the thread")
@@ -96,7 +97,7 @@ func TestLongWebThreadsAndPermalinks(t *testing.T) {
 	outsider := browser.newBrowser().open(fmt.Sprintf("%s/#%s/%d", url, room, root.Seq))
 	outsider.submitLogin("web-outsider")
 	outsider.await("document.activeElement.matches('article') && document.activeElement.textContent.includes('the question')")
-	outsider.see("#rows .replies", "6 replies")
+	outsider.see("#rows .replies", "5 replies")
 	var notices []string
 	for _, name := range []string{direct, comms.Conversation("web-asker", "web-reader")} { // The second has no messages.
 		outsider.eval(fmt.Sprintf("location.hash = '%s/1'", name))

@@ -27,6 +27,19 @@ func (s *scenario) submitLinked(step string) {
 	s.room.Submit(&s.effects, person, rec, Resend{AfterFile: after}, s.now.UnixNano())
 }
 
+// move reopens the room as its next owner does: from the handover if there is one, and otherwise from the log.
+func (s *scenario) move() {
+	handover, _ := s.room.Tail()
+	past := InitialState{Head: s.room.Head(), Tail: MessagesFromHandover("go", handover)}
+	if handover == nil {
+		for _, rec := range s.log {
+			past.Tail = append(past.Tail, &Message{Record: rec})
+		}
+	}
+	s.room = Open("go", past, Limits{})
+	clear(s.entered)
+}
+
 func TestRoomListsTheFilesOfAMessage(t *testing.T) {
 	tenFiles, busy := "af1", ""
 	for i := 2; i <= comms.MaxFiles; i++ {
@@ -49,6 +62,7 @@ func TestRoomListsTheFilesOfAMessage(t *testing.T) {
 		"one file more":        {tenFiles + " af11<f10 ac<f11", "c [11]"},
 		"a storage failure":    {"af1 store ac<f1 batch refused ac<f1", "c [1]"},
 		"a resend":             {"af1 ac<f1 store af1 ac<f1 ac", "c [1]"},
+		"a move":               {"af1 af2<f1 store move af1 af2<f1 af3<f2 store move ac<f3", "c [1 2 3]"},
 		"a late resend":        {"af1 ac<f1" + busy + "store ac<f1 xc", "c []"},
 		"slow mode":            {"o=slow:30 store af1 af2<f1 af3<f2 af4<f3 ac<f4 ac2<f4", "c [2 3 4 5]"},
 		"delayed by slow mode": {"o=slow:30 store ac0 af1 af2<f1 af3<f2 af4<f3 ac<f4 minute", "c [3 4 5 6]"},
@@ -57,6 +71,8 @@ func TestRoomListsTheFilesOfAMessage(t *testing.T) {
 		for step := range strings.FieldsSeq(test.steps + " store") {
 			if strings.Contains("fcr", step[1:2]) {
 				s.submitLinked(step)
+			} else if step == "move" {
+				s.move()
 			} else {
 				s.step(step)
 			}
