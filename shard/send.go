@@ -40,6 +40,7 @@ func (a *actor) submitUnlessRefused(rec roomlog.Record, hints room.Resend) {
 	if !again {
 		a.dedup = nil
 	}
+	s.enableStamps()
 	p, r := a.lockOpenRoom(rec.Room)
 	for {
 		if r == nil {

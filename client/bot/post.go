@@ -60,7 +60,11 @@ func (b *Bot) PostFiles(ctx context.Context, d Draft, uploads []client.Pending) 
 	var last comms.Record
 	var added []uint64
 	for _, p := range records {
-		if last, err = b.store(ctx, p); err != nil {
+		last, err = b.store(ctx, p)
+		if err == nil && p.File.Name != "" && last.Seq <= head {
+			err = b.checkRetry(ctx, last, records)
+		}
+		if err != nil {
 			return Message{}, b.withdraw(ctx, d.Room, added, err)
 		}
 		if last.Seq > head {
@@ -72,6 +76,22 @@ func (b *Bot) PostFiles(ctx context.Context, d Draft, uploads []client.Pending) 
 		err = fmt.Errorf("the message is stored, but cannot be read: %v", err)
 	}
 	return m, err
+}
+
+// checkRetry rejects a file that was already in the room, unless an earlier attempt to post records may have stored it.
+func (b *Bot) checkRetry(ctx context.Context, file comms.Record, records []client.Pending) error {
+	isTaken := !isMessage(file) || file.Object(records[0].Room).Answers != records[0].Answers
+	for rec, err := range query.Records(ctx, b.Session, comms.History{Room: records[0].Room, From: file.Seq}) {
+		if err != nil || rec.User == b.User() && rec.ID == records[len(records)-1].ID {
+			return err
+		}
+		isOurs := slices.ContainsFunc(records, func(p client.Pending) bool { return p.ID == rec.ID })
+		isTaken = isTaken || !isOurs && slices.Contains(rec.Fields.Files(), file.Seq)
+	}
+	if isTaken {
+		return &client.RefusedError{Code: comms.CodeBadField, Message: "the file belongs to another post; upload it again"}
+	}
+	return nil
 }
 
 // withdraw deletes the first records of a message whose next record was rejected permanently. It returns the error for Post.

@@ -93,8 +93,10 @@ func checkCommandLine(t *testing.T, args []string, isFragment, allowOld bool) er
 	}
 	if command.Before = checkFlags; shellPlaceholder.MatchString(strings.Join(args, " ")) {
 		command.Before = nil
-		if i := slices.Index(args, "$seq"); i >= 0 { // A flag for a number accepts no variable.
-			args[i] = "1"
+		for i, arg := range args {
+			if arg == "$seq" || arg == "$time" { // A flag for a number accepts no variable.
+				args[i] = "1"
+			}
 		}
 	}
 	command.Action = func(c *cli.Context) error { return checkWords(app, command, c.Args().Slice(), false) }

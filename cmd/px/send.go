@@ -46,6 +46,8 @@ func sendCommand() *cli.Command {
 			// --id has no environment variable, which would give all messages of a script the same ID.
 			&cli.StringFlag{Name: "id", Usage: "give the message this `ID`, so that repeating the command stores no duplicate. An ID has 1 to 64 characters from A-Z, a-z, 0-9, '-', '_' and '.'"},
 			&cli.Uint64Flag{Name: "reply-to", Usage: "reply to message `NUMBER`; if the input has several lines, only the first line is sent as a reply", DefaultText: "none"},
+			&cli.Int64Flag{Name: "reply-time", Usage: "with --reply-to, that message's time in Unix `MILLISECONDS`. " +
+				"The reply is rejected if a restore has given the number to another message", DefaultText: "none"},
 			&cli.BoolFlag{Name: "in-thread", Usage: "with --reply-to, display the reply only in its thread, " +
 				"and not in the room. Every line of the input is then a reply", DisableDefaultText: true},
 			&cli.BoolFlag{Name: "here", Usage: "notify all users who are connected to the room. The first text that the command sends must contain @here, and the sender must have an account", DisableDefaultText: true},
@@ -55,6 +57,8 @@ func sendCommand() *cli.Command {
 			&cli.StringFlag{Name: "file-name", Usage: "`NAME` under which the file is shared (default: the last part of its path)"},
 			cmdline.BoolFlag("whole", "send standard input as one message instead of line by line"),
 			&cli.DurationFlag{Name: "timeout", Usage: "fail if sending has not finished after `TIME`, such as 30s", DefaultText: "never", EnvVars: []string{cmdline.EnvName("timeout")}},
+			&cli.BoolFlag{Name: "skip-rejected", Usage: "if the room rejects a message, for example from a muted user, " +
+				"print why but exit with status 0. Outages and rejected logins still fail", DisableDefaultText: true},
 			linesJSONFlag(),
 		},
 		Action: runSend,
@@ -72,6 +76,9 @@ func runSend(c *cli.Context) error {
 	}
 	if c.Bool("in-thread") && c.Uint64("reply-to") == 0 {
 		return cmdline.Usagef("--in-thread requires --reply-to NUMBER")
+	}
+	if c.IsSet("reply-time") && c.Uint64("reply-to") == 0 {
+		return cmdline.Usagef("--reply-time requires --reply-to NUMBER")
 	}
 	file, err := fileToSend(c)
 	if err == nil && file != nil {
@@ -91,9 +98,10 @@ func runSend(c *cli.Context) error {
 		return connectForRoom(ctx, c, room, client.Options{User: user})
 	}
 	err = pipe.Send(c.Context, connect, pipe.SendOptions{
-		Room: room, Invite: c.String("to"), Text: text, Input: c.App.Reader, Whole: c.Bool("whole"), File: file,
-		ID: id, ReplyTo: c.Uint64("reply-to"), InThread: c.Bool("in-thread"),
-		Here: c.Bool("here"), Everyone: c.Bool("everyone"), Timeout: c.Duration("timeout"),
+		Room: room, Text: text, Input: c.App.Reader, Whole: c.Bool("whole"), File: file,
+		ID: id, ReplyTo: c.Uint64("reply-to"), ReplyTime: c.Int64("reply-time"), InThread: c.Bool("in-thread"),
+		SkipRejected: c.Bool("skip-rejected"),
+		Here:         c.Bool("here"), Everyone: c.Bool("everyone"), Timeout: c.Duration("timeout"),
 		NoTempFile: remoteUserFrom(c.Context) != nil, // Many SSH users could fill the gateway's disk.
 		Notices:    c.App.ErrWriter,
 		WaitNotice: func() *time.Timer { return startWaitNotice(c, shardWaitText(room)) },

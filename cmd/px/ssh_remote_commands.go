@@ -73,7 +73,7 @@ func (v *remoteUser) run(ctx context.Context, args []string) (exit int) {
 func remoteFlags() []string {
 	return []string{
 		"room", "to", "direct", "all", "id", "reply-to", "in-thread", "here", "everyone", "whole",
-		"file", "file-name", "timeout", "json",
+		"file", "file-name", "timeout", "json", "reply-time", "skip-rejected",
 		"since", "count", "no-follow", "limit", "prefix",
 	}
 }

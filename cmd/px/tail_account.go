@@ -84,7 +84,8 @@ func runForEvent(c *cli.Context, e bot.Event) error {
 	command := exec.CommandContext(c.Context, "sh", "-c", c.String("exec"))
 	command.Stdin, command.Stdout, command.Stderr = bytes.NewReader(append(line, '\n')), os.Stdout, os.Stderr
 	if err := command.Run(); err != nil { // A wrapped error would determine px's own exit status.
-		return fmt.Errorf("the command of --exec failed, so the event %s stays in the inbox: %v", e.Cursor, err)
+		return fmt.Errorf("the command of --exec failed (%v), so the event %s stays in the inbox; "+
+			"to skip it, make the command exit with status 0 for the event with that cursor", err, e.Cursor)
 	}
 	return nil
 }

@@ -60,6 +60,10 @@ func checkStatuses(api *specifiedAPI) {
 	id := api.call(201, "POST posts", first).ID
 	api.check("a comment's files", len(api.call(200, "GET posts/{post_id}", "", id).Files), 2)
 	api.must(api.ada.SetFact(ctx, room, comms.Fact{Key: comms.FactSlow}))
+	api.call(400, "POST posts", strings.ReplaceAll(first, `"first"`, `"other"`))
+	api.call(400, "PUT posts/{post_id}/patch", `{"file_ids":[]}`, id)
+	api.call(400, "PUT posts/{post_id}/patch", `{"is_pinned":true}`, id)
+	api.check("a second page", api.call(200, "GET channels/{channel_id}/posts?since=1&page=1", "", room).texts(), "")
 	api.call(200, "DELETE posts/{post_id}", "", id)
 	api.post(room, "", "last")
 	api.check("the remaining posts", api.call(200, "GET channels/{channel_id}/posts", "", room).texts(), "last")
@@ -177,7 +181,7 @@ func TestIDOfLostPostIsRejectedAfterRestore(t *testing.T) {
 		api.check(got, strings.Contains(got, "there is no such"), true)
 	}
 	api.check("the root of a reply", api.post("general", kept, "yes").RootID, kept)
-	api.check("the post for an ID without a stamp", api.call(200, "GET posts/{post_id}", "", kept[:16]+"000"+kept[19:]).ID, kept)
+	api.call(404, "GET posts/{post_id}", "", kept[:16]+"000"+kept[19:])
 }
 
 func TestBotLeavesPrivateRoomWithItsOwner(t *testing.T) {
@@ -216,15 +220,50 @@ func TestInboxKeepsEventUntilCommandSucceeds(t *testing.T) {
 	team.must(err)
 	_, err = team.ada.PostFiles(ctx, bot.Draft{Room: "general", Text: "@helpbot one"}, []client.Pending{file})
 	team.must(err)
-	team.say("general", 0, "@helpbot two")
+	two := team.say("general", 0, "@helpbot two")
+	team.say("general", 0, "@helpbot three")
+	send := fmt.Sprintf("%q send ", pxBinary())
+	reply := fmt.Sprint(send, "--room general --reply-to ", two.Seq, " --reply-time ")
 	for _, step := range []struct {
 		command string
 		want    int
-	}{{"exit 7", 1}, {"grep 'helpbot one.*shot.png'", 0}, {"grep 'helpbot two'", 0}} {
+	}{
+		{"exit 7", 1}, {"grep 'helpbot one.*shot.png'", 0},
+		{reply + "1 lost", 1}, {"grep 'helpbot two' && " + reply + "1 --skip-rejected lost", 0},
+		{fmt.Sprint(reply, two.Time, " yes && ", send, "--room ada+helpbot hello"), 0},
+	} {
 		cmd := exec.CommandContext(ctx, pxBinary(), "tail", "--inbox", "--count", "1", "--exec", step.command)
 		cmd.Env = append(os.Environ(), "PX_ROUTER="+team.url, "PX_BOT_TOKEN="+team.token, "HOME="+t.TempDir())
 		if out, err := cmd.CombinedOutput(); cmd.ProcessState.ExitCode() != step.want {
 			t.Fatalf("%+v: got %v: %s", step, err, out)
 		}
 	}
+	facts, err := team.ada.Facts(ctx, comms.PersonalRoom("ada"))
+	if !strings.Contains(fmt.Sprint(facts), "ada+helpbot") {
+		t.Errorf("the conversation is not listed: %v, %v", facts, err)
+	}
+}
+
+func TestStampsLastFromTheFirstMessageUntilItExpires(t *testing.T) {
+	t.Parallel()
+	team, ctx := &botTeam{t: t, dir: t.TempDir(), url: "http://" + freeAddr(t), token: "pxbot_helpbot_old"}, testContext(t)
+	startShard(t, team.dir, "s1")
+	team.router = startRouter(t, team.dir).addr("client")
+	team.startGateway()
+	team.ada = team.register("ada")
+	name, key, _ := bot.ParseToken(team.token) // Like release 0.6.0, this creates a bot without comms.StampPosts.
+	team.must(team.ada.ChangeName(ctx, comms.ChangeName{User: name, Do: comms.AddBot, Value: comms.PublicKey(key)}))
+	api, room := newSpecifiedAPI(team), team.createRoom("brief")
+	team.say(room, 0, "before the bot's first request")
+	root := api.call(200, "GET channels/{channel_id}/posts", "", room).Order[0]
+	api.call(404, "GET posts/{post_id}", "", root[:16]+"000"+root[19:])
+
+	team.must(team.ada.SetFact(ctx, room, comms.Fact{Key: comms.FactKeeps, Value: "2000"}))
+	await(t, "the root expires", func() bool {
+		status, _ := request(t, "GET", api.url+"/api/v4/posts/"+root, api.token, "")
+		return status == http.StatusNotFound
+	})
+	api.call(404, "GET posts/{post_id}/thread", "", root)
+	api.call(404, "POST posts", `{"channel_id":"brief","message":"x","root_id":"`+root+`"}`)
+	api.call(200, "GET channels/{channel_id}/posts?after="+root, "", room)
 }

@@ -140,7 +140,9 @@ func warnOfDroppedValues(app *cli.App, command *cli.Command, flags []string) {
 // isNewerFlag reports whether px send, px edit or px search gained a flag after its release. Existing scripts may have
 // such a word in their text, where it must remain text. Every new flag of these commands belongs here.
 func isNewerFlag(name string) bool {
-	return slices.Contains([]string{"env-file", "everyone", "file", "file-name", "here", "in-thread", "reply-to"}, name)
+	return slices.Contains([]string{
+		"env-file", "everyone", "file", "file-name", "here", "in-thread", "reply-time", "reply-to", "skip-rejected",
+	}, name)
 }
 
 // textIsNext reports whether args are exactly what precedes the text in px search ROOM TEXT or px edit ROOM NUMBER TEXT.

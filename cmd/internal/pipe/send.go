@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/markup"
 	"positivity-exchange/client/query"
 	"positivity-exchange/client/textio"
 	"positivity-exchange/cmd/internal/service"
@@ -20,18 +21,20 @@ const maxInFlight = 256
 // SendOptions configures Send. Room, Notices and the three functions are required.
 type SendOptions struct {
 	Room       string
-	Invite     string        // user to invite to the room first, for a direct message
 	Text       string        // the message; empty: send the lines of Input
 	Input      io.Reader     // may still be read after Send has returned, because a read cannot be cancelled
 	Whole      bool          // send all of Input as one message
 	File       *File         // a file to share instead of Input; Text, if any, follows it
 	ID         string        // ID of the first message, from which the others are derived; empty: generate IDs
 	ReplyTo    uint64        // sequence number of the message that the first one replies to; 0: none
+	ReplyTime  int64         // the Time that message ReplyTo must have; 0: any
 	InThread   bool          // all messages reply to ReplyTo, and are displayed only in its thread
 	Here       bool          // an @here in the first message notifies the room, which may reject the message
 	Everyone   bool          // like Here, for @channel and @everyone
 	Timeout    time.Duration // limits the whole run; 0: no limit
 	NoTempFile bool          // buffer Input in memory only
+
+	SkipRejected bool // report a permanent rejection to Notices instead of failing
 
 	Notices    io.Writer                  // receives notices about connection outages and unsent lines
 	WaitNotice func() *time.Timer         // called before joining; Send stops the timer afterwards
@@ -39,9 +42,22 @@ type SendOptions struct {
 	Stored     func(client.Message) error // called for each acknowledged message; an error ends the run
 }
 
+// skips reports whether SkipRejected applies to err. A rejected login concerns all rooms, so it remains a failure.
+func (opts SendOptions) skips(err error) bool {
+	refused, isRefused := errors.AsType[*client.RefusedError](err)
+	_, isLogin := errors.AsType[*client.LoginError](err)
+	return opts.SkipRejected && isRefused && !isLogin && refused.Retry == 0 && !comms.Retryable(refused.Code)
+}
+
 // Send opens a session with connect, joins a room, and posts the text or the input. It returns once each message is
 // acknowledged or rejected. If parent is cancelled, it reports what is stored and returns service.ErrInterrupted.
-func Send(parent context.Context, connect func(context.Context) (*client.Session, error), opts SendOptions) error {
+func Send(parent context.Context, connect func(context.Context) (*client.Session, error), opts SendOptions) (err error) {
+	defer func() {
+		if opts.skips(err) {
+			fmt.Fprintln(opts.Notices, "px: skipped:", markup.Clean(err.Error()))
+			err = nil
+		}
+	}()
 	ctx, giveUp := context.WithCancelCause(parent)
 	defer giveUp(nil)
 	if opts.Timeout > 0 {
@@ -58,8 +74,8 @@ func Send(parent context.Context, connect func(context.Context) (*client.Session
 	go watchSession(s, opts.Notices, acks, refusals, giveUp)
 	notice := opts.WaitNotice()
 	err = s.Join(ctx, opts.Room, nil)
-	if err == nil && opts.Invite != "" {
-		err = s.Invite(ctx, opts.Invite, opts.Room)
+	if err == nil && len(comms.RoomPeople(opts.Room)) == 2 { // The other user's clients do not list the conversation otherwise.
+		err = s.Invite(ctx, comms.RoomTitle(opts.Room, s.User()), opts.Room)
 	}
 	var to comms.Answer
 	if err == nil {
@@ -96,7 +112,7 @@ func replyTarget(ctx context.Context, s *client.Session, room string, seq uint64
 	}
 	target, err := query.Record(ctx, s, room, seq)
 	if errors.Is(err, query.ErrNoMessage) {
-		err = fmt.Errorf("#%s has no message %d to reply to", room, seq)
+		err = &client.RefusedError{Code: comms.CodeBadRange, Message: fmt.Sprintf("#%s has no message %d to reply to", room, seq)}
 	}
 	return comms.Answer{User: target.User, Seq: seq}, err
 }

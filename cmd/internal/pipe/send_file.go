@@ -31,7 +31,7 @@ func (s *sender) sendFile(acks <-chan client.Message, refusals <-chan client.Sen
 	if err != nil {
 		return s.fileError(err, "was not sent")
 	}
-	p.InThread = s.opts.InThread
+	p.InThread, p.AnswersTime = s.opts.InThread, s.opts.ReplyTime
 	if _, err := s.session.PostRecord(state.AsReply(p, s.replyTo)); err != nil {
 		return s.fileError(err, "was not sent")
 	}

@@ -157,7 +157,7 @@ func (s *sender) postLine(line textio.InputLine) {
 	isFirstText := s.messages == 1 || s.fileID != ""
 	p.AfterFile, s.fileID = s.fileID, ""
 	if s.replyTo.Seq != 0 && (isFirstText || s.opts.InThread) {
-		p.Content, p.Answers = s.replyTo.Content(line.Text), s.replyTo.Seq
+		p.Content, p.Answers, p.AnswersTime = s.replyTo.Content(line.Text), s.replyTo.Seq, s.opts.ReplyTime
 	}
 	// Only the first text can notify the room, so that the room's limit never rejects the lines of a piped log.
 	if isFirstText && comms.RoomPeople(p.Room) == nil {
@@ -202,7 +202,8 @@ func (s *sender) currentID() string {
 // recordUnsent records that a line was not sent. For lines of standard input, it also prints the reason.
 func (s *sender) recordUnsent(line int, err error) {
 	if refusal.Code(err) == comms.CodeConflict && s.opts.ID != "" {
-		err = errors.New("a different message was already sent with this --id; use a new ID for a new message")
+		const why = "a different message was already sent with this --id; use a new ID for a new message"
+		err = &client.RefusedError{Code: comms.CodeConflict, Message: why}
 	}
 	if s.text != "" {
 		s.err = err
@@ -213,7 +214,7 @@ func (s *sender) recordUnsent(line int, err error) {
 		s.left, also = true, ", and the remaining lines are skipped"
 	}
 	fmt.Fprintf(s.opts.Notices, "px: line %d of the input was not sent and will not be retried%s: %s\n", line, also, markup.Clean(err.Error()))
-	if line != s.lastUnsentLine {
+	if line != s.lastUnsentLine && !s.opts.skips(err) {
 		s.unsent, s.lastUnsentLine = s.unsent+1, line
 	}
 }

@@ -241,6 +241,18 @@ func (d *Directory) setBotCreators(c comms.ChangeName, _ time.Time) (comms.Fact,
 	return comms.Fact{Key: serverKey, Value: s.String()}, nil
 }
 
+// NeedsStamps reports whether the server has a bot, but has not stored a comms.StampPosts.
+func (d *Directory) NeedsStamps() bool {
+	d.mu.RLock()
+	defer d.mu.RUnlock()
+	for _, e := range d.byFoldedName {
+		if e.Owner != "" {
+			return d.settings().stampsSince == 0
+		}
+	}
+	return false
+}
+
 // stampPosts returns the record to store for a comms.StampPosts.
 func (d *Directory) stampPosts(_ comms.ChangeName, now time.Time) (comms.Fact, error) {
 	s := d.settings()

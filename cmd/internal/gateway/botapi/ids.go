@@ -84,14 +84,31 @@ func (s *session) locatePost(ctx context.Context, id string) (bot.Message, error
 	if err != nil {
 		return m, err
 	}
+	isPost := m.Seq <= page.Head
 	if len(page.Records) > 0 {
-		m.Time = page.Records[0].Time
+		rec := page.Records[0]
+		_, isChange := rec.Fields.Fact()
+		m.Time, isPost = rec.Time, rec.Seq == m.Seq && rec.Kind == comms.KindMessage && !isChange
 	}
-	isReused := m.Time != 0 && number != m.Seq && number != stamped(m.Seq, m.Time)
-	if isReused || m.Seq > page.Head {
-		return m, errNotFound
+	switch {
+	case isPost && id == s.idOf(m):
+		return m, nil
+	case isPost && m.Time == 0:
+		return m, errExpired
 	}
-	return m, nil
+	return m, errNotFound
+}
+
+// errExpired rejects a stamp that can no longer be verified.
+var errExpired = statusError{http.StatusNotFound, "the post has expired"}
+
+// locateBound is like locateIn for the bound of a page. All expired messages precede the others, so any of them will do.
+func (s *session) locateBound(ctx context.Context, room, id string) (bot.Message, error) {
+	m, err := s.locateIn(ctx, room, id)
+	if errors.Is(err, errExpired) {
+		return m, nil
+	}
+	return m, err
 }
 
 // locateIn is like locatePost for an optional ID that must belong to a room.

@@ -148,7 +148,7 @@ func (q *request) getThread() (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	from, err := q.bot.locateIn(q.ctx, of.Room, query.Get("fromPost"))
+	from, err := q.bot.locateBound(q.ctx, of.Room, query.Get("fromPost"))
 	if err != nil {
 		return nil, err
 	}
@@ -177,8 +177,8 @@ func (q *request) listPosts() (any, error) {
 		return nil, err
 	}
 	query, p := q.URL.Query(), q.page()
-	before, beforeErr := q.bot.locateIn(q.ctx, room, query.Get("before"))
-	after, afterErr := q.bot.locateIn(q.ctx, room, query.Get("after"))
+	before, beforeErr := q.bot.locateBound(q.ctx, room, query.Get("before"))
+	after, afterErr := q.bot.locateBound(q.ctx, room, query.Get("after"))
 	since, sinceErr := strconv.ParseInt(cmp.Or(query.Get("since"), "0"), 10, 64)
 	messages := q.bot.Before(q.ctx, room, before.Seq)
 	switch {
@@ -186,6 +186,8 @@ func (q *request) listPosts() (any, error) {
 		return nil, cmp.Or(beforeErr, afterErr)
 	case sinceErr != nil:
 		return nil, badRequest("since must be a Unix time in milliseconds")
+	case since > 0 && p.skip > 0: // The first page ignores per_page.
+		return postListOf(q.bot.newListing(0)), nil
 	case since > 0:
 		p, after.Seq = page{size: maxListed}, 0
 	case p.skip > 10*maxListed:

@@ -130,8 +130,10 @@ func (q *request) createPost() (any, error) {
 
 func (q *request) editPost() (any, error) {
 	body, err := decode[struct {
-		Message *string
-		Props   json.RawMessage
+		Message  *string
+		Props    json.RawMessage
+		FileIDs  []string `json:"file_ids"`
+		IsPinned bool     `json:"is_pinned"`
 	}](q)
 	if err != nil {
 		return nil, err
@@ -139,6 +141,13 @@ func (q *request) editPost() (any, error) {
 	m, err := q.message(q.PathValue("post_id"))
 	if err != nil {
 		return nil, err
+	}
+	keepsFiles := body.FileIDs == nil || slices.EqualFunc(body.FileIDs, filesOf(m), func(id string, file bot.Message) bool {
+		upload, _ := parseUploadID(id)
+		return id == q.bot.idOf(file) || upload.File == file.File
+	})
+	if !keepsFiles || body.IsPinned {
+		return nil, badRequest("an edit cannot change file_ids or is_pinned")
 	}
 	text, err := composeText(m.Text, body.Message, body.Props)
 	switch {

@@ -36,6 +36,12 @@ func TestEditKeepsWhatItOmits(t *testing.T) {
 		`{"message":"alert\nfiring again"}`:               "alert\nfiring again",
 		`{"props":{"attachments":[{"text":"resolved"}]}}`: "alert\nresolved",
 		`{"props":{}}`:                                    "alert",
+
+		`{"message":"alert\nfiring","props":{"from_bot":"true"}}`:             "alert\nfiring",
+		`{"message":"alert\nfiring","props":{"attachments":[{"text":"ok"}]}}`: "alert\nok",
+		`{"message":"alert\nfiring\nmore","props":{"attachments":[]}}`:        "alert\nmore",
+		`{"message":"firing","props":{"attachments":[]}}`:                     "firing",
+		`{"props":{"attachments":[{"text":"api"},{"text":"alert"}]}}`:         "alert\napi\nalert",
 	} {
 		var edit struct {
 			Message *string

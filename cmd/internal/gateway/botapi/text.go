@@ -36,38 +36,55 @@ func cleanText(text string) string {
 // composeText returns the text to store for a post whose text was former. What the request omits remains.
 func composeText(former string, newMessage *string, props json.RawMessage) (text string, err error) {
 	message, attachments := splitText(former)
-	if newMessage != nil {
-		message = cleanText(*newMessage)
+	replacement, hasList, err := flattenAttachments(props)
+	isEcho := false
+	if newMessage != nil && *newMessage != message {
 		// A bot that sends back a post that it has read has the attachments' text in its message.
-		if strings.Contains("\n"+message, "\n"+attachments) {
+		hadMessage := message != ""
+		message = cleanText(*newMessage)
+		rest, found := cutLines(message, attachments)
+		isEcho = found && (rest != "" || !hadMessage) && (hasList || message == joinText(rest, attachments))
+		if isEcho {
+			message = rest
+		} else if strings.Contains("\n"+message, "\n"+attachments) {
 			attachments = ""
 		}
 	}
-	if len(props) > 0 && string(props) != "null" {
-		attachments, err = flattenAttachments(props, message)
+	hasProps := len(props) > 0 && string(props) != "null"
+	if hasList || (hasProps && !isEcho) {
+		attachments = replacement
 	}
-	if attachments == "" {
+	if attachments == "" || attachments == message {
 		return message, err
 	}
 	return joinText(message, attachmentsMark+attachments), err
 }
 
+// cutLines removes the last occurrence of whole lines from text.
+func cutLines(text, lines string) (rest string, found bool) {
+	start := strings.LastIndex("\n"+text+"\n", "\n"+lines+"\n")
+	if start < 0 || lines == "" {
+		return text, false
+	}
+	return joinText(strings.TrimSuffix(text[:start], "\n"), strings.TrimPrefix(text[start+len(lines):], "\n")), true
+}
+
 // flattenAttachments returns the text of a post's message attachments, in which many bots put their whole answer.
-func flattenAttachments(props json.RawMessage, message string) (string, error) {
+func flattenAttachments(props json.RawMessage) (text string, hasList bool, err error) {
 	if len(props) > maxProps {
-		return "", badRequest("props can have at most %d KiB", maxProps>>10)
+		return "", false, badRequest("props can have at most %d KiB", maxProps>>10)
 	}
 	var parsed struct{ Attachments []json.RawMessage }
 	if json.Unmarshal(props, &parsed) != nil { // Props can have any form.
-		return "", nil
+		return "", false, nil
 	}
 	var objects [][]byte
 	for _, attachment := range parsed.Attachments {
 		objects = append(objects, attachment)
 	}
-	text, err := payload.Flatten(objects, message, func(text string) string { return text })
+	text, err = payload.Flatten(objects, "", func(text string) string { return text })
 	if err != nil {
-		return "", badRequest("cannot read the attachments: %v", err)
+		return "", false, badRequest("cannot read the attachments: %v", err)
 	}
-	return strings.Trim(cleanText(text), "\n"), nil
+	return strings.Trim(cleanText(text), "\n"), parsed.Attachments != nil, nil
 }
