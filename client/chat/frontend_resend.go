@@ -199,7 +199,7 @@ func (s *outgoingRunner) Post(p client.Pending) bool {
 	}
 	p.ID, p.AfterFile = s.line.ID, s.line.AfterFile
 	if !s.deviceOutbox.has(p.ID) && waitingBytes(s.st) > maxWaitingBytes {
-		return s.refuse("too many of your messages are waiting to be stored; try again later")
+		return s.refuse("too many of your messages are waiting to be sent; try again later")
 	}
 	parts, err := p.Parts()
 	if err != nil {

@@ -124,7 +124,7 @@ func (s *outgoingRunner) StartGroup(members []string, _ client.Pending) bool {
 // startGroup finds or creates a group in the background, adds it to the state, and calls then with the result.
 func (c *commands) startGroup(members []string, then func(room string, err error)) bool {
 	if !c.CanQuery("") {
-		return c.refuse("starting a group requires a connection; try again after reconnecting")
+		return c.refuse("starting this conversation requires a connection; try again after reconnecting")
 	}
 	if !c.maySendDirectMessage() {
 		return false

@@ -62,7 +62,7 @@ func (t *readMarks) shareUnread(facts []comms.Fact) {
 		return func() {
 			if refusal.Code(err) == comms.CodeBadField {
 				t.unreadUnsupported = true
-				t.Say("marked as unread on this device only, because the cluster runs an older version of px")
+				t.Say("marked as unread on this device only, because the server runs an older version of px")
 			}
 		}
 	})

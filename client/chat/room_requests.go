@@ -22,7 +22,7 @@ func ErrorText(err error) string {
 	case late && errors.As(err, &refused): // every attempt before the deadline was rejected
 		return "timed out: " + refused.Message
 	case late:
-		return "timed out: the cluster did not respond"
+		return "timed out: the server did not respond"
 	}
 	return err.Error()
 }

@@ -105,7 +105,7 @@ func StoreZone(ctx context.Context, s *client.Session, fact comms.Fact) (notice 
 	}
 	err = s.SetFact(ctx, comms.PersonalRoom(s.User()), fact)
 	if refusal.Code(err) == comms.CodeBadField {
-		return notice + " for this session: the cluster runs an older version of px, which cannot store time zones", nil
+		return notice + " for this session: the server runs an older version of px, which cannot store time zones", nil
 	}
 	return notice + " on all your devices", err
 }

@@ -77,7 +77,7 @@ func TestCommandsKeepTheScrollPosition(t *testing.T) {
 		{"/copy", "", "1 copied"},
 		{"/copy x", "/copy x", "/copy requires a message count, as in /copy 3"},
 		{"/msg", "/msg", "usage: /dm NAME [TEXT], /dm NAME,NAME [TEXT] or /dm #ROOM TEXT"},
-		{"/msg ada a secret", "", "usage: /dm NAME [TEXT], /dm NAME,NAME [TEXT] or /dm #ROOM TEXT"},
+		{"/msg ada a secret", "", "starting this conversation requires a connection; try again after reconnecting"},
 		{"/msg #tea a long text", "/msg #tea a long text", "you are not in #tea: /join it first"},
 		{"/notify xx", "/notify xx", "usage: /notify all, mentions or none; the level here is all"},
 		{"/names tea", "/names tea", "you are not in #tea"},

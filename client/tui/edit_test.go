@@ -63,9 +63,9 @@ func TestSelectionKeysAreHintedAndFillTheInputLine(t *testing.T) {
 		}
 		press(a, tcell.KeyCtrlC)
 	}
-	chosen("Enter replies · + reacts · Alt-C copies · /ignore eve · Esc cancels")
+	chosen("Enter replies · + reacts · Alt-T thread · Alt-C copies · Esc cancels")
 	draft(tcell.KeyEnter, "/reply #6 ")
-	chosen("Enter edits · Delete deletes · + reacts · Alt-C copies · Esc cancels")
+	chosen("Enter edits · Delete deletes · + reacts · Alt-T thread · Esc cancels")
 	draft(tcell.KeyEnter, "/edit #5 a *typo*")
 	press(a, tcell.KeyDelete)
 	if got := dump(s); !strings.Contains(got, "Enter deletes · Alt-C copies · Esc cancels") {

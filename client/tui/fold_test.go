@@ -37,7 +37,7 @@ func TestFoldingOfLongMessages(t *testing.T) {
 	shows(folded...)
 	a.handleTerminalEvent(tcell.NewEventKey(tcell.KeyUp, 0, tcell.ModShift))
 	a.handleTerminalEvent(tcell.NewEventKey(tcell.KeyUp, 0, tcell.ModShift))
-	if a.draw(); !strings.Contains(dump(s), "Enter opens · + reacts · Alt-C copies") {
+	if a.draw(); !strings.Contains(dump(s), "Enter opens · + reacts · Alt-T thread · Alt-C copies") {
 		t.Fatalf("nothing says how it is opened:\n%s", dump(s))
 	}
 	press(a, tcell.KeyEnter)

@@ -126,16 +126,19 @@ func (a *app) selectionHint(width int) string {
 	} else if len(textformat.Parse(l.Text()).Links) > 0 {
 		hint += a.view().Hint(" · ", "copy-links", "copies links")
 	}
-	reacts, later := "", ""
+	reacts, thread, unread := "", "", ""
 	if actionable {
 		reacts = " · + reacts"
-		later = a.view().Hint(" · ", "unread", "marks unread")
-		if !a.inThread() && (l.Root() != 0 || a.st.CountReplies(a.st.Current(), l.Seq).Known > 0) {
-			later = a.view().Hint(" · ", "thread", "opens the thread")
+		unread = a.view().Hint(" · ", "unread", "marks unread")
+		if !a.inThread() {
+			thread = a.view().Hint(" · ", "thread", "thread")
 		}
 	}
 	copies, end := a.view().Hint(" · ", "copy", "copies"), a.view().Hint(" · ", "clear", "cancels")
-	for _, rest := range []string{copies + later + ignores + end, copies + ignores + end, copies + end, end, ""} {
+	for _, rest := range []string{
+		thread + copies + unread + ignores + end, thread + copies + ignores + end, thread + copies + end,
+		thread + end, thread, end, "",
+	} {
 		if text := strings.TrimPrefix(hint+reacts+rest, " · "); canvas.TextWidth(text) <= width {
 			return text
 		}

@@ -33,7 +33,7 @@ func TestReplyTargetIsShownAboveTheReply(t *testing.T) {
 	until("it is loaded", func() bool { return shows("↳ bob: message 7") })
 
 	a.handleTerminalEvent(tcell.NewEventKey(tcell.KeyUp, 0, tcell.ModShift))
-	if !shows("Enter replies · + reacts · Alt-C copies") {
+	if !shows("Enter replies · + reacts · Alt-T thread · Alt-C copies") {
 		t.Errorf("chosen is #%d:\n%s", a.st.Chosen, dump(a.screen.(tcell.SimulationScreen)))
 	}
 	a.typed("\nindeed\n")

@@ -44,7 +44,7 @@ func TestSearchListsMatchesNewestFirst(t *testing.T) {
 	before := dump(s)
 	a.typed("/search MESSAGE 7\n")
 	a.draw()
-	if title, rows := listed(s); title != "2 found in all of #go" || len(rows) != 2 || rows[0] != "bob set the topic: Message 7 14:02" || rows[1] != "bob message 7 14:04" {
+	if title, rows := listed(s); title != "2 found in #go" || len(rows) != 2 || rows[0] != "bob set the topic: Message 7 14:02" || rows[1] != "bob message 7 14:04" {
 		t.Errorf("%q, %q", title, rows)
 	}
 	press(a, tcell.KeyDown)
@@ -58,12 +58,12 @@ func TestSearchListsMatchesNewestFirst(t *testing.T) {
 	press(a, tcell.KeyCtrlR)
 	a.typed("mess 12")
 	a.draw()
-	if title, rows := listed(s); title != "1 found in all of #go" || len(rows) != 1 || rows[0] != "bob message 12 14:06" {
+	if title, rows := listed(s); title != "1 found in #go" || len(rows) != 1 || rows[0] != "bob message 12 14:06" {
 		t.Errorf("%q, %q", title, rows)
 	}
 	a.typed("3")
 	a.draw()
-	if title, _ := listed(s); title != "nothing found in all of #go" {
+	if title, _ := listed(s); title != "nothing found in #go" {
 		t.Errorf("%q", title)
 	}
 	if press(a, tcell.KeyEscape); dump(s) != before {

@@ -181,7 +181,13 @@ func (m searchList) heading() string {
 		count = "nothing found"
 	}
 	if len(failed) > 0 && m.Scope != chat.InRoom {
-		count += fmt.Sprintf(" in %d of %s", len(m.Rooms)-len(failed), m.ScopeText)
+		searched := len(m.Rooms) - len(failed)
+		switch {
+		case searched > 0:
+			count += fmt.Sprintf(" in %d of %d rooms", searched, len(m.Rooms))
+		case len(m.Found) == 0 && !m.Scope.IsList():
+			count = "cannot search " + m.ScopeText
+		}
 	}
 	switch {
 	case m.Text == "":
@@ -191,7 +197,7 @@ func (m searchList) heading() string {
 	case back == 0 && len(failed) == 0 && m.Scope.IsList():
 		return count
 	case back == 0 && len(failed) == 0:
-		return count + " in all of " + m.ScopeText
+		return count + " in " + m.ScopeText
 	case back > 0 && back < math.MaxInt64:
 		count += ", searched back to " + m.formatTime(back)
 	}
@@ -213,7 +219,7 @@ func (m searchList) hint(width int) string {
 	case m.Limited && m.Back > 0 && m.Selected >= len(m.Found)-1:
 		more = "Down on the last match loads more"
 	}
-	for _, hint := range []string{"Enter opens · " + more + " · Esc closes", more + " · Esc closes"} {
+	for _, hint := range []string{"Enter opens · " + more + " · Esc closes", "Enter opens · " + more, more + " · Esc closes"} {
 		if canvas.TextWidth(hint) <= width {
 			return hint
 		}
