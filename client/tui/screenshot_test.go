@@ -81,6 +81,35 @@ func TestPictures(t *testing.T) {
 	}
 }
 
+// TestGuidePicture numbers the parts of the screen that the manual's guide explains, in the margin beside each.
+func TestGuidePicture(t *testing.T) {
+	const w, h, margin = 80, 24, 24
+	background := backgrounds["dark"]
+	a, s := newTestApp(t, w, h, day())
+	defer s.Fini()
+	a.theme = canvas.NewTheme("auto", 256, background)
+	a.draw()
+	_, screen, _ := strings.Cut(strings.TrimSuffix(picture(s, background), "</svg>\n"), "/>\n") // without its head
+	svg := pictureHead(w+2*margin/cellWidth, h, background)
+	svg += fmt.Sprintf("<g transform=\"translate(%d)\">\n%s</g>\n", margin, screen)
+	const left, right = 18, (w+2)*cellWidth + 2*margin - 18
+	for i, part := range []struct {
+		text   string
+		x, row int
+	}{
+		{"rust", left, 3}, {"Alt-K", left, 8}, {"Activity", left, 23},
+		{"#general", left, 0}, {"ada ▸", left, 22}, {"? help", right, 23},
+	} {
+		if !strings.Contains(pictureRow(s, part.row, 0, background), part.text) {
+			t.Errorf("row %d lacks %q", part.row, part.text)
+		}
+		y := (part.row + 1) * cellHeight
+		svg += fmt.Sprintf(`<circle cx="%d" cy="%d" r="8.5" fill="#c2255c"/>`, part.x, y)
+		svg += fmt.Sprintf(`<text x="%d" y="%d" text-anchor="middle" fill="#fff">%d</text>`+"\n", part.x, y+5, i+1)
+	}
+	golden(t, "../../resources/docs/images/guide-terminal.svg", svg+"</svg>\n")
+}
+
 // comparePictures compares a screen on a dark and on a light background with its SVG files.
 func comparePictures(t *testing.T, name string, st state.State, w, h int) {
 	t.Helper()

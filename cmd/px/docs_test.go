@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"positivity-exchange/resources/docs"
 )
 
 // root is the repository root, relative to this package.
@@ -42,10 +44,8 @@ func pages(t *testing.T) map[string]string {
 // anchors returns the link anchors of a page's headings.
 func anchors(page string) map[string]bool {
 	names := map[string]bool{"": true}
-	punctuation := regexp.MustCompile(`[^\p{L}\p{N} _-]`)
 	for _, heading := range regexp.MustCompile(`(?m)^#+ (.*)$`).FindAllStringSubmatch(codeBlock.ReplaceAllString(page, ""), -1) {
-		name := punctuation.ReplaceAllString(strings.ToLower(heading[1]), "")
-		names[strings.ReplaceAll(name, " ", "-")] = true
+		names[docs.Anchor(heading[1])] = true
 	}
 	return names
 }

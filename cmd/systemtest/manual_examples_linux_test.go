@@ -62,7 +62,7 @@ var manualExamples = map[string]manualExample{
 	},
 	"networking": {user: hostOwner, ownHost: true, needs: "curl", check: checkWebPage},
 	// No certificate authority is reachable here, so this shows only that the gateway starts.
-	"notifications": {user: hostOwner, ownHost: true},
+	"push-notifications": {user: hostOwner, ownHost: true},
 	"security": {
 		user: hostOwner, ownHost: true,
 		before: map[int]string{0: startOwnUp + "\ncp /var/lib/px/secret old"},
@@ -93,6 +93,9 @@ var manualExamples = map[string]manualExample{
 
 	"architecture":   {exempt: noCommands},
 	"chatting":       {exempt: noCommands},
+	"guide":          {exempt: noCommands},
+	"limits":         {exempt: noCommands},
+	"notifications":  {exempt: noCommands},
 	"metrics":        {exempt: noCommands},
 	"protocol":       {exempt: noCommands},
 	"release-notes":  {exempt: noCommands},

@@ -68,6 +68,30 @@ func checkView(t *testing.T, p *tab, view string, prepare ...func()) {
 	}
 }
 
+// saveGuidePicture numbers the parts of the page that the manual's guide explains, and saves a screenshot in
+// WEB_SCREENSHOTS, if that is set.
+func saveGuidePicture(t *testing.T, p *tab) {
+	dir := os.Getenv("WEB_SCREENSHOTS")
+	if dir == "" {
+		return
+	}
+	p.do("Emulation.setEmulatedMedia", params{"features": []params{{"name": "prefers-color-scheme", "value": "light"}}})
+	p.eval(`[['nav [aria-current]', 150], ['nav [data-panel=rooms]', 120], ['nav [data-panel=mentions]', 150],
+		['#header [data-panel=room]', 55, 28], ['#input', 200], ['#me', 200]].forEach(([selector, right, down = 0], i) => {
+		const box = $(selector).getBoundingClientRect(), mark = document.createElement('guide-mark')
+		mark.textContent = i + 1
+		mark.style.cssText = 'position: fixed; z-index: 99; width: 32px; border-radius: 50%; text-align: center;' +
+			'font: bold 20px/32px sans-serif; color: #fff; background: #c2255c'
+		mark.style.left = box.left + right + 'px'
+		mark.style.top = box.top + box.height / 2 - 16 + down + 'px'
+		document.body.append(mark)
+	})`)
+	if err := os.WriteFile(filepath.Join(dir, "guide-web.png"), p.screenshot(), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	p.eval("$$('guide-mark').forEach(mark => mark.remove())")
+}
+
 // TestLongWebAccessibility checks every view at both sizes, light and dark. If WEB_SCREENSHOTS names a directory, it saves
 // a screenshot of each there.
 func TestLongWebAccessibility(t *testing.T) {
@@ -90,6 +114,7 @@ func TestLongWebAccessibility(t *testing.T) {
 	users := registerUsers(t, c.router, "noor", "kofi", "bob")
 	stageConversation(t, p, users)
 	check("chat")
+	saveGuidePicture(t, p)
 	check("toolbar", func() { p.click("#rows article .text", "200 runs") })
 	check("list", func() { p.eval("$('#back').checkVisibility() && $('#back').click()") })
 	p.eval("history.back()")

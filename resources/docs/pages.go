@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"embed"
 	"io/fs"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -16,17 +17,28 @@ const protocolTopic = "protocol"
 // formerTopics maps the names of merged and renamed pages to their successors. Messages of released servers, and
 // installed configuration files, still refer to these names.
 var formerTopics = map[string]string{
-	"bugs":               "contributing",
-	"files":              "storage",
-	"people":             "chatting",
-	"push-notifications": "notifications",
-	"retention":          "storage",
-	"vulnerabilities":    "contributing",
-	"web-gateway":        "networking",
+	"bugs":            "contributing",
+	"files":           "storage",
+	"people":          "chatting",
+	"retention":       "storage",
+	"vulnerabilities": "contributing",
+	"web-gateway":     "networking",
 }
 
 //go:embed *.md
 var pages embed.FS
+
+// Assets holds the files that a browser needs to display the pages.
+//
+//go:embed manual.css images/guide-*
+var Assets embed.FS
+
+var punctuation = regexp.MustCompile(`[^\p{L}\p{N} _-]`)
+
+// Anchor returns the fragment with which links refer to a heading, as on GitHub.
+func Anchor(heading string) string {
+	return strings.ReplaceAll(punctuation.ReplaceAllString(strings.ToLower(heading), ""), " ", "-")
+}
 
 // Topics returns the names of all pages, without ".md", in alphabetical order.
 func Topics() []string {

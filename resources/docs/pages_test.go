@@ -18,6 +18,14 @@ func TestReleasedTopicsHaveAPage(t *testing.T) {
 	}
 }
 
+func TestPagesForUsersAreShort(t *testing.T) {
+	for topic := range strings.FieldsSeq("accounts chatting guide join limits notifications terminal web") {
+		if page, _ := Page(topic); len(strings.Fields(page)) > 2000 {
+			t.Errorf("%s.md has more than 2,000 words", topic)
+		}
+	}
+}
+
 func TestFormerTopicsHideNoPage(t *testing.T) {
 	for former := range formerTopics {
 		if slices.Contains(Topics(), former) {

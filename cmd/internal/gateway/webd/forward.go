@@ -55,6 +55,8 @@ func (f *forwarder) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		f.serve(f.aborted, w, r, f.forwardRequest)
 	case strings.HasPrefix(path, "/rooms/"), strings.HasPrefix(path, "/pages/"):
 		f.serve(f.stopping, w, r, f.forwardRequest)
+	case strings.HasPrefix(path, manualPath):
+		serveManual(w, r)
 	case path != wsconn.Path:
 		f.pages.ServeHTTP(w, r)
 	case len(r.Header.Values("Origin")) > 0: // A site could otherwise use its visitors' network access and addresses.
