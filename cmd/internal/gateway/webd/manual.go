@@ -6,6 +6,7 @@ import (
 	"html"
 	"io"
 	"net/http"
+	"regexp"
 	"strings"
 
 	"github.com/russross/blackfriday/v2"
@@ -23,6 +24,12 @@ const manualPage = `<!doctype html><html lang="en"><meta charset="utf-8">
 <link rel="icon" href="../icon.svg"><link rel="stylesheet" href="manual.css">
 <nav><a href="guide.md">Guide</a> · <a href="../">Open the chat</a></nav><main>%s</main></html>`
 
+// blackfriday restarts a numbered list after a code block, so a marker carries each step's number through it.
+var (
+	numberedStep = regexp.MustCompile(`(?m)^(\d+)\. `)
+	markedStep   = regexp.MustCompile(`<li>(<p>)?<step (\d+)>`)
+)
+
 // serveManual serves the manual's pages as HTML, and their pictures and style sheet. It requires no login, because the
 // manual is the same on every server.
 func serveManual(w http.ResponseWriter, r *http.Request) {
@@ -35,8 +42,10 @@ func serveManual(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	page = strings.NewReplacer("](../../comms/PROTOCOL.md", "](protocol.md", "](../resources/docs/", "](").Replace(page)
+	page = numberedStep.ReplaceAllString(page, "${0}<step $1>")
 	renderer := manualRenderer{blackfriday.NewHTMLRenderer(blackfriday.HTMLRendererParameters{})}
 	body := blackfriday.Run([]byte(page), blackfriday.WithRenderer(renderer))
+	body = markedStep.ReplaceAll(body, []byte(`<li value="$2">$1`))
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	fmt.Fprintf(w, manualPage, html.EscapeString(docs.Title(topic)), body)
 }

@@ -17,6 +17,16 @@ func getManual(file string) *httptest.ResponseRecorder {
 	return w
 }
 
+func TestServedManualKeepsTheNumbersOfSteps(t *testing.T) {
+	for _, topic := range docs.Topics() {
+		page, _ := docs.Page(topic)
+		got, want := strings.Count(getManual(topic).Body.String(), "<li value="), len(numberedStep.FindAllString(page, -1))
+		if got != want {
+			t.Errorf("%s has %d numbered steps, want %d", topic, got, want)
+		}
+	}
+}
+
 func TestServedManualHasNoBrokenLinks(t *testing.T) {
 	served := map[string]*httptest.ResponseRecorder{}
 	links := regexp.MustCompile(`(?:href|src)="([^":#]*)(?:#([^"]*))?"`)
