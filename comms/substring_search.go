@@ -1,6 +1,7 @@
 package comms
 
 import (
+	"slices"
 	"strings"
 	"unicode"
 )
@@ -10,12 +11,21 @@ import (
 type Finder struct {
 	variants      [][]string // case variants of each character of the query
 	first, second [256]bool  // possible first and second bytes of a match
+	rarest        int        // index of the character that is likely to occur least often
 }
+
+// commonCharacters is in descending order of frequency in English text.
+const commonCharacters = " etaoinshrdlcumwfgypbvk.,0123456789"
 
 // NewFinder returns a Finder that searches for text, which must not be empty.
 func NewFinder(text string) *Finder {
 	f := &Finder{}
+	best := 0
 	for _, r := range text {
+		lower := unicode.ToLower(r)
+		if rank := strings.IndexRune(commonCharacters+string(lower), lower); rank > best {
+			best, f.rarest = rank, len(f.variants)
+		}
 		f.variants = append(f.variants, caseVariants(r))
 	}
 	for _, c := range f.variants[0] {
@@ -52,7 +62,7 @@ func caseVariants(r rune) []string {
 func (f *Finder) Find(s string) (from, to int) {
 	for from := range len(s) {
 		if f.first[s[from]] && (from+1 == len(s) || f.second[s[from+1]]) {
-			if to := f.matchEnd(s, from); to >= 0 {
+			if to := matchEnd(s, from, f.variants); to >= 0 {
 				return from, to
 			}
 		}
@@ -62,14 +72,36 @@ func (f *Finder) Find(s string) (from, to int) {
 
 // In reports whether s contains a match.
 func (f *Finder) In(s string) bool {
-	from, _ := f.Find(s)
-	return from >= 0
+	for _, c := range f.variants[f.rarest] { // strings.Index skips the other characters much faster than Find.
+		for at := 0; ; at += len(c) {
+			i := strings.Index(s[at:], c)
+			if i < 0 {
+				break
+			}
+			at += i
+			if matchEnd(s, at, f.variants[f.rarest:]) >= 0 && endsWith(s[:at], f.variants[:f.rarest]) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+func endsWith(s string, variants [][]string) bool {
+	for _, same := range slices.Backward(variants) {
+		i := slices.IndexFunc(same, func(c string) bool { return strings.HasSuffix(s, c) })
+		if i < 0 {
+			return false
+		}
+		s = s[:len(s)-len(same[i])]
+	}
+	return true
 }
 
 // matchEnd returns the end of the match that starts at s[at], or -1 if none starts there.
-func (f *Finder) matchEnd(s string, at int) int {
+func matchEnd(s string, at int, variants [][]string) int {
 next:
-	for _, same := range f.variants {
+	for _, same := range variants {
 		for _, c := range same {
 			if strings.HasPrefix(s[at:], c) {
 				at += len(c)

@@ -57,6 +57,9 @@ func TestFinderAgreesWithEqualFold(t *testing.T) {
 		if from, _ := NewFinder(want).Find(text); from != slow {
 			t.Fatalf("%q in %q: at %d, want %d", want, text, from, slow)
 		}
+		if isIn := NewFinder(want).In(text); isIn != (slow >= 0) {
+			t.Fatalf("%q in %q: In returned %t", want, text, isIn)
+		}
 	})
 }
 

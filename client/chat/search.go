@@ -270,6 +270,7 @@ type SearchResults struct {
 	Limited bool     // the search stops at RecentMentions until the selection moves past the last match
 	Bounded bool     // the search omits some public rooms, because there are too many
 	Pending bool     // a request is in progress
+	Percent int      // of the messages that have been searched, while Pending
 	Failed  []string // the rooms that could not be searched
 	Reason  string   // why the rooms in Failed could not be searched
 	Problem string   // what is wrong with the query, if anything
@@ -283,9 +284,13 @@ func (s *Search) Results() SearchResults {
 	}
 	failed, reason := m.Failed()
 	pending := m.cancel != nil || m.Public && s.public != nil && s.public.pending
+	percent := 0
+	if pending && !m.scope.IsList() {
+		percent = s.core.st.Progress(m.Search)
+	}
 	return SearchResults{
 		Scope: m.scope, ScopeText: s.scopeText(), Rooms: m.Rooms, Text: m.text, Found: m.Found, Selected: s.selected,
-		Back: m.Back(), Limited: m.since > 0, Bounded: m.Bounded, Pending: pending,
+		Back: m.Back(), Limited: m.since > 0, Bounded: m.Bounded, Pending: pending, Percent: percent,
 		Failed: failed, Reason: reason, Problem: m.Query.Problem,
 	}
 }

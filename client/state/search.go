@@ -293,6 +293,20 @@ func (s *Search) Back() (back int64) {
 	return back
 }
 
+// Progress returns the percentage of the records of the user's rooms that a search has covered.
+func (s State) Progress(search *Search) int {
+	var searched, total uint64
+	for _, part := range search.parts {
+		if r := s.Room(part.Room); r != nil {
+			total += r.Last
+			if part.From != 0 {
+				searched += r.Last - min(r.Last, part.From-1)
+			}
+		}
+	}
+	return int(100 * searched / max(total, 1))
+}
+
 // Change applies an edit or deletion record to the results.
 func (s *Search) Change(room string, rec comms.Record) {
 	fact, _ := rec.Fields.Fact()

@@ -202,6 +202,8 @@ func (m searchList) heading() string {
 		count += ", searched back to " + m.formatTime(back)
 	}
 	switch {
+	case m.Percent > 0:
+		count += fmt.Sprintf(" … %d%%", m.Percent)
 	case m.Pending:
 		count += " …"
 	case len(failed) > 0 && m.Scope == chat.InRoom:

@@ -30,7 +30,7 @@ func searchCommand() *cli.Command {
 			"on:DATE, before:DATE and after:DATE. NAME is a username, \"me\", or a full display name in double quotes. " +
 			"DATE is YYYY-MM-DD, \"today\" or \"yesterday\". before: and after: exclude the messages sent on DATE.\n\n" +
 			"px search also prints every message that contains the whole of TEXT as a substring, treating any filters as plain text. Filters therefore do not make px search faster.\n\n" +
-			"--all searches all public rooms, one after another.\n\n" +
+			"--all searches all public rooms, and prints the matches room by room.\n\n" +
 			"--json prints the same objects as px tail --json. If TEXT looks like a flag, put the argument \"--\" before ROOM. " +
 			"For example, px search -- general --json searches #general for the text --json.",
 		Flags: []cli.Flag{
@@ -71,7 +71,7 @@ func runSearch(c *cli.Context) error {
 	if room == "" {
 		return searchAll(c, s, query, text)
 	}
-	found, before, back, err := searchRoom(c, s, room, query, text, c.Int("limit"))
+	found, before, back, err := searchRoom(c, &searchPager{session: s}, room, query, text, c.Int("limit"))
 	switch {
 	case err == nil && found == 0:
 		return fmt.Errorf("no message in #%s matches %q", room, text)
@@ -106,10 +106,14 @@ func searchAll(c *cli.Context, s *client.Session, words wordsearch.Query, text s
 		rooms, err = query.Rooms(ctx, s.Rooms, "")
 		return err
 	})
+	pages := &searchPager{session: s, ahead: map[string]comms.SearchPage{}}
 	found, searched, skipped, limit := 0, 0, 0, c.Int("limit")
 	for ; err == nil && searched < len(rooms) && (limit == 0 || found < limit); searched++ {
+		if words.Rooms == nil { // Otherwise the rooms have different requests.
+			pages.later = rooms[searched+1:]
+		}
 		var more int
-		more, _, _, err = searchRoom(c, s, rooms[searched].Name, words, text, max(0, limit-found))
+		more, _, _, err = searchRoom(c, pages, rooms[searched].Name, words, text, max(0, limit-found))
 		found += more
 		if errors.Is(err, client.ErrNotAllowed) {
 			fmt.Fprintf(c.App.ErrWriter, "px: skipping #%s: %s\n", rooms[searched].Name, markup.Clean(err.Error()))
@@ -130,7 +134,7 @@ func searchAll(c *cli.Context, s *client.Session, words wordsearch.Query, text s
 
 // searchRoom prints up to limit matches in a room; 0 means no limit. It returns the number of matches, and the
 // sequence number and time back to which it searched.
-func searchRoom(c *cli.Context, s *client.Session, room string, query wordsearch.Query, text string, limit int) (found int, before uint64, back time.Time, err error) {
+func searchRoom(c *cli.Context, pages *searchPager, room string, query wordsearch.Query, text string, limit int) (found int, before uint64, back time.Time, err error) {
 	prefix := ""
 	if c.Bool("all") {
 		prefix = "#" + room + " "
@@ -153,11 +157,14 @@ func searchRoom(c *cli.Context, s *client.Session, room string, query wordsearch
 		}
 		var page comms.SearchPage
 		err = askWithTimeout(c, room, func(ctx context.Context) (err error) {
-			page, err = s.Search(ctx, q)
+			page, err = pages.next(ctx, q)
 			return err
 		})
 		notice.Stop()
 		page.Records = slices.DeleteFunc(page.Records, func(r comms.Record) bool { return !matches(r) })
+		if limit > 0 {
+			page.Records = page.Records[:min(len(page.Records), limit-found)]
+		}
 		for _, r := range page.Records {
 			if err := printRecord(c, prefix+timeInUserZone(c, r.Time).Format("2006-01-02 "), room, r); err != nil {
 				return found, 0, back, err

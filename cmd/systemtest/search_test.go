@@ -3,6 +3,8 @@ package systemtest
 import (
 	"encoding/json"
 	"regexp"
+	"slices"
+	"strconv"
 	"strings"
 	"testing"
 )
@@ -46,6 +48,26 @@ func TestSearch(t *testing.T) {
 		out, errs, code := px(append([]string{"search", "--router", router}, strings.Fields(c.args)...)...)
 		if !strings.HasSuffix(out, c.out) || strings.Count(out, "\n") != c.lines || !strings.Contains(errs, c.error) || code != c.code {
 			t.Errorf("px search %s exited with %d, and printed %d lines up to %q, and %q", c.args, code, strings.Count(out, "\n"), out[max(0, len(out)-100):], errs)
+		}
+	}
+}
+
+func TestSearchAllPrintsWhatEachRoomWould(t *testing.T) {
+	rooms := []string{"paged-a", "paged-b", "paged-c", "paged-d", "paged-e"}
+	router := useSharedCluster(t, rooms...).router
+	t.Parallel()
+	search := func(args ...string) []string {
+		out, _, _ := px(append([]string{"search", "--router", router, "--json"}, args...)...)
+		return slices.Collect(strings.Lines(out))
+	}
+	var want []string
+	for i, matches := range []int{2, 700, 0, 600, 3} {
+		sendMessages(t, router, rooms[i], append(slices.Repeat([]string{"a Quokkafig"}, matches), "other")...)
+		want = append(want, search(rooms[i], "uokkaf")...)
+	}
+	for _, limit := range []int{1, 3, 702, 1000, 1305} {
+		if got := search("--all", "--limit", strconv.Itoa(limit), "uokkaf"); !slices.Equal(got, want[:limit]) {
+			t.Errorf("with a limit of %d, the %d results differ from those of the rooms", limit, len(got))
 		}
 	}
 }

@@ -46,6 +46,14 @@ func (f *Filter) Keys() []uint64 {
 	if f.literal != nil {
 		return nil
 	}
+	return f.WordKeys()
+}
+
+// Substring returns the finder of the substring that matches regardless of any words, or nil if there is none.
+func (f *Filter) Substring() *comms.Finder { return f.literal }
+
+// WordKeys returns the keys of the records that match without containing the Substring.
+func (f *Filter) WordKeys() []uint64 {
 	var s KeySet
 	s.addConditions(f.query)
 	for _, t := range f.terms {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"math"
 	"time"
+	"unsafe"
 
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/timeline"
@@ -42,7 +43,7 @@ const unknownTime = math.MaxInt64
 func Search(ctx context.Context, rooms []Room, q Query, limits Limits) ([]*Found, error) {
 	since, until := wordsearch.ScanPeriod(q.Words)
 	s := &search{filter: wordsearch.NewFilter(q.Text, q.Words), since: max(q.Since, since), until: until}
-	s.keys = s.filter.Keys()
+	s.keys, s.wordKeys, s.hasWords = s.filter.Keys(), s.filter.WordKeys(), q.Words != comms.WordQuery{}
 	cursors, results := make([]cursor, len(rooms)), make([]*Found, len(rooms))
 	var open cursorHeap
 	for i, room := range rooms {
@@ -82,7 +83,9 @@ func Search(ctx context.Context, rooms []Room, q Query, limits Limits) ([]*Found
 // search is the state that the cursors of a search share.
 type search struct {
 	filter         *wordsearch.Filter
-	keys           []uint64
+	keys, wordKeys []uint64
+	hasWords       bool
+	text           []byte // reused for each block
 	since, until   int64
 	matches, bytes int // found so far
 }
@@ -135,6 +138,9 @@ func (s *search) step(ctx context.Context, c *cursor) error {
 			return nil
 		case b == nil:
 			return c.loadMissing(ctx, number, backward)
+		case s.lacksSubstring(b):
+			c.moveTo(firstOf(number), b.firstTime)
+			return nil
 		default:
 			return s.open(ctx, c, number)
 		}
@@ -146,6 +152,17 @@ func (s *search) step(ctx context.Context, c *cursor) error {
 func (s *search) canSkip(b *block) bool {
 	isTooNew := s.until != 0 && b.oldest >= s.until
 	return b.oldest >= s.since && (isTooNew || !b.mayHave(s.keys))
+}
+
+// lacksSubstring is canSkip for a substring search. It scans the block's copy without decoding its records.
+func (s *search) lacksSubstring(b *block) bool {
+	substring := s.filter.Substring()
+	if substring == nil || b.oldest < s.since || (s.hasWords && b.mayHave(s.wordKeys)) {
+		return false
+	}
+	var isRead bool
+	s.text, isRead = b.text.readInto(s.text)
+	return isRead && !substring.In(unsafe.String(unsafe.SliceData(s.text), len(s.text))) // In keeps no reference.
 }
 
 // open makes the records of a block pending.

@@ -5,6 +5,7 @@ import (
 	"crypto/cipher"
 	"crypto/rand"
 	"os"
+	"slices"
 	"sync"
 	"time"
 )
@@ -138,7 +139,10 @@ func (c *textCopy) cipher() (aead cipher.AEAD, nonce []byte, err error) {
 }
 
 // read returns the stored data. ok is false if there is no copy, or if it has been deleted, damaged or overwritten.
-func (c *textCopy) read() (data []byte, ok bool) {
+func (c *textCopy) read() (data []byte, ok bool) { return c.readInto(nil) }
+
+// readInto is like read, but reuses a buffer.
+func (c *textCopy) readInto(buffer []byte) (data []byte, ok bool) {
 	if c.file == nil {
 		return nil, false
 	}
@@ -146,7 +150,7 @@ func (c *textCopy) read() (data []byte, ok bool) {
 	if err != nil {
 		return nil, false
 	}
-	data = make([]byte, c.size)
+	data = slices.Grow(buffer[:0], c.size)[:c.size]
 	if _, err := c.file.file.ReadAt(data, c.offset); err != nil {
 		return nil, false
 	}
