@@ -9,6 +9,7 @@ import (
 	"os"
 	"runtime/debug"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 
@@ -45,6 +46,7 @@ func webCommand() *cli.Command {
 			cmdline.StringFlag("listen", "127.0.0.1:8000", "listen for browsers on `ADDR`"),
 			&cli.StringFlag{Name: "url", Usage: "public `URL` of the gateway; required if users reach it by a host name or through a proxy", EnvVars: []string{cmdline.EnvName("web-url")}},
 			oldURLFlag(),
+			pprofFlag(),
 			// PX_HTTP is the router's port.
 			&cli.StringFlag{Name: "http", Usage: "serve /healthz, /readyz and /metrics on `ADDR`, " +
 				"without authentication (default: off)", EnvVars: []string{cmdline.EnvName("web-http")}},
@@ -97,6 +99,9 @@ func runWeb(c *cli.Context) error {
 	}
 	service.HandleReload(c.Context, func() {})
 	debug.SetGCPercent(webGCPercent)
+	if err := serveProfiles(c); err != nil {
+		return err
+	}
 	server, err := newWebServer(c.String("listen"), c.String("http"), opts)
 	if err != nil {
 		return err
@@ -111,6 +116,22 @@ func runWeb(c *cli.Context) error {
 	cluster.Live = &gateway.LiveRouter{}
 	following.Go(func() { cluster.Follow(ctx, profile.RouterCache(routers)) })
 	return server.run(ctx, cluster)
+}
+
+func pprofFlag() cli.Flag {
+	return cmdline.StringFlag("pprof", "", "with the web gateway, serve Go's profiles at 127.0.0.1:`PORT`/debug/pprof/ (default: off)")
+}
+
+func serveProfiles(c *cli.Context) error {
+	value := c.String("pprof")
+	if value == "" || value == "off" {
+		return nil
+	}
+	port, err := strconv.ParseUint(value, 10, 16)
+	if err != nil || port == 0 {
+		return cmdline.Usagef("--pprof %s: use a port number, such as 6060", value)
+	}
+	return service.ServeProfiles(c.Context, int(port))
 }
 
 // gatewayCluster returns a gateway's access to the cluster.
@@ -194,6 +215,9 @@ func listenEmbeddedWeb(c *cli.Context, cfg *app.Config) (*webServer, error) {
 	}
 	opts, err := webOptions(c, "web-url", cfg.Logger)
 	if err != nil {
+		return nil, err
+	}
+	if err := serveProfiles(c); err != nil {
 		return nil, err
 	}
 	s, err := newWebServer(c.String("web"), c.String("web-http"), opts)

@@ -30,6 +30,7 @@ func embeddedWebFlags() []cli.Flag {
 		cmdline.StringFlag("web", "", "run the web gateway on `ADDR` (default: off)"),
 		cmdline.StringFlag("web-http", "", "serve the web gateway's /healthz, /readyz and /metrics on `ADDR`, without authentication (default: off)"),
 		oldURLFlag(),
+		pprofFlag(),
 		trustedProxyFlag(),
 	}, acmeFlags("web-url")...)...)
 	return append(web, oidcFlags()...)
