@@ -158,7 +158,7 @@ func (s State) applyMessage(e client.Message) State {
 		if r.Name == s.Active && !s.Shares {
 			keep = maxLines
 		}
-		l := recordLine(e.Record, e.User == s.User, s.Now)
+		l := s.storedLine(e.Record, s.Now)
 		r.correctMissedCount(l, s)
 		r.trackUserNewest(l)
 		r.add(l, keep)

@@ -3,6 +3,7 @@ package state
 import (
 	"cmp"
 	"time"
+	"unique"
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/parts"
@@ -21,16 +22,19 @@ const (
 type Line struct {
 	comms.Record        // Seq is 0 if the line is not stored
 	After        uint64 // if Seq is 0, the sequence number of the preceding record
-	Mine         bool   // written by the user
 	DeletedBy    string // who deleted the message, if known
 	RepliesUpTo  uint64 // in Conversation.Answered: the replies up to this sequence number are there too
 	AnswersTime  int64  // for a waiting reply; see client.Pending
 	AfterFile    string // for a waiting record; see client.Pending
+	Mine         bool   // written by the user
 	WasAttached  bool   // the line is a file that was deleted as part of a later message
 	Delivery
 
-	Joined, Left []string // user names, for LinePresence
+	presence *presenceChange       // for LinePresence
+	text     unique.Handle[string] // keeps Content shared with the other users of this process; see State.storedLine
 }
+
+type presenceChange struct{ joined, left []string }
 
 // Delivery marks for the user's records.
 const (
@@ -44,10 +48,20 @@ type Delivery struct {
 	Mark   rune      // Queued, Stored or Failed
 	Posted bool      // the queued record has been passed to the current session
 	Unsure bool      // the failed record may have been stored anyway
+	IsNew  bool      // see State.QueueNew
 	Reason string    // error text, if the record failed
 	Since  time.Time // when Mark was set
 	Seen   uint64    // the room's newest sequence number at posting; shards search for duplicates after it
-	IsNew  bool      // see State.QueueNew
+}
+
+// storedLine returns the line for a record of a room's history. A gateway keeps one copy of its text for all readers.
+func (s State) storedLine(rec comms.Record, markedAt time.Time) Line {
+	l := recordLine(rec, rec.User == s.User, markedAt)
+	if s.Shares {
+		l.text = unique.Make(rec.Content)
+		l.Content = l.text.Value()
+	}
+	return l
 }
 
 // recordLine returns the line for a stored record.
@@ -122,7 +136,7 @@ func (l Line) describe(author string, name func(user string) string) string {
 	case comms.KindMessage, LineNotice, LineCut:
 		return l.Content
 	case LinePresence:
-		return presenceText(l.Joined, l.Left, name)
+		return presenceText(l.presence.joined, l.presence.left, name)
 	case comms.KindTopic:
 		if l.Seq == 0 {
 			return author + " sets the topic: " + l.Content

@@ -180,6 +180,9 @@ func (r *Room) add(l Line, keep int) {
 	for at > 0 && compareLines(r.Lines[at-1], l) > 0 {
 		at--
 	}
+	if n := len(r.Lines); n == cap(r.Lines) { // append would double the largest part of a client's memory.
+		r.Lines = append(make([]Line, 0, n+n/4+1), r.Lines...)
+	}
 	if at == len(r.Lines) {
 		r.Lines = append(r.Lines, l)
 	} else {

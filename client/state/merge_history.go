@@ -35,7 +35,7 @@ func (s State) WithHistory(room string, page comms.HistoryPage) State {
 				r.countMissed(rec.Seq-rec.Skipped-1, s)
 				r.countNew(rec, s) // Count the record as unread now: its live event will find it already loaded.
 			}
-			l := recordLine(rec, rec.User == s.User, s.Now.Add(-markAfter)) // Backdate the line, so that its delivery mark is shown immediately.
+			l := s.storedLine(rec, s.Now.Add(-markAfter)) // Backdate the line, so that its delivery mark is shown immediately.
 			r.correctMissedCount(l, s)
 			r.trackUserNewest(l)
 			added = append(added, l)

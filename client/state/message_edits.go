@@ -2,6 +2,7 @@ package state
 
 import (
 	"slices"
+	"unique"
 
 	"positivity-exchange/comms"
 )
@@ -68,6 +69,7 @@ func (r *Room) updateMessage(seq uint64, changed func(comms.Record) comms.Record
 			continue
 		}
 		*lines = slices.Clone(*lines)
+		(*lines)[i].text = unique.Handle[string]{} // It must not keep a deleted text in memory.
 		(*lines)[i].Content, (*lines)[i].Fields, (*lines)[i].Skipped = rec.Content, rec.Fields, skipped
 	}
 	r.ForYou = slices.DeleteFunc(slices.Clone(r.ForYou), Line.isDeleted)

@@ -40,8 +40,8 @@ func (r *Room) replaceParticipants(users []string, count int, now time.Time) {
 		return
 	}
 	isComplete := len(users) >= count
-	back := slices.DeleteFunc(slices.Clone(r.Lines[n-1].Left), func(u string) bool { return !r.Users.Has(u) })
-	gone := slices.DeleteFunc(slices.Clone(r.Lines[n-1].Joined), func(u string) bool { return r.Users.Has(u) || !isComplete })
+	back := slices.DeleteFunc(slices.Clone(r.Lines[n-1].presence.left), func(u string) bool { return !r.Users.Has(u) })
+	gone := slices.DeleteFunc(slices.Clone(r.Lines[n-1].presence.joined), func(u string) bool { return r.Users.Has(u) || !isComplete })
 	r.addPresenceLine(back, gone, now)
 }
 
@@ -54,15 +54,16 @@ func (r *Room) addPresenceLine(joined, left []string, now time.Time) {
 	n := len(r.Lines)
 	if n == 0 || r.Lines[n-1].Kind != LinePresence {
 		l := localLine(LinePresence, "", r.Last, now)
-		l.Joined, l.Left = joined, left
+		l.presence = &presenceChange{joined, left}
 		r.add(l, maxLines)
 		return
 	}
 	l := r.Lines[n-1]
-	l.Joined, l.Left = foldPresence(l.Joined, l.Left, joined, left)
+	joined, left = foldPresence(l.presence.joined, l.presence.left, joined, left)
+	l.presence = &presenceChange{joined, left}
 	r.Lines = slices.Clone(r.Lines)
 	r.Lines[n-1] = l
-	if len(l.Joined)+len(l.Left) > 0 {
+	if len(joined)+len(left) > 0 {
 		return
 	}
 	r.Lines = r.Lines[:n-1]

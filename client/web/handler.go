@@ -16,6 +16,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/people"
+	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
 
@@ -62,8 +63,10 @@ type Handler struct {
 	assets    assets
 	team      teamCache
 	templates *template.Template
-	rows      rowCache[plainRow]
+	rows      rowCache[sharedRow]
 	roomRows  rowCache[roomRow]
+	userLists userLists
+	workers   workers
 	buffers   sync.Pool // of *bytes.Buffer, for encoding frames
 	profiles  people.Cache
 	pictures  pictureCache
@@ -133,6 +136,8 @@ func NewHandler(opts Options) (h *Handler, err error) {
 	mux.HandleFunc("GET /move/finish", h.withMove(h.serveMoveFinish))
 	h.routes = mux
 	h.ctx, h.stop = context.WithCancel(context.Background())
+	h.workers = workers{make(chan func()), h.ctx.Done(), &h.wg}
+	h.userLists.newest = map[string]state.Names{}
 	return h, nil
 }
 

@@ -5,12 +5,13 @@ import "time"
 const (
 	// quickFrame is the delay of a frame. Changes within the delay share the frame.
 	quickFrame = 2 * time.Millisecond
-	// Frames that show only other users' activity are at least slowFrame apart, or hiddenFrame for a hidden page.
-	slowFrame   = 100 * time.Millisecond
-	hiddenFrame = 5 * time.Second
+	// Frames that show only other users' activity are at least slowFrame apart, or more if the user is elsewhere.
+	slowFrame      = 100 * time.Millisecond
+	unfocusedFrame = time.Second
+	hiddenFrame    = 5 * time.Second
 
 	// A session does its periodic work every tick, every passiveTick while the user only reads, and every idleTick while
-	// the page is hidden or nothing has happened for that long. That work includes confirming, sharing and saving read
+	// the user is elsewhere or nothing has happened for that long. That work includes confirming, sharing and saving read
 	// positions.
 	tick        = 500 * time.Millisecond
 	passiveTick = 3 * time.Second
@@ -22,6 +23,7 @@ type activity struct {
 	urgent      bool          // the page waits for a response, or the user is to be alerted
 	unsettled   bool          // the page shows a connection problem, or waits for its reading position
 	hidden      bool          // the page is not on the screen
+	unfocused   bool          // the user works in another window
 	sinceInput  time.Duration // by the user
 	sinceChange time.Duration // of the state
 	sinceFrame  time.Duration // since the last frame that changed the page
@@ -37,6 +39,8 @@ func (a activity) frameDelay() time.Duration {
 		return quickFrame
 	case a.hidden:
 		return max(quickFrame, hiddenFrame-a.sinceFrame)
+	case a.unfocused && a.sinceInput > idleTick:
+		return max(quickFrame, unfocusedFrame-a.sinceFrame)
 	}
 	return max(quickFrame, slowFrame-a.sinceFrame)
 }
@@ -48,7 +52,7 @@ func (a activity) tickPeriod() time.Duration {
 		return idleTick
 	case a.unsettled || a.sinceInput < idleTick:
 		return tick
-	case a.hidden:
+	case a.hidden, a.unfocused:
 		return idleTick
 	}
 	return passiveTick
@@ -57,6 +61,7 @@ func (a activity) tickPeriod() time.Duration {
 func (s *session) activity() activity {
 	return activity{
 		urgent: s.respond || s.alert.Ring, unsettled: s.sent.page.Status != "" || !s.viewport.resumeUntil.IsZero(),
-		hidden: s.viewport.hidden, sinceInput: s.chat.Idle(), sinceChange: s.st.Now.Sub(s.changedAt), sinceFrame: s.st.Now.Sub(s.framedAt),
+		hidden: s.viewport.hidden, unfocused: s.st.Blurred && !s.viewport.isAway && s.panel.Name == "",
+		sinceInput: s.chat.Idle(), sinceChange: s.st.Now.Sub(s.changedAt), sinceFrame: s.st.Now.Sub(s.framedAt),
 	}
 }

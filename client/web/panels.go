@@ -64,7 +64,7 @@ func (s *session) setPanel(p panelState) {
 	}
 	s.sent.listed = false
 	if p.Name == s.panel.Name {
-		s.panel.panelState = p
+		s.panel.panelState, s.sent.panel = p, "" // The finder has shown its own rows meanwhile.
 		return
 	}
 	s.panel, s.sent.panel = panel{panelState: p}, "" // the page empties the dialog

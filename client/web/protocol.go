@@ -53,6 +53,7 @@ type action struct {
 	InThread []uint64 // "view": the messages that the user can read in the open thread
 	Focused  bool     // "view": the user can see the conversation
 	Hidden   bool     // "view": the tab is in the background; "hello": it has been since the last "view"
+	Silent   bool     // "view": the browser does not allow desktop notifications
 	AtEnd    bool     // "view": the newest message is on the screen
 	Scroll   int      // "view": the Number of the last scrollRequest that the page has applied
 }
@@ -70,6 +71,7 @@ type frame struct {
 	NoCookie bool   `json:"noCookie,omitempty"` // the browser has sent no cookie, so the user must sign in
 
 	Page  *pageState        `json:"page,omitempty"`
+	Title string            `json:"title,omitempty"` // replaces Page if nothing else of it has changed
 	Parts map[string]string `json:"parts,omitempty"` // HTML, by the ID of the element that contains it
 	Rooms *roomListChange   `json:"rooms,omitempty"`
 	Last  *uint64           `json:"last,omitempty"`  // the active room's newest sequence number

@@ -30,7 +30,7 @@
  */
 
 /** @typedef {{room: string, label: string}} RoomLink */
-/** @typedef {{rows?: Record<string, string>, sections?: string[][]}} RoomListChange */
+/** @typedef {{rows?: Record<string, string>, counts?: Record<string, string>, sections?: string[][]}} RoomListChange */
 /** @typedef {RoomLink & {seq: number, title: string, text: string, sound: boolean}} Alert */
 /** @typedef {{number: number, to: 'end' | 'opened' | 'unread' | 'resume' | 'show', seq: number}} ScrollRequest */
 /** @typedef {{text: string, word: string, list: string[] | null, names: string[]}} Completions */
@@ -48,6 +48,7 @@
  * @property {string} [refused]
  * @property {boolean} [noCookie]
  * @property {PageState} [page]
+ * @property {string} [title]
  * @property {Record<string, string>} [parts]
  * @property {RoomListChange} [rooms]
  * @property {number} [last]

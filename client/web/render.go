@@ -119,8 +119,11 @@ func (s *session) render() {
 		s.renderDevice()
 	}
 	s.sent.profiles = profiles
-	if page != s.sent.page {
-		s.sent.page, s.next.Page = page, &page
+	if page.Title != s.sent.page.Title {
+		s.sent.page.Title, s.next.Title = page.Title, page.Title
+	}
+	if page != s.sent.page || (s.next.Title != "" && page.User == "") {
+		s.sent.page, s.next.Page, s.next.Title = page, new(page), ""
 	}
 }
 

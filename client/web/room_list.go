@@ -10,6 +10,7 @@ type listSections [state.SectionDirect + 1][]string
 // roomListChange updates the page's room list.
 type roomListChange struct {
 	Rows     map[string]string `json:"rows,omitempty"`     // HTML of the new and changed rows, by room
+	Counts   map[string]string `json:"counts,omitempty"`   // replaces Rows where only the text of a badge has changed
 	Sections *listSections     `json:"sections,omitempty"` // nil unless a room was added, removed or moved
 }
 
@@ -32,16 +33,29 @@ func (s *session) renderRoomList(rooms []*state.Room) {
 	}
 	for i, r := range rooms {
 		row := &s.sent.rooms[i]
-		if item := s.roomItem(r); item != row.roomItem {
-			if change.Rows == nil {
-				change.Rows = map[string]string{}
-			}
-			row.roomItem, change.Rows[r.Name] = item, s.roomHTML("room", item)
+		item, recounted := s.roomItem(r), row.roomItem
+		recounted.Badge = item.Badge
+		switch {
+		case item == row.roomItem:
+		case item == recounted && item.Badge != "" && row.Badge != "":
+			change.Counts = withEntry(change.Counts, r.Name, item.Badge)
+		default:
+			change.Rows = withEntry(change.Rows, r.Name, s.roomHTML("room", item))
 		}
+		row.roomItem = item
 	}
-	if change.Rows != nil || change.Sections != nil {
-		s.next.Rooms = &change
+	if change.Rows != nil || change.Counts != nil || change.Sections != nil {
+		s.next.Rooms = new(change)
 	}
+}
+
+// withEntry adds an entry to a map that may be nil.
+func withEntry(entries map[string]string, key, value string) map[string]string {
+	if entries == nil {
+		entries = map[string]string{}
+	}
+	entries[key] = value
+	return entries
 }
 
 // rearrangeRoomList puts the sent rows into the order of rooms. The row of a new room is left empty.

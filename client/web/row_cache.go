@@ -1,6 +1,7 @@
 package web
 
 import (
+	"fmt"
 	"hash/crc32"
 	"sync"
 	"time"
@@ -29,19 +30,29 @@ type rowCache[Row comparable] struct {
 	expiry *time.Timer // empties the cache
 }
 
+// sharedRow is the key of a message's row. Rows with files have none, because their URLs name the reader.
+type sharedRow struct {
+	plainRow
+	reactions string
+}
+
 // rowHTML renders a row, or takes it from the handler's cache.
 func (s *session) rowHTML(r row) renderedRow {
 	hasAttachments := r.File != nil || r.Files != nil || r.Linked != nil
-	isPlain := !hasAttachments && r.Report == nil && len(r.Reactions) == 0 && r.Kind != "output"
+	isPlain := !hasAttachments && r.Report == nil && r.Kind != "output"
+	key := sharedRow{plainRow: r.plainRow}
+	for _, one := range r.Reactions {
+		key.reactions += fmt.Sprintf("%q %d %t %q ", one.Emoji, len(one.Users), one.Mine, one.Names)
+	}
 	if isPlain {
-		if rendered, cached := s.handler.rows.get(r.plainRow); cached {
+		if rendered, cached := s.handler.rows.get(key); cached {
 			return rendered
 		}
 	}
 	html := s.html("row", r)
 	rendered := renderedRow{html, crc32.ChecksumIEEE([]byte(html))}
 	if isPlain {
-		s.handler.rows.put(r.plainRow, rendered)
+		s.handler.rows.put(key, rendered)
 	}
 	return rendered
 }

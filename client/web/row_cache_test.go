@@ -17,13 +17,15 @@ func TestCachedRowsMatchRenderedRows(t *testing.T) {
 	s := &session{handler: &Handler{templates: templates}}
 	for range 2 {
 		for name, change := range map[string]func(*row){
-			"plain":           func(*row) {},
-			"own":             func(r *row) { r.SentAs, r.Editable, r.Stored = "id", true, true },
-			"mention":         func(r *row) { r.Mention = true },
-			"other room":      func(r *row) { r.Text = "private" },
-			"other time zone": func(r *row) { r.Time = "18:00" },
-			"reply":           func(r *row) { r.Quote = quote{Seq: 1, Author: "bob", Text: "question"} },
-			"reaction":        func(r *row) { r.Reactions = []reaction{{Mine: true}} },
+			"plain":            func(*row) {},
+			"own":              func(r *row) { r.SentAs, r.Editable, r.Stored = "id", true, true },
+			"mention":          func(r *row) { r.Mention = true },
+			"other room":       func(r *row) { r.Text = "private" },
+			"other time zone":  func(r *row) { r.Time = "18:00" },
+			"reply":            func(r *row) { r.Quote = quote{Seq: 1, Author: "bob", Text: "question"} },
+			"reaction":         func(r *row) { r.Reactions = []reaction{{Mine: true}} },
+			"other's reaction": func(r *row) { r.Reactions = []reaction{{}} },
+			"other reactor":    func(r *row) { r.Reactions = []reaction{{Names: "bob"}} },
 		} {
 			r := row{plainRow: plainRow{ID: "m2-0", Seq: 2, Kind: "message", User: "ada", Author: "ada", Text: "hello", Time: "12:00"}}
 			change(&r)
@@ -32,8 +34,8 @@ func TestCachedRowsMatchRenderedRows(t *testing.T) {
 			}
 		}
 	}
-	if n := len(s.handler.rows.html); n != 6 {
-		t.Errorf("%d rows are cached, want the 6 without a reaction", n)
+	if n := len(s.handler.rows.html); n != 9 {
+		t.Errorf("%d rows are cached, want 9", n)
 	}
 }
 

@@ -25,6 +25,7 @@ type viewport struct {
 	legible []uint64 // the visible messages that are not obscured, as last reported
 	atEnd   bool     // as last reported or requested
 	hidden  bool     // as last reported
+	silent  bool     // as last reported
 	isAway  bool     // the room is hidden or covered, as last reported
 
 	// stayedIn is the room that the page kept in view while it had no connection; see chat.Controller.ContinueView.
@@ -87,7 +88,7 @@ func (v *viewport) reconnect(hello action) {
 func (s *session) applyView(a action) (changed bool) {
 	v, before := &s.viewport, s.st.Current()
 	reappeared := v.hidden && !a.Hidden
-	v.hidden, s.respond = a.Hidden, s.respond || reappeared
+	v.hidden, v.silent, s.respond = a.Hidden, a.Silent, s.respond || reappeared
 	if !a.Focused && !s.st.Blurred {
 		s.chat.Maintain() // Read positions cancel push notifications only while the user is present.
 	}

@@ -21,6 +21,8 @@ const (
 	reattachWindow = time.Minute
 	// saveTimeout limits saving the user's state after the session has ended.
 	saveTimeout = 5 * time.Second
+	// eventBuffer is smaller than the default, because every page allocates it.
+	eventBuffer = 32
 )
 
 // welcome is the local line of a user who has just registered. The template "welcome" displays it.
@@ -33,7 +35,7 @@ type received struct {
 	err error
 }
 
-// session runs the client for one page. Other goroutines than that of run may use only conn, files, stop, deliver and endOnPanic.
+// session runs the client for one page. Outside the steps of its eventLoop, goroutines may use only conn, files, stop, deliver and endOnPanic.
 type session struct {
 	handler *Handler
 	key     string // the browser's device key
@@ -88,6 +90,7 @@ func newSession(h *Handler, browser Browser, origin string, hello action) *sessi
 		OmitJoins:     true, // phones cause joins and leaves all day
 		ReportsFocus:  true, Ping: s.ping, Now: time.Now, Logger: h.opts.Logger, Profiles: &h.profiles,
 		LogIn: func(ctx context.Context, opts client.Options) (*client.Session, error) {
+			opts.EventBuffer = eventBuffer
 			return h.opts.LogIn(ctx, browser, opts)
 		},
 		RunDetached: func(work func(context.Context)) {
@@ -134,8 +137,6 @@ func (s *session) run() {
 	defer cancel()
 	s.effects.Ctx, s.effects.Results, s.effects.Recover = ctx, make(chan func()), s.endOnPanic
 	s.chat = chat.New(&s.st, &s.effects, &s.opts)
-	s.chat.Start()
-
 	s.loop()
 	s.stop()
 	s.disconnect()
@@ -150,88 +151,6 @@ func (s *session) disconnect() {
 	if conn := s.conn.Swap(nil); conn != nil {
 		conn.CloseNow()
 	}
-}
-
-// loop is the event loop. It applies each event to the state and schedules a frame.
-func (s *session) loop() {
-	defer s.endOnPanic()
-	ticker, frame, expiry := time.NewTimer(tick), time.NewTimer(time.Hour), time.AfterFunc(reattachWindow, s.stop)
-	defer expiry.Stop()
-	var frameDue time.Time // zero if no frame is scheduled
-	period := tick         // of ticker
-	for {
-		isComplete := false // no further event belongs to this change
-		select {
-		case <-s.ctx.Done():
-			return
-		case r := <-s.received:
-			s.st.Now = time.Now()
-			switch current := r.conn == s.conn.Load(); {
-			case !current:
-				continue
-			case r.err != nil && (websocket.CloseStatus(r.err) == websocket.StatusGoingAway || !s.st.LoggedIn):
-				return // the page was closed or reloaded, or has nothing to come back to
-			case r.err != nil:
-				s.attached = nil
-				s.chat.ResetDevice()
-				expiry.Reset(reattachWindow)
-			case r.conn != s.attached:
-				expiry.Stop()
-				s.attach(r.conn, r.action)
-			case !s.act(r.action):
-				continue
-			}
-		case e, ok := <-s.chat.SessionEvents():
-			if !ok {
-				return
-			}
-			s.st.Now = time.Now()
-			s.chat.Apply(e)
-			s.takeAlerts()
-			isComplete = isWholeMessage(e) && len(s.chat.SessionEvents()) == 0
-		case result := <-s.effects.Results:
-			s.st.Now = time.Now()
-			result()
-			s.keepMarks()
-		case s.st.Now = <-ticker.C:
-			s.chat.Maintain()
-			s.keepMarks()
-			if s.panel.Name == "" && len(s.switcher.waiting) == 0 {
-				s.chat.ForgetRoomList()
-			}
-			period = s.activity().tickPeriod()
-			ticker.Reset(period)
-			if s.next.Marks == "" && s.sent.profiles == s.st.Profiles.Version() && s.status() == s.sent.page.Status &&
-				s.viewport.resumeUntil.IsZero() && s.silencedUntil() == s.sent.page.Silenced {
-				continue
-			}
-		case s.st.Now = <-frame.C:
-			frameDue = time.Time{}
-			s.updatePage(s.activity())
-			continue
-		}
-		s.changedAt = s.st.Now
-		now := s.activity()
-		if now.tickPeriod() < period {
-			period = now.tickPeriod()
-			ticker.Reset(tick)
-		}
-		delay := now.frameDelay()
-		if isComplete && delay == quickFrame && frameDue.IsZero() && !now.isInteractive() {
-			s.updatePage(now) // The session's data is still in the processor's cache.
-			continue
-		}
-		if due := s.st.Now.Add(delay); frameDue.IsZero() || due.Before(frameDue) {
-			frameDue = due
-			frame.Reset(delay)
-		}
-	}
-}
-
-// isWholeMessage reports whether e is a record that is not one of several parts.
-func isWholeMessage(e client.Event) bool {
-	m, is := e.(client.Message)
-	return is && !state.Line{Record: m.Record}.IsPart()
 }
 
 // updatePage sends a frame, and then does the work that depends on what the page displays.
@@ -294,7 +213,7 @@ func (s *session) sendFrame() {
 	if (s.respond || !s.next.isEmpty()) && s.handler.writeFrame(s.attached, &s.next) != nil {
 		s.attached.CloseNow() // its reader then reports the end of the connection
 	}
-	if s.next.Rows != nil || s.next.Parts != nil || s.next.Rooms != nil || s.next.Page != nil {
+	if s.next.Rows != nil || s.next.Parts != nil || s.next.Rooms != nil || s.next.Page != nil || s.next.Title != "" {
 		s.framedAt = s.st.Now
 	}
 	s.next, s.respond, s.renderedAt = frame{}, false, s.st.Now
@@ -325,7 +244,8 @@ func (s *session) takeEvents() {
 // It also notes whether the notice is an error.
 func (s *session) takeAlerts() {
 	for _, e := range s.chat.TakeEvents() {
-		if a, is := e.(chat.Alert); is && a.Show && (a.Ring || !s.alert.Ring) {
+		takesQuietOne := !s.alert.Ring && !s.viewport.silent
+		if a, is := e.(chat.Alert); is && a.Show && (a.Ring || takesQuietOne) {
 			s.alert = a
 		}
 		if notice, is := e.(chat.NoticeChanged); is {

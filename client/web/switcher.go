@@ -31,13 +31,13 @@ type switcher struct {
 
 // switcherPanel lists the rooms and direct conversations that match a query.
 type switcherPanel struct {
-	Query     string
-	OnlyUsers bool
-	Rooms     []roomItem // best first
-	NewRoom   *newRoom   // nil unless a room could be created with the query as its title
-	IsTie     bool       // Enter opens nothing; see command.IsTie
-	Pending   bool       // the list may still change
-	err       error      // why it is unknown whether the query names an account
+	Typed, Query string
+	OnlyUsers    bool
+	Rooms        []roomItem // best first
+	NewRoom      *newRoom   // nil unless a room could be created with the query as its title
+	IsTie        bool       // Enter opens nothing; see command.IsTie
+	Pending      bool       // the list may still change
+	err          error      // why it is unknown whether the query names an account
 
 	find func() (room string, err error) // see command.Find
 }
@@ -77,7 +77,8 @@ func (s *session) switcherPanel(dialog, text string) switcherPanel {
 		directory = s.chat.FindPeople(strings.TrimLeft(text, "@"))
 	}
 	st := s.st
-	p := switcherPanel{Query: strings.TrimLeft(text, "#@"), OnlyUsers: dialog == "direct" || strings.HasPrefix(text, "@")}
+	p := switcherPanel{Typed: typed, Query: strings.TrimLeft(text, "#@")}
+	p.OnlyUsers = dialog == "direct" || strings.HasPrefix(text, "@")
 	onlyRooms := strings.HasPrefix(text, "#")
 	accepts := func(room string) bool {
 		if st.IsDirect(room) {

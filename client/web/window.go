@@ -2,6 +2,7 @@ package web
 
 import (
 	"hash/maphash"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -96,7 +97,9 @@ func (w *sentWindow) onlyGrew(r *state.Room, inputs windowInputs) bool {
 		return len(lines) == len(before) && (len(lines) == 0 || state.Extends(lines, before))
 	}
 	hasSameOthers := isSame(r.Waiting, w.waiting) && isSame(r.Answered, w.answered)
-	if inputs != w.inputs || !state.Extends(r.Lines, w.lines) || !hasSameOthers {
+	start := r.Lines[:min(len(r.Lines), len(w.lines))]
+	hasSameStart := state.Extends(r.Lines, w.lines) || (len(start) > 0 && slices.Equal(start, w.lines)) // The array may have grown.
+	if inputs != w.inputs || !hasSameStart || !hasSameOthers {
 		return false
 	}
 	added := len(r.Lines) - len(w.lines)

@@ -4,10 +4,12 @@ import (
 	"crypto/rand"
 	"flag"
 	"fmt"
+	"io"
 	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -25,7 +27,7 @@ var (
 	benchUnread   = flag.Int("web-unread", 0, "BenchmarkWebPages: messages that the tabs miss before the first run")
 	benchBuilds   = flag.String("web-builds", "current,released",
 		"BenchmarkWebPages: the gateways to measure: current, released, a commit, or the absolute path of a binary")
-	benchParts = flag.String("web-parts", "visible,hidden,restart", "BenchmarkWebPages: what to measure")
+	benchParts = flag.String("web-parts", "visible,unfocused,hidden,restart", "BenchmarkWebPages: what to measure")
 	benchRuns  = flag.Int("web-runs", 1, "BenchmarkWebPages: how often to measure the broadcaster and each gateway, in turn")
 )
 
@@ -115,7 +117,17 @@ func (c benchCluster) startGateway(b *testing.B, program, addr string) *process 
 }
 
 func (c benchCluster) newCrowd(b *testing.B, server *process) *crowd {
-	return &crowd{b: b, url: server.addr("url"), build: buildOf(b, server.addr("url")), cookies: c.cookies}
+	tabs := &crowd{b: b, url: server.addr("url"), build: buildOf(b, server.addr("url")), cookies: c.cookies}
+	response, err := http.Get(tabs.url + "/build/" + tabs.build + "/scroll.js")
+	if err != nil {
+		b.Fatal(err)
+	}
+	defer response.Body.Close()
+	script, _ := io.ReadAll(response.Body)
+	if found := regexp.MustCompile(`reportInterval = (\d+)`).FindSubmatch(script); found != nil {
+		tabs.reportInterval, _ = time.ParseDuration(string(found[1]) + "ms")
+	}
+	return tabs
 }
 
 // benchProgram returns the path of the px that an element of -web-builds names.
@@ -150,7 +162,15 @@ func (c benchCluster) measureGateway(b *testing.B, program string, least deliver
 		b.ReportMetric(cost.memory/least.memory, "x-memory")
 		b.ReportMetric(cost.cpu, "cpu-µs")
 		b.ReportMetric(cost.memory, "KB/tab")
-		warmUp = 1 // The tabs report that they are hidden.
+		b.ReportMetric(cost.bytes, "bytes")
+		warmUp = 2 // The tabs report their next state.
+	}
+	if measures("unfocused") {
+		tabs.unfocused.Store(true)
+		cost := tabs.measure(server, empty, warmUp, post)
+		b.ReportMetric(cost.cpu, "cpu-unfocused-µs")
+		b.ReportMetric(cost.memory, "KB/unfocused-tab")
+		b.ReportMetric(cost.bytes, "bytes-unfocused")
 	}
 	if measures("hidden") {
 		tabs.hidden.Store(true)

@@ -3,6 +3,7 @@ package systemtest
 import (
 	"context"
 	"crypto/rand"
+	"encoding/json"
 	"fmt"
 	mathrand "math/rand/v2"
 	"net/http"
@@ -33,7 +34,11 @@ type crowd struct {
 	url     string
 	build   string
 	cookies []string
-	hidden  atomic.Bool
+
+	reportInterval time.Duration // see scroll.js; 0 for a build whose page reports every frame
+
+	hidden, unfocused atomic.Bool
+	bytes             atomic.Int64 // of the received frames
 
 	ready, displayed atomic.Int64 // tabs that show the room, and messages that they have displayed
 	rejected         atomic.Int64 // logins that ended with an error on the page
@@ -92,9 +97,16 @@ func (c *crowd) follow(ctx context.Context, user, cookie string, sums map[string
 		}
 	}()
 	var visible []int
+	var reportedAt time.Time
+	var reported string
 	for scroll := 0; err == nil; {
 		var f webFrame
-		if f, err = p.next(); f.Scroll != nil {
+		var data []byte
+		if _, data, err = conn.Read(c.b.Context()); err == nil {
+			c.bytes.Add(int64(len(data)))
+			err = json.Unmarshal(data, &f)
+		}
+		if f.Scroll != nil {
 			scroll = f.Scroll.Number
 		}
 		if f.Refused != "" || f.Page != nil && f.Page.Error != "" {
@@ -121,9 +133,14 @@ func (c *crowd) follow(ctx context.Context, user, cookie string, sums map[string
 			defer c.ready.Add(-1)
 		}
 		hidden := c.hidden.Load()
+		setting := fmt.Sprint(hidden, c.unfocused.Load(), scroll)
+		if setting == reported && time.Since(reportedAt) < c.reportInterval {
+			continue
+		}
+		reported, reportedAt = setting, time.Now()
 		err = p.send(params{
 			"do": "view", "room": benchRoom, "visible": visible, "obscured": visible[:1], "inThread": []int{},
-			"focused": !hidden, "hidden": hidden, "atEnd": true, "scroll": scroll,
+			"focused": !hidden && !c.unfocused.Load(), "hidden": hidden, "atEnd": true, "scroll": scroll, "silent": true,
 		})
 	}
 	return wasReady
@@ -145,6 +162,7 @@ func (c *crowd) display(html string, isNew bool) {
 type deliveryCost struct {
 	cpu, latency float64 // in µs: per message and tab, and the median
 	memory       float64 // in KB per tab
+	bytes        float64 // per message and tab
 }
 
 func usageOf(b *testing.B, server *process) stress.Usage {
@@ -173,6 +191,7 @@ func (c *crowd) measure(server *process, empty stress.Usage, warmUp int, post fu
 	c.latencies, memory = nil, 0
 	c.mu.Unlock()
 	before := usageOf(c.b, server)
+	c.bytes.Store(0)
 	postSome(benchMessages)
 	cpu, tabs := usageOf(c.b, server).CPU-before.CPU, float64(len(c.cookies))
 	c.mu.Lock()
@@ -180,6 +199,6 @@ func (c *crowd) measure(server *process, empty stress.Usage, warmUp int, post fu
 	slices.Sort(c.latencies)
 	return deliveryCost{
 		cpu: float64(cpu.Microseconds()) / tabs / benchMessages, latency: float64(c.latencies[len(c.latencies)/2].Microseconds()),
-		memory: memory / tabs / 1000,
+		memory: memory / tabs / 1000, bytes: float64(c.bytes.Load()) / tabs / benchMessages,
 	}
 }

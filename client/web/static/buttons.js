@@ -9,6 +9,7 @@ import {choose, closeList, linkOf, openList, rememberPlace} from './navigation.j
 import {notLoaded, showConfirmation, showNotice, showOffline} from './notices.js'
 import {discard, newEntry, post, run} from './outbox.js'
 import {closePanel, openPanel, openSearch, releasePanel} from './panels.js'
+import {react} from './reactions.js'
 import {threadOf} from './rows.js'
 import {goToEnd} from './scroll.js'
 import {closeSearch, searchField, showResults} from './search.js'
@@ -42,8 +43,9 @@ export const actions = {
 	retry: ({id = ''}) => retryEntry(id),
 	return: () => choose(state.origin),
 	discard: ({id = ''}) => discard(id),
-	react({seq, text}) {
-		run(`/react #${seq} ${text}`)
+	react({seq, text = ''}) {
+		if (state.online) closePanel()
+		react(seq, text)
 		if (touch.matches) closest(document.activeElement, '*')?.blur() // hides the toolbar
 	},
 	emoji({seq, from}) {

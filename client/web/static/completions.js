@@ -1,7 +1,11 @@
 // Completion of names, rooms, emoji and commands in the input.
 /** @import {Completions} from '../protocol.js' */
 import {send} from './connection.js'
-import {$, input} from './dom.js'
+import {$, findAll, input} from './dom.js'
+import {state} from './state.js'
+
+/** See maxCompletions in actions.go. */
+const maxKnown = 8
 
 const box = $('completions')
 /** @type {{text: string, word: string, list: string[], names?: string[]}} */
@@ -18,10 +22,32 @@ export function hideCompletions() {
 /** @param {Completions} completions are shown unless the user has typed on */
 export function showCompletions(completions) {
 	if (completions.text !== beforeCursor()) return
-	const kept = completions.text === offer.text && chosen > 0 ? offer.list[chosen] : '' // The list can arrive twice.
-	offer = {...completions, list: completions.list ?? []}
-	chosen = Math.max(0, offer.list.indexOf(kept))
+	// A later list for the same word leaves the rows up to the highlighted one in place.
+	const kept = completions.text === offer.text && completions.word === offer.word ? offer.list.slice(0, chosen + 1) : []
+	const fresh = completions.list ?? []
+	const list = [...new Set([...kept, ...fresh])]
+	const names = list.map(text => completions.names[fresh.indexOf(text)] ?? offer.names?.[offer.list.indexOf(text)] ?? '')
+	offer = {...completions, list, names}
+	chosen = Math.max(0, kept.length - 1)
 	draw()
+}
+
+/**
+ * showKnown completes a mention or a room from the page: recent authors first, as the server will, and then the room list.
+ * @param {string} text
+ */
+function showKnown(text) {
+	const word = text.match(/(?:^|\s)([@#][\w-]*)$/)?.[1]
+	if (!word || input.value.startsWith('/')) return // Each command has its own candidates.
+	const rooms = findAll($('rooms'), 'a').map(link => link.dataset.room ?? '').filter(room => !room.includes('~'))
+	const known = new Set([
+		...findAll($('rows'), 'article[data-user]').reverse().map(message => '@' + message.dataset.user),
+		...rooms.flatMap(room => room.includes('+') ? room.split('+').map(user => '@' + user) : '#' + room),
+	])
+	known.delete('@' + state.page.user)
+	const typed = word.toLowerCase()
+	const matches = [...new Set([typed, ...known])].filter(name => known.has(name) && name.startsWith(typed))
+	if (matches.length) showCompletions({text, word, list: matches.slice(0, maxKnown).map(name => name + ' '), names: []})
 }
 
 function draw() {
@@ -73,8 +99,9 @@ export function handleCompletionKey(e) {
 const completable = /(^\/[\w-]*|(^|\s)([@#][\p{L}\p{M}\w-]*|@\S+( [\p{L}\p{M}'-]+){1,2}|:[\w+-]{2,}))$/u
 
 input.addEventListener('input', () => {
-	if (completable.test(beforeCursor())) send({do: 'complete', text: beforeCursor()})
-	else hideCompletions()
+	if (!completable.test(beforeCursor())) return hideCompletions()
+	send({do: 'complete', text: beforeCursor()})
+	showKnown(beforeCursor())
 })
 input.addEventListener('blur', hideCompletions)
 box.addEventListener('pointerdown', e => e.preventDefault()) // keeps a phone's keyboard open

@@ -100,10 +100,36 @@ export function checkConnection() {
  * @param {Action} action
  */
 export function send(action) {
+	flush()
 	if (socket?.readyState !== WebSocket.OPEN) return
 	socket.send(JSON.stringify(action))
 	if (!['view', 'input', 'pointer'].includes(action.do)) deadline ||= setTimeout(reconnect, responseTimeout)
 }
+
+/** @type {{action: Action, socket: WebSocket | null} | undefined} */
+let deferred
+let deferTimer = 0
+
+/**
+ * defer sends an action within a time, and before any other. Deferring another one meanwhile replaces it.
+ * @param {Action} action
+ * @param {number} milliseconds
+ */
+export function defer(action, milliseconds) {
+	deferred = {action, socket}
+	deferTimer ||= setTimeout(flush, milliseconds)
+}
+
+/** flush sends the deferred action, unless its connection is gone. */
+export function flush() {
+	const due = deferred
+	clearTimeout(deferTimer)
+	deferTimer = 0
+	deferred = undefined
+	if (due && due.socket === socket) send(due.action)
+}
+
+export const isDeferring = () => !!deferred
 
 /** @param {Frame} frame */
 function receive(frame) {

@@ -1,6 +1,6 @@
 // The emoji picker, which is loaded on first use; see emoji.go.
 import {$, closest, dialog, findAll, input} from './dom.js'
-import {run} from './outbox.js'
+import {react} from './reactions.js'
 import {closePanel, query, search} from './panels.js'
 import {state} from './state.js'
 import {load, trySave} from './storage.js'
@@ -97,7 +97,7 @@ function draw() {
 function pick({value, textContent}) {
 	trySave('emoji.' + state.page.user, [...new Set([value, ...recentSymbols()])].slice(0, maxRecent).join(' '))
 	closePanel()
-	if (target) return run(`/react #${target} ${value}`)
+	if (target) return react(target, value)
 	input.setRangeText(textContent ?? value, input.selectionStart, input.selectionEnd, 'end')
 	returnToInput()
 }

@@ -151,10 +151,11 @@ export function release(id, after) {
  * @param {RoomLink} to
  */
 export function run(text, to = state) {
-	if (!state.online || isPlaceholder(to.room)) return showOffline()
+	if (!state.online || isPlaceholder(to.room)) return void showOffline()
 	const entry = newEntry(to, text)
 	running.add(entry.id)
 	send({...entry, line: text})
+	return entry.id
 }
 
 /** resend sends the waiting entries on a new connection. It returns the IDs of the commands that it may not send. */

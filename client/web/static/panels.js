@@ -1,6 +1,6 @@
 // The dialog. The server renders its content; index.html has the title of each kind.
 import {send} from './connection.js'
-import {$, dialog, find, findAll, parse, updateChildren} from './dom.js'
+import {$, closest, dialog, find, findAll, parse, updateChildren} from './dom.js'
 import {canNotify, showOffline} from './notices.js'
 import {reportView} from './scroll.js'
 import {applyResults, hasSearch, isActivity, isSearch, repeatSearch, requestSearch, searchField, showSearch} from './search.js'
@@ -93,6 +93,7 @@ export function openPanel(name, {text, seq, from} = {}) {
 	}
 	if (dialog.open && infoOf(name).textContent === $('panel-title').textContent) text ??= query.value
 	showPanel(name, {text, seq, from})
+	if (findsRooms()) showRooms(knownRooms())
 	send({do: 'panel', panel: name, text, seq})
 	reportView()
 }
@@ -122,7 +123,38 @@ export function applyPanel(html) {
 	const wanted = parse(html)
 	if (wanted.querySelector('[data-query]')) applyResults(wanted)
 	else if (frozen) frozen.update = wanted
+	else if (findsRooms()) showRooms(wanted)
 	else updateChildren(body, wanted)
+}
+
+/** @param {DocumentFragment} wanted replaces the finder's list. The row to which the user has moved keeps the focus. */
+function showRooms(wanted) {
+	const focused = closest(document.activeElement, '#panel-body a')?.dataset.room
+	const isOutdated = findAll(wanted, '[data-for]').some(list => list.dataset.for !== query.value)
+	if (isOutdated) return
+	updateChildren(body, wanted)
+	if (focused) (findAll(body, 'a').find(link => link.dataset.room === focused) ?? query).focus()
+}
+
+/**
+ * knownRooms returns the finder's list until the server has sent it: the user's rooms whose names begin with the query, which
+ * it ranks first, and the matches among the last results. See command.Choices for the order.
+ */
+function knownRooms() {
+	const [, sign, typed] = query.value.trim().toLowerCase().match(/^([#@]?)(.*)/) ?? []
+	const onlyUsers = sign === '@' || dialog.dataset.name === 'direct'
+	const rank = (/** @type {HTMLElement} */ link) => typed ? link.dataset.label?.length ?? 0 : Number(!link.matches('.unread'))
+	const own = findAll($('rooms'), 'a').sort((a, b) => rank(a) - rank(b))
+	const fragment = parse('<div class="list"></div>')
+	const listed = new Set()
+	for (const link of [...own, ...findAll(body, 'a')]) {
+		const {room = '', label = ''} = link.dataset
+		const isWantedKind = label.startsWith('#') ? !onlyUsers : sign !== '#'
+		if (listed.has(room) || !isWantedKind || !label.replace(/^#/, '').toLowerCase().startsWith(typed)) continue
+		listed.add(room)
+		fragment.firstChild?.appendChild(document.importNode(link, true)).removeAttribute('aria-current')
+	}
+	return fragment
 }
 
 /**
@@ -152,6 +184,7 @@ export function releasePanel() {
 function sendQuery() {
 	dialog.classList.remove('listed')
 	search.enterPressed = false
+	if (findsRooms()) showRooms(knownRooms())
 	send({do: 'panel', panel: dialog.dataset.name, text: query.value})
 }
 

@@ -15,6 +15,7 @@ import {notify, notLoaded, showIcon, showNotice} from './notices.js'
 import {ask, discard, entryOf, resend, run, settle, showOutbox, takeRunning} from './outbox.js'
 import {setListed} from './panel_keys.js'
 import {applyPanel, closePanel, openPanel, restorePanel, showPanel} from './panels.js'
+import {hideReactions, settleReaction, showReactions} from './reactions.js'
 import {applyRoomList, clearRoomList, showIndicators} from './room_list.js'
 import {applyRows, forgetRows, rowSums} from './rows.js'
 import {position, reportView, restoreScroll, setRowsAreCurrent, takeAnchors} from './scroll.js'
@@ -69,8 +70,10 @@ function applyFrame(frame) {
 	state.refusal = frame.refused ?? ''
 	if (state.refusal) return
 	const anchors = takeAnchors()
+	hideReactions()
 	const wasOnline = state.online
 	if (frame.page) applyPage(frame.page)
+	else if (frame.title) applyPage({...state.page, title: frame.title})
 	if (frame.notice && !state.page.user && !state.page.error) signIn.showForm(frame.notice)
 	if (!state.online) return
 
@@ -112,6 +115,7 @@ function applyFrame(frame) {
 	if (frame.alert) notify(frame.alert, alert => choose(alert, alert.seq))
 	showRoom()
 	showOutbox()
+	showReactions()
 	restoreScroll(anchors, serverHasRoom() ? frame.scroll : undefined)
 	if (frame.query !== undefined) setListed(frame.query)
 }
@@ -198,6 +202,7 @@ function resume() {
  * @param {string} failure is empty for a success
  */
 function applyOutcome(id, failure) {
+	settleReaction(id, failure)
 	const entry = entryOf(id)
 	if (failure && entry?.opens && !entry.opened) return abandon(id, failure)
 	if (failure && entry && !entry.opened && offerCorrection(entry)) discard(id)

@@ -29,6 +29,9 @@ export function applyRoomList(change, wasOnline) {
 		if (row) update(row, wanted)
 		else rows.set(room, wanted)
 	}
+	for (const [room, count] of Object.entries(change.counts ?? {})) {
+		rows.get(room)?.querySelector('.badge')?.firstChild?.replaceWith(count)
+	}
 	if (change.sections) {
 		const listed = new Set(change.sections.flat())
 		for (const [room, row] of rows) {

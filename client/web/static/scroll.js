@@ -1,8 +1,8 @@
 // The reading position: keeping it while rows and the window change, and reporting what is on the screen.
 /** @import {ScrollRequest} from '../protocol.js' */
-import {send} from './connection.js'
+import {defer, flush, isDeferring, send} from './connection.js'
 import {$, dialog, findAll} from './dom.js'
-import {setReading} from './notices.js'
+import {canNotify, setReading} from './notices.js'
 import {serverHasRoom, state} from './state.js'
 
 /** @typedef {[id: string, bottom: number][]} Anchors rows, and where they are on the screen */
@@ -13,6 +13,8 @@ const rows = $('rows')
 const thread = $('thread-scroller')
 /** How many pixels of a line of text must be in view for it to be legible. */
 const legibleHeight = 14
+/** While the page only follows new messages, its reports are this many milliseconds apart. */
+const reportInterval = 1600
 
 /** The page follows new messages. */
 let atEnd = true
@@ -28,6 +30,8 @@ let marked
 let wasHidden = document.hidden
 let scrollNumber = 0
 let lastReport = ''
+/** The last report without its rows, its legible messages, those that the server does not know yet, and its time. */
+let reported = {setting: '', legible: [0], unsent: [0], at: 0}
 let reportTimer = 0
 let reportFrame = 0
 
@@ -210,13 +214,22 @@ function sendView() {
 	const threadRows = isLooking() && thread.offsetHeight ? findAll(thread, 'div[data-seq]') : []
 	const view = {
 		do: 'view', room: state.room, focused, hidden: document.hidden, covered: !conversation.offsetHeight,
-		atEnd, scroll: scrollNumber,
+		atEnd, scroll: scrollNumber, silent: !canNotify('granted'),
 		visible: seqsOf(visible),
 		obscured: seqsOf(visible.filter(row => !isLegible(row, area))),
 		inThread: seqsOf(threadRows.filter(row => isLegible(row, thread.getBoundingClientRect()))),
 	}
 	const report = JSON.stringify([view, rows.firstElementChild?.id])
-	if (report !== lastReport) send(view)
+	if (report === lastReport) return
+	const setting = JSON.stringify({...view, visible: [], obscured: []})
+	const legible = view.visible.filter(seq => !view.obscured.includes(seq))
+	const added = legible.filter(seq => !reported.legible.includes(seq))
+	const onlyFollows = !!lastReport && atEnd && setting === reported.setting && added.every(seq => seq > reported.legible[0])
+	if (!reported.unsent.every(seq => legible.includes(seq))) flush() // The new report would omit a message that was seen.
+	const unsent = isDeferring() ? [...reported.unsent, ...added] : added
+	if (onlyFollows && performance.now() - reported.at < reportInterval) defer(view, reportInterval)
+	else send(view)
+	reported = {setting, legible, unsent, at: performance.now()}
 	lastReport = report
 }
 

@@ -1,0 +1,91 @@
+// The user's reactions appear before the server has stored them. They are drawn over its rows, and taken off for each frame.
+import {$, findAll} from './dom.js'
+import {run} from './outbox.js'
+import {state} from './state.js'
+
+/** How long after its confirmation a reaction's row may arrive, in milliseconds. */
+const rowDelay = 500
+
+/** @type {Map<string, {room: string, seq: number, emoji: string, on: boolean}>} by the ID of the command */
+const pending = new Map()
+/** @type {(() => void)[]} */
+const undoings = []
+
+/** @param {number} seq may be displayed both in the room and in its thread */
+const messagesOf = seq => findAll($('chat'), `div[data-seq="${seq}"] > article`)
+
+/**
+ * @param {HTMLElement} message
+ * @param {string} emoji
+ */
+const buttonFor = (message, emoji) => findAll(message, '.reactions > *').find(button => button.dataset.text === emoji)
+
+/** @param {HTMLElement | undefined} button */
+const isOn = button => button?.getAttribute('aria-pressed') === 'true'
+
+/**
+ * react adds the user's reaction to a message, or removes it.
+ * @param {number} seq
+ * @param {string} text
+ */
+export function react(seq, text) {
+	const emoji = text.replaceAll('\uFE0F', '')
+	const on = !messagesOf(seq).some(message => isOn(buttonFor(message, emoji)))
+	const id = run(`/react #${seq} ${text}`)
+	if (id) pending.set(id, {room: state.room, seq, emoji, on})
+	showReactions()
+}
+
+/**
+ * @param {string} id of a command that has ended
+ * @param {string} failure
+ */
+export function settleReaction(id, failure) {
+	if (!pending.has(id)) return
+	setTimeout(() => {
+		pending.delete(id)
+		showReactions()
+	}, failure ? 0 : rowDelay)
+}
+
+export function hideReactions() {
+	while (undoings.length) undoings.pop()?.()
+}
+
+export function showReactions() {
+	hideReactions()
+	for (const {room, seq, emoji, on} of pending.values()) {
+		for (const message of room === state.room ? messagesOf(seq) : []) {
+			const button = buttonFor(message, emoji)
+			if (isOn(button) === on) continue
+			const toggled = button ?? addButton(message, emoji)
+			toggle(toggled)
+			undoings.push(() => toggle(toggled))
+		}
+	}
+}
+
+/** @param {HTMLElement} button */
+function toggle(button) {
+	const [emoji, before] = button.textContent.split(' ')
+	const count = Number(before) + (isOn(button) ? -1 : 1)
+	button.textContent = `${emoji} ${count}`
+	button.setAttribute('aria-pressed', String(!isOn(button)))
+	button.hidden = !count
+}
+
+/**
+ * @param {HTMLElement} message
+ * @param {string} emoji
+ */
+function addButton(message, emoji) {
+	const button = document.createElement('button')
+	Object.assign(button.dataset, {do: 'react', text: emoji})
+	button.textContent = emoji + '\uFE0F 0'
+	const existing = message.querySelector('.reactions')
+	const row = existing ?? Object.assign(document.createElement('div'), {className: 'reactions'})
+	row.append(button)
+	if (!existing) message.insertBefore(row, message.querySelector(':scope > :is(.replies, .toolbar)'))
+	undoings.push(() => (existing ? button : row).remove())
+	return button
+}

@@ -1,0 +1,61 @@
+package systemtest
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"positivity-exchange/comms"
+	"positivity-exchange/resources/testlevel"
+)
+
+// TestLongWebAnswersWithoutServer holds the connection, so whatever appears meanwhile comes from the page.
+func TestLongWebAnswersWithoutServer(t *testing.T) {
+	testlevel.Long(t)
+	t.Parallel()
+	d := newBrowserDesk(t)
+	page := d.frontEnd.(chatPage).tab
+	release := func() {
+		d.link.repair()
+		d.link.setDelay(time.Second / 2)
+	}
+	seeTexts := func(selector, want string) {
+		t.Helper()
+		page.await(fmt.Sprintf("$$(%q).map(e => e.dataset.room ?? e.firstChild.textContent.trim()).join() === %q", selector, want))
+	}
+
+	d.link.hold()
+	page.typeText("@bo")
+	seeTexts("#completions [role=option]", "@bobby,@bob")
+	release()
+	page.see("#completions", "Bob Stone")
+	seeTexts("#completions [aria-selected=true]", "@bobby")
+	d.press(keyClear)
+
+	d.link.hold()
+	d.press(keyFinder)
+	page.typeText("te")
+	seeTexts("#panel-body a", "tea,team")
+	page.press("ArrowDown", 0)
+	release()
+	page.await("$('dialog.listed')")
+	seeTexts("#panel-body a:nth-child(-n+2)", "tea,team")
+	seeTexts("#panel-body a:focus", "tea")
+	page.press("Enter", 0)
+	page.see("#rows", "welcome")
+
+	d.link.hold()
+	page.eval("$('#rows article').focus()")
+	page.click(".toolbar [data-do=react]", "👍")
+	page.see(".reactions [aria-pressed=true]", "1")
+	release()
+	page.await("$$('.reactions > *').length === 1 && $('.reactions [title]')") // Only the server names the users.
+
+	d.link.hold()
+	page.click(".reactions [aria-pressed=true]", "1")
+	page.await("!$('.reactions > *').checkVisibility()")
+	d.must(d.sessions["bob"].SetFact(t.Context(), "tea", comms.Fact{Key: comms.FactArchived, Value: "yes"}))
+	release()
+	page.see("#notice", "archived")
+	page.see(".reactions [aria-pressed=true]", "1")
+}
