@@ -115,7 +115,7 @@ func (p *partition) markPushed(ctx context.Context, user string, entry later.Ent
 	}
 	entry.Stage = later.Pushed
 	outcome := make(chan room.Outcome, 1)
-	r.SetBySystem(comms.Fact{Key: entry.Key(), Value: entry.Value()}, outcome)
+	r.SetForOwner(user, comms.Fact{Key: entry.Key(), Value: entry.Value()}, outcome)
 	p.scheduleRoom(r)
 	p.ensureCommitter()
 	p.mu.Unlock()

@@ -16,7 +16,7 @@ import (
 // ListLater runs "/later list".
 func (c *commands) ListLater() { c.search.Open(Later) }
 
-// Keep adds a message to Later, or changes its reminder. when is a time as the user wrote it, or "" for no reminder.
+// Keep adds a message to Later, or changes its reminder. when is a time as the user wrote it, or "" for no change.
 func (c *commands) Keep(entry later.Entry, when string) bool {
 	notice := "kept for later" + c.st.Advice("; /later list shows all", "")
 	if when != "" {
@@ -27,6 +27,8 @@ func (c *commands) Keep(entry later.Entry, when string) bool {
 		}
 		entry.Due = due.UnixMilli()
 		notice = "reminder set for " + command.FormatDue(due, now, c.ClockLayout())
+	} else if kept, _ := c.st.Personal.Later(entry.Room, entry.Seq); kept.Sent == entry.Sent {
+		entry = kept
 	}
 	return c.storeLater(comms.Fact{Key: entry.Key(), Value: entry.Value()}, notice)
 }
@@ -59,18 +61,15 @@ func (c *core) storeLater(fact comms.Fact, notice string) bool {
 	return true
 }
 
-// dismissReminders removes reminders from the unread items, on all the user's devices. They stay in Later.
-func (c *core) dismissReminders(entries ...later.Entry) {
-	var facts []comms.Fact
-	for _, entry := range entries {
-		if entry.IsBack(c.st.Now) && c.session != nil {
-			entry.Stage = later.Seen
-			fact := comms.Fact{Key: entry.Key(), Value: entry.Value()}
-			*c.st = c.st.WithFact(fact)
-			facts = append(facts, fact)
-		}
+// dismissReminder removes a reminder from the unread items, on all the user's devices. It stays in Later.
+func (c *core) dismissReminder(entry later.Entry) {
+	if !entry.IsBack(c.st.Now) || c.session == nil {
+		return
 	}
-	setPersonalFacts(c.st.Personal, facts, c.effects, c.session)
+	entry.Stage = later.Seen
+	fact := comms.Fact{Key: entry.Key(), Value: entry.Value()}
+	*c.st = c.st.WithFact(fact)
+	setPersonalFacts(c.st.Personal, []comms.Fact{fact}, c.effects, c.session)
 }
 
 // Announced holds the reminders that a client has announced.

@@ -3,16 +3,13 @@ package chat
 import (
 	"cmp"
 	"context"
-	"errors"
 	"maps"
 	"slices"
 	"time"
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/query"
-	"positivity-exchange/client/refusal"
 	"positivity-exchange/client/state"
-	"positivity-exchange/comms"
 )
 
 const (
@@ -105,10 +102,8 @@ func (p *previewLoader) fetch(link state.MessageLink) {
 	p.due[link] = p.opts.Now().Add(previewRefresh)
 	p.request(func(ctx context.Context, s *client.Session) func() {
 		rec, err := query.Record(ctx, s, link.Room, link.Seq)
-		isRefused := refusal.Code(err) != "" && !comms.Retryable(refusal.Code(err))
-		isAnswered := err == nil || isRefused || errors.Is(err, query.ErrNoMessage)
 		return func() {
-			if isOvertaken := p.due[link].IsZero(); isAnswered && !isOvertaken {
+			if isOvertaken := p.due[link].IsZero(); query.IsAnswered(err) && !isOvertaken {
 				p.set(link, state.NewPreview(link.Room, rec))
 			}
 		}

@@ -138,12 +138,6 @@ func (t *readMarks) syncUnreadMark(st state.State) {
 // if nothing is unread. A browser has no undo.
 func (t *readMarks) readAll() {
 	news, now := t.st.News(), t.opts.Now()
-	reminders := t.st.Reminders()
-	t.dismissReminders(reminders...)
-	if reminders != nil && len(news) == 0 {
-		t.Say("marked the reminders as read; they stay in Later")
-		return
-	}
 	last := t.undo
 	meansUndo := len(news) == 0 || t.attention.inputCount <= last.inputs+1
 	if meansUndo && last.before != nil && now.Sub(last.at) < undoReadWindow {

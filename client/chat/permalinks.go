@@ -29,7 +29,7 @@ func (c *Controller) OpenAt(room string, seq uint64, show ShowFunc) {
 // travel opens the room of a destination, at a record unless seq is 0, and then runs the lines that wait for it.
 func (c *Controller) travel(d *state.Destination, room string, seq uint64, show ShowFunc) {
 	entry, _ := c.st.Personal.Later(room, seq)
-	c.dismissReminders(entry)
+	c.dismissReminder(entry)
 	d.IsBusy = seq != 0
 	r := c.st.Room(room)
 	isJoined := r != nil && r.In() && !r.Joining

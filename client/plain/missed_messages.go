@@ -52,12 +52,17 @@ func (m *missedMessages) observe(told client.FactTold) {
 	}
 }
 
+// printReminders prints the reminders that have come back, unless this client has printed them before.
+func (p *lineClient) printReminders() {
+	p.missed.reminders.Announce(p.State(), &p.effects, p.Session, func(entry later.Entry, rec comms.Record) {
+		p.printNumbered("reminder: ", entry.Room, rec)
+	})
+}
+
 // checkMissed prints the unread messages that address the user, unless this client has printed them before.
 func (p *lineClient) checkMissed() {
 	if !p.Script {
-		p.missed.reminders.Announce(p.State(), &p.effects, p.Session, func(entry later.Entry, rec comms.Record) {
-			p.printNumbered("reminder: ", entry.Room, rec)
-		})
+		p.printReminders()
 	}
 	q := p.st.StoredUnread(p.missed.told, p.missed.covered)
 	if len(q.Rooms) == 0 || p.missed.isPending || p.missed.isOff {
@@ -118,6 +123,8 @@ func (p *lineClient) printActivity(next func(printed []state.Match)) {
 		next(nil)
 		return
 	}
+	p.missed.reminders = nil
+	p.printReminders()
 	p.request(func(ctx context.Context) func() {
 		found, err := listUnread(ctx, p.Session, q)
 		return func() {

@@ -193,7 +193,7 @@ func (s State) MarkOf(m Match, formatDue func(time.Time) string) Mark {
 	if mark.IsLater {
 		entry, _ := s.Personal.Later(m.Room, m.Seq)
 		mark.IsUnread = entry.IsBack(s.Now)
-		if entry.Due != 0 {
+		if entry.Due != 0 && entry.Stage != later.Seen {
 			mark.Text = "Reminder: " + formatDue(time.UnixMilli(entry.Due))
 		}
 		return mark

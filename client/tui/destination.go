@@ -46,7 +46,7 @@ func (a *app) inputNote(intent state.Intent, w int) string {
 		return "reply in thread · /also TEXT also sends to the room"
 	case a.inThread():
 		return "reply in thread"
-	case r.IsGroup():
+	case r.IsGroup() && len(a.st.Recipients(r.Name)) > 0:
 		return "group"
 	case comms.IsPrivate(r.Name):
 		return "private"

@@ -96,6 +96,8 @@ func checkPasting(t *testing.T, p *tab) {
 		"Run<pre><code class=language-go>if a {\n\n\tb(&lt;-c)<br>}\n</code></pre>it":                     "Run\n```go\nif a {\n\n\tb(<-c)\n}\n```\nit",
 		`<script>a()</script><img src=missing onerror=a()><a href="javascript:a()">b</a> <code>c</code>`:  "b `c`",
 		`<div><span>code from</span></div><div><b>an editor</b></div>`:                                    plain,
+		`<code>a</code> <span style="text-decoration:line-through">b</span><u style="display:none">c</u>`: "`a` ~~b~~",
+		`<table><caption>Q1</caption><tr><td>a<td>b<tr><td><input type=checkbox checked><td>d</table>`:    "Q1\n\n| a | b |\n| --- | --- |\n| ☑ | d |",
 		`<table><tr><td>one cell</table>`:                                                                 plain,
 	} {
 		got := p.eval(fmt.Sprintf("import('./paste.js').then(m => m.markdownOf(%q, %q))", html, plain))

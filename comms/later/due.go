@@ -2,6 +2,7 @@ package later
 
 import (
 	"errors"
+	"regexp"
 	"strconv"
 	"strings"
 	"time"
@@ -16,10 +17,17 @@ var (
 	errFar    = errors.New("a reminder can be at most five years ahead")
 )
 
+// These reduce "/remind me in 2 hours" to "2h".
+var (
+	fillerWord  = regexp.MustCompile(`\b(me|in|on|at) `)
+	spelledUnit = regexp.MustCompile(` ?(?:(m)in(?:ute)?|(h)our|(d)ay|(w)eek)s?$`)
+)
+
 // ParseDue returns the time that a user means by text, in the location of now.
 func ParseDue(text string, now time.Time) (time.Time, error) {
 	text = strings.Join(strings.Fields(strings.ToLower(text)), " ")
-	due, ok := parseDelay(text, now)
+	text = fillerWord.ReplaceAllString(text, "")
+	due, ok := parseDelay(spelledUnit.ReplaceAllString(text, "$1$2$3$4"), now)
 	if !ok {
 		due, ok = parseDayAndClock(text, now)
 	}

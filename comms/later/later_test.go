@@ -15,6 +15,10 @@ func TestParseDue(t *testing.T) {
 	for text, want := range map[string]string{
 		"2h":               "27 Mar 16:30 CET",
 		"1h30m":            "27 Mar 16:00 CET",
+		"me in 2 hours":    "27 Mar 16:30 CET",
+		"10 min":           "27 Mar 14:40 CET",
+		"on monday at 3pm": "29 Mar 15:00 CEST",
+		"in 2 months":      errNoTime.Error(),
 		"24h":              "28 Mar 15:30 CEST",
 		"1d":               "28 Mar 14:30 CEST",
 		"1w":               "3 Apr 14:30 CEST",

@@ -110,7 +110,12 @@ func (f *Facts) expiryRecordContent(user string, now time.Time) (content string)
 // systemRecord returns a record authored by the room itself. plan is called when the batch is built, and returns the
 // content, or "" if the record is no longer needed. *pending is set to false once the outcome is known.
 func (r *Room) systemRecord(pending *bool, plan func() string) queued {
-	by := &Person{User: comms.NoticeUser, Operator: true}
+	return r.recordBy(comms.NoticeUser, pending, plan)
+}
+
+// recordBy is like systemRecord with another author.
+func (r *Room) recordBy(author string, pending *bool, plan func() string) queued {
+	by := &Person{User: author, Operator: true}
 	rec := r.trackPending(roomlog.Record{Kind: roomlog.KindSet, User: by.User, ID: comms.NewSessionID()})
 	return queued{from: by, message: rec, change: &Change{
 		Decide: func(record *roomlog.Record) (changes bool, err error) {

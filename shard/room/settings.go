@@ -218,18 +218,19 @@ func (r *Room) DecideFact(person *Person, fact comms.Fact, targetRegistered bool
 	return true, nil
 }
 
-// Outcome is the result of SetBySystem.
+// Outcome is the result of SetForOwner.
 type Outcome struct {
 	IsStored bool // false after an error, or if nothing has changed
 	Err      error
 }
 
-// SetBySystem queues a change of a setting in the server's name. The channel must have room for the outcome.
-func (r *Room) SetBySystem(fact comms.Fact, outcome chan<- Outcome) {
+// SetForOwner queues a change of a setting of a personal room, in its owner's name: clients announce anyone else's record
+// there as an invitation. The channel must have room for the outcome.
+func (r *Room) SetForOwner(owner string, fact comms.Fact, outcome chan<- Outcome) {
 	var content string
-	q := r.systemRecord(nil, func() string {
+	q := r.recordBy(owner, nil, func() string {
 		if !r.facts.Closed() {
-			content = r.settingRecordContent(&Person{User: comms.NoticeUser}, fact, time.Time{})
+			content = r.settingRecordContent(&Person{User: owner}, fact, time.Time{})
 		}
 		return content
 	})

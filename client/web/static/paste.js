@@ -52,7 +52,8 @@ function convert(node) {
 	if (node.localName === 'pre') return codeBlock(node)
 	if (node.localName === 'code') return enclose(node.textContent, node.textContent.includes('`') ? '``' : '`')
 	if (node instanceof HTMLImageElement) return node.alt // such as an emoji
-	if (node instanceof HTMLTableElement && isGrid(node)) return table(node)
+	if (node.matches('[type=checkbox]')) return node.matches('[checked]') ? '☑' : '☐'
+	if (node instanceof HTMLTableElement && isGrid(node)) return (node.caption ? contentOf(node.caption) + '\n\n' : '') + table(node)
 	const text = contentOf(node)
 	if (node.matches('li')) return listItem(node, text)
 	if (node.matches(':is(ul, ol) > :is(ul, ol)')) return text.replace(/^/gm, '  ')
@@ -64,7 +65,7 @@ function convert(node) {
 	const isBold = node.matches('b:not([id^=docs-]), strong, h1, h2, h3, h4, h5, h6')
 	if (isBold && !node.querySelector('b, strong')) return enclose(text, '**')
 	if (node.matches('i, em')) return enclose(text, '_')
-	return node.matches('s, del') ? enclose(text, '~~') : text
+	return node.matches('s, del, strike, [data-style*=line-through]') ? enclose(text, '~~') : text
 }
 
 /** @param {HTMLElement} pre */
@@ -133,7 +134,7 @@ function parseInert(html) {
 		return tag.replace(/\s(style|on\w+)=/gi, ' data-$1=').replace(/^(<\/?)style/i, '$1title')
 	})
 	const root = parse(renamed)
-	for (const hidden of findAll(root, 'title, script, [hidden]')) hidden.remove()
+	for (const hidden of findAll(root, 'title, script, [hidden], [data-style*="display:none"], [data-style*="display: none"]')) hidden.remove()
 	return root
 }
 

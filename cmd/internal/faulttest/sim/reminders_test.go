@@ -143,6 +143,30 @@ func checkReminders(t *testing.T, seed uint64, pushes *pushServer) {
 	}
 }
 
+func TestReminderStaysUntilItIsOpened(t *testing.T) {
+	skipIfShortOrRace(t)
+	pushes := newPushServer(t)
+	synctest.Test(t, func(t *testing.T) {
+		w := newTeam(t, 1, pushes.allowIn)
+		pushes.subscribe(w, "ada")
+		d := w.device("ada")
+		for _, line := range []string{"the task", "/later 20s", "/later"} {
+			d.run("%s", line)
+			w.pass(3 * time.Second)
+		}
+		w.await("the push", func() bool { return pushes.count("the task") > 0 })
+		w.pass(time.Second)
+		if notice := fmt.Sprint(d.st.Notice); !strings.Contains(notice, "reminder in") {
+			t.Errorf("the notice is %q, want the reminder", notice)
+		}
+		d.do(d.ReadAll)
+		w.pass(time.Second)
+		if len(d.st.Reminders()) != 1 {
+			t.Error("marking all rooms as read dismissed the reminder")
+		}
+	})
+}
+
 // countedLog counts the calls that reminders could cause.
 type countedLog struct {
 	roomlog.Log
