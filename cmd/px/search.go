@@ -106,7 +106,7 @@ func searchAll(c *cli.Context, s *client.Session, words wordsearch.Query, text s
 		rooms, err = query.Rooms(ctx, s.Rooms, "")
 		return err
 	})
-	pages := &searchPager{session: s, ahead: map[string]comms.SearchPage{}}
+	pages := &searchPager{session: s}
 	found, searched, skipped, limit := 0, 0, 0, c.Int("limit")
 	for ; err == nil && searched < len(rooms) && (limit == 0 || found < limit); searched++ {
 		if words.Rooms == nil { // Otherwise the rooms have different requests.

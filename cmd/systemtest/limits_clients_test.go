@@ -271,7 +271,7 @@ func apiAtLimits(s *fullServer) {
 
 	// The refusal advises to leave a room, which must help.
 	join, leave := "POST channels/{channel_id}/members", "DELETE channels/{channel_id}/members/{user_id}"
-	s.expect("a join", api.call(429, join, `{"user_id":"me"}`, s.spare).body, tooManyRooms)
+	s.expect("a join", api.call(403, join, `{"user_id":"me"}`, s.spare).body, tooManyRooms)
 	for _, swap := range [][2]string{{room, s.spare}, {s.spare, room}} {
 		api.call(200, leave, "", swap[0], "me")
 		api.call(201, join, `{"user_id":"me"}`, swap[1])
@@ -312,8 +312,8 @@ func mcpAtLimits(s *fullServer) {
 	post := func(room, text string) string { return fmt.Sprintf(`{"room":%q,"text":%q}`, room, text) }
 	for _, tc := range []struct{ tool, arguments, want string }{
 		{"list_rooms", `{}`, s.public[mostRooms-1]},
-		{"post", post(room, text), text},
-		{"read_room", `{"room":"` + room + `"}`, text},
+		{"post", post(room, text), `"next_offset":16384`},
+		{"read_room", `{"room":"` + room + `"}`, text[:16384]},
 		{"search", `{"query":"agent"}`, "agent a word"},
 		{"post", post(room, text+"x"), messageTooLong},
 		{"post", post(s.spare, "one too many"), tooManyRooms},

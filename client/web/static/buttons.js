@@ -44,7 +44,7 @@ export const actions = {
 	return: () => choose(state.origin),
 	discard: ({id = ''}) => discard(id),
 	react({seq, text = ''}) {
-		if (state.online) closePanel()
+		if (state.online && dialog.open) closeList()
 		react(seq, text)
 		if (touch.matches) closest(document.activeElement, '*')?.blur() // hides the toolbar
 	},
