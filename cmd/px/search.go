@@ -139,8 +139,6 @@ func searchRoom(c *cli.Context, pages *searchPager, room string, query wordsearc
 	if c.Bool("all") {
 		prefix = "#" + room + " "
 	}
-	notice := startWaitNotice(c, shardWaitText(room))
-	defer notice.Stop()
 	q := comms.SearchRoom{Text: text}
 	if query.IsEmpty() || query.Rooms != nil && !slices.Contains(query.Rooms, room) {
 		query = wordsearch.Query{} // Only the substring can match.
@@ -148,10 +146,12 @@ func searchRoom(c *cli.Context, pages *searchPager, room string, query wordsearc
 		query.Words.Literal = text
 		q = query.Request()
 	}
-	q.Room = room
+	q.Room, q.Limit = room, comms.MaxPage
+	pages.askAllShards(c.Context, q)
+	notice := startWaitNotice(c, shardWaitText(room))
+	defer notice.Stop()
 	matches := query.Matcher()
 	for err == nil && q.Before != 1 && (limit == 0 || found < limit) {
-		q.Limit = comms.MaxPage
 		if limit > 0 {
 			q.Limit = min(q.Limit, limit-found)
 		}

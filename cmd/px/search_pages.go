@@ -16,15 +16,11 @@ const sampledRooms = 20
 type searchPager struct {
 	session *client.Session
 	later   []comms.Room                // the rooms after the current one
-	ahead   map[string]comms.SearchPage // what has been found in those; nil before the first request
+	ahead   map[string]comms.SearchPage // what has been found in those; nil before askAllShards
 }
 
 // next returns the page for q. It may have more records than q.Limit.
 func (p *searchPager) next(ctx context.Context, q comms.SearchRoom) (comms.SearchPage, error) {
-	if p.ahead == nil {
-		p.ahead = map[string]comms.SearchPage{}
-		p.askAllShards(ctx, q)
-	}
 	if page, isFetched := p.ahead[q.Room]; isFetched {
 		delete(p.ahead, q.Room)
 		return page, nil
@@ -54,9 +50,13 @@ func (p *searchPager) withLaterRooms(q comms.SearchRoom) comms.SearchRoom {
 	return q
 }
 
-// askAllShards fetches the first pages of the later rooms concurrently. A room that it misses is searched in its turn,
-// which also reports any error.
+// askAllShards fetches the first pages of the later rooms concurrently, once. A room that it misses is searched in its
+// turn, which also reports any error.
 func (p *searchPager) askAllShards(ctx context.Context, q comms.SearchRoom) {
+	if p.ahead != nil {
+		return
+	}
+	p.ahead = map[string]comms.SearchPage{}
 	ctx, cancel := context.WithTimeout(ctx, 3*comms.SearchTime)
 	defer cancel()
 	pages, isAsked := make([]comms.SearchPage, min(len(p.later), sampledRooms)), map[string]bool{}
