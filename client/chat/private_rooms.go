@@ -110,9 +110,7 @@ func (c *Controller) applyPersonalRoomEvent(e client.Event) bool {
 			others--
 		}
 		if others > 0 {
-			// Another client of the user has connected. It knows only the stored read marks, so treat all newer marks
-			// as not yet sent.
-			c.reads.shared = c.st.Personal.Marks()
+			c.reads.resendUnstored() // Another client of the user has connected, which knows only the stored marks.
 		}
 	}
 	m, _ := e.(client.Message)

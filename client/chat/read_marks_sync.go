@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"positivity-exchange/client"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
@@ -28,6 +29,7 @@ type readMarks struct {
 	shared            comms.Marks // the marks that the user's other connected clients already know
 	sentAt            time.Time   // when this client last sent marks
 	storedAt          time.Time   // when this client last stored marks for future clients
+	rejoinedAt        time.Time   // when a room last came back after an outage
 	unreadUnsupported bool        // the cluster is too old to share unread marks
 	isAdvancingMark   bool        // a new position for an unread mark has just been sent
 	sentSeenAhead     comms.Fact  // the value of comms.FactSeen that this client last tried to store
@@ -59,6 +61,22 @@ func (t *readMarks) mergeShared(marks comms.Marks, now time.Time) {
 func (t *readMarks) clampToLogEnd(room string, end uint64) {
 	if shared := t.shared[room]; shared.Read > end {
 		t.shared[room] = comms.Mark{Read: end, Unseen: shared.Unseen.Remove(end+1, comms.MaxSeq)}
+	}
+}
+
+// isRejoining reports whether a room's read mark must stay in this client. Only the join reveals whether a restore has
+// made it invalid, with a client.Cut right after the link is up.
+func (t *readMarks) isRejoining(r *state.Room) bool {
+	return r.Link.State == client.LinkReconnecting || t.opts.Now().Sub(t.rejoinedAt) < sendReadEvery
+}
+
+// resendUnstored treats the marks that are not stored as not yet sent. It does not undo clampToLogEnd, although the
+// state has the lost marks until the personal room is reloaded.
+func (t *readMarks) resendUnstored() {
+	before := t.shared
+	t.shared = t.st.Personal.Marks()
+	for room, mark := range before {
+		t.clampToLogEnd(room, mark.Read)
 	}
 }
 
@@ -96,7 +114,7 @@ func (t *readMarks) syncReadMarks() {
 	sawMention := t.pushEnabled && t.mentionedAt.After(t.sentAt) && !t.mentionedAt.After(t.activeAt)
 	if tells {
 		for room, mark := range t.confirmedState().Marks() {
-			if !t.shared[room].Covers(mark) {
+			if !t.shared[room].Covers(mark) && !t.isRejoining(t.st.Room(room)) {
 				marks[room] = mark
 			}
 		}
@@ -109,7 +127,7 @@ func (t *readMarks) syncReadMarks() {
 		// The device does not answer pings. Store the marks instead of sending them, because storing does not cancel
 		// push notifications.
 		t.storeRead()
-	case t.unstoredSince.IsZero():
+	case t.unstoredSince.IsZero(), slices.ContainsFunc(t.st.Rooms, t.isRejoining):
 	case paused && now.Sub(t.storedAt) >= storeReadEvery, now.Sub(t.unstoredSince) >= storeReadMaxDelay:
 		t.storeRead()
 	}

@@ -69,6 +69,32 @@ func TestReadMarksAreClampedAfterStorageLoss(t *testing.T) {
 	})
 }
 
+// After a restore, a running client rejoins its rooms and reloads its personal room in any order.
+func TestLostReadMarksDoNotSpread(t *testing.T) {
+	for name, first := range map[string]client.Event{
+		"before the room is rejoined":          client.RoomLink{Room: "go", State: client.LinkReconnecting},
+		"before the personal room is reloaded": client.Cut{Room: "go", At: 1},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			_, a, until := newAccountFrontEnd(t)
+			a.typed("one\ntwo\n")
+			until("stored", func() bool { return a.st.Current().Read() == 2 })
+			a.reads = readMarks{core: a.core, shared: a.st.Marks()}
+			if _, isCut := first.(client.Cut); isCut {
+				a.st = a.st.WithFact(a.st.Marks().Facts()[0])
+			}
+			a.Apply(first)
+			a.Apply(client.FactTold{Room: comms.PersonalRoom("ada"), Clients: 2})
+			a.reads.syncReadMarks()
+			a.Apply(client.RoomLink{Room: "go", State: client.LinkUp}) // The cut follows it.
+			a.reads.syncReadMarks()
+			if mark := a.reads.shared["go"]; mark.Read > 1 {
+				t.Errorf("%s: the other clients hear of %v", name, mark)
+			}
+		})
+	}
+}
+
 // TestOtherClientsReadMarksAreStored covers a client that exited before storing them.
 func TestOtherClientsReadMarksAreStored(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

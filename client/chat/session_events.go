@@ -74,6 +74,9 @@ func (c *Controller) Apply(e client.Event) {
 		if e.State == client.LinkUp {
 			c.search.Retry(e.Room)
 			c.reportMove(before)
+			if r := before.Room(e.Room); r != nil && r.Link.State == client.LinkReconnecting {
+				c.reads.rejoinedAt = c.opts.Now()
+			}
 		}
 	case client.Cut:
 		if !e.Removed {
