@@ -114,7 +114,7 @@ func checkStrangerAPI(t *testing.T, base string) {
 	}
 	for _, line := range requests {
 		method, path, _ := strings.Cut(line, " ")
-		isOpen := slices.Contains([]string{"/api/v4/openapi.yaml", "/api/v4/system/ping", "/api/v4/websocket"}, path)
+		isOpen := slices.Contains([]string{"/api/v4/openapi.yaml", "/api/v4/system/ping", "/api/v4/users/logout", "/api/v4/websocket"}, path)
 		var bodies []string
 		for _, token := range []string{"", "pxbot_zelda_wrong", "pxbot_nobody_wrong"} {
 			status, body := request(t, method, base+path, token, "{}")

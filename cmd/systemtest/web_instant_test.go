@@ -33,6 +33,13 @@ func TestLongWebAnswersWithoutServer(t *testing.T) {
 	d.press(keyClear)
 
 	d.link.hold()
+	page.typeText("ask @ale") // The page cannot know whether this is a complete username.
+	seeTexts("#completions [role=option]", "@alex")
+	page.press("Enter", 0)
+	release()
+	page.seeStored("ask @ale")
+
+	d.link.hold()
 	d.press(keyFinder)
 	page.typeText("te")
 	seeTexts("#panel-body a", "tea,team")

@@ -19,8 +19,11 @@ export function hideCompletions() {
 	draw()
 }
 
-/** @param {Completions} completions are shown unless the user has typed on */
-export function showCompletions(completions) {
+/**
+ * @param {Completions} completions are shown unless the user has typed on
+ * @param {boolean} isPartial means that the word may be a complete name that the list lacks, so Enter must not replace it
+ */
+export function showCompletions(completions, isPartial = false) {
 	if (completions.text !== beforeCursor()) return
 	// A later list for the same word leaves the rows up to the highlighted one in place.
 	const kept = completions.text === offer.text && completions.word === offer.word ? offer.list.slice(0, chosen + 1) : []
@@ -28,7 +31,7 @@ export function showCompletions(completions) {
 	const list = [...new Set([...kept, ...fresh])]
 	const names = list.map(text => completions.names[fresh.indexOf(text)] ?? offer.names?.[offer.list.indexOf(text)] ?? '')
 	offer = {...completions, list, names}
-	chosen = Math.max(0, kept.length - 1)
+	chosen = Math.max(isPartial ? -1 : 0, kept.length - 1)
 	draw()
 }
 
@@ -47,7 +50,7 @@ function showKnown(text) {
 	known.delete('@' + state.page.user)
 	const typed = word.toLowerCase()
 	const matches = [...new Set([typed, ...known])].filter(name => known.has(name) && name.startsWith(typed))
-	if (matches.length) showCompletions({text, word, list: matches.slice(0, maxKnown).map(name => name + ' '), names: []})
+	if (matches.length) showCompletions({text, word, list: matches.slice(0, maxKnown).map(name => name + ' '), names: []}, true)
 }
 
 function draw() {
@@ -62,7 +65,7 @@ function draw() {
 		option.onclick = () => complete(i)
 		return option
 	}))
-	if (offer.list.length) input.setAttribute('aria-activedescendant', 'completion-' + chosen)
+	if (offer.list[chosen]) input.setAttribute('aria-activedescendant', 'completion-' + chosen)
 	else input.removeAttribute('aria-activedescendant')
 }
 
@@ -81,12 +84,12 @@ export function handleCompletionKey(e) {
 	const {text, word, list} = offer
 	if (!list.length) return false
 	const isCurrent = text === beforeCursor()
-	const isUnfinished = !list.some(candidate => candidate.trim() === word)
+	const isUnfinished = chosen >= 0 && !list.some(candidate => candidate.trim() === word)
 	if (e.key === 'ArrowUp' || e.key === 'ArrowDown') {
-		chosen = (chosen + (e.key === 'ArrowUp' ? list.length - 1 : 1)) % list.length
+		chosen = (e.key === 'ArrowUp' ? Math.max(chosen, 0) + list.length - 1 : chosen + 1) % list.length
 		draw()
 	} else if (isCurrent && !e.shiftKey && (e.key === 'Tab' || e.key === 'Enter' && isUnfinished)) {
-		complete(chosen)
+		complete(Math.max(chosen, 0))
 	} else if (e.key === 'Escape') {
 		hideCompletions()
 	} else {
