@@ -312,7 +312,6 @@ func (p *lineClient) apply(e client.Event) {
 			p.Say("%s: the messages up to #%d are removed", p.st.Label(e.Room), e.At)
 		} else {
 			p.Say("%s: the server's storage has lost the messages after #%d", p.st.Label(e.Room), e.At)
-			p.missed.told, p.missed.covered = nil, nil // A restore also reuses the numbers in rooms that are not joined.
 		}
 	case client.SendFailed:
 		p.failed = true

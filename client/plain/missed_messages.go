@@ -22,9 +22,42 @@ import (
 type missedMessages struct {
 	covered   map[string]comms.Spans // by room, the records that were checked, or are printed as they arrive
 	told      comms.Marks            // the read positions that the user's other clients have sent
+	reported  map[missedID]bool
 	reminders chat.Announced
 	isPending bool
 	isOff     bool // the server is too old
+}
+
+// missedID identifies a message, also across a restore.
+type missedID struct {
+	room string
+	seq  uint64
+	time int64
+}
+
+// checkAgain forgets what was checked before a reconnection, because a restore may have reused those numbers. Only
+// joined rooms would report that.
+func (m *missedMessages) checkAgain() {
+	m.told = nil // The other clients send their positions again.
+	for room, spans := range m.covered {
+		if !spans.Overlaps(comms.MaxSeq, comms.MaxSeq) {
+			delete(m.covered, room)
+		}
+	}
+}
+
+// takeNew returns the messages that no earlier call has returned.
+func (m *missedMessages) takeNew(found []state.Match) (fresh []state.Match) {
+	if m.reported == nil {
+		m.reported = map[missedID]bool{}
+	}
+	for _, match := range found {
+		if id := (missedID{match.Room, match.Seq, match.Time}); !m.reported[id] {
+			m.reported[id] = true
+			fresh = append(fresh, match)
+		}
+	}
+	return fresh
 }
 
 // cover records that some records of a room need no further request.
@@ -142,7 +175,7 @@ func (p *lineClient) printActivity(next func(printed []state.Match)) {
 
 // printMissed prints the newest page of the items in found, oldest first, and names the rooms of the others.
 func (p *lineClient) printMissed(found []comms.RoomUnread) {
-	missed := p.activityIn(found, p.missed.covered)
+	missed := p.missed.takeNew(p.activityIn(found, p.missed.covered))
 	for _, unread := range found {
 		p.missed.cover(unread.Room, 1, unread.To)
 	}

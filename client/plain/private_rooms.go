@@ -55,6 +55,9 @@ func (p *lineClient) applyPersonalRoomEvent(e client.Event) bool {
 	if told, is := e.(client.FactTold); is {
 		p.missed.observe(told)
 	}
+	if link, is := e.(client.RoomLink); is && link.State == client.LinkUp {
+		p.missed.checkAgain()
+	}
 	chat.ReportIgnored(p.st, steps.Fact, p.Say)
 	// Senders invite only a recipient who is not present. If the room is active, handleLeft holds back the next line.
 	if steps.Leave != "" && p.Session.Leave(p.effects.Ctx, steps.Leave) == nil {

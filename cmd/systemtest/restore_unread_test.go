@@ -35,6 +35,8 @@ func TestLongWebAndTerminalShowMentionsAfterARestore(t *testing.T) {
 	for _, text := range []string{"lost one", "lost two", "lost three"} {
 		mention(text)
 	}
+	lines := term.open("lines", 120, 50, command+" --plain") // This client keeps running.
+	lines.seeText("lost three")
 	wendy.see("#rows", "lost three")
 	wendy.await("/ there:[4-9]/.test(localStorage.getItem('px.marks.wendy'))")
 	wendy.say("/join here")
@@ -60,6 +62,7 @@ func TestLongWebAndTerminalShowMentionsAfterARestore(t *testing.T) {
 	wendy.awaitActivity("2")
 	mention("new three") // The page's positions have been applied by the time that this arrives.
 	wendy.awaitActivity("3")
+	lines.seeText("new one")
 }
 
 // Replies that wait during the outage must not answer the messages that reuse the lost ones' numbers.
