@@ -107,11 +107,11 @@ func searchAll(c *cli.Context, s *client.Session, words wordsearch.Query, text s
 		return err
 	})
 	pages := &searchPager{session: s}
+	if words.Rooms == nil { // Otherwise the rooms have different requests.
+		pages.rooms = rooms
+	}
 	found, searched, skipped, limit := 0, 0, 0, c.Int("limit")
 	for ; err == nil && searched < len(rooms) && (limit == 0 || found < limit); searched++ {
-		if words.Rooms == nil { // Otherwise the rooms have different requests.
-			pages.later = rooms[searched+1:]
-		}
 		var more int
 		more, _, _, err = searchRoom(c, pages, rooms[searched].Name, words, text, max(0, limit-found))
 		found += more

@@ -11,12 +11,13 @@ import (
 // sampledRooms is how many rooms a search locates in order to find the shards.
 const sampledRooms = 20
 
-// searchPager returns the pages of one search in several rooms, one room after another. Each request also covers the
-// later rooms of its shard, so a rare word takes one request for each shard.
+// searchPager returns the pages of one search in several rooms, one room after another. The first request to a shard covers
+// all its rooms, which suffices for a rare word. Later ones do not, because a busy shard would spend their time limit on
+// opening the rooms.
 type searchPager struct {
 	session *client.Session
-	later   []comms.Room                // the rooms after the current one
-	ahead   map[string]comms.SearchPage // what has been found in those; nil before askAllShards
+	rooms   []comms.Room                // for askAllShards
+	ahead   map[string]comms.SearchPage // their first pages; nil before askAllShards
 }
 
 // next returns the page for q. It may have more records than q.Limit.
@@ -25,32 +26,22 @@ func (p *searchPager) next(ctx context.Context, q comms.SearchRoom) (comms.Searc
 		delete(p.ahead, q.Room)
 		return page, nil
 	}
-	page, err := p.session.Search(ctx, p.withLaterRooms(q))
-	for _, also := range page.Also {
-		also.Records = append(p.ahead[also.Room].Records, also.Records...)
-		p.ahead[also.Room] = also
-	}
-	return page, err
+	return p.session.Search(ctx, q)
 }
 
-// withLaterRooms extends q to the unfinished later rooms, unless a page of their results is already waiting.
-func (p *searchPager) withLaterRooms(q comms.SearchRoom) comms.SearchRoom {
+// forAllRooms extends q to the other rooms.
+func (p *searchPager) forAllRooms(q comms.SearchRoom) comms.SearchRoom {
 	var cursors []comms.SearchCursor
-	waiting := 0
-	for _, room := range p.later {
-		page := p.ahead[room.Name]
-		waiting += len(page.Records)
-		if page.From != 1 && room.Name != q.Room {
-			cursors = append(cursors, comms.SearchCursor{Room: room.Name, Before: page.From})
+	for _, room := range p.rooms {
+		if room.Name != q.Room {
+			cursors = append(cursors, comms.SearchCursor{Room: room.Name})
 		}
 	}
-	if waiting < q.Limit {
-		q.Also = comms.JoinSearchCursors(cursors)
-	}
+	q.Also = comms.JoinSearchCursors(cursors)
 	return q
 }
 
-// askAllShards fetches the first pages of the later rooms concurrently, once. A room that it misses is searched in its
+// askAllShards fetches the first pages of the rooms concurrently, once. A room that it misses is searched in its
 // turn, which also reports any error.
 func (p *searchPager) askAllShards(ctx context.Context, q comms.SearchRoom) {
 	if p.ahead != nil {
@@ -59,13 +50,13 @@ func (p *searchPager) askAllShards(ctx context.Context, q comms.SearchRoom) {
 	p.ahead = map[string]comms.SearchPage{}
 	ctx, cancel := context.WithTimeout(ctx, 3*comms.SearchTime)
 	defer cancel()
-	pages, isAsked := make([]comms.SearchPage, min(len(p.later), sampledRooms)), map[string]bool{}
+	pages, isAsked := make([]comms.SearchPage, min(len(p.rooms), sampledRooms)), map[string]bool{}
 	var requests sync.WaitGroup
 	for i := range pages {
-		q.Room = p.later[i].Name
+		q.Room = p.rooms[i].Name
 		if at, err := p.session.Where(ctx, q.Room); err == nil && !isAsked[at.Shard] {
 			isAsked[at.Shard] = true
-			request := p.withLaterRooms(q)
+			request := p.forAllRooms(q)
 			requests.Go(func() { pages[i], _ = p.session.Search(ctx, request) })
 		}
 	}
