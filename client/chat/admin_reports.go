@@ -64,7 +64,7 @@ func completeReport(st *state.State, line string) string {
 	// Actions require the room and number, because another report may have arrived since the user looked.
 	if args == "" {
 		for _, l := range slices.Backward(st.Current().Lines) {
-			if report, ok := ParseReport(st, l); ok {
+			if report, ok := ParseReport(st, *l); ok {
 				return report.Args()
 			}
 		}

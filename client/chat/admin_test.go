@@ -45,7 +45,7 @@ func FuzzAdminReportHasValidRoom(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		st := conversationWith(comms.Conversation("olga", "eve"), "report: #"+text)
 		for _, l := range st.Current().Lines {
-			report, ok := ParseReport(st, l)
+			report, ok := ParseReport(st, *l)
 			if ok && (comms.CheckRoomName(report.Room) != nil || comms.RoomPeople(report.Room) != nil) {
 				t.Errorf("got %+v", report)
 			}

@@ -213,8 +213,8 @@ func (s *outgoingRunner) Post(p client.Pending) bool {
 		seen = 0 // line.Seen is a sequence number of a different room, so it does not apply
 	}
 	for _, part := range parts {
-		isPart := func(l state.Line) bool { return l.ID == part.ID && l.User == s.st.User }
-		if r := s.st.Room(p.Room); !slices.ContainsFunc(r.Waiting, isPart) && !slices.ContainsFunc(r.Lines, isPart) {
+		isPart := func(l *state.Line) bool { return l.ID == part.ID && l.User == s.st.User }
+		if r := s.st.Room(p.Room); !slices.ContainsFunc(slices.Concat(r.Lines, state.Pointers(r.Waiting)), isPart) {
 			*s.st = s.st.Queue(part).Update(p.Room, func(r *state.Room) {
 				queued := &r.Waiting[len(r.Waiting)-1]
 				queued.Seen, queued.IsNew = seen, s.line.IsNew && seen == 0

@@ -219,7 +219,7 @@ func (h *historyLoader) loadReplyTargets() {
 	}
 	var needed []uint64
 	for _, l := range r.Lines[max(0, len(r.Lines)-r.Scroll-h.view.Lines) : len(r.Lines)-r.Scroll] {
-		needed = append(needed, r.NeededBy(l)...)
+		needed = append(needed, r.NeededBy(*l)...)
 	}
 	if r.Thread.Root != 0 && !r.IsLoadingThread() {
 		root, _ := r.MessageOf(r.Thread.Root)

@@ -239,7 +239,7 @@ func TestUnloadingKeepsQuotesMentionsAndUnreadCounts(t *testing.T) {
 	if r.Has(2) || r.Unread() != unread || r.Mentions() != 1 || len(r.ForYou) != 1 {
 		t.Errorf("lines from %d, %d of %d unread, %d mentions", r.Oldest(), r.Unread(), unread, r.Mentions())
 	}
-	if original, _, _ := r.RepliedTo(r.Lines[len(r.Lines)-1]); original.Content != "message 1" {
+	if original, _, _ := r.RepliedTo(*r.Lines[len(r.Lines)-1]); original.Content != "message 1" {
 		t.Errorf("the reply quotes %q", original.Content)
 	}
 	post(301, 500)

@@ -47,7 +47,7 @@ func (p *previewLoader) linkingLines() (lines []state.Line) {
 	end := len(r.Lines) - r.Scroll
 	for _, l := range slices.Backward(r.Lines[max(0, end-p.view.Lines):end]) {
 		if l.MayHaveLinks() && !slices.Contains(p.view.Messages, l.Seq) {
-			lines = append(lines, l)
+			lines = append(lines, *l)
 		}
 	}
 	return lines[:min(len(lines), maxLinkingLines)]

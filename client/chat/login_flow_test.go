@@ -179,7 +179,7 @@ func TestFallbackServerIsSuggested(t *testing.T) {
 		a.st = state.State{Now: noon, Connect: state.Connect{Router: lineedit.NewInput(last.Addr()), Name: lineedit.NewInput("ada")}}
 		a.restoreAndLogIn(last.Addr(), "ada")
 		isNamed := func() bool {
-			return slices.ContainsFunc(a.st.Current().Lines, func(l state.Line) bool { return strings.Contains(l.DisplayText(), "use /connect "+f.Addr()) })
+			return slices.ContainsFunc(a.st.Current().Lines, func(l *state.Line) bool { return strings.Contains(l.DisplayText(), "use /connect "+f.Addr()) })
 		}
 		a.until(t, "it is named", isNamed)
 		a.st.Page = state.PageConnect // as for a new user

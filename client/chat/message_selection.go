@@ -44,8 +44,8 @@ func (s *Selection) DraftDeletes() bool {
 func DeleteCommand(seq uint64) string { return fmt.Sprintf("/delete #%d", seq) }
 
 // Index returns the index of the selected message in lines, or -1.
-func (s *Selection) Index(lines []state.Line) int {
-	return slices.IndexFunc(lines, func(l state.Line) bool { return l.Seq != 0 && l.Seq == s.st.Chosen })
+func (s *Selection) Index(lines []*state.Line) int {
+	return slices.IndexFunc(lines, func(l *state.Line) bool { return l.Seq != 0 && l.Seq == s.st.Chosen })
 }
 
 // Clear clears the selection and removes its command from the input line, since the next Enter would run it.

@@ -178,7 +178,7 @@ func (s State) applyIgnored() State {
 		s = s.Update(r.Name, func(r *Room) {
 			r.RemoveItems(func(item comms.UnreadItem) bool { return s.Personal.Ignores(item.User) })
 			for _, l := range r.Lines {
-				r.correctMissedCount(l, s)
+				r.correctMissedCount(*l, s)
 			}
 		})
 	}

@@ -159,8 +159,8 @@ func (s State) applyMessage(e client.Message) State {
 			keep = maxLines
 		}
 		l := s.storedLine(e.Record, s.Now)
-		r.correctMissedCount(l, s)
-		r.trackUserNewest(l)
+		r.correctMissedCount(*l, s)
+		r.trackUserNewest(*l)
 		r.add(l, keep)
 		r.countNew(e.Record, s)
 		switch fact.Key {
@@ -171,8 +171,8 @@ func (s State) applyMessage(e client.Message) State {
 		}
 		r.applyEdit(e.Record)
 		r.redactPinned(e.Record)
-		r.applyReactions([]Line{l})
-		r.applyDeletedBy([]Line{l})
+		r.applyReactions([]*Line{l})
+		r.applyDeletedBy([]*Line{l})
 	})
 }
 

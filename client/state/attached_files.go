@@ -22,9 +22,8 @@ func (r *Room) listedBy(file Line) (seq uint64) {
 		return 0
 	}
 	later := r.Lines[r.find(file.Seq+1):]
-	for _, lines := range [][]Line{later[:min(len(later), partSearchRange)], r.Answered} {
-		for i := range lines {
-			l := &lines[i]
+	for _, lines := range [][]*Line{later[:min(len(later), partSearchRange)], Pointers(r.Answered)} {
+		for _, l := range lines {
 			if l.User != file.User || l.Seq <= max(seq, file.Seq) || l.Fields.ChangesMessages() {
 				continue
 			}
@@ -42,7 +41,7 @@ func (r *Room) listedBy(file Line) (seq uint64) {
 // hasResponses reports whether a file has reactions or replies of its own, as from a client that displays each file as a
 // message. It then keeps its row, so that they are displayed.
 func (r *Room) hasResponses(file Line) bool {
-	isReply := func(l Line) bool { return l.likelyRoot() == file.Seq }
+	isReply := func(l *Line) bool { return l.likelyRoot() == file.Seq }
 	listed, _ := r.listedThread(file.Seq)
 	return len(file.Fields.Reactions()) > 0 || len(listed.Replies) > 0 || slices.ContainsFunc(r.Lines[r.find(file.Seq):], isReply)
 }

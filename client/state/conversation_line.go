@@ -3,7 +3,6 @@ package state
 import (
 	"cmp"
 	"time"
-	"unique"
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/parts"
@@ -30,8 +29,7 @@ type Line struct {
 	WasAttached  bool   // the line is a file that was deleted as part of a later message
 	Delivery
 
-	presence *presenceChange       // for LinePresence
-	text     unique.Handle[string] // keeps Content shared with the other users of this process; see State.storedLine
+	presence *presenceChange // for LinePresence
 }
 
 type presenceChange struct{ joined, left []string }
@@ -54,14 +52,12 @@ type Delivery struct {
 	Seen   uint64    // the room's newest sequence number at posting; shards search for duplicates after it
 }
 
-// storedLine returns the line for a record of a room's history. A gateway keeps one copy of its text for all readers.
-func (s State) storedLine(rec comms.Record, markedAt time.Time) Line {
-	l := recordLine(rec, rec.User == s.User, markedAt)
-	if s.Shares {
-		l.text = unique.Make(rec.Content)
-		l.Content = l.text.Value()
+// storedLine returns the line for a record of a room's history. It is the same for all readers except the author.
+func (s State) storedLine(rec comms.Record, markedAt time.Time) *Line {
+	if rec.User != s.User {
+		markedAt = time.Time{}
 	}
-	return l
+	return shared(recordLine(rec, rec.User == s.User, markedAt))
 }
 
 // recordLine returns the line for a stored record.
@@ -77,8 +73,8 @@ func waitingLine(p client.Pending, user string, now time.Time) Line {
 }
 
 // localLine returns a local line that follows record after.
-func localLine(kind, text string, after uint64, now time.Time) Line {
-	return Line{Record: comms.Record{Kind: kind, Time: now.UnixMilli(), Content: text}, After: after}
+func localLine(kind, text string, after uint64, now time.Time) *Line {
+	return &Line{Record: comms.Record{Kind: kind, Time: now.UnixMilli(), Content: text}, After: after}
 }
 
 // Position returns the line's sequence number, or that of the preceding record if it has none.

@@ -12,11 +12,11 @@ func (s State) NewestInView(matches func(Line) bool) Line {
 	r := s.Current()
 	lines := r.Lines
 	if r.Thread.Root != 0 {
-		lines = s.ThreadLines(r)
+		lines = Pointers(s.ThreadLines(r))
 	}
 	for _, l := range slices.Backward(lines) {
-		if s.IsMessageInView(l) && matches(l) {
-			return l
+		if s.IsMessageInView(*l) && matches(*l) {
+			return *l
 		}
 	}
 	return Line{}

@@ -20,23 +20,23 @@ func (r *Room) isDeletedRoot(l Line) bool {
 // deletion, a reaction, or a reply that the room omits.
 func (r *Room) isDeletedOrHidden(i int) bool {
 	l := r.Lines[i]
-	return l.Fields.ChangesMessages() || r.IsOnlyInThread(l) || (l.isDeleted() && !r.isDeletedRoot(l))
+	return l.Fields.ChangesMessages() || r.IsOnlyInThread(*l) || (l.isDeleted() && !r.isDeletedRoot(*l))
 }
 
 // deletionNotice returns the notice for the run of deleted messages that starts at line i; ok is false if i is not
 // the first of its run. A single message that its own author deleted remains that author's line.
 func (r *Room) deletionNotice(i int) (l Line, ok bool) {
-	l = r.Lines[i]
+	l = *r.Lines[i]
 	isCounted := func(m Line) bool { return m.isDeleted() && !m.Fields.InThread() && !m.WasAttached }
 	for above := i - 1; above >= 0 && r.isDeletedOrHidden(above); above-- {
-		if isCounted(r.Lines[above]) && !isLaterPart(r.Lines[above].ID) {
+		if isCounted(*r.Lines[above]) && !isLaterPart(r.Lines[above].ID) {
 			return l, false
 		}
 	}
 	messages, by, author := 0, l.DeletedBy, l.User
 	for ; i < len(r.Lines) && r.isDeletedOrHidden(i); i++ {
 		m := r.Lines[i]
-		if !isCounted(m) || messages > 0 && isLaterPart(m.ID) {
+		if !isCounted(*m) || messages > 0 && isLaterPart(m.ID) {
 			continue
 		}
 		messages++
@@ -65,7 +65,7 @@ func (r *Room) deletionNotice(i int) (l Line, ok bool) {
 }
 
 // applyDeletedBy sets Line.DeletedBy and Line.WasAttached from the deletion records among lines.
-func (r *Room) applyDeletedBy(lines []Line) {
+func (r *Room) applyDeletedBy(lines []*Line) {
 	copied := false
 	for _, l := range lines {
 		if !l.Fields.ChangesMessages() {
@@ -81,7 +81,9 @@ func (r *Room) applyDeletedBy(lines []Line) {
 			if !copied {
 				r.Lines, copied = slices.Clone(r.Lines), true
 			}
-			r.Lines[i].DeletedBy, r.Lines[i].WasAttached = l.User, slices.Contains(l.Fields.Files(), seq)
+			r.changeLine(i, func(deleted *Line) {
+				deleted.DeletedBy, deleted.WasAttached = l.User, slices.Contains(l.Fields.Files(), seq)
+			})
 		}
 	}
 }

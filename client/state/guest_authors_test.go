@@ -15,7 +15,7 @@ func TestGuestIsDistinguishedFromAccountOfSameName(t *testing.T) {
 	}
 	shown := func() (text string) {
 		for _, l := range s.Room("go").Lines {
-			if text += s.Author(l); s.Guest(l) {
+			if text += s.Author(*l); s.Guest(*l) {
 				text += "(guest)"
 			}
 			text += " "

@@ -25,7 +25,7 @@ func (c *Conversation) isFarBehind(head uint64) bool { return c.Last+LargeHole <
 
 // Conversation holds a room's loaded records, interleaved with local lines.
 type Conversation struct {
-	Lines []Line     // the loaded lines, in sequence order
+	Lines []*Line    // the loaded lines, in sequence order; other users share them, so use changeLine
 	First uint64     // sequence number of the room's oldest remaining record; 0 if none has expired
 	Last  uint64     // newest sequence number known to exist
 	Own   uint64     // sequence number of the user's newest loaded message
@@ -71,7 +71,7 @@ func (c *Conversation) index(seq uint64) int {
 // loaded returns record seq from Lines, or else from Answered.
 func (c *Conversation) loaded(seq uint64) (l Line, ok bool) {
 	if i := c.index(seq); i >= 0 {
-		return c.Lines[i], true
+		return *c.Lines[i], true
 	}
 	if i := c.fetchedIndex(seq); i >= 0 && c.Answered[i].ID != "" {
 		return c.Answered[i], true
@@ -117,7 +117,7 @@ func (c *Conversation) updateHole(before *Conversation) {
 
 // Extends reports whether lines is before, which is not empty, with any number of lines appended. Replacing a line
 // always copies the slice, so the same backing array means that the earlier lines are unchanged.
-func Extends(lines, before []Line) bool {
+func Extends[L Line | *Line](lines, before []L) bool {
 	return len(before) > 0 && len(lines) >= len(before) && &lines[0] == &before[0]
 }
 
@@ -175,13 +175,10 @@ func (c *Conversation) Records(n int) []comms.Record {
 
 // add inserts a line in sequence order, normally at the end. Once the room has well over keep lines, it drops the
 // oldest ones.
-func (r *Room) add(l Line, keep int) {
+func (r *Room) add(l *Line, keep int) {
 	at := len(r.Lines)
 	for at > 0 && compareLines(r.Lines[at-1], l) > 0 {
 		at--
-	}
-	if n := len(r.Lines); n == cap(r.Lines) { // append would double the largest part of a client's memory.
-		r.Lines = append(make([]Line, 0, n+n/4+1), r.Lines...)
 	}
 	if at == len(r.Lines) {
 		r.Lines = append(r.Lines, l)
@@ -201,7 +198,7 @@ func (r *Room) add(l Line, keep int) {
 // trim drops all but the newest keep lines. It copies them to free the old array, with enough capacity to last until
 // the room has more than most.
 func (r *Room) trim(keep, most int) {
-	r.Lines = append(make([]Line, 0, most+1), r.Lines[len(r.Lines)-keep:]...)
+	r.Lines = append(make([]*Line, 0, most+1), r.Lines[len(r.Lines)-keep:]...)
 	r.Scroll = min(r.Scroll, keep-1)
 }
 
@@ -210,8 +207,8 @@ func (r *Room) Unload(keep, most int) {
 	before := r.Conversation
 	r.trim(keep, most)
 	r.Answered = nil
-	for _, l := range slices.Concat(r.Lines, r.Waiting) {
-		for _, seq := range r.NeededBy(l) {
+	for _, l := range slices.Concat(r.Lines, Pointers(r.Waiting)) {
+		for _, seq := range r.NeededBy(*l) {
 			if original, isLoaded := before.loaded(seq); isLoaded {
 				original.RepliesUpTo = 0
 				r.Answered = append(r.Answered, original)
@@ -236,7 +233,7 @@ func (r *Room) Below(p Personal) int {
 	n := int(r.Last-min(r.Last, lowest)) + countMessages(r.Waiting)
 	for _, l := range r.Lines[len(r.Lines)-min(r.Scroll, len(r.Lines)):] {
 		n -= int(l.Skipped)
-		if l.Fields.ChangesMessages() || l.isDeleted() || isLaterPart(l.ID) || p.Hides(l) || r.IsOnlyInThread(l) || r.IsAttached(l) {
+		if l.Fields.ChangesMessages() || l.isDeleted() || isLaterPart(l.ID) || p.Hides(*l) || r.IsOnlyInThread(*l) || r.IsAttached(*l) {
 			n--
 		}
 	}

@@ -13,7 +13,7 @@ func (s State) WithHistory(room string, page comms.HistoryPage) State {
 	return s.recordAccounts(page.Records...).forgetInputs(room, page.Records...).Update(room, func(r *Room) {
 		r.expireBefore(page.First)
 		r.dropDiverged(page, s)
-		var added []Line
+		var added []*Line
 		below := 0 // number of added lines below the screen
 		bottom := uint64(1 << 63)
 		if !r.AtEnd() && r.Scroll < len(r.Lines) {
@@ -36,8 +36,8 @@ func (s State) WithHistory(room string, page comms.HistoryPage) State {
 				r.countNew(rec, s) // Count the record as unread now: its live event will find it already loaded.
 			}
 			l := s.storedLine(rec, s.Now.Add(-markAfter)) // Backdate the line, so that its delivery mark is shown immediately.
-			r.correctMissedCount(l, s)
-			r.trackUserNewest(l)
+			r.correctMissedCount(*l, s)
+			r.trackUserNewest(*l)
 			added = append(added, l)
 		}
 		if len(added) > 0 {
@@ -57,7 +57,7 @@ func (s State) WithHistory(room string, page comms.HistoryPage) State {
 			r.applyEdit(l.Record)
 		}
 		r.applyReactions(slices.Concat(added, later))
-		if slices.ContainsFunc(added, Line.isDeleted) {
+		if slices.ContainsFunc(added, (*Line).isDeleted) {
 			r.applyDeletedBy(r.Lines)
 		} else {
 			r.applyDeletedBy(added)
@@ -93,23 +93,23 @@ func (s State) UpToDate(atRequest State, room string, records []comms.Record) []
 }
 
 // compareLines orders lines by sequence number, with each local line after the record that it follows.
-func compareLines(a, b Line) int {
+func compareLines(a, b *Line) int {
 	return cmp.Or(cmp.Compare(a.Position(), b.Position()), cmp.Compare(a.After, b.After))
 }
 
 // lostLine returns a local line reporting how many messages storage has lost after seq.
-func lostLine(seq uint64, messages int, now time.Time) Line {
+func lostLine(seq uint64, messages int, now time.Time) *Line {
 	return localLine(LineCut, plural(messages, "message")+" missing: lost in storage", seq, now)
 }
 
 // dropLost removes the lines after sequence number at, which storage has lost, and adds a line reporting that.
 func (r *Room) dropLost(at uint64, now time.Time) {
-	kept := slices.DeleteFunc(slices.Clone(r.Lines), func(l Line) bool { return l.Position() > at })
+	kept := slices.DeleteFunc(slices.Clone(r.Lines), func(l *Line) bool { return l.Position() > at })
 	r.Lines = append(kept, lostLine(at, int(r.Last-min(at, r.Last)), now))
 	r.Answered, r.ThreadPages, r.deletedReplies = nil, nil, nil
 	r.Last, r.Own, r.Described = at, 0, min(r.Described, at)
 	for _, l := range kept {
-		r.trackUserNewest(l)
+		r.trackUserNewest(*l)
 	}
 	r.LoseAfter(at)
 	r.lowerSeen(at)
@@ -124,7 +124,7 @@ func (r *Room) expireBefore(first uint64) {
 	}
 	r.First = first
 	isGone := func(l Line) bool { return l.Position() < first }
-	r.Lines = slices.DeleteFunc(slices.Clone(r.Lines), isGone)
+	r.Lines = slices.DeleteFunc(slices.Clone(r.Lines), func(l *Line) bool { return isGone(*l) })
 	r.Answered, r.ForYou = slices.DeleteFunc(slices.Clone(r.Answered), isGone), slices.DeleteFunc(slices.Clone(r.ForYou), isGone)
 	r.Scroll = min(r.Scroll, max(len(r.Lines)-1, 0))
 	r.Remove(1, first-1)
@@ -162,7 +162,7 @@ func (r *Room) dropDiverged(page comms.HistoryPage, s State) {
 	for _, rec := range page.Records {
 		inPage[rec.Seq] = true
 	}
-	r.Lines = slices.DeleteFunc(slices.Clone(r.Lines), func(l Line) bool {
+	r.Lines = slices.DeleteFunc(slices.Clone(r.Lines), func(l *Line) bool {
 		return l.Position() >= from && (l.Position() < first || l.Kind == LineCut || inPage[l.Seq])
 	})
 	r.Lines = slices.Insert(r.Lines, r.find(first), lost)

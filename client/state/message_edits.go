@@ -2,7 +2,6 @@ package state
 
 import (
 	"slices"
-	"unique"
 
 	"positivity-exchange/comms"
 )
@@ -18,7 +17,7 @@ func (l Line) IsMessage() bool {
 // Shown returns line i as it should be displayed; ok is false if it is hidden. Edits, deletions and reactions are
 // hidden, because they appear on the original message.
 func (r *Room) Shown(i int) (l Line, ok bool) {
-	switch l = r.Lines[i]; {
+	switch l = *r.Lines[i]; {
 	case l.Fields.ChangesMessages(), l.WasAttached && !r.isDeletedRoot(l):
 		return l, false
 	case l.isDeleted() && !r.isDeletedRoot(l):
@@ -58,25 +57,32 @@ func (r *Room) refreshMessage(rec comms.Record) {
 
 // updateMessage replaces the text and fields of a message, if it is loaded, with those returned by changed.
 func (r *Room) updateMessage(seq uint64, changed func(comms.Record) comms.Record) {
-	for _, lines := range []*[]Line{&r.Lines, &r.ForYou, &r.Answered} {
+	updated := func(l Line) Line {
+		rec := changed(l.Record)
+		l.Content, l.Fields, l.Skipped = rec.Content, rec.Fields, max(l.Skipped, rec.Skipped)
+		return l
+	}
+	if i := r.index(seq); i >= 0 {
+		if l := updated(*r.Lines[i]); l != *r.Lines[i] {
+			r.Lines = slices.Clone(r.Lines)
+			r.Lines[i] = shared(l)
+		}
+	}
+	for _, lines := range []*[]Line{&r.ForYou, &r.Answered} {
 		i := slices.IndexFunc(*lines, func(l Line) bool { return l.Seq == seq })
 		if i < 0 {
 			continue
 		}
-		rec := changed((*lines)[i].Record)
-		skipped := max((*lines)[i].Skipped, rec.Skipped)
-		if (*lines)[i].Content == rec.Content && (*lines)[i].Fields == rec.Fields && (*lines)[i].Skipped == skipped {
-			continue
+		if l := updated((*lines)[i]); l != (*lines)[i] {
+			*lines = slices.Clone(*lines)
+			(*lines)[i] = l
 		}
-		*lines = slices.Clone(*lines)
-		(*lines)[i].text = unique.Handle[string]{} // It must not keep a deleted text in memory.
-		(*lines)[i].Content, (*lines)[i].Fields, (*lines)[i].Skipped = rec.Content, rec.Fields, skipped
 	}
 	r.ForYou = slices.DeleteFunc(slices.Clone(r.ForYou), Line.isDeleted)
 	if r.Own == seq {
 		r.Own = 0
 		for _, l := range r.Lines {
-			r.trackUserNewest(l)
+			r.trackUserNewest(*l)
 		}
 	}
 }

@@ -66,10 +66,10 @@ func (r *Room) partsOf(l Line) (all []*Line) {
 		}
 	}
 	for i := at; i < min(len(r.Lines), at+partSearchRange) && len(all) < part.Count; i++ {
-		take(&r.Lines[i])
+		take(r.Lines[i])
 	}
 	for i := at - 1; i >= max(0, at-partSearchRange) && len(all) < part.Count; i-- {
-		take(&r.Lines[i])
+		take(r.Lines[i])
 	}
 	for i := 0; i < len(r.Waiting) && len(all) < part.Count; i++ {
 		take(&r.Waiting[i])
@@ -160,7 +160,7 @@ func (r *Room) MessageOf(seq uint64) (l Line, ok bool) {
 	if first := r.index(r.firstPart(r.Lines[i].Record)); first >= 0 {
 		i = first
 	}
-	return r.Lines[i], true
+	return *r.Lines[i], true
 }
 
 // AlreadyNotified reports whether rec is a later part of a long message and needs no notification. The first part has

@@ -61,15 +61,15 @@ func TestMultipartMessageIsReassembled(t *testing.T) {
 	}
 	begins := func(s State) (seqs []uint64) {
 		for _, l := range s.Current().Lines {
-			if s.Current().Begins(l) && l.Seq != 0 {
+			if s.Current().Begins(*l) && l.Seq != 0 {
 				seqs = append(seqs, l.Seq)
 			}
 		}
 		return seqs
 	}
 	r := s.Current()
-	if got := begins(s); !slices.Equal(got, []uint64{1, 4}) || r.Whole(r.Lines[0]).Text() != longText {
-		t.Errorf("messages begin at %d; the first has %d of %d bytes", got, len(r.Whole(r.Lines[0]).Text()), len(longText))
+	if got := begins(s); !slices.Equal(got, []uint64{1, 4}) || r.Whole(*r.Lines[0]).Text() != longText {
+		t.Errorf("messages begin at %d; the first has %d of %d bytes", got, len(r.Whole(*r.Lines[0]).Text()), len(longText))
 	}
 	if s.Chosen = 1; true {
 		l, ok := s.SelectedMessage()
@@ -79,7 +79,7 @@ func TestMultipartMessageIsReassembled(t *testing.T) {
 	}
 	deleted := s.Apply(changeRecord("eve", comms.DeletionOf(2, 3, 5), 6))
 	r = deleted.Current()
-	if got, want := r.Whole(r.Lines[0]), parts.Cut(longText)[0]; got.Text() != want || !got.IsMessage() {
+	if got, want := r.Whole(*r.Lines[0]), parts.Cut(longText)[0]; got.Text() != want || !got.IsMessage() {
 		t.Errorf("without its later parts it says %d of %d bytes", len(got.Text()), len(want))
 	}
 	deleted = s.Apply(changeRecord("eve", comms.DeletionOf(1, 2, 3, 5), 6))
@@ -93,7 +93,7 @@ func TestMultipartMessageIsReassembled(t *testing.T) {
 	}
 	middle = middle.WithHistory("go", page)
 	r = middle.Current()
-	if got := begins(middle); !slices.Equal(got, []uint64{2, 4}) || !strings.HasSuffix(r.Whole(r.Lines[0]).Text(), "the end") {
+	if got := begins(middle); !slices.Equal(got, []uint64{2, 4}) || !strings.HasSuffix(r.Whole(*r.Lines[0]).Text(), "the end") {
 		t.Errorf("a history that begins within the message has messages at %d", got)
 	}
 }
@@ -122,8 +122,8 @@ func TestEachPartIsShownOnce(t *testing.T) {
 		s = s.WithHistory("go", page)
 		r, shown := s.Current(), ""
 		for _, l := range r.Lines {
-			if r.Begins(l) {
-				shown += r.Whole(l).Text() + "\n"
+			if r.Begins(*l) {
+				shown += r.Whole(*l).Text() + "\n"
 			}
 			if _, ok := r.MessageOf(l.Seq); !ok && l.Seq != 0 {
 				t.Fatalf("#%d belongs to no message", l.Seq)
@@ -157,7 +157,7 @@ func TestPendingMultipartMessageCountsAsOne(t *testing.T) {
 		}
 	}
 	r := half.Current()
-	if l := r.Whole(r.Lines[0]); l.Text() != longText || half.MarkShown(r, l) != Queued {
+	if l := r.Whole(*r.Lines[0]); l.Text() != longText || half.MarkShown(r, l) != Queued {
 		t.Errorf("it has %d of %d bytes, marked %c", len(l.Text()), len(longText), half.MarkShown(r, l))
 	}
 	var again []string

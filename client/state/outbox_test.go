@@ -37,8 +37,8 @@ func TestOnlyNewestOwnMessageShowsStoredMark(t *testing.T) {
 	s := stateInRoom("go").WithHistory("go", pageOf("go", 1, 1))
 	marks := func(s State) (marks string) {
 		r := s.Room("go")
-		for _, l := range slices.Concat(r.Lines, r.Waiting) {
-			if mark := s.MarkShown(r, l); mark != 0 {
+		for _, l := range slices.Concat(r.Lines, Pointers(r.Waiting)) {
+			if mark := s.MarkShown(r, *l); mark != 0 {
 				marks += string(mark)
 			} else {
 				marks += " "

@@ -24,7 +24,7 @@ func (r *Room) redactPinned(rec comms.Record) {
 		for i, l := range r.Lines {
 			if l.Kind == LineNotice && strings.HasPrefix(l.Content, prefix) {
 				r.Lines = slices.Clone(r.Lines) // Earlier states share the lines.
-				r.Lines[i].Content = prefix + change
+				r.changeLine(i, func(l *Line) { l.Content = prefix + change })
 			}
 		}
 	}

@@ -58,11 +58,11 @@ func (r *Room) addPresenceLine(joined, left []string, now time.Time) {
 		r.add(l, maxLines)
 		return
 	}
-	l := r.Lines[n-1]
+	l := *r.Lines[n-1]
 	joined, left = foldPresence(l.presence.joined, l.presence.left, joined, left)
 	l.presence = &presenceChange{joined, left}
 	r.Lines = slices.Clone(r.Lines)
-	r.Lines[n-1] = l
+	r.Lines[n-1] = &l
 	if len(joined)+len(left) > 0 {
 		return
 	}

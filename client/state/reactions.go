@@ -35,7 +35,7 @@ func (l *Line) react(to comms.Reaction, reactionRecord Line) {
 
 // applyReactions applies the reactions among newly added lines. They may be older than reactions already loaded, so
 // all later ones are replayed in order.
-func (r *Room) applyReactions(lines []Line) {
+func (r *Room) applyReactions(lines []*Line) {
 	first, changed := uint64(comms.MaxSeq), map[uint64]bool{}
 	for _, l := range lines {
 		if to, reacts := l.reaction(); reacts {
@@ -44,7 +44,7 @@ func (r *Room) applyReactions(lines []Line) {
 			}
 			if i := r.fetchedIndex(to.Seq); i >= 0 && l.Seq > r.Answered[i].Fields.Reacted() {
 				r.Answered = slices.Clone(r.Answered)
-				r.Answered[i].react(to, l)
+				r.Answered[i].react(to, *l)
 			}
 		}
 	}
@@ -54,7 +54,7 @@ func (r *Room) applyReactions(lines []Line) {
 	r.Lines = slices.Clone(r.Lines)
 	for _, l := range r.Lines[r.find(first):] {
 		if to, reacts := l.reaction(); reacts && changed[to.Seq] {
-			r.Lines[r.index(to.Seq)].react(to, l)
+			r.changeLine(r.index(to.Seq), func(message *Line) { message.react(to, *l) })
 		}
 	}
 }

@@ -23,7 +23,7 @@ type device struct {
 }
 
 // show displays lines on the device.
-func (c *device) show(lines []Line) {
+func (c *device) show(lines []*Line) {
 	for _, l := range lines {
 		if c.state = c.state.Shown([]uint64{l.Seq}); !c.state.Blurred {
 			c.shown[l.Seq] = true

@@ -22,7 +22,7 @@ func TestRepliedToMessageFollowsChanges(t *testing.T) {
 	answer := replyMessage("ada", "yes", far, to)
 	s := stateInRoom("go").WithHistory("go", comms.HistoryPage{Head: far, Records: []comms.Record{answer.Record}})
 	original := func(s State) string {
-		l, loaded, ok := s.Current().RepliedTo(s.Current().Lines[0])
+		l, loaded, ok := s.Current().RepliedTo(*s.Current().Lines[0])
 		if !ok || l.User != "bob" || l.Seq != 2 {
 			t.Errorf("answered is %+v, %v", l, ok)
 		}
@@ -31,11 +31,11 @@ func TestRepliedToMessageFollowsChanges(t *testing.T) {
 		}
 		return l.Text()
 	}
-	if seq, lacks := s.Current().NeedsOriginal(s.Current().Lines[0]); seq != 2 || !lacks || original(s) != "?" {
+	if seq, lacks := s.Current().NeedsOriginal(*s.Current().Lines[0]); seq != 2 || !lacks || original(s) != "?" {
 		t.Errorf("before it is loaded: #%d, %v", seq, lacks)
 	}
 	asked := s.WithOriginal("go", comms.Record{Seq: 2})
-	if _, lacks := asked.Current().NeedsOriginal(asked.Current().Lines[0]); lacks || original(asked) != "?" {
+	if _, lacks := asked.Current().NeedsOriginal(*asked.Current().Lines[0]); lacks || original(asked) != "?" {
 		t.Errorf("the original is requested twice")
 	}
 	loaded := asked.WithOriginal("go", textMessage("go", "bob", "lunch?", 2).Record)

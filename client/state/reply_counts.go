@@ -62,7 +62,7 @@ func (l *Line) likelyRoot() uint64 {
 func (s State) eachReply(r *Room, root uint64, visit func(*Line)) {
 	var replies []*Line
 	for i := r.find(root + 1); i < len(r.Lines); i++ {
-		if l := &r.Lines[i]; l.likelyRoot() >= root {
+		if l := r.Lines[i]; l.likelyRoot() >= root {
 			replies = append(replies, l)
 		}
 	}
@@ -161,7 +161,7 @@ func (r *Room) listedThread(root uint64) (thread comms.Thread, isCurrent bool) {
 }
 
 // NeededThreads returns the request that lets the client count the replies to lines, if it needs one.
-func (r *Room) NeededThreads(lines []Line) (q comms.ListThreads, isNeeded bool) {
+func (r *Room) NeededThreads(lines []*Line) (q comms.ListThreads, isNeeded bool) {
 	for _, l := range lines {
 		if l.Seq == 0 || !r.MissesAfter(l.Seq) {
 			continue

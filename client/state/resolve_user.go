@@ -39,7 +39,7 @@ func FirstWord(text string) string { return text[:strings.IndexAny(text+" ", " ,
 func (s State) KnowsUser(user string) bool {
 	isListed := user == s.User || s.Owned.Has(user) || s.Personal.Ignores(user)
 	return isListed || slices.Contains(s.KnownUsers(), user) ||
-		slices.ContainsFunc(s.Current().Lines, func(l Line) bool { return l.User == user })
+		slices.ContainsFunc(s.Current().Lines, func(l *Line) bool { return l.User == user })
 }
 
 // NamedUsers returns the known users whose username or complete display name is text or, if hasRest is true, its start.

@@ -88,7 +88,7 @@ func (p Participants) People() []string { return slices.Clone(p.Users) }
 func (s State) HasSeen(room, user string) bool {
 	r := s.Room(room)
 	mayBeMember := r == nil || r.Users.Has(user) || r.Readers.Has(user) || r.Count > len(r.Users)
-	return mayBeMember || slices.ContainsFunc(r.Lines, func(l Line) bool { return l.User == user })
+	return mayBeMember || slices.ContainsFunc(r.Lines, func(l *Line) bool { return l.User == user })
 }
 
 // Topic is a room's topic.

@@ -29,7 +29,7 @@ func TestIdleConversationIsEvictedAtRoomLimit(t *testing.T) {
 				continue
 			}
 			r := &Room{Name: with(user), Membership: Membership{Joined: true}}
-			r.Lines = []Line{{Record: comms.Record{Time: int64(saidAt)}}}
+			r.Lines = []*Line{{Record: comms.Record{Time: int64(saidAt)}}}
 			if user == "bob" && c.change != nil {
 				c.change(r)
 			}

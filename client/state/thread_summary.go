@@ -51,7 +51,7 @@ func (r *Room) IsOnlyInThread(l Line) bool {
 		return true
 	}
 	for i := r.find(l.Seq) - 1; i >= 0; i-- {
-		if r.Lines[i].likelyRoot() == root && !r.IsAttached(r.Lines[i]) {
+		if r.Lines[i].likelyRoot() == root && !r.IsAttached(*r.Lines[i]) {
 			return true
 		}
 	}

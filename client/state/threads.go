@@ -179,11 +179,11 @@ func (s State) ThreadLines(r *Room) []Line {
 	}
 	for _, l := range slices.Backward(r.Lines) {
 		if l.Kind == LineNotice && !l.At().Before(r.Thread.Since.Truncate(time.Millisecond)) {
-			lines = append(lines, l)
+			lines = append(lines, *l)
 		}
 	}
 	slices.Reverse(lines)
-	slices.SortStableFunc(lines, compareLines)
+	slices.SortStableFunc(lines, func(a, b Line) int { return compareLines(&a, &b) })
 
 	root, isLoaded := r.loaded(r.Thread.Root)
 	notice := func(text string) Line {
@@ -193,7 +193,7 @@ func (s State) ThreadLines(r *Room) []Line {
 		} else if len(lines) > 0 {
 			at = lines[0].At()
 		}
-		return localLine(LineNotice, text, r.Thread.Root, at)
+		return *localLine(LineNotice, text, r.Thread.Root, at)
 	}
 	_, isMissing := r.MissingReplies(r.Thread.Root)
 	switch root = r.Beginning(root); {

@@ -89,7 +89,7 @@ func (r *Room) countNew(rec comms.Record, s State) {
 func (r *Room) countMissed(last uint64, s State) {
 	first := r.Miss(r.First, last)
 	for i := len(r.Lines) - 1; i >= 0 && r.Lines[i].Position() >= first; i-- {
-		r.correctMissedCount(r.Lines[i], s)
+		r.correctMissedCount(*r.Lines[i], s)
 		r.trackLoaded(r.Lines[i].Record, s)
 	}
 }

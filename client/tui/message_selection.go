@@ -32,7 +32,7 @@ func (a *app) selectNext(by int) {
 	if at < 0 {
 		at = len(r.Lines) - r.Scroll
 	}
-	for at += by; at >= 0 && at < len(r.Lines) && !a.view().IsSelectable(r.Lines[at]); at += by { // skip lines that cannot be selected
+	for at += by; at >= 0 && at < len(r.Lines) && !a.view().IsSelectable(*r.Lines[at]); at += by { // skip lines that cannot be selected
 	}
 	switch {
 	case at >= len(r.Lines): // moving down past the newest message clears the selection
@@ -156,18 +156,18 @@ func (a *app) Copy(count string) bool {
 	r := a.st.Current()
 	lines := r.Lines[:max(0, len(r.Lines)-r.Scroll)]
 	if r.Scroll == 0 {
-		lines = slices.Concat(lines, r.Waiting)
+		lines = slices.Concat(lines, state.Pointers(r.Waiting))
 	}
 	if a.inThread() {
-		lines = a.st.ThreadLines(r)
+		lines = state.Pointers(a.st.ThreadLines(r))
 	}
 	if at := a.chat.Selection().Index(lines); at >= 0 {
 		lines = lines[:at+1]
 	}
 	var texts []string
 	for i := len(lines) - 1; i >= 0 && len(texts) < n; i-- {
-		if l := lines[i]; a.view().IsSelectable(l) {
-			texts = append(texts, clipboardText(r.Whole(l).Text()))
+		if l := lines[i]; a.view().IsSelectable(*l) {
+			texts = append(texts, clipboardText(r.Whole(*l).Text()))
 		}
 	}
 	if len(texts) == 0 {

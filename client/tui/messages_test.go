@@ -142,7 +142,7 @@ func TestAnAlarmIsRed(t *testing.T) {
 		st := chatState()
 		a, s := newTestApp(t, 80, 24, st.Apply(testMessage("general", "host", text, st.Room("general").Last+1)))
 		lines := a.st.Current().Lines
-		if _, _, style := a.view().LineText(lines[len(lines)-1]); (style == a.theme.Bad) != want {
+		if _, _, style := a.view().LineText(*lines[len(lines)-1]); (style == a.theme.Bad) != want {
 			t.Errorf("%q is red: %v, want %v", text, !want, want)
 		}
 		s.Fini()

@@ -105,7 +105,7 @@ func (a *app) timeDependentText() string {
 	w, _ := a.screen.Size()
 	var marks []rune
 	for i := len(r.Lines) - 1 - r.Scroll; i >= 0 && i >= len(r.Lines)-r.Scroll-a.drawn.lines; i-- {
-		marks = append(marks, a.st.MarkShown(r, r.Lines[i]))
+		marks = append(marks, a.st.MarkShown(r, *r.Lines[i]))
 	}
 	for _, l := range r.Waiting {
 		marks = append(marks, a.st.MarkShown(r, l))

@@ -62,7 +62,7 @@ func (a *app) scrollThread(by int) {
 func (a *app) selectInThread(by int) {
 	r := a.st.Current()
 	lines := slices.DeleteFunc(a.st.ThreadLines(r), func(l state.Line) bool { return !a.view().IsSelectable(l) })
-	at := a.chat.Selection().Index(lines)
+	at := a.chat.Selection().Index(state.Pointers(lines))
 	if at < 0 {
 		at = len(lines)
 	}

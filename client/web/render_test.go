@@ -41,7 +41,7 @@ func FuzzExcerpts(f *testing.F) {
 func TestDropScrolledPastKeepsTheScreenAndTheEnd(t *testing.T) {
 	var r state.Room
 	for seq := range uint64(5000) {
-		r.Lines = append(r.Lines, state.Line{Record: comms.Record{Seq: seq + 1}})
+		r.Lines = append(r.Lines, &state.Line{Record: comms.Record{Seq: seq + 1}})
 	}
 	r.ScrollTo(1000, 0)
 	dropScrolledPast(&r)

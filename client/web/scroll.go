@@ -265,7 +265,7 @@ func (s *session) window() (first, last int, hasSpace bool) {
 	// extend returns the index at which rows rows are reached in a direction, and how many rows are lacking.
 	extend := func(by, rows int) (i, lacking int) {
 		for i = lowest; i+by >= 0 && i+by < len(r.Lines); i += by {
-			next := &r.Lines[i+by]
+			next := r.Lines[i+by]
 			if _, _, gap := r.Gap(max(i, i+by)); gap || rows <= -windowStep || rows <= 0 && next.Position()/windowStep != r.Lines[i].Position()/windowStep {
 				break
 			}

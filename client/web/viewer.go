@@ -16,15 +16,15 @@ type picturePanel struct {
 
 func (s *session) picturePanel() *picturePanel {
 	var p picturePanel
-	for _, l := range slices.Concat(s.st.Current().Lines, s.st.Current().Answered) {
-		file := s.pictureOf(l)
+	for _, l := range slices.Concat(s.st.Current().Lines, state.Pointers(s.st.Current().Answered)) {
+		file := s.pictureOf(*l)
 		switch {
 		case file == nil:
 		case l.Seq < s.panel.Seq:
 			p.Previous = max(p.Previous, l.Seq)
 		case l.Seq == s.panel.Seq:
-			p.attachment, p.Seq, p.Author = file, l.Seq, oneLine(s.st.MarkedAuthor(l))
-			p.Face = s.authorFace(l)
+			p.attachment, p.Seq, p.Author = file, l.Seq, oneLine(s.st.MarkedAuthor(*l))
+			p.Face = s.authorFace(*l)
 			p.When = s.date(l.At(), "2 Jan") + ", " + s.clock(l.At())
 		case p.Next == 0 || l.Seq < p.Next:
 			p.Next = l.Seq

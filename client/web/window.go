@@ -79,12 +79,13 @@ type sentWindow struct {
 	rows  map[rowKey]sentRow // nil until the active room's first rows are sent
 	walks uint32             // how often all rows were walked
 
-	inputs                   windowInputs
-	lines, waiting, answered []state.Line  // of the room, as of the last frame
-	first, last, appended    int           // indexes into lines, and the lines added since the last walk
-	hasSpace                 bool          // more rows would fit at the top
-	linesAbove               int           // from the top of the window to the lowest visible line
-	gapAbove                 chat.SeqRange // the missing records above the window
+	inputs                windowInputs
+	lines                 []*state.Line // of the room, as of the last frame
+	waiting, answered     []state.Line  // likewise
+	first, last, appended int           // indexes into lines, and the lines added since the last walk
+	hasSpace              bool          // more rows would fit at the top
+	linesAbove            int           // from the top of the window to the lowest visible line
+	gapAbove              chat.SeqRange // the missing records above the window
 
 	bottom    state.Line // the last displayed line, if hasBottom
 	bottomKey rowKey
@@ -108,7 +109,7 @@ func (w *sentWindow) onlyGrew(r *state.Room, inputs windowInputs) bool {
 	}
 	// Only a whole message that follows without a gap, and is no reply and lists no files, leaves the rest alone.
 	for i := len(w.lines); i < len(r.Lines); i++ {
-		l := &r.Lines[i]
+		l := r.Lines[i]
 		if _, _, gap := r.Gap(i); gap || l.Seq == 0 || !l.IsMessage() || l.IsPart() || l.Root() != 0 || l.Fields.Files() != nil {
 			return false
 		}

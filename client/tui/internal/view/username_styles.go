@@ -95,7 +95,7 @@ func (f *Frame) UpdateNameWidth(r *state.Room, justOpened bool) {
 	}
 	looks.width = max(looks.width, MinNames, canvas.TextWidth(f.State.User))
 	for i := max(0, len(r.Lines)-nameWidthLines); i < len(r.Lines); i++ {
-		if l := &r.Lines[i]; l.IsMessage() && !f.State.Personal.Hides(*l) {
+		if l := r.Lines[i]; l.IsMessage() && !f.State.Personal.Hides(*l) {
 			looks.width = max(looks.width, canvas.TextWidth(f.AuthorIn(*l, maxNames)))
 		}
 	}
