@@ -32,6 +32,14 @@ func TestLongWebAnswersWithoutServer(t *testing.T) {
 	seeTexts("#completions [aria-selected=true]", "@bobby")
 	d.press(keyClear)
 
+	page.typeText("@bob")
+	page.see("#completions", "Bob Stone")
+	page.press("ArrowDown", 0)
+	seeTexts("#completions [aria-selected=true]", "@bobby")
+	page.press("Enter", 0)
+	page.await("$('#input').value === '@bobby '")
+	d.press(keyClear)
+
 	d.link.hold()
 	page.typeText("ask @ale") // The page cannot know whether this is a complete username.
 	seeTexts("#completions [role=option]", "@alex")
@@ -57,6 +65,14 @@ func TestLongWebAnswersWithoutServer(t *testing.T) {
 	page.see(".reactions [aria-pressed=true]", "1")
 	release()
 	page.await("$$('.reactions > *').length === 1 && $('.reactions [title]')") // Only the server names the users.
+
+	t.Log("a second click does not repeat the first")
+	d.link.hold()
+	page.click(".reactions [aria-pressed=true]", "1")
+	page.eval("$('.reactions > *').click()")
+	release()
+	page.await("!$('.reactions [title]')")
+	page.await("$('.reactions [title][aria-pressed=true]')")
 
 	d.link.hold()
 	page.click(".reactions [aria-pressed=true]", "1")

@@ -84,7 +84,8 @@ export function handleCompletionKey(e) {
 	const {text, word, list} = offer
 	if (!list.length) return false
 	const isCurrent = text === beforeCursor()
-	const isUnfinished = chosen >= 0 && !list.some(candidate => candidate.trim() === word)
+	const meant = chosen > 0 ? [list[chosen]] : list // Only the arrow keys lead past the first row.
+	const isUnfinished = chosen >= 0 && !meant.some(candidate => candidate.trim() === word)
 	if (e.key === 'ArrowUp' || e.key === 'ArrowDown') {
 		chosen = (e.key === 'ArrowUp' ? Math.max(chosen, 0) + list.length - 1 : chosen + 1) % list.length
 		draw()

@@ -6,7 +6,8 @@ import {state} from './state.js'
 /** How long after its confirmation a reaction's row may arrive, in milliseconds. */
 const rowDelay = 500
 
-/** @type {Map<string, {room: string, seq: number, emoji: string, on: boolean}>} by the ID of the command */
+/** @typedef {{room: string, seq: number, emoji: string, on: boolean}} Reaction */
+/** @type {Map<string, Reaction & {requested: boolean}>} by the ID of the command */
 const pending = new Map()
 /** @type {(() => void)[]} */
 const undoings = []
@@ -31,9 +32,16 @@ const isOn = button => button?.getAttribute('aria-pressed') === 'true'
 export function react(seq, text) {
 	const emoji = text.replaceAll('\uFE0F', '')
 	const on = !messagesOf(seq).some(message => isOn(buttonFor(message, emoji)))
-	const id = run(`/react #${seq} ${text}`)
-	if (id) pending.set(id, {room: state.room, seq, emoji, on})
+	const earlier = [...pending.values()].find(one => one.room === state.room && one.seq === seq && one.emoji === emoji)
+	if (earlier) earlier.on = on // The command toggles what is stored, so it must wait for the earlier one.
+	else request({room: state.room, seq, emoji, on})
 	showReactions()
+}
+
+/** @param {Reaction} reaction */
+function request(reaction) {
+	const id = run(`/react #${reaction.seq} ${reaction.emoji}`)
+	if (id) pending.set(id, {...reaction, requested: reaction.on})
 }
 
 /**
@@ -41,9 +49,11 @@ export function react(seq, text) {
  * @param {string} failure
  */
 export function settleReaction(id, failure) {
-	if (!pending.has(id)) return
+	const reaction = pending.get(id)
+	if (!reaction) return
 	setTimeout(() => {
-		pending.delete(id)
+		const wasToggled = pending.delete(id) && reaction.on !== reaction.requested
+		if (wasToggled && !failure && reaction.room === state.room) request(reaction)
 		showReactions()
 	}, failure ? 0 : rowDelay)
 }
