@@ -38,7 +38,7 @@ func (s *Session) Report(ctx context.Context, room string, seq uint64, why strin
 	recipients = slices.DeleteFunc(recipients, func(user string) bool { return !isOther(user) })
 	page, err := s.History(ctx, comms.History{Room: room, From: seq, Limit: 1})
 	if err != nil || len(page.Records) == 0 || page.Records[0].Seq != seq {
-		return nil, cmp.Or(err, fmt.Errorf("#%s has no message %d", room, seq))
+		return nil, cmp.Or(err, fmt.Errorf("the room has no message %d", seq))
 	}
 	said := page.Records[0]
 	text := fmt.Sprintf("report: #%s %d, %s: %s", comms.RoomTitle(room, s.User()), seq, said.User, said.Content)
