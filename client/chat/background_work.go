@@ -40,9 +40,13 @@ func (e *Effects) Go(work func()) {
 	})
 }
 
-// Start runs wait in a new goroutine, and then runs the function that wait returns in the event loop.
+// Start runs wait in a new goroutine, and then runs the function that wait returns, if any, in the event loop.
 func (e *Effects) Start(wait func(ctx context.Context) (then func())) {
-	e.Go(func() { e.Deliver(wait(e.Ctx)) })
+	e.Go(func() {
+		if then := wait(e.Ctx); then != nil {
+			e.Deliver(then)
+		}
+	})
 }
 
 // Request runs request in a new goroutine, limited to RequestTimeout, and runs the function that it returns in the

@@ -86,15 +86,32 @@ func (t *readMarks) requestReceipt() {
 				return
 			}
 			r.pinging = false
-			t.recordReceipt(shown)
-			if shown.st.Active == t.st.Active && !t.st.Current().LeftUnread() {
-				t.syncUnreadMark(shown.st)
-			}
-			r.responded = true
-			t.syncReadMarks()
-			r.responded = false
+			t.handleReceipt(shown)
 		})
 	}()
+}
+
+// handleReceipt shares the read positions of a frame that the device has just confirmed.
+func (t *readMarks) handleReceipt(shown drawnFrame) {
+	t.recordReceipt(shown)
+	if shown.st.Active == t.st.Active && !t.st.Current().LeftUnread() {
+		t.syncUnreadMark(shown.st)
+	}
+	t.receipts.responded = true
+	t.syncReadMarks()
+	t.receipts.responded = false
+}
+
+// ConfirmFrames replaces a ping when the device has just reported that it has all frames. It does nothing and returns
+// false if the read positions cannot be shared now.
+func (c *Controller) ConfirmFrames() bool {
+	t := &c.reads
+	if c.session == nil || t.receipts.pinging || c.opts.Now().Sub(t.sentAt) < sendReadEvery {
+		return false
+	}
+	t.receipts.stale = false
+	t.handleReceipt(t.receipts.frame)
+	return true
 }
 
 // silentAfter is how long a ping may be unanswered before the device counts as silent.

@@ -100,6 +100,24 @@ func TestRemoteMessagesAreReadOnlyAfterAResponse(t *testing.T) {
 	}
 }
 
+func TestDeviceConfirmsOnlyTheFramesThatWereSent(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRemoteReader(t, true)
+		r.Apply(testMessage("go", "bob", "one", 1))
+		r.st = r.st.Shown([]uint64{1})
+		r.FrameSent()
+		r.Apply(testMessage("go", "bob", "two", 2))
+		if !r.ConfirmFrames() || r.ConfirmFrames() {
+			t.Error("want the first confirmation to be accepted, and an immediate second one to be rejected")
+		}
+		r.tick()
+		r.wantRead(t, "go:1", 1)
+		if r.reads.receipts.pinging {
+			t.Error("the client pings a device that has confirmed its frames")
+		}
+	})
+}
+
 // Sending any read position cancels all pending push notifications, so even confirmed positions must wait.
 func TestUnconfirmedMentionKeepsItsPushNotification(t *testing.T) {
 	for _, room := range []string{"go", "tea"} {

@@ -165,12 +165,12 @@ func (t *readMarks) sendRead(marks comms.Marks) {
 	t.sentAt = t.opts.Now()
 	t.mergeShared(marks, t.sentAt)
 	t.effects.Request(func(ctx context.Context) func() {
-		err := s.TellRead(ctx, marks)
+		if s.TellRead(ctx, marks) == nil {
+			return nil
+		}
 		return func() {
 			for room := range marks {
-				if err != nil { // forget the mark, so that the next sync resends it
-					delete(t.shared, room)
-				}
+				delete(t.shared, room) // The next sync resends the mark.
 			}
 		}
 	})

@@ -68,7 +68,8 @@ var linkFragment = regexp.MustCompile(`#[\w~+%.-]+/\d+\b`)
 
 // MayHaveLinks reports whether a line may link to a message on any server.
 func (l Line) MayHaveLinks() bool {
-	return l.Seq != 0 && linkFragment.MatchString(l.Content) && l.IsMessage() && !markup.IsLiteral(l.Record)
+	hasFragment := strings.Contains(l.Content, "#") && linkFragment.MatchString(l.Content) // The first test is much faster.
+	return l.Seq != 0 && hasFragment && l.IsMessage() && !markup.IsLiteral(l.Record)
 }
 
 // MessageLinks returns the first links of a line to messages on this server, except those in code. Such a link starts

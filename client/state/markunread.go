@@ -31,7 +31,11 @@ func (s State) UnreadFrom(seq uint64) (mark comms.Mark, ok bool) {
 
 // UnreadMark returns the read position of a room that the user has marked as unread.
 func (p Personal) UnreadMark(room string) (mark comms.Mark, ok bool) {
-	marks, _ := comms.ParseMarks(room + ":" + p.Value(comms.FactUnread+room))
+	value := p.Value(comms.FactUnread + room)
+	if value == "" {
+		return mark, false
+	}
+	marks, _ := comms.ParseMarks(room + ":" + value)
 	mark, ok = marks[room]
 	return mark, ok
 }

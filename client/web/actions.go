@@ -13,22 +13,20 @@ import (
 // maxCompletions is how many completions the page lists.
 const maxCompletions = 8
 
-// act carries out an action of the page, and reports whether a frame may be needed. The page treats a missing response
-// as a dead connection, so every action except "view", "input" and "pointer" gets one.
-func (s *session) act(a action) (changed bool) {
+// act carries out an action of the page other than "view". The page treats a missing response as a dead connection, so
+// every action except "view", "input" and "pointer" gets one.
+func (s *session) act(a action) {
 	switch a.Do {
-	case "view":
-		return s.applyView(a)
 	case "input":
 		s.chat.RecordInput()
-		return true
+		return
 	case "pointer":
 		s.chat.RecordPresence()
-		return true
+		return
 	}
 	s.respond = true
 	if !s.st.LoggedIn {
-		return true
+		return
 	}
 	switch a.Do {
 	case "send":
@@ -99,7 +97,6 @@ func (s *session) act(a action) (changed bool) {
 	case "revoke":
 		s.revokeDevice(a.Text)
 	}
-	return true
 }
 
 // send posts a message or runs a command.

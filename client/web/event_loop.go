@@ -16,14 +16,13 @@ type eventLoop struct {
 	expiry        *time.Timer   // ends a session without a connection
 	period        time.Duration // of ticker
 	frameDue      time.Time     // zero if no frame is scheduled
-	done          chan struct{} // receives when a step has ended
 }
 
 // loop runs the event loop until the session is stopped.
 func (s *session) loop() {
 	l := &eventLoop{
 		session: s, ticker: time.NewTimer(tick), period: tick, frame: time.NewTimer(time.Hour),
-		expiry: time.AfterFunc(reattachWindow, s.stop), done: make(chan struct{}, 1),
+		expiry: time.AfterFunc(reattachWindow, s.stop),
 	}
 	defer l.expiry.Stop()
 	l.do(s.chat.Start)
@@ -52,15 +51,11 @@ func (s *session) loop() {
 	}
 }
 
-// do runs a step on a worker, and waits for it.
+// do runs a step at the current time.
 func (l *eventLoop) do(step func()) {
+	defer l.endOnPanic()
 	l.st.Now = time.Now()
-	l.handler.workers.start(func() {
-		defer func() { l.done <- struct{}{} }()
-		defer l.endOnPanic()
-		step()
-	})
-	<-l.done
+	step()
 }
 
 func (l *eventLoop) handleAction(r received) {
@@ -77,15 +72,40 @@ func (l *eventLoop) handleAction(r received) {
 	case r.conn != l.attached:
 		l.expiry.Stop()
 		l.attach(r.conn, r.action)
-	case !l.act(r.action):
+	case r.Do == "view":
+		l.handleView(r.action)
 		return
+	default:
+		l.act(r.action)
 	}
 	l.scheduleFrame(false)
+}
+
+// handleView applies a report. That of a user who only reads may be seconds old, so it is shared without further delay.
+func (l *eventLoop) handleView(a action) {
+	regainsFocus := a.Focused && l.st.Blurred // A frame may be waiting for unfocusedFrame.
+	if l.applyView(a) || regainsFocus {
+		l.scheduleFrame(false)
+	}
+	if l.period == tick || l.st.Blurred {
+		return
+	}
+	hasAllFrames := a.Frames == l.frames && !l.changedAt.After(l.renderedAt)
+	if hasAllFrames && l.chat.ConfirmFrames() {
+		l.handleTick()
+		return
+	}
+	l.period = tick
+	l.ticker.Reset(tick)
 }
 
 func (l *eventLoop) handleEvent(e client.Event) {
 	l.chat.Apply(e)
 	l.takeAlerts()
+	if told, is := e.(client.FactTold); is && told.Fact.TellsRead() {
+		l.scheduleMarks()
+		return
+	}
 	m, isRecord := e.(client.Message)
 	l.scheduleFrame(isRecord && !state.Line{Record: m.Record}.IsPart() && len(l.chat.SessionEvents()) == 0)
 }
@@ -100,8 +120,19 @@ func (l *eventLoop) handleTick() {
 	l.period = l.activity().tickPeriod()
 	l.ticker.Reset(l.period)
 	hasSameTexts := l.status() == l.sent.page.Status && l.silencedUntil() == l.sent.page.Silenced
-	isCurrent := hasSameTexts && l.next.Marks == "" && l.sent.profiles == l.st.Profiles.Version()
+	isCurrent := hasSameTexts && l.sent.profiles == l.st.Profiles.Version()
 	if !isCurrent || !l.viewport.resumeUntil.IsZero() {
+		l.scheduleFrame(false)
+	} else if l.next.Marks != "" {
+		l.scheduleMarks()
+	}
+}
+
+// scheduleMarks follows a change of read positions.
+func (l *eventLoop) scheduleMarks() {
+	if l.period == passiveTick {
+		l.sendFrameWithin(marksFrame)
+	} else {
 		l.scheduleFrame(false)
 	}
 }
@@ -115,10 +146,16 @@ func (l *eventLoop) scheduleFrame(isComplete bool) {
 		l.ticker.Reset(tick)
 	}
 	delay := now.frameDelay()
-	if isComplete && delay == quickFrame && l.frameDue.IsZero() && !now.isInteractive() {
+	if isComplete && delay == quickFrame && !now.isInteractive() {
+		l.frameDue = time.Time{}
+		l.frame.Stop()
 		l.updatePage(now) // The session's data is still in the processor's cache.
 		return
 	}
+	l.sendFrameWithin(delay)
+}
+
+func (l *eventLoop) sendFrameWithin(delay time.Duration) {
 	if due := l.st.Now.Add(delay); l.frameDue.IsZero() || due.Before(l.frameDue) {
 		l.frameDue = due
 		l.frame.Reset(delay)

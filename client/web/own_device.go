@@ -68,7 +68,7 @@ func (s *session) renderDevice() {
 		s.loadDevice(login)
 	}
 	if state := s.device.state; state != s.sent.device {
-		s.sent.device, s.next.Device = state, &state
+		s.sent.device, s.next.Device = state, new(state)
 	}
 }
 

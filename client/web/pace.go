@@ -7,14 +7,16 @@ const (
 	quickFrame = 2 * time.Millisecond
 	// Frames that show only other users' activity are at least slowFrame apart, or more if the user is elsewhere.
 	slowFrame      = 100 * time.Millisecond
-	unfocusedFrame = time.Second
+	unfocusedFrame = 2 * time.Second
 	hiddenFrame    = 5 * time.Second
+	// marksFrame is how long read positions wait for another change whose frame they can share.
+	marksFrame = time.Second
 
 	// A session does its periodic work every tick, every passiveTick while the user only reads, and every idleTick while
 	// the user is elsewhere or nothing has happened for that long. That work includes confirming, sharing and saving read
-	// positions.
+	// positions. passiveTick exceeds reportInterval in scroll.js, so that reports replace those ticks; see handleView.
 	tick        = 500 * time.Millisecond
-	passiveTick = 3 * time.Second
+	passiveTick = 4 * time.Second
 	idleTick    = 5 * time.Second
 )
 

@@ -56,6 +56,7 @@ type action struct {
 	Silent   bool     // "view": the browser does not allow desktop notifications
 	AtEnd    bool     // "view": the newest message is on the screen
 	Scroll   int      // "view": the Number of the last scrollRequest that the page has applied
+	Frames   int      // "view": how many frames the page has received on this connection
 }
 
 // replyTarget is a message as the page displayed it.

@@ -45,6 +45,7 @@ type session struct {
 	received chan received
 	conn     atomic.Pointer[websocket.Conn] // the page's newest connection
 	attached *websocket.Conn                // the connection that frames go to; nil while the page is disconnected
+	frames   int                            // how many have been written to attached
 
 	files fileAccess
 
@@ -166,6 +167,7 @@ func (s *session) updatePage(now activity) {
 // attach starts sending frames to a new connection, whose first action was hello.
 func (s *session) attach(conn *websocket.Conn, hello action) {
 	s.attached, s.respond, s.sent, s.choice = conn, true, sentState{sums: hello.Sums, sumsRoom: hello.Room}, hello.Choice
+	s.frames = 0
 	s.viewport.reconnect(hello)
 	s.chat.ResetDevice()
 	if hello.Panel != s.panel.Name {
@@ -210,8 +212,11 @@ func (s *session) sendFrame() {
 		return
 	}
 	s.render()
-	if (s.respond || !s.next.isEmpty()) && s.handler.writeFrame(s.attached, &s.next) != nil {
-		s.attached.CloseNow() // its reader then reports the end of the connection
+	if s.respond || !s.next.isEmpty() {
+		s.frames++
+		if s.handler.writeFrame(s.attached, &s.next) != nil {
+			s.attached.CloseNow() // its reader then reports the end of the connection
+		}
 	}
 	if s.next.Rows != nil || s.next.Parts != nil || s.next.Rooms != nil || s.next.Page != nil || s.next.Title != "" {
 		s.framedAt = s.st.Now

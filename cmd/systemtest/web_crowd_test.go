@@ -23,7 +23,7 @@ import (
 const (
 	benchRoom     = "general"
 	benchMessage  = "a message of some words, with *bold* text and a link: https://example.org/page"
-	benchMessages = 30
+	benchMessages = 50 // A page drops its top rows this often, so every measurement includes that once.
 	benchInterval = time.Second / 2
 	sentMark      = " sent-at-" // followed by Unix microseconds
 )
@@ -99,7 +99,7 @@ func (c *crowd) follow(ctx context.Context, user, cookie string, sums map[string
 	var visible []int
 	var reportedAt time.Time
 	var reported string
-	for scroll := 0; err == nil; {
+	for scroll, frames := 0, 1; err == nil; frames++ {
 		var f webFrame
 		var data []byte
 		if _, data, err = conn.Read(c.b.Context()); err == nil {
@@ -139,7 +139,7 @@ func (c *crowd) follow(ctx context.Context, user, cookie string, sums map[string
 		}
 		reported, reportedAt = setting, time.Now()
 		err = p.send(params{
-			"do": "view", "room": benchRoom, "visible": visible, "obscured": visible[:1], "inThread": []int{},
+			"do": "view", "room": benchRoom, "visible": visible, "obscured": visible[:1], "inThread": []int{}, "frames": frames,
 			"focused": !hidden && !c.unfocused.Load(), "hidden": hidden, "atEnd": true, "scroll": scroll, "silent": true,
 		})
 	}

@@ -25,6 +25,8 @@ let deadline = 0
 let retry = 0
 let releaseTimer = 0
 let failures = 0
+/** How many frames the connection has received. */
+let frames = 0
 /** The gateway responded to a plain request after the previous failure. */
 let isReachable = false
 
@@ -52,6 +54,7 @@ function keepAlive() {
 /** connect replaces the connection, if there is one. */
 export function connect() {
 	close()
+	frames = 0
 	socket = new WebSocket(new URL('live', location.href).href.replace(/^http/, 'ws'))
 	socket.onopen = () => send(listener.hello())
 	socket.onmessage = e => receive(JSON.parse(e.data))
@@ -102,7 +105,7 @@ export function checkConnection() {
 export function send(action) {
 	flush()
 	if (socket?.readyState !== WebSocket.OPEN) return
-	socket.send(JSON.stringify(action))
+	socket.send(JSON.stringify({...action, frames}))
 	if (!['view', 'input', 'pointer'].includes(action.do)) deadline ||= setTimeout(reconnect, responseTimeout)
 }
 
@@ -133,6 +136,7 @@ export const isDeferring = () => !!deferred
 
 /** @param {Frame} frame */
 function receive(frame) {
+	frames++
 	clearTimeout(deadline)
 	deadline = 0
 	isReachable = false
@@ -149,7 +153,7 @@ function holdFrames(milliseconds) {
 }
 
 function releaseFrames() {
-	const frames = held ?? []
+	const waiting = held ?? []
 	held = null
-	for (const frame of frames) listener.frame(frame)
+	for (const frame of waiting) listener.frame(frame)
 }

@@ -14,7 +14,7 @@ const thread = $('thread-scroller')
 /** How many pixels of a line of text must be in view for it to be legible. */
 const legibleHeight = 14
 /** While the page only follows new messages, its reports are this many milliseconds apart. */
-const reportInterval = 1600
+const reportInterval = 3000
 
 /** The page follows new messages. */
 let atEnd = true
@@ -30,7 +30,7 @@ let marked
 let wasHidden = document.hidden
 let scrollNumber = 0
 let lastReport = ''
-/** The last report without its rows, its legible messages, those that the server does not know yet, and its time. */
+/** The last report without its rows, its legible messages, those that the server does not know yet, and when it is sent. */
 let reported = {setting: '', legible: [0], unsent: [0], at: 0}
 let reportTimer = 0
 let reportFrame = 0
@@ -227,9 +227,12 @@ function sendView() {
 	const onlyFollows = !!lastReport && atEnd && setting === reported.setting && added.every(seq => seq > reported.legible[0])
 	if (!reported.unsent.every(seq => legible.includes(seq))) flush() // The new report would omit a message that was seen.
 	const unsent = isDeferring() ? [...reported.unsent, ...added] : added
-	if (onlyFollows && performance.now() - reported.at < reportInterval) defer(view, reportInterval)
+	const now = performance.now()
+	const due = reported.at > now ? reported.at : reported.at + reportInterval
+	const delay = onlyFollows ? Math.max(due - now, 0) : 0
+	if (delay) defer(view, delay)
 	else send(view)
-	reported = {setting, legible, unsent, at: performance.now()}
+	reported = {setting, legible, unsent, at: now + delay}
 	lastReport = report
 }
 
