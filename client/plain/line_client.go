@@ -162,7 +162,8 @@ type lineClient struct {
 	ended           bool   // no more input is read
 	endErr          error  // why input ended early; nil if it did not
 
-	pushFailure string // why push notifications fail, as last printed; "" if they do not
+	isOutagePrinted bool   // an interactive user was told of the current outage
+	pushFailure     string // why push notifications fail, as last printed; "" if they do not
 }
 
 // print writes one line.
@@ -188,7 +189,7 @@ func (p *lineClient) join(room string) {
 				p.opening = ""
 			}
 			if err != nil {
-				p.outage.Observe(client.Left{Room: room}) // a room that was never joined produces no Left event
+				p.observeOutage(client.Left{Room: room}) // a room that was never joined produces no Left event
 				p.st = p.st.Update(room, func(r *state.Room) { r.Joining = false })
 			}
 			switch {
@@ -274,7 +275,7 @@ func (p *lineClient) apply(e client.Event) {
 		chat.ReportUnreached(&p.st, e, &p.effects, p.Session, p.Say)
 		chat.ReportBlocked(&p.st, e, &p.effects, p.Session, p.Say)
 	}
-	p.outage.Observe(e)
+	p.observeOutage(e)
 	p.remindOfSignOn(before.SignOnReminder())
 	switch e := e.(type) {
 	case client.Joined:
@@ -370,10 +371,27 @@ func (p *lineClient) printOutage() {
 	if p.busy && p.st.Active == "" && !p.Script {
 		p.busy, p.lateInitialRoom, p.st = false, p.Room, p.st.Open(p.Room)
 	}
+	p.isOutagePrinted = !p.Script
 	if p.st.Foreign != "" {
 		return // the cause is a different cluster at the address, which was already reported
 	}
-	for _, line := range p.outage.Lines() {
+	lines := p.outage.LabeledLines(p.st.Label)
+	if p.Script { // Scripts may match the full room names.
+		lines = p.outage.Lines()
+	}
+	for _, line := range lines {
 		p.Say("%s, trying again", line)
+	}
+}
+
+// observeOutage updates the outage from a session event, and announces the end of an outage that was printed.
+func (p *lineClient) observeOutage(e client.Event) {
+	p.outage.Observe(e)
+	if !p.isOutagePrinted || !p.outage.IsOver() {
+		return
+	}
+	p.isOutagePrinted = false
+	if _, hasLeft := e.(client.Left); !hasLeft { // Leaving the last unavailable room restores nothing.
+		p.Say("connected again")
 	}
 }

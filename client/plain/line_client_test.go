@@ -212,9 +212,66 @@ func TestPlainDoesNotWaitForItsFirstRoom(t *testing.T) {
 		f.Away = ""
 		f.Mu.Unlock()
 		until("* also following #go")
+		until("* connected again")
 		until("#go ada: for go")
 		typed("for tea")
 		until("#tea ada: for tea")
+		end()
+	})
+}
+
+func TestPlainReportsOutageAndRecovery(t *testing.T) {
+	const direct, group = "ada+bob", "group~k3f9q2x7"
+	const waits, back = ": no shard is available, trying again\n", "* connected again\n"
+	down := func(room string) client.Event { return client.RoomLink{Room: room, State: client.LinkReconnecting} }
+	up := func(room string) client.Event { return client.RoomLink{Room: room, State: client.LinkUp} }
+	var due client.Event // The outage has lasted long enough to be printed.
+	for name, c := range map[string]struct {
+		script bool
+		events []client.Event
+		want   string
+	}{
+		"direct":      {false, []client.Event{down(direct), due, up(direct), up(direct)}, "* bob" + waits + back},
+		"group":       {false, []client.Event{down(group), due, up(group)}, "* bob, mia" + waits + back},
+		"partly back": {false, []client.Event{down(direct), down(board), due, up(board)}, "* bob, #board" + waits},
+		"short":       {false, []client.Event{down(board), up(board)}, ""},
+		"script":      {true, []client.Event{down(direct), due, up(direct)}, "* #ada+bob" + waits},
+		"left":        {false, []client.Event{down(board), due, client.Left{Room: board}, up(direct)}, "* #board" + waits},
+		"router": {
+			false, []client.Event{client.RouterLink{}, due, client.RouterLink{Up: true}},
+			"* no router is reachable, trying again\n" + back,
+		},
+	} {
+		var out strings.Builder
+		st := state.State{User: "ada"}.Join(group).WithMembers(group, []string{"ada", "bob", "mia"})
+		p := &lineClient{Options: Options{Out: &out, Script: c.script}, st: st}
+		for _, e := range c.events {
+			if e == due {
+				p.printOutage()
+			} else {
+				p.observeOutage(e)
+			}
+		}
+		if got := out.String(); got != c.want {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+	}
+}
+
+func TestPlainReportsEmptyRoomList(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := chattest.ServeInBubble(t, "go")
+		f.Override = func(c comms.Command) comms.Event {
+			if list, is := c.(comms.ListRooms); is {
+				return comms.RoomList{Tag: list.Tag}
+			}
+			return nil
+		}
+		ctx, s := f.Session(t)
+		typed, until, end := talk(t, ctx, s)
+		until("* you are in #go")
+		typed("/rooms tea")
+		until("* no public room was found")
 		end()
 	})
 }

@@ -78,6 +78,9 @@ func (p *lineClient) joinListedRoom(room string, after *comms.Position) {
 			if err == nil {
 				return
 			}
+			if refusal.Code(err) != comms.CodeJoined {
+				p.observeOutage(client.Left{Room: room}) // A room that was never joined produces no Left event.
+			}
 			p.st = p.st.Update(room, func(r *state.Room) { r.Joining = false })
 			if p.entering == room { // A command is waiting for this join.
 				p.entering, p.busy = "", false

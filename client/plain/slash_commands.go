@@ -195,6 +195,8 @@ func (p *lineClient) List(prefix string) {
 		return func() {
 			if err != nil {
 				p.Say("%s", chat.ErrorText(err))
+			} else if len(list.Rooms) == 0 && !p.Script {
+				p.Say("no public room was found; /create ROOM creates one")
 			}
 			for _, r := range list.Rooms {
 				p.Say("#%s: %s", r.Name, command.DescribeRoom(r))

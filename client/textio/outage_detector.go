@@ -48,7 +48,7 @@ func (o *Outage) Observe(e client.Event) {
 	default:
 		return
 	}
-	if !o.noRouter && len(o.unserved) == 0 {
+	if o.IsOver() {
 		o.Due = nil
 	} else if o.Due == nil {
 		o.Due = time.After(outageAfter)
@@ -68,8 +68,16 @@ func unservedReason(link client.RoomLink) string {
 	return "no shard is available"
 }
 
+// IsOver reports whether the session has a router, and a shard for each of its rooms.
+func (o *Outage) IsOver() bool { return !o.noRouter && len(o.unserved) == 0 }
+
 // Lines describes the outage, with one line per reason. If no router is reachable, it reports only that.
-func (o *Outage) Lines() (lines []string) {
+func (o *Outage) Lines() []string {
+	return o.LabeledLines(func(room string) string { return "#" + room })
+}
+
+// LabeledLines is like Lines, but names each room with label.
+func (o *Outage) LabeledLines(label func(room string) string) (lines []string) {
 	if o.expired != nil {
 		return []string{o.expired.Error()}
 	}
@@ -79,7 +87,7 @@ func (o *Outage) Lines() (lines []string) {
 	rooms := map[string][]string{}
 	for _, room := range slices.Sorted(maps.Keys(o.unserved)) {
 		reason := o.unserved[room]
-		rooms[reason] = append(rooms[reason], "#"+room)
+		rooms[reason] = append(rooms[reason], label(room))
 	}
 	for _, reason := range slices.Sorted(maps.Keys(rooms)) {
 		lines = append(lines, strings.Join(rooms[reason], ", ")+": "+reason)
