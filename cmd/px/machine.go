@@ -142,7 +142,7 @@ func describeReplication(o machine.Overview) string {
 			return !m.Store || m.State != machine.StateDown && m.State != machine.StateDamaged
 		})
 		if len(lost) > 1 {
-			text += "; " + jetstreamlog.RestoreFromSurvivor
+			text += "; check the network between the machines first; " + jetstreamlog.RestoreFromSurvivor
 		}
 		return text
 	}

@@ -111,26 +111,30 @@ func (l *Log) Inspect(ctx context.Context) (h roomlog.Health) {
 	return h
 }
 
-// lostServerRemedy returns the fix for a server that does not respond.
+// lostServerRemedy returns the fix for a server that does not respond. A stopped machine and a broken network look the
+// same from here, so the advice for a machine begins with the network.
 func (l *Log) lostServerRemedy(server string, hasMajority bool) string {
-	if l.embedded != nil && !hasMajority { // A replacement needs a majority.
-		return "start px on machine " + server
+	if l.embedded == nil {
+		return fmt.Sprintf("restart the NATS server; if it is permanently lost, add a replacement, "+
+			"then remove the old one (nats server cluster peer-remove %s)", server)
 	}
-	if l.embedded != nil {
-		return fmt.Sprintf("start px on machine %s; if that machine is permanently lost, replace it "+
-			"(px setup --join TOKEN --replaces %[1]s; without the package, px up with these flags)", server)
+	remedy := "check the network to machine " + server + ", and start px there if it has stopped"
+	if hasMajority { // A replacement needs a majority.
+		remedy += "; if that machine is permanently lost, replace it " +
+			"(px setup --join TOKEN --replaces " + server + "; without the package, px up with these flags)"
 	}
-	return fmt.Sprintf("restart the NATS server; if it is permanently lost, add a replacement, then remove the old one (nats server cluster peer-remove %s)", server)
+	return remedy
 }
 
 // noMajorityRemedy returns the fix for streams without a leader. running is the number of embedded servers that respond.
 func (l *Log) noMajorityRemedy(running int) string {
 	if l.embedded != nil && running > 1 {
-		return "an election takes about 10 s; if the fault persists, run px machine list, start px on the machines that are down, " +
-			"and check the network between them"
+		return "an election takes about 10 s; if the fault persists, check the network between the machines, " +
+			"run px machine list, and start px on those that are down"
 	}
 	if l.embedded != nil {
-		return "start px on the machines that are down, and check the network between them; " + RestoreFromSurvivor
+		return "check the network first: this machine may only be cut off from the others. " +
+			"Run px status on them, and start px where it has stopped; " + RestoreFromSurvivor
 	}
 	return "start the stopped NATS servers and check the network between them: a majority must be running"
 }

@@ -35,3 +35,23 @@ func TestAnElectionDoesNotAdviseARestore(t *testing.T) {
 		}
 	}
 }
+
+// A machine that is cut off cannot tell whether the others have stopped.
+func TestAdviceForSilentMachinesBeginsWithTheNetwork(t *testing.T) {
+	l := &Log{embedded: &Embedded{}}
+	for name, test := range map[string]struct {
+		remedy   string
+		replaces bool
+	}{
+		"one machine is silent": {l.lostServerRemedy("m2", true), true},
+		"both are silent":       {l.lostServerRemedy("m2", false), false},
+		"no leader":             {l.noMajorityRemedy(1), false},
+	} {
+		if !strings.HasPrefix(test.remedy, "check the network") {
+			t.Errorf("%s: got %q, want the network first", name, test.remedy)
+		}
+		if got := strings.Contains(test.remedy, "--replaces"); got != test.replaces {
+			t.Errorf("%s: got %q, want a replacement: %t", name, test.remedy, test.replaces)
+		}
+	}
+}
