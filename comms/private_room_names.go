@@ -99,9 +99,11 @@ func HidePrivateRooms(text string) string {
 
 // NoRoom returns the error for a room that does not exist, or whose existence the user must not learn of.
 func NoRoom(room string) *Error {
-	message := "there is no room #" + room + "; create it first"
-	if !IsPrivate(room) {
-		message += " with px create " + room
+	message := "there is no room #" + room
+	if IsPrivate(room) {
+		message += ", or you have no access to it"
+	} else {
+		message += "; create it first with px create " + room
 	}
 	return &Error{Code: CodeNoRoom, Message: message}
 }

@@ -24,7 +24,7 @@ func TestRelayDoesNotJoinOtherUsersPrivateRooms(t *testing.T) {
 		for _, c := range []*rawConn{eve, legacy} {
 			for _, room := range []string{"@ada", "ada+bob"} {
 				c.send(`{"_ct":"join_room","r":"` + room + `"}`)
-				c.expect(`"code":"no_room"`, `"m":"there is no room #`+room+`; create it first"`)
+				c.expect(`"code":"no_room"`, `"m":"there is no room #`+room+`, or you have no access to it"`)
 			}
 		}
 	})
