@@ -316,7 +316,7 @@ func (c *conn) readAs(reader comms.Person, query comms.History) (comms.HistoryPa
 		return page, &comms.Error{Code: refused.Code, Message: refused.Message, Retry: refused.Retry.Milliseconds()}
 	}
 	if err != nil {
-		return page, &comms.Error{Code: comms.CodeNotReady, Message: "the room's shard is not responding; try again", Retry: 500}
+		return page, &comms.Error{Code: comms.CodeNotReady, Message: "the room's server is not responding; try again", Retry: 500}
 	}
 	return page, nil
 }

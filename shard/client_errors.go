@@ -10,7 +10,7 @@ import (
 )
 
 // errStopping rejects a command because the shard is shutting down.
-var errStopping = &comms.Error{Code: comms.CodeShutdown, Message: "the shard is stopping; ask a router which shard to use instead", Retry: 200}
+var errStopping = &comms.Error{Code: comms.CodeShutdown, Message: "the server is stopping; try again", Retry: 200}
 
 // errPartitionEnded means that the shard no longer owns the partition.
 var errPartitionEnded = errors.New("this shard no longer owns the room's partition")
@@ -50,7 +50,7 @@ func storageError(err error, room string) error {
 	case errors.Is(err, roomlog.ErrUnknown):
 		return &comms.Error{Code: comms.CodeUnknownFate, Message: "storage did not respond; resend the message with the same ID", Retry: 200}
 	case errors.Is(err, roomlog.ErrFenced):
-		return &comms.Error{Code: comms.CodeNotReady, Message: "the room has moved; ask a router for the room's new shard", Retry: 50}
+		return &comms.Error{Code: comms.CodeNotReady, Message: "the room has moved to another server; try again", Retry: 50}
 	}
 	return &comms.Error{Code: comms.CodeStorage, Message: "storage rejected the request (px status may show why); try again", Retry: 500}
 }

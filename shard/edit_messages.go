@@ -97,22 +97,22 @@ func (p *partition) readMessages(ctx context.Context, name string, fact comms.Fa
 			continue
 		}
 		if found == nil {
-			return nil, &comms.Error{Code: comms.CodeBadRange, Message: fmt.Sprintf("#%s has no message %d", name, seq)}
+			return nil, &comms.Error{Code: comms.CodeBadRange, Message: fmt.Sprintf("%s has no message %d", room.Label(name), seq)}
 		}
 		_, isReaction := found.Reaction()
 		switch _, isSaid := found.Text(); {
 		case isReaction && cleansUp:
 		case reacts && !found.IsMessage():
-			return nil, room.NotAllowed(fmt.Sprintf("record %d of #%s is not a user's message, so it cannot have reactions", seq, name))
+			return nil, room.NotAllowed(fmt.Sprintf("#%d is not a user's message, so it cannot have reactions", seq))
 		case !isSaid:
-			return nil, room.NotAllowed(fmt.Sprintf("record %d of #%s is not a message: it cannot be changed", seq, name))
+			return nil, room.NotAllowed(fmt.Sprintf("#%d is not a message: it cannot be changed", seq))
 		case found.Kind == roomlog.KindTopic && fact.Value != "":
 			return nil, room.NotAllowed("a topic can be deleted, but not edited; set a new topic instead")
 		}
 		messages = append(messages, *found)
 	}
 	if len(messages) == 0 {
-		return nil, &comms.Error{Code: comms.CodeBadRange, Message: fmt.Sprintf("none of these messages exist in #%s; check the message numbers", name)}
+		return nil, &comms.Error{Code: comms.CodeBadRange, Message: fmt.Sprintf("none of these messages exist in %s; check the message numbers", room.Label(name))}
 	}
 	return messages, nil
 }

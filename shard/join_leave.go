@@ -15,7 +15,7 @@ var (
 	}
 	errUnconfirmed = &comms.Error{
 		Code:    comms.CodeNotReady,
-		Message: "this shard cannot confirm that it still owns the room; try again",
+		Message: "the server cannot confirm that it still serves the room; try again",
 		Retry:   200,
 	}
 )

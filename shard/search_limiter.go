@@ -12,7 +12,7 @@ import (
 const searchQueueTimeout = 2 * time.Second
 
 // errSearching rejects a search because other searches are running.
-var errSearching = &comms.Error{Code: comms.CodeNotReady, Message: "the shard is busy with other searches; try again", Retry: 100}
+var errSearching = &comms.Error{Code: comms.CodeNotReady, Message: "the server is busy with other searches; try again", Retry: 100}
 
 // searchLimiter lets one search at a time read the log. A search occupies a processor, and message handling needs the
 // others.

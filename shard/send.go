@@ -243,7 +243,7 @@ func (a *actor) checkReplyTarget(c comms.SendMessage) (refusal, err error) {
 	return nil, err
 }
 
-var errReplyTargetLost = &comms.Error{Code: comms.CodeBadRange, Message: "the server has lost the message that this one replies to"}
+var errReplyTargetLost = &comms.Error{Code: comms.CodeBadRange, Message: "the server has lost the message that this one replies to; send it as a new message"}
 
 // withThreadField appends the field that keeps a reply in its thread, if c requests it and may have it. It must be the
 // last field, where the room's search for duplicates expects it.

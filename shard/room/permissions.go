@@ -58,7 +58,7 @@ func (f *Facts) Allowed(person *Person, action Action) error {
 	role := f.roleOf(person)
 	switch {
 	case f.Closed():
-		why := "#" + comms.RoomTitle(room, person.User) + " was deleted, and its name cannot be used again"
+		why := Label(room) + " was deleted, and its name cannot be used again"
 		return &comms.Error{Code: comms.CodeNotAllowed, Message: why, Reason: comms.ReasonClosed}
 	case person.Operator, person.Router: // A router's relayed clients are checked individually.
 		return nil
@@ -66,15 +66,15 @@ func (f *Facts) Allowed(person *Person, action Action) error {
 		why := "you are banned from #" + room + f.suggestOwners("lift the ban")
 		return &comms.Error{Code: comms.CodeNotAllowed, Message: why, Reason: comms.ReasonBanned}
 	case botOwner != "" && f.role(botOwner) == comms.RoleBanned:
-		return NotAllowed("the owner of this bot is banned from #" + room)
+		return NotAllowed("the owner of this bot is banned from " + Label(room))
 	case botOwner != "" && action.posts() && f.role(botOwner) == comms.RoleMuted:
 		return NotAllowed("the owner of this bot is muted in #" + room)
 	case person.Webhook && f.bansTokenCreator(person):
-		return NotAllowed("the creator of this read token is banned from #" + room)
+		return NotAllowed("the creator of this read token is banned from " + Label(room))
 	case action.posts() && f.Archived() && role == comms.RoleOwner:
-		return NotAllowed(f.label(person.User) + " is archived; as an owner, you can unarchive it")
+		return NotAllowed(f.label() + " is archived; as an owner, you can unarchive it")
 	case action.posts() && f.Archived():
-		return NotAllowed(f.label(person.User) + " is archived" + f.suggestOwners("unarchive it"))
+		return NotAllowed(f.label() + " is archived" + f.suggestOwners("unarchive it"))
 	case action.posts() && role != comms.RoleOwner:
 		return f.allowedToPost(person, role, action)
 	}
@@ -116,7 +116,7 @@ func (f *Facts) ReadOnly(person *Person) (reason, namesAt string) {
 func (f *Facts) allowedToPost(person *Person, role string, action Action) error {
 	speaks := f.Set[comms.FactGuests]
 	age, known := comms.SpeaksFrom(speaks)
-	room := f.label(person.User)
+	room := f.label()
 	mayOnlyReact := action == actReact && f.Set[comms.FactReactions] != ""
 	switch {
 	case role == comms.RoleMuted:
@@ -128,9 +128,9 @@ func (f *Facts) allowedToPost(person *Person, role string, action Action) error 
 	case speaks == comms.SpeakMembers:
 		return NotAllowed("only owners and exempt users can post in " + room + f.suggestOwners("exempt you"))
 	case person.Key == "":
-		return NotAllowed("guests cannot post in " + room + ": register an account with /claim" + f.suggestOwners("make you a member"))
+		return NotAllowed("guests cannot post in " + room + ": register an account with /claim" + f.suggestOwners("exempt you"))
 	case known && person.Standing != nil && person.Standing.Age(person.User) < age:
-		return NotAllowed("your account is too new to post in " + room + "" + f.suggestOwners("make you a member"))
+		return NotAllowed("your account is too new to post in " + room + f.suggestOwners("exempt you"))
 	}
 	return nil
 }
@@ -186,13 +186,13 @@ func (f *Facts) allowedToSet(person *Person, fact comms.Fact, targetRegistered b
 	case !givesUp && f.GroupMembers() != nil:
 		return NotAllowed("a group's members and settings cannot be changed; start another group, or create a private room")
 	case !isOwner && !givesUp && len(f.owners()) == 0:
-		return NotAllowed("#" + room + " has no owner yet; an operator can make you the owner with px room " + room + " owner " + person.User)
+		return NotAllowed(Label(room) + " has no owner yet; an operator can make you the owner with px room " + room + " owner " + person.User)
 	case !isOwner && !givesUp:
-		return NotAllowed("only owners of #" + comms.RoomTitle(room, person.User) + " may do that" + f.suggestOwners("do it"))
+		return NotAllowed("only owners of " + Label(room) + " may do that" + f.suggestOwners("do it"))
 	case lastOwner:
 		return NotAllowed("a room's last owner cannot be removed; make another user an owner first")
 	case fact.Key == comms.FactClosed && !f.hasFullOwnership(person):
-		return NotAllowed("you cannot close #" + room + ": the operator role is not sufficient, nor is an owner role that was delegated by an operator. Use the cluster secret, or ask a room owner whose role was not delegated")
+		return NotAllowed("you cannot close " + Label(room) + ": the operator role is not sufficient, nor is an owner role that was delegated by an operator. Use the cluster secret, or ask a room owner whose role was not delegated")
 	}
 	return nil
 }

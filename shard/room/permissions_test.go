@@ -318,3 +318,17 @@ func TestConversationsHaveNoTitleOrArchive(t *testing.T) {
 		}
 	}
 }
+
+func TestErrorsHideFullRoomNames(t *testing.T) {
+	for room, want := range map[string]string{
+		"go":             "#go was deleted",
+		"board~k3f9q2x7": "#board was deleted",
+		"ada+bob":        "this conversation was deleted",
+		"group~k3f9q2x7": "this conversation was deleted",
+	} {
+		f := Facts{Room: room, Set: map[string]string{"role.ada": comms.RoleMember, comms.FactClosed: "yes"}}
+		if got := fmt.Sprint(f.AllowedToSend(&Person{User: "ada", Key: "key"})); !strings.HasPrefix(got, want) {
+			t.Errorf("%s: got %q, want the prefix %q", room, got, want)
+		}
+	}
+}

@@ -150,10 +150,10 @@ func (r *Room) checkSlowMode(rec *roomlog.Record, noWait bool, now int64) error 
 		if wait == 0 {
 			return nil
 		}
-		why := "slow mode allows one message every " + r.facts.Set[comms.FactSlow] + " s in #" + r.Name() + "; try again later"
+		why := "slow mode allows one message every " + r.facts.Set[comms.FactSlow] + " s in " + Label(r.Name()) + "; try again later"
 		return &comms.Error{Code: comms.CodeTooMany, Message: why, Retry: wait.Milliseconds() + 1}
 	}
-	return NotAllowed("slow mode allows one message every " + r.facts.Set[comms.FactSlow] + " s in #" + r.Name() + "; " + strconv.Itoa(maxHeldInSlowMode) + " of your messages are already waiting to be posted, so try again later")
+	return NotAllowed("slow mode allows one message every " + r.facts.Set[comms.FactSlow] + " s in " + Label(r.Name()) + "; " + strconv.Itoa(maxHeldInSlowMode) + " of your messages are already waiting to be posted, so try again later")
 }
 
 // isContinuation reports whether a record is a later part of a multipart message whose previous part the room has

@@ -1,7 +1,6 @@
 package room
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -66,9 +65,20 @@ func (f *Facts) Entry() comms.Room {
 	return comms.Room{Name: f.Room, Description: f.Topic, Title: f.Set[comms.FactTitle], Archived: f.Archived()}
 }
 
-// label returns the room's title or name for an error that user receives.
-func (f *Facts) label(user string) string {
-	return "#" + cmp.Or(f.Set[comms.FactTitle], comms.RoomTitle(f.Room, user))
+// Label returns a room's name for an error message. Users never see the full names of private rooms.
+func Label(room string) string {
+	if comms.RoomPeople(room) != nil || group.HasName(room) {
+		return "this conversation"
+	}
+	return "#" + comms.RoomTitle(room, "")
+}
+
+// label is like Label, but prefers the room's title.
+func (f *Facts) label() string {
+	if title := f.Set[comms.FactTitle]; title != "" {
+		return "#" + title
+	}
+	return Label(f.Room)
 }
 
 // Retention returns the room's retention period, or 0 if it keeps messages forever.

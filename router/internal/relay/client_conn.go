@@ -52,5 +52,5 @@ func errorEvent(err error, timeoutCode, room string) comms.Error {
 			Code: refused.Code, Message: refused.Message, Reason: refused.Reason, Room: room, Retry: refused.Retry.Milliseconds(),
 		}
 	}
-	return comms.Error{Code: timeoutCode, Message: "the room's shard is not responding; try again", Room: room, Retry: 200}
+	return comms.Error{Code: timeoutCode, Message: "the room's server is not responding; try again", Room: room, Retry: 200}
 }
