@@ -26,7 +26,7 @@ function unload(player) {
  */
 export function handle(event, player) {
 	if (event === 'error') {
-		showNotice(`Cannot play ${player.ariaLabel}. Try again, or download the file by its name.`)
+		showNotice(`Cannot play ${player.ariaLabel}. Try again, or select its name to download it.`)
 		return unload(player)
 	}
 	if (current && current !== player) unload(current)
@@ -41,5 +41,5 @@ export function handle(event, player) {
  * @param {HTMLVideoElement} player
  */
 function checkPicture(player) {
-	if (!player.videoWidth) showNotice(`This browser can play only the sound of ${player.ariaLabel}. Download the file by its name.`)
+	if (!player.videoWidth) showNotice(`This browser can play only the sound of ${player.ariaLabel}. Select its name to download it.`)
 }
