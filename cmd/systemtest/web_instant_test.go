@@ -2,6 +2,7 @@ package systemtest
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -62,17 +63,24 @@ func TestLongWebAnswersWithoutServer(t *testing.T) {
 	d.link.hold()
 	page.eval("$('#rows article').focus()")
 	page.click(".toolbar [data-do=react]", "👍")
+	page.click(".reactions [aria-pressed=true]", "1")
+	release()
+	await(t, "the second click to undo the first", func() bool {
+		history, _ := d.sessions["bob"].History(t.Context(), comms.History{Room: "tea", From: 1, Limit: comms.MaxPage})
+		return slices.ContainsFunc(history.Records, func(rec comms.Record) bool {
+			fact, _ := rec.Fields.Fact()
+			reaction, is := fact.Reaction()
+			return is && reaction.Back
+		})
+	})
+	page.await("!$('.reactions')")
+
+	d.link.hold()
+	page.eval("$('#rows article').focus()")
+	page.click(".toolbar [data-do=react]", "👍")
 	page.see(".reactions [aria-pressed=true]", "1")
 	release()
 	page.await("$$('.reactions > *').length === 1 && $('.reactions [title]')") // Only the server names the users.
-
-	t.Log("a second click does not repeat the first")
-	d.link.hold()
-	page.click(".reactions [aria-pressed=true]", "1")
-	page.eval("$('.reactions > *').click()")
-	release()
-	page.await("!$('.reactions [title]')")
-	page.await("$('.reactions [title][aria-pressed=true]')")
 
 	d.link.hold()
 	page.click(".reactions [aria-pressed=true]", "1")

@@ -6,7 +6,7 @@ import {state} from './state.js'
 /** How long after its confirmation a reaction's row may arrive, in milliseconds. */
 const rowDelay = 500
 
-/** @typedef {{room: string, seq: number, emoji: string, on: boolean}} Reaction */
+/** @typedef {{room: string, label: string, seq: number, emoji: string, on: boolean}} Reaction */
 /** @type {Map<string, Reaction & {requested: boolean}>} by the ID of the command */
 const pending = new Map()
 /** @type {(() => void)[]} */
@@ -34,13 +34,13 @@ export function react(seq, text) {
 	const on = !messagesOf(seq).some(message => isOn(buttonFor(message, emoji)))
 	const earlier = [...pending.values()].find(one => one.room === state.room && one.seq === seq && one.emoji === emoji)
 	if (earlier) earlier.on = on // The command toggles what is stored, so it must wait for the earlier one.
-	else request({room: state.room, seq, emoji, on})
+	else request({room: state.room, label: state.label, seq, emoji, on})
 	showReactions()
 }
 
 /** @param {Reaction} reaction */
 function request(reaction) {
-	const id = run(`/react #${reaction.seq} ${reaction.emoji}`)
+	const id = run(`/react #${reaction.seq} ${reaction.emoji}`, reaction)
 	if (id) pending.set(id, {...reaction, requested: reaction.on})
 }
 
@@ -53,7 +53,7 @@ export function settleReaction(id, failure) {
 	if (!reaction) return
 	setTimeout(() => {
 		const wasToggled = pending.delete(id) && reaction.on !== reaction.requested
-		if (wasToggled && !failure && reaction.room === state.room) request(reaction)
+		if (wasToggled && !failure) request(reaction)
 		showReactions()
 	}, failure ? 0 : rowDelay)
 }
