@@ -16,13 +16,14 @@ type eventLoop struct {
 	expiry        *time.Timer   // ends a session without a connection
 	period        time.Duration // of ticker
 	frameDue      time.Time     // zero if no frame is scheduled
+	done          chan struct{} // receives when a step has ended
 }
 
 // loop runs the event loop until the session is stopped.
 func (s *session) loop() {
 	l := &eventLoop{
 		session: s, ticker: time.NewTimer(tick), period: tick, frame: time.NewTimer(time.Hour),
-		expiry: time.AfterFunc(reattachWindow, s.stop),
+		expiry: time.AfterFunc(reattachWindow, s.stop), done: make(chan struct{}, 1),
 	}
 	defer l.expiry.Stop()
 	l.do(s.chat.Start)
@@ -51,11 +52,15 @@ func (s *session) loop() {
 	}
 }
 
-// do runs a step at the current time.
+// do runs a step on a worker, and waits for it.
 func (l *eventLoop) do(step func()) {
-	defer l.endOnPanic()
 	l.st.Now = time.Now()
-	step()
+	l.handler.workers.start(func() {
+		defer func() { l.done <- struct{}{} }()
+		defer l.endOnPanic()
+		step()
+	})
+	<-l.done
 }
 
 func (l *eventLoop) handleAction(r received) {

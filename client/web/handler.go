@@ -66,6 +66,7 @@ type Handler struct {
 	rows      rowCache[sharedRow]
 	roomRows  rowCache[roomRow]
 	userLists userLists
+	workers   workers
 	buffers   sync.Pool // of *bytes.Buffer, for encoding frames
 	profiles  people.Cache
 	pictures  pictureCache
@@ -135,6 +136,7 @@ func NewHandler(opts Options) (h *Handler, err error) {
 	mux.HandleFunc("GET /move/finish", h.withMove(h.serveMoveFinish))
 	h.routes = mux
 	h.ctx, h.stop = context.WithCancel(context.Background())
+	h.workers = workers{make(chan func()), h.ctx.Done(), &h.wg}
 	h.userLists.newest = map[string]state.Names{}
 	return h, nil
 }
