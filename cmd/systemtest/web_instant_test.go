@@ -42,6 +42,16 @@ func TestLongWebAnswersWithoutServer(t *testing.T) {
 	d.press(keyClear)
 
 	d.link.hold()
+	page.typeText("@bo")
+	page.typeText("x") // The list is out of date.
+	page.press("ArrowDown", 0)
+	seeTexts("#completions [aria-selected=true]", "@bobby")
+	page.press("Enter", 0)
+	page.await("$('#input').value === '@bobby '")
+	release()
+	d.press(keyClear)
+
+	d.link.hold()
 	page.typeText("ask @ale") // The page cannot know whether this is a complete username.
 	seeTexts("#completions [role=option]", "@alex")
 	page.press("Enter", 0)

@@ -11,10 +11,13 @@ const box = $('completions')
 /** @type {{text: string, word: string, list: string[], names?: string[]}} */
 let offer = {text: '', word: '', list: []}
 let chosen = 0
+/** The user has chosen the highlighted row with the arrow keys, and has not typed since. */
+let isPicked = false
 
 const beforeCursor = () => input.value.slice(0, input.selectionStart).slice(-200)
 
 export function hideCompletions() {
+	isPicked = false
 	offer = {text: '', word: '', list: []}
 	draw()
 }
@@ -26,7 +29,8 @@ export function hideCompletions() {
 export function showCompletions(completions, isPartial = false) {
 	if (completions.text !== beforeCursor()) return
 	// A later list for the same word leaves the rows up to the highlighted one in place.
-	const kept = completions.text === offer.text && completions.word === offer.word ? offer.list.slice(0, chosen + 1) : []
+	const isSameWord = completions.text === offer.text && completions.word === offer.word
+	const kept = isSameWord || isPicked ? offer.list.slice(0, chosen + 1) : []
 	const fresh = completions.list ?? []
 	const list = [...new Set([...kept, ...fresh])]
 	const names = list.map(text => completions.names[fresh.indexOf(text)] ?? offer.names?.[offer.list.indexOf(text)] ?? '')
@@ -71,8 +75,9 @@ function draw() {
 
 /** @param {number} index */
 function complete(index) {
-	if (offer.text !== beforeCursor()) return
-	input.setRangeText(offer.list[index], input.selectionStart - offer.word.length, input.selectionStart, 'end')
+	if (!beforeCursor().startsWith(offer.text)) return
+	const length = offer.word.length + beforeCursor().length - offer.text.length // The user may have typed on.
+	input.setRangeText(offer.list[index], input.selectionStart - length, input.selectionStart, 'end')
 	input.dispatchEvent(new Event('input'))
 }
 
@@ -84,12 +89,13 @@ export function handleCompletionKey(e) {
 	const {text, word, list} = offer
 	if (!list.length) return false
 	const isCurrent = text === beforeCursor()
-	const meant = chosen > 0 ? [list[chosen]] : list // Only the arrow keys lead past the first row.
-	const isUnfinished = chosen >= 0 && !meant.some(candidate => candidate.trim() === word)
+	const isUnfinished = chosen >= 0 && !list.some(candidate => candidate.trim() === word)
+	const accepts = e.key === 'Tab' || (e.key === 'Enter' && (isPicked || isUnfinished))
 	if (e.key === 'ArrowUp' || e.key === 'ArrowDown') {
+		isPicked = true
 		chosen = (e.key === 'ArrowUp' ? Math.max(chosen, 0) + list.length - 1 : chosen + 1) % list.length
 		draw()
-	} else if (isCurrent && !e.shiftKey && (e.key === 'Tab' || e.key === 'Enter' && isUnfinished)) {
+	} else if (accepts && !e.shiftKey && (isCurrent || isPicked)) {
 		complete(Math.max(chosen, 0))
 	} else if (e.key === 'Escape') {
 		hideCompletions()
@@ -103,6 +109,7 @@ export function handleCompletionKey(e) {
 const completable = /(^\/[\w-]*|(^|\s)([@#][\p{L}\p{M}\w-]*|@\S+( [\p{L}\p{M}'-]+){1,2}|:[\w+-]{2,}))$/u
 
 input.addEventListener('input', () => {
+	isPicked = false
 	if (!completable.test(beforeCursor())) return hideCompletions()
 	send({do: 'complete', text: beforeCursor()})
 	showKnown(beforeCursor())
