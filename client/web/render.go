@@ -216,8 +216,13 @@ func (s *session) hasMissed() bool {
 	return first > 0 && len(legible) > 0 && first < legible[0]
 }
 
-// badge returns a room's badge without the arrow, which pageState.Missed replaces.
-func badge(r *state.Room) string { return strings.TrimPrefix(r.Badge(), "↑") }
+// badge returns a room's badge. For the open room, pageState.Missed replaces the arrow.
+func (s *session) badge(r *state.Room) string {
+	if r.Name == s.st.Active {
+		return strings.TrimPrefix(r.Badge(), "↑")
+	}
+	return r.Badge()
+}
 
 // status returns the terminal's status line without the parts that the page shows in other ways.
 func (s *session) status() string {
@@ -254,7 +259,7 @@ func (s *session) roomLink(room string) roomLink { return roomLink{room, s.st.La
 func (s *session) roomItem(r *state.Room) roomItem {
 	item := roomItem{
 		Name: r.Name, Label: s.st.Label(r.Name), Title: s.st.RoomTitle(r.Name), Icon: "hash",
-		Badge: badge(r), ForUser: r.ForUser() > 0, Removed: r.LastDeletion + r.First,
+		Badge: s.badge(r), ForUser: r.ForUser() > 0, Removed: r.LastDeletion + r.First,
 	}
 	if state.IsConversation(r.Name) {
 		item.Title = comms.RoomTitle(r.Name, s.st.User)

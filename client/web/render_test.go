@@ -5,6 +5,7 @@ import (
 	"testing"
 	"unicode/utf8"
 
+	"positivity-exchange/client"
 	"positivity-exchange/client/markup"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
@@ -66,6 +67,22 @@ func TestRowKeepsTabsAndSetsTheDirectionOfLines(t *testing.T) {
 		var html strings.Builder
 		if err := templates.ExecuteTemplate(&html, "text", r.Blocks()); err != nil || !strings.Contains(html.String(), want) {
 			t.Errorf("%q is rendered as %q (%v), want %q in it", r.Text, html.String(), err, want)
+		}
+	}
+}
+
+func TestRoomListMarksMessagesThatScrolledPastUnseen(t *testing.T) {
+	s := &session{}
+	s.st = s.st.Apply(client.Joined{Room: "tea"})
+	marks, err := comms.ParseMarks("tea:60!1-37")
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.st = s.st.ReadOn("tea", marks["tea"])
+	for active, want := range map[string]string{"general": "↑", "tea": ""} {
+		s.st.Active = active
+		if got := s.roomItem(s.st.Room("tea")).Badge; got != want {
+			t.Errorf("in #%s, the badge of #tea is %q, want %q", active, got, want)
 		}
 	}
 }

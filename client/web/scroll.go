@@ -129,7 +129,7 @@ func (s *session) applyView(a action) (changed bool) {
 	}
 	after := s.st.Current()
 	mustScroll := resumed || reappeared || after.Resumes && !v.isAway || after.View != before.View
-	hasSameBadges := badge(after) == badge(before) && len(after.Items()) == len(before.Items())
+	hasSameBadges := s.badge(after) == s.badge(before) && len(after.Items()) == len(before.Items())
 	page := &s.sent.page
 	isPageCurrent := activityCount(s.st) == page.Activity && after.HoldsMarks() == page.Held && s.hasMissed() == page.Missed
 	if !mustScroll && hasSameBadges && isPageCurrent {
