@@ -41,11 +41,12 @@ func TestLongWebAnswersWithoutServer(t *testing.T) {
 	page.await("$('#input').value === '@bobby '")
 	d.press(keyClear)
 
+	page.typeText("@")
+	page.see("#completions", "Bob Stone")
 	d.link.hold()
-	page.typeText("@bo")
-	page.typeText("x") // The list is out of date.
+	page.typeText("Ston")
+	seeTexts("#completions [role=option]", "@bobby,@bob")
 	page.press("ArrowDown", 0)
-	seeTexts("#completions [aria-selected=true]", "@bobby")
 	page.press("Enter", 0)
 	page.await("$('#input').value === '@bobby '")
 	release()

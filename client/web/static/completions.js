@@ -57,6 +57,16 @@ function showKnown(text) {
 	if (matches.length) showCompletions({text, word, list: matches.slice(0, maxKnown).map(name => name + ' '), names: []}, true)
 }
 
+/** narrow removes the rows that the user has ruled out by typing on, until the server's next list arrives. */
+function narrow() {
+	const typed = beforeCursor().slice(offer.text.length - offer.word.length + 1).toLowerCase()
+	const rows = offer.list.map((text, i) => [text, offer.names?.[i] ?? ''])
+		.filter(row => row.join(' ').toLowerCase().includes(typed))
+	offer = {...offer, list: rows.map(row => row[0]), names: rows.map(row => row[1])}
+	chosen = -1
+	draw()
+}
+
 function draw() {
 	box.hidden = !offer.list.length
 	box.replaceChildren(...offer.list.map((text, i) => {
@@ -112,6 +122,7 @@ input.addEventListener('input', () => {
 	isPicked = false
 	if (!completable.test(beforeCursor())) return hideCompletions()
 	send({do: 'complete', text: beforeCursor()})
+	narrow()
 	showKnown(beforeCursor())
 })
 input.addEventListener('blur', hideCompletions)
