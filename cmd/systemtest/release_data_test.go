@@ -34,6 +34,7 @@ func TestLongDataOfEveryReleaseOpens(t *testing.T) {
 		"0.4.0": {checkFilesPinsAndBrowser, checkThreeMachines},
 		"0.5.0": {checkPrivateServer, checkPrivateServerOnThreeMachines},
 		"0.6.0": {checkTitlesBotAndUnread},
+		"0.7.0": {checkLaterCommentsAndUnsentLines},
 	}
 	for _, r := range released.All()[1:] {
 		if checks[r.Number] == nil {
@@ -321,14 +322,27 @@ func (d *releaseData) expectPrivateServer(data string) {
 	d.expect("device list --data "+data+" noor", "web-linux", "passkey-linux")
 }
 
-// checkTitlesBotAndUnread reaches the server through its URL, as the release's users did.
-func checkTitlesBotAndUnread(d *releaseData) {
-	term := newTerminal(d)
+// upWithGateway is like up for a release whose users reached the server through its URL, which it returns.
+func (d *releaseData) upWithGateway(oldPort string) (url string) {
 	gateway := freeAddr(d)
-	url := "http://" + gateway
-	d.moveClient("23487", gateway)
+	d.moveClient(oldPort, gateway)
 	d.serve("up --no-client --data data --http= --gossip 127.0.0.1:0 --listen " + d.router + " --web " + gateway)
 	d.awaitPort(d.router)
+	return "http://" + gateway
+}
+
+// useGateway makes further commands connect to url.
+func (d *releaseData) useGateway(url string) {
+	d.router = url
+	await(d.T, "the gateway", func() bool {
+		_, _, code := runCommand(d.command("home", "rooms --user ada"))
+		return code == 0
+	})
+}
+
+func checkTitlesBotAndUnread(d *releaseData) {
+	term := newTerminal(d)
+	url := d.upWithGateway("23487")
 	d.expect("room --data data --json launch", `"title":"Produktstart 発売"`)
 	d.expect("room --data data --json old-plans", `"archived":true`)
 	d.expect("room --data data --json news", `"reactions":true`)
@@ -336,11 +350,7 @@ func checkTitlesBotAndUnread(d *releaseData) {
 	d.expect("import --data second --files files export.jsonl",
 		"b2fc4d58e547b59a31b8e303174afc8f49d86049cda979121c2d5ade1b236f1f")
 
-	d.router = url
-	await(d.T, "the gateway", func() bool {
-		_, _, code := runCommand(d.command("home", "rooms --user ada"))
-		return code == 0
-	})
+	d.useGateway(url)
 	d.expect("tail --user ada --no-follow --room old-plans", "kept in an archive")
 	d.expectRejection("home", "send --user ada --room old-plans late", "archived")
 	d.expect("tail --user ada --no-follow --json --room launch", "teal, only in the thread", `"answers":3`)
@@ -379,4 +389,27 @@ func (d *releaseData) firstQuestion(url, token string) string {
 		}
 	}
 	return ""
+}
+
+func checkLaterCommentsAndUnsentLines(d *releaseData) {
+	term := newTerminal(d)
+	url := d.upWithGateway("23489")
+	d.expect("user export --data data ada", `"later.general.1":"1798619722905:1811840400000`, "a note to myself")
+	d.expect("import --data second --files backup/files backup/rooms-Wed.jsonl",
+		"28691f857841a3e39e617cd6bb6743c6ddefaa8512302a0e7c215e21f676d0b3")
+
+	d.useGateway(url)
+	d.expect("tail --user ada --no-follow --json --room general", "both drafts", `"files":[3,4]`)
+	d.expect("get --user ada general 4", "two")
+	post, token := strings.TrimSpace(d.kept("post-id")), strings.TrimSpace(d.kept("token"))
+	_, body := request(d.T, "GET", url+"/api/v4/posts/"+post, token, "")
+	d.contains("the bot's post", body, "from the bot", post)
+
+	term.env = d.environment("home")
+	ada := term.client("ada", 160, 35, "--user", "ada", "--room", "tea")
+	ada.seeText("text that was not sent")
+	ada.seeText("1 here")
+	ada.line("/later list")
+	ada.seeText("renew the lease")
+	ada.seeText("read the contract")
 }
