@@ -37,3 +37,24 @@ func TestCrashAbortsWithoutCoreDump(t *testing.T) {
 	}
 	awaitLog(t, shard, "goroutine 1 ")
 }
+
+// TestCoreLimitIsOneByteIfAllowed checks the only limit at which Linux does not pipe a crash to a program.
+func TestCoreLimitIsOneByteIfAllowed(t *testing.T) {
+	testlevel.System(t)
+	t.Parallel()
+	// In a user namespace, root cannot raise the hard limit either.
+	if exec.Command("unshare", "--user", "bash", "-c", "ulimit -c 8").Run() != nil {
+		t.Skip("this test requires user namespaces, and a hard limit for core dumps above 0")
+	}
+	for hard, want := range map[string]string{"8": "1 1", "0": "0 0"} {
+		const script = `ulimit -c "$1"; exec "$0" shard --name s1 --data "$2" --gossip 127.0.0.1:0`
+		cmd := exec.Command("unshare", "--user", "bash", "-c", script, pxBinary(), hard, t.TempDir())
+		if _, err := launch(t, cmd); err != nil {
+			t.Fatal(err)
+		}
+		limits, err := os.ReadFile(fmt.Sprintf("/proc/%d/limits", cmd.Process.Pid))
+		if !strings.Contains(words(string(limits)), "Max core file size "+want) {
+			t.Errorf("with the hard limit %s, got %s (%v), want the core limits %s", hard, limits, err, want)
+		}
+	}
+}

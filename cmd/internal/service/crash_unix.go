@@ -4,6 +4,7 @@ package service
 
 import (
 	"os"
+	"runtime"
 	"runtime/debug"
 	"syscall"
 )
@@ -14,10 +15,16 @@ import (
 //
 // PR_SET_DUMPABLE is no alternative: it hides files in /proc that a shard reads before it kills a frozen shard.
 func AbortOnCrash() error {
-	if err := syscall.Setrlimit(syscall.RLIMIT_CORE, &syscall.Rlimit{}); err != nil {
+	// Linux pipes a crash to a program such as systemd-coredump, which logs the environment, unless the limit is
+	// exactly one byte. That is too small for a file too.
+	err := syscall.Setrlimit(syscall.RLIMIT_CORE, &syscall.Rlimit{Cur: 1, Max: 1})
+	if err != nil || runtime.GOOS != "linux" { // The hard limit may be 0.
+		err = syscall.Setrlimit(syscall.RLIMIT_CORE, &syscall.Rlimit{})
+	}
+	if err != nil {
 		return os.NewSyscallError("setrlimit", err)
 	}
-	// Linux ignores the limit if it pipes core dumps to a program. This filter omits all memory from such a dump.
+	// This filter omits all memory from a dump that is made nevertheless.
 	if filter, err := os.OpenFile("/proc/self/coredump_filter", os.O_WRONLY, 0); err == nil {
 		filter.WriteString("0") //nolint:errcheck // the limit still applies
 		filter.Close()
