@@ -265,32 +265,6 @@ func TestGoldenScreens(t *testing.T) {
 	}
 }
 
-// TestNothingCrashesInTinyWindows draws every state at each small width and height. The long test draws it at
-// each pair of them.
-func TestNothingCrashesInTinyWindows(t *testing.T) {
-	testlevel.Sequential(t)
-	testNothingCrashesInTinyWindows(t, 4)
-}
-
-func TestLongNothingCrashesInTinyWindows(t *testing.T) {
-	testlevel.Long(t)
-	testNothingCrashesInTinyWindows(t, 1)
-}
-
-func testNothingCrashesInTinyWindows(t *testing.T, step int) {
-	t.Parallel()
-	for _, st := range states() {
-		a, s := newTestApp(t, 1, 1, st)
-		for w := 1; w < 24; w++ {
-			for h := 1 + (w-1)%step; h < 12; h += step {
-				s.SetSize(w, h)
-				a.draw()
-			}
-		}
-		s.Fini()
-	}
-}
-
 func TestCleanRemovesControlCharacters(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		for _, r := range markup.Clean(rapid.String().Draw(t, "text")) {

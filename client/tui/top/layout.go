@@ -72,7 +72,7 @@ func headingOf(s section, hidden, width int) (heading line) {
 	for _, part := range append(slices.Clone(titles), blanks(width-titles.width()-more.width()), more) {
 		heading = append(heading, span{part.text, part.style.Underline(true)})
 	}
-	return heading
+	return heading.cut(width)
 }
 
 // reversed returns a line in reverse video, padded to width, for the selected row.

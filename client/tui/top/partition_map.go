@@ -26,7 +26,7 @@ func (s *shard) style() tcell.Style {
 // dimmed.
 func (p *model) partitionMap(onlyShard string, width int) section {
 	s := section{heading: line{bold("RING"), dim("  " + p.word(ringLegend))}, priority: true}
-	rows := max(1, (len(p.owners)+width-1)/width)
+	rows := max(1, (len(p.owners)+width-1)/max(1, width))
 	if rows > maxRingRows {
 		return s
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/gdamore/tcell/v2"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/resources/testlevel"
 )
 
 var update = flag.Bool("update", false, "write the screens in testdata anew")
@@ -113,5 +114,32 @@ func TestThePageShowsTheScreen(t *testing.T) {
 	}
 	if page, err := os.ReadFile("../../../resources/docs/monitoring.md"); err != nil || !strings.Contains(string(page), screen) {
 		t.Errorf("%v; resources/docs/monitoring.md should have\n%s", err, screen)
+	}
+}
+
+func TestEveryScreenDrawsAtEverySize(t *testing.T) {
+	testlevel.Sequential(t)
+	screens := []string{"", "Tab Down", "/gen", "/general Enter", "/s4 Enter", "/s4 Enter d", "/s3 Enter", "@bob Enter Down", "?"}
+	screen := tcell.NewSimulationScreen("")
+	if err := screen.Init(); err != nil {
+		t.Fatal(err)
+	}
+	defer screen.Fini()
+	for _, keys := range screens {
+		v, s := badDay(80, 24)
+		press(v, keys)
+		s.show(v)
+		for _, v.outage = range []error{nil, errors.New("no router responds")} {
+			for _, v.width = range []int{0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 40, 200} {
+				for _, v.height = range []int{0, 1, 2, 3, 4, 5, 6, 7, 8, 24} {
+					lines := v.lines()
+					screen.SetSize(v.width, v.height)
+					draw(screen, lines)
+					if slices.ContainsFunc(lines, func(l line) bool { return l.width() > max(1, v.width) }) {
+						t.Fatalf("%q at %d by %d has a line that is too wide: %q", keys, v.width, v.height, lines)
+					}
+				}
+			}
+		}
 	}
 }

@@ -83,21 +83,30 @@ func (c *Canvas) Set(x, y, width int, cluster string, style tcell.Style) {
 	}
 }
 
+// span returns those of width cells from (x, y) that are on the screen.
+func (c *Canvas) span(x, y, width int) []frameCell {
+	from, to := max(x, 0), min(x+width, c.Width)
+	if y < 0 || y >= c.Height || from >= to {
+		return nil
+	}
+	return c.cells[y*c.Width:][from:to]
+}
+
 // Paint sets the style of width cells.
 func (c *Canvas) Paint(x, y, width int, style tcell.Style) {
-	for i := range min(width, c.Width-x) {
-		c.cells[y*c.Width+x+i].style = c.styleIndex(style)
+	cells := c.span(x, y, width)
+	for i := range cells {
+		cells[i].style = c.styleIndex(style)
 	}
 }
 
 // Reverse toggles reverse video on width cells.
 func (c *Canvas) Reverse(x, y, width int) {
-	for i := range width {
-		if at := y*c.Width + x + i; x+i < c.Width && at < len(c.cells) {
-			style := c.styles[c.cells[at].style]
-			_, _, attrs := style.Decompose()
-			c.cells[at].style = c.styleIndex(style.Reverse(attrs&tcell.AttrReverse == 0))
-		}
+	cells := c.span(x, y, width)
+	for i := range cells {
+		style := c.styles[cells[i].style]
+		_, _, attrs := style.Decompose()
+		cells[i].style = c.styleIndex(style.Reverse(attrs&tcell.AttrReverse == 0))
 	}
 }
 
