@@ -3,11 +3,12 @@ package testwait
 
 import (
 	"context"
+	"strings"
 	"testing"
 	"time"
 )
 
-// Until polls until done returns true. A busy machine cannot fail it, because it waits for as long as Context allows.
+// Until polls until done returns true. It waits for as long as Context allows.
 // It backs off, because some conditions start processes or query a whole cluster.
 func Until(t testing.TB, what string, done func() bool) {
 	t.Helper()
@@ -34,8 +35,12 @@ func Within(t testing.TB, what string, limit time.Duration, done func() bool) ti
 	return time.Since(start)
 }
 
-// Context returns a context for operations that are quick, but can take arbitrarily long on a busy machine. It expires
-// shortly before the test binary's timeout, so that the test can report what it was waiting for.
+// maxWait is what one failed wait can cost. It exceeds the delays of a busy machine.
+const maxWait = 3 * time.Minute
+
+// Context returns a context for operations that are quick, but can take long on a busy machine. It expires after
+// maxWait, except in soak tests, and in any case early enough before the test binary's timeout for the test to report
+// what it was waiting for.
 func Context(t testing.TB) context.Context {
 	test, ok := t.(interface{ Deadline() (time.Time, bool) })
 	if !ok { // a benchmark
@@ -45,7 +50,11 @@ func Context(t testing.TB) context.Context {
 	if !limited {
 		return t.Context()
 	}
-	ctx, cancel := context.WithDeadline(t.Context(), end.Add(-time.Until(end)/10))
+	limit := time.Until(end) / 10 * 9
+	if !strings.HasPrefix(t.Name(), "TestSoak") {
+		limit = min(limit, maxWait)
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), limit)
 	t.Cleanup(cancel)
 	return ctx
 }
