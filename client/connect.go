@@ -23,16 +23,18 @@ func Connect(ctx context.Context, opts Options) (*Session, error) {
 	if err := opts.check(); err != nil {
 		return nil, err
 	}
-	s := newSession(opts.withDefaults())
+	s := newSession(ctx, opts.withDefaults())
 	s.loadRouterCache()
 	s.routers.search = newClusterSearch(ctx)
-	s.wg.Go(s.loop)
+	s.start(s.loop)
 	select {
 	case err := <-s.login.outcome:
 		if err == nil {
 			return s, nil
 		}
 		return nil, errors.Join(err, s.Close())
+	case <-s.ctx.Done():
+		return nil, errors.Join(ErrClosed, s.Close())
 	case <-ctx.Done():
 		var unreachable *UnreachableError
 		s.inspect(func() { unreachable = s.unreachable() })

@@ -5,6 +5,7 @@ import (
 	"sync"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/resources/contain"
 )
 
 const (
@@ -39,7 +40,9 @@ func (w *writer) send(command comms.Command, who comms.Person, tag string) {
 	if w.finished {
 		return
 	}
-	w.queue = comms.AppendCommandFor(w.queue, command, who, tag)
+	queue := comms.AppendCommandFor(w.queue, command, who, tag)
+	contain.Inject("sdk-loop", queue[len(w.queue):])
+	w.queue = queue
 	if len(w.queue) > maxUnwritten {
 		w.abort()
 	}
@@ -86,11 +89,16 @@ func (w *writer) run() {
 		if len(w.queue) == 0 && cap(w.queue) > writeBytes {
 			w.queue = nil // Release a large buffer.
 		}
-		w.mu.Unlock()
-		err := w.conn.WriteLines(piece)
-		w.mu.Lock()
-		if err != nil {
+		if w.writeUnlocked(piece) != nil {
 			w.abort()
 		}
 	}
+}
+
+// writeUnlocked releases mu during a write.
+func (w *writer) writeUnlocked(lines []byte) error {
+	w.mu.Unlock()
+	defer w.mu.Lock()
+	contain.Inject("sdk-writer", lines)
+	return w.conn.WriteLines(lines)
 }

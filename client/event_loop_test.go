@@ -1,6 +1,7 @@
 package client
 
 import (
+	"context"
 	"fmt"
 	"maps"
 	"slices"
@@ -10,7 +11,7 @@ import (
 
 // sessionWithIdleRooms returns a session that has joined the given number of idle rooms.
 func sessionWithIdleRooms(rooms int) *Session {
-	s := newSession(Options{Routers: []string{"r"}}.withDefaults())
+	s := newSession(context.Background(), Options{Routers: []string{"r"}}.withDefaults())
 	for i := range rooms {
 		name := fmt.Sprintf("r%d", i)
 		s.rooms[name] = &room{session: s, name: name, state: stateUp, watch: failoverWatch{addr: "shard"}}

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/resources/contain"
 )
 
 // Upload describes a file for [Session.Upload].
@@ -109,6 +110,7 @@ func (t *transferConn) upload(u Upload, size int64) error {
 	t.onEvent = progressed
 	var reader sync.WaitGroup
 	reader.Go(func() {
+		defer contain.Recover(func() { end(permanentError{contain.ErrPanic}) })
 		_, err := await[comms.Done](t)
 		end(err)
 	})

@@ -38,7 +38,7 @@ func (s *Session) saveRouterCache() {
 	}
 	previous, written := cache.written, make(chan struct{})
 	cache.File, cache.written = now, written
-	s.wg.Go(func() {
+	s.start(func() {
 		defer close(written)
 		if previous != nil {
 			<-previous

@@ -17,9 +17,10 @@ type Relay struct{ session *Session }
 
 // NewRelay starts a Relay.
 func NewRelay(opts RelayOptions) *Relay {
-	s := newSession(Options{Routers: []string{opts.Router}, FixedRouters: true, Dial: opts.Dial, Logger: opts.Logger}.withDefaults())
+	settings := Options{Routers: []string{opts.Router}, FixedRouters: true, Dial: opts.Dial, Logger: opts.Logger}
+	s := newSession(context.Background(), settings.withDefaults()) // Users share it, so a panic ends the process.
 	s.relay = &relayState{RelayOptions: opts}
-	s.wg.Go(s.loop)
+	s.start(s.loop)
 	return &Relay{s}
 }
 

@@ -8,8 +8,13 @@ import (
 // runOnLoop runs f on the event loop and returns its error.
 func (s *Session) runOnLoop(ctx context.Context, f func() error) error {
 	done := make(chan error, 1)
+	call := func() {
+		err := ErrClosed // if f panics
+		defer func() { done <- err }()
+		err = f()
+	}
 	select {
-	case s.calls <- func() { done <- f() }:
+	case s.calls <- call:
 		return <-done
 	case <-ctx.Done():
 		return ctx.Err()

@@ -10,6 +10,7 @@ import (
 
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/tlsconn"
+	"positivity-exchange/resources/contain"
 )
 
 // link is one connection, to a router or a shard. Only the loop uses it.
@@ -73,7 +74,7 @@ func (l *link) overdue(since, now time.Time) bool {
 func (l *link) open(hello comms.Hello, handle func(comms.Event), lost func(error)) {
 	ctx, end := context.WithCancel(l.session.ctx)
 	l.cancel, l.readerDone = end, make(chan struct{})
-	l.session.wg.Go(func() {
+	l.session.start(func() {
 		defer close(l.readerDone)
 		defer end()
 		err := l.read(ctx, hello, handle)
@@ -105,7 +106,7 @@ func (l *link) read(ctx context.Context, hello comms.Hello, handle func(comms.Ev
 		return err
 	}
 	writer := newWriter(conn)
-	s.wg.Go(writer.run)
+	s.start(writer.run)
 	defer writer.finish()
 	remote, _ := nc.RemoteAddr().(*net.TCPAddr) // nil yields the zero AddrPort
 	s.runFromReader(func() {
@@ -116,6 +117,7 @@ func (l *link) read(ctx context.Context, hello comms.Hello, handle func(comms.Ev
 		if err != nil {
 			return err
 		}
+		contain.Inject("sdk-reader", line)
 		switch e := e.(type) {
 		case comms.PingEvent:
 			writer.send(comms.Pong(e), comms.Person{}, "")

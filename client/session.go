@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/resources/contain"
 )
 
 // Session is one user's connection to a cluster, across all its routers and shards. Create it with [Connect]. Its
@@ -62,8 +63,9 @@ func (s *Session) joinedRoom(name string) *room {
 	return r
 }
 
-// newSession returns a session whose event loop has not been started.
-func newSession(opts Options) *Session {
+// newSession returns a session whose event loop has not been started. It outlives ctx, which only decides whether
+// its panics are contained.
+func newSession(ctx context.Context, opts Options) *Session {
 	s := &Session{
 		opts:     opts,
 		calls:    make(chan func()),
@@ -78,8 +80,16 @@ func newSession(opts Options) *Session {
 		rooms:    map[string]*room{},
 		dirty:    dirtyRooms{rooms: map[string]bool{}},
 	}
-	s.ctx, s.cancel = context.WithCancel(context.Background())
+	s.ctx, s.cancel = contain.Detach(ctx)
 	return s
+}
+
+// start runs work in a goroutine of the session.
+func (s *Session) start(work func()) {
+	s.wg.Go(func() {
+		defer contain.Guard(s.ctx)
+		work()
+	})
 }
 
 // Events returns the channel of the session's events, which are ordered within each room. The application must read

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"sync"
 	"unicode/utf8"
+
+	"positivity-exchange/resources/contain"
 )
 
 // DecodeCommand decodes and validates one line, with or without its line ending. It ignores unknown fields. The error
@@ -33,7 +35,9 @@ func DecodeRequest(line []byte) (c Command, tag string, err error) {
 }
 
 // decodeCommand builds and validates a command from the members of a JSON object.
-func decodeCommand(members []jsonMember) (Command, error) {
+func decodeCommand(members []jsonMember) (_ Command, err error) {
+	// Clients do not retry after CodeBadField.
+	defer contain.Recover(func() { err = withRequestInfo(errorf(CodeBadField, "%v", contain.ErrPanic), members) })
 	name, err := typeName(members, "_ct")
 	if err != nil {
 		return nil, err
@@ -47,6 +51,9 @@ func decodeCommand(members []jsonMember) (Command, error) {
 		return nil, withRequestInfo(err, members)
 	}
 	c := v.Interface().(Command)
+	if m, isMessage := c.(SendMessage); isMessage {
+		contain.Inject("command", m.Content)
+	}
 	if err := CheckCommand(c); err != nil {
 		return nil, withRequestInfo(err, members)
 	}
@@ -64,7 +71,8 @@ func DecodeEvent(line []byte) (Event, error) {
 }
 
 // DecodeAnyEvent is like DecodeEvent, but returns an UnknownEvent for an unknown type.
-func DecodeAnyEvent(line []byte) (Event, error) {
+func DecodeAnyEvent(line []byte) (_ Event, err error) {
+	defer contain.Recover(func() { err = errorf(CodeInternal, "%v", contain.ErrPanic) })
 	var scratch [16]jsonMember
 	members, err := parseLineMembers(line, scratch[:0])
 	if err != nil {

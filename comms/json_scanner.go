@@ -1,8 +1,13 @@
 package comms
 
 import (
+	"encoding/json"
 	"errors"
+	"maps"
+	"slices"
 	"unicode/utf8"
+
+	"positivity-exchange/resources/contain"
 )
 
 // maxDepth limits the nesting of JSON values. The protocol's own types need 5 levels.
@@ -22,7 +27,9 @@ type jsonMember struct {
 
 // scanObject splits one object into its members. Nothing but white space may
 // follow it.
-func scanObject(b []byte, members []jsonMember) ([]jsonMember, error) {
+func scanObject(b []byte, members []jsonMember) (found []jsonMember, err error) {
+	defer contain.Recover(func() { found, err = scanObjectSlowly(b) })
+	contain.Inject("json", b)
 	i := skipSpace(b, 0)
 	end, members, err := scanMembers(b, i, members)
 	if err != nil {
@@ -30,6 +37,20 @@ func scanObject(b []byte, members []jsonMember) ([]jsonMember, error) {
 	}
 	if skipSpace(b, end) != len(b) {
 		return nil, errSyntax
+	}
+	return members, nil
+}
+
+// scanObjectSlowly replaces scanObject after a panic. An error would be unsafe there: a stored ban would not count,
+// and a message's file would be deleted as unused.
+func scanObjectSlowly(b []byte) (members []jsonMember, err error) {
+	var values map[string]json.RawMessage
+	if json.Unmarshal(b, &values) != nil {
+		return nil, errSyntax
+	}
+	for _, key := range slices.Sorted(maps.Keys(values)) {
+		quoted := appendString(nil, key)
+		members = append(members, jsonMember{key: quoted[1 : len(quoted)-1], value: values[key]})
 	}
 	return members, nil
 }

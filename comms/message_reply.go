@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+
+	"positivity-exchange/resources/contain"
 )
 
 // A message can reply to another message. The content of a reply begins with the author and sequence number of the
@@ -33,6 +35,7 @@ func (r Record) Answer() (to Answer, text string, ok bool) {
 	if !r.Fields.mayHave(fieldAnswers) {
 		return to, r.Content, false
 	}
+	defer contain.Recover(func() { text = r.Content })
 	members, err := scanObject([]byte("{"+r.Fields+"}"), nil)
 	if err != nil {
 		return to, r.Content, false

@@ -4,6 +4,8 @@ import (
 	"math/bits"
 	"strconv"
 	"unicode/utf8"
+
+	"positivity-exchange/resources/contain"
 )
 
 // SendView is a zero-copy view of an encoded SendMessage, validated in the same way. Its slices are valid only as
@@ -18,6 +20,8 @@ type SendView struct {
 // ViewSend is the allocation-free fast path for decoding a SendMessage. It returns false if the line is another
 // command, is invalid, contains escapes or unknown fields, or has no ID. The caller must then use DecodeCommand.
 func ViewSend(line []byte) (v SendView, ok bool) {
+	defer contain.Recover(nil)
+	contain.Inject("command", line)
 	var scratch [8]jsonMember
 	members, err := scanObject(line, scratch[:0])
 	if err != nil || len(members) > len(scratch) || !utf8.Valid(line) {

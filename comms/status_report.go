@@ -42,6 +42,8 @@ type MemberStatus struct {
 	Unindexed   int   `json:"unindexed,omitempty"`    // partitions in use whose search index is still being built
 	IndexMemory int64 `json:"index_memory,omitempty"` // bytes of memory that the search index uses
 	IndexFull   bool  `json:"index_full,omitempty"`   // the index has reached its memory limit, so searches scan some rooms
+
+	Panics uint64 `json:"panics,omitempty"` // panics that the node's process has contained since startup
 }
 
 // StatusReport is the response to Status.

@@ -29,6 +29,8 @@ var metrics = []struct {
 	{"px_refused_total", "counter", "Messages and topic changes rejected because of storage errors.", true, func(m *comms.MemberStatus) any { return m.Refused }},
 	{"px_slowed_total", "counter", "Messages and topic changes delayed by a rate limit.", true, func(m *comms.MemberStatus) any { return m.Slowed }},
 	{"px_turned_away_total", "counter", "Connections rejected or closed because of connection limits.", false, func(m *comms.MemberStatus) any { return m.TurnedAway }},
+	{"px_contained_panics_total", "counter", "Sessions and calls in the node's process that failed because of a bug in px (a panic). " +
+		"Separate web and SSH gateways serve this metric too.", false, func(m *comms.MemberStatus) any { return m.Panics }},
 	{"px_push_accepted_total", "counter", "Push notifications that ntfy servers and browsers' push services have accepted from the shard.", true, func(m *comms.MemberStatus) any { return m.PushAccepted }},
 	{"px_push_failed_total", "counter", "Failed attempts to post a push notification. Expired subscriptions are not counted.", true, func(m *comms.MemberStatus) any { return m.PushFailed }},
 	{"px_partitions_unindexed", "gauge", "Number of partitions whose search index the shard is still building. Searches of their rooms are slower.", true, func(m *comms.MemberStatus) any { return m.Unindexed }},

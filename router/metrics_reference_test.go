@@ -56,8 +56,8 @@ func metricsReference(t *testing.T) string {
 }
 
 const metricsNotes = "\n" +
-	"- `px_sessions`, `px_turned_away_total`, `px_memory_bytes`, `px_certificate_days` and `px_build_info` are reported for every\n" +
-	"  shard and for the router that Prometheus scrapes, but not for other routers.\n" +
+	"- `px_sessions`, `px_turned_away_total`, `px_memory_bytes`, `px_certificate_days`, `px_contained_panics_total` and\n" +
+	"  `px_build_info` are reported for every shard and for the router that Prometheus scrapes, but not for other routers.\n" +
 	"- `px_disk_free_bytes` and `px_disk_size_bytes` do not apply to external NATS servers, and `px_missing_replicas` does not apply\n" +
 	"  to SQLite.\n" +
 	"- `px_certificate_days` covers every certificate in a node's chain.\n" +

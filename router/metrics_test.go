@@ -73,6 +73,10 @@ px_slowed_total{name="s\"1\\",role="shard",boot="b"} 6
 # TYPE px_turned_away_total counter
 px_turned_away_total{name="r1",role="router",boot="a"} 0
 px_turned_away_total{name="s\"1\\",role="shard",boot="b"} 8
+# HELP px_contained_panics_total Sessions and calls in the node's process that failed because of a bug in px (a panic). Separate web and SSH gateways serve this metric too.
+# TYPE px_contained_panics_total counter
+px_contained_panics_total{name="r1",role="router",boot="a"} 0
+px_contained_panics_total{name="s\"1\\",role="shard",boot="b"} 0
 # HELP px_push_accepted_total Push notifications that ntfy servers and browsers' push services have accepted from the shard.
 # TYPE px_push_accepted_total counter
 px_push_accepted_total{name="s\"1\\",role="shard",boot="b"} 0

@@ -5,6 +5,7 @@ import (
 
 	"positivity-exchange/comms"
 	"positivity-exchange/membership"
+	"positivity-exchange/resources/contain"
 	"positivity-exchange/shard/ownership"
 	"positivity-exchange/shard/roomlog"
 )
@@ -45,6 +46,8 @@ func storageError(err error, room string) error {
 	switch {
 	case errors.Is(err, roomlog.ErrNoRoom):
 		return comms.NoRoom(room)
+	case errors.Is(err, contain.ErrPanic):
+		return &comms.Error{Code: comms.CodeBadField, Message: err.Error()} // A retry would fail too.
 	case errors.Is(err, roomlog.ErrRoomExists):
 		return &comms.Error{Code: comms.CodeRoomExists, Message: "the room #" + room + " already exists; join it"}
 	case errors.Is(err, roomlog.ErrUnknown):

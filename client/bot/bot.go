@@ -15,6 +15,7 @@ import (
 	"positivity-exchange/client"
 	"positivity-exchange/client/refusal"
 	"positivity-exchange/comms"
+	"positivity-exchange/resources/contain"
 )
 
 // tokenPrefix makes a leaked token recognizable. The bot's name, an underscore and a secret follow.
@@ -95,6 +96,7 @@ func New(ctx context.Context, logIn LogIn) (*Bot, error) {
 	ended, end := context.WithCancelCause(context.Background())
 	b := &Bot{Session: s, logIn: logIn, ended: ended}
 	b.drained.Go(func() {
+		defer contain.Guard(ctx)
 		defer end(client.ErrClosed)
 		for event := range s.Events() {
 			if err := loginError(event); err != nil {

@@ -118,7 +118,10 @@ func (in *inbox) run(ctx, loggedIn context.Context) error {
 			if events := in.stream.Events(); in.isIncomplete && len(events) < cap(events) { // A join would buffer more.
 				err = in.sync(ctx)
 			}
-		case event := <-in.stream.Events():
+		case event, isOpen := <-in.stream.Events():
+			if !isOpen {
+				return client.ErrClosed
+			}
 			err = in.apply(ctx, event)
 		}
 	}

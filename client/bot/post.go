@@ -126,11 +126,7 @@ func (b *Bot) prepareRoom(ctx context.Context, room string) error {
 	if comms.IsPersonal(room) {
 		return client.ErrNoRoom
 	}
-	stored, _ := b.joining.LoadOrStore(room, new(sync.Mutex))
-	joining := stored.(*sync.Mutex)
-	joining.Lock()
-	err := b.Join(ctx, room, nil)
-	joining.Unlock()
+	err := b.joinInTurn(ctx, room)
 	if err != nil && refusal.Code(err) != comms.CodeJoined {
 		return err
 	}
@@ -141,6 +137,15 @@ func (b *Bot) prepareRoom(ctx context.Context, room string) error {
 		b.listed.Store(room, true)
 	}
 	return err
+}
+
+// joinInTurn joins a room after the bot's other attempts to join it have returned.
+func (b *Bot) joinInTurn(ctx context.Context, room string) error {
+	stored, _ := b.joining.LoadOrStore(room, new(sync.Mutex))
+	joining := stored.(*sync.Mutex)
+	joining.Lock()
+	defer joining.Unlock()
+	return b.Join(ctx, room, nil)
 }
 
 // recordID returns the ID of the record for a Draft.ID, and the number after which an earlier attempt may be stored.

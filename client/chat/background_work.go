@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"positivity-exchange/client/command"
+	"positivity-exchange/resources/contain"
 )
 
 const (
@@ -27,15 +28,12 @@ type Effects struct {
 	Ctx        context.Context // cancelling it stops all background work
 	Results    chan func()     // callbacks for the event loop; unbuffered, since a login result left in a buffer would leak its session
 	MinTimeout time.Duration   // lower bound for request timeouts; 0: use the defaults
-	Recover    func()          // deferred in each goroutine, so that it can call recover; nil: a panic ends the process
 }
 
 // Go runs work in a new goroutine, for which Wait waits.
 func (e *Effects) Go(work func()) {
 	e.WaitGroup.Go(func() {
-		if e.Recover != nil {
-			defer e.Recover()
-		}
+		defer contain.Guard(e.Ctx)
 		work()
 	})
 }

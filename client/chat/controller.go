@@ -16,6 +16,7 @@ import (
 	"positivity-exchange/client/state"
 	"positivity-exchange/client/textio"
 	"positivity-exchange/comms"
+	"positivity-exchange/resources/contain"
 )
 
 // Controller drives one user's session for a front end; see the package documentation. It is not safe for concurrent
@@ -209,7 +210,8 @@ func (c *Controller) Maintain() {
 // Stop stores the read marks and ends all background work. cancel must cancel Effects.Ctx. The front end may still
 // change drafts, and must then call Close.
 func (c *Controller) Stop(cancel context.CancelFunc) {
-	c.persist.save(true) //nolint:errcheck // save early, as an effect may be slow to end; Close saves again and reports errors
+	defer contain.Recover(cancel) // The state may be broken by an earlier panic, and Close must still run.
+	c.persist.save(true)          //nolint:errcheck // save early, as an effect may be slow to end; Close saves again and reports errors
 	c.reads.awaitReceipt()
 	keepRead := c.reads.prepareStoreRead()
 	cancel()
@@ -225,6 +227,7 @@ func (c *Controller) Stop(cancel context.CancelFunc) {
 // wrote under the open profile was saved. The error describes everything that could not be saved since New.
 func (c *Controller) Close() (draftsSaved bool, err error) {
 	if c.session != nil {
+		defer contain.Recover(func() { err = errors.Join(contain.ErrPanic, c.session.Close()) })
 		stored := c.persist.closeSession()
 		c.effects.Wait()
 		c.persist.saveErrs = errors.Join(c.persist.saveErrs, awaitRemoteState(stored))

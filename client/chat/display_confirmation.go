@@ -6,6 +6,7 @@ import (
 
 	"positivity-exchange/client/state"
 	"positivity-exchange/client/state/unread"
+	"positivity-exchange/resources/contain"
 )
 
 // receipts records what a remote device is known to have received. Writes to a dead connection succeed until a
@@ -78,6 +79,7 @@ func (t *readMarks) requestReceipt() {
 	// This goroutine bypasses Effects, because shutdown waits for the goroutines of Effects, and only closing the
 	// connection interrupts a ping.
 	go func() {
+		defer contain.Guard(t.effects.Ctx)
 		if t.opts.Ping() != nil {
 			return
 		}
@@ -141,7 +143,10 @@ func (t *readMarks) awaitReceipt() {
 		return
 	}
 	answer := make(chan error, 1)
-	go func() { answer <- t.opts.Ping() }()
+	go func() {
+		defer contain.Guard(t.effects.Ctx)
+		answer <- t.opts.Ping()
+	}()
 	select {
 	case err := <-answer:
 		if err == nil {

@@ -107,12 +107,18 @@ func (c *Controller) startLogin(router string, request LoginRequest) {
 	c.effects.Go(func() {
 		defer cancel()
 		result, err := LogIn(ctx, opts, request)
+		delivered := false
+		defer func() {
+			if !delivered && err == nil {
+				result.Session.Close()
+			}
+		}()
 		justRegistered := result.Claimed && request.Code == ""
 		var left *remoteState
 		if err == nil && c.opts.Remote && result.Session.Own() {
 			left = loadRemoteState(ctx, result.Session, justRegistered)
 		}
-		delivered := c.effects.Deliver(func() {
+		delivered = c.effects.Deliver(func() {
 			switch isCurrent := c.login.number == number; {
 			case isCurrent && err == nil:
 				c.persist.fetched = left
@@ -125,9 +131,6 @@ func (c *Controller) startLogin(router string, request LoginRequest) {
 				c.effects.Go(func() { result.Session.Close() })
 			}
 		})
-		if !delivered && err == nil {
-			result.Session.Close()
-		}
 	})
 }
 

@@ -13,6 +13,7 @@ import (
 	"positivity-exchange/client/query"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
+	"positivity-exchange/resources/contain"
 )
 
 // This file keeps the rows of Activity, the followed threads and Later up to date while they are listed.
@@ -62,7 +63,10 @@ func (s *Search) fetch(refs []state.MessageLink) {
 		records := make([]comms.Record, len(refs))
 		var requests sync.WaitGroup
 		for i, ref := range refs {
-			requests.Go(func() { records[i] = fetchReferenced(ctx, session, ref) })
+			requests.Go(func() {
+				defer contain.Guard(ctx)
+				records[i] = fetchReferenced(ctx, session, ref)
+			})
 		}
 		requests.Wait()
 		return func() {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"positivity-exchange/comms/textformat"
+	"positivity-exchange/resources/contain"
 )
 
 const (
@@ -26,9 +27,9 @@ const (
 type highlighter struct {
 	cache sync.Map // []token by the SHA-256 of the message
 
-	mu       sync.Mutex // held while tokenizing
-	cached   int        // see maxCached
-	repaidAt time.Time  // when the time that was spent will have been earned
+	mu       contain.Mutex // held while tokenizing
+	cached   int           // see maxCached
+	repaidAt time.Time     // when the time that was spent will have been earned
 }
 
 // shared serves all users of a gateway.

@@ -50,8 +50,9 @@ type token struct {
 // tokenize returns the tokens of a code block that it finds before the deadline. A single step can exceed the deadline,
 // because chroma allows each regular expression 250 ms.
 func tokenize(text string, fence textformat.Fence, deadline time.Time) (tokens []token) {
-	defer func() { _ = recover() }() // chroma panics if the input leads a grammar into an invalid state.
-	code := text[:fence.To] + "\n"   // Many rules require the end of a line.
+	// chroma panics on purpose if the input leads a grammar into an invalid state, so this is no bug to report.
+	defer func() { _ = recover() }()
+	code := text[:fence.To] + "\n" // Many rules require the end of a line.
 	next, err := lexers()[fence.Language].Tokenise(&chroma.TokeniseOptions{State: "root"}, code[fence.From:])
 	for at := fence.From; err == nil && at < fence.To && time.Now().Before(deadline); {
 		found := next()

@@ -11,6 +11,7 @@ import (
 
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/textformat"
+	"positivity-exchange/resources/contain"
 )
 
 // Span is a run of text with a single style.
@@ -30,6 +31,7 @@ func Spans(text string) []Span { return spansOf(textformat.Parse(text), text, fa
 
 // spansOf is like Spans. If onlyHosts is set, a link with a label shows its host instead of its URL.
 func spansOf(t textformat.Text, text string, onlyHosts bool) (all []Span) {
+	defer contain.Recover(func() { all = []Span{{Text: text}} })
 	text, links := t.Displayed(text), t.Links
 	for at, end := 0, 0; at < len(text); at = end {
 		for len(links) > 0 && links[0].To <= at {
@@ -124,6 +126,8 @@ func Blocks(text string, kind Kind) []Block { return BlocksWith(textformat.Parse
 // BlocksWith is like Blocks with another parser for formatted text, such as highlight.Parse.
 func BlocksWith(parse func(string) textformat.Text, text string, kind Kind) (all []Block) {
 	text = CleanKeepingTabs(text)
+	defer contain.Recover(func() { all = []Block{{Runs: []Run{{Spans: []Span{{Text: text}}}}}} })
+	contain.Inject("layout", text)
 	if kind == Literal {
 		parse = textformat.ParseLiteral
 	}

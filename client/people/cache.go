@@ -3,12 +3,12 @@ package people
 
 import (
 	"context"
-	"sync"
 	"sync/atomic"
 	"time"
 
 	"positivity-exchange/client/refusal"
 	"positivity-exchange/comms"
+	"positivity-exchange/resources/contain"
 )
 
 const (
@@ -41,7 +41,7 @@ type Directory interface {
 type Cache struct {
 	version atomic.Uint64
 
-	mu          sync.RWMutex
+	mu          contain.RWMutex
 	profiles    map[string]entry // also has the users who have no profile
 	looks       map[string]int   // how many users have each of entry.looks
 	wanted      map[string]bool  // the users to fetch next

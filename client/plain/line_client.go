@@ -17,6 +17,7 @@ import (
 	"positivity-exchange/client/textio"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/linktext"
+	"positivity-exchange/resources/contain"
 )
 
 // ErrNotSent is returned by Run if some of its input was not stored.
@@ -65,6 +66,7 @@ func Run(ctx context.Context, opts Options) error {
 	var readErr error // set once lines is closed
 	go func() {
 		defer close(lines)
+		defer contain.Guard(ctx)
 		readErr = textio.ReadLines(ctx, opts.In, lines)
 	}()
 	p.st.LineMode = true

@@ -44,13 +44,13 @@ func RunRemote(ctx context.Context, opts RemoteOptions) error {
 	if err != nil {
 		return err
 	}
+	defer s.Close()
 	notice("you are " + s.User() + ", in line mode; /help lists the commands")
-	err = Run(ctx, Options{
+	return Run(ctx, Options{
 		Session: s, Room: state.General, In: in, Out: opts.Out, Zone: dnd.LoadZone(strings.TrimPrefix(opts.TZ, ":")),
 		DisplayNames: true, Backlog: remoteBacklog, RegisterHint: "an SSH key", SSH: opts.SSH,
 		AccessInstructions: access.New(access.Config{Remote: true, SSH: opts.SSH}, nil).Instructions(),
 	})
-	return errors.Join(err, s.Close())
 }
 
 // logInByLines logs in. If the name is refused or needs an invitation, it asks for another name or a code, as the

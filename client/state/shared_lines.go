@@ -2,14 +2,15 @@ package state
 
 import (
 	"hash/maphash"
-	"sync"
 	"weak"
+
+	"positivity-exchange/resources/contain"
 )
 
 // sharedLines lets all users of a gateway hold one copy of each line. It is a hash table without chaining: a collision
 // only costs a second copy. Its pointers are weak, so it keeps no deleted text in memory.
 var sharedLines struct {
-	mu    sync.Mutex
+	mu    contain.Mutex
 	slots [1 << 16]weak.Pointer[Line]
 }
 

@@ -10,7 +10,10 @@ import (
 	"github.com/gdamore/tcell/v2"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/internal/lineedit"
+	"positivity-exchange/client/state"
 	"positivity-exchange/client/textio"
+	"positivity-exchange/resources/contain"
 )
 
 const (
@@ -19,7 +22,12 @@ const (
 )
 
 // run is the UI goroutine's event loop. It applies each event to the state and schedules a frame.
-func (a *app) run(ctx context.Context) error {
+func (a *app) run(ctx context.Context) (err error) {
+	typed := "" // the input line, while a terminal event is being handled
+	defer contain.Recover(func() {
+		err = contain.ErrPanic
+		a.keepDraftAfterPanic(typed)
+	})
 	input := make(chan tcell.Event, 64)
 	a.effects.Go(func() { a.screen.ChannelEvents(input, ctx.Done()) })
 	tick := time.NewTicker(tickTime)
@@ -37,7 +45,10 @@ func (a *app) run(ctx context.Context) error {
 			if _, broken := e.(*tcell.EventError); !ok || broken && a.opts.Terminal != nil {
 				return cmp.Or(ctx.Err(), errors.New("the terminal was disconnected")) // prefer ctx.Err, because cancellation also closes the input channel
 			}
+			typed = a.st.Draft().Own()
 			a.handleTerminalEvent(e)
+			contain.Inject("event", typed)
+			typed = ""
 			if _, isKey := e.(*tcell.EventKey); isKey && a.st.Paste.Arriving {
 				continue // Nothing visible has changed, and frames would slow down a long paste.
 			}
@@ -97,6 +108,17 @@ func (a *app) run(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// keepDraftAfterPanic lists the input line as not sent, because in the input it could crash every later start. typed is
+// the line before the event that panicked, which may have consumed it.
+func (a *app) keepDraftAfterPanic(typed string) {
+	line := cmp.Or(a.st.Draft().Own(), typed)
+	if line == "" || a.st.Destination != nil { // Saving lists the text of a destination anyway.
+		return
+	}
+	a.st = a.st.Edit(func(in lineedit.Input) lineedit.Input { return in.Set("") })
+	a.st.NotSent = append(a.st.NotSent, state.NotSent{For: a.st.Label(a.st.Active), Line: line})
 }
 
 // afterDraw does the work that can wait until the frame is on the screen.

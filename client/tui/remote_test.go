@@ -3,6 +3,7 @@ package tui
 import (
 	"context"
 	"crypto/ed25519"
+	"errors"
 	"fmt"
 	"net"
 	"os"
@@ -20,6 +21,8 @@ import (
 	"positivity-exchange/client/internal/chattest"
 	"positivity-exchange/client/tui/term"
 	"positivity-exchange/comms"
+	"positivity-exchange/resources/contain"
+	"positivity-exchange/resources/testwait"
 )
 
 // TestClientsShareAProcess checks that each client has its own terminal and does not affect the other, and that
@@ -236,4 +239,22 @@ func TestKeysAreDrawnFirst(t *testing.T) {
 		}
 		p.awaitText("hello")
 	})
+}
+
+func TestClientEndsDespiteUnreadInput(t *testing.T) {
+	tempHome(t)
+	t.Setenv("LC_ALL", "") // ServeTerminals sets it
+	f := chattest.Serve(t, "general")
+	opts := Options{Routers: []string{f.Addr()}, User: "ada", LogIn: client.Connect}
+	ada := connectRemoteUser(t, term.ServeTerminals(), map[string]string{"TERM": "xterm"}, opts)
+	ada.awaitText("#general")
+	go ada.conn.Write([]byte("panic-in-event" + strings.Repeat("x", 10_000)))
+	select {
+	case err := <-ada.ended:
+		if !errors.Is(err, contain.ErrPanic) {
+			t.Errorf("got %v, want ErrPanic", err)
+		}
+	case <-testwait.Context(t).Done():
+		t.Error("the client has not ended")
+	}
 }

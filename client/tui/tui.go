@@ -18,6 +18,7 @@ import (
 	"positivity-exchange/client/chat"
 	"positivity-exchange/client/profile"
 	"positivity-exchange/client/tui/term"
+	"positivity-exchange/resources/contain"
 )
 
 // Options configures Run.
@@ -70,8 +71,13 @@ type Options struct {
 // Demo replaces the welcome text under px demo.
 type Demo = chat.Demo
 
-// Run runs the full-screen client until the user quits or ctx ends.
-func Run(ctx context.Context, opts Options) (err error) {
+// Run runs the full-screen client until the user quits or ctx ends. After a panic, it saves the state, releases
+// the terminal and returns contain.ErrPanic.
+func Run(ctx context.Context, opts Options) error {
+	return contain.Run(ctx, func(ctx context.Context) error { return runClient(ctx, opts) })
+}
+
+func runClient(ctx context.Context, opts Options) (err error) {
 	if opts.Now == nil {
 		opts.Now = time.Now
 	}
@@ -105,7 +111,7 @@ func Run(ctx context.Context, opts Options) (err error) {
 	}
 	lastLine := ""
 	defer func() { opts.Terminal.Print(lastLine) }() // runs after the screen is released
-	defer opts.Screen.Fini()
+	defer term.CloseScreen(opts.Screen)
 	opts.Screen.EnablePaste()
 	opts.Screen.EnableFocus()
 	ctx, cancel := context.WithCancel(ctx)

@@ -7,6 +7,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/state"
+	"positivity-exchange/resources/contain"
 )
 
 // eventLoop applies each event of a session to its state, and schedules a frame.
@@ -57,7 +58,7 @@ func (l *eventLoop) do(step func()) {
 	l.st.Now = time.Now()
 	l.handler.workers.start(func() {
 		defer func() { l.done <- struct{}{} }()
-		defer l.endOnPanic()
+		defer contain.Guard(l.ctx)
 		step()
 	})
 	<-l.done
@@ -81,9 +82,19 @@ func (l *eventLoop) handleAction(r received) {
 		l.handleView(r.action)
 		return
 	default:
+		defer contain.Recover(func() { l.failAndEnd(r) })
+		contain.Inject("action", r.Text)
 		l.act(r.action)
 	}
 	l.scheduleFrame(false)
+}
+
+// failAndEnd follows a panic in an action. Without an outcome, the page would send a line again to each new session.
+func (l *eventLoop) failAndEnd(r received) {
+	var last frame
+	last.setOutcome(r.ID, "Not confirmed: "+contain.ErrPanic.Error())
+	l.handler.writeFrame(r.conn, &last) //nolint:errcheck // The next session fails the line then.
+	l.endAfterPanic()
 }
 
 // handleView applies a report. That of a user who only reads may be seconds old, so it is shared without further delay.

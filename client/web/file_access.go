@@ -11,6 +11,7 @@ import (
 	"positivity-exchange/client"
 	"positivity-exchange/client/chat"
 	"positivity-exchange/client/refusal"
+	"positivity-exchange/resources/contain"
 )
 
 const (
@@ -136,9 +137,11 @@ func (h *Handler) runTransferLogin(browser Browser, login *transferLogin) {
 }
 
 // logInByCookie logs in to the account that has a browser's key.
-func (h *Handler) logInByCookie(browser Browser) (*client.Session, error) {
+func (h *Handler) logInByCookie(browser Browser) (_ *client.Session, err error) {
+	defer contain.AsError(&err)
 	ctx, cancel := context.WithTimeout(h.ctx, chat.PageTimeout)
 	defer cancel()
+	ctx = contain.WithSession(ctx, cancel)
 	users, err := h.opts.Accounts.UsersOfKey(ctx, browser.Key)
 	if err != nil && !errors.Is(err, errors.ErrUnsupported) {
 		return nil, err
@@ -158,8 +161,8 @@ func (h *Handler) awaitEndOfLogin(cluster *client.Session) {
 		select {
 		case <-ctx.Done():
 			return
-		case e := <-cluster.Events():
-			if link, is := e.(client.RouterLink); is && link.Err != nil {
+		case e, isOpen := <-cluster.Events():
+			if link, _ := e.(client.RouterLink); !isOpen || link.Err != nil {
 				return
 			}
 		}

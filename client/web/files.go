@@ -13,7 +13,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"time"
 
 	"positivity-exchange/client"
@@ -21,6 +20,7 @@ import (
 	"positivity-exchange/client/query"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
+	"positivity-exchange/resources/contain"
 )
 
 // Files travel in HTTP requests beside the WebSocket, and may reach another gateway; see accessFor. The page uploads a
@@ -42,7 +42,7 @@ const (
 
 // uploadCounter counts the uploads in progress. It belongs to the Handler, because an upload can outlive its page.
 type uploadCounter struct {
-	mu    sync.Mutex
+	mu    contain.Mutex
 	users []string // one entry per upload
 }
 

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"net/http"
-	"runtime/debug"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -104,12 +103,9 @@ func closeAfter(conn *websocket.Conn, timeout time.Duration) *time.Timer {
 	return time.AfterFunc(timeout, func() { conn.CloseNow() })
 }
 
-// endOnPanic keeps a panic from ending more than its session. Defer it in each of the session's goroutines.
-func (s *session) endOnPanic() {
-	if v := recover(); v != nil {
-		s.handler.opts.Counters.Panics.Add(1)
-		s.handler.opts.Logger.Error("a web session failed because of a bug in px", "panic", v, "stack", string(debug.Stack()))
-		s.stop()
-		s.disconnect()
-	}
+// endAfterPanic ends the session from any of its goroutines.
+func (s *session) endAfterPanic() {
+	s.handler.opts.Counters.Panics.Add(1)
+	s.stop()
+	s.disconnect()
 }

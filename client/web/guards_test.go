@@ -16,6 +16,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/comms"
+	"positivity-exchange/resources/contain"
 )
 
 // loginServer is a Handler without a cluster. Every login fails, and that of the user "panic" panics.
@@ -42,7 +43,7 @@ func newLoginServer(t *testing.T, opts Options) *loginServer {
 	opts.Admit = func(Browser) (func(), error) { return func() { s.ended <- struct{}{} }, nil }
 	opts.LogIn = func(_ context.Context, _ Browser, opts client.Options) (*client.Session, error) {
 		if opts.User == "panic" {
-			panic("forced")
+			contain.Inject("test", "panic-in-test")
 		}
 		return nil, errors.New("no cluster")
 	}
@@ -150,7 +151,7 @@ func TestPanicEndsOneSession(t *testing.T) {
 	bystander := s.openPage("bystander")
 	for name, force := range map[string]func(*session){
 		"in background work": func(page *session) { page.logIn(action{Text: "panic"}) },
-		"in the event loop":  func(*session) { panic("forced") },
+		"in the event loop":  func(*session) { contain.Inject("test", "panic-in-test") },
 	} {
 		before, conn := s.opts.Counters.Panics.Load(), s.openPage("page")
 		s.mu.Lock()

@@ -18,6 +18,7 @@ import (
 	"positivity-exchange/client/people"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
+	"positivity-exchange/resources/contain"
 )
 
 const (
@@ -82,7 +83,7 @@ type Handler struct {
 	stop context.CancelFunc
 	wg   sync.WaitGroup // sessions, and the saves that outlive them
 
-	mu             sync.Mutex
+	mu             contain.Mutex
 	sessions       map[sessionKey]*session
 	transferLogins map[string]*transferLogin // by Browser.Key
 }

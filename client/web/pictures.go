@@ -7,12 +7,12 @@ import (
 	"io"
 	"net/http"
 	"strings"
-	"sync"
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/chat"
 	"positivity-exchange/client/refusal"
 	"positivity-exchange/comms"
+	"positivity-exchange/resources/contain"
 )
 
 // pictureCacheBytes limits the profile pictures that a gateway keeps in memory.
@@ -20,7 +20,7 @@ const pictureCacheBytes = 16 << 20
 
 // pictureCache holds profile pictures by the hash in their URL.
 type pictureCache struct {
-	mu    sync.Mutex
+	mu    contain.Mutex
 	data  map[string][]byte
 	bytes int
 }

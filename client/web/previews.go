@@ -6,12 +6,12 @@ import (
 	"io"
 	"net/http"
 	"strconv"
-	"sync"
 	"time"
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/web/thumbnail"
 	"positivity-exchange/comms"
+	"positivity-exchange/resources/contain"
 )
 
 const (
@@ -38,7 +38,7 @@ type previewKey struct {
 type previewCache struct {
 	making chan struct{} // holds a value while a thumbnail is being made
 
-	mu         sync.Mutex
+	mu         contain.Mutex
 	thumbnails map[previewKey][]byte // nil for a file that has none
 	bytes      int
 }

@@ -3,8 +3,9 @@ package web
 import (
 	"fmt"
 	"hash/crc32"
-	"sync"
 	"time"
+
+	"positivity-exchange/resources/contain"
 )
 
 const (
@@ -24,7 +25,7 @@ type renderedRow struct {
 // login or a delivery, and most rows are identical on many pages. The key is the template's entire input, so a page can
 // only get the HTML that it would have rendered itself.
 type rowCache[Row comparable] struct {
-	mu     sync.Mutex
+	mu     contain.Mutex
 	html   map[Row]renderedRow
 	bytes  int
 	expiry *time.Timer // empties the cache

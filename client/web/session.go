@@ -14,6 +14,7 @@ import (
 	"positivity-exchange/client/profile"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
+	"positivity-exchange/resources/contain"
 )
 
 const (
@@ -35,7 +36,8 @@ type received struct {
 	err error
 }
 
-// session runs the client for one page. Outside the steps of its eventLoop, goroutines may use only conn, files, stop, deliver and endOnPanic.
+// session runs the client for one page. Outside the steps of its eventLoop, goroutines may use only conn,
+// files, stop, deliver and endAfterPanic.
 type session struct {
 	handler *Handler
 	key     string // the browser's device key
@@ -83,7 +85,7 @@ func newSession(h *Handler, browser Browser, origin string, hello action) *sessi
 	s := &session{handler: h, key: browser.Key, received: make(chan received), opening: map[string]comms.Answer{}}
 	s.device = ownDevice{name: browser.Device, origin: origin}
 	s.localeHas12Hours = hello.Hour12
-	s.ctx, s.stop = context.WithCancel(h.ctx)
+	s.ctx, s.stop = context.WithCancel(contain.WithSession(h.ctx, s.endAfterPanic))
 	s.opts = chat.Options{
 		Routers: h.opts.Routers, Remote: true, Browser: true, ShowConnectPage: true, Config: profile.Defaults(), TZ: hello.Zone,
 		Web: cmp.Or(h.opts.URL, origin), Welcome: []string{welcome},
@@ -96,7 +98,7 @@ func newSession(h *Handler, browser Browser, origin string, hello action) *sessi
 		},
 		RunDetached: func(work func(context.Context)) {
 			h.wg.Go(func() {
-				defer s.endOnPanic()
+				defer contain.Guard(s.ctx)
 				ctx, cancel := context.WithTimeout(context.Background(), saveTimeout)
 				defer cancel()
 				work(ctx)
@@ -133,10 +135,10 @@ func (s *session) ping() error {
 
 // run runs the session until the page is gone, and then saves the user's state.
 func (s *session) run() {
-	defer s.endOnPanic()
-	ctx, cancel := context.WithCancel(context.Background())
+	defer contain.Guard(s.ctx)
+	ctx, cancel := context.WithCancel(context.WithoutCancel(s.ctx))
 	defer cancel()
-	s.effects.Ctx, s.effects.Results, s.effects.Recover = ctx, make(chan func()), s.endOnPanic
+	s.effects.Ctx, s.effects.Results = ctx, make(chan func())
 	s.chat = chat.New(&s.st, &s.effects, &s.opts)
 	s.loop()
 	s.stop()

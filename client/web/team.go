@@ -10,11 +10,11 @@ import (
 	"net/http"
 	"strconv"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"time"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/resources/contain"
 )
 
 const (
@@ -27,7 +27,7 @@ const (
 
 // teamCache holds the files that show the team's name before a login: the page and the web manifest.
 type teamCache struct {
-	lookup   sync.Mutex // held during a lookup; guards lookedUp
+	lookup   contain.Mutex // held during a lookup; guards lookedUp
 	lookedUp time.Time
 	current  atomic.Pointer[teamFiles]
 }
@@ -71,14 +71,20 @@ func (a assets) forTeam(server comms.ServerInfo, ssoURL, urls string) (*teamFile
 
 // serveTeamFile serves the page or the manifest. While the cluster does not respond, they have the last known name.
 func (h *Handler) serveTeamFile(w http.ResponseWriter, r *http.Request) {
-	if h.team.lookup.TryLock() {
-		if time.Since(h.team.lookedUp) > teamLifetime {
-			h.lookUpTeam()
-			h.team.lookedUp = time.Now()
-		}
-		h.team.lookup.Unlock()
-	}
+	h.refreshTeam()
 	h.team.current.Load().assets.ServeHTTP(w, r)
+}
+
+// refreshTeam calls lookUpTeam if that is due, and no other request is doing it.
+func (h *Handler) refreshTeam() {
+	if !h.team.lookup.TryLock() {
+		return
+	}
+	defer h.team.lookup.Unlock()
+	if time.Since(h.team.lookedUp) > teamLifetime {
+		h.lookUpTeam()
+		h.team.lookedUp = time.Now()
+	}
 }
 
 // lookUpTeam asks a router for the server's settings, which the response for any name includes.

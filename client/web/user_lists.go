@@ -2,9 +2,9 @@ package web
 
 import (
 	"slices"
-	"sync"
 
 	"positivity-exchange/client/state"
+	"positivity-exchange/resources/contain"
 )
 
 // minSharedUsers is the length from which a list is worth sharing.
@@ -12,7 +12,7 @@ const minSharedUsers = 30
 
 // userLists lets pages keep one copy of equal lists of users. A page only ever gets a list that equals its own.
 type userLists struct {
-	mu     sync.Mutex
+	mu     contain.Mutex
 	newest map[string]state.Names // by room; "" for State.Owned
 }
 

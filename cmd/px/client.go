@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
@@ -19,6 +20,7 @@ import (
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/cmd/internal/service"
 	"positivity-exchange/comms/wsconn"
+	"positivity-exchange/resources/contain"
 )
 
 func clientCommand() *cli.Command {
@@ -140,6 +142,9 @@ func runClient(c *cli.Context) error {
 		return err
 	}
 	opts.Config, opts.User, opts.Room = config, config.User, room
+	var panics bytes.Buffer // The screen would hide standard error.
+	contain.SetLogger(cmp.Or(opts.Logger, slog.New(slog.NewTextHandler(&panics, nil))))
+	defer func() { fmt.Fprint(os.Stderr, panics.String()) }()
 	return ignoreCanceled(c.Context, tui.Run(c.Context, opts))
 }
 

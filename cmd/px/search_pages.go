@@ -6,6 +6,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/comms"
+	"positivity-exchange/resources/contain"
 )
 
 // sampledRooms is how many rooms a search locates in order to find the shards.
@@ -57,7 +58,10 @@ func (p *searchPager) askAllShards(ctx context.Context, q comms.SearchRoom) {
 		if at, err := p.session.Where(ctx, q.Room); err == nil && !isAsked[at.Shard] {
 			isAsked[at.Shard] = true
 			request := p.forAllRooms(q)
-			requests.Go(func() { pages[i], _ = p.session.Search(ctx, request) })
+			requests.Go(func() {
+				defer contain.Guard(ctx)
+				pages[i], _ = p.session.Search(ctx, request)
+			})
 		}
 	}
 	requests.Wait()

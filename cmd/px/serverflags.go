@@ -20,6 +20,7 @@ import (
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/limits"
 	"positivity-exchange/membership"
+	"positivity-exchange/resources/contain"
 	"positivity-exchange/shard/push"
 	"positivity-exchange/shard/roomlog/jetstreamlog"
 )
@@ -242,13 +243,16 @@ func parseNetworkFlag(flag string, values []string) (networks []netip.Prefix, er
 	return networks, nil
 }
 
-// loggerTo returns a logger that writes to w at the level of --log-level. It redacts the names of private rooms.
+// loggerTo returns a logger that writes to w at the level of --log-level. It redacts the names of private rooms,
+// and receives the panics that the process contains.
 func loggerTo(c *cli.Context, w io.Writer) (*slog.Logger, error) {
 	var level slog.Level
 	if err := level.UnmarshalText([]byte(c.String("log-level"))); err != nil {
 		return nil, cmdline.Usagef("--log-level %q: use debug, info, warn or error", c.String("log-level"))
 	}
-	return slog.New(slog.NewTextHandler(w, &slog.HandlerOptions{Level: level, ReplaceAttr: hidePrivateRooms})), nil
+	logger := slog.New(slog.NewTextHandler(w, &slog.HandlerOptions{Level: level, ReplaceAttr: hidePrivateRooms}))
+	contain.SetLogger(logger)
+	return logger, nil
 }
 
 // hidePrivateRooms redacts the names of private rooms in a log attribute, including in errors.

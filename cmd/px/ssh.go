@@ -32,6 +32,8 @@ func sshCommand() *cli.Command {
 		Flags: append([]cli.Flag{
 			cmdline.StringFlag("listen", "127.0.0.1:2222", "listen for SSH connections on `ADDR`"),
 			cmdline.StringFlag("advertise", "", "public `ADDR` (HOST or HOST:PORT) of the gateway, shown in invitations (default: the address at which the inviting user connected to the gateway)"),
+			&cli.StringFlag{Name: "http", Usage: "serve /metrics on `ADDR`, without authentication (default: off)",
+				EnvVars: []string{cmdline.EnvName("ssh-http")}},
 			routerFlag(),
 			&cli.IntFlag{Name: "max-sessions", Value: defaultSSHSessions, Usage: "allow at most `N` concurrent sessions; each uses 1 to 3 MB of memory", EnvVars: []string{cmdline.EnvName("max-sessions")}},
 			cmdline.FileFlag("host-key", "`FILE` with the private SSH host key (default: a key that is stored in the cluster and shared by all SSH gateways)"),
@@ -81,11 +83,18 @@ func runSSH(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	var following sync.WaitGroup
-	defer following.Wait()
+	var background sync.WaitGroup
+	defer background.Wait()
 	ctx, stop := context.WithCancel(c.Context)
 	defer stop()
-	following.Go(func() { server.FollowRouters(ctx, profile.RouterCache(opts.Routers)) })
+	if addr := c.String("http"); addr != "" && addr != "off" {
+		listener, err := listenHTTP("metrics of the SSH gateway", addr)
+		if err != nil {
+			return err
+		}
+		background.Go(func() { server.ServeMetrics(ctx, listener) })
+	}
+	background.Go(func() { server.FollowRouters(ctx, profile.RouterCache(opts.Routers)) })
 	return ignoreCanceled(c.Context, server.run(c.Context, func(ready string) {
 		fmt.Println(ready)
 		service.NotifySystemd()

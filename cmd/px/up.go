@@ -16,6 +16,7 @@ import (
 	"positivity-exchange/cmd/internal/app"
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/cmd/internal/service"
+	"positivity-exchange/resources/contain"
 )
 
 // upRestartAdvice tells operators how to restart a shard of px up.
@@ -159,6 +160,11 @@ func runUp(c *cli.Context) error {
 	if err == nil {
 		opts.Dial = dialLocalRouter(dial, cfg.Public, up.Router.Addr())
 		err = tui.Run(ctx, opts)
+	}
+	if errors.Is(err, contain.ErrPanic) {
+		fmt.Fprintf(os.Stderr, "px: the client failed: %v; see %s\n", err, filepath.Join(c.String("data"), "px.log"))
+		fmt.Fprintln(os.Stderr, "The cluster runs until you press Ctrl-C. To chat, run px client in another terminal.")
+		return ignoreCanceled(c.Context, <-done)
 	}
 	cancel()
 	return errors.Join(ignoreCanceled(ctx, err), ignoreCanceled(ctx, <-done))

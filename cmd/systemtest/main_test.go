@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"os/exec"
 	"os/signal"
 	"path/filepath"
 	"runtime"
@@ -16,6 +15,7 @@ import (
 	"time"
 
 	"positivity-exchange/cmd/internal/service"
+	"positivity-exchange/resources/contain/containtest"
 	"positivity-exchange/resources/testlevel"
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 )
@@ -85,12 +85,11 @@ func TestMain(m *testing.M) {
 	// Commands must neither read nor change the developer's keys and known clusters.
 	os.Setenv("XDG_STATE_HOME", filepath.Join(dir, "state"))
 	binaryPath = filepath.Join(dir, "px")
-	build := exec.Command("go", "build", "-ldflags=-w", "-o", binaryPath, "positivity-exchange/cmd/px")
-	build.Stderr = os.Stderr
-	err = build.Run()
 	code := 1
-	if err == nil {
-		code = m.Run()
+	if err := containtest.Build(binaryPath); err != nil {
+		fmt.Fprintln(os.Stderr, err)
+	} else {
+		code = containtest.ExitCode(dir, m.Run())
 	}
 	os.RemoveAll(dir)
 	os.Exit(code)

@@ -26,13 +26,18 @@ type sshHost struct {
 // startSSH starts px ssh for a cluster. It skips the test if OpenSSH is missing.
 func startSSH(t *testing.T, c *cluster, args ...string) *sshHost {
 	t.Helper()
+	requireOpenSSH(t)
+	p := start(t, append([]string{"ssh", "--router", c.router, "--data", c.dir, "--listen", "127.0.0.1:0"}, args...)...)
+	return &sshHost{t, t.TempDir(), p.addr("ssh"), p.addr("host-key")}
+}
+
+func requireOpenSSH(t *testing.T) {
+	t.Helper()
 	for _, program := range []string{"ssh", "ssh-keygen"} {
 		if _, err := exec.LookPath(program); err != nil {
 			t.Skip(program + " is not installed")
 		}
 	}
-	p := start(t, append([]string{"ssh", "--router", c.router, "--data", c.dir, "--listen", "127.0.0.1:0"}, args...)...)
-	return &sshHost{t, t.TempDir(), p.addr("ssh"), p.addr("host-key")}
 }
 
 // newKey generates a key, and returns its path.

@@ -30,6 +30,8 @@ type webFrame struct {
 	Gone   []string
 	Parts  map[string]string
 	Scroll *struct{ Number int }
+
+	Outcomes map[string]string
 }
 
 var buildAttribute = regexp.MustCompile(`data-build="(\w+)"`)

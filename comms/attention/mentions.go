@@ -7,6 +7,7 @@ import (
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/atname"
 	"positivity-exchange/comms/textformat"
+	"positivity-exchange/resources/contain"
 )
 
 // Prefixes of the IDs under which routers store the messages of webhooks. The IDs that clients generate have no dot
@@ -30,6 +31,7 @@ func IsByWebhook(rec comms.Record) bool {
 // IsMentionedIn reports whether text mentions the reader's name or one of the highlight words. On a private server, a
 // name without an @ counts only at the start of the text, because colleagues have names such as will and mark.
 func (r Reader) IsMentionedIn(text string) bool {
+	defer contain.Recover(nil)
 	isInText := func(word string) bool { return comms.Mentions(text, word) }
 	return r.isNamedIn(text) || slices.ContainsFunc(r.Words, isInText)
 }

@@ -11,6 +11,7 @@ import (
 	"golang.org/x/text/unicode/norm"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/resources/contain"
 )
 
 // MaxBytes is the maximum length of a normalized display name.
@@ -18,7 +19,8 @@ const MaxBytes = 128
 
 // Normalize returns a name as it is stored: in Unicode NFC, with single spaces between its words. The error is a
 // *comms.Error. Whether the name imitates a username is checked by package accounts.
-func Normalize(name string) (string, error) {
+func Normalize(name string) (_ string, err error) {
+	defer contain.Recover(func() { err = invalid(contain.ErrPanic.Error()) })
 	if !utf8.ValidString(name) {
 		return "", &comms.Error{Code: comms.CodeNotUTF8, Message: "the name is not valid UTF-8"}
 	}
@@ -72,7 +74,8 @@ func Slug(text string) string {
 }
 
 // Fold returns text in lower case, without accents and invisible characters, for comparison.
-func Fold(text string) string {
+func Fold(text string) (folded string) {
+	defer contain.Recover(func() { folded = strings.ToLower(text) })
 	if !strings.ContainsFunc(text, func(r rune) bool { return r >= utf8.RuneSelf }) {
 		return strings.ToLower(text)
 	}
@@ -99,7 +102,8 @@ const lookalikes = "АaВbЕeЅsІiЈjКkМmНhОoРpСcТtУyХxԚqԜwӀlҮy" +
 
 // Skeleton returns what a reader could take a name for: Fold of the name, with lookalikes of Latin letters replaced,
 // and without the punctuation around it.
-func Skeleton(name string) string {
+func Skeleton(name string) (skeleton string) {
+	defer contain.Recover(func() { skeleton = Fold(name) })
 	latin := strings.Map(func(r rune) rune {
 		if _, after, found := strings.Cut(lookalikes, string(r)); found && r >= utf8.RuneSelf {
 			return rune(after[0])
@@ -138,6 +142,7 @@ func NewQuery(text string) Query {
 // Matches reports whether each word of the query begins a word of the username or the display name, ignoring case and
 // accents. In scripts that are written without spaces, a word may begin anywhere. The empty query matches all users.
 func (q Query) Matches(username, name string) bool {
+	defer contain.Recover(nil)
 	if len(q.words) == 0 {
 		return true
 	}

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"positivity-exchange/resources/contain"
 )
 
 // Reference is the room or the user that a word such as #general or @ada names. Neither needs to exist, and
@@ -51,6 +53,7 @@ func FindReferences(text string, found func(from, to int, r Reference)) {
 
 // AtNames returns the name of each @name in a message that is outside code and links, in lowercase.
 func AtNames(text string) (names []string) {
+	defer contain.Recover(nil)
 	if !strings.ContainsAny(text, "@＠") {
 		return nil
 	}

@@ -9,6 +9,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"positivity-exchange/resources/contain"
 )
 
 // Look is a set of text styles.
@@ -84,9 +86,11 @@ type Fence struct {
 // ShowsDot reports whether the sign of a list item is displayed as a dot. The minus of a diff is not.
 func (t Text) ShowsDot(sign string) bool { return !t.mayBeDiff && (sign == "-" || sign == "*") }
 
-// Parse finds the formatting in text.
-func Parse(text string) Text {
-	t := Text{Looks: make([]Look, len(text)+1), Drop: make([]bool, len(text)+1)}
+// Parse finds the formatting in text. If the parser panics, the text has none.
+func Parse(text string) (t Text) {
+	defer contain.Recover(func() { t = unformatted(text) })
+	contain.Inject("markup", text)
+	t = Text{Looks: make([]Look, len(text)+1), Drop: make([]bool, len(text)+1)}
 	t.Block, t.Fences = findCodeBlocks(text, t.Drop)
 	at, quoted := 0, false
 	var bullets [][]Look
@@ -141,11 +145,16 @@ func (t *Text) parseInline(text string, from, to int) {
 }
 
 // ParseLiteral is like Parse for text that has no formatting, such as a file name or a topic. It finds only addresses.
-func ParseLiteral(text string) Text {
-	size := len(text) + 1
-	t := Text{Looks: make([]Look, size), Drop: make([]bool, size), Block: make([]bool, size)}
+func ParseLiteral(text string) (t Text) {
+	defer contain.Recover(func() { t = unformatted(text) })
+	t = unformatted(text)
 	t.Links = line{text, t.Looks, t.Drop}.parseLinks(false)
 	return t
+}
+
+func unformatted(text string) Text {
+	size := len(text) + 1
+	return Text{Looks: make([]Look, size), Drop: make([]bool, size), Block: make([]bool, size)}
 }
 
 // MayHaveMarkup is a quick test for texts that need no parsing.
@@ -223,7 +232,8 @@ func findCodeBlocks(text string, drop []bool) (code []bool, fences []Fence) {
 
 // TrimOpenFence removes the last line from the start of a folded message if that line opens a code block. Without the
 // code, the fence would be displayed.
-func TrimOpenFence(start string) string {
+func TrimOpenFence(start string) (trimmed string) {
+	defer contain.Recover(func() { trimmed = start })
 	continued := start + "\ncode"
 	drop := make([]bool, len(continued)+1)
 	if code, _ := findCodeBlocks(continued, drop); drop[len(start)] && code[len(start)+1] {

@@ -8,6 +8,7 @@ import (
 
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/linktext"
+	"positivity-exchange/resources/contain"
 )
 
 // ScanPeriod returns the times between which the matches of words lie, in Unix milliseconds; 0 means no limit. A
@@ -44,6 +45,8 @@ func (f *Filter) isLiteral() bool { return f.query == comms.WordQuery{} }
 
 // Matches reports whether a record matches. It uses only User, Time, Content and Fields.
 func (f *Filter) Matches(r comms.Record) bool {
+	defer contain.Recover(nil)
+	contain.Inject("match", r.Content)
 	if r.Content == "" {
 		return false
 	}
@@ -94,6 +97,7 @@ type Hit struct{ From, To int }
 // Hits returns the parts of text to highlight for a typed query, ordered by their start. They may overlap.
 // If the terms occur side by side as typed, only those places are returned, since they are the best matches.
 func Hits(typed, text string) (hits []Hit) {
+	defer contain.Recover(func() { hits = nil })
 	var folded []byte
 	var origins []int // for each byte of folded, the offset of its character in text
 	for at, r := range text {

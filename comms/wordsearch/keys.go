@@ -5,6 +5,7 @@ import (
 	"unicode/utf8"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/resources/contain"
 )
 
 // A key is the hash of a property of a record, such as a word prefix or the author. A record that matches a Filter has
@@ -33,6 +34,8 @@ func (s *KeySet) Reset() { s.Keys = s.Keys[:0] }
 
 // Add adds the keys of a record.
 func (s *KeySet) Add(r comms.Record) {
+	defer contain.Recover(nil)
+	contain.Inject("index", r.Content)
 	if r.Content == "" {
 		return
 	}

@@ -233,6 +233,12 @@ groups:
         annotations:
           summary: "{{ or $labels.name $labels.instance }} is restarting repeatedly"
           runbook: troubleshooting.md#pxmemberrestarts
+      - alert: PxPanicContained
+        expr: max by (name) (increase(px_contained_panics_total[30m])) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: A bug failed a session or request on {{ or $labels.name "a gateway" }}
+          runbook: troubleshooting.md#pxpaniccontained
 
   - name: px-ahead
     rules:

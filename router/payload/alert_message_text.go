@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/resources/contain"
 )
 
 // Status emoji that begin an alert message, and each alert listed in it.
@@ -49,7 +50,8 @@ func Fires(text string) bool { return strings.HasPrefix(text, markFiring) }
 
 // ClaimedBy adds "USER has it" to the first line of an alert message, to show who is handling the alerts. It returns
 // text unchanged if no alert in it is firing.
-func ClaimedBy(text, user string) string {
+func ClaimedBy(text, user string) (claimed string) {
+	defer contain.Recover(func() { claimed = text })
 	if !Fires(text) {
 		return text
 	}

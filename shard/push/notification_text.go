@@ -8,6 +8,7 @@ import (
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/group"
 	"positivity-exchange/comms/later"
+	"positivity-exchange/resources/contain"
 	"positivity-exchange/resources/textfile"
 )
 
@@ -18,11 +19,14 @@ const (
 
 // Preview returns a one-line preview of a message's text.
 func Preview(text string) string {
+	defer contain.Recover(nil)
+	contain.Inject("push", text)
 	return textfile.Shorten(strings.Join(strings.Fields(text), " "), maxText, " …")
 }
 
 // Notification returns the body of the notification for some messages. Identical lines are merged and shown with a count.
-func Notification(calls []comms.Call, withText bool) string {
+func Notification(calls []comms.Call, withText bool) (body string) {
+	defer contain.Recover(func() { body = "You have a new message" })
 	var lines []string
 	times := map[string]int{}
 	for _, call := range calls {

@@ -10,6 +10,7 @@ import (
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/timeline"
 	"positivity-exchange/comms/wordsearch"
+	"positivity-exchange/resources/contain"
 	"positivity-exchange/shard/roomlog"
 )
 
@@ -41,9 +42,10 @@ const unknownTime = math.MaxInt64
 // in the first room, and fails if it cannot read that room. The result for another room is nil if that room was not
 // searched.
 func Search(ctx context.Context, rooms []Room, q Query, limits Limits) ([]*Found, error) {
-	since, until := wordsearch.ScanPeriod(q.Words)
-	s := &search{filter: wordsearch.NewFilter(q.Text, q.Words), since: max(q.Since, since), until: until}
-	s.keys, s.wordKeys, s.hasWords = s.filter.Keys(), s.filter.WordKeys(), q.Words != comms.WordQuery{}
+	s, err := newSearch(q)
+	if err != nil {
+		return nil, err
+	}
 	cursors, results := make([]cursor, len(rooms)), make([]*Found, len(rooms))
 	var open cursorHeap
 	for i, room := range rooms {
@@ -88,6 +90,15 @@ type search struct {
 	text           []byte // reused for each block
 	since, until   int64
 	matches, bytes int // found so far
+}
+
+func newSearch(q Query) (s *search, err error) {
+	defer contain.AsError(&err)
+	contain.Inject("query", q.Text)
+	since, until := wordsearch.ScanPeriod(q.Words)
+	s = &search{filter: wordsearch.NewFilter(q.Text, q.Words), since: max(q.Since, since), until: until}
+	s.keys, s.wordKeys, s.hasWords = s.filter.Keys(), s.filter.WordKeys(), q.Words != comms.WordQuery{}
+	return s, nil
 }
 
 // cursor is the position of a search in one room.
@@ -162,6 +173,7 @@ func (s *search) lacksSubstring(b *block) bool {
 	}
 	var isRead bool
 	s.text, isRead = b.text.readInto(s.text)
+	defer contain.Recover(nil)
 	return isRead && !substring.In(unsafe.String(unsafe.SliceData(s.text), len(s.text))) // In keeps no reference.
 }
 

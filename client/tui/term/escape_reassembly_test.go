@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"github.com/gdamore/tcell/v2"
 )
 
 // framed returns what a keyboard makes of some reads. Nothing arrives while it waits.
@@ -38,5 +40,21 @@ func FuzzKeyboard(f *testing.F) {
 		if got := framed(first, second, "\x03"); !bytes.Contains(got, []byte("\x03")) {
 			t.Errorf("%q, %q and Ctrl-C became %q", first, second, got)
 		}
+	})
+}
+
+// FuzzInputParser checks tcell's parser, whose goroutine no session can protect, with what the keyboard passes on.
+func FuzzInputParser(f *testing.F) {
+	for _, seed := range []string{
+		"\x1b[<0;1;1M", "\x1b[M", "\x1b[27;5;13~", "\x1b[97;5u", "\x1b[65;30;97;1;0;1_", "\x1b]52;c;YQ==\x07", "\x1bP>|x\x1b\\",
+	} {
+		f.Add(seed)
+	}
+	f.Fuzz(func(t *testing.T, input string) {
+		if len(input) > 1000 {
+			t.Skip()
+		}
+		parser := tcell.NewInputProcessor(make(chan tcell.Event, 4*len(input)+16))
+		parser.ScanUTF8(framed(input, "\x03"))
 	})
 }

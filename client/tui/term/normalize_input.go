@@ -3,11 +3,14 @@ package term
 import (
 	"bytes"
 	"fmt"
+	"io"
 	"regexp"
 	"sync/atomic"
 	"time"
 
 	"github.com/gdamore/tcell/v2"
+
+	"positivity-exchange/resources/contain"
 )
 
 // Keyboard wraps a terminal and normalizes its input before tcell parses it. It reassembles split escape sequences
@@ -23,6 +26,9 @@ type Keyboard struct {
 	// ESC as the Esc key. The program sets it while Esc would do something that cannot be undone.
 	escapeDelay atomic.Int64
 
+	isClosed     atomic.Bool // see CloseScreen
+	isDelivering atomic.Bool // tcell has read input, and has not asked for more yet
+
 	framer
 	sizeLatch
 	ready bytes.Buffer // normalized input that tcell has not yet read
@@ -33,13 +39,16 @@ type Keyboard struct {
 func (k *Keyboard) SetEscapeDelay(d time.Duration) { k.escapeDelay.Store(int64(d)) }
 
 // Read returns normalized input to tcell.
-func (k *Keyboard) Read(b []byte) (int, error) {
+func (k *Keyboard) Read(b []byte) (n int, err error) {
+	defer contain.AsError(&err) // The goroutine belongs to tcell.
+	k.isDelivering.Store(false)
 	if k.ready.Len() == 0 {
 		wasInPaste := k.inPaste
 		read, err := k.readFramed()
 		if err != nil {
 			return 0, err
 		}
+		contain.Inject("keyboard", read)
 		if !wasInPaste {
 			read = k.bracketUnmarkedPaste(k.extractWheel(read))
 		}
@@ -47,6 +56,11 @@ func (k *Keyboard) Read(b []byte) (int, error) {
 		if k.ready.Len() == 0 {
 			return 0, nil
 		}
+	}
+	k.isDelivering.Store(true)
+	if k.isClosed.Load() {
+		k.isDelivering.Store(false)
+		return 0, io.EOF
 	}
 	return k.ready.Read(b)
 }

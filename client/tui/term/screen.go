@@ -56,6 +56,35 @@ func InitScreen(s tcell.Screen) error {
 	return err
 }
 
+// CloseScreen releases the terminal. Screen.Fini alone waits forever if unread input has filled tcell's queues, as when
+// a client ends during a paste.
+func CloseScreen(s tcell.Screen) {
+	if queue, ok := s.(interface{ EventQ() chan tcell.Event }); ok {
+		closed := make(chan struct{})
+		defer close(closed)
+		go discardEvents(queue.EventQ(), closed)
+	}
+	tty, _ := s.Tty()
+	if keys, ok := tty.(*Keyboard); ok {
+		keys.isClosed.Store(true)
+		for tries := 1000; tries > 0 && keys.isDelivering.Load(); tries-- { // A suspended screen never reads again.
+			time.Sleep(time.Millisecond)
+		}
+	}
+	s.Fini()
+}
+
+// discardEvents has a limit, because one escape sequence can repeat a key any number of times.
+func discardEvents(events <-chan tcell.Event, closed <-chan struct{}) {
+	for range 1 << 20 {
+		select {
+		case <-events:
+		case <-closed:
+			return
+		}
+	}
+}
+
 // IsLineTerminal reports whether a value of TERM names a terminal without cursor addressing, which needs line mode.
 func IsLineTerminal(term string) bool {
 	return term == "" || term == "unknown" || strings.HasPrefix(term, "dumb")

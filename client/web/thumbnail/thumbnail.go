@@ -14,6 +14,8 @@ import (
 
 	"golang.org/x/image/draw"
 	_ "golang.org/x/image/webp" // for image.Decode
+
+	"positivity-exchange/resources/contain"
 )
 
 const (
@@ -33,7 +35,9 @@ var ErrTooLarge = errors.New("the picture is too large for a preview")
 
 // Make returns an upright JPEG thumbnail of a JPEG, PNG, GIF or WebP picture. It has no metadata, shows the first frame
 // of a GIF animation, and is white where the picture is transparent.
-func Make(content []byte) ([]byte, error) {
+func Make(content []byte) (small []byte, err error) {
+	defer contain.AsError(&err)
+	contain.Inject("thumbnail", content)
 	config, format, err := image.DecodeConfig(bytes.NewReader(content))
 	if err != nil {
 		return nil, fmt.Errorf("read the picture's size: %w", err)

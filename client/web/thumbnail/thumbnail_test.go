@@ -12,6 +12,8 @@ import (
 	"image/png"
 	"slices"
 	"testing"
+
+	"positivity-exchange/resources/contain"
 )
 
 // encode returns a picture that is black in its top left quarter, and otherwise white, or transparent in a PNG.
@@ -118,4 +120,10 @@ func FuzzMake(f *testing.F) {
 			t.Errorf("the thumbnail is %+v (%v)", config, err)
 		}
 	})
+}
+
+func TestPanicOfADecoderIsAnError(t *testing.T) {
+	if _, err := Make([]byte("panic-in-thumbnail")); !errors.Is(err, contain.ErrPanic) {
+		t.Errorf("got %v, want ErrPanic", err)
+	}
 }

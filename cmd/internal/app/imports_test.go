@@ -9,7 +9,10 @@ import (
 )
 
 // sharedHelpers lists the small packages that any package may import.
-var sharedHelpers = []string{"resources/atomicfile", "resources/checksum", "resources/ctxtime", "resources/natural", "resources/textfile"}
+var sharedHelpers = []string{
+	"resources/atomicfile", "resources/checksum", "resources/contain", "resources/ctxtime", "resources/natural",
+	"resources/textfile",
+}
 
 // TestImportsFollowArchitecture enforces the architecture: dependencies point one way, and each third-party library is
 // imported only by the folder that owns it.

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"positivity-exchange/resources/contain/containtest"
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 )
 
@@ -30,7 +31,7 @@ func testMain(m *testing.M) int {
 		return 1
 	}
 	defer os.RemoveAll(buildDir)
-	return m.Run()
+	return containtest.ExitCode(buildDir, m.Run())
 }
 
 // smallLoad is a load that two CPUs handle easily.

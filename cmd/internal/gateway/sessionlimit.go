@@ -3,14 +3,15 @@ package gateway
 import (
 	"fmt"
 	"net/netip"
-	"sync"
+
+	"positivity-exchange/resources/contain"
 )
 
 // SessionLimiter limits the number of open sessions, in total and per address.
 type SessionLimiter struct {
 	limit int // maximum number of sessions
 
-	mu     sync.Mutex
+	mu     contain.Mutex
 	total  int
 	byAddr map[netip.Addr]int // open sessions per address
 }

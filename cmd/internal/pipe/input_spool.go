@@ -5,6 +5,8 @@ import (
 	"io"
 	"os"
 	"sync"
+
+	"positivity-exchange/resources/contain"
 )
 
 const (
@@ -39,6 +41,7 @@ func newSpool(input io.Reader, limit int64) *spool {
 
 func (r *spool) run(input io.Reader) {
 	defer close(r.ended)
+	defer contain.Recover(func() { r.end(contain.ErrPanic) })
 	piece := make([]byte, 64<<10)
 	for {
 		n, err := input.Read(piece)
@@ -46,13 +49,18 @@ func (r *spool) run(input io.Reader) {
 			r.awaitDrained()
 		}
 		if err != nil {
-			r.mu.Lock()
-			r.err = err
-			r.changed.Signal()
-			r.mu.Unlock()
+			r.end(err)
 			return
 		}
 	}
+}
+
+// end makes Read return err after the buffered data.
+func (r *spool) end(err error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.err = err
+	r.changed.Signal()
 }
 
 // bufferInMemory buffers piece if there is space and the file has no unread data. It reports whether piece was

@@ -13,6 +13,7 @@ import (
 	"positivity-exchange/client/textio"
 	"positivity-exchange/cmd/internal/service"
 	"positivity-exchange/comms"
+	"positivity-exchange/resources/contain"
 )
 
 // maxInFlight is the maximum number of unacknowledged messages in px send.
@@ -71,7 +72,10 @@ func Send(parent context.Context, connect func(context.Context) (*client.Session
 	}
 	defer s.Close()
 	acks, refusals := make(chan client.Message, maxInFlight), make(chan client.SendFailed, maxInFlight)
-	go watchSession(s, opts.Notices, acks, refusals, giveUp)
+	go func() {
+		defer contain.Guard(ctx)
+		watchSession(s, opts.Notices, acks, refusals, giveUp)
+	}()
 	notice := opts.WaitNotice()
 	err = s.Join(ctx, opts.Room, nil)
 	if err == nil && len(comms.RoomPeople(opts.Room)) == 2 { // The other user's clients do not list the conversation otherwise.

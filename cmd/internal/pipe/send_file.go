@@ -11,6 +11,7 @@ import (
 	"positivity-exchange/client/state"
 	"positivity-exchange/cmd/internal/service"
 	"positivity-exchange/comms"
+	"positivity-exchange/resources/contain"
 )
 
 // File is a file for Send to share.
@@ -71,6 +72,7 @@ func (s *sender) openFile() (io.ReadSeekCloser, error) {
 	}
 	opened := make(chan result)
 	go func() {
+		defer contain.Guard(s.ctx)
 		content, err := s.opts.File.Open(s.session.Server())
 		select {
 		case opened <- result{content, err}:

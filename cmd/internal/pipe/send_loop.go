@@ -14,6 +14,7 @@ import (
 	"positivity-exchange/client/textio"
 	"positivity-exchange/cmd/internal/service"
 	"positivity-exchange/comms"
+	"positivity-exchange/resources/contain"
 )
 
 // sender holds the state of Send after it has joined the room.
@@ -104,6 +105,7 @@ func (s *sender) maxUnacknowledged() int {
 func (s *sender) startReadingInput(lines chan<- textio.InputLine) <-chan error {
 	ended := make(chan error, 1)
 	go func() {
+		defer contain.Guard(s.ctx)
 		if s.text != "" {
 			lines <- textio.InputLine{Text: s.text}
 			ended <- nil

@@ -7,13 +7,17 @@ import (
 
 	"positivity-exchange/client/parts"
 	"positivity-exchange/client/textio"
+	"positivity-exchange/resources/contain"
 )
 
 // ReadWhole returns the whole input as one text, as a terminal would display it. It reads to the end even if the text
 // is too long for a message, because closing the pipe would kill the program that writes the input.
 func ReadWhole(ctx context.Context, input io.Reader) (text string, err error) {
 	lines, ended := make(chan textio.InputLine), make(chan error, 1)
-	go func() { ended <- textio.ReadLines(ctx, input, lines) }() // may outlive ctx, because a read cannot be cancelled
+	go func() { // This may outlive ctx, because a read cannot be cancelled.
+		defer contain.Guard(ctx)
+		ended <- textio.ReadLines(ctx, input, lines)
+	}()
 	var whole strings.Builder
 	for size := 0; ; {
 		select {

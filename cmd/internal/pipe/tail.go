@@ -15,6 +15,7 @@ import (
 	"positivity-exchange/client/textio"
 	"positivity-exchange/cmd/internal/service"
 	"positivity-exchange/comms"
+	"positivity-exchange/resources/contain"
 )
 
 // TailOptions configures Tail. Since, Count, NoFollow and Whole are optional.
@@ -56,6 +57,7 @@ func Tail(ctx context.Context, s *client.Session, opts TailOptions) error {
 			t.rooms[room].last = after.Seq
 		}
 		go func() {
+			defer contain.Guard(ctx)
 			end, err := t.join(ctx, room)
 			t.joined <- joinResult{room, end, err}
 		}()

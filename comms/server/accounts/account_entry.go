@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/resources/contain"
 )
 
 // Entry is the state of one name: an account, a reserved name or a blocked name.
@@ -176,8 +177,10 @@ func (e *Entry) encode() string {
 }
 
 // parseEntry parses the format of encode. Unknown tokens from newer versions are kept as device keys, which is
-// harmless because nobody can log in with them.
+// harmless because nobody can log in with them. If the parser panics, the account is blocked.
 func parseEntry(name, value string) (e Entry) {
+	defer contain.Recover(func() { e = Entry{Name: name, Claimed: true, Blocked: true} })
+	contain.Inject("account", value)
 	e.Name = name
 	before := "" // the previous token
 	var creators []string

@@ -4,11 +4,11 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"time"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/resources/contain"
 )
 
 // Room is the internal room whose records are the changes to the directory. Clients cannot join it.
@@ -23,7 +23,7 @@ type Directory struct {
 	hasBots  atomic.Bool  // see HasBots
 	deadline atomic.Int64 // the result of nextDeadline, or 0 if it must be computed; written with mu held
 
-	mu           sync.RWMutex
+	mu           contain.RWMutex
 	loading      bool                       // the directory is not loaded yet, so every name is rejected
 	applied      comms.Position             // position of the last record applied from the accounts room
 	byFoldedName map[string]Entry           // entries by canonical name, which lookalike names share; see Fold

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/resources/contain"
 )
 
 // maxFaults limits the faults reported per probe, to keep status reports short.
@@ -78,6 +79,7 @@ func (b *Registry) certificateExpiry() time.Time {
 // Describe fills in the status fields that routers and shards have in common.
 func (b *Registry) Describe(m *comms.MemberStatus) {
 	m.Version = b.Version
+	m.Panics = contain.Count()
 	m.LastBackup = b.lastBackup.Load()
 	if ends := b.certificateExpiry(); !ends.IsZero() {
 		m.CertificateEnds = ends.UnixMilli()

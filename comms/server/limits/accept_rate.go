@@ -1,10 +1,10 @@
 package limits
 
 import (
-	"sync"
 	"time"
 
 	"positivity-exchange/comms/server/ratelimit"
+	"positivity-exchange/resources/contain"
 )
 
 // acceptRate limits how fast a process accepts connections; the rest wait in the listen backlog. Otherwise a burst of
@@ -13,7 +13,7 @@ var acceptRate = ratelimit.Limit{Burst: 20, Every: time.Second / 4000}
 
 // acceptLimiter applies acceptRate across all listeners of a process.
 type acceptLimiter struct {
-	mu       sync.Mutex
+	mu       contain.Mutex
 	accepted ratelimit.Bucket
 }
 

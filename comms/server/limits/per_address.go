@@ -6,12 +6,12 @@ import (
 	"net"
 	"net/netip"
 	"slices"
-	"sync"
 	"time"
 
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/health"
 	"positivity-exchange/comms/server/ratelimit"
+	"positivity-exchange/resources/contain"
 )
 
 // Per-process limits for one IPv4 address or IPv6 /64. They leave room for a school of a thousand users behind one
@@ -47,7 +47,7 @@ type addressLimiter struct {
 	faults *health.Registry // receives a fault when an address is rejected
 	logger *slog.Logger
 
-	mu         sync.Mutex
+	mu         contain.Mutex
 	byAddr     map[netip.Addr]*addressUsage
 	nextPrune  time.Time   // when unused addresses are next removed
 	lastReport time.Time   // when a rejection was last reported

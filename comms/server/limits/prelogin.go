@@ -3,11 +3,11 @@ package limits
 import (
 	"container/list"
 	"net/netip"
-	"sync"
 	"sync/atomic"
 	"time"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/resources/contain"
 )
 
 const (
@@ -24,7 +24,7 @@ type PreLogin struct {
 	limit    int           // maximum number of pending connections
 	rejected atomic.Uint64 // connections rejected or closed because of a limit
 
-	mu      sync.Mutex
+	mu      contain.Mutex
 	pending list.List                 // *PendingConn elements, oldest first
 	byAddr  map[netip.Addr]*list.List // pending connections per limited address, oldest first
 }

@@ -3,13 +3,14 @@ package cond
 
 import (
 	"context"
-	"sync"
 	"time"
+
+	"positivity-exchange/resources/contain"
 )
 
 // Mutex is a mutex with a condition variable whose waits support timeouts and cancellation.
 type Mutex struct {
-	sync.Mutex
+	contain.Mutex
 	changed chan struct{} // closed by the next Broadcast; nil while no goroutine waits
 }
 
@@ -24,6 +25,7 @@ func (m *Mutex) Broadcast() {
 // Await blocks until condition, which is called with the mutex held, returns true. It returns false if ctx ends
 // first, or if timeout passes without a Broadcast.
 func (m *Mutex) Await(ctx context.Context, timeout time.Duration, condition func() bool) bool {
+	defer contain.Crash()
 	for {
 		m.Lock()
 		if condition() {

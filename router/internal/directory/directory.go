@@ -6,11 +6,11 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"sync"
 	"sync/atomic"
 
 	"positivity-exchange/comms"
 	"positivity-exchange/membership"
+	"positivity-exchange/resources/contain"
 )
 
 // Directory is the list of all rooms. It is safe for concurrent use.
@@ -22,7 +22,7 @@ type Directory struct {
 	snapshot atomic.Pointer[snapshot] // current room list; read without a lock, written with mu held
 	stale    atomic.Bool              // the snapshot lacks the newest reports; written with mu held
 
-	mu       sync.Mutex
+	mu       contain.Mutex
 	reported map[int][]comms.Room // rooms of each partition, as the shards reported them
 	outdated map[int][]comms.Room // for each partition reported since the snapshot was built, the rooms that the snapshot has for it
 	failed   map[int]string       // by partition: why its rooms cannot be listed

@@ -12,6 +12,7 @@ import (
 	"positivity-exchange/comms/rawconn"
 	"positivity-exchange/comms/server/fanout"
 	"positivity-exchange/comms/server/idle"
+	"positivity-exchange/resources/contain"
 	"positivity-exchange/router/internal/relay"
 )
 
@@ -43,6 +44,7 @@ type streamReader struct {
 // streamTo streams the room to nc until the client disconnects or loses access. The response header must already be
 // written. streamTo returns once the connection is closed or handed to the idle watcher.
 func (l *streamReader) streamTo(nc net.Conn) {
+	defer contain.Crash() // All connections share the pool, the idle watcher and the relay.
 	s := l.server
 	l.nc, l.seat = nc, client.Seat{Room: l.room, Data: l}
 	beneath := nc

@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"sync"
 	"time"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/resources/contain"
 )
 
 // maxIndexed is how many rooms a router keeps a dayIndex for.
@@ -36,7 +36,7 @@ func dayOf(r comms.Record) time.Time { return time.UnixMilli(r.Time).UTC().Trunc
 
 // dayIndexes has the indexes of the published rooms that were requested. The zero value is ready for use.
 type dayIndexes struct {
-	mu     sync.Mutex
+	mu     contain.Mutex
 	byRoom map[string]*dayIndex
 }
 

@@ -20,6 +20,7 @@ import (
 	"positivity-exchange/comms/server/idle"
 	"positivity-exchange/comms/server/limits"
 	"positivity-exchange/comms/server/redact"
+	"positivity-exchange/resources/contain"
 	"positivity-exchange/router/internal/cond"
 	"positivity-exchange/router/internal/relay"
 	"positivity-exchange/router/internal/webhook"
@@ -67,7 +68,7 @@ type Server struct {
 	open      int                // number of connections awaiting a response, plus one while the listener is open
 	responses map[netip.Addr]int // number of responses in progress, by client address
 
-	readersMu sync.Mutex
+	readersMu contain.Mutex
 	readers   map[*streamReader]struct{}
 }
 
@@ -90,7 +91,8 @@ func New(ctx context.Context, opts Options) *Server {
 	})
 	protocols := &http.Protocols{}
 	protocols.SetHTTP1(true) // HTTP/1 only, because streams hijack their connections
-	s.http.Handler, s.http.Protocols, s.http.ConnState = s.rejectCrossOrigin(withCleanPaths(mux)), protocols, s.trackConn
+	s.http.Handler = contain.Handler(s.rejectCrossOrigin(withCleanPaths(mux)))
+	s.http.Protocols, s.http.ConnState = protocols, s.trackConn
 	s.http.ReadTimeout, s.http.MaxHeaderBytes = readTimeout, 16<<10
 	s.http.ConnContext = withConn
 	s.http.ErrorLog = redact.ErrorLog(s.opts.Logger)

@@ -5,11 +5,11 @@ import (
 	"hash/maphash"
 	"maps"
 	"strings"
-	"sync"
 	"time"
 
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/attention"
+	"positivity-exchange/resources/contain"
 )
 
 // A shard recognises a repeated message by its ID. It searches the room's records for that ID, starting after the last
@@ -28,7 +28,7 @@ const (
 
 // deliveryIndexes holds a deliveryIndex for each user and room with recent webhook deliveries.
 type deliveryIndexes struct {
-	mu      sync.Mutex
+	mu      contain.Mutex
 	indexes map[[2]string]*deliveryIndex // by room and user
 	sweptAt time.Time
 }

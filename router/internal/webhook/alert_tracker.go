@@ -8,13 +8,13 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/refusal"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/attention"
+	"positivity-exchange/resources/contain"
 	"positivity-exchange/resources/ctxtime"
 	"positivity-exchange/router/payload"
 )
@@ -39,7 +39,7 @@ type alertTracker struct {
 	err     error
 	refs    int // requests that use the tracker; guarded by Handler.mu
 
-	mu       sync.Mutex
+	mu       contain.Mutex
 	loading  bool            // the history is being loaded; new records wait in pending
 	pending  []comms.Record  // records that arrived while the history was loading, oldest first
 	messages []*alertMessage // the tracked alert messages, sorted by sequence
@@ -169,7 +169,10 @@ func (b *alertTracker) hasFiringAlerts() bool {
 	return slices.ContainsFunc(b.messages, (*alertMessage).isFiring)
 }
 
-func (m *alertMessage) isFiring() bool { return payload.Fires(m.Text) && !m.Expired }
+func (m *alertMessage) isFiring() bool {
+	defer contain.Recover(nil)
+	return payload.Fires(m.Text) && !m.Expired
+}
 
 // messagesOfGroup returns the messages about a group of alerts, oldest first.
 func (b *alertTracker) messagesOfGroup(group string) (found []payload.AlertMessage) {
@@ -334,6 +337,7 @@ func (b *alertTracker) editAll(ctx context.Context, edits map[uint64]string) err
 // edit replaces the text of an alert message, and adds the name of the user who has claimed its alerts, if any. If text
 // is empty, it keeps the old text and only adds that name.
 func (b *alertTracker) edit(ctx context.Context, seq uint64, text string) error {
+	defer contain.Crash()
 	b.mu.Lock()
 	m, _ := b.find(seq)
 	if m == nil {

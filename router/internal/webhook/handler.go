@@ -10,13 +10,13 @@ import (
 	"net/http"
 	"regexp"
 	"strings"
-	"sync"
 	"time"
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/parts"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/accounts"
+	"positivity-exchange/resources/contain"
 	"positivity-exchange/router/payload"
 )
 
@@ -62,7 +62,7 @@ type Handler struct {
 	unauthenticated semaphore // limits requests without a token in the URL or a header
 	parsing         semaphore
 
-	mu         sync.Mutex
+	mu         contain.Mutex
 	quotas     map[string]*userQuota    // by user name; entries are never removed
 	deliveries map[string]*delivery     // deliveries that may be retried, by the key from Handler.deliver
 	trackers   map[string]*alertTracker // by webhook key
@@ -137,6 +137,8 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 		http.Error(w, refused.message, refused.status)
 	case errors.As(err, &byRoom) && byRoom.Code != comms.CodeTooMany && !comms.Retryable(byRoom.Code):
 		http.Error(w, byRoom.Message, http.StatusForbidden)
+	case errors.Is(err, contain.ErrPanic):
+		http.Error(w, err.Error(), http.StatusInternalServerError)
 	case err != nil: // not 429, which many senders treat as permanent
 		h.Logger.Debug("cannot store a webhook message yet", "err", err)
 		w.Header().Set("Retry-After", "1")
@@ -239,6 +241,8 @@ func (h *Handler) readNtfyRequest(req *http.Request) (upload, *authenticatedWebh
 // parse returns the message in an upload. Plain text that is too long for a message is shortened. JSON is rejected
 // instead, because its middle is no less important than its end.
 func parse(req *http.Request, u upload) (p post, err error) {
+	defer contain.AsError(&err)
+	contain.Inject("webhook", u.data)
 	body, err := decodeBody(req, u, maxBody)
 	if err != nil {
 		return p, err

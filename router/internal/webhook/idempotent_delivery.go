@@ -12,6 +12,7 @@ import (
 	"positivity-exchange/client"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/attention"
+	"positivity-exchange/resources/contain"
 )
 
 // retryWindow is how long an identical request counts as a retry of one that did not succeed. After that, it is a new
@@ -31,6 +32,7 @@ func (h *Handler) deliver(ctx, sender context.Context, from *authenticatedWebhoo
 	// The body's hash is not enough, because headers and the URL also affect the text.
 	textHash := sha256.Sum256([]byte(n.Text))
 	key := from.key + n.Delivery + string(n.bodyHash[:]) + string(textHash[:])
+	defer contain.Crash()
 	h.mu.Lock()
 	d := h.deliveries[key]
 	if d == nil || d.awaited {
@@ -79,7 +81,9 @@ func (h *Handler) store(d *delivery, key string, from *authenticatedWebhook, n p
 	default:
 		p.ID = attention.WebhookPrefix + comms.NewSessionID()
 	}
-	d.err = h.Rooms.Say(h.ctx, from.person(), p, n.Delivery != "" || n.Repeats)
+	d.err = contain.Run(h.ctx, func(ctx context.Context) error {
+		return h.Rooms.Say(ctx, from.person(), p, n.Delivery != "" || n.Repeats)
+	})
 	close(d.done)
 	time.AfterFunc(retryWindow, func() {
 		h.mu.Lock()

@@ -7,6 +7,8 @@ import (
 	"os"
 	"strings"
 	"time"
+
+	"positivity-exchange/resources/contain"
 )
 
 const (
@@ -52,6 +54,7 @@ func (h *Handler) readAuthenticatedBody(w http.ResponseWriter, req *http.Request
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
+		defer contain.AsError(&err)
 		if isLogUpload(req) {
 			u, err = readLog(req.Body)
 		} else {

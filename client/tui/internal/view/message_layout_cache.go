@@ -9,6 +9,7 @@ import (
 
 	"positivity-exchange/client/state"
 	"positivity-exchange/client/tui/internal/canvas"
+	"positivity-exchange/resources/contain"
 )
 
 // partsTimeout is how long a multipart message may be incomplete before the screen shows that parts are missing.
@@ -78,6 +79,8 @@ func (f *Frame) PruneLayoutCache() {
 // layOutText returns the rows of a line with the given text.
 func (f *Frame) layOutText(l state.Line, text string, opts layoutOptions) (rows [][]canvas.Cell) {
 	whole, hiddenLabel := text, ""
+	defer contain.Recover(func() { rows = canvas.WrapCells(canvas.PlainCells(whole, opts.style), opts.width) })
+	contain.Inject("layout", text)
 	if !opts.expanded && !l.StaysUnfolded() && !f.matchesSearch(text) {
 		text, hiddenLabel = foldText(text, opts.width, opts.foldedRows)
 	}

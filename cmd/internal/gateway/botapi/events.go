@@ -16,6 +16,7 @@ import (
 
 	"positivity-exchange/client/bot"
 	"positivity-exchange/comms"
+	"positivity-exchange/resources/contain"
 	"positivity-exchange/resources/ctxtime"
 )
 
@@ -46,6 +47,7 @@ func (q *request) follow(opts bot.InboxOptions, handle func(bot.Event) error, ke
 	ctx, cancel := context.WithCancel(q.ctx)
 	defer cancel()
 	pinging.Go(func() {
+		defer contain.Guard(ctx)
 		defer cancel()
 		for ctxtime.Sleep(ctx, keepAliveInterval) == nil && keepAlive() == nil {
 		}
@@ -207,6 +209,7 @@ func (s *socket) run() {
 	s.ctx, cancel = context.WithCancel(s.ctx)
 	defer cancel()
 	s.tasks.Go(func() {
+		defer contain.Guard(s.ctx)
 		defer cancel()
 		for {
 			var next action
@@ -244,6 +247,7 @@ func (s *socket) awaitPong() error {
 	}
 	ended := make(chan error, 1)
 	s.tasks.Go(func() {
+		defer contain.Recover(func() { ended <- contain.ErrPanic })
 		ctx, cancel := context.WithTimeout(s.ctx, writeTimeout)
 		defer cancel()
 		ended <- s.conn.Ping(ctx)

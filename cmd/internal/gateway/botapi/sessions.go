@@ -13,6 +13,7 @@ import (
 	"positivity-exchange/client/bot"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/ratelimit"
+	"positivity-exchange/resources/contain"
 )
 
 const (
@@ -57,7 +58,7 @@ func (g gate) leave() { <-g }
 type sessions struct {
 	opts Options
 
-	mu    sync.Mutex
+	mu    contain.Mutex
 	byKey map[string]*session
 }
 
@@ -70,6 +71,7 @@ func (all *sessions) acquire(ctx context.Context, token string, from netip.Addr)
 		return nil, nil, err
 	}
 	key := comms.PublicKey(private)
+	defer contain.Crash()
 	all.mu.Lock()
 	if s = all.byKey[key]; s == nil || s.Err() != nil { // A bot that was stopped may work again.
 		all.mu.Unlock()
@@ -99,12 +101,20 @@ func (all *sessions) acquire(ctx context.Context, token string, from netip.Addr)
 	}, nil
 }
 
-func (all *sessions) logIn(ctx context.Context, user, key string, from netip.Addr) (*session, error) {
+func (all *sessions) logIn(ctx context.Context, user, key string, from netip.Addr) (_ *session, err error) {
 	release, err := all.opts.Admit(from)
 	if err != nil {
 		return nil, statusError{http.StatusTooManyRequests, err.Error()}
 	}
-	b, err := bot.New(ctx, func(ctx context.Context) (*client.Session, error) {
+	var b *bot.Bot
+	defer contain.Recover(func() {
+		err = contain.ErrPanic
+		release()
+		if b != nil {
+			b.Close()
+		}
+	})
+	b, err = bot.New(ctx, func(ctx context.Context) (*client.Session, error) {
 		ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 		defer cancel()
 		return all.opts.LogIn(ctx, user, key, from)

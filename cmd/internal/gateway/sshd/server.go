@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"math"
 	"net"
+	"net/http"
 	"net/netip"
 	"sync"
 	"sync/atomic"
@@ -20,6 +21,7 @@ import (
 	"positivity-exchange/comms/server/peer"
 	"positivity-exchange/comms/server/redact"
 	"positivity-exchange/membership"
+	"positivity-exchange/resources/contain"
 )
 
 const (
@@ -79,6 +81,17 @@ func New(opts Options) *Server {
 // FollowRouters lets the gateway use the cluster's other routers, until ctx ends; see gateway.Cluster.Follow.
 func (srv *Server) FollowRouters(ctx context.Context, cache string) { srv.cluster.Follow(ctx, cache) }
 
+// ServeMetrics serves /metrics until ctx is cancelled. It closes the listener.
+func (srv *Server) ServeMetrics(ctx context.Context, ln net.Listener) {
+	mux := http.NewServeMux()
+	mux.HandleFunc("GET /metrics", func(w http.ResponseWriter, _ *http.Request) { gateway.WritePanicMetric(w) })
+	server := &http.Server{Handler: mux, ReadTimeout: stopTimeout, ErrorLog: redact.ErrorLog(srv.logger)}
+	defer context.AfterFunc(ctx, func() { server.Close() })()
+	if err := server.Serve(ln); ctx.Err() == nil {
+		srv.logger.Error("cannot serve metrics", "err", err)
+	}
+}
+
 // Run serves connections until ctx is cancelled. It then notifies the users, and returns once all connections have
 // ended. It closes the listener.
 func (srv *Server) Run(ctx context.Context, ln net.Listener, host ssh.Signer) error {
@@ -89,7 +102,11 @@ func (srv *Server) Run(ctx context.Context, ln net.Listener, host ssh.Signer) er
 		switch {
 		case err == nil:
 			if srv.connLimits.Accept(nc, srv.preLogin, true, srv.logger) {
-				srv.wg.Go(func() { srv.serve(ctx, nc, host) })
+				srv.wg.Go(func() {
+					ctx := contain.WithSession(ctx, func() { nc.Close() })
+					defer contain.Guard(ctx)
+					srv.serve(ctx, nc, host)
+				})
 			}
 		case ctx.Err() != nil:
 			return ctx.Err()
@@ -121,7 +138,6 @@ func (srv *Server) serve(stopping context.Context, nc net.Conn, host ssh.Signer)
 		srv.logger.Info("went", "user", user.name, "took", time.Since(began).Round(time.Second))
 	}()
 	ctx, hangUp := context.WithCancel(stopping)
-	defer hangUp()
 	var parts sync.WaitGroup
 	defer parts.Wait()
 	defer conn.Close()
@@ -131,11 +147,11 @@ func (srv *Server) serve(stopping context.Context, nc net.Conn, host ssh.Signer)
 	var open atomic.Int32
 	from := srv.connLimits.LimitedAddr(nc.RemoteAddr())
 	defer sessions.Wait()
+	defer hangUp()
 	for {
 		select {
 		case offered, ok := <-channels:
 			if !ok { // The client has disconnected.
-				hangUp()
 				return
 			}
 			if offered.ChannelType() != "session" {
@@ -156,6 +172,7 @@ func (srv *Server) serve(stopping context.Context, nc net.Conn, host ssh.Signer)
 				open.Add(1)
 				s := &session{server: srv, user: user, stopping: stopping, channel: channel, local: nc.LocalAddr(), vars: map[string]string{}}
 				sessions.Go(func() {
+					defer contain.Guard(ctx)
 					defer open.Add(-1)
 					defer srv.sessions.Release(from)
 					s.run(ctx, requests)

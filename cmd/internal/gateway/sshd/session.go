@@ -16,6 +16,7 @@ import (
 	"positivity-exchange/client/plain"
 	"positivity-exchange/client/tui"
 	"positivity-exchange/client/tui/term"
+	"positivity-exchange/resources/contain"
 )
 
 // Script is a command that a user runs without a terminal, as in "ssh chat.example.org send ci".
@@ -68,7 +69,7 @@ func (s *session) run(ctx context.Context, requests <-chan *ssh.Request) {
 			}
 			if program != nil {
 				begun = program
-				go func() { ended <- program(ctx) }()
+				go func() { ended <- s.runContained(ctx, program) }()
 			}
 		case exit := <-ended:
 			s.channel.SendRequest("exit-status", false, ssh.Marshal(struct{ Status uint32 }{uint32(exit)})) //nolint:errcheck // the client may have disconnected
@@ -79,9 +80,22 @@ func (s *session) run(ctx context.Context, requests <-chan *ssh.Request) {
 	}
 }
 
+// runContained runs a program whose panic leaves the connection's other sessions running, and returns the exit status.
+func (s *session) runContained(ctx context.Context, program func(context.Context) int) (exit int) {
+	err := contain.Run(ctx, func(ctx context.Context) error {
+		exit = program(ctx)
+		return nil
+	})
+	if err != nil {
+		return s.fail("%v; connect again", err)
+	}
+	return exit
+}
+
 // handleRequest reports whether a request is granted. If the request starts the session's program, it also returns
 // that program, whose result is the exit status.
 func (s *session) handleRequest(r *ssh.Request, begun bool) (program func(context.Context) int, granted bool) {
+	contain.Inject("ssh-request", r.Payload)
 	switch r.Type {
 	case "pty-req":
 		var p struct {
@@ -231,6 +245,7 @@ func (s *session) ping() error {
 // backgroundTimeout, or stopTimeout after the gateway begins to stop.
 func (s *session) runDetached(work func(ctx context.Context)) {
 	s.server.wg.Go(func() {
+		defer contain.Guard(s.stopping)
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(s.stopping), backgroundTimeout)
 		defer cancel()
 		defer context.AfterFunc(s.stopping, func() { time.AfterFunc(stopTimeout, cancel) })()

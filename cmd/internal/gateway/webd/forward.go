@@ -18,6 +18,7 @@ import (
 	"positivity-exchange/cmd/internal/gateway/botapi"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/wsconn"
+	"positivity-exchange/resources/contain"
 	"positivity-exchange/resources/ctxtime"
 )
 
@@ -40,7 +41,7 @@ type forwarder struct {
 	stopping context.Context // ends clients and readers
 	aborted  context.Context // ends posts
 
-	mu     sync.Mutex // orders additions to active before drain
+	mu     contain.Mutex // orders additions to active before drain
 	active sync.WaitGroup
 }
 
@@ -70,21 +71,26 @@ func (f *forwarder) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 // serve calls handle with a request whose context ends with until, and makes drain wait for it.
 func (f *forwarder) serve(until context.Context, w http.ResponseWriter, r *http.Request, handle http.HandlerFunc) {
-	f.mu.Lock()
-	err := f.stopping.Err()
-	if err == nil {
-		f.active.Add(1)
-		defer f.active.Done()
-	}
-	f.mu.Unlock()
-	if err != nil {
+	if err := f.enter(); err != nil {
 		writeUnavailable(w, err)
 		return
 	}
+	defer f.active.Done()
 	ctx, cancel := context.WithCancel(r.Context())
 	defer cancel()
 	defer context.AfterFunc(until, cancel)()
 	handle(w, r.WithContext(ctx))
+}
+
+// enter counts a request as active, unless the gateway is stopping.
+func (f *forwarder) enter() error {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	err := f.stopping.Err()
+	if err == nil {
+		f.active.Add(1)
+	}
+	return err
 }
 
 // drain waits for the forwarded requests. Call it after stopping has ended.
@@ -135,6 +141,7 @@ func (f *forwarder) forwardClient(w http.ResponseWriter, r *http.Request) {
 	defer closeBoth()
 	defer context.AfterFunc(f.stopping, closeBoth)()
 	upstream.Go(func() {
+		defer contain.Recover(closeBoth)
 		// If the router has stopped reading, its last events may still explain why.
 		if readFailed := pump(router, user); readFailed {
 			router.Close()

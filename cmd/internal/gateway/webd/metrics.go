@@ -89,6 +89,7 @@ func (s *Server) RunMonitoring(ctx context.Context, listener net.Listener, clust
 	mux.HandleFunc("GET /metrics", func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "text/plain; version=0.0.4; charset=utf-8")
 		s.writeMetrics(w)
+		gateway.WritePanicMetric(w)
 	})
 	return serve(ctx, s.httpServer(mux), listener)
 }

@@ -23,6 +23,7 @@ import (
 	"positivity-exchange/comms/server/limits"
 	"positivity-exchange/comms/server/redact"
 	"positivity-exchange/comms/wsconn"
+	"positivity-exchange/resources/contain"
 )
 
 const (
@@ -168,7 +169,7 @@ func (s *Server) serveAndDrain(ctx context.Context, listener net.Listener, f *fo
 
 func (s *Server) httpServer(handler http.Handler) *http.Server {
 	return &http.Server{
-		Handler: handler, ErrorLog: redact.ErrorLog(s.opts.Logger), MaxHeaderBytes: maxHeaderBytes,
+		Handler: contain.Handler(handler), ErrorLog: redact.ErrorLog(s.opts.Logger), MaxHeaderBytes: maxHeaderBytes,
 		ReadHeaderTimeout: headerTimeout, ReadTimeout: requestTimeout, WriteTimeout: requestTimeout,
 	}
 }

@@ -1,0 +1,51 @@
+package contain
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"runtime/debug"
+	"strings"
+	"testing"
+)
+
+// testReport is the file in which a px that was built by containtest.Build records an unexpected panic. Only the
+// linker sets it.
+var testReport string
+
+var isTest = testing.Testing() || testReport != ""
+
+// injected is the value of a panic that a test has asked for.
+type injected string
+
+// Inject lets tests break a named point in the code: it panics if text contains "panic-in-" followed by that name. In
+// a px that was not built for tests, it does nothing.
+func Inject[Text string | []byte](point string, text Text) {
+	if isTest {
+		inject(point, text)
+	}
+}
+
+func inject[Text string | []byte](point string, text Text) {
+	var isMarked bool
+	switch text := any(text).(type) { // A conversion would allocate, and tests count allocations.
+	case string:
+		isMarked = strings.Contains(text, "panic-in-"+point)
+	case []byte:
+		isMarked = bytes.Contains(text, []byte("panic-in-"+point))
+	}
+	if isMarked {
+		panic(injected(point))
+	}
+}
+
+func failTestUnlessInjected(value any) {
+	if _, isInjected := value.(injected); !isTest || isInjected {
+		return
+	}
+	fmt.Fprintln(os.Stderr, "unexpected panic in a test:", value)
+	if testReport != "" { // Many tests tolerate the end of a process.
+		os.WriteFile(testReport, fmt.Appendf(nil, "%v\n%s", value, debug.Stack()), 0o600) //nolint:errcheck // The crash remains.
+	}
+	crash(value)
+}
