@@ -7,12 +7,15 @@ import (
 	"unicode/utf8"
 
 	"positivity-exchange/comms/linktext"
+	"positivity-exchange/resources/contain"
 )
 
 // Mentions reports whether text contains user as a whole word, in any case and with or without an @. Occurrences in
 // code, URLs, email addresses and paths do not count. A name with an @ may touch letters of other scripts than Latin,
 // as in "@adaさん". The user argument may also be any other keyword.
 func Mentions(text, user string) bool {
+	defer contain.Recover(nil)
+	contain.Inject("mentions", text)
 	text, user = strings.ToLower(text), strings.ToLower(user)
 	if user == "" || !strings.Contains(text, user) { // Fast path: most texts do not contain the name at all.
 		return false
@@ -28,8 +31,11 @@ func Mentions(text, user string) bool {
 		}
 		i += from
 		from = i + len(user)
-		startsWord := user[0] == '@' && !letterBefore().MatchString(text[:i]) || !wordContinuesBefore(text[:i], isShort)
-		if startsWord && !wordContinuesAfter(text[from:], isShort) {
+		const reach = 16 // The patterns need only a few characters, but would read all that they get.
+		before, after := text[max(0, i-reach):i], text[from:min(len(text), from+reach)]
+		isAtName := user[0] == '@' && !letterBefore().MatchString(before)
+		startsWord := isAtName || !wordContinuesBefore(before, isShort)
+		if startsWord && !wordContinuesAfter(after, isShort) {
 			return true
 		}
 	}

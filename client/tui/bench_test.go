@@ -16,6 +16,7 @@ import (
 	"github.com/gdamore/tcell/v2"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/internal/chattest"
 	"positivity-exchange/client/profile"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
@@ -190,4 +191,18 @@ func BenchmarkDrawReactions(b *testing.B) {
 			}
 		})
 	}
+}
+
+// showExpanded receives a message, expands it and draws it.
+func (a *app) showExpanded(text string) {
+	a.st = chatState().Apply(testMessage("general", "bob", text, 5))
+	a.chat.Selection().Select(5)
+	a.chat.Selection().Expand()
+	a.draw()
+}
+
+func BenchmarkMarkup(b *testing.B) {
+	a, s := newTestApp(b, 80, 24, chatState())
+	defer s.Fini()
+	chattest.BenchmarkMarkup(b, a.showExpanded)
 }

@@ -6,6 +6,7 @@ import (
 	"unicode/utf8"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/internal/chattest"
 	"positivity-exchange/client/markup"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
@@ -85,4 +86,13 @@ func TestRoomListMarksMessagesThatScrolledPastUnseen(t *testing.T) {
 			t.Errorf("in #%s, the badge of #tea is %q, want %q", active, got, want)
 		}
 	}
+}
+
+func BenchmarkMarkup(b *testing.B) {
+	templates, err := parseTemplates()
+	if err != nil {
+		b.Fatal(err)
+	}
+	s := &session{handler: &Handler{templates: templates}}
+	chattest.BenchmarkMarkup(b, func(text string) { s.html("text", plainRow{Text: text}.Blocks()) })
 }

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"positivity-exchange/resources/contain"
 )
 
 const (
@@ -29,13 +31,17 @@ func IsSeparator(r rune) bool {
 
 // Find returns the start and end offsets of the HTTP and HTTPS URLs in text.
 func Find(text string) (found [][]int) {
-	for at := 0; ; {
+	defer contain.Recover(nil)
+	for at, wordEnd := 0, 0; ; {
 		m := scheme.FindStringIndex(text[at:])
 		if m == nil {
 			return found
 		}
 		start, rest := at+m[0], at+m[1]
-		size := Length(text[rest:])
+		if wordEnd < rest { // A word can have many URLs, and is measured once.
+			wordEnd = rest + WordLength(text[rest:])
+		}
+		size := lengthInWord(text[rest:], wordEnd-rest)
 		at = rest + size
 		if size > 1 {
 			found = append(found, []int{start, at})
@@ -45,11 +51,19 @@ func Find(text string) (found [][]int) {
 
 // Length returns how much of the text after a scheme belongs to the URL. A trailing closing bracket belongs to a URL
 // that contains the matching opening bracket.
-func Length(text string) int {
-	end := strings.IndexFunc(text, func(r rune) bool { return r <= ' ' || strings.ContainsRune(`<>"`, r) || IsSeparator(r) })
-	if end < 0 {
-		end = len(text)
+func Length(text string) int { return lengthInWord(text, WordLength(text)) }
+
+// WordLength returns the offset of the first character that no URL can contain, or else the length of text.
+func WordLength(text string) int {
+	endsWord := func(r rune) bool { return r <= ' ' || strings.ContainsRune(`<>"`, r) || IsSeparator(r) }
+	if end := strings.IndexFunc(text, endsWord); end >= 0 {
+		return end
 	}
+	return len(text)
+}
+
+// lengthInWord is Length for a text whose first word ends at the offset end.
+func lengthInWord(text string, end int) int {
 	if label := strings.IndexByte(text[:end], '|'); label >= 0 && strings.HasPrefix(text[end:], ">") { // Slack's <URL|label>
 		end = label
 	} else if i := strings.IndexAny(text[:end], "/?#|"); i >= 0 && text[i] == '|' { // No host has this character.

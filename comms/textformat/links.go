@@ -59,6 +59,10 @@ func anyCase(pattern string) string { return strings.ReplaceAll(pattern, "a-z", 
 // maxLabel limits a label, which could otherwise push the host out of view.
 const maxLabel = 300
 
+// maxHostsInWord limits the "www." addresses without a space between them, because each one makes the parser read the
+// rest of the word again.
+const maxHostsInWord = 10
+
 func mayHaveWWW(text string) bool {
 	return strings.Contains(text, "ww.") || strings.Contains(text, "WW.")
 }
@@ -124,12 +128,23 @@ func (l line) findBareAddresses(from, to int, formatted bool) (links []Target) {
 	if part := l.text[from:to]; !strings.Contains(part, "@") && !mayHaveWWW(part) {
 		return nil
 	}
+	wordEnd, hosts := from, 0
 	for from < to {
 		m := bareAddress.FindStringIndex(l.text[from:to])
 		if m == nil {
 			break
 		}
 		start, end := from+m[0], from+m[1]
+		if start >= wordEnd {
+			wordEnd, hosts = start+linktext.WordLength(l.text[start:to]), 0
+		}
+		if !strings.Contains(l.text[start:end], "@") {
+			hosts++
+		}
+		if hosts > maxHostsInWord {
+			from = wordEnd
+			continue
+		}
 		before, after := l.around(l.skipBack(start), end)
 		_, next := l.around(start, min(end+1, len(l.text)))
 		lead := l.text[from:start]

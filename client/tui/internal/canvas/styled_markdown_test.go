@@ -1,6 +1,7 @@
 package canvas
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/gdamore/tcell/v2"
@@ -72,5 +73,12 @@ func TestOnlyTheGivenNamesAreBold(t *testing.T) {
 	}
 	if got != "@Ada" {
 		t.Errorf("%q is bold, want @Ada", got)
+	}
+}
+
+func TestLongURLIsNotCopiedForEachCell(t *testing.T) {
+	theme, url := NewTheme("auto", 16, tcell.ColorDefault), "https://example.org/"+strings.Repeat("x", 2000)
+	if got := testing.AllocsPerRun(1, func() { theme.Styled(url, theme.Plain, 1, "") }); got > 200 {
+		t.Errorf("got %.0f allocations, want at most 200", got)
 	}
 }

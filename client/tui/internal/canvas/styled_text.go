@@ -38,10 +38,16 @@ func (t Theme) cells(text string, marked textformat.Text, base tcell.Style, id u
 		h := fnv.New64a()
 		h.Write([]byte(link.URL + strconv.FormatUint(id, 10) + strconv.Itoa(i)))
 		linkID := strconv.FormatUint(h.Sum64(), 36)
+		linked := map[textformat.Look]tcell.Style{} // Style.Url copies the URL, so it must not run for each byte.
 		for at := link.Label; at < link.To; at++ {
-			if marked.Looks[at]&textformat.Link != 0 {
-				styles[at] = styles[at].Underline(true).Url(link.URL).UrlId(linkID)
+			look := marked.Looks[at]
+			if look&textformat.Link == 0 {
+				continue
 			}
+			if _, isKnown := linked[look]; !isKnown {
+				linked[look] = styles[at].Underline(true).Url(link.URL).UrlId(linkID)
+			}
+			styles[at] = linked[look]
 		}
 	}
 	if search != "" {
