@@ -95,7 +95,7 @@ func (r Resolver) resolveUsers(line syntax.Parsed) state.Intent {
 // follow the name, and that the user must have an account. lineWith returns the line for an answer.
 func (r Resolver) resolveName(text string, isListed bool, lineWith func(state.UserMatch) string) (state.UserMatch, state.Intent) {
 	name, hasRest, rest := text, isListed, ""
-	if quoted, after, isClosed := strings.Cut(text[1:], `"`); isClosed && text[0] == '"' {
+	if quoted, after, isClosed := strings.Cut(strings.TrimPrefix(text, `"`), `"`); isClosed && text[0] == '"' {
 		name, hasRest, rest = quoted, false, after
 		if state.FirstWord(after) != "" {
 			rest = " " + after
