@@ -1,0 +1,49 @@
+package command
+
+import (
+	"flag"
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+
+	"positivity-exchange/client/command/syntax"
+	"positivity-exchange/client/state"
+)
+
+var update = flag.Bool("update", false, "rewrite the golden files")
+
+// The golden file shows in a review what a change to the command table does.
+func TestCommandBehaviourMatchesGoldenFile(t *testing.T) {
+	var got strings.Builder
+	s, sight := office(t), state.Sight{OnScreen: []uint64{3, 4, 5, 6}, Newest: 6}
+	for _, c := range syntax.Commands() {
+		for _, args := range []string{"", " bob", " bob 1h", " 4", " #4 bob", " #go x"} {
+			typed := "/" + c.Name + args
+			got.WriteString(typed + ":")
+			note := func(isTrue bool, what string) {
+				if isTrue {
+					got.WriteString(" " + what)
+				}
+			}
+			note(NeedsDestination(typed), "waits")
+			note(NeedsDestination(typed) && RunsInAnyRoom(typed), "background")
+			note(Opens(typed) != "", "opens")
+			note(OpeningCommands()[c.Name], "repeats")
+			note(s.WithNotSent("", typed).NotSent != nil, "kept")
+			note(isUserArgument(typed+" "), "completes-user")
+			does := outcome(resolved(t, s, typed, sight))
+			note(does != typed+" | ", "=> "+strings.TrimSpace(does))
+			fmt.Fprintln(&got)
+		}
+	}
+	const path = "testdata/behaviour.golden"
+	if *update {
+		if err := os.WriteFile(path, []byte(got.String()), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if want, err := os.ReadFile(path); err != nil || got.String() != string(want) {
+		t.Errorf("%s differs (%v); run the test with -update, and review the change", path, err)
+	}
+}
