@@ -22,8 +22,8 @@ const UploadUsage = "usage: /upload PATH... [-- COMMENT]; most terminals insert 
 // Upload runs /upload, which shares local files in the active room. A remote user's files are on another machine, and
 // the path would refer to the gateway's, so that user gets instructions instead.
 func (c *commands) Upload(path string, replyTo comms.Answer) bool {
-	room, session := c.st.Active, c.session
-	inThread := replyTo.Seq != 0 && replyTo.Seq == c.st.Current().Thread.Root
+	room, session := c.State().Active, c.session
+	inThread := replyTo.Seq != 0 && replyTo.Seq == c.State().Current().Thread.Root
 	switch {
 	case c.opts.Remote && c.opts.SSH == "":
 		return c.refuse("to share a file, use the attach button, or paste or drop it into the window")

@@ -129,6 +129,7 @@ func (c *Controller) advance(d *state.Destination) {
 			next = c.resolver(runner.State()).Continue(next, state.Option{Line: next.Line})
 			d.Lines[0] = next
 		}
+		line, _ := syntax.Parse(next.Line)
 		switch {
 		case next.Lookup != "":
 			c.awaitLookup(d, runner.State(), next.Lookup)
@@ -139,7 +140,7 @@ func (c *Controller) advance(d *state.Destination) {
 		case next.IsRefused:
 			c.refuseIntent(next)
 			c.dropLine(d, next.Does)
-		case d != c.st.Destination && !command.RunsInAnyRoom(next.Line):
+		case d != c.st.Destination && line.Row().Runs == syntax.OnScreen:
 			c.Fail("not run, because you have left %s: %s", c.st.Label(d.Room), next.Typed)
 			c.dropLine(d, c.st.Notice)
 		case !command.Run(runner, next.Line):

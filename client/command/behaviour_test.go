@@ -27,9 +27,9 @@ func TestCommandBehaviourMatchesGoldenFile(t *testing.T) {
 				}
 			}
 			note(NeedsDestination(typed), "waits")
-			note(NeedsDestination(typed) && RunsInAnyRoom(typed), "background")
+			note(NeedsDestination(typed) && c.Runs == syntax.InRoom, "background")
 			note(Opens(typed) != "", "opens")
-			note(OpeningCommands()[c.Name], "repeats")
+			note(c.Repeats, "repeats")
 			note(s.WithNotSent("", typed).NotSent != nil, "kept")
 			note(isUserArgument(typed+" "), "completes-user")
 			does := outcome(resolved(t, s, typed, sight))

@@ -17,7 +17,7 @@ func (r Resolver) resolveLater(line syntax.Parsed, sight state.Sight) (intent st
 	}
 	seq, when := syntax.CutNumber(line.Args)
 	if seq != 0 {
-		intent = r.withMessage(line.Command, seq, when, sight)
+		intent = r.withMessage(line, seq, when, sight)
 	} else {
 		intent = r.withImpliedMessage(line, sight)
 	}

@@ -143,12 +143,12 @@ func isUserArgument(before string) bool {
 	if !hasArgs || !strings.HasPrefix(word, "/") {
 		return false
 	}
-	switch command, _ := syntax.Lookup(word[1:]); command.Name {
-	case "dm":
+	switch command, _ := syntax.Lookup(word[1:]); command.Target {
+	case syntax.Recipients:
 		return !hasText(args)
-	case "ban", "mute", "purge":
+	case syntax.UserAndTime:
 		return !strings.Contains(args, " ")
-	case "invite", "whois", "ignore", "unignore", "owner", "member", "unban", "unmute":
+	case syntax.User, syntax.Users:
 		return true
 	}
 	return false

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"time"
@@ -57,21 +58,30 @@ func (r Resolver) resolve(typed string, sight state.Sight) state.Intent {
 	if err != nil {
 		return state.Intent{} // Run reports the error. A command is unknown until its last letter is typed.
 	}
-	switch line.Command {
-	case "":
+	if line.Command == "" {
 		return r.describeMentions(typed)
-	case "edit", "delete", "reply", "react", "report", "pin":
-		return r.resolveMessage(line, sight)
-	case "share":
-		return r.resolveShare(line, sight)
-	case "later":
-		return r.resolveLater(line, sight)
-	case "topic":
-		return r.resolveTopic(line, typed)
-	case "create", "private":
-		return describeNewRoom(line)
 	}
-	return r.resolveUsers(line)
+	switch line.Row().Target {
+	case syntax.OwnMessage, syntax.MessageForUser, syntax.OthersMessage, syntax.NewestMessage:
+		return r.resolveMessage(line, sight)
+	case syntax.MessageAndPlace:
+		return r.resolveShare(line, sight)
+	case syntax.MessageAndTime:
+		return r.resolveLater(line, sight)
+	case syntax.OptionalMessage:
+		if seq, text := syntax.CutNumber(line.Args); cmp.Or(seq, sight.Selected) != 0 {
+			return r.withMessage(line, cmp.Or(seq, sight.Selected), text, sight)
+		}
+	case syntax.Topic:
+		return r.resolveTopic(line, typed)
+	case syntax.NewRoom:
+		if name := firstName(line.Args); name != "" {
+			return state.Intent{Does: line.Row().Shows + " " + quote(name)}
+		}
+	case syntax.User, syntax.UserAndTime, syntax.Users, syntax.Recipients:
+		return r.resolveUsers(line)
+	}
+	return state.Intent{}
 }
 
 // looksLikeCommand reports whether text starts with a slash and a word, which may be a mistyped command.
@@ -109,15 +119,6 @@ func (r Resolver) resolveTopic(line syntax.Parsed, typed string) state.Intent {
 	}}
 }
 
-func describeNewRoom(line syntax.Parsed) state.Intent {
-	name := firstName(line.Args)
-	if name == "" {
-		return state.Intent{}
-	}
-	kind := map[string]string{"create": "public", "private": "private"}[line.Command]
-	return state.Intent{Does: fmt.Sprintf("Create the %s room %s", kind, quote(name))}
-}
-
 // place names the room in which the line was typed. The state has no active room while another is opening.
 func (r Resolver) place() string {
 	if r.State.Active == "" {
@@ -129,9 +130,7 @@ func (r Resolver) place() string {
 // Opens returns the place to which a line leads, as the user wrote it, or "" if the line leads nowhere.
 func Opens(typed string) string {
 	line, _ := syntax.Parse(typed)
-	_, opens := OpeningCommands()[line.Command]
-	postsElsewhere := line.Command == "dm" && strings.HasPrefix(line.Args, "#")
-	if !opens || postsElsewhere || line.Args == "" {
+	if line.Opens() != syntax.Room || line.Args == "" {
 		return ""
 	}
 	if name := firstName(line.Args); name != "" {
@@ -140,32 +139,10 @@ func Opens(typed string) string {
 	return excerpt(line.Args)
 }
 
-// OpeningCommands returns the commands that lead to another place, each with whether running it twice is harmless.
-func OpeningCommands() map[string]bool {
-	return map[string]bool{"join": true, "dm": true, "create": true, "goto": true, "private": false}
-}
-
 // NeedsDestination reports whether a line belongs to the place in which it was typed, and must wait until that is open.
 func NeedsDestination(typed string) bool {
 	line, err := syntax.Parse(typed)
-	switch line.Command {
-	case "dm", "join", "create", "private", "rooms", "people", "find", "mentions", "retry", "discard", "connect", "profile",
-		"register", "device", "dnd", "push", "set", "whoami", "threads", "help", "quit":
-		return false
-	}
-	return err == nil
-}
-
-// RunsInAnyRoom reports whether a line can still run after the user has left the room in which it was typed. Other
-// commands act on the screen.
-func RunsInAnyRoom(typed string) bool {
-	line, _ := syntax.Parse(typed)
-	switch line.Command {
-	case "", "topic", "share", "later", "reply", "also", "edit", "delete", "react", "report", "pin":
-		return true
-	}
-	_, namesUsers := userCommands()[line.Command]
-	return namesUsers
+	return err == nil && line.Row().Runs != syntax.Anywhere
 }
 
 // firstName returns the first word of args, or its text in quotation marks.

@@ -17,32 +17,32 @@ import (
 func (r Resolver) resolveMessage(line syntax.Parsed, sight state.Sight) state.Intent {
 	first, text, _ := strings.Cut(line.Args, " ")
 	if seq, _ := syntax.CutNumber(first); seq != 0 {
-		return r.withMessage(line.Command, seq, text, sight)
+		return r.withMessage(line, seq, text, sight)
 	}
 	number, _ := syntax.CutNumber("#" + first)
-	takesNoText := line.Command == "delete" || line.Command == "pin"
-	if number != 0 && (takesNoText || line.Command == "react" && text != "") {
-		return r.withMessage(line.Command, number, text, sight)
+	isEmoji := line.Command == "react" && text == "" // A digit stands for one of state.QuickEmoji.
+	if number != 0 && !line.HasText() && !isEmoji {
+		return r.withMessage(line, number, text, sight)
 	}
 	implied := r.withImpliedMessage(line, sight)
-	if number == 0 || number > r.State.Current().Last || line.Command == "react" {
+	if number == 0 || number > r.State.Current().Last || isEmoji {
 		return implied
 	}
 
 	// The number is either a message or the first word of the text.
-	numbered := r.withMessage(line.Command, number, text, sight)
+	numbered := r.withMessage(line, number, text, sight)
 	l, _ := r.State.Current().MessageOf(number)
 	switch {
 	case numbered.Lookup != "":
 		return state.Intent{Lookup: numbered.Lookup}
-	case numbered.IsRefused, line.Command == "edit" && !l.Mine:
+	case numbered.IsRefused, line.Row().Target == syntax.OwnMessage && !l.Mine:
 		return implied
 	case implied.IsRefused:
 		return numbered
 	}
 	option := func(reading state.Intent, text string) state.Option {
 		target, _ := r.State.Current().MessageOf(reading.Seq)
-		label := r.describeAction(line.Command, target) + ", with " + quote(text)
+		label := r.describeAction(line, target) + ", with " + quote(text)
 		return state.Option{Label: label, Line: explicit(line.Command, reading.Seq, text), IsExact: true}
 	}
 	return state.Intent{
@@ -55,22 +55,18 @@ func (r Resolver) resolveMessage(line syntax.Parsed, sight state.Sight) state.In
 func (r Resolver) withImpliedMessage(line syntax.Parsed, sight state.Sight) state.Intent {
 	var l state.Line
 	var refused string
-	switch line.Command {
-	case "edit", "delete":
+	switch line.Row().Target {
+	case syntax.OwnMessage:
 		l, refused = r.State.EditTarget(line.Command)
 		if sight.IsSending && sight.Selected == 0 {
 			refused = "your last line is still waiting; to change an older message, give its number"
 		}
-	case "reply":
+	case syntax.MessageForUser:
 		l, refused = r.State.ReplyTarget(0)
-	case "pin", "later":
-		l, refused = r.State.PinTarget()
-	case "share":
-		if l, _ = r.State.PinTarget(); l.Seq == 0 {
-			refused = "there is no message to share"
-		}
-	default:
+	case syntax.OthersMessage:
 		l, refused = r.State.ReactTarget(0)
+	default:
+		l, refused = r.State.PinTarget()
 	}
 	if sight.IsBlank {
 		refused = "no message is displayed yet"
@@ -84,23 +80,23 @@ func (r Resolver) withImpliedMessage(line syntax.Parsed, sight state.Sight) stat
 	if sight.Newest > 0 && sight.Selected == 0 && (isNewer || room.LastDeletion > sight.Newest) {
 		sight.OnScreen = nil
 	}
-	return r.withMessage(line.Command, l.Seq, line.Args, sight)
+	return r.withMessage(line, l.Seq, line.Args, sight)
 }
 
 // withMessage resolves a command for the message seq.
-func (r Resolver) withMessage(command string, seq uint64, text string, sight state.Sight) state.Intent {
-	destroys := command == "edit" || command == "delete"
+func (r Resolver) withMessage(line syntax.Parsed, seq uint64, text string, sight state.Sight) state.Intent {
+	destroys := line.Row().Target == syntax.OwnMessage
 	if !destroys {
 		seq = r.State.Current().DisplayedAt(seq)
 	}
-	intent := state.Intent{Line: explicit(command, seq, text)}
+	intent := state.Intent{Line: explicit(line.Command, seq, text)}
 	l, isLoaded := r.State.Current().MessageOf(seq)
 	link := linktext.Permalink("", r.State.Active, seq)
 	_, isLookedUp := r.State.Lookups[link]
 	switch {
 	case r.State.Active == "":
 		return refusal("wait until the room is open")
-	case !isLoaded && command == "pin":
+	case !isLoaded && line.Row().Target == syntax.NewestMessage:
 		return intent
 	case !isLoaded && destroys && !isLookedUp && !r.IsOffline:
 		return state.Intent{Lookup: link}
@@ -111,12 +107,11 @@ func (r Resolver) withMessage(command string, seq uint64, text string, sight sta
 	case !l.IsMessage() && !destroys:
 		return intent // Run or the shard decides.
 	}
-	intent.Does, intent.Seq = r.describeAction(command, l), l.Seq
-	isComplete := (command == "edit") != comms.IsBlank(text) // Otherwise Run explains the usage.
+	intent.Does, intent.Seq = r.describeAction(line, l), l.Seq
+	isComplete := line.HasText() != comms.IsBlank(text) // Otherwise Run explains the usage.
 	if destroys && isComplete && !slices.Contains(sight.OnScreen, l.Seq) {
-		verb, _, _ := strings.Cut(intent.Does, " ")
 		intent.Does += "?"
-		intent.Options = []state.Option{{Label: verb + " it", Line: intent.Line, IsExact: true}}
+		intent.Options = []state.Option{{Label: line.Row().Shows + " it", Line: intent.Line, IsExact: true}}
 	}
 	return intent
 }
@@ -126,11 +121,7 @@ func explicit(command string, seq uint64, text string) string {
 }
 
 // describeAction returns a text such as: Replace your message of 12:40, “lunch at one?”
-func (r Resolver) describeAction(command string, l state.Line) string {
-	verb := map[string]string{
-		"edit": "Replace", "delete": "Delete", "reply": "Reply to", "react": "React to", "report": "Report", "pin": "Pin",
-		"share": "Share",
-	}[command]
+func (r Resolver) describeAction(line syntax.Parsed, l state.Line) string {
 	whose := "your"
 	if !l.Mine {
 		whose = r.State.Author(l) + "'s"
@@ -143,5 +134,5 @@ func (r Resolver) describeAction(command string, l state.Line) string {
 	if r.State.Current().Files(l) != nil {
 		what += " with its files"
 	}
-	return fmt.Sprintf("%s %s message of %s, %s", verb, whose, at.Format(layout), what)
+	return fmt.Sprintf("%s %s message of %s, %s", line.Row().Shows, whose, at.Format(layout), what)
 }

@@ -21,57 +21,35 @@ import (
 // maxUserOptions is how many users a question lists. With Cancel, each option has one digit.
 const maxUserOptions = 8
 
-// userCommand is the grammar of a command that names users.
-type userCommand struct {
-	does      string         // the description; the first %s is the users, and a second one the room
-	separator *regexp.Regexp // matches at the start of a further name; nil if the command takes one user
-	hasTime   bool           // a duration may follow the name
+// separators match at the start of a further name.
+var separators = map[syntax.Target]*regexp.Regexp{
+	syntax.Recipients: regexp.MustCompile(`^ ?,\S`), // Completion adds a space before a comma.
+	syntax.Users:      regexp.MustCompile(`^[ ,]+[^ ,]`),
 }
 
-var (
-	betweenRecipients = regexp.MustCompile(`^ ?,\S`) // Completion adds a space before a comma.
-	betweenInvitees   = regexp.MustCompile(`^[ ,]+[^ ,]`)
-)
-
-func userCommands() map[string]userCommand {
-	return map[string]userCommand{
-		"dm":       {does: "Direct message to %s", separator: betweenRecipients},
-		"invite":   {does: "Add %s to %s", separator: betweenInvitees},
-		"member":   {does: "Make %s a member of %s"},
-		"owner":    {does: "Make %s an owner of %s"},
-		"ban":      {does: "Ban %s from %s", hasTime: true},
-		"unban":    {does: "Lift the ban of %s in %s"},
-		"mute":     {does: "Mute %s in %s", hasTime: true},
-		"unmute":   {does: "Lift the mute of %s in %s"},
-		"purge":    {does: "Delete the recent messages of %s in %s", hasTime: true},
-		"ignore":   {does: "Hide the messages of %s"},
-		"unignore": {does: "Show the messages of %s again"},
-		"whois":    {},
-	}
-}
-
-// resolveUsers replaces the names in a command with usernames. It leaves other commands unchanged.
+// resolveUsers replaces the names in a command with usernames.
 func (r Resolver) resolveUsers(line syntax.Parsed) state.Intent {
-	grammar, namesUsers := userCommands()[line.Command]
+	row := line.Row()
 	if line.Command == "member" && comms.IsPrivate(r.State.Active) { // see runMember
-		grammar = userCommands()["invite"]
+		row, _ = syntax.Lookup("invite")
 	}
-	if line.Command == "dm" && line.Room != "" {
+	separator := separators[row.Target]
+	if line.Room != "" {
 		return state.Intent{Does: "Post in " + r.State.Label(r.State.ResolveRoom(line.Room))}
 	}
-	if !namesUsers || state.FirstWord(line.Args) == "" {
+	if state.FirstWord(line.Args) == "" {
 		return state.Intent{}
 	}
 	done, text, end := "/"+line.Command+" ", line.Args, ""
 	if strings.Contains(state.FirstWord(text), "\n") { // A text may start in the line below the name.
 		text = strings.Replace(text, "\n", " ", 1)
 	}
-	if name, duration := cutDuration(text); grammar.hasTime && duration != "" {
+	if name, duration := cutDuration(text); row.Target == syntax.UserAndTime && duration != "" {
 		text, end = name, " "+duration
 	}
 	var users []string
 	for {
-		m, undecided := r.resolveName(text, grammar.separator != nil, func(m state.UserMatch) string {
+		m, undecided := r.resolveName(text, separator != nil, func(m state.UserMatch) string {
 			return done + "@" + m.User + m.Rest + end
 		})
 		if m.User == "" {
@@ -79,16 +57,16 @@ func (r Resolver) resolveUsers(line syntax.Parsed) state.Intent {
 		}
 		done, text = done+"@"+m.User, m.Rest
 		users = append(users, r.fullName(m.User))
-		if grammar.separator == nil || !grammar.separator.MatchString(text) {
+		if separator == nil || !separator.MatchString(text) {
 			break
 		}
 		done, text = done+",", strings.TrimLeft(text, " ,")
 	}
 	if done == "/dm @"+r.State.User {
-		grammar.does = "Note to yourself"
+		row.Shows = "Note to yourself"
 	}
-	args := []any{strings.Join(users, ", "), r.place()}[:strings.Count(grammar.does, "%s")]
-	return state.Intent{Line: done + text + end, Does: fmt.Sprintf(grammar.does, args...)}
+	args := []any{strings.Join(users, ", "), r.place()}[:strings.Count(row.Shows, "%s")]
+	return state.Intent{Line: done + text + end, Does: fmt.Sprintf(row.Shows, args...)}
 }
 
 // resolveName returns the user whom text names, or else the lookup, question or refusal. isListed means that more may

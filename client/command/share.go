@@ -48,7 +48,7 @@ func (r Resolver) resolveShare(line syntax.Parsed, sight state.Sight) state.Inte
 	seq, text := syntax.CutNumber(line.Args)
 	source := r.withImpliedMessage(line, sight)
 	if seq != 0 {
-		source = r.withMessage(line.Command, seq, text, sight)
+		source = r.withMessage(line, seq, text, sight)
 	}
 	if source.Seq == 0 || text == "" {
 		return source

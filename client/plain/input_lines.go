@@ -151,8 +151,7 @@ func leadsElsewhere(line string) bool {
 		_, _, isLink := linktext.ParsePermalink(parsed.Args)
 		return isLink
 	}
-	_, opens := command.OpeningCommands()[parsed.Command]
-	return opens && (parsed.Args == "" || command.Opens(line) != "")
+	return parsed.Opens() == syntax.Room
 }
 
 // loseDestination keeps further lines from the active room, because they are meant for a place that did not open.

@@ -2,7 +2,6 @@ package state
 
 import (
 	"slices"
-	"strings"
 
 	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/internal/lineedit"
@@ -93,21 +92,11 @@ func (s State) Draft() lineedit.Input {
 // WithNotSent lists those of lines that have a text, which the user would otherwise have to write again.
 func (s State) WithNotSent(label string, lines ...string) State {
 	for _, line := range lines {
-		if hasText(line) {
+		if parsed, _ := syntax.Parse(line); parsed.HasText() && !comms.IsBlank(line) {
 			s.NotSent = append(slices.Clone(s.NotSent), NotSent{label, line})
 		}
 	}
 	return s
-}
-
-func hasText(typed string) bool {
-	switch line, _ := syntax.Parse(typed); line.Command {
-	case "", "reply", "edit", "topic", "also":
-		return !comms.IsBlank(typed)
-	case "dm", "thread":
-		return strings.Contains(line.Args, " ")
-	}
-	return false
 }
 
 // Abandon lists the waiting lines of a destination as not sent.

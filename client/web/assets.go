@@ -16,7 +16,6 @@ import (
 	"strings"
 	"time"
 
-	"positivity-exchange/client/command"
 	"positivity-exchange/client/command/syntax"
 )
 
@@ -121,25 +120,27 @@ func joinStyles(contents map[string][]byte) {
 	contents[joined] = regexp.MustCompile(`(?s) ?/\*.*?\*/`).ReplaceAll(contents[joined], nil)
 }
 
-// commandKinds returns the names and aliases of the slash commands, each followed by a colon and its kind. A command that
+// commandKinds returns the names and aliases of the slash commands, each as name:kind:text. A command that
 // opens a room is "again" or "once", which says whether the page may repeat it after a lost connection. A command that
-// needs no room is "anywhere". /dm and /thread depend on their arguments.
+// needs no room is "anywhere". /dm and /thread depend on their arguments. text is a syntax.Carries.
 func commandKinds() string {
 	var words []string
 	for _, c := range syntax.Commands() {
 		kind := ""
-		switch repeats, opens := command.OpeningCommands()[c.Name]; {
-		case c.Name == "dm", c.Name == "thread":
-			kind = c.Name
-		case repeats:
+		switch {
+		case c.Target == syntax.Recipients:
+			kind = "dm"
+		case c.Opens == syntax.Thread:
+			kind = "thread"
+		case c.Opens == syntax.Room && c.Repeats:
 			kind = "again"
-		case opens:
+		case c.Opens == syntax.Room:
 			kind = "once"
-		case !command.NeedsDestination("/" + c.Name):
+		case c.Runs == syntax.Anywhere:
 			kind = "anywhere"
 		}
 		for _, name := range append([]string{c.Name}, c.Also...) {
-			words = append(words, name+":"+kind)
+			words = append(words, name+":"+kind+":"+string(c.Text))
 		}
 	}
 	return strings.Join(words, " ")

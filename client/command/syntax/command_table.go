@@ -1,6 +1,6 @@
 package syntax
 
-import "slices"
+import "sync"
 
 // Command is a slash command. CommandGroups defines them all.
 type Command struct {
@@ -9,6 +9,13 @@ type Command struct {
 	Args  string   // argument synopsis for the help
 	Does  string   // description for the help
 	Needs Need     // precondition for running the command
+
+	Runs    Scope
+	Opens   Place
+	Repeats bool // running the command again after a lost connection is harmless
+	Target  Target
+	Shows   string // describes the line before Enter; for users, the first %s is their names, and a second one the room
+	Text    Carries
 
 	// split separates the room argument from the text. It is nil if the command takes no room.
 	split func(args string) (room, text string)
@@ -50,97 +57,136 @@ type CommandGroup struct {
 func CommandGroups() []CommandGroup {
 	return []CommandGroup{
 		{ForTalk, []Command{
-			{Name: "me", Args: "TEXT", Does: "send an action: /me waves"}, // Sent as a message, which clients format specially.
-			{Name: "reply", Also: []string{"answer", "r"}, Args: "[#NUMBER] TEXT", Does: "reply to a message"},
-			{Name: "edit", Args: "[#NUMBER] TEXT", Does: "edit one of your messages", Needs: NeedsRoom},
-			{Name: "delete", Args: "[#NUMBER]", Does: "delete a message", Needs: NeedsRoom},
-			{Name: "react", Also: []string{"+"}, Args: "[#NUMBER] :EMOJI", Does: ReactsTo, Needs: NeedsRoom},
-			{Name: "share", Args: "[#NUMBER] NAME or #ROOM [TEXT]", Does: "post a link to a message", Needs: NeedsScreen},
-			{Name: "pin", Args: "[#NUMBER]", Does: "pin a message", Needs: NeedsRoom},
-			{Name: "unpin", Args: "#NUMBER", Does: "unpin a message", Needs: NeedsRoom},
-			{Name: "upload", Args: "[#NUMBER] PATH...", Does: "share files", Needs: NeedsRouter},
-			{Name: "save", Also: []string{"download"}, Args: "[#NUMBER]", Does: "download a file", Needs: NeedsRouter},
-			{Name: "files", Args: "[TEXT]", Does: "list this room's files"},
-			{Name: "copy", Args: "[COUNT]", Does: "copy messages to clipboard", Needs: NeedsScreen},
-			{Name: "retry", Does: "resend failed messages", Needs: NeedsScreen},
-			{Name: "discard", Does: "discard failed messages", Needs: NeedsScreen},
+			{Name: "me", Args: "TEXT", Does: "send an action: /me waves", Runs: InRoom, Text: AllText}, // parsed as a message
+			{Name: "reply", Also: []string{"answer", "r"}, Args: "[#NUMBER] TEXT", Does: "reply to a message",
+				Runs: InRoom, Target: MessageForUser, Shows: "Reply to", Text: AllText},
+			{Name: "edit", Args: "[#NUMBER] TEXT", Does: "edit one of your messages", Needs: NeedsRoom,
+				Runs: InRoom, Target: OwnMessage, Shows: "Replace", Text: AllText},
+			{Name: "delete", Args: "[#NUMBER]", Does: "delete a message", Needs: NeedsRoom,
+				Runs: InRoom, Target: OwnMessage, Shows: "Delete"},
+			{Name: "react", Also: []string{"+"}, Args: "[#NUMBER] :EMOJI", Does: ReactsTo, Needs: NeedsRoom,
+				Runs: InRoom, Target: OthersMessage, Shows: "React to"},
+			{Name: "share", Args: "[#NUMBER] NAME or #ROOM [TEXT]", Does: "post a link to a message", Needs: NeedsScreen,
+				Runs: InRoom, Target: MessageAndPlace, Shows: "Share", Text: TextAfterFirst},
+			{Name: "pin", Args: "[#NUMBER]", Does: "pin a message", Needs: NeedsRoom, Runs: InRoom, Target: NewestMessage, Shows: "Pin"},
+			{Name: "unpin", Args: "#NUMBER", Does: "unpin a message", Needs: NeedsRoom, Runs: OnScreen, Target: Selection},
+			{Name: "upload", Args: "[#NUMBER] PATH...", Does: "share files", Needs: NeedsRouter,
+				Runs: InRoom, Target: OptionalMessage, Shows: "Upload in reply to", Text: AllText},
+			{Name: "save", Also: []string{"download"}, Args: "[#NUMBER]", Does: "download a file", Needs: NeedsRouter,
+				Runs: OnScreen, Target: Selection},
+			{Name: "files", Args: "[TEXT]", Does: "list this room's files", Runs: OnScreen},
+			{Name: "copy", Args: "[COUNT]", Does: "copy messages to clipboard", Needs: NeedsScreen, Runs: OnScreen},
+			{Name: "retry", Does: "resend failed messages", Needs: NeedsScreen, Runs: Anywhere},
+			{Name: "discard", Does: "discard failed messages", Needs: NeedsScreen, Runs: Anywhere},
 		}},
 		{ForPeople, []Command{
-			{Name: "dm", Also: []string{"msg", "query", "pm"}, Args: "NAME or #ROOM TEXT", Does: "send a direct message", split: hashRoomAndText},
-			{Name: "people", Args: "[TEXT]", Does: "find users by name", Needs: NeedsRouter},
-			{Name: "private", Args: "ROOM [TOPIC]", Does: "create a private room", Needs: NeedsRouter, split: roomAndText},
-			{Name: "invite", Args: "NAME ...", Does: "add users to the room", Needs: NeedsRoom},
-			{Name: "invite-code", Also: []string{"newcomer"}, Args: "[COUNT, list, revoke ID]", Does: "invite a new user", Needs: NeedsScreen},
-			{Name: "report", Args: "[#NUMBER] [REASON]", Does: "report a message to owners", Needs: NeedsRoom},
-			{Name: "whois", Args: "NAME", Does: "show if a user is online", Needs: NeedsRouter},
-			{Name: "presence", Args: "[hide or show]", Does: "hide your online status", Needs: NeedsRouter},
-			{Name: "ignore", Also: []string{"block"}, Args: "[NAME]", Does: "hide a user's messages", Needs: NeedsRouter},
-			{Name: "unignore", Also: []string{"unblock"}, Args: "NAME", Does: "stop ignoring a user", Needs: NeedsRouter},
+			{Name: "dm", Also: []string{"msg", "query", "pm"}, Args: "NAME or #ROOM TEXT", Does: "send a direct message", split: hashRoomAndText,
+				Runs: Anywhere, Opens: Room, Repeats: true, Target: Recipients, Shows: "Direct message to %s", Text: TextAfterFirst},
+			{Name: "people", Args: "[TEXT]", Does: "find users by name", Needs: NeedsRouter, Runs: Anywhere},
+			{Name: "private", Args: "ROOM [TOPIC]", Does: "create a private room", Needs: NeedsRouter, split: roomAndText,
+				Runs: Anywhere, Opens: Room, Target: NewRoom, Shows: "Create the private room", Text: TextAfterFirst},
+			{Name: "invite", Args: "NAME ...", Does: "add users to the room", Needs: NeedsRoom,
+				Runs: InRoom, Target: Users, Shows: "Add %s to %s"},
+			{Name: "invite-code", Also: []string{"newcomer"}, Args: "[COUNT, list, revoke ID]", Does: "invite a new user", Needs: NeedsScreen,
+				Runs: OnScreen},
+			{Name: "report", Args: "[#NUMBER] [REASON]", Does: "report a message to owners", Needs: NeedsRoom,
+				Runs: InRoom, Target: OthersMessage, Shows: "Report", Text: AllText},
+			{Name: "whois", Args: "NAME", Does: "show if a user is online", Needs: NeedsRouter, Runs: InRoom, Target: User},
+			{Name: "presence", Args: "[hide or show]", Does: "hide your online status", Needs: NeedsRouter, Runs: OnScreen},
+			{Name: "ignore", Also: []string{"block"}, Args: "[NAME]", Does: "hide a user's messages", Needs: NeedsRouter,
+				Runs: InRoom, Target: User, Shows: "Hide the messages of %s"},
+			{Name: "unignore", Also: []string{"unblock"}, Args: "NAME", Does: "stop ignoring a user", Needs: NeedsRouter,
+				Runs: InRoom, Target: User, Shows: "Show the messages of %s again"},
 		}},
 		{ForRooms, []Command{
-			{Name: "join", Also: []string{"j", "go", "buffer"}, Args: "ROOM", Does: "join or open a room", split: roomOnly},
-			{Name: "leave", Also: []string{"part", "close"}, Args: "[ROOM]", Does: "leave a room", Needs: NeedsSession, split: roomOnly},
-			{Name: "create", Args: "ROOM [TOPIC]", Does: "create a public room", Needs: NeedsRouter, split: roomAndText},
-			{Name: "rooms", Also: []string{"list", "channels"}, Args: "[PREFIX]", Does: "list public rooms", split: roomOnly},
-			{Name: "topic", Also: []string{"t"}, Args: "[TEXT]", Does: "show or set the topic"},
-			{Name: "users", Also: []string{"names", "n", "who"}, Args: "[ROOM]", Does: "list the users in a room", split: roomOnly},
-			{Name: "pins", Does: "list pinned messages", Needs: NeedsRoom},
-			{Name: "notify", Args: "all, mentions or none", Does: "choose when to be notified", Needs: NeedsScreen},
-			{Name: "star", Args: "[off]", Does: "list the room first", Needs: NeedsScreen},
-			{Name: "move", Args: "POSITION", Does: "move the room in the list", Needs: NeedsScreen},
+			{Name: "join", Also: []string{"j", "go", "buffer"}, Args: "ROOM", Does: "join or open a room", split: roomOnly,
+				Runs: Anywhere, Opens: Room, Repeats: true},
+			{Name: "leave", Also: []string{"part", "close"}, Args: "[ROOM]", Does: "leave a room", Needs: NeedsSession, split: roomOnly,
+				Runs: OnScreen},
+			{Name: "create", Args: "ROOM [TOPIC]", Does: "create a public room", Needs: NeedsRouter, split: roomAndText,
+				Runs: Anywhere, Opens: Room, Repeats: true, Target: NewRoom, Shows: "Create the public room", Text: TextAfterFirst},
+			{Name: "rooms", Also: []string{"list", "channels"}, Args: "[PREFIX]", Does: "list public rooms", split: roomOnly,
+				Runs: Anywhere},
+			{Name: "topic", Also: []string{"t"}, Args: "[TEXT]", Does: "show or set the topic",
+				Runs: InRoom, Target: Topic, Text: AllText},
+			{Name: "users", Also: []string{"names", "n", "who"}, Args: "[ROOM]", Does: "list the users in a room", split: roomOnly,
+				Runs: OnScreen},
+			{Name: "pins", Does: "list pinned messages", Needs: NeedsRoom, Runs: OnScreen},
+			{Name: "notify", Args: "all, mentions or none", Does: "choose when to be notified", Needs: NeedsScreen, Runs: OnScreen},
+			{Name: "star", Args: "[off]", Does: "list the room first", Needs: NeedsScreen, Runs: OnScreen},
+			{Name: "move", Args: "POSITION", Does: "move the room in the list", Needs: NeedsScreen, Runs: OnScreen},
 		}},
 		{ForOwners, []Command{
-			{Name: "ban", Args: "NAME [TIME]", Does: "ban a user", Needs: NeedsRoom},
-			{Name: "unban", Args: "NAME", Does: "lift a ban", Needs: NeedsRoom},
-			{Name: "purge", Also: []string{"clean"}, Args: "NAME [TIME]", Does: "delete a user's messages", Needs: NeedsRoom},
-			{Name: "mute", Args: "NAME [TIME]", Does: "make a user read-only", Needs: NeedsRoom},
-			{Name: "unmute", Args: "NAME", Does: "lift a mute", Needs: NeedsRoom},
-			{Name: "member", Args: "NAME", Does: "make a user a room member", Needs: NeedsRoom},
-			{Name: "owner", Also: []string{"op"}, Args: "NAME", Does: "add a room owner", Needs: NeedsRoom},
-			{Name: "speak", Also: []string{"guests"}, Args: "everyone, accounts, known or members", Does: "set who can post", Needs: NeedsRoom},
-			{Name: "slow", Also: []string{"slowmode"}, Args: "TIME or off", Does: "limit how often users post", Needs: NeedsRoom},
-			{Name: "retention", Also: []string{"history"}, Args: "TIME or off", Does: "set message retention", Needs: NeedsRoom},
-			{Name: "describe", Args: "owners or everyone", Does: "set who can edit the topic", Needs: NeedsRoom},
-			{Name: "publish", Args: "[search or off]", Does: "publish the room on the web", Needs: NeedsRoom},
-			{Name: "reactions", Args: "everyone or posters", Does: "set who can react", Needs: NeedsRoom},
-			{Name: "title", Args: "TEXT or off", Does: "set the room's title", Needs: NeedsRoom},
-			{Name: "archive", Does: "make the room read-only", Needs: NeedsRoom},
-			{Name: "unarchive", Does: "reopen an archived room", Needs: NeedsRoom},
-			{Name: "delete-room", Args: "ROOM", Does: "delete the room", Needs: NeedsRoom},
-			{Name: "admin", Args: "[SUBCOMMAND]", Does: "administer the server", Needs: NeedsRouter},
+			{Name: "ban", Args: "NAME [TIME]", Does: "ban a user", Needs: NeedsRoom,
+				Runs: InRoom, Target: UserAndTime, Shows: "Ban %s from %s"},
+			{Name: "unban", Args: "NAME", Does: "lift a ban", Needs: NeedsRoom,
+				Runs: InRoom, Target: User, Shows: "Lift the ban of %s in %s"},
+			{Name: "purge", Also: []string{"clean"}, Args: "NAME [TIME]", Does: "delete a user's messages", Needs: NeedsRoom,
+				Runs: InRoom, Target: UserAndTime, Shows: "Delete the recent messages of %s in %s"},
+			{Name: "mute", Args: "NAME [TIME]", Does: "make a user read-only", Needs: NeedsRoom,
+				Runs: InRoom, Target: UserAndTime, Shows: "Mute %s in %s"},
+			{Name: "unmute", Args: "NAME", Does: "lift a mute", Needs: NeedsRoom,
+				Runs: InRoom, Target: User, Shows: "Lift the mute of %s in %s"},
+			{Name: "member", Args: "NAME", Does: "make a user a room member", Needs: NeedsRoom,
+				Runs: InRoom, Target: User, Shows: "Make %s a member of %s"},
+			{Name: "owner", Also: []string{"op"}, Args: "NAME", Does: "add a room owner", Needs: NeedsRoom,
+				Runs: InRoom, Target: User, Shows: "Make %s an owner of %s"},
+			{Name: "speak", Also: []string{"guests"}, Args: "everyone, accounts, known or members", Does: "set who can post", Needs: NeedsRoom,
+				Runs: OnScreen},
+			{Name: "slow", Also: []string{"slowmode"}, Args: "TIME or off", Does: "limit how often users post", Needs: NeedsRoom,
+				Runs: OnScreen},
+			{Name: "retention", Also: []string{"history"}, Args: "TIME or off", Does: "set message retention", Needs: NeedsRoom,
+				Runs: OnScreen},
+			{Name: "describe", Args: "owners or everyone", Does: "set who can edit the topic", Needs: NeedsRoom, Runs: OnScreen},
+			{Name: "publish", Args: "[search or off]", Does: "publish the room on the web", Needs: NeedsRoom, Runs: OnScreen},
+			{Name: "reactions", Args: "everyone or posters", Does: "set who can react", Needs: NeedsRoom, Runs: OnScreen},
+			{Name: "title", Args: "TEXT or off", Does: "set the room's title", Needs: NeedsRoom, Runs: OnScreen, Text: AllText},
+			{Name: "archive", Does: "make the room read-only", Needs: NeedsRoom, Runs: OnScreen},
+			{Name: "unarchive", Does: "reopen an archived room", Needs: NeedsRoom, Runs: OnScreen},
+			{Name: "delete-room", Args: "ROOM", Does: "delete the room", Needs: NeedsRoom, Runs: OnScreen},
+			{Name: "admin", Args: "[SUBCOMMAND]", Does: "administer the server", Needs: NeedsRouter, Runs: OnScreen},
 		}},
 		{ForReading, []Command{
-			{Name: "search", Args: "[TEXT]", Does: "search this room"},
-			{Name: "find", Args: "[TEXT]", Does: "search all rooms"},
-			{Name: "unread", Args: "[#NUMBER]", Does: "mark as unread", Needs: NeedsScreen},
-			{Name: "mentions", Also: []string{"activity"}, Does: "Activity: messages for you"},
-			{Name: "later", Also: []string{"remind"}, Args: "[#NUMBER] [TIME, done, list]", Does: "keep a message for later", Needs: NeedsScreen},
-			{Name: "replies", Args: "[#NUMBER]", Does: "list replies to a message"},
-			{Name: "thread", Args: "[#NUMBER [TEXT]]", Does: "open or write in a thread"},
-			{Name: "threads", Does: "list threads you follow", Needs: NeedsScreen},
-			{Name: "also", Args: "TEXT", Does: "reply in thread and room", Needs: NeedsScreen},
-			{Name: "follow", Args: "[#NUMBER]", Does: "get a thread's replies", Needs: NeedsScreen},
-			{Name: "unfollow", Args: "[#NUMBER]", Does: "stop following a thread", Needs: NeedsScreen},
-			{Name: "link", Args: "[#NUMBER]", Does: "show a link to a message", Needs: NeedsScreen},
-			{Name: "goto", Args: "NUMBER, LINK or YYYY-MM-DD", Does: "go to a message or date"},
-			{Name: "bare", Does: "plain view for copying", Needs: NeedsScreen},
+			{Name: "search", Args: "[TEXT]", Does: "search this room", Runs: OnScreen},
+			{Name: "find", Args: "[TEXT]", Does: "search all rooms", Runs: Anywhere},
+			{Name: "unread", Args: "[#NUMBER]", Does: "mark as unread", Needs: NeedsScreen, Runs: OnScreen, Target: Selection},
+			{Name: "mentions", Also: []string{"activity"}, Does: "Activity: messages for you", Runs: Anywhere},
+			{Name: "later", Also: []string{"remind"}, Args: "[#NUMBER] [TIME, done, list]", Does: "keep a message for later", Needs: NeedsScreen,
+				Runs: InRoom, Target: MessageAndTime},
+			{Name: "replies", Args: "[#NUMBER]", Does: "list replies to a message", Runs: OnScreen, Target: Selection},
+			{Name: "thread", Args: "[#NUMBER [TEXT]]", Does: "open or write in a thread",
+				Runs: OnScreen, Opens: Thread, Target: Selection, Text: TextAfterFirst},
+			{Name: "threads", Does: "list threads you follow", Needs: NeedsScreen, Runs: Anywhere},
+			{Name: "also", Args: "TEXT", Does: "reply in thread and room", Needs: NeedsScreen, Runs: InRoom, Text: AllText},
+			{Name: "follow", Args: "[#NUMBER]", Does: "get a thread's replies", Needs: NeedsScreen, Runs: OnScreen, Target: Selection},
+			{Name: "unfollow", Args: "[#NUMBER]", Does: "stop following a thread", Needs: NeedsScreen, Runs: OnScreen, Target: Selection},
+			{Name: "link", Args: "[#NUMBER]", Does: "show a link to a message", Needs: NeedsScreen, Runs: OnScreen, Target: Selection},
+			{Name: "goto", Args: "NUMBER, LINK or YYYY-MM-DD", Does: "go to a message or date",
+				Runs: OnScreen, Opens: Room, Repeats: true},
+			{Name: "bare", Does: "plain view for copying", Needs: NeedsScreen, Runs: OnScreen},
 		}},
 		{ForYou, []Command{
-			{Name: "connect", Also: []string{"server", "login"}, Args: "[SERVER]", Does: "switch username or server", Needs: NeedsScreen},
-			{Name: "profile", Args: "[name TEXT]", Does: "set your display name", Needs: NeedsSession},
-			{Name: "register", Also: []string{"claim"}, Does: "register your username", Needs: NeedsScreen},
-			{Name: "unregister", Also: []string{"unclaim"}, Does: "undo a recent registration", Needs: NeedsScreen},
-			{Name: "delete-account", Also: []string{"forget-me"}, Args: "[cancel]", Does: "request deletion", Needs: NeedsScreen},
-			{Name: "device", Also: []string{"devices"}, Args: "[list, remove NAME]", Does: "add or remove a device", Needs: NeedsScreen},
-			{Name: "webhook", Also: []string{"hook"}, Args: "[ROOM]", Does: "create a webhook", Needs: NeedsScreen, split: roomOnly},
-			{Name: "bot", Also: []string{"bots"}, Args: "[create NAME]", Does: "list or manage your bots", Needs: NeedsRouter},
-			{Name: "dnd", Args: "[TIME, off]", Does: "pause notifications", Needs: NeedsScreen},
-			{Name: "push", Also: []string{"phone"}, Args: "[URL [text], off]", Does: "set up push notifications", Needs: NeedsScreen},
-			{Name: "set", Also: []string{"settings"}, Args: "[SETTING VALUE]", Does: "show or change settings"},
-			{Name: "where", Args: "[ROOM]", Does: "show a room's shard", Needs: NeedsRoom, split: roomOnly},
-			{Name: "whoami", Does: "show your name and router"},
-			{Name: "help", Args: "[COMMAND or WORD]", Does: "list keys and commands"},
-			{Name: "quit", Also: []string{"q", "exit"}, Does: "quit; drafts are saved"},
+			{Name: "connect", Also: []string{"server", "login"}, Args: "[SERVER]", Does: "switch username or server", Needs: NeedsScreen,
+				Runs: Anywhere},
+			{Name: "profile", Args: "[name TEXT]", Does: "set your display name", Needs: NeedsSession, Runs: Anywhere},
+			{Name: "register", Also: []string{"claim"}, Does: "register your username", Needs: NeedsScreen, Runs: Anywhere},
+			{Name: "unregister", Also: []string{"unclaim"}, Does: "undo a recent registration", Needs: NeedsScreen, Runs: OnScreen},
+			{Name: "delete-account", Also: []string{"forget-me"}, Args: "[cancel]", Does: "request deletion", Needs: NeedsScreen,
+				Runs: OnScreen},
+			{Name: "device", Also: []string{"devices"}, Args: "[list, remove NAME]", Does: "add or remove a device", Needs: NeedsScreen,
+				Runs: Anywhere},
+			{Name: "webhook", Also: []string{"hook"}, Args: "[ROOM]", Does: "create a webhook", Needs: NeedsScreen, split: roomOnly,
+				Runs: OnScreen},
+			{Name: "bot", Also: []string{"bots"}, Args: "[create NAME]", Does: "list or manage your bots", Needs: NeedsRouter,
+				Runs: OnScreen},
+			{Name: "dnd", Args: "[TIME, off]", Does: "pause notifications", Needs: NeedsScreen, Runs: Anywhere},
+			{Name: "push", Also: []string{"phone"}, Args: "[URL [text], off]", Does: "set up push notifications", Needs: NeedsScreen,
+				Runs: Anywhere},
+			{Name: "set", Also: []string{"settings"}, Args: "[SETTING VALUE]", Does: "show or change settings", Runs: Anywhere},
+			{Name: "where", Args: "[ROOM]", Does: "show a room's shard", Needs: NeedsRoom, split: roomOnly, Runs: OnScreen},
+			{Name: "whoami", Does: "show your name and router", Runs: Anywhere},
+			{Name: "help", Args: "[COMMAND or WORD]", Does: "list keys and commands", Runs: Anywhere},
+			{Name: "quit", Also: []string{"q", "exit"}, Does: "quit; drafts are saved", Runs: Anywhere},
 		}},
 	}
 }
@@ -155,10 +201,16 @@ func Commands() (all []Command) {
 
 // Lookup finds a command by name or alias.
 func Lookup(word string) (command Command, ok bool) {
+	command, ok = commandsByWord()[word]
+	return command, ok
+}
+
+var commandsByWord = sync.OnceValue(func() map[string]Command {
+	byWord := map[string]Command{}
 	for _, c := range Commands() {
-		if c.Name == word || slices.Contains(c.Also, word) {
-			return c, true
+		for _, word := range append(c.Also, c.Name) {
+			byWord[word] = c
 		}
 	}
-	return Command{}, false
-}
+	return byWord
+})

@@ -66,3 +66,21 @@ func TestParseInputLine(t *testing.T) {
 		}
 	}
 }
+
+// A row's synopsis reveals what the row has to declare.
+func TestEveryCommandDeclaresItsBehaviour(t *testing.T) {
+	namesTarget := regexp.MustCompile(`^\[?(#NUMBER|NAME)`).MatchString
+	namesText := regexp.MustCompile(`TEXT|TOPIC|REASON|COMMENT|PATH`).MatchString
+	takesOnlyWords := []string{"files", "search", "find", "people", "profile"} // a query or a name
+	for _, c := range Commands() {
+		if c.Runs == 0 {
+			t.Errorf("/%s does not declare where it runs", c.Name)
+		}
+		if namesTarget(c.Args) && c.Target == NoTarget {
+			t.Errorf("/%s does not declare its target", c.Name)
+		}
+		if namesText(c.Args) && c.Text == NoText && !slices.Contains(takesOnlyWords, c.Name) {
+			t.Errorf("/%s does not declare its text", c.Name)
+		}
+	}
+}
