@@ -9,14 +9,17 @@ import (
 	"positivity-exchange/client/state"
 )
 
-// This file has the transitions of the input's destination. Input goes to the active room unless State.Destination is
+// This file drives the transitions of the input's destination. Input goes to the active room unless State.Destination is
 // set. A destination ends only when its place opens or by the user's choice, so text never falls back to another room.
 // The page of client/web has its own copy of these rules, in destination.js.
 
 // depart gives the input a new destination. label names the place that is opening, or is "" for the active room.
 func (c *Controller) depart(label string) *state.Destination {
 	c.Return()
-	d := &state.Destination{Label: label, Room: c.st.Active, Thread: c.st.Current().Thread.Root}
+	d := &state.Destination{Room: c.st.Active, Thread: c.st.Current().Thread.Root}
+	if label != "" {
+		d.Open(label)
+	}
 	c.st.Destination, c.st.Destinations = d, append(slices.Clone(c.st.Destinations), d)
 	return d
 }
@@ -28,7 +31,7 @@ func (c *Controller) Return() {
 		return
 	}
 	c.st.Destination = nil
-	if d.Failure != "" {
+	if d.Phase() == state.PhaseFailed {
 		c.fail(d, d.Failure)
 	} else {
 		c.advance(d)
@@ -43,14 +46,14 @@ func (c *Controller) arrive(d *state.Destination, room string) bool {
 	} else if !c.showRoom(room) {
 		return false
 	}
-	d.Label, d.Room, d.Thread = "", room, 0
+	d.Arrive(room, 0)
 	return true
 }
 
 // fail lists the lines of a destination as not sent. If it still has the input, it keeps it.
 func (c *Controller) fail(d *state.Destination, reason string) {
 	*c.st = c.st.Abandon(d)
-	d.Label, d.Failure, d.Lines, d.IsBusy = cmp.Or(d.Label, c.st.Label(d.Room)), reason, nil, false
+	d.Fail(cmp.Or(d.Label, c.st.Label(d.Room)), reason)
 	if d != c.st.Destination {
 		*c.st = c.st.WithNotSent(d.Label, d.Draft.Own())
 		c.end(d)
@@ -81,7 +84,7 @@ func (c *core) end(d *state.Destination) {
 
 // hasEnded reports whether a response comes too late for its destination.
 func (c *core) hasEnded(d *state.Destination) bool {
-	return d.Failure != "" || !slices.Contains(c.st.Destinations, d)
+	return d.Phase() == state.PhaseFailed || !slices.Contains(c.st.Destinations, d)
 }
 
 // failAll ends all destinations, because their login has ended.
@@ -119,7 +122,7 @@ func (c *Controller) failIfRoomChanged(before state.State, room string) {
 		d = c.depart(label)
 		d.Draft = draft
 	}
-	d.Label = label
+	d.Open(label)
 	c.fail(d, reason)
 }
 

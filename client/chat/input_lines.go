@@ -95,7 +95,7 @@ func (c *Controller) enter(intent state.Intent, views Views) bool {
 		return lacksConnection && c.setAside(intent)
 	}
 	d.Lines = append(d.Lines, intent)
-	if d.Failure != "" {
+	if d.Phase() == state.PhaseFailed {
 		c.fail(d, d.Failure)
 		c.Fail("choose a room first")
 	} else {
@@ -146,7 +146,8 @@ func (c *Controller) advance(d *state.Destination) {
 		case !command.Run(runner, next.Line):
 			c.dropLine(d, cmp.Or(c.st.Notice, "the command failed"))
 		case !d.IsBusy && !c.hasEnded(d):
-			d.Label, d.Lines = "", d.Lines[1:]
+			d.Arrive(d.Room, d.Thread)
+			d.Lines = d.Lines[1:]
 		}
 	}
 }
@@ -242,7 +243,12 @@ func (c *Controller) Answer() bool {
 		d.Lines = d.Lines[1:]
 		return c.enter(next, c.views)
 	}
-	d.Label, d.Lines[0] = next.Opens, next
+	if next.Opens == "" {
+		d.Arrive(d.Room, d.Thread)
+	} else {
+		d.Open(next.Opens)
+	}
+	d.Lines[0] = next
 	c.advance(d)
 	return true
 }
@@ -253,7 +259,7 @@ func (c *Controller) Cancel() bool {
 	d := c.st.Destination
 	question, isOpen := d.Question()
 	switch {
-	case d == nil, !isOpen && d.Failure == "":
+	case d == nil, !isOpen && d.Phase() != state.PhaseFailed:
 		return false
 	case isOpen && len(d.Lines) == 1 && d.Draft.Empty(): // Nothing else was written, so the user can correct the line.
 		d.Lines, d.Draft = nil, lineedit.NewInput(question.Typed)

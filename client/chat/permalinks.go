@@ -46,7 +46,8 @@ func (c *Controller) travel(d *state.Destination, room string, seq uint64, show 
 	default:
 		label := d.Label
 		c.arrive(d, room)
-		d.Label, c.linked = label, append(c.linked, linkedMessage{room, seq, show, d})
+		d.Open(label) // The record may be in a thread.
+		c.linked = append(c.linked, linkedMessage{room, seq, show, d})
 	}
 }
 
@@ -92,11 +93,12 @@ func (c *Controller) loadLinked(linked linkedMessage) {
 			c.showRecord(r, linked)
 			c.st.Destination = d
 		}
-		shown, isInThread := c.st.OpenThreadAt(room, linked.seq)
-		d.Label, d.Room, d.Thread, d.IsBusy = "", room, 0, false
-		if isInThread {
-			d.Thread = shown.Room(room).Thread.Root
+		var thread uint64
+		if shown, isInThread := c.st.OpenThreadAt(room, linked.seq); isInThread {
+			thread = shown.Room(room).Thread.Root
 		}
+		d.Arrive(room, thread)
+		d.IsBusy = false
 		c.advance(d)
 	})
 }

@@ -50,11 +50,22 @@ type Lookup struct {
 	More  bool // too many users match
 }
 
-// Destination takes the input in place of the active room: while a place is opening, after it has failed to open, and
-// while a line waits for a lookup or an answer. It is shared, and changed in place.
+// Phase is the stage that a Destination has reached.
+type Phase int
+
+// The phases of a destination. None follows PhaseFailed: only the user's choice of another place ends it.
+const (
+	PhaseArrived Phase = iota // the place is open, and lines wait for a lookup or an answer
+	PhaseOpening              // lines wait for the place
+	PhaseFailed               // lines are listed as not sent
+)
+
+// Destination takes the input in place of the active room. It is shared, and changed in place. Only the transitions
+// Open, Arrive and Fail assign its first group of fields.
 type Destination struct {
-	Label   string // the place that the user has asked for; "" once that is Room
-	Failure string // why the place did not open
+	phase   Phase
+	Label   string // the place that the user has asked for; "" in PhaseArrived
+	Failure string // the reason for PhaseFailed
 	Room    string // the room in which Lines run
 	Thread  uint64 // the root of the thread in which they run, or 0
 
@@ -62,6 +73,34 @@ type Destination struct {
 	Lines  []Intent // the entered lines that have not run, oldest first
 	Picked int      // the selected option of Question, counted from 1; 0 if none
 	IsBusy bool     // a request is in progress
+}
+
+// Phase returns the phase. If d is nil, the input is with the active room, and so has arrived.
+func (d *Destination) Phase() Phase {
+	if d == nil {
+		return PhaseArrived
+	}
+	return d.phase
+}
+
+// Open records that the user has asked for a place.
+func (d *Destination) Open(label string) {
+	if d.phase != PhaseFailed {
+		d.phase, d.Label = PhaseOpening, label
+	}
+}
+
+// Arrive records that the place is a room, or its thread unless that is 0.
+func (d *Destination) Arrive(room string, thread uint64) {
+	if d.phase != PhaseFailed {
+		d.phase, d.Label, d.Room, d.Thread = PhaseArrived, "", room, thread
+	}
+}
+
+// Fail records that the place will not open, and drops the lines; see State.Abandon.
+func (d *Destination) Fail(label, reason string) {
+	d.phase, d.Label, d.Failure = PhaseFailed, label, reason
+	d.Lines, d.IsBusy = nil, false
 }
 
 // Question returns the line that waits for an answer. d may be nil.
@@ -73,7 +112,7 @@ func (d *Destination) Question() (_ Intent, ok bool) {
 }
 
 // IsElsewhere reports whether the user has asked for a place that is not open. d may be nil.
-func (d *Destination) IsElsewhere() bool { return d != nil && d.Label != "" }
+func (d *Destination) IsElsewhere() bool { return d.Phase() != PhaseArrived }
 
 // NotSent is a line whose destination did not open.
 type NotSent struct {

@@ -36,9 +36,9 @@ func (a *app) inputNote(intent state.Intent, w int) string {
 		return intent.Does
 	case isAsking:
 		return "↑ ↓ select · Enter confirms" + a.view().Hint(" · ", "clear", "cancels")
-	case d.IsElsewhere() && d.Failure != "":
+	case d.Phase() == state.PhaseFailed:
 		return "choose a room" + a.view().Hint(" · ", "palette", "finds one") + a.view().Hint(" · ", "clear", "returns to "+a.st.Label(r.Name))
-	case d.IsElsewhere():
+	case d.Phase() == state.PhaseOpening:
 		return "opening " + textio.OneLine(d.Label) + "…"
 	case a.st.PostingRefusal(r) != "":
 		return "read-only · / starts a command"
@@ -82,7 +82,7 @@ func (a *app) pendingRows(w, maxRows int) (rows []pendingRow) {
 				rows = append(rows, row)
 			}
 			waiting = waiting[1:]
-		} else if d.Failure != "" {
+		} else if d.Phase() == state.PhaseFailed {
 			wrap(a.theme.Warn, d.Failure)
 		}
 		for _, line := range waiting[max(0, len(waiting)-maxPendingLines):] {
