@@ -68,7 +68,8 @@ func (c *Controller) Send(o Outgoing, views Views) bool {
 	outbox.running = ""
 	switch {
 	case !ok:
-		outbox.outcomes = append(outbox.outcomes, Outcome{ID: o.ID, Failure: cmp.Or(c.st.Notice, "the command failed")})
+		failure := cmp.Or(c.st.Notice, "the command failed")
+		outbox.outcomes = append(outbox.outcomes, Outcome{ID: o.ID, Failure: failure, IsRejected: runner.isRejected})
 		c.st.Notice = ""
 	case !postponed:
 		outbox.opened = append(outbox.opened, Opened{ID: o.ID, Room: cmp.Or(runner.opened, o.Room)})
@@ -85,6 +86,8 @@ type outgoingRunner struct {
 	commands
 	line   Outgoing
 	opened string // the room that the line has opened, if any
+
+	isRejected bool // see Outcome
 }
 
 // Describe returns what Send would do with a line. Call it again while the result has a lookup.
@@ -124,8 +127,9 @@ func (s *outgoingRunner) run() bool {
 	case intent.Options != nil:
 		s.deviceOutbox.postpone()
 		s.deviceOutbox.outcomes = append(s.deviceOutbox.outcomes, Outcome{ID: s.line.ID, Question: &intent})
-	default:
-		return command.Run(s, intent.Line)
+	case !command.Run(s, intent.Line):
+		s.isRejected = s.mayMeanElsewhere(intent.Line)
+		return false
 	}
 	return true
 }

@@ -20,14 +20,14 @@ func (c *Controller) resolver(st state.State) command.Resolver {
 	return command.Resolver{State: st, Zone: c.Location(), Clock: c.ClockLayout(), IsOffline: !c.CanQuery("")}
 }
 
-// resolve returns what a line does if the user enters it now.
-func (c *Controller) resolve(line string, newest uint64) state.Intent {
+// resolve returns what a line does if the user enters it now. sight has what only the draft can tell.
+func (c *Controller) resolve(line string, sight state.Sight) state.Intent {
 	st := *c.st
 	if st.Destination.IsElsewhere() {
 		st.Active = "" // The messages on the screen are not those of the destination.
-		return c.resolver(st).Resolve(line, state.Sight{IsBlank: true})
+		return c.resolver(st).Resolve(line, state.Sight{IsBlank: true, IsPasted: sight.IsPasted})
 	}
-	sight := state.Sight{Selected: st.Chosen, Newest: newest, IsSending: st.Destination != nil}
+	sight.Selected, sight.IsSending = st.Chosen, st.Destination != nil
 	if c.view.Room == st.Active {
 		sight.OnScreen = c.view.Messages
 	}
@@ -40,14 +40,17 @@ func (c *Controller) Intent() state.Intent {
 	if line == "" {
 		return state.Intent{}
 	}
-	if c.st.Destination != nil {
-		return c.resolve(line, 0)
+	sight := state.Sight{IsPasted: c.st.Draft().IsPasted()}
+	if c.st.Destination == nil {
+		sight.Newest = c.st.Current().CommandAt
 	}
-	return c.resolve(line, c.st.Current().CommandAt)
+	return c.resolve(line, sight)
 }
 
 // Run posts a line or runs its slash command, and reports whether it was accepted. If not, State.Notice has the reason.
-func (c *Controller) Run(line string, views Views) bool { return c.enter(c.resolve(line, 0), views) }
+func (c *Controller) Run(line string, views Views) bool {
+	return c.enter(c.resolve(line, state.Sight{}), views)
+}
 
 // Submit runs the draft. If that is accepted, it clears the draft and the selection, and adds the line to the input
 // history. Rejected input stays in the draft.
@@ -81,7 +84,7 @@ func (c *Controller) enter(intent state.Intent, views Views) bool {
 	case intent.IsRefused:
 		c.refuseIntent(intent)
 		return c.setAside(intent)
-	case d != nil && command.NeedsDestination(intent.Typed):
+	case d != nil && (command.NeedsDestination(intent.Typed) || intent.Waits()):
 	case intent.Waits():
 		d = c.depart("")
 	default:
@@ -90,8 +93,7 @@ func (c *Controller) enter(intent state.Intent, views Views) bool {
 			return true
 		}
 		line, _ := syntax.Parse(intent.Line)
-		needs, _ := syntax.Lookup(line.Command)
-		lacksConnection := !runner.Has(needs.Needs, cmp.Or(line.Room, c.st.Active))
+		lacksConnection := line.Command != "" && !runner.mayMeanElsewhere(intent.Line)
 		return lacksConnection && c.setAside(intent)
 	}
 	d.Lines = append(d.Lines, intent)
@@ -144,12 +146,42 @@ func (c *Controller) advance(d *state.Destination) {
 			c.Fail("not run, because you have left %s: %s", c.st.Label(d.Room), next.Typed)
 			c.dropLine(d, c.st.Notice)
 		case !command.Run(runner, next.Line):
-			c.dropLine(d, cmp.Or(c.st.Notice, "the command failed"))
+			c.rejectLine(d, runner.mayMeanElsewhere(next.Line))
+		case line.Opens() == syntax.Thread:
+			d.Arrive(d.Room, c.st.Current().Thread.Root)
+			d.Lines = d.Lines[1:]
 		case !d.IsBusy && !c.hasEnded(d):
 			d.Arrive(d.Room, d.Thread)
 			d.Lines = d.Lines[1:]
 		}
 	}
+}
+
+// mayMeanElsewhere reports whether the lines after one that command.Run has rejected may be meant for another place. That
+// holds for any command, unless it opens nothing and only lacks a connection.
+func (c *commands) mayMeanElsewhere(typed string) bool {
+	line, err := syntax.Parse(typed)
+	isMalformed := line.Command != "" && c.Has(line.Row().Needs, cmp.Or(line.Room, c.State().Active))
+	return err != nil || isMalformed || line.Opens() != syntax.NoPlace
+}
+
+// rejectLine handles the first line of a destination after command.Run has rejected it.
+func (c *Controller) rejectLine(d *state.Destination, mayMeanElsewhere bool) {
+	switch reason := cmp.Or(c.st.Notice, "the command failed"); {
+	case !mayMeanElsewhere:
+		c.dropLine(d, reason)
+	case d.IsElsewhere() || !c.offerCorrection(d):
+		c.fail(d, reason)
+	}
+}
+
+// offerCorrection moves a destination's first line back into the input. It returns false if the user has gone on.
+func (c *Controller) offerCorrection(d *state.Destination) bool {
+	if d != c.st.Destination || len(d.Lines) != 1 || !d.Draft.Empty() {
+		return false
+	}
+	d.Lines, d.Draft = nil, lineedit.NewInput(d.Lines[0].Typed)
+	return true
 }
 
 // dropLine gives up the first line of a destination. If that was to open its place, the later lines fail too.
@@ -257,12 +289,11 @@ func (c *Controller) Answer() bool {
 // it did either. A place that is opening is not cancelled, or the result of a stray Esc would depend on the network.
 func (c *Controller) Cancel() bool {
 	d := c.st.Destination
-	question, isOpen := d.Question()
+	_, isOpen := d.Question()
 	switch {
 	case d == nil, !isOpen && d.Phase() != state.PhaseFailed:
 		return false
-	case isOpen && len(d.Lines) == 1 && d.Draft.Empty(): // Nothing else was written, so the user can correct the line.
-		d.Lines, d.Draft = nil, lineedit.NewInput(question.Typed)
+	case isOpen && c.offerCorrection(d):
 		c.advance(d)
 	case isOpen:
 		d.Picked = 0

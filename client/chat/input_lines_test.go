@@ -5,7 +5,9 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/internal/chattest"
+	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/state"
 )
 
@@ -56,4 +58,40 @@ func TestLinkIntoAMissingRoomFailsWithTheJoin(t *testing.T) {
 			t.Errorf("the destination is %+v", d)
 		}
 	})
+}
+
+func TestPasteThatLooksLikeACommandAsks(t *testing.T) {
+	for text, asks := range map[string]bool{
+		"/w bob secret": true, "/dm@bob secret": true, "/mgs bob\nsecret": true, "/join tea": true, "/quit\nexits": true,
+		"/usr/bin/env sh": false, "/* comment */": false, "// comment": false, "/me waves": false, "see /help": false,
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			server := chattest.ServeInBubble(t, "go", "tea")
+			a, until := inRooms(t, server, "go")
+			a.edit(func(in lineedit.Input) lineedit.Input { return in.Paste(syntax.EscapePaste(text)) })
+			a.typed("\n")
+			if got := a.Pick(2) && a.Answer(); got != asks {
+				t.Errorf("%q asks: %v, want %v", text, got, asks)
+			}
+			until("it is stored", func() bool { return !a.st.HasPending() })
+			if got := server.Texts(); !slices.Equal(got, []string{text}) {
+				t.Errorf("stored %q, want %q", got, text)
+			}
+		})
+	}
+}
+
+func TestLinesBehindARejectedCommandFail(t *testing.T) {
+	for _, lines := range []string{" /w bob hi", " /join", "/create tea\n/goto", "/create tea\n/thread #99", "/create tea\n/move bob"} {
+		synctest.Test(t, func(t *testing.T) {
+			a, until := inRooms(t, chattest.ServeInBubble(t, "go"), "go")
+			a.typed(lines + "\nsecret\n")
+			a.Pick(1)
+			a.Answer()
+			until(lines+" has failed", func() bool { return a.st.Destination.Phase() == state.PhaseFailed })
+			if n := len(a.st.NotSent); n == 0 || a.st.NotSent[n-1].Line != "secret" {
+				t.Errorf("after %q, not sent: %q", lines, a.st.NotSent)
+			}
+		})
+	}
 }

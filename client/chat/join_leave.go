@@ -17,7 +17,9 @@ const joinRetryDelay = 10 * time.Second
 
 // Open opens a room at the user's request, and makes it the destination of the input.
 func (c *Controller) Open(name string) bool {
-	c.Return()
+	if comms.CheckRoomName(syntax.RoomName(name)) == nil { // An invalid name chooses no place.
+		c.Return()
+	}
 	return c.showRoom(name)
 }
 

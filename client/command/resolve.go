@@ -44,6 +44,7 @@ func (r Resolver) Resolve(typed string, sight state.Sight) state.Intent {
 func (r Resolver) Continue(intent state.Intent, chosen state.Option) state.Intent {
 	next := state.Intent{Line: chosen.Line, Opens: Opens(chosen.Line)}
 	if !chosen.IsExact {
+		intent.Sight.IsPasted = false
 		next = r.Resolve(chosen.Line, intent.Sight)
 	}
 	next.Typed = intent.Typed
@@ -51,8 +52,11 @@ func (r Resolver) Continue(intent state.Intent, chosen state.Option) state.Inten
 }
 
 func (r Resolver) resolve(typed string, sight state.Sight) state.Intent {
-	if trimmed := strings.TrimLeftFunc(typed, unicode.IsSpace); trimmed != typed && looksLikeCommand(trimmed) {
-		return r.askAboutSpace(typed, trimmed)
+	switch trimmed := strings.TrimLeftFunc(typed, unicode.IsSpace); {
+	case trimmed != typed && syntax.LooksLikeCommand(trimmed):
+		return r.askIfCommand("The line starts with a space.", trimmed, typed)
+	case sight.IsPasted && syntax.LooksLikeCommand(typed):
+		return r.askIfCommand("The pasted text starts with a slash.", typed, "/"+typed)
 	}
 	line, err := syntax.Parse(typed)
 	if err != nil {
@@ -84,20 +88,15 @@ func (r Resolver) resolve(typed string, sight state.Sight) state.Intent {
 	return state.Intent{}
 }
 
-// looksLikeCommand reports whether text starts with a slash and a word, which may be a mistyped command.
-func looksLikeCommand(text string) bool {
-	word, _, _ := strings.Cut(text, " ")
-	name, hasSlash := strings.CutPrefix(word, "/")
-	_, isCommand := syntax.Lookup(name)
-	isWord := name != "" && !strings.ContainsFunc(name, func(r rune) bool { return !unicode.IsLetter(r) })
-	return hasSlash && (isCommand || isWord)
-}
-
-func (r Resolver) askAboutSpace(typed, trimmed string) state.Intent {
-	intent := state.Intent{Does: "The line starts with a space. Is it a command?", Opens: Opens(trimmed)}
-	intent.Options = []state.Option{{Label: "Run " + quote(trimmed), Line: trimmed}}
+// askIfCommand asks which of two readings of a line the user means.
+func (r Resolver) askIfCommand(doubt, asCommand, asText string) state.Intent {
+	intent := state.Intent{Does: doubt + " Is it a command?", Opens: Opens(asCommand)}
+	if _, err := syntax.Parse(asCommand); err != nil { // An unknown command may be meant to open a room.
+		intent.Opens = excerpt(firstName(asCommand))
+	}
+	intent.Options = []state.Option{{Label: "Run " + quote(asCommand), Line: asCommand}}
 	if r.State.Active != "" {
-		post := state.Option{Label: "Post it as text in " + r.place(), Line: typed, IsExact: true}
+		post := state.Option{Label: "Post it as text in " + r.place(), Line: asText, IsExact: true}
 		intent.Options = append(intent.Options, post)
 	}
 	return intent

@@ -73,6 +73,8 @@ func TestResolve(t *testing.T) {
 		"Thanks, all":     "Thanks, all | ",
 		" /* a comment":   " /* a comment | ",
 		" /dm bob secret": "asks: /dm bob secret |  /dm bob secret",
+		" /dm@bob secret": "asks: /dm@bob secret |  /dm@bob secret",
+		" /usr/bin/env":   " /usr/bin/env | ",
 		" /dn bob secret": "asks: /dn bob secret |  /dn bob secret",
 
 		"/edit at two":    "/edit #5 at two | Replace your message of 12:00, “lunch at one?”",

@@ -28,9 +28,7 @@ func (p *lineClient) handleLine(line textio.InputLine) {
 		// The rest of the command would be posted to the active room, for which it may not be meant.
 		p.skippedLine, p.failed = line.Number, true
 		p.Say("line %d of the input was not sent: the command exceeds the message size limit", line.Number)
-		if leadsElsewhere(line.Text) {
-			p.loseDestination()
-		}
+		p.reject(line.Text)
 	case line.Number == p.skippedLine:
 	case line.Part > 0 && strings.HasPrefix(line.Text, "/"):
 		p.enter("/" + line.Text) // this part continues a long message; doubling its leading slash keeps it from being a command
@@ -42,10 +40,12 @@ func (p *lineClient) handleLine(line textio.InputLine) {
 // enter runs a line, unless it must wait behind a question or has no destination.
 func (p *lineClient) enter(line string) {
 	number, err := strconv.Atoi(strings.TrimPrefix(strings.TrimSpace(line), "/"))
-	isAnswer := err == nil && strings.HasPrefix(line, "/") && number >= 1 && number <= len(p.question.Options)
+	isAnswer := err == nil && strings.HasPrefix(line, "/") && p.question.Options != nil
 	switch {
 	case p.Script:
 		p.run(line)
+	case isAnswer && (number < 1 || number > len(p.question.Options)):
+		p.Say("answer with /1 to /%d", len(p.question.Options))
 	case isAnswer:
 		p.answer(p.question.Options[number-1])
 	case p.question.Options != nil && (leadsElsewhere(line) || line == "/quit"):
@@ -104,10 +104,10 @@ func (p *lineClient) answer(chosen state.Option) {
 	p.question = state.Intent{}
 	switch {
 	case chosen.Line == "" && question.Opens != "":
-		p.Say("cancelled")
+		p.Say("cancelled; not sent: %s", question.Typed)
 		p.loseDestination()
 	case chosen.Line == "":
-		p.Say("cancelled")
+		p.Say("cancelled; not sent: %s", question.Typed)
 	case question.Opens == "" && leadsElsewhere(chosen.Line): // The waiting lines were written for this room.
 		p.held = append(p.held, chosen.Line)
 	default:
@@ -134,12 +134,17 @@ func (p *lineClient) enterHeld() {
 }
 
 func (p *lineClient) run(line string) {
-	if command.Run(p, line) {
-		return
+	if !command.Run(p, line) {
+		p.reject(line)
 	}
-	// A script may post a line that starts with a slash by mistake, and has always continued after that.
-	isTypo := !p.Script && leadsElsewhere(syntax.Corrected(line))
-	if isTypo || leadsElsewhere(line) {
+}
+
+// reject follows a line that has not run. Whatever its spelling, a command may have been meant to open another room. A
+// script may post a line that starts with a slash by mistake, and has always continued after that.
+func (p *lineClient) reject(line string) {
+	parsed, err := syntax.Parse(line)
+	isCommand := err != nil || parsed.Command != ""
+	if (isCommand && !p.Script) || leadsElsewhere(line) {
 		p.loseDestination()
 	}
 }
@@ -160,6 +165,10 @@ func (p *lineClient) loseDestination() {
 		p.ended, p.failed = true, true
 		p.Say("the remaining input was not sent")
 		return
+	}
+	if p.question.Options != nil { // Its answer could open a room, which would then get the lines that follow.
+		p.Say("not sent: %s", p.question.Typed)
+		p.question = state.Intent{}
 	}
 	p.hasNoDestination = true
 	p.Say("%s", p.chooseRoomHint())

@@ -101,7 +101,7 @@ func TestPlainCommandsActOnTheNamedOrActiveRoom(t *testing.T) {
 		var out strings.Builder
 		// Run waits until the last line is stored, which happens after the Left event. Otherwise it could end before
 		// that event.
-		in := strings.NewReader("/join tea\n/where #go\n/names go\n/names nowhere\n/part nowhere\n/part #go\n/where\nhello\n")
+		in := strings.NewReader("/join tea\n/where #go\n/names go\n/part nowhere\n/names nowhere\n/join tea\n/part #go\n/where\nhello\n")
 		if err := Run(ctx, Options{Session: s, Room: "go", In: in, Out: &out}); err != nil {
 			t.Errorf("ended with %v", err)
 		}
@@ -605,7 +605,7 @@ func TestPlainHoldsTextAfterAMistypedJoin(t *testing.T) {
 		f := chattest.ServeInBubble(t, "go", "tea")
 		ctx, s := f.Session(t)
 		var out strings.Builder
-		in := strings.NewReader("/shrug\nhello\n/jion tea\nsecret\n")
+		in := strings.NewReader("/w bob\nprivate\n/join go\nhello\n/jion tea\nsecret\n")
 		if err := Run(ctx, Options{Session: s, Room: "go", In: in, Out: &out}); err != nil || !slices.Equal(f.Texts(), []string{"hello"}) {
 			t.Errorf("ended with %v, and said %q:\n%s", err, f.Texts(), out.String())
 		}

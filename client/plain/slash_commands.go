@@ -65,6 +65,10 @@ func (p *lineClient) Post(record client.Pending) bool {
 
 // Open makes a room the target of input, joining it first if necessary.
 func (p *lineClient) Open(room string) bool {
+	if room == "" && !p.Script {
+		p.Say("usage: /join ROOM")
+		return false
+	}
 	if r := p.st.Room(room); r != nil && r.In() || room == p.lateInitialRoom {
 		needsBacklog := p.Backlog > 0 && p.unopened[room]
 		p.switchTo(room)
@@ -247,7 +251,8 @@ func (p *lineClient) printPageAt(room, target string, zone *time.Location) {
 			history = chat.WithPageTimeout(p.effects.Ctx, p.Session.History)
 		}
 		seq, day, err := chat.ParseGoToTarget(target, zone)
-		if err != nil {
+		isMalformed := err != nil
+		if isMalformed {
 			err = fmt.Errorf("%w; it prints %d messages, starting at that number or date", err, pageSize)
 		} else if !day.IsZero() {
 			seq, err = chat.FirstSince(history, room, day.UnixMilli(), last)
@@ -259,7 +264,7 @@ func (p *lineClient) printPageAt(room, target string, zone *time.Location) {
 		return func() {
 			if err != nil {
 				p.Say("%s", chat.ErrorText(err))
-				if room != p.st.Active {
+				if room != p.st.Active || (isMalformed && !p.Script) {
 					p.loseDestination()
 				}
 				return

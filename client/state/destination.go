@@ -41,6 +41,7 @@ type Sight struct {
 	Selected  uint64
 	Newest    uint64 // the room's newest record when the user began the line; 0 if unknown
 	IsBlank   bool   // the room had not been displayed yet
+	IsPasted  bool   // the line's first word was pasted
 	IsSending bool   // an earlier line was still waiting in the front end
 }
 

@@ -42,7 +42,8 @@ func TestSecondQuestionMarkIsTyped(t *testing.T) {
 }
 
 func TestPastedTextIsSentUnchanged(t *testing.T) {
-	paste := func(text string) (sent, notice string) {
+	const postAsText = 2 // the answer, if the paste asks
+	paste := func(text string, answer int) (sent, notice string) {
 		a, s := newTestApp(t, 80, 24, state.State{Page: state.PageChat, User: "ada"}.Open("go"))
 		defer s.Fini()
 		a.handleTerminalEvent(tcell.NewEventPaste(true))
@@ -52,6 +53,8 @@ func TestPastedTextIsSentUnchanged(t *testing.T) {
 			a.typed("\n")
 		}
 		a.typed("\n")
+		a.chat.Pick(answer)
+		a.chat.Answer()
 		for _, l := range a.st.Room("go").Waiting {
 			sent += l.Content
 		}
@@ -61,12 +64,12 @@ func TestPastedTextIsSentUnchanged(t *testing.T) {
 		"/usr/bin/ld: cannot find -lfoo", "/usr/bin/ld: error\nmake: stopped", "/tmp is full\nagain", "/\n/bin\n/etc\n/usr\n/var",
 		"// a comment", "/* a comment */", "/quit\nnow", "/help/index.html", "/swap.img",
 	} {
-		if sent, notice := paste(text); sent != text {
+		if sent, notice := paste(text, postAsText); sent != text {
 			t.Errorf("pasted %q, sent %q; notice %q", text, sent, notice)
 		}
 	}
 	for _, command := range []string{"/mgs bob a secret", "/msg bob a\nsecret", "/join tea"} {
-		if sent, _ := paste(command); sent != "" {
+		if sent, _ := paste(command, 0); sent != "" {
 			t.Errorf("the pasted command %q was posted as %q", command, sent)
 		}
 	}

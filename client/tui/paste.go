@@ -79,7 +79,7 @@ func withPaste(draft lineedit.Input, text string) lineedit.Input {
 	if draft.Before() == "" {
 		text = syntax.EscapePaste(text)
 	}
-	return draft.Insert(text)
+	return draft.Paste(text)
 }
 
 // truncateForField truncates a paste to the longest text that a single-line field can use.

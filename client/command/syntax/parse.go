@@ -56,14 +56,16 @@ func isPath(word string) bool {
 	return isPath && !isCommand && !strings.Contains(dir, "\n")
 }
 
+// LooksLikeCommand reports whether text is a command, or is rejected as one and has a letter after its slash.
+func LooksLikeCommand(text string) bool {
+	line, err := Parse(text)
+	return line.Command != "" || err != nil && strings.IndexFunc(text, unicode.IsLetter) == 1
+}
+
 // EscapePaste returns the input line that sends a pasted text unchanged. It doubles a leading slash if Parse would
-// otherwise remove the slash or reject the text. It does not escape a valid command, or a single line that looks like a
-// mistyped command.
+// otherwise remove the slash or reject the text. The user is asked instead if the text looks like a command.
 func EscapePaste(text string) string {
-	word, _, _ := strings.Cut(strings.TrimPrefix(text, "/"), " ")
-	_, isCommand := Lookup(word)
-	mistyped := !strings.Contains(text, "\n") && !strings.ContainsFunc(word, func(r rune) bool { return !unicode.IsLetter(r) })
-	if !strings.HasPrefix(text, "/") || isCommand || mistyped {
+	if !strings.HasPrefix(text, "/") || strings.HasPrefix(text, "/me ") || LooksLikeCommand(text) {
 		return text
 	}
 	if line, _ := Parse(text); line.Text == text {

@@ -17,16 +17,6 @@ func unknownCommandHint(word string) string {
 	return "/help lists commands; start with // to send a message that begins with a slash"
 }
 
-// Corrected returns a line with the command that its unknown command most likely means, or else the line itself.
-func Corrected(line string) string {
-	word, args, _ := strings.Cut(strings.TrimSpace(line), " ")
-	name := nearest(strings.ToLower(strings.TrimPrefix(word, "/")))
-	if _, err := Parse(strings.TrimSpace(line)); err == nil || name == "" {
-		return line
-	}
-	return "/" + name + " " + args
-}
-
 // nearest returns the name of the command that word most likely means, or "" if none is similar. word may be a name or
 // an alias with one typing error (two if it is long), or the start of one. Of equally similar spellings, names win over
 // aliases, and then the first in help order.

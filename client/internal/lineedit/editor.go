@@ -20,6 +20,7 @@ type Input struct {
 	cursor int    // byte offset in text
 	killed string // most recently cut text, for Yank
 	aside  string // text temporarily replaced by a command; see Command
+	pasted string // the first word of the text, if it was pasted
 
 	undo []undoStep // earlier states, newest last
 
@@ -79,6 +80,9 @@ func (in Input) change(text string, cursor int) Input {
 		in = in.pushUndo(maxUndo)
 		in.recalled = 0
 	}
+	if !strings.HasPrefix(text, in.pasted) {
+		in.pasted = ""
+	}
 	in.text = text
 	return in.moveTo(cursor)
 }
@@ -123,6 +127,18 @@ func (in Input) Insert(s string) Input {
 	}
 	return out
 }
+
+// Paste is like Insert, for pasted text.
+func (in Input) Paste(s string) Input {
+	out := in.Insert(s)
+	if in.cursor == 0 {
+		out.pasted, _, _ = strings.Cut(s, " ")
+	}
+	return out
+}
+
+// IsPasted reports whether the first word was pasted, and has not been changed since.
+func (in Input) IsPasted() bool { return in.pasted != "" && strings.HasPrefix(in.text, in.pasted) }
 
 // Set replaces the text.
 func (in Input) Set(s string) Input { return in.change(s, len(s)) }
