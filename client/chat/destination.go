@@ -55,7 +55,7 @@ func (c *Controller) fail(d *state.Destination, reason string) {
 	*c.st = c.st.Abandon(d)
 	d.Fail(cmp.Or(d.Label, c.st.Label(d.Room)), reason)
 	if d != c.st.Destination {
-		*c.st = c.st.WithNotSent(d.Label, d.Draft.Own())
+		*c.st = c.st.WithNotSent(d.Label, d.Draft.Aside(), d.Draft.Own())
 		c.end(d)
 	}
 }
@@ -107,10 +107,11 @@ func (c *Controller) failIfRoomChanged(before state.State, room string) {
 		for _, l := range lost.Waiting {
 			*c.st = c.st.WithNotSent(label, asTyped(l.Text()))
 		}
+		*c.st = c.st.WithNotSent(label, lost.OtherDrafts()...)
 	}
 	isExpected := room == c.deleting && draft.Empty() && c.st.Destination == nil
 	if c.st.Active == before.Active || isExpected || c.st.Destination.IsElsewhere() {
-		*c.st = c.st.WithNotSent(label, draft.Own())
+		*c.st = c.st.WithNotSent(label, draft.Aside(), draft.Own())
 		return
 	}
 	if c.st.Overlay == state.OverlaySearch { // Its results were those of the lost room.
@@ -121,6 +122,8 @@ func (c *Controller) failIfRoomChanged(before state.State, room string) {
 	if d == nil {
 		d = c.depart(label)
 		d.Draft = draft
+	} else {
+		*c.st = c.st.WithNotSent(label, draft.Aside(), draft.Own())
 	}
 	d.Open(label)
 	c.fail(d, reason)
@@ -134,12 +137,25 @@ func asTyped(text string) string {
 	return text
 }
 
-// recallNotSent moves State.NotSent into the input line, where the user decides what becomes of it.
-func (c *Controller) recallNotSent() {
-	var lines []string
-	for _, one := range c.st.NotSent {
-		lines = append(lines, one.Line)
+// recallNotSent moves text of State.NotSent into the input line, where the user decides what becomes of it. It takes the
+// text for one place: the active room, or else the last one listed. A command is never joined with another line.
+func (c *Controller) recallNotSent() bool {
+	if c.st.Draft().Aside() != "" {
+		return c.refuse("send or clear the input first")
 	}
-	c.st.NotSent = nil
-	*c.st = c.st.Edit(func(in lineedit.Input) lineedit.Input { return in.Command(strings.Join(lines, "\n")) })
+	all, label := c.st.NotSent, c.st.Label(c.st.Active)
+	isForPlace := func(one state.NotSent) bool { return one.For == label }
+	if !slices.ContainsFunc(all, isForPlace) {
+		label = all[len(all)-1].For
+		c.Say("this text was meant for %s", label)
+	}
+	isText := func(line string) bool { return !strings.HasPrefix(strings.TrimSpace(line), "/") }
+	first := slices.IndexFunc(all, isForPlace)
+	text, end := all[first].Line, first+1
+	for ; end < len(all) && isForPlace(all[end]) && isText(text) && isText(all[end].Line); end++ {
+		text += "\n" + all[end].Line
+	}
+	c.st.NotSent = slices.Concat(all[:first], all[end:])
+	*c.st = c.st.Edit(func(in lineedit.Input) lineedit.Input { return in.Command(text) })
+	return true
 }

@@ -43,6 +43,10 @@ func (c *commands) Upload(path string, replyTo comms.Answer) bool {
 			}
 			if c.st.Notice = ""; err != nil {
 				c.printIn(room, "not uploaded: "+err.Error())
+				if replyTo.Seq != 0 {
+					path = fmt.Sprintf("#%d %s", replyTo.Seq, path)
+				}
+				*c.st = c.st.WithNotSent(c.st.Label(room), "/upload "+path)
 				return
 			}
 			for _, p := range records {

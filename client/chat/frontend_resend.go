@@ -187,6 +187,8 @@ func (s *outgoingRunner) Post(p client.Pending) bool {
 		loadedTime := s.st.TimeOf(p.Room, to.Seq)
 		isSameMessage := s.line.ReplyTime == 0 || loadedTime == 0 || loadedTime == s.line.ReplyTime
 		switch {
+		case !s.line.InThread && s.line.IsNew && s.State().Current().IsDeleted(to.Seq): // A resent reply may be stored already.
+			return s.refuse(state.TargetIsGone)
 		case !s.line.InThread && isSameMessage:
 			p = s.State().InReplyTo(p, to)
 		case s.line.AlsoInRoom:

@@ -5,10 +5,12 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"positivity-exchange/client"
 	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/internal/chattest"
 	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/state"
+	"positivity-exchange/comms"
 )
 
 func TestEditBehindAQuestionSparesTheOlderMessage(t *testing.T) {
@@ -93,5 +95,24 @@ func TestLinesBehindARejectedCommandFail(t *testing.T) {
 				t.Errorf("after %q, not sent: %q", lines, a.st.NotSent)
 			}
 		})
+	}
+}
+
+func TestRetryRecallsOnePlaceAndOneCommandAtATime(t *testing.T) {
+	a := newFrontEnd(t, room(1, 1).WithNotSent("#go", "a", "b", "/edit c").WithNotSent("tae", "d").WithNotSent("bob", "/dm bob e", "f"))
+	for _, want := range []string{"a\nb", "/edit c", "/dm bob e", "f", "d", ""} {
+		a.typed("/retry\n")
+		if got := a.st.Draft().String(); got != want {
+			t.Errorf("recalled %q, want %q", got, want)
+		}
+		a.edit(func(in lineedit.Input) lineedit.Input { return in.Set("") })
+	}
+}
+
+func TestLostRoomKeepsTheDraftsOfItsThreads(t *testing.T) {
+	a := newFrontEnd(t, room(1, 1).Update(board, func(r *state.Room) { r.SetDraft(3, lineedit.NewInput("half a reply")) }))
+	a.handleJoinError(board, &client.RefusedError{Code: comms.CodeNoRoom})
+	if want := []state.NotSent{{For: "#board", Line: "half a reply"}}; !slices.Equal(a.st.NotSent, want) {
+		t.Errorf("not sent: %q, want %q", a.st.NotSent, want)
 	}
 }

@@ -101,8 +101,7 @@ func (c *Controller) postParts(p client.Pending) bool {
 func (c *Controller) Retry() bool {
 	room := c.st.Active
 	if _, failed := c.st.Discard(room); len(c.st.NotSent) > 0 && (len(failed) == 0 || c.st.Destination != nil) {
-		c.recallNotSent()
-		return true
+		return c.recallNotSent()
 	}
 	if c.rejectIfLeft(room) {
 		return false

@@ -8,12 +8,9 @@ import (
 	"positivity-exchange/comms"
 )
 
-// runUpload implements /upload. The file replies to the given message, the selected one, or the open thread.
+// runUpload implements /upload. The file replies to the given message, or in the open thread.
 func runUpload(p Program, line syntax.Parsed) bool {
 	seq, path := syntax.CutNumber(line.Args)
-	if selected, ok := p.State().SelectedMessage(); ok && seq == 0 {
-		seq = selected.Seq
-	}
 	if seq == 0 {
 		thread, ok := threadAddress(p)
 		return ok && p.Upload(path, thread)
@@ -49,8 +46,8 @@ func runSave(p Program, line syntax.Parsed) bool {
 // defaultFileMessage returns the sequence number of the selected message, or else of the newest loaded message that has
 // a file, or else 0.
 func defaultFileMessage(s state.State) uint64 {
-	if selected, ok := s.SelectedMessage(); ok {
-		return selected.Seq
+	if s.Chosen != 0 {
+		return s.Chosen
 	}
 	return s.NewestInView(func(l state.Line) bool { return l.HasFile() || len(s.Current().Files(l)) > 0 }).Seq
 }

@@ -17,6 +17,9 @@ import (
 func (r Resolver) resolveMessage(line syntax.Parsed, sight state.Sight) state.Intent {
 	first, text, _ := strings.Cut(line.Args, " ")
 	if seq, _ := syntax.CutNumber(first); seq != 0 {
+		if line.Command == "edit" && comms.IsBlank(text) { // The user has emptied the message, and is asked about deleting it.
+			return r.withMessage(syntax.Parsed{Command: "delete"}, seq, "", state.Sight{})
+		}
 		return r.withMessage(line, seq, text, sight)
 	}
 	number, _ := syntax.CutNumber("#" + first)
@@ -35,9 +38,11 @@ func (r Resolver) resolveMessage(line syntax.Parsed, sight state.Sight) state.In
 	switch {
 	case numbered.Lookup != "":
 		return state.Intent{Lookup: numbered.Lookup}
-	case numbered.IsRefused, line.Row().Target == syntax.OwnMessage && !l.Mine:
+	case line.Row().Target == syntax.OwnMessage && !l.Mine, implied.Does == state.TargetIsGone:
 		return implied
-	case implied.IsRefused:
+	case numbered.IsRefused && numbered.Does != state.TargetIsGone:
+		return implied
+	case numbered.IsRefused, implied.IsRefused:
 		return numbered
 	}
 	option := func(reading state.Intent, text string) state.Option {
@@ -68,16 +73,19 @@ func (r Resolver) withImpliedMessage(line syntax.Parsed, sight state.Sight) stat
 	default:
 		l, refused = r.State.PinTarget()
 	}
+	if r.State.HasLostTarget(line.Row().Target, l.Seq) {
+		refused = state.TargetIsGone
+	}
 	if sight.IsBlank {
 		refused = "no message is displayed yet"
 	}
 	if refused != "" {
 		return refusal("%s", refused)
 	}
-	// Another of the user's devices, or a deletion, may have changed which message is the user's last.
+	// Another of the user's devices may have changed which message is the user's last.
 	room := r.State.Current()
 	isNewer := l.Seq > sight.Newest && l.Seq > room.LastPosted
-	if sight.Newest > 0 && sight.Selected == 0 && (isNewer || room.LastDeletion > sight.Newest) {
+	if sight.Newest > 0 && sight.Selected == 0 && isNewer {
 		sight.OnScreen = nil
 	}
 	return r.withMessage(line, l.Seq, line.Args, sight)
@@ -104,6 +112,8 @@ func (r Resolver) withMessage(line syntax.Parsed, seq uint64, text string, sight
 		return refusal("%s has no message %d", r.place(), seq)
 	case !isLoaded:
 		return refusal("%s", r.State.NotLoaded(seq))
+	case r.State.Current().IsDeleted(seq) && line.HasText():
+		return refusal(state.TargetIsGone)
 	case !l.IsMessage() && !destroys:
 		return intent // Run or the shard decides.
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/people"
 	"positivity-exchange/client/state"
@@ -84,6 +85,7 @@ func TestResolve(t *testing.T) {
 		"/edit 1 apple":   "/edit #5 1 apple | Replace your message of 12:00, “lunch at one?”",
 		"/edit 99 apples": "/edit #5 99 apples | Replace your message of 12:00, “lunch at one?”",
 		"/edit #2 new":    "asks: /edit #2 new",
+		"/edit #4 ":       "asks: /delete #4",
 		"/delete 2":       "asks: /delete #2",
 		"/delete 4":       "/delete #4 | Delete your message of 12:00, “at three”",
 		"/delete #1":      "refused: #go has no message 1",
@@ -147,11 +149,30 @@ func TestArrivalsDoNotChangeTheTarget(t *testing.T) {
 		"for a pin":              {textMessage("go", "bob", "no", 7), "/pin", "/pin #6"},
 		"this client's message":  {fromHere, "/delete", "/delete #7"},
 		"another device's":       {own, "/delete", "asks: /delete #7"},
-		"a deletion":             {changeRecord("ada", comms.DeletionOf(5), 7), "/delete", "asks: /delete #4"},
+		"a deletion":             {changeRecord("ada", comms.DeletionOf(5), 7), "/delete", "refused"},
+		"of the question":        {changeRecord("bob", comms.DeletionOf(3), 7), "/reply yes", "refused: " + state.TargetIsGone},
+		"of its mention":         {changeRecord("bob", comms.ChangeOf(3, "tea?"), 7), "/reply yes", "refused: " + state.TargetIsGone},
+		"of the newest message":  {changeRecord("bob", comms.DeletionOf(6), 7), "/share #go see", "refused"},
+		"of another user's":      {changeRecord("bob", comms.DeletionOf(6), 7), "/react 1", "refused"},
+		"of a numbered message":  {changeRecord("bob", comms.DeletionOf(6), 7), "/reply #6 yes", "refused"},
+		"of a bare number's":     {changeRecord("bob", comms.DeletionOf(6), 7), "/reply 6 yes", "refused"},
+		"unrelated to a reply":   {changeRecord("bob", comms.DeletionOf(6), 7), "/reply yes", "/reply #3 yes"},
+		"unrelated to an edit":   {changeRecord("bob", comms.DeletionOf(6), 7), "/edit new", "/edit #5 new"},
 	} {
 		sight := state.Sight{OnScreen: []uint64{3, 4, 5, 6, 7}, Newest: 6}
 		if got := outcome(resolved(t, office(t).Apply(c.arrival), c.typed, sight)); !strings.HasPrefix(got, c.want) {
 			t.Errorf("%s: got %s, want %s", name, got, c.want)
+		}
+	}
+}
+
+func TestNoCommandMovesFromADeletedSelectionToAnotherMessage(t *testing.T) {
+	before, sight := office(t), state.Sight{OnScreen: []uint64{3, 4, 5, 6}, Selected: 4, Newest: 6}
+	after := before.Apply(changeRecord("ada", comms.DeletionOf(4), 7))
+	for _, c := range syntax.Commands() {
+		typed := "/" + c.Name
+		if got := resolved(t, after, typed, sight); resolved(t, before, typed, sight).Seq == 4 && !got.IsRefused {
+			t.Errorf("%s is %s, want a refusal", typed, outcome(got))
 		}
 	}
 }

@@ -169,7 +169,7 @@ func (s State) applyMessage(e client.Message) State {
 		case comms.FactKeeps:
 			r.Keeps = comms.Keeps(fact.Value)
 		}
-		r.applyEdit(e.Record)
+		r.applyEdit(e.Record, s)
 		r.redactPinned(e.Record)
 		r.applyReactions([]*Line{l})
 		r.applyDeletedBy([]*Line{l})

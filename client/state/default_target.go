@@ -3,7 +3,12 @@ package state
 import (
 	"fmt"
 	"slices"
+
+	"positivity-exchange/client/command/syntax"
 )
+
+// TargetIsGone explains why a line is refused after its message has been deleted.
+const TargetIsGone = "the message that you meant has been deleted or changed"
 
 // A command without a message number chooses among the messages of the view: the open thread, or else the active room.
 
@@ -26,9 +31,37 @@ func (s State) NewestInView(matches func(Line) bool) Line {
 // those from this client.
 func (s State) newestBeforeCommand(matches func(Line) bool) Line {
 	r := s.Current()
-	return s.NewestInView(func(l Line) bool {
-		wasThere := r.CommandAt == 0 || l.Seq <= r.CommandAt || l.Seq == r.LastPosted
-		return wasThere && matches(l)
+	return s.NewestInView(func(l Line) bool { return r.wasBeforeCommand(l.Seq) && matches(l) })
+}
+
+func (r *Room) wasBeforeCommand(seq uint64) bool {
+	return r.CommandAt == 0 || seq <= r.CommandAt || seq == r.LastPosted
+}
+
+// HasLostTarget reports whether a command without a number has the message chosen only because the one that the user
+// meant has been deleted, or no longer addresses the user.
+func (s State) HasLostTarget(target syntax.Target, chosen uint64) bool {
+	r := s.Current()
+	if _, exists := s.SelectedMessage(); s.Chosen != 0 {
+		return !exists
+	}
+	wasMeant := func(seq uint64) bool {
+		l, _ := r.loaded(seq)
+		isOutOfView := r.Thread.Root == 0 && r.IsOnlyInThread(l)
+		switch {
+		case seq <= chosen || !r.wasBeforeCommand(seq) || isOutOfView:
+			return false
+		case target == syntax.MessageForUser:
+			return !l.Mine && r.changedForUser.Overlaps(seq, seq)
+		case target == syntax.OwnMessage, target == syntax.OthersMessage:
+			return l.isDeleted() && l.Mine == (target == syntax.OwnMessage)
+		}
+		return l.isDeleted()
+	}
+	return r.CommandAt != 0 && slices.ContainsFunc(r.Lines[r.find(r.CommandAt+1):], func(change *Line) bool {
+		fact, _ := change.Fields.Fact()
+		seqs, _ := fact.Messages()
+		return slices.ContainsFunc(seqs, wasMeant)
 	})
 }
 

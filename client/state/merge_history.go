@@ -48,13 +48,13 @@ func (s State) WithHistory(room string, page comms.HistoryPage) State {
 				r.trackLoaded(l.Record, s)
 			}
 			for _, l := range added {
-				r.applyEdit(l.Record)
+				r.applyEdit(l.Record, s)
 			}
 		}
 		// Edits and deletions after the page's head are not reflected in the page, so apply them again.
 		later := r.Lines[r.find(page.Head+1):]
 		for _, l := range later {
-			r.applyEdit(l.Record)
+			r.applyEdit(l.Record, s)
 		}
 		r.applyReactions(slices.Concat(added, later))
 		if slices.ContainsFunc(added, (*Line).isDeleted) {

@@ -27,11 +27,14 @@ func (r *Room) Shown(i int) (l Line, ok bool) {
 }
 
 // applyEdit applies rec to the affected messages if it is an edit or deletion.
-func (r *Room) applyEdit(rec comms.Record) {
+func (r *Room) applyEdit(rec comms.Record, s State) {
 	fact, _ := rec.Fields.Fact()
 	seqs, _ := fact.Messages()
 	r.addDeletedReplies(rec.Fields.DeletedReplies())
 	for _, seq := range seqs {
+		if l, _ := r.loaded(seq); l.isDeleted() || r.IsDirect() || s.Highlights(l) {
+			r.changedForUser = r.changedForUser.Union(comms.Span{seq, seq})
+		}
 		r.updateMessage(seq, func(old comms.Record) comms.Record { return withText(old, fact.Value) })
 		if fact.Value == "" {
 			r.uncount(seq)
@@ -95,6 +98,12 @@ func (s State) SelectedMessage() (l Line, ok bool) {
 	}
 	l = r.Beginning(l)
 	return l, l.IsMessage()
+}
+
+// IsDeleted reports whether a message is known to be deleted.
+func (r *Room) IsDeleted(seq uint64) bool {
+	l, _ := r.loaded(seq)
+	return l.isDeleted()
 }
 
 // CanChange reports whether the user can edit and delete the line. Messages sent as a guest cannot be changed.

@@ -75,6 +75,9 @@ func (s State) WithOriginal(room string, rec comms.Record) State {
 // newest that addressed the user when the user began typing. On failure, refused is the explanation for the user.
 func (s State) ReplyTarget(seq uint64) (original Line, refused string) {
 	r := s.Current()
+	if r.IsDeleted(seq) && !s.LineMode { // A script may reply to a deleted message.
+		return original, TargetIsGone
+	}
 	if l, isLoaded := r.loaded(r.DisplayedAt(seq)); seq > 0 && isLoaded {
 		return l, ""
 	} else if seq > 0 {

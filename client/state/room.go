@@ -7,6 +7,7 @@ import (
 	"positivity-exchange/client"
 	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/state/unread"
+	"positivity-exchange/comms"
 )
 
 // Notification levels of a room.
@@ -26,7 +27,8 @@ type Room struct {
 	Waiting []Line         // the user's unacknowledged records, oldest first
 	Thread  Thread         // the open thread; see SetThread
 
-	otherDrafts map[uint64]lineedit.Input // drafts other than Draft, by the root of their thread; 0 is the room itself
+	otherDrafts    map[uint64]lineedit.Input // drafts other than Draft, by the root of their thread; 0 is the room itself
+	changedForUser comms.Spans               // the edited and deleted messages that may have addressed the user before
 
 	LastPin      uint64 // sequence number of the last pin or unpin that has arrived; 0 if none has
 	LastPosted   uint64 // sequence number of the newest record that this client has posted; 0 if none

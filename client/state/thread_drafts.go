@@ -3,6 +3,7 @@ package state
 import (
 	"cmp"
 	"maps"
+	"slices"
 
 	"positivity-exchange/client/internal/lineedit"
 )
@@ -39,6 +40,14 @@ func (r *Room) SetDraft(root uint64, draft lineedit.Input) {
 
 // HasDraft reports whether the room or one of its threads has a draft.
 func (r *Room) HasDraft() bool { return !r.Draft.Empty() || len(r.otherDrafts) > 0 }
+
+// OtherDrafts returns the texts of the drafts other than Draft.
+func (r *Room) OtherDrafts() (texts []string) {
+	for _, root := range slices.Sorted(maps.Keys(r.otherDrafts)) {
+		texts = append(texts, r.otherDrafts[root].Aside(), r.otherDrafts[root].Own())
+	}
+	return texts
+}
 
 func (r *Room) setOtherDraft(root uint64, draft lineedit.Input) {
 	drafts := map[uint64]lineedit.Input{}
