@@ -143,6 +143,28 @@ func (s State) Acknowledge(onScreen []uint64) State {
 	return s
 }
 
+// Glimpse records which messages of the active room have their first line on the screen, and which their last. It returns
+// those that count as displayed. That requires the last line and, if the message addresses the user, also the first,
+// though not at the same time.
+func (s State) Glimpse(first, last []uint64) (_ State, displayed []uint64) {
+	r, onScreen := s.Current(), slices.Concat(first, last)
+	if len(r.ForUserAmong(r.withParts(onScreen))) == 0 {
+		return s, last
+	}
+	tracker := r.Tracker
+	complete := tracker.Glimpse(r.withParts(first), r.withParts(last))
+	if !s.Blurred && !r.LeftUnread() {
+		s = s.Update(r.Name, func(r *Room) { r.Tracker = tracker })
+	}
+	slices.Sort(onScreen)
+	return s, slices.DeleteFunc(slices.Compact(onScreen), func(seq uint64) bool {
+		if forUser := r.ForUserAmong(r.withParts([]uint64{seq})); len(forUser) > 0 {
+			return len(forUser.Without(complete...)) > 0
+		}
+		return !slices.Contains(last, seq)
+	})
+}
+
 // Shown marks the given records of the active room as displayed. Only displayed messages count as seen.
 func (s State) Shown(records []uint64) State {
 	r := s.Current()

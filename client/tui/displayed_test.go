@@ -46,3 +46,37 @@ func TestFoldShowsTheMention(t *testing.T) {
 		}
 	}
 }
+
+func TestMentionIsSeenWithItsFirstAndLastLine(t *testing.T) {
+	for name, open := range map[string]func(*app){
+		"the room":  func(*app) {},
+		"copy mode": func(a *app) { a.st.Overlay = state.OverlayBare },
+	} {
+		a, s := newTestApp(t, 80, 24, room(1, 30))
+		defer s.Fini()
+		open(a)
+		a.draw()
+		a.st = a.st.Apply(testMessage("go", "bob", "@ada please sign\none\ntwo\nthe end", 31))
+		isAbove := func() bool { // It draws a frame that leaves no trace.
+			before := a.st
+			a.draw()
+			a.st = before
+			return !strings.Contains(dump(s), "please sign")
+		}
+		for seq := uint64(32); !isAbove(); seq++ {
+			a.st = a.st.Apply(testMessage("go", "bob", "ticket", seq))
+		}
+		a.draw()
+		if got := dump(s); !strings.Contains(got, "the end") || a.st.Current().Mentions() != 1 {
+			t.Errorf("%s: %d mentions, want 1, on\n%s", name, a.st.Current().Mentions(), got)
+		}
+		a.st = a.st.Update("go", func(r *state.Room) {
+			r.ScrollTo(31, 0)
+			r.Under = 1
+		})
+		a.draw()
+		if got := dump(s); strings.Contains(got, "the end") || a.st.Current().Mentions() != 0 {
+			t.Errorf("%s: %d mentions, want 0, on\n%s", name, a.st.Current().Mentions(), got)
+		}
+	}
+}

@@ -45,7 +45,8 @@ func (a *app) drawThread(r *state.Room, c view.Columns, height int) {
 	v := a.view().DrawThread(r, rows[:len(rows)-thread.Under], c, height)
 	a.drawn.seqByRow, a.drawn.text = v.ByRow, v.Text
 	if a.st.Overlay == state.OverlayNone && !a.st.Blurred {
-		a.st = a.st.ShownInThread(v.Records)
+		st, displayed := a.st.Glimpse(v.Begun, v.Records)
+		a.st = st.ShownInThread(displayed)
 	}
 }
 

@@ -31,6 +31,8 @@ type Tracker struct {
 	unchecked comms.Spans        // the unseen records about which the shard must be asked
 	checking  comms.Spans        // the unseen records about which it is being asked
 
+	firstShown, lastShown comms.Spans // the unseen records for the user whose first or last line was displayed
+
 	awaitsFrom uint64      // the user has not acted since this record arrived; 0 if the user has
 	held       comms.Spans // the records for the user that were displayed meanwhile
 	leftUnread bool

@@ -85,6 +85,19 @@ func (t *Tracker) UnseenAmong(messages []uint64) comms.Spans {
 	return seqs.Union()
 }
 
+// ForUserAmong is like UnseenAmong, for the records that address the user or may do so.
+func (t *Tracker) ForUserAmong(messages []uint64) comms.Spans {
+	return t.UnseenAmong(messages).Common(t.mayBeForUser())
+}
+
+// Glimpse records the messages whose first line was displayed, and those whose last line was. It returns the unseen
+// records for the user of which both have been displayed by now.
+func (t *Tracker) Glimpse(first, last []uint64) (complete comms.Spans) {
+	t.firstShown = t.firstShown.Union(t.ForUserAmong(first)...)
+	t.lastShown = t.lastShown.Union(t.ForUserAmong(last)...)
+	return t.firstShown.Common(t.lastShown)
+}
+
 // Display records that messages were displayed in the room, which moves the read position past earlier ones.
 func (t *Tracker) Display(messages []uint64) {
 	t.ReadTo(min(slices.Max(messages), t.counted))
@@ -184,7 +197,7 @@ func (t *Tracker) LoseAfter(seq uint64) {
 
 // forget removes ranges of records, in ascending order, from everything that is unseen.
 func (t *Tracker) forget(ranges ...comms.Span) {
-	for _, set := range []*comms.Spans{&t.unseen, &t.before, &t.unchecked, &t.checking} {
+	for _, set := range []*comms.Spans{&t.unseen, &t.before, &t.unchecked, &t.checking, &t.firstShown, &t.lastShown} {
 		*set = set.Without(ranges...)
 	}
 	t.RemoveItems(func(item comms.UnreadItem) bool { return comms.Spans(ranges).Overlaps(item.Seq, item.Seq) })

@@ -46,8 +46,8 @@ func (f *Frame) CopyRows(r *state.Room, i, w int) (rows []CopyRow) {
 	return rows
 }
 
-// DrawCopyMode draws a room in copy mode. It returns the screen's rows, and the records that end on the screen.
-func (f *Frame) DrawCopyMode(r *state.Room, w, h int) (screen []CopyRow, records []uint64) {
+// DrawCopyMode draws a room in copy mode. It returns the screen's rows, and the records that begin and end there.
+func (f *Frame) DrawCopyMode(r *state.Room, w, h int) (screen []CopyRow, begun, ended []uint64) {
 	screen = make([]CopyRow, h)
 	y, hidden := h-1, r.Under
 	for i := len(r.Lines) - 1 - r.Scroll; i >= 0 && y >= 0; i-- {
@@ -60,13 +60,16 @@ func (f *Frame) DrawCopyMode(r *state.Room, w, h int) (screen []CopyRow, records
 			f.Canvas.Put(0, y, w, style, rows[j].text)
 			screen[y] = rows[j]
 			y--
+			if j == 0 || rows[j-1].head {
+				begun = append(begun, r.Lines[i].Seq)
+			}
 			if j == len(rows)-1 {
-				records = append(records, r.Lines[i].Seq)
+				ended = append(ended, r.Lines[i].Seq)
 			}
 		}
 		hidden = 0
 	}
-	return screen, records
+	return screen, begun, ended
 }
 
 // SoftWrapSequence returns terminal output that writes each line again in one piece, so that the terminal

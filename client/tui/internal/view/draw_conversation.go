@@ -16,6 +16,7 @@ type Visible struct {
 	Gap      SeqRange // missing records between two visible lines; zero if none
 	HasSpace bool     // the loaded messages do not fill the screen, so its top rows are empty
 	Records  []uint64 // sequence numbers of the records that end on the screen
+	Begun    []uint64 // those of the records that begin there
 	ByRow    []uint64 // for each screen row, the sequence number of the message that a click selects
 	Text     ScreenText
 }
@@ -51,11 +52,14 @@ func (f *Frame) DrawMessages(r *state.Room, c Columns, height int) Visible {
 	return v
 }
 
-// drawRows draws rows so that they end at the last screen row of v.ByRow, and fills in that and v.Records.
+// drawRows draws rows so that they end at the last screen row of v.ByRow, and fills in that, v.Begun and v.Records.
 func (f *Frame) drawRows(r *state.Room, rows []Row, c Columns, v *Visible) {
 	var names []string
 	for _, one := range rows {
 		names = append(names, one.name)
+		if one.Begins != 0 {
+			v.Begun = append(v.Begun, one.Begins)
+		}
 		if one.ends != 0 {
 			v.Records = append(v.Records, one.ends)
 		}
