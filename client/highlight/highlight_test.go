@@ -122,3 +122,17 @@ func FuzzOnlyCodeIsHighlighted(f *testing.F) {
 		}
 	})
 }
+
+func TestFenceHidesItsWordOnlyIfThatIsALanguage(t *testing.T) {
+	isLanguage := map[string]bool{"SQL": true, " text": true, "SELECT": false, "web01": false, "10.0.0.7": false, "---": false}
+	for _, lexer := range lexers() {
+		for _, name := range lexer.Config().Aliases {
+			isLanguage[name] = true
+		}
+	}
+	for word, want := range isLanguage {
+		if got := textformat.Parse("```" + word + "\ncode```").Drop[len("```")]; got != want {
+			t.Errorf("%q is hidden: %v, want %v", word, got, want)
+		}
+	}
+}

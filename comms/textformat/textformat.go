@@ -184,9 +184,9 @@ func findCodeBlocks(text string, drop []bool) (code []bool, fences []Fence) {
 			drop[begin] = true
 		}
 		rest, opens := strings.CutPrefix(content, "```")
-		if opens && !inside && (end < lastContent || !language.MatchString(rest)) {
+		if opens && !inside && (end < lastContent || !oneWord.MatchString(rest)) {
 			inside = true
-			if language.MatchString(rest) {
+			if isFenceLabel(rest) {
 				mark(drop[begin:end])
 				mark(code[begin:end])
 				if name := strings.TrimSpace(rest); name != "" {
@@ -245,8 +245,8 @@ func TrimOpenFence(start string) (trimmed string) {
 // blanks is the white space that may end a line.
 const blanks = " \t\n"
 
-// language matches what may follow an opening fence: a language name or nothing.
-var language = regexp.MustCompile(`^[ \t]*[\w+#.-]*$`)
+// oneWord matches a single word or nothing, which is too little to open a block on the last line.
+var oneWord = regexp.MustCompile(`^[ \t]*[\w+#.-]*$`)
 
 // mark sets all flags to true.
 func mark(flags []bool) {
