@@ -51,6 +51,7 @@ type Controller struct {
 	typing           typingReports
 	peopleSearches   peopleSearches
 	deleting         string     // the room whose deletion the user has requested last
+	missingRoom      string     // see openPrivateNamesake
 	isLookingAhead   bool       // see lookAhead
 	views            Views      // for the lines that wait in a destination
 	startingGroup    sync.Mutex // held by the effect that finds or creates a group, so that a repeated command finds it

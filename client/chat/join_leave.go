@@ -152,6 +152,7 @@ func (c *Controller) handleJoinError(name string, err error) {
 	if c.login.newName && c.session != nil {
 		c.loadPersonalRoom()
 	}
+	defer c.openPrivateNamesake()
 	defer c.failIfRoomChanged(*c.st, name)
 	*c.st = c.st.Update(name, (*state.Room).ClearJoined)
 	var refused *client.RefusedError
@@ -194,6 +195,7 @@ func (c *Controller) handleJoinError(name string, err error) {
 				}
 			} else {
 				c.evict(name)
+				c.missingRoom = name
 			}
 			c.Fail("room #%s does not exist%s", name, c.st.Advice("; /create "+name+" creates it", ""))
 			return

@@ -62,6 +62,7 @@ func (c *Controller) loadPersonalRoom() {
 			for _, room := range c.follower.Missing(c.st.Personal.Facts(), c.st) {
 				c.joinListedRoom(room, true)
 			}
+			c.openPrivateNamesake()
 			for _, fact := range facts {
 				c.reads.handleReadFact(fact, state.State.ReadBefore)
 			}
@@ -71,6 +72,21 @@ func (c *Controller) loadPersonalRoom() {
 			*c.st = c.st.WithSeenAhead().ReadElsewhere(c.reads.shared) // other clients may have sent marks before their rooms were known
 		}
 	})
+}
+
+// openPrivateNamesake opens the user's private room "board" if the input has failed because no public room has that name.
+// A name from the command line is tried before the private rooms are known.
+func (c *Controller) openPrivateNamesake() {
+	d, room := c.st.Destination, c.st.ResolveRoom(c.missingRoom)
+	isAwaited := d.Phase() == state.PhaseFailed && d.Label == "#"+c.missingRoom
+	if !isAwaited || !comms.IsPrivate(room) || c.opts.Browser {
+		return
+	}
+	c.end(d)
+	c.st.Notice, c.missingRoom = "", ""
+	next := c.depart(d.Label)
+	next.Draft = d.Draft
+	c.travel(next, room, 0, nil)
 }
 
 // joinPrivateRooms joins the saved private rooms, except those that another of the user's clients has since left.

@@ -150,3 +150,20 @@ func TestPrivateRoomsFollowTheUsersOtherClients(t *testing.T) {
 		}
 	})
 }
+
+func TestShortNameOpensAPrivateRoomThatBecomesKnownLater(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f, a, until := newAccountFrontEnd(t)
+		a.typed("/join board\ndraft")
+		until("it has failed", func() bool { return a.st.Destination != nil })
+		a.settle()
+		f.Mu.Lock()
+		f.Rooms, f.Known = append(f.Rooms, board), []comms.Fact{{Key: comms.FactRoom + board, Value: "yes"}}
+		f.Mu.Unlock()
+		a.loadPersonalRoom()
+		until("it is open", func() bool { return a.st.Active == board && a.st.Destination == nil })
+		if got := a.st.Draft().String(); got != "draft" {
+			t.Errorf("the draft is %q", got)
+		}
+	})
+}

@@ -200,6 +200,8 @@ func (p *lineClient) join(room string) {
 				if p.lateInitialRoom = ""; err != nil {
 					p.Say("%s", chat.RoomErrorText(p.st.Label(room), err))
 				}
+			case errors.Is(err, client.ErrNoRoom) && !comms.IsPrivate(room) && !p.Script && p.Session.Own():
+				p.openPrivateNamesake(room, err)
 			case err != nil:
 				p.busy = false
 				p.joinFailed(room, err)

@@ -38,6 +38,21 @@ func (p *lineClient) joinPersonalRoom() {
 	})
 }
 
+// openPrivateNamesake opens the user's private room with the name of a public room that does not exist, or else reports
+// joinErr. A name from the command line is tried before the private rooms are known.
+func (p *lineClient) openPrivateNamesake(name string, joinErr error) {
+	p.request(func(ctx context.Context) func() {
+		facts, _ := query.PersonalFacts(ctx, p.Session) // After an error, there are none.
+		for _, fact := range facts {
+			room := fact.PrivateRoom()
+			if room != "" && !state.IsConversation(room) && comms.RoomTitle(room, p.Session.User()) == name {
+				return func() { p.Open(room) }
+			}
+		}
+		return func() { p.joinFailed(name, joinErr) }
+	})
+}
+
 // applyPersonalRoomEvent handles an event of the user's personal room. It returns false for other events.
 func (p *lineClient) applyPersonalRoomEvent(e client.Event) bool {
 	steps := chat.Follow(&p.follower, &p.st, e)
