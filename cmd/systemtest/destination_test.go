@@ -3,18 +3,35 @@ package systemtest
 import (
 	"fmt"
 	"maps"
+	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"positivity-exchange/resources/testlevel"
 )
 
-// The page has its own copy of the rules for the input's destination. One table holds both copies to the same behaviour.
+// The page and line mode have their own rules for the input's destination. One table holds all to the same behaviour.
 
 func TestDestinationInTerminal(t *testing.T) {
 	testlevel.System(t)
 	for _, transitions := range destinationTable() {
 		t.Run(transitions.name, func(t *testing.T) { atTerminalDesk(t, transitions.run) })
+	}
+}
+
+func TestDestinationInLineMode(t *testing.T) {
+	testlevel.System(t)
+	needScreen := []string{ // Line mode has no finder, and cannot put a draft aside.
+		"Esc does not take the draft along", "Esc restores the old room's draft", "a draft stays with the first place",
+		"a place opens while the finder is open",
+	}
+	for _, transitions := range destinationTable() {
+		if !slices.Contains(needScreen, transitions.name) {
+			t.Run(transitions.name, func(t *testing.T) {
+				synctest.Test(t, func(t *testing.T) { transitions.run(newLineModeDesk(t)) })
+			})
+		}
 	}
 }
 
@@ -187,6 +204,9 @@ func destinationTable() []transitions {
 func (tr transitions) run(d *desk) {
 	for i, step := range tr.steps {
 		step.do(d)
+		if _, isLineMode := d.frontEnd.(*lineTerminal); isLineMode && d.link.released != nil {
+			continue // Line mode reads and prints nothing until the server answers.
+		}
 		d.awaitNoComplaint(func(s sight) string {
 			if s.Question != "" {
 				s.Destination = asking
