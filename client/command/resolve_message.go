@@ -73,7 +73,7 @@ func (r Resolver) withImpliedMessage(line syntax.Parsed, sight state.Sight) stat
 	default:
 		l, refused = r.State.PinTarget()
 	}
-	if r.State.HasLostTarget(line.Row().Target, l.Seq) {
+	if r.State.HasLostTarget(line.Row().Target, l.Seq, sight) {
 		refused = state.TargetIsGone
 	}
 	if sight.IsBlank {

@@ -3,9 +3,11 @@ package plain
 import (
 	"cmp"
 	"context"
+	"slices"
 	"strconv"
 	"strings"
 
+	"positivity-exchange/client"
 	"positivity-exchange/client/chat"
 	"positivity-exchange/client/command"
 	"positivity-exchange/client/command/syntax"
@@ -57,12 +59,15 @@ func (p *lineClient) enter(line string) {
 	case p.hasNoDestination && command.NeedsDestination(line) && !leadsElsewhere(line):
 		p.Say("not sent: %s; %s", line, p.chooseRoomHint())
 	default:
+		p.lastTarget = 0
 		p.pursue(p.resolver().Resolve(line, p.sight()))
+		p.firstChange = 0
 	}
 }
 
 // pursue runs a resolved line, after its lookup or its question.
 func (p *lineClient) pursue(intent state.Intent) {
+	p.lastTarget = cmp.Or(intent.Seq, p.lastTarget)
 	giveUp := func(reason string) {
 		p.Say("%s", reason)
 		if intent.Opens != "" {
@@ -189,12 +194,25 @@ func (p *lineClient) resolver() command.Resolver {
 
 // sight treats the messages among the last pageSize lines of output as being on the screen.
 func (p *lineClient) sight() (sight state.Sight) {
+	sight.Changed = p.firstChange
 	for _, m := range p.printed {
 		if m.Room == p.st.Active {
 			sight.OnScreen = append(sight.OnScreen, m.Seq)
 		}
 	}
 	return sight
+}
+
+// noteChange records the first edit or deletion in the active room since the last line, unless that line has caused it.
+// A terminal passes on only complete lines, so the user may have been typing ever since.
+func (p *lineClient) noteChange(m client.Message, before state.State) {
+	fact, _ := m.Fields.Fact()
+	seqs, _ := fact.Messages()
+	isNew := m.Room == p.st.Active && m.Seq > before.Current().Last
+	isRequested := m.User == p.st.User && slices.Contains(seqs, p.lastTarget)
+	if len(seqs) > 0 && isNew && !isRequested {
+		p.firstChange = cmp.Or(p.firstChange, m.Seq)
+	}
 }
 
 // notePrinted records the message that the last line of output has shown.

@@ -151,6 +151,8 @@ type lineClient struct {
 	hasNoDestination  bool                        // the user has asked for a place that did not open, or has lost the active room
 	printed           [pageSize]state.SentMessage // the last lines of output, as a ring; see sight
 	linesPrinted      int
+	lastTarget        uint64       // the message that the last line has named
+	firstChange       uint64       // see noteChange
 	unprintedProfiles people.Cache // the display names that commands accept if the output has none
 
 	linesRead       int    // number of the last input line
@@ -304,6 +306,7 @@ func (p *lineClient) apply(e client.Event) {
 			p.Say("%s: your messages are accepted again", p.st.Label(e.Room))
 		}
 	case client.Message:
+		p.noteChange(e, before)
 		p.printRecord(e)
 	case client.Presence:
 		others := func(names []string) []string {

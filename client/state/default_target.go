@@ -40,14 +40,14 @@ func (r *Room) wasBeforeCommand(seq uint64) bool {
 
 // HasLostTarget reports whether a command without a number has the message chosen only because the one that the user
 // meant has been deleted, or no longer addresses the user.
-func (s State) HasLostTarget(target syntax.Target, chosen uint64) bool {
+func (s State) HasLostTarget(target syntax.Target, chosen uint64, sight Sight) bool {
 	r := s.Current()
 	if _, exists := s.SelectedMessage(); s.Chosen != 0 {
 		return !exists
 	}
 	wasMeant := func(seq uint64) bool {
 		l, _ := r.loaded(seq)
-		isOutOfView := r.Thread.Root == 0 && r.IsOnlyInThread(l)
+		isOutOfView := r.Thread.Root == 0 && !s.LineMode && r.IsOnlyInThread(l)
 		switch {
 		case seq <= chosen || !r.wasBeforeCommand(seq) || isOutOfView:
 			return false
@@ -58,7 +58,11 @@ func (s State) HasLostTarget(target syntax.Target, chosen uint64) bool {
 		}
 		return l.isDeleted()
 	}
-	return r.CommandAt != 0 && slices.ContainsFunc(r.Lines[r.find(r.CommandAt+1):], func(change *Line) bool {
+	first := sight.Changed
+	if sight.Newest != 0 {
+		first = sight.Newest + 1
+	}
+	return first != 0 && slices.ContainsFunc(r.Lines[r.find(first):], func(change *Line) bool {
 		fact, _ := change.Fields.Fact()
 		seqs, _ := fact.Messages()
 		return slices.ContainsFunc(seqs, wasMeant)

@@ -40,6 +40,7 @@ type Sight struct {
 	OnScreen  []uint64 // the messages of the active room and of its open thread
 	Selected  uint64
 	Newest    uint64 // the room's newest record when the user began the line; 0 if unknown
+	Changed   uint64 // without Newest, the first edit or deletion that may have arrived since then; 0 if none
 	IsBlank   bool   // the room had not been displayed yet
 	IsPasted  bool   // the line's first word was pasted
 	IsSending bool   // an earlier line was still waiting in the front end

@@ -13,6 +13,8 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/plain"
+	"positivity-exchange/client/state"
+	"positivity-exchange/comms"
 	"positivity-exchange/resources/testlevel"
 )
 
@@ -144,6 +146,28 @@ func TestLineModeFailsAfterARejectedCommand(t *testing.T) {
 			returns := func(d *desk) { d.find("#general") }
 			steps := []transition{{enters, failed, ""}, {returns, "#general", ""}}
 			transitions{lines, steps, map[string]place{text: nowhere}}.run(d)
+		}
+	})
+}
+
+func TestLineModeRefusesAReplyToADeletedMessage(t *testing.T) {
+	testlevel.System(t)
+	synctest.Test(t, func(t *testing.T) {
+		d := newLineModeDesk(t)
+		for _, line := range []string{"one", "two", "/delete", "/delete"} { // The user's own deletion is no surprise.
+			d.types(line)
+			d.presses(keyEnter)
+			time.Sleep(time.Second)
+		}
+		d.post("alex", "#general", "@ada may I drop the database?")
+		lunch := d.post("bob", "#general", "@ada lunch?")
+		d.types("/reply yes")
+		d.must(d.sessions["bob"].SetFact(t.Context(), "general", comms.DeletionOf(lunch)))
+		time.Sleep(time.Second)
+		d.presses(keyEnter)
+		d.awaitSight("the refusal", func(s sight) bool { return strings.Contains(s.Everything, state.TargetIsGone) })
+		if got := d.stored(); len(got) > 0 {
+			d.fail("stored %+v, want nothing", got)
 		}
 	})
 }
