@@ -46,7 +46,10 @@ func (p *lineClient) openPrivateNamesake(name string, joinErr error) {
 		for _, fact := range facts {
 			room := fact.PrivateRoom()
 			if room != "" && !state.IsConversation(room) && comms.RoomTitle(room, p.Session.User()) == name {
-				return func() { p.Open(room) }
+				return func() {
+					p.st = p.st.Forget(name)
+					p.Open(room)
+				}
 			}
 		}
 		return func() { p.joinFailed(name, joinErr) }
