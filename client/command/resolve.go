@@ -11,6 +11,7 @@ import (
 	"positivity-exchange/client/state"
 	"positivity-exchange/client/textio"
 	"positivity-exchange/comms"
+	"positivity-exchange/resources/contain"
 )
 
 // Resolver decides what input lines do. Every interactive client describes that value, and passes its Line to Run.
@@ -23,10 +24,15 @@ type Resolver struct {
 }
 
 // Resolve returns what a line does. It has no effects.
-func (r Resolver) Resolve(typed string, sight state.Sight) state.Intent {
+func (r Resolver) Resolve(typed string, sight state.Sight) (intent state.Intent) {
+	defer contain.Recover(func() {
+		intent = state.Intent{Typed: typed, Line: typed, IsRefused: true, Does: contain.ErrPanic.Error()}
+		intent.Opens = Opens(typed)
+	})
+	contain.Inject("resolve", typed)
 	r.State.Chosen = sight.Selected
 	r.State = r.State.Update(r.State.Active, func(room *state.Room) { room.CommandAt = sight.Newest })
-	intent := r.resolve(typed, sight)
+	intent = r.resolve(typed, sight)
 	intent.Typed, intent.Sight, intent.Does = typed, sight, textio.OneLine(intent.Does)
 	if intent.Line == "" {
 		intent.Line = typed

@@ -227,3 +227,10 @@ func TestFinderSelectsNoneOfTwoNamesakes(t *testing.T) {
 		}
 	}
 }
+
+func TestLineThatPanicsIsRefused(t *testing.T) {
+	got := Resolver{}.Resolve("/dm bob panic-in-resolve", state.Sight{})
+	if !got.IsRefused || got.Opens != "bob" {
+		t.Errorf("got %+v, want a refusal that fails the destination bob", got)
+	}
+}
