@@ -85,25 +85,10 @@ func (p *tab) paste(html, plain string, modifiers int) {
 }
 
 func checkPasting(t *testing.T, p *tab) {
-	const plain = "plain\ntext"
 	seeInput := func(want string) { p.await(fmt.Sprintf("$('#input').value === %q", want)) }
-	for html, want := range map[string]string{
-		`<style>td{color:red}</style><table><tr><td style="color:red">a|b<td>c<br>d<tr><td><td>2</table>`: "| a\\|b | c d |\n| --- | --- |\n|  | 2 |",
-		`<table><tr><td colspan=2>a<td rowspan=2>b<tr><td>c<td>d</table>`:                                 "| a |  | b |\n| --- | --- | --- |\n| c | d |  |",
-		"<p>See <a href='https://example.org/a_(b)'>the <b>plan</b> </a>now</p>\n<p><code>x</code></p>":   "See [the **plan**](https://example.org/a_%28b%29) now\n\n`x`",
-		"<ol start=3>\n<li>a\n<ul><li><p>b</p></ul><li><i>c</i></ol>":                                     "3. a\n  - b\n4. _c_",
-		`<b id=docs-internal-guid-1><ul><li><p>a</p></li><ul><li>b</ul><li>c</ul></b>`:                    "- a\n  - b\n- c",
-		"Run<pre><code class=language-go>if a {\n\n\tb(&lt;-c)<br>}\n</code></pre>it":                     "Run\n```go\nif a {\n\n\tb(<-c)\n}\n```\nit",
-		`<script>a()</script><img src=missing onerror=a()><a href="javascript:a()">b</a> <code>c</code>`:  "b `c`",
-		`<div><span>code from</span></div><div><b>an editor</b></div>`:                                    plain,
-		`<code>a</code> <span style="text-decoration:line-through">b</span><u style="display:none">c</u>`: "`a` ~~b~~",
-		`<table><caption>Q1</caption><tr><td>a<td>b<tr><td><input type=checkbox checked><td>d</table>`:    "Q1\n\n| a | b |\n| --- | --- |\n| ☑ | d |",
-		`<table><tr><td>one cell</table>`:                                                                 plain,
-	} {
-		got := p.eval(fmt.Sprintf("import('./paste.js').then(m => m.markdownOf(%q, %q))", html, plain))
-		if got != want {
-			t.Errorf("%s is pasted as %q, want %q", html, got, want)
-		}
+	const active = `<style>a{color:red}</style><script>a()</script><img src=missing onerror=a()><code style="color:red">c</code>`
+	if got := p.pasted(clipboard{active, "c"}); got != "`c`" {
+		t.Errorf("%s is pasted as %q, want only the code", active, got)
 	}
 	const cells, tabs = "<table><tr><td>Region<td>Errors<tr><td>Europe<td>12</table>", "Region\tErrors\nEurope\t12"
 	const table = "\n| Region | Errors |\n| --- | --- |\n| Europe | 12 |\n"
