@@ -144,6 +144,21 @@ func TestLongWebReadsOnlyLegibleMessages(t *testing.T) {
 	scrollTo("pane.top + 100")
 	p.await("!" + hasMention)
 
+	t.Log("a mention also requires its first line")
+	p.click("#newest", "")
+	p.setHidden(true)
+	postAll(t, bob, "general", filler...)
+	mention = postAll(t, bob, "general", "@ada please read"+strings.Repeat("\nminutes", 8))
+	p.see(fmt.Sprintf(`[data-seq="%d"]`, postAll(t, bob, "general", filler...)), "")
+	p.setHidden(false)
+	p.await(isOnScreen("#rows .new", ""))
+	scrollTo("pane.top - 40")
+	if p.eval(hasMention) != "true" {
+		t.Fatal("the end of a long message clears the mention in its first line")
+	}
+	scrollTo("pane.bottom - 150")
+	p.await("!" + hasMention)
+
 	t.Log("a reply is read in a thread that covers the room")
 	reply := func(text string) {
 		_, errs, code := px("send", "--router", router, "--room", "general", "--reply-to", fmt.Sprint(mention), text)

@@ -58,16 +58,28 @@ function clearArea() {
 	return {top: top + margin, bottom: atEnd ? bottom : bottom - margin}
 }
 
+/** @type {WeakMap<HTMLElement, Set<string>>} which of its first and last line the user has seen of a row */
+const seenLines = new WeakMap()
+
 /**
- * isLegible reports whether the last line of a message is in view, which makes the message count as read.
+ * isLegible reports whether a message counts as read: its last line is in view. If it may address the user, both its
+ * first and its last line must have been.
  * @param {HTMLElement} row
  * @param {{top: number, bottom: number}} area of the screen
  */
 function isLegible(row, area) {
-	const last = findAll(row, '.text, .picture, .player, .folded-mention').at(-1)?.getBoundingClientRect()
+	const parts = findAll(row, '.text, .picture, .player, .folded-mention').map(part => part.getBoundingClientRect())
+	const [first, last] = [parts[0], parts.at(-1)]
 	if (!last) return false
-	const lineTop = Math.max(last.top, last.bottom - legibleHeight)
-	return lineTop >= area.top && Math.floor(last.bottom) <= area.bottom
+	const showsFirst = first.top >= area.top && Math.floor(first.top + legibleHeight) <= area.bottom
+	const showsLast = Math.max(last.top, last.bottom - legibleHeight) >= area.top && Math.floor(last.bottom) <= area.bottom
+	const mayAddressUser = !state.label.startsWith('#') || thread.contains(row) || row.querySelector('.mention, .reply')
+	if (!mayAddressUser) return showsLast
+	const seen = new Set(seenLines.get(row))
+	if (showsFirst) seen.add('first')
+	if (showsLast) seen.add('last')
+	if (isLooking()) seenLines.set(row, seen)
+	return seen.size === 2 && (showsFirst || showsLast)
 }
 
 /** position describes the reading position for a new session. */
@@ -211,7 +223,7 @@ function sendView() {
 	if (!isLive) return
 	const visible = visibleRows()
 	const area = clearArea()
-	const threadRows = isLooking() && thread.offsetHeight ? findAll(thread, 'div[data-seq]') : []
+	const threadRows = isLooking() && thread.offsetHeight ? findAll(thread, '[data-thread] > [data-seq]') : []
 	const view = {
 		do: 'view', room: state.room, focused, hidden: document.hidden, covered: !conversation.offsetHeight,
 		atEnd, scroll: scrollNumber, silent: !canNotify('granted'),
