@@ -14,4 +14,10 @@ export default [
 			'max-lines': ['error', 300],
 		},
 	},
+	{
+		ignores: ['**/place.js'],
+		rules: {
+			'no-restricted-imports': ['error', {name: './state.js', importNames: ['setPlace'], message: 'Call changePlace.'}],
+		},
+	},
 ]

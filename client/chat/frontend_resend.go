@@ -57,13 +57,9 @@ func (c *Controller) Send(o Outgoing, views Views) bool {
 		outbox.outcomes = append(outbox.outcomes, Outcome{ID: o.ID, Failure: err.Error()})
 		return false
 	}
-	runner, ok := &outgoingRunner{commands: commands{Controller: c, Views: views}, line: o}, false
+	runner := &outgoingRunner{commands: commands{Controller: c, Views: views}, line: o}
 	outbox.running = o.ID
-	if o.File == (comms.File{}) {
-		ok = runner.run()
-	} else {
-		ok = runner.Post(client.Pending{Room: o.Room, Kind: comms.KindMessage, Content: o.File.Content(), File: o.File})
-	}
+	ok := runner.run()
 	postponed := outbox.running == ""
 	outbox.running = ""
 	switch {
@@ -105,12 +101,14 @@ func (s *outgoingRunner) resolveLine() state.Intent {
 
 // run resolves and runs the line. After a lookup it starts again, and a question goes back to the device.
 func (s *outgoingRunner) run() bool {
-	intent := state.Intent{Line: s.line.Line}
-	if !s.line.IsExact {
-		intent = s.resolveLine()
-	}
-	if link := s.followLinked(); link != "" {
-		intent = state.Intent{Lookup: link}
+	intent := s.followLinked()
+	if !intent.Waits() && !intent.IsRefused {
+		if o := s.line; o.File != (comms.File{}) {
+			return s.Post(client.Pending{Room: o.Room, Kind: comms.KindMessage, Content: o.File.Content(), File: o.File})
+		}
+		if !s.line.IsExact {
+			intent = s.resolveLine()
+		}
 	}
 	switch {
 	case intent.IsRefused:
@@ -134,23 +132,25 @@ func (s *outgoingRunner) run() bool {
 	return true
 }
 
-// followLinked moves the line to the thread of Outgoing.Linked, if that message stays in one. It returns the lookup that
-// is required first, or "".
-func (s *outgoingRunner) followLinked() (lookup string) {
+// followLinked moves the line to the thread of Outgoing.Linked, if that message stays in one or the user has asked for
+// its thread. It returns the line, a refusal, or the lookup that is required first.
+func (s *outgoingRunner) followLinked() state.Intent {
 	o := &s.line
 	if o.Linked == 0 || o.ReplyTo.Seq != 0 {
-		return ""
+		return state.Intent{Line: o.Line}
 	}
 	r := s.State().Current()
 	l, isLoaded := r.MessageOf(o.Linked)
 	link := linktext.Permalink("", o.Room, o.Linked)
-	if _, isLookedUp := s.st.Lookups[link]; !isLoaded && !isLookedUp {
-		return link
-	}
-	if l.Fields.InThread() {
+	switch _, isLookedUp := s.st.Lookups[link]; {
+	case !isLoaded && !isLookedUp:
+		return state.Intent{Lookup: link}
+	case !isLoaded:
+		return state.Intent{IsRefused: true, Does: "the linked message was not found"}
+	case l.Fields.InThread() || o.InThread:
 		o.ReplyTo, o.InThread = r.RootOf(comms.Answer{User: l.User, Seq: l.Seq}), true
 	}
-	return ""
+	return state.Intent{Line: o.Line}
 }
 
 // GoTo runs /goto in Outgoing.Room.

@@ -1,7 +1,6 @@
 package web
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 
@@ -40,7 +39,9 @@ func (s *session) act(a action) {
 		s.chat.ShowNewest()
 		s.viewport.request(scrollEnd, 0)
 	case "jump":
-		s.chat.OpenAt(s.st.Active, a.Seq, s.show)
+		if a.Room == s.st.Active {
+			s.followLink(a)
+		}
 	case "thread":
 		s.openThread(a)
 	case "missed":
@@ -120,6 +121,7 @@ func (s *session) open(a action) {
 	// The page has emptied the conversation and replaced the header, even if the room is the active one.
 	s.choice, s.sent.page.Room, s.sent.header, s.viewport.room, s.viewport.pending = a.Choice, "", roomItem{}, "", nil
 	s.st, s.sent.sums, s.viewport.isAway = s.st.CloseThread(), nil, false
+	s.cancelLink()
 	if a.Seq == 0 || a.Resume {
 		s.chat.Open(a.Room)
 		if s.st.Current().AtEnd() { // The page may remember a place from an earlier session.
@@ -130,16 +132,31 @@ func (s *session) open(a action) {
 	if r := s.st.Room(a.Room); r == nil || !r.Has(a.Seq) { // Otherwise the room opens directly at the message.
 		s.chat.Open(a.Room)
 	}
+	s.followLink(a)
+}
+
+// followLink shows message a.Seq of a.Room.
+func (s *session) followLink(a action) {
+	s.link = a.Seq
 	s.chat.OpenAt(a.Room, a.Seq, s.show)
+}
+
+// cancelLink keeps a message that is still loading from replacing the user's later choice.
+func (s *session) cancelLink() {
+	if s.link != 0 {
+		s.link = 0
+		s.chat.Return()
+	}
 }
 
 // goToNextUnread tells the page where the next unread item or room is.
 func (s *session) goToNextUnread(a action) {
 	room, seq := s.st.NextUnread()
 	if room == "" {
-		s.chat.Say("no unread messages")
+		s.next.setOutcome(a.ID, "no unread messages")
+		return
 	}
-	s.next.setOpened(a.ID, openedPlace{roomLink: s.roomLink(cmp.Or(room, a.Room)), Seq: seq})
+	s.next.setOpened(a.ID, openedPlace{roomLink: s.roomLink(room), Seq: seq})
 	s.next.setOutcome(a.ID, "")
 }
 

@@ -3,6 +3,7 @@ package web
 import (
 	"positivity-exchange/client/chat"
 	"positivity-exchange/client/state"
+	"positivity-exchange/comms"
 )
 
 // description tells what Enter will do with the text in the input; see state.Intent.
@@ -27,6 +28,9 @@ func (a action) outgoing(clock string) chat.Outgoing {
 	o := chat.Outgoing{
 		Room: a.Room, Line: a.Text, ID: a.ID, Seen: a.Seen, IsNew: a.IsNew, ReplyTo: a.Reply.Answer, ReplyTime: a.Reply.Time,
 		InThread: a.Thread, File: a.File, AfterFile: a.After, AlsoInRoom: a.Also, Sight: a.Sight, Linked: a.Linked, Clock: clock,
+	}
+	if a.Linked != 0 && a.Reply.User == "" { // The thread is from a URL.
+		o.ReplyTo = comms.Answer{}
 	}
 	if a.Line != "" {
 		o.Line, o.IsExact = a.Line, true
@@ -60,6 +64,9 @@ func (s *session) takeOutcomes() {
 	}
 	for _, outcome := range s.chat.TakeOutcomes() {
 		delete(s.opening, outcome.ID)
+		if outcome.IsRejected {
+			s.next.Rejected = append(s.next.Rejected, outcome.ID)
+		}
 		asked := outcome.Question
 		if asked == nil {
 			s.next.setOutcome(outcome.ID, oneLine(outcome.Failure))

@@ -24,7 +24,7 @@ type action struct {
 	Hour12 bool   // the browser's locale has a 12-hour clock
 	Marks  string // the last frame.Marks that the browser has received for this name
 	Resume bool   // Room is where the page was, not a room that the user asks for; "open": Seq and Rows are as in "hello"
-	// In "thread", Resume means that the thread is from the page's URL, and that the page waits for frame.Thread.
+	// In "thread", Resume means that the thread is from the page's URL, and that the page needs its author in frame.Thread.
 
 	Rows chat.SeqRange     // "hello": the first and last record that the page holds
 	Sums map[string]string // "hello": the checksums of the page's rows, by element ID
@@ -48,7 +48,7 @@ type action struct {
 	Panel string // "panel": the dialog to show; empty closes it. "hello": the dialog that is open
 
 	Visible  []uint64 // "view": the messages on the screen, oldest first
-	Obscured []uint64 // "view": those of Visible whose last line is cut off or covered
+	Obscured []uint64 // "view": those of Visible that are cut off or covered; see isLegible in scroll.js
 	Covered  bool     // "view": the room list, a thread or the search pane fills the screen
 	InThread []uint64 // "view": the messages that the user can read in the open thread
 	Focused  bool     // "view": the user can see the conversation
@@ -84,6 +84,7 @@ type frame struct {
 	Scroll *scrollRequest `json:"scroll,omitempty"`
 
 	Outcomes    map[string]string      `json:"outcomes,omitempty"`  // chat.Outcome.Failure by ID
+	Rejected    []string               `json:"rejected,omitempty"`  // the IDs with chat.Outcome.IsRejected
 	Opened      map[string]openedPlace `json:"opened,omitempty"`    // the rooms that commands and "go" actions lead to, by ID
 	Questions   map[string]question    `json:"questions,omitempty"` // by ID
 	Description *description           `json:"description,omitempty"`
@@ -91,7 +92,8 @@ type frame struct {
 	Notice      string                 `json:"notice,omitempty"`
 	Failed      bool                   `json:"failed,omitempty"` // Notice reports an error
 	Alert       *alert                 `json:"alert,omitempty"`
-	Lost        string                 `json:"lost,omitempty"`   // why the server has left the room that the user had chosen
+	Lost        string                 `json:"lost,omitempty"`   // why the place that the user had chosen is not available
+	Link        uint64                 `json:"link,omitempty"`   // the message of "open" or "jump" is shown, perhaps in Thread, unless Lost is set
 	Panel       *panelState            `json:"panel,omitempty"`  // a command has opened a dialog
 	Thread      *threadLink            `json:"thread,omitempty"` // the server has opened a thread
 	Query       *string                `json:"query,omitempty"`  // the dialog now lists the results for this query

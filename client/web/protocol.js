@@ -30,14 +30,14 @@
  */
 
 /** @typedef {{room: string, label: string}} RoomLink */
-/** @typedef {{rows?: Record<string, string>, counts?: Record<string, string>, sections?: string[][]}} RoomListChange */
+/** @typedef {{rows?: Record<string, string>, counts?: Record<string, string>, sections?: string[][], left?: string[]}} RoomListChange */
 /** @typedef {RoomLink & {seq: number, title: string, text: string, sound: boolean}} Alert */
 /** @typedef {{number: number, to: 'end' | 'opened' | 'unread' | 'resume' | 'show', seq: number}} ScrollRequest */
 /** @typedef {{text: string, word: string, list: string[] | null, names: string[]}} Completions */
 /** @typedef {{pushKey: string, endpoint: string, canSavePasskey: boolean, passkeys: string, offerPasskey: boolean}} DeviceState */
 /** @typedef {{user: string, seq: number, time?: number}} Reply */
 /** @typedef {RoomLink & {seq: number, thread?: Reply}} OpenedPlace */
-/** @typedef {{onScreen: number[], newest: number, isBlank: boolean, isSending: boolean}} Sight */
+/** @typedef {{onScreen: number[], newest: number, isBlank: boolean, isSending: boolean, isPasted?: boolean}} Sight */
 /** @typedef {{room: string, text: string, does: string, seq: number, line: string, fix: string}} Description */
 /** @typedef {{label: string, line: string, exact: boolean}} Option */
 /** @typedef {{text: string, seq: number, options: Option[]}} Question */
@@ -58,6 +58,7 @@
  * @property {string[]} [gone]
  * @property {ScrollRequest} [scroll]
  * @property {Record<string, string>} [outcomes]
+ * @property {string[]} [rejected]
  * @property {Record<string, OpenedPlace>} [opened]
  * @property {Record<string, Question>} [questions]
  * @property {Description} [description]
@@ -67,7 +68,8 @@
  * @property {Alert} [alert]
  * @property {string} [lost]
  * @property {{name: string, text: string}} [panel]
- * @property {Reply & {at?: number}} [thread]
+ * @property {Reply & {at?: number, for?: number}} [thread]
+ * @property {number} [link]
  * @property {string} [query]
  * @property {Completions} [completions]
  */
@@ -95,6 +97,7 @@
  * @property {boolean} [thread] reply is the root of the thread in which it was written
  * @property {boolean} [also] the room displays that reply too
  * @property {unknown} [file] as the server has described it
+ * @property {string} [files] the names of its files, until they are uploaded
  * @property {string} [after] ID of the file with which it forms one message
  * @property {boolean} [isNew] it has never been sent
  * @property {boolean} [command] it is a slash command

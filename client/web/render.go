@@ -49,6 +49,7 @@ type sentState struct {
 
 	threadInputs threadInputs // of thread
 	threadRoot   uint64       // the root of the thread that the page has open
+	lacksAuthor  bool         // the page has that thread from a URL
 
 	device      deviceState
 	loadsDevice bool // the device's state has been requested for this connection

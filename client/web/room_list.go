@@ -12,6 +12,7 @@ type roomListChange struct {
 	Rows     map[string]string `json:"rows,omitempty"`     // HTML of the new and changed rows, by room
 	Counts   map[string]string `json:"counts,omitempty"`   // replaces Rows where only the text of a badge has changed
 	Sections *listSections     `json:"sections,omitempty"` // nil unless a room was added, removed or moved
+	Left     []string          `json:"left,omitempty"`     // the removed rooms, except those that are only hidden, as when archived
 }
 
 // listedRoom is a row of the room list as the page has it.
@@ -30,6 +31,11 @@ func (s *session) renderRoomList(rooms []*state.Room) {
 	}
 	if !isArranged {
 		change.Sections = s.rearrangeRoomList(rooms)
+		for _, row := range sent {
+			if r := s.st.Room(row.Name); r == nil || r.Place == 0 {
+				change.Left = append(change.Left, row.Name)
+			}
+		}
 	}
 	for i, r := range rooms {
 		row := &s.sent.rooms[i]

@@ -65,6 +65,7 @@ type session struct {
 	switcher   switcher
 	pins       pins
 	choice     int                     // see pageState.Choice
+	link       uint64                  // the message that is being opened; see frame.Link
 	opening    map[string]comms.Answer // by ID of a command whose room the page waits for: the root of its thread, if any
 	signIn     signIn
 	describing chat.Outgoing // the text in the page's input, if the page wants its description
@@ -175,6 +176,7 @@ func (s *session) attach(conn *websocket.Conn, hello action) {
 	if hello.Panel != s.panel.Name {
 		s.closePanel()
 	}
+	s.cancelLink()
 	s.st = s.st.CloseThread()                               // The page opens it again.
 	if s.st.LoggedIn && !hello.Resume && hello.Room != "" { // the user chose another room while offline
 		s.chat.Open(hello.Room)
@@ -238,9 +240,12 @@ func (s *session) takeEvents() {
 		sound := a.Ring && s.chat.Config().Bell
 		s.next.Alert, s.alert = &alert{s.roomLink(a.Room), a.Seq, oneLine(a.Title), a.Body(), sound}, chat.Alert{}
 	}
-	if d := s.st.Destination; d != nil && d.Failure != "" { // The page has the destination.
+	if d := s.st.Destination; d.Phase() == state.PhaseFailed { // The page has the destination.
 		s.next.Lost = oneLine(d.Failure)
 		s.chat.Return()
+	}
+	if s.st.Destination == nil {
+		s.next.Link, s.link = s.link, 0
 	}
 	s.next.Notice = oneLine(s.st.Notice)
 	s.next.Failed = s.next.Failed && s.st.Notice != ""

@@ -25,32 +25,32 @@ type threadView struct {
 type threadLink struct {
 	User string `json:"user"` // author of the root
 	Seq  uint64 `json:"seq"`
-	At   uint64 `json:"at,omitempty"` // the reply to scroll to; see state.Thread.Linked
+	At   uint64 `json:"at,omitempty"`  // the reply to scroll to; see state.Thread.Linked
+	For  uint64 `json:"for,omitempty"` // the thread that the page has asked for, which this completes or replaces
 }
 
 // threadInputs changes whenever the open thread may look different. Messages that are only added below the window's
 // rows are no replies.
 type threadInputs struct {
-	thread  state.Thread
-	walks   uint32 // see sentWindow
-	hasRoot bool
-	status  string
-	choice  string // the account setting that says whether the user follows it
+	thread   state.Thread
+	walks    uint32 // see sentWindow
+	hasRoot  bool
+	isJoined bool
+	status   string
+	choice   string // the account setting that says whether the user follows it
 }
 
 // openThread opens the thread that the page shows, or closes it if a.Seq is 0.
 func (s *session) openThread(a action) {
+	s.cancelLink()
 	switch {
 	case a.Seq == 0 || a.Room != s.st.Active:
 		s.st = s.st.CloseThread()
 	case a.Seq != s.st.Current().Thread.Root: // Otherwise the page confirms a thread that the server has opened.
 		s.st = s.st.OpenThread(a.Seq)
 	}
-	s.sent.threadRoot = a.Seq
+	s.sent.threadRoot, s.sent.lacksAuthor = a.Seq, a.Resume
 	s.sent.thread = "" // The page has emptied it.
-	if a.Resume {
-		s.announceThread()
-	}
 }
 
 // announceThread makes renderThread tell the page to show the open thread.
@@ -75,13 +75,17 @@ func (s *session) renderThread() {
 		return
 	}
 	choice := s.st.Personal.Value(comms.ThreadChoice{Root: r.Thread.Root}.Fact(r.Name).Key)
-	inputs := threadInputs{r.Thread, s.sent.window.walks, r.Has(r.Thread.Root), r.ThreadStatus(), choice}
+	inputs := threadInputs{r.Thread, s.sent.window.walks, r.Has(r.Thread.Root), r.Joined && !r.Joining, r.ThreadStatus(), choice}
 	if inputs == s.sent.threadInputs && s.sent.thread != "" && s.sent.window.rows != nil {
 		return
 	}
 	// The message on which the page opened the thread may have turned out to be a reply.
-	if to, ok := s.st.ThreadAddress(r); ok && s.sent.threadRoot != to.Seq {
-		s.next.Thread, s.sent.threadRoot = &threadLink{to.User, to.Seq, r.Thread.Linked}, to.Seq
+	switch to, ok := s.st.ThreadAddress(r); {
+	case ok && (s.sent.threadRoot != to.Seq || s.sent.lacksAuthor):
+		s.next.Thread = &threadLink{to.User, to.Seq, r.Thread.Linked, s.sent.threadRoot}
+		s.sent.threadRoot, s.sent.lacksAuthor = to.Seq, false
+	case s.sent.lacksAuthor && inputs.isJoined && !r.IsLoadingThread():
+		s.next.Thread, s.next.Lost = &threadLink{For: s.sent.threadRoot}, "that thread was not found"
 	}
 	s.sent.threadInputs = inputs
 	view := threadView{Room: r.Name, Seq: r.Thread.Root, Summary: oneLine(inputs.status), IsLoading: r.IsLoadingThread()}

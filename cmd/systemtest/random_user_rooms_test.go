@@ -120,6 +120,9 @@ func (u *randomUser) chooseByCommand() {
 	if r.isDirect() || r.title == groupTitle {
 		command = "/dm "
 	}
+	if command == "/dm " && u.room.files != nil { // The page would reject it.
+		return
+	}
 	u.focusInput()
 	u.typeKeys(command + strings.ReplaceAll(r.title, " ", ""))
 	u.submit(true)

@@ -1,26 +1,24 @@
 // Files are attached by button, paste or drop, and wait in their room's composer, where they can be renamed or removed.
 // Sending uploads them one at a time, and then hands them and their caption to the outbox, as one message.
-/** @import {Entry, OpenedPlace, Reply, RoomLink} from '../protocol.js' */
+// If that fails, they stay with the caption's entry, which is listed as not sent.
+/** @import {Entry} from '../protocol.js' */
 import {$, dialog, find, input, instantiate} from './dom.js'
+import {filePlaces} from './drafts.js'
 import {showConfirmation, showNotice} from './notices.js'
-import {newEntry, nextTime, post, release} from './outbox.js'
+import {captions, entryOf, holdBack, post, release, settle, showOutbox} from './outbox.js'
 import {scaledDown, withoutLocation} from './photo.js'
-import {isPlaceholder, newID, state} from './state.js'
+import {isPlaceholder, newID, placeOf, state} from './state.js'
 import {load} from './storage.js'
 import {upload} from './upload.js'
 
 /**
  * @typedef {object} Attachment
  * @property {string} id of its message, which a retry keeps
- * @property {RoomLink} to
- * @property {Reply | null} thread
  * @property {Promise<Blob>} content
  * @property {HTMLElement} item
  * @property {AbortController} removal
- * @property {Reply} [reply]
- * @property {boolean} [also] the room displays it, although it is in a thread
- * @property {string} [caption] ID of the text that it was sent with; set while it is on its way
- * @property {Entry} [uploaded] its entry, which waits for the other files of the caption
+ * @property {string} [caption] ID of the entry that it was sent with; see filePlaces until then
+ * @property {Partial<Entry>} [uploaded] its entry, which waits for the other files of the caption
  */
 
 const maxSize = () => state.page.fileLimit ?? 0
@@ -32,15 +30,22 @@ let uploading = false
 /** @param {Attachment} attachment */
 const nameField = ({item}) => find(item, 'input', HTMLInputElement)
 
-/** here returns the files of the room or thread that has the composer. */
-const here = () => attachments.filter(a => a.to.room === state.room && a.thread?.seq === (state.inThread ? state.thread?.seq : undefined))
+/** attachedIn returns the files of a draft. */
+export const attachedIn = (place = placeOf()) => attachments.filter(a => filePlaces.get(a.id) === place)
 
-const unsent = () => here().filter(a => !a.caption)
+/** @param {string} id of the entry whose files are returned */
+export const attachedTo = id => attachments.filter(a => a.caption === id)
 
-export const hasAttachments = () => unsent().length > 0
+/** @param {Attachment} attachment whose caption is returned, if both are on their way */
+const captionOf = ({caption = ''}) => captions.has(caption) ? entryOf(caption) : null
 
 export function showAttachments() {
-	$('attachments').replaceChildren(...here().map(a => a.item))
+	const shown = [...attachments.filter(a => captionOf(a)?.room === state.room), ...attachedIn()]
+	for (const attachment of shown) {
+		nameField(attachment).disabled = !!attachment.caption
+		find(attachment.item, 'progress', HTMLElement).hidden = !attachment.caption
+	}
+	$('attachments').replaceChildren(...shown.map(a => a.item))
 }
 
 /** @param {File} file */
@@ -70,13 +75,12 @@ function attachAll(files, rename = name => name) {
  */
 function attach(file, name) {
 	const item = $('attachments').appendChild(instantiate('attachment'))
-	const to = {room: state.room, label: state.label}
-	const thread = state.inThread ? state.thread : null
 	const isLarge = file.size > maxSize()
 	const content = isLarge ? scaledDown(file, maxSize()) : withoutLocation(file)
 	if (isLarge) showConfirmation(`${tooLarge(file)}, so a smaller copy is attached.`)
-	const attachment = {id: newID(), to, thread, content, item, removal: new AbortController()}
+	const attachment = {id: newID(), content, item, removal: new AbortController()}
 	attachments.push(attachment)
+	filePlaces.set(attachment.id, placeOf())
 	attachment.content.catch(() => {
 		remove(attachment)
 		showNotice(`Not attached: ${isLarge ? tooLarge(file) : name + ' is a folder, or cannot be read'}.`)
@@ -115,102 +119,80 @@ function remove(attachment) {
 	attachment.removal.abort()
 	attachment.item.remove()
 	attachments = attachments.filter(a => a !== attachment)
-	postIfComplete(attachment.caption)
+	filePlaces.delete(attachment.id)
+	postIfComplete(captionOf(attachment))
 }
 
-/** @param {string | undefined} caption is posted after its files once none is uploading, and fails if it has none left */
+/** @param {Entry | null} caption is posted after its files once none is uploading, and fails if it has none left */
 function postIfComplete(caption) {
-	const files = attachments.filter(a => a.caption === caption)
-	if (!caption || files.some(a => !a.uploaded)) return
-	let after
-	for (const file of files) {
-		file.caption = undefined
-		try {
-			if (file.uploaded) post({...file.uploaded, at: nextTime(), after})
-			after = file.id
-			remove(file)
-		} catch {
-			setSending(file, undefined, 'the browser has no space to keep the message.')
-		}
+	if (!caption) return
+	const files = attachedTo(caption.id)
+	if (files.some(a => !a.uploaded)) return
+	try {
+		release(caption, files.flatMap(a => a.uploaded ?? []))
+		discardAttachments(files)
+	} catch {
+		fail(caption, 'the browser has no space to keep the message.')
 	}
-	release(caption, after)
-}
-
-/** @param {string} placeholder whose files are removed, because its room did not open */
-export function dropAttachments(placeholder) {
-	const dropped = attachments.filter(a => a.to.room === placeholder)
-	for (const attachment of dropped) remove(attachment)
-	const names = dropped.map(a => nameField(a).value).join(', ')
-	if (names) setTimeout(showNotice, 0, `Not sent, because the room did not open: ${names}`) // after the change of room
-}
-
-/** discardAttachments removes the files of all rooms, and cancels their uploads. */
-export function discardAttachments() {
-	for (const attachment of attachments) remove(attachment)
 }
 
 /**
- * setSending shows a file as on its way, or returns it to the user.
- * @param {Attachment} attachment
- * @param {string | undefined} caption
- * @param {string} failure
+ * @param {Entry} caption is listed as not sent, with all its files
+ * @param {string} reason
  */
-function setSending(attachment, caption, failure = '') {
-	const previous = attachment.caption
-	attachment.caption = caption
-	attachment.uploaded = undefined
-	postIfComplete(previous)
-	nameField(attachment).disabled = !!caption
-	find(attachment.item, 'progress', HTMLElement).hidden = !caption
-	find(attachment.item, '.error', HTMLElement).textContent = failure && 'Not sent: ' + failure
+function fail(caption, reason) {
+	settle(caption.id, 'Not sent: ' + reason)
+	if (caption.room !== state.room) showNotice(`Not sent to ${caption.label}: ${caption.files}: ${reason}`)
+	showAttachments()
+	showOutbox()
+}
+
+/** discardAttachments removes files, by default those of all rooms, and cancels their uploads. */
+export function discardAttachments(files = attachments) {
+	for (const attachment of files) remove(attachment)
 }
 
 /**
- * sendAttachments sends the files of the chosen room.
- * @param {Entry} caption is the text that follows them, which the outbox need not have. The files share its reply.
+ * postWithFiles is like post, for an entry that may have files. Its text, which may be empty, follows them.
+ * @param {Entry} entry
+ * @param {Attachment[]} files
  */
-export function sendAttachments({id, reply, also}) {
-	for (const attachment of unsent()) {
-		attachment.reply = reply ?? attachment.reply
-		attachment.also = also
-		setSending(attachment, id)
-	}
-	uploadAll()
-}
-
-/**
- * moveAttachments gives the files of a placeholder their room.
- * @param {string} placeholder
- * @param {OpenedPlace | null} to is null if the room did not open
- */
-export function moveAttachments(placeholder, to) {
-	for (const attachment of attachments.filter(a => a.to.room === placeholder)) {
-		if (to) Object.assign(attachment, {to: {room: to.room, label: to.label}, thread: to.thread ?? null})
-		else if (attachment.caption) setSending(attachment, undefined, 'the room for this file did not open.')
+export function postWithFiles(entry, files) {
+	const caption = {...entry, files: files.map(a => nameField(a).value).join(', ')}
+	if (entry.failure || !files.length) post(caption)
+	else holdBack(caption)
+	for (const attachment of files) {
+		filePlaces.delete(attachment.id)
+		Object.assign(attachment, {caption: entry.id, uploaded: undefined})
 	}
 	showAttachments()
 	uploadAll()
 }
 
-async function uploadAll() {
-	const attachment = attachments.find(a => a.caption && !a.uploaded && !isPlaceholder(a.to.room))
-	if (uploading || !attachment) return
+/** @param {string} id of a failed entry, whose files join the draft in the composer */
+export function recallAttachments(id) {
+	for (const attachment of attachedTo(id)) {
+		Object.assign(attachment, {id: newID(), caption: undefined})
+		filePlaces.set(attachment.id, placeOf())
+	}
+	showAttachments()
+}
+
+/** uploadAll uploads the files that were sent, once their rooms are known. */
+export async function uploadAll() {
+	const attachment = attachments.find(a => !a.uploaded && captionOf(a) && !isPlaceholder(captionOf(a)?.room ?? ''))
+	const caption = attachment && captionOf(attachment)
+	if (uploading || !caption) return
 	uploading = true
-	const {id, to, item, reply, thread, also, removal: {signal}} = attachment
-	const target = thread && thread.seq !== reply?.seq ? thread : reply // Only the caption's reply has the message's time.
-	const entry = {...newEntry(to, ''), id, reply: target, thread: !!thread, also}
+	const {id, item, removal: {signal}} = attachment
 	const name = nameField(attachment).value.trim()
 	try {
-		const url = `files/${encodeURIComponent(to.room)}?${new URLSearchParams({user: entry.user, id, name})}`
+		const url = `files/${encodeURIComponent(caption.room)}?${new URLSearchParams({user: caption.user, id, name})}`
 		const {text, file} = await upload(url, await attachment.content, find(item, 'progress', HTMLProgressElement), signal)
-		attachment.uploaded = {...entry, text, file}
-		postIfComplete(attachment.caption)
+		if (id === attachment.id) attachment.uploaded = {id, text, file} // Otherwise it was recalled meanwhile.
+		postIfComplete(captionOf(attachment))
 	} catch (error) {
-		if (!signal.aborted) {
-			const failure = error instanceof Error ? error.message : String(error)
-			setSending(attachment, undefined, failure)
-			if (to.room !== state.room) showNotice(`The file ${name} was not sent to ${to.label}: ${failure}`)
-		}
+		if (!signal.aborted) fail(caption, error instanceof Error ? error.message : String(error))
 	}
 	uploading = false
 	uploadAll()

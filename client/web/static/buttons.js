@@ -1,11 +1,12 @@
 // The buttons, links and forms that the templates and index.html declare with data attributes.
+import {attachedTo, discardAttachments} from './attachments.js'
 import {placeIn} from './commands.js'
-import {retryEntry, startEdit, startReply} from './composer.js'
+import {recallEntry, retryEntry, startEdit, startReply} from './composer.js'
 import {send} from './connection.js'
-import {openWith} from './destination.js'
+import {fail, openWith} from './destination.js'
 import {closest, dialog, find, input, touch} from './dom.js'
 import {setContext} from './drafts.js'
-import {choose, closeList, linkOf, openList, rememberPlace} from './navigation.js'
+import {choose, closeThread, followLink, linkOf, openList, openThread, reveal, writeIn} from './navigation.js'
 import {notLoaded, showConfirmation, showNotice, showOffline} from './notices.js'
 import {discard, newEntry, post, run} from './outbox.js'
 import {closePanel, openPanel, openSearch, releasePanel} from './panels.js'
@@ -15,7 +16,7 @@ import {goToEnd} from './scroll.js'
 import {closeSearch, searchField, showResults} from './search.js'
 import {signOut} from './signin.js'
 import {state} from './state.js'
-import {closeThread, openThread, writeIn} from './thread.js'
+import {threadCoversRoom} from './thread.js'
 
 const picture = find(document, '#picture', HTMLInputElement)
 
@@ -37,20 +38,28 @@ export const actions = {
 	thread: ({seq, text}) => openThread(text ? {user: text, seq} : threadOf(seq)),
 	'close-thread': closeThread,
 	'write-here': () => writeIn(!state.inThread),
-	'show-root': () => choose(state.origin, state.thread?.seq),
+	'show-root'() {
+		const seq = state.thread?.seq
+		if (threadCoversRoom()) closeThread()
+		choose(state.origin, seq)
+	},
 	'copy-link': ({text = ''}) => copy(text, 'Link'),
 	copy: ({text = ''}) => copy(text, 'Text'),
 	retry: ({id = ''}) => retryEntry(id),
 	return: () => choose(state.origin),
-	discard: ({id = ''}) => discard(id),
+	recall: ({id = ''}) => recallEntry(id),
+	discard({id = ''}) {
+		discard(id)
+		discardAttachments(attachedTo(id))
+	},
 	react({seq, text = ''}) {
-		if (state.online && dialog.open) closeList()
+		if (state.online && dialog.open) reveal()
 		react(seq, text)
 		if (touch.matches) closest(document.activeElement, '*')?.blur() // hides the toolbar
 	},
-	emoji({seq, from}) {
+	async emoji({seq, from}) {
 		openPanel('emoji', {from})
-		if (!state.online) return
+		if (!state.online) await new Promise(resolve => dialog.addEventListener('restored', resolve, {once: true}))
 		import('./emoji.js').then(picker => picker.showEmoji(seq)).catch(() => {
 			closePanel()
 			showNotice(notLoaded)
@@ -76,7 +85,10 @@ export const actions = {
 		if (!touch.matches) input.focus() // The button disappears.
 	},
 	'next-unread'() {
-		if (!state.online) return showOffline()
+		// Once the connection is back, another room may be next than the one that the user has in mind.
+		if (!state.online) return fail('Next unread', 'you are offline; choose the room in the list')
+		const hasUnread = state.page.activity || state.page.missed || document.querySelector('#rooms .unread')
+		if (!hasUnread) return showConfirmation('No unread messages.')
 		openWith({...newEntry(state, 'Next unread'), do: 'next-unread'})
 	},
 	'read-all'() {
@@ -136,7 +148,7 @@ export async function writeClipboard(text) {
  */
 function runFromDialog(command, hasText = false) {
 	if (!state.online && !placeIn(command)) return showOffline() // The dialog stays, with what the user has typed.
-	closeList()
+	reveal()
 	if (placeIn(command)) openWith(newEntry(state, command))
 	else if (hasText) post({...newEntry(state, command), command: true})
 	else run(command)
@@ -158,15 +170,15 @@ function activate(control) {
 
 document.addEventListener('click', e => {
 	if (e.target === dialog) closePanel()
-	const link = closest(e.target, '.text a[rel]')
-	// A permalink to this server opens in this page.
-	if (link?.getAttribute('href')?.startsWith(new URL('#', location.href).href)) {
-		if (!e.ctrlKey && !e.metaKey && !e.shiftKey) rememberPlace()
-		link.removeAttribute('target')
-		closePanel()
+	const link = closest(e.target, 'a')
+	if (link && (e.ctrlKey || e.metaKey || e.shiftKey)) return // Those open another tab.
+	const url = link?.getAttribute('href') ?? ''
+	if (url.startsWith(new URL('#', location.href).href) && !url.includes('=')) { // a permalink to this server
+		e.preventDefault()
+		return followLink(new URL(url).hash)
 	}
 	const control = closest(e.target, '[data-room], [data-do], [data-panel], :is(a, button)[data-run]')
-	if (!control || control.matches('a') && (e.ctrlKey || e.metaKey || e.shiftKey)) return // Those open another tab.
+	if (!control) return
 	e.preventDefault()
 	activate(control)
 	// After a click with the mouse, Space and Enter belong to the text, and must not press the button again.

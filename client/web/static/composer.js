@@ -1,21 +1,21 @@
 // Sending what the user has written.
 /** @import {Entry, Reply} from '../protocol.js' */
-import {hasAttachments, sendAttachments} from './attachments.js'
-import {isCommand, isIncomplete, isRepeatable, needsNoRoom, placeIn} from './commands.js'
+import {attachedIn, attachedTo, postWithFiles, recallAttachments, showAttachments} from './attachments.js'
+import {carriesText, escapePaste, isCommand, isIncomplete, isRepeatable, needsNoRoom, placeIn} from './commands.js'
 import {handleCompletionKey, hideCompletions} from './completions.js'
 import {cancel, openWith} from './destination.js'
 import {$, closest, input, touch} from './dom.js'
-import {clearDraft, context, saveDraft, setContext} from './drafts.js'
+import {clearDraft, context, isEmptyDraft, saveDraft, setContext} from './drafts.js'
 import {isInCodeBlock} from './formatting.js'
-import {describe, describedLine, handleIntentKey, sight} from './intent.js'
-import {choose} from './navigation.js'
+import {describe, describedLine, handleIntentKey, sight, startsWithPaste} from './intent.js'
+import {choose, closeThread, writeIn} from './navigation.js'
 import {showNotice} from './notices.js'
-import {answer, discard, entryOf, holdBack, newEntry, notOpened, onAnswer, post, retry, run} from './outbox.js'
+import {answer, discard, entryOf, newEntry, notOpened, onAnswer, run} from './outbox.js'
 import {closePanel} from './panels.js'
 import {hideToolbar, messageOf, textOf} from './rows.js'
 import {goToEnd, scrollByPages} from './scroll.js'
-import {isPlaceholder, state} from './state.js'
-import {alsoInRoom, closeThread, showThreadEnd, threadCoversRoom, writeIn} from './thread.js'
+import {isPlaceholder, state, targetOf} from './state.js'
+import {alsoInRoom, showThreadEnd, threadCoversRoom} from './thread.js'
 
 /** The server closes the connection for a larger action. */
 const maxActionBytes = 1e6
@@ -27,17 +27,24 @@ const maxActionBytes = 1e6
  */
 function entryFor(text) {
 	const {edit, reply} = context
-	if (edit) {
+	if (edit && !state.failure) {
+		if (!text) return {...newEntry(state, ''), command: true, question: askToDelete(edit.seq)}
 		const line = `/edit #${edit.seq} ${text}`
 		return {...newEntry(state, line), line, command: true, repeat: true, shown: text}
 	}
 	/** @type {Entry} */
-	const entry = {...newEntry(state, text), reply, linked: state.linked.seq}
+	const entry = {...newEntry(state, text), ...targetOf(), reply}
 	if (isCommand(text)) Object.assign(entry, {command: true, repeat: isRepeatable(text), sight: sight(), line: describedLine(text)})
 	if (state.failure && !placeIn(text)) entry.failure = notOpened
 	if (!state.inThread || !state.thread) return entry
 	const root = draftRoot?.seq === state.thread.seq ? draftRoot : withTime(state.thread)
-	return {...entry, reply: root, thread: true, also: alsoInRoom.checked}
+	return {...entry, reply: root, also: alsoInRoom.checked}
+}
+
+/** @param {number} seq of a message whose edit the user has emptied */
+function askToDelete(seq) {
+	const options = [{label: 'Delete it', line: '/delete #' + seq, exact: true}, {label: 'Keep it', line: '', exact: false}]
+	return {text: 'Delete this message for everyone?', seq, options}
 }
 
 /** @type {Reply | null} the thread's first message, as it was displayed when the user began the draft */
@@ -47,28 +54,32 @@ let draftRoot = null
 const withTime = message => ({...message, time: Number(messageOf(message.seq)?.dataset.t ?? 0)})
 
 function noteDraftRoot() {
-	if (!input.value || !state.inThread || !state.thread) draftRoot = null
+	if (!input.value || !state.inThread || !state.thread?.user) draftRoot = null
 	else if (draftRoot?.seq !== state.thread.seq) draftRoot = withTime(state.thread)
 }
 
 function submit() {
-	const text = input.value.trimEnd()
+	const isPasted = startsWithPaste() && !context.edit
+	const text = isPasted ? escapePaste(input.value.trimEnd()) : input.value.trimEnd()
 	const entry = entryFor(text)
-	const withFiles = !entry.command && !state.failure && hasAttachments()
-	if (!text && !withFiles) return
+	const files = entry.command ? [] : attachedIn()
+	if (!text && !files.length && !entry.question) return
+	if (!context.edit && attachedIn().length && carriesText(text)) {
+		return showNotice('Not sent: a command cannot send files. Remove them, and attach them where they should go.')
+	}
 	if (new Blob([JSON.stringify(entry)]).size > maxActionBytes) return showNotice('Not sent: the message is too long (limit 256 KiB).')
-	if (!context.edit && isIncomplete(text)) return run(text, state.origin) // It stays in the input, and the server explains why.
+	// An incomplete command stays in the input, and the server explains why.
+	if (!context.edit && !isPasted && isIncomplete(text)) return run(text, state.origin)
 	hideCompletions()
 	try {
 		if (placeIn(entry.text)) return openWith(entry, clearDraft)
-		if (isPlaceholder(state.room) && needsNoRoom(text)) run(text, state.origin)
-		else if (!withFiles) post(entry)
-		else if (text) holdBack(entry)
+		if (isPlaceholder(state.room) && needsNoRoom(text) && !isPasted) run(text, state.origin)
+		else postWithFiles(entry, files)
 	} catch {
 		return showNotice('Not sent: the browser has no space to keep the message.')
 	}
-	if (withFiles) sendAttachments(entry)
 	clearDraft()
+	showAttachments()
 	draftRoot = null
 	describe()
 	if (!entry.command) alsoInRoom.checked = false
@@ -88,13 +99,27 @@ export function offerCorrection(entry) {
 	return true
 }
 
-/** @param {string} id of a failed entry. If its room did not open, the user decides where its text goes. */
+/** @param {string} id of a failed entry */
 export function retryEntry(id) {
 	const entry = entryOf(id)
-	if (!entry || !isPlaceholder(entry.room)) return retry(id)
-	if (context.edit) setContext({})
-	const texts = isCommand(entry.text) ? [entry.text, input.value] : [input.value, entry.text]
-	input.value = texts.filter(Boolean).join('\n')
+	if (entry?.files && !attachedTo(id).length) recallEntry(id)
+	else if (entry) postWithFiles({...entry, failure: ''}, attachedTo(id))
+}
+
+/** The input after the last recallEntry, and what that text was written for. */
+let recalled = {text: '', target: ''}
+
+/** @param {string} id of a failed entry, which becomes the draft. It joins only text that had the same target. */
+export function recallEntry(id) {
+	const entry = entryOf(id)
+	if (!entry) return
+	const target = entry.command ? id : `${entry.room}/${entry.reply?.seq}`
+	const continues = recalled.target === target && recalled.text === input.value
+	if (!isEmptyDraft() && !continues) return showNotice('Send or delete your draft first.')
+	if (entry.files && !attachedTo(id).length) showNotice(`Attach ${entry.files} again.`)
+	input.value = [input.value, entry.shown ?? entry.text].filter(Boolean).join('\n')
+	recalled = {text: input.value, target}
+	recallAttachments(id)
 	saveDraft()
 	describe()
 	discard(id)

@@ -1,37 +1,31 @@
 // The input's destination: a room, a placeholder for a place that is opening, or a placeholder that has failed. Text
 // never falls back to another room. client/chat/destination.go has the same rules for the terminal.
-/** @import {Entry, OpenedPlace, RoomLink} from '../protocol.js' */
-import {dropAttachments, moveAttachments} from './attachments.js'
+/** @import {Entry, Frame, OpenedPlace, RoomLink} from '../protocol.js' */
+import {attachedIn, postWithFiles, showAttachments, uploadAll} from './attachments.js'
 import {isRepeatable, placeIn} from './commands.js'
 import {$, find, input} from './dom.js'
-import {draftOf, hasDraft, moveDraft, saveDraft, showDraft, takeDraft} from './drafts.js'
-import {choose, enter, request, showRoom} from './navigation.js'
-import {discard, entryOf, failEntries, moveEntries, newEntry, notOpened, post, questions, showIn, showOutbox} from './outbox.js'
+import {isEmptyDraft, moveDraft, showDraft, takeDraft} from './drafts.js'
+import {choose, linkInURL, openThread, reveal} from './navigation.js'
+import {discard, entries, entryOf, failEntries, moveEntries, newEntry, notOpened, post, questions, showIn} from './outbox.js'
+import {changePlace, request, requestMessage} from './place.js'
 import {isPlaceholder, newID, placeholderFor, placeOf, state} from './state.js'
-import {openThread, requestThread} from './thread.js'
+import {requestThread} from './thread.js'
 
-/** takeLinkedText removes what the user has typed for state.linked from the input, because that is in a thread. */
-export function takeLinkedText() {
-	const {seq, draft} = state.linked
-	if (!seq || state.inThread || !input.value.startsWith(draft)) return ''
-	const text = input.value.slice(draft.length)
-	input.value = draft
-	saveDraft()
-	return text
-}
+/** Where the user was before the chosen room. */
+let previous = state.origin
 
 /** leave cancels the open questions, and lists the draft of a failed destination as not sent. */
 function leave() {
+	previous = state.origin
 	for (const entry of questions()) cancel(entry)
 	if (state.failure) closePlaceholder(state)
-	state.failure = ''
 }
 
 /** @param {RoomLink} placeholder that will not open, and no longer has the input */
 function closePlaceholder({room, label}) {
 	const text = takeDraft(room)
-	if (text.trim()) post({...newEntry({room, label}, text), failure: notOpened})
-	dropAttachments(room)
+	const files = attachedIn(room)
+	if (text.trim() || files.length) postWithFiles({...newEntry({room, label}, text), failure: notOpened}, files)
 }
 
 /** @param {Entry} entry whose question the user does not answer */
@@ -47,11 +41,14 @@ export function cancel(entry) {
  * @param {() => void} posted is called while the previous room is still the chosen one
  */
 export function openWith(entry, posted = () => {}) {
-	const repeat = entry.do !== 'send' || isRepeatable(entry.text)
-	post({...entry, ...state.origin, seen: isPlaceholder(entry.room) ? 0 : entry.seen, command: true, opens: true, repeat})
+	const repeat = entry.do === 'go' || isRepeatable(entry.text)
+	const {room, label} = state.origin
+	const seen = isPlaceholder(entry.room) ? 0 : entry.seen
+	const linked = entry.thread ? entry.linked : 0 // A link that fails must not keep the user from leaving.
+	post({...entry, room, label, seen, linked, command: true, opens: true, repeat})
 	posted()
-	state.choice++
-	enter({room: placeholderFor(entry.id), label: labelOf(entry) + '…'})
+	changePlace({room: placeholderFor(entry.id), label: labelOf(entry) + '…'})
+	reveal()
 }
 
 /** @param {Entry} entry that opens a room */
@@ -64,18 +61,23 @@ const labelOf = entry => (entry.do === 'send' ? placeIn(entry.text) : entry.text
  */
 export function resolve(id, link) {
 	const placeholder = placeholderFor(id)
+	const entry = entryOf(id)
+	if (entry?.thread && !entry.command) link = {...link, thread: entry.reply} // The user has posted it as text instead.
 	showIn(id, link)
-	const ownDraft = draftOf(link.room)
-	moveDraft(placeholder, link.thread ? `${link.room}/${link.thread.seq}` : link.room)
-	moveAttachments(placeholder, link)
+	const to = {...link, linked: link.seq}
 	if (state.room === placeholder) {
-		choose(link, link.seq)
-		state.linked.draft = ownDraft
+		moveDraft(placeholder, placeOf(to))
+		choose({...link, thread: undefined}, link.seq)
 		if (link.thread) openThread(link.thread)
-	} else if (state.room === link.room) {
-		showDraft()
+	} else if (placeOf(link) === placeOf() && !isEmptyDraft()) { // The draft must not displace what the user is typing.
+		closePlaceholder({...link, room: placeholder})
+	} else {
+		moveDraft(placeholder, placeOf(link))
+		if (placeOf(link) === placeOf()) showDraft()
 	}
-	moveEntries(placeholder, link)
+	moveEntries(placeholder, to)
+	showAttachments()
+	uploadAll()
 }
 
 /**
@@ -86,58 +88,98 @@ export function resolve(id, link) {
 export function abandon(id, reason) {
 	const entry = entryOf(id)
 	const placeholder = {room: placeholderFor(id), label: entry ? labelOf(entry) : state.label}
-	failEntries(id, placeholder)
-	moveAttachments(placeholder.room, null)
-	if (state.room === placeholder.room) fail(placeholder.label, reason)
+	failEntries(placeholder, other => other.id === id || other.room === placeholder.room)
+	if (state.room === placeholder.room) fail(placeholder.label, reason, placeholder.room)
 	else closePlaceholder(placeholder)
 }
 
 /**
- * @param {string} label of the chosen placeholder
+ * fail gives the input to a placeholder that will not open.
+ * @param {string} label of the place that the user has asked for
+ * @param {string} failure
+ */
+export function fail(label, failure, room = placeholderFor(newID())) {
+	const isNew = room !== state.room
+	changePlace({room, label, failure})
+	if (isNew) reveal()
+	find($('header'), 'span', HTMLElement).textContent = label
+	$('announcer').textContent = failure
+}
+
+/** @param {string} reason why the chosen place is not available. Esc then leads to the server's room. */
+function failHere(reason) {
+	const failed = {room: placeholderFor(newID()), label: state.label}
+	moveDraft(placeOf(), failed.room)
+	const hasLostRoom = state.room !== state.page.room
+	if (hasLostRoom) failEntries(failed, entry => entry.room === state.room && !entry.opens)
+	changePlace(hasLostRoom && previous.room === state.page.room ? previous : state.page, {followsServer: true})
+	fail(failed.label, reason, failed.room)
+}
+
+/**
+ * reject fails whatever the user has written since a malformed command, and reports whether there is anything.
+ * @param {Entry} command
  * @param {string} reason
  */
-function fail(label, reason) {
-	state.label = label
-	state.failure = reason
-	find($('header'), 'span', HTMLElement).textContent = label
-	$('announcer').textContent = reason
-	showRoom()
-	showOutbox()
+export function reject(command, reason) {
+	const failed = {room: placeholderFor(command.id), label: command.text.split(' ', 1)[0]}
+	const isBehind = (/** @type {Entry} */ entry) => entry.room === command.room && entry.at > command.at && !!entry.isNew
+	const isHere = placeOf() === placeOf({...state.place, room: command.room, thread: command.thread ? command.reply : undefined})
+	if (!entries().some(isBehind) && (!isHere || !input.value)) return false
+	failEntries(failed, entry => entry.id === command.id || isBehind(entry), 'Not sent: the command failed.')
+	if (isHere) {
+		moveDraft(placeOf(), failed.room)
+		fail(failed.label, reason, failed.room)
+	}
+	return true
 }
 
 /** catchUp tells a new connection what the user has chosen since it was opened. */
 export function catchUp() {
 	if (!isPlaceholder(state.room)) {
-		if (state.room && state.page.choice !== state.choice) request()
+		if (state.page.choice !== state.choice) return request()
+		if (state.thread) requestThread()
+		requestMessage(state.place.linked)
 	} else if (!state.failure && !entryOf(state.room.slice(1))) {
 		abandon(state.room.slice(1), 'another tab has completed this command; choose the room here')
 	}
 }
 
+/** enterFirstPlace follows the address with which the page was loaded. The server has its room from "hello". */
+export function enterFirstPlace() {
+	const link = linkInURL()
+	changePlace(link.room ? {...link, linked: link.seq} : state.page, {followsServer: true})
+	reveal()
+}
+
 /**
- * follow handles a room that the server has opened by itself, as after /leave or a ban.
- * @param {boolean} isStray whether an old command has opened it, which the user's later choice overrides
- * @param {string} reason why the user has lost the room, unless the user has left it
+ * follow handles a server that is not in the chosen room. Unless the user has left that room, the destination fails.
+ * @param {Frame} frame
+ * @param {boolean} wasOpen whether the previous frame of this connection had the chosen room
  */
-export function follow(isStray, reason) {
+export function follow(frame, wasOpen) {
 	if (state.page.choice !== state.choice || isPlaceholder(state.room) || state.page.room === state.room) return
-	if (isStray) {
-		request()
-		return requestThread()
+	if (frame.opened) return request() // The user's later choice overrides an old command.
+	if (frame.lost || !wasOpen || !isEmptyDraft()) return failHere(frame.lost ?? `you are not in ${state.label}`)
+	changePlace(state.page, {followsServer: true})
+	reveal()
+}
+
+/** @param {Frame} frame of the chosen room, which may complete the link or the thread that the user has asked for */
+export function arrive({link, thread, lost}) {
+	const {room, label, linked, isBeside} = state.place
+	const isAwaited = linked ? link === linked : !!thread?.for && thread.for === state.thread?.seq
+	if (!isAwaited) {
+		if (!thread || thread.for || link || linked) return // The user has chosen another place since.
+		return isEmptyDraft() ? openThread(thread) : requestThread() // "First unread" must not split a draft.
 	}
-	const lost = {room: state.room, label: state.label}
-	const hasFailed = !!lost.room && (!!reason || !!input.value)
-	const failed = {room: placeholderFor(newID()), label: lost.label}
-	if (hasFailed) moveDraft(placeOf(), failed.room)
-	if (hasFailed) failEntries('', failed, lost.room)
-	enter(state.page)
-	if (!hasFailed) return
-	state.choice++
-	enter(failed)
-	fail(lost.label, reason || `you have left ${lost.label}`)
+	if (lost) return failHere(lost)
+	moveDraft(placeOf({...state.place, isBeside: false}), placeOf({room, label, thread}))
+	if (linked && thread) openThread(thread)
+	else changePlace({room, label, thread, isBeside})
 }
 
 $('composer').addEventListener('leaving', leave)
 addEventListener('pagehide', () => {
-	if (state.failure && state.page.user && hasDraft(state.room)) closePlaceholder(state)
+	if (state.failure && state.page.user) closePlaceholder(state)
 })

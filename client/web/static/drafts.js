@@ -1,4 +1,4 @@
-// What the user is writing in each room and thread: the text, the message that it replies to, or an edit.
+// What the user is writing in each room and thread: the text, its files, and the message that it replies to, or an edit.
 /** @import {Reply} from '../protocol.js' */
 import {$, find, input} from './dom.js'
 import {placeOf, state} from './state.js'
@@ -10,6 +10,8 @@ import {keysOf, load, trySave} from './storage.js'
 const unsaved = new Map()
 /** @type {Map<string, string>} by room: the text that is replied to. Other users' messages are not stored. */
 const quotes = new Map()
+/** @type {Map<string, string>} the place whose draft has each attachment, by its ID */
+export const filePlaces = new Map()
 /** @type {Context} of the chosen room */
 export let context = {}
 
@@ -50,8 +52,15 @@ export const draftOf = place => read(keyOf('draft', place))
 /** @param {string} room which counts with its threads */
 export const hasDraft = room => [keyOf('draft', room), ...keysOf(keyOf('draft', room + '/'))].some(key => read(key).trim())
 
-/** showDraft fills in the composer for the chosen room. */
+export const isEmptyDraft = (place = placeOf()) =>
+	!draftOf(place) && !read(keyOf('context', place)) && ![...filePlaces.values()].includes(place)
+
+/** @param {string} place whose earlier draft has this name while another draft displaces it */
+const displacedIn = place => place + '/displaced'
+
+/** showDraft fills in the composer for the chosen place. */
 export function showDraft() {
+	if (isEmptyDraft()) moveDraft(displacedIn(placeOf()), placeOf())
 	context = JSON.parse(read(keyOf('context', placeOf())) || '{}')
 	const {reply, edit} = context
 	const quote = quotes.has(placeOf()) ? ': ' + quotes.get(placeOf()) : ''
@@ -81,24 +90,29 @@ export function clearDraft() {
 	setContext({})
 }
 
-/** @param {string} place whose draft is removed and returned */
+/** @param {string} place whose text is removed and returned, with that of its edit */
 export function takeDraft(place) {
-	const text = draftOf(place)
-	write(keyOf('draft', place), '')
-	return text
+	const texts = [JSON.parse(read(keyOf('context', place)) || '{}').edit?.text, draftOf(place)]
+	deleteDraft(place)
+	return texts.filter(Boolean).join('\n')
 }
 
 /**
- * moveDraft adds the draft of one place to that of another. A command comes first, or it would be posted as text.
+ * moveDraft moves a whole draft. The one that it displaces returns afterwards: joined, one would get the other's target.
  * @param {string} from
  * @param {string} to
  */
 export function moveDraft(from, to) {
-	const text = takeDraft(from)
-	if (!text) return
-	const texts = text.startsWith('/') ? [text, draftOf(to)] : [draftOf(to), text]
-	write(keyOf('draft', to), texts.filter(Boolean).join('\n'))
-	write(keyOf('context', to), '') // The text was not written as that room's reply or edit.
+	if (from === to || isEmptyDraft(from)) return
+	moveDraft(to, displacedIn(to))
+	for (const kind of /** @type {const} */ (['draft', 'context'])) {
+		write(keyOf(kind, to), read(keyOf(kind, from)))
+		write(keyOf(kind, from), '')
+	}
+	for (const [id, place] of filePlaces) {
+		if (place === from) filePlaces.set(id, to)
+	}
+	if (to !== displacedIn(from)) moveDraft(displacedIn(from), from)
 }
 
 /** @param {string} room whose draft, reply and edit are deleted, with those of its threads */

@@ -16,9 +16,12 @@ let described = null
 let asked = {place: '', text: ''}
 /** The room's newest record when the user began the command in the input. */
 let newest = 0
+let firstWord = {text: '', isPasted: false}
 /** @type {{entry: Entry, answer: (option: Option) => void} | null} */
 let question = null
 let picked = -1
+
+export const startsWithPaste = () => firstWord.isPasted
 
 /** @returns {Sight} what the user has on the screen */
 export function sight() {
@@ -28,7 +31,8 @@ export function sight() {
 		return bottom > edges.top && top < edges.bottom
 	})
 	const onScreen = [...visibleRows(), ...inThread].map(row => Number(row.dataset.seq ?? 0))
-	return {onScreen, newest, isBlank: !newest, isSending: !!$('chat').querySelector('.unsent:not(.failed)')}
+	const isSending = !!$('chat').querySelector('.unsent:not(.failed)')
+	return {onScreen, newest, isBlank: !newest, isSending, isPasted: startsWithPaste()}
 }
 
 /**
@@ -38,8 +42,10 @@ export function sight() {
 export const describedLine = text => described?.text === text && asked.place === placeOf() ? described.line : ''
 
 /** describe asks what Enter would do with the input, if that has changed. */
-export function describe() {
+export function describe(followsPaste = false) {
 	const value = input.value.trimEnd()
+	const [word] = value.split(/\s/, 1)
+	if (word !== firstWord.text) firstWord = {text: word, isPasted: followsPaste}
 	const isWanted = !context.edit && !isPlaceholder(state.room) && value.length < maxDescribed && describable.test(value)
 	const text = isWanted ? value : ''
 	if (asked.place === placeOf() && asked.text === text) return
@@ -134,9 +140,9 @@ export function handleIntentKey(e) {
 	return true
 }
 
-input.addEventListener('input', () => {
+input.addEventListener('input', e => {
 	if (picked >= 0) pick(-1) // Typing never answers a question.
-	describe()
+	describe(e instanceof InputEvent && /^insertFrom(Paste|Drop)/.test(e.inputType))
 })
 $('intent').addEventListener('click', applyFix)
 for (const id of ['intent', 'question']) $(id).addEventListener('pointerdown', e => e.preventDefault()) // keeps a phone's keyboard open

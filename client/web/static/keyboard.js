@@ -4,13 +4,25 @@ import {send} from './connection.js'
 import {$, closest, dialog, findAll, input} from './dom.js'
 import {context} from './drafts.js'
 import {format} from './formatting.js'
-import {choose, linkOf, roomLinks} from './navigation.js'
+import {choose, linkOf} from './navigation.js'
 import {openPanel, openSearch} from './panels.js'
+import {roomLinks} from './place.js'
 import {visibleRows} from './scroll.js'
 import {state} from './state.js'
 
+/** @type {Record<string, () => void>} by shortcutOf. TestLongWebRoutes requires a row for each. */
+export const shortcuts = {
+	'Ctrl-k': () => openPanel('rooms'),
+	'Ctrl-Shift-f': openSearch,
+	'Alt-a': () => perform('next-unread', {seq: 0}),
+	'Shift-Escape': () => perform('read', {seq: 0}),
+	'Alt-ArrowUp': () => chooseNeighbour(-1, false),
+	'Alt-ArrowDown': () => chooseNeighbour(1, false),
+	'Alt-Shift-ArrowUp': () => chooseNeighbour(-1, true),
+	'Alt-Shift-ArrowDown': () => chooseNeighbour(1, true),
+}
 /** @type {Record<string, string>} */
-const messageKeys = {r: 'reply', t: 'thread', e: 'edit', Delete: 'delete', Backspace: 'delete'}
+export const messageKeys = {r: 'reply', t: 'thread', e: 'edit', Delete: 'delete', Backspace: 'delete'}
 /** The user has selected the focused message with the arrow keys. A message that was clicked has no shortcuts. */
 let selecting = false
 /** @type {MutationObserver | undefined} see editWhenStored */
@@ -27,23 +39,19 @@ function keyOf(e) {
 	return (/^[ -~]$/.test(e.key) ? e.key : e.code.replace(/^Key/, '')).toLowerCase()
 }
 
-/** @type {Record<string, string>} the formatting for each key with Ctrl. A capital letter requires Shift too. */
-const styleKeys = {b: 'bold', i: 'italic', X: 'strike'}
-
-/** @param {KeyboardEvent} e */
-const styleOf = e => styleKeys[e.shiftKey ? keyOf(e).toUpperCase() : keyOf(e)]
+/** @type {Record<string, string>} the formatting for each shortcut */
+const styleKeys = {'Ctrl-b': 'bold', 'Ctrl-i': 'italic', 'Ctrl-Shift-x': 'strike'}
 
 /** @param {KeyboardEvent} e */
 const stepOf = e => Number(e.key === 'ArrowDown') - Number(e.key === 'ArrowUp')
 
 /**
- * isAltKey reports whether e is a shortcut with Alt. On a Mac, where Option types characters, it requires an empty input.
+ * shortcutOf names a key with its modifiers. On a Mac, where Option types characters, those require an empty input.
  * @param {KeyboardEvent} e
- * @param {string} code
  */
-function isAltKey(e, code) {
-	const typesCharacter = !/^[a-z]$/i.test(e.key) && input.value !== ''
-	return e.altKey && !e.ctrlKey && !e.metaKey && e.code === code && !typesCharacter
+function shortcutOf(e) {
+	if (e.altKey && /^[^a-z]$/i.test(e.key) && input.value) return ''
+	return [(e.ctrlKey || e.metaKey) && 'Ctrl', e.altKey && 'Alt', e.shiftKey && 'Shift', keyOf(e)].filter(Boolean).join('-')
 }
 
 /**
@@ -54,7 +62,7 @@ function chooseNeighbour(step, onlyUnread) {
 	const links = roomLinks().filter(a => !onlyUnread || a.matches('.unread, [aria-current]'))
 	const at = links.findIndex(a => a.matches('[aria-current]'))
 	const link = links.at(step < 0 ? Math.max(at, 0) - 1 : (at + 1) % links.length)
-	if (link) choose(linkOf(link))
+	if (link && link !== links[at]) choose(linkOf(link))
 }
 
 /**
@@ -125,14 +133,11 @@ function isTyping(e) {
 
 document.addEventListener('keydown', e => {
 	if (!state.page.user || e.defaultPrevented || !e.key) return // Autofill sends events without a key.
-	const command = (e.ctrlKey || e.metaKey) && !e.altKey
-	if (command && keyOf(e) === 'k') openPanel('rooms')
-	else if (command && e.shiftKey && keyOf(e) === 'f') openSearch()
+	const shortcut = shortcutOf(e)
+	const isForDialog = dialog.open && !shortcut.startsWith('Ctrl')
+	if (shortcut in shortcuts && !isForDialog) shortcuts[shortcut]()
 	else if (dialog.open) return
-	else if (command && e.target === input && styleOf(e)) format(styleOf(e))
-	else if (isAltKey(e, 'KeyA')) perform('next-unread', {seq: 0})
-	else if (e.key === 'Escape' && e.shiftKey) perform('read', {seq: 0})
-	else if (e.altKey && stepOf(e)) chooseNeighbour(stepOf(e), e.shiftKey)
+	else if (e.target === input && shortcut in styleKeys) format(styleKeys[shortcut])
 	else if (e.ctrlKey || e.metaKey || e.altKey || e.isComposing || !handleMessageKey(e)) {
 		if (!isTyping(e)) return
 		input.focus()

@@ -1,24 +1,15 @@
-// Which room the user is in. The page decides that at once, and the server follows, so that text goes to the room that
-// the user chose last, however slow the connection is.
-/** @import {RoomLink} from '../protocol.js' */
+// The routes to a room or thread, with their steps in the browser's history and what they uncover. All end in place.js.
+/** @import {Reply, RoomLink} from '../protocol.js' */
 /** @import {Place} from './scroll.js' */
-import {showAttachments} from './attachments.js'
-import {hideCompletions} from './completions.js'
-import {send} from './connection.js'
-import {$, dialog, find, findAll, input, instantiate, touch} from './dom.js'
-import {hasDraft, showDraft} from './drafts.js'
-import {leaveStep, pushStep, replaceStep} from './history.js'
-import {describe} from './intent.js'
-import {showNotice} from './notices.js'
-import {showOutbox} from './outbox.js'
+/** @import {ChosenPlace} from './state.js' */
+import {$, closest, dialog, input, touch} from './dom.js'
+import {closeStep, leaveStep, pushStep, replaceStep} from './history.js'
 import {closePanel, keepsFocus} from './panels.js'
-import {switchRows} from './rows.js'
-import {currentPlace, goToEnd, leaveRoom, position, restoreScroll, returnTo} from './scroll.js'
+import {address, changePlace, requestMessage, roomLinks, showRoom} from './place.js'
+import {currentPlace, goToEnd, position, restoreScroll, returnTo} from './scroll.js'
 import {closeSearch, hasSearch, searchCoversRoom, showResults, uncoverRoom} from './search.js'
-import {isPlaceholder, serverHasRoom, state} from './state.js'
-import {address, closeThread, placeholderOf, resumeThread, threadCoversRoom} from './thread.js'
-
-export const roomLinks = () => findAll($('rooms'), 'a')
+import {state} from './state.js'
+import {threadCoversRoom} from './thread.js'
 
 /**
  * @param {HTMLElement} element with data-room and data-label
@@ -27,122 +18,82 @@ export const roomLinks = () => findAll($('rooms'), 'a')
 export const linkOf = ({dataset: {room = '', label = room}}) => ({room, label})
 
 /**
- * linkInURL parses #ROOM, #ROOM/NUMBER or #ROOM/thread/NUMBER in the address bar, which may be percent-encoded. Missing
- * parts are "" and 0.
+ * linkInURL parses #ROOM, #ROOM/NUMBER or #ROOM/thread/NUMBER, which may be percent-encoded. A malformed link yields a
+ * room that the server rejects, and a sign-in link yields none.
  */
-export function linkInURL() {
-	const numberIn = (text = '') => /^\d{1,15}$/.test(text) ? Number(text) : 0
-	try {
-		const [room, second, third] = location.hash.includes('=') ? [''] : decodeURIComponent(location.hash.slice(1)).split('/')
-		return {room, seq: numberIn(second), thread: second === 'thread' ? numberIn(third) : 0}
-	} catch {
-		return {room: '', seq: 0, thread: 0}
-	}
+export function linkInURL(hash = location.hash) {
+	const text = hash.includes('=') ? '' : hash.slice(1).replace(/%[2-7][\da-f]/gi, decodeURIComponent).toLowerCase()
+	const [, room = encodeURIComponent(text), isThread, number = 0] = text.match(/^([^/?]+)(?:(\/thread)?\/(\d{1,15}))?\/?$/) ?? []
+	const label = roomLinks().find(link => link.dataset.room === room)?.dataset.label ?? '#' + room
+	const seq = Number(number)
+	return isThread && seq ? {room, label, seq: 0, thread: {user: '', seq}} : {room, label, seq}
 }
 
 /**
- * choose opens a room at the user's request.
- * @param {RoomLink} link
+ * choose opens a place at the user's request.
+ * @param {ChosenPlace} to
  * @param {number} seq of the message to show; 0 for the reading position
  * @param {boolean} isNewStep whether Back returns to the current view
  */
-export function choose(link, seq = 0, isNewStep = true) {
-	const changesView = link.room !== state.origin.room || isListing() || searchCoversRoom()
-	const movesInRoom = !changesView && seq > 0 && !threadCoversRoom()
-	if (isNewStep && movesInRoom) rememberPlace()
-	if (isNewStep && (changesView || movesInRoom)) pushStep(null, '#' + link.room)
-	if (link.room === state.room && serverHasRoom()) {
-		if (threadCoversRoom()) closeThread()
-		reveal()
-		if (seq) send({do: 'jump', seq})
-	} else {
-		enter(link)
-		request(seq)
-	}
-	state.linked = {seq, draft: input.value}
+export function choose(to, seq = 0, isNewStep = true) {
+	const changesView = address(to) !== address() || isListing() || searchCoversRoom()
+	const movesInRoom = to.room === state.room && seq > 0 && !!$('room').offsetWidth
+	if (isNewStep && movesInRoom) replaceStep({place: currentPlace(), seq: position().seq})
+	if (isNewStep && (changesView || movesInRoom)) pushStep(null)
+	const isInRoom = to.room === state.room && !!$('rows').querySelector(`:scope > [data-seq="${seq}"]`)
+	changePlace({...to, linked: isInRoom || to.thread ? 0 : seq}, {seq})
+	reveal()
 }
 
-/** rememberPlace lets Back return to the reading position, which a link is about to leave. */
-export const rememberPlace = () => replaceStep({place: currentPlace(), seq: position().seq})
+/** @param {string} hash of a permalink or a notification */
+export function followLink(hash, isNewStep = true) {
+	const link = linkInURL(hash)
+	if (link.room) choose(link, link.seq, isNewStep)
+}
 
-/** @param {{place?: Place, seq?: number}} remembered by rememberPlace in the chosen room */
+/** @param {Reply & {at?: number}} root of a thread in the chosen room, and the reply at which it opens */
+export function openThread({user, seq, at}) {
+	if (!keepsFocus()) {
+		closePanel()
+		uncoverRoom()
+	}
+	if (!state.thread) pushStep('thread')
+	changePlace({room: state.room, label: state.label, thread: {user, seq}}, {at})
+	focusInput()
+}
+
+export function closeThread() {
+	if (!state.thread) return
+	if (history.state === 'thread') closeStep()
+	changePlace({room: state.room, label: state.label})
+	focusInput()
+}
+
+/** @param {boolean} inThread whether the composer moves to the open thread, or to its room */
+export function writeIn(inThread, focus = true) {
+	changePlace({...state.place, isBeside: !inThread, linked: 0})
+	if (focus) input.focus()
+}
+
+function focusInput() {
+	if (!touch.matches && !keepsFocus()) input.focus()
+}
+
+/** @param {{place?: Place, seq?: number}} remembered by choose in the chosen room */
 function returnToPlace({place, seq}) {
 	if (!place) goToEnd()
 	else if (document.getElementById(place.id)) returnTo(place)
-	else send({do: 'jump', seq})
-}
-
-/** @param {number} seq */
-export function request(seq = 0) {
-	state.choice++
-	const where = seq ? {seq} : {resume: true, ...position()}
-	if (state.online) send({do: 'open', room: state.room, choice: state.choice, ...where})
-}
-
-/**
- * enter changes the page to a room whose rows have not arrived yet.
- * @param {RoomLink} link
- */
-export function enter({room, label}) {
-	closeThread()
-	$('composer').dispatchEvent(new Event('leaving'))
-	state.linked.seq = 0
-	const place = switchRows(state.room, room)
-	state.room = room
-	state.label = label
-	if (!isPlaceholder(room)) state.origin = {room, label}
-	const heading = instantiate('heading')
-	find(heading, 'span', HTMLElement).textContent = label.replace(/^#/, '')
-	$('header').replaceChildren(heading)
-	$('missed').hidden = true
-	$('typing').replaceChildren()
-	leaveRoom()
-	hideCompletions()
-	showNotice('')
-	showRoom()
-	showDraft()
-	showAttachments()
-	showOutbox()
-	reveal()
-	if (place) returnTo(place)
-	describe()
+	else requestMessage(seq)
 }
 
 /** reveal uncovers the chosen room for typing. */
-function reveal() {
-	replaceStep(null, address())
+export function reveal() {
+	replaceStep(null)
 	if (keepsFocus()) return
 	closePanel()
 	uncoverRoom()
 	showList(false)
-	if (!touch.matches) input.focus()
-}
-
-/** showRoom shows the chosen room's name wherever the server's HTML does not. */
-export function showRoom() {
-	const isLoaded = serverHasRoom()
-	if (isLoaded) state.label = state.origin.label = state.page.label
-	input.placeholder = placeholderOf(state.inThread)
-	const what = state.label.startsWith('#') ? state.label : 'your conversation with ' + state.label
-	const waiting = state.online ? 'Loading…' : 'Messages will load when you are back online.'
-	const loading = state.failure ? '' : waiting
-	$('start').textContent = isLoaded && !state.page.older ? `This is the beginning of ${what}.` : loading
-	showReadOnly(isLoaded ? state.page.readOnly : '')
-	$('chat').classList.toggle('archived', isLoaded && !!state.page.archived)
-	for (const link of roomLinks()) {
-		if (link.dataset.room === state.room) link.setAttribute('aria-current', 'page')
-		else link.removeAttribute('aria-current')
-		link.classList.toggle('draft', hasDraft(link.dataset.room ?? ''))
-	}
-}
-
-/** @param {string} reason why the user cannot post, which replaces the input */
-function showReadOnly(reason = '') {
-	$('chat').classList.toggle('cannot-post', !!reason)
-	for (const line of findAll($('chat'), '.read-only')) {
-		line.classList.toggle('verbatim', reason.startsWith('#'))
-		if (line.textContent !== reason) line.textContent = reason // Screen readers announce every change.
-	}
+	focusInput()
 }
 
 const isListing = () => $('chat').classList.contains('listing')
@@ -159,18 +110,34 @@ export function openList() {
 	showList(true)
 }
 
-export const closeList = () => reveal()
+/** @param {DragEvent} e moves the composer to the room or thread below the files, which are then attached there */
+function followFiles(e) {
+	const pane = closest(e.target, '#room, #thread')
+	if (!pane || !state.thread || !e.dataTransfer?.types.includes('Files')) return
+	if (!pane.contains(input)) writeIn(pane.id === 'thread')
+}
 
-$('rooms').addEventListener('arranged', showRoom)
+$('search').addEventListener('uncover', closeThread)
+$('chat').addEventListener('dragover', followFiles)
+$('chat').addEventListener('drop', followFiles)
+// A phone that is rotated may hide the room, and the composer with it.
+addEventListener('resize', () => {
+	if (threadCoversRoom() && !state.inThread) writeIn(true, false)
+})
+
+// The user has clicked a notification; see worker.js.
+navigator.serviceWorker?.addEventListener('message', ({data: hash}) => {
+	if (hash && state.page.user) followLink(hash)
+	else if (hash) location.hash = hash
+})
 
 // Browsers also send popstate when the user edits the address or follows a link to it.
 addEventListener('popstate', e => {
 	if (location.hash.includes('=')) return location.reload()
 	const wasClosed = leaveStep()
 	if (!state.page.user) return
-	const {room, seq, thread} = linkInURL()
+	const {room} = linkInURL()
 	const isSameRoom = room === state.room
-	const link = roomLinks().find(a => a.dataset.room === room)
 	if (dialog.open && touch.matches) { // On a phone, Back closes only the dialog.
 		closePanel()
 		pushStep(isListing() ? 'list' : null, address())
@@ -187,9 +154,7 @@ addEventListener('popstate', e => {
 		showList(true)
 	} else if (room) {
 		if (searchCoversRoom()) closeSearch()
-		if (thread !== state.thread?.seq) closeThread()
-		choose(link ? linkOf(link) : {room, label: '#' + room}, seq, false)
-		if (thread && !state.thread) resumeThread(thread)
+		followLink(location.hash, false)
 		if (isSameRoom && e.state instanceof Object) returnToPlace(e.state)
 	}
 })

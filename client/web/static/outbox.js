@@ -1,11 +1,12 @@
 // The outbox. A message stays in the storage, and is resent under the same ID, until its outcome arrives.
-/** @import {Entry, OpenedPlace, Option, Question, RoomLink} from '../protocol.js' */
-import {isCommand} from './commands.js'
+/** @import {Entry, Option, Question, RoomLink} from '../protocol.js' */
+/** @import {ChosenPlace} from './state.js' */
+import {hasText, isCommand} from './commands.js'
 import {send} from './connection.js'
 import {$} from './dom.js'
 import {showIntent, showQuestion} from './intent.js'
 import {showNotice, showOffline} from './notices.js'
-import {isPlaceholder, newID, placeholderFor, state} from './state.js'
+import {isPlaceholder, newID, placeholderFor, state, targetOf} from './state.js'
 import {load, loadAll, save, trySave} from './storage.js'
 import {showUnsent} from './unsent_rows.js'
 
@@ -23,7 +24,7 @@ const running = new Set()
 /** @type {Set<string>} the entries that this page has tried to send. Those of a closed tab must hold back nothing. */
 const own = new Set()
 /** @type {Set<string>} the captions whose files this page is uploading; see holdBack */
-const captions = new Set()
+export const captions = new Set()
 
 /**
  * @param {string} id
@@ -32,7 +33,7 @@ const captions = new Set()
 export const entryOf = id => JSON.parse(load('out.' + id) || 'null')
 
 /** @returns {Entry[]} the user's entries, oldest first */
-const entries = () => loadAll('out.').map(text => JSON.parse(text || 'null'))
+export const entries = () => loadAll('out.').map(text => JSON.parse(text || 'null'))
 	.filter(entry => entry?.user === state.page.user).sort((a, b) => a.at - b.at)
 
 /** @param {Entry} entry */
@@ -48,7 +49,7 @@ const runsOnce = entry => !!entry.command && !entry.repeat
 const hasFailed = entry => !!entry.failure && !captions.has(entry.id)
 
 /** nextTime returns a value of Entry.at that follows all entries. */
-export const nextTime = () => Math.max(Date.now(), ...entries().map(entry => entry.at + 1))
+const nextTime = () => Math.max(Date.now(), ...entries().map(entry => Math.ceil(entry.at) + 1))
 
 /**
  * newEntry returns an entry for a room, which is not in the outbox yet.
@@ -71,12 +72,12 @@ export function post(entry) {
 }
 
 /**
- * mayWait reports whether the server may need a lookup or an answer for an entry, which later ones must not overtake.
+ * mayWait reports whether an entry may need an upload, a lookup or an answer. Later ones must not overtake it.
  * @param {Entry} entry
  */
 function mayWait(entry) {
-	const isUnresolved = !!entry.sight && !entry.line
-	return own.has(entry.id) && !entry.failure && !entry.opens && (isUnresolved || !!entry.linked)
+	if (captions.has(entry.id)) return true
+	return own.has(entry.id) && !entry.failure && !entry.opens && (!!entry.sight || !!entry.linked)
 }
 
 /** @param {Entry} entry */
@@ -120,7 +121,8 @@ export function ask(entry, question) {
  */
 export function answer(entry, {line, exact}) {
 	const isText = !isCommand(line) || (exact && !line.startsWith('/'))
-	post({...entry, question: undefined, text: line, line: exact ? line : '', command: !isText})
+	const sight = entry.sight && {...entry.sight, isPasted: false}
+	post({...entry, sight, question: undefined, text: line, line: exact ? line : '', command: !isText})
 	transmitWaiting()
 }
 
@@ -135,14 +137,17 @@ export function holdBack(entry) {
 }
 
 /**
- * release ends holdBack.
- * @param {string} id
- * @param {string} [after] ID of its last file; without one, the caption fails
+ * release ends holdBack, and sends the files and then their caption. It throws if the browser has no space.
+ * @param {Entry} caption
+ * @param {Partial<Entry>[]} files
  */
-export function release(id, after) {
-	const entry = entryOf(id)
-	if (captions.delete(id) && entry && after) post({...entry, at: nextTime(), failure: '', after})
-	showOutbox()
+export function release(caption, files) {
+	const entry = {...caption, failure: '', files: undefined}
+	for (const [i, file] of files.entries()) post({...entry, ...file, at: entry.at - 1 / (i + 2), after: files[i - 1]?.id})
+	captions.delete(entry.id)
+	if (!entry.text) return discard(entry.id)
+	post({...entry, after: files.at(-1)?.id, failure: files.length ? '' : caption.failure})
+	transmitWaiting()
 }
 
 /**
@@ -186,35 +191,34 @@ export function settle(id, failure) {
 	if (!failure) save('out.' + id, '')
 	else if (entry) rewrite({...entry, failure})
 	else showNotice(failure)
-	if (entry && mayWait(entry)) transmitWaiting()
+	if (captions.delete(id) || (entry && mayWait(entry))) transmitWaiting()
 	own.delete(id)
 }
 
 /**
  * moveEntries gives the entries of a placeholder their room, and sends them.
  * @param {string} placeholder
- * @param {OpenedPlace} to
+ * @param {ChosenPlace} to
  */
-export function moveEntries(placeholder, {room, label, seq, thread}) {
+export function moveEntries(placeholder, to) {
 	for (const entry of entries().filter(entry => entry.room === placeholder)) {
-		const moved = {...entry, room, label, seen: state.lastSeqs.get(room) ?? 0, linked: seq, reply: thread, thread: !!thread}
+		const moved = {...entry, ...targetOf(to), seen: state.lastSeqs.get(to.room) ?? 0}
 		rewrite(moved)
 		transmit(moved)
 	}
 }
 
 /**
- * failEntries lists the entries of a placeholder as not sent, with the command that was to open it if that has a text.
- * @param {string} id of the command
- * @param {RoomLink} placeholder
- * @param {string} from the room of the entries, if the placeholder stands for one that the user has lost
+ * failEntries lists entries as not sent. It drops a command that only opens a room.
+ * @param {RoomLink} placeholder that did not open, or that stands for a room which the user has lost
+ * @param {(entry: Entry) => boolean} matches
  */
-export function failEntries(id, {room, label}, from = room) {
-	const hasText = /^\s*\/\S+ +\S+ +\S/
-	running.delete(id)
-	for (const entry of entries().filter(entry => (entry.room === from && !entry.file) || entry.id === id)) {
-		if (entry.id === id && !hasText.test(entry.text)) save('out.' + id, '')
-		else rewrite({...entry, room, label, question: undefined, failure: entry.failure || notOpened})
+export function failEntries({room, label}, matches, failure = notOpened) {
+	for (const entry of entries().filter(entry => matches(entry) && !entry.file)) {
+		running.delete(entry.id)
+		if (entry.opens && entry.command && !hasText(entry.text)) save('out.' + entry.id, '')
+		else rewrite({...entry, room, label, question: undefined, failure: hasFailed(entry) ? entry.failure : failure})
+		captions.delete(entry.id)
 	}
 }
 
@@ -226,12 +230,6 @@ export function failEntries(id, {room, label}, from = room) {
 export function showIn(id, {room, label}) {
 	const entry = entryOf(id)
 	if (entry && entry.room !== room) rewrite({...entry, room, label, seen: 0, opened: true})
-}
-
-/** @param {string} id of a failed entry */
-export function retry(id) {
-	const entry = entryOf(id)
-	if (entry) post({...entry, failure: ''})
 }
 
 /** @param {string} id */

@@ -1,9 +1,10 @@
 // What Enter and the arrow keys choose in the dialog.
 import {openWith} from './destination.js'
 import {closest, dialog, findAll} from './dom.js'
-import {choose, linkOf, roomLinks} from './navigation.js'
+import {choose, linkOf} from './navigation.js'
 import {newEntry} from './outbox.js'
 import {findsRooms, query, search} from './panels.js'
+import {roomLinks} from './place.js'
 import {state} from './state.js'
 
 /** @param {string} text the query whose results the dialog lists */

@@ -1,7 +1,7 @@
 // The dialog. The server renders its content; index.html has the title of each kind.
 import {send} from './connection.js'
 import {$, closest, dialog, find, findAll, parse, updateChildren} from './dom.js'
-import {canNotify, showOffline} from './notices.js'
+import {canNotify} from './notices.js'
 import {reportView} from './scroll.js'
 import {applyResults, hasSearch, isActivity, isSearch, repeatSearch, requestSearch, searchField, showSearch} from './search.js'
 import {state} from './state.js'
@@ -28,7 +28,7 @@ let hasInput = false
 const infoOf = name => find(find(document, '#panels', HTMLTemplateElement).content, `[data-name="${name}"]`, HTMLElement)
 
 /**
- * findsRooms reports whether a dialog opens rooms. It must also work offline, or the name would be typed into the input.
+ * findsRooms reports whether a dialog opens rooms.
  * @param {string} name
  */
 export const findsRooms = (name = dialog.dataset.name ?? '') => name === 'rooms' || name === 'direct'
@@ -81,12 +81,11 @@ function anchorTo(control) {
 }
 
 /**
- * openPanel opens a dialog at the user's request.
+ * openPanel opens a dialog at the user's request. It does so offline too, or the query would be typed into the input.
  * @param {string} name
  * @param {About} about
  */
 export function openPanel(name, {text, seq, from} = {}) {
-	if (!state.online && !findsRooms(name)) return showOffline()
 	if (isSearch(name)) {
 		showPanel(name, {text: text ?? (isActivity(name) ? '' : searchField.value)}) // A leftover query would hide rows.
 		return repeatSearch()
@@ -162,6 +161,7 @@ function knownRooms() {
  * A dialog with typed text, or with a code that is shown only once, therefore stays as it is until releasePanel.
  */
 export function restorePanel() {
+	dialog.dispatchEvent(new Event('restored'))
 	if (!dialog.open) {
 		if (hasSearch()) requestSearch()
 		return

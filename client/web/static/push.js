@@ -140,11 +140,7 @@ for (const id of ['rooms', 'header']) observer.observe($(id), {childList: true, 
 addEventListener('focus', refresh)
 document.addEventListener('visibilitychange', refresh)
 navigator.serviceWorker?.addEventListener('message', ({data: hash}) => {
-	if (hash === null) { // The push service has replaced or ended the subscription.
-		renewedFor = ''
-		if (device) updatePush(device, () => {})
-		return
-	}
-	closePanel() // The user has clicked a notification.
-	if (hash) location.hash = hash
+	if (hash !== null) return // See navigation.js.
+	renewedFor = '' // The push service has replaced or ended the subscription.
+	if (device) updatePush(device, () => {})
 })

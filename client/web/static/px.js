@@ -1,20 +1,20 @@
 // The page places the HTML that the server sends, and reports what the user does and sees; see protocol.go. This module
-// starts it, and hands each part of a frame to its owner. Read state.js, navigation.js and outbox.js next.
+// starts it, and hands each part of a frame to its owner. Read state.js, place.js and outbox.js next.
 /** @import {Frame, PageState} from '../protocol.js' */
 import './keyboard.js'
 import {discardAttachments} from './attachments.js'
 import {showCompletions} from './completions.js'
 import {offerCorrection} from './composer.js'
-import {checkConnection, close, connect, listen, send} from './connection.js'
-import {abandon, cancel, catchUp, follow, resolve, takeLinkedText} from './destination.js'
-import {$, dialog, find, input, parse, updateChildren} from './dom.js'
-import {saveDraft} from './drafts.js'
+import {checkConnection, close, connect, listen} from './connection.js'
+import {abandon, arrive, cancel, catchUp, enterFirstPlace, follow, reject, resolve} from './destination.js'
+import {$, dialog, find, parse, updateChildren} from './dom.js'
 import {applyDescription} from './intent.js'
-import {choose, linkInURL, showRoom} from './navigation.js'
+import {choose, linkInURL} from './navigation.js'
 import {notify, notLoaded, showIcon, showNotice} from './notices.js'
 import {ask, discard, entryOf, resend, run, settle, showOutbox, takeRunning} from './outbox.js'
 import {setListed} from './panel_keys.js'
 import {applyPanel, closePanel, openPanel, restorePanel, showPanel} from './panels.js'
+import {changePlace, showRoom} from './place.js'
 import {hideReactions, settleReaction, showReactions} from './reactions.js'
 import {applyRoomList, clearRoomList, showIndicators} from './room_list.js'
 import {applyRows, forgetRows, rowSums} from './rows.js'
@@ -23,7 +23,7 @@ import {closeSearch} from './search.js'
 import * as signIn from './signin.js'
 import {isPlaceholder, newID, serverHasRoom, state} from './state.js'
 import {hasStorage, load, trySave} from './storage.js'
-import {applyThread, closeThread, openThread, requestThread, resumeThread} from './thread.js'
+import {applyThread} from './thread.js'
 import {showUser} from './unsent_rows.js'
 
 const pageID = newID()
@@ -72,18 +72,16 @@ function applyFrame(frame) {
 	const anchors = takeAnchors()
 	hideReactions()
 	const wasOnline = state.online
+	const wasOpen = wasOnline && serverHasRoom()
 	if (frame.page) applyPage(frame.page)
 	else if (frame.title) applyPage({...state.page, title: frame.title})
 	if (frame.notice && !state.page.user && !state.page.error) signIn.showForm(frame.notice)
 	if (!state.online) return
 
-	const opened = Object.entries(frame.opened ?? {})
-	for (const [id, link] of opened) resolve(id, link)
-	const permalink = state.room ? null : linkInURL() // Entering the first room rewrites the address.
-	const mayHaveMissedLoss = !wasOnline && !!state.room
-	follow(opened.length > 0, frame.lost ?? (mayHaveMissedLoss ? `you are not in ${state.label} any more` : ''))
-	if (permalink?.seq && permalink.room === state.room) send({do: 'jump', seq: permalink.seq})
-	if (permalink?.thread && permalink.room === state.room) resumeThread(permalink.thread)
+	if (!state.room && state.page.room) enterFirstPlace()
+	for (const [id, link] of Object.entries(frame.opened ?? {})) resolve(id, link)
+	follow(frame, wasOpen)
+	if (serverHasRoom()) arrive(frame)
 	if (!wasOnline) resume()
 	if (frame.notice && frame.notice !== state.failure && (frame.failed || !isSavingName)) showNotice(frame.notice, !!frame.failed)
 	if (frame.notice) isSavingName = false
@@ -91,9 +89,7 @@ function applyFrame(frame) {
 	const {device} = frame
 	if (device) import('./device.js').then(module => module.updateDevice(device), () => {}) // The chat works without it.
 	if (frame.panel) showPanel(frame.panel.name, frame.panel)
-	if (frame.thread && serverHasRoom()) showThread(frame.thread)
-	if ((frame.thread || frame.scroll || frame.lost) && serverHasRoom()) state.linked.seq = 0
-	if (frame.rooms) applyRoomList(frame.rooms, wasOnline)
+	if (frame.rooms) applyRoomList(frame.rooms)
 	for (const [id, html] of Object.entries(frame.parts ?? {})) {
 		if (id === 'thread-rows') applyThread(html)
 		else if (id === 'panel-body') applyPanel(html)
@@ -105,7 +101,7 @@ function applyFrame(frame) {
 		$('typing').textContent = state.page.typing ?? ''
 		applyRows(frame)
 	}
-	for (const [id, failure] of Object.entries(frame.outcomes ?? {})) applyOutcome(id, failure)
+	for (const [id, failure] of Object.entries(frame.outcomes ?? {})) applyOutcome(id, failure, frame.rejected?.includes(id))
 	for (const [id, question] of Object.entries(frame.questions ?? {})) {
 		const entry = entryOf(id)
 		if (entry && !ask(entry, question)) cancel(entry)
@@ -118,14 +114,6 @@ function applyFrame(frame) {
 	showReactions()
 	restoreScroll(anchors, serverHasRoom() ? frame.scroll : undefined)
 	if (frame.query !== undefined) setListed(frame.query)
-}
-
-/** @param {NonNullable<Frame['thread']>} thread that the server has opened */
-function showThread(thread) {
-	const text = takeLinkedText()
-	openThread(thread)
-	input.value += text
-	if (text) saveDraft()
 }
 
 /** @param {PageState} page */
@@ -162,15 +150,11 @@ function applyPage(page) {
 
 /** clearChat removes the conversation from a page that is not signed in. */
 function clearChat() {
-	closeThread()
 	closeSearch()
-	state.room = ''
-	state.failure = ''
+	changePlace({room: '', label: ''}, {followsServer: true})
 	state.page = {...state.page, user: ''}
 	forgetRows()
 	discardAttachments()
-	input.value = ''
-	$('field').removeAttribute('data-text') // a copy of the draft, for the input's height
 	showNotice('')
 	clearRoomList()
 	for (const id of ['rows', 'header', 'outbox', 'thread-outbox', 'panel-body']) $(id).replaceChildren()
@@ -185,9 +169,7 @@ function handleNoCookie() {
 
 /** resume continues on a new connection what the user has begun. */
 function resume() {
-	state.linked.seq = 0
 	catchUp()
-	if (state.thread) requestThread()
 	restorePanel()
 	if (wantsDeviceCode) openPanel('link', {text: 'terminal'})
 	wantsDeviceCode = false
@@ -200,11 +182,13 @@ function resume() {
 /**
  * @param {string} id
  * @param {string} failure is empty for a success
+ * @param {boolean} isRejected whether the line is an unknown or malformed command
  */
-function applyOutcome(id, failure) {
+function applyOutcome(id, failure, isRejected = false) {
 	settleReaction(id, failure)
 	const entry = entryOf(id)
 	if (failure && entry?.opens && !entry.opened) return abandon(id, failure)
+	if (isRejected && entry?.sight && reject(entry, failure)) return
 	if (failure && entry && !entry.opened && offerCorrection(entry)) discard(id)
 	settle(id, failure)
 }

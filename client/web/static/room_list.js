@@ -20,9 +20,8 @@ let aimingTimer = 0
 /**
  * applyRoomList also deletes the drafts of private rooms that the user has left or was removed from.
  * @param {RoomListChange} change
- * @param {boolean} wasOnline is false if the list may be incomplete, because the session is new
  */
-export function applyRoomList(change, wasOnline) {
+export function applyRoomList(change) {
 	for (const [room, html] of Object.entries(change.rows ?? {})) {
 		const wanted = find(parse(html), 'a', HTMLElement)
 		const row = rows.get(room)
@@ -37,7 +36,7 @@ export function applyRoomList(change, wasOnline) {
 		for (const [room, row] of rows) {
 			if (listed.has(room)) continue
 			rows.delete(room)
-			if (wasOnline && room !== state.room && row.querySelector('[href="#i-lock"]')) deleteDraft(room)
+			if (change.left?.includes(room) && room !== state.room && row.querySelector('[href="#i-lock"]')) deleteDraft(room)
 		}
 		const [starred, rooms, direct] = change.sections.map(names => names.flatMap(room => rows.get(room) ?? []))
 		const top = starred.length > 0 ? [starredHeading, ...starred] : []

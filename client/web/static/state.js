@@ -1,5 +1,26 @@
 // What all modules know about the page.
-/** @import {PageState, Reply, RoomLink} from '../protocol.js' */
+/** @import {PageState, Reply} from '../protocol.js' */
+
+/**
+ * Where the user is. The server may not know it yet.
+ * @typedef {object} ChosenPlace
+ * @property {string} room or a placeholder
+ * @property {string} label
+ * @property {Readonly<Reply>} [thread] the root of the open thread. A URL lacks its user, which the server then supplies.
+ * @property {boolean} [isBeside] the input belongs to the room, although a thread is open
+ * @property {number} [linked] the message that a link names, until the server has found it. It may be in a thread.
+ * @property {string} [failure] why the placeholder did not open. The input stays there until the user chooses a room.
+ */
+
+/** @type {Readonly<ChosenPlace>} */
+let place = {room: '', label: ''}
+let origin = place
+
+/** @param {ChosenPlace} next is assigned. Only place.js may import this function, which ESLint enforces. */
+export function setPlace({room, label, thread, isBeside, linked, failure}) {
+	place = Object.freeze({room, label, thread, isBeside, linked, failure})
+	if (!isPlaceholder(room)) origin = Object.freeze({room, label, thread, isBeside})
+}
 
 export const state = {
 	/** @type {PageState} the server's last report; during a login, the one before */
@@ -15,30 +36,31 @@ export const state = {
 	connections: 0,
 	/** Why the server has no session for the page, if it has said so. */
 	refusal: '',
-	/** The room that the user has chosen, and to which the input belongs. The server may not know it yet. */
-	room: '',
-	label: '',
-	/** @type {Reply | null} the root of the open thread, which is in that room */
-	thread: null,
-	/** The input belongs to that thread instead. */
-	inThread: false,
+	get place() { return place },
+	get room() { return place.room },
+	get label() { return place.label },
+	get thread() { return place.thread },
+	get inThread() { return !!place.thread && !place.isBeside },
+	get failure() { return place.failure ?? '' },
+	/** The last chosen place that is not a placeholder. */
+	get origin() { return origin },
 	/** Counts the user's choices of a room. */
 	choice: 0,
-	/** @type {RoomLink} the last chosen room that is not a placeholder */
-	origin: {room: '', label: ''},
-	/** Why the chosen placeholder did not open. The input stays there until the user chooses a room. */
-	failure: '',
-	/** The message of the chosen room that the user has asked for, until the server has shown it, and the draft until then. */
-	linked: {seq: 0, draft: ''},
 	/** @type {Map<string, number>} the newest sequence number of each room that the page has displayed */
 	lastSeqs: new Map(),
 }
 
-/**
- * placeOf names the chosen room or its open thread. Each place has its own draft and attachments.
- * @param {boolean} inThread
- */
-export const placeOf = (inThread = state.inThread) => inThread && state.thread ? `${state.room}/${state.thread.seq}` : state.room
+/** placeOf names the room, thread or link that has the input. Each has its own draft. */
+export function placeOf({room, thread, isBeside, linked} = place) {
+	if (linked) return `${room}/?${linked}`
+	return thread && !isBeside ? `${room}/${thread.seq}` : room
+}
+
+/** targetOf returns the fields that direct an entry of the outbox to a place. */
+export function targetOf({room, label, thread, isBeside, linked} = place) {
+	const reply = isBeside ? undefined : thread
+	return {room, label, reply, thread: !!reply, linked: reply?.user === '' ? reply.seq : linked}
+}
 
 export const newID = () => 'w' + [...crypto.getRandomValues(new Uint32Array(3))].map(n => n.toString(36)).join('')
 

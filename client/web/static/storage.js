@@ -2,7 +2,7 @@
 //
 //	name                 the user who is signed in
 //	out.ID               an entry of the outbox
-//	draft.USER.ROOM      unsent text; ROOM/NUMBER for a thread
+//	draft.USER.ROOM      unsent text; ROOM/NUMBER for a thread. See placeOf and displacedIn for other suffixes.
 //	context.USER.ROOM    the reply or edit in progress
 //	marks.USER           read positions
 //	push.USER            "on" or "off": whether this browser should get push notifications

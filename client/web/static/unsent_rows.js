@@ -22,7 +22,7 @@ export function showUnsent(all, hasFailed) {
 	const listed = findAll($('rooms'), 'a').map(link => link.dataset.room)
 	const shown = all.filter(entry => hasFailed(entry)
 		? entry.room === state.room || !listed.includes(entry.room)
-		: entry.room === state.room && (!entry.command || entry.shown) && !isInClosedThread(entry))
+		: entry.room === state.room && (entry.command ? entry.shown : entry.text) && !isInClosedThread(entry))
 	for (const row of [...$('outbox').children, ...$('thread-outbox').children]) {
 		if (!shown.some(entry => entry.id === row.id && listOf(entry) === row.parentElement)) row.remove()
 	}
@@ -50,15 +50,16 @@ function showEntry(entry, shown, isFailed) {
 		row.id = entry.id
 		row.dataset.user = entry.user
 		find(row, '.text span', HTMLElement).textContent = entry.shown ?? entry.text
+		find(row, '[data-do=recall]', HTMLElement).hidden = !!entry.file
 		showUser(row)
 	}
 	const above = row.previousElementSibling ?? (entry.thread ? null : $('rows').lastElementChild?.querySelector('article'))
 	row.classList.toggle('continued', entry.room === state.room && above?.getAttribute('data-user') === entry.user)
 	row.classList.toggle('failed', isFailed)
 	const elsewhere = entry.room === state.room ? '' : `For ${entry.label ?? entry.room}. `
-	const failure = isFailed ? elsewhere + entry.failure : ''
-	const retryButton = find(row, '[data-do=retry]', HTMLElement)
-	if (isPlaceholder(entry.room) && isFailed && retryButton.textContent === 'Retry') retryButton.textContent = 'Move to the input'
+	const files = entry.files ? `With ${entry.files}. ` : ''
+	const failure = isFailed ? elsewhere + files + entry.failure : ''
+	find(row, '[data-do=retry]', HTMLElement).hidden = isPlaceholder(entry.room)
 	const error = find(row, '.error span', HTMLElement)
 	if (error.textContent !== failure) error.textContent = failure
 }

@@ -1,0 +1,406 @@
+package systemtest
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"positivity-exchange/client"
+	"positivity-exchange/comms"
+	"positivity-exchange/resources/testlevel"
+)
+
+// A route's want is one of these, or a place without "#", perhaps with the root of a thread as in "tea/12".
+const (
+	wantSame    = "the place in which the user was"
+	wantUnsent  = "the list of unsent text"
+	wantInField = "a search field"
+)
+
+// route is a shortcut or a control of the page, and where the text that follows it must end up.
+type route struct {
+	name    string // a key of shortcuts or messageKeys in keyboard.js, or a data-do; anything after a colon is a remark
+	prepare func() // runs while the page is online; may be nil
+	follow  func()
+	want    string
+	offline string // replaces want, if it is set
+}
+
+// placeDesk is a page with a thread in each of #general and #tea.
+type placeDesk struct {
+	*desk
+	p                           *tab
+	home, other, root, teaReply uint64 // two roots in #general, and a root and its reply in #tea
+}
+
+func newPlaceDesk(t *testing.T) *placeDesk {
+	d := &placeDesk{desk: newBrowserDesk(t)}
+	d.p = d.frontEnd.(chatPage).tab
+	d.p.resize(1100, 600) // for a thread beside its room
+	d.root = d.post("bob", "#tea", "which tea?")
+	d.teaReply = d.reply("tea", d.root, "@ada oolong?")
+	d.post("bob", "#general", fmt.Sprintf("see #tea and %s/#tea/%d", d.p.eval("location.origin"), d.teaReply))
+	d.home = d.post("bob", "#general", "first topic")
+	d.other = d.post("bob", "#general", "second topic")
+	d.reply("general", d.other, "agreed")
+	return d
+}
+
+func (d *placeDesk) reply(room string, root uint64, text string) uint64 {
+	content := comms.Answer{User: "bob", Seq: root}.Content(text)
+	stored, err := d.sessions["bob"].SendRecord(d.t.Context(), client.Pending{Room: room, Content: content, Answers: root, InThread: true})
+	d.must(err)
+	return stored.Seq
+}
+
+// visit follows a link as the address bar does.
+func (d *placeDesk) visit(format string, args ...any) {
+	d.p.eval(fmt.Sprintf("location.hash = %q", fmt.Sprintf(format, args...)))
+}
+
+// startIn opens #general or its thread, and waits until that is loaded.
+func (d *placeDesk) startIn(thread uint64) {
+	d.p.eval("for (const e of $$('[data-do=close], [data-do=close-search], .failed [data-do=discard]')) e.click()")
+	d.visit("general/thread/%d", thread)
+	d.p.see("#start", "beginning of #general")
+	if thread != 0 {
+		d.p.see("#thread-rows", "first topic")
+	}
+}
+
+// placesOf returns where a text is stored, in the form of route.want.
+func (d *placeDesk) placesOf(text string) (places []string) {
+	for _, m := range d.stored() {
+		if strings.Contains(m.text, text) {
+			places = append(places, strings.TrimSuffix(fmt.Sprint(strings.TrimPrefix(string(m.where), "#"), "/", m.replyTo), "/0"))
+		}
+	}
+	return places
+}
+
+func (d *placeDesk) awaitStored(text, want string) {
+	d.t.Helper()
+	d.awaitNoComplaint(func(sight) string {
+		if got := d.placesOf(text); !slices.Equal(got, []string{want}) {
+			return fmt.Sprintf("%q is stored in %q, want %s", text, got, want)
+		}
+		return ""
+	})
+}
+
+func (d *placeDesk) routes() []route {
+	p := d.p
+	presses := func(key string, modifiers int) func() { return func() { p.press(key, modifiers) } }
+	clicks := func(selector, text string) func() { return func() { p.click(selector, text) } }
+	visits := func(format string, args ...any) func() { return func() { d.visit(format, args...) } }
+	says := func(line string) func() { return func() { p.say(line) } }
+	steps := func(by int) func() {
+		return func() {
+			p.eval(fmt.Sprintf("new Promise(done => { addEventListener('popstate', () => done()); history.go(%d) })", by))
+		}
+	}
+	opens := func(button, result, text string) func() {
+		return func() {
+			p.click(button, "")
+			p.see(result, text)
+		}
+	}
+	inTea, inOther := fmt.Sprint("tea/", d.root), fmt.Sprint("general/", d.other)
+	toThread := visits("tea/thread/%d", d.root)
+	returns := func() {
+		here := p.eval("location.hash")
+		toThread()
+		d.visit("%s", here)
+	}
+	goesBack := func() {
+		toThread()
+		steps(-1)()
+	}
+	getsMention := func() {
+		p.eval("import(new URL('buttons.js', $('script').src)).then(m => m.perform('read-all', {}))")
+		p.await("!$('#rooms .unread') && !$('[data-activity]').textContent")
+		d.post("alex", "#team", "@ada have you decided?")
+		p.see("#rooms .for-user", "")
+	}
+	listsMention := func() {
+		getsMention()
+		opens("nav [data-panel=mentions]", "[data-do=next-unread]", "")()
+	}
+	selects := func() {
+		p.press("ArrowUp", withShift)
+		p.eval(fmt.Sprintf(`$('#rows [data-seq="%d"] article').focus()`, d.other))
+	}
+	searches := func() {
+		p.press("F", withCtrl|withShift)
+		p.say("oolong")
+		p.see(".results button", "oolong")
+	}
+	opensOther := opens(fmt.Sprintf(`#rows [data-seq="%d"] .replies`, d.other), "#thread-rows", "agreed")
+	fails := func() {
+		p.say("/join tae")
+		d.awaitDestination(failed)
+	}
+	notifies := func() {
+		p.eval(fmt.Sprintf("navigator.serviceWorker.dispatchEvent(new MessageEvent('message', {data: '#tea/%d'}))", d.teaReply))
+	}
+	return []route{
+		{name: "Alt-ArrowUp", follow: presses("ArrowUp", withAlt), want: "@bob,ps42"},
+		{name: "Alt-ArrowDown", follow: presses("ArrowDown", withAlt), want: "tea"},
+		{"Alt-Shift-ArrowUp", getsMention, presses("ArrowUp", withAlt|withShift), "team", ""},
+		{"Alt-Shift-ArrowDown", getsMention, presses("ArrowDown", withAlt|withShift), "team", ""},
+		{"Alt-a", getsMention, presses("a", withAlt), "team", wantUnsent},
+		{name: "Ctrl-Shift-f", follow: presses("F", withCtrl|withShift), want: wantInField},
+		{name: "Ctrl-k", follow: func() { d.find("#tea") }, want: "tea"},
+		{name: "Ctrl-k: a user", follow: func() { d.find("@awong") }, want: "@awong"},
+		{name: "Shift-Escape", follow: presses("Escape", withShift), want: wantSame},
+		{"t", selects, presses("t", 0), inOther, ""},
+		{"Escape: in a thread", opensOther, presses("Escape", 0), "general", ""},
+		{"Escape: after a failure", fails, presses("Escape", 0), wantSame, ""},
+		{"return", fails, clicks("#return", ""), wantSame, ""},
+		{name: "thread", follow: clicks(fmt.Sprintf(`#rows [data-seq="%d"] .replies`, d.other), ""), want: inOther},
+		{"close-thread", opensOther, clicks("[data-do=close-thread]", ""), "general", ""},
+		{"Back", returns, steps(-1), inTea, ""},
+		{"Forward", goesBack, steps(1), inTea, ""},
+		{"write-here", opensOther, clicks("#stand-in", ""), "general", ""},
+		{"show-root", opensOther, clicks("[data-do=show-root]", ""), inOther, ""},
+		{name: "room list", follow: clicks("#rooms [data-room=tea]", ""), want: "tea"},
+		{name: "room list: the same room", follow: clicks("#rooms [data-room=general]", ""), want: "general"},
+		{"jump: a search result", searches, clicks(".results button", "oolong"), inTea, ""},
+		{"next-unread", listsMention, clicks("[data-do=next-unread]", ""), "team", wantUnsent},
+		{name: "search", follow: clicks("[data-do=search]", ""), want: wantInField},
+		{name: "Activity", follow: clicks("nav [data-panel=mentions]", ""), want: wantInField},
+		{name: "People", follow: clicks("nav [data-panel=directory]", ""), want: wantInField},
+		{name: "notes", follow: clicks("[data-do=notes]", ""), want: "@"},
+		{name: "a room's name", follow: clicks("#rows .reference", "#tea"), want: "tea"},
+		{name: "a permalink", follow: clicks("#rows a[rel]", ""), want: inTea},
+		{"a preview", func() { p.see(".linked", "") }, clicks(".linked", ""), inTea, ""},
+		{name: "a notification", follow: notifies, want: inTea},
+		{name: "URL: a thread", follow: toThread, want: inTea},
+		{name: "URL: a reply as a thread", follow: visits("tea/thread/%d", d.teaReply), want: inTea},
+		{name: "URL: a message", follow: visits("tea/%d", d.root), want: "tea"},
+		{name: "URL: no such thread", follow: visits("general/thread/99999"), want: wantUnsent},
+		{name: "URL: no such room", follow: visits("tae/1"), want: wantUnsent},
+		{name: "URL: no access", follow: visits("alex+bob"), want: wantUnsent},
+		{name: "URL: malformed", follow: visits("tea/thread/x"), want: wantUnsent},
+		{name: "/goto", follow: says(fmt.Sprint("/goto #tea/", d.teaReply)), want: inTea},
+		{name: "/thread", follow: says(fmt.Sprint("/thread #", d.other)), want: inOther},
+	}
+}
+
+// checkRows requires a route for every shortcut and button, unless it is listed here as one that opens no place.
+func (d *placeDesk) checkRows(routes []route) {
+	known := strings.Fields(`r e Delete Backspace edit delete reply list close results close-search cancel end signout copy
+		copy-link copy-here retry recall discard react emoji pick unpick picture notify read read-all missed more expand`)
+	for _, r := range routes {
+		name, _, _ := strings.Cut(r.name, ":")
+		known = append(known, name)
+	}
+	names := d.p.eval(`Promise.all(['keyboard.js', 'buttons.js'].map(name => import(new URL(name, $('script').src))))
+		.then(([keys, buttons]) => Object.keys({...keys.shortcuts, ...keys.messageKeys, ...buttons.actions}).join(' '))`)
+	for name := range strings.FieldsSeq(names) {
+		if !slices.Contains(known, name) {
+			d.t.Errorf("the shortcut or button %s has no route", name)
+		}
+	}
+}
+
+// try follows a route, and at once sends one line and begins another, which it completes after the server's response.
+func (d *placeDesk) try(r route, link string, thread uint64) {
+	d.note("%s, %s, from thread %d", r.name, link, thread)
+	first, second := fmt.Sprintf("first %d.", len(d.history)), fmt.Sprintf("not second %d.", len(d.history))
+	d.startIn(thread)
+	if r.prepare != nil {
+		r.prepare()
+	}
+	switch link {
+	case "slow":
+		d.link.hold()
+	case "offline":
+		d.link.unplug()
+		d.p.await("$('#status.offline')")
+		r.want = cmp.Or(r.offline, r.want)
+	}
+	r.follow()
+	d.types(first)
+	d.presses(keyEnter)
+	d.types(second[:4])
+	d.link.repair()
+	d.p.eval("dispatchEvent(new Event('online'))")
+	d.awaitSight("the response", func(s sight) bool { return !s.Offline && !s.Waiting && s.Destination != opening })
+	d.types(second[4:])
+	d.presses(keyEnter)
+	if r.want == wantSame {
+		r.want = strings.TrimSuffix(fmt.Sprint("general/", thread), "/0")
+	}
+	for _, text := range []string{first, second} {
+		switch r.want {
+		case wantUnsent:
+			d.awaitSight(text+" as not sent", func(s sight) bool { return s.Destination == failed && strings.Contains(s.Unsent, text) })
+		case wantInField:
+			d.p.await(fmt.Sprintf("$('input:focus').value.includes(%q)", text))
+		default:
+			d.awaitStored(text, r.want)
+			continue
+		}
+		if got := d.placesOf(text); got != nil {
+			d.fail("%q is stored in %q, want it only in %s", text, got, r.want)
+		}
+	}
+}
+
+// TestLongWebRoutes tries each route under one of the six conditions, and TestSoakWebRoutes under all.
+func TestLongWebRoutes(t *testing.T) {
+	testlevel.Long(t)
+	t.Parallel()
+	walkRoutes(t, 1)
+}
+
+func TestSoakWebRoutes(t *testing.T) {
+	testlevel.Soak(t)
+	walkRoutes(t, 6)
+}
+
+func walkRoutes(t *testing.T, rounds int) {
+	for round := range rounds {
+		t.Run(fmt.Sprint(round), func(t *testing.T) {
+			d := newPlaceDesk(t)
+			routes := d.routes()
+			d.checkRows(routes)
+			for i, r := range routes {
+				condition := (i + round) % 6
+				d.try(r, []string{"online", "slow", "offline"}[condition/2], uint64(condition%2)*d.home)
+			}
+		})
+	}
+}
+
+func TestLongWebDraftStaysWhole(t *testing.T) {
+	testlevel.Long(t)
+	t.Parallel()
+	d := newPlaceDesk(t)
+	p := d.p
+	seeInput := func(want string) {
+		p.await(fmt.Sprintf("$('#input').checkVisibility() && $('#input').value === %q", want))
+	}
+	load := func(hash string) {
+		p.eval(fmt.Sprintf("history.replaceState(null, '', %q)", hash))
+		p.reload()
+		p.see("#input", "")
+	}
+
+	t.Log("the first load")
+	load(fmt.Sprint("#tea/thread/", d.root))
+	p.say("loaded")
+	d.awaitStored("loaded", fmt.Sprint("tea/", d.root))
+	for _, hash := range []string{"#alex+bob/1", "#no room", "#tea/thread/99999"} {
+		load(hash)
+		d.awaitDestination(failed)
+	}
+
+	t.Log("files wait for a link, and later lines for the files")
+	d.startIn(0)
+	d.link.hold()
+	d.visit("tea/%d", d.teaReply)
+	p.attachFile("menu.txt", []byte("menu"))
+	p.say("the caption")
+	p.say("the afterthought")
+	d.link.repair()
+	d.awaitStored("menu.txt", fmt.Sprint("tea/", d.root))
+	p.await("/the caption[^]*the afterthought/.test($('#thread-rows').innerText)")
+
+	t.Log("files fail and move with their text, and text for different rooms stays apart")
+	d.visit("tae")
+	p.attachFile("offer.txt", []byte("offer"))
+	p.say("the offer")
+	p.see(".failed", "offer.txt")
+	p.say("/dm nobody secret")
+	p.see(".failed", "secret")
+	d.visit("team")
+	p.click(".failed [data-do=recall]", "")
+	p.click(".failed [data-do=recall]", "")
+	p.see("#notice", "your draft first")
+	seeInput("the offer")
+	p.press("Enter", 0)
+	d.awaitStored("offer.txt", "team")
+
+	t.Log("a command does not leave its files behind")
+	d.startIn(0)
+	p.attachFile("contract.txt", []byte("secret"))
+	p.say("/dm @bob secret")
+	p.see("#notice", "cannot send files")
+	p.click("#attachments button", "")
+	d.tidy()
+
+	t.Log("a draft that arrives displaces the room's own")
+	p.typeText("older")
+	d.visit("team")
+	d.link.hold()
+	p.say("/join general")
+	p.typeText("newer")
+	d.link.repair()
+	d.awaitDestination("#general")
+	seeInput("newer")
+	p.press("Enter", 0)
+	seeInput("older")
+	d.tidy()
+
+	t.Log("an emptied edit asks")
+	p.seeStored("newer")
+	p.press("ArrowUp", 0)
+	d.presses(keyClear)
+	p.press("Enter", 0)
+	d.choose("Delete")
+	d.await("the deletion", func() bool { return d.placesOf("newer") == nil })
+
+	t.Log("a reply whose target is deleted is refused")
+	target := d.post("bob", "#general", "regrettable")
+	p.click("#rows .text", "regrettable")
+	p.click(".toolbar [data-do=reply]", "")
+	d.must(d.sessions["bob"].Delete(t.Context(), "general", target))
+	p.await("!$('#rows').innerText.includes('regrettable')")
+	p.say("secret")
+	p.see(".failed", "deleted")
+	d.tidy()
+
+	t.Log("unknown, malformed and pasted commands")
+	for _, line := range []string{"/w bob secret", "/dm/bob secret", "/ dm bob secret"} {
+		p.say(line)
+		seeInput(line)
+		d.tidy()
+	}
+	d.link.hold()
+	p.say("/notify bob")
+	p.say("secret")
+	d.link.repair()
+	d.awaitDestination(failed)
+	d.startIn(d.home)
+	p.paste("", "/tmp is full", 0)
+	p.press("Enter", 0)
+	p.say("please look")
+	d.choose("as text")
+	p.paste("", "// a comment", 0)
+	p.press("Enter", 0)
+	for _, text := range []string{"/tmp is full", "please look", "// a comment"} {
+		d.awaitStored(text, fmt.Sprint("general/", d.home))
+	}
+
+	t.Log("an archived room keeps its draft")
+	d.awaitInvitation("jury")
+	p.click("#rooms a", "jury")
+	p.typeText("my verdict")
+	d.must(d.sessions["bob"].SetFact(t.Context(), d.rooms["[jury]"], comms.Fact{Key: comms.FactArchived, Value: "yes"}))
+	p.see(".read-only", "archived")
+	seeInput("my verdict")
+	p.press("Escape", withShift)
+	d.startIn(0)
+	p.await("!$('#rooms').innerText.includes('jury')")
+	d.visit("%s", d.rooms["[jury]"])
+	p.see(".read-only", "archived")
+	seeInput("my verdict")
+
+	if got := d.placesOf("secret"); got != nil {
+		t.Errorf("a secret is stored in %q", got)
+	}
+}
