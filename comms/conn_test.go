@@ -230,6 +230,11 @@ func FuzzReader(f *testing.F) {
 		for _, want := range bytes.SplitAfter(stream, []byte("\n")) {
 			line, err := r.Next()
 			switch {
+			case len(stream) > 0 && isTLS(stream[0]):
+				if AsError(err).Code != CodeTLS {
+					t.Fatalf("the start of a TLS record: got %v", err)
+				}
+				return
 			case len(want) > 64:
 				if AsError(err).Code != CodeFrameTooLong {
 					t.Fatalf("%d bytes: got %v", len(want), err)

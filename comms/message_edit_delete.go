@@ -94,13 +94,13 @@ func (r Record) WithText(text string) Record {
 func (r Record) replaceText(text string) Record {
 	reactions, reacted, files := r.Fields.Reactions(), r.Fields.Reacted(), r.Fields.Files()
 	to, _, answers := r.Answer()
-	switch _, _, repeated := parseReply(text, to.Seq); {
+	switch repeated, _, _ := parseReply(text, to.Seq); {
 	case text == "":
 		r.Content, r.Fields = DeletedWords, Fields("").WithChange(ChangeDeleted)
 		return r
 	case !answers:
 		r.Content, r.Fields = text, ""
-	case repeated:
+	case repeated == to:
 		r.Content, r.Fields = text, to.Fields()
 	default:
 		r.Content, r.Fields = to.Content(text), to.Fields()
