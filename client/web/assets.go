@@ -72,7 +72,8 @@ func loadAssets(salt ...string) (assets, error) {
 	joinStyles(contents)
 	placeholders := strings.NewReplacer("{{build}}", a.build, "{{preloads}}", preloads.String(), "{{commands}}", commandKinds())
 	// Comments and indentation are a third of the scripts. The lines stay, so that stack traces match the source.
-	commentLine := regexp.MustCompile(`(?m)^\t*(//.*|/\*\*|/\*\*[^*\n]*\*/| \*( .*|/)?)$|^\t+`)
+	// No string in a script may therefore have two slashes between spaces.
+	commentLine := regexp.MustCompile(`(?m)^\t*(//.*|/\*\*|/\*\*[^*\n]*\*/| \*( .*|/)?)$|^\t+| // .*`)
 	for name, content := range contents {
 		url, isStatic := strings.CutPrefix(name, "static")
 		if !isStatic {
