@@ -8,7 +8,7 @@ import {isEmptyDraft, moveDraft, showDraft, takeDraft} from './drafts.js'
 import {choose, linkInURL, openThread, reveal} from './navigation.js'
 import {discard, entries, entryOf, failEntries, moveEntries, newEntry, notOpened, post, questions, showIn} from './outbox.js'
 import {changePlace, request, requestMessage} from './place.js'
-import {isPlaceholder, newID, placeholderFor, placeOf, state} from './state.js'
+import {isPlaceholder, newID, placeholderFor, placeOf, state, targetOf} from './state.js'
 import {requestThread} from './thread.js'
 
 /** Where the user was before the chosen room. */
@@ -111,7 +111,9 @@ function failHere(reason) {
 	const failed = {room: placeholderFor(newID()), label: state.label}
 	moveDraft(placeOf(), failed.room)
 	const hasLostRoom = state.room !== state.page.room
-	if (hasLostRoom) failEntries(failed, entry => entry.room === state.room && !entry.opens)
+	const {linked} = targetOf()
+	const isForPlace = (/** @type {Entry} */ entry) => hasLostRoom || (!!linked && entry.linked === linked)
+	failEntries(failed, entry => entry.room === state.room && !entry.opens && isForPlace(entry))
 	changePlace(hasLostRoom && previous.room === state.page.room ? previous : state.page, {followsServer: true})
 	fail(failed.label, reason, failed.room)
 }
