@@ -145,9 +145,13 @@ func (d *placeDesk) routes() []route {
 	notifies := func() {
 		p.eval(fmt.Sprintf("navigator.serviceWorker.dispatchEvent(new MessageEvent('message', {data: '#tea/%d'}))", d.teaReply))
 	}
+	neighbour := func(by int) string { // The order of the list varies between runs.
+		room := p.eval(fmt.Sprintf("const all = $$('#rooms a').map(a => a.dataset.room); all.at(all.indexOf('general') + %d)", by))
+		return strings.TrimPrefix(string(d.placeOf(room)), "#")
+	}
 	return []route{
-		{name: "Alt-ArrowUp", follow: presses("ArrowUp", withAlt), want: "@bob,ps42"},
-		{name: "Alt-ArrowDown", follow: presses("ArrowDown", withAlt), want: "tea"},
+		{name: "Alt-ArrowUp", follow: presses("ArrowUp", withAlt), want: neighbour(-1)},
+		{name: "Alt-ArrowDown", follow: presses("ArrowDown", withAlt), want: neighbour(1)},
 		{"Alt-Shift-ArrowUp", getsMention, presses("ArrowUp", withAlt|withShift), "team", ""},
 		{"Alt-Shift-ArrowDown", getsMention, presses("ArrowDown", withAlt|withShift), "team", ""},
 		{"Alt-a", getsMention, presses("a", withAlt), "team", wantUnsent},
