@@ -7,6 +7,7 @@ import (
 	"positivity-exchange/client"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
+	"positivity-exchange/resources/contain"
 )
 
 // This file implements posting and the outbox.
@@ -95,6 +96,14 @@ func (c *Controller) postParts(p client.Pending) bool {
 	}
 	c.postQueued(p.Room)
 	return true
+}
+
+// FailQueued follows a panic. An unacknowledged message may have caused it, and would crash each later session that
+// resends it, so the user must decide.
+func (c *Controller) FailQueued() {
+	for _, r := range c.st.Rooms {
+		*c.st = c.st.FailQueued(r.Name, contain.ErrPanic.Error())
+	}
 }
 
 // Retry resends the failed messages of the active room. If there are none, it moves State.NotSent into the input line.

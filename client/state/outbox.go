@@ -58,16 +58,20 @@ func (s State) FailUnposted(room, reason string) State {
 // under both names. They may already be stored.
 func (s State) FailInherited(reason string) State {
 	for _, r := range s.Rooms {
-		if comms.IsPrivate(r.Name) {
-			continue
+		if !comms.IsPrivate(r.Name) {
+			s = s.FailQueued(r.Name, reason)
 		}
-		s = s.updateWaiting(r.Name, func(l *Line) {
-			if l.Mark == Queued {
-				l.Mark, l.Reason, l.Unsure = Failed, reason, true
-			}
-		})
 	}
 	return s
+}
+
+// FailQueued marks the unacknowledged records of a room as failed. They may already be stored.
+func (s State) FailQueued(room, reason string) State {
+	return s.updateWaiting(room, func(l *Line) {
+		if l.Mark == Queued {
+			l.Mark, l.Reason, l.Unsure = Failed, reason, true
+		}
+	})
 }
 
 // Requeue queues a failed record again. It keeps its ID, so it cannot be stored twice.

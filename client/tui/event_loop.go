@@ -10,9 +10,8 @@ import (
 	"github.com/gdamore/tcell/v2"
 
 	"positivity-exchange/client"
-	"positivity-exchange/client/internal/lineedit"
-	"positivity-exchange/client/state"
 	"positivity-exchange/client/textio"
+	"positivity-exchange/client/tui/term"
 	"positivity-exchange/resources/contain"
 )
 
@@ -42,7 +41,11 @@ func (a *app) run(ctx context.Context) (err error) {
 		case <-ctx.Done():
 			return ctx.Err()
 		case e, ok := <-input:
-			if _, broken := e.(*tcell.EventError); !ok || broken && a.opts.Terminal != nil {
+			_, broken := e.(*tcell.EventError)
+			if broken && term.HasPanicked(a.screen) {
+				return contain.ErrPanic
+			}
+			if !ok || broken && a.opts.Terminal != nil {
 				return cmp.Or(ctx.Err(), errors.New("the terminal was disconnected")) // prefer ctx.Err, because cancellation also closes the input channel
 			}
 			typed = a.st.Draft().Own()
@@ -108,17 +111,6 @@ func (a *app) run(ctx context.Context) (err error) {
 		}
 	}
 	return nil
-}
-
-// keepDraftAfterPanic lists the input line as not sent, because in the input it could crash every later start. typed is
-// the line before the event that panicked, which may have consumed it.
-func (a *app) keepDraftAfterPanic(typed string) {
-	line := cmp.Or(a.st.Draft().Own(), typed)
-	if line == "" || a.st.Destination != nil { // Saving lists the text of a destination anyway.
-		return
-	}
-	a.st = a.st.Edit(func(in lineedit.Input) lineedit.Input { return in.Set("") })
-	a.st.NotSent = append(a.st.NotSent, state.NotSent{For: a.st.Label(a.st.Active), Line: line})
 }
 
 // afterDraw does the work that can wait until the frame is on the screen.

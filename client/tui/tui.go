@@ -123,6 +123,10 @@ func runClient(ctx context.Context, opts Options) (err error) {
 	}
 	defer a.awaitBackgroundColourReply()
 	defer func() {
+		hasPanicked := errors.Is(err, contain.ErrPanic) || errors.Is(context.Cause(ctx), contain.ErrPanic)
+		if hasPanicked {
+			lastLine = a.prepareExitAfterPanic()
+		}
 		waiting := a.chat.UnsentText()
 		unsaved := a.saveAndStop(cancel)
 		if unsaved == nil {

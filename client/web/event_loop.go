@@ -82,19 +82,10 @@ func (l *eventLoop) handleAction(r received) {
 		l.handleView(r.action)
 		return
 	default:
-		defer contain.Recover(func() { l.failAndEnd(r) })
 		contain.Inject("action", r.Text)
 		l.act(r.action)
 	}
 	l.scheduleFrame(false)
-}
-
-// failAndEnd follows a panic in an action. Without an outcome, the page would send a line again to each new session.
-func (l *eventLoop) failAndEnd(r received) {
-	var last frame
-	last.setOutcome(r.ID, "Not confirmed: "+contain.ErrPanic.Error())
-	l.handler.writeFrame(r.conn, &last) //nolint:errcheck // The next session fails the line then.
-	l.endAfterPanic()
 }
 
 // handleView applies a report. That of a user who only reads may be seconds old, so it is shared without further delay.

@@ -106,6 +106,9 @@ func closeAfter(conn *websocket.Conn, timeout time.Duration) *time.Timer {
 // endAfterPanic ends the session from any of its goroutines.
 func (s *session) endAfterPanic() {
 	s.handler.opts.Counters.Panics.Add(1)
+	if conn := s.conn.Swap(nil); conn != nil {
+		s.handler.writeFrame(conn, &frame{Crashed: true}) //nolint:errcheck // The next session reports it then.
+		conn.CloseNow()
+	}
 	s.stop()
-	s.disconnect()
 }

@@ -70,6 +70,7 @@ type frame struct {
 	Reload   bool   `json:"reload,omitempty"`   // the page is from another build
 	Refused  string `json:"refused,omitempty"`  // why the server has no session for the page
 	NoCookie bool   `json:"noCookie,omitempty"` // the browser has sent no cookie, so the user must sign in
+	Crashed  bool   `json:"crashed,omitempty"`  // the session has panicked, perhaps because of a line without an outcome
 
 	Page  *pageState        `json:"page,omitempty"`
 	Title string            `json:"title,omitempty"` // replaces Page if nothing else of it has changed

@@ -47,6 +47,7 @@
  * @property {boolean} [reload]
  * @property {string} [refused]
  * @property {boolean} [noCookie]
+ * @property {boolean} [crashed]
  * @property {PageState} [page]
  * @property {string} [title]
  * @property {Record<string, string>} [parts]

@@ -12,6 +12,7 @@ import (
 	"positivity-exchange/client/bot"
 	"positivity-exchange/comms"
 	"positivity-exchange/resources/contain"
+	"positivity-exchange/resources/testlevel"
 )
 
 // The texts "panic-in-…" in these tests reach the calls of contain.Inject.
@@ -83,7 +84,7 @@ func TestPanicEndsOnlyItsSession(t *testing.T) {
 	term, s := newTerminal(t), startOnePxUp(t)
 	key := s.ssh.newKey("eve", "ed25519")
 	overSSH := func(window, terminal, user, key string) *pane {
-		return term.open(window, 100, 40, "TERM="+terminal+" "+strings.Join(s.ssh.ssh(user, key), " ")+"; echo ENDED; cat")
+		return term.open(window, 100, 40, "TERM="+terminal+" "+strings.Join(s.ssh.ssh(user, key), " ")+"; cat")
 	}
 	created := awaitOutput(t, t.TempDir(), 0, "http", "hook", "--router", s.router, "--data", s.dir, "siren", "general")
 	hook := regexp.MustCompile(`http://\S+`).FindString(created)
@@ -107,14 +108,14 @@ func TestPanicEndsOnlyItsSession(t *testing.T) {
 		bystander.line("after " + boundary)
 		page.awaitRow("after " + boundary)
 	}
-	inTerminal := func(terminal, point string) func() {
+	inTerminal := func(terminal, point, farewell string) func() {
 		return func() {
 			w := overSSH(terminal+point, terminal, "eve", key)
 			w.seeText("the relay has started")
 			w.keys("C-u")
 			w.typeText("panic-in-" + point)
 			w.keys("Enter")
-			w.seeText("ENDED")
+			w.seeText(farewell)
 		}
 	}
 	command := func(words ...string) func() {
@@ -124,23 +125,21 @@ func TestPanicEndsOnlyItsSession(t *testing.T) {
 			}
 		}
 	}
-	inPage := func(user, point string, hasOutcome bool) func() {
+	inPage := func(user, point string) func() {
 		return func() {
 			p, _ := openSimulatedPage(t, s.url, user, "general", "")
 			p.awaitRow("the relay has started")
 			s.must(p.send(params{"do": "send", "id": "x1", "room": "general", "text": "panic-in-" + point}))
-			if hasOutcome {
-				p.awaitFrame(func(f webFrame) bool { return strings.Contains(f.Outcomes["x1"], contain.ErrPanic.Error()) })
-			}
+			p.awaitFrame(func(f webFrame) bool { return f.Crashed })
 		}
 	}
-	check("the keyboard", inTerminal("xterm", "keyboard"))
-	check("the SDK of the screen", inTerminal("xterm", "sdk-writer"))
-	check("the SDK of line mode", inTerminal("dumb", "sdk-loop"))
+	check("the keyboard", inTerminal("xterm", "keyboard", contain.ErrPanic.Error()))
+	check("the SDK of the screen", inTerminal("xterm", "sdk-writer", "your text for #general: panic-in-sdk-writer"))
+	check("the SDK of line mode", inTerminal("dumb", "sdk-loop", contain.ErrPanic.Error()))
 	check("an SSH request", command("panic-in-ssh-request"))
 	check("the SDK of a command", command("tail", "panic-in-sdk-reader"))
-	check("an action of a page", inPage("mal", "action", true))
-	check("the SDK of a page", inPage("max", "sdk-loop", false))
+	check("an action of a page", inPage("mal", "action"))
+	check("the SDK of a page", inPage("max", "sdk-loop"))
 	check("a request of a bot", func() { s.expectFailure(s.url+"/api/v4/posts?panic-in-http", token, "") })
 	check("the SDK of a bot", func() { s.expectFailure(s.url+"/api/v4/users/usernames", token, `["panic-in-sdk-loop"]`) })
 	check("a webhook", func() { s.expectFailure(hook, "", "panic-in-webhook") })
@@ -172,14 +171,27 @@ func TestCrashedClientKeepsItsDraft(t *testing.T) {
 	term, router := newTerminal(t), useSharedCluster(t, "crashes").router
 	open := func(window string) *pane {
 		w := term.open(window, 100, 50, pxBinary()+" client --user crasher --room crashes --router "+router+"; cat")
-		w.seeText("no messages yet")
+		w.seeText(" here")
 		return w
 	}
 	w := open("first")
 	w.typeText("panic-in-event!")
 	w.seeText("px: " + contain.ErrPanic.Error())
 	w.seeText("stack=")
-	open("second").seeText("not sent to #crashes: panic-in-event!")
+
+	w = open("second")
+	w.seeText("not sent to #crashes: panic-in-event!")
+	w.line("panic-in-sdk-loop")
+	w.seeText("px: " + contain.ErrPanic.Error())
+
+	w = open("third")
+	w.seeText("panic-in-sdk-loop")
+	w.line("a later message")
+	if got := storedTexts(t, router, "crashes", 1); !slices.Equal(got, []string{"a later message"}) {
+		t.Errorf("stored %q, want only the later message", got)
+	}
+	w.typeText("panic-in-keyboard")
+	w.seeText("px: " + contain.ErrPanic.Error())
 }
 
 func TestClusterOutlivesTheClientOfPxUp(t *testing.T) {
@@ -253,4 +265,15 @@ func TestSSHGatewayReportsPanics(t *testing.T) {
 	if err := r.run(t); err != nil {
 		t.Error(err)
 	}
+}
+
+func TestLongWebLineThatCrashedItsSessionIsNotResent(t *testing.T) {
+	testlevel.Long(t)
+	t.Parallel()
+	c := useSharedCluster(t, "page-crashes")
+	page := startChromium(t).signUp(startWeb(t, c.dir, c.router).addr("url")+"/#page-crashes", "page-crasher")
+	page.say("panic-in-sdk-writer")
+	page.see(".unsent.failed", "a bug in px")
+	page.say("a later message")
+	page.seeStored("a later message")
 }

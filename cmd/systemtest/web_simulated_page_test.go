@@ -22,6 +22,7 @@ type simulatedPage struct {
 // webFrame has the fields of a frame that these tests read.
 type webFrame struct {
 	Refused string
+	Crashed bool
 	Page    *struct {
 		User, Room, Error string
 		Busy              bool
@@ -30,8 +31,6 @@ type webFrame struct {
 	Gone   []string
 	Parts  map[string]string
 	Scroll *struct{ Number int }
-
-	Outcomes map[string]string
 }
 
 var buildAttribute = regexp.MustCompile(`data-build="(\w+)"`)

@@ -71,14 +71,14 @@ func Detach(ctx context.Context) (context.Context, context.CancelFunc) {
 	return detached, cancel
 }
 
-// Run runs a session. A panic in any of its goroutines cancels its context, and makes Run return ErrPanic.
+// Run runs a session. A panic in any of its goroutines makes ErrPanic the cause of its context, and the result.
 func Run(ctx context.Context, session func(context.Context) error) (err error) {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
 	var hasPanicked atomic.Bool
 	ctx = WithSession(ctx, func() {
 		hasPanicked.Store(true)
-		cancel()
+		cancel(ErrPanic)
 	})
 	defer func() {
 		if hasPanicked.Load() && !errors.Is(err, ErrPanic) {

@@ -26,6 +26,7 @@ type Keyboard struct {
 	// ESC as the Esc key. The program sets it while Esc would do something that cannot be undone.
 	escapeDelay atomic.Int64
 
+	hasPanicked  atomic.Bool
 	isClosed     atomic.Bool // see CloseScreen
 	isDelivering atomic.Bool // tcell has read input, and has not asked for more yet
 
@@ -40,7 +41,10 @@ func (k *Keyboard) SetEscapeDelay(d time.Duration) { k.escapeDelay.Store(int64(d
 
 // Read returns normalized input to tcell.
 func (k *Keyboard) Read(b []byte) (n int, err error) {
-	defer contain.AsError(&err) // The goroutine belongs to tcell.
+	defer contain.Recover(func() { // The goroutine belongs to tcell.
+		k.hasPanicked.Store(true)
+		err = contain.ErrPanic
+	})
 	k.isDelivering.Store(false)
 	if k.ready.Len() == 0 {
 		wasInPaste := k.inPaste

@@ -56,6 +56,13 @@ func InitScreen(s tcell.Screen) error {
 	return err
 }
 
+// HasPanicked reports whether the screen gets no more input because its Keyboard has panicked.
+func HasPanicked(s tcell.Screen) bool {
+	tty, _ := s.Tty()
+	keys, ok := tty.(*Keyboard)
+	return ok && keys.hasPanicked.Load()
+}
+
 // CloseScreen releases the terminal. Screen.Fini alone waits forever if unread input has filled tcell's queues, as when
 // a client ends during a paste.
 func CloseScreen(s tcell.Screen) {

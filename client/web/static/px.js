@@ -11,7 +11,7 @@ import {$, dialog, find, parse, updateChildren} from './dom.js'
 import {applyDescription} from './intent.js'
 import {choose, linkInURL} from './navigation.js'
 import {notify, notLoaded, showIcon, showNotice} from './notices.js'
-import {ask, discard, entryOf, resend, run, settle, showOutbox, takeRunning} from './outbox.js'
+import {ask, discard, entries, entryOf, resend, run, settle, showOutbox, takeRunning} from './outbox.js'
 import {setListed} from './panel_keys.js'
 import {applyPanel, closePanel, openPanel, restorePanel, showPanel} from './panels.js'
 import {changePlace, showRoom} from './place.js'
@@ -66,6 +66,7 @@ function handleFrame(frame) {
 /** @param {Frame} frame */
 function applyFrame(frame) {
 	if (frame.reload) return location.reload()
+	if (frame.crashed) return failUnconfirmed()
 	if (frame.noCookie) return handleNoCookie()
 	state.refusal = frame.refused ?? ''
 	if (state.refusal) return
@@ -165,6 +166,13 @@ function handleNoCookie() {
 	state.online = false
 	clearChat()
 	signIn.handleNoCookie()
+}
+
+/** failUnconfirmed keeps the page from resending a line that may crash each new session. */
+function failUnconfirmed() {
+	const sent = entries().filter(entry => !entry.isNew && !entry.failure)
+	for (const {id} of sent) applyOutcome(id, 'Not confirmed, because of a bug in px.')
+	showOutbox()
 }
 
 /** resume continues on a new connection what the user has begun. */
