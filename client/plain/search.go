@@ -253,6 +253,7 @@ func (p *lineClient) PrintThread(seq uint64) {
 				p.Say("some messages of the thread are missing: %s", chat.ErrorText(err))
 			case len(messages) == 0:
 				p.Say("there is no message #%d", seq)
+				p.reject("/thread")
 			default:
 				p.Say("end of the thread; /thread #%d TEXT replies in it", messages[len(messages)-1].Seq)
 			}

@@ -137,6 +137,7 @@ func TestLineModeFailsAfterARejectedCommand(t *testing.T) {
 		for i, lines := range []string{
 			"/w bob hi", "/md bob", "/dm@bob hi", "/DM bob", "/ dm bob", "/join#tea", "/join", "/query #tea", "/dm @bob,,",
 			"/goto tea", "/thread tea", "/connect elsewhere", "/2", " /w bob\n/1", " /w bob\n/3", "/dm priya\n/w bob\n/1",
+			"/thread #999",
 		} {
 			text := fmt.Sprintf("secret %d.", i)
 			enters := func(d *desk) {
