@@ -129,6 +129,23 @@ func (line walkedLine) walk(t *testing.T, link, from string) {
 	}
 }
 
+func TestEditsAndUploadsInProgressAreSavedAsNotSent(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		_, a, _ := newAccountFrontEnd(t)
+		a.typed("/join go\none\n")
+		a.runFor(time.Second)
+		a.SetView(View{Room: "go", Messages: []uint64{1}})
+		a.typed("/edit #1 two\n/upload missing.txt -- notes\n")
+		if got, want := fmt.Sprint(a.st.Save().NotSent), "[{#go /edit #1 two} {#go /upload missing.txt -- notes}]"; got != want {
+			t.Errorf("before the responses, got %s, want %s", got, want)
+		}
+		a.runFor(time.Second)
+		if got, want := fmt.Sprint(a.st.Save().NotSent), "[{#go /upload missing.txt -- notes}]"; got != want {
+			t.Errorf("after the responses, got %s, want %s", got, want)
+		}
+	})
+}
+
 // runFor runs the event loop. It requires a synctest bubble.
 func (a *frontEnd) runFor(d time.Duration) {
 	for end := time.After(d); ; {

@@ -129,6 +129,25 @@ func (c *Controller) failIfRoomChanged(before state.State, room string) {
 	c.fail(d, reason)
 }
 
+// keepUntilConfirmed lists a command as not sent if the client exits before end is called, or if end reports it as lost.
+func (c *core) keepUntilConfirmed(room, line string) (end func(isLost bool)) {
+	if line == "" || c.opts.Browser { // The page keeps its own text.
+		return func(bool) {}
+	}
+	kept := &state.NotSent{For: c.st.Label(room), Line: line}
+	c.st.Unconfirmed = append(slices.Clone(c.st.Unconfirmed), kept)
+	return func(isLost bool) {
+		i := slices.Index(c.st.Unconfirmed, kept)
+		if i < 0 { // It was saved with the profile that the user has left.
+			return
+		}
+		c.st.Unconfirmed = slices.Delete(slices.Clone(c.st.Unconfirmed), i, i+1)
+		if isLost {
+			*c.st = c.st.WithNotSent(kept.For, kept.Line)
+		}
+	}
+}
+
 // asTyped returns the input line that posts a text.
 func asTyped(text string) string {
 	if strings.HasPrefix(text, "/") && !strings.HasPrefix(text, "/me ") {

@@ -35,18 +35,20 @@ func (c *commands) Upload(path string, replyTo comms.Answer) bool {
 	case c.rejectIfLeft(room):
 		return false
 	}
+	line := "/upload " + path
+	if replyTo.Seq != 0 {
+		line = fmt.Sprintf("/upload #%d %s", replyTo.Seq, path)
+	}
+	end := c.keepUntilConfirmed(room, line)
 	c.effects.Start(func(ctx context.Context) func() {
 		records, err := filetransfer.UploadPaths(ctx, session, room, path, c.showProgress())
 		return func() {
+			end(err != nil || c.session != session)
 			if c.session != session { // The user has logged in again, possibly under another name.
 				return
 			}
 			if c.st.Notice = ""; err != nil {
 				c.printIn(room, "not uploaded: "+err.Error())
-				if replyTo.Seq != 0 {
-					path = fmt.Sprintf("#%d %s", replyTo.Seq, path)
-				}
-				*c.st = c.st.WithNotSent(c.st.Label(room), "/upload "+path)
 				return
 			}
 			for _, p := range records {

@@ -72,6 +72,7 @@ func (c *commands) SetFact(room string, fact comms.Fact, requiredSanction string
 	setFact, timeout := ChangeFor(*c.st, room, fact)
 	user, isRole := roles.UserOf(fact.Key)
 	seen := isRole && c.st.HasSeen(room, user) // whether the user was seen in the room; checked now, before a ban removes the user
+	end := c.keepUntilConfirmed(room, editLine(fact))
 	c.effects.RequestWithTimeout(timeout, func(ctx context.Context) func() {
 		err := setFact(ctx, s, room, requiredSanction, append([]comms.Fact{fact}, then...))
 		if requiresOwner && c.grantOperatorIfDenied(ctx, s, err) {
@@ -83,10 +84,10 @@ func (c *commands) SetFact(room string, fact comms.Fact, requiredSanction string
 		}
 		return func() {
 			report(room, 0, err)
+			end(err != nil && !c.restoreRejectedEdit(room, fact))
 			switch {
 			case err != nil:
 				c.showError(err)
-				c.restoreRejectedEdit(room, fact)
 			case notice != "":
 				c.Say("%s", notice)
 			case isRole && fact.Value == comms.RoleBanned && room != c.st.Active:
@@ -157,10 +158,19 @@ func (c *commands) Query(opts command.QueryOptions, request command.Request) {
 
 // restoreRejectedEdit puts a rejected /edit command back into the empty input line if the text is too long for the
 // input history, where the user could otherwise recall it.
-func (c *commands) restoreRejectedEdit(room string, fact comms.Fact) {
-	seqs, _ := fact.Messages()
-	if r := c.st.Room(room); len(fact.Value) > comms.MaxContent && r != nil && r.Draft.Empty() {
-		edit := fmt.Sprintf("/edit #%d %s", seqs[0], fact.Value)
-		*c.st = c.st.Update(room, func(r *state.Room) { r.Draft = r.Draft.Command(edit) })
+func (c *commands) restoreRejectedEdit(room string, fact comms.Fact) (isRestored bool) {
+	if r := c.st.Room(room); len(fact.Value) <= comms.MaxContent || r == nil || !r.Draft.Empty() {
+		return false
 	}
+	*c.st = c.st.Update(room, func(r *state.Room) { r.Draft = r.Draft.Command(editLine(fact)) })
+	return true
+}
+
+// editLine returns the command for a fact that edits a message, and otherwise "".
+func editLine(fact comms.Fact) string {
+	seqs, _ := fact.Messages()
+	if len(seqs) == 0 || fact.Value == "" {
+		return ""
+	}
+	return fmt.Sprintf("/edit #%d %s", seqs[0], fact.Value)
 }

@@ -152,8 +152,11 @@ func (s State) Abandon(d *Destination) State {
 	return s
 }
 
-// notSentAtExit returns NotSent as it would be if no destination opened any more.
+// notSentAtExit returns NotSent as it would be if no destination opened and no request ended any more.
 func (s State) notSentAtExit() []NotSent {
+	for _, one := range s.Unconfirmed {
+		s = s.WithNotSent(one.For, one.Line)
+	}
 	for _, d := range s.Destinations {
 		closed := *d
 		closed.Lines = append(slices.Clone(d.Lines), Intent{Typed: d.Draft.Own()})

@@ -19,6 +19,7 @@ type Typed struct {
 	Destination  *Destination   // nil while input goes to the active room
 	Destinations []*Destination // Destination, and those that the user has left while they were opening
 	NotSent      []NotSent
+	Unconfirmed  []*NotSent // the edits and uploads in progress, which have no record in the outbox
 }
 
 // SentLine is an entry in the input history.
