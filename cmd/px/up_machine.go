@@ -116,6 +116,7 @@ func runMachine(c *cli.Context, opts agent.Options) error {
 	if err != nil {
 		return err
 	}
+	opts.SSH = c.String("ssh")
 	opts.Setup = func() (machine.Setup, error) { return sharedSetup(environmentConfig(c.App)) }
 	opts.OnWaiting = service.NotifySystemd // The wait for other machines may exceed any start timeout.
 	opts.OnChecking, opts.Restart, opts.Abort = service.ExtendStartTimeout, service.Restart, service.Abort

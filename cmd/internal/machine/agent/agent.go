@@ -24,7 +24,8 @@ type Options struct {
 	Token    *machine.Token // nil: found a new cluster
 	NoStore  bool
 	Replaces string
-	Shards   int // 0 means 1
+	Shards   int    // 0 means 1
+	SSH      string // the address on which the caller listens once the machine is ready; may be empty
 
 	NewCluster bool // keep running although machines of another cluster call this address; see old_peers.go
 

@@ -36,7 +36,11 @@ func (a *Agent) setUp(ctx context.Context) (machine.State, error) {
 	case err != nil:
 		return machine.State{}, err
 	case saved != nil:
-		return a.resume(ctx, *saved)
+		state, err := a.resume(ctx, *saved)
+		if err == nil && !state.SQLite { // The first machine starts its nodes at once, and may never need a store.
+			err = a.checkPorts(state)
+		}
+		return state, err
 	case a.opts.Token != nil:
 		return a.enroll(ctx)
 	}
@@ -167,7 +171,7 @@ func (a *Agent) enroll(ctx context.Context) (state machine.State, err error) {
 	}
 	state = machine.State{Name: self.Name, Cluster: reply.Cluster, Joining: true, Replaces: a.opts.Replaces, Roster: reply.Roster.With(self), Settings: reply.Settings}
 	state.JoinedWith = a.opts.Token.Expires.Unix()
-	if err := a.cfg.CheckMachineTLS(state); err != nil {
+	if err := cmp.Or(a.cfg.CheckMachineTLS(state), a.checkPorts(state)); err != nil {
 		return state, err
 	}
 	if reply.Settings == nil {

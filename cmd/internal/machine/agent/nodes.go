@@ -73,6 +73,13 @@ func (a *Agent) runNodes(ctx context.Context) error {
 		return err
 	}
 	defer log.Close()
+	needed := a.nodePorts(a.file.State())
+	if a.nodes.Load() == nil { // Otherwise the caller already listens.
+		needed.tcp = append(needed.tcp, a.opts.SSH)
+	}
+	if err := a.awaitPorts(ctx, needed); err != nil {
+		return err
+	}
 	for {
 		// A node gives up if storage does not respond while it registers. Exiting would also stop this machine's store,
 		// which the others may need for a majority.

@@ -30,6 +30,9 @@ func (a *Agent) runStore(ctx context.Context) error {
 	if err := a.awaitState(ctx, shouldRunStore); err != nil {
 		return err
 	}
+	if err := a.awaitPorts(ctx, storePorts(a.Self())); err != nil {
+		return err
+	}
 	revoked := revocation{secret: a.keys.Secret()}
 	s, err := store.Start(store.Options{
 		Dir: a.cfg.Data, Self: a.Self(), ClusterID: a.roster().ID, Roster: a.roster, Keys: a.keys,
