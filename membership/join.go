@@ -22,7 +22,7 @@ import (
 // delay the others.
 const maxParallelJoins = 8
 
-// resolveInterval is how long a seed's resolved addresses are cached.
+// resolveInterval is how long a seed's resolved addresses are cached while any seed is reachable.
 const resolveInterval = time.Minute
 
 // seed is a configured address through which to join the cluster.
@@ -117,10 +117,23 @@ func isLoopback(addr string) bool {
 	return err == nil && net.ParseIP(host).IsLoopback()
 }
 
+// reachesSeed reports whether another live node has the address of a seed.
+func (c *Cluster) reachesSeed() bool {
+	own := c.Self().Gossip
+	return slices.ContainsFunc(c.nodes.liveNodes(), func(n node) bool {
+		return n.addr != own && slices.ContainsFunc(c.seeds, func(s *seed) bool { return slices.Contains(s.addrs, n.addr) })
+	})
+}
+
 // rejoin tries to join the seeds, the nodes in discovery files, and the nodes that have died or left. It skips current
 // members. It returns how many addresses it tried and how many responded, even if with a rejection.
 func (c *Cluster) rejoin(ctx context.Context) (tried, answered int) {
 	own, _, _ := net.SplitHostPort(c.Self().Gossip) // after an error the host is empty, and resolveSeeds uses the default IP family
+	if !c.reachesSeed() {                           // The seeds may have returned with other addresses.
+		for _, s := range c.seeds {
+			s.resolvedAt = time.Time{}
+		}
+	}
 	c.resolveSeeds(ctx, net.ParseIP(own))
 	try := map[string]bool{}
 	for _, s := range c.seeds {

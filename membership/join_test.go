@@ -98,3 +98,17 @@ func rejoinUntil(t *testing.T, c *Cluster, wantTried, wantAnswered int) {
 		}
 	}
 }
+
+func TestSeedsAreResolvedAgainWhileNoneIsReached(t *testing.T) {
+	moved := start(t, Options{Name: "s1", LogID: "log"}).Self().Gossip
+	c, err := New(Options{Name: "s2", Role: RoleShard, Client: "127.0.0.1:1", Bind: "127.0.0.1:0", LogID: "log", Join: []string{moved}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.list.Shutdown() //nolint:errcheck // Run was never called
+	c.seeds[0].addrs, c.seeds[0].resolvedAt = []string{c.Self().Gossip}, time.Now()
+	c.rejoin(t.Context())
+	if got := c.seeds[0].addrs; !slices.Equal(got, []string{moved}) {
+		t.Errorf("the seed has the addresses %v, want %s", got, moved)
+	}
+}
