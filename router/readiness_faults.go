@@ -83,6 +83,9 @@ func (r *Router) notReadyReason() string {
 	if !r.opts.Names.Loaded() {
 		return "nobody can use a name, since it is not known to whom names belong"
 	}
+	if r.opts.Replicas != nil && !r.opts.Replicas.HasCaughtUp() { // A rolling restart must not stop the next machine yet.
+		return "the replicas of this machine are catching up"
+	}
 	if r.directory.IsComplete() {
 		return ""
 	}

@@ -72,6 +72,14 @@ type Options struct {
 
 	// BehindProxy accepts key logins even though a reverse proxy terminates the clients' TLS.
 	BehindProxy bool
+
+	Replicas Replicas // nil unless the router's process is one of several machines
+}
+
+// Replicas describes the storage of a cluster of several machines.
+type Replicas interface {
+	// HasCaughtUp reports whether this machine's replicas have been current at any time since it started.
+	HasCaughtUp() bool
 }
 
 // Router logs clients in, locates rooms for them, and relays rooms for clients that do not connect to shards.

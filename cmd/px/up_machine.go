@@ -116,6 +116,11 @@ func runMachine(c *cli.Context, opts agent.Options) error {
 	if err != nil {
 		return err
 	}
+	if web != nil && web.monitoring != nil { // The gateway starts only when the machine is ready.
+		probes := app.ServeProbes(web.monitoring)
+		defer probes.Close()
+		web.monitoring = probes.Lend()
+	}
 	opts.SSH = c.String("ssh")
 	opts.Setup = func() (machine.Setup, error) { return sharedSetup(environmentConfig(c.App)) }
 	opts.OnWaiting = service.NotifySystemd // The wait for other machines may exceed any start timeout.

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 
 	"github.com/urfave/cli/v2"
 
@@ -64,7 +65,7 @@ func parseWebURL(c *cli.Context, flag string) (*url.URL, error) {
 // webOptions returns the options that px web and px up share, and loads the certificate. urlFlag names the flag with
 // the public URL.
 func webOptions(c *cli.Context, urlFlag string, logger *slog.Logger) (opts webd.Options, err error) {
-	opts = webd.Options{MaxSessions: defaultWebSessions, CheckMachine: machineCheck(c), Logger: logger}
+	opts = webd.Options{MaxSessions: defaultWebSessions, CheckMachine: machineCheck(c), HasCaughtUp: catchUpCheck(c), Logger: logger}
 	if opts.URL, err = parseWebURL(c, urlFlag); err != nil {
 		return opts, err
 	}
@@ -111,6 +112,23 @@ func machineCheck(c *cli.Context) webd.MachineCheck {
 			return false, nil
 		}
 		return true, machines.CheckMajority(ctx)
+	}
+}
+
+// catchUpCheck returns webd.Options.HasCaughtUp. While the gateway's machine does not respond, its last answer stays
+// valid, because the gateway then uses the other machines.
+func catchUpCheck(c *cli.Context) func(context.Context) bool {
+	var last atomic.Bool
+	return func(ctx context.Context) bool {
+		machines, _ := openMachines(c) // px up reports damaged files.
+		if machines == nil {
+			return true
+		}
+		defer machines.Close()
+		if caughtUp, err := machines.HasCaughtUp(ctx); err == nil {
+			last.Store(caughtUp)
+		}
+		return last.Load() || machines.HoldsOnlyCopy()
 	}
 }
 

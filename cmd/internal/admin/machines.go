@@ -119,6 +119,15 @@ func (m *Machines) CheckMajority(ctx context.Context) error {
 	return nil
 }
 
+// HasCaughtUp reports whether this machine's replicas have been current since it started.
+func (m *Machines) HasCaughtUp(ctx context.Context) (bool, error) {
+	caughtUp, err := machine.HasCaughtUp.CallAny(ctx, m.client, []machine.Addr{m.state.Self().Addr}, gatewayTimeout, struct{}{})
+	if errors.Is(err, machine.ErrOlderRelease) {
+		return true, nil
+	}
+	return caughtUp, err
+}
+
 // callEach sends a request to all members at once, and returns the replies that arrive within gatewayTimeout.
 func callEach[Request, Reply any](
 	ctx context.Context, client *machine.Client, endpoint machine.Endpoint[Request, Reply],

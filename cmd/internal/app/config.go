@@ -19,6 +19,7 @@ import (
 	"positivity-exchange/comms/server/ratelimit"
 	"positivity-exchange/membership"
 	"positivity-exchange/resources"
+	"positivity-exchange/router"
 	"positivity-exchange/shard/push"
 	"positivity-exchange/shard/room"
 	"positivity-exchange/shard/roomlog/jetstreamlog"
@@ -90,6 +91,8 @@ type Config struct {
 	// the machine's NATS server.
 	Machine    *machine.Member
 	LocalStore jetstreamlog.LocalServer
+	Replicas   router.Replicas // may be nil
+	Probes     *ProbePort      // already listens on HTTP; may be nil
 
 	// GivenFlags lists those of SharedFlags that the operator has set. A machine does not inherit them.
 	GivenFlags  []string

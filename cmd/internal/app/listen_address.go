@@ -10,8 +10,13 @@ import (
 	"positivity-exchange/membership"
 )
 
-// listenHTTP listens on addr for health and status requests.
-func (c Config) listenHTTP(addr string) (net.Listener, error) { return c.listenOn("--http", addr) }
+// ListenHTTP listens on c.HTTP for health and status requests.
+func (c Config) ListenHTTP() (net.Listener, error) {
+	if c.Probes != nil {
+		return c.Probes.Lend(), nil
+	}
+	return c.listenOn("--http", c.HTTP)
+}
 
 // listenOn listens on addr. flag is the name of its flag, for the error message.
 func (c Config) listenOn(flag, addr string) (net.Listener, error) {

@@ -34,7 +34,7 @@ func NewRouter(cfg Config, log roomlog.Log) (*Router, error) {
 	}
 	var web net.Listener
 	if cfg.HTTP != "" { // An empty address would bind a random port on every interface.
-		if web, err = cfg.listenHTTP(cfg.HTTP); err != nil {
+		if web, err = cfg.ListenHTTP(); err != nil {
 			ln.Close()
 			return nil, err
 		}
@@ -64,6 +64,7 @@ func NewRouter(cfg Config, log roomlog.Log) (*Router, error) {
 		HTTP: web, WebhookListener: hooks, WebhookURL: cfg.WebhookURL, WebURL: cfg.WebURL, Gossip: m.cluster,
 		Gone: m.liveness.Gone, Peers: m.peers, Dial: m.tlsState.dial, Keys: m.keys, Names: m.accounts.Directory, ReadNames: m.accounts.read, ReadAudit: m.accounts.readAudit, ReadUserData: m.accounts.readUserData, Limiter: cfg.connLimits, Rooms: rooms, OmitsRoom: m.omitsRoom, Logger: m.logger, Public: cfg.Public, BehindProxy: cfg.BehindProxy,
 		NoAnonymousRead: cfg.NoAnonymousRead, Files: cfg.fileOptions(log, m.accounts), Health: m.health, Missing: m.liveness.SilentShards,
+		Replicas: cfg.Replicas,
 	})
 	return r, nil
 }

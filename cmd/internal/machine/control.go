@@ -24,6 +24,8 @@ const (
 	GetCounts Endpoint[string, Counts] = "/v1/counts"
 	// Identify returns the name of the machine.
 	Identify Endpoint[struct{}, string] = "/v1/identify"
+	// HasCaughtUp reports whether the machine's replicas have been current since it started. Releases up to 0.7.0 lack it.
+	HasCaughtUp Endpoint[struct{}, bool] = "/v1/caught-up"
 	// List describes all machines.
 	List Endpoint[ListRequest, Overview] = "/v1/list"
 	// Remove removes a machine, or begins to move its replicas away. It is idempotent.

@@ -64,6 +64,9 @@ func (s *Server) checkReady(ctx context.Context, cluster gateway.Cluster) error 
 	if _, err := s.opts.CheckMachine(ctx); err != nil {
 		return err
 	}
+	if s.opts.HasCaughtUp != nil && !s.opts.HasCaughtUp(ctx) {
+		return errors.New("the replicas of this machine have not caught up")
+	}
 	return checkRouter(ctx, cluster)
 }
 

@@ -49,6 +49,9 @@ type Options struct {
 	Provider       *openid.Provider // nil: no single sign-on; requires URL
 	CheckMachine   MachineCheck     // nil: the port never closes
 	Logger         *slog.Logger
+
+	// HasCaughtUp reports whether the replicas of the gateway's machine have caught up since it started. It may be nil.
+	HasCaughtUp func(context.Context) bool
 }
 
 // IsSecure reports whether browsers connect with TLS, either to the gateway or to a proxy.

@@ -61,6 +61,7 @@ type Agent struct {
 	settings atomic.Pointer[machine.Settings] // as reported to other machines
 
 	replicas replicaState
+	caughtUp atomic.Bool // see HasCaughtUp
 	disk     atomic.Pointer[machine.DiskHealth]
 	canVote  atomic.Bool // the last result of Store.CanVote, which waits for the disk
 
@@ -84,6 +85,9 @@ func New(ctx context.Context, cfg app.Config, opts Options) (*Agent, error) {
 	}
 	state, err := a.setUp(ctx)
 	if err == nil {
+		err = a.openProbePort(state.Self())
+	}
+	if err == nil {
 		a.keys, err = cfg.MachineKeys(state.Name)
 	}
 	if err == nil {
@@ -97,13 +101,15 @@ func New(ctx context.Context, cfg app.Config, opts Options) (*Agent, error) {
 		if a.control != nil {
 			a.control.Close()
 		}
+		a.cfg.Probes.Close()
 		return nil, err
 	}
 	if err := a.file.State().Save(cfg.Data); err != nil { // Earlier releases wrote no checksum.
 		a.logger.Warn("cannot rewrite this machine's state file with a checksum", "err", err)
 	}
 	a.client = machine.NewClient(a.keys)
-	a.cfg.Cluster = state.Cluster
+	a.cfg.Cluster, a.cfg.Replicas = state.Cluster, a
+	a.caughtUp.Store(state.SQLite || state.Self().NoStore)
 	a.warnOfLoopback()
 	return a, nil
 }
@@ -116,10 +122,15 @@ func (a *Agent) roster() machine.Roster { return a.file.State().Roster }
 // Ready returns a channel that is closed once the machine serves clients, and its replicas have caught up.
 func (a *Agent) Ready() <-chan struct{} { return a.ready }
 
+// HasCaughtUp reports whether the machine's replicas have been current at any time since it started. Unlike Ready, it
+// has no time limit.
+func (a *Agent) HasCaughtUp() bool { return a.caughtUp.Load() }
+
 // Run runs the machine until ctx ends or the machine fails. It then stops the nodes, the store and the control port, in
 // that order.
 func (a *Agent) Run(ctx context.Context) error {
 	defer a.client.Close()
+	defer a.cfg.Probes.Close()
 	serving, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
 	a.abort = fail

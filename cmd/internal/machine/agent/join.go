@@ -171,7 +171,7 @@ func (a *Agent) enroll(ctx context.Context) (state machine.State, err error) {
 	}
 	state = machine.State{Name: self.Name, Cluster: reply.Cluster, Joining: true, Replaces: a.opts.Replaces, Roster: reply.Roster.With(self), Settings: reply.Settings}
 	state.JoinedWith = a.opts.Token.Expires.Unix()
-	if err := cmp.Or(a.cfg.CheckMachineTLS(state), a.checkPorts(state)); err != nil {
+	if err := cmp.Or(a.cfg.CheckMachineTLS(state), a.openProbePort(self), a.checkPorts(state)); err != nil {
 		return state, err
 	}
 	if reply.Settings == nil {

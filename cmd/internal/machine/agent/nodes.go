@@ -11,14 +11,13 @@ import (
 
 	"positivity-exchange/cmd/internal/app"
 	"positivity-exchange/cmd/internal/machine"
-	"positivity-exchange/cmd/internal/machine/store"
 	"positivity-exchange/comms"
 	"positivity-exchange/resources/ctxtime"
 	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/jetstreamlog"
 )
 
-// catchUpTimeout limits how long readiness waits for this machine's replicas. A replacement may have to copy for much
+// catchUpTimeout limits how long Ready waits for this machine's replicas. A replacement may have to copy for much
 // longer, and serves clients meanwhile.
 const catchUpTimeout = 30 * time.Second
 
@@ -227,12 +226,17 @@ func (a *Agent) awaitReady(ctx context.Context, n *nodes) {
 			return
 		}
 	}
-	if state := a.file.State(); !state.SQLite && !state.Self().NoStore {
-		limited, cancel := context.WithTimeout(ctx, catchUpTimeout)
-		defer cancel()
-		if a.awaitStore(limited, (*store.Store).IsCurrent) != nil && ctx.Err() == nil {
+	if !a.HasCaughtUp() {
+		defer time.AfterFunc(catchUpTimeout, func() {
 			a.logger.Info("this machine's replicas are still catching up; px machine list shows their progress")
+			a.markReady()
+		}).Stop()
+		for !a.store.Load().HasCaughtUp(ctx) {
+			if ctxtime.Sleep(ctx, refreshInterval) != nil {
+				return
+			}
 		}
+		a.caughtUp.Store(true)
 	}
 	if ctx.Err() == nil {
 		a.markReady()

@@ -10,6 +10,7 @@ import (
 	"syscall"
 	"time"
 
+	"positivity-exchange/cmd/internal/app"
 	"positivity-exchange/cmd/internal/machine"
 	"positivity-exchange/membership"
 	"positivity-exchange/resources/ctxtime"
@@ -37,7 +38,19 @@ func (a *Agent) nodePorts(state machine.State) ports {
 		return ports{tcp: []string{shard.Listen, shard.Gossip}, udp: []string{shard.Gossip}}
 	}
 	gossip := []string{router.Gossip, shard.Gossip}
-	return ports{tcp: append([]string{router.Listen, shard.Listen, router.WebhookListen, router.HTTP}, gossip...), udp: gossip}
+	return ports{tcp: append([]string{router.Listen, shard.Listen, router.WebhookListen}, gossip...), udp: gossip}
+}
+
+// openProbePort opens the router's port for health checks, which stays open until the machine ends.
+func (a *Agent) openProbePort(self machine.Member) error {
+	if self.NoStore || a.cfg.HTTP == "" || a.cfg.Probes != nil {
+		return nil
+	}
+	ln, err := a.cfg.ListenHTTP()
+	if err == nil {
+		a.cfg.Probes = app.ServeProbes(ln)
+	}
+	return err
 }
 
 // checkPorts returns an error unless the machine can listen on all its ports at the same time.

@@ -28,7 +28,7 @@ func (s *Store) Streams(ctx context.Context) (streams []Stream, err error) {
 		return nil, fmt.Errorf("cannot ask the embedded NATS servers where their replicas are: %w", err)
 	}
 	for _, info := range list.Streams {
-		streams = append(streams, newStream(info.Config.Name, info.Cluster))
+		streams = append(streams, newStream(info.Config.Name, info.Config.Replicas, info.Cluster))
 	}
 	for _, name := range list.Missing {
 		streams = append(streams, Stream{Name: name})
@@ -39,23 +39,25 @@ func (s *Store) Streams(ctx context.Context) (streams []Stream, err error) {
 // LocalStreams returns the streams of which this store has a replica. Only Name and Leader are reliable for streams that
 // another store leads.
 func (s *Store) LocalStreams() (streams []Stream) {
-	account, err := s.server.JszAccount(&server.JSzOptions{Account: roomsAccount, Streams: true})
+	account, err := s.server.JszAccount(&server.JSzOptions{Account: roomsAccount, Streams: true, Config: true})
 	if err != nil { // JetStream has stopped, so there are no replicas.
 		return nil
 	}
 	for _, detail := range account.Streams {
-		streams = append(streams, newStream(detail.Name, detail.Cluster))
+		streams = append(streams, newStream(detail.Name, detail.Config.Replicas, detail.Cluster))
 	}
 	return streams
 }
 
-func newStream(name string, info *server.ClusterInfo) Stream {
-	stream := Stream{Name: name, Lags: map[string]uint64{}}
+func newStream(name string, replicas int, info *server.ClusterInfo) Stream {
+	stream := Stream{Name: name, Replicas: replicas, Lags: map[string]uint64{}}
 	if info == nil {
 		return stream
 	}
 	stream.Leader = info.Leader
-	stream.Healthy = info.Leader != "" && info.Desired == nil && len(info.Replicas) == machine.Replicas-1
+	if info.Leader != "" {
+		stream.Current = []string{info.Leader}
+	}
 	for _, r := range info.Replicas {
 		stream.Followers = append(stream.Followers, r.Name)
 		if !r.Current {
@@ -65,8 +67,12 @@ func newStream(name string, info *server.ClusterInfo) Stream {
 		if responds && !r.Current && r.Lag > 0 && r.Active > 0 {
 			stream.Lags[r.Name] = r.Lag
 		}
-		stream.Healthy = stream.Healthy && responds && (r.Current || r.Lag < maxLag && r.Active > 0)
+		isClose := r.Lag < maxLag && r.Active > 0
+		if info.Leader != "" && responds && (r.Current || isClose) {
+			stream.Current = append(stream.Current, r.Name)
+		}
 	}
+	stream.Healthy = info.Desired == nil && len(stream.Holders()) == replicas && len(stream.Current) == replicas
 	return stream
 }
 

@@ -9,11 +9,13 @@ import (
 type Stream struct {
 	Name      string
 	Leader    string // empty during an election
+	Replicas  int    // the configured number
 	Followers []string
+	Current   []string          // the holders that respond and have caught up, including the leader
 	Behind    []string          // the followers that lack some of the leader's entries or messages
 	Lags      map[string]uint64 // how many they lack, for those that respond
 	Stalled   []string          // the holders that should not lead; see StalledLeaders
-	Healthy   bool              // it has a leader and exactly three current replicas
+	Healthy   bool              // it has a leader and exactly the configured replicas, which are all current
 }
 
 // Holders returns the stores that have a replica, the leader last.
@@ -22,6 +24,14 @@ func (s Stream) Holders() []string {
 		return s.Followers
 	}
 	return append(slices.Clone(s.Followers), s.Leader)
+}
+
+// waitsFor reports whether a store has yet to catch up with the stream, or may be about to get a missing replica.
+func (s Stream) waitsFor(store string) bool {
+	if slices.Contains(s.Holders(), store) {
+		return !slices.Contains(s.Current, store)
+	}
+	return len(s.Holders()) < s.Replicas
 }
 
 // successors returns those of stores that may take over as leader. A follower that is behind could not, and the

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/nats-io/nats-server/v2/server"
-
 	"pgregory.net/rapid"
 )
 
@@ -79,7 +78,7 @@ func TestBetterConnected(t *testing.T) {
 
 func TestLeadershipDoesNotMoveToAReplicaThatIsCatchingUp(t *testing.T) {
 	for _, isCurrent := range []bool{true, false} {
-		stream := newStream("files", &server.ClusterInfo{Leader: "a", Replicas: []*server.PeerInfo{
+		stream := newStream("files", 3, &server.ClusterInfo{Leader: "a", Replicas: []*server.PeerInfo{
 			{Name: "b", Current: true, Active: time.Millisecond},
 			{Name: "c", Current: isCurrent, Lag: 90, Active: time.Millisecond},
 		}})
@@ -87,6 +86,24 @@ func TestLeadershipDoesNotMoveToAReplicaThatIsCatchingUp(t *testing.T) {
 		move, ok := NextMove([]Stream{stream, stream, ledByB}, []string{"a", "b", "c"}, nil)
 		if ok != isCurrent {
 			t.Errorf("current: %v; got the move %+v, %v", isCurrent, move, ok)
+		}
+	}
+}
+
+func TestStreamWaitsForAStoreUntilItsLeaderReportsItAsCurrent(t *testing.T) {
+	for name, test := range map[string]struct {
+		third []*server.PeerInfo
+		want  bool
+	}{
+		"current":          {[]*server.PeerInfo{{Name: "c", Current: true}}, false},
+		"behind":           {[]*server.PeerInfo{{Name: "c", Lag: maxLag, Active: 1}}, true},
+		"not yet a voter":  {[]*server.PeerInfo{{Name: "c", Pending: true}}, true},
+		"not yet assigned": {nil, true},
+		"placed elsewhere": {[]*server.PeerInfo{{Name: "d", Offline: true}}, false},
+	} {
+		stream := newStream("files", 3, &server.ClusterInfo{Leader: "a", Replicas: append(test.third, &server.PeerInfo{Name: "b"})})
+		if got := stream.waitsFor("c"); got != test.want {
+			t.Errorf("%s: got %t, want %t", name, got, test.want)
 		}
 	}
 }

@@ -24,7 +24,7 @@ var threeNames = []string{"a", "b", "c"}
 // withLag returns a stream that a leads, and in which b is current.
 func withLag(c server.PeerInfo) Stream {
 	c.Name = "c"
-	return newStream(testStream, &server.ClusterInfo{Leader: "a", Replicas: []*server.PeerInfo{{Name: "b", Current: true}, &c}})
+	return newStream(testStream, 3, &server.ClusterInfo{Leader: "a", Replicas: []*server.PeerInfo{{Name: "b", Current: true}, &c}})
 }
 
 func TestLeaderIsReplacedIfAFollowerMakesNoProgress(t *testing.T) {

@@ -108,6 +108,15 @@ func (s *Store) IsMetaLeader() bool { return s.server.JetStreamIsLeader() }
 // IsCurrent reports whether the store follows a metadata leader, and all its replicas have caught up.
 func (s *Store) IsCurrent() bool { return s.server.Healthz(nil).Error == "" }
 
+// HasCaughtUp is like IsCurrent, but also asks the leaders. A new store is current until it is assigned its replicas.
+func (s *Store) HasCaughtUp(ctx context.Context) bool {
+	if !s.IsCurrent() {
+		return false
+	}
+	streams, err := s.Streams(ctx)
+	return err == nil && !slices.ContainsFunc(streams, func(stream Stream) bool { return stream.waitsFor(s.opts.Self.Name) })
+}
+
 // Err returns an error if the server has failed permanently.
 func (s *Store) Err() error {
 	if err := s.log.err(); err != nil {
