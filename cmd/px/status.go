@@ -17,10 +17,11 @@ import (
 	"positivity-exchange/client/markup"
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/comms"
+	"positivity-exchange/membership"
 	"positivity-exchange/resources/natural"
 )
 
-const statusHelp = `A row shows "-" instead of numbers for a shard that did not respond, and for every router except the one that px status asked.
+const statusHelp = `A row shows "-" instead of numbers for a shard that did not respond (state "unreachable"), and for every router except the one that px status asked.
 
 See px help monitoring and px help troubleshooting.
 
@@ -93,6 +94,8 @@ func printNodes(to io.Writer, report comms.StatusReport) error {
 			}
 			state := m.State
 			switch {
+			case m.Unknown && m.Role == string(membership.RoleShard): // Gossip takes seconds to notice that it was killed.
+				state = "unreachable"
 			case m.Cut:
 				state += terminalText(", cannot write to storage")
 			case m.Stuck:

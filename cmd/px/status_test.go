@@ -16,3 +16,13 @@ func TestStatusWarnsOfLowDiskSpace(t *testing.T) {
 		t.Errorf("got %q, want %q", &got, want)
 	}
 }
+
+func TestStatusDoesNotListASilentShardAsActive(t *testing.T) {
+	for role, want := range map[string]string{"shard": "unreachable", "router": "active"} { // Routers are not queried.
+		var got strings.Builder
+		err := printNodes(&got, comms.StatusReport{Members: []comms.MemberStatus{{Role: role, State: "active", Unknown: true}}})
+		if err != nil || !strings.Contains(got.String(), want) {
+			t.Errorf("%s: got %q, %v; want the state %s", role, &got, err, want)
+		}
+	}
+}

@@ -27,8 +27,10 @@ const (
 	measureTimeout = 500 * time.Millisecond // how long an upload waits for new measurements
 )
 
-// ReportDisk publishes the results of measure for the embedded server of the named machine, until ctx ends.
-func ReportDisk(ctx context.Context, local LocalServer, machine string, measure func() (free, size uint64)) error {
+// ReportDisk publishes the results of measure and layout for the embedded server of the named machine, until ctx ends.
+func ReportDisk(
+	ctx context.Context, local LocalServer, machine string, measure func() (free, size uint64), layout func() Layout,
+) error {
 	nc, err := nats.Connect("", nats.InProcessServer(local), nats.Timeout(openTimeout), nats.MaxReconnects(-1))
 	if err != nil {
 		return err
@@ -42,7 +44,7 @@ func ReportDisk(ctx context.Context, local LocalServer, machine string, measure 
 		}
 	})
 	for err == nil {
-		d := disk{Machine: machine}
+		d := disk{Machine: machine, Layout: layout()}
 		d.Free, d.Size = measure()
 		var report []byte
 		if report, err = json.Marshal(d); err == nil {

@@ -3,6 +3,7 @@ package jetstreamlog
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -23,6 +24,12 @@ type disk struct {
 	Machine string `json:"machine"`
 	Free    uint64 `json:"free"`
 	Size    uint64 `json:"size"` // 0 if unknown
+	Layout
+}
+
+// Layout is what the machine of an embedded server knows about its cluster. Releases up to 0.7.0 report none.
+type Layout struct {
+	Stores map[string]string `json:"stores,omitempty"` // the names of all machines with a server, by Raft ID
 }
 
 func (d disk) reserve() uint64 { return min(max(d.Size/20, minReserve), maxReserve) }
@@ -32,6 +39,29 @@ func (d disk) lacks(bytes uint64) bool { return d.Size > 0 && d.Free < d.reserve
 
 // disks holds the measurements of all running servers, sorted by machine.
 type disks []disk
+
+func (all disks) isRunning(machine string) bool {
+	return slices.ContainsFunc(all, func(d disk) bool { return d.Machine == machine })
+}
+
+// down returns the sorted machines whose server sends no measurements.
+func (all disks) down() (names []string) {
+	for _, d := range all {
+		names = slices.AppendSeq(names, maps.Values(d.Stores))
+	}
+	slices.Sort(names)
+	return slices.DeleteFunc(slices.Compact(names), all.isRunning)
+}
+
+// nameOf returns the name of a replica's server. NATS lacks the names of servers that stopped before it started.
+func (all disks) nameOf(r replica) string {
+	for _, d := range all {
+		if name, ok := d.Stores[r.Peer]; ok {
+			return name
+		}
+	}
+	return r.Name
+}
 
 func (all disks) lacking(bytes uint64) disks {
 	return slices.DeleteFunc(slices.Clone(all), func(d disk) bool { return !d.lacks(bytes) })

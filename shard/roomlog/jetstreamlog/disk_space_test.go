@@ -73,7 +73,8 @@ func TestLogFollowsTheDisksOfOtherMachines(t *testing.T) {
 	for i, name := range []string{"m1", "m2", "m3"} {
 		free[i].Store(size)
 		reporting.Go(func() {
-			if err := ReportDisk(ctx, server, name, func() (uint64, uint64) { return free[i].Load(), size }); err != nil {
+			measure := func() (uint64, uint64) { return free[i].Load(), size }
+			if err := ReportDisk(ctx, server, name, measure, func() Layout { return Layout{} }); err != nil {
 				t.Error(err)
 			}
 		})

@@ -50,6 +50,7 @@ func (l *Log) Inspect(ctx context.Context) (h roomlog.Health) {
 	if l.embedded != nil && l.embedded.DiskSpace != nil {
 		h.DiskFree, h.DiskSize = l.embedded.DiskSpace()
 	}
+	disks := l.disks.current()
 	var away, silent, full []string // offline servers, leaderless streams, full streams
 	used, writable := 0, 0          // number of non-empty record streams, and of those that accept writes
 	for i, stream := range streams {
@@ -64,9 +65,10 @@ func (l *Log) Inspect(ctx context.Context) (h roomlog.Health) {
 		case isFull:
 			full = append(full, stream)
 		}
-		away = append(away, info.offlineReplicas()...)
+		absent, unassigned := info.missingReplicas(disks)
+		away = append(away, absent...)
 		if errs[i] == nil {
-			h.MissingReplicas = max(h.MissingReplicas, info.Config.Replicas-1-len(info.Cluster.Replicas)+len(info.offlineReplicas()))
+			h.MissingReplicas = max(h.MissingReplicas, len(absent)+unassigned)
 		}
 		if i < firstRecordStream || errs[i] == nil && info.State.Messages == 0 {
 			continue
@@ -76,17 +78,19 @@ func (l *Log) Inspect(ctx context.Context) (h roomlog.Health) {
 		}
 	}
 	h.Damage = l.damage.Faults(ctx, damageRemedy)
-	disks := l.disks.current()
 	h.Faults = disks.faults()
 	h.Stuck = used > 0 && writable == 0 || disks.rejectMessages()
+	if len(silent) > 0 { // No leader may be left to report them.
+		away = append(away, disks.down()...)
+	}
 	slices.Sort(away)
 	for _, server := range slices.Compact(away) {
 		if l.embedded.isRejoining(server, time.Now()) {
 			continue
 		}
 		remedy := l.lostServerRemedy(server, len(silent) == 0)
-		if slices.ContainsFunc(disks, func(d disk) bool { return d.Machine == server }) { // The server is running.
-			if len(silent) > 0 { // A stream without a leader lists every server as silent.
+		if disks.isRunning(server) {
+			if len(silent) > 0 { // The server may only be busy with the election.
 				continue
 			}
 			remedy = fmt.Sprintf("px runs on machine %s: check its log, and its connections to the other machines", server)
@@ -99,7 +103,7 @@ func (l *Log) Inspect(ctx context.Context) (h roomlog.Health) {
 	if len(silent) > 0 {
 		h.Faults = append(h.Faults, comms.Fault{
 			What:   fmt.Sprintf("streams without a leader, or whose leader has no majority: %s", strings.Join(silent, ", ")),
-			Remedy: l.noMajorityRemedy(len(disks)),
+			Remedy: l.noMajorityRemedy(disks),
 		})
 	}
 	if len(full) > 0 {
@@ -109,6 +113,26 @@ func (l *Log) Inspect(ctx context.Context) (h roomlog.Health) {
 		})
 	}
 	return h
+}
+
+// missingReplicas returns the servers of the stream that do not respond, and the number of replicas without a server.
+func (i *streamInfo) missingReplicas(running disks) (absent []string, unassigned int) {
+	down := running.down()
+	for _, r := range i.Cluster.Replicas {
+		name := running.nameOf(r)
+		isAbsent := r.isSilent(followerTimeout)
+		if i.isLeaderless() || r.isUnheard() {
+			isAbsent = r.Offline || slices.Contains(down, name)
+		}
+		if isAbsent {
+			absent = append(absent, name)
+		}
+	}
+	assigned := len(i.Cluster.Replicas)
+	if !i.isLeaderless() {
+		assigned++
+	}
+	return absent, i.Config.Replicas - assigned
 }
 
 // lostServerRemedy returns the fix for a server that does not respond. A stopped machine and a broken network look the
@@ -126,9 +150,13 @@ func (l *Log) lostServerRemedy(server string, hasMajority bool) string {
 	return remedy
 }
 
-// noMajorityRemedy returns the fix for streams without a leader. running is the number of embedded servers that respond.
-func (l *Log) noMajorityRemedy(running int) string {
-	if l.embedded != nil && running > 1 {
+// noMajorityRemedy returns the fix for streams without a leader.
+func (l *Log) noMajorityRemedy(running disks) string {
+	if down := running.down(); len(down) > 1 {
+		return "check the network to the machines " + strings.Join(down, ", ") + ", and start px where it has stopped; " +
+			RestoreFromSurvivor
+	}
+	if l.embedded != nil && len(running) > 1 {
 		return "an election takes about 10 s; if the fault persists, check the network between the machines, " +
 			"run px machine list, and start px on those that are down"
 	}

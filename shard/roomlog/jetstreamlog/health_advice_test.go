@@ -30,7 +30,7 @@ func TestOnlyTheLocalServerHasTimeToRejoin(t *testing.T) {
 func TestAnElectionDoesNotAdviseARestore(t *testing.T) {
 	l := &Log{embedded: &Embedded{}}
 	for running, want := range []bool{true, true, false, false} {
-		if got := l.noMajorityRemedy(running); strings.Contains(got, RestoreFromSurvivor) != want {
+		if got := l.noMajorityRemedy(make(disks, running)); strings.Contains(got, RestoreFromSurvivor) != want {
 			t.Errorf("%d machines run: got %q", running, got)
 		}
 	}
@@ -45,7 +45,7 @@ func TestAdviceForSilentMachinesBeginsWithTheNetwork(t *testing.T) {
 	}{
 		"one machine is silent": {l.lostServerRemedy("m2", true), true},
 		"both are silent":       {l.lostServerRemedy("m2", false), false},
-		"no leader":             {l.noMajorityRemedy(1), false},
+		"no leader":             {l.noMajorityRemedy(disks{{}}), false},
 	} {
 		if !strings.HasPrefix(test.remedy, "check the network") {
 			t.Errorf("%s: got %q, want the network first", name, test.remedy)
@@ -53,5 +53,50 @@ func TestAdviceForSilentMachinesBeginsWithTheNetwork(t *testing.T) {
 		if got := strings.Contains(test.remedy, "--replaces"); got != test.replaces {
 			t.Errorf("%s: got %q, want a replacement: %t", name, test.remedy, test.replaces)
 		}
+	}
+}
+
+// threeOfFive returns the measurements of a cluster whose machines d and e are down.
+func threeOfFive() disks {
+	layout := Layout{Stores: map[string]string{"A": "a", "B": "b", "C": "c", "D": "d", "E": "e"}}
+	return disks{{Machine: "a", Layout: layout}, {Machine: "b"}, {Machine: "c"}}
+}
+
+func TestMajorityAndAbsentServersOfAStream(t *testing.T) {
+	heard := func(name string) replica { return replica{Name: name, Active: time.Millisecond} }
+	silent := func(name string) replica { return replica{Name: name, Active: time.Minute} }
+	unheard := func(name string) replica { return replica{Name: name, Lag: 1} }
+	for name, test := range map[string]struct {
+		leader   string
+		replicas []replica
+		majority bool
+		absent   string
+	}{
+		"unreplicated":              {"", nil, true, ""},
+		"one is down":               {"a", []replica{heard("b"), silent("d")}, true, "d"},
+		"down before the election":  {"a", []replica{heard("b"), unheard("d")}, true, "d"},
+		"just elected":              {"a", []replica{heard("b"), unheard("c")}, true, ""},
+		"down before the start":     {"a", []replica{heard("b"), {Name: "unknown", Peer: "D", Offline: true}}, true, "d"},
+		"one after the other":       {"a", []replica{unheard("d"), silent("e")}, false, "d e"},
+		"no leader":                 {"", []replica{{Name: "a"}, {Name: "d"}, silent("e")}, false, "d e"},
+		"an election":               {"", []replica{{Name: "a"}, silent("b"), silent("d")}, false, "d"},
+		"two of five replicas":      {"a", []replica{heard("b"), heard("c"), silent("d"), unheard("e")}, true, "d e"},
+		"new replicas have no vote": {"a", []replica{{Pending: true}, {Pending: true}, silent("d"), silent("e")}, false, "d e"},
+	} {
+		var info streamInfo
+		info.Cluster.Leader, info.Cluster.Replicas = test.leader, test.replicas
+		if got := info.leaderHasMajority(followerTimeout); got != test.majority {
+			t.Errorf("%s: has a majority: %t, want %t", name, got, test.majority)
+		}
+		if got, _ := info.missingReplicas(threeOfFive()); strings.Join(got, " ") != test.absent {
+			t.Errorf("%s: %q are absent, want %q", name, got, test.absent)
+		}
+	}
+}
+
+func TestLostMajorityNamesTheMachinesThatAreDown(t *testing.T) {
+	l := &Log{embedded: &Embedded{}}
+	if got := l.noMajorityRemedy(threeOfFive()); !strings.Contains(got, "machines d, e,") || !strings.Contains(got, RestoreFromSurvivor) {
+		t.Errorf("got %q, want both machines and the recovery", got)
 	}
 }

@@ -193,6 +193,8 @@ type streamInfo struct {
 // replica is a follower of a stream.
 type replica struct {
 	Name    string        `json:"name"`
+	Peer    string        `json:"peer"`    // the server's Raft ID
+	Pending bool          `json:"pending"` // it is being added or removed, and does not vote
 	Offline bool          `json:"offline"`
 	Active  time.Duration `json:"active"` // time since the leader last heard from it
 	Lag     uint64        `json:"lag"`    // operations behind the leader, or messages during a full resync

@@ -76,10 +76,31 @@ func (l *Log) trustsLeader(info streamInfo) bool {
 }
 
 // leaderHasMajority reports whether the leader that sent the information has heard from enough followers within
-// maxSilence. A stream without followers always has a majority.
+// maxSilence. An unreplicated stream always has a majority, and a stream without a leader never has one.
 func (i *streamInfo) leaderHasMajority(maxSilence time.Duration) bool {
-	return 2*(1+len(i.Cluster.Replicas)-len(i.silentReplicas(maxSilence))) > len(i.Cluster.Replicas)+1
+	voters, heard := 1, 1
+	for _, r := range i.Cluster.Replicas {
+		if r.Pending {
+			continue
+		}
+		voters++
+		if !r.isSilent(maxSilence) && !r.isUnheard() {
+			heard++
+		}
+	}
+	return !i.isLeaderless() && 2*heard > voters
 }
+
+// isLeaderless reports whether a follower has sent the information. It then lists all replicas, including itself, and
+// its times do not show which of them are running.
+func (i *streamInfo) isLeaderless() bool {
+	return i.Cluster.Leader == "" && len(i.Cluster.Replicas) > 0
+}
+
+func (r replica) isSilent(maxSilence time.Duration) bool { return r.Offline || r.Active >= maxSilence }
+
+// isUnheard reports whether the replica has not responded since the election. NATS then reports no silence at all.
+func (r replica) isUnheard() bool { return r.Active == 0 && r.Lag > 0 }
 
 // checkReplicas returns an error unless all replicas of a stream are online and lag by at most maxLag. An offline
 // replica that returns after the others have taken a snapshot learns only that a message was deleted, and keeps its
@@ -116,11 +137,9 @@ func (l *Log) awaitReplicas(ctx context.Context, stream string, maxLag uint64) e
 }
 
 // offlineReplicas returns the names of the servers that the leader has not heard from recently.
-func (i *streamInfo) offlineReplicas() []string { return i.silentReplicas(followerTimeout) }
-
-func (i *streamInfo) silentReplicas(maxSilence time.Duration) (names []string) {
+func (i *streamInfo) offlineReplicas() (names []string) {
 	for _, r := range i.Cluster.Replicas {
-		if r.Offline || r.Active >= maxSilence {
+		if r.isSilent(followerTimeout) {
 			names = append(names, r.Name)
 		}
 	}

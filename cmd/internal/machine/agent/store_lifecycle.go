@@ -83,11 +83,21 @@ func (a *Agent) reportDisk(ctx context.Context, s *store.Store) {
 	measure := func() (free, size uint64) { return sqlitelog.DiskSpace(a.cfg.Data) }
 	failures := roomlog.NewOutage(a.logger, "cannot report this machine's free disk space; retrying", "")
 	for {
-		failures.Observe(jetstreamlog.ReportDisk(ctx, s, a.Self().Name, measure))
+		failures.Observe(jetstreamlog.ReportDisk(ctx, s, a.Self().Name, measure, a.layout))
 		if ctxtime.Sleep(ctx, refreshInterval) != nil {
 			return
 		}
 	}
+}
+
+func (a *Agent) layout() jetstreamlog.Layout {
+	layout := jetstreamlog.Layout{Stores: map[string]string{}}
+	for _, m := range a.roster().Stores() {
+		if m.RaftID != "" {
+			layout.Stores[m.RaftID] = m.Name
+		}
+	}
+	return layout
 }
 
 // awaitStore waits until this machine's store has started and satisfies a condition.
