@@ -15,6 +15,7 @@ import (
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/cmd/internal/machine"
 	"positivity-exchange/resources/ctxtime"
+	"positivity-exchange/resources/quorum"
 	"positivity-exchange/shard/roomlog/jetstreamlog"
 )
 
@@ -146,7 +147,7 @@ func describeReplication(o machine.Overview) string {
 		}
 		return text
 	}
-	return fmt.Sprintf("%d of %d streams have %d current replicas", o.HealthyStreams, o.Streams, machine.Replicas)
+	return fmt.Sprintf("%d of %d streams have %d current replicas", o.HealthyStreams, o.Streams, quorum.Default)
 }
 
 func removeMachine(c *cli.Context, machines *admin.Machines) error {

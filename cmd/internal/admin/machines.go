@@ -11,6 +11,7 @@ import (
 	"positivity-exchange/cmd/internal/app"
 	"positivity-exchange/cmd/internal/machine"
 	"positivity-exchange/membership"
+	"positivity-exchange/resources/quorum"
 )
 
 const (
@@ -113,7 +114,7 @@ func (m *Machines) HoldsOnlyCopy() bool { return m.state.SQLite }
 // CheckMajority returns an error unless this host reaches enough machines to write to the replicated rooms.
 func (m *Machines) CheckMajority(ctx context.Context) error {
 	stores := m.state.Roster.Stores()
-	if reached := len(callEach(ctx, m.client, machine.Identify, stores, struct{}{})); 2*reached <= len(stores) {
+	if reached := len(callEach(ctx, m.client, machine.Identify, stores, struct{}{})); !quorum.Voters(len(stores)).IsMajority(reached) {
 		return fmt.Errorf("only %d of the %d machines that store replicas respond", reached, len(stores))
 	}
 	return nil

@@ -11,6 +11,7 @@ import (
 	"positivity-exchange/cmd/internal/machine"
 	"positivity-exchange/comms"
 	"positivity-exchange/membership"
+	"positivity-exchange/resources/quorum"
 	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/jetstreamlog"
 	"positivity-exchange/shard/roomlog/sqlitelog"
@@ -45,7 +46,7 @@ func OpenStreams(cfg Config, state machine.State) (roomlog.Log, error) {
 	}
 	return jetstreamlog.Open(jetstreamlog.Options{
 		URL: "nats://" + strings.Join(hosts, ","), Embedded: embedded, Cluster: state.Cluster, Partitions: membership.Partitions,
-		Replicas: machine.Replicas, Existing: !cfg.Imports, Imports: cfg.Imports, Logger: cfg.Logger, Opening: cfg.StartContext,
+		Replicas: quorum.Default, Existing: !cfg.Imports, Imports: cfg.Imports, Logger: cfg.Logger, Opening: cfg.StartContext,
 	})
 }
 

@@ -32,7 +32,7 @@ func machinePlan(t *testing.T, variable string) Plan {
 		t.Skip(err)
 	}
 	return Plan{
-		Seed: 1, Build: px, Load: machineLoad, Cluster: Options{Machines: machine.Replicas, Site: site}, Between: time.Second,
+		Seed: 1, Build: px, Load: machineLoad, Cluster: Options{Machines: machine.FoundingStores, Site: site}, Between: time.Second,
 		Replay: fmt.Sprintf("%s=1 go test ./cmd/internal/faulttest -run '^%s$' -v", variable, t.Name()),
 	}
 }

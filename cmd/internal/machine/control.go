@@ -87,13 +87,15 @@ type Report struct {
 	// Dependable means that the machine's store is intact, can vote and has a fast disk, and that the machine will
 	// disconnect one that reports StateIsolated. Releases up to 0.6.0 never set it.
 	Dependable bool `json:"dependable,omitempty"`
+	// Voters is the size of the smallest Raft group on the machine; see quorum.Reported.
+	Voters int `json:"voters,omitempty"`
 }
 
 // Integrity is what a machine has found out about its own replicas and their disk.
 type Integrity struct {
 	State    string   `json:"state"`              // a value of Status.State, except StateDown and StateLeaving
 	Detail   string   `json:"detail,omitempty"`   // the progress of the check, or what is wrong
-	Diverged []string `json:"diverged,omitempty"` // the streams whose replica differs from the other two
+	Diverged []string `json:"diverged,omitempty"` // the streams whose replica differs from the majority
 }
 
 // SyncRequest is the request for Sync.
@@ -158,7 +160,7 @@ const (
 
 	StateChecking = "checking" // it verifies its replicas before it starts its store
 	StateDamaged  = "damaged"  // its store stays stopped until it can be repaired
-	StateDiverged = "diverged" // its store runs, but a replica differs from the other two
+	StateDiverged = "diverged" // its store runs, but a replica differs from the majority
 	StateSlow     = "slow"     // its disk is slow or hangs, but the others cannot serve without it
 	StateIsolated = "isolated" // its disk is or was slow, and the others have disconnected its store
 )

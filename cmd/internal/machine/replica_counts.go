@@ -1,8 +1,9 @@
 package machine
 
 import (
-	"slices"
 	"time"
+
+	"positivity-exchange/resources/quorum"
 )
 
 // Count summarizes one replica of a stream.
@@ -19,6 +20,7 @@ type Count struct {
 	Logged  uint64 `json:"logged"`  // the count includes no log entry after this index
 	Term    uint64 `json:"term"`    // changes with each election
 	Current bool   `json:"current"` // the replica has caught up with a leader
+	Voters  int    `json:"voters"`  // the size of its Raft group; see quorum.Reported
 }
 
 // Counts has the Count of each stream of which a machine has a replica.
@@ -53,23 +55,33 @@ type Sample struct {
 // Verdict is the result of comparing this machine's replica of a stream with the other replicas.
 type Verdict int
 
-// The verdicts. Disagreeing with one replica proves nothing, because either could be wrong.
+// The verdicts. Agreeing or disagreeing with a minority proves nothing, because the minority could be wrong.
 const (
 	Undecided Verdict = iota
-	Agrees            // it matches another replica
-	Differs           // it contradicts both other replicas
-	Lacking           // it misses messages that both other replicas have
+	Agrees            // it is part of a majority of matching replicas
+	Differs           // it contradicts a majority of the replicas
+	Lacking           // it misses messages that a majority of the replicas has
 )
+
+// votersOf returns the size of a stream's Raft group. While that changes, the largest report demands the most witnesses.
+func votersOf(stream string, machines map[string]Counts) quorum.Voters {
+	largest := 0
+	for _, counts := range machines {
+		largest = max(largest, counts[stream].Voters)
+	}
+	return quorum.Reported(largest)
+}
 
 // Judge compares this machine's replica of a stream with the others. It takes two samples, because in a busy stream
 // only an older count precedes a newer one.
 func Judge(stream string, before, after Sample) Verdict {
-	var fuller, different int
+	voters := max(votersOf(stream, after.Others), quorum.Reported(after.Own[stream].Voters))
+	matching, fuller, different := 1, 0, 0
 	for name, counts := range after.Others {
 		other := counts[stream]
 		switch {
 		case after.Own[stream].matches(other):
-			return Agrees
+			matching++
 		case before.Own[stream].lacks(other):
 			fuller++
 		case before.Own[stream].contradicts(other), before.Others[name][stream].contradicts(after.Own[stream]):
@@ -77,40 +89,45 @@ func Judge(stream string, before, after Sample) Verdict {
 		}
 	}
 	switch {
-	case fuller >= Replicas-1:
+	case voters.IsMajority(matching):
+		return Agrees
+	case voters.IsMajority(fuller):
 		return Lacking
-	case fuller+different >= Replicas-1:
+	case voters.IsMajority(fuller + different):
 		return Differs
 	}
 	return Undecided
 }
 
 // JudgeStopped compares the count of a stopped replica, whose position in the log is unknown, with the other replicas.
-// It returns Agrees unless both may have more messages. The replica has applied only committed entries, and one of the
-// other two has each of those in its log, so the first call that sees both sets c.Logged.
+// It returns Agrees if it is part of a majority that has no more messages. The replica has applied only committed
+// entries, and any majority has each of those in one of its logs, so the first call that sees a majority sets c.Logged.
 func (c *Count) JudgeStopped(stream string, others map[string]Counts) Verdict {
-	var witnesses []Count
-	for _, counts := range others {
-		if other, ok := counts[stream]; ok {
-			witnesses = append(witnesses, other)
+	voters := votersOf(stream, others)
+	witnesses := func(testifies func(Count) bool) (n int) {
+		for _, counts := range others {
+			if other, ok := counts[stream]; ok && testifies(other) {
+				n++
+			}
 		}
+		return n
 	}
-	if slices.ContainsFunc(witnesses, func(w Count) bool { return w.Absent >= c.Absent }) {
+	if voters.IsMajority(1 + witnesses(func(w Count) bool { return w.Absent >= c.Absent })) {
 		return Agrees
 	}
-	if len(witnesses) < Replicas-1 {
-		return Undecided
+	if !c.Current && voters.IsMajority(witnesses(func(Count) bool { return true })) {
+		c.Current = true
+		for _, counts := range others {
+			c.Logged = max(c.Logged, counts[stream].Logged)
+		}
 	}
-	if !c.Current {
-		c.Current, c.Logged = true, max(witnesses[0].Logged, witnesses[1].Logged)
-	}
-	if c.lacks(witnesses[0]) && c.lacks(witnesses[1]) {
+	if voters.IsMajority(witnesses(c.lacks)) {
 		return Lacking
 	}
 	return Undecided
 }
 
-// HaveMajority reports whether the given machines have two current replicas of each of their streams. unknown is the
+// HaveMajority reports whether the given machines have a current majority of each of their streams. unknown is the
 // number of further machines that run a release without counts, and are assumed to have every stream.
 func HaveMajority(machines map[string]Counts, unknown int) bool {
 	for _, counts := range machines {
@@ -121,10 +138,10 @@ func HaveMajority(machines map[string]Counts, unknown int) bool {
 					current++
 				}
 			}
-			if current < Replicas-1 {
+			if !votersOf(stream, machines).IsMajority(current) {
 				return false
 			}
 		}
 	}
-	return len(machines)+unknown >= Replicas-1
+	return quorum.Voters(quorum.Default).IsMajority(len(machines) + unknown)
 }

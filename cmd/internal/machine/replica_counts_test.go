@@ -1,6 +1,7 @@
 package machine
 
 import (
+	"fmt"
 	"math/rand/v2"
 	"testing"
 )
@@ -103,6 +104,40 @@ func TestHaveMajority(t *testing.T) {
 	} {
 		if got := HaveMajority(c.machines, c.unknown); got != c.want {
 			t.Errorf("%s: got %v, want %v", c.name, got, c.want)
+		}
+	}
+}
+
+func TestFiveReplicasRequireThreeWitnesses(t *testing.T) {
+	const intact, damaged = 3, 5 // absent messages
+	for _, c := range []struct {
+		own    uint64
+		others []uint64
+		want   Verdict
+	}{
+		{intact, []uint64{intact}, Undecided},
+		{intact, []uint64{intact, intact}, Agrees},
+		{intact, []uint64{intact, intact, damaged, damaged}, Agrees},
+		{damaged, []uint64{intact, intact}, Undecided},
+		{damaged, []uint64{intact, intact, damaged}, Undecided},
+		{damaged, []uint64{intact, intact, intact}, Lacking},
+		{damaged, []uint64{intact, intact, intact, damaged}, Lacking},
+	} {
+		sample := Sample{Own: Counts{"s": at(10, 7, c.own)}, Others: map[string]Counts{}}
+		for i, absent := range c.others {
+			other := at(10, 7, absent)
+			other.Voters = 5
+			sample.Others[fmt.Sprint(i)] = Counts{"s": other}
+		}
+		if got := Judge("s", sample, sample); got != c.want {
+			t.Errorf("%+v: got verdict %d while running", c, got)
+		}
+		stopped := Count{Last: 7, Absent: c.own}
+		if got := stopped.JudgeStopped("s", sample.Others); got != c.want {
+			t.Errorf("%+v: got verdict %d while stopped", c, got)
+		}
+		if got := HaveMajority(sample.Others, 0); got != (len(c.others) >= 3) {
+			t.Errorf("%+v: the others have a majority: %t", c, got)
 		}
 	}
 }

@@ -7,12 +7,13 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"positivity-exchange/resources/quorum"
 )
 
 const (
-	// Replicas is the number of replicas of every stream, and thus the number of stores that a cluster needs. Two
-	// replicas would be worse than one, because the loss of either would stop all writes.
-	Replicas = 3
+	// FoundingStores is the number of stores with which a cluster begins to replicate its rooms.
+	FoundingStores = quorum.Default
 	// MaxStores limits the machines with a store. All of them vote in the metadata group, and there are only nine
 	// streams to lead.
 	MaxStores = 9
@@ -132,10 +133,10 @@ func (r Roster) RunningStores() []Member {
 	switch stores := r.Stores(); {
 	case r.Replicated:
 		return stores
-	case len(stores) < Replicas:
+	case len(stores) < FoundingStores:
 		return nil
 	default:
-		return stores[:Replicas]
+		return stores[:FoundingStores]
 	}
 }
 
@@ -184,10 +185,10 @@ func (r Roster) CheckJoin(m Member, replaces string) error {
 // CheckRemove returns the machine with the given name, or an error if the cluster cannot do without it.
 func (r Roster) CheckRemove(name string) (Member, error) {
 	m, err := r.removable(name)
-	if err == nil && !m.NoStore && m.Stage == Active && (r.activeStores() == Replicas || r.Replicated && r.activeStores() < Replicas) {
+	if err == nil && !m.NoStore && m.Stage == Active && (r.activeStores() == FoundingStores || r.Replicated && r.activeStores() < FoundingStores) {
 		err = fmt.Errorf("cannot remove %s: the cluster needs at least %d machines that store replicas; "+
 			"add another machine first, or replace this one with px up --join TOKEN --replaces %[1]s. "+
-			"If two machines are lost, see px help repair", name, Replicas)
+			"If two machines are lost, see px help repair", name, FoundingStores)
 	}
 	return m, err
 }
@@ -199,7 +200,7 @@ func (r Roster) removable(name string) (Member, error) {
 	case !ok:
 		return m, fmt.Errorf("the cluster has no machine named %q: px machine list prints the names", name)
 	case !r.Replicated && name == r.First().Name:
-		return m, fmt.Errorf("machine %s has the only copy of the rooms: wait until they are replicated to %d machines", name, Replicas)
+		return m, fmt.Errorf("machine %s has the only copy of the rooms: wait until they are replicated to %d machines", name, FoundingStores)
 	}
 	return m, nil
 }

@@ -189,7 +189,7 @@ func (d Disk) reportJoin() error {
 		return err
 	case state == nil || state.Joining:
 		return errors.New("this machine has not joined; find the cause with journalctl -u px-machine, and then repeat this command")
-	case len(state.Roster.Stores()) < machine.Replicas:
+	case len(state.Roster.Stores()) < machine.FoundingStores:
 		fmt.Fprintln(d.Stderr, "px: this machine refuses users until a third machine has joined")
 	case !state.Roster.Replicated:
 		fmt.Fprintln(d.Stderr, "px: the new machines refuse users until the rooms are copied; sudo px machine list shows the progress")

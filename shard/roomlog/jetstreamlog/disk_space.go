@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/resources/quorum"
 	"positivity-exchange/shard/roomlog"
 )
 
@@ -30,6 +31,7 @@ type disk struct {
 // Layout is what the machine of an embedded server knows about its cluster. Releases up to 0.7.0 report none.
 type Layout struct {
 	Stores map[string]string `json:"stores,omitempty"` // the names of all machines with a server, by Raft ID
+	Voters int               `json:"voters,omitempty"` // of the smallest Raft group on this machine
 }
 
 func (d disk) reserve() uint64 { return min(max(d.Size/20, minReserve), maxReserve) }
@@ -53,6 +55,14 @@ func (all disks) down() (names []string) {
 	return slices.DeleteFunc(slices.Compact(names), all.isRunning)
 }
 
+// voters returns the size of the smallest Raft group. Any of the machines may be part of it.
+func (all disks) voters() quorum.Voters {
+	if len(all) == 0 {
+		return quorum.Default
+	}
+	return quorum.Reported(slices.MinFunc(all, func(a, b disk) int { return cmp.Compare(a.Voters, b.Voters) }).Voters)
+}
+
 // nameOf returns the name of a replica's server. NATS lacks the names of servers that stopped before it started.
 func (all disks) nameOf(r replica) string {
 	for _, d := range all {
@@ -67,11 +77,12 @@ func (all disks) lacking(bytes uint64) disks {
 	return slices.DeleteFunc(slices.Clone(all), func(d disk) bool { return !d.lacks(bytes) })
 }
 
-// rejectMessages reports whether more messages could cost a stream its majority. A single full disk does not stop the
-// cluster while two others have space: at worst that machine fails, as any one machine may.
+// rejectMessages reports whether more messages could cost a stream its majority. Full disks do not stop the cluster
+// while it would survive the failure of their machines.
 func (all disks) rejectMessages() bool {
-	full := len(all.lacking(0))
-	return full > 1 || full == 1 && len(all)-full < 2
+	full, voters := len(all.lacking(0)), all.voters()
+	survives := voters.Survives(full+len(all.down())) && voters.IsMajority(len(all)-full)
+	return full > 0 && !survives
 }
 
 // fullest returns the disk with the least free space beyond a tenth of its size, which uploads must leave free.

@@ -130,3 +130,26 @@ func TestLogFollowsTheDisksOfOtherMachines(t *testing.T) {
 	mustSucceed(t, l.Append(ctx, 0, 1, []roomlog.Record{record("go", 4)}))
 	mustSucceed(t, l.Files().Put(ctx, key, 5, strings.NewReader("hello")))
 }
+
+func TestDiskReserveOfFiveMachinesFollowsTheReplicas(t *testing.T) {
+	for _, test := range []struct {
+		voters, full, down int
+		rejects            bool
+	}{
+		{3, 1, 0, false}, {3, 2, 0, true}, {3, 1, 1, true},
+		{5, 2, 0, false}, {5, 1, 1, false}, {5, 0, 2, false}, {5, 3, 0, true}, {5, 2, 1, true}, {5, 1, 2, true},
+	} {
+		layout := threeOfFive()[0].Layout
+		layout.Voters = test.voters
+		var all disks
+		for _, name := range []string{"a", "b", "c", "d", "e"}[test.down:] {
+			all = append(all, disk{Machine: name, Free: 1 << 30, Size: 2 << 30, Layout: layout})
+		}
+		for i := range test.full {
+			all[i].Free = 0
+		}
+		if got := all.rejectMessages(); got != test.rejects {
+			t.Errorf("%+v: got %t", test, got)
+		}
+	}
+}

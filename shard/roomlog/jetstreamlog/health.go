@@ -152,7 +152,7 @@ func (l *Log) lostServerRemedy(server string, hasMajority bool) string {
 
 // noMajorityRemedy returns the fix for streams without a leader.
 func (l *Log) noMajorityRemedy(running disks) string {
-	if down := running.down(); len(down) > 1 {
+	if down := running.down(); !running.voters().Survives(len(down)) {
 		return "check the network to the machines " + strings.Join(down, ", ") + ", and start px where it has stopped; " +
 			RestoreFromSurvivor
 	}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"positivity-exchange/resources/ctxtime"
+	"positivity-exchange/resources/quorum"
 	"positivity-exchange/shard/roomlog"
 )
 
@@ -88,7 +89,7 @@ func (i *streamInfo) leaderHasMajority(maxSilence time.Duration) bool {
 			heard++
 		}
 	}
-	return !i.isLeaderless() && 2*heard > voters
+	return !i.isLeaderless() && quorum.Voters(voters).IsMajority(heard)
 }
 
 // isLeaderless reports whether a follower has sent the information. It then lists all replicas, including itself, and

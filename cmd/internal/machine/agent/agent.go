@@ -63,7 +63,8 @@ type Agent struct {
 	replicas replicaState
 	caughtUp atomic.Bool // see HasCaughtUp
 	disk     atomic.Pointer[machine.DiskHealth]
-	canVote  atomic.Bool // the last result of Store.CanVote, which waits for the disk
+	canVote  atomic.Bool  // the last result of Store.CanVote, which waits for the disk
+	voters   atomic.Int64 // the last result of Store.FewestVoters, which does too
 
 	closingFiles sync.WaitGroup // the SQLite files, after the migration
 

@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 
 	"positivity-exchange/cmd/internal/machine"
 	"positivity-exchange/cmd/internal/machine/store"
 	"positivity-exchange/resources/ctxtime"
+	"positivity-exchange/resources/quorum"
 )
 
 var errIsolated = errors.New("this machine is isolated, because its disk is slow or hangs")
@@ -51,52 +53,63 @@ func (a *Agent) awaitIsolated(ctx context.Context, want bool) error {
 	return nil
 }
 
-// isDispensable reports whether all other stores are dependable and connected to each other. Any of them may share a
-// stream with the named machine, and that stream needs both of its other replicas.
+// isDispensable reports whether every stream has a majority on other stores that are dependable and connected to each
+// other. It assumes that all remaining stores have a replica of the stream with the fewest voters.
 func (a *Agent) isDispensable(name string) bool {
 	roster := a.roster()
-	others := slices.DeleteFunc(roster.Stores(), func(m machine.Member) bool { return m.Name == name })
-	for _, m := range others {
-		report, _ := a.reportOf(m)
-		isUnreached := func(other machine.Member) bool { return other != m && !slices.Contains(report.routes, other.Name) }
-		if !report.dependable || slices.ContainsFunc(others, isUnreached) {
-			return false
+	stores := roster.Stores()
+	routes, fewest := map[string][]string{}, len(stores)
+	for _, m := range stores {
+		if m.Name == name {
+			continue
+		}
+		if report, _ := a.reportOf(m); report.dependable {
+			routes[m.Name], fewest = report.routes, min(fewest, report.voters)
 		}
 	}
-	return roster.Replicated && len(others) >= machine.Replicas-1
+	for from, reached := range routes {
+		for to := range routes {
+			if to != from && !slices.Contains(reached, to) {
+				return false
+			}
+		}
+	}
+	voters := quorum.Reported(fewest)
+	return roster.Replicated && voters.IsMajority(len(routes)) && voters.Survives(len(stores)-len(routes))
 }
 
-// isolatedMachine returns the name of the machine that has asked for isolation, or "". A request stays valid if that
+// isolatedMachines returns the names of the machines that have asked for isolation. A request stays valid if its
 // machine falls silent, as it may with a hung disk, but only while the others can serve without it.
-func (a *Agent) isolatedMachine() string {
+func (a *Agent) isolatedMachines() (names []string) {
 	if a.disk.Load().IsIsolated() {
-		return a.Self().Name
+		return []string{a.Self().Name}
 	}
 	for _, m := range a.roster().Stores() {
 		if a.peers.last(m).integrity.State == machine.StateIsolated && a.isDispensable(m.Name) {
-			return m.Name
+			names = append(names, m.Name)
 		}
 	}
-	return ""
+	return names
 }
 
 // enforceIsolation disconnects the store of a machine that has asked for isolation, and otherwise admits it again. The
 // healthy machines close the routes, because NATS can neither step down nor stop while a write hangs.
 func (a *Agent) enforceIsolation(s *store.Store) error {
-	isolated := a.isolatedMachine()
+	isolated := a.isolatedMachines()
+	isIsolated := func(name string) bool { return slices.Contains(isolated, name) }
 	s.SetIsolated(isolated)
-	if isolated == a.Self().Name {
+	if isIsolated(a.Self().Name) {
 		return s.DisconnectClients()
 	}
-	if isolated == "" || !slices.Contains(s.Routes(), isolated) {
+	if len(isolated) == 0 || !slices.ContainsFunc(s.Routes(), isIsolated) {
 		return nil
 	}
 	var pins []string
 	for _, m := range a.roster().Stores() {
-		if m.Name != isolated {
+		if !isIsolated(m.Name) {
 			pins = append(pins, a.peers.last(m).pin)
 		}
 	}
-	a.logger.Warn("disconnecting a machine whose disk is slow or hangs", "machine", isolated)
+	a.logger.Warn("disconnecting a machine whose disk is slow or hangs", "machine", strings.Join(isolated, ","))
 	return s.CloseRoutesExcept(slices.DeleteFunc(pins, func(pin string) bool { return pin == "" }))
 }

@@ -32,3 +32,25 @@ func TestOnlyAMachineThatTheOthersCanSpareIsDispensable(t *testing.T) {
 		}
 	}
 }
+
+func TestIsolationAmongFiveMachinesFollowsTheReplicas(t *testing.T) {
+	for _, test := range []struct {
+		voters []int // of each dependable peer
+		want   bool
+	}{
+		{[]int{3, 3, 3, 3}, true}, {[]int{3, 3, 3}, false}, {[]int{5, 5, 5}, true}, {[]int{5, 4, 5}, false}, {[]int{5, 5}, false},
+	} {
+		names, roster := []string{"a", "b", "c", "d", "e"}, machine.Roster{Replicated: true}
+		for _, name := range names {
+			roster = roster.With(machine.Member{Name: name})
+		}
+		a := &Agent{file: machine.NewFile("", machine.State{Name: "e", Roster: roster})}
+		a.peers.byName = map[string]peerReport{}
+		for i, voters := range test.voters {
+			a.peers.byName[names[i]] = peerReport{at: time.Now().Add(time.Hour), dependable: true, routes: names, voters: voters}
+		}
+		if got := a.isDispensable("e"); got != test.want {
+			t.Errorf("%v: dispensable is %t, want %t", test.voters, got, test.want)
+		}
+	}
+}

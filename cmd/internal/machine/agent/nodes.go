@@ -252,7 +252,7 @@ func (a *Agent) reportWaiting(ctx context.Context, router *app.Router) {
 			continue
 		}
 		remedy := a.waitingFor()
-		if len(roster.Stores()) < machine.Replicas {
+		if len(roster.Stores()) < machine.FoundingStores {
 			remedy += "; add a machine with px machine token and px up --join TOKEN"
 		}
 		router.SetMachineFaults(comms.Fault{What: "the rooms are not replicated yet", Remedy: remedy})

@@ -21,8 +21,8 @@ func (a *Agent) waitingFor() string {
 	if roster.Replicated {
 		return ""
 	}
-	if stores := len(roster.Stores()); stores < machine.Replicas {
-		return fmt.Sprintf("%d of the %d machines required for replication have joined", stores, machine.Replicas)
+	if stores := len(roster.Stores()); stores < machine.FoundingStores {
+		return fmt.Sprintf("%d of the %d machines required for replication have joined", stores, machine.FoundingStores)
 	}
 	var down []string
 	for _, m := range roster.RunningStores() {

@@ -38,12 +38,13 @@ type peerReport struct {
 
 	integrity  machine.Integrity
 	dependable bool
+	voters     int
 }
 
 func newPeerReport(r machine.Report) peerReport {
 	return peerReport{
 		at: time.Now(), pin: r.Pin, routes: r.Routes, progress: r.Progress, nodes: r.Nodes, settings: r.Settings,
-		integrity: r.Integrity, dependable: r.Dependable,
+		integrity: r.Integrity, dependable: r.Dependable, voters: r.Voters,
 	}
 }
 
@@ -95,6 +96,7 @@ func (a *Agent) report() machine.Report {
 	diskState, diskDetail := disk.Describe()
 	isIntact := r.Integrity.State == machine.StateUp
 	r.Dependable = isIntact && disk.IsFast() && a.canVote.Load()
+	r.Voters = int(a.voters.Load())
 	if isIntact || disk.IsIsolated() {
 		r.Integrity.State, r.Integrity.Detail = diskState, diskDetail
 	}

@@ -83,7 +83,7 @@ func (a *Agent) repair(ctx context.Context, reason string) error {
 func (a *Agent) repairObstacle(ctx context.Context) string {
 	state := a.file.State()
 	counts := a.otherCounts(ctx)
-	othersAreIntact := len(counts) >= max(len(state.Roster.Stores()), machine.Replicas)-1
+	othersAreIntact := len(counts) >= max(len(state.Roster.Stores()), machine.FoundingStores)-1
 	unknown := 0
 	for _, m := range state.Roster.Stores() {
 		switch report, up := a.reportOf(m); {
@@ -100,7 +100,7 @@ func (a *Agent) repairObstacle(ctx context.Context) string {
 		if othersAreIntact {
 			return "the repair begins once the other machines have elected new leaders and caught up"
 		}
-		return "the repair requires two intact replicas on other machines: start the machines that are down, " +
+		return "the repair requires a majority of intact replicas on other machines: start the machines that are down, " +
 			`or see "Two damaged machines" in px help repair. Keep this machine's data directory, ` +
 			"which may have the only copy of some messages"
 	}

@@ -90,7 +90,7 @@ func (a *Agent) reportCheck(ctx context.Context, check *store.Check) {
 	}
 }
 
-// consultWitnesses returns a *store.DamageError if a suspect stream lacks messages that both other replicas have. Without
+// consultWitnesses returns a *store.DamageError if a suspect stream lacks messages that most replicas have. Without
 // an answer in time the store starts, because the cluster may need it for a majority, and watchReplicas decides later.
 func (a *Agent) consultWitnesses(ctx context.Context, found store.Findings) error {
 	ctx, cancel := context.WithTimeout(ctx, witnessTimeout)
@@ -112,6 +112,6 @@ func (a *Agent) consultWitnesses(ctx context.Context, found store.Findings) erro
 
 func lostMessages(stream string) *store.DamageError {
 	return &store.DamageError{
-		Reason: "stream " + stream + " has lost part of its files, and lacks messages that both other replicas have",
+		Reason: "stream " + stream + " has lost part of its files, and lacks messages that most replicas have",
 	}
 }

@@ -70,7 +70,7 @@ func (a *Agent) integrityOf(m machine.Member) machine.Integrity {
 	return report.integrity
 }
 
-// hasDiverged reports whether any replica of a stream differs from the other two.
+// hasDiverged reports whether any replica of a stream differs from the majority.
 func (a *Agent) hasDiverged(s store.Stream) bool {
 	return slices.ContainsFunc(a.roster().Stores(), func(m machine.Member) bool {
 		return slices.Contains(a.integrityOf(m).Diverged, s.Name)

@@ -17,7 +17,7 @@ import (
 
 const (
 	inventoryInterval = 250 * time.Millisecond
-	// A replica has diverged if it differs from both others in confirmations comparisons in a row.
+	// A replica has diverged if it differs from the majority in confirmations comparisons in a row.
 	compareInterval, confirmations = 2 * time.Second, 3
 	// maxUnconfirmed limits the counts per stream that wait for a leader.
 	maxUnconfirmed = 8
@@ -135,7 +135,7 @@ func (a *Agent) compareReplicas(ctx context.Context, s *store.Store) {
 }
 
 // countDifferences returns the number of consecutive differences after another comparison. A confirmed difference stays
-// until the replica matches another one again.
+// until the replica matches the majority again.
 func countDifferences(n int, verdict machine.Verdict) int {
 	switch {
 	case verdict == machine.Differs, verdict == machine.Lacking:

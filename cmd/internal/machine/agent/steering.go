@@ -32,6 +32,7 @@ func (a *Agent) steer(ctx context.Context, s *store.Store) {
 	var stalled store.StalledLeaders
 	for ctxtime.Sleep(ctx, steerInterval) == nil {
 		a.canVote.Store(s.CanVote())
+		a.voters.Store(int64(s.FewestVoters()))
 		self, routes := a.Self(), a.storeRoutes()
 		better := store.BetterConnected(self.Name, routes)
 		if !maps.EqualFunc(routes, lastRoutes, slices.Equal) {

@@ -14,6 +14,7 @@ import (
 	"positivity-exchange/cmd/internal/machine"
 	"positivity-exchange/cmd/internal/machine/store"
 	"positivity-exchange/membership"
+	"positivity-exchange/resources/quorum"
 	"positivity-exchange/shard/roomlog/jetstreamlog"
 )
 
@@ -61,7 +62,7 @@ func OpenIfStopped(ctx context.Context, cfg app.Config, tempDir string) (*Stoppe
 	}
 	down, err := DownStores(ctx, cfg, *state)
 	stores := len(state.Roster.Stores())
-	if err != nil || 2*len(down) < stores {
+	if err != nil || quorum.Voters(stores).Survives(len(down)) {
 		return nil, err
 	}
 	if !slices.Contains(down, state.Name) {

@@ -91,7 +91,7 @@ func (a *Agent) reportDisk(ctx context.Context, s *store.Store) {
 }
 
 func (a *Agent) layout() jetstreamlog.Layout {
-	layout := jetstreamlog.Layout{Stores: map[string]string{}}
+	layout := jetstreamlog.Layout{Stores: map[string]string{}, Voters: int(a.voters.Load())}
 	for _, m := range a.roster().Stores() {
 		if m.RaftID != "" {
 			layout.Stores[m.RaftID] = m.Name
@@ -117,7 +117,7 @@ func (a *Agent) awaitStore(ctx context.Context, holds func(*store.Store) bool) e
 
 // awaitStores waits until three stores are connected and have a metadata leader.
 func (a *Agent) awaitStores(ctx context.Context) error {
-	return a.awaitStore(ctx, func(s *store.Store) bool { return len(s.Routes()) >= machine.Replicas-1 && s.IsCurrent() })
+	return a.awaitStore(ctx, func(s *store.Store) bool { return len(s.Routes()) >= machine.FoundingStores-1 && s.IsCurrent() })
 }
 
 // openStreams makes one attempt to open the replicated rooms. With imports it creates missing streams, marked as an

@@ -1,9 +1,11 @@
 package store
 
 import (
+	"cmp"
 	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/nats-io/nats-server/v2/server"
 )
@@ -22,7 +24,7 @@ func (s *Store) ProbeDisk() error {
 }
 
 // CanVote reports whether all Raft groups of this store have entries. NATS counts the vote of an empty replica only if
-// all three replicas take part in the election.
+// all replicas take part in the election.
 func (s *Store) CanVote() bool {
 	groups := s.raftGroups(roomsAccount, server.DEFAULT_SYSTEM_ACCOUNT)
 	for _, g := range groups {
@@ -33,11 +35,19 @@ func (s *Store) CanVote() bool {
 	return len(groups) > 0
 }
 
-// SetIsolated makes the store reject new routes to and from the named machine, or to none if name is empty. If that is
-// this machine, the store also rejects clients in other processes, so that they connect to another store.
-func (s *Store) SetIsolated(name string) { s.isolated.Store(&name) }
+// FewestVoters returns the size of this store's smallest Raft group.
+func (s *Store) FewestVoters() (fewest int) {
+	for _, g := range s.raftGroups(roomsAccount, server.DEFAULT_SYSTEM_ACCOUNT) {
+		fewest = min(cmp.Or(fewest, g.Size), g.Size)
+	}
+	return fewest
+}
+
+// SetIsolated makes the store reject new routes to and from the named machines. If this machine is among them, the store
+// also rejects clients in other processes, so that they connect to another store.
+func (s *Store) SetIsolated(names []string) { s.isolated.Store(&names) }
 
 func (s *Store) isIsolated(name string) bool {
 	isolated := s.isolated.Load()
-	return isolated != nil && *isolated != "" && *isolated == name
+	return isolated != nil && slices.Contains(*isolated, name)
 }

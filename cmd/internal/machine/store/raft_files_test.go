@@ -12,7 +12,7 @@ import (
 
 	"github.com/nats-io/nats-server/v2/server"
 
-	"positivity-exchange/cmd/internal/machine"
+	"positivity-exchange/resources/quorum"
 	"positivity-exchange/resources/testwait"
 )
 
@@ -62,7 +62,7 @@ func takeCrashImage(t *testing.T) (image crashImage) {
 	t.Helper()
 	s := startThreeStores(t)["a"]
 	config := server.StreamConfig{
-		Name: testStream, Subjects: []string{"room"}, Storage: server.FileStorage, Replicas: machine.Replicas,
+		Name: testStream, Subjects: []string{"room"}, Storage: server.FileStorage, Replicas: quorum.Default,
 	}
 	testwait.Until(t, "the stream exists", func() bool {
 		return request(t.Context(), s.rooms, fmt.Sprintf(server.JSApiStreamCreateT, testStream), config, &server.ApiResponse{}) == nil

@@ -25,7 +25,7 @@ func (s *Store) Counts() machine.Counts {
 		}
 		first, last := before[detail.RaftGroup], after[detail.RaftGroup]
 		c := countOf(detail.State)
-		c.Applied, c.Logged, c.Term = first.Applied, last.PIndex, last.Term
+		c.Applied, c.Logged, c.Term, c.Voters = first.Applied, last.PIndex, last.Term, last.Size
 		c.Current = isFollowing(first) && isFollowing(last) && first.Term == last.Term &&
 			s.server.JetStreamIsStreamCurrent(roomsAccount, detail.Name)
 		counts[detail.Name] = c

@@ -14,6 +14,7 @@ import (
 	"github.com/nats-io/nats.go"
 
 	"positivity-exchange/cmd/internal/machine"
+	"positivity-exchange/resources/quorum"
 	"positivity-exchange/resources/testlevel"
 	"positivity-exchange/resources/testport"
 	"positivity-exchange/resources/testwait"
@@ -117,7 +118,7 @@ func TestLongStreamRecoversFromAnAbandonedCatchUp(t *testing.T) {
 	const messages = 2 * maxLag
 	stores := startThreeStores(t)
 	s := stores["a"]
-	config := server.StreamConfig{Name: testStream, Subjects: []string{"room"}, Storage: server.FileStorage, Replicas: machine.Replicas}
+	config := server.StreamConfig{Name: testStream, Subjects: []string{"room"}, Storage: server.FileStorage, Replicas: quorum.Default}
 	testwait.Until(t, "the stream exists", func() bool {
 		return request(t.Context(), s.rooms, fmt.Sprintf(server.JSApiStreamCreateT, testStream), config, &server.ApiResponse{}) == nil
 	})

@@ -44,7 +44,7 @@ type Store struct {
 	rooms, system       *nats.Conn // in-process connections to the two accounts
 	routes              []string   // route addresses of all stores, including this one
 
-	isolated atomic.Pointer[string] // see SetIsolated
+	isolated atomic.Pointer[[]string] // see SetIsolated
 }
 
 // Start starts the server and recovers its data. It does not wait for other stores.
