@@ -67,7 +67,7 @@ func runBackup(c *cli.Context) error {
 }
 
 func openForBackup(c *cli.Context, dir string) (roomlog.Log, transfer.Options, error) {
-	log, err := openStorageWith(c, func(cfg app.Config) (roomlog.Log, error) { return openForExport(c.Context, cfg, dir) })
+	log, err := openStorageWith(c, func(cfg app.Config) (roomlog.Log, error) { return openForExport(c.Context, cfg, nil, dir) })
 	if err != nil {
 		return nil, transfer.Options{}, err
 	}

@@ -26,13 +26,13 @@ func exportCommand() *cli.Command {
 		Description: "FILE may be \"-\" for standard output. The cluster may be running or stopped.\n" +
 			"To resume an interrupted export, run the same command again. An export to standard output cannot be resumed.\n\n" +
 			"If a cluster of several machines is stopped or has lost its majority, stop px on one machine and run px export there. " +
-			"That export may lack the newest messages.\n\n" +
+			"That export may lack the newest messages. With more machines than replicas, add the others' data with --survivor.\n\n" +
 			"If storage is damaged, px export writes everything readable, names what is missing, and exits with status 1. See px help backup.md.",
 		Flags: append(storageAccessFlags(), &cli.IntSliceFlag{
 			Name: "skip-partition", Usage: "do not export the rooms in partition `N`; may be repeated. Use this flag if the partition's SQLite file is damaged",
 		}, &cli.StringFlag{
 			Name: "files", Usage: "also copy the files that users have uploaded to the directory `DIR`. Intact files that are already in DIR are not copied again",
-		}),
+		}, survivorFlag("")),
 		Action: func(c *cli.Context) error {
 			if err := cmdline.RequireArgs(c, 1, "one file"); err != nil {
 				return err
@@ -42,9 +42,17 @@ func exportCommand() *cli.Command {
 					return cmdline.Usagef("--skip-partition %d: use a partition from 0 to %d", p, membership.Partitions-1)
 				}
 			}
+			if c.IsSet("survivor") && c.String("store") != "" {
+				return cmdline.Usagef("--survivor cannot be combined with --store")
+			}
 			return export(c)
 		},
 	}
+}
+
+func survivorFlag(condition string) cli.Flag {
+	return &cli.StringSliceFlag{Name: "survivor", Usage: condition + "also read the replicas in `DIR`, a copy of another " +
+		"stopped machine's data directory, and use the best replica of each stream; may be repeated"}
 }
 
 func export(c *cli.Context) error {
@@ -53,7 +61,7 @@ func export(c *cli.Context) error {
 		if c.Args().First() == "-" || service.IsSwitched() { // The data's owner may have no access to that directory.
 			tempDir = os.TempDir()
 		}
-		return openForExport(c.Context, cfg, tempDir)
+		return openForExport(c.Context, cfg, c.StringSlice("survivor"), tempDir)
 	}
 	return runTransfer(c, "exported", open, func(ctx context.Context, log roomlog.Log, path string, opts transfer.Options) (transfer.Summary, error) {
 		if err := requireRooms(ctx, log); err != nil {
@@ -93,20 +101,22 @@ func export(c *cli.Context) error {
 	})
 }
 
-// openForExport opens the running cluster's storage, or else a copy in tempDir of a stopped machine's replicas.
-func openForExport(ctx context.Context, cfg app.Config, tempDir string) (roomlog.Log, error) {
+// openForExport opens the running cluster's storage, or else a copy in tempDir of stopped machines' replicas.
+func openForExport(ctx context.Context, cfg app.Config, survivors []string, tempDir string) (roomlog.Log, error) {
 	if cfg.Log != "" {
 		return openExistingLog(cfg)
 	}
-	stopped, err := agent.OpenIfStopped(ctx, cfg, tempDir)
+	stopped, err := agent.OpenIfStopped(ctx, cfg, survivors, tempDir)
 	if err != nil {
 		return nil, err
 	}
 	if stopped == nil {
 		return openExistingLog(cfg)
 	}
-	printNote("warning: the cluster is not running, so the export has only the replicas of machine %s, "+
-		"and may lack the newest messages", stopped.Machine)
+	printNote("warning: the cluster is not running, so the export has only these replicas, and may lack the newest messages")
+	for _, source := range stopped.Sources() {
+		printNote("%s", source)
+	}
 	return stopped, nil
 }
 

@@ -33,8 +33,9 @@ func setupCommand() *cli.Command {
 			&cli.StringFlag{Name: "join", Usage: "add this machine to the server that printed `TOKEN`"},
 		}, acmeFlags("url"), cmdline.Group("Repair", append([]cli.Flag{
 			&cli.StringFlag{Name: "replaces", Usage: "with --join, replace the permanently lost machine `NAME`"},
-			&cli.BoolFlag{Name: "recover", DisableDefaultText: true, Usage: "turn this machine, the only survivor of its cluster, " +
+			&cli.BoolFlag{Name: "recover", DisableDefaultText: true, Usage: "turn this machine, a survivor of its cluster, " +
 				"into a single server. px asks first, and keeps the machine's data"},
+			survivorFlag("with --recover, "),
 			&cli.StringFlag{Name: "restore", Usage: "restore the newest backup in `DIR`, a copy of /var/lib/px-backup, " +
 				"with its configuration; or the export with that path"},
 		}, cmdline.ConfirmFlags()...)...), cmdline.Hide(append(storageAccessFlags(), routerFlag())...)), // set by loadPackageConfig
@@ -102,6 +103,9 @@ func setupRequest(c *cli.Context) (req setup.Request, err error) {
 	}
 	if err != nil {
 		return req, markIfPermanent(err)
+	}
+	if c.IsSet("survivor") && req.Kind != setup.Recover {
+		return req, cmdline.Usagef("--survivor requires --recover")
 	}
 	if c.IsSet("replaces") && (req.Kind != setup.Join || req.Replaces == "") {
 		return req, cmdline.Usagef("--replaces requires a name and --join TOKEN; on a running machine, " +

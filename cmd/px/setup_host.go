@@ -65,6 +65,8 @@ func (h setupHost) Do(ctx context.Context, step setup.Step) error {
 			return app.OpenLog(cfg)
 		}
 		return h.withStorage(create, func(log roomlog.Log) error { return app.PrepareSetup(ctx, log) })
+	case setup.PrintReplicas:
+		return h.printReplicas()
 	case setup.ExportReplicas:
 		return h.AsOwner(func() error { return h.exportReplicas(args[0], args[1]) })
 	case setup.Import:
@@ -160,14 +162,33 @@ func (h setupHost) withStorage(open func(app.Config) (roomlog.Log, error), use f
 	})
 }
 
-// exportReplicas exports the replicas of this stopped machine. If they are damaged, the operator must accept the loss.
+// printReplicas prints what exportReplicas would use. px may still run here, but stores nothing without the others.
+func (h setupHost) printReplicas() error {
+	var replicas *agent.StoppedReplicas
+	open := func(cfg app.Config) (_ roomlog.Log, err error) {
+		replicas, err = agent.OpenSurvivors(h.c.Context, cfg, h.c.StringSlice("survivor"), h.Data)
+		return replicas, err
+	}
+	return h.withStorage(open, func(roomlog.Log) error {
+		losses, err := replicas.Losses(h.c.Context)
+		for _, source := range replicas.Sources() {
+			printNote("%s", source)
+		}
+		for _, loss := range losses {
+			printNote("warning: %s", loss)
+		}
+		return err
+	})
+}
+
+// exportReplicas exports the replicas of the stopped machines. If they are damaged, the operator must accept the loss.
 func (h setupHost) exportReplicas(export, files string) error {
 	if err := os.MkdirAll(files, 0o700); err != nil {
 		return err
 	}
 	var stopped *agent.StoppedReplicas
 	open := func(cfg app.Config) (log roomlog.Log, err error) {
-		if stopped, err = agent.OpenIfStopped(h.c.Context, cfg, filepath.Dir(export)); stopped == nil {
+		if stopped, err = agent.OpenIfStopped(h.c.Context, cfg, h.c.StringSlice("survivor"), filepath.Dir(export)); stopped == nil {
 			return nil, cmp.Or(err, errors.New("the cluster has a majority again"))
 		}
 		return stopped, nil

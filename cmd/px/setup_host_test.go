@@ -155,7 +155,8 @@ func (h *fakeHost) Do(ctx context.Context, step setup.Step) error {
 			return errors.New("units are running, or the export has no rooms")
 		}
 		h.write(fakeData+"cluster.json", "used")
-	case setup.AwaitCertificate, setup.AwaitGateway, setup.Confirm, setup.PrintLink, setup.PrintOperators, setup.PrintToken:
+	case setup.AwaitCertificate, setup.AwaitGateway, setup.Confirm, setup.PrintLink, setup.PrintOperators,
+		setup.PrintReplicas, setup.PrintToken:
 	default:
 		return h.Disk.Do(ctx, step)
 	}

@@ -173,6 +173,7 @@ func TestSetupRecoversOnlyASurvivor(t *testing.T) {
 			want: values{"MACHINE_OPTIONS": "--http=:1", "PX_SECRET_FILE": "/secret", "PX_JOIN": "", "PX_RETENTION": "9d"}},
 		{flags: "--recover", problem: "nothing to recover"},
 		{flags: "--recover", prepare: func(h *fakeHost) { h.serve(secureFlags + " --machine 10.0.0.1") }, problem: "nothing to recover"},
+		{flags: "--survivor /m2", problem: "requires --recover"},
 		{flags: "--recover --join TOKEN", problem: "cannot be combined"},
 		{flags: "--recover", problem: "still runs on m2", prepare: func(h *fakeHost) {
 			h.replicate()

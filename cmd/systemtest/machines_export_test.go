@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 
 	"positivity-exchange/cmd/internal/machine/store"
@@ -117,4 +118,58 @@ func TestLongSurvivorOfThreeMachinesIsExportedAndRestored(t *testing.T) {
 	if status != exitFailed || !strings.Contains(errs, "no replica of stream px-records-0") || !strings.Contains(text, "the last words") {
 		t.Errorf("without two streams, the export exited with %d: %s", status, errs)
 	}
+}
+
+// With more machines than replicas, the only remaining replica of the accounts may be on a machine that was down.
+func TestLongSurvivorsAreExportedTogether(t *testing.T) {
+	testlevel.Long(t)
+	t.Parallel()
+	hosts, nodes := startThreeMachines(t)
+	first, second, outdated := hosts[0], hosts[1], hosts[2]
+	stop := func(p *process) {
+		p.signal(syscall.SIGTERM)
+		<-p.exited
+	}
+	stop(nodes[2])
+	awaitAccounts(t, first.command)
+	path, content := randomFile(t, "a.bin", 1<<20)
+	first.px("user", "register", "ada")
+	first.px("create", "--user", "ada", "plans")
+	first.px("send", "--user", "ada", "--room", "plans", "--file", path)
+	restored := newFirstMachineHost(t)
+	export, files := filepath.Join(restored.other, "rooms.jsonl"), filepath.Join(restored.other, "files")
+	args := []string{"export", "--survivor", first.data, "--survivor", second.data, "--files", files, export}
+	if _, errs, status := runCommand(outdated.command(args...)); status != exitFailed || !strings.Contains(errs, "px still runs") {
+		t.Errorf("while px runs, the export exited with %d: %s", status, errs)
+	}
+
+	const accountStream = "px-records-1"
+	stop(nodes[0])
+	nodes[1].kill() // Without a majority, an orderly stop only waits for timeouts.
+	for _, h := range hosts[:2] {
+		for _, path := range []string{"store/jetstream/$G/streams/" + accountStream, "store/inventory.json"} {
+			if err := os.RemoveAll(filepath.Join(h.data, path)); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	before := hashFiles(t, first.data)
+	_, errs, status := runCommand(outdated.command(args...))
+	for _, want := range []string{accountStream + ": from machine " + outdated.name(), "reserves their names: ada;"} {
+		if status != 0 || !strings.Contains(errs, want) {
+			t.Fatalf("the export exited with %d: %s; want %q", status, errs, want)
+		}
+	}
+	if !maps.Equal(before, hashFiles(t, first.data)) {
+		t.Error("the export has changed a survivor's directory")
+	}
+	restored.px("import", "--files", files, export)
+	restored.up()
+	if got := restored.px("get", "plans", "2"); got != string(content) {
+		t.Errorf("the restored file has %d bytes that differ from the original", len(got))
+	}
+	if _, errs, _ := runCommand(restored.command("user", "register", "ada")); !strings.Contains(errs, "registered to another") {
+		t.Errorf("registering the lost owner's name: got %q, want a rejection", errs)
+	}
+	restored.px("user", "recover", "ada")
 }

@@ -25,7 +25,7 @@ const (
 
 func (p *planner) recoveryProgress() string { return p.Read(filepath.Join(p.Data, progressFile)) }
 
-// planRecovery turns the only survivor of a cluster into the first machine of a new one, at the same address and with
+// planRecovery turns a survivor of a cluster into the first machine of a new one, at the same address and with
 // the same secret. It exports the replicas, moves the machine's files aside, and imports the export.
 func (p *planner) planRecovery() error {
 	state := cmp.Or(p.Recovering, p.Machine)
@@ -33,10 +33,13 @@ func (p *planner) planRecovery() error {
 		return err
 	}
 	old := oldDataPrefix + state.Name
+	if p.Recovering == nil {
+		p.add(PrintReplicas)
+	}
 	p.add(Confirm, "Create a new cluster from this machine?",
 		"this machine leaves its cluster permanently, and serves the rooms alone",
-		"messages that had not reached this machine are lost: those of the last seconds, or of any time when it was down",
-		"px must never start on the other machines again: two of them would accept messages that this server never receives",
+		"messages that had not reached these replicas are lost: those of the last seconds, or of any time when they were down",
+		"px must never start on the other machines again: a majority of them would accept messages that this server never receives",
 		"this machine's current data is kept in "+filepath.Join(p.Data, old))
 
 	progress := ""
@@ -95,7 +98,8 @@ func (p *planner) checkSurvivor(state *machine.State) error {
 	running, err := p.probes.RunningStores(*state)
 	if len(running) > 0 {
 		return fmt.Errorf("px still runs on %s, so nothing was changed; to replace a lost machine, "+
-			"run sudo px setup --join TOKEN --replaces NAME on a new one. See px help repair", strings.Join(running, ", "))
+			"run sudo px setup --join TOKEN --replaces NAME on a new one. If too many machines are lost for that, "+
+			"stop px on the others, and add their data with --survivor DIR. See px help repair", strings.Join(running, ", "))
 	}
 	return err
 }

@@ -50,6 +50,7 @@ const (
 	Import         Op = "import"          // EXPORT FILES SECRET; the last two may be empty
 	PrintLink      Op = "print-link"      // URL; replaces the setup link
 	PrintOperators Op = "print-operators"
+	PrintReplicas  Op = "print-replicas"
 	PrintToken     Op = "print-token"
 )
 

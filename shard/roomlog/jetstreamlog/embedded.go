@@ -9,8 +9,8 @@ import (
 )
 
 // RestoreFromSurvivor is the advice for embedded servers that have lost their majority.
-const RestoreFromSurvivor = "if two machines are permanently lost, run sudo px setup --recover on the remaining machine; " +
-	"without the package, use px export (see px help repair)"
+const RestoreFromSurvivor = "if the missing machines are permanently lost, stop px on all others, and run sudo px setup --recover on one, " +
+	"with --survivor DIR for a copy of each further machine's data; without the package, use px export (see px help repair)"
 
 // Embedded describes NATS servers that px runs itself. Their version, authentication and sync mode need no checks.
 type Embedded struct {

@@ -1,7 +1,7 @@
 // Package store runs a machine's embedded NATS server, using only the supported API of nats-server. Start with
 // store.go. server_options.go configures the server, cluster_requests.go has the administrative requests, and
-// placement.go has the rules that decide where replicas and leaders belong. standalone_copy.go serves a stopped
-// store for an export.
+// placement.go has the rules that decide where replicas and leaders belong. standalone_copy.go serves stopped
+// stores for an export, and survivors.go chooses among their replicas.
 //
 // NATS verifies a message only when it reads it, and drops damaged data without telling the other replicas. check.go
 // therefore verifies a store before it starts, scrub.go while it runs, and inventory.go notices lost files.

@@ -70,7 +70,7 @@ func TestCopyWithoutIndexSurvivesADamagedSequence(t *testing.T) {
 	dir, file := smallStore(t)
 	damages["sequence"](t, file(2))
 	check(t, os.Remove(filepath.Join(filepath.Dir(file(2)), indexFile)))
-	c, err := OpenCopy(t.Context(), dir, t.TempDir(), slog.New(slog.DiscardHandler))
+	c, err := OpenCopy(t.Context(), []string{dir}, t.TempDir(), slog.New(slog.DiscardHandler))
 	check(t, err)
 	defer func() { check(t, c.Close()) }()
 	if hasDropped, err := c.HasDropped(t.Context(), testStream); !hasDropped || err != nil {

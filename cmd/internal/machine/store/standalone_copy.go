@@ -14,50 +14,46 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
-	"slices"
+	"strings"
 
 	"github.com/nats-io/nats-server/v2/server"
 )
 
-// Copy serves a temporary copy of a stopped store's replicas, without ports and without other stores. It has to be a
+// Copy serves a temporary copy of stopped stores' replicas, without ports and without other stores. It has to be a
 // copy, because NATS changes the files that it opens.
 type Copy struct {
-	Streams  []string          // the streams of which the store has messages
-	Metadata map[string]string // the metadata of all streams, merged
-	Damage   []error           // damage that was known before any read
+	Replicas map[string][]Replica // by stream, from best to worst; the first is served
+	Metadata map[string]string    // the metadata of all streams, merged
 
 	dir        string
 	standalone *Store
 }
 
-// OpenCopy copies the replicas in the data directory dataDir to a new directory within tempDir, and serves them as
-// unreplicated streams. It changes nothing in dataDir. It ignores the Raft logs, which may have newer messages.
-func OpenCopy(ctx context.Context, dataDir, tempDir string, logger *slog.Logger) (*Copy, error) {
+// OpenCopy copies each stream's best replica in the data directories to a new directory within tempDir, and serves it
+// as an unreplicated stream. It changes nothing in dataDirs. It ignores the Raft logs, which may have newer messages.
+func OpenCopy(ctx context.Context, dataDirs []string, tempDir string, logger *slog.Logger) (*Copy, error) {
 	dir, err := os.MkdirTemp(tempDir, "px-export-")
 	if err != nil {
 		return nil, fmt.Errorf("cannot create a directory for a temporary copy of the replicas: %w", err)
 	}
-	c := &Copy{Metadata: map[string]string{}, dir: dir, standalone: &Store{log: &serverLog{logger: logger}}}
-	if err := c.open(ctx, dataDir); err != nil {
+	c := &Copy{
+		Replicas: map[string][]Replica{}, Metadata: map[string]string{},
+		dir: dir, standalone: &Store{log: &serverLog{logger: logger}},
+	}
+	if err := c.open(ctx, dataDirs); err != nil {
 		return nil, errors.Join(err, c.Close())
 	}
 	return c, nil
 }
 
-func (c *Copy) open(ctx context.Context, dataDir string) error {
-	source := filepath.Join(dataDir, subdirectory)
-	files, err := listAllFiles(source)
-	if err != nil {
-		return fmt.Errorf("cannot read this machine's replicas: %w", err)
+func (c *Copy) open(ctx context.Context, dataDirs []string) error {
+	if err := c.findReplicas(ctx, dataDirs); err != nil {
+		return err
 	}
-	saved, _ := loadInventory(source) // A damaged inventory is no evidence against the replicas.
-	if err := cmp.Or(MarkedDamage(dataDir), saved.checkShrunk(source, files)); err != nil {
-		c.Damage = append(c.Damage, err)
-	}
-	c.Streams = slices.Sorted(maps.Keys(files))
 	configDir, copyDir := filepath.Join(c.dir, "configs"), filepath.Join(c.dir, "messages")
-	for _, name := range c.Streams {
-		if err := c.copyFiles(ctx, filepath.Join(streamsDir(configDir), name), filepath.Join(streamsDir(source), name)); err != nil {
+	for name, replicas := range c.Replicas {
+		source := filepath.Join(replicas[0].Dir, subdirectory)
+		if err := replicas[0].copyFiles(ctx, filepath.Join(streamsDir(configDir), name), filepath.Join(streamsDir(source), name)); err != nil {
 			return err
 		}
 	}
@@ -66,7 +62,7 @@ func (c *Copy) open(ctx context.Context, dataDir string) error {
 		return err
 	}
 	if len(configs) == 0 {
-		return fmt.Errorf("%s has no readable replica: run this command on another machine", source)
+		return fmt.Errorf("%s has no readable replica: use another machine", strings.Join(dataDirs, ", "))
 	}
 	c.standalone.server, err = server.NewServer(&server.Options{
 		DontListen: true, NoSigs: true,
@@ -78,8 +74,9 @@ func (c *Copy) open(ctx context.Context, dataDir string) error {
 	if err := c.standalone.start(); err != nil {
 		return err
 	}
-	for _, name := range c.Streams {
-		if err := c.copyFiles(ctx, messagesDir(copyDir, name), messagesDir(source, name)); err != nil {
+	for name, replicas := range c.Replicas {
+		source := filepath.Join(replicas[0].Dir, subdirectory)
+		if err := replicas[0].copyFiles(ctx, messagesDir(copyDir, name), messagesDir(source, name)); err != nil {
 			return err
 		}
 	}
@@ -87,24 +84,24 @@ func (c *Copy) open(ctx context.Context, dataDir string) error {
 }
 
 // copyFiles copies the files of a directory, but not its subdirectories.
-func (c *Copy) copyFiles(ctx context.Context, to, from string) error {
+func (r *Replica) copyFiles(ctx context.Context, to, from string) error {
 	entries, err := os.ReadDir(from)
 	if err == nil {
 		err = os.MkdirAll(to, 0o700)
 	}
 	for _, e := range entries {
 		if err == nil && !e.IsDir() {
-			err = cmp.Or(ctx.Err(), c.copyFile(filepath.Join(to, e.Name()), filepath.Join(from, e.Name())))
+			err = cmp.Or(ctx.Err(), r.copyFile(filepath.Join(to, e.Name()), filepath.Join(from, e.Name())))
 		}
 	}
 	if err != nil {
-		return fmt.Errorf("cannot make a temporary copy of this machine's replicas in %s: %w", c.dir, err)
+		return fmt.Errorf("cannot make a temporary copy of the replicas in %s: %w", r.Dir, err)
 	}
 	return nil
 }
 
 // copyFile copies a file, or as much of it as the disk can read.
-func (c *Copy) copyFile(to, from string) error {
+func (r *Replica) copyFile(to, from string) error {
 	source, err := os.Open(from)
 	if err != nil {
 		return err
@@ -112,7 +109,7 @@ func (c *Copy) copyFile(to, from string) error {
 	defer source.Close()
 	content, err := io.ReadAll(source) // NATS's files have a few megabytes.
 	if err != nil {
-		c.Damage = append(c.Damage, err)
+		r.Damage = append(r.Damage, err)
 	}
 	return os.WriteFile(to, content, 0o600)
 }
@@ -158,13 +155,14 @@ func (c *Copy) createStreams(ctx context.Context, configs []server.StreamConfig)
 			return err
 		}
 		reply, err := c.standalone.rooms.RequestWithContext(ctx, fmt.Sprintf(server.JSApiStreamCreateT, config.Name), body)
+		var response server.JSApiStreamCreateResponse
 		if err == nil {
-			var response server.ApiResponse
 			err = cmp.Or(json.Unmarshal(reply.Data, &response), response.ToError())
 		}
 		if err != nil {
 			return fmt.Errorf("cannot open the copy of stream %s: %w", config.Name, err)
 		}
+		c.Replicas[config.Name][0].Count = countOf(response.State)
 	}
 	return nil
 }

@@ -1,0 +1,113 @@
+package app
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"positivity-exchange/comms"
+	"positivity-exchange/comms/roles"
+	"positivity-exchange/comms/server/accounts"
+	"positivity-exchange/membership"
+	"positivity-exchange/shard/roomlog"
+	"positivity-exchange/shard/roomlog/query"
+)
+
+// ReserveLostNames creates an account without devices for each user whom the rooms know as an account, and accounts.Room
+// does not, because its replica is older than theirs. Anyone could otherwise register the name, and inherit its roles
+// and private rooms. No node may use the storage. It skips unreadable partitions, and returns their errors with the names.
+func ReserveLostNames(ctx context.Context, log roomlog.Log) ([]string, error) {
+	directory := accounts.New()
+	err := query.ReadAccounts(ctx, log, membership.Partition(accounts.Room), directory)
+	if err != nil || !directory.Enabled() {
+		return nil, err
+	}
+	search := lostNameSearch{log: log, directory: directory, lost: map[string]string{}}
+	for partition := range membership.Partitions {
+		err = cmp.Or(err, search.inPartition(ctx, partition))
+	}
+	names := slices.Sorted(maps.Values(search.lost))
+	var records []roomlog.Record
+	for i, name := range names {
+		act := comms.Act{By: comms.OperatorUser, Device: SystemAccount(), Did: "reserved the name " + name, Why: "its account was lost"}
+		records = append(records, roomlog.Record{
+			Room: accounts.Room, Seq: directory.LastApplied().Seq + uint64(i) + 1, Kind: roomlog.KindName, User: comms.OperatorUser,
+			ID: comms.NewSessionID(), Time: time.Now().UnixMilli(), Content: roomlog.NameContent(accounts.Imported(name, "", false), act),
+		})
+	}
+	for batch := range slices.Chunk(records, 100) {
+		if err := appendAccountRecords(ctx, log, batch); err != nil {
+			return nil, err
+		}
+	}
+	return names, err
+}
+
+type lostNameSearch struct {
+	log       roomlog.Log
+	directory *accounts.Directory
+	lost      map[string]string // by folded name
+}
+
+const lostNamePage = 1000 // rooms or records
+
+func (s lostNameSearch) isFree(name string) bool {
+	_, taken := s.directory.Holder(name)
+	return !taken && accounts.CheckNewName(name) == nil
+}
+
+func (s lostNameSearch) add(name string) {
+	if s.isFree(name) {
+		s.lost[accounts.Fold(name)] = name
+	}
+}
+
+func (s lostNameSearch) inPartition(ctx context.Context, partition int) (failure error) {
+	for after := ""; ; {
+		rooms, err := s.log.Rooms(ctx, partition, after, lostNamePage)
+		for _, room := range rooms {
+			after, failure = room.Name, cmp.Or(failure, s.inRoom(ctx, partition, room))
+		}
+		if err != nil || len(rooms) < lostNamePage {
+			return cmp.Or(err, failure)
+		}
+	}
+}
+
+func (s lostNameSearch) inRoom(ctx context.Context, partition int, room roomlog.RoomInfo) error {
+	if !comms.IsPersonal(room.Name) || len(room.Facts) > 0 { // Unregistering leaves an empty personal room.
+		for _, user := range comms.RoomPeople(room.Name) {
+			s.add(user)
+		}
+	}
+	var unsure []string // Guests can have the other roles of a public room, and must keep their names.
+	for key, role := range room.Facts {
+		user, isRole := roles.UserOf(key)
+		if !isRole || !s.isFree(user) {
+			continue
+		}
+		isOwner := role == comms.RoleOwner || strings.Contains(room.Facts[comms.FactStatus+user], comms.RoleOwner)
+		if isOwner || comms.IsPrivate(room.Name) {
+			s.add(user)
+		} else {
+			unsure = append(unsure, user)
+		}
+	}
+	if len(unsure) == 0 {
+		return nil
+	}
+	head, _, err := s.log.Head(ctx, partition, room.Name)
+	if err != nil {
+		return err
+	}
+	newest, err := s.log.ReadBack(ctx, partition, room.Name, head.Seq+1, lostNamePage, 1<<20)
+	for _, r := range newest {
+		if r.Own && slices.Contains(unsure, r.User) {
+			s.add(r.User)
+		}
+	}
+	return err
+}

@@ -1,0 +1,48 @@
+package app
+
+import (
+	"cmp"
+	"log/slog"
+	"slices"
+	"testing"
+
+	"positivity-exchange/comms"
+	"positivity-exchange/comms/server/accounts"
+	"positivity-exchange/membership"
+	"positivity-exchange/shard/roomlog"
+)
+
+func TestOnlyNamesOfLostAccountsAreReserved(t *testing.T) {
+	log, err := OpenLog(Config{Data: t.TempDir(), Logger: slog.New(slog.DiscardHandler)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer log.Close()
+	role := func(user, role string) roomlog.Record {
+		return roomlog.Record{Kind: roomlog.KindSet, Content: roomlog.RoleChange{User: user, Role: role}.Content("role")}
+	}
+	for room, records := range map[string][]roomlog.Record{
+		accounts.Room:    {{Kind: roomlog.KindName, Content: roomlog.NameContent(accounts.Imported("ada", "", false), comms.Act{})}},
+		"ada+bob":        nil,
+		"@unregistered":  nil,
+		"board~k3f9q2x7": {role("ada", comms.RoleOwner), role("cat", comms.RoleMember)},
+		"news": {
+			role("dan", comms.RoleOwner), role("eve", comms.RoleMember), role("visitor", comms.RoleMember),
+			{Kind: roomlog.KindMessage, User: "eve", Own: true}, {Kind: roomlog.KindMessage, User: "visitor"},
+		},
+	} {
+		records = append([]roomlog.Record{{Kind: roomlog.KindCreated}}, records...)
+		for i := range records {
+			records[i].Room, records[i].Seq = room, uint64(i)
+		}
+		owner, err := log.Acquire(t.Context(), membership.Partition(room), roomlog.Owner{}, roomlog.Owner{Name: "s1", Boot: "b"})
+		if err = cmp.Or(err, log.Append(t.Context(), membership.Partition(room), owner.Epoch, records)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, want := range [][]string{{"bob", "cat", "dan", "eve"}, nil} {
+		if got, err := ReserveLostNames(t.Context(), log); err != nil || !slices.Equal(got, want) {
+			t.Errorf("reserved %q, %v; want %q", got, err, want)
+		}
+	}
+}
