@@ -174,4 +174,18 @@ func TestLongWebReadsOnlyLegibleMessages(t *testing.T) {
 	reply("ada: once more")
 	p.see("#thread-rows", "once more")
 	p.await("!" + hasMention)
+
+	t.Log("a tall mention stays when its room opens from the list")
+	p.click("[data-do=close-thread]", "")
+	p.click("#newest", "")
+	p.await(isOnScreen("#rows .text", "once more"))
+	p.click("[data-do=list]", "")
+	mention = postAll(t, bob, "general", "@ada"+strings.Repeat(" word", 450))
+	p.await(hasMention)
+	p.click("#rooms a", "general")
+	p.see("#newest", "")
+	scrollTo("pane.top + 150")
+	if p.eval(hasMention) != "true" {
+		t.Error("the mention is cleared, although its end has only flashed by")
+	}
 }

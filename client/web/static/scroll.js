@@ -59,7 +59,7 @@ function clearArea() {
 }
 
 /** @type {WeakMap<HTMLElement, Set<string>>} which of its first and last line the user has seen of a row */
-const seenLines = new WeakMap()
+let seenLines = new WeakMap()
 
 /**
  * isLegible reports whether a message counts as read: its last line is in view. If it may address the user, both its
@@ -133,6 +133,7 @@ export function restoreScroll(anchors = [], request) {
 	if (request) {
 		scrollNumber = request.number
 		atEnd = !target
+		if (['opened', 'unread'].includes(request.to)) seenLines = new WeakMap() // The end may have flashed by.
 	}
 	if (target && request?.to === 'show') {
 		target.scrollIntoView({block: 'center'})
