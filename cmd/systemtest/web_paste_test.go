@@ -76,13 +76,14 @@ func checkPastes(t *testing.T, seeds uint64) {
 		`<table><caption>Q1</caption><tr><td><p>a<td><p>b<tr><td><input type=checkbox checked><td>d</table>`: "Q1\n| a | b |\n| --- | --- |\n| ☑ | d |",
 		"<p>See <a href='https://example.org/a_(b)'>the <b>plan</b> </a>now<p><code>x</code>":                "See [the **plan**](https://example.org/a_%28b%29) now\n\n`x`",
 		"<ol start=3>\n<li>a\n<ul><li>b</ul><li value=7><i>c</i><li>d</ol>":                                  "3. a\n  - b\n7. _c_\n8. d",
+		"<table><tr><td>1<td style='white-space:pre'>if a:<tr><td>2<td style='white-space:pre'>  b</table>":  "1\tif a:\n2\t  b",
 		"<ol reversed><li>a<li>b</ol><ol type=A><li>c<li>d</ol>":                                             "2. a\n1. b\nA. c\nB. d",
-		"<ol type=i><li>a<li>b</ol>":                                                                         "a\nb",
-		`<b id=docs-internal-guid-1><ul><li>a</li><ul><li>b</ul><li>c</ul></b>`:                              "- a\n  - b\n- c",
-		"Run<pre><code class=language-go>if a {\n\n\tb(&lt;-c)<br>}\n</code></pre>it":                        "Run\n```go\nif a {\n\n\tb(<-c)\n}\n```\nit",
-		`<a href="javascript:a()">b</a> <code>c</code> <s>d</s><u hidden>e</u>`:                              "b `c` ~~d~~",
-		`https://example.org/<b>a</b>/<code>b</code> un<i>do</i>`:                                            "https://example.org/a/b undo",
-		`<div>code from</div><div><b>an editor</b></div>`:                                                    "code from\nan editor",
+		"<ol type=i><li>a<li>b</ol>": "a\nb",
+		`<b id=docs-internal-guid-1><ul><li>a</li><ul><li>b</ul><li>c</ul></b>`:       "- a\n  - b\n- c",
+		"Run<pre><code class=language-go>if a {\n\n\tb(&lt;-c)<br>}\n</code></pre>it": "Run\n```go\nif a {\n\n\tb(<-c)\n}\n```\nit",
+		`<a href="javascript:a()">b</a> <code>c</code> <s>d</s><u hidden>e</u>`:       "b `c` ~~d~~",
+		`https://example.org/<b>a</b>/<code>b</code> un<i>do</i>`:                     "https://example.org/a/b undo",
+		`<div>code from</div><div><b>an editor</b></div>`:                             "code from\nan editor",
 	} {
 		if copied := source.copied(html); p.pasted(copied) != want {
 			t.Errorf("%s, with the text %q, is pasted as %q, want %q", html, copied.Plain, p.pasted(copied), want)

@@ -131,7 +131,7 @@ function signOf(item) {
 
 /** @param {HTMLTableElement} element holds data, unlike the tables that lay out an email */
 function isGrid(element) {
-	const hasColumns = [...element.rows].some(row => row.cells.length > 1)
+	const hasColumns = [...element.rows].some(row => [...row.cells].filter(cell => cell.hasChildNodes()).length > 1)
 	return element.rows.length > 1 && hasColumns && !element.querySelector('table, pre')
 }
 
@@ -209,6 +209,7 @@ function countMatching(line, plain) {
 	if (!columns) return 0
 	if (line.includes(codeLine)) return withoutMarkup(line).trimEnd() === keepSpaces(plain[0] ?? '').trimEnd() ? 1 : -1
 	if (line.includes(tableRow)) {
+		if (/(^|\t)[ \u00a0]{2}/.test(plain[0] ?? '')) return -1 // A cell would lose its indentation, as in a code listing.
 		// Browsers omit merged cells, and word processors put each cell on a line.
 		if (columns === wanted || columnsOf(line.replaceAll(mergedCell + '\t', '')) === wanted) return 1
 		const cells = columns.split('\t').filter(Boolean)
