@@ -390,6 +390,18 @@ func TestLongWebDraftStaysWhole(t *testing.T) {
 		d.awaitStored(text, fmt.Sprint("general/", d.home))
 	}
 
+	t.Log("a draft stays saved when another tab sends its own text")
+	d.startIn(0)
+	p.typeText("mine")
+	p.eval(`{const other = document.body.appendChild(document.createElement('iframe')).contentWindow.localStorage
+		const key = Object.keys(other).find(key => other[key] === 'mine')
+		other.setItem(key, 'theirs')
+		other.removeItem(key)}`)
+	p.await("Object.values(localStorage).includes('mine')")
+	p.reload()
+	seeInput("mine")
+	d.tidy()
+
 	t.Log("an archived room keeps its draft")
 	d.awaitInvitation("jury")
 	p.click("#rooms a", "jury")

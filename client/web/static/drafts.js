@@ -122,3 +122,10 @@ export function deleteDraft(room) {
 	write(keyOf('context', room), '')
 	quotes.delete(room)
 }
+
+// Tabs share one stored draft for each place. When another tab sends its text, this tab's text must stay saved.
+addEventListener('storage', ({key, oldValue, newValue}) => {
+	const wasCleared = !newValue && !!key?.endsWith(keyOf('draft', placeOf()))
+	const isSignedIn = load('name') === state.page.user
+	if (wasCleared && isSignedIn && input.value !== oldValue) saveDraft()
+})
