@@ -275,5 +275,5 @@ func TestLongWebLineThatCrashedItsSessionIsNotResent(t *testing.T) {
 	page.say("panic-in-sdk-writer")
 	page.see(".unsent.failed", "a bug in px")
 	page.say("a later message")
-	page.seeStored("a later message")
+	page.see("#rows", "a later message")
 }

@@ -187,8 +187,13 @@ func TestLongWebPlaysRecordingsAndGroupsPictures(t *testing.T) {
 	p.attachFile("kept.txt", []byte("2"))
 	p.eval(`const {open} = XMLHttpRequest.prototype
 		XMLHttpRequest.prototype.open = function (method, url) { open.call(this, method, url.replace(/.*lost.txt/, 'missing')) }; 0`)
-	p.say("a caption outlives its first file")
-	p.seeStored("a caption outlives its first file")
+	p.say("a caption fails with its files")
+	p.see(".failed", "With lost.txt, kept.txt")
+	p.click(".failed [data-do=recall]", "")
+	p.click("#attachments button", "")
+	p.click("#input", "")
+	p.press("Enter", 0)
+	p.seeStored("a caption fails with its files")
 	p.see("#rows .files", "kept.txt")
 
 	const shift = 8
