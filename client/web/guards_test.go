@@ -176,7 +176,9 @@ func TestFloodOfActionsIsThrottled(t *testing.T) {
 	for range actionBurst + excess {
 		conn.Write(t.Context(), websocket.MessageText, []byte(`{"do": "view"}`))
 	}
-	s.request(conn, action{Do: "ping"})
+	// A frame could be a late one of the login. The close proves that the gateway has read all actions.
+	conn.Write(t.Context(), websocket.MessageText, []byte("invalid"))
+	s.awaitClose(conn)
 	if took := time.Since(began); took < excess*actionInterval {
 		t.Errorf("%d actions above the burst took %v, want at least %v", excess, took, excess*actionInterval)
 	}
