@@ -119,6 +119,8 @@ func (d *placeDesk) routes() []route {
 		steps(-1)()
 	}
 	getsMention := func() {
+		d.post("alex", "#team", "news") // This shows when read-all has been applied. If late, it would read the mention too.
+		p.see("#rooms .unread", "team")
 		p.eval("import(new URL('buttons.js', $('script').src)).then(m => m.perform('read-all', {}))")
 		p.await("!$('#rooms .unread') && !$('[data-activity]').textContent")
 		d.post("alex", "#team", "@ada have you decided?")
@@ -390,17 +392,18 @@ func TestLongWebDraftStaysWhole(t *testing.T) {
 		d.awaitStored(text, fmt.Sprint("general/", d.home))
 	}
 
-	t.Log("a draft stays saved when another tab sends its own text")
+	t.Log("two tabs write one draft")
 	d.startIn(0)
-	p.typeText("mine")
-	p.eval(`{const other = document.body.appendChild(document.createElement('iframe')).contentWindow.localStorage
-		const key = Object.keys(other).find(key => other[key] === 'mine')
-		other.setItem(key, 'theirs')
-		other.removeItem(key)}`)
-	p.await("Object.values(localStorage).includes('mine')")
-	p.reload()
-	seeInput("mine")
-	d.tidy()
+	other := p.browser.open(p.eval("location.href"))
+	other.see("#start", "beginning of #general")
+	p.typeText("begun here")
+	other.await("$('#input').value === 'begun here'")
+	other.typeText(", ended there")
+	seeInput("begun here, ended there")
+	other.press("Enter", 0)
+	seeInput("")
+	d.awaitStored("begun here, ended there", "general")
+	other.close()
 
 	t.Log("an archived room keeps its draft")
 	d.awaitInvitation("jury")

@@ -61,6 +61,10 @@ const displacedIn = place => place + '/displaced'
 /** showDraft fills in the composer for the chosen place. */
 export function showDraft() {
 	if (isEmptyDraft()) moveDraft(displacedIn(placeOf()), placeOf())
+	fillComposer()
+}
+
+function fillComposer() {
 	context = JSON.parse(read(keyOf('context', placeOf())) || '{}')
 	const {reply, edit} = context
 	const quote = quotes.has(placeOf()) ? ': ' + quotes.get(placeOf()) : ''
@@ -123,9 +127,7 @@ export function deleteDraft(room) {
 	quotes.delete(room)
 }
 
-// Tabs share one stored draft for each place. When another tab sends its text, this tab's text must stay saved.
-addEventListener('storage', ({key, oldValue, newValue}) => {
-	const wasCleared = !newValue && !!key?.endsWith(keyOf('draft', placeOf()))
-	const isSignedIn = load('name') === state.page.user
-	if (wasCleared && isSignedIn && input.value !== oldValue) saveDraft()
+// Tabs share one draft for each place. A tab that displayed an older text would overwrite the newer one.
+addEventListener('storage', ({key}) => {
+	if (key?.endsWith(`.${state.page.user}.${placeOf()}`)) fillComposer()
 })
