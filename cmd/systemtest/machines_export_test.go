@@ -37,6 +37,7 @@ func hashFiles(t *testing.T, dir string) map[string][sha256.Size]byte {
 func TestLongSurvivorOfThreeMachinesIsExportedAndRestored(t *testing.T) {
 	testlevel.Long(t)
 	t.Parallel()
+	reserveCPU(t)
 	first, second, survivor := newFirstMachineHost(t), newMachineHost(t), newMachineHost(t)
 	lost := []*process{first.up()}
 	token := strings.TrimSpace(first.px("machine", "token"))

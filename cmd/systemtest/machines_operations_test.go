@@ -33,6 +33,7 @@ func (h machineHost) expect(status int, message string, args ...string) {
 func TestLongThreeMachinesSurviveOperatorMistakes(t *testing.T) {
 	testlevel.Long(t)
 	t.Parallel()
+	reserveCPU(t)
 	first, second, third := newFirstMachineHost(t), newMachineHost(t), newMachineHost(t)
 	lost := first.up("--retention", "30d", "--file-space", "off", "--new-cluster")
 	token := strings.TrimSpace(first.px("machine", "token"))

@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"syscall"
@@ -31,6 +32,15 @@ func newMachineHost(t *testing.T) machineHost {
 	}
 	t.Cleanup(func() { os.RemoveAll(other) })
 	return machineHost{t: t, addr: freeAddr(t), data: filepath.Join(t.TempDir(), "data"), other: other}
+}
+
+var reservedCPUs = make(chan struct{}, runtime.NumCPU())
+
+// reserveCPU waits until the test may start three machines. With several such clusters for each CPU, their
+// heartbeats are late and their rooms never settle.
+func reserveCPU(t *testing.T) {
+	reservedCPUs <- struct{}{}
+	t.Cleanup(func() { <-reservedCPUs })
 }
 
 // newFirstMachineHost is like newMachineHost, and writes a new secret.
@@ -145,6 +155,7 @@ func TestBadJoinTokensAreNotRetriedAndLeaveNoFile(t *testing.T) {
 func TestLongOperatorToolsWorkOnThreeMachines(t *testing.T) {
 	testlevel.Long(t)
 	t.Parallel()
+	reserveCPU(t)
 	first, second, third := newFirstMachineHost(t), newMachineHost(t), newMachineHost(t)
 	first.up()
 	token, sshAddr, webAddr := strings.TrimSpace(first.px("machine", "token")), freeAddr(t), freeAddr(t)

@@ -16,6 +16,7 @@ import (
 
 // startThreeMachines returns a cluster whose rooms are replicated.
 func startThreeMachines(t *testing.T, flags ...string) (hosts []machineHost, nodes []*process) {
+	reserveCPU(t)
 	hosts = []machineHost{newFirstMachineHost(t), newMachineHost(t), newMachineHost(t)}
 	nodes = []*process{hosts[0].up(flags...)}
 	token := strings.TrimSpace(hosts[0].px("machine", "token"))
