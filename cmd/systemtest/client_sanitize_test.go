@@ -22,6 +22,8 @@ func hostileAnswers(texts []string) func(string, comms.Command) []comms.Event {
 				list.Rooms = append(list.Rooms, comms.Room{Name: text, Description: text}, comms.Room{Name: "go", Description: text})
 			}
 			return []comms.Event{list}
+		case comms.ListPeople: // Line mode waits for this before it prints a name.
+			return []comms.Event{comms.PeopleList{Tag: c.Tag}}
 		case comms.JoinRoom:
 			return []comms.Event{comms.UserJoinedRoom{Room: c.Room, Users: append([]string{"ada"}, texts...), Count: 1, Description: strings.Join(texts, " "), Head: last, HeadEpoch: 1, Epoch: 1}}
 		case comms.History:
