@@ -135,6 +135,13 @@ func writeMetrics(w io.Writer, report comms.StatusReport, missing []string, read
 	}
 }
 
+// writeTolerance writes the metric that only the routers of px up --machine have.
+func writeTolerance(w io.Writer, machines int) {
+	const help = "Number of further machines that may fail now without stopping any room; 0 during an election. " +
+		"Only the routers of px up on several machines report it."
+	fmt.Fprintf(w, "# HELP %[1]s %[2]s\n# TYPE %[1]s gauge\n%[1]s %[3]d\n", "px_machine_failures_tolerated", help, machines)
+}
+
 func isShard(m *comms.MemberStatus) bool { return m.Role == string(membership.RoleShard) }
 
 func boolValue(is bool) int {

@@ -26,6 +26,11 @@ func (r *Router) serveMonitoring(ctx context.Context) {
 		w.Header().Set("Content-Type", "text/plain; version=0.0.4; charset=utf-8")
 		report := r.forMonitoring(r.Status(req.Context()))
 		writeMetrics(w, report, r.missingShards(), r.notReadyReason() == "")
+		if r.opts.Replicas != nil {
+			ctx, cancel := context.WithTimeout(req.Context(), time.Second)
+			defer cancel()
+			writeTolerance(w, r.opts.Replicas.FailuresTolerated(ctx))
+		}
 	})
 	server := &http.Server{Handler: mux, ReadTimeout: 5 * time.Second, WriteTimeout: 5 * time.Second, IdleTimeout: time.Minute, ErrorLog: redact.ErrorLog(r.logger)}
 	stop := context.AfterFunc(ctx, func() { server.Close() })

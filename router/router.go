@@ -80,6 +80,8 @@ type Options struct {
 type Replicas interface {
 	// HasCaughtUp reports whether this machine's replicas have been current at any time since it started.
 	HasCaughtUp() bool
+	// FailuresTolerated returns how many further machines may fail now.
+	FailuresTolerated(context.Context) int
 }
 
 // Router logs clients in, locates rooms for them, and relays rooms for clients that do not connect to shards.

@@ -37,7 +37,10 @@ func machineCommand() *cli.Command {
 				"  replicated  true once the rooms are replicated; false while they are still stored in SQLite\n" +
 				"  waiting  the reason why replication has not started yet; omitted once it has started\n" +
 				"  streams  the number of JetStream streams, which store the cluster's data\n" +
-				"  healthy_streams  the number of streams with three up-to-date replicas\n" +
+				"  healthy_streams  the number of streams that have the chosen number of replicas, all up to date\n" +
+				"  replicas  the chosen number of replicas of each stream\n" +
+				"  changing  the progress of px machine replicas; omitted unless that number is changing\n" +
+				"  failures_tolerated  the number of further machines that may fail now without stopping any room\n" +
 				"  machines  an array with one object per machine\n\n" +
 				"Each machine's object has these keys:\n" +
 				"  name, address  the machine's name and address\n" +
@@ -47,10 +50,10 @@ func machineCommand() *cli.Command {
 				"  replicas  the number of stream replicas on the machine\n" +
 				"  leaders  the number of stream leaders on the machine. A stream's leader is the replica that accepts writes",
 			Flags: append(secretFlags(), objectJSONFlag()), Action: withoutArgs(withMachines(listMachines)),
-		}, {
+		}, machineReplicasCommand(), {
 			Name: "remove", Usage: "move a machine's replicas to the other machines, then remove the machine", UsageText: "px machine remove [OPTIONS] NAME\nexample: px machine remove m3f9a01",
 			Description: "The px process on the removed machine exits, and that machine's data directory cannot be used again. The removal continues even if you interrupt this command.\n\n" +
-				"Once three machines store replicas, px rejects a removal that would leave fewer than three. In that case, replace the machine instead: " +
+				"Once three machines store replicas, px rejects a removal that would leave fewer machines than replicas. In that case, replace the machine instead: " +
 				"stop px on the old machine, and run px setup --join TOKEN --replaces NAME on a new machine; without the package, run px up with these flags.",
 			Flags: append(secretFlags(), cmdline.ConfirmFlags()...),
 			Action: func(c *cli.Context) error {
@@ -134,20 +137,36 @@ func listMachines(c *cli.Context, machines *admin.Machines) error {
 }
 
 func describeReplication(o machine.Overview) string {
-	switch {
-	case !o.Replicated:
+	if !o.Replicated {
 		return "the rooms are not replicated yet: " + o.Waiting
-	case o.Streams == 0:
-		text := "the replicated storage has no leader: an election takes about 10 s, and requires more than half of the machines that store replicas to be running"
-		lost := slices.DeleteFunc(slices.Clone(o.Machines), func(m machine.Status) bool {
-			return !m.Store || m.State != machine.StateDown && m.State != machine.StateDamaged
-		})
-		if len(lost) > 1 {
-			text += "; check the network between the machines first; " + jetstreamlog.RestoreFromSurvivor
-		}
-		return text
 	}
-	return fmt.Sprintf("%d of %d streams have %d current replicas", o.HealthyStreams, o.Streams, quorum.Default)
+	stores, lost, led, replicas := 0, 0, 0, quorum.Reported(o.Replicas)
+	for _, m := range o.Machines {
+		if !m.Store {
+			continue
+		}
+		stores, led = stores+1, led+m.Leaders
+		if m.State == machine.StateDown || m.State == machine.StateDamaged {
+			lost++
+		}
+	}
+	text := fmt.Sprintf("%d of %d streams have %d current replicas", o.HealthyStreams, o.Streams, replicas)
+	if o.Streams == 0 {
+		text = "the replicated storage has no leader: an election takes about 10 s, and requires more than half of the machines that store replicas to be running"
+	}
+	switch isStopped := o.Streams == 0 || led < o.Streams; {
+	case isStopped && !replicas.Survives(lost):
+		text += "\ntoo many machines are down, so rooms have stopped: check the network between the machines first; " +
+			jetstreamlog.RestoreFromSurvivor
+	case o.Replicas > 0: // Older releases do not report the tolerance.
+		text += fmt.Sprintf("\nfurther machines that may fail now: %d", o.Tolerance)
+	}
+	if o.Changing != "" {
+		text += "\n" + o.Changing
+	} else if o.Replicas == quorum.Default && stores >= machine.MaxReplicas && lost == 0 {
+		text += "\nto survive the failure of any two machines, run px machine replicas 5"
+	}
+	return text
 }
 
 func removeMachine(c *cli.Context, machines *admin.Machines) error {

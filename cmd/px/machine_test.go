@@ -2,6 +2,7 @@ package main
 
 import (
 	"errors"
+	"slices"
 	"strings"
 	"testing"
 
@@ -29,6 +30,22 @@ func TestUnreachableStatusPointsToMachineList(t *testing.T) {
 		err := explainUnreachable(refused, command, []string{"10.0.0.1:8080"})
 		if !errors.Is(err, refused) || strings.Contains(err.Error(), "px machine list") != want {
 			t.Errorf("px %s: got %v", command, err)
+		}
+	}
+}
+
+func TestMachineListAdviceForFiveMachines(t *testing.T) {
+	for _, test := range []struct {
+		replicas, down     int
+		suggests, recovers bool
+	}{{3, 0, true, false}, {3, 1, false, false}, {3, 2, false, true}, {5, 0, false, false}, {5, 2, false, false}, {5, 3, false, true}} {
+		overview := machine.Overview{Replicated: true, Replicas: test.replicas, Streams: 10, Machines: slices.Concat(
+			slices.Repeat([]machine.Status{{Store: true, State: machine.StateDown}}, test.down),
+			slices.Repeat([]machine.Status{{Store: true, State: machine.StateUp, Leaders: 2}}, 5-test.down),
+		)}
+		got := describeReplication(overview)
+		if strings.Contains(got, "px machine replicas 5") != test.suggests || strings.Contains(got, "--survivor") != test.recovers {
+			t.Errorf("%+v: got %q", test, got)
 		}
 	}
 }

@@ -19,5 +19,8 @@ func (v Voters) Majority() int { return int(v)/2 + 1 }
 // IsMajority reports whether that many replicas are a majority.
 func (v Voters) IsMajority(replicas int) bool { return replicas >= v.Majority() }
 
+// Tolerance returns how many of the working replicas may fail before the majority is lost.
+func (v Voters) Tolerance(working int) int { return max(working-v.Majority(), 0) }
+
 // Survives reports whether a majority remains without that many replicas.
 func (v Voters) Survives(failed int) bool { return v.IsMajority(int(v) - failed) }

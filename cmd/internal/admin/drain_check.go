@@ -86,7 +86,7 @@ func machineAddr(dataDir string, router comms.MemberStatus) (machine.Addr, error
 
 // drainRisk returns the risk of stopping the machine with the given name.
 func drainRisk(o machine.Overview, shard, name string) DrainRisk {
-	if !o.Replicated {
+	if !o.Replicated || o.Tolerance > 0 {
 		return DrainRisk{}
 	}
 	for _, m := range o.Machines {

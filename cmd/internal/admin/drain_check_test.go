@@ -53,3 +53,11 @@ func TestDrainRisk(t *testing.T) {
 		}
 	}
 }
+
+func TestFiveReplicasAllowADrainWhileAMachineIsDown(t *testing.T) {
+	down := machine.Status{Name: "m2", Store: true, State: machine.StateDown}
+	overview := machine.Overview{Replicated: true, Streams: 10, Tolerance: 1, Machines: []machine.Status{down}}
+	if got := drainRisk(overview, "m1-s1", "m1"); got != (DrainRisk{}) {
+		t.Errorf("got %+v, want no risk", got)
+	}
+}

@@ -83,6 +83,12 @@ func (m *Machines) Remove(ctx context.Context, req machine.RemoveRequest) error 
 	return err
 }
 
+// SetReplicas begins to change the number of replicas. List shows the progress.
+func (m *Machines) SetReplicas(ctx context.Context, req machine.ReplicasRequest) error {
+	_, err := machine.SetReplicas.CallAny(ctx, m.client, m.admitters(), machineTimeout, req)
+	return err
+}
+
 // SendSecret writes a step of a secret rotation to the secret files of all other machines.
 func (m *Machines) SendSecret(ctx context.Context, secret membership.Secret) error {
 	m.client.Close()             // The step may have dropped the secret with which a connection was opened.

@@ -38,6 +38,7 @@ type Options struct {
 	SeparateShard bool                    // also run a separate shard and router next to px up
 	NATS          []*natstest.Server      // storage servers; nil means SQLite
 	Machines      int                     // instead of shards and routers, run px up on this many machines with embedded stores; requires Site
+	Replicas      int                     // of the streams of Machines; 0 means 3
 	Fill          func(data string) error // optional; prepares the data directory before any process starts
 	HostFor       func(name string) HostConfig
 	Site          *Site // optional virtual network and disk on which the processes run; Cluster.Close closes it

@@ -49,7 +49,18 @@ func (c *Cluster) startMachines(ctx context.Context) error {
 	if err := c.JoinMachines(ctx, hosts); err != nil {
 		return err
 	}
-	return c.AwaitHealthyStreams(ctx)
+	if err := c.AwaitHealthyStreams(ctx); err != nil || c.opts.Replicas == 0 {
+		return err
+	}
+	return c.SetReplicas(ctx, c.opts.Replicas)
+}
+
+// SetReplicas changes the number of replicas, and waits until the change is complete.
+func (c *Cluster) SetReplicas(ctx context.Context, replicas int) error {
+	ctx, cancel := context.WithTimeout(ctx, 2*machineTimeout)
+	defer cancel()
+	_, err := c.OnAnyMachine(ctx, "machine", "replicas", fmt.Sprint(replicas))
+	return err
 }
 
 // JoinMachines runs px up --join on several hosts at once, and waits until all are ready.
@@ -167,7 +178,7 @@ func (c *Cluster) AwaitMachines(ctx context.Context, what string, holds func(mac
 	}
 }
 
-// AwaitHealthyStreams waits until all machines are up and every stream has three current replicas.
+// AwaitHealthyStreams waits until all machines are up and all replicas are current.
 func (c *Cluster) AwaitHealthyStreams(ctx context.Context) error {
 	return c.AwaitMachines(ctx, "healthy streams", isHealthy)
 }

@@ -19,6 +19,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/cmd/internal/checker"
+	"positivity-exchange/cmd/internal/machine"
 	"positivity-exchange/cmd/internal/simuser"
 	"positivity-exchange/comms"
 	"positivity-exchange/membership"
@@ -329,6 +330,13 @@ func (r *run) readBack(ctx context.Context) error {
 	}
 	wg.Wait()
 	errs = append(errs, r.load.checkAccountUsers(ctx, router.Client))
+	if r.cluster.opts.Machines > machine.FoundingStores { // Several stop without a majority, and each step of that times out.
+		var hosts []string
+		for _, p := range r.cluster.Live("up") {
+			hosts = append(hosts, p.Name)
+		}
+		errs = append(errs, onEach(hosts, func(host string) error { return r.cluster.Named(host).Terminate(2 * drainTimeout) }))
+	}
 	for _, p := range slices.Concat(r.cluster.Live("shard"), r.cluster.Live("router"), r.cluster.Live("up")) {
 		if err := p.Terminate(drainTimeout); err != nil {
 			errs = append(errs, err)

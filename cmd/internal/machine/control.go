@@ -14,7 +14,7 @@ type Endpoint[Request, Reply any] string
 const (
 	// Enroll checks that a machine could join, and returns what it needs for that. It changes nothing.
 	Enroll Endpoint[JoinRequest, Enrollment] = "/v1/enroll"
-	// GetSetup returns the configuration that px setup copies to a new machine. It reads only the request's Replaces.
+	// GetSetup returns the configuration that px setup copies to a new machine. It ignores the request's Member.
 	GetSetup Endpoint[JoinRequest, Setup] = "/v1/setup"
 	// Admit adds a machine to the roster. It is idempotent.
 	Admit Endpoint[JoinRequest, Roster] = "/v1/admit"
@@ -30,6 +30,8 @@ const (
 	List Endpoint[ListRequest, Overview] = "/v1/list"
 	// Remove removes a machine, or begins to move its replicas away. It is idempotent.
 	Remove Endpoint[RemoveRequest, struct{}] = "/v1/remove"
+	// SetReplicas begins to change the number of replicas of all streams. It is idempotent.
+	SetReplicas Endpoint[ReplicasRequest, struct{}] = "/v1/replicas"
 	// SetSecret replaces the machine's secret file with the next step of a rotation.
 	SetSecret Endpoint[membership.Secret, struct{}] = "/v1/secret"
 	// GetACME returns a file of the machine's web gateway, given its path below ACMEDir. The reply is empty if the file is
@@ -55,6 +57,8 @@ type JoinRequest struct {
 	Member   Member   `json:"machine"` // for Enroll, an empty address means the one from which the request came
 	Replaces string   `json:"replaces,omitempty"`
 	Settings Settings `json:"settings,omitempty"` // for Enroll: those that the machine will not inherit
+
+	MaxReplicas int `json:"max_replicas,omitempty"` // of the machine's release; 0 up to 0.7.0
 }
 
 // Enrollment is the reply to Enroll.
@@ -89,6 +93,9 @@ type Report struct {
 	Dependable bool `json:"dependable,omitempty"`
 	// Voters is the size of the smallest Raft group on the machine; see quorum.Reported.
 	Voters int `json:"voters,omitempty"`
+
+	MaxReplicas int   `json:"max_replicas,omitempty"` // of the machine's release; 0 up to 0.7.0
+	DiskRoom    int64 `json:"disk_room,omitempty"`    // see jetstreamlog.DiskRoom
 }
 
 // Integrity is what a machine has found out about its own replicas and their disk.
@@ -115,13 +122,24 @@ type RemoveRequest struct {
 	DryRun bool   `json:"dry_run,omitempty"` // only check that the machine may be removed
 }
 
+// ReplicasRequest is the request for SetReplicas.
+type ReplicasRequest struct {
+	Replicas int  `json:"replicas"`
+	DryRun   bool `json:"dry_run,omitempty"` // only check that the change can begin
+}
+
 // Overview is the reply to List, and the output of px machine list --json.
 type Overview struct {
 	Replicated     bool     `json:"replicated"`
 	Streams        int      `json:"streams"`         // 0 if the stores have no leader
-	HealthyStreams int      `json:"healthy_streams"` // streams whose three replicas are all current
+	HealthyStreams int      `json:"healthy_streams"` // streams with the chosen number of replicas, all current
 	Waiting        string   `json:"waiting,omitempty"`
 	Machines       []Status `json:"machines"`
+
+	// Releases up to 0.7.0 report none of these.
+	Replicas  int    `json:"replicas"`           // the chosen number
+	Changing  string `json:"changing,omitempty"` // the progress of a change of that number
+	Tolerance int    `json:"failures_tolerated"` // how many further machines may fail now, whichever they are
 }
 
 // Divergences describes the diverged replicas, for an export that may have read from them.

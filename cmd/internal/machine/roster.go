@@ -63,6 +63,8 @@ type Roster struct {
 	ID         string   `json:"id"`                   // distinguishes clusters that share a secret, as after a restore
 	Replicated bool     `json:"replicated,omitempty"` // the rooms are in the streams, and any machine may serve them
 	Members    []Member `json:"machines"`             // sorted by Order, then by name
+
+	Replication Replication `json:"replication,omitzero"`
 }
 
 // NewRoster returns the roster of a new cluster with one machine.
@@ -73,6 +75,7 @@ func NewRoster(name string, addr Addr) Roster {
 // Merge returns a roster with the newest information from both.
 func (r Roster) Merge(other Roster) Roster {
 	r.Replicated = r.Replicated || other.Replicated
+	r.Replication = r.Replication.merge(other.Replication)
 	return r.With(other.Members...)
 }
 
@@ -149,8 +152,8 @@ func (r Roster) Admitters() []Member {
 	return r.Stores()
 }
 
-// activeStores counts the stores that are not being removed.
-func (r Roster) activeStores() int {
+// ActiveStores counts the stores that are not being removed.
+func (r Roster) ActiveStores() int {
 	return len(r.filter(func(m Member) bool { return m.Stage == Active && !m.NoStore }))
 }
 
@@ -185,12 +188,17 @@ func (r Roster) CheckJoin(m Member, replaces string) error {
 // CheckRemove returns the machine with the given name, or an error if the cluster cannot do without it.
 func (r Roster) CheckRemove(name string) (Member, error) {
 	m, err := r.removable(name)
-	if err == nil && !m.NoStore && m.Stage == Active && (r.activeStores() == FoundingStores || r.Replicated && r.activeStores() < FoundingStores) {
-		err = fmt.Errorf("cannot remove %s: the cluster needs at least %d machines that store replicas; "+
-			"add another machine first, or replace this one with px up --join TOKEN --replaces %[1]s. "+
-			"If two machines are lost, see px help repair", name, FoundingStores)
+	needed := r.Replication.Most()
+	isNeeded := r.ActiveStores() == needed || (r.Replicated && r.ActiveStores() < needed)
+	if err != nil || m.NoStore || m.Stage != Active || !isNeeded {
+		return m, err
 	}
-	return m, err
+	advice := "If two machines are lost, see px help repair"
+	if needed > FoundingStores {
+		advice = "To continue with fewer machines, run px machine replicas 3 first"
+	}
+	return m, fmt.Errorf("cannot remove %s: the cluster needs at least %d machines that store replicas; "+
+		"add another machine first, or replace this one with px up --join TOKEN --replaces %[1]s. %[3]s", name, needed, advice)
 }
 
 // removable returns the machine with the given name, unless it is unknown or has the only copy of the rooms.

@@ -12,13 +12,15 @@ import (
 
 	"positivity-exchange/resources/atomicfile"
 	"positivity-exchange/resources/checksum"
+	"positivity-exchange/resources/quorum"
 )
 
 // FileName is the name of the file in a data directory that holds the State.
 const FileName = "machine.json"
 
-// stateFormat is the newest format of the file that this program can read.
-const stateFormat = 1
+// stateFormat is the newest format of the file that this program can read. It is written only while streams may have
+// five replicas, to lock out releases up to 0.7.0, which take two replicas for a majority.
+const stateFormat, threeReplicasFormat = 2, 1
 
 // State is what a machine stores about itself and its cluster.
 type State struct {
@@ -87,7 +89,10 @@ func Load(dir string) (*State, error) {
 
 // Save writes the state to a data directory, so that it survives a power failure.
 func (s State) Save(dir string) error {
-	s.Format = stateFormat
+	s.Format = threeReplicasFormat
+	if s.Roster.Replication.Most() > quorum.Default {
+		s.Format = stateFormat
+	}
 	data, err := json.MarshalIndent(s, "", "  ")
 	if err != nil {
 		return err

@@ -16,7 +16,7 @@ func TestUpdatesAreSavedBeforeTheyAreVisible(t *testing.T) {
 	if state, err := Load(dir); state != nil || err != nil {
 		t.Fatalf("a missing directory has the state %v, %v", state, err)
 	}
-	f := NewFile(dir, State{Format: stateFormat, Name: "m1", SQLite: true, Roster: NewRoster("m1", "10.0.0.1:8080")})
+	f := NewFile(dir, State{Format: threeReplicasFormat, Name: "m1", SQLite: true, Roster: NewRoster("m1", "10.0.0.1:8080")})
 	_, changed := f.Watch()
 	switchOver := func(s *State) { s.SQLite = false }
 	if err := f.Update(switchOver); err == nil || !f.State().SQLite {
@@ -35,7 +35,7 @@ func TestUpdatesAreSavedBeforeTheyAreVisible(t *testing.T) {
 }
 
 func TestUnusableStateFilesAreErrors(t *testing.T) {
-	for text, want := range map[string]string{"": "is damaged", "{}": "this machine is missing", `{"format":2,"roster":7}`: "newer version"} {
+	for text, want := range map[string]string{"": "is damaged", "{}": "this machine is missing", `{"format":3,"roster":7}`: "newer version"} {
 		dir := t.TempDir()
 		if err := WriteFile(dir, FileName, text); err != nil {
 			t.Fatal(err)
@@ -48,7 +48,7 @@ func TestUnusableStateFilesAreErrors(t *testing.T) {
 func TestDamagedStateIsNeverLoaded(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, FileName)
-	want := State{Format: stateFormat, Name: "m1", Cluster: "px", Roster: NewRoster("m1", "10.0.0.1:8080")}
+	want := State{Format: threeReplicasFormat, Name: "m1", Cluster: "px", Roster: NewRoster("m1", "10.0.0.1:8080")}
 	if err := want.Save(dir); err != nil {
 		t.Fatal(err)
 	}

@@ -99,10 +99,10 @@ func (o *Options) applyDefaults() ([]string, error) {
 }
 
 // acceptsReplicas reports whether existing streams are acceptable with the given number of replicas, even if it
-// differs from o.Replicas. With o.Existing, any number is accepted. If the operator chose no number, one above the
+// differs from o.Replicas. With o.Existing or o.Embedded, any number is accepted. If the operator chose no number, one above the
 // default is accepted.
 func (o Options) acceptsReplicas(replicas int) bool {
-	return o.Existing || o.replicasNotGiven && replicas > o.Replicas
+	return o.Existing || o.Embedded != nil || o.replicasNotGiven && replicas > o.Replicas
 }
 
 // validToken reports whether s is valid both as a subject token and as a stream name.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"strings"
 
@@ -38,6 +39,14 @@ func (d disk) reserve() uint64 { return min(max(d.Size/20, minReserve), maxReser
 
 // lacks reports whether storing that many more bytes would use the reserve.
 func (d disk) lacks(bytes uint64) bool { return d.Size > 0 && d.Free < d.reserve()+bytes }
+
+// DiskRoom returns how many bytes an embedded server can store before it uses the reserve of its disk.
+func DiskRoom(free, size uint64) int64 {
+	if size == 0 { // The system does not report it.
+		return math.MaxInt64
+	}
+	return int64(free) - int64(disk{Size: size}.reserve())
+}
 
 // disks holds the measurements of all running servers, sorted by machine.
 type disks []disk

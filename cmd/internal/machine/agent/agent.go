@@ -65,10 +65,11 @@ type Agent struct {
 	disk     atomic.Pointer[machine.DiskHealth]
 	canVote  atomic.Bool  // the last result of Store.CanVote, which waits for the disk
 	voters   atomic.Int64 // the last result of Store.FewestVoters, which does too
+	diskRoom atomic.Int64 // see jetstreamlog.DiskRoom
 
 	closingFiles sync.WaitGroup // the SQLite files, after the migration
 
-	changing  sync.Mutex // held while this machine adds or removes another
+	changing  sync.Mutex // held while this machine adds or removes another, or changes the number of replicas
 	ready     chan struct{}
 	markReady func()
 }

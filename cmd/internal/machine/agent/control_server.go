@@ -26,6 +26,7 @@ func (a *Agent) serveControl(ctx context.Context) error {
 	handle(mux, machine.GetSetup, a.authorizeToken, a.handleGetSetup)
 	handle(mux, machine.Admit, a.keys.Verify, a.handleAdmit)
 	handle(mux, machine.Remove, a.keys.Verify, a.handleRemove)
+	handle(mux, machine.SetReplicas, a.keys.Verify, a.handleSetReplicas)
 	handle(mux, machine.Sync, a.keys.Verify, a.handleSync)
 	handle(mux, machine.GetCounts, a.keys.Verify, a.handleCounts)
 	handle(mux, machine.List, a.keys.Verify, a.handleList)
@@ -100,7 +101,7 @@ func (a *Agent) handleGetSetup(r *http.Request, req machine.JoinRequest) (machin
 		return machine.Setup{}, machine.Reject(fmt.Errorf("machine %s is already replaced or removed: to add a machine, omit --replaces", old.Name))
 	}
 	if req.Replaces != "" { // A wrong name must be noticed before px setup changes the new machine.
-		if err := a.checkJoin(r.Context(), machine.JoinRequest{Replaces: req.Replaces}); err != nil {
+		if err := a.checkJoin(r.Context(), machine.JoinRequest{Replaces: req.Replaces, MaxReplicas: req.MaxReplicas}); err != nil {
 			return machine.Setup{}, err
 		}
 	}

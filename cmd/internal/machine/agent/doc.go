@@ -11,7 +11,8 @@
 // Run owns these tasks, and returns after all have ended:
 //   - the control port (control_server.go), and the exchange of reports with other machines (peers.go);
 //   - the search for a cluster that has moved to other addresses (addresses.go);
-//   - the store (store_lifecycle.go), with the loop that moves replicas and leaders (steering.go);
+//   - the store (store_lifecycle.go), with the loop that moves replicas and leaders (steering.go), and changes the
+//     number of replicas (replication.go);
 //   - the search for damaged replicas (replica_check.go, replica_watch.go), and their repair (repair.go);
 //   - the watch on the disk, which isolates the store while the disk is slow or hangs (isolation.go);
 //   - the nodes (nodes.go). They stop first, because shards hand over their rooms through the store.

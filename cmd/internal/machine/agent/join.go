@@ -160,7 +160,7 @@ func (a *Agent) enroll(ctx context.Context) (state machine.State, err error) {
 	}
 	defer client.Close()
 	self := machine.Member{Name: machine.NewName(), Addr: a.opts.Addr, NoStore: a.opts.NoStore}
-	request := machine.JoinRequest{Member: self, Replaces: a.opts.Replaces, Settings: a.cfg.GivenSettings()}
+	request := machine.JoinRequest{Member: self, Replaces: a.opts.Replaces, Settings: a.cfg.GivenSettings(), MaxReplicas: machine.MaxReplicas}
 	reply, err := machine.Enroll.CallAny(ctx, client, a.opts.Token.Addrs, enrollTimeout, request)
 	if err != nil {
 		return state, explainEnrollError(*a.opts.Token, err)
@@ -192,7 +192,8 @@ func FetchSetup(ctx context.Context, token machine.Token, replaces string) (mach
 		return machine.Setup{}, err
 	}
 	defer client.Close()
-	setup, err := machine.GetSetup.CallAny(ctx, client, token.Addrs, enrollTimeout, machine.JoinRequest{Replaces: replaces})
+	request := machine.JoinRequest{Replaces: replaces, MaxReplicas: machine.MaxReplicas}
+	setup, err := machine.GetSetup.CallAny(ctx, client, token.Addrs, enrollTimeout, request)
 	if err != nil {
 		return setup, explainEnrollError(token, err)
 	}
@@ -243,9 +244,10 @@ func (a *Agent) finishJoining(ctx context.Context) error {
 			addrs = append(addrs, m.Addr)
 		}
 	}
+	request := machine.JoinRequest{Member: state.Self(), Replaces: state.Replaces, MaxReplicas: machine.MaxReplicas}
 	failures := roomlog.NewOutage(a.logger, "cannot join the cluster yet; retrying", "")
 	for {
-		roster, err := machine.Admit.CallAny(ctx, a.client, addrs, admitTimeout, machine.JoinRequest{Member: state.Self(), Replaces: state.Replaces})
+		roster, err := machine.Admit.CallAny(ctx, a.client, addrs, admitTimeout, request)
 		if _, rejected := errors.AsType[*machine.RejectedError](err); rejected && !state.Repairing {
 			// Undo the enrolment, so that the next attempt starts afresh.
 			if a.cfg.SecretFile == "" && a.cfg.Secret == "" {

@@ -13,6 +13,7 @@ import (
 
 	"positivity-exchange/cmd/internal/machine"
 	"positivity-exchange/resources/ctxtime"
+	"positivity-exchange/resources/quorum"
 	"positivity-exchange/shard/roomlog/jetstreamlog"
 )
 
@@ -31,6 +32,9 @@ func (a *Agent) checkAdmitter() error {
 // checkJoin returns a *machine.RejectedError if a machine may not join.
 func (a *Agent) checkJoin(ctx context.Context, req machine.JoinRequest) error {
 	roster := a.roster()
+	if most := roster.Replication.Most(); most > max(req.MaxReplicas, quorum.Default) {
+		return machine.Reject(fmt.Errorf("the cluster keeps %d replicas, which this release of px does not support: upgrade px", most))
+	}
 	if err := roster.CheckJoin(req.Member, req.Replaces); err != nil {
 		return machine.Reject(err)
 	}
@@ -156,11 +160,7 @@ func (a *Agent) evict(ctx context.Context, m machine.Member) error {
 }
 
 func (a *Agent) tryEvict(ctx context.Context, m machine.Member) error {
-	s := a.store.Load()
-	if s == nil {
-		return errors.New("this machine's embedded NATS server has not started")
-	}
-	streams, err := s.Streams(ctx)
+	streams, err := a.streams(ctx)
 	if err != nil {
 		return err
 	}
@@ -169,5 +169,5 @@ func (a *Agent) tryEvict(ctx context.Context, m machine.Member) error {
 			return fmt.Errorf("stream %s has no leader", stream.Name)
 		}
 	}
-	return s.RemoveVoter(ctx, m)
+	return a.store.Load().RemoveVoter(ctx, m)
 }

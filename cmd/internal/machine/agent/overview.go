@@ -2,6 +2,7 @@ package agent
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"slices"
@@ -10,6 +11,7 @@ import (
 
 	"positivity-exchange/cmd/internal/machine"
 	"positivity-exchange/cmd/internal/machine/store"
+	"positivity-exchange/resources/quorum"
 )
 
 // setProgress publishes the state of the migration. An empty text means that none is in progress.
@@ -40,24 +42,41 @@ func (a *Agent) waitingFor() string {
 }
 
 func (a *Agent) handleList(r *http.Request, req machine.ListRequest) (machine.Overview, error) {
-	roster := a.roster()
 	var silent []string
 	if req.Probe {
 		silent = a.silentStores(r.Context())
 	}
-	overview := machine.Overview{Replicated: roster.Replicated, Waiting: a.waitingFor()}
-	var streams []store.Stream
-	if s := a.store.Load(); s != nil {
-		var err error
-		if streams, err = s.Streams(r.Context()); err != nil { // The machines are listed all the same: that is when operators need them most.
-			a.logger.Debug("cannot count replicas", "err", err)
-		}
+	return a.overview(r.Context(), silent), nil
+}
+
+// FailuresTolerated returns how many further machines may fail now.
+func (a *Agent) FailuresTolerated(ctx context.Context) int { return a.overview(ctx, nil).Tolerance }
+
+func (a *Agent) streams(ctx context.Context) ([]store.Stream, error) {
+	s := a.store.Load()
+	if s == nil {
+		return nil, errors.New("this machine's embedded NATS server has not started")
+	}
+	return s.Streams(ctx)
+}
+
+// overview describes the cluster. The silent machines count as down.
+func (a *Agent) overview(ctx context.Context, silent []string) machine.Overview {
+	streams, err := a.streams(ctx)
+	if err != nil { // The machines are listed all the same: that is when operators need them most.
+		a.logger.Debug("cannot count replicas", "err", err)
+	}
+	roster := a.roster()
+	overview := machine.Overview{
+		Replicated: roster.Replicated, Waiting: a.waitingFor(), Streams: len(streams),
+		Replicas: roster.Replication.Wanted(), Changing: a.describeResize(roster, streams),
 	}
 	for _, s := range streams {
-		if overview.Streams++; s.Healthy && !a.hasDiverged(s) {
+		if s.Healthy && s.Replicas == overview.Replicas && !a.hasDiverged(s) {
 			overview.HealthyStreams++
 		}
 	}
+	var working []machine.Member
 	replicas, leaders := store.Count(streams)
 	for _, m := range roster.Current() {
 		status := machine.Status{Name: m.Name, Addr: m.Addr, Store: !m.NoStore, State: machine.StateUp, Replicas: replicas[m.Name], Leaders: leaders[m.Name]}
@@ -69,8 +88,31 @@ func (a *Agent) handleList(r *http.Request, req machine.ListRequest) (machine.Ov
 			status.State = machine.StateLeaving
 		}
 		overview.Machines = append(overview.Machines, status)
+		if status.State == machine.StateUp || status.State == machine.StateLeaving {
+			working = append(working, m)
+		}
 	}
-	return overview, nil
+	if roster.Replicated && len(streams) > 0 {
+		overview.Tolerance = tolerance(streams, a.store.Load().MetaVoters(), working)
+	}
+	return overview
+}
+
+// tolerance returns how many of the working machines may fail before a stream or the metadata group loses its majority.
+func tolerance(streams []store.Stream, metaVoters []string, working []machine.Member) int {
+	countWorking := func(namesOrIDs []string) (n int) {
+		for _, m := range working {
+			if slices.Contains(namesOrIDs, m.Name) || slices.Contains(namesOrIDs, m.RaftID) {
+				n++
+			}
+		}
+		return n
+	}
+	least := quorum.Voters(len(metaVoters)).Tolerance(countWorking(metaVoters))
+	for _, s := range streams {
+		least = min(least, s.Voters.Tolerance(countWorking(s.Current)))
+	}
+	return least
 }
 
 // silentStores returns the names of the other stores that do not respond now.

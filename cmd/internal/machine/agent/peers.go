@@ -39,12 +39,17 @@ type peerReport struct {
 	integrity  machine.Integrity
 	dependable bool
 	voters     int
+
+	replication machine.Replication
+	maxReplicas int
+	diskRoom    int64
 }
 
 func newPeerReport(r machine.Report) peerReport {
 	return peerReport{
 		at: time.Now(), pin: r.Pin, routes: r.Routes, progress: r.Progress, nodes: r.Nodes, settings: r.Settings,
 		integrity: r.Integrity, dependable: r.Dependable, voters: r.Voters,
+		replication: r.Roster.Replication, maxReplicas: r.MaxReplicas, diskRoom: r.DiskRoom,
 	}
 }
 
@@ -96,7 +101,7 @@ func (a *Agent) report() machine.Report {
 	diskState, diskDetail := disk.Describe()
 	isIntact := r.Integrity.State == machine.StateUp
 	r.Dependable = isIntact && disk.IsFast() && a.canVote.Load()
-	r.Voters = int(a.voters.Load())
+	r.Voters, r.MaxReplicas, r.DiskRoom = int(a.voters.Load()), machine.MaxReplicas, a.diskRoom.Load()
 	if isIntact || disk.IsIsolated() {
 		r.Integrity.State, r.Integrity.Detail = diskState, diskDetail
 	}

@@ -106,6 +106,9 @@ func (a *Agent) balance(ctx context.Context, s *store.Store, routes map[string][
 		return false, err
 	}
 	stalled.Mark(streams, time.Now())
+	if acted, err := a.resize(ctx, s, streams); acted {
+		return true, err
+	}
 	replicas, _ := store.Count(streams)
 	healthy := len(streams) > 0 && !slices.ContainsFunc(streams, func(s store.Stream) bool { return !s.Healthy })
 	var staying, leaving []string

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -28,7 +29,9 @@ func (s *Store) Streams(ctx context.Context) (streams []Stream, err error) {
 		return nil, fmt.Errorf("cannot ask the embedded NATS servers where their replicas are: %w", err)
 	}
 	for _, info := range list.Streams {
-		streams = append(streams, newStream(info.Config.Name, info.Config.Replicas, info.Cluster))
+		stream := newStream(info.Config.Name, info.Config.Replicas, info.Cluster)
+		stream.Bytes = int64(info.State.Bytes)
+		streams = append(streams, stream)
 	}
 	for _, name := range list.Missing {
 		streams = append(streams, Stream{Name: name})
@@ -54,12 +57,15 @@ func newStream(name string, replicas int, info *server.ClusterInfo) Stream {
 	if info == nil {
 		return stream
 	}
-	stream.Leader = info.Leader
+	stream.Leader, stream.Changing = info.Leader, info.Desired != nil
 	if info.Leader != "" {
-		stream.Current = []string{info.Leader}
+		stream.Current, stream.Voters = []string{info.Leader}, 1
 	}
 	for _, r := range info.Replicas {
 		stream.Followers = append(stream.Followers, r.Name)
+		if !r.Pending {
+			stream.Voters++
+		}
 		if !r.Current {
 			stream.Behind = append(stream.Behind, r.Name)
 		}
@@ -72,7 +78,7 @@ func newStream(name string, replicas int, info *server.ClusterInfo) Stream {
 			stream.Current = append(stream.Current, r.Name)
 		}
 	}
-	stream.Healthy = info.Desired == nil && len(stream.Holders()) == replicas && len(stream.Current) == replicas
+	stream.Healthy = !stream.Changing && len(stream.Holders()) == replicas && len(stream.Current) == replicas
 	return stream
 }
 
@@ -91,6 +97,25 @@ func (s *Store) Voters(members []machine.Member) []machine.Member {
 	return slices.DeleteFunc(slices.Clone(members), func(m machine.Member) bool {
 		return !slices.ContainsFunc(voters, func(p *server.PeerInfo) bool { return p.Peer == m.RaftID || p.Name == m.Name })
 	})
+}
+
+// MetaVoters returns the Raft IDs of the metadata group's voters, as far as this store has followed its log.
+func (s *Store) MetaVoters() (ids []string) {
+	for _, g := range s.raftGroups(server.DEFAULT_SYSTEM_ACCOUNT) {
+		ids = append(slices.Collect(maps.Keys(g.Peers)), g.ID)
+	}
+	return ids
+}
+
+// Resize changes a stream's number of replicas. NATS then adds or removes one voter at a time through the stream's log,
+// and continues after a crash or an election.
+func (s *Store) Resize(ctx context.Context, stream string, replicas int) error {
+	var info server.JSApiStreamInfoResponse
+	if err := request(ctx, s.rooms, fmt.Sprintf(server.JSApiStreamInfoT, stream), server.JSApiStreamInfoRequest{}, &info); err != nil {
+		return err
+	}
+	info.Config.Replicas = replicas
+	return request(ctx, s.rooms, fmt.Sprintf(server.JSApiStreamUpdateT, stream), info.Config, &server.ApiResponse{})
 }
 
 // RemoveVoter removes a machine from the metadata group and from all streams, which NATS then copies to other stores.

@@ -3,6 +3,9 @@ package store
 import (
 	"cmp"
 	"slices"
+
+	"positivity-exchange/cmd/internal/machine"
+	"positivity-exchange/resources/quorum"
 )
 
 // Stream describes where a stream's replicas are. Stores are identified by machine name.
@@ -10,6 +13,9 @@ type Stream struct {
 	Name      string
 	Leader    string // empty during an election
 	Replicas  int    // the configured number
+	Voters    quorum.Voters
+	Bytes     int64
+	Changing  bool // NATS is adding, moving or removing replicas
 	Followers []string
 	Current   []string          // the holders that respond and have caught up, including the leader
 	Behind    []string          // the followers that lack some of the leader's entries or messages
@@ -87,6 +93,32 @@ func NextMove(streams []Stream, stores, leaving []string) (Move, bool) {
 		}
 	}
 	return leaderMove(streams, stores, leaders)
+}
+
+// NextResize returns the next stream to give the wanted number of replicas. Streams grow one at a time, and only while
+// all are healthy. A stream shrinks once enough replicas are current, because NATS keeps those, so a cluster can shrink
+// after it has lost machines.
+func NextResize(streams []Stream, wanted int) (name string, ok bool) {
+	allHealthy := !slices.ContainsFunc(streams, func(s Stream) bool { return !s.Healthy })
+	for _, s := range streams {
+		mayGrow := s.Replicas < wanted && allHealthy
+		mayShrink := s.Replicas > wanted && len(s.Current) >= wanted
+		if mayGrow || mayShrink {
+			return s.Name, true
+		}
+	}
+	return "", false
+}
+
+// Resized returns how many streams have finished changing to the wanted number of replicas.
+func Resized(streams []Stream, wanted int) (n int) {
+	for _, s := range streams {
+		isCopied := s.Healthy || wanted < machine.MaxReplicas // Shrinking copies nothing.
+		if s.Replicas == wanted && int(s.Voters) == wanted && !s.Changing && isCopied {
+			n++
+		}
+	}
+	return n
 }
 
 // leaderMove finds the step-down that evens out the leaders most.

@@ -107,3 +107,23 @@ func TestStreamWaitsForAStoreUntilItsLeaderReportsItAsCurrent(t *testing.T) {
 		}
 	}
 }
+
+func TestNextResize(t *testing.T) {
+	stream := func(name string, replicas, current int) Stream {
+		return Stream{Name: name, Replicas: replicas, Current: make([]string, current), Healthy: current == replicas}
+	}
+	for name, test := range map[string]struct {
+		a, b   Stream
+		wanted int
+		want   string
+	}{
+		"grow":                       {stream("a", 5, 5), stream("b", 3, 3), 5, "b"},
+		"one copy at a time":         {stream("a", 5, 4), stream("b", 3, 3), 5, ""},
+		"done":                       {stream("a", 5, 5), stream("b", 5, 5), 5, ""},
+		"shrink to current replicas": {stream("a", 5, 2), stream("b", 5, 3), 3, "b"},
+	} {
+		if got, _ := NextResize([]Stream{test.a, test.b}, test.wanted); got != test.want {
+			t.Errorf("%s: got %q, want %q", name, got, test.want)
+		}
+	}
+}

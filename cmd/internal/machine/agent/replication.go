@@ -1,0 +1,139 @@
+package agent
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+
+	"positivity-exchange/cmd/internal/machine"
+	"positivity-exchange/cmd/internal/machine/store"
+	"positivity-exchange/comms"
+	"positivity-exchange/resources/quorum"
+)
+
+// handleSetReplicas records the operator's choice in the roster. Whichever machine leads the metadata group carries it out.
+func (a *Agent) handleSetReplicas(r *http.Request, req machine.ReplicasRequest) (struct{}, error) {
+	a.changing.Lock()
+	defer a.changing.Unlock()
+	roster := a.roster()
+	switch {
+	case req.Replicas != quorum.Default && req.Replicas != machine.MaxReplicas:
+		return struct{}{}, machine.Reject(fmt.Errorf("cannot keep %d replicas: use 3 or 5", req.Replicas))
+	case !roster.Replicated:
+		return struct{}{}, machine.Reject(errors.New("the rooms are not replicated yet: " + a.waitingFor()))
+	}
+	streams, err := a.streams(r.Context()) // A machine that is cut off must not decide.
+	if err != nil || req.Replicas == roster.Replication.Wanted() {
+		return struct{}{}, err
+	}
+	if err := checkResize(roster, a.reports(roster), streams, req.Replicas); err != nil {
+		return struct{}{}, machine.Reject(fmt.Errorf("cannot change to %d replicas: %w", req.Replicas, err))
+	}
+	if req.DryRun {
+		return struct{}{}, nil
+	}
+	a.logger.Info("changing the number of replicas", "replicas", req.Replicas)
+	return struct{}{}, a.updateReplication(machine.Replication{Replicas: req.Replicas, Version: roster.Replication.Version + 1})
+}
+
+func (a *Agent) updateReplication(r machine.Replication) error {
+	return a.file.Update(func(s *machine.State) { s.Roster = s.Roster.Merge(machine.Roster{Replication: r}) })
+}
+
+// reports returns the reports of the machines that are up, by name.
+func (a *Agent) reports(roster machine.Roster) map[string]peerReport {
+	reports := map[string]peerReport{}
+	for _, m := range roster.Current() {
+		if report, up := a.reportOf(m); up {
+			reports[m.Name] = report
+		}
+	}
+	return reports
+}
+
+// checkResize returns why the streams must not change to the wanted number of replicas now.
+func checkResize(roster machine.Roster, reports map[string]peerReport, streams []store.Stream, wanted int) error {
+	if stores := roster.ActiveStores(); stores < wanted {
+		return fmt.Errorf("only %d machines store replicas: add machines with px machine token and px up --join TOKEN", stores)
+	}
+	for _, m := range roster.Current() {
+		report, up := reports[m.Name]
+		var needed int64 // NATS chooses the machines, so each must have space for all streams that it could get.
+		for _, s := range streams {
+			if s.Replicas < wanted && !slices.Contains(s.Holders(), m.Name) {
+				needed += s.Bytes
+			}
+		}
+		switch {
+		case len(report.integrity.Diverged) > 0: // NATS might copy that replica, or keep it instead of an intact one.
+			return fmt.Errorf("the replicas on machine %s have diverged: see px help repair", m.Name)
+		case wanted < machine.MaxReplicas: // Shrinking requires no particular machine.
+		case up && report.maxReplicas < wanted:
+			return fmt.Errorf("machine %s runs an older release of px: upgrade it", m.Name)
+		case m.NoStore:
+		case !up:
+			return fmt.Errorf("machine %s is down: start or replace it", m.Name)
+		case report.integrity.State != machine.StateUp:
+			return fmt.Errorf("machine %s is %s: see px machine list", m.Name, report.integrity.State)
+		case needed > 0 && report.diskRoom < needed:
+			return fmt.Errorf("the disk of machine %s is too full: free %s there", m.Name, comms.FormatSize(needed-report.diskRoom))
+		}
+	}
+	return nil
+}
+
+// isAgreed reports whether most stores are up, and all that are up have saved the roster's number of replicas. An older
+// release then cannot start on them, and the roster is not one from before an outage.
+func isAgreed(roster machine.Roster, reports map[string]peerReport) bool {
+	agreeing := 0
+	for _, m := range roster.Stores() {
+		report, up := reports[m.Name]
+		if !up {
+			continue
+		}
+		isOlderRelease := report.maxReplicas == 0 // It prevents growth, and must not prevent the way back.
+		if report.replication != roster.Replication && !isOlderRelease {
+			return false
+		}
+		agreeing++
+	}
+	return quorum.Voters(len(roster.Stores())).IsMajority(agreeing)
+}
+
+// resize takes one step towards the chosen number of replicas, if one is due and safe.
+func (a *Agent) resize(ctx context.Context, s *store.Store, streams []store.Stream) (acted bool, err error) {
+	roster := a.roster()
+	choice, reports := roster.Replication, a.reports(roster)
+	if len(streams) == 0 || !isAgreed(roster, reports) {
+		return false, nil
+	}
+	if choice.IsChanging() && store.Resized(streams, choice.Wanted()) == len(streams) {
+		a.logger.Info("changed the number of replicas", "replicas", choice.Wanted())
+		choice.Done = true
+		return true, a.updateReplication(choice)
+	}
+	stream, ok := store.NextResize(streams, choice.Wanted())
+	if !ok || checkResize(roster, reports, streams, choice.Wanted()) != nil {
+		return false, nil
+	}
+	a.logger.Info("changing a stream's replicas", "stream", stream, "replicas", choice.Wanted())
+	return true, s.Resize(ctx, stream, choice.Wanted())
+}
+
+// describeResize returns the progress of a change, or "" if there is none.
+func (a *Agent) describeResize(roster machine.Roster, streams []store.Stream) string {
+	if !roster.Replication.IsChanging() {
+		return ""
+	}
+	wanted := roster.Replication.Wanted()
+	progress := fmt.Sprintf("%d of %d streams are done", store.Resized(streams, wanted), len(streams))
+	if len(streams) == 0 {
+		progress = "waiting for an election"
+	}
+	if err := checkResize(roster, a.reports(roster), streams, wanted); err != nil {
+		progress += "; " + err.Error()
+	}
+	return fmt.Sprintf("changing to %d replicas: %s", wanted, progress)
+}
