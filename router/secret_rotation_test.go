@@ -53,6 +53,7 @@ func TestClientsStayConnectedDuringSecretRotation(t *testing.T) {
 				t.Errorf("%s gets %+v, %v", who, e, err)
 			}
 		}
+		synctest.Wait() // the watcher has finished its round, in which it would close bob's connection without a ticket
 		keys.Replace(newSecret)
 		if e, err := ada.ReadEvent(); err != nil || e.EventType() != "ticket" {
 			t.Errorf("in the end ada gets %+v, %v", e, err)

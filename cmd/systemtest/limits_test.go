@@ -64,8 +64,9 @@ func TestSendKeepsReadingWhileThrottled(t *testing.T) {
 	if later < slowed/2 {
 		t.Errorf("whoever feeds px send waited until all but %d of %d slowed messages were stored", later, slowed)
 	}
-	if time.Since(began) < 5*slowed/rate*time.Second/4 { // Otherwise the machine was slower than the rate limit.
-		awaitMetric(t, router, `px_slowed_total\{.*\} [1-9].*`)
+	// px_slowed_total would be no evidence: it stays zero if the machine is slower than the limit.
+	if took, least := time.Since(began), (slowed-1)*time.Second/rate; took < least {
+		t.Errorf("the messages were stored in %s, but the rate limit requires %s", took, least)
 	}
 }
 
