@@ -6,6 +6,7 @@ on:
 
 permissions:
   contents: write
+  packages: write
 
 jobs:
   release:
@@ -39,3 +40,17 @@ jobs:
           notes="$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/$GITHUB_REF_NAME/resources/docs/release-notes.md"
           gh release create "$GITHUB_REF_NAME" "$RUNNER_TEMP"/release/* --verify-tag \
             --title "px ${GITHUB_REF_NAME#v}" --notes "Read the [release notes]($notes) before you upgrade."
+      - name: Push the image
+        env:
+          GH_TOKEN: ${{ github.token }}
+          REGISTRY: ${{ vars.IMAGE_REGISTRY }}
+        run: |
+          : "${REGISTRY:?set the repository variable IMAGE_REGISTRY to the host of its container registry}"
+          image=$REGISTRY/${GITHUB_REPOSITORY,,}:${GITHUB_REF_NAME#v}
+          docker login "$REGISTRY" --username "$GITHUB_ACTOR" --password-stdin <<<"$GH_TOKEN"
+          for arch in amd64 arm64; do
+            gunzip -c "$RUNNER_TEMP"/release/px-*-linux-"$arch"-image.tar.gz | docker load
+            docker tag px:latest "$image-$arch"
+            docker push "$image-$arch"
+          done
+          docker buildx imagetools create --tag "$image" "$image-amd64" "$image-arm64"

@@ -216,6 +216,11 @@ func (h setupHost) exportReplicas(export, files string) error {
 
 // importExport resumes an interrupted import, and rejects storage that a node has used. Missing files are only reported.
 func (h setupHost) importExport(export, files, secretFile string) error {
+	return importBackup(h.c, export, files, secretFile, h.AsOwner)
+}
+
+// importBackup restores an export, and only warns of missing uploads. asOwner runs the part that writes.
+func importBackup(c *cli.Context, export, files, secretFile string, asOwner func(func() error) error) error {
 	in, err := os.Open(export) // The data's owner may have no access to the backup.
 	if err != nil {
 		return err
@@ -230,10 +235,10 @@ func (h setupHost) importExport(export, files, secretFile string) error {
 	load := func(ctx context.Context, log roomlog.Log, _ string, opts transfer.Options) (transfer.Summary, error) {
 		return transfer.Import(ctx, log, in, opts)
 	}
-	return h.AsOwner(func() error {
-		err := importFrom(h.c, from, "imported", app.OpenLog, load)
+	return asOwner(func() error {
+		err := importFrom(c, from, "imported", app.OpenLog, load)
 		if errors.Is(err, errLostFiles) {
-			fmt.Fprintln(h.Stderr, "px: warning:", err)
+			printNote("warning: %v", err)
 			return nil
 		}
 		return err

@@ -24,7 +24,10 @@ const upRestartAdvice = "this shard runs inside px up, so restart the px up proc
 
 func upCommand() *cli.Command {
 	return &cli.Command{
-		Name: "up", Usage: "run a router and shards in one process, and open the client", UsageText: "px up [OPTIONS]\nexample: px up\nexample: px up --no-client --env-file /etc/px.conf\nexample: px up --setup --web :443 --web-url https://chat.example.org --acme\nexample: px up --machine 10.0.0.1\nexample: px up --join TOKEN",
+		Name: "up", Usage: "run a router and shards in one process, and open the client",
+		UsageText: "px up [OPTIONS]\nexample: px up\nexample: px up --no-client --env-file /etc/px.conf\n" +
+			"example: px up --setup --web :443 --web-url https://chat.example.org --acme\n" +
+			"example: px up --machine 10.0.0.1 --peers 10.0.0.1,10.0.0.2,10.0.0.3\nexample: px up --join TOKEN",
 		Description: "With --machine or --join TOKEN, this machine becomes part of a cluster of several machines, which replicate the rooms. In this mode, px up runs one shard by default,\n" +
 			"listens on the machine's address, and opens no client. See px help tutorial, px help clustering and px help configuration.",
 		Before: prepareServer,
@@ -36,7 +39,7 @@ func upCommand() *cli.Command {
 			cmdline.StringFlag("user", "", "log in to the client as `NAME` for this run only (default: the username in the client's configuration file, else the username that you chose when the client first started)"),
 			cmdline.BoolFlag("no-client", "do not open the client, even in a terminal"),
 			setupFlag(),
-		}, slices.Concat(machineFlags(), embeddedWebFlags(), routerAccessFlags(), pushFlags(), nodeFlags())...),
+		}, slices.Concat(machineFlags(), upBackupFlags(), embeddedWebFlags(), routerAccessFlags(), pushFlags(), nodeFlags())...),
 		Action: withConfigCheck(runUp),
 	}
 }
@@ -45,10 +48,15 @@ func runUp(c *cli.Context) error {
 	if err := cmdline.NoArgs(c); err != nil {
 		return err
 	}
-	if opts, err := machineOptions(c); err != nil {
+	onMachine, err := machineOptions(c)
+	if err != nil {
 		return err
-	} else if opts != nil {
-		return runMachine(c, *opts)
+	}
+	if err := restoreOrRefuse(c, onMachine); err != nil {
+		return err
+	}
+	if onMachine != nil {
+		return runMachine(c, *onMachine)
 	}
 	withClient := !c.Bool("no-client") && !c.Bool("setup") && fullScreenUnavailableReason() == ""
 	logTo := io.Writer(os.Stderr)
@@ -104,6 +112,7 @@ func runUp(c *cli.Context) error {
 		return ignoreCanceled(c.Context, <-done)
 	}
 	notice.Stop()
+	defer startBackups(c, cfg.Logger)()
 	if !withClient {
 		for _, s := range up.Shards {
 			printShardReady(s)

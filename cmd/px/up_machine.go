@@ -24,10 +24,13 @@ import (
 func machineFlags() []cli.Flag {
 	return cmdline.Group("Several machines",
 		cmdline.StringFlag("machine", "", "make this machine part of a cluster of several machines. `ADDR` (HOST or HOST:PORT) is the address at which the other machines reach this one. With --join TOKEN, this flag is optional: px then uses the local IP address of its connection to the cluster"),
+		cmdline.StringFlag("peers", "", "form a cluster with the machines in `LIST`, without a join token. Separate their --machine "+
+			"addresses with commas, and include this one. All require the same secret, in PX_SECRET or --secret-file (default: off)"),
 		cmdline.FileFlag("join-file", "like --join TOKEN, but read the token from `FILE`"),
 		cmdline.BoolFlag("no-store", "run only a shard on this machine, with no router and no replicas of the cluster's data. Requires a join token"),
 		cmdline.StringFlag("replaces", "", "join the cluster as the replacement for the permanently lost machine `NAME`. Requires a join token"),
-		cmdline.IgnoreEnvironment(cmdline.BoolFlag("new-cluster", "run a new cluster at the address in --machine, even if the machines of an earlier cluster keep calling that address")),
+		cmdline.IgnoreEnvironment(cmdline.BoolFlag("new-cluster", "start an empty cluster, even if --backup has backups, "+
+			"or the machines of an earlier cluster keep calling the address in --machine")),
 	)
 }
 
@@ -46,10 +49,13 @@ func machineOptions(c *cli.Context) (*agent.Options, error) {
 	if opts.Token, err = joinToken(c, state != nil); err != nil {
 		return nil, err
 	}
+	if opts.Peers, err = parsePeers(c, opts); err != nil {
+		return nil, err
+	}
 	if c.IsSet("shards") {
 		opts.Shards = c.Int("shards")
 	}
-	if state == nil && opts.Token == nil && hasEmptyJoin(c) {
+	if state == nil && opts.Token == nil && opts.Peers == nil && hasEmptyJoin(c) {
 		fmt.Fprintln(os.Stderr, "px: warning: --join or PX_JOIN is empty, so this machine joins no cluster, and runs its own. To join, pass the output of px machine token")
 	}
 	switch {
@@ -68,6 +74,28 @@ func machineOptions(c *cli.Context) (*agent.Options, error) {
 		return opts, rejectCombination(c, "no-store", "listen", "ssh", "public", "webhook-listen", "web")
 	}
 	return opts, nil
+}
+
+// parsePeers returns the addresses in --peers, or nil without that flag. An empty list is an error, because an unset
+// shell variable would otherwise make each machine found its own cluster.
+func parsePeers(c *cli.Context, opts *agent.Options) ([]machine.Addr, error) {
+	_, inEnvironment := os.LookupEnv(cmdline.EnvName("peers"))
+	isGiven := c.IsSet("peers") || inEnvironment
+	if !isGiven || c.String("peers") == "off" {
+		return nil, nil
+	}
+	peers, err := machine.ParsePeers(strings.Split(c.String("peers"), ","), opts.Addr)
+	if err != nil {
+		return nil, cmdline.Usagef("--peers: %s", err)
+	}
+	if opts.Token != nil || opts.NoStore || opts.Replaces != "" {
+		return nil, cmdline.Usagef("--peers cannot be combined with a join token, --no-store or --replaces")
+	}
+	if _, err = readSecret(c); errors.Is(err, errNoSecret) {
+		return nil, cmdline.Usagef("--peers requires the cluster secret in PX_SECRET or --secret-file; " +
+			"for a new cluster, generate one with openssl rand -hex 32, and give it to all machines")
+	}
+	return peers, err
 }
 
 // joinToken returns the token from --join or --join-file, or nil if there is none. Once the machine has joined, the
@@ -109,8 +137,10 @@ func runMachine(c *cli.Context, opts agent.Options) error {
 	if c.IsSet("listen") {
 		cfg.Listen = c.String("listen")
 	}
-	if err := prepareUp(c, cfg, opts.Token != nil); err != nil || c.Context.Err() != nil {
-		return err
+	if opts.Peers == nil {
+		if err := prepareUp(c, cfg, opts.Token != nil); err != nil || c.Context.Err() != nil {
+			return err
+		}
 	}
 	web, err := listenEmbeddedWeb(c, &cfg)
 	if err != nil {
@@ -128,6 +158,11 @@ func runMachine(c *cli.Context, opts agent.Options) error {
 	a, err := agent.New(c.Context, cfg, opts)
 	if err != nil {
 		return markIfPermanent(ignoreCanceled(c.Context, err))
+	}
+	if opts.Peers != nil { // Only now is it known whether this machine has the rooms.
+		if err := prepareUp(c, cfg, false); err != nil || c.Context.Err() != nil {
+			return err
+		}
 	}
 	service.HandleReload(c.Context, a.Reload)
 	fmt.Printf("machine %s address=%s\n", a.Self().Name, a.Self().Addr)
@@ -153,6 +188,7 @@ func runMachine(c *cli.Context, opts agent.Options) error {
 
 // serveMachineGateways announces that the machine is ready, and runs its gateways until ctx ends.
 func serveMachineGateways(ctx context.Context, c *cli.Context, cfg app.Config, a *agent.Agent, web *webServer) error {
+	defer startBackups(c, cfg.Logger)()
 	router, shards := a.Nodes()
 	for _, s := range shards {
 		printShardReady(s)
@@ -173,9 +209,11 @@ func serveMachineGateways(ctx context.Context, c *cli.Context, cfg app.Config, a
 	defer sshEnded()
 	defer web.start(ctx, c, cfg, router.Addr(), printReady)()
 	service.NotifySystemd() // All ports accept connections now.
-	if err := printUpSetupLink(ctx, c, cfg, router.Addr()); err != nil {
-		stopGateways()
-		return err
+	if !a.IsLaterPeer() {   // Each link revokes the one before.
+		if err := printUpSetupLink(ctx, c, cfg, router.Addr()); err != nil {
+			stopGateways()
+			return err
+		}
 	}
 	<-ctx.Done()
 	return nil
@@ -209,6 +247,9 @@ func joinLocalMachine(c *cli.Context, cfg app.Config) (app.Config, error) {
 	state, err := machine.Load(cfg.Data)
 	if state == nil {
 		return cfg, err
+	}
+	if state.Roster.Founding == machine.Provisional {
+		return cfg, errors.New("this machine's cluster is still being founded: start this node once px up is ready")
 	}
 	if _, port, err := net.SplitHostPort(cfg.Listen); err == nil && !c.IsSet("listen") {
 		cfg.Listen = net.JoinHostPort(state.Self().Addr.Host(), port)

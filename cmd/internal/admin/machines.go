@@ -115,12 +115,18 @@ func (m *Machines) ACMEFiles(ctx context.Context, path string) []machine.ACMEFil
 }
 
 // HoldsOnlyCopy reports whether this is the first machine, and its rooms are not replicated yet.
-func (m *Machines) HoldsOnlyCopy() bool { return m.state.SQLite }
+func (m *Machines) HoldsOnlyCopy() bool { return m.state.ServesSQLite() }
 
 // CheckMajority returns an error unless this host reaches enough machines to write to the replicated rooms.
 func (m *Machines) CheckMajority(ctx context.Context) error {
 	stores := m.state.Roster.Stores()
-	if reached := len(callEach(ctx, m.client, machine.Identify, stores, struct{}{})); !quorum.Voters(len(stores)).IsMajority(reached) {
+	names, reached := callEach(ctx, m.client, machine.Identify, stores, struct{}{}), 0
+	for _, store := range stores { // A machine that has lost its data responds with another name.
+		if slices.Contains(names, store.Name) {
+			reached++
+		}
+	}
+	if !quorum.Voters(len(stores)).IsMajority(reached) {
 		return fmt.Errorf("only %d of the %d machines that store replicas respond", reached, len(stores))
 	}
 	return nil

@@ -67,7 +67,8 @@ func checkBackups(dir string, now time.Time) (last int64, faults []comms.Fault) 
 	last, scheduled := modified(backupDoneFile), modified(backupScheduledFile)
 	due := max(last, scheduled) + backupOverdueAfter.Milliseconds()
 	fault := comms.Fault{
-		Remedy: "see journalctl -u px-backup; if this host no longer makes backups, delete " + filepath.Join(dir, backupScheduledFile),
+		Remedy: "see journalctl -u px-backup, or the log of px up --backup; if this host no longer makes backups, delete " +
+			filepath.Join(dir, backupScheduledFile),
 	}
 	switch failed := modified(backupFailedFile); {
 	case scheduled == 0:

@@ -44,11 +44,27 @@ func (c Config) listen(addr string) (net.Listener, string, error) {
 	if host, _, err := net.SplitHostPort(ln.Addr().String()); err == nil && isUnspecified(host) && c.Public != "" && advertise == "" {
 		advertise = cmp.Or(advertiseHost(c.Gossip), membership.Loopback()) // Users connect to Config.Public, so advertise the gossip host, which other nodes can reach.
 	}
+	if c.onMachine {
+		advertise = fitHost(advertise, ln.Addr())
+	}
 	public, err := publicAddr(addr, ln.Addr().String(), advertise)
 	if err != nil {
 		return nil, "", errors.Join(err, ln.Close())
 	}
 	return ln, public, nil
+}
+
+// fitHost replaces a host name with its IP address if the name is too long for gossip and the protocol, as a pod's can be.
+func fitHost(host string, bound net.Addr) string {
+	_, port, _ := net.SplitHostPort(bound.String())
+	if len(net.JoinHostPort(host, port)) <= membership.MaxAddr {
+		return host
+	}
+	resolved, err := net.ResolveIPAddr("ip", host)
+	if err != nil { // publicAddr reports the length.
+		return host
+	}
+	return resolved.IP.String()
 }
 
 // isUnspecified reports whether host is a wildcard address such as 0.0.0.0.

@@ -23,7 +23,7 @@ func ServeProbes(listener net.Listener) *ProbePort {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, "ok") })
 	mux.HandleFunc("/", func(w http.ResponseWriter, _ *http.Request) {
-		http.Error(w, "not ready: this machine does not serve users; px machine list shows why", http.StatusServiceUnavailable)
+		http.Error(w, "not ready: this machine does not serve users; its log and px machine list show why", http.StatusServiceUnavailable)
 	})
 	p := &ProbePort{listener: listener, standby: &http.Server{Handler: mux, ReadTimeout: 5 * time.Second}}
 	p.standby.SetKeepAlivesEnabled(false) // The next request may be for the borrower.

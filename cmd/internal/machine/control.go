@@ -22,6 +22,8 @@ const (
 	Sync Endpoint[SyncRequest, Report] = "/v1/sync"
 	// GetCounts returns the counts of the machine's replicas, or none unless the machine has the given name.
 	GetCounts Endpoint[string, Counts] = "/v1/counts"
+	// Survey describes the machine to one that has --peers. A machine without a cluster serves only this and Identify.
+	Survey Endpoint[struct{}, Peer] = "/v1/survey"
 	// Identify returns the name of the machine.
 	Identify Endpoint[struct{}, string] = "/v1/identify"
 	// HasCaughtUp reports whether the machine's replicas have been current since it started. Releases up to 0.7.0 lack it.

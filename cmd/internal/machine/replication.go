@@ -10,7 +10,7 @@ import (
 const MaxReplicas = 5
 
 // Replication is the number of replicas that the operator has chosen. It only steers NATS: majorities are always counted
-// by a stream's actual voters. The zero value means that the number was never changed.
+// by a stream's actual voters. The zero value means that the number was never chosen.
 type Replication struct {
 	Replicas int  `json:"replicas"`
 	Version  int  `json:"version"`        // incremented with each choice
@@ -29,6 +29,11 @@ func (r Replication) Most() int {
 		return MaxReplicas
 	}
 	return r.Wanted()
+}
+
+// Choose returns the next choice. Choosing the default changes no stream, but keeps --peers from raising the number.
+func (r Replication) Choose(replicas int) Replication {
+	return Replication{Replicas: replicas, Version: r.Version + 1, Done: r.Version == 0 && replicas == quorum.Default}
 }
 
 // merge returns the newer choice. Of two simultaneous ones, the higher number wins.

@@ -16,6 +16,7 @@ func TestChoicesOfReplicasMergeInAnyOrder(t *testing.T) {
 func TestFiveReplicasLockOutOlderReleasesAndKeepFiveMachines(t *testing.T) {
 	for choice, hasFive := range map[Replication]bool{
 		{}: false, {5, 1, false}: true, {5, 1, true}: true, {3, 2, false}: true, {3, 2, true}: false,
+		(Replication{}).Choose(3): false,
 	} {
 		roster := NewRoster("a", "a:1").With(Member{Name: "b"}, Member{Name: "c"}, Member{Name: "d"}, Member{Name: "e"})
 		roster.Replicated, roster.Replication = true, choice

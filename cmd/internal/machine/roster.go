@@ -65,6 +65,7 @@ type Roster struct {
 	Members    []Member `json:"machines"`             // sorted by Order, then by name
 
 	Replication Replication `json:"replication,omitzero"`
+	Founding    Founding    `json:"founding,omitempty"`
 }
 
 // NewRoster returns the roster of a new cluster with one machine.
@@ -76,6 +77,7 @@ func NewRoster(name string, addr Addr) Roster {
 func (r Roster) Merge(other Roster) Roster {
 	r.Replicated = r.Replicated || other.Replicated
 	r.Replication = r.Replication.merge(other.Replication)
+	r.Founding = max(r.Founding, other.Founding)
 	return r.With(other.Members...)
 }
 

@@ -18,8 +18,8 @@ import (
 // FileName is the name of the file in a data directory that holds the State.
 const FileName = "machine.json"
 
-// stateFormat is the newest format of the file that this program can read. It is written only while streams may have
-// five replicas, to lock out releases up to 0.7.0, which take two replicas for a majority.
+// stateFormat is the newest format of the file that this program can read. It is written only to lock out releases up
+// to 0.7.0, which would take two of five replicas for a majority, or serve a provisional cluster.
 const stateFormat, threeReplicasFormat = 2, 1
 
 // State is what a machine stores about itself and its cluster.
@@ -31,6 +31,8 @@ type State struct {
 	Joining  bool   `json:"joining,omitempty"`  // the cluster has not confirmed this machine yet
 	Replaces string `json:"replaces,omitempty"` // while Joining: the machine that this one replaces
 	Roster   Roster `json:"roster"`
+
+	Abandoned bool `json:"abandoned,omitempty"` // the next start empties the directory; see Roster.MayAbandon
 
 	Repairs   []Repair `json:"repairs,omitempty"`   // oldest first
 	Repairing bool     `json:"repairing,omitempty"` // the store's files belong to the name before the newest repair
@@ -54,6 +56,9 @@ func (s State) Self() Member {
 	m, _ := s.Roster.Find(s.Name) // Load has checked that the entry exists.
 	return m
 }
+
+// ServesSQLite reports whether the machine may serve users from its SQLite files.
+func (s State) ServesSQLite() bool { return s.SQLite && s.Roster.Founding != Provisional }
 
 // Load reads the state from a data directory. It returns nil if the directory does not belong to a machine.
 func Load(dir string) (*State, error) {
@@ -90,7 +95,7 @@ func Load(dir string) (*State, error) {
 // Save writes the state to a data directory, so that it survives a power failure.
 func (s State) Save(dir string) error {
 	s.Format = threeReplicasFormat
-	if s.Roster.Replication.Most() > quorum.Default {
+	if s.Roster.Replication.Most() > quorum.Default || s.Roster.Founding == Provisional {
 		s.Format = stateFormat
 	}
 	data, err := json.MarshalIndent(s, "", "  ")

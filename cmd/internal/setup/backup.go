@@ -96,6 +96,24 @@ func readBackup(path string) (b backup, err error) {
 	return b, err
 }
 
+// ImportSource has the parts of a backup that px up --restore imports.
+type ImportSource struct {
+	Export, Files, SecretFile string // paths; Files may be empty
+	Secret                    string
+	Notes                     []string // for the operator
+}
+
+// FindImport chooses among the exports at path as px setup --restore does.
+func FindImport(path string) (ImportSource, error) {
+	b, err := readBackup(path)
+	source := ImportSource{Export: b.path, Files: b.filesDir, SecretFile: b.secretFile, Secret: b.secret}
+	for _, skipped := range b.skipped {
+		source.Notes = append(source.Notes, "warning: skipping "+skipped)
+	}
+	source.Notes = append(source.Notes, "restoring "+b.String())
+	return source, err
+}
+
 // chooseExport returns the newest export in a directory. If that is damaged and another is not, each lacks something
 // that the other has, so the operator must choose.
 func chooseExport(dir string) (newest export, skipped []string, err error) {

@@ -138,7 +138,7 @@ func (p *planner) portableSettings() Config {
 
 // isMembershipFlag reports whether a flag gives a machine its place in a cluster.
 func isMembershipFlag(flag string) bool {
-	return slices.Contains([]string{"machine", "join", "join-file", "no-store", "replaces"}, flag)
+	return slices.Contains([]string{"machine", "peers", "join", "join-file", "no-store", "replaces"}, flag)
 }
 
 // replaceAddresses replaces the addresses of another host. A listener moves to the loopback address, so that a restore

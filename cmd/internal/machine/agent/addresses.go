@@ -43,8 +43,7 @@ func explainRunning(self machine.Member, dir string) error {
 
 // warnOfLoopback warns if the machine's host name has made it listen where no other machine can reach it. Debian and
 // Ubuntu map a machine's own name to 127.0.1.1.
-func (a *Agent) warnOfLoopback() {
-	addr := a.Self().Addr
+func (a *Agent) warnOfLoopback(addr machine.Addr) {
 	if bound, ok := a.control.Addr().(*net.TCPAddr); ok && bound.IP.IsLoopback() && addr.HasHostName() {
 		a.logger.Warn("other machines cannot reach this machine, because its host name resolves to a loopback address here: "+
 			"correct the name's line in /etc/hosts and restart px, or pass an IP address to --machine", "name", addr.Host(), "ip", bound.IP)

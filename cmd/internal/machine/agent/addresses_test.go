@@ -59,8 +59,7 @@ func TestHostNameOnLoopbackIsExplained(t *testing.T) {
 	defer loopback.Close()
 	for addr, want := range map[machine.Addr]bool{"node1:8080": true, "localhost:8080": false, "127.0.0.2:8080": false, "[::1]:8080": false} {
 		cfg, log := loggedConfig("")
-		state := machine.State{Name: "m1", Roster: machine.NewRoster("m1", addr)}
-		(&Agent{logger: cfg.Logger, control: loopback, file: machine.NewFile("", state)}).warnOfLoopback()
+		(&Agent{logger: cfg.Logger, control: loopback}).warnOfLoopback(addr)
 		if got := log.has("/etc/hosts"); got != want {
 			t.Errorf("%s: the machine warns: %v, want %v", addr, got, want)
 		}

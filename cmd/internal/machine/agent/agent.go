@@ -29,6 +29,10 @@ type Options struct {
 
 	NewCluster bool // keep running although machines of another cluster call this address; see old_peers.go
 
+	Peers      []machine.Addr // instead of Token: all machines, including Addr
+	HasBackups bool           // with Peers: no empty cluster is founded without NewCluster
+	Restore    func() error   // with Peers: fills the data directory before this machine founds the cluster; may be nil
+
 	// Setup returns the reply to machine.GetSetup. It may be nil.
 	Setup func() (machine.Setup, error)
 	// OnWaiting is called when the machine is part of the cluster, but cannot serve until other machines join,
@@ -37,7 +41,7 @@ type Options struct {
 	// OnChecking is called regularly while the machine verifies its replicas, which can take longer than any start timeout.
 	OnChecking func()
 	// Restart replaces the process with a new run of the same command, and Abort ends it with an error. Neither cleans up
-	// or returns. They are called only if the replicas are damaged.
+	// or returns. They are called only if the replicas are damaged, or a founding is abandoned.
 	Restart func()
 	Abort   func(error)
 }
@@ -75,8 +79,8 @@ type Agent struct {
 }
 
 // New loads or creates the machine's state in cfg.Data, and binds the control port. With a token it contacts the
-// cluster, and writes no file unless the cluster accepts the token. cfg is the router's configuration; an empty
-// cfg.Listen means the machine's address.
+// cluster, and writes no file unless the cluster accepts the token. With peers it waits for their cluster.
+// cfg is the router's configuration; an empty cfg.Listen means the machine's address.
 func New(ctx context.Context, cfg app.Config, opts Options) (*Agent, error) {
 	a := &Agent{cfg: cfg, opts: opts, logger: cfg.Logger, ready: make(chan struct{})}
 	a.markReady = sync.OnceFunc(func() { close(a.ready) })
@@ -111,8 +115,8 @@ func New(ctx context.Context, cfg app.Config, opts Options) (*Agent, error) {
 	}
 	a.client = machine.NewClient(a.keys)
 	a.cfg.Cluster, a.cfg.Replicas = state.Cluster, a
-	a.caughtUp.Store(state.SQLite || state.Self().NoStore)
-	a.warnOfLoopback()
+	a.caughtUp.Store(state.ServesSQLite() || state.Self().NoStore)
+	a.warnOfLoopback(state.Self().Addr)
 	return a, nil
 }
 
@@ -160,6 +164,7 @@ func (a *Agent) Run(ctx context.Context) error {
 		defer start(a.syncPeers)()
 		defer start(a.findCluster)()
 		defer start(a.watchRoster)()
+		defer start(a.watchFounding)()
 		defer start(a.watchAllocations)()
 		err = a.verifyStore(serving)
 	}
@@ -171,6 +176,12 @@ func (a *Agent) Run(ctx context.Context) error {
 		return cmp.Or(context.Cause(serving), err)
 	}
 	return err
+}
+
+func (a *Agent) onWaiting() {
+	if a.opts.OnWaiting != nil {
+		a.opts.OnWaiting()
+	}
 }
 
 func (a *Agent) checkNotRemoved() error {

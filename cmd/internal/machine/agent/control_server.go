@@ -34,6 +34,7 @@ func (a *Agent) serveControl(ctx context.Context) error {
 	handle(mux, machine.GetACME, a.keys.Verify, a.handleGetACME)
 	handle(mux, machine.Identify, a.keys.Verify, func(*http.Request, struct{}) (string, error) { return a.Self().Name, nil })
 	handle(mux, machine.HasCaughtUp, a.keys.Verify, func(*http.Request, struct{}) (bool, error) { return a.HasCaughtUp(), nil })
+	handle(mux, machine.Survey, a.keys.Verify, func(*http.Request, struct{}) (machine.Peer, error) { return a.asPeer(), nil })
 	config := a.keys.TLS()
 	config.VerifyConnection = func(state tls.ConnectionState) error {
 		if _, err := machine.PeerToken(state, a.keys.Secret().Present); err == nil { // An expired token is rejected later, so that its user learns why.
@@ -41,13 +42,17 @@ func (a *Agent) serveControl(ctx context.Context) error {
 		}
 		return a.keys.Verify(state)
 	}
-	server := &http.Server{
-		Handler: mux, ReadTimeout: 10 * time.Second, IdleTimeout: time.Minute,
-		BaseContext: func(net.Listener) context.Context { return ctx }, ErrorLog: slog.NewLogLogger(a.logger.Handler(), slog.LevelDebug),
-	}
+	server := a.newControlServer(ctx, mux)
 	a.watchHandshakes(server, config)
 	defer context.AfterFunc(ctx, func() { server.Close() })()
 	return fmt.Errorf("control port: %w", server.Serve(tls.NewListener(a.control, config)))
+}
+
+func (a *Agent) newControlServer(ctx context.Context, handler http.Handler) *http.Server {
+	return &http.Server{
+		Handler: handler, ReadTimeout: 10 * time.Second, IdleTimeout: time.Minute,
+		BaseContext: func(net.Listener) context.Context { return ctx }, ErrorLog: slog.NewLogLogger(a.logger.Handler(), slog.LevelDebug),
+	}
 }
 
 // handle registers the handler of an endpoint. authorize runs for each request, because a connection may outlive the

@@ -3,7 +3,7 @@
 //
 // The first machine serves its rooms from SQLite. Further machines join with a token (join.go) and wait. Once the roster
 // has three stores, those start their NATS servers, and the first machine migrates the rooms (migration.go). From then
-// on all machines are equal.
+// on all machines are equal. Machines with --peers need no token, and agree on who is first (formation.go).
 //
 // A joining machine inherits the settings that must agree (settings.go). A new cluster stops if it has replaced another by
 // accident (old_peers.go).

@@ -31,7 +31,18 @@ var ErrForeignToken = errors.New("the join token belongs to another cluster than
 // setUp returns the machine's saved state, and binds the control port. It saves a new state only after that has
 // succeeded.
 func (a *Agent) setUp(ctx context.Context) (machine.State, error) {
+	if a.opts.Peers != nil {
+		if err := a.openProbePort(machine.Member{}); err != nil {
+			return machine.State{}, err
+		}
+		if err := a.awaitOwnAddress(ctx); err != nil {
+			return machine.State{}, err
+		}
+	}
 	saved, err := machine.Load(a.cfg.Data)
+	if saved != nil && saved.Abandoned {
+		saved, err = nil, removeAbandoned(a.cfg.Data)
+	}
 	switch {
 	case err != nil:
 		return machine.State{}, err
@@ -43,7 +54,14 @@ func (a *Agent) setUp(ctx context.Context) (machine.State, error) {
 		return state, err
 	case a.opts.Token != nil:
 		return a.enroll(ctx)
+	case a.opts.Peers != nil:
+		return a.form(ctx)
 	}
+	return a.found()
+}
+
+// found creates a cluster with this machine and the rooms in its data directory, if there are any.
+func (a *Agent) found() (machine.State, error) {
 	name := machine.NewName()
 	state := machine.State{Name: name, Cluster: cmp.Or(a.cfg.Cluster, membership.DefaultCluster), SQLite: true, Roster: machine.NewRoster(name, a.opts.Addr)}
 	if err := a.listen(a.opts.Addr); err != nil {
@@ -52,7 +70,13 @@ func (a *Agent) setUp(ctx context.Context) (machine.State, error) {
 	if err := os.MkdirAll(a.cfg.Data, 0o700); err != nil {
 		return state, fmt.Errorf("data directory: %w", err)
 	}
-	if !hasRooms(a.cfg.Data) {
+	switch {
+	case HasRooms(a.cfg.Data):
+	case len(a.opts.Peers) > 1: // The state comes first: after a crash, SQLite files alone would count as a server's rooms.
+		state.Roster.Founding = machine.Provisional
+		a.logger.Info("founding a new cluster, because all peers are empty", "machine", name)
+		return state, state.Save(a.cfg.Data)
+	default:
 		state.FoundedEmpty = time.Now().Unix()
 	}
 	// The saved state would override --cluster, and make migrate reinstate a retired directory, so the storage must accept
@@ -75,9 +99,12 @@ func (a *Agent) setUp(ctx context.Context) (machine.State, error) {
 	return state, nil
 }
 
-// hasRooms reports whether a data directory has been used for SQLite storage.
-func hasRooms(dir string) bool {
-	_, err := os.Stat(filepath.Join(dir, "cluster.json"))
+// clusterFile identifies the SQLite storage in a data directory, and remains after the migration.
+const clusterFile = "cluster.json"
+
+// HasRooms reports whether a data directory has been used for storage.
+func HasRooms(dir string) bool {
+	_, err := os.Stat(filepath.Join(dir, clusterFile))
 	return err == nil
 }
 
@@ -150,7 +177,7 @@ func isRunning(ctx context.Context, client *machine.Client, m machine.Member) bo
 // enroll fetches the secret and the roster with the token, and saves them. The machine is added to the roster only
 // afterwards, by finishJoining, so that a crash cannot leave a machine in the roster that has no data directory.
 func (a *Agent) enroll(ctx context.Context) (state machine.State, err error) {
-	if hasRooms(a.cfg.Data) {
+	if HasRooms(a.cfg.Data) {
 		return state, fmt.Errorf("data directory %s already has the rooms of a cluster, which would become inaccessible after joining: "+
 			"to serve these rooms, as after a restore, remove --join or PX_JOIN and pass --machine ADDR; to join, pass an empty directory with --data", a.cfg.Data)
 	}

@@ -164,9 +164,14 @@ func (a *Agent) tryEvict(ctx context.Context, m machine.Member) error {
 	if err != nil {
 		return err
 	}
-	for _, stream := range streams { // With five stores, a stream can lack a majority although the metadata group has one.
+	lost := append(a.silentStores(ctx), m.Name) // A leader notices only after seconds that it has lost its majority.
+	for _, stream := range streams {            // With five stores, a stream can lack a majority although the metadata group has one.
 		if stream.Leader == "" || stream.Leader == m.Name {
 			return fmt.Errorf("stream %s has no leader", stream.Name)
+		}
+		left := slices.DeleteFunc(stream.Current, func(name string) bool { return slices.Contains(lost, name) })
+		if !stream.Voters.IsMajority(len(left)) {
+			return fmt.Errorf("only %d of the %d replicas of stream %s are current", len(left), stream.Voters, stream.Name)
 		}
 	}
 	return a.store.Load().RemoveVoter(ctx, m)

@@ -99,8 +99,12 @@ func (a *Agent) migrate(ctx context.Context) error {
 var ErrStaleFiles = errors.New("the other machines already serve the rooms, so this data directory is an outdated copy: replace this machine with px up --join TOKEN --replaces NAME and an empty data directory")
 
 // serveWhileCopying runs the nodes on SQLite until the copy has caught up, and for at least the given time. The nodes
-// have stopped when it returns.
+// have stopped when it returns. A provisional cluster only copies.
 func (a *Agent) serveWhileCopying(ctx context.Context, c *roomCopy, atLeast time.Duration) error {
+	if !a.file.State().ServesSQLite() {
+		a.onWaiting()
+		return c.catchUp(ctx)
+	}
 	n, err := a.startNodes(c.files)
 	if err != nil {
 		return err

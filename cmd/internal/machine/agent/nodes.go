@@ -138,13 +138,14 @@ func (a *Agent) awaitStreams(ctx context.Context) (roomlog.Log, error) {
 		}
 		defer time.AfterFunc(delay, a.opts.OnWaiting).Stop()
 	}
-	for logged := ""; !a.roster().Replicated; {
+	mayServe := func(s machine.State) bool { return s.Roster.Replicated && s.Roster.Founding != machine.Provisional }
+	for logged := ""; !mayServe(a.file.State()); {
 		if text := a.waitingFor(); text != logged {
 			a.logger.Info("the rooms are not replicated yet, so this machine does not serve them", "status", text)
 			logged = text
 		}
 		second, cancel := context.WithTimeout(ctx, time.Second)
-		err := a.awaitState(second, func(s machine.State) bool { return s.Roster.Replicated })
+		err := a.awaitState(second, mayServe)
 		cancel()
 		if err != nil && ctx.Err() != nil {
 			return nil, ctx.Err()
@@ -252,7 +253,7 @@ func (a *Agent) reportWaiting(ctx context.Context, router *app.Router) {
 			continue
 		}
 		remedy := a.waitingFor()
-		if len(roster.Stores()) < machine.FoundingStores {
+		if len(roster.Stores()) < machine.FoundingStores && a.opts.Peers == nil {
 			remedy += "; add a machine with px machine token and px up --join TOKEN"
 		}
 		router.SetMachineFaults(comms.Fault{What: "the rooms are not replicated yet", Remedy: remedy})

@@ -20,6 +20,9 @@ func (a *Agent) setProgress(text string) { a.progress.Store(&text) }
 // waitingFor describes what must happen before the rooms are replicated. It returns "" once they are.
 func (a *Agent) waitingFor() string {
 	roster := a.roster()
+	if roster.Replicated && roster.Founding == machine.Provisional {
+		return "waiting for the first three machines to confirm the founding"
+	}
 	if roster.Replicated {
 		return ""
 	}

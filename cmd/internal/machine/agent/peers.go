@@ -40,6 +40,7 @@ type peerReport struct {
 	dependable bool
 	voters     int
 
+	replicated  bool
 	replication machine.Replication
 	maxReplicas int
 	diskRoom    int64
@@ -49,7 +50,7 @@ func newPeerReport(r machine.Report) peerReport {
 	return peerReport{
 		at: time.Now(), pin: r.Pin, routes: r.Routes, progress: r.Progress, nodes: r.Nodes, settings: r.Settings,
 		integrity: r.Integrity, dependable: r.Dependable, voters: r.Voters,
-		replication: r.Roster.Replication, maxReplicas: r.MaxReplicas, diskRoom: r.DiskRoom,
+		replicated: r.Roster.Replicated, replication: r.Roster.Replication, maxReplicas: r.MaxReplicas, diskRoom: r.DiskRoom,
 	}
 }
 

@@ -60,9 +60,7 @@ func (a *Agent) repair(ctx context.Context, reason string) error {
 		if obstacle != logged {
 			a.logger.Warn("cannot repair this machine's replicas yet", "cause", obstacle)
 			logged = obstacle
-			if a.opts.OnWaiting != nil {
-				a.opts.OnWaiting()
-			}
+			a.onWaiting()
 		}
 		if err := ctxtime.Sleep(ctx, syncInterval); err != nil {
 			return err

@@ -25,7 +25,7 @@ func (a *Agent) handleSetReplicas(r *http.Request, req machine.ReplicasRequest) 
 		return struct{}{}, machine.Reject(errors.New("the rooms are not replicated yet: " + a.waitingFor()))
 	}
 	streams, err := a.streams(r.Context()) // A machine that is cut off must not decide.
-	if err != nil || req.Replicas == roster.Replication.Wanted() {
+	if err != nil || req.Replicas == roster.Replication.Replicas {
 		return struct{}{}, err
 	}
 	if err := checkResize(roster, a.reports(roster), streams, req.Replicas); err != nil {
@@ -35,7 +35,7 @@ func (a *Agent) handleSetReplicas(r *http.Request, req machine.ReplicasRequest) 
 		return struct{}{}, nil
 	}
 	a.logger.Info("changing the number of replicas", "replicas", req.Replicas)
-	return struct{}{}, a.updateReplication(machine.Replication{Replicas: req.Replicas, Version: roster.Replication.Version + 1})
+	return struct{}{}, a.updateReplication(roster.Replication.Choose(req.Replicas))
 }
 
 func (a *Agent) updateReplication(r machine.Replication) error {
@@ -108,6 +108,11 @@ func (a *Agent) resize(ctx context.Context, s *store.Store, streams []store.Stre
 	choice, reports := roster.Replication, a.reports(roster)
 	if len(streams) == 0 || !isAgreed(roster, reports) {
 		return false, nil
+	}
+	isAutomatic := a.opts.Peers != nil && choice.Version == 0
+	if isAutomatic && checkResize(roster, reports, streams, machine.MaxReplicas) == nil {
+		a.logger.Info("changing the number of replicas, because enough peers have joined", "replicas", machine.MaxReplicas)
+		return true, a.updateReplication(choice.Choose(machine.MaxReplicas))
 	}
 	if choice.IsChanging() && store.Resized(streams, choice.Wanted()) == len(streams) {
 		a.logger.Info("changed the number of replicas", "replicas", choice.Wanted())

@@ -1,0 +1,34 @@
+package backupdir
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+func TestNightlyRetriesHourlyAndThenRunsAfterEachMidnight(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		time.Sleep(time.Until(time.Date(2001, 1, 1, 12, 0, 0, 0, time.Local)))
+		ctx, cancel := context.WithTimeout(t.Context(), 48*time.Hour)
+		defer cancel()
+		dir, runs := t.TempDir(), ""
+		Nightly(ctx, dir, func() {
+			isFirst := runs == ""
+			runs += time.Now().Add(-time.Second).Format("Mon 15,")
+			if isFirst { // This backup fails.
+				return
+			}
+			path := filepath.Join(dir, time.Now().Format("rooms-Mon.jsonl"))
+			if err := errors.Join(os.WriteFile(path, nil, 0o600), os.Chtimes(path, time.Now(), time.Now())); err != nil {
+				t.Fatal(err)
+			}
+		})
+		if want := "Mon 12,Mon 13,Tue 00,Wed 00,"; runs != want {
+			t.Errorf("got backups at %s; want %s", runs, want)
+		}
+	})
+}

@@ -1,0 +1,72 @@
+package machine
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+)
+
+func TestParsePeers(t *testing.T) {
+	for list, want := range map[string]string{
+		"a":                   "[a:8080]",
+		"b:9000, a:8080,::1":  "[b:9000 a:8080 [::1]:8080]",
+		"":                    "use HOST",
+		"a,,c":                "use HOST",
+		"a,b":                 "two machines",
+		"a,b,a:8080":          "listed twice",
+		"b,c,d":               "--machine",
+		"a,b,c,d,e,f,g,h,i,j": "at most 9",
+	} {
+		if got := fmt.Sprint(ParsePeers(strings.Split(list, ","), "a:8080")); !strings.Contains(got, want) {
+			t.Errorf("%q: got %s, want %s", list, got, want)
+		}
+	}
+}
+
+func FuzzParsePeers(f *testing.F) {
+	f.Add("a,b:1,[::1]")
+	f.Fuzz(func(t *testing.T, list string) {
+		if peers, err := ParsePeers(strings.Split(list, ","), "a:8080"); err == nil && !slices.Contains(peers, "a:8080") {
+			t.Errorf("accepted %v, which lacks the machine itself", peers)
+		}
+	})
+}
+
+// The model in formation_model_test.go has only empty peers with one list. These are the other cases.
+func TestDecide(t *testing.T) {
+	list := []Addr{"a", "b", "c"}
+	server := NewRoster("b", "b")
+	unreplicated := NewRoster("old", "a").With(Member{Name: "b", Addr: "b", Order: 2})
+	for name, test := range map[string]struct {
+		a, b, c        Peer
+		ignoresBackups bool
+		want           Action
+		reason         string
+	}{
+		"all empty":                 {want: Found},
+		"a list of one":             {a: Peer{Peers: []Addr{"a"}}, want: Found},
+		"another order":             {b: Peer{Peers: []Addr{"b", "a", "c"}}, reason: "b has another list"},
+		"rooms elsewhere":           {c: Peer{HasRooms: true}, reason: "c has rooms"},
+		"rooms here":                {a: Peer{HasRooms: true, HasBackups: true}, want: Found},
+		"rooms and a cluster":       {a: Peer{HasRooms: true}, b: Peer{Roster: server}, reason: "different rooms"},
+		"backups elsewhere":         {c: Peer{HasBackups: true}, reason: "there are backups"},
+		"a restore":                 {a: Peer{HasBackups: true}, ignoresBackups: true, want: Found},
+		"a restore and a cluster":   {b: Peer{Roster: server}, ignoresBackups: true, want: Join},
+		"a server with an old list": {b: Peer{Roster: server, Peers: []Addr{"b"}}, want: Join},
+		"two clusters":              {b: Peer{Roster: server}, c: Peer{Roster: NewRoster("c", "c")}, reason: "different clusters"},
+		"the only copy is lost":     {b: Peer{Roster: unreplicated}, reason: "only copy"},
+		"a server loses a peer":     {a: Peer{Roster: NewRoster("a", "a").With(Member{Name: "old", Addr: "b", Order: 2})}},
+	} {
+		for i, p := range []*Peer{&test.a, &test.b, &test.c} {
+			p.Name, p.Addr = string(list[i]), list[i]
+			if p.Peers == nil {
+				p.Peers = list
+			}
+		}
+		answers := Answers{"b": test.b, "c": test.c}
+		if got := Decide(test.a, answers, answers, test.ignoresBackups); got.Action != test.want || !strings.Contains(got.Reason, test.reason) {
+			t.Errorf("%s: got %+v, want action %d and the reason %q", name, got, test.want, test.reason)
+		}
+	}
+}

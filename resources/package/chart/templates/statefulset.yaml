@@ -1,0 +1,130 @@
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: {{ .Release.Name }}
+  labels: {{- include "px.labels" . | nindent 4 }}
+spec:
+  serviceName: {{ .Release.Name }}-peers
+  replicas: {{ .Values.machines }}
+  podManagementPolicy: Parallel # No machine is ready without the others.
+  selector:
+    matchLabels: {{- include "px.labels" . | nindent 6 }}
+  template:
+    metadata:
+      labels: {{- include "px.labels" . | nindent 8 }}
+    spec:
+      automountServiceAccountToken: false
+      enableServiceLinks: false # A Service named px would define PX_ variables.
+      terminationGracePeriodSeconds: 60
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 65534
+        runAsGroup: 65534
+        fsGroup: 65534
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile:
+          type: RuntimeDefault
+      {{- if .Values.oneMachinePerHost }}
+      affinity:
+        podAntiAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: kubernetes.io/hostname
+              labelSelector:
+                matchLabels: {{- include "px.labels" . | nindent 18 }}
+      {{- end }}
+      topologySpreadConstraints:
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels: {{- include "px.labels" . | nindent 14 }}
+      nodeSelector: {{ toJson .Values.nodeSelector }}
+      tolerations: {{ toJson .Values.tolerations }}
+      volumes: {{ toJson .Values.extraVolumes }}
+      {{- with .Values.image.pullSecrets }}
+      imagePullSecrets:
+        {{- range . }}
+        - name: {{ quote . }}
+        {{- end }}
+      {{- end }}
+      containers:
+        - name: px
+          image: "{{ required "set image.repository" .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
+          args:
+            - up
+            - --setup
+            - --machine=$(POD_NAME).{{ include "px.domain" . }}
+            - --peers={{ include "px.peers" . }}
+            - --http=:8081
+            - --web=:8000
+            - --web-http=:8083
+            - --backup=/backup
+            {{- if hasPrefix "https:" .Values.url }}
+            - --web-push
+            {{- end }}
+            {{- range .Values.trustedProxies }}
+            - {{ print "--trusted-proxy=" . | quote }}
+            {{- end }}
+            {{- with .Values.restore }}
+            - {{ print "--restore=" . | quote }}
+            {{- end }}
+            {{- if .Values.newCluster }}
+            - --new-cluster
+            {{- end }}
+            {{- range .Values.extraArgs }}
+            - {{ quote . }}
+            {{- end }}
+          env:
+            - name: POD_NAME
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.name
+            - name: PX_SECRET
+              valueFrom:
+                secretKeyRef:
+                  name: {{ quote .Values.existingSecret }}
+                  key: secret
+            - name: PX_DATA
+              value: /data
+            - name: PX_WEB_URL
+              value: {{ required "set url, such as https://chat.example.org" .Values.url | quote }}
+            {{- range .Values.extraEnv }}
+            - {{ toJson . }}
+            {{- end }}
+          ports:
+            - {name: web, containerPort: 8000}
+            - {name: metrics, containerPort: 8081}
+            - {name: web-metrics, containerPort: 8083}
+          livenessProbe:
+            httpGet: {path: /healthz, port: metrics}
+            timeoutSeconds: 5
+            failureThreshold: 6
+          readinessProbe:
+            httpGet: {path: /readyz, port: web-metrics}
+            periodSeconds: 2
+            timeoutSeconds: 5
+          resources: {{ toJson .Values.resources }}
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities:
+              drop: [ALL]
+          volumeMounts:
+            - {name: data, mountPath: /data}
+            - {name: backup, mountPath: /backup}
+            {{- range .Values.extraVolumeMounts }}
+            - {{ toJson . }}
+            {{- end }}
+  volumeClaimTemplates:
+    {{- range $name, $volume := .Values.volumes }}
+    - metadata:
+        name: {{ $name }}
+      spec:
+        accessModes: [ReadWriteOnce]
+        {{- with $volume.storageClass }}
+        storageClassName: {{ quote . }}
+        {{- end }}
+        resources:
+          requests:
+            storage: {{ $volume.size }}
+    {{- end }}

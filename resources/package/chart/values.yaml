@@ -1,0 +1,53 @@
+# See px help containers.
+
+# The public URL, such as https://chat.example.org. Required.
+url: ''
+# 1, 3 or 5. Before you lower the number, remove the machines from the cluster.
+machines: 3
+# An existing Secret whose key "secret" has the cluster secret.
+existingSecret: px
+
+image:
+  repository: '' # required
+  tag: '' # default: the chart's appVersion
+  pullSecrets: [] # names of Secrets
+
+ingress:
+  enabled: false
+  className: ''
+  annotations: {}
+  tlsSecret: '' # the Secret with the URL's certificate
+service:
+  type: ClusterIP
+# The addresses or networks from which the ingress controller connects.
+trustedProxies: []
+
+# Each machine has both volumes. Kubernetes rejects later changes to these values: resize the claims instead.
+volumes:
+  data:
+    size: 10Gi
+    storageClass: ''
+  backup:
+    size: 20Gi
+    storageClass: ''
+
+# If all data volumes are empty, import this path from the first machine's backup volume: /backup, or one export in it.
+restore: ''
+# If all data volumes are empty, start empty although there are backups.
+newCluster: false
+
+# Further flags and variables of px up, and volumes for the files that they name.
+extraArgs: []
+extraEnv: []
+extraVolumes: []
+extraVolumeMounts: []
+
+resources:
+  requests:
+    cpu: 500m
+    memory: 512Mi
+# Disable this only for a trial: the failure of a host with two machines stops the chat.
+oneMachinePerHost: true
+nodeSelector: {}
+tolerations: []
+clusterDomain: cluster.local
