@@ -28,6 +28,9 @@ func (c *Controller) reportAccountStatus(request LoginRequest, result LoginResul
 		c.Fail("%s", c.errorText(result.ClaimErr))
 	case request.Claim && isGuest:
 		c.Fail("cannot register %s: registration is unavailable. %s again later", name, c.st.Advice("Try /register", "Try"))
+	case result.unavailable && !request.isRetry:
+		c.login.awaitsShard = true
+		return
 	case isGuest && result.ClaimErr == nil && result.Session.HasNames() && !c.st.Asked:
 		news = "To make " + name + " your account, " + c.st.Advice("use /register", "register "+state.InAccountPanel) +
 			". Bots and scripts on other devices will then need a device key to use this name."
@@ -41,6 +44,19 @@ func (c *Controller) reportAccountStatus(request LoginRequest, result LoginResul
 	c.login.accountNotice = news
 	c.st.Asked = c.st.Asked || name != ""
 	c.printAccountNotice()
+}
+
+// retryRegistration repeats, once, a first login that could not register the name. It waits until a shard serves the
+// active room, and until the new login would interrupt no message or change of rooms.
+func (c *Controller) retryRegistration() {
+	if !c.login.awaitsShard || c.session == nil {
+		return
+	}
+	isBusy := c.st.HasPending() || len(c.st.Destinations) > 0
+	if c.st.Current().Joined && !isBusy {
+		c.endSession()
+		c.startLogin(c.st.Connect.Router.String(), LoginRequest{Name: c.st.User, Persist: true, isRetry: true})
+	}
 }
 
 // printAccountNotice prints the pending account notice once the active room is joined; any earlier, it would appear

@@ -4,11 +4,13 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 
 	"positivity-exchange/client/internal/chattest"
 	"positivity-exchange/client/state"
+	"positivity-exchange/comms"
 )
 
 func TestAccountCommandsRejectGuestsAndOfflineUsers(t *testing.T) {
@@ -47,4 +49,25 @@ func TestUnregisteringFreesTheNameAndAsksForAnother(t *testing.T) {
 			t.Errorf("the accounts are %q, want only mia", got)
 		}
 	})
+}
+
+func TestFirstLoginBeforeTheFirstShardRegistersLater(t *testing.T) {
+	for failures, want := range map[int32]string{1: "ada is now registered to you", 2: "use /register"} {
+		synctest.Test(t, func(t *testing.T) {
+			f := chattest.ServeInBubble(t, "general")
+			f.GiveNames("A", map[string]string{})
+			var attempts atomic.Int32
+			f.Override = func(c comms.Command) comms.Event {
+				if hello, _ := c.(comms.Hello); hello.Claim && attempts.Add(1) <= failures {
+					return comms.Welcome{Version: comms.Version, Session: "s", User: "ada", Ticket: "t", Cluster: "A", Names: true}
+				}
+				return nil
+			}
+			a := startOnDevice(t, f, t.TempDir())
+			a.until(t, want, func() bool { return a.hasLocalLine("general", want) })
+			if got, want := a.session.Own(), failures == 1; got != want {
+				t.Errorf("after %d failures: registered is %t, want %t", failures, got, want)
+			}
+		})
+	}
 }

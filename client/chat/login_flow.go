@@ -23,6 +23,7 @@ type loginAttempt struct {
 
 	newName       bool               // the first login has just registered the name, so the personal room does not exist yet
 	accountNotice string             // pending text for printAccountNotice; empty if none
+	awaitsShard   bool               // see retryRegistration
 	showWelcome   bool               // printAccountNotice also prints the welcome text
 	roomsListed   bool               // the room list request has finished or failed
 	knownKey      ed25519.PrivateKey // the user's saved key for what seems to be this cluster at another address; nil if none
@@ -31,6 +32,7 @@ type loginAttempt struct {
 // abandon cancels the attempt and invalidates its result.
 func (l *loginAttempt) abandon() {
 	l.number++
+	l.awaitsShard = false
 	if l.cancel != nil {
 		l.cancel()
 	}

@@ -27,6 +27,8 @@ type LoginRequest struct {
 
 	MinTimeout time.Duration // lower bound for the login timeouts; 0: use the defaults
 	LogIn      LogInFunc     // creates the session; nil: log in with the key in the local profile
+
+	isRetry bool // repeats the registration of a first login; see Controller.retryRegistration
 }
 
 // LoginResult is the outcome of a successful login.
@@ -37,6 +39,8 @@ type LoginResult struct {
 
 	// firstDevice means that a code has added the only device of an account on a private server, as an invitation does.
 	firstDevice bool
+	// unavailable means that the router could not register the name, as happens while no shard runs.
+	unavailable bool
 }
 
 // LogIn logs in. On the first login to a cluster it also registers the name, if it is unregistered.
@@ -57,6 +61,7 @@ func LogIn(ctx context.Context, opts client.Options, request LoginRequest) (resu
 	result.Session.Close()
 	if result.Session, result.ClaimErr = request.registerName(ctx, opts); result.ClaimErr == nil {
 		result.Claimed, result.ClaimErr = result.Session.Own(), result.Session.WhyGuest()
+		result.unavailable = !result.Claimed && result.ClaimErr == nil
 		return result, nil
 	}
 	// The registration may have succeeded although its response was lost. In that case only a login with the newly
@@ -78,7 +83,7 @@ func (r *LoginRequest) hasOneDevice(ctx context.Context, s *client.Session) bool
 // used as a guest before needs the user's consent, because bots and scripts may share it.
 func (r *LoginRequest) shouldRegister(s *client.Session, opts client.Options) bool {
 	isFree := r.Name != "" && s.HasNames() && !s.Own()
-	return isFree && (r.Claim || r.LogIn != nil || !profile.Visited(r.Name, opts.Routers, s.Cluster()))
+	return isFree && (r.Claim || r.isRetry || r.LogIn != nil || !profile.Visited(r.Name, opts.Routers, s.Cluster()))
 }
 
 // registerName registers the name and logs in, with a timeout.
