@@ -49,9 +49,13 @@ func (s *Server) logShareChanges(ctx context.Context) {
 	changed, stop := s.opts.Gossip.Watch()
 	defer stop()
 	before := membership.NewTable(nil)
+	isSelf := func(m membership.Member) bool { return m.Boot == s.opts.Boot }
+	hasJoined := false // Until then, a share under this shard's name belongs to another process.
 	for {
 		isLast := ctx.Err() != nil // An idle shard may exit before it has noticed its own drain.
-		if after := s.opts.Gossip.Table(); after.Version() != before.Version() {
+		after := s.opts.Gossip.Table()
+		hasJoined = hasJoined || slices.ContainsFunc(after.Shards(), isSelf)
+		if hasJoined && after.Version() != before.Version() {
 			s.logShareChange(before, after)
 			before = after
 		}
