@@ -106,6 +106,18 @@ const (
 	PinPartition = "pin"
 )
 
+// Account operations for balancing the shards' load. They require the cluster secret, and older servers reject them with
+// CodeBadField.
+const (
+	// SetException assigns a partition that no operator has pinned to a shard; see PartitionPin.Exception. Value is the
+	// partition's number, a space and the shard's name, or only the number to drop the exception. If Code is set, the
+	// operation fails unless it is the current StatusReport.Table.
+	SetException = "exception"
+	// SetAutoRebalance lets the cluster set exceptions by itself. Value is how long an imbalance must last, such as "5m",
+	// or "off".
+	SetAutoRebalance = "rebalance"
+)
+
 // Account operations for Web Push. Older servers reject them with CodeBadField.
 const (
 	// SetSubscription stores the subscription of the device Key, and sends it a test notification. Value is the endpoint,
@@ -211,7 +223,7 @@ func checkAccountAction(c ChangeName) error {
 		SetDisplayName, SetPicture, ClearProfile, SetSubscription, NotePush, DropSubscription, CreatePushKey, ResetPushKey,
 		KeepName, UnkeepName, UnblockName, AppointName, DismissName, NoteAct, RevokeInvitation,
 		SetDoor, SetAccess, SetTeamName, FinishSetup, SetHostKey, RetireBot, AdoptBot, SetBotCreators,
-		SetDefaultRooms, StampPosts:
+		SetDefaultRooms, StampPosts, SetException, SetAutoRebalance:
 	default:
 		err = errorf(CodeBadField, "unknown account action %q", truncateForError(c.Do))
 	}

@@ -46,12 +46,18 @@ type ShardActivity struct {
 	Held   []HeldPartition `json:"held"`
 	Behind int             `json:"behind,omitempty"` // connections that lag behind what they are sent
 	Start  string          `json:"start,omitempty"`  // instructions for restarting the shard; sent only to holders of the cluster secret
+
+	// Load is the estimated CPU time, in microseconds, of the records that the shard has stored and delivered since it
+	// started. It is nil if the shard or the router runs an older version.
+	Load *uint64 `json:"load_us,omitempty"`
 }
 
 // HeldPartition is a partition that a shard holds.
 type HeldPartition struct {
 	Partition int `json:"p"`
 	Rooms     int `json:"rooms,omitempty"` // number of rooms loaded in memory, excluding private ones
+
+	Load uint64 `json:"load_us,omitempty"` // the partition's part of ShardActivity.Load since the shard last opened it
 }
 
 // RoomActivity is the current load of one room.

@@ -44,6 +44,8 @@ type MemberStatus struct {
 	IndexFull   bool  `json:"index_full,omitempty"`   // the index has reached its memory limit, so searches scan some rooms
 
 	Panics uint64 `json:"panics,omitempty"` // panics that the node's process has contained since startup
+
+	Load uint64 `json:"load_us,omitempty"` // like ShardActivity.Load, but without private rooms
 }
 
 // StatusReport is the response to Status.
@@ -63,6 +65,8 @@ type StatusReport struct {
 	NoAnonymousRead bool `json:"no_anonymous_read,omitempty"`
 
 	Pins []PartitionPin `json:"pins,omitempty"` // routers only: the pinned partitions
+
+	AutoRebalance bool `json:"auto_rebalance,omitempty"` // routers only: see SetAutoRebalance
 
 	FileBytes int64 `json:"file_bytes,omitempty"` // routers only: bytes that uploaded files take in storage
 	FileSpace int64 `json:"file_space,omitempty"` // routers only: the limit on FileBytes; 0 if uploads are off
@@ -84,4 +88,7 @@ type PartitionPin struct {
 	Partition int    `json:"partition"`
 	Shard     string `json:"shard"`
 	Room      string `json:"room,omitempty"` // the room for which the partition was pinned; "" if it is private
+
+	// Exception means that px has placed the partition to balance the load, and may move it again. Room is then "".
+	Exception bool `json:"exception,omitempty"`
 }

@@ -112,7 +112,7 @@ func samples() (commands []Command, events []Event) {
 			Cluster: "px", Partitions: 2, Table: "ab",
 			Members: []MemberStatus{{Name: "s1", Role: "shard", State: "active", Boot: "b", BytesIn: 5, BytesOut: 90, Delays: Delays{Counts: [15]uint64{1: 1}, Micros: 300}, Memory: 4096}},
 			Activity: &Activity{
-				Shards:  []ShardActivity{{Boot: "b", Flow: Flow{Messages: 12, BytesIn: 1, BytesOut: 18, P99: 500000}, Held: []HeldPartition{{1, 3}}, Behind: 1, Start: "px shard --name s1"}},
+				Shards:  []ShardActivity{{Boot: "b", Flow: Flow{Messages: 12, BytesIn: 1, BytesOut: 18, P99: 500000}, Held: []HeldPartition{{Partition: 1, Rooms: 3}}, Behind: 1, Start: "px shard --name s1"}},
 				Rooms:   []RoomActivity{{Room: "go", Partition: 1, Shard: "s1", People: 2, Flow: Flow{Refused: 1}, Waiting: 3, Waited: 7, Slowed: []string{"eve"}, Behind: 1}, {Room: "c", Shard: "s1", Closed: true}},
 				Readers: []ReaderActivity{{User: "r1", Router: true, Room: "go", Member: "s1", From: "h:9", Behind: 40}, {User: "ada", Room: "go", Member: "s1", Through: "r1"}},
 				Table:   []string{"s1", "s1"}, Missing: []string{"s2"},

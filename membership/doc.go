@@ -28,7 +28,7 @@
 // count. A shard gets at most 1.25 times the average number of partitions, rounded up. There is no minimum, so in a large
 // cluster some shards get none. With more shards than partitions, only those whose names sort first serve rooms.
 //
-// To balance more than 17 shards evenly, change two constants and rebuild px before the cluster's first start:
+// To keep 16 partitions per shard with more than 17 shards, change two constants and rebuild px before the cluster's first start:
 //
 //  1. In member.go, set Partitions to the largest prime number below 16 times the planned number of shards.
 //  2. With NATS, set recordStreams in shard/roomlog/jetstreamlog/stream_setup.go to more than Partitions / 50, because a

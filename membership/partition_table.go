@@ -15,6 +15,7 @@ type Table struct {
 	shards  []Member
 	version uint64
 	pins    Pins
+	ring    *Table // the table without pins; nil if this is that table
 }
 
 // Partition returns the partition that a room belongs to.

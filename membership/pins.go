@@ -1,6 +1,7 @@
 package membership
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -12,9 +13,10 @@ import (
 type Pins map[int]string
 
 // WithPins returns a table in which each pinned partition belongs to its shard, if the table has that shard. A pin
-// therefore has no effect while its shard is down or draining. All other partitions stay where they are.
+// therefore has no effect while its shard is down or draining. All other partitions follow the hash ring.
 func (t *Table) WithPins(pins Pins) *Table {
-	pinned := &Table{owners: slices.Clone(t.owners), shards: t.shards, version: t.version, pins: pins}
+	t = t.Ring()
+	pinned := &Table{owners: slices.Clone(t.owners), shards: t.shards, version: t.version, pins: pins, ring: t}
 	for partition, name := range pins {
 		i := slices.IndexFunc(t.shards, func(m Member) bool { return m.Name == name })
 		if i >= 0 && partition >= 0 && partition < len(t.owners) {
@@ -24,6 +26,9 @@ func (t *Table) WithPins(pins Pins) *Table {
 	}
 	return pinned
 }
+
+// Ring returns the table without any pins.
+func (t *Table) Ring() *Table { return cmp.Or(t.ring, t) }
 
 // Pinned returns the name of the shard that a partition is pinned to, even if the table lacks that shard. It returns ""
 // if the partition is not pinned.

@@ -89,6 +89,7 @@ func (r *Router) queryShards(ctx context.Context, timeout time.Duration, focus *
 		}
 	}
 	report.Faults, report.Pins = r.faults(), r.opts.Names.Pins()
+	report.AutoRebalance = r.opts.Names.RebalanceWindow() > 0
 	report.NoAnonymousRead = r.opts.WebhookURL == "" && r.opts.WebURL != "" // Gateways always require a token.
 	if r.opts.WebhookListener != nil {
 		report.NoAnonymousRead = r.opts.NoAnonymousRead || r.opts.Names.Private()

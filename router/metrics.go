@@ -26,6 +26,9 @@ var metrics = []struct {
 	{"px_stored_total", "counter", "Messages and topic changes that the shard has stored since it was started.", true, func(m *comms.MemberStatus) any { return m.Stored }},
 	{"px_stored_bytes_total", "counter", "Bytes of messages and topic changes that the shard has stored.", true, func(m *comms.MemberStatus) any { return m.BytesIn }},
 	{"px_sent_bytes_total", "counter", "Bytes of messages and topic changes that the shard has sent, summed over all recipients.", true, func(m *comms.MemberStatus) any { return m.BytesOut }},
+	{"px_load_seconds_total", "counter", "Estimated CPU time of the messages that the shard has stored and delivered. " +
+		"Its rate, divided by the sum over all shards, is the shard's share of the load.", true,
+		func(m *comms.MemberStatus) any { return float64(m.Load) / 1e6 }},
 	{"px_refused_total", "counter", "Messages and topic changes rejected because of storage errors.", true, func(m *comms.MemberStatus) any { return m.Refused }},
 	{"px_slowed_total", "counter", "Messages and topic changes delayed by a rate limit.", true, func(m *comms.MemberStatus) any { return m.Slowed }},
 	{"px_turned_away_total", "counter", "Connections rejected or closed because of connection limits.", false, func(m *comms.MemberStatus) any { return m.TurnedAway }},
@@ -109,6 +112,17 @@ func writeMetrics(w io.Writer, report comms.StatusReport, missing []string, read
 				sample(metric.name, m, "", value)
 			}
 		}
+	}
+	begin("px_auto_rebalance", "gauge", "1 if automatic rebalancing is on, otherwise 0.")
+	fmt.Fprintln(w, "px_auto_rebalance", boolValue(report.AutoRebalance))
+	begin("px_partition_placed", "gauge", "One series for each partition that is assigned to a shard regardless of the hash ring, "+
+		"with the value 1. The reason label is pin for an operator's pin, and load for an exception of px rebalance.")
+	for _, pin := range report.Pins {
+		reason := "pin"
+		if pin.Exception {
+			reason = "load"
+		}
+		fmt.Fprintf(w, "px_partition_placed{name=%q,partition=\"%d\",reason=%q} 1\n", pin.Shard, pin.Partition, reason)
 	}
 	begin("px_file_bytes", "gauge", "Bytes that uploaded files take in storage. Replicas are not counted.")
 	fmt.Fprintln(w, "px_file_bytes", report.FileBytes)

@@ -23,6 +23,7 @@ func metricsReference(t *testing.T) string {
 		Members: []comms.MemberStatus{{Name: "s1", Role: string(membership.RoleShard), Version: "v1",
 			Memory: 1, DiskSize: 1, CertificateEnds: 1, LastBackup: 1}},
 		Faults: []comms.Fault{{What: "fault"}},
+		Pins:   []comms.PartitionPin{{Shard: "s1"}},
 	}, []string{"s2"}, true)
 	writeTolerance(&exported, 1)
 
@@ -63,7 +64,7 @@ const metricsNotes = "\n" +
 	"  to SQLite.\n" +
 	"- `px_certificate_days` covers every certificate in a node's chain.\n" +
 	"- If a shard does not respond within a second, the router omits all metrics of that shard except `px_member` and `px_cut`.\n" +
-	"- Because `/metrics` has no authentication, counts of rooms and messages exclude private rooms.\n"
+	"- Because `/metrics` has no authentication, the load and the counts of rooms and messages exclude private rooms.\n"
 
 func TestReferencesAreCurrent(t *testing.T) {
 	t.Parallel()

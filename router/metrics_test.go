@@ -18,7 +18,7 @@ func TestMetrics(t *testing.T) {
 	writeMetrics(&got, comms.StatusReport{Members: []comms.MemberStatus{
 		{Name: "r1", Role: "router", State: "active", Boot: "a", Sessions: 7, Version: "v1.2.3"},
 		{Name: `s"1\`, Role: "shard", State: "draining", Boot: "b", Owned: 1, Rooms: 2, Sessions: 3, Stored: 1 << 60, Cut: true, Refused: 4, Slowed: 6, TurnedAway: 8, MissingReplicas: 1, DiskFree: 0, DiskSize: 5, CertificateEnds: ends,
-			BytesIn: 9, BytesOut: 90, Memory: 4096, Delays: comms.Delays{Counts: [15]uint64{1: 2, 3: 1, 14: 1}, Micros: 6_002_500}},
+			BytesIn: 9, BytesOut: 90, Load: 1_500_000, Memory: 4096, Delays: comms.Delays{Counts: [15]uint64{1: 2, 3: 1, 14: 1}, Micros: 6_002_500}},
 		{Name: "s2", Role: "shard", State: "active", Boot: "c", Unknown: true},
 	}, Faults: []comms.Fault{{What: "partition 3"}, {What: "the disk is full", Remedy: "make\nroom", Members: []string{"s1", "s2"}}}}, []string{"s3"}, true)
 	want := `# HELP px_ready 1 if the router is ready, which means that its /readyz endpoint returns status 200. Otherwise 0.
@@ -63,6 +63,9 @@ px_stored_bytes_total{name="s\"1\\",role="shard",boot="b"} 9
 # HELP px_sent_bytes_total Bytes of messages and topic changes that the shard has sent, summed over all recipients.
 # TYPE px_sent_bytes_total counter
 px_sent_bytes_total{name="s\"1\\",role="shard",boot="b"} 90
+# HELP px_load_seconds_total Estimated CPU time of the messages that the shard has stored and delivered. Its rate, divided by the sum over all shards, is the shard's share of the load.
+# TYPE px_load_seconds_total counter
+px_load_seconds_total{name="s\"1\\",role="shard",boot="b"} 1.5
 # HELP px_refused_total Messages and topic changes rejected because of storage errors.
 # TYPE px_refused_total counter
 px_refused_total{name="s\"1\\",role="shard",boot="b"} 4
@@ -104,6 +107,11 @@ px_memory_bytes{name="s\"1\\",role="shard",boot="b"} 4096
 # HELP px_certificate_days Days until the node's TLS certificate expires. The value is negative if the certificate has expired.
 # TYPE px_certificate_days gauge
 px_certificate_days{name="s\"1\\",role="shard",boot="b"} 30
+# HELP px_auto_rebalance 1 if automatic rebalancing is on, otherwise 0.
+# TYPE px_auto_rebalance gauge
+px_auto_rebalance 0
+# HELP px_partition_placed One series for each partition that is assigned to a shard regardless of the hash ring, with the value 1. The reason label is pin for an operator's pin, and load for an exception of px rebalance.
+# TYPE px_partition_placed gauge
 # HELP px_file_bytes Bytes that uploaded files take in storage. Replicas are not counted.
 # TYPE px_file_bytes gauge
 px_file_bytes 0

@@ -28,6 +28,10 @@ func (req request) changeAccount(c comms.ChangeName) {
 	}
 	if err == nil && c.Do == comms.PinPartition {
 		err = s.server.preparePin(s.ctx, requestedPin(c))
+	} else if err == nil && c.Do == comms.SetException {
+		err = s.server.prepareException(s.ctx, requestedException(c))
+	} else if err == nil && c.Do == comms.SetAutoRebalance && c.Value != "off" {
+		err = s.server.requireVersion(s.ctx, roomlog.Version4, "cannot turn on automatic rebalancing")
 	} else if err == nil && c.Do == comms.SetAccess {
 		err = s.server.prepareAccess(s.ctx, c)
 	} else if err == nil && c.Do == comms.RequireSignOn {
@@ -69,6 +73,11 @@ func (req request) changeAccount(c comms.ChangeName) {
 				record.Content = roomlog.NameContent(pin, act)
 				return pin.Key != "", nil
 			}
+			if c.Do == comms.SetException {
+				exception, err := s.decideException(c)
+				record.Content = roomlog.NameContent(exception, act)
+				return exception.Key != "", err
+			}
 			entry, err := known.Change(c, time.Now())
 			if err != nil || entry.Key == "" && len(former) == 0 {
 				return false, err
@@ -87,6 +96,9 @@ func (req request) changeAccount(c comms.ChangeName) {
 		Answer: func(err error) {
 			if err == nil && (c.Do == comms.SetPhone || c.Do == comms.SetSubscription) {
 				s.server.sendTestPush(c)
+			}
+			if err == nil && c.Do == comms.SetException {
+				s.server.logger.Info("rebalancing", "change", act.Did, "reason", c.Why)
 			}
 			req.replyToChange(err, accounts.Room)
 		},
@@ -110,9 +122,11 @@ func (s *session) auditEntry(c comms.ChangeName) (act comms.Act, err error) {
 	case c.Do == comms.NoteAct:
 		act.By, act.Device, act.Did = c.User, c.Device, c.Did
 	}
-	switch c.Do { // Package accounts cannot import what these two texts need.
+	switch c.Do { // Package accounts cannot import what these texts need.
 	case comms.PinPartition:
 		act.Did = describePin(requestedPin(c))
+	case comms.SetException:
+		act.Did = describeException(requestedException(c))
 	case comms.RemoveKey:
 		act.Did = roomlog.DeviceRemovedText(c.Device, c.User)
 	}

@@ -26,20 +26,24 @@ type activityCollector struct {
 func (s *Server) activityReport(filter comms.Focus) *comms.Activity {
 	v := activityCollector{
 		filter: filter, shardName: s.opts.Name, now: time.Now(), lags: map[string]map[*session]uint64{}, openRooms: map[int]int{},
-		shardReport: comms.ShardActivity{Boot: s.opts.Boot, Start: s.opts.RestartCommand},
+		shardReport: comms.ShardActivity{Boot: s.opts.Boot, Start: s.opts.RestartCommand, Load: new(s.counts.load.Load())},
 	}
 	for _, sess := range s.open.allSessions() {
 		v.addLags(sess)
 	}
+	loads := map[int]uint64{}
 	for _, p := range s.open.allPartitions() {
 		p.mu.Lock()
+		loads[p.id] = p.load
 		for _, r := range p.rooms {
 			v.addRoom(r)
 		}
 		p.mu.Unlock()
 	}
 	for _, held := range s.manager.Held() {
-		v.shardReport.Held = append(v.shardReport.Held, comms.HeldPartition{Partition: held.Partition, Rooms: v.openRooms[held.Partition]})
+		v.shardReport.Held = append(v.shardReport.Held, comms.HeldPartition{
+			Partition: held.Partition, Rooms: v.openRooms[held.Partition], Load: loads[held.Partition],
+		})
 	}
 	v.shardReport.Flow.P99 = v.delays.P99()
 	v.report.Shards = []comms.ShardActivity{v.shardReport}

@@ -186,8 +186,12 @@ func (req request) locate(c comms.Locate) {
 	self := s.server.opts.Gossip.Self()
 	table := s.server.opts.Gossip.Table()
 	owner, assigned := table.Owner(p.id)
+	pinned := table.Pinned(p.id)
+	if s.server.opts.Accounts.Pin(p.id).Exception {
+		pinned = ""
+	}
 	req.reply(comms.Located{
 		Room: c.Room, Partition: p.id, Shard: s.server.opts.Name, Addr: self.Client, Epoch: epoch,
-		Pinned: table.Pinned(p.id), Moving: assigned && owner.Boot != self.Boot,
+		Pinned: pinned, Moving: assigned && owner.Boot != self.Boot,
 	})
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/shard/balance"
 )
 
 // meterPeriod is the length of a meter's counting period.
@@ -76,6 +77,7 @@ type trafficTotals struct {
 	stored            atomic.Uint64 // records that were stored, such as messages and topics
 	rejected          atomic.Uint64 // records that storage rejected
 	throttled         atomic.Uint64 // records delayed by the rate limit
+	load              atomic.Uint64 // see comms.MemberStatus.Load
 	bytesIn, bytesOut atomic.Uint64 // bytes of stored message text, and of events sent to subscribers
 	delays            [len(comms.Delays{}.Counts)]atomic.Uint64
 	totalDelayMicros  atomic.Uint64 // sum of all commit latencies, in microseconds
@@ -86,6 +88,7 @@ type trafficTotals struct {
 func (t *trafficTotals) addToStatus(m *comms.MemberStatus) {
 	m.Stored, m.Refused, m.Slowed = t.stored.Load(), t.rejected.Load(), t.throttled.Load()
 	m.BytesIn, m.BytesOut, m.Delays.Micros = t.bytesIn.Load(), t.bytesOut.Load()%comms.MaxSeq, t.totalDelayMicros.Load()%comms.MaxSeq
+	m.Load = t.load.Load()
 	for class := range t.delays {
 		m.Delays.Counts[class] = t.delays[class].Load()
 	}
@@ -103,11 +106,15 @@ func (r *openRoom) countStored(now, accepted int64, bytesIn, bytesOut int) {
 	if accepted != 0 {
 		recent.delays.Counts[class]++
 	}
+	cost := balance.Cost(len(r.subscribers))
+	r.partition.load += cost
+	r.partition.server.counts.load.Add(cost)
 	if comms.IsPrivate(r.Name()) {
 		return
 	}
 	all := &r.partition.server.totals
 	all.stored.Add(1)
+	all.load.Add(cost)
 	all.bytesIn.Add(uint64(bytesIn))
 	all.bytesOut.Add(uint64(bytesOut))
 	if accepted != 0 {

@@ -55,6 +55,7 @@ func commandGroups() []*cli.Command {
 			statusCommand(),
 			topCommand(),
 			whereCommand(),
+			rebalanceCommand(),
 			drainCommand(),
 			machineCommand(),
 			secretCommand(),

@@ -27,7 +27,7 @@ func demoCommand() *cli.Command {
 	return &cli.Command{
 		Name: "demo", Usage: "run a temporary cluster that demonstrates failover", UsageText: "px demo [OPTIONS]\nexample: px demo --user ada",
 		Description: "The demo starts five shard processes and some simulated users, and opens the client in the room #demo. To control the cluster, send one of these " +
-			"messages in #demo: \"kill s2\", \"freeze s3\", \"drain s1\", \"add\", \"status\" or \"help\". Names such as s2 identify the shards. A bot then reports how many rooms moved, how long #demo " +
+			"messages in #demo: \"kill s2\", \"freeze s3\", \"drain s1\", \"add\", \"heat\", \"status\" or \"help\". Names such as s2 identify the shards. A bot then reports how many rooms moved, how long #demo " +
 			"was unavailable and how many messages were lost. The demo uses a temporary directory and free ports, ignores all PX_ " +
 			"variables, and removes its files when it exits.\n\n" +
 			"To let other users join, pass --web, --listen or --ssh. Each run has a new SSH host key, so ssh may warn about it. " +

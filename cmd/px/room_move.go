@@ -95,7 +95,7 @@ func (o *operator) awaitPin(ctx context.Context, s *client.Session, room, shard 
 	}
 }
 
-// printPins prints one line per pinned partition.
+// printPins prints one line per pin and exception, and whether automatic rebalancing is on.
 func printPins(to io.Writer, report comms.StatusReport) error {
 	var lines strings.Builder
 	for _, pin := range report.Pins {
@@ -108,7 +108,14 @@ func printPins(to io.Writer, report comms.StatusReport) error {
 		}) {
 			note = ", which is unavailable"
 		}
+		if pin.Exception {
+			fmt.Fprintf(&lines, "\npartition %d is rebalanced to %s%s", pin.Partition, pin.Shard, note)
+			continue
+		}
 		fmt.Fprintf(&lines, "\npartition %d (%s) is pinned to %s%s", pin.Partition, room, pin.Shard, note)
+	}
+	if report.AutoRebalance {
+		lines.WriteString("\nautomatic rebalancing is on")
 	}
 	if lines.Len() == 0 {
 		return nil

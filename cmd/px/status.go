@@ -51,7 +51,7 @@ Each node's object has these keys:
   delays  a histogram of the time that the node took to store each message. "counts" is the number of messages in each bucket, and "us" is the sum of all times in microseconds
 
 px help protocol describes the remaining keys, including "faults" (current failures), "hooks" (the base URL of
-webhooks) and "pins" (the partitions that an operator has assigned to a specific shard with px room ROOM move).`
+webhooks) and "pins" (the partitions that an operator has assigned to a specific shard with px room ROOM move or px rebalance).`
 
 func statusCommand() *cli.Command {
 	return &cli.Command{

@@ -38,6 +38,7 @@ const topLegend = "Keys:\n" +
 	"  RING  one character for each partition. It identifies the partition's shard, and also starts that shard's row. " +
 	"An idle partition is dimmed, one that moves is highlighted for 3 s, and ? marks a shard that does not respond\n" +
 	"  SHARE  the percentage of all partitions that are assigned to the shard\n" +
+	"  LOAD  the shard's percentage of the recent load, which px rebalance evens out\n" +
 	"  OWNED  the shard's partitions in use\n" +
 	"  ROOMS  rooms in the shard's memory\n" +
 	"  SESSIONS  connections to the shard\n" +

@@ -19,6 +19,7 @@ import (
 	"positivity-exchange/comms"
 	"positivity-exchange/membership"
 	"positivity-exchange/resources/natural"
+	"positivity-exchange/shard/balance"
 )
 
 func whereCommand() *cli.Command {
@@ -93,7 +94,7 @@ func printPlacement(ctx context.Context, c *cli.Context, s *client.Session) erro
 	if err != nil {
 		return err
 	}
-	shards := roomsByShard(tableOf(report), rooms)
+	shards := roomsByShard(balance.TableOf(report), rooms)
 	if len(shards) == 0 {
 		return errors.New("the cluster has no active shard; start one with px shard --name NAME")
 	}
@@ -124,21 +125,6 @@ func roomsCell(rooms []string, wrap bool) string {
 		used += len(word)
 	}
 	return cell.String()
-}
-
-// tableOf computes the partition table from a router's report, as each node does from gossip.
-func tableOf(report comms.StatusReport) *membership.Table {
-	var members []membership.Member
-	for _, m := range report.Members {
-		members = append(members, membership.Member{
-			Name: m.Name, Boot: m.Boot, Role: membership.Role(m.Role), State: membership.State(m.State), Cut: m.Cut,
-		})
-	}
-	pins := membership.Pins{}
-	for _, pin := range report.Pins {
-		pins[pin.Partition] = pin.Shard
-	}
-	return membership.NewTable(membership.Placed(members)).WithPins(pins)
 }
 
 // roomsByShard returns the table's shards, sorted by name, each with its rooms.

@@ -16,6 +16,8 @@ const (
 	maxEvents = 100
 	// goneRetention is how long a shard stays listed after it has left. A missing shard stays until it returns.
 	goneRetention = time.Hour
+	// loadDecay is the weight that earlier load keeps with each report.
+	loadDecay = 0.7
 )
 
 // States of a shard that is no longer in the cluster.
@@ -49,12 +51,16 @@ type shard struct {
 	leaving bool      // the shard was seen draining or leaving
 	gone    string    // stateDrained, stateMissing or stateGone; empty while the shard is in the cluster
 	goneAt  time.Time // when the shard was found to have left
+
+	load       *uint64 // comms.ShardActivity.Load in the newest report; nil if that has none
+	recentLoad float64 // the increases of load, weighted by loadDecay
 }
 
 // partitionOwner is the shard that was last seen to own a partition, and the one that should own it.
 type partitionOwner struct {
-	assigned   string    // the partition's shard in the table; empty if there is no shard
-	assignedAt time.Time // when assigned last changed
+	assigned   string             // the partition's shard in the table; empty if there is no shard
+	assignedAt time.Time          // when assigned last changed
+	pin        comms.PartitionPin // the pin or exception that caused the assignment; zero for the hash ring
 
 	name    string // the shard's name; empty if no owner has been seen
 	current bool   // confirmed by the newest report
@@ -85,6 +91,7 @@ func (p *model) update(report comms.StatusReport, focus comms.Focus, at time.Tim
 		}
 	}
 	p.recordShards()
+	p.recordLoad()
 	p.recordTable()
 	p.recordMoves()
 	if isFirst {
@@ -121,6 +128,23 @@ func (p *model) recordShards() {
 		if !members[name] {
 			p.recordGone(name)
 		}
+	}
+}
+
+// recordLoad updates each shard's recent load.
+func (p *model) recordLoad() {
+	for name, s := range p.shards {
+		before := s.load
+		s.load = nil
+		m, _ := p.member(name)
+		if a := p.activityOf(m); a != nil {
+			s.load = a.Load
+		}
+		if before == nil || s.load == nil || *s.load < *before {
+			s.recentLoad = 0
+			continue
+		}
+		s.recentLoad = loadDecay*s.recentLoad + float64(*s.load-*before)
 	}
 }
 
@@ -166,11 +190,21 @@ func (p *model) shardNamed(name string) (s *shard, isNew bool) {
 // recordTable adds events if the partition table has changed. Unlike recordMoves, it also covers idle rooms, whose
 // partitions have no owner.
 func (p *model) recordTable() {
-	var from, to []string
+	var from, to, reasons []string
+	pins := map[int]comms.PartitionPin{}
+	for _, pin := range p.report.Pins {
+		pins[pin.Partition] = pin
+	}
 	for i, name := range p.report.Activity.Table {
-		if h := &p.owners[i]; h.assigned != name {
+		h := &p.owners[i]
+		if h.assigned != name {
+			reasons = append(reasons, reassignmentReason(h.pin, pins[i], name))
+			h.pin = comms.PartitionPin{}
 			from, to = append(from, h.assigned), append(to, name)
 			h.assigned, h.assignedAt = name, p.at
+		}
+		if pins[i].Shard == name {
+			h.pin = pins[i]
 		}
 	}
 	if len(from) == 0 {
@@ -185,7 +219,29 @@ func (p *model) recordTable() {
 	if len(rooms) > 0 {
 		p.addEvent(plain(countNoun(len(rooms), "room") + " reassigned: " + strings.Join(rooms, " ")))
 	}
-	p.addEvent(plain(countNoun(len(from), "partition") + " reassigned from " + shardList(from) + " to " + shardList(to)))
+	what := countNoun(len(from), "partition") + " reassigned from " + shardList(from) + " to " + shardList(to)
+	if len(slices.Compact(reasons)) == 1 {
+		what += reasons[0]
+	}
+	p.addEvent(plain(what))
+}
+
+// reassignmentReason explains why a partition is now assigned to a shard, given its pin before and now. It returns "" if
+// a shard has joined or left, which is an event of its own.
+func reassignmentReason(before, now comms.PartitionPin, shard string) string {
+	isPlaced := now.Shard != "" && now.Shard == shard
+	isReleased := before.Shard != "" && now.Shard == ""
+	switch {
+	case isPlaced && now.Exception:
+		return ": balancing the load"
+	case isPlaced:
+		return ": pinned by an operator"
+	case isReleased && before.Exception:
+		return ": exception dropped"
+	case isReleased:
+		return ": unpinned"
+	}
+	return ""
 }
 
 // shardList abbreviates the distinct names of shards. An empty name means that the table has no shards.

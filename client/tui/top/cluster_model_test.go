@@ -105,3 +105,40 @@ func TestNumbers(t *testing.T) {
 		}
 	}
 }
+
+func TestReassignmentHasItsReason(t *testing.T) {
+	v, s := &view{}, newScene(3)
+	s.show(v)
+	p := slices.Index(s.table, "s1")
+	for _, step := range []struct {
+		pins        []comms.PartitionPin
+		shard, want string
+	}{
+		{[]comms.PartitionPin{{Partition: p, Shard: "s2", Exception: true}}, "s2", "s1 to s2: balancing the load"},
+		{nil, "s1", "s2 to s1: exception dropped"},
+		{[]comms.PartitionPin{{Partition: p, Shard: "s3"}}, "s3", "s1 to s3: pinned by an operator"},
+		{nil, "s1", "s3 to s1: unpinned"},
+	} {
+		s.change = func(r *comms.StatusReport) { r.Pins = step.pins }
+		s.show(v) // A router may list a pin before its table follows.
+		s.table[p] = step.shard
+		s.show(v)
+		if !slices.ContainsFunc(v.events, func(e event) bool { return strings.HasSuffix(e.what.text, step.want) }) {
+			t.Errorf("got the events %v, want %q", v.events, step.want)
+		}
+	}
+}
+
+func TestLoadShareFollowsRecentLoad(t *testing.T) {
+	v, s := &view{}, newScene(3)
+	for _, step := range []struct {
+		s1, s2 uint64
+		want   string // s3 runs an older version
+	}{{9000, 0, "- - -"}, {9100, 300, "25% 75% -"}, {0, 600, "0% 100% -"}} {
+		s.change = func(r *comms.StatusReport) { r.Activity.Shards[0].Load, r.Activity.Shards[1].Load = &step.s1, &step.s2 }
+		s.show(v)
+		if got := v.loadShare("s1").text + " " + v.loadShare("s2").text + " " + v.loadShare("s3").text; got != step.want {
+			t.Errorf("with the counters %d and %d: got %q, want %q", step.s1, step.s2, got, step.want)
+		}
+	}
+}

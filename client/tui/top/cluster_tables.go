@@ -39,12 +39,14 @@ func (p *model) nodeTable(onlyShard string, width int) section {
 		}
 	}
 	columns := []column{
-		{}, {title: "SHARD"}, {title: "STATE"}, {"SHARE", true, 0}, {"OWNED", true, 3}, {"ROOMS", true, 0}, {"SESSIONS", true, 2},
+		{}, {title: "SHARD"}, {title: "STATE"}, {"SHARE", true, 0}, {"LOAD", true, 0},
+		{"OWNED", true, 3}, {"ROOMS", true, 0}, {"SESSIONS", true, 2},
 		{"MSG/S", true, 0}, {"IN/S", true, 4}, {"OUT/S", true, 1}, {"   P99", true, 0}, {"MEMORY", true, 1}, {"FREE", true, 1}, {"ADDRESS", false, 5},
 	}
 	rows := slices.Concat(unusual, usual, routers)
 	if p.printed { // Scripts expect the columns of earlier releases.
 		columns, rows = withoutColumn("SHARE", columns, rows)
+		columns, rows = withoutColumn("LOAD", columns, rows)
 		return table(columns, rows, width)
 	}
 	return table(columns, rows, width-len(" +99")) // The heading may end with the number of hidden rows.
@@ -59,6 +61,18 @@ func (p *model) share(name string) span {
 		}
 	}
 	return plain(fmt.Sprintf("%.0f%%", 100*float64(assigned)/float64(max(1, len(p.owners)))))
+}
+
+// loadShare returns a shard's percentage of the cluster's recent load.
+func (p *model) loadShare(name string) span {
+	total := 0.0
+	for _, s := range p.shards {
+		total += s.recentLoad
+	}
+	if total < 1 || p.shards[name].load == nil {
+		return plain("-")
+	}
+	return plain(fmt.Sprintf("%.0f%%", 100*p.shards[name].recentLoad/total))
 }
 
 // shardRow returns the row that opens a shard's page.
@@ -81,7 +95,7 @@ func (p *model) shardCells(m comms.MemberStatus) tableRow {
 	case m.Stuck:
 		all[2] = errorSpan("stuck")
 	}
-	all = append(all, p.share(m.Name), number(m.Owned), number(m.Rooms), number(m.Sessions))
+	all = append(all, p.share(m.Name), p.loadShare(m.Name), number(m.Owned), number(m.Rooms), number(m.Sessions))
 	if a := p.activityOf(m); a != nil {
 		all = append(all, flowCells(a.Flow)...)
 	} else { // Older shards report no activity.
@@ -101,7 +115,7 @@ func routerCells(m comms.MemberStatus) tableRow {
 		sessions = plain("-")
 	}
 	return tableRow{row{id: "router " + m.Boot}, []span{
-		none, plain(m.Name), plain("router"), none, none, none, sessions, none, none, none, none, memory(m), none, plain(m.Client),
+		none, plain(m.Name), plain("router"), none, none, none, none, sessions, none, none, none, none, memory(m), none, plain(m.Client),
 	}}
 }
 

@@ -169,6 +169,10 @@ func exampleChange(do, user string) comms.ChangeName {
 	case comms.ChangeSecret:
 		keys := comms.NewKeys(make([]byte, 32))
 		c.Code, c.Value = keys.Cluster(), comms.SecretNew+" "+keys.Secrets()
+	case comms.SetException:
+		c.Value = "7"
+	case comms.SetAutoRebalance:
+		c.Value = "off"
 	case comms.PinPartition:
 		c.Value = "general"
 	}

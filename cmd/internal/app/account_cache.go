@@ -11,6 +11,7 @@ import (
 	"positivity-exchange/comms/server/accounts"
 	"positivity-exchange/membership"
 	"positivity-exchange/resources/ctxtime"
+	"positivity-exchange/shard/balance"
 	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/query"
 )
@@ -108,11 +109,7 @@ func (m *node) watchAccounts(ctx context.Context) error {
 
 // applyPins passes the stored partition pins to the partition table.
 func (m *node) applyPins() {
-	pins := membership.Pins{}
-	for _, pin := range m.accounts.Pins() {
-		pins[pin.Partition] = pin.Shard
-	}
-	m.cluster.SetPins(pins)
+	m.cluster.SetPins(balance.PinsOf(m.accounts.Pins()))
 }
 
 // accountsFault returns the health problem (a comms.Fault, shown in the node's status) for an error in reading the

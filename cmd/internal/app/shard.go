@@ -85,6 +85,7 @@ func (s *Shard) Run(ctx context.Context) error {
 		return err
 	}
 	s.cluster.SetState(membership.StateActive)
+	g.Go("rebalance", (&rebalancer{node: s.node}).run)
 	close(s.ready)
 	select {
 	case <-g.failed():

@@ -50,6 +50,7 @@ type outcome struct {
 	Moved     int           `json:"moved,omitempty"`      // number of rooms that moved
 	HereMoved bool          `json:"here_moved,omitempty"` // the #demo room is among those that moved
 	Pause     time.Duration `json:"pause,omitempty"`      // how long messages in #demo were delayed; 0 if not measured
+	Load      loadShares    `json:"load,omitzero"`        // the effect of heat
 	Figures   checkResult   `json:"figures"`
 	Trouble   string        `json:"trouble,omitempty"` // why the command or the check did not complete
 }
@@ -91,6 +92,9 @@ func (o outcome) actionText() string {
 		return fmt.Sprintf("%s drained %s. ", o.Who, o.Shard)
 	case add:
 		return fmt.Sprintf("%s added %s. ", o.Who, o.Shard)
+	case heat:
+		return fmt.Sprintf("%s heated %s to %.0f%% of the load. After `px rebalance`, the busiest shard has %.0f%%. ",
+			o.Who, o.Shard, 100*o.Load.Before, 100*o.Load.After)
 	case thaw:
 		if o.Who == "" {
 			return o.Shard + " has thawed. "

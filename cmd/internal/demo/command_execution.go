@@ -24,7 +24,7 @@ func (h *host) execute(ctx context.Context, c command) outcome {
 	h.users.recordFault(c)
 	var moveErr error
 	if c.Shard != "" {
-		moveErr = within(func(ctx context.Context) error { return h.applyAndAwaitMoves(ctx, c) })
+		moveErr = within(func(ctx context.Context) error { return h.applyAndAwaitMoves(ctx, &o) })
 	}
 	var messages int64
 	ackErr := within(func(ctx context.Context) (err error) {
@@ -38,6 +38,9 @@ func (h *host) execute(ctx context.Context, c command) outcome {
 	if c.Verb == ended {
 		o.Pause = 0 // The shard exited before latency measurement began, so the pause is unknown.
 	}
+	if c.Verb == heat {
+		o.Pause = 0 // No probes were sent.
+	}
 	if err := cmp.Or(moveErr, ackErr, within(h.users.verifyAllRooms)); err != nil {
 		o.Trouble = err.Error()
 	}
@@ -45,9 +48,12 @@ func (h *host) execute(ctx context.Context, c command) outcome {
 	return o
 }
 
-// applyAndAwaitMoves applies a command to its shard and waits until the rooms have moved.
-func (h *host) applyAndAwaitMoves(ctx context.Context, c command) error {
-	defer h.users.startLatencyProbes(ctx)()
+// applyAndAwaitMoves applies the command of o to its shard and waits until the rooms have moved.
+func (h *host) applyAndAwaitMoves(ctx context.Context, o *outcome) error {
+	c := o.command
+	if c.Verb != heat { // The probes would be the busiest room.
+		defer h.users.startLatencyProbes(ctx)()
+	}
 	s := h.cluster.shards[c.Shard]
 	var err error
 	switch c.Verb {
@@ -62,6 +68,8 @@ func (h *host) applyAndAwaitMoves(ctx context.Context, c command) error {
 		s.freeze()
 	case thaw:
 		s.thaw()
+	case heat:
+		err = h.heatAndRebalance(ctx, o)
 	case add:
 		err = h.cluster.startShard(ctx, c.Shard)
 		s = h.cluster.shards[c.Shard]
@@ -76,7 +84,7 @@ func (h *host) applyAndAwaitMoves(ctx context.Context, c command) error {
 	return await(ctx, "rooms are still moving", func() bool {
 		now := h.users.placement()
 		h.thawBlockingShards(now)
-		return now.has(s.owner) == s.isRunning() && now.isSettled()
+		return now.has(s.owner) == s.isRunning() && now.isSettled(h.pins)
 	})
 }
 

@@ -16,6 +16,7 @@ const (
 	thaw   verb = "thaw"
 	drain  verb = "drain"
 	add    verb = "add"
+	heat   verb = "heat"
 	status verb = "status"
 	help   verb = "help"
 	ended  verb = "ended" // a shard has exited without a command
@@ -46,7 +47,7 @@ func parse(who, text string) (c command, ok bool) {
 	}
 	c = command{Who: who, Verb: verb(words[0])}
 	switch c.Verb {
-	case kill, freeze, thaw, drain, add:
+	case kill, freeze, thaw, drain, add, heat:
 	case status, help:
 		ok = len(words) == 1
 		return c, ok

@@ -40,6 +40,15 @@ func validateCommand(s clusterState, c command) (_ command, refusal string) {
 	case kill, freeze, drain:
 		c.Shard = cmp.Or(c.Shard, s.Here)
 		return c, s.stopRefusalText(c)
+	case heat:
+		c.Shard = cmp.Or(c.Shard, s.Here)
+		switch {
+		case len(s.Frozen) > 0:
+			return c, "px rebalances only a healthy cluster. Type `thaw` first."
+		case len(s.Running) == 1:
+			return c, "One shard cannot share its load. Type `add` first."
+		}
+		return c, s.stopRefusalText(c)
 	case thaw:
 		if len(s.Frozen) == 0 {
 			return c, "No shard is frozen."

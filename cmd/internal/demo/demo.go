@@ -97,7 +97,7 @@ func (d *Demo) start(ctx context.Context) error {
 func (h *host) greet(ctx context.Context) error {
 	err := await(ctx, "the rooms are not yet distributed across the shards", func() bool {
 		h.lastPlacement = h.users.placement()
-		return len(h.cluster.shardNamesWhere(func(s *shard) bool { return h.lastPlacement.has(s.owner) })) == initialShards && h.lastPlacement.isSettled()
+		return len(h.cluster.shardNamesWhere(func(s *shard) bool { return h.lastPlacement.has(s.owner) })) == initialShards && h.lastPlacement.isSettled(nil)
 	})
 	if err != nil {
 		return err

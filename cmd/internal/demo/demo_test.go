@@ -96,6 +96,23 @@ func TestSoakDemoAgreesWithTheChecker(t *testing.T) {
 	testRandomCommands(t, 50)
 }
 
+func TestSoakDemoSpreadsHeatedRooms(t *testing.T) {
+	testlevel.Soak(t)
+	outcomes := make(chan outcome, 10)
+	r := startDemo(t, Options{onOutcome: func(o outcome) { outcomes <- o }})
+	for _, text := range []string{"heat s2", "kill s3", "add", "heat s1"} {
+		r.post(t, text)
+		o := <-outcomes
+		t.Log(o.text())
+		if strings.HasPrefix(o.text(), redMark) || o.Moved == 0 {
+			t.Fatalf("%s: got %q, want moved rooms and no failure", text, o.text())
+		}
+		if o.Verb == heat && o.Load.After > o.Load.Before/2 {
+			t.Errorf("%s: got the shares %+v, want the load halved", text, o.Load)
+		}
+	}
+}
+
 func testRandomCommands(t *testing.T, commands int) {
 	seed, _ := strconv.ParseUint(os.Getenv("PX_DEMO_SEED"), 10, 64)
 	seed = cmp.Or(seed, rand.Uint64N(1e6))

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"positivity-exchange/client"
+	"positivity-exchange/membership"
 )
 
 const (
@@ -25,8 +26,9 @@ type host struct {
 	queue   chan command
 
 	// Only the goroutine of serve uses these fields.
-	lastPlacement placement // each room's owner after the last command
-	breaches      int       // number of violations already reported to the room
+	lastPlacement placement       // each room's owner after the last command
+	pins          membership.Pins // the exceptions that heat has caused
+	breaches      int             // number of violations already reported to the room
 	checkAt       time.Time
 }
 
@@ -109,7 +111,7 @@ func (h *host) handle(ctx context.Context, c command) {
 		h.post(refusal)
 		return
 	case c.Verb == help:
-		h.post(helpText(now.Here))
+		h.post(helpText(now.Here) + heatHelp)
 		return
 	}
 	o := h.execute(ctx, c)

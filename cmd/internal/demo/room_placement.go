@@ -24,12 +24,12 @@ func (p placement) has(owner string) bool {
 
 // isSettled reports whether each room is served by the shard to which a partition table of the currently observed
 // shards assigns it. Otherwise some rooms have yet to move.
-func (p placement) isSettled() bool {
+func (p placement) isSettled(pins membership.Pins) bool {
 	var owners []membership.Member
 	for room := range p {
 		owners = append(owners, membership.Member{Name: p.shardOf(room)})
 	}
-	table := membership.NewTable(owners)
+	table := membership.NewTable(owners).WithPins(pins)
 	for room := range p {
 		if want, _ := table.Owner(membership.Partition(room)); want.Name == "" || want.Name != p.shardOf(room) {
 			return false

@@ -53,11 +53,11 @@ func TestPlacementSettlesAfterLastMove(t *testing.T) {
 		}
 		now[room] = owner
 		moved++
-		if now.movedSince(before) != moved || now.isSettled() != maps.Equal(now, after) {
-			t.Fatalf("after %d moves: %d moved, at rest: %v", moved, now.movedSince(before), now.isSettled())
+		if now.movedSince(before) != moved || now.isSettled(nil) != maps.Equal(now, after) {
+			t.Fatalf("after %d moves: %d moved, at rest: %v", moved, now.movedSince(before), now.isSettled(nil))
 		}
 	}
-	if !before.isSettled() || (placement{Room: ""}).isSettled() {
+	if !before.isSettled(nil) || (placement{Room: ""}).isSettled(nil) {
 		t.Error("rooms are not at rest before, or one without an owner is")
 	}
 }

@@ -31,6 +31,8 @@ type simUsers struct {
 	reader  *simuser.Person
 
 	trafficMu sync.Mutex // held to pause the traffic
+	hotRooms  []int      // indexes of the rooms that get additional messages until hotUntil
+	hotUntil  time.Time
 
 	readBack   map[string]uint64 // by room, the newest sequence that the last verification read
 	forgetUpTo map[string]uint64 // by room, the sequence up to which the next forgetOld discards checker state
@@ -109,6 +111,7 @@ func (c *simUsers) postLoop(ctx context.Context) {
 		defer c.trafficMu.Unlock()
 		room, round := 2+n%others, n/others
 		c.senderOf(room, round).Post(c.rooms[room], texts[(room+round)%len(texts)], 0)
+		c.postToHotRooms(n)
 		if chat := n / chatAfter; n%chatAfter == chatAfter/3 {
 			c.senderOf(0, chat).Post(Room, texts[chat%len(texts)], 0)
 		}

@@ -126,6 +126,10 @@ func actionTable() map[string]action {
 		comms.PinPartition: {callers: nobody},
 
 		comms.SetDefaultRooms: {callers: operator, audit: describeSettings, setting: (*Directory).changeDefaultRooms},
+
+		// Load balancing
+		comms.SetException:     {callers: nobody},
+		comms.SetAutoRebalance: {callers: nobody, audit: describeAutoRebalance, setting: (*Directory).setAutoRebalance},
 	}
 }
 

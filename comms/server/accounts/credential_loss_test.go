@@ -242,7 +242,7 @@ func TestEveryActionHasItsCredentialRows(t *testing.T) {
 		comms.ClearProfile, comms.NotePush, comms.DropSubscription, comms.KeepName, comms.UnkeepName, comms.BlockName,
 		comms.UnblockName, comms.AppointName, comms.DismissName, comms.NoteAct, comms.RevokeInvitation, comms.SetDoor,
 		comms.SetAccess, comms.SetTeamName, comms.FinishSetup, comms.PinPartition, comms.SetDefaultRooms,
-		comms.RetireBot, comms.AdoptBot, comms.SetBotCreators, comms.StampPosts,
+		comms.RetireBot, comms.AdoptBot, comms.SetBotCreators, comms.StampPosts, comms.SetException, comms.SetAutoRebalance,
 		// These credentials belong to the cluster, and no user creates or owns them.
 		comms.CreatePushKey, comms.ResetPushKey, comms.SetHostKey, comms.ChangeSecret, comms.InviteOperator,
 	}

@@ -63,6 +63,8 @@ type serverSettings struct {
 	defaultRooms      string // see comms.ServerInfo.DefaultRooms
 	defaultRoomsSince int64  // Unix milliseconds
 
+	rebalanceWindow time.Duration // see Directory.RebalanceWindow
+
 	fileLimit       int64 // 0 if it was never chosen
 	botsByOperators bool
 	stampsSince     int64  // see comms.ServerInfo.StampsSince
@@ -83,6 +85,9 @@ func (s serverSettings) String() string {
 	}
 	if s.stampsSince != 0 {
 		text += fmt.Sprint(" ", tokenStamps, s.stampsSince)
+	}
+	if s.rebalanceWindow != 0 {
+		text += " " + tokenRebalance + s.rebalanceWindow.String()
 	}
 	if s.fileLimit != 0 {
 		text += fmt.Sprint(" ", FileLimitPrefix, s.fileLimit)
@@ -109,6 +114,8 @@ func (s serverSettings) with(text string) serverSettings {
 			s.botsByOperators = true
 		case strings.HasPrefix(token, tokenStamps):
 			s.stampsSince, _ = strconv.ParseInt(token[len(tokenStamps):], 10, 64) // An invalid time is set again.
+		case strings.HasPrefix(token, tokenRebalance):
+			s.rebalanceWindow, _ = time.ParseDuration(token[len(tokenRebalance):]) // An invalid window means off.
 		case isLimit:
 			s.fileLimit = limit
 		case isName:
@@ -242,7 +249,8 @@ func (d *Directory) changeSettings(c comms.ChangeName, _ time.Time) (fact comms.
 		access, name, _ = strings.Cut(c.Value, " ")
 	}
 	asked := serverSettings{}.with(access)
-	hasOtherSetting := asked.unknown != "" || asked.name != "" || asked.defaultRooms != "" || asked.signOn.IsOn()
+	hasOtherSetting := asked.unknown != "" || asked.name != "" || asked.defaultRooms != "" || asked.signOn.IsOn() ||
+		asked.rebalanceWindow != 0
 	isBadSetup := c.Do == comms.FinishSetup && (asked.access == "" || asked.fileLimit != 0)
 	if hasOtherSetting || isBadSetup {
 		return fact, &comms.Error{Code: comms.CodeBadField, Message: "invalid access setting; see px access --help"}
