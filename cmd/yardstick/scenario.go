@@ -20,6 +20,10 @@ func scenarios() []scenario {
 		{"spread", "CPU time of 4 shards compared with 1 shard, under the same load over 24 rooms", []cli.Flag{
 			&cli.Float64Flag{Name: "rate", Value: 500, Usage: "send `N` messages per second in total, both to the 1-shard and to the 4-shard cluster"},
 		}, spreadLoad},
+		{"scale", "CPU time of the busiest of 2, 4 and 8 shards compared with 1 shard, under skewed load, before and after px rebalance",
+			[]cli.Flag{scaleRateFlag()}, measureScaling},
+		{"weights", "CPU time of storing a message and of delivering it, by which px rebalance weights the load",
+			[]cli.Flag{scaleRateFlag()}, measureWeights},
 		{"history", "CPU time per message in a room of 1,000,000 messages compared with a new room", nil, measureLongHistory},
 		{"opening", "how long a shard takes to start with 1,000,000 stored messages, and to return the history of a room that is not in memory yet", nil, measureColdStart},
 		{"search", "how long it takes to find a word among 1,000,000 messages, in one room or spread over 50 rooms, and how searches affect chat latency", []cli.Flag{

@@ -31,6 +31,7 @@ type runningTarget struct {
 	others  []int  // processes that are measured separately: routers
 	stop    func()
 
+	data       string        // the data directory
 	shardAddr  string        // address of the first shard
 	shardReady time.Duration // how long the first shard took to become ready
 }
@@ -117,6 +118,7 @@ func (t pxTarget) start(ctx context.Context) (r runningTarget, err error) {
 	}
 	list = append(list, router)
 	r.others = []int{router.pid()}
+	r.data = filepath.Join(dir, "data")
 	r.kind, r.addr = "px", router.addr("client")
 	r.dialect = stress.NewPx([]string{r.addr}, config)
 	return r, awaitAgreedTable(ctx, r.dialect, append(addrs, r.addr), t.shards)
