@@ -12,7 +12,7 @@ import (
 const longDiskSize = 1 << 30
 
 // TestRandomSchedule runs a seed's random schedule under the acceptance test's load. scripts/faults invokes it with
-// PX_FAULT_SEED, PX_FAULT_LOG (sqlite, nats or machines) and PX_FAULT_MINUTES.
+// PX_FAULT_SEED, PX_FAULT_LOG (sqlite, nats or machines) and PX_FAULT_MINUTES. PX_FAULT_REBALANCE=1 sets Plan.Rebalance.
 func TestRandomSchedule(t *testing.T) {
 	text := os.Getenv("PX_FAULT_SEED")
 	if text == "" {
@@ -53,6 +53,10 @@ func TestRandomSchedule(t *testing.T) {
 		t.Logf("running without network and disk faults: %v", err)
 	}
 	plan.Replay = fmt.Sprintf("scripts/faults --seed %d --log %s --minutes %v", seed, log, minutes)
+	if os.Getenv("PX_FAULT_REBALANCE") != "" {
+		plan.Rebalance = true
+		plan.Replay = "PX_FAULT_REBALANCE=1 " + plan.Replay
+	}
 	t.Logf("seed %d, log %s", seed, log)
 	for i, phase := range plan.Phases {
 		t.Logf("phase %d: %v", i+1, phase)

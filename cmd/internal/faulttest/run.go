@@ -40,6 +40,7 @@ type Plan struct {
 	MinMoves   int
 	Between    time.Duration // quiet time after each phase; 0 means 3 s
 	SkipLimits bool          // print pauses without checking their limits
+	Rebalance  bool          // turn on automatic rebalancing, and keep making other rooms busy
 }
 
 // run is one execution of a Plan.
@@ -113,10 +114,16 @@ func Execute(t testing.TB, plan Plan) {
 	defer watching.Wait()
 	defer cancel()
 	loadErr := r.load.start(ctx)
+	if loadErr == nil && plan.Rebalance {
+		loadErr = r.startRebalancing(ctx)
+	}
 	if loadErr == nil {
 		sleep(ctx, 2*quietTime) // measure the baseline for pauses
 		for _, phase := range plan.Phases {
 			r.phase(ctx, phase)
+			if plan.Rebalance {
+				r.awaitRebalancing(ctx)
+			}
 		}
 		if plan.CustomSteps != nil {
 			plan.CustomSteps(ctx, r)
@@ -150,7 +157,7 @@ func (r *run) phase(ctx context.Context, phase Phase) {
 	var wg sync.WaitGroup
 	start := time.Now()
 	before := r.load.Moves()
-	still := true
+	still := !r.plan.Rebalance
 	for _, entry := range phase {
 		n, err := nemesisByName(entry.Nemesis)
 		if err != nil {
