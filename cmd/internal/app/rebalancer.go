@@ -2,7 +2,6 @@ package app
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"sync"
@@ -108,14 +107,10 @@ func (r *rebalancer) Status(ctx context.Context) (comms.StatusReport, error) {
 	return report, nil
 }
 
-// Change sends a change to this shard itself, and follows no redirect. The accounts room's epoch therefore fences the
-// decisions of a shard that has been replaced.
+// Change sends a change to the accounts room. It follows redirects, because an idle partition's owner record may still
+// name another shard than the table does. The table's version in the change fences a shard that has been replaced.
 func (r *rebalancer) Change(ctx context.Context, change comms.ChangeName) error {
-	change.By, change.Tag = comms.OperatorUser, comms.NewSessionID()
+	change.By = comms.OperatorUser
 	change.Why = "automatic: " + change.Why
-	response, err := r.peers.Call(ctx, r.cluster.Self().Client, change)
-	if _, isRedirect := response.(comms.Redirect); isRedirect {
-		return errors.New("another shard owns the accounts room now")
-	}
-	return err
+	return r.changeAccount(ctx, change)
 }

@@ -105,10 +105,10 @@ func TestExceptionsAreFenced(t *testing.T) {
 		first := router.cluster.Table()
 		rejects(decider, 1, first, "automatic rebalancing is off")
 		c.mustChange(autoRebalance("1h"))
-		rejects(other, 1, first, "another shard owns")
 		rejects(decider, membership.Partitions, first, "requires a partition")
 		c.mustChange(comms.ChangeName{User: comms.OperatorUser, Do: comms.PinPartition, Value: "general s2"})
 		rejects(decider, 1, first, "table has changed")
+		rejects(other, 1, first, "table has changed") // The change must follow the redirect.
 		rejects(decider, membership.Partition("general"), router.cluster.Table(), "an operator has pinned")
 		p := 0
 		for ; len(router.accounts.Pins()) <= balance.MaxExceptions; p++ {
