@@ -54,13 +54,14 @@ func TestLongChartFirstStart(t *testing.T) {
 
 	s.await("the setup link", func() bool { return len(s.pods[0].Ready()) > 0 })
 	_, code, _ := strings.Cut(<-s.pods[0].Ready(), "=")
-	s.exec(2, "user", "register", "--code", code, "ada")
-	send := s.command(2, s.pods[2].container, "send", "--router", s.hostName(2)+":8080", "--user", "ada", "--room", "go", "hello")
+	router := "--router=" + s.hostName(2) + ":8080"
+	s.exec(2, "user", "register", router, "--code", code, "ada")
+	send := s.command(2, s.pods[2].container, "send", router, "--user", "ada", "--room", "general", "hello")
 	send.Args[slices.Index(send.Args, pxBinary())] = released.Px(t, "1f0ee72c")
 	send.Stderr = t.Output()
 	s.must(s.pods[2].machine.Start(send))
 	s.must(send.Wait())
-	if got := s.exec(2, "tail", "--user", "ada", "--no-follow", "go"); !strings.Contains(got, "hello") {
+	if got := s.exec(2, "tail", router, "--user", "ada", "--no-follow", "general"); !strings.Contains(got, "hello") {
 		t.Errorf("the room has %q", got)
 	}
 	if len(s.pods[1].Ready())+len(s.pods[2].Ready()) > 0 {
@@ -123,6 +124,7 @@ func TestSoakChartGrowsUpdatesAndRestores(t *testing.T) {
 	ada.run(0, "user", "register", "--code", code, "ada")
 	ada.env = append(ada.env, "PX_USER=ada")
 	path, content := randomFile(t, "kept.bin", 1<<20)
+	ada.run(0, "create", "go")
 	ada.run(0, "send", "--room", "go", "--file", path)
 	bob := startChromium(t, "--ignore-certificate-errors").signUp(s.exec(0, "invite"), "bob")
 	stopSending := keepSending(t, ada)

@@ -12,6 +12,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -27,6 +28,9 @@ import (
 
 // surveyInterval is the time between two surveys of the peers.
 const surveyInterval = 500 * time.Millisecond
+
+// localPort matches the part of a network error that changes with every attempt.
+var localPort = regexp.MustCompile(`:\d+->`)
 
 // awaitOwnAddress waits until the machine's name leads to this host. An orchestrator updates DNS only after the start.
 func (a *Agent) awaitOwnAddress(ctx context.Context) error {
@@ -113,7 +117,7 @@ func (a *Agent) awaitDecision(ctx context.Context, client *machine.Client, self 
 			if err == nil {
 				return &state, nil
 			}
-			decision.Reason = "cannot join: " + err.Error()
+			decision.Reason = "cannot join: " + localPort.ReplaceAllString(err.Error(), "->")
 		}
 		isNews := decision.Reason != "" && decision.Reason+missing != logged
 		if isNews && ctx.Err() == nil {
