@@ -2,6 +2,7 @@ package systemtest
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"net"
 	"os"
@@ -12,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"positivity-exchange/client/access"
 	"positivity-exchange/cmd/internal/app"
 	"positivity-exchange/cmd/internal/released"
 	"positivity-exchange/resources/testlevel"
@@ -125,8 +127,9 @@ func TestSoakChartGrowsUpdatesAndRestores(t *testing.T) {
 	ada.env = append(ada.env, "PX_USER=ada")
 	path, content := randomFile(t, "kept.bin", 1<<20)
 	ada.run(0, "create", "go")
-	ada.run(0, "send", "--room", "go", "--file", path)
-	bob := startChromium(t, "--ignore-certificate-errors").signUp(s.exec(0, "invite"), "bob")
+	var upload struct{ Seq json.Number }
+	s.must(json.Unmarshal([]byte(ada.run(0, "send", "--room", "go", "--json", "--file", path)), &upload))
+	bob := startChromium(t, "--ignore-certificate-errors").signUp(access.InvitationLink(s.url, s.exec(0, "invite")), "bob")
 	stopSending := keepSending(t, ada)
 	var acknowledged []string
 	step := func(name string, do func()) {
@@ -198,7 +201,7 @@ func TestSoakChartGrowsUpdatesAndRestores(t *testing.T) {
 		}
 	}
 	t.Logf("checked %d acknowledged messages", len(acknowledged))
-	if ada.run(0, "get", "go", "1") != strings.TrimSpace(string(content)) {
+	if ada.run(0, "get", "go", upload.Seq.String()) != strings.TrimSpace(string(content)) {
 		t.Error("the uploaded file has changed")
 	}
 }
