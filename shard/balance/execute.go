@@ -59,7 +59,7 @@ func Exception(partition int, shard, why string) comms.ChangeName {
 }
 
 // Execute makes the moves of a plan for s, each after the previous one has finished and pause has passed. It stops if
-// the cluster becomes unhealthy or changes otherwise, and returns the number of finished moves.
+// the cluster becomes unhealthy or changes otherwise, and returns the number of stored moves.
 func Execute(ctx context.Context, c Cluster, s *Snapshot, moves []Move, load *Load, pause time.Duration) (int, error) {
 	for done, m := range moves {
 		share := 100 * s.ShardLoads(load)[m.From] / load.Total()
@@ -72,14 +72,14 @@ func Execute(ctx context.Context, c Cluster, s *Snapshot, moves []Move, load *Lo
 			return done, err
 		}
 		if err := ctxtime.Sleep(ctx, pause); err != nil {
-			return done, err
+			return done + 1, err
 		}
 		next, err := await(ctx, c, func(now *Snapshot) bool { return now.Partitions != s.Partitions })
 		if err != nil {
-			return done, err
+			return done + 1, err
 		}
 		if !slices.Equal(next.boots, s.boots) || next.Partitions != s.After(m).Partitions {
-			return done, errChanged
+			return done + 1, errChanged
 		}
 		s = next
 	}

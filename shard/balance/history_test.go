@@ -57,7 +57,7 @@ func TestHistoryActsOnLastingImbalanceOfABusyCluster(t *testing.T) {
 		"uneven, but quiet":      {Load{}, 0, Load{0.005, 0.005}, nil},
 		"a burst":                {Load{1, 1}, 4, Load{1}, nil},
 		"a night keeps the plan": {Load{1, 1}, 60, Load{}, []int{5}},
-		"other rooms get busy":   {Load{1, 1}, 5, Load{0, 0, 1, 1}, []int{5, 10}},
+		"other rooms get busy":   {Load{1, 1}, 5, Load{0, 0, 1, 1}, []int{5, 10, 40}},
 		"the moved room cools":   {Load{1, 1}, 60, Load{0, 1}, []int{5, 90}},
 	} {
 		got := rounds(twoShards(), func(minute int) *Load {

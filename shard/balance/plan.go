@@ -109,9 +109,12 @@ func (p *Placement) bestMove(load *Load) (best Move, bestGain float64) {
 }
 
 // pruned returns the placement without the exceptions that are not needed to keep the shards' load within ceiling.
+// Those that make no difference stay while the list has room, because their rooms or their shard may only be pausing.
 func (p *Placement) pruned(load *Load, ceiling float64) *Placement {
+	isCrowded := len(p.drops()) > MaxExceptions/2
 	for _, drop := range p.drops() {
-		if p.canDrop(drop, load, ceiling) {
+		isSpared := !isCrowded && p.isIrrelevant(drop, load)
+		if !isSpared && p.canDrop(drop, load, ceiling) {
 			p = p.After(drop)
 		}
 	}
@@ -120,9 +123,11 @@ func (p *Placement) pruned(load *Load, ceiling float64) *Placement {
 
 // canDrop reports whether dropping an exception makes no difference, or keeps the receiving shard's load within ceiling.
 func (p *Placement) canDrop(drop Move, load *Load, ceiling float64) bool {
-	moved := load[drop.Partition]
-	isIrrelevant := drop.From == drop.To || moved < negligible*load.LowerBound(len(p.Shards))
-	return isIrrelevant || p.ShardLoads(load)[drop.To]+moved <= ceiling
+	return p.isIrrelevant(drop, load) || p.ShardLoads(load)[drop.To]+load[drop.Partition] <= ceiling
+}
+
+func (p *Placement) isIrrelevant(drop Move, load *Load) bool {
+	return drop.From == drop.To || load[drop.Partition] < negligible*load.LowerBound(len(p.Shards))
 }
 
 // movesTo returns the moves that lead to another placement: first those that drop exceptions, then the largest.

@@ -48,13 +48,21 @@ func TestPlan(t *testing.T) {
 		"almost even":                 {twoShards(away), Load{48, 50, 2}, nil},
 		"the best single move":        {twoShards(), Load{1, 5, 4}, []Move{{1, 0, 1}}},
 		"a pin wins":                  {twoShards(Place{Fixed: true}), Load{5, 1, 4}, []Move{{2, 0, 1}, {1, 0, 1}}},
-		"a cold exception is dropped": {twoShards(away), Load{0, 5, 5}, []Move{{0, 1, 0}, {1, 0, 1}}},
-		"so is a harmful one":         {twoShards(away, away), Load{5, 5}, []Move{{0, 1, 0}}},
-		"so is one without a shard":   {twoShards(Place{Exception: true}), Load{1, 5, 4}, []Move{{0, 0, 0}, {1, 0, 1}}},
+		"a quiet exception stays":     {twoShards(away), Load{0, 5, 5}, []Move{{1, 0, 1}}},
+		"so does one without a shard": {twoShards(Place{Exception: true}), Load{1, 5, 4}, []Move{{1, 0, 1}}},
+		"a harmful one is dropped":    {twoShards(away, away), Load{5, 5}, []Move{{0, 1, 0}}},
 	} {
 		if got := Plan(c.placement, &c.load); !slices.Equal(got, c.want) {
 			t.Errorf("%s: got %v, want %v", name, got, c.want)
 		}
+	}
+}
+
+func TestQuietExceptionsMakeRoomInAFullList(t *testing.T) {
+	p := twoShards(slices.Repeat([]Place{{Owner: 1, Exception: true}}, MaxExceptions)...)
+	load := &Load{MaxExceptions: 5, 5}
+	if got := p.After(Plan(p, load)...).peak(load); got != 5 {
+		t.Errorf("the busiest shard has %g, want 5", got)
 	}
 }
 
