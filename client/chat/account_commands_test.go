@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"positivity-exchange/client/internal/chattest"
 	"positivity-exchange/client/state"
@@ -48,6 +49,22 @@ func TestUnregisteringFreesTheNameAndAsksForAnother(t *testing.T) {
 		if got := slices.Collect(maps.Keys(f.Owners)); !slices.Equal(got, []string{"mia"}) {
 			t.Errorf("the accounts are %q, want only mia", got)
 		}
+	})
+}
+
+func TestFirstRegistrationIsRepeatedAfterATimeout(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := chattest.ServeInBubble(t, "general")
+		f.GiveNames("A", map[string]string{})
+		ready := time.Now().Add(registerTimeout)
+		f.Override = func(c comms.Command) comms.Event {
+			if hello, _ := c.(comms.Hello); hello.Claim && time.Now().Before(ready) {
+				return comms.Error{Code: comms.CodeNotReady, Message: "starting"}
+			}
+			return nil
+		}
+		a := startOnDevice(t, f, t.TempDir())
+		a.until(t, "the registration", func() bool { return a.hasLocalLine("general", "ada is now registered to you") })
 	})
 }
 

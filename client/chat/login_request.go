@@ -2,6 +2,7 @@ package chat
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"positivity-exchange/client"
@@ -68,6 +69,7 @@ func LogIn(ctx context.Context, opts client.Options, request LoginRequest) (resu
 	// registered key works, so log in again.
 	result.Session, err = request.NewSession(ctx, opts)
 	result.Claimed = err == nil && result.Session.Own()
+	result.unavailable = !result.Claimed && errors.Is(result.ClaimErr, context.DeadlineExceeded)
 	return result, err
 }
 
