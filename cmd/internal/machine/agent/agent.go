@@ -16,7 +16,7 @@ import (
 )
 
 // ErrRemoved is returned by a machine that was removed from its cluster, or replaced.
-var ErrRemoved = errors.New("was removed from the cluster or replaced: to join again, run px up --join TOKEN with an empty data directory")
+var ErrRemoved = errors.New("was removed from the cluster or replaced: to join again, run px up --join TOKEN, or the same command with --peers, with an empty data directory")
 
 // Options configures an Agent. Token, NoStore and Replaces apply only if the data directory has not joined a cluster.
 type Options struct {
