@@ -34,6 +34,7 @@ type StoppedReplicas struct {
 
 // Sources describes from which machine each stream comes, and what px has added.
 func (r *StoppedReplicas) Sources() (lines []string) {
+	outdated := r.replicas.MayBeOutdated(jetstreamlog.DataStreams(r.cluster))
 	for _, stream := range jetstreamlog.DataStreams(r.cluster) {
 		if len(r.replicas.Replicas[stream]) == 0 {
 			continue
@@ -47,6 +48,9 @@ func (r *StoppedReplicas) Sources() (lines []string) {
 		}
 		if best.Suspect {
 			end += "; its files have shrunk, so it may lack messages"
+		}
+		if slices.Contains(outdated, stream) {
+			end += "; warning: that directory is older than the others, so the stream may lack messages, bans and deletions"
 		}
 		lines = append(lines, fmt.Sprintf("stream %s: from machine %s (%s), %s", stream, r.machines[best.Dir], best.Dir, end))
 	}

@@ -109,6 +109,20 @@ func (v *verifier) inspectReplica(ctx context.Context, stream string, r *Replica
 	return err
 }
 
+// MayBeOutdated returns those of the streams whose replicas are all in outdated directories, which lack messages that
+// another directory has. A stream's own times would not show that, because it may only have been idle.
+func (c *Copy) MayBeOutdated(streams []string) []string {
+	isBehind := map[string]bool{}
+	for _, stream := range streams {
+		for _, r := range c.Replicas[stream] {
+			isBehind[r.Dir] = isBehind[r.Dir] || r.Last < c.Replicas[stream][0].Last
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(streams), func(stream string) bool {
+		return slices.ContainsFunc(c.Replicas[stream], func(r Replica) bool { return !isBehind[r.Dir] })
+	})
+}
+
 // Omissions describes the messages that a stream's other replicas have, and the copy lacks.
 func (c *Copy) Omissions(ctx context.Context, stream string) (omissions []string, err error) {
 	for i, other := range c.Replicas[stream] {

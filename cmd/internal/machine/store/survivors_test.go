@@ -4,13 +4,16 @@ import (
 	"bytes"
 	"fmt"
 	"log/slog"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/nats-io/nats-server/v2/server"
 
+	"positivity-exchange/cmd/internal/machine"
 	"positivity-exchange/resources/testlevel"
 )
 
@@ -63,6 +66,19 @@ func TestCopyServesTheBestReplicaAndNamesWhatItOmits(t *testing.T) {
 			}
 			must(t, c.Close())
 		}
+	}
+}
+
+func TestStreamsOfAnOutdatedDirectoryAreNamed(t *testing.T) {
+	at := func(dir string, last uint64) Replica { return Replica{Dir: dir, Count: machine.Count{Last: last}} }
+	c := Copy{Replicas: map[string][]Replica{
+		"busy":        {at("new", 9), at("old", 7)},
+		"idle":        {at("old", 3), at("new", 3)},
+		"only in old": {at("old", 5)},
+		"only in new": {at("new", 5)},
+	}}
+	if got := c.MayBeOutdated(slices.Collect(maps.Keys(c.Replicas))); !slices.Equal(got, []string{"only in old"}) {
+		t.Errorf("got %q", got)
 	}
 }
 
