@@ -167,6 +167,7 @@ func TestSoakFiveReplicasContinueAfterTwoLosses(t *testing.T) {
 			c.forgetMachine("host6")
 			c.forgetMachine("host7")
 			return errors.Join(r.killHosts(ctx, "host6", "host7"), c.SetReplicas(ctx, 3),
+				c.AwaitMachines(ctx, "only live replicas", func(o machine.Overview) bool { return o.HealthyStreams == max(o.Streams, 1) }),
 				removeMachine(ctx, c, "host6"), removeMachine(ctx, c, "host7"), awaitTolerance(ctx, c, 1))
 		})
 	}

@@ -139,6 +139,8 @@ func (a *Agent) describeResize(roster machine.Roster, streams []store.Stream) st
 	}
 	if err := checkResize(roster, a.reports(roster), streams, wanted); err != nil {
 		progress += "; " + err.Error()
+	} else if slices.ContainsFunc(streams, func(s store.Stream) bool { return s.Replicas > wanted && s.Unnoticed }) {
+		progress += "; waiting up to 3 minutes until NATS has noticed all failed machines"
 	}
 	return fmt.Sprintf("changing to %d replicas: %s", wanted, progress)
 }

@@ -76,6 +76,8 @@ func newStream(name string, replicas int, info *server.ClusterInfo) Stream {
 		isClose := r.Lag < maxLag && r.Active > 0
 		if info.Leader != "" && responds && (r.Current || isClose) {
 			stream.Current = append(stream.Current, r.Name)
+		} else if !r.Offline && r.Lag < maxLag {
+			stream.Unnoticed = true
 		}
 	}
 	stream.Healthy = !stream.Changing && len(stream.Holders()) == replicas && len(stream.Current) == replicas

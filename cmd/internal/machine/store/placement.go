@@ -20,6 +20,7 @@ type Stream struct {
 	Current   []string          // the holders that respond and have caught up, including the leader
 	Behind    []string          // the followers that lack some of the leader's entries or messages
 	Lags      map[string]uint64 // how many they lack, for those that respond
+	Unnoticed bool              // a follower is not current, but NATS considers it online and hardly behind
 	Stalled   []string          // the holders that should not lead; see StalledLeaders
 	Healthy   bool              // it has a leader and exactly the configured replicas, which are all current
 }
@@ -96,13 +97,13 @@ func NextMove(streams []Stream, stores, leaving []string) (Move, bool) {
 }
 
 // NextResize returns the next stream to give the wanted number of replicas. Streams grow one at a time, and only while
-// all are healthy. A stream shrinks once enough replicas are current, because NATS keeps those, so a cluster can shrink
-// after it has lost machines.
+// all are healthy. A cluster can shrink after it has lost machines, once NATS would keep only current replicas: it
+// prefers those that it considers online, and then the least behind.
 func NextResize(streams []Stream, wanted int) (name string, ok bool) {
 	allHealthy := !slices.ContainsFunc(streams, func(s Stream) bool { return !s.Healthy })
 	for _, s := range streams {
 		mayGrow := s.Replicas < wanted && allHealthy
-		mayShrink := s.Replicas > wanted && len(s.Current) >= wanted
+		mayShrink := s.Replicas > wanted && len(s.Current) >= wanted && !s.Unnoticed
 		if mayGrow || mayShrink {
 			return s.Name, true
 		}

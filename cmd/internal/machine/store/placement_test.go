@@ -108,6 +108,21 @@ func TestStreamWaitsForAStoreUntilItsLeaderReportsItAsCurrent(t *testing.T) {
 	}
 }
 
+func TestStreamShrinksOnlyOnceNATSWouldDropTheDeadReplica(t *testing.T) {
+	live := &server.PeerInfo{Current: true, Active: time.Millisecond}
+	for dead, want := range map[*server.PeerInfo]bool{
+		{Active: time.Minute, Current: true}: false,
+		{Active: time.Minute, Lag: 1}:        false,
+		{Active: time.Minute, Lag: maxLag}:   true,
+		{Active: time.Minute, Offline: true}: true,
+	} {
+		stream := newStream("s", 5, &server.ClusterInfo{Leader: "a", Replicas: []*server.PeerInfo{live, live, live, dead}})
+		if _, got := NextResize([]Stream{stream}, 3); got != want {
+			t.Errorf("%+v: got %t, want %t", dead, got, want)
+		}
+	}
+}
+
 func TestNextResize(t *testing.T) {
 	stream := func(name string, replicas, current int) Stream {
 		return Stream{Name: name, Replicas: replicas, Current: make([]string, current), Healthy: current == replicas}
