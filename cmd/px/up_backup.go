@@ -67,6 +67,9 @@ func restoreOrRefuse(c *cli.Context, opts *agent.Options) error {
 		if restores {
 			opts.Restore = func() error { return restoreIfEmpty(c) }
 		}
+		if restores && !agent.HasRooms(c.String("data")) {
+			opts.RestoresTo = setup.NewestRecord(c.String("restore"))
+		}
 	case restores:
 		return restoreIfEmpty(c)
 	case hasBackups(c) && !agent.HasRooms(c.String("data")) && !c.Bool("new-cluster"):

@@ -141,6 +141,11 @@ func TestSoakChartGrowsUpdatesAndRestores(t *testing.T) {
 		t.Logf("%s: %s", name, time.Since(began).Round(time.Second))
 	}
 
+	step("a snapshot", func() {
+		s.stop(0)
+		s.must(exec.Command("cp", "-a", s.path("data", 0), s.path("snapshot", 0)).Run())
+		s.apply("machines=1")
+	})
 	step("one to three", func() { s.apply("machines=3,extraArgs={--retention=400d}") })
 	step("a rolling update", func() { s.apply("machines=3") })
 	step("new addresses for all", func() {
@@ -150,6 +155,13 @@ func TestSoakChartGrowsUpdatesAndRestores(t *testing.T) {
 		s.apply("machines=3")
 	})
 	step("a wiped first volume", func() {
+		s.wipe(0)
+		s.must(os.Rename(s.path("snapshot", 0), s.path("data", 0)))
+		outdated := s.launch(0)
+		await(t, "the exit of the outdated pod", func() bool { return !outdated.Alive() })
+		if log := outdated.Logged(); !strings.Contains(log, "outdated") || strings.Contains(log, "taking over") {
+			t.Error("a volume from before the growth has served users")
+		}
 		s.wipe(0)
 		s.dns = map[int]string{1: s.dns[0], 2: s.dns[1]}
 		s.render("machines=3,restore=/backup,newCluster=true") // Forgotten values must not matter.
@@ -183,6 +195,8 @@ func TestSoakChartGrowsUpdatesAndRestores(t *testing.T) {
 	})
 	acknowledged = append(acknowledged, stopSending()...)
 	s.exec(0, "backup", "/backup")
+	step("an older backup", func() {})
+	s.exec(2, "backup", "/backup")
 	step("a restore", func() {
 		for i := range 5 {
 			s.wipe(i)
@@ -191,7 +205,16 @@ func TestSoakChartGrowsUpdatesAndRestores(t *testing.T) {
 		s.start(0)
 		s.awaitLog(0, "there are backups")
 		s.stop(0)
-		s.apply("machines=3,restore=/backup")
+		s.render("machines=3,restore=/backup")
+		for i := range 3 {
+			s.start(i)
+		}
+		s.updateDNS()
+		s.awaitLog(0, s.hostName(2)+":8080 has a newer backup")
+		for i := range 3 {
+			s.stop(i)
+		}
+		s.apply("machines=3,restore=/backup,firstPeer=2")
 	})
 
 	stored := ada.run(0, "tail", "--since", "0", "--no-follow", "general")

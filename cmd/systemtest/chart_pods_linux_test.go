@@ -192,6 +192,11 @@ func (s *statefulSet) command(i int, c container, args ...string) *exec.Cmd {
 
 // start starts a pod, and waits for its liveness probe. Other pods still resolve its old address.
 func (s *statefulSet) start(i int) {
+	p := s.launch(i)
+	s.await("liveness", func() bool { return p.passes(p.Liveness) })
+}
+
+func (s *statefulSet) launch(i int) *pod {
 	p := &pod{container: s.manifest.Spec.Template.Spec.Containers[0]}
 	var err error
 	p.machine, err = s.network.Machine(s.hostName(i))
@@ -209,7 +214,7 @@ func (s *statefulSet) start(i int) {
 	s.mu.Lock()
 	s.pods[i] = p
 	s.mu.Unlock()
-	s.await("liveness", func() bool { return p.passes(p.Liveness) })
+	return p
 }
 
 func (s *statefulSet) stop(i int) {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"positivity-exchange/resources/quorum"
 )
@@ -46,6 +47,8 @@ type Peer struct {
 	// Any other machine reports these.
 	HasRooms   bool `json:"has_rooms,omitempty"` // including a partial import
 	HasBackups bool `json:"has_backups,omitempty"`
+	// RestoresTo is the time of the newest record in the directory of --restore. It is zero if the operator has chosen an export.
+	RestoresTo time.Time `json:"restores_to,omitzero"`
 }
 
 // Answers has the replies to one Survey of the other peers, by their address.
@@ -64,6 +67,16 @@ func (a Answers) Add(dialed Addr, p Peer) error {
 func (a Answers) hasLost(m Member) bool {
 	p, answered := a[m.Addr]
 	return answered && p.Name != m.Name
+}
+
+// HasReplicated reports whether a peer knows that the cluster's rooms are replicated.
+func (a Answers) HasReplicated(cluster Roster) bool {
+	for _, p := range a {
+		if p.Roster.ID == cluster.ID && p.Roster.Replicated {
+			return true
+		}
+	}
+	return false
 }
 
 // Action is what a machine with --peers does next.
@@ -124,7 +137,7 @@ const BackupsExist = "there are backups, but no rooms: check that the data direc
 	"Otherwise add --restore with the backup directory, or --new-cluster to start empty and overwrite the backups"
 
 func decideFounding(self Peer, before, now Answers, ignoresBackups bool) Decision {
-	hasBackups, isConfirmed := self.HasBackups, true
+	hasBackups, isConfirmed, newest := self.HasBackups, true, self
 	for _, addr := range self.Peers {
 		switch p, answered := now[addr]; {
 		case addr == self.Addr:
@@ -136,6 +149,9 @@ func decideFounding(self Peer, before, now Answers, ignoresBackups bool) Decisio
 			return wait("%s has another list in --peers, %s: a new cluster requires the same list in the same order", addr, p.Peers)
 		default:
 			hasBackups = hasBackups || p.HasBackups
+			if p.RestoresTo.After(newest.RestoresTo) {
+				newest = p
+			}
 			// One survey is no snapshot. If the same processes are empty twice, all were empty at once in between.
 			isConfirmed = isConfirmed && before[addr].Name == p.Name
 		}
@@ -145,6 +161,9 @@ func decideFounding(self Peer, before, now Answers, ignoresBackups bool) Decisio
 		return Decision{Reason: BackupsExist}
 	case self.Addr != self.Peers[0]:
 		return wait("the first peer, %s, has yet to found the cluster", self.Peers[0])
+	case newest.Addr != self.Addr && !self.RestoresTo.IsZero():
+		return wait("%s has a newer backup, which ends at %s UTC: list that machine first in --peers (firstPeer in the chart), "+
+			"or pass one of this machine's exports as --restore", newest.Addr, newest.RestoresTo.UTC().Format(time.DateTime))
 	case !isConfirmed:
 		return Decision{}
 	}
@@ -188,10 +207,8 @@ func isFoundingLost(self Peer, before, now Answers) bool {
 	if roster.First().Name == self.Name {
 		return slices.ContainsFunc(roster.Current(), now.hasLost)
 	}
-	for _, p := range now {
-		if p.Roster.ID == roster.ID && p.Roster.Replicated {
-			return false
-		}
+	if now.HasReplicated(roster) {
+		return false
 	}
 	return before.hasLost(roster.First()) && now.hasLost(roster.First()) && len(now) == len(self.Peers)-1
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 )
 
 func TestParsePeers(t *testing.T) {
@@ -36,6 +37,7 @@ func FuzzParsePeers(f *testing.F) {
 // The model in formation_model_test.go has only empty peers with one list. These are the other cases.
 func TestDecide(t *testing.T) {
 	list := []Addr{"a", "b", "c"}
+	backup := func(second int64) Peer { return Peer{HasBackups: true, RestoresTo: time.Unix(second, 0)} }
 	server := NewRoster("b", "b")
 	unreplicated := NewRoster("old", "a").With(Member{Name: "b", Addr: "b", Order: 2})
 	for name, test := range map[string]struct {
@@ -52,6 +54,9 @@ func TestDecide(t *testing.T) {
 		"rooms and a cluster":       {a: Peer{HasRooms: true}, b: Peer{Roster: server}, reason: "different rooms"},
 		"backups elsewhere":         {c: Peer{HasBackups: true}, reason: "there are backups"},
 		"a restore":                 {a: Peer{HasBackups: true}, ignoresBackups: true, want: Found},
+		"a newer backup elsewhere":  {a: backup(1), b: backup(3), c: backup(2), ignoresBackups: true, reason: "b has a newer backup"},
+		"no newer backup":           {a: backup(2), b: backup(2), c: backup(1), ignoresBackups: true, want: Found},
+		"a chosen export":           {b: backup(2), ignoresBackups: true, want: Found},
 		"a restore and a cluster":   {b: Peer{Roster: server}, ignoresBackups: true, want: Join},
 		"a server with an old list": {b: Peer{Roster: server, Peers: []Addr{"b"}}, want: Join},
 		"two clusters":              {b: Peer{Roster: server}, c: Peer{Roster: NewRoster("c", "c")}, reason: "different clusters"},

@@ -1,6 +1,7 @@
 package setup
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -112,6 +113,16 @@ func FindImport(path string) (ImportSource, error) {
 	}
 	source.Notes = append(source.Notes, "restoring "+b.String())
 	return source, err
+}
+
+// NewestRecord returns the time of the newest record in a backup directory, or a time before all records if it has no
+// usable export. For any other path, it returns the zero time.
+func NewestRecord(dir string) time.Time {
+	if info, err := os.Stat(dir); err != nil || !info.IsDir() {
+		return time.Time{}
+	}
+	newest, _, _ := chooseExport(dir) // The restore reports errors.
+	return cmp.Or(newest.newest, time.Unix(0, 0))
 }
 
 // chooseExport returns the newest export in a directory. If that is damaged and another is not, each lacks something

@@ -31,8 +31,10 @@ volumes:
     size: 20Gi
     storageClass: ''
 
-# If all data volumes are empty, import this path from the first machine's backup volume: /backup, or one export in it.
+# If all data volumes are empty, import this path from the first peer's backup volume: /backup, or one export in it.
 restore: ''
+# The ordinal of the pod that founds or restores the cluster.
+firstPeer: 0
 # If all data volumes are empty, start empty although there are backups.
 newCluster: false
 

@@ -15,7 +15,7 @@ import (
 )
 
 // ErrCopied is returned by a machine whose data directory was copied, and started at another address.
-var ErrCopied = errors.New("this data directory is outdated: empty it. To add this machine to the cluster, run px up --join TOKEN")
+var ErrCopied = errors.New("this data directory is outdated: empty it. To add this machine to the cluster, run px up --join TOKEN, or the same command with --peers")
 
 // isolatedAfter is how long a machine may reach no other store before it logs the addresses that it dials.
 const isolatedAfter = 5 * time.Second

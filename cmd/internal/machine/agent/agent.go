@@ -9,6 +9,7 @@ import (
 	"net"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"positivity-exchange/cmd/internal/app"
 	"positivity-exchange/cmd/internal/machine"
@@ -30,6 +31,7 @@ type Options struct {
 	NewCluster bool // keep running although machines of another cluster call this address; see old_peers.go
 
 	Peers      []machine.Addr // instead of Token: all machines, including Addr
+	RestoresTo time.Time      // see machine.Peer
 	HasBackups bool           // with Peers: no empty cluster is founded without NewCluster
 	Restore    func() error   // with Peers: fills the data directory before this machine founds the cluster; may be nil
 

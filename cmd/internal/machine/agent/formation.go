@@ -53,6 +53,7 @@ func (a *Agent) awaitOwnAddress(ctx context.Context) error {
 func (a *Agent) form(ctx context.Context) (state machine.State, err error) {
 	self := machine.Peer{
 		Name: machine.NewName(), Addr: a.opts.Addr, Peers: a.opts.Peers, HasRooms: HasRooms(a.cfg.Data), HasBackups: a.opts.HasBackups,
+		RestoresTo: a.opts.RestoresTo,
 	}
 	keys, err := a.cfg.MachineKeys(self.Name)
 	if err != nil {

@@ -54,7 +54,8 @@ func (a *Agent) migrate(ctx context.Context) error {
 	if !state.SQLite {
 		return sqlitelog.Retire(a.cfg.Data)
 	}
-	if state.Roster.Replicated {
+	peers, _ := survey(ctx, a.client, a.asPeer()) // An outdated roster may name none of them.
+	if state.Roster.Replicated || peers.HasReplicated(state.Roster) {
 		return ErrStaleFiles
 	}
 	if err := sqlitelog.Reinstate(a.cfg.Data); err != nil { // The previous run may have crashed just before the switch.
@@ -96,7 +97,7 @@ func (a *Agent) migrate(ctx context.Context) error {
 }
 
 // ErrStaleFiles is returned by a first machine whose data directory was restored from before the migration.
-var ErrStaleFiles = errors.New("the other machines already serve the rooms, so this data directory is an outdated copy: replace this machine with px up --join TOKEN --replaces NAME and an empty data directory")
+var ErrStaleFiles = errors.New("the other machines already serve the rooms, so this data directory is an outdated copy: replace this machine with px up --join TOKEN --replaces NAME, or the same command with --peers, and an empty data directory")
 
 // serveWhileCopying runs the nodes on SQLite until the copy has caught up, and for at least the given time. The nodes
 // have stopped when it returns. A provisional cluster only copies.

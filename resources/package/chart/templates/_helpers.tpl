@@ -11,7 +11,8 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- define "px.peers" -}}
 {{- $peers := list }}
 {{- range until (int .Values.machines) }}
-{{- $peers = append $peers (printf "%s-%d.%s" $.Release.Name . (include "px.domain" $)) }}
+{{- $ordinal := mod (add . $.Values.firstPeer) $.Values.machines }}
+{{- $peers = append $peers (printf "%s-%d.%s" $.Release.Name $ordinal (include "px.domain" $)) }}
 {{- end }}
 {{- join "," $peers }}
 {{- end }}
