@@ -115,6 +115,7 @@ func New(ctx context.Context, cfg app.Config, opts Options) (*Agent, error) {
 	if err := a.file.State().Save(cfg.Data); err != nil { // Earlier releases wrote no checksum.
 		a.logger.Warn("cannot rewrite this machine's state file with a checksum", "err", err)
 	}
+	a.measureDisk() // Reports begin before the store starts, and would describe the disk as full.
 	a.client = machine.NewClient(a.keys)
 	a.cfg.Cluster, a.cfg.Replicas = state.Cluster, a
 	a.caughtUp.Store(state.ServesSQLite() || state.Self().NoStore)

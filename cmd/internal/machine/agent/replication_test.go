@@ -81,3 +81,16 @@ func TestToleranceIsThatOfTheWeakestGroup(t *testing.T) {
 		}
 	}
 }
+
+// A machine that has just joined reports before its store runs. Its disk must not then prevent five replicas.
+func TestFirstReportHasTheFreeDiskSpace(t *testing.T) {
+	t.Parallel()
+	a, err := New(t.Context(), configFor(t, t.TempDir()), Options{Addr: freeAddr(t)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer a.control.Close()
+	if room := a.report().DiskRoom; room == 0 {
+		t.Error("got no free disk space, want a measurement")
+	}
+}

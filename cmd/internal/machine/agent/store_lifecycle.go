@@ -80,18 +80,20 @@ func (a *Agent) runStore(ctx context.Context) error {
 
 // reportDisk tells all nodes how much space this machine's disk has left, until ctx ends.
 func (a *Agent) reportDisk(ctx context.Context, s *store.Store) {
-	measure := func() (free, size uint64) {
-		free, size = sqlitelog.DiskSpace(a.cfg.Data)
-		a.diskRoom.Store(jetstreamlog.DiskRoom(free, size))
-		return free, size
-	}
 	failures := roomlog.NewOutage(a.logger, "cannot report this machine's free disk space; retrying", "")
 	for {
-		failures.Observe(jetstreamlog.ReportDisk(ctx, s, a.Self().Name, measure, a.layout))
+		failures.Observe(jetstreamlog.ReportDisk(ctx, s, a.Self().Name, a.measureDisk, a.layout))
 		if ctxtime.Sleep(ctx, refreshInterval) != nil {
 			return
 		}
 	}
+}
+
+// measureDisk also remembers the result for this machine's reports, which must not wait for the disk.
+func (a *Agent) measureDisk() (free, size uint64) {
+	free, size = sqlitelog.DiskSpace(a.cfg.Data)
+	a.diskRoom.Store(jetstreamlog.DiskRoom(free, size))
+	return free, size
 }
 
 func (a *Agent) layout() jetstreamlog.Layout {
