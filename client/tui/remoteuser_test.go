@@ -2,10 +2,8 @@ package tui
 
 import (
 	"context"
-	"fmt"
 	"io"
 	"net"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -13,8 +11,8 @@ import (
 	"time"
 
 	"positivity-exchange/client/internal/chattest"
-	"positivity-exchange/client/tui/internal/canvas"
 	"positivity-exchange/client/tui/term"
+	"positivity-exchange/client/tui/termtest"
 	"positivity-exchange/comms"
 )
 
@@ -71,46 +69,11 @@ func (p *remoteUser) types(keys string) {
 	}
 }
 
-// sequence matches cursor movements, capturing row and column, and all other escape sequences.
-var sequence = regexp.MustCompile(`\x1b(?:\[(?:(\d+);(\d+))?H|\[[<-?]?[\d;]*[ $]?[@-~]|\][^\a\x1b]*(?:\a|\x1b\\)|\(B|[=>])`)
-
 // screen returns what a terminal shows, as dump does, in the largest window of these tests.
 func (p *remoteUser) screen() string {
 	p.mu.Lock()
-	left := p.drawn.String()
-	p.mu.Unlock()
-	rows, x, y := [24][80]string{}, 0, 0
-	for left != "" {
-		text := left
-		at := sequence.FindStringSubmatchIndex(left)
-		if at != nil {
-			text = left[:at[0]]
-		}
-		for cluster, columns := range canvas.Clusters(text) {
-			if rows[y][x] = cluster; columns == 2 {
-				rows[y][x+1] = ""
-			}
-			x += columns
-		}
-		if at == nil {
-			break
-		}
-		switch all := left[at[0]:at[1]]; {
-		case at[2] >= 0:
-			fmt.Sscanf(all, "\x1b[%d;%dH", &y, &x) //nolint:errcheck // it matches
-			x, y = x-1, y-1
-		case all == "\x1b[H":
-			x, y = 0, 0
-		case all == "\x1b[2J":
-			rows = [24][80]string{}
-		}
-		left = left[at[1]:]
-	}
-	var b strings.Builder
-	for _, row := range rows {
-		b.WriteString(strings.TrimRight(strings.Join(row[:], ""), " ") + "\n")
-	}
-	return b.String()
+	defer p.mu.Unlock()
+	return termtest.Screen(p.drawn.String(), 80, 24)
 }
 
 // awaitText waits until a text is on the screen.

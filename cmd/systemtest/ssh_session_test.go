@@ -17,6 +17,7 @@ import (
 
 	"golang.org/x/crypto/ssh"
 
+	"positivity-exchange/client/tui/termtest"
 	"positivity-exchange/comms"
 )
 
@@ -28,8 +29,12 @@ type sshUser struct {
 	frozen sync.RWMutex // held while nothing is delivered to the client
 	keys   io.Writer
 
-	output syncBuffer
+	output       syncBuffer
+	isFullScreen bool
 }
+
+// The size of an sshUser's terminal.
+const sshColumns, sshRows = 200, 24
 
 // dialSSH logs in. Like OpenSSH without a terminal, it answers questions with empty lines.
 func dialSSH(t *testing.T, addr, user string, keys ...ssh.Signer) *sshUser {
@@ -84,10 +89,10 @@ func (u *sshUser) run(command string) (string, error) {
 func (u *sshUser) chat(term string) *sshUser {
 	u.t.Helper()
 	s := u.session()
-	s.Stdout = &u.output
+	s.Stdout, u.isFullScreen = &u.output, term == "xterm"
 	var err error
 	if u.keys, err = s.StdinPipe(); err == nil {
-		err = s.RequestPty(term, 24, 200, nil)
+		err = s.RequestPty(term, sshRows, sshColumns, nil)
 	}
 	if err == nil {
 		err = s.Shell()
@@ -105,7 +110,7 @@ func (u *sshUser) line(text string) {
 	}
 }
 
-// see waits until the output matches a pattern, and returns all output.
+// see waits until the terminal's text matches a pattern, and returns that text. In line mode, that is all output.
 func (u *sshUser) see(pattern string) (output string) {
 	u.t.Helper()
 	defer func() {
@@ -115,6 +120,9 @@ func (u *sshUser) see(pattern string) (output string) {
 	}()
 	await(u.t, pattern, func() bool {
 		output = u.output.String()
+		if u.isFullScreen {
+			output = termtest.Screen(output, sshColumns, sshRows)
+		}
 		return regexp.MustCompile(pattern).MatchString(output)
 	})
 	return output
