@@ -17,6 +17,7 @@ import (
 	"positivity-exchange/cmd/internal/service"
 	"positivity-exchange/membership"
 	"positivity-exchange/shard/roomlog"
+	"positivity-exchange/shard/roomlog/jetstreamlog"
 	"positivity-exchange/shard/roomlog/transfer"
 )
 
@@ -45,7 +46,7 @@ func exportCommand() *cli.Command {
 			if c.IsSet("survivor") && c.String("store") != "" {
 				return cmdline.Usagef("--survivor cannot be combined with --store")
 			}
-			return export(c)
+			return withRecoveryAdvice(c, export(c))
 		},
 	}
 }
@@ -99,6 +100,18 @@ func export(c *cli.Context) error {
 		}
 		return sum, err
 	})
+}
+
+// withRecoveryAdvice explains a failed export from running machines. With more machines than replicas, most of them can
+// be up although some streams have no majority.
+func withRecoveryAdvice(c *cli.Context, err error) error {
+	if !errors.Is(err, roomlog.ErrNoAnswer) || c.String("store") != "" {
+		return err
+	}
+	if state, _ := machine.Load(c.String("data")); state == nil || !state.Roster.Replicated {
+		return err
+	}
+	return fmt.Errorf("%w\nIf px machine list shows machines that are down, start them; %s", err, jetstreamlog.RestoreFromSurvivor)
 }
 
 // openForExport opens the running cluster's storage, or else a copy in tempDir of stopped machines' replicas.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -169,6 +170,31 @@ func TestSoakFiveReplicasContinueAfterTwoLosses(t *testing.T) {
 			return errors.Join(r.killHosts(ctx, "host6", "host7"), c.SetReplicas(ctx, 3),
 				c.AwaitMachines(ctx, "only live replicas", func(o machine.Overview) bool { return o.HealthyStreams == max(o.Streams, 1) }),
 				removeMachine(ctx, c, "host6"), removeMachine(ctx, c, "host7"), awaitTolerance(ctx, c, 1))
+		})
+	}
+	Execute(t, plan)
+}
+
+// TestSoakThreeReplicasAdviseRecoveryAfterTwoLosses tries the commands that cannot help. Once each of five machines has
+// six of the ten streams, any two share some.
+func TestSoakThreeReplicasAdviseRecoveryAfterTwoLosses(t *testing.T) {
+	testlevel.Soak(t)
+	const advice = "--survivor"
+	plan := fiveMachinePlan(t, 0)
+	plan.CustomSteps = func(ctx context.Context, r *run) {
+		c := r.cluster
+		r.stepWithin(ctx, "balance", 0, func() error { return c.AwaitMachines(ctx, "balance", isBalanced(5)) })
+		r.stepWithin(ctx, "lose two", 0, func() error {
+			lost, nameErr := c.MachineName("host4")
+			token, tokenErr := c.OnAnyMachine(ctx, "machine", "token")
+			c.Named("host4").Kill()
+			c.Named("host5").Kill()
+			_, removeErr := c.OnAnyMachine(ctx, "machine", "remove", "--dry-run", lost)
+			_, exportErr := c.OnAnyMachine(ctx, "export", filepath.Join(t.TempDir(), "rooms.jsonl"))
+			_, replaceErr := c.StartMachine("host6", "--join", strings.TrimSpace(token), "--replaces", lost)
+			return errors.Join(nameErr, tokenErr,
+				wantFailure(removeErr, advice), wantFailure(exportErr, advice), wantFailure(replaceErr, advice),
+				startHosts(ctx, c, "host4", "host5"))
 		})
 	}
 	Execute(t, plan)

@@ -80,8 +80,12 @@ func (l *Log) Inspect(ctx context.Context) (h roomlog.Health) {
 	h.Damage = l.damage.Faults(ctx, damageRemedy)
 	h.Faults = disks.faults()
 	h.Stuck = used > 0 && writable == 0 || disks.rejectMessages()
-	if len(silent) > 0 { // No leader may be left to report them.
-		away = append(away, disks.down()...)
+	if len(silent) > 0 { // The outage comes first, because the faults of its servers only warn of one.
+		h.Faults = append(h.Faults, comms.Fault{
+			What:   fmt.Sprintf("streams without a leader, or whose leader has no majority: %s", strings.Join(silent, ", ")),
+			Remedy: l.noMajorityRemedy(disks),
+		})
+		away = append(away, disks.down()...) // No leader may be left to report them.
 	}
 	slices.Sort(away)
 	for _, server := range slices.Compact(away) {
@@ -98,12 +102,6 @@ func (l *Log) Inspect(ctx context.Context) (h roomlog.Health) {
 		h.Faults = append(h.Faults, comms.Fault{
 			What:   fmt.Sprintf("NATS server %s does not answer, so rooms lack a copy, deleted text stays in the files, and the loss of one more server may stop all writing", server),
 			Remedy: remedy,
-		})
-	}
-	if len(silent) > 0 {
-		h.Faults = append(h.Faults, comms.Fault{
-			What:   fmt.Sprintf("streams without a leader, or whose leader has no majority: %s", strings.Join(silent, ", ")),
-			Remedy: l.noMajorityRemedy(disks),
 		})
 	}
 	if len(full) > 0 {

@@ -95,7 +95,7 @@ func (a *Agent) handleAdmit(r *http.Request, req machine.JoinRequest) (machine.R
 	}
 	changed := []machine.Member{}
 	if old, ok := a.roster().Find(req.Replaces); ok { // Remove before adding: a fourth voter would raise the majority to three.
-		if err := a.evict(ctx, old); err != nil {
+		if err := a.evict(ctx, old, false); err != nil {
 			return machine.Roster{}, err
 		}
 		old.Stage = machine.Removed
@@ -120,7 +120,7 @@ func (a *Agent) handleRemove(r *http.Request, req machine.RemoveRequest) (struct
 	}
 	roster := a.roster()
 	m, err := roster.CheckRemove(req.Name)
-	if err != nil || req.DryRun || m.Stage == machine.Removed {
+	if err != nil || m.Stage == machine.Removed {
 		return struct{}{}, machine.Reject(err)
 	}
 	switch running := isRunning(r.Context(), a.client, m); {
@@ -129,37 +129,52 @@ func (a *Agent) handleRemove(r *http.Request, req machine.RemoveRequest) (struct
 	case running:
 		m.Stage = machine.Removed
 	default:
-		m.Stage, err = machine.Removed, a.evict(r.Context(), m)
+		m.Stage, err = machine.Removed, a.evict(r.Context(), m, req.DryRun)
 	}
-	if err != nil {
+	if err != nil || req.DryRun {
 		return struct{}{}, err
 	}
 	a.logger.Info("removing a machine", "machine", m.Name, "addr", m.Addr)
 	return struct{}{}, a.updateMembers(m)
 }
 
-// evict removes a stopped machine from the NATS cluster. This must succeed before the roster marks the machine as
-// removed: without a majority the cluster needs that machine back, and the mark would keep it out. Until the rooms are
-// replicated nothing is at stake, and steering removes the voter later.
-func (a *Agent) evict(ctx context.Context, m machine.Member) error {
+// evict removes a stopped machine from the NATS cluster, or with dryRun only checks that it could. This must succeed
+// before the roster marks the machine as removed: without a majority the cluster needs that machine back, and the mark
+// would keep it out. Until the rooms are replicated nothing is at stake, and steering removes the voter later.
+func (a *Agent) evict(ctx context.Context, m machine.Member, dryRun bool) error {
 	if m.NoStore || m.Stage == machine.Removed || !a.roster().Replicated {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, evictTimeout)
+	limited, cancel := context.WithTimeout(ctx, evictTimeout)
 	defer cancel()
 	for {
-		err := a.tryEvict(ctx, m)
+		err := a.checkMajorityWithout(limited, m)
+		if err == nil && !dryRun {
+			err = a.store.Load().RemoveVoter(limited, m)
+		}
 		if err == nil {
 			return nil
 		}
-		if ctxtime.Sleep(ctx, 250*time.Millisecond) != nil {
-			return fmt.Errorf("cannot remove machine %s, because the other machines that store replicas have no majority without it (%w): start the machines that are down; %s",
-				m.Name, err, jetstreamlog.RestoreFromSurvivor)
+		if ctxtime.Sleep(limited, 250*time.Millisecond) != nil {
+			return a.explainFailedEviction(ctx, m, err)
 		}
 	}
 }
 
-func (a *Agent) tryEvict(ctx context.Context, m machine.Member) error {
+// explainFailedEviction rejects the request if neither a retry nor another machine could do better: further machines
+// are down, and this one is not merely cut off.
+func (a *Agent) explainFailedEviction(ctx context.Context, m machine.Member, cause error) error {
+	err := fmt.Errorf("cannot remove machine %s, because the other machines that store replicas have no majority "+
+		"without it (%w): start the machines that are down; %s", m.Name, cause, jetstreamlog.RestoreFromSurvivor)
+	silent := a.silentStores(ctx)
+	isCutOff := !quorum.Voters(len(a.roster().Stores())).Survives(len(silent))
+	if len(silent) > 1 && !isCutOff {
+		return machine.Reject(err)
+	}
+	return err
+}
+
+func (a *Agent) checkMajorityWithout(ctx context.Context, m machine.Member) error {
 	streams, err := a.streams(ctx)
 	if err != nil {
 		return err
@@ -174,5 +189,5 @@ func (a *Agent) tryEvict(ctx context.Context, m machine.Member) error {
 			return fmt.Errorf("only %d of the %d replicas of stream %s are current", len(left), stream.Voters, stream.Name)
 		}
 	}
-	return a.store.Load().RemoveVoter(ctx, m)
+	return nil
 }
