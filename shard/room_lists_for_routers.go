@@ -68,6 +68,7 @@ func (w *roomReporter) updateAndWake(fields func()) {
 type dueReport struct {
 	failures int  // failed attempts to list its rooms
 	reported bool // the router has been told of the failure
+	changed  bool // this shard has changed its rooms, so it reports them even if the partition is assigned elsewhere
 }
 
 // run sends room lists to the router, whenever they change, until the session ends.
@@ -96,21 +97,28 @@ func (w *roomReporter) run(s *Server) {
 }
 
 // collectDue adds to due the partitions that are newly assigned to this shard, and those whose rooms have changed. It
-// returns the request that the reports respond to.
+// removes the others that are assigned elsewhere, and returns the request that the reports respond to.
 func (w *roomReporter) collectDue(gossip ownership.Gossip, due map[int]dueReport) request {
-	table, self := gossip.Table(), gossip.Self()
+	table, boot := gossip.Table(), gossip.Self().Boot
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for p := range membership.Partitions {
-		owner, ok := table.Owner(p)
-		owned := ok && owner.Boot == self.Boot
-		if owned && !w.owned[p] || w.changed[p] {
-			due[p] = dueReport{}
+		owned, changed := isAssigned(table, p, boot), w.changed[p] || due[p].changed
+		switch isNew := owned && !w.owned[p]; {
+		case isNew, w.changed[p]:
+			due[p] = dueReport{changed: changed}
+		case !owned && !changed:
+			delete(due, p)
 		}
 		w.owned[p] = owned
 	}
 	clear(w.changed)
 	return w.command
+}
+
+func isAssigned(table *membership.Table, partition int, boot string) bool {
+	owner, ok := table.Owner(partition)
+	return ok && owner.Boot == boot
 }
 
 // sendDueRoomLists sends the room list of each partition in due, and removes the partition from due. Partitions that
@@ -121,6 +129,11 @@ func (w *roomReporter) collectDue(gossip ownership.Gossip, due map[int]dueReport
 // reach storage.
 func (s *Server) sendDueRoomLists(req request, due map[int]dueReport) (last error) {
 	for p, d := range due {
+		// When slow storage recovers, the table briefly assigns every partition to the first shard that notices. Listing
+		// all of them for each router would make storage slow again.
+		if !d.changed && !isAssigned(s.opts.Gossip.Table(), p, s.opts.Boot) {
+			continue
+		}
 		err := s.sendRoomList(req, p)
 		if err == nil {
 			delete(due, p)

@@ -11,6 +11,7 @@ import (
 
 	"positivity-exchange/comms"
 	"positivity-exchange/membership"
+	"positivity-exchange/shard/ownership"
 	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/memlog"
 )
@@ -133,5 +134,49 @@ func TestRepeatedWatchReportsAllAgain(t *testing.T) {
 	defer server.open.mu.Unlock()
 	if n := len(server.open.reporters); n != 1 {
 		t.Errorf("%d watchers of one session", n)
+	}
+}
+
+// shrinkingShare is the gossip and the log of a shard that loses most partitions while it lists the first.
+type shrinkingShare struct {
+	roomlog.Log
+	ownership.Gossip
+	later    *membership.Table
+	listings atomic.Int64
+}
+
+func (s *shrinkingShare) Table() *membership.Table {
+	if s.listings.Load() > 0 {
+		return s.later
+	}
+	return s.Gossip.Table()
+}
+
+func (s *shrinkingShare) Rooms(ctx context.Context, partition int, after string, limit int) ([]roomlog.RoomInfo, error) {
+	s.listings.Add(1)
+	return s.Log.Rooms(ctx, partition, after, limit)
+}
+
+func TestPartitionsThatMovedAwayAreNotListed(t *testing.T) {
+	t.Parallel()
+	opts := optionsOn(t, memlog.NewStore().Open())
+	shards := []membership.Member{opts.Gossip.Self(), {Name: "s2"}, {Name: "s3"}, {Name: "s4"}}
+	share := &shrinkingShare{Log: opts.Log, Gossip: opts.Gossip, later: membership.NewTable(shards)}
+	opts.Log, opts.Gossip = share, share
+	router := dial(t, run(t, opts).opts.Listener.Addr().String())
+	ticket, _ := keys.Issue(comms.AsMember, "r1", time.Now())
+	router.send(comms.Hello{Version: comms.Version, User: "r1", As: comms.AsMember, Ticket: ticket}, comms.WatchRooms{})
+	others := 0
+	for own := 0; own < share.later.Share("s1"); {
+		switch r, ok := router.next().(comms.RoomReport); {
+		case !ok:
+		case isAssigned(share.later, r.Partition, opts.Boot):
+			own++
+		default:
+			others++
+		}
+	}
+	if others > 1 {
+		t.Errorf("got reports of %d partitions of other shards, want at most the first", others)
 	}
 }
