@@ -68,7 +68,7 @@ func restoreOrRefuse(c *cli.Context, opts *agent.Options) error {
 			opts.Restore = func() error { return restoreIfEmpty(c) }
 		}
 		if restores && !agent.HasRooms(c.String("data")) {
-			opts.RestoresTo = setup.NewestRecord(c.String("restore"))
+			opts.Restores = setup.NewestBackup(c.String("restore"))
 		}
 	case restores:
 		return restoreIfEmpty(c)

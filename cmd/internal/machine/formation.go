@@ -47,8 +47,24 @@ type Peer struct {
 	// Any other machine reports these.
 	HasRooms   bool `json:"has_rooms,omitempty"` // including a partial import
 	HasBackups bool `json:"has_backups,omitempty"`
-	// RestoresTo is the time of the newest record in the directory of --restore. It is zero if the operator has chosen an export.
-	RestoresTo time.Time `json:"restores_to,omitzero"`
+	// Restores is the newest backup in the directory of --restore. It is zero if the operator has chosen an export.
+	Restores Backup `json:"restores,omitzero"`
+}
+
+// Backup describes a backup, so that peers can restore the newest.
+type Backup struct {
+	Ends         time.Time `json:"ends"`             // the time of its newest record
+	RosterID     string    `json:"roster,omitempty"` // of the machine that made it
+	FromReplicas bool      `json:"from_replicas,omitempty"`
+}
+
+// Supersedes reports whether b is newer than other. A cluster never returns to SQLite, so a later backup of its SQLite
+// files comes from an outdated copy of the first machine, and lacks everything since the cluster grew.
+func (b Backup) Supersedes(other Backup) bool {
+	if b.RosterID == other.RosterID && b.FromReplicas != other.FromReplicas {
+		return b.FromReplicas
+	}
+	return b.Ends.After(other.Ends)
 }
 
 // Answers has the replies to one Survey of the other peers, by their address.
@@ -149,7 +165,7 @@ func decideFounding(self Peer, before, now Answers, ignoresBackups bool) Decisio
 			return wait("%s has another list in --peers, %s: a new cluster requires the same list in the same order", addr, p.Peers)
 		default:
 			hasBackups = hasBackups || p.HasBackups
-			if p.RestoresTo.After(newest.RestoresTo) {
+			if p.Restores.Supersedes(newest.Restores) {
 				newest = p
 			}
 			// One survey is no snapshot. If the same processes are empty twice, all were empty at once in between.
@@ -161,9 +177,9 @@ func decideFounding(self Peer, before, now Answers, ignoresBackups bool) Decisio
 		return Decision{Reason: BackupsExist}
 	case self.Addr != self.Peers[0]:
 		return wait("the first peer, %s, has yet to found the cluster", self.Peers[0])
-	case newest.Addr != self.Addr && !self.RestoresTo.IsZero():
+	case newest.Addr != self.Addr && !self.Restores.Ends.IsZero():
 		return wait("%s has a newer backup, which ends at %s UTC: list that machine first in --peers (firstPeer in the chart), "+
-			"or pass one of this machine's exports as --restore", newest.Addr, newest.RestoresTo.UTC().Format(time.DateTime))
+			"or pass one of this machine's exports as --restore", newest.Addr, newest.Restores.Ends.UTC().Format(time.DateTime))
 	case !isConfirmed:
 		return Decision{}
 	}

@@ -37,7 +37,11 @@ func FuzzParsePeers(f *testing.F) {
 // The model in formation_model_test.go has only empty peers with one list. These are the other cases.
 func TestDecide(t *testing.T) {
 	list := []Addr{"a", "b", "c"}
-	backup := func(second int64) Peer { return Peer{HasBackups: true, RestoresTo: time.Unix(second, 0)} }
+	backupOf := func(roster string, fromReplicas bool, second int64) Peer {
+		return Peer{HasBackups: true, Restores: Backup{Ends: time.Unix(second, 0), RosterID: roster, FromReplicas: fromReplicas}}
+	}
+	backup := func(second int64) Peer { return backupOf("x", true, second) }
+	outdated, restored := backupOf("x", false, 9), backupOf("y", false, 9)
 	server := NewRoster("b", "b")
 	unreplicated := NewRoster("old", "a").With(Member{Name: "b", Addr: "b", Order: 2})
 	for name, test := range map[string]struct {
@@ -56,6 +60,9 @@ func TestDecide(t *testing.T) {
 		"a restore":                 {a: Peer{HasBackups: true}, ignoresBackups: true, want: Found},
 		"a newer backup elsewhere":  {a: backup(1), b: backup(3), c: backup(2), ignoresBackups: true, reason: "b has a newer backup"},
 		"no newer backup":           {a: backup(2), b: backup(2), c: backup(1), ignoresBackups: true, want: Found},
+		"an outdated copy's backup": {a: outdated, b: backup(1), ignoresBackups: true, reason: "b has a newer backup"},
+		"the same on another peer":  {a: backup(1), b: outdated, ignoresBackups: true, want: Found},
+		"a later cluster's backup":  {a: restored, b: backup(1), ignoresBackups: true, want: Found},
 		"a chosen export":           {b: backup(2), ignoresBackups: true, want: Found},
 		"a restore and a cluster":   {b: Peer{Roster: server}, ignoresBackups: true, want: Join},
 		"a server with an old list": {b: Peer{Roster: server, Peers: []Addr{"b"}}, want: Join},

@@ -60,6 +60,9 @@ func (s State) Self() Member {
 // ServesSQLite reports whether the machine may serve users from its SQLite files.
 func (s State) ServesSQLite() bool { return s.SQLite && s.Roster.Founding != Provisional }
 
+// IsOutdated reports whether the data directory is a copy from before the rooms were replicated.
+func (s State) IsOutdated() bool { return s.SQLite && s.Roster.Replicated }
+
 // Load reads the state from a data directory. It returns nil if the directory does not belong to a machine.
 func Load(dir string) (*State, error) {
 	if dir == "" {

@@ -115,14 +115,18 @@ func FindImport(path string) (ImportSource, error) {
 	return source, err
 }
 
-// NewestRecord returns the time of the newest record in a backup directory, or a time before all records if it has no
-// usable export. For any other path, it returns the zero time.
-func NewestRecord(dir string) time.Time {
+// NewestBackup describes the newest export in a backup directory. Without a usable one, the result ends before all
+// records. For any other path, it is zero.
+func NewestBackup(dir string) machine.Backup {
 	if info, err := os.Stat(dir); err != nil || !info.IsDir() {
-		return time.Time{}
+		return machine.Backup{}
 	}
 	newest, _, _ := chooseExport(dir) // The restore reports errors.
-	return cmp.Or(newest.newest, time.Unix(0, 0))
+	described := machine.Backup{Ends: cmp.Or(newest.newest, time.Unix(0, 0))}
+	if state, _ := machine.Load(dir); state != nil && newest.path != "" {
+		described.RosterID, described.FromReplicas = state.Roster.ID, !state.SQLite
+	}
+	return described
 }
 
 // chooseExport returns the newest export in a directory. If that is damaged and another is not, each lacks something

@@ -9,7 +9,6 @@ import (
 	"net"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"positivity-exchange/cmd/internal/app"
 	"positivity-exchange/cmd/internal/machine"
@@ -31,7 +30,7 @@ type Options struct {
 	NewCluster bool // keep running although machines of another cluster call this address; see old_peers.go
 
 	Peers      []machine.Addr // instead of Token: all machines, including Addr
-	RestoresTo time.Time      // see machine.Peer
+	Restores   machine.Backup // see machine.Peer
 	HasBackups bool           // with Peers: no empty cluster is founded without NewCluster
 	Restore    func() error   // with Peers: fills the data directory before this machine founds the cluster; may be nil
 
@@ -161,13 +160,14 @@ func (a *Agent) Run(ctx context.Context) error {
 	if err == nil {
 		// A replaced, copied or wiped machine must find out before it starts anything.
 		a.syncOnce(serving)
-		err = cmp.Or(a.checkNotRemoved(), a.awaitOldPeers(serving), serving.Err())
+		err = cmp.Or(a.checkNotOutdated(serving), a.checkNotRemoved(), a.awaitOldPeers(serving), serving.Err())
 	}
 	if err == nil {
 		defer start(a.syncPeers)()
 		defer start(a.findCluster)()
 		defer start(a.watchRoster)()
 		defer start(a.watchFounding)()
+		defer start(a.watchPeers)()
 		defer start(a.watchAllocations)()
 		err = a.verifyStore(serving)
 	}

@@ -53,7 +53,7 @@ func (a *Agent) awaitOwnAddress(ctx context.Context) error {
 func (a *Agent) form(ctx context.Context) (state machine.State, err error) {
 	self := machine.Peer{
 		Name: machine.NewName(), Addr: a.opts.Addr, Peers: a.opts.Peers, HasRooms: HasRooms(a.cfg.Data), HasBackups: a.opts.HasBackups,
-		RestoresTo: a.opts.RestoresTo,
+		Restores: a.opts.Restores,
 	}
 	keys, err := a.cfg.MachineKeys(self.Name)
 	if err != nil {
@@ -205,6 +205,34 @@ func (a *Agent) asPeer() machine.Peer {
 		Name: state.Name, Addr: state.Self().Addr, Peers: a.opts.Peers,
 		Roster: state.Roster, Cluster: state.Cluster, Settings: a.cfg.InheritableSettings(),
 	}
+}
+
+// learnFromPeers merges the rosters of the peers that belong to this cluster. The roster of a data directory from before
+// the cluster grew names none of them.
+func (a *Agent) learnFromPeers(ctx context.Context) error {
+	self := a.asPeer()
+	peers, _ := survey(ctx, a.client, self)
+	for _, p := range peers {
+		if p.Roster.ID != self.Roster.ID {
+			continue
+		}
+		if err := a.mergeRoster(p.Roster); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// watchPeers lets a machine that serves from SQLite find out that it is outdated, if its peers start later.
+func (a *Agent) watchPeers(ctx context.Context) error {
+	failures := roomlog.NewOutage(a.logger, "cannot save the peers' list of machines; retrying", "")
+	for len(a.opts.Peers) > 1 && a.file.State().ServesSQLite() {
+		if err := ctxtime.Sleep(ctx, syncInterval); err != nil {
+			return err
+		}
+		failures.Observe(a.learnFromPeers(ctx))
+	}
+	return nil
 }
 
 // watchFounding confirms or abandons a provisional cluster.

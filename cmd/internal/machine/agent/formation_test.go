@@ -32,3 +32,52 @@ func TestPeersLogAnotherSecretAndWriteNothing(t *testing.T) {
 		return hasLogged(string(peers[0])+" (it has another cluster secret)") && hasLogged(string(peers[2])+" (no response")
 	})
 }
+
+// The copy serves, because it starts before the cluster that has replaced its machine.
+func TestOutdatedCopyStopsOnceItsClusterRuns(t *testing.T) {
+	t.Parallel()
+	for name, hasPeers := range map[string]bool{"it asks its peers": true, "a call for its successor": false} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			dir, addrs := t.TempDir(), []machine.Addr{freeAddr(t), freeAddr(t), freeAddr(t)}
+			opts := Options{Addr: addrs[0], NewCluster: true}
+			outdated := startMachine(t, dir, opts)
+			<-outdated.Ready()
+			if hasPeers {
+				t.Logf("the single server has ended: %v", outdated.stop())
+				opts.Peers = addrs
+				outdated = startMachine(t, dir, opts)
+				<-outdated.Ready()
+			}
+
+			grown := outdated.roster().With(machine.Member{Name: "m2", Addr: addrs[1], Order: 2})
+			grown.Replicated = true
+			keys := fixedKeys(t, "m2", outdated.keys.Secret())
+			if hasPeers {
+				peer := &Agent{logger: outdated.logger}
+				must(t, peer.listen(addrs[1]))
+				defer peer.answerPeers(t.Context(), keys, machine.Peer{Name: "m2", Addr: addrs[1], Roster: grown})()
+			} else {
+				client := machine.NewClient(keys)
+				defer client.Close()
+				request := machine.SyncRequest{To: "successor", Report: machine.Report{Name: "m2", Roster: grown}}
+				if _, err := machine.Sync.Call(t.Context(), client, addrs[0], request); err == nil {
+					t.Error("the copy has answered as its successor")
+				}
+			}
+			select {
+			case <-outdated.done:
+			case <-testwait.Context(t).Done():
+				t.Fatal("the copy keeps serving")
+			}
+
+			restarted := startMachine(t, dir, Options{})
+			<-restarted.done
+			for _, err := range []error{outdated.stop(), restarted.stop()} {
+				if !errors.Is(err, ErrStaleFiles) {
+					t.Errorf("got %v, want %v", err, ErrStaleFiles)
+				}
+			}
+		})
+	}
+}

@@ -50,13 +50,8 @@ func (f trackedFiles) Cut(ctx context.Context, partition int, epoch uint64, room
 // SQLite is authoritative until the switch, which is one synced write of the machine's state. No process opens the
 // streams before that, so a crash at any earlier point only interrupts a copy.
 func (a *Agent) migrate(ctx context.Context) error {
-	state := a.file.State()
-	if !state.SQLite {
+	if !a.file.State().SQLite {
 		return sqlitelog.Retire(a.cfg.Data)
-	}
-	peers, _ := survey(ctx, a.client, a.asPeer()) // An outdated roster may name none of them.
-	if state.Roster.Replicated || peers.HasReplicated(state.Roster) {
-		return ErrStaleFiles
 	}
 	if err := sqlitelog.Reinstate(a.cfg.Data); err != nil { // The previous run may have crashed just before the switch.
 		return err
@@ -99,6 +94,18 @@ func (a *Agent) migrate(ctx context.Context) error {
 // ErrStaleFiles is returned by a first machine whose data directory was restored from before the migration.
 var ErrStaleFiles = errors.New("the other machines already serve the rooms, so this data directory is an outdated copy: replace this machine with px up --join TOKEN --replaces NAME, or the same command with --peers, and an empty data directory")
 
+// checkNotOutdated asks the peers before this machine serves from SQLite.
+func (a *Agent) checkNotOutdated(ctx context.Context) error {
+	if !a.file.State().SQLite {
+		return nil
+	}
+	err := a.learnFromPeers(ctx)
+	if a.file.State().IsOutdated() {
+		return ErrStaleFiles
+	}
+	return err
+}
+
 // serveWhileCopying runs the nodes on SQLite until the copy has caught up, and for at least the given time. The nodes
 // have stopped when it returns. A provisional cluster only copies.
 func (a *Agent) serveWhileCopying(ctx context.Context, c *roomCopy, atLeast time.Duration) error {
@@ -116,7 +123,7 @@ func (a *Agent) serveWhileCopying(ctx context.Context, c *roomCopy, atLeast time
 	defer cancel(nil)
 	watching.Go(func() { <-n.done; cancel(nil) })
 	watching.Go(func() {
-		if a.awaitState(serving, func(s machine.State) bool { return s.Roster.Replicated }) == nil {
+		if a.awaitState(serving, machine.State.IsOutdated) == nil {
 			cancel(ErrStaleFiles)
 		}
 	})

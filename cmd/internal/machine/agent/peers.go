@@ -120,12 +120,17 @@ func (a *Agent) receive(r machine.Report) error {
 	if r.Roster.ID != a.roster().ID {
 		return errOtherCluster
 	}
-	if err := checkNotCopied(a.file.State(), r.Roster); err != nil {
+	a.peers.set(r)
+	return a.mergeRoster(r.Roster)
+}
+
+// mergeRoster saves what another machine of this cluster knows.
+func (a *Agent) mergeRoster(other machine.Roster) error {
+	if err := checkNotCopied(a.file.State(), other); err != nil {
 		a.abort(err)
 		return err
 	}
-	a.peers.set(r)
-	return a.file.Update(func(s *machine.State) { s.Roster = s.Roster.Merge(r.Roster) })
+	return a.file.Update(func(s *machine.State) { s.Roster = s.Roster.Merge(other) })
 }
 
 func (a *Agent) handleSync(r *http.Request, req machine.SyncRequest) (machine.Report, error) {
@@ -133,10 +138,10 @@ func (a *Agent) handleSync(r *http.Request, req machine.SyncRequest) (machine.Re
 		a.noteForeignCall(r.RemoteAddr)
 		return machine.Report{}, machine.Reject(errOtherCluster)
 	}
+	err := a.receive(req.Report) // An outdated copy of a replaced machine gets only the calls for its successor.
 	if name := a.Self().Name; req.To != name {
 		return machine.Report{}, fmt.Errorf("the request reached the wrong machine: this is machine %s, not %s; check the addresses in px machine list", name, req.To)
 	}
-	err := a.receive(req.Report)
 	return a.report(), err
 }
 

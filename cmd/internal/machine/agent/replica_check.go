@@ -22,7 +22,11 @@ const (
 
 // verifyStore returns once the store may start. If the store is damaged, it repairs the machine instead.
 func (a *Agent) verifyStore(ctx context.Context) error {
-	if state := a.file.State(); !state.Roster.Replicated || state.Self().NoStore {
+	state := a.file.State()
+	if state.IsOutdated() { // A repair would replace the machine whose copy this is.
+		return ErrStaleFiles
+	}
+	if !state.Roster.Replicated || state.Self().NoStore {
 		return nil
 	}
 	if err := a.finishRepair(); err != nil {
