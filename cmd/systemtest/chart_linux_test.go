@@ -194,9 +194,9 @@ func TestSoakChartGrowsUpdatesAndRestores(t *testing.T) {
 		return err == nil
 	})
 	acknowledged = append(acknowledged, stopSending()...)
-	s.exec(0, "backup", "/backup")
+	s.backUp(0)
 	step("an older backup", func() {})
-	s.exec(2, "backup", "/backup")
+	s.backUp(2)
 	step("a restore", func() {
 		for i := range 5 {
 			s.wipe(i)

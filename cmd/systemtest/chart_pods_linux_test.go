@@ -239,14 +239,33 @@ func (s *statefulSet) wipe(i int) {
 // exec is kubectl exec. It returns the standard output.
 func (s *statefulSet) exec(i int, args ...string) string {
 	s.t.Helper()
+	out, err := s.tryExec(i, args...)
+	s.must(err)
+	return out
+}
+
+func (s *statefulSet) tryExec(i int, args ...string) (string, error) {
 	var out, errs strings.Builder
 	cmd := s.command(i, s.pods[i].container, args...)
 	cmd.Stdout, cmd.Stderr = &out, &errs
 	s.must(s.pods[i].machine.Start(cmd))
 	if err := cmd.Wait(); err != nil {
-		s.t.Fatalf("px %v: %v: %s", args, err, &errs)
+		return "", fmt.Errorf("px %v: %w: %s", args, err, &errs)
 	}
-	return strings.TrimSpace(out.String())
+	return strings.TrimSpace(out.String()), nil
+}
+
+// backUp runs px backup in a pod, after any scheduled backup that is in progress.
+func (s *statefulSet) backUp(i int) {
+	s.t.Helper()
+	s.await("a backup", func() bool {
+		_, err := s.tryExec(i, "backup", "/backup")
+		if err != nil && strings.Contains(err.Error(), "another px backup") {
+			return false
+		}
+		s.must(err)
+		return true
+	})
 }
 
 // await also fails the test if a pod exits.
