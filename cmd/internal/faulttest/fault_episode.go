@@ -22,13 +22,17 @@ type Episode struct {
 	Load    *Load
 
 	t     testing.TB
-	alone bool // no other fault overlaps with this one
+	alone      bool // no other fault overlaps with this one
+	rebalances bool // the cluster may move partitions by itself
 
 	mu      sync.Mutex
 	began   bool
 	claimed []*Process
 	notes   []string
 }
+
+// expectsSteadyTable reports whether only this episode's fault could change the partition table.
+func (e *Episode) expectsSteadyTable() bool { return e.alone && !e.rebalances }
 
 // RecordStart records in the history that the fault hits targets now. Pauses are measured from this point. Only the
 // first call has an effect.

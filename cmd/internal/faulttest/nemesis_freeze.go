@@ -194,7 +194,7 @@ func (e *Episode) watchTables(ctx context.Context, but ...*Process) func() error
 	return func() error {
 		cancel()
 		wg.Wait()
-		if len(changes) > 0 && e.alone {
+		if len(changes) > 0 && e.expectsSteadyTable() {
 			return fmt.Errorf("tables changed (at %v): somebody was taken for dead", changes)
 		}
 		return nil

@@ -59,8 +59,8 @@ func needsNetwork(c *Cluster) string {
 func dropUDPPackets(percent int) func(context.Context, *Episode) error {
 	return func(ctx context.Context, e *Episode) error {
 		before, err := e.Cluster.AgreedTable(ctx)
-		if err != nil && e.alone {
-			return err // Differing partition tables are an error only if no other fault is active.
+		if err != nil && e.expectsSteadyTable() {
+			return err
 		}
 		e.RecordStart("all")
 		heal, err := e.Cluster.opts.Site.Net.LoseUDP(percent)
@@ -75,7 +75,7 @@ func dropUDPPackets(percent int) func(context.Context, *Episode) error {
 		}
 		err = heal()
 		e.Note("%d looks at all tables found them otherwise than before", changes)
-		if changes > 0 && percent <= 20 && e.alone {
+		if changes > 0 && percent <= 20 && e.expectsSteadyTable() {
 			err = errors.Join(err, fmt.Errorf("somebody was taken for dead at a loss of %d %%", percent))
 		}
 		return errors.Join(err, e.awaitAgreedTable(ctx))

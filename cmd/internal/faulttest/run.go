@@ -174,7 +174,7 @@ func (r *run) phase(ctx context.Context, phase Phase) {
 		}
 		e := &Episode{
 			Nemesis: n, ID: id, Length: entry.Length, Rand: rand.New(rand.NewPCG(entry.Seed, 0)),
-			Cluster: r.cluster, Load: r.load, t: r.t, alone: len(phase) == 1,
+			Cluster: r.cluster, Load: r.load, t: r.t, alone: len(phase) == 1, rebalances: r.plan.Rebalance,
 		}
 		r.episodes = append(r.episodes, e)
 		wg.Go(func() {
