@@ -47,6 +47,22 @@ func hasBackups(c *cli.Context) bool {
 	return dir != "" && !backupdir.Newest(dir).IsZero()
 }
 
+var errBehindBackups = errors.New("this data directory is an outdated copy, because it is from before the cluster grew, " +
+	"and the backups are from afterwards: empty it, so that px copies the rooms from its peers or restores them")
+
+// isBehindBackups recognizes an outdated copy of the first machine even while all its peers are down.
+func isBehindBackups(c *cli.Context) bool {
+	if !hasBackups(c) {
+		return false
+	}
+	state, _ := machine.Load(c.String("data")) // The agent reports a damaged file.
+	backedUp, _ := machine.Load(c.String("backup"))
+	if state == nil || backedUp == nil {
+		return false
+	}
+	return state.SQLite && backedUp.Roster.Replicated && backedUp.Roster.ID == state.Roster.ID
+}
+
 func isRestoring(c *cli.Context) bool {
 	_, err := os.Stat(filepath.Join(c.String("data"), unfinishedRestore))
 	return err == nil
@@ -68,7 +84,14 @@ func restoreOrRefuse(c *cli.Context, opts *agent.Options) error {
 			opts.Restore = func() error { return restoreIfEmpty(c) }
 		}
 		if restores && !agent.HasRooms(c.String("data")) {
-			opts.Restores = setup.NewestBackup(c.String("restore"))
+			var skipped []string
+			opts.Restores, skipped = setup.NewestBackup(c.String("restore"))
+			for _, export := range skipped { // Another peer's backup may be restored instead.
+				printNote("warning: this machine's backups include an unusable export: %s", export)
+			}
+		}
+		if len(opts.Peers) > 1 && isBehindBackups(c) {
+			return permanentError{errBehindBackups}
 		}
 	case restores:
 		return restoreIfEmpty(c)
@@ -107,7 +130,7 @@ func restoreIfEmpty(c *cli.Context) error {
 	}
 	asCaller := func(run func() error) error { return run() }
 	if err := importBackup(c, from.Export, from.Files, from.SecretFile, asCaller); err != nil {
-		return err
+		return fmt.Errorf("%w; to restore another export instead, empty %s, and pass that export as --restore", err, data)
 	}
 	return os.Remove(filepath.Join(data, unfinishedRestore))
 }

@@ -140,6 +140,15 @@ func TestSoakChartGrowsUpdatesAndRestores(t *testing.T) {
 		acknowledged = append(acknowledged, text)
 		t.Logf("%s: %s", name, time.Since(began).Round(time.Second))
 	}
+	expectOutdated := func() {
+		s.must(exec.Command("cp", "-aT", s.path("snapshot", 0), s.path("data", 0)).Run())
+		outdated := s.launch(0)
+		await(t, "the exit of the outdated pod", func() bool { return !outdated.Alive() })
+		if log := outdated.Logged(); !strings.Contains(log, "outdated") || strings.Contains(log, "taking over") {
+			t.Error("a volume from before the growth has served users")
+		}
+		s.wipe(0)
+	}
 
 	step("a snapshot", func() {
 		s.stop(0)
@@ -156,13 +165,7 @@ func TestSoakChartGrowsUpdatesAndRestores(t *testing.T) {
 	})
 	step("a wiped first volume", func() {
 		s.wipe(0)
-		s.must(os.Rename(s.path("snapshot", 0), s.path("data", 0)))
-		outdated := s.launch(0)
-		await(t, "the exit of the outdated pod", func() bool { return !outdated.Alive() })
-		if log := outdated.Logged(); !strings.Contains(log, "outdated") || strings.Contains(log, "taking over") {
-			t.Error("a volume from before the growth has served users")
-		}
-		s.wipe(0)
+		expectOutdated()
 		s.dns = map[int]string{1: s.dns[0], 2: s.dns[1]}
 		s.render("machines=3,restore=/backup,newCluster=true") // Forgotten values must not matter.
 		s.start(0)
@@ -201,6 +204,15 @@ func TestSoakChartGrowsUpdatesAndRestores(t *testing.T) {
 		for i := range 5 {
 			s.wipe(i)
 		}
+		expectOutdated() // Only its backups show that.
+		s.must(os.RemoveAll(s.path("backup", 0)))
+		s.must(exec.Command("cp", "-aT", s.path("snapshot", 0), s.path("data", 0)).Run())
+		s.start(0)
+		s.awaitReady(0)
+		s.exec(0, "invite") // Its backup has the newest record, but must not be restored.
+		s.backUp(0)
+		s.wipe(0)
+
 		s.render("machines=1")
 		s.start(0)
 		s.awaitLog(0, "there are backups")

@@ -125,19 +125,17 @@ func (b *backup) run(ctx context.Context) (err error) {
 	return errors.Join(exportErr, b.saveConfig(), b.saveFiles(ctx, exportErr == nil))
 }
 
-// saveConfig saves px.conf, and machine.json, which has the settings that the machine has inherited.
+// saveConfig saves px.conf and machine.json. The latter has the settings that the machine has inherited, and shows
+// whether the rooms were replicated.
 func (b *backup) saveConfig() error {
-	if b.Config == nil {
-		return nil
+	if err := b.copyFile(filepath.Join(b.Data, machine.FileName), machine.FileName); err != nil || b.Config == nil {
+		return err
 	}
 	config, err := io.ReadAll(b.Config)
 	if err != nil {
 		return fmt.Errorf("cannot read the configuration: %w", err)
 	}
-	if err := machine.WriteFile(b.Dir, "px.conf", string(config)); err != nil {
-		return err
-	}
-	return b.copyFile(filepath.Join(b.Data, machine.FileName), machine.FileName)
+	return machine.WriteFile(b.Dir, "px.conf", string(config))
 }
 
 // copyFile makes a file in Dir equal to the one at from. If that is missing, it removes the file.

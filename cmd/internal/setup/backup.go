@@ -115,18 +115,18 @@ func FindImport(path string) (ImportSource, error) {
 	return source, err
 }
 
-// NewestBackup describes the newest export in a backup directory. Without a usable one, the result ends before all
-// records. For any other path, it is zero.
-func NewestBackup(dir string) machine.Backup {
+// NewestBackup describes the newest export in a backup directory, and those that may be newer, but are unusable. Without
+// a usable one, the result ends before all records. For any other path, it is zero.
+func NewestBackup(dir string) (described machine.Backup, skipped []string) {
 	if info, err := os.Stat(dir); err != nil || !info.IsDir() {
-		return machine.Backup{}
+		return described, nil
 	}
-	newest, _, _ := chooseExport(dir) // The restore reports errors.
-	described := machine.Backup{Ends: cmp.Or(newest.newest, time.Unix(0, 0))}
+	newest, skipped, _ := chooseExport(dir) // The restore reports errors.
+	described.Ends = cmp.Or(newest.newest, time.Unix(0, 0))
 	if state, _ := machine.Load(dir); state != nil && newest.path != "" {
 		described.RosterID, described.FromReplicas = state.Roster.ID, !state.SQLite
 	}
-	return described
+	return described, skipped
 }
 
 // chooseExport returns the newest export in a directory. If that is damaged and another is not, each lacks something
@@ -150,7 +150,7 @@ func chooseExport(dir string) (newest export, skipped []string, err error) {
 		}
 	}
 	if len(exports) == 0 {
-		return newest, nil, errors.New(strings.Join(append(skipped,
+		return newest, skipped, errors.New(strings.Join(append(skipped,
 			"there is no usable export named rooms*.jsonl; pass a copy of /var/lib/px-backup, or the path of an export"), "; "))
 	}
 	slices.SortFunc(exports, func(a, b export) int { return compareExports(b, a) })
