@@ -21,7 +21,7 @@ type Episode struct {
 	Cluster *Cluster
 	Load    *Load
 
-	t     testing.TB
+	t          testing.TB
 	alone      bool // no other fault overlaps with this one
 	rebalances bool // the cluster may move partitions by itself
 
