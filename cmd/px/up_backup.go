@@ -47,22 +47,6 @@ func hasBackups(c *cli.Context) bool {
 	return dir != "" && !backupdir.Newest(dir).IsZero()
 }
 
-var errBehindBackups = errors.New("this data directory is an outdated copy, because it is from before the cluster grew, " +
-	"and the backups are from afterwards: empty it, so that px copies the rooms from its peers or restores them")
-
-// isBehindBackups recognizes an outdated copy of the first machine even while all its peers are down.
-func isBehindBackups(c *cli.Context) bool {
-	if !hasBackups(c) {
-		return false
-	}
-	state, _ := machine.Load(c.String("data")) // The agent reports a damaged file.
-	backedUp, _ := machine.Load(c.String("backup"))
-	if state == nil || backedUp == nil {
-		return false
-	}
-	return state.SQLite && backedUp.Roster.Replicated && backedUp.Roster.ID == state.Roster.ID
-}
-
 func isRestoring(c *cli.Context) bool {
 	_, err := os.Stat(filepath.Join(c.String("data"), unfinishedRestore))
 	return err == nil
@@ -71,6 +55,11 @@ func isRestoring(c *cli.Context) bool {
 // restoreOrRefuse keeps px up from starting an empty cluster when it has a backup. opts is nil for a plain px up. With
 // peers, the agent decides, because they may have newer data.
 func restoreOrRefuse(c *cli.Context, opts *agent.Options) error {
+	if hasBackups(c) {
+		if err := backupdir.CheckNotOutdated(c.String("data"), c.String("backup")); err != nil {
+			return permanentError{err}
+		}
+	}
 	restores := optionalPath(c, "restore") != ""
 	switch {
 	case c.String("store") != "" && restores:
@@ -89,9 +78,6 @@ func restoreOrRefuse(c *cli.Context, opts *agent.Options) error {
 			for _, export := range skipped { // Another peer's backup may be restored instead.
 				printNote("warning: this machine's backups include an unusable export: %s", export)
 			}
-		}
-		if len(opts.Peers) > 1 && isBehindBackups(c) {
-			return permanentError{errBehindBackups}
 		}
 	case restores:
 		return restoreIfEmpty(c)
@@ -130,7 +116,8 @@ func restoreIfEmpty(c *cli.Context) error {
 	}
 	asCaller := func(run func() error) error { return run() }
 	if err := importBackup(c, from.Export, from.Files, from.SecretFile, asCaller); err != nil {
-		return fmt.Errorf("%w; to restore another export instead, empty %s, and pass that export as --restore", err, data)
+		return fmt.Errorf("%w; to restore another backup instead, empty %s, and pass an older export as --restore, "+
+			"or list another machine first in --peers (firstPeer in the chart)", err, data)
 	}
 	return os.Remove(filepath.Join(data, unfinishedRestore))
 }

@@ -3,6 +3,8 @@ package systemtest
 import (
 	"strings"
 	"testing"
+
+	"positivity-exchange/cmd/internal/machine"
 )
 
 func TestUpRestoresInsteadOfStartingEmpty(t *testing.T) {
@@ -30,4 +32,25 @@ func TestUpRestoresInsteadOfStartingEmpty(t *testing.T) {
 	}
 	server.kill()
 	start(t, up(t.TempDir(), "--new-cluster")...)
+}
+
+func TestOutdatedCopyNeitherServesNorReplacesNewerBackups(t *testing.T) {
+	t.Parallel()
+	h, backups := newFirstMachineHost(t), t.TempDir()
+	server := h.up("--new-cluster")
+	h.px("send", "--room", "general", "before the growth")
+	h.px("backup", backups)
+	server.kill()
+	grown, err := machine.Load(backups)
+	if grown == nil {
+		t.Fatalf("the backup has no %s: %v", machine.FileName, err)
+	}
+	grown.SQLite, grown.Roster.Replicated = false, true
+	if err := grown.Save(backups); err != nil {
+		t.Fatal(err)
+	}
+
+	h.expect(exitFailed, "outdated copy", "backup", backups)
+	h.expect(exitUsage, "outdated copy", "up", "--http", "off", "--backup", backups)
+	h.px("backup", t.TempDir())
 }

@@ -71,6 +71,21 @@ func Run(ctx context.Context, opts Options) error {
 	return nil
 }
 
+// CheckNotOutdated returns an error if a data directory is a copy from before its cluster grew, and dir has backups from
+// afterwards. Such a copy would serve revoked permissions, and its backup would replace a complete one.
+func CheckNotOutdated(data, dir string) error {
+	state, _ := machine.Load(data) // px up reports a damaged file.
+	backedUp, _ := machine.Load(dir)
+	if state == nil || backedUp == nil {
+		return nil
+	}
+	if state.SQLite && backedUp.Roster.Replicated && backedUp.Roster.ID == state.Roster.ID {
+		return fmt.Errorf("%s is an outdated copy from before the cluster grew, and the backups in %s are newer: empty %[1]s, "+
+			"so that px copies the rooms from its peers or restores them. To use the copy anyway, move the backups away", data, dir)
+	}
+	return nil
+}
+
 func isSameFile(path, other string) bool {
 	a, errA := os.Stat(path)
 	b, errB := os.Stat(other)
@@ -112,6 +127,9 @@ func (b *backup) record(write func(data string) error) {
 }
 
 func (b *backup) run(ctx context.Context) (err error) {
+	if err := CheckNotOutdated(b.Data, b.Dir); err != nil {
+		return err
+	}
 	b.log, b.transfer, err = b.Open()
 	if err != nil {
 		return err
