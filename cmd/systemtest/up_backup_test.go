@@ -41,14 +41,17 @@ func TestOutdatedCopyNeitherServesNorReplacesNewerBackups(t *testing.T) {
 	h.px("send", "--room", "general", "before the growth")
 	h.px("backup", backups)
 	server.kill()
-	grown, err := machine.Load(backups)
-	if grown == nil {
+	state, err := machine.Load(backups)
+	if state == nil {
 		t.Fatalf("the backup has no %s: %v", machine.FileName, err)
 	}
-	grown.SQLite, grown.Roster.Replicated = false, true
-	if err := grown.Save(backups); err != nil {
+	// TestSoakChartGrowsUpdatesAndRestores gets this file from a cluster that has really grown.
+	if err := machine.WriteFile(backups, "replicated-"+state.Roster.ID, ""); err != nil {
 		t.Fatal(err)
 	}
+	restored := newFirstMachineHost(t)
+	restored.up("--restore", backups)
+	restored.px("backup", backups)
 
 	h.expect(exitFailed, "outdated copy", "backup", backups)
 	h.expect(exitUsage, "outdated copy", "up", "--http", "off", "--backup", backups)

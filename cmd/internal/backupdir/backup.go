@@ -75,16 +75,19 @@ func Run(ctx context.Context, opts Options) error {
 // afterwards. Such a copy would serve revoked permissions, and its backup would replace a complete one.
 func CheckNotOutdated(data, dir string) error {
 	state, _ := machine.Load(data) // px up reports a damaged file.
-	backedUp, _ := machine.Load(dir)
-	if state == nil || backedUp == nil {
+	if state == nil || !state.SQLite {
 		return nil
 	}
-	if state.SQLite && backedUp.Roster.Replicated && backedUp.Roster.ID == state.Roster.ID {
+	if _, err := os.Stat(filepath.Join(dir, replicatedMark(state))); err == nil {
 		return fmt.Errorf("%s is an outdated copy from before the cluster grew, and the backups in %s are newer: empty %[1]s, "+
 			"so that px copies the rooms from its peers or restores them. To use the copy anyway, move the backups away", data, dir)
 	}
 	return nil
 }
+
+// replicatedMark names the empty file that records a backup of a cluster's replicated rooms. It is never removed, so it
+// outlasts a restore, which creates another cluster.
+func replicatedMark(state *machine.State) string { return "replicated-" + state.Roster.ID }
 
 func isSameFile(path, other string) bool {
 	a, errA := os.Stat(path)
@@ -143,9 +146,14 @@ func (b *backup) run(ctx context.Context) (err error) {
 	return errors.Join(exportErr, b.saveConfig(), b.saveFiles(ctx, exportErr == nil))
 }
 
-// saveConfig saves px.conf and machine.json. The latter has the settings that the machine has inherited, and shows
+// saveConfig saves replicatedMark, px.conf and machine.json. The last has the settings that the machine has inherited, and shows
 // whether the rooms were replicated.
 func (b *backup) saveConfig() error {
+	if state, _ := machine.Load(b.Data); state != nil && state.Roster.Replicated {
+		if err := machine.WriteFile(b.Dir, replicatedMark(state), ""); err != nil {
+			return err
+		}
+	}
 	if err := b.copyFile(filepath.Join(b.Data, machine.FileName), machine.FileName); err != nil || b.Config == nil {
 		return err
 	}
