@@ -85,7 +85,7 @@ func TestLongKilledSetupCanBeFinished(t *testing.T) {
 	}
 }
 
-func TestLongSetupRejectsAnExistingCluster(t *testing.T) {
+func TestLongSetupRejectsAnExistingClusterUntilItIsPrivate(t *testing.T) {
 	testlevel.Long(t)
 	t.Parallel()
 	h := newFirstMachineHost(t)
@@ -100,6 +100,20 @@ func TestLongSetupRejectsAnExistingCluster(t *testing.T) {
 		p.kill()
 		h.expect(exitUsage, "px access private", append(up, "--setup")...)
 	}
+
+	p, err := launch(t, h.command(up...))
+	if err != nil {
+		t.Fatalf("%v\n%s", err, p.log())
+	}
+	h.await("introductions", "rooms")
+	h.px("user", "register", "ada")
+	h.px("operator", "add", "ada")
+	h.px("access", "private", "--yes")
+	p.kill()
+	if p, err = launch(t, h.command(append(up, "--setup")...)); err != nil {
+		t.Fatalf("%v\n%s", err, p.log())
+	}
+	h.await("a guest may post", "tail", "--no-follow", "--user", "ada", "general")
 }
 
 func TestSoakSetupOnThreeMachines(t *testing.T) {

@@ -40,7 +40,8 @@ func SetupMarker() comms.Fact { return setupInvitation{expires: time.Unix(0, 0)}
 // Errors of comms.InviteOperator.
 var (
 	ErrSetUp    = &comms.Error{Code: comms.CodeNameTaken, Message: "this server is already set up: it has an operator"}
-	ErrNotSetUp = &comms.Error{Code: comms.CodeNotAllowed, Message: "this server was not created by setup; to make it private, run px access private"}
+	ErrNotSetUp = &comms.Error{Code: comms.CodeNotAllowed, Message: "this server was not created by setup; " +
+		"start it without setup, and run px operator add NAME and px access private"}
 )
 
 // CreatedBySetup reports whether the storage was created by px setup or px up --setup.
@@ -60,11 +61,12 @@ func (d *Directory) CheckSetup() error {
 // checkSetup is CheckSetup for a caller that holds d.mu.
 func (d *Directory) checkSetup() error {
 	interrupted := d.privateByDefault && d.server == nil && len(d.byFoldedName) == 0 // before SetupMarker was stored
+	isCreatedBySetup := d.setup != nil || interrupted
 	switch {
-	case d.setup == nil && !interrupted:
-		return ErrNotSetUp
-	case len(d.operators) > 0:
+	case len(d.operators) > 0 && (isCreatedBySetup || d.isPrivate()): // Containers pass --setup at every start.
 		return ErrSetUp
+	case !isCreatedBySetup:
+		return ErrNotSetUp
 	}
 	return nil
 }
