@@ -146,8 +146,8 @@ func (b *backup) run(ctx context.Context) (err error) {
 	return errors.Join(exportErr, b.saveConfig(), b.saveFiles(ctx, exportErr == nil))
 }
 
-// saveConfig saves replicatedMark, px.conf and machine.json. The last has the settings that the machine has inherited, and shows
-// whether the rooms were replicated.
+// saveConfig saves replicatedMark, machine.json and px.conf. machine.json has the settings that the machine has
+// inherited, and shows whether this backup was made from replicas.
 func (b *backup) saveConfig() error {
 	if state, _ := machine.Load(b.Data); state != nil && state.Roster.Replicated {
 		if err := machine.WriteFile(b.Dir, replicatedMark(state), ""); err != nil {

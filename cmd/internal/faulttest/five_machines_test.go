@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -238,8 +239,8 @@ func TestSoakFiveReplicasRequireAnUpgrade(t *testing.T) {
 	Execute(t, plan)
 }
 
-// TestSoakFiveMachinesSettleAfterStarvation runs 30 busy loops for two minutes. They inherit the test's priority and
-// cores, so chrt and taskset can protect other work on the host.
+// TestSoakFiveMachinesSettleAfterStarvation runs 30 busy loops for two minutes. Each has its own session, because
+// Linux may share the CPUs equally between sessions, and the machines would otherwise hardly notice the loops.
 func TestSoakFiveMachinesSettleAfterStarvation(t *testing.T) {
 	testlevel.Soak(t)
 	const loops, starvation, limit, calm = 30, 2 * time.Minute, time.Minute, 30 * time.Second
@@ -255,7 +256,9 @@ func TestSoakFiveMachinesSettleAfterStarvation(t *testing.T) {
 			defer stop()
 			err := onEach(make([]string, loops), func(string) error {
 				// The loop also ends if the test is killed.
-				if err := exec.CommandContext(busy, "sh", "-c", "while kill -0 $PPID; do :; done").Run(); busy.Err() == nil {
+				loop := exec.CommandContext(busy, "sh", "-c", "while kill -0 $PPID; do :; done")
+				loop.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
+				if err := loop.Run(); busy.Err() == nil {
 					return errors.Join(errors.New("a busy loop has ended early"), err)
 				}
 				return nil
