@@ -3,7 +3,10 @@
 package systemtest
 
 import (
+	"bytes"
+	"errors"
 	"fmt"
+	"io"
 	"net"
 	"net/http"
 	"os/exec"
@@ -11,7 +14,6 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 )
 
 // TestWebhooksSurviveRouterRestart holds the listening socket, as systemd does. One client posts without
@@ -70,18 +72,37 @@ func TestWebhooksSurviveRouterRestart(t *testing.T) {
 	}
 }
 
-// TestWebhookRetryAfterDisconnectIsDeduplicated checks that a post is stored even if its sender disconnects. Sending it again is a retry,
-// but after a response the same text is a new message.
+// postAndDisconnect returns when the router has noticed that the sender of a post has disconnected. Closing only one
+// direction makes that observable: the router then closes the other.
+func postAndDisconnect(t *testing.T, url, text string) {
+	t.Helper()
+	request, err := http.NewRequest(http.MethodPost, url, strings.NewReader(text))
+	if err != nil {
+		t.Fatal(err)
+	}
+	conn, err := net.Dial("tcp", request.URL.Host)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close()
+	if err := errors.Join(request.Write(conn), conn.(*net.TCPConn).CloseWrite()); err != nil {
+		t.Fatal(err)
+	}
+	response, err := io.ReadAll(conn)
+	if err != nil || bytes.HasPrefix(response, []byte("HTTP/1.1 2")) {
+		t.Fatalf("got %q and error %v, want the post to be unfinished", response, err)
+	}
+}
+
+// TestWebhookRetryAfterDisconnectIsDeduplicated checks that a post is stored even if its sender disconnects. Sending it
+// again is a retry, but after a response the same text is a new message.
 func TestWebhookRetryAfterDisconnectIsDeduplicated(t *testing.T) {
 	t.Parallel()
 	c := startWebhookCluster(t, 1, 1)
 	post(t, c.url(0), "begun")
 	c.shards[0].signal(syscall.SIGSTOP)
-	hurried := &http.Client{Timeout: 200 * time.Millisecond}
-	if res, err := hurried.Post(c.url(0), "", strings.NewReader("done")); err == nil {
-		res.Body.Close()
-		t.Errorf("a frozen shard has stored something: %s", res.Status)
-	}
+	await(t, "the frozen shard", func() bool { return stateOf(c.shards[0]) == 'T' })
+	postAndDisconnect(t, c.url(0), "done")
 	c.shards[0].signal(syscall.SIGCONT)
 	await(t, "message", func() bool { return len(c.messages()) == 2 })
 	post(t, c.url(0), "done")
