@@ -33,26 +33,36 @@ func compare(c *cli.Context) error {
 		if p.Warmup > 0 {
 			p.Warmup = c.Duration("warmup")
 		}
-		printHead(os.Stdout, name)
 		var ratios metrics
-		for turn := range c.Int("runs") {
-			results := map[string]*stress.Result{} // this repetition's results, by target name
-			// Each repetition begins with a different target, because the target measured before may leave the machine
-			// busy for a moment.
-			for i := range targets {
-				t := targets[(turn+i)%len(targets)]
-				result, err := b.run(t, p)
-				if err != nil {
-					return fmt.Errorf("%s, %s: %w\n%v", name, t.name(), err, result.Faults)
-				}
-				results[t.name()] = &result
-				printRow(os.Stdout, turn+1, t.name(), &result)
+		for b.turn = range c.Int("runs") {
+			results, err := b.runEach(targets, p)
+			if err != nil {
+				return err
 			}
-			ratios.addRatios(results)
+			ratios.addRatios("", results)
 		}
 		ratios.print()
 	}
 	return nil
+}
+
+// runEach measures a profile once on each target, and returns the results by target name. Each repetition begins with a
+// different target, because the target measured before may leave the machine busy for a moment.
+func (b *bench) runEach(targets []target, p stress.Profile) (map[string]*stress.Result, error) {
+	if b.turn == 0 {
+		printHead(os.Stdout, p.Name)
+	}
+	results := map[string]*stress.Result{}
+	for i := range targets {
+		t := targets[(b.turn+i)%len(targets)]
+		result, err := b.run(t, p)
+		if err != nil {
+			return nil, fmt.Errorf("%s, %s: %w\n%v", p.Name, t.name(), err, result.Faults)
+		}
+		results[t.name()] = &result
+		printRow(os.Stdout, b.turn+1, t.name(), &result)
+	}
+	return results, nil
 }
 
 // targets lists what compare measures, px first.

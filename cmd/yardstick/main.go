@@ -22,10 +22,7 @@ func main() {
 }
 
 func newApp() *cli.App {
-	commands := []*cli.Command{busyRoomCommand(), readCommand(), {
-		Name: "serve-nats", Hidden: true, HideHelpCommand: true, Usage: "run the NATS server that is measured",
-		Action: func(c *cli.Context) error { return serveNATS(c.Context) },
-	}}
+	commands := []*cli.Command{busyRoomCommand(), readCommand(), serveNATSCommand()}
 	for _, s := range scenarios() {
 		commands = append(commands, s.command())
 	}
@@ -34,7 +31,7 @@ func newApp() *cli.App {
 		Flags: append(commonFlags(5),
 			&cli.StringFlag{Name: "against", Usage: "also measure the px binary in `FILE`, for comparison"},
 			&cli.BoolFlag{Name: "no-nats", Usage: "do not measure NATS"},
-			profileFlag(),
+			profileFlag(loadProfiles()...),
 			&cli.DurationFlag{Name: "warmup", Value: time.Second, Usage: "duration of traffic before the measurement"},
 		),
 		HideVersion:    true,
@@ -55,6 +52,8 @@ func commonFlags(runs int) []cli.Flag {
 	}
 }
 
-func profileFlag() cli.Flag {
-	return &cli.StringSliceFlag{Name: "profile", Usage: "`NAME` of a px stress load profile; may be repeated", Value: cli.NewStringSlice("fanout", "rooms", "small", "latency")}
+func loadProfiles() []string { return []string{"fanout", "rooms", "small", "latency"} }
+
+func profileFlag(defaults ...string) cli.Flag {
+	return &cli.StringSliceFlag{Name: "profile", Usage: "`NAME` of a px stress load profile; may be repeated", Value: cli.NewStringSlice(defaults...)}
 }

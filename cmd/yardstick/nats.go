@@ -11,14 +11,28 @@ import (
 	"time"
 
 	"github.com/nats-io/nats-server/v2/server"
+	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/cmd/internal/stress"
 )
 
-// serveNATS runs a NATS core server with default settings until ctx ends. It prints a
-// line with the server's address once it is ready.
-func serveNATS(ctx context.Context) error {
-	s, err := server.NewServer(&server.Options{Host: "127.0.0.1", Port: server.RANDOM_PORT, NoSigs: true, NoLog: true})
+func serveNATSCommand() *cli.Command {
+	return &cli.Command{
+		Name: "serve-nats", Hidden: true, HideHelpCommand: true, Usage: "run the NATS server that is measured",
+		Flags: []cli.Flag{&cli.StringFlag{Name: "store"}, &cli.IntFlag{Name: "number"}},
+		Action: func(c *cli.Context) error {
+			if dir := c.String("store"); dir != "" {
+				return serveNATS(c.Context, jetStreamOptions(dir, c.Int("number")))
+			}
+			return serveNATS(c.Context, &server.Options{})
+		},
+	}
+}
+
+// serveNATS runs a NATS server until ctx ends. It prints a line with the server's address once it is ready.
+func serveNATS(ctx context.Context, opts *server.Options) error {
+	opts.Host, opts.Port, opts.NoSigs, opts.NoLog = "127.0.0.1", server.RANDOM_PORT, true, true
+	s, err := server.NewServer(opts)
 	if err != nil {
 		return err
 	}

@@ -29,11 +29,11 @@ func columns() []column {
 }
 
 // addRatios adds px's results divided by those of each other target in the same repetition.
-func (f *metrics) addRatios(results map[string]*stress.Result) {
+func (f *metrics) addRatios(prefix string, results map[string]*stress.Result) {
 	for _, other := range slices.Sorted(maps.Keys(results)) {
 		for _, col := range columns() {
 			if theirs := col.of(results[other]); other != "px" && theirs != 0 {
-				f.add(fmt.Sprintf("px / %-8s %s", other, col.name), col.of(results["px"])/theirs)
+				f.add(fmt.Sprintf("%spx / %-8s %s", prefix, other, col.name), col.of(results["px"])/theirs)
 			}
 		}
 	}
@@ -46,7 +46,7 @@ func minMedianMax(list []float64) (low, middle, high float64) {
 }
 
 func printHead(w io.Writer, profile string) {
-	fmt.Fprintf(w, "\n%s\n%4s %-8s", profile, "run", "target")
+	fmt.Fprintf(w, "\n%s\n%4s %-9s", profile, "run", "target")
 	for _, f := range columns() {
 		fmt.Fprintf(w, " %15s", f.name)
 	}
@@ -54,7 +54,7 @@ func printHead(w io.Writer, profile string) {
 }
 
 func printRow(w io.Writer, turn int, target string, result *stress.Result) {
-	fmt.Fprintf(w, "%4d %-8s", turn, target)
+	fmt.Fprintf(w, "%4d %-9s", turn, target)
 	for _, f := range columns() {
 		fmt.Fprintf(w, " %15.4g", f.of(result))
 	}

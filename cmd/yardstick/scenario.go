@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"time"
 
 	"github.com/urfave/cli/v2"
 )
@@ -31,6 +32,7 @@ func scenarios() []scenario {
 		}, searchRooms},
 		{"company", "CPU time, duration and requests of searches in five years of a company's history", []cli.Flag{
 			&cli.StringFlag{Name: "size", Value: "small", Usage: "`SIZE` of the company: tiny, small or large"},
+			&cli.DurationFlag{Name: "wait", Value: 2 * time.Minute, Usage: "time from the start to the first search"},
 			&cli.StringFlag{Name: "against", Usage: "also measure the px binary in `FILE`, for comparison"},
 		}, searchCompany},
 		{"relay", "3,000 relayed clients compared with 3,000 direct clients: CPU time per message, and memory per user", nil, measureRelayCost},
@@ -39,7 +41,11 @@ func scenarios() []scenario {
 			&cli.IntFlag{Name: "silent", Value: 4000, Usage: "connect `N` idle users, each in a separate room"},
 			&cli.IntFlag{Name: "readers", Value: 1000, Usage: "connect `N` users who read the measured room"},
 		}, measureIdleUserCost},
-		{"tls", "CPU time per delivery in each load profile, with TLS compared with plaintext", []cli.Flag{profileFlag()}, compareTLS},
+		{"tls", "CPU time per delivery in each load profile, with TLS compared with plaintext", []cli.Flag{profileFlag(loadProfiles()...)}, compareTLS},
+		{"replicated", "px on three machines compared with plain JetStream with three replicas", []cli.Flag{
+			profileFlag("small", "rooms"),
+			&cli.StringFlag{Name: "against", Usage: "also measure the px binary in `FILE`, for comparison"},
+		}, compareReplicated},
 	}
 }
 

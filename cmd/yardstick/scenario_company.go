@@ -24,7 +24,7 @@ const (
 	wantedMatches = 30
 	absentWord    = "zyzzogeton"
 	searchTimeout = 10 * time.Second // for one request, including its retries
-	indexingBegun = 7 * time.Second  // after a partition's first use
+	indexingBegun = 36 * time.Second // after the start
 )
 
 // searchCompany measures searches in a company's history, and compares them with those of the --against build.
@@ -81,13 +81,11 @@ func (r *companyRun) measure(t pxTarget) (err error) {
 		return err
 	}
 	defer r.cluster.stop()
-	key := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
-	opts := client.Options{Routers: []string{r.cluster.addr}, User: companyUser, Key: key, Claim: true, EventBuffer: -1}
-	if r.user, err = client.Connect(r.ctx, opts); err != nil {
+	if r.user, err = r.connectUser(); err != nil {
 		return err
 	}
 	defer r.user.Close()
-	for _, step := range []func() error{r.whileIndexing, r.idle, r.queries, r.crowd, r.throughput, r.afterKill} {
+	for _, step := range []func() error{r.afterStart, r.queries, r.crowd, r.throughput, r.afterKill} {
 		if err := step(); err != nil {
 			return err
 		}
@@ -95,13 +93,18 @@ func (r *companyRun) measure(t pxTarget) (err error) {
 	return nil
 }
 
-// whileIndexing compares message latency while the index is being built with the latency once the index is complete.
-func (r *companyRun) whileIndexing() error {
+func (r *companyRun) connectUser() (*client.Session, error) {
+	key := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
+	opts := client.Options{Routers: []string{r.cluster.addr}, User: companyUser, Key: key, Claim: true, EventBuffer: -1}
+	return client.Connect(r.ctx, opts)
+}
+
+// afterStart measures message latency while the shards index by themselves, and then the first search. It compares that
+// latency with the one once the index is complete.
+func (r *companyRun) afterStart() error {
+	began, wait := time.Now(), r.Duration("wait")
 	profile := mustProfile("latency", r.Duration("duration"))
-	if _, err := r.search(r.user, "the", r.company.searched); err != nil { // opens the partitions
-		return err
-	}
-	if err := ctxtime.Sleep(r.ctx, indexingBegun); err != nil {
+	if err := ctxtime.Sleep(r.ctx, min(indexingBegun, wait)); err != nil {
 		return err
 	}
 	building, err := r.load(r.cluster, profile)
@@ -110,6 +113,12 @@ func (r *companyRun) whileIndexing() error {
 		return err
 	}
 	r.results.add("1 if indexing outlasted the latency measurement", min(unindexed, 1))
+	if err := ctxtime.Sleep(r.ctx, time.Until(began.Add(wait))-r.Duration("duration")); err != nil {
+		return err
+	}
+	if err := errors.Join(r.idle(), r.firstSearch()); err != nil {
+		return err
+	}
 	var memory float64
 	for unindexed = 1; unindexed > 0; {
 		if err := ctxtime.Sleep(r.ctx, 200*time.Millisecond); err != nil {
@@ -156,7 +165,36 @@ func (r *companyRun) cost(action func() error) (cpu, wall float64, err error) {
 func (r *companyRun) idle() error {
 	cpu, wall, err := r.cost(func() error { return ctxtime.Sleep(r.ctx, r.Duration("duration")) })
 	r.idleCores = cpu / wall
-	return err
+	usage, usageErr := stress.UsageOf(r.cluster.pids)
+	var descriptors int
+	for _, pid := range r.cluster.pids {
+		open, _ := os.ReadDir(fmt.Sprintf("/proc/%d/fd", pid)) // UsageOf reports a missing process.
+		descriptors += len(open)
+	}
+	r.results.add("idle, cores", r.idleCores)
+	r.results.add("idle, MiB in the shards", float64(usage.Memory)/(1<<20))
+	r.results.add("idle, descriptors in the shards", float64(descriptors))
+	return errors.Join(err, usageErr)
+}
+
+// firstSearch compares the first search with the next, as px search --all runs them: each with a new session.
+func (r *companyRun) firstSearch() error {
+	var took [2]float64
+	for i := range took {
+		began := time.Now()
+		user, err := r.connectUser()
+		if err != nil {
+			return err
+		}
+		_, err = r.search(user, companyRare, r.company.searched)
+		took[i] = ms(time.Since(began))
+		if err := errors.Join(err, user.Close()); err != nil {
+			return err
+		}
+	}
+	r.results.add("first search, ms", took[0])
+	r.results.add("first search / next search", took[0]/took[1])
+	return nil
 }
 
 // record measures an action that returns its number of requests.

@@ -17,9 +17,10 @@ import (
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 // natsServer runs a NATS server, which ends with the test.
-func natsServer(t *testing.T) (addr string) {
+func natsServer(t *testing.T, opts *server.Options) (addr string) {
 	t.Helper()
-	s, err := server.NewServer(&server.Options{Host: "127.0.0.1", Port: server.RANDOM_PORT, NoSigs: true, NoLog: true})
+	opts.Host, opts.Port, opts.NoSigs, opts.NoLog = "127.0.0.1", server.RANDOM_PORT, true, true
+	s, err := server.NewServer(opts)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -36,7 +37,7 @@ func natsServer(t *testing.T) (addr string) {
 
 // TestSameLoadOnNATS checks that the generator can load a NATS server, and that its deliveries pass the checks.
 func TestSameLoadOnNATS(t *testing.T) {
-	addr := natsServer(t)
+	addr := natsServer(t, &server.Options{})
 	for _, name := range []string{"fanout", "rooms", "small", "latency", "idle", "churn", "ancestor"} {
 		t.Run(name, func(t *testing.T) {
 			p := mustProfile(name, 300*time.Millisecond)
@@ -61,11 +62,21 @@ func TestSameLoadOnNATS(t *testing.T) {
 	}
 }
 
+func TestSameLoadOnJetStream(t *testing.T) {
+	addr := natsServer(t, &server.Options{JetStream: true, StoreDir: t.TempDir()})
+	p := mustProfile("small", 2*time.Minute)
+	p.Messages = 500
+	r, err := stress.Run(t.Context(), newJetStream([]string{addr}), p, stress.Options{DrainTimeout: 2 * time.Minute})
+	if err != nil || r.Sent < 500 || r.Delivered != 5*r.Sent {
+		t.Errorf("got %+v, %v; want 5 deliveries of each message", r.Tally, err)
+	}
+}
+
 // TestRatiosPairResultsOfSameRound checks that each px figure is divided by the other target's figure from the same round.
 func TestRatiosPairResultsOfSameRound(t *testing.T) {
 	var f metrics
 	for turn, cpu := range []float64{1, 4, 3} {
-		f.addRatios(map[string]*stress.Result{"px": {CPU: cpu}, "nats": {CPU: float64(turn + 1)}})
+		f.addRatios("", map[string]*stress.Result{"px": {CPU: cpu}, "nats": {CPU: float64(turn + 1)}})
 	}
 	if len(f) != 1 || f[0].name != "px / nats     CPU us/delivery" || !slices.Equal(f[0].values, []float64{1, 2, 1}) {
 		t.Errorf("got %+v, want 1, 2 and 1 for the processor time alone: nothing else was measured", f)

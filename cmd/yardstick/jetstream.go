@@ -1,0 +1,127 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/nats-io/nats-server/v2/server"
+	natsclient "github.com/nats-io/nats.go"
+	"github.com/nats-io/nats.go/jetstream"
+
+	"positivity-exchange/cmd/internal/stress"
+	"positivity-exchange/resources/ctxtime"
+)
+
+// Subject prefixes. The stream stores what is published to "in.ROOM", and republishes it to "ROOM".
+const (
+	inputPrefix = "in."
+	ackPrefix   = "ack."
+)
+
+// jetStreamOptions configures one of three clustered servers. Like px's stores, it syncs every write.
+func jetStreamOptions(dir string, number int) *server.Options {
+	var routes []string
+	for i := range replicas {
+		routes = append(routes, fmt.Sprint("nats://127.0.0.1:", machinePort(i)))
+	}
+	name := fmt.Sprint("n", number)
+	return &server.Options{
+		ServerName: name, JetStream: true, StoreDir: filepath.Join(dir, name), SyncAlways: true,
+		Cluster: server.ClusterOpts{Name: "yardstick", Host: "127.0.0.1", Port: machinePort(number)},
+		Routes:  server.RoutesFromStr(strings.Join(routes, ",")),
+	}
+}
+
+// jetStreamTarget is three NATS servers with one stream. Several streams would cost more, because fewer messages would
+// share a sync.
+type jetStreamTarget struct{ self string }
+
+func (jetStreamTarget) name() string { return "jetstream" }
+
+func (t jetStreamTarget) start(ctx context.Context) (runningTarget, error) {
+	r, servers, err := startReplicas(func(dir string, i int) (*process, error) {
+		return startServer(ctx, os.Stderr, t.self, "serve-nats", "--store", dir, "--number", strconv.Itoa(i))
+	})
+	if err != nil {
+		return r, err
+	}
+	var addrs []string
+	for _, p := range servers {
+		addrs = append(addrs, p.addr("client"))
+	}
+	r.dialect = newJetStream(addrs)
+	return r, nil
+}
+
+// jetStream is the stress.Dialect of a chat on plain JetStream. Senders request an acknowledgement, and readers
+// subscribe to what the stream republishes after storing it. Nothing deduplicates retries or tracks a reader's position,
+// so this is the cheapest such chat.
+type jetStream struct {
+	nats
+	addrs   []string
+	places  map[string]string // server address by room
+	senders map[string]bool   // those that have subscribed to their acknowledgements
+}
+
+func newJetStream(addrs []string) *jetStream {
+	return &jetStream{addrs: addrs, places: map[string]string{}, senders: map[string]bool{}}
+}
+
+func (j *jetStream) Place(room string) string { return j.places[room] }
+
+// Prepare creates the stream. It assigns each room to one server, so that a message reaches its readers over one route.
+func (j *jetStream) Prepare(ctx context.Context, rooms []string) error {
+	for i, room := range rooms {
+		j.places[room] = j.addrs[i%len(j.addrs)]
+	}
+	conn, err := natsclient.Connect(j.addrs[0])
+	if err != nil {
+		return err
+	}
+	defer conn.Close()
+	js, err := jetstream.New(conn)
+	if err != nil {
+		return err
+	}
+	config := jetstream.StreamConfig{
+		Name: "chat", Subjects: []string{inputPrefix + "*"}, Replicas: len(j.addrs),
+		RePublish: &jetstream.RePublish{Source: inputPrefix + "*", Destination: "{{wildcard(1)}}"},
+	}
+	ctx, cancel := context.WithTimeout(ctx, readyTimeout)
+	defer cancel()
+	for { // The servers may not have elected a leader yet.
+		attempt, cancel := context.WithTimeout(ctx, time.Second)
+		_, err := js.CreateStream(attempt, config)
+		cancel()
+		if err == nil || ctxtime.Sleep(ctx, 100*time.Millisecond) != nil {
+			return err
+		}
+	}
+}
+
+func (j *jetStream) AppendSend(dst []byte, r *stress.Room, _, content []byte) []byte {
+	sender, _, _ := bytes.Cut(content, []byte("."))
+	if !j.senders[string(sender)] {
+		j.senders[string(sender)] = true
+		dst = fmt.Appendf(dst, "SUB %s%s a%[2]s\r\n", ackPrefix, sender)
+	}
+	return fmt.Appendf(dst, "PUB %s%s %s%s %d\r\n%s\r\n", inputPrefix, r.Name, ackPrefix, sender, len(content), content)
+}
+
+func (j *jetStream) Next(b []byte, f *stress.Frame) (int, error) {
+	n, err := j.nats.Next(b, f)
+	if n == 0 || f.Kind != stress.Message || !bytes.HasPrefix(f.Room, []byte(ackPrefix)) {
+		return n, err
+	}
+	if bytes.Contains(f.Content, []byte(`"error"`)) {
+		return 0, fmt.Errorf("JetStream rejected a message: %s", f.Content)
+	}
+	f.Kind = stress.Other
+	return n, nil
+}
