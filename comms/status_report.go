@@ -39,7 +39,7 @@ type MemberStatus struct {
 	PushAccepted uint64 `json:"push_accepted,omitempty"` // push notifications that their targets accepted since startup
 	PushFailed   uint64 `json:"push_failed,omitempty"`   // failed attempts to post a push notification since startup
 
-	Unindexed   int   `json:"unindexed,omitempty"`    // partitions in use whose search index is still being built
+	Unindexed   int   `json:"unindexed,omitempty"`    // partitions whose search index is still being built
 	IndexMemory int64 `json:"index_memory,omitempty"` // bytes of memory that the search index uses
 	IndexFull   bool  `json:"index_full,omitempty"`   // the index has reached its memory limit, so searches scan some rooms
 

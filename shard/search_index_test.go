@@ -10,6 +10,7 @@ import (
 
 	"positivity-exchange/comms"
 	"positivity-exchange/membership"
+	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/memlog"
 	"positivity-exchange/shard/searchindex"
 )
@@ -85,6 +86,52 @@ func TestStatusShowsTheIndexBeingBuilt(t *testing.T) {
 		m := server.Status().Members[0]
 		return m.Unindexed == 0 && m.IndexMemory > 0
 	})
+}
+
+func TestUnusedPartitionsWithMessagesAreIndexed(t *testing.T) {
+	t.Parallel()
+	store := memlog.NewStore()
+	first := serverOn(t, store.Open())
+	ada := login(t, first.opts.Listener.Addr().String(), "ada")
+	ada.join("go", nil)
+	ada.post("a", "lunch")
+	ada.join("tea", nil) // This room has no messages.
+	for _, p := range first.open.allPartitions() {
+		if err := first.opts.Log.Release(t.Context(), p.id, p.firstEpoch, roomlog.Release{}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	first.cancel()
+
+	next := run(t, optionsOf(t, "s2", store.Open()), func(s *Server) { s.timing.tableSettleTime = 0 })
+	await(t, "the index", func() bool {
+		m := next.Status().Members[0]
+		return m.Unindexed == 0 && m.IndexMemory > 0
+	})
+	if held := next.manager.Held(); len(held) != 1 || held[0].Partition != membership.Partition("go") {
+		t.Errorf("the shard owns %+v, want only the partition of #go", held)
+	}
+}
+
+func TestUnusedPartitionsWaitForASettledTable(t *testing.T) {
+	var scan unusedScan
+	began := time.Now()
+	for i, step := range []struct {
+		table uint64
+		at    time.Duration
+		want  bool
+	}{
+		{1, 0, false},
+		{2, tableSettleTime, false},
+		{2, 2*tableSettleTime - time.Second, false},
+		{2, 2 * tableSettleTime, true},
+		{2, 2*tableSettleTime + time.Second, false},
+		{2, 2*tableSettleTime + indexRetryDelay, true},
+	} {
+		if got := scan.isDue(step.table, began.Add(step.at), tableSettleTime); got != step.want {
+			t.Errorf("step %d: due is %t, want %t", i, got, step.want)
+		}
+	}
 }
 
 func TestSearchOmitsRoomsThatTheUserCannotRead(t *testing.T) {

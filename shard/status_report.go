@@ -31,6 +31,7 @@ func (s *Server) Status() comms.StatusReport {
 		}
 		p.mu.Unlock()
 	}
+	m.Unindexed += int(s.unopened.Load())
 	m.IndexMemory, m.IndexFull = s.index.Memory(), s.index.IsFull()
 	m.Owned, m.TurnedAway = len(s.manager.Held()), s.preLogin.Rejected()
 	s.addHealthAndTotals(&m)

@@ -70,6 +70,27 @@ func (k *Manager) Hold(ctx context.Context, partition int) (Holding, error) {
 	return got, err
 }
 
+// HoldIfVacant is like Hold, for background work: it neither asks a live owner to yield, nor kills a process that
+// blocks storage. It returns ErrNotReady if the partition is not free for this shard to acquire.
+func (k *Manager) HoldIfVacant(ctx context.Context, partition int) (Holding, error) {
+	s := &k.slots[partition]
+	if err := s.changing.Lock(ctx); err != nil {
+		return Holding{}, err
+	}
+	defer s.changing.Unlock()
+	if h := s.held.Load(); h != nil {
+		return *h, nil
+	}
+	v, err := k.gatherDecisionInputs(ctx, partition)
+	if err != nil {
+		return Holding{}, err
+	}
+	if action, _ := decide(v); action != acquire {
+		return Holding{}, ErrNotReady
+	}
+	return k.acquire(ctx, partition, v)
+}
+
 // redirectIfStorageUnreachable returns the shard that the table assigns a partition to, if this shard cannot reach
 // storage and another should serve the partition. Clients are redirected there immediately instead of waiting for
 // storage.

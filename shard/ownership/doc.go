@@ -2,10 +2,11 @@
 // shard should own a partition. The owner record in storage says which one does. The package serves no rooms: it
 // reports ownership changes to package shard through the Rooms interface. Start with manager.go and acquire_decision.go.
 //
-// A partition is acquired on first use. When a command arrives for a partition that this shard does not own, Hold
-// locks the partition's slot and reads the owner record. The pure function decide then chooses an action: acquire the
-// partition (if it is unused, released, already ours, or its owner is gone), ask a live owner to yield it, or
-// redirect the client. No shard takes a partition from a live owner, so nodes with different tables cannot fight.
+// A partition is acquired on first use, or by HoldIfVacant for the search index. When a command arrives for a partition
+// that this shard does not own, Hold locks the partition's slot and reads the owner record. The pure function decide
+// then chooses an action: acquire the partition (if it is unused, released, already ours, or its owner is gone), ask a
+// live owner to yield it, or redirect the client. No shard takes a partition from a live owner, so nodes with different
+// tables cannot fight.
 //
 // A shard is gone if gossip considers it dead (or its port refuses connections) and its heartbeat in the heartbeat
 // registry has stopped. Package liveness detects that, and writes this process's own heartbeat. An owner whose

@@ -30,6 +30,30 @@ func TestFirstUseAcquiresAndOthersRedirect(t *testing.T) {
 	})
 }
 
+func TestBackgroundWorkTakesNoPartitionFromALiveOwner(t *testing.T) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
+		a, b := w.start("a"), w.start("b")
+		p := a.partitionOf(a)
+		if _, err := b.manager.HoldIfVacant(t.Context(), p); !errors.Is(err, ErrNotReady) {
+			t.Errorf("a partition that is assigned elsewhere: got %v, want ErrNotReady", err)
+		}
+		held, err := a.manager.HoldIfVacant(t.Context(), p)
+		if err != nil {
+			t.Fatalf("a vacant partition: %v", err)
+		}
+		a.manager.slots[p].changing.Lock(t.Context()) // The owner cannot start the move by itself.
+		defer a.manager.slots[p].changing.Unlock()
+		a.setTable(b.Self())
+		b.setTable(b.Self())
+		if _, err := b.manager.HoldIfVacant(t.Context(), p); !errors.Is(err, ErrNotReady) {
+			t.Errorf("a live owner's partition: got %v, want ErrNotReady", err)
+		}
+		if !a.manager.Holds(p, held.Epoch) || a.manager.slots[p].askedFor.Load() {
+			t.Error("the owner was asked for its partition")
+		}
+	})
+}
+
 func TestUnusedPartitionIsYieldedImmediately(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		a := w.start("a")

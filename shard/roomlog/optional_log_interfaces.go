@@ -50,3 +50,14 @@ type Inspector interface {
 	// Inspect returns the store's health without changing stored data. It is called every few seconds.
 	Inspect(ctx context.Context) Health
 }
+
+// Remote is implemented by logs whose appends wait for a server, and therefore cost far more than their records.
+type Remote interface {
+	IsRemote() bool
+}
+
+// IsRemote reports whether a log's appends wait for a server.
+func IsRemote(log Log) bool {
+	remote, ok := log.(Remote)
+	return ok && remote.IsRemote()
+}

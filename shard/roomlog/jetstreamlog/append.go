@@ -25,6 +25,9 @@ func validRoom(name string) bool {
 	return name != "" && name[0] != '_' && !strings.ContainsFunc(name, func(c rune) bool { return !inRoom(c) })
 }
 
+// IsRemote implements roomlog.Remote.
+func (l *Log) IsRemote() bool { return true }
+
 // Append stores all records in one batch, or none.
 func (l *Log) Append(ctx context.Context, partition int, epoch uint64, records []roomlog.Record) error {
 	p, err := l.stateOf(partition)
