@@ -182,7 +182,7 @@ func readGreeting(conn *comms.Conn, nc net.Conn) (comms.Event, error) {
 		defer close(sent)
 		nc.Write([]byte("     ")) //nolint:errcheck // the read reports a broken connection
 	})
-	e, err := conn.ReadAnyEvent()
+	e, err := conn.ReadGreeting()
 	if !timer.Stop() {
 		<-sent // After the hello, the spaces would begin a line that times out.
 	}

@@ -1,7 +1,9 @@
 package comms
 
 import (
+	"bytes"
 	"net"
+	"slices"
 	"sync"
 	"time"
 )
@@ -63,6 +65,22 @@ func (c *Conn) ReadEventLine() (e Event, line []byte, err error) {
 	}
 	e, err = DecodeAnyEvent(line)
 	return e, line, err
+}
+
+// ReadGreeting is like ReadAnyEvent, but may omit LoginSuccessful.Rooms. Only legacy clients need that list, and
+// decoding it would be a large part of a login's cost.
+func (c *Conn) ReadGreeting() (Event, error) {
+	line, err := c.reader.Next()
+	if err != nil {
+		return nil, err
+	}
+	if start, _, hasRooms := bytes.Cut(line, []byte(`,"rs":[`)); hasRooms {
+		e, _ := DecodeAnyEvent(append(slices.Clip(start), '}'))
+		if greeting, _ := e.(LoginSuccessful); greeting.Session != "" && greeting.User != "" {
+			return greeting, nil
+		}
+	}
+	return DecodeAnyEvent(line)
 }
 
 // ReadCommand returns the next command. Reading may continue after a decoding error, which is any *Error without a

@@ -6,6 +6,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"reflect"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -356,6 +357,47 @@ func TestIDsAreUniqueAndValid(t *testing.T) {
 				t.Fatalf("id %q: repeated or not valid", id)
 			}
 			seen[id] = true
+		}
+	}
+}
+
+func TestReadGreetingOmitsOnlyTheRooms(t *testing.T) {
+	rooms := []Room{{Name: "go", Description: `,"rs":[`}}
+	for _, test := range []struct {
+		line []byte
+		want Event
+	}{
+		{AppendEvent(nil, LoginSuccessful{Session: "s", User: "u", Rooms: rooms}), LoginSuccessful{Session: "s", User: "u"}},
+		{
+			[]byte(`{"_et":"login_successful","u":"u","rs":[],"s":"last"}` + "\n"),
+			LoginSuccessful{Session: "last", User: "u", Rooms: []Room{}},
+		},
+		{AppendEvent(nil, Goodbye{Reason: `,"rs":[`}), Goodbye{Reason: `,"rs":[`}},
+	} {
+		client, server := net.Pipe()
+		go server.Write(test.line)
+		if got, err := NewClientConn(client).ReadGreeting(); err != nil || !reflect.DeepEqual(got, test.want) {
+			t.Errorf("%s: got %#v, %v; want %#v", test.line, got, err, test.want)
+		}
+		client.Close()
+	}
+}
+
+// TestClientReadsLinesAroundBufferSizes reads through the small buffer, the large one, and one that has outgrown both.
+func TestClientReadsLinesAroundBufferSizes(t *testing.T) {
+	var lines []string
+	for _, size := range []int{initialBufferSize, largeBufferSize, 2 * largeBufferSize} {
+		for i, letter := range "abc" {
+			lines = append(lines, strings.Repeat(string(letter), size-2+i), "short")
+		}
+	}
+	client, server := net.Pipe()
+	defer client.Close()
+	go io.WriteString(server, strings.Join(lines, "\n")+"\n")
+	r := NewReader(client, MaxEventFrame, 0)
+	for i, want := range lines {
+		if got, err := r.Next(); err != nil || string(got) != want {
+			t.Fatalf("line %d: got %d bytes, %v; want %d", i, len(got), err, len(want))
 		}
 	}
 }

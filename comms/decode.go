@@ -276,7 +276,7 @@ func decodeValue(v reflect.Value, raw []byte, name string) error {
 			return wrong("an array of " + strconv.Itoa(v.Len()))
 		}
 		for i, e := range elements {
-			if err := decodeValue(v.Index(i), e, name); err != nil {
+			if err := decodeValue(v.Index(i), e.in(raw), name); err != nil {
 				return err
 			}
 		}

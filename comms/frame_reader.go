@@ -21,6 +21,12 @@ const initialBufferSize = 4 << 10
 // connections use none.
 var bufferPool = sync.Pool{New: func() any { return new([initialBufferSize]byte) }}
 
+// largeBufferSize is enough for most pages of history and lists of users, which clients read at every login.
+const largeBufferSize = 64 << 10
+
+// largeBufferPool holds the buffers that replace those of bufferPool in clients.
+var largeBufferPool = sync.Pool{New: func() any { return new([largeBufferSize]byte) }}
+
 // Reader reads frames (lines) from a connection.
 type Reader struct {
 	nc             net.Conn
@@ -31,6 +37,7 @@ type Reader struct {
 
 	buf     []byte                   // buffered input; nil when empty
 	pooled  *[initialBufferSize]byte // the array from bufferPool that backs buf, until buf outgrows it
+	large   *[largeBufferSize]byte   // likewise, from largeBufferPool
 	start   int                      // index of the first byte that Next has not returned
 	end     int                      // index of the end of the buffered input
 	scanned int                      // buf[start:scanned] contains no newline
@@ -104,6 +111,11 @@ func (r *Reader) fill() error {
 	case r.end == len(r.buf) && r.start > 0:
 		r.end = copy(r.buf, r.buf[r.start:r.end])
 		r.start, r.scanned = 0, r.end
+	case r.end == len(r.buf) && r.pooled != nil && r.max > MaxCommandFrame: // A server's many readers grow slowly.
+		large := largeBufferPool.Get().(*[largeBufferSize]byte)
+		copy(large[:], r.buf)
+		r.returnToPool()
+		r.buf, r.large = large[:], large
 	case r.end == len(r.buf):
 		r.buf = append(r.buf, make([]byte, min(len(r.buf), r.max-len(r.buf)))...)
 		r.returnToPool()
@@ -204,10 +216,14 @@ func (r *Reader) releaseBuffer() {
 	r.buf, r.start, r.end, r.scanned = nil, 0, 0, 0
 }
 
-// returnToPool returns the pooled array, if any, to bufferPool.
+// returnToPool returns the pooled array, if any, to its pool.
 func (r *Reader) returnToPool() {
 	if r.pooled != nil {
 		bufferPool.Put(r.pooled)
 		r.pooled = nil
+	}
+	if r.large != nil {
+		largeBufferPool.Put(r.large)
+		r.large = nil
 	}
 }

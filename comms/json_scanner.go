@@ -93,9 +93,14 @@ func scanMembers(b []byte, i int, members []jsonMember) (int, []jsonMember, erro
 	}
 }
 
-// scanElements splits a JSON array into its elements, which stay encoded.
-func scanElements(b []byte) ([][]byte, error) {
-	var elements [][]byte
+// jsonElement locates an element in an encoded array. It is a third of a slice's size, which matters for long lists.
+type jsonElement struct{ start, end int32 }
+
+func (e jsonElement) in(array []byte) []byte { return array[e.start:e.end] }
+
+// scanElements finds the elements of a JSON array.
+func scanElements(b []byte) ([]jsonElement, error) {
+	var elements []jsonElement
 	i := skipSpace(b, 1)
 	if i < len(b) && b[i] == ']' {
 		return nil, nil
@@ -105,7 +110,7 @@ func scanElements(b []byte) ([][]byte, error) {
 		if err != nil {
 			return nil, err
 		}
-		elements = append(elements, b[i:end])
+		elements = append(elements, jsonElement{int32(i), int32(end)})
 		i = skipSpace(b, end)
 		if i >= len(b) || b[i] == ']' {
 			return elements, nil

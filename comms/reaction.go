@@ -121,7 +121,7 @@ func (f Fields) Reactions() (all []Reactions) {
 		}
 		one := Reactions{Emoji: emoji}
 		for _, name := range names {
-			if user := strings.Trim(string(name), `"`); isValidName(strings.TrimSuffix(user, GuestSign), MaxUserName) {
+			if user := strings.Trim(string(name.in(m.value)), `"`); isValidName(strings.TrimSuffix(user, GuestSign), MaxUserName) {
 				one.Users = append(one.Users, user)
 			}
 		}
