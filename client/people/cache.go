@@ -39,7 +39,8 @@ type Directory interface {
 // returns only what every user may look up by name, and cannot be listed. It is safe for concurrent use. The zero value
 // is empty, and a nil *Cache stays empty.
 type Cache struct {
-	version atomic.Uint64
+	version  atomic.Uint64
+	recorder *Dependencies // set if this is only a view of another cache
 
 	mu          contain.RWMutex
 	profiles    map[string]entry // also has the users who have no profile
@@ -57,6 +58,10 @@ func (c *Cache) Get(user string) Profile { return c.entry(user, false).Profile }
 func (c *Cache) entry(user string, isUser bool) entry {
 	if c == nil {
 		return entry{}
+	}
+	if d := c.recorder; d != nil {
+		d.record(lookup{user, isUser})
+		return d.cache.entry(user, isUser)
 	}
 	c.mu.RLock()
 	profile, known := c.profiles[user]

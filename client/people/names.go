@@ -81,6 +81,9 @@ func (c *Cache) names(user string) (name, short string) {
 	if e.name == "" {
 		return user, user
 	}
+	if c.recorder != nil {
+		return c.recorder.cache.names(user)
+	}
 	c.mu.RLock()
 	isShared, isFirstShared := c.looks[e.look] > 1, c.looks[e.firstLook] > 1
 	c.mu.RUnlock()

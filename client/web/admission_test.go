@@ -1,6 +1,7 @@
 package web
 
 import (
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -8,7 +9,7 @@ import (
 
 func TestLoginsTakeTurns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		handler, results := &Handler{logins: make(loginTurns, concurrentLogins)}, make(chan func(), 100)
+		handler, results := &Handler{}, make(chan func(), 100)
 		var started []*session
 		for range 3 * concurrentLogins {
 			s := &session{handler: handler}
@@ -30,4 +31,56 @@ func TestLoginsTakeTurns(t *testing.T) {
 		time.Sleep(2 * longestTurn)
 		expect("although the others hang", 3*concurrentLogins)
 	})
+}
+
+func TestUrgentLoginsGoFirst(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var backlog []bool
+		q := loginQueue{onBacklog: func(has bool) { backlog = append(backlog, has) }}
+		var running []*turn
+		for range concurrentLogins {
+			running = append(running, q.enter())
+		}
+		hidden, closed, shownLater, visible := q.enter(), q.enter(), q.enter(), q.enter()
+		q.hurry(closed)
+		q.hurry(visible)
+		q.hurry(shownLater)
+		closed.end()
+		for i, next := range []*turn{visible, shownLater, hidden} {
+			if next.isTaken {
+				t.Fatalf("turn %d has started too early", i)
+			}
+			running[i].end()
+			if !next.isTaken || q.active != concurrentLogins {
+				t.Fatalf("turn %d: started is %t with %d logins, want true with %d", i, next.isTaken, q.active, concurrentLogins)
+			}
+		}
+		time.Sleep(2 * longestTurn)
+		synctest.Wait()
+		if q.active != 0 || !slices.Equal(backlog, []bool{true, false}) {
+			t.Errorf("got %d logins and the backlog %v, want none and one that has ended", q.active, backlog)
+		}
+	})
+}
+
+func TestWaitingPageIsHurriedUnlessItCanWait(t *testing.T) {
+	t.Parallel()
+	s := newLoginServer(t, Options{})
+	s.logins.active = concurrentLogins
+	conn := s.dial()
+	for _, step := range []struct {
+		action
+		urgent int
+	}{
+		{action{Do: "hello", Page: "page", Build: s.assets.build, CanWait: true}, 0},
+		{action{Do: "ping", CanWait: true}, 0},
+		{action{Do: "ping"}, 1},
+	} {
+		s.request(conn, step.action)
+		s.logins.mu.Lock()
+		if got := len(s.logins.urgent); got != step.urgent {
+			t.Errorf("after %s with CanWait %t: %d urgent logins, want %d", step.Do, step.CanWait, got, step.urgent)
+		}
+		s.logins.mu.Unlock()
+	}
 }

@@ -85,6 +85,9 @@ func (l *eventLoop) handleAction(r received) {
 		contain.Inject("action", r.Text)
 		l.act(r.action)
 	}
+	if r.err == nil && !r.CanWait {
+		l.hurryTurn()
+	}
 	l.scheduleFrame(false)
 }
 
@@ -118,6 +121,11 @@ func (l *eventLoop) handleEvent(e client.Event) {
 }
 
 func (l *eventLoop) handleTick() {
+	if l.signIn.waiting {
+		l.period = idleTick // The login's first frame restores the normal period.
+		l.ticker.Reset(l.period)
+		return
+	}
 	l.chat.Maintain()
 	l.keepMarks()
 	l.shareUserLists()

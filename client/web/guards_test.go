@@ -36,7 +36,8 @@ func (noAccounts) Account(context.Context, string) (comms.KeyList, error) {
 	return comms.KeyList{}, nil
 }
 
-func newLoginServer(t *testing.T, opts Options) *loginServer {
+// newLoginHandler returns a loginServer that does not listen.
+func newLoginHandler(t *testing.T, opts Options) *loginServer {
 	s := &loginServer{t: t, ended: make(chan struct{}, 10)}
 	opts.Routers, opts.Counters, opts.Logger = []string{"router.test:1"}, &Counters{}, slog.New(slog.DiscardHandler)
 	opts.Accounts = noAccounts{}
@@ -51,9 +52,14 @@ func newLoginServer(t *testing.T, opts Options) *loginServer {
 	if s.Handler, err = NewHandler(opts); err != nil {
 		t.Fatal(err)
 	}
+	t.Cleanup(s.Close)
+	return s
+}
+
+func newLoginServer(t *testing.T, opts Options) *loginServer {
+	s := newLoginHandler(t, opts)
 	server := httptest.NewServer(s.Handler)
 	t.Cleanup(server.Close)
-	t.Cleanup(s.Close)
 	s.url = server.URL
 	return s
 }

@@ -3,9 +3,11 @@ package web
 import (
 	"bytes"
 	"context"
+	"errors"
 	"hash/maphash"
 	"html/template"
 	"log/slog"
+	"math"
 	"net/http"
 	"net/netip"
 	"strings"
@@ -29,6 +31,8 @@ const (
 	// readTimeout ends a silent connection. Browsers run the timers of a hidden page only once a minute.
 	readTimeout  = 2 * time.Minute
 	writeTimeout = 30 * time.Second
+	// keepAliveInterval is well below the idle timeouts of proxies, which start at 50 seconds.
+	keepAliveInterval = 20 * time.Second
 )
 
 // Browser is what is known about a user before a login.
@@ -56,6 +60,8 @@ type Options struct {
 
 	// Transferring, if not nil, is called when a logged-in user's request starts to upload or download a file.
 	Transferring func(*http.Request)
+	// OnBacklog, if not nil, is called with true when logins begin to queue, and with false when none is waiting.
+	OnBacklog func(bool)
 }
 
 // Handler serves the web client. It checks the Origin of requests, but not their Host.
@@ -73,7 +79,7 @@ type Handler struct {
 	pictures  pictureCache
 	seed      maphash.Seed // for the inputs of rows
 	uploads   uploadCounter
-	logins    loginTurns
+	logins    loginQueue
 	pushOffer pushOffer
 	previews  *previewCache
 	routes    *http.ServeMux
@@ -93,7 +99,8 @@ type sessionKey struct{ browser, page string }
 
 // NewHandler returns a handler, which the caller must close.
 func NewHandler(opts Options) (h *Handler, err error) {
-	h = &Handler{opts: opts, seed: maphash.MakeSeed(), logins: make(loginTurns, concurrentLogins), sessions: map[sessionKey]*session{}}
+	h = &Handler{opts: opts, seed: maphash.MakeSeed(), sessions: map[sessionKey]*session{}}
+	h.logins.onBacklog = opts.OnBacklog
 	h.pushOffer.turn = make(chan struct{}, 1)
 	h.previews = newPreviewCache()
 	h.transferLogins = map[string]*transferLogin{}
@@ -212,8 +219,32 @@ func (h *Handler) serveSocket(w http.ResponseWriter, r *http.Request) {
 	if old := s.conn.Swap(conn); old != nil {
 		old.CloseNow() // the session may be blocked writing to it
 	}
+	defer keepAlive(conn).Stop()
 	for s.deliver(received{conn, a, err}) && err == nil {
 		a, err = actions.read(maxActionBytes, readTimeout)
+	}
+}
+
+// keepAlive pings a connection until it is closed. Browsers respond even while they suspend the page's timers.
+func keepAlive(conn *websocket.Conn) *time.Timer {
+	var timer *time.Timer
+	timer = time.AfterFunc(math.MaxInt64, func() {
+		if ping(conn) == nil {
+			timer.Reset(keepAliveInterval)
+		}
+	})
+	timer.Reset(keepAliveInterval)
+	return timer
+}
+
+// ping returns once the browser has received all earlier frames.
+func ping(conn *websocket.Conn) error {
+	for {
+		// Ping times out after waiting 5 seconds behind a slow frame, and leaves the connection open. writeTimeout
+		// limits the wait.
+		if err := conn.Ping(context.Background()); !errors.Is(err, context.DeadlineExceeded) {
+			return err
+		}
 	}
 }
 

@@ -25,6 +25,7 @@ type activity struct {
 	urgent      bool          // the page waits for a response, or the user is to be alerted
 	unsettled   bool          // the page shows a connection problem, or waits for its reading position
 	hidden      bool          // the page is not on the screen
+	unattended  bool          // it has been hidden since it connected, so its login was not the user's input
 	unfocused   bool          // the user works in another window
 	sinceInput  time.Duration // by the user
 	sinceChange time.Duration // of the state
@@ -52,9 +53,9 @@ func (a activity) tickPeriod() time.Duration {
 	switch {
 	case a.sinceChange > idleTick:
 		return idleTick
-	case a.unsettled || a.sinceInput < idleTick:
+	case a.unsettled, a.sinceInput < idleTick && !a.unattended:
 		return tick
-	case a.hidden, a.unfocused:
+	case a.hidden, a.unattended, a.unfocused:
 		return idleTick
 	}
 	return passiveTick
@@ -64,6 +65,7 @@ func (s *session) activity() activity {
 	return activity{
 		urgent: s.respond || s.alert.Ring, unsettled: s.sent.page.Status != "" || !s.viewport.resumeUntil.IsZero(),
 		hidden: s.viewport.hidden, unfocused: s.st.Blurred && !s.viewport.isAway && s.panel.Name == "",
+		unattended: s.viewport.unattended,
 		sinceInput: s.chat.Idle(), sinceChange: s.st.Now.Sub(s.changedAt), sinceFrame: s.st.Now.Sub(s.framedAt),
 	}
 }

@@ -26,6 +26,8 @@ type action struct {
 	Resume bool   // Room is where the page was, not a room that the user asks for; "open": Seq and Rows are as in "hello"
 	// In "thread", Resume means that the thread is from the page's URL, and that the page needs its author in frame.Thread.
 
+	CanWait bool // "hello" and "ping": the tab is hidden and has nothing to send, so other pages may log in first
+
 	Rows chat.SeqRange     // "hello": the first and last record that the page holds
 	Sums map[string]string // "hello": the checksums of the page's rows, by element ID
 

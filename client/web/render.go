@@ -15,6 +15,7 @@ import (
 	"positivity-exchange/client/chat"
 	codehighlight "positivity-exchange/client/highlight"
 	"positivity-exchange/client/markup"
+	"positivity-exchange/client/people"
 	"positivity-exchange/client/state"
 	"positivity-exchange/client/textio"
 	"positivity-exchange/comms"
@@ -46,6 +47,9 @@ type sentState struct {
 	sums     map[string]string // action.Sums, until the first rows are sent
 	sumsRoom string
 	firstRun string // HTML
+
+	rowProfiles        *people.Dependencies // of window
+	rowProfilesVersion uint64               // changes with the profiles in rowProfiles
 
 	threadInputs threadInputs // of thread
 	threadRoot   uint64       // the root of the thread that the page has open

@@ -28,6 +28,8 @@ type viewport struct {
 	silent  bool     // as last reported
 	isAway  bool     // the room is hidden or covered, as last reported
 
+	unattended bool // see activity
+
 	// stayedIn is the room that the page kept in view while it had no connection; see chat.Controller.ContinueView.
 	stayedIn    string
 	stayedAtEnd bool
@@ -74,7 +76,7 @@ func (v *viewport) resumeAt(room string, seq uint64, rows chat.SeqRange) {
 
 // reconnect records what a page has kept on its screen while it had no connection.
 func (v *viewport) reconnect(hello action) {
-	v.hidden, v.stayedIn = false, ""
+	v.hidden, v.unattended, v.stayedIn = false, hello.CanWait, ""
 	if !hello.Resume || hello.Hidden {
 		return
 	}
@@ -88,6 +90,7 @@ func (v *viewport) reconnect(hello action) {
 func (s *session) applyView(a action) (changed bool) {
 	v, before := &s.viewport, s.st.Current()
 	reappeared := v.hidden && !a.Hidden
+	v.unattended = v.unattended && a.Hidden
 	v.hidden, v.silent, s.respond = a.Hidden, a.Silent, s.respond || reappeared
 	if !a.Focused && !s.st.Blurred {
 		s.chat.Maintain() // Read positions cancel push notifications only while the user is present.

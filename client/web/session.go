@@ -125,13 +125,7 @@ func (s *session) ping() error {
 	if conn == nil {
 		return errors.New("the browser tab is not connected")
 	}
-	for {
-		// Ping times out after waiting 5 seconds behind a slow frame, and leaves the connection open. The controller
-		// sends no further ping on a connection after an error, so retry. writeTimeout limits the wait.
-		if err := conn.Ping(context.Background()); !errors.Is(err, context.DeadlineExceeded) {
-			return err
-		}
-	}
+	return ping(conn)
 }
 
 // run runs the session until the page is gone, and then saves the user's state.
@@ -161,6 +155,9 @@ func (s *session) disconnect() {
 func (s *session) updatePage(now activity) {
 	walks := s.sent.window.walks
 	s.sendFrame()
+	if s.signIn.waiting {
+		return
+	}
 	// A frame that only adds rows without links leaves this to the next tick.
 	if now.isInteractive() || s.sent.window.walks != walks || s.sent.window.bottom.MayHaveLinks() {
 		s.chat.Maintain()

@@ -205,7 +205,7 @@ type signIn struct {
 	hello   action // the newest one
 	pending bool   // the lookup is in progress
 	waiting bool   // for a turn; see awaitTurn
-	endTurn func() // nil unless it is the session's turn
+	turn    *turn  // nil once the page has its rows
 }
 
 // identify logs in with the name in hello, or else as the account that has the cookie. If there is none, the page

@@ -47,7 +47,7 @@ type rowInputs struct {
 	thread                  state.ThreadSummary
 	taken                   [3]bool // whether line, above and quoted are by guests whose names have accounts
 	accounts                int     // size of State.Owned; 0 without reactions, or every new user would render all rows again
-	profiles                uint64  // version of State.Profiles; 0 unless the line may name users
+	profiles                uint64  // sentState.rowProfilesVersion; 0 unless the line may name users
 	preferences
 }
 
@@ -64,7 +64,7 @@ type windowInputs struct {
 	previews              *state.LinkPreviews
 	view                  state.View
 	own, marker, expanded uint64
-	profiles              uint64 // people.Cache.Version
+	profiles              uint64 // sentState.rowProfilesVersion
 	hasNew, isGroup       bool
 	accounts, screenRows  int
 	pinChanges            int
@@ -121,8 +121,9 @@ func (w *sentWindow) onlyGrew(r *state.Room, inputs windowInputs) bool {
 // above and below them.
 func (s *session) renderRows() (older, newer bool) {
 	r, w := s.st.Current(), &s.sent.window
+	defer s.recordProfileLookups()()
 	inputs := windowInputs{
-		view: r.View, profiles: s.st.Profiles.Version(), own: r.Own, marker: r.Marker, expanded: s.viewport.expanded, hasNew: r.New > 0,
+		view: r.View, profiles: s.sent.rowProfilesVersion, own: r.Own, marker: r.Marker, expanded: s.viewport.expanded, hasNew: r.New > 0,
 		accounts: len(s.st.Owned), screenRows: s.viewport.screenRows(), resumeRows: s.viewport.resumeRows, pinChanges: s.pins.changes,
 		isGroup: r.IsGroup(), previews: s.st.Previews,
 		preferences: preferences{strings.Join(s.st.Personal.Ignored(), " "), s.chat.Config().Text(), s.chat.Location()},
@@ -165,6 +166,18 @@ func (s *session) renderRows() (older, newer bool) {
 	return w.first > 0 || !r.HasOldest(), w.last < len(r.Lines)-1
 }
 
+// recordProfileLookups notes which profiles the rows depend on, until the returned function is called. If one of those
+// has changed, it advances rowProfilesVersion, and the walk that follows records them all again.
+func (s *session) recordProfileLookups() (stop func()) {
+	shared, sent := s.st.Profiles, &s.sent
+	if sent.window.rows == nil || sent.rowProfiles.HaveChanged() {
+		sent.rowProfiles = people.NewDependencies(shared)
+		sent.rowProfilesVersion++
+	}
+	s.st.Profiles = sent.rowProfiles.View()
+	return func() { s.st.Profiles = shared }
+}
+
 // renderRow adds line i to the bottom of the window, and to the next frame unless the page has its row.
 func (s *session) renderRow(r *state.Room, i int) {
 	l, shown := s.st.Displayed(r, i)
@@ -195,7 +208,8 @@ func (s *session) renderRow(r *state.Room, i int) {
 		in.quotedName = s.st.Profiles.Get(quoted.User).Name
 	}
 	_, isAction := markup.CutAction(l.Text())
-	if strings.ContainsAny(l.Content, "@＠") || l.IsPart() || isAction || !l.IsMessage() {
+	mayMention := strings.Contains(l.Content, "@") || strings.Contains(l.Content, "＠")
+	if mayMention || l.IsPart() || isAction || !l.IsMessage() {
 		in.profiles = w.inputs.profiles
 	}
 	if len(l.Fields.Reactions()) > 0 {

@@ -1,6 +1,7 @@
 package web
 
 import (
+	"context"
 	"fmt"
 	"hash/maphash"
 	"log/slog"
@@ -12,6 +13,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/chat"
+	"positivity-exchange/client/people"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
@@ -48,6 +50,38 @@ func (r *randomRoom) store(content string, fields comms.Fields) client.Message {
 		Time: 1_700_000_000_000 + int64(seq)*400_000, Own: r.random.IntN(20) > 0,
 	})
 	return client.Message{Room: "go", Record: r.records[seq-1]}
+}
+
+// oneProfile is a directory with one account.
+type oneProfile comms.Profile
+
+func (p oneProfile) People(context.Context, comms.ListPeople) (comms.PeopleList, error) {
+	return comms.PeopleList{People: []comms.Profile{comms.Profile(p)}}, nil
+}
+
+func (s *session) rename(user, name string) {
+	s.st.Profiles.Fetch(context.Background(), oneProfile{User: user, Name: name}, user)
+}
+
+func TestOtherUsersLoginWalksNoRows(t *testing.T) {
+	t.Parallel()
+	s := &session{handler: newLoginHandler(t, Options{}).Handler}
+	s.opts = chat.Options{Now: time.Now, Remote: true, Logger: slog.New(slog.DiscardHandler)}
+	s.chat = chat.New(&s.st, &s.effects, &s.opts)
+	s.st.User, s.st.Page, s.st.Profiles = "ada", state.PageChat, &people.Cache{}
+	message := comms.Record{Kind: comms.KindMessage, Seq: 1, User: "bob", Own: true, Content: "ask @eve", Time: 1}
+	s.st = s.st.Open("go").Apply(client.Joined{Room: "go"}).Apply(client.Message{Room: "go", Record: message})
+	s.renderRows()
+	for _, step := range []struct {
+		user  string
+		walks uint32
+	}{{"kim", 1}, {"bob", 2}, {"lee", 2}, {"eve", 3}} {
+		s.rename(step.user, "Name of "+step.user)
+		s.renderRows()
+		if got := s.sent.window.walks; got != step.walks {
+			t.Errorf("after the profile of %s: %d walks, want %d", step.user, got, step.walks)
+		}
+	}
 }
 
 func (r *randomRoom) change() {
@@ -92,6 +126,8 @@ func (r *randomRoom) change() {
 			r.openThread(action{}) // closes it
 			*st = st.Update("go", func(room *state.Room) { room.Unload(100, 150) })
 		}
+	case 20, 21:
+		r.rename([]string{"ada", "bob", "eve", "kim"}[r.random.IntN(4)], []string{"", "Sam One", "Sam Two"}[r.random.IntN(3)])
 	default:
 		*st = st.Apply(r.store([]string{"hello", "@ada look", strings.Repeat("line\n", 30)}[r.random.IntN(3)], ""))
 	}
@@ -131,6 +167,7 @@ func TestIncrementalRenderingEqualsFullRendering(t *testing.T) {
 		s := &session{handler: handler, opts: chat.Options{Now: time.Now, Remote: true, Logger: slog.New(slog.DiscardHandler)}}
 		s.chat = chat.New(&s.st, &s.effects, &s.opts)
 		s.st.User, s.st.Page, s.st.HasNames = "ada", state.PageChat, true
+		s.st.Profiles = &people.Cache{}
 		room := &randomRoom{session: s, random: rand.New(rand.NewPCG(seed, 0))}
 		s.st = s.st.Open("go").Apply(client.Joined{Room: "go"}).Apply(room.store("first", ""))
 		var page pageRows
@@ -170,6 +207,7 @@ func TestPace(t *testing.T) {
 		"a quiet room":          {activity{sinceInput: long, sinceFrame: long}, quickFrame, passiveTick},
 		"a busy room":           {activity{sinceInput: long}, slowFrame, passiveTick},
 		"a hidden tab":          {activity{hidden: true, sinceInput: long, sinceFrame: time.Second}, hiddenFrame - time.Second, idleTick},
+		"a hidden tab's login":  {activity{unattended: true}, quickFrame, idleTick},
 		"a connection problem":  {activity{unsettled: true, sinceInput: long}, slowFrame, tick},
 		"nothing has happened ": {activity{sinceInput: long, sinceChange: long, sinceFrame: long}, quickFrame, idleTick},
 	} {

@@ -28,9 +28,16 @@ import (
 // defaultWebSessions is the default limit on open pages, for px web and px up.
 const defaultWebSessions = 1000
 
-// webGCPercent is the garbage collection target of px web. Most of its heap is the long-lived state of pages, which the
-// default of 100 would double.
-const webGCPercent = 50
+// tuneWebGC sets the garbage collection target of px web. Most of its heap is the long-lived state of pages, which the
+// default of 100 would double. While logins queue, half of what it allocates is such state, so a higher target saves
+// collections without raising the peak.
+func tuneWebGC(hasLoginBacklog bool) {
+	if hasLoginBacklog {
+		debug.SetGCPercent(150)
+	} else {
+		debug.SetGCPercent(50)
+	}
+}
 
 // plainHTTPWarning is logged by a gateway that other hosts reach without TLS.
 const plainHTTPWarning = "the web client uses plain HTTP, so anyone on the network can read messages and take over accounts: see px help networking"
@@ -98,7 +105,8 @@ func runWeb(c *cli.Context) error {
 		return printConfigValid(c)
 	}
 	service.HandleReload(c.Context, func() {})
-	debug.SetGCPercent(webGCPercent)
+	tuneWebGC(false)
+	opts.OnLoginBacklog = tuneWebGC
 	if err := serveProfiles(c); err != nil {
 		return err
 	}

@@ -179,12 +179,16 @@ func (c benchCluster) measureGateway(b *testing.B, program string, least deliver
 		b.ReportMetric(cost.cpu, "cpu-hidden-µs")
 	}
 	if measures("restart") {
+		tabs.mostlyHidden.Store(true)
 		server.kill()
 		await(b, "the tabs to disconnect", func() bool { return tabs.ready.Load() == 0 })
 		began := time.Now()
 		server = c.startGateway(b, program, addr)
+		await(b, "the visible tabs", func() bool { return int(tabs.readyVisible.Load()) >= len(c.cookies)/oneVisibleIn })
+		b.ReportMetric(time.Since(began).Seconds(), "restart-visible-s")
 		tabs.awaitAll()
 		b.ReportMetric(time.Since(began).Seconds(), "restart-s")
+		sleep(b.Context(), 6*time.Second) // Hidden tabs finish their work after they have their rows.
 		b.ReportMetric(usageOf(b, server).CPU.Seconds(), "restart-cpu-s")
 	}
 	b.ReportMetric(float64(tabs.rejected.Load()), "rejected-logins")

@@ -25,6 +25,7 @@ const (
 	benchMessage  = "a message of some words, with *bold* text and a link: https://example.org/page"
 	benchMessages = 50 // A page drops its top rows this often, so every measurement includes that once.
 	benchInterval = time.Second / 2
+	oneVisibleIn  = 10          // see crowd.mostlyHidden
 	sentMark      = " sent-at-" // followed by Unix microseconds
 )
 
@@ -38,9 +39,11 @@ type crowd struct {
 	reportInterval time.Duration // see scroll.js; 0 for a build whose page reports every frame
 
 	hidden, unfocused atomic.Bool
+	mostlyHidden      atomic.Bool  // only one tab in oneVisibleIn is visible
 	bytes             atomic.Int64 // of the received frames
 
 	ready, displayed atomic.Int64 // tabs that show the room, and messages that they have displayed
+	readyVisible     atomic.Int64 // of ready, the tabs that stay visible with mostlyHidden
 	rejected         atomic.Int64 // logins that ended with an error on the page
 
 	mu        sync.Mutex
@@ -55,7 +58,7 @@ func (c *crowd) open() (closeAll func()) {
 		tabs.Go(func() {
 			sums := map[string]string{}
 			for failures := 1; ctx.Err() == nil; failures++ {
-				if c.follow(ctx, fmt.Sprint("tab", i), cookie, sums) {
+				if c.follow(ctx, i, cookie, sums) {
 					failures = 1
 				}
 				backoff := min(100*time.Millisecond<<min(failures, 6), 5*time.Second)
@@ -77,7 +80,9 @@ func (c *crowd) awaitAll() {
 
 // follow runs one connection of a tab, and reports whether it got as far as showing the room. sums has
 // the checksums of the tab's rows.
-func (c *crowd) follow(ctx context.Context, user, cookie string, sums map[string]string) (wasReady bool) {
+func (c *crowd) follow(ctx context.Context, tab int, cookie string, sums map[string]string) (wasReady bool) {
+	staysVisible := tab%oneVisibleIn == 0
+	isHidden := func() bool { return c.hidden.Load() || (c.mostlyHidden.Load() && !staysVisible) }
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	options := websocket.DialOptions{
@@ -90,7 +95,10 @@ func (c *crowd) follow(ctx context.Context, user, cookie string, sums map[string
 	context.AfterFunc(ctx, func() { conn.Close(websocket.StatusGoingAway, "") })
 	conn.SetReadLimit(-1)
 	p := &simulatedPage{c.b, conn}
-	err = p.send(params{"do": "hello", "page": rand.Text(), "build": c.build, "text": user, "room": benchRoom, "sums": sums})
+	err = p.send(params{
+		"do": "hello", "page": rand.Text(), "build": c.build, "text": fmt.Sprint("tab", tab), "room": benchRoom, "sums": sums,
+		"canWait": isHidden(),
+	})
 	go func() { // The gateway disconnects a silent page.
 		for sleep(ctx, 25*time.Second); ctx.Err() == nil && p.send(params{"do": "ping"}) == nil; {
 			sleep(ctx, 25*time.Second)
@@ -131,8 +139,12 @@ func (c *crowd) follow(ctx context.Context, user, cookie string, sums map[string
 			wasReady = true
 			c.ready.Add(1)
 			defer c.ready.Add(-1)
+			if staysVisible {
+				c.readyVisible.Add(1)
+				defer c.readyVisible.Add(-1)
+			}
 		}
-		hidden := c.hidden.Load()
+		hidden := isHidden()
 		setting := fmt.Sprint(hidden, c.unfocused.Load(), scroll)
 		if setting == reported && time.Since(reportedAt) < c.reportInterval {
 			continue

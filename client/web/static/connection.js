@@ -47,7 +47,7 @@ export function listen(to) {
  * has failed, and would otherwise retry the WebSocket at a silent address.
  */
 function keepAlive() {
-	send({do: 'ping'})
+	send({do: 'ping', canWait: document.hidden})
 	fetch(import.meta.url, {method: 'HEAD', cache: 'no-store'}).catch(() => null)
 }
 

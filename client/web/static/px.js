@@ -8,6 +8,7 @@ import {offerCorrection} from './composer.js'
 import {checkConnection, close, connect, listen} from './connection.js'
 import {abandon, arrive, cancel, catchUp, enterFirstPlace, follow, reject, resolve} from './destination.js'
 import {$, dialog, find, parse, updateChildren} from './dom.js'
+import {hasDraft} from './drafts.js'
 import {applyDescription} from './intent.js'
 import {choose, linkInURL} from './navigation.js'
 import {notify, notLoaded, showIcon, showNotice} from './notices.js'
@@ -49,9 +50,12 @@ function hello() {
 		choice: state.choice,
 		panel: dialog.dataset.name,
 		sums: rowSums(),
+		canWait: document.hidden && !hasUnsentText(),
 		...position(),
 	}
 }
+
+const hasUnsentText = () => entries().length > 0 || hasDraft(state.room)
 
 /** @param {Frame} frame */
 function handleFrame(frame) {

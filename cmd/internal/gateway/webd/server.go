@@ -48,6 +48,7 @@ type Options struct {
 	TrustedProxies []netip.Prefix   // networks whose X-Forwarded-For header is used
 	Provider       *openid.Provider // nil: no single sign-on; requires URL
 	CheckMachine   MachineCheck     // nil: the port never closes
+	OnLoginBacklog func(bool)       // see web.Options.OnBacklog
 	Logger         *slog.Logger
 
 	// HasCaughtUp reports whether the replicas of the gateway's machine have caught up since it started. It may be nil.
@@ -115,7 +116,7 @@ func (s *Server) serveUsers(ctx context.Context, listener net.Listener, link str
 			return cluster.LogIn(ctx, gateway.User{Key: browser.Key, Device: browser.Device, Proven: true, From: browser.From.String()}, opts)
 		},
 	}
-	opts.Transferring = markLoggedIn
+	opts.Transferring, opts.OnBacklog = markLoggedIn, s.opts.OnLoginBacklog
 	if s.opts.URL != nil {
 		opts.URL = s.opts.URL.String()
 	}
