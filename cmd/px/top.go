@@ -39,7 +39,7 @@ const topLegend = "Keys:\n" +
 	"An idle partition is dimmed, one that moves is highlighted for 3 s, and ? marks a shard that does not respond\n" +
 	"  SHARE  the percentage of all partitions that are assigned to the shard\n" +
 	"  LOAD  the shard's percentage of the recent load, which px rebalance evens out\n" +
-	"  OWNED  the shard's partitions in use\n" +
+	"  OWNED  the shard's partitions that are in use or indexed\n" +
 	"  ROOMS  rooms in the shard's memory\n" +
 	"  SESSIONS  connections to the shard\n" +
 	"  MSG/S  messages stored per second. Rates are averages over 5 to 10 s\n" +
