@@ -5,12 +5,13 @@ import (
 	"strconv"
 	"time"
 
+	"positivity-exchange/client/internal/timetext"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/dnd"
 )
 
-// maxPause limits /dnd.
-const maxPause = 365 * 24 * time.Hour
+// maxPauseDays limits /dnd.
+const maxPauseDays = 365
 
 // dndCache holds parsed account settings, because parsing loads a time zone.
 type dndCache struct {
@@ -75,14 +76,15 @@ func (c *core) describeSilence() string {
 // Pause runs /dnd, which silences notifications for a time. "off" ends the pause, and "" reports the current state.
 func (c *commands) Pause(args string) bool {
 	fact := comms.Fact{Key: comms.FactPause}
-	switch pause, isTime := comms.ParseTime(args); {
+	now := c.inUserZone(c.opts.Now())
+	switch end, err := timetext.Future(args, now); {
 	case args == "":
 		c.Say("%s", c.describeSilence())
 		return true
-	case isTime && pause > 0 && pause <= maxPause:
-		fact.Value = strconv.FormatInt(c.opts.Now().Add(pause).UnixMilli(), 10)
+	case err == nil && !end.After(now.AddDate(0, 0, maxPauseDays)):
+		fact.Value = strconv.FormatInt(end.UnixMilli(), 10)
 	case args != "off":
-		return c.refuse("usage: /dnd 30m, 2h, 7d or off; /set quiet 22:00-07:00 sets daily hours")
+		return c.refuse("usage: /dnd 30m, 7d, 3pm, tomorrow or off; /set quiet 22:00-07:00 sets daily hours")
 	}
 	return c.storePreference(fact, func(where storedIn) {
 		c.Say("%s%s", c.describeSilence(), where.caveat(stillPushes))

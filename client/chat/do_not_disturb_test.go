@@ -59,6 +59,8 @@ func TestDoNotDisturbCommands(t *testing.T) {
 			{"/dnd off", "quiet hours are on until 15:00", "14:00-15:00 Asia/Tokyo", true},
 			{"/set quiet", "/set quiet 14:00-15:00", "14:00-15:00 Asia/Tokyo", true},
 			{"/set quiet off", "quiet hours are off", "", false},
+			{"/dnd until 3 pm", "until 15:00", "", true},
+			{"/dnd 1h 30m", "until 15:32", "", true},
 			{"/dnd 1w", "until 30 Nov 14:02", "", true},
 			{"/dnd soon", "usage: /dnd", "", true},
 			{"/set quiet late", "not a daily period", "", true},

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"positivity-exchange/client/internal/timetext"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/linktext"
@@ -34,16 +35,17 @@ func FirstSince(history historyFunc, room string, since int64, last uint64) (uin
 	})
 }
 
-// ParseGoToTarget parses a message number, with an optional '#', or a date such as 2026-11-24 in the given zone. It
-// sets either seq or day, and leaves the other zero.
-func ParseGoToTarget(text string, zone *time.Location) (seq uint64, day time.Time, err error) {
+// ParseGoToTarget parses a message number, with an optional '#', or a time in the location of now. It sets either seq
+// or day, and leaves the other zero.
+func ParseGoToTarget(text string, now time.Time) (seq uint64, day time.Time, err error) {
 	if seq, err = strconv.ParseUint(strings.TrimPrefix(text, "#"), 10, 64); err == nil {
 		return max(seq, 1), day, nil
 	}
-	if day, err = time.ParseInLocation(time.DateOnly, text, zone); err != nil {
-		err = errors.New("/goto requires a message number or a date such as 2026-11-24")
+	day, ok := timetext.Past(text, now)
+	if !ok || day.IsZero() {
+		return 0, day, errors.New("/goto requires a message number or a date such as 2026-11-24 or yesterday")
 	}
-	return 0, day, err
+	return 0, day, nil
 }
 
 // GoTo runs /goto, which jumps to a message number, a permalink, or the first message that the room displays of a date.
@@ -55,7 +57,7 @@ func (c *commands) goTo(r *state.Room, target string) bool {
 	err := comms.CheckRoomName(room)
 	if !isLink {
 		room = r.Name
-		seq, day, err = ParseGoToTarget(target, c.Location())
+		seq, day, err = ParseGoToTarget(target, c.inUserZone(c.opts.Now()))
 	}
 	switch {
 	case err != nil:

@@ -6,6 +6,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/command"
+	"positivity-exchange/client/internal/timetext"
 	"positivity-exchange/client/markup"
 	"positivity-exchange/client/refusal"
 	"positivity-exchange/client/state"
@@ -21,7 +22,7 @@ func (c *commands) Keep(entry later.Entry, when string) bool {
 	notice := "kept for later" + c.st.Advice("; /later list shows all", "")
 	if when != "" {
 		now := c.inUserZone(c.opts.Now())
-		due, err := later.ParseDue(when, now)
+		due, err := timetext.Future(when, now)
 		if err != nil {
 			return c.refuse("%v", err)
 		}

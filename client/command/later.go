@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"positivity-exchange/client/command/syntax"
+	"positivity-exchange/client/internal/timetext"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms/later"
 	"positivity-exchange/comms/linktext"
@@ -23,7 +24,7 @@ func (r Resolver) resolveLater(line syntax.Parsed, sight state.Sight) (intent st
 	}
 	now := r.State.Now.In(r.Zone)
 	// The time comes first, because a narrow screen cuts off the end.
-	switch due, err := later.ParseDue(when, now); {
+	switch due, err := timetext.Future(when, now); {
 	case intent.Seq == 0:
 	case when == "":
 		intent.Does = "Keep for later:" + intent.Does

@@ -250,7 +250,7 @@ func (p *lineClient) printPageAt(room, target string, zone *time.Location) {
 		if !p.Script {
 			history = chat.WithPageTimeout(p.effects.Ctx, p.Session.History)
 		}
-		seq, day, err := chat.ParseGoToTarget(target, zone)
+		seq, day, err := chat.ParseGoToTarget(target, time.Now().In(zone))
 		isMalformed := err != nil
 		if isMalformed {
 			err = fmt.Errorf("%w; it prints %d messages, starting at that number or date", err, pageSize)

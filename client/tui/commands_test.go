@@ -81,7 +81,7 @@ func TestCommandsKeepTheScrollPosition(t *testing.T) {
 		{"/msg #tea a long text", "/msg #tea a long text", "you are not in #tea: /join it first"},
 		{"/notify xx", "/notify xx", "usage: /notify all, mentions or none; the level here is all"},
 		{"/names tea", "/names tea", "you are not in #tea"},
-		{"/goto tomorrow", "", "/goto requires a message number or a date such as 2026-11-24"},
+		{"/goto soon", "", "/goto requires a message number or a date such as 2026-11-24 or yesterday"},
 		{"/join Bad Room", "", "a room name must be 1 to 64 characters from a-z, 0-9 and '-'"},
 		{"/search nobody said it", "", ""}, // the result list reports it
 		{"/discard", "", "no failed messages in this room"},

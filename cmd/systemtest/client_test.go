@@ -16,7 +16,7 @@ func TestPlainClient(t *testing.T) {
 	router := useSharedCluster(t, "pipes").router
 	t.Parallel()
 	client := exec.Command(pxBinary(), "client", "--plain", "--router", router, "--user", "ada", "--room", "pipes")
-	client.Stdin = strings.NewReader("hello\n/fly\n//slash\n/me waves\n/where\n/list gen\n/goto 1\n/goto 2020-01-01\n/goto yesterday\n/msg #tea hi\n/create new-room All of us\n/msg #pipes from afar\n/msg pipes a secret\nand more\n")
+	client.Stdin = strings.NewReader("hello\n/fly\n//slash\n/me waves\n/where\n/list gen\n/goto 1\n/goto 2020-01-01\n/goto soon\n/msg #tea hi\n/create new-room All of us\n/msg #pipes from afar\n/msg pipes a secret\nand more\n")
 	out, err := client.CombinedOutput()
 	if err == nil || !strings.Contains(string(out), "the remaining input was not sent") { // A guest cannot send a direct message.
 		t.Fatalf("%v: %s", err, out)

@@ -161,7 +161,7 @@ func CommandGroups() []CommandGroup {
 			{Name: "follow", Args: "[#NUMBER]", Does: "get a thread's replies", Needs: NeedsScreen, Runs: OnScreen, Target: Selection},
 			{Name: "unfollow", Args: "[#NUMBER]", Does: "stop following a thread", Needs: NeedsScreen, Runs: OnScreen, Target: Selection},
 			{Name: "link", Args: "[#NUMBER]", Does: "show a link to a message", Needs: NeedsScreen, Runs: OnScreen, Target: Selection},
-			{Name: "goto", Args: "NUMBER, LINK or YYYY-MM-DD", Does: "go to a message or date",
+			{Name: "goto", Args: "NUMBER, LINK or DATE", Does: "go to a message or date",
 				Runs: OnScreen, Opens: Room, Repeats: true},
 			{Name: "bare", Does: "plain view for copying", Needs: NeedsScreen, Runs: OnScreen},
 		}},

@@ -1,0 +1,160 @@
+// Package timetext parses the times that users type after slash commands: a delay such as "1h 30m", or a day, a time of
+// day or both, such as "9am tomorrow". Results are in the location of now.
+package timetext
+
+import (
+	"errors"
+	"regexp"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// morning is the hour of a future time that names only a day.
+const morning = 9
+
+// Errors of Future.
+var (
+	ErrSyntax = errors.New("use a time such as 30m, 2h, 3d, 3pm, 15:00, tomorrow, mon 9:00 or 2027-03-01")
+	errPast   = errors.New("that time has passed")
+	errFar    = errors.New("that time is more than five years ahead")
+)
+
+const clockPattern = `(?:at )?(noon|\d\d?(?::\d\d)? ?[ap]\.?m\.?|\d\d?:\d\d)`
+
+var (
+	// fillerWord may be anywhere in a text that is only a time. Inside a sentence, it may belong to other words.
+	fillerWord = regexp.MustCompile(`\b(me|in|on|at|for|until) `)
+	delayPart  = regexp.MustCompile(`^(?:(\d*\.?\d+) ?|(an?|half an) )` +
+		`(?:(s)(?:ec(?:ond)?s?)?|(m)(?:in(?:ute)?s?)?|(h)(?:(?:ou)?rs?)?|(d)(?:ays?)?|(w)(?:(?:ee)?ks?)?)(?: and | )?`)
+	clockFirst = regexp.MustCompile(`^` + clockPattern + `(?: |$)`)
+	clockLast  = regexp.MustCompile(` ` + clockPattern + `$`)
+)
+
+// Future returns the time after now that text means. A weekday, or a time without a day, is its next occurrence.
+func Future(text string, now time.Time) (time.Time, error) {
+	at, ok := parse(fillerWord.ReplaceAllString(normalize(text), ""), now, 1)
+	switch {
+	case !ok:
+		return time.Time{}, ErrSyntax
+	case !at.After(now):
+		return time.Time{}, errPast
+	case at.After(now.AddDate(5, 0, 0)):
+		return time.Time{}, errFar
+	}
+	return at, nil
+}
+
+// Past is like Future, but looks back, and a day means its start. A text such as "tomorrow" still yields a later time.
+func Past(text string, now time.Time) (time.Time, bool) {
+	return parse(strings.TrimSuffix(normalize(text), " ago"), now, -1)
+}
+
+// IsTime reports whether all of text is a time, with only the prepositions that fit it.
+func IsTime(text string, now time.Time) bool {
+	_, ok := parse(normalize(text), now, 1)
+	return ok
+}
+
+func normalize(text string) string {
+	return strings.Join(strings.Fields(strings.ToLower(strings.ReplaceAll(text, ", ", " "))), " ")
+}
+
+// parse parses a normalized text. direction is 1 for the future, and -1 for the past.
+func parse(text string, now time.Time, direction int) (time.Time, bool) {
+	if text == "" {
+		return time.Time{}, false
+	}
+	if days, rest, ok := parseDelay(strings.TrimPrefix(text, "in ")); ok {
+		return now.AddDate(0, 0, direction*days).Add(time.Duration(direction) * rest), true
+	}
+	day, clock, hasClock := cutClock(text)
+	if !hasClock && direction > 0 {
+		clock = morning * 60
+	}
+	on := func(date time.Time) time.Time {
+		return time.Date(date.Year(), date.Month(), date.Day(), 0, clock, 0, 0, now.Location())
+	}
+	today := time.Date(now.Year(), now.Month(), now.Day(), 0, 0, 0, 0, time.UTC) // UTC has every day's midnight.
+	day = strings.TrimPrefix(day, "on ")
+	if date, err := time.Parse(time.DateOnly, day); err == nil {
+		return on(date), true
+	}
+	if offset, ok := map[string]int{"yesterday": -1, "today": 0, "tomorrow": 1}[day]; ok {
+		return on(today.AddDate(0, 0, offset)), true
+	}
+	day, skipsToday := strings.CutPrefix(day, map[int]string{1: "next ", -1: "last "}[direction])
+	if skipsToday {
+		today = today.AddDate(0, 0, direction)
+	}
+	if skipsToday && direction > 0 && day == "week" {
+		day = "monday"
+	}
+	matches := dayMatcher(day)
+	for days := range 367 {
+		date := today.AddDate(0, 0, direction*days)
+		if matches(date) && on(date).After(now) == (direction > 0) {
+			return on(date), true
+		}
+	}
+	return time.Time{}, false
+}
+
+// parseDelay parses a text such as "90m" or "1 day and 2 hours". Days are separate, because they keep the time of day
+// when the clocks change.
+func parseDelay(text string) (days int, rest time.Duration, ok bool) {
+	const maxDays = 1 << 16 // keeps the sums from overflowing
+	if delay, err := time.ParseDuration(text); err == nil {
+		return 0, delay, text != "0"
+	}
+	for text != "" {
+		part := delayPart.FindStringSubmatch(text)
+		if part == nil {
+			return 0, 0, false
+		}
+		text = text[len(part[0]):]
+		number := part[1] + map[string]string{"a": "1", "an": "1", "half an": "0.5"}[part[2]]
+		unit := strings.Join(part[3:], "")
+		if perUnit := map[string]int{"d": 1, "w": 7}[unit]; perUnit != 0 {
+			n, err := strconv.ParseUint(number, 10, 16)
+			days, ok = min(days+int(n)*perUnit, maxDays), err == nil
+		} else {
+			delay, err := time.ParseDuration(number + unit)
+			rest += delay
+			ok = err == nil && rest >= 0
+		}
+		if !ok {
+			break
+		}
+	}
+	return days, rest, ok
+}
+
+// cutClock removes a time of day from either end of text, and returns it in minutes since midnight.
+func cutClock(text string) (day string, clock int, found bool) {
+	for _, pattern := range []*regexp.Regexp{clockFirst, clockLast} {
+		match := pattern.FindStringSubmatch(text)
+		if match == nil {
+			continue
+		}
+		typed := strings.NewReplacer(" ", "", ".", "", "noon", "12pm").Replace(match[1])
+		for _, layout := range []string{"15:04", "3pm", "3:04pm"} {
+			if at, err := time.Parse(layout, typed); err == nil {
+				return pattern.ReplaceAllString(text, ""), at.Hour()*60 + at.Minute(), true
+			}
+		}
+	}
+	return text, 0, false
+}
+
+// dayMatcher returns the test for a day that recurs: a weekday, a day of a month, or any day if text is empty.
+func dayMatcher(text string) func(time.Time) bool {
+	for _, layout := range []string{"2 Jan", "Jan 2", "2 January", "January 2"} {
+		if named, err := time.Parse(layout, text); err == nil {
+			return func(date time.Time) bool { return date.Month() == named.Month() && date.Day() == named.Day() }
+		}
+	}
+	return func(date time.Time) bool {
+		return text == "" || (len(text) >= 3 && strings.HasPrefix(strings.ToLower(date.Weekday().String()), text))
+	}
+}
