@@ -22,7 +22,7 @@ func (c *commands) Device(args string) bool {
 	}
 	do, device, _ := strings.Cut(args, " ")
 	device = strings.TrimSpace(device)
-	st, zone := *c.st, c.Location()
+	st, zone, clock := *c.st, c.Location(), c.ClockLayout()
 	var request func(context.Context) (text string, err error)
 	switch {
 	case args == "" || args == "add":
@@ -37,7 +37,7 @@ func (c *commands) Device(args string) bool {
 			text := "Devices of " + s.User() + ": " + deviceNames(devices) + ". " + webhookNames(st, devices)
 			recoveries, err := s.Recoveries(ctx)
 			for _, r := range recoveries {
-				text += DescribeRecovery(r, zone) + " "
+				text += DescribeRecovery(r, zone, clock) + " "
 			}
 			return text + "/device remove NAME revokes access.", err
 		}
@@ -53,9 +53,10 @@ func (c *commands) Device(args string) bool {
 	return true
 }
 
-// DescribeRecovery returns the sentence with which a device list shows a recovery by an operator.
-func DescribeRecovery(r comms.Recovery, zone *time.Location) string {
-	at := time.UnixMilli(r.Time).In(zone).Format("2 January 2006 at 15:04")
+// DescribeRecovery returns the sentence with which a device list shows a recovery by an operator. clock is the
+// layout of a time of day.
+func DescribeRecovery(r comms.Recovery, zone *time.Location, clock string) string {
+	at := time.UnixMilli(r.Time).In(zone).Format("2 January 2006 at " + clock)
 	return "The operator " + textio.OneLine(r.By) + " recovered this account on " + at + "."
 }
 

@@ -116,3 +116,19 @@ func TestSavedQuietHoursMoveIntoTheAccount(t *testing.T) {
 		})
 	}
 }
+
+func TestNoticesUseTheClockOfTheFrontEnd(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		_, a, until := newAccountFrontEnd(t)
+		a.opts.ClockLayout = func() string { return "3:04pm" }
+		a.typed("one\n")
+		until("the message", func() bool { return a.st.Current().Has(1) })
+		for _, line := range []string{"/later 2h", "/dnd 2h"} {
+			a.typed(line + "\n")
+			until("the notice", func() bool { return a.st.Notice != "" })
+			if !strings.Contains(a.st.Notice, "4:02pm") {
+				t.Errorf("%s: the notice is %q, want the time 4:02pm", line, a.st.Notice)
+			}
+		}
+	})
+}

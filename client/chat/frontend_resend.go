@@ -37,7 +37,6 @@ type Outgoing struct {
 	AfterFile  string       // see client.Pending
 
 	Sight   state.Sight // what the device displayed
-	Clock   string      // the layout of a time of day in descriptions; "" for that of the configuration
 	Linked  uint64      // the message of Room that the user had asked for, and that the device had not shown yet
 	IsExact bool        // Line is from a button, a description or an answer, and is not resolved again
 }
@@ -94,9 +93,7 @@ func (c *Controller) Describe(o Outgoing) state.Intent {
 }
 
 func (s *outgoingRunner) resolveLine() state.Intent {
-	resolver := s.resolver(s.State())
-	resolver.Clock = cmp.Or(s.line.Clock, resolver.Clock)
-	return resolver.Resolve(s.line.Line, s.line.Sight)
+	return s.resolver(s.State()).Resolve(s.line.Line, s.line.Sight)
 }
 
 // run resolves and runs the line. After a lookup it starts again, and a question goes back to the device.

@@ -68,6 +68,7 @@ type Options struct {
 	OmitJoins     bool                       // joins and leaves add no line to the conversation
 	OpensAtUnread bool                       // the front end calls Controller.ResumePoint
 	KeyOf         func(action string) string // the key for an action that a notice suggests; nil or "": omit the hint
+	ClockLayout   func() string              // the layout of a time of day; nil: that of the configuration
 	CanTap        func() bool                // reports whether the user has a touch screen; nil: no
 
 	Now    func() time.Time // required

@@ -178,8 +178,11 @@ func (c *commands) setZone(value string) bool {
 // inUserZone converts a time to the zone in which times are shown.
 func (c *core) inUserZone(at time.Time) time.Time { return at.In(c.Location()) }
 
-// ClockLayout returns the configured layout of a time of day.
+// ClockLayout returns the layout of a time of day in the user's clock.
 func (c *core) ClockLayout() string {
+	if c.opts.ClockLayout != nil {
+		return c.opts.ClockLayout()
+	}
 	if c.config.Clock == "12h" {
 		return "3:04pm"
 	}

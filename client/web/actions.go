@@ -65,7 +65,7 @@ func (s *session) act(a action) {
 		}
 		s.complete(a.Text)
 	case "describe":
-		s.describing = a.outgoing(s.clockLayout())
+		s.describing = a.outgoing()
 	case "typing":
 		if a.Room == s.st.Active {
 			s.chat.ReportTyping()
@@ -109,7 +109,7 @@ func (s *session) send(a action) {
 		s.opening[a.ID] = comms.Answer{}
 	}
 	before := s.st.Current().Thread
-	hasRun := s.chat.Send(a.outgoing(s.clockLayout()), views{s})
+	hasRun := s.chat.Send(a.outgoing(), views{s})
 	s.adoptOverlay()
 	if line, _ := syntax.Parse(a.Text); line.Command == "thread" && a.Opens && hasRun {
 		s.adoptThread(a, before)

@@ -39,7 +39,7 @@ func (s *session) accountPanel() accountPanel {
 	p.Operator = s.panel.operator
 	p.SSO, p.Identity, p.SSORequired = s.handler.ssoURL(), oneLine(s.panel.identity), s.st.Server.SignOn != ""
 	for _, r := range s.panel.recoveries {
-		p.Recoveries = append(p.Recoveries, chat.DescribeRecovery(r, s.chat.Location()))
+		p.Recoveries = append(p.Recoveries, chat.DescribeRecovery(r, s.chat.Location(), s.clockLayout()))
 	}
 	p.WebPush = s.device.state.PushKey != ""
 	for _, d := range s.panel.devices {

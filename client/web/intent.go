@@ -24,10 +24,10 @@ type question struct {
 }
 
 // outgoing returns the line of a "send" or "describe" action.
-func (a action) outgoing(clock string) chat.Outgoing {
+func (a action) outgoing() chat.Outgoing {
 	o := chat.Outgoing{
 		Room: a.Room, Line: a.Text, ID: a.ID, Seen: a.Seen, IsNew: a.IsNew, ReplyTo: a.Reply.Answer, ReplyTime: a.Reply.Time,
-		InThread: a.Thread, File: a.File, AfterFile: a.After, AlsoInRoom: a.Also, Sight: a.Sight, Linked: a.Linked, Clock: clock,
+		InThread: a.Thread, File: a.File, AfterFile: a.After, AlsoInRoom: a.Also, Sight: a.Sight, Linked: a.Linked,
 	}
 	if a.Linked != 0 && a.Reply.User == "" { // The thread is from a URL.
 		o.ReplyTo = comms.Answer{}

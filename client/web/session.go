@@ -91,6 +91,7 @@ func newSession(h *Handler, browser Browser, origin string, hello action) *sessi
 		Routers: h.opts.Routers, Remote: true, Browser: true, ShowConnectPage: true, Config: profile.Defaults(), TZ: hello.Zone,
 		Web: cmp.Or(h.opts.URL, origin), Welcome: []string{welcome},
 		OpensAtUnread: true,
+		ClockLayout:   s.clockLayout,
 		OmitJoins:     true, // phones cause joins and leaves all day
 		ReportsFocus:  true, Ping: s.ping, Now: time.Now, Logger: h.opts.Logger, Profiles: &h.profiles,
 		LogIn: func(ctx context.Context, opts client.Options) (*client.Session, error) {

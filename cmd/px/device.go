@@ -141,7 +141,7 @@ func listDevices(selected func(comms.Device) bool) func(c *cli.Context, name str
 				}
 			}
 			for _, r := range recoveries {
-				fmt.Fprintf(os.Stderr, "px: %s\n", chat.DescribeRecovery(r, time.Local))
+				fmt.Fprintf(os.Stderr, "px: %s\n", chat.DescribeRecovery(r, time.Local, "15:04"))
 			}
 			warnOfOlderTokens(os.Stderr, devices)
 			return printDevices(c, slices.DeleteFunc(devices, func(d comms.Device) bool { return !selected(d) }))
