@@ -43,6 +43,8 @@ func linesFor(t *testing.T, c syntax.Command) []walkedLine {
 		"private": {{"/private jury " + carriedText, "jury/0"}},
 		"goto":    {{"/goto #tea/1", "tea/0"}},
 		"thread":  {{"/thread #2", "go/2"}, {name + args, ""}},
+		"remind":  {{"/remind me to " + carriedText + " at 11pm", ""}, {"/remind me to " + carriedText, ""}, {"/remind me in 2h", ""}},
+		"invite":  {{"/invite bob", ""}, {"/invite @bob #tea", ""}, {"/invite @bob #tae", ""}},
 		"leave":   {{"/leave tea", ""}},
 	}[c.Name]
 	switch {
@@ -107,6 +109,9 @@ func (line walkedLine) walk(t *testing.T, link, from string) {
 	}
 	for _, m := range server.Said {
 		note(m.Room, m.Answers, m.Content)
+		if strings.HasPrefix(line.typed, "/remind") && strings.Contains(m.Content, carriedText) && !comms.IsPrivate(m.Room) {
+			t.Errorf("the note is in #%s", m.Room)
+		}
 	}
 	kept := fmt.Sprint(a.st.Draft().String(), a.st.Save().NotSent)
 	for _, r := range a.st.Rooms {

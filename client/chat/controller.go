@@ -44,6 +44,7 @@ type Controller struct {
 	invitationAlerts invitationAlerts // limits how often invitations ring the bell
 	pushFailure      string           // the push notification failure last shown to the user; "" if none
 	reminders        Announced
+	notes            []waitingNote
 	problems         ProblemChecks
 	linked           []linkedMessage
 	resume           resumption

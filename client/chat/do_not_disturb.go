@@ -76,7 +76,7 @@ func (c *core) describeSilence() string {
 // Pause runs /dnd, which silences notifications for a time. "off" ends the pause, and "" reports the current state.
 func (c *commands) Pause(args string) bool {
 	fact := comms.Fact{Key: comms.FactPause}
-	now := c.inUserZone(c.opts.Now())
+	now := c.Now()
 	switch end, err := timetext.Future(args, now); {
 	case args == "":
 		c.Say("%s", c.describeSilence())

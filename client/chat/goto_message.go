@@ -57,7 +57,7 @@ func (c *commands) goTo(r *state.Room, target string) bool {
 	err := comms.CheckRoomName(room)
 	if !isLink {
 		room = r.Name
-		seq, day, err = ParseGoToTarget(target, c.inUserZone(c.opts.Now()))
+		seq, day, err = ParseGoToTarget(target, c.Now())
 	}
 	switch {
 	case err != nil:

@@ -3,6 +3,7 @@ package chat
 import (
 	"context"
 	"slices"
+	"time"
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/command"
@@ -21,17 +22,28 @@ func (c *commands) ListLater() { c.search.Open(Later) }
 func (c *commands) Keep(entry later.Entry, when string) bool {
 	notice := "kept for later" + c.st.Advice("; /later list shows all", "")
 	if when != "" {
-		now := c.inUserZone(c.opts.Now())
-		due, err := timetext.Future(when, now)
+		due, err := timetext.Future(when, c.Now())
 		if err != nil {
 			return c.refuse("%v", err)
 		}
 		entry.Due = due.UnixMilli()
-		notice = "reminder set for " + command.FormatDue(due, now, c.ClockLayout())
+		notice = c.reminderNotice(due)
 	} else if kept, _ := c.st.Personal.Later(entry.Room, entry.Seq); kept.Sent == entry.Sent {
 		entry = kept
 	}
 	return c.storeLater(comms.Fact{Key: entry.Key(), Value: entry.Value()}, notice)
+}
+
+func (c *core) reminderNotice(due time.Time) string {
+	return "reminder set for " + command.FormatDue(due, c.inUserZone(c.opts.Now()), c.ClockLayout())
+}
+
+// canChangeLater reports whether the user has a connection and an account, and otherwise shows what is missing.
+func (c *core) canChangeLater() bool {
+	if !c.CanQuery("") {
+		return c.refuse(noConnection)
+	}
+	return c.session.Own() || c.refuse("Later requires an account")
 }
 
 // MarkDone removes a message from Later.
@@ -46,11 +58,8 @@ func (c *core) MarkDone(room string, seq uint64) bool {
 // storeLater changes an entry, and shows the notice once it is stored. The personal room's record updates the state.
 func (c *core) storeLater(fact comms.Fact, notice string) bool {
 	s := c.session
-	switch {
-	case !c.CanQuery(""):
-		return c.refuse(noConnection)
-	case !s.Own():
-		return c.refuse("Later requires an account")
+	if !c.canChangeLater() {
+		return false
 	}
 	c.effects.RequestWithTimeout(PageTimeout, func(ctx context.Context) func() {
 		err := s.SetFact(ctx, comms.PersonalRoom(s.User()), fact)

@@ -73,7 +73,9 @@ type Screen interface {
 
 	Threads() // lists the followed threads
 	ListLater()
+	Now() time.Time                           // in the user's time zone
 	Keep(entry later.Entry, when string) bool // adds a message to Later, with a reminder unless when is ""
+	Remind(Note) bool                         // posts a note to the user, with a reminder
 	MarkDone(room string, seq uint64) bool    // removes a message from Later
 
 	SetLevel(room, level string) // sets a room's notification level, on all the user's clients

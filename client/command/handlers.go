@@ -92,6 +92,7 @@ func handlers() map[string]handler {
 		"mentions":       {run: infallible(func(p Program, _ syntax.Parsed) { p.Mentions() })},
 		"threads":        {run: infallible(func(p Program, _ syntax.Parsed) { p.(Screen).Threads() })},
 		"later":          {run: fullScreenOnly(runLater)},
+		"remind":         {run: fullScreenOnly(runRemind)},
 		"goto":           {run: func(p Program, line syntax.Parsed) bool { return p.GoTo(line.Args) }},
 		"bare":           {run: fullScreenOnly(runBare)},
 		"connect":        {run: fullScreenOnly(Screen.Connect)},

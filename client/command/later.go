@@ -1,12 +1,16 @@
 package command
 
 import (
+	"errors"
+	"fmt"
+	"regexp"
 	"strings"
 	"time"
 
 	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/internal/timetext"
 	"positivity-exchange/client/state"
+	"positivity-exchange/comms"
 	"positivity-exchange/comms/later"
 	"positivity-exchange/comms/linktext"
 )
@@ -59,6 +63,72 @@ func runLater(s Screen, args string) bool {
 		return false
 	}
 	return s.Keep(later.Entry{Room: room, Seq: l.Seq, Sent: l.Time}, when)
+}
+
+// Note is a text of which the user wants to be reminded.
+type Note struct {
+	Text string
+	Due  time.Time
+	Line string // the command, which is listed as not sent if it fails
+}
+
+var (
+	// noteStart matches the word before the text of a note. No time contains one of these words.
+	noteStart = regexp.MustCompile(`(?i)(?:^|\s)(?:to|about|that)\s+`)
+	spaces    = regexp.MustCompile(`\s+`)
+
+	errNoteUsage = errors.New("give a text and a time, as in /remind me to call Bob at 3pm; px reminds only you")
+)
+
+// isNote reports whether the arguments of /remind have a text. Otherwise they are those of /later.
+func isNote(args string) bool { return noteStart.MatchString(args) && !strings.HasPrefix(args, "#") }
+
+// parseNote parses "me to TEXT TIME". The time, or its day, may also precede "to".
+func parseNote(args string, now time.Time) (Note, error) {
+	const maxTimeWords = 8
+	start := noteStart.FindStringIndex(args)
+	before, text := strings.TrimPrefix(strings.ToLower(args[:start[0]])+" ", "me "), args[start[1]:]
+	if len(text) > comms.MaxContent {
+		return Note{}, fmt.Errorf("a reminder's text can have at most %d bytes", comms.MaxContent)
+	}
+	gaps := spaces.FindAllStringIndex(text+" ", -1)
+	for _, gap := range gaps[max(0, len(gaps)-1-maxTimeWords):] { // The longest time wins.
+		when := before + strings.TrimRight(text[gap[0]:], ".!")
+		if content := syntax.Content(text[:gap[0]]); timetext.IsTime(when, now) && !comms.IsBlank(content) {
+			due, err := timetext.Future(when, now)
+			return Note{content, due, "/remind " + args}, err
+		}
+	}
+	return Note{}, errNoteUsage
+}
+
+// resolveRemind resolves /remind. The time comes first, as for /later.
+func (r Resolver) resolveRemind(line syntax.Parsed, sight state.Sight) state.Intent {
+	if !isNote(line.Args) {
+		return r.resolveLater(line, sight)
+	}
+	now := r.State.Now.In(r.Zone)
+	note, err := parseNote(line.Args, now)
+	switch {
+	case err != nil:
+		return refusal("%v", err)
+	case r.IsOffline:
+		return refusal("a reminder requires a connection; try again after reconnecting")
+	}
+	return state.Intent{Does: "Remind you " + FormatDue(note.Due, now, r.Clock) + " with a private note: " + quote(note.Text)}
+}
+
+// runRemind implements /remind.
+func runRemind(s Screen, args string) bool {
+	if !isNote(args) {
+		return runLater(s, args)
+	}
+	note, err := parseNote(args, s.Now())
+	if err != nil {
+		s.Say("%v", err)
+		return false
+	}
+	return s.Remind(note)
 }
 
 // FormatDue formats the time of a reminder in the location of now. clock is the layout of a time of day.

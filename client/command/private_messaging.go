@@ -77,9 +77,18 @@ func runMsgRoom(p Program, line syntax.Parsed) bool {
 	return p.Post(newMessage(line.Room, line.Text))
 }
 
-// runInvite implements /invite, which adds users to the active room.
+// runInvite implements /invite, which adds users to the named room, or else the active one.
 func runInvite(p Program, line syntax.Parsed) bool {
 	s := p.State()
+	room := s.Active
+	if line.Room != "" {
+		var refused string
+		if room, refused = shareRoom(s, "#"+line.Room); refused != "" {
+			p.Say("%s", refused)
+			return false
+		}
+		line.Args = line.Text
+	}
 	var names []string
 	for rest := strings.TrimLeft(line.Args, " ,"); rest != ""; {
 		m, err := resolveUser(p, rest, true)
@@ -90,30 +99,30 @@ func runInvite(p Program, line syntax.Parsed) bool {
 		names, rest = append(names, m.User), strings.TrimLeft(m.Rest, " ,")
 	}
 	switch {
-	case len(names) == 0 && !comms.IsPrivate(s.Active) && s.HowIn != "":
+	case len(names) == 0 && !comms.IsPrivate(room) && s.HowIn != "":
 		p.Tell(s.HowIn)
 		return true
 	case len(names) == 0:
-		p.Say("usage: /invite NAME ...")
-	case s.IsDirect(s.Active):
-		members := state.Names{}.With(s.Recipients(s.Active)...).With(names...)
+		p.Say("usage: /invite NAME ... [#ROOM]")
+	case s.IsDirect(room):
+		members := state.Names{}.With(s.Recipients(room)...).With(names...)
 		p.Say("cannot add users to a conversation; /dm %s starts a group", strings.Join(members, ","))
-	case !comms.IsPrivate(s.Active):
-		addToPublicRoom(p, names, s.Active)
+	case !comms.IsPrivate(room):
+		addToPublicRoom(p, names, room)
 		return true
 	default:
 		for _, name := range names {
-			invite(p, name, s.Active)
+			invite(p, name, room)
 		}
 		return true
 	}
 	return false
 }
 
-// invite invites a user to a private room. It shows no confirmation, because the room gets a record of the invitation.
+// invite invites a user to a private room. The active room needs no confirmation, because it gets a record.
 func invite(p Program, user, room string) {
 	st := p.State()
-	isAnnounced := st.LineMode && st.Current().Bots.Asked > 0 // see chat.FindBots
+	isAnnounced := st.LineMode && room == st.Active && st.Current().Bots.Asked > 0 // see chat.FindBots
 	p.Query(QueryOptions{Timeout: RequestTimeout}, func(ctx context.Context, s *client.Session) (Lines, error) {
 		if err := s.Invite(ctx, user, room); err != nil {
 			return nil, err
@@ -122,10 +131,13 @@ func invite(p Program, user, room string) {
 			return oneLine(warning), nil
 		}
 		bots, _ := st.Profiles.Bots(ctx, s, user)
-		if len(bots) == 0 || isAnnounced {
-			return nil, nil
+		switch {
+		case len(bots) > 0 && !isAnnounced:
+			return oneLine(people.BotNotice(bots[0])), nil
+		case room != st.Active:
+			return oneLine("added " + user + " to " + st.Label(room)), nil
 		}
-		return oneLine(people.BotNotice(bots[0])), nil
+		return nil, nil
 	})
 }
 

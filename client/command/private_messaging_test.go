@@ -64,7 +64,7 @@ func (p *recordingProgram) Query(_ QueryOptions, request Request) {
 	server.Mu.Lock()
 	defer server.Mu.Unlock()
 	for _, fact := range server.Facts {
-		if fact.Key == comms.FactInvited+p.st.Active {
+		if fact.Key == comms.FactInvited+board {
 			p.did += " invites " + strings.TrimPrefix(fact.Room, comms.PersonalRoom(""))
 		}
 	}
@@ -88,7 +88,9 @@ func TestCommandsAcceptPrivateRoomDisplayName(t *testing.T) {
 		{"/invite bob blocked-user", " says not everyone was added: " + blocked, s.Apply(client.Joined{Room: "go"}).Open("go")},
 		{"/ban", " says /ban requires a username", s},
 		{"/ban bob", " says direct messages have no moderation; to block this user, use /ignore bob", s.Apply(client.Joined{Room: "ada+bob"}).Open("ada+bob")},
-		{"/invite", " says usage: /invite NAME ...", s},
+		{"/invite", " says usage: /invite NAME ... [#ROOM]", s},
+		{"/invite @eve #board", " says added eve to #board invites eve", s.Apply(client.Joined{Room: "go"}).Open("go")},
+		{"/invite @eve #tea", " says you are not in #tea", s},
 	} {
 		p := &recordingProgram{t: t, st: c.st}
 		if Run(p, c.typed); p.did != c.want {

@@ -78,6 +78,8 @@ func (r Resolver) resolve(typed string, sight state.Sight) state.Intent {
 		return r.resolveShare(line, sight)
 	case syntax.MessageAndTime:
 		return r.resolveLater(line, sight)
+	case syntax.NoteAndTime:
+		return r.resolveRemind(line, sight)
 	case syntax.OptionalMessage:
 		if seq, text := syntax.CutNumber(line.Args); cmp.Or(seq, sight.Selected) != 0 {
 			return r.withMessage(line, cmp.Or(seq, sight.Selected), text, sight)

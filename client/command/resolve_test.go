@@ -120,6 +120,10 @@ func TestResolve(t *testing.T) {
 		"/dm zed hi":            "refused: no user is named zed; /people TEXT finds users",
 		"/invite bob adams":     "refused: no user is named adams; /people TEXT finds users",
 		"/invite Alex Meyer jg": "/invite @alex,@jg | Add Alex Meyer (alex), José García (jg) to #go",
+		"/invite @jg #go":       "/invite @jg #go | Add José García (jg) to #go",
+		"/invite bob jg to #Go": "/invite @bob,@jg #go | Add bob, José García (jg) to #go",
+		"/invite #go priya":     "asks: /invite @ps42 #go",
+		"/invite bob #nowhere":  "refused: you are not in #nowhere",
 		"/ban alex wong 2d":     "/ban @awong 2d | Ban Alex Wong (awong) from #go",
 		"/ban Priya Shah":       "asks: /ban @ps42",
 		"/ban guest7":           "/ban @guest7 | Ban guest7 from #go",
@@ -133,6 +137,33 @@ func TestResolve(t *testing.T) {
 	} {
 		if got := outcome(resolved(t, office(t), typed, sight)); got != want {
 			t.Errorf("%q:\n got %s\nwant %s", typed, got, want)
+		}
+	}
+}
+
+func TestRemindSeparatesTheNoteFromItsTime(t *testing.T) {
+	const note = " with a private note: "
+	for args, want := range map[string]string{
+		"me to call Bob at 3pm":            "Remind you today 15:00" + note + "“call Bob”",
+		"Me to call Bob tomorrow at 3 pm.": "Remind you Tue 24 Nov 15:00" + note + "“call Bob”",
+		"me tomorrow to call Bob at 3pm":   "Remind you Tue 24 Nov 15:00" + note + "“call Bob”",
+		"me in 1h 30m to go to lunch":      "Remind you today 13:30" + note + "“go to lunch”",
+		"me about the 2 invoices on fri":   "Remind you Fri 27 Nov 09:00" + note + "“the 2 invoices”",
+		"to check in at 3pm":               "Remind you today 15:00" + note + "“check in”",
+		"me to book 2 days in an hour":     "Remind you today 13:00" + note + "“book 2 days”",
+		"me that Bob pays me tomorrow":     "Remind you Tue 24 Nov 09:00" + note + "“Bob pays me”",
+		"me to call Bob":                   errNoteUsage.Error(),
+		"me to 3pm":                        errNoteUsage.Error(),
+		"@bob to call at 3pm":              errNoteUsage.Error(),
+		"me to call Bob yesterday":         "that time has passed",
+
+		"me in 2 hours": "Remind you today 14:00 of bob's message of 12:00, “fine”",
+		"#4 tomorrow":   "Remind you Tue 24 Nov 09:00 of your message of 12:00, “at three”",
+		"done":          "Mark as done: bob's message of 12:00, “fine”",
+		"":              "Keep for later: bob's message of 12:00, “fine”",
+	} {
+		if got := resolved(t, office(t), "/remind "+args, state.Sight{Newest: 6}).Does; got != want {
+			t.Errorf("%q:\n got %s\nwant %s", args, got, want)
 		}
 	}
 }
@@ -206,6 +237,8 @@ func FuzzResolve(f *testing.F) {
 	for _, typed := range []string{`/dm "alex wong",bob hi`, "/edit 4 x", " /ban sam 1h", "@Alex Wong: hi", "/invite a, b", "/topic #x"} {
 		f.Add(typed)
 	}
+	f.Add("/remind me on mon to call Bob at 3pm")
+	f.Add("/invite bob to #go")
 	s, sight := office(f), state.Sight{OnScreen: []uint64{3, 4, 5, 6}}
 	f.Fuzz(func(t *testing.T, typed string) {
 		intent := resolved(t, s, typed, sight)

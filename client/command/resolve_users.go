@@ -34,13 +34,22 @@ func (r Resolver) resolveUsers(line syntax.Parsed) state.Intent {
 		row, _ = syntax.Lookup("invite")
 	}
 	separator := separators[row.Target]
-	if line.Room != "" {
+	place, end := r.place(), ""
+	switch {
+	case line.Room == "":
+	case row.Target == syntax.Recipients:
 		return state.Intent{Does: "Post in " + r.State.Label(r.State.ResolveRoom(line.Room))}
+	default:
+		room, refused := shareRoom(r.State, "#"+line.Room)
+		if refused != "" {
+			return refusal("%s", refused)
+		}
+		place, end, line.Args = r.State.Label(room), " #"+room, line.Text
 	}
 	if state.FirstWord(line.Args) == "" {
 		return state.Intent{}
 	}
-	done, text, end := "/"+line.Command+" ", line.Args, ""
+	done, text := "/"+line.Command+" ", line.Args
 	if strings.Contains(state.FirstWord(text), "\n") { // A text may start in the line below the name.
 		text = strings.Replace(text, "\n", " ", 1)
 	}
@@ -65,7 +74,7 @@ func (r Resolver) resolveUsers(line syntax.Parsed) state.Intent {
 	if done == "/dm @"+r.State.User {
 		row.Shows = "Note to yourself"
 	}
-	args := []any{strings.Join(users, ", "), r.place()}[:strings.Count(row.Shows, "%s")]
+	args := []any{strings.Join(users, ", "), place}[:strings.Count(row.Shows, "%s")]
 	return state.Intent{Line: done + text + end, Does: fmt.Sprintf(row.Shows, args...)}
 }
 

@@ -8,6 +8,8 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"positivity-exchange/comms"
+	"positivity-exchange/comms/later"
 	"positivity-exchange/resources/testlevel"
 )
 
@@ -22,9 +24,9 @@ func TestDestinationInTerminal(t *testing.T) {
 
 func TestDestinationInLineMode(t *testing.T) {
 	testlevel.System(t)
-	needScreen := []string{ // Line mode has no finder, and cannot put a draft aside.
+	needScreen := []string{ // Line mode has no finder and no reminders, and cannot put a draft aside.
 		"Esc does not take the draft along", "Esc restores the old room's draft", "a draft stays with the first place",
-		"a place opens while the finder is open",
+		"a place opens while the finder is open", "a reminder's note stays private", "a reminder fails with its place",
 	}
 	for _, transitions := range destinationTable() {
 		if !slices.Contains(needScreen, transitions.name) {
@@ -79,6 +81,8 @@ func destinationTable() []transitions {
 	isInvitedTo := func(title string) step { return func(d *desk) { d.awaitInvitation(title) } }
 	linkStalls := func(d *desk) { d.link.hold() }
 	serverAnswers := func(d *desk) { d.link.repair() }
+	hasReminders := func(count int) step { return func(d *desk) { d.awaitReminders(count) } }
+	notes := conversationWith()
 
 	return []transitions{
 		{"the place opens", []transition{
@@ -189,6 +193,30 @@ func destinationTable() []transitions {
 			{presses(keyEscape), "#general", ""},
 		}, map[string]place{"k1.": nowhere, "k2.": nowhere}},
 
+		{"a reminder's note stays private", []transition{
+			{linkStalls, "#general", ""},
+			{enters("/remind me to n1. in 2 days"), "#general", ""},
+			{enters("n2."), "#general", ""},
+			{enters("/remind me in 2 days to n3."), "#general", ""},
+			{types("n4."), "#general", "n4."},
+			{serverAnswers, "#general", "n4."},
+			{presses(keyEnter), "#general", ""},
+			{hasReminders(2), "#general", ""},
+		}, map[string]place{"n1.": notes, "n2.": "#general", "n3.": notes, "n4.": "#general"}},
+
+		{"a reminder fails with its place", []transition{
+			{linkStalls, "#general", ""},
+			{enters("/join tae"), opening, ""},
+			{enters("/remind me to o1. in 2 days"), opening, ""},
+			{serverAnswers, failed, ""},
+			{presses(keyEscape), "#general", ""},
+		}, map[string]place{"o1.": nowhere}},
+
+		{"an invitation to another room opens nothing", []transition{
+			{enters("/invite @pn7 #tea"), "#general", ""},
+			{enters("p1."), "#general", ""},
+		}, map[string]place{"p1.": "#general"}},
+
 		{"a ban with a draft", []transition{
 			{isInvitedTo("club"), "#general", ""},
 			{enters("/join club"), "[club]", ""},
@@ -199,6 +227,24 @@ func destinationTable() []transitions {
 			{finds("#tea"), "#tea", ""},
 		}, map[string]place{"l1.": nowhere, "l2.": nowhere}},
 	}
+}
+
+// awaitReminders waits until the user's account has a number of reminders.
+func (d *desk) awaitReminders(want int) {
+	d.awaitNoComplaint(func(sight) string {
+		facts, err := d.sessions[randomUserName].Facts(d.t.Context(), comms.PersonalRoom(randomUserName))
+		d.must(err)
+		got := 0
+		for _, fact := range facts {
+			if entry, _ := later.Parse(fact.Key, fact.Value); entry.Due != 0 && d.placeOf(entry.Room) == conversationWith() {
+				got++
+			}
+		}
+		if got == want {
+			return ""
+		}
+		return fmt.Sprintf("got %d reminders of notes, want %d", got, want)
+	})
 }
 
 func (tr transitions) run(d *desk) {

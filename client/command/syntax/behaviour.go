@@ -37,6 +37,7 @@ const (
 	NewestMessage          // the newest
 	MessageAndPlace        // the newest, followed by a room or a user
 	MessageAndTime         // the newest, followed by a time
+	NoteAndTime            // like MessageAndTime, unless the line has the text of a new note
 	OptionalMessage        // none
 	Selection              // the handler chooses a message, and does not change its text
 	User

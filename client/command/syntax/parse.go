@@ -122,6 +122,21 @@ func hashRoomAndText(args string) (room, text string) {
 	return "", ""
 }
 
+// namesAndRoom is the Command.split for a list of users that a #ROOM precedes or follows, as in "@eve to #design".
+func namesAndRoom(args string) (room, names string) {
+	isRoom := func(word string) bool {
+		name, hasSign := strings.CutPrefix(word, "#")
+		return hasSign && strings.ContainsFunc(name, unicode.IsLetter) && !strings.Contains(name, `"`)
+	}
+	if first, rest, _ := strings.Cut(args, " "); isRoom(first) {
+		return RoomName(strings.ToLower(first)), strings.TrimSpace(rest)
+	}
+	if i := strings.LastIndex(args, " "); isRoom(args[i+1:]) {
+		return RoomName(strings.ToLower(args[i+1:])), strings.TrimSuffix(strings.TrimSpace(args[:i+1]), " to")
+	}
+	return "", ""
+}
+
 // CutNumber splits a leading message number, as in "#1234 text", from a command's arguments. seq is 0 if there is
 // none.
 func CutNumber(args string) (seq uint64, text string) {

@@ -1,0 +1,91 @@
+package chat
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"positivity-exchange/client"
+	"positivity-exchange/client/command"
+	"positivity-exchange/comms"
+	"positivity-exchange/comms/later"
+)
+
+// This file implements "/remind me to TEXT TIME". A reminder refers to a stored message, so the text is first posted in
+// the user's notes, the group of only the user.
+
+// waitingNote is a note whose reminder is set once the note is stored. It is recognized by its text, because /retry may
+// change its ID.
+type waitingNote struct {
+	record client.Pending
+	due    time.Time
+	end    func(isLost bool) // see keepUntilConfirmed
+}
+
+// Now returns the current time in the user's time zone.
+func (c *commands) Now() time.Time { return c.inUserZone(c.opts.Now()) }
+
+// Remind posts a note and sets its reminder. Until both are stored, the line counts as not sent.
+func (c *commands) Remind(note command.Note) bool {
+	if !c.canChangeLater() {
+		return false
+	}
+	end := c.keepUntilConfirmed(c.State().Active, note.Line)
+	post := func(room string, err error) {
+		if err != nil {
+			c.showError(err)
+		}
+		if err != nil || !c.postNote(c, room, note, end) {
+			end(true)
+		}
+	}
+	members := []string{c.st.User}
+	if room := c.st.GroupOf(members); room != "" {
+		post(room, nil)
+		return true
+	}
+	return c.startGroup(members, post)
+}
+
+// Remind posts the note under the ID of the device's line.
+func (s *outgoingRunner) Remind(note command.Note) bool {
+	if !s.canChangeLater() {
+		return false
+	}
+	members := []string{s.st.User}
+	if room := s.st.GroupOf(members); room != "" {
+		return s.postNote(s, room, note, func(bool) {})
+	}
+	return s.StartGroup(members, client.Pending{})
+}
+
+func (c *Controller) postNote(screen command.Screen, room string, note command.Note, end func(isLost bool)) bool {
+	record := client.Pending{Room: room, Kind: comms.KindMessage, Content: note.Text}
+	if !screen.Share(record) {
+		return false
+	}
+	c.notes = append(c.notes, waitingNote{record, note.Due, end})
+	return true
+}
+
+// remindOfNote sets the reminder that waits for a message, if there is one.
+func (c *Controller) remindOfNote(m client.Message) {
+	i := slices.IndexFunc(c.notes, func(n waitingNote) bool { return n.record.Room == m.Room && n.record.Content == m.Content })
+	if i < 0 || !m.Mine {
+		return
+	}
+	note, s := c.notes[i], c.session
+	c.notes = slices.Delete(c.notes, i, i+1)
+	entry := later.Entry{Room: m.Room, Seq: m.Seq, Sent: m.Time, Due: note.due.UnixMilli()}
+	c.effects.RequestWithTimeout(PageTimeout, func(ctx context.Context) func() {
+		err := s.SetFact(ctx, comms.PersonalRoom(s.User()), comms.Fact{Key: entry.Key(), Value: entry.Value()})
+		return func() {
+			note.end(err != nil)
+			if err != nil {
+				c.Fail("the note is saved, but has no reminder: %s", c.errorText(err))
+			} else {
+				c.Say("%s", c.reminderNotice(note.due))
+			}
+		}
+	})
+}
