@@ -64,7 +64,10 @@ func (c *commands) Upload(path string, replyTo comms.Answer) bool {
 }
 
 // SaveFile runs /save, which downloads the files of a message in the active room.
-func (c *commands) SaveFile(seq uint64) bool {
+func (c *commands) SaveFile(seq uint64) bool { return c.SaveThen(seq, func(string) {}) }
+
+// SaveThen is like /save, and calls then with the path of each saved file. A remote user gets instructions instead.
+func (c *Controller) SaveThen(seq uint64, then func(path string)) bool {
 	room, session, files := c.st.Active, c.session, c.st.Current().FilesToSave(seq)
 	switch {
 	case c.opts.Remote && c.opts.SSH == "":
@@ -75,12 +78,17 @@ func (c *commands) SaveFile(seq uint64) bool {
 			c.Tell(SSHSaveHint(c.opts.SSH, c.st.User, room, seq, line.Fields))
 		}
 		return true
+	case !c.CanQuery(""):
+		return c.refuse(noConnection)
 	}
 	c.effects.Start(func(ctx context.Context) func() {
-		text, _ := SaveFiles(ctx, session, room, files, c.showProgress())
+		text, paths := SaveFiles(ctx, session, room, files, c.showProgress())
 		return func() {
 			c.st.Notice = ""
 			c.printIn(room, text)
+			for _, path := range paths {
+				then(path)
+			}
 		}
 	})
 	return true
@@ -93,19 +101,18 @@ func (c *core) showProgress() func(filetransfer.Progress) {
 	})
 }
 
-// SaveFiles downloads files, and describes the results. ok is false if a download has failed.
-func SaveFiles(ctx context.Context, s *client.Session, room string, seqs []uint64, progress func(filetransfer.Progress)) (text string, ok bool) {
+// SaveFiles downloads files, and describes the results. paths omits the downloads that have failed.
+func SaveFiles(ctx context.Context, s *client.Session, room string, seqs []uint64, progress func(filetransfer.Progress)) (text string, paths []string) {
 	var results []string
-	ok = true
 	for _, seq := range seqs {
 		path, err := filetransfer.Save(ctx, s, room, seq, progress)
-		result := "saved as " + path
 		if err != nil {
-			result, ok = "not saved: "+err.Error(), false
+			results = append(results, "not saved: "+err.Error())
+			continue
 		}
-		results = append(results, result)
+		results, paths = append(results, "saved as "+path), append(paths, path)
 	}
-	return strings.Join(results, "; "), ok
+	return strings.Join(results, "; "), paths
 }
 
 // SSHUploadHint returns the command with which an SSH user shares a file. gateway is the host, or host:port.

@@ -90,3 +90,28 @@ func FuzzUploadArguments(f *testing.F) {
 		}
 	})
 }
+
+func TestOnlyPicturesRecordingsAndPDFsAreViewable(t *testing.T) {
+	const png = "\x89PNG\r\n\x1a\n"
+	for _, c := range []struct {
+		name, content string
+		want          bool
+	}{
+		{"shot.PNG", png, true},
+		{"plan.pdf", "%PDF-1.7", true},
+		{"shot.png", "<html>", false},
+		{"shot.png.desktop", png, false},
+		{"shot", png, false},
+		{"logo.svg", "<svg/>", false},
+		{"run.command", "#!/bin/sh", false},
+		{"empty.pdf", "", false},
+	} {
+		path := filepath.Join(t.TempDir(), c.name)
+		if err := os.WriteFile(path, []byte(c.content), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if got := IsViewable(path); got != c.want {
+			t.Errorf("%s with %q: got %t, want %t", c.name, c.content, got, c.want)
+		}
+	}
+}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"net/http"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -94,4 +95,21 @@ func SafeName(name string) string {
 		return "file-" + name
 	}
 	return name
+}
+
+// IsViewable reports whether a file is a picture, a recording or a PDF, which a desktop displays and never runs. Its
+// extension and its content must agree, because desktops choose the program by either.
+func IsViewable(path string) bool {
+	want := map[string]string{
+		".png": "image/png", ".jpg": "image/jpeg", ".jpeg": "image/jpeg", ".gif": "image/gif", ".webp": "image/webp",
+		".mp4": "video/mp4", ".webm": "video/webm", ".mp3": "audio/mpeg", ".ogg": "application/ogg", ".wav": "audio/wave",
+		".pdf": "application/pdf",
+	}[strings.ToLower(filepath.Ext(path))]
+	f, err := os.Open(path)
+	if err != nil {
+		return false
+	}
+	defer f.Close()
+	start, err := io.ReadAll(io.LimitReader(f, 512))
+	return err == nil && http.DetectContentType(start) == want
 }

@@ -52,9 +52,9 @@ func (p *lineClient) SaveFile(seq uint64) bool {
 		return true
 	}
 	p.transfer(func(ctx context.Context, progress func(filetransfer.Progress)) func() {
-		text, ok := chat.SaveFiles(ctx, p.Session, room, files, progress)
+		text, saved := chat.SaveFiles(ctx, p.Session, room, files, progress)
 		return func() {
-			p.failed = p.failed || (p.Script && !ok)
+			p.failed = p.failed || (p.Script && len(saved) < len(files))
 			p.Tell(text)
 		}
 	})

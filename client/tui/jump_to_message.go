@@ -44,15 +44,6 @@ func permalinkIn(l state.Line) string {
 	return ""
 }
 
-// followPermalink goes to the message to which the selected one links.
-func (a *app) followPermalink() {
-	if l, ok := a.st.SelectedMessage(); ok && permalinkIn(l) != "" {
-		a.chat.FollowLink(permalinkIn(l), a.Show)
-	} else {
-		a.Say("select a message that links to another message first%s", a.view().Hint("; ", "choose-older", "selects"))
-	}
-}
-
 // Show scrolls to a loaded record, and selects it if it is a message.
 func (a *app) Show(room string, seq uint64) {
 	a.scrollToRecord(room, seq)

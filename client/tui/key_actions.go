@@ -49,7 +49,7 @@ func actionGroups() []actionGroup {
 			{"choose-older", []string{"Shift-Up"}, "select a message", func(a *app) { a.selectNext(-1) }},
 			{"copy", []string{"Alt-C"}, "copy the selected message", func(a *app) { a.Copy("") }},
 			{"copy-links", []string{"Alt-W"}, "copy its links", (*app).copyLinks},
-			{"open-link", []string{"Alt-J"}, "go to the linked message", (*app).followPermalink},
+			{"open-link", []string{"Alt-J"}, "open its link or file", (*app).openSelected},
 			{"retry", []string{"Alt-Y"}, "resend failed messages", func(a *app) { a.chat.Retry() }},
 		}},
 		{syntax.ForRooms, []action{

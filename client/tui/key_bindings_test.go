@@ -169,7 +169,7 @@ func TestGoToNumberOrDate(t *testing.T) {
 	a, s := newTestApp(t, 80, 24, chatState().Apply(testMessage("general", "bob", "far ahead", 8)))
 	defer s.Fini()
 	a.draw()
-	for where, want := range map[string]string{"6": "not connected", "1": "", "#2": "", "9": "the newest message in #general is #8", "2026-11-23": "not connected", "yesterday": "a message number", "": "a message number"} {
+	for where, want := range map[string]string{"6": "not connected", "1": "", "#2": "", "9": "the newest message in #general is #8", "2026-11-23": "not connected", "soon": "a message number", "": "a message number"} {
 		a.chat.Return()
 		a.st.Notice = ""
 		if a.goTo(where); want == "" && a.st.Notice != "" || !strings.Contains(a.st.Notice, want) {

@@ -121,11 +121,7 @@ func (a *app) selectionHint(width int) string {
 			ignores = " · /ignore " + l.User
 		}
 	}
-	if permalinkIn(l) != "" {
-		hint += a.view().Hint(" · ", "open-link", "follows the link")
-	} else if len(textformat.Parse(l.Text()).Links) > 0 {
-		hint += a.view().Hint(" · ", "copy-links", "copies links")
-	}
+	hint += a.openHint(l)
 	reacts, thread, unread := "", "", ""
 	if actionable {
 		reacts = " · + reacts"

@@ -40,3 +40,6 @@ func (a *app) suspend() {
 		a.chat.RegainFocus()
 	}
 }
+
+// withoutTerminal keeps a child process from using the terminal, and from receiving its signals.
+func withoutTerminal() *syscall.SysProcAttr { return &syscall.SysProcAttr{Setsid: true} }
