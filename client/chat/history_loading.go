@@ -2,6 +2,7 @@ package chat
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"time"
 
@@ -211,7 +212,8 @@ func (h *historyLoader) unloadAboveView() {
 	}
 }
 
-// loadReplyTargets loads the files of visible messages, and the messages to which they reply, each only once.
+// loadReplyTargets loads the files of visible messages, and the messages to which they reply. A failed request is
+// repeated after refusedRetryDelay, if its record is still needed then.
 func (h *historyLoader) loadReplyTargets() {
 	r, s := h.st.Current(), h.session
 	if s == nil || !r.Joined || h.view.Room != r.Name {
@@ -231,8 +233,12 @@ func (h *historyLoader) loadReplyTargets() {
 		h.effects.Start(func(ctx context.Context) func() {
 			original, err := query.Record(ctx, s, r.Name, seq)
 			return func() {
-				if err == nil && h.st.Room(r.Name) != nil {
+				switch {
+				case h.st.Room(r.Name) == nil, errors.Is(err, query.ErrNoMessage):
+				case err == nil:
 					*h.st = h.st.WithOriginal(r.Name, original)
+				default:
+					h.effects.After(refusedRetryDelay, func() { *h.st = h.st.WithoutRequest(r.Name, seq) })
 				}
 			}
 		})

@@ -57,6 +57,35 @@ func TestUnreadablePageIsRetriedSlowly(t *testing.T) {
 	})
 }
 
+func TestOriginalOfAReplyIsRequestedAgainAfterAFailure(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := chattest.ServeInBubble(t, "go")
+		a, _ := inRooms(t, f, "go")
+		a.runFor(time.Second)
+		a.st = room(5, 1).Apply(testMessage("go", "bob", comms.Answer{User: "eve", Seq: 2}.Content("yes"), 6))
+		a.st = a.st.Update("go", func(r *state.Room) { r.Lines[1].Fields = comms.Answer{User: "eve", Seq: 2}.Fields() })
+		a.SetView(View{Room: "go", Lines: 2})
+		for _, step := range []struct {
+			damage   string
+			after    time.Duration
+			isLoaded bool
+		}{
+			{comms.CodeInternal, time.Second, false},
+			{"", refusedRetryDelay, false},
+			{"", time.Second, true},
+		} {
+			f.Mu.Lock()
+			f.Past, f.Damage = 6, step.damage
+			f.Mu.Unlock()
+			a.history.loadReplyTargets()
+			a.runFor(step.after)
+			if _, isLoaded := a.st.Current().MessageOf(2); isLoaded != step.isLoaded {
+				t.Fatalf("%+v: the original is loaded: %t", step, isLoaded)
+			}
+		}
+	})
+}
+
 func TestCaughtUpNoticeFollowsOnlyLongGaps(t *testing.T) {
 	for missing, want := range map[time.Duration]string{time.Second: "", 3 * time.Second: "all missing messages are loaded"} {
 		a := newFrontEnd(t, room(1, 5).Apply(testMessage("go", "bob", "far ahead", 8)))

@@ -71,6 +71,16 @@ func (s State) WithOriginal(room string, rec comms.Record) State {
 	})
 }
 
+// WithoutRequest forgets that a message was requested for WithOriginal, unless it has arrived.
+func (s State) WithoutRequest(room string, seq uint64) State {
+	if s.Room(room) == nil {
+		return s
+	}
+	return s.Update(room, func(r *Room) {
+		r.Answered = slices.DeleteFunc(slices.Clone(r.Answered), func(l Line) bool { return l.Seq == seq && l.ID == "" })
+	})
+}
+
 // ReplyTarget returns the message that /reply refers to. If seq is 0, that is the selected message, or else the view's
 // newest that addressed the user when the user began typing. On failure, refused is the explanation for the user.
 func (s State) ReplyTarget(seq uint64) (original Line, refused string) {
