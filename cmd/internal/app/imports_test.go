@@ -45,7 +45,7 @@ func TestImportsFollowArchitecture(t *testing.T) {
 		"golang.org/x/image":                     "client/web/thumbnail",
 		"github.com/coreos/go-oidc":              "cmd/internal/gateway/openid",
 		"golang.org/x/oauth2":                    "cmd/internal/gateway/openid",
-		"github.com/russross/blackfriday":        "cmd/internal/gateway/webd",
+		"github.com/yuin/goldmark":               "cmd/internal/gateway/webd",
 		"rsc.io/qr":                              "client/access",
 		"github.com/sahilm/fuzzy":                "client/command",
 		"golang.org/x/term":                      "cmd",

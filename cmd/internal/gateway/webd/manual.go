@@ -1,15 +1,17 @@
 package webd
 
 import (
+	"bytes"
 	"cmp"
 	"fmt"
 	"html"
-	"io"
 	"net/http"
-	"regexp"
 	"strings"
 
-	"github.com/russross/blackfriday/v2"
+	"github.com/yuin/goldmark"
+	"github.com/yuin/goldmark/ast"
+	"github.com/yuin/goldmark/extension"
+	"github.com/yuin/goldmark/text"
 
 	"positivity-exchange/resources/docs"
 )
@@ -24,12 +26,6 @@ const manualPage = `<!doctype html><html lang="en"><meta charset="utf-8">
 <link rel="icon" href="../icon.svg"><link rel="stylesheet" href="manual.css">
 <nav><a href="guide.md">Guide</a> · <a href="../">Open the chat</a></nav><main>%s</main></html>`
 
-// blackfriday restarts a numbered list after a code block, so a marker carries each step's number through it.
-var (
-	numberedStep = regexp.MustCompile(`(?m)^(\d+)\. `)
-	markedStep   = regexp.MustCompile(`<li>(<p>)?<step (\d+)>`)
-)
-
 // serveManual serves the manual's pages as HTML, and their pictures and style sheet. It requires no login, because the
 // manual is the same on every server.
 func serveManual(w http.ResponseWriter, r *http.Request) {
@@ -42,22 +38,21 @@ func serveManual(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	page = strings.NewReplacer("](../../comms/PROTOCOL.md", "](protocol.md", "](../resources/docs/", "](").Replace(page)
-	page = numberedStep.ReplaceAllString(page, "${0}<step $1>")
-	renderer := manualRenderer{blackfriday.NewHTMLRenderer(blackfriday.HTMLRendererParameters{})}
-	body := blackfriday.Run([]byte(page), blackfriday.WithRenderer(renderer))
-	body = markedStep.ReplaceAll(body, []byte(`<li value="$2">$1`))
+	markdown := goldmark.New(goldmark.WithExtensions(extension.Table, extension.Strikethrough))
+	source := []byte(page)
+	document := markdown.Parser().Parse(text.NewReader(source))
+	setAnchors(document, source)
+	var body bytes.Buffer
+	markdown.Renderer().Render(&body, source, document) //nolint:errcheck // a buffer accepts every write
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
-	fmt.Fprintf(w, manualPage, html.EscapeString(docs.Title(topic)), body)
+	fmt.Fprintf(w, manualPage, html.EscapeString(docs.Title(topic)), body.Bytes())
 }
 
-// manualRenderer gives headings the anchors that the manual's links use. Those of blackfriday differ at punctuation.
-type manualRenderer struct{ *blackfriday.HTMLRenderer }
-
-func (m manualRenderer) RenderNode(w io.Writer, node *blackfriday.Node, entering bool) blackfriday.WalkStatus {
-	if node.Type == blackfriday.Heading && entering {
-		for part := node.FirstChild; part != nil; part = part.Next {
-			node.HeadingID += docs.Anchor(string(part.Literal))
+// setAnchors gives headings the anchors that the manual's links use. Those of goldmark differ at punctuation.
+func setAnchors(document ast.Node, source []byte) {
+	for node := document.FirstChild(); node != nil; node = node.NextSibling() {
+		if node.Kind() == ast.KindHeading {
+			node.SetAttributeString("id", docs.Anchor(string(node.Lines().Value(source))))
 		}
 	}
-	return m.HTMLRenderer.RenderNode(w, node, entering)
 }

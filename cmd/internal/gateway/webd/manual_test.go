@@ -2,6 +2,7 @@ package webd
 
 import (
 	"cmp"
+	"html"
 	"net/http"
 	"net/http/httptest"
 	"regexp"
@@ -17,12 +18,36 @@ func getManual(file string) *httptest.ResponseRecorder {
 	return w
 }
 
-func TestServedManualKeepsTheNumbersOfSteps(t *testing.T) {
+// Markdown drops text silently: in a surplus table cell, in what resembles an HTML tag, or as the target of a link.
+func TestServedManualHasEveryWord(t *testing.T) {
+	markup := regexp.MustCompile("(?m)<!--.*-->|!\\[[^]]*]|^ *\\d+\\. |^ *```+\\w*")
+	target := regexp.MustCompile(`]\([^ )]+\)`)
+	tag, word := regexp.MustCompile(`<[^>]*>`), regexp.MustCompile(`[\pL\pN]+`)
 	for _, topic := range docs.Topics() {
 		page, _ := docs.Page(topic)
-		got, want := strings.Count(getManual(topic).Body.String(), "<li value="), len(numberedStep.FindAllString(page, -1))
-		if got != want {
-			t.Errorf("%s has %d numbered steps, want %d", topic, got, want)
+		_, served, _ := strings.Cut(getManual(topic).Body.String(), "<main>")
+		shown := map[string]int{}
+		for _, one := range word.FindAllString(html.UnescapeString(tag.ReplaceAllString(served, " ")), -1) {
+			shown[one]++
+		}
+		for _, one := range word.FindAllString(markup.ReplaceAllString(target.ReplaceAllString(page, "]"), " "), -1) {
+			if shown[one]--; shown[one] == -1 {
+				t.Errorf("%s lacks an occurrence of %q", topic, one)
+			}
+		}
+	}
+}
+
+func TestServedManualKeepsCodeBlocksAndTheNumbersOfSteps(t *testing.T) {
+	fence, firstStep := regexp.MustCompile("(?m)^ *```"), regexp.MustCompile(`(?m)^ *1\. `)
+	for _, topic := range docs.Topics() {
+		page, _ := docs.Page(topic)
+		served := getManual(topic).Body.String()
+		if got, want := strings.Count(served, "<pre>"), len(fence.FindAllString(page, -1))/2; got != want {
+			t.Errorf("%s has %d code blocks, want %d", topic, got, want)
+		}
+		if got, want := strings.Count(served, "<ol>"), len(firstStep.FindAllString(page, -1)); got != want {
+			t.Errorf("%s has %d lists that start at 1, want %d", topic, got, want)
 		}
 	}
 }
