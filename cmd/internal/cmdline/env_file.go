@@ -146,6 +146,11 @@ var assignment = regexp.MustCompile(`^(?:export\s+)?([A-Za-z_]\w*)[ \t]*=[ \t]*`
 // ParseEnvFile returns the variables of a file in the format of systemd's EnvironmentFile. Errors never quote the
 // file, which may contain secrets.
 func ParseEnvFile(text string) (map[string]string, error) {
+	return parseEnvFile(text, map[string]int{})
+}
+
+// parseEnvFile also stores in lines the number of the line that sets each variable.
+func parseEnvFile(text string, lines map[string]int) (map[string]string, error) {
 	text = textfile.NormalizeLineEnds(text)
 	variables := map[string]string{}
 	for rest := text; ; {
@@ -165,7 +170,7 @@ func ParseEnvFile(text string) (map[string]string, error) {
 		if err != nil {
 			return nil, fmt.Errorf("line %d: %w", line, err)
 		}
-		variables[m[1]] = value
+		variables[m[1]], lines[m[1]] = value, line
 		rest = after
 	}
 }
