@@ -2,6 +2,7 @@ package chat
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"time"
 
@@ -11,6 +12,7 @@ import (
 	"positivity-exchange/client/state"
 	"positivity-exchange/client/textio"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/signon"
 )
 
 // Device prints a code that adds another device to the user's account. "list" lists the devices instead, and "remove
@@ -43,7 +45,13 @@ func (c *commands) Device(args string) bool {
 		}
 	case (do == "remove" || do == "revoke") && device != "":
 		request = func(ctx context.Context) (string, error) {
-			return device + " is revoked. It can no longer log in or post as " + s.User() + ", and is disconnected within seconds.", s.RemoveDevice(ctx, device)
+			text := device + " is revoked. It can no longer log in or post as " + s.User() + ", and is disconnected within seconds."
+			list, _ := s.DeviceList(ctx) // After an error, only the advice is missing.
+			isDevice := func(d comms.Device) bool { return d.Name == device && d.Room == "" }
+			if list.Identity != "" && slices.ContainsFunc(list.Devices, isDevice) {
+				text += " " + signon.RevokeAdvice
+			}
+			return text, s.RemoveDevice(ctx, device)
 		}
 	default:
 		c.Say("usage: /device, /device list or /device remove NAME")

@@ -8,6 +8,7 @@ import (
 	"positivity-exchange/client/access"
 	"positivity-exchange/client/chat"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/signon"
 )
 
 // accountPanel lists the user's devices.
@@ -22,6 +23,7 @@ type accountPanel struct {
 	SSO         string // see Handler.ssoURL
 	Identity    string // see comms.DeviceList.Identity
 	SSORequired bool
+	SSOAdvice   string // for revoking a device; empty without an identity
 
 	Operator   bool
 	Recoveries []string // by operators, as sentences
@@ -38,6 +40,9 @@ func (s *session) accountPanel() accountPanel {
 	p := accountPanel{User: s.st.User, Face: s.face(s.st.User), Guest: !s.chat.Session().Own()}
 	p.Operator = s.panel.operator
 	p.SSO, p.Identity, p.SSORequired = s.handler.ssoURL(), oneLine(s.panel.identity), s.st.Server.SignOn != ""
+	if p.Identity != "" {
+		p.SSOAdvice = signon.RevokeAdvice
+	}
 	for _, r := range s.panel.recoveries {
 		p.Recoveries = append(p.Recoveries, chat.DescribeRecovery(r, s.chat.Location(), s.clockLayout()))
 	}

@@ -12,6 +12,7 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -47,10 +48,10 @@ var errSSOExpired = errors.New("the sign-in has expired, was begun in another br
 
 // Provider is a single sign-on provider. Its errors are shown to the user.
 type Provider interface {
-	// LoginURL returns the provider's page at which a sign-in begins. With switchUser, the provider ignores its session.
+	// LoginURL returns the provider's page at which a sign-in begins. With switchUser, it asks for a new login.
 	LoginURL(ctx context.Context, state, nonce, verifier string, switchUser bool) (string, error)
-	// Identify redeems the code of a callback.
-	Identify(ctx context.Context, code, nonce, verifier string) (signon.Identity, error)
+	// Identify redeems the code of a callback. It rejects a login that the provider dates before switchedAt.
+	Identify(ctx context.Context, code, nonce, verifier string, switchedAt time.Time) (signon.Identity, error)
 }
 
 // Identities is the gateway's access to the accounts' identities.
@@ -75,7 +76,7 @@ func sign(key []byte, purpose, text string) string {
 	return base64.RawURLEncoding.EncodeToString(mac.Sum(nil))
 }
 
-// flow is one visit to the provider.
+// flow is one visit to the provider. If the user must log in again, random ends with a dash and the Unix time of the start.
 type flow struct{ cookie, then, random string }
 
 func (f flow) derive(purpose string) string {
@@ -83,6 +84,15 @@ func (f flow) derive(purpose string) string {
 }
 
 func (f flow) state() string { return f.then + "." + f.random + "." + f.derive("state") }
+
+// switchedAt returns when the flow has asked for a new login, or the zero time.
+func (f flow) switchedAt() time.Time {
+	_, start, _ := strings.Cut(f.random, "-")
+	if seconds, err := strconv.ParseInt(start, 10, 64); err == nil {
+		return time.Unix(seconds, 0)
+	}
+	return time.Time{}
+}
 
 // parseFlow returns the flow of a callback's state, if it was begun with this cookie.
 func parseFlow(cookie, state string) (f flow, ok bool) {
@@ -120,6 +130,9 @@ func (h *Handler) serveSSOStart(w http.ResponseWriter, r *http.Request) {
 		f.then = thenDevice
 	}
 	switchUser := query.Has("switch") || h.mayHaveNewUser(r)
+	if switchUser {
+		f.random += fmt.Sprint("-", time.Now().Unix())
+	}
 	page, err := h.opts.SSO.Provider.LoginURL(r.Context(), f.state(), f.derive("nonce"), f.derive("verifier"), switchUser)
 	if err != nil {
 		h.opts.Logger.Warn("cannot start a single sign-on", "err", err)
@@ -163,7 +176,7 @@ func (h *Handler) serveSSOCallback(w http.ResponseWriter, r *http.Request) {
 	if query.Has("error") {
 		err = fmt.Errorf("the provider responded: %.260s", oneLine(query.Get("error")+" "+query.Get("error_description")))
 	} else {
-		id, err = h.opts.SSO.Provider.Identify(r.Context(), query.Get("code"), f.derive("nonce"), f.derive("verifier"))
+		id, err = h.opts.SSO.Provider.Identify(r.Context(), query.Get("code"), f.derive("nonce"), f.derive("verifier"), f.switchedAt())
 	}
 	if err != nil {
 		h.opts.Logger.Warn("a single sign-on failed", "err", err)

@@ -49,7 +49,7 @@ func deviceCommand() *cli.Command {
 			}, {
 				Name: "remove", Usage: "revoke a device's key and end its sessions",
 				UsageText:   "px device remove [OPTIONS] NAME DEVICE\nexample: px device remove ada laptop",
-				Description: "DEVICE is the name of the device, as px device list prints it. " + requiresOwnKey,
+				Description: "DEVICE is the name of the device, as px device list prints it. With single sign-on, also end the device's session at the provider. " + requiresOwnKey,
 				Flags:       moderatorFlags(), Action: removeDevice("device", anyDevice),
 			},
 		},

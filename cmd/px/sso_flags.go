@@ -114,9 +114,13 @@ func checkProvider(c *cli.Context, opts webd.Options) error {
 	if opts.Provider == nil {
 		return nil
 	}
-	if err := opts.Provider.Check(c.Context); err != nil {
+	warning, err := opts.Provider.Check(c.Context)
+	if err != nil {
 		return err
 	}
-	_, err := fmt.Fprintf(c.App.ErrWriter, "px: the provider responds; only a sign-in proves the client secret and the redirect URI %s\n", opts.URL.String()+web.CallbackPath)
+	if warning != nil {
+		fmt.Fprintf(c.App.ErrWriter, "px: warning: %v\n", warning)
+	}
+	_, err = fmt.Fprintf(c.App.ErrWriter, "px: the provider responds; only a sign-in proves the client secret and the redirect URI %s\n", opts.URL.String()+web.CallbackPath)
 	return err
 }

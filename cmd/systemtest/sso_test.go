@@ -3,6 +3,7 @@ package systemtest
 import (
 	"bytes"
 	"io/fs"
+	"net/http"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -54,6 +55,17 @@ func TestLongSingleSignOn(t *testing.T) {
 	victim.signIn(other, "4")
 	victim.do(other+"/sso/finish", url.Values{"cancel": {"yes"}})
 	expect("a cancelled sign-in", victim.finish(other, "bob", ""), "has expired")
+
+	// The next sign-in of that browser requires a new login. The redirect loses that demand, as if the provider ignored it.
+	p.change(providerChange{Clock: 1800})
+	follow := victim.client.CheckRedirect
+	victim.client.CheckRedirect = func(next *http.Request, via []*http.Request) error {
+		next.URL.RawQuery = strings.NewReplacer("prompt=login", "", "max_age=", "max_age=99").Replace(next.URL.RawQuery)
+		return follow(next, via)
+	}
+	expect("a reused login", victim.signIn(other, "4"), "auth_time")
+	victim.client.CheckRedirect = follow
+	expect("a new login", victim.signIn(other, "4"), "bob@example.org")
 
 	awaitOutput(t, home, 0, "", "user", "register", "--router", router, "ada")
 	namesake, ada := p.newBrowser(), p.newBrowser()

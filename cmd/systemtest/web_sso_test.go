@@ -92,6 +92,7 @@ func TestLongWebRequiredSignOn(t *testing.T) {
 	laptop.seeText("datebot")
 
 	ada.click("#me", "")
+	ada.await("$('dialog [data-do=revoke]')?.dataset.confirm.includes('single sign-on provider')")
 	ada.click("dialog a.sso", "") // Otherwise the lower limit would expire the account at once.
 	ada.await("!$('dialog').open && !$('#chat').hidden && location.hash === '#general'")
 	renewed := time.Now()

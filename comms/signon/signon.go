@@ -15,6 +15,8 @@ const (
 	ForDevice = "?device"
 	// Advice precedes the link in an error.
 	Advice = "; sign in at "
+	// RevokeAdvice is for a user with an identity who revokes a device. px cannot end the provider's session.
+	RevokeAdvice = "Also end that device's session at your single sign-on provider, or it may sign in again."
 )
 
 // Values of Identity.Role.

@@ -90,6 +90,19 @@ func flatten(raw json.RawMessage) (values []string) {
 	return []string{string(raw)} // a number or a Boolean
 }
 
+// checkLoginAge fails if the user has logged in at the provider longer than limit ago, as far as an ID token tells. Both
+// claims are from the provider's clock. Glewlwyd sends 0 for an unknown time.
+func (c claims) checkLoginAge(limit time.Duration) error {
+	var loggedIn, issued float64
+	if json.Unmarshal(c["auth_time"], &loggedIn) != nil || json.Unmarshal(c["iat"], &issued) != nil {
+		return nil
+	}
+	if loggedIn > 0 && issued-loggedIn > limit.Seconds() {
+		return errors.New(`the provider has reused an earlier login (claim "auth_time"); sign out there, and try again`)
+	}
+	return nil
+}
+
 // merge adds the claims from the userinfo endpoint that the ID token lacks.
 func (c claims) merge(info claims) error {
 	if info.text("sub") != c.text("sub") {

@@ -27,6 +27,12 @@ const (
 	discoveryLifetime = 5 * time.Minute
 	// clockTolerance is how far the provider's clock may be behind. Some ID tokens last only a minute.
 	clockTolerance = 5 * time.Minute
+	// switchMaxAge is the parameter max_age, in seconds, when the user must log in again. It makes providers send the
+	// claim auth_time, and Glewlwyd ask for the password. Glewlwyd rejects 0, and a time that is shorter than the login
+	// may repeat that endlessly.
+	switchMaxAge = "120"
+	// loginTolerance covers rounding, and the difference between the clocks of two gateways.
+	loginTolerance = 3 * time.Second
 	maxErrorLength = 400
 )
 
@@ -123,7 +129,8 @@ func (p *Provider) exchange(ctx context.Context, d *discovery, code, verifier st
 	return token, err
 }
 
-// LoginURL returns the provider's page at which a sign-in begins. With switchUser, the provider ignores its session.
+// LoginURL returns the provider's page at which a sign-in begins. With switchUser, it asks the provider to ignore its
+// session.
 func (p *Provider) LoginURL(ctx context.Context, state, nonce, verifier string, switchUser bool) (string, error) {
 	d, err := p.discover(ctx)
 	if err != nil {
@@ -131,16 +138,20 @@ func (p *Provider) LoginURL(ctx context.Context, state, nonce, verifier string, 
 	}
 	options := []oauth2.AuthCodeOption{oidc.Nonce(nonce), oauth2.S256ChallengeOption(verifier)}
 	switch {
-	case switchUser && p.opts.Issuer == "https://accounts.google.com": // Google lacks the prompt that all others have.
+	case switchUser && p.isGoogle():
 		options = append(options, oauth2.SetAuthURLParam("prompt", "select_account"))
 	case switchUser:
-		options = append(options, oauth2.SetAuthURLParam("prompt", "login"))
+		options = append(options, oauth2.SetAuthURLParam("prompt", "login"), oauth2.SetAuthURLParam("max_age", switchMaxAge))
 	}
 	return d.oauth.AuthCodeURL(state, options...), nil
 }
 
+// isGoogle reports whether the provider is the one that cannot be asked for a new login.
+func (p *Provider) isGoogle() bool { return p.opts.Issuer == "https://accounts.google.com" }
+
 // Identify redeems the code with which the provider has sent a browser back, and applies the rules to the user's claims.
-func (p *Provider) Identify(ctx context.Context, code, nonce, verifier string) (signon.Identity, error) {
+// switchedAt is when LoginURL was called with switchUser, or else zero.
+func (p *Provider) Identify(ctx context.Context, code, nonce, verifier string, switchedAt time.Time) (signon.Identity, error) {
 	d, err := p.discover(ctx)
 	if err != nil {
 		return signon.Identity{}, err
@@ -152,6 +163,9 @@ func (p *Provider) Identify(ctx context.Context, code, nonce, verifier string) (
 	}
 	idToken, _ := token.Extra("id_token").(string)
 	user, err := p.verify(ctx, d, idToken, nonce)
+	if err == nil && !switchedAt.IsZero() && !p.isGoogle() {
+		err = user.checkLoginAge(time.Since(switchedAt) + loginTolerance)
+	}
 	if err == nil {
 		err = p.addUserInfo(ctx, d, token, user)
 	}
@@ -226,20 +240,32 @@ func (p *Provider) addUserInfo(ctx context.Context, d *discovery, token *oauth2.
 }
 
 // Check reads the provider's configuration and keys, and tests the client's credentials with a code that is invalid. Some
-// providers reject the code first.
-func (p *Provider) Check(ctx context.Context) error {
+// providers reject the code first. Others, such as Gitea, have one error for both, which is returned as a warning.
+func (p *Provider) Check(ctx context.Context) (warning, err error) {
 	d, err := p.discover(ctx)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if err := p.checkKeys(ctx, d.keysURL); err != nil {
-		return redact(fmt.Errorf("cannot read the signing keys of the provider at %s: %w", d.keysURL, err))
+		return nil, redact(fmt.Errorf("cannot read the signing keys of the provider at %s: %w", d.keysURL, err))
 	}
 	_, err = p.exchange(ctx, d, "px-check-config", oauth2.GenerateVerifier())
-	if rejected, is := errors.AsType[*oauth2.RetrieveError](err); err == nil || is && rejected.Response.StatusCode == http.StatusBadRequest && !rejectsClient(rejected) {
-		return nil
+	if err == nil {
+		return nil, nil
 	}
-	return redact(p.explainExchange(err), p.opts.ClientSecret)
+	if rejected, is := errors.AsType[*oauth2.RetrieveError](err); is {
+		status, code := rejected.Response.StatusCode, rejected.ErrorCode
+		// Glewlwyd uses status 403. Without an error code, that status is from a proxy.
+		mayBeAboutCode := status == http.StatusBadRequest || (status == http.StatusForbidden && code != "")
+		switch {
+		case mayBeAboutCode && !rejectsClient(rejected):
+			return nil, nil
+		case status == http.StatusBadRequest && code == "unauthorized_client":
+			const format = "the provider rejects either the client or only the test's invented code (%s: %s)"
+			return redact(fmt.Errorf(format, code, rejected.ErrorDescription), p.opts.ClientSecret), nil
+		}
+	}
+	return nil, redact(p.explainExchange(err), p.opts.ClientSecret)
 }
 
 func (p *Provider) checkKeys(ctx context.Context, address string) error {

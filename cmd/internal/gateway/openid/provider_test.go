@@ -68,9 +68,67 @@ func TestWhichTokensAreAccepted(t *testing.T) {
 		"userinfo is needed":      {want: "userinfo endpoint failed: 403 Forbidden: Bearer (hidden)"},
 		"the token decides":       {idClaims: `,"groups":[]`, userinfo: `{"sub":"1"` + staff + `}`, want: `"groups" is []`},
 	} {
-		id, err := faultyProvider(t, test.idClaims, test.userinfo, test.forged).Identify(t.Context(), "code", "n", "verifier")
+		id, err := faultyProvider(t, test.idClaims, test.userinfo, test.forged).Identify(t.Context(), "code", "n", "verifier", time.Time{})
 		if test.want == "" && (err != nil || id.Subject != "1") || test.want != "" && !strings.Contains(fmt.Sprint(err), test.want) {
 			t.Errorf("%s: got %+v, %v; want the error %q", name, id, err, test.want)
+		}
+	}
+}
+
+func TestNewLoginMustFollowItsRequest(t *testing.T) {
+	const issued = `,"groups":["staff"],"iat":100000` // The provider's clock does not matter.
+	hourAgo := time.Now().Add(-time.Hour)
+	for name, test := range map[string]struct {
+		authTime   string
+		switchedAt time.Time
+		isAccepted bool
+	}{
+		"not requested":     {`,"auth_time":1`, time.Time{}, true},
+		"unknown":           {`,"auth_time":0`, hourAgo, true},
+		"not stated":        {"", hourAgo, true},
+		"after the request": {`,"auth_time":96400`, hourAgo, true},
+		"before it":         {`,"auth_time":92800`, hourAgo, false},
+	} {
+		_, err := faultyProvider(t, issued+test.authTime, "", false).Identify(t.Context(), "code", "n", "verifier", test.switchedAt)
+		if (err == nil) != test.isAccepted || err != nil && !strings.Contains(err.Error(), "auth_time") {
+			t.Errorf("%s: got the error %v", name, err)
+		}
+	}
+}
+
+func TestCheckFailsOnlyIfTheClientIsAtFault(t *testing.T) {
+	for name, test := range map[string]struct {
+		status     int
+		code, want string
+	}{
+		"the standard":             {400, "invalid_grant", "valid"},
+		"Glewlwyd":                 {403, "invalid_code", "valid"},
+		"Gitea":                    {400, "unauthorized_client", "warning"},
+		"Gitea, unknown client":    {400, "invalid_client", "error"},
+		"Glewlwyd, a wrong secret": {403, "unauthorized_client", "error"},
+		"a wrong secret":           {401, "unauthorized_client", "error"},
+		"a proxy":                  {403, "", "error"},
+		"an outage":                {500, "server_error", "error"},
+	} {
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			w.Header().Set("Content-Type", "application/json")
+			if r.URL.Path == "/token" {
+				w.WriteHeader(test.status)
+				fmt.Fprintf(w, `{"error":%q}`, test.code)
+				return
+			}
+			fmt.Fprintf(w, `{"issuer":%q,"jwks_uri":"%[1]s/keys","token_endpoint":"%[1]s/token","keys":[{}]}`, "http://"+r.Host)
+		}))
+		t.Cleanup(server.Close)
+		warning, err := New(Options{Issuer: server.URL, ClientID: "px", ClientSecret: "secret"}).Check(t.Context())
+		got := "valid"
+		if err != nil {
+			got = "error"
+		} else if warning != nil {
+			got = "warning"
+		}
+		if got != test.want {
+			t.Errorf("%s: got %v and %v, want %s", name, warning, err, test.want)
 		}
 	}
 }
