@@ -34,6 +34,8 @@ func (r Resolver) resolveLater(line syntax.Parsed, sight state.Sight) (intent st
 		intent.Does = "Keep for later:" + intent.Does
 	case when == "done":
 		intent.Does = "Mark as done:" + intent.Does
+	case errors.Is(err, timetext.ErrSyntax) && line.Command == "remind":
+		return refusal("use a time such as 2h or 3pm, or a text too: /remind me to call Bob at 3pm")
 	case err != nil:
 		return refusal("%v", err)
 	default:
