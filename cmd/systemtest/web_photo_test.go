@@ -84,6 +84,11 @@ func TestLongWebPhotosLoseTheirLocation(t *testing.T) {
 		"HEIC with a box of items": {slices.Concat(mp4Box("ftyp", "heic"), mp4Box("meta", "...."), mp4Box("mdat", string(big))), false},
 		"MP4": {slices.Concat(mp4Box("ftyp", "isom"), mp4Box("mdat", "frames"),
 			mp4Box("moov", string(mp4Box("loci", "\x00\x00\x00\x00LATITUDE"))+"\xa9xyz+48.8577+002.2950/")), false},
+		"MP4 of a drone": {slices.Concat(mp4Box("ftyp", "qt  "), mp4Box("moov", "\xa9xyz+48.8577+2.2950")), false},
+		"MP4 of a camera": {slices.Concat(mp4Box("ftyp", "XAVC"), mp4Box("mdat", "frames"), mp4Box("moov", ""),
+			mp4Box("meta", `hdlr nrtm <Item name="Latitude" value="LATITUDE"/><Item name="Longitude" value="LATITUDE"/>`)), false},
+		"animated AVIF": {slices.Concat(mp4Box("ftyp", "avis"), mp4Box("meta", "hdlr pict"), mp4Box("moov", ""),
+			mp4Box("mdat", string(big))), false},
 		"TIFF":           {little, false},
 		"truncated JPEG": {photo[:len(exif)+len(big)], false},
 	} {

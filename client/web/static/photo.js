@@ -45,6 +45,7 @@ export async function withoutLocation(file) {
  */
 async function cleanVideo(file) {
 	const parts = []
+	let hasMovie = false
 	for (let at = 0; at < file.size;) {
 		const header = new Uint8Array(16)
 		header.set(await bytesOf(file.slice(at, at + header.length)))
@@ -52,14 +53,16 @@ async function cleanVideo(file) {
 		const type = textOf(header.subarray(4, 8))
 		let size = view.getUint32(0) || file.size - at
 		if (size === 1) size = Number(view.getBigUint64(8))
-		if (type === 'meta' || size < 8 || !/^[\w ]+$/.test(type)) return null
+		if (size < 8 || !/^[\w ]+$/.test(type)) return null
 		const box = file.slice(at, at + size)
 		const bytes = type === 'mdat' ? null : await bytesOf(box)
+		if (bytes && type === 'meta' && textOf(bytes.subarray(0, 64)).includes('pict')) return null
+		hasMovie ||= type === 'moov'
 		if (bytes) clearMetadata(bytes)
 		parts.push(bytes ?? box)
 		at += size
 	}
-	return new Blob(parts)
+	return hasMovie ? new Blob(parts) : null
 }
 
 /** @param {Uint8Array} bytes */
@@ -71,12 +74,17 @@ function clearMetadata(bytes) {
 	const name = '[\\w-]{1,40}:(?:GPS\\w*|Gps\\w*|Latitude|Longitude|Longtitude|Location\\w*|Sublocation|City|State|Country\\w*)'
 	const property = new RegExp(`\\s${name}\\s*=\\s*(?:"[^"]{0,500}"|'[^']{0,500}')|<(${name})[\\s>][^]{0,5000}?</\\1>`, 'g')
 	for (const {index, 0: match} of text.matchAll(property)) bytes.fill(0x20, index, index + match.length)
+	// Sony's cameras have items of XML, such as <Item name="Latitude" value="47:07:24.240"/>.
+	for (const {index, 0: match} of text.matchAll(/<Item name="(?:GPS)?(?:Latitude|Longitude|Altitude)"[^<>]{0,200}\/>/g)) {
+		bytes.fill(0x20, index, index + match.length)
+	}
 	// IPTC has the names of places. Its JPEG segment begins with a length that includes itself.
 	for (const {index, 0: match} of text.matchAll(/\xff\xed..Photoshop 3\.0\0/gs)) {
 		bytes.fill(0, index + match.length, index + 2 + bytes[index + 2] * 256 + bytes[index + 3])
 	}
-	// Videos, including the one in a motion photo, have coordinates such as +48.8577+002.2950/.
-	for (const {index, 0: match} of text.matchAll(/[+-]\d\d\.\d{2,20}[+-]\d{3}\.\d{2,20}(?:[+-][\d.]{1,20})?\//g)) {
+	// Videos, including the one in a motion photo, have coordinates such as +48.8577+002.2950/. Drones omit the
+	// leading zeros and the slash.
+	for (const {index, 0: match} of text.matchAll(/[+-]\d{1,6}\.\d{2,20}[+-]\d{1,7}\.\d{2,20}(?:[+-][\d.]{1,20})?/g)) {
 		bytes.set(new TextEncoder().encode(match.replace(/\d/g, '0')), index)
 	}
 	// MP4 has them as numbers in the box "loci", which becomes padding. A box begins with its size.
