@@ -83,7 +83,7 @@ func matchingChoices(query string, all []state.Choice, ignoredPrefixes string) (
 
 // roomChoices returns all rooms in list order.
 func roomChoices(s state.State) (all []state.Choice) {
-	for _, r := range s.Rooms {
+	for _, r := range s.InListOrder() {
 		choice := state.Choice{Name: s.DisplayName(r.Name), Room: r.Name, Badge: r.Badge()}
 		choice.About = DescribeRoom(comms.Room{Description: r.Description, Archived: r.Archived})
 		if r.Title != "" { // The query may be the title or the name.

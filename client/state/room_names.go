@@ -26,17 +26,27 @@ func (s State) ListTitle(room string) string {
 
 // Label returns a room's name as users type it: its RoomTitle, with a '#' unless it is a direct conversation or a
 // group.
-func (s State) Label(room string) string {
+func (s State) Label(room string) string { return s.labelWith(room, s.RoomTitle(room)) }
+
+func (s State) labelWith(room, title string) string {
 	if s.isNamedAfterUsers(room) {
-		return s.RoomTitle(room)
+		return title
 	}
-	return "#" + s.RoomTitle(room)
+	return "#" + title
+}
+
+// TitleAndLabel returns the RoomTitle and the Label of a room without searching for it, as a long list requires.
+func (s State) TitleAndLabel(r *Room) (title, label string) {
+	title = s.titleOf(r.Name, r)
+	return title, s.labelWith(r.Name, title)
 }
 
 // RoomTitle returns the title that a room's owners have set, or else its ShortName. A title that could be taken for
 // another of the user's rooms is not used. Line mode uses no titles, because scripts read its output.
-func (s State) RoomTitle(room string) string {
-	r := s.Room(room)
+func (s State) RoomTitle(room string) string { return s.titleOf(room, s.Room(room)) }
+
+// titleOf implements RoomTitle. r is nil for an unknown room.
+func (s State) titleOf(room string, r *Room) string {
 	if r == nil || r.Title == "" || s.LineMode {
 		return s.ShortName(room)
 	}

@@ -18,6 +18,7 @@ type RoomList struct {
 	Active   string  // name of the room being displayed
 	Previous string  // previously active room
 	NewFirst bool    // the displayed list has unread rooms first
+	ByName   bool    // the displayed list is sorted by name, because the user has not moved a room
 }
 
 // Room returns the named room, or nil.

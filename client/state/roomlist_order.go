@@ -5,10 +5,12 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/displayname"
 )
 
 // Sections of the displayed room list, from the top.
@@ -44,34 +46,42 @@ func (s State) Section(r *Room) int {
 // Mine returns the rooms to display in the list, in order: the user's rooms except idle conversations, and the active
 // room.
 func (s State) Mine() []*Room {
-	switch {
-	case s.Personal.SortsByName():
-		return s.listedBy(s.sortName)
-	case s.NewFirst:
-		return s.listedBy(s.unreadRank)
+	rooms := s.listed(s.ByName || s.Personal.SortsByName())
+	if s.NewFirst && !s.Personal.SortsByName() {
+		sortBy(rooms, func(r *Room) string { return strconv.Itoa(s.Section(r)) + s.unreadRank(r) })
 	}
-	return s.listedBy(nil)
+	return rooms
 }
 
-// listedBy returns the displayed rooms by section, then by key unless that is nil, and then in the user's own order.
+// InListOrder returns all known rooms, starting with the user's rooms as the list has them while none is unread.
+func (s State) InListOrder() []*Room {
+	listed := s.listed(s.ByName || s.Personal.SortsByName())
+	others := slices.DeleteFunc(slices.Clone(s.Rooms), s.isListed)
+	return append(listed, others...)
+}
+
+func (s State) isListed(r *Room) bool { return r.Name == s.Active || (r.Place > 0 && !s.hides(r)) }
+
+// listed returns the displayed rooms by section, and then by name or in the order in which the user has arranged them.
 // An active room that is not joined yet appears where it will be after joining.
-func (s State) listedBy(key func(*Room) string) []*Room {
+func (s State) listed(byName bool) []*Room {
 	var sections [SectionDirect + 1][]*Room
 	for _, r := range s.Rooms {
-		if r.Name == s.Active || r.Place > 0 && !s.hides(r) {
+		if s.isListed(r) {
 			section := s.Section(r)
 			sections[section] = append(sections[section], r)
 		}
 	}
-	if key != nil {
+	if byName {
 		for _, rooms := range sections {
-			sortBy(rooms, key)
+			sortBy(rooms, s.sortName)
 		}
 	}
 	return slices.Concat(sections[:]...)
 }
 
-// sortBy is a stable sort that calls key only once for each room, because the list is sorted for every frame.
+// sortBy is a stable sort in natural order. It calls key only once for each room, because the list is sorted for every
+// frame.
 func sortBy(rooms []*Room, key func(*Room) string) {
 	type entry struct {
 		key   string
@@ -82,22 +92,52 @@ func sortBy(rooms []*Room, key func(*Room) string) {
 	for i, r := range rooms {
 		entries[i] = entry{key(r), i, r}
 	}
-	slices.SortFunc(entries, func(a, b entry) int { return cmp.Or(strings.Compare(a.key, b.key), a.index-b.index) })
+	slices.SortFunc(entries, func(a, b entry) int { return cmp.Or(compareNaturally(a.key, b.key), a.index-b.index) })
 	for i, e := range entries {
 		rooms[i] = e.room
 	}
 }
 
-// sortName returns the text by which a room is sorted alphabetically.
+// compareNaturally compares numbers within texts by their values, so that "team-2" precedes "team-10".
+func compareNaturally(a, b string) int {
+	for a != "" && b != "" {
+		if isDigit(a[0]) && isDigit(b[0]) {
+			var x, y string
+			x, a = cutNumber(a)
+			y, b = cutNumber(b)
+			if x != y {
+				return cmp.Or(len(x)-len(y), strings.Compare(x, y))
+			}
+		} else if a[0] != b[0] {
+			return int(a[0]) - int(b[0])
+		} else {
+			a, b = a[1:], b[1:]
+		}
+	}
+	return len(a) - len(b)
+}
+
+func isDigit(c byte) bool { return '0' <= c && c <= '9' }
+
+// cutNumber splits a text after its leading digits. The number has no leading zeros.
+func cutNumber(text string) (number, rest string) {
+	end := 0
+	for end < len(text) && isDigit(text[end]) {
+		end++
+	}
+	return strings.TrimLeft(text[:end], "0"), text[end:]
+}
+
+// sortName returns the text by which a room is sorted by name.
 func (s State) sortName(r *Room) string {
 	if !r.IsDirect() {
 		return cmp.Or(r.titleKey, comms.RoomTitle(r.Name, s.User))
 	}
 	if s.Browser && IsConversation(r.Name) { // A browser shows the display name first, even if it is ambiguous.
 		user := comms.RoomTitle(r.Name, s.User)
-		return strings.ToLower(cmp.Or(s.Profiles.Get(user).Name, user))
+		return displayname.Fold(cmp.Or(s.Profiles.Get(user).Name, user))
 	}
-	return strings.ToLower(s.RoomTitle(r.Name))
+	return displayname.Fold(s.RoomTitle(r.Name))
 }
 
 // unreadRank sorts rooms that address the user first, then those with other unread messages. The active room counts as
@@ -175,7 +215,7 @@ func (s State) Neighbours() (rooms []*Room, above int) {
 	if open.Place == 0 {
 		return nil, 0
 	}
-	for _, r := range s.listedBy(nil) {
+	for _, r := range s.listed(s.ByName) {
 		if s.Section(r) == s.Section(open) && r.IsDirect() == open.IsDirect() {
 			rooms = append(rooms, r)
 		} else if len(rooms) == 0 {
@@ -187,11 +227,12 @@ func (s State) Neighbours() (rooms []*Room, above int) {
 
 // Move moves the active room to a 1-based position in the room list, or as near to it as its Neighbours allow.
 func (s State) Move(to int) State {
-	rooms, above := s.Neighbours()
-	at := slices.Index(rooms, s.Current())
-	if at < 0 {
+	if s.Current().Place == 0 {
 		return s
 	}
+	s = s.startArranging()
+	rooms, above := s.Neighbours()
+	at := slices.Index(rooms, s.Current())
 	moved := slices.Delete(slices.Clone(rooms), at, at+1)
 	moved = slices.Insert(moved, max(0, min(to-1-above, len(moved))), rooms[at])
 	for i, r := range moved {
@@ -200,5 +241,19 @@ func (s State) Move(to int) State {
 	return s
 }
 
+// startArranging turns the order by name into the user's own, so that moving one room leaves the others where they are.
+func (s State) startArranging() State {
+	if !s.ByName {
+		return s
+	}
+	s.ByName = false
+	rooms := s.UserRooms()
+	sortBy(rooms, s.sortName)
+	for i, r := range rooms {
+		s = s.Update(r.Name, func(r *Room) { r.Place = i + 1 })
+	}
+	return s
+}
+
 // ActivePosition returns the active room's 1-based position in the manually ordered room list.
-func (s State) ActivePosition() int { return slices.Index(s.listedBy(nil), s.Current()) + 1 }
+func (s State) ActivePosition() int { return slices.Index(s.listed(s.ByName), s.Current()) + 1 }

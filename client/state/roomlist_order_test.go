@@ -135,3 +135,25 @@ func TestCountIsCapped(t *testing.T) {
 		}
 	}
 }
+
+func TestRoomsAreInNaturalOrderUntilOneIsMoved(t *testing.T) {
+	st := State{User: "ada"}.Restore(Saved{})
+	for _, room := range []string{"team-10", "ada+mia", "team-9", "x", "team", "team-08", "ada+bob", "board~k3f9q2x7"} {
+		st = st.Take(room)
+	}
+	st = st.Update("x", func(r *Room) { r.SetTitle("Éclair") })
+	see := func(when, want string) {
+		t.Helper()
+		for _, got := range []string{names(st), names(State{}.Restore(st.Save()))} {
+			if got != want {
+				t.Errorf("%s: %s, want %s", when, got, want)
+			}
+		}
+	}
+	see("at first", "board~k3f9q2x7 x team team-08 team-9 team-10 ada+bob ada+mia")
+	st = st.Open("team")
+	st = st.Move(st.ActivePosition() - 1).Take("art")
+	see("after a move", "board~k3f9q2x7 team x team-08 team-9 team-10 art ada+bob ada+mia")
+	st = State{}.Restore(Saved{Rooms: map[string]SavedRoom{"b": {Joined: true, Place: 1}, "a": {Joined: true, Place: 2}}})
+	see("as an older version has saved it", "b a")
+}

@@ -39,6 +39,8 @@ type Saved struct {
 	Settings string `json:"settings,omitempty"`
 	// NotSent has the lines whose destination did not open. Older versions of px drop it.
 	NotSent []NotSent `json:"not_sent,omitempty"`
+	// ByName is RoomList.ByName. Older versions of px drop it, so an order that they have saved stays.
+	ByName bool `json:"by_name,omitempty"`
 }
 
 // SavedRoom is the persistent state of a room. Most fields match those of Room.
@@ -160,7 +162,7 @@ func (s Saved) Inherit(old Saved) Saved {
 // Save returns the state to persist.
 func (s State) Save() Saved {
 	saved := Saved{User: s.User, Active: s.Active, Rooms: map[string]SavedRoom{}, Asked: s.Asked, HideRooms: s.HideRooms, HidePeople: s.HidePeople, Ignored: s.Personal.Ignored(), TimeZone: s.Personal.TimeZone(), NotesShown: true}
-	saved.NotSent = s.notSentAtExit()
+	saved.NotSent, saved.ByName = s.notSentAtExit(), s.ByName
 	for _, line := range s.Sent {
 		saved.Inputs, saved.InputRooms, saved.InputMessages = append(saved.Inputs, line.Text), append(saved.InputRooms, line.Room), append(saved.InputMessages, line.Message)
 	}
@@ -200,6 +202,7 @@ func (r *Room) save() SavedRoom {
 func (s State) Restore(saved Saved) State {
 	s.Sent, s.User = saved.inputHistory(), cmp.Or(s.User, saved.User)
 	s.NotSent = saved.NotSent
+	s.ByName = saved.ByName || len(saved.Rooms) == 0
 	s.Asked, s.HideRooms, s.HidePeople, s.Personal = saved.Asked, saved.HideRooms, saved.HidePeople, cachedPersonal(saved.Ignored, saved.TimeZone)
 	for _, name := range slices.Sorted(maps.Keys(saved.Rooms)) {
 		if comms.CheckRoomName(name) != nil {

@@ -172,13 +172,13 @@ func TestLongWebSharesRoomsAndUnreadCountsWithTerminal(t *testing.T) {
 	ada.line("/device")
 	p := chromium.followLink(scanQRCode(t, pictureOfBlocks(t, ada.seeText("Scan to link"))))
 	ada.keys("Escape")
-	p.seeRooms("general random:3 help:@1 bob:@1")
+	p.seeRooms("general help:@1 random:3 bob:@1")
 
 	t.Log("reading in one clears the other")
 	p.click("#rooms a", "help")
 	ada.seeText("5 unread in 2 rooms")
 	ada.line("/dm bob")
-	p.seeRooms("general random:3 help bob")
+	p.seeRooms("general help random:3 bob")
 
 	t.Log("joining and leaving in one does the same in the other")
 	p.say("/join go")
@@ -190,7 +190,7 @@ func TestLongWebSharesRoomsAndUnreadCountsWithTerminal(t *testing.T) {
 	ada.seeText("5 unread in 3 rooms")
 	p.click("#input", "") // The list does not move under the mouse.
 	ada.line("/leave general")
-	p.seeRooms("random:3 help go:1 bob")
+	p.seeRooms("go:1 help random:3 bob")
 
 	// stillUnread checks the terminal's count once the gateway has had time to share a read position.
 	stillUnread := func(want string) {
@@ -217,7 +217,7 @@ func TestLongWebSharesRoomsAndUnreadCountsWithTerminal(t *testing.T) {
 	p.setHidden(true)
 	front.set(networkUp)
 	front.cut()
-	p.seeRooms("random:3 help:1 go:1 bob")
+	p.seeRooms("go:1 help:1 random:3 bob")
 	stillUnread("5 unread in 3 rooms")
 
 	t.Log("the counts survive the death of the gateway and the terminal")
@@ -227,7 +227,7 @@ func TestLongWebSharesRoomsAndUnreadCountsWithTerminal(t *testing.T) {
 	postAll(t, bob, direct, "still there?")
 	front.switchTo(startWeb(t, dir, router))
 	p.setHidden(false)
-	p.seeRooms("random:3 help go:1 bob:1")
+	p.seeRooms("go:1 help random:3 bob:1")
 }
 
 // TestLongWebInvitationAndPushLinks runs px up --web with registration by invitation.

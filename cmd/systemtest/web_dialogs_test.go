@@ -80,7 +80,7 @@ func TestLongWebEverydayUseWithoutCommands(t *testing.T) {
 	p.click("[data-panel=create]", "")
 	p.typeText(title)
 	p.click("dialog button", "Create the room "+title)
-	p.seeRooms(lobby + " " + title)
+	p.seeRooms(title + " " + lobby)
 	p.see("#rooms .draft", lobby)
 	p.click("#rooms a", lobby)
 	p.click(".reference", "#"+room)
@@ -230,7 +230,7 @@ func TestLongWebEverydayUseWithoutCommands(t *testing.T) {
 	p.click("[data-panel=advanced]", "")
 	p.selectOption("/retention", "30d yes")
 	p.see("#rows .event", "30")
-	p.selectOption("/move", "1")
+	p.selectOption("/move", "2")
 	// The lobby may have a badge, because its last mention was displayed only for a moment.
-	p.await(fmt.Sprintf(`$$('#rooms a').map(a => a.dataset.room).join() === '%s,%s'`, room, lobby))
+	p.await(fmt.Sprintf(`$$('#rooms a').map(a => a.dataset.room).join() === '%s,%s'`, lobby, room))
 }

@@ -231,7 +231,7 @@ func stageConversation(t *testing.T, ada *tab, users map[string]*client.Session)
 	if err := noor.Invite(t.Context(), "ada", direct); err != nil {
 		t.Fatal(err)
 	}
-	ada.seeRooms("general:3 help:@1 random launch backend Noor Haddad @noor:1")
+	ada.seeRooms("backend general:3 help:@1 launch random Noor Haddad @noor:1")
 	ada.do("Input.dispatchMouseEvent", params{"type": "mouseMoved", "x": 0, "y": 0})
 }
 
