@@ -125,9 +125,28 @@ func (s *Search) Mark(m state.Match, clock string) state.Mark {
 	return s.core.st.MarkOf(m, func(due time.Time) string { return command.FormatDue(due, now, clock) })
 }
 
-// Done removes the highlighted row's message from Later.
+// Done marks the highlighted row as done and selects the next one, or undoes that.
 func (s *Search) Done() {
-	if i := s.highlighted(); i >= 0 && s.Mark(s.matches.Found[i], "").IsLater {
-		s.core.MarkDone(s.matches.Found[i].Room, s.matches.Found[i].Seq)
+	i := s.highlighted()
+	if i < 0 {
+		return
+	}
+	switch m := s.matches.Found[i]; {
+	case s.Mark(m, "").IsDone:
+		s.Undo(m.Room, m.Seq)
+	case s.Mark(m, "").IsLater:
+		s.core.MarkDone(m.Room, m.Seq)
+		s.selected = i
+		s.Move(1)
+	}
+}
+
+// Undo puts a listed message that was marked as done back into Later.
+func (s *Search) Undo(room string, seq uint64) {
+	for _, m := range s.Results().Found {
+		if m.Room == room && m.Seq == seq && s.Mark(m, "").IsDone {
+			entry := m.Restored()
+			s.core.storeLater(comms.Fact{Key: entry.Key(), Value: entry.Value()}, "kept for later")
+		}
 	}
 }

@@ -135,6 +135,21 @@ func (r *Room) NewReplies(root uint64) (seqs []uint64) {
 	return seqs
 }
 
+// UnreadThreads counts the threads that have unread replies in Activity. A conversation displays every reply, and has none.
+func (s State) UnreadThreads() (n int) {
+	for _, r := range s.Rooms {
+		var roots []uint64
+		for item := range r.Activity {
+			root := cmp.Or(item.Thread, item.Root)
+			if root != 0 && !slices.Contains(roots, root) && !r.IsDirect() {
+				roots = append(roots, root)
+			}
+		}
+		n += len(roots)
+	}
+	return n
+}
+
 // NextUnread returns where the user should read on: a reminder, or else the oldest item in the Activity of the active
 // room, or else in that of the first room that has any, or else the first unmuted room with unread messages. The sequence
 // number is 0 if the room should simply be opened, and the room is "" if nothing is unread.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"positivity-exchange/comms"
@@ -111,18 +112,23 @@ func (s State) Refresh(search *Search, fetched Fetched) (missing []MessageLink) 
 }
 
 // replaceLater lists the entries of Later: reminders by their time, and then the others, newest first. Activity has only
-// the reminders that have come back.
+// the reminders that have come back. A listed entry that is done keeps its row, so that the user can undo that.
 func (s State) replaceLater(search *Search, message func(room string, seq uint64) comms.Record) {
 	wasUnread := map[MessageLink]bool{}
+	entries := slices.Clone(s.Personal.later)
 	search.Found = slices.DeleteFunc(search.Found, func(m Match) bool {
 		if m.row.isLater {
 			wasUnread[MessageLink{m.Room, m.Seq}] = m.at >= unreadFirst
 		}
+		if s.isDone(m) {
+			entries = append(entries, m.entry)
+		}
 		return m.row.isLater
 	})
 	matches := search.Query.Matcher()
-	for _, entry := range s.Personal.later {
-		m := Match{Room: entry.Room, row: rowID{entry.Seq, true}}
+	slices.SortFunc(entries, compareEntries)
+	for _, entry := range entries {
+		m := Match{Room: entry.Room, row: rowID{entry.Seq, true}, entry: entry}
 		switch {
 		case search.Query.Rooms != nil && !slices.Contains(search.Rooms, entry.Room):
 			continue
@@ -140,6 +146,25 @@ func (s State) replaceLater(search *Search, message func(room string, seq uint64
 			search.Found = slices.Insert(search.Found, search.countSince(m.at), m)
 		}
 	}
+}
+
+// isDone reports whether a row is an entry of Later that has been removed since it was listed.
+func (s State) isDone(m Match) bool {
+	if !m.row.isLater {
+		return false
+	}
+	_, isKept := s.Personal.Later(m.Room, m.entry.Seq)
+	return !isKept
+}
+
+// Restored returns the entry that puts a row back into Later. A reminder that the user has seen is not repeated.
+func (m Match) Restored() later.Entry {
+	entry := m.entry
+	if entry.Stage == later.Seen {
+		entry.Due = 0
+	}
+	entry.Stage = later.Waiting // Shards ignore a new entry in any other stage.
+	return entry
 }
 
 // KeptMessage returns what to display for an entry, given the record that has its number.
@@ -164,17 +189,21 @@ func orUnavailable(seq uint64, rec comms.Record) comms.Record {
 	return rec
 }
 
-// takeFollowed adds a page of followed threads.
+// takeFollowed adds a page of followed threads. A listed thread keeps its position, so that the user keeps hers.
 func (s *Search) takeFollowed(part *SearchPart, page comms.SearchPage) {
 	if len(page.Records) > 0 {
 		part.Failed = "the server runs an older version of px"
 	}
 	for _, thread := range page.Followed {
 		if s.wanted(thread.Root) || s.wanted(thread.Newest) {
-			s.put(Match{
+			m := Match{
 				Room: part.Room, Record: thread.Newest, First: orUnavailable(thread.Root.Seq, thread.Root),
 				replies: thread.Replies, row: rowID{seq: thread.Root.Seq}, at: thread.Newest.Time,
-			})
+			}
+			if i := s.Index(m); i >= 0 {
+				m.at = s.Found[i].at
+			}
+			s.put(m)
 		}
 	}
 }
@@ -184,12 +213,17 @@ type Mark struct {
 	Text     string // such as "New mention" or "45 replies"; may be empty
 	IsUnread bool
 	IsLater  bool   // the row can be marked as done
+	IsDone   bool   // the row has been marked as done, which can be undone
 	Target   uint64 // the message to open: the first unread one, or else the result itself
 }
 
 // MarkOf describes a result. formatDue formats the time of a reminder.
 func (s State) MarkOf(m Match, formatDue func(time.Time) string) Mark {
-	mark := Mark{Target: m.Seq, IsLater: m.row.isLater}
+	mark := Mark{Target: m.Seq, IsLater: m.row.isLater, IsDone: s.isDone(m)}
+	if mark.IsDone {
+		mark.Text = "Marked as done"
+		return mark
+	}
 	if mark.IsLater {
 		entry, _ := s.Personal.Later(m.Room, m.Seq)
 		mark.IsUnread = entry.IsBack(s.Now)
@@ -203,16 +237,29 @@ func (s State) MarkOf(m Match, formatDue func(time.Time) string) Mark {
 		mark.IsUnread, mark.Target, mark.Text = true, items[0].Message, describeUnread(items)
 	}
 	if m.replies > 0 {
-		count := fmt.Sprint(m.replies, " replies")
-		if m.replies == 1 {
-			count = "1 reply"
-		}
-		if mark.IsUnread {
-			count += " · "
-		}
-		mark.Text = count + mark.Text
+		mark.Text = describeThread(m, items)
 	}
 	return mark
+}
+
+// describeThread counts the replies of a followed thread. Its unread items may include the root, which is no reply.
+func describeThread(m Match, items []comms.UnreadItem) string {
+	count := ReplyCount{Known: m.replies}.String()
+	replies := slices.DeleteFunc(slices.Clone(items), func(item comms.UnreadItem) bool { return item.Message == m.row.seq })
+	switch {
+	case len(items) == 0:
+		return count
+	case len(replies) == 0:
+		return count + " · " + describeUnread(items)
+	case len(replies) < m.replies:
+		return count + " · " + describeUnread(replies)
+	}
+	count = ReplyCount{Known: len(replies)}.String()
+	count = strings.Replace(count, " ", " new ", 1)
+	if slices.ContainsFunc(items, isMention) {
+		count += ", with a mention"
+	}
+	return count
 }
 
 // unreadIn returns the unread items of a result, oldest first.
@@ -231,11 +278,15 @@ func (s State) unreadIn(m Match) (items []comms.UnreadItem) {
 	return items
 }
 
+// isMention reports whether an item names the user, alone or among all members.
+func isMention(item comms.UnreadItem) bool {
+	return item.Reason != comms.ReasonDirect && item.Reason != comms.ReasonReply && item.Reason != comms.ReasonThread
+}
+
 func describeUnread(items []comms.UnreadItem) string {
 	single := map[string]string{
 		comms.ReasonDirect: "New message", comms.ReasonReply: "New reply", comms.ReasonThread: "New in thread",
 	}
-	isMention := func(item comms.UnreadItem) bool { return single[item.Reason] == "" }
 	switch {
 	case len(items) == 1:
 		return cmp.Or(single[items[0].Reason], "New mention")

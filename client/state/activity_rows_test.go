@@ -60,3 +60,72 @@ func TestLaterListsReferences(t *testing.T) {
 		t.Errorf("Activity: got %q, want %q", got, want[:1])
 	}
 }
+
+func TestDoneEntryKeepsItsRowForUndo(t *testing.T) {
+	s, fetched := State{User: "ada", Now: time.UnixMilli(100)}, Fetched{}
+	entries := []later.Entry{{Due: 50, Stage: later.Seen}, {Due: 60, Stage: later.Pushed}, {Due: 200}, {}}
+	for i, entry := range entries {
+		entry.Room, entry.Seq, entry.Sent = "go", uint64(i+1), 1
+		s = s.WithFact(comms.Fact{Key: entry.Key(), Value: entry.Value()})
+		fetched[MessageLink{"go", entry.Seq}] = comms.Record{Seq: entry.Seq, User: "bob", Time: 1, Content: "text"}
+	}
+	search := s.Find(Query{Later: true}, nil)
+	s.Refresh(search, fetched)
+	for i, wantDue := range []int64{0, 60, 200, 0} {
+		s = s.WithFact(comms.Fact{Key: later.Entry{Room: "go", Seq: uint64(i + 1)}.Key()})
+		if got, want := describeRows(s, search, fetched)[i], fmt.Sprint(">text|Marked as done|", i+1); got != want {
+			t.Errorf("row %d is %q, want %q", i, got, want)
+		}
+		restored := search.Found[i].Restored()
+		if restored.Due != wantDue || later.IsOutdated(restored.Key(), "", restored.Value()) {
+			t.Errorf("row %d is restored as %+v, want a new entry that is due at %d", i, restored, wantDue)
+		}
+	}
+	if got := describeRows(s, s.Find(Query{Later: true}, nil), fetched); got != nil {
+		t.Errorf("a new list has %q, want nothing", got)
+	}
+}
+
+func TestThreadHasNoMoreNewRepliesThanReplies(t *testing.T) {
+	for want, c := range map[string]struct {
+		replies int
+		unread  []uint64 // 1 is the root, which mentions the user
+	}{
+		"2 replies":                     {2, nil},
+		"2 replies · New mention":       {2, []uint64{1}},
+		"3 replies · 2 new":             {3, []uint64{1, 3, 4}},
+		"2 new replies, with a mention": {2, []uint64{1, 2, 3}},
+		"1 new reply":                   {1, []uint64{2}},
+		"3 new replies":                 {2, []uint64{2, 3, 4}}, // The list has yet to count the newest.
+	} {
+		s := State{User: "ada"}.Take("go")
+		for _, seq := range c.unread {
+			item := comms.UnreadItem{Seq: seq, Message: seq, Thread: 1, Root: 1, Reason: comms.ReasonThread}
+			if seq == 1 {
+				item.Thread, item.Root, item.Reason = 0, 0, comms.ReasonMention
+			}
+			s = s.Update("go", func(r *Room) { r.AddItem(item) })
+		}
+		if got := s.MarkOf(Match{Room: "go", row: rowID{seq: 1}, replies: c.replies}, nil).Text; got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+		if summary := s.Summary(s.Room("go"), 1); summary.New > summary.Replies.Known {
+			t.Errorf("%s: the room shows %+v", want, summary)
+		}
+	}
+}
+
+func TestListedThreadKeepsItsPosition(t *testing.T) {
+	search := State{User: "ada"}.Find(Query{Threads: true}, []string{"go"})
+	reply := func(root, seq uint64) {
+		newest := comms.Record{Kind: comms.KindMessage, Seq: seq, Time: int64(seq), Content: "reply"}
+		thread := comms.FollowedThread{Root: comms.Record{Kind: comms.KindMessage, Seq: root, Content: "root"}, Newest: newest}
+		search.takeFollowed(&SearchPart{Room: "go"}, comms.SearchPage{Followed: []comms.FollowedThread{thread}})
+	}
+	reply(1, 3)
+	reply(2, 4)
+	reply(1, 5)
+	if got := fmt.Sprint(search.Found[0].Seq, search.Found[1].Seq); got != "4 5" {
+		t.Errorf("the newest replies are listed as %s, want 4 5", got)
+	}
+}

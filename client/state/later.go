@@ -14,10 +14,20 @@ func (p Personal) findLater() (entries []later.Entry) {
 			entries = append(entries, entry)
 		}
 	}
-	slices.SortFunc(entries, func(a, b later.Entry) int {
-		return cmp.Or(cmp.Compare(a.Due, b.Due), cmp.Compare(a.Room, b.Room), cmp.Compare(a.Seq, b.Seq))
-	})
+	slices.SortFunc(entries, compareEntries)
 	return entries
+}
+
+func compareEntries(a, b later.Entry) int {
+	return cmp.Or(cmp.Compare(a.Due, b.Due), cmp.Compare(a.Room, b.Room), cmp.Compare(a.Seq, b.Seq))
+}
+
+// Kept returns the entries of Later. Every change replaces the slice, and the caller must not modify it.
+func (p Personal) Kept() []later.Entry { return p.later }
+
+// Keeps reports whether a message is in Later.
+func (p Personal) Keeps(room string, l Line) bool {
+	return slices.ContainsFunc(p.later, func(e later.Entry) bool { return e.Seq == l.Seq && e.Sent == l.Time && e.Room == room })
 }
 
 // Later returns the entry of a message, if the user keeps it for later.

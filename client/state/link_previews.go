@@ -28,6 +28,7 @@ type Preview struct {
 	MessageLink
 	Record comms.Record // without its content
 	Text   string       // sanitized, and without markup
+	Files  string       // such as "2 files"; empty if the message has none
 }
 
 // NewPreview returns the preview of a record, or the zero Preview if the record is no message or is deleted.
@@ -49,7 +50,15 @@ func NewPreview(room string, rec comms.Record) Preview {
 		text = strings.ToValidUTF8(text[:min(len(text), previewBytes)], "") + " …"
 	}
 	rec.Content = ""
-	return Preview{MessageLink{room, rec.Seq}, rec, text}
+	preview := Preview{MessageLink: MessageLink{room, rec.Seq}, Record: rec, Text: text}
+	files := len(rec.Fields.Files())
+	if _, isFile := rec.Fields.File(); isFile {
+		files++
+	}
+	if files > 0 {
+		preview.Files = plural(files, "file")
+	}
+	return preview
 }
 
 // LinkPreviews holds the linked messages that shards have returned to this user. Each change replaces the whole value.
@@ -118,4 +127,15 @@ func (s State) PreviewsOf(l Line) (previews []Preview) {
 		}
 	}
 	return previews
+}
+
+// WithoutSharedLink removes the last line of a text if it is only a link that has a preview, as /share posts it.
+func (s State) WithoutSharedLink(l Line, text string) string {
+	lastLine := strings.LastIndexByte(text, '\n') + 1
+	for _, p := range s.PreviewsOf(l) {
+		if text[lastLine:] == linktext.Permalink(s.Web, p.Room, p.Seq) {
+			return text[:max(0, lastLine-1)]
+		}
+	}
+	return text
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/later"
 	"positivity-exchange/comms/timeline"
 	"positivity-exchange/comms/wordsearch"
 )
@@ -36,7 +37,8 @@ type Match struct {
 	First comms.Record // the first message of a row that has several; Record is the newest
 
 	row     rowID
-	replies int // of a followed thread
+	replies int         // of a followed thread
+	entry   later.Entry // of a row of Later
 	// at is the sort key. It is the record's Time, capped at the times of the room's newer records, because the clocks
 	// of the shards that stored them may differ.
 	at int64

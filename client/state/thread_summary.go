@@ -23,7 +23,9 @@ type ThreadSummary struct {
 func (s State) Summary(r *Room, root uint64) (t ThreadSummary) {
 	t.HasDraft = root != 0 && !r.DraftOf(root).Empty()
 	t.New = len(r.NewReplies(root))
-	if t.Replies = s.CountReplies(r, root); t.Replies.Known == 0 {
+	t.Replies = s.CountReplies(r, root)
+	t.Replies.Known = max(t.Replies.Known, t.New) // Activity may list replies that are not loaded.
+	if t.Replies.Known == 0 {
 		return t
 	}
 	var authors []string // ordered by their newest replies

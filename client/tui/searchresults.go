@@ -216,6 +216,8 @@ func (m searchList) heading() string {
 func (m searchList) hint(width int) string {
 	more := nextScopes[m.Scope].hint
 	switch {
+	case len(m.Found) > 0 && m.mark(m.Found[m.Selected]).IsDone:
+		more = "Ctrl-X undoes · " + more
 	case len(m.Found) > 0 && m.mark(m.Found[m.Selected]).IsLater:
 		more = "Ctrl-X marks as done · " + more
 	case m.Limited && m.Back > 0 && m.Selected >= len(m.Found)-1:

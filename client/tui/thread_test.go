@@ -8,6 +8,7 @@ import (
 
 	"positivity-exchange/client/internal/chattest"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/later"
 )
 
 func TestThreadReplacesTheTimeline(t *testing.T) {
@@ -34,6 +35,10 @@ func TestThreadReplacesTheTimeline(t *testing.T) {
 	press := func(key tcell.Key, r rune, mod tcell.ModMask) { a.handleTerminalEvent(tcell.NewEventKey(key, r, mod)) }
 	expect("message 898 (2 replies · eve, zoe)", true)
 	expect("zoe ↳ answer of zoe", true)
+	root, _ := a.st.Current().MessageOf(898)
+	kept := later.Entry{Room: "go", Seq: root.Seq, Sent: root.Time}
+	a.st = a.st.WithFact(comms.Fact{Key: kept.Key(), Value: kept.Value()})
+	expect("message 898 (kept for later)", true)
 
 	press(tcell.KeyEscape, 0, 0) // out of habit, before a word that starts with the key for threads
 	a.typed("the")

@@ -21,6 +21,9 @@ func (f *Frame) previewRows(l state.Line, width int) (rows [][]canvas.Cell) {
 		linked := state.Line{Record: p.Record}
 		author := canvas.PlainCells(textio.OneLine(f.State.MarkedAuthor(linked)), f.Theme.Bold)
 		source := " · " + textio.OneLine(f.State.Label(p.Room)) + " · " + f.dayText(linked.At())
+		if p.Files != "" {
+			source += " · " + p.Files
+		}
 		rows = append(rows, canvas.ShortenCells(slices.Concat(bar, author, canvas.PlainCells(source, f.Theme.Dim)), width))
 		lines := canvas.Wrap(p.Text, max(1, width-len(bar)))
 		if len(lines) > maxPreviewRows {

@@ -43,6 +43,9 @@ func (f *Frame) layOutMessageCached(r *state.Room, l state.Line, text string, op
 	opts.incomplete = f.State.Now.Sub(l.At()) >= partsTimeout && r.IsIncomplete(l)
 	opts.note, opts.failure = LineNote(l), f.failureText(l)
 	opts.profiles = f.State.Profiles.Version()
+	if f.State.Personal.Keeps(r.Name, l) {
+		opts.note += " (kept for later)"
+	}
 	if !f.inThread {
 		opts.note += f.threadNote(r, l)
 	}
