@@ -16,6 +16,7 @@ type Alert struct {
 	Title string
 	Room  string // the room to open for the alert
 	Seq   uint64 // the message; 0 if the alert is not about one
+	Due   int64  // the time of a reminder, in Unix milliseconds; 0 for other alerts
 
 	text    string
 	message comms.Record

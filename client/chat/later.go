@@ -109,5 +109,5 @@ func (c *Controller) alertOfReminder(entry later.Entry, rec comms.Record) {
 	}
 	const noticeBytes = 60
 	c.Say("reminder in %s: %s", c.st.Label(entry.Room), markup.Excerpt(rec, noticeBytes))
-	c.emit(Alert{Ring: true, Show: true, Title: "Reminder", Room: entry.Room, Seq: entry.Seq, message: rec})
+	c.emit(Alert{Ring: true, Show: true, Title: "Reminder", Room: entry.Room, Seq: entry.Seq, Due: entry.Due, message: rec})
 }

@@ -119,6 +119,8 @@ type pageState struct {
 	FileLimit int64 `json:"fileLimit,omitempty"` // the size of the largest file that the server accepts
 
 	Activity string `json:"activity,omitempty"` // the count of unread messages that address the user
+	Threads  int    `json:"threads,omitempty"`  // the number of threads with unread replies
+	Later    int    `json:"later,omitempty"`    // the number of messages that the user keeps for later
 	Silenced string `json:"silenced,omitempty"` // while do not disturb is on, its end, as in "until 15:04"
 	Typing   string `json:"typing,omitempty"`   // who is typing in the room, as a sentence
 
@@ -183,6 +185,7 @@ type alert struct {
 	Title string `json:"title"`
 	Text  string `json:"text"`
 	Sound bool   `json:"sound"`
+	Due   int64  `json:"due"` // see chat.Alert
 }
 
 // completions are the candidates for the last Word of Text.

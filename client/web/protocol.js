@@ -13,6 +13,8 @@
  * @property {string} [renew]
  * @property {number} [fileLimit]
  * @property {string} [activity]
+ * @property {number} [threads]
+ * @property {number} [later]
  * @property {string} [silenced]
  * @property {string} [typing]
  * @property {number} choice
@@ -31,7 +33,7 @@
 
 /** @typedef {{room: string, label: string}} RoomLink */
 /** @typedef {{rows?: Record<string, string>, counts?: Record<string, string>, sections?: string[][], left?: string[]}} RoomListChange */
-/** @typedef {RoomLink & {seq: number, title: string, text: string, sound: boolean}} Alert */
+/** @typedef {RoomLink & {seq: number, title: string, text: string, sound: boolean, due: number}} Alert */
 /** @typedef {{number: number, to: 'end' | 'opened' | 'unread' | 'resume' | 'show', seq: number}} ScrollRequest */
 /** @typedef {{text: string, word: string, list: string[] | null, names: string[]}} Completions */
 /** @typedef {{pushKey: string, endpoint: string, canSavePasskey: boolean, passkeys: string, offerPasskey: boolean}} DeviceState */

@@ -236,7 +236,7 @@ func (s *session) takeEvents() {
 	s.takeAlerts()
 	if a := s.alert; a.Show {
 		sound := a.Ring && s.chat.Config().Bell
-		s.next.Alert, s.alert = &alert{s.roomLink(a.Room), a.Seq, oneLine(a.Title), a.Body(), sound}, chat.Alert{}
+		s.next.Alert, s.alert = &alert{s.roomLink(a.Room), a.Seq, oneLine(a.Title), a.Body(), sound, a.Due}, chat.Alert{}
 	}
 	if d := s.st.Destination; d.Phase() == state.PhaseFailed { // The page has the destination.
 		s.next.Lost = oneLine(d.Failure)

@@ -175,13 +175,14 @@ func TestLongWebControlsAndRedrawing(t *testing.T) {
 	p.await("navigator.locks.query().then(locks => window.locks = locks.held.length), window.locks === 1")
 	postAll(t, eve, "web-page", "@web-pat seen")
 	second.await("$('#rows').textContent.includes('seen')")
-	postAll(t, eve, "web-aside", "@web-pat unseen")
+	unseen := postAll(t, eve, "web-aside", "@web-pat unseen")
 	second.await("shown.length")
 	if got := second.eval("shown.map(n => n.body).join()"); got != "@web-pat unseen" {
 		t.Errorf("notifications: got %q, want only the unseen message", got)
 	}
 	second.eval("shown[0].onclick()")
 	second.await("$('#input').placeholder === 'Message #web-aside'")
+	mentionTag := second.eval("shown[0].tag")
 	second.close()
 
 	t.Log("on a phone, rotation keeps the place, the input grows, and Back returns to the room list")
@@ -207,4 +208,14 @@ func TestLongWebControlsAndRedrawing(t *testing.T) {
 	p.await("$('#search').hidden && $('#input').checkVisibility()")
 	p.eval("history.back()")
 	p.see("#rooms", "web-page")
+
+	t.Log("a reminder does not replace its message's notification, which would be silent")
+	p.await("$('#rows').textContent.includes('unseen')")
+	p.setHidden(true)
+	p.await("navigator.locks.query().then(locks => window.locks = locks.held.length), window.locks === 0")
+	p.eval(fmt.Sprintf("import(new URL('outbox.js', $('script').src)).then(outbox => outbox.run('/later #%d 1s'))", unseen))
+	p.await("shown.at(-1).title === 'Reminder'")
+	if p.eval("shown.at(-1).tag") == mentionTag {
+		t.Errorf("both notifications have the tag %q", mentionTag)
+	}
 }

@@ -336,6 +336,7 @@ func TestLongWebPushSubscriptionChange(t *testing.T) {
 	// Chromium subscribes only at Google's service, so the page counts its attempts instead.
 	p.eval(`window.attempts = 0
 		PushManager.prototype.subscribe = async () => { throw new Error('attempt ' + ++window.attempts) }`)
+	p.eval("window.channel = new BroadcastChannel('rang'); channel.onmessage = e => { window.rang = e.data }; 0")
 	p.click("#offer button", "Notify me on this device")
 	p.await("window.attempts === 1")
 	// The first statement throws until the worker's script has run.
@@ -343,6 +344,27 @@ func TestLongWebPushSubscriptionChange(t *testing.T) {
 		dispatchEvent(Object.assign(new Event('pushsubscriptionchange'), {waitUntil() {}}))`
 	p.runInWorker(url, change)
 	p.await("window.attempts === 2")
+
+	t.Log("a reminder rings although its message has a notification, but only once for the page and the push")
+	p.runInWorker(url, `{
+		const {registration} = worker, rang = []
+		let shown = []
+		Date.now = () => 0
+		registration.getNotifications = async () => shown
+		registration.showNotification = async (title, options) => rang.push((shown = [{title, ...options}])[0].renotify)
+		;(async () => {
+			for (const notice of [{body: 'tea?'}, {body: 'tea?'}, {title: 'Reminder'}, {body: 'Reminder: tea?'}]) {
+				await show({...notice, tag: 'tea', navigate: '#tea/1'})
+			}
+			delete registration.getNotifications
+			delete registration.showNotification
+			new BroadcastChannel('rang').postMessage(rang.join())
+		})()
+	}`)
+	p.await("window.rang")
+	if got, want := p.eval("rang"), "true,false,true,false"; got != want {
+		t.Errorf("the notifications ring: %s, want %s", got, want)
+	}
 
 	p.do("Page.navigate", params{"url": url + "/icon.svg"})
 	p.await("location.pathname === '/icon.svg'")

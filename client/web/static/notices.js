@@ -60,8 +60,10 @@ export async function notify(alert, open) {
 	if (alert.sound) playSound()
 	if (!canNotify('granted')) return
 	if (notifier) return notifier(alert)
-	// The notifications of several tabs have the same tag, so the browser shows only one.
-	const notification = new Notification(alert.title, {body: alert.text, tag: `${alert.room} ${alert.seq}`})
+	// The notifications of several tabs have the same tag, so the browser shows only one. A reminder needs its own tag,
+	// because replacing a notification is silent.
+	const tag = `${alert.room} ${alert.seq} ${alert.due}`
+	const notification = new Notification(alert.title, {body: alert.text, tag})
 	notification.onclick = () => {
 		notification.close()
 		focus()

@@ -6,12 +6,21 @@
 
 const worker = /** @type {ServiceWorkerGlobalScope} */ (/** @type {unknown} */ (self))
 
+/** How long after a reminder the same one can arrive from the page or by push, in milliseconds. */
+const reminderOverlap = 30_000
+
+/** @param {{title?: string, body?: string}} notice from the page, or from a shard */
+const isReminder = ({title, body = ''}) => title === 'Reminder' || /^Reminder: /m.test(body)
+
 /** @param {Notice} notice */
 async function show({title, body = 'You have a new message.', tag = '', navigate}) {
-	// A notification replaces the earlier one for its room. It rings again unless both are about the same message.
+	// A notification replaces the earlier one for its room. It rings again unless both announce the same event.
 	const earlier = await worker.registration.getNotifications({tag}).catch(() => [])
-	const renotify = !!tag && !earlier.some(notification => notification.data === navigate)
-	const options = {body, tag, renotify, data: navigate, icon: 'icon.png'}
+	/** @param {Notification & {timestamp?: number}} shown */
+	const isRecentReminder = shown => isReminder(shown) && Date.now() - (shown.timestamp ?? 0) < reminderOverlap
+	const sameMessage = earlier.filter(shown => shown.data === navigate)
+	const isRepeated = isReminder({title, body}) ? sameMessage.some(isRecentReminder) : sameMessage.length > 0
+	const options = {body, tag, renotify: !!tag && !isRepeated, data: navigate, icon: 'icon.png'}
 	await worker.registration.showNotification(title || 'px', options)
 }
 
