@@ -7,6 +7,7 @@ import (
 	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/linktext"
 )
 
 // maxCompletions is how many completions the page lists.
@@ -83,6 +84,8 @@ func (s *session) act(a action) {
 			s.chat.Search().Move(len(s.chat.Search().Results().Found) + 1)
 			s.chat.Search().Retry("")
 		}
+	case "done", "undo":
+		s.markDone(a)
 	case "setup":
 		s.finishSetup(a.Text)
 	case "setup-done":
@@ -158,6 +161,16 @@ func (s *session) goToNextUnread(a action) {
 	}
 	s.next.setOpened(a.ID, openedPlace{roomLink: s.roomLink(room), Seq: seq})
 	s.next.setOutcome(a.ID, "")
+}
+
+// markDone marks the row of Later that a.Text links to as done, or undoes that. It requires no open room.
+func (s *session) markDone(a action) {
+	room, seq, _ := linktext.ParsePermalink(a.Text)
+	if a.Do == "undo" {
+		s.chat.Search().Undo(room, seq)
+	} else {
+		s.chat.MarkDone(room, seq)
+	}
 }
 
 // adoptOverlay replaces a terminal overlay that a command has opened with its counterpart in the page.

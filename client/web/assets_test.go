@@ -8,6 +8,21 @@ import (
 	"testing"
 )
 
+// WebKit knows only the prefixed user-select. It also takes spaces from an emoji font that precedes the generic family.
+func TestStylesSuitWebKit(t *testing.T) {
+	a, err := loadAssets()
+	if err != nil {
+		t.Fatal(err)
+	}
+	styles := string(a.files["/px.css"].plain)
+	if all, prefixed := strings.Count(styles, "user-select:"), strings.Count(styles, "-webkit-user-select:"); all != 2*prefixed {
+		t.Errorf("%d rules have user-select, and %d its prefixed form", all-prefixed, prefixed)
+	}
+	if font := regexp.MustCompile(`(?m)^body .*font: [^;]*`).FindString(styles); !strings.HasSuffix(font, "sans-serif, var(--emoji)") {
+		t.Errorf("the emoji fonts do not come last: %s", font)
+	}
+}
+
 // In a cycle, the order of evaluation depends on which module is loaded first. Imports on first use count too.
 func TestScriptsHaveNoImportCycle(t *testing.T) {
 	imports := regexp.MustCompile(`(?m)(?:^import [^']*|\bimport\()'\./(.+?)'`)

@@ -1,6 +1,7 @@
 package web
 
 import (
+	"cmp"
 	"context"
 	"math"
 	"slices"
@@ -70,7 +71,7 @@ func (s *session) setPanel(p panelState) {
 	s.panel, s.sent.panel = panel{panelState: p}, "" // the page empties the dialog
 	s.chat.ForgetPeople()
 	switch p.Name {
-	case "rooms", "direct", "create":
+	case "rooms", "direct", "create", "share":
 		s.chat.RefreshRooms()
 		s.switcher.accounts = nil
 	case "room", "people", "user", "message", "add", "advanced", "pins":
@@ -199,8 +200,9 @@ type match struct {
 	Room, Label, Author, When string
 	Face                      face
 	Seq                       uint64
+	First                     uint64 // identifies the row, while Seq follows the unread messages
 	Excerpt                   []excerptPiece
-	Current                   bool // the conversation was last scrolled to this message
+	Current                   bool // the conversation was last scrolled to this result; in a list, the page marks the row
 	File                      *attachment
 	Mark                      state.Mark
 	Newest                    *match // of a row that has several messages
@@ -236,8 +238,8 @@ func (s *session) searchPanel() searchPanel {
 		at := time.UnixMilli(found.Time)
 		m.Room, m.Label, m.When = found.Room, s.st.Label(found.Room), s.date(at, "2 Jan")+", "+s.clock(at)
 		m.Mark = s.chat.Search().Mark(found, s.clockLayout())
-		m.Seq = m.Mark.Target
-		m.Current = found.Room == s.st.Active && m.Seq == s.viewport.shown
+		m.Seq, m.First = m.Mark.Target, cmp.Or(found.First.Seq, found.Seq)
+		m.Current = !p.Scope.IsList() && found.Room == s.st.Active && m.Seq == s.viewport.shown
 		p.Matches = append(p.Matches, m)
 	}
 	return p

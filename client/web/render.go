@@ -158,6 +158,7 @@ func (s *session) renderChat() pageState {
 		page.Name, page.Picture = me.Name, me.Picture
 	}
 	page.Activity, page.Silenced = activityCount(badges), s.silencedUntil()
+	page.Threads, page.Later = badges.UnreadThreads(), len(s.st.Personal.Kept())
 	page.Missed, page.ReadOnly = s.hasMissed(), access.ForBrowser(s.st.PostingRefusal(r))
 	page.Archived, page.Held = r.Archived, r.HoldsMarks()
 	page.Team, page.Setup = s.st.Server.Name, s.renderFirstRun()
@@ -262,8 +263,9 @@ type roomItem struct {
 func (s *session) roomLink(room string) roomLink { return roomLink{room, s.st.Label(room)} }
 
 func (s *session) roomItem(r *state.Room) roomItem {
+	title, label := s.st.TitleAndLabel(r)
 	item := roomItem{
-		Name: r.Name, Label: s.st.Label(r.Name), Title: s.st.RoomTitle(r.Name), Icon: "hash",
+		Name: r.Name, Label: label, Title: title, Icon: "hash",
 		Badge: s.badge(r), ForUser: r.ForUser() > 0, Removed: r.LastDeletion + r.First,
 	}
 	if state.IsConversation(r.Name) {

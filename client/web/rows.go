@@ -55,7 +55,7 @@ type plainRow struct {
 
 	FoldedMention string // the words that mention the user, if they are not in Text
 
-	New, Continued, Reply, Literal, Action, Mention, Guest, Edited, Editable, Stored, Pinned bool
+	New, Continued, Reply, Literal, Action, Mention, Guest, Edited, Editable, Stored, Pinned, Kept bool
 }
 
 // quote is the message that a row replies to.
@@ -110,6 +110,7 @@ func (s *session) newRow(id string, l, above state.Line, in *rowInputs) row {
 		out.Kind, out.Text = "event", oneLine(st.AuthorName(l))+" "+describeEvent(st, l)
 		return out
 	}
+	out.Text = st.WithoutSharedLink(l, out.Text)
 	if what, isAction := markup.CutAction(out.Text); isAction {
 		out.Action, out.Text = true, oneLine(st.AuthorName(l))+" "+what
 	}
@@ -134,8 +135,9 @@ func (s *session) newRow(id string, l, above state.Line, in *rowInputs) row {
 		out.Thread = threadLink{User: original.User, Seq: original.Seq}
 	}
 	out.Continued = continuesThread && above.IsMessage() && st.Author(above) == st.Author(l) && l.At().Sub(above.At()) < groupWindow
-	if s.isPinned(l.Seq) {
-		out.Pinned, out.Continued = true, false // The mark is beside the author's name.
+	out.Pinned, out.Kept = s.isPinned(l.Seq), st.Personal.Keeps(st.Active, l)
+	if out.Pinned || out.Kept {
+		out.Continued = false // The marks are beside the author's name.
 	}
 	out.Reactions, out.Linked = s.reactions(l), s.linkPreviews(l)
 	out.Files = s.attachments(l)

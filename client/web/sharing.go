@@ -1,9 +1,6 @@
 package web
 
 import (
-	"slices"
-	"strings"
-
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
@@ -15,6 +12,7 @@ type linkPreview struct {
 	Seq                uint64
 	Face               face
 	Author, When, Text string
+	Files              string // see state.Preview
 	Guest              bool
 }
 
@@ -22,7 +20,7 @@ func (s *session) linkPreviews(l state.Line) (previews []linkPreview) {
 	for _, p := range s.st.PreviewsOf(l) {
 		linked := state.Line{Record: p.Record}
 		previews = append(previews, linkPreview{
-			roomLink: s.roomLink(p.Room), Seq: p.Seq, Text: p.Text,
+			roomLink: s.roomLink(p.Room), Seq: p.Seq, Text: p.Text, Files: p.Files,
 			Face: s.authorFace(linked), Author: oneLine(s.st.Author(linked)), Guest: s.st.Guest(linked),
 			When: s.date(linked.At(), "2 Jan") + ", " + s.clock(linked.At()),
 		})
@@ -30,30 +28,19 @@ func (s *session) linkPreviews(l state.Line) (previews []linkPreview) {
 	return previews
 }
 
-// sharePanel asks where to share a message.
+// sharePanel is the finder for the destination of a message. The page then asks for the comment.
 type sharePanel struct {
+	switcherPanel
 	Message   *messagePanel
 	IsPrivate bool
-	Places    []sharePlace
 }
 
-// sharePlace is a destination, with its argument for /share.
-type sharePlace struct{ Label, Argument string }
-
 func (s *session) sharePanel() sharePanel {
-	p := sharePanel{Message: s.messagePanel(), IsPrivate: comms.IsPrivate(s.st.Active)}
-	present := slices.DeleteFunc(s.st.Current().People(), func(user string) bool { return !s.st.Owned.Has(user) })
-	users := state.Names{}.With(present[:min(len(present), maxListed)]...)
-	for _, r := range s.st.Mine() {
-		if state.IsConversation(r.Name) {
-			users = users.With(comms.RoomTitle(r.Name, s.st.User))
-		} else if !r.Parted && !r.Archived {
-			p.Places = append(p.Places, sharePlace{s.st.Label(r.Name), "#" + r.Name})
-		}
-	}
-	slices.SortFunc(p.Places, func(a, b sharePlace) int { return strings.Compare(a.Label, b.Label) })
-	for _, user := range users.Without(s.st.User) {
-		p.Places = append(p.Places, sharePlace{oneLine(s.st.Profiles.FullName(user)), "@" + user})
-	}
-	return p
+	return sharePanel{s.switcherPanel("share", s.panel.Text), s.messagePanel(), comms.IsPrivate(s.st.Active)}
+}
+
+// canShareIn reports whether /share accepts a room. A conversation need not exist yet.
+func (s *session) canShareIn(room string) bool {
+	r := s.st.Room(room)
+	return state.IsConversation(room) || (r != nil && r.Place > 0 && !r.Parted && !r.Archived)
 }

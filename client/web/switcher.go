@@ -22,7 +22,7 @@ const (
 
 var errNoAccount = errors.New("no such account")
 
-// switcher finds rooms and users by name, for the dialogs "rooms" and "direct".
+// switcher finds rooms and users by name, for the dialogs "rooms", "direct" and "share".
 type switcher struct {
 	accounts map[string]error // by name: nil if a user can be reached under it, errNoAccount, or why the lookup failed
 	looking  bool             // a lookup is in progress
@@ -73,7 +73,7 @@ func (s *session) lookUpAccount(name string) (known bool, err error) {
 func (s *session) switcherPanel(dialog, text string) switcherPanel {
 	var directory chat.PeopleResult
 	typed := text
-	if text = strings.ToLower(strings.TrimSpace(text)); !strings.HasPrefix(text, "#") && (text != "" || dialog == "direct") {
+	if text = strings.ToLower(strings.TrimSpace(text)); !strings.HasPrefix(text, "#") && (text != "" || dialog != "rooms") {
 		directory = s.chat.FindPeople(strings.TrimLeft(text, "@"))
 	}
 	st := s.st
@@ -81,6 +81,9 @@ func (s *session) switcherPanel(dialog, text string) switcherPanel {
 	p.OnlyUsers = dialog == "direct" || strings.HasPrefix(text, "@")
 	onlyRooms := strings.HasPrefix(text, "#")
 	accepts := func(room string) bool {
+		if dialog == "share" && !s.canShareIn(room) {
+			return false
+		}
 		if st.IsDirect(room) {
 			return !onlyRooms
 		}
@@ -125,7 +128,7 @@ func (s *session) switcherPanel(dialog, text string) switcherPanel {
 			addUser(choice.Name)
 		}
 	}
-	if p.OnlyUsers && p.Query == "" {
+	if (p.OnlyUsers || dialog == "share") && p.Query == "" {
 		for _, user := range slices.Concat(st.Current().People(), directory.Users) {
 			addUser(user)
 		}
@@ -178,7 +181,8 @@ func (s *session) listIsComplete() bool {
 	if isPeopleList(s.panel.Name) {
 		return !s.chat.FindPeople(s.panel.Text).Pending
 	}
-	return s.panel.Name != "rooms" && s.panel.Name != "direct" || !s.switcherPanel(s.panel.Name, s.panel.Text).Pending
+	isFinder := slices.Contains([]string{"rooms", "direct", "share"}, s.panel.Name)
+	return !isFinder || !s.switcherPanel(s.panel.Name, s.panel.Text).Pending
 }
 
 // answerQueries responds to the "go" actions. The page sends one if the user presses Enter before the list has arrived.

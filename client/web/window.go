@@ -12,6 +12,7 @@ import (
 	"positivity-exchange/client/people"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/later"
 )
 
 // Most frames only add a message below the rows that the page has, and so render only that row. Any other change
@@ -43,7 +44,7 @@ type rowInputs struct {
 	profile                 people.Profile // of the author
 	quotedName              string         // display name
 	isNew, newest, expanded bool
-	pinned                  bool
+	pinned, kept            bool
 	thread                  state.ThreadSummary
 	taken                   [3]bool // whether line, above and quoted are by guests whose names have accounts
 	accounts                int     // size of State.Owned; 0 without reactions, or every new user would render all rows again
@@ -61,6 +62,7 @@ type sentRow struct {
 // windowInputs is everything except the room's lines that decides which rows the page has, and how they look.
 type windowInputs struct {
 	threadPages           *state.ThreadPage // identifies the slice, which every change replaces
+	kept                  *later.Entry      // likewise
 	previews              *state.LinkPreviews
 	view                  state.View
 	own, marker, expanded uint64
@@ -137,6 +139,9 @@ func (s *session) renderRows() (older, newer bool) {
 	if len(r.ThreadPages) > 0 {
 		inputs.threadPages = &r.ThreadPages[0]
 	}
+	if kept := s.st.Personal.Kept(); len(kept) > 0 {
+		inputs.kept = &kept[0]
+	}
 	if w.rows == nil {
 		w.rows, w.lines, s.next.Reset = map[rowKey]sentRow{}, nil, true
 	}
@@ -199,6 +204,7 @@ func (s *session) renderRow(r *state.Room, i int) {
 		isNew:       r.New > 0 && l.Seq > r.Marker && above.Position() <= r.Marker && (w.hasBottom || l.Seq == r.Marker+1),
 		taken:       [3]bool{isTaken(&l), isTaken(&above), isTaken(&quoted)},
 		pinned:      s.isPinned(l.Seq),
+		kept:        s.st.Personal.Keeps(r.Name, l),
 		preferences: w.inputs.preferences, thread: s.st.Summary(r, l.Seq),
 	}
 	if l.Own {

@@ -13,10 +13,10 @@ func (u *randomUser) keepForLater() {
 	u.point("dialog [data-panel=remind]", "")
 	u.point("dialog button", "Tomorrow")
 	u.expect("the confirmation", "!$('dialog').open")
-	u.page.eval("$('nav [data-panel=mentions]').click()") // On a phone, the room covers this button.
-	u.point("#search [data-panel=threads]", "")
-	u.point("#search [data-panel=later]", "")
-	u.point(fmt.Sprintf(`.done [data-run$="/%d done"]`, seq), "")
-	u.expect("an empty list", "!$('.done')")
+	for _, list := range []string{"mentions", "threads", "later"} {
+		u.page.eval("$('nav [data-panel=" + list + "]').click()") // On a phone, the room covers these buttons.
+	}
+	u.point(fmt.Sprintf(`[data-do=done][data-text$="/%d"]`, seq), "")
+	u.expect("nothing left to do", "!$('[data-do=done]')")
 	u.point("#search [data-do=close-search]", "")
 }

@@ -14,8 +14,7 @@ func (u *randomUser) share() {
 	}
 	u.pointAtMessage(seq, ".toolbar [data-panel=message]")
 	u.point("dialog [data-panel=share]", "")
-	u.point("dialog form input", "")
-	u.page.eval("$('dialog select').value = '#general'")
+	u.point(`dialog [data-text="#general"]`, "")
 	comment := u.unique("look at this ")
 	u.typeKeys(comment)
 	u.page.press("Enter", 0)

@@ -91,6 +91,7 @@ func TestLongWebActivityAndFollowing(t *testing.T) {
 	t.Log("on a phone, Activity leads to a reply in another room")
 	p.resize(390, 844)
 	postInThread(t, writer, room, root, "an answer")
+	p.await("$('#back .badge').getBoundingClientRect().left >= $('#back .icon').getBoundingClientRect().right")
 	p.click("#back", "1")
 	p.click("[data-panel=mentions]", "Activity")
 	p.see(".results", "New in thread")

@@ -145,6 +145,8 @@ func TestLongWebPlaysRecordingsAndGroupsPictures(t *testing.T) {
 	const message = `$('#rows .picture').closest('article')`
 	p.await(message + `.querySelectorAll('.picture').length === 3 && ` + inOneLine)
 	p.await(message + `.textContent.includes('three views')`)
+	const areWhole = `$$('#rows .picture img').every(e => getComputedStyle(e).objectFit === 'contain')`
+	p.await(areWhole)
 	first := p.eval(`$('#rows .picture').closest('[data-seq]').dataset.seq`)
 	p.say("/react #" + first + " 🎉")
 	p.see("article:has(.files .picture) .reactions", "🎉")
@@ -181,7 +183,7 @@ func TestLongWebPlaysRecordingsAndGroupsPictures(t *testing.T) {
 		p.press("Enter", 0)
 		p.seeStored(name)
 	}
-	p.await(`$('.tile') && ` + inOneLine)
+	p.await(`$('.tile') && ` + inOneLine + ` && ` + areWhole)
 
 	p.attachFile("lost.txt", []byte("1"))
 	p.attachFile("kept.txt", []byte("2"))

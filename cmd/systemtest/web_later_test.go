@@ -147,17 +147,77 @@ func TestLongWebThreadsLaterAndNotes(t *testing.T) {
 	p.click(".results button", "Book the room")
 	p.see("nav [data-activity]", "46")
 
-	p.click("[data-panel=threads]", "")
-	p.see(".results", "45 replies")
+	p.click("nav [data-panel=threads]", "1")
+	p.see("#search .bar", "Threads1 unread")
+	p.see(".results", "45 new replies")
 	reply("Monday, then")
-	p.see(".results", "46 replies")
+	p.see(".results", "46 new replies")
 	checkView(t, p, "threads")
 	p.click(".results button", "Monday, then")
 	p.see("#thread-rows", "option 1?")
+	p.see("#thread-rows .kept", "Later")
+	p.see(".results [aria-current]", "Monday, then")
+	checkView(t, p, "thread-in-list")
 
-	p.click("nav [data-panel=later]", "")
+	p.click("nav [data-panel=later]", "2")
 	p.seeListed("@ada which day suits the launch? Book the room")
-	checkView(t, p, "later")
-	p.click(".done button", "")
+	p.click("[data-do=done]", "")
 	p.seeListed("@ada which day suits the launch?")
+	p.see("#search .bar", "Later1 kept")
+	checkView(t, p, "later")
+	p.click("[data-do=undo]", "")
+	p.seeListed("@ada which day suits the launch? Book the room")
+
+	t.Log("Done requires no open room, and leaves the list open on a phone")
+	p.say("/join nowhere")
+	p.see("#intent", "does not exist")
+	p.click("nav [data-panel=later]", "")
+	p.resize(390, 844)
+	p.click("[data-do=done]", "")
+	p.see(".finished", "")
+	p.click("#search [data-do=close-search]", "")
+
+	checkSections(t, p, noor)
+}
+
+// checkSections gives the user more rooms than the room list can show.
+func checkSections(t *testing.T, p *tab, noor *client.Session) {
+	p.resize(1280, 600)
+	p.click("#input", "")
+	for i := 12; i > 0; i-- {
+		p.say(fmt.Sprint("/create team-", i))
+		p.see("#start", fmt.Sprintf("beginning of #team-%d.", i))
+	}
+	p.say("/join general")
+	p.see("#header", "general")
+	for i := range 12 {
+		postAll(t, noor, fmt.Sprint("team-", i+1), "@ada welcome")
+	}
+	p.await("$$('#rooms [data-room^=team] .for-user').length === 12")
+	seeTeams := func(want string) {
+		t.Helper()
+		p.await(fmt.Sprintf(`$$('#rooms [data-room^=team]').filter(a => a.offsetHeight).map(a => a.dataset.room.slice(5)).join(' ') === %q`, want))
+	}
+	seeTeams("1 2 3 4 5 6 7 8 9 10 11 12")
+	p.see("#rooms-below", "more")
+	p.click("#rooms h2 button", "Direct messages")
+	p.see("#rooms-above", "more")
+	p.await(`$('[data-text=direct]').ariaExpanded === 'true' &&
+		$$('#rooms a').at(-1).getBoundingClientRect().bottom <= $('#rooms').getBoundingClientRect().bottom + 1`)
+	checkView(t, p, "sections")
+
+	t.Log("a collapsed section shows the unread rooms and the open one")
+	p.eval("import(new URL('buttons.js', $('script').src)).then(m => m.perform('read-all', {}))")
+	p.await("!$('#rooms .unread')")
+	p.click("#rooms h2 button", "Rooms")
+	p.click("#input", "") // The list does not move under the mouse.
+	seeTeams("")
+	postAll(t, noor, "team-7", "news")
+	seeTeams("7")
+	p.press("ArrowDown", withAlt)
+	p.see("#header", "team-7")
+	p.say("/join team-3")
+	p.see("#rooms [aria-current]", "team-3")
+	p.reload()
+	p.see("#rooms [aria-expanded=false]", "Rooms")
 }

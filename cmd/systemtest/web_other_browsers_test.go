@@ -82,6 +82,9 @@ func testFirstConversation(p drivenPage) {
 	if want := `(?s)noon\?.*\bada\b.*ready when you are.*\bbob\b.*see you`; !regexp.MustCompile(want).MatchString(pasted) {
 		t.Errorf("the copied messages are %q, want a match of %s", pasted, want)
 	}
+	if regexp.MustCompile(`(?mi)✓|^[ab]$`).MatchString(pasted) {
+		t.Errorf("the copied messages are %q, want no mark and no avatar's letter", pasted)
+	}
 }
 
 // drivenPage operates a page with the mouse and the keyboard of a webDriver.

@@ -210,12 +210,10 @@ func TestLongWebControlsAndRedrawing(t *testing.T) {
 	p.see("#rooms", "web-page")
 
 	t.Log("a reminder does not replace its message's notification, which would be silent")
+	p.resize(1280, 800) // A touch screen gets no desktop notifications.
 	p.await("$('#rows').textContent.includes('unseen')")
 	p.setHidden(true)
 	p.await("navigator.locks.query().then(locks => window.locks = locks.held.length), window.locks === 0")
 	p.eval(fmt.Sprintf("import(new URL('outbox.js', $('script').src)).then(outbox => outbox.run('/later #%d 1s'))", unseen))
-	p.await("shown.at(-1).title === 'Reminder'")
-	if p.eval("shown.at(-1).tag") == mentionTag {
-		t.Errorf("both notifications have the tag %q", mentionTag)
-	}
+	p.await(fmt.Sprintf("shown.some(n => n.body.includes('unseen') && n.tag !== %q)", mentionTag))
 }

@@ -92,7 +92,7 @@ func TestLongWebPeople(t *testing.T) {
 	p.press("Enter", 0)
 	p.seeStored("ni hao")
 
-	p.click("#rooms button", "New message")
+	p.click("#rooms [data-panel=direct]", "")
 	p.see("dialog .list", "@m-lopez")
 	p.click("dialog button", "Message several people")
 	for _, user := range []string{"dana", "ming"} {

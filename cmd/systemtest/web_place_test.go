@@ -17,6 +17,7 @@ const (
 	wantSame    = "the place in which the user was"
 	wantUnsent  = "the list of unsent text"
 	wantInField = "a search field"
+	wantComment = "a comment in #tea, and the next line in the place in which the user was"
 )
 
 // route is a shortcut or a control of the page, and where the text that follows it must end up.
@@ -147,6 +148,32 @@ func (d *placeDesk) routes() []route {
 	notifies := func() {
 		p.eval(fmt.Sprintf("navigator.serviceWorker.dispatchEvent(new MessageEvent('message', {data: '#tea/%d'}))", d.teaReply))
 	}
+	listsThreads := opens("nav [data-panel=threads]", ".results", "which tea?")
+	keeps := func() {
+		p.say(fmt.Sprint("/later #", d.other))
+		opens("nav [data-panel=later]", "[data-do=done]", "")()
+	}
+	finishes := func() {
+		keeps()
+		opens("[data-do=done]", "[data-do=undo]", "")()
+	}
+	collapses := func() {
+		p.click("[data-do=collapse]", "Rooms")
+		p.click("[data-do=collapse]", "Rooms")
+	}
+	getsCode := func() {
+		d.post("bob", "#general", "```\nmake\n```")
+		p.see("#rows pre", "make")
+	}
+	opensMenu := func() {
+		selects()
+		p.press("Enter", 0)
+		p.see("dialog [data-panel=share]", "")
+	}
+	shares := func() {
+		opensMenu()
+		opens("dialog [data-panel=share]", `dialog [data-text="#tea"]`, "")()
+	}
 	neighbour := func(by int) string { // The order of the list varies between runs.
 		room := p.eval(fmt.Sprintf("const all = $$('#rooms a').map(a => a.dataset.room); all.at(all.indexOf('general') + %d)", by))
 		return strings.TrimPrefix(string(d.placeOf(room)), "#")
@@ -192,6 +219,16 @@ func (d *placeDesk) routes() []route {
 		{name: "URL: malformed", follow: visits("tea/thread/x"), want: wantUnsent},
 		{name: "/goto", follow: says(fmt.Sprint("/goto #tea/", d.teaReply)), want: inTea},
 		{name: "/thread", follow: says(fmt.Sprint("/thread #", d.other)), want: inOther},
+		{name: "Threads", follow: clicks("nav [data-panel=threads]", ""), want: wantInField},
+		{name: "Later", follow: clicks("nav [data-panel=later]", ""), want: wantInField},
+		{"jump: a followed thread", listsThreads, clicks(".results button", "which tea?"), inTea, ""},
+		{"done", keeps, clicks("[data-do=done]", ""), "general", ""},
+		{"undo", finishes, clicks("[data-do=undo]", ""), "general", ""},
+		{name: "collapse", follow: collapses, want: wantSame},
+		{name: "Create a room", follow: clicks("#rooms [data-panel=create]", ""), want: wantInField},
+		{"share: its finder", opensMenu, clicks("dialog [data-panel=share]", ""), wantInField, ""},
+		{"share", shares, clicks(`dialog [data-text="#tea"]`, ""), wantComment, "tea"},
+		{"copy-code", getsCode, clicks("[data-do=copy-code]", ""), wantSame, ""},
 	}
 }
 
@@ -237,10 +274,15 @@ func (d *placeDesk) try(r route, link string, thread uint64) {
 	d.awaitSight("the response", func(s sight) bool { return !s.Offline && !s.Waiting && s.Destination != opening })
 	d.types(second[4:])
 	d.presses(keyEnter)
+	texts := []string{first, second}
+	if r.want == wantComment {
+		d.awaitStored(first, "tea")
+		texts, r.want = texts[1:], wantSame
+	}
 	if r.want == wantSame {
 		r.want = strings.TrimSuffix(fmt.Sprint("general/", thread), "/0")
 	}
-	for _, text := range []string{first, second} {
+	for _, text := range texts {
 		switch r.want {
 		case wantUnsent:
 			d.awaitSight(text+" as not sent", func(s sight) bool { return s.Destination == failed && strings.Contains(s.Unsent, text) })

@@ -114,7 +114,7 @@ func TestLongWebWritingAndSharing(t *testing.T) {
 	axe, c := loadAxe(t), startTeam(t, t.TempDir(), []string{"s1"})
 	p := startChromium(t).signUp(startWeb(t, c.dir, c.router).addr("url"), "ada")
 	p.eval(axe + ";0")
-	noor := registerUsers(t, c.router, "noor")["noor"]
+	noor := registerUsers(t, c.router, "noor", "zoltan")["noor"]
 	drainEvents(noor)
 	checkPasting(t, p)
 
@@ -125,6 +125,9 @@ func TestLongWebWritingAndSharing(t *testing.T) {
 	if got := p.eval("getSelection().selectAllChildren($('#rows pre')); getSelection().toString()"); got != code {
 		t.Errorf("the code is copied as %q, want %q", got, code)
 	}
+	p.eval("navigator.clipboard.writeText = async text => { window.written = text }; 0")
+	p.click("[data-do=copy-code]", "")
+	p.await(fmt.Sprintf("window.written === %q", code))
 	p.click("#rows .text", "Still open")
 	p.click("[data-panel=message]", "")
 	p.see("dialog .hint", "noor")
@@ -133,6 +136,7 @@ func TestLongWebWritingAndSharing(t *testing.T) {
 
 	p.say("/private launch")
 	p.see("#start", "#launch")
+	p.attachFile("plan.txt", []byte("plan"))
 	p.say("We ship on **Monday** at nine, unless the error rate in Europe is still above one percent.")
 	p.seeStored("Monday")
 	p.say("/share noor for you")
@@ -145,14 +149,21 @@ func TestLongWebWritingAndSharing(t *testing.T) {
 	p.click("[data-panel=message]", "")
 	p.click("[data-panel=share]", "")
 	p.see("dialog", "is private")
-	p.eval("$('dialog select').value = '#general'")
-	p.click("dialog form input", "")
+	checkView(t, p, "share-finder")
+	p.say("zoltan") // a colleague who is in none of the user's rooms
+	p.see("#share-with", "zoltan")
+	p.click("#share button", "Change")
+	p.eval("$('#query').select()")
+	p.say("#gen")
+	p.see("#share-with", "general")
 	p.typeText("The date is set")
 	checkView(t, p, "share")
 	p.press("Enter", 0)
 	p.see("#notice", "#general")
 	p.click("#rooms a", "general")
 	p.see(".linked", "ship on Monday")
+	p.see(".linked .file", "1 file")
+	p.await("$('article:has(.linked) .text > span').textContent === 'The date is set'")
 	checkView(t, p, "reading")
 
 	p.click(".divider button", "")

@@ -9,8 +9,9 @@ import {setContext} from './drafts.js'
 import {choose, closeThread, followLink, linkOf, openList, openThread, reveal, writeIn} from './navigation.js'
 import {notLoaded, showConfirmation, showNotice, showOffline} from './notices.js'
 import {discard, newEntry, post, run} from './outbox.js'
-import {closePanel, openPanel, openSearch, releasePanel} from './panels.js'
+import {closePanel, openPanel, openSearch, releasePanel, shareWith} from './panels.js'
 import {react} from './reactions.js'
+import {toggleSection} from './room_list.js'
 import {threadOf} from './rows.js'
 import {goToEnd} from './scroll.js'
 import {closeSearch, searchField, showResults} from './search.js'
@@ -45,6 +46,11 @@ export const actions = {
 	},
 	'copy-link': ({text = ''}) => copy(text, 'Link'),
 	copy: ({text = ''}) => copy(text, 'Text'),
+	async 'copy-code'({from}) {
+		if (await writeClipboard(from?.previousElementSibling?.textContent ?? '')) showConfirmation('Code copied.')
+	},
+	share: ({text, from}) => shareWith(text, from),
+	collapse: ({text = ''}) => toggleSection(text),
 	retry: ({id = ''}) => retryEntry(id),
 	return: () => choose(state.origin),
 	recall: ({id = ''}) => recallEntry(id),

@@ -7,6 +7,7 @@ import {format} from './formatting.js'
 import {choose, linkOf} from './navigation.js'
 import {openPanel, openSearch} from './panels.js'
 import {roomLinks} from './place.js'
+import {isShown} from './room_list.js'
 import {visibleRows} from './scroll.js'
 import {state} from './state.js'
 
@@ -59,7 +60,7 @@ function shortcutOf(e) {
  * @param {boolean} onlyUnread
  */
 function chooseNeighbour(step, onlyUnread) {
-	const links = roomLinks().filter(a => !onlyUnread || a.matches('.unread, [aria-current]'))
+	const links = roomLinks().filter(a => a.matches('.unread, [aria-current]') || (!onlyUnread && isShown(a)))
 	const at = links.findIndex(a => a.matches('[aria-current]'))
 	const link = links.at(step < 0 ? Math.max(at, 0) - 1 : (at + 1) % links.length)
 	if (link && link !== links[at]) choose(linkOf(link))

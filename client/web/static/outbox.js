@@ -1,7 +1,7 @@
 // The outbox. A message stays in the storage, and is resent under the same ID, until its outcome arrives.
 /** @import {Entry, Option, Question, RoomLink} from '../protocol.js' */
 /** @import {ChosenPlace} from './state.js' */
-import {hasText, isCommand} from './commands.js'
+import {hasText, isCommand, needsNoRoom} from './commands.js'
 import {send} from './connection.js'
 import {$} from './dom.js'
 import {showIntent, showQuestion} from './intent.js'
@@ -156,8 +156,10 @@ export function release(caption, files) {
  * @param {RoomLink} to
  */
 export function run(text, to = state) {
-	if (!state.online || isPlaceholder(to.room)) return void showOffline()
-	const entry = newEntry(to, text)
+	if (!state.online) return void showOffline()
+	const hasRoom = !isPlaceholder(to.room)
+	if (!hasRoom && !needsNoRoom(text)) return void showNotice('No room is open. Choose a room, and try again.')
+	const entry = newEntry(hasRoom ? to : state.origin, text)
 	running.add(entry.id)
 	send({...entry, line: text})
 	return entry.id

@@ -7,19 +7,22 @@ import {findsRooms, query, search} from './panels.js'
 import {roomLinks} from './place.js'
 import {state} from './state.js'
 
+const isFinder = () => findsRooms() || dialog.dataset.name === 'share'
+
 /** @param {string} text the query whose results the dialog lists */
 export function setListed(text) {
 	search.listed = text
-	dialog.classList.toggle('listed', findsRooms() && text === query.value) // highlights the row that Enter opens
+	dialog.classList.toggle('listed', isFinder() && text === query.value) // highlights the row that Enter opens
 	if (search.enterPressed && dialog.open) chooseFirst()
 }
 
 /** chooseFirst handles Enter in the search field. It never creates a room: those entries are buttons, not links. */
 function chooseFirst() {
 	search.enterPressed = false
+	const choices = findsRooms() ? '.list:not(.tie) > a' : '#panel-body .list:not(.tie) > :is(a, button)'
 	if (dialog.dataset.name === 'emoji') search.enterPressed = true // emoji.js is still loading
 	else if (!query.value && dialog.querySelector('.picked')) findAll(dialog, '.picked .primary')[0]?.click()
-	else if (search.listed === query.value) findAll(dialog, findsRooms() ? '.list:not(.tie) > a' : '.list > :is(a, button)')[0]?.click()
+	else if (search.listed === query.value) findAll(dialog, choices)[0]?.click()
 	else if (findsRooms()) goTo(query.value.trim().toLowerCase())
 	else search.enterPressed = true
 }
@@ -41,7 +44,7 @@ function goTo(name) {
 }
 
 dialog.addEventListener('keydown', e => {
-	if (e.isComposing || closest(e.target, 'select, .help')) return
+	if (e.isComposing || closest(e.target, 'select, .help, #share')) return
 	if (e.key === 'ArrowUp' || e.key === 'ArrowDown') {
 		const items = findAll(dialog, '#query, .list > :is(a, button)').filter(item => item.offsetHeight)
 		const at = items.findIndex(item => item === e.target)

@@ -17,6 +17,7 @@ export const search = {
 /** @typedef {{text?: string, seq?: number, from?: HTMLElement}} About the subject of a dialog, and its opener */
 
 const body = $('panel-body')
+const shareForm = find(document, '#share', HTMLFormElement)
 /** @type {About} of the open dialog */
 let subject = {}
 /** @type {{update?: DocumentFragment} | null} set while the dialog ignores the server; see restorePanel */
@@ -53,6 +54,8 @@ export function showPanel(name, about) {
 		search.listed = null
 		dialog.classList.remove('listed')
 		hasInput = false
+		shareForm.reset()
+		shareForm.hidden = true
 	}
 	search.enterPressed = false
 	dialog.dataset.name = name
@@ -95,6 +98,19 @@ export function openPanel(name, {text, seq, from} = {}) {
 	if (findsRooms()) showRooms(knownRooms())
 	send({do: 'panel', panel: name, text, seq})
 	reportView()
+}
+
+/**
+ * shareWith makes the dialog "share" ask for the comment, or return to its finder.
+ * @param {string | undefined} destination as /share requires it
+ * @param {HTMLElement | undefined} row of the finder
+ */
+export function shareWith(destination, row) {
+	shareForm.hidden = !destination
+	shareForm.dataset.run = `/share #${subject.seq} ${destination}`
+	if (!destination || !row) return query.focus()
+	$('share-with').replaceChildren(...row.cloneNode(true).childNodes)
+	find(shareForm, 'input', HTMLInputElement).focus()
 }
 
 /** openSearch returns to the open search, or begins one in all rooms. */
@@ -185,7 +201,7 @@ function sendQuery() {
 	dialog.classList.remove('listed')
 	search.enterPressed = false
 	if (findsRooms()) showRooms(knownRooms())
-	send({do: 'panel', panel: dialog.dataset.name, text: query.value})
+	send({do: 'panel', panel: dialog.dataset.name, text: query.value, seq: subject.seq})
 }
 
 query.addEventListener('input', sendQuery)

@@ -10,6 +10,7 @@ import {replaceStep} from './history.js'
 import {describe} from './intent.js'
 import {showNotice} from './notices.js'
 import {showOutbox} from './outbox.js'
+import {showChosenRoom} from './room_list.js'
 import {switchRows} from './rows.js'
 import {leaveRoom, position, restoreScroll, returnTo} from './scroll.js'
 import {isPlaceholder, placeOf, serverHasRoom, setPlace, state} from './state.js'
@@ -84,6 +85,7 @@ function enterRoom(previous) {
 	$('missed').hidden = true
 	$('typing').replaceChildren()
 	leaveRoom()
+	showChosenRoom()
 	showNotice('')
 	return readingPosition
 }

@@ -20,7 +20,7 @@ import {hideReactions, settleReaction, showReactions} from './reactions.js'
 import {applyRoomList, clearRoomList, showIndicators} from './room_list.js'
 import {applyRows, forgetRows, rowSums} from './rows.js'
 import {position, reportView, restoreScroll, setRowsAreCurrent, takeAnchors} from './scroll.js'
-import {closeSearch} from './search.js'
+import {closeSearch, showCount} from './search.js'
 import * as signIn from './signin.js'
 import {isPlaceholder, newID, serverHasRoom, state} from './state.js'
 import {hasStorage, load, trySave} from './storage.js'
@@ -150,6 +150,7 @@ function applyPage(page) {
 	}
 	showUser($('me'))
 	showIndicators(page)
+	showCount()
 	$('back').classList.toggle('unread', page.title.startsWith('(') && !page.activity)
 }
 

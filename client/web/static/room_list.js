@@ -1,17 +1,22 @@
-// The room list, the pointers at its edges, and the indicators for Activity and do not disturb.
+// The room list, its sections, the pointers at its edges, and the indicators above it.
 /** @import {PageState, RoomListChange} from '../protocol.js' */
 import {$, closest, find, findAll, instantiate, parse, update} from './dom.js'
 import {deleteDraft} from './drafts.js'
 import {state} from './state.js'
+import {load, trySave} from './storage.js'
 
 /** How long after the pointer's last movement the user may still be aiming at a row, in milliseconds. */
 const aimingTime = 700
 
 const list = $('rooms')
-const [starredHeading, roomsHeading, browse, create, directHeading, compose] = findAll(instantiate('room-list'), ':scope > *')
+const sections = findAll(instantiate('room-list'), '.section').map(heading => {
+	const toggle = find(heading, 'button', HTMLElement)
+	return {heading, toggle, name: toggle.dataset.text ?? '', rows: /** @type {HTMLElement[]} */ ([])}
+})
+const [starred, , direct] = sections
 /** @type {Map<string, HTMLElement>} the server's rows by room, including those that are not placed yet */
 const rows = new Map()
-/** @type {HTMLElement[] | undefined} the list's next children, which wait until they cannot displace a click */
+/** @type {{children: HTMLElement[], shown: HTMLElement[]} | undefined} the next layout, which must not displace a click */
 let waiting
 /** @type {HTMLElement | null} the child of the list that the mouse is on */
 let hovered = null
@@ -38,15 +43,60 @@ export function applyRoomList(change) {
 			rows.delete(room)
 			if (change.left?.includes(room) && room !== state.room && row.querySelector('[href="#i-lock"]')) deleteDraft(room)
 		}
-		const [starred, rooms, direct] = change.sections.map(names => names.flatMap(room => rows.get(room) ?? []))
-		const top = starred.length > 0 ? [starredHeading, ...starred] : []
-		waiting = [...top, roomsHeading, ...rooms, browse, create, directHeading, ...direct, compose]
+		for (const [i, names] of change.sections.entries()) sections[i].rows = names.flatMap(room => rows.get(room) ?? [])
+	}
+	if (change.sections || change.rows) layOut()
+	else arrange()
+}
+
+/** collapsed returns the names of the collapsed sections. */
+const collapsed = () => load('collapsed.' + state.page.user).split(' ').filter(Boolean)
+
+/** @param {HTMLElement} child of the list. Its style hides it, because an update from the server keeps only that. */
+export const isShown = child => !child.style.display
+
+/** layOut decides what the list shows. A collapsed section keeps its unread rooms and the chosen one. */
+function layOut() {
+	const names = collapsed()
+	waiting = {children: [], shown: []}
+	for (const section of sections) {
+		if (section === starred && section.rows.length === 0) continue
+		const isExpanded = !names.includes(section.name)
+		const shown = section.rows.filter(row => isExpanded || row.matches('.unread') || row.dataset.room === state.room)
+		section.toggle.setAttribute('aria-expanded', String(isExpanded))
+		waiting.children.push(section.heading, ...section.rows)
+		waiting.shown.push(section.heading, ...shown)
 	}
 	arrange()
 }
 
+/** showChosenRoom runs after the user has chosen another room, which a collapsed section may hide. */
+export function showChosenRoom() {
+	if (rows.size > 0 && collapsed().length > 0) layOut()
+}
+
+/** @param {string} name of a section that collapses or expands. If its rows are out of sight, the list scrolls to them. */
+export function toggleSection(name) {
+	const isExpanded = sections.some(section => section.name === name && section.toggle.matches('[aria-expanded=true]'))
+	const isOutOfSight = name === direct.name && distanceToDirect() > list.clientHeight - direct.heading.offsetHeight
+	const others = collapsed().filter(other => other !== name)
+	const collapses = isExpanded && !isOutOfSight
+	trySave('collapsed.' + state.page.user, (collapses ? [...others, name] : others).join(' '))
+	stopAiming()
+	layOut()
+	if (isOutOfSight) list.scrollTop += distanceToDirect() - 2 * direct.heading.offsetHeight // below a heading and a pointer
+}
+
+/** distanceToDirect returns how far below the list's top edge the last heading would be, if it did not stick to the edges. */
+function distanceToDirect() {
+	const shown = findAll(list, ':scope > *').filter(isShown)
+	const last = shown[shown.indexOf(direct.heading) - 1]
+	return last.getBoundingClientRect().bottom - list.getBoundingClientRect().top
+}
+
 export function clearRoomList() {
 	rows.clear()
+	for (const section of sections) section.rows = []
 	waiting = undefined
 	hovered = null
 	list.replaceChildren()
@@ -54,26 +104,29 @@ export function clearRoomList() {
 }
 
 /**
- * wouldDisplace reports whether new children could put another row where the user is about to click.
+ * wouldDisplace reports whether showing other children could put another row where the user is about to click.
  * @param {HTMLElement[]} children
  */
 function wouldDisplace(children) {
 	if (aimingTimer) return true
 	if (!hovered) return false
-	const wouldScroll = list.scrollTop > 0 && children.length < list.children.length
-	const fixed = [...list.children].slice(0, [...list.children].indexOf(hovered) + 1)
+	const shown = findAll(list, ':scope > *').filter(isShown)
+	const wouldScroll = list.scrollTop > 0 && children.length < shown.length
+	const fixed = shown.slice(0, shown.indexOf(hovered) + 1)
 	return wouldScroll || fixed.some((child, i) => child !== children[i])
 }
 
 /** arrange places the waiting children if it can. It moves as few as possible, because moving one loses its focus. */
 function arrange() {
-	if (waiting && !wouldDisplace(waiting)) {
-		const kept = new Set(waiting)
+	if (waiting && !wouldDisplace(waiting.shown)) {
+		const kept = new Set(waiting.children)
+		const shown = new Set(waiting.shown)
 		for (const child of findAll(list, ':scope > *')) {
 			if (!kept.has(child)) child.remove()
 		}
 		let next = list.firstElementChild
-		for (const child of waiting) {
+		for (const child of waiting.children) {
+			child.style.display = shown.has(child) ? '' : 'none'
 			if (child === next) next = child.nextElementSibling
 			else list.insertBefore(child, next)
 		}
@@ -83,20 +136,33 @@ function arrange() {
 	showPointers()
 }
 
+/** lowerEdge returns where the last heading covers the rows while it waits at the bottom, or else the list's end. */
+function lowerEdge() {
+	const {top, bottom, height} = direct.heading.getBoundingClientRect()
+	const end = list.getBoundingClientRect().bottom
+	return height > 0 && bottom > end - height ? top : end
+}
+
 /** rowsOutOfSight returns the rows that address the user, and are beyond each edge. One that waits counts as below. */
 function rowsOutOfSight() {
-	const {top, bottom} = list.getBoundingClientRect()
+	const height = direct.heading.offsetHeight // of every heading and pointer
+	const top = list.getBoundingClientRect().top + height
+	const bottom = lowerEdge()
 	const marked = [...rows.values()].filter(row => row.querySelector('.for-user'))
 	/** @param {HTMLElement} row */
-	const middleOf = row => row.isConnected ? row.getBoundingClientRect().top + row.offsetHeight / 2 : Infinity
+	const middleOf = row => row.offsetHeight ? row.getBoundingClientRect().top + row.offsetHeight / 2 : Infinity
 	const placed = marked.map(row => ({row, middle: middleOf(row)})).sort((a, b) => a.middle - b.middle)
+	// A pointer covers one more row.
+	const upper = placed.some(({middle}) => middle < top) ? top + height : top
+	const lower = placed.some(({middle}) => middle > bottom) ? bottom - height : bottom
 	return {
-		above: placed.filter(({middle}) => middle < top).map(({row}) => row).reverse(),
-		below: placed.filter(({middle}) => middle > bottom).map(({row}) => row),
+		above: placed.filter(({middle}) => middle < upper).map(({row}) => row).reverse(),
+		below: placed.filter(({middle}) => middle > lower).map(({row}) => row),
 	}
 }
 
 function showPointers() {
+	$('rooms-below').style.bottom = list.getBoundingClientRect().bottom - lowerEdge() + 'px'
 	for (const [edge, beyond] of Object.entries(rowsOutOfSight())) {
 		const pointer = $('rooms-' + edge)
 		const others = beyond.length > 1 ? ` and ${beyond.length - 1} more` : ''
@@ -125,10 +191,13 @@ function aim(e) {
 }
 
 /** @param {PageState} page */
-export function showIndicators({activity = '', silenced}) {
+export function showIndicators({activity = '', threads, later, silenced}) {
 	for (const count of findAll(document, '[data-activity]')) {
 		count.textContent = activity
 		count.className = activity ? 'badge for-user' : ''
+	}
+	for (const [name, count] of Object.entries({threads, later})) {
+		find($('places'), `[data-count=${name}]`, HTMLElement).textContent = String(count ?? '')
 	}
 	$('chat').classList.toggle('silenced', !!silenced)
 	const label = ['Do not disturb', silenced].join(' ').trim()

@@ -9,6 +9,7 @@
 //	emoji.USER           the emoji that were picked last, separated by spaces
 //	tone.USER            the skin tone for emoji
 //	offered.USER         the offers that the user has answered
+//	collapsed.USER       the collapsed sections of the room list, separated by spaces
 //	moved                "yes": do not look for a sign-in at the server's old URLs
 //	sounded              when a tab last played the sound for a mention
 
