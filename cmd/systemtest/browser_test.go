@@ -61,6 +61,8 @@ func startChromium(t testing.TB, flags ...string) *chromium {
 		"--disable-extensions", "--hide-scrollbars", "--disable-smooth-scrolling", "--disable-dev-shm-usage", "--no-proxy-server")
 	// Each window would otherwise load the address bar's popups, in a process of their own.
 	flags = append(flags, "--disable-features=WebUIOmniboxPopup,WebUIOmniboxAimPopup")
+	// Chromium otherwise ignores navigations beyond 200 in ten seconds, which a test reaches on an idle machine.
+	flags = append(flags, "--disable-ipc-flooding-protection")
 	if os.Geteuid() == 0 {
 		flags = append(flags, "--no-sandbox") // Chromium does not start as root without it
 	}
