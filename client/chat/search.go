@@ -284,6 +284,8 @@ func (s *Search) Results() SearchResults {
 	}
 	failed, reason := m.Failed()
 	pending := m.cancel != nil || m.Public && s.public != nil && s.public.pending
+	lacksRooms := m.scope != InRoom && s.core.st.Owned.Has(s.core.st.User) && !s.core.st.Personal.Known
+	pending = pending || lacksRooms // addJoinedRoom continues the search once the user's rooms are known.
 	percent := 0
 	if pending && !m.scope.IsList() {
 		percent = s.core.st.Progress(m.Search)

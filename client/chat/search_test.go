@@ -124,3 +124,17 @@ func TestResolveAuthorWithAndWithoutADirectory(t *testing.T) {
 		}
 	}
 }
+
+// TestSearchIsIncompleteWithoutTheRoomList covers a login while the shard of the user's personal room is down.
+func TestSearchIsIncompleteWithoutTheRoomList(t *testing.T) {
+	a, until := inRooms(t, chattest.Serve(t, "go"), "go")
+	a.typed("/find absent\n")
+	until("the end of the search", a.searchIsComplete)
+	a.st = a.st.WithAccounts(a.st.User)
+	for _, isKnown := range []bool{false, true} {
+		a.st.Personal.Known = isKnown
+		if got := a.searchIsComplete(); got != isKnown {
+			t.Errorf("the room list is known: %t, but the search is complete: %t", isKnown, got)
+		}
+	}
+}

@@ -229,3 +229,13 @@ func TestMatchInUnjoinedPublicRoomOpens(t *testing.T) {
 		})
 	}
 }
+
+func TestHeadingCountsNoPendingRoomAsSearched(t *testing.T) {
+	results := chat.SearchResults{Scope: chat.Everywhere, Text: "tea", Rooms: []string{"a", "b", "c"}, Failed: []string{"a"}}
+	for isPending, want := range map[bool]string{true: "nothing found …", false: "nothing found in 2 of 3 rooms"} {
+		results.Pending = isPending
+		if got := (searchList{SearchResults: results}).heading(); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

@@ -180,7 +180,7 @@ func (m searchList) heading() string {
 	case n == 0:
 		count = "nothing found"
 	}
-	if len(failed) > 0 && m.Scope != chat.InRoom {
+	if len(failed) > 0 && m.Scope != chat.InRoom && !m.Pending {
 		searched := len(m.Rooms) - len(failed)
 		switch {
 		case searched > 0:
