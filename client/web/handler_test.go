@@ -41,7 +41,7 @@ func TestSilentPageIsPingedWithinProxyTimeout(t *testing.T) {
 		const url, proxyTimeout = "http://chat.test", 50 * time.Second
 		s, listener := newLoginHandler(t, Options{}), make(pipeListener)
 		server := &http.Server{Handler: s.Handler}
-		go server.Serve(listener)
+		go server.Serve(listener) //nolint:errcheck // returns when the server is closed
 		defer server.Close()
 		last := time.Now()
 		checkSilence := func() {

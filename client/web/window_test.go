@@ -60,7 +60,7 @@ func (p oneProfile) People(context.Context, comms.ListPeople) (comms.PeopleList,
 }
 
 func (s *session) rename(user, name string) {
-	s.st.Profiles.Fetch(context.Background(), oneProfile{User: user, Name: name}, user)
+	s.st.Profiles.Fetch(context.Background(), oneProfile{User: user, Name: name}, user) //nolint:errcheck // cannot fail
 }
 
 func TestOtherUsersLoginWalksNoRows(t *testing.T) {

@@ -247,7 +247,8 @@ func TestFullNATSStorageIsReported(t *testing.T) {
 			router := a.start("router", append([]string{"--listen", "127.0.0.1:0", "--http", "127.0.0.1:0"}, c.flags...)...)
 			awaitHealthy(t, router)
 			send := exec.Command(pxBinary(), "send", "--router", router.addr("client"), "--room", "go")
-			send.Stdin = strings.NewReader(strings.Repeat(strings.Repeat("x", 15<<10)+"\n", 30)) // more than fits
+			// A server accepts the whole batch that exceeds its limit, so the messages must fill several batches.
+			send.Stdin = strings.NewReader(strings.Repeat(strings.Repeat("x", 4<<10)+"\n", 600))
 			if _, _, err := spawn(t, send); err != nil {
 				t.Fatal(err)
 			}

@@ -113,8 +113,8 @@ func startGitea(t *testing.T) gitea {
 	server := command("web")
 	must(server.Start())
 	t.Cleanup(func() {
-		server.Process.Kill() //nolint:errcheck // it may have exited
-		server.Wait()         //nolint:errcheck // it was killed
+		server.Process.Kill()
+		server.Wait()
 	})
 	awaitListening(t, addr)
 

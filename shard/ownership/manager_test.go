@@ -41,7 +41,9 @@ func TestBackgroundWorkTakesNoPartitionFromALiveOwner(t *testing.T) {
 		if err != nil {
 			t.Fatalf("a vacant partition: %v", err)
 		}
-		a.manager.slots[p].changing.Lock(t.Context()) // The owner cannot start the move by itself.
+		if err := a.manager.slots[p].changing.Lock(t.Context()); err != nil { // keeps the owner from starting the move
+			t.Fatal(err)
+		}
 		defer a.manager.slots[p].changing.Unlock()
 		a.setTable(b.Self())
 		b.setTable(b.Self())
