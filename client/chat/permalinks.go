@@ -91,11 +91,16 @@ func (c *Controller) loadLinked(linked linkedMessage) {
 			c.st.Destination = nil // The front end opens the room, which must not count as another choice.
 			c.endUnreadMark(room)
 			c.showRecord(r, linked)
+			if d.AsksForThread && c.st.Active == room && c.st.Current().Thread.Root == 0 {
+				*c.st = c.st.OpenThread(linked.seq)
+			}
 			c.st.Destination = d
 		}
 		var thread uint64
 		if shown, isInThread := c.st.OpenThreadAt(room, linked.seq); isInThread {
 			thread = shown.Room(room).Thread.Root
+		} else if d.AsksForThread {
+			thread = r.RootOf(comms.Answer{Seq: linked.seq}).Seq
 		}
 		d.Arrive(room, thread)
 		d.IsBusy = false

@@ -215,6 +215,7 @@ type Mark struct {
 	IsLater  bool   // the row can be marked as done
 	IsDone   bool   // the row has been marked as done, which can be undone
 	Target   uint64 // the message to open: the first unread one, or else the result itself
+	Thread   uint64 // the root of the thread that opens even if the room displays Target; 0 for other rows
 }
 
 // MarkOf describes a result. formatDue formats the time of a reminder.
@@ -237,7 +238,13 @@ func (s State) MarkOf(m Match, formatDue func(time.Time) string) Mark {
 		mark.IsUnread, mark.Target, mark.Text = true, items[0].Message, describeUnread(items)
 	}
 	if m.replies > 0 {
-		mark.Text = describeThread(m, items)
+		mark.Text, mark.Target = describeThread(m, items), m.Seq
+		if i := slices.IndexFunc(items, func(item comms.UnreadItem) bool { return item.Message != m.row.seq }); i >= 0 {
+			mark.Target = items[i].Message
+		}
+		if m.First.User != "" { // Otherwise the root is not available.
+			mark.Thread = m.First.Seq
+		}
 	}
 	return mark
 }

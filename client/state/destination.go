@@ -71,10 +71,11 @@ type Destination struct {
 	Room    string // the room in which Lines run
 	Thread  uint64 // the root of the thread in which they run, or 0
 
-	Draft  lineedit.Input
-	Lines  []Intent // the entered lines that have not run, oldest first
-	Picked int      // the selected option of Question, counted from 1; 0 if none
-	IsBusy bool     // a request is in progress
+	Draft         lineedit.Input
+	Lines         []Intent // the entered lines that have not run, oldest first
+	Picked        int      // the selected option of Question, counted from 1; 0 if none
+	IsBusy        bool     // a request is in progress
+	AsksForThread bool     // the thread of the linked message opens, even if the room displays that message
 }
 
 // Phase returns the phase. If d is nil, the input is with the active room, and so has arrived.

@@ -162,11 +162,12 @@ function runFromDialog(command, hasText = false) {
 
 /** @param {HTMLElement} control */
 function activate(control) {
-	const {text, room, panel, do: action, run: command, confirm: question} = control.dataset
+	const {text, room, opensThread, panel, do: action, run: command, confirm: question} = control.dataset
 	if (question && !confirm(question)) return
 	const seq = Number(closest(control, '[data-seq]')?.dataset.seq ?? 0)
 	const subject = {text, seq, id: control.closest('article')?.id, from: control}
-	if (room) choose(linkOf(control), seq)
+	if (opensThread) choose({...linkOf(control), thread: {user: '', seq: Number(opensThread)}})
+	else if (room) choose(linkOf(control), seq)
 	else if (panel) openPanel(panel, subject)
 	else if (action === 'copy-here') copyInPlace(control)
 	else if (action) perform(action, subject)
