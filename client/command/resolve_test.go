@@ -157,6 +157,15 @@ func TestRemindSeparatesTheNoteFromItsTime(t *testing.T) {
 		"@bob to call at 3pm":              errNoteUsage.Error(),
 		"me to call Bob yesterday":         "that time has passed",
 
+		"me at 9am to prepare for Monday":     "Remind you Tue 24 Nov 09:00" + note + "“prepare for Monday”",
+		"me at 3pm to say we ship on Monday":  "Remind you today 15:00" + note + "“say we ship on Monday”",
+		"me tomorrow to move the call to 3pm": "Remind you Tue 24 Nov 09:00" + note + "“move the call to 3pm”",
+		"me at 2pm to be ready at 3pm":        "Remind you today 14:00" + note + "“be ready at 3pm”",
+		"me to call Bob on Dec 15th at 3pm":   "Remind you Tue 15 Dec 15:00" + note + "“call Bob”",
+		"me to call Bob in 3 days at 9am":     "Remind you Thu 26 Nov 09:00" + note + "“call Bob”",
+		"me to close ticket 42 at 3pm":        "Remind you today 15:00" + note + "“close ticket 42”",
+		"me to call Jan at 3pm":               "Remind you today 15:00" + note + "“call Jan”",
+
 		"me in 2 hours": "Remind you today 14:00 of bob's message of 12:00, “fine”",
 		"#4 tomorrow":   "Remind you Tue 24 Nov 09:00 of your message of 12:00, “at three”",
 		"done":          "Mark as done: bob's message of 12:00, “fine”",
@@ -164,6 +173,19 @@ func TestRemindSeparatesTheNoteFromItsTime(t *testing.T) {
 	} {
 		if got := resolved(t, office(t), "/remind "+args, state.Sight{Newest: 6}).Does; got != want {
 			t.Errorf("%q:\n got %s\nwant %s", args, got, want)
+		}
+	}
+}
+
+func TestRemindReadsNoPartOfATime(t *testing.T) {
+	for _, end := range []string{
+		"on the 15th at 3pm", "on 1/2 at 3pm", "on Feb 30 at 3pm", "on 30 February at 3pm", "on March 3, 2031 at 3pm",
+		"next month at 3pm", "in a few days at 3pm", "Friday afternoon at 2pm", "the day after tomorrow",
+		"tonight at 11:30", "tomorrow evening at 7:00", "on Friday next week at 3pm", "every Monday at 9am",
+		"every day at 9am", "at 3 tomorrow", "2 hours before noon", "in the sun", "by Friday", "this Friday",
+	} {
+		if got := resolved(t, office(t), "/remind me to call Bob "+end, state.Sight{}); !got.IsRefused {
+			t.Errorf("%q is accepted: %s", end, got.Does)
 		}
 	}
 }
@@ -265,5 +287,20 @@ func TestLineThatPanicsIsRefused(t *testing.T) {
 	got := Resolver{}.Resolve("/dm bob panic-in-resolve", state.Sight{})
 	if !got.IsRefused || got.Opens != "bob" {
 		t.Errorf("got %+v, want a refusal that fails the destination bob", got)
+	}
+}
+
+func TestAmbiguousRoomNameChoosesNoPrivateRoom(t *testing.T) {
+	const private = "design~zmgt6rr9"
+	s := office(t).Open(private).Apply(client.Joined{Room: private}).Open("go")
+	withNamesake := s.Update("design", func(*state.Room) {})
+	for _, line := range []string{"/invite bob #design", "/share #6 #design"} {
+		sight := state.Sight{OnScreen: []uint64{6}}
+		if got := resolved(t, s, line, sight); !strings.Contains(got.Line, private) {
+			t.Errorf("%s: got %s, want the private room", line, outcome(got))
+		}
+		if got := resolved(t, withNamesake, line, sight); !got.IsRefused {
+			t.Errorf("%s beside a public namesake: got %s, want a refusal", line, outcome(got))
+		}
 	}
 }

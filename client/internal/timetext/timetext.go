@@ -29,6 +29,15 @@ var (
 		`(?:(s)(?:ec(?:ond)?s?)?|(m)(?:in(?:ute)?s?)?|(h)(?:(?:ou)?rs?)?|(d)(?:ays?)?|(w)(?:(?:ee)?ks?)?)(?: and | )?`)
 	clockFirst = regexp.MustCompile(`^` + clockPattern + `(?: |$)`)
 	clockLast  = regexp.MustCompile(` ` + clockPattern + `$`)
+	ordinal    = regexp.MustCompile(`\b(\d\d?)(?:st|nd|rd|th)\b(?: of)?`)
+	// partOfTime matches the end of a text that may belong to a time that follows it.
+	partOfTime = regexp.MustCompile(`(?:^| )(?:(?:the|this|next|last|every|each|after|before|for|to|by|until|from|` +
+		`today|tonight|tomorrow|morning|afternoon|evening|night|noon|midnight|daily|weekly|monthly|eod|weekend|weekday|` +
+		`mon|tues?|wed|thu|thurs|fri|sat|sun|(?:mon|tues|wednes|thurs|fri|satur|sun)days?|` +
+		`\d+(?:st|nd|rd|th)|\d+[/.:-][\d/.-]+|\d+ ?[ap]m|(?:in|on|at) \S*\d|` +
+		`(?:in(?: \S+){1,3}|next|this|every(?: \S+)?|each|of(?: the)?) (?:minute|hour|day|week|month|year)s?)|` +
+		`(?:jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)[a-z]*(?: \d+\S*){1,2}|` +
+		`(?:in|on|of|\d\S*) (?:jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)[a-z]*(?: \d+)?),?$`)
 )
 
 // Future returns the time after now that text means. A weekday, or a time without a day, is its next occurrence.
@@ -56,6 +65,10 @@ func IsTime(text string, now time.Time) bool {
 	return ok
 }
 
+// EndsInPart reports whether a text ends in words that may qualify a time after them, such as "tonight" or "the day
+// after". Reading only that time could then yield the wrong one.
+func EndsInPart(text string) bool { return partOfTime.MatchString(normalize(text)) }
+
 func normalize(text string) string {
 	return strings.Join(strings.Fields(strings.ToLower(strings.ReplaceAll(text, ", ", " "))), " ")
 }
@@ -76,7 +89,10 @@ func parse(text string, now time.Time, direction int) (time.Time, bool) {
 		return time.Date(date.Year(), date.Month(), date.Day(), 0, clock, 0, 0, now.Location())
 	}
 	today := time.Date(now.Year(), now.Month(), now.Day(), 0, 0, 0, 0, time.UTC) // UTC has every day's midnight.
-	day = strings.TrimPrefix(day, "on ")
+	if days, rest, ok := parseDelay(strings.TrimPrefix(day, "in ")); ok && rest == 0 {
+		return on(today.AddDate(0, 0, direction*days)), true
+	}
+	day = ordinal.ReplaceAllString(strings.TrimPrefix(day, "on "), "$1")
 	if date, err := time.Parse(time.DateOnly, day); err == nil {
 		return on(date), true
 	}
