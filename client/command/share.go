@@ -34,9 +34,6 @@ func shareRoom(st state.State, place string) (room, refused string) {
 		if r := st.Room(room); r == nil || r.Place == 0 || r.Parted {
 			return "", st.NotIn(room)
 		}
-		if room != name && comms.RoomTitle(room, st.User) == name && st.ShortName(room) != name {
-			return "", "several rooms are named #" + name + "; type the name as your room list shows it, such as #" + room
-		}
 		return room, ""
 	}
 	user := state.NormalizeUser(place)

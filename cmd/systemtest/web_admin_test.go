@@ -102,7 +102,7 @@ func administerInBrowser(t *testing.T, c *cluster, p *tab, users map[string]*cli
 	p.click(".tabs button", "Members")
 	p.see("dialog .list", "noor")
 	submit("members", "kof")
-	p.await("$$('dialog .list button').length === 1")
+	p.await("$$('#panel-body .list button').length === 1")
 	p.click("dialog .list button", "kofi")
 	p.see("dialog button", "Recover this account")
 	check("admin-member")
