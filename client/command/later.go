@@ -77,51 +77,35 @@ type Note struct {
 var (
 	// noteStart matches the word before the text of a note. No time contains one of these words.
 	noteStart = regexp.MustCompile(`(?i)(?:^|\s)(?:to|about|that)\s+`)
-	spaces    = regexp.MustCompile(`\s+`)
 
-	errNoteUsage   = errors.New("give a text and a time, as in /remind me to call Bob at 3pm; px reminds only you")
-	errUnclearTime = errors.New("it is unclear where the time begins; put it first, as in /remind me 15 Jan at 3pm to call Bob")
+	errNoteUsage   = errors.New("give a text and one time, as in /remind me to call Bob at 3pm; px reminds only you, and once")
+	errUnclearTime = errors.New("the time is unclear; give the day and hour first: /remind me today at 3:30pm to call Bob")
 )
 
 // isNote reports whether the arguments of /remind have a text. Otherwise they are those of /later.
 func isNote(args string) bool { return noteStart.MatchString(args) && !strings.HasPrefix(args, "#") }
 
-// parseNote parses "me to TEXT TIME" and "me TIME to TEXT".
+// parseNote parses "me TIME to TEXT" and "me to TEXT TIME". The note keeps a time at its end, so that a misreading
+// cannot remove any of its words.
 func parseNote(args string, now time.Time) (Note, error) {
 	start := noteStart.FindStringIndex(args)
-	when, text := strings.TrimPrefix(strings.ToLower(args[:start[0]])+" ", "me "), args[start[1]:]
+	when := strings.TrimSpace(strings.TrimPrefix(strings.ToLower(args[:start[0]])+" ", "me "))
+	text := syntax.Content(args[start[1]:])
 	if len(text) > comms.MaxContent {
 		return Note{}, fmt.Errorf("a reminder's text can have at most %d bytes", comms.MaxContent)
 	}
-	rest, last, hasLast := cutTime(when, text, now)
-	// After a leading time, the text stays whole, except in "tomorrow to call Bob at 3pm".
-	isLeading := strings.TrimSpace(when) != "" && !strings.HasPrefix(strings.ToLower(last), "at ")
-	switch {
-	case hasLast && !isLeading && timetext.EndsInPart(rest):
-		return Note{}, errUnclearTime
-	case hasLast && !isLeading:
-		when, text = when+last, rest
-	case !timetext.IsTime(when, now):
-		return Note{}, errNoteUsage
+	rest, isLast := text, when == ""
+	if isLast {
+		rest, when = timetext.CutEnd(text, now)
 	}
-	content := syntax.Content(text)
-	if comms.IsBlank(content) {
+	switch {
+	case comms.IsBlank(rest) || !timetext.IsTime(when, now):
 		return Note{}, errNoteUsage
+	case timetext.IsUnclear(when, rest), isLast && timetext.EndsInPart(rest):
+		return Note{}, errUnclearTime
 	}
 	due, err := timetext.Future(when, now)
-	return Note{content, due, "/remind " + args}, err
-}
-
-// cutTime splits a text before its longest end that forms a time together with a prefix.
-func cutTime(prefix, text string, now time.Time) (rest, last string, found bool) {
-	const maxTimeWords = 8
-	gaps := spaces.FindAllStringIndex(text, -1)
-	for _, gap := range gaps[max(0, len(gaps)-maxTimeWords):] {
-		if last := strings.TrimRight(text[gap[1]:], ".!"); last != "" && timetext.IsTime(prefix+last, now) {
-			return text[:gap[0]], last, true
-		}
-	}
-	return text, "", false
+	return Note{text, due, "/remind " + args}, err
 }
 
 // resolveRemind resolves /remind. The time comes first, as for /later.

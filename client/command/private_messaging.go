@@ -87,6 +87,10 @@ func runInvite(p Program, line syntax.Parsed) bool {
 			p.Say("%s", refused)
 			return false
 		}
+		if comms.IsPrivate(room) && room != line.Room { // Only a script's line is not resolved first.
+			p.Say("adding users to a private room requires its full name, #%s", room)
+			return false
+		}
 		line.Args = line.Text
 	}
 	var names []string

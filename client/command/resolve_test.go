@@ -141,30 +141,38 @@ func TestResolve(t *testing.T) {
 	}
 }
 
-func TestRemindSeparatesTheNoteFromItsTime(t *testing.T) {
-	const note = " with a private note: "
-	for args, want := range map[string]string{
-		"me to call Bob at 3pm":            "Remind you today 15:00" + note + "“call Bob”",
-		"Me to call Bob tomorrow at 3 pm.": "Remind you Tue 24 Nov 15:00" + note + "“call Bob”",
-		"me tomorrow to call Bob at 3pm":   "Remind you Tue 24 Nov 15:00" + note + "“call Bob”",
-		"me in 1h 30m to go to lunch":      "Remind you today 13:30" + note + "“go to lunch”",
-		"me about the 2 invoices on fri":   "Remind you Fri 27 Nov 09:00" + note + "“the 2 invoices”",
-		"to check in at 3pm":               "Remind you today 15:00" + note + "“check in”",
-		"me to book 2 days in an hour":     "Remind you today 13:00" + note + "“book 2 days”",
-		"me that Bob pays me tomorrow":     "Remind you Tue 24 Nov 09:00" + note + "“Bob pays me”",
-		"me to call Bob":                   errNoteUsage.Error(),
-		"me to 3pm":                        errNoteUsage.Error(),
-		"@bob to call at 3pm":              errNoteUsage.Error(),
-		"me to call Bob yesterday":         "that time has passed",
+func TestRemindFindsTheTimeOfANote(t *testing.T) {
+	for text, want := range map[string]string{
+		"to call Bob at 3pm":                 "today 15:00",
+		"to call Bob tomorrow at 3 pm.":      "Tue 24 Nov 15:00",
+		"in 1h 30m to go to lunch on Friday": "today 13:30",
+		"about the 2 invoices on fri":        "Fri 27 Nov 09:00",
+		"to check in at 3pm":                 "today 15:00",
+		"to book 2 days in an hour":          "today 13:00",
+		"that Bob pays me tomorrow":          "Tue 24 Nov 09:00",
+		"today at 2pm to be ready at 3pm":    "today 14:00",
+		"fri 9am to prepare for Monday":      "Fri 27 Nov 09:00",
+		"to call Bob on Dec 15th at 3pm":     "Tue 15 Dec 15:00",
+		"to call Bob in 3 days at 9am":       "Thu 26 Nov 09:00",
+		"to close ticket 42 at 3pm":          "today 15:00",
+		"to call Jan at 3pm":                 "today 15:00",
+		"to get up at 06:30":                 "Tue 24 Nov 06:30",
+		"to get up at 6:30 am":               "Tue 24 Nov 06:30",
+	} {
+		note := text[noteStart.FindStringIndex(text)[1]:]
+		want = "Remind you " + want + " with a private note: " + quote(note)
+		if got := resolved(t, office(t), "/remind me "+text, state.Sight{}).Does; got != want {
+			t.Errorf("%q:\n got %s\nwant %s", text, got, want)
+		}
+	}
+}
 
-		"me at 9am to prepare for Monday":     "Remind you Tue 24 Nov 09:00" + note + "“prepare for Monday”",
-		"me at 3pm to say we ship on Monday":  "Remind you today 15:00" + note + "“say we ship on Monday”",
-		"me tomorrow to move the call to 3pm": "Remind you Tue 24 Nov 09:00" + note + "“move the call to 3pm”",
-		"me at 2pm to be ready at 3pm":        "Remind you today 14:00" + note + "“be ready at 3pm”",
-		"me to call Bob on Dec 15th at 3pm":   "Remind you Tue 15 Dec 15:00" + note + "“call Bob”",
-		"me to call Bob in 3 days at 9am":     "Remind you Thu 26 Nov 09:00" + note + "“call Bob”",
-		"me to close ticket 42 at 3pm":        "Remind you today 15:00" + note + "“close ticket 42”",
-		"me to call Jan at 3pm":               "Remind you today 15:00" + note + "“call Jan”",
+func TestRemindWithoutANote(t *testing.T) {
+	for args, want := range map[string]string{
+		"me to call Bob":           errNoteUsage.Error(),
+		"me to 3pm":                errNoteUsage.Error(),
+		"@bob to call at 3pm":      errNoteUsage.Error(),
+		"me to call Bob yesterday": "that time has passed",
 
 		"me in 2 hours": "Remind you today 14:00 of bob's message of 12:00, “fine”",
 		"#4 tomorrow":   "Remind you Tue 24 Nov 09:00 of your message of 12:00, “at three”",
@@ -177,15 +185,24 @@ func TestRemindSeparatesTheNoteFromItsTime(t *testing.T) {
 	}
 }
 
-func TestRemindReadsNoPartOfATime(t *testing.T) {
+func TestRemindRejectsAnUnclearTime(t *testing.T) {
+	texts := []string{
+		"at 3pm to call Bob tomorrow", "at 9am to prepare for Monday", "tomorrow to cancel the meeting at 3pm",
+		"Monday at 2:30 to buy 3 apples", "to ask where he sat at 3pm", "to read John 3:16 tomorrow", "to buy cable 2m",
+	}
 	for _, end := range []string{
 		"on the 15th at 3pm", "on 1/2 at 3pm", "on Feb 30 at 3pm", "on 30 February at 3pm", "on March 3, 2031 at 3pm",
 		"next month at 3pm", "in a few days at 3pm", "Friday afternoon at 2pm", "the day after tomorrow",
 		"tonight at 11:30", "tomorrow evening at 7:00", "on Friday next week at 3pm", "every Monday at 9am",
 		"every day at 9am", "at 3 tomorrow", "2 hours before noon", "in the sun", "by Friday", "this Friday",
+		"tomorrow about rent at 3pm", "tmrw at 3pm", "at 3pm CET tomorrow", "at noon sharp on Monday", "at half past 3pm",
+		"tomorrow at 3:15", "on fri about rent at 3pm", "in 3 days about rent at 3pm", "this evening at 7:00",
 	} {
-		if got := resolved(t, office(t), "/remind me to call Bob "+end, state.Sight{}); !got.IsRefused {
-			t.Errorf("%q is accepted: %s", end, got.Does)
+		texts = append(texts, "to call Bob "+end)
+	}
+	for _, text := range texts {
+		if got := resolved(t, office(t), "/remind me "+text, state.Sight{}); !got.IsRefused {
+			t.Errorf("%q is accepted: %s", text, got.Does)
 		}
 	}
 }
@@ -290,17 +307,22 @@ func TestLineThatPanicsIsRefused(t *testing.T) {
 	}
 }
 
-func TestAmbiguousRoomNameChoosesNoPrivateRoom(t *testing.T) {
+func TestInviteAsksIfAPrivateRoomHasAPublicNamesake(t *testing.T) {
 	const private = "design~zmgt6rr9"
+	const line = "/invite @bob #" + private
 	s := office(t).Open(private).Apply(client.Joined{Room: private}).Open("go")
-	withNamesake := s.Update("design", func(*state.Room) {})
-	for _, line := range []string{"/invite bob #design", "/share #6 #design"} {
-		sight := state.Sight{OnScreen: []uint64{6}}
-		if got := resolved(t, s, line, sight); !strings.Contains(got.Line, private) {
-			t.Errorf("%s: got %s, want the private room", line, outcome(got))
+	resolve := func(typed string) state.Intent { return Resolver{State: s}.Resolve(typed, state.Sight{}) }
+	if got := resolve("/invite @bob #design"); got.Lookup != roomLookup+"design" {
+		t.Errorf("got %+v, want a lookup of the public room", got)
+	}
+	const adds = line + " | Add bob to the private room #design"
+	for hasRoom, want := range map[bool]string{false: adds, true: "asks: " + line} {
+		s.Lookups = map[string]state.Lookup{roomLookup + "design": {HasRoom: hasRoom}}
+		if got := outcome(resolve("/invite @bob #design")); got != want {
+			t.Errorf("a public namesake exists: %t\n got %s\nwant %s", hasRoom, got, want)
 		}
-		if got := resolved(t, withNamesake, line, sight); !got.IsRefused {
-			t.Errorf("%s beside a public namesake: got %s, want a refusal", line, outcome(got))
+		if got := outcome(resolve(line)); got != adds {
+			t.Errorf("the full name: got %s, want %s", got, adds)
 		}
 	}
 }

@@ -21,6 +21,9 @@ import (
 // maxUserOptions is how many users a question lists. With Cancel, each option has one digit.
 const maxUserOptions = 8
 
+// roomLookup precedes a room's name in Intent.Lookup. No user's name contains a newline.
+const roomLookup = "\nroom "
+
 // separators match at the start of a further name.
 var separators = map[syntax.Target]*regexp.Regexp{
 	syntax.Recipients: regexp.MustCompile(`^ ?,\S`), // Completion adds a space before a comma.
@@ -34,7 +37,7 @@ func (r Resolver) resolveUsers(line syntax.Parsed) state.Intent {
 		row, _ = syntax.Lookup("invite")
 	}
 	separator := separators[row.Target]
-	place, end := r.place(), ""
+	place, end, isShortForPrivate := r.place(), "", false
 	switch {
 	case line.Room == "":
 	case row.Target == syntax.Recipients:
@@ -45,6 +48,9 @@ func (r Resolver) resolveUsers(line syntax.Parsed) state.Intent {
 			return refusal("%s", refused)
 		}
 		place, end, line.Args = r.State.Label(room), " #"+room, line.Text
+		if comms.IsPrivate(room) {
+			place, isShortForPrivate = "the private room "+place, room != line.Room
+		}
 	}
 	if state.FirstWord(line.Args) == "" {
 		return state.Intent{}
@@ -75,7 +81,27 @@ func (r Resolver) resolveUsers(line syntax.Parsed) state.Intent {
 		row.Shows = "Note to yourself"
 	}
 	args := []any{strings.Join(users, ", "), place}[:strings.Count(row.Shows, "%s")]
-	return state.Intent{Line: done + text + end, Does: fmt.Sprintf(row.Shows, args...)}
+	intent := state.Intent{Line: done + text + end, Does: fmt.Sprintf(row.Shows, args...)}
+	if isShortForPrivate {
+		return r.askIfPublicNamesake(line.Room, intent)
+	}
+	return intent
+}
+
+// askIfPublicNamesake asks before a line grants access to a private room whose short name may mean a public room. The
+// state's list of public rooms may be outdated, so a router is asked.
+func (r Resolver) askIfPublicNamesake(name string, intent state.Intent) state.Intent {
+	found, isLookedUp := r.State.Lookups[roomLookup+name]
+	switch {
+	case !isLookedUp && !r.IsOffline:
+		return state.Intent{Lookup: roomLookup + name}
+	case isLookedUp && !found.HasRoom:
+		return intent
+	}
+	return state.Intent{
+		Does:    "#" + name + " may also mean a public room, which you must join first.",
+		Options: []state.Option{{Label: intent.Does, Line: intent.Line}},
+	}
 }
 
 // resolveName returns the user whom text names, or else the lookup, question or refusal. isListed means that more may
@@ -152,8 +178,8 @@ func withFoundUsers(st state.State, text string) (_ state.State, missing string)
 	return st, query
 }
 
-// LookUp fetches what Intent.Lookup names: a message, the users who match a name, or State.Web. It returns the function
-// that adds the result to the state.
+// LookUp fetches what Intent.Lookup names: a message, a public room, the users who match a name, or State.Web. It returns
+// the function that adds the result to the state.
 func LookUp(ctx context.Context, s *client.Session, st state.State, query string) (func(state.State) state.State, error) {
 	var found state.Lookup
 	var page comms.HistoryPage
@@ -163,6 +189,11 @@ func LookUp(ctx context.Context, s *client.Session, st state.State, query string
 	switch {
 	case query == webLookup:
 		web = FetchWebURL(ctx, s)
+	case strings.HasPrefix(query, roomLookup):
+		var list comms.RoomList
+		name := strings.TrimPrefix(query, roomLookup)
+		list, err = s.Rooms(ctx, comms.ListRooms{Prefix: name, Limit: 1})
+		found.HasRoom = len(list.Rooms) > 0 && list.Rooms[0].Name == name
 	case isMessage:
 		page, err = s.History(ctx, comms.History{Room: room, From: seq, Limit: 1})
 	default:

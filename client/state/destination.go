@@ -50,6 +50,8 @@ type Sight struct {
 type Lookup struct {
 	Users Names
 	More  bool // too many users match
+
+	HasRoom bool // a public room has the name
 }
 
 // Phase is the stage that a Destination has reached.

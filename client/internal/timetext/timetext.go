@@ -30,14 +30,6 @@ var (
 	clockFirst = regexp.MustCompile(`^` + clockPattern + `(?: |$)`)
 	clockLast  = regexp.MustCompile(` ` + clockPattern + `$`)
 	ordinal    = regexp.MustCompile(`\b(\d\d?)(?:st|nd|rd|th)\b(?: of)?`)
-	// partOfTime matches the end of a text that may belong to a time that follows it.
-	partOfTime = regexp.MustCompile(`(?:^| )(?:(?:the|this|next|last|every|each|after|before|for|to|by|until|from|` +
-		`today|tonight|tomorrow|morning|afternoon|evening|night|noon|midnight|daily|weekly|monthly|eod|weekend|weekday|` +
-		`mon|tues?|wed|thu|thurs|fri|sat|sun|(?:mon|tues|wednes|thurs|fri|satur|sun)days?|` +
-		`\d+(?:st|nd|rd|th)|\d+[/.:-][\d/.-]+|\d+ ?[ap]m|(?:in|on|at) \S*\d|` +
-		`(?:in(?: \S+){1,3}|next|this|every(?: \S+)?|each|of(?: the)?) (?:minute|hour|day|week|month|year)s?)|` +
-		`(?:jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)[a-z]*(?: \d+\S*){1,2}|` +
-		`(?:in|on|of|\d\S*) (?:jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)[a-z]*(?: \d+)?),?$`)
 )
 
 // Future returns the time after now that text means. A weekday, or a time without a day, is its next occurrence.
@@ -64,10 +56,6 @@ func IsTime(text string, now time.Time) bool {
 	_, ok := parse(normalize(text), now, 1)
 	return ok
 }
-
-// EndsInPart reports whether a text ends in words that may qualify a time after them, such as "tonight" or "the day
-// after". Reading only that time could then yield the wrong one.
-func EndsInPart(text string) bool { return partOfTime.MatchString(normalize(text)) }
 
 func normalize(text string) string {
 	return strings.Join(strings.Fields(strings.ToLower(strings.ReplaceAll(text, ", ", " "))), " ")

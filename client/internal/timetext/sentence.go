@@ -1,0 +1,61 @@
+package timetext
+
+import (
+	"regexp"
+	"strings"
+	"time"
+)
+
+// A time within a sentence may be only a part of what the user means. These rules find such doubts, so that the caller
+// can reject the sentence instead of choosing a wrong time.
+
+const (
+	monthPattern = `(?:jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)[a-z]*`
+	dayPattern   = `today|tonight|tomorrow|tmrw?|weekend|(?:mon|tues|wednes|thurs|fri|satur|sun)days?|` +
+		`(?:on|next|this|by) (?:mon|tues?|wed|thu|thurs|fri|sat|sun)|\d+(?:st|nd|rd|th)|\d+/\d[\d/]*|\d{4}-\d\d-\d\d|` +
+		`(?:in(?: \S+){1,3}|next|every(?: \S+)?|each|end of(?: the)?) (?:day|week|month|year)s?|` +
+		monthPattern + `(?: \d+\S*){1,2}|(?:in|on|of|\d\S*) ` + monthPattern
+	hourPattern = `\d\d?(?::\d\d)? ?[ap]\.?m\.?|\d\d?:\d\d|at \d\d?|noon|midnight|morning|afternoon|evening|night|tonight|eod`
+	// joiningPattern matches the words that change the meaning of a time after them.
+	joiningPattern = `the|this|next|last|every|each|daily|weekly|monthly|after|before|past|for|to|by|until|from|sat|sun|` +
+		`(?:in|on) \S*\d|in(?: \S+){1,3} (?:minute|hour)s?`
+)
+
+var (
+	namesDay   = regexp.MustCompile(`\b(?:` + dayPattern + `)\b`)
+	namesHour  = regexp.MustCompile(`\b(?:` + hourPattern + `)\b`)
+	endsInPart = regexp.MustCompile(`(?:^| )(?:` + dayPattern + `|` + hourPattern + `|` + joiningPattern + `),?$`)
+	// smallHour matches a time of day that most users mean as one in the afternoon.
+	smallHour = regexp.MustCompile(`(?:^| )[1-6]:\d\d(?:$| [^ap])`)
+	// ordinaryWord matches the start of a time that is more likely a part of the sentence, as in "where he sat".
+	ordinaryWord = regexp.MustCompile(`^(?:sat|sun)\b|^[\d.]+ ?[smhdw]$`)
+	spaces       = regexp.MustCompile(`\s+`)
+)
+
+// CutEnd splits a sentence before its longest end that is a time. when is empty if there is none.
+func CutEnd(sentence string, now time.Time) (rest, when string) {
+	const maxTimeWords = 8
+	gaps := spaces.FindAllStringIndex(sentence, -1)
+	for _, gap := range gaps[max(0, len(gaps)-maxTimeWords):] {
+		when := strings.TrimRight(sentence[gap[1]:], ".!")
+		if IsTime(when, now) && !ordinaryWord.MatchString(normalize(when)) {
+			return sentence[:gap[0]], when
+		}
+	}
+	return sentence, ""
+}
+
+// EndsInPart reports whether a text ends in words that may qualify a time after them, such as "the day after".
+func EndsInPart(text string) bool { return endsInPart.MatchString(normalize(text)) }
+
+// IsUnclear reports whether a time lacks "am" or "pm", or a day or an hour that the rest of its sentence names.
+func IsUnclear(when, rest string) bool {
+	when, rest = normalize(when), normalize(rest)
+	if _, delay, ok := parseDelay(strings.TrimPrefix(when, "in ")); ok && delay > 0 {
+		return false
+	}
+	day, _, hasClock := cutClock(when)
+	lacksDay := day == "" && namesDay.MatchString(rest)
+	lacksHour := !hasClock && namesHour.MatchString(rest)
+	return lacksDay || lacksHour || smallHour.MatchString(when)
+}
