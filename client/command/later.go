@@ -78,8 +78,8 @@ var (
 	// noteStart matches the word before the text of a note. No time contains one of these words.
 	noteStart = regexp.MustCompile(`(?i)(?:^|\s)(?:to|about|that)\s+`)
 
-	errNoteUsage   = errors.New("give a text and one time, as in /remind me to call Bob at 3pm; px reminds only you, and once")
-	errUnclearTime = errors.New("the time is unclear; give the day and hour first: /remind me today at 3:30pm to call Bob")
+	errNoteUsage   = errors.New("use a time such as 3pm, 15:00 or in 2h: /remind me to call Bob at 3pm; px reminds only you")
+	errUnclearTime = errors.New("the time is unclear; give one day and hour first: /remind me today at 3:30pm to call Bob")
 )
 
 // isNote reports whether the arguments of /remind have a text. Otherwise they are those of /later.

@@ -139,7 +139,7 @@ func invite(p Program, user, room string) {
 		case len(bots) > 0 && !isAnnounced:
 			return oneLine(people.BotNotice(bots[0])), nil
 		case room != st.Active:
-			return oneLine("added " + user + " to " + st.Label(room)), nil
+			return oneLine("added " + user + " to the private room " + st.Label(room)), nil
 		}
 		return nil, nil
 	})

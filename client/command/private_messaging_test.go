@@ -89,7 +89,8 @@ func TestCommandsAcceptPrivateRoomDisplayName(t *testing.T) {
 		{"/ban", " says /ban requires a username", s},
 		{"/ban bob", " says direct messages have no moderation; to block this user, use /ignore bob", s.Apply(client.Joined{Room: "ada+bob"}).Open("ada+bob")},
 		{"/invite", " says usage: /invite NAME ... [#ROOM]", s},
-		{"/invite @eve #board", " says added eve to #board invites eve", s.Apply(client.Joined{Room: "go"}).Open("go")},
+		{"/invite @eve #board~k3f9q2x7", " says added eve to the private room #board invites eve", s.Open("go")},
+		{"/invite @eve #board", " says adding users to a private room requires its full name, #board~k3f9q2x7", s.Open("go")},
 		{"/invite @eve #tea", " says you are not in #tea", s},
 	} {
 		p := &recordingProgram{t: t, st: c.st}

@@ -197,6 +197,7 @@ func TestRemindRejectsAnUnclearTime(t *testing.T) {
 		"every day at 9am", "at 3 tomorrow", "2 hours before noon", "in the sun", "by Friday", "this Friday",
 		"tomorrow about rent at 3pm", "tmrw at 3pm", "at 3pm CET tomorrow", "at noon sharp on Monday", "at half past 3pm",
 		"tomorrow at 3:15", "on fri about rent at 3pm", "in 3 days about rent at 3pm", "this evening at 7:00",
+		"tommorow at 3pm", "tmw 3pm", "Weds at 3pm", "on 5.1. at 3pm", "weekdays at 3pm",
 	} {
 		texts = append(texts, "to call Bob "+end)
 	}

@@ -99,7 +99,7 @@ func (r Resolver) askIfPublicNamesake(name string, intent state.Intent) state.In
 		return intent
 	}
 	return state.Intent{
-		Does:    "#" + name + " may also mean a public room, which you must join first.",
+		Does:    "#" + name + " may also mean a public room; to add users there, open it with the finder.",
 		Options: []state.Option{{Label: intent.Does, Line: intent.Line}},
 	}
 }

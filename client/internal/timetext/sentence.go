@@ -11,14 +11,14 @@ import (
 
 const (
 	monthPattern = `(?:jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)[a-z]*`
-	dayPattern   = `today|tonight|tomorrow|tmrw?|weekend|(?:mon|tues|wednes|thurs|fri|satur|sun)days?|` +
-		`(?:on|next|this|by) (?:mon|tues?|wed|thu|thurs|fri|sat|sun)|\d+(?:st|nd|rd|th)|\d+/\d[\d/]*|\d{4}-\d\d-\d\d|` +
+	dayPattern   = `today|tonight|tom+or+ow|tm(?:r|w|rw)|weds|weekend|(?:mon|tues|wednes|thurs|fri|satur|sun|week)days?|` +
+		`(?:on|next|this|by) (?:mon|tues?|wed|thu|thurs|fri|sat|sun)|\d+(?:st|nd|rd|th)|\d+/\d[\d/]*|on \d+\.\d+|\d{4}-\d\d-\d\d|` +
 		`(?:in(?: \S+){1,3}|next|every(?: \S+)?|each|end of(?: the)?) (?:day|week|month|year)s?|` +
 		monthPattern + `(?: \d+\S*){1,2}|(?:in|on|of|\d\S*) ` + monthPattern
 	hourPattern = `\d\d?(?::\d\d)? ?[ap]\.?m\.?|\d\d?:\d\d|at \d\d?|noon|midnight|morning|afternoon|evening|night|tonight|eod`
 	// joiningPattern matches the words that change the meaning of a time after them.
 	joiningPattern = `the|this|next|last|every|each|daily|weekly|monthly|after|before|past|for|to|by|until|from|sat|sun|` +
-		`(?:in|on) \S*\d|in(?: \S+){1,3} (?:minute|hour)s?`
+		`(?:in|on) \S*\d\.?|in(?: \S+){1,3} (?:minute|hour)s?`
 )
 
 var (

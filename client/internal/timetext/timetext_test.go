@@ -2,6 +2,7 @@ package timetext
 
 import (
 	"errors"
+	"strings"
 	"testing"
 	"time"
 	_ "time/tzdata"
@@ -114,6 +115,9 @@ func FuzzFuture(f *testing.F) {
 	now := time.Unix(1_800_000_000, 0).UTC()
 	f.Fuzz(func(t *testing.T, text string) {
 		Past(text, now)
+		if rest, when := CutEnd(text, now); !strings.HasPrefix(text, rest) || (when != "" && !IsTime(when, now)) {
+			t.Errorf("%q is cut into %q and %q", text, rest, when)
+		}
 		due, err := Future(text, now)
 		if errors.Is(err, ErrSyntax) && IsTime(text, now) {
 			t.Errorf("%q is a time only inside a sentence", text)
