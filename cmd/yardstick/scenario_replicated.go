@@ -103,25 +103,27 @@ func (t machinesTarget) start(ctx context.Context) (runningTarget, error) {
 		return r, err
 	}
 	r.dialect = stress.NewPx(addrs, nil)
-	if err = t.awaitReplication(ctx, dataFlags(r.data, 0)); err == nil {
-		err = awaitAgreedTable(ctx, r.dialect, addrs, replicas)
-	}
-	if err != nil {
-		r.stop()
-	}
-	return r, err
-}
-
-func (t machinesTarget) awaitReplication(ctx context.Context, dataFlags []string) error {
 	ctx, cancel := context.WithTimeout(ctx, readyTimeout)
 	defer cancel()
-	for {
-		out, _ := exec.CommandContext(ctx, t.path, append([]string{"machine", "list"}, dataFlags...)...).CombinedOutput()
-		if strings.Contains(string(out), "10 of 10 streams have 3 current replicas") {
-			return nil
+	for { // Each machine restarts its nodes when the rooms have been replicated.
+		if err = t.checkReplicas(ctx, dataFlags(r.data, 0)); err == nil {
+			err = awaitAgreedTable(ctx, r.dialect, addrs, replicas)
+		}
+		if err == nil {
+			return r, nil
 		}
 		if ctxtime.Sleep(ctx, time.Second) != nil {
-			return fmt.Errorf("the rooms are not replicated: %s", out)
+			r.stop()
+			return r, err
 		}
 	}
+}
+
+func (t machinesTarget) checkReplicas(ctx context.Context, dataFlags []string) error {
+	// The exit status is not 0 while the cluster forms.
+	out, _ := exec.CommandContext(ctx, t.path, append([]string{"machine", "list"}, dataFlags...)...).CombinedOutput()
+	if !strings.Contains(string(out), "10 of 10 streams have 3 current replicas") {
+		return fmt.Errorf("the rooms are not replicated: %s", out)
+	}
+	return nil
 }
