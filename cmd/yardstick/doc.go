@@ -8,8 +8,8 @@
 // server cannot show (scenario*.go).
 //
 // Each run starts fresh servers as separate processes (target_servers.go, process.go): px shards and a router with
-// storage in a temporary directory, or a NATS server, which is a second process of this program (nats.go). CPU time and
-// memory are those of the shards; the router's are counted separately.
+// storage in a temporary directory, or NATS servers, which are further processes of this program (nats.go,
+// jetstream.go). CPU time and memory are those of the shards; a separate router's are counted apart.
 //
 // This is a separate program so that px does not contain a NATS server.
 package main
