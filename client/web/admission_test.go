@@ -46,13 +46,18 @@ func TestUrgentLoginsGoFirst(t *testing.T) {
 		q.hurry(visible)
 		q.hurry(shownLater)
 		closed.end()
+		stateOf := func(next *turn) (isTaken bool, active int) {
+			q.mu.Lock()
+			defer q.mu.Unlock()
+			return next.isTaken, q.active
+		}
 		for i, next := range []*turn{visible, shownLater, hidden} {
-			if next.isTaken {
+			if isTaken, _ := stateOf(next); isTaken {
 				t.Fatalf("turn %d has started too early", i)
 			}
 			running[i].end()
-			if !next.isTaken || q.active != concurrentLogins {
-				t.Fatalf("turn %d: started is %t with %d logins, want true with %d", i, next.isTaken, q.active, concurrentLogins)
+			if isTaken, active := stateOf(next); !isTaken || active != concurrentLogins {
+				t.Fatalf("turn %d: started is %t with %d logins, want true with %d", i, isTaken, active, concurrentLogins)
 			}
 		}
 		time.Sleep(2 * longestTurn)
