@@ -118,9 +118,9 @@ func (s *session) hurryTurn() {
 	}
 }
 
-// endTurn lets the next login start.
+// endTurn lets the next login start. A turn for which the session still waits belongs to a later login, and stays.
 func (s *session) endTurn() {
-	if s.signIn.turn != nil {
+	if s.signIn.turn != nil && !s.signIn.waiting {
 		s.signIn.turn.end()
 		s.signIn.turn = nil
 	}

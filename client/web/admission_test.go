@@ -89,3 +89,21 @@ func TestWaitingPageIsHurriedUnlessItCanWait(t *testing.T) {
 		s.logins.mu.Unlock()
 	}
 }
+
+// TestEarlierLoginEndsNoWaitingTurn covers a page that reconnects during its login, and so queues for another turn.
+func TestEarlierLoginEndsNoWaitingTurn(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, results := &session{handler: &Handler{}}, make(chan func(), 1)
+		s.effects.Ctx, s.effects.Results = t.Context(), results
+		for range concurrentLogins {
+			s.handler.logins.enter()
+		}
+		s.awaitTurn(func() {})
+		s.endTurn() // The earlier login has its rows.
+		s.hurryTurn()
+		(<-results)()
+		if s.signIn.waiting {
+			t.Error("the session still waits")
+		}
+	})
+}
