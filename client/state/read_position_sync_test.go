@@ -22,8 +22,9 @@ type device struct {
 	since     uint64 // head of the room at the first visit
 }
 
-// show displays lines on the device.
+// show displays lines to which the user has scrolled. Without that action, a mention would stay marked on other devices.
 func (c *device) show(lines []*Line) {
+	c.state = c.state.Acknowledge(loadedSeqs(c.state))
 	for _, l := range lines {
 		if c.state = c.state.Shown([]uint64{l.Seq}); !c.state.Blurred {
 			c.shown[l.Seq] = true
