@@ -196,7 +196,7 @@ func TestLongWebEverydayUseWithoutCommands(t *testing.T) {
 	first := postAll(t, bot, lobby, strings.Repeat("a line\n", 30)+"over to @wanda")
 	p.see(".folded-mention", "over to @wanda")
 	postAll(t, bot, lobby, append(slices.Repeat([]string{"filler"}, 40), fmt.Sprint(p.eval("location.href"), "/", first))...)
-	p.click("#rows .text a", lobby)
+	p.click("#rows .linked", lobby)
 	p.await(`$('[data-target] .folded') && !$('#newest').hidden`)
 	p.eval("history.back()")
 	p.await(`!$('[data-target]') && $('#newest').hidden`)
