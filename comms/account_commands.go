@@ -190,13 +190,18 @@ func checkAccountAction(c ChangeName) error {
 		hashErr = errorf(CodeBadField, badCode)
 	}
 	switch c.Do {
-	case ClaimName, AddKey, SignOutKey, ReplaceKey, UsePasskey, SignOn:
+	case ClaimName, AddKey, SignOutKey, ReplaceKey, UsePasskey, SignOn, SignOnExternal:
 		_, err = decodeKey(c.Key)
 	case AdmitKey:
 		_, err = decodeKey(c.Key)
 		err = cmp.Or(err, hashErr)
 	case AddCode, FirstCode, RecoverCode, Invite, InviteOperator:
 		err = hashErr
+	case InviteExternal:
+		err = cmp.Or(hashErr, CheckRoomName(c.Value))
+		if err == nil && (!IsPrivate(c.Value) || RoomPeople(c.Value) != nil) {
+			err = errorf(CodeBadRoom, "external users can be invited only to a private room")
+		}
 	case AddBot:
 		if c.Value != "" {
 			_, err = decodeKey(c.Value)
@@ -223,7 +228,7 @@ func checkAccountAction(c ChangeName) error {
 		SetDisplayName, SetPicture, ClearProfile, SetSubscription, NotePush, DropSubscription, CreatePushKey, ResetPushKey,
 		KeepName, UnkeepName, UnblockName, AppointName, DismissName, NoteAct, RevokeInvitation,
 		SetDoor, SetAccess, SetTeamName, FinishSetup, SetHostKey, RetireBot, AdoptBot, SetBotCreators,
-		SetDefaultRooms, StampPosts, SetException, SetAutoRebalance:
+		SetDefaultRooms, StampPosts, SetException, SetAutoRebalance, MakeExternal, MakeInternal:
 	default:
 		err = errorf(CodeBadField, "unknown account action %q", truncateForError(c.Do))
 	}

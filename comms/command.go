@@ -41,6 +41,8 @@ type Hello struct {
 	// Cluster makes a router reject the Hello unless this is its Welcome.Cluster. Clients set it at addresses that they
 	// have learned, which may since have been reassigned.
 	Cluster string `json:"cluster,omitempty"`
+	// Externals declares that a gateway supports external accounts, whose logins nodes otherwise reject if From is set.
+	Externals bool `json:"externals,omitempty"`
 }
 
 // JoinRoom subscribes to a room's new records or, if After is set, to all records after that position. The response

@@ -44,7 +44,8 @@ type Profile struct {
 	Bot      bool   `json:"bot,omitempty"`      // the account is a bot, or exists only for webhooks
 	Owner    string `json:"owner,omitempty"`    // for a bot: the user who can read whatever it reads
 	Confined bool   `json:"confined,omitempty"` // the bot was adopted, and is shut out of private rooms and conversations
-	Stopped  bool   `json:"stopped,omitempty"`  // the bot's owner is blocked, deleted, expired or was recovered; see AdoptBot
+	Stopped  bool   `json:"stopped,omitempty"`  // the bot's owner is blocked, deleted, expired, external or was recovered; see AdoptBot
+	External bool   `json:"external,omitempty"` // the account sees only the private rooms and conversations to which it was added
 
 	// If an operator recovered the account within the last 30 days, these fields hold the operator's name and the time.
 	RecoveredBy string `json:"recovered_by,omitempty"`

@@ -30,4 +30,7 @@ type Invitation struct {
 	Used      int    `json:"used"`                // how many accounts the invitation has registered
 	Expires   int64  `json:"expires"`             // Unix milliseconds
 	Suspended string `json:"suspended,omitempty"` // why the invitation cannot be used at present; "" if it can
+
+	External bool   `json:"external,omitempty"` // the invitation was made with InviteExternal
+	Room     string `json:"r,omitempty"`        // the room of such an invitation; only its author receives it
 }

@@ -7,6 +7,7 @@ type ServerInfo struct {
 	Private  bool   `json:"private,omitempty"`  // only users with an account have access, and registration requires an invitation
 	Recovery bool   `json:"recovery,omitempty"` // operators may recover accounts
 	Setup    bool   `json:"setup,omitempty"`    // this user has used the setup invitation, and has yet to send FinishSetup
+	External bool   `json:"external,omitempty"` // this user has an external account; see Profile.External
 
 	SignOn string `json:"sso,omitempty"` // if single sign-on is required, the URL at which users sign in
 	// SignOnExpires is when this user's sign-in expires, in Unix milliseconds. It is 0 until the user should renew it.

@@ -44,7 +44,7 @@ func (r *Router) closeUnauthorized() {
 	defer r.mu.Unlock()
 	for c := range r.conns {
 		c.mu.Lock()
-		err := r.opts.Names.CheckLogin(c.user, c.key)
+		err := c.checkLogin(c.user, c.key)
 		helloDone, hasSecret, isLegacy := c.helloDone, c.hasSecret, c.isLegacy
 		c.mu.Unlock()
 		switch {

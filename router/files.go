@@ -226,6 +226,9 @@ func (c *conn) streamFile(command comms.GetFile, tag string) error {
 	c.reply(comms.FileStart{File: file, Offset: offset}, tag)
 	buf := make([]byte, 0, transferBuffer+256) // with room for the chunk's line
 	for left := min(file.Size-offset, cmp.Or(command.Length, file.Size)); left > 0; left -= transferBuffer {
+		if err := c.router.opts.Names.CheckRequest(c.user, command); err != nil { // A demotion ends a download.
+			return err
+		}
 		size := min(left, transferBuffer)
 		line := comms.AppendAnswer(buf, comms.FileChunk{Size: size}, tag)
 		chunk := line[:len(line)+int(size)]

@@ -64,7 +64,7 @@ func (c *conn) hello(command comms.Hello, tag string) {
 			if proven, _ := c.router.opts.Names.Check(command.User, command.Key); claims && proven {
 				key = command.Key // the registration succeeded, but its response may have been lost
 			}
-			return c.setIdentity(command.User, key)
+			return c.setIdentity(command, key)
 		})
 	}
 	if err != nil {
@@ -94,19 +94,26 @@ func (c *conn) hello(command comms.Hello, tag string) {
 
 // setIdentity records the client's user name and key, unless they may not log in. closeUnauthorized takes the same
 // lock, so it cannot miss a client that was checked against outdated accounts.
-func (c *conn) setIdentity(user, key string) error {
+func (c *conn) setIdentity(hello comms.Hello, key string) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if user != "" {
-		if err := c.router.opts.Names.CheckLogin(user, key); err != nil {
+	c.isOldGateway = hello.From != "" && !hello.Externals
+	if hello.User != "" {
+		if err := c.checkLogin(hello.User, key); err != nil {
 			return err
 		}
-		c.user = user
+		c.user = hello.User
 	} else if err := c.router.checkGuest(c.user); err != nil && !c.isRelay {
 		return err
 	}
 	c.key, c.helloDone = key, true
 	return nil
+}
+
+// checkLogin returns nil if a user may be logged in on this connection. The caller holds c.mu.
+func (c *conn) checkLogin(user, key string) error {
+	names := c.router.opts.Names
+	return cmp.Or(names.CheckLogin(user, key), names.CheckGateway(user, c.isOldGateway))
 }
 
 // operatorHello logs in a client that has the cluster secret, so that it can query data that only a router has.

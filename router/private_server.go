@@ -29,6 +29,19 @@ func (c *conn) rejectStranger(command comms.Command, tag string) bool {
 	return true
 }
 
+// rejectExternal rejects a command if the client has an external account that may not send it, and reports whether it
+// did. Like rejectStranger, it sees every command.
+func (c *conn) rejectExternal(command comms.Command, tag string) bool {
+	if c.key == "" {
+		return false
+	}
+	err := c.router.recheck(c.ctx, c.key, func() error { return c.router.opts.Names.CheckRequest(c.user, command) })
+	if err != nil {
+		c.reply(*comms.AsError(err), tag)
+	}
+	return err != nil
+}
+
 // checkGuest returns an error if the server is private, or may be because its accounts are not loaded yet.
 func (r *Router) checkGuest(name string) error {
 	switch {

@@ -15,8 +15,5 @@ func (c *conn) listInvitations() comms.Event {
 		return comms.Error{Code: comms.CodeNotAllowed, Message: "only registered users have invitations; register a name first"}
 	}
 	c.router.refreshAccounts(c.ctx) // the user may have created or revoked an invitation just now
-	if c.router.opts.Names.IsOperator(user, key) {
-		user = ""
-	}
 	return comms.InvitationList{Invitations: c.router.opts.Names.Invitations(user, time.Now())}
 }

@@ -37,7 +37,7 @@ func (s *Server) closeUnauthorizedSessions() {
 
 // notifyAccountChanges updates the open rooms after accounts have changed. It tells subscribers which guest names
 // have been registered, and tells each user's clients whether push notifications are enabled. It also deletes the
-// saved client state of unregistered accounts.
+// saved client state of unregistered accounts, and evicts external users from public rooms.
 func (s *Server) notifyAccountChanges() {
 	for _, p := range s.open.allPartitions() {
 		p.mu.Lock()
@@ -48,6 +48,7 @@ func (s *Server) notifyAccountChanges() {
 				r.DeleteStaleClientState(s.opts.Accounts)
 				p.scheduleRoom(r)
 			}
+			r.evictExternals()
 			taken := r.GuestNamesNowRegistered(s.opts.Accounts)
 			if slices.ContainsFunc(taken, func(user string) bool { return !slices.Contains(r.takenNames, user) }) {
 				r.ring.Notice(comms.AppendEvent(nil, comms.NamesTaken{Room: name, Users: taken}))

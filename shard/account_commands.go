@@ -36,6 +36,8 @@ func (req request) changeAccount(c comms.ChangeName) {
 		err = s.server.prepareAccess(s.ctx, c)
 	} else if err == nil && c.Do == comms.RequireSignOn {
 		err = s.server.prepareRequirement(s.ctx, c)
+	} else if err == nil && accounts.RequiresVersion7(c.Do) {
+		err = s.server.prepareExternal(s.ctx, c)
 	}
 	if err != nil {
 		req.reject(err, "")
@@ -87,8 +89,8 @@ func (req request) changeAccount(c comms.ChangeName) {
 				// operator's invitations.
 				act.By = c.User
 			}
-			if c.Do == comms.SignOn {
-				act = auditSignOn(known, c)
+			if c.Do == comms.SignOn || c.Do == comms.SignOnExternal {
+				act = auditSignOn(known, c.User, entry)
 			}
 			record.Content = roomlog.NameContent(entry, act)
 			return true, nil
@@ -107,7 +109,7 @@ func (req request) changeAccount(c comms.ChangeName) {
 
 // isAboutInvitation reports whether a change concerns an invitation rather than an account.
 func isAboutInvitation(c comms.ChangeName) bool {
-	return c.Do == comms.Invite || c.Do == comms.RevokeInvitation
+	return c.Do == comms.Invite || c.Do == comms.InviteExternal || c.Do == comms.RevokeInvitation
 }
 
 // auditEntry returns the audit entry for an account change. Its By field is empty unless an operator makes the

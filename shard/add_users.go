@@ -48,7 +48,7 @@ func (p *partition) addRecipients(r *openRoom, stored *roomlog.Record) {
 		for _, user := range users {
 			// A bot may be present only to post, without the room in its list.
 			isAbsent := !r.IsPresent(user) || s.opts.Accounts.IsBot(user)
-			if isAbsent && !s.reader(user).IsOwn(rec) && s.opts.Accounts.IsReachable(user) && mayBeNotified(r.Facts(), user) {
+			if isAbsent && !s.reader(user).IsOwn(rec) && s.opts.Accounts.IsReachable(user) && s.mayBeNotified(r.Facts(), user) {
 				call := comms.Call{User: user, Room: name, Seq: rec.Seq, By: rec.User, Time: rec.Time, Add: true}
 				s.wg.Go(func() { s.requestAddition(call) })
 			}
@@ -185,6 +185,10 @@ func (req request) addUser(c comms.SetFact) {
 		req.reject(room.NotAllowed("no account is registered as "+user), c.Room)
 		return
 	}
+	if s.opts.Accounts.IsExternal(user) {
+		req.reject(room.NotAllowed(user+" is an external user, and can be added only to private rooms"), c.Room)
+		return
+	}
 	p, r, _, err := a.enterRoom(c.Room, room.ActSet)
 	if err != nil {
 		req.reject(err, c.Room)
@@ -193,7 +197,7 @@ func (req request) addUser(c comms.SetFact) {
 	if !isOperator {
 		err = r.Facts().AllowedToSend(&a.Person)
 	}
-	if err == nil && s.opts.Accounts.IsReachable(user) && mayBeNotified(r.Facts(), user) {
+	if err == nil && s.opts.Accounts.IsReachable(user) && s.mayBeNotified(r.Facts(), user) {
 		call := comms.Call{User: user, Room: c.Room, Seq: r.Head().Seq + 1, By: a.User, Time: time.Now().UnixMilli(), Add: true}
 		s.wg.Go(func() { s.requestAddition(call) })
 	}

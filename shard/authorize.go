@@ -1,6 +1,7 @@
 package shard
 
 import (
+	"cmp"
 	"context"
 
 	"positivity-exchange/comms"
@@ -47,7 +48,8 @@ func (a *actor) checkLogin() error {
 	if s.role != comms.AsClient && a == &s.actor {
 		return nil
 	}
-	return s.server.opts.Accounts.CheckLogin(a.User, a.Key)
+	known := s.server.opts.Accounts
+	return cmp.Or(known.CheckLogin(a.User, a.Key), known.CheckGateway(a.User, s.isOldGateway))
 }
 
 // checkWebhook returns an error if the actor is a webhook and the action is outside its scope. A webhook is limited
@@ -66,11 +68,12 @@ func (a *actor) checkWebhook(name string, action room.Action) error {
 	return nil
 }
 
-// rejectPrivateRoomOutsider rejects a command for a private room if the room's name and the user's identity alone
-// show that the user has no access. It does no I/O, which stops such users from making the shard read or load private
-// rooms.
-func (a *actor) rejectPrivateRoomOutsider(name string, action room.Action) error {
+// rejectOutsider rejects a command if the room's name and the user's identity alone show that the user has no access.
+// It does no I/O, which stops such users from making the shard read or load the room.
+func (a *actor) rejectOutsider(name string, action room.Action) error {
 	switch {
+	case !comms.IsPrivate(name) && a.IsExternal():
+		return accounts.CheckExternalRoom(name)
 	case !comms.IsPrivate(name) || !a.IsStranger(name, nil, action):
 		return nil
 	case action == room.ActCreate:

@@ -109,7 +109,21 @@ func (req request) handle(c comms.Command) {
 		req.reply(refused)
 		return
 	}
+	if err := req.checkExternal(c); err != nil {
+		req.reply(*comms.AsError(err))
+		return
+	}
 	row.run(req, c)
+}
+
+// checkExternal applies the table of the requests that external accounts may make.
+func (req request) checkExternal(c comms.Command) error {
+	s, a := req.session, req.actor
+	if !a.IsExternal() {
+		return nil
+	}
+	check := func() error { return s.server.opts.Accounts.CheckRequest(a.User, c) }
+	return s.server.checkWithAccountReload(s.ctx, a.Key, check) // The account may just have been promoted.
 }
 
 // listRooms rejects the command, because only routers have the list of all rooms.

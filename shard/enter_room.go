@@ -17,7 +17,8 @@ const commandTimeout = time.Second
 
 // enterRoom finds a room's partition, loads the room, and checks the actor's login and permission. Every room command
 // uses it, except that messages to an open room use lockOpenRoom. It starts over if the partition moves in the
-// meantime, or if it had to announce the recovery of the actor's account. Its errors can be sent to the client.
+// meantime, or if the room first had to store a record about the actor; see dueRecord. Its errors can be sent to the
+// client.
 //
 // On success it returns with p.mu held. For room.ActHistory and room.ActCreate it only looks the room up in the log,
 // and returns a nil r without the lock. These actions therefore work even while the room is moving or its newest
@@ -46,7 +47,10 @@ func (a *actor) enterRoomWith(lookUp headSource, name string, action room.Action
 	if err := s.server.checkWithAccountReload(s.ctx, a.Key, func() error { return a.checkWebhook(name, action) }); err != nil {
 		return nil, nil, head, err
 	}
-	if err := a.rejectPrivateRoomOutsider(name, action); err != nil {
+	if err := a.rejectOutsider(name, action); err != nil {
+		return nil, nil, head, err
+	}
+	if err := a.checkConversationStarted(name); err != nil {
 		return nil, nil, head, err
 	}
 	// Flush the queued responses only if loading the room may block. Otherwise keep them queued, so that the responses
@@ -71,14 +75,14 @@ func (a *actor) enterRoomWith(lookUp headSource, name string, action room.Action
 			if !a.Router {
 				err = known.WithoutExpiredSanctions(time.Now()).Allowed(&a.Person, action)
 			}
-			recovery, due := a.dueRecoveryNotice(&known, action)
-			if (err != nil || due) && r != nil {
+			due := a.dueRecord(&known, action, err == nil)
+			if (err != nil || due != nil) && r != nil {
 				p.mu.Unlock()
 			}
-			if err != nil || !due {
+			if due == nil {
 				return p, r, head, err
 			}
-			if err := p.announceRecovery(s.ctx, name, a.User, recovery); err != nil {
+			if err := p.storeAndWait(s.ctx, name, due); err != nil {
 				return nil, nil, head, err
 			}
 		case s.ctx.Err() != nil:
@@ -91,6 +95,48 @@ func (a *actor) enterRoomWith(lookUp headSource, name string, action room.Action
 			return nil, nil, head, storageError(err, name)
 		}
 	}
+}
+
+// recordQueuer queues a record that a room stores by itself, and passes the outcome to answer.
+type recordQueuer func(r *openRoom, answer func(error))
+
+// dueRecord returns what a room must store before it decides on the actor's action, or nil.
+func (a *actor) dueRecord(facts *room.Facts, action room.Action, isAllowed bool) recordQueuer {
+	if admission, due := a.dueAdmission(facts); due {
+		return func(r *openRoom, answer func(error)) { r.Admit(admission, answer) }
+	}
+	if recovery, due := a.dueRecoveryNotice(facts, action); due && isAllowed {
+		return recoveryNotice(a.User, recovery)
+	}
+	return nil
+}
+
+var errRecordPending = &comms.Error{Code: comms.CodeNotReady, Message: "the room is not ready; try again", Retry: 200}
+
+// storeAndWait returns nil once a room has stored a record, or found it unnecessary. The caller must not hold p.mu. Errors
+// can be sent to the client.
+func (p *partition) storeAndWait(ctx context.Context, name string, queue recordQueuer) error {
+	r, err := p.openRoom(ctx, name)
+	if errors.Is(err, errPartitionEnded) {
+		return errRecordPending
+	}
+	if err != nil {
+		return storageError(err, name)
+	}
+	stored := make(chan error, 1)
+	queue(r, func(err error) { stored <- err })
+	p.scheduleRoom(r)
+	p.ensureCommitter()
+	p.mu.Unlock()
+	select {
+	case err := <-stored:
+		if err == nil {
+			return nil
+		}
+	case <-time.After(p.server.timing.commandTimeout):
+	case <-ctx.Done():
+	}
+	return errRecordPending
 }
 
 // acquirePartition returns a partition if this shard owns it or can acquire it within timing.commandTimeout. Its error

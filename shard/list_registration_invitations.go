@@ -16,5 +16,5 @@ func (req request) listInvitations(comms.ListInvitations) {
 		return
 	}
 	s.server.refreshAccounts(s.ctx)
-	req.reply(comms.InvitationList{Invitations: s.server.opts.Accounts.Invitations("", time.Now())})
+	req.reply(comms.InvitationList{Invitations: s.server.opts.Accounts.Invitations(comms.OperatorUser, time.Now())})
 }

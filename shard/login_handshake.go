@@ -1,6 +1,7 @@
 package shard
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -78,7 +79,9 @@ func (s *session) authenticate(role string, h comms.Hello) error {
 	key := ""
 	if role == comms.AsClient {
 		key = comms.TicketKey(h.Ticket)
-		if err := s.server.opts.Accounts.CheckLogin(h.User, key); err != nil {
+		s.isOldGateway = h.From != "" && !h.Externals
+		known := s.server.opts.Accounts
+		if err := cmp.Or(known.CheckLogin(h.User, key), known.CheckGateway(h.User, s.isOldGateway)); err != nil {
 			return err
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/server/accounts"
 	"positivity-exchange/shard/room"
 	"positivity-exchange/shard/roomlog"
 )
@@ -22,11 +23,17 @@ func (req request) invite(c comms.SetFact) {
 	case c.Value != a.User || othersConversation:
 		req.reject(&comms.Error{Code: comms.CodeBadField, Message: "invalid invitation: the sender must be your own username, and the room must not be a direct conversation with a third user"}, c.Room)
 		return
+	case a.IsExternal() && comms.RoomPeople(name) == nil: // An external user only calls the other back to a conversation.
+		req.reject(accounts.ErrExternal, c.Room)
+		return
 	case !req.session.server.isRegistered(req.session.ctx, invited):
 		req.replyToChange(nil, c.Room)
 		return
 	}
-	err := a.markAccountUsed()
+	err := a.checkConversationStarted(name)
+	if err == nil {
+		err = a.markAccountUsed()
+	}
 	if err == nil {
 		err = req.session.server.markAccountUsed(req.session.ctx, invited, "")
 	}
@@ -40,10 +47,10 @@ func (req request) invite(c comms.SetFact) {
 		return
 	}
 	defer p.mu.Unlock()
-	accounts := req.session.server.opts.Accounts
+	known := req.session.server.opts.Accounts
 	p.queueChange(a, r, roomlog.KindSet, &room.Change{
 		Decide: func(record *roomlog.Record) (bool, error) {
-			_, displaced := r.Facts().AcceptsInvitation(a.User, name, accounts)
+			_, displaced := r.Facts().AcceptsInvitation(a.User, name, known)
 			record.Content = roomlog.SetContent("takes the place of an older invitation", comms.Fact{Key: comms.FactInvited + displaced})
 			return displaced != "", nil
 		},
@@ -52,7 +59,7 @@ func (req request) invite(c comms.SetFact) {
 	p.queueChange(a, r, roomlog.KindSet, &room.Change{
 		Decide: func(record *roomlog.Record) (bool, error) {
 			record.Content = roomlog.SetContent("invites "+invited+" to #"+comms.RoomTitle(name, invited), comms.Fact{Key: c.Key, Value: c.Value})
-			takes, displaced := r.Facts().AcceptsInvitation(a.User, name, accounts)
+			takes, displaced := r.Facts().AcceptsInvitation(a.User, name, known)
 			return takes && displaced == "", nil
 		},
 		Answer: func(err error) { req.replyToChange(err, c.Room) },

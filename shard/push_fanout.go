@@ -63,7 +63,7 @@ func (s *Server) fanOutRound(ctx context.Context, round []*fanOut) {
 		return err != nil
 	})
 	for _, user := range s.opts.Accounts.PushUsers() {
-		readable := slices.DeleteFunc(slices.Clone(round), func(f *fanOut) bool { return !mayBeNotified(&f.facts, user) })
+		readable := slices.DeleteFunc(slices.Clone(round), func(f *fanOut) bool { return !s.mayBeNotified(&f.facts, user) })
 		if len(readable) == 0 || !s.hasPush(user) {
 			continue
 		}

@@ -51,7 +51,7 @@ func (p *partition) notifyRecipients(r *openRoom, stored *roomlog.Record) {
 		}
 	}
 	for _, user := range users {
-		if !s.hasPush(user) || !mayBeNotified(r.Facts(), user) {
+		if !s.hasPush(user) || !s.mayBeNotified(r.Facts(), user) {
 			continue
 		}
 		isPresent := r.IsPresent(user)

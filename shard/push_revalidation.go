@@ -44,7 +44,7 @@ func (s *Server) revalidatePushes(ctx context.Context, user string, pending []co
 			}
 			rooms[call.Room] = facts.WithoutExpiredSanctions(time.Now())
 		}
-		if !mayBeNotified(rooms[call.Room], user) || s.opts.Accounts.IsBlocked(call.By) || !push.Wants(personal.Set, call) {
+		if !s.mayBeNotified(rooms[call.Room], user) || s.opts.Accounts.IsBlocked(call.By) || !push.Wants(personal.Set, call) {
 			continue
 		}
 		call.Title = rooms[call.Room].Entry().Title
@@ -99,6 +99,9 @@ func (s *Server) readRecord(ctx context.Context, name string, seq uint64) (rooml
 }
 
 // mayBeNotified reports whether a registered user may read a room with these settings.
-func mayBeNotified(facts *room.Facts, user string) bool {
+func (s *Server) mayBeNotified(facts *room.Facts, user string) bool {
+	if !comms.IsPrivate(facts.Room) && s.opts.Accounts.IsExternal(user) {
+		return false
+	}
 	return facts.Allowed(&room.Person{User: user, Key: "any"}, room.ActJoin) == nil
 }

@@ -1,10 +1,6 @@
 package shard
 
 import (
-	"context"
-	"errors"
-	"time"
-
 	"positivity-exchange/comms"
 	"positivity-exchange/membership"
 	"positivity-exchange/shard/room"
@@ -12,8 +8,6 @@ import (
 
 // An operator who recovers an account can log in to it. Before such an account gets anything from a private room or a
 // direct conversation, the room therefore stores a notice that names the operator.
-
-var errNoticePending = &comms.Error{Code: comms.CodeNotReady, Message: "the room is not ready; try again", Retry: 200}
 
 // recoveryToAnnounce returns the user's newest recovery by an operator, if there is one and the room is of a kind that
 // announces it.
@@ -38,30 +32,9 @@ func (a *actor) dueRecoveryNotice(facts *room.Facts, action room.Action) (recove
 	return recovery, due && !facts.HasAnnounced(a.User, recovery)
 }
 
-// announceRecovery returns nil once the room has the notice about a recovery. The caller must not hold p.mu. Errors can
-// be sent to the client.
-func (p *partition) announceRecovery(ctx context.Context, name, user string, recovery comms.Recovery) error {
-	r, err := p.openRoom(ctx, name)
-	if errors.Is(err, errPartitionEnded) {
-		return errNoticePending
-	}
-	if err != nil {
-		return storageError(err, name)
-	}
-	stored := make(chan error, 1)
-	r.AnnounceRecovery(user, recovery, func(err error) { stored <- err })
-	p.scheduleRoom(r)
-	p.ensureCommitter()
-	p.mu.Unlock()
-	select {
-	case err := <-stored:
-		if err == nil {
-			return nil
-		}
-	case <-time.After(p.server.timing.commandTimeout):
-	case <-ctx.Done():
-	}
-	return errNoticePending
+// recoveryNotice queues the notice about a recovery.
+func recoveryNotice(user string, recovery comms.Recovery) recordQueuer {
+	return func(r *openRoom, answer func(error)) { r.AnnounceRecovery(user, recovery, answer) }
 }
 
 // announceRecoveryForPush stores any notice that is due before a push notification, which can contain a message's text.
@@ -74,5 +47,5 @@ func (s *Server) announceRecoveryForPush(call comms.Call) error {
 	if err != nil {
 		return err
 	}
-	return p.announceRecovery(s.ctx, call.Room, call.User, recovery)
+	return p.storeAndWait(s.ctx, call.Room, recoveryNotice(call.User, recovery))
 }

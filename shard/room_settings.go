@@ -105,10 +105,13 @@ func (req request) listFacts(c comms.ListFacts) {
 		facts = slices.DeleteFunc(facts, mayNamePrivateRoom)
 	}
 	readOnly, namesAt := r.Facts().ReadOnly(&req.actor.Person)
-	req.reply(comms.RoomFacts{
-		Room: c.Room, Facts: facts, Operators: s.opts.Accounts.Operators(3), Unreachable: s.unreachableOwners(facts),
-		ReadOnly: readOnly, ReadOnlyNamesAt: namesAt,
-	})
+	response := comms.RoomFacts{
+		Room: c.Room, Facts: facts, Unreachable: s.unreachableOwners(facts), ReadOnly: readOnly, ReadOnlyNamesAt: namesAt,
+	}
+	if !a.IsExternal() {
+		response.Operators = s.opts.Accounts.Operators(3)
+	}
+	req.reply(response)
 }
 
 // mayNamePrivateRoom reports whether an entry of a personal room is anything but a bot's place in a public room.

@@ -5,7 +5,6 @@ import (
 
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/accounts"
-	"positivity-exchange/comms/signon"
 	"positivity-exchange/membership"
 	"positivity-exchange/shard/push"
 	"positivity-exchange/shard/roomlog"
@@ -38,18 +37,12 @@ func (s *Server) remindOfSignOn(user string) {
 	}
 }
 
-// auditSignOn returns the audit entry for a valid comms.SignOn. It is zero unless the sign-in changes the user's role.
-func auditSignOn(known *accounts.Directory, c comms.ChangeName) comms.Act {
-	id, _ := signon.Parse(c.Value)
-	account, _ := known.Entry(c.User)
-	do := ""
-	switch {
-	case id.Role == signon.RoleOperator && !account.Operator:
-		do = comms.AppointName
-	case id.Role == signon.RoleMember && account.Operator:
-		do = comms.DismissName
-	default:
+// auditSignOn returns the audit entry for a sign-in that stores entry. It is zero unless that changes the user's role.
+func auditSignOn(known *accounts.Directory, user string, entry comms.Fact) comms.Act {
+	do := known.RoleChange(entry)
+	if do == "" {
 		return comms.Act{}
 	}
-	return comms.Act{By: comms.OperatorUser, Did: do + " " + c.User, Why: "the claims of the single sign-on provider"}
+	did := accounts.AuditText(comms.ChangeName{User: user, Do: do})
+	return comms.Act{By: comms.OperatorUser, Did: did, Why: "the claims of the single sign-on provider"}
 }

@@ -22,10 +22,11 @@ const (
 
 // Profile is what a client shows beside a username. Its texts are not sanitized.
 type Profile struct {
-	Name    string // the display name, or ""
-	Picture string // identifies the picture; "" if there is none
-	Exists  bool   // the name is an account that is not blocked
-	Bot     bool   // see comms.Profile.Bot
+	Name     string // the display name, or ""
+	Picture  string // identifies the picture; "" if there is none
+	Exists   bool   // the name is an account that is not blocked
+	Bot      bool   // see comms.Profile.Bot
+	External bool   // see comms.Profile.External
 
 	BotNotice string // see the function BotNotice
 }
@@ -134,7 +135,9 @@ func (c *Cache) store(users []string, found []comms.Profile) {
 	profiles := map[string]Profile{}
 	for _, p := range found {
 		if !p.Blocked { // Only operators get blocked accounts.
-			profiles[p.User] = Profile{Name: p.Name, Picture: p.Picture, Exists: true, Bot: p.Bot, BotNotice: BotNotice(p)}
+			profiles[p.User] = Profile{
+				Name: p.Name, Picture: p.Picture, Exists: true, Bot: p.Bot, External: p.External, BotNotice: BotNotice(p),
+			}
 		}
 	}
 	c.mu.Lock()

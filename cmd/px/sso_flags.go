@@ -30,6 +30,7 @@ func oidcFlags() []cli.Flag {
 		cmdline.StringFlag("oidc-scopes", "openid profile email", "`SCOPES` to request, separated by spaces"),
 		rules("oidc-allow", "admit the users who match `CLAIM=VALUE`, or \"any\" for everyone whom the provider authenticates; required, and may be repeated"),
 		rules("oidc-operator", "at each sign-in, grant the operator role to the users who match `CLAIM=VALUE`, and revoke it from all others; may be repeated (default: off)"),
+		rules("oidc-external", "give an external account to the admitted users who match `CLAIM=VALUE`; may be repeated (default: off)"),
 	)
 }
 
@@ -65,6 +66,9 @@ func newProvider(c *cli.Context, urlFlag string, public *url.URL) (*openid.Provi
 		return nil, cmdline.Usagef("--oidc-issuer requires --oidc-allow, because some providers authenticate everyone: use CLAIM=VALUE, such as groups=staff, or any")
 	}
 	if opts.Operator, err = parseRules(c, "oidc-operator", "off"); err != nil {
+		return nil, err
+	}
+	if opts.External, err = parseRules(c, "oidc-external", "off"); err != nil {
 		return nil, err
 	}
 	if opts.ClientSecret, err = readClientSecret(c.String("oidc-client-secret-file")); err != nil {

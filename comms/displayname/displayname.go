@@ -113,6 +113,9 @@ func Skeleton(name string) (skeleton string) {
 	return strings.TrimFunc(Fold(latin), func(r rune) bool { return unicode.IsSpace(r) || unicode.IsPunct(r) })
 }
 
+// ExternalMark accompanies the name of an external account in plain text.
+const ExternalMark = "[external]"
+
 // Label returns "NAME (USER)", which names the sender in a notification. It keeps only the words of the name, so that
 // the name cannot imitate the label of another user, or the colon after it.
 func Label(name, user string) string {

@@ -25,12 +25,21 @@ type Standing interface {
 	Since(name string) int64                            // when the name was registered, in Unix milliseconds
 	TokenCreator(key string) string                     // the operator who created a read token for another account, or ""
 	BotOwner(name string) (owner string, confined bool) // see accounts.Directory.BotOwner
+	IsExternal(name string) bool                        // whether the account is external
 	Private() bool                                      // whether the server is private
 }
 
 // isSameClient reports whether two people are the same client program, possibly on different connections.
 func (person *Person) isSameClient(other *Person) bool {
 	return person.User == other.User && person.Client == other.Client
+}
+
+// IsExternal reports whether the person has an external account.
+func (person *Person) IsExternal() bool { return person.Key != "" && person.findsExternal(person.User) }
+
+// findsExternal reports whether any user has an external account, as far as the person's Standing tells.
+func (person *Person) findsExternal(user string) bool {
+	return person.Standing != nil && person.Standing.IsExternal(user)
 }
 
 // BotOwner returns the user who owns the person's account, or "" if it is not a bot. See accounts.Entry.Confined.

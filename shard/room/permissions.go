@@ -38,6 +38,9 @@ func (f *Facts) Allowed(person *Person, action Action) error {
 	if comms.IsPrivate(room) && person.IsStranger(room, f, action) {
 		return comms.NoRoom(room)
 	}
+	if !comms.IsPrivate(room) && person.IsExternal() {
+		return comms.NoRoom(room)
+	}
 	botOwner, confined := person.BotOwner()
 	// A confined bot needs the settings of its personal room, but that room's history names its former private rooms.
 	needsOwnSettings := action != ActHistory && confined && room == comms.PersonalRoom(person.User)
@@ -179,6 +182,8 @@ func (f *Facts) allowedToSet(person *Person, fact comms.Fact, targetRegistered b
 		return NotRegistered(user)
 	case RequiresAccount(room, fact) && !targetRegistered:
 		return NotAllowed("the name " + user + " is not registered, so it cannot own a room: the user must register first, with /claim or px user register " + user)
+	case isRole && fact.Value == comms.RoleOwner && person.findsExternal(user):
+		return NotAllowed(user + " is an external user, and cannot own a room")
 	case f.IsDirect() && (fact.Key == comms.FactTitle || fact.Key == comms.FactArchived):
 		return NotAllowed("a direct conversation or a group cannot have a title or be archived")
 	case person.Operator, comms.IsPersonal(room): // Allowed has already rejected everyone but the personal room's owner.

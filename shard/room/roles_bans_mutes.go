@@ -195,6 +195,9 @@ func (f *Facts) roleRecordContent(person *Person, user, value string, now time.T
 		return ""
 	}
 	words := describeStatus(person.User == user, before, after, value)
+	if value == comms.RoleMember && comms.IsPrivate(f.Room) && person.findsExternal(user) {
+		words += externalNotice
+	}
 	return fillUser(after.withoutExpired(now).toRoleChange(user).Content(words), user)
 }
 

@@ -48,6 +48,9 @@ func (s *scenario) CheckPolicy(name, _ string) error {
 	return nil
 }
 
+// IsExternal implements Standing.
+func (*scenario) IsExternal(string) bool { return false }
+
 // Private implements Standing.
 func (s *scenario) Private() bool { return s.closed }
 

@@ -95,11 +95,14 @@ func (f *Facts) Retention(limits Limits) time.Duration {
 func (f *Facts) role(user string) string { return f.Set[comms.FactRole+user] }
 
 // roleOf returns a person's effective role in the room, or "" for none. A guest is never an owner, because anyone can
-// use a guest's name.
+// use a guest's name. Nor is an external user, who could otherwise add others.
 func (f *Facts) roleOf(person *Person) string {
 	role := f.role(person.User)
 	if role == comms.RoleOwner && person.Key == "" {
 		return ""
+	}
+	if role == comms.RoleOwner && person.IsExternal() {
+		return comms.RoleMember
 	}
 	return role
 }

@@ -13,15 +13,16 @@ const (
 	Version4      = 4 // JetStream partitions may have the narrow fence, among other features; see RequireVersion
 	Version5      = 5 // the server is private, unless a record in accounts.Room makes it public
 	Version6      = 6 // files may exceed comms.MaxFileSize; shards of earlier releases would delete those as orphans
-	NewestVersion = Version6
+	Version7      = 7 // accounts may be external; nodes of earlier releases would give those full access
+	NewestVersion = Version7
 )
 
 // accountsRoom must equal accounts.Room. It is repeated here so that storage does not depend on package accounts.
 const accountsRoom = "@people"
 
-// CheckNodeVersions returns an error if any live node does not support the given storage format version. For
-// Version6, it also fails for an older shard that is unresponsive but may still run: when that shard resumes, it can delete
-// large files before it notices the upgrade and exits.
+// CheckNodeVersions returns an error if any live node does not support the given storage format version. From
+// Version6 on, it also fails for an older shard that is unresponsive but may still run: when that shard resumes, it can
+// delete large files or serve an external account before it notices the upgrade and exits.
 func CheckNodeVersions(ctx context.Context, log Log, version int) error {
 	living, err := LiveNodes(ctx, log)
 	for _, e := range living {
@@ -34,7 +35,7 @@ func CheckNodeVersions(ctx context.Context, log Log, version int) error {
 	}
 	entries, err := log.Entries(ctx)
 	for _, e := range entries {
-		if _, gone := ProcessGone(e.OS); e.Role == "shard" && e.Version < Version6 && !gone {
+		if _, gone := ProcessGone(e.OS); e.Role == "shard" && e.Version < version && !gone {
 			return fmt.Errorf("shard %s has an older version of px and is not responding: "+
 				"start the new version under that name, then try again", e.Name)
 		}

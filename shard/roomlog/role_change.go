@@ -30,6 +30,18 @@ func (c RoleChange) Content(description string) string {
 	return comms.JoinContent(description, fields)
 }
 
+// FactAdmitted is a key prefix, followed by a username. The room has stored its part of that user's invitation.
+// comms.CheckFact rejects the key, so no client can change it.
+const FactAdmitted = "admitted."
+
+const fieldAdmitted = "admitted"
+
+// WithAdmission makes the content of a KindSet record also set FactAdmitted for a user.
+func WithAdmission(content, user string) string {
+	text, fields, _ := comms.SplitContent(content)
+	return comms.JoinContent(text, fields.With(fieldAdmitted, user))
+}
+
 // RoomFacts returns the room settings (facts) that a record sets, in the order in which WithFact must apply them.
 // Records that change messages or react to one set none.
 func (r *Record) RoomFacts() []comms.Fact {
@@ -45,6 +57,12 @@ func (r *Record) RoomFacts() []comms.Fact {
 		}
 		if until := fields.Text("until"); until != "" {
 			facts = append(facts, comms.Fact{Key: comms.FactUntil + user, Value: until})
+		}
+	}
+	if strings.Contains(r.Content, fieldAdmitted) {
+		_, fields, _ := comms.SplitContent(r.Content)
+		if user := fields.Text(fieldAdmitted); user != "" {
+			facts = append(facts, comms.Fact{Key: FactAdmitted + user, Value: "yes"})
 		}
 	}
 	return facts

@@ -37,7 +37,8 @@ func (c Cluster) LogIn(ctx context.Context, user User, opts client.Options) (*cl
 	}
 	opts.Routers, opts.Device, opts.Dial = c.routers(), user.Device, c.Dial
 	opts.Vouch = func(hello comms.Hello, session string, channel []byte) comms.Hello {
-		if hello.From = user.From; hello.Ticket == "" {
+		hello.From, hello.Externals = user.From, true
+		if hello.Ticket == "" {
 			hello.Key = key
 		}
 		return comms.NewKeys(c.Secret().Present).Vouch(hello, session, channel)

@@ -106,6 +106,9 @@ func (c Cluster) UsersOfIdentity(ctx context.Context, id signon.Identity) ([]str
 // SignOn sends a comms.SignOn, after the caller has verified the identity. code is a device code, or "".
 func (c Cluster) SignOn(ctx context.Context, name, code string, id signon.Identity, key, device string) error {
 	change := comms.ChangeName{User: name, Do: comms.SignOn, Key: key, Device: device, Value: id.String()}
+	if id.External {
+		change.Do = comms.SignOnExternal
+	}
 	if code != "" {
 		change.Code = comms.HashDeviceCode(name, code)
 	}

@@ -26,6 +26,7 @@ type Entry struct {
 
 	WebhookOnly    bool   // the account exists only for webhooks, which any operator may manage
 	Operator       bool   // the account has the operator role
+	External       bool   // the account sees only the private rooms and conversations to which it was added
 	Since          int64  // registration time, Unix milliseconds; 0 if not recorded
 	InvitedBy      string // the inviting user; "" if there was no invitation
 	invitationHash string // hash of the invitation code used to register
@@ -35,7 +36,7 @@ type Entry struct {
 	Owner         string // for a bot: the user who manages it
 	Confined      bool   // the bot has changed hands, and is shut out of private rooms
 	ownerTenure   int64  // the owner's tenure when the owner got the bot
-	renewedTenure int64  // when the account was last recovered while it owned bots, Unix milliseconds
+	renewedTenure int64  // when the account was last recovered or made external while it owned bots, Unix milliseconds
 
 	Identity     *Identity // nil unless the account is linked to a single sign-on provider
 	SignOnExempt bool      // the account works without single sign-on where that is required
@@ -127,6 +128,9 @@ func (e *Entry) encode() string {
 	if e.Operator {
 		tokens = append(tokens, tokenOperator)
 	}
+	if e.External {
+		tokens = append(tokens, tokenExternal)
+	}
 	if e.term != 0 {
 		tokens = append(tokens, fmt.Sprint(tokenTerm, e.term))
 	}
@@ -199,6 +203,8 @@ func parseEntry(name, value string) (e Entry) {
 			e.WebhookOnly = true
 		case token == tokenOperator:
 			e.Operator = true
+		case token == tokenExternal:
+			e.External = true
 		case token == tokenDeleted:
 			e.Deleted = true
 		case kind == tokenBlockedUntil:

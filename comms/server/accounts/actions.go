@@ -21,6 +21,7 @@ const (
 	botOwner                             // the owner of the bot
 	botOperator                          // an operator, if the account is a bot
 	bot                                  // the bot itself, which is otherwise denied what an account's owner may do
+	external                             // the owner of an external account, which is denied every other action
 
 	nobody callers = 0
 )
@@ -59,8 +60,8 @@ func actionTable() map[string]action {
 		comms.ClaimName:   {callers: nobody, account: (*Directory).register},
 		comms.UseName:     {callers: nobody, account: onEntry((*Entry).makePermanent)},
 		comms.UnclaimName: {callers: owner, account: (*Directory).unregister},
-		comms.LeaveName:   {callers: owner, account: onEntry((*Entry).requestDeletion)},
-		comms.StayName:    {callers: owner, account: onEntry((*Entry).requestDeletion)},
+		comms.LeaveName:   {callers: owner | external, account: onEntry((*Entry).requestDeletion)},
+		comms.StayName:    {callers: owner | external, account: onEntry((*Entry).requestDeletion)},
 		comms.DeleteName:  {callers: nobody, account: (*Directory).delete, ignoredIfDeleted: true},
 
 		// Devices and codes
@@ -68,11 +69,11 @@ func actionTable() map[string]action {
 		comms.AdmitKey:    {callers: gateway, account: devices},
 		comms.SignOutKey:  {callers: gateway, account: onEntry((*Entry).signOut)},
 		comms.ReplaceKey:  {callers: gateway, account: onEntry((*Entry).replaceKey)},
-		comms.RemoveKey:   {callers: owner | webhookOperator | botOwner | botOperator, account: devices},
-		comms.AddCode:     {callers: owner, quota: codes, account: devices},
+		comms.RemoveKey:   {callers: owner | external | webhookOperator | botOwner | botOperator, account: devices},
+		comms.AddCode:     {callers: owner | external, quota: codes, account: devices},
 		comms.FirstCode:   {callers: nobody, audit: describeFirstCode, account: (*Directory).setFirstCode},
 		comms.RecoverCode: {callers: recoveryOperator, account: (*Directory).recoverAccount},
-		comms.AddPasskey:  {callers: owner, quota: codes, account: onEntry((*Entry).addPasskey)},
+		comms.AddPasskey:  {callers: owner | external, quota: codes, account: onEntry((*Entry).addPasskey)},
 		comms.UsePasskey:  {callers: gateway, account: onEntry((*Entry).usePasskey)},
 		comms.AddHook:     {callers: owner | webhookOperator | botOwner, audit: describeWebhook, account: webhook},
 		comms.AddReader:   {callers: owner | webhookOperator, audit: describeWebhook, account: webhook},
@@ -90,13 +91,13 @@ func actionTable() map[string]action {
 		comms.RequireSignOn: {callers: nobody, audit: describeSignOnSetting, setting: (*Directory).requireSignOn},
 
 		// Profiles
-		comms.SetDisplayName: {callers: owner | botOwner | bot, account: profile},
-		comms.SetPicture:     {callers: owner | bot, account: profile},
+		comms.SetDisplayName: {callers: owner | external | botOwner | bot, account: profile},
+		comms.SetPicture:     {callers: owner | external | bot, account: profile},
 		comms.ClearProfile:   {callers: operator, audit: describeClearProfile, account: profile},
 
 		// Push notifications
-		comms.SetPhone:         {callers: owner, quota: pushes, account: onEntry((*Entry).setPushTarget)},
-		comms.SetSubscription:  {callers: owner, quota: pushes, account: (*Directory).subscribe},
+		comms.SetPhone:         {callers: owner | external, quota: pushes, account: onEntry((*Entry).setPushTarget)},
+		comms.SetSubscription:  {callers: owner | external, quota: pushes, account: (*Directory).subscribe},
 		comms.NotePush:         {callers: nobody, account: onEntry((*Entry).notePush)},
 		comms.DropSubscription: {callers: nobody, account: onEntry((*Entry).notePush)},
 		comms.CreatePushKey:    {callers: gateway, setting: (*Directory).changePushKey},
@@ -115,6 +116,12 @@ func actionTable() map[string]action {
 		comms.Invite:           {callers: owner, audit: describeInvitation, setting: (*Directory).invite},
 		comms.RevokeInvitation: {callers: owner, audit: describeRevocation, setting: (*Directory).revokeInvitation},
 		comms.InviteOperator:   {callers: nobody, audit: describeSettings, setting: (*Directory).inviteOperator},
+
+		// External accounts
+		comms.InviteExternal: {callers: owner, audit: describeExternal, setting: (*Directory).invite},
+		comms.MakeExternal:   {callers: operator, audit: describeExternal, account: (*Directory).makeExternal},
+		comms.MakeInternal:   {callers: operator, audit: describeExternal, account: onEntry((*Entry).makeInternal)},
+		comms.SignOnExternal: {callers: gateway, account: (*Directory).signOn},
 
 		// Settings of the cluster
 		comms.SetDoor:      {callers: operator, audit: describePolicy, setting: (*Directory).changePolicy},
@@ -194,6 +201,8 @@ func (d *Directory) checkOperator(a action, c comms.ChangeName, e *Entry) error 
 	sender := d.byFoldedName[Fold(c.By)]
 	isLoggedIn := sender.Name == c.By && sender.deviceIndex(c.Key) >= 0 && !sender.isBlocked()
 	switch {
+	case sender.External: // The router has not seen the demotion yet.
+		return ErrExternal
 	case isLoggedIn && d.managesBot(a, c.By, e):
 		return nil
 	case !d.isOperator(c.By, c.Key):

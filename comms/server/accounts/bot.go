@@ -26,6 +26,13 @@ const (
 // and when the account is recovered, because the bots' tokens may be in the wrong hands by then.
 func (e *Entry) tenure() int64 { return max(e.Since, e.renewedTenure) }
 
+// stopBots ends the tenure of an account that has bots, which stops them until they are adopted. The caller holds d.mu.
+func (d *Directory) stopBots(e *Entry, now time.Time) {
+	if d.countBots(e.Name) > 0 {
+		e.renewedTenure = max(now.UnixMilli(), e.tenure()+1)
+	}
+}
+
 func (e *Entry) botTokens() (tokens []string) {
 	if e.Owner != "" {
 		tokens = append(tokens, fmt.Sprint(tokenOwner, e.Owner, "/", e.ownerTenure))
@@ -57,7 +64,7 @@ func (d *Directory) hasStopped(e *Entry) bool {
 }
 
 func errStopped(e *Entry) error {
-	why := "the bot " + e.Name + " has stopped, because its owner was blocked, deleted, expired or recovered; an operator can adopt it"
+	why := "the bot " + e.Name + " has stopped, because its owner was blocked, deleted, expired, recovered or made external; an operator can adopt it"
 	return &comms.Error{Code: comms.CodeNameBlocked, Message: why}
 }
 

@@ -20,8 +20,9 @@ type Directory struct {
 	enabled atomic.Bool            // whether accounts are enabled; false while storage has the first release's format
 	policy  atomic.Pointer[Policy] // registration policy, or nil if never set; written with mu held
 
-	hasBots  atomic.Bool  // see HasBots
-	deadline atomic.Int64 // the result of nextDeadline, or 0 if it must be computed; written with mu held
+	hasBots      atomic.Bool  // see HasBots
+	hasExternals atomic.Bool  // any account is or was external
+	deadline     atomic.Int64 // the result of nextDeadline, or 0 if it must be computed; written with mu held
 
 	mu           contain.RWMutex
 	loading      bool                       // the directory is not loaded yet, so every name is rejected
@@ -111,6 +112,7 @@ func (d *Directory) Replace(by *Directory) {
 	d.pins, d.server, d.setup, d.privateByDefault = by.pins, by.server, by.setup, by.privateByDefault
 	d.defaultFileLimit = by.defaultFileLimit
 	d.pushKey = by.pushKey
+	d.hasExternals.Store(by.hasExternals.Load())
 	d.deadline.Store(0)
 	d.policy.Store(by.policy.Load())
 }
@@ -162,6 +164,9 @@ func (d *Directory) applyFact(fact comms.Fact) {
 		d.indexPushTarget(&e)
 		if e.Owner != "" || e.WebhookOnly {
 			d.hasBots.Store(true)
+		}
+		if e.External {
+			d.hasExternals.Store(true)
 		}
 		d.noteDeadline(&e)
 		d.byFoldedName[Fold(e.Name)] = e

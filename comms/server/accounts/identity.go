@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -13,6 +14,7 @@ import (
 )
 
 // tokenIdentity is followed by TIME:ISSUER:SUBJECT:EMAIL, with a short hash of the issuer, and the last two URL-escaped.
+// ":external" follows if Identity.isExternal is set.
 const tokenIdentity = "sso:"
 
 // Identity is the user at a single sign-on provider to whom an account is bound. Entries share it, so it must not be
@@ -22,7 +24,8 @@ type Identity struct {
 	Email    string // a label, which may be empty or unverified
 	SignedIn int64  // the last sign-in, Unix milliseconds
 
-	issuer string // short hash
+	issuer     string // short hash
+	isExternal bool   // the claims of the last sign-in described an external user
 }
 
 // Label returns the text by which users and operators recognize the identity, or "" if i is nil.
@@ -39,7 +42,11 @@ func (i *Identity) is(id signon.Identity) bool {
 }
 
 func (i *Identity) token() string {
-	return fmt.Sprintf("%s%d:%s:%s:%s", tokenIdentity, i.SignedIn, i.issuer, url.QueryEscape(i.Subject), url.QueryEscape(i.Email))
+	token := fmt.Sprintf("%s%d:%s:%s:%s", tokenIdentity, i.SignedIn, i.issuer, url.QueryEscape(i.Subject), url.QueryEscape(i.Email))
+	if i.isExternal {
+		token += ":" + tokenExternal
+	}
+	return token
 }
 
 // parseIdentity parses a token without its prefix. It returns nil for an invalid one.
@@ -48,7 +55,7 @@ func parseIdentity(text string) *Identity {
 	if len(fields) < 4 {
 		return nil
 	}
-	i := &Identity{issuer: fields[1]}
+	i := &Identity{issuer: fields[1], isExternal: slices.Contains(fields[4:], tokenExternal)}
 	i.SignedIn, _ = strconv.ParseInt(fields[0], 10, 64) // An invalid time counts as long ago.
 	i.Subject, _ = url.QueryUnescape(fields[2])         // An invalid subject becomes empty, which matches no user.
 	i.Email, _ = url.QueryUnescape(fields[3])
@@ -87,11 +94,19 @@ func (d *Directory) userOf(id signon.Identity) string {
 	return ""
 }
 
-// signOn applies comms.SignOn to e. The caller holds d.mu. The error is a *comms.Error.
+// signOn applies comms.SignOn or comms.SignOnExternal to e. The caller holds d.mu. The error is a *comms.Error.
 func (d *Directory) signOn(e *Entry, c comms.ChangeName, now time.Time) error {
 	id, err := signon.Parse(c.Value)
 	if err != nil {
 		return &comms.Error{Code: comms.CodeBadField, Message: err.Error()}
+	}
+	// Only a new claim demotes, or the next sign-in would undo an operator's promotion.
+	demotes := id.External && (e.Identity == nil || !e.Identity.isExternal)
+	switch {
+	case demotes && !d.isPrivate():
+		return ErrPublicServer
+	case id.IsFromOldGateway && d.hasExternals.Load():
+		return errOldGateway
 	}
 	// A gateway whose clock is ahead must not extend the account's access, or block later sign-ins.
 	verified, hasKey := min(id.Time, now.UnixMilli()), e.deviceIndex(c.Key) >= 0
@@ -114,10 +129,15 @@ func (d *Directory) signOn(e *Entry, c comms.ChangeName, now time.Time) error {
 			return err
 		}
 	}
-	e.Identity = &Identity{Subject: id.Subject, Email: id.Email, SignedIn: verified, issuer: shortHash(id.Issuer)}
+	if demotes {
+		d.demote(e, now)
+	}
+	e.Identity = &Identity{
+		Subject: id.Subject, Email: id.Email, SignedIn: verified, issuer: shortHash(id.Issuer), isExternal: id.External,
+	}
 	e.provisional = false // Otherwise the user could read without leaving an account behind.
 	if id.Role != signon.RoleUnchanged {
-		e.Operator = id.Role == signon.RoleOperator
+		e.Operator = id.Role == signon.RoleOperator && !e.External
 	}
 	return nil
 }

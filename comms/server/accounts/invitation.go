@@ -27,6 +27,7 @@ type invitation struct {
 	author  string
 	maxUses int
 	expires time.Time
+	room    string // the private room of an invitation for external users; otherwise ""
 
 	revoked bool
 }
@@ -39,6 +40,7 @@ const (
 	tokenUntil   = "until:" // followed by the expiry time in Unix milliseconds
 	tokenInviter = "by:"
 	tokenMaxUses = "places:"
+	tokenRoom    = "room:"
 
 	tokenRevoked = "revoked"
 )
@@ -46,6 +48,9 @@ const (
 // String returns the stored form of the invitation.
 func (i invitation) String() string {
 	text := fmt.Sprint(tokenInviter, i.author, " ", tokenMaxUses, i.maxUses, " ", tokenUntil, i.expires.UnixMilli())
+	if i.room != "" {
+		text += " " + tokenRoom + i.room
+	}
 	if i.revoked {
 		text += " " + tokenRevoked
 	}
@@ -61,6 +66,8 @@ func parseInvitation(text string) (i invitation) {
 		switch kind + ":" {
 		case tokenInviter:
 			i.author = rest
+		case tokenRoom:
+			i.room = rest
 		case tokenMaxUses:
 			i.maxUses = int(number)
 		case tokenUntil:
@@ -132,6 +139,10 @@ func (d *Directory) suspensionReason(i invitation, now time.Time) string {
 		return ""
 	case author.isBlocked():
 		return "its author is blocked"
+	case author.External:
+		return "its author is external"
+	case i.room != "" && !author.Operator:
+		return "its author is no longer an operator"
 	case !author.Operator && (author.age(i.expires.Add(-invitationLifetime)) < invitationLifetime || d.invitationQuotaUsed(i.author, now) > invitationQuota):
 		return "its author is no longer an operator"
 	}
@@ -172,14 +183,22 @@ func (e *Entry) usedInvitations() []string {
 	return append(slices.Clone(e.spentInvitations), e.invitationHash)
 }
 
+// Inviter returns the author of the invitation that a change creates. A request without a key was made with the cluster
+// secret, and its invitation must not depend on the rights of c.User.
+func Inviter(c comms.ChangeName) string {
+	if c.Key == "" {
+		return comms.OperatorUser
+	}
+	return c.User
+}
+
 // invite validates a new invitation and returns the record to store for it. New accounts cannot invite, or one abuser
 // could create an exponentially growing number of accounts.
 func (d *Directory) invite(c comms.ChangeName, now time.Time) (fact comms.Fact, err error) {
 	e := d.byFoldedName[Fold(c.User)]
-	if c.Key == "" {
-		// A request without a key was made with the cluster secret. Record OperatorUser as the author, so that the
-		// invitation does not depend on the rights of c.User.
-		c.User = comms.OperatorUser
+	created := invitation{author: Inviter(c), maxUses: c.Places, expires: now.Add(invitationLifetime)}
+	if c.Do == comms.InviteExternal {
+		created.room = c.Value
 	}
 	asOperator := c.Key == "" || d.isOperator(c.User, c.Key)
 	switch _, known := d.invitations[c.Code]; {
@@ -189,6 +208,10 @@ func (d *Directory) invite(c comms.ChangeName, now time.Time) (fact comms.Fact, 
 		return fact, nil
 	case d.settings().signOn.IsOn():
 		return fact, notAllowed("this server requires single sign-on, so it has no invitations: new users open " + d.settings().signOn.URL)
+	case created.room != "" && !asOperator:
+		return fact, ErrNotOperator
+	case created.room != "" && !d.isPrivate():
+		return fact, ErrPublicServer
 	case asOperator:
 	case e.deviceIndex(c.Key) < 0 || e.Name != c.User || e.isBlocked():
 		return fact, e.rejectionError(c.User)
@@ -197,7 +220,7 @@ func (d *Directory) invite(c comms.ChangeName, now time.Time) (fact comms.Fact, 
 	case d.invitationQuotaUsed(c.User, now)+c.Places > invitationQuota:
 		return fact, &comms.Error{Code: comms.CodeTooMany, Message: fmt.Sprintf("you can invite %d users per week; ask an operator for more invitations", invitationQuota)}
 	}
-	return comms.Fact{Key: invitationPrefix + c.Code, Value: invitation{author: c.User, maxUses: c.Places, expires: now.Add(invitationLifetime)}.String()}, nil
+	return comms.Fact{Key: invitationPrefix + c.Code, Value: created.String()}, nil
 }
 
 // maxListedInvitations limits the length of an invitation list, so that it fits in comms.MaxEventFrame.
@@ -218,10 +241,12 @@ func RevokedID(c comms.ChangeName) string {
 	return c.Value
 }
 
-// Invitations lists the unexpired invitations that have uses left, oldest first: those of one author, or all if author is "".
-func (d *Directory) Invitations(author string, now time.Time) []comms.Invitation {
+// Invitations lists the unexpired invitations that have uses left, oldest first: the viewer's own, or all for an operator
+// and for comms.OperatorUser. Only the viewer's own name their private rooms.
+func (d *Directory) Invitations(viewer string, now time.Time) []comms.Invitation {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
+	seesAll := viewer == comms.OperatorUser || d.operators[viewer]
 	used := map[string]int{}
 	for _, e := range d.byFoldedName {
 		for _, hash := range e.usedInvitations() {
@@ -230,7 +255,7 @@ func (d *Directory) Invitations(author string, now time.Time) []comms.Invitation
 	}
 	list := []comms.Invitation{}
 	for code, i := range d.invitations {
-		if author != "" && i.author != author || !d.isInvitationLive(i, now) || used[code] >= i.maxUses {
+		if (!seesAll && i.author != viewer) || !d.isInvitationLive(i, now) || used[code] >= i.maxUses {
 			continue
 		}
 		suspended := d.suspensionReason(i, now)
@@ -240,7 +265,14 @@ func (d *Directory) Invitations(author string, now time.Time) []comms.Invitation
 		if d.settings().signOn.IsOn() {
 			suspended = cmp.Or(suspended, "single sign-on is required")
 		}
-		list = append(list, comms.Invitation{ID: invitationID(code), By: i.author, Uses: i.maxUses, Used: used[code], Expires: i.expires.UnixMilli(), Suspended: suspended})
+		listed := comms.Invitation{
+			ID: invitationID(code), By: i.author, Uses: i.maxUses, Used: used[code], Expires: i.expires.UnixMilli(),
+			Suspended: suspended, External: i.room != "",
+		}
+		if i.author == viewer {
+			listed.Room = i.room
+		}
+		list = append(list, listed)
 	}
 	slices.SortFunc(list, func(a, b comms.Invitation) int {
 		return cmp.Or(cmp.Compare(a.Expires, b.Expires), cmp.Compare(a.ID, b.ID))

@@ -88,7 +88,7 @@ func TestInvitationIsCheckedWhenUsed(t *testing.T) {
 				t.Fatal("the saved directory does not load")
 			}
 			state := unlisted
-			for _, i := range d.Invitations("", time.Now()) {
+			for _, i := range d.Invitations(comms.OperatorUser, time.Now()) {
 				state = cmp.Or(i.Suspended, valid)
 			}
 			if state != c.state {

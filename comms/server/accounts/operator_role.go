@@ -35,6 +35,20 @@ func (d *Directory) Operators(limit int) (names []string) {
 	return names[:min(limit, len(names))]
 }
 
+// RoleChange returns the action that describes how storing an entry would change the account's role, or "".
+func (d *Directory) RoleChange(entry comms.Fact) string {
+	before, _ := d.Entry(entry.Key)
+	switch after := parseEntry(entry.Key, entry.Value); {
+	case after.External && !before.External:
+		return comms.MakeExternal
+	case after.Operator && !before.Operator:
+		return comms.AppointName
+	case before.Operator && !after.Operator:
+		return comms.DismissName
+	}
+	return ""
+}
+
 // grantRole applies comms.AppointName.
 func (e *Entry) grantRole(comms.ChangeName, time.Time) error {
 	if e.Owner != "" {

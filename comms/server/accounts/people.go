@@ -57,7 +57,7 @@ func (d *Directory) matchingNames(q comms.ListPeople) (names []string) {
 // profileOf returns what other users may know about an account. The caller holds d.mu.
 func (d *Directory) profileOf(e *Entry, forOperator bool) comms.Profile {
 	p := comms.Profile{User: e.Name, Operator: e.Operator, Bot: e.WebhookOnly || e.Owner != "", Owner: e.Owner, Confined: e.Confined}
-	p.Stopped = d.hasStopped(e)
+	p.Stopped, p.External = d.hasStopped(e), e.External
 	shown := e.Profile()
 	p.Name, p.Picture = shown.Name, shown.Picture
 	recovery := e.recentRecovery(time.Now())

@@ -32,8 +32,8 @@ var ErrRecentlyRecovered = &comms.Error{
 // recoverAccount revokes all access to the account, and sets the recovery code. If the operator c.By asks for that, it
 // also marks the entry.
 func (d *Directory) recoverAccount(e *Entry, c comms.ChangeName, now time.Time) error {
-	if d.countBots(e.Name) > 0 && c.Code != e.codeHash {
-		e.renewedTenure = max(now.UnixMilli(), e.tenure()+1)
+	if c.Code != e.codeHash {
+		d.stopBots(e, now)
 	}
 	switch {
 	case e.Owner != "":

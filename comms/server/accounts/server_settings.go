@@ -201,7 +201,8 @@ func (d *Directory) serverInfo(user string) comms.ServerInfo {
 	if e.Owner != "" {
 		info.StampsSince = s.stampsSince
 	}
-	if e.Claimed && s.defaultRooms != "" {
+	info.External = e.External
+	if e.Claimed && !e.External && s.defaultRooms != "" {
 		info.DefaultRooms, info.JoinsDefault = s.defaultRooms, e.Since >= s.defaultRoomsSince
 	}
 	if s.signOn.Applies(&e) && time.Now().UnixMilli() >= s.signOn.reminderTime(&e) {
@@ -237,7 +238,7 @@ func checkTeamName(name string) (string, error) {
 }
 
 // changeSettings validates a comms.SetAccess, SetTeamName or FinishSetup, and returns the record to store for it.
-func (d *Directory) changeSettings(c comms.ChangeName, _ time.Time) (fact comms.Fact, err error) {
+func (d *Directory) changeSettings(c comms.ChangeName, now time.Time) (fact comms.Fact, err error) {
 	s := d.settings()
 	access, name := "", s.name
 	switch c.Do {
@@ -257,6 +258,11 @@ func (d *Directory) changeSettings(c comms.ChangeName, _ time.Time) (fact comms.
 	}
 	if asked.access == AccessPublic && s.signOn.IsOn() {
 		return fact, notAllowed("a server that requires single sign-on is private; run px sso off first")
+	}
+	if asked.access == AccessPublic {
+		if err := d.checkMayBePublic(now); err != nil {
+			return fact, err
+		}
 	}
 	s = s.with(access)
 	if s.name, err = checkTeamName(name); err != nil {

@@ -26,6 +26,9 @@ func (d *Directory) Export(name string) (facts []comms.Fact) {
 	if e.Operator {
 		add("operator", "yes")
 	}
+	if e.External {
+		add("external", "yes")
+	}
 	if e.Deleted {
 		add("deleted", "yes")
 	} else if e.isBlocked() {

@@ -1,6 +1,7 @@
 package accounts
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -47,7 +48,7 @@ func (d *Directory) Change(c comms.ChangeName, now time.Time) (fact comms.Fact, 
 	if err == nil && hasNewKey && c.Do != comms.ReplaceKey { // whatever has added the device
 		err = d.settings().signOn.checkNewDevice(&e, now)
 	}
-	if err != nil {
+	if err = cmp.Or(err, e.checkExternalEntry()); err != nil {
 		return fact, err
 	}
 	if before.holdsRole() && !e.holdsRole() && !e.Deleted {
@@ -71,6 +72,9 @@ func (d *Directory) register(e *Entry, c comms.ChangeName, now time.Time) error 
 		}
 		e.provisional = true
 		e.Since, e.InvitedBy, e.invitationHash = now.UnixMilli(), d.invitations[c.Code].author, c.Code
+		if d.invitations[c.Code].room != "" {
+			e.External, e.provisional = true, false
+		}
 		if d.isSetupCode(c.Code) { // One record registers and grants the role, so a crash cannot separate them.
 			e.InvitedBy, e.Operator, e.provisional = comms.OperatorUser, true, false
 		}

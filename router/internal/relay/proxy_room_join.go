@@ -74,6 +74,10 @@ func (s *proxyRoom) joinPrivate() {
 		return
 	}
 	if missing, ok := errors.AsType[*client.RefusedError](err); ok && missing.Code == comms.CodeNoRoom {
+		if !comms.IsPersonal(s.seat.Room) && v.relay.opts.Names.IsExternal(v.user) { // The router's join would create it.
+			v.relay.Do(func() { s.Left(nil, missing) })
+			return
+		}
 		if err := v.chargeNewRoom(); err != nil {
 			v.relay.Do(func() { s.Left(nil, err) })
 			return

@@ -168,6 +168,22 @@ func (c claims) checkAny(rules []Rule) error {
 	return errors.New(strings.Join(reasons, ", and "))
 }
 
+// isExternal reports whether the user matches one of the rules for external accounts. A failure to match grants full
+// access, so an unverified address counts, and a withheld claim is an error.
+func (c claims) isExternal(rules []Rule) (bool, error) {
+	var undecided error
+	for _, rule := range rules {
+		err := c.check(rule)
+		if err == nil || (rule.Claim == "email" && matchesEmail(c.text("email"), rule.Value)) {
+			return true, nil
+		}
+		if c.withholds(rule) {
+			undecided = fmt.Errorf("cannot apply --oidc-external: %w", err)
+		}
+	}
+	return false, undecided
+}
+
 // identity returns the user's identity, unless the rules reject the user.
 func (c claims) identity(opts Options) (signon.Identity, error) {
 	id := signon.Identity{
@@ -184,6 +200,10 @@ func (c claims) identity(opts Options) (signon.Identity, error) {
 	for _, name := range []string{c.text("preferred_username"), id.Email, id.Name} {
 		local, _, _ := strings.Cut(name, "@")
 		id.Username = cmp.Or(id.Username, displayname.SuggestUsername(local))
+	}
+	var err error
+	if id.External, err = c.isExternal(opts.External); err != nil {
+		return signon.Identity{}, err
 	}
 	switch {
 	case len(opts.Operator) == 0:

@@ -48,6 +48,7 @@ type Options struct {
 
 	Allow    []Rule // a user must match one; empty: everyone may sign in
 	Operator []Rule // a user who matches one is an operator; empty: sign-ins leave the role alone
+	External []Rule // a user who matches one gets an external account
 }
 
 // Provider is an OpenID Connect provider. It is first contacted when it is needed, so gateways start during its outage.

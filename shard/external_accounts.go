@@ -1,0 +1,83 @@
+package shard
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"positivity-exchange/comms"
+	"positivity-exchange/comms/server/accounts"
+	"positivity-exchange/membership"
+	"positivity-exchange/shard/room"
+	"positivity-exchange/shard/roomlog"
+)
+
+// prepareExternal checks a change that can lead to an external account, and upgrades the storage, because nodes of
+// earlier releases would give such an account full access.
+func (s *Server) prepareExternal(ctx context.Context, c comms.ChangeName) error {
+	s.refreshAccounts(ctx)
+	if _, err := s.opts.Accounts.Change(c, time.Now()); err != nil { // A rejected change must not prevent a rollback.
+		return err
+	}
+	if c.Do == comms.InviteExternal {
+		facts, err := s.storedFacts(ctx, c.Value)
+		if err != nil {
+			return storageError(err, "")
+		}
+		if err := facts.CheckInviter(accounts.Inviter(c)); err != nil {
+			return err
+		}
+	}
+	version, err := s.opts.Log.Version(ctx)
+	if err != nil {
+		return storageError(err, "")
+	}
+	if version < roomlog.Version6 { // Later versions have a higher default, which this server has not chosen.
+		limit := fmt.Sprint(accounts.FileLimitPrefix, comms.MaxFileSize)
+		keepLimit := comms.ChangeName{User: comms.OperatorUser, Do: comms.SetAccess, Value: limit}
+		if err := s.opts.ChangeAccount(ctx, keepLimit); err != nil {
+			return err
+		}
+	}
+	return s.requireVersion(ctx, roomlog.Version7, "external accounts require upgraded nodes")
+}
+
+// dueAdmission returns the step of the actor's invitation that a room must store before it checks the actor's access.
+// The user's own requests thus complete the steps, also after a crash.
+func (a *actor) dueAdmission(facts *room.Facts) (admission room.Admission, due bool) {
+	if a.Key == "" || !comms.IsPrivate(facts.Room) {
+		return admission, false
+	}
+	admission.User = a.User
+	admission.Room, admission.Inviter = a.session.server.opts.Accounts.Admission(a.User, time.Now())
+	return admission, admission.Room != "" && facts.IsDue(admission)
+}
+
+// checkConversationStarted rejects an external user's access to a direct conversation to which the other user has not
+// written.
+func (a *actor) checkConversationStarted(name string) error {
+	if len(comms.RoomPeople(name)) != 2 || !a.IsExternal() {
+		return nil
+	}
+	s := a.session
+	head, _, err := s.server.opts.Log.Head(s.ctx, membership.Partition(name), name)
+	if err == nil && head.Seq > 0 {
+		return nil
+	}
+	if err != nil && comms.AsError(storageError(err, name)).Code != comms.CodeNoRoom {
+		return storageError(err, name)
+	}
+	return accounts.ErrNotStarted
+}
+
+// evictExternals removes the users who have become external from a public room. The caller holds the partition's mu.
+func (r *openRoom) evictExternals() {
+	if comms.IsPrivate(r.Name()) {
+		return
+	}
+	for person := range r.People() {
+		if person.IsExternal() {
+			r.evict(actorOf(person))
+		}
+	}
+}
