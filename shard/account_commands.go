@@ -84,7 +84,7 @@ func (req request) changeAccount(c comms.ChangeName) {
 			if err != nil || entry.Key == "" && len(former) == 0 {
 				return false, err
 			}
-			if act.By == "" && isAboutInvitation(c) && known.IsOperator(c.User, c.Key) {
+			if act.By == "" && accounts.IsAboutInvitation(c.Do) && known.IsOperator(c.User, c.Key) {
 				// Every account may create invitations, so a router leaves c.By empty for them. Fill it in to audit an
 				// operator's invitations.
 				act.By = c.User
@@ -105,11 +105,6 @@ func (req request) changeAccount(c comms.ChangeName) {
 			req.replyToChange(err, accounts.Room)
 		},
 	})
-}
-
-// isAboutInvitation reports whether a change concerns an invitation rather than an account.
-func isAboutInvitation(c comms.ChangeName) bool {
-	return c.Do == comms.Invite || c.Do == comms.InviteExternal || c.Do == comms.RevokeInvitation
 }
 
 // auditEntry returns the audit entry for an account change. Its By field is empty unless an operator makes the

@@ -33,7 +33,7 @@ func (s *Server) postToTargets(user string, calls []comms.Call) (results []*push
 	}
 	if to := s.opts.Accounts.PushTarget(user); to.URL != "" {
 		start(func() (*push.Failure, bool) {
-			failure := s.postToTopic(to, push.Notification(calls, to.Text), push.LinkedRoom(calls, to.Text))
+			failure := s.postToTopic(to, push.Notification(s.withSenderNames(calls, false), to.Text), push.LinkedRoom(calls, to.Text))
 			return failure, s.opts.Accounts.PushTarget(user).URL == to.URL
 		})
 	}
@@ -49,12 +49,23 @@ func (s *Server) postToTargets(user string, calls []comms.Call) (results []*push
 	return results
 }
 
-// webMessage returns the notification for browsers. It always has the messages' text, which only the device can decrypt.
-func (s *Server) webMessage(calls []comms.Call) push.WebMessage {
+// withSenderNames returns the calls with their senders as a notification names them.
+func (s *Server) withSenderNames(calls []comms.Call, hasDisplayNames bool) []comms.Call {
 	calls = slices.Clone(calls)
 	for i, call := range calls {
-		calls[i].By = displayname.Label(s.opts.Accounts.Profile(call.By).Name, call.By)
+		if hasDisplayNames {
+			calls[i].By = displayname.Label(s.opts.Accounts.Profile(call.By).Name, call.By)
+		}
+		if s.opts.Accounts.IsExternal(call.By) {
+			calls[i].By += " " + displayname.ExternalMark
+		}
 	}
+	return calls
+}
+
+// webMessage returns the notification for browsers. It always has the messages' text, which only the device can decrypt.
+func (s *Server) webMessage(calls []comms.Call) push.WebMessage {
+	calls = s.withSenderNames(calls, true)
 	newest := calls[len(calls)-1]
 	return push.WebMessage{Title: s.pushTitle(), Body: push.Notification(calls, true), Room: newest.Room, Seq: newest.Seq}
 }

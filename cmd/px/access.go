@@ -6,6 +6,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/urfave/cli/v2"
 
@@ -99,6 +100,10 @@ func changeAccess(c *cli.Context, words []string) error {
 	if err := query.ReadAccounts(c.Context, log, membership.Partition(accounts.Room), names); err != nil {
 		return err
 	}
+	change := comms.ChangeName{User: comms.OperatorUser, Do: comms.SetAccess, Value: strings.Join(words, " ")}
+	if _, err := names.Change(change, time.Now()); err != nil { // Fail before the prompt, and in a dry run.
+		return err
+	}
 	effects := accessEffects(names, words)
 	if accounts.RequiresVersion6(words) {
 		upgrade, err := version6Effects(c.Context, log)
@@ -122,7 +127,7 @@ func changeAccess(c *cli.Context, words []string) error {
 	if len(effects) == 0 && slices.Equal(words, []string{accounts.AccessPublic}) {
 		return nil
 	}
-	err = sendAccountChange(c, comms.ChangeName{User: comms.OperatorUser, Do: comms.SetAccess, Value: strings.Join(words, " ")})
+	err = sendAccountChange(c, change)
 	if err == nil && slices.Contains(words, accounts.AccessPrivate) {
 		fmt.Fprintln(os.Stderr, "px: the server is private; px invite creates an invitation")
 	}

@@ -21,12 +21,18 @@ func inviteCommand() *cli.Command {
 	const scope = "An ordinary user, named with --user, can list and revoke only the invitations that they created. An operator, or anyone who has the cluster secret, can list and revoke the invitations of all users."
 	return &cli.Command{
 		Name: "invite", Usage: "create, list and revoke invitation codes",
-		UsageText: "px invite [OPTIONS] [COMMAND]\nexample: px invite --user ada\nexample: px invite --uses 10",
+		UsageText: "px invite [OPTIONS] [COMMAND]\nexample: px invite --user ada\nexample: px invite --uses 10\n" +
+			"example: px invite --user ada --external --room board",
 		Description: "Without a subcommand, px invite creates an invitation and prints its code, and its link if the server has a web gateway. " +
 			"New users need an invitation to register on a private server, or while the registration " +
 			"policy is \"invited\". The code is valid for a week. Requires either the cluster secret, or --user with the name of your account. Unless you are an operator, " +
-			"your account must be at least a week old.\n\n--json prints an object with the keys \"code\" and \"uses\" (how many users can register with the code).",
-		Flags: append(moderatorFlags(), usesFlag(), objectJSONFlag()),
+			"your account must be at least a week old.\n\n" +
+			"With --external, the new users see only the private room in --room, including its history. With --user, " +
+			"you must be an operator and an owner of that room. See px help accounts.\n\n--json prints an object with the keys \"code\" and \"uses\" (how many users can register with the code).",
+		Flags: append(moderatorFlags(), usesFlag(), objectJSONFlag(),
+			&cli.BoolFlag{Name: "external", Usage: "register external accounts, and add them to --room", DisableDefaultText: true},
+			&cli.StringFlag{Name: "room", Usage: "the private `ROOM` for --external; without --user, its full name"},
+		),
 		Action: func(c *cli.Context) error {
 			if c.Args().Present() {
 				return cmdline.UnknownCommand(c.App, "invite", c.Args().First())
@@ -42,7 +48,8 @@ func inviteCommand() *cli.Command {
 					"  by  the user who created the invitation\n" +
 					"  uses, used  how many users can register with the invitation in total, and how many have done so\n" +
 					"  expires  when the invitation expires, in Unix milliseconds\n" +
-					"  suspended  why the invitation cannot be used at present; omitted if it can be used",
+					"  suspended  why the invitation cannot be used at present; omitted if it can be used\n" +
+					"  external, room  set if the invitation is for external users; only its creator gets the room",
 				Flags: append(moderatorFlags(), linesJSONFlag()), Action: withoutArgs(listInvitations),
 			}, {
 				Name: "revoke", Usage: "revoke an invitation by its ID or code",
@@ -84,6 +91,12 @@ func listInvitations(c *cli.Context) error {
 			if i.Suspended != "" {
 				state = "suspended: " + markup.Clean(i.Suspended)
 			}
+			if i.External {
+				state += ", external"
+			}
+			if i.Room != "" {
+				state += " in #" + markup.Clean(i.Room)
+			}
 			fmt.Fprintf(w, "%s\t%s\t%d of %d\t%s\t%s\n", markup.Clean(i.ID), markup.Clean(i.By), i.Used, i.Uses, time.UnixMilli(i.Expires).Format("2006-01-02 15:04"), state)
 		}
 	})
@@ -104,10 +117,20 @@ func createInvitation(c *cli.Context) error {
 	if uses < 1 || uses > accounts.MaxInvitationUses {
 		return cmdline.Usagef("--uses %d: use 1 to %d", uses, accounts.MaxInvitationUses)
 	}
-	code := comms.NewDeviceCode()
-	err := sendAccountChange(c, comms.ChangeName{User: operatorName(c), Do: comms.Invite, Code: comms.HashInvitation(code), Places: uses})
+	room, err := externalRoom(c)
 	if err != nil {
 		return err
+	}
+	code := comms.NewDeviceCode()
+	change := comms.ChangeName{User: operatorName(c), Do: comms.Invite, Code: comms.HashInvitation(code), Places: uses}
+	if room != "" {
+		change.Do, change.Value = comms.InviteExternal, room
+	}
+	if err := sendAccountChange(c, change); err != nil {
+		return err
+	}
+	if room != "" {
+		fmt.Fprintf(os.Stderr, "px: whoever uses the code can read the whole history of #%s, and no public room\n", room)
 	}
 	if c.Bool("json") {
 		return printJSON(c, struct {

@@ -28,7 +28,7 @@ func changeAccount(do string) func(c *cli.Context, name string) error {
 		if err := sendAccountChange(c, comms.ChangeName{User: name, Do: do}); err != nil {
 			return err
 		}
-		endsRole := do == comms.DismissName || do == comms.BlockName
+		endsRole := do == comms.DismissName || do == comms.BlockName || do == comms.MakeExternal
 		if !endsRole || comms.CheckOwnName(name) != nil { // A guest may have a name that no account can have.
 			return nil
 		}
@@ -37,7 +37,7 @@ func changeAccount(do string) func(c *cli.Context, name string) error {
 			fmt.Fprintf(os.Stderr, "px: done, but cannot list the webhooks that keep working: %s\n", err)
 		}
 		printRemainingWebhooks(os.Stderr, name, remaining)
-		if do == comms.BlockName && err == nil {
+		if do != comms.DismissName && err == nil {
 			printStoppedBots(c, name)
 		}
 		return nil
@@ -143,7 +143,7 @@ func useKnownKey(name string, routers []string, known string) error {
 // sendAccountChange sends an account or registration change, as --user or with the cluster secret.
 func sendAccountChange(c *cli.Context, change comms.ChangeName) error {
 	change.Why = c.String("reason")
-	accountMay := accounts.OperatorsMay(change.Do) || change.Do == comms.Invite || change.Do == comms.RevokeInvitation
+	accountMay := accounts.OperatorsMay(change.Do) || accounts.IsAboutInvitation(change.Do)
 	if c.String("user") != "" && !accountMay {
 		return cmdline.Usagef("px %s requires the cluster secret; remove --user", c.Command.Name)
 	}
@@ -184,6 +184,9 @@ func listUsers(c *cli.Context) error {
 			if e.Operator {
 				notes = append(notes, "operator")
 			}
+			if e.External {
+				notes = append(notes, "external")
+			}
 			if len(notes) > 0 { // An entry without notes is a name that is no longer registered, reserved or blocked.
 				fmt.Fprintf(w, "%s\t%s\n", e.Name, strings.Join(notes, ", "))
 			}
@@ -204,10 +207,11 @@ func printUsersJSON(c *cli.Context, directory *accounts.Directory) error {
 		Deleted           bool   `json:"deleted"`
 		BlockedUntil      int64  `json:"blocked_until,omitempty"`
 		DeletionRequested int64  `json:"deletion_requested,omitempty"`
+		External          bool   `json:"external,omitempty"`
 	}
 	var lines []line
 	for _, e := range directory.All() {
-		l := line{e.Name, e.Claimed, len(e.Devices), len(e.Webhooks), e.Operator, e.Keyless, e.Blocked, e.Deleted, 0, e.DeletionRequested}
+		l := line{e.Name, e.Claimed, len(e.Devices), len(e.Webhooks), e.Operator, e.Keyless, e.Blocked, e.Deleted, 0, e.DeletionRequested, e.External}
 		if !e.Blocked && time.Now().UnixMilli() < e.BlockedUntil {
 			l.Blocked, l.BlockedUntil = true, e.BlockedUntil
 		}

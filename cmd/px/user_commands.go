@@ -56,6 +56,7 @@ func userCommand() *cli.Command {
 					"  registered  true if the name belongs to an account\n" +
 					"  devices, webhooks  how many devices and how many webhooks the account has\n" +
 					"  operator  true if the account has the operator role\n" +
+					"  external  true if the account is external; otherwise omitted\n" +
 					"  reserved, blocked  whether the name is reserved, and whether it is blocked\n" +
 					"  deleted  true if the account has been deleted\n" +
 					"  blocked_until  when a temporary block ends, in Unix milliseconds; omitted if there is no such block\n" +
@@ -78,6 +79,8 @@ func userCommand() *cli.Command {
 			userInviteCommand(),
 			accountChangeCommand("block", "disconnect a user and prevent logins under that name", "px user block eve --reason spam", comms.BlockName),
 			accountChangeCommand("unblock", "let a blocked user log in", "px user unblock eve", comms.UnblockName),
+			userDemoteCommand(),
+			accountChangeCommand("promote", "make an external account a full member", "px user promote eve", comms.MakeInternal),
 			accountChangeCommand("reserve", "prevent anyone from registering a name, such as a bot's", "px user reserve ci", comms.KeepName),
 			accountChangeCommand("unreserve", "allow a reserved name to be registered again", "px user unreserve ci", comms.UnkeepName),
 			{

@@ -114,6 +114,8 @@ func TestLongEveryCommandWithRegistrationClosed(t *testing.T) {
 		{secret, "rebalance --dry-run --window 1s --json", 0, `"shards"`},
 		{secret, "rebalance auto off", 0, "automatic rebalancing is off"},
 		{secret, "rebalance reset", 0, "dropped 0 exceptions"},
+		{secret, "user demote bob", exitFailed, "private server"},
+		{secret, "user promote bob", 0, ""},
 		{secret, "user invite bob", exitFailed, "device"},
 		{secret, "people code bob", 0, "works once"},
 		{secret, "people delete bob", 0, "bob is deleted"},

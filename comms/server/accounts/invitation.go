@@ -183,6 +183,11 @@ func (e *Entry) usedInvitations() []string {
 	return append(slices.Clone(e.spentInvitations), e.invitationHash)
 }
 
+// IsAboutInvitation reports whether a value of comms.ChangeName.Do concerns an invitation rather than an account.
+func IsAboutInvitation(do string) bool {
+	return do == comms.Invite || do == comms.InviteExternal || do == comms.RevokeInvitation
+}
+
 // Inviter returns the author of the invitation that a change creates. A request without a key was made with the cluster
 // secret, and its invitation must not depend on the rights of c.User.
 func Inviter(c comms.ChangeName) string {

@@ -30,6 +30,9 @@ func (s *session) userObjects(people []comms.Profile) []user {
 		if p.Operator {
 			u.Roles += " system_admin"
 		}
+		if p.External {
+			u.Roles = "system_guest"
+		}
 		users = append(users, u)
 	}
 	return users

@@ -1,0 +1,73 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"os"
+
+	"github.com/urfave/cli/v2"
+
+	"positivity-exchange/client"
+	"positivity-exchange/client/query"
+	"positivity-exchange/cmd/internal/cmdline"
+	"positivity-exchange/comms"
+	"positivity-exchange/comms/roomlist"
+)
+
+func userDemoteCommand() *cli.Command {
+	return &cli.Command{
+		Name: "demote", Usage: "make an account external",
+		UsageText: "px user demote [OPTIONS] NAME\nexample: px user demote eve",
+		Description: "The account keeps only its private rooms and conversations. Its webhooks and read tokens are revoked, " +
+			"and its bots and invitations stop working. See px help accounts. " + requiresOperator,
+		Flags: append(cmdline.ConfirmFlags(), moderatorFlags()...), Action: withAccountName(demoteUser),
+	}
+}
+
+func demoteUser(c *cli.Context, name string) error {
+	err := cmdline.Confirm(c, "Continue?",
+		name+" loses all public rooms, and keeps the private rooms and conversations",
+		"this permanently revokes the webhooks and read tokens of "+name+", and stops the user's bots")
+	if err != nil {
+		return err
+	}
+	if err := changeAccount(comms.MakeExternal)(c, name); err != nil {
+		return err
+	}
+	fmt.Fprintf(os.Stderr, "px: %[1]s is external; px user promote %[1]s restores access to the public rooms\n", name)
+	return nil
+}
+
+// externalRoom returns the full name of the room in the flags of px invite, or "" for an ordinary invitation.
+func externalRoom(c *cli.Context) (string, error) {
+	switch {
+	case c.Bool("external") != c.IsSet("room"):
+		return "", cmdline.Usagef("--external and --room require each other: px invite --external --room ROOM")
+	case !c.Bool("external"):
+		return "", nil
+	}
+	room, err := parseRoomName(c.String("room"))
+	if err != nil || comms.IsPrivate(room) {
+		return room, err
+	}
+	var matches []string
+	if user := c.String("user"); user != "" {
+		err = queryAs(c, user, "", func(ctx context.Context, s *client.Session) error {
+			facts, err := query.PersonalFacts(ctx, s)
+			for listed := range roomlist.Rooms(facts) {
+				if listed != room && comms.RoomPeople(listed) == nil && comms.RoomTitle(listed, user) == room {
+					matches = append(matches, listed)
+				}
+			}
+			return err
+		})
+	}
+	if err != nil {
+		return "", err
+	}
+	if len(matches) != 1 {
+		const advice = "use its full name, such as board~k3f9q2x7, which px create prints and which ends its link in the browser"
+		return "", cmdline.Usagef("--room %s: external users can be invited only to a private room; %s", room, advice)
+	}
+	return matches[0], nil
+}
