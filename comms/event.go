@@ -253,7 +253,7 @@ type RoomFacts struct {
 
 	Operators []string `json:"operators,omitempty"` // some of the cluster's operators, whom users can contact
 
-	Unreachable []string `json:"unreachable,omitempty"` // room owners who cannot log in, such as blocked users
+	Unreachable []string `json:"unreachable,omitempty"` // room owners who cannot act, such as blocked or external users
 
 	ReadOnly        string `json:"read_only,omitempty"` // see UserJoinedRoom
 	ReadOnlyNamesAt string `json:"read_only_names_at,omitempty"`

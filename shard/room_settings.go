@@ -121,8 +121,10 @@ func mayNamePrivateRoom(fact comms.Fact) bool {
 	return !isPlace || comms.IsPrivate(name)
 }
 
-// unreachableOwners returns the room owners listed in facts who cannot log in, and so would never read an abuse
-// report sent to them.
+// unreachableOwners returns the room owners listed in facts who must not get an abuse report: those who cannot log in,
+// and so would never read it, and external users, who cannot act as owners.
 func (s *Server) unreachableOwners(facts []comms.Fact) []string {
-	return slices.DeleteFunc(roles.In(facts).Users(comms.RoleOwner), s.opts.Accounts.CanLogIn)
+	return slices.DeleteFunc(roles.In(facts).Users(comms.RoleOwner), func(owner string) bool {
+		return s.opts.Accounts.CanLogIn(owner) && !s.opts.Accounts.IsExternal(owner)
+	})
 }

@@ -184,7 +184,7 @@ func listUsers(c *cli.Context) error {
 			if e.Operator {
 				notes = append(notes, "operator")
 			}
-			if e.External {
+			if e.External && !e.Deleted {
 				notes = append(notes, "external")
 			}
 			if len(notes) > 0 { // An entry without notes is a name that is no longer registered, reserved or blocked.

@@ -38,7 +38,6 @@ func (f *Facts) IsDue(a Admission) bool {
 	case f.Room == comms.PersonalRoom(a.User):
 		return true
 	}
-	// Any role, ban or mute is an owner's later decision.
 	return f.Room == a.Room && f.role(a.User) == "" && f.CheckInviter(a.Inviter) == nil
 }
 
@@ -53,9 +52,7 @@ func (r *Room) Admit(a Admission, answer func(error)) {
 			text := "invites " + a.User + " to #" + comms.RoomTitle(a.Room, a.User)
 			return roomlog.WithAdmission(roomlog.SetContent(text, invitation), a.User)
 		}
-		membership := roomlog.RoleChange{User: a.User, Role: comms.RoleMember}
-		content := fillUser(membership.Content("made {} a member of the room"+externalNotice), a.User)
-		return roomlog.WithAdmission(content, a.User)
+		return externalRoleContent(roomlog.RoleChange{User: a.User, Role: comms.RoleMember}, "made {} a member of the room")
 	})
 	if a.Inviter != comms.OperatorUser {
 		q.from.Key = "any" // Otherwise the record would be marked as a guest's.
@@ -64,5 +61,11 @@ func (r *Room) Admit(a Admission, answer func(error)) {
 	r.queue = append(r.queue, q)
 }
 
-// externalNotice ends the record that adds an external user to a private room, so that every client shows it.
-const externalNotice = "; this external user can read the room's whole history"
+// externalRoleContent returns the content of a record that changes an external user's role in a private room. Its text
+// warns the users of every client. It also ends the user's admission, which must not overrule an owner's decision.
+func externalRoleContent(change roomlog.RoleChange, words string) string {
+	if change.Role == comms.RoleMember {
+		words += "; this external user can read the room's whole history"
+	}
+	return roomlog.WithAdmission(fillUser(change.Content(words), change.User), change.User)
+}

@@ -163,9 +163,10 @@ func (f *Facts) allowedToSet(person *Person, fact comms.Fact, targetRegistered b
 	user, isRole := roles.UserOf(fact.Key)
 	errFull := f.checkSpace(fact)
 	isOwner := f.roleOf(person) == comms.RoleOwner
-	// An owner who is banned or muted cannot moderate, and so does not count as a remaining owner.
+	// An owner who is banned, muted or external cannot moderate, and so does not count as a remaining owner.
+	isOtherOwner := func(owner string) bool { return owner != user && !person.findsExternal(owner) }
 	lastOwner := isRole && user == person.User && fact.Value != comms.RoleOwner && f.statusOf(user).role == comms.RoleOwner &&
-		!slices.ContainsFunc(f.owners(), func(owner string) bool { return owner != user })
+		!person.IsExternal() && !slices.ContainsFunc(f.owners(), isOtherOwner)
 	ends, isEnd := strings.CutPrefix(fact.Key, comms.FactUntil)
 	givesUp := isRole && person.dropsOwnRole(user, fact.Value)
 	switch {

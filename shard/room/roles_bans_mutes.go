@@ -195,10 +195,11 @@ func (f *Facts) roleRecordContent(person *Person, user, value string, now time.T
 		return ""
 	}
 	words := describeStatus(person.User == user, before, after, value)
-	if value == comms.RoleMember && comms.IsPrivate(f.Room) && person.findsExternal(user) {
-		words += externalNotice
+	change := after.withoutExpired(now).toRoleChange(user)
+	if comms.IsPrivate(f.Room) && person.findsExternal(user) {
+		return externalRoleContent(change, words)
 	}
-	return fillUser(after.withoutExpired(now).toRoleChange(user).Content(words), user)
+	return fillUser(change.Content(words), user)
 }
 
 // timeLimitRecordContent returns the content of the record that sets the end of a user's latest sanction, or "" if

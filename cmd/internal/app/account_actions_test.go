@@ -139,8 +139,11 @@ func exampleChange(do, user string) comms.ChangeName {
 		c.Key, c.Value = newKey, comms.PublicKey(deviceKey(user))
 	case comms.UsePasskey:
 		c.Key, c.Value = newKey, "aWQ 1"
-	case comms.SignOn:
+	case comms.InviteExternal:
+		c.Code, c.Value, c.Places = comms.HashInvitation("external "+user), "board~k3f9q2x7", 1
+	case comms.SignOn, comms.SignOnExternal:
 		id := signon.Identity{Issuer: "https://id.example", Subject: user, Role: signon.RoleOperator, Time: 1}
+		id.External = do == comms.SignOnExternal
 		c.Key, c.Code, c.Value = newKey, comms.HashDeviceCode(user, "pending"), id.String()
 	case comms.AddCode, comms.FirstCode, comms.RecoverCode, comms.Invite, comms.InviteOperator:
 		c.Code, c.Places = comms.HashDeviceCode(user, "new"), 1

@@ -28,8 +28,11 @@ func (e *Entry) tenure() int64 { return max(e.Since, e.renewedTenure) }
 
 // stopBots ends the tenure of an account that has bots, which stops them until they are adopted. The caller holds d.mu.
 func (d *Directory) stopBots(e *Entry, now time.Time) {
-	if d.countBots(e.Name) > 0 {
-		e.renewedTenure = max(now.UnixMilli(), e.tenure()+1)
+	for _, bot := range d.byFoldedName { // Unlike countBots, this includes blocked bots, which may be unblocked.
+		if bot.Owner == e.Name {
+			e.renewedTenure = max(now.UnixMilli(), e.tenure()+1)
+			return
+		}
 	}
 }
 

@@ -26,10 +26,11 @@ type credential struct {
 func credentials(t *testing.T, d *Directory) map[string]credential {
 	type change = comms.ChangeName
 	const (
-		account = "blocked deleted recovered expired"
-		device  = account + " device-revoked signed-out"
-		code    = "blocked unblocked block-elapsed deleted recovered expired device-revoked signed-out"
-		role    = account + " demoted demoted-by-provider promoted-again unblocked block-elapsed"
+		account  = "blocked deleted recovered expired"
+		ofMember = account + " made-external made-external-by-provider made-internal-again"
+		device   = account + " device-revoked signed-out"
+		code     = "blocked unblocked block-elapsed deleted recovered expired device-revoked signed-out"
+		role     = account + " demoted demoted-by-provider made-external-by-provider promoted-again unblocked block-elapsed"
 	)
 	hook := comms.HookKey("secret")
 	accepts := func(c change) func(*Directory) bool {
@@ -101,17 +102,17 @@ func credentials(t *testing.T, d *Directory) map[string]credential {
 			create: change{User: "ada", Do: comms.RecoverCode, Code: "code", By: "olga", Key: "olga"},
 			works:  addsDevice("ada"), endedByOwner: code, endedByCreator: role,
 		},
-		"webhook by its owner":      webhook(comms.AddHook, "ada", "", "ada", account, ""),
-		"webhook by the secret":     webhook(comms.AddHook, "ada", "", "", account, ""),
+		"webhook by its owner":      webhook(comms.AddHook, "ada", "", "ada", ofMember, ""),
+		"webhook by the secret":     webhook(comms.AddHook, "ada", "", "", ofMember, ""),
 		"webhook by an operator":    webhook(comms.AddHook, "bot", "olga", "olga", "blocked deleted recovered", ""),
-		"read token by its owner":   webhook(comms.AddReader, "ada", "", "ada", account, ""),
-		"read token by the secret":  webhook(comms.AddReader, "ada", "", "", account, ""),
+		"read token by its owner":   webhook(comms.AddReader, "ada", "", "ada", ofMember, ""),
+		"read token by the secret":  webhook(comms.AddReader, "ada", "", "", ofMember, ""),
 		"read token by an operator": webhook(comms.AddReader, "bot", "olga", "olga", "blocked deleted recovered", role),
-		"operator's own read token": webhook(comms.AddReader, "olga", "", "olga", account, ""),
-		"token of a bot":            {create: botToken, works: botWorks("T"), endedByOwner: "blocked deleted", endedByCreator: account},
+		"operator's own read token": webhook(comms.AddReader, "olga", "", "olga", ofMember, ""),
+		"token of a bot":            {create: botToken, works: botWorks("T"), endedByOwner: "blocked deleted", endedByCreator: ofMember},
 		"webhook of a bot": {
 			needs: []change{botToken}, create: change{User: "helper", Do: comms.AddHook, By: "ada", Key: "ada", Code: hook, Value: "general"},
-			works: botWorks(hook), endedByOwner: "blocked deleted", endedByCreator: account,
+			works: botWorks(hook), endedByOwner: "blocked deleted", endedByCreator: ofMember,
 		},
 		"ntfy topic": {
 			create: change{User: "ada", Do: comms.SetPhone, Key: "ada", Value: "https://ntfy.example.org/topic"},
@@ -124,11 +125,19 @@ func credentials(t *testing.T, d *Directory) map[string]credential {
 		// Invitations open no existing account, and are only suspended. Required single sign-on disables all of them.
 		"invitation by a member": {
 			create: change{User: "ada", Do: comms.Invite, Key: "ada", Code: "code", Places: 1},
-			works:  invites, endedByOwner: "blocked deleted expired signed-in-again",
+			works:  invites, endedByOwner: "blocked deleted expired signed-in-again made-external made-external-by-provider",
 		},
 		"invitation that needs the role": {
 			create: change{User: "olga", Do: comms.Invite, Key: "olga", Code: "code", Places: invitationQuota + 1},
-			works:  invites, endedByOwner: account + " signed-in-again demoted demoted-by-provider",
+			works:  invites, endedByOwner: account + " signed-in-again demoted demoted-by-provider made-external-by-provider",
+		},
+		"external invitation": {
+			create: inviteExternal("olga"),
+			works:  invites, endedByOwner: account + " signed-in-again demoted demoted-by-provider made-external-by-provider",
+		},
+		"browser of an external identity": {
+			needs:  []change{signOnAs("ada", "ada", "ada")},
+			create: signOnAsExternal("ada", "B"), works: logsIn("B"), endedByOwner: account,
 		},
 	}
 }
@@ -150,6 +159,7 @@ func losses() map[string]loss {
 		}
 	}
 	demote, block := comms.ChangeName{Do: comms.DismissName}, comms.ChangeName{Do: comms.BlockName}
+	makeExternal := comms.ChangeName{Do: comms.MakeExternal}
 	expire := func(t *testing.T, d *Directory, user string) {
 		for _, e := range d.All() {
 			if e.Name != user {
@@ -174,6 +184,11 @@ func losses() map[string]loss {
 		}},
 		"demoted-by-provider": {true, func(t *testing.T, d *Directory, user string) {
 			applyNow(t, d, signOnAs(user, user, user, func(id *signon.Identity) { id.Role = signon.RoleMember }))
+		}},
+		"made-external":       {true, do(makeExternal)},
+		"made-internal-again": {true, do(makeExternal, comms.ChangeName{Do: comms.MakeInternal})},
+		"made-external-by-provider": {true, func(t *testing.T, d *Directory, user string) {
+			applyNow(t, d, signOnAsExternal(user, user))
 		}},
 		"device-revoked": {true, func(t *testing.T, d *Directory, user string) {
 			applyNow(t, d, comms.ChangeName{User: user, Do: comms.RemoveKey, Device: user})
@@ -223,6 +238,10 @@ func TestEveryCredentialAfterEveryLoss(t *testing.T) {
 					if (l.needsDevice && len(e.Devices) == 0) || (e.Owner != "" && !appliesToBots) {
 						continue
 					}
+					becomesExternal := lost == "made-external" || lost == "made-internal-again"
+					if (e.Operator && becomesExternal) || (e.External && lost == "promoted-again") {
+						continue // An account cannot be both external and an operator.
+					}
 					l.apply(t, d, user)
 					want := !slices.Contains(strings.Fields(ending), lost)
 					if got := c.works(reloaded(t, d)); got != want {
@@ -243,6 +262,7 @@ func TestEveryActionHasItsCredentialRows(t *testing.T) {
 		comms.UnblockName, comms.AppointName, comms.DismissName, comms.NoteAct, comms.RevokeInvitation, comms.SetDoor,
 		comms.SetAccess, comms.SetTeamName, comms.FinishSetup, comms.PinPartition, comms.SetDefaultRooms,
 		comms.RetireBot, comms.AdoptBot, comms.SetBotCreators, comms.StampPosts, comms.SetException, comms.SetAutoRebalance,
+		comms.MakeExternal, comms.MakeInternal,
 		// These credentials belong to the cluster, and no user creates or owns them.
 		comms.CreatePushKey, comms.ResetPushKey, comms.SetHostKey, comms.ChangeSecret, comms.InviteOperator,
 	}

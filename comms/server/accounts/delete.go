@@ -31,7 +31,11 @@ func (d *Directory) delete(e *Entry, c comms.ChangeName, now time.Time) error {
 	if !d.isInvitationLive(d.invitations[e.invitationHash], now) {
 		e.invitationHash = ""
 	}
-	*e = Entry{Name: e.Name, Since: e.Since, Claimed: true, Blocked: true, Deleted: true, invitationHash: e.invitationHash, spentInvitations: e.spentInvitations}
+	*e = Entry{
+		Name: e.Name, Since: e.Since, Claimed: true, Blocked: true, Deleted: true,
+		invitationHash: e.invitationHash, spentInvitations: e.spentInvitations,
+		External: e.External, // The user's connections stay open for a moment.
+	}
 	return nil
 }
 

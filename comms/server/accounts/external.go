@@ -120,7 +120,8 @@ func (d *Directory) Admission(user string, now time.Time) (room, inviter string)
 	defer d.mu.RUnlock()
 	e := d.byFoldedName[Fold(user)]
 	i := d.invitations[e.invitationHash]
-	if e.Name != user || i.room == "" || i.revoked || e.age(now) > invitationLifetime {
+	isExternal := e.Name == user && e.External
+	if !isExternal || i.room == "" || i.revoked || e.age(now) > invitationLifetime {
 		return "", ""
 	}
 	if author := d.byFoldedName[Fold(i.author)]; i.author != comms.OperatorUser && !author.holdsRole() {

@@ -189,6 +189,33 @@ func TestWithheldGroupsLeaveTheRoleUnchanged(t *testing.T) {
 	}
 }
 
+func TestExternalRulesFailClosed(t *testing.T) {
+	opts := Options{External: []Rule{{"groups", "contractors"}, {"email", "@partner.example"}}}
+	for token, want := range map[string]string{
+		`{"sub":"1","groups":["staff"]}`:                                   "member",
+		`{"sub":"1"}`:                                                      "member",
+		`{"sub":"1","groups":["staff","contractors"]}`:                     "external",
+		`{"sub":"1","email":"eve@partner.example","email_verified":true}`:  "external",
+		`{"sub":"1","email":"eve@partner.example","email_verified":false}`: "external",
+		`{"sub":"1","hasgroups":true}`:                                     "rejected",
+		`{"sub":"1","hasgroups":true,"email":"eve@partner.example"}`:       "external",
+	} {
+		var user claims
+		if err := json.Unmarshal([]byte(token), &user); err != nil {
+			t.Fatal(err)
+		}
+		got := "member"
+		if id, err := user.identity(opts); err != nil {
+			got = "rejected"
+		} else if id.External {
+			got = "external"
+		}
+		if got != want {
+			t.Errorf("%s: got %s, want %s", token, got, want)
+		}
+	}
+}
+
 func TestEitherMethodOfClientAuthenticationWorks(t *testing.T) {
 	for wantsHeader, wantRejections := range map[bool]int32{true: 0, false: 1} {
 		var rejections atomic.Int32
