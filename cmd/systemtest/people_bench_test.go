@@ -15,6 +15,7 @@ import (
 
 // BenchmarkProfileMemory reports how much resident memory a shard and a router need for the profiles of 100,000
 // accounts. Each profile has a picture, and a name of a typical length or of the largest.
+// With -benchtime 1x, the profiles add 11 MB to a shard and 7 MB to a router, or 23 and 20 MB with the longest names.
 func BenchmarkProfileMemory(b *testing.B) {
 	for b.Loop() {
 		shard, router := memoryWithAccounts(b, "")

@@ -126,7 +126,14 @@ func simulateLarge(t *testing.T, f func(*largeCluster)) {
 }
 
 // TestLargeCluster prints the simulated figures behind "Large clusters" in resources/docs/benchmarks.md, for
-// PX_SIM_PEOPLE users. Below, a number in parentheses is a command on that page, and * marks a calculated figure.
+// PX_SIM_PEOPLE users (default 2,000). Below, a number in parentheses is one of these commands, and * marks a calculated figure.
+//
+//  1. PX_SIM_MEMBERS=50 go test ./cmd/internal/app -run LargeCluster -v -timeout 0, and the same with 200
+//  2. PX_LONG=1 PX_SOAK=1 go test ./membership -run 'ManyShards|ThousandShards' -bench NewTable -v
+//  3. go test ./shard/roomlog/jetstreamlog -run - -bench 'Beat|Renew' -benchtime 1000x -count 3 (the median counts)
+//  4. go test ./comms/server/accounts -run - -bench Load -benchmem
+//  5. go test ./shard/liveness -run Linearly -v
+//
 // Simulated times vary by a few tenths of a second. Simulating 200 nodes takes 7 minutes and 4 GB, so 1,000 are calculated.
 //
 //	Hosts (shards + routers)                                50 (48 + 2)  200 (192 + 8)  1,000 (960 + 40)

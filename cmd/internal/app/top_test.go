@@ -16,6 +16,8 @@ import (
 // TestCostOfTop prints how much extra CPU time an idle cluster of PX_SIM_MEMBERS nodes uses while px top runs,
 // including that of px top. One refresh costs less than the noise, so every second interval has many refreshes and
 // the difference is divided by their number.
+//
+// With PX_SIM_MEMBERS=208, which takes 5 minutes, px top adds 1%. One refresh takes 76 ms, or 10 ms with 18 shards.
 func TestCostOfTop(t *testing.T) {
 	const turns, refreshes = 5, 50
 	simulateLarge(t, func(l *largeCluster) {
