@@ -59,6 +59,8 @@ func adminCommands() []adminCommand {
 		{"member", "NAME", "show an account, and the accounts that it invited", Admin.member},
 		{"block", "NAME [REASON]", "block a user from the server", Admin.block},
 		{"unblock", "NAME [REASON]", "lift a block", Admin.unblock},
+		{"demote", "NAME", "make an account external", Admin.demote},
+		{"promote", "NAME", "make an external account a full member", Admin.promote},
 		{"invitations", "[create [COUNT], revoke ID]", "list, create or revoke invitations", Admin.invitations},
 		{"policy", "[open, known, invited or closed]", "show or set the registration policy", Admin.policy},
 		{"name", "[TEXT or off]", "show or set the team's name", Admin.teamName},
@@ -232,6 +234,37 @@ func (a Admin) unblock(ctx context.Context, typed, reason string) (r AdminResult
 	return r, a.Session.ChangeName(ctx, comms.ChangeName{User: user, Do: comms.UnblockName, Why: reason})
 }
 
+// DemotionWarning describes what making an account external does, for a confirmation.
+func DemotionWarning(user string) string {
+	return "This removes " + user + " from all public rooms, permanently revokes the account's webhooks and tokens, " +
+		"and stops its bots. " + user + " stays in private rooms and conversations."
+}
+
+func (a Admin) demote(ctx context.Context, typed, confirmed string) (r AdminResult, err error) {
+	user, err := username(typed)
+	if err != nil {
+		return r, err
+	}
+	if confirmed == "yes" {
+		r.Notice = user + " is now external."
+		return r, a.Session.ChangeName(ctx, comms.ChangeName{User: user, Do: comms.MakeExternal})
+	}
+	account, err := a.account(ctx, user)
+	if account == nil {
+		return r, cmp.Or(err, errNoAccount(user))
+	}
+	return AdminResult{Notice: DemotionWarning(user) + " To confirm, use /admin demote " + user + " yes"}, nil
+}
+
+func (a Admin) promote(ctx context.Context, typed, rest string) (r AdminResult, err error) {
+	user, err := username(typed)
+	if err != nil || rest != "" {
+		return r, errAdminUsage
+	}
+	r.Notice = user + " is now a full member, and can read all public rooms."
+	return r, a.Session.ChangeName(ctx, comms.ChangeName{User: user, Do: comms.MakeInternal})
+}
+
 func (a Admin) invitations(ctx context.Context, do, arg string) (r AdminResult, err error) {
 	uses, notNumber := strconv.Atoi(cmp.Or(arg, "1"))
 	switch {
@@ -375,6 +408,7 @@ func DescribeAccount(p comms.Profile, date func(time.Time) string) (notes []stri
 		}
 	}
 	add(p.Operator, "operator")
+	add(p.External, "external")
 	add(p.Bot && p.Owner == "", "bot")
 	add(p.Owner != "", "bot of "+p.Owner)
 	add(p.Blocked, "blocked")

@@ -62,7 +62,7 @@ func (r AdminResult) lines(st state.State, zone *time.Location) (lines []string)
 		addAccounts(r.Invited...)
 	}
 	for _, i := range r.Invitations[:min(len(r.Invitations), maxInvitationsShown)] {
-		add(describeInvitation(i, zone))
+		add(describeInvitation(st, i, zone))
 	}
 	if len(r.Invitations) > maxInvitationsShown {
 		add(fmt.Sprintf("Older invitations are not shown; px invite list prints all %d.", len(r.Invitations)))

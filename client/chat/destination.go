@@ -40,6 +40,9 @@ func (c *Controller) Return() {
 
 // arrive opens the room of a destination, in the background if the user has chosen another place since.
 func (c *Controller) arrive(d *state.Destination, room string) bool {
+	if !c.st.MayOpen(room) {
+		return c.refuse(state.NoPublicRooms)
+	}
 	if d != c.st.Destination {
 		*c.st = c.st.Update(room, func(*state.Room) {})
 		c.join(room)
@@ -104,12 +107,10 @@ func (c *Controller) failIfRoomChanged(before state.State, room string) {
 	var draft lineedit.Input
 	if isGone && !c.opts.Browser { // The page keeps its own text.
 		draft = lost.Draft
-		for _, l := range lost.Waiting {
-			*c.st = c.st.WithNotSent(label, asTyped(l.Text()))
-		}
-		*c.st = c.st.WithNotSent(label, lost.OtherDrafts()...)
+		*c.st = c.st.WithUnsentOf(label, lost).WithNotSent(label, lost.OtherDrafts()...)
 	}
-	isExpected := room == c.deleting && draft.Empty() && c.st.Destination == nil
+	takesNoText := room == c.deleting || c.st.IsWithoutRoom()
+	isExpected := takesNoText && draft.Empty() && c.st.Destination == nil
 	if c.st.Active == before.Active || isExpected || c.st.Destination.IsElsewhere() {
 		*c.st = c.st.WithNotSent(label, draft.Aside(), draft.Own())
 		return
@@ -146,14 +147,6 @@ func (c *core) keepUntilConfirmed(room, line string) (end func(isLost bool)) {
 			*c.st = c.st.WithNotSent(kept.For, kept.Line)
 		}
 	}
-}
-
-// asTyped returns the input line that posts a text.
-func asTyped(text string) string {
-	if strings.HasPrefix(text, "/") && !strings.HasPrefix(text, "/me ") {
-		return "/" + text
-	}
-	return text
 }
 
 // recallNotSent moves text of State.NotSent into the input line, where the user decides what becomes of it. It takes the

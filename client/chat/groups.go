@@ -25,6 +25,9 @@ func StartGroup(ctx context.Context, s *client.Session, members []string) (room 
 		return "", err
 	}
 	if room, err = findGroup(ctx, s, groupsIn(personal), members); err == nil && room == "" {
+		if s.Server().External && len(members) > 1 {
+			return "", &client.RefusedError{Code: comms.CodeNotAllowed, Message: state.NoNewConversations}
+		}
 		room, err = s.CreateGroup(ctx, members)
 	}
 	if err != nil {

@@ -121,9 +121,13 @@ func (c *Controller) openNextRoom() bool {
 	}
 	if next != "" {
 		c.openRoom(next)
-		c.Say("%s", c.st.LeftNotice(left))
+	} else if c.st.Server.External { // The finder has no other rooms to suggest.
+		c.st.Active = ""
+	} else {
+		return false
 	}
-	return next != ""
+	c.Say("%s", c.st.LeftNotice(left))
+	return true
 }
 
 // reopener returns the command or the control that reopens a room.
@@ -133,7 +137,11 @@ func (c *core) reopener(room string) string {
 
 // rejectIfLeft reports whether the user has left a room and, if so, shows that posting requires rejoining.
 func (c *Controller) rejectIfLeft(name string) bool {
-	if !c.st.Room(name).Parted {
+	if !c.st.MayOpen(name) {
+		c.Fail(state.NoPublicRooms)
+		return true
+	}
+	if r := c.st.Room(name); r == nil || !r.Parted {
 		return false
 	}
 	c.Fail("%s: use %s first", c.st.LeftNotice(name), c.reopener(name))
@@ -143,6 +151,12 @@ func (c *Controller) rejectIfLeft(name string) bool {
 // handleJoinError handles a failed join or the user's removal from a room. Queued messages fail, and a room that does
 // not exist is forgotten.
 func (c *Controller) handleJoinError(name string, err error) {
+	if !c.awaitsDemotion(name, err) {
+		c.reportJoinError(name, err)
+	}
+}
+
+func (c *Controller) reportJoinError(name string, err error) {
 	if errors.Is(err, client.ErrLeft) {
 		c.Apply(client.Left{Room: name}) // the session sends no event for a room that was never joined
 		return

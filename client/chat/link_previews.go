@@ -63,6 +63,7 @@ func (p *previewLoader) load() {
 	for _, l := range lines {
 		links = append(links, p.st.MessageLinks(l)...)
 	}
+	links = slices.DeleteFunc(links, func(link state.MessageLink) bool { return !p.st.MayOpen(link.Room) })
 	if len(p.due) > maxKeptPreviews {
 		p.forget(func(link state.MessageLink) bool { return !slices.Contains(links, link) })
 	}

@@ -162,6 +162,7 @@ func (c *Controller) handleLoginSuccess(s *client.Session, routers []string, nam
 		c.st.Page = state.PageChat
 		c.openInitialRoom()
 	}
+	c.dropPublicRooms()
 	c.remindOfSignOn("")
 	c.joinPersonalRoom()
 	for _, r := range c.st.Rooms {
@@ -244,12 +245,21 @@ func (c *Controller) showOtherCluster(router string) {
 // openInitialRoom opens the initial room: Options.Room, the last active room, the configured room or the general room, in
 // that order of preference. A room that the user has left is shown but not joined, unless it is Options.Room. The
 // last active room becomes the previous room, to which State.Forget returns if the initial room does not exist.
+// An external user without a saved room gets the first room that is joined.
 func (c *Controller) openInitialRoom() {
 	notice, last := c.st.Notice, c.st.Active
 	if comms.CheckRoomName(last) != nil { // no room was saved
-		last = cmp.Or(c.config.Room, state.General)
+		last = c.config.Room
 	}
+	last = c.st.DefaultRoom(last)
 	room := cmp.Or(syntax.RoomName(c.opts.Room), last)
+	if !c.st.MayOpen(room) {
+		room = c.st.DefaultRoom(c.st.ResolveRoom(room))
+	}
+	if room == "" {
+		c.st.Active = ""
+		return
+	}
 	if err := comms.CheckRoomName(room); err != nil {
 		notice, room = cmp.Or(notice, textio.OneLine(err.Error())), last
 	}

@@ -111,7 +111,7 @@ func (c *Controller) ForgetPeople() {
 func (c *Controller) resetPeople() {
 	c.ForgetPeople()
 	c.st.Profiles = c.opts.Profiles
-	if c.st.Profiles == nil {
+	if c.st.Profiles == nil || c.st.Server.External { // In a shared cache, a name's form reveals its namesakes.
 		c.st.Profiles = &people.Cache{}
 	}
 }

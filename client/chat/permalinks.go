@@ -38,6 +38,9 @@ func (c *Controller) travel(d *state.Destination, room string, seq uint64, show 
 	case comms.CheckRoomName(room) != nil:
 		c.Fail("%v", comms.CheckRoomName(room))
 		c.fail(d, c.st.Notice)
+	case !c.st.MayOpen(room):
+		c.Fail(state.NoPublicRooms)
+		c.fail(d, c.st.Notice)
 	case seq == 0:
 		c.arrive(d, room)
 		c.advance(d)

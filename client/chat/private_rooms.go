@@ -34,7 +34,7 @@ func (c *Controller) joinPersonalRoom() {
 	switch {
 	case !c.session.Own():
 		c.st.Personal = state.Personal{} // guests have no ignore list
-	case !c.login.newName:
+	case !c.login.newName, c.st.Server.External:
 		c.loadPersonalRoom()
 	}
 }
@@ -55,6 +55,9 @@ func (c *Controller) loadPersonalRoom() {
 			*c.st = c.st.WithPersonal(facts)
 			c.joinPrivateRooms()
 			c.syncRoomList(facts)
+			if !c.st.Server.External { // The user may have been promoted while without a room.
+				c.openIfNoRoom(c.st.DefaultRoom(c.st.First()))
+			}
 			c.shareLevels()
 			c.shareQuietHours()
 			c.effects.After(idleCheckDelay, c.findIdleConversations)
@@ -152,15 +155,15 @@ func (c *Controller) applyPersonalRoomEvent(e client.Event) bool {
 	}
 	ReportIgnored(*c.st, fact, c.Say)
 	if m.User != c.st.User && fact.Value != "" {
-		text := "sent you a direct message"
+		sender, text := m.User+c.st.Profiles.Get(m.User).ExternalMark(), "sent you a direct message"
 		if room := fact.PrivateRoom(); group.HasName(room) {
 			text = "sent you a group message"
 		} else if !state.IsConversation(room) {
 			text = "invited you to " + c.st.Label(room)
-			c.Say("%s %s", m.User, text) // announce invitations only; a direct message is visible without a notice
+			c.Say("%s %s", sender, text) // announce invitations only; a direct message is visible without a notice
 		}
 		if !c.IsSilenced() && c.invitationAlerts.allow(m.User, c.opts.Now()) {
-			c.emit(Alert{Ring: true, Show: true, Title: m.User, text: text, Room: fact.PrivateRoom()})
+			c.emit(Alert{Ring: true, Show: true, Title: sender, text: text, Room: fact.PrivateRoom()})
 		}
 	}
 	return true
@@ -180,6 +183,8 @@ func (c *Controller) forgetPrivateRoom(room string) {
 	reason, active := "room "+c.st.Label(room)+" does not exist, or you are not a member", c.st.Active
 	if r := c.st.Room(room); r != nil && r.Visited {
 		reason = c.st.NotIn(room) + " any more"
+	} else if c.st.Server.External && state.IsConversation(room) {
+		reason = state.NoNewConversations
 	}
 	if c.search.forgetRoom(room); room == active {
 		c.search.End()

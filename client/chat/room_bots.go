@@ -6,6 +6,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/people"
+	"positivity-exchange/client/refusal"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
@@ -19,10 +20,18 @@ func FindBots(st *state.State, effects *Effects, s *client.Session, announce fun
 	}
 	room, asked, profiles := r.Name, r.Bots.Changes, st.Profiles
 	*st = st.Update(room, func(r *state.Room) { r.Bots.Asked = asked })
+	askAgain := func() {
+		if st.Room(room) != nil {
+			*st = st.Update(room, func(r *state.Room) { r.Bots.Changes++ })
+		}
+	}
 	effects.RequestWithTimeout(BackgroundTimeout, func(ctx context.Context) func() {
 		readers, err := people.Readers(ctx, s, room)
-		if err != nil {
+		if refusal.Is(err) {
 			return func() {}
+		}
+		if err != nil { // State.ExternalNotice must not stay outdated.
+			return func() { effects.After(RequestTimeout, askAgain) }
 		}
 		others := state.Names(readers)
 		if state.IsConversation(room) {

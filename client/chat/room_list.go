@@ -15,6 +15,10 @@ const (
 // listRooms fetches the rooms whose names begin with prefix into the room list. It shows notices only if the user
 // asked for the listing.
 func (c *Controller) listRooms(prefix string, userRequested bool) {
+	if c.st.Server.External {
+		c.login.roomsListed = true
+		return
+	}
 	if prefix == "" {
 		c.roomsListed = c.opts.Now()
 	}
@@ -45,7 +49,7 @@ func (c *Controller) RefreshRooms() {
 }
 
 // HasRoomList reports whether the state has the cluster's rooms, or loading them has failed.
-func (c *Controller) HasRoomList() bool { return c.hasRoomList }
+func (c *Controller) HasRoomList() bool { return c.hasRoomList || c.st.Server.External }
 
 // ForgetRoomList removes the cluster's rooms from the state once the list is stale. Each of them costs memory, and time
 // at every event, so a browser's controller has them only after RefreshRooms.

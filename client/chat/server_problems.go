@@ -28,7 +28,7 @@ type ProblemChecks struct {
 
 // Update asks for the server's problems if that is due. Call it often from the event loop, which also runs tell.
 func (p *ProblemChecks) Update(now time.Time, effects *Effects, s *client.Session, tell func(notice string)) {
-	if now.Before(p.next) || !s.Own() {
+	if now.Before(p.next) || !s.Own() || s.Server().External {
 		return
 	}
 	if p.next.IsZero() {

@@ -27,6 +27,9 @@ func (c *Controller) Apply(e client.Event) {
 	if c.applyPersonalRoomEvent(e) {
 		return
 	}
+	if room := state.RoomOf(e); room != "" && !c.st.MayOpen(room) { // The event was queued before a demotion.
+		return
+	}
 	if joined, ok := e.(client.Joined); ok && c.st.Room(joined.Room) != nil && c.st.Room(joined.Room).Parted {
 		// The user has left while this event was queued, and a Left event follows.
 		*c.st = c.st.Update(joined.Room, func(r *state.Room) { r.Joined, r.Joining = true, false })
@@ -71,6 +74,9 @@ func (c *Controller) Apply(e client.Event) {
 				c.st.Advice(e.Addr, "this address"), c.st.Advice("restart px client", "reload the page"))
 		}
 	case client.ServerChanged:
+		if e.Server.External != before.Server.External {
+			c.changeAccountKind()
+		}
 		c.joinDefaultRooms() // The router may have read the new account only after the login.
 	case client.RoomLink:
 		if e.State == client.LinkUp {
@@ -89,6 +95,7 @@ func (c *Controller) Apply(e client.Event) {
 		}
 	case client.Joined:
 		c.reads.initReceipt(before, e.Room)
+		c.openIfNoRoom(e.Room)
 		c.printAccountNotice()
 		c.reads.clampToLogEnd(e.Room, e.Head.Seq)
 		c.checkKeptMark(e.Room)

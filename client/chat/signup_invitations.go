@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"positivity-exchange/client/access"
+	"positivity-exchange/client/state"
 	"positivity-exchange/client/textio"
 	"positivity-exchange/comms"
 )
@@ -43,7 +44,7 @@ func (c *commands) listInvitations() bool {
 				return
 			}
 			for _, i := range list[max(0, len(list)-maxInvitationsShown):] {
-				c.printIn(active, describeInvitation(i, c.Location()))
+				c.printIn(active, describeInvitation(*c.st, i, c.Location()))
 			}
 			if len(list) > maxInvitationsShown {
 				c.printIn(active, fmt.Sprintf("Older invitations are not shown; px invite list prints all %d.", len(list)))
@@ -55,9 +56,15 @@ func (c *commands) listInvitations() bool {
 }
 
 // describeInvitation returns an invitation's line in a list.
-func describeInvitation(i comms.Invitation, zone *time.Location) string {
+func describeInvitation(st state.State, i comms.Invitation, zone *time.Location) string {
 	expires := time.UnixMilli(i.Expires).In(zone).Format("2006-01-02 15:04")
 	line := fmt.Sprintf("%s created by %s, %d of %d used, expires %s", i.ID, i.By, i.Used, i.Uses, expires)
+	if i.External {
+		line += ", external"
+	}
+	if i.Room != "" {
+		line += ", for " + st.Label(i.Room)
+	}
 	if i.Suspended != "" {
 		line += ", suspended: " + i.Suspended
 	}
@@ -77,9 +84,11 @@ func (c *commands) revokeInvitation(idOrCode string) bool {
 }
 
 // Newcomer prints an invitation code, which new users need if registration is by invitation only. It also lists and
-// revokes invitations.
+// revokes invitations. An external invitation leads into the active room.
 func (c *commands) Newcomer(args string) bool {
-	places, err := strconv.Atoi(cmp.Or(args, "1"))
+	count, isExternal := strings.CutPrefix(args, "external")
+	places, err := strconv.Atoi(cmp.Or(strings.TrimSpace(count), "1"))
+	room := c.State().Active
 	words := strings.Fields(args)
 	switch s := c.session; {
 	case args == "list":
@@ -87,24 +96,33 @@ func (c *commands) Newcomer(args string) bool {
 	case len(words) == 2 && words[0] == "revoke":
 		return c.revokeInvitation(words[1])
 	case err != nil || places < 1:
-		c.Say("usage: /invite-code [COUNT], /invite-code list or /invite-code revoke ID")
+		c.Say("usage: /invite-code [COUNT], /invite-code external [COUNT], /invite-code list or /invite-code revoke ID")
+	case isExternal && (!comms.IsPrivate(room) || c.st.IsDirect(room)):
+		c.Fail("external users can be invited only to a private room; open one first")
 	case s == nil:
 		c.Fail(noConnection)
 	default:
 		start := c.accessInfo().WithCode(access.AnyUser)
-		c.printResult(func(ctx context.Context) (string, error) {
-			code, err := s.NewInvitation(ctx, places)
-			if c.grantOperatorIfDenied(ctx, s, err, comms.CodeTooMany) {
-				code, err = s.NewInvitation(ctx, places)
+		create, warning := s.NewInvitation, ""
+		if isExternal {
+			create = func(ctx context.Context, places int) (string, error) {
+				return s.NewExternalInvitation(ctx, room, places)
 			}
-			text := "New users run " + start + " to open the login form (or /connect, if it does not appear). There they enter a username followed by this code: " + code +
+			warning = state.HistoryWarning("Whoever uses this invitation gets an external account, and") + " "
+		}
+		c.printResult(func(ctx context.Context) (string, error) {
+			code, err := create(ctx, places)
+			if c.grantOperatorIfDenied(ctx, s, err, comms.CodeTooMany) {
+				code, err = create(ctx, places)
+			}
+			text := warning + "New users run " + start + " to open the login form (or /connect, if it does not appear). There they enter a username followed by this code: " + code +
 				". The code expires in a week. Maximum uses: " + strconv.Itoa(places) + "."
 			if err != nil {
 				return "", err
 			}
 			if c.opts.Browser {
 				link := access.InvitationLink(c.opts.Web, code)
-				return fmt.Sprintf("Send this link to new users: %s It expires in a week. Maximum uses: %d.", link, places), nil
+				return warning + fmt.Sprintf("Send this link to new users: %s It expires in a week. Maximum uses: %d.", link, places), nil
 			}
 			if web := WebURL(ctx, s, c.opts.Web); web != "" {
 				link := access.InvitationLink(web, code)

@@ -55,7 +55,7 @@ func (c *core) Tell(text string) { c.printIn(c.st.Active, text) }
 // printIn appends a local-only line to a room. If the user has since been removed from the room, it shows a notice
 // instead.
 func (c *core) printIn(room, text string) {
-	if c.st.Room(room) == nil {
+	if c.st.Room(room) == nil && (room != "" || !c.st.IsWithoutRoom()) {
 		c.Say("%s", text)
 		return
 	}

@@ -11,7 +11,10 @@ func (c *Controller) welcomeLines() []string {
 		return nil
 	}
 	lines := []string{c.st.HowIn}
-	if others := len(c.st.Rooms) - len(c.st.Mine()); others > 0 {
+	if c.st.Server.External {
+		lines = []string{"You have an external account, and see only the rooms and conversations to which you are added."}
+	}
+	if others := len(c.st.Rooms) - len(c.st.Mine()); others > 0 && !c.st.Server.External {
 		finds := fmt.Sprintf("finds users and %d other rooms.", others)
 		if others == 1 {
 			finds = "finds users and 1 other room."

@@ -89,6 +89,10 @@ func Run(p Program, typed string) bool {
 		p.Say("%v", err)
 		return false
 	}
+	if reason := unavailable(p.State(), line); reason != "" {
+		p.Say("%s", reason)
+		return false
+	}
 	open := p.State().Active
 	if line.Command == "" {
 		return postTyped(p, newMessage(open, line.Text))
@@ -108,6 +112,19 @@ func Run(p Program, typed string) bool {
 		return false
 	}
 	return h.run(p, line)
+}
+
+// unavailable returns why an external user cannot run a line, or "".
+func unavailable(st state.State, line syntax.Parsed) string {
+	row := line.Row()
+	isAboutAccount := row.Name == "delete-account" || row.Name == "presence" // These only print in their room.
+	switch {
+	case line.Command != "" && !st.Offers(row):
+		return "/" + row.Name + " is not available to external accounts"
+	case st.IsWithoutRoom() && row.Runs != syntax.Anywhere && !isAboutAccount:
+		return "you are not in any room"
+	}
+	return ""
 }
 
 // newMessage returns a message to post; see syntax.Content.

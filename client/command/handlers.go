@@ -164,7 +164,8 @@ func runNames(p Program, line syntax.Parsed) bool {
 		list := func(users []string) string {
 			names := make([]string, len(users))
 			for i, user := range users {
-				names[i] = name(user) + strings.TrimPrefix(st.MarkedUser(user), user)
+				bare, _ := people.CutMark(name(user))
+				names[i] = bare + strings.TrimPrefix(st.MarkedUser(user), user)
 			}
 			return strings.Join(names, " ")
 		}

@@ -31,16 +31,16 @@ func Choices(s state.State) []state.Choice {
 	case query == "#":
 		return roomChoices(s)
 	case query == "/":
-		return commandChoices()
+		return commandChoices(s)
 	case strings.HasPrefix(query, "#"):
 		return ranked(s, query, matchingChoices(query, roomChoices(s), ""))
 	case strings.HasPrefix(query, "/"):
 		if c, ok := syntax.Lookup(query[1:]); ok && len(query) > len("/xx") { // a shorter alias is more likely the start of a name
 			query = "/" + c.Name
 		}
-		return matchingChoices(query, append(commandChoices(), userChoices(s)...), "")
+		return matchingChoices(query, append(commandChoices(s), userChoices(s)...), "")
 	default:
-		all := append(roomChoices(s), commandChoices()...)
+		all := append(roomChoices(s), commandChoices(s)...)
 		return ranked(s, query, withNamedUsers(s, query, matchingChoices(query, append(all, userChoices(s)...), "#/")))
 	}
 }
@@ -48,7 +48,7 @@ func Choices(s state.State) []state.Choice {
 // withNamedUsers adds the further users whose username or display name matches query, and describes all users by their
 // display names.
 func withNamedUsers(s state.State, query string, choices []state.Choice) []state.Choice {
-	users := s.MatchUsers(s.KnownUsers(), query)
+	users := slices.DeleteFunc(s.MatchUsers(s.KnownUsers(), query), func(user string) bool { return !mayWriteTo(s, user) })
 	users = users[:min(len(users), people.MaxFound)]
 	for _, user := range users {
 		i := slices.IndexFunc(choices, func(c state.Choice) bool { return c.Room == "" && c.Name == user })
@@ -126,8 +126,8 @@ func unreadFirstChoices(s state.State) (all []state.Choice) {
 }
 
 // commandChoices returns all commands in help order.
-func commandChoices() (all []state.Choice) {
-	for _, c := range syntax.Commands() {
+func commandChoices(s state.State) (all []state.Choice) {
+	for _, c := range s.Commands() {
 		all = append(all, state.Choice{Name: "/" + c.Name, About: c.Does})
 	}
 	return all
@@ -146,9 +146,16 @@ func userChoices(s state.State) (all []state.Choice) {
 		}
 	}
 	for _, u := range names {
-		all = append(all, state.Choice{Name: u, About: "in " + strings.Join(rooms[u], ", ")})
+		if mayWriteTo(s, u) {
+			all = append(all, state.Choice{Name: u, About: "in " + strings.Join(rooms[u], ", ")})
+		}
 	}
 	return all
+}
+
+// mayWriteTo reports whether to offer a conversation with a user. An external user cannot start one.
+func mayWriteTo(s state.State, user string) bool {
+	return !s.Server.External || s.Room(comms.Conversation(s.User, user)) != nil
 }
 
 // Choose moves the palette's selection by the given number of lines, wrapping around.

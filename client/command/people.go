@@ -33,6 +33,8 @@ func runPeople(p Program, line syntax.Parsed) {
 				lines = append(lines, Named(user, profiles.Get(user).Label()))
 			}
 			switch {
+			case now.Server.External:
+				lines = append(lines, "external accounts find only the users of their own rooms")
 			case found.ExactOnly:
 				lines = append(lines, "this server does not list its accounts; /people finds the users of your rooms, and complete usernames")
 			case found.More:

@@ -134,10 +134,15 @@ func invite(p Program, user, room string) {
 		if warning := people.WarnIfUnreachable(ctx, s, room, []string{user}); warning != "" {
 			return oneLine(warning), nil
 		}
-		bots, _ := st.Profiles.Bots(ctx, s, user)
+		var account comms.Profile
+		if found, _ := st.Profiles.Fetch(ctx, s, user); len(found) > 0 && !found[0].Blocked {
+			account = found[0]
+		}
 		switch {
-		case len(bots) > 0 && !isAnnounced:
-			return oneLine(people.BotNotice(bots[0])), nil
+		case account.Owner != "" && !isAnnounced:
+			return oneLine(people.BotNotice(account)), nil
+		case account.External && room != st.Active:
+			return oneLine("Added to " + st.Label(room) + ". " + state.HistoryWarning("The external user "+user)), nil
 		case room != st.Active:
 			return oneLine("added " + user + " to the private room " + st.Label(room)), nil
 		}

@@ -71,6 +71,9 @@ func (r Resolver) resolve(typed string, sight state.Sight) state.Intent {
 	if line.Command == "" {
 		return r.describeMentions(typed)
 	}
+	if !r.State.Offers(line.Row()) {
+		return state.Intent{} // Run refuses the line, which needs no lookup.
+	}
 	switch line.Row().Target {
 	case syntax.OwnMessage, syntax.MessageForUser, syntax.OthersMessage, syntax.NewestMessage:
 		return r.resolveMessage(line, sight)

@@ -156,10 +156,11 @@ func (r Resolver) resolveName(text string, isListed bool, lineWith func(state.Us
 // fullName returns a user's display name and username. The username comes first if the display name could mislead.
 func (r Resolver) fullName(user string) string {
 	name := r.State.Profiles.Name(user)
-	if strings.EqualFold(name, user) || name == r.State.Profiles.FullName(user) {
+	bare, mark := people.CutMark(name)
+	if strings.EqualFold(bare, user) || name == r.State.Profiles.FullName(user) {
 		return name
 	}
-	return name + " (" + user + ")"
+	return bare + " (" + user + ")" + mark
 }
 
 // withFoundUsers adds the users whom the lookups for the start of text have found, or returns the lookup that is missing.

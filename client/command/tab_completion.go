@@ -46,7 +46,7 @@ func candidates(s state.State, word, before string) []string {
 	}
 	switch first := before == ""; {
 	case first && word[0] == '/':
-		return completeCommand(word)
+		return completeCommand(s, word)
 	case word[0] == '#':
 		return completeRoom(s, s.Rooms, word, " ")
 	case word[0] == ':' && len(word) > 1:
@@ -62,9 +62,9 @@ func candidates(s state.State, word, before string) []string {
 
 // completeCommand returns the commands that start with word, which includes the slash. It returns aliases only if
 // no standard name matches.
-func completeCommand(word string) (list []string) {
+func completeCommand(s state.State, word string) (list []string) {
 	var aliases []string
-	for _, c := range syntax.Commands() {
+	for _, c := range s.Commands() {
 		if strings.HasPrefix("/"+c.Name, word) {
 			list = append(list, "/"+c.Name+" ")
 		}

@@ -55,7 +55,7 @@ func runWhois(p Program, line syntax.Parsed) bool {
 		lines := []string{user + " is " + status}
 		for _, account := range found {
 			lines[0] += recoveryMark(account)
-			if label := (people.Profile{Name: account.Name, Bot: account.Bot}).Label(); label != "" {
+			if label := people.ProfileOf(account).Label(); label != "" {
 				lines = append(lines, Named(user, label))
 			}
 			if account.Owner != "" {

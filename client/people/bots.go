@@ -13,12 +13,13 @@ import (
 // BotMark accompanies the name of a bot in plain text.
 const BotMark = "[bot]"
 
-// Label returns the text that describes a user after the username: the mark of a bot, and the display name.
+// Label returns the text that describes a user after the username: the mark of a bot or an external account, and
+// the display name.
 func (p Profile) Label() string {
 	if p.Bot {
 		return strings.TrimSpace(BotMark + " " + p.Name)
 	}
-	return p.Name
+	return strings.TrimSpace(p.ExternalMark() + " " + p.Name)
 }
 
 // Bots looks up users, and returns those who are bots with an owner.

@@ -31,6 +31,14 @@ type Profile struct {
 	BotNotice string // see the function BotNotice
 }
 
+// ProfileOf returns what a client shows of an account.
+func ProfileOf(p comms.Profile) Profile {
+	return Profile{
+		Name: withoutFakeMark(p.Name), Picture: p.Picture, Exists: true, Bot: p.Bot, External: p.External,
+		BotNotice: BotNotice(p),
+	}
+}
+
 // Directory looks up accounts. A *client.Session is one.
 type Directory interface {
 	People(ctx context.Context, q comms.ListPeople) (comms.PeopleList, error)
@@ -135,9 +143,7 @@ func (c *Cache) store(users []string, found []comms.Profile) {
 	profiles := map[string]Profile{}
 	for _, p := range found {
 		if !p.Blocked { // Only operators get blocked accounts.
-			profiles[p.User] = Profile{
-				Name: p.Name, Picture: p.Picture, Exists: true, Bot: p.Bot, External: p.External, BotNotice: BotNotice(p),
-			}
+			profiles[p.User] = ProfileOf(p)
 		}
 	}
 	c.mu.Lock()

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 	"unicode"
+	"unicode/utf8"
 
 	"positivity-exchange/client/markup"
 	"positivity-exchange/comms/displayname"
@@ -31,6 +32,39 @@ func newEntry(user string, p Profile) entry {
 	return e
 }
 
+// externalSuffix ends every name that a Cache returns for an external account.
+const externalSuffix = " " + displayname.ExternalMark
+
+// maxMarkedName is the number of characters above which a display name could push its mark off the screen.
+const maxMarkedName = 32
+
+// ExternalMark returns the text that follows the name of an external account, with a leading space, and otherwise "".
+func (p Profile) ExternalMark() string {
+	if p.External {
+		return externalSuffix
+	}
+	return ""
+}
+
+// CutMark splits a name that a Cache has returned into the name itself and its Profile.ExternalMark.
+func CutMark(name string) (bare, mark string) {
+	bare = strings.TrimSuffix(name, externalSuffix)
+	return bare, name[len(bare):]
+}
+
+// withoutFakeMark removes the brackets from a display name that imitates the mark of an external account.
+func withoutFakeMark(name string) string {
+	if !strings.Contains(lookOf(name), lookOf(displayname.ExternalMark)) {
+		return name
+	}
+	return strings.Map(func(r rune) rune {
+		if r != '(' && r != ')' && unicode.In(r, unicode.Ps, unicode.Pe) {
+			return -1
+		}
+		return r
+	}, name)
+}
+
 // isSyntax reports whether a name with r could imitate what clients put around names, as in "#general", "[board]",
 // "ada, bob", "ada?" or "ada: hello".
 func isSyntax(r rune) bool {
@@ -55,7 +89,8 @@ func lookOf(name string) string {
 
 // Name returns a user's display name, sanitized, or the username if there is none. It returns "ps42 (Priya Sharma)" for
 // a bot, and if the display name resembles the username, display name or first name of another user in the cache. The
-// username comes first, so that neither truncation nor a right-to-left name can hide it.
+// username comes first, so that neither truncation nor a right-to-left name can hide it. The name of an external account
+// ends with its mark, so that every place that shows a name has it.
 func (c *Cache) Name(user string) string {
 	name, _ := c.names(user)
 	return name
@@ -70,7 +105,12 @@ func (c *Cache) ShortName(user string) string {
 
 // FullName is like Name, but always includes the username.
 func (c *Cache) FullName(user string) string {
-	if e := c.entry(user, true); e.name != "" && !strings.EqualFold(e.name, user) {
+	e := c.entry(user, true)
+	return e.fullName(user) + e.ExternalMark()
+}
+
+func (e entry) fullName(user string) string {
+	if e.name != "" && !strings.EqualFold(e.name, user) {
 		return user + " (" + e.name + ")"
 	}
 	return user
@@ -78,11 +118,16 @@ func (c *Cache) FullName(user string) string {
 
 func (c *Cache) names(user string) (name, short string) {
 	e := c.entry(user, true)
-	if e.name == "" {
+	name, short = c.unmarkedNames(user, e)
+	return name + e.ExternalMark(), short + e.ExternalMark()
+}
+
+func (c *Cache) unmarkedNames(user string, e entry) (name, short string) {
+	if e.name == "" || (e.External && utf8.RuneCountInString(e.name) > maxMarkedName) {
 		return user, user
 	}
 	if c.recorder != nil {
-		return c.recorder.cache.names(user)
+		return c.recorder.cache.unmarkedNames(user, e)
 	}
 	c.mu.RLock()
 	isShared, isFirstShared := c.looks[e.look] > 1, c.looks[e.firstLook] > 1
@@ -91,7 +136,7 @@ func (c *Cache) names(user string) (name, short string) {
 	case strings.EqualFold(e.name, user):
 		return e.name, e.name
 	case isShared || e.needsUsername:
-		return c.FullName(user), user
+		return e.fullName(user), user
 	case isFirstShared || strings.HasSuffix(e.first, "."): // "Dr." is no first name.
 		return e.name, e.name
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"positivity-exchange/client"
 	"positivity-exchange/client/refusal"
 	"positivity-exchange/comms"
 )
@@ -20,8 +21,11 @@ type Found struct {
 }
 
 // Search finds the users whose username or display name matches text, and stores their profiles. It omits blocked
-// accounts and those that exist only for webhooks, which cannot read messages.
+// accounts and those that exist only for webhooks, which cannot read messages. An external user finds nobody.
 func (c *Cache) Search(ctx context.Context, directory Directory, text string) (found Found, err error) {
+	if s, isSession := directory.(*client.Session); isSession && s.Server().External {
+		return Found{ExactOnly: true}, nil
+	}
 	text = strings.ToValidUTF8(text[:min(len(text), comms.MaxDescription)], "")
 	list, err := directory.People(ctx, comms.ListPeople{Query: strings.Join(strings.Fields(text), " "), Limit: MaxFound})
 	if refusal.Code(err) == comms.CodeNotAllowed {

@@ -2,6 +2,7 @@ package state
 
 import (
 	"slices"
+	"strings"
 
 	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/internal/lineedit"
@@ -141,6 +142,22 @@ func (s State) WithNotSent(label string, lines ...string) State {
 		}
 	}
 	return s
+}
+
+// WithUnsentOf lists the unacknowledged messages of a lost room as not sent.
+func (s State) WithUnsentOf(label string, lost *Room) State {
+	for _, l := range lost.Waiting {
+		s = s.WithNotSent(label, asTyped(l.Text()))
+	}
+	return s
+}
+
+// asTyped returns the input line that posts a text.
+func asTyped(text string) string {
+	if strings.HasPrefix(text, "/") && !strings.HasPrefix(text, "/me ") {
+		return "/" + text
+	}
+	return text
 }
 
 // Abandon lists the waiting lines of a destination as not sent.

@@ -48,12 +48,12 @@ func (s State) MarkedAuthor(l Line) string {
 	return s.AuthorName(l)
 }
 
-// MarkedUser returns a username, followed by a mark if the user is known to be a bot.
+// MarkedUser returns a username, followed by a mark if the user is known to be a bot or external.
 func (s State) MarkedUser(user string) string {
 	if s.Profiles.Get(user).Bot {
 		return user + " " + people.BotMark
 	}
-	return user
+	return user + s.Profiles.Get(user).ExternalMark()
 }
 
 // Guest reports whether a line should be shown as a guest's. It is always false in a cluster without accounts.

@@ -19,6 +19,8 @@ type RoomList struct {
 	Previous string  // previously active room
 	NewFirst bool    // the displayed list has unread rooms first
 	ByName   bool    // the displayed list is sorted by name, because the user has not moved a room
+
+	placeholder *Room // has the draft and the output of commands while State.IsWithoutRoom; may be nil
 }
 
 // Room returns the named room, or nil.
@@ -31,10 +33,13 @@ func (l RoomList) Room(name string) *Room {
 	return nil
 }
 
-// Current returns the active room, or an empty Room if there is none.
+// Current returns the active room, or a Room without a name if there is none.
 func (l RoomList) Current() *Room {
 	if r := l.Room(l.Active); r != nil {
 		return r
+	}
+	if l.Active == "" && l.placeholder != nil {
+		return l.placeholder
 	}
 	return &Room{}
 }
@@ -73,9 +78,26 @@ func (l RoomList) First() string {
 	return ""
 }
 
-// Update calls change on a copy of the named room, adding the room if necessary. It does nothing if name is empty.
+// DefaultRoom returns preferred, or General if that is empty. An external user gets the first private room instead of
+// a public one, or "" if there is none.
+func (s State) DefaultRoom(preferred string) string {
+	for _, room := range append([]string{cmp.Or(preferred, General)}, s.InRooms()...) {
+		if s.MayOpen(room) {
+			return room
+		}
+	}
+	return ""
+}
+
+// Update calls change on a copy of the named room, adding the room if necessary. It adds no room that the user may
+// not open. An empty name changes nothing, except the Current of a user without a room.
 func (s State) Update(name string, change func(*Room)) State {
-	if name == "" {
+	if name == "" && s.IsWithoutRoom() {
+		r := *s.Current()
+		change(&r)
+		s.placeholder = &r
+	}
+	if name == "" || !s.MayOpen(name) {
 		return s
 	}
 	s.Rooms = slices.Clone(s.Rooms)
@@ -147,7 +169,7 @@ func (s State) Leave(name string) State {
 func (s State) WithRooms(rooms []comms.Room) State {
 	listed := make(map[string]comms.Room, len(rooms))
 	for _, room := range rooms {
-		if comms.CheckRoomName(room.Name) == nil { // Room names from a server are untrusted input.
+		if comms.CheckRoomName(room.Name) == nil && s.MayOpen(room.Name) { // Room names from a server are untrusted input.
 			listed[room.Name] = room
 		}
 	}
@@ -181,6 +203,10 @@ func (s State) Open(name string) State {
 		s.Notice = "a room name must be 1 to 64 characters from a-z, 0-9 and '-'"
 		return s
 	}
+	if !s.MayOpen(name) {
+		s.Notice = NoPublicRooms
+		return s
+	}
 	again := name == s.Active
 	if !again && s.Current().Name != "" {
 		s = s.CloseThread().Update(s.Active, func(r *Room) { r.New, r.Resumes = 0, false })
@@ -189,7 +215,7 @@ func (s State) Open(name string) State {
 	if !again {
 		s.Chosen = 0
 	}
-	s.Active = name
+	s.Active, s.placeholder = name, nil
 	s.Search = ""
 	return s.Update(name, func(r *Room) {
 		if again && r.Unread() > 0 {
@@ -200,25 +226,31 @@ func (s State) Open(name string) State {
 }
 
 // Forget removes a nonexistent room, unless it has a draft or unsent messages. If it was active, the previous room is
-// opened, or else the user's first room, or else General. The last room is never removed, because commands need an
-// active room.
+// opened, or else the user's first room, or else General. Only an external user's last room is removed, because
+// the commands of other users need an active room.
 func (s State) Forget(name string) State {
 	r := s.Room(name)
 	if r == nil || r.HasDraft() || len(r.Waiting) > 0 {
 		return s
 	}
+	return s.remove(name)
+}
+
+func (s State) remove(name string) State {
 	with := s
 	s.Rooms = slices.DeleteFunc(slices.Clone(s.Rooms), func(r *Room) bool { return r.Name == name })
 	if s.Active == name {
-		next := cmp.Or(s.First(), General)
-		if s.Room(s.Previous) != nil {
+		next := s.DefaultRoom(s.First())
+		if s.Room(s.Previous) != nil && s.MayOpen(s.Previous) {
 			next = s.Previous
 		}
 		if next == name {
 			return with
 		}
-		s.Active = ""
-		s = s.Open(next)
+		s.Active, s.Chosen = "", 0
+		if next != "" {
+			s = s.Open(next)
+		}
 	}
 	if s.Previous == name || s.Previous == s.Active {
 		s.Previous = ""

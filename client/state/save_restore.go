@@ -41,6 +41,8 @@ type Saved struct {
 	NotSent []NotSent `json:"not_sent,omitempty"`
 	// ByName is RoomList.ByName. Older versions of px drop it, so an order that they have saved stays.
 	ByName bool `json:"by_name,omitempty"`
+	// External keeps public rooms from opening before the login. Older versions of px drop it.
+	External bool `json:"external,omitempty"`
 }
 
 // SavedRoom is the persistent state of a room. Most fields match those of Room.
@@ -162,7 +164,7 @@ func (s Saved) Inherit(old Saved) Saved {
 // Save returns the state to persist.
 func (s State) Save() Saved {
 	saved := Saved{User: s.User, Active: s.Active, Rooms: map[string]SavedRoom{}, Asked: s.Asked, HideRooms: s.HideRooms, HidePeople: s.HidePeople, Ignored: s.Personal.Ignored(), TimeZone: s.Personal.TimeZone(), NotesShown: true}
-	saved.NotSent, saved.ByName = s.notSentAtExit(), s.ByName
+	saved.NotSent, saved.ByName, saved.External = s.notSentAtExit(), s.ByName, s.Server.External
 	for _, line := range s.Sent {
 		saved.Inputs, saved.InputRooms, saved.InputMessages = append(saved.Inputs, line.Text), append(saved.InputRooms, line.Room), append(saved.InputMessages, line.Message)
 	}
@@ -200,6 +202,11 @@ func (r *Room) save() SavedRoom {
 // Restore loads saved state into a State that has not joined any rooms. The caller must then join the rooms and post
 // the queued records.
 func (s State) Restore(saved Saved) State {
+	isExternal := saved.External
+	if s.LoggedIn {
+		isExternal = s.Server.External
+	}
+	s.Server.External = false // The text of the rooms that were lost in a demotion must be restored first.
 	s.Sent, s.User = saved.inputHistory(), cmp.Or(s.User, saved.User)
 	s.NotSent = saved.NotSent
 	s.ByName = saved.ByName || len(saved.Rooms) == 0
@@ -234,8 +241,8 @@ func (s State) Restore(saved Saved) State {
 		}
 		s = s.Update(m.Room, func(r *Room) { r.Waiting = append(slices.Clone(r.Waiting), l) })
 	}
-	s.Rooms = sorted(s.Rooms)
-	return s
+	s.Rooms, s.Server.External = sorted(s.Rooms), isExternal
+	return s.WithoutLostRooms()
 }
 
 // inputHistory returns the input history. An older version of px may have saved Inputs without InputRooms and

@@ -27,10 +27,13 @@ func (s State) Find(q Query, rooms []string) *Search {
 	search := &Search{Query: words, asked: q}
 	switch {
 	case slices.Contains(words.Rooms, wordsearch.AllRooms), q.Public && words.Rooms == nil:
-		rooms, search.Public, search.Query.Rooms = s.InRooms(), true, nil
+		rooms, search.Public, search.Query.Rooms = s.InRooms(), !s.Server.External, nil
 	case words.Rooms != nil:
 		if rooms = s.roomsNamed(words.Rooms); rooms == nil {
 			search.Query.Problem = "the in: filter requires a public room or one of your rooms, such as in:#general or in:@bob"
+		}
+		if rooms == nil && s.Server.External {
+			search.Query.Problem = "the in: filter requires one of your rooms"
 		}
 	}
 	if name := wordsearch.AuthorFilter(q.Text); name != "" && words.Words.Author == "" {
@@ -102,7 +105,7 @@ func (s State) roomsNamed(names []string) (rooms []string) {
 				rooms = append(rooms, room)
 			}
 		}
-		if len(rooms) == before && isPublicName(name) {
+		if len(rooms) == before && isPublicName(name) && s.MayOpen(name) {
 			rooms = append(rooms, name)
 		}
 	}

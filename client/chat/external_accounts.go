@@ -1,0 +1,97 @@
+package chat
+
+import (
+	"slices"
+
+	"positivity-exchange/client"
+	"positivity-exchange/client/refusal"
+	"positivity-exchange/client/state"
+	"positivity-exchange/comms"
+)
+
+// AccountKindNotice tells a user that an operator has just demoted or promoted the account.
+func AccountKindNotice(server comms.ServerInfo) string {
+	if server.External {
+		return "your account is now external, so you have only your private rooms and conversations"
+	}
+	return "you are now a full member, and can open public rooms"
+}
+
+// LeavePublicRooms ends a demoted user's subscriptions. The stored room list keeps the rooms, for a later promotion.
+func LeavePublicRooms(st state.State, effects *Effects, s *client.Session) {
+	for _, r := range st.Rooms {
+		if !st.MayOpen(r.Name) && (r.Joined || r.Joining) {
+			_ = s.Leave(effects.Ctx, r.Name) // The shard may have removed the user already.
+		}
+	}
+}
+
+// changeAccountKind follows a demotion or a promotion during the session.
+func (c *Controller) changeAccountKind() {
+	c.resetPeople()
+	c.Say("%s", AccountKindNotice(c.st.Server))
+	if c.st.Server.External {
+		LeavePublicRooms(*c.st, c.effects, c.session)
+		c.dropPublicRooms()
+		return
+	}
+	c.loadPersonalRoom()
+	if !c.opts.Browser {
+		c.listRooms("", false)
+	}
+}
+
+// dropPublicRooms removes what an external user's client still has of public rooms.
+func (c *Controller) dropPublicRooms() {
+	if !c.st.Server.External {
+		return
+	}
+	before := *c.st
+	*c.st = c.st.WithoutLostRooms()
+	for _, r := range before.Rooms {
+		if !c.st.MayOpen(r.Name) {
+			c.search.forgetRoom(r.Name)
+		}
+	}
+	for _, d := range slices.Clone(c.st.Destinations) {
+		if d.Room != "" && !c.st.MayOpen(d.Room) && !d.IsElsewhere() {
+			c.fail(d, state.NoPublicRooms)
+		}
+	}
+	c.links.reset()
+	if c.st.Active != before.Active {
+		c.search.End()
+		c.failIfRoomChanged(state.State{RoomList: state.RoomList{Active: before.Active}}, before.Active) // Its text is listed already.
+		c.join(c.st.Active)
+	}
+}
+
+// awaitsDemotion reports whether the loss of a public room needs no further handling now. A shard can reject the room
+// before a router reports the demotion, so a visited room counts as missing only after a while.
+func (c *Controller) awaitsDemotion(room string, err error) bool {
+	r := c.st.Room(room)
+	mayBeDemoted := c.st.Server.Private && !comms.IsPrivate(room) && refusal.Code(err) == comms.CodeNoRoom
+	if !mayBeDemoted || r == nil || !r.Visited {
+		return !c.st.MayOpen(room)
+	}
+	s := c.session
+	*c.st = c.st.Apply(client.Left{Room: room, Err: err})
+	c.effects.After(joinRetryDelay, func() {
+		if r := c.st.Room(room); c.session == s && r != nil && !r.Joined && !r.Joining {
+			c.reportJoinError(room, err)
+		}
+	})
+	return true
+}
+
+// openIfNoRoom opens a room for a user who has none, and takes the text that is being typed along.
+func (c *Controller) openIfNoRoom(room string) {
+	if c.st.Active != "" || c.st.Page != state.PageChat || room == "" {
+		return
+	}
+	draft := c.st.Current().Draft
+	c.openRoom(room)
+	if !draft.Empty() && c.st.Current().Draft.Empty() {
+		*c.st = c.st.Update(room, func(r *state.Room) { r.Draft = draft })
+	}
+}

@@ -1,0 +1,85 @@
+package state
+
+import (
+	"slices"
+	"strings"
+
+	"positivity-exchange/client/command/syntax"
+	"positivity-exchange/client/people"
+	"positivity-exchange/comms"
+)
+
+// The state of an external user has no public rooms, and so may have no active room; see RoomList.Current.
+
+// Texts for external users.
+const (
+	NoRoomsText        = "You are not in any room. A member of the team must add you to one, which then opens here."
+	NoPublicRooms      = "external accounts can open only the private rooms to which they were added"
+	NoNewConversations = "external accounts can answer direct messages, but cannot start a conversation"
+)
+
+// HistoryWarning returns what a member is told who adds an external user to a room.
+func HistoryWarning(who string) string { return who + " can read this room's whole history." }
+
+// MayOpen reports whether the user's kind of account can have a room.
+func (s State) MayOpen(room string) bool { return !s.Server.External || comms.IsPrivate(room) }
+
+// Offers reports whether the user's kind of account can use a command.
+func (s State) Offers(c syntax.Command) bool { return !s.Server.External || c.External }
+
+// OffersCommand is Offers for the name of a command.
+func (s State) OffersCommand(name string) bool {
+	c, _ := syntax.Lookup(name)
+	return s.Offers(c)
+}
+
+// Commands returns the commands that the user can use, in help order.
+func (s State) Commands() []syntax.Command {
+	return slices.DeleteFunc(syntax.Commands(), func(c syntax.Command) bool { return !s.Offers(c) })
+}
+
+// IsWithoutRoom reports whether an external user has no active room, if only while the rooms are loading.
+func (s State) IsWithoutRoom() bool { return s.Server.External && s.Active == "" }
+
+// HasNoRooms reports whether to show NoRoomsText.
+func (s State) HasNoRooms() bool {
+	isOpening := func(r *Room) bool { return r.Joining || r.In() }
+	return s.IsWithoutRoom() && s.Personal.Known && !slices.ContainsFunc(s.Rooms, isOpening)
+}
+
+// ExternalNotice returns the notice for the input of a room that other external users read, or "" if none does.
+func (s State) ExternalNotice(r *Room) string {
+	if !comms.IsPrivate(r.Name) {
+		return ""
+	}
+	var names []string
+	for _, user := range r.Readers.With(r.Users...).With(s.Recipients(r.Name)...) {
+		if user != s.User && s.Profiles.Get(user).External {
+			name, _ := people.CutMark(s.Profiles.Name(user))
+			names = append(names, name)
+		}
+	}
+	switch {
+	case names == nil:
+		return ""
+	case r.IsDirect():
+		return "External users read this conversation: " + strings.Join(names, ", ")
+	}
+	return "External users read this room: " + strings.Join(names, ", ")
+}
+
+// WithoutLostRooms removes an external user's public rooms, and lists the text that was written there as not sent.
+func (s State) WithoutLostRooms() State {
+	for _, r := range s.Rooms {
+		if s.MayOpen(r.Name) {
+			continue
+		}
+		label := s.Label(r.Name)
+		if !s.Browser { // The page keeps its own messages.
+			s = s.WithUnsentOf(label, r)
+		}
+		s = s.WithNotSent(label, append(r.OtherDrafts(), r.Draft.Aside(), r.Draft.Own())...)
+		s = s.forgetRoomInputs(r.Name).remove(r.Name)
+	}
+	return s
+}
