@@ -88,6 +88,9 @@ func (s *Search) refetch(isOutdated func(state.MessageLink) bool) {
 
 // fetchReferenced returns an entry for state.Fetched.
 func fetchReferenced(ctx context.Context, s *client.Session, ref state.MessageLink) comms.Record {
+	if !comms.IsPrivate(ref.Room) && s.Server().External {
+		return comms.Record{}
+	}
 	rec, err := query.Record(ctx, s, ref.Room, ref.Seq)
 	if !query.IsAnswered(err) {
 		return state.Placeholder(ref.Seq, "(not loaded: the server did not respond)")

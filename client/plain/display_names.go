@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/people"
 	"positivity-exchange/comms/group"
 	"positivity-exchange/comms/roles"
 )
@@ -15,17 +16,19 @@ const namesTimeout = time.Second
 
 // loadNames fetches the display names of users, and the others that are due. It waits for them, because a printed line
 // cannot be corrected.
-func (p *lineClient) loadNames(users ...string) {
+func (p *lineClient) loadNames(users ...string) { p.loadProfiles(p.st.Profiles, users...) }
+
+func (p *lineClient) loadProfiles(profiles *people.Cache, users ...string) {
 	for _, user := range users {
-		p.st.Profiles.Get(user)
+		profiles.Get(user)
 	}
 	if !p.st.Router.Up {
 		return
 	}
-	if due := p.st.Profiles.Due(time.Now()); due != nil {
+	if due := profiles.Due(time.Now()); due != nil {
 		ctx, cancel := context.WithTimeout(p.effects.Ctx, max(namesTimeout, p.MinTimeout))
 		defer cancel()
-		_, _ = p.st.Profiles.Fetch(ctx, p.Session, due...) // After an error, usernames are printed for a while.
+		_, _ = profiles.Fetch(ctx, p.Session, due...) // After an error, usernames are printed for a while.
 	}
 }
 
@@ -65,7 +68,7 @@ func (p *lineClient) label(room string) string {
 func (p *lineClient) prefix(room string) string {
 	label := p.label(room)
 	for _, user := range p.st.Recipients(room) {
-		if p.st.Profiles.Get(user).Name != "" {
+		if p.st.Profiles.Get(user).Name != "" || p.st.Profiles.Get(user).External {
 			return "(with " + p.st.ShortTitle(room) + ")"
 		}
 	}

@@ -149,7 +149,7 @@ func (p *lineClient) run(line string) {
 func (p *lineClient) reject(line string) {
 	parsed, err := syntax.Parse(line)
 	isCommand := err != nil || parsed.Command != ""
-	if (isCommand && !p.Script) || leadsElsewhere(line) {
+	if (isCommand && !p.Script) || leadsElsewhere(line) || (p.Script && p.st.IsWithoutRoom()) {
 		p.loseDestination()
 	}
 }
@@ -180,6 +180,9 @@ func (p *lineClient) loseDestination() {
 }
 
 func (p *lineClient) chooseRoomHint() string {
+	if !p.st.Current().In() && p.st.Server.External {
+		return "a room opens when a member of the team adds you; /join ROOM opens one of yours"
+	}
 	if !p.st.Current().In() {
 		return "/rooms finds other rooms, /join ROOM opens one"
 	}

@@ -75,7 +75,12 @@ func Run(ctx context.Context, opts Options) error {
 	}
 	p.st.Server = opts.Session.Server()
 	p.remindOfSignOn("")
-	p.join(opts.Room)
+	switch {
+	case p.st.MayOpen(opts.Room):
+		p.join(opts.Room)
+	case opts.RoomIsExplicit:
+		p.openPrivateNamesake(opts.Room, errors.New(state.NoPublicRooms))
+	}
 	p.joinPersonalRoom()
 	lastInputAt, idleCheck := time.Now(), time.NewTicker(idleCheckInterval)
 	defer idleCheck.Stop()
@@ -87,6 +92,7 @@ func Run(ctx context.Context, opts Options) error {
 		if !p.Script {
 			p.problems.Update(time.Now(), &p.effects, p.Session, func(notice string) { p.Say("%s", notice) })
 			chat.FindBots(&p.st, &p.effects, p.Session, func(room, notice string) { p.Say("%s: %s", p.st.Label(room), notice) })
+			p.announceExternals()
 		}
 		if p.Seq > 0 && !p.busy {
 			p.GoTo(linktext.Permalink("", p.Room, p.Seq))
@@ -166,6 +172,7 @@ type lineClient struct {
 	ended           bool   // no more input is read
 	endErr          error  // why input ended early; nil if it did not
 
+	externalNotice  string // the active room and its State.ExternalNotice, as last checked
 	isOutagePrinted bool   // an interactive user was told of the current outage
 	pushFailure     string // why push notifications fail, as last printed; "" if they do not
 }
@@ -241,7 +248,7 @@ func (p *lineClient) joinFailed(room string, err error) {
 		p.endScript(room, err)
 		return
 	}
-	if isFirst {
+	if isFirst && !p.st.Server.External {
 		p.st = p.st.Open(room)
 	}
 	p.hasNoDestination = !p.Script
@@ -265,11 +272,18 @@ func (p *lineClient) switchAwayFrom(left string) {
 			return
 		}
 	}
+	if p.st.Server.External { // The next room that is joined opens.
+		p.st.Active = ""
+	}
 }
 
 // apply applies a session event to the state and prints it.
 func (p *lineClient) apply(e client.Event) {
 	if p.applyPersonalRoomEvent(e) {
+		return
+	}
+	if room := state.RoomOf(e); room != "" && !p.st.MayOpen(room) { // The event was queued before a demotion.
+		p.observeOutage(client.Left{Room: room})
 		return
 	}
 	before := p.st
@@ -293,6 +307,13 @@ func (p *lineClient) apply(e client.Event) {
 		p.printJoined(e)
 		if e.Keeps > 0 {
 			p.Say("%s: retention is %s", p.st.Label(e.Room), comms.InWords(e.Keeps))
+		}
+		if p.st.IsWithoutRoom() && !p.busy && !p.Script {
+			p.Open(e.Room)
+		}
+	case client.ServerChanged:
+		if e.Server.External != before.Server.External {
+			p.changeAccountKind()
 		}
 	case client.Left:
 		if _, isRejoining := p.st.Membership(e.Room); !isRejoining {

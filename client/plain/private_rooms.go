@@ -33,6 +33,9 @@ func (p *lineClient) joinPersonalRoom() {
 				p.joinListedRoom(room, nil)
 				p.unopened[room] = true
 			}
+			if p.st.HasNoRooms() {
+				p.Say(state.NoRoomsText)
+			}
 			p.effects.After(positionsDelay, p.checkMissed)
 		}
 	})
@@ -112,6 +115,36 @@ func (p *lineClient) joinListedRoom(room string, after *comms.Position) {
 			}
 		}
 	})
+}
+
+// changeAccountKind follows a demotion or a promotion during the session.
+func (p *lineClient) changeAccountKind() {
+	p.Say("%s", chat.AccountKindNotice(p.st.Server))
+	chat.LeavePublicRooms(p.st, &p.effects, p.Session)
+	active := p.st.Active
+	p.st = p.st.WithoutLostRooms()
+	for _, line := range p.st.NotSent {
+		p.failed = true
+		p.Say("not sent to %s: %s", line.For, line.Line)
+	}
+	p.st.NotSent = nil
+	if p.st.Active != active {
+		p.loseDestination()
+	}
+}
+
+// announceExternals prints who outside the team reads the active room, when that room or its readers have changed.
+func (p *lineClient) announceExternals() {
+	st := p.st
+	st.Profiles = cmp.Or(st.Profiles, &p.unprintedProfiles)
+	if readers := st.Current().Readers; readers != nil && st.Server.Private {
+		p.loadProfiles(st.Profiles, readers...)
+	}
+	notice := st.ExternalNotice(st.Current())
+	if notice != "" && st.Active+notice != p.externalNotice {
+		p.Say("%s: %s", st.Label(st.Active), notice)
+	}
+	p.externalNotice = st.Active + notice
 }
 
 // Write switches to a direct conversation, and posts a record there once it is joined.

@@ -69,6 +69,10 @@ func (p *lineClient) Open(room string) bool {
 		p.Say("usage: /join ROOM")
 		return false
 	}
+	if !p.st.MayOpen(room) {
+		p.openPrivateNamesake(room, errors.New(state.NoPublicRooms))
+		return true
+	}
 	if r := p.st.Room(room); r != nil && r.In() || room == p.lateInitialRoom {
 		needsBacklog := p.Backlog > 0 && p.unopened[room]
 		p.switchTo(room)
@@ -106,7 +110,8 @@ func (p *lineClient) Help(about string) {
 	found := 0
 	for _, group := range syntax.CommandGroups() {
 		for _, c := range group.Commands {
-			if c.Needs != syntax.NeedsScreen && chat.HasWords(about, "/"+c.Name, "/"+strings.Join(c.Also, " /"), c.Args, c.Does, group.Purpose) {
+			isOffered := c.Needs != syntax.NeedsScreen && p.st.Offers(c)
+			if isOffered && chat.HasWords(about, "/"+c.Name, "/"+strings.Join(c.Also, " /"), c.Args, c.Does, group.Purpose) {
 				p.Say("/%s: %s", strings.TrimSpace(c.Name+" "+c.Args), c.Does)
 				found++
 			}
@@ -238,6 +243,10 @@ func (p *lineClient) GoTo(target string) bool {
 		target = strconv.FormatUint(seq, 10)
 	} else {
 		room = p.st.Active
+	}
+	if !p.st.MayOpen(room) {
+		p.Say(state.NoPublicRooms)
+		return false
 	}
 	p.withZone(func() { p.printPageAt(room, target, p.location()) })
 	return true

@@ -63,9 +63,9 @@ func (a *app) handlePaletteKey(e *tcell.EventKey) {
 }
 
 // noMatchText returns the text for an empty palette. It suggests /create if the query is a valid room name.
-func noMatchText(p state.Palette) string {
-	name := syntax.RoomName(strings.ToLower(strings.TrimSpace(p.Query.String())))
-	if comms.CheckRoomName(name) != nil || comms.IsPrivate(name) {
+func noMatchText(st *state.State) string {
+	name := syntax.RoomName(strings.ToLower(strings.TrimSpace(st.Palette.Query.String())))
+	if comms.CheckRoomName(name) != nil || comms.IsPrivate(name) || !st.OffersCommand("create") {
 		return "no match"
 	}
 	return "no match; /create " + name + " creates it"
@@ -105,7 +105,7 @@ func (p *palette) draw(f *view.Frame, w, bottom int) {
 		drawChoice(f, withDisplayName(f.State, c), bottom-rows+i, w, nameWidth, first+i == chosen && f.State.Palette.Chosen.Name != "")
 	}
 	if len(choices) == 0 {
-		f.Canvas.Put(3, bottom-1, w-3, f.Theme.Dim, canvas.Shorten(noMatchText(f.State.Palette), w-3))
+		f.Canvas.Put(3, bottom-1, w-3, f.Theme.Dim, canvas.Shorten(noMatchText(f.State), w-3))
 	}
 }
 

@@ -36,6 +36,8 @@ func (a *app) inputNote(intent state.Intent, w int) string {
 		return intent.Does
 	case isAsking:
 		return "↑ ↓ select · Enter confirms" + a.view().Hint(" · ", "clear", "cancels")
+	case d.Phase() == state.PhaseFailed && a.st.IsWithoutRoom():
+		return a.view().Hint("", "clear", "closes this")
 	case d.Phase() == state.PhaseFailed:
 		return "choose a room" + a.view().Hint(" · ", "palette", "finds one") + a.view().Hint(" · ", "clear", "returns to "+a.st.Label(r.Name))
 	case d.Phase() == state.PhaseOpening:
@@ -55,7 +57,7 @@ func (a *app) inputNote(intent state.Intent, w int) string {
 }
 
 // pendingRows returns at most maxRows rows of w columns: the text that was not sent, the destination's failure or
-// question, and the lines that wait for it.
+// question, the lines that wait for it, and the external users who read the room.
 func (a *app) pendingRows(w, maxRows int) (rows []pendingRow) {
 	add := func(style tcell.Style, text string) { rows = append(rows, pendingRow{text: text, style: style}) }
 	wrap := func(style tcell.Style, text string) {
@@ -88,6 +90,12 @@ func (a *app) pendingRows(w, maxRows int) (rows []pendingRow) {
 		for _, line := range waiting[max(0, len(waiting)-maxPendingLines):] {
 			add(a.theme.Dim, fmt.Sprintf("%c %s", state.Queued, line.Typed))
 		}
+	}
+	if notice := a.st.ExternalNotice(a.st.Current()); notice != "" && !a.st.Destination.IsElsewhere() {
+		add(a.theme.Warn, notice)
+	}
+	if a.st.HasNoRooms() {
+		wrap(a.theme.Plain, state.NoRoomsText)
 	}
 	return rows[max(0, len(rows)-max(0, maxRows)):]
 }

@@ -92,6 +92,9 @@ func buildHelpEntries(st *state.State, bound bindings) (entries []helpEntry) {
 			add(group.Purpose, "+", "on a selected message", syntax.ReactsTo)
 		}
 		for _, c := range group.Commands {
+			if !st.Offers(c) {
+				continue
+			}
 			also := ""
 			if len(c.Also) > 0 {
 				also = "(also /" + strings.Join(c.Also, " /") + ")"

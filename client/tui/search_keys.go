@@ -7,11 +7,21 @@ import (
 	"positivity-exchange/client/state"
 )
 
-// nextScopes has the scope to which Tab leads from each, and the hint for that.
-var nextScopes = map[chat.Scope]struct {
+// scopeStep is the scope to which Tab leads, and the hint for that.
+type scopeStep struct {
 	scope chat.Scope
 	hint  string
-}{
+}
+
+// nextScope returns the step from a scope. An external user skips the public rooms.
+func nextScope(st *state.State, from chat.Scope) scopeStep {
+	if from == chat.Everywhere && st.Server.External {
+		from = chat.Public
+	}
+	return nextScopes[from]
+}
+
+var nextScopes = map[chat.Scope]scopeStep{
 	chat.InRoom:     {chat.Everywhere, "Tab searches all rooms"},
 	chat.Everywhere: {chat.Public, "Tab adds other public rooms"},
 	chat.Public:     {chat.InRoom, "Tab searches this room"},
@@ -31,7 +41,7 @@ func (a *app) handleSearchKey(e *tcell.EventKey) {
 	case act.name == "find":
 		search.Open(chat.Everywhere)
 	case e.Key() == tcell.KeyTab:
-		search.Open(nextScopes[search.Results().Scope].scope)
+		search.Open(nextScope(&a.st, search.Results().Scope).scope)
 	case e.Key() == tcell.KeyCtrlX:
 		search.Done()
 	case act.name == "mentions":

@@ -214,7 +214,7 @@ func (m searchList) heading() string {
 
 // hint returns the key hints for the search results, in at most width columns.
 func (m searchList) hint(width int) string {
-	more := nextScopes[m.Scope].hint
+	more := nextScope(m.frame.State, m.Scope).hint
 	switch {
 	case len(m.Found) > 0 && m.mark(m.Found[m.Selected]).IsDone:
 		more = "Ctrl-X undoes · " + more

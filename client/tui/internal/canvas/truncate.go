@@ -3,12 +3,29 @@ package canvas
 import (
 	"slices"
 	"strings"
+
+	"positivity-exchange/comms/displayname"
 )
 
-// Shorten cuts text to width columns, with an ellipsis if it was longer.
+const externalMark, shortExternalMark = " " + displayname.ExternalMark, " [ext]"
+
+// FitMark abbreviates the mark of an external user if it does not fit into width columns together with the name.
+func FitMark(mark, name string, width int) string {
+	if mark == externalMark && TextWidth(name+mark) > width {
+		return shortExternalMark
+	}
+	return mark
+}
+
+// Shorten cuts text to width columns, with an ellipsis if it was longer. It keeps the mark that ends an external
+// user's name.
 func Shorten(text string, width int) string {
 	if TextWidth(text) <= width {
 		return text
+	}
+	if name, isMarked := strings.CutSuffix(text, externalMark); isMarked && width > len(shortExternalMark) {
+		mark := FitMark(externalMark, name, width)
+		return Shorten(name, width-len(mark)) + mark
 	}
 	end, used := 0, 0
 	for cluster, columns := range Clusters(text) {

@@ -15,6 +15,7 @@ import (
 	"positivity-exchange/client/textio"
 	"positivity-exchange/client/tui/internal/canvas"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/displayname"
 )
 
 const (
@@ -187,16 +188,17 @@ func (f *Frame) LineText(l state.Line) (name, text string, style tcell.Style) {
 }
 
 // AuthorIn returns the name of a line's author for a column of the given width, which the name may still exceed.
+// LineCells has the author's mark.
 func (f *Frame) AuthorIn(l state.Line, width int) string {
-	name := f.State.AuthorName(l)
+	name, _ := people.CutMark(f.State.AuthorName(l))
 	if name != f.State.Author(l) && canvas.TextWidth(name) > width {
-		name = f.State.Profiles.ShortName(l.User)
+		name, _ = people.CutMark(f.State.Profiles.ShortName(l.User))
 	}
 	return textio.OneLine(name)
 }
 
-// LineCells converts the text that LineText returns for a line to cells. The mark of a bot precedes the text, because
-// the name column would cut it off.
+// LineCells converts the text that LineText returns for a line to cells. The mark of a bot or an external user precedes
+// the text, because the name column would cut it off.
 func (f *Frame) LineCells(l state.Line, text string, style tcell.Style, search string) (cells []canvas.Cell) {
 	if markup.IsLiteral(l.Record) {
 		cells = f.Theme.Literal(text, style, l.Seq, search)
@@ -205,6 +207,11 @@ func (f *Frame) LineCells(l state.Line, text string, style tcell.Style, search s
 	}
 	if l.Fields.Bot() {
 		return append(canvas.PlainCells(people.BotMark+" ", f.Theme.Dim), cells...)
+	}
+	// The texts of other lines begin with the marked name.
+	hasNameColumn := l.Kind == comms.KindMessage && !changesRoom(l)
+	if _, mark := people.CutMark(f.State.AuthorName(l)); mark != "" && hasNameColumn && !isAction(l) {
+		return append(canvas.PlainCells(displayname.ExternalMark+" ", f.Theme.Warn), cells...)
 	}
 	return cells
 }
@@ -236,7 +243,7 @@ func (f *Frame) replyQuote(r *state.Room, l state.Line) string {
 	case !ok:
 		return ""
 	case !loaded:
-		return fmt.Sprintf("↳ %s #%d", original.User, original.Seq)
+		return fmt.Sprintf("↳ %s #%d", original.User+f.State.Profiles.Get(original.User).ExternalMark(), original.Seq)
 	case f.State.Personal.Ignores(original.User):
 		return "↳ " + textio.OneLine(f.State.AuthorName(original)) + ": (ignored)"
 	}

@@ -47,6 +47,9 @@ func (f *Frame) DrawHeader(r *state.Room, w int) {
 	if name := f.State.ShortName(r.Name); !strings.EqualFold(name, f.State.RoomTitle(r.Name)) {
 		key = " #" + name
 	}
+	if f.State.IsWithoutRoom() {
+		title = ""
+	}
 	if r.Thread.Root != 0 && !f.State.ThreadIsBeside {
 		title, subtitle = "Thread in "+title, f.threadHint(r, "returns to the room")
 	}

@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"positivity-exchange/client/people"
 	"positivity-exchange/client/textio"
 	"positivity-exchange/client/tui/internal/canvas"
 )
@@ -56,6 +57,7 @@ func (f *Frame) abbreviate(room string, width int) string {
 	}
 	letters, initials := make([][]string, len(names)), make([]string, len(names))
 	for i, name := range names {
+		name, _ = people.CutMark(name) // The room's header has space for the marks.
 		words := strings.Fields(name)
 		letters[i] = graphemes(words[0])
 		if len(words) > 1 { // ShortTitle has kept the last name because the first is ambiguous.

@@ -9,6 +9,7 @@ import (
 	"github.com/gdamore/tcell/v2"
 
 	"positivity-exchange/client/markup"
+	"positivity-exchange/client/people"
 	"positivity-exchange/client/state"
 	"positivity-exchange/client/textio"
 	"positivity-exchange/client/tui/internal/canvas"
@@ -219,6 +220,7 @@ func (f *Frame) drawPeople(r *state.Room, x, width, bottom int) {
 		if names[i] = f.State.Profiles.Name(user); canvas.TextWidth(names[i]) > space {
 			names[i] = f.State.Profiles.ShortName(user)
 		}
+		names[i], _ = people.CutMark(names[i])
 	}
 	shown := canvas.ShortNames(names, space)
 	for i, user := range users {
@@ -227,6 +229,7 @@ func (f *Frame) drawPeople(r *state.Room, x, width, bottom int) {
 			continue
 		}
 		mark := strings.TrimPrefix(f.State.MarkedUser(user), user)
+		mark = canvas.FitMark(mark, shown[names[i]], space)
 		name := canvas.Shorten(textio.OneLine(shown[names[i]]), space-len(mark))
 		if handle := f.handle(user, names[i]); canvas.TextWidth(name+handle+mark) <= space {
 			mark = handle + mark
@@ -241,6 +244,7 @@ func (f *Frame) drawPeople(r *state.Room, x, width, bottom int) {
 
 // handle returns " @user" for display after a name, unless that name already shows the username.
 func (f *Frame) handle(user, name string) string {
+	name, _ = people.CutMark(name)
 	if strings.EqualFold(name, user) || strings.HasPrefix(name, user+" (") {
 		return ""
 	}
