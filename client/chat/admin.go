@@ -42,6 +42,7 @@ type AdminResult struct {
 	Problems    []string // with Policy: the server's lasting faults
 	Reported    *ReportedMessage
 	Next        string // the arguments of /admin that list the next page, if there is one
+	Changed     string // the user whom the subcommand has demoted or promoted, and whose cached profile is outdated
 
 	// A new invitation or recovery code. Servers store only its hash. Link is empty without a web client.
 	Code, Link string
@@ -246,7 +247,7 @@ func (a Admin) demote(ctx context.Context, typed, confirmed string) (r AdminResu
 		return r, err
 	}
 	if confirmed == "yes" {
-		r.Notice = user + " is now external."
+		r.Notice, r.Changed = user+" is now external.", user
 		return r, a.Session.ChangeName(ctx, comms.ChangeName{User: user, Do: comms.MakeExternal})
 	}
 	account, err := a.account(ctx, user)
@@ -261,7 +262,7 @@ func (a Admin) promote(ctx context.Context, typed, rest string) (r AdminResult, 
 	if err != nil || rest != "" {
 		return r, errAdminUsage
 	}
-	r.Notice = user + " is now a full member, and can read all public rooms."
+	r.Notice, r.Changed = user+" is now a full member, and can read all public rooms.", user
 	return r, a.Session.ChangeName(ctx, comms.ChangeName{User: user, Do: comms.MakeInternal})
 }
 

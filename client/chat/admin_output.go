@@ -30,6 +30,9 @@ func RunAdmin(p command.Program, args, web string, zone *time.Location) {
 	args = completeReport(&st, args)
 	p.Query(command.QueryOptions{Moderates: true}, func(ctx context.Context, s *client.Session) (command.Lines, error) {
 		result, err := Admin{Session: s, Web: web}.Run(ctx, args)
+		if result.Changed != "" {
+			_, _ = st.Profiles.Fetch(ctx, s, result.Changed) // After an error, the mark follows within a minute.
+		}
 		return func(st state.State) []string { return result.lines(st, zone) }, err
 	})
 }

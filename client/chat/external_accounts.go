@@ -89,6 +89,9 @@ func (c *Controller) openIfNoRoom(room string) {
 	if c.st.Active != "" || c.st.Page != state.PageChat || room == "" {
 		return
 	}
+	if d := c.st.Destination; d.Phase() == state.PhaseFailed && d.Draft.Empty() {
+		c.Return()
+	}
 	draft := c.st.Current().Draft
 	c.openRoom(room)
 	if !draft.Empty() && c.st.Current().Draft.Empty() {
