@@ -35,6 +35,9 @@ func (c *Controller) changeAccountKind() {
 		c.dropPublicRooms()
 		return
 	}
+	if d := c.st.Destination; d.Phase() == state.PhaseFailed { // Its reason may be the demotion.
+		d.Fail(d.Label, c.st.Notice)
+	}
 	c.loadPersonalRoom()
 	if !c.opts.Browser {
 		c.listRooms("", false)

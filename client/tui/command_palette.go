@@ -10,6 +10,7 @@ import (
 	"positivity-exchange/client/command"
 	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/internal/lineedit"
+	"positivity-exchange/client/people"
 	"positivity-exchange/client/state"
 	"positivity-exchange/client/textio"
 	"positivity-exchange/client/tui/internal/canvas"
@@ -119,7 +120,8 @@ func withDisplayName(st *state.State, c state.Choice) state.Choice {
 		return c
 	}
 	if name := st.Profiles.Name(user); name != user {
-		c.Name, c.About, c.Marks = name, "@"+st.MarkedUser(user), nil
+		c.Name, c.Marks = name, nil
+		c.About, _ = people.CutMark("@" + st.MarkedUser(user)) // The name has that mark.
 	}
 	return c
 }
