@@ -30,6 +30,7 @@ const (
 	ReasonUnlinked   = "unlinked"   // the account has expired, and is not linked to single sign-on
 	ReasonBanned     = "banned"     // the user is banned from the public room
 	ReasonClosed     = "closed"     // the room was closed, which deletes it; see FactClosed
+	ReasonExternal   = "external"   // the user has an external account, and the room is public
 )
 
 // Codes used in Error and Goodbye. Codes may be added, but their meanings never change. The code "slow" is reserved.

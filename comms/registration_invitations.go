@@ -32,5 +32,5 @@ type Invitation struct {
 	Suspended string `json:"suspended,omitempty"` // why the invitation cannot be used at present; "" if it can
 
 	External bool   `json:"external,omitempty"` // the invitation was made with InviteExternal
-	Room     string `json:"room,omitempty"`        // the room of such an invitation; only its author receives it
+	Room     string `json:"room,omitempty"`     // the room of such an invitation; only its author receives it
 }

@@ -19,6 +19,8 @@ type ServerInfo struct {
 	DefaultRooms string `json:"default_rooms,omitempty"`
 	JoinsDefault bool   `json:"joins_default,omitempty"` // this user has registered since DefaultRooms was set
 
+	Web string `json:"web,omitempty"` // StatusReport.Web; only external users, who cannot request that report, receive it
+
 	FileLimit int64 `json:"file_limit,omitempty"` // see FileSizeLimit
 
 	// StampsSince is the time, in Unix milliseconds, from which the bots' HTTP API includes a message's time in its ID.

@@ -7,7 +7,11 @@ func (c *conn) serverInfo() comms.ServerInfo {
 	if c.key == "" {
 		return c.router.opts.Names.ServerInfo("")
 	}
-	return c.router.opts.Names.ServerInfo(c.user)
+	info := c.router.opts.Names.ServerInfo(c.user)
+	if info.External {
+		info.Web = c.router.opts.WebURL
+	}
+	return info
 }
 
 // welcome completes a login. It holds c.mu while it sends, so that announceServerInfo cannot overtake it.

@@ -5,6 +5,7 @@ import (
 	"context"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/roles"
 	"positivity-exchange/comms/server/accounts"
 	"positivity-exchange/membership"
 	"positivity-exchange/shard/room"
@@ -73,7 +74,7 @@ func (a *actor) checkWebhook(name string, action room.Action) error {
 func (a *actor) rejectOutsider(name string, action room.Action) error {
 	switch {
 	case !comms.IsPrivate(name) && a.IsExternal():
-		return accounts.CheckExternalRoom(name)
+		return roles.CheckExternalRoom(name)
 	case !comms.IsPrivate(name) || !a.IsStranger(name, nil, action):
 		return nil
 	case action == room.ActCreate:

@@ -1,10 +1,10 @@
 package chat
 
 import (
+	"errors"
 	"slices"
 
 	"positivity-exchange/client"
-	"positivity-exchange/client/refusal"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
@@ -69,21 +69,17 @@ func (c *Controller) dropPublicRooms() {
 	}
 }
 
-// awaitsDemotion reports whether the loss of a public room needs no further handling now. A shard can reject the room
-// before a router reports the demotion, so a visited room counts as missing only after a while.
+// awaitsDemotion reports whether dropPublicRooms handles the loss of a room. A shard can reject the room before a router
+// reports the demotion.
 func (c *Controller) awaitsDemotion(room string, err error) bool {
-	r := c.st.Room(room)
-	mayBeDemoted := c.st.Server.Private && !comms.IsPrivate(room) && refusal.Code(err) == comms.CodeNoRoom
-	if !mayBeDemoted || r == nil || !r.Visited {
-		return !c.st.MayOpen(room)
+	if !c.st.MayOpen(room) {
+		return true
 	}
-	s := c.session
+	refused, isRefused := errors.AsType[*client.RefusedError](err)
+	if !isRefused || refused.Reason != comms.ReasonExternal {
+		return false
+	}
 	*c.st = c.st.Apply(client.Left{Room: room, Err: err})
-	c.effects.After(joinRetryDelay, func() {
-		if r := c.st.Room(room); c.session == s && r != nil && !r.Joined && !r.Joining {
-			c.reportJoinError(room, err)
-		}
-	})
 	return true
 }
 

@@ -151,12 +151,9 @@ func (c *Controller) rejectIfLeft(name string) bool {
 // handleJoinError handles a failed join or the user's removal from a room. Queued messages fail, and a room that does
 // not exist is forgotten.
 func (c *Controller) handleJoinError(name string, err error) {
-	if !c.awaitsDemotion(name, err) {
-		c.reportJoinError(name, err)
+	if c.awaitsDemotion(name, err) {
+		return
 	}
-}
-
-func (c *Controller) reportJoinError(name string, err error) {
 	if errors.Is(err, client.ErrLeft) {
 		c.Apply(client.Left{Room: name}) // the session sends no event for a room that was never joined
 		return

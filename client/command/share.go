@@ -87,11 +87,10 @@ func privacyNote(st state.State, room string) string {
 	return " (private source, no preview for others)"
 }
 
-// FetchWebURL asks a router for the URL of the web client. It returns "" if there is none, if the request fails, or
-// if the user is external, and so may not ask.
+// FetchWebURL asks a router for the URL of the web client. It returns "" if there is none, or if the request fails.
 func FetchWebURL(ctx context.Context, s *client.Session) string {
-	if s.Server().External {
-		return ""
+	if server := s.Server(); server.External {
+		return server.Web
 	}
 	ctx, cancel := context.WithTimeout(ctx, webURLTimeout)
 	defer cancel()

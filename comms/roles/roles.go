@@ -41,3 +41,12 @@ func (s Settings) Users(roles ...string) (users []string) {
 	slices.Sort(users)
 	return users
 }
+
+// CheckExternalRoom rejects a public room for an external account, with the same *comms.Error whether or not it exists.
+func CheckExternalRoom(room string) error {
+	if comms.IsPrivate(room) {
+		return nil
+	}
+	const why = "external accounts have no access to public rooms"
+	return &comms.Error{Code: comms.CodeNoRoom, Reason: comms.ReasonExternal, Room: room, Message: why}
+}

@@ -39,7 +39,7 @@ func (f *Facts) Allowed(person *Person, action Action) error {
 		return comms.NoRoom(room)
 	}
 	if !comms.IsPrivate(room) && person.IsExternal() {
-		return comms.NoRoom(room)
+		return roles.CheckExternalRoom(room)
 	}
 	botOwner, confined := person.BotOwner()
 	// A confined bot needs the settings of its personal room, but that room's history names its former private rooms.

@@ -1,6 +1,11 @@
 package accounts
 
-import "positivity-exchange/comms"
+import (
+	"slices"
+
+	"positivity-exchange/comms"
+	"positivity-exchange/comms/roles"
+)
 
 // ErrExternal rejects a request that external accounts may not make.
 var ErrExternal = &comms.Error{
@@ -20,59 +25,55 @@ func (d *Directory) CheckRequest(user string, command comms.Command) error {
 	if !d.IsExternal(user) {
 		return nil
 	}
-	return checkExternalRequest(command)
+	return checkExternalRequest(user, command)
 }
 
 // checkExternalRequest is the table of the requests that an external account may make. Add a row only for a request
 // whose response reveals nothing beyond the user's own account and rooms. A room's shard still checks the membership.
-func checkExternalRequest(command comms.Command) error {
+func checkExternalRequest(user string, command comms.Command) error {
 	switch c := command.(type) {
 	case comms.Hello, comms.Renew, comms.Ping, comms.Pong, comms.Quit:
 		return nil
 	case comms.SendMessage, comms.SetTopic, comms.LeaveRoom: // These require an earlier join.
 		return nil
 	case comms.Locate:
-		return CheckExternalRoom(c.Room)
+		return roles.CheckExternalRoom(c.Room)
 	case comms.JoinRoom:
-		return CheckExternalRoom(c.Room)
+		return roles.CheckExternalRoom(c.Room)
 	case comms.History:
-		return CheckExternalRoom(c.Room)
+		return roles.CheckExternalRoom(c.Room)
 	case comms.SearchRoom:
-		return CheckExternalRoom(c.Room)
+		return roles.CheckExternalRoom(c.Room)
 	case comms.ListThreads:
-		return CheckExternalRoom(c.Room)
+		return roles.CheckExternalRoom(c.Room)
 	case comms.ListUnread:
-		return CheckExternalRoom(c.Room)
+		return roles.CheckExternalRoom(c.Room)
 	case comms.ListFacts:
-		return CheckExternalRoom(c.Room)
+		return roles.CheckExternalRoom(c.Room)
 	case comms.SetFact:
-		return CheckExternalRoom(c.Room)
+		return roles.CheckExternalRoom(c.Room)
 	case comms.PutFile:
-		return CheckExternalRoom(c.Room)
+		return roles.CheckExternalRoom(c.Room)
 	case comms.GetFile:
-		return CheckExternalRoom(c.Room)
+		return roles.CheckExternalRoom(c.Room)
 	case comms.Whois, comms.GetPicture: // These take an exact username.
 		return nil
 	case comms.ListPeople:
-		return allowIf(len(c.Users) > 0 && !c.Group)
+		isForNotes := slices.Equal(c.Users, []string{user})
+		return allowIf(len(c.Users) > 0 && (!c.Group || isForNotes))
 	case comms.ListDevices:
 		return allowIf(!c.Bots && !c.Remaining)
 	case comms.ChangeName:
 		return allowIf(actionTable()[c.Do].allows(external))
-	case comms.CreateRoom: // Clients match this response by its room.
-		rejection := *ErrExternal
+	case comms.CreateRoom:
+		if c.Members == user && comms.IsPrivate(c.Room) { // The user's notes are a group of one.
+			return nil
+		}
+		rejection := *ErrExternal // Clients match this response by its room.
 		rejection.Room = c.Room
 		return &rejection
 	}
 	return ErrExternal
-}
-
-// CheckExternalRoom rejects a public room, with the same *comms.Error whether or not it exists.
-func CheckExternalRoom(room string) error {
-	if comms.IsPrivate(room) {
-		return nil
-	}
-	return &comms.Error{Code: comms.CodeNoRoom, Room: room, Message: "external accounts have no access to public rooms"}
 }
 
 func allowIf(isAllowed bool) error {
