@@ -108,6 +108,9 @@ func (s *session) send(a action) {
 	if s.showDialogFor(a) {
 		return
 	}
+	if a.Room == "" && s.runWithoutRoom(&a) {
+		return
+	}
 	if a.Opens {
 		s.opening[a.ID] = comms.Answer{}
 	}
@@ -125,6 +128,9 @@ func (s *session) open(a action) {
 	s.choice, s.sent.page.Room, s.sent.header, s.viewport.room, s.viewport.pending = a.Choice, "", roomItem{}, "", nil
 	s.st, s.sent.sums, s.viewport.isAway = s.st.CloseThread(), nil, false
 	s.cancelLink()
+	if a.Room == "" { // An external user has closed a failed destination, and the page follows the server.
+		return
+	}
 	if a.Seq == 0 || a.Resume {
 		s.chat.Open(a.Room)
 		if s.st.Current().AtEnd() { // The page may remember a place from an earlier session.

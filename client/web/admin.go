@@ -65,6 +65,9 @@ func (s *session) administer(args string) {
 			done, failure = admin.Run(ctx, action)
 		}
 		loaded, err := admin.Run(ctx, view)
+		if done.Changed != "" {
+			s.handler.profiles.Fetch(ctx, admin.Session, done.Changed) //nolint:errcheck // the cache also refreshes itself
+		}
 		operator, _ := chat.IsOperator(ctx, admin.Session) // After an error, fewer buttons are offered.
 		return func() {
 			if s.panel.admin != d || d.requests != request {
@@ -73,6 +76,9 @@ func (s *session) administer(args string) {
 			d.done, d.acting, d.operator = done, false, operator
 			if err == nil {
 				loaded.Policy = cmp.Or(done.Policy, loaded.Policy) // The router may not have read the change yet.
+				if loaded.Member != nil && loaded.Member.User == done.Changed {
+					loaded.Member.External = strings.HasPrefix(action, "demote")
+				}
 				d.loaded = &loaded
 			}
 			if err := cmp.Or(failure, err); err != nil {
@@ -109,6 +115,7 @@ type adminAccount struct {
 	comms.Profile
 	Notes           string
 	RecoveryWarning string
+	DemotionWarning string
 }
 
 // adminEntry is an invitation or an audit entry.
@@ -171,7 +178,13 @@ func (s *session) adminPanel() adminPanel {
 		if i.Suspended != "" {
 			detail += " · suspended: " + i.Suspended
 		}
-		p.Invitations = append(p.Invitations, adminEntry{i.ID, fmt.Sprintf("%d of %d used", i.Used, i.Uses), oneLine(detail)})
+		title := fmt.Sprintf("%d of %d used", i.Used, i.Uses)
+		if i.Room != "" {
+			title += " · external, for " + s.st.Label(i.Room)
+		} else if i.External {
+			title += " · external"
+		}
+		p.Invitations = append(p.Invitations, adminEntry{i.ID, oneLine(title), oneLine(detail)})
 	}
 	for _, act := range r.Audit {
 		detail := s.dateAndTime(act.Time)
@@ -206,7 +219,9 @@ func (s *session) dateAndTime(ms int64) string {
 func (s *session) adminAccounts(profiles ...comms.Profile) (accounts []adminAccount) {
 	for _, p := range profiles {
 		notes := chat.DescribeAccount(p, func(at time.Time) string { return s.date(at, "2 Jan") })
-		accounts = append(accounts, adminAccount{p, oneLine(strings.Join(notes, " · ")), chat.RecoveryWarning(p.User)})
+		accounts = append(accounts, adminAccount{
+			p, oneLine(strings.Join(notes, " · ")), chat.RecoveryWarning(p.User), chat.DemotionWarning(p.User),
+		})
 	}
 	return accounts
 }

@@ -64,6 +64,8 @@ func loadAssets(salt ...string) (assets, error) {
 		contents["static/emoji.json"], err = emojiList()
 		hash.Write(contents["static/emoji.json"])
 	}
+	contents["static/external.css"] = []byte(externalStyles())
+	hash.Write(contents["static/external.css"])
 	a := assets{build: fmt.Sprintf("%.8x", hash.Sum(nil)), files: map[string]asset{}}
 	var preloads strings.Builder
 	for _, name := range initialModules(contents) {

@@ -88,23 +88,27 @@ func (s *session) revokeDevice(name string) {
 	s.loadDevices(func(ctx context.Context) error { return session.RemoveDevice(ctx, name) })
 }
 
-// createCode creates the code for the dialog "link" or "invitation".
+// createCode creates the code for the dialog "link", "invitation" or "invite-external".
 func (s *session) createCode() {
-	session, invites := s.chat.Session(), s.panel.Name == "invitation"
+	session, dialog, room := s.chat.Session(), s.panel.Name, s.st.Active
 	s.loadPanel(func(ctx context.Context) (apply func(), err error) {
 		var code string
-		if invites {
+		switch dialog {
+		case "invitation":
 			code, err = session.NewInvitation(ctx, 1)
-		} else {
+		case "invite-external":
+			code, err = session.NewExternalInvitation(ctx, room, 1)
+		default:
 			code, err = session.NewDeviceCode(ctx)
 		}
-		return func() { s.panel.code = code }, err
+		return func() { s.panel.code, s.panel.codeRoom = code, room }, err
 	})
 }
 
 // codePanel shows a device or invitation code as text, link and QR code.
 type codePanel struct {
 	User, Code, URL, Link string
+	Room                  string // of an invitation for an external user
 	QR                    access.QRCode
 	Size                  int  // of the QR code with its margin of four modules
 	ForTerminal           bool // the user has come from the link that a terminal prints
@@ -115,8 +119,8 @@ func (s *session) codePanel() *codePanel {
 		return nil
 	}
 	p := &codePanel{User: s.st.User, Code: s.panel.code, URL: s.opts.Web, Link: access.DeviceLink(s.opts.Web, s.st.User, s.panel.code)}
-	if s.panel.Name == "invitation" {
-		p.Link = access.InvitationLink(s.opts.Web, p.Code)
+	if s.panel.Name != "link" {
+		p.Link, p.Room = access.InvitationLink(s.opts.Web, p.Code), s.st.Label(s.panel.codeRoom)
 	}
 	p.QR = access.NewQRCode(p.Link)
 	p.Size, p.ForTerminal = len(p.QR)+8, s.panel.Text == "terminal"

@@ -38,6 +38,7 @@ type panel struct {
 	operator   bool             // the user has the operator role
 	devices    []comms.Device   // nil until loaded
 	code       string           // device or invitation code; empty until created
+	codeRoom   string           // the room to which code invites an external user
 	admin      *adminDialog     // nil in other dialogs
 	bots       *botsDialog      // nil in other dialogs
 	recoveries []comms.Recovery // of the user's account, by operators
@@ -93,7 +94,7 @@ func (s *session) setPanel(p panelState) {
 	case "account":
 		s.loadOperatorRole()
 		s.loadDevices(nil)
-	case "link", "invitation":
+	case "link", "invitation", "invite-external":
 		s.createCode()
 	}
 }
@@ -126,6 +127,9 @@ func (s *session) loadPanel(request func(context.Context) (apply func(), err err
 
 // renderPanel returns the content of the open dialog, or "" if there is none.
 func (s *session) renderPanel() (html string) {
+	if !s.offersPanel(s.panel.Name) { // The dialog was open when the account became external.
+		return s.html("panel-error", "External accounts cannot use this.")
+	}
 	switch name := s.panel.Name; name {
 	case "rooms", "direct":
 		html = s.html("panel-rooms", s.switcherPanel(name, s.panel.Text))
@@ -151,7 +155,7 @@ func (s *session) renderPanel() (html string) {
 		html = s.html("panel-"+name, s.messagePanel())
 	case "account":
 		html = s.html("panel-account", s.accountPanel())
-	case "link", "invitation":
+	case "link", "invitation", "invite-external":
 		html = s.html("panel-"+name, s.codePanel())
 	case "admin", "report":
 		if p := s.adminPanel(); p.Section == "report" {
@@ -176,7 +180,7 @@ func (s *session) renderPanel() (html string) {
 	case "bots":
 		html = s.html("panel-bots", s.botsPanel())
 	case "help":
-		html = s.html("panel-help", helpPanel(s.panel.Text))
+		html = s.html("panel-help", s.helpPanel(s.panel.Text))
 	}
 	if s.panel.err != "" {
 		html = s.html("panel-error", s.panel.err) + html
@@ -289,14 +293,15 @@ func (s *session) setting(key string) string {
 // isOwner reports whether the user has an owner's permissions in the active room, as operators have in every public
 // one. It only decides which buttons are offered.
 func (s *session) isOwner() bool {
-	return s.setting(comms.FactRole+s.st.User) == comms.RoleOwner || s.panel.operator && !comms.IsPrivate(s.st.Active)
+	hasRole := s.setting(comms.FactRole+s.st.User) == comms.RoleOwner && !s.st.Server.External
+	return hasRole || s.panel.operator && !comms.IsPrivate(s.st.Active)
 }
 
 // person is a user in relation to the active room.
 type person struct {
 	Name, Role           string
 	Face                 face
-	Conversation         string // the direct conversation with this user
+	Conversation         string // the direct conversation with this user, if it can be opened
 	Me, Ignored, Private bool
 	Moderate             bool // the user who is looking may moderate this one
 }
@@ -305,10 +310,14 @@ func (s *session) person(name string) person {
 	if comms.CheckUserName(name) != nil {
 		return person{Name: name, Face: face{User: name}, Me: true} // offers no commands
 	}
+	conversation := comms.Conversation(s.st.User, name)
+	if !s.canMessage(conversation) {
+		conversation = ""
+	}
 	return person{
 		Name: name, Role: s.setting(comms.FactRole + name), Me: name == s.st.User, Ignored: s.st.Personal.Ignores(name),
 		Private: comms.IsPrivate(s.st.Active), Moderate: s.isOwner() && name != s.st.User,
-		Conversation: comms.Conversation(s.st.User, name), Face: s.face(name),
+		Conversation: conversation, Face: s.face(name),
 	}
 }
 
@@ -373,11 +382,11 @@ func (s *session) messagePanel() *messagePanel {
 }
 
 // helpPanel returns the commands that match a query, without those that only make sense in a terminal.
-func helpPanel(query string) (groups []syntax.CommandGroup) {
+func (s *session) helpPanel(query string) (groups []syntax.CommandGroup) {
 	for _, group := range syntax.CommandGroups() {
 		group.Commands = slices.DeleteFunc(group.Commands, func(c syntax.Command) bool {
 			terminalOnly := []string{"bare", "copy", "retry", "discard", "quit", "connect", "upload", "save"}
-			return slices.Contains(terminalOnly, c.Name) || !chat.HasWords(query, "/"+c.Name, c.Does)
+			return slices.Contains(terminalOnly, c.Name) || !s.st.Offers(c) || !chat.HasWords(query, "/"+c.Name, c.Does)
 		})
 		if len(group.Commands) > 0 {
 			groups = append(groups, group)

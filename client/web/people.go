@@ -23,10 +23,11 @@ const maxPicked = 50
 
 // face is how a user is displayed; see the templates "face" and "who".
 type face struct {
-	User    string
-	Name    string // the display name, or ""
-	Picture string // URL, or ""
-	Bot     bool
+	User     string
+	Name     string // the display name, or ""
+	Picture  string // URL, or ""
+	Bot      bool
+	External bool
 }
 
 // authorFace returns the face of a line's author. A guest may have used the name of an account, and gets only the name.
@@ -42,7 +43,7 @@ func (s *session) authorFace(l state.Line) face {
 // face returns the name and picture of an account.
 func (s *session) face(user string) face {
 	profile := s.st.Profiles.Get(user)
-	f := face{User: oneLine(user), Name: oneLine(profile.Name), Bot: profile.Bot}
+	f := face{User: oneLine(user), Name: oneLine(profile.Name), Bot: profile.Bot, External: profile.External}
 	if profile.Picture != "" {
 		f.Picture = "pictures/" + user + "/" + profile.Picture
 	}
@@ -66,7 +67,7 @@ func isPeopleList(dialog string) bool {
 type peopleList struct {
 	chat.PeopleResult
 	People, Picked []face
-	Bots           []string // notices about the chosen bots
+	Bots           []string // notices about the chosen bots and external users
 	Query, Failure string
 	Label, Run     string // the button that applies the choice; Run is empty until users are chosen
 	StartsGroup    bool   // the user adds people to a conversation whose members cannot change
@@ -88,8 +89,10 @@ func (s *session) peopleList() peopleList {
 	if s.panel.Name != "directory" {
 		omitted = slices.Concat(picked, s.alreadyIncluded(), []string{s.st.User})
 	}
+	addsToPublicRoom := s.panel.Name == "add" && !comms.IsPrivate(s.st.Active)
 	for _, user := range s.st.MatchUsers(candidates, s.panel.Text) {
-		if len(list.People) < maxListed && !slices.Contains(omitted, user) {
+		cannotJoin := addsToPublicRoom && s.st.Profiles.Get(user).External
+		if len(list.People) < maxListed && !slices.Contains(omitted, user) && !cannotJoin {
 			list.People = append(list.People, s.face(user))
 		}
 	}
@@ -97,6 +100,9 @@ func (s *session) peopleList() peopleList {
 		list.Picked = append(list.Picked, s.face(user))
 		if notice := s.st.Profiles.Get(user).BotNotice; notice != "" && (s.picksRecipients() || comms.IsPrivate(s.st.Active)) {
 			list.Bots = append(list.Bots, oneLine(notice))
+		}
+		if s.st.Profiles.Get(user).External && !s.picksRecipients() {
+			list.Bots = append(list.Bots, oneLine(strings.TrimSuffix(state.HistoryWarning("The external user "+user), ".")))
 		}
 	}
 	list.IsFull = !s.canPick()
@@ -180,6 +186,9 @@ func (s *session) profilePanel() profilePanel {
 	}
 	if p.Account.Operator {
 		p.Marks = append(p.Marks, "operator")
+	}
+	if p.Account.External {
+		p.Marks = append(p.Marks, "external")
 	}
 	if p.Account.Bot {
 		p.Marks = []string{"bot"}

@@ -119,9 +119,9 @@ func setPicture(ctx context.Context, cluster *client.Session, picture []byte) er
 
 // refreshProfile loads the user's profile after the page has uploaded a picture, perhaps to another gateway.
 func (s *session) refreshProfile() {
-	login := s.chat.Session()
+	login, profiles := s.chat.Session(), s.st.Profiles
 	s.effects.Request(func(ctx context.Context) func() {
-		s.handler.profiles.Fetch(ctx, login, login.User()) //nolint:errcheck // the cache also refreshes itself
+		profiles.Fetch(ctx, login, login.User()) //nolint:errcheck // the cache also refreshes itself
 		return func() {}
 	})
 }

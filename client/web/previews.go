@@ -107,7 +107,8 @@ func (c *previewCache) remove(key previewKey) {
 // servePreview sends the thumbnail of a message's file. It always begins to download the file, so that the cluster
 // decides whether the user may have it.
 func (h *Handler) servePreview(w http.ResponseWriter, r *http.Request, cluster *client.Session, room string, seq uint64) {
-	file, err := cluster.DownloadPart(r.Context(), comms.GetFile{Room: room, Seq: seq, Length: 1}, io.Discard)
+	firstByte, checked := comms.GetFile{Room: room, Seq: seq, Length: 1}, time.Now()
+	file, err := cluster.DownloadPart(r.Context(), firstByte, io.Discard)
 	if err != nil {
 		h.failTransfer(w, err)
 		return
@@ -123,6 +124,9 @@ func (h *Handler) servePreview(w http.ResponseWriter, r *http.Request, cluster *
 		_, err := cluster.Download(ctx, room, seq, content, nil)
 		return content.Bytes(), err
 	})
+	if err == nil && time.Since(checked) > time.Second { // The user may have lost the room while the request waited.
+		_, err = cluster.DownloadPart(r.Context(), firstByte, io.Discard)
+	}
 	switch {
 	case err != nil:
 		h.failTransfer(w, err)

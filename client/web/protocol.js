@@ -29,6 +29,9 @@
  * @property {boolean} [held]
  * @property {string} [readOnly]
  * @property {boolean} [archived]
+ * @property {boolean} [external]
+ * @property {string} [readers]
+ * @property {string} [noRooms]
  */
 
 /** @typedef {{room: string, label: string}} RoomLink */

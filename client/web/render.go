@@ -134,7 +134,7 @@ func (s *session) render() {
 
 // renderChat renders the parts of the chat page.
 func (s *session) renderChat() pageState {
-	if s.sent.page.Room != s.st.Active {
+	if s.sent.page.Room != s.st.Active || s.sent.page.External != s.st.Server.External { // The profiles have another cache.
 		s.sent.window.rows = nil
 	}
 	if s.sent.sumsRoom != s.st.Active {
@@ -161,6 +161,10 @@ func (s *session) renderChat() pageState {
 	page.Threads, page.Later = badges.UnreadThreads(), len(s.st.Personal.Kept())
 	page.Missed, page.ReadOnly = s.hasMissed(), access.ForBrowser(s.st.PostingRefusal(r))
 	page.Archived, page.Held = r.Archived, r.HoldsMarks()
+	page.External, page.Readers = s.st.Server.External, oneLine(s.st.ExternalNotice(r))
+	if s.st.HasNoRooms() {
+		page.NoRooms = state.NoRoomsText
+	}
 	page.Team, page.Setup = s.st.Server.Name, s.renderFirstRun()
 	page.Renew = s.signOnBanner()
 	page.FileLimit = s.st.Server.FileSizeLimit()

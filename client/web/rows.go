@@ -63,7 +63,7 @@ type quote struct {
 	Seq                uint64
 	User, Author, Text string
 	Name               string // see face.Name
-	Bot                bool
+	Bot, External      bool
 }
 
 type reaction struct {
@@ -125,7 +125,8 @@ func (s *session) newRow(id string, l, above state.Line, in *rowInputs) row {
 		out.Quote = quote{Seq: original.Seq, User: original.User, Author: oneLine(original.User)}
 		if loaded && !st.Personal.Ignores(original.User) {
 			out.Quote.Author, out.Quote.Text = oneLine(st.Author(original)), markup.Excerpt(original.Record, excerptBytes)
-			out.Quote.Name, out.Quote.Bot = s.authorFace(original).Name, original.Fields.Bot()
+			author := s.authorFace(original)
+			out.Quote.Name, out.Quote.Bot, out.Quote.External = author.Name, original.Fields.Bot(), author.External
 			if original.Fields.Change() == comms.ChangeDeleted {
 				out.Quote.Text = deletedText
 			}

@@ -85,6 +85,7 @@ type roomPanel struct {
 	Owner, CanSetTopic  bool
 	Manages, CanDelete  bool // Manages: the user can set the title and archive the room
 	Direct, CanAdd      bool
+	CanInviteExternal   bool
 	HasGuests           bool // the server admits users without an account
 }
 
@@ -100,6 +101,8 @@ func (s *session) roomPanel() roomPanel {
 	p.Topic, p.CanSetTopic = oneLine(r.Description), mayChangeTopic && r.Posting.Refusal == ""
 	_, isDelegated := state.StatusOf(s.panel.facts, s.st.User)
 	p.Manages = p.Owner && !p.Direct
+	hasInvitations := s.st.Server.Private && s.st.Server.SignOn == ""
+	p.CanInviteExternal = hasInvitations && p.Manages && s.panel.operator && comms.IsPrivate(r.Name)
 	p.CanDelete = p.Manages && s.setting(comms.FactRole+s.st.User) == comms.RoleOwner && !isDelegated
 	return p
 }

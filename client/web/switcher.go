@@ -43,9 +43,9 @@ type switcherPanel struct {
 }
 
 // lookUpAccount returns whether a name is an account that has a device; see switcher.accounts. If the result is not
-// known yet, it arrives with a later event.
+// known yet, it arrives with a later event. The lookup uses the cluster secret, so an external user gets none.
 func (s *session) lookUpAccount(name string) (known bool, err error) {
-	if comms.CheckOwnName(name) != nil {
+	if comms.CheckOwnName(name) != nil || s.st.Server.External {
 		return true, errNoAccount
 	}
 	err, known = s.switcher.accounts[name]
@@ -85,7 +85,7 @@ func (s *session) switcherPanel(dialog, text string) switcherPanel {
 			return false
 		}
 		if st.IsDirect(room) {
-			return !onlyRooms
+			return !onlyRooms && s.canMessage(room)
 		}
 		return !p.OnlyUsers
 	}
@@ -133,7 +133,7 @@ func (s *session) switcherPanel(dialog, text string) switcherPanel {
 			addUser(user)
 		}
 	}
-	if !p.OnlyUsers && !comms.IsPrivate(p.Query) {
+	if !p.OnlyUsers && !comms.IsPrivate(p.Query) && st.OffersCommand("create") {
 		if room := command.RoomFor(typed); st.Room(room.Name) != nil {
 			add(st.Room(room.Name))
 		} else {
@@ -141,6 +141,11 @@ func (s *session) switcherPanel(dialog, text string) switcherPanel {
 		}
 	}
 	return p
+}
+
+// canMessage reports whether the user is offered a conversation. An external user cannot start one.
+func (s *session) canMessage(conversation string) bool {
+	return !s.st.Server.External || s.st.Room(conversation) != nil
 }
 
 // newRoom is a room that a dialog offers to create.

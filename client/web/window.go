@@ -42,7 +42,7 @@ type preferences struct {
 type rowInputs struct {
 	line, above, quoted     comms.Record
 	profile                 people.Profile // of the author
-	quotedName              string         // display name
+	quotedName              string         // display name and mark
 	isNew, newest, expanded bool
 	pinned, kept            bool
 	thread                  state.ThreadSummary
@@ -211,7 +211,7 @@ func (s *session) renderRow(r *state.Room, i int) {
 		in.profile = s.st.Profiles.Get(l.User)
 	}
 	if quoted.Own {
-		in.quotedName = s.st.Profiles.Get(quoted.User).Name
+		in.quotedName = s.st.Profiles.Get(quoted.User).Label()
 	}
 	_, isAction := markup.CutAction(l.Text())
 	mayMention := strings.Contains(l.Content, "@") || strings.Contains(l.Content, "＠")

@@ -73,7 +73,7 @@ export function showIntent() {
 	const line = $('intent').firstElementChild
 	if (line && line.textContent !== text) line.textContent = text
 	$('intent').hidden = !text
-	$('return').textContent = 'Back to ' + state.origin.label
+	$('return').textContent = state.origin.room ? 'Back to ' + state.origin.label : 'Close'
 	const seq = question?.entry.question?.seq || described?.seq
 	for (const row of findAll($('chat'), '.described')) row.classList.remove('described')
 	if (seq) for (const row of findAll($('chat'), `div[data-seq="${seq}"]`)) row.classList.add('described')

@@ -48,7 +48,7 @@ export function showPanel(name, about) {
 		dialog.close()
 		return showSearch(name, text)
 	}
-	const {textContent: title, dataset: {placeholder = '', anchored}} = infoOf(name)
+	const {textContent: title, dataset: {placeholder = '', external, anchored}} = infoOf(name)
 	if (dialog.dataset.name !== name) {
 		body.replaceChildren()
 		search.listed = null
@@ -62,7 +62,7 @@ export function showPanel(name, about) {
 	dialog.classList.toggle('can-notify', canNotify('default'))
 	$('panel-title').textContent = title
 	query.hidden = !placeholder
-	query.placeholder = placeholder
+	query.placeholder = (state.page.external && external) || placeholder
 	query.value = text
 	if (anchored === undefined || !dialog.open) anchorTo(anchored === undefined ? undefined : from)
 	if (!dialog.open) dialog.showModal()
@@ -185,7 +185,7 @@ export function restorePanel() {
 	const {name} = dialog.dataset
 	const hasCode = !!body.querySelector('.code')
 	if (hasCode || hasInput) frozen ??= {}
-	if (hasCode && (name === 'link' || name === 'invitation')) return // The server would create another code.
+	if (hasCode && ['link', 'invitation', 'invite-external'].includes(name ?? '')) return // The server would create another code.
 	if (query.hidden) send({do: 'panel', panel: name, text: subject.text, seq: subject.seq})
 	else sendQuery()
 	for (const {dataset: {text}} of findAll(body, '[data-do=unpick]')) send({do: 'pick', text})

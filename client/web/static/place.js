@@ -35,6 +35,7 @@ export function changePlace(to, {seq = 0, at = 0, followsServer = false} = {}) {
 	if (placeOf(to) !== placeOf(from)) keepLinkedDraft()
 	setPlace(to)
 	if (to.room) replaceStep(history.state, address())
+	else if (state.page.external) replaceStep(history.state, location.pathname)
 
 	const readingPosition = isOtherRoom ? enterRoom(from.room) : undefined
 	showThread(isOtherThread, at)
@@ -99,7 +100,10 @@ export function showRoom() {
 	const what = state.label.startsWith('#') ? state.label : 'your conversation with ' + state.label
 	const waiting = state.online ? 'Loading…' : 'Messages will load when you are back online.'
 	const loading = state.failure ? '' : waiting
-	$('start').textContent = isLoaded && !state.page.older ? `This is the beginning of ${what}.` : loading
+	const start = isLoaded && state.room && !state.page.older ? `This is the beginning of ${what}.` : loading
+	$('start').textContent = (isLoaded && state.page.noRooms) || start
+	$('chat').classList.toggle('no-room', !state.room)
+	showText($('readers'), isLoaded ? state.page.readers : '')
 	showReadOnly(isLoaded ? state.page.readOnly : '')
 	$('chat').classList.toggle('archived', isLoaded && !!state.page.archived)
 	for (const link of roomLinks()) {
@@ -114,8 +118,13 @@ function showReadOnly(reason = '') {
 	$('chat').classList.toggle('cannot-post', !!reason)
 	for (const line of findAll($('chat'), '.read-only')) {
 		line.classList.toggle('verbatim', reason.startsWith('#'))
-		if (line.textContent !== reason) line.textContent = reason // Screen readers announce every change.
+		showText(line, reason)
 	}
+}
+
+/** @param {HTMLElement} status is left alone if it has the text, because screen readers announce every change */
+function showText(status, text = '') {
+	if (status.textContent !== text) status.textContent = text
 }
 
 $('rooms').addEventListener('arranged', showRoom)

@@ -83,7 +83,7 @@ function applyFrame(frame) {
 	if (frame.notice && !state.page.user && !state.page.error) signIn.showForm(frame.notice)
 	if (!state.online) return
 
-	if (!state.room && state.page.room) enterFirstPlace()
+	if (!state.room && (state.page.room || (state.page.noRooms && linkInURL().room))) enterFirstPlace()
 	for (const [id, link] of Object.entries(frame.opened ?? {})) resolve(id, link)
 	follow(frame, wasOpen)
 	if (serverHasRoom()) arrive(frame)
@@ -128,6 +128,8 @@ function applyPage(page) {
 	const wasSignedIn = !!state.page.user
 	const wasOnline = state.online
 	if (page.user !== state.page.user) discardAttachments()
+	if (page.external !== state.page.external) closeSearch() // Its results may be from rooms that the user has lost.
+	document.body.classList.toggle('external', !!page.external)
 	state.page = page
 	state.online = !!page.user
 	document.title = page.title
