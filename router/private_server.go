@@ -32,7 +32,11 @@ func (c *conn) rejectStranger(command comms.Command, tag string) bool {
 // rejectExternal rejects a command if the client has an external account that may not send it, and reports whether it
 // did. Like rejectStranger, it sees every command.
 func (c *conn) rejectExternal(command comms.Command, tag string) bool {
-	if c.key == "" {
+	// The router's own answer is a hash of the room's name. Clients would retry a rejection forever, and accept only the
+	// shard's as final.
+	locate, isLocate := command.(comms.Locate)
+	isGuess := isLocate && (c.proxy == nil || locate.At != "")
+	if c.key == "" || isGuess {
 		return false
 	}
 	err := c.router.recheck(c.ctx, c.key, func() error { return c.router.opts.Names.CheckRequest(c.user, command) })
