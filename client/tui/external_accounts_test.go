@@ -79,7 +79,7 @@ func TestRestoreAfterDemotionKeepsText(t *testing.T) {
 func TestRejectionBeforeTheDemotionIsSilent(t *testing.T) {
 	a := inBoard(t)
 	a.st.Server.Private = true
-	a.chat.Apply(client.Left{Room: "go", Err: &client.RefusedError{Code: comms.CodeNoRoom}})
+	a.chat.Apply(client.Left{Room: "go", Err: &client.RefusedError{Code: comms.CodeNoRoom, Reason: comms.ReasonExternal}})
 	if a.st.Notice != "" {
 		t.Errorf("got the notice %q, want none", a.st.Notice)
 	}

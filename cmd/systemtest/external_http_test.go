@@ -70,7 +70,7 @@ func (team *externalTeam) openStream(url, token string) (body *syncBuffer, ended
 	go func() {
 		defer close(done)
 		defer response.Body.Close()
-		io.Copy(body, response.Body) //nolint:errcheck // the stream may break off
+		io.Copy(body, response.Body)
 	}()
 	return body, done
 }
