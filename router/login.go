@@ -243,9 +243,10 @@ var errUnbound = &comms.Error{Code: comms.CodeBadKey, Message: "this TLS connect
 // registerKey submits a change that adds a key, possibly with a code that the user has entered, and returns the key.
 func (c *conn) registerKey(change comms.ChangeName) (key string, err error) {
 	if err = c.router.changeAccount(c.ctx, change); err == nil {
-		if change.Do != comms.ClaimName {
+		if change.Do != comms.ClaimName || change.Code != "" {
 			c.router.refreshAccounts(c.ctx) // otherwise the key is rejected until the next poll
 		}
+		c.admitExternal(comms.Person{User: change.User, Key: change.Key})
 		return change.Key, nil
 	}
 	if comms.AsError(err).Code == comms.CodeBadCode { // the delay slows down guessing

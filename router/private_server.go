@@ -2,6 +2,7 @@ package router
 
 import (
 	"regexp"
+	"time"
 
 	"positivity-exchange/comms"
 )
@@ -95,4 +96,16 @@ func hideRoomNames(text string) string {
 		}
 		return roomInFault.ReplaceAllString(found, "${1}${2}${4}(hidden)${3}")
 	})
+}
+
+// admitExternal makes an invited external user's first request to the invitation's room, so that its members see the
+// user from the registration on. After a failure, the user's own first request has the same effect.
+func (c *conn) admitExternal(user comms.Person) {
+	room, _ := c.router.opts.Names.Admission(user.User, time.Now())
+	if room == "" {
+		return
+	}
+	if _, err := c.readAs(user, comms.History{Room: room, From: 1, Limit: 1}); err != nil {
+		c.router.logger.Debug("cannot admit an external user", "user", user.User, "err", err)
+	}
 }

@@ -38,6 +38,8 @@ func (req request) changeAccount(c comms.ChangeName) {
 		err = s.server.prepareRequirement(s.ctx, c)
 	} else if err == nil && accounts.RequiresVersion7(c.Do) {
 		err = s.server.prepareExternal(s.ctx, c)
+	} else if err == nil {
+		err = s.server.checkInvitedRoom(s.ctx, c)
 	}
 	if err != nil {
 		req.reject(err, "")

@@ -10,6 +10,7 @@ import (
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/group"
 	"positivity-exchange/comms/server/limits"
+	"positivity-exchange/membership"
 	"positivity-exchange/shard/room"
 	"positivity-exchange/shard/roomlog"
 )
@@ -139,6 +140,21 @@ func (s *session) createImplicitRoom(p *partition, name string) error {
 		return nil
 	}
 	return err
+}
+
+// openPersonalRoom opens a personal room for another shard's request, and creates it if necessary. On success it
+// returns with p.mu held. Its errors can be sent to the client.
+func (s *session) openPersonalRoom(name string) (p *partition, r *openRoom, err error) {
+	ctx := s.server.ctx
+	if p, err = s.server.acquirePartition(ctx, membership.Partition(name)); err == nil {
+		r, err = p.openRoom(ctx, name)
+	}
+	if errors.Is(err, roomlog.ErrNoRoom) {
+		if err = s.createImplicitRoom(p, name); err == nil {
+			r, err = p.openRoom(ctx, name)
+		}
+	}
+	return p, r, clientError(err, name)
 }
 
 // hideRoomExists returns the error for a failed attempt to create a private room. Only users who may enter the room

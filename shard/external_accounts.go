@@ -42,6 +42,23 @@ func (s *Server) prepareExternal(ctx context.Context, c comms.ChangeName) error 
 	return s.requireVersion(ctx, roomlog.Version7, "external accounts require upgraded nodes")
 }
 
+// checkInvitedRoom rejects a registration with an external invitation that no longer leads into its room.
+func (s *Server) checkInvitedRoom(ctx context.Context, c comms.ChangeName) error {
+	name, inviter := s.opts.Accounts.InvitedRoom(c)
+	if name == "" {
+		return nil
+	}
+	facts, err := s.storedFacts(ctx, name)
+	if err != nil {
+		return storageError(err, "")
+	}
+	if facts.CheckInviter(inviter) != nil {
+		const why = "the author of this invitation can no longer add users to its room; ask for a new invitation"
+		return &comms.Error{Code: comms.CodeBadCode, Reason: comms.ReasonPrivate, Message: why}
+	}
+	return nil
+}
+
 // dueAdmission returns the step of the actor's invitation that a room must store before it checks the actor's access.
 // The user's own requests thus complete the steps, also after a crash.
 func (a *actor) dueAdmission(facts *room.Facts) (admission room.Admission, due bool) {

@@ -77,8 +77,8 @@ func (p *partition) applyEffects(r *openRoom) {
 			p.server.roomsChanged(p.id)
 		case room.Replaced:
 			r.removeWithError(actorOf(effect.To), comms.Error{Code: comms.CodeReplaced, Message: "you have joined the room on another connection, which replaces this one"})
-		case room.Readmitted:
-			p.reinvite(effect.Record)
+		case room.MemberAdded:
+			p.inviteMember(effect.Record)
 		case room.Orphaned:
 			p.server.deleteUnpostedFile(effect.Record)
 		case room.Evicted:

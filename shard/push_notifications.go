@@ -2,12 +2,10 @@ package shard
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"time"
 
 	"positivity-exchange/comms"
-	"positivity-exchange/membership"
 	"positivity-exchange/shard/push"
 	"positivity-exchange/shard/room"
 	"positivity-exchange/shard/roomlog"
@@ -110,18 +108,9 @@ func (req request) handlePushRequest(c comms.Call) {
 	s, personalRoom := req.session.server, comms.PersonalRoom(c.User)
 	// Opening the room may wait for storage, which must not delay the other commands on the sending shard's connection.
 	s.wg.Go(func() {
-		p, err := s.acquirePartition(s.ctx, membership.Partition(personalRoom))
-		var r *openRoom
-		if err == nil {
-			r, err = p.openRoom(s.ctx, personalRoom)
-		}
-		if errors.Is(err, roomlog.ErrNoRoom) {
-			if err = req.session.createImplicitRoom(p, personalRoom); err == nil {
-				r, err = p.openRoom(s.ctx, personalRoom)
-			}
-		}
+		p, r, err := req.session.openPersonalRoom(personalRoom)
 		if err != nil {
-			req.reject(clientError(err, personalRoom), personalRoom)
+			req.reject(err, personalRoom)
 			return
 		}
 		if c.Add {

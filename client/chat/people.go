@@ -261,13 +261,15 @@ func describeUnreached(ctx context.Context, s *client.Session, profiles *people.
 	if err != nil {
 		return ""
 	}
-	var unknown, outsiders, notices []string
+	var unknown, outsiders, externals, notices []string
 	for _, name := range names {
-		switch {
-		case !slices.ContainsFunc(accounts, func(p comms.Profile) bool { return p.User == name }):
+		switch i := slices.IndexFunc(accounts, func(p comms.Profile) bool { return p.User == name }); {
+		case i < 0:
 			unknown = append(unknown, "@"+name)
 		case comms.IsPrivate(room) && !roles.In(facts).Has(name, comms.RoleMember, comms.RoleOwner):
 			outsiders = append(outsiders, name)
+		case !comms.IsPrivate(room) && accounts[i].External:
+			externals = append(externals, name)
 		}
 	}
 	if unknown != nil {
@@ -275,6 +277,9 @@ func describeUnreached(ctx context.Context, s *client.Session, profiles *people.
 	}
 	if outsiders != nil {
 		notices = append(notices, "only members can see your message, so it does not reach "+strings.Join(outsiders, ", "))
+	}
+	if externals != nil {
+		notices = append(notices, "external users cannot see public rooms, so your message does not reach "+strings.Join(externals, ", "))
 	}
 	return strings.Join(notices, "; ")
 }

@@ -26,7 +26,7 @@ func FindBots(st *state.State, effects *Effects, s *client.Session, announce fun
 		}
 	}
 	effects.RequestWithTimeout(BackgroundTimeout, func(ctx context.Context) func() {
-		readers, err := people.Readers(ctx, s, room)
+		readers, returning, err := people.Readers(ctx, s, room)
 		if refusal.Is(err) {
 			return func() {}
 		}
@@ -43,7 +43,7 @@ func FindBots(st *state.State, effects *Effects, s *client.Session, announce fun
 			if r == nil || r.Bots.Asked != asked {
 				return
 			}
-			*st = st.Update(room, func(r *state.Room) { r.Readers = readers })
+			*st = st.Update(room, func(r *state.Room) { r.Readers, r.Returning = readers, returning })
 			if err != nil {
 				return
 			}

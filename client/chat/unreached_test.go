@@ -16,7 +16,7 @@ func TestSenderLearnsWhichMentionsReachNobody(t *testing.T) {
 		f.Settings = []comms.Fact{{Key: "role.bob", Value: comms.RoleMember}}
 		f.Override = func(c comms.Command) comms.Event {
 			if q, is := c.(comms.ListPeople); is {
-				return comms.PeopleList{People: []comms.Profile{{User: "bob"}, {User: "cy"}}, Tag: q.Tag}
+				return comms.PeopleList{People: []comms.Profile{{User: "bob"}, {User: "cy"}, {User: "eve", External: true}}, Tag: q.Tag}
 			}
 			return nil
 		}
@@ -26,6 +26,7 @@ func TestSenderLearnsWhichMentionsReachNobody(t *testing.T) {
 			{"go", "bob cy", ""},
 			{"go", "bbo bob", "no account is named @bbo, so that mention reaches nobody"},
 			{"go", overlong, "no account is named @" + overlong + ", so that mention reaches nobody"},
+			{"go", "bob eve", "external users cannot see public rooms, so your message does not reach eve"},
 			{private, "bob cy", "only members can see your message, so it does not reach cy"},
 		} {
 			if got := describeUnreached(ctx, s, nil, c.room, strings.Fields(c.names)); got != c.want {

@@ -179,7 +179,7 @@ func runNames(p Program, line syntax.Parsed) bool {
 		st.Profiles = cmp.Or(st.Profiles, &people.Cache{})
 		p.Query(QueryOptions{}, func(ctx context.Context, s *client.Session) (_ Lines, err error) {
 			if comms.IsPrivate(room) {
-				readers, err = people.Readers(ctx, s, room)
+				readers, _, err = people.Readers(ctx, s, room)
 			}
 			_, _ = st.Profiles.Bots(ctx, s, readers.With(r.Users...)...) // After an error, the list has only usernames.
 			return describe, err

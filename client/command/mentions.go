@@ -28,9 +28,13 @@ func (r Resolver) describeMentions(typed string) state.Intent {
 	readers := st.Current().Readers
 	for _, user := range slices.Compact(append([]string{attention.Addressee(typed)}, textformat.AtNames(typed)...)) {
 		isUser := user != "" && user != st.User && st.KnowsUser(user)
+		isOutside := isUser && st.Profiles.Get(user).External
+		if comms.IsPrivate(st.Active) {
+			isOutside = readers != nil && !readers.Has(user)
+		}
 		switch name := r.fullName(user); {
 		case !isUser || slices.Contains(notified, name):
-		case comms.IsPrivate(st.Active) && readers != nil && !readers.Has(user):
+		case isOutside:
 			outsiders = append(outsiders, name)
 		default:
 			notified = append(notified, name)

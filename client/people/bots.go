@@ -88,11 +88,12 @@ func BotsOf(ctx context.Context, directory Directory, owner string) (names []str
 	}
 }
 
-// Readers returns the users who can read a private room, sorted.
-func Readers(ctx context.Context, s *client.Session, room string) (users []string, err error) {
+// Readers returns the users who can read a private room, and those who will when their ban ends. Both are sorted.
+func Readers(ctx context.Context, s *client.Session, room string) (users, returning []string, err error) {
 	if pair := comms.RoomPeople(room); pair != nil {
-		return pair, nil
+		return pair, nil, nil
 	}
 	facts, err := s.Facts(ctx, room)
-	return roles.In(facts).Users(comms.RoleOwner, comms.RoleMember, comms.RoleMuted), err
+	settings := roles.In(facts)
+	return settings.Users(comms.RoleOwner, comms.RoleMember, comms.RoleMuted), settings.Returning(), err
 }

@@ -138,7 +138,7 @@ func (p *lineClient) announceExternals() {
 	st := p.st
 	st.Profiles = cmp.Or(st.Profiles, &p.unprintedProfiles)
 	if readers := st.Current().Readers; readers != nil && st.Server.Private {
-		p.loadProfiles(st.Profiles, readers...)
+		p.loadProfiles(st.Profiles, readers.With(st.Current().Returning...)...)
 	}
 	notice := st.ExternalNotice(st.Current())
 	if notice != "" && st.Active+notice != p.externalNotice {

@@ -53,7 +53,7 @@ func (s State) ExternalNotice(r *Room) string {
 		return ""
 	}
 	var names []string
-	for _, user := range r.Readers.With(r.Users...).With(s.Recipients(r.Name)...) {
+	for _, user := range r.Readers.With(r.Returning...).With(r.Users...).With(s.Recipients(r.Name)...) {
 		if user != s.User && s.Profiles.Get(user).External {
 			name, _ := people.CutMark(s.Profiles.Name(user))
 			names = append(names, name)

@@ -35,9 +35,10 @@ type Room struct {
 	LastDeletion uint64 // sequence number of the newest deletion that has been loaded; 0 if none has
 	CommandAt    uint64 // newest sequence number when the user began typing the command in Draft; 0 if unknown
 
-	Group   Group
-	Bots    Bots
-	Readers Names // the members of a private room, present or not; nil until the room has been open
+	Group     Group
+	Bots      Bots
+	Readers   Names // the members of a private room, present or not; nil until the room has been open
+	Returning Names // the members under a timed ban, who will read what is written meanwhile
 
 	RecipientsChecked bool // the client has looked for blocked accounts among State.Recipients
 

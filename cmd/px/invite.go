@@ -131,6 +131,7 @@ func createInvitation(c *cli.Context) error {
 	}
 	if room != "" {
 		fmt.Fprintf(os.Stderr, "px: whoever uses the code can read the whole history of #%s, and no public room\n", room)
+		fmt.Fprintln(os.Stderr, "px: to add an existing account instead, use /invite in the room")
 	}
 	if c.Bool("json") {
 		return printJSON(c, struct {

@@ -16,6 +16,7 @@ import (
 	"positivity-exchange/client"
 	"positivity-exchange/client/bot"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/roles"
 	"positivity-exchange/resources/testlevel"
 )
 
@@ -204,7 +205,7 @@ func TestExternalAdmission(t *testing.T) {
 	const room = "deal~k3f9q2x7"
 	team.createRoom(room, "", "mia")
 	invited := func(user string, by *client.Session) *client.Session {
-		return team.register(user, team.invite(by, room))
+		return team.registerAtShard(user, team.invite(by, room))
 	}
 	checkOutside := func(why string, s *client.Session) {
 		t.Helper()
@@ -230,6 +231,23 @@ func TestExternalAdmission(t *testing.T) {
 	_, err = team.mia.NewExternalInvitation(ctx, room, 1)
 	expectRefusal(t, "an owner without the operator role invites", err, comms.CodeNotAllowed)
 
+	team.register("silent", team.invite(team.olga, room))
+	if facts, err := team.olga.Facts(ctx, room); !roles.In(facts).Has("silent", comms.RoleMember) {
+		t.Errorf("before a registered user's first request: got %v, %v, want a member", facts, err)
+	}
+	const other = "second~k3f9q2x7"
+	team.createRoom(other, "")
+	team.operate(0, "", "room "+other+" member silent")
+	silent := team.addDevice("silent", team.key("silent"), "")
+	await(t, "an invitation for the member whom px room has added", func() bool {
+		facts, _ := silent.Facts(ctx, "@silent")
+		return roles.In(facts)[comms.FactInvited+other] != ""
+	})
+
+	early := invited("early", team.olga)
+	team.operate(0, "", "room "+room+" reset early")
+	checkOutside("after a reset before the first request", early)
+
 	removed := invited("removed", team.olga)
 	facts, err := removed.Facts(ctx, "@removed")
 	if err != nil || !slices.Contains(facts, comms.Fact{Key: comms.FactInvited + room, Value: "olga"}) {
@@ -251,7 +269,10 @@ func TestExternalAdmission(t *testing.T) {
 
 	team.operate(0, "", "operator add mia")
 	first, second := invited("first", team.mia), invited("second", team.mia)
+	unused := team.invite(team.mia, room)
 	team.setRole(room, "mia", comms.RoleMember)
+	_, err = client.Connect(ctx, client.Options{Routers: []string{team.addr()}, User: "tia", Key: newKey(t), Claim: true, Code: unused})
+	expectRefusal(t, "a registration that would lead into no room", err, comms.CodeBadCode)
 	checkOutside("the inviter is no longer an owner", first)
 	team.operate(0, "", "operator remove mia")
 	team.setRole(room, "mia", comms.RoleOwner)
@@ -280,7 +301,7 @@ func TestLongExternalRestrictionSurvives(t *testing.T) {
 	checkRestricted(t, "at first", eve)
 
 	// The first shard has stored the registration, and only the second sees the first entry.
-	late := team.register("late", team.invite(team.olga, sharedRoom))
+	late := team.registerAtShard("late", team.invite(team.olga, sharedRoom))
 	team.shard.kill()
 	startShard(t, team.dir, "s2")
 	checkRestricted(t, "a first entry after a failover", late)

@@ -11,8 +11,10 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/bot"
+	"positivity-exchange/cmd/internal/app"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/tlsconn"
+	"positivity-exchange/membership"
 )
 
 // marker begins every word that an external user must never receive. Rooms that such a user names in a request have
@@ -98,6 +100,21 @@ func (team *externalTeam) key(user string) ed25519.PrivateKey {
 func (team *externalTeam) register(user, invitation string) *client.Session {
 	team.t.Helper()
 	return team.addDevice(user, team.key(user), invitation)
+}
+
+// registerAtShard is register for a router that dies as soon as the account is stored.
+func (team *externalTeam) registerAtShard(user, invitation string) *client.Session {
+	team.t.Helper()
+	secret, err := membership.ReadSecret(team.dir, "", "")
+	team.must(err)
+	key := team.key(user)
+	claim := comms.ChangeName{User: user, Do: comms.ClaimName, Key: comms.PublicKey(key), Code: comms.HashInvitation(invitation)}
+	await(team.t, "the registration", func() bool {
+		response, _ := app.AskAsOperator(team.t.Context(), nil, team.shard.addr("client"), secret.Present, claim)
+		_, isDone := response.(comms.Done)
+		return isDone
+	})
+	return team.addDevice(user, key, "")
 }
 
 // addDevice logs in with a new key and a code.

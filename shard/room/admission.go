@@ -18,9 +18,8 @@ type Admission struct {
 // this room.
 func (f *Facts) CheckInviter(inviter string) error {
 	role, hasSecret := f.role(inviter), inviter == comms.OperatorUser
-	isMember := role == comms.RoleOwner || role == comms.RoleMember
 	switch {
-	case len(f.Set) == 0, f.Closed(), !hasSecret && !isMember:
+	case len(f.Set) == 0, f.Closed(), !hasSecret && !isMembership(role):
 		return comms.NoRoom(f.Room)
 	case group.IsDirect(f.Room, f.Set):
 		return NotAllowed("users cannot be added to a conversation; create a private room")

@@ -42,6 +42,7 @@ func TestAdmissionRespectsTheOwnersDecisions(t *testing.T) {
 		"by a stranger":      {nil, "bob", false},
 		"banned":             {[]string{"eve", comms.RoleBanned}, "ada", false},
 		"banned, then reset": {[]string{"eve", comms.RoleBanned, "eve", ""}, "ada", false},
+		"reset":              {[]string{"eve", ""}, "ada", false},
 		"added, then reset":  {[]string{"eve", comms.RoleMember, "eve", ""}, "ada", false},
 	} {
 		if got := roomWithRoles(c.roles...).IsDue(Admission{User: "eve", Room: externalRoom, Inviter: c.inviter}); got != c.want {

@@ -117,8 +117,8 @@ func (r *Room) publish(effects *Effects, q *queued, rec *roomlog.Record) {
 	r.dedup.add(q.message)
 	r.sequencer.advance(rec)
 	r.trackHere(rec)
-	if c != nil && r.facts.liftsPrivateRoomBan(rec) {
-		effects.add(Effect{Type: Readmitted, Record: rec})
+	if c != nil && r.facts.grantsMembership(rec) {
+		effects.add(Effect{Type: MemberAdded, Record: rec})
 	}
 	if r.facts.add(rec) {
 		effects.add(Effect{Type: Listed})

@@ -26,18 +26,18 @@ type Effect struct {
 type EffectType int
 
 const (
-	Counted    EffectType = iota // do nothing except add Effect.Bytes to the user's count of uncommitted bytes
-	Rejected                     // tell the user in Effect.To that the message Effect.ID was rejected with Effect.Err
-	Duplicate                    // acknowledge a duplicate by sending the stored Effect.Record to the user in Effect.To
-	Answered                     // call Change.Answer with Err
-	Published                    // send Effect.Shown to all subscribers, including its author
-	Changed                      // discard the old text of Effect.Messages, or of the whole room if that is empty
-	Reacted                      // the reactions of Messages have changed
-	Listed                       // update the room's entry in room lists
-	Replaced                     // remove the user in Effect.To, whose client has rejoined over another connection
-	Evicted                      // evict the user in Effect.To, who has lost access to the room
-	Readmitted                   // Record has lifted the ban on a member of a private room
-	Orphaned                     // Effect.Record will not be stored; delete its file if no message refers to it
+	Counted     EffectType = iota // do nothing except add Effect.Bytes to the user's count of uncommitted bytes
+	Rejected                      // tell the user in Effect.To that the message Effect.ID was rejected with Effect.Err
+	Duplicate                     // acknowledge a duplicate by sending the stored Effect.Record to the user in Effect.To
+	Answered                      // call Change.Answer with Err
+	Published                     // send Effect.Shown to all subscribers, including its author
+	Changed                       // discard the old text of Effect.Messages, or of the whole room if that is empty
+	Reacted                       // the reactions of Messages have changed
+	Listed                        // update the room's entry in room lists
+	Replaced                      // remove the user in Effect.To, whose client has rejoined over another connection
+	Evicted                       // evict the user in Effect.To, who has lost access to the room
+	MemberAdded                   // Record has let a user into a private room
+	Orphaned                      // Effect.Record will not be stored; delete its file if no message refers to it
 )
 
 func (e *Effects) add(one Effect) { *e = append(*e, one) }

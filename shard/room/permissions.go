@@ -191,6 +191,8 @@ func (f *Facts) allowedToSet(person *Person, fact comms.Fact, targetRegistered b
 		return nil
 	case !givesUp && f.GroupMembers() != nil:
 		return NotAllowed("a group's members and settings cannot be changed; start another group, or create a private room")
+	case !givesUp && person.IsExternal():
+		return NotAllowed("external users cannot manage a room")
 	case !isOwner && !givesUp && len(f.owners()) == 0:
 		return NotAllowed(Label(room) + " has no owner yet; an operator can make you the owner with px room " + room + " owner " + person.User)
 	case !isOwner && !givesUp:

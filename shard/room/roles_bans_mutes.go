@@ -177,26 +177,30 @@ func (f *Facts) IsAudited(person *Person, key string) bool {
 	return person.Operator || f.roleOf(person) == comms.RoleOwner && (key == comms.FactClosed || f.statusOf(person.User).delegated)
 }
 
-// liftsPrivateRoomBan reports whether a record lets a banned user back into a private room.
-func (f *Facts) liftsPrivateRoomBan(r *roomlog.Record) bool {
+// grantsMembership reports whether a record lets a user into a private room, for the first time or after a ban.
+func (f *Facts) grantsMembership(r *roomlog.Record) bool {
 	if !comms.IsPrivate(f.Room) {
 		return false
 	}
 	fact, _ := r.Fact()
 	user, isRole := roles.UserOf(fact.Key)
-	return isRole && f.role(user) == comms.RoleBanned && (fact.Value == comms.RoleOwner || fact.Value == comms.RoleMember)
+	return isRole && !isMembership(f.role(user)) && isMembership(fact.Value)
 }
+
+func isMembership(role string) bool { return role == comms.RoleOwner || role == comms.RoleMember }
 
 // roleRecordContent returns the content of the record that sets a user's comms.FactRole, or "" if nothing would change.
 func (f *Facts) roleRecordContent(person *Person, user, value string, now time.Time) (content string) {
 	before, after := f.statusOf(user), f.statusAfter(person, user, value)
 	leftBehind := value == "" && f.Set[comms.FactStatus+user] != before.toRoleChange(user).Status
-	if after == before && !leftBehind {
+	isExternal := comms.IsPrivate(f.Room) && person.findsExternal(user)
+	endsAdmission := isExternal && value == "" && f.Set[roomlog.FactAdmitted+user] == ""
+	if after == before && !leftBehind && !endsAdmission {
 		return ""
 	}
 	words := describeStatus(person.User == user, before, after, value)
 	change := after.withoutExpired(now).toRoleChange(user)
-	if comms.IsPrivate(f.Room) && person.findsExternal(user) {
+	if isExternal {
 		return externalRoleContent(change, words)
 	}
 	return fillUser(change.Content(words), user)

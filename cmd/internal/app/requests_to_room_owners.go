@@ -13,8 +13,8 @@ func (m *node) changeAccount(ctx context.Context, change comms.ChangeName) error
 	return m.peers.ChangeName(ctx, m.ownerAddrFunc(accounts.Room), change)
 }
 
-// reinvite sends a room invitation to the shard that serves a user's personal room.
-func (m *node) reinvite(ctx context.Context, invitation comms.SetFact) error {
+// inviteMember sends a room invitation to the shard that serves a user's personal room.
+func (m *node) inviteMember(ctx context.Context, invitation comms.SetFact) error {
 	return m.peers.SetFact(ctx, m.ownerAddrFunc(invitation.Room), invitation)
 }
 

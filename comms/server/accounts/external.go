@@ -130,6 +130,21 @@ func (d *Directory) Admission(user string, now time.Time) (room, inviter string)
 	return i.room, i.author
 }
 
+// InvitedRoom returns the private room and the author of the external invitation with which a change would register an
+// account. room is "" for any other change.
+func (d *Directory) InvitedRoom(c comms.ChangeName) (room, inviter string) {
+	d.mu.RLock()
+	defer d.mu.RUnlock()
+	var i invitation
+	switch c.Do {
+	case comms.ClaimName:
+		i = d.invitations[c.Code]
+	case comms.AdmitKey:
+		i = d.invitations[c.Value]
+	}
+	return i.room, i.author
+}
+
 func describeExternal(c comms.ChangeName) string {
 	switch c.Do {
 	case comms.InviteExternal:
