@@ -118,6 +118,16 @@ func TestLongWebDraftStaysWhole(t *testing.T) {
 		d.awaitStored(text, fmt.Sprint("general/", d.home))
 	}
 
+	t.Log("a pasted draft stays pasted while another room is open")
+	d.startIn(0)
+	p.paste("", "// a remark", 0)
+	d.visit("team")
+	seeInput("")
+	d.visit("general")
+	seeInput("// a remark")
+	p.press("Enter", 0)
+	d.awaitStored("// a remark", "general")
+
 	t.Log("two tabs write one draft")
 	d.startIn(0)
 	other := p.browser.open(p.eval("location.href"))

@@ -16,12 +16,18 @@ let described = null
 let asked = {place: '', text: ''}
 /** The room's newest record when the user began the command in the input. */
 let newest = 0
-let firstWord = {text: '', isPasted: false}
+let firstWord = ''
+/** @type {Set<string>} the first words that were pasted into a draft. They outlast a change of place. */
+const pastedWords = new Set()
 /** @type {{entry: Entry, answer: (option: Option) => void} | null} */
 let question = null
 let picked = -1
 
-export const startsWithPaste = () => firstWord.isPasted
+export const startsWithPaste = () => pastedWords.has(firstWord)
+
+export const forgetPaste = () => pastedWords.delete(firstWord)
+
+const readFirstWord = () => input.value.split(/\s/, 1)[0]
 
 /** @returns {Sight} what the user has on the screen */
 export function sight() {
@@ -42,10 +48,9 @@ export function sight() {
 export const describedLine = text => described?.text === text && asked.place === placeOf() ? described.line : ''
 
 /** describe asks what Enter would do with the input, if that has changed. */
-export function describe(followsPaste = false) {
+export function describe() {
 	const value = input.value.trimEnd()
-	const [word] = value.split(/\s/, 1)
-	if (word !== firstWord.text) firstWord = {text: word, isPasted: followsPaste}
+	firstWord = readFirstWord()
 	const isWanted = !context.edit && !isPlaceholder(state.room) && value.length < maxDescribed && describable.test(value)
 	const text = isWanted ? value : ''
 	if (asked.place === placeOf() && asked.text === text) return
@@ -142,7 +147,11 @@ export function handleIntentKey(e) {
 
 input.addEventListener('input', e => {
 	if (picked >= 0) pick(-1) // Typing never answers a question.
-	describe(e instanceof InputEvent && /^insertFrom(Paste|Drop)/.test(e.inputType))
+	const word = readFirstWord()
+	const isPaste = e instanceof InputEvent && /^insertFrom(Paste|Drop)/.test(e.inputType)
+	if (word !== firstWord && isPaste) pastedWords.add(word)
+	else if (word !== firstWord) pastedWords.delete(word)
+	describe()
 })
 $('intent').addEventListener('click', applyFix)
 for (const id of ['intent', 'question']) $(id).addEventListener('pointerdown', e => e.preventDefault()) // keeps a phone's keyboard open
