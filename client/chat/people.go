@@ -261,12 +261,14 @@ func describeUnreached(ctx context.Context, s *client.Session, profiles *people.
 	if err != nil {
 		return ""
 	}
+	settings := roles.In(facts)
+	members := append(settings.Users(comms.RoleMember, comms.RoleOwner), settings.Returning()...)
 	var unknown, outsiders, externals, notices []string
 	for _, name := range names {
 		switch i := slices.IndexFunc(accounts, func(p comms.Profile) bool { return p.User == name }); {
 		case i < 0:
 			unknown = append(unknown, "@"+name)
-		case comms.IsPrivate(room) && !roles.In(facts).Has(name, comms.RoleMember, comms.RoleOwner):
+		case comms.IsPrivate(room) && !slices.Contains(members, name):
 			outsiders = append(outsiders, name)
 		case !comms.IsPrivate(room) && accounts[i].External:
 			externals = append(externals, name)

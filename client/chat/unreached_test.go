@@ -13,7 +13,10 @@ func TestSenderLearnsWhichMentionsReachNobody(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const private = "board~k3f9q2x7"
 		f := chattest.ServeInBubble(t, "go", private)
-		f.Settings = []comms.Fact{{Key: "role.bob", Value: comms.RoleMember}}
+		f.Settings = []comms.Fact{
+			{Key: "role.bob", Value: comms.RoleMember}, {Key: "role.eve", Value: comms.RoleBanned},
+			{Key: comms.FactUntil + "eve", Value: "1"}, {Key: comms.FactStatus + "eve", Value: "banned member"},
+		}
 		f.Override = func(c comms.Command) comms.Event {
 			if q, is := c.(comms.ListPeople); is {
 				return comms.PeopleList{People: []comms.Profile{{User: "bob"}, {User: "cy"}, {User: "eve", External: true}}, Tag: q.Tag}
@@ -27,7 +30,7 @@ func TestSenderLearnsWhichMentionsReachNobody(t *testing.T) {
 			{"go", "bbo bob", "no account is named @bbo, so that mention reaches nobody"},
 			{"go", overlong, "no account is named @" + overlong + ", so that mention reaches nobody"},
 			{"go", "bob eve", "external users cannot see public rooms, so your message does not reach eve"},
-			{private, "bob cy", "only members can see your message, so it does not reach cy"},
+			{private, "bob cy eve", "only members can see your message, so it does not reach cy"},
 		} {
 			if got := describeUnreached(ctx, s, nil, c.room, strings.Fields(c.names)); got != c.want {
 				t.Errorf("%s in %s: got %q, want %q", c.names, c.room, got, c.want)

@@ -30,7 +30,7 @@ func (r Resolver) describeMentions(typed string) state.Intent {
 		isUser := user != "" && user != st.User && st.KnowsUser(user)
 		isOutside := isUser && st.Profiles.Get(user).External
 		if comms.IsPrivate(st.Active) {
-			isOutside = readers != nil && !readers.Has(user)
+			isOutside = readers != nil && !readers.Has(user) && !st.Current().Returning.Has(user)
 		}
 		switch name := r.fullName(user); {
 		case !isUser || slices.Contains(notified, name):

@@ -278,6 +278,19 @@ func TestExternalAdmission(t *testing.T) {
 	team.setRole(room, "mia", comms.RoleOwner)
 	checkOutside("the inviter is no longer an operator", second)
 
+	team.operate(0, "", "operator add mia")
+	away := team.register("away", team.invite(team.mia, room))
+	hasInvitation := func() bool {
+		facts, _ := away.Facts(ctx, "@away")
+		return roles.In(facts)[comms.FactInvited+room] != ""
+	}
+	await(t, "the invitation", hasInvitation)
+	team.operate(0, "", "operator remove mia")
+	team.operate(0, "", "user delete --yes mia")
+	if !hasInvitation() {
+		t.Error("the deletion of the inviter has hidden the room from a member")
+	}
+
 	// A deleted account's connection stays open for a moment.
 	var received syncBuffer
 	p := team.dialProbe(team.addr(), "second", "", &received)

@@ -3,6 +3,7 @@ package admin
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/accounts"
@@ -25,11 +26,18 @@ func (p *Purge) DeleteUser(ctx context.Context, name string) error {
 	if err := p.deleteAccount(ctx, name); err != nil {
 		return err
 	}
-	factsFor := func(d query.UserActivity) []comms.Fact { return append(d.UndoFacts(), d.Roles...) }
-	if err := p.revertActivity(ctx, map[string]bool{name: true}, factsFor); err != nil {
+	if err := p.revertActivity(ctx, map[string]bool{name: true}, deletionFacts); err != nil {
 		return err
 	}
 	return p.closePersonalRoom(ctx, name)
+}
+
+// deletionFacts returns the changes that remove a deleted user from one room. Invitations to private rooms and groups
+// stay, because the invited users remain members, and have no other way to find the room.
+func deletionFacts(d query.UserActivity) []comms.Fact {
+	isForRoom := func(invitation comms.Fact) bool { return comms.RoomPeople(invitation.PrivateRoom()) == nil }
+	d.Invitations = slices.DeleteFunc(d.Invitations, isForRoom)
+	return append(d.UndoFacts(), d.Roles...)
 }
 
 // deleteAccount marks the account as deleted and erases its earlier records. Each request erases only a batch, so it
