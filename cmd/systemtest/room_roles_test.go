@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"positivity-exchange/client/query"
+	"positivity-exchange/client"
 	"positivity-exchange/comms"
 	"positivity-exchange/resources/testlevel"
 )
@@ -75,21 +75,27 @@ func TestTimedBanInPrivateRoomEnds(t *testing.T) {
 	drainEvents(owner)
 	drainEvents(member)
 	room, ctx := comms.NewPrivateRoom("timed"), testContext(t)
-	if _, err := query.PersonalFacts(ctx, member); err != nil {
-		t.Fatal(err)
-	}
 	if err := owner.Create(ctx, room, ""); err != nil {
 		t.Fatal(err)
 	}
-	for _, fact := range []comms.Fact{{Key: "role.tb-member", Value: comms.RoleMember}, {Key: "role.tb-member", Value: comms.RoleBanned}, {Key: "until.tb-member", Value: "+1"}} {
-		if err := owner.SetFact(ctx, room, fact); err != nil {
+	personal := comms.PersonalRoom("tb-member")
+	set := func(by *client.Session, room, key, value string) {
+		if err := by.SetFact(ctx, room, comms.Fact{Key: key, Value: value}); err != nil {
 			t.Fatal(err)
 		}
 	}
-	await(t, "the invitation", func() bool {
-		facts, err := member.Facts(ctx, comms.PersonalRoom("tb-member"))
-		return err == nil && slices.Contains(facts, comms.Fact{Key: comms.FactInvited + room, Value: comms.NoticeUser})
-	})
+	awaitInvitation := func(sender string) {
+		await(t, "the invitation from "+sender, func() bool {
+			facts, err := member.Facts(ctx, personal)
+			return err == nil && slices.Contains(facts, comms.Fact{Key: comms.FactInvited + room, Value: sender})
+		})
+	}
+	set(owner, room, "role.tb-member", comms.RoleMember)
+	awaitInvitation("tb-owner")
+	set(member, personal, comms.FactInvited+room, "")
+	set(owner, room, "role.tb-member", comms.RoleBanned)
+	set(owner, room, "until.tb-member", "+1")
+	awaitInvitation(comms.NoticeUser)
 	if err := member.Join(ctx, room, nil); err != nil {
 		t.Error(err)
 	}
