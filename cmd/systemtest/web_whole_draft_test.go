@@ -118,15 +118,27 @@ func TestLongWebDraftStaysWhole(t *testing.T) {
 		d.awaitStored(text, fmt.Sprint("general/", d.home))
 	}
 
-	t.Log("a pasted draft stays pasted while another room is open")
+	t.Log("a pasted draft stays pasted through Undo, another room and a reload")
 	d.startIn(0)
 	p.paste("", "// a remark", 0)
+	p.shortcut("a", 0)
+	p.shortcut("x", 0)
+	seeInput("")
+	p.shortcut("z", 0)
+	seeInput("// a remark")
 	d.visit("team")
 	seeInput("")
 	d.visit("general")
 	seeInput("// a remark")
+	load("#general")
+	seeInput("// a remark")
 	p.press("Enter", 0)
 	d.awaitStored("// a remark", "general")
+	p.say("//typed")
+	d.awaitStored("/typed", "general")
+	if got := d.placesOf("//typed"); got != nil {
+		t.Errorf("a typed escape is stored unchanged in %q", got)
+	}
 
 	t.Log("two tabs write one draft")
 	d.startIn(0)

@@ -5,9 +5,9 @@ import {carriesText, escapePaste, isCommand, isIncomplete, isRepeatable, needsNo
 import {handleCompletionKey, hideCompletions} from './completions.js'
 import {cancel, openWith} from './destination.js'
 import {$, closest, input, touch} from './dom.js'
-import {clearDraft, context, isEmptyDraft, saveDraft, setContext} from './drafts.js'
+import {clearDraft, context, isEmptyDraft, saveDraft, setContext, startsWithPaste} from './drafts.js'
 import {isInCodeBlock} from './formatting.js'
-import {describe, describedLine, forgetPaste, handleIntentKey, sight, startsWithPaste} from './intent.js'
+import {describe, describedLine, handleIntentKey, sight} from './intent.js'
 import {choose, closeThread, writeIn} from './navigation.js'
 import {showNotice} from './notices.js'
 import {answer, discard, entryOf, newEntry, notOpened, onAnswer, run} from './outbox.js'
@@ -71,7 +71,6 @@ function submit() {
 	// An incomplete command stays in the input, and the server explains why.
 	if (!context.edit && !isPasted && isIncomplete(text)) return run(text, state.origin)
 	hideCompletions()
-	forgetPaste()
 	try {
 		if (placeIn(entry.text)) return openWith(entry, clearDraft)
 		if (isPlaceholder(state.room) && needsNoRoom(text) && !isPasted) run(text, state.origin)

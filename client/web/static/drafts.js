@@ -15,8 +15,13 @@ export const filePlaces = new Map()
 /** @type {Context} of the chosen room */
 export let context = {}
 
+/** The input's first word before the user's next edit. */
+let wordBefore = ''
+
+const kinds = /** @type {const} */ (['draft', 'context', 'pasted'])
+
 /**
- * @param {'draft' | 'context'} kind
+ * @param {typeof kinds[number]} kind
  * @param {string} room
  */
 const keyOf = (kind, room) => `${kind}.${state.page.user}.${room}`
@@ -44,6 +49,20 @@ export function saveDraft() {
 	if (!context.edit) return write(keyOf('draft', placeOf()), input.value)
 	context.edit.text = input.value
 	saveContext()
+}
+
+const firstWord = () => input.value.split(/\s/, 1)[0]
+
+/** startsWithPaste reports whether the input begins with a slash that the user has not typed. */
+export const startsWithPaste = () => !!firstWord() && firstWord() === read(keyOf('pasted', placeOf()))
+
+/** @param {Event} e has edited the input. Undo and Redo bring a word back as what it was. */
+export function notePaste(e) {
+	const word = firstWord()
+	const isNewWord = word !== wordBefore && word.startsWith('/') && !context.edit
+	wordBefore = word
+	if (!isNewWord || !(e instanceof InputEvent) || e.inputType.startsWith('history')) return
+	write(keyOf('pasted', placeOf()), /^insertFrom(Paste|Drop)/.test(e.inputType) ? word : '')
 }
 
 /** @param {string} place see placeOf */
@@ -90,7 +109,7 @@ export function setContext(next, quote = '') {
 
 /** clearDraft empties the composer after its content was sent. */
 export function clearDraft() {
-	if (!context.edit) write(keyOf('draft', placeOf()), '')
+	if (!context.edit) for (const kind of kinds) write(keyOf(kind, placeOf()), '')
 	setContext({})
 }
 
@@ -109,7 +128,7 @@ export function takeDraft(place) {
 export function moveDraft(from, to) {
 	if (from === to || isEmptyDraft(from)) return
 	moveDraft(to, displacedIn(to))
-	for (const kind of /** @type {const} */ (['draft', 'context'])) {
+	for (const kind of kinds) {
 		write(keyOf(kind, to), read(keyOf(kind, from)))
 		write(keyOf(kind, from), '')
 	}
@@ -121,12 +140,15 @@ export function moveDraft(from, to) {
 
 /** @param {string} room whose draft, reply and edit are deleted, with those of its threads */
 export function deleteDraft(room) {
-	for (const key of [...keysOf(keyOf('draft', room + '/')), ...keysOf(keyOf('context', room + '/'))]) write(key, '')
-	write(keyOf('draft', room), '')
-	write(keyOf('context', room), '')
+	for (const kind of kinds) {
+		for (const key of [keyOf(kind, room), ...keysOf(keyOf(kind, room + '/'))]) write(key, '')
+	}
 	quotes.delete(room)
 }
 
+input.addEventListener('beforeinput', () => {
+	wordBefore = firstWord()
+})
 // Tabs share one draft for each place. A tab that displayed an older text would overwrite the newer one.
 addEventListener('storage', ({key}) => {
 	if (key?.endsWith(`.${state.page.user}.${placeOf()}`)) fillComposer()

@@ -2,7 +2,7 @@
 /** @import {Description, Entry, Option, Sight} from '../protocol.js' */
 import {send} from './connection.js'
 import {$, findAll, input, touch} from './dom.js'
-import {context} from './drafts.js'
+import {context, notePaste, startsWithPaste} from './drafts.js'
 import {visibleRows} from './scroll.js'
 import {isPlaceholder, placeOf, state} from './state.js'
 
@@ -16,18 +16,9 @@ let described = null
 let asked = {place: '', text: ''}
 /** The room's newest record when the user began the command in the input. */
 let newest = 0
-let firstWord = ''
-/** @type {Set<string>} the first words that were pasted into a draft. They outlast a change of place. */
-const pastedWords = new Set()
 /** @type {{entry: Entry, answer: (option: Option) => void} | null} */
 let question = null
 let picked = -1
-
-export const startsWithPaste = () => pastedWords.has(firstWord)
-
-export const forgetPaste = () => pastedWords.delete(firstWord)
-
-const readFirstWord = () => input.value.split(/\s/, 1)[0]
 
 /** @returns {Sight} what the user has on the screen */
 export function sight() {
@@ -50,7 +41,6 @@ export const describedLine = text => described?.text === text && asked.place ===
 /** describe asks what Enter would do with the input, if that has changed. */
 export function describe() {
 	const value = input.value.trimEnd()
-	firstWord = readFirstWord()
 	const isWanted = !context.edit && !isPlaceholder(state.room) && value.length < maxDescribed && describable.test(value)
 	const text = isWanted ? value : ''
 	if (asked.place === placeOf() && asked.text === text) return
@@ -147,10 +137,7 @@ export function handleIntentKey(e) {
 
 input.addEventListener('input', e => {
 	if (picked >= 0) pick(-1) // Typing never answers a question.
-	const word = readFirstWord()
-	const isPaste = e instanceof InputEvent && /^insertFrom(Paste|Drop)/.test(e.inputType)
-	if (word !== firstWord && isPaste) pastedWords.add(word)
-	else if (word !== firstWord) pastedWords.delete(word)
+	notePaste(e)
 	describe()
 })
 $('intent').addEventListener('click', applyFix)

@@ -4,6 +4,7 @@
 //	out.ID               an entry of the outbox
 //	draft.USER.ROOM      unsent text; ROOM/NUMBER for a thread. See placeOf and displacedIn for other suffixes.
 //	context.USER.ROOM    the reply or edit in progress
+//	pasted.USER.ROOM     the draft's first word, if that was pasted and begins with a slash
 //	marks.USER           read positions
 //	push.USER            "on" or "off": whether this browser should get push notifications
 //	emoji.USER           the emoji that were picked last, separated by spaces
