@@ -76,7 +76,9 @@ func FollowMembers(st *state.State, e client.Event, effects *Effects, s *client.
 	}
 	_, joined := e.(client.Joined)
 	m, _ := e.(client.Message)
-	if fact, _ := m.Fields.Fact(); !joined && !roles.IsKey(fact.Key) {
+	fact, _ := m.Fields.Fact()
+	changesReaders := roles.IsKey(fact.Key) || strings.HasPrefix(fact.Key, comms.FactUntil)
+	if !joined && !changesReaders {
 		return
 	}
 	*st = st.Update(room, func(r *state.Room) { r.Bots.Changes++ })

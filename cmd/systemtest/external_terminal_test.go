@@ -47,13 +47,11 @@ func TestExternalUserInTerminal(t *testing.T) {
 	ada.line("/admin demote pat yes")
 	pat.seeText("not sent to #general: a draft")
 
-	ada.line("/ban pat 1h")
+	ada.line("/ban pat")
 	pat.seeText("You are not in any room")
-	ada.seeText("pat [external] left")
-	ada.line("/users")
-	ada.see("the notice during a timed ban", func(screen string) bool {
-		return strings.Contains(screen, "1 here: ada") && strings.Contains(screen, "External users read this room: pat")
-	})
+	ada.see("no notice", func(screen string) bool { return !strings.Contains(screen, "External users read this room") })
+	ada.line("/ban pat 1h")
+	ada.seeText("External users read this room: pat") // He will read what is written meanwhile.
 	ada.line("/join general")
 	ada.seeText("#general  Everything")
 	ada.typeText("@pat ")
