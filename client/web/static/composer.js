@@ -127,8 +127,8 @@ export function recallEntry(id) {
 
 onAnswer((entry, option) => {
 	if (!option.line) {
-		cancel(entry)
-		if (!entry.opens) offerCorrection(entry)
+		if (!entry.opens && offerCorrection(entry)) discard(entry.id)
+		else cancel(entry)
 	} else if (placeIn(option.line) && !option.exact && !entry.opens) {
 		discard(entry.id)
 		openWith(newEntry(state, option.line))

@@ -2,11 +2,11 @@
 // never falls back to another room. client/chat/destination.go has the same rules for the terminal.
 /** @import {Entry, Frame, OpenedPlace, RoomLink} from '../protocol.js' */
 import {attachedIn, postWithFiles, showAttachments, uploadAll} from './attachments.js'
-import {isRepeatable, placeIn} from './commands.js'
+import {hasText, isRepeatable, placeIn} from './commands.js'
 import {$, find, input} from './dom.js'
 import {isEmptyDraft, moveDraft, showDraft, takeDraft} from './drafts.js'
 import {choose, linkInURL, openThread, reveal} from './navigation.js'
-import {discard, entries, entryOf, failEntries, moveEntries, newEntry, notOpened, post, questions, showIn} from './outbox.js'
+import {discard, entries, entryOf, failEntries, moveEntries, newEntry, notOpened, post, questions, settle, showIn, showOutbox} from './outbox.js'
 import {changePlace, request, requestMessage} from './place.js'
 import {isPlaceholder, newID, placeholderFor, placeOf, state, targetOf} from './state.js'
 import {requestThread} from './thread.js'
@@ -30,8 +30,10 @@ function closePlaceholder({room, label}) {
 
 /** @param {Entry} entry whose question the user does not answer */
 export function cancel(entry) {
-	if (entry.opens) abandon(entry.id, 'you cancelled the question')
-	else discard(entry.id)
+	if (entry.opens) return abandon(entry.id, 'you cancelled the question')
+	if (!entry.sight?.isPasted && !hasText(entry.text)) return discard(entry.id)
+	settle(entry.id, 'Not sent: you cancelled the question.')
+	showOutbox()
 }
 
 /**

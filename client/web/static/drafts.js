@@ -51,17 +51,18 @@ export function saveDraft() {
 	saveContext()
 }
 
-const firstWord = () => input.value.split(/\s/, 1)[0]
+/** firstWord counts two slashes as a word, so that correcting a pasted path does not make them an escape. */
+const firstWord = () => input.value.startsWith('//') ? '//' : input.value.split(/\s/, 1)[0]
 
 /** startsWithPaste reports whether the input begins with a slash that the user has not typed. */
 export const startsWithPaste = () => !!firstWord() && firstWord() === read(keyOf('pasted', placeOf()))
 
-/** @param {Event} e has edited the input. Undo and Redo bring a word back as what it was. */
+/** @param {Event} e has edited the input. A word that returns by a deletion or by Undo is still what it was. */
 export function notePaste(e) {
 	const word = firstWord()
 	const isNewWord = word !== wordBefore && word.startsWith('/') && !context.edit
 	wordBefore = word
-	if (!isNewWord || !(e instanceof InputEvent) || e.inputType.startsWith('history')) return
+	if (!isNewWord || !(e instanceof InputEvent) || !e.inputType.startsWith('insert')) return
 	write(keyOf('pasted', placeOf()), /^insertFrom(Paste|Drop)/.test(e.inputType) ? word : '')
 }
 

@@ -191,7 +191,7 @@ export function settle(id, failure) {
 	const entry = entryOf(id)
 	running.delete(id)
 	if (!failure) save('out.' + id, '')
-	else if (entry) rewrite({...entry, failure})
+	else if (entry) rewrite({...entry, question: undefined, failure})
 	else showNotice(failure)
 	if (captions.delete(id) || (entry && mayWait(entry))) transmitWaiting()
 	own.delete(id)
