@@ -303,14 +303,14 @@ func TestHostKeySurvivesSecretChange(t *testing.T) {
 			t.Errorf("%q: the host key is %s, and was %s", args, h.key, key)
 		}
 	}
-	checkTypingDuringOutage(t, c.nodes[0], hosts[0], hosts[1])
+	checkTypingDuringOutage(t, c, hosts[0], hosts[1])
 }
 
 // checkTypingDuringOutage has a user type and disconnect while the only shard is stopped. Once the shard resumes, the other
 // gateway must show the draft, and the message exactly once.
-func checkTypingDuringOutage(t *testing.T, shard *process, h, other *sshHost) {
+func checkTypingDuringOutage(t *testing.T, c *cluster, h, other *sshHost) {
 	t.Helper()
-	key, term := h.newKey("kit", "ed25519"), newTerminal(t)
+	shard, key, term := c.nodes[0], h.newKey("kit", "ed25519"), newTerminal(t)
 	first := term.open("first", 80, 24, "exec "+strings.Join(h.ssh("kit", key), " "))
 	first.seeRegistered("kit")
 	shard.signal(syscall.SIGSTOP)
@@ -320,15 +320,10 @@ func checkTypingDuringOutage(t *testing.T, shard *process, h, other *sshHost) {
 	first.seeText("half a thought")
 	first.end(syscall.SIGKILL)
 	shard.signal(syscall.SIGCONT)
-	var second *pane
-	await(t, "the draft at the other px ssh", func() bool { // A login before the shard has resumed finds nothing yet.
-		second = term.open("second", 80, 24, "exec "+strings.Join(other.ssh("kit", key), " "))
-		if strings.Contains(second.seeText("kit ▸"), "half a thought") {
-			return true
-		}
-		second.end(syscall.SIGKILL)
-		return false
-	})
+	// An earlier login would find no draft, and could save its own state last.
+	awaitOutput(t, t.TempDir(), 0, "half a thought", "export", "--data", c.dir, "-")
+	second := term.open("second", 80, 24, "exec "+strings.Join(other.ssh("kit", key), " "))
+	second.seeText("kit ▸ half a thought")
 	second.see("the message, which is stored", func(screen string) bool {
 		return strings.Count(screen, "is anybody there? ✓") == 1
 	})
