@@ -88,7 +88,7 @@ stop_lanes() {
 # summarize prints the skipped tests and the result of each step, and exits with status 1 if a step failed.
 summarize() {
   if [ -s "$work/tests" ]; then
-    go run ./cmd/internal/testreport -skipped "$work/tests"
+    go run ./cmd/test/testreport -skipped "$work/tests"
   fi
   echo "== summary (after $((SECONDS / 60)) min)"
   cat "$work/summary"
@@ -98,7 +98,7 @@ summarize() {
 # go_test ARGUMENT... is go test, and records which tests were skipped. The variable verbose enables -v.
 # The lint step runs go vet.
 go_test() {
-  go test -vet=off -json "$@" | go run ./cmd/internal/testreport -record "$work/tests" ${verbose:+-v}
+  go test -vet=off -json "$@" | go run ./cmd/test/testreport -record "$work/tests" ${verbose:+-v}
 }
 
 # packages_with PATTERN prints the packages whose tests have a line that matches.

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"positivity-exchange/resources/testlevel"
+	"positivity-exchange/resources/testkit/testlevel"
 )
 
 func shards(names ...string) []Member {

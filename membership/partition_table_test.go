@@ -8,7 +8,7 @@ import (
 	"slices"
 	"testing"
 
-	"positivity-exchange/resources/testlevel"
+	"positivity-exchange/resources/testkit/testlevel"
 )
 
 // numberedShards returns n shards whose names begin with prefix.

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"positivity-exchange/membership"
-	"positivity-exchange/resources/testlevel"
-	"positivity-exchange/resources/testwait"
+	"positivity-exchange/resources/testkit/testlevel"
+	"positivity-exchange/resources/testkit/testwait"
 )
 
 // TestLargeClusterConverges starts all nodes at once, as after a power failure. It logs the time to converge after

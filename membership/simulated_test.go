@@ -14,8 +14,8 @@ import (
 
 	"positivity-exchange/membership"
 	"positivity-exchange/membership/membershiptest"
-	"positivity-exchange/resources/testlevel"
-	"positivity-exchange/resources/testwait"
+	"positivity-exchange/resources/testkit/testlevel"
+	"positivity-exchange/resources/testkit/testwait"
 )
 
 func TestMain(m *testing.M) { membershiptest.Main(m) }

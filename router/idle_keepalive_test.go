@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"positivity-exchange/resources/testwait"
+	"positivity-exchange/resources/testkit/testwait"
 )
 
 // TestIdleClientHasNoReaderGoroutine also checks that the router still responds to an idle client and detects its

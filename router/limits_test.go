@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"positivity-exchange/comms"
-	"positivity-exchange/resources/testlimit"
+	"positivity-exchange/resources/testkit/testlimit"
 )
 
 func TestStatedLimits(t *testing.T) {

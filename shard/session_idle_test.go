@@ -12,7 +12,7 @@ import (
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/tlsconn"
 	"positivity-exchange/comms/tlsconn/testcert"
-	"positivity-exchange/resources/testwait"
+	"positivity-exchange/resources/testkit/testwait"
 	"positivity-exchange/shard/roomlog/sqlitelog"
 )
 

@@ -11,7 +11,7 @@ import (
 	"unicode/utf8"
 
 	"positivity-exchange/comms/textformat"
-	"positivity-exchange/resources/testlevel"
+	"positivity-exchange/resources/testkit/testlevel"
 )
 
 func TestTokens(t *testing.T) {

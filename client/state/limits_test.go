@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"positivity-exchange/comms"
-	"positivity-exchange/resources/testlimit"
+	"positivity-exchange/resources/testkit/testlimit"
 )
 
 func TestStatedLimits(t *testing.T) {

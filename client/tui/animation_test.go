@@ -26,7 +26,7 @@ const (
 	lastStays             = 6000 // milliseconds until the animation repeats
 )
 
-// demoRecording is ada's input and events in a real px demo. The tests of cmd/internal/demo write it.
+// demoRecording is ada's input and events in a real px demo. The tests of cmd/internal/load/demo write it.
 type demoRecording struct {
 	Topic   string
 	Keeps   int64

@@ -14,7 +14,7 @@ import (
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/textformat"
-	"positivity-exchange/resources/testlevel"
+	"positivity-exchange/resources/testkit/testlevel"
 )
 
 // steps is a log that needs many records.

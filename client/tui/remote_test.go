@@ -22,7 +22,7 @@ import (
 	"positivity-exchange/client/tui/term"
 	"positivity-exchange/comms"
 	"positivity-exchange/resources/contain"
-	"positivity-exchange/resources/testwait"
+	"positivity-exchange/resources/testkit/testwait"
 )
 
 // TestClientsShareAProcess checks that each client has its own terminal and does not affect the other, and that

@@ -11,7 +11,7 @@ import (
 	"positivity-exchange/client/internal/chattest"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
-	"positivity-exchange/resources/testlevel"
+	"positivity-exchange/resources/testkit/testlevel"
 )
 
 // pasted returns a conversation with a message of 40 lines, followed by an unsent one of 30 lines. Neither is folded.

@@ -24,7 +24,7 @@ import (
 	"positivity-exchange/client/tui/internal/canvas"
 	"positivity-exchange/client/tui/term"
 	"positivity-exchange/comms"
-	"positivity-exchange/resources/testlevel"
+	"positivity-exchange/resources/testkit/testlevel"
 )
 
 var update = flag.Bool("update", false, "write the golden screens anew")

@@ -12,7 +12,7 @@ import (
 	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
-	"positivity-exchange/resources/testlevel"
+	"positivity-exchange/resources/testkit/testlevel"
 )
 
 // everyScreen returns functions that each bring an app to a screen, list or dialog.

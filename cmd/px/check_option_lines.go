@@ -12,7 +12,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/cmd/internal/cmdline"
-	"positivity-exchange/cmd/internal/setup"
+	"positivity-exchange/cmd/internal/ops/setup"
 )
 
 // withOptionLineCheck extends the --check-config of all servers to the whole configuration file.

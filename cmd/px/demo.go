@@ -17,7 +17,7 @@ import (
 	"positivity-exchange/client/profile"
 	"positivity-exchange/client/tui"
 	"positivity-exchange/cmd/internal/cmdline"
-	"positivity-exchange/cmd/internal/demo"
+	"positivity-exchange/cmd/internal/load/demo"
 	"positivity-exchange/cmd/internal/service"
 	"positivity-exchange/comms"
 )

@@ -13,7 +13,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/cmd/internal/cmdline"
-	"positivity-exchange/resources/testlevel"
+	"positivity-exchange/resources/testkit/testlevel"
 )
 
 var (

@@ -10,9 +10,9 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/client"
-	"positivity-exchange/cmd/internal/admin"
 	"positivity-exchange/cmd/internal/app"
 	"positivity-exchange/cmd/internal/cmdline"
+	"positivity-exchange/cmd/internal/ops/admin"
 	"positivity-exchange/cmd/internal/service"
 	"positivity-exchange/comms"
 	"positivity-exchange/membership"

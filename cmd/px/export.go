@@ -10,10 +10,10 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/cmd/internal/app"
-	"positivity-exchange/cmd/internal/backupdir"
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/cmd/internal/machine"
 	"positivity-exchange/cmd/internal/machine/agent"
+	"positivity-exchange/cmd/internal/ops/backupdir"
 	"positivity-exchange/cmd/internal/service"
 	"positivity-exchange/membership"
 	"positivity-exchange/shard/roomlog"

@@ -15,10 +15,10 @@ import (
 
 	"positivity-exchange/client/textio"
 	"positivity-exchange/cmd/internal/app"
-	"positivity-exchange/cmd/internal/chatimport"
-	"positivity-exchange/cmd/internal/chatimport/plan"
-	"positivity-exchange/cmd/internal/chatimport/source"
 	"positivity-exchange/cmd/internal/cmdline"
+	"positivity-exchange/cmd/internal/ops/chatimport"
+	"positivity-exchange/cmd/internal/ops/chatimport/plan"
+	"positivity-exchange/cmd/internal/ops/chatimport/source"
 	"positivity-exchange/cmd/internal/service"
 	"positivity-exchange/membership"
 	"positivity-exchange/resources/atomicfile"

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"positivity-exchange/cmd/internal/app"
-	"positivity-exchange/resources/testwait"
+	"positivity-exchange/resources/testkit/testwait"
 )
 
 // startWebhookCluster is like startCluster, but the router also serves webhooks.

@@ -10,9 +10,9 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/client/markup"
-	"positivity-exchange/cmd/internal/admin"
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/cmd/internal/machine"
+	"positivity-exchange/cmd/internal/ops/admin"
 	"positivity-exchange/resources/ctxtime"
 	"positivity-exchange/resources/quorum"
 )

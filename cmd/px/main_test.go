@@ -9,12 +9,12 @@ import (
 
 	"positivity-exchange/cmd/internal/app"
 	"positivity-exchange/cmd/internal/cmdline"
-	"positivity-exchange/resources/testlevel"
-	"positivity-exchange/resources/testwait"
+	"positivity-exchange/resources/testkit/testlevel"
+	"positivity-exchange/resources/testkit/testwait"
 )
 
 // TestMain isolates the commands, which run in this process, from the developer's own PX_ variables. The tests that
-// run the px binary are in cmd/systemtest.
+// run the px binary are in cmd/test/systemtest.
 func TestMain(m *testing.M) {
 	for _, v := range os.Environ() {
 		if name, _, _ := strings.Cut(v, "="); strings.HasPrefix(name, "PX_") {

@@ -10,8 +10,8 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/refusal"
-	"positivity-exchange/cmd/internal/admin"
 	"positivity-exchange/cmd/internal/cmdline"
+	"positivity-exchange/cmd/internal/ops/admin"
 	"positivity-exchange/comms"
 )
 

@@ -9,7 +9,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/refusal"
-	"positivity-exchange/cmd/internal/admin"
+	"positivity-exchange/cmd/internal/ops/admin"
 	"positivity-exchange/cmd/internal/service"
 	"positivity-exchange/comms"
 )

@@ -15,7 +15,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/cmd/internal/cmdline"
-	"positivity-exchange/cmd/internal/released"
+	"positivity-exchange/cmd/test/released"
 	"positivity-exchange/comms/setting"
 )
 

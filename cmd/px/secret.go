@@ -8,9 +8,9 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"positivity-exchange/cmd/internal/admin"
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/cmd/internal/gateway/sshd"
+	"positivity-exchange/cmd/internal/ops/admin"
 	"positivity-exchange/membership"
 )
 

@@ -9,7 +9,7 @@ import (
 
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/cmd/internal/machine"
-	"positivity-exchange/cmd/internal/setup"
+	"positivity-exchange/cmd/internal/ops/setup"
 )
 
 func setupCommand() *cli.Command {

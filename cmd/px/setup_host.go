@@ -16,14 +16,14 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"positivity-exchange/cmd/internal/admin"
 	"positivity-exchange/cmd/internal/app"
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/cmd/internal/gateway/webd"
 	"positivity-exchange/cmd/internal/machine"
 	"positivity-exchange/cmd/internal/machine/agent"
+	"positivity-exchange/cmd/internal/ops/admin"
+	"positivity-exchange/cmd/internal/ops/setup"
 	"positivity-exchange/cmd/internal/service"
-	"positivity-exchange/cmd/internal/setup"
 	"positivity-exchange/comms/server/accounts"
 	"positivity-exchange/comms/server/filestore"
 	"positivity-exchange/membership"

@@ -20,7 +20,7 @@ import (
 
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/cmd/internal/machine"
-	"positivity-exchange/cmd/internal/setup"
+	"positivity-exchange/cmd/internal/ops/setup"
 )
 
 const (

@@ -12,8 +12,8 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/cmd/internal/cmdline"
+	"positivity-exchange/cmd/internal/load/stress"
 	"positivity-exchange/cmd/internal/service"
-	"positivity-exchange/cmd/internal/stress"
 )
 
 func stressCommand() *cli.Command {

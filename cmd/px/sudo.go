@@ -16,8 +16,8 @@ import (
 	"positivity-exchange/cmd/internal/app"
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/cmd/internal/machine"
+	"positivity-exchange/cmd/internal/ops/setup"
 	"positivity-exchange/cmd/internal/service"
-	"positivity-exchange/cmd/internal/setup"
 )
 
 // The configuration file and the system user of the package.

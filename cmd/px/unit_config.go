@@ -13,7 +13,7 @@ import (
 
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/cmd/internal/machine"
-	"positivity-exchange/cmd/internal/setup"
+	"positivity-exchange/cmd/internal/ops/setup"
 )
 
 // isServer reports whether a unit runs the command.

@@ -3,7 +3,7 @@ package main
 import (
 	"testing"
 
-	"positivity-exchange/cmd/internal/setup"
+	"positivity-exchange/cmd/internal/ops/setup"
 )
 
 // values are the variables of a configuration file.

@@ -15,11 +15,11 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"positivity-exchange/cmd/internal/backupdir"
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/cmd/internal/machine"
 	"positivity-exchange/cmd/internal/machine/agent"
-	"positivity-exchange/cmd/internal/setup"
+	"positivity-exchange/cmd/internal/ops/backupdir"
+	"positivity-exchange/cmd/internal/ops/setup"
 )
 
 // unfinishedRestore is a file in the data directory until px up --restore has imported both the rooms and the files.

@@ -10,8 +10,8 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/client"
-	"positivity-exchange/cmd/internal/admin"
 	"positivity-exchange/cmd/internal/cmdline"
+	"positivity-exchange/cmd/internal/ops/admin"
 	"positivity-exchange/comms"
 )
 

@@ -11,8 +11,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"positivity-exchange/cmd/internal/admin"
 	"positivity-exchange/cmd/internal/cmdline"
+	"positivity-exchange/cmd/internal/ops/admin"
 )
 
 // loginFilterFlags returns the flags that select recent logins for px user logins and px purge.

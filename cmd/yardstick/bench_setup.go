@@ -9,7 +9,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"positivity-exchange/cmd/internal/stress"
+	"positivity-exchange/cmd/internal/load/stress"
 )
 
 // bench is the environment shared by the measurements of one command.

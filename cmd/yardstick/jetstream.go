@@ -14,7 +14,7 @@ import (
 	natsclient "github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
-	"positivity-exchange/cmd/internal/stress"
+	"positivity-exchange/cmd/internal/load/stress"
 	"positivity-exchange/resources/ctxtime"
 )
 

@@ -13,7 +13,7 @@ import (
 	"github.com/nats-io/nats-server/v2/server"
 	"github.com/urfave/cli/v2"
 
-	"positivity-exchange/cmd/internal/stress"
+	"positivity-exchange/cmd/internal/load/stress"
 )
 
 func serveNATSCommand() *cli.Command {

@@ -8,7 +8,7 @@ import (
 	"os/exec"
 	"time"
 
-	"positivity-exchange/cmd/internal/child"
+	"positivity-exchange/cmd/internal/load/child"
 )
 
 // process is a child process of yardstick.

@@ -6,7 +6,7 @@ import (
 	"maps"
 	"slices"
 
-	"positivity-exchange/cmd/internal/stress"
+	"positivity-exchange/cmd/internal/load/stress"
 )
 
 // column is a column of the report.

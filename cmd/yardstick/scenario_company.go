@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"positivity-exchange/client"
-	"positivity-exchange/cmd/internal/stress"
+	"positivity-exchange/cmd/internal/load/stress"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/wordsearch"
 	"positivity-exchange/resources/ctxtime"

@@ -3,7 +3,7 @@ package main
 import (
 	"testing"
 
-	"positivity-exchange/resources/testlevel"
+	"positivity-exchange/resources/testkit/testlevel"
 )
 
 // TestSoakCompanyScenarioRuns runs the company command briefly. The command fails if a search misses a planted word.

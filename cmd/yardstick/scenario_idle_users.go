@@ -13,7 +13,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/client"
-	"positivity-exchange/cmd/internal/stress"
+	"positivity-exchange/cmd/internal/load/stress"
 	"positivity-exchange/comms"
 )
 

@@ -9,7 +9,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"positivity-exchange/cmd/internal/stress"
+	"positivity-exchange/cmd/internal/load/stress"
 )
 
 // measureNoisyNeighbour measures the p99 latency of a quiet room while a large room is busy, first on the same server

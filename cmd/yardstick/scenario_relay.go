@@ -3,7 +3,7 @@ package main
 import (
 	"slices"
 
-	"positivity-exchange/cmd/internal/stress"
+	"positivity-exchange/cmd/internal/load/stress"
 )
 
 // relayRoomSize is the number of users in the room of the relay scenario.

@@ -11,7 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"positivity-exchange/cmd/internal/stress"
+	"positivity-exchange/cmd/internal/load/stress"
 	"positivity-exchange/membership"
 	"positivity-exchange/resources/ctxtime"
 )

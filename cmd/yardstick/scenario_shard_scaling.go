@@ -4,7 +4,7 @@ import (
 	"errors"
 	"sync"
 
-	"positivity-exchange/cmd/internal/stress"
+	"positivity-exchange/cmd/internal/load/stress"
 )
 
 // spreadLoad measures the same load on one shard and on four. Both run simultaneously, so that the machine's other

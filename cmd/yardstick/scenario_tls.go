@@ -3,7 +3,7 @@ package main
 import (
 	"time"
 
-	"positivity-exchange/cmd/internal/stress"
+	"positivity-exchange/cmd/internal/load/stress"
 	"positivity-exchange/comms/tlsconn/testcert"
 )
 

@@ -3,7 +3,7 @@ package main
 import (
 	"testing"
 
-	"positivity-exchange/resources/testlevel"
+	"positivity-exchange/resources/testkit/testlevel"
 )
 
 // TestSoakTLSScenarioRuns runs the tls command briefly.

@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"positivity-exchange/cmd/internal/stress"
+	"positivity-exchange/cmd/internal/load/stress"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/tlsconn"
 	"positivity-exchange/comms/tlsconn/testcert"

@@ -10,7 +10,7 @@ import (
 	"go.uber.org/goleak"
 
 	"positivity-exchange/cmd/internal/app"
-	"positivity-exchange/cmd/internal/stress"
+	"positivity-exchange/cmd/internal/load/stress"
 	"positivity-exchange/membership"
 )
 

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"positivity-exchange/resources/testlimit"
+	"positivity-exchange/resources/testkit/testlimit"
 )
 
 func TestStatedLimits(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"positivity-exchange/resources/testwait"
+	"positivity-exchange/resources/testkit/testwait"
 	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/memlog"
 )

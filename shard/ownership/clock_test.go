@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"positivity-exchange/resources/testwait"
+	"positivity-exchange/resources/testkit/testwait"
 	"positivity-exchange/shard/liveness"
 )
 

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"positivity-exchange/membership"
-	"positivity-exchange/resources/testwait"
+	"positivity-exchange/resources/testkit/testwait"
 	"positivity-exchange/shard/liveness"
 	"positivity-exchange/shard/roomlog"
 )

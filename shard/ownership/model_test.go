@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"positivity-exchange/resources/testlevel"
+	"positivity-exchange/resources/testkit/testlevel"
 )
 
 // allFaults enables every kind of fault.

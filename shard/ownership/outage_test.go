@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"positivity-exchange/resources/testwait"
+	"positivity-exchange/resources/testkit/testwait"
 )
 
 // TestStorageOutageIsLoggedOnce expects log lines only when the outage begins and ends, although callers keep

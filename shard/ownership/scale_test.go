@@ -15,7 +15,7 @@ import (
 
 	"positivity-exchange/membership"
 	"positivity-exchange/membership/membershiptest"
-	"positivity-exchange/resources/testlevel"
+	"positivity-exchange/resources/testkit/testlevel"
 	"positivity-exchange/shard/liveness"
 	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/memlog"

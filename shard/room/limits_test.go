@@ -8,7 +8,7 @@ import (
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/roomlist"
 	"positivity-exchange/comms/server/ratelimit"
-	"positivity-exchange/resources/testlimit"
+	"positivity-exchange/resources/testkit/testlimit"
 	"positivity-exchange/shard/roomlog"
 )
 

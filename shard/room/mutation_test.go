@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"positivity-exchange/resources/testlevel"
+	"positivity-exchange/resources/testkit/testlevel"
 )
 
 // mutations lists the rules that this package's tests must enforce. Each entry has a text that occurs exactly once in

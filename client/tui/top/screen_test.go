@@ -13,7 +13,7 @@ import (
 	"github.com/gdamore/tcell/v2"
 
 	"positivity-exchange/comms"
-	"positivity-exchange/resources/testlevel"
+	"positivity-exchange/resources/testkit/testlevel"
 )
 
 var update = flag.Bool("update", false, "write the screens in testdata anew")

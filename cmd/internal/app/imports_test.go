@@ -36,7 +36,7 @@ func TestImportsFollowArchitecture(t *testing.T) {
 		"github.com/nats-io/nats.go":             "shard/roomlog/jetstreamlog",
 		"github.com/nats-io/nkeys":               "shard/roomlog/jetstreamlog",
 		"github.com/urfave/cli":                  "cmd",
-		"github.com/HdrHistogram":                "cmd/internal/stress",
+		"github.com/HdrHistogram":                "cmd/internal/load/stress",
 		"github.com/BurntSushi/toml":             "client/profile",
 		"github.com/alecthomas/chroma":           "client/highlight",
 		"github.com/kyokomi/emoji":               "client",
@@ -70,7 +70,7 @@ func TestImportsFollowArchitecture(t *testing.T) {
 		pkg := strings.TrimPrefix(fields[0], module)
 		top, _, _ := strings.Cut(pkg, "/")
 		for _, imported := range fields[1:] {
-			supportsTests := strings.HasSuffix(pkg, "test") && strings.HasPrefix(imported, module+"resources/test")
+			supportsTests := strings.HasSuffix(pkg, "test") && strings.HasPrefix(imported, module+"resources/testkit/")
 			if own, ok := strings.CutPrefix(imported, module); ok && top != "cmd" && !supportsTests {
 				if folder, _, _ := strings.Cut(own, "/"); !slices.Contains(sharedHelpers, own) && !slices.Contains(may[top], folder) {
 					t.Errorf("%s may not import %s", pkg, own)
@@ -116,14 +116,14 @@ func TestDirectImportsMatchTheTable(t *testing.T) {
 	}
 	frontEnds := []string{"github.com/gdamore/tcell", "github.com/urfave/cli", "client/tui", "cmd/internal/cmdline"}
 	forbidden := map[string][]string{ // import prefixes, by package; "/..." includes the packages below
-		"router/...":            {"client/state"},
-		"router/internal/relay": {"net/http"},
-		"shard/roomlog":         {"comms/server/accounts"},
-		"client/chat":           frontEnds,
-		"client/plain":          frontEnds,
-		"client/textio":         frontEnds,
-		"cmd/internal/admin":    frontEnds,
-		"cmd/internal/pipe":     frontEnds,
+		"router/...":             {"client/state"},
+		"router/internal/relay":  {"net/http"},
+		"shard/roomlog":          {"comms/server/accounts"},
+		"client/chat":            frontEnds,
+		"client/plain":           frontEnds,
+		"client/textio":          frontEnds,
+		"cmd/internal/ops/admin": frontEnds,
+		"cmd/internal/pipe":      frontEnds,
 	}
 	out, err := exec.Command("go", "list", "-f", `{{.ImportPath}}{{range .Imports}} {{.}}{{end}}`, module+"...").Output()
 	if err != nil {

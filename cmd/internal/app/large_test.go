@@ -17,7 +17,7 @@ import (
 	"positivity-exchange/comms"
 	"positivity-exchange/membership"
 	"positivity-exchange/membership/membershiptest"
-	"positivity-exchange/resources/testwait"
+	"positivity-exchange/resources/testkit/testwait"
 	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/memlog"
 )

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"positivity-exchange/client/tui/top"
-	"positivity-exchange/cmd/internal/stress"
+	"positivity-exchange/cmd/internal/load/stress"
 	"positivity-exchange/comms"
 )
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"positivity-exchange/resources/testdamage"
+	"positivity-exchange/resources/testkit/testdamage"
 )
 
 func TestUpdatesAreSavedBeforeTheyAreVisible(t *testing.T) {

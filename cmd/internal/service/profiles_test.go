@@ -5,7 +5,7 @@ import (
 	"net/netip"
 	"testing"
 
-	"positivity-exchange/resources/testport"
+	"positivity-exchange/resources/testkit/testport"
 )
 
 func TestProfilesAreServedOnlyUnderLoopbackNames(t *testing.T) {

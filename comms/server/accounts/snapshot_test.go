@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"positivity-exchange/comms"
-	"positivity-exchange/resources/testdamage"
+	"positivity-exchange/resources/testkit/testdamage"
 )
 
 func TestSnapshotLoadsCompletelyOrNotAtAll(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"positivity-exchange/resources/testwait"
+	"positivity-exchange/resources/testkit/testwait"
 
 	"go.uber.org/goleak"
 )

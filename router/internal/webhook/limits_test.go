@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"positivity-exchange/resources/testlevel"
-	"positivity-exchange/resources/testlimit"
+	"positivity-exchange/resources/testkit/testlevel"
+	"positivity-exchange/resources/testkit/testlimit"
 )
 
 // try sends a request, and returns the response as an error unless its status is 200.

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"positivity-exchange/resources/ctxtime"
-	"positivity-exchange/resources/testlevel"
+	"positivity-exchange/resources/testkit/testlevel"
 	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 	"positivity-exchange/shard/roomlog/roomlogtest"

@@ -11,7 +11,7 @@ import (
 	"github.com/nats-io/nats.go"
 
 	"positivity-exchange/membership"
-	"positivity-exchange/resources/testlevel"
+	"positivity-exchange/resources/testkit/testlevel"
 	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 	"positivity-exchange/shard/roomlog/roomlogtest"

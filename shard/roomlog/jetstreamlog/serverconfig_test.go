@@ -18,7 +18,7 @@ import (
 	"testing"
 	"time"
 
-	"positivity-exchange/resources/testport"
+	"positivity-exchange/resources/testkit/testport"
 	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 )

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"positivity-exchange/membership"
-	"positivity-exchange/resources/testlevel"
+	"positivity-exchange/resources/testkit/testlevel"
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 	"positivity-exchange/shard/roomlog/roomlogtest"
 )

@@ -5,7 +5,7 @@ import (
 	"sync"
 	"testing"
 
-	"positivity-exchange/resources/testlevel"
+	"positivity-exchange/resources/testkit/testlevel"
 	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/memlog"
 	"positivity-exchange/shard/roomlog/roomlogtest"

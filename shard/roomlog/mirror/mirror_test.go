@@ -12,7 +12,7 @@ import (
 
 	"go.uber.org/goleak"
 
-	"positivity-exchange/resources/testlevel"
+	"positivity-exchange/resources/testkit/testlevel"
 	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/jetstreamlog"
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"

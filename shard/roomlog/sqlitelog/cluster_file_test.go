@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"positivity-exchange/resources/testdamage"
+	"positivity-exchange/resources/testkit/testdamage"
 )
 
 func TestDamagedClusterFileIsNeverRead(t *testing.T) {

@@ -14,7 +14,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"positivity-exchange/resources/testlevel"
+	"positivity-exchange/resources/testkit/testlevel"
 	"positivity-exchange/shard/roomlog"
 )
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"positivity-exchange/resources/testlevel"
+	"positivity-exchange/resources/testkit/testlevel"
 	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/roomlogtest"
 )

@@ -17,7 +17,7 @@ import (
 
 	sqlite3 "modernc.org/sqlite/lib"
 
-	"positivity-exchange/resources/testwait"
+	"positivity-exchange/resources/testkit/testwait"
 	"positivity-exchange/shard/roomlog"
 )
 

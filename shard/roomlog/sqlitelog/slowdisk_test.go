@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"positivity-exchange/resources/testwait"
+	"positivity-exchange/resources/testkit/testwait"
 	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/roomlogtest"
 )

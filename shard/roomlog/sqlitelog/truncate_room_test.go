@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"positivity-exchange/resources/testlevel"
+	"positivity-exchange/resources/testkit/testlevel"
 	"positivity-exchange/shard/roomlog/roomlogtest"
 )
 

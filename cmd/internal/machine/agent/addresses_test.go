@@ -11,7 +11,7 @@ import (
 
 	"positivity-exchange/cmd/internal/machine"
 	"positivity-exchange/membership"
-	"positivity-exchange/resources/testwait"
+	"positivity-exchange/resources/testkit/testwait"
 )
 
 func TestMachinesFindEachOtherAfterAllAddressesChange(t *testing.T) {

@@ -18,9 +18,9 @@ import (
 	"positivity-exchange/cmd/internal/machine/store"
 	"positivity-exchange/comms/server/filestore"
 	"positivity-exchange/membership"
-	"positivity-exchange/resources/testlevel"
-	"positivity-exchange/resources/testport"
-	"positivity-exchange/resources/testwait"
+	"positivity-exchange/resources/testkit/testlevel"
+	"positivity-exchange/resources/testkit/testport"
+	"positivity-exchange/resources/testkit/testwait"
 	"positivity-exchange/shard/roomlog"
 )
 

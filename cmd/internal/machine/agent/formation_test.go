@@ -9,7 +9,7 @@ import (
 
 	"positivity-exchange/cmd/internal/machine"
 	"positivity-exchange/membership"
-	"positivity-exchange/resources/testwait"
+	"positivity-exchange/resources/testkit/testwait"
 )
 
 func TestPeersLogAnotherSecretAndWriteNothing(t *testing.T) {

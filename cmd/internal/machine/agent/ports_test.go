@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"positivity-exchange/cmd/internal/machine"
-	"positivity-exchange/resources/testwait"
+	"positivity-exchange/resources/testkit/testwait"
 )
 
 func occupy(t *testing.T, network, addr string) (program io.Closer) {

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"positivity-exchange/cmd/internal/machine"
-	"positivity-exchange/resources/testwait"
+	"positivity-exchange/resources/testkit/testwait"
 )
 
 func TestProbesFollowTheMachineFromItsStart(t *testing.T) {

@@ -15,8 +15,8 @@ import (
 	"positivity-exchange/cmd/internal/machine"
 	"positivity-exchange/cmd/internal/machine/store"
 	"positivity-exchange/comms/server/filestore"
-	"positivity-exchange/resources/testlevel"
-	"positivity-exchange/resources/testwait"
+	"positivity-exchange/resources/testkit/testlevel"
+	"positivity-exchange/resources/testkit/testwait"
 	"positivity-exchange/shard/roomlog"
 )
 

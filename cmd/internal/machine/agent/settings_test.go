@@ -9,7 +9,7 @@ import (
 
 	"positivity-exchange/cmd/internal/app"
 	"positivity-exchange/cmd/internal/machine"
-	"positivity-exchange/resources/testwait"
+	"positivity-exchange/resources/testkit/testwait"
 )
 
 func TestSettingsAreInheritedOnlyWhenJoining(t *testing.T) {

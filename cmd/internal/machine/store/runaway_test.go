@@ -9,7 +9,7 @@ import (
 	"runtime"
 	"testing"
 
-	"positivity-exchange/resources/testwait"
+	"positivity-exchange/resources/testkit/testwait"
 )
 
 // TestDamagedSequenceIsNoticedBeforeMemoryRunsOut reads the damaged file in another process, because the heap profile

@@ -15,9 +15,9 @@ import (
 
 	"positivity-exchange/cmd/internal/machine"
 	"positivity-exchange/resources/quorum"
-	"positivity-exchange/resources/testlevel"
-	"positivity-exchange/resources/testport"
-	"positivity-exchange/resources/testwait"
+	"positivity-exchange/resources/testkit/testlevel"
+	"positivity-exchange/resources/testkit/testport"
+	"positivity-exchange/resources/testkit/testwait"
 )
 
 var threeNames = []string{"a", "b", "c"}

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"positivity-exchange/resources/testdamage"
+	"positivity-exchange/resources/testkit/testdamage"
 )
 
 // checkDamagedCopies requires read to find the right content, or to name the file, however the file is damaged. It must

@@ -14,7 +14,7 @@ import (
 	"github.com/nats-io/nats-server/v2/server"
 
 	"positivity-exchange/cmd/internal/machine"
-	"positivity-exchange/resources/testlevel"
+	"positivity-exchange/resources/testkit/testlevel"
 )
 
 // continued returns a new data directory with the stream of base, which may be empty, and further messages.

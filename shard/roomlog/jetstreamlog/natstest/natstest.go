@@ -21,8 +21,8 @@ import (
 
 	"github.com/nats-io/nats-server/v2/server"
 
-	"positivity-exchange/resources/testlevel"
-	"positivity-exchange/resources/testport"
+	"positivity-exchange/resources/testkit/testlevel"
+	"positivity-exchange/resources/testkit/testport"
 	"positivity-exchange/shard/roomlog"
 )
 

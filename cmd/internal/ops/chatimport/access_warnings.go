@@ -1,0 +1,52 @@
+package chatimport
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"positivity-exchange/cmd/internal/ops/chatimport/plan"
+	"positivity-exchange/cmd/internal/ops/chatimport/source"
+	"positivity-exchange/comms"
+	"positivity-exchange/comms/roles"
+)
+
+// accessWarnings describes the users who have more access in px than in the export. A later import changes no roles or
+// blocks, so the operator has to.
+func (i *Import) accessWarnings() (warnings []string) {
+	warn := func(format string, args ...any) { warnings = append(warnings, fmt.Sprintf(format, args...)) }
+	for _, id := range slices.Sorted(maps.Keys(i.choices.users)) {
+		switch u := i.choices.users[id]; {
+		case i.cluster.users[u.origin] == "" || u.blocked || u.deleted:
+		case i.export.Users[id].IsDeactivated():
+			warn("user:%s is deactivated in the export, but can log in as %s; to prevent that, run px user block %[2]s", id, u.name)
+		case u.line.Action.Verb == plan.Block:
+			warn("the action block does not apply to the existing account %s; to block it, run px user block %[1]s", u.name)
+		}
+	}
+	for _, r := range i.rooms {
+		if r.counts.Imported == 0 || r.channel.Access == source.Public || r.channel.Access == source.Unknown {
+			continue
+		}
+		if !comms.IsPrivate(r.name) && !r.line.Action.Undecided {
+			warn("channel:%s is private, but the plan puts its messages in the public room #%s", r.line.ID, r.name)
+		} else if extra := i.extraMembers(r); len(extra) > 0 {
+			warn("these users are not members of channel:%s in the export, but can read its new messages in %s: %s",
+				r.line.ID, r.name, strings.Join(extra, ", "))
+		}
+	}
+	return warnings
+}
+
+// extraMembers returns the sorted members of a private room who can log in, and whom its channel does not list.
+func (i *Import) extraMembers(r *room) (names []string) {
+	for key := range r.stored.facts {
+		name, isRole := roles.UserOf(key)
+		if isRole && comms.IsPrivate(r.name) && r.admits(name) && !slices.Contains(r.members, name) && !i.cluster.accounts.IsBlocked(name) {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	return names
+}

@@ -1,0 +1,89 @@
+package systemtest
+
+import (
+	"bytes"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"positivity-exchange/client"
+	"positivity-exchange/cmd/test/released"
+	"positivity-exchange/comms"
+	"positivity-exchange/resources/testkit/testlevel"
+	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
+)
+
+// wantParts downloads parts of the file in message 1 of #go.
+func wantParts(t *testing.T, s *client.Session, content []byte) {
+	t.Helper()
+	size := int64(len(content))
+	for _, part := range [][2]int64{{0, 2}, {300_000, 300_000}, {size - 1, 9}, {size + 1, 1}} {
+		var got bytes.Buffer
+		request := comms.GetFile{Room: "go", Seq: 1, Offset: part[0], Length: part[1]}
+		_, err := s.DownloadPart(testContext(t), request, &got)
+		if want := content[min(part[0], size):min(part[0]+part[1], size)]; err != nil || !bytes.Equal(got.Bytes(), want) {
+			t.Errorf("%+v: got %d bytes, %v; they differ from the %d sent", request, got.Len(), err, len(want))
+		}
+	}
+}
+
+// TestLongLargeFilesKeepEarlierReleasesOut raises the file limit of a public server that release 0.5.0 has used.
+func TestLongLargeFilesKeepEarlierReleasesOut(t *testing.T) {
+	testlevel.Long(t)
+	t.Parallel()
+	dir, home, key := t.TempDir(), t.TempDir(), newKey(t)
+	previous := func(args ...string) *exec.Cmd { return exec.Command(released.Px(t, "57b02605"), args...) }
+	previousNode := func(args ...string) *exec.Cmd {
+		return previous(append(args, "--name", "old", "--data", dir, "--gossip", "127.0.0.1:0", "--listen", "127.0.0.1:0")...)
+	}
+	startShard(t, dir, "s1")
+	router := startRouter(t, dir).addr("client")
+	old, err := launch(t, previousNode("router", "--http="))
+	if err != nil {
+		t.Fatal(err, old.log())
+	}
+	run := func(status int, want, command string, args ...string) {
+		t.Helper()
+		awaitOutput(t, home, status, want, append([]string{command, "--router", router}, args...)...)
+	}
+	ada := connectWithKey(t, "ada", key, router)
+	if err := ada.Join(testContext(t), "go", nil); err != nil {
+		t.Fatal(err)
+	}
+	_, small := randomFile(t, "small.bin", 700_000)
+	shareFile(t, ada, "go", small)
+	wantParts(t, ada, small)
+	wantParts(t, connectWithKey(t, "ada", key, old.addr("client")), small) // That router ignores the offset.
+
+	large, content := randomFile(t, "large.bin", 12<<20)
+	tooLarge, _ := randomFile(t, "huge.bin", 12<<20+1)
+	send := []string{"--room", "go", "--user", "ada", "--key", keyFile(t, key), "--file"}
+	run(exitFailed, "limit of 10.0 MB", "send", append(send, large)...)
+	run(exitFailed, "router old runs an older version", "file-limit", "--data", dir, "12MB")
+	old.kill()
+	run(0, "version 6", "file-limit", "--data", dir, "12MB")
+	run(0, "12.0 MB", "file-limit")
+	run(0, "", "send", append(send, large)...)
+	run(exitFailed, "limit of 12.0 MB", "send", append(send, tooLarge)...)
+	if out, errs, _ := runCommand(previous("tail", "--router", router, "--no-follow", "go")); !strings.Contains(out, "[file] large.bin (12.0 MB)") {
+		t.Errorf("the earlier client printed %q %s", out, errs)
+	}
+
+	export, files := filepath.Join(home, "rooms.jsonl"), filepath.Join(home, "files")
+	mustPx(t, 0, "export", "--data", dir, "--files", files, export)
+	for _, cmd := range []*exec.Cmd{previousNode("shard"), previous("import", "--data", t.TempDir(), export)} {
+		if _, errs, status := runCommand(cmd); status == 0 || !strings.Contains(errs, " 6") {
+			t.Errorf("the earlier px %s: got status %d, %s; want an error about version 6", cmd.Args[1], status, errs)
+		}
+	}
+	store := natstest.Start(t, natstest.Config{}).URL()
+	mustPx(t, 0, "import", "--data", t.TempDir(), "--store", store, "--files", files, export)
+	restored := newNATSCluster(t, store)
+	restored.start("shard", "--name", "s1")
+	router = restored.router()
+	run(0, "12.0 MB", "file-limit")
+	if got, _ := mustPx(t, 0, "get", "--router", router, "go", "2"); got != string(content) { // as a guest: the server is still public
+		t.Errorf("the restored file has %d bytes that differ from the %d sent", len(got), len(content))
+	}
+}

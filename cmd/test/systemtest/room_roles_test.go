@@ -1,0 +1,102 @@
+package systemtest
+
+import (
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"positivity-exchange/client"
+	"positivity-exchange/comms"
+	"positivity-exchange/resources/testkit/testlevel"
+)
+
+// TestLongRolesSurviveFailoverAndRestore checks delegated ownership and suspended roles after the operator is dismissed,
+// after the shard is killed, and after an export and import.
+func TestLongRolesSurviveFailoverAndRestore(t *testing.T) {
+	testlevel.Long(t)
+	t.Parallel()
+	dir, home := t.TempDir(), t.TempDir()
+	shard, router := startShard(t, dir, "s1"), startRouter(t, dir).addr("client")
+	run := func(code int, want, words string) {
+		t.Helper()
+		command, args, _ := strings.Cut(words, " ")
+		await(t, "px "+words+": "+want, func() bool {
+			out, got := pxInHome(home, append([]string{command, "--router", router, "--data", dir}, strings.Fields(args)...)...)
+			return got == code && strings.Contains(out, want)
+		})
+	}
+	for _, words := range []string{
+		"people claim olga", "people claim bob", "people claim ada", "people claim max", "people appoint olga",
+		"room general owner ada", "room general member max", "room general mute max", "room general ban max 1h",
+		"room --user olga general owner olga", "room --user olga general owner bob", "people dismiss olga",
+	} {
+		run(0, "", words)
+	}
+	const facts = `"suspended":{"max":["member","muted"]},"delegated":["bob","olga"]`
+	check := func() {
+		t.Helper()
+		run(0, facts, "room --json general")
+		run(exitFailed, "the operator role is not sufficient", "room --user olga general close")
+		run(exitFailed, "the operator role is not sufficient", "room --user bob general close")
+	}
+	check()
+	shard.kill()
+	startShard(t, dir, "s2")
+	check()
+	run(0, "", "room --user ada general unban max")
+	run(0, `"muted":["max"]`, "room --json general")
+
+	file, restored := filepath.Join(t.TempDir(), "rooms.jsonl"), t.TempDir()
+	for _, args := range [][]string{{"export", "--data", dir, file}, {"import", "--data", restored, file}} {
+		if _, errs, code := px(args...); code != 0 {
+			t.Fatal(errs)
+		}
+	}
+	run(0, "", "room --user ada general close")
+	run(0, "closed the room for ever in #general", "audit")
+
+	dir = restored
+	startShard(t, dir, "s3")
+	router = startRouter(t, dir).addr("client")
+	run(0, `"suspended":{"max":["member"]},"delegated":["bob","olga"]`, "room --json general")
+	run(0, "", "room general unmute max")
+	run(0, `"members":["max"]`, "room --json general")
+	run(0, "", "room general ban max")
+	run(0, "max is deleted", "people delete max")
+	run(0, `"members":[],"muted":[],"banned":[],"guests":true,"speak":"everybody","delegated"`, "room --json general")
+}
+
+// TestTimedBanInPrivateRoomEnds checks that the member can read again, and that her client is invited back.
+func TestTimedBanInPrivateRoomEnds(t *testing.T) {
+	c := useSharedCluster(t)
+	t.Parallel()
+	owner, member := connectWithKey(t, "tb-owner", newKey(t), c.router), connectWithKey(t, "tb-member", newKey(t), c.router)
+	drainEvents(owner)
+	drainEvents(member)
+	room, ctx := comms.NewPrivateRoom("timed"), testContext(t)
+	if err := owner.Create(ctx, room, ""); err != nil {
+		t.Fatal(err)
+	}
+	personal := comms.PersonalRoom("tb-member")
+	set := func(by *client.Session, room, key, value string) {
+		if err := by.SetFact(ctx, room, comms.Fact{Key: key, Value: value}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	awaitInvitation := func(sender string) {
+		await(t, "the invitation from "+sender, func() bool {
+			facts, err := member.Facts(ctx, personal)
+			return err == nil && slices.Contains(facts, comms.Fact{Key: comms.FactInvited + room, Value: sender})
+		})
+	}
+	set(owner, room, "role.tb-member", comms.RoleMember)
+	awaitInvitation("tb-owner")
+	set(member, personal, comms.FactInvited+room, "")
+	set(owner, room, "role.tb-member", comms.RoleBanned)
+	set(owner, room, "until.tb-member", "+1")
+	awaitInvitation(comms.NoticeUser)
+	if err := member.Join(ctx, room, nil); err != nil {
+		t.Error(err)
+	}
+}
