@@ -149,3 +149,16 @@ func TestPanicsThatEndTheProcess(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyGoTestEnablesInjection(t *testing.T) {
+	for line, want := range map[string]bool{
+		"room.test -test.paniconexit0 -test.timeout=10m0s": true,
+		"px":              false,
+		"px.test up":      false,
+		"px send -test.v": false,
+	} {
+		if got := isRunByGoTest(strings.Fields(line)); got != want {
+			t.Errorf("%s: got %v, want %v", line, got, want)
+		}
+	}
+}

@@ -6,14 +6,19 @@ import (
 	"os"
 	"runtime/debug"
 	"strings"
-	"testing"
 )
 
 // testReport is the file in which a px that was built by containtest.Build records an unexpected panic. Only the
 // linker sets it.
 var testReport string
 
-var isTest = testing.Testing() || testReport != ""
+var isTest = testReport != "" || isRunByGoTest(os.Args)
+
+// isRunByGoTest replaces testing.Testing, which would link the package testing into px and every bot. The first
+// argument that go test passes is always one of its own flags. px rejects such a flag, so it cannot enable Inject there.
+func isRunByGoTest(args []string) bool {
+	return len(args) > 1 && strings.HasPrefix(args[1], "-test.")
+}
 
 // injected is the value of a panic that a test has asked for.
 type injected string

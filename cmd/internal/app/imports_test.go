@@ -3,6 +3,7 @@ package app
 import (
 	"os"
 	"os/exec"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -145,6 +146,26 @@ func TestDirectImportsMatchTheTable(t *testing.T) {
 				if strings.HasPrefix(imported, prefix) {
 					t.Errorf("%s must not import %s", pkg, imported)
 				}
+			}
+		}
+	}
+}
+
+// TestProgramsContainNoTestCode checks all direct and indirect imports of px and of the SDK.
+func TestProgramsContainNoTestCode(t *testing.T) {
+	t.Parallel()
+	const module = "positivity-exchange/"
+	out, err := exec.Command("go", "list", "-deps", "-f", `{{.ImportPath}}{{range .Imports}} {{.}}{{end}}`,
+		module+"cmd/px", module+"client/bot").Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	testCode := regexp.MustCompile(`^(testing|` + module + `(cmd/test|resources/testkit|.*test|.*/testcert))(/|$)`)
+	for line := range strings.Lines(string(out)) {
+		fields := strings.Fields(line)
+		for _, imported := range fields[1:] {
+			if testCode.MatchString(imported) {
+				t.Errorf("%s imports %s, which is only for tests", fields[0], imported)
 			}
 		}
 	}

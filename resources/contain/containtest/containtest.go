@@ -14,7 +14,8 @@ const reportName = "unexpected-panic"
 // Build builds px at path, with contain.Inject enabled. Any other contained panic ends that px, and fails ExitCode.
 func Build(path string, tags ...string) error {
 	report := filepath.Join(filepath.Dir(path), reportName)
-	link := "-ldflags=-w -X 'positivity-exchange/resources/contain.testReport=" + report + "'"
+	// scripts/module rewrites only literals that are a whole import path, and the linker ignores a wrong path.
+	link := fmt.Sprintf("-ldflags=-w -X '%s.testReport=%s'", "positivity-exchange/resources/contain", report)
 	build := exec.Command("go", "build", link, "-tags", strings.Join(tags, ","), "-o", path, "positivity-exchange/cmd/px")
 	if out, err := build.CombinedOutput(); err != nil {
 		return fmt.Errorf("build px: %w: %s", err, out)
