@@ -20,7 +20,7 @@ var update = flag.Bool("update", false, "rewrite testdata/exports.txt")
 // step of .ci/run detects removed and changed exports.
 func TestExportsAreListed(t *testing.T) {
 	const path = "testdata/exports.txt"
-	names := slices.Concat(exportsOf(t, "client"), exportsOf(t, "comms"))
+	names := slices.Concat(exportsOf(t, "client"), exportsOf(t, "client/bot"), exportsOf(t, "comms"))
 	if *update {
 		if err := os.WriteFile(path, []byte(strings.Join(names, "\n")+"\n"), 0o644); err != nil {
 			t.Fatal(err)

@@ -35,6 +35,7 @@ func TestLongDataOfEveryReleaseOpens(t *testing.T) {
 		"0.5.0": {checkPrivateServer, checkPrivateServerOnThreeMachines},
 		"0.6.0": {checkTitlesBotAndUnread},
 		"0.7.0": {checkLaterCommentsAndUnsentLines},
+		"0.8.0": {checkExternalAccountAndRebalancing, checkThreeOfFiveMachines},
 	}
 	for _, r := range released.All()[1:] {
 		if checks[r.Number] == nil {
@@ -255,7 +256,7 @@ func (d *releaseData) expectPlan(line string) {
 
 // upThreeMachines starts machines that were all killed. Their addresses are stored in their directories, and router is
 // one of them.
-func (d *releaseData) upThreeMachines(router string) {
+func (d *releaseData) upThreeMachines(router string, flags ...string) {
 	d.router = router
 	ln, err := net.Listen("tcp", router)
 	if errors.Is(err, syscall.EADDRNOTAVAIL) {
@@ -266,7 +267,7 @@ func (d *releaseData) upThreeMachines(router string) {
 	}
 	ln.Close()
 	for _, dir := range []string{"m1", "m2", "m3"} {
-		d.serve("up --no-client --http off --data " + dir)
+		d.serve("up --no-client --http off --data " + dir + " " + strings.Join(flags, " "))
 	}
 	d.awaitPort(router)
 }
@@ -412,4 +413,27 @@ func checkLaterCommentsAndUnsentLines(d *releaseData) {
 	ada.line("/later list")
 	ada.seeText("renew the lease")
 	ada.seeText("read the contract")
+}
+
+func checkExternalAccountAndRebalancing(d *releaseData) {
+	d.up("23490", "")
+	d.expect("tail --user eve --no-follow --room "+d.kept("room"), "for the client")
+	d.expect("tail --user ada --no-follow --room general", "internal only")
+	d.expectRejection("home", "tail --user eve --no-follow --room general", "external")
+	d.expect("user list --data data", "external")
+	await(d.T, "automatic rebalancing in the status", func() bool {
+		out, _, _ := runCommand(d.command("server", "status --data data"))
+		return strings.Contains(out, "automatic rebalancing is on")
+	})
+	d.expect("import --data second export.jsonl", "5709487fee4da47e756ac0d3327ad55ecb9b4076bb3ba900d18266a37b226688")
+}
+
+// checkThreeOfFiveMachines starts the smallest majority of a cluster with five replicas.
+func checkThreeOfFiveMachines(d *releaseData) {
+	d.upThreeMachines("127.0.29.3:8080", "--secret-file", "secret")
+	await(d.T, "a new message", func() bool {
+		_, _, code := runCommand(d.command("home", "send --room general again"))
+		return code == 0
+	})
+	d.expect("tail --no-follow --room general", "stored on five machines")
 }
