@@ -1,6 +1,7 @@
 package app
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"net"
@@ -13,12 +14,25 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestCostOfTop prints how much extra CPU time an idle cluster of PX_SIM_MEMBERS nodes uses while px top runs,
-// including that of px top. One refresh costs less than the noise, so every second interval has many refreshes and
-// the difference is divided by their number.
+// BenchmarkCostOfTop reports how much extra CPU time an idle cluster of PX_SIM_MEMBERS nodes (default 20) uses while
+// px top runs, including that of px top.
 //
 // With PX_SIM_MEMBERS=208, which takes 5 minutes, px top adds 1%. One refresh takes 76 ms, or 10 ms with 18 shards.
-func TestCostOfTop(t *testing.T) {
+func BenchmarkCostOfTop(b *testing.B) {
+	b.Setenv("PX_SIM_MEMBERS", cmp.Or(os.Getenv("PX_SIM_MEMBERS"), "20"))
+	// The simulated clock requires a *testing.T, which a benchmark gets only from RunTests.
+	simulation := []testing.InternalTest{{Name: "Simulation", F: func(t *testing.T) { measureTop(t, b) }}}
+	matchAll := func(_, _ string) (bool, error) { return true, nil }
+	for b.Loop() {
+		if !testing.RunTests(matchAll, simulation) {
+			b.FailNow()
+		}
+	}
+}
+
+// measureTop reports its results to b. One refresh costs less than the noise, so every second interval has many
+// refreshes and the difference is divided by their number.
+func measureTop(t *testing.T, b *testing.B) {
 	const turns, refreshes = 5, 50
 	simulateLarge(t, func(l *largeCluster) {
 		l.connectUsers(200)
@@ -59,6 +73,8 @@ func TestCostOfTop(t *testing.T) {
 			without, with = without+closed, with+open
 			l.t.Logf("%s of the cluster take %s, and with %d looks %s", pause, closed, refreshes, open)
 		}
-		l.t.Logf("%d shards: a look takes %s, and px top costs %.1f %% more", len(l.shards), (with-without)/turns/refreshes, 100*float64(with-without)/refreshes/float64(without))
+		extra := (with - without) / refreshes
+		b.ReportMetric(float64(extra/turns), "ns/op")
+		b.ReportMetric(100*float64(extra)/float64(without), "%-more-CPU")
 	})
 }

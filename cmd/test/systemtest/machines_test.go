@@ -210,5 +210,21 @@ func TestOnlyMachineRotatesItsSecret(t *testing.T) {
 	t.Parallel()
 	h := newFirstMachineHost(t)
 	h.up()
+	savedSecret := func() membership.Secret {
+		secret, err := membership.ReadSecret(h.data, filepath.Join(h.other, "secret"), "")
+		if err != nil {
+			t.Fatal(err)
+		}
+		return secret
+	}
+	before := savedSecret()
 	h.px("secret", "rotate")
+	after := savedSecret()
+	if slices.Equal(after.Present, before.Present) {
+		t.Error("the secret has not changed")
+	}
+	if len(after.Others()) > 0 {
+		t.Error("a second secret is still accepted")
+	}
+	h.px("machine", "list") // The running machine accepts the new secret.
 }
