@@ -13,6 +13,11 @@ lanes=()
 trap 'stop_lanes; rm -rf "$work"' EXIT
 touch "$work/summary" "$work/tests"
 
+# SQLite is translated C that keeps its data outside Go's heap, where the detector finds nothing. Instrumenting it would
+# only slow the tests.
+# shellcheck disable=SC2034 # used by the calling scripts
+race_flags=(-race -gcflags=all=-dwarf=false '-gcflags=modernc.org/sqlite/lib=-race=false -dwarf=false')
+
 # require_steps NAME... exits with the script's opening comment as usage unless every name is a step.
 require_steps() {
   local name
@@ -85,10 +90,11 @@ stop_lanes() {
   done
 }
 
-# summarize prints the skipped tests and the result of each step, and exits with status 1 if a step failed.
+# summarize FLAG... prints the skipped tests and the result of each step, and exits with status 1 if a step failed. The
+# flags are those of testreport.
 summarize() {
   if [ -s "$work/tests" ]; then
-    go run ./cmd/test/testreport -skipped "$work/tests"
+    go run ./cmd/test/testreport -skipped "$work/tests" "$@" || echo "the check of skipped tests FAILED" >>"$work/summary"
   fi
   echo "== summary (after $((SECONDS / 60)) min)"
   cat "$work/summary"

@@ -34,7 +34,7 @@ func TestManualPagesMatchHelp(t *testing.T) {
 func TestBashCompletes(t *testing.T) {
 	t.Parallel()
 	if _, err := exec.LookPath("bash"); err != nil {
-		t.Skip("there is no bash here")
+		t.Skip("bash is not installed")
 	}
 	files := map[string]string{}
 	if err := addCompletions(files, newApp()); err != nil {

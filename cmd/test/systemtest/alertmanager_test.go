@@ -28,7 +28,7 @@ type alertmanager struct {
 func requireAlertmanager(t *testing.T) {
 	t.Helper()
 	if _, err := exec.LookPath("alertmanager"); err != nil {
-		t.Skip("no alertmanager here: go install github.com/prometheus/alertmanager/cmd/alertmanager@v0.28.1")
+		t.Skip("alertmanager is not installed: go install github.com/prometheus/alertmanager/cmd/alertmanager@v0.28.1")
 	}
 }
 

@@ -42,6 +42,7 @@ func TestCrashAbortsWithoutCoreDump(t *testing.T) {
 func TestCoreLimitIsOneByteIfAllowed(t *testing.T) {
 	testlevel.System(t)
 	t.Parallel()
+	requireProgram(t, "unshare")
 	// In a user namespace, root cannot raise the hard limit either.
 	if exec.Command("unshare", "--user", "bash", "-c", "ulimit -c 8").Run() != nil {
 		t.Skip("this test requires user namespaces, and a hard limit for core dumps above 0")

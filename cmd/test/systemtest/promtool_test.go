@@ -19,7 +19,7 @@ const monitoring = root + "/resources/monitoring"
 func requirePromtool(t *testing.T) {
 	t.Helper()
 	if _, err := exec.LookPath("promtool"); err != nil {
-		t.Skip("no promtool here: it comes with Prometheus, and .ci/run installs it")
+		t.Skip("promtool is not installed: it comes with Prometheus, and .ci/run installs it")
 	}
 }
 

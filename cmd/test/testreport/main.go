@@ -2,7 +2,8 @@
 //
 // With -record FILE, it reads the output of go test -json, prints what go test prints without -json, and appends the
 // outcome of each test to FILE. It exits with status 1 if a package failed. With -skipped FILE, it prints the tests
-// that were skipped in every recorded run, with the reason.
+// that were skipped in every recorded run, with the reason. With -require-programs, it then exits with status 1 if a
+// reason is a missing program.
 package main
 
 import (
@@ -24,27 +25,31 @@ type event struct {
 	Action, Package, Test, Output string
 }
 
-var errFailed = errors.New("tests failed")
+var (
+	errFailed         = errors.New("tests failed")
+	errMissingProgram = errors.New("tests were skipped because a program is missing; run .ci/install, or add the program there")
+)
 
 func main() {
 	record := flag.String("record", "", "append the outcomes of the tests on standard input to `FILE`")
 	skipped := flag.String("skipped", "", "print the tests in `FILE` that never ran")
 	verbose := flag.Bool("v", false, "also print the output of passing tests")
+	requirePrograms := flag.Bool("require-programs", false, "with -skipped, fail if a test lacked a program")
 	flag.Parse()
-	if err := run(*record, *skipped, *verbose); err != nil {
+	if err := run(*record, *skipped, *verbose, *requirePrograms); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}
 }
 
-func run(record, skipped string, verbose bool) error {
+func run(record, skipped string, verbose, requirePrograms bool) error {
 	if skipped != "" {
 		file, err := os.Open(skipped)
 		if err != nil {
 			return err
 		}
 		defer file.Close()
-		return printSkipped(file, os.Stdout)
+		return printSkipped(file, os.Stdout, requirePrograms)
 	}
 	file, err := os.OpenFile(record, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o600)
 	if err != nil {
@@ -111,7 +116,7 @@ func lastMessage(lines []event, test string) string {
 }
 
 // printSkipped omits the tests that package testlevel skipped, because their names assign them to another step.
-func printSkipped(record io.Reader, out io.Writer) error {
+func printSkipped(record io.Reader, out io.Writer, requirePrograms bool) (result error) {
 	reasons := map[string]string{}
 	ran := map[string]bool{}
 	for events := json.NewDecoder(record); events.More(); {
@@ -123,6 +128,8 @@ func printSkipped(record io.Reader, out io.Writer) error {
 		switch {
 		case e.Action != "skip":
 			ran[name] = true
+		case missingProgram.MatchString(e.Output): // Another step may have skipped the test earlier, as with -short.
+			reasons[name] = e.Output
 		case reasons[name] == "" && !otherLevel.MatchString(e.Output):
 			reasons[name] = e.Output
 		}
@@ -131,8 +138,14 @@ func printSkipped(record io.Reader, out io.Writer) error {
 	fmt.Fprintf(out, "== skipped tests: %d\n", len(reasons))
 	for _, name := range slices.Sorted(maps.Keys(reasons)) {
 		fmt.Fprintf(out, "%s: %s\n", name, reasons[name])
+		if requirePrograms && missingProgram.MatchString(reasons[name]) {
+			result = errMissingProgram
+		}
 	}
-	return nil
+	return result
 }
 
 var otherLevel = regexp.MustCompile(`set PX_(LONG|SOAK)=1 to run this test$`)
+
+// missingProgram matches the texts of exec.ErrNotFound and of bash, and the wording that tests use.
+var missingProgram = regexp.MustCompile(`executable file not found|command not found|is not installed`)

@@ -2,7 +2,9 @@ package main
 
 import (
 	"bytes"
+	"encoding/json"
 	"errors"
+	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -56,11 +58,39 @@ func TestReportOfRealRuns(t *testing.T) {
 		}
 	}
 	var out strings.Builder
-	if err := printSkipped(&record, &out); err != nil {
+	if err := printSkipped(&record, &out, false); err != nil {
 		t.Fatal(err)
 	}
 	want := "== skipped tests: 1\nexample TestNeedsNft: example_test.go:7: nft is missing\n"
 	if out.String() != want {
 		t.Errorf("got %q, want %q", &out, want)
+	}
+}
+
+func TestMissingProgramFailsTheRun(t *testing.T) {
+	skip := func(reason string) event { return event{Action: "skip", Output: reason} }
+	_, notFound := exec.LookPath("no-such-program")
+	noHelm := skip("helm is not installed")
+	for name, c := range map[string]struct {
+		runs       []event
+		isRequired bool
+		want       error
+	}{
+		"a test's wording":      {[]event{noHelm}, true, errMissingProgram},
+		"the error of exec":     {[]event{skip(notFound.Error())}, true, errMissingProgram},
+		"between other reasons": {[]event{skip("slow"), noHelm, skip("slow")}, true, errMissingProgram},
+		"ran in another step":   {[]event{noHelm, {Action: "pass"}}, true, nil},
+		"a missing privilege":   {[]event{skip("it needs root")}, true, nil},
+		"programs are optional": {[]event{noHelm}, false, nil},
+	} {
+		var record bytes.Buffer
+		for _, e := range c.runs {
+			if err := json.NewEncoder(&record).Encode(e); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if got := printSkipped(&record, io.Discard, c.isRequired); !errors.Is(got, c.want) {
+			t.Errorf("%s: got %v, want %v", name, got, c.want)
+		}
 	}
 }
