@@ -17,10 +17,13 @@ import (
 	"positivity-exchange/resources/testkit/testwait"
 )
 
-// TestRoomFailsOverFromAKilledMachine also runs with -short, so that the race detector sees a replicated cluster form
-// and fail over. The system and fault tests run px as a separate program, which the detector does not see.
+// TestRoomFailsOverFromAKilledMachine lets the race detector see a replicated cluster form and fail over. The system and
+// fault tests run px as a separate program, which the detector does not see. The race step of .ci/run selects it by name.
 func TestRoomFailsOverFromAKilledMachine(t *testing.T) {
 	testlevel.System(t)
+	if testing.Short() {
+		t.Skip("runs three NATS servers")
+	}
 	if os.Getenv("CHILD_MACHINE_TOKEN") != "" {
 		runChildMachine(t)
 		return
@@ -37,6 +40,9 @@ func TestRoomFailsOverFromAKilledMachine(t *testing.T) {
 	ada, err := client.Connect(ctx, client.Options{Routers: []string{string(first.Self().Addr)}, User: "ada", EventBuffer: -1})
 	must(t, err)
 	defer ada.Close()
+	// The other shards must have started before the kill.
+	roomOn(t, ada, first.Self().Name)
+	roomOn(t, ada, second.Self().Name)
 	members := first.roster().Members
 	child := members[slices.IndexFunc(members, func(m machine.Member) bool { return m.Addr == addr })]
 	room := roomOn(t, ada, child.Name)
