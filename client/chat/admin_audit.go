@@ -1,7 +1,12 @@
 package chat
 
 import (
+	"cmp"
+	"context"
+	"fmt"
 	"regexp"
+	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -60,4 +65,25 @@ func RewordAudit(stored string) string {
 		}
 	}
 	return stored
+}
+
+func (a Admin) audit(ctx context.Context, number, rest string) (r AdminResult, err error) {
+	before, err := strconv.ParseUint(cmp.Or(number, "0"), 10, 53)
+	if err != nil || rest != "" {
+		return r, errAdminUsage
+	}
+	acts, err := a.Session.Acts(ctx, before, adminPageSize+1)
+	slices.Reverse(acts)
+	if len(acts) > adminPageSize {
+		acts = acts[:adminPageSize]
+		r.Next = fmt.Sprint("audit ", acts[adminPageSize-1].Seq)
+	}
+	for _, act := range acts {
+		act.Did = RewordAudit(act.Did)
+		r.Audit = append(r.Audit, act)
+	}
+	if len(acts) == 0 {
+		r.Notice = "The audit log has no entries."
+	}
+	return r, err
 }

@@ -1,0 +1,83 @@
+package chat
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"positivity-exchange/client/access"
+	"positivity-exchange/client/state"
+	"positivity-exchange/comms"
+)
+
+// This file has the subcommands of /admin that decide what a new user gets: an invitation, the team's name on the
+// sign-in page, and the default rooms.
+
+func (a Admin) invitations(ctx context.Context, do, arg string) (r AdminResult, err error) {
+	uses, notNumber := strconv.Atoi(cmp.Or(arg, "1"))
+	switch {
+	case do == "" || do == "list" && arg == "":
+		r.Invitations, err = a.Session.Invitations(ctx)
+		slices.Reverse(r.Invitations)
+		if len(r.Invitations) == 0 {
+			r.Notice = "No active invitations."
+		}
+	case do == "create" && notNumber == nil:
+		r.Code, err = a.Session.NewInvitation(ctx, uses)
+		r.Notice = fmt.Sprintf("This invitation is shown only once, and expires in a week. Maximum uses: %d.", uses)
+		if web := WebURL(ctx, a.Session, a.Web); web != "" {
+			r.Link = access.InvitationLink(web, r.Code)
+		}
+	case do == "revoke" && arg != "":
+		r.Notice = "The invitation is revoked."
+		err = a.Session.ChangeName(ctx, Revocation(a.Session.User(), arg))
+	default:
+		err = errAdminUsage
+	}
+	return r, err
+}
+
+func (a Admin) teamName(ctx context.Context, first, rest string) (r AdminResult, err error) {
+	name := strings.TrimSpace(first + " " + rest)
+	if name == "" {
+		name = a.Session.Server().Name
+	} else {
+		if name == "off" {
+			name = ""
+		}
+		err = a.Session.ChangeName(ctx, comms.ChangeName{User: a.Session.User(), Do: comms.SetTeamName, Value: name})
+	}
+	if name == "" {
+		return AdminResult{Notice: "The team has no name."}, err
+	}
+	return AdminResult{Notice: "The team is named " + name + "."}, err
+}
+
+func (a Admin) defaultRooms(ctx context.Context, first, rest string) (r AdminResult, err error) {
+	rooms := strings.Fields(strings.NewReplacer("#", " ", ",", " ").Replace(strings.ToLower(first + " " + rest)))
+	if len(rooms) == 0 {
+		rooms = strings.Fields(a.Session.Server().DefaultRooms)
+	} else {
+		if slices.Equal(rooms, []string{"off"}) {
+			rooms = nil
+		}
+		err = a.setDefaultRooms(ctx, rooms)
+	}
+	if len(rooms) == 0 {
+		return AdminResult{Notice: "New users start in #" + state.General + " only."}, err
+	}
+	return AdminResult{Notice: "New users also start in #" + strings.Join(rooms, ", #") + "."}, err
+}
+
+func (a Admin) setDefaultRooms(ctx context.Context, rooms []string) error {
+	for _, room := range rooms {
+		if _, err := a.Session.Facts(ctx, room); err != nil {
+			return fmt.Errorf("#%s cannot be a default room: %w", room, err)
+		}
+	}
+	change := comms.ChangeName{User: a.Session.User(), Do: comms.SetDefaultRooms, Value: strings.Join(rooms, " ")}
+	return a.Session.ChangeName(ctx, change)
+}
