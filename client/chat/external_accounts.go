@@ -9,6 +9,10 @@ import (
 	"positivity-exchange/comms"
 )
 
+// An account is either a full member or external, which means that it has no access to public rooms. An operator can
+// make it external (demote it) or a full member (promote it) while its user is connected. The router then sends
+// client.ServerChanged, and this file removes or restores the public rooms without a new login.
+
 // AccountKindNotice tells a user that an operator has just demoted or promoted the account.
 func AccountKindNotice(server comms.ServerInfo) string {
 	if server.External {
@@ -17,7 +21,8 @@ func AccountKindNotice(server comms.ServerInfo) string {
 	return "you are now a full member, and can open public rooms"
 }
 
-// LeavePublicRooms ends a demoted user's subscriptions. The stored room list keeps the rooms, for a later promotion.
+// LeavePublicRooms makes a demoted user's session leave all public rooms. The account's stored room list keeps them,
+// so that they return after a promotion.
 func LeavePublicRooms(st state.State, effects *Effects, s *client.Session) {
 	for _, r := range st.Rooms {
 		if !st.MayOpen(r.Name) && (r.Joined || r.Joining) {
@@ -26,7 +31,8 @@ func LeavePublicRooms(st state.State, effects *Effects, s *client.Session) {
 	}
 }
 
-// changeAccountKind follows a demotion or a promotion during the session.
+// changeAccountKind announces a demotion or a promotion. A demotion closes the public rooms. A promotion reloads the
+// account's room list, which joins them again.
 func (c *Controller) changeAccountKind() {
 	c.resetPeople()
 	c.Say("%s", AccountKindNotice(c.st.Server))
@@ -35,7 +41,7 @@ func (c *Controller) changeAccountKind() {
 		c.dropPublicRooms()
 		return
 	}
-	if d := c.st.Destination; d.Phase() == state.PhaseFailed { // Its reason may be the demotion.
+	if d := c.st.Destination; d.Phase() == state.PhaseFailed { // A room failed to open, and that error may be outdated.
 		d.Fail(d.Label, c.st.Notice)
 	}
 	c.loadPersonalRoom()
@@ -44,7 +50,8 @@ func (c *Controller) changeAccountKind() {
 	}
 }
 
-// dropPublicRooms removes what an external user's client still has of public rooms.
+// dropPublicRooms removes the public rooms from an external user's room list, search results and link previews. Text
+// that the user has typed for them is listed as not sent. For a full member, it does nothing.
 func (c *Controller) dropPublicRooms() {
 	if !c.st.Server.External {
 		return
@@ -56,7 +63,7 @@ func (c *Controller) dropPublicRooms() {
 			c.search.forgetRoom(r.Name)
 		}
 	}
-	for _, d := range slices.Clone(c.st.Destinations) {
+	for _, d := range slices.Clone(c.st.Destinations) { // the rooms that the user has asked to open
 		if d.Room != "" && !c.st.MayOpen(d.Room) && !d.IsElsewhere() {
 			c.fail(d, state.NoPublicRooms)
 		}
@@ -64,26 +71,21 @@ func (c *Controller) dropPublicRooms() {
 	c.links.reset()
 	if c.st.Active != before.Active {
 		c.search.End()
-		c.failIfRoomChanged(state.State{RoomList: state.RoomList{Active: before.Active}}, before.Active) // Its text is listed already.
+		// Omit the lost room's draft, which WithoutLostRooms has already listed as not sent.
+		withoutDraft := state.State{RoomList: state.RoomList{Active: before.Active}}
+		c.failIfRoomChanged(withoutDraft, before.Active)
 		c.join(c.st.Active)
 	}
 }
 
-// awaitsDemotion reports whether dropPublicRooms handles the loss of a room. A shard can reject the room before a router
-// reports the demotion.
-func (c *Controller) awaitsDemotion(room string, err error) bool {
-	if !c.st.MayOpen(room) {
-		return true
-	}
+// isRejectedAsExternal reports whether a shard has rejected a public room because the account is external.
+func isRejectedAsExternal(err error) bool {
 	refused, isRefused := errors.AsType[*client.RefusedError](err)
-	if !isRefused || refused.Reason != comms.ReasonExternal {
-		return false
-	}
-	*c.st = c.st.Apply(client.Left{Room: room, Err: err})
-	return true
+	return isRefused && refused.Reason == comms.ReasonExternal
 }
 
-// openIfNoRoom opens a room for a user who has none, and takes the text that is being typed along.
+// openIfNoRoom opens a room if the chat displays none, as when an external user is added to a first room. Any text in
+// the input becomes that room's draft.
 func (c *Controller) openIfNoRoom(room string) {
 	if c.st.Active != "" || c.st.Page != state.PageChat || room == "" {
 		return

@@ -151,7 +151,11 @@ func (c *Controller) rejectIfLeft(name string) bool {
 // handleJoinError handles a failed join or the user's removal from a room. Queued messages fail, and a room that does
 // not exist is forgotten.
 func (c *Controller) handleJoinError(name string, err error) {
-	if c.awaitsDemotion(name, err) {
+	if !c.st.MayOpen(name) { // The user was demoted, and dropPublicRooms has removed the room.
+		return
+	}
+	if isRejectedAsExternal(err) { // The router is about to report the demotion, which changeAccountKind announces.
+		*c.st = c.st.Apply(client.Left{Room: name, Err: err})
 		return
 	}
 	if errors.Is(err, client.ErrLeft) {

@@ -10,21 +10,28 @@ import (
 	"positivity-exchange/resources/contain"
 )
 
-// keepDraftAfterPanic lists the input line as not sent, because in the input it could crash every later start. typed is
-// the line before the event that panicked, which may have consumed it.
+// At a normal exit, the client saves drafts and queued messages. The next start puts the drafts back into the input, and
+// resends the messages. After a panic, that text may be the cause, and would crash every later start. This file keeps
+// the text without processing it again: the next start only displays it as "not sent".
+
+// keepDraftAfterPanic moves the text of the input line to State.NotSent. typed is the input line as it was before the
+// event that panicked. It is used if that event, such as Enter, has already emptied the input.
 func (a *app) keepDraftAfterPanic(typed string) {
 	line := cmp.Or(a.st.Draft().Own(), typed)
-	if line == "" || a.st.Destination != nil { // Saving lists the text of a destination anyway.
+	// State.Save already lists a draft as not sent if it was typed for a room that has not opened.
+	isForUnopenedRoom := a.st.Destination != nil
+	if line == "" || isForUnopenedRoom {
 		return
 	}
 	a.st = a.st.Edit(func(in lineedit.Input) lineedit.Input { return in.Set("") })
 	a.st.NotSent = append(a.st.NotSent, state.NotSent{For: a.st.Label(a.st.Active), Line: line})
 }
 
-// prepareExitAfterPanic stops resending, and returns all text that the user has not sent. Run prints that if saving
-// fails, as it does for a remote user whose connection to the cluster has panicked.
+// prepareExitAfterPanic marks the queued messages as failed, so that the next start does not resend them. It returns
+// all drafts and unsent messages, one per line, which Run prints if it cannot save them. That happens to an SSH user,
+// whose state is saved in the cluster, if the panic has ended the connection.
 func (a *app) prepareExitAfterPanic() (unsent string) {
-	defer contain.Recover(nil)
+	defer contain.Recover(nil) // The state may be inconsistent after the first panic.
 	a.chat.FailQueued()
 	all := a.st
 	all.NotSent = a.st.Save().NotSent

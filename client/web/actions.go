@@ -108,8 +108,12 @@ func (s *session) send(a action) {
 	if s.showDialogFor(a) {
 		return
 	}
-	if a.Room == "" && s.runWithoutRoom(&a) {
+	if a.Room == "" && s.st.IsWithoutRoom() {
+		s.runWithoutRoom(a)
 		return
+	}
+	if a.Room == "" {
+		a.Room = s.fallbackRoom(a.Text)
 	}
 	if a.Opens {
 		s.opening[a.ID] = comms.Answer{}

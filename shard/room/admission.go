@@ -6,16 +6,24 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// Admission is the effect of an invitation that leads an external user into a private room. It has two steps: the
-// user's personal room lists the room, and the room grants membership. Each stores roomlog.FactAdmitted in the same
-// record, so it happens once, and a user who has left or was removed stays out.
+// Normally an owner adds a user to a private room. An invitation link does that without the owner, when a user accepts
+// it. This is called an admission, and requires two records, which different shards may store:
+//
+//   - The private room makes the user a member.
+//   - The user's personal room, which holds the account's room list, adds the private room to that list.
+//
+// No transaction covers both. Instead, each room checks at the user's requests whether its record is missing, so a
+// crash only delays the admission. The record also sets roomlog.FactAdmitted, so that it is stored only once: a user
+// who leaves or is removed later stays out.
+
+// Admission describes an invitation that a user has accepted.
 type Admission struct {
 	User, Room string
-	Inviter    string // comms.OperatorUser for the cluster secret
+	Inviter    string // the invitation's author, or comms.OperatorUser if it was created with the cluster secret
 }
 
-// CheckInviter returns nil if an operator, or the cluster secret as comms.OperatorUser, may invite external users to
-// this room.
+// CheckInviter returns nil if the author of an invitation may add users to this room, which requires owning the room
+// or holding the cluster secret. A non-member gets the same error as for a room that does not exist.
 func (f *Facts) CheckInviter(inviter string) error {
 	role, hasSecret := f.role(inviter), inviter == comms.OperatorUser
 	switch {
@@ -29,7 +37,8 @@ func (f *Facts) CheckInviter(inviter string) error {
 	return nil
 }
 
-// IsDue reports whether the room with these settings must store its step of an admission.
+// IsDue reports whether this room has yet to store its record of an admission. The private room admits only a user
+// without a role or a ban, and only while the inviter may still add users.
 func (f *Facts) IsDue(a Admission) bool {
 	switch {
 	case f.Set[roomlog.FactAdmitted+a.User] != "" || f.Closed():
@@ -40,7 +49,8 @@ func (f *Facts) IsDue(a Admission) bool {
 	return f.Room == a.Room && f.role(a.User) == "" && f.CheckInviter(a.Inviter) == nil
 }
 
-// Admit queues this room's step of an admission, unless it is no longer due by then. answer receives the outcome.
+// Admit queues this room's record of an admission, with the inviter as its author. IsDue is checked again when the
+// record's turn comes, because a ban may be queued before it. answer receives the outcome.
 func (r *Room) Admit(a Admission, answer func(error)) {
 	q := r.recordBy(a.Inviter, new(bool), func() string {
 		if !r.facts.IsDue(a) {
@@ -60,8 +70,9 @@ func (r *Room) Admit(a Admission, answer func(error)) {
 	r.queue = append(r.queue, q)
 }
 
-// externalRoleContent returns the content of a record that changes an external user's role in a private room. Its text
-// warns the users of every client. It also ends the user's admission, which must not overrule an owner's decision.
+// externalRoleContent returns the content of a record that changes an external user's role in a private room. words
+// describes the change, with {} for the user. The warning is part of that text, so that older clients display it too.
+// The record also sets roomlog.FactAdmitted, so that a pending admission cannot undo an owner's decision.
 func externalRoleContent(change roomlog.RoleChange, words string) string {
 	if change.Role == comms.RoleMember {
 		words += "; this external user can read the room's whole history"
