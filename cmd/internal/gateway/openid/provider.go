@@ -232,9 +232,16 @@ func (p *Provider) addUserInfo(ctx context.Context, d *discovery, token *oauth2.
 	if err == nil {
 		return user.merge(more)
 	}
-	for _, rule := range slices.Concat(p.opts.Allow, p.opts.Operator) {
-		if _, found := user.values(rule.Claim); !found {
-			return fmt.Errorf("the ID token lacks the claim %q, and the provider's userinfo endpoint failed: %w", rule.Claim, err)
+	for _, rule := range slices.Concat(p.opts.Allow, p.opts.Operator, p.opts.External) {
+		needed := []string{rule.Claim}
+		// Without the verification, an operator would lose the role.
+		if rule.Claim == "email" && slices.Contains(p.opts.Operator, rule) && matchesEmail(user.text("email"), rule.Value) {
+			needed = append(needed, "email_verified")
+		}
+		for _, claim := range needed {
+			if _, found := user.values(claim); !found {
+				return fmt.Errorf("the ID token lacks the claim %q, and the provider's userinfo endpoint failed: %w", claim, err)
+			}
 		}
 	}
 	return nil

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"reflect"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -254,4 +255,33 @@ func FuzzClaims(f *testing.F) {
 			t.Errorf("admitted %+v", id)
 		}
 	})
+}
+
+// TestNoRuleIsAppliedWithoutItsClaims finds the lists of rules by reflection, so that it also covers a new list.
+func TestNoRuleIsAppliedWithoutItsClaims(t *testing.T) {
+	const group, email = `,"groups":["a"]`, `,"email":"eve@example.org"`
+	for _, field := range reflect.VisibleFields(reflect.TypeFor[Options]()) {
+		if field.Type != reflect.TypeFor[[]Rule]() {
+			continue
+		}
+		for name, test := range map[string]struct {
+			rule               Rule
+			idClaims, userinfo string
+			fails              bool
+		}{
+			"in the token":            {Rule{"groups", "a"}, group, "", false},
+			"in userinfo":             {Rule{"groups", "a"}, "", `{"sub":"1"` + group + `}`, false},
+			"absent":                  {Rule{"groups", "a"}, "", `{"sub":"1"}`, field.Name == "Allow"},
+			"userinfo fails":          {Rule{"groups", "a"}, "", "", true},
+			"userinfo is invalid":     {Rule{"groups", "a"}, "", "<html>", true},
+			"verification is unknown": {Rule{"email", "@example.org"}, email, "", field.Name != "External"},
+		} {
+			p := faultyProvider(t, test.idClaims, test.userinfo, false)
+			p.opts.Allow = nil
+			reflect.ValueOf(&p.opts).Elem().FieldByIndex(field.Index).Set(reflect.ValueOf([]Rule{test.rule}))
+			if id, err := p.Identify(t.Context(), "code", "n", "verifier", time.Time{}); (err != nil) != test.fails {
+				t.Errorf("%s, %s: got %+v, %v; want a failure: %t", field.Name, name, id, err, test.fails)
+			}
+		}
+	}
 }
