@@ -2,6 +2,7 @@ package accounts
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -53,6 +54,8 @@ type Entry struct {
 	codeHash    string    // comms.HashDeviceCode of the pending device code, or ""
 	codeExpires time.Time // when the device code expires
 	codeCreator creator   // the operator whose recovery created the code; otherwise zero
+
+	unparsed string // the stored form, if parseEntry has failed; the other fields are then placeholders
 }
 
 // isAvailable reports whether the name can be registered: it is not registered, blocked or reserved.
@@ -93,6 +96,9 @@ const (
 
 // encode returns the stored form of the entry: space-separated keys and tokens.
 func (e *Entry) encode() string {
+	if e.unparsed != "" {
+		return e.unparsed
+	}
 	var tokens []string
 	for _, d := range e.Devices {
 		tokens = append(tokens, d.Key)
@@ -181,9 +187,13 @@ func (e *Entry) encode() string {
 }
 
 // parseEntry parses the format of encode. Unknown tokens from newer versions are kept as device keys, which is
-// harmless because nobody can log in with them. If the parser panics, the account is blocked.
+// harmless because nobody can log in with them. If the parser panics, the account is blocked, and keeps its stored
+// form for a version that can parse it.
 func parseEntry(name, value string) (e Entry) {
-	defer contain.Recover(func() { e = Entry{Name: name, Claimed: true, Blocked: true} })
+	defer contain.Recover(func() {
+		isExternal := slices.Contains(strings.Fields(value), tokenExternal)
+		e = Entry{Name: name, Claimed: true, Blocked: true, External: isExternal, unparsed: value}
+	})
 	contain.Inject("account", value)
 	e.Name = name
 	before := "" // the previous token

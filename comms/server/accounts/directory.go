@@ -24,8 +24,13 @@ type Directory struct {
 	hasExternals atomic.Bool  // any account is or was external
 	deadline     atomic.Int64 // the result of nextDeadline, or 0 if it must be computed; written with mu held
 
-	mu           contain.RWMutex
-	loading      bool                       // the directory is not loaded yet, so every name is rejected
+	mu      contain.RWMutex
+	loading bool // the directory is not loaded yet, so every name is rejected
+	contents
+}
+
+// contents is what a Directory has read from storage. Directory.Replace exchanges it as a whole.
+type contents struct {
 	applied      comms.Position             // position of the last record applied from the accounts room
 	byFoldedName map[string]Entry           // entries by canonical name, which lookalike names share; see Fold
 	webhooks     map[string]Webhook         // webhooks by the hash of their secret (comms.HookKey)
@@ -55,7 +60,10 @@ func New() *Directory {
 // NewUnloaded returns an empty directory that has yet to be loaded. It rejects every name until MarkLoaded is called,
 // because any name might be registered. Accounts are disabled until Enable is called.
 func NewUnloaded() *Directory {
-	return &Directory{byFoldedName: map[string]Entry{}, webhooks: map[string]Webhook{}, pushUsers: map[string]bool{}, operators: map[string]bool{}, invitations: map[string]invitation{}, pins: map[int]comms.PartitionPin{}, loading: true}
+	return &Directory{loading: true, contents: contents{
+		byFoldedName: map[string]Entry{}, webhooks: map[string]Webhook{}, pushUsers: map[string]bool{},
+		operators: map[string]bool{}, invitations: map[string]invitation{}, pins: map[int]comms.PartitionPin{},
+	}}
 }
 
 // MarkLoaded marks the directory as loaded. Call it after reading Room to its end, or if accounts are disabled.
@@ -108,10 +116,8 @@ func (d *Directory) State() State {
 func (d *Directory) Replace(by *Directory) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.applied, d.byFoldedName, d.webhooks, d.pushUsers, d.operators, d.invitations, d.sshHostKey, d.lastRotation, d.deletedCount = by.applied, by.byFoldedName, by.webhooks, by.pushUsers, by.operators, by.invitations, by.sshHostKey, by.lastRotation, by.deletedCount
-	d.pins, d.server, d.setup, d.privateByDefault = by.pins, by.server, by.setup, by.privateByDefault
-	d.defaultFileLimit = by.defaultFileLimit
-	d.pushKey = by.pushKey
+	d.contents = by.contents
+	d.hasBots.Store(by.hasBots.Load())
 	d.hasExternals.Store(by.hasExternals.Load())
 	d.deadline.Store(0)
 	d.policy.Store(by.policy.Load())

@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"reflect"
+	"slices"
 	"testing"
 
 	"positivity-exchange/comms"
@@ -86,5 +87,21 @@ func BenchmarkLoad(b *testing.B) {
 		if !New().Load(saved, "log") {
 			b.Fatal("refused")
 		}
+	}
+}
+
+func TestReplaceTakesEveryField(t *testing.T) {
+	d, other := New(), teamWithExternal(t)
+	applyNow(t, other, asUser("ada", comms.AddBot, "T"), serverChange(comms.SetDoor, PolicyClosed))
+	other.deadline.Store(0)
+	for _, field := range reflect.VisibleFields(reflect.TypeFor[Directory]()) {
+		isCopiedSingly := len(field.Index) == 1 && !slices.Contains([]string{"mu", "loading", "deadline"}, field.Name)
+		if isCopiedSingly && reflect.ValueOf(other).Elem().FieldByIndex(field.Index).IsZero() {
+			t.Errorf("the test does not set %s", field.Name)
+		}
+	}
+	d.Replace(other)
+	if !reflect.DeepEqual(d, other) {
+		t.Errorf("got %+v, want %+v", d, other)
 	}
 }

@@ -38,6 +38,8 @@ func (d *Directory) Change(c comms.ChangeName, now time.Time) (fact comms.Fact, 
 		return fact, &comms.Error{Code: comms.CodeBadField, Message: "unknown account action " + c.Do}
 	case c.User != e.Name:
 		return fact, e.rejectionError(c.User)
+	case e.unparsed != "" && c.Do != comms.DeleteName:
+		return fact, notAllowed("a bug in px prevents reading the account " + e.Name + ", so it cannot be changed; upgrade px")
 	case e.Deleted && action.ignoredIfDeleted:
 		return fact, nil
 	case e.Deleted:
