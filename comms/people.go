@@ -57,6 +57,7 @@ type Profile struct {
 	InvitedBy         string `json:"invited_by,omitempty"`
 	Blocked           bool   `json:"blocked,omitempty"`
 	DeletionRequested int64  `json:"deletion_requested,omitempty"`
+	ImportedGuest     bool   `json:"imported_guest,omitempty"` // a blocked guest of an imported chat
 }
 
 func checkListPeople(c ListPeople) error {

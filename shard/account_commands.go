@@ -36,9 +36,10 @@ func (req request) changeAccount(c comms.ChangeName) {
 		err = s.server.prepareAccess(s.ctx, c)
 	} else if err == nil && c.Do == comms.RequireSignOn {
 		err = s.server.prepareRequirement(s.ctx, c)
-	} else if err == nil && accounts.RequiresVersion7(c.Do) {
+	} else if err == nil && accounts.MayMakeExternal(c.Do) {
 		err = s.server.prepareExternal(s.ctx, c)
-	} else if err == nil {
+	}
+	if err == nil {
 		err = s.server.checkInvitedRoom(s.ctx, c)
 	}
 	if err != nil {

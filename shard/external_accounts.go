@@ -16,7 +16,8 @@ import (
 // earlier releases would give such an account full access.
 func (s *Server) prepareExternal(ctx context.Context, c comms.ChangeName) error {
 	s.refreshAccounts(ctx)
-	if _, err := s.opts.Accounts.Change(c, time.Now()); err != nil { // A rejected change must not prevent a rollback.
+	record, err := s.opts.Accounts.Change(c, time.Now())
+	if err != nil || !accounts.RequiresVersion7(record) { // Such a change must not prevent a rollback.
 		return err
 	}
 	if c.Do == comms.InviteExternal {

@@ -122,8 +122,19 @@ func (a Admin) unblock(ctx context.Context, typed, reason string) (r AdminResult
 	r.Notice = user + " is unblocked."
 	if account == nil {
 		r.Notice += " No account has this name."
+	} else if account.ImportedGuest {
+		r.Notice += " " + UnblockedGuestWarning(user, a.Session.Server())
 	}
 	return r, a.Session.ChangeName(ctx, comms.ChangeName{User: user, Do: comms.UnblockName, Why: reason})
+}
+
+// UnblockedGuestWarning describes the access that a guest of an imported chat gets by being unblocked.
+func UnblockedGuestWarning(user string, server comms.ServerInfo) string {
+	if server.Private {
+		return user + " was a guest in the imported chat, and gets an external account."
+	}
+	return user + " was a guest in the imported chat, but becomes a full member who can read all public rooms, " +
+		"because external accounts require a private server."
 }
 
 // DemotionWarning describes what making an account external does, for a confirmation.
@@ -216,6 +227,7 @@ func DescribeAccount(p comms.Profile, date func(time.Time) string) (notes []stri
 	add(p.External, "external")
 	add(p.Bot && p.Owner == "", "bot")
 	add(p.Owner != "", "bot of "+p.Owner)
+	add(p.ImportedGuest, "imported guest")
 	add(p.Blocked, "blocked")
 	add(p.DeletionRequested != 0, "requested deletion on "+date(time.UnixMilli(p.DeletionRequested)))
 	add(p.RecoveredBy != "", "recovered by "+p.RecoveredBy+" on "+date(time.UnixMilli(p.Recovered)))

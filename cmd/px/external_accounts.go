@@ -8,7 +8,9 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/chat"
 	"positivity-exchange/client/query"
+	"positivity-exchange/client/refusal"
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/roomlist"
@@ -70,4 +72,19 @@ func externalRoom(c *cli.Context) (string, error) {
 		return "", cmdline.Usagef("--room %s: external users can be invited only to a private room; %s", room, advice)
 	}
 	return matches[0], nil
+}
+
+// unblockUser lifts a block, and prints which access that gives to a guest of an imported chat.
+func unblockUser(c *cli.Context, name string) error {
+	return runAuthorized(c, "", func(ctx context.Context, l login) error {
+		before, err := l.session.People(ctx, comms.ListPeople{Users: []string{name}})
+		if err != nil && !refusal.Is(err) { // An older router rejects the request.
+			return err
+		}
+		err = l.ChangeName(ctx, comms.ChangeName{User: name, Do: comms.UnblockName, Why: c.String("reason")})
+		if err == nil && len(before.People) == 1 && before.People[0].ImportedGuest {
+			fmt.Fprintln(os.Stderr, "px: warning:", chat.UnblockedGuestWarning(name, l.session.Server()))
+		}
+		return err
+	})
 }

@@ -25,6 +25,9 @@ import (
 // changeAccount returns an action that applies the change do to a username, as an operator.
 func changeAccount(do string) func(c *cli.Context, name string) error {
 	return func(c *cli.Context, name string) error {
+		if do == comms.UnblockName {
+			return unblockUser(c, name)
+		}
 		if err := sendAccountChange(c, comms.ChangeName{User: name, Do: do}); err != nil {
 			return err
 		}

@@ -25,6 +25,11 @@ func ReserveLostNames(ctx context.Context, log roomlog.Log) ([]string, error) {
 	if err != nil || !directory.Enabled() {
 		return nil, err
 	}
+	version, err := log.Version(ctx)
+	if err != nil {
+		return nil, err
+	}
+	mayBeExternal := directory.Private() && roomlog.WithoutMarkers(version) >= roomlog.Version7 // An account's kind is lost with it.
 	search := lostNameSearch{log: log, directory: directory, lost: map[string]string{}}
 	for partition := range membership.Partitions {
 		err = cmp.Or(err, search.inPartition(ctx, partition))
@@ -32,10 +37,11 @@ func ReserveLostNames(ctx context.Context, log roomlog.Log) ([]string, error) {
 	names := slices.Sorted(maps.Values(search.lost))
 	var records []roomlog.Record
 	for i, name := range names {
+		entry := accounts.Imported(accounts.ImportedUser{Name: name, IsGuest: mayBeExternal}, directory.Private())
 		act := comms.Act{By: comms.OperatorUser, Device: SystemAccount(), Did: "reserved the name " + name, Why: "its account was lost"}
 		records = append(records, roomlog.Record{
 			Room: accounts.Room, Seq: directory.LastApplied().Seq + uint64(i) + 1, Kind: roomlog.KindName, User: comms.OperatorUser,
-			ID: comms.NewSessionID(), Time: time.Now().UnixMilli(), Content: roomlog.NameContent(accounts.Imported(name, "", false), act),
+			ID: comms.NewSessionID(), Time: time.Now().UnixMilli(), Content: roomlog.NameContent(entry, act),
 		})
 	}
 	for batch := range slices.Chunk(records, 100) {

@@ -22,7 +22,7 @@ func TestOnlyNamesOfLostAccountsAreReserved(t *testing.T) {
 		return roomlog.Record{Kind: roomlog.KindSet, Content: roomlog.RoleChange{User: user, Role: role}.Content("role")}
 	}
 	for room, records := range map[string][]roomlog.Record{
-		accounts.Room:    {{Kind: roomlog.KindName, Content: roomlog.NameContent(accounts.Imported("ada", "", false), comms.Act{})}},
+		accounts.Room:    {{Kind: roomlog.KindName, Content: roomlog.NameContent(accounts.Imported(accounts.ImportedUser{Name: "ada"}, false), comms.Act{})}},
 		"ada+bob":        nil,
 		"@unregistered":  nil,
 		"board~k3f9q2x7": {role("ada", comms.RoleOwner), role("cat", comms.RoleMember)},

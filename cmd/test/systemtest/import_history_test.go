@@ -114,7 +114,7 @@ func TestLongImportedAccountsBelongToTheirUsers(t *testing.T) {
 	m.importExport(exitFailed, "stop it first")
 	m.importExport(0, "11 already present", "--dry-run")
 	codes := m.invite("--all")
-	if len(codes) != 4 || len(m.invite("--all")) != 0 {
+	if len(codes) != 5 || len(m.invite("--all")) != 0 {
 		t.Fatalf("got the codes %q, or further ones", codes)
 	}
 	ada, err := m.logIn("ada", codes["ada"][1])

@@ -32,6 +32,8 @@ type Entry struct {
 	InvitedBy      string // the inviting user; "" if there was no invitation
 	invitationHash string // hash of the invitation code used to register
 
+	importedGuest bool // the user was a guest in an imported chat, and has been blocked since; see decideKind
+
 	term int // how often the account has lost the operator role, or was blocked while it had the role
 
 	Owner         string // for a bot: the user who manages it
@@ -81,6 +83,7 @@ const (
 	tokenOperator          = "operator"
 	tokenDeleted           = "gone"
 	tokenProvisional       = "returnable"
+	tokenImportedGuest     = "guest"
 	tokenWebhookOnly       = "tool"
 	tokenDeletionRequested = "leaves:"     // followed by Entry.DeletionRequested
 	tokenSince             = "since:"      // followed by Entry.Since
@@ -136,6 +139,9 @@ func (e *Entry) encode() string {
 	}
 	if e.External {
 		tokens = append(tokens, tokenExternal)
+	}
+	if e.importedGuest {
+		tokens = append(tokens, tokenImportedGuest)
 	}
 	if e.term != 0 {
 		tokens = append(tokens, fmt.Sprint(tokenTerm, e.term))
@@ -215,6 +221,8 @@ func parseEntry(name, value string) (e Entry) {
 			e.Operator = true
 		case token == tokenExternal:
 			e.External = true
+		case token == tokenImportedGuest:
+			e.Claimed, e.importedGuest = true, true
 		case token == tokenDeleted:
 			e.Deleted = true
 		case kind == tokenBlockedUntil:

@@ -208,7 +208,7 @@ func losses() map[string]loss {
 // establishedTeam returns a private server with the member ada, the operator olga and the imported account ivy.
 func establishedTeam(t *testing.T) *Directory {
 	d := New()
-	d.Apply(comms.Position{Seq: 1, Epoch: 1}, Imported("ivy", "", false), true)
+	d.Apply(comms.Position{Seq: 1, Epoch: 1}, Imported(ImportedUser{Name: "ivy"}, false), true)
 	for _, user := range []string{"ada", "olga"} {
 		c := comms.ChangeName{User: user, Do: comms.ClaimName, Key: user, Device: user}
 		if code := applyAt(d, time.Now().AddDate(0, -1, 0), c); code != "" {

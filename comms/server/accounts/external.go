@@ -2,6 +2,8 @@ package accounts
 
 import (
 	"fmt"
+	"slices"
+	"strings"
 	"time"
 
 	"positivity-exchange/comms"
@@ -22,9 +24,17 @@ func (d *Directory) IsExternal(name string) bool {
 	return isAccount && e.External
 }
 
-// RequiresVersion7 reports whether a value of comms.ChangeName.Do can lead to an external account.
-func RequiresVersion7(do string) bool {
-	return do == comms.InviteExternal || do == comms.MakeExternal || do == comms.SignOnExternal
+// MayMakeExternal reports whether a value of comms.ChangeName.Do can lead to a server's first external account.
+func MayMakeExternal(do string) bool {
+	return slices.Contains([]string{comms.InviteExternal, comms.MakeExternal, comms.SignOnExternal, comms.UnblockName}, do)
+}
+
+// RequiresVersion7 reports whether a record of Room is an external account, or an invitation for one.
+func RequiresVersion7(record comms.Fact) bool {
+	if strings.HasPrefix(record.Key, invitationPrefix) {
+		return parseInvitation(record.Value).room != ""
+	}
+	return parseEntry(record.Key, record.Value).External
 }
 
 // ErrPublicServer rejects an external account on a server whose public rooms anyone can read as a guest.
@@ -74,7 +84,7 @@ func (e *Entry) makeInternal(comms.ChangeName, time.Time) error {
 	if !e.Claimed {
 		return &comms.Error{Code: comms.CodeBadField, Message: "no account is registered as " + e.Name}
 	}
-	e.External = false
+	e.External, e.importedGuest = false, false
 	return nil
 }
 

@@ -41,6 +41,9 @@ func (i *Identity) is(id signon.Identity) bool {
 	return i != nil && i.Subject == id.Subject && i.issuer == shortHash(id.Issuer)
 }
 
+// claimsExternal reports whether the provider has described an external user. i may be nil.
+func (i *Identity) claimsExternal() bool { return i != nil && i.isExternal }
+
 func (i *Identity) token() string {
 	token := fmt.Sprintf("%s%d:%s:%s:%s", tokenIdentity, i.SignedIn, i.issuer, url.QueryEscape(i.Subject), url.QueryEscape(i.Email))
 	if i.isExternal {
@@ -100,12 +103,7 @@ func (d *Directory) signOn(e *Entry, c comms.ChangeName, now time.Time) error {
 	if err != nil {
 		return &comms.Error{Code: comms.CodeBadField, Message: err.Error()}
 	}
-	// Only a new claim demotes, or the next sign-in would undo an operator's promotion.
-	demotes := id.External && (e.Identity == nil || !e.Identity.isExternal)
-	switch {
-	case demotes && !d.isPrivate():
-		return ErrPublicServer
-	case id.IsFromOldGateway && d.hasExternals.Load():
+	if id.IsFromOldGateway && d.hasExternals.Load() {
 		return errOldGateway
 	}
 	// A gateway whose clock is ahead must not extend the account's access, or block later sign-ins.
@@ -128,9 +126,6 @@ func (d *Directory) signOn(e *Entry, c comms.ChangeName, now time.Time) error {
 		if err := e.addBrowser(c, now); err != nil {
 			return err
 		}
-	}
-	if demotes {
-		d.demote(e, now)
 	}
 	e.Identity = &Identity{
 		Subject: id.Subject, Email: id.Email, SignedIn: verified, issuer: shortHash(id.Issuer), isExternal: id.External,

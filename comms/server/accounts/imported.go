@@ -23,13 +23,23 @@ func (d *Directory) Holder(name string) (e Entry, taken bool) {
 	return e, !e.isAvailable()
 }
 
+// ImportedUser describes a user whose account is created while no node runs.
+type ImportedUser struct {
+	Name, DisplayName string
+	Blocked           bool
+	IsGuest           bool // the user may be an outsider
+}
+
 // Imported returns the entry for the account of a user from another chat. The account has no device, so only a device
 // code opens it. It has no registration time either, so the restrictions for new accounts do not apply. The caller has
 // checked both names.
-func Imported(name, displayName string, blocked bool) comms.Fact {
-	e := Entry{Name: name, Claimed: true, Blocked: blocked}
-	e.setProfile(Profile{Name: displayName})
-	return comms.Fact{Key: name, Value: e.encode()}
+func Imported(u ImportedUser, isPrivateServer bool) comms.Fact {
+	e := Entry{Name: u.Name, Claimed: true, Blocked: u.Blocked, importedGuest: u.IsGuest}
+	e.setProfile(Profile{Name: u.DisplayName})
+	server := New()
+	server.SetPrivateByDefault(isPrivateServer)
+	_ = server.decideKind(&Entry{}, &e, time.Time{}) // It rejects only invitations and claims.
+	return comms.Fact{Key: u.Name, Value: e.encode()}
 }
 
 // firstCodeLifetime gives a colleague time to read the message with the code.

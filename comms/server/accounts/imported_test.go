@@ -13,7 +13,7 @@ func TestFirstCodeOpensOnlyUnusedAccountsForSevenDays(t *testing.T) {
 	d, now := New(), time.Now()
 	apply := func(fact comms.Fact) { d.Apply(comms.Position{Seq: d.LastApplied().Seq + 1}, fact, true) }
 	for _, fact := range []comms.Fact{
-		Imported("ada", "Ada L", false), Imported("bot", "", true),
+		Imported(ImportedUser{Name: "ada", DisplayName: "Ada L"}, false), Imported(ImportedUser{Name: "bot", Blocked: true}, false),
 		{Key: "bob", Value: "key"}, {Key: "hooks", Value: "claimed tool"}, {Key: "ci", Value: "keyless"},
 	} {
 		apply(fact)

@@ -64,6 +64,7 @@ func (d *Directory) profileOf(e *Entry, forOperator bool) comms.Profile {
 	p.RecoveredBy, p.Recovered = recovery.By, recovery.Time
 	if forOperator {
 		p.Registered, p.InvitedBy = e.Since, e.InvitedBy
+		p.ImportedGuest = e.importedGuest
 		p.Blocked, p.DeletionRequested = e.isBlocked(), e.DeletionRequested
 	}
 	return p

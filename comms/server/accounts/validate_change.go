@@ -46,6 +46,9 @@ func (d *Directory) Change(c comms.ChangeName, now time.Time) (fact comms.Fact, 
 		return fact, e.rejectionError(c.User)
 	}
 	err = action.account(d, &e, c, now)
+	if err == nil {
+		err = d.decideKind(&before, &e, now)
+	}
 	hasNewKey := e.deviceIndex(c.Key) >= 0 && before.deviceIndex(c.Key) < 0
 	if err == nil && hasNewKey && c.Do != comms.ReplaceKey { // whatever has added the device
 		err = d.settings().signOn.checkNewDevice(&e, now)
@@ -74,9 +77,6 @@ func (d *Directory) register(e *Entry, c comms.ChangeName, now time.Time) error 
 		}
 		e.provisional = true
 		e.Since, e.InvitedBy, e.invitationHash = now.UnixMilli(), d.invitations[c.Code].author, c.Code
-		if d.invitations[c.Code].room != "" {
-			e.External, e.provisional = true, false
-		}
 		if d.isSetupCode(c.Code) { // One record registers and grants the role, so a crash cannot separate them.
 			e.InvitedBy, e.Operator, e.provisional = comms.OperatorUser, true, false
 		}

@@ -17,7 +17,13 @@ import (
 func (i *Import) accessWarnings() (warnings []string) {
 	warn := func(format string, args ...any) { warnings = append(warnings, fmt.Sprintf(format, args...)) }
 	for _, id := range slices.Sorted(maps.Keys(i.choices.users)) {
-		switch u := i.choices.users[id]; {
+		u := i.choices.users[id]
+		if u.guest && u.entry.Key == "" && i.isFullMember(u.name) {
+			warn("user:%s is a guest in the export, but %s is a full member; to change that, run px user demote %[2]s", id, u.name)
+		}
+		switch {
+		case u.guest && u.entry.Key != "" && u.blocked && u.line.Action.Verb == plan.Import:
+			warn("the guest %s is blocked, because external accounts require a private server", u.name)
 		case i.cluster.users[u.origin] == "" || u.blocked || u.deleted:
 		case i.export.Users[id].IsDeactivated():
 			warn("user:%s is deactivated in the export, but can log in as %s; to prevent that, run px user block %[2]s", id, u.name)
@@ -37,6 +43,14 @@ func (i *Import) accessWarnings() (warnings []string) {
 		}
 	}
 	return warnings
+}
+
+// isFullMember reports whether an existing or new account can read the public rooms once it can log in.
+func (i *Import) isFullMember(name string) bool {
+	if list, _ := i.cluster.accounts.People(comms.ListPeople{Users: []string{name}}, true); len(list.People) == 1 {
+		return !list.People[0].External && !list.People[0].ImportedGuest
+	}
+	return slices.ContainsFunc(i.choices.newUsers, func(u *user) bool { return u.entry.Key == name && !u.guest })
 }
 
 // extraMembers returns the sorted members of a private room who can log in, and whom its channel does not list.

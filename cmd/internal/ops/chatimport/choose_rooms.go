@@ -129,14 +129,14 @@ func (c *choices) chooseMembers(r *room) {
 			continue
 		}
 		r.members = append(r.members, u.name)
-		if isPrivate && r.owner == "" && !u.blocked {
+		if isPrivate && r.owner == "" && u.canOwn() {
 			r.owner = u.name
 		}
 	}
 	slices.Sort(r.members)
 	r.members = slices.Compact(r.members)
 	creator := c.users[r.channel.Creator]
-	if creator != nil && !creator.blocked && (!isPrivate || slices.Contains(r.members, creator.name)) {
+	if creator != nil && creator.canOwn() && (!isPrivate || slices.Contains(r.members, creator.name)) {
 		r.owner = creator.name
 	}
 }
@@ -231,12 +231,12 @@ func (c *choices) chooseNamedRoom(r *room, salt string) {
 	}
 }
 
-// canOwn reports whether name is, or is about to be, an account that is not blocked.
+// canOwn reports whether name is, or is about to be, an account that is neither blocked nor external.
 func (c *choices) canOwn(name string) bool {
 	if c.cluster.accounts.Claimed(name) {
-		return !c.cluster.accounts.IsBlocked(name)
+		return !c.cluster.accounts.IsBlocked(name) && !c.cluster.accounts.IsExternal(name)
 	}
-	return slices.ContainsFunc(c.newUsers, func(u *user) bool { return u.name == name && !u.blocked })
+	return slices.ContainsFunc(c.newUsers, func(u *user) bool { return u.name == name && u.canOwn() })
 }
 
 // privateName returns the name of the channel's private room with a title.

@@ -40,7 +40,11 @@ type user struct {
 	merged  bool
 	blocked bool
 	deleted bool
+	guest   bool // the export lists the user as a guest
 }
+
+// canOwn reports whether the user can manage a room.
+func (u *user) canOwn() bool { return !u.blocked && !u.guest }
 
 func newChoices(export *source.Export, c *cluster, p *plan.Plan) *choices {
 	return &choices{
@@ -100,9 +104,9 @@ func nameChange(sourceName, name string) int {
 	return 1
 }
 
-// chooseUsers assigns an account to every user.
-func (c *choices) chooseUsers() error {
-	// Users who can log in come first, so that no bot takes a colleague's name. Next come those whose names
+// chooseUsers assigns an account to every user. isPrivate tells whether the server is private after the import.
+func (c *choices) chooseUsers(isPrivate bool) error {
+	// Full members come first, so that no bot or guest takes a colleague's name. Next come those whose names
 	// need no change.
 	changes := map[string]int{}
 	for _, u := range c.export.Users {
@@ -110,7 +114,7 @@ func (c *choices) chooseUsers() error {
 		changes[u.ID], c.wantedUsers[name] = nameChange(u.Name, name), true
 	}
 	all := slices.SortedFunc(maps.Values(c.export.Users), func(a, b *source.User) int {
-		return cmp.Or(min(len(a.Inactive), 1)-min(len(b.Inactive), 1), changes[a.ID]-changes[b.ID], cmp.Compare(a.ID, b.ID))
+		return cmp.Or(min(len(noteOn(a)), 1)-min(len(noteOn(b)), 1), changes[a.ID]-changes[b.ID], cmp.Compare(a.ID, b.ID))
 	})
 	used := map[string]bool{}
 	for _, l := range c.plan.Lines {
@@ -132,7 +136,10 @@ func (c *choices) chooseUsers() error {
 	}
 	for _, from := range all {
 		if u := c.users[from.ID]; created[accounts.Fold(u.name)] == u {
-			u.entry = accounts.Imported(u.name, c.displayName(u, from, created), u.blocked)
+			u.entry = accounts.Imported(accounts.ImportedUser{
+				Name: u.name, DisplayName: c.displayName(u, from, created), Blocked: u.blocked, IsGuest: u.guest,
+			}, isPrivate)
+			u.blocked = u.blocked || (u.guest && !isPrivate)
 		}
 	}
 	// A merged user may refer to an account that another line creates.
@@ -140,14 +147,22 @@ func (c *choices) chooseUsers() error {
 	return nil
 }
 
+// noteOn returns why a user does not become a full member, or "".
+func noteOn(u *source.User) string {
+	if u.IsGuest {
+		return strings.TrimSpace(u.Inactive + " guest")
+	}
+	return u.Inactive
+}
+
 // chooseUser reads or adds a user's line. used is the set of folded names that new lines must avoid.
 func (c *choices) chooseUser(from *source.User, used map[string]bool) error {
 	l, isNew := c.line(plan.User, from.ID)
-	l.SourceName, l.Email, l.Note = cmp.Or(from.Name, from.RealName), from.Email, from.Inactive
+	l.SourceName, l.Email, l.Note = cmp.Or(from.Name, from.RealName), from.Email, noteOn(from)
 	if from.RealName != "" && from.Name != "" && from.RealName != from.Name {
 		l.SourceName += " (" + from.RealName + ")"
 	}
-	u := &user{origin: originID(c.export.Format, plan.User, from.ID), line: l}
+	u := &user{origin: originID(c.export.Format, plan.User, from.ID), line: l, guest: from.IsGuest}
 	c.users[from.ID] = u
 	imported := c.cluster.users[u.origin]
 	if isNew {

@@ -68,7 +68,7 @@ func (i *Import) Check(ctx context.Context, log roomlog.Log, p *plan.Plan) (_ *S
 	}
 	i.choices = newChoices(i.export, i.cluster, p)
 	i.makesPrivate = i.choices.chooseAccess()
-	if err := i.choices.chooseUsers(); err != nil {
+	if err := i.choices.chooseUsers(i.makesPrivate || i.cluster.accounts.Private()); err != nil {
 		return nil, err
 	}
 	i.rooms = i.choices.chooseRooms(i.sorter.channels)
@@ -105,7 +105,9 @@ func (i *Import) Write(ctx context.Context, log roomlog.Log) (_ *Summary, err er
 		return nil, errors.New("the plan has open questions")
 	}
 	version := roomlog.VersionFacts
-	if i.makesPrivate {
+	if len(before.External) > 0 {
+		version = roomlog.Version7
+	} else if i.makesPrivate {
 		version = roomlog.Version5
 	} else if before.Files > 0 {
 		version = roomlog.Version4

@@ -261,7 +261,7 @@ func TestUsedClusterKeepsItsRecords(t *testing.T) {
 	if !c.accounts.Private() || !c.accounts.InUse("boss") || c.accounts.Profile("jose-g").Name != "José García" {
 		t.Errorf("private: %v, accounts: %+v", c.accounts.Private(), c.accounts.All())
 	}
-	if got := strings.Join(c.accounts.AwaitingFirstCode(time.Now()), " "); got != "bob boss jose-g" {
+	if got := strings.Join(c.accounts.AwaitingFirstCode(time.Now()), " "); got != "bob boss jose-g visitor" {
 		t.Errorf("the accounts that are not blocked are %q", got)
 	}
 	j.plan = keepPublic + "user:U2,robert,import"
@@ -277,4 +277,38 @@ func TestAnotherRoomGetsOnlyTheNewMessages(t *testing.T) {
 	later := sourcetest.Export{"general/2020-09-20.json": `[{"user": "U1", "ts": "1600600000.000000", "thread_ts": "1600000001.000100", "text": "last words"}]`}
 	slackJob(t, later, "channel:C1,general-rest,import").mustRun(t, log)
 	expect(t, dump(t, log), "general-rest News & views\n  1 ada: role.ada=owner\n  2 ada: last words\ngroup")
+}
+
+func TestGuestsNeverBecomeFullMembersSilently(t *testing.T) {
+	const private = "server:access,,private\n"
+	export := sourcetest.Export{
+		"users.json":    `[{"id":"U1","name":"bob"},{"id":"U2","name":"gina","is_restricted":true}]`,
+		"channels.json": `[{"id":"C1","name":"finance","creator":"U2","members":["U1","U2"]}]`,
+	}
+	for _, test := range []struct {
+		plan, summary     string
+		external, blocked bool
+	}{
+		{private, "prevent a rollback to px 0.7.0", true, false},
+		{private + "user:U2,gina,block\n", "1 are blocked", false, true},
+		{private + "user:U1,bob,import\nuser:U2,bob,merge\n", "px user demote bob", false, false},
+		{keepPublic, "the guest gina is blocked", false, true},
+	} {
+		log := newLog(t)
+		s := job{format: source.Slack, path: export.Zip(t), plan: test.plan}.mustRun(t, log)
+		expect(t, strings.Join(s.Lines(), "\n"), test.summary)
+		c, err := readCluster(t.Context(), log)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if e, _ := c.accounts.Entry("gina"); e.External != test.external || e.Blocked != test.blocked {
+			t.Errorf("%+v: got external %t and blocked %t", test, e.External, e.Blocked)
+		}
+		if version, _ := log.Version(t.Context()); (version == roomlog.Version7) != test.external {
+			t.Errorf("%+v: got storage version %d", test, version)
+		}
+		if limit := c.accounts.ServerInfo("").FileLimit; limit > comms.MaxFileSize {
+			t.Errorf("%+v: the file limit has risen to %d", test, limit)
+		}
+	}
 }

@@ -111,6 +111,18 @@ func (c *cluster) head(ctx context.Context, room string) (seq uint64, info rooml
 	return at.Seq, info, err == nil, err
 }
 
+// accessChange returns the value of the comms.SetAccess that the import requires, or "", and its audit entry.
+func (i *Import) accessChange() (access string, act comms.Act) {
+	if i.makesPrivate {
+		access, act = accounts.AccessPrivate, comms.Act{By: comms.OperatorUser, Did: "made the server private"}
+	}
+	// The storage version for external accounts has a higher default for the size of files, which nobody has chosen.
+	if len(i.summary().External) > 0 && i.cluster.accounts.ServerInfo("").FileLimit == 0 {
+		access += fmt.Sprint(" ", accounts.FileLimitPrefix, comms.MaxFileSize)
+	}
+	return strings.TrimSpace(access), act
+}
+
 // writeAccounts stores the access setting, the new accounts, and the origins of all users and rooms. It precedes the
 // rooms, so that no message is ever exposed, or attributed to a name that a stranger could register.
 func (i *Import) writeAccounts(ctx context.Context, out *transfer.Appender) error {
@@ -133,10 +145,9 @@ func (i *Import) writeAccounts(ctx context.Context, out *transfer.Appender) erro
 			return err
 		}
 	}
-	if i.makesPrivate {
-		entry, err := directory.Change(comms.ChangeName{Do: comms.SetAccess, Value: accounts.AccessPrivate}, now)
+	if access, act := i.accessChange(); access != "" {
+		entry, err := directory.Change(comms.ChangeName{Do: comms.SetAccess, Value: access}, now)
 		if err == nil {
-			act := comms.Act{By: comms.OperatorUser, Did: "made the server private"}
 			err = add(comms.NewSessionID(), comms.OperatorUser, roomlog.NameContent(entry, act))
 		}
 		if err != nil {

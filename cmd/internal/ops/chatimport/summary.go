@@ -12,6 +12,7 @@ import (
 	"positivity-exchange/cmd/internal/ops/chatimport/source"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/displayname"
+	"positivity-exchange/comms/server/accounts"
 )
 
 // Reasons in Counts.Skipped, besides those of package source.
@@ -98,7 +99,8 @@ type Summary struct {
 	Entries int `json:"entries"`
 	Counts
 	Accounts        int      `json:"new_accounts"`
-	BlockedAccounts int      `json:"blocked_accounts"` // among the new ones
+	BlockedAccounts int      `json:"blocked_accounts"`            // among the new ones
+	External        []string `json:"external_accounts,omitempty"` // among the new ones
 	Merged          []string `json:"merged_accounts,omitempty"`
 	PublicRooms     int      `json:"new_public_rooms"`
 	PrivateRooms    int      `json:"new_private_rooms"`         // including direct conversations
@@ -122,6 +124,9 @@ func (i *Import) summary() *Summary {
 		}
 		s.Accounts++
 		s.noteRename("user", i.export.Users[u.line.ID].Name, u.name)
+		if accounts.RequiresVersion7(u.entry) {
+			s.External = append(s.External, u.name)
+		}
 		if u.blocked {
 			s.BlockedAccounts++
 		}
@@ -191,6 +196,10 @@ func (s *Summary) Lines() (lines []string) {
 		addEach("  %[2]s: %[1]d", s.Omitted)
 	}
 	add("new accounts: %d, of which %d are blocked", s.Accounts, s.BlockedAccounts)
+	if len(s.External) > 0 {
+		add("guests who get external accounts, without access to public rooms: %s", strings.Join(s.External, ", "))
+		add("external accounts prevent a rollback to px 0.7.0; to avoid that, set the guests' action to block")
+	}
 	if len(s.Merged) > 0 {
 		add("merged into the accounts: %s", strings.Join(s.Merged, ", "))
 	}

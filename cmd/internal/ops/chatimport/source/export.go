@@ -28,13 +28,13 @@ type User struct {
 	RealName string
 	Email    string
 	Inactive string // why the user should not be able to log in, such as "bot"; "" for an ordinary user
+	IsGuest  bool   // the user could read only the channels to which the user was added
 }
 
 // Values of User.Inactive.
 const (
 	inactiveBot         = "bot"
 	inactiveDeactivated = "deactivated"
-	inactiveGuest       = "guest"
 	inactiveUnlisted    = "not in the export's list of users"
 )
 

@@ -99,7 +99,7 @@ func readMattermost(base *reader) error {
 	for _, m := range r.memberships {
 		if c := r.Channels[m.channel]; c != nil {
 			c.Members = append(c.Members, m.user)
-			if m.isAdmin && r.Users[m.user].Inactive == "" {
+			if m.isAdmin && r.Users[m.user].Inactive == "" && !r.Users[m.user].IsGuest {
 				c.Creator = cmp.Or(c.Creator, m.user)
 			}
 		}
@@ -167,14 +167,13 @@ var generatedName = regexp.MustCompile(`^(?:[a-z0-9]{26}|[a-f0-9]{32})$`)
 func (r *mattermostReader) addUser(u *mattermostUser, isBot bool) {
 	user := r.user(strings.ToLower(u.Username), "")
 	user.Name, user.Email = u.Username, u.Email
+	user.IsGuest = strings.Contains(u.Roles, "system_guest")
 	user.RealName = cmp.Or(strings.TrimSpace(u.FirstName+" "+u.LastName), u.Nickname, u.DisplayName)
 	switch {
 	case isBot || user.Inactive == inactiveBot || strings.HasSuffix(u.Email, "@localhost"):
 		user.Inactive = inactiveBot
 	case u.DeleteAt != 0:
 		user.Inactive = inactiveDeactivated
-	case strings.Contains(u.Roles, "system_guest"):
-		user.Inactive = inactiveGuest
 	default:
 		user.Inactive = ""
 	}

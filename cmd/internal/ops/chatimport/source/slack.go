@@ -113,9 +113,8 @@ func (r *slackReader) readUsers() error {
 			user.Inactive = inactiveBot
 		case u.Deleted:
 			user.Inactive = inactiveDeactivated
-		case u.IsRestricted || u.IsSingle || u.IsStranger:
-			user.Inactive = inactiveGuest
 		}
+		user.IsGuest = u.IsRestricted || u.IsSingle || u.IsStranger
 		r.Users[u.ID] = user
 		return nil
 	})

@@ -1,0 +1,29 @@
+package accounts
+
+import "time"
+
+// An account is a full member unless there is evidence that its user is an outsider. That evidence arrives in several
+// ways, and a way that ignored some of it would open all public rooms to the outsider. The handlers therefore only
+// record the evidence in the entry. Every change then passes through decideKind, which draws the conclusion.
+
+// decideKind makes an account external if a change from before to after has brought new evidence. Old evidence does
+// not count, because it would undo an operator's promotion. The caller holds d.mu. The error is a *comms.Error.
+func (d *Directory) decideKind(before, after *Entry, now time.Time) error {
+	isNew := !before.Claimed && after.Claimed
+	byInvitation := isNew && d.invitations[after.invitationHash].room != ""
+	byClaims := after.Identity.claimsExternal() && !before.Identity.claimsExternal()
+	byImport := after.importedGuest && !after.Blocked && (isNew || before.Blocked)
+	if byImport {
+		after.importedGuest = false
+	}
+	switch {
+	case !byInvitation && !byClaims && !byImport:
+	case d.isPrivate():
+		d.demote(after, now)
+	case byInvitation || byClaims:
+		return ErrPublicServer
+	case isNew: // A public server has no external accounts, so an operator must unblock the guest, and gets a warning.
+		after.Blocked, after.importedGuest = true, true
+	}
+	return nil
+}
