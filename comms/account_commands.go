@@ -192,10 +192,10 @@ func checkAccountAction(c ChangeName) error {
 	switch c.Do {
 	case ClaimName, AddKey, SignOutKey, ReplaceKey, UsePasskey, SignOn, SignOnExternal:
 		_, err = decodeKey(c.Key)
-	case AdmitKey:
+	case AdmitKey, SignOnInvited:
 		_, err = decodeKey(c.Key)
 		err = cmp.Or(err, hashErr)
-	case AddCode, FirstCode, RecoverCode, Invite, InviteOperator:
+	case AddCode, FirstCode, RecoverCode, Invite, InviteOperator, AcceptInvitation:
 		err = hashErr
 	case InviteExternal:
 		err = cmp.Or(hashErr, CheckRoomName(c.Value))

@@ -12,4 +12,9 @@ const (
 	MakeInternal = "internal"
 	// SignOnExternal is SignOn for an identity whose claims describe an external user.
 	SignOnExternal = "sso-external"
+	// SignOnInvited is SignOn or SignOnExternal for a new user who has opened an invitation. Code is its HashInvitation.
+	SignOnInvited = "sso-invited"
+	// AcceptInvitation adds an existing account to the room of an InviteExternal, and leaves its kind unchanged. Code is
+	// the HashInvitation. Routers accept it from the account's owner.
+	AcceptInvitation = "accept"
 )

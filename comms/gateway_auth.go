@@ -32,6 +32,8 @@ type KeyList struct {
 	Server ServerInfo `json:"server,omitzero"` // what the gateway may show before a login
 
 	Passkeys []string `json:"passkeys,omitempty"` // each is the value with which AddPasskey has added it
+
+	Invitation Invitation `json:"invitation,omitzero"` // By, External and Room of ListKeys.Invitation
 }
 
 // gatewaySignaturePrefix separates gateway signatures from tickets, so that one cannot be used as the other.

@@ -81,6 +81,12 @@ func (c *conn) changeAccount(command comms.ChangeName) comms.Event {
 		}
 	}
 	command.Key = key
+	if command.Do == comms.AcceptInvitation {
+		if err := c.acceptInvitation(comms.Person{User: user, Key: key}, command.Code); err != nil {
+			return *comms.AsError(err)
+		}
+		return comms.Done{}
+	}
 	if command.Do == comms.SetPicture {
 		return c.setPicture(command)
 	}
@@ -158,6 +164,7 @@ func (c *conn) listKeys(command comms.ListKeys) comms.Event {
 		list.Users, err = c.router.opts.Names.UsersOfKey(command.Key)
 	}
 	if err == nil && command.Invitation != "" {
+		list.Invitation = c.router.opts.Names.DescribeInvitation(command.Invitation)
 		err = c.router.opts.Names.CheckInvitation(command.Invitation, time.Now())
 	}
 	if err == nil && command.Identity != "" {

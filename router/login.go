@@ -181,6 +181,9 @@ func (c *conn) authenticate(h comms.Hello) (key string, err error) {
 		if h.Device != "" && names.HasDefaultDeviceName(h.User, h.Key) {
 			c.router.saveDeviceName(change)
 		}
+		if err := c.acceptAtLogin(h); err != nil {
+			return "", err
+		}
 		return h.Key, nil
 	case claims && h.Code != "" && err == nil: // the name is unregistered, so the code is an invitation
 		change.Code = comms.HashInvitation(h.Code)

@@ -92,7 +92,7 @@ func (req request) changeAccount(c comms.ChangeName) {
 				// operator's invitations.
 				act.By = c.User
 			}
-			if c.Do == comms.SignOn || c.Do == comms.SignOnExternal {
+			if c.Do == comms.SignOn || c.Do == comms.SignOnExternal || c.Do == comms.SignOnInvited {
 				act = auditSignOn(known, c.User, entry)
 			}
 			record.Content = roomlog.NameContent(entry, act)

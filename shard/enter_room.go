@@ -58,6 +58,7 @@ func (a *actor) enterRoomWith(lookUp headSource, name string, action room.Action
 	if !s.server.isOpen(name) {
 		s.out.Flush()
 	}
+	isReloaded := false
 	for {
 		if p, err = s.server.acquirePartition(s.ctx, membership.Partition(name)); err != nil {
 			return nil, nil, head, err
@@ -78,6 +79,12 @@ func (a *actor) enterRoomWith(lookUp headSource, name string, action room.Action
 			due := a.dueRecord(&known, action, err == nil)
 			if (err != nil || due != nil) && r != nil {
 				p.mu.Unlock()
+			}
+			// A rejected user may have accepted an invitation just now, which a router follows with this request.
+			if err != nil && due == nil && !isReloaded && a.mayHaveJustAccepted(name, action) {
+				s.server.refreshAccounts(s.ctx)
+				isReloaded = true
+				continue
 			}
 			if due == nil {
 				return p, r, head, err

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/roles"
 	"positivity-exchange/comms/server/accounts"
 	"positivity-exchange/membership"
 	"positivity-exchange/shard/room"
@@ -43,17 +44,20 @@ func (s *Server) prepareExternal(ctx context.Context, c comms.ChangeName) error 
 	return s.requireVersion(ctx, roomlog.Version7, "external accounts require upgraded nodes")
 }
 
-// checkInvitedRoom rejects a registration with an external invitation that no longer leads into its room.
+// checkInvitedRoom rejects the use of an external invitation that no longer leads into its room.
 func (s *Server) checkInvitedRoom(ctx context.Context, c comms.ChangeName) error {
-	name, inviter := s.opts.Accounts.InvitedRoom(c)
-	if name == "" {
+	invitation := s.opts.Accounts.InvitationOf(c)
+	if invitation.Room == "" {
 		return nil
 	}
-	facts, err := s.storedFacts(ctx, name)
+	facts, err := s.storedFacts(ctx, invitation.Room)
 	if err != nil {
 		return storageError(err, "")
 	}
-	if facts.CheckInviter(inviter) != nil {
+	if c.Do == comms.AcceptInvitation && roles.Settings(facts.Set).Has(c.User, comms.RoleBanned) {
+		return room.NotAllowed("you are banned from the room of this invitation; ask its author to lift the ban")
+	}
+	if facts.CheckInviter(invitation.By) != nil {
 		const why = "the author of this invitation can no longer add users to its room; ask for a new invitation"
 		return &comms.Error{Code: comms.CodeBadCode, Reason: comms.ReasonPrivate, Message: why}
 	}
@@ -66,9 +70,19 @@ func (a *actor) dueAdmission(facts *room.Facts) (admission room.Admission, due b
 	if a.Key == "" || !comms.IsPrivate(facts.Room) {
 		return admission, false
 	}
-	admission.User = a.User
-	admission.Room, admission.Inviter = a.session.server.opts.Accounts.Admission(a.User, time.Now())
+	known, now := a.session.server.opts.Accounts, time.Now()
+	admission = room.Admission{User: a.User, Room: facts.Room}
+	admission.ID, admission.Inviter = known.AcceptedInvitation(a.User, facts.Room, now)
+	if admission.ID == "" {
+		admission.Room, admission.Inviter = known.Admission(a.User, now)
+	}
+	admission.IsFullMember = admission.ID != "" && !a.IsExternal()
 	return admission, admission.Room != "" && facts.IsDue(admission)
+}
+
+// mayHaveJustAccepted reports whether a request may be the one with which a router completes a comms.AcceptInvitation.
+func (a *actor) mayHaveJustAccepted(name string, action room.Action) bool {
+	return action == room.ActHistory && a.session.role == comms.AsRouter && comms.IsPrivate(name)
 }
 
 // checkConversationStarted rejects an external user's access to a direct conversation to which the other user has not

@@ -86,6 +86,8 @@ func (s *session) act(a action) {
 		}
 	case "done", "undo":
 		s.markDone(a)
+	case "accept":
+		s.acceptInvitation(a)
 	case "setup":
 		s.finishSetup(a.Text)
 	case "setup-done":

@@ -19,6 +19,7 @@
 //	panels.go, devices.go    dialogs, which are rendered only while they are open
 //	people.go, pictures.go   profiles, and the dialogs that list or choose users
 //	admin.go                 the dialogs for administration and reports
+//	invitation.go            invitation links
 //	external.go              the dialogs and controls that an external user gets
 //	switcher.go              finding a room or user by name, also to share a message
 //	templates/, static/      markup, styles and JavaScript modules; start with static/px.js

@@ -43,8 +43,8 @@ type Accounts interface {
 	Account(ctx context.Context, name string) (comms.KeyList, error)
 	// UsersOfKey returns the accounts that have a key, or errors.ErrUnsupported if the cluster cannot look keys up.
 	UsersOfKey(ctx context.Context, key string) ([]string, error)
-	// CheckInvitation returns the error that a registration with an invitation code would get.
-	CheckInvitation(ctx context.Context, code string) error
+	// CheckInvitation describes an invitation, or returns the error that a registration with its code would get.
+	CheckInvitation(ctx context.Context, code string) (comms.Invitation, error)
 	// SignOut removes a key from an account, even its last one.
 	SignOut(ctx context.Context, name, key string) error
 	// UsePasskey adds a device to an account, for the passkey that has signed a challenge issued at the given time.
@@ -88,23 +88,6 @@ func parseAccountChoice(typed, typedCode string) (name, code string, err error) 
 		err = errors.New("this is not a valid code; enter the whole link, or a code like k7m2-9qxe-hz3t")
 	}
 	return "", "", err
-}
-
-// serveInvitation responds with the reason why the invitation code in the request's body cannot be used. The response is
-// empty if it can, or if that is unknown.
-func (h *Handler) serveInvitation(w http.ResponseWriter, r *http.Request) {
-	code, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxQueryBytes))
-	if err == nil {
-		err = h.opts.Accounts.CheckInvitation(r.Context(), string(code))
-	}
-	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
-	refused, is := errors.AsType[*comms.Error](err)
-	if is && (refused.Code == comms.CodeBadCode || refused.Code == comms.CodeNameTaken) {
-		_, err = io.WriteString(w, oneLine(refused.Message))
-	}
-	if err != nil {
-		h.opts.Logger.Debug("cannot check an invitation", "err", err)
-	}
 }
 
 // serveSignIn prepares the cookie for a login. The request's body is as for parseSignIn.

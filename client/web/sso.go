@@ -58,7 +58,8 @@ type Provider interface {
 type Identities interface {
 	// UsersOfIdentity returns the account that is bound to an identity, if there is one.
 	UsersOfIdentity(ctx context.Context, id signon.Identity) ([]string, error)
-	// SignOn records a sign-in, and adds a device to the account; see comms.SignOn.
+	// SignOn records a sign-in, and adds a device to the account; see comms.SignOn. code is a device code, or an
+	// invitation if the identity registers.
 	SignOn(ctx context.Context, name, code string, id signon.Identity, key, device string) error
 }
 
@@ -284,6 +285,9 @@ func (h *Handler) finishSSO(w http.ResponseWriter, r *http.Request, id signon.Id
 			return false, &comms.Error{Code: comms.CodeBadField, Message: err.Error()}
 		}
 		id.Registers = code == "" && len(current) == 0
+		if id.Registers {
+			code = r.PostFormValue("invitation")
+		}
 	}
 	switch {
 	case len(current) == 0:

@@ -1,6 +1,8 @@
 package room
 
 import (
+	"strings"
+
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/group"
 	"positivity-exchange/shard/roomlog"
@@ -20,7 +22,14 @@ import (
 type Admission struct {
 	User, Room string
 	Inviter    string // the invitation's author, or comms.OperatorUser if it was created with the cluster secret
+
+	// These are set only if the account is older than the invitation. The router then updates the user's room list.
+	ID           string // of the invitation
+	IsFullMember bool
 }
+
+// key follows roomlog.FactAdmitted. It includes the ID, so that a new invitation works for a user who was removed.
+func (a Admission) key() string { return strings.TrimSuffix(a.User+"."+a.ID, ".") }
 
 // CheckInviter returns nil if the author of an invitation may add users to this room, which requires owning the room
 // or holding the cluster secret. A non-member gets the same error as for a room that does not exist.
@@ -41,12 +50,14 @@ func (f *Facts) CheckInviter(inviter string) error {
 // without a role or a ban, and only while the inviter may still add users.
 func (f *Facts) IsDue(a Admission) bool {
 	switch {
-	case f.Set[roomlog.FactAdmitted+a.User] != "" || f.Closed():
+	case f.Set[roomlog.FactAdmitted+a.key()] != "" || f.Closed():
 		return false
 	case f.Room == comms.PersonalRoom(a.User):
 		return true
 	}
-	return f.Room == a.Room && f.role(a.User) == "" && f.CheckInviter(a.Inviter) == nil
+	// If an owner has added the user meanwhile, the invitation must still end, or it would undo a later removal.
+	wasAdded := a.ID != "" && f.role(a.User) == comms.RoleMember
+	return f.Room == a.Room && (f.role(a.User) == "" || wasAdded) && f.CheckInviter(a.Inviter) == nil
 }
 
 // Admit queues this room's record of an admission, with the inviter as its author. IsDue is checked again when the
@@ -61,7 +72,11 @@ func (r *Room) Admit(a Admission, answer func(error)) {
 			text := "invites " + a.User + " to #" + comms.RoomTitle(a.Room, a.User)
 			return roomlog.WithAdmission(roomlog.SetContent(text, invitation), a.User)
 		}
-		return externalRoleContent(roomlog.RoleChange{User: a.User, Role: comms.RoleMember}, "made {} a member of the room")
+		change, words := roomlog.RoleChange{User: a.User, Role: comms.RoleMember}, "made {} a member of the room"
+		if !a.IsFullMember {
+			words += historyWarning
+		}
+		return roomlog.WithAdmission(fillUser(change.Content(words), a.User), a.key())
 	})
 	if a.Inviter != comms.OperatorUser {
 		q.from.Key = "any" // Otherwise the record would be marked as a guest's.
@@ -70,12 +85,14 @@ func (r *Room) Admit(a Admission, answer func(error)) {
 	r.queue = append(r.queue, q)
 }
 
+const historyWarning = "; this external user can read the room's whole history"
+
 // externalRoleContent returns the content of a record that changes an external user's role in a private room. words
 // describes the change, with {} for the user. The warning is part of that text, so that older clients display it too.
 // The record also sets roomlog.FactAdmitted, so that a pending admission cannot undo an owner's decision.
 func externalRoleContent(change roomlog.RoleChange, words string) string {
 	if change.Role == comms.RoleMember {
-		words += "; this external user can read the room's whole history"
+		words += historyWarning
 	}
 	return roomlog.WithAdmission(fillUser(change.Content(words), change.User), change.User)
 }

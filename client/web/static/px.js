@@ -5,7 +5,7 @@ import './keyboard.js'
 import {discardAttachments} from './attachments.js'
 import {showCompletions} from './completions.js'
 import {offerCorrection} from './composer.js'
-import {checkConnection, close, connect, listen} from './connection.js'
+import {checkConnection, close, connect, listen, send} from './connection.js'
 import {abandon, arrive, cancel, catchUp, enterFirstPlace, follow, reject, resolve} from './destination.js'
 import {$, dialog, find, parse, updateChildren} from './dom.js'
 import {hasDraft} from './drafts.js'
@@ -188,6 +188,7 @@ function resume() {
 	restorePanel()
 	if (wantsDeviceCode) openPanel('link', {text: 'terminal'})
 	wantsDeviceCode = false
+	if (signIn.pendingInvitation()) send({do: 'accept', id: 'invitation', text: signIn.pendingInvitation()})
 	const name = signIn.takeDisplayName()
 	isSavingName = !!name
 	if (name) run('/profile name ' + name)
@@ -200,6 +201,7 @@ function resume() {
  * @param {boolean} isRejected whether the line is an unknown or malformed command
  */
 function applyOutcome(id, failure, isRejected = false) {
+	if (id === 'invitation') return signIn.forgetInvitation()
 	settleReaction(id, failure)
 	const entry = entryOf(id)
 	if (failure && entry?.opens && !entry.opened) return abandon(id, failure)

@@ -21,6 +21,8 @@ const needsCookies = 'px requires cookies. Allow them for this site, and reload 
 // address until it was used, and so survives a reload.
 const linkPattern = /^#(?:link=([\w-]+)\.|invite=|setup=)([\w-]+)$/
 const [, linkedName = '', linkedCode = ''] = location.hash.match(linkPattern) ?? []
+/** The code of the invitation that the user has opened, until the server has received it. */
+let invitation = location.hash.startsWith('#invite=') ? linkedCode : ''
 /** The provider has sent the browser back; see sso.js. */
 export const returnsFromSSO = location.hash.startsWith('#sso=')
 export const hasOldURLs = $('login').dataset.urls?.includes(' ')
@@ -41,6 +43,12 @@ export function deviceLinkIn(hash) {
 
 /** loginText returns the name to log in with, and perhaps a code. If it is empty, the cookie decides. */
 export const loginText = () => entered || (followsLink ? '' : load('name'))
+
+export const pendingInvitation = () => invitation
+
+export function forgetInvitation() {
+	invitation = ''
+}
 
 export const isEntered = () => !!entered
 
@@ -109,9 +117,11 @@ async function checkInvitation() {
 	const problem = response?.ok ? await response.text().catch(() => '') : ''
 	if (!followsLink || entered) return
 	if (!problem) {
+		const inviter = response?.headers.get('Px-Inviter')
+		const kind = response?.headers.has('Px-External') ? ' to a private room, as an external user' : ''
 		$('login-intro').textContent = location.hash.startsWith('#setup=')
 			? 'Welcome to your new server. First choose a name for yourself, its operator.'
-			: 'You are invited. Choose a name to start chatting.'
+			: `You are invited${inviter ? ' by ' + inviter : ''}${kind}. Choose a name to start chatting.`
 		return
 	}
 	resetForm()
@@ -132,6 +142,7 @@ export function handleNoCookie() {
 
 /** @param {string} user */
 export function handleSignedIn(user) {
+	if (entered.includes(invitation)) forgetInvitation()
 	entered = code.value = ''
 	followsLink = triesCookie = false
 	resetForm()
@@ -241,7 +252,9 @@ $('login-form').addEventListener('submit', e => {
 	submit()
 })
 addEventListener('click', e => {
-	if (closest(e.target, 'a.sso')) sessionStorage.setItem('px.sso', location.hash)
+	if (!closest(e.target, 'a.sso')) return
+	sessionStorage.setItem('px.sso', location.hash)
+	trySave('invitation', invitation) // A provider that sends a link by e-mail continues in another tab.
 }, true)
 addEventListener('popstate', () => {
 	if (followsLink) location.reload() // The user has left the link.

@@ -1,10 +1,11 @@
 // The end of a sign-in at the single sign-on provider; see sso.go.
 import {$, closest, findAll, parse} from './dom.js'
 import {deviceLinkIn, post, refusalOf, showForm} from './signin.js'
-import {trySave} from './storage.js'
+import {load, trySave} from './storage.js'
 
 /** Where the user was before the sign-in. */
 const before = sessionStorage.getItem('px.sso') ?? ''
+const invitation = load('invitation')
 const then = location.hash.slice('#sso='.length)
 const form = document.createElement('form')
 
@@ -18,7 +19,8 @@ export async function finishSignOn() {
 	form.addEventListener('click', async e => {
 		if (!closest(e.target, '#cancel-sso')) return
 		await post('sso/finish', new URLSearchParams({cancel: 'yes'}))
-		location.replace('.')
+		trySave('invitation', '')
+		reloadWith('')
 	})
 	const link = deviceLinkIn(before)
 	await submit({suggest: link?.name ?? ''})
@@ -29,7 +31,7 @@ export async function finishSignOn() {
 /** @param {Record<string, string>} fields */
 async function submit(fields) {
 	for (const button of form.querySelectorAll('button')) button.disabled = true
-	const response = await post('sso/finish', new URLSearchParams({...fields, then}))
+	const response = await post('sso/finish', new URLSearchParams({...fields, then, invitation}))
 	if (response?.status === 204) return openChat()
 	if (!response?.ok) {
 		form.remove()
@@ -46,7 +48,12 @@ async function submit(fields) {
 function openChat() {
 	trySave('name', '') // The cookie decides.
 	sessionStorage.removeItem('px.sso')
-	const hash = then === 'device' ? '#device=new' : before.includes('=') ? '' : before
-	history.replaceState(null, '', location.pathname + hash)
+	trySave('invitation', '')
+	reloadWith(then === 'device' ? '#device=new' : before.includes('=') ? '' : before)
+}
+
+/** @param {string} hash applies unless the user came with an invitation, which an existing account has yet to accept */
+function reloadWith(hash) {
+	history.replaceState(null, '', location.pathname + (invitation ? '#invite=' + invitation : hash))
 	location.reload()
 }

@@ -141,11 +141,11 @@ func exampleChange(do, user string) comms.ChangeName {
 		c.Key, c.Value = newKey, "aWQ 1"
 	case comms.InviteExternal:
 		c.Code, c.Value, c.Places = comms.HashInvitation("external "+user), "board~k3f9q2x7", 1
-	case comms.SignOn, comms.SignOnExternal:
+	case comms.SignOn, comms.SignOnExternal, comms.SignOnInvited:
 		id := signon.Identity{Issuer: "https://id.example", Subject: user, Role: signon.RoleOperator, Time: 1}
 		id.External = do == comms.SignOnExternal
 		c.Key, c.Code, c.Value = newKey, comms.HashDeviceCode(user, "pending"), id.String()
-	case comms.AddCode, comms.FirstCode, comms.RecoverCode, comms.Invite, comms.InviteOperator:
+	case comms.AddCode, comms.FirstCode, comms.RecoverCode, comms.Invite, comms.InviteOperator, comms.AcceptInvitation:
 		c.Code, c.Places = comms.HashDeviceCode(user, "new"), 1
 	case comms.RevokeInvitation:
 		c.Value = "0123456789"

@@ -67,11 +67,11 @@ func (c Cluster) UsersOfKey(ctx context.Context, key string) ([]string, error) {
 	return list.Users, err
 }
 
-// CheckInvitation returns the error that a registration with an invitation code would get. An older router accepts
-// every code.
-func (c Cluster) CheckInvitation(ctx context.Context, code string) error {
-	_, err := listKeys(ctx, c.Ask, comms.ListKeys{User: comms.OperatorUser, Invitation: comms.HashInvitation(code)})
-	return err
+// CheckInvitation describes an invitation, or returns the error that a registration with its code would get. An older
+// router describes none, and may accept every code.
+func (c Cluster) CheckInvitation(ctx context.Context, code string) (comms.Invitation, error) {
+	list, err := listKeys(ctx, c.Ask, comms.ListKeys{User: comms.OperatorUser, Invitation: comms.HashInvitation(code)})
+	return list.Invitation, err
 }
 
 // SignOut removes a device key from an account, even its last one.
@@ -103,13 +103,16 @@ func (c Cluster) UsersOfIdentity(ctx context.Context, id signon.Identity) ([]str
 	return list.Users, err
 }
 
-// SignOn sends a comms.SignOn, after the caller has verified the identity. code is a device code, or "".
+// SignOn sends a comms.SignOn, after the caller has verified the identity. code is optional: an invitation if the
+// identity registers, and otherwise a device code.
 func (c Cluster) SignOn(ctx context.Context, name, code string, id signon.Identity, key, device string) error {
 	change := comms.ChangeName{User: name, Do: comms.SignOn, Key: key, Device: device, Value: id.String()}
 	if id.External {
 		change.Do = comms.SignOnExternal
 	}
-	if code != "" {
+	if code != "" && id.Registers {
+		change.Do, change.Code = comms.SignOnInvited, comms.HashInvitation(code)
+	} else if code != "" {
 		change.Code = comms.HashDeviceCode(name, code)
 	}
 	_, err := c.Ask(ctx, change)

@@ -142,7 +142,8 @@ var externalActions = map[string][]string{
 		comms.LeaveName, comms.StayName, comms.AddCode, comms.RemoveKey, comms.SetDisplayName, comms.SetPicture,
 		comms.SetPhone, comms.SetSubscription,
 	},
-	comms.CodeBadField: {comms.AddPasskey}, // It is allowed, but validAction has no passkey.
+	comms.CodeBadField: {comms.AddPasskey},       // It is allowed, but validAction has no passkey.
+	comms.CodeBadCode:  {comms.AcceptInvitation}, // It is allowed, but validAction has no invitation.
 	"no": {
 		comms.ClaimName, comms.UseName, comms.UnclaimName, comms.DeleteName, comms.AddKey, comms.AdmitKey, comms.SignOutKey,
 		comms.ReplaceKey, comms.FirstCode, comms.RecoverCode, comms.UsePasskey, comms.AddHook, comms.AddReader, comms.AddBot,
@@ -152,7 +153,7 @@ var externalActions = map[string][]string{
 		comms.DismissName, comms.NoteAct, comms.Invite, comms.RevokeInvitation, comms.InviteOperator, comms.InviteExternal,
 		comms.MakeExternal, comms.MakeInternal, comms.SetDoor, comms.SetAccess, comms.SetTeamName, comms.FinishSetup,
 		comms.SetHostKey, comms.ChangeSecret, comms.PinPartition, comms.SetDefaultRooms, comms.SetException,
-		comms.SetAutoRebalance,
+		comms.SetAutoRebalance, comms.SignOnInvited,
 	},
 }
 

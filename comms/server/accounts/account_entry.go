@@ -47,7 +47,7 @@ type Entry struct {
 	encodedProfile string    // the display name and picture; see Entry.Profile
 	passkeys       []passkey // shared between copies of the entry, so clone it before a change
 
-	spentInvitations []string // hashes of the invitations that earlier, unregistered accounts of this name have used
+	spentInvitations []string // hashes of the invitations that the account has accepted, or that earlier accounts of this name have used
 
 	Recoveries []comms.Recovery // each operator's latest recovery of the account, oldest first
 

@@ -87,6 +87,7 @@ func actionTable() map[string]action {
 
 		// Single sign-on
 		comms.SignOn:        {callers: gateway, account: (*Directory).signOn},
+		comms.SignOnInvited: {callers: gateway, account: (*Directory).signOn},
 		comms.ExemptName:    {callers: nobody, audit: describeSignOnSetting, account: onEntry((*Entry).exempt)},
 		comms.RequireSignOn: {callers: nobody, audit: describeSignOnSetting, setting: (*Directory).requireSignOn},
 
@@ -115,6 +116,7 @@ func actionTable() map[string]action {
 		// Invitations
 		comms.Invite:           {callers: owner, audit: describeInvitation, setting: (*Directory).invite},
 		comms.RevokeInvitation: {callers: owner, audit: describeRevocation, setting: (*Directory).revokeInvitation},
+		comms.AcceptInvitation: {callers: owner | external, account: (*Directory).acceptInvitation},
 		comms.InviteOperator:   {callers: nobody, audit: describeSettings, setting: (*Directory).inviteOperator},
 
 		// External accounts

@@ -26,7 +26,9 @@ func (d *Directory) IsExternal(name string) bool {
 
 // MayMakeExternal reports whether a value of comms.ChangeName.Do can lead to a server's first external account.
 func MayMakeExternal(do string) bool {
-	return slices.Contains([]string{comms.InviteExternal, comms.MakeExternal, comms.SignOnExternal, comms.UnblockName}, do)
+	return slices.Contains([]string{
+		comms.InviteExternal, comms.MakeExternal, comms.SignOnExternal, comms.SignOnInvited, comms.UnblockName,
+	}, do)
 }
 
 // RequiresVersion7 reports whether a record of Room is an external account, or an invitation for one.
@@ -117,42 +119,6 @@ func (d *Directory) checkMayBePublic(now time.Time) error {
 	const format = "external users could read all public rooms of a public server (external accounts and invitations: %d); " +
 		"first promote or block the accounts (px user list), and revoke the invitations (px invite list)"
 	return notAllowed(fmt.Sprintf(format, count))
-}
-
-// Admission returns the private room to which a user's invitation leads, and the inviter, who is comms.OperatorUser for
-// the cluster secret. room is "" if there is none, or the invitation has since lost its effect. The room's shard
-// checks the inviter's right in that room.
-func (d *Directory) Admission(user string, now time.Time) (room, inviter string) {
-	if !d.hasExternals.Load() {
-		return "", ""
-	}
-	d.mu.RLock()
-	defer d.mu.RUnlock()
-	e := d.byFoldedName[Fold(user)]
-	i := d.invitations[e.invitationHash]
-	isExternal := e.Name == user && e.External
-	if !isExternal || i.room == "" || i.revoked || e.age(now) > invitationLifetime {
-		return "", ""
-	}
-	if author := d.byFoldedName[Fold(i.author)]; i.author != comms.OperatorUser && !author.holdsRole() {
-		return "", ""
-	}
-	return i.room, i.author
-}
-
-// InvitedRoom returns the private room and the author of the external invitation with which a change would register an
-// account. room is "" for any other change.
-func (d *Directory) InvitedRoom(c comms.ChangeName) (room, inviter string) {
-	d.mu.RLock()
-	defer d.mu.RUnlock()
-	var i invitation
-	switch c.Do {
-	case comms.ClaimName:
-		i = d.invitations[c.Code]
-	case comms.AdmitKey:
-		i = d.invitations[c.Value]
-	}
-	return i.room, i.author
 }
 
 func describeExternal(c comms.ChangeName) string {

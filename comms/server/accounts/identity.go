@@ -97,7 +97,7 @@ func (d *Directory) userOf(id signon.Identity) string {
 	return ""
 }
 
-// signOn applies comms.SignOn or comms.SignOnExternal to e. The caller holds d.mu. The error is a *comms.Error.
+// signOn applies comms.SignOn, comms.SignOnExternal or comms.SignOnInvited to e. The caller holds d.mu. The error is a *comms.Error.
 func (d *Directory) signOn(e *Entry, c comms.ChangeName, now time.Time) error {
 	id, err := signon.Parse(c.Value)
 	if err != nil {
@@ -151,6 +151,11 @@ func (d *Directory) bind(e *Entry, c comms.ChangeName, id signon.Identity, now t
 			return err
 		}
 		e.Since = now.UnixMilli()
+		if c.Do == comms.SignOnInvited {
+			if err := d.recordInvitation(e, c.Code, now); err != nil {
+				return err
+			}
+		}
 	case !hasCode && e.deviceIndex(c.Key) < 0:
 		return errPrivateCode
 	case e.isBlocked():

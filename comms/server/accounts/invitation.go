@@ -267,7 +267,7 @@ func (d *Directory) Invitations(viewer string, now time.Time) []comms.Invitation
 		if d.policyAt(now).State == PolicyClosed {
 			suspended = cmp.Or(suspended, "registration is closed")
 		}
-		if d.settings().signOn.IsOn() {
+		if d.settings().signOn.IsOn() && i.room == "" {
 			suspended = cmp.Or(suspended, "single sign-on is required")
 		}
 		listed := comms.Invitation{
