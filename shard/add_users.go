@@ -31,13 +31,16 @@ const (
 )
 
 // addRecipients puts a room in the lists of the absent users whom a stored message or edit addresses: all members of a
-// group, and otherwise those of addedByMention. The caller holds mu.
+// group, the external user of a conversation, and otherwise those of addedByMention. The caller holds mu.
 func (p *partition) addRecipients(r *openRoom, stored *roomlog.Record) {
 	s, name := p.server, r.Name()
 	if !s.mayAddUsers(stored) {
 		return
 	}
 	rec, members := room.HistoryRecord(stored, s.opts.Accounts), r.Facts().GroupMembers()
+	if members == nil {
+		members = s.externalPartners(name)
+	}
 	s.wg.Go(func() {
 		users := members
 		if users == nil || rec.Fields.ChangesMessages() {
@@ -58,7 +61,7 @@ func (p *partition) addRecipients(r *openRoom, stored *roomlog.Record) {
 
 // mayAddUsers is a quick test for the records that addRecipients must examine.
 func (s *Server) mayAddUsers(rec *roomlog.Record) bool {
-	if group.HasName(rec.Room) && rec.IsMessage() {
+	if rec.IsMessage() && (group.HasName(rec.Room) || s.externalPartners(rec.Room) != nil) {
 		return true
 	}
 	mayMention := rec.IsMessage() && (strings.Contains(rec.Content, "@") || strings.Contains(rec.Content, "＠"))
@@ -134,7 +137,7 @@ func (s *Server) openPartitionsWithAdditions() {
 // after an error in one room.
 func (s *Server) findLastAdditions(id int, epoch uint64, found func(*roomlog.Record) error) (lastErr error) {
 	for listed, err := range roomlog.EachRoom(s.ctx, s.opts.Log, id, "") {
-		if err == nil && s.addsMentionedUsers(listed.Name) {
+		if err == nil && (s.addsMentionedUsers(listed.Name) || s.externalPartners(listed.Name) != nil) {
 			err = s.findLastAdditionsIn(id, listed.Name, epoch, found)
 		}
 		if errors.Is(err, errPartitionEnded) || s.ctx.Err() != nil {

@@ -50,7 +50,7 @@ func (a *actor) enterRoomWith(lookUp headSource, name string, action room.Action
 	if err := a.rejectOutsider(name, action); err != nil {
 		return nil, nil, head, err
 	}
-	if err := a.checkConversationStarted(name); err != nil {
+	if err := s.checkConversationStarted(a.User, name); err != nil {
 		return nil, nil, head, err
 	}
 	// Flush the queued responses only if loading the room may block. Otherwise keep them queued, so that the responses

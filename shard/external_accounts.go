@@ -87,11 +87,10 @@ func (a *actor) mayHaveJustAccepted(name string, action room.Action) bool {
 
 // checkConversationStarted rejects an external user's access to a direct conversation to which the other user has not
 // written.
-func (a *actor) checkConversationStarted(name string) error {
-	if len(comms.RoomPeople(name)) != 2 || !a.IsExternal() {
+func (s *session) checkConversationStarted(user, name string) error {
+	if len(comms.RoomPeople(name)) != 2 || !s.server.opts.Accounts.IsExternal(user) {
 		return nil
 	}
-	s := a.session
 	head, _, err := s.server.opts.Log.Head(s.ctx, membership.Partition(name), name)
 	if err == nil && head.Seq > 0 {
 		return nil
@@ -100,6 +99,16 @@ func (a *actor) checkConversationStarted(name string) error {
 		return storageError(err, name)
 	}
 	return accounts.ErrNotStarted
+}
+
+// externalPartners returns the external users of a direct conversation, and nothing for any other room.
+func (s *Server) externalPartners(name string) (users []string) {
+	for _, user := range comms.RoomPeople(name) {
+		if !comms.IsPersonal(name) && s.opts.Accounts.IsExternal(user) {
+			users = append(users, user)
+		}
+	}
+	return users
 }
 
 // evictExternals removes the users who have become external from a public room. The caller holds the partition's mu.

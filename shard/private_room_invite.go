@@ -1,6 +1,7 @@
 package shard
 
 import (
+	"errors"
 	"strings"
 
 	"positivity-exchange/comms"
@@ -30,7 +31,12 @@ func (req request) invite(c comms.SetFact) {
 		req.replyToChange(nil, c.Room)
 		return
 	}
-	err := a.checkConversationStarted(name)
+	err := req.session.checkConversationStarted(a.User, name)
+	if err == nil && errors.Is(req.session.checkConversationStarted(invited, name), accounts.ErrNotStarted) {
+		// The invited user's client could not join yet, and would drop the invitation. The first message sends another.
+		req.replyToChange(nil, c.Room)
+		return
+	}
 	if err == nil {
 		err = a.markAccountUsed()
 	}
