@@ -46,6 +46,8 @@ type Joined struct {
 	ReadOnly    string         // see Session.ReadOnly
 
 	ReadOnlyNamesAt string // see comms.UserJoinedRoom
+
+	Audience comms.Audience // a FactTold with the key comms.FactAudience reports each change
 }
 
 // Left reports that the session is no longer in a room. It follows Leave, or a permanent rejection of an automatic

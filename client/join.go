@@ -182,13 +182,19 @@ func (r *room) handleJoined(e comms.UserJoinedRoom) {
 		r.join.caller <- nil
 		r.join.caller = nil
 		r.position.begin(r.join.after)
+		r.audience = e.Audience
 		s.events.add(Joined{
 			Room: e.Room, Users: e.Users, Count: e.Count, Own: e.Own, Description: e.Description,
 			Head: r.position.head, Epoch: e.Epoch, Keeps: time.Duration(e.Keeps) * time.Millisecond, First: e.First,
 			Title: e.Title, Archived: e.Archived, ReadOnly: e.ReadOnly, ReadOnlyNamesAt: e.ReadOnlyNamesAt,
+			Audience: e.Audience,
 		})
 	} else if !e.Silent {
 		s.events.add(People{e.Room, e.Users, e.Count, e.Head, e.Own})
+	}
+	if r.audience != e.Audience { // It has changed while the session was disconnected.
+		r.audience = e.Audience
+		s.events.add(FactTold{Room: e.Room, Fact: e.Audience.Fact()})
 	}
 	if r.watch.routerDisagrees {
 		// The router disagreed about the room's shard, but may have caught up by now. Report the shard again.

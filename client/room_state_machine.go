@@ -35,6 +35,8 @@ type room struct {
 	leave    leaving
 	relayed  seatSet // the relayed users in the room; empty outside a Relay
 	clients  int     // number of the user's clients in a personal room; 0 if unknown or for other rooms
+
+	audience comms.Audience // as last reported to the application
 }
 
 // step advances the room's state machine.

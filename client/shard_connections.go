@@ -80,7 +80,11 @@ func (s *Session) handleShardEvent(l *link, e comms.Event) {
 	case comms.FactTold:
 		if r := l.room(e.Room); r != nil {
 			r.clients = cmp.Or(e.Clients, r.clients)
-			s.events.add(FactTold{e.Room, comms.Fact{Key: e.Key, Value: e.Value}, e.Clients, e.Phone})
+			fact := comms.Fact{Key: e.Key, Value: e.Value}
+			if audience, ok := fact.Audience(); ok {
+				r.audience = audience
+			}
+			s.events.add(FactTold{e.Room, fact, e.Clients, e.Phone})
 		}
 	case comms.PresenceList:
 		if l.room(e.Room) != nil {

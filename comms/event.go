@@ -58,6 +58,8 @@ type UserJoinedRoom struct {
 	ReadOnlyNamesAt string `json:"read_only_names_at,omitempty"`
 
 	Shard string `json:"shard,omitempty"` // name of the room's shard, also if a router relayed the join; empty before 0.7.0
+
+	Audience Audience `json:"audience,omitzero"`
 }
 
 // UserMessage is a stored chat message. If Seq is 0, it uses the legacy encoding, which has only Room, User and
@@ -254,6 +256,7 @@ type RoomFacts struct {
 	Operators []string `json:"operators,omitempty"` // some of the cluster's operators, whom users can contact
 
 	Unreachable []string `json:"unreachable,omitempty"` // room owners who cannot act, such as blocked or external users
+	Audience    Audience `json:"audience,omitzero"`
 
 	ReadOnly        string `json:"read_only,omitempty"` // see UserJoinedRoom
 	ReadOnlyNamesAt string `json:"read_only_names_at,omitempty"`

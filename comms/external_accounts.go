@@ -1,5 +1,7 @@
 package comms
 
+import "encoding/json"
+
 // Operations for ChangeName.Do that concern external accounts, which see only the private rooms and conversations to
 // which they were added. Older servers reject them with CodeBadField.
 const (
@@ -18,3 +20,29 @@ const (
 	// the HashInvitation. Routers accept it from the account's owner.
 	AcceptInvitation = "accept"
 )
+
+// Audience is what the members of a private room must know about the accounts behind its roles. The room's shard
+// derives it, and stores nothing. It is zero for most rooms, and from servers before 0.9.0.
+type Audience struct {
+	External  string `json:"external,omitempty"`  // the external users who can read the room, sorted and separated by spaces
+	Invited   bool   `json:"invited,omitempty"`   // an invitation for external users has uses left
+	Ownerless bool   `json:"ownerless,omitempty"` // all of the room's owners are blocked or external
+}
+
+// FactAudience is the key of a FactTold whose value is a room's new Audience, as JSON.
+const FactAudience = "audience"
+
+// HasOutsiders reports whether external users read the room, or will read its history once they accept an invitation.
+func (a Audience) HasOutsiders() bool { return a.External != "" || a.Invited }
+
+// Fact returns the FactAudience for a.
+func (a Audience) Fact() Fact {
+	value, _ := json.Marshal(a) // Strings and Booleans cannot fail.
+	return Fact{Key: FactAudience, Value: string(value)}
+}
+
+// Audience returns the value of a FactAudience. ok is false for any other fact.
+func (f Fact) Audience() (a Audience, ok bool) {
+	ok = f.Key == FactAudience && json.Unmarshal([]byte(f.Value), &a) == nil
+	return a, ok
+}

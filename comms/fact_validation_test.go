@@ -37,7 +37,7 @@ func declaredKeys(t *testing.T) map[string]string {
 }
 
 func TestEveryKeyHasOneRow(t *testing.T) {
-	neverSetByClients := []string{FactStatus, FactPushFailure}
+	neverSetByClients := []string{FactStatus, FactPushFailure, FactAudience}
 	keys := declaredKeys(t)
 	if want := len(factRules) + len(setting.All()); len(keys) < want {
 		t.Errorf("%d keys are declared, but the tables have %d rows", len(keys), want)

@@ -37,7 +37,7 @@ func (s *Server) closeUnauthorizedSessions() {
 
 // notifyAccountChanges updates the open rooms after accounts have changed. It tells subscribers which guest names
 // have been registered, and tells each user's clients whether push notifications are enabled. It also deletes the
-// saved client state of unregistered accounts, and evicts external users from public rooms.
+// saved client state of unregistered accounts, evicts external users from public rooms, and announces new audiences.
 func (s *Server) notifyAccountChanges() {
 	for _, p := range s.open.allPartitions() {
 		p.mu.Lock()
@@ -49,6 +49,9 @@ func (s *Server) notifyAccountChanges() {
 				p.scheduleRoom(r)
 			}
 			r.evictExternals()
+			if r.announceAudience() {
+				rings = append(rings, r.ring)
+			}
 			taken := r.GuestNamesNowRegistered(s.opts.Accounts)
 			if slices.ContainsFunc(taken, func(user string) bool { return !slices.Contains(r.takenNames, user) }) {
 				r.ring.Notice(comms.AppendEvent(nil, comms.NamesTaken{Room: name, Users: taken}))

@@ -18,6 +18,9 @@ type openRoom struct {
 	takenNames []string      // guest names that have since been registered, as last sent to subscribers
 	meter      *trafficMeter // nil if the room has no recent traffic
 
+	audience      comms.Audience // as last sent to subscribers
+	audienceEvent []byte         // the last change of audience, for subscribers that have missed it; nil if there was none
+
 	ring        *fanout.Ring      // the newest events, encoded once for all subscribers
 	subscribers map[*session]bool // sessions that receive the room's events; all values are true
 }
@@ -38,6 +41,7 @@ func newRoom(p *partition, name string, head roomHead, tail []*room.Message, cli
 		Room: r, partition: p, usedAt: time.Now(), takenNames: r.GuestNamesNowRegistered(p.server.opts.Accounts),
 		ring:        p.server.pool.NewRing(head.at.Seq, catchUpSource{p, name}),
 		subscribers: map[*session]bool{},
+		audience:    p.server.opts.Accounts.Audience(name, head.info.Facts, time.Now()),
 	}
 }
 

@@ -106,6 +106,9 @@ func (p *partition) maintain(now time.Time) (rings []*fanout.Ring) {
 		if trim {
 			r.ring.ReleaseIfIdle()
 			r.Trim(now)
+			if r.audience.Invited && r.announceAudience() {
+				rings = append(rings, r.ring)
+			}
 			if r.meter.isStale(now.UnixNano()) {
 				r.meter = nil
 			}

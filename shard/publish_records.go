@@ -7,6 +7,7 @@ import (
 
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/later"
+	"positivity-exchange/comms/roles"
 	"positivity-exchange/comms/server/fanout"
 	"positivity-exchange/shard/room"
 	"positivity-exchange/shard/roomlog"
@@ -116,6 +117,8 @@ func (p *partition) publish(r *openRoom, effect *room.Effect) {
 		p.retention.next = time.Time{}
 	} else if strings.HasPrefix(fact.Key, later.Prefix) {
 		p.server.reminders[p.id].Store(0)
+	} else if roles.IsKey(fact.Key) || strings.HasPrefix(fact.Key, comms.FactUntil) {
+		r.announceAudience()
 	}
 	p.commits.event = room.AppendRecord(p.commits.event[:0], effect.Shown, p.server.opts.Accounts)
 	r.ring.Append(effect.Record.Seq, p.commits.event)

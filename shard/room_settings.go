@@ -107,6 +107,7 @@ func (req request) listFacts(c comms.ListFacts) {
 	readOnly, namesAt := r.Facts().ReadOnly(&req.actor.Person)
 	response := comms.RoomFacts{
 		Room: c.Room, Facts: facts, Unreachable: s.unreachableOwners(facts), ReadOnly: readOnly, ReadOnlyNamesAt: namesAt,
+		Audience: r.currentAudience(),
 	}
 	if !a.IsExternal() {
 		response.Operators = s.opts.Accounts.Operators(3)

@@ -2,6 +2,7 @@ package shard
 
 import (
 	"context"
+	"slices"
 
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/fanout"
@@ -35,8 +36,8 @@ func (s catchUpSource) Records(ctx context.Context, after, upTo uint64, maxBytes
 	return out, after, nil
 }
 
-// Snapshot implements fanout.Source. It returns the event that lists the users present in the room. It returns nil
-// while that list is incomplete after the previous owner's crash; all subscribers get the list once it is complete.
+// Snapshot implements fanout.Source. It returns any change of audience, and the users present. It omits their list
+// while that is incomplete after the previous owner's crash; all subscribers get the list once it is complete.
 func (s catchUpSource) Snapshot() []byte {
 	s.partition.mu.Lock()
 	defer s.partition.mu.Unlock()
@@ -45,10 +46,11 @@ func (s catchUpSource) Snapshot() []byte {
 		return nil
 	}
 	users, count, known := r.PresenceForJoin()
+	events := slices.Clone(r.audienceEvent)
 	if !known {
-		return nil
+		return events
 	}
-	return comms.AppendEvent(nil, s.partition.server.markRegisteredUsers(comms.PresenceList{Room: s.room, Users: users, Count: count}))
+	return comms.AppendEvent(events, s.partition.server.markRegisteredUsers(comms.PresenceList{Room: s.room, Users: users, Count: count}))
 }
 
 // GiveUp implements fanout.Source. It is called when the records that a session has missed cannot be read. It removes

@@ -22,7 +22,7 @@ func Completions(s state.State, text string) (word string, list []string) {
 			continue
 		}
 		// The name must continue exactly so, because most words after a name are part of the message.
-		users := slices.DeleteFunc(s.MatchUsers(s.KnownUsers(), typed), func(user string) bool {
+		users := slices.DeleteFunc(s.MatchUsers(usersAfter(s, text[:from]), typed), func(user string) bool {
 			return !strings.HasPrefix(displayname.Fold(s.Profiles.Get(user).Name), displayname.Fold(typed))
 		})
 		if len(users) > 0 {

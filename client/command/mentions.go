@@ -83,6 +83,11 @@ func MissedUsers(st state.State, text string) (users []string, written string) {
 		if len(matches) == 0 || slices.ContainsFunc(matches, isNotified) {
 			continue
 		}
+		offered := st.UsersToMention()
+		matches = slices.DeleteFunc(matches, func(m state.UserMatch) bool { return !slices.Contains(offered, m.User) })
+		if len(matches) == 0 {
+			continue
+		}
 		for _, m := range matches {
 			users = append(users, m.User)
 		}

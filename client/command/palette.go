@@ -86,6 +86,9 @@ func roomChoices(s state.State) (all []state.Choice) {
 	for _, r := range s.InListOrder() {
 		choice := state.Choice{Name: s.DisplayName(r.Name), Room: r.Name, Badge: r.Badge()}
 		choice.About = DescribeRoom(comms.Room{Description: r.Description, Archived: r.Archived})
+		if mark := s.RoomMark(r); mark != "" {
+			choice.About = strings.TrimSpace(mark + " " + choice.About)
+		}
 		if r.Title != "" { // The query may be the title or the name.
 			choice.Name = withRoomName(s, r, choice.Name)
 		}

@@ -134,7 +134,7 @@ func (r Resolver) place() string {
 	if r.State.Active == "" {
 		return "the room that is opening"
 	}
-	return r.State.Label(r.State.Active)
+	return r.State.MarkedLabel(r.State.Active)
 }
 
 // Opens returns the place to which a line leads, as the user wrote it, or "" if the line leads nowhere.

@@ -41,13 +41,13 @@ func (r Resolver) resolveUsers(line syntax.Parsed) state.Intent {
 	switch {
 	case line.Room == "":
 	case row.Target == syntax.Recipients:
-		return state.Intent{Does: "Post in " + r.State.Label(r.State.ResolveRoom(line.Room))}
+		return state.Intent{Does: "Post in " + r.State.MarkedLabel(r.State.ResolveRoom(line.Room))}
 	default:
 		room, refused := shareRoom(r.State, "#"+line.Room)
 		if refused != "" {
 			return refusal("%s", refused)
 		}
-		place, end, line.Args = r.State.Label(room), " #"+room, line.Text
+		place, end, line.Args = r.State.MarkedLabel(room), " #"+room, line.Text
 		if comms.IsPrivate(room) {
 			place, isShortForPrivate = "the private room "+place, room != line.Room
 		}

@@ -72,7 +72,7 @@ func (r Resolver) resolveShare(line syntax.Parsed, sight state.Sight) state.Inte
 	// The destination comes first, because a narrow screen cuts the description.
 	does := "Share with " + r.fullName(state.NormalizeUser(place))
 	if place[0] == '#' {
-		does, place = "Share in "+r.State.Label(room), "#"+room
+		does, place = "Share in "+r.State.MarkedLabel(room), "#"+room
 	}
 	source.Does = does + privacyNote(r.State, room) + ":" + strings.TrimPrefix(source.Does, "Share")
 	source.Line = explicit(line.Command, source.Seq, place+" "+comment)

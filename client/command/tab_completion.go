@@ -52,12 +52,20 @@ func candidates(s state.State, word, before string) []string {
 	case word[0] == ':' && len(word) > 1:
 		return markup.CompleteEmoji(word)
 	case word[0] == '@':
-		return withAffixes("@", s.MatchUsers(s.KnownUsers(), word), " ")
+		return withAffixes("@", s.MatchUsers(usersAfter(s, before), word), " ")
 	case isUserArgument(before):
 		return withAffixes("", s.MatchUsers(s.KnownUsers(), word), " ")
 	default:
 		return completeUser(s, word, first)
 	}
+}
+
+// usersAfter returns the users whose names can follow a text: all in a command's argument, and fewer in a message.
+func usersAfter(s state.State, before string) []string {
+	if isUserArgument(before) {
+		return s.KnownUsers()
+	}
+	return s.UsersToMention()
 }
 
 // completeCommand returns the commands that start with word, which includes the slash. It returns aliases only if

@@ -3,6 +3,7 @@ package plain
 import (
 	"cmp"
 	"context"
+	"strings"
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/chat"
@@ -133,7 +134,7 @@ func (p *lineClient) changeAccountKind() {
 	}
 }
 
-// announceExternals prints who outside the team reads the active room, when that room or its readers have changed.
+// announceExternals prints who outside the team reads the active room, and whether it lacks an owner, after each change.
 func (p *lineClient) announceExternals() {
 	st := p.st
 	st.Profiles = cmp.Or(st.Profiles, &p.unprintedProfiles)
@@ -141,6 +142,9 @@ func (p *lineClient) announceExternals() {
 		p.loadProfiles(st.Profiles, readers.With(st.Current().Returning...)...)
 	}
 	notice := st.ExternalNotice(st.Current())
+	if st.Current().Audience.Ownerless {
+		notice = strings.TrimPrefix(notice+". "+state.OwnerlessNotice, ". ")
+	}
 	if notice != "" && st.Active+notice != p.externalNotice {
 		p.Say("%s: %s", st.Label(st.Active), notice)
 	}

@@ -20,6 +20,10 @@ func (s State) Apply(e client.Event) State {
 		return s.applyMessage(e)
 	case client.NamesTaken:
 		return s.WithAccounts(e.Users...)
+	case client.FactTold:
+		if audience, ok := e.Fact.Audience(); ok && s.Room(e.Room) != nil {
+			return s.Update(e.Room, func(r *Room) { r.Audience = audience })
+		}
 	case client.Presence:
 		return s.WithAccounts(e.Own...).applyPresence(e)
 	case client.People:
@@ -95,6 +99,7 @@ func (s State) applyJoined(e client.Joined) State {
 		r.replaceParticipants(e.Users, e.Count, s.Now)
 		r.Topic, r.Keeps = Topic{e.Description, e.Head.Seq}, e.Keeps
 		r.SetTitle(e.Title)
+		r.Audience = e.Audience
 		r.Archived, r.Posting = e.Archived, Posting{Refusal: e.ReadOnly, NamesAt: e.ReadOnlyNamesAt, AskedAt: s.Now}
 		// Too many records were missed to fetch them all. They may edit or delete the loaded messages, so drop those.
 		if r.isFarBehind(e.Head.Seq) {

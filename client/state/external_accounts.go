@@ -2,10 +2,8 @@ package state
 
 import (
 	"slices"
-	"strings"
 
 	"positivity-exchange/client/command/syntax"
-	"positivity-exchange/client/people"
 	"positivity-exchange/comms"
 )
 
@@ -45,27 +43,6 @@ func (s State) IsWithoutRoom() bool { return s.Server.External && s.Active == ""
 func (s State) HasNoRooms() bool {
 	isOpening := func(r *Room) bool { return r.Joining || r.In() }
 	return s.IsWithoutRoom() && s.Personal.Known && !slices.ContainsFunc(s.Rooms, isOpening)
-}
-
-// ExternalNotice returns the notice for the input of a room that other external users read, or "" if none does.
-func (s State) ExternalNotice(r *Room) string {
-	if !comms.IsPrivate(r.Name) {
-		return ""
-	}
-	var names []string
-	for _, user := range r.Readers.With(r.Returning...).With(r.Users...).With(s.Recipients(r.Name)...) {
-		if user != s.User && s.Profiles.Get(user).External {
-			name, _ := people.CutMark(s.Profiles.Name(user))
-			names = append(names, name)
-		}
-	}
-	switch {
-	case names == nil:
-		return ""
-	case r.IsDirect():
-		return "External users read this conversation: " + strings.Join(names, ", ")
-	}
-	return "External users read this room: " + strings.Join(names, ", ")
 }
 
 // WithoutLostRooms removes an external user's public rooms, and lists the text that was written there as not sent.

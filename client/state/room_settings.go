@@ -21,6 +21,7 @@ type Settings struct {
 	titleKey string // see nameLike
 	Archived bool
 	Posting  Posting
+	Audience comms.Audience
 }
 
 // Posting is whether the user can post in a room. Only the shard knows the rules, so the client asks it.

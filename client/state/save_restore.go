@@ -67,6 +67,8 @@ type SavedRoom struct {
 	// Title and Archived arrange the room list until the room is joined. Older versions of px drop them.
 	Title    string `json:"title,omitempty"`
 	Archived bool   `json:"archived,omitempty"`
+	// Audience marks the room while the client is offline. Older versions of px drop it.
+	Audience comms.Audience `json:"audience,omitzero"`
 }
 
 // SavedMessage is an unacknowledged record.
@@ -195,6 +197,7 @@ func (r *Room) save() SavedRoom {
 	saved.ThreadDrafts = r.threadDrafts()
 	if r.Place > 0 {
 		saved.About, saved.Title, saved.Archived = r.Description, r.Title, r.Archived
+		saved.Audience = r.Audience
 	}
 	return saved
 }
@@ -274,7 +277,7 @@ func (r *Room) restore(saved SavedRoom) {
 	}
 	r.Level, r.Place, r.Description = saved.Level, saved.Place, saved.About
 	r.SetTitle(saved.Title)
-	r.Archived = saved.Archived
+	r.Archived, r.Audience = saved.Archived, saved.Audience
 	r.Visited, r.Parted = saved.Visited, saved.Parted
 	mark := comms.Mark{Read: saved.Read, Unseen: saved.Unseen}
 	r.Tracker = unread.Restore(unread.Saved{Mark: mark, Before: saved.Before, Epoch: saved.Epoch})

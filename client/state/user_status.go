@@ -23,6 +23,9 @@ func (s State) Subtitle(r *Room) string {
 	if status == comms.StatusOffline && !s.Profiles.Get(comms.RoomTitle(r.Name, s.User)).Exists {
 		status = "" // Shards report any name without an account as offline.
 	}
+	if r.Audience.Ownerless {
+		status = OwnerlessNotice
+	}
 	parts := slices.Concat([]string{status}, r.Bots.Notices, []string{r.Description})
 	return strings.Join(slices.DeleteFunc(parts, func(part string) bool { return part == "" }), " · ")
 }

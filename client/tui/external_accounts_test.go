@@ -130,3 +130,39 @@ func TestEveryInputWorksWithoutRoom(t *testing.T) {
 		})
 	}
 }
+
+func (a *app) setAudience(room string, audience comms.Audience) {
+	a.chat.Apply(client.FactTold{Room: room, Fact: audience.Fact()})
+}
+
+func TestRoomWithOutsidersIsMarkedWhereItIsChosen(t *testing.T) {
+	a := inBoard(t)
+	a.chat.Open("go")
+	a.setAudience(board, comms.Audience{External: "cara"})
+	a.drawAndMaintain()
+	if screen := dump(a.screen.(tcell.SimulationScreen)); strings.Count(screen, "◆") != 1 {
+		t.Errorf("the room list must mark one room:\n%s", screen)
+	}
+	offline := state.State{}.Restore(a.st.Save())
+	if got := (command.Resolver{State: offline}).Resolve("/dm #board hi", state.Sight{}).Does; got != "Post in #board [external]" {
+		t.Errorf("got the description %q, want the mark", got)
+	}
+	for _, choice := range command.Choices(offline) {
+		if strings.Contains(choice.About, "[external]") != (choice.Room == board) {
+			t.Errorf("the finder has %+v", choice)
+		}
+	}
+}
+
+func TestCompletionOmitsTheClientsOfOtherRooms(t *testing.T) {
+	const other = "globex~k3f9q2x7"
+	a := inBoard(t)
+	a.st = a.st.Apply(client.Joined{Room: other, Users: []string{"zack", "zara", "zoe"}, Audience: comms.Audience{External: "zack zara"}})
+	a.setAudience(board, comms.Audience{External: "zara"})
+	for typed, want := range map[string]string{"hi @z": "@zara @zoe ", "/invite @zac": "zack"} {
+		_, list := command.Completions(a.st, typed)
+		if got := strings.Join(list, ""); !strings.Contains(got, want) || len(list) != len(strings.Fields(want)) {
+			t.Errorf("%q: got %q, want %q", typed, got, want)
+		}
+	}
+}

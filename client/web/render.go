@@ -256,6 +256,8 @@ type roomItem struct {
 	Label              string // see pageState.Label
 	Icon               string // "hash", "lock", "people" for a group, or "" for a direct conversation
 	Face               face   // the other user of a direct conversation
+	External           bool   // the title is followed by the mark of a room with outsiders
+	Readers            string // replaces pageState.Readers until the room has loaded
 	Badge              string
 	ForUser            bool // ForUser: the badge counts mentions or direct messages
 	Count              int  // users who are present
@@ -271,6 +273,9 @@ func (s *session) roomItem(r *state.Room) roomItem {
 	item := roomItem{
 		Name: r.Name, Label: label, Title: title, Icon: "hash",
 		Badge: s.badge(r), ForUser: r.ForUser() > 0, Removed: r.LastDeletion + r.First,
+	}
+	if r.Audience.HasOutsiders() {
+		item.External, item.Readers = s.st.RoomMark(r) != "", s.st.ExternalNotice(r)
 	}
 	if state.IsConversation(r.Name) {
 		item.Title = comms.RoomTitle(r.Name, s.st.User)

@@ -22,10 +22,11 @@ import (
 
 // showRoom prints a room's roles and settings.
 func showRoom(c *cli.Context, room string) error {
-	facts, err := roomFacts(c, room)
+	response, err := roomFacts(c, room)
 	if err != nil {
 		return err
 	}
+	facts, audience := response.Facts, response.Audience
 	names := map[string][]string{comms.RoleOwner: {}, comms.RoleMember: {}, comms.RoleMuted: {}, comms.RoleBanned: {}}
 	others, suspended := map[string]string{}, map[string][]string{}
 	var delegated, suspensions []string
@@ -61,11 +62,16 @@ func showRoom(c *cli.Context, room string) error {
 			Title     string `json:"title,omitempty"`
 			Archived  bool   `json:"archived,omitempty"`
 			Reactions bool   `json:"reactions,omitempty"`
+
+			External  []string `json:"external,omitempty"`
+			Invited   bool     `json:"external_invited,omitempty"`
+			Ownerless bool     `json:"ownerless,omitempty"`
 		}{
 			room, names[comms.RoleOwner], names[comms.RoleMember], names[comms.RoleMuted], names[comms.RoleBanned],
 			others[comms.FactGuests] == "", speak, others[comms.FactPage], comms.Keeps(others[comms.FactKeeps]).Milliseconds(),
 			suspended, delegated,
 			others[comms.FactTitle], others[comms.FactArchived] != "", others[comms.FactReactions] != "",
+			strings.Fields(audience.External), audience.Invited, audience.Ownerless,
 		})
 	}
 	people := func(role string) string { return cmp.Or(strings.Join(names[role], " "), terminalText("none")) }
@@ -75,6 +81,15 @@ func showRoom(c *cli.Context, room string) error {
 		{"muted", people(comms.RoleMuted)},
 		{"banned", people(comms.RoleBanned)},
 		{terminalText("who can post"), describeWhoMayPost(others[comms.FactGuests], terminalText)},
+	}
+	if audience.External != "" {
+		rows = append(rows, [2]string{"external", audience.External})
+	}
+	if audience.Invited {
+		rows = append(rows, [2]string{"invited", "an external user"})
+	}
+	if audience.Ownerless {
+		rows = append(rows, [2]string{"ownerless", "with the cluster secret, run px room " + room + " owner NAME"})
 	}
 	if len(suspensions) > 0 {
 		rows = append(rows, [2]string{"suspended", strings.Join(suspensions, " ")})
@@ -115,9 +130,9 @@ func describeWhoMayPost(value string, wording func(string) string) string {
 
 // roomFacts returns a room's settings and roles (its facts). For a private room it uses the cluster secret, or --user
 // if there is no secret.
-func roomFacts(c *cli.Context, room string) (facts []comms.Fact, err error) {
+func roomFacts(c *cli.Context, room string) (facts comms.RoomFacts, err error) {
 	read := func(ctx context.Context, l login) error {
-		facts, err = l.Facts(ctx, room)
+		facts, err = l.RoomFacts(ctx, room)
 		return err
 	}
 	if !comms.IsPrivate(room) {

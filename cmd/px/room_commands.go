@@ -24,6 +24,9 @@ const roomHelp = `Without a subcommand, px room prints the room's roles and sett
   title  the room's title, if it has one
   archived  true if the room is archived
   reactions  true if users who may not post may still react
+  external  the external users who can read the room
+  external_invited  true if an invitation for external users has uses left
+  ownerless  true if all owners of the private room are blocked or external
   suspended  for each banned or muted user, a list of the roles that the user regains when the ban or mute ends. The list includes "muted" if a banned user will still be muted after the ban
   delegated  the delegated owners, who cannot close the room. They were appointed by a user with the operator role or by another delegated owner`
 
@@ -148,7 +151,11 @@ func (r roomChange) run(c *cli.Context) error {
 	}
 	for _, fact := range facts {
 		set := func(fact comms.Fact) error { return changeRoom(c, room, fact) }
-		if err := state.SetWithFallback(fact, set, func() ([]comms.Fact, error) { return roomFacts(c, room) }); err != nil {
+		list := func() ([]comms.Fact, error) {
+			response, err := roomFacts(c, room)
+			return response.Facts, err
+		}
+		if err := state.SetWithFallback(fact, set, list); err != nil {
 			return err
 		}
 	}

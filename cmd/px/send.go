@@ -100,8 +100,8 @@ func runSend(c *cli.Context) error {
 	err = pipe.Send(c.Context, connect, pipe.SendOptions{
 		Room: room, Text: text, Input: c.App.Reader, Whole: c.Bool("whole"), File: file,
 		ID: id, ReplyTo: c.Uint64("reply-to"), ReplyTime: c.Int64("reply-time"), InThread: c.Bool("in-thread"),
-		SkipRejected: c.Bool("skip-rejected"),
-		Here:         c.Bool("here"), Everyone: c.Bool("everyone"), Timeout: c.Duration("timeout"),
+		SkipRejected: c.Bool("skip-rejected"), WarnOfOutsiders: cmdline.IsTerminal(c.App.ErrWriter),
+		Here: c.Bool("here"), Everyone: c.Bool("everyone"), Timeout: c.Duration("timeout"),
 		NoTempFile: remoteUserFrom(c.Context) != nil, // Many SSH users could fill the gateway's disk.
 		Notices:    c.App.ErrWriter,
 		WaitNotice: func() *time.Timer { return startWaitNotice(c, shardWaitText(room)) },

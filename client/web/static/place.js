@@ -103,7 +103,8 @@ export function showRoom() {
 	const start = isLoaded && state.room && !state.page.older ? `This is the beginning of ${what}.` : loading
 	$('start').textContent = (isLoaded && state.page.noRooms) || start
 	$('chat').classList.toggle('no-room', !state.room)
-	showText($('readers'), isLoaded ? state.page.readers : '')
+	const {readers} = isLoaded ? state.page : roomLinks().find(link => link.dataset.room === state.room)?.dataset ?? {}
+	showText($('readers'), readers)
 	showReadOnly(isLoaded ? state.page.readOnly : '')
 	$('chat').classList.toggle('archived', isLoaded && !!state.page.archived)
 	for (const link of roomLinks()) {

@@ -10,6 +10,7 @@ import (
 	"positivity-exchange/client"
 	"positivity-exchange/client/markup"
 	"positivity-exchange/client/query"
+	"positivity-exchange/client/state"
 	"positivity-exchange/client/textio"
 	"positivity-exchange/cmd/internal/service"
 	"positivity-exchange/comms"
@@ -35,7 +36,8 @@ type SendOptions struct {
 	Timeout    time.Duration // limits the whole run; 0: no limit
 	NoTempFile bool          // buffer Input in memory only
 
-	SkipRejected bool // report a permanent rejection to Notices instead of failing
+	SkipRejected    bool // report a permanent rejection to Notices instead of failing
+	WarnOfOutsiders bool // report to Notices if external users read the room
 
 	Notices    io.Writer                  // receives notices about connection outages and unsent lines
 	WaitNotice func() *time.Timer         // called before joining; Send stops the timer afterwards
@@ -80,6 +82,9 @@ func Send(parent context.Context, connect func(context.Context) (*client.Session
 	err = s.Join(ctx, opts.Room, nil)
 	if err == nil && len(comms.RoomPeople(opts.Room)) == 2 { // The other user's clients do not list the conversation otherwise.
 		err = s.Invite(ctx, comms.RoomTitle(opts.Room, s.User()), opts.Room)
+	}
+	if err == nil && opts.WarnOfOutsiders && comms.IsPrivate(opts.Room) {
+		err = warnOfOutsiders(ctx, s, opts)
 	}
 	var to comms.Answer
 	if err == nil {
@@ -155,4 +160,14 @@ func watchSession(s *client.Session, notices io.Writer, acks chan<- client.Messa
 			}
 		}
 	}
+}
+
+// warnOfOutsiders prints the notice that a chat client shows at the room's input, if there is one.
+func warnOfOutsiders(ctx context.Context, s *client.Session, opts SendOptions) error {
+	response, err := s.RoomFacts(ctx, opts.Room)
+	room := &state.Room{Name: opts.Room, Settings: state.Settings{Audience: response.Audience}}
+	if notice := (state.State{User: s.User()}).ExternalNotice(room); notice != "" {
+		fmt.Fprintln(opts.Notices, "px:", notice)
+	}
+	return err
 }

@@ -43,6 +43,8 @@ type contents struct {
 	pins         map[int]comms.PartitionPin // by partition
 	deletedCount int                        // number of deleted accounts
 
+	invitationsTo map[string][]string // code hashes of the external invitations, by room
+
 	server           *serverSettings  // nil if never stored
 	setup            *setupInvitation // nil unless the storage was created by setup
 	privateByDefault bool             // see SetPrivateByDefault
@@ -63,6 +65,7 @@ func NewUnloaded() *Directory {
 	return &Directory{loading: true, contents: contents{
 		byFoldedName: map[string]Entry{}, webhooks: map[string]Webhook{}, pushUsers: map[string]bool{},
 		operators: map[string]bool{}, invitations: map[string]invitation{}, pins: map[int]comms.PartitionPin{},
+		invitationsTo: map[string][]string{},
 	}}
 }
 
@@ -142,7 +145,11 @@ func (d *Directory) applyFact(fact comms.Fact) {
 	code, isInvitation := strings.CutPrefix(fact.Key, invitationPrefix)
 	switch {
 	case isInvitation:
-		d.invitations[code] = parseInvitation(fact.Value)
+		i := parseInvitation(fact.Value)
+		if i.room != "" && d.invitations[code].room == "" {
+			d.invitationsTo[i.room] = append(d.invitationsTo[i.room], code)
+		}
+		d.invitations[code] = i
 	case fact.Key == policyKey:
 		policy, _ := ParsePolicy(fact.Value) // An unrecognized policy from a newer version counts as open.
 		d.policy.Store(&policy)

@@ -33,6 +33,11 @@ func (a *Room) publishLegacy(number uint64, e comms.Event) {
 // list.
 func (a *Room) notifyProxies(e comms.Event) {
 	a.line = comms.AppendEvent(a.line[:0], e)
+	if told, is := e.(comms.FactTold); is && told.Key == comms.FactAudience {
+		a.mu.Lock()
+		a.audience = slices.Clone(a.line)
+		a.mu.Unlock()
+	}
 	a.records.Notice(a.line)
 	a.markDirty()
 }

@@ -40,6 +40,7 @@ type Room struct {
 	partialList bool                     // the shard lists only some of the users, but counts all
 	listed      []string                 // the shard's sorted user list; see updateUserList
 	listedAt    uint64                   // the room's newest sequence when the last user list arrived; authors of older messages may have left
+	audience    []byte                   // the last event with comms.FactAudience, for clients that have missed it
 	seqs        seqMap                   // maps the numbers of legacyRing to sequences
 }
 

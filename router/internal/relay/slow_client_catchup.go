@@ -2,6 +2,7 @@ package relay
 
 import (
 	"context"
+	"slices"
 	"strings"
 
 	"positivity-exchange/comms"
@@ -81,5 +82,6 @@ func (s recordSource) Snapshot() []byte {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	users, count := s.userList("")
-	return comms.AppendEvent(nil, comms.PresenceList{Room: s.room, Users: users, Count: count, Own: s.relay.opts.Names.Registered(s.room, users)})
+	present := comms.PresenceList{Room: s.room, Users: users, Count: count, Own: s.relay.opts.Names.Registered(s.room, users)}
+	return comms.AppendEvent(slices.Clone(s.audience), present)
 }

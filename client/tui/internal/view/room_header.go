@@ -45,7 +45,7 @@ func (f *Frame) DrawHeader(r *state.Room, w int) {
 	title, subtitle := textio.OneLine(f.State.DisplayName(r.Name)), textio.OneLine(f.State.Subtitle(r))
 	key := f.roomKey(r.Name) // what users type for the room, if the title does not show it
 	if name := f.State.ShortName(r.Name); !strings.EqualFold(name, f.State.RoomTitle(r.Name)) {
-		key = " #" + name
+		key = " #" + name + f.State.RoomMark(r)
 	}
 	if f.State.IsWithoutRoom() {
 		title = ""

@@ -142,6 +142,9 @@ func (f *Frame) drawRoomRow(r *state.Room, name string, y, width int) {
 	if badge == string(state.Failed) {
 		badgeStyle = f.Theme.Bad
 	}
+	if f.State.HasOutsiders(r) { // A narrow list has no space for the word.
+		f.Canvas.Put(0, y, 1, f.Theme.Warn, "◆")
+	}
 	after := f.Canvas.Put(1, y, width-1, style, name)
 	if key := f.roomKey(r.Name); after+len(key)+canvas.TextWidth(badge) < width-1 && name == f.listTitle(r.Name) {
 		f.Canvas.Put(after, y, len(key), keyStyle, key)
@@ -251,10 +254,10 @@ func (f *Frame) handle(user, name string) string {
 	return " @" + user
 }
 
-// roomKey returns " @user" for a direct conversation whose title lacks the username, and otherwise "".
+// roomKey returns " @user" for a direct conversation whose title lacks the username, and any other room's mark.
 func (f *Frame) roomKey(room string) string {
 	if !state.IsConversation(room) {
-		return ""
+		return f.State.RoomMark(f.State.Room(room))
 	}
 	return f.handle(comms.RoomTitle(room, f.State.User), f.State.ListTitle(room))
 }

@@ -3,9 +3,11 @@ package botapi
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"strings"
 
+	"positivity-exchange/client"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/roles"
 )
@@ -20,6 +22,7 @@ type channel struct {
 	Purpose     string `json:"purpose"`
 	DeleteAt    int64  `json:"delete_at"`
 	TeamName    string `json:"team_display_name,omitempty"`
+	External    bool   `json:"external,omitempty"` // see comms.Audience.HasOutsiders; only getChannel sets it
 }
 
 func (s *session) channelObject(ctx context.Context, room string) channel {
@@ -58,6 +61,11 @@ func (q *request) getChannel() (any, error) {
 	}
 	c := q.bot.channelObject(q.ctx, room)
 	if comms.IsPrivate(room) {
+		facts, err := q.bot.RoomFacts(q.ctx, room)
+		if err != nil && !errors.Is(err, client.ErrNoRoom) {
+			return nil, err
+		}
+		c.External = facts.Audience.HasOutsiders()
 		return c, nil
 	}
 	list, err := q.bot.Rooms(q.ctx, comms.ListRooms{Prefix: room, Limit: 1})

@@ -15,11 +15,11 @@ type Access interface {
 	ChangeName(ctx context.Context, change comms.ChangeName) error
 	Create(ctx context.Context, room, topic string) error
 	DevicesOf(ctx context.Context, name string) ([]comms.Device, error)
-	Facts(ctx context.Context, room string) ([]comms.Fact, error)
 	History(ctx context.Context, q comms.History) (comms.HistoryPage, error)
 	Invitations(ctx context.Context) ([]comms.Invitation, error)
 	Recoveries(ctx context.Context) ([]comms.Recovery, error)
 	RemainingWebhooks(ctx context.Context, name string) ([]comms.Device, error)
+	RoomFacts(ctx context.Context, room string) (comms.RoomFacts, error)
 	Said(ctx context.Context, from comms.Place) (comms.SaidPage, error)
 	SetFactBecause(ctx context.Context, room string, fact comms.Fact, why string) error
 }
@@ -66,9 +66,8 @@ func (a secretAccess) DevicesOf(ctx context.Context, name string) ([]comms.Devic
 	return list.Devices, err
 }
 
-func (a secretAccess) Facts(ctx context.Context, room string) ([]comms.Fact, error) {
-	list, err := ask[comms.RoomFacts](ctx, a, comms.ListFacts{Room: room})
-	return list.Facts, err
+func (a secretAccess) RoomFacts(ctx context.Context, room string) (comms.RoomFacts, error) {
+	return ask[comms.RoomFacts](ctx, a, comms.ListFacts{Room: room})
 }
 
 func (a secretAccess) History(ctx context.Context, q comms.History) (comms.HistoryPage, error) {
