@@ -85,7 +85,12 @@ func (c *Controller) joinDefaultRooms() {
 	if !c.st.Server.JoinsDefault || !c.st.Personal.Known {
 		return
 	}
-	for room := range strings.FieldsSeq(c.st.Server.DefaultRooms) {
+	rooms := strings.Fields(c.st.Server.DefaultRooms)
+	// A new member normally starts in the general room, but a promoted user has started elsewhere.
+	if r := c.st.Room(state.General); r == nil || (r.Place == 0 && !r.Joining && !r.Parted) {
+		rooms = append(rooms, state.General)
+	}
+	for _, room := range rooms {
 		if c.st.Personal.Entry(room).Exists() {
 			continue
 		}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"positivity-exchange/client/chat"
+	"positivity-exchange/client/query"
 	"positivity-exchange/client/state"
 	"positivity-exchange/client/textio"
 	"positivity-exchange/comms"
@@ -94,7 +95,29 @@ func (p *lineClient) searchFor(text string, all bool) bool {
 
 // Mentions prints the unread messages that address the user, and then the newest other mentions.
 func (p *lineClient) Mentions() {
-	rooms := slices.AppendSeq(p.st.InRooms(), maps.Keys(p.st.Personal.ListedRooms()))
+	if !p.isExternalScript() {
+		p.findMentions(slices.AppendSeq(p.st.InRooms(), maps.Keys(p.st.Personal.ListedRooms())))
+		return
+	}
+	p.request(func(ctx context.Context) func() {
+		own, err := query.RoomsFor(ctx, p.Session, "")
+		if err != nil {
+			return func() { p.Say("cannot list your rooms: %s", chat.ErrorText(err)) }
+		}
+		var rooms []string
+		for _, r := range own {
+			rooms = append(rooms, r.Name)
+		}
+		return func() { p.findMentions(append(rooms, p.st.InRooms()...)) }
+	})
+}
+
+// isExternalScript reports whether an external user's input is piped. Such a client starts without any room, so it must
+// search rooms that it has not joined.
+func (p *lineClient) isExternalScript() bool { return p.Script && p.st.Server.External }
+
+func (p *lineClient) findMentions(rooms []string) {
+	rooms = slices.DeleteFunc(rooms, func(room string) bool { return !p.st.MayOpen(room) })
 	slices.Sort(rooms)
 	p.beginSearch(state.Query{ForUser: true}, slices.Compact(rooms), "", false)
 	p.search.since = time.Now().Add(-chat.RecentMentions).UnixMilli()
@@ -184,7 +207,7 @@ func (p *lineClient) printMatches() {
 		}
 		r := p.st.Room(m.Room)
 		isOut := r == nil || !s.singleRoom && !r.In()
-		if isOut && (comms.IsPrivate(m.Room) || slices.Contains(s.initialState.InRooms(), m.Room)) {
+		if isOut && !p.isExternalScript() && (comms.IsPrivate(m.Room) || slices.Contains(s.initialState.InRooms(), m.Room)) {
 			continue // the user has been removed from the room
 		}
 		before := ""

@@ -6,12 +6,15 @@ import (
 	"context"
 	"errors"
 	"iter"
+	"maps"
 	"math"
 	"slices"
+	"strings"
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/refusal"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/roomlist"
 )
 
 // ErrNoMessage means that a message does not exist, is deleted or has expired.
@@ -120,4 +123,26 @@ func PersonalFacts(ctx context.Context, s *client.Session) ([]comms.Fact, error)
 func IsAnswered(err error) bool {
 	isRefused := refusal.Is(err) && !comms.Retryable(refusal.Code(err))
 	return err == nil || isRefused || errors.Is(err, ErrNoMessage)
+}
+
+// RoomsFor is Rooms for a session's user. An external user, who has no public rooms, gets the account's private rooms
+// and conversations instead, with only their names.
+func RoomsFor(ctx context.Context, s *client.Session, prefix string) (rooms []comms.Room, err error) {
+	if !s.Server().External {
+		return Rooms(ctx, s.Rooms, prefix)
+	}
+	facts, err := s.Facts(ctx, comms.PersonalRoom(s.User()))
+	for _, name := range slices.Sorted(maps.Keys(roomlist.Rooms(facts))) {
+		if !comms.IsPrivate(name) || !strings.HasPrefix(name, prefix) {
+			continue
+		}
+		// The list keeps a room from which the user was removed while no client was running.
+		switch _, err := s.History(ctx, comms.History{Room: name, From: 1, Limit: 1}); {
+		case err == nil:
+			rooms = append(rooms, comms.Room{Name: name})
+		case !IsAnswered(err):
+			return nil, err
+		}
+	}
+	return rooms, err
 }

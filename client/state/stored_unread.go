@@ -20,6 +20,9 @@ func (s State) StoredUnread(told comms.Marks, except map[string]comms.Spans) com
 	q, p := s.unreadRequest(), s.Personal
 	rooms, read, seen, choices := p.ListedRooms(), p.Marks(), p.seenAhead(), p.threadChoices()
 	for _, name := range slices.Sorted(maps.Keys(rooms)) {
+		if !s.MayOpen(name) { // The list keeps the public rooms of a demoted user.
+			continue
+		}
 		mark, isMarkedUnread := p.UnreadMark(name)
 		if !isMarkedUnread {
 			mark = read[name].With(told[name])

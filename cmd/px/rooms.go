@@ -20,7 +20,8 @@ import (
 func roomsCommand() *cli.Command {
 	return &cli.Command{
 		Name: "rooms", Usage: "list the public rooms", UsageText: "px rooms [OPTIONS]\nexample: px rooms --prefix go",
-		Description: "--json prints an array of objects with the keys \"name\" and \"description\" (the topic), " +
+		Description: "An external user gets the account's own rooms instead.\n\n" +
+			"--json prints an array of objects with the keys \"name\" and \"description\" (the topic), " +
 			"and \"title\" and \"archived\" if they are set.",
 		Flags: append([]cli.Flag{
 			routerFlag(), cmdline.StringFlag("prefix", "", "list only rooms whose names begin with `TEXT`"), cmdline.JSONFlag("print a JSON array"),
@@ -34,7 +35,7 @@ func roomsCommand() *cli.Command {
 					Title       string `json:"title,omitempty"`
 					Archived    bool   `json:"archived,omitempty"`
 				}
-				rooms, err := query.Rooms(ctx, s.Rooms, prefix)
+				rooms, err := query.RoomsFor(ctx, s, prefix)
 				if err != nil {
 					return err
 				}

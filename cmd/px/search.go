@@ -30,7 +30,7 @@ func searchCommand() *cli.Command {
 			"on:DATE, before:DATE and after:DATE. NAME is a username, \"me\", or a full display name in double quotes. " +
 			"DATE is YYYY-MM-DD, \"today\" or \"yesterday\". before: and after: exclude the messages sent on DATE.\n\n" +
 			"px search also prints every message that contains the whole of TEXT as a substring, treating any filters as plain text. Filters therefore do not make px search faster.\n\n" +
-			"--all searches all public rooms, and prints the matches room by room.\n\n" +
+			"--all searches all public rooms, or an external user's own rooms, and prints the matches room by room.\n\n" +
 			"--json prints the same objects as px tail --json. If TEXT looks like a flag, put the argument \"--\" before ROOM. " +
 			"For example, px search -- general --json searches #general for the text --json.",
 		Flags: []cli.Flag{
@@ -103,11 +103,11 @@ func parseSearch(c *cli.Context, s *client.Session, text string) wordsearch.Quer
 func searchAll(c *cli.Context, s *client.Session, words wordsearch.Query, text string) error {
 	var rooms []comms.Room
 	err := askWithTimeout(c, "", func(ctx context.Context) (err error) {
-		rooms, err = query.Rooms(ctx, s.Rooms, "")
+		rooms, err = query.RoomsFor(ctx, s, "")
 		return err
 	})
 	pages := &searchPager{session: s}
-	if words.Rooms == nil { // Otherwise the rooms have different requests.
+	if words.Rooms == nil && !s.Server().External { // One request covers only public rooms, and with the same query.
 		pages.rooms = rooms
 	}
 	found, searched, skipped, limit := 0, 0, 0, c.Int("limit")
@@ -128,7 +128,11 @@ func searchAll(c *cli.Context, s *client.Session, words wordsearch.Query, text s
 	case found == 0:
 		return fmt.Errorf("no message in %d rooms matches %q", searched, text)
 	}
-	fmt.Fprintf(c.App.ErrWriter, "px: %d found in a search of %d of the %d public rooms\n", found, searched, len(rooms))
+	kind := "public"
+	if s.Server().External {
+		kind = "private"
+	}
+	fmt.Fprintf(c.App.ErrWriter, "px: %d found in a search of %d of the %d %s rooms\n", found, searched, len(rooms), kind)
 	return nil
 }
 
@@ -140,7 +144,8 @@ func searchRoom(c *cli.Context, pages *searchPager, room string, query wordsearc
 		prefix = "#" + room + " "
 	}
 	q := comms.SearchRoom{Text: text}
-	if query.IsEmpty() || query.Rooms != nil && !slices.Contains(query.Rooms, room) {
+	isNamed := slices.Contains(query.Rooms, room) || (c.Bool("all") && slices.Contains(query.Rooms, comms.RoomTitle(room, "")))
+	if query.IsEmpty() || (query.Rooms != nil && !isNamed) {
 		query = wordsearch.Query{} // Only the substring can match.
 	} else {
 		query.Words.Literal = text

@@ -32,7 +32,8 @@ type Entry struct {
 	InvitedBy      string // the inviting user; "" if there was no invitation
 	invitationHash string // hash of the invitation code used to register
 
-	importedGuest bool // the user was a guest in an imported chat, and has been blocked since; see decideKind
+	importedGuest bool  // the user was a guest in an imported chat, and has been blocked since; see decideKind
+	promoted      int64 // when the external account became a full member, Unix milliseconds; 0 if it never did
 
 	term int // how often the account has lost the operator role, or was blocked while it had the role
 
@@ -87,6 +88,7 @@ const (
 	tokenWebhookOnly       = "tool"
 	tokenDeletionRequested = "leaves:"     // followed by Entry.DeletionRequested
 	tokenSince             = "since:"      // followed by Entry.Since
+	tokenPromoted          = "promoted:"   // followed by Entry.promoted
 	tokenInvitation        = "via:"        // followed by Entry.invitationHash
 	tokenSpent             = "spent:"      // followed by one of Entry.spentInvitations
 	tokenDevice            = "device:"     // followed by ADDED:NAME; describes the preceding key
@@ -142,6 +144,9 @@ func (e *Entry) encode() string {
 	}
 	if e.importedGuest {
 		tokens = append(tokens, tokenImportedGuest)
+	}
+	if e.promoted != 0 {
+		tokens = append(tokens, fmt.Sprint(tokenPromoted, e.promoted))
 	}
 	if e.term != 0 {
 		tokens = append(tokens, fmt.Sprint(tokenTerm, e.term))
@@ -231,6 +236,9 @@ func parseEntry(name, value string) (e Entry) {
 			e.DeletionRequested, _ = strconv.ParseInt(rest, 10, 64) // an invalid time becomes 0, which means no request
 		case kind == tokenSince:
 			e.Since, _ = strconv.ParseInt(rest, 10, 64) // an invalid time becomes 0, which means unknown
+		case kind == tokenPromoted:
+			e.Claimed = true
+			e.promoted, _ = strconv.ParseInt(rest, 10, 64) // an invalid time becomes 0, which means never
 		case kind == tokenInviter:
 			e.InvitedBy = rest
 		case kind == tokenInvitation:

@@ -82,9 +82,12 @@ func (d *Directory) demote(e *Entry, now time.Time) {
 }
 
 // makeInternal applies comms.MakeInternal.
-func (e *Entry) makeInternal(comms.ChangeName, time.Time) error {
+func (e *Entry) makeInternal(_ comms.ChangeName, now time.Time) error {
 	if !e.Claimed {
 		return &comms.Error{Code: comms.CodeBadField, Message: "no account is registered as " + e.Name}
+	}
+	if e.External {
+		e.promoted = now.UnixMilli()
 	}
 	e.External, e.importedGuest = false, false
 	return nil

@@ -202,8 +202,8 @@ func (d *Directory) serverInfo(user string) comms.ServerInfo {
 		info.StampsSince = s.stampsSince
 	}
 	info.External = e.External
-	if e.Claimed && !e.External && s.defaultRooms != "" {
-		info.DefaultRooms, info.JoinsDefault = s.defaultRooms, e.Since >= s.defaultRoomsSince
+	if e.Claimed && !e.External && (s.defaultRooms != "" || e.promoted != 0) {
+		info.DefaultRooms, info.JoinsDefault = s.defaultRooms, max(e.Since, e.promoted) >= s.defaultRoomsSince
 	}
 	if s.signOn.Applies(&e) && time.Now().UnixMilli() >= s.signOn.reminderTime(&e) {
 		info.SignOnExpires, info.Unlinked = s.signOn.Expiry(&e), s.signOn.needsLink(&e)
