@@ -132,7 +132,8 @@ type ListDevices struct {
 
 	// Remaining requests the webhooks of other accounts that outlast User's operator role. Only operators may set it.
 	Remaining bool `json:"remaining,omitempty"`
-	Bots      bool `json:"bots,omitempty"` // requests DeviceList.Bots instead
+	Bots      bool `json:"bots,omitempty"`   // requests DeviceList.Bots instead
+	Access    bool `json:"access,omitempty"` // requests DeviceList.Access from a router instead; only for operators
 }
 
 // Quit ends the session. The server sends Goodbye and closes the connection.

@@ -25,7 +25,8 @@ type DeviceList struct {
 	Recoveries []Recovery `json:"recoveries,omitempty"`
 	Tag        string     `json:"tag,omitempty"`
 
-	Remaining []Device `json:"remaining,omitempty"` // see ListDevices.Remaining
+	Remaining []Device      `json:"remaining,omitempty"` // see ListDevices.Remaining
+	Access    AccountAccess `json:"access,omitzero"`     // see ListDevices.Access
 
 	// Only a response to ListDevices.Bots has these. Older servers omit them.
 	Bots            []Bot `json:"bots,omitempty"` // the user's bots, or all bots for an operator

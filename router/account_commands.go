@@ -126,6 +126,8 @@ func (c *conn) listDevices(command comms.ListDevices) comms.Event {
 	names := c.router.opts.Names
 	botOwner, _ := names.BotOwner(command.User)
 	switch {
+	case command.Access:
+		return c.listAccess(command.User)
 	case key != "" && command.Bots:
 		list := comms.DeviceList{Devices: []comms.Device{}, BotsByOperators: names.BotsByOperators()}
 		list.Bots, list.MayCreateBots = names.Bots(user)

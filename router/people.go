@@ -1,6 +1,11 @@
 package router
 
 import (
+	"context"
+	"maps"
+	"slices"
+	"time"
+
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/group"
 	"positivity-exchange/comms/server/accounts"
@@ -43,4 +48,30 @@ func (c *conn) suggestGroup(others []string) (room string, err error) {
 		return "", err
 	}
 	return group.RoomFor(c.router.opts.Keys, members), nil
+}
+
+// roleSearchTimeout leaves a client time to get the rest of a comms.AccountAccess if storage is slow.
+const roleSearchTimeout = 3 * time.Second
+
+// listAccess returns a user's comms.AccountAccess. It requires an operator.
+func (c *conn) listAccess(user string) comms.Event {
+	if !c.isOperator() || c.router.opts.ReadRoomsWithRole == nil {
+		return *accounts.ErrNotOperator
+	}
+	ctx, cancel := context.WithTimeout(c.ctx, roleSearchTimeout)
+	defer cancel()
+	names, now := c.router.opts.Names, time.Now()
+	rooms, err := c.router.opts.ReadRoomsWithRole(ctx, user)
+	access := names.AccessOf(user, now)
+	access.Incomplete = err != nil
+	for _, room := range slices.Sorted(maps.Keys(rooms)) {
+		settings := rooms[room]
+		role := settings[comms.FactRole+user]
+		if !comms.IsPrivate(room) {
+			access.Roles = append(access.Roles, comms.RoomRole{Room: room, Role: role})
+		} else if c.hasSecret && role == comms.RoleOwner && names.Audience(room, settings, now).Ownerless {
+			access.Ownerless = append(access.Ownerless, room)
+		}
+	}
+	return comms.DeviceList{Devices: []comms.Device{}, Access: access}
 }

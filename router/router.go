@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/roles"
 	"positivity-exchange/comms/server/accounts"
 	"positivity-exchange/comms/server/fanout"
 	"positivity-exchange/comms/server/health"
@@ -49,6 +50,7 @@ type Options struct {
 	Names               *accounts.Directory                                                      // accounts, with their keys and roles; nil allows any name
 	ReadNames           func(context.Context) error                                              // refreshes Names immediately; nil waits for the next poll
 	ReadAudit           func(ctx context.Context, before uint64, limit int) ([]comms.Act, error) // reads the audit log for comms.ListActs
+	ReadRoomsWithRole   func(context.Context, string) (map[string]roles.Settings, error)         // reads the rooms in which a user has a role
 	Limiter             *limits.ConnLimiter                                                      // connection limits shared by the process's listeners; nil if there are no others
 	Rooms               []comms.Room                                                             // from the rooms file: listed first, and assumed to exist until a shard reports their partition
 	OmitsRoom           func(name string) bool                                                   // reports that one of Rooms does not apply; called when Run starts; may be nil

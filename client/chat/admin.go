@@ -15,6 +15,9 @@ import (
 // adminPageSize is how many accounts or audit entries one request lists.
 const adminPageSize = 50
 
+// ExternalFilter restricts the list of members or invitations to the external ones.
+const ExternalFilter = "is:external"
+
 // Admin runs the subcommands of /admin for all front ends. It uses only the operator's own session, so the cluster
 // checks and audits every action.
 type Admin struct {
@@ -29,6 +32,7 @@ type AdminResult struct {
 	Member      *comms.Profile
 	Members     []comms.Profile // a page of the member list
 	Invited     []comms.Profile // the accounts that the user invited
+	Access      []AccessList    // what the user holds
 	Invitations []comms.Invitation
 	Audit       []comms.Act // newest first, reworded for display
 	Policy      *Policy
@@ -50,13 +54,13 @@ type adminCommand struct {
 
 func adminCommands() []adminCommand {
 	return []adminCommand{
-		{"members", "[TEXT]", "list or find accounts", Admin.members},
-		{"member", "NAME", "show an account, and the accounts that it invited", Admin.member},
+		{"members", "[is:external] [TEXT]", "list or find accounts", Admin.members},
+		{"member", "NAME", "show a user's devices, bots, invitations and roles", Admin.member},
 		{"block", "NAME [REASON]", "block a user from the server", Admin.block},
 		{"unblock", "NAME [REASON]", "lift a block", Admin.unblock},
 		{"demote", "NAME", "make an account external", Admin.demote},
 		{"promote", "NAME", "make an external account a full member", Admin.promote},
-		{"invitations", "[create [COUNT], revoke ID]", "list, create or revoke invitations", Admin.invitations},
+		{"invitations", "[is:external, create [COUNT], revoke ID]", "list, create or revoke invitations", Admin.invitations},
 		{"policy", "[open, known, invited or closed]", "show or set the registration policy", Admin.policy},
 		{"name", "[TEXT or off]", "show or set the team's name", Admin.teamName},
 		{"rooms", "[ROOM ... or off]", "show or set the rooms in which new users start", Admin.defaultRooms},

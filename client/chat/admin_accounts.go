@@ -32,7 +32,7 @@ func (a Admin) members(ctx context.Context, first, rest string) (r AdminResult, 
 	if after, continues := strings.CutPrefix(first, "after:"); continues {
 		query.After, query.Query = after, rest
 	}
-	list, err := a.Session.People(ctx, query)
+	list, err := a.findPeople(ctx, query)
 	r.Members = list.People
 	if list.Next != "" {
 		r.Next = strings.TrimSpace("members after:" + list.Next + " " + query.Query)
@@ -41,6 +41,23 @@ func (a Admin) members(ctx context.Context, first, rest string) (r AdminResult, 
 		r.Notice = "No account matches."
 	}
 	return r, err
+}
+
+// findPeople returns a page of accounts, for a query that may begin with ExternalFilter.
+func (a Admin) findPeople(ctx context.Context, query comms.ListPeople) (found comms.PeopleList, err error) {
+	text, isFiltered := strings.CutPrefix(query.Query, ExternalFilter)
+	if !isFiltered {
+		return a.Session.People(ctx, query)
+	}
+	query.Query, query.Limit = strings.TrimSpace(text), comms.MaxPage
+	for {
+		page, err := a.Session.People(ctx, query)
+		found.People = append(found.People, slices.DeleteFunc(page.People, func(p comms.Profile) bool { return !p.External })...)
+		found.Next, query.After = page.Next, page.Next
+		if err != nil || page.Next == "" || len(found.People) >= adminPageSize {
+			return found, err
+		}
+	}
 }
 
 // account returns a user's profile, or nil if the name is not registered.
@@ -64,11 +81,19 @@ func (a Admin) member(ctx context.Context, typed, rest string) (r AdminResult, e
 		return r, cmp.Or(err, errNoAccount(user))
 	}
 	invited, err := a.Session.People(ctx, comms.ListPeople{InvitedBy: user})
-	r.Invited = invited.People
+	if err != nil {
+		return r, err
+	}
+	held, err := a.Session.AccessOf(ctx, user)
+	r.Invited, r.Access = invited.People, DescribeAccess(held, r.Member.Blocked)
+	if refusal.Is(err) { // A server before 0.6.0 rejects the request.
+		return r, nil
+	}
 	return r, err
 }
 
-// block blocks a user, and lists the accounts that the user invited, which may belong to the same person.
+// block blocks a user, and lists what that has ended and what remains. That includes the accounts that the user
+// invited, which may belong to the same person.
 func (a Admin) block(ctx context.Context, typed, reason string) (r AdminResult, err error) {
 	user, err := username(typed)
 	if err != nil {
@@ -95,18 +120,20 @@ func (a Admin) block(ctx context.Context, typed, reason string) (r AdminResult, 
 	if bots, _ := people.BotsOf(ctx, a.Session, user); bots != nil {
 		notice += " Their bots have stopped: " + strings.Join(bots, ", ") + ". An operator can adopt them."
 	}
-	return AdminResult{Notice: notice + a.rejoinWarning(ctx, account), Invited: invited.People}, nil
+	held, err := a.Session.AccessOf(ctx, user)
+	if err != nil {
+		notice += " What remains cannot be listed: " + ErrorText(err) + "."
+	}
+	return AdminResult{Notice: notice + rejoinWarning(user, held.Used), Invited: invited.People, Access: DescribeAccess(held, true)}, nil
 }
 
-// rejoinWarning returns a sentence to append if the invitation that a blocked user has used may still work. Profiles
-// name only the inviter, so any used invitation from that inviter counts.
-func (a Admin) rejoinWarning(ctx context.Context, blocked *comms.Profile) string {
-	active, _ := a.Session.Invitations(ctx) // After an error, only the warning is missing.
-	mayHaveUsed := func(i comms.Invitation) bool { return i.By == blocked.InvitedBy && i.Used > 0 && i.Suspended == "" }
-	if !slices.ContainsFunc(active, mayHaveUsed) {
+// rejoinWarning returns a sentence to append if an invitation that a blocked user has used still works.
+func rejoinWarning(user string, used []comms.Invitation) string {
+	at := slices.IndexFunc(used, func(i comms.Invitation) bool { return i.Suspended == "" })
+	if at < 0 {
 		return ""
 	}
-	return " An invitation from " + blocked.InvitedBy + " is still active, so " + blocked.User +
+	return " An invitation from " + used[at].By + " is still active, so " + user +
 		" may be able to join under another name. To prevent that, revoke the invitation."
 }
 

@@ -20,6 +20,8 @@ func serveDirectory(t *testing.T, accounts ...comms.Profile) (*chattest.Server, 
 		case comms.ChangeName:
 			changes <- c
 			return comms.Done{Tag: c.Tag}
+		case comms.ListDevices:
+			return comms.DeviceList{Tag: c.Tag, Access: comms.AccountAccess{Bots: []string{"helper"}}}
 		case comms.ListPeople:
 			list := comms.PeopleList{Tag: c.Tag}
 			for _, p := range accounts {
@@ -59,7 +61,7 @@ func TestAdminRequestsOnlyValidAndConfirmedChanges(t *testing.T) {
 		{"frobnicate", "has no subcommand", ""},
 		{"members", "ada: operator\nbob: invited by ada\neve: blocked, invited by bob", ""},
 		{"members after:bob b", "No account matches.", ""},
-		{"member @Bob", "Accounts that this user invited:\neve:", ""},
+		{"member @Bob", "Bots: helper\nAccounts that this user invited:\neve:", ""},
 		{"member zed", "no account is registered as zed", ""},
 		{"member bob eve", "usage: /admin member NAME", ""},
 		{"block", "usage: /admin block", ""},

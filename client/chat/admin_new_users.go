@@ -19,8 +19,9 @@ import (
 func (a Admin) invitations(ctx context.Context, do, arg string) (r AdminResult, err error) {
 	uses, notNumber := strconv.Atoi(cmp.Or(arg, "1"))
 	switch {
-	case do == "" || do == "list" && arg == "":
+	case do == "", do == ExternalFilter, do == "list" && arg == "":
 		r.Invitations, err = a.Session.Invitations(ctx)
+		r.Invitations = slices.DeleteFunc(r.Invitations, func(i comms.Invitation) bool { return do == ExternalFilter && !i.External })
 		slices.Reverse(r.Invitations)
 		if len(r.Invitations) == 0 {
 			r.Notice = "No active invitations."

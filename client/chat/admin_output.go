@@ -60,6 +60,9 @@ func (r AdminResult) lines(st state.State, zone *time.Location) (lines []string)
 		addAccounts(*r.Member)
 	}
 	addAccounts(r.Members...)
+	for _, list := range r.Access {
+		add(list.String())
+	}
 	if len(r.Invited) > 0 {
 		add("Accounts that this user invited:")
 		addAccounts(r.Invited...)

@@ -33,7 +33,9 @@ func isAdminView(args string) bool {
 	switch words[0] {
 	case "members", "member", "audit":
 		return true
-	case "invitations", "policy":
+	case "invitations":
+		return len(words) == 1 || words[1] == chat.ExternalFilter
+	case "policy":
 		return len(words) == 1
 	}
 	return words[0] == "report" && len(words) == 3
@@ -90,17 +92,19 @@ func (s *session) administer(args string) {
 
 // adminPanel is the data of the templates in admin.html.
 type adminPanel struct {
-	Section string // the view's subcommand
-	Query   string // of the member list
-	Loaded  bool
-	Notice  string     // confirms the last action
-	Code    *codePanel // a new invitation or recovery link
-	Empty   string     // explains an empty list
-	Next    string
-	Server  comms.ServerInfo
+	Section  string // the view's subcommand
+	Query    string // of the member list
+	External bool   // the list has only external accounts or invitations
+	Loaded   bool
+	Notice   string     // confirms the last action
+	Code     *codePanel // a new invitation or recovery link
+	Empty    string     // explains an empty list
+	Next     string
+	Server   comms.ServerInfo
 
 	Member           *adminAccount
 	Members, Invited []adminAccount
+	Access           []chat.AccessList
 	Invitations      []adminEntry
 	Audit            []adminEntry
 	Policies         []policyChoice
@@ -160,6 +164,8 @@ func (s *session) adminPanel() adminPanel {
 	if strings.HasPrefix(p.Query, "after:") {
 		_, p.Query, _ = strings.Cut(p.Query, " ")
 	}
+	p.Query, p.External = strings.CutPrefix(p.Query, chat.ExternalFilter)
+	p.Query = strings.TrimSpace(p.Query)
 	if d.done.Link != "" {
 		qr := access.NewQRCode(d.done.Link)
 		p.Code = &codePanel{Link: d.done.Link, QR: qr, Size: len(qr) + 8}
@@ -168,7 +174,7 @@ func (s *session) adminPanel() adminPanel {
 	if r == nil {
 		return p
 	}
-	p.Empty, p.Next = r.Notice, r.Next
+	p.Empty, p.Next, p.Access = r.Notice, r.Next, r.Access
 	p.Members, p.Invited = s.adminAccounts(r.Members...), s.adminAccounts(r.Invited...)
 	if r.Member != nil {
 		p.Member = &s.adminAccounts(*r.Member)[0]

@@ -88,3 +88,7 @@ func unblockUser(c *cli.Context, name string) error {
 		return err
 	})
 }
+
+func externalFilterFlag(listed string) cli.Flag {
+	return &cli.BoolFlag{Name: "external", Usage: "list only external " + listed, DisableDefaultText: true}
+}

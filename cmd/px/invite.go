@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -50,7 +51,7 @@ func inviteCommand() *cli.Command {
 					"  expires  when the invitation expires, in Unix milliseconds\n" +
 					"  suspended  why the invitation cannot be used at present; omitted if it can be used\n" +
 					"  external, room  set if the invitation is for external users; only its creator gets the room",
-				Flags: append(moderatorFlags(), linesJSONFlag()), Action: withoutArgs(listInvitations),
+				Flags: append(moderatorFlags(), externalFilterFlag("invitations"), linesJSONFlag()), Action: withoutArgs(listInvitations),
 			}, {
 				Name: "revoke", Usage: "revoke an invitation by its ID or code",
 				UsageText: "px invite revoke [OPTIONS] ID\nexample: px invite revoke k7m2-9qxe-hz3t", Description: scope,
@@ -81,6 +82,7 @@ func listInvitations(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
+	list = slices.DeleteFunc(list, func(i comms.Invitation) bool { return c.Bool("external") && !i.External })
 	if c.Bool("json") {
 		return printJSON(c, list...)
 	}

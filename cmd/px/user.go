@@ -7,12 +7,14 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/chat"
 	"positivity-exchange/client/markup"
 	"positivity-exchange/client/profile"
 	"positivity-exchange/client/refusal"
@@ -43,7 +45,32 @@ func changeAccount(do string) func(c *cli.Context, name string) error {
 		if do != comms.DismissName && err == nil {
 			printStoppedBots(c, name)
 		}
+		if do == comms.BlockName && err == nil {
+			printBlockedAccess(c, name)
+		}
 		return nil
+	}
+}
+
+// printBlockedAccess lists what a block has ended and what remains, except for bots and other accounts' webhooks.
+func printBlockedAccess(c *cli.Context, name string) {
+	var held comms.AccountAccess
+	err := runAuthorized(c, "", func(ctx context.Context, l login) (err error) {
+		held, err = l.session.AccessOf(ctx, name)
+		return err
+	})
+	if err != nil && refusal.Code(err) != comms.CodeNotAllowed { // An older router rejects the request.
+		fmt.Fprintf(os.Stderr, "px: done, but cannot list what remains: %s\n", err)
+	}
+	held.Bots, held.Remaining = nil, nil
+	for _, list := range chat.DescribeAccess(held, true) {
+		fmt.Fprintln(os.Stderr, "px:", list)
+	}
+	if len(held.Used) > 0 {
+		fmt.Fprintln(os.Stderr, "px: to revoke an invitation, run px invite revoke ID")
+	}
+	if len(held.Ownerless) > 0 {
+		fmt.Fprintln(os.Stderr, "px: to name a new owner, run px room ROOM owner NAME")
 	}
 }
 
@@ -159,11 +186,15 @@ func listUsers(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
+	entries := directory.All()
+	if c.Bool("external") {
+		entries = slices.DeleteFunc(entries, func(e accounts.Entry) bool { return !e.External || e.Deleted })
+	}
 	if c.Bool("json") {
-		return printUsersJSON(c, directory)
+		return printUsersJSON(c, entries)
 	}
 	return printTable(os.Stdout, func(w io.Writer) {
-		for _, e := range directory.All() {
+		for _, e := range entries {
 			var notes []string
 			if e.Claimed && !e.WebhookOnly {
 				notes = append(notes, count(len(e.Devices), outputText(c, "device")))
@@ -198,7 +229,7 @@ func listUsers(c *cli.Context) error {
 }
 
 // printUsersJSON is listUsers for --json.
-func printUsersJSON(c *cli.Context, directory *accounts.Directory) error {
+func printUsersJSON(c *cli.Context, entries []accounts.Entry) error {
 	type line struct {
 		User              string `json:"user"`
 		Registered        bool   `json:"registered"`
@@ -213,7 +244,7 @@ func printUsersJSON(c *cli.Context, directory *accounts.Directory) error {
 		External          bool   `json:"external,omitempty"`
 	}
 	var lines []line
-	for _, e := range directory.All() {
+	for _, e := range entries {
 		l := line{e.Name, e.Claimed, len(e.Devices), len(e.Webhooks), e.Operator, e.Keyless, e.Blocked, e.Deleted, 0, e.DeletionRequested, e.External}
 		if !e.Blocked && time.Now().UnixMilli() < e.BlockedUntil {
 			l.Blocked, l.BlockedUntil = true, e.BlockedUntil

@@ -61,7 +61,7 @@ func userCommand() *cli.Command {
 					"  deleted  true if the account has been deleted\n" +
 					"  blocked_until  when a temporary block ends, in Unix milliseconds; omitted if there is no such block\n" +
 					"  deletion_requested  when the user asked for the account to be deleted, in Unix milliseconds; omitted if there is no such request",
-				Flags:  slices.Concat([]cli.Flag{linesJSONFlag()}, transferFlags(), cmdline.Hide(routerFlag(), secretFileFlag())),
+				Flags:  slices.Concat([]cli.Flag{externalFilterFlag("accounts"), linesJSONFlag()}, transferFlags(), cmdline.Hide(routerFlag(), secretFileFlag())),
 				Action: withoutArgs(listUsers),
 			}, {
 				Name: "logins", Usage: "list recent logins and their IP addresses",
@@ -145,7 +145,8 @@ func accountChangeCommand(name, usage, example, do string) *cli.Command {
 	}
 	description := requiresOperator
 	if do == comms.BlockName {
-		description += "\n\nA block applies to the whole cluster. If you just want to stop seeing a user's messages, type /ignore NAME in the client instead."
+		description += "\n\nThe command lists on standard error what the block has ended and what remains." +
+			"\n\nA block applies to the whole cluster. If you just want to stop seeing a user's messages, type /ignore NAME in the client instead."
 	}
 	return &cli.Command{
 		Name: name, Usage: usage, UsageText: "px user " + name + " [OPTIONS] NAME\nexample: " + example, Description: description,

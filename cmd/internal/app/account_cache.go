@@ -1,6 +1,7 @@
 package app
 
 import (
+	"cmp"
 	"context"
 	"os"
 	"path/filepath"
@@ -8,6 +9,7 @@ import (
 	"time"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/roles"
 	"positivity-exchange/comms/server/accounts"
 	"positivity-exchange/membership"
 	"positivity-exchange/resources/ctxtime"
@@ -64,6 +66,31 @@ func (n *accountCache) read(ctx context.Context) error {
 // readAudit reads a page of the audit log from storage; query.ReadAudit describes before and limit.
 func (n *accountCache) readAudit(ctx context.Context, before uint64, limit int) ([]comms.Act, error) {
 	return query.ReadAudit(ctx, n.log, membership.Partition(accounts.Room), before, limit)
+}
+
+// readRoomsWithRole returns the settings of each room in which a user has a role, except for closed rooms. No index
+// leads from a user to rooms, so it lists all partitions. After an error, the result covers the readable ones.
+func (n *accountCache) readRoomsWithRole(ctx context.Context, user string) (_ map[string]roles.Settings, failure error) {
+	found := map[string]roles.Settings{}
+	const readers = 8 // With NATS, each partition takes several round trips.
+	var mu sync.Mutex
+	var reading sync.WaitGroup
+	for first := range readers {
+		reading.Go(func() {
+			for partition := first; partition < membership.Partitions; partition += readers {
+				for room, err := range roomlog.EachRoom(ctx, n.log, partition, "") {
+					mu.Lock()
+					failure = cmp.Or(failure, err)
+					if room.Facts[comms.FactRole+user] != "" && !room.IsClosed() {
+						found[room.Name] = room.Facts
+					}
+					mu.Unlock()
+				}
+			}
+		})
+	}
+	reading.Wait()
+	return found, failure
 }
 
 // refresh calls read, or returns the previous result if another node of the process has just done so. It writes a

@@ -114,7 +114,7 @@ func TestAdministrationRequiresTheRightRole(t *testing.T) {
 
 	var input string
 	steps := [][2]string{
-		{"", "/admin members [TEXT]"},
+		{"", "/admin members [is:external] [TEXT]"},
 		{"members bo", "bob: registered"},
 		{fmt.Sprint("report general ", seq), "from bob: cheap pills"},
 		{fmt.Sprint("report general ", seq, " delete"), "The message is deleted."},

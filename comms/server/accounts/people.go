@@ -76,3 +76,27 @@ func (d *Directory) IsReachable(user string) bool {
 	e, isAccount := d.Entry(user)
 	return isAccount && !e.isBlocked() && !e.WebhookOnly
 }
+
+// AccessOf returns the part of a user's comms.AccountAccess that does not depend on rooms.
+func (d *Directory) AccessOf(name string, now time.Time) comms.AccountAccess {
+	access := comms.AccountAccess{Remaining: d.RemainingWebhooks(name)}
+	for _, device := range d.Devices(name, "") {
+		device.Passkey, device.PushHost, device.PushFailure = "", "", ""
+		access.Devices = append(access.Devices, device)
+	}
+	for _, e := range d.All() {
+		if e.Owner == name && !e.isBlocked() {
+			access.Bots = append(access.Bots, e.Name)
+		}
+	}
+	e, _ := d.Entry(name)
+	for _, i := range d.Invitations(comms.OperatorUser, now) {
+		i.Room = ""
+		if i.By == name {
+			access.Created = append(access.Created, i)
+		} else if slices.ContainsFunc(e.usedInvitations(), func(code string) bool { return invitationID(code) == i.ID }) {
+			access.Used = append(access.Used, i)
+		}
+	}
+	return access
+}
