@@ -7,6 +7,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"net/url"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -348,6 +349,7 @@ func TestLongExternalSingleSignOn(t *testing.T) {
 	t.Parallel()
 	p := startProvider(t, map[string]*providerUser{
 		"1": employee("eve", "contractors", "admins"), "2": employee("fay", "contractors"), "3": employee("bob"),
+		"4": employee("ivy"),
 	})
 	team := startExternalTeam(t)
 	flags := p.flags("--listen", strings.TrimPrefix(p.web, "http://"), "--oidc-external", "groups=contractors")
@@ -378,6 +380,15 @@ func TestLongExternalSingleSignOn(t *testing.T) {
 	signIn("3", "bob", true)
 	p.change(providerChange{Users: map[string]*providerUser{"3": employee("bob")}})
 	signIn("3", "bob", true) // Only an operator promotes.
+
+	invited := p.newBrowser()
+	invited.signIn(p.web, "4")
+	form := url.Values{"name": {"ivy"}, "invitation": {team.invite(team.olga, sharedRoom)}}
+	await(t, "a sign-on with an invitation", func() bool {
+		response, _ := invited.do(p.web+"/sso/finish", form)
+		return response.StatusCode == http.StatusNoContent
+	})
+	team.operate(0, "external ivy", "room "+sharedRoom)
 
 	team.operate(0, "", "sso exempt olga")
 	team.operate(0, "required every", "sso require --web-url "+p.web)

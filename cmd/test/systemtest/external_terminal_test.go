@@ -38,8 +38,10 @@ func TestExternalUserInTerminal(t *testing.T) {
 	ada.seeText("[external] hello team")
 	ada.seeText("External users read this room: pat")
 
+	office.open("send", 100, 10, pxBinary()+" send --router "+c.router+" --user ada --to pat").seeText("External users read this conversation")
+
 	c.admin("user promote", "pat")
-	pat.see("the public rooms", func(screen string) bool { return strings.Contains(screen, " more") })
+	pat.seeText(" general")
 	pat.line("/join general")
 	pat.seeText("#general  Everything")
 	pat.typeText("a draft")

@@ -58,6 +58,7 @@ func userActions() []userAction {
 		{"mentions", 3, nil, (*user).receiveMentions},
 		{"check badges", 3, nil, (*user).checkBadges},
 		{"mark as read", 1, nil, (*user).markAsRead},
+		{"outsider", 2, nil, (*user).actAsOutsider},
 		{"reload", 1, nil, (*user).reload},
 		{"device: phone", 1, onDesktop, (*user).changeDevice},
 		{"device: desktop", 2, func(u *user) bool { return u.phone }, (*user).changeDevice},
@@ -96,7 +97,7 @@ func (u *randomUser) write() {
 	if u.oneIn(3) {
 		first = pickOne(u, "ok", "Déjà", "привет", "好的", "<b>&amp;")
 	}
-	text := u.unique(first+pickOne(u, " ", " ", " ", "  ", "\n", "\n  ")) + " "
+	text := u.unique(first+pickOne(u, " ", " ", " ", "  ", "\n", "\n  ")) + u.room.marker() + " "
 	u.focusInput()
 	u.typeKeys(text)
 	*u.room.input() += text
@@ -104,6 +105,7 @@ func (u *randomUser) write() {
 
 // submit sends the content of the composer.
 func (u *randomUser) submit(byKey bool) {
+	u.checkBeforeSend()
 	if byKey && !u.phone {
 		u.page.press("Enter", 0)
 	} else {

@@ -41,11 +41,12 @@ func (m *userMessage) String() string {
 
 // composerView is what the screen shows about the message that the user is writing.
 type composerView struct {
-	Header, Placeholder, Input, Context, Files string
+	Header, Placeholder, Input, Context, Files, Readers string
 }
 
 const composerViewScript = `({
-	header: $('#header h1 span:not(.avatar)').textContent,
+	header: $('#header h1 span:not(.avatar)').textContent.replace(/ external$/, ''),
+	readers: $('#readers').textContent,
 	placeholder: $('#input').placeholder.replace(/^Message #?/, ''),
 	input: $('#input').value,
 	context: $('#context').checkVisibility() ? $('#context').textContent.trim().split(' ')[0] : '',
@@ -65,6 +66,9 @@ func (u *randomUser) checkScreen() {
 		want.Context = "Editing"
 	} else if r.replyTo != 0 {
 		want.Context = "Replying"
+	}
+	if r.title == outsidersRoom {
+		want.Readers = "External users read this room: " + outsiderName
 	}
 	var got composerView
 	shown := u.waitFor(func() bool {

@@ -80,6 +80,7 @@ type randomUser struct {
 	random   *rand.Rand
 
 	colleagues map[string]*client.Session // those who are online
+	outsider   outsider
 	offlineKey ed25519.PrivateKey
 	public     []string // names of the public rooms that are meant to exist
 
@@ -148,6 +149,7 @@ func newRandomUser(t *testing.T, patience time.Duration) *randomUser {
 
 	bob, plans := u.colleagues["bob"], comms.NewPrivateRoom("plans")
 	u.must(bob.Create(t.Context(), plans, ""))
+	u.inviteOutsider(chromium, dir, plans)
 	u.rooms = []*userRoom{
 		{name: "general", title: "general", colleague: "bob", listed: true},
 		{name: "random", title: "random", colleague: "dave-2"},
@@ -160,7 +162,7 @@ func newRandomUser(t *testing.T, patience time.Duration) *randomUser {
 	u.room = u.rooms[0]
 	for _, r := range u.rooms {
 		if s := u.colleagues[r.colleague]; s != nil {
-			postAll(t, s, r.name, "welcome to "+r.title)
+			postAll(t, s, r.name, "welcome to "+r.title+r.marker())
 			if comms.IsPrivate(r.name) {
 				u.must(s.Invite(t.Context(), randomUserName, r.name))
 				u.page.see("#rooms a", r.title)
@@ -218,7 +220,7 @@ func (u *randomUser) startChatter(seed uint64) (stop func()) {
 			case <-time.After(time.Duration(random.IntN(1500)) * time.Millisecond):
 			}
 			r := rooms[random.IntN(len(rooms))]
-			if _, err := u.colleagues[r.colleague].Post(r.name, fmt.Sprint("news ", n)); err != nil {
+			if _, err := u.colleagues[r.colleague].Post(r.name, fmt.Sprint("news ", n, r.marker())); err != nil {
 				u.t.Errorf("%s cannot post in %s: %v", r.colleague, r.name, err)
 			}
 		}
@@ -242,6 +244,7 @@ func (u *randomUser) finish() {
 		}
 	}
 	u.awaitStored()
+	u.actAsOutsider()
 }
 
 // awaitConnection restores the link after a cut, and waits until the page receives news again. Actions that the page

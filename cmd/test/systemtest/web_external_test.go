@@ -213,7 +213,9 @@ func TestLongWebExternalUser(t *testing.T) {
 	ada.click("[data-do=close]", "")
 
 	priya := chromium.newBrowser().open(strings.Replace(link, gateway, priyas.url, 1))
-	priya.see("#login", "You are invited")
+	priya.see("#login", "You are invited by ada")
+	bob.see("#rooms a", "project external")
+	ada.see("#readers", "An external user is invited")
 	priya.eval(`window.addresses = []
 		navigation.addEventListener('currententrychange', () => addresses.push(location.hash))`)
 	priya.click("#display-name", "")
@@ -303,6 +305,17 @@ func TestLongWebExternalUser(t *testing.T) {
 	priya.click("[data-do=notes]", "")
 	priya.see("#header", "only you")
 	priyas.check(t, "hello from outside", "zebra")
+
+	t.Log("a user who is signed in accepts another invitation")
+	ada.click("#input", "")
+	ada.say("/private third")
+	ada.see("#start", "beginning of #third")
+	ada.click("#header button", "third")
+	ada.click("dialog button", "Invite an external user")
+	ada.see("dialog .code", "#invite=")
+	priya.eval(fmt.Sprintf("location.hash = new URL(%q).hash", ada.eval("$('dialog .code').textContent")))
+	priya.see("#rooms a", "third")
+	ada.click("[data-do=close]", "")
 
 	t.Log("a demotion takes effect in the open page, which keeps the draft and sends it nowhere")
 	bob.awaitFile("served", "bob", "general", pictures["general"])
