@@ -10,6 +10,7 @@ existingSecret: px
 image:
   repository: '' # required
   tag: '' # default: the chart's appVersion
+  pullPolicy: ''
   pullSecrets: [] # names of Secrets
 
 ingress:
@@ -19,6 +20,7 @@ ingress:
   tlsSecret: '' # the Secret with the URL's certificate
 service:
   type: ClusterIP
+  annotations: {}
 # The addresses or networks from which the ingress controller connects.
 trustedProxies: []
 
@@ -43,6 +45,13 @@ extraArgs: []
 extraEnv: []
 extraVolumes: []
 extraVolumeMounts: []
+
+labels: {} # for all objects except the claims
+podLabels: {}
+podAnnotations: {}
+# These are merged with the chart's restrictive contexts; see templates/_helpers.tpl. null removes a key.
+podSecurityContext: {}
+securityContext: {}
 
 resources:
   requests:

@@ -6,4 +6,4 @@ metadata:
 spec:
   maxUnavailable: 1
   selector:
-    matchLabels: {{- include "px.labels" . | nindent 6 }}
+    matchLabels: {{- include "px.selector" . | nindent 6 }}

@@ -8,36 +8,30 @@ spec:
   replicas: {{ .Values.machines }}
   podManagementPolicy: Parallel # No machine is ready without the others.
   selector:
-    matchLabels: {{- include "px.labels" . | nindent 6 }}
+    matchLabels: {{- include "px.selector" . | nindent 6 }}
   template:
     metadata:
-      labels: {{- include "px.labels" . | nindent 8 }}
+      labels: {{ merge (include "px.labels" . | fromYaml) (.Values.podLabels | default dict) | toJson }}
+      annotations: {{ toJson .Values.podAnnotations }}
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false # A Service named px would define PX_ variables.
       terminationGracePeriodSeconds: 60
-      securityContext:
-        runAsNonRoot: true
-        runAsUser: 65534
-        runAsGroup: 65534
-        fsGroup: 65534
-        fsGroupChangePolicy: OnRootMismatch
-        seccompProfile:
-          type: RuntimeDefault
+      securityContext: {{ include "px.override" (list (include "px.podSecurityContext" .) .Values.podSecurityContext) }}
       {{- if .Values.oneMachinePerHost }}
       affinity:
         podAntiAffinity:
           requiredDuringSchedulingIgnoredDuringExecution:
             - topologyKey: kubernetes.io/hostname
               labelSelector:
-                matchLabels: {{- include "px.labels" . | nindent 18 }}
+                matchLabels: {{- include "px.selector" . | nindent 18 }}
       {{- end }}
       topologySpreadConstraints:
         - topologyKey: topology.kubernetes.io/zone
           maxSkew: 1
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
-            matchLabels: {{- include "px.labels" . | nindent 14 }}
+            matchLabels: {{- include "px.selector" . | nindent 14 }}
       nodeSelector: {{ toJson .Values.nodeSelector }}
       tolerations: {{ toJson .Values.tolerations }}
       volumes: {{ toJson .Values.extraVolumes }}
@@ -50,6 +44,9 @@ spec:
       containers:
         - name: px
           image: "{{ required "set image.repository" .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
+          {{- with .Values.image.pullPolicy }}
+          imagePullPolicy: {{ . }}
+          {{- end }}
           args:
             - up
             - --setup
@@ -104,11 +101,7 @@ spec:
             periodSeconds: 2
             timeoutSeconds: 5
           resources: {{ toJson .Values.resources }}
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities:
-              drop: [ALL]
+          securityContext: {{ include "px.override" (list (include "px.securityContext" .) .Values.securityContext) }}
           volumeMounts:
             - {name: data, mountPath: /data}
             - {name: backup, mountPath: /backup}
@@ -117,7 +110,9 @@ spec:
             {{- end }}
   volumeClaimTemplates:
     {{- range $name, $volume := .Values.volumes }}
-    - metadata:
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata:
         name: {{ $name }}
       spec:
         accessModes: [ReadWriteOnce]
