@@ -13,6 +13,14 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 90
     steps:
+      - name: Check the settings
+        env:
+          GH_TOKEN: ${{ github.token }}
+          REGISTRY: ${{ vars.IMAGE_REGISTRY }}
+        run: |
+          : "${REGISTRY:?set the repository variable IMAGE_REGISTRY to the host of its container registry}"
+          docker login "$REGISTRY" --username "$GITHUB_ACTOR" --password-stdin <<<"$GH_TOKEN"
+          docker logout "$REGISTRY" # The build must not find the token.
       - uses: actions/checkout@v5
         with:
           fetch-depth: 0 # scripts/package clones the repository.
@@ -38,14 +46,14 @@ jobs:
           GH_REPO: ${{ github.repository }}
         run: |
           notes="$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/$GITHUB_REF_NAME/resources/docs/release-notes.md"
-          gh release create "$GITHUB_REF_NAME" "$RUNNER_TEMP"/release/* --verify-tag \
+          gh release view "$GITHUB_REF_NAME" >/dev/null || gh release create "$GITHUB_REF_NAME" --draft --verify-tag \
             --title "px ${GITHUB_REF_NAME#v}" --notes "Read the [release notes]($notes) before you upgrade."
+          gh release upload "$GITHUB_REF_NAME" "$RUNNER_TEMP"/release/* --clobber
       - name: Push the image
         env:
           GH_TOKEN: ${{ github.token }}
           REGISTRY: ${{ vars.IMAGE_REGISTRY }}
         run: |
-          : "${REGISTRY:?set the repository variable IMAGE_REGISTRY to the host of its container registry}"
           image=$REGISTRY/${GITHUB_REPOSITORY,,}:${GITHUB_REF_NAME#v}
           docker login "$REGISTRY" --username "$GITHUB_ACTOR" --password-stdin <<<"$GH_TOKEN"
           for arch in amd64 arm64; do
@@ -54,3 +62,8 @@ jobs:
             docker push "$image-$arch"
           done
           docker buildx imagetools create --tag "$image" "$image-amd64" "$image-arm64"
+      - name: Publish
+        env:
+          GH_TOKEN: ${{ github.token }}
+          GH_REPO: ${{ github.repository }}
+        run: gh release edit "$GITHUB_REF_NAME" --draft=false
