@@ -30,6 +30,7 @@ var faultKinds = []struct {
 	{"unreachable", faultPattern(`(shard|router) .* cannot be reached at `)},
 	{"tls-unused", faultPattern(`the new TLS certificate is not used`)},
 	{"backup", faultPattern(`the daily backup (is overdue|has failed)`)},
+	{"peers", faultPattern(`--peers lists machines of different clusters`)},
 	{"tls-untrusted", faultPattern(`clients may refuse the TLS certificate`)},
 }
 

@@ -33,6 +33,7 @@ func TestFaultKind(t *testing.T) {
 		{"replica-damaged", "the replicas on machine m3c6929 are damaged"},
 		{"replica-damaged", "the replicas on machine m3c6929 have diverged"},
 		{"tls-unused", "the new TLS certificate is not used: it has no -----BEGIN line"},
+		{"peers", "--peers lists machines of different clusters"},
 		{"tls-untrusted", "clients may refuse the TLS certificate: unknown authority"},
 		{"other", "changes of the secret are not known: rooms cannot be read"},
 		{"other", ""},

@@ -77,6 +77,9 @@ func dialWith(ctx context.Context, c *cli.Context, router string, opts client.Op
 		return nil, fmt.Errorf("router %s: %w", strings.Join(opts.Routers, ","), err)
 	}
 	if _, ok := errors.AsType[*client.UnreachableError](err); ok {
+		if c.Command.Name == "status" && waitingError(c) != nil { // The command has printed the reason.
+			return nil, err
+		}
 		return nil, explainUnreachable(err, c.Command.Name, opts.Routers)
 	}
 	return s, err

@@ -1,7 +1,9 @@
 package main
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -30,7 +32,7 @@ func machineCommand() *cli.Command {
 			Description: "Run px up --join TOKEN on each new machine, or with the package, sudo px setup --join TOKEN. Any number of machines can use the token until it expires or the " +
 				"cluster secret is rotated. A machine that joins receives the cluster secret, so keep the token private.\n\n--json prints an object with the keys \"token\" and \"expires\" (a time in RFC 3339 format).",
 			Flags:  append(secretFlags(), cmdline.TimeFlag("expires", defaultTokenLifetime, "make the token expire after `TIME`"), objectJSONFlag()),
-			Action: withoutArgs(withMachines(printJoinToken)),
+			Action: withoutArgs(printJoinToken),
 		}, {
 			Name: "list", Usage: "list the machines and their replicas", UsageText: "px machine list [OPTIONS]\nexample: px machine list",
 			Description: "--json prints an object with these keys:\n" +
@@ -51,6 +53,13 @@ func machineCommand() *cli.Command {
 				"  leaders  the number of stream leaders on the machine. A stream's leader is the replica that accepts writes",
 			Flags: append(secretFlags(), objectJSONFlag()), Action: withoutArgs(withMachines(listMachines)),
 		}, machineReplicasCommand(), {
+			Name: "confirm-move", Usage: "confirm that machines with new addresses are not copies",
+			UsageText: "px machine confirm-move [OPTIONS]\nexample: px machine confirm-move",
+			Description: "Run this command on one machine that waits after a change of address. It also lets px judge a data " +
+				"directory again that was rejected as a copy. px still rejects the directory if its original responds, " +
+				"or if another machine has seen newer data. See px help repair.",
+			Flags: append(secretFlags(), cmdline.ConfirmFlags()...), Action: withoutArgs(confirmMove),
+		}, {
 			Name: "remove", Usage: "move a machine's replicas to the other machines, then remove the machine", UsageText: "px machine remove [OPTIONS] NAME\nexample: px machine remove m3f9a01",
 			Description: "The px process on the removed machine exits, and that machine's data directory cannot be used again. The removal continues even if you interrupt this command.\n\n" +
 				"Once three machines store replicas, px rejects a removal that would leave fewer machines than replicas. In that case, replace the machine instead: " +
@@ -68,24 +77,82 @@ func machineCommand() *cli.Command {
 
 // openMachines returns a client for the machines of the cluster, or nil if the data directory does not belong to one.
 func openMachines(c *cli.Context) (*admin.Machines, error) {
+	machines, err := openUnsettledMachines(c)
+	if machines != nil && machines.CheckSettled() != nil {
+		return nil, cmp.Or(waitingError(c), machines.CheckSettled())
+	}
+	return machines, err
+}
+
+// openUnsettledMachines is like openMachines, but also accepts a data directory that may be a copy.
+func openUnsettledMachines(c *cli.Context) (*admin.Machines, error) {
 	return admin.OpenMachines(c.String("data"), c.String("secret-file"), os.Getenv("PX_SECRET"))
+}
+
+// waitingError returns why px up is waiting on the command's data directory, or nil if it is not.
+func waitingError(c *cli.Context) error {
+	if reason := machine.Waiting(c.String("data")); reason != "" && remoteUserFrom(c.Context) == nil {
+		return errors.New("this machine is waiting: " + reason)
+	}
+	return nil
+}
+
+func printWaiting(c *cli.Context) {
+	if err := waitingError(c); err != nil {
+		printNote("%s", err)
+	}
+}
+
+// noMachineError explains a data directory without a machine's state.
+func noMachineError(c *cli.Context) error {
+	return cmp.Or(waitingError(c), fmt.Errorf("the data directory %s does not belong to a cluster of several machines. "+
+		"If you have such a cluster, set --data to this machine's data directory. To create one, run px up --machine ADDR", c.String("data")))
 }
 
 func withMachines(action func(*cli.Context, *admin.Machines) error) cli.ActionFunc {
 	return func(c *cli.Context) error {
 		machines, err := openMachines(c)
-		if err != nil {
-			return err
-		}
 		if machines == nil {
-			return fmt.Errorf("the data directory %s does not belong to a cluster of several machines. If you have such a cluster, set --data to this machine's data directory. To create one, run px up --machine ADDR", c.String("data"))
+			return cmp.Or(err, noMachineError(c))
 		}
 		defer machines.Close()
+		printWaiting(c)
 		return action(c, machines)
 	}
 }
 
-func printJoinToken(c *cli.Context, machines *admin.Machines) error {
+func confirmMove(c *cli.Context) error {
+	dir := c.String("data")
+	state, err := machine.Load(dir)
+	if state == nil {
+		return cmp.Or(err, noMachineError(c))
+	}
+	if state.Move == (machine.Move{}) {
+		return fmt.Errorf("machine %s has no move to confirm: run this command where px up waits at a new address", state.Name)
+	}
+	const risk = "the original machines must never run again; if this data directory is a copy, " +
+		"the cluster loses the messages that were sent after it was made"
+	if err := cmdline.LogAndConfirm(c, "Confirm the move?", risk); err != nil {
+		return err
+	}
+	if err := switchToDataOwner(dir); err != nil {
+		return err
+	}
+	if err := (machine.Move{Name: state.Name, To: state.Move.To, Confirmed: true}).Save(dir); err != nil {
+		return err
+	}
+	_, err = fmt.Fprintf(c.App.Writer, "confirmed the move of machine %s; start px up unless it is running, and see its log\n", state.Name)
+	return err
+}
+
+func printJoinToken(c *cli.Context) error {
+	machines, err := openUnsettledMachines(c)
+	if machines == nil {
+		return cmp.Or(err, noMachineError(c))
+	}
+	if err := machines.CheckSettled(); errors.Is(err, machine.ErrCopied) {
+		return err
+	}
 	if c.Duration("expires") < time.Second {
 		return cmdline.Usagef("--expires: use at least 1s, such as 10m or 1d")
 	}
@@ -96,7 +163,7 @@ func printJoinToken(c *cli.Context, machines *admin.Machines) error {
 			Expires time.Time `json:"expires"`
 		}{token.Encode(), token.Expires.UTC()})
 	}
-	_, err := fmt.Fprintln(c.App.Writer, token.Encode())
+	_, err = fmt.Fprintln(c.App.Writer, token.Encode())
 	if cmdline.IsTerminal(c.App.Writer) {
 		command := "px up"
 		if _, isPackaged := unitConfigOf(c); isPackaged {
@@ -183,7 +250,8 @@ func removeMachine(c *cli.Context, machines *admin.Machines) error {
 	if err := awaitRemoval(c.Context, machines, name); err != nil {
 		return err
 	}
-	_, err := fmt.Fprintf(c.App.Writer, "removed machine %s; its data directory still has the cluster secret, and may have messages: delete that directory\n", name)
+	_, err := fmt.Fprintf(c.App.Writer, "removed machine %s; its data directory still has the cluster secret, and may have messages: "+
+		"delete that directory once all streams have current replicas, unless the machine had diverged\n", name)
 	return err
 }
 

@@ -59,6 +59,7 @@ func statusCommand() *cli.Command {
 		Description: statusHelp,
 		Flags:       append([]cli.Flag{routerFlag(), objectJSONFlag()}, privateQueryFlags()...),
 		Action: func(c *cli.Context) error {
+			printWaiting(c)
 			return runQuery(c, cmdline.NoArgs(c), func(ctx context.Context, s *client.Session) error {
 				report, err := s.Status(ctx)
 				if err != nil {

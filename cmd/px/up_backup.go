@@ -65,10 +65,10 @@ func restoreOrRefuse(c *cli.Context, opts *agent.Options) error {
 	case c.String("store") != "" && restores:
 		return cmdline.Usagef("--restore cannot be used with --store: restore with px import")
 	case isRestoring(c) && !restores:
-		return cmdline.Usagef("%s has an unfinished restore: add --restore again, or empty that directory", c.String("data"))
+		return cmdline.Usagef("%s has an unfinished restore: add --restore again, or move that directory away", c.String("data"))
 	case c.String("store") != "", opts != nil && opts.Token != nil:
 	case opts != nil && opts.Peers != nil:
-		opts.HasBackups = hasBackups(c)
+		opts.HasBackups, opts.IsRestoring = hasBackups(c), isRestoring(c)
 		if restores {
 			opts.Restore = func() error { return restoreIfEmpty(c) }
 		}
@@ -116,7 +116,7 @@ func restoreIfEmpty(c *cli.Context) error {
 	}
 	asCaller := func(run func() error) error { return run() }
 	if err := importBackup(c, from.Export, from.Files, from.SecretFile, asCaller); err != nil {
-		return fmt.Errorf("%w; to restore another backup instead, empty %s, and pass an older export as --restore, "+
+		return fmt.Errorf("%w; to restore another backup instead, move %s away, and pass an older export as --restore, "+
 			"or list another machine first in --peers (firstPeer in the chart)", err, data)
 	}
 	return os.Remove(filepath.Join(data, unfinishedRestore))

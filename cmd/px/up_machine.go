@@ -8,6 +8,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/urfave/cli/v2"
 
@@ -24,8 +25,9 @@ import (
 func machineFlags() []cli.Flag {
 	return cmdline.Group("Several machines",
 		cmdline.StringFlag("machine", "", "make this machine part of a cluster of several machines. `ADDR` (HOST or HOST:PORT) is the address at which the other machines reach this one. With --join TOKEN, this flag is optional: px then uses the local IP address of its connection to the cluster"),
-		cmdline.StringFlag("peers", "", "form a cluster with the machines in `LIST`, without a join token. Separate their --machine "+
-			"addresses with commas, and include this one. All require the same secret, in PX_SECRET or --secret-file (default: off)"),
+		&cli.StringSliceFlag{Name: "peers", EnvVars: []string{cmdline.EnvName("peers")},
+			Usage: "form a cluster with the machines in `LIST`, without a join token. Separate their --machine " +
+				"addresses with commas, and include this one. All require the same secret, in PX_SECRET or --secret-file (default: off)"},
 		cmdline.FileFlag("join-file", "like --join TOKEN, but read the token from `FILE`"),
 		cmdline.BoolFlag("no-store", "run only a shard on this machine, with no router and no replicas of the cluster's data. Requires a join token"),
 		cmdline.StringFlag("replaces", "", "join the cluster as the replacement for the permanently lost machine `NAME`. Requires a join token"),
@@ -52,6 +54,9 @@ func machineOptions(c *cli.Context) (*agent.Options, error) {
 	if opts.Peers, err = parsePeers(c, opts); err != nil {
 		return nil, err
 	}
+	if state == nil && opts.Peers != nil && opts.Token != nil && opts.Token.CheckExpiry(time.Now()) != nil {
+		opts.Token, opts.Replaces = nil, "" // They are left over from an earlier join, and the peers need neither.
+	}
 	if c.IsSet("shards") {
 		opts.Shards = c.Int("shards")
 	}
@@ -66,7 +71,7 @@ func machineOptions(c *cli.Context) (*agent.Options, error) {
 	case c.String("store") != "":
 		return nil, cmdline.Usagef("--store cannot be used in a cluster of several machines, because the machines store the rooms themselves. This machine is part of such a cluster through --machine, --join or its data directory, so remove --store")
 	case state != nil && opts.NoStore && !state.Self().NoStore:
-		return nil, cmdline.Usagef("--no-store: machine %s has already joined and stores replicas; to change that, run px machine remove %[1]s, and join again with an empty data directory", state.Name)
+		return nil, cmdline.Usagef("--no-store: machine %s has already joined and stores replicas; to change that, run px machine remove %[1]s, and join again with a new data directory", state.Name)
 	case opts.NoStore || state != nil && state.Self().NoStore:
 		if opts.Shards > 1 {
 			return nil, cmdline.Usagef("--shards %d: a machine that joins with --no-store runs only one shard; start more shards with px shard", opts.Shards)
@@ -81,15 +86,16 @@ func machineOptions(c *cli.Context) (*agent.Options, error) {
 func parsePeers(c *cli.Context, opts *agent.Options) ([]machine.Addr, error) {
 	_, inEnvironment := os.LookupEnv(cmdline.EnvName("peers"))
 	isGiven := c.IsSet("peers") || inEnvironment
-	if !isGiven || c.String("peers") == "off" {
+	list := c.StringSlice("peers")
+	if !isGiven || (len(list) > 0 && list[len(list)-1] == "off") {
 		return nil, nil
 	}
-	peers, err := machine.ParsePeers(strings.Split(c.String("peers"), ","), opts.Addr)
+	peers, err := machine.ParsePeers(list, opts.Addr)
 	if err != nil {
 		return nil, cmdline.Usagef("--peers: %s", err)
 	}
-	if opts.Token != nil || opts.NoStore || opts.Replaces != "" {
-		return nil, cmdline.Usagef("--peers cannot be combined with a join token, --no-store or --replaces")
+	if opts.NoStore {
+		return nil, cmdline.Usagef("--peers cannot be combined with --no-store")
 	}
 	if _, err = readSecret(c); errors.Is(err, errNoSecret) {
 		return nil, cmdline.Usagef("--peers requires the cluster secret in PX_SECRET or --secret-file; " +
@@ -147,9 +153,13 @@ func runMachine(c *cli.Context, opts agent.Options) error {
 		return err
 	}
 	if web != nil && web.monitoring != nil { // The gateway starts only when the machine is ready.
-		probes := app.ServeProbes(web.monitoring)
+		probes := app.ServeProbes(web.monitoring, cfg.Data)
 		defer probes.Close()
 		web.monitoring = probes.Lend()
+	}
+	if web != nil { // Browsers try a name's next address only after a refused connection.
+		web.listener.Close()
+		opts.Web = c.String("web")
 	}
 	opts.SSH = c.String("ssh")
 	opts.Setup = func() (machine.Setup, error) { return sharedSetup(environmentConfig(c.App)) }
@@ -198,6 +208,9 @@ func serveMachineGateways(ctx context.Context, c *cli.Context, cfg app.Config, a
 		<-ctx.Done()
 		return nil
 	}
+	if web != nil && !web.listenAgain(ctx, cfg.Logger) {
+		return nil
+	}
 	printRouterReady(router)
 	ctx, stopGateways := context.WithCancel(ctx)
 	defer stopGateways()
@@ -227,7 +240,7 @@ func (permanentError) Is(target error) bool { return target == cmdline.ErrUsage 
 // markIfPermanent returns a permanentError if starting px again cannot resolve err.
 func markIfPermanent(err error) error {
 	causes := []error{
-		agent.ErrRemoved, agent.ErrStaleFiles, agent.ErrOldPeers, agent.ErrCopied, agent.ErrForeignToken,
+		agent.ErrRemoved, agent.ErrStaleFiles, agent.ErrOldPeers, machine.ErrCopied, agent.ErrForeignToken,
 		machine.ErrDamagedToken, machine.ErrExpiredToken, machine.ErrWrongToken, accounts.ErrNotSetUp,
 	}
 	_, rejected := errors.AsType[*machine.RejectedError](err)
@@ -247,6 +260,9 @@ func joinLocalMachine(c *cli.Context, cfg app.Config) (app.Config, error) {
 	state, err := machine.Load(cfg.Data)
 	if state == nil {
 		return cfg, err
+	}
+	if err := state.Move.Err(); err != nil {
+		return cfg, markIfPermanent(err)
 	}
 	if state.Roster.Founding == machine.Provisional {
 		return cfg, errors.New("this machine's cluster is still being founded: start this node once px up is ready")

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"net"
 	"net/url"
 	"os"
@@ -12,6 +13,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/urfave/cli/v2"
 
@@ -23,6 +25,7 @@ import (
 	"positivity-exchange/cmd/internal/gateway/webd"
 	"positivity-exchange/cmd/internal/service"
 	"positivity-exchange/membership"
+	"positivity-exchange/resources/ctxtime"
 )
 
 // defaultWebSessions is the default limit on open pages, for px web and px up.
@@ -64,7 +67,7 @@ func webCommand() *cli.Command {
 			cmdline.FileFlag("tls-cert", "serve HTTPS with the certificate in `FILE` (PEM, with its chain)"),
 			cmdline.FileFlag("tls-key", "`FILE` with the private key of the certificate"),
 		}, acmeFlags("url")...)...), oidcFlags(), cmdline.Group("Limits",
-			&cli.IntFlag{Name: "max-sessions", Value: defaultWebSessions, Usage: "allow at most `N` connected browser tabs in total, and at most N/2 from one IP address", EnvVars: []string{cmdline.EnvName("max-sessions")}},
+			maxWebSessionsFlag(),
 			limitExemptFlag(),
 			trustedProxyFlag(),
 		), secretFlags()),
@@ -90,9 +93,6 @@ func runWeb(c *cli.Context) error {
 	opts, err := webOptions(c, "url", logger)
 	if err != nil {
 		return err
-	}
-	if opts.MaxSessions = c.Int("max-sessions"); opts.MaxSessions < 1 {
-		return cmdline.Usagef("--max-sessions %d: use 1 or more", opts.MaxSessions)
 	}
 	cluster, err := gatewayCluster(c, routers)
 	if err != nil {
@@ -192,6 +192,22 @@ func newWebServer(addr, monitoringAddr string, opts webd.Options) (*webServer, e
 		opts.Logger.Warn(plainHTTPWarning)
 	}
 	return s, nil
+}
+
+// listenAgain reopens the port for browsers, and reports false if ctx ends first. It waits for a port that another
+// program has taken, because an exit would also stop the machine's store.
+func (s *webServer) listenAgain(ctx context.Context, logger *slog.Logger) bool {
+	for {
+		listener, err := listenHTTP("web gateway", s.listener.Addr().String())
+		if err == nil {
+			s.listener = listener
+			return true
+		}
+		logger.Error("cannot open the web port; retrying", "err", err)
+		if ctxtime.Sleep(ctx, 2*time.Second) != nil {
+			return false
+		}
+	}
 }
 
 func (s *webServer) readyLine() string {

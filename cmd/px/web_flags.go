@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"net"
 	"net/url"
@@ -15,6 +16,7 @@ import (
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/cmd/internal/gateway/webd"
 	"positivity-exchange/cmd/internal/machine"
+	"positivity-exchange/cmd/internal/ops/admin"
 	"positivity-exchange/comms/tlsconn"
 )
 
@@ -32,6 +34,7 @@ func embeddedWebFlags() []cli.Flag {
 		cmdline.StringFlag("web-http", "", "serve the web gateway's /healthz, /readyz and /metrics on `ADDR`, without authentication (default: off)"),
 		oldURLFlag(),
 		pprofFlag(),
+		maxWebSessionsFlag(),
 		trustedProxyFlag(),
 	}, acmeFlags("web-url")...)...)
 	return append(web, oidcFlags()...)
@@ -42,6 +45,13 @@ func acmeFlags(urlFlag string) []cli.Flag {
 	return []cli.Flag{
 		cmdline.BoolFlag("acme", "automatically obtain and renew a TLS certificate for the host name in --"+urlFlag+". By setting this flag, you accept the certificate authority's terms of service. Connections to port 443 of that host must reach the web gateway. See px help networking."),
 		cmdline.StringFlag("acme-directory", "", "ACME directory `URL` of the certificate authority that --acme uses (default: Let's Encrypt)"),
+	}
+}
+
+func maxWebSessionsFlag() cli.Flag {
+	return &cli.IntFlag{
+		Name: "max-sessions", Value: defaultWebSessions, EnvVars: []string{cmdline.EnvName("max-sessions")},
+		Usage: "allow at most `N` connected browser tabs in total, and at most N/2 from one IP address",
 	}
 }
 
@@ -65,7 +75,11 @@ func parseWebURL(c *cli.Context, flag string) (*url.URL, error) {
 // webOptions returns the options that px web and px up share, and loads the certificate. urlFlag names the flag with
 // the public URL.
 func webOptions(c *cli.Context, urlFlag string, logger *slog.Logger) (opts webd.Options, err error) {
-	opts = webd.Options{MaxSessions: defaultWebSessions, CheckMachine: machineCheck(c), HasCaughtUp: catchUpCheck(c), Logger: logger}
+	open := machineOpener(c)
+	opts = webd.Options{CheckMachine: machineCheck(c, open), HasCaughtUp: catchUpCheck(open), Logger: logger}
+	if opts.MaxSessions = c.Int("max-sessions"); opts.MaxSessions < 1 {
+		return opts, cmdline.Usagef("--max-sessions %d: use 1 or more", opts.MaxSessions)
+	}
 	if opts.URL, err = parseWebURL(c, urlFlag); err != nil {
 		return opts, err
 	}
@@ -100,31 +114,50 @@ func webOptions(c *cli.Context, urlFlag string, logger *slog.Logger) (opts webd.
 	return opts, err
 }
 
-// machineCheck returns the check for the machine that has the gateway's data directory, which may join a cluster later.
-func machineCheck(c *cli.Context) webd.MachineCheck {
-	return func(ctx context.Context) (isOneOfSeveral bool, err error) {
-		machines, _ := openMachines(c) // px up reports damaged files.
-		if machines == nil {
-			return false, nil
+// machineOpener returns a function that reads the current state of the gateway's machine, or returns nil if there is none.
+// Its results share their connections, so that the regular checks need no DNS.
+func machineOpener(c *cli.Context) func() *admin.Machines {
+	var last atomic.Pointer[admin.Machines]
+	return func() *admin.Machines {
+		machines, _ := openUnsettledMachines(c) // px up reports damaged files.
+		if machines != nil {
+			machines.Reuse(last.Load())
+			last.Store(machines)
 		}
-		defer machines.Close()
+		return machines
+	}
+}
+
+// machineCheck returns the check for the machine that has the gateway's data directory, which may join a cluster later.
+func machineCheck(c *cli.Context, open func() *admin.Machines) webd.MachineCheck {
+	return func(ctx context.Context) (isOneOfSeveral bool, err error) {
+		machines := open()
+		if machines == nil {
+			err = waitingError(c)
+			return err != nil, err
+		}
 		if machines.HoldsOnlyCopy() {
 			return false, nil
 		}
-		return true, machines.CheckMajority(ctx)
+		if err = machines.CheckSettled(); err == nil {
+			err = machines.CheckMajority(ctx)
+		}
+		if err != nil {
+			err = errors.Join(err, waitingError(c))
+		}
+		return true, err
 	}
 }
 
 // catchUpCheck returns webd.Options.HasCaughtUp. While the gateway's machine does not respond, its last answer stays
 // valid, because the gateway then uses the other machines.
-func catchUpCheck(c *cli.Context) func(context.Context) bool {
+func catchUpCheck(open func() *admin.Machines) func(context.Context) bool {
 	var last atomic.Bool
 	return func(ctx context.Context) bool {
-		machines, _ := openMachines(c) // px up reports damaged files.
+		machines := open()
 		if machines == nil {
 			return true
 		}
-		defer machines.Close()
 		if caughtUp, err := machines.HasCaughtUp(ctx); err == nil {
 			last.Store(caughtUp)
 		}

@@ -17,7 +17,7 @@ groups:
 
       # Faults that have an alert of their own.
       - record: px:known_fault
-        expr: px:fault{kind=~"store-(read-only|missing|full|sqlite|away|no-majority|limit)|damaged|names|failing|replica|unreachable|backup|tls-(expired|unused|untrusted)"}
+        expr: px:fault{kind=~"store-(read-only|missing|full|sqlite|away|no-majority|limit)|damaged|names|failing|replica|unreachable|backup|peers|tls-(expired|unused|untrusted)"}
 
       # Each storage fault also causes faults of the kinds damaged, names and failing. Their alerts are suppressed in
       # that case, because their runbooks would give the wrong advice.
@@ -158,6 +158,15 @@ groups:
         annotations:
           summary: The daily backup has failed or has not run
           runbook: troubleshooting.md#pxbackupoverdue
+          description: *faults
+
+      - alert: PxTwoClusters
+        expr: max by (job, kind) (px:known_fault{kind="peers"})
+        for: 3m
+        labels: {severity: critical}
+        annotations:
+          summary: The machines in --peers serve different clusters, so users see different rooms
+          runbook: troubleshooting.md#pxtwoclusters
           description: *faults
 
       # All other faults, including kinds that a later version adds.

@@ -55,6 +55,8 @@ func openMachineLog(cfg Config, state machine.State) (roomlog.Log, error) {
 	switch {
 	case state.Self().Stage == machine.Removed:
 		return nil, fmt.Errorf("%s belongs to machine %s, which was removed from the cluster: run this command on another machine", cfg.Data, state.Name)
+	case state.Move.Err() != nil:
+		return nil, state.Move.Err()
 	case !state.Roster.Replicated:
 		return nil, errors.New("the rooms are not replicated yet: run px machine list to see what the cluster is waiting for")
 	}

@@ -1,12 +1,15 @@
 package app
 
 import (
+	"cmp"
 	"fmt"
 	"net"
 	"net/http"
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"positivity-exchange/cmd/internal/machine"
 )
 
 // ProbePort keeps a port for health checks open while the server that normally uses it is not running. Meanwhile it
@@ -18,12 +21,13 @@ type ProbePort struct {
 	running  sync.WaitGroup
 }
 
-// ServeProbes takes over a listener, and serves it until Close.
-func ServeProbes(listener net.Listener) *ProbePort {
+// ServeProbes takes over a listener, and serves it until Close. dir is the machine's data directory.
+func ServeProbes(listener net.Listener, dir string) *ProbePort {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, "ok") })
 	mux.HandleFunc("/", func(w http.ResponseWriter, _ *http.Request) {
-		http.Error(w, "not ready: this machine does not serve users; its log and px machine list show why", http.StatusServiceUnavailable)
+		reason := cmp.Or(machine.Waiting(dir), "its log and px machine list show why")
+		http.Error(w, "not ready: this machine does not serve users; "+reason, http.StatusServiceUnavailable)
 	})
 	p := &ProbePort{listener: listener, standby: &http.Server{Handler: mux, ReadTimeout: 5 * time.Second}}
 	p.standby.SetKeepAlivesEnabled(false) // The next request may be for the borrower.

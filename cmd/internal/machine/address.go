@@ -34,6 +34,9 @@ type Addr string
 
 // ParseAddr parses host:port, or a host with the default port.
 func ParseAddr(text string) (Addr, error) {
+	if scheme, _, found := strings.Cut(text, "://"); found {
+		return "", fmt.Errorf("use HOST or HOST:PORT, without %s://", scheme)
+	}
 	host, portText, err := net.SplitHostPort(text)
 	if err != nil {
 		host, portText = strings.TrimSuffix(strings.TrimPrefix(text, "["), "]"), strconv.Itoa(defaultPort)
@@ -61,6 +64,17 @@ func isHostName(host string) bool {
 func (a Addr) Host() string {
 	host, _, _ := net.SplitHostPort(string(a)) // ParseAddr has validated the address.
 	return host
+}
+
+// isSame reports whether two addresses differ at most in their spelling.
+func (a Addr) isSame(other Addr) bool {
+	host := func(a Addr) string {
+		if ip, err := netip.ParseAddr(a.Host()); err == nil {
+			return ip.Unmap().String()
+		}
+		return strings.ToLower(strings.TrimSuffix(a.Host(), "."))
+	}
+	return host(a) == host(other) && a.Port(PortRouter) == other.Port(PortRouter)
 }
 
 // HasHostName reports whether the host is a name that is meant to resolve to an address on the network.

@@ -22,8 +22,10 @@ const (
 	Sync Endpoint[SyncRequest, Report] = "/v1/sync"
 	// GetCounts returns the counts of the machine's replicas, or none unless the machine has the given name.
 	GetCounts Endpoint[string, Counts] = "/v1/counts"
-	// Survey describes the machine to one that has --peers. A machine without a cluster serves only this and Identify.
-	Survey Endpoint[struct{}, Peer] = "/v1/survey"
+	// Survey exchanges descriptions; the caller's may be empty. A machine without a cluster serves only this and Identify.
+	Survey Endpoint[Peer, Peer] = "/v1/survey"
+	// HasFile reports whether the machine's data directory has an entry with the given name. Releases up to 0.8.0 lack it.
+	HasFile Endpoint[string, bool] = "/v1/has-file"
 	// Identify returns the name of the machine.
 	Identify Endpoint[struct{}, string] = "/v1/identify"
 	// HasCaughtUp reports whether the machine's replicas have been current since it started. Releases up to 0.7.0 lack it.
@@ -87,6 +89,8 @@ type Report struct {
 	Progress string   `json:"progress,omitempty"` // state of the migration from SQLite; only from the first machine
 	Nodes    []string `json:"nodes,omitempty"`    // names of the machine's nodes that serve clients
 	Settings Settings `json:"settings,omitempty"`
+
+	Generations Generations `json:"generations,omitempty"`
 
 	Integrity Integrity `json:"integrity,omitzero"` // empty from releases that do not check their replicas
 

@@ -14,6 +14,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 )
 
@@ -23,6 +24,7 @@ const (
 	// StatusRejected is the HTTP status of a RejectedError.
 	StatusRejected = http.StatusConflict
 
+	lookupTimeout    = time.Second // for a name whose last address is known
 	dialTimeout      = 2 * time.Second
 	handshakeTimeout = 3 * time.Second
 )
@@ -58,8 +60,36 @@ func IsMachineHello(hello *tls.ClientHelloInfo) bool {
 
 func newClient(config *tls.Config) *Client {
 	return &Client{verify: config.VerifyConnection, http: http.Client{Transport: &http.Transport{
-		DialContext: (&net.Dialer{Timeout: dialTimeout}).DialContext, TLSClientConfig: config, TLSHandshakeTimeout: handshakeTimeout, IdleConnTimeout: 30 * time.Second,
+		DialContext: new(dialer).dial, TLSClientConfig: config,
+		TLSHandshakeTimeout: handshakeTimeout, IdleConnTimeout: 30 * time.Second,
 	}}}
+}
+
+// dialer connects to a name's last working address while DNS fails.
+type dialer struct {
+	resolver *net.Resolver // nil: the default
+	last     sync.Map      // IP address and port, by host and port
+}
+
+func (d *dialer) dial(ctx context.Context, network, addr string) (net.Conn, error) {
+	direct := net.Dialer{Timeout: dialTimeout, Resolver: d.resolver}
+	if last, known := d.last.Load(addr); known && !d.resolves(ctx, Addr(addr).Host()) {
+		if conn, err := direct.DialContext(ctx, network, last.(string)); err == nil {
+			return conn, nil
+		}
+	}
+	conn, err := direct.DialContext(ctx, network, addr)
+	if err == nil {
+		d.last.Store(addr, conn.RemoteAddr().String())
+	}
+	return conn, err
+}
+
+func (d *dialer) resolves(ctx context.Context, host string) bool {
+	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
+	defer cancel()
+	_, err := d.resolver.LookupIPAddr(ctx, host)
+	return err == nil
 }
 
 // Close closes idle connections.

@@ -5,6 +5,7 @@
 // rosters over their control port (control.go). All connections to the control and store ports use mutual TLS with a
 // key derived from the cluster secret (keys.go). A new machine has no secret yet, and authenticates with a join token
 // instead (token.go). Machines that are given the secret and a list of peers follow the rules in formation.go.
+// Those in move.go tell a machine that has a new address from a copy.
 //
 // The package starts no goroutines of its own.
 package machine

@@ -3,6 +3,7 @@ package machine
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -10,19 +11,23 @@ import (
 	"positivity-exchange/resources/quorum"
 )
 
-// ParsePeers parses the addresses in --peers, which must include self.
+// ParsePeers parses the addresses in --peers, which must include self. Commas and white space separate them.
 func ParsePeers(texts []string, self Addr) (peers []Addr, err error) {
-	for _, text := range texts {
-		addr, err := ParseAddr(strings.TrimSpace(text))
+	for _, text := range strings.Fields(strings.ReplaceAll(strings.Join(texts, " "), ",", " ")) {
+		addr, err := ParseAddr(text)
 		if err != nil {
 			return nil, fmt.Errorf("%q: %w", text, err)
 		}
-		if slices.Contains(peers, addr) {
+		if slices.ContainsFunc(peers, addr.isSame) {
 			return nil, fmt.Errorf("%s is listed twice", addr)
 		}
 		peers = append(peers, addr)
 	}
 	switch {
+	case len(peers) == 0:
+		return nil, errors.New("the list is empty: use HOST or HOST:PORT for each machine, or off")
+	case len(peers) == 1 && len(texts) > 1: // Unset shell variables must not make each machine found a cluster.
+		return nil, errors.New("the list has one address and empty entries: add the other machines, or remove the commas")
 	case !slices.Contains(peers, self):
 		return nil, errors.New("pass this machine's address with --machine, written as in the list")
 	case len(peers) == 2:
@@ -39,16 +44,37 @@ type Peer struct {
 	Addr  Addr   `json:"address"`
 	Peers []Addr `json:"peers,omitempty"` // its --peers
 
+	MovesTo      Addr `json:"moves_to,omitempty"`      // where a Mover runs; Addr is then its recorded address
+	WantsRestore bool `json:"wants_restore,omitempty"` // it has --restore
+
 	// A machine of a cluster reports these.
 	Roster   Roster   `json:"roster,omitzero"`
 	Cluster  string   `json:"cluster,omitempty"`
 	Settings Settings `json:"settings,omitempty"` // for a new machine to inherit
 
+	// So does a witness of a move, from release 0.9.0.
+	Generations Generations `json:"generations,omitempty"`
+	Met         []string    `json:"met,omitempty"` // the stores that have reported to this process
+	Up          []string    `json:"up,omitempty"`  // those that have done so in the last seconds
+
 	// Any other machine reports these.
-	HasRooms   bool `json:"has_rooms,omitempty"` // including a partial import
-	HasBackups bool `json:"has_backups,omitempty"`
+	HasRooms    bool `json:"has_rooms,omitempty"`    // including a partial import
+	IsRestoring bool `json:"is_restoring,omitempty"` // the rooms are a partial import
+	HasBackups  bool `json:"has_backups,omitempty"`
 	// Restores is the newest backup in the directory of --restore. It is zero if the operator has chosen an export.
 	Restores Backup `json:"restores,omitzero"`
+}
+
+// IsRival reports whether another machine serves a different cluster than p. Copies of a cluster share its ID, but
+// disagree on the addresses of both machines.
+func (p Peer) IsRival(other Peer) bool {
+	if other.Roster.ID == "" || other.MovesTo != "" || other.Roster.MayAbandon() {
+		return false
+	}
+	here, isKnownThere := other.Roster.Find(p.Name)
+	there, isKnownHere := p.Roster.Find(other.Name)
+	isCopy := isKnownThere && isKnownHere && here.Addr != p.Addr && there.Addr != other.Addr
+	return other.Roster.ID != p.Roster.ID || isCopy
 }
 
 // Backup describes a backup, so that peers can restore the newest.
@@ -72,6 +98,9 @@ type Answers map[Addr]Peer
 
 // Add records the reply from an address, unless stale DNS has led to another machine.
 func (a Answers) Add(dialed Addr, p Peer) error {
+	if p.MovesTo != "" { // Its roster may lead to the cluster from which it was copied.
+		return fmt.Errorf("it has the data directory of %s, and its move is not accepted yet", p.Addr)
+	}
 	if p.Addr != dialed {
 		return fmt.Errorf("the name leads to %s: check DNS and --machine", p.Addr)
 	}
@@ -129,24 +158,51 @@ func Decide(self Peer, before, now Answers, ignoresBackups bool) Decision {
 	for _, addr := range self.Peers {
 		switch p := now[addr]; {
 		case self.HasRooms && (p.HasRooms || p.Roster.ID != ""):
-			return wait("this machine and %s have different rooms: move one data directory away", addr)
+			return wait("this machine and %s have different rooms: on the machine whose rooms you do not need, "+
+				"stop px, %s, and start px again", addr, MoveAway)
 		case p.Roster.ID == "":
 		case cluster.Roster.ID == "":
 			cluster = p
 		case cluster.Roster.ID != p.Roster.ID:
-			return wait("%s and %s belong to different clusters: move the data directories of one away", cluster.Addr, addr)
+			return wait("%s and %s belong to different clusters: on each machine of the cluster that you do not need, "+
+				"stop px, %s, and start px again", cluster.Addr, addr, MoveAway)
 		default:
 			cluster.Roster = cluster.Roster.Merge(p.Roster)
 		}
 	}
 	switch {
 	case self.HasRooms:
-		return Decision{Action: Found}
+		return decideWithRooms(self, now)
 	case cluster.Roster.ID != "":
 		return decideJoin(self, cluster, now)
 	}
 	return decideFounding(self, before, now, ignoresBackups)
 }
+
+// decideWithRooms decides whether the rooms of a machine become the cluster's. They may be left over from a trial.
+func decideWithRooms(self Peer, now Answers) Decision {
+	for _, addr := range self.Peers {
+		p, answered := now[addr]
+		if addr == self.Addr {
+			p, answered = self, true
+		}
+		switch {
+		case p.WantsRestore && !self.IsRestoring && len(self.Peers) > 1:
+			return restoreConflict(addr, self.Addr)
+		case !answered && self.Addr != self.Peers[0]:
+			return wait("this machine has rooms, and is not first in --peers, so it requires an answer from all peers: start them")
+		}
+	}
+	return Decision{Action: Found}
+}
+
+func restoreConflict(restoring, withRooms Addr) Decision {
+	return wait("%s has --restore, but %s already has rooms. To keep those, remove --restore. To restore the backup, "+
+		"stop px on all machines; on each, %s; then start them again", restoring, withRooms, MoveAway)
+}
+
+// restartAll ends advice that changes the flags of waiting machines, which a rolling update would never reach.
+const restartAll = "; then restart px on all machines (in Kubernetes, delete all pods)"
 
 // BackupsExist explains why px founds no empty cluster.
 const BackupsExist = "there are backups, but no rooms: check that the data directory's disk is mounted. " +
@@ -160,9 +216,10 @@ func decideFounding(self Peer, before, now Answers, ignoresBackups bool) Decisio
 		case !answered:
 			return wait("no peer that responds has a cluster, and a new one requires all peers")
 		case p.HasRooms:
-			return wait("%s has rooms, and has yet to start", addr)
+			return wait("%s has rooms, and has yet to start: see its log", addr)
 		case !slices.Equal(p.Peers, self.Peers):
-			return wait("%s has another list in --peers, %s: a new cluster requires the same list in the same order", addr, p.Peers)
+			return wait("%s has another list in --peers, %s: a new cluster requires the same list in the same order. "+
+				"Correct the lists"+restartAll, addr, p.Peers)
 		default:
 			hasBackups = hasBackups || p.HasBackups
 			if p.Restores.Supersedes(newest.Restores) {
@@ -172,25 +229,52 @@ func decideFounding(self Peer, before, now Answers, ignoresBackups bool) Decisio
 			isConfirmed = isConfirmed && before[addr].Name == p.Name
 		}
 	}
-	switch {
-	case hasBackups && !ignoresBackups:
-		return Decision{Reason: BackupsExist}
+	switch ignored := ignoredRestore(self, now); {
+	case ignored != "":
+		return wait("%s has --restore, but only the first peer restores a backup: "+
+			"list that machine first in --peers on all machines (firstPeer in the chart)"+restartAll, ignored)
+	case hasBackups && !ignoresBackups && !now[self.Peers[0]].WantsRestore:
+		return wait(BackupsExist + restartAll)
 	case self.Addr != self.Peers[0]:
-		return wait("the first peer, %s, has yet to found the cluster", self.Peers[0])
+		return wait("the first peer, %s, has yet to found the cluster: see its log", self.Peers[0])
 	case newest.Addr != self.Addr && !self.Restores.Ends.IsZero():
 		return wait("%s has a newer backup, which ends at %s UTC: list that machine first in --peers (firstPeer in the chart), "+
-			"or pass one of this machine's exports as --restore", newest.Addr, newest.Restores.Ends.UTC().Format(time.DateTime))
+			"or pass one of this machine's exports as --restore"+restartAll,
+			newest.Addr, newest.Restores.Ends.UTC().Format(time.DateTime))
 	case !isConfirmed:
 		return Decision{}
 	}
 	return Decision{Action: Found}
 }
 
+// ignoredRestore returns a peer whose --restore the first peer would neither use nor compare with its own, or "".
+func ignoredRestore(self Peer, now Answers) Addr {
+	all := Answers{self.Addr: self}
+	maps.Copy(all, now)
+	hasChosenExport := func(p Peer) bool { return p.WantsRestore && p.Restores.Ends.IsZero() }
+	first := all[self.Peers[0]]
+	for _, addr := range self.Peers {
+		if p := all[addr]; (p.WantsRestore && !first.WantsRestore) || (hasChosenExport(p) && !hasChosenExport(first)) {
+			return addr
+		}
+	}
+	return ""
+}
+
 // decideJoin counts only machines. The one that admits a replacement checks the majority of each stream.
 func decideJoin(self, cluster Peer, now Answers) Decision {
 	roster := cluster.Roster
 	former := roster.filter(func(m Member) bool { return m.Stage != Removed && m.Addr == self.Addr && m.Name != self.Name })
-	if len(former) == 0 {
+	first, hasFirstAnswered := now[self.Peers[0]]
+	mayFirstHaveRooms := self.Addr != self.Peers[0] && (!hasFirstAnswered || first.HasRooms)
+	switch {
+	case len(former) > 0:
+	case self.WantsRestore && !cluster.WantsRestore:
+		return restoreConflict(self.Addr, cluster.Addr)
+	case len(roster.Members) == 1 && mayFirstHaveRooms:
+		return wait("%s runs a single server, but the first peer, %s, may have other rooms: start px there, and see its log",
+			cluster.Addr, self.Peers[0])
+	default:
 		return Decision{Action: Join, Cluster: cluster}
 	}
 	stores, failed := roster.Stores(), 0
@@ -204,7 +288,7 @@ func decideJoin(self, cluster Peer, now Answers) Decision {
 		return wait("this machine lost its data during the founding, which starts again once all peers respond")
 	case !roster.Replicated && former[0] == roster.First():
 		return wait("this machine had the only copy of the rooms: mount its disk, " +
-			"or empty the other data directories and restore a backup")
+			"or restore a backup after you have moved the other machines' data directories away")
 	case roster.Replicated && !quorum.Voters(len(stores)).Survives(failed):
 		return wait("this machine has lost its data, and a replacement requires a majority, but only %d of %d machines "+
 			"respond with theirs: start the others, or see px help repair", len(stores)-failed, len(stores))

@@ -20,6 +20,7 @@ type modelHost struct {
 // modelProcess is what a crash erases.
 type modelProcess struct {
 	isUp        bool
+	reason      string // of the last decision
 	unasked     []int
 	before, now Answers
 	unsaved     Roster          // of a founding or an admission
@@ -36,6 +37,19 @@ type formationModel struct {
 	lost   map[string]bool              // the names that faults have erased
 	names  int
 	events map[string]int
+
+	hasMistakes bool // see makeMistakes; no volume is lost then
+}
+
+func newFormationModel(t *testing.T, seed uint64, peers []Addr, events map[string]int) *formationModel {
+	m := &formationModel{
+		t: t, seed: seed, random: rand.New(rand.NewPCG(seed, 0)), events: events,
+		leads: map[[2]*modelHost]*modelHost{}, voters: map[string][]string{}, lost: map[string]bool{},
+	}
+	for _, addr := range peers {
+		m.hosts = append(m.hosts, &modelHost{Peer: Peer{Addr: addr, Peers: peers}})
+	}
+	return m
 }
 
 func (m *formationModel) anyHost() *modelHost { return m.hosts[m.random.IntN(len(m.hosts))] }
@@ -51,7 +65,9 @@ func (m *formationModel) start(h *modelHost) {
 func (m *formationModel) fault() {
 	switch h := m.anyHost(); m.random.IntN(6) {
 	case 0:
-		h.Roster, h.messagesOf = Roster{}, ""
+		if !m.hasMistakes {
+			h.Roster, h.messagesOf = Roster{}, ""
+		}
 		fallthrough
 	case 1:
 		h.isUp = false
@@ -99,7 +115,7 @@ func (m *formationModel) step(h *modelHost) {
 	case !h.isUp:
 		m.start(h)
 	case h.unsaved.ID != "":
-		h.Roster, h.unsaved = h.unsaved, Roster{}
+		h.Roster, h.HasRooms = h.unsaved, false
 		m.start(h)
 	case h.Roster.ID != "" && m.random.IntN(2) == 0:
 		m.work(h)
@@ -115,13 +131,20 @@ func (m *formationModel) step(h *modelHost) {
 }
 
 func (m *formationModel) decide(h *modelHost) {
-	decision := Decide(h.Peer, h.before, h.now, false)
+	decision := Decide(h.Peer, h.before, h.now, h.WantsRestore)
+	h.reason = decision.Reason
 	h.before, h.now, h.unasked = h.now, Answers{}, m.random.Perm(len(m.hosts))
 	switch decision.Action {
 	case Found:
 		h.unsaved = NewRoster(h.Name, h.Addr)
-		h.unsaved.Founding = Provisional
+		m.checkFounding(h)
+		if !h.HasRooms && !h.WantsRestore && len(h.Peers) > 1 {
+			h.unsaved.Founding = Provisional
+		}
 	case Join:
+		if h.HasRooms {
+			m.t.Fatalf("seed %d: %s gives up its rooms", m.seed, h.Addr)
+		}
 		m.admit(m.call(h, m.anyHost()), h, decision.Replaces)
 	case Abandon:
 		if h.messagesOf != "" {
@@ -174,7 +197,7 @@ func (m *formationModel) work(h *modelHost) {
 		}
 	case m.serves(h):
 		for _, other := range m.hosts {
-			if other.messagesOf != "" && other.messagesOf != roster.ID {
+			if !m.hasMistakes && other.messagesOf != "" && other.messagesOf != roster.ID {
 				m.t.Fatalf("seed %d: %s acknowledges a message, although %s has those of another cluster", m.seed, h.Addr, other.Addr)
 			}
 		}
@@ -185,7 +208,7 @@ func (m *formationModel) work(h *modelHost) {
 }
 
 func (m *formationModel) serves(h *modelHost) bool {
-	return h.isUp && h.Roster.Founding == Confirmed && m.hasMajority(h, m.voters[h.Roster.ID])
+	return h.isUp && h.Roster.Replicated && h.Roster.Founding != Provisional && m.hasMajority(h, m.voters[h.Roster.ID])
 }
 
 func (m *formationModel) isFormed() bool {
@@ -211,13 +234,7 @@ func TestPeersFormExactlyOneClusterDespiteFaults(t *testing.T) {
 	for _, peers := range [][]Addr{{"a", "b", "c"}, {"a", "b", "c", "d", "e"}} {
 		events := map[string]int{}
 		for seed := range seeds {
-			m := &formationModel{
-				t: t, seed: seed, random: rand.New(rand.NewPCG(seed, 0)), events: events,
-				leads: map[[2]*modelHost]*modelHost{}, voters: map[string][]string{}, lost: map[string]bool{},
-			}
-			for _, addr := range peers {
-				m.hosts = append(m.hosts, &modelHost{Peer: Peer{Addr: addr, Peers: peers}})
-			}
+			m := newFormationModel(t, seed, peers, events)
 			stepsPerFault := 5 + m.random.IntN(20*len(peers))
 			for range m.random.IntN(300 * len(peers)) {
 				if m.random.IntN(stepsPerFault) == 0 {

@@ -13,7 +13,12 @@ func TestParsePeers(t *testing.T) {
 		"a":                   "[a:8080]",
 		"b:9000, a:8080,::1":  "[b:9000 a:8080 [::1]:8080]",
 		"":                    "use HOST",
-		"a,,c":                "use HOST",
+		"a,,c":                "two machines",
+		"a,,":                 "empty entries",
+		"a b  c,":             "[a:8080 b:8080 c:8080]",
+		"a,https://b,c":       "without https://",
+		"a,b,B.":              "listed twice",
+		"a,::1,0::1":          "listed twice",
 		"a,b":                 "two machines",
 		"a,b,a:8080":          "listed twice",
 		"b,c,d":               "--machine",
@@ -34,11 +39,10 @@ func FuzzParsePeers(f *testing.F) {
 	})
 }
 
-// The model in formation_model_test.go has only empty peers with one list. These are the other cases.
 func TestDecide(t *testing.T) {
 	list := []Addr{"a", "b", "c"}
 	backupOf := func(roster string, fromReplicas bool, second int64) Peer {
-		return Peer{HasBackups: true, Restores: Backup{Ends: time.Unix(second, 0), RosterID: roster, FromReplicas: fromReplicas}}
+		return Peer{HasBackups: true, WantsRestore: true, Restores: Backup{Ends: time.Unix(second, 0), RosterID: roster, FromReplicas: fromReplicas}}
 	}
 	backup := func(second int64) Peer { return backupOf("x", true, second) }
 	outdated, restored := backupOf("x", false, 9), backupOf("y", false, 9)
@@ -63,9 +67,14 @@ func TestDecide(t *testing.T) {
 		"an outdated copy's backup": {a: outdated, b: backup(1), ignoresBackups: true, reason: "b has a newer backup"},
 		"the same on another peer":  {a: backup(1), b: outdated, ignoresBackups: true, want: Found},
 		"a later cluster's backup":  {a: restored, b: backup(1), ignoresBackups: true, want: Found},
-		"a chosen export":           {b: backup(2), ignoresBackups: true, want: Found},
+		"a chosen export":           {a: Peer{WantsRestore: true}, b: backup(2), ignoresBackups: true, want: Found},
 		"a restore and a cluster":   {b: Peer{Roster: server}, ignoresBackups: true, want: Join},
 		"a server with an old list": {b: Peer{Roster: server, Peers: []Addr{"b"}}, want: Join},
+		"a later peer's restore":    {b: backup(1), reason: "b has --restore"},
+		"a later peer's export":     {a: backup(1), c: Peer{WantsRestore: true}, ignoresBackups: true, reason: "c has --restore"},
+		"rooms and a restore":       {a: Peer{HasRooms: true}, b: backup(1), reason: "remove --restore"},
+		"an interrupted restore":    {a: Peer{HasRooms: true, WantsRestore: true, IsRestoring: true}, want: Found},
+		"an unused restore":         {a: backup(1), b: Peer{Roster: server}, reason: "remove --restore"},
 		"two clusters":              {b: Peer{Roster: server}, c: Peer{Roster: NewRoster("c", "c")}, reason: "different clusters"},
 		"the only copy is lost":     {b: Peer{Roster: unreplicated}, reason: "only copy"},
 		"a server loses a peer":     {a: Peer{Roster: NewRoster("a", "a").With(Member{Name: "old", Addr: "b", Order: 2})}},

@@ -32,6 +32,8 @@ type State struct {
 	Replaces string `json:"replaces,omitempty"` // while Joining: the machine that this one replaces
 	Roster   Roster `json:"roster"`
 
+	Move Move `json:"-"` // Load reads it from its own file
+
 	Abandoned bool `json:"abandoned,omitempty"` // the next start empties the directory; see Roster.MayAbandon
 
 	Repairs   []Repair `json:"repairs,omitempty"`   // oldest first
@@ -92,6 +94,9 @@ func Load(dir string) (*State, error) {
 	if err != nil {
 		return nil, fmt.Errorf(`%s is damaged: %w; see "Damaged state files" in px help repair`, path, err)
 	}
+	if s.Move, err = LoadMove(dir, s.Name); err != nil {
+		return nil, err
+	}
 	return &s, nil
 }
 
@@ -101,11 +106,39 @@ func (s State) Save(dir string) error {
 	if s.Roster.Replication.Most() > quorum.Default || s.Roster.Founding == Provisional {
 		s.Format = stateFormat
 	}
-	data, err := json.MarshalIndent(s, "", "  ")
+	return writeJSON(dir, FileName, s)
+}
+
+// jsonFile lists the contents of the files that have a checksum.
+type jsonFile interface {
+	State | Move | savedGenerations
+}
+
+func writeJSON[T jsonFile](dir, name string, content T) error {
+	data, err := json.MarshalIndent(content, "", "  ")
 	if err != nil {
 		return err
 	}
-	return WriteFile(dir, FileName, string(checksum.AddToJSON(data)))
+	return WriteFile(dir, name, string(checksum.AddToJSON(data)))
+}
+
+// readJSON leaves content unchanged if the file is missing.
+func readJSON[T jsonFile](dir, name string, content *T) error {
+	path := filepath.Join(dir, name)
+	data, err := os.ReadFile(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	if err = checksum.VerifyJSON(data); err == nil {
+		err = json.Unmarshal(data, content)
+	}
+	if err != nil {
+		return fmt.Errorf(`%s is damaged: %w; see "Damaged state files" in px help repair`, path, err)
+	}
+	return nil
 }
 
 // WriteFile atomically and durably replaces a file in dir. Only the owner can read the file.

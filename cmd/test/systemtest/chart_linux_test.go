@@ -27,6 +27,21 @@ func TestChartNamesThisRelease(t *testing.T) {
 	}
 }
 
+func TestChartUsesOrRejectsEachValue(t *testing.T) {
+	requireProgram(t, "helm")
+	for value, isKnown := range map[string]bool{
+		"replicaCount": false, "volumes.data.storageClassName": false, "volumes.logs.size": false, "ingress.host": false,
+		"labels.a": true, "podLabels.a": true, "podAnnotations.a": true, "service.annotations.a": true,
+		"podSecurityContext.runAsUser": true, "securityContext.runAsUser": true,
+	} {
+		values := "image.repository=px,url=https://chat.example.org," + value + "=marker"
+		out, errs, status := runCommand(exec.Command("helm", "template", "px", root+"/resources/package/chart", "--set", values))
+		if (status == 0) != isKnown || strings.Contains(out, "marker") != isKnown {
+			t.Errorf("%s: status %d, %s; want that it is used: %v", value, status, errs, isKnown)
+		}
+	}
+}
+
 // TestLongChartFirstStart also wipes the founder halfway, and in the end a majority.
 func TestLongChartFirstStart(t *testing.T) {
 	testlevel.Long(t)

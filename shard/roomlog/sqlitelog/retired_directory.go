@@ -14,7 +14,7 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-var errRetired = errors.New("its rooms are replicated across machines, and no longer in SQLite: start the machine with px up, and then repeat the command; if machine.json is lost, replace the machine with px up --join TOKEN --replaces NAME and an empty data directory")
+var errRetired = errors.New("its rooms are replicated across machines, and no longer in SQLite: start the machine with px up, and then repeat the command; if machine.json is lost, replace the machine with px up --join TOKEN --replaces NAME and a new data directory, and keep this one")
 
 // Retire makes all versions of px refuse to open the SQLite files in dir, because the rooms are stored elsewhere.
 // Processes that have already opened the directory can continue, but cannot register. If dir has no such files, Retire

@@ -14,31 +14,24 @@ import (
 	"positivity-exchange/resources/ctxtime"
 )
 
-// ErrCopied is returned by a machine whose data directory was copied, and started at another address.
-var ErrCopied = errors.New("this data directory is outdated: empty it. To add this machine to the cluster, run px up --join TOKEN, or the same command with --peers")
-
 // isolatedAfter is how long a machine may reach no other store before it logs the addresses that it dials.
 const isolatedAfter = 5 * time.Second
 
-// checkNotCopied returns an error if another machine's roster has a newer address for this machine. Only a machine
-// itself changes its address, so a copy of it must have done that.
-func checkNotCopied(state machine.State, other machine.Roster) error {
-	self := state.Self()
-	newest, _ := state.Roster.Merge(other).Find(self.Name)
+// checkNotCopied stops this machine if another machine's roster has a newer address for it. The cluster has then accepted
+// the move of a copy.
+func (a *Agent) checkNotCopied(other machine.Roster) error {
+	self := a.Self()
+	newest, _ := a.roster().Merge(other).Find(self.Name)
 	if newest.Addr == self.Addr || newest.Stage == machine.Removed {
 		return nil
 	}
-	return fmt.Errorf("a copy of machine %s has taken over at %s, so %w", self.Name, newest.Addr, ErrCopied)
+	return a.stopAsCopy(fmt.Sprintf("a copy of machine %s has taken over at %s", self.Name, newest.Addr))
 }
 
-// explainRunning returns the error for a machine that is running although this process has its data directory.
-func explainRunning(self machine.Member, dir string) error {
-	ln, err := net.Listen("tcp", net.JoinHostPort(self.Addr.Host(), "0"))
-	if err != nil { // The address belongs to another host.
-		return fmt.Errorf("machine %s is already running at %s, so %s is a copy of its data directory: "+
-			"to add this machine to the cluster, move the directory away and run px up --join TOKEN", self.Name, self.Addr, dir)
-	}
-	return errors.Join(fmt.Errorf("machine %s is already running with data directory %s, at address %s", self.Name, dir, self.Addr), ln.Close())
+func (a *Agent) stopAsCopy(evidence string) error {
+	err := a.reject(machine.Move{Name: a.Self().Name}, evidence)
+	a.abort(err)
+	return err
 }
 
 // warnOfLoopback warns if the machine's host name has made it listen where no other machine can reach it. Debian and
@@ -131,7 +124,7 @@ func explainRefusal(m machine.Member, err error) string {
 	}
 	if !otherCluster {
 		return "cannot connect to a machine, because its cluster secret differs from this machine's: " +
-			"copy the current secret file to the machine that missed the rotation, and restart px there"
+			"copy the current secret file, or PX_SECRET, to the machine that missed the rotation, and restart px there"
 	}
 	return fmt.Sprintf("cannot connect to a machine, because another cluster responds at its address, %s. "+
 		"If that machine has lost its data, move its data directory away, and run px up --join TOKEN --replaces %s there. "+

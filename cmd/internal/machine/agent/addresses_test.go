@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -22,10 +23,12 @@ func TestMachinesFindEachOtherAfterAllAddressesChange(t *testing.T) {
 
 	addr := freeAddr(t)
 	expired := machine.NewToken(first.keys.Secret().Present, time.Now().Add(-time.Hour), []machine.Addr{addr})
-	cfg, log := loggedConfig(second.cfg.Data)
-	second = startWith(t, cfg, Options{Addr: freeAddr(t), Token: &expired})
-	testwait.Until(t, "the old address is logged", func() bool { return log.has(first.Self().Addr.At(machine.PortControl)) })
-	first = startMachine(t, first.cfg.Data, Options{Addr: addr})
+	var starting sync.WaitGroup
+	dir := first.cfg.Data
+	starting.Go(func() { first = startMachine(t, dir, Options{Addr: addr}) })
+	testwait.Until(t, "the first machine waits", func() bool { return machine.Waiting(dir) != "" })
+	second = startMachine(t, second.cfg.Data, Options{Addr: freeAddr(t), Token: &expired})
+	starting.Wait()
 	testwait.Until(t, "both machines have both addresses", func() bool {
 		other, _ := first.roster().Find(second.Self().Name)
 		return other.Addr == second.Self().Addr && second.roster().First().Addr == addr
@@ -45,9 +48,10 @@ func TestOriginalStopsAfterItsCopyHasTakenOver(t *testing.T) {
 		m, _ := first.roster().Find(clone.Self().Name)
 		return m.Addr == clone.Self().Addr
 	})
-	for _, opts := range []Options{{}, {Addr: original.Self().Addr}} {
-		err := startMachine(t, original.cfg.Data, opts).awaitEnd(t)
-		if !errors.Is(err, ErrCopied) || !strings.Contains(err.Error(), string(clone.Self().Addr)) {
+	ended := startMachine(t, original.cfg.Data, Options{}).awaitEnd(t)
+	_, restarted := New(t.Context(), original.cfg, Options{Addr: original.Self().Addr})
+	for _, err := range []error{ended, restarted} {
+		if !errors.Is(err, machine.ErrCopied) || !strings.Contains(err.Error(), string(clone.Self().Addr)) {
 			t.Errorf("the original ended with %v", err)
 		}
 	}

@@ -16,7 +16,8 @@ import (
 )
 
 // ErrRemoved is returned by a machine that was removed from its cluster, or replaced.
-var ErrRemoved = errors.New("was removed from the cluster or replaced: to join again, run px up --join TOKEN, or the same command with --peers, with an empty data directory")
+var ErrRemoved = errors.New("was removed from the cluster or replaced: to join again, " + machine.MoveAway +
+	"; then start px with --peers or --join TOKEN")
 
 // Options configures an Agent. Token, NoStore and Replaces apply only if the data directory has not joined a cluster.
 type Options struct {
@@ -25,14 +26,15 @@ type Options struct {
 	NoStore  bool
 	Replaces string
 	Shards   int    // 0 means 1
-	SSH      string // the address on which the caller listens once the machine is ready; may be empty
+	SSH, Web string // the addresses on which the caller listens once the machine is ready; may be empty
 
 	NewCluster bool // keep running although machines of another cluster call this address; see old_peers.go
 
-	Peers      []machine.Addr // instead of Token: all machines, including Addr
-	Restores   machine.Backup // see machine.Peer
-	HasBackups bool           // with Peers: no empty cluster is founded without NewCluster
-	Restore    func() error   // with Peers: fills the data directory before this machine founds the cluster; may be nil
+	Peers       []machine.Addr // all machines, including Addr
+	Restores    machine.Backup // see machine.Peer
+	IsRestoring bool           // see machine.Peer
+	HasBackups  bool           // with Peers: no empty cluster is founded without NewCluster
+	Restore     func() error   // with Peers: fills the data directory before this machine founds the cluster; may be nil
 
 	// Setup returns the reply to machine.GetSetup. It may be nil.
 	Setup func() (machine.Setup, error)
@@ -58,6 +60,7 @@ type Agent struct {
 	control net.Listener
 	peers   peerReports
 	foreign foreignCalls
+	rivals  rivals
 	abort   context.CancelCauseFunc // makes Run return an error; set by Run
 
 	store    atomic.Pointer[store.Store]      // nil until the store has started
@@ -77,14 +80,22 @@ type Agent struct {
 	changing  sync.Mutex // held while this machine adds or removes another, or changes the number of replicas
 	ready     chan struct{}
 	markReady func()
+
+	waiting     waitNotice
+	retried     atomic.Pointer[error] // see setRetried
+	started     chan struct{}         // closed once the machine is ready, and has caught up
+	markStarted func()
 }
 
 // New loads or creates the machine's state in cfg.Data, and binds the control port. With a token it contacts the
 // cluster, and writes no file unless the cluster accepts the token. With peers it waits for their cluster.
 // cfg is the router's configuration; an empty cfg.Listen means the machine's address.
 func New(ctx context.Context, cfg app.Config, opts Options) (*Agent, error) {
-	a := &Agent{cfg: cfg, opts: opts, logger: cfg.Logger, ready: make(chan struct{})}
+	a := &Agent{cfg: cfg, opts: opts, logger: cfg.Logger, ready: make(chan struct{}), started: make(chan struct{})}
 	a.markReady = sync.OnceFunc(func() { close(a.ready) })
+	a.markStarted = sync.OnceFunc(func() { close(a.started) })
+	a.waiting = waitNotice{dir: cfg.Data, logger: cfg.Logger}
+	defer a.waiting.set("")
 	a.disk.Store(&machine.DiskHealth{})
 	var err error
 	if a.cfg, err = cfg.Inherit(nil); err != nil { // A join compares the content of the rooms file.
@@ -114,7 +125,13 @@ func New(ctx context.Context, cfg app.Config, opts Options) (*Agent, error) {
 	if err := a.file.State().Save(cfg.Data); err != nil { // Earlier releases wrote no checksum.
 		a.logger.Warn("cannot rewrite this machine's state file with a checksum", "err", err)
 	}
-	a.measureDisk() // Reports begin before the store starts, and would describe the disk as full.
+	generations, err := machine.LoadGenerations(cfg.Data)
+	if err != nil {
+		a.logger.Warn("cannot read the generations of the machines' data; px copies them from the other machines", "err", err)
+	}
+	a.peers.mergeGenerations(generations)
+	a.waiting.write("") // A killed process may have left its reason.
+	a.measureDisk()     // Reports begin before the store starts, and would describe the disk as full.
 	a.client = machine.NewClient(a.keys)
 	a.cfg.Cluster, a.cfg.Replicas = state.Cluster, a
 	a.caughtUp.Store(state.ServesSQLite() || state.Self().NoStore)
@@ -156,6 +173,7 @@ func (a *Agent) Run(ctx context.Context) error {
 		}
 	}
 	defer start(a.serveControl)()
+	defer start(a.explainStart)()
 	err := a.finishJoining(serving)
 	if err == nil {
 		// A replaced, copied or wiped machine must find out before it starts anything.
@@ -173,6 +191,9 @@ func (a *Agent) Run(ctx context.Context) error {
 	}
 	if err == nil {
 		defer start(a.runStore)()
+		counting, stopCounting := context.WithCancel(serving) // The last generation begins while the shards drain.
+		defer start(func(context.Context) error { return a.countGenerations(counting) })()
+		defer stopCounting()
 		err = a.runNodes(serving)
 	}
 	if ctx.Err() == nil {

@@ -34,7 +34,8 @@ func (a *Agent) serveControl(ctx context.Context) error {
 	handle(mux, machine.GetACME, a.keys.Verify, a.handleGetACME)
 	handle(mux, machine.Identify, a.keys.Verify, func(*http.Request, struct{}) (string, error) { return a.Self().Name, nil })
 	handle(mux, machine.HasCaughtUp, a.keys.Verify, func(*http.Request, struct{}) (bool, error) { return a.HasCaughtUp(), nil })
-	handle(mux, machine.Survey, a.keys.Verify, func(*http.Request, struct{}) (machine.Peer, error) { return a.asPeer(), nil })
+	handle(mux, machine.Survey, a.keys.Verify, a.handleSurvey)
+	handle(mux, machine.HasFile, a.keys.Verify, a.handleHasFile)
 	config := a.keys.TLS()
 	config.VerifyConnection = func(state tls.ConnectionState) error {
 		if _, err := machine.PeerToken(state, a.keys.Secret().Present); err == nil { // An expired token is rejected later, so that its user learns why.

@@ -6,7 +6,8 @@
 // on all machines are equal. Machines with --peers need no token, and agree on who is first (formation.go).
 //
 // A joining machine inherits the settings that must agree (settings.go). A new cluster stops if it has replaced another by
-// accident (old_peers.go).
+// accident (old_peers.go), and reports peers of another cluster (rivals.go). A machine with a new address starts only once
+// it is known not to be a copy (move.go). Until a machine is ready, it publishes the reason (waiting.go).
 //
 // Run owns these tasks, and returns after all have ended:
 //   - the control port (control_server.go), and the exchange of reports with other machines (peers.go);

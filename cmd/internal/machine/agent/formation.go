@@ -22,7 +22,6 @@ import (
 	"positivity-exchange/cmd/internal/machine/store"
 	"positivity-exchange/membership"
 	"positivity-exchange/resources/ctxtime"
-	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/sqlitelog"
 )
 
@@ -34,13 +33,12 @@ var localPort = regexp.MustCompile(`:\d+->`)
 
 // awaitOwnAddress waits until the machine's name leads to this host. An orchestrator updates DNS only after the start.
 func (a *Agent) awaitOwnAddress(ctx context.Context) error {
-	failures := roomlog.NewOutage(a.logger, "cannot listen at the name in --machine; waiting until it resolves to this host", "")
 	for a.opts.Addr.HasHostName() {
 		ln, err := membership.Listen(net.JoinHostPort(a.opts.Addr.Host(), "0"))
 		if err == nil {
 			return ln.Close()
 		}
-		failures.Observe(err)
+		a.waiting.set("the name in --machine does not resolve to this host yet: " + localPort.ReplaceAllString(err.Error(), "->"))
 		if err := ctxtime.Sleep(ctx, time.Second); err != nil {
 			return err
 		}
@@ -53,7 +51,7 @@ func (a *Agent) awaitOwnAddress(ctx context.Context) error {
 func (a *Agent) form(ctx context.Context) (state machine.State, err error) {
 	self := machine.Peer{
 		Name: machine.NewName(), Addr: a.opts.Addr, Peers: a.opts.Peers, HasRooms: HasRooms(a.cfg.Data), HasBackups: a.opts.HasBackups,
-		Restores: a.opts.Restores,
+		Restores: a.opts.Restores, WantsRestore: a.opts.Restore != nil, IsRestoring: a.opts.IsRestoring,
 	}
 	keys, err := a.cfg.MachineKeys(self.Name)
 	if err != nil {
@@ -67,15 +65,19 @@ func (a *Agent) form(ctx context.Context) (state machine.State, err error) {
 		return state, err
 	}
 	a.warnOfLoopback(self.Addr)
-	stop := a.answerPeers(ctx, keys, self)
+	stop := a.answerPeers(ctx, keys, surveyMux(keys, self))
 	joined, err := a.awaitDecision(ctx, machine.NewClient(keys), self)
 	stop()
 	switch {
 	case err != nil:
 		return state, err
 	case joined != nil:
+		if self.WantsRestore {
+			a.logger.Info("this machine's --restore is not used, because it copies the rooms from its peers")
+		}
 		return *joined, cmp.Or(joined.Save(a.cfg.Data), a.listen(self.Addr))
 	case a.opts.Restore != nil:
+		a.waiting.set("px is restoring the backup")
 		if err := a.opts.Restore(); err != nil {
 			return state, err
 		}
@@ -83,14 +85,23 @@ func (a *Agent) form(ctx context.Context) (state machine.State, err error) {
 	return a.found()
 }
 
-// answerPeers serves the control port of a machine without a cluster. stop closes the port.
-func (a *Agent) answerPeers(ctx context.Context, keys *machine.Keys, self machine.Peer) (stop func()) {
+var errWaiting = errors.New("that machine has not joined a cluster yet: see its log")
+
+// surveyMux returns the handler for the control port of a machine that takes no part in a cluster yet.
+func surveyMux(keys *machine.Keys, self machine.Peer) *http.ServeMux {
 	mux := http.NewServeMux()
-	handle(mux, machine.Survey, keys.Verify, func(*http.Request, struct{}) (machine.Peer, error) { return self, nil })
-	handle(mux, machine.Identify, keys.Verify, func(*http.Request, struct{}) (string, error) { return self.Name, nil })
+	handle(mux, machine.Survey, keys.Verify, func(*http.Request, machine.Peer) (machine.Peer, error) { return self, nil })
+	if self.MovesTo == "" { // A possible copy must not count as its original.
+		handle(mux, machine.Identify, keys.Verify, func(*http.Request, struct{}) (string, error) { return self.Name, nil })
+	}
 	mux.HandleFunc("/", func(w http.ResponseWriter, _ *http.Request) {
-		http.Error(w, "that machine has not joined a cluster yet: see its log", http.StatusServiceUnavailable)
+		http.Error(w, errWaiting.Error(), http.StatusServiceUnavailable)
 	})
+	return mux
+}
+
+// answerPeers serves the control port until stop closes it.
+func (a *Agent) answerPeers(ctx context.Context, keys *machine.Keys, mux *http.ServeMux) (stop func()) {
 	server := a.newControlServer(ctx, mux)
 	var serving sync.WaitGroup
 	serving.Go(func() {
@@ -106,7 +117,7 @@ func (a *Agent) answerPeers(ctx context.Context, keys *machine.Keys, self machin
 func (a *Agent) awaitDecision(ctx context.Context, client *machine.Client, self machine.Peer) (*machine.State, error) {
 	defer client.Close()
 	var before machine.Answers
-	for logged := ""; ctx.Err() == nil; {
+	for ctx.Err() == nil {
 		now, missing := survey(ctx, client, self)
 		decision := machine.Decide(self, before, now, a.opts.NewCluster || a.opts.Restore != nil)
 		before = now
@@ -120,10 +131,11 @@ func (a *Agent) awaitDecision(ctx context.Context, client *machine.Client, self 
 			}
 			decision.Reason = "cannot join: " + localPort.ReplaceAllString(err.Error(), "->")
 		}
-		isNews := decision.Reason != "" && decision.Reason+missing != logged
-		if isNews && ctx.Err() == nil {
-			a.logger.Info("waiting to found or join a cluster", "reason", decision.Reason, "missing", cmp.Or(missing, "none"))
-			logged = decision.Reason + missing
+		if decision.Reason != "" && ctx.Err() == nil {
+			if missing != "" {
+				decision.Reason += "; missing: " + missing
+			}
+			a.waiting.set(decision.Reason)
 			a.onWaiting()
 		}
 		if err := ctxtime.Sleep(ctx, surveyInterval); err != nil {
@@ -135,31 +147,44 @@ func (a *Agent) awaitDecision(ctx context.Context, client *machine.Client, self 
 
 // survey calls the other peers, and describes those that gave no valid answer.
 func survey(ctx context.Context, client *machine.Client, self machine.Peer) (answers machine.Answers, missing string) {
+	others := slices.DeleteFunc(slices.Clone(self.Peers), func(addr machine.Addr) bool { return addr == self.Addr })
+	replies, failures := askAll(ctx, client, self, others)
+	answers = machine.Answers{}
+	var problems []string
+	for _, addr := range others {
+		if err := failures[addr]; err != nil {
+			problems = append(problems, fmt.Sprintf("%s (%s)", addr, explainSilence(addr, err)))
+		} else if err := answers.Add(addr, replies[addr]); err != nil {
+			problems = append(problems, fmt.Sprintf("%s (%s)", addr, err))
+		}
+	}
+	return answers, strings.Join(problems, ", ")
+}
+
+// askAll sends a Survey to all addresses at once, and returns the replies of whichever machines respond there.
+func askAll(
+	ctx context.Context, client *machine.Client, self machine.Peer, addrs []machine.Addr,
+) (machine.Answers, map[machine.Addr]error) {
 	defer client.Close() // The next survey must resolve the names again.
 	ctx, cancel := context.WithTimeout(ctx, enrollTimeout)
 	defer cancel()
-	answers = machine.Answers{}
-	var problems []string
+	replies, failures := machine.Answers{}, map[machine.Addr]error{}
 	var mu sync.Mutex
 	var calls sync.WaitGroup
-	for _, addr := range self.Peers {
-		if addr == self.Addr {
-			continue
-		}
+	for _, addr := range slices.Compact(slices.Sorted(slices.Values(addrs))) {
 		calls.Go(func() {
-			peer, err := machine.Survey.Call(ctx, client, addr, struct{}{})
+			peer, err := machine.Survey.Call(ctx, client, addr, self)
 			mu.Lock()
 			defer mu.Unlock()
 			if err != nil {
-				problems = append(problems, fmt.Sprintf("%s (%s)", addr, explainSilence(addr, err)))
-			} else if err := answers.Add(addr, peer); err != nil {
-				problems = append(problems, fmt.Sprintf("%s (%s)", addr, err))
+				failures[addr] = err
+			} else {
+				replies[addr] = peer
 			}
 		})
 	}
 	calls.Wait()
-	slices.Sort(problems)
-	return answers, strings.Join(problems, ", ")
+	return replies, failures
 }
 
 // explainSilence omits the details that change with every attempt, so that each problem is logged once.
@@ -201,38 +226,19 @@ func (a *Agent) IsLaterPeer() bool { return slices.Index(a.opts.Peers, a.opts.Ad
 
 func (a *Agent) asPeer() machine.Peer {
 	state := a.file.State()
-	return machine.Peer{
-		Name: state.Name, Addr: state.Self().Addr, Peers: a.opts.Peers,
-		Roster: state.Roster, Cluster: state.Cluster, Settings: a.cfg.InheritableSettings(),
+	self := machine.Peer{
+		Name: state.Name, Addr: state.Self().Addr, Peers: a.opts.Peers, WantsRestore: a.opts.Restore != nil,
+		Roster: state.Roster, Cluster: state.Cluster, Settings: a.cfg.InheritableSettings(), Generations: a.peers.knownGenerations(),
 	}
-}
-
-// learnFromPeers merges the rosters of the peers that belong to this cluster. The roster of a data directory from before
-// the cluster grew names none of them.
-func (a *Agent) learnFromPeers(ctx context.Context) error {
-	self := a.asPeer()
-	peers, _ := survey(ctx, a.client, self)
-	for _, p := range peers {
-		if p.Roster.ID != self.Roster.ID {
-			continue
+	for _, m := range state.Roster.Stores() {
+		if !a.peers.last(m).at.IsZero() {
+			self.Met = append(self.Met, m.Name)
 		}
-		if err := a.mergeRoster(p.Roster); err != nil {
-			return err
+		if _, up := a.peers.get(m); up {
+			self.Up = append(self.Up, m.Name)
 		}
 	}
-	return nil
-}
-
-// watchPeers lets a machine that serves from SQLite find out that it is outdated, if its peers start later.
-func (a *Agent) watchPeers(ctx context.Context) error {
-	failures := roomlog.NewOutage(a.logger, "cannot save the peers' list of machines; retrying", "")
-	for len(a.opts.Peers) > 1 && a.file.State().ServesSQLite() {
-		if err := ctxtime.Sleep(ctx, syncInterval); err != nil {
-			return err
-		}
-		failures.Observe(a.learnFromPeers(ctx))
-	}
-	return nil
+	return self
 }
 
 // watchFounding confirms or abandons a provisional cluster.

@@ -31,6 +31,10 @@ var ErrForeignToken = errors.New("the join token belongs to another cluster than
 // setUp returns the machine's saved state, and binds the control port. It saves a new state only after that has
 // succeeded.
 func (a *Agent) setUp(ctx context.Context) (machine.State, error) {
+	saved, err := machine.Load(a.cfg.Data)
+	if saved != nil && saved.Move.Rejected != "" {
+		return machine.State{}, saved.Move.Err()
+	}
 	if a.opts.Peers != nil {
 		if err := a.openProbePort(machine.Member{}); err != nil {
 			return machine.State{}, err
@@ -39,7 +43,6 @@ func (a *Agent) setUp(ctx context.Context) (machine.State, error) {
 			return machine.State{}, err
 		}
 	}
-	saved, err := machine.Load(a.cfg.Data)
 	if saved != nil && saved.Abandoned {
 		saved, err = nil, removeAbandoned(a.cfg.Data)
 	}
@@ -134,19 +137,22 @@ func (a *Agent) resume(ctx context.Context, state machine.State) (machine.State,
 		return state, fmt.Errorf("%w %s: to keep the directory's cluster, remove --join or PX_JOIN; "+
 			"to join the token's cluster, move the directory away or pass an empty one with --data", ErrForeignToken, a.cfg.Data)
 	}
-	moved := a.opts.Addr != "" && a.opts.Addr != self.Addr
-	if err = a.listen(cmp.Or(a.opts.Addr, self.Addr)); err == nil && !moved {
-		return state, nil
+	addr := cmp.Or(a.opts.Addr, state.Move.To, self.Addr)
+	err = a.listen(addr)
+	if err == nil {
+		err = a.openProbePort(self)
 	}
-	if isRunning(ctx, client, self) {
-		return state, explainRunning(self, a.cfg.Data)
+	switch {
+	case err != nil && (addr == self.Addr || isLocal(self.Addr)) && isRunning(ctx, client, self):
+		err = a.explainRunning(ctx, client, machine.Move{Name: self.Name}, self.Addr)
+	case err == nil && addr != self.Addr:
+		state, err = a.move(ctx, keys, state, addr)
 	}
 	if err != nil {
 		return state, err
 	}
-	self.Addr, self.Version = a.opts.Addr, self.Version+1
-	state.Roster = state.Roster.With(self)
-	return state, state.Save(a.cfg.Data)
+	state.Move = machine.Move{}
+	return state, machine.EndMove(a.cfg.Data)
 }
 
 // leadsElsewhere reports whether a new token's addresses belong to another cluster, as after a restore. A token that is
@@ -275,6 +281,7 @@ func (a *Agent) finishJoining(ctx context.Context) error {
 	failures := roomlog.NewOutage(a.logger, "cannot join the cluster yet; retrying", "")
 	for {
 		roster, err := machine.Admit.CallAny(ctx, a.client, addrs, admitTimeout, request)
+		a.setRetried(err)
 		if _, rejected := errors.AsType[*machine.RejectedError](err); rejected && !state.Repairing {
 			// Undo the enrolment, so that the next attempt starts afresh.
 			if a.cfg.SecretFile == "" && a.cfg.Secret == "" {

@@ -92,14 +92,15 @@ func (a *Agent) migrate(ctx context.Context) error {
 }
 
 // ErrStaleFiles is returned by a first machine whose data directory was restored from before the migration.
-var ErrStaleFiles = errors.New("the other machines already serve the rooms, so this data directory is an outdated copy: replace this machine with px up --join TOKEN --replaces NAME, or the same command with --peers, and an empty data directory")
+var ErrStaleFiles = errors.New("the other machines already serve the rooms, so this data directory is an outdated copy: " +
+	machine.MoveAway + "; then start px with --peers, or with --join TOKEN --replaces NAME")
 
 // checkNotOutdated asks the peers before this machine serves from SQLite.
 func (a *Agent) checkNotOutdated(ctx context.Context) error {
 	if !a.file.State().SQLite {
 		return nil
 	}
-	err := a.learnFromPeers(ctx)
+	err := a.checkPeers(ctx)
 	if a.file.State().IsOutdated() {
 		return ErrStaleFiles
 	}

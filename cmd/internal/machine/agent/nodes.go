@@ -139,17 +139,8 @@ func (a *Agent) awaitStreams(ctx context.Context) (roomlog.Log, error) {
 		defer time.AfterFunc(delay, a.opts.OnWaiting).Stop()
 	}
 	mayServe := func(s machine.State) bool { return s.Roster.Replicated && s.Roster.Founding != machine.Provisional }
-	for logged := ""; !mayServe(a.file.State()); {
-		if text := a.waitingFor(); text != logged {
-			a.logger.Info("the rooms are not replicated yet, so this machine does not serve them", "status", text)
-			logged = text
-		}
-		second, cancel := context.WithTimeout(ctx, time.Second)
-		err := a.awaitState(second, mayServe)
-		cancel()
-		if err != nil && ctx.Err() != nil {
-			return nil, ctx.Err()
-		}
+	if err := a.awaitState(ctx, mayServe); err != nil {
+		return nil, err
 	}
 	failures := roomlog.NewOutage(a.logger, "cannot open the rooms; waiting for a majority of the machines that store replicas", "")
 	for {
@@ -210,8 +201,8 @@ func (a *Agent) startNodes(log roomlog.Log) (*nodes, error) {
 	return n, nil
 }
 
-// awaitReady marks the machine as ready once its nodes serve and its replicas have caught up. The next machine can
-// then be restarted without costing any stream its majority.
+// awaitReady marks the machine as ready once its nodes serve, its peers reach it and its replicas have caught up.
+// The next machine can then be restarted without costing any stream its majority.
 func (a *Agent) awaitReady(ctx context.Context, n *nodes) {
 	var waits []<-chan struct{}
 	if n.router != nil {
@@ -232,7 +223,7 @@ func (a *Agent) awaitReady(ctx context.Context, n *nodes) {
 			a.logger.Info("this machine's replicas are still catching up; px machine list shows their progress")
 			a.markReady()
 		}).Stop()
-		for !a.store.Load().HasCaughtUp(ctx) {
+		for a.reachObstacle() != "" || !a.store.Load().HasCaughtUp(ctx) {
 			if ctxtime.Sleep(ctx, refreshInterval) != nil {
 				return
 			}
@@ -240,6 +231,7 @@ func (a *Agent) awaitReady(ctx context.Context, n *nodes) {
 		a.caughtUp.Store(true)
 	}
 	if ctx.Err() == nil {
+		a.markStarted()
 		a.markReady()
 	}
 }

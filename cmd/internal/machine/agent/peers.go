@@ -24,8 +24,11 @@ var errOtherCluster = errors.New("the two machines have the same secret, but bel
 
 // peerReports remembers the newest report of each machine.
 type peerReports struct {
-	mu     sync.Mutex
-	byName map[string]peerReport
+	callers sync.Map // has the names of the machines that have reached this process
+
+	mu          sync.Mutex
+	generations machine.Generations
+	byName      map[string]peerReport
 }
 
 type peerReport struct {
@@ -63,6 +66,19 @@ func (p *peerReports) set(r machine.Report) {
 	p.byName[r.Name] = newPeerReport(r)
 }
 
+func (p *peerReports) mergeGenerations(other machine.Generations) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.generations = p.generations.Merge(other)
+}
+
+// knownGenerations returns a copy of the highest counters that this machine has saved or received.
+func (p *peerReports) knownGenerations() machine.Generations {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.generations.Merge(nil)
+}
+
 // last returns a machine's newest report, however old, or the zero value.
 func (p *peerReports) last(m machine.Member) peerReport {
 	p.mu.Lock()
@@ -97,7 +113,7 @@ func (a *Agent) reportOf(m machine.Member) (peerReport, bool) {
 func (a *Agent) report() machine.Report {
 	state := a.file.State()
 	r := machine.Report{Name: state.Name, Roster: state.Roster, Pin: a.keys.Pin(), Nodes: a.activeNodes(), Settings: *a.settings.Load()}
-	r.Integrity = a.replicas.integrity()
+	r.Integrity, r.Generations = a.replicas.integrity(), a.peers.knownGenerations()
 	disk := a.disk.Load()
 	diskState, diskDetail := disk.Describe()
 	isIntact := r.Integrity.State == machine.StateUp
@@ -120,14 +136,25 @@ func (a *Agent) receive(r machine.Report) error {
 	if r.Roster.ID != a.roster().ID {
 		return errOtherCluster
 	}
+	self := machine.Peer{Name: a.Self().Name, Roster: a.roster(), Generations: a.peers.knownGenerations()}
+	sender := machine.Peer{Name: r.Name, Roster: r.Roster, Generations: r.Generations}
+	if sender.IsOlderCopy(self) { // This machine's report stops the sender.
+		return nil
+	}
+	if err := a.checkNotCopied(r.Roster); err != nil {
+		return err
+	}
+	if self.IsOlderCopy(sender) {
+		return a.stopAsCopy(machine.OlderCopy(self.Name, r.Name))
+	}
 	a.peers.set(r)
+	a.peers.mergeGenerations(r.Generations)
 	return a.mergeRoster(r.Roster)
 }
 
 // mergeRoster saves what another machine of this cluster knows.
 func (a *Agent) mergeRoster(other machine.Roster) error {
-	if err := checkNotCopied(a.file.State(), other); err != nil {
-		a.abort(err)
+	if err := a.checkNotCopied(other); err != nil {
 		return err
 	}
 	return a.file.Update(func(s *machine.State) { s.Roster = s.Roster.Merge(other) })
@@ -142,6 +169,7 @@ func (a *Agent) handleSync(r *http.Request, req machine.SyncRequest) (machine.Re
 	if name := a.Self().Name; req.To != name {
 		return machine.Report{}, fmt.Errorf("the request reached the wrong machine: this is machine %s, not %s; check the addresses in px machine list", name, req.To)
 	}
+	a.peers.callers.Store(req.Name, true)
 	return a.report(), err
 }
 

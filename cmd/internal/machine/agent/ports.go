@@ -48,7 +48,7 @@ func (a *Agent) openProbePort(self machine.Member) error {
 	}
 	ln, err := a.cfg.ListenHTTP()
 	if err == nil {
-		a.cfg.Probes = app.ServeProbes(ln)
+		a.cfg.Probes = app.ServeProbes(ln, a.cfg.Data)
 	}
 	return err
 }
@@ -56,7 +56,7 @@ func (a *Agent) openProbePort(self machine.Member) error {
 // checkPorts returns an error unless the machine can listen on all its ports at the same time.
 func (a *Agent) checkPorts(state machine.State) error {
 	all := a.nodePorts(state)
-	all.tcp = slices.Concat(all.tcp, storePorts(state.Self()).tcp, []string{a.opts.SSH})
+	all.tcp = slices.Concat(all.tcp, storePorts(state.Self()).tcp, []string{a.opts.SSH, a.opts.Web})
 	return all.check()
 }
 
@@ -86,8 +86,10 @@ func (p ports) check() error {
 // awaitPorts waits until no other program uses the ports.
 func (a *Agent) awaitPorts(ctx context.Context, p ports) error {
 	failures := roomlog.NewOutage(a.logger, "cannot open all ports; retrying", "")
+	defer a.setRetried(nil)
 	for err := p.check(); err != nil; err = p.check() {
 		failures.Observe(err)
+		a.setRetried(err)
 		if err := ctxtime.Sleep(ctx, time.Second); err != nil {
 			return err
 		}

@@ -121,6 +121,9 @@ func OpenIfStopped(ctx context.Context, cfg app.Config, survivors []string, temp
 	if state == nil || state.SQLite || !state.Roster.Replicated || state.Self().Stage == machine.Removed {
 		return nil, nil
 	}
+	if state.Move.Err() != nil { // Its store does not run, and the recorded addresses may belong to its originals.
+		return OpenSurvivors(ctx, cfg, survivors, tempDir)
+	}
 	down, err := DownStores(ctx, cfg, *state)
 	if err != nil {
 		return nil, err

@@ -23,7 +23,7 @@ const (
 // Machines sends an operator's requests to the machines of a cluster.
 type Machines struct {
 	state  machine.State
-	keys   *machine.Keys
+	secret membership.Secret // when the value was created
 	client *machine.Client
 }
 
@@ -41,7 +41,17 @@ func OpenMachines(dir, secretFile, secretEnv string) (*Machines, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Machines{state: *state, keys: keys, client: machine.NewClient(keys)}, nil
+	return &Machines{state: *state, secret: keys.Secret(), client: machine.NewClient(keys)}, nil
+}
+
+// CheckSettled returns an error if the data directory may be a copy, whose requests would reach the original cluster.
+func (m *Machines) CheckSettled() error { return m.state.Move.Err() }
+
+// Reuse takes over the connections and the resolved addresses of an earlier value, which may be nil.
+func (m *Machines) Reuse(earlier *Machines) {
+	if earlier != nil && earlier.secret.Equal(m.secret) {
+		m.client = earlier.client
+	}
 }
 
 // Close closes the connections.
@@ -53,7 +63,10 @@ func (m *Machines) admitters() []machine.Addr {
 
 // NewToken returns a join token. It contacts no machine.
 func (m *Machines) NewToken(expires time.Time) machine.Token {
-	return machine.NewToken(m.keys.Secret().Present, expires, m.admitters())
+	if to := m.state.Move.To; to != "" {
+		return machine.NewToken(m.secret.Present, expires, []machine.Addr{to})
+	}
+	return machine.NewToken(m.secret.Present, expires, m.admitters())
 }
 
 // List describes the machines, as the first store that responds sees them. It prefers a machine whose store is running,
@@ -120,6 +133,12 @@ func (m *Machines) HoldsOnlyCopy() bool { return m.state.ServesSQLite() }
 // CheckMajority returns an error unless this host reaches enough machines to write to the replicated rooms.
 func (m *Machines) CheckMajority(ctx context.Context) error {
 	stores := m.state.Roster.Stores()
+	// The machine's own view needs no DNS, and includes the machines that it cannot resolve, but that call it.
+	own, err := machine.Survey.CallAny(ctx, m.client, []machine.Addr{m.state.Self().Addr}, time.Second, machine.Peer{})
+	isOwnStore := err == nil && own.Name == m.state.Name && !m.state.Self().NoStore
+	if isOwnStore && quorum.Voters(len(stores)).IsMajority(len(own.Up)+1) {
+		return nil
+	}
 	names, reached := callEach(ctx, m.client, machine.Identify, stores, struct{}{}), 0
 	for _, store := range stores { // A machine that has lost its data responds with another name.
 		if slices.Contains(names, store.Name) {

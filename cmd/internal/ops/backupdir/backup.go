@@ -79,8 +79,9 @@ func CheckNotOutdated(data, dir string) error {
 		return nil
 	}
 	if _, err := os.Stat(filepath.Join(dir, replicatedMark(state))); err == nil {
-		return fmt.Errorf("%s is an outdated copy from before the cluster grew, and the backups in %s are newer: empty %[1]s, "+
-			"so that px copies the rooms from its peers or restores them. To use the copy anyway, move the backups away", data, dir)
+		return fmt.Errorf("%s is an outdated copy from before the cluster grew, and the backups in %s are newer: %s. "+
+			"px then copies the rooms from its peers or restores them. To use the copy anyway, move the backups away",
+			data, dir, machine.MoveAway)
 	}
 	return nil
 }
@@ -130,6 +131,9 @@ func (b *backup) record(write func(data string) error) {
 }
 
 func (b *backup) run(ctx context.Context) (err error) {
+	if state, _ := machine.Load(b.Data); state != nil && state.Move.Err() != nil { // It could replace its original's off-site backup.
+		return state.Move.Err()
+	}
 	if err := CheckNotOutdated(b.Data, b.Dir); err != nil {
 		return err
 	}

@@ -1,0 +1,193 @@
+package agent
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"net"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"positivity-exchange/cmd/internal/machine"
+	"positivity-exchange/resources/ctxtime"
+	"positivity-exchange/shard/roomlog/jetstreamlog"
+)
+
+// This file keeps a copy of a data directory from evicting its original. It gathers the evidence for machine.Mover.
+
+// generationInterval limits how often a machine that stores messages begins a generation. An idle machine begins none.
+const generationInterval = 5 * time.Second
+
+// move returns the saved state with the new address, once the move is accepted. Until then, the control port only tells
+// other machines that this one is moving.
+func (a *Agent) move(ctx context.Context, keys *machine.Keys, state machine.State, to machine.Addr) (machine.State, error) {
+	self := machine.Peer{Name: state.Name, Addr: state.Self().Addr, MovesTo: to, Peers: a.opts.Peers, Roster: state.Roster}
+	var caller atomic.Pointer[machine.Addr] // Without --peers, only a call reveals another machine's new address.
+	mux := surveyMux(keys, self)
+	handle(mux, machine.Sync, keys.Verify, func(_ *http.Request, req machine.SyncRequest) (machine.Report, error) {
+		if m, ok := req.Roster.Find(req.Name); ok && req.Roster.ID == self.Roster.ID {
+			caller.Store(&m.Addr)
+		}
+		return machine.Report{}, errWaiting
+	})
+	mover := machine.Mover{Peer: self}
+	if t := a.opts.Token; t != nil {
+		mover.TokenAddr = t.Addrs[0]
+	}
+	stop := a.answerPeers(ctx, keys, mux)
+	roster, err := a.awaitMove(ctx, machine.NewClient(keys), mover, &caller)
+	stop()
+	if err != nil {
+		return state, err
+	}
+	a.logger.Info("moved this machine", "from", self.Addr, "to", to)
+	state.Roster = roster
+	return state, cmp.Or(state.Save(a.cfg.Data), a.listen(to))
+}
+
+func (a *Agent) awaitMove(
+	ctx context.Context, client *machine.Client, mover machine.Mover, caller *atomic.Pointer[machine.Addr],
+) (none machine.Roster, err error) {
+	defer client.Close()
+	addrs, move := slices.Clone(mover.Peers), machine.Move{Name: mover.Name, To: mover.MovesTo}
+	if mover.TokenAddr != "" {
+		addrs = append(addrs, mover.TokenAddr)
+	}
+	if isLocal(mover.Addr) { // Another process may be running on this very directory.
+		addrs = append(addrs, mover.Addr)
+	}
+	for {
+		saved, err := machine.LoadMove(a.cfg.Data, mover.Name)
+		if err != nil {
+			return none, err
+		}
+		mover.IsConfirmed = saved.Confirmed && saved.To == move.To
+		if addr := caller.Load(); addr != nil && !slices.Contains(addrs, *addr) {
+			addrs = append(addrs, *addr)
+		}
+		answers := askWitnesses(ctx, client, mover, addrs)
+		// The counters are read last, because a process on the same directory may be raising them.
+		if mover.Generations, err = machine.LoadGenerations(a.cfg.Data); err != nil || ctx.Err() != nil {
+			return none, cmp.Or(err, ctx.Err())
+		}
+		ruling := mover.Judge(answers)
+		switch {
+		case ruling.Original != "":
+			return none, a.explainRunning(ctx, client, move, ruling.Original)
+		case ruling.Rejected != "":
+			return none, a.reject(move, ruling.Rejected)
+		case ruling.Waiting == "":
+			return ruling.Accepted, nil
+		case saved.To != move.To:
+			if err := move.Save(a.cfg.Data); err != nil {
+				return none, err
+			}
+		}
+		a.waiting.set(ruling.Waiting)
+		a.onWaiting()
+		if err := ctxtime.Sleep(ctx, syncInterval); err != nil {
+			return none, err
+		}
+	}
+}
+
+// askWitnesses surveys addrs, and then the recorded addresses that the mover may contact.
+func askWitnesses(ctx context.Context, client *machine.Client, mover machine.Mover, addrs []machine.Addr) machine.Answers {
+	answers, failures := askAll(ctx, client, mover.Peer, addrs)
+	isAsked := func(addr machine.Addr) bool { return slices.Contains(addrs, addr) }
+	further, furtherFailures := askAll(ctx, client, mover.Peer, slices.DeleteFunc(mover.RecordedAddrs(answers), isAsked))
+	maps.Copy(answers, further)
+	maps.Copy(failures, furtherFailures)
+	for _, m := range mover.Roster.Current() { // Releases up to 0.7.0 tell only their name.
+		if errors.Is(failures[m.Addr], machine.ErrOlderRelease) && isRunning(ctx, client, m) {
+			answers[m.Addr] = machine.Peer{Name: m.Name, Addr: m.Addr, Roster: mover.Roster}
+		}
+	}
+	return answers
+}
+
+// reject records the evidence against the data directory, because it may be gone when a supervisor restarts px.
+func (a *Agent) reject(move machine.Move, evidence string) error {
+	move.Rejected = evidence
+	return errors.Join(move.Err(), move.Save(a.cfg.Data))
+}
+
+// explainRunning returns the error for a machine that already runs at addr. It rejects the data directory, unless the
+// running process uses the same one.
+func (a *Agent) explainRunning(ctx context.Context, client *machine.Client, move machine.Move, addr machine.Addr) error {
+	probe, err := os.MkdirTemp(a.cfg.Data, "probe-")
+	if err != nil {
+		return fmt.Errorf("machine %s is already running at %s: %w", move.Name, addr, err)
+	}
+	defer os.Remove(probe)
+	isShared, err := machine.HasFile.CallAny(ctx, client, []machine.Addr{addr}, enrollTimeout, filepath.Base(probe))
+	if err != nil {
+		isShared = isLocal(addr)
+	}
+	if isShared {
+		return fmt.Errorf("machine %s is already running with data directory %s, at address %s", move.Name, a.cfg.Data, addr)
+	}
+	return a.reject(move, fmt.Sprintf("it is a copy of machine %s, which was already running at %s", move.Name, addr))
+}
+
+func (a *Agent) handleHasFile(_ *http.Request, name string) (bool, error) {
+	_, err := os.Stat(filepath.Join(a.cfg.Data, filepath.Base(name)))
+	return !errors.Is(err, os.ErrNotExist), nil
+}
+
+// isLocal reports whether an address belongs to this host.
+func isLocal(addr machine.Addr) bool {
+	ln, err := net.Listen("tcp", net.JoinHostPort(addr.Host(), "0"))
+	return err == nil && ln.Close() == nil
+}
+
+// countGenerations maintains machine.Generations until ctx ends.
+func (a *Agent) countGenerations(ctx context.Context) error {
+	saved, isDue := a.peers.knownGenerations(), true
+	var records uint64
+	for !a.Self().NoStore {
+		isStopping := ctx.Err() != nil
+		if now := a.countRecords(); now != records || isStopping {
+			records, isDue = now, true
+		}
+		// Without contact, the restarts of a copy would make it seem newer than its original.
+		others, isolated := a.otherStores()
+		next, begins := a.peers.knownGenerations(), isDue && len(others) > 0 && !isolated
+		if begins {
+			next[a.Self().Name]++
+		}
+		if !maps.Equal(next, saved) {
+			if err := next.Save(a.cfg.Data); err != nil {
+				a.logger.Debug("cannot record the generation of this machine's data; retrying", "err", err)
+			} else {
+				saved, isDue = next, isDue && !begins
+				a.peers.mergeGenerations(next)
+			}
+		}
+		if isStopping {
+			if begins {
+				a.syncOnce(context.WithoutCancel(ctx))
+			}
+			break
+		}
+		ctxtime.Sleep(ctx, generationInterval) //nolint:errcheck // the end of ctx begins the last generation
+	}
+	return nil
+}
+
+// countRecords returns a number that changes whenever the store receives messages or files.
+func (a *Agent) countRecords() (sum uint64) {
+	if s := a.store.Load(); s != nil {
+		counts := s.Counts()
+		for _, stream := range jetstreamlog.DataStreams(a.cfg.Cluster) {
+			sum += counts[stream].Last
+		}
+	}
+	return sum
+}

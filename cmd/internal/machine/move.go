@@ -1,0 +1,202 @@
+package machine
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"positivity-exchange/resources/quorum"
+)
+
+// A data directory that starts at a new address has either moved, or is a copy whose original is still in use. A copy
+// must not take its original's place, so the directory keeps its recorded address, and runs no store, until the rules
+// in this file accept the move. A start at the recorded address is never judged.
+
+// ErrCopied is returned for a data directory that must not run, because another directory has its machine's name.
+var ErrCopied = errors.New("px rejects this data directory")
+
+// MoveAway is the advice for a data directory that cannot be used. px never advises deleting one.
+const MoveAway = "move the data directory away and keep it, because it may have the only copy of some messages"
+
+// moveFile is separate from FileName, because px machine confirm-move writes it while px up runs.
+const moveFile = "move.json"
+
+// Move is a change of address that has not been accepted. The zero value means that there is none.
+type Move struct {
+	Name      string `json:"name"` // of the machine, so that a leftover file affects no other
+	To        Addr   `json:"to,omitempty"`
+	Confirmed bool   `json:"confirmed,omitempty"` // an operator has stated that no original will run again
+	Rejected  string `json:"rejected,omitempty"`  // the evidence against the directory
+}
+
+// LoadMove returns the Move of the named machine in a data directory.
+func LoadMove(dir, name string) (m Move, err error) {
+	if err := readJSON(dir, moveFile, &m); err != nil || m.Name != name {
+		return Move{}, err
+	}
+	return m, nil
+}
+
+// Save writes the move to a data directory.
+func (m Move) Save(dir string) error { return writeJSON(dir, moveFile, m) }
+
+// EndMove removes the Move of a data directory, if it has one.
+func EndMove(dir string) error {
+	if err := os.Remove(filepath.Join(dir, moveFile)); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return nil
+}
+
+// Err returns why the directory's commands must not contact the recorded addresses, or nil if they may.
+func (m Move) Err() error {
+	switch {
+	case m.Rejected != "":
+		return fmt.Errorf("%w: %s. To use this host, %s; then start px with --peers or --join TOKEN. "+
+			"Only if the other directory of machine %s will never run again, run px machine confirm-move instead, and start px. "+
+			`For a test cluster, see "Staging copies" in px help repair`, ErrCopied, m.Rejected, MoveAway, m.Name)
+	case m.To != "":
+		return fmt.Errorf("the move of machine %s to %s has not been accepted yet; px up logs why", m.Name, m.To)
+	}
+	return nil
+}
+
+// Mover is a machine that has started at a new address.
+type Mover struct {
+	Peer             // with MovesTo
+	IsConfirmed bool // see Move.Confirmed
+	TokenAddr   Addr // the machine that has issued its join token, if it has one
+}
+
+// Ruling is the result of Mover.Judge. Exactly one field is set.
+type Ruling struct {
+	Accepted Roster // has the new address
+	Original Addr   // where the machine is still running
+	Rejected string // other evidence that the directory is a copy
+	Waiting  string
+}
+
+// witnesses returns the answers of this cluster's machines, by name, except for those that are moving too.
+func (m Mover) witnesses(answers Answers) map[string]Peer {
+	found := map[string]Peer{}
+	for _, p := range answers {
+		if p.Roster.ID == m.Roster.ID && p.MovesTo == "" {
+			found[p.Name] = p
+		}
+	}
+	return found
+}
+
+// hasNewToken reports whether the join token was issued at a new address, which confirms that all machines have moved.
+// A token that is left in a copy's configuration has a recorded address.
+func (m Mover) hasNewToken(answers Answers) bool {
+	issuer := answers[m.TokenAddr]
+	recorded, known := m.Roster.Find(issuer.Name)
+	return known && issuer.Name != m.Name && recorded.Addr != cmp.Or(issuer.MovesTo, issuer.Addr)
+}
+
+// RecordedAddrs returns the addresses to survey after the peers and the token's issuer have given their answers. Copies
+// with their own list of peers thus leave the original cluster alone.
+func (m Mover) RecordedAddrs(answers Answers) []Addr {
+	witnesses := m.witnesses(answers)
+	isSeparate := m.Roster.Replicated && m.Peers != nil && len(witnesses) == 0
+	if isSeparate && !m.IsConfirmed && !m.hasNewToken(answers) {
+		return nil
+	}
+	addrs := append(Addrs(m.Roster.Stores(), ""), m.Addr)
+	for _, w := range witnesses {
+		addrs = append(addrs, Addrs(w.Roster.Stores(), "")...)
+	}
+	return addrs
+}
+
+// Judge decides on the move. No confirmation overrides evidence of a copy.
+func (m Mover) Judge(answers Answers) Ruling {
+	witnesses, roster := m.witnesses(answers), m.Roster
+	if original, runs := witnesses[m.Name]; runs {
+		return Ruling{Original: original.Addr}
+	}
+	isHeard := false
+	for _, w := range witnesses {
+		if w.Generations[m.Name] > m.Generations[m.Name] {
+			return Ruling{Rejected: OlderCopy(m.Name, w.Name)}
+		}
+		roster, isHeard = roster.Merge(w.Roster), isHeard || slices.Contains(w.Up, m.Name)
+	}
+	moved := roster.withAddr(m.Name, m.MovesTo)
+	switch self, _ := roster.Find(m.Name); {
+	case isHeard:
+		return Ruling{Waiting: fmt.Sprintf("the other machines still receive reports from machine %s at %s", m.Name, self.Addr)}
+	case self.Addr == m.MovesTo: // The move was confirmed on another machine.
+		return Ruling{Accepted: roster}
+	case m.IsConfirmed || m.hasNewToken(answers):
+		return m.judgeConfirmed(moved, answers)
+	case m.isVouchedFor(roster, answers):
+		return Ruling{Accepted: moved}
+	}
+	step := "run px machine confirm-move on one machine"
+	if m.Peers == nil && len(witnesses) == 0 && roster.Replicated {
+		step = renumberWithToken
+	}
+	return Ruling{Waiting: fmt.Sprintf("machine %s had the address %s, and too few machines respond at their recorded addresses "+
+		"to tell whether it has moved or is a copy: start any that are down. "+
+		`If it is a copy, stop px, and see "Staging copies" in px help repair. `+
+		"If it has moved, and no original will run again, %s", m.Name, m.Addr, step)}
+}
+
+const renumberWithToken = "run px machine token on one machine, and restart the others with --machine ADDR --join TOKEN"
+
+// isVouchedFor reports whether the witnesses would know of a newer original. A majority without the mover has taken part
+// in every write. A smaller group may have been down meanwhile, so it counts only if it has run since before the move.
+func (m Mover) isVouchedFor(roster Roster, answers Answers) bool {
+	witnesses, stores := m.witnesses(answers), roster.Stores()
+	others, answering, eyewitnesses := 0, 0, 0
+	for _, store := range stores {
+		if store.Name != m.Name {
+			others++
+		}
+		if _, answered := witnesses[store.Name]; answered {
+			answering++
+		}
+		if slices.Contains(witnesses[store.Name].Met, m.Name) {
+			eyewitnesses++
+		}
+	}
+	if others == 0 && slices.Index(m.Peers, m.MovesTo) > 0 { // A single server may have been copied to its new peers.
+		return !slices.ContainsFunc(m.Peers, func(addr Addr) bool {
+			p, answered := answers[addr]
+			return addr != m.MovesTo && (!answered || p.Name == m.Name)
+		})
+	}
+	voters := quorum.Voters(len(stores))
+	return answering == others || voters.IsMajority(answering) || (eyewitnesses > 0 && voters.IsMajority(eyewitnesses+1))
+}
+
+// judgeConfirmed moves all waiting machines at once, so that the operator confirms only one.
+func (m Mover) judgeConfirmed(roster Roster, answers Answers) Ruling {
+	present := m.witnesses(answers)
+	present[m.Name] = m.Peer
+	for _, p := range answers {
+		if _, isTaken := present[p.Name]; !isTaken && p.Roster.ID == roster.ID {
+			roster, present[p.Name] = roster.Merge(p.Roster).withAddr(p.Name, p.MovesTo), p
+		}
+	}
+	hasMajority := quorum.Voters(len(roster.Stores())).IsMajority(len(present))
+	if hasMajority || !roster.Replicated || m.hasNewToken(answers) { // A token leads to only one machine.
+		return Ruling{Accepted: roster}
+	}
+	return Ruling{Waiting: "the move is confirmed, and requires a majority of the machines: " +
+		"start the others. Without --peers, " + renumberWithToken}
+}
+
+func (r Roster) withAddr(name string, addr Addr) Roster {
+	m, _ := r.Find(name)
+	if m.Addr != addr {
+		m.Addr, m.Version = addr, m.Version+1
+	}
+	return r.With(m)
+}

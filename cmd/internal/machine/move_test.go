@@ -1,0 +1,62 @@
+package machine
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+)
+
+func TestJudgeMove(t *testing.T) {
+	roster := NewRoster("a", "a").With(Member{Name: "b", Addr: "b", Order: 2}, Member{Name: "c", Addr: "c", Order: 3})
+	roster.Replicated = true
+	at := func(name string, to Addr) Peer {
+		return Peer{Name: name, Addr: Addr(name), MovesTo: to, Roster: roster}
+	}
+	eyewitness, newer := at("b", ""), at("b", "")
+	eyewitness.Met, newer.Generations = []string{"a"}, Generations{"a": 1}
+	copies := Answers{"y": at("b", "y"), "z": at("c", "z")}
+	for name, test := range map[string]struct {
+		mover   Mover
+		answers Answers
+		want    string
+	}{
+		"silence":                    {want: "waits"},
+		"only copies":                {answers: copies, want: "waits"},
+		"both others":                {answers: Answers{"b": at("b", ""), "c": at("c", "")}, want: "moves"},
+		"one that was down":          {answers: Answers{"b": at("b", "")}, want: "waits"},
+		"one that kept running":      {answers: Answers{"b": eyewitness}, want: "moves"},
+		"a confirmation":             {Mover{IsConfirmed: true}, copies, "moves"},
+		"a confirmed minority":       {Mover{IsConfirmed: true}, nil, "waits"},
+		"a confirmed older copy":     {Mover{IsConfirmed: true}, Answers{"b": newer}, "stops"},
+		"a confirmed second process": {Mover{IsConfirmed: true}, Answers{"a": at("a", "")}, "stops"},
+		"a new token":                {Mover{TokenAddr: "y"}, copies, "moves"},
+		"a leftover token":           {Mover{TokenAddr: "b"}, Answers{"b": at("b", "")}, "waits"},
+	} {
+		test.mover.Peer = at("a", "x")
+		ruling, got := test.mover.Judge(test.answers), "stops"
+		if ruling.Waiting != "" {
+			got = "waits"
+		} else if ruling.Accepted.First().Addr == "x" {
+			got = "moves"
+		}
+		if got != test.want {
+			t.Errorf("%s: the machine %s, want that it %s: %+v", name, got, test.want, ruling)
+		}
+	}
+	separate := Mover{Peer: at("a", "x")}
+	separate.Peers = []Addr{"x", "y", "z"}
+	if addrs := separate.RecordedAddrs(copies); addrs != nil {
+		t.Errorf("a copy with its own list contacts %v", addrs)
+	}
+}
+
+func TestReasonOfAKilledProcessExpires(t *testing.T) {
+	dir := t.TempDir()
+	if err := SetWaiting(dir, "why"); err != nil || Waiting(dir) != "why" {
+		t.Fatalf("got %q, %v; want the reason", Waiting(dir), err)
+	}
+	if err := os.Chtimes(filepath.Join(dir, waitingFile), time.Time{}, time.Now().Add(-time.Minute)); err != nil || Waiting(dir) != "" {
+		t.Errorf("got %q, %v; want no reason", Waiting(dir), err)
+	}
+}

@@ -1,0 +1,60 @@
+package systemtest
+
+import (
+	"net"
+	"os/exec"
+	"strings"
+	"testing"
+
+	"positivity-exchange/resources/testkit/testlevel"
+)
+
+// TestLongClonesWaitAndRenumberedMachinesReturn also checks that a waiting machine gives its reason everywhere.
+func TestLongClonesWaitAndRenumberedMachinesReturn(t *testing.T) {
+	testlevel.Long(t)
+	t.Parallel()
+	hosts, nodes := startThreeMachines(t)
+	hosts[0].px("send", "--room", "general", "before the move")
+	var list []string
+	for i := range hosts {
+		nodes[i].kill()
+		hosts[i].addr = freeAddr(t)
+		list = append(list, hosts[i].addr)
+	}
+	clone := hosts[0]
+	clone.addr, clone.data = freeAddr(t), t.TempDir()
+	if out, err := exec.Command("cp", "-a", hosts[0].data+"/.", clone.data).CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+
+	web, probes := freeAddr(t), freeAddr(t)
+	hosts[0].up("--peers", strings.Join(list, ",")+",", "--web", web, "--web-http", probes, "--max-sessions", "7")
+	hosts[1].up("--peers", strings.Join(list, " "))
+	hosts[2].up("--peers", list[0], "--peers", list[1], "--peers", list[2])
+	const advice = "run px machine confirm-move on one machine"
+	hosts[0].expect(exitFailed, advice, "status")
+	hosts[0].expect(exitFailed, advice, "machine", "list")
+	if _, body := request(t, "GET", "http://"+probes+"/readyz", "", ""); !strings.Contains(body, advice) {
+		t.Errorf("/readyz returns %q", body)
+	}
+	if conn, err := net.Dial("tcp", web); err == nil {
+		conn.Close()
+		t.Error("the waiting machine accepts browsers' connections")
+	}
+
+	hosts[1].px("machine", "confirm-move")
+	for _, h := range hosts {
+		h.await("before the move", "tail", "--no-follow", "general")
+	}
+	await(t, "the gateway", func() bool {
+		_, body := request(t, "GET", "http://"+probes+"/metrics", "", "")
+		return strings.Contains(body, "px_web_max_sessions 7")
+	})
+	list[0] = clone.addr
+	clone.expect(exitUsage, "is a copy", "up", "--http", "off", "--machine", clone.addr, "--peers", strings.Join(list, ","))
+	clone.expect(exitFailed, "is a copy", "machine", "remove", hosts[2].name())
+	clone.expect(exitFailed, "is a copy", "backup", t.TempDir())
+	if !strings.Contains(clone.px("export", "-"), "general") {
+		t.Error("the export of the rejected directory lacks its room")
+	}
+}
