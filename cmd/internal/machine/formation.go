@@ -45,7 +45,7 @@ type Peer struct {
 	Peers []Addr `json:"peers,omitempty"` // its --peers
 
 	MovesTo      Addr `json:"moves_to,omitempty"`      // where a Mover runs; Addr is then its recorded address
-	WantsRestore bool `json:"wants_restore,omitempty"` // it has --restore
+	WantsRestore bool `json:"wants_restore,omitempty"` // it has --restore, and is no single server that has ignored it
 
 	// A machine of a cluster reports these.
 	Roster   Roster   `json:"roster,omitzero"`

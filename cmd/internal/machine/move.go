@@ -181,7 +181,7 @@ func (m Mover) judgeConfirmed(roster Roster, answers Answers) Ruling {
 	present := m.witnesses(answers)
 	present[m.Name] = m.Peer
 	for _, p := range answers {
-		if _, isTaken := present[p.Name]; !isTaken && p.Roster.ID == roster.ID {
+		if _, isTaken := present[p.Name]; !isTaken && p.Roster.ID == roster.ID && !m.isContradicted(p, answers) {
 			roster, present[p.Name] = roster.Merge(p.Roster).withAddr(p.Name, p.MovesTo), p
 		}
 	}
@@ -191,6 +191,16 @@ func (m Mover) judgeConfirmed(roster Roster, answers Answers) Ruling {
 	}
 	return Ruling{Waiting: "the move is confirmed, and requires a majority of the machines: " +
 		"start the others. Without --peers, " + renumberWithToken}
+}
+
+// isContradicted reports whether a witness knows of a running or newer original of another moving machine.
+func (m Mover) isContradicted(other Peer, answers Answers) bool {
+	for _, w := range m.witnesses(answers) {
+		if slices.Contains(w.Up, other.Name) || w.Generations[other.Name] > other.Generations[other.Name] {
+			return true
+		}
+	}
+	return false
 }
 
 func (r Roster) withAddr(name string, addr Addr) Roster {

@@ -44,6 +44,11 @@ func TestJudgeMove(t *testing.T) {
 			t.Errorf("%s: the machine %s, want that it %s: %+v", name, got, test.want, ruling)
 		}
 	}
+	newer.Generations = Generations{"c": 1}
+	ruling := Mover{Peer: at("a", "x"), IsConfirmed: true}.Judge(Answers{"b": newer, "z": at("c", "z")})
+	if c, _ := ruling.Accepted.Find("c"); c.Addr != "c" {
+		t.Errorf("a confirmation has moved an older copy of another machine: %+v", ruling)
+	}
 	separate := Mover{Peer: at("a", "x")}
 	separate.Peers = []Addr{"x", "y", "z"}
 	if addrs := separate.RecordedAddrs(copies); addrs != nil {

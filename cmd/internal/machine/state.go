@@ -42,6 +42,8 @@ type State struct {
 	Settings     Settings `json:"settings,omitempty"`      // inherited when the machine joined, and overwritten by flags
 	LastSettings Settings `json:"last_settings,omitempty"` // given or inherited at the last start; never applied
 
+	Restored bool `json:"restored,omitempty"` // it founded the cluster with --peers and --restore
+
 	JoinedWith int64 `json:"joined_with,omitempty"` // identifies the machine's join token by its expiry, in Unix seconds
 
 	// Only the first machine has these, to notice that it has replaced a cluster by accident.

@@ -9,6 +9,24 @@ import (
 	"positivity-exchange/resources/testkit/testlevel"
 )
 
+// Only the first server lists the other.
+func TestAlertOnBothSidesIfAPeerServesAnotherCluster(t *testing.T) {
+	requirePromtool(t)
+	t.Parallel()
+	first, second := newFirstMachineHost(t), newMachineHost(t)
+	second.other = first.other
+	first.up("--new-cluster").kill()
+	probes := freeAddr(t)
+	second.up("--new-cluster", "--http", probes)
+	first.up("--peers", first.addr+","+second.addr+","+freeAddr(t))
+	first.await(second.addr+" has another cluster", "status")
+	second.await(first.addr+" has another cluster", "status")
+	awaitAlerts(t, func() replay {
+		_, metrics := request(t, "GET", "http://"+probes+"/metrics", "", "")
+		return replayOf(repeatScrape(longestWait, fromTwoRouters(metrics)))
+	}, "PxTwoClusters")
+}
+
 // TestLongClonesWaitAndRenumberedMachinesReturn also checks that a waiting machine gives its reason everywhere.
 func TestLongClonesWaitAndRenumberedMachinesReturn(t *testing.T) {
 	testlevel.Long(t)

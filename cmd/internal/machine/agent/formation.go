@@ -132,10 +132,7 @@ func (a *Agent) awaitDecision(ctx context.Context, client *machine.Client, self 
 			decision.Reason = "cannot join: " + localPort.ReplaceAllString(err.Error(), "->")
 		}
 		if decision.Reason != "" && ctx.Err() == nil {
-			if missing != "" {
-				decision.Reason += "; missing: " + missing
-			}
-			a.waiting.set(decision.Reason)
+			a.waiting.set(withMissing(decision.Reason, missing))
 			a.onWaiting()
 		}
 		if err := ctxtime.Sleep(ctx, surveyInterval); err != nil {
@@ -146,11 +143,10 @@ func (a *Agent) awaitDecision(ctx context.Context, client *machine.Client, self 
 }
 
 // survey calls the other peers, and describes those that gave no valid answer.
-func survey(ctx context.Context, client *machine.Client, self machine.Peer) (answers machine.Answers, missing string) {
+func survey(ctx context.Context, client *machine.Client, self machine.Peer) (answers machine.Answers, problems []string) {
 	others := slices.DeleteFunc(slices.Clone(self.Peers), func(addr machine.Addr) bool { return addr == self.Addr })
 	replies, failures := askAll(ctx, client, self, others)
 	answers = machine.Answers{}
-	var problems []string
 	for _, addr := range others {
 		if err := failures[addr]; err != nil {
 			problems = append(problems, fmt.Sprintf("%s (%s)", addr, explainSilence(addr, err)))
@@ -158,7 +154,14 @@ func survey(ctx context.Context, client *machine.Client, self machine.Peer) (ans
 			problems = append(problems, fmt.Sprintf("%s (%s)", addr, err))
 		}
 	}
-	return answers, strings.Join(problems, ", ")
+	return answers, problems
+}
+
+func withMissing(reason string, missing []string) string {
+	if len(missing) == 0 {
+		return reason
+	}
+	return reason + "; missing: " + strings.Join(missing, ", ")
 }
 
 // askAll sends a Survey to all addresses at once, and returns the replies of whichever machines respond there.
@@ -227,8 +230,9 @@ func (a *Agent) IsLaterPeer() bool { return slices.Index(a.opts.Peers, a.opts.Ad
 func (a *Agent) asPeer() machine.Peer {
 	state := a.file.State()
 	self := machine.Peer{
-		Name: state.Name, Addr: state.Self().Addr, Peers: a.opts.Peers, WantsRestore: a.opts.Restore != nil,
-		Roster: state.Roster, Cluster: state.Cluster, Settings: a.cfg.InheritableSettings(), Generations: a.peers.knownGenerations(),
+		Name: state.Name, Addr: state.Self().Addr, Peers: a.opts.Peers,
+		WantsRestore: a.opts.Restore != nil && (state.Restored || state.Roster.Replicated),
+		Roster:       state.Roster, Cluster: state.Cluster, Settings: a.cfg.InheritableSettings(), Generations: a.peers.knownGenerations(),
 	}
 	for _, m := range state.Roster.Stores() {
 		if !a.peers.last(m).at.IsZero() {

@@ -50,6 +50,9 @@ func (a *Agent) setUp(ctx context.Context) (machine.State, error) {
 	case err != nil:
 		return machine.State{}, err
 	case saved != nil:
+		if a.opts.Restore != nil {
+			a.logger.Warn("--restore is not used, because the data directory already belongs to a cluster: remove the flag")
+		}
 		state, err := a.resume(ctx, *saved)
 		if err == nil && !state.SQLite { // The first machine starts its nodes at once, and may never need a store.
 			err = a.checkPorts(state)
@@ -67,6 +70,7 @@ func (a *Agent) setUp(ctx context.Context) (machine.State, error) {
 func (a *Agent) found() (machine.State, error) {
 	name := machine.NewName()
 	state := machine.State{Name: name, Cluster: cmp.Or(a.cfg.Cluster, membership.DefaultCluster), SQLite: true, Roster: machine.NewRoster(name, a.opts.Addr)}
+	state.Restored = a.opts.Restore != nil
 	if err := a.listen(a.opts.Addr); err != nil {
 		return state, err
 	}

@@ -27,7 +27,13 @@ const generationInterval = 5 * time.Second
 // move returns the saved state with the new address, once the move is accepted. Until then, the control port only tells
 // other machines that this one is moving.
 func (a *Agent) move(ctx context.Context, keys *machine.Keys, state machine.State, to machine.Addr) (machine.State, error) {
-	self := machine.Peer{Name: state.Name, Addr: state.Self().Addr, MovesTo: to, Peers: a.opts.Peers, Roster: state.Roster}
+	generations, err := machine.LoadGenerations(a.cfg.Data)
+	if err != nil {
+		return state, err
+	}
+	self := machine.Peer{
+		Name: state.Name, Addr: state.Self().Addr, MovesTo: to, Peers: a.opts.Peers, Roster: state.Roster, Generations: generations,
+	}
 	var caller atomic.Pointer[machine.Addr] // Without --peers, only a call reveals another machine's new address.
 	mux := surveyMux(keys, self)
 	handle(mux, machine.Sync, keys.Verify, func(_ *http.Request, req machine.SyncRequest) (machine.Report, error) {
@@ -71,8 +77,8 @@ func (a *Agent) awaitMove(
 		if addr := caller.Load(); addr != nil && !slices.Contains(addrs, *addr) {
 			addrs = append(addrs, *addr)
 		}
-		answers := askWitnesses(ctx, client, mover, addrs)
-		// The counters are read last, because a process on the same directory may be raising them.
+		answers, missing := askWitnesses(ctx, client, mover, addrs)
+		// The counters are read again, because a process on the same directory may be raising them.
 		if mover.Generations, err = machine.LoadGenerations(a.cfg.Data); err != nil || ctx.Err() != nil {
 			return none, cmp.Or(err, ctx.Err())
 		}
@@ -89,7 +95,7 @@ func (a *Agent) awaitMove(
 				return none, err
 			}
 		}
-		a.waiting.set(ruling.Waiting)
+		a.waiting.set(withMissing(ruling.Waiting, missing))
 		a.onWaiting()
 		if err := ctxtime.Sleep(ctx, syncInterval); err != nil {
 			return none, err
@@ -97,8 +103,10 @@ func (a *Agent) awaitMove(
 	}
 }
 
-// askWitnesses surveys addrs, and then the recorded addresses that the mover may contact.
-func askWitnesses(ctx context.Context, client *machine.Client, mover machine.Mover, addrs []machine.Addr) machine.Answers {
+// askWitnesses surveys addrs, and then the recorded addresses that the mover may contact. It describes the silent ones.
+func askWitnesses(
+	ctx context.Context, client *machine.Client, mover machine.Mover, addrs []machine.Addr,
+) (answers machine.Answers, missing []string) {
 	answers, failures := askAll(ctx, client, mover.Peer, addrs)
 	isAsked := func(addr machine.Addr) bool { return slices.Contains(addrs, addr) }
 	further, furtherFailures := askAll(ctx, client, mover.Peer, slices.DeleteFunc(mover.RecordedAddrs(answers), isAsked))
@@ -109,7 +117,12 @@ func askWitnesses(ctx context.Context, client *machine.Client, mover machine.Mov
 			answers[m.Addr] = machine.Peer{Name: m.Name, Addr: m.Addr, Roster: mover.Roster}
 		}
 	}
-	return answers
+	for _, addr := range slices.Sorted(maps.Keys(failures)) {
+		if addr != mover.Addr {
+			missing = append(missing, fmt.Sprintf("%s (%s)", addr, explainSilence(addr, failures[addr])))
+		}
+	}
+	return answers, missing
 }
 
 // reject records the evidence against the data directory, because it may be gone when a supervisor restarts px.

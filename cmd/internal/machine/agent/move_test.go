@@ -51,18 +51,6 @@ func TestRejectedCopiesStayRejected(t *testing.T) {
 	expect(late, freeAddr(t), "older than")
 }
 
-func TestListedPeerOfAnotherClusterIsAFaultOnBothSides(t *testing.T) {
-	t.Parallel()
-	peers := []machine.Addr{freeAddr(t), freeAddr(t), freeAddr(t)}
-	withoutList := startMachine(t, t.TempDir(), Options{Addr: peers[1], NewCluster: true})
-	cfg := configFor(t, t.TempDir())
-	cfg.SecretFile = filepath.Join(withoutList.cfg.Data, "secret")
-	t.Logf("the other server has stopped: %v", startWith(t, cfg, Options{Addr: peers[0], NewCluster: true}).stop())
-	for _, m := range []*testMachine{startWith(t, cfg, Options{Addr: peers[0], Peers: peers}), withoutList} {
-		testwait.Until(t, "the machine reports the fault", func() bool { return len(m.rivalFaults()) == 1 })
-	}
-}
-
 func TestMachineIsReadyOnlyOnceItsPeersReachIt(t *testing.T) {
 	roster := machine.NewRoster("a", "a:1").With(machine.Member{Name: "b", Order: 2}, machine.Member{Name: "c", Order: 3})
 	a := &Agent{file: machine.NewFile("", machine.State{Name: "a", Roster: roster})}
