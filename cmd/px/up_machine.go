@@ -8,6 +8,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -165,6 +166,11 @@ func runMachine(c *cli.Context, opts agent.Options) error {
 	opts.Setup = func() (machine.Setup, error) { return sharedSetup(environmentConfig(c.App)) }
 	opts.OnWaiting = service.NotifySystemd // The wait for other machines may exceed any start timeout.
 	opts.OnChecking, opts.Restart, opts.Abort = service.ExtendStartTimeout, service.Restart, service.Abort
+	var printing sync.Once
+	printName := func(name string, addr machine.Addr) {
+		printing.Do(func() { fmt.Printf("machine %s address=%s\n", name, addr) })
+	}
+	opts.OnMoving = printName // Scripts wait for this line before they create a token.
 	a, err := agent.New(c.Context, cfg, opts)
 	if err != nil {
 		return markIfPermanent(ignoreCanceled(c.Context, err))
@@ -175,7 +181,7 @@ func runMachine(c *cli.Context, opts agent.Options) error {
 		}
 	}
 	service.HandleReload(c.Context, a.Reload)
-	fmt.Printf("machine %s address=%s\n", a.Self().Name, a.Self().Addr)
+	printName(a.Self().Name, a.Self().Addr)
 
 	ctx, cancel := context.WithCancel(c.Context)
 	defer cancel()

@@ -17,7 +17,7 @@ import (
 // in this file accept the move. A start at the recorded address is never judged.
 
 // ErrCopied is returned for a data directory that must not run, because another directory has its machine's name.
-var ErrCopied = errors.New("px rejects this data directory")
+var ErrCopied = errors.New("cannot use this data directory")
 
 // MoveAway is the advice for a data directory that cannot be used. px never advises deleting one.
 const MoveAway = "move the data directory away and keep it, because it may have the only copy of some messages"

@@ -146,9 +146,11 @@ func (a *Agent) resume(ctx context.Context, state machine.State) (machine.State,
 	if err == nil {
 		err = a.openProbePort(self)
 	}
+	isRestart := err == nil && addr == self.Addr
+	mayShareDirectory := addr == self.Addr || isLocal(self.Addr)
 	switch {
-	case err != nil && (addr == self.Addr || isLocal(self.Addr)) && isRunning(ctx, client, self):
-		err = a.explainRunning(ctx, client, machine.Move{Name: self.Name}, self.Addr)
+	case !isRestart && mayShareDirectory && isRunning(ctx, client, self):
+		err = a.explainRunning(ctx, client, machine.Move{Name: self.Name, To: addr}, self.Addr)
 	case err == nil && addr != self.Addr:
 		state, err = a.move(ctx, keys, state, addr)
 	}

@@ -31,6 +31,11 @@ func (a *Agent) move(ctx context.Context, keys *machine.Keys, state machine.Stat
 	if err != nil {
 		return state, err
 	}
+	if state.Move.To != to { // From now on, tokens have the new address, and commands avoid the recorded ones.
+		if err := (machine.Move{Name: state.Name, To: to}).Save(a.cfg.Data); err != nil {
+			return state, err
+		}
+	}
 	self := machine.Peer{
 		Name: state.Name, Addr: state.Self().Addr, MovesTo: to, Peers: a.opts.Peers, Roster: state.Roster, Generations: generations,
 	}
@@ -65,15 +70,12 @@ func (a *Agent) awaitMove(
 	if mover.TokenAddr != "" {
 		addrs = append(addrs, mover.TokenAddr)
 	}
-	if isLocal(mover.Addr) { // Another process may be running on this very directory.
-		addrs = append(addrs, mover.Addr)
-	}
 	for {
 		saved, err := machine.LoadMove(a.cfg.Data, mover.Name)
 		if err != nil {
 			return none, err
 		}
-		mover.IsConfirmed = saved.Confirmed && saved.To == move.To
+		mover.IsConfirmed = saved.Confirmed
 		if addr := caller.Load(); addr != nil && !slices.Contains(addrs, *addr) {
 			addrs = append(addrs, *addr)
 		}
@@ -90,10 +92,9 @@ func (a *Agent) awaitMove(
 			return none, a.reject(move, ruling.Rejected)
 		case ruling.Waiting == "":
 			return ruling.Accepted, nil
-		case saved.To != move.To:
-			if err := move.Save(a.cfg.Data); err != nil {
-				return none, err
-			}
+		}
+		if a.opts.OnMoving != nil {
+			a.opts.OnMoving(move.Name, move.To)
 		}
 		a.waiting.set(withMissing(ruling.Waiting, missing))
 		a.onWaiting()
@@ -144,7 +145,8 @@ func (a *Agent) explainRunning(ctx context.Context, client *machine.Client, move
 		isShared = isLocal(addr)
 	}
 	if isShared {
-		return fmt.Errorf("machine %s is already running with data directory %s, at address %s", move.Name, a.cfg.Data, addr)
+		err := fmt.Errorf("machine %s is already running with data directory %s, at address %s", move.Name, a.cfg.Data, addr)
+		return errors.Join(err, machine.EndMove(a.cfg.Data))
 	}
 	return a.reject(move, fmt.Sprintf("it is a copy of machine %s, which was already running at %s", move.Name, addr))
 }
