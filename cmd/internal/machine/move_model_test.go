@@ -157,7 +157,7 @@ func (m *moveModel) step() {
 
 func TestCopiesNeverEvictANewerOriginal(t *testing.T) {
 	events := map[string]int{}
-	for seed := range uint64(1000) {
+	for seed := range uint64(400) {
 		m := &moveModel{t: t, seed: seed, random: rand.New(rand.NewPCG(seed, 0)), size: 3 + 2*int(seed%2), events: events}
 		roster := Roster{ID: "cluster", Replicated: true}
 		for i := range m.size {

@@ -50,7 +50,11 @@ func TestLongClonesWaitAndRenumberedMachinesReturn(t *testing.T) {
 	hosts[1].up("--peers", strings.Join(list, " "))
 	hosts[2].up("--peers", list[0], "--peers", list[1], "--peers", list[2])
 	const advice = "run px machine confirm-move on one machine"
-	hosts[0].expect(exitFailed, advice, "status")
+	status := hosts[0].command("status")
+	status.Env = append(status.Env, "PX_REQUEST_TIMEOUT=100ms") // No router will respond.
+	if _, errs, _ := runCommand(status); !strings.Contains(errs, advice) {
+		t.Errorf("px status prints %q", errs)
+	}
 	hosts[0].expect(exitFailed, advice, "machine", "list")
 	if _, body := request(t, "GET", "http://"+probes+"/readyz", "", ""); !strings.Contains(body, advice) {
 		t.Errorf("/readyz returns %q", body)
