@@ -143,10 +143,15 @@ func (m *moveModel) step() {
 	switch d, dice := m.all[m.random.IntN(len(m.all))], m.random.IntN(100); {
 	case dice < 4:
 		m.relocate(dice > 0)
-	case dice < 25:
+	case dice < 7: // a power failure
+		for _, original := range m.originals() {
+			original.isUp = false
+		}
+	case dice < 15:
 		d.isUp = false
 	case dice < 40:
 		m.storeMessage()
+	case d.isCopy && !d.isUp && len(m.serving()) > 1 && m.seed%4 < 2: // Some copies first start during an outage.
 	case !d.isUp:
 		d.isUp, d.Met, d.Up = !d.isRejected, nil, nil
 	case d.MovesTo != "":
