@@ -61,3 +61,9 @@ func IsRemote(log Log) bool {
 	remote, ok := log.(Remote)
 	return ok && remote.IsRemote()
 }
+
+// Poller is implemented by logs in which a check for new records costs much less than a Read.
+type Poller interface {
+	// Newest returns the position of a room's newest record, or ErrNoRoom.
+	Newest(ctx context.Context, partition int, room string) (Position, error)
+}

@@ -1,3 +1,3 @@
-// Package ctxsync provides a mutex that a context can cancel, and a non-blocking wake-up signal. It starts no
-// goroutines. Use sync.Mutex for locks that are never held during I/O. All code is in ctxsync.go.
+// Package ctxsync provides a mutex that a context can cancel, a non-blocking wake-up signal, and a request that
+// concurrent callers share. It starts no goroutines. Use sync.Mutex for locks that are never held during I/O.
 package ctxsync

@@ -13,22 +13,17 @@ import (
 type activeCalls struct {
 	ctx    context.Context // cancelling it cancels all calls
 	cancel context.CancelFunc
-	factor int // see Options.TimeoutFactor
+	*timeouts
 
 	mu     sync.Mutex
 	closed bool
 	wg     sync.WaitGroup
 }
 
-func newActiveCalls(timeoutFactor int) *activeCalls {
-	c := &activeCalls{factor: timeoutFactor}
+func newActiveCalls(t *timeouts) *activeCalls {
+	c := &activeCalls{timeouts: t}
 	c.ctx, c.cancel = context.WithCancel(context.Background())
 	return c
-}
-
-// scale applies Options.TimeoutFactor to a time limit.
-func (c *activeCalls) scale(timeout time.Duration) time.Duration {
-	return timeout * time.Duration(c.factor)
 }
 
 // begin registers a call and returns its context, which expires after timeout. The caller must call done. After close,

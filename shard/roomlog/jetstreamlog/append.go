@@ -276,6 +276,9 @@ func (l *Log) headForWrite(ctx context.Context, p *partitionState, room string) 
 	if seq, known = p.heads[room]; known {
 		return seq, true, nil
 	}
+	if p.absent == (roomAt{room, p.newestSeq}) {
+		return 0, false, nil
+	}
 	at, _, err := l.roomHead(ctx, p, room)
 	if errors.Is(err, roomlog.ErrNoRoom) {
 		return 0, false, nil

@@ -54,7 +54,7 @@ func ReportDisk(
 		case <-ctx.Done():
 			return nil
 		case <-asked:
-		case <-time.After(diskInterval):
+		case <-time.After(ctxtime.UntilTick(diskInterval)):
 		}
 	}
 	return err

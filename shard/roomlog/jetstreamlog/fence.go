@@ -13,16 +13,23 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// A partition's fence is the filter whose newest message every write expects. To check the expectation, the server
-// visits all matching subjects, and each changed record has a subject of its own. The wide fence, px.17.>, therefore
-// gets slower with every edit, deletion and reaction. The narrow fence, px.17.*, matches only the rooms and a few other
-// subjects. A write that would end outside it ends with an empty message to px.17._wrote.
+// A shard that has lost a partition must not append to it, even if it does not know of the loss yet. Every write
+// therefore names the stream sequence of the partition's newest message, and the server rejects the write if there is a
+// newer one, such as the next owner's record. The subject filter in which the server looks for that message is the
+// partition's fence.
 //
-// Servers exclude concurrent writes only if their filters are the same string, so all writers must agree on the fence.
-// The owner record decides: appends, releases and takeovers use the fence of the record that they read, and are stale if
-// that record has been replaced. The change to the narrow fence is itself a write of the owner record under the wide
-// one, and is permanent. Releases before roomlog.Version4 know only the wide fence. They cannot decode an owner record
-// that has the narrow one, so they never write to such a partition, even if they still have the log open.
+// Partition 17 normally has the narrow fence, px.17.*. It matches the rooms and the owner record, but not longer subjects
+// such as px.17.<room>.topic. A write that would end with a longer subject gets an empty last message to px.17._wrote, so
+// that it advances the fence too.
+//
+// Storage older than roomlog.Version4 has the wide fence, px.17.>. The server visits all matching subjects, and each
+// edited record has a subject of its own, so writes get slower with every edit, deletion and reaction. This file changes
+// such a partition to the narrow fence.
+//
+// All writers must agree on the fence, because servers exclude concurrent writes only if their filters are the same
+// string. The owner record therefore states the fence, and a writer that has read an outdated record is rejected. The
+// change is itself a write of the owner record under the wide fence, and is permanent. Releases that know only the wide
+// fence cannot decode the new record, so they never write to the partition again.
 
 const (
 	// agedPartitionSingles is the number of individually stored records at which a partition upgrades the log to

@@ -20,6 +20,9 @@ var _ roomlog.Inspector = (*Log)(nil)
 // minFreeBytes is the space that a stream needs for the largest message and its overhead.
 const minFreeBytes = 32 << 10
 
+// healthyMaxAge is the longest time for which Inspect relies on its last queries.
+const healthyMaxAge = 15 * time.Second
+
 // Inspect queries the leader of each stream for its state.
 func (l *Log) Inspect(ctx context.Context) (h roomlog.Health) {
 	ctx, done, err := l.calls.begin(ctx, checkTimeout)
@@ -40,6 +43,16 @@ func (l *Log) Inspect(ctx context.Context) (h roomlog.Health) {
 	for k := range min(recordStreams, len(l.partitions)) {
 		streams = append(streams, recordStream(l.cluster, k))
 	}
+	if l.embedded != nil && l.embedded.DiskSpace != nil {
+		h.DiskFree, h.DiskSize = l.embedded.DiskSpace()
+	}
+	disks := l.disks.current()
+	h.Faults, h.Stuck = disks.faults(), disks.rejectMessages()
+	if l.streamsSeemHealthy() {
+		h.Damage = l.damage.Faults(ctx, damageRemedy)
+		return h
+	}
+	began := time.Now()
 	infos, errs := make([]streamInfo, len(streams)), make([]error, len(streams))
 	var wg sync.WaitGroup
 	for i, stream := range streams {
@@ -47,10 +60,6 @@ func (l *Log) Inspect(ctx context.Context) (h roomlog.Health) {
 	}
 	wg.Wait()
 
-	if l.embedded != nil && l.embedded.DiskSpace != nil {
-		h.DiskFree, h.DiskSize = l.embedded.DiskSpace()
-	}
-	disks := l.disks.current()
 	var away, silent, full []string // offline servers, leaderless streams, full streams
 	used, writable := 0, 0          // number of non-empty record streams, and of those that accept writes
 	for i, stream := range streams {
@@ -78,8 +87,11 @@ func (l *Log) Inspect(ctx context.Context) (h roomlog.Health) {
 		}
 	}
 	h.Damage = l.damage.Faults(ctx, damageRemedy)
-	h.Faults = disks.faults()
-	h.Stuck = used > 0 && writable == 0 || disks.rejectMessages()
+	h.Stuck = h.Stuck || (used > 0 && writable == 0)
+	l.healthyAt.Store(nil)
+	if len(silent)+len(full)+h.MissingReplicas == 0 {
+		l.healthyAt.Store(&began)
+	}
 	if len(silent) > 0 { // The outage comes first, because the faults of its servers only warn of one.
 		h.Faults = append(h.Faults, comms.Fault{
 			What:   fmt.Sprintf("streams without a leader, or whose leader has no majority: %s", strings.Join(silent, ", ")),
@@ -113,6 +125,13 @@ func (l *Log) Inspect(ctx context.Context) (h roomlog.Health) {
 	return h
 }
 
+// streamsSeemHealthy reports whether Inspect can skip its queries: the last ones found nothing, and all embedded
+// servers are still reporting their disks. External servers send no such signs of life.
+func (l *Log) streamsSeemHealthy() bool {
+	at, reporting := l.healthyAt.Load(), l.disks.since(time.Now().Add(-3*diskInterval))
+	return at != nil && time.Since(*at) < healthyMaxAge && len(reporting) > 0 && len(reporting.down()) == 0
+}
+
 // missingReplicas returns the servers of the stream that do not respond, and the number of replicas without a server.
 func (i *streamInfo) missingReplicas(running disks) (absent []string, unassigned int) {
 	down := running.down()
@@ -143,7 +162,8 @@ func (l *Log) lostServerRemedy(server string, hasMajority bool) string {
 	remedy := "check the network to machine " + server + ", and start px there if it has stopped"
 	if hasMajority { // A replacement needs a majority.
 		remedy += "; if that machine is permanently lost, replace it " +
-			"(px setup --join TOKEN --replaces " + server + "; without the package, px up with these flags)"
+			"(px setup --join TOKEN --replaces " + server + "; without the package, px up with these flags). " +
+			"A machine that px machine list shows as isolated returns by itself"
 	}
 	return remedy
 }

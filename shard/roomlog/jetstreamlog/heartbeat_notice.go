@@ -20,11 +20,7 @@ func (l *Log) Renew(ctx context.Context, boot string) (notice uint64, err error)
 		return 0, err
 	}
 	defer done()
-	err = errStale
-	for errors.Is(err, errStale) { // an earlier heartbeat was stored late; see Beat
-		err = l.tryRenew(ctx, boot)
-	}
-	if err != nil {
+	if _, err := l.renewEntry(ctx, boot, nil); err != nil {
 		return 0, err
 	}
 	m, err := l.getFromLeader(ctx, registryStream(l.cluster), getMessageRequest{LastFor: l.noticeSubject()})
@@ -32,18 +28,6 @@ func (l *Log) Renew(ctx context.Context, boot string) (notice uint64, err error)
 		return 0, nil
 	}
 	return m.streamSeq, err
-}
-
-// tryRenew makes one attempt to renew the entry. It returns errStale if the entry changed after it was read.
-func (l *Log) tryRenew(ctx context.Context, boot string) error {
-	own, found, err := l.readEntry(ctx, boot)
-	if err != nil {
-		return err
-	}
-	if !found {
-		return l.missingEntryError(ctx, boot)
-	}
-	return l.writeEntry(ctx, roomlog.Entry{Process: own.Process, Beat: own.Beat + 1}, &own)
 }
 
 // Notify changes the heartbeat registry's notice.

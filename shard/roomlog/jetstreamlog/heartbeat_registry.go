@@ -41,19 +41,20 @@ func (l *Log) Register(ctx context.Context, p roomlog.Process) error {
 		return err
 	}
 	defer done()
-	return l.writeEntry(ctx, roomlog.Entry{Process: p, Beat: 1}, nil)
+	_, err = l.writeEntry(ctx, roomlog.Entry{Process: p, Beat: 1}, nil)
+	return err
 }
 
-// writeEntry writes the registry entry e. If expected is not nil, it returns errStale unless that is still the stored
-// entry.
-func (l *Log) writeEntry(ctx context.Context, e roomlog.Entry, expected *registryEntry) error {
+// writeEntry writes the registry entry e, and returns its stream sequence. If expected is not nil, it returns errStale
+// unless that is still the stored entry.
+func (l *Log) writeEntry(ctx context.Context, e roomlog.Entry, expected *registryEntry) (uint64, error) {
 	subject, err := l.entrySubject(e.Boot)
 	if err != nil {
-		return err
+		return 0, err
 	}
 	m := nats.NewMsg(subject)
 	if m.Data, err = json.Marshal(e); err != nil {
-		return err
+		return 0, err
 	}
 	if expected != nil {
 		expectNewest(m, subject, expected.streamSeq)
@@ -65,11 +66,12 @@ func (l *Log) writeEntry(ctx context.Context, e roomlog.Entry, expected *registr
 		}
 		return now.streamSeq, string(now.data) == string(m.Data), err
 	}
-	_, err = l.publish(ctx, write{stream: registryStream(l.cluster), msgs: []*nats.Msg{m}, failpoint: "roomlog.beat.inWrite", findOutcome: findOutcome})
+	at, err := l.publish(ctx, write{stream: registryStream(l.cluster), msgs: []*nats.Msg{m}, failpoint: "roomlog.beat.inWrite", findOutcome: findOutcome})
 	if err != nil {
-		return fmt.Errorf("roll: %w", err)
+		return 0, fmt.Errorf("roll: %w", err)
 	}
-	return nil
+	l.ownEntries.Store(e.Boot, registryEntry{e, at})
+	return at, nil
 }
 
 // Beat records a heartbeat for the node with the given boot ID.
@@ -79,36 +81,43 @@ func (l *Log) Beat(ctx context.Context, boot string, wants []int) ([]roomlog.Ent
 		return nil, err
 	}
 	defer done()
-	for {
-		entries, err := l.tryBeat(ctx, boot, wants)
-		// Only this process writes the entry, so errStale means that an earlier heartbeat, which timed out, was
-		// stored after the entry was read, or that an outdated server lacked the entry. Retry.
-		if !errors.Is(err, errStale) {
-			return entries, err
-		}
-	}
-}
-
-// tryBeat makes one attempt to renew the entry. It returns errStale if the entry changed after it was read.
-func (l *Log) tryBeat(ctx context.Context, boot string, wants []int) ([]roomlog.Entry, error) {
-	entries, err := l.readRegistry(ctx)
+	own, err := l.renewEntry(ctx, boot, wants)
 	if err != nil {
 		return nil, err
 	}
-	i := slices.IndexFunc(entries, func(e registryEntry) bool { return e.Boot == boot })
-	if i < 0 {
-		return nil, l.missingEntryError(ctx, boot)
-	}
-	own := entries[i]
+	entries, err := l.readRegistryAfter(ctx, own.streamSeq)
 	for _, e := range entries {
 		if e.Name == own.Name && e.Boot > boot {
 			return nil, fmt.Errorf("%w: %s is %s", roomlog.ErrNameTaken, e.Name, e.Boot)
 		}
 	}
-	next := own.Entry
-	next.Beat++
-	next.Wants = wants
-	return entriesOf(entries), l.writeEntry(ctx, next, &own)
+	return entriesOf(entries), err
+}
+
+// renewEntry writes a heartbeat, and returns the new entry.
+func (l *Log) renewEntry(ctx context.Context, boot string, wants []int) (next registryEntry, err error) {
+	// Only this process writes the entry, so errStale means that an earlier heartbeat, which timed out, was stored
+	// late, that an outdated server lacked the entry, or that the entry was removed. The next attempt reads it.
+	for err = errStale; errors.Is(err, errStale); {
+		var own registryEntry
+		if own, err = l.takeOwnEntry(ctx, boot); err == nil {
+			next.Entry = roomlog.Entry{Process: own.Process, Beat: own.Beat + 1, Wants: wants}
+			next.streamSeq, err = l.writeEntry(ctx, next.Entry, &own)
+		}
+	}
+	return next, err
+}
+
+// takeOwnEntry returns the entry that the next heartbeat replaces. It needs no request if the last heartbeat succeeded.
+func (l *Log) takeOwnEntry(ctx context.Context, boot string) (registryEntry, error) {
+	if written, ok := l.ownEntries.LoadAndDelete(boot); ok {
+		return written.(registryEntry), nil
+	}
+	own, found, err := l.readEntry(ctx, boot)
+	if err == nil && !found {
+		err = l.missingEntryError(ctx, boot)
+	}
+	return own, err
 }
 
 // missingEntryError is called when a read did not find this node's own entry. It returns errStale if the entry exists
@@ -126,14 +135,14 @@ func (l *Log) missingEntryError(ctx context.Context, boot string) error {
 		return err
 	}
 	stream := registryStream(l.cluster)
-	for {
+	for began := time.Now(); ; {
 		found, err := l.readEntries(ctx, stream, []string{subject, l.noticeSubject()}, written)
 		switch {
 		case err == nil && len(decodeEntries(stream, found)) > 0:
 			return errStale
 		case err == nil:
 			return roomlog.EntryRemovedError(boot)
-		case ctx.Err() != nil || ctxtime.Sleep(ctx, 5*time.Millisecond) != nil:
+		case ctxtime.Backoff(ctx, began, 5*time.Millisecond) != nil:
 			return unreachableError(stream, err)
 		}
 	}
@@ -150,7 +159,7 @@ func (l *Log) Deregister(ctx context.Context, boot string) error {
 		return err
 	}
 	defer done()
-	for {
+	for began := time.Now(); ; {
 		attempt, cancel := l.canceler.begin(ctx, registryStream(l.cluster))
 		s, err := l.js.Stream(attempt, registryStream(l.cluster))
 		if err == nil {
@@ -160,7 +169,7 @@ func (l *Log) Deregister(ctx context.Context, boot string) error {
 		if err == nil {
 			return nil
 		}
-		if ctx.Err() != nil || ctxtime.Sleep(ctx, 20*time.Millisecond) != nil {
+		if ctxtime.Backoff(ctx, began, 20*time.Millisecond) != nil {
 			return fmt.Errorf("remove %s from the heartbeat registry: %w", boot, unreachableError(registryStream(l.cluster), err))
 		}
 	}
@@ -200,15 +209,21 @@ func (l *Log) readRegistry(ctx context.Context) ([]registryEntry, error) {
 	if err != nil {
 		return nil, err
 	}
-	for {
-		found, err := l.readEntries(ctx, stream, []string{stream + ".>"}, newest.streamSeq)
+	return l.readRegistryAfter(ctx, newest.streamSeq)
+}
+
+// readRegistryAfter reads the registry from a replica that has reached stream sequence upTo.
+func (l *Log) readRegistryAfter(ctx context.Context, upTo uint64) ([]registryEntry, error) {
+	stream := registryStream(l.cluster)
+	for began := time.Now(); ; {
+		found, err := l.readEntries(ctx, stream, []string{stream + ".>"}, upTo)
 		if errors.Is(err, errTooManySubjects) {
-			found, err = l.readRegistryPaged(ctx, stream, newest.streamSeq)
+			found, err = l.readRegistryPaged(ctx, stream, upTo)
 		}
 		if err == nil {
 			return decodeEntries(stream, found), nil
 		}
-		if ctx.Err() != nil || ctxtime.Sleep(ctx, 5*time.Millisecond) != nil {
+		if ctxtime.Backoff(ctx, began, 5*time.Millisecond) != nil {
 			return nil, unreachableError(stream, err)
 		}
 	}

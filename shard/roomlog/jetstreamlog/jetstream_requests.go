@@ -71,12 +71,12 @@ func (l *Log) getFromLeader(ctx context.Context, stream string, r getMessageRequ
 	if err != nil {
 		return message{}, err
 	}
-	for {
+	for began := time.Now(); ; {
 		m, err := l.getFromLeaderOnce(ctx, stream, body)
 		if err == nil || errors.Is(err, errNoMessage) {
 			return m, err
 		}
-		if ctx.Err() != nil || ctxtime.Sleep(ctx, 20*time.Millisecond) != nil {
+		if ctxtime.Backoff(ctx, began, 20*time.Millisecond) != nil {
 			return message{}, unreachableError(stream, err)
 		}
 	}
@@ -84,9 +84,9 @@ func (l *Log) getFromLeader(ctx context.Context, stream string, r getMessageRequ
 
 // getFromLeaderOnce sends one request to the stream's leader.
 func (l *Log) getFromLeaderOnce(ctx context.Context, stream string, body []byte) (message, error) {
-	ctx, cancel := l.canceler.begin(ctx, stream)
+	ctx, cancel := l.beginRequest(ctx, stream)
 	defer cancel()
-	reply, err := l.nc.RequestWithContext(ctx, l.apiPrefix+"STREAM.MSG.GET."+stream, body)
+	reply, err := l.request(ctx, &nats.Msg{Subject: l.apiPrefix + "STREAM.MSG.GET." + stream, Data: body})
 	if err != nil {
 		return message{}, err
 	}
@@ -126,7 +126,7 @@ func (l *Log) getFromLeaderOnce(ctx context.Context, stream string, body []byte)
 // getFromReplica fetches messages from any replica, without retrying. An empty result is not an error. For MultiLast,
 // upTo is the newest stream sequence that the replica had.
 func (l *Log) getFromReplica(ctx context.Context, stream string, r getMessageRequest) (found []message, upTo uint64, err error) {
-	ctx, cancel := l.canceler.begin(ctx, stream)
+	ctx, cancel := l.beginRequest(ctx, stream)
 	defer cancel()
 	body, err := json.Marshal(r)
 	if err != nil {
@@ -203,9 +203,10 @@ type replica struct {
 // fetchInfo requests the stream's information from its leader, including one page of the subjects that match filter,
 // starting at offset.
 func (l *Log) fetchInfo(ctx context.Context, stream, filter string, offset int) (info streamInfo, err error) {
-	ctx, cancel := l.canceler.begin(ctx, stream)
+	ctx, cancel := l.beginRequest(ctx, stream)
 	defer cancel()
-	reply, err := l.nc.RequestWithContext(ctx, l.apiPrefix+"STREAM.INFO."+stream, fmt.Appendf(nil, `{"subjects_filter":%q,"offset":%d}`, filter, offset))
+	body := fmt.Appendf(nil, `{"subjects_filter":%q,"offset":%d}`, filter, offset)
+	reply, err := l.request(ctx, &nats.Msg{Subject: l.apiPrefix + "STREAM.INFO." + stream, Data: body})
 	if err != nil {
 		return info, err
 	}

@@ -7,11 +7,12 @@ import (
 	"math"
 	"slices"
 	"strings"
-	"sync"
+	"sync/atomic"
 	"time"
 
 	"positivity-exchange/resources/ctxtime"
 	"positivity-exchange/resources/quorum"
+	"positivity-exchange/shard/internal/ctxsync"
 	"positivity-exchange/shard/roomlog"
 )
 
@@ -25,44 +26,52 @@ const (
 	leaderCheckInterval = 500 * time.Millisecond
 )
 
-// leaderChecks remembers when each stream's leader was last known to have a majority.
-type leaderChecks struct {
-	mu sync.Mutex
-	at map[string]time.Time // time of the last successful check, by stream name
+// leaderCheck is the state of the checks of one stream's leader.
+type leaderCheck struct {
+	request  *ctxsync.Shared[struct{}]
+	passedAt atomic.Pointer[time.Time] // start of the last check that found a majority; nil if none did
 }
 
-// isFresh reports whether the leader of stream was checked less than leaderCheckInterval before now.
-func (c *leaderChecks) isFresh(stream string, now time.Time) bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return now.Sub(c.at[stream]) < leaderCheckInterval
-}
-
-// record notes that the leader of stream had a majority at the given time.
-func (c *leaderChecks) record(stream string, at time.Time) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.at[stream] = at
-}
+func newLeaderCheck() *leaderCheck { return &leaderCheck{request: ctxsync.NewShared[struct{}]()} }
 
 var errNoMajority = errors.New("its leader hears from no majority")
 
-// checkLeader waits until the stream's leader hears from a majority of its replicas.
+// checkLeader returns an error unless the leader of a record stream hears from a majority of its replicas.
 func (l *Log) checkLeader(ctx context.Context, stream string) error {
-	if l.leaders.isFresh(stream, time.Now()) {
+	check := l.leaders[stream]
+	isFresh := func() bool {
+		at := check.passedAt.Load()
+		return at != nil && time.Since(*at) < leaderCheckInterval
+	}
+	if isFresh() {
 		return nil
 	}
-	for {
-		now := time.Now()
-		info, err := l.fetchInfo(ctx, stream, "", 0)
-		if err == nil && !l.trustsLeader(info) {
-			err = errNoMajority
+	_, err := check.request.Do(ctx, func() (none struct{}, err error) {
+		if isFresh() {
+			return none, nil
 		}
+		start := time.Now()
+		info, err := l.fetchInfo(ctx, stream, "", 0)
+		if err != nil {
+			return none, err
+		}
+		if !l.trustsLeader(info) {
+			return none, errNoMajority
+		}
+		check.passedAt.Store(&start)
+		return none, nil
+	})
+	return err
+}
+
+// awaitLeader repeats checkLeader until it succeeds or ctx is done.
+func (l *Log) awaitLeader(ctx context.Context, stream string) error {
+	for began := time.Now(); ; {
+		err := l.checkLeader(ctx, stream)
 		if err == nil {
-			l.leaders.record(stream, now)
 			return nil
 		}
-		if ctx.Err() != nil || ctxtime.Sleep(ctx, 50*time.Millisecond) != nil {
+		if ctxtime.Backoff(ctx, began, 50*time.Millisecond) != nil {
 			return unreachableError(stream, err)
 		}
 	}

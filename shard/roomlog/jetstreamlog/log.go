@@ -10,10 +10,12 @@ import (
 
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
+	"golang.org/x/sync/semaphore"
 
 	"positivity-exchange/shard/roomlog"
 )
 
+// The limits of calls grow while the servers are slow; see timeouts.go.
 const (
 	appendTimeout = 10 * time.Second // time limit for Append and Cut
 	ownerTimeout  = 3 * time.Second  // time limit for Acquire, Release and Register
@@ -36,14 +38,17 @@ type Log struct {
 	cluster    string // prefix of stream names and subjects
 	apiPrefix  string // subject prefix of the JetStream API
 	identity   string
-	partitions []*partitionState // cached state, indexed by partition number
-	positions  posCache          // speeds up finding history pages
-	leaders    leaderChecks      // when each stream's leader last had a quorum
-	calls      *activeCalls      // calls in progress
-	damage     roomlog.Damage    // partitions in which reads have found gaps
-	disks      diskReports       // free space of the embedded servers
+	partitions []*partitionState              // cached state, indexed by partition number
+	positions  posCache                       // speeds up finding history pages
+	leaders    map[string]*leaderCheck        // by record stream
+	budgets    map[string]*semaphore.Weighted // by record stream; see admission.go
+	ownEntries sync.Map                       // by boot ID: the registryEntry that this process wrote last
+	calls      *activeCalls                   // calls in progress
+	damage     roomlog.Damage                 // partitions in which reads have found gaps
+	disks      diskReports                    // free space of the embedded servers
 
-	suspensions suspensions // watched only if this process has an embedded server
+	healthyAt   atomic.Pointer[time.Time] // when Inspect last queried the streams; nil if it found a fault
+	suspensions suspensions               // watched only if this process has an embedded server
 
 	predatesFiles bool // see roomlog.FileStorer
 	imports       bool // see Options.Imports
@@ -79,10 +84,17 @@ type partitionState struct {
 	epoch     uint64            // epoch for which newestSeq and heads are valid; 0 if unknown
 	newestSeq uint64            // stream sequence of the partition's newest message
 	heads     map[string]uint64 // by room: the sequence of its newest record, cached for appends
+	absent    roomAt            // the room that Head last found missing, cached for its creation
 
 	narrow        bool // the owner record of epoch has the narrow fence; see fence.go
 	aged          bool // the partition has at least agedPartitionSingles individually stored records
 	sinceAgeCheck int  // records appended since upgradeIfAged was last called
+}
+
+// roomAt names a room as of a stream sequence.
+type roomAt struct {
+	room      string
+	streamSeq uint64
 }
 
 // maxHeads limits the size of partitionState.heads. Dropped heads are read again on demand.
@@ -95,8 +107,8 @@ func Open(opts Options) (*Log, error) {
 	if err != nil {
 		return nil, err
 	}
-	calls := newActiveCalls(opts.TimeoutFactor)
-	attempts := newRequestCanceler(calls.scale(attemptTimeout))
+	limits := &timeouts{factor: opts.TimeoutFactor}
+	calls, attempts := newActiveCalls(limits), newRequestCanceler(limits)
 	denials := &permissionWatchers{watchers: map[*denialWatcher]bool{}}
 	opening, stop := denials.watch(opts.Opening, "")
 	defer stop()
@@ -107,16 +119,21 @@ func Open(opts Options) (*Log, error) {
 	l := &Log{
 		nc: nc, canceler: attempts, denials: denials, logger: opts.Logger, embedded: opts.Embedded, cluster: opts.Cluster, apiPrefix: opts.apiPrefix(), calls: calls,
 		positions: posCache{bySubject: map[string][]streamPos{}},
-		leaders:   leaderChecks{at: map[string]time.Time{}},
+		leaders:   map[string]*leaderCheck{},
+		budgets:   map[string]*semaphore.Weighted{},
 		imports:   opts.Imports,
 
 		upgradeFailures: roomlog.NewOutage(opts.Logger, "cannot upgrade the storage to version 4 of its format, so writes may become slower", ""),
+	}
+	for k := range recordStreams {
+		stream := recordStream(opts.Cluster, k)
+		l.leaders[stream], l.budgets[stream] = newLeaderCheck(), semaphore.NewWeighted(int64(streamBudget))
 	}
 	for p := range opts.Partitions {
 		base := fmt.Sprintf("%s.%d.", opts.Cluster, p)
 		l.partitions = append(l.partitions, &partitionState{number: p, stream: recordStream(opts.Cluster, p%recordStreams), filter: base + ">", ownerSubject: base + "_owner", takeoverSubject: base + "_taken"})
 	}
-	if l.replies, err = newReplyMux(nc); err == nil {
+	if l.replies, err = newReplyMux(nc, limits); err == nil {
 		l.js, err = jetstream.NewWithAPIPrefix(nc, l.apiPrefix)
 	}
 	if err == nil && opts.Embedded != nil {
@@ -159,7 +176,9 @@ func (l *Log) CloseIdle(partition int) {
 }
 
 // dropWriteCache drops the cached write state, so that the next write reads it again. The caller holds p.mu.
-func (p *partitionState) dropWriteCache() { p.epoch, p.newestSeq, p.heads = 0, 0, nil }
+func (p *partitionState) dropWriteCache() {
+	p.epoch, p.newestSeq, p.heads, p.absent = 0, 0, nil, roomAt{}
+}
 
 // stateOf returns a partition's state, or an error if there is no such partition.
 func (l *Log) stateOf(partition int) (*partitionState, error) {

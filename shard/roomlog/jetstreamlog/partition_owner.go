@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/nats-io/nats.go"
 
@@ -37,7 +38,16 @@ func (l *Log) Owner(ctx context.Context, partition int) (roomlog.Owner, error) {
 		return roomlog.Owner{}, err
 	}
 	defer done()
-	if err := l.checkLeader(ctx, p.stream); err != nil {
+	if !l.calls.isSlow() {
+		// The check and the read share a round trip. If the check fails, or is so late that another leader may have
+		// passed it, the record is read again below.
+		began, isTrusted := time.Now(), make(chan bool, 1)
+		go func() { isTrusted <- l.checkLeader(ctx, p.stream) == nil && time.Since(began) < leaderCheckInterval }()
+		if now, err := l.readOwner(ctx, p); <-isTrusted {
+			return now.Owner, err
+		}
+	}
+	if err := l.awaitLeader(ctx, p.stream); err != nil {
 		return roomlog.Owner{}, err
 	}
 	now, err := l.readOwner(ctx, p)

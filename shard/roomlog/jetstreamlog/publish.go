@@ -141,7 +141,7 @@ func (l *Log) publish(ctx context.Context, w write) (uint64, error) {
 			}
 		}
 		retried = true
-		if ctx.Err() != nil || ctxtime.Sleep(ctx, wait) != nil {
+		if ctxtime.Backoff(ctx, began.Add(normalWriteTime), wait) != nil {
 			if unanswered {
 				return 0, fmt.Errorf("%w: %w: %w", roomlog.ErrUnknown, roomlog.ErrNoAnswer, err)
 			}
@@ -188,11 +188,11 @@ func conflictingSeq(e *jetstream.APIError) uint64 {
 // publishOnce sends the messages once. If it returns an error, sent reports whether they
 // may have arrived.
 func (l *Log) publishOnce(ctx context.Context, w write) (a publishAck, sent bool, err error) {
+	ctx, cancel := l.beginRequest(ctx, w.stream)
+	defer cancel()
 	if err := ctx.Err(); err != nil {
 		return a, false, err
 	}
-	ctx, cancel := l.canceler.begin(ctx, w.stream)
-	defer cancel()
 	msgs, last := w.msgs, w.msgs[len(w.msgs)-1]
 	if len(msgs) > 1 {
 		id := rand.Text()
@@ -210,7 +210,7 @@ func (l *Log) publishOnce(ctx context.Context, w write) (a publishAck, sent bool
 		last.Header.Set(headerCommit, "1")
 	}
 	failpoint.Hit(w.failpoint)
-	reply, err := l.nc.RequestMsgWithContext(ctx, last)
+	reply, err := l.request(ctx, last)
 	if err != nil {
 		return a, !certainlyUnsent(err), err
 	}

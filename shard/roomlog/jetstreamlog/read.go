@@ -49,6 +49,10 @@ func (l *Log) Head(ctx context.Context, partition int, room string) (at roomlog.
 		return at, info, err
 	}
 	at, in, err := decodeHead(newest[roomSubject(p, room)], room)
+	if errors.Is(err, roomlog.ErrNoRoom) && seen > 0 && p.mu.TryLock() {
+		p.absent = roomAt{room, seen}
+		p.mu.Unlock()
+	}
 	if err != nil {
 		return at, info, err
 	}
@@ -75,6 +79,21 @@ func (p *partitionState) cacheHead(room string, head, seen uint64, neverEditedOr
 	if len(p.heads) < maxHeads {
 		p.heads[room] = head
 	}
+}
+
+// Newest implements roomlog.Poller.
+func (l *Log) Newest(ctx context.Context, partition int, room string) (roomlog.Position, error) {
+	p, err := l.stateOf(partition)
+	if err != nil {
+		return roomlog.Position{}, err
+	}
+	ctx, done, err := l.calls.begin(ctx, readTimeout)
+	if err != nil {
+		return roomlog.Position{}, err
+	}
+	defer done()
+	at, _, err := l.roomHead(ctx, p, room)
+	return at, err
 }
 
 // roomHead returns a room's newest position, and the stream sequence of its message.
@@ -143,7 +162,7 @@ func (l *Log) newestFromReplica(ctx context.Context, p *partitionState, seen uin
 		if err == nil {
 			err = errLagging
 		}
-		if ctx.Err() != nil || ctxtime.Sleep(ctx, 5*time.Millisecond) != nil {
+		if ctxtime.Backoff(ctx, began, 5*time.Millisecond) != nil {
 			return nil, unreachableError(p.stream, err)
 		}
 	}

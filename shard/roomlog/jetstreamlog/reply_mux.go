@@ -5,17 +5,21 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/nats-io/nats.go"
 )
 
-// replyMux receives the replies to multi-reply requests over one shared subscription, because every new subscription
-// is propagated to all servers of a NATS cluster.
+// replyMux receives the replies to requests over one shared subscription, because every new subscription
+// is propagated to all servers of a NATS cluster. A reply subject ends with the time of its request, so that the delay
+// can be measured even if the caller has stopped waiting.
 type replyMux struct {
-	prefix string // prefix of the reply subjects
+	prefix   string // prefix of the reply subjects
+	origin   time.Time
+	timeouts *timeouts
 
 	mu       sync.Mutex
-	requests uint64                 // request counter, used to number the subjects
+	lastSent time.Duration          // since origin; differs for every request
 	waiting  map[string]*replyQueue // pending requests, by the last token of their reply subject
 }
 
@@ -30,8 +34,8 @@ type replyQueue struct {
 }
 
 // newReplyMux subscribes to the replies of all future requests.
-func newReplyMux(nc *nats.Conn) (*replyMux, error) {
-	r := &replyMux{prefix: nc.NewInbox() + ".", waiting: map[string]*replyQueue{}}
+func newReplyMux(nc *nats.Conn, t *timeouts) (*replyMux, error) {
+	r := &replyMux{prefix: nc.NewInbox() + ".", origin: time.Now(), timeouts: t, waiting: map[string]*replyQueue{}}
 	sub, err := nc.Subscribe(r.prefix+"*", r.deliver)
 	if err != nil {
 		return nil, err
@@ -42,8 +46,12 @@ func newReplyMux(nc *nats.Conn) (*replyMux, error) {
 
 // deliver queues a reply for its request.
 func (r *replyMux) deliver(m *nats.Msg) {
+	token := strings.TrimPrefix(m.Subject, r.prefix)
+	if sent, err := strconv.ParseInt(token, 36, 64); err == nil {
+		r.timeouts.observe(time.Since(r.origin) - time.Duration(sent))
+	}
 	r.mu.Lock()
-	a := r.waiting[strings.TrimPrefix(m.Subject, r.prefix)]
+	a := r.waiting[token]
 	r.mu.Unlock()
 	if a == nil {
 		return // the caller has stopped waiting
@@ -62,8 +70,8 @@ func (r *replyMux) newRequest() *replyQueue {
 	a := &replyQueue{mux: r, arrived: make(chan struct{}, 1)}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.requests++
-	token := strconv.FormatUint(r.requests, 36)
+	r.lastSent = max(r.lastSent+1, time.Since(r.origin))
+	token := strconv.FormatInt(int64(r.lastSent), 36)
 	a.subject = r.prefix + token
 	r.waiting[token] = a
 	return a
@@ -93,4 +101,22 @@ func (a *replyQueue) next(ctx context.Context) (*nats.Msg, error) {
 			return nil, ctx.Err()
 		}
 	}
+}
+
+// request sends a message and waits for its only reply.
+func (l *Log) request(ctx context.Context, m *nats.Msg) (*nats.Msg, error) {
+	if err := ctx.Err(); err != nil {
+		return nil, err
+	}
+	replies := l.replies.newRequest()
+	defer replies.unregister()
+	m.Reply = replies.subject
+	if err := l.nc.PublishMsg(m); err != nil {
+		return nil, err
+	}
+	reply, err := replies.next(ctx)
+	if err == nil && len(reply.Data) == 0 && reply.Header.Get("Status") == "503" {
+		return nil, nats.ErrNoResponders
+	}
+	return reply, err
 }

@@ -14,16 +14,13 @@ import (
 	"positivity-exchange/resources/ctxtime"
 )
 
-// attemptTimeout limits the wait for the reply to one request.
-const attemptTimeout = time.Second
-
 // leaderElectedPrefix, followed by a stream's name, is the subject on which NATS announces the stream's new leader.
 const leaderElectedPrefix = "$JS.EVENT.ADVISORY.STREAM.LEADER_ELECTED."
 
 // requestCanceler cancels pending requests when the connection is lost, or when their stream elects a new leader. Their
 // replies will never arrive, so callers can retry immediately.
 type requestCanceler struct {
-	timeout time.Duration // for the reply to one request
+	timeouts *timeouts
 
 	mu       sync.Mutex
 	byStream map[string]pendingRequests
@@ -35,8 +32,8 @@ type pendingRequests struct {
 	cancel context.CancelFunc
 }
 
-func newRequestCanceler(timeout time.Duration) *requestCanceler {
-	return &requestCanceler{timeout: timeout, byStream: map[string]pendingRequests{}}
+func newRequestCanceler(t *timeouts) *requestCanceler {
+	return &requestCanceler{timeouts: t, byStream: map[string]pendingRequests{}}
 }
 
 // connectionLost cancels the requests sent so far.
@@ -69,7 +66,7 @@ func (a *requestCanceler) begin(ctx context.Context, stream string) (context.Con
 		a.byStream[stream] = pending
 	}
 	a.mu.Unlock()
-	ctx, cancel := context.WithTimeout(ctx, a.timeout)
+	ctx, cancel := context.WithTimeout(ctx, a.timeouts.scale(attemptTimeout))
 	stop := context.AfterFunc(pending.ctx, cancel)
 	return ctx, func() { stop(); cancel() }
 }
@@ -89,14 +86,14 @@ func (l *Log) WatchElections() error {
 // retry repeats an idempotent request to a stream until it succeeds, JetStream rejects it permanently, or ctx is done.
 // NATS drops requests without a reply while it changes leaders, so a single attempt is never enough.
 func (l *Log) retry(ctx context.Context, stream string, request func(context.Context) error) error {
-	for {
+	for began := time.Now(); ; {
 		attempt, cancel := l.canceler.begin(ctx, stream)
 		err := request(attempt)
 		cancel()
 		if rejection, ok := errors.AsType[*jetstream.APIError](err); err == nil || ok && rejection.Code < 500 {
 			return err
 		}
-		if ctx.Err() != nil || ctxtime.Sleep(ctx, 20*time.Millisecond) != nil {
+		if ctxtime.Backoff(ctx, began, 20*time.Millisecond) != nil {
 			return unreachableError(stream, err)
 		}
 	}
@@ -104,11 +101,11 @@ func (l *Log) retry(ctx context.Context, stream string, request func(context.Con
 
 // awaitInfo is like fetchInfo, but retries until ctx is done.
 func (l *Log) awaitInfo(ctx context.Context, stream, filter string, offset int) (info streamInfo, err error) {
-	for {
+	for began := time.Now(); ; {
 		if info, err = l.fetchInfo(ctx, stream, filter, offset); err == nil {
 			return info, nil
 		}
-		if ctx.Err() != nil || ctxtime.Sleep(ctx, 20*time.Millisecond) != nil {
+		if ctxtime.Backoff(ctx, began, 20*time.Millisecond) != nil {
 			return info, unreachableError(stream, err)
 		}
 	}

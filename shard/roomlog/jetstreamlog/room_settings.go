@@ -43,7 +43,7 @@ func (l *Log) factsMessages(ctx context.Context, p *partitionState, records []ro
 			continue
 		}
 		facts, known := changed[r.Room]
-		if !known {
+		if !known && p.absent != (roomAt{r.Room, p.newestSeq}) {
 			newest, err := l.newestMessages(ctx, p, factsSubject(p, r.Room))
 			if err != nil {
 				return nil, err

@@ -3,6 +3,8 @@ package jetstreamlog
 import (
 	"sync"
 	"time"
+
+	"positivity-exchange/resources/ctxtime"
 )
 
 // An embedded server is suspended together with this process. When it resumes, it finds its followers' old replies in
@@ -34,7 +36,7 @@ func (s *suspensions) watch() {
 		defer s.mu.Unlock()
 		if s.timer != nil {
 			s.observe(time.Now())
-			s.timer.Reset(aliveInterval)
+			s.timer.Reset(ctxtime.UntilTick(aliveInterval))
 		}
 	})
 }

@@ -35,6 +35,13 @@ func applyAccountRecords(ctx context.Context, log roomlog.Log, partition int, d 
 		}
 		d.Enable()
 	}
+	if poller, ok := log.(roomlog.Poller); ok && d.Loaded() && d.LastApplied().Seq > 0 {
+		newest, err := poller.Newest(ctx, partition, accounts.Room)
+		isUnchanged := d.LastApplied() == comms.Position{Seq: newest.Seq, Epoch: newest.Epoch}
+		if isUnchanged || errors.Is(err, roomlog.ErrNoAnswer) {
+			return err
+		}
+	}
 	for {
 		known := d.LastApplied()
 		// Read the newest known record again. If it is missing or different, the log has lost its newest records.

@@ -279,8 +279,8 @@ func testRegistry(t *testing.T, impl Implementation) {
 		t.Error(err)
 	}
 	after := registryEntry(t, l, "2-new")
-	// A heartbeat whose response was lost may have been stored, and then read by the retry.
-	if !slices.ContainsFunc(read, func(e roomlog.Entry) bool { return e.Boot == "2-new" && e.Beat == after.Beat-1 }) || len(read) != 2 {
+	// The read may precede or follow the write.
+	if !slices.ContainsFunc(read, func(e roomlog.Entry) bool { return e.Boot == "2-new" && e.Beat >= after.Beat-1 }) || len(read) != 2 {
 		t.Errorf("the heartbeat read %+v", read)
 	}
 	if after.Beat == before.Beat || !slices.Equal(after.Wants, []int{5, 7}) || after.Process != before.Process {
