@@ -16,6 +16,9 @@ type MemberStatus struct {
 	// Cut means that the node cannot reach or write to storage. Other shards take over its partitions, unless they all
 	// have the same problem.
 	Cut bool `json:"cut,omitempty"`
+	// HeartbeatGap is the longest recent time between two of a shard's heartbeats to storage, in milliseconds. It is
+	// about 500 while the shard and its storage are fast.
+	HeartbeatGap int64 `json:"heartbeat_gap_ms,omitempty"`
 
 	// Stuck means that storage rejects writes in every room that has messages. If no room has messages yet, it means
 	// that storage rejects writes in every room.

@@ -19,8 +19,11 @@ type appendState struct {
 // append stores records in the partition's log. All appends of records must go through it, because it tracks storage
 // failures and reacquires the partition after data loss.
 func (p *partition) append(ctx context.Context, epoch uint64, records []roomlog.Record) error {
-	s := p.server
+	s, began := p.server, time.Now()
 	err := s.opts.Log.Append(ctx, p.id, epoch, records)
+	if err == nil {
+		s.background.observeAppend(time.Since(began))
+	}
 	s.manager.HandleWriteError(err)
 	refuses := errors.Is(err, roomlog.ErrRefused) && !errors.Is(err, roomlog.ErrLostTail)
 	// If the append was cancelled, its error is no evidence that storage is failing.

@@ -107,7 +107,8 @@ func (acceptingPeers) Yield(context.Context, string, int) (string, error) {
 	return comms.YieldNotHeld, nil
 }
 
-func (acceptingPeers) Offer(context.Context, string, int, bool) (bool, error) { return true, nil }
+func (acceptingPeers) HeartbeatGap(context.Context, string) (time.Duration, error) { return 0, nil }
+func (acceptingPeers) Offer(context.Context, string, int, bool) (bool, error)      { return true, nil }
 
 // TestMoveDoesNotWaitForAnUnknownOutcome moves a partition while it must be reacquired to resolve an append's
 // outcome. The two must not deadlock.

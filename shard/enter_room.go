@@ -7,6 +7,7 @@ import (
 
 	"positivity-exchange/comms"
 	"positivity-exchange/membership"
+	"positivity-exchange/resources/ctxtime"
 	"positivity-exchange/shard/ownership"
 	"positivity-exchange/shard/room"
 	"positivity-exchange/shard/roomlog"
@@ -149,8 +150,8 @@ func (p *partition) storeAndWait(ctx context.Context, name string, queue recordQ
 // acquirePartition returns a partition if this shard owns it or can acquire it within timing.commandTimeout. Its error
 // is a *comms.Error or an *ownership.RedirectError, and can be sent to the client.
 func (s *Server) acquirePartition(ctx context.Context, id int) (*partition, error) {
-	deadline := time.Now().Add(s.timing.commandTimeout)
-	for {
+	for began := time.Now(); ; {
+		attempt := time.Now()
 		h, err := s.manager.Hold(ctx, id)
 		if err == nil {
 			var p *partition
@@ -170,15 +171,14 @@ func (s *Server) acquirePartition(ctx context.Context, id int) (*partition, erro
 			return nil, err
 		case ctx.Err() != nil:
 			return nil, errStopping
-		case time.Now().After(deadline):
+		case time.Since(began) > s.timing.commandTimeout:
 			if errors.Is(err, ownership.ErrNotReady) || errors.Is(err, errPartitionEnded) {
 				return nil, &comms.Error{Code: comms.CodeNotReady, Message: "the room is moving to another shard; try again", Retry: 200}
 			}
 			return nil, &comms.Error{Code: comms.CodeStorage, Message: "storage is not responding; try again", Retry: 500}
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(20 * time.Millisecond):
+		if ctxtime.Backoff(ctx, attempt, 20*time.Millisecond) != nil {
+			return nil, errStopping
 		}
 	}
 }

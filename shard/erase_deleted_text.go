@@ -59,6 +59,7 @@ func (p *partition) eraseIfDue(now time.Time) {
 	p.erase.running = true
 	changed, epoch := p.textChanges, p.epoch
 	s.wg.Go(func() {
+		s.background.yield(s.ctx)
 		err := s.opts.Log.Erase(s.ctx, p.id, epoch)
 		err = cmp.Or(err, p.dropClosedRooms(s.ctx))
 		<-s.eraseSlot
@@ -93,6 +94,7 @@ func (s *Server) openPartitionsNeedingCleanup(ctx context.Context) {
 			if owner, ok := table.Owner(id); !ok || owner.Boot != self.Boot || s.findPartition(id) != nil {
 				continue
 			}
+			s.background.yield(ctx)
 			has, err := s.opts.Log.HasUnerased(ctx, id)
 			if !has && err == nil {
 				has, err = s.hasRetention(ctx, id)

@@ -2,6 +2,7 @@ package shard
 
 import (
 	"context"
+	"time"
 
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/peer"
@@ -36,4 +37,16 @@ func (p peers) Offer(ctx context.Context, addr string, partition int, draining b
 		return false, err
 	}
 	return e.(comms.Offered).OK, nil
+}
+
+// HeartbeatGap implements ownership.Peers.
+func (p peers) HeartbeatGap(ctx context.Context, addr string) (gap time.Duration, err error) {
+	e, err := p.pool.Call(ctx, addr, comms.Status{})
+	if err != nil {
+		return 0, err
+	}
+	for _, m := range e.(comms.StatusReport).Members { // A shard lists only itself.
+		gap = time.Duration(m.HeartbeatGap) * time.Millisecond
+	}
+	return gap, nil
 }

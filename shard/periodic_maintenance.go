@@ -7,6 +7,7 @@ import (
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/accounts"
 	"positivity-exchange/comms/server/fanout"
+	"positivity-exchange/resources/ctxtime"
 	"positivity-exchange/shard/room"
 )
 
@@ -70,7 +71,7 @@ func (s *Server) maintainLoop(ctx context.Context) {
 				next = maintainInterval
 			}
 		}
-		tick.Reset(next)
+		tick.Reset(ctxtime.UntilTick(next))
 	}
 }
 
@@ -87,13 +88,17 @@ func (p *partition) maintain(now time.Time) (rings []*fanout.Ring) {
 	}
 	p.maintainedAt = now
 	p.releaseThrottled(now, false)
-	if !p.server.manager.Fresh(p.id, p.epoch) {
+	isConfirmed := p.server.manager.Fresh(p.id, p.epoch)
+	// On slow storage, heartbeats may never be punctual. These steps must still run, and the log fences their writes.
+	if isConfirmed || p.server.background.isChatSlow() {
+		p.eraseIfDue(now)
+		p.expireIfDue(now)
+	}
+	if !isConfirmed {
 		// The shard's ownership is not confirmed, so another shard may own the partition. Users who seem to have left
 		// may be connected there, and must not be announced as gone.
 		return nil
 	}
-	p.eraseIfDue(now)
-	p.expireIfDue(now)
 	p.sendDuePushes(now)
 	p.disconnected.expire(now)
 	p.expirePrefetched(now)

@@ -25,7 +25,7 @@ type reminderTimes [membership.Partitions]atomic.Int64
 
 // pushReminders pushes the reminders of this shard's partitions when they are due, until ctx ends.
 func (s *Server) pushReminders(ctx context.Context) {
-	for ctxtime.Sleep(ctx, time.Second) == nil {
+	for ctxtime.Tick(ctx, time.Second) == nil {
 		if !s.opts.Accounts.HasPushTargets() {
 			continue
 		}

@@ -19,6 +19,7 @@ import (
 const (
 	retentionScans      = 10              // how many times a room is scanned per retention period
 	retentionFirstDelay = 3 * time.Second // delay of the first scan, so that the commands waiting for a newly opened partition go first
+	retentionRetryDelay = time.Minute     // longest time until the next scan, if storage was too slow for this one
 	retentionInterval   = time.Hour       // longest time between scans
 )
 
@@ -42,6 +43,7 @@ func (p *partition) expireIfDue(now time.Time) {
 	p.retention = retentionSchedule{next: now.Add(retentionInterval), running: true}
 	epoch := p.epoch
 	s.wg.Go(func() {
+		s.background.yield(s.ctx)
 		pause, err := p.expireRooms(s.ctx, epoch)
 		<-s.eraseSlot
 		if err != nil && !errors.Is(err, roomlog.ErrFenced) && !errors.Is(err, errPartitionEnded) && s.ctx.Err() == nil {
@@ -50,6 +52,9 @@ func (p *partition) expireIfDue(now time.Time) {
 		p.mu.Lock()
 		defer p.mu.Unlock()
 		p.retention.running = false
+		if errors.Is(err, roomlog.ErrNoAnswer) {
+			pause = min(pause, retentionRetryDelay)
+		}
 		// Do not postpone p.retention.next: a change of a retention period during this scan resets it to request
 		// another scan.
 		if next := time.Now().Add(pause); next.Before(p.retention.next) {
@@ -66,6 +71,7 @@ func (p *partition) expireRooms(ctx context.Context, epoch uint64) (pause time.D
 		period := p.server.retentionPeriod(info)
 		if err == nil && period > 0 {
 			pause = min(pause, period/retentionScans)
+			p.server.background.yield(ctx)
 			err = p.expireRoom(ctx, epoch, info, period)
 		}
 		if errors.Is(err, roomlog.ErrFenced) || errors.Is(err, roomlog.ErrNoAnswer) || errors.Is(err, errPartitionEnded) || ctx.Err() != nil {

@@ -129,8 +129,10 @@ func isAssigned(table *membership.Table, partition int, boot string) bool {
 // reach storage.
 func (s *Server) sendDueRoomLists(req request, due map[int]dueReport) (last error) {
 	for p, d := range due {
-		// When slow storage recovers, the table briefly assigns every partition to the first shard that notices. Listing
-		// all of them for each router would make storage slow again.
+		if !d.changed { // A user may be waiting for a change, but not for the bulk of the list.
+			s.background.yield(req.session.ctx)
+		}
+		// On slow storage, the table can change before the list is complete.
 		if !d.changed && !isAssigned(s.opts.Gossip.Table(), p, s.opts.Boot) {
 			continue
 		}
@@ -141,7 +143,7 @@ func (s *Server) sendDueRoomLists(req request, due map[int]dueReport) (last erro
 		}
 		last = err
 		d.failures++
-		if !d.reported && (errors.Is(err, roomlog.ErrDamaged) || d.failures >= maxListFailures && !s.opts.Gossip.Self().Cut) {
+		if !d.reported && (errors.Is(err, roomlog.ErrDamaged) || d.failures >= maxListFailures && !s.manager.Self().Cut) {
 			d.reported = true
 			req.send(comms.RoomReport{Partition: p, First: true, Failed: comms.HidePrivateRooms(err.Error())})
 		}

@@ -126,6 +126,7 @@ func (s *Server) indexUnusedPartitions(ctx context.Context, scan *unusedScan) {
 		if !isWanted(id) {
 			continue
 		}
+		s.background.yield(ctx)
 		has, err := s.hasMessages(ctx, id)
 		if has {
 			unused = append(unused, id)
@@ -191,6 +192,7 @@ func (p *partition) buildIndex(ctx context.Context) (failure error) {
 		if !isSearchable(listed) {
 			continue
 		}
+		p.server.background.yield(ctx)
 		head, err := p.cachedHead(ctx, listed.Name)
 		if err == nil && !head.info.IsClosed() {
 			err = p.indexedRoom(listed.Name, head).Build(ctx)

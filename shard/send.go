@@ -41,7 +41,7 @@ func (a *actor) submitUnlessRefused(rec roomlog.Record, hints room.Resend) {
 		a.dedup = nil
 	}
 	s.enableStamps()
-	p, r := a.lockOpenRoom(rec.Room)
+	p, r := a.lockOpenRoom(&rec, hints)
 	for {
 		if r == nil {
 			if !a.isInOrder(rec) {
@@ -88,18 +88,28 @@ func (a *actor) submitUnlessRefused(rec roomlog.Record, hints room.Resend) {
 			seen = upTo
 		}
 		p.mu.Unlock()
-		p, r = a.lockOpenRoom(rec.Room)
+		p, r = a.lockOpenRoom(&rec, hints)
 	}
 }
 
-// lockOpenRoom returns a room that the actor has joined, with p.mu held. It returns nil if that would require I/O or
-// waiting; the caller must then use enterRoom.
-func (a *actor) lockOpenRoom(name string) (*partition, *openRoom) {
+// lockOpenRoom returns the room of a record, which the actor has joined, with p.mu held. It returns nil if that would
+// require I/O or waiting; the caller must then use enterRoom.
+func (a *actor) lockOpenRoom(rec *roomlog.Record, hints room.Resend) (*partition, *openRoom) {
 	if !a.accountIsUsed() {
 		return nil, nil
 	}
-	p, r := a.lockJoinedRoom(name)
-	if r != nil && (p.paused != nil || !a.session.server.manager.Fresh(p.id, p.epoch)) {
+	p, r := a.lockJoinedRoom(rec.Room)
+	if r == nil {
+		return nil, nil
+	}
+	manager := a.session.server.manager
+	mayQueue := manager.Fresh(p.id, p.epoch)
+	if !mayQueue && r.WouldAccept(&a.Person, rec, hints) {
+		// After a late heartbeat, another shard may own the room, so a rejection could rest on outdated settings. An
+		// accepted message needs no read of the owner record, because its append fails if the owner has changed.
+		mayQueue = manager.Holds(p.id, p.epoch) && !manager.Self().Cut
+	}
+	if p.paused != nil || !mayQueue {
 		p.mu.Unlock()
 		return nil, nil
 	}

@@ -10,7 +10,7 @@ import (
 // Status returns this shard's part of the cluster status. Any client can request it, so private rooms are not
 // counted.
 func (s *Server) Status() comms.StatusReport {
-	self := s.opts.Gossip.Self()
+	self := s.manager.Self()
 	m := comms.MemberStatus{Name: self.Name, Role: string(self.Role), State: string(self.State), Client: self.Client, Gossip: self.Gossip, Boot: self.Boot, Cut: self.Cut}
 	s.open.mu.Lock()
 	for sess := range s.open.sessions {
@@ -34,6 +34,7 @@ func (s *Server) Status() comms.StatusReport {
 	m.Unindexed += int(s.unopened.Load())
 	m.IndexMemory, m.IndexFull = s.index.Memory(), s.index.IsFull()
 	m.Owned, m.TurnedAway = len(s.manager.Held()), s.preLogin.Rejected()
+	m.HeartbeatGap = s.manager.HeartbeatGap().Milliseconds()
 	s.addHealthAndTotals(&m)
 	return comms.StatusReport{
 		Cluster: s.opts.Cluster, Partitions: membership.Partitions, Table: fmt.Sprintf("%016x", s.opts.Gossip.Table().Version()), Members: []comms.MemberStatus{m},

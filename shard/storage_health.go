@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/resources/ctxtime"
 	"positivity-exchange/shard/roomlog"
 )
 
@@ -33,8 +34,6 @@ const (
 
 // watchStore checks the health of storage until ctx ends.
 func (s *Server) watchStore(ctx context.Context) {
-	tick := time.NewTicker(inspectInterval)
-	defer tick.Stop()
 	// healthySince is when the health check last began to pass. It is zero while the check finds faults. Failing
 	// operations are not reported separately during that time, because those faults explain them.
 	var healthySince time.Time
@@ -54,10 +53,8 @@ func (s *Server) watchStore(ctx context.Context) {
 			failing = s.operationFaults(healthySince)
 		}
 		s.opts.Health.Set(probeUse, failing...)
-		select {
-		case <-ctx.Done():
+		if ctxtime.Tick(ctx, inspectInterval) != nil {
 			return
-		case <-tick.C:
 		}
 	}
 }

@@ -6,9 +6,7 @@ import (
 	"fmt"
 	"hash/crc32"
 	"log/slog"
-	"math"
 	"slices"
-	"sync/atomic"
 	"time"
 
 	"positivity-exchange/membership"
@@ -44,9 +42,12 @@ type Options struct {
 	Alive         func(boot string) bool // reports whether gossip considers a process alive; required
 	ProbesFailing func() bool            // reports whether gossip probes currently go unanswered; nil means never
 
-	// BeatsPerRead is the number of heartbeats between periodic reads of the registry; 0 derives it from the registry's
-	// size. Tests use it to make a small cluster behave like a large one.
+	// BeatsPerRead is the minimum number of heartbeats between periodic reads of the registry. A large registry is read
+	// less often.
 	BeatsPerRead int
+	// InStep makes all nodes write their heartbeats at the same moments, so that replicated storage flushes them together.
+	// A node may then see another's heartbeat one read later.
+	InStep bool
 
 	// WallClock returns the wall clock reading of a time in Unix nanoseconds; nil means time.Time.UnixNano. Tests use it
 	// to simulate a clock change or a suspend.
@@ -62,6 +63,7 @@ type Monitor struct {
 	probesFailing func() bool            // reports whether gossip probes currently go unanswered
 	logger        *slog.Logger
 	outage        *roomlog.Outage // logs when heartbeats begin to fail, and when they succeed again
+	inStep        bool            // see Options.InStep
 	suspendAwareClock
 
 	own          selfEntry
@@ -71,19 +73,6 @@ type Monitor struct {
 	registryRead chan struct{} // signalled after each heartbeat, and when Run has read the registry
 
 	storeCheckLock ctxsync.Mutex // held while Uses reads the registry
-}
-
-// selfEntry is the state of this process's entry in the heartbeat registry.
-type selfEntry struct {
-	writing      ctxsync.Mutex // held while a heartbeat or Deregister writes the entry
-	deregistered atomic.Bool   // Deregister was called, so no heartbeat may follow
-
-	lastBeat   atomic.Pointer[Moment] // start of the last successful heartbeat; nil if none
-	triedSince atomic.Pointer[Moment] // start of the first heartbeat tried after lastBeat; nil if none
-
-	// unbrokenSince is the monotonic start time of the current unbroken series of heartbeats, in which no gap was
-	// long enough for another shard to replace this one. It is stored before lastBeat.
-	unbrokenSince atomic.Int64
 }
 
 // NewMonitor returns a Monitor for the process p, using the heartbeat registry in log.
@@ -98,12 +87,12 @@ func NewMonitor(log roomlog.Registry, p roomlog.Process, opts Options) *Monitor 
 		opts.WallClock = time.Time.UnixNano
 	}
 	return &Monitor{
-		log: log, self: p, alive: opts.Alive, probesFailing: opts.ProbesFailing, logger: opts.Logger,
+		log: log, self: p, alive: opts.Alive, probesFailing: opts.ProbesFailing, logger: opts.Logger, inStep: opts.InStep,
 		outage:            roomlog.NewOutage(opts.Logger, "cannot write heartbeats to storage; retrying", "storage is reachable again: heartbeats resumed"),
 		suspendAwareClock: suspendAwareClock{origin: time.Now(), wall: opts.WallClock},
 		own:               selfEntry{writing: ctxsync.NewMutex()},
 		heartbeats:        observedHeartbeats{byBoot: map[string]heartbeatState{}},
-		reads:             readSchedule{fixed: opts.BeatsPerRead, beats: uint64(crc32.ChecksumIEEE([]byte(p.Boot)))},
+		reads:             readSchedule{least: opts.BeatsPerRead, beats: uint64(crc32.ChecksumIEEE([]byte(p.Boot)))},
 		wants:             WantList{byPartition: map[int]partitionRequest{}, added: make(chan struct{}, 1)},
 		registryRead:      make(chan struct{}, 1), storeCheckLock: ctxsync.NewMutex(),
 	}
@@ -203,6 +192,9 @@ func (c *Monitor) removeDeadEntries(ctx context.Context) (holder *roomlog.Entry,
 func (c *Monitor) Run(ctx context.Context) error {
 	for {
 		due := time.Now().Add(HeartbeatInterval)
+		if c.inStep {
+			due = time.Now().Add(ctxtime.UntilTick(HeartbeatInterval))
+		}
 		err := c.beat(ctx)
 		switch {
 		case c.own.deregistered.Load():
@@ -221,9 +213,11 @@ func (c *Monitor) Run(ctx context.Context) error {
 // waitForBeat returns when the next heartbeat is due, or earlier if this shard wants a new partition: the registry may
 // be the only way for the partition's owner to learn of the request.
 func (c *Monitor) waitForBeat(ctx context.Context, due time.Time) error {
+	isFast := c.SinceBeat() < fastReadInterval // the duration of the heartbeat that has just ended
 	for {
 		left := time.Until(due)
-		if left > fastReadInterval && c.probesFailing() {
+		// Slow storage gets no additional reads.
+		if left > fastReadInterval && c.probesFailing() && isFast {
 			left = fastReadInterval
 		}
 		select {
@@ -258,32 +252,9 @@ func (c *Monitor) beat(ctx context.Context) error {
 		return err
 	}
 	ctxsync.Signal(c.registryRead)
-	if c.SinceBeat() > FreshnessWindow {
-		c.own.unbrokenSince.Store(c.Monotonic(start))
-	}
-	c.own.lastBeat.Store(&start)
-	c.own.triedSince.Store(nil)
+	c.recordBeat(start)
 	return nil
 }
-
-// SinceBeat returns how long ago the last successful heartbeat began, or the maximum duration if there was none.
-func (c *Monitor) SinceBeat() time.Duration {
-	if last := c.own.lastBeat.Load(); last != nil {
-		return c.Since(*last)
-	}
-	return math.MaxInt64
-}
-
-// LastBeat returns the start of the last successful heartbeat, or nil if there was none. The caller must not change it.
-func (c *Monitor) LastBeat() *Moment { return c.own.lastBeat.Load() }
-
-// TriedSince returns the start of the first heartbeat attempted after LastBeat, or nil if there was none. The caller
-// must not change it.
-func (c *Monitor) TriedSince() *Moment { return c.own.triedSince.Load() }
-
-// UnbrokenSince returns the Monotonic start time of the current series of heartbeats in which no gap was long enough
-// for another shard to replace this one.
-func (c *Monitor) UnbrokenSince() int64 { return c.own.unbrokenSince.Load() }
 
 // Boot returns the boot ID of this process.
 func (c *Monitor) Boot() string { return c.self.Boot }

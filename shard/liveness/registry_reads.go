@@ -19,17 +19,14 @@ const entriesPerBeat = 8
 
 // readSchedule decides which heartbeats read the registry. It is guarded by selfEntry.writing.
 type readSchedule struct {
-	fixed  int    // Options.BeatsPerRead
+	least  int    // Options.BeatsPerRead
 	beats  uint64 // counts heartbeats from an arbitrary start, so that processes read at different times
 	notice uint64 // the registry's notice before the last read that it caused
 }
 
 // beatsPerRead returns the number of heartbeats from one periodic read to the next, for a registry of the given size.
 func (s *readSchedule) beatsPerRead(entries int) int {
-	if s.fixed > 0 {
-		return s.fixed
-	}
-	return max(1, (entries+entriesPerBeat-1)/entriesPerBeat)
+	return max(1, s.least, (entries+entriesPerBeat-1)/entriesPerBeat)
 }
 
 // writeBeat writes one heartbeat that requests the given partitions, and reads the registry if necessary. The caller

@@ -20,6 +20,6 @@
 // that failed the search are kept as tests of the search itself.
 //
 // The goroutines are Run's loop, which rereads owner records and releases partitions that other shards want; moveLoop,
-// with a bounded number of concurrent moves; and storageStateLoop. Short-lived background goroutines read the owner
+// with a bounded number of concurrent moves; and withdrawalLoop. Short-lived background goroutines read the owner
 // record after a fenced append or an offer, and kill a process that blocks an append. Run waits for all of them.
 package ownership

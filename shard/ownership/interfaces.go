@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"sync/atomic"
+	"time"
 
 	"positivity-exchange/membership"
 )
@@ -29,6 +30,8 @@ type Peers interface {
 	Yield(ctx context.Context, addr string, partition int) (answer string, err error)
 	// Offer asks whether the shard at addr would take partition.
 	Offer(ctx context.Context, addr string, partition int, draining bool) (bool, error)
+	// HeartbeatGap returns the result of Manager.HeartbeatGap at addr, or 0 from releases up to 0.8.0.
+	HeartbeatGap(ctx context.Context, addr string) (time.Duration, error)
 }
 
 // Rooms is implemented by the server that hosts the rooms of the Manager's partitions. The Manager may call it from any

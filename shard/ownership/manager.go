@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"positivity-exchange/membership"
-	"positivity-exchange/resources/ctxtime"
 	"positivity-exchange/shard/internal/ctxsync"
 	"positivity-exchange/shard/liveness"
 	"positivity-exchange/shard/roomlog"
@@ -26,11 +25,8 @@ type Store interface {
 
 const (
 	recheckInterval = time.Second // time between rounds of rereading owner records
-	// recheckSkipTime is the minimum time between rereads of the owner record of a partition with open rooms. The
-	// record is thus read in every fourth round of recheckInterval.
-	recheckSkipTime      = 3500 * time.Millisecond
-	unreachableAfter     = 2 * time.Second        // storage counts as unreachable after heartbeats have failed for this long
-	storageCheckInterval = 250 * time.Millisecond // time between checks of storage reachability; short, because failover waits for the result
+	// recheckSkipTime is the minimum time between routine rereads of the owner record of a partition with open rooms.
+	recheckSkipTime = 3500 * time.Millisecond
 
 	// settleTime is how long a partition stays on the shard that requested it through the heartbeat registry. It keeps
 	// the partition from bouncing between two shards that cannot reach each other.
@@ -69,6 +65,7 @@ type partitionSlot struct {
 	// changing is held during a change of the partition's owner, including the storage I/O. Readers of the other
 	// fields do not need it.
 	changing ctxsync.Mutex
+	rereads  *ctxsync.Shared[ownerRead]
 
 	held     atomic.Pointer[Holding] // nil if this shard does not own the partition
 	writing  atomic.Bool             // this shard is writing the owner record, which may change before the held field does
@@ -96,6 +93,7 @@ func NewManager(log Store, monitor *liveness.Monitor, gossip Gossip, peers Peers
 	k.background.ctx, k.background.cancel = context.WithCancel(context.Background())
 	for i := range k.slots {
 		k.slots[i].changing = ctxsync.NewMutex()
+		k.slots[i].rereads = ctxsync.NewShared[ownerRead]()
 	}
 	return k
 }
@@ -109,7 +107,7 @@ func (k *Manager) Run(ctx context.Context) error {
 	loops := sync.WaitGroup{}
 	defer loops.Wait()
 	loops.Go(func() { k.moveLoop(ctx) })
-	loops.Go(func() { k.storageStateLoop(ctx) })
+	loops.Go(func() { k.withdrawalLoop(ctx) })
 	tick := time.NewTicker(recheckInterval)
 	defer tick.Stop()
 	last := time.Now()
@@ -122,10 +120,9 @@ func (k *Manager) Run(ctx context.Context) error {
 		case <-k.monitor.RegistryRead():
 			k.releaseWantedPartitions(ctx)
 		case <-tick.C:
-			now := time.Now()
-			wasSuspended := now.Sub(last) > liveness.FreshnessWindow+recheckInterval/2
+			wasSuspended := time.Since(last) > liveness.FreshnessWindow+recheckInterval/2
 			k.recheckAll(ctx, wasSuspended)
-			last = now
+			last = time.Now() // A round that slow storage has prolonged is no suspension.
 			ctxsync.Signal(k.movesDue)
 		}
 	}
@@ -157,28 +154,3 @@ func (k *Manager) Held() []Holding {
 
 // Outage returns the tracker of failures to access owner records. No room can be opened during such an outage.
 func (k *Manager) Outage() *roomlog.Outage { return k.recordOutage }
-
-// storageStateLoop tells gossip when storage becomes unreachable and when it recovers. It is separate from Run's loop
-// because Gossip.SetCut blocks while the change is gossiped.
-func (k *Manager) storageStateLoop(ctx context.Context) {
-	wait := storageCheckInterval
-	for {
-		if ctxtime.Sleep(ctx, wait) != nil {
-			return
-		}
-		away := k.storageUnreachable()
-		k.gossip.SetCut(away)
-		if wait = storageCheckInterval; !away {
-			wait = max(wait, unreachableAfter-k.monitor.SinceBeat()) // Storage cannot count as unreachable any sooner.
-		}
-	}
-}
-
-// storageUnreachable reports whether heartbeats have been failing for so long that no partition can be acquired or
-// released. It is false before the first heartbeat, while the shard is registering. Time during which no heartbeat
-// was attempted does not count, because the process or machine was suspended.
-func (k *Manager) storageUnreachable() bool {
-	c := k.monitor
-	tried := c.TriedSince()
-	return c.LastBeat() != nil && c.SinceBeat() > unreachableAfter && tried != nil && c.Since(*tried) > unreachableAfter/2
-}

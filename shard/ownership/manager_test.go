@@ -185,7 +185,7 @@ func TestDeposedOwnerLearnsWithinASecond(t *testing.T) {
 		if _, err := a.manager.Hold(t.Context(), p); !errors.As(err, &to) || to.Where.Name != "b" {
 			t.Errorf("got %v, want a redirect to b", err)
 		}
-		b.markDead(a) // the effect of the Cut flag on other nodes
+		b.markDead(a) // the effect of the Cut flag, which release 0.8.0 gossips in a common outage too
 		b.setTable(b.Self())
 		if h := b.mustHold(p, 3*time.Second); h.Epoch != 2 || !h.Crashed {
 			t.Errorf("held %+v", h)
@@ -209,7 +209,7 @@ func TestOutageOfTheLogDeposesNoOwner(t *testing.T) {
 		a.mustHold(p, 0)
 		a.log.CutOff(true)
 		b.log.CutOff(true)
-		testwait.Within(t, "both say they are cut", 4*time.Second, func() bool { return a.Self().Cut && b.Self().Cut })
+		testwait.Within(t, "both say they are cut", 4*time.Second, func() bool { return a.manager.Self().Cut && b.manager.Self().Cut })
 		b.markDead(a) // the effect of the Cut flag on other nodes
 		b.setTable(b.Self())
 		b.log.CutOff(false)

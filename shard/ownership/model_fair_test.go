@@ -73,6 +73,7 @@ func (m *model) round(s *modelState) (broken string) {
 		if s.run[i] == running {
 			also(m.beat(s, i))
 		}
+		m.sayBack(s, i)
 	}
 	for o := range m.procs {
 		for i := range m.procs {

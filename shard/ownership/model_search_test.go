@@ -38,6 +38,7 @@ func (m *model) trySteps(from *modelState, emit func(a step, to *modelState, bro
 		try("proceed", i, int(from.underway[i].part), func() (bool, string) { return m.proceed(&to, i) })
 		try("beat", i, 0, func() (bool, string) { return m.beat(&to, i) })
 		try("sayCut", i, 0, func() (bool, string) { return quiet(m.sayCut(&to, i)) })
+		try("sayBack", i, 0, func() (bool, string) { return quiet(m.sayBack(&to, i)) })
 		try("leave", i, 0, func() (bool, string) { return quiet(m.leave(&to, i)) })
 		for j := range m.procs {
 			try("learn", i, j, func() (bool, string) { return quiet(m.learn(&to, i, j)) })

@@ -138,7 +138,7 @@ func (m *model) gap(s *modelState, i int) (changed bool) {
 	return true
 }
 
-// beat models Monitor.beat. A successful heartbeat clears i's Cut flag in gossip, and changes the registry's notice if
+// beat models Monitor.beat. A successful heartbeat changes the registry's notice if
 // i requests a partition. Periodic reads of the registry are left out, so the protocol must not depend on them.
 func (m *model) beat(s *modelState, i int) (changed bool, broken string) {
 	if !m.canBeat(s, i) {
@@ -167,28 +167,38 @@ func (m *model) beat(s *modelState, i int) (changed bool, broken string) {
 			changed = true
 		}
 	}
-	if s.hasFlag(i, beating) && !s.hasFlag(i, saidCut) {
+	if s.hasFlag(i, beating) {
 		return changed, ""
 	}
-	if !s.hasFlag(i, beating) {
-		for p := range m.parts {
-			s.partFlags[i][p] &^= confirmed
-		}
-		if s.underway[i].kind != noOp {
-			s.underway[i].flags |= beatsBroken
-		}
+	for p := range m.parts {
+		s.partFlags[i][p] &^= confirmed
+	}
+	if s.underway[i].kind != noOp {
+		s.underway[i].flags |= beatsBroken
 	}
 	s.setFlag(i, beating)
-	s.clearFlag(i, saidCut)
 	return true, ""
 }
 
-// sayCut sets i's Cut flag in gossip, as happens after two seconds without a heartbeat.
+// sayCut sets i's Cut flag in gossip, at any time after a gap in its heartbeats. The search thus covers both a shard
+// that waits for a better one, and release 0.8.0, which does not.
 func (m *model) sayCut(s *modelState, i int) (changed bool) {
-	if s.run[i] != running || s.hasFlag(i, beating|saidCut) || m.canBeat(s, i) {
+	if s.run[i] != running || s.hasFlag(i, beating|saidCut) {
+		return false
+	}
+	if m.canBeat(s, i) && m.budget > 1 { // A withdrawal after the fault has ended would multiply the larger searches.
 		return false
 	}
 	s.setFlag(i, saidCut)
+	return true
+}
+
+// sayBack clears i's Cut flag, at any time after its heartbeats have resumed: at once, or after a probation.
+func (m *model) sayBack(s *modelState, i int) (changed bool) {
+	if s.run[i] != running || !s.hasFlag(i, beating) || !s.hasFlag(i, saidCut) {
+		return false
+	}
+	s.clearFlag(i, saidCut)
 	return true
 }
 

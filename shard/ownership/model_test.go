@@ -54,7 +54,7 @@ func TestModelSatisfiesInvariants(t *testing.T) {
 	}
 	t.Logf("%d states searched; steps %v", total, steps)
 	for _, name := range []string{
-		"use", "useEmpty", "proceed", "beat", "gap", "sayCut", "learn", "reread", "move", "leave", "serveWant", "unwant", "write", "arrive",
+		"use", "useEmpty", "proceed", "beat", "gap", "sayCut", "sayBack", "learn", "reread", "move", "leave", "serveWant", "unwant", "write", "arrive",
 		"freeze", "thaw", "freezeInside", "kill", "gossipCut", "blackHole", "cutLog", "stallBeats", "heal", "drain", "loseAnswer", "duplicate",
 	} {
 		if steps[name] == 0 {

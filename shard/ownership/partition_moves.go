@@ -29,7 +29,7 @@ func (k *Manager) moveLoop(ctx context.Context) {
 			return
 		case <-k.movesDue:
 		}
-		if shouldRebalance(k.gossip.Self()) {
+		if shouldRebalance(k.Self()) {
 			k.moveAll(ctx, false, nil)
 		}
 	}

@@ -2,7 +2,6 @@ package ownership
 
 import (
 	"context"
-	"slices"
 	"time"
 
 	"positivity-exchange/shard/liveness"
@@ -19,21 +18,33 @@ func (k *Manager) recheckAll(ctx context.Context, parallel bool) {
 	if parallel {
 		concurrency = maxParallelRechecks
 	}
-	due := slices.DeleteFunc(k.Held(), k.canSkipRecheck)
-	forEachParallel(ctx, due, concurrency, func(h Holding) { k.recheck(ctx, h.Partition) })
+	forEachParallel(ctx, k.dueRechecks(), concurrency, func(h Holding) { k.recheck(ctx, h.Partition) })
 }
 
-// canSkipRecheck reports whether rereading a partition's owner record can wait. While Manager.Fresh is true, no other
-// shard takes the partition. If the partition has an open room, its record is still read now and then, to notice soon
-// if the record is unreadable or was restored from a backup. If it has none, skipping the read lets the log close the
-// partition's files and connections. No read is skipped while access to owner records is failing, because only a
+// dueRechecks returns the partitions whose owner records are read in this round.
+//
+// While Manager.Fresh is true, no other shard takes a partition. One such record is still read in each round, to notice
+// if records are unreadable or were restored from a backup. Partitions without open rooms are left out, so that the log
+// can close their files and connections. No read is skipped while access to owner records is failing, because only a
 // successful read ends that outage.
-func (k *Manager) canSkipRecheck(h Holding) bool {
-	if !k.Fresh(h.Partition, h.Epoch) || k.recordOutage.Active() {
-		return false
+func (k *Manager) dueRechecks() (due []Holding) {
+	var routine []Holding
+	oldest := k.monitor.Monotonic(k.monitor.Now()) - int64(recheckSkipTime)
+	for _, h := range k.Held() {
+		switch confirmedAt := k.slots[h.Partition].confirmedAt.Load(); {
+		case !k.Fresh(h.Partition, h.Epoch) || k.recordOutage.Active():
+			due = append(due, h)
+		case confirmedAt <= oldest && k.rooms.AnyOpen(h.Partition):
+			routine, oldest = []Holding{h}, confirmedAt
+		}
 	}
-	readAgo := time.Duration(k.monitor.Monotonic(k.monitor.Now()) - k.slots[h.Partition].confirmedAt.Load())
-	return readAgo < recheckSkipTime || !k.rooms.AnyOpen(h.Partition)
+	return append(due, routine...)
+}
+
+// ownerRead is the result of reading an owner record.
+type ownerRead struct {
+	record roomlog.Owner
+	start  liveness.Moment
 }
 
 // Recheck rereads a partition's owner record immediately. Call it when there are signs that another shard has taken
@@ -48,8 +59,14 @@ func (k *Manager) recheck(ctx context.Context, partition int) bool {
 	if h == nil {
 		return false
 	}
-	start := k.monitor.Now()
-	record, err := k.log.Owner(ctx, partition)
+	maxAge := k.maxConfirmationAge()
+	read, err := s.rereads.Do(ctx, func() (read ownerRead, err error) {
+		read.start = k.monitor.Now()
+		read.record, err = k.log.Owner(ctx, partition)
+		read.record.Handover = nil // It may be large, and the result is kept until the next read.
+		return read, err
+	})
+	record, start := read.record, read.start
 	if err != nil {
 		k.recordOutage.Observe(err, "partition", partition)
 		return false
@@ -57,8 +74,7 @@ func (k *Manager) recheck(ctx context.Context, partition int) bool {
 	k.recordOutage.Observe(nil)
 	if record.Epoch == h.Epoch && !record.Released {
 		s.confirmedAt.Store(k.monitor.Monotonic(start))
-		// A slow read confirms nothing: this process may have been frozen after it, and replaced by another shard.
-		return k.monitor.Since(start) < liveness.FreshnessWindow
+		return k.monitor.Since(start) < maxAge
 	}
 	if record.Boot == k.monitor.Boot() && s.writing.Load() {
 		// The record differs only because this shard is writing it, so the partition is not lost.
@@ -70,6 +86,16 @@ func (k *Manager) recheck(ctx context.Context, partition int) bool {
 		k.log.CloseIdle(partition)
 	}
 	return false
+}
+
+// maxConfirmationAge returns how long a read of an owner record may take and still let a waiting command proceed. The
+// read begins after the command has arrived, so the response is correct at any speed. After an unusually slow read,
+// however, this process may have been frozen and replaced, and the client is better off with a redirect.
+func (k *Manager) maxConfirmationAge() time.Duration {
+	if gap := k.monitor.RecentGap(); gap > liveness.FreshnessWindow {
+		return 3 * gap // The read may need three requests.
+	}
+	return liveness.FreshnessWindow
 }
 
 // recheckBriefly is like recheck, but limits the read to peerTimeout if storageUnreachable is true. The read is still

@@ -109,6 +109,8 @@ func (m *fleetMember) Yield(ctx context.Context, addr string, partition int) (st
 	return other.manager.Yield(ctx, partition, m.Self().Name, m.Self().Boot), nil
 }
 
+func (m *fleetMember) HeartbeatGap(context.Context, string) (time.Duration, error) { return 0, nil }
+
 func (m *fleetMember) Offer(_ context.Context, addr string, partition int, draining bool) (bool, error) {
 	other, err := m.peer(addr)
 	if err != nil {

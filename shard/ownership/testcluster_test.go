@@ -302,6 +302,14 @@ func (n *node) Offer(_ context.Context, addr string, partition int, draining boo
 	return other.manager.Offered(partition, draining), nil
 }
 
+func (n *node) HeartbeatGap(_ context.Context, addr string) (time.Duration, error) {
+	other, err := n.peer(addr)
+	if err != nil {
+		return 0, err
+	}
+	return other.manager.HeartbeatGap(), nil
+}
+
 // The following methods fake the shard's rooms.
 
 func (n *node) recordEvent(format string, args ...any) {

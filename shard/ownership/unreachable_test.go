@@ -154,13 +154,15 @@ func TestPartitionRequestsOfDeadShardsAreIgnored(t *testing.T) {
 	})
 }
 
-// faultyRegistry can fail heartbeats while the rest of the log works.
+// faultyRegistry can fail or delay heartbeats while the rest of the log works.
 type faultyRegistry struct {
 	roomlog.Log
 	failBeats atomic.Bool
+	delay     atomic.Int64 // of each heartbeat
 }
 
 func (s *faultyRegistry) Beat(ctx context.Context, boot string, wants []int) ([]roomlog.Entry, error) {
+	time.Sleep(time.Duration(s.delay.Load()))
 	if s.failBeats.Load() {
 		return nil, roomlog.ErrRefused
 	}
@@ -168,6 +170,7 @@ func (s *faultyRegistry) Beat(ctx context.Context, boot string, wants []int) ([]
 }
 
 func (s *faultyRegistry) Renew(ctx context.Context, boot string) (uint64, error) {
+	time.Sleep(time.Duration(s.delay.Load()))
 	if s.failBeats.Load() {
 		return 0, roomlog.ErrRefused
 	}

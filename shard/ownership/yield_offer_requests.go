@@ -62,7 +62,7 @@ func (k *Manager) releaseUnserved(ctx context.Context, partition int, to members
 
 // Offered reports whether this shard would accept a partition that another shard offers.
 func (k *Manager) Offered(partition int, draining bool) bool {
-	self := k.gossip.Self()
+	self := k.Self()
 	owner, ok := k.gossip.Table().Owner(partition)
 	if !acceptsOffer(self, draining, ok && owner.Boot == self.Boot) {
 		return false

@@ -68,7 +68,7 @@ func (r *Room) Submit(effects *Effects, person *Person, rec roomlog.Record, repe
 	case status == dedupPending:
 		r.reassignToNewerConnection(effects, known, person)
 		return Settled
-	case repeat.Again && repeat.Seen < r.dedup.completeAfter:
+	case r.needsSearch(repeat):
 		return Search
 	case repeat.Refusal != nil:
 		effects.add(Effect{Type: Rejected, To: person, ID: rec.ID, Err: repeat.Refusal})
@@ -88,6 +88,21 @@ func (r *Room) Submit(effects *Effects, person *Person, rec roomlog.Record, repe
 	}
 	r.queue = append(r.queue, q)
 	return Queued
+}
+
+// needsSearch reports whether the first copy of a resent message may be too old for the room to remember.
+func (r *Room) needsSearch(repeat Resend) bool {
+	return repeat.Again && repeat.Seen < r.dedup.completeAfter
+}
+
+// WouldAccept reports whether rec is a new message that none of the room's settings would reject or delay.
+func (r *Room) WouldAccept(person *Person, rec *roomlog.Record, repeat Resend) bool {
+	status, _ := r.dedup.lookup(rec)
+	mayBeStored := status == dedupStored || status == dedupConflict || r.needsSearch(repeat)
+	if mayBeStored || rec.Kind != roomlog.KindMessage || repeat.Refusal != nil {
+		return false
+	}
+	return r.facts.Set[comms.FactSlow] == "" && r.facts.AllowedToSend(person) == nil
 }
 
 // HandleFound responds to a message for which Submit returned Search, after the caller has found a record with its ID
