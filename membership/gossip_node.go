@@ -67,7 +67,7 @@ func New(opts Options) (*Cluster, error) {
 	}
 	c := &Cluster{
 		opts: opts, logger: opts.Logger, warnings: &warnings{logger: opts.Logger, logged: map[string]bool{}},
-		nodes:   &nodeSet{live: map[string]node{}, lost: map[string]time.Time{}},
+		nodes:   &nodeSet{live: map[string]node{}, lost: map[string]time.Time{}, doubted: map[string]doubtedNode{}},
 		changed: make(chan struct{}, 1), ready: make(chan struct{}), left: make(chan struct{}),
 		unreachableShards: map[string]bool{}, otherStorage: map[string]bool{}, watchers: map[chan struct{}]struct{}{},
 		self: meta{version: Version, constants: constantsHash(), logID: opts.LogID, Member: Member{
@@ -154,8 +154,9 @@ func (c *Cluster) Run(ctx context.Context) error {
 		case <-c.left:
 			return nil
 		case <-c.changed:
-			c.rebuildSnapshots()
+		case <-c.nodes.nextDoubtCheck():
 		}
+		c.rebuildSnapshots()
 	}
 }
 
@@ -172,7 +173,7 @@ func (c *Cluster) rebuildSnapshots() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	var members []Member
-	for _, n := range c.nodes.liveNodes() {
+	for _, n := range c.nodes.members(c.doubtTime()) {
 		m, err := parseMeta(n.meta)
 		if err != nil {
 			continue

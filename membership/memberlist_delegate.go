@@ -12,9 +12,10 @@ import (
 
 // nodeSet holds the live and lost nodes that memberlist has reported.
 type nodeSet struct {
-	mu   sync.Mutex           // lock order: Cluster.mu first, then mu
-	live map[string]node      // by memberlist name
-	lost map[string]time.Time // gossip addresses of nodes that died or left, with the time of the report
+	mu      sync.Mutex             // lock order: Cluster.mu first, then mu
+	live    map[string]node        // by memberlist name
+	lost    map[string]time.Time   // gossip addresses of nodes that died or left, with the time of the report
+	doubted map[string]doubtedNode // by gossip address; see doubted_nodes.go
 }
 
 // node is a copy of a memberlist.Node. The original is not safe to keep, because memberlist modifies it under a private
@@ -93,6 +94,7 @@ func (d delegate) MergeRemoteState([]byte, bool) {}
 func (d delegate) NotifyJoin(n *memberlist.Node) {
 	d.nodes.mu.Lock()
 	d.nodes.live[n.Name] = node{n.Address(), slices.Clone(n.Meta)}
+	delete(d.nodes.doubted, n.Address())
 	d.nodes.mu.Unlock()
 	signalChan(d.changed)
 }
@@ -103,6 +105,9 @@ func (d delegate) NotifyUpdate(n *memberlist.Node) { d.NotifyJoin(n) }
 // NotifyLeave records that a node has died or left.
 func (d delegate) NotifyLeave(n *memberlist.Node) {
 	d.nodes.mu.Lock()
+	if m, err := parseMeta(n.Meta); err == nil && m.State == StateActive {
+		d.nodes.doubted[n.Address()] = doubtedNode{node{n.Address(), slices.Clone(n.Meta)}, time.Now()}
+	}
 	delete(d.nodes.live, n.Name)
 	d.nodes.lost[n.Address()] = time.Now()
 	d.nodes.mu.Unlock()

@@ -34,11 +34,17 @@ type Options struct {
 	// Secret is the 32-byte key that encrypts gossip. If it is nil, gossip is not encrypted and may only use a loopback
 	// address. Cluster.SetSecret changes the key later.
 	Secret     []byte
-	LogID      string       // storage ID, which must be equal on all nodes; "" skips that check
-	StoreCheck StoreCheck   // detects nodes that use different storage; nil assumes that there are none
-	Linker     Linker       // connects to shards; if nil, only gossip detects failures
-	Transport  Transport    // nil means UDP and TCP at Bind; tests use an in-memory transport
-	Logger     *slog.Logger // if nil, log messages are discarded
+	LogID      string     // storage ID, which must be equal on all nodes; "" skips that check
+	StoreCheck StoreCheck // detects nodes that use different storage; nil assumes that there are none
+	// Unhurried halves the pace of gossip, so that it detects a silent node within four seconds instead of two. That suits
+	// nodes whose failure also stops a replica of storage, because the election that follows takes longer.
+	Unhurried bool
+	// Lateness returns how late this node's heartbeats are; see doubted_nodes.go. It may be nil.
+	Lateness func() time.Duration
+
+	Linker    Linker       // connects to shards; if nil, only gossip detects failures
+	Transport Transport    // nil means UDP and TCP at Bind; tests use an in-memory transport
+	Logger    *slog.Logger // if nil, log messages are discarded
 }
 
 // defaultPort is the default gossip port, the same as memberlist's.
@@ -58,6 +64,10 @@ func (c *Cluster) memberlistConfig(host, advertise string, port int) *memberlist
 	cfg.ProbeInterval, cfg.ProbeTimeout = 250*time.Millisecond, 125*time.Millisecond
 	cfg.SuspicionMult, cfg.SuspicionMaxTimeoutMult, cfg.AwarenessMaxMultiplier = 4, 2, 8
 	cfg.GossipInterval, cfg.GossipNodes, cfg.IndirectChecks = 100*time.Millisecond, 3, 3
+	if c.opts.Unhurried {
+		cfg.ProbeInterval, cfg.ProbeTimeout = 2*cfg.ProbeInterval, 2*cfg.ProbeTimeout
+		cfg.GossipInterval, cfg.GossipNodes = 2*cfg.GossipInterval, 2*cfg.GossipNodes
+	}
 	// Each node retransmits an update this many times, multiplied by the number of digits in the cluster's size. The
 	// default of 4 is too low: if a suspected node's refutation is lost, the others declare it dead. With 24, updates
 	// also survive a network outage of half a second. Older updates are sent only when there is nothing newer.
