@@ -6,6 +6,7 @@ import (
 
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/accounts"
+	"positivity-exchange/resources/ctxtime"
 )
 
 // accountsPollInterval is how often the router checks whether the accounts or the cluster secret have changed.
@@ -14,16 +15,9 @@ const accountsPollInterval = 250 * time.Millisecond
 // watchAccounts calls closeUnauthorized when the accounts change, and closeConnsWithStaleSecret when the cluster secret
 // changes, until ctx ends.
 func (r *Router) watchAccounts(ctx context.Context) {
-	tick := time.NewTicker(accountsPollInterval)
-	defer tick.Stop()
 	var seen accounts.State
 	keysSeen, staleRemain := r.opts.Keys.Version(), false
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
+	for ctxtime.Tick(ctx, accountsPollInterval) == nil {
 		if now := r.opts.Keys.Version(); now != keysSeen {
 			keysSeen, staleRemain = now, true
 			r.renewTickets()

@@ -10,6 +10,7 @@ import (
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/accounts"
 	"positivity-exchange/membership"
+	"positivity-exchange/resources/ctxtime"
 )
 
 const (
@@ -22,14 +23,10 @@ const (
 
 // pollShardStatus polls the status of all shards until ctx ends.
 func (r *Router) pollShardStatus(ctx context.Context) {
-	tick := time.NewTicker(statusInterval)
-	defer tick.Stop()
 	for {
 		r.queryShards(ctx, statusTimeout, nil)
-		select {
-		case <-ctx.Done():
+		if ctxtime.Tick(ctx, statusInterval) != nil {
 			return
-		case <-tick.C:
 		}
 	}
 }
@@ -114,6 +111,6 @@ func mergeActivity(activities []*comms.Activity) *comms.Activity {
 // withGossipMetadata adds a node's gossip metadata to the status that the node has reported.
 func withGossipMetadata(m membership.Member, reported comms.MemberStatus) comms.MemberStatus {
 	reported.Name, reported.Role, reported.State, reported.Boot = m.Name, string(m.Role), string(m.State), m.Boot
-	reported.Client, reported.Gossip, reported.Cut = m.Client, m.Gossip, m.Cut
+	reported.Client, reported.Gossip, reported.Cut = m.Client, m.Gossip, m.Cut || reported.Cut
 	return reported
 }

@@ -7,6 +7,7 @@ import (
 
 	"positivity-exchange/comms"
 	"positivity-exchange/membership"
+	"positivity-exchange/resources/ctxtime"
 )
 
 // locatedRoom is a room that a connection has located. The connection is notified when the room's node is gone.
@@ -29,8 +30,6 @@ const maxLocated = 1000
 func (r *Router) watchFailover(ctx context.Context) {
 	changed, stop := r.opts.Gossip.Watch()
 	defer stop()
-	tick := time.NewTicker(250 * time.Millisecond)
-	defer tick.Stop()
 	due := true
 	for {
 		select {
@@ -38,7 +37,7 @@ func (r *Router) watchFailover(ctx context.Context) {
 			return
 		case <-changed:
 			due = true
-		case <-tick.C:
+		case <-time.After(ctxtime.UntilTick(250 * time.Millisecond)):
 		}
 		if asked := r.newlyLocated.Swap(false); !asked && !due {
 			continue

@@ -70,7 +70,7 @@ func (r *Router) notReadyReason() string {
 	if len(shards) == 0 {
 		return "no shard serves"
 	}
-	shards = slices.DeleteFunc(shards, func(m membership.Member) bool { return m.Cut })
+	shards = slices.DeleteFunc(shards, func(m membership.Member) bool { return m.Cut || r.shardStatus.last(m.Boot).Cut })
 	if len(shards) == 0 {
 		return "all shards are cut off from the room log"
 	}

@@ -9,6 +9,7 @@ import (
 	"positivity-exchange/client"
 	"positivity-exchange/client/textio"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/faulttext"
 )
 
 const (
@@ -67,14 +68,14 @@ func (c *Controller) checkServerProblems() {
 
 // serverProblems describes the lasting problems in a status report, for operators.
 func serverProblems(report comms.StatusReport, now time.Time) (problems []string) {
-	for _, f := range report.Faults {
-		if now.Sub(time.UnixMilli(f.Since)) >= problemMinAge {
-			problems = append(problems, textio.OneLine(f.What))
-		}
-	}
 	if slices.ContainsFunc(report.Members, comms.MemberStatus.IsDiskLow) {
 		problems = append(problems, "less than 10% of the disk is free")
 	}
-	slices.Sort(problems)
-	return slices.Compact(problems)
+	for _, f := range faulttext.Plain(report.Faults) {
+		text := textio.OneLine(f.What)
+		if now.Sub(time.UnixMilli(f.Since)) >= problemMinAge && !slices.Contains(problems, text) {
+			problems = append(problems, text)
+		}
+	}
+	return problems
 }

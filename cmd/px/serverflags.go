@@ -18,6 +18,7 @@ import (
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/cmd/internal/service"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/faulttext"
 	"positivity-exchange/comms/server/limits"
 	"positivity-exchange/membership"
 	"positivity-exchange/resources/contain"
@@ -250,9 +251,17 @@ func loggerTo(c *cli.Context, w io.Writer) (*slog.Logger, error) {
 	if err := level.UnmarshalText([]byte(c.String("log-level"))); err != nil {
 		return nil, cmdline.Usagef("--log-level %q: use debug, info, warn or error", c.String("log-level"))
 	}
-	logger := slog.New(slog.NewTextHandler(w, &slog.HandlerOptions{Level: level, ReplaceAttr: hidePrivateRooms}))
+	logger := slog.New(slog.NewTextHandler(w, &slog.HandlerOptions{Level: level, ReplaceAttr: editLogAttr}))
 	contain.SetLogger(logger)
 	return logger, nil
+}
+
+// editLogAttr prepares a log attribute for operators.
+func editLogAttr(groups []string, a slog.Attr) slog.Attr {
+	if a.Key == "err" {
+		a.Value = slog.StringValue(faulttext.Error(a.Value.String()))
+	}
+	return hidePrivateRooms(groups, a)
 }
 
 // hidePrivateRooms redacts the names of private rooms in a log attribute, including in errors.

@@ -17,6 +17,7 @@ import (
 	"positivity-exchange/client/markup"
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/faulttext"
 	"positivity-exchange/membership"
 	"positivity-exchange/resources/natural"
 )
@@ -44,6 +45,7 @@ Each node's object has these keys:
   refused, slowed  the number of messages that storage has rejected, and that a rate limit has delayed; omitted if 0
   unknown  true if the node's statistics are missing, because the node was not queried or did not respond. The node may still be running
   cut  true if the node cannot write to storage
+  heartbeat_gap_ms  the longest recent time between two of a shard's heartbeats to storage; normally about 500
   secrets  fingerprints of the cluster secrets that the node accepts
   memory  the memory use of the node's process, in bytes
   unindexed  the number of partitions whose search index the shard is still building; omitted if 0
@@ -74,6 +76,9 @@ func statusCommand() *cli.Command {
 					fmt.Println("registration policy:", describePolicy(reportedPolicy(report.Door)))
 				default:
 					fmt.Println("door:", describePolicyForScripts(report.Door))
+				}
+				if cmdline.IsTerminal(os.Stdout) {
+					report.Faults = faulttext.Plain(report.Faults)
 				}
 				defer printBackupAge(c.App.ErrWriter, report)
 				defer printShardNotices(c.App.ErrWriter, report) // Scripts read the standard output.

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/faulttext"
 	"positivity-exchange/resources/natural"
 )
 
@@ -174,7 +175,7 @@ func (p *model) connectionTable(focus comms.Focus, width int) section {
 // faultSection lists the cluster's faults and their remedies.
 func (p *model) faultSection(width int) section {
 	s := section{heading: line{errorSpan(p.word("FAULTS"))}, priority: true}
-	for i, f := range p.report.Faults {
+	for i, f := range faulttext.Plain(p.report.Faults) {
 		what := f.What
 		if len(f.Members) > 0 {
 			what = abbreviateNames(f.Members, 3) + ": " + what
