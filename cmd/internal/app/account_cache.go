@@ -128,7 +128,7 @@ func (m *node) watchAccounts(ctx context.Context) error {
 				return err
 			}
 		}
-		if err := ctxtime.Sleep(ctx, accountsInterval); err != nil {
+		if err := ctxtime.Tick(ctx, accountsInterval); err != nil {
 			return err
 		}
 	}

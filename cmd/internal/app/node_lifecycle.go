@@ -85,8 +85,8 @@ func newNode(cfg Config, role membership.Role, client string, log roomlog.Log) (
 	}
 	m.cluster, err = membership.New(membership.Options{
 		Cluster: cfg.Cluster, Name: cfg.Name, Role: role, Client: advertised, Public: public, Boot: m.boot,
-		MachineTLS: m.tlsState.machines != nil,
-		Bind:       cfg.Gossip, Advertise: advertiseHost(cfg.Advertise), Join: cfg.Join, Dir: cfg.Data,
+		MachineTLS: m.tlsState.machines != nil, Unhurried: cfg.onMachine, Lateness: func() time.Duration { return m.liveness.Lateness() },
+		Bind: cfg.Gossip, Advertise: advertiseHost(cfg.Advertise), Join: cfg.Join, Dir: cfg.Data,
 		Secret: m.secret.Present, LogID: log.Identity(), StoreCheck: storeCheck{m}, Linker: m.linker, Transport: gossip, Logger: logger,
 	})
 	if err == nil {
@@ -96,7 +96,10 @@ func newNode(cfg Config, role membership.Role, client string, log roomlog.Log) (
 		return nil, errors.Join(err, m.peers.Close())
 	}
 	process := roomlog.Process{Name: cfg.Name, Boot: m.boot, Role: string(role), Client: client, OS: roomlog.ThisProcess(), Alone: cfg.ShardsOnly, Version: roomlog.NewestVersion}
-	livenessOpts := liveness.Options{Logger: logger, Alive: m.cluster.Alive}
+	livenessOpts := liveness.Options{Logger: logger, Alive: m.cluster.Alive, InStep: cfg.onMachine}
+	if cfg.onMachine { // Silence matters only after gossip has noticed it, and every heartbeat reads from then on.
+		livenessOpts.BeatsPerRead = 4
+	}
 	if role == membership.RoleShard {
 		livenessOpts.ProbesFailing = m.cluster.ProbesFailing // Only shards report failing gossip probes, because routers have no partitions to take over.
 	}

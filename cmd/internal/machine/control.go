@@ -92,11 +92,14 @@ type Report struct {
 
 	Generations Generations `json:"generations,omitempty"`
 
-	Integrity Integrity `json:"integrity,omitzero"` // empty from releases that do not check their replicas
+	Integrity Integrity         `json:"integrity,omitzero"` // empty from releases that do not check their replicas
+	Failing   map[string]string `json:"failing,omitempty"`  // the errors of the background steps that keep failing, by step
 
 	// Dependable means that the machine's store is intact, can vote and has a fast disk, and that the machine will
 	// disconnect one that reports StateIsolated. Releases up to 0.6.0 never set it.
 	Dependable bool `json:"dependable,omitempty"`
+	// HasCPU is the result of Health.HasCPU. Releases up to 0.8.0 never set it.
+	HasCPU bool `json:"has_cpu,omitempty"`
 	// Voters is the size of the smallest Raft group on the machine; see quorum.Reported.
 	Voters int `json:"voters,omitempty"`
 
@@ -104,16 +107,19 @@ type Report struct {
 	DiskRoom    int64 `json:"disk_room,omitempty"`    // see jetstreamlog.DiskRoom
 }
 
-// Integrity is what a machine has found out about its own replicas and their disk.
+// Integrity is what a machine has found out about its own replicas and its speed.
 type Integrity struct {
 	State    string   `json:"state"`              // a value of Status.State, except StateDown and StateLeaving
 	Detail   string   `json:"detail,omitempty"`   // the progress of the check, or what is wrong
 	Diverged []string `json:"diverged,omitempty"` // the streams whose replica differs from the majority
+	Shortage Shortage `json:"shortage,omitempty"` // for StateSlow and StateIsolated
 }
 
 // SyncRequest is the request for Sync.
 type SyncRequest struct {
 	To string `json:"to"` // the intended receiver, whose address may now belong to its replacement
+	// WasCalled means that the receiver has reached the sender's process, which is not ready until then.
+	WasCalled bool `json:"was_called,omitempty"`
 	Report
 }
 
@@ -185,8 +191,8 @@ const (
 	StateChecking = "checking" // it verifies its replicas before it starts its store
 	StateDamaged  = "damaged"  // its store stays stopped until it can be repaired
 	StateDiverged = "diverged" // its store runs, but a replica differs from the majority
-	StateSlow     = "slow"     // its disk is slow or hangs, but the others cannot serve without it
-	StateIsolated = "isolated" // its disk is or was slow, and the others have disconnected its store
+	StateSlow     = "slow"     // its disk or CPU is slow, but the others cannot serve without it
+	StateIsolated = "isolated" // its disk or CPU is or was slow, and the others have disconnected its store
 )
 
 // RejectedError is a machine's final answer that it will not execute a request. Repeating the request, or sending it to

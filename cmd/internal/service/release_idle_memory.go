@@ -5,6 +5,8 @@ import (
 	"runtime/debug"
 	"runtime/metrics"
 	"time"
+
+	"positivity-exchange/resources/ctxtime"
 )
 
 const (
@@ -20,16 +22,9 @@ const (
 // every two minutes, and keeps most of the free memory. A collection also frees the stacks of finished goroutines,
 // such as those of sessions that have become idle.
 func ReturnMemory(ctx context.Context) {
-	tick := time.NewTicker(memoryCheckInterval)
-	defer tick.Stop()
 	m := newMemoryMonitor()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-			m.freeMemoryIfIdle()
-		}
+	for ctxtime.Tick(ctx, memoryCheckInterval) == nil {
+		m.freeMemoryIfIdle()
 	}
 }
 
@@ -37,7 +32,7 @@ func ReturnMemory(ctx context.Context) {
 type memoryMonitor struct {
 	samples    []metrics.Sample
 	allocated  uint64 // bytes allocated since the process started
-	returned   uint64 // value of allocated when memory was last returned
+	whileBusy  uint64 // of those, the bytes above the idle rate since memory was last returned
 	goroutines uint64 // peak number of goroutines since memory was last returned
 }
 
@@ -56,14 +51,16 @@ func (m *memoryMonitor) freeMemoryIfIdle() bool {
 	allocs, free, objects, live := m.samples[0].Value.Uint64(), m.samples[1].Value.Uint64(), m.samples[2].Value.Uint64(), m.samples[3].Value.Uint64()
 	since := allocs - m.allocated
 	m.allocated = allocs
+	// Heartbeats and gossip allocate all the time. Returning that memory would cost a collection every few seconds.
+	m.whileBusy += since - min(since, idleAllocBytes)
 	garbage := objects - min(objects, live)
 	goroutines := m.samples[4].Value.Uint64()
 	m.goroutines = max(m.goroutines, goroutines)
 	stacks := (m.goroutines - goroutines) * stackSize // estimated bytes in the stacks of finished goroutines
-	if since > idleAllocBytes || free+garbage+stacks < minReturnBytes || allocs-m.returned+stacks < minReturnBytes {
+	if since > idleAllocBytes || free+garbage+stacks < minReturnBytes || m.whileBusy+stacks < minReturnBytes {
 		return false
 	}
 	debug.FreeOSMemory()
-	m.returned, m.goroutines = allocs, goroutines
+	m.whileBusy, m.goroutines = 0, goroutines
 	return true
 }

@@ -81,3 +81,22 @@ func deep(b []byte) byte {
 	copy(on[:], b)
 	return on[len(b)]
 }
+
+var garbage []byte
+
+func TestSteadyTrickleOfGarbageCausesNoCollection(t *testing.T) {
+	defer debug.SetGCPercent(debug.SetGCPercent(-1))
+	m := newMemoryMonitor()
+	garbage = make([]byte, 2*minReturnBytes)
+	releases := 0
+	for range 100 {
+		garbage = make([]byte, idleAllocBytes/2)
+		if m.freeMemoryIfIdle() {
+			releases++
+		}
+	}
+	runtime.KeepAlive(garbage)
+	if releases != 1 {
+		t.Errorf("memory was released %d times, want once after the burst", releases)
+	}
+}

@@ -72,7 +72,8 @@ type Agent struct {
 
 	replicas replicaState
 	caughtUp atomic.Bool // see HasCaughtUp
-	disk     atomic.Pointer[machine.DiskHealth]
+	health   atomic.Pointer[checkedHealth]
+	steps    failingSteps
 	canVote  atomic.Bool  // the last result of Store.CanVote, which waits for the disk
 	voters   atomic.Int64 // the last result of Store.FewestVoters, which does too
 	diskRoom atomic.Int64 // see jetstreamlog.DiskRoom
@@ -98,7 +99,8 @@ func New(ctx context.Context, cfg app.Config, opts Options) (*Agent, error) {
 	a.markStarted = sync.OnceFunc(func() { close(a.started) })
 	a.waiting = waitNotice{dir: cfg.Data, logger: cfg.Logger}
 	defer a.waiting.set("")
-	a.disk.Store(&machine.DiskHealth{})
+	a.health.Store(&checkedHealth{})
+	a.steps.logger = a.logger
 	var err error
 	if a.cfg, err = cfg.Inherit(nil); err != nil { // A join compares the content of the rooms file.
 		return nil, err

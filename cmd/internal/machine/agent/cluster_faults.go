@@ -22,7 +22,7 @@ const gossipGrace = 15 * time.Second
 // reportFaults shows in the router's status what only the reports of other machines reveal, until ctx ends.
 func (a *Agent) reportFaults(ctx context.Context, router *app.Router) {
 	unheard := unheardMachines{}
-	for ctxtime.Sleep(ctx, syncInterval) == nil {
+	for ctxtime.Tick(ctx, syncInterval) == nil {
 		running := map[machine.Member][]string{}
 		for _, m := range a.roster().Current() {
 			if report, up := a.peers.get(m); up {

@@ -5,57 +5,123 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"sync"
+	"time"
 
 	"positivity-exchange/cmd/internal/machine"
 	"positivity-exchange/cmd/internal/machine/store"
+	"positivity-exchange/comms"
 	"positivity-exchange/resources/ctxtime"
 	"positivity-exchange/resources/quorum"
 )
 
-var errIsolated = errors.New("this machine is isolated, because its disk is slow or hangs")
+var errIsolated = errors.New("this machine is isolated, because its disk or CPU is slow")
 
-// watchDisk keeps a.disk up to date, until ctx ends. It waits for neither the disk nor NATS, whose locks a hung write holds.
-func (a *Agent) watchDisk(ctx context.Context, s *store.Store) {
+// checkedHealth is the machine's health as of its last check.
+type checkedHealth struct {
+	machine.Health
+	at time.Time
+}
+
+// hasCPU is Health.HasCPU, but also false after a stall that no check has counted yet.
+func (h *checkedHealth) hasCPU() bool {
+	return h.HasCPU() && time.Since(h.at) < 2*machine.CheckInterval
+}
+
+// watchHealth keeps a.health up to date, until ctx ends. It waits for neither the disk nor NATS, whose locks a hung write holds.
+func (a *Agent) watchHealth(ctx context.Context, s *store.Store) {
 	writing := make(chan struct{}, 1) // full while a write is unfinished
 	defer func() { writing <- struct{}{} }()
-	for ctxtime.Sleep(ctx, machine.DiskCheckInterval) == nil {
-		isOverdue := len(writing) > 0
-		if !isOverdue {
+	var steppingDown sync.WaitGroup
+	defer steppingDown.Wait()
+	var cpu cpuWatch
+	var starts [missedSyncs]time.Time // of the last checks, oldest first
+	for {
+		if len(writing) == 0 {
 			writing <- struct{}{}
 			go func() {
-				if err := s.ProbeDisk(); err != nil { // NATS stops by itself if its writes fail.
-					a.logger.Debug("cannot measure the speed of this machine's disk", "err", err)
-				}
+				a.steps.observe(stepProbeDisk, s.ProbeDisk()) // NATS stops by itself if its writes fail.
 				<-writing
 			}()
 		}
-		before := *a.disk.Load()
-		now := before.Observe(isOverdue, a.isDispensable(a.Self().Name))
-		a.disk.Store(&now)
-		previous, _ := before.Describe()
-		switch state, detail := now.Describe(); state {
-		case previous:
-		case machine.StateUp:
-			a.logger.Info("this machine's disk is healthy again")
-		default:
-			a.logger.Warn("this machine's disk is slow or hangs", "state", state, "detail", detail)
+		start, before, measure := time.Now(), a.health.Load(), cpu.check
+		starts = [missedSyncs]time.Time(append(starts[1:], start))
+		if before.NeedsCPUProbe() {
+			measure = probeCPU
 		}
+		check := measure(ctx)
+		if ctx.Err() != nil {
+			return
+		}
+		check.IsWriteOverdue = len(writing) > 0
+		// Reports age by checks, because none arrives while this process stalls. Only a report from after the previous
+		// stall shows that its sender did not stall too.
+		others := a.substitutesFor(a.Self().Name, starts[0])
+		check.IsDispensable = others != nil
+		check.OthersHaveCPU = !slices.ContainsFunc(others, func(r peerReport) bool { return !r.hasCPU || r.at.Before(start) })
+		check.OthersLackCPU = slices.ContainsFunc(others, func(r peerReport) bool { return r.integrity.State == machine.StateSlow })
+		now := &checkedHealth{before.Observe(check), time.Now()}
+		if now.IsIsolated() && !before.IsIsolated() && !now.HasSlowDisk() {
+			// Once the store is disconnected, its streams would have to wait for an election timeout.
+			waiting, done := context.WithTimeout(ctx, store.HandOverTimeout)
+			steppingDown.Go(func() {
+				defer done()
+				s.StepDown()
+			})
+			<-waiting.Done()
+		}
+		a.health.Store(now)
+		a.logHealth(before.Describe(), now.Describe())
+	}
+}
+
+func (a *Agent) logHealth(before, now machine.Integrity) {
+	switch {
+	case now.State == before.State && now.Shortage == before.Shortage:
+	case now.Shortage == machine.ShortOfCPU:
+		a.logger.Warn("this machine is short of CPU time", "state", now.State, "detail", now.Detail)
+	case now.Shortage == machine.ShortOfDisk:
+		a.logger.Warn("this machine's disk is slow or hangs", "state", now.State, "detail", now.Detail)
+	case before.Shortage == machine.ShortOfCPU:
+		a.logger.Info("this machine has enough CPU time again")
+	default:
+		a.logger.Info("this machine's disk is healthy again")
+	}
+}
+
+// slownessFault describes a machine that is slow or isolated.
+func slownessFault(name string, found machine.Integrity) comms.Fault {
+	if found.Shortage == machine.ShortOfCPU {
+		return comms.Fault{
+			What:   "machine " + name + " is short of CPU time",
+			Remedy: "check that machine's CPU limit, burst credits, swap and other programs; " + found.Detail,
+		}
+	}
+	return comms.Fault{
+		What:   "the disk of machine " + name + " is slow or hangs",
+		Remedy: "check that disk and the kernel log (dmesg); " + found.Detail,
 	}
 }
 
 // awaitIsolated waits until this machine is isolated, or until it is not.
 func (a *Agent) awaitIsolated(ctx context.Context, want bool) error {
-	for a.disk.Load().IsIsolated() != want {
-		if err := ctxtime.Sleep(ctx, refreshInterval); err != nil {
+	for a.health.Load().IsIsolated() != want {
+		if err := ctxtime.Tick(ctx, refreshInterval); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// isDispensable reports whether every stream has a majority on other stores that are dependable and connected to each
-// other. It assumes that all remaining stores have a replica of the stream with the fewest voters.
+// isDispensable reports whether the other machines can serve all rooms without the named one.
 func (a *Agent) isDispensable(name string) bool {
+	return a.substitutesFor(name, time.Now().Add(-missedSyncs*syncInterval)) != nil
+}
+
+// substitutesFor returns the reports of the other stores that are dependable and have reported since the given time.
+// It returns nil unless they are connected to each other, and are a majority of every stream. It assumes that all
+// remaining stores have a replica of the stream with the fewest voters.
+func (a *Agent) substitutesFor(name string, since time.Time) (reports []peerReport) {
 	roster := a.roster()
 	stores := roster.Stores()
 	routes, fewest := map[string][]string{}, len(stores)
@@ -63,25 +129,33 @@ func (a *Agent) isDispensable(name string) bool {
 		if m.Name == name {
 			continue
 		}
-		if report, _ := a.reportOf(m); report.dependable {
+		report, up := a.reportOf(m)
+		if !up {
+			report = a.peers.last(m)
+		}
+		if report.dependable && report.at.After(since) {
+			reports = append(reports, report)
 			routes[m.Name], fewest = report.routes, min(fewest, report.voters)
 		}
 	}
 	for from, reached := range routes {
 		for to := range routes {
 			if to != from && !slices.Contains(reached, to) {
-				return false
+				return nil
 			}
 		}
 	}
 	voters := quorum.Reported(fewest)
-	return roster.Replicated && voters.IsMajority(len(routes)) && voters.Survives(len(stores)-len(routes))
+	if !roster.Replicated || !voters.IsMajority(len(routes)) || !voters.Survives(len(stores)-len(routes)) {
+		return nil
+	}
+	return reports
 }
 
 // isolatedMachines returns the names of the machines that have asked for isolation. A request stays valid if its
 // machine falls silent, as it may with a hung disk, but only while the others can serve without it.
 func (a *Agent) isolatedMachines() (names []string) {
-	if a.disk.Load().IsIsolated() {
+	if a.health.Load().IsIsolated() {
 		return []string{a.Self().Name}
 	}
 	for _, m := range a.roster().Stores() {
@@ -110,6 +184,6 @@ func (a *Agent) enforceIsolation(s *store.Store) error {
 			pins = append(pins, a.peers.last(m).pin)
 		}
 	}
-	a.logger.Warn("disconnecting a machine whose disk is slow or hangs", "machine", strings.Join(isolated, ","))
+	a.logger.Warn("disconnecting a slow machine", "machine", strings.Join(isolated, ","))
 	return s.CloseRoutesExcept(slices.DeleteFunc(pins, func(pin string) bool { return pin == "" }))
 }

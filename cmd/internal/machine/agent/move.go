@@ -178,9 +178,8 @@ func (a *Agent) countGenerations(ctx context.Context) error {
 			next[a.Self().Name]++
 		}
 		if !maps.Equal(next, saved) {
-			if err := next.Save(a.cfg.Data); err != nil {
-				a.logger.Debug("cannot record the generation of this machine's data; retrying", "err", err)
-			} else {
+			err := next.Save(a.cfg.Data)
+			if a.steps.observe(stepGeneration, err); err == nil {
 				saved, isDue = next, isDue && !begins
 				a.peers.mergeGenerations(next)
 			}

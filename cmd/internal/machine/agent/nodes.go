@@ -267,7 +267,7 @@ func (a *Agent) forgetRemovedNodes(ctx context.Context, log roomlog.Log) {
 		if done, err := deregisterRemoved(ctx, log, roster); done {
 			forgotten = removed(roster)
 		} else if err != nil {
-			a.logger.Debug("cannot delete a removed machine's nodes from the heartbeat registry; retrying", "err", err)
+			a.steps.observe(stepForgetNodes, err)
 		}
 	}
 }

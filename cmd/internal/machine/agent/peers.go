@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"positivity-exchange/cmd/internal/machine"
+	"positivity-exchange/resources/ctxtime"
 )
 
 const (
@@ -18,13 +19,17 @@ const (
 	syncTimeout                       = 2 * time.Second
 	// missedSyncs is the number of intervals without a report after which a machine counts as down.
 	missedSyncs = 3
+	// maxSkippedSyncs is the largest number of intervals between two calls; see awaitNextSync.
+	maxSkippedSyncs = 10
+	// starvedReportAge replaces that time for a machine that is short of CPU time, and may stall for seconds.
+	starvedReportAge = 15 * time.Second
 )
 
 var errOtherCluster = errors.New("the two machines have the same secret, but belong to different clusters")
 
 // peerReports remembers the newest report of each machine.
 type peerReports struct {
-	callers sync.Map // has the names of the machines that have reached this process
+	callers sync.Map // by name, for the machines that have reached this process: their newest SyncRequest.WasCalled
 
 	mu          sync.Mutex
 	generations machine.Generations
@@ -40,7 +45,9 @@ type peerReport struct {
 	settings machine.Settings
 
 	integrity  machine.Integrity
+	failing    map[string]string
 	dependable bool
+	hasCPU     bool
 	voters     int
 
 	replicated  bool
@@ -52,7 +59,7 @@ type peerReport struct {
 func newPeerReport(r machine.Report) peerReport {
 	return peerReport{
 		at: time.Now(), pin: r.Pin, routes: r.Routes, progress: r.Progress, nodes: r.Nodes, settings: r.Settings,
-		integrity: r.Integrity, dependable: r.Dependable, voters: r.Voters,
+		integrity: r.Integrity, failing: r.Failing, dependable: r.Dependable, hasCPU: r.HasCPU, voters: r.Voters,
 		replicated: r.Roster.Replicated, replication: r.Roster.Replication, maxReplicas: r.MaxReplicas, diskRoom: r.DiskRoom,
 	}
 }
@@ -88,7 +95,11 @@ func (p *peerReports) last(m machine.Member) peerReport {
 
 // get returns a machine's report, or false if it has not sent one recently.
 func (p *peerReports) get(m machine.Member) (peerReport, bool) {
-	if r := p.last(m); time.Since(r.at) < missedSyncs*intervalOf(m) {
+	r, maxAge := p.last(m), missedSyncs*intervalOf(m)
+	if r.integrity.Shortage == machine.ShortOfCPU {
+		maxAge = starvedReportAge
+	}
+	if time.Since(r.at) < maxAge {
 		return r, true
 	}
 	return peerReport{}, false
@@ -114,15 +125,16 @@ func (a *Agent) report() machine.Report {
 	state := a.file.State()
 	r := machine.Report{Name: state.Name, Roster: state.Roster, Pin: a.keys.Pin(), Nodes: a.activeNodes(), Settings: *a.settings.Load()}
 	r.Integrity, r.Generations = a.replicas.integrity(), a.peers.knownGenerations()
-	disk := a.disk.Load()
-	diskState, diskDetail := disk.Describe()
+	health := a.health.Load()
+	speed := health.Describe()
+	r.HasCPU, r.Failing = health.hasCPU(), a.steps.lasting()
 	isIntact := r.Integrity.State == machine.StateUp
-	r.Dependable = isIntact && disk.IsFast() && a.canVote.Load()
+	r.Dependable = isIntact && health.IsDependable() && a.canVote.Load()
 	r.Voters, r.MaxReplicas, r.DiskRoom = int(a.voters.Load()), machine.MaxReplicas, a.diskRoom.Load()
-	if isIntact || disk.IsIsolated() {
-		r.Integrity.State, r.Integrity.Detail = diskState, diskDetail
+	if isIntact || health.IsIsolated() {
+		r.Integrity.State, r.Integrity.Detail, r.Integrity.Shortage = speed.State, speed.Detail, speed.Shortage
 	}
-	if s := a.store.Load(); s != nil && diskState == machine.StateUp { // Routes takes locks of NATS.
+	if s := a.store.Load(); s != nil && !health.IsIsolated() && !health.HasSlowDisk() { // Routes takes locks of NATS.
 		r.Routes = s.Routes()
 	}
 	if progress := a.progress.Load(); progress != nil {
@@ -169,14 +181,15 @@ func (a *Agent) handleSync(r *http.Request, req machine.SyncRequest) (machine.Re
 	if name := a.Self().Name; req.To != name {
 		return machine.Report{}, fmt.Errorf("the request reached the wrong machine: this is machine %s, not %s; check the addresses in px machine list", name, req.To)
 	}
-	a.peers.callers.Store(req.Name, true)
+	a.peers.callers.Store(req.Name, req.WasCalled)
 	return a.report(), err
 }
 
 func (a *Agent) syncWith(ctx context.Context, m machine.Member) error {
 	ctx, cancel := context.WithTimeout(ctx, syncTimeout)
 	defer cancel()
-	reply, err := machine.Sync.Call(ctx, a.client, m.Addr, machine.SyncRequest{To: m.Name, Report: a.report()})
+	_, wasCalled := a.peers.callers.Load(m.Name)
+	reply, err := machine.Sync.Call(ctx, a.client, m.Addr, machine.SyncRequest{To: m.Name, WasCalled: wasCalled, Report: a.report()})
 	if err == nil {
 		err = a.receive(reply)
 	}
@@ -238,11 +251,28 @@ func (a *Agent) syncLoop(ctx context.Context, name string) {
 		case missedSyncs:
 			a.logger.Warn(explainRefusal(m, err), "machine", name)
 		}
-		select {
-		case <-ctx.Done():
+		if !a.awaitNextSync(ctx, m, changed, err == nil) {
 			return
-		case <-changed:
-		case <-time.After(intervalOf(state.Self())):
 		}
 	}
+}
+
+// awaitNextSync waits until this machine is to call m again, and returns false if ctx ends first. One call carries the
+// reports of both machines, so the one with the larger name makes few calls as long as it receives the other's.
+func (a *Agent) awaitNextSync(ctx context.Context, m machine.Member, changed <-chan struct{}, hasSucceeded bool) bool {
+	self := a.Self()
+	for range maxSkippedSyncs {
+		select {
+		case <-ctx.Done():
+			return false
+		case <-changed:
+			return true
+		case <-time.After(ctxtime.UntilTick(intervalOf(self))):
+		}
+		wasCalled, _ := a.peers.callers.Load(m.Name)
+		if !hasSucceeded || wasCalled != true || self.Name < m.Name || time.Since(a.peers.last(m).at) > 3*syncInterval/2 {
+			break
+		}
+	}
+	return true
 }

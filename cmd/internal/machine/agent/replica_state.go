@@ -77,13 +77,14 @@ func (a *Agent) hasDiverged(s store.Stream) bool {
 	})
 }
 
-// reportIntegrity shows all machines' damaged and diverged replicas and slow disks in the router's status, until ctx
+// reportIntegrity shows all machines' damaged replicas, slowness and failing steps in the router's status, until ctx
 // ends. A damaged machine runs no router, so the others report for it.
 func (a *Agent) reportIntegrity(ctx context.Context, router *app.Router) {
-	for ctxtime.Sleep(ctx, syncInterval) == nil {
+	for ctxtime.Tick(ctx, syncInterval) == nil {
 		var faults []comms.Fault
 		for _, m := range a.roster().Stores() {
-			switch integrity := a.integrityOf(m); integrity.State {
+			report, _ := a.reportOf(m)
+			switch integrity := report.integrity; integrity.State {
 			case machine.StateDamaged:
 				faults = append(faults, comms.Fault{
 					What: fmt.Sprintf("the replicas on machine %s are damaged", m.Name), Remedy: integrity.Detail,
@@ -94,11 +95,9 @@ func (a *Agent) reportIntegrity(ctx context.Context, router *app.Router) {
 					Remedy: integrity.Detail + "; " + replaceAdvice(m.Name),
 				})
 			case machine.StateSlow, machine.StateIsolated:
-				faults = append(faults, comms.Fault{
-					What:   fmt.Sprintf("the disk of machine %s is slow or hangs", m.Name),
-					Remedy: "check that disk and the kernel log (dmesg); " + integrity.Detail,
-				})
+				faults = append(faults, slownessFault(m.Name, integrity))
 			}
+			faults = append(faults, stepFaults(m.Name, report.failing)...)
 		}
 		router.SetFaults("replicas", faults...)
 	}

@@ -3,6 +3,7 @@ package agent
 import (
 	"context"
 	"errors"
+	"maps"
 	"net/http"
 	"slices"
 	"sync"
@@ -16,9 +17,11 @@ import (
 )
 
 const (
-	inventoryInterval = 250 * time.Millisecond
+	inventoryInterval, positionsInterval = time.Second, 250 * time.Millisecond
 	// A replica has diverged if it differs from the majority in confirmations comparisons in a row.
 	compareInterval, confirmations = 2 * time.Second, 3
+	// While all replicas agree and none changes, only one of idleComparisons takes place.
+	idleComparisons = 5
 	// maxUnconfirmed limits the counts per stream that wait for a leader.
 	maxUnconfirmed = 8
 )
@@ -38,22 +41,18 @@ func (a *Agent) watchReplicas(ctx context.Context, s *store.Store) {
 
 func (a *Agent) keepInventory(ctx context.Context) {
 	inventory := store.OpenInventory(a.cfg.Data)
-	for ctxtime.Sleep(ctx, inventoryInterval) == nil {
-		if err := inventory.Update(a.replicas.findings().Suspects); err != nil {
-			a.logger.Debug("cannot record the sizes of the replicas' files; retrying", "err", err)
-		}
+	for ctxtime.Tick(ctx, inventoryInterval) == nil {
+		a.steps.observe(stepInventory, inventory.Update(a.replicas.findings().Suspects))
 	}
 }
 
 // recordPositions records how far the Raft logs have come, regularly and once more when ctx ends.
 func (a *Agent) recordPositions(ctx context.Context, s *store.Store) {
 	recorder := store.NewPositionRecorder(s)
-	for running := true; running; {
-		running = ctxtime.Sleep(ctx, inventoryInterval) == nil
-		if err := recorder.Update(); err != nil {
-			a.logger.Debug("cannot record the positions of the Raft logs; retrying", "err", err)
-		}
+	for ctxtime.Tick(ctx, positionsInterval) == nil {
+		a.steps.observe(stepPositions, recorder.UpdateIfDue())
 	}
+	a.steps.observe(stepPositions, recorder.Update())
 }
 
 // closeStore stops the store, and records its files for the next check.
@@ -70,6 +69,7 @@ func (a *Agent) closeStore(s *store.Store) {
 
 func (a *Agent) scrub(ctx context.Context, s *store.Store) {
 	scrubber := store.NewScrubber(a.cfg.Data, s.Counts)
+	scrubber.IsBusy = func() bool { return !a.health.Load().HasCPU() || a.health.Load().HasSlowDisk() }
 	failures := roomlog.NewOutage(a.logger, "cannot verify this machine's replicas; retrying", "")
 	for ctxtime.Sleep(ctx, scrubber.Rest()) == nil {
 		err := scrubber.Pass(ctx)
@@ -102,7 +102,7 @@ func (a *Agent) compareReplicas(ctx context.Context, s *store.Store) {
 	for {
 		now := machine.Sample{Own: s.Counts(), Others: a.otherCounts(ctx)}
 		suspects := slices.Clone(a.replicas.findings().Suspects)
-		diverged := map[string]bool{}
+		diverged, allAgree := map[string]bool{}, true
 		for stream, own := range now.Own {
 			if histories[stream] == nil {
 				histories[stream] = &history{}
@@ -115,6 +115,7 @@ func (a *Agent) compareReplicas(ctx context.Context, s *store.Store) {
 			}
 			verdict := machine.Judge(stream, before, now)
 			differences[stream] = countDifferences(differences[stream], verdict)
+			allAgree = allAgree && verdict == machine.Agrees
 			if verdict == machine.Agrees {
 				suspects = slices.DeleteFunc(suspects, func(name string) bool { return name == stream })
 			}
@@ -128,8 +129,13 @@ func (a *Agent) compareReplicas(ctx context.Context, s *store.Store) {
 		a.handleDiverged(ctx, s, diverged, now)
 		a.replicas.update(suspects, diverged)
 		before = now
-		if ctxtime.Sleep(ctx, compareInterval) != nil {
-			return
+		for range idleComparisons {
+			if ctxtime.Sleep(ctx, compareInterval) != nil {
+				return
+			}
+			if !allAgree || len(diverged) > 0 || !maps.Equal(s.Counts(), now.Own) {
+				break
+			}
 		}
 	}
 }
@@ -199,9 +205,7 @@ func (a *Agent) handleDiverged(ctx context.Context, s *store.Store, diverged map
 		if stream.Leader != self || i < 0 {
 			continue
 		}
-		if err := s.Apply(ctx, store.Move{Stream: stream.Name, From: self, To: stream.Followers[i], Leadership: true}); err != nil {
-			a.logger.Debug("cannot move a stream's leadership to another machine; retrying", "err", err)
-		}
+		a.steps.observe(stepRelieveDiverged, s.Apply(ctx, store.Move{Stream: stream.Name, From: self, To: stream.Followers[i], Leadership: true}))
 	}
 }
 

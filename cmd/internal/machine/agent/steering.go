@@ -30,7 +30,7 @@ func (a *Agent) steer(ctx context.Context, s *store.Store) {
 	var outdoneSince, nextBalance time.Time
 	var lastRoutes map[string][]string
 	var stalled store.StalledLeaders
-	for ctxtime.Sleep(ctx, steerInterval) == nil {
+	for ctxtime.Tick(ctx, steerInterval) == nil {
 		a.canVote.Store(s.CanVote())
 		a.voters.Store(int64(s.FewestVoters()))
 		self, routes := a.Self(), a.storeRoutes()
@@ -38,26 +38,23 @@ func (a *Agent) steer(ctx context.Context, s *store.Store) {
 		if !maps.EqualFunc(routes, lastRoutes, slices.Equal) {
 			lastRoutes, nextBalance = routes, time.Now().Add(settleDelay)
 		}
-		var err error
 		if len(better) == 0 {
 			outdoneSince = time.Now()
 		}
 		switch {
 		case len(better) > 0:
 			if time.Since(outdoneSince) > splitDelay {
-				err = a.yieldLeadership(ctx, s, better)
+				a.steps.observe(stepPlace, a.yieldLeadership(ctx, s, better))
 			}
 		case !s.IsMetaLeader():
 		case self.Stage != machine.Active: // A machine cannot complete its own removal.
-			err = s.MoveMetaLeader(ctx, "")
+			a.steps.observe(stepPlace, s.MoveMetaLeader(ctx, ""))
 		case time.Now().After(nextBalance):
-			var busy bool
-			if busy, err = a.balance(ctx, s, routes, &stalled); !busy {
+			busy, err := a.balance(ctx, s, routes, &stalled)
+			a.steps.observe(stepPlace, err)
+			if !busy || !a.health.Load().HasCPU() {
 				nextBalance = time.Now().Add(balancedInterval)
 			}
-		}
-		if err != nil && ctx.Err() == nil {
-			a.logger.Debug("cannot move a stream's replica or leadership to another machine; retrying", "err", err)
 		}
 	}
 }
@@ -106,8 +103,10 @@ func (a *Agent) balance(ctx context.Context, s *store.Store, routes map[string][
 		return false, err
 	}
 	stalled.Mark(streams, time.Now())
-	if acted, err := a.resize(ctx, s, streams); acted {
-		return true, err
+	acted, err := a.resize(ctx, s, streams)
+	a.steps.observe(stepResize, err)
+	if acted && !store.IsRejection(err) { // Otherwise the streams are unchanged, and their leaders may still move.
+		return true, nil
 	}
 	replicas, _ := store.Count(streams)
 	healthy := len(streams) > 0 && !slices.ContainsFunc(streams, func(s store.Stream) bool { return !s.Healthy })

@@ -56,7 +56,7 @@ func (a *Agent) runStore(ctx context.Context) error {
 	defer cancel()
 	steering.Go(func() { a.steer(ctx, s) })
 	steering.Go(func() { a.reportDisk(ctx, s) })
-	steering.Go(func() { a.watchDisk(ctx, s) })
+	steering.Go(func() { a.watchHealth(ctx, s) })
 	steering.Go(func() { a.watchReplicas(ctx, s) })
 	failures := roomlog.NewOutage(a.logger, "cannot update the embedded NATS server with the current machine list and cluster secret; retrying", "")
 	for {
@@ -73,7 +73,7 @@ func (a *Agent) runStore(ctx context.Context) error {
 		case <-ctx.Done():
 			return nil
 		case <-changed:
-		case <-time.After(refreshInterval):
+		case <-time.After(ctxtime.UntilTick(refreshInterval)):
 		}
 	}
 }

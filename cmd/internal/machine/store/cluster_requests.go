@@ -3,6 +3,7 @@ package store
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -167,4 +168,10 @@ func request[Body any](ctx context.Context, nc *nats.Conn, subject string, body 
 		return err
 	}
 	return reply.ToError()
+}
+
+// IsRejection reports whether NATS has responded to a request with an error. After other errors, the outcome is unknown.
+func IsRejection(err error) bool {
+	_, ok := errors.AsType[*server.ApiError](err)
+	return ok
 }

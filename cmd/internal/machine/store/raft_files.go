@@ -12,6 +12,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"github.com/nats-io/nats-server/v2/server"
 )
@@ -63,6 +64,9 @@ type PositionRecorder struct {
 	store    *Store
 	storeDir string
 	saved    map[string]position
+
+	checkedAt time.Time // when UpdateIfDue last made an unconditional update
+	registry  string    // the Raft group of the heartbeat registry; empty if unknown
 }
 
 // NewPositionRecorder returns a PositionRecorder for a running store.
@@ -70,6 +74,42 @@ func NewPositionRecorder(s *Store) *PositionRecorder {
 	storeDir := filepath.Join(s.opts.Dir, subdirectory)
 	saved, _ := loadPositions(storeDir) // Check has reported the error.
 	return &PositionRecorder{store: s, storeDir: storeDir, saved: saved}
+}
+
+// heartbeatsMaxAge is how long the recorded position of the heartbeat registry may be outdated.
+const heartbeatsMaxAge = 10 * time.Second
+
+// UpdateIfDue is like Update, but postpones the write if only heartbeats were added. They never stop, and each is
+// replaced by the next, so an idle machine would flush the file all day for nothing.
+func (r *PositionRecorder) UpdateIfDue() error {
+	groups := r.store.raftGroups(roomsAccount, server.DEFAULT_SYSTEM_ACCOUNT)
+	isDue := time.Since(r.checkedAt) >= heartbeatsMaxAge
+	if isDue {
+		r.checkedAt, r.registry = time.Now(), r.store.registryGroup()
+	}
+	for group, g := range groups {
+		saved := r.saved[group]
+		hasAdvanced := g.PIndex > saved.Logged || g.Committed > saved.Committed
+		isDue = isDue || g.Term != saved.Term || g.PIndex < saved.Logged || (hasAdvanced && group != r.registry)
+	}
+	if !isDue && len(groups) == len(r.saved) {
+		return nil
+	}
+	return r.update(groups)
+}
+
+// registryGroup returns the Raft group of the heartbeat registry, which is the only stream whose messages expire.
+func (s *Store) registryGroup() string {
+	account, err := s.server.JszAccount(&server.JSzOptions{Account: roomsAccount, Streams: true, Config: true, RaftGroups: true})
+	if err != nil { // JetStream has stopped.
+		return ""
+	}
+	for _, detail := range account.Streams {
+		if detail.Config != nil && detail.Config.MaxAge != 0 {
+			return detail.RaftGroup
+		}
+	}
+	return ""
 }
 
 // Update records the current positions, if they have changed.

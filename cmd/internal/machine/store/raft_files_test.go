@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/nats-io/nats-server/v2/server"
 
@@ -261,5 +262,38 @@ func TestRecordedPositionFollowsTheLog(t *testing.T) {
 		if got, err := loadPositions(r.storeDir); err != nil || got[group] != test.want || len(got) > 1 {
 			t.Errorf("%s: got %v, %v; want %v", name, got, err, test.want)
 		}
+	}
+}
+
+func TestOnlyHeartbeatsPostponeTheRecordingOfPositions(t *testing.T) {
+	t.Parallel()
+	s := startThreeStores(t)["a"]
+	for name, maxAge := range map[string]time.Duration{"heartbeats": time.Hour, "rooms": 0} {
+		config := server.StreamConfig{Name: name, Storage: server.FileStorage, Replicas: quorum.Default, MaxAge: maxAge}
+		testwait.Until(t, "the stream exists", func() bool {
+			return request(t.Context(), s.rooms, fmt.Sprintf(server.JSApiStreamCreateT, name), config, &server.ApiResponse{}) == nil
+		})
+	}
+	recorder := NewPositionRecorder(s)
+	isRecorded := func(stream string) bool {
+		check(t, recorder.Update())
+		recorder.checkedAt, recorder.registry = time.Now().Add(time.Hour), s.registryGroup()
+		before := recorder.saved
+		testwait.Until(t, "the stream's log has grown", func() bool {
+			_, err := s.rooms.Request(stream, nil, requestTimeout)
+			for group, g := range s.raftGroups(roomsAccount) {
+				if err == nil && g.PIndex > before[group].Logged && (group == recorder.registry) == (stream == "heartbeats") {
+					return true
+				}
+			}
+			return false
+		})
+		check(t, recorder.UpdateIfDue())
+		return !maps.Equal(before, recorder.saved)
+	}
+	testwait.Until(t, "the registry is known", func() bool { return s.registryGroup() != "" })
+	testwait.Until(t, "a heartbeat causes no write", func() bool { return !isRecorded("heartbeats") })
+	if !isRecorded("rooms") {
+		t.Error("a message was not recorded at once")
 	}
 }

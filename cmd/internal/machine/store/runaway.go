@@ -17,14 +17,14 @@ const (
 	indexFunction = "/server.(*msgBlock).indexCacheBuf"
 	// runawayBytes is eight times the index of the largest message file.
 	runawayBytes    = 8 << 20
-	runawayInterval = 100 * time.Millisecond
+	runawayInterval = 125 * time.Millisecond
 )
 
 // AwaitRunaway returns once a NATS server in this process has read a damaged sequence, and is filling the memory. Only
 // the end of the process stops that. It returns nil when ctx ends.
 func AwaitRunaway(ctx context.Context) *DamageError {
 	live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
-	for lowest := uint64(0); ctxtime.Sleep(ctx, runawayInterval) == nil; {
+	for lowest := uint64(0); ctxtime.Tick(ctx, runawayInterval) == nil; {
 		metrics.Read(live)
 		now := live[0].Value.Uint64()
 		if now < lowest+runawayBytes { // Reading the profile is too expensive for every interval.

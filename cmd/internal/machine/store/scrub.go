@@ -17,6 +17,8 @@ import (
 
 const (
 	scrubRate = 4 << 20 // bytes per second
+	// busyPause is added before each file while the machine is slow.
+	busyPause = 10 * time.Second
 	// After a pass, the scrub rests restFactor times as long as the pass takes at scrubRate, within these limits.
 	restFactor, minScrubRest, maxScrubRest = 10, 15 * time.Second, 24 * time.Hour
 )
@@ -97,6 +99,9 @@ func (v *verifier) close() (err error) {
 // Scrubber verifies the message files of a running store, including those that no user reads. No request reads a
 // chosen replica, so it verifies copies of the files. It is not safe for concurrent use.
 type Scrubber struct {
+	// IsBusy reports whether the machine is slow, in which case the scrub slows down too. It may be nil.
+	IsBusy func() bool
+
 	verifier verifier
 	counts   func() machine.Counts
 	verified map[string]map[string]verifiedFile // by stream and file name
@@ -156,6 +161,9 @@ func (s *Scrubber) scrubStream(ctx context.Context, stream string) (missing uint
 	for name, size := range files {
 		pause := time.Duration(size) * time.Second / scrubRate
 		s.paced += pause
+		if s.IsBusy != nil && s.IsBusy() {
+			pause += busyPause
+		}
 		if err := ctxtime.Sleep(ctx, pause); err != nil {
 			return 0, err
 		}

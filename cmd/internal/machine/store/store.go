@@ -17,8 +17,8 @@ import (
 	"positivity-exchange/resources/ctxtime"
 )
 
-// handOverTimeout limits how long Close waits for other stores to take over as leaders.
-const handOverTimeout = 2 * time.Second
+// HandOverTimeout limits how long StepDown waits for other stores to take over as leaders.
+const HandOverTimeout = 2 * time.Second
 
 // Options configures a Store. All fields are required.
 type Options struct {
@@ -153,11 +153,16 @@ func (s *Store) RefreshRoutes() error {
 // Close hands over everything that this store leads, and stops the server. NATS also steps down when it stops, but
 // may close its routes before the successors are elected, and they would then wait for an election timeout.
 func (s *Store) Close() {
-	ctx, cancel := context.WithTimeout(context.Background(), handOverTimeout)
+	s.StepDown()
+	s.shutdown()
+}
+
+// StepDown hands over everything that this store leads, and waits up to HandOverTimeout for the successors.
+func (s *Store) StepDown() {
+	ctx, cancel := context.WithTimeout(context.Background(), HandOverTimeout)
 	defer cancel()
 	for len(s.Routes()) > 0 && s.handOver(ctx) && ctxtime.Sleep(ctx, 20*time.Millisecond) == nil {
 	}
-	s.shutdown()
 }
 
 // handOver asks this store's leaders to step down. It reports whether any stream still lacks another leader.

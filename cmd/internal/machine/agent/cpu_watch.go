@@ -1,0 +1,65 @@
+package agent
+
+import (
+	"context"
+	"math/rand/v2"
+	"time"
+
+	"positivity-exchange/cmd/internal/machine"
+	"positivity-exchange/resources/ctxtime"
+)
+
+// A CPU quota, a busy hypervisor and swapping all look the same to a process: its timers fire late, although it uses
+// little CPU time. Timers are also late in a process that is merely busy, but moving its work would overload the next
+// machine.
+const (
+	// Timers are sampled with long sleeps, which cost an idle machine nothing. After one that is late by alertDelay,
+	// they are sampled with short sleeps, which miss no delay, until a check finds less than calmShare.
+	longSleep, shortSleep, alertDelay = 500 * time.Millisecond, 10 * time.Millisecond, 20 * time.Millisecond
+	// These are shares of a check's duration. A process is starved if it waits for starvedShare, and uses less than
+	// enoughCPU of one core.
+	calmShare, starvedShare, enoughCPU = 0.2, 0.6, 0.4
+)
+
+// cpuWatch measures whether this process gets the CPU time that it needs.
+type cpuWatch struct{ isAlert bool }
+
+// check watches the process for one machine.CheckInterval, or until ctx ends.
+func (w *cpuWatch) check(ctx context.Context) (c machine.Check) {
+	start, usedBefore := time.Now(), cpuTime()
+	wasAlert := w.isAlert
+	var waited time.Duration
+	for now := start; now.Sub(start) < machine.CheckInterval; {
+		sleep := shortSleep
+		if !w.isAlert { // A fixed length could coincide with the period of a quota.
+			sleep = longSleep + rand.N(longSleep/10)
+		}
+		due := now.Add(sleep)
+		if ctxtime.Sleep(ctx, sleep) != nil {
+			return c
+		}
+		now = time.Now()
+		late := now.Sub(due)
+		waited += late
+		c.Stall = max(c.Stall, late)
+		w.isAlert = w.isAlert || late > alertDelay
+	}
+	share := waited.Seconds() / time.Since(start).Seconds()
+	if wasAlert && share < calmShare {
+		w.isAlert = false
+	}
+	c.IsStarved = share >= starvedShare && !hasUsedEnoughCPU(start, usedBefore)
+	return c
+}
+
+// probeCPU is like cpuWatch.check, but keeps one core busy.
+func probeCPU(ctx context.Context) machine.Check {
+	start, usedBefore := time.Now(), cpuTime()
+	for time.Since(start) < machine.CheckInterval && ctx.Err() == nil {
+	}
+	return machine.Check{IsStarved: !hasUsedEnoughCPU(start, usedBefore)}
+}
+
+func hasUsedEnoughCPU(start time.Time, usedBefore time.Duration) bool {
+	return (cpuTime() - usedBefore).Seconds() >= enoughCPU*time.Since(start).Seconds()
+}
