@@ -65,6 +65,7 @@ func (t jetStreamTarget) start(ctx context.Context) (runningTarget, error) {
 type jetStream struct {
 	nats
 	addrs   []string
+	leader  int               // index in addrs of the stream's first leader
 	places  map[string]string // server address by room
 	senders map[string]bool   // those that have subscribed to their acknowledgements
 }
@@ -97,8 +98,11 @@ func (j *jetStream) Prepare(ctx context.Context, rooms []string) error {
 	defer cancel()
 	for { // The servers may not have elected a leader yet.
 		attempt, cancel := context.WithTimeout(ctx, time.Second)
-		_, err := js.CreateStream(attempt, config)
+		stream, err := js.CreateStream(attempt, config)
 		cancel()
+		if err == nil {
+			_, err = fmt.Sscanf(stream.CachedInfo().Cluster.Leader, "n%d", &j.leader)
+		}
 		if err == nil || ctxtime.Sleep(ctx, 100*time.Millisecond) != nil {
 			return err
 		}

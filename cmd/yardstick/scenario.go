@@ -46,6 +46,11 @@ func scenarios() []scenario {
 			profileFlag("small", "rooms"),
 			&cli.StringFlag{Name: "against", Usage: "also measure the px binary in `FILE`, for comparison"},
 		}, compareReplicated},
+		{"slow", "messages stored and the longest wait while one or all of three machines are throttled, compared with plain JetStream",
+			[]cli.Flag{&cli.IntSliceFlag{
+				Name: "percent", Value: cli.NewIntSlice(50, 20, 10, 5), Usage: "let the servers run `N` percent of the time; may be repeated",
+			}}, measureSlowMachines},
+		{"overload", "messages stored and memory at twice and ten times the capacity, on three machines and on SQLite", nil, measureOverload},
 	}
 }
 

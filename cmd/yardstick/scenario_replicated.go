@@ -102,7 +102,7 @@ func (t machinesTarget) start(ctx context.Context) (runningTarget, error) {
 	if err != nil {
 		return r, err
 	}
-	r.dialect = stress.NewPx(addrs, nil)
+	r.addr, r.dialect = addrs[0], stress.NewPx(addrs, nil)
 	ctx, cancel := context.WithTimeout(ctx, readyTimeout)
 	defer cancel()
 	for { // Each machine restarts its nodes when the rooms have been replicated.

@@ -14,6 +14,8 @@ import (
 const (
 	// isolationWarning is part of what a machine logs when it isolates itself.
 	isolationWarning = "state=" + machine.StateIsolated
+	// diskIsolationWarning excludes a shortage of CPU time, which a busy host can cause in any test.
+	diskIsolationWarning = `hangs" ` + isolationWarning
 	// slowWrite is how long a slow disk blocks its writers each time.
 	slowWrite = 4 * time.Second
 	// stalledDiskLimit is how long rooms may pause after the disk of one machine has stalled.
@@ -21,7 +23,7 @@ const (
 )
 
 // machineDiskNemeses returns the nemeses for Options.Machines with Options.DiskSize. Random schedules omit them, and
-// thereby show that no other fault isolates a machine.
+// thereby show that no other fault is blamed on a disk.
 func machineDiskNemeses() []Nemesis {
 	nemesis := func(name string, length time.Duration, limits Limits, run func(context.Context, *Episode) error) Nemesis {
 		return Nemesis{

@@ -31,6 +31,9 @@ func MachineNemeses() []Nemesis {
 			if err := run(ctx, e, p); err != nil {
 				return err
 			}
+			if err := endLongProbation(ctx, e, p); err != nil {
+				return err
+			}
 			return e.Cluster.AwaitHealthyStreams(ctx) // The machine's return may cause elections, and is part of the fault.
 		}}
 	}
@@ -42,6 +45,9 @@ func MachineNemeses() []Nemesis {
 		nemesis("machine-restart", time.Second, machinePlannedLimits, restartMachine),
 		nemesis("machine-secret", time.Second, machinePlannedLimits, rotateMachineSecret),
 		nemesis("machine-damage", 10*time.Second, machineLossLimits, damageMachine),
+		nemesis("machine-throttle", 20*time.Second, slowMachineLimits, throttleMachine),
+		nemesis("machine-stall", 20*time.Second, slowMachineLimits, stallMachine),
+		nemesis("machines-throttle", 20*time.Second, Limits{}, throttleAllMachines),
 	}
 }
 
