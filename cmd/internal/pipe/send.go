@@ -84,7 +84,7 @@ func Send(parent context.Context, connect func(context.Context) (*client.Session
 		err = s.Invite(ctx, comms.RoomTitle(opts.Room, s.User()), opts.Room)
 	}
 	if err == nil && opts.WarnOfOutsiders && comms.IsPrivate(opts.Room) {
-		err = warnOfOutsiders(ctx, s, opts)
+		warnOfOutsiders(ctx, s, opts)
 	}
 	var to comms.Answer
 	if err == nil {
@@ -163,11 +163,14 @@ func watchSession(s *client.Session, notices io.Writer, acks chan<- client.Messa
 }
 
 // warnOfOutsiders prints the notice that a chat client shows at the room's input, if there is one.
-func warnOfOutsiders(ctx context.Context, s *client.Session, opts SendOptions) error {
+func warnOfOutsiders(ctx context.Context, s *client.Session, opts SendOptions) {
 	response, err := s.RoomFacts(ctx, opts.Room)
+	if err != nil { // The message must not fail only because standard error is a terminal.
+		fmt.Fprintln(opts.Notices, "px: cannot check whether external users read this room:", err)
+		return
+	}
 	room := &state.Room{Name: opts.Room, Settings: state.Settings{Audience: response.Audience}}
 	if notice := (state.State{User: s.User()}).ExternalNotice(room); notice != "" {
 		fmt.Fprintln(opts.Notices, "px:", notice)
 	}
-	return err
 }
