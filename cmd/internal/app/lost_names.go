@@ -29,6 +29,7 @@ func ReserveLostNames(ctx context.Context, log roomlog.Log) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
+	directory.SetPrivateByDefault(roomlog.WithoutMarkers(version) >= roomlog.Version5)
 	mayBeExternal := directory.Private() && roomlog.WithoutMarkers(version) >= roomlog.Version7 // An account's kind is lost with it.
 	search := lostNameSearch{log: log, directory: directory, lost: map[string]string{}}
 	for partition := range membership.Partitions {

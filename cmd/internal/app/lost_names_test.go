@@ -10,14 +10,16 @@ import (
 	"positivity-exchange/comms/server/accounts"
 	"positivity-exchange/membership"
 	"positivity-exchange/shard/roomlog"
+	"positivity-exchange/shard/roomlog/query"
 )
 
-func TestOnlyNamesOfLostAccountsAreReserved(t *testing.T) {
+// logWithLostAccounts returns storage whose rooms know bob, cat, dan and eve as accounts, although only ada has one.
+func logWithLostAccounts(t *testing.T) roomlog.Log {
 	log, err := OpenLog(Config{Data: t.TempDir(), Logger: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer log.Close()
+	t.Cleanup(func() { log.Close() })
 	role := func(user, role string) roomlog.Record {
 		return roomlog.Record{Kind: roomlog.KindSet, Content: roomlog.RoleChange{User: user, Role: role}.Content("role")}
 	}
@@ -40,9 +42,29 @@ func TestOnlyNamesOfLostAccountsAreReserved(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+	return log
+}
+
+func TestOnlyNamesOfLostAccountsAreReserved(t *testing.T) {
+	log := logWithLostAccounts(t)
 	for _, want := range [][]string{{"bob", "cat", "dan", "eve"}, nil} {
 		if got, err := ReserveLostNames(t.Context(), log); err != nil || !slices.Equal(got, want) {
 			t.Errorf("reserved %q, %v; want %q", got, err, want)
+		}
+	}
+}
+
+// The record that made the server private is lost too.
+func TestLostAccountIsExternalIfItMayHaveBeen(t *testing.T) {
+	for version, want := range map[int]bool{roomlog.Version6: false, roomlog.Version7: true} {
+		log, directory := logWithLostAccounts(t), accounts.New()
+		if err := log.SetVersion(t.Context(), version); err != nil {
+			t.Fatal(err)
+		}
+		_, err := ReserveLostNames(t.Context(), log)
+		err = cmp.Or(err, query.ReadAccounts(t.Context(), log, membership.Partition(accounts.Room), directory))
+		if got := directory.IsExternal("cat"); err != nil || got != want {
+			t.Errorf("storage version %d: external is %t, %v; want %t", version, got, err, want)
 		}
 	}
 }
