@@ -164,7 +164,8 @@ func (h Health) Describe() Integrity {
 		return describe(StateIsolated, ShortOfDisk, fmt.Sprintf("its disk was stalled"+without+"it returns in %s if the disk stays healthy", left))
 	case h.lacksCPU():
 		return describe(StateSlow, ShortOfCPU,
-			"px gets too little CPU time there; it keeps its role unless all other machines are healthy and run release 0.9.0 or later")
+			"px gets too little CPU time there; it keeps its role until the other machines are healthy, have had no delays "+
+				"for a minute, and run release 0.9.0 or later")
 	case h.HasSlowDisk():
 		return describe(StateSlow, ShortOfDisk,
 			waited+"; it keeps its role unless all other machines are healthy and run release 0.7.0 or later")

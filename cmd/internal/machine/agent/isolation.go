@@ -53,6 +53,9 @@ func (a *Agent) watchHealth(ctx context.Context, s *store.Store) {
 		if ctx.Err() != nil {
 			return
 		}
+		if before.NeedsCPUProbe() && check.IsStarved {
+			a.logger.Warn("this machine stays isolated, because px got too little CPU time in its test", "required_cores", enoughCPU)
+		}
 		check.IsWriteOverdue = len(writing) > 0
 		// Reports age by checks, because none arrives while this process stalls. Only a report from after the previous
 		// stall shows that its sender did not stall too.
