@@ -54,8 +54,7 @@ type Peer struct {
 
 	// So does a witness of a move, from release 0.9.0.
 	Generations Generations `json:"generations,omitempty"`
-	Met         []string    `json:"met,omitempty"` // the stores that have reported to this process
-	Up          []string    `json:"up,omitempty"`  // those that have done so in the last seconds
+	Up          []string    `json:"up,omitempty"` // those that have done so in the last seconds
 
 	// Any other machine reports these.
 	HasRooms    bool `json:"has_rooms,omitempty"`    // including a partial import

@@ -3,6 +3,9 @@ package machine
 import (
 	"fmt"
 	"maps"
+	"slices"
+
+	"positivity-exchange/resources/quorum"
 )
 
 const generationsFile = "generations.json"
@@ -50,4 +53,23 @@ func (p Peer) IsOlderCopy(witness Peer) bool {
 // OlderCopy describes the evidence that a witness has against a data directory.
 func OlderCopy(name, witness string) string {
 	return fmt.Sprintf("it is a copy of machine %s, and older than what machine %s last saw of the original", name, witness)
+}
+
+// ProvesRollbackOf reports whether the sender has seen a later generation of a replica than p has, as after the restore of a
+// disk snapshot. That machine has forgotten messages that it confirmed, so its vote could elect a leader without them.
+func (r Report) ProvesRollbackOf(p Peer) bool {
+	own, isCounted := p.Generations[p.Name]
+	return p.Roster.Replicated && isCounted && own < r.Generations[p.Name]
+}
+
+// ServesWithout reports whether the sender serves users in a majority that does not need the named machine's vote.
+func (r Report) ServesWithout(name string) bool {
+	others := slices.DeleteFunc(slices.Clone(r.Routes), func(route string) bool { return route == name })
+	return len(r.Nodes) > 0 && quorum.Voters(len(r.Roster.Stores())).IsMajority(len(others)+1)
+}
+
+// RolledBack is like OlderCopy for a directory at its recorded address.
+func RolledBack(name, witness string) string {
+	return OlderCopy(name, witness) + ", as after the restore of a snapshot. " +
+		"Start all other machines first, or this one can erase their newer messages"
 }

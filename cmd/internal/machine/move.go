@@ -14,7 +14,7 @@ import (
 
 // A data directory that starts at a new address has either moved, or is a copy whose original is still in use. A copy
 // must not take its original's place, so the directory keeps its recorded address, and runs no store, until the rules
-// in this file accept the move. A start at the recorded address is never judged.
+// in this file accept the move. For a start at the recorded address, see Report.ProvesRollbackOf.
 
 // ErrCopied is returned for a data directory that must not run, because another directory has its machine's name.
 var ErrCopied = errors.New("cannot use this data directory")
@@ -150,20 +150,17 @@ func (m Mover) Judge(answers Answers) Ruling {
 
 const renumberWithToken = "run px machine token on one machine, and restart the others with --machine ADDR --join TOKEN"
 
-// isVouchedFor reports whether the witnesses would know of a newer original. A majority without the mover has taken part
-// in every write. A smaller group may have been down meanwhile, so it counts only if it has run since before the move.
+// isVouchedFor reports whether the witnesses are a majority without the mover. They would then know of a newer original,
+// and the original cannot form a majority of its own without learning of the move.
 func (m Mover) isVouchedFor(roster Roster, answers Answers) bool {
 	witnesses, stores := m.witnesses(answers), roster.Stores()
-	others, answering, eyewitnesses := 0, 0, 0
+	others, answering := 0, 0
 	for _, store := range stores {
 		if store.Name != m.Name {
 			others++
 		}
 		if _, answered := witnesses[store.Name]; answered {
 			answering++
-		}
-		if slices.Contains(witnesses[store.Name].Met, m.Name) {
-			eyewitnesses++
 		}
 	}
 	if others == 0 && slices.Index(m.Peers, m.MovesTo) > 0 { // A single server may have been copied to its new peers.
@@ -172,8 +169,7 @@ func (m Mover) isVouchedFor(roster Roster, answers Answers) bool {
 			return addr != m.MovesTo && (!answered || p.Name == m.Name)
 		})
 	}
-	voters := quorum.Voters(len(stores))
-	return answering == others || voters.IsMajority(answering) || (eyewitnesses > 0 && voters.IsMajority(eyewitnesses+1))
+	return answering == others || quorum.Voters(len(stores)).IsMajority(answering)
 }
 
 // judgeConfirmed moves all waiting machines at once, so that the operator confirms only one.

@@ -81,9 +81,6 @@ func (m *moveModel) exchangeReports() {
 			}
 			d.Roster, d.Generations = d.Roster.Merge(other.Roster), d.Generations.Merge(other.Generations)
 			d.Up = append(d.Up, other.Name)
-			if !slices.Contains(d.Met, other.Name) {
-				d.Met = append(d.Met, other.Name)
-			}
 		}
 	}
 }
@@ -132,6 +129,9 @@ func (m *moveModel) accept(d *modelDirectory, roster Roster) {
 		if original.serves() || original.messages > d.messages {
 			m.t.Fatalf("seed %d: the copy %+v evicts %+v", m.seed, *d, *original)
 		}
+		if unaware := m.size - len(m.serving()); quorum.Voters(m.size).IsMajority(unaware) {
+			m.t.Fatalf("seed %d: the copy %+v takes over, although its original could still form a majority", m.seed, *d)
+		}
 		original.isCopy, original.isRejected, original.isUp = true, true, false
 		m.events["takeover"]++
 	}
@@ -153,7 +153,7 @@ func (m *moveModel) step() {
 		m.storeMessage()
 	case d.isCopy && !d.isUp && len(m.serving()) > 1 && m.seed%4 < 2: // Some copies first start during an outage.
 	case !d.isUp:
-		d.isUp, d.Met, d.Up = !d.isRejected, nil, nil
+		d.isUp, d.Up = !d.isRejected, nil
 	case d.MovesTo != "":
 		m.judge(d)
 	}

@@ -13,8 +13,8 @@ func TestJudgeMove(t *testing.T) {
 	at := func(name string, to Addr) Peer {
 		return Peer{Name: name, Addr: Addr(name), MovesTo: to, Roster: roster}
 	}
-	eyewitness, newer := at("b", ""), at("b", "")
-	eyewitness.Met, newer.Generations = []string{"a"}, Generations{"a": 1}
+	newer := at("b", "")
+	newer.Generations = Generations{"a": 1}
 	copies := Answers{"y": at("b", "y"), "z": at("c", "z")}
 	for name, test := range map[string]struct {
 		mover   Mover
@@ -24,8 +24,8 @@ func TestJudgeMove(t *testing.T) {
 		"silence":                    {want: "waits"},
 		"only copies":                {answers: copies, want: "waits"},
 		"both others":                {answers: Answers{"b": at("b", ""), "c": at("c", "")}, want: "moves"},
-		"one that was down":          {answers: Answers{"b": at("b", "")}, want: "waits"},
-		"one that kept running":      {answers: Answers{"b": eyewitness}, want: "moves"},
+		"one other":                  {answers: Answers{"b": at("b", "")}, want: "waits"},
+		"one other, and confirmed":   {Mover{IsConfirmed: true}, Answers{"b": at("b", "")}, "moves"},
 		"a confirmation":             {Mover{IsConfirmed: true}, copies, "moves"},
 		"a confirmed minority":       {Mover{IsConfirmed: true}, nil, "waits"},
 		"a confirmed older copy":     {Mover{IsConfirmed: true}, Answers{"b": newer}, "stops"},
@@ -63,5 +63,26 @@ func TestReasonOfAKilledProcessExpires(t *testing.T) {
 	}
 	if err := os.Chtimes(filepath.Join(dir, waitingFile), time.Time{}, time.Now().Add(-time.Minute)); err != nil || Waiting(dir) != "" {
 		t.Errorf("got %q, %v; want no reason", Waiting(dir), err)
+	}
+}
+
+func TestRollbackIsHarmlessOnlyBesideAServingMajority(t *testing.T) {
+	roster := NewRoster("a", "a").With(Member{Name: "b", Addr: "b", Order: 2}, Member{Name: "c", Addr: "c", Order: 3})
+	roster.Replicated = true
+	for name, test := range map[string]struct {
+		own           Generations
+		routes, nodes []string
+		isHarmful     bool
+	}{
+		"a restart":               {own: Generations{"a": 2}},
+		"an upgrade from 0.8.0":   {},
+		"a serving majority":      {Generations{"a": 1}, []string{"c"}, []string{"b"}, false},
+		"a starting majority":     {Generations{"a": 1}, []string{"c"}, nil, true},
+		"a majority that needs a": {Generations{"a": 1}, []string{"a"}, []string{"b"}, true},
+	} {
+		r := Report{Name: "b", Roster: roster, Routes: test.routes, Nodes: test.nodes, Generations: Generations{"a": 2}}
+		if got := r.ProvesRollbackOf(Peer{Name: "a", Roster: roster, Generations: test.own}) && !r.ServesWithout("a"); got != test.isHarmful {
+			t.Errorf("%s: harmful is %t", name, got)
+		}
 	}
 }

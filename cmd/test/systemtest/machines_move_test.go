@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"positivity-exchange/cmd/internal/machine"
 	"positivity-exchange/resources/testkit/testlevel"
 )
 
@@ -79,4 +80,35 @@ func TestLongClonesWaitAndRenumberedMachinesReturn(t *testing.T) {
 	if !strings.Contains(clone.px("export", "-"), "general") {
 		t.Error("the export of the rejected directory lacks its room")
 	}
+}
+
+// The snapshot and the machine that was down would form a majority without the last message.
+func TestSoakRestoredSnapshotWaitsForTheOthers(t *testing.T) {
+	testlevel.Soak(t)
+	t.Parallel()
+	hosts, nodes := startThreeMachines(t)
+	snapshot := hosts[1]
+	snapshot.data = t.TempDir()
+	nodes[1].kill()
+	if out, err := exec.Command("cp", "-a", hosts[1].data+"/.", snapshot.data).CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	nodes[1] = hosts[1].up()
+	await(t, "a later generation", func() bool {
+		old, _ := machine.LoadGenerations(snapshot.data)
+		seen, _ := machine.LoadGenerations(hosts[2].data)
+		return seen[snapshot.name()] > old[snapshot.name()]
+	})
+	nodes[2].kill()
+	hosts[0].px("send", "--room", "general", "after the snapshot")
+	nodes[0].kill()
+	nodes[1].kill()
+
+	hosts[2].up()
+	snapshot.expect(exitUsage, "Start all other machines first", "up", "--no-client", "--http", "off")
+	hosts[0].up()
+	hosts[2].await("after the snapshot", "tail", "--no-follow", "general")
+	snapshot.px("machine", "confirm-move")
+	snapshot.up()
+	snapshot.await("after the snapshot", "tail", "--no-follow", "general")
 }

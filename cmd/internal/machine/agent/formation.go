@@ -235,9 +235,6 @@ func (a *Agent) asPeer() machine.Peer {
 		Roster:       state.Roster, Cluster: state.Cluster, Settings: a.cfg.InheritableSettings(), Generations: a.peers.knownGenerations(),
 	}
 	for _, m := range state.Roster.Stores() {
-		if !a.peers.last(m).at.IsZero() {
-			self.Met = append(self.Met, m.Name)
-		}
 		if _, up := a.peers.get(m); up {
 			self.Up = append(self.Up, m.Name)
 		}

@@ -118,9 +118,9 @@ func (a *Agent) noteForeignCall(from string) {
 	}
 	err = a.file.Update(func(s *machine.State) { s.Contested = true })
 	a.abort(errors.Join(err, fmt.Errorf("%w: a machine of another cluster, at %s, keeps calling this address. "+
-		"If this machine has lost its data, check that the disk of %s is mounted; otherwise move that directory away, and run "+
-		"px up --join TOKEN --replaces NAME with the output of px machine token and px machine list on %[2]s, "+
-		"or add the cluster's --peers instead. "+
+		"If this machine has lost its data, check that the disk of %s is mounted; otherwise move that directory away and keep it. "+
+		"Then start px with the cluster's --peers, or run "+
+		"px up --join TOKEN --replaces NAME with the output of px machine token and px machine list on %[2]s. "+
 		"To run a new cluster here anyway, add --new-cluster", ErrOldPeers, host, a.cfg.Data)))
 }
 

@@ -159,6 +159,12 @@ func (a *Agent) receive(r machine.Report) error {
 	if self.IsOlderCopy(sender) {
 		return a.stopAsCopy(machine.OlderCopy(self.Name, r.Name))
 	}
+	if r.ProvesRollbackOf(self) && !r.ServesWithout(self.Name) && !a.isConfirmed {
+		if m, _ := r.Roster.Find(r.Name); m.NoStore { // Only a store knows whether a majority serves.
+			return nil
+		}
+		return a.stopAsCopy(machine.RolledBack(self.Name, r.Name))
+	}
 	a.peers.set(r)
 	a.peers.mergeGenerations(r.Generations)
 	return a.mergeRoster(r.Roster)
