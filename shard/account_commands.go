@@ -93,7 +93,7 @@ func (req request) changeAccount(c comms.ChangeName) {
 				act.By = c.User
 			}
 			if c.Do == comms.SignOn || c.Do == comms.SignOnExternal || c.Do == comms.SignOnInvited {
-				act = auditSignOn(known, c.User, entry)
+				act = auditSignOn(known, c, entry)
 			}
 			record.Content = roomlog.NameContent(entry, act)
 			return true, nil

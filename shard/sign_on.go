@@ -38,11 +38,15 @@ func (s *Server) remindOfSignOn(user string) {
 }
 
 // auditSignOn returns the audit entry for a sign-in that stores entry. It is zero unless that changes the user's role.
-func auditSignOn(known *accounts.Directory, user string, entry comms.Fact) comms.Act {
+func auditSignOn(known *accounts.Directory, c comms.ChangeName, entry comms.Fact) comms.Act {
 	do := known.RoleChange(entry)
 	if do == "" {
 		return comms.Act{}
 	}
-	did := accounts.AuditText(comms.ChangeName{User: user, Do: do})
-	return comms.Act{By: comms.OperatorUser, Did: did, Why: "the claims of the single sign-on provider"}
+	did := accounts.AuditText(comms.ChangeName{User: c.User, Do: do})
+	why := "the claims of the single sign-on provider"
+	if do == comms.MakeExternal && known.InvitationOf(c).External {
+		why = "an external invitation"
+	}
+	return comms.Act{By: comms.OperatorUser, Did: did, Why: why}
 }

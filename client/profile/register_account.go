@@ -66,7 +66,7 @@ func Unclaim(ctx context.Context, s *client.Session, routers []string) error {
 	return nil
 }
 
-// loginWithExistingKey logs in with this device's existing key for opts.User, without the device code. It returns a nil
+// loginWithExistingKey logs in with this device's existing key for opts.User, and adds no device. It returns a nil
 // session if that does not authenticate. A rejected key has been revoked and may be compromised, so it is deleted. The
 // caller then uses the device code to add a new key to the account.
 func loginWithExistingKey(ctx context.Context, opts client.Options) (*client.Session, error) {
@@ -74,7 +74,7 @@ func loginWithExistingKey(ctx context.Context, opts client.Options) (*client.Ses
 	if key == nil || err != nil {
 		return nil, err
 	}
-	opts.Key, opts.Code, opts.Claim = key, "", false
+	opts.Key, opts.Claim = key, false // Without Claim, a router uses the code only as an invitation to a room.
 	s, err := client.Connect(ctx, opts)
 	switch {
 	case err == nil && s.Own():

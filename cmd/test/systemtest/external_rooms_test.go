@@ -47,7 +47,7 @@ func TestExistingAccountAcceptsInvitation(t *testing.T) {
 	team.setRole(room, "eve", comms.RoleBanned)
 	code = team.invite(team.olga, room)
 	expectRefusal(t, "an invitation during a ban", eve.ChangeName(ctx, acceptance("eve", code)), comms.CodeNotAllowed)
-	mia := team.register("mia", code) // as px client does with a link
+	mia := team.register("mia", code)
 	team.must(readRoomAs(t, mia, room))
 	team.must(readRoomAs(t, mia, publicRoom))
 
@@ -68,6 +68,10 @@ func TestExistingAccountAcceptsInvitation(t *testing.T) {
 	if out := run(sharedRoom, "rooms", "--user", "eve"); strings.Contains(out, room) {
 		t.Errorf("px rooms lists a room from which she is banned: %s", out)
 	}
+	const second = "offer~k3f9q2x7"
+	team.createRoom(second, "")
+	run("", "user", "register", "eve", "--code", team.invite(team.olga, second)) // on a device that has her key
+	team.must(readRoomAs(t, eve, second))
 	run("your invoice", "search", "--all", "invoice", "--user", "eve")
 	postAll(t, mia, sharedRoom, "@eve please sign")
 	var out strings.Builder

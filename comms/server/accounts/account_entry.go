@@ -43,6 +43,7 @@ type Entry struct {
 	renewedTenure int64  // when the account was last recovered or made external while it owned bots, Unix milliseconds
 
 	Identity     *Identity // nil unless the account is linked to a single sign-on provider
+	unlinked     string    // the fingerprint of the identity that a recovery has removed from an external account
 	SignOnExempt bool      // the account works without single sign-on where that is required
 
 	encodedProfile string    // the display name and picture; see Entry.Profile
@@ -179,6 +180,9 @@ func (e *Entry) encode() string {
 	if e.Identity != nil {
 		tokens = append(tokens, e.Identity.token())
 	}
+	if e.unlinked != "" {
+		tokens = append(tokens, tokenUnlinked+e.unlinked)
+	}
 	if e.SignOnExempt {
 		tokens = append(tokens, tokenExempt)
 	}
@@ -276,6 +280,8 @@ func parseEntry(name, value string) (e Entry) {
 			e.parsePasskeyToken(rest)
 		case kind == tokenIdentity:
 			e.Claimed, e.Identity = true, parseIdentity(rest)
+		case kind == tokenUnlinked:
+			e.Claimed, e.unlinked = true, rest
 		case token == tokenExempt:
 			e.Claimed, e.SignOnExempt = true, true
 		case kind == tokenSubscription:

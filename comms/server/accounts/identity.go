@@ -17,6 +17,9 @@ import (
 // ":external" follows if Identity.isExternal is set.
 const tokenIdentity = "sso:"
 
+// tokenUnlinked is followed by Entry.unlinked.
+const tokenUnlinked = "unlinked:"
+
 // Identity is the user at a single sign-on provider to whom an account is bound. Entries share it, so it must not be
 // modified.
 type Identity struct {
@@ -40,6 +43,8 @@ func (i *Identity) Label() string {
 func (i *Identity) is(id signon.Identity) bool {
 	return i != nil && i.Subject == id.Subject && i.issuer == shortHash(id.Issuer)
 }
+
+func (i *Identity) fingerprint() string { return shortHash(i.issuer + ":" + i.Subject) }
 
 // claimsExternal reports whether the provider has described an external user. i may be nil.
 func (i *Identity) claimsExternal() bool { return i != nil && i.isExternal }

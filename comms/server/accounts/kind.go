@@ -13,17 +13,30 @@ func (d *Directory) decideKind(before, after *Entry, now time.Time) error {
 	byInvitation := isNew && d.invitations[after.invitationHash].room != ""
 	byClaims := after.Identity.claimsExternal() && !before.Identity.claimsExternal()
 	byImport := after.importedGuest && !after.Blocked && (isNew || before.Blocked)
+	byEarlierAccount := isNew && after.Identity != nil && d.hadExternalAccount(after.Identity)
 	if byImport {
 		after.importedGuest = false
 	}
 	switch {
-	case !byInvitation && !byClaims && !byImport:
+	case !byInvitation && !byClaims && !byImport && !byEarlierAccount:
 	case d.isPrivate():
 		d.demote(after, now)
-	case byInvitation || byClaims:
+	case byInvitation || byClaims || byEarlierAccount:
 		return ErrPublicServer
 	case isNew: // A public server has no external accounts, so an operator must unblock the guest, and gets a warning.
 		after.Blocked, after.importedGuest = true, true
 	}
 	return nil
+}
+
+// hadExternalAccount reports whether a recovery has removed an identity from an account that is still external. The
+// caller holds d.mu.
+func (d *Directory) hadExternalAccount(i *Identity) bool {
+	fingerprint := i.fingerprint()
+	for _, e := range d.byFoldedName {
+		if e.External && e.unlinked == fingerprint {
+			return true
+		}
+	}
+	return false
 }

@@ -160,3 +160,17 @@ func TestPromotedUserJoinsTheDefaultRooms(t *testing.T) {
 		}
 	})
 }
+
+func TestRecoveredOutsiderCannotRegisterAsAMember(t *testing.T) {
+	d := teamWithEve(t, "")
+	invited, again := signOnAs("eve", "eve", "eve", registers), signOnAs("eve", "eve", "eve", registers)
+	invited.Do, invited.Code = comms.SignOnInvited, "code"
+	again.User = "evelyn"
+	applyNow(t, d, invited)
+	applyNow(t, d, comms.ChangeName{User: "eve", Do: comms.RecoverCode, Code: "new"})
+	d = reloaded(t, d)
+	applyNow(t, d, again)
+	if !d.IsExternal("evelyn") {
+		t.Error("the identity of an external account has registered a full member")
+	}
+}

@@ -167,13 +167,17 @@ func (p *Provider) Identify(ctx context.Context, code, nonce, verifier string, s
 	if err == nil && !switchedAt.IsZero() && !p.isGoogle() {
 		err = user.checkLoginAge(time.Since(switchedAt) + loginTolerance)
 	}
+	var info claims
 	if err == nil {
-		err = p.addUserInfo(ctx, d, token, user)
+		info, err = p.addUserInfo(ctx, d, token, user)
 	}
 	if err != nil {
 		return signon.Identity{}, redact(err, p.opts.ClientSecret, idToken, token.AccessToken)
 	}
 	id, err := user.identity(p.opts)
+	if err == nil && !id.External { // The ID token may have a shorter list, which hides that of the userinfo endpoint.
+		id.External, _ = info.isExternal(p.opts.External)
+	}
 	return id, redact(err)
 }
 
@@ -219,10 +223,11 @@ func (p *Provider) verify(ctx context.Context, d *discovery, idToken, nonce stri
 	return user, nil
 }
 
-// addUserInfo adds the claims that only the userinfo endpoint has. Its failure matters only if a rule needs them.
-func (p *Provider) addUserInfo(ctx context.Context, d *discovery, token *oauth2.Token, user claims) error {
+// addUserInfo adds the claims that only the userinfo endpoint has, and returns all of that endpoint's claims. Its failure
+// matters only if a rule needs them.
+func (p *Provider) addUserInfo(ctx context.Context, d *discovery, token *oauth2.Token, user claims) (claims, error) {
 	if d.UserInfoEndpoint() == "" {
-		return nil
+		return nil, nil
 	}
 	var more claims
 	info, err := d.UserInfo(ctx, oauth2.StaticTokenSource(token))
@@ -230,7 +235,7 @@ func (p *Provider) addUserInfo(ctx context.Context, d *discovery, token *oauth2.
 		err = info.Claims(&more)
 	}
 	if err == nil {
-		return user.merge(more)
+		return more, user.merge(more)
 	}
 	for _, rule := range slices.Concat(p.opts.Allow, p.opts.Operator, p.opts.External) {
 		needed := []string{rule.Claim}
@@ -239,12 +244,12 @@ func (p *Provider) addUserInfo(ctx context.Context, d *discovery, token *oauth2.
 			needed = append(needed, "email_verified")
 		}
 		for _, claim := range needed {
-			if _, found := user.values(claim); !found {
-				return fmt.Errorf("the ID token lacks the claim %q, and the provider's userinfo endpoint failed: %w", claim, err)
+			if values, found := user.values(claim); !found || (len(values) == 0 && slices.Contains(p.opts.External, rule)) {
+				return nil, fmt.Errorf("the ID token lacks the claim %q, and the provider's userinfo endpoint failed: %w", claim, err)
 			}
 		}
 	}
-	return nil
+	return nil, nil
 }
 
 // Check reads the provider's configuration and keys, and tests the client's credentials with a code that is invalid. Some

@@ -285,3 +285,14 @@ func TestNoRuleIsAppliedWithoutItsClaims(t *testing.T) {
 		}
 	}
 }
+
+func TestIDTokenDoesNotHideAnExternalUser(t *testing.T) {
+	for groups, userinfo := range map[string]string{`["all"]`: `{"sub":"1","groups":["all","contractors"]}`, `[]`: ""} {
+		p := faultyProvider(t, `,"groups":`+groups, userinfo, false)
+		p.opts.Allow, p.opts.External = nil, []Rule{{"groups", "contractors"}}
+		id, err := p.Identify(t.Context(), "code", "n", "verifier", time.Time{})
+		if fails := userinfo == ""; (err != nil) != fails || id.External == fails {
+			t.Errorf("userinfo %q: got %+v, %v", userinfo, id, err)
+		}
+	}
+}

@@ -149,7 +149,7 @@ func (c *choices) chooseUsers(isPrivate bool) error {
 
 // noteOn returns why a user does not become a full member, or "".
 func noteOn(u *source.User) string {
-	if u.IsGuest {
+	if u.IsGuest && !u.IsUnlisted() {
 		return strings.TrimSpace(u.Inactive + " guest")
 	}
 	return u.Inactive

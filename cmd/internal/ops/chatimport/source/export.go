@@ -41,6 +41,9 @@ const (
 // IsDeactivated reports whether the exported chat has disabled the user's account.
 func (u *User) IsDeactivated() bool { return u.Inactive == inactiveDeactivated }
 
+// IsUnlisted reports whether the export mentions the user only in messages and channels.
+func (u *User) IsUnlisted() bool { return u.Inactive == inactiveUnlisted }
+
 // Access tells who could read a channel.
 type Access int
 
@@ -221,10 +224,11 @@ func (r *reader) add(at position, m *Message) error {
 	return r.sink.Add(m)
 }
 
-// user returns the user with an ID, and adds one if the export does not list it.
+// user returns the user with an ID, and adds one if the export does not list it. Such a person may belong to another
+// organization, as in a shared channel, and so counts as a guest.
 func (r *reader) user(id, inactive string) *User {
 	if r.Users[id] == nil {
-		r.Users[id] = &User{ID: id, Inactive: inactive}
+		r.Users[id] = &User{ID: id, Inactive: inactive, IsGuest: inactive == inactiveUnlisted}
 	}
 	return r.Users[id]
 }
