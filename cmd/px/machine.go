@@ -57,7 +57,7 @@ func machineCommand() *cli.Command {
 			UsageText: "px machine confirm-move [OPTIONS]\nexample: px machine confirm-move",
 			Description: "Run this command on one machine that waits after a change of address. It also lets px judge a data " +
 				"directory again that was rejected as a copy. px still rejects the directory if its original responds, " +
-				"or if another machine has seen newer data. See px help repair.",
+				"or if it has a new address and another machine has seen newer data. See px help repair.",
 			Flags: append(secretFlags(), cmdline.ConfirmFlags()...), Action: withoutArgs(confirmMove),
 		}, {
 			Name: "remove", Usage: "move a machine's replicas to the other machines, then remove the machine", UsageText: "px machine remove [OPTIONS] NAME\nexample: px machine remove m3f9a01",
@@ -130,7 +130,7 @@ func confirmMove(c *cli.Context) error {
 	if state.Move == (machine.Move{}) {
 		return fmt.Errorf("machine %s has no move to confirm: run this command where px up waits at a new address", state.Name)
 	}
-	const risk = "the original machines must never run again; if this data directory is a copy, " +
+	const risk = "no other data directory of a confirmed machine may ever run again; if this data directory is a copy, " +
 		"the cluster loses the messages that were sent after it was made"
 	if err := cmdline.LogAndConfirm(c, "Confirm the move?", risk); err != nil {
 		return err

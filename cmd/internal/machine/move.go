@@ -27,10 +27,11 @@ const moveFile = "move.json"
 
 // Move is a change of address that has not been accepted. The zero value means that there is none.
 type Move struct {
-	Name      string `json:"name"` // of the machine, so that a leftover file affects no other
-	To        Addr   `json:"to,omitempty"`
-	Confirmed bool   `json:"confirmed,omitempty"` // an operator has stated that no original will run again
-	Rejected  string `json:"rejected,omitempty"`  // the evidence against the directory
+	Name       string `json:"name"` // of the machine, so that a leftover file affects no other
+	To         Addr   `json:"to,omitempty"`
+	Confirmed  bool   `json:"confirmed,omitempty"` // an operator has stated that no original will run again
+	Rejected   string `json:"rejected,omitempty"`  // the evidence against the directory
+	IsReplaced bool   `json:"replaced,omitempty"`  // the cluster has accepted another directory, which no confirmation undoes
 }
 
 // LoadMove returns the Move of the named machine in a data directory.
@@ -55,6 +56,9 @@ func EndMove(dir string) error {
 // Err returns why the directory's commands must not contact the recorded addresses, or nil if they may.
 func (m Move) Err() error {
 	switch {
+	case m.IsReplaced:
+		return fmt.Errorf("%w: %s. To use this host, %s. Then stop the copy, move its directory here and start px; "+
+			"if that directory is lost, start px with --peers or --join TOKEN", ErrCopied, m.Rejected, MoveAway)
 	case m.Rejected != "":
 		return fmt.Errorf("%w: %s. To use this host, %s; then start px with --peers or --join TOKEN. "+
 			"Only if the other directory of machine %s will never run again, run px machine confirm-move instead, and start px. "+

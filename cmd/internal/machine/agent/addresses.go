@@ -25,7 +25,10 @@ func (a *Agent) checkNotCopied(other machine.Roster) error {
 	if newest.Addr == self.Addr || newest.Stage == machine.Removed {
 		return nil
 	}
-	return a.stopAsCopy(fmt.Sprintf("a copy of machine %s has taken over at %s", self.Name, newest.Addr))
+	evidence := fmt.Sprintf("a copy of machine %s has taken over at %s", self.Name, newest.Addr)
+	err := a.reject(machine.Move{Name: self.Name, IsReplaced: true}, evidence)
+	a.abort(err)
+	return err
 }
 
 func (a *Agent) stopAsCopy(evidence string) error {
