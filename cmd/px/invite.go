@@ -133,7 +133,7 @@ func createInvitation(c *cli.Context) error {
 	}
 	if room != "" {
 		fmt.Fprintf(os.Stderr, "px: whoever uses the code can read the whole history of #%s, and no public room\n", room)
-		fmt.Fprintln(os.Stderr, "px: to add an existing account instead, use /invite in the room")
+		fmt.Fprintln(os.Stderr, "px: an existing account that uses it joins the room, and keeps its other access")
 	}
 	if c.Bool("json") {
 		return printJSON(c, struct {

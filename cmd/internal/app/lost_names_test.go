@@ -23,8 +23,9 @@ func logWithLostAccounts(t *testing.T) roomlog.Log {
 	role := func(user, role string) roomlog.Record {
 		return roomlog.Record{Kind: roomlog.KindSet, Content: roomlog.RoleChange{User: user, Role: role}.Content("role")}
 	}
+	ada := accounts.Imported(accounts.ImportedUser{Name: "ada"}, false)
 	for room, records := range map[string][]roomlog.Record{
-		accounts.Room:    {{Kind: roomlog.KindName, Content: roomlog.NameContent(accounts.Imported(accounts.ImportedUser{Name: "ada"}, false), comms.Act{})}},
+		accounts.Room:    {{Kind: roomlog.KindName, Content: roomlog.NameContent(ada, comms.Act{})}},
 		"ada+bob":        nil,
 		"@unregistered":  nil,
 		"board~k3f9q2x7": {role("ada", comms.RoleOwner), role("cat", comms.RoleMember)},

@@ -43,7 +43,7 @@ type Entry struct {
 	renewedTenure int64  // when the account was last recovered or made external while it owned bots, Unix milliseconds
 
 	Identity     *Identity // nil unless the account is linked to a single sign-on provider
-	unlinked     string    // the fingerprint of the identity that a recovery has removed from an external account
+	unlinked     string    // the fingerprint of the identity that a recovery has removed
 	SignOnExempt bool      // the account works without single sign-on where that is required
 
 	encodedProfile string    // the display name and picture; see Entry.Profile

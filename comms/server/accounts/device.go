@@ -82,7 +82,7 @@ func (e *Entry) changeDevices(c comms.ChangeName, now time.Time) error {
 	case c.Do == comms.RecoverCode:
 		// Recovery revokes all of the account's access and rights, because the holder of the recovery code may not be
 		// the original owner.
-		if e.External && e.Identity != nil {
+		if e.Identity != nil {
 			e.unlinked = e.Identity.fingerprint()
 		}
 		e.passkeys, e.Identity = nil, nil

@@ -135,6 +135,9 @@ func (d *Directory) signOn(e *Entry, c comms.ChangeName, now time.Time) error {
 	e.Identity = &Identity{
 		Subject: id.Subject, Email: id.Email, SignedIn: verified, issuer: shortHash(id.Issuer), isExternal: id.External,
 	}
+	if e.unlinked == e.Identity.fingerprint() {
+		e.unlinked = ""
+	}
 	e.provisional = false // Otherwise the user could read without leaving an account behind.
 	if id.Role != signon.RoleUnchanged {
 		e.Operator = id.Role == signon.RoleOperator && !e.External

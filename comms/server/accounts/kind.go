@@ -13,7 +13,15 @@ func (d *Directory) decideKind(before, after *Entry, now time.Time) error {
 	byInvitation := isNew && d.invitations[after.invitationHash].room != ""
 	byClaims := after.Identity.claimsExternal() && !before.Identity.claimsExternal()
 	byImport := after.importedGuest && !after.Blocked && (isNew || before.Blocked)
-	byEarlierAccount := isNew && after.Identity != nil && d.hadExternalAccount(after.Identity)
+	byEarlierAccount := false
+	if isNew && after.Identity != nil {
+		for _, earlier := range d.unlinkedFrom(after.Identity) {
+			if earlier.isBlocked() {
+				return earlier.rejectionError(earlier.Name)
+			}
+			byEarlierAccount = byEarlierAccount || earlier.External
+		}
+	}
 	if byImport {
 		after.importedGuest = false
 	}
@@ -29,14 +37,13 @@ func (d *Directory) decideKind(before, after *Entry, now time.Time) error {
 	return nil
 }
 
-// hadExternalAccount reports whether a recovery has removed an identity from an account that is still external. The
-// caller holds d.mu.
-func (d *Directory) hadExternalAccount(i *Identity) bool {
+// unlinkedFrom returns the accounts from which a recovery has removed an identity. The caller holds d.mu.
+func (d *Directory) unlinkedFrom(i *Identity) (accounts []Entry) {
 	fingerprint := i.fingerprint()
 	for _, e := range d.byFoldedName {
-		if e.External && e.unlinked == fingerprint {
-			return true
+		if e.unlinked == fingerprint {
+			accounts = append(accounts, e)
 		}
 	}
-	return false
+	return accounts
 }

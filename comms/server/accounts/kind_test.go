@@ -161,16 +161,25 @@ func TestPromotedUserJoinsTheDefaultRooms(t *testing.T) {
 	})
 }
 
-func TestRecoveredOutsiderCannotRegisterAsAMember(t *testing.T) {
-	d := teamWithEve(t, "")
-	invited, again := signOnAs("eve", "eve", "eve", registers), signOnAs("eve", "eve", "eve", registers)
-	invited.Do, invited.Code = comms.SignOnInvited, "code"
-	again.User = "evelyn"
-	applyNow(t, d, invited)
-	applyNow(t, d, comms.ChangeName{User: "eve", Do: comms.RecoverCode, Code: "new"})
-	d = reloaded(t, d)
-	applyNow(t, d, again)
-	if !d.IsExternal("evelyn") {
-		t.Error("the identity of an external account has registered a full member")
+// A recovery unlinks the identity, whose user can then choose another name.
+func TestRecoveryLiftsNoRestrictionOfAnIdentity(t *testing.T) {
+	recovery := comms.ChangeName{User: "petra", Do: comms.RecoverCode, Code: "new"}
+	demote, block := actOn("petra", comms.MakeExternal), actOn("petra", comms.BlockName)
+	for _, test := range []struct {
+		changes []comms.ChangeName
+		want    string
+	}{
+		{[]comms.ChangeName{recovery}, "member"},
+		{[]comms.ChangeName{demote, recovery, recovery}, "external"},
+		{[]comms.ChangeName{recovery, demote}, "external"},
+		{[]comms.ChangeName{recovery, block}, "none"},
+	} {
+		d, signOn := teamWithEve(t, ""), signOnAs("petra", "petra", "petra", registers)
+		applyNow(t, d, signOn)
+		applyNow(t, d, test.changes...)
+		d, signOn.User = reloaded(t, d), "eve"
+		if rejection := applyAt(d, time.Now(), signOn); kindOfEve(d) != test.want {
+			t.Errorf("after %+v: got %s (%s), want %s", test.changes, kindOfEve(d), rejection, test.want)
+		}
 	}
 }

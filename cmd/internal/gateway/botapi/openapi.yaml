@@ -471,6 +471,7 @@ components:
         name: {type: string}
         display_name: {type: string}
         header: {type: string, description: The topic of a public channel.}
+        external: {type: boolean, description: 'True if external users read the channel. Only GET channels/ID reports this.'}
     NewPost:
       type: object
       required: [channel_id]

@@ -244,7 +244,8 @@ func (p *Provider) addUserInfo(ctx context.Context, d *discovery, token *oauth2.
 			needed = append(needed, "email_verified")
 		}
 		for _, claim := range needed {
-			if values, found := user.values(claim); !found || (len(values) == 0 && slices.Contains(p.opts.External, rule)) {
+			values, found := user.values(claim)
+			if isEmpty := strings.TrimSpace(strings.Join(values, "")) == ""; !found || (isEmpty && slices.Contains(p.opts.External, rule)) {
 				return nil, fmt.Errorf("the ID token lacks the claim %q, and the provider's userinfo endpoint failed: %w", claim, err)
 			}
 		}

@@ -287,7 +287,7 @@ func TestNoRuleIsAppliedWithoutItsClaims(t *testing.T) {
 }
 
 func TestIDTokenDoesNotHideAnExternalUser(t *testing.T) {
-	for groups, userinfo := range map[string]string{`["all"]`: `{"sub":"1","groups":["all","contractors"]}`, `[]`: ""} {
+	for groups, userinfo := range map[string]string{`["all"]`: `{"sub":"1","groups":["all","contractors"]}`, `[]`: "", `""`: ""} {
 		p := faultyProvider(t, `,"groups":`+groups, userinfo, false)
 		p.opts.Allow, p.opts.External = nil, []Rule{{"groups", "contractors"}}
 		id, err := p.Identify(t.Context(), "code", "n", "verifier", time.Time{})
