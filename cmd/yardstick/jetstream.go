@@ -100,7 +100,7 @@ func (j *jetStream) Prepare(ctx context.Context, rooms []string) error {
 		attempt, cancel := context.WithTimeout(ctx, time.Second)
 		stream, err := js.CreateStream(attempt, config)
 		cancel()
-		if err == nil {
+		if err == nil && stream.CachedInfo().Cluster != nil {
 			_, err = fmt.Sscanf(stream.CachedInfo().Cluster.Leader, "n%d", &j.leader)
 		}
 		if err == nil || ctxtime.Sleep(ctx, 100*time.Millisecond) != nil {
