@@ -43,7 +43,7 @@ type Entry struct {
 	renewedTenure int64  // when the account was last recovered or made external while it owned bots, Unix milliseconds
 
 	Identity     *Identity // nil unless the account is linked to a single sign-on provider
-	unlinked     string    // the fingerprint of the identity that a recovery has removed
+	unlinked     []string  // the fingerprints of the identities that recoveries have removed
 	SignOnExempt bool      // the account works without single sign-on where that is required
 
 	encodedProfile string    // the display name and picture; see Entry.Profile
@@ -180,8 +180,8 @@ func (e *Entry) encode() string {
 	if e.Identity != nil {
 		tokens = append(tokens, e.Identity.token())
 	}
-	if e.unlinked != "" {
-		tokens = append(tokens, tokenUnlinked+e.unlinked)
+	for _, fingerprint := range e.unlinked {
+		tokens = append(tokens, tokenUnlinked+fingerprint)
 	}
 	if e.SignOnExempt {
 		tokens = append(tokens, tokenExempt)
@@ -281,7 +281,7 @@ func parseEntry(name, value string) (e Entry) {
 		case kind == tokenIdentity:
 			e.Claimed, e.Identity = true, parseIdentity(rest)
 		case kind == tokenUnlinked:
-			e.Claimed, e.unlinked = true, rest
+			e.Claimed, e.unlinked = true, append(e.unlinked, rest)
 		case token == tokenExempt:
 			e.Claimed, e.SignOnExempt = true, true
 		case kind == tokenSubscription:

@@ -17,7 +17,7 @@ import (
 // ":external" follows if Identity.isExternal is set.
 const tokenIdentity = "sso:"
 
-// tokenUnlinked is followed by Entry.unlinked.
+// tokenUnlinked is followed by an element of Entry.unlinked.
 const tokenUnlinked = "unlinked:"
 
 // Identity is the user at a single sign-on provider to whom an account is bound. Entries share it, so it must not be
@@ -135,9 +135,7 @@ func (d *Directory) signOn(e *Entry, c comms.ChangeName, now time.Time) error {
 	e.Identity = &Identity{
 		Subject: id.Subject, Email: id.Email, SignedIn: verified, issuer: shortHash(id.Issuer), isExternal: id.External,
 	}
-	if e.unlinked == e.Identity.fingerprint() {
-		e.unlinked = ""
-	}
+	e.unlinked = slices.DeleteFunc(slices.Clone(e.unlinked), func(f string) bool { return f == e.Identity.fingerprint() })
 	e.provisional = false // Otherwise the user could read without leaving an account behind.
 	if id.Role != signon.RoleUnchanged {
 		e.Operator = id.Role == signon.RoleOperator && !e.External

@@ -1,6 +1,9 @@
 package accounts
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // An account is a full member unless there is evidence that its user is an outsider. That evidence arrives in several
 // ways, and a way that ignored some of it would open all public rooms to the outsider. The handlers therefore only
@@ -41,7 +44,7 @@ func (d *Directory) decideKind(before, after *Entry, now time.Time) error {
 func (d *Directory) unlinkedFrom(i *Identity) (accounts []Entry) {
 	fingerprint := i.fingerprint()
 	for _, e := range d.byFoldedName {
-		if e.unlinked == fingerprint {
+		if slices.Contains(e.unlinked, fingerprint) {
 			accounts = append(accounts, e)
 		}
 	}

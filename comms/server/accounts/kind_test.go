@@ -164,6 +164,8 @@ func TestPromotedUserJoinsTheDefaultRooms(t *testing.T) {
 // A recovery unlinks the identity, whose user can then choose another name.
 func TestRecoveryLiftsNoRestrictionOfAnIdentity(t *testing.T) {
 	recovery := comms.ChangeName{User: "petra", Do: comms.RecoverCode, Code: "new"}
+	relink := signOnAs("other", "petra", "other")
+	relink.Code = recovery.Code
 	demote, block := actOn("petra", comms.MakeExternal), actOn("petra", comms.BlockName)
 	for _, test := range []struct {
 		changes []comms.ChangeName
@@ -171,6 +173,7 @@ func TestRecoveryLiftsNoRestrictionOfAnIdentity(t *testing.T) {
 	}{
 		{[]comms.ChangeName{recovery}, "member"},
 		{[]comms.ChangeName{demote, recovery, recovery}, "external"},
+		{[]comms.ChangeName{demote, recovery, relink, recovery}, "external"},
 		{[]comms.ChangeName{recovery, demote}, "external"},
 		{[]comms.ChangeName{recovery, block}, "none"},
 	} {

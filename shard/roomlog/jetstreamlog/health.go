@@ -161,7 +161,7 @@ func (l *Log) lostServerRemedy(server string, hasMajority bool) string {
 	}
 	remedy := "check the network to machine " + server + ", and start px there if it has stopped"
 	if hasMajority { // A replacement needs a majority.
-		remedy = "unless px machine list shows it as isolated, " + remedy + "; if that machine is permanently lost, replace it " +
+		remedy += ", unless px machine list shows it as isolated; if that machine is permanently lost, replace it " +
 			"(px setup --join TOKEN --replaces " + server + "; without the package, px up with these flags)"
 	}
 	return remedy
