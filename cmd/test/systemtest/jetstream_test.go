@@ -196,7 +196,7 @@ func TestNATSRollbackIsReportedToClients(t *testing.T) {
 			t.Errorf("line %d: %s", i+1, line)
 		}
 	}
-	awaitLog(t, shard, "lost its end")
+	awaitLog(t, shard, "lost its newest records")
 	if cut := awaitEvent(t, reader, func(client.Cut) bool { return true }); cut.At != 3 {
 		t.Errorf("the reader is told that it ends behind #%d", cut.At)
 	}
