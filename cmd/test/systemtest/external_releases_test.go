@@ -27,7 +27,8 @@ const lastBeforeExternals = "1f0ee72c"
 
 // previous returns a command of that release.
 func (team *externalTeam) previous(args ...string) *exec.Cmd {
-	cmd := exec.CommandContext(testContext(team.t), released.Px(team.t, lastBeforeExternals), args...)
+	px := released.Px(team.t, lastBeforeExternals) // The build may outlast a context.
+	cmd := exec.CommandContext(testContext(team.t), px, args...)
 	cmd.Env = append(os.Environ(), "HOME="+team.home, "XDG_STATE_HOME="+team.home, "XDG_CONFIG_HOME="+team.home)
 	return cmd
 }
