@@ -130,7 +130,9 @@ func TestFailoverFromOwnerUnknownToGossip(t *testing.T) {
 		p := ghost.partitionOf(ghost)
 		ghost.mustHold(p, 0)
 		ghost.stop()
+		w.mu.Lock()
 		delete(w.nodes, "ghost")
+		w.mu.Unlock()
 		a := w.start("a")
 		start := time.Now()
 		if h := a.mustHold(p, 3*time.Second); h.Epoch != 2 || !h.Crashed {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -29,6 +30,8 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 type testCluster struct {
 	t     *testing.T
 	store *memlog.Store
+
+	mu    sync.Mutex
 	nodes map[string]*node
 
 	beatsPerRead int // see liveness.Options
@@ -107,8 +110,17 @@ func (w *testCluster) newNode(name string) *node {
 	wall := func(t time.Time) int64 { return t.AddDate(-40, 0, 0).UnixNano() + n.clockOffset.Load() }
 	n.monitor = liveness.NewMonitor(n.registry, process, liveness.Options{Logger: logger, Alive: n.Alive, ProbesFailing: n.probesFailing.Load, WallClock: wall, BeatsPerRead: w.beatsPerRead})
 	n.manager = NewManager(n.log, n.monitor, n, n, n, Options{Logger: logger})
+	w.mu.Lock()
+	defer w.mu.Unlock()
 	w.nodes[name] = n
 	return n
+}
+
+// allNodes returns a copy of the nodes by name, because a test may add one while the others run.
+func (w *testCluster) allNodes() map[string]*node {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return maps.Clone(w.nodes)
 }
 
 func (n *node) run() {
@@ -127,12 +139,12 @@ func (n *node) stop() {
 // syncTables gives every node a routing table of all active nodes.
 func (w *testCluster) syncTables() {
 	var active []membership.Member
-	for _, n := range w.nodes {
+	for _, n := range w.allNodes() {
 		if n.Self().State == membership.StateActive {
 			active = append(active, n.Self())
 		}
 	}
-	for _, n := range w.nodes {
+	for _, n := range w.allNodes() {
 		n.setTable(active...)
 	}
 }
@@ -223,7 +235,7 @@ func (n *node) Table() *membership.Table {
 
 func (n *node) Members() []membership.Member {
 	var list []membership.Member
-	for _, other := range n.cluster.nodes {
+	for _, other := range n.cluster.allNodes() {
 		if other == n || n.Alive(other.Self().Boot) {
 			list = append(list, other.Self())
 		}
@@ -245,7 +257,7 @@ func (n *node) Alive(boot string) bool {
 	if n.dead[boot] {
 		return false
 	}
-	for _, other := range n.cluster.nodes {
+	for _, other := range n.cluster.allNodes() {
 		if other == n && n.self.Boot == boot {
 			return true
 		}
@@ -272,7 +284,7 @@ func (n *node) SetCut(storageUnreachable bool) {
 // The following methods fake peer connections.
 
 func (n *node) peer(addr string) (*node, error) {
-	for _, other := range n.cluster.nodes {
+	for _, other := range n.cluster.allNodes() {
 		if other.Self().Client != addr {
 			continue
 		}
@@ -345,7 +357,7 @@ func withCluster(t *testing.T, f func(*testing.T, *testCluster)) {
 			w := newTestCluster(t)
 			w.beatsPerRead = beatsPerRead
 			defer func() {
-				for _, n := range w.nodes {
+				for _, n := range w.allNodes() {
 					if n.cancel != nil {
 						n.stop()
 					}
