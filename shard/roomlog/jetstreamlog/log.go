@@ -10,7 +10,6 @@ import (
 
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
-	"golang.org/x/sync/semaphore"
 
 	"positivity-exchange/shard/roomlog"
 )
@@ -38,14 +37,14 @@ type Log struct {
 	cluster    string // prefix of stream names and subjects
 	apiPrefix  string // subject prefix of the JetStream API
 	identity   string
-	partitions []*partitionState              // cached state, indexed by partition number
-	positions  posCache                       // speeds up finding history pages
-	leaders    map[string]*leaderCheck        // by record stream
-	budgets    map[string]*semaphore.Weighted // by record stream; see admission.go
-	ownEntries sync.Map                       // by boot ID: the registryEntry that this process wrote last
-	calls      *activeCalls                   // calls in progress
-	damage     roomlog.Damage                 // partitions in which reads have found gaps
-	disks      diskReports                    // free space of the embedded servers
+	partitions []*partitionState       // cached state, indexed by partition number
+	positions  posCache                // speeds up finding history pages
+	leaders    map[string]*leaderCheck // by record stream
+	budgets    map[string]*budget      // by record stream; see admission.go
+	ownEntries sync.Map                // by boot ID: the registryEntry that this process wrote last
+	calls      *activeCalls            // calls in progress
+	damage     roomlog.Damage          // partitions in which reads have found gaps
+	disks      diskReports             // free space of the embedded servers
 
 	healthyAt   atomic.Pointer[time.Time] // when Inspect last queried the streams; nil if it found a fault
 	suspensions suspensions               // watched only if this process has an embedded server
@@ -120,14 +119,14 @@ func Open(opts Options) (*Log, error) {
 		nc: nc, canceler: attempts, denials: denials, logger: opts.Logger, embedded: opts.Embedded, cluster: opts.Cluster, apiPrefix: opts.apiPrefix(), calls: calls,
 		positions: posCache{bySubject: map[string][]streamPos{}},
 		leaders:   map[string]*leaderCheck{},
-		budgets:   map[string]*semaphore.Weighted{},
+		budgets:   map[string]*budget{},
 		imports:   opts.Imports,
 
 		upgradeFailures: roomlog.NewOutage(opts.Logger, "cannot upgrade the storage to version 4 of its format, so writes may become slower", ""),
 	}
 	for k := range recordStreams {
 		stream := recordStream(opts.Cluster, k)
-		l.leaders[stream], l.budgets[stream] = newLeaderCheck(), semaphore.NewWeighted(int64(streamBudget))
+		l.leaders[stream], l.budgets[stream] = newLeaderCheck(), newBudget()
 	}
 	for p := range opts.Partitions {
 		base := fmt.Sprintf("%s.%d.", opts.Cluster, p)

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/nats-io/nats.go"
-	"golang.org/x/sync/semaphore"
 )
 
 func TestLimitsFollowEvenAbandonedReplies(t *testing.T) {
@@ -17,15 +16,15 @@ func TestLimitsFollowEvenAbandonedReplies(t *testing.T) {
 	}{
 		{time.Millisecond, time.Second, 100},
 		{300 * time.Millisecond, 1200 * time.Millisecond, 100},
-		{500 * time.Millisecond, 2 * time.Second, 3},
-		{time.Minute, 8 * time.Second, 1},
+		{500 * time.Millisecond, 2 * time.Second, 4},
+		{time.Minute, 8 * time.Second, 4},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			limits := &timeouts{factor: 1}
 			mux := &replyMux{origin: time.Now().Add(-time.Second), timeouts: limits, waiting: map[string]*replyQueue{}}
 			l := &Log{
 				calls: newActiveCalls(limits), canceler: newRequestCanceler(limits),
-				budgets: map[string]*semaphore.Weighted{"records": semaphore.NewWeighted(int64(streamBudget))},
+				budgets: map[string]*budget{"records": newBudget()},
 			}
 			request := mux.newRequest()
 			request.unregister()
@@ -46,6 +45,27 @@ func TestLimitsFollowEvenAbandonedReplies(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestOnlyAStreamWithManySlowRepliesGetsOneRequestAtATime(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		limits := &timeouts{factor: 1}
+		l := &Log{
+			calls: newActiveCalls(limits), canceler: newRequestCanceler(limits),
+			budgets: map[string]*budget{"slow": newBudget(), "other": newBudget()},
+		}
+		for range 5 {
+			limits.observe(2 * time.Second)
+			_, done := l.beginRequest(t.Context(), "slow")
+			time.Sleep(2 * time.Second)
+			done()
+		}
+		for stream, want := range map[string]int{"slow": 1, "other": 4} {
+			if got := countAdmitted(l, stream); got != want {
+				t.Errorf("stream %s admitted %d requests, want %d", stream, got, want)
+			}
+		}
+	})
 }
 
 // countAdmitted returns how many of 100 requests may be in flight together.
