@@ -130,6 +130,9 @@ func confirmMove(c *cli.Context) error {
 	if state.Move == (machine.Move{}) {
 		return fmt.Errorf("machine %s has no move to confirm: run this command where px up waits at a new address", state.Name)
 	}
+	if state.Move.IsForked {
+		return fmt.Errorf("there is no move to confirm: %w", state.Move.Err())
+	}
 	const risk = "no other data directory of a confirmed machine may ever run again; if this data directory is a copy, " +
 		"the cluster loses the messages that were sent after it was made"
 	if err := cmdline.LogAndConfirm(c, "Confirm the move?", risk); err != nil {

@@ -32,6 +32,7 @@ type Move struct {
 	Confirmed  bool   `json:"confirmed,omitempty"` // an operator has stated that no original will run again
 	Rejected   string `json:"rejected,omitempty"`  // the evidence against the directory
 	IsReplaced bool   `json:"replaced,omitempty"`  // the cluster has accepted another directory, which no confirmation undoes
+	IsForked   bool   `json:"forked,omitempty"`    // see Generations.AbandonedBy; no confirmation undoes that either
 }
 
 // LoadMove returns the Move of the named machine in a data directory.
@@ -56,6 +57,9 @@ func EndMove(dir string) error {
 // Err returns why the directory's commands must not contact the recorded addresses, or nil if they may.
 func (m Move) Err() error {
 	switch {
+	case m.IsForked:
+		return fmt.Errorf("%w: %s. To use this host, %s; then start px with --peers or --join TOKEN. "+
+			`To read those messages, see "Restored snapshots" in px help repair`, ErrCopied, m.Rejected, MoveAway)
 	case m.IsReplaced:
 		return fmt.Errorf("%w: %s. To use this host, %s. Then stop the copy, move its directory here and start px; "+
 			"if that directory is lost, start px with --peers or --join TOKEN", ErrCopied, m.Rejected, MoveAway)
@@ -126,7 +130,7 @@ func (m Mover) Judge(answers Answers) Ruling {
 	}
 	isHeard := false
 	for _, w := range witnesses {
-		if w.Generations[m.Name] > m.Generations[m.Name] {
+		if m.Generations[m.Name].lacks(w.Generations[m.Name]) {
 			return Ruling{Rejected: OlderCopy(m.Name, w.Name)}
 		}
 		roster, isHeard = roster.Merge(w.Roster), isHeard || slices.Contains(w.Up, m.Name)
@@ -196,7 +200,7 @@ func (m Mover) judgeConfirmed(roster Roster, answers Answers) Ruling {
 // isContradicted reports whether a witness knows of a running or newer original of another moving machine.
 func (m Mover) isContradicted(other Peer, answers Answers) bool {
 	for _, w := range m.witnesses(answers) {
-		if slices.Contains(w.Up, other.Name) || w.Generations[other.Name] > other.Generations[other.Name] {
+		if slices.Contains(w.Up, other.Name) || other.Generations[other.Name].lacks(w.Generations[other.Name]) {
 			return true
 		}
 	}

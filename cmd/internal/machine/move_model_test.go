@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
+	"time"
 
 	"positivity-exchange/resources/quorum"
 )
@@ -15,6 +16,7 @@ type modelDirectory struct {
 	Peer
 	isUp, isRejected, isConfirmed bool
 
+	started  time.Time
 	isCopy   bool
 	messages int // how many of the acknowledged messages it has
 }
@@ -31,6 +33,7 @@ type moveModel struct {
 	size         int
 	acknowledged int
 	addrs        int
+	starts       int64
 	events       map[string]int
 }
 
@@ -76,7 +79,7 @@ func (m *moveModel) exchangeReports() {
 	for _, d := range m.serving() {
 		d.Up = nil
 		for _, other := range m.serving() {
-			if d.IsOlderCopy(other.Peer) {
+			if _, isForked := d.Generations.AbandonedBy(other.Generations); isForked || d.IsOlderCopy(other.Peer) {
 				m.t.Fatalf("seed %d: the original of %s stops", m.seed, d.Name)
 			}
 			d.Roster, d.Generations = d.Roster.Merge(other.Roster), d.Generations.Merge(other.Generations)
@@ -89,7 +92,7 @@ func (m *moveModel) storeMessage() {
 	if quorum.Voters(m.size).IsMajority(len(m.serving())) {
 		m.acknowledged++
 		for _, d := range m.serving() {
-			d.messages, d.Generations = m.acknowledged, d.Generations.Merge(Generations{d.Name: d.Generations[d.Name] + 1})
+			d.messages, d.Generations = m.acknowledged, d.Generations.Merge(Generations{d.Name: d.Generations[d.Name].Next(d.started)})
 		}
 	}
 }
@@ -153,7 +156,8 @@ func (m *moveModel) step() {
 		m.storeMessage()
 	case d.isCopy && !d.isUp && len(m.serving()) > 1 && m.seed%4 < 2: // Some copies first start during an outage.
 	case !d.isUp:
-		d.isUp, d.Up = !d.isRejected, nil
+		m.starts++
+		d.isUp, d.Up, d.started = !d.isRejected, nil, time.Unix(m.starts, 0)
 	case d.MovesTo != "":
 		m.judge(d)
 	}

@@ -14,7 +14,7 @@ func TestJudgeMove(t *testing.T) {
 		return Peer{Name: name, Addr: Addr(name), MovesTo: to, Roster: roster}
 	}
 	newer := at("b", "")
-	newer.Generations = Generations{"a": 1}
+	newer.Generations = Generations{"a": {Number: 1}}
 	copies := Answers{"y": at("b", "y"), "z": at("c", "z")}
 	for name, test := range map[string]struct {
 		mover   Mover
@@ -44,7 +44,7 @@ func TestJudgeMove(t *testing.T) {
 			t.Errorf("%s: the machine %s, want that it %s: %+v", name, got, test.want, ruling)
 		}
 	}
-	newer.Generations = Generations{"c": 1}
+	newer.Generations = Generations{"c": {Number: 1}}
 	ruling := Mover{Peer: at("a", "x"), IsConfirmed: true}.Judge(Answers{"b": newer, "z": at("c", "z")})
 	if c, _ := ruling.Accepted.Find("c"); c.Addr != "c" {
 		t.Errorf("a confirmation has moved an older copy of another machine: %+v", ruling)
@@ -74,13 +74,13 @@ func TestRollbackIsHarmlessOnlyBesideAServingMajority(t *testing.T) {
 		routes, nodes []string
 		isHarmful     bool
 	}{
-		"a restart":               {own: Generations{"a": 2}},
+		"a restart":               {own: Generations{"a": {Number: 2}}},
 		"an upgrade from 0.8.0":   {},
-		"a serving majority":      {Generations{"a": 1}, []string{"c"}, []string{"b"}, false},
-		"a starting majority":     {Generations{"a": 1}, []string{"c"}, nil, true},
-		"a majority that needs a": {Generations{"a": 1}, []string{"a"}, []string{"b"}, true},
+		"a serving majority":      {Generations{"a": {Number: 1}}, []string{"c"}, []string{"b"}, false},
+		"a starting majority":     {Generations{"a": {Number: 1}}, []string{"c"}, nil, true},
+		"a majority that needs a": {Generations{"a": {Number: 1}}, []string{"a"}, []string{"b"}, true},
 	} {
-		r := Report{Name: "b", Roster: roster, Routes: test.routes, Nodes: test.nodes, Generations: Generations{"a": 2}}
+		r := Report{Name: "b", Roster: roster, Routes: test.routes, Nodes: test.nodes, Generations: Generations{"a": {Number: 2}}}
 		if got := r.ProvesRollbackOf(Peer{Name: "a", Roster: roster, Generations: test.own}) && !r.ServesWithout("a"); got != test.isHarmful {
 			t.Errorf("%s: harmful is %t", name, got)
 		}

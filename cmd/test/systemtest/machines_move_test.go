@@ -87,18 +87,10 @@ func TestSoakRestoredSnapshotWaitsForTheOthers(t *testing.T) {
 	testlevel.Soak(t)
 	t.Parallel()
 	hosts, nodes := startThreeMachines(t)
-	snapshot := hosts[1]
-	snapshot.data = t.TempDir()
 	nodes[1].kill()
-	if out, err := exec.Command("cp", "-a", hosts[1].data+"/.", snapshot.data).CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
+	snapshot := snapshotOf(t, hosts[1])
 	nodes[1] = hosts[1].up()
-	await(t, "a later generation", func() bool {
-		old, _ := machine.LoadGenerations(snapshot.data)
-		seen, _ := machine.LoadGenerations(hosts[2].data)
-		return seen[snapshot.name()] > old[snapshot.name()]
-	})
+	awaitLaterGeneration(t, snapshot, hosts[2])
 	nodes[2].kill()
 	hosts[0].px("send", "--room", "general", "after the snapshot")
 	nodes[0].kill()
@@ -111,4 +103,50 @@ func TestSoakRestoredSnapshotWaitsForTheOthers(t *testing.T) {
 	snapshot.px("machine", "confirm-move")
 	snapshot.up()
 	snapshot.await("after the snapshot", "tail", "--no-follow", "general")
+}
+
+// Only the machine that starts last has the message, and knows that the snapshot is one.
+func TestSoakIntactMachineKeepsWhatARestoredMajorityLacks(t *testing.T) {
+	testlevel.Soak(t)
+	t.Parallel()
+	hosts, nodes := startThreeMachines(t)
+	intact := hosts[0]
+	nodes[2].kill()
+	nodes[1].kill()
+	snapshot := snapshotOf(t, hosts[1])
+	nodes[1] = hosts[1].up()
+	intact.await("general", "rooms")
+	intact.px("send", "--room", "general", "after the snapshot")
+	awaitLaterGeneration(t, snapshot, intact)
+	nodes[0].kill()
+	nodes[1].kill()
+
+	snapshot.up()
+	hosts[2].up()
+	snapshot.await("general", "rooms")
+	snapshot.px("send", "--room", "general", "after the restore")
+	intact.expect(exitUsage, "was restored from a snapshot", "up", "--no-client", "--http", "off")
+	intact.expect(1, "keep it", "machine", "confirm-move")
+	if !strings.Contains(intact.px("export", "-"), "after the snapshot") {
+		t.Error("the export of the intact machine lacks its message")
+	}
+	hosts[2].await("after the restore", "tail", "--no-follow", "general")
+}
+
+// snapshotOf returns a stopped host with a copy of its data directory.
+func snapshotOf(t *testing.T, original machineHost) machineHost {
+	snapshot := original
+	snapshot.data = t.TempDir()
+	if out, err := exec.Command("cp", "-a", original.data+"/.", snapshot.data).CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	return snapshot
+}
+
+func awaitLaterGeneration(t *testing.T, snapshot, witness machineHost) {
+	await(t, "a later generation", func() bool {
+		old, _ := machine.LoadGenerations(snapshot.data)
+		seen, _ := machine.LoadGenerations(witness.data)
+		return seen[snapshot.name()].Number > old[snapshot.name()].Number
+	})
 }

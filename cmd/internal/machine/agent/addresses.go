@@ -26,13 +26,13 @@ func (a *Agent) checkNotCopied(other machine.Roster) error {
 		return nil
 	}
 	evidence := fmt.Sprintf("a copy of machine %s has taken over at %s", self.Name, newest.Addr)
-	err := a.reject(machine.Move{Name: self.Name, IsReplaced: true}, evidence)
-	a.abort(err)
-	return err
+	return a.stopRejected(machine.Move{IsReplaced: true}, evidence)
 }
 
-func (a *Agent) stopAsCopy(evidence string) error {
-	err := a.reject(machine.Move{Name: a.Self().Name}, evidence)
+// stopRejected is reject for a machine that is running.
+func (a *Agent) stopRejected(move machine.Move, evidence string) error {
+	move.Name = a.Self().Name
+	err := a.reject(move, evidence)
 	a.abort(err)
 	return err
 }

@@ -16,6 +16,7 @@ import (
 
 	"positivity-exchange/cmd/internal/machine"
 	"positivity-exchange/resources/ctxtime"
+	"positivity-exchange/resources/quorum"
 	"positivity-exchange/shard/roomlog/jetstreamlog"
 )
 
@@ -80,7 +81,7 @@ func (a *Agent) awaitMove(
 			addrs = append(addrs, *addr)
 		}
 		answers, missing := askWitnesses(ctx, client, mover, addrs)
-		// The counters are read again, because a process on the same directory may be raising them.
+		// The generations are read again, because a process on the same directory may be raising them.
 		if mover.Generations, err = machine.LoadGenerations(a.cfg.Data); err != nil || ctx.Err() != nil {
 			return none, cmp.Or(err, ctx.Err())
 		}
@@ -165,22 +166,25 @@ func isLocal(addr machine.Addr) bool {
 // countGenerations maintains machine.Generations until ctx ends.
 func (a *Agent) countGenerations(ctx context.Context) error {
 	saved, isDue := a.peers.knownGenerations(), true
+	started, hasBegun := time.Now(), false
 	var records uint64
 	for !a.Self().NoStore {
 		isStopping := ctx.Err() != nil
 		if now := a.countRecords(); now != records || isStopping {
 			records, isDue = now, true
 		}
-		// Without contact, the restarts of a copy would make it seem newer than its original.
+		// Without contact, the restarts of a copy would make it seem newer than its original. The first generation requires
+		// a majority, because after a restore it stops the machines that know a lost one.
 		others, isolated := a.otherStores()
-		next, begins := a.peers.knownGenerations(), isDue && len(others) > 0 && !isolated
-		if begins {
-			next[a.Self().Name]++
+		begins := isDue && len(others) > 0 && !isolated && (hasBegun || a.hearsMajority())
+		next := a.peers.knownGenerations()
+		if name := a.Self().Name; begins {
+			next[name] = next[name].Next(started)
 		}
-		if !maps.Equal(next, saved) {
+		if !next.Equal(saved) {
 			err := next.Save(a.cfg.Data)
 			if a.steps.observe(stepGeneration, err); err == nil {
-				saved, isDue = next, isDue && !begins
+				saved, isDue, hasBegun = next, isDue && !begins, hasBegun || begins
 				a.peers.mergeGenerations(next)
 			}
 		}
@@ -190,9 +194,25 @@ func (a *Agent) countGenerations(ctx context.Context) error {
 			}
 			break
 		}
-		ctxtime.Sleep(ctx, generationInterval) //nolint:errcheck // the end of ctx begins the last generation
+		interval := generationInterval
+		if !hasBegun && len(others) > 0 {
+			interval = refreshInterval
+		}
+		ctxtime.Sleep(ctx, interval) //nolint:errcheck // the end of ctx begins the last generation
 	}
 	return nil
+}
+
+// hearsMajority reports whether this machine and the stores that have reported recently are a majority.
+func (a *Agent) hearsMajority() bool {
+	others, _ := a.otherStores()
+	heard := 1
+	for _, m := range others {
+		if _, up := a.peers.get(m); up {
+			heard++
+		}
+	}
+	return quorum.Voters(len(others) + 1).IsMajority(heard)
 }
 
 // countRecords returns a number that changes whenever the store receives messages or files.

@@ -40,9 +40,9 @@ func TestRejectedCopiesStayRejected(t *testing.T) {
 	expect(early, freeAddr(t), "already running")
 
 	t.Logf("the original has stopped: %v", original.stop())
-	copied := original.peers.knownGenerations()[name]
+	copied := original.peers.knownGenerations()[name].Number
 	original = startMachine(t, original.cfg.Data, Options{})
-	testwait.Until(t, "a new generation is reported", func() bool { return first.peers.knownGenerations()[name] > copied })
+	testwait.Until(t, "a new generation is reported", func() bool { return first.peers.knownGenerations()[name].Number > copied })
 	t.Logf("the original has stopped again: %v", original.stop())
 	expect(late, freeAddr(t), "older than")
 

@@ -79,7 +79,7 @@ func (p *peerReports) mergeGenerations(other machine.Generations) {
 	p.generations = p.generations.Merge(other)
 }
 
-// knownGenerations returns a copy of the highest counters that this machine has saved or received.
+// knownGenerations returns a copy of the latest generations that this machine has saved or received.
 func (p *peerReports) knownGenerations() machine.Generations {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -157,16 +157,26 @@ func (a *Agent) receive(r machine.Report) error {
 		return err
 	}
 	if self.IsOlderCopy(sender) {
-		return a.stopAsCopy(machine.OlderCopy(self.Name, r.Name))
+		return a.stopRejected(machine.Move{}, machine.OlderCopy(self.Name, r.Name))
 	}
 	if r.ProvesRollbackOf(self) && !r.ServesWithout(self.Name) && !a.isConfirmed {
 		if m, _ := r.Roster.Find(r.Name); m.NoStore { // Only a store knows whether a majority serves.
 			return nil
 		}
-		return a.stopAsCopy(machine.RolledBack(self.Name, r.Name))
+		return a.stopRejected(machine.Move{}, machine.RolledBack(self.Name, r.Name))
 	}
+	if restored, found := self.Generations.AbandonedBy(r.Generations); found && self.Roster.Replicated && !a.Self().NoStore {
+		if a.report().ServesWithout(r.Name) { // The sender belongs to a copy of the cluster.
+			return nil
+		}
+		return a.stopRejected(machine.Move{IsForked: true}, fmt.Sprintf("machine %s was restored from a snapshot, "+
+			"and the cluster has continued without the newer data in this directory", restored))
+	}
+	if _, found := r.Generations.AbandonedBy(self.Generations); found { // This machine's report stops or corrects the sender.
+		return nil
+	}
+	a.peers.mergeGenerations(r.Generations) // This comes first, because the report lets the next generation begin.
 	a.peers.set(r)
-	a.peers.mergeGenerations(r.Generations)
 	return a.mergeRoster(r.Roster)
 }
 

@@ -36,7 +36,7 @@ func (a *Agent) runStore(ctx context.Context) error {
 	revoked := revocation{secret: a.keys.Secret()}
 	s, err := store.Start(store.Options{
 		Dir: a.cfg.Data, Self: a.Self(), ClusterID: a.roster().ID, Roster: a.roster, Keys: a.keys,
-		Logger: a.logger, OnDamage: a.onDamage,
+		Logger: a.logger, OnDamage: a.onDamage, IsUnchecked: a.isUnchecked,
 	})
 	if err != nil {
 		return err
@@ -76,6 +76,13 @@ func (a *Agent) runStore(ctx context.Context) error {
 		case <-time.After(ctxtime.UntilTick(refreshInterval)):
 		}
 	}
+}
+
+// isUnchecked reports whether this process has yet to accept a report from a machine. Its store could overwrite this one's
+// newer messages before that report reveals a restored snapshot.
+func (a *Agent) isUnchecked(m machine.Member) bool {
+	isOther := m.Name != a.Self().Name
+	return isOther && a.roster().Replicated && a.peers.last(m).at.IsZero()
 }
 
 // reportDisk tells all nodes how much space this machine's disk has left, until ctx ends.

@@ -32,6 +32,8 @@ type Options struct {
 	// OnDamage is called when NATS has read damaged data, possibly with its locks held. If it returns, NATS drops the
 	// data and continues. It may be nil.
 	OnDamage func(reason string)
+	// IsUnchecked reports whether routes to and from a machine must wait. It may be nil.
+	IsUnchecked func(machine.Member) bool
 }
 
 // Store is a running NATS server. It is safe for concurrent use, except that RefreshRoutes, CloseRoutesExcept
