@@ -70,7 +70,7 @@ func runDemo(c *cli.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	withClient := !c.Bool("no-client") && fullScreenUnavailableReason() == ""
+	withClient := opensClient(c)
 	if withClient {
 		service.NeverSuspend() // Suspending would also stop the demo's host bot and the simulated users.
 	} else {

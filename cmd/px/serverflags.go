@@ -3,7 +3,6 @@ package main
 import (
 	"fmt"
 	"io"
-	"log/slog"
 	"net"
 	"net/netip"
 	"net/url"
@@ -18,10 +17,8 @@ import (
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/cmd/internal/service"
 	"positivity-exchange/comms"
-	"positivity-exchange/comms/faulttext"
 	"positivity-exchange/comms/server/limits"
 	"positivity-exchange/membership"
-	"positivity-exchange/resources/contain"
 	"positivity-exchange/shard/push"
 	"positivity-exchange/shard/roomlog/jetstreamlog"
 )
@@ -34,6 +31,7 @@ func nodeFlags() []cli.Flag {
 		cmdline.StringFlag("retention", "", "permanently delete messages older than `TIME`, such as 30d. This flag does not apply to private rooms, direct messages, or rooms that have their own retention period (default: off)"),
 		webURLFlag(),
 		logLevelFlag("info"),
+		logFormatFlag(),
 		checkConfigFlag(),
 	}, cmdline.Group("Cluster",
 		cmdline.FileFlag("secret-file", "`FILE` with the cluster secret (default: PX_SECRET, else the file \"secret\" in the data directory, which px generates when it first starts)"),
@@ -59,10 +57,6 @@ func limitExemptFlag() cli.Flag {
 		Name: "limit-exempt", EnvVars: []string{cmdline.EnvName("limit-exempt")},
 		Usage: "do not apply the per-IP-address limits to `ADDR`, an IP address or network that many users share; may be repeated. Localhost is exempt by default; the value \"off\" applies the limits to localhost too",
 	}
-}
-
-func logLevelFlag(preset string) cli.Flag {
-	return cmdline.StringFlag("log-level", preset, "lowest `LEVEL` to log: debug, info, warn or error. Logs go to standard error")
 }
 
 // httpFlag returns the flag for a router's monitoring port.
@@ -242,34 +236,4 @@ func parseNetworkFlag(flag string, values []string) (networks []netip.Prefix, er
 		networks = append(networks, network.Masked())
 	}
 	return networks, nil
-}
-
-// loggerTo returns a logger that writes to w at the level of --log-level. It redacts the names of private rooms,
-// and receives the panics that the process contains.
-func loggerTo(c *cli.Context, w io.Writer) (*slog.Logger, error) {
-	var level slog.Level
-	if err := level.UnmarshalText([]byte(c.String("log-level"))); err != nil {
-		return nil, cmdline.Usagef("--log-level %q: use debug, info, warn or error", c.String("log-level"))
-	}
-	logger := slog.New(slog.NewTextHandler(w, &slog.HandlerOptions{Level: level, ReplaceAttr: editLogAttr}))
-	contain.SetLogger(logger)
-	return logger, nil
-}
-
-// editLogAttr prepares a log attribute for operators.
-func editLogAttr(groups []string, a slog.Attr) slog.Attr {
-	if a.Key == "err" {
-		a.Value = slog.StringValue(faulttext.Error(a.Value.String()))
-	}
-	return hidePrivateRooms(groups, a)
-}
-
-// hidePrivateRooms redacts the names of private rooms in a log attribute, including in errors.
-func hidePrivateRooms(_ []string, a slog.Attr) slog.Attr {
-	if kind := a.Value.Kind(); kind == slog.KindString || kind == slog.KindAny {
-		if text := a.Value.String(); comms.IsPrivate(text) {
-			a.Value = slog.StringValue(comms.HidePrivateRooms(text))
-		}
-	}
-	return a
 }

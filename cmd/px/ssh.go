@@ -41,6 +41,7 @@ func sshCommand() *cli.Command {
 			limitExemptFlag(),
 			checkConfigFlag(),
 			logLevelFlag("info"),
+			logFormatFlag(),
 		}, secretFlags()...),
 		Action: runSSH,
 	}

@@ -37,11 +37,16 @@ func upCommand() *cli.Command {
 			httpFlag(),
 			cmdline.StringFlag("ssh", "", "run the SSH gateway on `ADDR` (default: off)"),
 			cmdline.StringFlag("user", "", "log in to the client as `NAME` for this run only (default: the username in the client's configuration file, else the username that you chose when the client first started)"),
-			cmdline.BoolFlag("no-client", "do not open the client, even in a terminal"),
+			cmdline.BoolFlag("no-client", "do not open the client, even in a terminal; the default for a background job"),
 			setupFlag(),
 		}, slices.Concat(machineFlags(), upBackupFlags(), embeddedWebFlags(), routerAccessFlags(), pushFlags(), nodeFlags())...),
 		Action: withConfigCheck(runUp),
 	}
+}
+
+// opensClient reports whether a command that runs a cluster also opens the full-screen client.
+func opensClient(c *cli.Context) bool {
+	return !c.Bool("no-client") && fullScreenUnavailableReason() == "" && !service.IsBackgroundJob()
 }
 
 func runUp(c *cli.Context) error {
@@ -58,7 +63,7 @@ func runUp(c *cli.Context) error {
 	if onMachine != nil {
 		return runMachine(c, *onMachine)
 	}
-	withClient := !c.Bool("no-client") && !c.Bool("setup") && fullScreenUnavailableReason() == ""
+	withClient := opensClient(c) && !c.Bool("setup")
 	logTo := io.Writer(os.Stderr)
 	if !withClient {
 		service.HandleReload(c.Context, func() {})

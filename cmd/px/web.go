@@ -63,6 +63,7 @@ func webCommand() *cli.Command {
 			routerFlag(),
 			checkConfigFlag(),
 			logLevelFlag("info"),
+			logFormatFlag(),
 		}, cmdline.Group("TLS for browsers", append([]cli.Flag{
 			cmdline.FileFlag("tls-cert", "serve HTTPS with the certificate in `FILE` (PEM, with its chain)"),
 			cmdline.FileFlag("tls-key", "`FILE` with the private key of the certificate"),
