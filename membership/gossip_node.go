@@ -1,6 +1,7 @@
 package membership
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -19,15 +20,16 @@ import (
 // Cluster is this node's view of the cluster: the nodes that it considers alive, and the partition table built from
 // them. Create it with New and start it with Run.
 type Cluster struct {
-	opts      Options
-	logger    *slog.Logger
-	warnings  *warnings
-	list      *memberlist.Memberlist
-	announcer *announcer
-	transport *joinTransport      // memberlist's transport, wrapped to observe join attempts
-	keyring   *memberlist.Keyring // nil if gossip is not encrypted
-	nodes     *nodeSet            // the nodes that memberlist has reported
-	seeds     []*seed             // from Options.Join; used only by the goroutine that rejoins
+	opts       Options
+	logger     *slog.Logger
+	warnings   *warnings
+	list       *memberlist.Memberlist
+	announcer  *announcer
+	transport  *joinTransport      // memberlist's transport, wrapped to observe join attempts
+	keyring    *memberlist.Keyring // nil if gossip is not encrypted
+	nodes      *nodeSet            // the nodes that memberlist has reported
+	seeds      []*seed             // from Options.Join; used only by the goroutine that rejoins
+	rejections sync.Map            // has a key for each address that rejected the last attempt to join it
 
 	changed chan struct{} // capacity 1: tells Run to rebuild the snapshots
 	ready   chan struct{} // closed once Run has tried to join others
@@ -114,7 +116,8 @@ func New(opts Options) (*Cluster, error) {
 }
 
 // Run gossips until ctx ends or Leave is called, and returns after all its goroutines have ended. It returns an error
-// if this node is incompatible with the cluster: their constants, storage or protocol versions differ.
+// if this node is incompatible with the cluster: their constants, storage or protocol versions differ, or its seeds
+// reject it.
 func (c *Cluster) Run(ctx context.Context) error {
 	defer c.announcer.shutdown(c.logger)
 	if err := c.createDiscoveryFile(); err != nil {
@@ -136,7 +139,7 @@ func (c *Cluster) Run(ctx context.Context) error {
 		}
 	})
 	tried, answered := c.rejoin(work)
-	if err := c.incompatibility(); err != nil {
+	if err := cmp.Or(c.checkNotRejected(work), c.incompatibility()); err != nil {
 		return err
 	}
 	if len(c.seeds) > 0 && tried > 0 && answered == 0 && work.Err() == nil {

@@ -106,7 +106,7 @@ func (c *Cluster) checkReachableFromSeeds(host string) error {
 	c.resolveSeeds(context.Background(), ip)
 	for _, s := range c.seeds {
 		if len(s.addrs) > 0 && !slices.ContainsFunc(s.addrs, isLoopback) {
-			return fmt.Errorf("gossip at %s cannot be reached from %s: set --gossip HOST:PORT to an address that other hosts can reach", host, s.host)
+			return fmt.Errorf("gossip at %s cannot be reached from %s. %s", host, s.host, severalHostsAdvice)
 		}
 	}
 	return nil
@@ -167,6 +167,7 @@ func (c *Cluster) join(ctx context.Context, addr string) bool {
 	}
 	a, done := c.transport.beginAttempt(ctx, addr)
 	defer done()
+	c.rejections.Delete(addr)
 	_, err := c.list.Join([]string{addr})
 	if err == nil {
 		return true
@@ -177,6 +178,9 @@ func (c *Cluster) join(ctx context.Context, addr string) bool {
 	answered, why := a.responded()
 	cause := strings.TrimPrefix(err.Error(), "failed to join "+addr+": ")
 	c.logger.Debug("join", "addr", addr, "err", cause)
+	if why != nil || strings.Contains(cause, "crypt") { // memberlist has no error values for a failed decryption.
+		c.rejections.Store(addr, true)
+	}
 	if !answered || ctx.Err() != nil || c.incompatibility() != nil || c.warnings.has(cause) {
 		return answered
 	}

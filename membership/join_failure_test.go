@@ -42,8 +42,8 @@ func (r *logRecorder) logTo(o *membership.Options) {
 
 func secret(b byte) []byte { return bytes.Repeat([]byte{b}, 32) }
 
-// A node whose seeds respond but reject it logs one warning, which differs from the warning for unreachable seeds.
-func TestRejectedJoinWarnsOnce(t *testing.T) {
+// A node whose seeds respond but reject it stops, or else logs one warning, which differs from that for unreachable seeds.
+func TestRejectedJoinStopsOrWarnsOnce(t *testing.T) {
 	for name, c := range map[string]struct {
 		change  func(*membership.Options)
 		atStart int // warnings before Ready; the first hang-up causes none, as the peer may have just crashed
@@ -55,8 +55,13 @@ func TestRejectedJoinWarnsOnce(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			simulate(t, func(t *testing.T, s *simulation) {
 				s.start("s1", func(o *membership.Options) { o.Secret = secret(7) })
+				rejected := s.launch("s3", func(o *membership.Options) { o.Secret = secret(7) }, c.change)
+				rejected.ended.Wait()
+				if rejected.err == nil || !strings.Contains(rejected.err.Error(), "rejected this node") {
+					t.Errorf("Run returned %v, want a rejection", rejected.err)
+				}
 				var logged logRecorder
-				s.start("s2", logged.logTo, func(o *membership.Options) { o.Secret = secret(7) }, c.change)
+				s.start("s2", logged.logTo, func(o *membership.Options) { o.Secret, o.OutlastsRejection = secret(7), true }, c.change)
 				if all := logged.warnings(""); len(all) != c.atStart {
 					t.Errorf("unexpected warnings at startup: %q", all)
 				}
@@ -67,6 +72,16 @@ func TestRejectedJoinWarnsOnce(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestRejectionBySomeSeedsOrForAMomentIsHarmless(t *testing.T) {
+	simulate(t, func(t *testing.T, s *simulation) {
+		own := s.start("s1")
+		foreign := s.start("other", func(o *membership.Options) { o.Cluster, o.Join = "other", nil })
+		s.start("s2", func(o *membership.Options) { o.Join = []string{foreign.Self().Gossip, own.Self().Gossip} })
+		time.AfterFunc(time.Second, func() { foreign.stop() })
+		s.start("s3", func(o *membership.Options) { o.Join = []string{foreign.Self().Gossip} })
+	})
 }
 
 // If two incompatible nodes meet after both are ready, each logs a warning and keeps running.

@@ -45,6 +45,9 @@ type Options struct {
 	Linker    Linker       // connects to shards; if nil, only gossip detects failures
 	Transport Transport    // nil means UDP and TCP at Bind; tests use an in-memory transport
 	Logger    *slog.Logger // if nil, log messages are discarded
+
+	// OutlastsRejection keeps a starting node running although its seeds reject it, for a caller that checks its peers itself.
+	OutlastsRejection bool
 }
 
 // defaultPort is the default gossip port, the same as memberlist's.

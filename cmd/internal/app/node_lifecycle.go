@@ -86,7 +86,7 @@ func newNode(cfg Config, role membership.Role, client string, log roomlog.Log) (
 	m.cluster, err = membership.New(membership.Options{
 		Cluster: cfg.Cluster, Name: cfg.Name, Role: role, Client: advertised, Public: public, Boot: m.boot,
 		MachineTLS: m.tlsState.machines != nil, Unhurried: cfg.onMachine, Lateness: func() time.Duration { return m.liveness.Lateness() },
-		Bind: cfg.Gossip, Advertise: advertiseHost(cfg.Advertise), Join: cfg.Join, Dir: cfg.Data,
+		Bind: cfg.Gossip, Advertise: advertiseHost(cfg.Advertise), Join: cfg.Join, Dir: cfg.Data, OutlastsRejection: cfg.onMachine,
 		Secret: m.secret.Present, LogID: log.Identity(), StoreCheck: storeCheck{m}, Linker: m.linker, Transport: gossip, Logger: logger,
 	})
 	if err == nil {
@@ -133,11 +133,26 @@ func (m *node) join(ctx context.Context, g *group) error {
 	if err := m.reloadSecret(ctx); err != nil {
 		return err
 	}
+	m.logIfAlone()
 	g.Go("names", m.watchAccounts)
 	g.Go("reach", m.watchReachability)
 	g.Go("backups", m.watchBackups)
 	g.Go("certificates", m.watchCertificates)
 	return nil
+}
+
+// logIfAlone names the next step for a node that has a process of its own, and has found no other. That also reveals a
+// wrong data directory.
+func (m *node) logIfAlone() {
+	sharesProcess := m.cfg.accounts != nil
+	if sharesProcess || len(m.cfg.Join) > 0 || len(m.cluster.Members()) > 1 {
+		return
+	}
+	missing := "px router"
+	if m.cluster.Self().Role == membership.RoleRouter {
+		missing = "px shard --name NAME"
+	}
+	m.logger.Info("found no other node yet; to chat, run "+missing+" with the same --data and secret", "data", m.cfg.Data)
 }
 
 // leave announces the node's departure and removes it from the heartbeat registry. Both steps have a time limit.
