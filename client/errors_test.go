@@ -60,7 +60,7 @@ func TestConnectToNonRouterExplainsError(t *testing.T) {
 	t.Cleanup(pages.Close)
 	page := pages.Listener.Addr().String()
 	for addr, want := range map[string]string{
-		shard: shard + " is a shard, not a router",
+		shard: shard + " is a shard, not a router; use the client address that px router prints",
 		page:  "could not reach " + page + ": the server is not a px router",
 	} {
 		synctest.Test(t, func(t *testing.T) { // virtual time stops during network I/O

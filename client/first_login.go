@@ -54,7 +54,7 @@ func (s *Session) loginFailed(addr string, err error) {
 // loginRefusal returns the error for a rejected hello. A server that requires a ticket must be a shard.
 func loginRefusal(addr string, e comms.Error) *RefusedError {
 	if e.Code == comms.CodeBadTicket {
-		e.Message = addr + " is a shard, not a router"
+		e.Message = addr + " is a shard, not a router; use the client address that px router prints"
 	}
 	return refusedBy(e)
 }

@@ -49,6 +49,8 @@ type MemberStatus struct {
 	Panics uint64 `json:"panics,omitempty"` // panics that the node's process has contained since startup
 
 	Load uint64 `json:"load_us,omitempty"` // like ShardActivity.Load, but without private rooms
+
+	RebalanceWait string `json:"rebalance_wait,omitempty"` // why automatic rebalancing moves nothing; only from the shard that runs it
 }
 
 // StatusReport is the response to Status.

@@ -9,6 +9,7 @@ import (
 	"crypto/rand"
 	"crypto/sha256"
 	"errors"
+	"log/slog"
 	"strings"
 	"sync"
 
@@ -69,7 +70,8 @@ type Bot struct {
 	direct  sync.Map // the result of IsDirect for each room that is named like a group
 }
 
-// Connect logs in with a bot's token at a server's URL, or at routers as client.ParseRouters accepts them.
+// Connect logs in with a bot's token at a server's URL, or at routers as client.ParseRouters accepts them. While no router
+// responds, it retries until ctx ends, and reports the reason to the default logger of package slog.
 func Connect(ctx context.Context, server, token string) (*Bot, error) {
 	user, key, err := ParseToken(token)
 	if err != nil {
@@ -80,7 +82,7 @@ func Connect(ctx context.Context, server, token string) (*Bot, error) {
 		return nil, err
 	}
 	return New(ctx, func(ctx context.Context) (*client.Session, error) {
-		return client.Connect(ctx, client.Options{Routers: routers, User: user, Key: key})
+		return client.Connect(ctx, client.Options{Routers: routers, User: user, Key: key, Logger: slog.Default()})
 	})
 }
 

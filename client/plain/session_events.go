@@ -6,6 +6,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/chat"
+	"positivity-exchange/client/refusal"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
@@ -117,6 +118,9 @@ func (p *lineClient) printOutage() {
 	}
 	for _, line := range lines {
 		p.Say("%s, trying again", line)
+	}
+	if p.outage.LacksShards() && !p.Script {
+		p.Say("%s", refusal.NoShardAdvice)
 	}
 }
 

@@ -20,3 +20,6 @@ func Is(err error) bool {
 	_, isRefused := errors.AsType[*client.RefusedError](err)
 	return isRefused
 }
+
+// NoShardAdvice explains comms.CodeNoShard to a user who may have started only a router.
+const NoShardAdvice = "no shard is running; start one with px shard --name NAME"

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/refusal"
 	"positivity-exchange/comms"
 )
 
@@ -21,6 +22,7 @@ type Outage struct {
 	Due <-chan time.Time
 
 	noRouter bool              // no router is reachable
+	noShard  bool              // the last room event reported a cluster without shards
 	expired  error             // client.ErrSignOnExpired with the server's advice, or nil
 	unserved map[string]string // by room, the reason why no shard serves it
 }
@@ -38,6 +40,7 @@ func (o *Outage) Observe(e client.Event) {
 	case client.Left:
 		delete(o.unserved, e.Room)
 	case client.RoomLink:
+		o.noShard = refusal.Code(e.Err) == comms.CodeNoShard
 		delete(o.unserved, e.Room)
 		if reason := unservedReason(e); reason != "" {
 			if o.unserved == nil {
@@ -70,6 +73,9 @@ func unservedReason(link client.RoomLink) string {
 
 // IsOver reports whether the session has a router, and a shard for each of its rooms.
 func (o *Outage) IsOver() bool { return !o.noRouter && len(o.unserved) == 0 }
+
+// LacksShards reports whether the cause is a cluster without shards.
+func (o *Outage) LacksShards() bool { return o.noShard && !o.noRouter }
 
 // Lines describes the outage, with one line per reason. If no router is reachable, it reports only that.
 func (o *Outage) Lines() []string {

@@ -132,6 +132,9 @@ func (p connectPage) rows(width int) []connectRow {
 			add(p.frame.Theme.Plain, 0, "Choose another username. If "+textio.OneLine(c.Taken)+" is your account, run /device where you are logged in and enter the code here.")
 		} else if p.fieldCount > 1 {
 			keys += " · px up starts a local server"
+			if c.Waiting && strings.HasPrefix(c.Router.String(), "localhost") {
+				add(p.frame.Theme.Plain, 1, "If you have started only shards, start px router too.")
+			}
 		}
 	case p.frame.State.Notice != "":
 		add(p.frame.Theme.Warn, 0, p.frame.State.Notice)

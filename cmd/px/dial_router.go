@@ -57,9 +57,11 @@ func dialWith(ctx context.Context, c *cli.Context, router string, opts client.Op
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout())
 	defer cancel()
 	notice := startWaitNotice(c, "connecting to "+strings.Join(opts.Routers, ","))
+	explanation := explainSlowLogin(c, &opts)
 	known := profile.KnownCluster(opts.Routers)
 	s, err := connect(ctx, opts)
 	notice.Stop()
+	explanation.Stop()
 	if err == nil && opts.RouterCache != "" && known != "" && s.Cluster() != "" && s.Cluster() != known {
 		fmt.Fprintf(os.Stderr, "px: warning: a different cluster responds at %s, and no router of the cluster that you used before does; "+
 			"continuing with the new cluster\n", strings.Join(opts.Routers, ","))
@@ -99,7 +101,7 @@ func explainUnreachable(err error, command string, tried []string) error {
 // routerHint tells the user what to do when none of the tried routers answers. Only px client returns to its last router by
 // itself, because a script must not depend on where a user last chatted.
 func routerHint(tried []string) string {
-	hint := "select a router with --router ADDR, or start a cluster with px up"
+	hint := "select a router with --router ADDR, or start a cluster with px up; for running shards, start px router"
 	if url := access.GuessURL(strings.Join(tried, ",")); url != "" {
 		hint = "if the server has a web client, use --router " + url
 	}

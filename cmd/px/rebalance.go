@@ -15,7 +15,6 @@ import (
 	"positivity-exchange/cmd/internal/service"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/accounts"
-	"positivity-exchange/resources/ctxtime"
 	"positivity-exchange/shard/balance"
 )
 
@@ -26,6 +25,7 @@ const rebalanceHelp = "Measures the load, prints each shard's share now and afte
 --json prints an object with these keys, in which a share is a fraction of the cluster's load:
   load  the cluster's estimated load, in CPU cores
   idle  true if there was too little traffic for a plan
+  noise  true if the imbalance may be chance, so that nothing moves; otherwise omitted
   shards  each "shard", with its share "before" and "after" all moves
   moves  each "partition", with its "share", its busiest public "rooms", and the shards "from" and "to"
   moved  the number of finished moves
@@ -104,7 +104,7 @@ func withRebalancer(c *cli.Context, run func(rebalancer, context.Context) error)
 	}
 	o, err := newOperator(c)
 	if err != nil {
-		return err
+		return explainNoSecret(c, err)
 	}
 	s, err := o.connect()
 	if err != nil {
@@ -140,22 +140,14 @@ func (r rebalancer) Change(ctx context.Context, change comms.ChangeName) error {
 }
 
 // measure returns the load during the next --window, and the cluster's state at its end.
-func (r rebalancer) measure(ctx context.Context) (*balance.Snapshot, *balance.Load, error) {
+func (r rebalancer) measure(ctx context.Context) (*balance.Snapshot, balance.Samples, error) {
 	first, err := balance.Await(ctx, r)
 	if err != nil {
 		return nil, nil, err
 	}
 	window := r.c.Duration("window")
 	fmt.Fprintln(r.c.App.ErrWriter, "px: measuring the load for", cmdline.ShortDuration(window))
-	if err := ctxtime.Sleep(ctx, window); err != nil {
-		return nil, nil, err
-	}
-	last, err := balance.Await(ctx, r)
-	if err != nil {
-		return nil, nil, err
-	}
-	load, err := last.LoadSince(first)
-	return last, load, err
+	return balance.Measure(ctx, r, first, window)
 }
 
 // minMeasuredMessages is the least traffic, in messages without readers, from which px rebalance makes a plan.
@@ -163,17 +155,19 @@ const minMeasuredMessages = 100
 
 func (r rebalancer) rebalance(ctx context.Context) error {
 	c := r.c
-	now, load, err := r.measure(ctx)
+	now, samples, err := r.measure(ctx)
 	if err != nil {
 		return fmt.Errorf("cannot rebalance: %w", err)
 	}
 	var moves []balance.Move
+	load, isNoise := samples.Mean(), false
 	measured := load.Total() * float64(c.Duration("window").Microseconds())
 	isIdle := measured < float64(minMeasuredMessages*balance.Cost(0))
 	if !isIdle {
-		moves = balance.Plan(&now.Placement, load)
+		moves, isNoise = samples.Plan(&now.Placement)
 	}
 	report := newRebalanceReport(now, load, moves, isIdle)
+	report.Noise = isNoise
 	if !c.Bool("json") {
 		if err := report.printPlan(c.App.Writer); err != nil {
 			return err

@@ -4,10 +4,8 @@ import (
 	"cmp"
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 
-	"positivity-exchange/comms"
 	"positivity-exchange/shard/balance"
 )
 
@@ -15,6 +13,7 @@ import (
 type rebalanceReport struct {
 	Load   float64         `json:"load"`
 	Idle   bool            `json:"idle"`
+	Noise  bool            `json:"noise,omitempty"`
 	Shards []shardShares   `json:"shards"`
 	Moves  []partitionMove `json:"moves"`
 	Moved  int             `json:"moved"`
@@ -46,7 +45,7 @@ func newRebalanceReport(s *balance.Snapshot, load *balance.Load, moves []balance
 	report := rebalanceReport{Load: load.Total(), Idle: isIdle, Moves: []partitionMove{}}
 	total := cmp.Or(report.Load, 1)
 	describe := func(p int) partitionShare {
-		return partitionShare{p, load[p] / total, busiestRooms(s.Report.Activity, p)}
+		return partitionShare{p, load[p] / total, s.BusiestRooms(p)}
 	}
 	before, after := s.ShardLoads(load), s.After(moves...).ShardLoads(load)
 	for i, name := range s.Shards {
@@ -59,23 +58,6 @@ func newRebalanceReport(s *balance.Snapshot, load *balance.Load, moves []balance
 		report.Limit = &largest
 	}
 	return report
-}
-
-// busiestRooms returns the public rooms that cause at least a quarter of a partition's recent load.
-func busiestRooms(activity *comms.Activity, partition int) []string {
-	rooms := slices.DeleteFunc(slices.Clone(activity.Rooms), func(r comms.RoomActivity) bool { return r.Partition != partition })
-	cost := func(r comms.RoomActivity) uint64 { return r.Flow.Messages * balance.Cost(r.People) }
-	var total uint64
-	for _, r := range rooms {
-		total += cost(r)
-	}
-	names := []string{}
-	for _, r := range rooms {
-		if r.Room != "" && cost(r) > total/4 {
-			names = append(names, r.Room)
-		}
-	}
-	return names
 }
 
 // label returns the partition's number, followed by its rooms if any can be named.
@@ -96,9 +78,12 @@ func (r rebalanceReport) printPlan(to io.Writer) error {
 		for _, s := range r.Shards {
 			fmt.Fprintf(w, "%s\t%.0f%%\t%.0f%%\n", s.Shard, 100*s.Before, 100*s.After)
 		}
-		if len(r.Moves) == 0 {
+		switch {
+		case r.Noise:
+			fmt.Fprintln(w, "\nNothing to move: these differences may be chance. Try a longer --window.")
+		case len(r.Moves) == 0:
 			fmt.Fprintln(w, "\nNothing to move: no unpinned partition would relieve the busiest shard enough.")
-		} else {
+		default:
 			fmt.Fprintln(w, "\nPARTITION\tLOAD\tFROM\tTO")
 		}
 		for _, m := range r.Moves {

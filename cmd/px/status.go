@@ -15,6 +15,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/markup"
+	"positivity-exchange/client/refusal"
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/faulttext"
@@ -112,9 +113,16 @@ func printNodes(to io.Writer, report comms.StatusReport) error {
 	})
 }
 
-// printShardNotices names the shards whose disk is nearly full, or whose search index is incomplete.
+// printShardNotices names the shards whose disk is nearly full, or whose search index is incomplete. It also
+// reports a lack of shards, and why automatic rebalancing waits.
 func printShardNotices(to io.Writer, report comms.StatusReport) {
+	if !slices.ContainsFunc(report.Members, func(m comms.MemberStatus) bool { return m.Role == string(membership.RoleShard) }) {
+		fmt.Fprintln(to, "px:", refusal.NoShardAdvice+", and the router's --data and secret")
+	}
 	for _, m := range report.Members {
+		if report.AutoRebalance && m.RebalanceWait != "" {
+			fmt.Fprintln(to, "px: automatic rebalancing is waiting:", markup.Clean(m.RebalanceWait))
+		}
 		if m.IsDiskLow() {
 			fmt.Fprintf(to, "px: warning: the disk of %s is nearly full: %s of %s free\n",
 				m.Name, comms.FormatSize(int64(m.DiskFree)), comms.FormatSize(int64(m.DiskSize)))

@@ -51,6 +51,7 @@ const topLegend = "Keys:\n" +
 	"  ROOM  up to 100 rooms: slow rooms first, then the busiest. Names of private rooms are hidden\n" +
 	"  READER  slow clients, and the records that each has yet to receive, excluding up to several megabytes in socket buffers. " +
 	"Relayed clients are listed only if they use the same router as px top\n" +
+	"  AUTOMATIC REBALANCING  why it moves nothing, if it is on\n" +
 	"  RECENT EVENTS  shards that joined or left, reassigned partitions with their public rooms, and moves of rooms in use, since px top started\n\n" +
 	"A shard that has left is \"drained\" (it handed over its rooms), \"missing\" (killed or frozen) or \"gone\" (for an unknown reason). " +
 	"If px top was running before the shard left, Enter shows the command that restarts the shard, without passwords."
@@ -58,12 +59,13 @@ const topLegend = "Keys:\n" +
 func topCommand() *cli.Command {
 	return &cli.Command{
 		Name: "top", Usage: "monitor shards, rooms and latency live",
-		UsageText: "px top [OPTIONS] [ROOM | SHARD | @USER]\nexample: px top general",
+		UsageText: "px top [OPTIONS] [ROOM | SHARD | @USER]\nexample: px top general\nexample: px top --once --window 5s",
 		Description: "Without a terminal, px top prints one snapshot. " + requiresOperator + "\n\n" + topLegend + "\n\n" +
 			"--json prints one JSON object per second. The object has the same keys as the output of px status --json, plus the key \"activity\". " +
 			"px help protocol describes that key.",
 		Flags: append(secretFlags(), routerFlag(), linesJSONFlag(),
 			&cli.BoolFlag{Name: "once", Usage: "print one snapshot and exit", DisableDefaultText: true},
+			cmdline.TimeFlag("window", 0, "measure the load for `TIME`, and print one snapshot with the columns SHARE and LOAD"),
 			&cli.StringFlag{Name: "user", Usage: "authenticate as operator `NAME` instead of with the cluster secret"}),
 		Action: runTop,
 	}
@@ -73,7 +75,10 @@ func runTop(c *cli.Context) error {
 	if c.NArg() > 1 {
 		return cmdline.Usagef("px top accepts at most one room, shard or user")
 	}
-	opts := top.Options{Open: c.Args().First(), NewScreen: term.NewScreen}
+	opts := top.Options{Open: c.Args().First(), NewScreen: term.NewScreen, Window: c.Duration("window")}
+	if opts.Window > 0 && c.Bool("json") {
+		return cmdline.Usagef("--window cannot be combined with --json; use px rebalance --dry-run --json")
+	}
 	if user := c.String("user"); user != "" {
 		s, err := dial(c.Context, c, c.String("router"), client.Options{User: user, EventBuffer: -1})
 		if err != nil {
@@ -97,7 +102,7 @@ func runTop(c *cli.Context) error {
 	switch {
 	case c.Bool("json"):
 		return printReports(c, opts)
-	case c.Bool("once") || fullScreenUnavailableReason() != "":
+	case c.Bool("once") || opts.Window > 0 || fullScreenUnavailableReason() != "":
 		width, _, err := xterm.GetSize(int(os.Stdout.Fd()))
 		if err != nil || width == 0 {
 			width = 140 // wide enough for all columns
@@ -169,7 +174,7 @@ type topAdmin struct {
 func (w *topAdmin) fetch(ctx context.Context, focus comms.Focus) (comms.StatusReport, error) {
 	o, err := newOperator(w.c)
 	if err != nil {
-		return comms.StatusReport{}, err
+		return comms.StatusReport{}, explainNoSecret(w.c, err)
 	}
 	for range w.routers {
 		addr := w.routers[0]

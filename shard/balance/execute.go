@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"positivity-exchange/comms"
@@ -66,6 +67,9 @@ func Execute(ctx context.Context, c Cluster, s *Snapshot, moves []Move, load *Lo
 		change := Exception(m.Partition, s.Shards[m.To], fmt.Sprintf("%s had %.0f%% of the load", s.Shards[m.From], share))
 		if s.Drops(m) {
 			change = Exception(m.Partition, "", "the exception no longer helped")
+		}
+		if rooms := s.BusiestRooms(m.Partition); len(rooms) > 0 {
+			change.Why += "; moving #" + strings.Join(rooms, " #")
 		}
 		change.Code = s.Report.Table
 		if err := c.Change(ctx, change); err != nil {

@@ -4,6 +4,7 @@ import (
 	"math"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 )
 
@@ -68,6 +69,29 @@ func TestHistoryActsOnLastingImbalanceOfABusyCluster(t *testing.T) {
 		})
 		if !slices.Equal(got, c.want) {
 			t.Errorf("%s: got moves in the minutes %v, want %v", name, got, c.want)
+		}
+	}
+}
+
+func TestHistorySaysWhyItWaits(t *testing.T) {
+	away, pinned := Place{Home: 1, Owner: 1}, Place{Fixed: true}
+	for want, c := range map[string]struct {
+		placement *Placement
+		load      Load
+		samples   int
+	}{
+		"too little load":   {twoShards(), Load{0.01, 0.01}, 1},
+		"not been measured": {twoShards(), Load{1, 1}, SamplesPerWindow - 1},
+		"is balanced":       {twoShards(away), Load{1, 1}, SamplesPerWindow},
+		"single partition":  {twoShards(away), Load{1, 9}, SamplesPerWindow},
+		"unpinned":          {twoShards(pinned, pinned), Load{1, 1}, SamplesPerWindow},
+	} {
+		var h History
+		for range c.samples {
+			h.Add(c.placement, &c.load)
+		}
+		if got := h.Waiting(); !strings.Contains(got, want) {
+			t.Errorf("got %q, want %q", got, want)
 		}
 	}
 }

@@ -134,3 +134,20 @@ func (s *Snapshot) LoadSince(earlier *Snapshot) (*Load, error) {
 	}
 	return load, nil
 }
+
+// BusiestRooms returns the public rooms that cause at least a quarter of a partition's recent load.
+func (s *Snapshot) BusiestRooms(partition int) []string {
+	rooms := slices.DeleteFunc(slices.Clone(s.Report.Activity.Rooms), func(r comms.RoomActivity) bool { return r.Partition != partition })
+	cost := func(r comms.RoomActivity) uint64 { return r.Flow.Messages * Cost(r.People) }
+	var total uint64
+	for _, r := range rooms {
+		total += cost(r)
+	}
+	names := []string{}
+	for _, r := range rooms {
+		if r.Room != "" && cost(r) > total/4 {
+			names = append(names, r.Room)
+		}
+	}
+	return names
+}

@@ -40,7 +40,8 @@ type model struct {
 	events []event           // newest first
 	rooms  map[string]int    // the result of Options.Rooms, if the newest report has a new table
 
-	printed bool // the page goes to standard output; see printedWords
+	printed     bool // the page goes to standard output; see printedWords
+	hasMeasured bool // see Options.Window
 }
 
 // shard is what the model remembers about a shard between reports.

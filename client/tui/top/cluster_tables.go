@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"positivity-exchange/client/refusal"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/faulttext"
 	"positivity-exchange/resources/natural"
@@ -45,7 +46,7 @@ func (p *model) nodeTable(onlyShard string, width int) section {
 		{"MSG/S", true, 0}, {"IN/S", true, 4}, {"OUT/S", true, 1}, {"   P99", true, 0}, {"MEMORY", true, 1}, {"FREE", true, 1}, {"ADDRESS", false, 5},
 	}
 	rows := slices.Concat(unusual, usual, routers)
-	if p.printed { // Scripts expect the columns of earlier releases.
+	if p.printed && !p.hasMeasured { // Scripts expect the columns of earlier releases.
 		columns, rows = withoutColumn("SHARE", columns, rows)
 		columns, rows = withoutColumn("LOAD", columns, rows)
 		return table(columns, rows, width)
@@ -175,6 +176,9 @@ func (p *model) connectionTable(focus comms.Focus, width int) section {
 // faultSection lists the cluster's faults and their remedies.
 func (p *model) faultSection(width int) section {
 	s := section{heading: line{errorSpan(p.word("FAULTS"))}, priority: true}
+	if !slices.ContainsFunc(p.report.Members, isShard) {
+		s.rows = wrapped(errorSpan(refusal.NoShardAdvice), width)
+	}
 	for i, f := range faulttext.Plain(p.report.Faults) {
 		what := f.What
 		if len(f.Members) > 0 {

@@ -18,7 +18,20 @@ func (p *model) page(focus comms.Focus, width int) []section {
 	case focus.Shard != "":
 		return p.shardPage(focus, width)
 	}
-	return []section{p.partitionMap("", width), p.faultSection(width), p.nodeTable("", width), p.roomTable("", width), p.connectionTable(focus, width), p.recentEvents()}
+	return []section{
+		p.partitionMap("", width), p.faultSection(width), p.nodeTable("", width), p.roomTable("", width),
+		p.connectionTable(focus, width), p.rebalancing(width), p.recentEvents(),
+	}
+}
+
+// rebalancing explains why automatic rebalancing moves nothing.
+func (p *model) rebalancing(width int) section {
+	for _, m := range p.report.Members {
+		if p.report.AutoRebalance && m.RebalanceWait != "" {
+			return textSection("AUTOMATIC REBALANCING", width, plain("Waiting: "+m.RebalanceWait+"."))
+		}
+	}
+	return section{}
 }
 
 // textSection returns a section of wrapped paragraphs.

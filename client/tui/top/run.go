@@ -13,6 +13,7 @@ import (
 	"github.com/rivo/uniseg"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/resources/ctxtime"
 )
 
 // Options configures access to the cluster, and the first page.
@@ -30,6 +31,8 @@ type Options struct {
 	NewScreen func() (tcell.Screen, error)
 
 	Open string // first page: a room, shard or @user; empty: the whole cluster
+	// Window is how long Print measures the load. With 0, it omits the columns SHARE and LOAD.
+	Window time.Duration
 }
 
 // First fetches the first report, and returns it with the room, user or shard that opts.Open selects.
@@ -79,8 +82,17 @@ func Print(ctx context.Context, opts Options, to io.Writer, width int) error {
 	if err != nil {
 		return err
 	}
-	p := model{printed: true}
+	p := model{printed: true, hasMeasured: opts.Window > 0}
 	p.update(report, focus, time.Now())
+	if p.hasMeasured {
+		if err := ctxtime.Sleep(ctx, opts.Window); err != nil {
+			return err
+		}
+		if report, err = opts.Fetch(ctx, *withLimit(focus)); err != nil {
+			return err
+		}
+		p.update(report, focus, time.Now())
+	}
 	text := p.title(width).String() + "\n"
 	for _, s := range p.page(focus, width) {
 		if len(s.rows) > 0 {

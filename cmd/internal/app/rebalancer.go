@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -34,11 +35,17 @@ func (r *rebalancer) run(ctx context.Context) error {
 		owner, _ := r.cluster.Table().Owner(membership.Partition(accounts.Room))
 		switch {
 		case window == 0 || owner.Boot != r.boot:
-			r.last = nil
+			r.last, measuredAt = nil, time.Time{}
+			r.health.SetRebalanceWait("")
 		case time.Since(measuredAt) >= window/balance.SamplesPerWindow:
-			if err := r.step(ctx); err != nil {
-				r.logger.Debug("automatic rebalancing is waiting", "reason", err)
+			err := r.step(ctx)
+			reason := r.history.Waiting()
+			if err != nil {
+				reason, _, _ = strings.Cut(err.Error(), "; ") // The advice that follows is for a manual run.
 				r.last = nil
+			}
+			if r.health.SetRebalanceWait(reason) && ctx.Err() == nil {
+				r.logger.Info("automatic rebalancing is waiting", "reason", reason)
 			}
 			measuredAt = time.Now()
 		}
@@ -70,6 +77,7 @@ func (r *rebalancer) step(ctx context.Context) error {
 		return nil
 	}
 	r.last = nil
+	r.health.SetRebalanceWait("")
 	done, err := balance.Execute(ctx, r, now, moves, mean, autoMovePause)
 	if err != nil && ctx.Err() == nil {
 		r.logger.Warn("cannot finish rebalancing; measuring again", "moved", done, "planned", len(moves), "err", err)
@@ -91,7 +99,9 @@ func (r *rebalancer) Status(ctx context.Context) (comms.StatusReport, error) {
 	for i, m := range members {
 		if m.Role == membership.RoleShard {
 			// After an error, the report marks the shard as unknown.
-			wg.Go(func() { responses[i], _ = r.peers.Call(ctx, m.Client, comms.Status{Focus: &comms.Focus{Limit: 1}}) })
+			wg.Go(func() {
+				responses[i], _ = r.peers.Call(ctx, m.Client, comms.Status{Focus: &comms.Focus{Limit: comms.MaxPage}})
+			})
 		}
 	}
 	wg.Wait()
@@ -101,6 +111,7 @@ func (r *rebalancer) Status(ctx context.Context) (comms.StatusReport, error) {
 		if own, _ := responses[i].(comms.StatusReport); len(own.Members) == 1 && own.Activity != nil {
 			status = own.Members[0]
 			report.Activity.Shards = append(report.Activity.Shards, own.Activity.Shards...)
+			report.Activity.Rooms = append(report.Activity.Rooms, own.Activity.Rooms...)
 		}
 		report.Members = append(report.Members, status)
 	}

@@ -59,6 +59,7 @@ func TestLongRebalanceMovesBusyRoomsForAllReleases(t *testing.T) {
 	see(0, "pinned to s1", "room "+ring[0]+" move s1")
 	stop := keepBusy(t, router.addr("client"), ring[:4])
 	defer stop()
+	see(0, "100%", "top --once --window 1s")
 	see(0, "Dry run", "rebalance --window 1s --dry-run")
 	if got := roomsOfS1(router); !slices.Equal(got, ring) {
 		t.Errorf("after a dry run, s1 has %v, want %v", got, ring)
@@ -73,7 +74,10 @@ func TestLongRebalanceMovesBusyRoomsForAllReleases(t *testing.T) {
 		t.Errorf("s1 has %v, want fewer than %v, including the first", balanced, ring)
 	}
 	see(0, "to shard s2 to balance the load", "audit")
-	see(0, "is on", "rebalance auto on")
+	see(0, "; moving #", "audit")
+	see(0, "is on", "rebalance auto on --window 5s")
+	see(0, "waiting: there is too little load", "status")
+	see(0, "Waiting: there is too little load", "top --once")
 	awaitMetric(t, router, `px_partition_placed\{name="s2",.*reason="load"\} 1`)
 	awaitMetric(t, router, `px_auto_rebalance 1`)
 

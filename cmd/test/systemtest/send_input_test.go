@@ -106,7 +106,7 @@ func TestSendExplainsConnectionFailures(t *testing.T) {
 		want string
 	}{
 		"no shard":  {[]string{"--router", router, "--timeout", "4s"}, "px: cannot join #go within 4s: nothing was sent: no shard is available; try again\n"},
-		"no router": {[]string{"--router", "127.0.0.1:1", "--timeout", "1s"}, "px: could not reach 127.0.0.1:1: connection refused (select a router with --router ADDR, or start a cluster with px up)\n"},
+		"no router": {[]string{"--router", "127.0.0.1:1", "--timeout", "1s"}, "px: could not reach 127.0.0.1:1: connection refused (select a router with --router ADDR, or start a cluster with px up; for running shards, start px router)\n"},
 	} {
 		start := time.Now() // per command: a shared limit would be tight on a busy machine
 		out, errs, code := px(append(append([]string{"send", "--room", "go"}, c.args...), "hello")...)

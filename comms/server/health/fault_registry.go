@@ -25,7 +25,8 @@ type Registry struct {
 	Secrets           func() string        // returns the fingerprints of the accepted cluster secrets
 	Memory            func() uint64        // returns the process's memory use in bytes
 
-	lastBackup atomic.Int64
+	lastBackup    atomic.Int64
+	rebalanceWait atomic.Pointer[string]
 
 	mu     sync.Mutex
 	faults map[string][]comms.Fault // by probe name
@@ -76,11 +77,20 @@ func (b *Registry) certificateExpiry() time.Time {
 	return b.CertificateExpiry()
 }
 
+// SetRebalanceWait sets comms.MemberStatus.RebalanceWait, and reports whether it has changed.
+func (b *Registry) SetRebalanceWait(reason string) bool {
+	before := b.rebalanceWait.Swap(&reason)
+	return before == nil || *before != reason
+}
+
 // Describe fills in the status fields that routers and shards have in common.
 func (b *Registry) Describe(m *comms.MemberStatus) {
 	m.Version = b.Version
 	m.Panics = contain.Count()
 	m.LastBackup = b.lastBackup.Load()
+	if reason := b.rebalanceWait.Load(); reason != nil {
+		m.RebalanceWait = *reason
+	}
 	if ends := b.certificateExpiry(); !ends.IsZero() {
 		m.CertificateEnds = ends.UnixMilli()
 	}
