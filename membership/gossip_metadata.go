@@ -80,6 +80,8 @@ func CheckName(name string) error {
 	return nil
 }
 
+var errOtherStorage = errors.New("all nodes must share the same storage")
+
 // checkCompatible returns an error if two nodes cannot be in the same cluster.
 func (m meta) checkCompatible(other meta) error {
 	switch {
@@ -88,7 +90,7 @@ func (m meta) checkCompatible(other meta) error {
 	case m.constants != other.constants:
 		return fmt.Errorf("node %s has room placement checksum %x, but %s has %x: the two nodes would assign rooms to different shards; run the same build of px on both", other.Name, other.constants, m.Name, m.constants)
 	case m.logID != "" && other.logID != "" && m.logID != other.logID:
-		return fmt.Errorf("node %s uses storage %s, but %s uses %s: all nodes must share the same storage. Give them the same --data on one host, or the same --store nats://HOST on several hosts; px up --peers replicates the rooms without NATS servers of your own. If this node uses a copy of the storage and should form a separate cluster, start it without --join", other.Name, other.logID, m.Name, m.logID)
+		return fmt.Errorf("node %s uses storage %s, but %s uses %s: %w. Give them the same --data on one host, or the same --store nats://HOST on several hosts; px up --peers replicates the rooms without NATS servers of your own. If this node uses a copy of the storage and should form a separate cluster, start it without --join", other.Name, other.logID, m.Name, m.logID, errOtherStorage)
 	}
 	return nil
 }

@@ -125,6 +125,17 @@ func TestJoinWithDifferentLogFails(t *testing.T) {
 	})
 }
 
+// A leftover server on a listed host must not stop the machines of the real cluster.
+func TestConfirmedStorageOutlastsASeedWithAnother(t *testing.T) {
+	simulate(t, func(t *testing.T, s *simulation) {
+		s.start("leftover", func(o *membership.Options) { o.LogID = "log-one" })
+		m := s.start("s2", func(o *membership.Options) { o.LogID, o.OutlastsOtherStorage = "log-two", true })
+		if n := len(m.Members()); n != 1 {
+			t.Errorf("the cluster has %d members, want 1", n)
+		}
+	})
+}
+
 // A node starts and leaves quickly even if some seeds are unreachable, and others are suspended processes whose
 // kernel still accepts connections.
 func TestUnresponsiveSeedsDoNotBlockStartOrStop(t *testing.T) {

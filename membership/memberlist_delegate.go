@@ -1,6 +1,7 @@
 package membership
 
 import (
+	"errors"
 	"maps"
 	mathrand "math/rand/v2"
 	"slices"
@@ -118,10 +119,15 @@ func (d delegate) NotifyLeave(n *memberlist.Node) {
 func (d delegate) NotifyMerge(nodes []*memberlist.Node) error {
 	for _, n := range nodes {
 		if err := d.checkNodeCompatible(n); err != nil {
+			isEstablished := d.opts.OutlastsOtherStorage && errors.Is(err, errOtherStorage)
 			select {
-			case <-d.ready: // this node is already in a cluster, so only the other node is rejected
-				d.warnings.warnOnce(err.Error(), "rejected an incompatible node", "err", err)
+			case <-d.ready:
+				isEstablished = true
 			default:
+			}
+			if isEstablished { // This node is already in a cluster, so only the other node is rejected.
+				d.warnings.warnOnce(err.Error(), "rejected an incompatible node", "err", err)
+			} else {
 				d.mu.Lock()
 				d.incompatible = err
 				d.mu.Unlock()

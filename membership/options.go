@@ -48,6 +48,8 @@ type Options struct {
 
 	// OutlastsRejection keeps a starting node running although its seeds reject it, for a caller that checks its peers itself.
 	OutlastsRejection bool
+	// OutlastsOtherStorage does the same if a node has another LogID, for storage that a majority of machines has confirmed.
+	OutlastsOtherStorage bool
 }
 
 // defaultPort is the default gossip port, the same as memberlist's.

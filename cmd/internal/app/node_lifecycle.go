@@ -86,7 +86,8 @@ func newNode(cfg Config, role membership.Role, client string, log roomlog.Log) (
 	m.cluster, err = membership.New(membership.Options{
 		Cluster: cfg.Cluster, Name: cfg.Name, Role: role, Client: advertised, Public: public, Boot: m.boot,
 		MachineTLS: m.tlsState.machines != nil, Unhurried: cfg.onMachine, Lateness: func() time.Duration { return m.liveness.Lateness() },
-		Bind: cfg.Gossip, Advertise: advertiseHost(cfg.Advertise), Join: cfg.Join, Dir: cfg.Data, OutlastsRejection: cfg.onMachine,
+		Bind: cfg.Gossip, Advertise: advertiseHost(cfg.Advertise), Join: cfg.Join, Dir: cfg.Data,
+		OutlastsRejection: cfg.onMachine, OutlastsOtherStorage: cfg.onMachine && roomlog.IsRemote(log),
 		Secret: m.secret.Present, LogID: log.Identity(), StoreCheck: storeCheck{m}, Linker: m.linker, Transport: gossip, Logger: logger,
 	})
 	if err == nil {

@@ -59,7 +59,7 @@ func (m Move) Err() error {
 	switch {
 	case m.IsForked:
 		return fmt.Errorf("%w: %s. To use this host, %s; then start px with --peers or --join TOKEN. "+
-			`To read those messages, see "Restored snapshots" in px help repair`, ErrCopied, m.Rejected, MoveAway)
+			`To read those messages, or to continue from them, see "Restored snapshots" in px help repair`, ErrCopied, m.Rejected, MoveAway)
 	case m.IsReplaced:
 		return fmt.Errorf("%w: %s. To use this host, %s. Then stop the copy, move its directory here and start px; "+
 			"if that directory is lost, start px with --peers or --join TOKEN", ErrCopied, m.Rejected, MoveAway)
