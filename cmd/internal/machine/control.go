@@ -100,6 +100,8 @@ type Report struct {
 	Dependable bool `json:"dependable,omitempty"`
 	// HasCPU is the result of Health.HasCPU. Releases up to 0.8.0 never set it.
 	HasCPU bool `json:"has_cpu,omitempty"`
+	// CPUUse is the number of cores that the process has recently used.
+	CPUUse float64 `json:"cpu_use,omitempty"`
 	// Voters is the size of the smallest Raft group on the machine; see quorum.Reported.
 	Voters int `json:"voters,omitempty"`
 

@@ -19,10 +19,15 @@ const (
 	// These are shares of a check's duration. A process is starved if it waits for starvedShare, and uses less than
 	// enoughCPU of one core.
 	calmShare, starvedShare, enoughCPU = 0.2, 0.6, 0.4
+	// leastCPU is what a machine must get to return to a quiet cluster.
+	leastCPU = 0.2
 )
 
 // cpuWatch measures whether this process gets the CPU time that it needs.
-type cpuWatch struct{ isAlert bool }
+type cpuWatch struct {
+	isAlert bool
+	use     float64 // a moving average, in cores
+}
 
 // check watches the process for one machine.CheckInterval, or until ctx ends.
 func (w *cpuWatch) check(ctx context.Context) (c machine.Check) {
@@ -48,18 +53,30 @@ func (w *cpuWatch) check(ctx context.Context) (c machine.Check) {
 	if wasAlert && share < calmShare {
 		w.isAlert = false
 	}
-	c.IsStarved = share >= starvedShare && !hasUsedEnoughCPU(start, usedBefore)
+	used := coresUsed(start, usedBefore)
+	w.use = (3*w.use + used) / 4
+	c.IsStarved = share >= starvedShare && used < enoughCPU
 	return c
 }
 
-// probeCPU is like cpuWatch.check, but keeps one core busy.
-func probeCPU(ctx context.Context) machine.Check {
+// requiredCPU returns how many cores an isolated machine must get to return: as many as its substitutes use. A fixed
+// number would exclude it permanently from a cluster in which all machines get less.
+func requiredCPU(substitutes []peerReport) float64 {
+	required := leastCPU
+	for _, r := range substitutes {
+		required = max(required, r.cpuUse)
+	}
+	return min(required, enoughCPU)
+}
+
+// probeCPU tries to keep one core busy for one machine.CheckInterval, and returns how much it got.
+func probeCPU(ctx context.Context) (cores float64) {
 	start, usedBefore := time.Now(), cpuTime()
 	for time.Since(start) < machine.CheckInterval && ctx.Err() == nil {
 	}
-	return machine.Check{IsStarved: !hasUsedEnoughCPU(start, usedBefore)}
+	return coresUsed(start, usedBefore)
 }
 
-func hasUsedEnoughCPU(start time.Time, usedBefore time.Duration) bool {
-	return (cpuTime() - usedBefore).Seconds() >= enoughCPU*time.Since(start).Seconds()
+func coresUsed(start time.Time, usedBefore time.Duration) float64 {
+	return (cpuTime() - usedBefore).Seconds() / time.Since(start).Seconds()
 }

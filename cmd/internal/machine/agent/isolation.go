@@ -3,6 +3,7 @@ package agent
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"sync"
@@ -20,7 +21,8 @@ var errIsolated = errors.New("this machine is isolated, because its disk or CPU 
 // checkedHealth is the machine's health as of its last check.
 type checkedHealth struct {
 	machine.Health
-	at time.Time
+	at     time.Time
+	cpuUse float64 // see machine.Report
 }
 
 // hasCPU is Health.HasCPU, but also false after a stall that no check has counted yet.
@@ -47,14 +49,11 @@ func (a *Agent) watchHealth(ctx context.Context, s *store.Store) {
 		start, before, measure := time.Now(), a.health.Load(), cpu.check
 		starts = [missedSyncs]time.Time(append(starts[1:], start))
 		if before.NeedsCPUProbe() {
-			measure = probeCPU
+			measure = a.testCPU
 		}
 		check := measure(ctx)
 		if ctx.Err() != nil {
 			return
-		}
-		if before.NeedsCPUProbe() && check.IsStarved {
-			a.logger.Warn("this machine stays isolated, because px got too little CPU time in its test", "required_cores", enoughCPU)
 		}
 		check.IsWriteOverdue = len(writing) > 0
 		// Reports age by checks, because none arrives while this process stalls. Only a report from after the previous
@@ -63,7 +62,7 @@ func (a *Agent) watchHealth(ctx context.Context, s *store.Store) {
 		check.IsDispensable = others != nil
 		check.OthersHaveCPU = !slices.ContainsFunc(others, func(r peerReport) bool { return !r.hasCPU || r.at.Before(start) })
 		check.OthersLackCPU = slices.ContainsFunc(others, func(r peerReport) bool { return r.integrity.State == machine.StateSlow })
-		now := &checkedHealth{before.Observe(check), time.Now()}
+		now := &checkedHealth{before.Observe(check), time.Now(), cpu.use}
 		if now.IsIsolated() && !before.IsIsolated() && !now.HasSlowDisk() {
 			// Once the store is disconnected, its streams would have to wait for an election timeout.
 			waiting, done := context.WithTimeout(ctx, store.HandOverTimeout)
@@ -76,6 +75,17 @@ func (a *Agent) watchHealth(ctx context.Context, s *store.Store) {
 		a.health.Store(now)
 		a.logHealth(before.Describe(), now.Describe())
 	}
+}
+
+// testCPU is the check that ends an isolation for lack of CPU time.
+func (a *Agent) testCPU(ctx context.Context) machine.Check {
+	required := requiredCPU(a.substitutesFor(a.Self().Name, time.Time{}))
+	got := probeCPU(ctx)
+	if got < required && ctx.Err() == nil {
+		a.logger.Warn("this machine stays isolated, because px got too little CPU time in its test",
+			"cores", fmt.Sprintf("%.2f", got), "required_cores", fmt.Sprintf("%.2f", required))
+	}
+	return machine.Check{IsStarved: got < required}
 }
 
 func (a *Agent) logHealth(before, now machine.Integrity) {

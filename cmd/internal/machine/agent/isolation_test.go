@@ -54,3 +54,11 @@ func TestIsolationAmongFiveMachinesFollowsTheReplicas(t *testing.T) {
 		}
 	}
 }
+
+func TestReturnRequiresAsMuchCPUAsTheOthersUse(t *testing.T) {
+	for used, want := range map[float64]float64{0.03: leastCPU, 0.3: 0.3, 4: enoughCPU} {
+		if got := requiredCPU([]peerReport{{cpuUse: 0.01}, {cpuUse: used}}); got != want {
+			t.Errorf("beside a machine that uses %g cores, got %g, want %g", used, got, want)
+		}
+	}
+}

@@ -48,6 +48,7 @@ type peerReport struct {
 	failing    map[string]string
 	dependable bool
 	hasCPU     bool
+	cpuUse     float64
 	voters     int
 
 	replicated  bool
@@ -59,7 +60,7 @@ type peerReport struct {
 func newPeerReport(r machine.Report) peerReport {
 	return peerReport{
 		at: time.Now(), pin: r.Pin, routes: r.Routes, progress: r.Progress, nodes: r.Nodes, settings: r.Settings,
-		integrity: r.Integrity, failing: r.Failing, dependable: r.Dependable, hasCPU: r.HasCPU, voters: r.Voters,
+		integrity: r.Integrity, failing: r.Failing, dependable: r.Dependable, hasCPU: r.HasCPU, cpuUse: r.CPUUse, voters: r.Voters,
 		replicated: r.Roster.Replicated, replication: r.Roster.Replication, maxReplicas: r.MaxReplicas, diskRoom: r.DiskRoom,
 	}
 }
@@ -127,7 +128,7 @@ func (a *Agent) report() machine.Report {
 	r.Integrity, r.Generations = a.replicas.integrity(), a.peers.knownGenerations()
 	health := a.health.Load()
 	speed := health.Describe()
-	r.HasCPU, r.Failing = health.hasCPU(), a.steps.lasting()
+	r.HasCPU, r.CPUUse, r.Failing = health.hasCPU(), health.cpuUse, a.steps.lasting()
 	isIntact := r.Integrity.State == machine.StateUp
 	r.Dependable = isIntact && health.IsDependable() && a.canVote.Load()
 	r.Voters, r.MaxReplicas, r.DiskRoom = int(a.voters.Load()), machine.MaxReplicas, a.diskRoom.Load()
@@ -170,7 +171,7 @@ func (a *Agent) receive(r machine.Report) error {
 			return nil
 		}
 		return a.stopRejected(machine.Move{IsForked: true}, fmt.Sprintf("machine %s was restored from a snapshot, "+
-			"and the cluster has continued without the newer data in this directory", restored))
+			"and has formed a majority that lacks the newer data in this directory", restored))
 	}
 	if _, found := r.Generations.AbandonedBy(self.Generations); found { // This machine's report stops or corrects the sender.
 		return nil
