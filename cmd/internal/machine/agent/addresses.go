@@ -130,7 +130,7 @@ func explainRefusal(m machine.Member, err error) string {
 			"copy the current secret file, or PX_SECRET, to the machine that missed the rotation, and restart px there"
 	}
 	return fmt.Sprintf("cannot connect to a machine, because another cluster responds at its address, %s. "+
-		"If that machine has lost its data, move its data directory away, and run px up --join TOKEN --replaces %s there. "+
-		"If the cluster was restored there from a backup, move this machine's data directory away, "+
+		"If that machine has lost its data, move its data directory away and keep it, and run px up --join TOKEN --replaces %s there. "+
+		"If the cluster was restored there from a backup, move this machine's data directory away and keep it, "+
 		"because it is newer than the backup, and join with a new token", m.Addr, m.Name)
 }

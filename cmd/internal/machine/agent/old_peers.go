@@ -148,7 +148,7 @@ const oldPeerFault = "a machine of another cluster keeps calling this machine"
 
 func oldPeerRemedy(host string) string {
 	return "if the cluster of " + host + " is still in use, replace this machine in it (px up --join TOKEN --replaces NAME, " +
-		"with a new data directory). Otherwise stop px on " + host + " and move its data directory away"
+		"with a new data directory). Otherwise stop px on " + host + ", and " + machine.MoveAway
 }
 
 // oldPeerFaults reports the old peers of a cluster that does not stop for them.
