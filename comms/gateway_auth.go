@@ -59,7 +59,7 @@ func (k Keys) CheckLogin(h Hello, session string, channel []byte, behindProxy bo
 		return h.CheckSignature(session, channel, behindProxy)
 	}
 	if _, err := netip.ParseAddr(h.From); err != nil || !k.verifyMAC(h.gatewaySignedText(session), h.Sig) {
-		return errorf(CodeBadKey, "the SSH gateway's signature is invalid: either the gateway uses another cluster's secret, or the signature was made for another connection")
+		return errorf(CodeBadKey, "the gateway's signature is invalid: either the gateway uses another cluster's secret, or the signature was made for another connection")
 	}
 	if h.Key != "" {
 		if _, err := decodeKey(h.Key); err != nil {

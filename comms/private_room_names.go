@@ -103,7 +103,7 @@ func NoRoom(room string) *Error {
 	if IsPrivate(room) {
 		message += ", or you have no access to it"
 	} else {
-		message += "; create it first with px create " + room
+		message += "; create it first with px create " + room + " if it is to be public, or give a private room's full name with its ~ suffix"
 	}
 	return &Error{Code: CodeNoRoom, Message: message}
 }

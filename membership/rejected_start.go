@@ -53,3 +53,11 @@ func (c *Cluster) rejectingSeeds() (addrs []string) {
 	slices.Sort(addrs)
 	return slices.Compact(addrs)
 }
+
+// IsRejected reports whether any node has rejected the last attempt to join it.
+func (c *Cluster) IsRejected() bool {
+	for range c.rejections.Range {
+		return true
+	}
+	return false
+}

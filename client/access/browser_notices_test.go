@@ -17,7 +17,7 @@ func TestForBrowserOmitsAddressesAndCommandLines(t *testing.T) {
 		"file uploads are off; an operator can enable them with --file-space (px help files)": "file uploads are off; ask an operator",
 		"an invitation is required (px help moderation)":                                      "an invitation is required",
 
-		"there is no room #ci; create it first with px create ci": "there is no room #ci",
+		"there is no room #ci; create it first with px create ci if it is to be public, or give a private room's full name with its ~ suffix": "there is no room #ci",
 
 		"muted until 14:30 (px reconnects automatically)": "muted until 14:30 (px reconnects automatically)",
 		"not a topic: https://ntfy.example:8443/abc":      "not a topic: https://ntfy.example:8443/abc",

@@ -7,13 +7,10 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"positivity-exchange/client"
 	"positivity-exchange/client/chat"
-	"positivity-exchange/client/query"
 	"positivity-exchange/client/refusal"
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/comms"
-	"positivity-exchange/comms/roomlist"
 )
 
 func userDemoteCommand() *cli.Command {
@@ -52,18 +49,7 @@ func externalRoom(c *cli.Context) (string, error) {
 	if err != nil || comms.IsPrivate(room) {
 		return room, err
 	}
-	var matches []string
-	if user := c.String("user"); user != "" {
-		err = queryAs(c, user, "", func(ctx context.Context, s *client.Session) error {
-			facts, err := query.PersonalFacts(ctx, s)
-			for listed := range roomlist.Rooms(facts) {
-				if listed != room && comms.RoomPeople(listed) == nil && comms.RoomTitle(listed, user) == room {
-					matches = append(matches, listed)
-				}
-			}
-			return err
-		})
-	}
+	matches, err := privateNamesakes(c, c.String("user"), room)
 	if err != nil {
 		return "", err
 	}

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"strings"
@@ -88,7 +89,7 @@ func createWebhook(ctx context.Context, c *cli.Context, l login, name, room stri
 	reads := c.Bool("read")
 	hook, err := l.session.NewHookBy(ctx, l.ChangeName, name, room, reads)
 	if refusal.Code(err) == comms.CodeNoRoom && !comms.IsPrivate(room) {
-		return fmt.Errorf("there is no room #%s; create it with px create %s", room, room)
+		return errors.New(comms.NoRoom(room).Message)
 	}
 	if err != nil {
 		return err

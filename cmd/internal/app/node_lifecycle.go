@@ -149,6 +149,11 @@ func (m *node) logIfAlone() {
 	if sharesProcess || len(m.cfg.Join) > 0 || len(m.cluster.Members()) > 1 {
 		return
 	}
+	if m.cluster.IsRejected() {
+		m.logger.Warn("the nodes that are listed in the data directory reject this one, so it runs alone; "+
+			"to join them, restart it with the same --data and secret", "data", m.cfg.Data)
+		return
+	}
 	missing := "px router"
 	if m.cluster.Self().Role == membership.RoleRouter {
 		missing = "px shard --name NAME"

@@ -41,7 +41,7 @@ func TestSearch(t *testing.T) {
 		{"searched message before:soon", "", "px: the filter before: requires a date", 0, 1},
 		{"searched 100%", "", "px: no message in #searched matches \"100%\"\n", 0, 1},
 		{"--all no-such-message", "", "rooms matches \"no-such-message\"\n", 0, 1},
-		{"nowhere x", "", "px: there is no room #nowhere; create it first with px create nowhere\n", 0, 1},
+		{"nowhere x", "", "px: there is no room #nowhere; create it first with px create nowhere if it is to be public, or give a private room's full name with its ~ suffix\n", 0, 1},
 		{"-- searched --json", "", "px: no message in #searched matches \"--json\"\n", 0, 1},
 		{"searched", "", "px: usage: px search requires a room and a text, or --all and a text; px search --help shows an example\n", 0, 2},
 	} {

@@ -31,7 +31,7 @@ func TestWebhookCreateListRevoke(t *testing.T) {
 	link := regexp.MustCompile(`http://\S+`)
 
 	step(c.relay, "--webhook-url", exitFailed, "hook", "--data", c.dir, "siren", "alarms")
-	step(c.router, "there is no room #alarm; create it with px create alarm", exitFailed, "hook", "--data", c.dir, "siren", "alarm")
+	step(c.router, "there is no room #alarm; create it first with px create alarm", exitFailed, "hook", "--data", c.dir, "siren", "alarm")
 	siren := link.FindString(step(c.router, "a message from siren", 0, "hook", "--data", c.dir, "siren", "#alarms"))
 	if status, answer := request(t, http.MethodPost, siren, "", "the fridge is warm"); status != http.StatusOK || answer != "ok" {
 		t.Errorf("got %d, %s", status, answer)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"os/exec"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -50,7 +51,7 @@ func wrongTurns() []wrongTurn {
 	for node, other := range map[string]string{"SHARD": "router", "ROUTER": "shard"} {
 		turns = append(turns, []wrongTurn{
 			{other, node + " --data OTHER", "found no other node", "the same --data", "", node},
-			{other, node + " --secret-file WRONG", "secret differs", "the same --data and secret", "", node},
+			{other, node + " --secret-file WRONG", "reject this one", "the same --data and secret", "", node},
 			{other, node + " --secret-file WRONG --join GOSSIP", "rejected this node", "status 1", "", node},
 			{other, node + " --data OTHER --join GOSSIP", "rejected this node", "the same --data", "", node},
 			{other, node + " --data OTHER --join PEER", "not the gossip address", "omit --join", "", node},
@@ -144,5 +145,20 @@ func TestServersLogJSON(t *testing.T) {
 	_, errs, code := runCommand(exec.Command(pxBinary(), "router", "--data", t.TempDir(), "--log-format", "xml"))
 	if code != exitUsage || !strings.Contains(errs, "text or json") {
 		t.Errorf("got status %d and %q, want a usage error", code, errs)
+	}
+}
+
+func TestShortNameOfAPrivateRoomLeadsToItsFullName(t *testing.T) {
+	t.Parallel()
+	dir, home := t.TempDir(), t.TempDir()
+	startShard(t, dir, "s1")
+	router := startRouter(t, dir).addr("client")
+	awaitOutput(t, home, 0, "", "user", "register", "--router", router, "ada")
+	awaitOutput(t, home, 0, "board~", "create", "--router", router, "--user", "ada", "--private", "board")
+	for _, line := range []string{"send --room board salaries", "tail --no-follow board", "search board salaries"} {
+		args := slices.Insert(strings.Fields(line), 1, "--router", router, "--user", "ada")
+		if out := awaitOutput(t, home, exitFailed, "full name board~", args...); strings.Contains(out, "px create") {
+			t.Errorf("px %s advises a public namesake: %s", line, out)
+		}
 	}
 }
