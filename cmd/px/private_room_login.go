@@ -103,7 +103,11 @@ func privateNamesakes(c *cli.Context, user, room string) (matches []string, err 
 func withFullNameHint(action cli.ActionFunc) cli.ActionFunc {
 	return func(c *cli.Context) error {
 		err := action(c)
-		room, invalid := parseRoomName(cmp.Or(c.String("room"), c.Args().First()))
+		typed := c.Args().First()
+		if c.IsSet("room") { // px tail accepts the flag several times.
+			typed = cmp.Or(strings.Join(c.StringSlice("room"), ","), c.String("room"))
+		}
+		room, invalid := parseRoomName(typed)
 		if invalid != nil || comms.IsPrivate(room) || refusal.Code(err) != comms.CodeNoRoom {
 			return err
 		}

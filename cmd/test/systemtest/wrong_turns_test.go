@@ -155,7 +155,7 @@ func TestShortNameOfAPrivateRoomLeadsToItsFullName(t *testing.T) {
 	router := startRouter(t, dir).addr("client")
 	awaitOutput(t, home, 0, "", "user", "register", "--router", router, "ada")
 	awaitOutput(t, home, 0, "board~", "create", "--router", router, "--user", "ada", "--private", "board")
-	for _, line := range []string{"send --room board salaries", "tail --no-follow board", "search board salaries"} {
+	for _, line := range []string{"send --room board salaries", "tail board", "tail --room board", "search board salaries"} {
 		args := slices.Insert(strings.Fields(line), 1, "--router", router, "--user", "ada")
 		if out := awaitOutput(t, home, exitFailed, "full name board~", args...); strings.Contains(out, "px create") {
 			t.Errorf("px %s advises a public namesake: %s", line, out)
