@@ -19,6 +19,7 @@ import (
 	"positivity-exchange/client/plain"
 	"positivity-exchange/client/profile"
 	"positivity-exchange/cmd/internal/cmdline"
+	"positivity-exchange/cmd/internal/lineterm"
 	"positivity-exchange/cmd/internal/service"
 	"positivity-exchange/comms"
 )
@@ -60,10 +61,18 @@ func runPlain(c *cli.Context, config profile.Config, link access.Link) (err erro
 	if interactive && link.Server != "" {
 		rememberServer(c, link.Server, s)
 	}
+	out, isOnScreen := io.Writer(os.Stdout), term.IsTerminal(int(os.Stdout.Fd()))
+	if editor, restore, err := lineterm.OpenLocal(in); err == nil { // Otherwise the input is read as it comes.
+		defer restore()
+		in = editor
+		if isOnScreen {
+			out = editor
+		}
+	}
 	err = plain.Run(c.Context, plain.Options{
 		Session: s, Room: config.Room, Seq: link.Seq, RoomIsExplicit: c.String("room") != "",
-		In: in, Out: os.Stdout, Script: !interactive, LocalFiles: true, MinTimeout: clientTimeout(),
-		DisplayNames: interactive && term.IsTerminal(int(os.Stdout.Fd())),
+		In: in, Out: out, Script: !interactive, LocalFiles: true, MinTimeout: clientTimeout(),
+		DisplayNames: interactive && isOnScreen,
 		RegisterHint: registerCommandLine(c, config.Router, s.User()),
 	})
 	if errors.Is(err, context.Canceled) && c.Context.Err() != nil {

@@ -55,3 +55,17 @@ func TestLineModeRejectsUnknownProfile(t *testing.T) {
 		}
 	}
 }
+
+func TestLineModeEditsLongLines(t *testing.T) {
+	router := useSharedCluster(t, "long-lines").router
+	t.Parallel()
+	w := newTerminal(t).client("lines", 80, 24, "--plain", "--router", router, "--user", "lola", "--room", "long-lines")
+	w.seeText("* you are in #long-lines")
+	start := strings.Repeat("word ", 1200)
+	w.typeText(start + "rom 12")
+	w.keys("Left", "Left", "Left", "Left", "o", "Enter")
+	await(t, "the whole line", func() bool {
+		out, _ := pxInHome(t.TempDir(), "tail", "--router", router, "--room", "long-lines", "--no-follow", "--json")
+		return strings.Contains(out, start+"room 12")
+	})
+}

@@ -3,6 +3,7 @@ package sshd
 import (
 	"cmp"
 	"context"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
@@ -16,6 +17,7 @@ import (
 	"positivity-exchange/client/plain"
 	"positivity-exchange/client/tui"
 	"positivity-exchange/client/tui/term"
+	"positivity-exchange/cmd/internal/lineterm"
 	"positivity-exchange/resources/contain"
 )
 
@@ -216,7 +218,7 @@ func (s *session) interactiveProgram() func(context.Context) int {
 func (s *session) lineMode(ctx context.Context) int {
 	ctx, interrupt := context.WithCancel(ctx)
 	defer interrupt()
-	terminal := newLineTerminal(s.channel, s.echo, interrupt)
+	terminal := lineterm.New(s.channel, s.channel, s.echo, interrupt)
 	return s.exitStatus(plain.RunRemote(ctx, plain.RemoteOptions{
 		In: terminal, Out: terminal, User: s.user.name, SSH: s.server.address(s.local), TZ: s.vars["TZ"],
 		Warning: s.user.notice, LogIn: s.server.logInFunc(s.user),
@@ -251,4 +253,16 @@ func (s *session) runDetached(work func(ctx context.Context)) {
 		defer context.AfterFunc(s.stopping, func() { time.AfterFunc(stopTimeout, cancel) })()
 		work(ctx)
 	})
+}
+
+// wantsEcho reports whether the terminal modes of a pty-req (RFC 4254, section 8) leave echo on. Emacs turns it off,
+// because it shows the input itself.
+func wantsEcho(modes []byte) bool {
+	const firstUndefined = 160 // Terminal mode opcodes from 160 have arguments of undefined length, so parsing stops there.
+	for ; len(modes) >= 5 && modes[0] != 0 && modes[0] < firstUndefined; modes = modes[5:] {
+		if modes[0] == ssh.ECHO {
+			return binary.BigEndian.Uint32(modes[1:]) != 0
+		}
+	}
+	return true
 }

@@ -1,4 +1,4 @@
-package sshd
+package lineterm
 
 import (
 	"bytes"
@@ -8,15 +8,10 @@ import (
 	"testing/iotest"
 )
 
-type splitConn struct {
-	io.Reader
-	io.Writer
-}
-
 // typeKeys returns the lines that keys produce, and what the terminal shows.
 func typeKeys(t *testing.T, keys string, echo bool) (lines, shown string, interrupted bool) {
 	var out bytes.Buffer
-	read, err := io.ReadAll(newLineTerminal(splitConn{iotest.OneByteReader(strings.NewReader(keys)), &out}, echo, func() { interrupted = true }))
+	read, err := io.ReadAll(New(iotest.OneByteReader(strings.NewReader(keys)), &out, echo, func() { interrupted = true }))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -32,6 +27,9 @@ func TestLineTerminalEditsLines(t *testing.T) {
 		{"a b \x17c\r", "a c\n", "a b \b \b\b \bc\r\n"},
 		{"a\x1b[A\x1bOB\x1b[1;5Cb\x1bc\r", "abc\n", "abc\r\n"},
 		{"a\x04\r\x04b\r", "a\n", "a\r\n"},
+		{"a日\x1b[Db\r", "ab日\n", "a日\b\bb日\b\b\r\n"},
+		{"ab\x1bOH\x1b[D\x1b[3~\x04\x1b[4~\x1b[3~c\r", "bc\n", "ab\b\ba\b \bb \b\bbc\r\n"},
+		{"\x1b[3$a\x1b[[Ab\x1b[200~c\x1b[201~\r", "abc\n", "abc\r\n"},
 		{"unfinished", "", "unfinished"},
 		{long + "\r", long + "\n", long + "\r\n"},
 	} {
@@ -44,20 +42,9 @@ func TestLineTerminalEditsLines(t *testing.T) {
 	}
 }
 
-func TestEchoFollowsTheTerminalModes(t *testing.T) {
-	for modes, want := range map[string]bool{
-		"": true, "\x35\x00": true, "\x35\x00\x00\x00\x01\x00": true, "\x01\x00\x00\x00\x03\x35\x00\x00\x00\x00\x00": false,
-	} {
-		if got := wantsEcho([]byte(modes)); got != want {
-			t.Errorf("%q: got %v, want %v", modes, got, want)
-		}
-	}
-}
-
 func FuzzLineTerminal(f *testing.F) {
 	f.Add("a\x1b[1;5C日\x7f\x17\r\n")
 	f.Fuzz(func(t *testing.T, keys string) {
-		wantsEcho([]byte(keys))
 		if lines, shown, _ := typeKeys(t, keys, true); strings.ContainsAny(lines+shown, "\x1b\x00\x7f") {
 			t.Errorf("control characters in %q or %q", lines, shown)
 		}
