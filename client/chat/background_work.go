@@ -3,6 +3,7 @@ package chat
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"positivity-exchange/client/command"
@@ -28,6 +29,8 @@ type Effects struct {
 	Ctx        context.Context // cancelling it stops all background work
 	Results    chan func()     // callbacks for the event loop; unbuffered, since a login result left in a buffer would leak its session
 	MinTimeout time.Duration   // lower bound for request timeouts; 0: use the defaults
+
+	awaited atomic.Int32 // the requests whose results have not been delivered, except those with BackgroundTimeout
 }
 
 // Go runs work in a new goroutine, for which Wait waits.
@@ -56,10 +59,18 @@ func (e *Effects) Request(request func(ctx context.Context) (then func())) {
 // RequestWithTimeout runs request in a new goroutine, limited to timeout or MinTimeout, whichever is longer, and runs
 // the function that it returns in the event loop.
 func (e *Effects) RequestWithTimeout(timeout time.Duration, request func(ctx context.Context) (then func())) {
-	e.Start(func(ctx context.Context) func() {
-		ctx, cancel := context.WithTimeout(ctx, max(e.MinTimeout, timeout))
+	var weight int32
+	if timeout < BackgroundTimeout {
+		weight = 1
+	}
+	e.awaited.Add(weight)
+	e.Go(func() {
+		defer e.awaited.Add(-weight)
+		ctx, cancel := context.WithTimeout(e.Ctx, max(e.MinTimeout, timeout))
 		defer cancel()
-		return request(ctx)
+		if then := request(ctx); then != nil {
+			e.Deliver(then)
+		}
 	})
 }
 

@@ -69,6 +69,9 @@ func (c *Controller) finish(d *state.Destination) {
 	if d.Draft.Empty() {
 		return
 	}
+	if r := c.st.Room(d.Room); r != nil {
+		*c.st = c.st.WithDisplaced(d.Room, r.DraftOf(d.Thread))
+	}
 	*c.st = c.st.Update(d.Room, func(r *state.Room) {
 		draft := d.Draft
 		if old := r.DraftOf(d.Thread); !old.Empty() {

@@ -58,12 +58,13 @@ type matches struct {
 	text     string // the text to highlight; equals State.Search while this query is active
 	resolved string // the query, with a username in its from: filter
 
-	isAmbiguous bool               // the from: filter names several users
-	since       int64              // current limit on how far back to search, in Unix milliseconds; 0: no limit
-	cancel      context.CancelFunc // cancels the pending request; nil if there is none
-	delay       time.Duration      // wait before the next request
-	timedOut    TimedOutShards
-	outdated    state.Names // the rooms whose threads have changed since they were listed
+	isDebouncing bool               // the first request waits for searchDebounce
+	isAmbiguous  bool               // the from: filter names several users
+	since        int64              // current limit on how far back to search, in Unix milliseconds; 0: no limit
+	cancel       context.CancelFunc // cancels the pending request; nil if there is none
+	delay        time.Duration      // wait before the next request
+	timedOut     TimedOutShards
+	outdated     state.Names // the rooms whose threads have changed since they were listed
 }
 
 // Open reopens the results of the active search, or starts a new search. Changing the scope keeps the query.
@@ -230,7 +231,9 @@ func (s *Search) Edit(change func(lineedit.Input) lineedit.Input) {
 	}
 	s.startSearch(s.matches.scope)
 	if m := s.matches; s.findLoaded(typingBudget) {
+		m.isDebouncing = true
 		s.core.effects.After(searchDebounce, func() {
+			m.isDebouncing = false
 			if s.isListing(m) {
 				s.findMore()
 			}

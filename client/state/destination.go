@@ -144,6 +144,14 @@ func (s State) WithNotSent(label string, lines ...string) State {
 	return s
 }
 
+// WithDisplaced lists the text that Input.Command would discard as not sent: a draft can set only one text aside.
+func (s State) WithDisplaced(room string, draft lineedit.Input) State {
+	if draft.Aside() == "" {
+		return s
+	}
+	return s.WithNotSent(s.Label(room), draft.Own())
+}
+
 // WithUnsentOf lists the unacknowledged messages of a lost room as not sent.
 func (s State) WithUnsentOf(label string, lost *Room) State {
 	for _, l := range lost.Waiting {

@@ -86,8 +86,9 @@ type Login struct {
 
 // Paste is a multiline paste, which is previewed before it is added to a draft.
 type Paste struct {
-	Text     string // the pasted text, not sanitized
-	Arriving bool   // the terminal is still sending the paste
+	Text     string         // the pasted text, not sanitized
+	Later    lineedit.Input // what the user has typed during the preview
+	Arriving bool           // the terminal is still sending the paste
 }
 
 // Online returns the formatted time since login.

@@ -78,6 +78,7 @@ func (a *app) applyChoice(c state.Choice) {
 		a.chat.Open(room)
 		return
 	}
+	a.st = a.st.WithDisplaced(a.st.Active, a.st.Draft())
 	a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return in.Command(c.Name + " ") })
 	if a.st.Draft().Aside() != "" {
 		a.Say("your draft will be restored after the command")

@@ -27,6 +27,12 @@ func (a *app) run(ctx context.Context) (err error) {
 		err = contain.ErrPanic
 		a.keepDraftAfterPanic(typed)
 	})
+	handle := func(e tcell.Event) {
+		typed = a.st.Draft().Own()
+		a.handleTerminalEvent(e)
+		contain.Inject("event", typed)
+		typed = ""
+	}
 	input := make(chan tcell.Event, 64)
 	a.effects.Go(func() { a.screen.ChannelEvents(input, ctx.Done()) })
 	tick := time.NewTicker(tickTime)
@@ -48,11 +54,9 @@ func (a *app) run(ctx context.Context) (err error) {
 			if !ok || broken && a.opts.Terminal != nil {
 				return cmp.Or(ctx.Err(), errors.New("the terminal was disconnected")) // prefer ctx.Err, because cancellation also closes the input channel
 			}
-			typed = a.st.Draft().Own()
-			a.handleTerminalEvent(e)
-			contain.Inject("event", typed)
-			typed = ""
-			if _, isKey := e.(*tcell.EventKey); isKey && a.st.Paste.Arriving {
+			a.receive(e)
+			a.runWaitingInput(handle)
+			if _, isResize := e.(*tcell.EventResize); !isResize && a.st.Paste.Arriving {
 				continue // Nothing visible has changed, and frames would slow down a long paste.
 			}
 		case e, ok := <-a.chat.SessionEvents():
@@ -97,10 +101,13 @@ func (a *app) run(ctx context.Context) (err error) {
 			}
 			a.drawn.timeDependentText = a.timeDependentText()
 			a.afterDraw()
-			drawnAt = time.Now()
-			continue
+			drawnAt, a.ahead.isDrawn = time.Now(), true
+			if !a.runWaitingInput(handle) {
+				continue
+			}
 		}
 		a.st.Now = a.opts.Now()
+		a.ahead.isDrawn = a.ahead.isDrawn && byOthers
 		if !framePlanned || throttled && !byOthers {
 			pause := frameTime
 			if byOthers {
@@ -119,6 +126,7 @@ func (a *app) afterDraw() {
 		a.drawn.title = title
 		a.screen.SetTitle(title)
 	}
-	a.delayEscKeyIfIrreversible()
+	a.configureKeyboard()
 	a.chat.Maintain()
+	a.noteWaitForCluster()
 }

@@ -16,7 +16,7 @@ import (
 func (a *app) handleTerminalEvent(e tcell.Event) {
 	defer a.handleControllerEvents()
 	if key, ok := e.(*tcell.EventKey); ok {
-		if key.Rune() == term.RetractionRune {
+		if key.Rune() == term.RetractionRune && !a.st.Paste.Arriving {
 			a.undoEscKey()
 			return
 		}
@@ -187,6 +187,8 @@ func (a *app) editFocusedInput(change func(lineedit.Input) lineedit.Input) {
 		a.chat.Search().Edit(change)
 	case a.st.Overlay == state.OverlayHelp:
 		a.help.edit(change)
+	case a.st.Overlay == state.OverlayPreview:
+		a.st.Paste.Later = change(a.st.Paste.Later)
 	default:
 		a.st = a.st.Edit(change)
 	}

@@ -3,6 +3,7 @@ package tui
 import (
 	"fmt"
 	"strings"
+	"unicode"
 
 	"github.com/gdamore/tcell/v2"
 
@@ -13,6 +14,7 @@ import (
 	"positivity-exchange/client/state"
 	"positivity-exchange/client/textio"
 	"positivity-exchange/client/tui/internal/view"
+	"positivity-exchange/client/tui/term"
 	"positivity-exchange/comms"
 )
 
@@ -29,21 +31,24 @@ type pasteBuffer struct {
 	afterCR bool            // the last key was a carriage return
 }
 
-// add appends the text of one key. Lines may end in CR, LF or CRLF.
-func (p *pasteBuffer) add(e *tcell.EventKey) {
-	secondHalf := p.afterCR && e.Key() == tcell.KeyCtrlJ
+// textOf returns the text of the next key. Lines may end in CR, LF or CRLF.
+func (p *pasteBuffer) textOf(e *tcell.EventKey) string {
+	wasAfterCR := p.afterCR
 	p.afterCR = e.Key() == tcell.KeyEnter
-	text := ""
-	switch e.Key() {
-	case tcell.KeyEnter, tcell.KeyCtrlJ:
-		if !secondHalf {
-			text = "\n"
-		}
-	case tcell.KeyTab:
-		text = "\t"
-	case tcell.KeyRune:
-		text = string(e.Rune())
+	switch {
+	case e.Key() == tcell.KeyEnter, e.Key() == tcell.KeyCtrlJ && !wasAfterCR:
+		return "\n"
+	case e.Key() == tcell.KeyTab:
+		return "\t"
+	case term.KeyName(e) == "" && !unicode.Is(unicode.Noncharacter_Code_Point, e.Rune()):
+		return string(e.Rune())
 	}
+	return ""
+}
+
+// add appends the text of one key.
+func (p *pasteBuffer) add(e *tcell.EventKey) {
+	text := p.textOf(e)
 	if p.size += len(text); p.size <= maxPaste {
 		p.text.WriteString(text)
 	}
@@ -54,20 +59,35 @@ func (a *app) pasteStarts() {
 	a.st.Paste.Arriving = true
 }
 
-// pasteEnds inserts the pasted text literally, as one edit. A long paste is first previewed for confirmation.
+// pasteEnds handles a complete paste. A long one is first previewed for confirmation.
 func (a *app) pasteEnds() {
-	text := strings.TrimRight(a.paste.text.String(), "\n") // copied lines usually end with a newline
-	a.st.Paste.Arriving = false
+	p, text := &a.st.Paste, a.paste.text.String()
+	size := a.paste.size + len(p.Text) + len(p.Later.String())
+	p.Arriving, a.paste = false, pasteBuffer{}
+	isPreviewing := a.st.Overlay == state.OverlayPreview
+	switch {
+	case a.st.Page == state.PageConnect || a.queryInput() != nil:
+		a.insertPaste(text)
+	case size > maxPaste:
+		a.Say("paste rejected: too long (%d KiB, limit %d KiB). Split it or send a link", size>>10, parts.MaxText>>10)
+	case isPreviewing && p.Later.Empty():
+		p.Text += text
+	case !isPreviewing && strings.Count(strings.TrimRight(text, "\n"), "\n")+1 >= previewFrom:
+		a.st.Paste, a.st.Overlay = state.Paste{Text: text}, state.OverlayPreview
+	default:
+		a.insertPaste(text)
+	}
+}
+
+// insertPaste inserts text literally, as one edit.
+func (a *app) insertPaste(text string) {
+	text = strings.TrimRight(text, "\n") // copied lines usually end with a newline
 	switch {
 	case a.st.Page == state.PageConnect:
 		a.insert(strings.Join(strings.Fields(truncateForField(text)), ""))
 	case text == "":
 	case a.queryInput() != nil:
 		a.insert(textio.OneLine(truncateForField(text)))
-	case a.paste.size > maxPaste:
-		a.Say("paste rejected: too long (%d KiB, limit %d KiB). Split it or send a link", a.paste.size>>10, parts.MaxText>>10)
-	case strings.Count(text, "\n")+1 >= previewFrom:
-		a.st.Paste, a.st.Overlay = state.Paste{Text: text}, state.OverlayPreview
 	default:
 		a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return withPaste(in, text) })
 	}
@@ -87,34 +107,59 @@ func truncateForField(text string) string {
 	return strings.ToValidUTF8(text[:min(len(text), comms.MaxSearchText)], "")
 }
 
-// handlePastePreviewKey inserts the previewed paste into the draft, or discards it.
+// handlePastePreviewKey accepts or discards the previewed paste, or edits the text that follows it.
 func (a *app) handlePastePreviewKey(e *tcell.EventKey) {
-	text := a.st.Paste.Text
-	switch e.Key() {
-	case tcell.KeyEnter:
-		a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return withPaste(in, text) })
-	case tcell.KeyEscape:
+	act, isBound := a.keys.find(e)
+	switch {
+	case act.name == "newline":
+		act.run(a)
+	case e.Key() == tcell.KeyEnter:
+		a.closePastePreview(true)
+	case e.Key() == tcell.KeyEscape, act.name == "interrupt":
+		a.closePastePreview(false)
+	case isBound && e.Modifiers() != tcell.ModNone && !editsLine(act.name): // The next text may be for another room.
+		a.closePastePreview(true)
+		a.handleChatKey(e)
 	default:
-		return
+		a.handleFieldKey(e)
 	}
+}
+
+// closePastePreview returns to the draft, which in any case gets what the user has typed meanwhile.
+func (a *app) closePastePreview(isAccepted bool) {
+	p := a.st.Paste
 	a.st.Paste, a.st.Overlay = state.Paste{}, state.OverlayNone
+	if isAccepted {
+		a.insertPaste(p.Text)
+	}
+	if !p.Later.Empty() {
+		a.insert(p.Later.String())
+	}
 }
 
 // drawPastePreview shows the start of the paste.
 func drawPastePreview(f *view.Frame, w, h int) {
-	lines := strings.Split(markup.Clean(f.State.Paste.Text), "\n")
-	style, title, enter := f.Theme.Bold, fmt.Sprintf("Paste %d lines as one message:", len(lines)), "Enter adds it to your draft"
-	if size := len(f.State.Paste.Text); size > parts.MaxText {
+	text := strings.TrimRight(f.State.Paste.Text, "\n")
+	lines := strings.Count(text, "\n") + 1
+	style, title, enter := f.Theme.Bold, fmt.Sprintf("Paste %d lines as one message:", lines), "Enter adds it to your draft"
+	if size := len(text); size > parts.MaxText {
 		style, title = f.Theme.Warn, fmt.Sprintf("Paste too long (%d KiB, limit %d KiB):", (size+1023)>>10, parts.MaxText>>10)
 		enter = "Enter adds it to your draft for shortening"
 	}
 	f.Canvas.Put(1, 0, w-1, style, title)
+	drawFirstLines(f, text, w, h-3)
+	f.Canvas.Put(1, h-2, w-1, f.Theme.Bold, textio.OneLine(truncateForField(f.State.Paste.Later.String())))
+	f.Canvas.Put(1, h-1, w-1, f.Theme.Dim, enter+" · Esc cancels")
+}
+
+// drawFirstLines draws the start of a text in the rows below the title.
+func drawFirstLines(f *view.Frame, text string, w, rows int) {
+	lines := strings.Split(markup.Clean(text), "\n")
 	for i, line := range lines {
-		if i == h-4 && len(lines) > h-3 {
+		if i == rows-1 && len(lines) > rows {
 			f.Canvas.Put(1, 1+i, w-1, f.Theme.Dim, fmt.Sprintf("and %d more", len(lines)-i))
 			break
 		}
 		f.Canvas.Put(1, 1+i, w-1, f.Theme.Plain, line)
 	}
-	f.Canvas.Put(1, h-1, w-1, f.Theme.Dim, enter+" · Esc cancels")
 }

@@ -49,7 +49,7 @@ func TestClientsShareAProcess(t *testing.T) {
 	written := time.UnixMilli(testMessage("general", "bob", "", 1).Time)
 	ada.awaitText(" · " + written.In(tokyo).Format("15:04"))
 	bob.awaitText(" · " + written.Format("15:04"))
-	ada.types("\x1a\x1be") // Ctrl-Z, Alt-E
+	ada.types("\x1a\x1b[101;3u") // Ctrl-Z, Alt-E
 	ada.post(f, "héllo")
 	bob.post(f, "so what")
 	for p, want := range map[*remoteUser]bool{ada: true, bob: false} {

@@ -15,9 +15,9 @@ const (
 	quitDelay    = time.Second            // how long to hold back an Esc that would quit the program
 )
 
-// delayEscKeyIfIrreversible makes the keyboard delay Esc whenever undoEscKey could not undo its effect.
-// During the delay, the rest of a split escape sequence can arrive.
-func (a *app) delayEscKeyIfIrreversible() {
+// configureKeyboard makes the keyboard delay Esc whenever undoEscKey could not undo its effect.
+// During the delay, the rest of a split escape sequence can arrive. It also tells the keyboard whether a list is open.
+func (a *app) configureKeyboard() {
 	tty, _ := a.screen.Tty()
 	keys, ok := tty.(*term.Keyboard)
 	if !ok {
@@ -27,10 +27,13 @@ func (a *app) delayEscKeyIfIrreversible() {
 	switch {
 	case a.st.Page == state.PageConnect:
 		delay = quitDelay
-	case a.st.Overlay == state.OverlayPreview, a.st.Overlay == state.OverlaySearch, a.st.Chosen != 0, a.st.Search != "":
+	case a.st.Overlay == state.OverlayPreview, a.st.Overlay == state.OverlaySearch, a.st.Chosen != 0, a.st.Search != "",
+		a.ahead.question.isOpen():
 		delay = discardDelay
 	}
 	keys.SetEscapeDelay(delay)
+	_, isAsking := a.st.Destination.Question()
+	keys.SetInList(isAsking || a.queryInput() != nil)
 }
 
 // undoEscKey undoes an Esc that has turned out to be the start of a sequence: the next key is not pressed with Alt,

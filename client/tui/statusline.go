@@ -40,6 +40,9 @@ func (a *app) noticeRows(w, maxRows int) []string {
 
 // statusRows returns at most maxRows rows of the notice, or else the single row of the status line.
 func (a *app) statusRows(r *state.Room, w, maxRows int) []string {
+	if a.st.Paste.Arriving {
+		return []string{"pasting · Ctrl-C stops"}
+	}
 	if rows := a.noticeRows(w, maxRows); rows != nil {
 		return rows
 	}

@@ -116,6 +116,7 @@ func runClient(ctx context.Context, opts Options) (err error) {
 	opts.Screen.EnableFocus()
 	ctx, cancel := context.WithCancel(ctx)
 	a := newApp(ctx, opts, keys)
+	a.queryPasteMarks()
 	a.queryBackgroundColour()
 	if opts.Terminal == nil {
 		a.resumeSignals = notifyOnResume()
@@ -127,6 +128,7 @@ func runClient(ctx context.Context, opts Options) (err error) {
 		if hasPanicked {
 			lastLine = a.prepareExitAfterPanic()
 		}
+		a.keepInputAtExit()
 		waiting := a.chat.UnsentText()
 		unsaved := a.saveAndStop(cancel)
 		if unsaved == nil {

@@ -37,17 +37,24 @@ var (
 	// ambiguousEnd matches a trailing key that may be the start of a sequence.
 	ambiguousEnd = regexp.MustCompile(`\x1b+$|\x1b\]$`)
 
-	// incompleteEnd matches a trailing CSI sequence, SS3 sequence or colour reply that lacks its end.
-	incompleteEnd = regexp.MustCompile(`\x1b(?:\x1b?\[[0-?]*[ -/]*|\[\[|\x1b?O|\]\d+(?:;[0-9a-fA-Frgb:;/#]*\x1b?)?)$`)
+	// incompleteEnd matches a trailing CSI sequence, SS3 sequence or colour reply that lacks its end. After a single
+	// number, "$" is the end of a key of rxvt.
+	incompleteEnd = regexp.MustCompile(`\x1b(?:\x1b?\[[0-?]*|\[\?[\d;]*\$|\[\[|\x1b?O[\d;]*|\]\d+(?:;[0-9a-fA-Frgb:;/#]*\x1b?)?)$`)
+
+	// interruptAtEnd matches Ctrl-C as a byte, and in the encodings of kitty, xterm and Windows Terminal, if no text follows.
+	interruptAtEnd = regexp.MustCompile(
+		`(?:\x03|\x1b\[(?:(?:\d+:\d*:)?99;(?:5|69|133|197)u|27;5;(?:99|67)~|67;\d+;3;1;[\d;]*_))(?:[\x03\x11]|\x1b\[[\d:;]*[u~_])*$`)
 
 	// knownStart matches input that starts with a sequence that terminals send, and incompleteStart input that may
 	// become one. Both are narrow, because text that is typed after Esc, such as "[x]" or "OK", must stay text.
-	knownStart      = regexp.MustCompile(`^\x1b(?:\[(?:[A-DFHIOZ]|\[[A-E]|[<?>]?\d[\d:;]*\$?[A-FHMP-Scmtuy~_])|O[A-DFHP-S]|\]\d+;rgb)`)
-	incompleteStart = regexp.MustCompile(`^\x1b(?:\[(?:\[|[<?>]?[\d:;]*)|O|\](?:\d+(?:;(?:rg?)?)?)?)$`)
+	knownStart      = regexp.MustCompile(`^\x1b(?:\[(?:[A-DFHIOZ]|\d\d?[$^@]|\[[A-E]|[<?>]?\d[\d:;]*\$?[A-FHMP-Scmtuy~_])|O[A-DFHP-S]|\]\d+;rgb)`)
+	incompleteStart = regexp.MustCompile(`^\x1b(?:\[(?:\[|[<?>]?[\d:;]*|\?[\d;]*\$)|O|\](?:\d+(?:;(?:rg?)?)?)?)$`)
 )
 
 // framer holds the state for reassembling escape sequences that are split across reads.
 type framer struct {
+	marksPastes bool // the terminal has marked a paste, or has replied that it will
+
 	inPaste   bool      // pasteBegins has arrived, but the sequence that ends the paste has not
 	held      []byte    // incomplete sequence at the end of the last read
 	ambiguous string    // the last input, if it was delivered as a key but may be the start of a sequence
@@ -78,8 +85,13 @@ func (k *Keyboard) readFramed() ([]byte, error) {
 		switch {
 		case found && k.inPaste:
 			framed, read, k.inPaste = append(append(framed, withoutEscapes(before)...), mark...), after, false
+			k.marksPastes = true
 		case found:
 			framed, read, k.inPaste = append(append(framed, before...), mark...), after, true
+		case k.inPaste && k.isInterrupted(read):
+			text := withoutEscapes(interruptAtEnd.ReplaceAll(read, nil))
+			framed, read = append(append(framed, text...), mark...), nil
+			k.inPaste, k.marksPastes = false, false // The rest of the paste may still follow.
 		case k.inPaste:
 			if i := bytes.LastIndexByte(read, '\x1b'); i >= 0 && bytes.HasPrefix([]byte(mark), read[i:]) {
 				read, k.held = read[:i], read[i:]
@@ -91,7 +103,14 @@ func (k *Keyboard) readFramed() ([]byte, error) {
 			framed = append(framed, keys...)
 		}
 	}
+	k.marksPastes = k.marksPastes || bytes.Contains(framed, []byte(pastesAreMarked))
 	return k.extractBackground(framed), nil
+}
+
+// isInterrupted reports whether the user has pressed Ctrl-C in a paste whose end mark may be lost. A Ctrl-C that is part of
+// the pasted text is followed by more input.
+func (k *Keyboard) isInterrupted(read []byte) bool {
+	return interruptAtEnd.Match(read) && (k.waitForInput == nil || !k.waitForInput(pasteWait))
 }
 
 // frameKeys handles input outside a paste, which may end in an incomplete escape sequence. It returns the keys that are

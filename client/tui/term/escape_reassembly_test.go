@@ -37,7 +37,7 @@ func FuzzKeyboard(f *testing.F) {
 		if len(first)+len(second) > 1000 {
 			t.Skip()
 		}
-		if got := framed(first, second, "\x03"); !bytes.Contains(got, []byte("\x03")) {
+		if got := framed(first, second, "\x03"); !bytes.Contains(got, []byte("\x03")) && !bytes.HasSuffix(got, []byte(pasteEnds)) {
 			t.Errorf("%q, %q and Ctrl-C became %q", first, second, got)
 		}
 	})
@@ -57,4 +57,13 @@ func FuzzInputParser(f *testing.F) {
 		parser := tcell.NewInputProcessor(make(chan tcell.Event, 4*len(input)+16))
 		parser.ScanUTF8(framed(input, "\x03"))
 	})
+}
+
+func TestCtrlCEndsAnUnfinishedPaste(t *testing.T) {
+	for _, ctrlC := range []string{"\x03", "\x1b[99;5u", "\x1b[1089::99;133u", "\x1b[27;5;99~", "\x1b[67;46;3;1;8;1_"} {
+		got := string(framed(pasteBegins+"a", "\rb", ctrlC, "c\r"+pasteEnds+"d"))
+		if want := pasteBegins + "a\rb" + pasteEnds + pasteBegins + "c\r" + pasteEnds + "d"; got != want {
+			t.Errorf("%q: got %q, want %q", ctrlC, got, want)
+		}
+	}
 }

@@ -14,7 +14,7 @@ import (
 )
 
 // Keyboard wraps a terminal and normalizes its input before tcell parses it. It reassembles split escape sequences
-// (escape_reassembly.go), marks pastes that the terminal has not marked, and rewrites keys that tcell would misread.
+// (escape_reassembly.go), tells pastes from typing (bursts.go), and rewrites keys that tcell would misread.
 type Keyboard struct {
 	tcell.Tty
 	waitForInput func(timeout time.Duration) bool // reports whether input arrives before the timeout; nil if unsupported
@@ -26,6 +26,7 @@ type Keyboard struct {
 	// ESC as the Esc key. The program sets it while Esc would do something that cannot be undone.
 	escapeDelay atomic.Int64
 
+	isInList     atomic.Bool // see SetInList
 	hasPanicked  atomic.Bool
 	isClosed     atomic.Bool // see CloseScreen
 	isDelivering atomic.Bool // tcell has read input, and has not asked for more yet
@@ -54,9 +55,9 @@ func (k *Keyboard) Read(b []byte) (n int, err error) {
 		}
 		contain.Inject("keyboard", read)
 		if !wasInPaste {
-			read = k.bracketUnmarkedPaste(k.extractWheel(read))
+			read = k.markBurst(k.extractWheel(k.readBurst(read)))
 		}
-		k.ready.Write(escapeControlStringKeys(normalizeKeys(read)))
+		k.ready.Write(escapeControlStringKeys(rewriteSpecialKeys(normalizeKeys(separateEscapes(read)))))
 		if k.ready.Len() == 0 {
 			return 0, nil
 		}
@@ -69,36 +70,6 @@ func (k *Keyboard) Read(b []byte) (n int, err error) {
 	return k.ready.Read(b)
 }
 
-const (
-	lineEndWait = 5 * time.Millisecond  // text that follows a newline this quickly was not typed
-	pasteWait   = 30 * time.Millisecond // maximum gap between two chunks of a paste
-)
-
-// textAfterLine matches the end of a non-empty line that is directly followed by text.
-var textAfterLine = regexp.MustCompile(`[^\r\n][\r\n]+[\t\x20-\x7e\x80-\x{10ffff}]`)
-
-// bracketUnmarkedPaste adds the bracketed paste sequences around text that the terminal has pasted without them. Each
-// line of that text would otherwise be sent as a message. It recognizes such a paste by its speed, and keeps reading
-// until the paste ends.
-func (k *Keyboard) bracketUnmarkedPaste(read []byte) []byte {
-	if len(read) < 2 || !bytes.ContainsAny(read, "\r\n") {
-		return read
-	}
-	wait := lineEndWait
-	for continues := true; !bytes.Contains(read, []byte(pasteBegins)); read, continues = k.readMore(read, wait) {
-		pasted := textAfterLine.Match(read)
-		switch {
-		case pasted && !continues:
-			return fmt.Appendf(nil, "%s%s%s", pasteBegins, withoutEscapes(read), pasteEnds)
-		case !continues:
-			return read
-		case pasted:
-			wait = pasteWait
-		}
-	}
-	return read
-}
-
 // readMore appends any input that arrives before the timeout. It reports false on a timeout or an error; the next
 // read returns that error again.
 func (k *Keyboard) readMore(read []byte, timeout time.Duration) (all []byte, continues bool) {
@@ -109,8 +80,8 @@ func (k *Keyboard) readMore(read []byte, timeout time.Duration) (all []byte, con
 	return append(read, part...), err == nil
 }
 
-// controlString matches the start of a control string, with the rest of the string if it is complete.
-var controlString = regexp.MustCompile(`\x1b[\]X^_](?:[^\a\x1b]*(?:\a|\x1b\\))?`)
+// controlString matches the start of a control string, with the rest of the string if it is complete, or a single shift.
+var controlString = regexp.MustCompile(`\x1bN|\x1b[\]X^_](?:[^\a\x1b]*(?:\a|\x1b\\))?`)
 
 // escapeControlStringKeys re-encodes the keys Alt-], Alt-X, Alt-^ and Alt-_. tcell would take their usual bytes for the
 // start of a control string, and swallow every key until the string ends, even Ctrl-C. A complete control string is a
@@ -125,7 +96,8 @@ func escapeControlStringKeys(read []byte) []byte {
 }
 
 // Write forwards tcell's output to the terminal. It extends tcell's kitty keyboard protocol request so that the
-// terminal also reports base layout keys: the key at the same position on a US keyboard.
+// terminal also reports base layout keys: the key at the same position on a US keyboard. It keeps the keypad numeric.
 func (k *Keyboard) Write(b []byte) (int, error) {
+	b = bytes.ReplaceAll(b, []byte(applicationKeypad), []byte(numericKeypad))
 	return k.Tty.Write(bytes.ReplaceAll(b, []byte(askForKeys), []byte(askForBaseKeys)))
 }

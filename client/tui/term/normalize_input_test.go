@@ -26,7 +26,8 @@ func (r *reads) Read(b []byte) (int, error) {
 	return n, nil
 }
 
-// keysIn returns the names of the keys that a terminal sends in some reads, and parentheses around pastes.
+// keysIn returns the names of the keys that a terminal sends in some reads, and parentheses around pastes. It takes
+// EscOrAltRune for Alt.
 func keysIn(t *testing.T, sent ...string) string {
 	var got []string
 	synctest.Test(t, func(t *testing.T) { // else the library takes an ESC for the key if the next read comes 50 ms later
@@ -43,6 +44,10 @@ func keysIn(t *testing.T, sent ...string) string {
 			case *tcell.EventPaste:
 				got = append(got, map[bool]string{true: "(", false: ")"}[e.Start()])
 			case *tcell.EventKey:
+				if e.Rune() == EscOrAltRune {
+					next := (<-events).(*tcell.EventKey)
+					e = tcell.NewEventKey(next.Key(), next.Rune(), next.Modifiers()|tcell.ModAlt)
+				}
 				if name := KeyName(ToLatinKey(e)); name != "" {
 					got = append(got, name)
 				} else {
@@ -81,18 +86,27 @@ func TestNoKeyOrPasteMakesTheClientDeaf(t *testing.T) {
 	}
 }
 
-// TestAPasteWithoutMarksIsOne: its lines come faster than anybody types. What is typed, and sent
-// in one piece by a slow network, stays as it is.
-func TestAPasteWithoutMarksIsOne(t *testing.T) {
+// TestBurstsAreToldApartByContent writes BurstRune as "?", and EscOrAltRune as "^".
+func TestBurstsAreToldApartByContent(t *testing.T) {
+	long := strings.Repeat("line\r", 50)
 	for name, c := range map[string]struct {
 		reads []string
 		want  string
 	}{
-		"at once":                   {[]string{"alpha\r\tbeta\rgamma\r"}, "(alpha\r\tbeta\rgamma\r)"},
-		"with line feeds":           {[]string{"one\n\ntwo"}, "(one\n\ntwo)"},
-		"in pieces":                 {[]string{"one\r", "two", "\r", "three"}, "(one\rtwo\rthree)"},
-		"letters of many bytes":     {[]string{"ja\rüber\r日本"}, "(ja\rüber\r日本)"},
-		"with colours":              {[]string{"one\rtwo \x1b[31mred\x1b[m"}, "(one\rtwo [31mred[m)"},
+		"at once":                   {[]string{"alpha\r\tbeta\rgamma\r"}, "?alpha\r\tbeta\rgamma\r"},
+		"with line feeds":           {[]string{"one\n\ntwo"}, "?one\n\ntwo"},
+		"in pieces":                 {[]string{"one\r", "two", "\r", "three"}, "?one\rtwo\rthree"},
+		"letters of many bytes":     {[]string{"ja\rüber\r日本"}, "?ja\rüber\r日本"},
+		"with colours":              {[]string{"one\rtwo \x1b[31mred\x1b[m"}, "?one\rtwo \x1b[31mred\x1b[m"},
+		"with Backspace":            {[]string{"5\x7f", "6\rtwo"}, "5\x7f6\rtwo"},
+		"with a shortcut":           {[]string{"\x1bk", "bob\rhi"}, "^kbob\rhi"},
+		"after a reply":             {[]string{pastesAreMarked, "a\rb"}, pastesAreMarked + "a\rb"},
+		"after a refusal":           {[]string{"\x1b[?2004;0$y", "a\rb"}, "\x1b[?2004;0$y?a\rb"},
+		"many lines":                {[]string{long}, "(" + long + ")"},
+		"many after a reply":        {[]string{pastesAreMarked, long}, pastesAreMarked + "(" + long + ")"},
+		"many with Backspace":       {[]string{"\b" + long}, "?\b" + long},
+		"Esc before a paste":        {[]string{"\x1b\x1b[200~a\x1b[201~"}, escapeKey + "(a)"},
+		"a pasted Ctrl-C":           {[]string{"\x1b[200~a\x03", "\r\x1b[201~"}, "(a\x03\r)"},
 		"a line that was typed":     {[]string{"hello\r"}, "hello\r"},
 		"Enter, then the next line": {[]string{"\rhello"}, "\rhello"},
 		"keys after a line":         {[]string{"hello\r\x1b[A\x0e"}, "hello\r\x1b[A\x0e"},
@@ -102,7 +116,7 @@ func TestAPasteWithoutMarksIsOne(t *testing.T) {
 		in := &reads{left: c.reads}
 		k := &Keyboard{Tty: in, waitForInput: func(time.Duration) bool { return len(in.left) > 0 }}
 		b, err := io.ReadAll(k)
-		if got := strings.NewReplacer(pasteBegins, "(", pasteEnds, ")").Replace(string(b)); got != c.want || err != nil {
+		if got := strings.NewReplacer(pasteBegins, "(", pasteEnds, ")", string(BurstRune), "?", string(EscOrAltRune), "^").Replace(string(b)); got != c.want || err != nil {
 			t.Errorf("%s: %q, %v, want %q", name, got, err, c.want)
 		}
 	}

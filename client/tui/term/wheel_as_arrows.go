@@ -15,14 +15,14 @@ const arrowsPerNotch = 3
 // sameArrows matches a run of only Up or only Down keys.
 var sameArrows = regexp.MustCompile(`^(?:(?:\x1b[O\[]A)+|(?:\x1b[O\[]B)+)$`)
 
+// SetInList sets whether arrow keys select a row, in which case each of them counts. Any goroutine may call it.
+func (k *Keyboard) SetInList(is bool) { k.isInList.Store(is) }
+
 // extractWheel removes arrow keys that arrive faster than a user can press them, and reports them as wheel notches. A
 // slow network can batch real key presses in the same way.
 func (k *Keyboard) extractWheel(read []byte) []byte {
-	if k.wheel == nil {
+	if k.wheel == nil || k.isInList.Load() {
 		return read
-	}
-	for continues := true; continues && sameArrows.Match(read); {
-		read, continues = k.readMore(read, lineEndWait)
 	}
 	notches := len(read) / len("\x1b[A") / arrowsPerNotch
 	if notches == 0 || !sameArrows.Match(read) {

@@ -1,0 +1,118 @@
+package tui
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/gdamore/tcell/v2"
+
+	"positivity-exchange/client/state"
+	"positivity-exchange/client/tui/term"
+)
+
+// Some bursts of input have two readings (see term/bursts.go), and the wrong one can post text in another room. The client
+// then asks, and all input waits for the answer.
+
+// readingTime is the pause in typing after which a key can be meant for the question.
+const readingTime = 400 * time.Millisecond
+
+// burstQuestion asks what the events in typeAhead mean.
+type burstQuestion struct {
+	readings []reading
+	picked   int // counted from 1; 0 if none
+}
+
+// reading is an answer to a burstQuestion.
+type reading struct {
+	label string
+	apply func() // rewrites the waiting events
+}
+
+func (q burstQuestion) isOpen() bool { return q.readings != nil }
+
+func (a *app) askTypedOrPasted() {
+	a.ahead.question.readings = []reading{
+		{"Typed: send or run each line", func() {}},
+		{"Pasted: add all to the draft", func() {
+			a.insertPaste(a.ahead.waitingText())
+			a.ahead.events = nil
+		}},
+	}
+}
+
+// resolveEscOrAlt handles an ESC before the first waiting event. If Esc has nothing to close, it stands for Alt anyway,
+// except before a slash. The palette's key needs no question, because the palette takes the text that follows.
+func (a *app) resolveEscOrAlt() {
+	q := &a.ahead
+	key, isKey := q.events[0].(*tcell.EventKey)
+	if !isKey {
+		return
+	}
+	withAlt := term.ToLatinKey(tcell.NewEventKey(key.Key(), key.Rune(), key.Modifiers()|tcell.ModAlt))
+	asAlt := reading{term.KeyName(withAlt), func() { q.events[0] = withAlt }}
+	asEsc := reading{"Esc, then " + cmp.Or(term.KeyName(key), string(key.Rune())), func() {
+		q.events = slices.Insert(q.events, 0, tcell.Event(tcell.NewEventKey(tcell.KeyEscape, 0, tcell.ModNone)))
+	}}
+	st := &a.st
+	closes := st.Overlay != state.OverlayNone || st.Destination != nil || st.Chosen != 0 || st.Search != "" || a.inThread()
+	switch _, isBound := a.keys.find(withAlt); {
+	case st.Page != state.PageChat, asAlt.label == a.keyOf("palette"):
+		asAlt.apply()
+	case !isBound:
+		asEsc.apply()
+	case closes || key.Rune() == '/':
+		q.question.readings = []reading{asEsc, asAlt}
+	default:
+		asAlt.apply()
+	}
+}
+
+// answerBurstQuestion reports whether the open question has consumed an event. Typing on never answers.
+func (a *app) answerBurstQuestion(e tcell.Event) bool {
+	q, waiting := &a.ahead.question, a.ahead.events
+	key, isKey := e.(*tcell.EventKey)
+	if !isKey || a.ahead.isInPaste || len(waiting) == 0 {
+		_, isMouse := e.(*tcell.EventMouse)
+		return isMouse
+	}
+	if key.Rune() == term.BurstRune { // One answer covers all parts of a slow paste.
+		return true
+	}
+	hasPaused := e.When().Sub(waiting[len(waiting)-1].When()) >= readingTime
+	switch act, _ := a.keys.find(term.ToLatinKey(key)); {
+	case act.name == "quit":
+		a.abandonWaitingInput()
+		return false
+	case act.name == "interrupt", hasPaused && key.Key() == tcell.KeyEscape:
+		a.abandonWaitingInput()
+	case hasPaused && key.Key() == tcell.KeyDown:
+		q.picked = min(q.picked+1, len(q.readings))
+	case hasPaused && key.Key() == tcell.KeyUp:
+		q.picked = max(q.picked-1, 1)
+	case q.picked > 0 && key.Key() == tcell.KeyEnter:
+		q.readings[q.picked-1].apply()
+		*q = burstQuestion{}
+	default:
+		q.picked = 0
+		return false
+	}
+	return true
+}
+
+// drawBurstQuestion draws the waiting text, and the readings below it.
+func (a *app) drawBurstQuestion(w, h int) {
+	q := a.ahead.question
+	top := h - 1 - len(q.readings)
+	a.canvas.Put(1, 0, w-1, a.theme.Bold, "This arrived at once. Choose what you meant:")
+	drawFirstLines(a.view(), strings.TrimRight(a.ahead.waitingText(), "\n"), w, top-2)
+	for i, one := range q.readings {
+		style, mark := a.theme.Plain, "  "
+		if i+1 == q.picked {
+			style, mark = a.theme.Selected, "▸ "
+		}
+		a.canvas.Put(1, top+i, w-1, style, mark+one.label)
+	}
+	a.canvas.Put(1, h-1, w-1, a.theme.Dim, "↑ ↓ select · Enter confirms · Esc cancels")
+}

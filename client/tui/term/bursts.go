@@ -1,0 +1,88 @@
+package term
+
+import (
+	"bytes"
+	"regexp"
+	"slices"
+	"time"
+)
+
+// Input that arrives at once was pasted by a terminal that marks no pastes, or typed while a link stalled. Its speed cannot
+// tell which. This file decides by the content where it can, and otherwise passes the doubt on to the program.
+
+const (
+	// PasteQuery asks whether the terminal marks pastes (DECRQM). Many terminals that do so never reply.
+	PasteQuery      = "\x1b[?2004$p"
+	pastesAreMarked = "\x1b[?2004;1$y"
+
+	// Like RetractionRune, these keys are noncharacters.
+	BurstRune    = '\ufdd0' // the following lines were either typed or pasted
+	EscOrAltRune = '\ufdd1' // either the Esc key, or Alt for the following key
+
+	burstWait = 5 * time.Millisecond  // input that follows this quickly belongs to the same burst
+	pasteWait = 30 * time.Millisecond // maximum gap between two chunks of a paste
+
+	// Users do not type more during a stall. The limits also apply to a terminal that marks pastes, because a multiplexer
+	// can paste without marks.
+	maxTypedLines = 20
+	maxTypedBytes = 4096
+)
+
+var (
+	// textAfterLine matches the end of a non-empty line that is directly followed by text.
+	textAfterLine = regexp.MustCompile(`[^\r\n][\r\n]+[\t\x20-\x7e\x80-\x{10ffff}]`)
+
+	// typedKey matches Backspace, shortcuts and cursor keys, but no white space, bell or colour, which copied text can have.
+	typedKey = regexp.MustCompile(`[\x01-\x06\x08\x0b\x0e-\x1a\x1f\x7f]|\x1b(?:[^\[\]()\\]|\[[\d:;]*[A-DFHZa-du~^$_])`)
+
+	// escapeBeforeEscape matches an ESC that cannot mean Alt for what follows: only rxvt and PuTTY prefix a sequence with ESC
+	// for Alt, and only that of a cursor, editing or function key.
+	escapeBeforeEscape = regexp.MustCompile(`\x1b(\x1b(?:[^\[O]|\[(?:200~|[<IOZ]|\d+[;:u])))`)
+
+	// escapeBeforeKey matches an ESC that starts no sequence.
+	escapeBeforeKey = regexp.MustCompile(`\x1b([^\x1b\t\[\]\\OX^_]|O[GJ-LNT-We-i]|\x1b[\[O])`)
+)
+
+// readBurst appends the rest of a burst. Ordinary characters mean the same in any case, and do not wait.
+func (k *Keyboard) readBurst(read []byte) []byte {
+	continues := bytes.ContainsAny(read, "\r\n") || typedKey.Match(read)
+	for continues && !k.inPaste {
+		wait := burstWait
+		if len(read) > maxTypedBytes || textAfterLine.Match(read) {
+			wait = pasteWait
+		}
+		read, continues = k.readMore(read, wait)
+	}
+	return read
+}
+
+// markBurst adds paste marks to a burst that was pasted, and BurstRune to one that may have been.
+func (k *Keyboard) markBurst(read []byte) []byte {
+	if bytes.Contains(read, []byte(pasteBegins)) {
+		return read
+	}
+	pasted, keys, endsPaste := bytes.Cut(read, []byte(pasteEnds)) // The paste has resumed after Ctrl-C.
+	lines := len(textAfterLine.FindAllIndex(read, maxTypedLines)) + 1
+	hasKeys := typedKey.Match(read)
+	isHuge := lines > 1 && len(read) > maxTypedBytes
+	switch {
+	case endsPaste, isHuge && !hasKeys, lines > maxTypedLines && (isHuge || !hasKeys):
+		k.marksPastes = false
+		return slices.Concat([]byte(pasteBegins), withoutEscapes(pasted), []byte(pasteEnds), keys)
+	case lines == 1, lines <= maxTypedLines && (hasKeys || k.marksPastes):
+		return read
+	}
+	return append([]byte(string(BurstRune)), read...)
+}
+
+// separateEscapes keeps the Esc key from merging with the next key of a burst. If nothing else has arrived, the two are
+// one key with Alt.
+func separateEscapes(read []byte) []byte {
+	read = escapeBeforeEscape.ReplaceAll(read, []byte(escapeKey+"$1"))
+	if oneAltKey.Match(read) {
+		return read
+	}
+	return escapeBeforeKey.ReplaceAll(read, []byte(string(EscOrAltRune)+"$1"))
+}
+
+var oneAltKey = regexp.MustCompile(`(?s)^\x1b(?:\x1b[\[O]\d*)?.$`)

@@ -1,0 +1,149 @@
+package tui
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/gdamore/tcell/v2"
+
+	"positivity-exchange/client/state"
+	"positivity-exchange/client/tui/term"
+	"positivity-exchange/resources/contain"
+)
+
+// A link that stalls delivers keys together that were typed seconds apart. Shift-Up would then select a message before the
+// one just sent is stored, and Tab complete a name before the directory has responded. So a key that depends on the screen
+// waits until the earlier keys have had their effect, and later keys wait behind it.
+
+const (
+	// maxCatchUp is how long keys wait for the cluster. The client must stay usable during an outage.
+	maxCatchUp = 2 * time.Second
+
+	maxWaitingEvents = 1 << 15
+)
+
+// typeAhead holds the terminal's input that has not run yet.
+type typeAhead struct {
+	events    []tcell.Event
+	lastAt    time.Time // when the last event that has run arrived
+	isDrawn   bool      // a frame has followed that event, and all responses since
+	busySince time.Time // when the client began to wait for the cluster; zero if it does not
+	isInPaste bool      // the newest event is part of a marked paste
+	question  burstQuestion
+}
+
+// receive queues an event of the terminal for runWaitingInput, unless it answers a burstQuestion.
+func (a *app) receive(e tcell.Event) {
+	if mark, isMark := e.(*tcell.EventPaste); isMark {
+		a.ahead.isInPaste = mark.Start()
+	}
+	if a.ahead.question.isOpen() && len(a.ahead.events) > maxWaitingEvents {
+		a.abandonWaitingInput()
+	}
+	switch e.(type) {
+	case *tcell.EventKey, *tcell.EventPaste, *tcell.EventMouse:
+		if !a.ahead.question.isOpen() || !a.answerBurstQuestion(e) {
+			a.ahead.events = append(a.ahead.events, e)
+		}
+	default:
+		a.handleTerminalEvent(e)
+	}
+}
+
+// runWaitingInput runs events until one has to wait, and reports whether it needs another frame.
+func (a *app) runWaitingInput(run func(tcell.Event)) (needsFrame bool) {
+	q := &a.ahead
+	for len(q.events) > 0 && !q.question.isOpen() && !a.quitting.wanted {
+		e := q.events[0]
+		key, isKey := e.(*tcell.EventKey)
+		isKey = isKey && !a.st.Paste.Arriving
+		switch {
+		case a.mustWait(e):
+			return true
+		case isKey && key.Rune() == term.BurstRune:
+			q.events = q.events[1:]
+			a.askTypedOrPasted()
+		case isKey && key.Rune() == term.EscOrAltRune && len(q.events) == 1:
+			return needsFrame // The key that follows is on its way.
+		case isKey && key.Rune() == term.EscOrAltRune:
+			q.events = q.events[1:]
+			a.resolveEscOrAlt()
+		default:
+			q.events, q.lastAt, q.isDrawn = q.events[1:], e.When(), false
+			run(e)
+		}
+		needsFrame = true
+	}
+	return needsFrame
+}
+
+// mustWait reports whether an event is ahead of the screen on which it depends. At a local terminal, only a burst can be.
+func (a *app) mustWait(e tcell.Event) bool {
+	q := &a.ahead
+	mayBeAhead := a.opts.Remote || len(q.events) > 1 || e.When().Sub(q.lastAt) < frameTime
+	if !mayBeAhead || a.st.Paste.Arriving || a.st.Page != state.PageChat || len(q.events) > maxWaitingEvents {
+		return false
+	}
+	if key, isKey := e.(*tcell.EventKey); isKey && a.dependsOnScreen(key) {
+		return a.isCatchingUp() || !q.isDrawn
+	}
+	return a.st.Destination != nil && a.isCatchingUp() // The place that is opening may have a draft.
+}
+
+// dependsOnScreen is true of all keys except those that write and send a message, scroll or quit.
+func (a *app) dependsOnScreen(e *tcell.EventKey) bool {
+	act, isBound := a.keys.find(e)
+	if act.name == "send" && a.st.Overlay == state.OverlayNone {
+		draft := strings.TrimSpace(a.st.Draft().String())
+		return strings.HasPrefix(draft, "/") || a.st.Chosen != 0
+	}
+	isImmediate := slices.Contains([]string{"newline", "scroll-up", "scroll-down", "interrupt", "quit"}, act.name)
+	return isBound && !isImmediate && !editsLine(act.name)
+}
+
+// isCatchingUp reports whether the client has been waiting for the cluster, but for less than maxCatchUp.
+func (a *app) isCatchingUp() bool {
+	a.noteWaitForCluster()
+	return time.Since(a.ahead.busySince) < maxCatchUp
+}
+
+func (a *app) noteWaitForCluster() {
+	if !a.chat.AwaitsResponse() {
+		a.ahead.busySince = time.Time{}
+	} else if a.ahead.busySince.IsZero() {
+		a.ahead.busySince = time.Now()
+	}
+}
+
+// waitingText returns the text of the events that have not run.
+func (q *typeAhead) waitingText() string {
+	var text []rune
+	var buffer pasteBuffer
+	for _, e := range q.events {
+		if key, isKey := e.(*tcell.EventKey); isKey && term.KeyName(key) == "Backspace" {
+			text = text[:max(0, len(text)-1)]
+		} else if isKey {
+			text = append(text, []rune(buffer.textOf(key))...)
+		}
+	}
+	return string(text)
+}
+
+// abandonWaitingInput lists the text of the events that have not run as not sent.
+func (a *app) abandonWaitingInput() {
+	if text := a.ahead.waitingText(); strings.TrimSpace(text) != "" {
+		a.chat.Withhold(strings.Split(text, "\n"))
+	}
+	a.ahead.events, a.ahead.question = nil, burstQuestion{}
+	a.st.Paste.Arriving = a.ahead.isInPaste // Its start mark is gone.
+}
+
+// keepInputAtExit moves the text that is in no draft yet to where it is saved.
+func (a *app) keepInputAtExit() {
+	defer contain.Recover(func() {}) // The state may be broken by an earlier panic, and must still be saved.
+	if a.st.Overlay == state.OverlayPreview {
+		a.closePastePreview(true)
+	}
+	a.abandonWaitingInput()
+}
