@@ -47,6 +47,7 @@ type runResult struct {
 	// Of a hurried run:
 	hasStopped  bool   // the screen shows a question or a failure
 	recoverable string // the text that the user can still send
+	wasAsked    bool   // it stopped at a question, and went on after the answer
 
 	screen string // for reports
 }
@@ -90,7 +91,7 @@ func (d differential[S]) run(t *testing.T, enough int) {
 				played++
 				if patient.counts {
 					counted++
-					if !haveSameEffect(patient, hurried) && hurried.hasStopped {
+					if hurried.wasAsked || (hurried.hasStopped && !haveSameEffect(patient, hurried)) {
 						stopped++
 					}
 				}
