@@ -98,6 +98,9 @@ func (a *app) dependsOnScreen(e *tcell.EventKey) bool {
 		draft := strings.TrimSpace(a.st.Draft().String())
 		return strings.HasPrefix(draft, "/") || a.st.Chosen != 0
 	}
+	if e.Rune() == '/' && a.st.Draft().Empty() { // A command refers to the messages that were displayed when it was begun.
+		return true
+	}
 	isImmediate := slices.Contains([]string{"newline", "scroll-up", "scroll-down", "interrupt", "quit"}, act.name)
 	return isBound && !isImmediate && !editsLine(act.name)
 }

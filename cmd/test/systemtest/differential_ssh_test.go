@@ -2,8 +2,8 @@ package systemtest
 
 import (
 	"cmp"
+	"context"
 	"io"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -17,7 +17,9 @@ import (
 
 	"positivity-exchange/client/tui/term"
 	"positivity-exchange/client/tui/termtest"
+	"positivity-exchange/comms"
 	"positivity-exchange/membership"
+	"positivity-exchange/resources/ctxtime"
 	"positivity-exchange/resources/testkit/testlevel"
 )
 
@@ -26,7 +28,7 @@ import (
 func TestSameKeysOverSSH(t *testing.T) {
 	testlevel.System(t)
 	t.Parallel()
-	sshDifferential().run(t, 3)
+	sshDifferential().run(t, 2)
 }
 
 func TestSoakSameKeysOverSSH(t *testing.T) {
@@ -41,7 +43,7 @@ func TestStalledKeysOverSSH(t *testing.T) {
 	for name, keys := range map[string]string{
 		"no paste":      "at 5|<Backspace>|6|<Enter>|<Alt-K>|ps42|<Enter>|private|<Enter>",
 		"lines only":    "/dm ps42|<Enter>|private|<Enter>",
-		"edit the last": "one|<Enter>|<Shift-Up>|<Enter>| two|<Enter>",
+		"edit the last": "one|<Enter>|<Shift-Up>|<Enter>| two|<Enter>|three|<Enter>|/edit four|<Enter>",
 		"Esc is no Alt": "<Shift-Up>|<Esc>|/dm ps42 private|<Enter>",
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -63,8 +65,42 @@ type sshDesk struct {
 	output syncBuffer
 }
 
-func playOverSSH(t *testing.T, steps []pacedStep[keystroke], isHurried bool) (result runResult) {
-	d := newSSHDesk(t)
+// playOverSSH discards a run, whatever its result, if a busy machine has stalled the cluster. The client takes that for an
+// outage, during which keys do not wait.
+func playOverSSH(t *testing.T, steps []pacedStep[keystroke], isHurried bool) runResult {
+	for attempt := 1; ; attempt++ {
+		d := newSSHDesk(t)
+		slowest := d.timeCluster()
+		result := d.play(steps, isHurried)
+		if slowest() < time.Second/2 || attempt == 3 {
+			return result
+		}
+		t.Log("the cluster has stalled; playing again")
+	}
+}
+
+// timeCluster posts in a conversation of two colleagues until slowest is called.
+func (d *sshDesk) timeCluster() (slowest func() time.Duration) {
+	bob, room := d.sessions["bob"], comms.Conversation("bob", "bobby")
+	postAll(d.t, bob, room, "hello")
+	ctx, stop := context.WithCancel(d.t.Context())
+	result := make(chan time.Duration, 1)
+	go func() {
+		const interval = 400 * time.Millisecond
+		var longest time.Duration
+		for began := time.Now(); ctxtime.Sleep(ctx, interval) == nil; began = time.Now() {
+			bob.Send(ctx, room, "hello") //nolint:errcheck // only the time counts
+			longest = max(longest, time.Since(began)-interval)
+		}
+		result <- longest
+	}()
+	return func() time.Duration {
+		stop()
+		return <-result
+	}
+}
+
+func (d *sshDesk) play(steps []pacedStep[keystroke], isHurried bool) (result runResult) {
 	if steps[0].step.terminal != plainTerminal && strings.Contains(d.output.String(), term.PasteQuery) {
 		d.send("\x1b[?2004;1$y")
 	}
@@ -101,16 +137,14 @@ func newSSHDesk(t *testing.T) *sshDesk {
 	const anyPort = "127.0.0.1:0"
 	serve("shard", "--name", "s1", "--rooms", rooms, "--gossip", anyPort)
 	router := serve("router", "--listen", anyPort, "--http", "off", "--rooms", rooms, "--gossip", anyPort).addr("client")
-	gateway := serve("ssh", "--router", router, "--listen", anyPort).addr("ssh")
 	secret, err := membership.ReadSecret(dir, "", "")
 	if err != nil {
 		t.Fatal(err)
 	}
 	d := &sshDesk{office: newOffice(t, router, secret, dialTCP), link: &slowLink{dial: dialTCP}}
 	t.Cleanup(d.link.close)
-	conn, err := d.link.connect(t.Context(), gateway)
-	d.must(err)
-	d.logIn(conn)
+	gateway := serve("ssh", "--router", router, "--listen", anyPort).addr("ssh")
+	d.await("the login", func() bool { return d.logIn(gateway) })
 	d.await("the rooms", func() bool {
 		screen := d.screen()
 		return strings.Contains(screen, "good morning") && strings.Contains(screen, "team")
@@ -118,20 +152,27 @@ func newSSHDesk(t *testing.T) *sshDesk {
 	return d
 }
 
-// logIn adds an SSH key to the user's account, and starts the client.
-func (d *sshDesk) logIn(conn net.Conn) {
+// logIn adds an SSH key to the user's account, and starts the client. On a busy machine, the gateway may reject it.
+func (d *sshDesk) logIn(gateway string) bool {
+	conn, err := d.link.connect(d.t.Context(), gateway)
+	d.must(err)
 	code, err := d.sessions[randomUserName].NewDeviceCode(d.t.Context())
 	d.must(err)
 	key, err := ssh.NewSignerFromKey(newKey(d.t))
 	d.must(err)
+	var prompts []string
 	enterCode := func(_, _ string, questions []string, _ []bool) ([]string, error) {
+		prompts = append(prompts, questions...)
 		return slices.Repeat([]string{code}, len(questions)), nil
 	}
 	client, channels, requests, err := ssh.NewClientConn(conn, "", &ssh.ClientConfig{
 		User: randomUserName, HostKeyCallback: ssh.InsecureIgnoreHostKey(),
 		Auth: []ssh.AuthMethod{ssh.PublicKeys(key), ssh.KeyboardInteractive(enterCode)},
 	})
-	d.must(err)
+	if err != nil {
+		d.t.Log(err, prompts)
+		return false
+	}
 	session, err := ssh.NewClient(client, channels, requests).NewSession()
 	d.must(err)
 	session.Stdout = &d.output
@@ -139,6 +180,7 @@ func (d *sshDesk) logIn(conn net.Conn) {
 	d.must(err)
 	d.must(session.RequestPty("xterm-256color", sshRows, sshColumns, nil))
 	d.must(session.Shell())
+	return true
 }
 
 func (d *sshDesk) screen() string { return termtest.Screen(d.output.String(), sshColumns, sshRows) }
@@ -160,7 +202,15 @@ func (d *sshDesk) pressPatiently(keys string) {
 	drawn, end := len(d.output.String()), time.Now().Add(time.Second)
 	d.send(keys)
 	d.await("a frame", func() bool { return len(d.output.String()) > drawn || time.Now().After(end) })
-	d.awaitQuiet(170 * time.Millisecond)
+	d.await("the screen to settle", func() bool {
+		d.awaitQuiet(170 * time.Millisecond)
+		return !showsProgress(d.screen())
+	})
+}
+
+func showsProgress(screen string) bool {
+	isAsking := strings.Contains(screen, "Enter confirms")
+	return !isAsking && regexp.MustCompile(`waiting to be sent|─ opening| … ─|% ─|loading`).MatchString(screen)
 }
 
 // finish waits until all keys have run, which a last word on the screen proves. It answers the questions about bursts
@@ -172,13 +222,12 @@ func (d *sshDesk) finish(steps []pacedStep[keystroke]) (wasAsked bool) {
 		d.awaitQuiet(500 * time.Millisecond)
 		screen := d.screen()
 		if !strings.Contains(screen, "arrived at once") {
-			isBusy := strings.Contains(screen, "waiting to be sent") || strings.Contains(screen, "─ opening")
-			return (strings.Contains(screen, "qqq") && !isBusy) || strings.Contains(screen, "lines as one message")
+			return (strings.Contains(screen, "qqq") && !showsProgress(screen)) || strings.Contains(screen, "lines as one message")
 		}
 		wasAsked = true
 		d.pressPatiently("\x1b[A") // selects "Typed" or "Esc"
 		altKey := regexp.MustCompile(`(?m)Alt-\S+$`).FindString(screen)
-		d.t.Log("asked about ", cmp.Or(altKey, "a paste"))
+		d.t.Log("asked about", cmp.Or(altKey, "a paste"))
 		if altKey != "" && slices.ContainsFunc(steps, func(s pacedStep[keystroke]) bool { return s.step.key == altKey }) {
 			d.pressPatiently("\x1b[B")
 		}

@@ -129,9 +129,9 @@ func (d differential[S]) playTwice(t *testing.T, steps []pacedStep[S]) (patient,
 	return patient, hurried
 }
 
-// reportShortest logs the shortest failing part of a sequence that it finds within two minutes.
+// reportShortest logs the shortest failing part of a sequence that it finds within five minutes.
 func (d differential[S]) reportShortest(t *testing.T, steps []pacedStep[S]) {
-	end, difference := time.Now().Add(2*time.Minute), "no shorter sequence has failed"
+	end, difference := time.Now().Add(5*time.Minute), "no shorter sequence has failed"
 	steps = shrinkSteps(steps, func(fewer []pacedStep[S]) bool {
 		if time.Now().After(end) {
 			return false
