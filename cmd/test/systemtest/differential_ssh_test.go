@@ -3,6 +3,7 @@ package systemtest
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"io"
 	"os"
 	"os/exec"
@@ -54,7 +55,7 @@ func TestStalledKeysOverSSH(t *testing.T) {
 }
 
 func sshDifferential() differential[keystroke] {
-	return differential[keystroke]{generate: generateKeystrokes, play: playOverSSH, parallel: 8}
+	return differential[keystroke]{generate: generateKeystrokes, play: playOverSSH, parallel: 10}
 }
 
 // sshDesk is the user's SSH session in an office of its own. In a shared one, the finder would list other runs' rooms.
@@ -67,16 +68,16 @@ type sshDesk struct {
 
 // playOverSSH discards a run, whatever its result, if a busy machine has stalled the cluster. The client takes that for an
 // outage, during which keys do not wait.
-func playOverSSH(t *testing.T, steps []pacedStep[keystroke], isHurried bool) runResult {
-	for attempt := 1; ; attempt++ {
-		d := newSSHDesk(t)
-		slowest := d.timeCluster()
-		result := d.play(steps, isHurried)
-		if slowest() < time.Second/2 || attempt == 3 {
-			return result
-		}
-		t.Log("the cluster has stalled; playing again")
+func playOverSSH(t *testing.T, steps []pacedStep[keystroke], isHurried bool) (result runResult) {
+	for attempt, hasStalled := 1, true; hasStalled && attempt <= 3 && !t.Failed(); attempt++ {
+		t.Run(fmt.Sprint("attempt=", attempt), func(t *testing.T) {
+			d := newSSHDesk(t)
+			slowest := d.timeCluster()
+			result = d.play(steps, isHurried)
+			hasStalled = slowest() > time.Second
+		})
 	}
+	return result
 }
 
 // timeCluster posts in a conversation of two colleagues until slowest is called.
@@ -160,9 +161,7 @@ func (d *sshDesk) logIn(gateway string) bool {
 	d.must(err)
 	key, err := ssh.NewSignerFromKey(newKey(d.t))
 	d.must(err)
-	var prompts []string
 	enterCode := func(_, _ string, questions []string, _ []bool) ([]string, error) {
-		prompts = append(prompts, questions...)
 		return slices.Repeat([]string{code}, len(questions)), nil
 	}
 	client, channels, requests, err := ssh.NewClientConn(conn, "", &ssh.ClientConfig{
@@ -170,7 +169,7 @@ func (d *sshDesk) logIn(gateway string) bool {
 		Auth: []ssh.AuthMethod{ssh.PublicKeys(key), ssh.KeyboardInteractive(enterCode)},
 	})
 	if err != nil {
-		d.t.Log(err, prompts)
+		d.t.Log(err)
 		return false
 	}
 	session, err := ssh.NewClient(client, channels, requests).NewSession()
