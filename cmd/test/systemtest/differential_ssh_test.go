@@ -113,6 +113,9 @@ func (d *sshDesk) play(steps []pacedStep[keystroke], isHurried bool) (result run
 		})
 	} else {
 		for _, s := range steps {
+			if s.step.key == "Enter" && regexp.MustCompile(`▸ /(edit|delete)`).MatchString(d.screen()) {
+				result.replaced = append(result.replaced, d.storedItems()...)
+			}
 			d.pressPatiently(s.step.encode())
 		}
 	}
