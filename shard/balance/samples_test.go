@@ -3,6 +3,8 @@ package balance
 import (
 	"math/rand/v2"
 	"testing"
+
+	"positivity-exchange/resources/testkit/testlevel"
 )
 
 // poissonSamples simulates ten seconds of random arrivals with the given expected load. The partitions' messages have 0 to
@@ -26,6 +28,7 @@ func poissonSamples(rng *rand.Rand, expected *Load, messagesPerSecond float64) (
 }
 
 func TestManualRunsLeaveABalancedClusterAlone(t *testing.T) {
+	testlevel.Sequential(t)
 	for _, rate := range []float64{5, 20, 500} {
 		moved, naive := 0, 0
 		for seed := range 100 {
@@ -45,6 +48,7 @@ func TestManualRunsLeaveABalancedClusterAlone(t *testing.T) {
 }
 
 func TestManualRunsCorrectClearSkew(t *testing.T) {
+	testlevel.Sequential(t)
 	const runs = 200
 	good := 0
 	for seed, tried := 0, 0; tried < runs; seed++ {

@@ -26,8 +26,8 @@ import (
 
 // This file runs the differential test against the terminal client, through the SSH gateway.
 
-func TestSameKeysOverSSH(t *testing.T) {
-	testlevel.System(t)
+func TestLongKeysAtRandomOverSSH(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	sshDifferential().run(t, 2)
 }
@@ -37,9 +37,9 @@ func TestSoakSameKeysOverSSH(t *testing.T) {
 	sshDifferential().run(t, 200)
 }
 
-// TestStalledKeysOverSSH plays sequences whose effect has depended on latency.
-func TestStalledKeysOverSSH(t *testing.T) {
-	testlevel.System(t)
+// TestLongKeysInAStallOverSSH plays sequences whose effect has depended on latency.
+func TestLongKeysInAStallOverSSH(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	for name, keys := range map[string]string{
 		"no paste":      "at 5|<Backspace>|6|<Enter>|<Alt-K>|ps42|<Enter>|private|<Enter>",
