@@ -14,7 +14,7 @@ const busyText = "Too many commands are waiting. Try again in a moment."
 
 // helpText lists the commands. here is the shard that serves Room.
 func helpText(here string) string {
-	return fmt.Sprintf("This room is on the shard %s, a real process. Type\n`kill %[1]s`, `freeze %[1]s`, `drain %[1]s`, `add` or `status`.\n"+
+	return fmt.Sprintf("This room is on the shard %s, a real process. Type\n`kill %[1]s`, `freeze %[1]s`, `drain %[1]s`, `add`, `heat` or `status`.\n"+
 		"Simulated users (%s…) chat in %d rooms, and each of their messages is checked.", here, simulatedPrefix, roomCount)
 }
 

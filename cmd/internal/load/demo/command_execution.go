@@ -3,6 +3,10 @@ package demo
 import (
 	"cmp"
 	"context"
+	"time"
+
+	"positivity-exchange/membership"
+	"positivity-exchange/shard/balance"
 )
 
 // execute executes a command and measures its effect on the rooms.
@@ -81,10 +85,18 @@ func (h *host) applyAndAwaitMoves(ctx context.Context, o *outcome) error {
 	if err != nil {
 		return err
 	}
+	var pins membership.Pins
+	var askedAt time.Time
 	return await(ctx, "rooms are still moving", func() bool {
 		now := h.users.placement()
 		h.thawBlockingShards(now)
-		return now.has(s.owner) == s.isRunning() && now.isSettled(h.pins)
+		if time.Since(askedAt) > time.Second { // An operator may change the pins at any time.
+			if status, err := h.session.Status(ctx); err == nil {
+				pins = balance.PinsOf(status.Pins)
+			}
+			askedAt = time.Now()
+		}
+		return now.has(s.owner) == s.isRunning() && now.isSettled(pins)
 	})
 }
 

@@ -9,6 +9,7 @@ import (
 	"math/rand/v2"
 	"net/url"
 	"os"
+	"os/exec"
 	"regexp"
 	"strconv"
 	"strings"
@@ -110,6 +111,21 @@ func TestSoakDemoSpreadsHeatedRooms(t *testing.T) {
 		if o.Verb == heat && o.Load.After > o.Load.Before/2 {
 			t.Errorf("%s: got the shares %+v, want the load halved", text, o.Load)
 		}
+	}
+}
+
+func TestLongDemoFollowsAnOperatorsPins(t *testing.T) {
+	testlevel.Long(t)
+	outcomes := make(chan outcome, 10)
+	r := startDemo(t, Options{onOutcome: func(o outcome) { outcomes <- o }})
+	pin := exec.Command(r.host.cluster.program, "room", Room, "move", "s1", "--router", r.Router, "--data", r.Data)
+	pin.Env = append(os.Environ(), "XDG_STATE_HOME="+t.TempDir(), "PX_REQUEST_TIMEOUT=1m")
+	if out, err := pin.CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	r.post(t, "kill s3")
+	if o := <-outcomes; o.Trouble != "" || o.Shards.Here != "s1" {
+		t.Errorf("got %q, want the room on s1 and no failure", o.text())
 	}
 }
 

@@ -8,8 +8,6 @@ import (
 	"os/exec"
 	"strings"
 	"time"
-
-	"positivity-exchange/shard/balance"
 )
 
 const (
@@ -59,14 +57,9 @@ func (h *host) heatAndRebalance(ctx context.Context, o *outcome) error {
 	cmd.Env = append(withoutClusterVars(os.Environ()), "XDG_STATE_HOME="+h.cluster.workDir.dir)
 	var stderr strings.Builder
 	cmd.Stderr = &stderr
-	out, runErr := cmd.Output()
-	status, err := h.session.Status(ctx) // A failed run may have moved partitions too.
+	out, err := cmd.Output()
 	if err != nil {
-		return err
-	}
-	h.pins = balance.PinsOf(status.Pins)
-	if runErr != nil {
-		return fmt.Errorf("%w: %s", runErr, strings.Join(strings.Fields(stderr.String()), " "))
+		return fmt.Errorf("%w: %s", err, strings.Join(strings.Fields(stderr.String()), " "))
 	}
 	var report struct {
 		Shards []struct {

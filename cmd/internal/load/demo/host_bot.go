@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"positivity-exchange/client"
-	"positivity-exchange/membership"
 )
 
 const (
@@ -26,9 +25,8 @@ type host struct {
 	queue   chan command
 
 	// Only the goroutine of serve uses these fields.
-	lastPlacement placement       // each room's owner after the last command
-	pins          membership.Pins // the exceptions that heat has caused
-	breaches      int             // number of violations already reported to the room
+	lastPlacement placement // each room's owner after the last command
+	breaches      int       // number of violations already reported to the room
 	checkAt       time.Time
 }
 
