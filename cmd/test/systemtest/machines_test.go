@@ -36,8 +36,8 @@ func newMachineHost(t *testing.T) machineHost {
 
 var reservedCPUs = make(chan struct{}, runtime.NumCPU())
 
-// reserveCPU waits until the test may start three machines. With several such clusters for each CPU, their
-// heartbeats are late and their rooms never settle.
+// reserveCPU waits until the test may start three machines. With several such clusters for each CPU, each
+// takes several times as long to settle, and a machine may be isolated for lack of CPU time.
 func reserveCPU(t *testing.T) {
 	reservedCPUs <- struct{}{}
 	t.Cleanup(func() { <-reservedCPUs })
