@@ -108,8 +108,9 @@ func newApp() *cli.App {
 		},
 	}
 	for _, name := range []string{"send", "tail", "search", "create", "where", "room"} { // These commands log in as a guest by default.
-		app.Command(name).Action = withFullNameHint(withGuestHint(app.Command(name).Action))
+		app.Command(name).Action = withGuestHint(app.Command(name).Action)
 	}
+	addFullNameHints(app.Commands)
 	return app
 }
 

@@ -41,8 +41,12 @@ func createCommand() *cli.Command {
 				return err
 			}
 			return runAsAnyone(c, room, func(ctx context.Context, l login) error {
-				if err := l.Create(ctx, room, c.String("topic")); err != nil || !c.Bool("json") {
+				if err := l.Create(ctx, room, c.String("topic")); err != nil {
 					return err
+				}
+				warnOfNamesakes(ctx, c, l.session, room)
+				if !c.Bool("json") {
+					return nil
 				}
 				return printJSON(c, map[string]string{"room": room})
 			})

@@ -19,7 +19,7 @@ func getCommand() *cli.Command {
 		Flags: []cli.Flag{
 			cmdline.RoomFlag(), routerFlag(), cmdline.StringFlag("user", "", "log in as user `NAME`. By default, px logs in as a guest. For private rooms, the default is the username last used in px client"), keyFlag(),
 		},
-		Action: withFullNameHint(withGuestHint(runGet)),
+		Action: withGuestHint(runGet),
 	}
 }
 

@@ -4,20 +4,14 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
-	"slices"
-	"strings"
 
 	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/chat"
 	"positivity-exchange/client/profile"
-	"positivity-exchange/client/query"
-	"positivity-exchange/client/refusal"
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/comms"
-	"positivity-exchange/comms/roomlist"
 )
 
 // This file has the helpers that px create, px send, px tail and px search use for private rooms.
@@ -78,44 +72,4 @@ func checkAccountNames(flag string, names ...string) error {
 		}
 	}
 	return nil
-}
-
-// privateNamesakes returns the full names of the user's private rooms that clients display as room.
-func privateNamesakes(c *cli.Context, user, room string) (matches []string, err error) {
-	if user == "" {
-		return nil, nil
-	}
-	err = queryAs(c, user, "", func(ctx context.Context, s *client.Session) error {
-		facts, err := query.PersonalFacts(ctx, s)
-		for listed := range roomlist.Rooms(facts) {
-			if listed != room && comms.RoomPeople(listed) == nil && comms.RoomTitle(listed, user) == room {
-				matches = append(matches, listed)
-			}
-		}
-		return err
-	})
-	slices.Sort(matches)
-	return matches, err
-}
-
-// withFullNameHint corrects the error of a command that was given a private room's short name. Commands never resolve such a
-// name, because anyone can create a public namesake.
-func withFullNameHint(action cli.ActionFunc) cli.ActionFunc {
-	return func(c *cli.Context) error {
-		err := action(c)
-		typed := c.Args().First()
-		if c.IsSet("room") { // px tail accepts the flag several times.
-			typed = cmp.Or(strings.Join(c.StringSlice("room"), ","), c.String("room"))
-		}
-		room, invalid := parseRoomName(typed)
-		if invalid != nil || comms.IsPrivate(room) || refusal.Code(err) != comms.CodeNoRoom {
-			return err
-		}
-		matches, _ := privateNamesakes(c, chosenAccount(c), room) // Without them, the original error stands.
-		if len(matches) == 0 {
-			return err
-		}
-		failure, _, _ := strings.Cut(err.Error(), "; ") // Its advice is for a public room.
-		return fmt.Errorf("%s; for your private room, use its full name %s", failure, strings.Join(matches, " or "))
-	}
 }

@@ -129,7 +129,7 @@ func (r roomChange) command() *cli.Command {
 		Name: r.name, Usage: r.usage, Description: r.details + "\n\n" + roomChangeAccess,
 		UsageText: "px room ROOM " + strings.TrimSpace(r.name+" "+r.args) + " [OPTIONS]\nexample: px room general " + strings.TrimSpace(r.name+" "+r.example),
 		Flags:     slices.Concat([]cli.Flag{cmdline.RoomFlag()}, confirm, moderatorFlags(), cmdline.Hide(objectJSONFlag())),
-		Action:    withFullNameHint(withGuestHint(r.run)),
+		Action:    withGuestHint(r.run),
 	}
 }
 

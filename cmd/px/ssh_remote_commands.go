@@ -81,6 +81,7 @@ func remoteFlags() []string {
 // app returns the commands available over SSH. They have only the remoteFlags, and no flag reads the environment.
 func (v *remoteUser) app() *cli.App {
 	commands := []*cli.Command{sendCommand(), getCommand(), tailCommand(), searchCommand(), roomsCommand()}
+	addFullNameHints(commands)
 	for _, command := range commands {
 		command.Flags = slices.DeleteFunc(command.Flags, func(f cli.Flag) bool { return !slices.Contains(remoteFlags(), f.Names()[0]) })
 		for _, f := range command.Flags {

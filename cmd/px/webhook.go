@@ -2,13 +2,13 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"strings"
 
 	"github.com/urfave/cli/v2"
 
+	"positivity-exchange/client"
 	"positivity-exchange/client/refusal"
 	"positivity-exchange/cmd/internal/app"
 	"positivity-exchange/cmd/internal/cmdline"
@@ -89,7 +89,7 @@ func createWebhook(ctx context.Context, c *cli.Context, l login, name, room stri
 	reads := c.Bool("read")
 	hook, err := l.session.NewHookBy(ctx, l.ChangeName, name, room, reads)
 	if refusal.Code(err) == comms.CodeNoRoom && !comms.IsPrivate(room) {
-		return errors.New(comms.NoRoom(room).Message)
+		return &client.RefusedError{Code: comms.CodeNoRoom, Message: comms.NoRoom(room).Message}
 	}
 	if err != nil {
 		return err

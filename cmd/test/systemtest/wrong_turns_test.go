@@ -161,4 +161,5 @@ func TestShortNameOfAPrivateRoomLeadsToItsFullName(t *testing.T) {
 			t.Errorf("px %s advises a public namesake: %s", line, out)
 		}
 	}
+	awaitOutput(t, home, 0, "the new #board is public", "create", "--router", router, "--user", "ada", "board")
 }
