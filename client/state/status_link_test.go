@@ -19,7 +19,7 @@ func TestLinkStatusShowsCauseAndDuration(t *testing.T) {
 		want  string
 	}{
 		"a first visit":                   {first, []error{errors.New("EOF")}, "connecting (6 s)"},
-		"a first visit, no shard":         {first, []error{noShard}, "no shard is running; start one with px shard --name NAME"},
+		"a first visit, no shard":         {first, []error{noShard}, "no shard available (6 s)"},
 		"the shard is gone":               {stateInRoom("go"), []error{errors.New("EOF")}, "reconnecting (6 s)"},
 		"the shard is gone, it was alone": {stateInRoom("go"), []error{errors.New("EOF"), noShard}, "no shard available (6 s)"},
 		"that may be over: it is silent":  {stateInRoom("go"), []error{noShard, errors.New("EOF")}, "reconnecting (6 s)"},
