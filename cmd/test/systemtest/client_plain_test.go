@@ -59,7 +59,7 @@ func TestLineModeRejectsUnknownProfile(t *testing.T) {
 func TestLineModeEditsLongLines(t *testing.T) {
 	router := useSharedCluster(t, "long-lines").router
 	t.Parallel()
-	w := newTerminal(t).client("lines", 80, 24, "--plain", "--router", router, "--user", "lola", "--room", "long-lines")
+	w := newTerminal(t).client("lines", 80, 24, "--plain", "--router", router, "--user", "longwriter", "--room", "long-lines")
 	w.seeText("* you are in #long-lines")
 	start := strings.Repeat("word ", 1200)
 	w.typeText(start + "rom 12")

@@ -194,6 +194,9 @@ func TestStoresAcceptOnlyTheCurrentSecret(t *testing.T) {
 	checkRefused(t, addr, fixedKeys(t, "other", membership.Secret{Present: membership.NewSecret()}))
 
 	stale := machine.Member{Name: "stale", Addr: freeAddr(t), Order: 9}
+	for _, m := range machines { // A store accepts routes only from machines that have reported.
+		m.peers.set(machine.Report{Name: stale.Name})
+	}
 	staleKeys := fixedKeys(t, stale.Name, old)
 	staleStore, err := store.Start(store.Options{
 		Dir: t.TempDir(), Self: stale, ClusterID: first.roster().ID, Keys: staleKeys, Logger: slog.New(slog.DiscardHandler),

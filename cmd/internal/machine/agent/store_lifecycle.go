@@ -80,9 +80,9 @@ func (a *Agent) runStore(ctx context.Context) error {
 
 // isUnchecked reports whether this process has yet to accept a report from a machine. Its store could overwrite this one's
 // newer messages before that report reveals a restored snapshot.
-func (a *Agent) isUnchecked(m machine.Member) bool {
-	isOther := m.Name != a.Self().Name
-	return isOther && a.roster().Replicated && a.peers.last(m).at.IsZero()
+func (a *Agent) isUnchecked(name string) bool {
+	isOther := name != a.Self().Name
+	return isOther && a.roster().Replicated && a.peers.last(machine.Member{Name: name}).at.IsZero()
 }
 
 // reportDisk tells all nodes how much space this machine's disk has left, until ctx ends.

@@ -80,7 +80,7 @@ func (s *Store) verifyRoute(state tls.ConnectionState) error {
 		return fmt.Errorf("machine %s was removed from the cluster", m.Name)
 	case s.isIsolated(m.Name):
 		return fmt.Errorf("machine %s is isolated", m.Name)
-	case s.opts.IsUnchecked != nil && s.opts.IsUnchecked(m):
+	case s.opts.IsUnchecked != nil && s.opts.IsUnchecked(machine.PeerName(state)):
 		return fmt.Errorf("machine %s has not reported on its control port yet", machine.PeerName(state))
 	}
 	return s.verifyClient(state)

@@ -33,7 +33,7 @@ type Options struct {
 	// data and continues. It may be nil.
 	OnDamage func(reason string)
 	// IsUnchecked reports whether routes to and from a machine must wait. It may be nil.
-	IsUnchecked func(machine.Member) bool
+	IsUnchecked func(name string) bool
 }
 
 // Store is a running NATS server. It is safe for concurrent use, except that RefreshRoutes, CloseRoutesExcept
