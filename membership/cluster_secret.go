@@ -50,7 +50,7 @@ func (s Secret) String() string {
 	return text
 }
 
-var errBadSecret = errors.New("a secret is 32 bytes, as 64 hexadecimal digits or in base64; while px secret changes it, a second one follows after the word next or former")
+var errBadSecret = errors.New("a secret is 32 bytes, as 64 hexadecimal digits or in base64; during a rotation, the word next or former and a second secret follow it")
 
 // parseSecret parses the format of String. Any white space separates the words, so that the value fits in an
 // environment variable.

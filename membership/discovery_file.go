@@ -40,10 +40,15 @@ var pidScope = sync.OnceValues(func() (kernel, pidns string) {
 	return strings.TrimSpace(string(b)), pidns
 })
 
+// isFromThisHost reports whether this process can tell if the file's writer is running.
+func (n discoveryFile) isFromThisHost() bool {
+	kernel, pidns := pidScope()
+	return kernel != "" && n.Kernel == kernel && n.PIDNS == pidns
+}
+
 // isStale reports whether the process that wrote the file has exited, as far as this process can tell.
 func (n discoveryFile) isStale(written time.Time) bool {
-	kernel, pidns := pidScope()
-	if kernel != "" && n.Kernel == kernel && n.PIDNS == pidns {
+	if n.isFromThisHost() {
 		return processExited(n.PID)
 	}
 	return time.Since(written) > discoveryExpiry
@@ -97,8 +102,16 @@ func (c *Cluster) writeDiscoveryFile() error {
 	return nil
 }
 
-// discoveredAddrs returns the gossip addresses in other processes' discovery files, and removes outdated files.
-func (c *Cluster) discoveredAddrs() []string {
+// discoveredAddrs returns the gossip addresses in discoveryFiles.
+func (c *Cluster) discoveredAddrs() (addrs []string) {
+	for _, file := range c.discoveryFiles() {
+		addrs = append(addrs, file.Gossip)
+	}
+	return addrs
+}
+
+// discoveryFiles returns the discovery files of other nodes, and removes outdated ones.
+func (c *Cluster) discoveryFiles() (files []discoveryFile) {
 	if c.opts.Dir == "" {
 		return nil
 	}
@@ -107,7 +120,6 @@ func (c *Cluster) discoveredAddrs() []string {
 	if err != nil {
 		return nil
 	}
-	var addrs []string
 	for _, entry := range entries {
 		name := entry.Name()
 		if !strings.Contains(name, "#") || strings.HasSuffix(name, ".tmp") {
@@ -126,8 +138,8 @@ func (c *Cluster) discoveredAddrs() []string {
 			continue
 		}
 		if n.Gossip != c.Self().Gossip {
-			addrs = append(addrs, n.Gossip)
+			files = append(files, n)
 		}
 	}
-	return addrs
+	return files
 }

@@ -46,7 +46,9 @@ type Options struct {
 	Transport Transport    // nil means UDP and TCP at Bind; tests use an in-memory transport
 	Logger    *slog.Logger // if nil, log messages are discarded
 
-	// OutlastsRejection keeps a starting node running although its seeds reject it, for a caller that checks its peers itself.
+	// DirHasStorage means that Dir holds the rooms, so that all nodes that use it must belong to one cluster.
+	DirHasStorage bool
+	// OutlastsRejection keeps a starting node running although its peers reject it, for a caller that checks its peers itself.
 	OutlastsRejection bool
 	// OutlastsOtherStorage does the same if a node has another LogID, for storage that a majority of machines has confirmed.
 	OutlastsOtherStorage bool

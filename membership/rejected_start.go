@@ -2,7 +2,9 @@ package membership
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 	"time"
@@ -11,12 +13,14 @@ import (
 )
 
 // A node that starts with the wrong secret would be a cluster of its own, and a shard would take all partitions. It stops
-// instead if its seeds keep rejecting it. Silent seeds may merely not be up yet. Discovery files prove nothing either,
-// because another cluster may use a dead node's port.
+// instead if it stays alone while its seeds, or the running nodes of its data directory, keep rejecting it. Silent seeds may
+// merely not be up yet.
 
 const (
 	// A seed that is just stopping hangs up too, so a rejection must be repeated.
 	rejectionRetries, rejectionRetryDelay = 4, 500 * time.Millisecond
+	// silenceProbe is how long hangsUpUnasked waits. It is shorter than the streamTimeout of a node.
+	silenceProbe = time.Second
 
 	severalHostsAdvice = "All nodes must share their storage, which a data directory provides on only one host. " +
 		"For several hosts, run px up --peers on each: see px help clustering. " +
@@ -24,17 +28,15 @@ const (
 		"and set --gossip HOST:PORT and --listen to addresses that other hosts can reach"
 )
 
-// checkNotRejected returns an error if this node stays alone while seeds reject it. It must follow a call of rejoin.
+// checkNotRejected returns an error if this node stays alone while its peers reject it. It must follow a call of rejoin.
 func (c *Cluster) checkNotRejected(ctx context.Context) error {
 	for retries := 0; ; retries++ {
-		addrs := c.rejectingSeeds()
+		addrs := c.rejectingPeers()
 		switch {
 		case len(addrs) == 0 || len(c.nodes.liveNodes()) > 1 || c.opts.OutlastsRejection:
 			return nil
 		case retries == rejectionRetries:
-			return fmt.Errorf("cannot join the cluster: %s rejected this node. The secret or --cluster differs, "+
-				"or --join is not the gossip address in a node's ready line. On one host, give all nodes the same --data "+
-				"and secret, and omit --join. %s", strings.Join(addrs, " and "), severalHostsAdvice)
+			return c.rejectionError(slices.DeleteFunc(addrs, func(addr string) bool { return c.hangsUpUnasked(ctx, addr) }))
 		case ctxtime.Sleep(ctx, rejectionRetryDelay) != nil:
 			return nil
 		}
@@ -42,16 +44,49 @@ func (c *Cluster) checkNotRejected(ctx context.Context) error {
 	}
 }
 
-func (c *Cluster) rejectingSeeds() (addrs []string) {
+// rejectionError returns nil without any addresses.
+func (c *Cluster) rejectionError(addrs []string) error {
+	if len(addrs) == 0 {
+		return nil
+	}
+	advice := "It uses the same data directory with another secret. Give all nodes the same --data and secret, and check PX_SECRET"
+	if len(c.seeds) > 0 {
+		advice = "The secret or --cluster differs, or --join is not the gossip address in a node's ready line. " +
+			"On one host, give all nodes the same --data and secret, and omit --join. " + severalHostsAdvice
+	}
+	return fmt.Errorf("cannot join the cluster: %s rejected this node. %s", strings.Join(addrs, " and "), advice)
+}
+
+// rejectingPeers returns the seeds and the nodes on the same storage that rejected the last attempt to join them.
+func (c *Cluster) rejectingPeers() (addrs []string) {
 	for _, s := range c.seeds {
-		for _, addr := range s.addrs {
-			if _, hasRejected := c.rejections.Load(addr); hasRejected {
-				addrs = append(addrs, addr)
-			}
+		addrs = append(addrs, s.addrs...)
+	}
+	for _, file := range c.discoveryFiles() {
+		// If the writer may have exited, another cluster may use its port.
+		if c.opts.DirHasStorage && file.isFromThisHost() {
+			addrs = append(addrs, file.Gossip)
 		}
 	}
 	slices.Sort(addrs)
-	return slices.Compact(addrs)
+	return slices.DeleteFunc(slices.Compact(addrs), func(addr string) bool {
+		_, hasRejected := c.rejections.Load(addr)
+		return !hasRejected
+	})
+}
+
+// hangsUpUnasked reports whether an address closes a connection on which nothing was sent. A node would wait for the
+// request, whereas a proxy or a forwarded port does this while the node behind it is down.
+func (c *Cluster) hangsUpUnasked(ctx context.Context, addr string) bool {
+	conn, err := c.transport.dialWithin(ctx, addr, streamTimeout)
+	if err != nil {
+		return true
+	}
+	defer conn.Close()
+	if err = conn.SetReadDeadline(time.Now().Add(silenceProbe)); err == nil {
+		_, err = conn.Read(make([]byte, 1))
+	}
+	return err != nil && !errors.Is(err, os.ErrDeadlineExceeded)
 }
 
 // IsRejected reports whether any node has rejected the last attempt to join it.

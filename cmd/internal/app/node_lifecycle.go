@@ -86,7 +86,7 @@ func newNode(cfg Config, role membership.Role, client string, log roomlog.Log) (
 	m.cluster, err = membership.New(membership.Options{
 		Cluster: cfg.Cluster, Name: cfg.Name, Role: role, Client: advertised, Public: public, Boot: m.boot,
 		MachineTLS: m.tlsState.machines != nil, Unhurried: cfg.onMachine, Lateness: func() time.Duration { return m.liveness.Lateness() },
-		Bind: cfg.Gossip, Advertise: advertiseHost(cfg.Advertise), Join: cfg.Join, Dir: cfg.Data,
+		Bind: cfg.Gossip, Advertise: advertiseHost(cfg.Advertise), Join: cfg.Join, Dir: cfg.Data, DirHasStorage: !roomlog.IsRemote(log),
 		OutlastsRejection: cfg.onMachine, OutlastsOtherStorage: cfg.onMachine && roomlog.IsRemote(log),
 		Secret: m.secret.Present, LogID: log.Identity(), StoreCheck: storeCheck{m}, Linker: m.linker, Transport: gossip, Logger: logger,
 	})
@@ -150,7 +150,7 @@ func (m *node) logIfAlone() {
 		return
 	}
 	if m.cluster.IsRejected() {
-		m.logger.Warn("the nodes that are listed in the data directory reject this one, so it runs alone; "+
+		m.logger.Warn("cannot join the nodes that are listed in the data directory, because they reject this one; "+
 			"to join them, restart it with the same --data and secret", "data", m.cfg.Data)
 		return
 	}
@@ -158,7 +158,8 @@ func (m *node) logIfAlone() {
 	if m.cluster.Self().Role == membership.RoleRouter {
 		missing = "px shard --name NAME"
 	}
-	m.logger.Info("found no other node yet; to chat, run "+missing+" with the same --data and secret", "data", m.cfg.Data)
+	m.logger.Info("found no other node yet; to chat, run "+missing+" with the same --data and secret; "+
+		"if one is running, restart this node with its --data", "data", m.cfg.Data)
 }
 
 // leave announces the node's departure and removes it from the heartbeat registry. Both steps have a time limit.

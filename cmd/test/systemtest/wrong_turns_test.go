@@ -3,6 +3,7 @@ package systemtest
 import (
 	"cmp"
 	"encoding/json"
+	"net"
 	"os/exec"
 	"slices"
 	"strings"
@@ -51,7 +52,7 @@ func wrongTurns() []wrongTurn {
 	for node, other := range map[string]string{"SHARD": "router", "ROUTER": "shard"} {
 		turns = append(turns, []wrongTurn{
 			{other, node + " --data OTHER", "found no other node", "the same --data", "", node},
-			{other, node + " --secret-file WRONG", "reject this one", "the same --data and secret", "", node},
+			{other, node + " --secret-file WRONG", "with another secret", "status 1", "", node},
 			{other, node + " --secret-file WRONG --join GOSSIP", "rejected this node", "status 1", "", node},
 			{other, node + " --data OTHER --join GOSSIP", "rejected this node", "the same --data", "", node},
 			{other, node + " --data OTHER --join PEER", "not the gossip address", "omit --join", "", node},
@@ -108,7 +109,7 @@ func (turn wrongTurn) try(t *testing.T) {
 	case "REBALANCE":
 		awaitOutput(t, t.TempDir(), 0, "too few messages", strings.Fields(expand(next))...)
 	case "SHARD", "ROUTER":
-		if !strings.Contains(turn.command, "--join") {
+		if turn.cause == "found no other node" {
 			first.keys("C-c")
 		}
 		see(first, "status ")
@@ -118,6 +119,20 @@ func (turn wrongTurn) try(t *testing.T) {
 	default:
 		awaitOutput(t, t.TempDir(), 0, "s1 ", strings.Fields(expand(next))...)
 	}
+}
+
+// A forwarded port accepts connections, and closes them while the node behind it is down.
+func TestSeedThatIsDownBehindAProxyRejectsNobody(t *testing.T) {
+	t.Parallel()
+	proxy, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	link := &slowLink{dial: dialTCP}
+	link.copying.Go(func() { link.serve(proxy, "127.0.0.1:1") })
+	defer link.close()
+	defer proxy.Close()
+	startShard(t, t.TempDir(), "s1", "--join", proxy.Addr().String()) // fails unless the shard becomes ready
 }
 
 func TestUpInTheBackgroundServesAndStops(t *testing.T) {
