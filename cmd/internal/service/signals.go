@@ -8,6 +8,8 @@ import (
 	"sync/atomic"
 	"syscall"
 	"time"
+
+	"positivity-exchange/resources/ctxtime"
 )
 
 // ErrInterrupted is returned by work that stopped cleanly after a signal.
@@ -26,12 +28,12 @@ func WithSignals(ctx context.Context, editing func() bool, exitCode int) (contex
 	if !signal.Ignored(syscall.SIGHUP) { // Under nohup, px must outlive the terminal.
 		signal.Notify(signals, syscall.SIGHUP)
 	}
-	hadTerminal := hasTerminal()
+	hadTerminal := watchTerminal(ctx, hasTerminal)
 	go func() {
 		for s := range signals {
 			switch stopping := ctx.Err() != nil; {
 			case !stopping && s == syscall.SIGINT && editing(): // Ctrl-C is meant for the external editor.
-			case !stopping && s == syscall.SIGHUP && reload.Load() != nil && !(hadTerminal && isTerminalClosing()):
+			case !stopping && s == syscall.SIGHUP && reload.Load() != nil && !(hadTerminal.Load() && isTerminalClosing()):
 				(*reload.Load())()
 			case !stopping:
 				cancel()
@@ -58,6 +60,24 @@ func hasTerminal() bool {
 	}
 	f.Close()
 	return true
+}
+
+// watchTerminal reports whether px had a terminal a moment ago. A background job outlives a logout without a signal, and
+// a later SIGHUP then asks for a reload.
+func watchTerminal(ctx context.Context, isOpen func() bool) *atomic.Bool {
+	const interval = 5 * time.Second
+	hadTerminal := new(atomic.Bool)
+	hadTerminal.Store(isOpen())
+	go func() {
+		for hadTerminal.Load() {
+			wasOpen := isOpen()
+			if ctxtime.Sleep(ctx, interval) != nil {
+				return
+			}
+			hadTerminal.Store(wasOpen)
+		}
+	}()
+	return hadTerminal
 }
 
 // isTerminalClosing reports whether a SIGHUP was caused by the terminal closing and not sent by a user. It waits up to
