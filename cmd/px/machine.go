@@ -57,7 +57,8 @@ func machineCommand() *cli.Command {
 			UsageText: "px machine confirm-move [OPTIONS]\nexample: px machine confirm-move",
 			Description: "Run this command on one machine that waits after a change of address. It also lets px judge a data " +
 				"directory again that was rejected as a copy. px still rejects the directory if its original responds, " +
-				"or if it has a new address and another machine has seen newer data. See px help repair.",
+				"or if another machine has seen newer data, unless the directory is at its old address and a majority serves without it. " +
+				"See px help repair.",
 			Flags: append(secretFlags(), cmdline.ConfirmFlags()...), Action: withoutArgs(confirmMove),
 		}, {
 			Name: "remove", Usage: "move a machine's replicas to the other machines, then remove the machine", UsageText: "px machine remove [OPTIONS] NAME\nexample: px machine remove m3f9a01",
@@ -133,9 +134,13 @@ func confirmMove(c *cli.Context) error {
 	if state.Move.IsForked {
 		return fmt.Errorf("there is no move to confirm: %w", state.Move.Err())
 	}
+	what := "the move of machine " + state.Name
+	if state.Move.IsRolledBack {
+		what = "the restore of machine " + state.Name
+	}
 	const risk = "no other data directory of a confirmed machine may ever run again; if this data directory is a copy, " +
-		"the cluster loses the messages that were sent after it was made"
-	if err := cmdline.LogAndConfirm(c, "Confirm the move?", risk); err != nil {
+		"the cluster can lose the messages that were sent after it was made"
+	if err := cmdline.LogAndConfirm(c, "Confirm "+what+"?", risk); err != nil {
 		return err
 	}
 	if err := switchToDataOwner(dir); err != nil {
@@ -144,7 +149,7 @@ func confirmMove(c *cli.Context) error {
 	if err := (machine.Move{Name: state.Name, To: state.Move.To, Confirmed: true}).Save(dir); err != nil {
 		return err
 	}
-	_, err = fmt.Fprintf(c.App.Writer, "confirmed the move of machine %s; start px up unless it is running, and see its log\n", state.Name)
+	_, err = fmt.Fprintf(c.App.Writer, "confirmed %s; start px up unless it is running, and see its log\n", what)
 	return err
 }
 

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -72,9 +73,9 @@ func restoreOrRefuse(c *cli.Context, opts *agent.Options) error {
 		if restores {
 			opts.Restore = func() error { return restoreIfEmpty(c) }
 		}
-		if restores && !agent.HasRooms(c.String("data")) {
+		if (restores || opts.HasBackups) && !agent.HasRooms(c.String("data")) {
 			var skipped []string
-			opts.Restores, skipped = setup.NewestBackup(c.String("restore"))
+			opts.Restores, skipped = setup.NewestBackup(cmp.Or(optionalPath(c, "restore"), c.String("backup")))
 			for _, export := range skipped { // Another peer's backup may be restored instead.
 				printNote("warning: this machine's backups include an unusable export: %s", export)
 			}

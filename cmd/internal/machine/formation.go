@@ -60,7 +60,7 @@ type Peer struct {
 	HasRooms    bool `json:"has_rooms,omitempty"`    // including a partial import
 	IsRestoring bool `json:"is_restoring,omitempty"` // the rooms are a partial import
 	HasBackups  bool `json:"has_backups,omitempty"`
-	// Restores is the newest backup in the directory of --restore. It is zero if the operator has chosen an export.
+	// Restores is the newest backup in the directory of --restore, or else of --backup. It is zero if the operator has chosen an export.
 	Restores Backup `json:"restores,omitzero"`
 }
 
@@ -236,9 +236,9 @@ func decideFounding(self Peer, before, now Answers, ignoresBackups bool) Decisio
 		return wait(BackupsExist + restartAll)
 	case self.Addr != self.Peers[0]:
 		return wait("the first peer, %s, has yet to found the cluster: see its log", self.Peers[0])
-	case newest.Addr != self.Addr && !self.Restores.Ends.IsZero():
-		return wait("%s has a newer backup, which ends at %s UTC: list that machine first in --peers (firstPeer in the chart), "+
-			"or pass one of this machine's exports as --restore"+restartAll,
+	case newest.Addr != self.Addr && self.WantsRestore && !self.Restores.Ends.IsZero():
+		return wait("%s has a newer backup, which ends at %s UTC: list that machine first in --peers (firstPeer in the chart) "+
+			"and give it --restore too, or pass one of this machine's exports as --restore"+restartAll,
 			newest.Addr, newest.Restores.Ends.UTC().Format(time.DateTime))
 	case !isConfirmed:
 		return Decision{}

@@ -63,6 +63,8 @@ func TestDecide(t *testing.T) {
 		"backups elsewhere":         {c: Peer{HasBackups: true}, reason: "there are backups"},
 		"a restore":                 {a: Peer{HasBackups: true}, ignoresBackups: true, want: Found},
 		"a newer backup elsewhere":  {a: backup(1), b: backup(3), c: backup(2), ignoresBackups: true, reason: "b has a newer backup"},
+		"one without --restore":     {a: backup(1), b: Peer{HasBackups: true, Restores: backup(2).Restores}, ignoresBackups: true, reason: "b has a newer"},
+		"a new cluster":             {a: Peer{Restores: backup(1).Restores}, b: Peer{Restores: backup(2).Restores}, ignoresBackups: true, want: Found},
 		"no newer backup":           {a: backup(2), b: backup(2), c: backup(1), ignoresBackups: true, want: Found},
 		"an outdated copy's backup": {a: outdated, b: backup(1), ignoresBackups: true, reason: "b has a newer backup"},
 		"the same on another peer":  {a: backup(1), b: outdated, ignoresBackups: true, want: Found},

@@ -141,7 +141,6 @@ func (r Report) ServesWithout(name string) bool {
 
 // RolledBack is like OlderCopy for a directory at its recorded address.
 func RolledBack(name, witness string) string {
-	return OlderCopy(name, witness) + ", as after the restore of a snapshot. " +
-		"Start all other machines first, or this one can erase their newer messages. " +
-		"If several machines were restored, first copy the newest data directory"
+	return fmt.Sprintf("machine %s has seen a later state of machine %s, as after the restore of a snapshot. "+
+		"This directory could erase newer messages, so it runs only while a majority serves without it", witness, name)
 }

@@ -33,6 +33,8 @@ type Move struct {
 	Rejected   string `json:"rejected,omitempty"`  // the evidence against the directory
 	IsReplaced bool   `json:"replaced,omitempty"`  // the cluster has accepted another directory, which no confirmation undoes
 	IsForked   bool   `json:"forked,omitempty"`    // see Generations.AbandonedBy; no confirmation undoes that either
+
+	IsRolledBack bool `json:"rolled_back,omitempty"` // see Report.ProvesRollbackOf
 }
 
 // LoadMove returns the Move of the named machine in a data directory.
@@ -60,6 +62,9 @@ func (m Move) Err() error {
 	case m.IsForked:
 		return fmt.Errorf("%w: %s. To use this host, %s; then start px with --peers or --join TOKEN. "+
 			`To read those messages, or to continue from them, see "Restored snapshots" in px help repair`, ErrCopied, m.Rejected, MoveAway)
+	case m.IsRolledBack:
+		return fmt.Errorf("%w: %s. Start all other machines first; once they serve, run px machine confirm-move here, and start px. "+
+			`If they cannot serve, keep all data directories, and see "Restored snapshots" in px help repair`, ErrCopied, m.Rejected)
 	case m.IsReplaced:
 		return fmt.Errorf("%w: %s. To use this host, %s. Then stop the copy, move its directory here and start px; "+
 			"if that directory is lost, start px with --peers or --join TOKEN", ErrCopied, m.Rejected, MoveAway)

@@ -105,6 +105,37 @@ func TestSoakRestoredSnapshotWaitsForTheOthers(t *testing.T) {
 	snapshot.await("after the snapshot", "tail", "--no-follow", "general")
 }
 
+// Two confirmed snapshots once elected leaders for some streams beside the intact machine, which mixed the histories.
+func TestSoakTwoSnapshotsNeverJoinTheIntactMachine(t *testing.T) {
+	testlevel.Soak(t)
+	t.Parallel()
+	hosts, nodes := startThreeMachines(t)
+	intact := hosts[0]
+	var snapshots []machineHost
+	for i := 1; i < len(hosts); i++ {
+		nodes[i].kill()
+		snapshots = append(snapshots, snapshotOf(t, hosts[i]))
+		nodes[i] = hosts[i].up()
+		awaitLaterGeneration(t, snapshots[i-1], intact)
+	}
+	intact.await("general", "rooms")
+	intact.px("send", "--room", "general", "after the snapshots")
+	for _, node := range nodes {
+		node.kill()
+	}
+
+	node := intact.up()
+	for _, snapshot := range snapshots {
+		snapshot.expect(exitUsage, "only while a majority serves", "up", "--no-client", "--http", "off")
+		snapshot.px("machine", "confirm-move")
+		snapshot.expect(exitUsage, "only while a majority serves", "up", "--no-client", "--http", "off")
+	}
+	node.kill()
+	if !strings.Contains(intact.px("export", "-"), "after the snapshots") {
+		t.Error("the export of the intact machine lacks its message")
+	}
+}
+
 // Only the machine that starts last has the message, and knows that the snapshot is one.
 func TestSoakIntactMachineKeepsWhatARestoredMajorityLacks(t *testing.T) {
 	testlevel.Soak(t)

@@ -127,7 +127,7 @@ func explainRefusal(m machine.Member, err error) string {
 	}
 	if !otherCluster {
 		return "cannot connect to a machine, because its cluster secret differs from this machine's: " +
-			"copy the current secret file, or PX_SECRET, to the machine that missed the rotation, and restart px there"
+			"copy the current secret file, or PX_SECRET, to the machine that has a wrong one or missed a rotation, and restart px there"
 	}
 	return fmt.Sprintf("cannot connect to a machine, because another cluster responds at its address, %s. "+
 		"If that machine has lost its data, move its data directory away and keep it, and run px up --join TOKEN --replaces %s there. "+

@@ -70,11 +70,10 @@ type Agent struct {
 	progress atomic.Pointer[string]           // state of the migration; may be nil
 	settings atomic.Pointer[machine.Settings] // as reported to other machines
 
-	replicas    replicaState
-	caughtUp    atomic.Bool // see HasCaughtUp
-	health      atomic.Pointer[checkedHealth]
-	steps       failingSteps
-	isConfirmed bool // px machine confirm-move has preceded this start
+	replicas replicaState
+	caughtUp atomic.Bool // see HasCaughtUp
+	health   atomic.Pointer[checkedHealth]
+	steps    failingSteps
 
 	canVote  atomic.Bool  // the last result of Store.CanVote, which waits for the disk
 	voters   atomic.Int64 // the last result of Store.FewestVoters, which does too

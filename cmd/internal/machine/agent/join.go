@@ -157,7 +157,7 @@ func (a *Agent) resume(ctx context.Context, state machine.State) (machine.State,
 	if err != nil {
 		return state, err
 	}
-	a.isConfirmed, state.Move = state.Move.Confirmed, machine.Move{}
+	state.Move = machine.Move{}
 	return state, machine.EndMove(a.cfg.Data)
 }
 

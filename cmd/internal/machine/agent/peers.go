@@ -29,7 +29,8 @@ var errOtherCluster = errors.New("the two machines have the same secret, but bel
 
 // peerReports remembers the newest report of each machine.
 type peerReports struct {
-	callers sync.Map // by name, for the machines that have reached this process: their newest SyncRequest.WasCalled
+	callers  sync.Map // by name, for the machines that have reached this process: their newest SyncRequest.WasCalled
+	refusals sync.Map // by name, for the machines that keep refusing this one: explainRefusal
 
 	mu          sync.Mutex
 	generations machine.Generations
@@ -160,11 +161,11 @@ func (a *Agent) receive(r machine.Report) error {
 	if self.IsOlderCopy(sender) {
 		return a.stopRejected(machine.Move{}, machine.OlderCopy(self.Name, r.Name))
 	}
-	if r.ProvesRollbackOf(self) && !r.ServesWithout(self.Name) && !a.isConfirmed {
+	if r.ProvesRollbackOf(self) && !r.ServesWithout(self.Name) {
 		if m, _ := r.Roster.Find(r.Name); m.NoStore { // Only a store knows whether a majority serves.
 			return nil
 		}
-		return a.stopRejected(machine.Move{}, machine.RolledBack(self.Name, r.Name))
+		return a.stopRejected(machine.Move{IsRolledBack: true}, machine.RolledBack(self.Name, r.Name))
 	}
 	if restored, found := self.Generations.AbandonedBy(r.Generations); found && self.Roster.Replicated && !a.Self().NoStore {
 		if a.report().ServesWithout(r.Name) { // The sender belongs to a copy of the cluster.
@@ -261,12 +262,14 @@ func (a *Agent) syncLoop(ctx context.Context, name string) {
 		}
 		if refusals++; !isRefusal(err) {
 			refusals = 0
+			a.peers.refusals.Delete(name)
 		}
 		switch refusals {
 		case 1: // Each rotation causes one refusal, on the connection that used the old secret.
 			continue
 		case missedSyncs:
 			a.logger.Warn(explainRefusal(m, err), "machine", name)
+			a.peers.refusals.Store(name, explainRefusal(m, err))
 		}
 		if !a.awaitNextSync(ctx, m, changed, err == nil) {
 			return

@@ -112,8 +112,14 @@ func (a *Agent) reachObstacle() string {
 			oneWay = append(oneWay, m.Name)
 		}
 	}
+	isMajority := quorum.Voters(len(others) + 1).Survives(len(down))
+	for _, m := range down { // That machine is running, so a recovery would be the wrong advice.
+		if refusal, isRefused := a.peers.refusals.Load(m.Name); isRefused && !isMajority {
+			return fmt.Sprintf("machine %s: %s", m.Name, refusal)
+		}
+	}
 	switch stores := len(others) + 1; {
-	case !quorum.Voters(stores).Survives(len(down)):
+	case !isMajority:
 		return fmt.Sprintf("only %d of the %d machines that store replicas respond: start px on %s, and check the firewalls; %s",
 			stores-len(down), stores, describeAddrs(down), jetstreamlog.RestoreFromSurvivor)
 	case len(oneWay) > 0:
