@@ -51,6 +51,9 @@ func (p *lineClient) Post(record client.Pending) bool {
 	}
 	if record.ID, err = p.Session.PostRecord(record); err == nil {
 		p.st = p.st.Posted(record)
+		if r := p.st.Room(record.Room); r != nil && r.Name != p.st.Active && p.st.ExternalNotice(r) != "" && !p.Script {
+			p.Say("%s: %s", p.st.Label(r.Name), p.st.ExternalNotice(r))
+		}
 		return true
 	}
 	// No user is present to see the error and retry, so make Run return an error.

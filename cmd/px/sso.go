@@ -45,7 +45,7 @@ func ssoCommand() *cli.Command {
 				Name: "require", Usage: "make accounts expire unless their users sign in at the provider",
 				UsageText: "px sso require [OPTIONS]\nexample: px sso require --max-age 24h",
 				Description: "An account then works until --max-age after its last sign-in, or after the requirement began. The server " +
-					"becomes private, and invitations stop working. Repeat the command to change --max-age.",
+					"becomes private, and invitations work only through sign-on. Repeat the command to change --max-age.",
 				Flags: flags(append(cmdline.ConfirmFlags(),
 					cmdline.TimeFlag("max-age", 0, "a sign-in lasts for `TIME`, from 10s to 366d (default: the current setting, or 7d)"),
 					cmdline.StringFlag("web-url", "", "public `URL` of the web client, at which users sign in (default: the router's --web-url)"),
@@ -211,7 +211,7 @@ func firstRequirementEffects(names *accounts.Directory, next accounts.Requiremen
 	if !names.Private() {
 		effects = append(effects, "the server becomes private: guests and bots without a key are disconnected, and published pages stop")
 	}
-	effects = append(effects, "invitations stop working, and recovering an account requires the cluster secret")
+	effects = append(effects, "invitations work only through sign-on, and recovering an account requires the cluster secret")
 	if unlinked := namesOf(names, func(e *accounts.Entry) bool { return next.Applies(e) && e.Identity == nil }); unlinked != "" {
 		effects = append(effects, "these accounts stop working in "+cmdline.ShortDuration(next.MaxAge)+" unless they are linked or exempt: "+unlinked,
 			"px user invite --all prints the codes with which their users link them")

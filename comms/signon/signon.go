@@ -19,6 +19,12 @@ const (
 	RevokeAdvice = "Also end that device's session at your single sign-on provider, or it may sign in again."
 )
 
+// DeviceAdvice follows the statement that a server requires single sign-on. The invitation comes first, because an
+// external user who signs in without it may become a full member.
+func DeviceAdvice(link string) string {
+	return "; open your invitation link in a browser if you have one, or else sign in at " + link + ForDevice + " to get a device code"
+}
+
 // Values of Identity.Role.
 const (
 	RoleUnchanged = ""

@@ -18,8 +18,8 @@ const usualIntro = $('login').dataset.sso
 const needsCookies = 'px requires cookies. Allow them for this site, and reload the page.'
 
 // A link only fills in the form, so following one cannot sign a user in to someone else's account. It stays in the
-// address until it was used, and so survives a reload.
-const linkPattern = /^#(?:link=([\w-]+)\.|invite=|setup=)([\w-]+)$/
+// address until it was used, and so survives a reload. Punctuation may follow a link that was copied from a sentence.
+const linkPattern = /^#(?:link=([\w-]+)\.|invite=|setup=)([\w-]+)/
 const [, linkedName = '', linkedCode = ''] = location.hash.match(linkPattern) ?? []
 /** The code of the invitation that the user has opened, until the server has received it. */
 let invitation = location.hash.startsWith('#invite=') ? linkedCode : ''
@@ -47,6 +47,7 @@ export const loginText = () => entered || (followsLink ? '' : load('name'))
 export const pendingInvitation = () => invitation
 
 export function forgetInvitation() {
+	if (invitation) trySave('invitation', '')
 	invitation = ''
 }
 
@@ -96,6 +97,8 @@ export function startForm() {
 	name.value = linkedName || load('name')
 	$('display-name-field').hidden = !!name.value || requiresSSO
 	code.value = linkedCode
+	// Single sign-on may continue in another tab. Without the invitation, an external user could become a full member.
+	if (invitation) trySave('invitation', invitation)
 	if (linkedName && requiresSSO) { // sso.js uses the code if the account is not linked yet.
 		resetForm()
 		return showForm('')
@@ -254,7 +257,7 @@ $('login-form').addEventListener('submit', e => {
 addEventListener('click', e => {
 	if (!closest(e.target, 'a.sso')) return
 	sessionStorage.setItem('px.sso', location.hash)
-	trySave('invitation', invitation) // A provider that sends a link by e-mail continues in another tab.
+	trySave('invitation', invitation) // The browser's next user may have come without one.
 }, true)
 addEventListener('popstate', () => {
 	if (followsLink) location.reload() // The user has left the link.

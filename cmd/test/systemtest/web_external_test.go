@@ -212,8 +212,9 @@ func TestLongWebExternalUser(t *testing.T) {
 	ada.see("dialog .list", "external, for #project")
 	ada.click("[data-do=close]", "")
 
-	priya := chromium.newBrowser().open(strings.Replace(link, gateway, priyas.url, 1))
+	priya := chromium.newBrowser().open(strings.Replace(link, gateway, priyas.url, 1) + ").") // as copied from a sentence
 	priya.see("#login", "You are invited by ada")
+	priya.await("location.hash.includes(localStorage['px.invitation'])") // Single sign-on may open in another tab.
 	bob.see("#rooms a", "project external")
 	ada.see("#readers", "An external user is invited")
 	priya.eval(`window.addresses = []

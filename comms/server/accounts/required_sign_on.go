@@ -139,7 +139,7 @@ func (r Requirement) errExpired(e *Entry) error {
 
 // errRequired rejects a client without an account's key.
 func (r Requirement) errRequired(code string) error {
-	why := "this server requires single sign-on" + signon.Advice + r.link() + signon.ForDevice + " to get a device code"
+	why := "this server requires single sign-on" + signon.DeviceAdvice(r.link())
 	return &comms.Error{Code: code, Reason: comms.ReasonSignOn, Message: why}
 }
 

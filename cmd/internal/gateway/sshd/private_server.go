@@ -22,7 +22,7 @@ var errNoGuests = &ssh.BannerError{
 // privateCodePrompt is codePrompt for a private server.
 func (a *authAttempt) privateCodePrompt() (text, question string) {
 	if link := textio.OneLine(a.known.Server.SignOn); link != "" {
-		return "This server requires single sign-on" + signon.Advice + link + signon.ForDevice + " to get a device code.", "Device code: "
+		return "This server requires single sign-on" + signon.DeviceAdvice(link) + ".", "Device code: "
 	}
 	team := cmp.Or(textio.OneLine(a.known.Server.Name), "This server")
 	return team + " is private. An invitation registers the name in your ssh command. " +
