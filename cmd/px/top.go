@@ -51,7 +51,7 @@ const topLegend = "Keys:\n" +
 	"  ROOM  up to 100 rooms: slow rooms first, then the busiest. Names of private rooms are hidden\n" +
 	"  READER  slow clients, and the records that each has yet to receive, excluding up to several megabytes in socket buffers. " +
 	"Relayed clients are listed only if they use the same router as px top\n" +
-	"  AUTOMATIC REBALANCING  why it moves nothing, if it is on\n" +
+	"  AUTOMATIC REBALANCING  why automatic mode is waiting\n" +
 	"  RECENT EVENTS  shards that joined or left, reassigned partitions with their public rooms, and moves of rooms in use, since px top started\n\n" +
 	"A shard that has left is \"drained\" (it handed over its rooms), \"missing\" (killed or frozen) or \"gone\" (for an unknown reason). " +
 	"If px top was running before the shard left, Enter shows the command that restarts the shard, without passwords."

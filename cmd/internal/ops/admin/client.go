@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/refusal"
 	"positivity-exchange/cmd/internal/app"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/peer"
@@ -72,7 +73,7 @@ func (c *Client) Change(ctx context.Context, s *client.Session, command comms.Co
 // retries until ctx is done. s is a router session, used to find a shard.
 func (c *Client) Ask(ctx context.Context, s *client.Session, command comms.Command) (comms.Event, error) {
 	addr, _ := c.lastShard.Load().(string)       // the shard to try next
-	lastErr := errors.New("no shard is running") // the error to return if no shard responds
+	lastErr := errors.New(refusal.NoShardAdvice) // the error to return if no shard responds
 	var refused *comms.Error                     // the latest retryable error, which is more informative than a later timeout
 	for timeout := attemptTimeout; ; {
 		if addr == "" {
