@@ -19,6 +19,10 @@ const (
 	remoteSaveExitTimeout = time.Second      // how long exit waits for the final store, which then continues in the background
 )
 
+// remoteLoadTimeout is how long a login retries loading a remote user's state. A session without that state saves
+// nothing, and shards are slow when a restart makes all users log in at once.
+const remoteLoadTimeout = time.Minute
+
 // errNoSpace reports that drafts or unsent messages exceed the size limit of the state that is saved in the cluster.
 var errNoSpace = errors.New("not enough space")
 
@@ -46,7 +50,7 @@ func loadRemoteState(ctx context.Context, s *client.Session, justRegistered bool
 	if justRegistered {
 		return v
 	}
-	ctx, cancel := context.WithTimeout(ctx, RequestTimeout)
+	ctx, cancel := context.WithTimeout(ctx, remoteLoadTimeout)
 	defer cancel()
 	facts, err := s.Facts(ctx, comms.PersonalRoom(s.User()))
 	v.facts = facts
