@@ -49,6 +49,21 @@ func (d *Dependencies) HaveChanged() bool {
 	return false
 }
 
+// AreLoading reports whether the profile of a recorded lookup has yet to be fetched.
+func (d *Dependencies) AreLoading() bool {
+	if d.cache == nil {
+		return false
+	}
+	d.cache.mu.RLock()
+	defer d.cache.mu.RUnlock()
+	for l := range d.results {
+		if d.cache.wanted[l.user] {
+			return true
+		}
+	}
+	return false
+}
+
 // record must precede the lookup itself, so that a concurrent change is noticed later.
 func (d *Dependencies) record(l lookup) {
 	if _, isKnown := d.results[l]; !isKnown && len(d.results) < maxDependencies {

@@ -2,7 +2,6 @@ package web
 
 import (
 	"slices"
-	"strings"
 
 	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/state"
@@ -24,7 +23,7 @@ func (s *session) act(a action) {
 		s.chat.RecordPresence()
 		return
 	}
-	s.respond = true
+	s.respond, s.asked = true, max(s.asked, a.Ask)
 	if !s.st.LoggedIn {
 		return
 	}
@@ -61,9 +60,6 @@ func (s *session) act(a action) {
 	case "expand":
 		s.viewport.expanded = a.Seq
 	case "complete":
-		if strings.ContainsAny(a.Text, "#/") {
-			s.chat.RefreshRooms()
-		}
 		s.complete(a.Text)
 	case "describe":
 		s.describing = a.outgoing()

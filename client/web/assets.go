@@ -5,6 +5,7 @@ import (
 	"compress/gzip"
 	"crypto/sha256"
 	"embed"
+	"encoding/base64"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -41,6 +42,8 @@ func newAsset(contentType string, content []byte) (asset, error) {
 type assets struct {
 	build string           // hash of all embedded files
 	files map[string]asset // by URL path
+
+	inlineScript string // names the script in index.html for the Content Security Policy
 }
 
 // loadAssets reads and compresses the embedded files. The salt counts toward the build, so that open pages reload when
@@ -69,13 +72,18 @@ func loadAssets(salt ...string) (assets, error) {
 	a := assets{build: fmt.Sprintf("%.8x", hash.Sum(nil)), files: map[string]asset{}}
 	var preloads strings.Builder
 	for _, name := range initialModules(contents) {
-		fmt.Fprintf(&preloads, `<link rel="modulepreload" href="build/%s/%s">`, a.build, name)
+		fmt.Fprintf(&preloads, `<link rel="modulepreload" href="build/%s/files/%s">`, a.build, name)
 	}
 	joinStyles(contents)
-	placeholders := strings.NewReplacer("{{build}}", a.build, "{{preloads}}", preloads.String(), "{{commands}}", commandKinds())
 	// Comments and indentation are a third of the scripts. The lines stay, so that stack traces match the source.
 	// No string in a script may therefore have two slashes between spaces.
 	commentLine := regexp.MustCompile(`(?m)^\t*(//.*|/\*\*|/\*\*[^*\n]*\*/| \*( .*|/)?)$|^\t+| // .*`)
+	retry := commentLine.ReplaceAll(contents["static/retry.js"], nil)
+	retryHash := sha256.Sum256(retry)
+	a.inlineScript = "'sha256-" + base64.StdEncoding.EncodeToString(retryHash[:]) + "'"
+	placeholders := strings.NewReplacer(
+		"{{build}}", a.build, "{{preloads}}", preloads.String(), "{{commands}}", commandKinds(), "{{retry}}", string(retry),
+	)
 	for name, content := range contents {
 		url, isStatic := strings.CutPrefix(name, "static")
 		if !isStatic {
@@ -123,9 +131,10 @@ func joinStyles(contents map[string][]byte) {
 	contents[joined] = regexp.MustCompile(`(?s) ?/\*.*?\*/`).ReplaceAll(contents[joined], nil)
 }
 
-// commandKinds returns the names and aliases of the slash commands, each as name:kind:text. A command that
+// commandKinds returns the names and aliases of the slash commands, each as name:kind:text:dialog. A command that
 // opens a room is "again" or "once", which says whether the page may repeat it after a lost connection. A command that
-// needs no room is "anywhere". /dm and /thread depend on their arguments. text is a syntax.Carries.
+// needs no room is "anywhere". /dm and /thread depend on their arguments. text is a syntax.Carries. dialog is
+// empty unless the command may open a dialog or a search.
 func commandKinds() string {
 	var words []string
 	for _, c := range syntax.Commands() {
@@ -142,8 +151,12 @@ func commandKinds() string {
 		case c.Runs == syntax.Anywhere:
 			kind = "anywhere"
 		}
+		dialog := ""
+		if mayOpenDialog(c.Name) {
+			dialog = "yes"
+		}
 		for _, name := range append([]string{c.Name}, c.Also...) {
-			words = append(words, name+":"+kind+":"+string(c.Text))
+			words = append(words, name+":"+kind+":"+string(c.Text)+":"+dialog)
 		}
 	}
 	return strings.Join(words, " ")
@@ -151,19 +164,20 @@ func commandKinds() string {
 
 // ServeHTTP serves a file. Browsers revalidate the page on every load, so that an upgrade takes effect at once. Its
 // scripts and styles have the build in their paths, and are cached. A request for another build, as behind a load
-// balancer during an upgrade, gets this build's file.
+// balancer during an upgrade, fails, because modules of two builds do not fit together; see static/retry.js.
 func (a assets) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	name := r.URL.Path
-	if build := r.PathValue("build"); build != "" {
+	build := r.PathValue("build")
+	if build != "" {
 		name = "/" + r.PathValue("file")
-		if build == a.build {
-			w.Header().Set("Cache-Control", "private, max-age=31536000, immutable")
-		}
 	}
 	file, found := a.files[name]
-	if !found {
+	if !found || (build != "" && build != a.build) {
 		http.NotFound(w, r)
 		return
+	}
+	if build != "" {
+		w.Header().Set("Cache-Control", "private, max-age=31536000, immutable")
 	}
 	header, content := w.Header(), file.plain
 	header.Set("Content-Type", file.contentType)

@@ -23,6 +23,7 @@
 //	external.go              the dialogs and controls that an external user gets
 //	switcher.go              finding a room or user by name, also to share a message
 //	templates/, static/      markup, styles and JavaScript modules; start with static/px.js
+//	static/type_ahead.js     keys that wait for a list from the server
 //	protocol.js              the types of protocol.go, for scripts/check-js
 //
 // The messages between page and server are private, and may change with every build: a page reloads when the server's

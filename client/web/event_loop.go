@@ -129,14 +129,14 @@ func (l *eventLoop) handleTick() {
 	l.chat.Maintain()
 	l.keepMarks()
 	l.shareUserLists()
-	if l.panel.Name == "" && len(l.switcher.waiting) == 0 {
+	if l.panel.Name == "" && len(l.switcher.waiting) == 0 && l.completing == "" {
 		l.chat.ForgetRoomList()
 	}
 	l.period = l.activity().tickPeriod()
 	l.ticker.Reset(l.period)
 	hasSameTexts := l.status() == l.sent.page.Status && l.silencedUntil() == l.sent.page.Silenced
 	isCurrent := hasSameTexts && l.sent.profiles == l.st.Profiles.Version()
-	if !isCurrent || !l.viewport.resumeUntil.IsZero() {
+	if !isCurrent || l.awaitsRows() {
 		l.scheduleFrame(false)
 	} else if l.next.Marks != "" {
 		l.scheduleMarks()

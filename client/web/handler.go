@@ -113,6 +113,7 @@ func NewHandler(opts Options) (h *Handler, err error) {
 	if h.assets, err = loadAssets(urls...); err != nil {
 		return nil, err
 	}
+	h.policy = strings.Replace(h.policy, "script-src 'self'", "script-src 'self' "+h.assets.inlineScript, 1)
 	if err := h.setTeam(comms.ServerInfo{}); err != nil {
 		return nil, err
 	}
@@ -121,7 +122,7 @@ func NewHandler(opts Options) (h *Handler, err error) {
 	}
 	mux := http.NewServeMux()
 	mux.Handle("GET /", h.assets)
-	mux.Handle("GET /build/{build}/{file}", h.assets)
+	mux.Handle("GET /build/{build}/files/{file}", h.assets) // Without "files", releases up to 0.8.0 would answer for any build.
 	mux.HandleFunc("GET /{$}", h.servePage)
 	mux.HandleFunc("GET /manifest.json", h.serveTeamFile)
 	mux.HandleFunc("GET /live", h.serveSocket)

@@ -42,10 +42,11 @@ func (a action) outgoing() chat.Outgoing {
 func (s *session) describe() {
 	o := s.describing
 	if o.Line == "" || !s.st.LoggedIn {
-		s.sent.description = description{}
+		s.sent.description, s.describingWaits = description{}, false
 		return
 	}
 	intent := s.chat.Describe(o)
+	s.describingWaits = intent.Lookup != ""
 	d := description{Room: o.Room, Text: o.Line, Does: intent.Does, Seq: intent.Seq, Fix: intent.Fix}
 	if !intent.Waits() && !intent.IsRefused && intent.Line != o.Line {
 		d.Line = intent.Line

@@ -23,7 +23,7 @@ const (
 // activity is what decides how soon a session sends a frame and does its periodic work.
 type activity struct {
 	urgent      bool          // the page waits for a response, or the user is to be alerted
-	unsettled   bool          // the page shows a connection problem, or waits for its reading position
+	unsettled   bool          // the page shows a connection problem, or waits for its first rows
 	hidden      bool          // the page is not on the screen
 	unattended  bool          // it has been hidden since it connected, so its login was not the user's input
 	unfocused   bool          // the user works in another window
@@ -61,9 +61,15 @@ func (a activity) tickPeriod() time.Duration {
 	return passiveTick
 }
 
+// awaitsRows reports whether the page's first rows wait for something that ends without an event of this session.
+func (s *session) awaitsRows() bool {
+	awaitsNames := len(s.sent.sums) > 0 && !s.sent.namesDue.IsZero()
+	return awaitsNames || !s.viewport.resumeUntil.IsZero()
+}
+
 func (s *session) activity() activity {
 	return activity{
-		urgent: s.respond || s.alert.Ring, unsettled: s.sent.page.Status != "" || !s.viewport.resumeUntil.IsZero(),
+		urgent: s.respond || s.alert.Ring, unsettled: s.sent.page.Status != "" || s.awaitsRows(),
 		hidden: s.viewport.hidden, unfocused: s.st.Blurred && !s.viewport.isAway && s.panel.Name == "",
 		unattended: s.viewport.unattended,
 		sinceInput: s.chat.Idle(), sinceChange: s.st.Now.Sub(s.changedAt), sinceFrame: s.st.Now.Sub(s.framedAt),

@@ -64,7 +64,6 @@ func (s *session) setPanel(p panelState) {
 	} else if p.Name == "" {
 		s.chat.Search().Undock()
 	}
-	s.sent.listed = false
 	if p.Name == s.panel.Name {
 		s.panel.panelState, s.sent.panel = p, "" // The finder has shown its own rows meanwhile.
 		return
@@ -111,9 +110,11 @@ func (s *session) loadOperatorRole() {
 // loadPanel runs a request in the background, and applies its result unless another dialog is open by then.
 func (s *session) loadPanel(request func(context.Context) (apply func(), err error)) {
 	name := s.panel.Name
+	s.loadsPanel++
 	s.effects.Request(func(ctx context.Context) func() {
 		apply, err := request(ctx)
 		return func() {
+			s.loadsPanel--
 			switch {
 			case s.panel.Name != name:
 			case err != nil:

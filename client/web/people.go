@@ -10,6 +10,7 @@ import (
 
 	"positivity-exchange/client/chat"
 	"positivity-exchange/client/command"
+	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/people"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
@@ -72,6 +73,7 @@ type peopleList struct {
 	Label, Run     string // the button that applies the choice; Run is empty until users are chosen
 	StartsGroup    bool   // the user adds people to a conversation whose members cannot change
 	IsFull         bool   // no further user can be chosen
+	IsTie          bool   // Enter chooses nobody, because several users have exactly the name in Query
 }
 
 // peopleList returns the users who match the dialog's query, except those who are already chosen.
@@ -90,12 +92,16 @@ func (s *session) peopleList() peopleList {
 		omitted = slices.Concat(picked, s.alreadyIncluded(), []string{s.st.User})
 	}
 	addsToPublicRoom := s.panel.Name == "add" && !comms.IsPrivate(s.st.Active)
-	for _, user := range s.st.MatchUsers(candidates, s.panel.Text) {
-		cannotJoin := addsToPublicRoom && s.st.Profiles.Get(user).External
-		if len(list.People) < maxListed && !slices.Contains(omitted, user) && !cannotJoin {
-			list.People = append(list.People, s.face(user))
-		}
+	matches := slices.DeleteFunc(s.st.MatchUsers(candidates, s.panel.Text), func(user string) bool {
+		return slices.Contains(omitted, user) || (addsToPublicRoom && s.st.Profiles.Get(user).External)
+	})
+	var choices []state.Choice
+	for _, user := range matches[:min(len(matches), maxListed)] {
+		list.People, choices = append(list.People, s.face(user)), append(choices, state.Choice{Name: user})
 	}
+	st := s.st
+	st.Palette.Query = lineedit.NewInput(s.panel.Text)
+	list.IsTie = command.IsTie(st, choices)
 	for _, user := range picked {
 		list.Picked = append(list.Picked, s.face(user))
 		if notice := s.st.Profiles.Get(user).BotNotice; notice != "" && (s.picksRecipients() || comms.IsPrivate(s.st.Active)) {
@@ -220,11 +226,11 @@ func (s *session) loadProfile(user string) {
 	})
 }
 
-// complete sends the completions for the text before the cursor. If the directory may have more, they are sent again
-// with its result.
+// complete sends the completions for the text before the cursor. If the directory or the room list may have more, they
+// are sent again with its result.
 func (s *session) complete(text string) {
 	s.completing = ""
-	if typed := command.TypedUser(text); typed != "" && s.chat.FindPeople(typed).Pending {
+	if s.lookUpCompletions(text) {
 		s.completing = text
 	}
 	word, list := command.Completions(s.st, text)
@@ -236,9 +242,19 @@ func (s *session) complete(text string) {
 	s.next.Completions = &completions{Text: text, Word: word, List: list, Names: names}
 }
 
-// completeAgain repeats complete once the directory has responded.
+// lookUpCompletions requests the users or rooms that may complete text, and reports whether they are still pending.
+func (s *session) lookUpCompletions(text string) (isPending bool) {
+	if strings.ContainsAny(text, "#/") {
+		s.chat.RefreshRooms()
+		isPending = !s.chat.HasRoomList()
+	}
+	typed := command.TypedUser(text)
+	return (typed != "" && s.chat.FindPeople(typed).Pending) || isPending
+}
+
+// completeAgain repeats complete once its lookups have ended.
 func (s *session) completeAgain() {
-	if s.completing != "" && !s.chat.FindPeople(command.TypedUser(s.completing)).Pending {
+	if s.completing != "" && !s.lookUpCompletions(s.completing) {
 		s.complete(s.completing)
 	}
 }

@@ -16,6 +16,9 @@ type action struct {
 	// Choice counts the rooms that the user has chosen in the page; see pageState.Choice. "hello" and "open" have it.
 	Choice int
 
+	// Ask numbers the actions whose results the user's next key may choose from; see frame.Answered. Others have 0.
+	Ask int
+
 	// The first action of a connection is "hello". Its Text is the name to log in with, perhaps followed by a code; if
 	// it is empty, the cookie decides. Its Seq is the lowest visible message, if the page is scrolled back.
 	Page   string // identifies the page among those of its browser
@@ -99,8 +102,10 @@ type frame struct {
 	Link        uint64                 `json:"link,omitempty"`   // the message of "open" or "jump" is shown, perhaps in Thread, unless Lost is set
 	Panel       *panelState            `json:"panel,omitempty"`  // a command has opened a dialog
 	Thread      *threadLink            `json:"thread,omitempty"` // the server has opened a thread
-	Query       *string                `json:"query,omitempty"`  // the dialog now lists the results for this query
 	Completions *completions           `json:"completions,omitempty"`
+
+	// Answered is the last action.Ask, once the dialog, the completions and the description are final.
+	Answered int `json:"answered,omitempty"`
 }
 
 // pageState is what the script needs besides HTML.

@@ -76,7 +76,7 @@
  * @property {{name: string, text: string}} [panel]
  * @property {Reply & {at?: number, for?: number}} [thread]
  * @property {number} [link]
- * @property {string} [query]
+ * @property {number} [answered]
  * @property {Completions} [completions]
  */
 

@@ -25,6 +25,8 @@ const (
 	hues         = 12  // number of avatar colours in px.css
 	excerptBytes = 300 // length of a quote or search result
 	statusWidth  = 200
+	// namesTimeout limits how long a returning page keeps its old rows while the directory does not respond.
+	namesTimeout = 3 * time.Second
 )
 
 // serverTerms replaces the parts of a cluster in the status line.
@@ -42,11 +44,11 @@ type sentState struct {
 	rooms    []listedRoom
 	panel    string // HTML
 	thread   string // HTML
-	listed   bool   // the page knows that the dialog lists the results for its query
 	window   sentWindow
 	sums     map[string]string // action.Sums, until the first rows are sent
 	sumsRoom string
-	firstRun string // HTML
+	namesDue time.Time // see rowsLackNames; set when the first rows are ready
+	firstRun string    // HTML
 
 	rowProfiles        *people.Dependencies // of window
 	rowProfilesVersion uint64               // changes with the profiles in rowProfiles
@@ -145,9 +147,16 @@ func (s *session) renderChat() pageState {
 	hasRows := s.sent.window.rows != nil
 	if isReady := hasRows || s.rowsAreReady(); isReady && (!s.resumeAtUnread() || hasRows) {
 		s.followState()
+		if s.sent.namesDue.IsZero() {
+			s.sent.namesDue = s.st.Now.Add(namesTimeout)
+		}
 		page.Older, page.Newer = s.renderRows()
-		s.sent.sums = nil
-		s.endTurn()
+		if s.rowsLackNames() {
+			s.withdrawRows()
+		} else {
+			s.sent.sums = nil
+			s.endTurn()
+		}
 	}
 	s.reportView()
 	s.renderThread()
@@ -186,10 +195,22 @@ func (s *session) renderChat() pageState {
 		s.sent.panel = html
 		s.next.setPart("panel-body", html)
 	}
-	if query := s.panel.Text; s.panel.Name != "" && !s.sent.listed && s.listIsComplete() {
-		s.sent.listed, s.next.Query = true, &query
+	if s.asked != 0 && s.listIsComplete() && s.completing == "" && !s.describingWaits {
+		s.next.Answered, s.asked = s.asked, 0
 	}
 	return page
+}
+
+// rowsLackNames reports whether the first rows of a returning page should wait for their authors' profiles. Without
+// those, they differ from the rows that the page has, and would be sent twice.
+func (s *session) rowsLackNames() bool {
+	return len(s.sent.sums) > 0 && s.st.Now.Before(s.sent.namesDue) && s.sent.rowProfiles.AreLoading()
+}
+
+// withdrawRows removes a room's first rows from the next frame, so that a later one has them.
+func (s *session) withdrawRows() {
+	s.next.Rows, s.next.Reset, s.sent.window.rows = nil, false, nil
+	s.viewport.pending, s.next.Scroll = s.next.Scroll, nil
 }
 
 // signOnBanner returns the text of the banner that asks for a single sign-on, or "".

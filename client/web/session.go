@@ -62,6 +62,7 @@ type session struct {
 	sent       sentState
 	viewport   viewport
 	panel      panel
+	loadsPanel int // how many requests of loadPanel are in progress
 	switcher   switcher
 	pins       pins
 	choice     int                     // see pageState.Choice
@@ -69,13 +70,15 @@ type session struct {
 	opening    map[string]comms.Answer // by ID of a command whose room the page waits for: the root of its thread, if any
 	signIn     signIn
 	describing chat.Outgoing // the text in the page's input, if the page wants its description
-	completing string        // the text whose completions wait for the directory
+	completing string        // the text whose completions wait for the directory or the room list
+	asked      int           // the last action.Ask, until it is answered
 	marks      string        // read positions from the page that have not been applied yet
 
 	firstRun     *firstRun // nil until the user submits the first-run page
 	firstRunDone bool      // the user has left that page
 	device       ownDevice
 
+	describingWaits  bool // the description needs a lookup
 	localeHas12Hours bool // see action.Hour12
 
 	// When the state last changed, when it was last rendered, and when that last changed the page.
@@ -168,7 +171,7 @@ func (s *session) updatePage(now activity) {
 // attach starts sending frames to a new connection, whose first action was hello.
 func (s *session) attach(conn *websocket.Conn, hello action) {
 	s.attached, s.respond, s.sent, s.choice = conn, true, sentState{sums: hello.Sums, sumsRoom: hello.Room}, hello.Choice
-	s.frames = 0
+	s.frames, s.asked = 0, 0
 	s.viewport.reconnect(hello)
 	s.chat.ResetDevice()
 	if hello.Panel != s.panel.Name {

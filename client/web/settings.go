@@ -2,6 +2,7 @@ package web
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 
 	"positivity-exchange/client/command/syntax"
@@ -65,7 +66,7 @@ func (s *session) showDialogFor(a action) bool {
 		return false
 	}
 	line, err := syntax.Parse(a.Text)
-	name := map[string]string{"pins": "pins", "set": "settings", "dnd": "dnd", "bot": "bots"}[line.Command]
+	name := dialogOf(line.Command)
 	// /bot ignores its arguments, so that a token does not stay in the conversation.
 	if err != nil || name == "" || line.Args != "" && name != "bots" {
 		return false
@@ -73,6 +74,16 @@ func (s *session) showDialogFor(a action) bool {
 	s.showPanel(panelState{Name: name})
 	s.next.setOutcome(a.ID, "")
 	return true
+}
+
+// dialogOf returns the dialog that replaces a command's output in the page, or "".
+func dialogOf(command string) string {
+	return map[string]string{"pins": "pins", "set": "settings", "dnd": "dnd", "bot": "bots"}[command]
+}
+
+// mayOpenDialog reports whether a command can move the page's focus to a dialog or a search.
+func mayOpenDialog(command string) bool {
+	return dialogOf(command) != "" || slices.Contains([]string{"rooms", "help", "search", "find", "mentions", "threads", "later"}, command)
 }
 
 // roomPanel has the settings of the active room.

@@ -181,8 +181,11 @@ func (s *session) createPanel(title string) createPanel {
 	return p
 }
 
-// listIsComplete reports whether the first entry of the open dialog is final, so that Enter may choose it.
+// listIsComplete reports whether the entries of the open dialog are final, so that keys may choose among them.
 func (s *session) listIsComplete() bool {
+	if s.loadsPanel > 0 && s.panel.Name != "" {
+		return false
+	}
 	if isPeopleList(s.panel.Name) {
 		return !s.chat.FindPeople(s.panel.Text).Pending
 	}

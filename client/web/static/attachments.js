@@ -8,7 +8,7 @@ import {showConfirmation, showNotice} from './notices.js'
 import {captions, entryOf, holdBack, post, release, settle, showOutbox} from './outbox.js'
 import {scaledDown, withoutLocation} from './photo.js'
 import {isPlaceholder, newID, placeOf, state} from './state.js'
-import {load} from './storage.js'
+import {keysOf, load, trySave} from './storage.js'
 import {upload} from './upload.js'
 
 /**
@@ -39,13 +39,37 @@ export const attachedTo = id => attachments.filter(a => a.caption === id)
 /** @param {Attachment} attachment whose caption is returned, if both are on their way */
 const captionOf = ({caption = ''}) => captions.has(caption) ? entryOf(caption) : null
 
+/** @param {string} id of an attachment. Tabs share a draft's text, so the storage tells them that it has a file. */
+const keyOf = id => `file.${state.page.user}.${id}`
+
+/** attachedElsewhere returns the storage keys of the files that other tabs have attached to the draft. */
+export function attachedElsewhere() {
+	const others = keysOf(keyOf('')).filter(key => !attachments.some(a => keyOf(a.id) === key))
+	return others.filter(key => load(key).startsWith(placeOf() + ' '))
+}
+
+/** @param {string} key of a file in another tab. That tab may have crashed, so the user can remove it here. */
+function itemElsewhere(key) {
+	const item = instantiate('attachment')
+	const value = load(key).slice(placeOf().length + 1) + ' (in another tab)'
+	Object.assign(find(item, 'input', HTMLInputElement), {value, disabled: true})
+	find(item, 'canvas', HTMLElement).remove()
+	find(item, 'button', HTMLElement).addEventListener('click', () => {
+		trySave(key, '')
+		showAttachments()
+		input.focus()
+	})
+	return item
+}
+
 export function showAttachments() {
+	for (const a of attachments) trySave(keyOf(a.id), filePlaces.has(a.id) ? `${filePlaces.get(a.id)} ${nameField(a).value}` : '')
 	const shown = [...attachments.filter(a => captionOf(a)?.room === state.room), ...attachedIn()]
 	for (const attachment of shown) {
 		nameField(attachment).disabled = !!attachment.caption
 		find(attachment.item, 'progress', HTMLElement).hidden = !attachment.caption
 	}
-	$('attachments').replaceChildren(...shown.map(a => a.item))
+	$('attachments').replaceChildren(...shown.map(a => a.item), ...attachedElsewhere().map(itemElsewhere))
 }
 
 /** @param {File} file */
@@ -74,7 +98,7 @@ function attachAll(files, rename = name => name) {
  * @param {string} name
  */
 function attach(file, name) {
-	const item = $('attachments').appendChild(instantiate('attachment'))
+	const item = instantiate('attachment')
 	const isLarge = file.size > maxSize()
 	const content = isLarge ? scaledDown(file, maxSize()) : withoutLocation(file)
 	if (isLarge) showConfirmation(`${tooLarge(file)}, so a smaller copy is attached.`)
@@ -96,6 +120,7 @@ function attach(file, name) {
 		input.focus()
 	})
 	drawPreview(find(item, 'canvas', HTMLCanvasElement), file)
+	showAttachments()
 	input.focus()
 }
 
@@ -120,6 +145,7 @@ function remove(attachment) {
 	attachment.item.remove()
 	attachments = attachments.filter(a => a !== attachment)
 	filePlaces.delete(attachment.id)
+	trySave(keyOf(attachment.id), '')
 	postIfComplete(captionOf(attachment))
 }
 
@@ -229,6 +255,14 @@ document.addEventListener('dragleave', e => handleDrag(e, false))
 document.addEventListener('drop', e => {
 	handleDrag(e, false)
 	attachAll(e.dataTransfer?.files ?? [])
+})
+addEventListener('storage', ({key, newValue}) => {
+	if (!key?.includes(keyOf(''))) return
+	if (!newValue) discardAttachments(attachments.filter(a => key.endsWith(keyOf(a.id)) && !a.caption))
+	showAttachments()
+})
+addEventListener('pagehide', () => {
+	for (const {id} of attachments) trySave(keyOf(id), '')
 })
 addEventListener('beforeunload', e => {
 	// After a sign-out, nothing may keep the page open for the browser's next user.

@@ -9,7 +9,7 @@ import {setContext} from './drafts.js'
 import {choose, closeThread, followLink, linkOf, openList, openThread, reveal, writeIn} from './navigation.js'
 import {notLoaded, showConfirmation, showNotice, showOffline} from './notices.js'
 import {discard, newEntry, post, run} from './outbox.js'
-import {closePanel, openPanel, openSearch, releasePanel, shareWith} from './panels.js'
+import {changePanel, closePanel, isListed, openPanel, openSearch, query, releasePanel, shareWith} from './panels.js'
 import {react} from './reactions.js'
 import {toggleSection} from './room_list.js'
 import {threadOf} from './rows.js'
@@ -18,6 +18,7 @@ import {closeSearch, searchField, showResults} from './search.js'
 import {signOut} from './signin.js'
 import {state} from './state.js'
 import {threadCoversRoom} from './thread.js'
+import {defers, resumeKeys} from './type_ahead.js'
 
 const picture = find(document, '#picture', HTMLInputElement)
 
@@ -69,7 +70,7 @@ export const actions = {
 		import('./emoji.js').then(picker => picker.showEmoji(seq)).catch(() => {
 			closePanel()
 			showNotice(notLoaded)
-		})
+		}).finally(resumeKeys)
 	},
 	delete({seq}) {
 		if (!confirm('Delete this message for everyone?')) return
@@ -80,6 +81,12 @@ export const actions = {
 		send({do: 'pick', text})
 		openPanel(dialog.dataset.name ?? '', {text: ''})
 	},
+	unpick({text}) {
+		changePanel({do: 'unpick', text})
+		if (!state.online) showOffline()
+		else if (!touch.matches) query.focus() // The button disappears.
+	},
+	confirm: ({from}) => isListed() ? runFromDialog(from?.dataset.command ?? '') : showOffline(),
 	picture: () => picture.click(),
 	notify() {
 		Notification.requestPermission()
@@ -185,7 +192,7 @@ document.addEventListener('click', e => {
 		return followLink(new URL(url).hash)
 	}
 	const control = closest(e.target, '[data-room], [data-do], [data-panel], :is(a, button)[data-run]')
-	if (!control) return
+	if (!control || (control.dataset.do === 'confirm' && defers(e))) return // Its command depends on the earlier choices.
 	e.preventDefault()
 	activate(control)
 	// After a click with the mouse, Space and Enter belong to the text, and must not press the button again.

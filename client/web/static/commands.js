@@ -1,9 +1,9 @@
 // What the page must know about slash commands before the server has responded; see commandKinds in assets.go.
 
-/** The kind of each command, and which of its arguments are the user's text, by its names. */
+/** The kind of each command, which of its arguments are the user's text, and whether it may open a dialog, by its names. */
 const commands = new Map(document.documentElement.dataset.commands?.split(' ').map(word => {
-	const [name, kind, text] = word.split(':')
-	return ['/' + name, {kind, text}]
+	const [name, kind, text, dialog] = word.split(':')
+	return ['/' + name, {kind, text, dialog}]
 }))
 
 /** @param {string} text */
@@ -20,6 +20,12 @@ export function isCommand(text) {
 	const [, indentation, word, slash] = text.match(/^(\s*)(\/(?!me )[^\s/]*)(\/?)/) ?? []
 	return commands.has(word) || (!!word && !slash && (!indentation || /^\/\p{L}/u.test(word)))
 }
+
+/** @param {string} text is exactly the name of a command */
+export const isKnownCommand = text => commands.has(text)
+
+/** @param {string} text is a command that may open a dialog or a search, which then gets the next keys */
+export const mayOpenDialog = text => !!commandIn(text)?.dialog
 
 /** @param {string} text is an unknown command, or one that opens a room but names none */
 export function isIncomplete(text) {

@@ -1,8 +1,10 @@
 // Completion of names, rooms, emoji and commands in the input.
 /** @import {Completions} from '../protocol.js' */
-import {send} from './connection.js'
+import {isKnownCommand} from './commands.js'
+import {ask, isAnswered} from './connection.js'
 import {$, findAll, input} from './dom.js'
 import {state} from './state.js'
+import {defers, isWaiting} from './type_ahead.js'
 
 /** See maxCompletions in actions.go. */
 const maxKnown = 8
@@ -92,15 +94,29 @@ function complete(index) {
 }
 
 /**
+ * needsFinalList reports whether the effect of a key depends on the server's response to the text.
+ * @param {KeyboardEvent} e
+ * @param {boolean} isListed whether the word before the cursor is known to be complete
+ */
+function needsFinalList({key, shiftKey}, isListed) {
+	if (shiftKey || isPicked || !input.value) return false
+	if (key === 'Tab') return true // It may also apply the description's correction.
+	if (!completable.test(beforeCursor())) return false
+	return key === 'Enter' ? !isListed && !isKnownCommand(input.value) : ['ArrowUp', 'ArrowDown', 'Escape'].includes(key)
+}
+
+/**
  * handleCompletionKey reports whether a key in the input was meant for the list.
  * @param {KeyboardEvent} e
  */
 export function handleCompletionKey(e) {
 	const {text, word, list} = offer
-	if (!list.length) return false
 	const isCurrent = text === beforeCursor()
-	const isUnfinished = chosen >= 0 && !list.some(candidate => candidate.trim() === word)
-	const accepts = e.key === 'Tab' || (e.key === 'Enter' && (isPicked || isUnfinished))
+	const isListed = isCurrent && list.some(candidate => candidate.trim() === word)
+	if (needsFinalList(e, isListed) && defers(e, isAnswered, e.key === 'Enter')) return true
+	// Without this, Tab would move to the Send button, and the next space would press it.
+	if (!list.length) return e.key === 'Tab' && !e.shiftKey && endsInName.test(beforeCursor())
+	const accepts = e.key === 'Tab' || (e.key === 'Enter' && (isPicked || (chosen >= 0 && !isListed)))
 	if (e.key === 'ArrowUp' || e.key === 'ArrowDown') {
 		isPicked = true
 		chosen = (e.key === 'ArrowUp' ? Math.max(chosen, 0) + list.length - 1 : chosen + 1) % list.length
@@ -117,13 +133,16 @@ export function handleCompletionKey(e) {
 
 /** A command, a room, a user or an emoji before the cursor. A display name may have up to three words. */
 const completable = /(^\/[\w-]*|(^|\s)([@#][\p{L}\p{M}\w-]*|@\S+( [\p{L}\p{M}'-]+){1,2}|:[\w+-]{2,}))$/u
+const endsInName = /(^|\s)[@#]\S+$/
 
-input.addEventListener('input', () => {
+export function requestCompletions() {
 	isPicked = false
 	if (!completable.test(beforeCursor())) return hideCompletions()
-	send({do: 'complete', text: beforeCursor()})
+	ask({do: 'complete', text: beforeCursor()})
 	narrow()
 	showKnown(beforeCursor())
-})
-input.addEventListener('blur', hideCompletions)
+}
+
+input.addEventListener('input', requestCompletions)
+input.addEventListener('blur', () => isWaiting() || hideCompletions())
 box.addEventListener('pointerdown', e => e.preventDefault()) // keeps a phone's keyboard open

@@ -1,21 +1,23 @@
 // Sending what the user has written.
 /** @import {Entry, Reply} from '../protocol.js' */
-import {attachedIn, attachedTo, postWithFiles, recallAttachments, showAttachments} from './attachments.js'
-import {carriesText, escapePaste, isCommand, isIncomplete, isRepeatable, needsNoRoom, placeIn} from './commands.js'
+import {attachedElsewhere, attachedIn, attachedTo, postWithFiles, recallAttachments, showAttachments} from './attachments.js'
+import {carriesText, escapePaste, isCommand, isIncomplete, isRepeatable, mayOpenDialog, needsNoRoom, placeIn} from './commands.js'
 import {handleCompletionKey, hideCompletions} from './completions.js'
+import {ask} from './connection.js'
 import {cancel, openWith} from './destination.js'
 import {$, closest, input, touch} from './dom.js'
 import {clearDraft, context, isEmptyDraft, saveDraft, setContext, startsWithPaste} from './drafts.js'
-import {isInCodeBlock} from './formatting.js'
+import {isConverting, isInCodeBlock} from './formatting.js'
 import {describe, describedLine, handleIntentKey, sight} from './intent.js'
 import {choose, closeThread, writeIn} from './navigation.js'
 import {showNotice} from './notices.js'
-import {answer, discard, entryOf, newEntry, notOpened, onAnswer, run} from './outbox.js'
+import {answer, discard, entryOf, newEntry, notOpened, onAnswer, post, run} from './outbox.js'
 import {closePanel} from './panels.js'
 import {hideToolbar, messageOf, textOf} from './rows.js'
 import {goToEnd, scrollByPages} from './scroll.js'
 import {isPlaceholder, state, targetOf} from './state.js'
 import {alsoInRoom, showThreadEnd, threadCoversRoom} from './thread.js'
+import {deferNextKeys, defers} from './type_ahead.js'
 
 /** The server closes the connection for a larger action. */
 const maxActionBytes = 1e6
@@ -29,8 +31,7 @@ function entryFor(text) {
 	const {edit, reply} = context
 	if (edit && !state.failure) {
 		if (!text) return {...newEntry(state, ''), command: true, question: askToDelete(edit.seq)}
-		const line = `/edit #${edit.seq} ${text}`
-		return {...newEntry(state, line), line, command: true, repeat: true, shown: text}
+		return editEntry(edit.seq, text)
 	}
 	/** @type {Entry} */
 	const entry = {...newEntry(state, text), ...targetOf(), reply}
@@ -39,6 +40,23 @@ function entryFor(text) {
 	if (!state.inThread || !state.thread) return entry
 	const root = draftRoot?.seq === state.thread.seq ? draftRoot : withTime(state.thread)
 	return {...entry, reply: root, also: alsoInRoom.checked}
+}
+
+/**
+ * @param {number} seq of the message whose text is replaced
+ * @param {string} text
+ * @returns {Entry}
+ */
+function editEntry(seq, text) {
+	const line = `/edit #${seq} ${text}`
+	return {...newEntry(state, line), line, command: true, repeat: true, shown: text}
+}
+
+/** keepOpenEdit lists a changed edit as not sent, before a reply or another edit replaces it. */
+function keepOpenEdit() {
+	const {seq = 0, text = ''} = context.edit ?? {}
+	const isChanged = !!text.trim() && text !== messageOf(seq)?.dataset.source
+	if (isChanged) post({...editEntry(seq, text), failure: 'This edit was not saved.'})
 }
 
 /** @param {number} seq of a message whose edit the user has emptied */
@@ -67,6 +85,7 @@ function submit() {
 	if (!context.edit && attachedIn().length && carriesText(text)) {
 		return showNotice('Not sent: a command cannot send files. Remove them, and attach them where they should go.')
 	}
+	if (!entry.command && attachedElsewhere().length) return showNotice('Not sent: send it in the tab that has its files, or remove them.')
 	if (new Blob([JSON.stringify(entry)]).size > maxActionBytes) return showNotice('Not sent: the message is too long (limit 256 KiB).')
 	// An incomplete command stays in the input, and the server explains why.
 	if (!context.edit && !isPasted && isIncomplete(text)) return run(text, state.origin)
@@ -85,6 +104,10 @@ function submit() {
 	if (!entry.command) alsoInRoom.checked = false
 	if (entry.thread) showThreadEnd()
 	else if (!entry.command) goToEnd()
+	if (entry.command && mayOpenDialog(entry.text)) {
+		ask({do: 'ping'})
+		deferNextKeys()
+	}
 }
 
 /**
@@ -143,6 +166,7 @@ export function startReply(seq) {
 	if (!message) return
 	if (threadCoversRoom() || message.closest('#thread')) return replyInThread(message.dataset.user ?? '')
 	writeIn(false, false)
+	keepOpenEdit()
 	setContext({reply: withTime({user: message.dataset.user ?? '', seq})}, textOf(message))
 	focusInput()
 }
@@ -150,6 +174,8 @@ export function startReply(seq) {
 /** @param {string} user is mentioned, because all replies in a thread answer its first message */
 function replyInThread(user) {
 	writeIn(true, false)
+	keepOpenEdit()
+	setContext({})
 	const mention = `@${user} `
 	if (user !== state.page.user && !input.value.includes(mention)) input.value = mention + input.value
 	saveDraft()
@@ -163,7 +189,10 @@ export function startEdit(seq) {
 	const isOnlyInThread = threadCoversRoom() || !!messageOf(seq)?.closest('#thread')
 	const hasThreadFocus = !!closest(document.activeElement, '#thread') && !!$('thread-rows').querySelector(`[data-seq="${seq}"]`)
 	writeIn(isOnlyInThread || hasThreadFocus, false)
-	setContext({edit: {seq, text}})
+	if (context.edit?.seq !== seq) {
+		keepOpenEdit()
+		setContext({edit: {seq, text}})
+	}
 	focusInput()
 }
 
@@ -178,6 +207,7 @@ input.addEventListener('input', noteDraftRoot)
 input.addEventListener('keydown', e => {
 	if (e.isComposing || e.keyCode === 229 || e.altKey) return // 229: an input method is composing a word
 	if (e.key === 'Escape' && e.shiftKey) return // See keyboard.js.
+	if (e.key === 'Enter' && defers(e, () => !isConverting(), true)) return
 	if (handleCompletionKey(e) || handleIntentKey(e)) return e.preventDefault()
 	const enterSends = e.ctrlKey || e.metaKey || !touch.matches && !isInCodeBlock()
 	if (e.key === 'Escape' && (context.reply || context.edit)) setContext({})
@@ -193,4 +223,5 @@ $('composer').addEventListener('submit', e => {
 	e.preventDefault()
 	submit()
 })
+$('send').addEventListener('click', e => defers(e, () => !isConverting(), true))
 $('send').addEventListener('pointerdown', e => e.preventDefault()) // keeps a phone's keyboard open

@@ -29,6 +29,9 @@ let failures = 0
 let frames = 0
 /** The gateway responded to a plain request after the previous failure. */
 let isReachable = false
+/** The number of the last call of ask, and of the last one that the server has answered completely. */
+let asked = 0
+let answered = 0
 
 /** @param {Listener} to */
 export function listen(to) {
@@ -68,6 +71,7 @@ export function close() {
 	clearTimeout(deadline)
 	deadline = 0
 	held = null
+	answered = asked
 	if (!socket) return
 	socket.onopen = socket.onmessage = socket.onclose = null
 	socket.close(4000)
@@ -107,6 +111,22 @@ export function send(action) {
 	if (socket?.readyState !== WebSocket.OPEN) return
 	socket.send(JSON.stringify({...action, frames}))
 	if (!['view', 'input', 'pointer'].includes(action.do)) deadline ||= setTimeout(reconnect, responseTimeout)
+}
+
+/**
+ * ask sends an action whose result the user's next key may choose from, such as a query; see type_ahead.js.
+ * @param {Action} action
+ */
+export function ask(action) {
+	if (socket?.readyState === WebSocket.OPEN) send({...action, ask: ++asked})
+}
+
+/** isAnswered reports whether the results of ask are final. They are after the connection has ended. */
+export const isAnswered = () => answered === asked
+
+/** @param {number} number see frame.Answered */
+export function setAnswered(number) {
+	answered = number
 }
 
 /** @type {{action: Action, socket: WebSocket | null} | undefined} */

@@ -4,12 +4,14 @@
 import {attachedIn, postWithFiles, showAttachments, uploadAll} from './attachments.js'
 import {hasText, isRepeatable, placeIn} from './commands.js'
 import {$, find, input} from './dom.js'
-import {isEmptyDraft, moveDraft, showDraft, takeDraft} from './drafts.js'
+import {isEmptyDraft, moveDraft, saveDraft, showDraft, takeDraft} from './drafts.js'
 import {choose, linkInURL, openThread, reveal} from './navigation.js'
 import {discard, entries, entryOf, failEntries, moveEntries, newEntry, notOpened, post, questions, settle, showIn, showOutbox} from './outbox.js'
+import {closePanel} from './panels.js'
 import {changePlace, request, requestMessage} from './place.js'
 import {isPlaceholder, newID, placeholderFor, placeOf, state, targetOf} from './state.js'
 import {requestThread} from './thread.js'
+import {followCommand, onStop} from './type_ahead.js'
 
 /** Where the user was before the chosen room. */
 let previous = state.origin
@@ -71,6 +73,7 @@ export function resolve(id, link) {
 		moveDraft(placeholder, placeOf(to))
 		choose({...link, thread: undefined}, link.seq)
 		if (link.thread) openThread(link.thread)
+		followCommand(placeholder)
 	} else if (placeOf(link) === placeOf() && !isEmptyDraft()) { // The draft must not displace what the user is typing.
 		closePlaceholder({...link, room: placeholder})
 	} else {
@@ -183,6 +186,13 @@ export function arrive({link, thread, lost}) {
 	else changePlace({room, label, thread, isBeside})
 }
 
+onStop(text => {
+	if (!state.page.user) return
+	closePanel()
+	fail('Stopped', 'px could not follow your last keys, and sends nothing until you choose a room')
+	input.value = text
+	saveDraft()
+})
 $('composer').addEventListener('leaving', leave)
 addEventListener('pagehide', () => {
 	if (state.failure && state.page.user) closePlaceholder(state)

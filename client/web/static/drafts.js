@@ -18,6 +18,9 @@ export let context = {}
 /** The input's first word before the user's next edit. */
 let wordBefore = ''
 
+/** The browser has one history of edits for all places. Undo must end at the text with which this one was entered. */
+const undo = {place: '', firstText: '', lastInput: ''}
+
 const kinds = /** @type {const} */ (['draft', 'context', 'pasted'])
 
 /**
@@ -92,6 +95,7 @@ function fillComposer() {
 	find($('context'), 'span', HTMLElement).textContent = reply ? `Replying to ${reply.user}${quote}` : 'Editing your message'
 	const text = edit?.text ?? read(keyOf('draft', placeOf()))
 	if (input.value !== text) input.value = text
+	if (undo.place !== placeOf()) Object.assign(undo, {place: placeOf(), firstText: text, lastInput: ''})
 	resize()
 }
 
@@ -147,8 +151,18 @@ export function deleteDraft(room) {
 	quotes.delete(room)
 }
 
-input.addEventListener('beforeinput', () => {
+/** @param {string} inputType would bring text from another place */
+function crossesPlaces(inputType) {
+	const isAtFirstText = undo.lastInput === 'historyUndo' && input.value === undo.firstText
+	return inputType.startsWith('history') && (!undo.lastInput || (inputType === 'historyUndo' && isAtFirstText))
+}
+
+input.addEventListener('beforeinput', e => {
 	wordBefore = firstWord()
+	if (crossesPlaces(e.inputType)) e.preventDefault()
+})
+input.addEventListener('input', e => {
+	if (e instanceof InputEvent) undo.lastInput = e.inputType
 })
 // Tabs share one draft for each place. A tab that displayed an older text would overwrite the newer one.
 addEventListener('storage', ({key}) => {

@@ -1,7 +1,7 @@
 // The emoji picker, which is loaded on first use; see emoji.go.
 import {$, closest, dialog, findAll, input} from './dom.js'
 import {react} from './reactions.js'
-import {closePanel, query, search} from './panels.js'
+import {closePanel, query} from './panels.js'
 import {state} from './state.js'
 import {load, trySave} from './storage.js'
 
@@ -57,7 +57,6 @@ export async function showEmoji(seq) {
 		tabs.before(actionButton)
 	}
 	draw()
-	if (search.enterPressed) grid.querySelector('button')?.click()
 }
 
 /** @param {number} index */

@@ -1,6 +1,7 @@
 // The formatting buttons and keys, which write the markup of comms/textformat.
 import {isCommand} from './commands.js'
 import {$, closest, input} from './dom.js'
+import {isWaiting, resumeKeys} from './type_ahead.js'
 
 const fence = '```'
 /** @type {Record<string, string>} */
@@ -73,6 +74,10 @@ function continueList(e) {
 
 /** Some browsers offer the HTML even for Ctrl-Shift-V. */
 let pastesPlain = false
+/** How many pastes are being converted. */
+let conversions = 0
+
+export const isConverting = () => conversions > 0
 
 /** @param {ClipboardEvent} e inserts the plain text, which is then replaced, so that Undo returns to it */
 async function pasteMarkdown(e) {
@@ -81,12 +86,16 @@ async function pasteMarkdown(e) {
 	const before = input.value.slice(0, input.selectionStart)
 	const after = input.value.slice(input.selectionEnd)
 	if (!html || !plain || pastesPlain || isInCodeBlock() || isCommand(before + plain)) return
+	conversions++
 	await new Promise(pasted => setTimeout(pasted))
 	let text = await import('./paste.js').then(module => module.markdownOf(html, plain)).catch(() => plain)
-	const hasMovedOn = input.value !== before + plain + after || document.activeElement !== input
-	if (text === plain || hasMovedOn) return
-	if (text.includes('\n')) text = (/.$/.test(before) ? '\n' : '') + text + '\n' // Blocks need lines of their own.
-	replace(before.length, before.length + plain.length, text, text.length, 0)
+	const hasMovedOn = input.value !== before + plain + after || (document.activeElement !== input && !isWaiting())
+	if (text !== plain && !hasMovedOn) {
+		if (text.includes('\n')) text = (/.$/.test(before) ? '\n' : '') + text + '\n' // Blocks need lines of their own.
+		replace(before.length, before.length + plain.length, text, text.length, 0)
+	}
+	conversions--
+	resumeKeys()
 }
 
 input.addEventListener('paste', pasteMarkdown)

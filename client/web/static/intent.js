@@ -1,6 +1,6 @@
 // What Enter will do: the line that describes it while the user types, and the question that a line can lead to.
 /** @import {Description, Entry, Option, Sight} from '../protocol.js' */
-import {send} from './connection.js'
+import {ask, send} from './connection.js'
 import {$, findAll, input, touch} from './dom.js'
 import {context, notePaste, startsWithPaste} from './drafts.js'
 import {visibleRows} from './scroll.js'
@@ -47,7 +47,8 @@ export function describe() {
 	if (asked.place !== placeOf() || !text || !state.online) described = null
 	if (asked.place !== placeOf() || !asked.text.startsWith('/') || !newest) newest = state.lastSeqs.get(state.room) ?? 0
 	const thread = state.inThread ? {thread: true, reply: state.thread} : {}
-	if (text || asked.text) send({do: 'describe', room: state.room, text, sight: sight(), ...thread})
+	if (text) ask({do: 'describe', room: state.room, text, sight: sight(), ...thread})
+	else if (asked.text) send({do: 'describe'})
 	asked = {place: placeOf(), text}
 	showIntent()
 }

@@ -8,8 +8,9 @@ import {choose, linkOf} from './navigation.js'
 import {openPanel, openSearch} from './panels.js'
 import {roomLinks} from './place.js'
 import {isShown} from './room_list.js'
-import {visibleRows} from './scroll.js'
-import {state} from './state.js'
+import {hasCurrentRows, visibleRows} from './scroll.js'
+import {isPlaceholder, state} from './state.js'
+import {defers} from './type_ahead.js'
 
 /** @type {Record<string, () => void>} by shortcutOf. TestLongWebRoutes requires a row for each. */
 export const shortcuts = {
@@ -26,8 +27,6 @@ export const shortcuts = {
 export const messageKeys = {r: 'reply', t: 'thread', e: 'edit', Delete: 'delete', Backspace: 'delete'}
 /** The user has selected the focused message with the arrow keys. A message that was clicked has no shortcuts. */
 let selecting = false
-/** @type {MutationObserver | undefined} see editWhenStored */
-let awaitedRow
 let reportedAt = 0
 let typedAt = 0
 
@@ -66,30 +65,22 @@ function chooseNeighbour(step, onlyUnread) {
 	if (link && link !== links[at]) choose(linkOf(link))
 }
 
-/**
- * editLast edits the user's last message, unless the page cannot know which that is. If the message is still being
- * sent, the edit starts once it is stored.
- */
+const hasStopped = () => !!state.failure || !$('question').hidden
+
+const hasOpened = () => !isPlaceholder(state.room) || hasStopped()
+
+/** hasFinalRows reports whether the place shows its messages, including the user's last, or never will by itself. */
+function hasFinalRows() {
+	if (hasStopped()) return true
+	const isLoaded = state.inThread ? !!$('thread-rows').querySelector('[data-thread]') : hasCurrentRows() || !state.room
+	return isLoaded && !$('chat').querySelector('.unsent:not(.failed)')
+}
+
+/** editLast edits the user's last message, unless the page cannot know which that is. */
 function editLast() {
-	const unsent = findAll($('chat'), '.unsent').at(-1)
-	if (unsent) return editWhenStored(unsent.id)
-	const hasLater = state.page.newer && !state.inThread
+	const hasLater = (state.page.newer && !state.inThread) || !!$('chat').querySelector('.unsent')
 	const last = findAll($(state.inThread ? 'thread-rows' : 'rows'), '.editable').at(-1)
 	if (last && !hasLater && !context.reply && !context.edit) perform('edit', {seq: Number(last.parentElement?.dataset.seq)})
-}
-
-/** @param {string} id of an outbox entry; the user's next action cancels the edit */
-function editWhenStored(id) {
-	awaitedRow = new MutationObserver(() => {
-		if (!$('chat').querySelector(`[data-sent="${id}"]`)) return
-		cancelEdit()
-		editLast()
-	})
-	awaitedRow.observe($('chat'), {childList: true, subtree: true})
-}
-
-function cancelEdit() {
-	awaitedRow?.disconnect()
 }
 
 /**
@@ -99,6 +90,7 @@ function cancelEdit() {
 function handleMessageKey(e) {
 	const message = closest(e.target, '#rows article, #thread-rows article')
 	const isUp = e.target === input && e.key === 'ArrowUp' && !input.value
+	if (isUp && defers(e, hasFinalRows)) return true
 	if (isUp && !e.shiftKey) {
 		editLast()
 	} else if (isUp) {
@@ -136,13 +128,15 @@ document.addEventListener('keydown', e => {
 	if (!state.page.user || e.defaultPrevented || !e.key) return // Autofill sends events without a key.
 	const shortcut = shortcutOf(e)
 	const isForDialog = dialog.open && !shortcut.startsWith('Ctrl')
+	if (!dialog.open && e.altKey && stepOf(e) && defers(e, hasOpened)) return // Neighbours are relative to that room.
 	if (shortcut in shortcuts && !isForDialog) shortcuts[shortcut]()
 	else if (dialog.open) return
 	else if (e.target === input && shortcut in styleKeys) format(styleKeys[shortcut])
 	else if (e.ctrlKey || e.metaKey || e.altKey || e.isComposing || !handleMessageKey(e)) {
 		if (!isTyping(e)) return
 		input.focus()
-		if (e.key !== 'Enter') return // The browser types the key into the input.
+		// The browser types other keys into the input. An input that is covered gets no focus, and must not be sent.
+		if (e.key !== 'Enter' || document.activeElement !== input) return
 		input.dispatchEvent(new KeyboardEvent('keydown', {key: e.key, shiftKey: e.shiftKey}))
 	}
 	e.preventDefault()
@@ -171,7 +165,6 @@ function reportTyping() {
 input.addEventListener('input', reportTyping)
 addEventListener('pointerdown', stopSelecting, true)
 input.addEventListener('focus', stopSelecting)
-for (const type of ['keydown', 'pointerdown', 'input']) addEventListener(type, cancelEdit, true)
 for (const type of ['keydown', 'pointerdown', 'pointermove', 'wheel']) {
 	addEventListener(type, reportInput, {capture: true, passive: true})
 }

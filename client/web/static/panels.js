@@ -1,5 +1,6 @@
 // The dialog. The server renders its content; index.html has the title of each kind.
-import {send} from './connection.js'
+/** @import {Action} from '../protocol.js' */
+import {ask, isAnswered} from './connection.js'
 import {$, closest, dialog, find, findAll, parse, updateChildren} from './dom.js'
 import {canNotify} from './notices.js'
 import {reportView} from './scroll.js'
@@ -7,12 +8,6 @@ import {applyResults, hasSearch, isActivity, isSearch, repeatSearch, requestSear
 import {state} from './state.js'
 
 export const query = find(document, '#query', HTMLInputElement)
-export const search = {
-	/** @type {string | null} the query whose results are listed */
-	listed: null,
-	/** Enter in the search field is waiting for the results. */
-	enterPressed: false,
-}
 
 /** @typedef {{text?: string, seq?: number, from?: HTMLElement}} About the subject of a dialog, and its opener */
 
@@ -51,14 +46,12 @@ export function showPanel(name, about) {
 	const {textContent: title, dataset: {placeholder = '', external, anchored}} = infoOf(name)
 	if (dialog.dataset.name !== name) {
 		body.replaceChildren()
-		search.listed = null
-		dialog.classList.remove('listed')
 		hasInput = false
 		shareForm.reset()
 		shareForm.hidden = true
 	}
-	search.enterPressed = false
 	dialog.dataset.name = name
+	dialog.classList.remove('listed')
 	dialog.classList.toggle('can-notify', canNotify('default'))
 	$('panel-title').textContent = title
 	query.hidden = !placeholder
@@ -96,7 +89,7 @@ export function openPanel(name, {text, seq, from} = {}) {
 	if (dialog.open && infoOf(name).textContent === $('panel-title').textContent) text ??= query.value
 	showPanel(name, {text, seq, from})
 	if (findsRooms()) showRooms(knownRooms())
-	send({do: 'panel', panel: name, text, seq})
+	ask({do: 'panel', panel: name, text, seq})
 	reportView()
 }
 
@@ -186,9 +179,9 @@ export function restorePanel() {
 	const hasCode = !!body.querySelector('.code')
 	if (hasCode || hasInput) frozen ??= {}
 	if (hasCode && ['link', 'invitation', 'invite-external'].includes(name ?? '')) return // The server would create another code.
-	if (query.hidden) send({do: 'panel', panel: name, text: subject.text, seq: subject.seq})
+	if (query.hidden) ask({do: 'panel', panel: name, text: subject.text, seq: subject.seq})
 	else sendQuery()
-	for (const {dataset: {text}} of findAll(body, '[data-do=unpick]')) send({do: 'pick', text})
+	for (const {dataset: {text}} of findAll(body, '[data-do=unpick]')) changePanel({do: 'pick', text})
 }
 
 /** releasePanel makes the dialog follow the server again, after the user has acted in it. */
@@ -197,11 +190,20 @@ export function releasePanel() {
 	frozen = null
 }
 
-function sendQuery() {
+/** @param {Action} action outdates the dialog's content until the server has answered */
+export function changePanel(action) {
 	dialog.classList.remove('listed')
-	search.enterPressed = false
+	ask(action)
+}
+
+/** showListed highlights the row that Enter opens, once the dialog shows the result of the user's last action. */
+export const showListed = () => dialog.classList.toggle('listed', isAnswered())
+
+export const isListed = () => dialog.matches('.listed')
+
+function sendQuery() {
 	if (findsRooms()) showRooms(knownRooms())
-	send({do: 'panel', panel: dialog.dataset.name, text: query.value, seq: subject.seq})
+	changePanel({do: 'panel', panel: dialog.dataset.name, text: query.value, seq: subject.seq})
 }
 
 query.addEventListener('input', sendQuery)

@@ -151,6 +151,8 @@ function table(element) {
 		}
 	}
 	const rule = Array(Math.max(...grid.map(cells => cells.length))).fill('---')
+	// A selection omits the cells before its start, so the columns of a short first row are unknown.
+	if (grid[0].length < rule.length) throw new RangeError('the first row is incomplete')
 	return grid.map((cells, y) => {
 		const row = rule.map((_, x) => cells[x] ?? '').join('\t')
 		return tableRow + row + (y ? '' : markup('\n' + rule.join('\t')))

@@ -2,10 +2,11 @@
 // starts it, and hands each part of a frame to its owner. Read state.js, place.js and outbox.js next.
 /** @import {Frame, PageState} from '../protocol.js' */
 import './keyboard.js'
+import './panel_keys.js'
 import {discardAttachments} from './attachments.js'
-import {showCompletions} from './completions.js'
+import {requestCompletions, showCompletions} from './completions.js'
 import {offerCorrection} from './composer.js'
-import {checkConnection, close, connect, listen, send} from './connection.js'
+import {checkConnection, close, connect, listen, send, setAnswered} from './connection.js'
 import {abandon, arrive, cancel, catchUp, enterFirstPlace, follow, reject, resolve} from './destination.js'
 import {$, dialog, find, parse, updateChildren} from './dom.js'
 import {hasDraft} from './drafts.js'
@@ -13,8 +14,7 @@ import {applyDescription} from './intent.js'
 import {choose, linkInURL} from './navigation.js'
 import {notify, notLoaded, showIcon, showNotice} from './notices.js'
 import {ask, discard, entries, entryOf, resend, run, settle, showOutbox, takeRunning} from './outbox.js'
-import {setListed} from './panel_keys.js'
-import {applyPanel, closePanel, openPanel, restorePanel, showPanel} from './panels.js'
+import {applyPanel, closePanel, openPanel, restorePanel, showListed, showPanel} from './panels.js'
 import {changePlace, showRoom} from './place.js'
 import {hideReactions, settleReaction, showReactions} from './reactions.js'
 import {applyRoomList, clearRoomList, showIndicators} from './room_list.js'
@@ -22,9 +22,10 @@ import {applyRows, forgetRows, rowSums} from './rows.js'
 import {position, reportView, restoreScroll, setRowsAreCurrent, takeAnchors} from './scroll.js'
 import {closeSearch, showCount} from './search.js'
 import * as signIn from './signin.js'
-import {isPlaceholder, newID, serverHasRoom, state} from './state.js'
+import {isPlaceholder, newID, placeOf, serverHasRoom, state} from './state.js'
 import {hasStorage, load, trySave} from './storage.js'
 import {applyThread} from './thread.js'
+import {followCommand, isWaiting, resumeKeys} from './type_ahead.js'
 import {showUser} from './unsent_rows.js'
 
 const pageID = newID()
@@ -65,6 +66,7 @@ function handleFrame(frame) {
 	} finally {
 		state.inFrame = false
 	}
+	resumeKeys()
 }
 
 /** @param {Frame} frame */
@@ -74,6 +76,7 @@ function applyFrame(frame) {
 	if (frame.noCookie) return handleNoCookie()
 	state.refusal = frame.refused ?? ''
 	if (state.refusal) return
+	if (frame.answered) setAnswered(frame.answered)
 	const anchors = takeAnchors()
 	hideReactions()
 	const wasOnline = state.online
@@ -93,7 +96,11 @@ function applyFrame(frame) {
 	if (frame.marks) trySave('marks.' + state.page.user, frame.marks)
 	const {device} = frame
 	if (device) import('./device.js').then(module => module.updateDevice(device), () => {}) // The chat works without it.
-	if (frame.panel) showPanel(frame.panel.name, frame.panel)
+	if (frame.panel) {
+		const from = placeOf() // A search closes the thread.
+		showPanel(frame.panel.name, frame.panel)
+		followCommand(from)
+	}
 	if (frame.rooms) applyRoomList(frame.rooms)
 	for (const [id, html] of Object.entries(frame.parts ?? {})) {
 		if (id === 'thread-rows') applyThread(html)
@@ -118,7 +125,7 @@ function applyFrame(frame) {
 	showOutbox()
 	showReactions()
 	restoreScroll(anchors, serverHasRoom() ? frame.scroll : undefined)
-	if (frame.query !== undefined) setListed(frame.query)
+	if (frame.answered) showListed()
 }
 
 /** @param {PageState} page */
@@ -147,6 +154,7 @@ function applyPage(page) {
 	if (!wasOnline) {
 		state.connections++
 		setRowsAreCurrent(false)
+		forgetRows() // Messages may have been deleted meanwhile.
 		signIn.handleSignedIn(page.user)
 		navigator.serviceWorker?.register('worker.js').catch(() => {}) // Private windows allow no worker.
 	}
@@ -186,6 +194,7 @@ function failUnconfirmed() {
 function resume() {
 	catchUp()
 	restorePanel()
+	if (isWaiting()) requestCompletions()
 	if (wantsDeviceCode) openPanel('link', {text: 'terminal'})
 	wantsDeviceCode = false
 	if (signIn.pendingInvitation()) send({do: 'accept', id: 'invitation', text: signIn.pendingInvitation()})
@@ -224,6 +233,7 @@ function goOffline() {
  */
 function handleLoss(failures, isBlocked) {
 	goOffline()
+	resumeKeys()
 	if (state.page.user || failures < 2 && !state.refusal) return
 	const reason = isBlocked
 		? 'The server is running, but a proxy or firewall blocks the chat connection (WebSocket). Trying again…'

@@ -3,7 +3,7 @@
 /** @import {Place} from './scroll.js' */
 import {$, closest, find, findAll, instantiate, parse, update} from './dom.js'
 import {settle} from './outbox.js'
-import {currentPlace, isAtEnd, setRowsAreCurrent} from './scroll.js'
+import {currentPlace, hasCurrentRows, isAtEnd, setRowsAreCurrent} from './scroll.js'
 import {state} from './state.js'
 
 const rows = $('rows')
@@ -61,12 +61,16 @@ export function switchRows(from, to) {
 	return known?.place
 }
 
-export const forgetRows = () => recent.clear()
+/** forgetRows also keeps the displayed rows from being remembered, until the server has confirmed them. */
+export function forgetRows() {
+	recent.clear()
+	removed = undefined
+}
 
 /** @param {Frame} frame */
 export function applyRows(frame) {
 	const changed = frame.rows ?? []
-	removed = removedIn(state.room)
+	if (frame.reset || hasCurrentRows()) removed = removedIn(state.room)
 	if (frame.reset) {
 		const kept = new Set(changed.map(([id]) => id))
 		for (const row of [...rows.children]) {

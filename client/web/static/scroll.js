@@ -107,6 +107,8 @@ export function setRowsAreCurrent(current) {
 	lastReport = ''
 }
 
+export const hasCurrentRows = () => rowsAreCurrent
+
 /** leaveRoom forgets the position, and stops the server from counting new messages as read. */
 export function leaveRoom() {
 	markTarget()

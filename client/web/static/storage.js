@@ -1,9 +1,11 @@
 // The browser's storage, which all tabs share. Its keys outlive a build, and must stay readable:
 //
 //	name                 the user who is signed in
+//	invitation           the code of an opened invitation, until single sign-on has ended
 //	out.ID               an entry of the outbox
 //	draft.USER.ROOM      unsent text; ROOM/NUMBER for a thread. See placeOf and displacedIn for other suffixes.
 //	context.USER.ROOM    the reply or edit in progress
+//	file.USER.ID         the place and the name of a file that an open tab has attached to a draft
 //	pasted.USER.ROOM     the draft's first word, if that was pasted and begins with a slash
 //	marks.USER           read positions
 //	push.USER            "on" or "off": whether this browser should get push notifications

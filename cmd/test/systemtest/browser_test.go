@@ -324,7 +324,9 @@ const (
 // press presses a key, named as in KeyboardEvent.key, with the sum of some modifiers.
 func (p *tab) press(key string, modifiers int) {
 	p.t.Helper()
-	code := map[string]int{"Tab": 9, "Enter": 13, "Escape": 27, "End": 35, "ArrowUp": 38, "ArrowRight": 39, "ArrowDown": 40, "Delete": 46}[key]
+	code := map[string]int{
+		"Backspace": 8, "Tab": 9, "Enter": 13, "Escape": 27, "End": 35, "ArrowUp": 38, "ArrowRight": 39, "ArrowDown": 40, "Delete": 46,
+	}[key]
 	down := params{"type": "keyDown", "key": key, "windowsVirtualKeyCode": code, "modifiers": modifiers}
 	if key == "Enter" {
 		down["text"] = "\r"

@@ -141,7 +141,6 @@ func storesAfterChoice(steps []pacedStep[keystroke], stored []storedItem) bool {
 	choosesOrEdits := regexp.MustCompile(`^(Alt-[KGA1-9]|Ctrl-[NPSWUT]|F3|Tab|(Shift-|Alt-)?Up|Backspace)$`).MatchString
 	first := slices.IndexFunc(steps, func(s pacedStep[keystroke]) bool { return choosesOrEdits(s.step.key) })
 	return first >= 0 && slices.ContainsFunc(steps[first:], func(s pacedStep[keystroke]) bool {
-		isWord := regexp.MustCompile(`^[a-z]{4,}\d\d$`).MatchString(s.step.text)
-		return isWord && slices.ContainsFunc(stored, func(item storedItem) bool { return strings.Contains(item.text, s.step.text) })
+		return isStoredWord(s.step.text, stored)
 	})
 }

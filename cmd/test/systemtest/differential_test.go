@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -201,10 +202,20 @@ func byPlace(items []storedItem) []storedItem {
 	})
 }
 
+// typedWord matches the unique words of a generated sequence.
+var typedWord = regexp.MustCompile(`(apple|olive|pear|quince|vanilla)\d\d`)
+
+func isStoredWord(text string, stored []storedItem) bool {
+	return typedWord.MatchString(text) && slices.ContainsFunc(stored, func(item storedItem) bool { return strings.Contains(item.text, text) })
+}
+
 // compareRuns describes how the hurried run has gone wrong, or returns "".
 func compareRuns(patient, hurried runResult) string {
 	extra, missing := surplus(hurried.stored, patient.stored), surplus(patient.stored, hurried.stored)
 	isLost := func(item storedItem) bool {
+		if words := typedWord.FindAllString(item.text, -1); words != nil { // Completions and links were not typed.
+			return len(surplus(words, typedWord.FindAllString(hurried.recoverable, -1))) > 0
+		}
 		return len(surplus(strings.Fields(item.text), strings.Fields(hurried.recoverable))) > 0
 	}
 	var problem string
@@ -238,7 +249,8 @@ func surplus[T comparable](list, others []T) []T {
 // storedItems returns what the user has written in an office, and the members of its private rooms and groups.
 func (o *office) storedItems() (items []storedItem) {
 	for _, s := range o.stored() {
-		items = append(items, storedItem{s.where, s.text, fmt.Sprintf("reply to %d, topic %v", s.replyTo, s.isTopic)})
+		text := regexp.MustCompile(`http://\S+?#(\w+)\S*/`).ReplaceAllString(s.text, "#$1/") // Links have ports and random names.
+		items = append(items, storedItem{s.where, text, fmt.Sprintf("reply to %d, topic %v", s.replyTo, s.isTopic)})
 	}
 	for where, room := range o.rooms {
 		if !comms.IsPrivate(room) || comms.RoomPeople(room) != nil {

@@ -118,7 +118,7 @@ func (c benchCluster) startGateway(b *testing.B, program, addr string) *process 
 
 func (c benchCluster) newCrowd(b *testing.B, server *process) *crowd {
 	tabs := &crowd{b: b, url: server.addr("url"), build: buildOf(b, server.addr("url")), cookies: c.cookies}
-	response, err := http.Get(tabs.url + "/build/" + tabs.build + "/scroll.js")
+	response, err := http.Get(tabs.url + "/scroll.js")
 	if err != nil {
 		b.Fatal(err)
 	}

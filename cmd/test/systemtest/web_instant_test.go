@@ -47,17 +47,17 @@ func TestLongWebAnswersWithoutServer(t *testing.T) {
 	page.typeText("Ston")
 	seeTexts("#completions [role=option]", "@bobby,@bob")
 	page.press("ArrowDown", 0)
-	page.press("Enter", 0)
-	page.await("$('#input').value === '@bobby '")
+	page.press("Enter", 0) // Both keys wait for the final list.
 	release()
+	page.await("$('#input').value === '@bob '")
 	d.press(keyClear)
 
 	d.link.hold()
-	page.typeText("ask @ale") // The page cannot know whether this is a complete username.
-	seeTexts("#completions [role=option]", "@alex")
+	page.typeText("ask @alex") // The page knows that this is a complete username.
 	page.press("Enter", 0)
+	page.see(".unsent", "ask @alex")
 	release()
-	page.seeStored("ask @ale")
+	page.seeStored("ask @alex")
 
 	d.link.hold()
 	d.press(keyFinder)

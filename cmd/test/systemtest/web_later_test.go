@@ -207,7 +207,7 @@ func checkSections(t *testing.T, p *tab, noor *client.Session) {
 	checkView(t, p, "sections")
 
 	t.Log("a collapsed section shows the unread rooms and the open one")
-	p.eval("import(new URL('buttons.js', $('script').src)).then(m => m.perform('read-all', {}))")
+	p.eval("import(new URL('buttons.js', $('script[src]').src)).then(m => m.perform('read-all', {}))")
 	p.await("!$('#rooms .unread')")
 	p.click("#rooms h2 button", "Rooms")
 	p.click("#input", "") // The list does not move under the mouse.

@@ -214,6 +214,6 @@ func TestLongWebControlsAndRedrawing(t *testing.T) {
 	p.await("$('#rows').textContent.includes('unseen')")
 	p.setHidden(true)
 	p.await("navigator.locks.query().then(locks => window.locks = locks.held.length), window.locks === 0")
-	p.eval(fmt.Sprintf("import(new URL('outbox.js', $('script').src)).then(outbox => outbox.run('/later #%d 1s'))", unseen))
+	p.eval(fmt.Sprintf("import(new URL('outbox.js', $('script[src]').src)).then(outbox => outbox.run('/later #%d 1s'))", unseen))
 	p.await(fmt.Sprintf("shown.some(n => n.body.includes('unseen') && n.tag !== %q)", mentionTag))
 }

@@ -122,7 +122,7 @@ func (d *placeDesk) routes() []route {
 	getsMention := func() {
 		d.post("alex", "#team", "news") // This shows when read-all has been applied. If late, it would read the mention too.
 		p.see("#rooms .unread", "team")
-		p.eval("import(new URL('buttons.js', $('script').src)).then(m => m.perform('read-all', {}))")
+		p.eval("import(new URL('buttons.js', $('script[src]').src)).then(m => m.perform('read-all', {}))")
 		p.await("!$('#rooms .unread') && !$('[data-activity]').textContent")
 		d.post("alex", "#team", "@ada have you decided?")
 		p.see("#rooms .for-user", "")
@@ -235,12 +235,12 @@ func (d *placeDesk) routes() []route {
 // checkRows requires a route for every shortcut and button, unless it is listed here as one that opens no place.
 func (d *placeDesk) checkRows(routes []route) {
 	known := strings.Fields(`r e Delete Backspace edit delete reply list close results close-search cancel end signout copy
-		copy-link copy-here retry recall discard react emoji pick unpick picture notify read read-all missed more expand`)
+		copy-link copy-here retry recall discard react emoji pick unpick confirm picture notify read read-all missed more expand`)
 	for _, r := range routes {
 		name, _, _ := strings.Cut(r.name, ":")
 		known = append(known, name)
 	}
-	names := d.p.eval(`Promise.all(['keyboard.js', 'buttons.js'].map(name => import(new URL(name, $('script').src))))
+	names := d.p.eval(`Promise.all(['keyboard.js', 'buttons.js'].map(name => import(new URL(name, $('script[src]').src))))
 		.then(([keys, buttons]) => Object.keys({...keys.shortcuts, ...keys.messageKeys, ...buttons.actions}).join(' '))`)
 	for name := range strings.FieldsSeq(names) {
 		if !slices.Contains(known, name) {

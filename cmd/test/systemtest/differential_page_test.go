@@ -1,0 +1,198 @@
+package systemtest
+
+import (
+	"cmp"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"positivity-exchange/resources/testkit/testlevel"
+)
+
+// This file runs the differential test against the web client.
+
+func TestLongKeysAtRandomInPage(t *testing.T) {
+	testlevel.Long(t)
+	pageDifferential(t).run(t, 2)
+}
+
+func TestSoakSameKeysInPage(t *testing.T) {
+	testlevel.Soak(t)
+	pageDifferential(t).run(t, 200)
+}
+
+// TestLongKeysInAStallInPage plays sequences whose effect has depended on latency.
+func TestLongKeysInAStallInPage(t *testing.T) {
+	testlevel.Long(t)
+	for name, steps := range map[string]string{
+		"group":      openGroup + "awong|<Enter>|pn7|<Enter>|alex|<Enter>|[[data-do=unpick][data-text=pn7]]|[.picked .primary]|one|<Enter>",
+		"completion": "ask @won|<Tab>|about it|<Enter>|and @pn|<Enter>|too|<Enter>|<ArrowUp>|!|<Enter>",
+		"new room":   "<Ctrl-k>|alex|<ArrowDown>|<ArrowDown>|<Enter>|one|<Enter>|:smil|<Tab>|two|<Enter>",
+		"dialogs":    "/rooms|<Enter>|te|<ArrowDown>|<ArrowDown>|<Enter>|one|<Enter>|" + openShare + "ps42|<Enter>|two|<Enter>",
+	} {
+		t.Run(name, func(t *testing.T) { pageDifferential(t).check(t, pageSteps(steps)...) })
+	}
+}
+
+// Sequences that open a dialog.
+const (
+	openGroup = "[#rooms [data-panel=direct]]|[dialog [data-panel=group]]|"
+	openShare = "<Shift-ArrowUp>|<Enter>|[dialog [data-panel=share]]|"
+)
+
+// pageStep is a key by its name in keyboard.js, a click on the first match of a CSS selector, or some text.
+type pageStep struct{ key, click, text string }
+
+func (s pageStep) String() string { return cmp.Or(s.key, s.click, strconv.Quote(s.text)) }
+
+// pageSteps parses a sequence such as "hello|<Enter>|[#send]".
+func pageSteps(sequence string) (all []pageStep) {
+	for part := range strings.SplitSeq(sequence, "|") {
+		switch {
+		case strings.HasPrefix(part, "<"):
+			all = append(all, pageStep{key: part[1 : len(part)-1]})
+		case strings.HasPrefix(part, "["):
+			all = append(all, pageStep{click: part[1 : len(part)-1]})
+		case part != "":
+			all = append(all, pageStep{text: part})
+		}
+	}
+	return all
+}
+
+func pageDifferential(t *testing.T) differential[pageStep] {
+	source, err := os.ReadFile("../../../client/web/static/keyboard.js")
+	if err != nil {
+		t.Fatal(err)
+	}
+	keys := []string{"Escape", "Backspace", "ArrowUp"}
+	for _, found := range regexp.MustCompile(`(?m)^\t'([\w-]+)': `).FindAllSubmatch(source, -1) {
+		// Which room is unread depends on what has been displayed, and so on latency.
+		if key := string(found[1]); key != "Alt-a" && !strings.HasPrefix(key, "Alt-Shift") {
+			keys = append(keys, key)
+		}
+	}
+	generate := func(random *rand.Rand) []pageStep { return generatePageSteps(random, keys) }
+	return differential[pageStep]{generate: generate, play: playInPage, parallel: 3}
+}
+
+// generatePageSteps strings phrases together. Uniformly random keys would rarely store anything.
+func generatePageSteps(random *rand.Rand, keys []string) []pageStep {
+	pick := func(list ...string) string { return list[random.IntN(len(list))] }
+	var sequence string
+	for range 3 {
+		sequence += pick(
+			"{any}", "{word}{any}", "{word}<Enter>{any}", "{word}<Enter>|<ArrowUp>", "[#rooms a[data-room={room}]]",
+			"<Ctrl-k>{query}{move}<Enter>", "/rooms|<Enter>{query}{move}<Enter>", "/dm {name}|<Enter>", "/join {room}|<Enter>{any}",
+			"@{query}<Tab>", "@{query}{move}<Enter>", "#{room}|<Tab>", "/dm {query}<Tab>", ":smil|<Tab>",
+			openGroup+"{pick}{pick}{pick}{confirm}", openGroup+"{pick}{pick}{pick}{unpick}{confirm}",
+			"/private {word}<Enter>|[#header [data-panel=people]]|[dialog [data-panel=add]]{pick}{pick}{unpick}{confirm}",
+			openShare+"{query}<Enter>", "<Shift-ArrowUp>|"+pick("r", "t", "<ArrowUp>|r"), "[#add-emoji]|tea|<Enter>",
+		) + "{word}<Enter>|"
+	}
+	words, picked := 10, ""
+	name := func() string { return pick("alex", "awong", "bob", "bobby", "pn7", "ps42") }
+	sequence = regexp.MustCompile(`\{.*?\}`).ReplaceAllStringFunc(sequence, func(field string) string {
+		switch strings.Trim(field, "{}") {
+		case "word":
+			words++
+			return fmt.Sprintf("|%s%d|", pick("apple", "olive", "pear", "quince", "vanilla"), words)
+		case "name":
+			return name()
+		case "room":
+			return pick("tea", "team", "general")
+		case "query":
+			return "|" + pick("alex", "wong", "bob", "sharma", "ps4", "nair", "team", "gen") + "|"
+		case "move":
+			return pick("", "", "<ArrowDown>|", "<ArrowDown>|<ArrowDown>|")
+		case "pick":
+			picked = name()
+			return "|" + pick(picked+"|<Enter>", confusableNames()[picked]+"|<Enter>", "[[data-do=pick][data-text="+picked+"]]") + "|"
+		case "unpick":
+			return "|[[data-do=unpick][data-text=" + picked + "]]|"
+		case "confirm":
+			return pick("<Enter>", "[.picked .primary]")
+		default:
+			return "|<" + pick(keys...) + ">|"
+		}
+	})
+	return pageSteps(sequence)
+}
+
+// JavaScript expressions about the page.
+const (
+	pageIsQueueing = `$('#type-ahead')?.hidden === false`
+	pageHasStopped = `(!!$('[data-destination=failed], .failed') || !$('#question').hidden)`
+	// pageIsBusy does not notice a dialog of release 0.8.0 that is still loading.
+	pageIsBusy = pageIsQueueing + ` || !!$('#type-ahead') && !!$('dialog[open]:not(.listed)') || $('#question').hidden &&
+		Object.entries(localStorage).some(([key, value]) => key.startsWith('px.out.') && !JSON.parse(value).failure)`
+)
+
+func playInPage(t *testing.T, steps []pacedStep[pageStep], isHurried bool) (result runResult) {
+	d := newBrowserDesk(t)
+	p := d.frontEnd.(chatPage).tab
+	p.eval(`new MutationObserver(() => window.changedAt = Date.now()).observe(document, {subtree: true, childList: true, attributes: true})`)
+	p.settle()
+	if isHurried {
+		playHurriedly(d.link, steps, func(s pageStep) {
+			// A user clicks only what is on the screen, and reads a failure before she goes elsewhere.
+			if s.click != "" && p.eval(fmt.Sprintf("%s || !$(%q)", pageIsQueueing, s.click)) == "true" {
+				d.link.repair()
+				p.settle()
+			}
+			if s.text != "" || s.key == "Enter" || p.eval(pageHasStopped) == "false" {
+				p.perform(s)
+			}
+		})
+	} else {
+		for _, s := range steps {
+			if s.step.key == "Enter" && p.eval("$('#context').innerText.includes('Editing')") == "true" {
+				result.replaced = append(result.replaced, d.storedItems()...)
+			}
+			p.perform(s.step)
+			p.settle()
+		}
+	}
+	p.settle()
+	result.stored, result.screen = d.storedItems(), p.eval("document.body.innerText.replace(/\\n+/g, ' | ') + $('#input').value")
+	result.hasStopped = p.eval(pageHasStopped) == "true"
+	result.recoverable = p.eval("Object.values(localStorage).join(' ') + ' ' + $('#query').value")
+	first := slices.IndexFunc(steps, func(s pacedStep[pageStep]) bool { return s.step.text == "" && s.step.key != "Enter" })
+	result.counts = first >= 0 && slices.ContainsFunc(steps[first:], func(s pacedStep[pageStep]) bool {
+		return isStoredWord(s.step.text, result.stored)
+	})
+	return result
+}
+
+// settle waits until the page has no work left, and has not changed for a while.
+func (p *tab) settle() {
+	p.t.Helper()
+	p.eval("window.changedAt = Date.now()")
+	p.await("Date.now() - window.changedAt > 100 && !(" + pageIsBusy + ")")
+}
+
+// perform skips a click on a control that is not displayed.
+func (p *tab) perform(s pageStep) {
+	p.t.Helper()
+	switch {
+	case s.click != "":
+		if p.eval(fmt.Sprintf(`!!$(%q)?.checkVisibility() && $('dialog').open === $('dialog').contains($(%[1]q))`, s.click)) == "true" {
+			p.click(s.click, "")
+		}
+	case s.text != "":
+		chatPage{tab: p}.write(s.text)
+	default:
+		name, modifiers := s.key, 0
+		for prefix, bit := range map[string]int{"Ctrl-": withCtrl, "Alt-": withAlt, "Shift-": withShift} {
+			if strings.Contains(s.key, prefix) {
+				name, modifiers = strings.Replace(name, prefix, "", 1), modifiers+bit
+			}
+		}
+		p.press(name, modifiers)
+	}
+}

@@ -1,0 +1,194 @@
+package systemtest
+
+import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"positivity-exchange/comms"
+	"positivity-exchange/resources/testkit/testlevel"
+)
+
+func (p *tab) seeInput(want string) {
+	p.t.Helper()
+	p.await(fmt.Sprintf("$('#input').value === %q", want))
+}
+
+// TestLongWebKeysWaitInOrder covers what the differential test does not generate.
+func TestLongWebKeysWaitInOrder(t *testing.T) {
+	testlevel.Long(t)
+	t.Parallel()
+	d := newPlaceDesk(t)
+	p := d.p
+
+	t.Log("a click queues too, and the keys survive a lost connection")
+	d.startIn(0)
+	d.link.hold()
+	p.typeText("ask @won")
+	p.press("Tab", 0)
+	p.say("first")
+	p.click("#rooms a", "team")
+	p.say("second")
+	d.link.cut()
+	d.link.repair()
+	d.awaitStored("ask @awong first", "general")
+	d.awaitStored("second", "team")
+
+	t.Log("after a stop, the text is kept and nothing is sent")
+	d.link.hold()
+	p.typeText("@shar")
+	p.press("Tab", 0)
+	p.typeText("sec")
+	p.click("#type-ahead button", "Stop")
+	d.link.repair()
+	p.say("ret")
+	p.see(".failed", "secret")
+	d.startIn(0)
+
+	t.Log("Enter picks nobody in a tie")
+	for _, step := range pageSteps(openGroup + "bob stone|<Enter>") {
+		p.settle()
+		p.perform(step)
+	}
+	p.see("dialog", "Several people have this name")
+	p.settle()
+	p.await("!$('[data-do=unpick]')")
+	p.press("Escape", 0)
+
+	t.Log("Enter waits for the conversion of a paste")
+	p.click("#input", "")
+	d.link.hold() // The first paste loads a script.
+	p.paste("run <code>make</code>", "run make", 0)
+	p.press("Enter", 0)
+	d.link.repair()
+	d.awaitStored("run `make`", "general")
+	const partOfTable = "Cost\tPrice\nDesk\t200\t450"
+	if got := p.pasted(clipboard{"<table><tr><th>Cost<th>Price<tr><td>Desk<td>200<td>450</table>", partOfTable}); got != partOfTable {
+		t.Errorf("a selection that begins in the second column is pasted as %q, want the plain text", got)
+	}
+}
+
+func TestLongWebTextIsNeitherDiscardedNorSplit(t *testing.T) {
+	testlevel.Long(t)
+	t.Parallel()
+	d := newPlaceDesk(t)
+	p := d.p
+
+	t.Log("Reply during an edit")
+	d.startIn(0)
+	p.say("the minutes")
+	p.seeStored("the minutes")
+	p.press("ArrowUp", 0)
+	p.typeText(", corrected")
+	p.click("#rows .text", "first topic")
+	p.click(".toolbar [data-do=reply]", "")
+	p.see("#context", "Replying")
+	p.click(".failed [data-do=retry]", "")
+	d.awaitStored("the minutes, corrected", "general")
+	p.press("Escape", 0)
+
+	t.Log("Undo in another room")
+	p.typeText("secret")
+	p.shortcut("a", 0)
+	p.press("Delete", 0)
+	d.visit("team")
+	p.see("#header", "team")
+	p.shortcut("z", 0)
+	p.typeText("own")
+	p.seeInput("own")
+	for range 3 {
+		p.shortcut("z", 0)
+	}
+	p.seeInput("")
+
+	t.Log("a second tab has the comment, but not its file")
+	second := p.open(p.eval("location.href"))
+	second.see("#rows", "welcome")
+	p.attachFile("contract.txt", []byte("terms"))
+	p.typeText("please sign")
+	second.seeInput("please sign")
+	second.await("$('#attachments input').value === 'contract.txt (in another tab)'")
+	second.click("#send", "")
+	second.see("#notice", "Not sent")
+	second.click("#attachments button", "")
+	p.await("!$('#attachments li')")
+	second.click("#send", "")
+	d.awaitStored("please sign", "team")
+}
+
+func TestLongWebReturningTab(t *testing.T) {
+	testlevel.Long(t)
+	c := useSharedCluster(t, "web-return", "web-cached")
+	t.Parallel()
+	network := newFaultyNetwork(t)
+	network.switchTo(startWeb(t, c.dir, c.router))
+	bob := registerUsers(t, c.router, "web-stone")["web-stone"]
+	drainEvents(bob)
+	if err := bob.ChangeName(t.Context(), comms.ChangeName{User: "web-stone", Do: comms.SetDisplayName, Value: "Dr Stone"}); err != nil {
+		t.Fatal(err)
+	}
+	mistake := postAll(t, bob, "web-cached", "pasted by mistake")
+	postAll(t, bob, "web-return", "an old message")
+	p := startChromium(t).signUp(network.url+"/#web-cached", "web-returner")
+	p.see("#rows", "pasted by mistake")
+	p.say("/join web-return")
+	p.await("/Dr Stone[^]*an old message/.test($('#rows').innerText)")
+	p.eval(`window.received = ''
+		const parse = JSON.parse
+		JSON.parse = text => (window.received += text, parse(text))
+		0`)
+
+	network.set(networkDead)
+	if err := bob.Delete(t.Context(), "web-cached", mistake); err != nil {
+		t.Fatal(err)
+	}
+	network.switchTo(startWeb(t, c.dir, c.router)) // It knows no display names yet.
+	network.set(networkUp)
+	network.cut()
+	p.await(`window.received.includes('"reset":true')`)
+	postAll(t, bob, "web-return", "back again")
+	p.see("#rows", "back again")
+	if strings.Contains(p.eval("window.received"), "an old message") {
+		t.Error("the page was sent a row that it had")
+	}
+
+	network.set(networkDead)
+	p.click("#rooms a", "web-cached")
+	p.see("#header", "web-cached")
+	if rows := p.eval("$('#rows').innerText"); strings.Contains(rows, "mistake") {
+		t.Errorf("the page displays a message that was deleted before it reconnected: %s", rows)
+	}
+}
+
+// TestLongWebLoadsOneWholeBuild imitates a proxy that passes some requests to a gateway of another build.
+func TestLongWebLoadsOneWholeBuild(t *testing.T) {
+	testlevel.Long(t)
+	c := useSharedCluster(t)
+	t.Parallel()
+	addr := freeAddr(t)
+	var scripts, styles atomic.Int32
+	proxy := httptest.NewServer(&httputil.ReverseProxy{Rewrite: func(p *httputil.ProxyRequest) {
+		p.SetURL(&url.URL{Scheme: "http", Host: addr})
+		missesScript := strings.HasSuffix(p.In.URL.Path, "/composer.js") && scripts.Add(1) == 1
+		missesStyles := strings.HasSuffix(p.In.URL.Path, "/px.css") && styles.Add(1) <= 2
+		if missesScript || missesStyles {
+			p.Out.URL.Path = strings.Replace(p.In.URL.Path, "/build/", "/build/other", 1)
+		}
+	}})
+	defer proxy.Close()
+	start(t, "web", "--data", c.dir, "--router", c.router, "--listen", addr, "--url", proxy.URL)
+	p := startChromium(t).newBrowser().open(proxy.URL)
+	p.await("$('#name').checkVisibility() && document.styleSheets[0].cssRules.length > 0")
+	if got := styles.Load(); got != 3 {
+		t.Errorf("the styles were requested %d times, want 3", got)
+	}
+	// Gateways up to release 0.8.0 answer this path for any build.
+	if status, _ := request(t, "GET", proxy.URL+"/build/"+buildOf(t, proxy.URL)+"/px.js", "", ""); status != http.StatusNotFound {
+		t.Errorf("a page of an older build gets status %d for its script, want 404", status)
+	}
+}
