@@ -16,8 +16,9 @@ import (
 type discoveryFile struct {
 	Gossip string `json:"gossip"`
 	PID    int    `json:"pid"`
-	Kernel string `json:"kernel"` // boot ID of the kernel that PID belongs to
-	PIDNS  string `json:"pidns"`  // PID namespace that PID belongs to; "" in files of older versions
+	Boot   string `json:"boot,omitempty"` // see NewBoot; "" in files of older versions
+	Kernel string `json:"kernel"`         // boot ID of the kernel that PID belongs to
+	PIDNS  string `json:"pidns"`          // PID namespace that PID belongs to; "" in files of older versions
 }
 
 // A process rewrites its discovery file after discoveryRefresh. A process on another host cannot check whether the
@@ -92,7 +93,7 @@ func (c *Cluster) discoveryPath() string {
 
 func (c *Cluster) writeDiscoveryFile() error {
 	kernel, pidns := pidScope()
-	b, err := json.Marshal(discoveryFile{Gossip: c.Self().Gossip, PID: os.Getpid(), Kernel: kernel, PIDNS: pidns})
+	b, err := json.Marshal(discoveryFile{Gossip: c.Self().Gossip, PID: os.Getpid(), Boot: c.Self().Boot, Kernel: kernel, PIDNS: pidns})
 	if err != nil {
 		return err
 	}

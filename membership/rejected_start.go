@@ -13,8 +13,8 @@ import (
 )
 
 // A node that starts with the wrong secret would be a cluster of its own, and a shard would take all partitions. It stops
-// instead if it stays alone while its seeds, or the running nodes of its data directory, keep rejecting it. Silent seeds may
-// merely not be up yet.
+// instead if it stays alone while its seeds keep rejecting it, or if the oldest node of its data directory does. Silent seeds
+// may merely not be up yet.
 
 const (
 	// A seed that is just stopping hangs up too, so a rejection must be repeated.
@@ -28,12 +28,12 @@ const (
 		"and set --gossip HOST:PORT and --listen to addresses that other hosts can reach"
 )
 
-// checkNotRejected returns an error if this node stays alone while its peers reject it. It must follow a call of rejoin.
+// checkNotRejected returns an error if this node's peers keep rejecting it. It must follow a call of rejoin.
 func (c *Cluster) checkNotRejected(ctx context.Context) error {
 	for retries := 0; ; retries++ {
 		addrs := c.rejectingPeers()
 		switch {
-		case len(addrs) == 0 || len(c.nodes.liveNodes()) > 1 || c.opts.OutlastsRejection:
+		case len(addrs) == 0 || c.opts.OutlastsRejection:
 			return nil
 		case retries == rejectionRetries:
 			return c.rejectionError(slices.DeleteFunc(addrs, func(addr string) bool { return c.hangsUpUnasked(ctx, addr) }))
@@ -57,15 +57,14 @@ func (c *Cluster) rejectionError(addrs []string) error {
 	return fmt.Errorf("cannot join the cluster: %s rejected this node. %s", strings.Join(addrs, " and "), advice)
 }
 
-// rejectingPeers returns the seeds and the nodes on the same storage that rejected the last attempt to join them.
+// rejectingPeers returns the addresses whose rejection of the last attempt must stop this node.
 func (c *Cluster) rejectingPeers() (addrs []string) {
-	for _, s := range c.seeds {
-		addrs = append(addrs, s.addrs...)
+	if oldest, isOther := c.oldestOnSameStorage(); isOther {
+		addrs = append(addrs, oldest) // Several new nodes with one wrong secret join each other.
 	}
-	for _, file := range c.discoveryFiles() {
-		// If the writer may have exited, another cluster may use its port.
-		if c.opts.DirHasStorage && file.isFromThisHost() {
-			addrs = append(addrs, file.Gossip)
+	if len(c.nodes.liveNodes()) <= 1 {
+		for _, s := range c.seeds {
+			addrs = append(addrs, s.addrs...)
 		}
 	}
 	slices.Sort(addrs)
@@ -73,6 +72,18 @@ func (c *Cluster) rejectingPeers() (addrs []string) {
 		_, hasRejected := c.rejections.Load(addr)
 		return !hasRejected
 	})
+}
+
+// oldestOnSameStorage returns the address of the running node that has used the data directory's rooms the longest, unless
+// that is this one. It omits nodes that may have exited, because another cluster may then use their ports.
+func (c *Cluster) oldestOnSameStorage() (addr string, isOther bool) {
+	oldest := discoveryFile{Boot: c.Self().Boot}
+	for _, file := range c.discoveryFiles() {
+		if c.opts.DirHasStorage && file.isFromThisHost() && file.Boot < oldest.Boot {
+			oldest = file
+		}
+	}
+	return oldest.Gossip, oldest.Gossip != ""
 }
 
 // hangsUpUnasked reports whether an address closes a connection on which nothing was sent. A node would wait for the

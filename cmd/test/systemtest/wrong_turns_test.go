@@ -7,6 +7,7 @@ import (
 	"os/exec"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -119,6 +120,22 @@ func (turn wrongTurn) try(t *testing.T) {
 	default:
 		awaitOutput(t, t.TempDir(), 0, "s1 ", strings.Fields(expand(next))...)
 	}
+}
+
+func TestNodesThatShareAWrongSecretAllStop(t *testing.T) {
+	t.Parallel()
+	dir, wrong := t.TempDir(), secretFile(t)
+	startShard(t, dir, "s1")
+	var strays sync.WaitGroup
+	for _, name := range []string{"s2", "s3"} {
+		strays.Go(func() {
+			stray := exec.CommandContext(testContext(t), pxBinary(), "shard", "--name", name, "--data", dir, "--gossip", "127.0.0.1:0", "--secret-file", wrong)
+			if _, errs, code := runCommand(stray); code != exitFailed || !strings.Contains(errs, "with another secret") {
+				t.Errorf("%s: got status %d and %q, want a rejection", name, code, errs)
+			}
+		})
+	}
+	strays.Wait()
 }
 
 // A forwarded port accepts connections, and closes them while the node behind it is down.
