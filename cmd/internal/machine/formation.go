@@ -231,14 +231,14 @@ func decideFounding(self Peer, before, now Answers, ignoresBackups bool) Decisio
 	switch ignored := ignoredRestore(self, now); {
 	case ignored != "":
 		return wait("%s has --restore, but only the first peer restores a backup: "+
-			"list that machine first in --peers on all machines (firstPeer in the chart)"+restartAll, ignored)
+			"give the first peer --restore too, or list that machine first in --peers on all machines (firstPeer in the chart)"+restartAll, ignored)
 	case hasBackups && !ignoresBackups && !now[self.Peers[0]].WantsRestore:
 		return wait(BackupsExist + restartAll)
 	case self.Addr != self.Peers[0]:
 		return wait("the first peer, %s, has yet to found the cluster: see its log", self.Peers[0])
 	case newest.Addr != self.Addr && self.WantsRestore && !self.Restores.Ends.IsZero():
 		return wait("%s has a newer backup, which ends at %s UTC: list that machine first in --peers (firstPeer in the chart) "+
-			"and give it --restore too, or pass one of this machine's exports as --restore"+restartAll,
+			"and give it --restore too, or pass one of this machine's exports as --restore, which omits the newer messages"+restartAll,
 			newest.Addr, newest.Restores.Ends.UTC().Format(time.DateTime))
 	case !isConfirmed:
 		return Decision{}

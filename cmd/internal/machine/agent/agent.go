@@ -195,6 +195,7 @@ func (a *Agent) Run(ctx context.Context) error {
 		err = a.verifyStore(serving)
 	}
 	if err == nil {
+		defer a.saveLastGenerations()
 		defer start(a.runStore)()
 		counting, stopCounting := context.WithCancel(serving) // The last generation begins while the shards drain.
 		defer start(func(context.Context) error { return a.countGenerations(counting) })()

@@ -203,6 +203,15 @@ func (a *Agent) countGenerations(ctx context.Context) error {
 	return nil
 }
 
+// saveLastGenerations saves what this machine has learned while it drained, such as the last generation of a machine that
+// stopped at the same time. A recent snapshot of that machine would otherwise pass for its current state.
+func (a *Agent) saveLastGenerations() {
+	saved, _ := machine.LoadGenerations(a.cfg.Data) // A damaged file is replaced.
+	if known := a.peers.knownGenerations(); !a.Self().NoStore && !known.Equal(saved) {
+		a.steps.observe(stepGeneration, known.Save(a.cfg.Data))
+	}
+}
+
 // hearsMajority reports whether this machine and the stores that have reported recently are a majority.
 func (a *Agent) hearsMajority() bool {
 	others, _ := a.otherStores()
