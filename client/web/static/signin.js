@@ -98,11 +98,15 @@ export function startForm() {
 	$('display-name-field').hidden = !!name.value || requiresSSO
 	code.value = linkedCode
 	// Single sign-on may continue in another tab. Without the invitation, an external user could become a full member.
-	if (invitation) trySave('invitation', invitation)
+	if (invitation) {
+		trySave('invitation', invitation)
+		$('use-sso').setAttribute('href', location.href) // A copy of the button's address must not omit it either.
+	}
 	if (linkedName && requiresSSO) { // sso.js uses the code if the account is not linked yet.
 		resetForm()
 		return showForm('')
 	}
+	if (invitation && requiresSSO) checkInvitation()
 	if (!followsLink || requiresSSO) return resetForm()
 	if (location.hash.startsWith('#setup=')) $('login').dataset.sso = '' // The provider would create no operator.
 	$('login-intro').textContent = linkedName ? `Continue to sign in as ${linkedName} on this device.` : 'Checking your link…'
@@ -124,7 +128,7 @@ async function checkInvitation() {
 		const kind = response?.headers.has('Px-External') ? ' to a private room, as an external user' : ''
 		$('login-intro').textContent = location.hash.startsWith('#setup=')
 			? 'Welcome to your new server. First choose a name for yourself, its operator.'
-			: `You are invited${inviter ? ' by ' + inviter : ''}${kind}. Choose a name to start chatting.`
+			: `You are invited${inviter ? ' by ' + inviter : ''}${kind}. ${requiresSSO ? 'Sign in' : 'Choose a name'} to start chatting.`
 		return
 	}
 	resetForm()
@@ -258,6 +262,9 @@ addEventListener('click', e => {
 	if (!closest(e.target, 'a.sso')) return
 	sessionStorage.setItem('px.sso', location.hash)
 	trySave('invitation', invitation) // The browser's next user may have come without one.
+	if (!closest(e.target, '#use-sso[href*="#"]')) return
+	e.preventDefault()
+	location.assign($('login').dataset.sso ?? '')
 }, true)
 addEventListener('popstate', () => {
 	if (followsLink) location.reload() // The user has left the link.

@@ -214,7 +214,8 @@ func TestLongWebExternalUser(t *testing.T) {
 
 	priya := chromium.newBrowser().open(strings.Replace(link, gateway, priyas.url, 1) + ").") // as copied from a sentence
 	priya.see("#login", "You are invited by ada")
-	priya.await("location.hash.includes(localStorage['px.invitation'])") // Single sign-on may open in another tab.
+	// Single sign-on may open in another tab, or in another browser.
+	priya.await("location.hash.includes(localStorage['px.invitation']) && $('#use-sso').href === location.href")
 	bob.see("#rooms a", "project external")
 	ada.see("#readers", "An external user is invited")
 	priya.eval(`window.addresses = []

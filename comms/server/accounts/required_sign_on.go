@@ -144,11 +144,16 @@ func (r Requirement) errRequired(code string) error {
 }
 
 // checkNewDevice returns nil if the account e may keep a device that a change has just added.
-func (r Requirement) checkNewDevice(e *Entry, now time.Time) error {
-	if r.needsLink(e) || r.HasExpired(e, now) {
-		return r.errRequired(comms.CodeBadCode)
+func (r Requirement) checkNewDevice(before, e *Entry, now time.Time) error {
+	switch {
+	case !r.needsLink(e) && !r.HasExpired(e, now):
+		return nil
+	case !before.Claimed && e.invitationHash != "": // At the usual link, an external user could become a full member.
+		const why = "this server requires single sign-on; open your invitation link in a browser, " +
+			"and then choose Link another device there to get a device code"
+		return &comms.Error{Code: comms.CodeBadCode, Reason: comms.ReasonSignOn, Message: why}
 	}
-	return nil
+	return r.errRequired(comms.CodeBadCode)
 }
 
 // Requirement returns the sign-on requirement.
