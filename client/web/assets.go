@@ -14,6 +14,7 @@ import (
 	"path"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -163,8 +164,8 @@ func commandKinds() string {
 }
 
 // ServeHTTP serves a file. Browsers revalidate the page on every load, so that an upgrade takes effect at once. Its
-// scripts and styles have the build in their paths, and are cached. A request for another build, as behind a load
-// balancer during an upgrade, fails, because modules of two builds do not fit together; see static/retry.js.
+// scripts and styles have the build in their paths, and are cached. It serves no other build's paths, because the
+// modules of two builds do not fit together.
 func (a assets) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	name := r.URL.Path
 	build := r.PathValue("build")
@@ -172,7 +173,11 @@ func (a assets) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		name = "/" + r.PathValue("file")
 	}
 	file, found := a.files[name]
-	if !found || (build != "" && build != a.build) {
+	if build != "" && build != a.build {
+		redirectToOtherGateway(w, r)
+		return
+	}
+	if !found {
 		http.NotFound(w, r)
 		return
 	}
@@ -188,4 +193,17 @@ func (a assets) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		content = file.gzipped
 	}
 	http.ServeContent(w, r, "", time.Time{}, bytes.NewReader(content))
+}
+
+// redirectToOtherGateway makes the browser ask again a few times. During an upgrade, a load balancer may then choose a gateway
+// of the page's build. Otherwise the page loads again; see static/retry.js.
+func redirectToOtherGateway(w http.ResponseWriter, r *http.Request) {
+	const maxTries = 8
+	tries, _ := strconv.ParseUint(r.URL.Query().Get("try"), 10, 8) // 0 for the first request
+	if tries >= maxTries {
+		http.NotFound(w, r)
+		return
+	}
+	w.Header().Set("Location", fmt.Sprint("?try=", tries+1)) // relative, because a proxy may have removed a prefix
+	w.WriteHeader(http.StatusTemporaryRedirect)
 }

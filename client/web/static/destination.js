@@ -189,7 +189,7 @@ export function arrive({link, thread, lost}) {
 onStop(text => {
 	if (!state.page.user) return
 	closePanel()
-	fail('Stopped', 'px could not follow your last keys, and sends nothing until you choose a room')
+	fail('No room', 'your last keys had no effect, and nothing is sent until you choose a room')
 	input.value = text
 	saveDraft()
 })

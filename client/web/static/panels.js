@@ -1,7 +1,7 @@
 // The dialog. The server renders its content; index.html has the title of each kind.
 /** @import {Action} from '../protocol.js' */
 import {ask, isAnswered} from './connection.js'
-import {$, closest, dialog, find, findAll, parse, updateChildren} from './dom.js'
+import {$, closest, dialog, find, findAll, input, parse, touch, updateChildren} from './dom.js'
 import {canNotify} from './notices.js'
 import {reportView} from './scroll.js'
 import {applyResults, hasSearch, isActivity, isSearch, repeatSearch, requestSearch, searchField, showSearch} from './search.js'
@@ -122,6 +122,8 @@ export function closePanel() {
 	dialog.dataset.name = ''
 	frozen = null
 	dialog.close()
+	const hasLostFocus = document.activeElement === document.body || dialog.contains(document.activeElement)
+	if (hasLostFocus && !touch.matches) input.focus()
 	requestSearch()
 	reportView()
 }

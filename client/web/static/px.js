@@ -154,7 +154,6 @@ function applyPage(page) {
 	if (!wasOnline) {
 		state.connections++
 		setRowsAreCurrent(false)
-		forgetRows() // Messages may have been deleted meanwhile.
 		signIn.handleSignedIn(page.user)
 		navigator.serviceWorker?.register('worker.js').catch(() => {}) // Private windows allow no worker.
 	}

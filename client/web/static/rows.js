@@ -3,7 +3,7 @@
 /** @import {Place} from './scroll.js' */
 import {$, closest, find, findAll, instantiate, parse, update} from './dom.js'
 import {settle} from './outbox.js'
-import {currentPlace, hasCurrentRows, isAtEnd, setRowsAreCurrent} from './scroll.js'
+import {currentPlace, isAtEnd, setRowsAreCurrent} from './scroll.js'
 import {state} from './state.js'
 
 const rows = $('rows')
@@ -33,11 +33,14 @@ export const rowSums = () => Object.fromEntries([...rows.children].map(row => [r
 
 export const hideToolbar = () => toolbar.remove()
 
-/** @type {Map<string, {rows: Element[], place?: Place, removed?: string}>} the rooms left most recently, oldest first */
+/** @typedef {{rows: Element[], place?: Place, removed?: string, connection: number}} LeftRoom */
+/** @type {Map<string, LeftRoom>} the rooms left most recently, oldest first */
 const recent = new Map()
 const maxRecent = 8
 /** @type {string | undefined} removedIn, as of the displayed rows */
 let removed
+/** The value of state.connections when the server last sent all of the displayed rows. */
+let connection = 0
 
 /** @param {string} room is listed with a value that changes when its messages are deleted or expire */
 const removedIn = room => findAll($('rooms'), 'a').find(link => link.dataset.room === room)?.dataset.removed
@@ -50,33 +53,43 @@ const removedIn = room => findAll($('rooms'), 'a').find(link => link.dataset.roo
  */
 export function switchRows(from, to) {
 	recent.delete(from)
-	recent.set(from, {rows: [...rows.children], place: currentPlace(), removed})
+	recent.set(from, {rows: [...rows.children], place: currentPlace(), removed, connection})
 	for (const [room, left] of recent) {
 		if (recent.size > maxRecent || !left.removed || left.removed !== removedIn(room)) recent.delete(room)
 	}
 	const known = recent.get(to)
 	rows.replaceChildren(...known?.rows ?? [])
 	removed = known?.removed
+	connection = known?.connection ?? state.connections
+	if (connection !== state.connections) blankRows()
 	announced = 0
 	return known?.place
 }
 
-/** forgetRows also keeps the displayed rows from being remembered, until the server has confirmed them. */
-export function forgetRows() {
-	recent.clear()
-	removed = undefined
+/** blankRows removes messages that may have been deleted between two connections, and keeps the user's position in them. */
+function blankRows() {
+	const heights = [...rows.children].map(row => row.getBoundingClientRect().height)
+	for (const [i, row] of [...rows.children].entries()) {
+		const spacer = document.createElement('hr') // No row has one, so an update removes it.
+		spacer.style.cssText = `height: ${heights[i]}px; margin: 0; visibility: hidden; border: 0`
+		row.replaceChildren(spacer)
+		sums.delete(row)
+	}
 }
+
+export const forgetRows = () => recent.clear()
 
 /** @param {Frame} frame */
 export function applyRows(frame) {
 	const changed = frame.rows ?? []
-	if (frame.reset || hasCurrentRows()) removed = removedIn(state.room)
+	removed = removedIn(state.room)
 	if (frame.reset) {
 		const kept = new Set(changed.map(([id]) => id))
 		for (const row of [...rows.children]) {
 			if (!kept.has(row.id)) row.remove()
 		}
 		setRowsAreCurrent(true)
+		connection = state.connections
 	}
 	for (const id of frame.gone ?? []) removeRow(id)
 	for (const [id, aboveID, html, sum] of changed) {

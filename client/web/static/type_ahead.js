@@ -117,6 +117,7 @@ function endWait() {
 	const focus = wait?.focus
 	enqueue()
 	wait = undefined
+	field.blur()
 	if (focus instanceof HTMLElement) focus.focus({preventScroll: true})
 	bar.hidden = true
 	field.value = ''
@@ -153,6 +154,13 @@ function replay({text, key, click}) {
 	return true
 }
 
+/** focused ignores an element that has just been hidden, which keeps the focus until the browser draws the page. */
+function focused() {
+	const element = document.activeElement
+	if (element instanceof HTMLElement && !element.getClientRects().length) element.blur()
+	return document.activeElement
+}
+
 /**
  * @param {Element | null} element
  * @returns {element is TextField}
@@ -161,7 +169,8 @@ const isField = element => element instanceof HTMLInputElement || element instan
 
 /** @param {string} text outside a field, its first character may be a shortcut, or may move the focus to the input */
 function type(text) {
-	if (isField(document.activeElement)) return edit(document.activeElement, 'insertText', text)
+	const target = focused()
+	if (isField(target)) return edit(target, 'insertText', text)
 	const [first, ...rest] = text
 	if (rest.length > 0) steps.unshift({text: rest.join('')})
 	return press({key: first})
@@ -173,9 +182,9 @@ function type(text) {
  */
 function press(init) {
 	const event = new KeyboardEvent('keydown', {...init, bubbles: true, cancelable: true})
-	if (!document.activeElement?.dispatchEvent(event)) return true
+	if (!focused()?.dispatchEvent(event)) return true
 	const {key} = event
-	const target = document.activeElement
+	const target = focused()
 	if (event.ctrlKey || event.metaKey || event.altKey) return false
 	if (key === 'Escape') return !dialog.open || dialog.dispatchEvent(new Event('cancel'))
 	if (key === 'Tab') return target?.id === 'input' // An early Tab never leaves the input.

@@ -33,6 +33,7 @@ func TestLongKeysInAStallInPage(t *testing.T) {
 		"group":      openGroup + "awong|<Enter>|pn7|<Enter>|alex|<Enter>|[[data-do=unpick][data-text=pn7]]|[.picked .primary]|one|<Enter>",
 		"completion": "ask @won|<Tab>|about it|<Enter>|and @pn|<Enter>|too|<Enter>|<ArrowUp>|!|<Enter>",
 		"new room":   "<Ctrl-k>|alex|<ArrowDown>|<ArrowDown>|<Enter>|one|<Enter>|:smil|<Tab>|two|<Enter>",
+		"closed":     "/help|<Enter>|<Escape>|do not|<Enter>|/search x|<Enter>|<Escape>|deploy|<Enter>",
 		"dialogs":    "/rooms|<Enter>|te|<ArrowDown>|<ArrowDown>|<Enter>|one|<Enter>|" + openShare + "ps42|<Enter>|two|<Enter>",
 	} {
 		t.Run(name, func(t *testing.T) { pageDifferential(t).check(t, pageSteps(steps)...) })
@@ -89,6 +90,7 @@ func generatePageSteps(random *rand.Rand, keys []string) []pageStep {
 		sequence += pick(
 			"{any}", "{word}{any}", "{word}<Enter>{any}", "{word}<Enter>|<ArrowUp>", "[#rooms a[data-room={room}]]",
 			"<Ctrl-k>{query}{move}<Enter>", "/rooms|<Enter>{query}{move}<Enter>", "/dm {name}|<Enter>", "/join {room}|<Enter>{any}",
+			pick("/help", "/search x", "/pins", "/mentions")+"|<Enter>|<Escape>",
 			"@{query}<Tab>", "@{query}{move}<Enter>", "#{room}|<Tab>", "/dm {query}<Tab>", ":smil|<Tab>",
 			openGroup+"{pick}{pick}{pick}{confirm}", openGroup+"{pick}{pick}{pick}{unpick}{confirm}",
 			"/private {word}<Enter>|[#header [data-panel=people]]|[dialog [data-panel=add]]{pick}{pick}{unpick}{confirm}",

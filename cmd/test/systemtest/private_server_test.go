@@ -50,6 +50,7 @@ var strangerRoutes = map[string]string{
 	"GET /{$}":                        "web GET /",
 	"GET /manifest.json":              "web GET /manifest.json",
 	"GET /build/{build}/files/{file}": "web GET /build/0/files/px.js",
+	"GET /build/{build}/{file}":       "web GET /build/0/px.js",
 	"GET /live":                       "web GET /live",
 	"POST /files/{room}":              "web POST /files/merger",
 	"GET /files/{room}/{seq}":         "web GET /files/merger/2",

@@ -171,13 +171,16 @@ func TestLongWebLoadsOneWholeBuild(t *testing.T) {
 	c := useSharedCluster(t)
 	t.Parallel()
 	addr := freeAddr(t)
-	var scripts, styles atomic.Int32
+	var scripts, styles, others atomic.Int32
 	proxy := httptest.NewServer(&httputil.ReverseProxy{Rewrite: func(p *httputil.ProxyRequest) {
 		p.SetURL(&url.URL{Scheme: "http", Host: addr})
+		if strings.HasPrefix(p.In.URL.Path, "/build/other/") {
+			others.Add(1)
+		}
 		missesScript := strings.HasSuffix(p.In.URL.Path, "/composer.js") && scripts.Add(1) == 1
 		missesStyles := strings.HasSuffix(p.In.URL.Path, "/px.css") && styles.Add(1) <= 2
 		if missesScript || missesStyles {
-			p.Out.URL.Path = strings.Replace(p.In.URL.Path, "/build/", "/build/other", 1)
+			p.Out.URL.Path = strings.Replace(p.In.URL.Path, "/build/", "/missing/", 1)
 		}
 	}})
 	defer proxy.Close()
@@ -187,8 +190,10 @@ func TestLongWebLoadsOneWholeBuild(t *testing.T) {
 	if got := styles.Load(); got != 3 {
 		t.Errorf("the styles were requested %d times, want 3", got)
 	}
-	// Gateways up to release 0.8.0 answer this path for any build.
-	if status, _ := request(t, "GET", proxy.URL+"/build/"+buildOf(t, proxy.URL)+"/px.js", "", ""); status != http.StatusNotFound {
-		t.Errorf("a page of an older build gets status %d for its script, want 404", status)
+	for _, path := range []string{"/build/other/dom.js", "/build/other/files/dom.js"} {
+		others.Store(0)
+		if status, _ := request(t, "GET", proxy.URL+path, "", ""); status != http.StatusNotFound || others.Load() < 2 {
+			t.Errorf("%s: got status %d after %d requests, want 404 after redirects", path, status, others.Load())
+		}
 	}
 }

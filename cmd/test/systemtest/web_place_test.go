@@ -102,6 +102,10 @@ func (d *placeDesk) routes() []route {
 			p.eval(fmt.Sprintf("new Promise(done => { addEventListener('popstate', () => done()); history.go(%d) })", by))
 		}
 	}
+	namesNoRoom := func() { // Enter would create a room with a valid name.
+		p.click("#rooms [data-panel=create]", "")
+		p.typeText("@")
+	}
 	opens := func(button, result, text string) func() {
 		return func() {
 			p.click(button, "")
@@ -225,7 +229,7 @@ func (d *placeDesk) routes() []route {
 		{"done", keeps, clicks("[data-do=done]", ""), "general", ""},
 		{"undo", finishes, clicks("[data-do=undo]", ""), "general", ""},
 		{name: "collapse", follow: collapses, want: wantSame},
-		{name: "Create a room", follow: clicks("#rooms [data-panel=create]", ""), want: wantInField},
+		{name: "Create a room", follow: namesNoRoom, want: wantInField},
 		{"share: its finder", opensMenu, clicks("dialog [data-panel=share]", ""), wantInField, ""},
 		{"share", shares, clicks(`dialog [data-text="#tea"]`, ""), wantComment, "tea"},
 		{"copy-code", getsCode, clicks("[data-do=copy-code]", ""), wantSame, ""},
