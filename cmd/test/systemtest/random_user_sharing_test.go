@@ -24,7 +24,9 @@ func (u *randomUser) share() {
 			r.sent = append(r.sent, &userMessage{text: comment + "\n" + link})
 		}
 	}
-	u.awaitStored() // The page does not repeat a command after a lost connection.
+	u.awaitStored()
+	// The page does not repeat a command whose outcome is lost with the connection.
+	u.expect("the outcome", "!JSON.stringify(localStorage).includes('/share')")
 }
 
 func (u *randomUser) pasteRichText() {

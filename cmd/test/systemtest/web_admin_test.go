@@ -96,9 +96,9 @@ func administerInBrowser(t *testing.T, c *cluster, p *tab, users map[string]*cli
 	p.click("dialog button", "Unblock")
 	p.see(".confirmation", "eve is unblocked")
 	p.click(".tabs button", "Invitations")
-	p.see("dialog .list > div", "of 5 used")
-	revoke := p.eval(findElement("dialog .list > div", "of 5 used") + ".querySelector('.link').dataset.text")
-	p.click("dialog [data-text='"+revoke+"']", "Revoke")
+	// The list may be redrawn between two scripts, so one script finds the row and its button.
+	p.await("window.revoke = " + findElement("dialog .list > div", "of 5 used") + ".querySelector('.link').dataset.text")
+	p.click("dialog [data-text='"+p.eval("revoke")+"']", "Revoke")
 	p.await("$('.confirmation')?.textContent.includes('revoked') && !$('dialog').textContent.includes('of 5 used')")
 	p.click(".tabs button", "Members")
 	p.see("dialog .list", "noor")
