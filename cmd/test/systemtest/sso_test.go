@@ -98,7 +98,7 @@ func TestLongSingleSignOn(t *testing.T) {
 	checkRequirement := func(shard *process) {
 		t.Helper()
 		run(exitFailed, "has no invitations", "invite")
-		awaitOutput(t, home, exitFailed, "Link another device", "user", "register", "--router", router, "--code", invitation, "mia")
+		awaitOutput(t, home, exitFailed, "open your invitation link", "user", "register", "--router", router, "--code", invitation, "mia")
 		checkStrangerCommands(t, router, comms.Hello{Version: comms.Version}, comms.Hello{Version: comms.Version, User: "mia"})
 		checkStrangerCommands(t, shard.addr("client"))
 	}

@@ -109,6 +109,9 @@ func (d *Directory) CheckInvitation(code string, now time.Time) error {
 		why := "this invitation has expired, or its link is incomplete; ask for a new invitation"
 		return &comms.Error{Code: comms.CodeBadCode, Message: why}
 	}
+	if d.settings().signOn.IsOn() { // The invitation works through single sign-on.
+		return d.checkInvitation(code, now)
+	}
 	return d.checkRegistration("", code, now)
 }
 

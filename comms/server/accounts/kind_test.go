@@ -186,3 +186,15 @@ func TestRecoveryLiftsNoRestrictionOfAnIdentity(t *testing.T) {
 		}
 	}
 }
+
+// The usual advice leads to a sign-in without the invitation, which makes a full member.
+func TestRequiredSignOnKeepsAnExternalUserWithHerInvitation(t *testing.T) {
+	d := teamWithEve(t, "")
+	applyNow(t, d, requireEvery(24*time.Hour))
+	if err := d.CheckInvitation("code", time.Now()); err != nil {
+		t.Errorf("the invitation's page gets %v, want a valid invitation", err)
+	}
+	if err := d.checkRegistration("eve", "code", time.Now()); err == nil || strings.Contains(err.Error(), "/sso") {
+		t.Errorf("a registration gets %v, want a rejection without the usual link", err)
+	}
+}

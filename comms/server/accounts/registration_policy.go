@@ -120,6 +120,8 @@ func errRegistrationClosed(now time.Time, policy Policy) error {
 func (d *Directory) checkRegistration(name, code string, now time.Time) error {
 	policy := d.policyAt(now)
 	switch {
+	case d.settings().signOn.IsOn() && d.invitations[code].room != "":
+		return errInvited
 	case d.settings().signOn.IsOn():
 		return d.errPrivate()
 	case policy.State == PolicyClosed:

@@ -143,17 +143,20 @@ func (r Requirement) errRequired(code string) error {
 	return &comms.Error{Code: code, Reason: comms.ReasonSignOn, Message: why}
 }
 
+// errInvited rejects a registration with an invitation. It omits the usual link, at which an external user could become a
+// full member.
+var errInvited = &comms.Error{
+	Code: comms.CodeNameTaken, Reason: comms.ReasonSignOn,
+	Message: "this server requires single sign-on; open your invitation link in a browser, " +
+		"and then choose Link another device there to get a device code",
+}
+
 // checkNewDevice returns nil if the account e may keep a device that a change has just added.
-func (r Requirement) checkNewDevice(before, e *Entry, now time.Time) error {
-	switch {
-	case !r.needsLink(e) && !r.HasExpired(e, now):
-		return nil
-	case !before.Claimed && e.invitationHash != "": // At the usual link, an external user could become a full member.
-		const why = "this server requires single sign-on; open your invitation link in a browser, " +
-			"and then choose Link another device there to get a device code"
-		return &comms.Error{Code: comms.CodeBadCode, Reason: comms.ReasonSignOn, Message: why}
+func (r Requirement) checkNewDevice(e *Entry, now time.Time) error {
+	if r.needsLink(e) || r.HasExpired(e, now) {
+		return r.errRequired(comms.CodeBadCode)
 	}
-	return r.errRequired(comms.CodeBadCode)
+	return nil
 }
 
 // Requirement returns the sign-on requirement.
