@@ -49,7 +49,8 @@ func (c *Cluster) rejectionError(addrs []string) error {
 	if len(addrs) == 0 {
 		return nil
 	}
-	advice := "It uses the same data directory with another secret. Give all nodes the same --data and secret, and check PX_SECRET"
+	advice := "It uses the same data directory with another secret. Give all nodes the same --data and secret, and check PX_SECRET. " +
+		"After a rotation, copy the current secret from a running node"
 	if len(c.seeds) > 0 {
 		advice = "The secret or --cluster differs, or --join is not the gossip address in a node's ready line. " +
 			"On one host, give all nodes the same --data and secret, and omit --join. " + severalHostsAdvice
