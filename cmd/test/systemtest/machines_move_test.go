@@ -3,6 +3,7 @@ package systemtest
 import (
 	"net"
 	"os/exec"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -34,6 +35,10 @@ func TestLongClonesWaitAndRenumberedMachinesReturn(t *testing.T) {
 	t.Parallel()
 	hosts, nodes := startThreeMachines(t)
 	hosts[0].px("send", "--room", "general", "before the move")
+	await(t, "the message in the replica that is cloned", func() bool { // Only a majority has it when it is acknowledged.
+		streams := filepath.Join(hosts[0].data, "store", "jetstream", "$G", "streams")
+		return exec.Command("grep", "-rq", "before the move", streams).Run() == nil
+	})
 	var list []string
 	for i := range hosts {
 		nodes[i].kill()
