@@ -19,7 +19,8 @@ func logLevelFlag(preset string) cli.Flag {
 }
 
 func logFormatFlag() cli.Flag {
-	return cmdline.StringFlag("log-format", "text", "`FORMAT` of the log: text for key=value pairs, or json for one object per record; ready lines and fatal errors stay text")
+	return cmdline.StringFlag("log-format", "text",
+		"`FORMAT` of the log: text for key=value pairs, or json for one object per record; ready lines and fatal errors stay text")
 }
 
 // loggerTo returns a logger that writes to w as --log-level and --log-format select. It redacts the names of private rooms,

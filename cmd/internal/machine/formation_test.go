@@ -45,6 +45,7 @@ func TestDecide(t *testing.T) {
 		return Peer{HasBackups: true, WantsRestore: true, Restores: Backup{Ends: time.Unix(second, 0), RosterID: roster, FromReplicas: fromReplicas}}
 	}
 	backup := func(second int64) Peer { return backupOf("x", true, second) }
+	withoutRestore := Peer{HasBackups: true, Restores: backup(2).Restores}
 	outdated, restored := backupOf("x", false, 9), backupOf("y", false, 9)
 	server := NewRoster("b", "b")
 	unreplicated := NewRoster("old", "a").With(Member{Name: "b", Addr: "b", Order: 2})
@@ -63,7 +64,7 @@ func TestDecide(t *testing.T) {
 		"backups elsewhere":         {c: Peer{HasBackups: true}, reason: "there are backups"},
 		"a restore":                 {a: Peer{HasBackups: true}, ignoresBackups: true, want: Found},
 		"a newer backup elsewhere":  {a: backup(1), b: backup(3), c: backup(2), ignoresBackups: true, reason: "b has a newer backup"},
-		"one without --restore":     {a: backup(1), b: Peer{HasBackups: true, Restores: backup(2).Restores}, ignoresBackups: true, reason: "b has a newer"},
+		"one without --restore":     {a: backup(1), b: withoutRestore, ignoresBackups: true, reason: "b has a newer"},
 		"a new cluster":             {a: Peer{Restores: backup(1).Restores}, b: Peer{Restores: backup(2).Restores}, ignoresBackups: true, want: Found},
 		"no newer backup":           {a: backup(2), b: backup(2), c: backup(1), ignoresBackups: true, want: Found},
 		"an outdated copy's backup": {a: outdated, b: backup(1), ignoresBackups: true, reason: "b has a newer backup"},

@@ -64,8 +64,8 @@ func (m Move) Err() error {
 			`To read those messages, or to continue from them, see "Restored snapshots" in px help repair`, ErrCopied, m.Rejected, MoveAway)
 	case m.IsRolledBack:
 		return fmt.Errorf("%w: %s. Start all other machines first; once they serve, run px machine confirm-move here, and start px. "+
-			`If several machines were restored or lost, they cannot serve: keep all data directories, and see "Restored snapshots" in px help repair`,
-			ErrCopied, m.Rejected)
+			`If several machines were restored or lost, they cannot serve: keep all data directories, `+
+			`and see "Restored snapshots" in px help repair`, ErrCopied, m.Rejected)
 	case m.IsReplaced:
 		return fmt.Errorf("%w: %s. To use this host, %s. Then stop the copy, move its directory here and start px; "+
 			"if that directory is lost, start px with --peers or --join TOKEN", ErrCopied, m.Rejected, MoveAway)
