@@ -1,12 +1,17 @@
 package client
 
-import "time"
+import (
+	"time"
+
+	"positivity-exchange/resources/contain"
+)
 
 // loop is the event loop, the only goroutine that changes the session's state. It runs the functions sent by API
 // calls and connection readers, and performs timed work. It never blocks on the network. It returns when the
 // session's context ends, which also closes all connections.
 func (s *Session) loop() {
 	defer s.events.close()
+	defer contain.Guard(s.ctx) // The reader of the events must know of a panic by the time that they end.
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	for {
