@@ -17,9 +17,10 @@ import (
 )
 
 const (
-	reachabilityInterval = time.Second     // time between updates of the health faults about unreachable nodes
-	probeInterval        = 5 * time.Second // time between test connections to the routers
-	probeTimeout         = time.Second     // timeout for a test connection to a router
+	reachabilityInterval = time.Second      // time between updates of the health faults about unreachable nodes
+	probeInterval        = 5 * time.Second  // time between test connections to the routers
+	reprobeInterval      = 30 * time.Second // the same for a router that has accepted the last one
+	probeTimeout         = time.Second      // timeout for a test connection to a router
 	// unreachableAfter is how long connections to an address must fail before the node reports a health problem. By
 	// then, gossip has removed a node that was killed.
 	unreachableAfter = 3 * time.Second
@@ -102,12 +103,17 @@ func (r *reachability) faults(members []membership.Member) (faults []comms.Fault
 func (m *node) watchReachability(ctx context.Context) error {
 	tick := time.NewTicker(reachabilityInterval)
 	defer tick.Stop()
-	var tried time.Time
+	var tried, triedAll time.Time
+	var reached sync.Map // the boot IDs of the routers that have accepted a connection since triedAll
 	for {
 		others := slices.DeleteFunc(m.cluster.Members(), func(other membership.Member) bool { return other.Boot == m.boot })
 		if time.Since(tried) >= probeInterval {
 			tried = time.Now()
-			m.probeRouters(ctx, others)
+			if time.Since(triedAll) >= reprobeInterval {
+				triedAll = tried
+				reached.Clear()
+			}
+			m.probeRouters(ctx, others, &reached)
 		}
 		m.health.Set("reach", m.linker.reach.faults(others)...)
 		select {
@@ -118,20 +124,22 @@ func (m *node) watchReachability(ctx context.Context) error {
 	}
 }
 
-// probeRouters opens and closes a connection to the client address of each router.
-func (m *node) probeRouters(ctx context.Context, members []membership.Member) {
+// probeRouters opens and closes a connection to the client address of each router that reached lacks, and adds those that
+// accept it.
+func (m *node) probeRouters(ctx context.Context, members []membership.Member, reached *sync.Map) {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 	var wg sync.WaitGroup
 	defer wg.Wait()
 	for _, other := range members {
-		if other.Role != membership.RoleRouter || isExternalOnly(other) {
+		if _, isReached := reached.Load(other.Boot); isReached || other.Role != membership.RoleRouter || isExternalOnly(other) {
 			continue
 		}
 		wg.Go(func() {
 			nc, err := m.cfg.dial(ctx, other.Client)
 			if err == nil {
 				nc.Close()
+				reached.Store(other.Boot, true)
 			}
 			m.linker.reach.record(other.Client, err)
 		})

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -23,6 +24,8 @@ const (
 
 const (
 	diskInterval   = 500 * time.Millisecond
+	repeatInterval = 2 * time.Second // between reports that differ by less than minDiskChange
+	minDiskChange  = 1 << 20
 	diskMaxAge     = 5 * time.Second        // a server that is silent for longer counts as down
 	measureTimeout = 500 * time.Millisecond // how long an upload waits for new measurements
 )
@@ -43,21 +46,32 @@ func ReportDisk(
 		default:
 		}
 	})
+	var sent disk
+	var sentAt time.Time
 	for err == nil {
 		d := disk{Machine: machine, Layout: layout()}
 		d.Free, d.Size = measure()
-		var report []byte
-		if report, err = json.Marshal(d); err == nil {
-			err = nc.Publish(diskSubject, report)
+		if now := time.Now().Truncate(diskInterval); now.Sub(sentAt).Abs() >= repeatInterval || !d.resembles(sent) {
+			var report []byte
+			if report, err = json.Marshal(d); err == nil {
+				sent, sentAt, err = d, now, nc.Publish(diskSubject, report)
+			}
 		}
 		select {
 		case <-ctx.Done():
 			return nil
 		case <-asked:
+			sentAt = time.Time{}
 		case <-time.After(ctxtime.UntilTick(diskInterval)):
 		}
 	}
 	return err
+}
+
+// resembles reports whether a new measurement can wait for repeatInterval.
+func (d disk) resembles(sent disk) bool {
+	change := max(d.Free, sent.Free) - min(d.Free, sent.Free)
+	return change < minDiskChange && d.Size == sent.Size && d.Voters == sent.Voters && maps.Equal(d.Stores, sent.Stores)
 }
 
 // diskReports holds the newest measurement of each embedded server. It stays empty with external servers.
