@@ -73,7 +73,7 @@ const (
 
 	SetDisplayName = "display-name"  // set the name that clients show beside the username; an empty value removes it
 	SetPicture     = "picture"       // set the profile picture; an empty value removes it
-	ClearProfile   = "clear-profile" // remove a user's display name and picture; for operators
+	ClearProfile   = "clear-profile" // remove a user's display name, picture and FactProfile; for operators
 
 	AppointName = "appoint" // grant the operator role to an account
 	DismissName = "dismiss" // revoke the operator role

@@ -205,6 +205,9 @@ type ListRooms struct {
 	After  string `json:"after,omitempty"`
 	Limit  int    `json:"n,omitempty"` // maximum number of rooms; 0 means MaxPage
 	Tag    string `json:"tag,omitempty"`
+
+	// Usage asks for Room.Active and Room.Size. The router may first respond with CodeNotReady.
+	Usage bool `json:"usage,omitempty"`
 }
 
 // Locate asks which shard serves a room. The response is Located or Error (CodeNoShard with a retry delay). A router

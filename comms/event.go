@@ -12,6 +12,10 @@ type Room struct {
 	Description string `json:"d"`                  // the topic
 	Title       string `json:"title,omitempty"`    // see FactTitle
 	Archived    bool   `json:"archived,omitempty"` // see FactArchived
+
+	// These fields require ListRooms.Usage, and may be a minute old.
+	Active int64 `json:"active,omitempty"` // the time of the newest record, in Unix milliseconds
+	Size   int   `json:"size,omitempty"`   // the number of members; only on a private server
 }
 
 // LoginSuccessful is the greeting that a router sends on every new connection. It is part of the legacy protocol.

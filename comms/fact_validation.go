@@ -37,6 +37,7 @@ var factRules = map[string]factRule{
 	FactNotify:       {isPersonal: true, value: oneOf("", "all", "mentions", "none"), ending: CheckRoomName},
 	FactOrder:        {isPersonal: true, value: oneOf("", "name")},
 	FactPause:        {isPersonal: true, value: checkTime},
+	FactProfile:      {isPersonal: true, value: checkProfileDetail},
 	FactQuiet:        {isPersonal: true, value: checkQuietHours},
 	FactRead:         {isPersonal: true, value: checkMarks},
 	FactRoom:         {isPersonal: true, value: oneOf("", "yes"), ending: checkPrivateRoom},

@@ -9,6 +9,7 @@ type ListPeople struct {
 	Users     []string `json:"users,omitempty"` // at most MaxPage usernames; excludes the other fields
 	Query     string   `json:"q,omitempty"`     // text to find in the names; "" matches every account
 	InvitedBy string   `json:"by,omitempty"`    // list only the accounts that this user invited; requires an operator
+	In        string   `json:"in,omitempty"`    // list only the members of this public room; requires a private server
 	After     string   `json:"after,omitempty"` // PeopleList.Next of the previous page
 	Limit     int      `json:"n,omitempty"`     // maximum size of the page; 0 means MaxPage
 	Group     bool     `json:"group,omitempty"` // asks for PeopleList.Group; requires Users and an account
@@ -30,6 +31,10 @@ type PeopleList struct {
 	Group string `json:"group,omitempty"`
 
 	Inactive []string `json:"inactive,omitempty"` // those of ListPeople.Users that People omits because they are blocked or deleted
+
+	// In repeats ListPeople.In. Older routers leave it empty, and list all accounts instead.
+	In   string `json:"in,omitempty"`
+	Size int    `json:"size,omitempty"` // the number of members of In, whatever the query
 }
 
 // EventType implements Event.
@@ -66,8 +71,10 @@ func checkListPeople(c ListPeople) error {
 		return errorf(CodeBadRange, "\"users\" has %d names; %d are allowed", len(c.Users), MaxPage)
 	case c.Limit < 0 || c.Limit > MaxPage:
 		return errorf(CodeBadRange, "the limit must be 1 to %d accounts, not %d", MaxPage, c.Limit)
-	case len(c.Users) > 0 && (c.Query != "" || c.InvitedBy != "" || c.After != "" || c.Limit != 0):
-		return errorf(CodeBadField, "\"users\" cannot be combined with \"q\", \"by\", \"after\" or \"n\"")
+	case len(c.Users) > 0 && (c.Query != "" || c.InvitedBy != "" || c.In != "" || c.After != "" || c.Limit != 0):
+		return errorf(CodeBadField, `"users" cannot be combined with "q", "by", "in", "after" or "n"`)
+	case c.In != "" && checkPublicRoom(c.In) != nil:
+		return checkPublicRoom(c.In)
 	}
 	for _, user := range c.Users {
 		if err := CheckUserName(user); err != nil {

@@ -27,6 +27,7 @@ const (
 	FactTitle     = "title"     // shown instead of the room's name; at most MaxTitle bytes in any script
 	FactArchived  = "archived"  // "yes": the room can be read, but not even its owners can post or react
 	FactReactions = "reactions" // "yes": users whom FactGuests keeps from posting may still react
+	FactPinners   = "pinners"   // "posters": on a private server, everyone who may post may also pin, and not only owners
 )
 
 // Keys that are valid only in a PersonalRoom. Each room and each user has a separate key, so that two devices can

@@ -15,6 +15,12 @@ type UserStatus struct {
 	Room   string `json:"r"`
 	Status string `json:"status"` // StatusOnline, StatusAway or StatusOffline
 	Tag    string `json:"tag,omitempty"`
+
+	// The remaining fields are what the user tells about themselves; see FactProfile. External accounts get none.
+	Text  string `json:"text,omitempty"`  // the status text, unless it has ended
+	Until int64  `json:"until,omitempty"` // when Text ends, in Unix milliseconds; 0 if never
+	Job   string `json:"job,omitempty"`
+	Zone  string `json:"zone,omitempty"` // the IANA name of the user's time zone
 }
 
 // EventType implements Event.

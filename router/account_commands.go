@@ -93,6 +93,9 @@ func (c *conn) changeAccount(command comms.ChangeName) comms.Event {
 	if err := c.router.changeAccount(c.ctx, command); err != nil {
 		return *comms.AsError(err)
 	}
+	if command.Do == comms.ClearProfile {
+		return c.clearProfileDetails(command.User)
+	}
 	if command.Do == comms.UnclaimName {
 		c.router.refreshAccounts(c.ctx) // otherwise the name stays unavailable until the next poll
 	}

@@ -15,7 +15,7 @@ func (c *conn) handle(command comms.Command, tag string) {
 			c.reply(c.locate(command), tag)
 		}
 	case comms.ListRooms:
-		c.reply(c.router.directory.List(command), tag)
+		c.reply(c.listRooms(command), tag)
 	case comms.Renew:
 		if !c.helloDone {
 			c.reject(tag, comms.CodeHelloFirst, "send hello first to log in; the router issues tickets (login tokens for shards) only after login")

@@ -2,12 +2,15 @@ package router
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"slices"
 	"time"
 
+	"positivity-exchange/client"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/group"
+	"positivity-exchange/comms/profiletext"
 	"positivity-exchange/comms/server/accounts"
 )
 
@@ -17,13 +20,16 @@ func (c *conn) listPeople(command comms.ListPeople) comms.Event {
 	if !c.helloDone {
 		return comms.Error{Code: comms.CodeHelloFirst, Message: "send hello first to log in; only logged-in users can look up accounts"}
 	}
-	if len(command.Users) <= 1 || c.isOperator() {
+	if command.In == "" && (len(command.Users) <= 1 || c.isOperator()) {
 		c.router.refreshAccounts(c.ctx) // the user may have changed the account just now
 	}
 	isOperator := c.isOperator()
 	mayList := isOperator || c.router.opts.Names.Private() && command.InvitedBy == "" // There, only accounts can log in.
 	if len(command.Users) == 0 && !mayList {
 		return *accounts.ErrNotOperator
+	}
+	if command.In != "" {
+		return c.listMembers(command, isOperator)
 	}
 	list, err := c.router.opts.Names.People(command, isOperator)
 	if err != nil {
@@ -74,4 +80,22 @@ func (c *conn) listAccess(user string) comms.Event {
 		}
 	}
 	return comms.DeviceList{Devices: []comms.Device{}, Access: access}
+}
+
+// clearProfileDetails removes the part of a user's profile that is stored in the personal room.
+func (c *conn) clearProfileDetails(user string) comms.Event {
+	ctx, cancel := context.WithTimeout(c.ctx, accessTimeout)
+	defer cancel()
+	for _, key := range []string{profiletext.StatusKey, profiletext.JobKey, profiletext.ZoneKey} {
+		removal := comms.SetFact{Room: comms.PersonalRoom(user), Key: key}
+		_, err := c.router.relay().Session().SetFact(ctx, comms.Person{}, removal)
+		refused, isRefused := errors.AsType[*client.RefusedError](err)
+		hasNone := isRefused && (refused.Code == comms.CodeNoRoom || refused.Reason == comms.ReasonClosed)
+		isOldShard := isRefused && refused.Code == comms.CodeBadField
+		if err != nil && !hasNone && !isOldShard {
+			c.router.logger.Warn("cannot clear a user's status and job title", "user", user, "err", err)
+			return comms.Error{Code: comms.CodeNotReady, Message: "the user's status and job title are not cleared yet; try again", Retry: 500}
+		}
+	}
+	return comms.Done{}
 }

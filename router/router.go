@@ -12,6 +12,7 @@ import (
 
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/roles"
+	"positivity-exchange/comms/roomlist"
 	"positivity-exchange/comms/server/accounts"
 	"positivity-exchange/comms/server/fanout"
 	"positivity-exchange/comms/server/health"
@@ -61,6 +62,9 @@ type Options struct {
 	// ReadUserData returns a page of a user's stored data, for comms.ListSaid.
 	ReadUserData func(ctx context.Context, user string, from comms.Place) (comms.SaidPage, error)
 
+	// ReadRoomUsage scans storage for the members and the last activity of all public rooms. It may be nil.
+	ReadRoomUsage func(context.Context) (map[string]roomlist.Usage, error)
+
 	// Public is this router's address for clients that cannot reach the shards because of a firewall, proxy or
 	// container. Their rooms are relayed by this or another public router; see relay.Proxy. If it is empty,
 	// clients connect to shards directly.
@@ -102,6 +106,7 @@ type Router struct {
 	api         *httpapi.Server     // serves Options.WebhookListener, and the requests that gateways forward
 
 	directory *directory.Directory
+	usage     usageCache
 	logins    recentLogins
 
 	transfers transferCounter

@@ -58,7 +58,19 @@ func (a *actor) creationRecords(c comms.CreateRoom) ([]roomlog.Record, error) {
 			Room: c.Room, Seq: 1, Kind: roomlog.KindSet, Own: true, User: a.User, ID: comms.NewSessionID(), Time: now, Content: roomlog.SetContent(roomlog.RoomCreatedText, owner),
 		})
 	}
-	return records, nil
+	return a.session.server.withFirstSettings(records), nil
+}
+
+// withFirstSettings appends the settings with which a room starts to the records that create it.
+func (s *Server) withFirstSettings(records []roomlog.Record) []roomlog.Record {
+	last := records[len(records)-1]
+	if comms.IsPrivate(last.Room) || !s.opts.Accounts.Loaded() || !s.opts.Accounts.Private() {
+		return records
+	}
+	return append(records, roomlog.Record{
+		Room: last.Room, Seq: last.Seq + 1, Kind: roomlog.KindSet, User: comms.NoticeUser, ID: comms.NewSessionID(),
+		Time: last.Time, Content: roomlog.SetContent(roomlog.PostersPin()),
+	})
 }
 
 // groupRecords is creationRecords for a group. Every member must have an account, because anyone could register a free

@@ -92,7 +92,8 @@ func (p *partition) createFileRooms(ctx context.Context) error {
 		at, info, err := p.server.opts.Log.Head(ctx, p.id, r.Name)
 		switch {
 		case errors.Is(err, roomlog.ErrNoRoom):
-			missing = append(missing, roomlog.Record{Room: r.Name, Kind: roomlog.KindCreated, Content: r.Description, Time: time.Now().UnixMilli()})
+			creation := roomlog.Record{Room: r.Name, Kind: roomlog.KindCreated, Content: r.Description, Time: time.Now().UnixMilli()}
+			missing = append(missing, p.server.withFirstSettings([]roomlog.Record{creation})...)
 		case err != nil:
 			return err
 		default:

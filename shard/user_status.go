@@ -1,12 +1,16 @@
 package shard
 
 import (
+	"errors"
+	"time"
+
 	"positivity-exchange/comms"
 	"positivity-exchange/membership"
 	"positivity-exchange/shard/room"
+	"positivity-exchange/shard/roomlog"
 )
 
-// whois responds with a user's status. It never loads or creates the personal room: if that is not open, the user has
+// whois responds with a user's status. It never opens or creates the personal room: if that is not open, the user has
 // no client in it.
 func (req request) whois(c comms.Whois) {
 	s, a := req.session, req.actor
@@ -23,13 +27,29 @@ func (req request) whois(c comms.Whois) {
 		req.reject(err, c.Room)
 		return
 	}
-	status := comms.StatusOffline
+	accounts := s.server.opts.Accounts
+	showsProfile := !a.IsExternal() && accounts.IsReachable(comms.RoomPeople(c.Room)[0])
+	status, profile := comms.StatusOffline, comms.UserStatus{}
 	p.mu.Lock()
-	if r := p.rooms[c.Room]; r != nil {
+	r := p.rooms[c.Room]
+	if r != nil {
 		status = r.StatusFor(a.User)
 	}
+	if r != nil && showsProfile {
+		profile = r.Facts().Profile(time.Now())
+	}
 	p.mu.Unlock()
-	req.reply(comms.UserStatus{Room: c.Room, Status: status})
+	if r == nil && showsProfile {
+		_, info, err := s.server.opts.Log.Head(s.ctx, p.id, c.Room)
+		if err != nil && !errors.Is(err, roomlog.ErrNoRoom) {
+			req.reject(storageError(err, c.Room), c.Room)
+			return
+		}
+		facts := room.StoredFacts(c.Room, info)
+		profile = facts.Profile(time.Now())
+	}
+	profile.Room, profile.Status = c.Room, status
+	req.reply(profile)
 }
 
 // setAway records whether the sending client is idle. Nothing is stored, and no other client is told.

@@ -92,6 +92,10 @@ func roomSubcommands() []*cli.Command {
 			details: "By default, only users who may post may react. Archiving, mutes and the registration policy prevent reactions in any case.",
 		}.command(),
 		roomChange{
+			name: "pinning", args: "owners|posters", example: "posters", usage: "set who may pin messages in a public room",
+			details: "With \"posters\", everyone who may post in the room may pin and unpin messages. It applies only on a private server, where new rooms start with it.",
+		}.command(),
+		roomChange{
 			name: "title", args: "TEXT|off", example: "'Town square'", usage: "set the title that clients show instead of the name",
 			details: "A title can be in any script. Commands, links and webhooks keep using the room's name.",
 		}.command(),

@@ -89,6 +89,20 @@ func Fold(text string) (folded string) {
 	return undecomposable.Replace(norm.NFC.String(text))
 }
 
+// Key returns the form in which whole names are compared: Fold with single spaces, and with none beside a letter of a
+// script in which names are written with or without them.
+func Key(name string) (key string) {
+	for _, word := range strings.Fields(Fold(name)) {
+		last, _ := utf8.DecodeLastRuneInString(key)
+		first, _ := utf8.DecodeRuneInString(word)
+		if key != "" && !isUnspaced(last) && !isUnspaced(first) {
+			key += " "
+		}
+		key += word
+	}
+	return key
+}
+
 // undecomposable replaces the letters that Unicode does not decompose into a base letter and an accent.
 var undecomposable = strings.NewReplacer(
 	"ß", "ss", "æ", "ae", "œ", "oe", "ø", "o", "ł", "l", "đ", "d", "ð", "d", "þ", "th", "ħ", "h", "ı", "i", "ς", "σ",
@@ -149,7 +163,7 @@ func (q Query) Matches(username, name string) bool {
 	if len(q.words) == 0 {
 		return true
 	}
-	name = Fold(name)
+	name = Key(name)
 	for _, word := range q.words {
 		if !beginsWord(username, word) && !beginsWord(name, word) {
 			return false
@@ -182,5 +196,6 @@ func isWordRune(r rune) bool { return unicode.In(r, unicode.L, unicode.N, unicod
 
 // isUnspaced reports whether r belongs to a script in which the parts of a name need no space between them.
 func isUnspaced(r rune) bool {
-	return unicode.In(r, unicode.Han, unicode.Hiragana, unicode.Katakana, unicode.Hangul, unicode.Thai)
+	const longVowel = 'ー' // Hiragana and Katakana share it.
+	return r >= '\u0e00' && (r == longVowel || unicode.In(r, unicode.Han, unicode.Hiragana, unicode.Katakana, unicode.Hangul, unicode.Thai))
 }

@@ -3,6 +3,7 @@ package roomlist
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"positivity-exchange/comms"
@@ -96,4 +97,17 @@ func Rooms(list []comms.Fact) map[string]uint64 {
 		}
 	}
 	return rooms
+}
+
+// Usage is what a scan of storage has found about a public room.
+type Usage struct {
+	Members []string // the users whose room lists have the room, except those in Banned; sorted
+	Banned  []string // sorted
+	Active  int64    // the time of the newest record, in Unix milliseconds; 0 if there is none
+}
+
+// Bans reports whether a user is banned from the room.
+func (u Usage) Bans(user string) bool {
+	_, isBanned := slices.BinarySearch(u.Banned, user)
+	return isBanned
 }

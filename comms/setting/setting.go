@@ -78,6 +78,13 @@ var table = []Setting{
 		},
 	},
 	{
+		Key: "pinners", Label: "pinning", Audit: "changed who can pin messages",
+		Choices: []Choice{
+			{Record: "restricted pinning messages to owners"},
+			{Value: "posters", Record: "allowed everyone who can post to pin messages", Shown: "everyone who can post"},
+		},
+	},
+	{
 		Key: "slow", Label: "slow mode", Audit: "changed the pause between messages", Format: Number, Max: 3600,
 		Choices: []Choice{{Record: "turned slow mode off"}},
 		Other:   Choice{Record: "set slow mode to one message every {} s", Shown: "one message every {} s"},

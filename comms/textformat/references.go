@@ -23,7 +23,10 @@ func MeansEveryone(name string) bool { return name == "channel" || name == "ever
 func MeansRoom(name string) bool { return name == "here" || MeansEveryone(name) }
 
 var (
-	reference = regexp.MustCompile(`#[A-Za-z0-9](?:[A-Za-z0-9-]*[A-Za-z0-9])?|[@＠][A-Za-z0-9-]+`)
+	// A room is named by its name or its title. One that begins with a Latin letter ends before other scripts, as in "#devへ".
+	reference = regexp.MustCompile(
+		`#[\p{Latin}\d](?:[\p{Latin}\pM\d_-]*[\p{Latin}\d])?|#\pL(?:[\pL\pM\pN_-]*[\pL\pM\pN])?|[@＠][A-Za-z0-9-]+`,
+	)
 	// notRoom matches a message or issue number, a colour, and a directive of the C preprocessor.
 	notRoom = regexp.MustCompile(`^(?:[\d-]+|[0-9a-f]{6}|fff|include|define|ifn?def|endif|pragma)$`)
 )
@@ -49,6 +52,12 @@ func FindReferences(text string, found func(from, to int, r Reference)) {
 			found(m[0], m[1], Reference{Room: name})
 		}
 	}
+}
+
+// IsRoomWord reports whether all of word is a reference to a room if it follows a '#'.
+func IsRoomWord(word string) (isWhole bool) {
+	FindReferences("#"+word, func(from, to int, _ Reference) { isWhole = isWhole || to-from > len(word) })
+	return isWhole
 }
 
 // AtNames returns the name of each @name in a message that is outside code and links, in lowercase.

@@ -1,6 +1,7 @@
 package wordsearch
 
 import (
+	"bytes"
 	"slices"
 	"unicode/utf8"
 
@@ -41,6 +42,7 @@ func (s *KeySet) Add(r comms.Record) {
 	}
 	s.folded = appendFolded(s.folded[:0], r.Content)
 	s.addText(s.folded)
+	s.addNouns(s.folded)
 	s.addConditions(comms.WordQuery{Author: r.User, Link: hasLink(&r), File: hasFile(&r)})
 }
 
@@ -112,6 +114,23 @@ func (s *KeySet) addText(folded []byte) {
 			prefix, length = 0, 0
 		default:
 			prefix, length, previous = 0, 0, 0
+		}
+	}
+}
+
+// addNouns adds the prefixes of the words that follow an Arabic article in folded text.
+func (s *KeySet) addNouns(folded []byte) {
+	for at := 0; ; {
+		i := bytes.Index(folded[at:], []byte(lam))
+		if i < 0 {
+			return
+		}
+		if at += i + len(lam); followsArticle(folded, at) {
+			noun := folded[at:]
+			if end := bytes.IndexFunc(noun, func(r rune) bool { return !isWordRune(r) }); end >= 0 {
+				noun = noun[:end]
+			}
+			s.addText(noun)
 		}
 	}
 }

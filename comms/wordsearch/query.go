@@ -39,7 +39,7 @@ func Parse(typed string, now time.Time) (q Query) {
 // authorPrefix begins the filter for a message's author.
 const authorPrefix = "from:"
 
-// splitQuery is like splitTokens, but keeps a filter such as from:"Ada King" in one token.
+// splitQuery is like splitTokens, but keeps a filter such as from:"Ada King" or in:"Town square" in one token.
 func splitQuery(typed string) (tokens []string) {
 	inName := false
 	for _, token := range splitTokens(typed) {
@@ -48,18 +48,22 @@ func splitQuery(typed string) (tokens []string) {
 		} else {
 			tokens = append(tokens, token)
 		}
-		name := authorOf(tokens[len(tokens)-1])
+		last := tokens[len(tokens)-1]
+		name := cmp.Or(authorOf(last), strings.TrimPrefix(valueOf("in:", last), "#"))
 		inName = strings.IndexFunc(name, isQuote) == 0 && strings.LastIndexFunc(name, isQuote) == 0
 	}
 	return tokens
 }
 
 // authorOf returns the value of a from: filter with its quotes, or "" for any other token.
-func authorOf(token string) string {
-	if len(token) < len(authorPrefix) || !strings.EqualFold(token[:len(authorPrefix)], authorPrefix) {
+func authorOf(token string) string { return valueOf(authorPrefix, token) }
+
+// valueOf returns what follows a filter's prefix, or "" if the token is not that filter.
+func valueOf(prefix, token string) string {
+	if len(token) < len(prefix) || !strings.EqualFold(token[:len(prefix)], prefix) {
 		return ""
 	}
-	return token[len(authorPrefix):]
+	return token[len(prefix):]
 }
 
 // AuthorFilter returns the value of a query's from: filter without quotes, or "" if it has none.
@@ -90,7 +94,7 @@ func (q *Query) addFilter(name, value string, now time.Time) bool {
 			return true
 		}
 	case "in":
-		q.Rooms = append(q.Rooms, strings.TrimPrefix(value, "#"))
+		q.Rooms = append(q.Rooms, strings.TrimRight(strings.TrimLeft(value, "#＃"+quotes), quotes))
 		return true
 	case "replies":
 		if seq, err := strconv.ParseUint(strings.TrimPrefix(value, "#"), 10, 64); err == nil && seq > 0 {

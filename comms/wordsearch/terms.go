@@ -3,6 +3,7 @@ package wordsearch
 import (
 	"bytes"
 	"iter"
+	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -82,7 +83,7 @@ func (t *term) find(text []byte, from int) (start, end int) {
 		if i < 0 {
 			return -1, -1
 		}
-		if start = from + i; isBoundary(text, start) {
+		if start = from + i; isBoundary(text, start) || followsArticle(text, start) {
 			if end = t.matchRest(text, start+len(t.words[0])); end >= 0 {
 				return start, end
 			}
@@ -176,4 +177,20 @@ func isUnspaced(r rune) bool {
 	const voiced, semiVoiced, longVowel = '\u3099', '\u309a', 'ー' // Hiragana and Katakana share these.
 	return r >= '\u0e00' && (r == voiced || r == semiVoiced || r == longVowel ||
 		unicode.In(r, unicode.Han, unicode.Hiragana, unicode.Katakana, unicode.Hangul, unicode.Thai, unicode.Lao, unicode.Khmer, unicode.Myanmar, unicode.Tibetan))
+}
+
+// lam is the last letter of the Arabic article.
+const lam = "ل"
+
+// articles are the forms of the Arabic article, alone and after the conjunctions and prepositions that are joined to it.
+var articles = []string{"ال", "لل", "وال", "فال", "بال", "كال", "ولل", "فلل", "وبال", "فبال", "وكال"}
+
+// followsArticle reports whether an offset of folded text is within a word, directly after its Arabic article.
+func followsArticle(text []byte, at int) bool {
+	if next, _ := utf8.DecodeRune(text[at:]); !bytes.HasSuffix(text[:at], []byte(lam)) || !unicode.IsLetter(next) {
+		return false
+	}
+	return slices.ContainsFunc(articles, func(article string) bool {
+		return bytes.HasSuffix(text[:at], []byte(article)) && isBoundary(text, at-len(article))
+	})
 }

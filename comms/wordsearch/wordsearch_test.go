@@ -2,6 +2,7 @@ package wordsearch
 
 import (
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -31,6 +32,7 @@ func TestMatchingInAllNormalForms(t *testing.T) {
 		{"かきをdeployした", "かき|deploy|ＤＥＰＬＯＹ", "がき|ploy"},
 		{"构建失败了 สวัสดีครับ 한국어를", "失败|ครับ|한국어|국어", "하|成功"},
 		{"שָׁלוֹם مُحَمَّد", "שלום محمد", "לום"},
+		{"قرأت الكتاب والميزانية للمشروع في مالطا", `كتاب|الكتاب|ميزانية|مشروع|ميز|"كتاب"`, "تاب|طا|يزانية"},
 		{"use c++ and snake_case, --json :) ❤️ #12", "c++|snake_case|case|--json|json|:)|❤|#12|12", "c#|--xml|:(|#2"},
 	} {
 		for _, textForm := range []norm.Form{norm.NFC, norm.NFD} {
@@ -40,6 +42,12 @@ func TestMatchingInAllNormalForms(t *testing.T) {
 						text := textForm.String(c.text)
 						if got := Parse(query, now).Matcher()(comms.Record{Content: text}); got != want {
 							t.Errorf("%+q in %+q: %v, want %v", query, text, got, want)
+						}
+						var indexed KeySet
+						indexed.Add(comms.Record{Content: text})
+						isMissing := func(key uint64) bool { return !slices.Contains(indexed.Keys, key) }
+						if want && slices.ContainsFunc(NewFilter("", Parse(query, now).Words).Keys(), isMissing) {
+							t.Errorf("an index would not find %+q in %+q", query, text)
 						}
 					}
 				}

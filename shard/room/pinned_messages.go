@@ -17,12 +17,14 @@ func (r *Room) allowedToPin(person *Person, fact comms.Fact) error {
 			pinned++
 		}
 	}
-	mustPost := comms.IsPrivate(r.Name()) || r.facts.Archived() // Each pin posts a line.
+	isOnPrivateServer := person.Standing != nil && person.Standing.Private()
+	pinsAsPoster := isOnPrivateServer && r.facts.Set[comms.FactPinners] != "" && !r.canModerate(person)
+	mustPost := comms.IsPrivate(r.Name()) || r.facts.Archived() || pinsAsPoster // Each pin posts a line.
 	if err := r.facts.Allowed(person, actMessage); err != nil && mustPost {
 		return err
 	}
 	switch seq := fact.PinnedMessage(); {
-	case !r.canModerate(person) && !comms.IsPrivate(r.Name()):
+	case !r.canModerate(person) && !comms.IsPrivate(r.Name()) && !pinsAsPoster:
 		return NotAllowed("only owners can pin and unpin messages in #" + r.Name() + r.facts.suggestOwners("do it"))
 	case fact.Value == "":
 		return nil

@@ -1,6 +1,12 @@
 package room
 
-import "positivity-exchange/comms"
+import (
+	"cmp"
+	"time"
+
+	"positivity-exchange/comms"
+	"positivity-exchange/comms/profiletext"
+)
 
 // SetAway records whether a client in a personal room is idle; see comms.FactAway.
 func (r *Room) SetAway(client *Person, away bool) {
@@ -27,4 +33,14 @@ func (r *Room) StatusFor(asker string) string {
 		}
 	}
 	return status
+}
+
+// Profile returns the fields of a comms.UserStatus that the user of a personal room has set.
+func (f *Facts) Profile(now time.Time) comms.UserStatus {
+	status := profiletext.CurrentStatus(f.Set[profiletext.StatusKey], now)
+	profile := comms.UserStatus{Text: status.Text, Until: status.Until, Job: f.Set[profiletext.JobKey]}
+	if shared := f.Set[profiletext.ZoneKey]; shared != "" {
+		profile.Zone = cmp.Or(f.Set[comms.FactTimeZone], shared)
+	}
+	return profile
 }

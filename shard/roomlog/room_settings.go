@@ -1,6 +1,9 @@
 package roomlog
 
-import "positivity-exchange/comms"
+import (
+	"positivity-exchange/comms"
+	"positivity-exchange/comms/setting"
+)
 
 // SetContent returns the Content of a KindSet record: a text that describes the change to users, and the fact (a
 // key-value room setting) that it sets.
@@ -43,4 +46,12 @@ func (r *Record) Name() (fact comms.Fact, ok bool) {
 		return fact, false
 	}
 	return r.parseFact()
+}
+
+// PostersPin returns the setting with which a new public room of a private server starts, and the text of its record.
+// It is stored explicitly, because only owners can pin in a room without it.
+func PostersPin() (text string, fact comms.Fact) {
+	fact = comms.Fact{Key: comms.FactPinners, Value: "posters"}
+	s, _ := setting.Find(fact.Key)
+	return s.Describe(fact.Value, comms.InWords).Record, fact
 }

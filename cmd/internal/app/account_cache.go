@@ -10,6 +10,7 @@ import (
 
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/roles"
+	"positivity-exchange/comms/roomlist"
 	"positivity-exchange/comms/server/accounts"
 	"positivity-exchange/membership"
 	"positivity-exchange/resources/ctxtime"
@@ -66,6 +67,11 @@ func (n *accountCache) read(ctx context.Context) error {
 // readAudit reads a page of the audit log from storage; query.ReadAudit describes before and limit.
 func (n *accountCache) readAudit(ctx context.Context, before uint64, limit int) ([]comms.Act, error) {
 	return query.ReadAudit(ctx, n.log, membership.Partition(accounts.Room), before, limit)
+}
+
+// readRoomUsage reads the members and the last activity of all public rooms from storage.
+func (n *accountCache) readRoomUsage(ctx context.Context) (map[string]roomlist.Usage, error) {
+	return query.ReadRoomUsage(ctx, n.log, membership.Partitions)
 }
 
 // readRoomsWithRole returns the settings of each room in which a user has a role, except for closed rooms. No index

@@ -2,6 +2,8 @@ package accounts
 
 import (
 	"cmp"
+	"iter"
+	"maps"
 	"slices"
 	"time"
 
@@ -14,12 +16,38 @@ import (
 func (d *Directory) People(q comms.ListPeople, forOperator bool) (comms.PeopleList, error) {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
-	if d.loading {
-		return comms.PeopleList{}, ErrNotLoaded
-	}
 	names := slices.Clone(q.Users)
 	if len(names) == 0 {
-		names = d.matchingNames(q)
+		names = d.matchingNames(maps.Keys(d.byFoldedName), q)
+	}
+	return d.page(names, q, forOperator)
+}
+
+// PeopleAmong is like People for a page of the given users.
+func (d *Directory) PeopleAmong(users []string, q comms.ListPeople, forOperator bool) (comms.PeopleList, error) {
+	d.mu.RLock()
+	defer d.mu.RUnlock()
+	folded := make([]string, len(users))
+	for i, user := range users {
+		folded[i] = Fold(user)
+	}
+	return d.page(d.matchingNames(slices.Values(folded), q), q, forOperator)
+}
+
+// FullMembers removes the names from users that have no account, or one that is blocked, deleted or external.
+func (d *Directory) FullMembers(users []string) []string {
+	d.mu.RLock()
+	defer d.mu.RUnlock()
+	return slices.DeleteFunc(users, func(user string) bool {
+		e := d.byFoldedName[Fold(user)]
+		return e.Name != user || !e.Claimed || e.Deleted || e.isBlocked() || e.External
+	})
+}
+
+// page returns the first page of the accounts with the given names, which it sorts. The caller holds d.mu.
+func (d *Directory) page(names []string, q comms.ListPeople, forOperator bool) (comms.PeopleList, error) {
+	if d.loading {
+		return comms.PeopleList{}, ErrNotLoaded
 	}
 	slices.Sort(names)
 	list := comms.PeopleList{People: []comms.Profile{}}
@@ -44,9 +72,10 @@ func (d *Directory) People(q comms.ListPeople, forOperator bool) (comms.PeopleLi
 }
 
 // matchingNames returns the names that match the filters of a page, in no order. The caller holds d.mu.
-func (d *Directory) matchingNames(q comms.ListPeople) (names []string) {
+func (d *Directory) matchingNames(foldedNames iter.Seq[string], q comms.ListPeople) (names []string) {
 	query := displayname.NewQuery(q.Query)
-	for _, e := range d.byFoldedName {
+	for folded := range foldedNames {
+		e := d.byFoldedName[folded]
 		if e.Name > q.After && (q.InvitedBy == "" || e.InvitedBy == q.InvitedBy) && query.Matches(e.Name, e.Profile().Name) {
 			names = append(names, e.Name)
 		}

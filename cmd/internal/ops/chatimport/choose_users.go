@@ -29,6 +29,8 @@ type choices struct {
 	wantedRooms map[string]bool   // the room names that the export's channels get unless they collide
 	lines       []*plan.Line      // the lines that concern this export
 	added       int               // how many of them are new
+
+	isPrivateServer bool // after the import
 }
 
 // user is the account that a user of the source becomes.
@@ -106,6 +108,7 @@ func nameChange(sourceName, name string) int {
 
 // chooseUsers assigns an account to every user. isPrivate tells whether the server is private after the import.
 func (c *choices) chooseUsers(isPrivate bool) error {
+	c.isPrivateServer = isPrivate
 	// Full members come first, so that no bot or guest takes a colleague's name. Next come those whose names
 	// need no change.
 	changes := map[string]int{}

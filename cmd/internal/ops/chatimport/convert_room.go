@@ -206,6 +206,10 @@ func (c *converter) createRoom() {
 	if title := r.title(); isNamed && title != "" {
 		c.set(comms.NoticeUser, at, "set the title to "+title, comms.Fact{Key: comms.FactTitle, Value: title})
 	}
+	if !isPrivate && c.choices.isPrivateServer {
+		text, fact := roomlog.PostersPin()
+		c.set(comms.NoticeUser, at, text, fact)
+	}
 	if r.channel.Archived && isNamed {
 		c.set(comms.NoticeUser, at, "archived the room", comms.Fact{Key: comms.FactArchived, Value: "yes"})
 	}

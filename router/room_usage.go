@@ -1,0 +1,141 @@
+package router
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"positivity-exchange/comms"
+	"positivity-exchange/comms/roomlist"
+)
+
+// The members and the last activity of public rooms are known only from a scan of all rooms. A router scans when a client
+// asks, one scan at a time, and keeps the result for a while.
+
+const (
+	usageLifetime = time.Minute
+	// usageRestFactor extends the lifetime after a long scan, so that scans take only a small part of the time.
+	usageRestFactor = 10
+	// usageRetryDelay is the lifetime of a failure.
+	usageRetryDelay = 5 * time.Second
+	// usageWait is how long a request waits for the scan. It delays the connection's later commands, such as a relayed
+	// client's messages, so the client has to ask again instead.
+	usageWait = 20 * time.Millisecond
+)
+
+var (
+	errUsagePending    = &comms.Error{Code: comms.CodeNotReady, Message: "the rooms' members are being counted; try again", Retry: 200}
+	errUsageUnreadable = &comms.Error{Code: comms.CodeStorage, Message: "cannot read the rooms' members from storage; try again", Retry: 5000}
+	errMembersPrivate  = &comms.Error{Code: comms.CodeNotAllowed, Message: "only a private server lists the members of public rooms"}
+)
+
+// usageCache holds the newest scan.
+type usageCache struct {
+	mu   sync.Mutex
+	scan *usageScan // nil before the first
+}
+
+// usageScan is one scan. Its other fields are set once done is closed.
+type usageScan struct {
+	done    chan struct{}
+	rooms   map[string]roomlist.Usage
+	err     error
+	expires time.Time
+}
+
+func (s *usageScan) hasExpired() bool {
+	select {
+	case <-s.done:
+		return time.Now().After(s.expires)
+	default:
+		return false
+	}
+}
+
+// roomUsage returns the usage of all public rooms, which the caller must not modify. The error is a *comms.Error.
+func (r *Router) roomUsage() (map[string]roomlist.Usage, error) {
+	if r.opts.ReadRoomUsage == nil {
+		return nil, nil
+	}
+	r.usage.mu.Lock()
+	scan := r.usage.scan
+	if scan == nil || scan.hasExpired() {
+		scan = &usageScan{done: make(chan struct{})}
+		r.usage.scan = scan
+		r.wg.Go(func() { r.runUsageScan(r.ctx, scan) })
+	}
+	r.usage.mu.Unlock()
+	select {
+	case <-scan.done:
+		return scan.rooms, scan.err
+	case <-time.After(usageWait):
+		return nil, errUsagePending
+	}
+}
+
+func (r *Router) runUsageScan(ctx context.Context, scan *usageScan) {
+	defer close(scan.done)
+	began := time.Now()
+	rooms, err := r.opts.ReadRoomUsage(ctx)
+	if err != nil {
+		if ctx.Err() == nil {
+			r.logger.Warn("cannot read the members of the public rooms", "err", comms.HidePrivateRooms(err.Error()))
+		}
+		scan.err, scan.expires = errUsageUnreadable, time.Now().Add(usageRetryDelay)
+		return
+	}
+	r.refreshAccounts(ctx) // A member may have registered just now.
+	for name, usage := range rooms {
+		usage.Members = r.opts.Names.FullMembers(usage.Members)
+		rooms[name] = usage
+	}
+	scan.rooms, scan.expires = rooms, time.Now().Add(max(usageLifetime, usageRestFactor*time.Since(began)))
+}
+
+// listRooms handles comms.ListRooms. If storage is unreadable, the rooms lack their usage.
+func (c *conn) listRooms(command comms.ListRooms) comms.Event {
+	list := c.router.directory.List(command)
+	if !command.Usage {
+		return list
+	}
+	usage, err := c.router.roomUsage()
+	if errors.Is(err, errUsagePending) {
+		return *errUsagePending
+	}
+	for i, room := range list.Rooms {
+		list.Rooms[i].Active = usage[room.Name].Active
+		if c.router.opts.Names.Private() {
+			list.Rooms[i].Size = len(usage[room.Name].Members)
+		}
+	}
+	return list
+}
+
+// listMembers handles a comms.ListPeople that names a room.
+func (c *conn) listMembers(command comms.ListPeople, isOperator bool) comms.Event {
+	names := c.router.opts.Names
+	if !names.Private() {
+		return *errMembersPrivate
+	}
+	rooms, err := c.router.roomUsage()
+	if err != nil {
+		return *comms.AsError(err)
+	}
+	room := rooms[command.In]
+	botOwner, _ := names.BotOwner(c.user)
+	switch {
+	case !c.router.directory.Has(command.In):
+		return comms.Error{Code: comms.CodeNoRoom, Message: "there is no room #" + command.In}
+	case room.Bans(c.user), room.Bans(botOwner):
+		return comms.Error{Code: comms.CodeNotAllowed, Message: "you are banned from #" + command.In, Reason: comms.ReasonBanned}
+	}
+	members := names.FullMembers(slices.Clone(room.Members)) // An account may have changed since the scan.
+	list, err := names.PeopleAmong(members, command, isOperator)
+	if err != nil {
+		return *comms.AsError(err)
+	}
+	list.In, list.Size = command.In, len(members)
+	return list
+}
