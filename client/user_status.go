@@ -38,3 +38,8 @@ func (s *Session) SetAway(ctx context.Context, away bool) error {
 	_, err := s.setFact(ctx, c, comms.Person{})
 	return err
 }
+
+// UserStatus is like Whois, but also returns the user's status text, job title and time zone.
+func (s *Session) UserStatus(ctx context.Context, user string) (comms.UserStatus, error) {
+	return s.whois(ctx, comms.PersonalRoom(user), comms.Person{})
+}

@@ -48,6 +48,8 @@ type Controller struct {
 	problems         ProblemChecks
 	linked           []linkedMessage
 	resume           resumption
+	paneRoom         string    // the room for which loadMembersForPane has last run
+	teamsDraft       string    // the last draft of FindTeams
 	peerAskedAt      time.Time // when State.Peer was last requested
 	typing           typingReports
 	peopleSearches   peopleSearches

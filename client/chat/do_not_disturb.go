@@ -102,7 +102,7 @@ func (c *commands) setQuietHours(value string) bool {
 		if !ok || hours.From == hours.To {
 			return c.refuse("%q is not a daily period: use the format 22:00-07:00, or off", value)
 		}
-		zone := c.zoneName()
+		zone := c.ZoneName()
 		if zone == "" {
 			return c.refuse("cannot find the name of this device's time zone; set one first, as in /set timezone Europe/Berlin")
 		}
@@ -134,7 +134,7 @@ func (c *core) configureQuietHours(hours string) error {
 // shareQuietHours moves the quiet hours that an earlier version has saved for a browser or an SSH session into the
 // account. Those in a configuration file stay there, because the user may have meant only that device.
 func (c *Controller) shareQuietHours() {
-	zone := c.zoneName()
+	zone := c.ZoneName()
 	if !c.opts.Remote || c.config.Quiet == "" || zone == "" {
 		return
 	}

@@ -110,6 +110,7 @@ func (c *Controller) ForgetPeople() {
 // resetPeople discards what the previous login has learned about users, who may belong to another cluster.
 func (c *Controller) resetPeople() {
 	c.ForgetPeople()
+	c.st.Members, c.paneRoom = nil, ""
 	c.st.Profiles = c.opts.Profiles
 	if c.st.Profiles == nil || c.st.Server.External { // In a shared cache, a name's form reveals its namesakes.
 		c.st.Profiles = &people.Cache{}
@@ -121,7 +122,9 @@ func (c *Controller) maintainPeople() {
 	if !c.CanQuery("") {
 		return
 	}
+	c.FindTeams(c.st.Draft().String())
 	c.findTypedName()
+	c.loadMembersForPane()
 	c.lookAhead(c.Intent())
 	if users := c.st.Current().Users; !c.opts.Browser { // A terminal omits usernames, so it must know which names are alike.
 		for _, user := range users[:min(len(users), comms.MaxPage)] {
@@ -206,15 +209,15 @@ func ReportUnreached(st *state.State, e client.Event, effects *Effects, s *clien
 // describeMissed returns a notice about a user whom a message addresses by display name in vain, or "".
 func describeMissed(ctx context.Context, s *client.Session, st state.State, text string, written []string) string {
 	for _, name := range written {
-		if name, hasSign := strings.CutPrefix(name, "@"); hasSign || strings.HasPrefix(text, name+":") {
-			st, _ = command.LookUpUsers(ctx, s, st, name) // After an error, the known users count.
+		if bare := strings.TrimLeft(name, "@＠"); bare != name || strings.HasPrefix(text, name+":") {
+			st, _ = command.LookUpUsers(ctx, s, st, bare) // After an error, the known users count.
 		}
 	}
 	users, name := command.MissedUsers(st, text)
 	if users == nil {
 		return ""
 	}
-	return fmt.Sprintf("%s was not notified; write @%s", strings.TrimPrefix(name, "@"), strings.Join(users[:min(len(users), 3)], " or @"))
+	return fmt.Sprintf("%s was not notified; write @%s", strings.TrimLeft(name, "@＠"), strings.Join(users[:min(len(users), 3)], " or @"))
 }
 
 // ReportBlocked calls say if e is the user's first message in the active direct conversation or group since the

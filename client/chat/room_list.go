@@ -4,13 +4,13 @@ import (
 	"context"
 	"time"
 
+	"positivity-exchange/client/command"
 	"positivity-exchange/client/query"
+	"positivity-exchange/comms"
 )
 
-const (
-	maxListed      = 2000             // maximum rooms per listing; users find the others by name prefix
-	relistInterval = 10 * time.Second // age at which opening the palette refreshes the room list
-)
+// relistInterval is the age at which opening the palette refreshes the room list.
+const relistInterval = 10 * time.Second
 
 // listRooms fetches the rooms whose names begin with prefix into the room list. It shows notices only if the user
 // asked for the listing.
@@ -24,7 +24,7 @@ func (c *Controller) listRooms(prefix string, userRequested bool) {
 	}
 	s := c.session
 	c.effects.Request(func(ctx context.Context) func() {
-		rooms, more, err := query.FirstRooms(ctx, s.Rooms, prefix, maxListed)
+		rooms, more, err := query.FirstRooms(ctx, s.Rooms, prefix, command.MaxListedRooms)
 		return func() {
 			*c.st = c.st.WithRooms(rooms)
 			switch {
@@ -37,6 +37,7 @@ func (c *Controller) listRooms(prefix string, userRequested bool) {
 			}
 			c.login.roomsListed, c.hasRoomList = true, c.hasRoomList || prefix == ""
 			c.printAccountNotice()
+			c.search.resolveRooms()
 		}
 	})
 }
@@ -59,11 +60,27 @@ func (c *Controller) ForgetRoomList() {
 	}
 }
 
-// ListRooms fetches the rooms whose names begin with prefix into the room list, at the user's request.
+// ListRooms fetches the rooms for the directory, at the user's request. prefix is its filter, which can also find rooms
+// beyond command.MaxListedRooms.
 func (c *Controller) ListRooms(prefix string) {
 	if !c.CanQuery("") {
 		c.Fail("not connected: showing only previously seen rooms")
 		return
 	}
+	if comms.CheckRoomName(prefix) != nil {
+		prefix = ""
+	}
 	c.listRooms(prefix, true)
+	c.RefreshRooms() // The filter also applies to titles and topics.
+	s := c.session
+	c.effects.RequestWithTimeout(BackgroundTimeout, func(ctx context.Context) func() { // No key depends on the usage.
+		ctx, cancel := context.WithTimeout(ctx, PageTimeout)
+		defer cancel()
+		rooms, _, _ := query.FirstRooms(ctx, query.WithUsage(s.Rooms), "", command.MaxListedRooms) // The list works without it.
+		return func() {
+			if c.session == s && c.hasRoomList {
+				*c.st = c.st.WithRooms(rooms)
+			}
+		}
+	})
 }

@@ -3,6 +3,7 @@ package chat
 import (
 	"cmp"
 	"context"
+	"slices"
 	"strings"
 	"time"
 
@@ -170,6 +171,18 @@ func (s *Search) startSearch(where Scope) {
 func (s *Search) resolveAuthor() {
 	query, err := s.core.st.ResolveAuthor(strings.TrimSpace(s.query.String()))
 	if s.matches != nil && (s.matches.resolved != query || s.matches.isAmbiguous != (err != nil)) {
+		s.startSearch(s.matches.scope)
+		s.findMore()
+	}
+}
+
+// resolveRooms starts the search again if its in: filter names other rooms now that the room list has arrived.
+func (s *Search) resolveRooms() {
+	if s.matches == nil || s.matches.Query.Rooms == nil {
+		return
+	}
+	now := s.core.st.Find(state.Query{Text: s.matches.resolved}, nil)
+	if !slices.Equal(now.Rooms, s.matches.Rooms) {
 		s.startSearch(s.matches.scope)
 		s.findMore()
 	}

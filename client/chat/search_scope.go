@@ -69,7 +69,7 @@ func (s *Search) addJoinedRoom(room string) {
 
 // PublicRooms returns the rooms for state.State.AddPublicRooms.
 func PublicRooms(ctx context.Context, s *client.Session) ([]comms.Room, error) {
-	rooms, _, err := query.FirstRooms(ctx, s.Rooms, "", maxListed)
+	rooms, _, err := query.FirstRooms(ctx, s.Rooms, "", command.MaxListedRooms)
 	return rooms, err
 }
 

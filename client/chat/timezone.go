@@ -136,8 +136,8 @@ func (c *core) Location() *time.Location {
 	return z.system.Location()
 }
 
-// zoneName returns the IANA name of the zone in which times are shown, or "" if the system does not reveal it.
-func (c *core) zoneName() string {
+// ZoneName returns the IANA name of the zone in which times are shown, or "" if the system does not reveal it.
+func (c *core) ZoneName() string {
 	zone := c.Location()
 	if dnd.LoadZone(zone.String()) != nil {
 		return zone.String()

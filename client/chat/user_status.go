@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"positivity-exchange/client/command"
 	"positivity-exchange/client/follow"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
@@ -33,10 +34,15 @@ func (c *Controller) updateStatus() {
 	c.peerAskedAt = c.opts.Now()
 	user := comms.RoomTitle(room, c.st.User)
 	c.effects.Request(func(ctx context.Context) func() {
-		status, _ := s.Whois(ctx, user) // After an error, no status is shown.
+		status, _ := s.UserStatus(ctx, user) // After an error, no status is shown.
 		return func() {
-			if c.st.Peer.Room == room {
-				c.st.Peer.Status = status
+			if c.st.Peer.Room != room {
+				return
+			}
+			now := c.inUserZone(c.opts.Now())
+			c.st.Peer.Status, c.st.Peer.Details = status.Status, command.DescribeProfile(status, now, c.ClockLayout()).String()
+			if status.Zone != "" { // The local time changes with the next minute.
+				c.peerAskedAt = now.Truncate(peerStatusInterval)
 			}
 		}
 	})

@@ -55,7 +55,11 @@ func ParseBot(st state.State, args string) (botadmin.Request, error) {
 	case botadmin.Creators:
 		return botadmin.Request{Do: r.Do, Value: r.Bot}, nil
 	case botadmin.Webhook:
-		r.Value = cmp.Or(st.ResolveRoom(syntax.RoomName(r.Value)), st.Active)
+		room, err := st.FindRoom(syntax.RoomName(r.Value))
+		if err != nil {
+			return r, err
+		}
+		r.Value = cmp.Or(room, st.Active)
 		r.Label = st.Label(r.Value)
 	case botadmin.Revoke:
 		isValid = isValid && r.Value != ""

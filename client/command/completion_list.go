@@ -17,17 +17,34 @@ func Completions(s state.State, text string) (word string, list []string) {
 	last := wordStart(text)
 	for from, words := last, 1; words < maxNameWords && last < len(text) && strings.HasSuffix(text[:from], " "); words++ {
 		from = wordStart(text[:from-1])
-		typed, isMention := strings.CutPrefix(text[from:], "@")
-		if !isMention && !isUserArgument(text[:from]) {
+		typed, hasSign := cutMention(text[from:])
+		sign := ""
+		if hasSign {
+			sign = mentionSign(text[:from])
+		} else if !isUserArgument(text[:from]) {
 			continue
 		}
 		// The name must continue exactly so, because most words after a name are part of the message.
 		users := slices.DeleteFunc(s.MatchUsers(usersAfter(s, text[:from]), typed), func(user string) bool {
-			return !strings.HasPrefix(displayname.Fold(s.Profiles.Get(user).Name), displayname.Fold(typed))
+			return !strings.HasPrefix(displayname.Key(s.Profiles.Get(user).Name), displayname.Key(typed))
 		})
 		if len(users) > 0 {
-			return text[from:], withAffixes(strings.TrimSuffix(text[from:], typed), users, " ")
+			return text[from:], withAffixes(sign, users, " ")
 		}
 	}
 	return text[last:], candidates(s, strings.ToLower(text[last:]), text[:last])
+}
+
+// DescribeCompletion returns what a list shows beside one of the Completions of a word.
+func DescribeCompletion(s state.State, word, completion string) string {
+	name, _ := cutMention(word)
+	if team := FindTeam(s, name); team.Users != nil && strings.TrimSpace(completion) == team.mentions() {
+		return "members of " + s.Label(team.Room)
+	}
+	if rooms := s.MatchRooms(completion); strings.HasPrefix(completion, "#") && len(rooms) == 1 {
+		if title := s.RoomTitle(rooms[0].Name); title != strings.TrimSpace(completion[1:]) {
+			return title
+		}
+	}
+	return s.Profiles.Get(CompletedUser(completion)).Label()
 }

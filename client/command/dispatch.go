@@ -73,6 +73,8 @@ type Screen interface {
 
 	Threads() // lists the followed threads
 	ListLater()
+	ClockLayout() string
+	ZoneName() string                         // the IANA name of the user's time zone, or "" if it is unknown
 	Now() time.Time                           // in the user's time zone
 	Keep(entry later.Entry, when string) bool // adds a message to Later, with a reminder unless when is ""
 	Remind(Note) bool                         // posts a note to the user, with a reminder
@@ -101,7 +103,10 @@ func Run(p Program, typed string) bool {
 	h := handlers()[command.Name]
 	// A command with its own completion takes an existing room, so resolve a short title to the full name.
 	if h.complete != nil {
-		line.Room = p.State().ResolveRoom(line.Room)
+		if line.Room, err = p.State().FindRoom(line.Room); err != nil {
+			p.Say("%v", err)
+			return false
+		}
 	}
 	if !p.Has(command.Needs, cmp.Or(line.Room, open)) {
 		what := "a connection; try again after reconnecting"

@@ -44,7 +44,8 @@ func ranked(s state.State, query string, choices []state.Choice) []state.Choice 
 }
 
 func rank(s state.State, query string, c state.Choice) int {
-	fold := func(text string) string { return displayname.Fold(strings.Join(strings.Fields(text), " ")) }
+	fold := displayname.Key
+	named := state.NewRoomQuery(query)
 	query = fold(strings.TrimLeft(query, " #@"))
 	r, user := s.Room(c.Room), userOf(s, c)
 	names, kind, exact := []string{strings.TrimPrefix(c.Name, "/")}, kindOther, rankPrefix+kindOther
@@ -63,6 +64,16 @@ func rank(s state.State, query string, c state.Choice) int {
 		}
 	}
 	best := rankFuzzy + kind
+	if r != nil && !r.IsDirect() && query != "" {
+		switch match := named.Match(r); {
+		case match == state.MatchesUnspacedTitle:
+			return rankOtherRoom
+		case match.IsExact():
+			return exact
+		case match == state.MatchesPrefix:
+			best = rankPrefix + kind
+		}
+	}
 	for _, name := range names {
 		switch name = fold(name); {
 		case name == query && query != "":

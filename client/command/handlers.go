@@ -45,6 +45,7 @@ func handlers() map[string]handler {
 		"invite-code":    {run: fullScreenOnly(Screen.Newcomer)},
 		"report":         {run: runReport},
 		"whois":          {run: runWhois},
+		"status":         {run: fullScreenOnly(runStatus)},
 		"presence":       {run: runPresence},
 		"pin":            {run: runPin},
 		"unpin":          {run: runUnpin},
@@ -74,6 +75,7 @@ func handlers() map[string]handler {
 		"describe":       {run: rejectInDirectMessages(runModeration("describe", ""))},
 		"publish":        {run: rejectInDirectMessages(runModeration("publish", ""))},
 		"reactions":      {run: rejectInDirectMessages(runModeration("reactions", ""))},
+		"pinning":        {run: rejectInDirectMessages(runModeration("pinning", ""))},
 		"title":          {run: rejectInDirectMessages(runModeration("title", ""))},
 		"archive":        {run: rejectInDirectMessages(runModeration("archive", ""))},
 		"unarchive":      {run: rejectInDirectMessages(runModeration("unarchive", ""))},
@@ -138,7 +140,7 @@ func runTopic(p Program, line syntax.Parsed) bool {
 	return true
 }
 
-// runNames implements /users, which lists the participants of a joined room, and the other members of a private one.
+// runNames implements /users, which lists the participants of a joined room, and its other members if they are known.
 func runNames(p Program, line syntax.Parsed) bool {
 	open := p.State().Active
 	room := cmp.Or(line.Room, open)
@@ -158,7 +160,7 @@ func runNames(p Program, line syntax.Parsed) bool {
 	if r.Link.State == client.LinkReconnecting {
 		where += " when the connection was lost"
 	}
-	st, readers := p.State(), r.Readers
+	st, readers, size := p.State(), r.Readers, 0
 	name := st.Profiles.FullName // Scripts have no profiles, and get only usernames.
 	describe := func(state.State) []string {
 		list := func(users []string) string {
@@ -170,16 +172,26 @@ func runNames(p Program, line syntax.Parsed) bool {
 			return strings.Join(names, " ")
 		}
 		lines := []string{fmt.Sprintf("%d %s: %s", r.Count, where, list(r.Users))}
-		if absent := readers.Without(r.Users...); len(absent) > 0 {
+		switch absent := readers.Without(r.Users...); {
+		case len(absent) == 0:
+		case comms.IsPrivate(room):
 			lines = append(lines, fmt.Sprintf("%d more can read it: %s", len(absent), list(absent)))
+		case size > len(readers):
+			lines = append(lines, fmt.Sprintf("%d members, including: %s", size, list(absent)))
+		default:
+			lines = append(lines, fmt.Sprintf("%s not here: %s", state.Plural(len(absent), "member"), list(absent)))
 		}
 		return append(lines, r.Bots.Notices...)
 	}
 	if len(st.Owned) > 0 && st.Router.Up && r.Link.State != client.LinkReconnecting {
+		listsMembers := st.ListsMembers(room) && st.Profiles != nil // The output for scripts stays as released.
 		st.Profiles = cmp.Or(st.Profiles, &people.Cache{})
 		p.Query(QueryOptions{}, func(ctx context.Context, s *client.Session) (_ Lines, err error) {
 			if comms.IsPrivate(room) {
 				readers, _, err = people.Readers(ctx, s, room)
+			} else if listsMembers {
+				users, page, _ := st.Profiles.Members(ctx, s, room, "") // An older server lists none.
+				readers, size = users, page.Size
 			}
 			_, _ = st.Profiles.Bots(ctx, s, readers.With(r.Users...)...) // After an error, the list has only usernames.
 			return describe, err

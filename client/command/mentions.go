@@ -8,56 +8,115 @@ import (
 
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/atname"
 	"positivity-exchange/comms/attention"
 	"positivity-exchange/comms/textformat"
 )
 
 var (
 	// atName matches an @ with the words that may be a display name, and leadingName the words before a colon or comma.
-	atName      = regexp.MustCompile(`(?:^|[\s(])(@\pL[\pL\pM\pN'’-]*(?: \pL[\pL\pM\pN'’-]*){0,3})`)
+	atName      = regexp.MustCompile(`(?:^|[\s(]|[^\x00-\x7f\p{Latin}])([@＠]\pL[\pL\pM\pN'’-]*(?: \pL[\pL\pM\pN'’-]*){0,3})`)
 	leadingName = regexp.MustCompile(`^(\pL[\pL\pM\pN'’. -]{0,63})[:,：，](?:\s|$|\pL)`)
 )
 
-// describeMentions tells whom a message notifies by name.
-func (r Resolver) describeMentions(typed string) state.Intent {
+// maxDescribedUsers is how many notified users a description names.
+const maxDescribedUsers = 4
+
+// cutMention removes the @ from the start of a word, also in the full-width form of East Asian keyboards.
+func cutMention(word string) (name string, hasSign bool) {
+	if name, hasSign = strings.CutPrefix(word, "＠"); hasSign {
+		return name, true
+	}
+	return strings.CutPrefix(word, "@")
+}
+
+func isMention(word string) bool {
+	_, hasSign := cutMention(word)
+	return hasSign
+}
+
+// describeMentions tells whom a message notifies by name, and whom it adds to the room.
+func (r Resolver) describeMentions(typed string) (intent state.Intent) {
 	st := r.State
 	if len(typed) > comms.MaxContent || st.Active == "" || state.IsConversation(st.Active) {
-		return state.Intent{}
+		return intent
 	}
-	var notified, outsiders []string
+	notified, outsiders := mentionedUsers(st, typed)
+	missed, written := MissedUsers(st, typed)
+	team, withTeam := describeTeam(st, typed)
+	if notified == nil && outsiders == nil && missed == nil && team == "" {
+		return intent
+	}
+	switch {
+	case notified == nil:
+		intent.Does = "Notifies nobody"
+	case len(notified) > atname.Max:
+		intent.Does = fmt.Sprintf("Names %d users, but px notifies only the first %d", len(notified), atname.Max)
+		notified = notified[:atname.Max]
+	case len(notified) > maxDescribedUsers:
+		intent.Does = fmt.Sprintf("Notifies %d users", len(notified))
+	default:
+		intent.Does = "Notifies " + r.fullNames(notified)
+	}
+	if outsiders != nil {
+		intent.Does += ". Not a member: " + r.fullNames(outsiders)
+	}
+	intent.Does += r.describeAdditions(typed, notified)
+	switch {
+	case team != "" && (missed == nil || withTeam != ""):
+		intent.Does, intent.Fix = intent.Does+". "+team, withTeam
+	case len(missed) == 1:
+		intent.Does += ". Tab inserts @" + missed[0]
+		intent.Fix = strings.Replace(typed, written, "@"+missed[0], 1)
+	case missed != nil:
+		name, _ := cutMention(written)
+		intent.Does += fmt.Sprintf(". For %s, write @%s", name, strings.Join(missed[:2], " or @"))
+	}
+	return intent
+}
+
+// mentionedUsers returns the known users whom a message mentions, by whether they can read the active room.
+func mentionedUsers(st state.State, text string) (notified, outsiders []string) {
 	readers := st.Current().Readers
-	for _, user := range slices.Compact(append([]string{attention.Addressee(typed)}, textformat.AtNames(typed)...)) {
-		isUser := user != "" && user != st.User && st.KnowsUser(user)
+	for _, user := range append([]string{attention.Addressee(text)}, textformat.AtNames(text)...) {
+		isUser := user != "" && user != st.User && (st.KnowsUser(user) || st.IsListedMember(user))
 		isOutside := isUser && st.Profiles.Get(user).External
 		if comms.IsPrivate(st.Active) {
 			isOutside = readers != nil && !readers.Has(user) && !st.Current().Returning.Has(user)
 		}
-		switch name := r.fullName(user); {
-		case !isUser || slices.Contains(notified, name):
+		switch {
+		case !isUser || slices.Contains(notified, user) || slices.Contains(outsiders, user):
 		case isOutside:
-			outsiders = append(outsiders, name)
+			outsiders = append(outsiders, user)
 		default:
-			notified = append(notified, name)
+			notified = append(notified, user)
 		}
 	}
-	missed, written := MissedUsers(st, typed)
-	if notified == nil && outsiders == nil && missed == nil {
-		return state.Intent{}
+	return notified, outsiders
+}
+
+// describeAdditions returns the sentence that tells which of the notified users a message adds to a public room, or "".
+func (r Resolver) describeAdditions(text string, notified []string) string {
+	st := r.State
+	members, withSign := st.MembersOf(st.Active), textformat.AtNames(text)
+	added := slices.DeleteFunc(slices.Clone(notified), func(user string) bool {
+		return members.Users.Has(user) || st.Current().Users.Has(user) || !slices.Contains(withSign, user)
+	})
+	switch {
+	case !members.IsLoaded || members.Err != nil || len(added) == 0:
+		return ""
+	case members.IsPartial:
+		return ". Adds those who are not in the room yet"
 	}
-	intent := state.Intent{Does: "Notifies nobody"}
-	if notified != nil {
-		intent.Does = "Notifies " + strings.Join(notified, ", ")
+	return ". Adds to the room: " + r.fullNames(added)
+}
+
+func (r Resolver) fullNames(users []string) string {
+	names := make([]string, len(users))
+	for i, user := range users {
+		names[i] = r.fullName(user)
 	}
-	if outsiders != nil {
-		intent.Does += ". Not a member: " + strings.Join(outsiders, ", ")
-	}
-	if len(missed) == 1 {
-		intent.Does += ". Tab inserts @" + missed[0]
-		intent.Fix = strings.Replace(typed, written, "@"+missed[0], 1)
-	} else if missed != nil {
-		intent.Does += fmt.Sprintf(". For %s, write @%s", strings.TrimPrefix(written, "@"), strings.Join(missed[:2], " or @"))
-	}
-	return intent
+	return strings.Join(names, ", ")
 }
 
 // WrittenNames returns the parts of a message that may address a user by display name.
@@ -78,7 +137,7 @@ func MissedUsers(st state.State, text string) (users []string, written string) {
 		return m.User == st.User || attention.Reader{User: m.User, IsPrivateServer: st.Server.Private}.IsMentionedIn(text)
 	}
 	for _, candidate := range WrittenNames(text) {
-		name, hasSign := strings.CutPrefix(candidate, "@")
+		name, hasSign := cutMention(candidate)
 		matches := st.UsersByDisplayName(name, hasSign)
 		if len(matches) == 0 || slices.ContainsFunc(matches, isNotified) {
 			continue

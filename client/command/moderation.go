@@ -40,6 +40,10 @@ var choiceActions = map[string]choiceAction{
 		comms.FactReactions, map[string]string{"everyone": "yes", "posters": ""},
 		"requires one of these values: everyone, posters",
 	},
+	"pinning": {
+		comms.FactPinners, map[string]string{"posters": "posters", "owners": ""},
+		"requires one of these values: owners, posters",
+	},
 	"publish": {
 		comms.FactPage, map[string]string{"": comms.PageQuiet, "search": comms.PageFound, "off": comms.PageNone, "no": comms.PageNone},
 		"accepts no argument (publish the room), search (publish it and allow search engines) or off (unpublish it)",

@@ -10,6 +10,7 @@ import (
 	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/people"
 	"positivity-exchange/client/state"
+	"positivity-exchange/client/textio"
 	"positivity-exchange/comms"
 )
 
@@ -28,12 +29,14 @@ func Choices(s state.State) []state.Choice {
 	switch query := strings.TrimSpace(s.Palette.Query.String()); {
 	case query == "":
 		return unreadFirstChoices(s)
+	case s.Palette.IsDirectory && strings.HasPrefix(query, "#"):
+		return directoryChoices(s, query)
 	case query == "#":
 		return roomChoices(s)
 	case query == "/":
 		return commandChoices(s)
 	case strings.HasPrefix(query, "#"):
-		return ranked(s, query, matchingChoices(query, roomChoices(s), ""))
+		return ranked(s, query, withNamedRooms(s, query, matchingChoices(query, roomChoices(s), "")))
 	case strings.HasPrefix(query, "/"):
 		if c, ok := syntax.Lookup(query[1:]); ok && len(query) > len("/xx") { // a shorter alias is more likely the start of a name
 			query = "/" + c.Name
@@ -41,8 +44,36 @@ func Choices(s state.State) []state.Choice {
 		return matchingChoices(query, append(commandChoices(s), userChoices(s)...), "")
 	default:
 		all := append(roomChoices(s), commandChoices(s)...)
-		return ranked(s, query, withNamedUsers(s, query, matchingChoices(query, append(all, userChoices(s)...), "#/")))
+		found := withNamedRooms(s, query, matchingChoices(query, append(all, userChoices(s)...), "#/"))
+		return ranked(s, query, withNamedUsers(s, query, found))
 	}
+}
+
+// withNamedRooms adds the further rooms that query names, as when it omits the accents of a title.
+func withNamedRooms(s state.State, query string, choices []state.Choice) []state.Choice {
+	named, isListed := state.NewRoomQuery(query), map[string]bool{}
+	for _, c := range choices {
+		isListed[c.Room] = true
+	}
+	for _, r := range s.Rooms {
+		if !isListed[r.Name] && !r.IsDirect() && named.Match(r) != state.NoMatch {
+			choices = append(choices, roomChoice(s, r))
+		}
+	}
+	return choices
+}
+
+// directoryChoices returns the Directory.
+func directoryChoices(s state.State, query string) (all []state.Choice) {
+	for _, r := range Directory(s, query) {
+		choice, joined := roomChoice(s, r), ""
+		if r.Place > 0 {
+			joined = "joined"
+		}
+		choice.About = textio.JoinParts(joined, DescribeUsage(r.Usage, s.Now), choice.About)
+		all = append(all, choice)
+	}
+	return all
 }
 
 // withNamedUsers adds the further users whose username or display name matches query, and describes all users by their
@@ -84,24 +115,28 @@ func matchingChoices(query string, all []state.Choice, ignoredPrefixes string) (
 // roomChoices returns all rooms in list order.
 func roomChoices(s state.State) (all []state.Choice) {
 	for _, r := range s.InListOrder() {
-		choice := state.Choice{Name: s.DisplayName(r.Name), Room: r.Name, Badge: r.Badge()}
-		choice.About = DescribeRoom(comms.Room{Description: r.Description, Archived: r.Archived})
-		if mark := s.RoomMark(r); mark != "" {
-			choice.About = strings.TrimSpace(mark + " " + choice.About)
-		}
-		if r.Title != "" { // The query may be the title or the name.
-			choice.Name = withRoomName(s, r, choice.Name)
-		}
-		if state.IsConversation(r.Name) { // The query may be either name.
-			user := s.Recipients(r.Name)[0]
-			choice.Name = s.Profiles.FullName(user)
-			if s.Profiles.Get(user).Bot {
-				choice.About = strings.TrimSpace(people.BotMark + " " + choice.About)
-			}
-		}
-		all = append(all, choice)
+		all = append(all, roomChoice(s, r))
 	}
 	return all
+}
+
+func roomChoice(s state.State, r *state.Room) state.Choice {
+	choice := state.Choice{Name: s.DisplayName(r.Name), Room: r.Name, Badge: r.Badge()}
+	choice.About = DescribeRoom(comms.Room{Description: r.Description, Archived: r.Archived})
+	if mark := s.RoomMark(r); mark != "" {
+		choice.About = strings.TrimSpace(mark + " " + choice.About)
+	}
+	if r.Title != "" { // The query may be the title or the name.
+		choice.Name = withRoomName(s, r, choice.Name)
+	}
+	if state.IsConversation(r.Name) { // The query may be either name.
+		user := s.Recipients(r.Name)[0]
+		choice.Name = s.Profiles.FullName(user)
+		if s.Profiles.Get(user).Bot {
+			choice.About = strings.TrimSpace(people.BotMark + " " + choice.About)
+		}
+	}
+	return choice
 }
 
 // withRoomName completes the displayed name of a room that has a title, so that it has both.

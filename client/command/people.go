@@ -70,10 +70,14 @@ func runProfile(p Program, line syntax.Parsed) bool {
 		change.Do, change.Value = comms.SetDisplayName, value
 	case what == "picture" && value == "off":
 		change.Do = comms.SetPicture
+	case what == "job" && value != "":
+		return setJob(p, value)
+	case what == "time" && (value == "show" || value == "hide"):
+		return shareLocalTime(p, value == "show")
 	case what == "clear" && comms.CheckOwnName(state.NormalizeUser(value)) == nil:
 		change.Do, change.User = comms.ClearProfile, state.NormalizeUser(value)
 	default:
-		p.Say("usage: /profile name TEXT, /profile name off or /profile picture off; operators: /profile clear NAME")
+		p.Say("usage: /profile name TEXT, job TEXT, time show or hide, or name, job or picture off; operators: /profile clear NAME")
 		return false
 	}
 	opts := QueryOptions{Notice: change.Do != "", Moderates: change.Do == comms.ClearProfile}
@@ -122,7 +126,7 @@ func explainOldServer(err error) error {
 
 // completeProfile completes the first argument of /profile.
 func completeProfile(_ state.State, word string) (list []string) {
-	for _, choice := range []string{"name ", "picture off"} {
+	for _, choice := range []string{"name ", "job ", "time ", "picture off"} {
 		if strings.HasPrefix(choice, word) {
 			list = append(list, choice)
 		}
@@ -133,7 +137,11 @@ func completeProfile(_ state.State, word string) (list []string) {
 // TypedUser returns the last word of text if completion would look for it among all users, and otherwise "".
 func TypedUser(text string) string {
 	from := wordStart(text)
-	if word := text[from:]; strings.HasPrefix(word, "@") || isUserArgument(text[:from]) && !strings.HasPrefix(word, "#") {
+	word := text[from:]
+	if name, hasSign := cutMention(word); hasSign {
+		return "@" + name
+	}
+	if isUserArgument(text[:from]) && !isRoomWord(word) {
 		return word
 	}
 	return ""
@@ -158,7 +166,7 @@ func isUserArgument(before string) bool {
 
 // CompletedUser returns the user that a completion names, or "" if it is a command, room or emoji.
 func CompletedUser(completion string) string {
-	user := strings.TrimPrefix(strings.TrimRight(completion, ": "), "@")
+	user := strings.TrimPrefix(strings.Trim(completion, ": "), "@")
 	if comms.CheckOwnName(user) != nil {
 		return ""
 	}

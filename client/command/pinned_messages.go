@@ -48,13 +48,17 @@ func runUnpin(p Program, line syntax.Parsed) bool {
 // PinnedMessages returns the sequence numbers of a room's pinned messages, oldest first.
 func PinnedMessages(ctx context.Context, s *client.Session, room string) (seqs []uint64, err error) {
 	facts, err := s.Facts(ctx, room)
+	return pinnedIn(facts), err
+}
+
+func pinnedIn(facts []comms.Fact) (seqs []uint64) {
 	for _, fact := range facts {
 		if seq := fact.PinnedMessage(); seq != 0 {
 			seqs = append(seqs, seq)
 		}
 	}
 	slices.Sort(seqs)
-	return seqs, err
+	return seqs
 }
 
 // Pin is a pinned message.
@@ -70,11 +74,16 @@ func (p Pin) Exists() bool {
 
 // FetchPins fetches each pinned message of a room, oldest first.
 func FetchPins(ctx context.Context, s *client.Session, room string) (pins []Pin, err error) {
-	seqs, err := PinnedMessages(ctx, s, room)
+	facts, err := s.Facts(ctx, room)
 	if err != nil {
 		return nil, err
 	}
-	for _, seq := range seqs {
+	return FetchPinsIn(ctx, s, room, facts)
+}
+
+// FetchPinsIn is FetchPins for a caller that has the room's settings.
+func FetchPinsIn(ctx context.Context, s *client.Session, room string, facts []comms.Fact) (pins []Pin, err error) {
+	for _, seq := range pinnedIn(facts) {
 		page, err := s.History(ctx, comms.History{Room: room, From: seq, Limit: 1})
 		if refused, ok := errors.AsType[*client.RefusedError](err); err != nil && (!ok || refused.Code != comms.CodeBadRange) {
 			return nil, err

@@ -74,6 +74,12 @@ func (r Resolver) resolve(typed string, sight state.Sight) state.Intent {
 	if !r.State.Offers(line.Row()) {
 		return state.Intent{} // Run refuses the line, which needs no lookup.
 	}
+	switch line.Command {
+	case "join":
+		return r.resolveJoin(line.Room)
+	case "status":
+		return r.resolveStatus(line.Args)
+	}
 	switch line.Row().Target {
 	case syntax.OwnMessage, syntax.MessageForUser, syntax.OthersMessage, syntax.NewestMessage:
 		return r.resolveMessage(line, sight)

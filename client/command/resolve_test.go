@@ -156,6 +156,7 @@ func TestRemindFindsTheTimeOfANote(t *testing.T) {
 		"to call Bob in 3 days at 9am":       "Thu 26 Nov 09:00",
 		"to close ticket 42 at 3pm":          "today 15:00",
 		"to call Jan at 3pm":                 "today 15:00",
+		"to ship 1.2.3 15:00":                "today 15:00",
 		"to get up at 06:30":                 "Tue 24 Nov 06:30",
 		"to get up at 6:30 am":               "Tue 24 Nov 06:30",
 	} {
@@ -198,6 +199,8 @@ func TestRemindRejectsAnUnclearTime(t *testing.T) {
 		"tomorrow about rent at 3pm", "tmrw at 3pm", "at 3pm CET tomorrow", "at noon sharp on Monday", "at half past 3pm",
 		"tomorrow at 3:15", "on fri about rent at 3pm", "in 3 days about rent at 3pm", "this evening at 7:00",
 		"tommorow at 3pm", "tmw 3pm", "Weds at 3pm", "on 5.1. at 3pm", "weekdays at 3pm",
+		"am 5.1. 15:00", "5.1.2027 15:00", "am 5. um 15:00", "3. März 15:00", "morgen 15:00", "Freitag um 15:00",
+		"demain 15:00", "明日 15:00", "1月5日 15:00", "غدا 15:00",
 	} {
 		texts = append(texts, "to call Bob "+end)
 	}

@@ -41,7 +41,11 @@ func (r Resolver) resolveUsers(line syntax.Parsed) state.Intent {
 	switch {
 	case line.Room == "":
 	case row.Target == syntax.Recipients:
-		return state.Intent{Does: "Post in " + r.State.MarkedLabel(r.State.ResolveRoom(line.Room))}
+		room, err := r.State.FindRoom(line.Room)
+		if err != nil {
+			return refusal("%v", err)
+		}
+		return state.Intent{Does: "Post in " + r.State.MarkedLabel(room)}
 	default:
 		room, refused := shareRoom(r.State, "#"+line.Room)
 		if refused != "" {
@@ -179,7 +183,7 @@ func withFoundUsers(st state.State, text string) (_ state.State, missing string)
 	return st, query
 }
 
-// LookUp fetches what Intent.Lookup names: a message, a public room, the users who match a name, or State.Web. It returns
+// LookUp fetches what Intent.Lookup names: a message, public rooms, the users who match a name, or State.Web. It returns
 // the function that adds the result to the state.
 func LookUp(ctx context.Context, s *client.Session, st state.State, query string) (func(state.State) state.State, error) {
 	var found state.Lookup
@@ -187,6 +191,7 @@ func LookUp(ctx context.Context, s *client.Session, st state.State, query string
 	var err error
 	room, seq, isMessage := linktext.ParsePermalink(query)
 	var web string
+	var rooms []comms.Room
 	switch {
 	case query == webLookup:
 		web = FetchWebURL(ctx, s)
@@ -195,6 +200,8 @@ func LookUp(ctx context.Context, s *client.Session, st state.State, query string
 		name := strings.TrimPrefix(query, roomLookup)
 		list, err = s.Rooms(ctx, comms.ListRooms{Prefix: name, Limit: 1})
 		found.HasRoom = len(list.Rooms) > 0 && list.Rooms[0].Name == name
+	case strings.HasPrefix(query, titleLookup):
+		rooms, err = findRooms(ctx, s, strings.TrimPrefix(query, titleLookup))
 	case isMessage:
 		page, err = s.History(ctx, comms.History{Room: room, From: seq, Limit: 1})
 	default:
@@ -207,6 +214,9 @@ func LookUp(ctx context.Context, s *client.Session, st state.State, query string
 	return func(now state.State) state.State {
 		if len(page.Records) == 1 && page.Records[0].Seq == seq && now.Room(room) != nil {
 			now = now.WithOriginal(room, now.UpToDate(st, room, page.Records)[0])
+		}
+		if rooms != nil {
+			now = now.WithRooms(rooms)
 		}
 		lookups := map[string]state.Lookup{query: found}
 		maps.Copy(lookups, now.Lookups)

@@ -2,14 +2,20 @@ package command
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"hash/crc32"
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 	"unicode"
 
+	"positivity-exchange/client"
 	"positivity-exchange/client/command/syntax"
+	"positivity-exchange/client/query"
+	"positivity-exchange/client/state"
+	"positivity-exchange/client/textio"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/displayname"
 )
@@ -65,7 +71,7 @@ func RoomFor(typed string) comms.Room {
 func runDeleteRoom(p Program, line syntax.Parsed) bool {
 	s := p.State()
 	name := comms.RoomTitle(s.Active, s.User)
-	if typed := syntax.RoomName(line.Args); typed != name && typed != s.Active {
+	if state.NewRoomQuery(line.Args).Match(s.Current()) < state.MatchesTitle {
 		p.Say("this permanently deletes %s and all its messages; to confirm, use /delete-room %s", s.Label(s.Active), name)
 		return false
 	}
@@ -75,9 +81,90 @@ func runDeleteRoom(p Program, line syntax.Parsed) bool {
 
 // DescribeRoom returns what a list of room names shows beside one: its title, whether it is archived, and its topic.
 func DescribeRoom(room comms.Room) string {
-	parts := []string{room.Title, "", room.Description}
+	archived := ""
 	if room.Archived {
-		parts[1] = "archived"
+		archived = "archived"
 	}
-	return strings.Join(slices.DeleteFunc(parts, func(part string) bool { return part == "" }), " · ")
+	return textio.JoinParts(room.Title, archived, room.Description)
+}
+
+// titleLookup precedes a typed room name in Intent.Lookup.
+const titleLookup = "\ntitle "
+
+// MaxListedRooms limits the public rooms that a client fetches at once. Users find the others by their names.
+const MaxListedRooms = 2000
+
+// resolveJoin looks up anything but the name of a known room, because the state lacks some public rooms.
+func (r Resolver) resolveJoin(typed string) state.Intent {
+	st := r.State
+	_, isLookedUp := st.Lookups[titleLookup+typed]
+	isKnown := slices.ContainsFunc(st.MatchRooms(typed), func(r *state.Room) bool {
+		return state.NewRoomQuery(typed).Match(r) >= state.MatchesShortName
+	})
+	if typed == "" || isKnown || isLookedUp || r.IsOffline || st.Server.External || comms.IsPrivate(typed) {
+		return state.Intent{}
+	}
+	return state.Intent{Lookup: titleLookup + typed}
+}
+
+// findRooms returns the public rooms that a typed name fits.
+func findRooms(ctx context.Context, s *client.Session, typed string) ([]comms.Room, error) {
+	rooms, _, err := query.FirstRooms(ctx, s.Rooms, "", MaxListedRooms)
+	matches := state.State{}.WithRooms(rooms).MatchRooms(typed)
+	return slices.DeleteFunc(rooms, func(room comms.Room) bool {
+		return !slices.ContainsFunc(matches, func(r *state.Room) bool { return r.Name == room.Name })
+	}), err
+}
+
+// Directory returns the public rooms whose name, title or topic contains text. The rooms that the user can join come
+// first, and archived ones last. The order ignores activity, so that a list does not change under the user's keys.
+func Directory(st state.State, text string) (rooms []*state.Room) {
+	query, folded := state.NewRoomQuery(text), displayname.Fold(cleanTitle(text))
+	for _, r := range st.Rooms {
+		hasText := query.Match(r) != state.NoMatch || strings.Contains(displayname.Fold(r.Name+" "+r.Title+" "+r.Description), folded)
+		if hasText && !comms.IsPrivate(r.Name) {
+			rooms = append(rooms, r)
+		}
+	}
+	group := func(r *state.Room) int {
+		switch {
+		case r.Archived:
+			return 2
+		case r.Place > 0:
+			return 1
+		}
+		return 0
+	}
+	keys := map[*state.Room]string{}
+	for _, r := range rooms {
+		keys[r] = displayname.Fold(cmp.Or(r.Title, r.Name))
+	}
+	slices.SortStableFunc(rooms, func(a, b *state.Room) int {
+		if isA, isB := query.Match(a).IsExact(), query.Match(b).IsExact(); isA != isB {
+			return cmp.Compare(query.Match(b), query.Match(a))
+		}
+		return cmp.Or(group(a)-group(b), strings.Compare(keys[a], keys[b]))
+	})
+	return rooms
+}
+
+// DescribeUsage returns a room's size and last activity, as far as they are known.
+func DescribeUsage(usage state.Usage, now time.Time) string {
+	var parts []string
+	if usage.Size > 0 {
+		parts = append(parts, state.Plural(usage.Size, "member"))
+	}
+	const day = 24 * time.Hour
+	switch age := now.Sub(time.UnixMilli(usage.Active)); {
+	case usage.Active == 0:
+	case age < time.Hour:
+		parts = append(parts, "active in the last hour")
+	case age < day:
+		parts = append(parts, "active "+state.Plural(int(age.Hours()), "hour")+" ago")
+	case age < 60*day:
+		parts = append(parts, "active "+state.Plural(int(age/day), "day")+" ago")
+	default:
+		parts = append(parts, "last active in "+time.UnixMilli(usage.Active).Format("January 2006"))
+	}
+	return strings.Join(parts, " · ")
 }

@@ -30,7 +30,10 @@ func cutPlace(text string) (place, comment string) {
 // shareRoom returns the room that #ROOM or @USERNAME names, or why the user cannot share a message there.
 func shareRoom(st state.State, place string) (room, refused string) {
 	if name, isRoom := strings.CutPrefix(strings.ToLower(place), "#"); isRoom && name != "" {
-		room = st.ResolveRoom(name)
+		room, err := st.FindRoom(name)
+		if err != nil {
+			return "", err.Error()
+		}
 		if r := st.Room(room); r == nil || r.Place == 0 || r.Parted {
 			return "", st.NotIn(room)
 		}

@@ -1,7 +1,9 @@
 package command
 
 import (
+	"cmp"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -10,6 +12,7 @@ import (
 	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/markup"
 	"positivity-exchange/client/state"
+	"positivity-exchange/comms/textformat"
 )
 
 // Complete completes the word before the cursor: a command after '/', a room after '#', an emoji after ':', and
@@ -22,9 +25,21 @@ func Complete(s state.State, in lineedit.Input, by int) lineedit.Input {
 	})
 }
 
-// wordStart returns the offset of the last word in text, which follows whitespace or opening punctuation.
+func isRoomWord(word string) bool {
+	return strings.HasPrefix(word, "#") || strings.HasPrefix(word, "＃")
+}
+
+// touchingSign matches a word that ends in a mention or a room after text of a script without spaces. A full-width sign
+// may follow any text, because addresses never have one.
+var touchingSign = regexp.MustCompile(`(?:[^\x00-\x7f\p{Latin}]([@#])|([＠＃]))[^@#＠＃]*$`)
+
+// wordStart returns the offset of the last word in text, which follows whitespace or opening punctuation, or begins
+// with a touchingSign.
 func wordStart(text string) int {
 	word := text[strings.LastIndexAny(text, " \n")+1:]
+	if m := touchingSign.FindStringSubmatchIndex(word); m != nil {
+		word = word[max(m[2], m[4]):]
+	}
 	if i := strings.LastIndexFunc(word, func(r rune) bool { return strings.ContainsRune("([{<\"“„«,;=|*", r) }); i >= 0 {
 		_, size := utf8.DecodeRuneInString(word[i:])
 		word = word[i+size:]
@@ -47,17 +62,40 @@ func candidates(s state.State, word, before string) []string {
 	switch first := before == ""; {
 	case first && word[0] == '/':
 		return completeCommand(s, word)
-	case word[0] == '#':
+	case isRoomWord(word):
 		return completeRoom(s, s.Rooms, word, " ")
 	case word[0] == ':' && len(word) > 1:
 		return markup.CompleteEmoji(word)
-	case word[0] == '@':
-		return withAffixes("@", s.MatchUsers(usersAfter(s, before), word), " ")
+	case isMention(word):
+		return completeMention(s, word, before)
 	case isUserArgument(before):
 		return withAffixes("", s.MatchUsers(s.KnownUsers(), word), " ")
 	default:
 		return completeUser(s, word, first)
 	}
+}
+
+// completeMention returns the users whom a word with an @ may mean, followed by the team that it names.
+func completeMention(s state.State, word, before string) []string {
+	name, _ := cutMention(word)
+	sign := mentionSign(before)
+	list := withAffixes(sign, s.MatchUsers(usersAfter(s, before), name), " ")
+	if team := FindTeam(s, name); team.Users != nil && !isUserArgument(before) {
+		list = append(list, sign+team.mentions()[1:]+" ")
+	}
+	return list
+}
+
+// mentionSign returns what must precede a username for it to be a mention after a text: "@", with a space if required.
+func mentionSign(before string) string {
+	const probe = "probe"
+	if before == "" || strings.HasSuffix(before, " ") || slices.Contains(textformat.AtNames(before+"@"+probe+" "), probe) {
+		return "@"
+	}
+	if _, isOpenMarkup := strings.CutSuffix(strings.TrimRight(" "+before, "_*~`"), " "); isOpenMarkup {
+		return "@"
+	}
+	return " @"
 }
 
 // usersAfter returns the users whose names can follow a text: all in a command's argument, and fewer in a message.
@@ -88,17 +126,22 @@ func completeCommand(s state.State, word string) (list []string) {
 	return list
 }
 
-// completeRoom returns the titles of the rooms that start with word, each followed by end. They have a '#' if word
-// does. A direct conversation or a group is returned under its full name and never has a '#'.
+// completeRoom returns the names of the rooms that word begins or names, best first, each followed by end. They have a
+// '#' if word does. A direct conversation or a group is returned under its full name and never has a '#'.
 func completeRoom(s state.State, rooms []*state.Room, word, end string) (list []string) {
-	sign := word[:len(word)-len(syntax.RoomName(word))]
+	query, hasSign := state.NewRoomQuery(word), isRoomWord(word)
+	rooms = slices.DeleteFunc(slices.Clone(rooms), func(r *state.Room) bool {
+		return query.Match(r) == state.NoMatch || (hasSign && r.IsDirect())
+	})
+	slices.SortStableFunc(rooms, func(a, b *state.Room) int { return cmp.Compare(query.Match(b), query.Match(a)) })
 	for _, r := range rooms {
-		name := r.Name
-		if !r.IsDirect() {
-			name = sign + s.ShortName(name)
-		}
-		if strings.HasPrefix(name, word) {
-			list = append(list, name+end)
+		switch {
+		case r.IsDirect():
+			list = append(list, r.Name+end)
+		case hasSign:
+			list = append(list, "#"+s.TypedName(r)+end)
+		default:
+			list = append(list, s.TypedName(r)+end)
 		}
 	}
 	return list
@@ -114,7 +157,7 @@ func completeJoinedRoom(s state.State, word string) []string {
 
 // completeHashRoom is like completeJoinedRoom, but adds a leading '#' and a trailing space.
 func completeHashRoom(s state.State, word string) []string {
-	return completeRoom(s, s.UserRooms(), "#"+syntax.RoomName(word), " ")
+	return completeRoom(s, s.UserRooms(), "#"+word, " ")
 }
 
 // completeNotifyLevel completes the argument of /notify.

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -11,6 +12,7 @@ import (
 	"positivity-exchange/client/people"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/dnd"
 )
 
 // runWhois implements /whois. In a direct conversation, the name defaults to the other user.
@@ -39,6 +41,10 @@ func runWhois(p Program, line syntax.Parsed) bool {
 		p.Tell(user + " is a guest, and is in this room")
 		return true
 	}
+	zone, clock := cmp.Or(dnd.LoadZone(st.Personal.TimeZone()), time.Local), "15:04"
+	if screen, ok := p.(Screen); ok {
+		zone, clock = screen.Now().Location(), screen.ClockLayout()
+	}
 	p.Query(QueryOptions{}, func(ctx context.Context, s *client.Session) (Lines, error) {
 		found, err := st.Profiles.Fetch(ctx, s, user)
 		hasNoAccount := err == nil && len(found) == 0 // Older servers have no profiles.
@@ -48,11 +54,11 @@ func runWhois(p Program, line syntax.Parsed) bool {
 		case hasNoAccount:
 			return oneLine("no active account is named " + user + "; /people TEXT finds users"), nil
 		}
-		status, err := s.Whois(ctx, user)
+		status, err := s.UserStatus(ctx, user)
 		if err != nil {
 			return nil, err
 		}
-		lines := []string{user + " is " + status}
+		lines := []string{user + " is " + status.Status}
 		for _, account := range found {
 			lines[0] += recoveryMark(account)
 			if label := people.ProfileOf(account).Label(); label != "" {
@@ -61,6 +67,9 @@ func runWhois(p Program, line syntax.Parsed) bool {
 			if account.Owner != "" {
 				lines = append(lines, people.BotNotice(account))
 			}
+		}
+		if details := DescribeProfile(status, time.Now().In(zone), clock).String(); details != "" {
+			lines = append(lines, Named(user, details))
 		}
 		return func(state.State) []string { return lines }, nil
 	})

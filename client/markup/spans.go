@@ -235,7 +235,7 @@ func splitReferences(spans []Span) (all []Span) {
 		}
 		if span.Look&(textformat.Code|textformat.Link) == 0 {
 			textformat.FindReferences(text, func(from, to int, r textformat.Reference) {
-				if comms.CheckUserName(r.User) == nil || comms.CheckRoomName(r.Room) == nil {
+				if comms.CheckUserName(r.User) == nil || (r.Room != "" && len(r.Room) <= comms.MaxRoomName) {
 					add(from, textformat.Reference{})
 					add(to, r)
 				}

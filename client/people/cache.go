@@ -27,6 +27,7 @@ type Profile struct {
 	Exists   bool   // the name is an account that is not blocked
 	Bot      bool   // see comms.Profile.Bot
 	External bool   // see comms.Profile.External
+	Operator bool
 
 	BotNotice string // see the function BotNotice
 }
@@ -35,7 +36,7 @@ type Profile struct {
 func ProfileOf(p comms.Profile) Profile {
 	return Profile{
 		Name: withoutFakeMark(p.Name), Picture: p.Picture, Exists: true, Bot: p.Bot, External: p.External,
-		BotNotice: BotNotice(p),
+		Operator: p.Operator, BotNotice: BotNotice(p),
 	}
 }
 

@@ -26,8 +26,7 @@ func (c *Cache) Search(ctx context.Context, directory Directory, text string) (f
 	if s, isSession := directory.(*client.Session); isSession && s.Server().External {
 		return Found{ExactOnly: true}, nil
 	}
-	text = strings.ToValidUTF8(text[:min(len(text), comms.MaxDescription)], "")
-	list, err := directory.People(ctx, comms.ListPeople{Query: strings.Join(strings.Fields(text), " "), Limit: MaxFound})
+	list, err := directory.People(ctx, comms.ListPeople{Query: asQuery(text), Limit: MaxFound})
 	if refusal.Code(err) == comms.CodeNotAllowed {
 		found.ExactOnly, err = true, nil
 		if user := strings.ToLower(strings.TrimPrefix(strings.TrimSpace(text), "@")); comms.CheckOwnName(user) == nil {
@@ -45,6 +44,11 @@ func (c *Cache) Search(ctx context.Context, directory Directory, text string) (f
 	found.More = list.Next != ""
 	c.store(found.Users, list.People)
 	return found, err
+}
+
+// asQuery returns a valid comms.ListPeople.Query for a typed text.
+func asQuery(text string) string {
+	return strings.Join(strings.Fields(strings.ToValidUTF8(text[:min(len(text), comms.MaxDescription)], "")), " ")
 }
 
 // WarnIfUnreachable returns a warning that names those of users who cannot read a room: blocked and deleted accounts

@@ -14,6 +14,7 @@ import (
 	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/people"
 	"positivity-exchange/client/state"
+	"positivity-exchange/client/textio"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/linktext"
 )
@@ -203,7 +204,7 @@ func (p *lineClient) Create(entry comms.Room) bool {
 // List prints the rooms whose names begin with prefix, with their topics.
 func (p *lineClient) List(prefix string) {
 	p.request(func(ctx context.Context) func() {
-		list, err := p.Session.Rooms(ctx, comms.ListRooms{Prefix: prefix, Limit: pageSize})
+		list, err := p.Session.Rooms(ctx, comms.ListRooms{Prefix: prefix, Limit: pageSize, Usage: !p.Script})
 		return func() {
 			if err != nil {
 				p.Say("%s", chat.ErrorText(err))
@@ -211,7 +212,8 @@ func (p *lineClient) List(prefix string) {
 				p.Say("no public room was found; /create ROOM creates one")
 			}
 			for _, r := range list.Rooms {
-				p.Say("#%s: %s", r.Name, command.DescribeRoom(r))
+				usage := command.DescribeUsage(state.Usage{Active: r.Active, Size: r.Size}, time.Now())
+				p.Say("#%s: %s", r.Name, textio.JoinParts(command.DescribeRoom(r), usage))
 			}
 			if list.Next != "" {
 				p.Say("there are more rooms: /rooms PREFIX lists those whose names start with PREFIX")

@@ -92,6 +92,14 @@ func Record(ctx context.Context, s HistoryReader, room string, seq uint64) (comm
 // RoomLister requests one page of the list of public rooms, as client.Session.Rooms does.
 type RoomLister func(context.Context, comms.ListRooms) (comms.RoomList, error)
 
+// WithUsage returns a RoomLister that sets comms.ListRooms.Usage.
+func WithUsage(list RoomLister) RoomLister {
+	return func(ctx context.Context, q comms.ListRooms) (comms.RoomList, error) {
+		q.Usage = true
+		return list(ctx, q)
+	}
+}
+
 // Rooms returns the public rooms whose names begin with prefix, sorted by name.
 func Rooms(ctx context.Context, list RoomLister, prefix string) ([]comms.Room, error) {
 	rooms, _, err := FirstRooms(ctx, list, prefix, math.MaxInt)

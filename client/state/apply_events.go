@@ -181,8 +181,8 @@ func (s State) applyMessage(e client.Message) State {
 	})
 }
 
-// plural formats a count with its noun: "1 message", "2 messages".
-func plural(n int, thing string) string {
+// Plural formats a count with its noun: "1 message", "2 messages".
+func Plural(n int, thing string) string {
 	if n == 1 {
 		return "1 " + thing
 	}

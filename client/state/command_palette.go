@@ -12,6 +12,8 @@ type Palette struct {
 	Query   lineedit.Input
 	Chosen  Choice // the selected choice, tracked by value because the list can change; zero if none
 	IsMoved bool   // the user has moved the selection since the query changed
+
+	IsDirectory bool // a query that begins with '#' lists the public rooms, with their usage
 	// News holds the rooms that had a badge when the palette was opened, which are listed first for an empty query.
 	// It is not updated while the palette is open, so that the choices do not move.
 	News map[string]bool

@@ -47,7 +47,7 @@ func (r *Room) deletionNotice(i int) (l Line, ok bool) {
 			author = ""
 		}
 	}
-	what := plural(messages, "message")
+	what := Plural(messages, "message")
 	switch {
 	case messages == 1 && (by == "" || by == author):
 		return l, true

@@ -56,7 +56,7 @@ func NewPreview(room string, rec comms.Record) Preview {
 		files++
 	}
 	if files > 0 {
-		preview.Files = plural(files, "file")
+		preview.Files = Plural(files, "file")
 	}
 	return preview
 }

@@ -99,7 +99,7 @@ func compareLines(a, b *Line) int {
 
 // lostLine returns a local line reporting how many messages storage has lost after seq.
 func lostLine(seq uint64, messages int, now time.Time) *Line {
-	return localLine(LineCut, plural(messages, "message")+" missing: lost in storage", seq, now)
+	return localLine(LineCut, Plural(messages, "message")+" missing: lost in storage", seq, now)
 }
 
 // dropLost removes the lines after sequence number at, which storage has lost, and adds a line reporting that.

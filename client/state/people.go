@@ -53,7 +53,7 @@ func (s State) distinctOthers(users []string) []string {
 // MatchUsers returns those of users whose username begins with text, followed by those with another word of their
 // username or display name that does.
 func (s State) MatchUsers(users []string, text string) []string {
-	text = strings.ToLower(strings.TrimPrefix(strings.TrimSpace(text), "@"))
+	text = strings.ToLower(strings.TrimLeft(strings.TrimSpace(text), "@＠"))
 	query := displayname.NewQuery(text)
 	var first, others []string
 	for i, user := range users {

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"slices"
 	"strings"
 
 	"positivity-exchange/client"
@@ -21,7 +22,8 @@ func (s State) Membership(room string) (isIn, isJoining bool) {
 func (s State) Evict(room string) State {
 	s = s.forgetRoomInputs(room).filterInputs(func(sent SentLine) bool {
 		line, _ := syntax.Parse(sent.Text) // "/dm #board" posts to the private room from another room.
-		return s.ResolveRoom(line.Room) != room && !strings.Contains(sent.Text, room)
+		namesRoom := slices.ContainsFunc(s.MatchRooms(line.Room), func(r *Room) bool { return r.Name == room })
+		return !namesRoom && !strings.Contains(sent.Text, room)
 	})
 	s = s.Update(room, func(r *Room) { *r = Room{Name: r.Name} })
 	return s.Forget(room)

@@ -127,7 +127,7 @@ func (s State) matchDisplayNames(text string) (matches []UserMatch) {
 		if r != ' ' && r != ',' {
 			continue
 		}
-		if prefix := displayname.Fold(strings.Join(strings.Fields(text[:i]), " ")); ends[prefix] == 0 {
+		if prefix := displayname.Key(text[:i]); ends[prefix] == 0 {
 			ends[prefix] = i
 		}
 		if r == ',' && !strings.HasPrefix(text[i:], ", ") { // This comma separates users.
@@ -139,7 +139,7 @@ func (s State) matchDisplayNames(text string) (matches []UserMatch) {
 	isUnspaced := strings.ContainsFunc(word, func(r rune) bool { return unicode.In(r, unicode.Han, unicode.Hangul) })
 	for _, user := range s.MatchUsers(append(s.KnownUsers(), s.User), first) {
 		name := displayname.Fold(s.Profiles.Get(user).Name)
-		if end := ends[name]; end > 0 {
+		if end := ends[displayname.Key(name)]; end > 0 {
 			matches = append(matches, UserMatch{User: user, Rest: text[end:]})
 		} else if slices.Contains(strings.Fields(name), word) || isUnspaced && strings.Contains(name, word) {
 			matches = append(matches, UserMatch{User: user, Rest: text[len(first):], IsPartial: true})

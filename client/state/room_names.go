@@ -1,7 +1,6 @@
 package state
 
 import (
-	"slices"
 	"strings"
 
 	"positivity-exchange/comms"
@@ -92,27 +91,6 @@ func (s State) ShortName(room string) string {
 // rooms on every redraw, so it checks the prefix first.
 func (s State) hasTitle(room, title string) bool {
 	return strings.HasPrefix(room, title) && !IsConversation(room) && comms.RoomTitle(room, s.User) == title
-}
-
-// ResolveRoom returns the room that a typed name or title refers to, preferring rooms that the user has joined.
-func (s State) ResolveRoom(title string) string {
-	if r := s.Room(title); r != nil && r.Place > 0 {
-		return title
-	}
-	for _, r := range s.Rooms { // The user's rooms come first.
-		if s.hasTitle(r.Name, title) {
-			return r.Name
-		}
-	}
-	if s.Browser && comms.CheckRoomName(title) == nil { // A room with this name may exist, because the state lacks most.
-		return title
-	}
-	key := nameLike(title)
-	titled := slices.DeleteFunc(slices.Clone(s.Rooms), func(r *Room) bool { return r.Title == "" || r.titleKey != key })
-	if len(titled) == 1 {
-		return titled[0].Name
-	}
-	return title
 }
 
 // ReopenCommand returns the command that reopens a room.

@@ -22,6 +22,13 @@ type Settings struct {
 	Archived bool
 	Posting  Posting
 	Audience comms.Audience
+	Usage    Usage
+}
+
+// Usage is what the directory of rooms shows of a public room; see comms.Room.
+type Usage struct {
+	Active int64
+	Size   int
 }
 
 // Posting is whether the user can post in a room. Only the shard knows the rules, so the client asks it.
@@ -49,6 +56,9 @@ func nameLike(title string) string {
 // withEntry returns a copy of r with what a room list shows. A joined room has newer settings than the list.
 func (r Room) withEntry(entry comms.Room) *Room {
 	r.Description = entry.Description
+	if usage := (Usage{entry.Active, entry.Size}); usage != (Usage{}) {
+		r.Usage = usage
+	}
 	if !r.Joined {
 		r.SetTitle(entry.Title)
 		r.Archived = entry.Archived
@@ -65,7 +75,7 @@ func (r *Room) applySetting(fact comms.Fact, user string) {
 	case comms.FactArchived:
 		r.Archived = fact.Value != ""
 		r.Posting.Changes++
-	case comms.FactGuests, comms.FactRole + user:
+	case comms.FactGuests, comms.FactPinners, comms.FactRole + user:
 		r.Posting.Changes++
 	}
 }

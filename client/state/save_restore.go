@@ -124,7 +124,7 @@ func (s Saved) DescribeUnsaved(before Saved) string {
 		}
 	}
 	if drafts > 0 {
-		parts = append(parts, plural(drafts, "draft"))
+		parts = append(parts, Plural(drafts, "draft"))
 	}
 	return strings.Join(parts, " and ")
 }

@@ -92,17 +92,22 @@ func isPublicName(room string) bool {
 	return comms.CheckRoomName(room) == nil && !comms.IsPrivate(room)
 }
 
-// roomsNamed returns the user's rooms that have one of the given names or titles. "@bob" names only the direct
-// conversation with bob. Any other name stands for a public room, whose shard reports if it does not exist.
+// roomsNamed returns the rooms that the values of in: filters name, including all rooms of a tie. "@bob" names only the
+// direct conversation with bob. An unknown name stands for a public room, whose shard reports if it does not exist.
 func (s State) roomsNamed(names []string) (rooms []string) {
-	own := s.InRooms()
 	for _, name := range names {
-		title, direct := strings.CutPrefix(name, "@")
-		before := len(rooms)
-		for _, room := range own {
-			hasTitle := comms.RoomTitle(room, s.User) == title && (!direct || IsConversation(room))
-			if room == name || hasTitle {
-				rooms = append(rooms, room)
+		user, query, before := strings.TrimPrefix(name, "@"), NewRoomQuery(name), len(rooms)
+		for _, r := range s.UserRooms() {
+			if r.Name == comms.Conversation(s.User, user) || query.Match(r) >= MatchesTitle {
+				rooms = append(rooms, r.Name)
+			}
+		}
+		if len(rooms) > before {
+			continue
+		}
+		for _, r := range s.MatchRooms(name) {
+			if r.Place > 0 || !comms.IsPrivate(r.Name) {
+				rooms = append(rooms, r.Name)
 			}
 		}
 		if len(rooms) == before && isPublicName(name) && s.MayOpen(name) {

@@ -51,9 +51,9 @@ func (s State) Status(r *Room, width int, narrow bool) string {
 		case missing >= LargeHole:
 			add(rankHole, fmt.Sprintf("%d messages in between not loaded", missing), fmt.Sprintf("%d not loaded", missing))
 		case s.CanFetch(r):
-			add(rankHole, fmt.Sprintf("%s missing, loading", plural(int(missing), "message")), fmt.Sprintf("%d missing, loading", missing))
+			add(rankHole, fmt.Sprintf("%s missing, loading", Plural(int(missing), "message")), fmt.Sprintf("%d missing, loading", missing))
 		default:
-			add(rankHole, fmt.Sprintf("%s not loaded", plural(int(missing), "message")), fmt.Sprintf("%d not loaded", missing))
+			add(rankHole, fmt.Sprintf("%s not loaded", Plural(int(missing), "message")), fmt.Sprintf("%d not loaded", missing))
 		}
 	}
 	switch seconds := int(s.Now.Sub(r.LinkSince).Seconds()); {
@@ -98,7 +98,7 @@ func (s State) Status(r *Room, width int, narrow bool) string {
 		add(rankRouter, "cannot reach router "+s.Router.Addr+next, "no router")
 	}
 	if n := r.Below(s.Personal); n > 0 && showsRoom {
-		add(rankBelow, plural(n, "message")+" below", fmt.Sprintf("%d below", n))
+		add(rankBelow, Plural(n, "message")+" below", fmt.Sprintf("%d below", n))
 	} else if !r.AtEnd() && showsRoom {
 		add(rankBelow, "more below", "")
 	}
@@ -107,7 +107,7 @@ func (s State) Status(r *Room, width int, narrow bool) string {
 			add(rankMentions, "Activity "+Count(mentions), "@"+Count(mentions))
 		}
 		if rooms > 0 {
-			add(rankUnread, Count(unread)+" unread in "+plural(rooms, "room"), "")
+			add(rankUnread, Count(unread)+" unread in "+Plural(rooms, "room"), "")
 		}
 	}
 	return fitParts(parts, width)

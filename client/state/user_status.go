@@ -2,8 +2,8 @@ package state
 
 import (
 	"slices"
-	"strings"
 
+	"positivity-exchange/client/textio"
 	"positivity-exchange/comms"
 )
 
@@ -11,6 +11,8 @@ import (
 type PeerStatus struct {
 	Room   string
 	Status string // see comms.UserStatus; "" if unknown
+
+	Details string // the user's status text, job title and local time
 }
 
 // Subtitle returns the text next to a room's name: its topic, after the typing indicator or the other user's status in
@@ -26,6 +28,9 @@ func (s State) Subtitle(r *Room) string {
 	if r.Audience.Ownerless {
 		status = OwnerlessNotice
 	}
-	parts := slices.Concat([]string{status}, r.Bots.Notices, []string{r.Description})
-	return strings.Join(slices.DeleteFunc(parts, func(part string) bool { return part == "" }), " · ")
+	details := ""
+	if s.Peer.Room == r.Name {
+		details = s.Peer.Details
+	}
+	return textio.JoinParts(slices.Concat([]string{status}, r.Bots.Notices, []string{details, r.Description})...)
 }

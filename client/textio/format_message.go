@@ -1,6 +1,7 @@
 package textio
 
 import (
+	"slices"
 	"strings"
 	"time"
 
@@ -26,4 +27,9 @@ func FormatWithPrefix(before, user, text string) string {
 		first, text = before+"* "+name+" ", what
 	}
 	return first + strings.ReplaceAll(text, "\n", "\n"+author)
+}
+
+// JoinParts joins the parts of a one-line description that are not empty.
+func JoinParts(parts ...string) string {
+	return strings.Join(slices.DeleteFunc(slices.Clone(parts), func(part string) bool { return part == "" }), " · ")
 }

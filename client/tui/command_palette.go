@@ -146,10 +146,11 @@ func drawChoice(f *view.Frame, c state.Choice, y, w, nameWidth int, chosen bool)
 	f.Canvas.Put(w-5, y, 5, f.Theme.Bold, c.Badge)
 }
 
-// List opens the palette on the rooms whose names begin with prefix. Known rooms appear immediately, and others once
+// List opens the palette on the directory of rooms, filtered by prefix. Known rooms appear immediately, and others once
 // they are fetched.
 func (a *app) List(prefix string) {
 	a.openPalette()
+	a.st.Palette.IsDirectory = true
 	a.insert("#" + prefix)
 	a.chat.ListRooms(prefix)
 }

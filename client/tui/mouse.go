@@ -38,8 +38,8 @@ func (a *app) handleMouse(e *tcell.EventMouse) {
 		a.handleStatusLineClick(x)
 	case b&tcell.Button1 != 0 && x < a.drawn.columns.Rooms && y < len(rooms) && rooms[y] != "":
 		a.chat.Open(rooms[y])
-	case b&tcell.Button1 != 0 && comms.CheckRoomName(named.Room) == nil:
-		a.chat.Open(a.st.ResolveRoom(named.Room))
+	case b&tcell.Button1 != 0 && named.Room != "":
+		a.chat.Run("/join "+named.Room, a)
 	case b&tcell.Button1 != 0 && comms.CheckUserName(named.User) == nil && !textformat.MeansRoom(named.User):
 		a.chat.Run("/whois "+named.User, a)
 	case b&tcell.Button1 != 0 && x >= a.drawn.thread.Rooms && x < w-a.drawn.columns.Side && y < len(a.drawn.seqByRow):

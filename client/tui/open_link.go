@@ -32,8 +32,8 @@ func (a *app) openSelected() {
 	case link == nil || !a.hasDesktop():
 		a.copyLinks()
 	default:
-		a.Say("opening %s", textio.OneLine(link.Host))
-		a.startOpener(link.String())
+		a.Say("opening %s", textio.OneLine(link.host))
+		a.startOpener(link.written)
 	}
 }
 
@@ -45,7 +45,7 @@ func (a *app) openHint(l state.Line) string {
 	case a.hasFiles(l) && !a.opts.Remote:
 		return a.view().Hint(" · ", "open-link", "opens the file")
 	case link != nil && !a.opts.Remote:
-		return a.view().Hint(" · ", "open-link", "opens "+textio.OneLine(link.Host))
+		return a.view().Hint(" · ", "open-link", "opens "+textio.OneLine(link.host))
 	case len(textformat.Parse(l.Text()).Links) > 0:
 		return a.view().Hint(" · ", "copy-links", "copies links")
 	}
@@ -54,15 +54,21 @@ func (a *app) openHint(l state.Line) string {
 
 func (a *app) hasFiles(l state.Line) bool { return l.HasFile() || len(a.st.Current().Files(l)) > 0 }
 
+// webLink is an http or https link.
+type webLink struct {
+	host    string
+	written string // url.URL.String would decode some escapes, and so lead to another page
+}
+
 // webLinkIn returns the first http or https link in the first part of a message, or nil.
-func webLinkIn(l state.Line) *url.URL {
+func webLinkIn(l state.Line) *webLink {
 	for _, target := range textformat.Parse(l.Text()).Links {
 		link, err := url.Parse(target.URL)
 		if err != nil || link.Host == "" || strings.ContainsFunc(target.URL, markup.Hidden) {
 			continue
 		}
 		if link.Scheme == "https" || link.Scheme == "http" {
-			return link
+			return &webLink{link.Host, target.URL}
 		}
 	}
 	return nil

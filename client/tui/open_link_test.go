@@ -19,6 +19,7 @@ func TestKeyOpensOnlyWebLinksOnTheUsersOwnDesktop(t *testing.T) {
 	}{
 		"a link":           {text: "see " + link, opened: link},
 		"the first of two": {text: "ada@example.org [plan](https://example.org/1) www.example.org", opened: "https://example.org/1"},
+		"with escapes":     {text: "https://example.org/a%2Fb/größe#q=R%26D-ö", opened: "https://example.org/a%2Fb/größe#q=R%26D-ö"},
 		"an email address": {text: "ada@example.org", copied: "mailto:ada@example.org"},
 		"other schemes":    {text: "file:///tmp/a.desktop [a](smb://example.org/a) --help"},
 		"on the gateway":   {text: link, isRemote: true, copied: link},

@@ -198,10 +198,7 @@ type views struct{ *session }
 
 func (v views) Help(about string) { v.showPanel(panelState{Name: "help", Text: about}) }
 
-func (v views) List(prefix string) {
-	v.chat.ListRooms(prefix)
-	v.showPanel(panelState{Name: "rooms", Text: prefix})
-}
+func (v views) List(prefix string) { v.showPanel(panelState{Name: "browse", Text: prefix}) }
 
 func (v views) Copy(string) bool {
 	v.chat.Say("In a browser, choose “Copy text” in a message's menu.")

@@ -84,6 +84,7 @@ func loadAssets(salt ...string) (assets, error) {
 	a.inlineScript = "'sha256-" + base64.StdEncoding.EncodeToString(retryHash[:]) + "'"
 	placeholders := strings.NewReplacer(
 		"{{build}}", a.build, "{{preloads}}", preloads.String(), "{{commands}}", commandKinds(), "{{retry}}", string(retry),
+		"{{emoji}}", commonEmoji,
 	)
 	for name, content := range contents {
 		url, isStatic := strings.CutPrefix(name, "static")
@@ -153,7 +154,7 @@ func commandKinds() string {
 			kind = "anywhere"
 		}
 		dialog := ""
-		if mayOpenDialog(c.Name) {
+		if c.HasDialog {
 			dialog = "yes"
 		}
 		for _, name := range append([]string{c.Name}, c.Also...) {

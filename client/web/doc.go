@@ -17,6 +17,9 @@
 //	rows.go                  how a message is shown
 //	scroll.go                the window of rows around the visible ones
 //	panels.go, devices.go    dialogs, which are rendered only while they are open
+//	browse.go                the directory of public rooms
+//	message_menu.go          the server's part of a message's menu
+//	room_people.go           who is in a room
 //	people.go, pictures.go   profiles, and the dialogs that list or choose users
 //	admin.go                 the dialogs for administration and reports
 //	invitation.go            invitation links

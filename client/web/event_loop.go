@@ -129,7 +129,7 @@ func (l *eventLoop) handleTick() {
 	l.chat.Maintain()
 	l.keepMarks()
 	l.shareUserLists()
-	if l.panel.Name == "" && len(l.switcher.waiting) == 0 && l.completing == "" {
+	if l.panel.Name == "" && len(l.switcher.waiting) == 0 && l.completing == "" && l.describing.Line == "" {
 		l.chat.ForgetRoomList()
 	}
 	l.period = l.activity().tickPeriod()

@@ -45,8 +45,9 @@ func (s *session) describe() {
 		s.sent.description, s.describingWaits = description{}, false
 		return
 	}
+	awaitsTeams := s.chat.FindTeams(o.Line)
 	intent := s.chat.Describe(o)
-	s.describingWaits = intent.Lookup != ""
+	s.describingWaits = intent.Lookup != "" || awaitsTeams
 	d := description{Room: o.Room, Text: o.Line, Does: intent.Does, Seq: intent.Seq, Fix: intent.Fix}
 	if !intent.Waits() && !intent.IsRefused && intent.Line != o.Line {
 		d.Line = intent.Line

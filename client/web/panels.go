@@ -5,7 +5,6 @@ import (
 	"context"
 	"math"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -15,8 +14,6 @@ import (
 	"positivity-exchange/client/markup"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
-	"positivity-exchange/comms/linktext"
-	"positivity-exchange/comms/roles"
 	"positivity-exchange/comms/wordsearch"
 )
 
@@ -34,7 +31,7 @@ var searchPanels = []string{
 type panel struct {
 	panelState
 	people     peopleState
-	facts      []comms.Fact     // settings of the active room
+	facts      []comms.Fact     // settings of the active room; nil until loaded
 	operator   bool             // the user has the operator role
 	devices    []comms.Device   // nil until loaded
 	code       string           // device or invitation code; empty until created
@@ -45,6 +42,8 @@ type panel struct {
 	identity   string           // see comms.DeviceList.Identity
 	err        string           // why a request failed
 	pins       *fetchedPins     // nil until loaded
+
+	hasAskedForMembers bool
 }
 
 // showPanel opens a dialog as the result of a command.
@@ -60,6 +59,9 @@ func (s *session) setPanel(p panelState) {
 	if scope := slices.Index(searchPanels, p.Name); scope >= 0 {
 		s.chat.Search().Open(chat.Scope(scope))
 		s.chat.Search().Dock()
+		if strings.Contains(strings.ToLower(p.Text), "in:") {
+			s.chat.RefreshRooms()
+		}
 		s.chat.Search().Edit(func(lineedit.Input) lineedit.Input { return lineedit.NewInput(p.Text) })
 	} else if p.Name == "" {
 		s.chat.Search().Undock()
@@ -74,6 +76,8 @@ func (s *session) setPanel(p panelState) {
 	case "rooms", "direct", "create", "share":
 		s.chat.RefreshRooms()
 		s.switcher.accounts = nil
+	case "browse":
+		s.chat.ListRooms(p.Text)
 	case "room", "people", "user", "message", "add", "advanced", "pins":
 		if p.Name == "pins" {
 			s.loadPins()
@@ -81,7 +85,12 @@ func (s *session) setPanel(p panelState) {
 		room, session := s.st.Active, s.chat.Session()
 		s.loadPanel(func(ctx context.Context) (func(), error) {
 			facts, err := session.Facts(ctx, room)
-			return func() { s.panel.facts = facts }, err
+			return func() {
+				s.panel.facts = facts
+				if room == s.pins.room {
+					s.pins.settings = s.menuSettings(facts)
+				}
+			}, err
 		})
 		s.loadOperatorRole()
 	case "admin", "report":
@@ -134,6 +143,8 @@ func (s *session) renderPanel() (html string) {
 	switch name := s.panel.Name; name {
 	case "rooms", "direct":
 		html = s.html("panel-rooms", s.switcherPanel(name, s.panel.Text))
+	case "browse":
+		html = s.html("panel-browse", s.browsePanel(s.panel.Text))
 	case "search", "find", "mentions", "public", "threads", "later":
 		html = s.html("panel-search", s.searchPanel())
 	case "room":
@@ -143,7 +154,7 @@ func (s *session) renderPanel() (html string) {
 	case "user":
 		html = s.html("panel-profile", s.profilePanel())
 	case "edit-profile":
-		html = s.html("panel-edit-profile", s.face(s.st.User))
+		html = s.html("panel-edit-profile", s.editProfilePanel())
 	case "directory":
 		html = s.html("panel-directory", s.peopleList())
 	case "group", "add":
@@ -288,6 +299,9 @@ func (s *session) setting(key string) string {
 	if i := slices.IndexFunc(s.panel.facts, func(f comms.Fact) bool { return f.Key == key }); i >= 0 {
 		return s.panel.facts[i].Value
 	}
+	if s.pins.room == s.st.Active {
+		return s.pins.settings[key]
+	}
 	return ""
 }
 
@@ -295,7 +309,8 @@ func (s *session) setting(key string) string {
 // one. It only decides which buttons are offered.
 func (s *session) isOwner() bool {
 	hasRole := s.setting(comms.FactRole+s.st.User) == comms.RoleOwner && !s.st.Server.External
-	return hasRole || s.panel.operator && !comms.IsPrivate(s.st.Active)
+	isOperator := s.panel.operator || (s.st.Personal.Known && s.st.Profiles.Get(s.st.User).Operator)
+	return hasRole || (isOperator && !comms.IsPrivate(s.st.Active))
 }
 
 // person is a user in relation to the active room.
@@ -319,66 +334,6 @@ func (s *session) person(name string) person {
 		Name: name, Role: s.setting(comms.FactRole + name), Me: name == s.st.User, Ignored: s.st.Personal.Ignores(name),
 		Private: comms.IsPrivate(s.st.Active), Moderate: s.isOwner() && name != s.st.User,
 		Conversation: conversation, Face: s.face(name),
-	}
-}
-
-// peoplePanel lists the users who are present, followed by the absent ones who have a role.
-type peoplePanel struct {
-	Present, Absent []person
-	Bots            []string // see state.Bots.Notices
-	CanAdd          bool
-}
-
-func (s *session) peoplePanel() peoplePanel {
-	r := s.st.Current()
-	list := func(names []string) (people []person) {
-		names = s.st.MatchUsers(names, s.panel.Text)
-		for _, name := range names[:min(len(names), maxListed)] {
-			people = append(people, s.person(oneLine(name)))
-		}
-		return people
-	}
-	var absent []string
-	for _, fact := range s.panel.facts {
-		if name, isRole := roles.UserOf(fact.Key); isRole && !r.Users.Has(name) {
-			absent = append(absent, name)
-		}
-	}
-	return peoplePanel{Present: list(r.Users), Absent: list(absent), Bots: r.Bots.Notices, CanAdd: s.canAdd() && s.panel.Text == ""}
-}
-
-// messagePanel has the actions for a message.
-type messagePanel struct {
-	Seq      uint64
-	Author   person
-	Face     face // of the author, unless a guest has used the name
-	Text     string
-	Source   string // the whole text as it was typed
-	Sent     string
-	Editable bool
-	HasFile  bool // such a message can be deleted, but not edited
-	Emoji    []string
-	Thread   threadLink
-	Link     string
-
-	Reactions      []reaction
-	CanPin, Pinned bool
-	IsKept         bool // for later
-}
-
-func (s *session) messagePanel() *messagePanel {
-	l, loaded := s.st.Current().MessageOf(s.panel.Seq)
-	if !loaded || !l.IsMessage() {
-		return nil
-	}
-	_, hasFile := l.Fields.File()
-	_, isKept := s.st.Personal.Later(s.st.Active, l.Seq)
-	return &messagePanel{
-		Seq: l.Seq, Author: s.person(oneLine(l.User)), Text: markup.Excerpt(l.Record, excerptBytes), Editable: l.CanChange(), HasFile: hasFile,
-		Sent: s.date(time.UnixMilli(l.Time), "2 Jan") + ", " + s.clock(l.At()), Emoji: strings.Split(commonEmoji, ""),
-		Thread: s.threadOf(l), Link: linktext.Permalink(s.opts.Web, s.st.Active, l.Seq), IsKept: isKept,
-		Source: markup.CleanKeepingTabs(s.st.Current().Whole(l).Text()), Face: s.authorFace(l), Reactions: s.reactions(l),
-		CanPin: s.isOwner() || comms.IsPrivate(s.st.Active), Pinned: s.setting(comms.FactPinnedMessage+strconv.FormatUint(l.Seq, 10)) != "",
 	}
 }
 

@@ -16,6 +16,7 @@ import (
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/displayname"
 	"positivity-exchange/comms/group"
+	"positivity-exchange/comms/profiletext"
 	"positivity-exchange/comms/roles"
 )
 
@@ -53,10 +54,10 @@ func (s *session) face(user string) face {
 
 // peopleState is the data of the open dialog about users.
 type peopleState struct {
-	picked  []string      // "group" and "add": the chosen users, sorted
-	user    string        // "user": the user whose account and status were requested
-	account comms.Profile // zero until it is loaded, and for a name without an account
-	status  string        // see comms.UserStatus; "" if unknown
+	picked  []string         // "group" and "add": the chosen users, sorted
+	user    string           // "user": the user whose account and status were requested
+	account comms.Profile    // zero until it is loaded, and for a name without an account
+	status  comms.UserStatus // zero if unknown
 }
 
 // isPeopleList reports whether a dialog lists the directory.
@@ -176,6 +177,7 @@ type profilePanel struct {
 	person
 	Account   comms.Profile
 	Marks     []string // status and roles
+	Details   command.ProfileDetails
 	BotNotice string
 	Recovered string // the day on which an operator recovered the account
 	CanClear  bool   // the user who is looking may remove the name and picture
@@ -188,7 +190,8 @@ func (s *session) profilePanel() profilePanel {
 	}
 	p := profilePanel{person: s.person(oneLine(user))}
 	if loaded := s.panel.people; loaded.user == user {
-		p.Account, p.Marks = loaded.account, []string{loaded.status}
+		p.Details = command.DescribeProfile(loaded.status, s.st.Now.In(s.chat.Location()), s.clockLayout())
+		p.Account, p.Marks = loaded.account, []string{loaded.status.Status, p.Details.LocalTime}
 	}
 	if p.Account.Operator {
 		p.Marks = append(p.Marks, "operator")
@@ -204,7 +207,29 @@ func (s *session) profilePanel() profilePanel {
 	if p.Account.Recovered != 0 {
 		p.Recovered = s.date(time.UnixMilli(p.Account.Recovered), "2 January")
 	}
-	p.CanClear = s.panel.operator && !p.Me && !p.Account.Operator && p.Account.Name+p.Account.Picture != ""
+	hasProfile := p.Account.Name+p.Account.Picture != "" || p.Details != command.ProfileDetails{}
+	p.CanClear = s.panel.operator && !p.Me && !p.Account.Operator && hasProfile
+	return p
+}
+
+// editProfilePanel has the user's own profile.
+type editProfilePanel struct {
+	face
+	Status, Job       string
+	Until, UntilLabel string // the status's end time as /status accepts it, and for the user
+	SharesTime        bool
+}
+
+func (s *session) editProfilePanel() editProfilePanel {
+	now, personal := s.st.Now.In(s.chat.Location()), s.st.Personal
+	status := profiletext.CurrentStatus(personal.Value(profiletext.StatusKey), now)
+	p := editProfilePanel{
+		face: s.face(s.st.User), Status: oneLine(status.Text), Job: oneLine(personal.Value(profiletext.JobKey)),
+		SharesTime: personal.Value(profiletext.ZoneKey) != "",
+	}
+	if until := time.UnixMilli(status.Until).In(now.Location()); status.Until != 0 {
+		p.Until, p.UntilLabel = until.Format("2006-01-02 15:04"), command.FormatDue(until, now, s.clockLayout())
+	}
 	return p
 }
 
@@ -216,7 +241,7 @@ func (s *session) loadProfile(user string) {
 		loaded := peopleState{user: user}
 		if found, _ := profiles.Fetch(ctx, cluster, user); len(found) > 0 {
 			loaded.account = found[0]
-			loaded.status, _ = cluster.Whois(ctx, user)
+			loaded.status, _ = cluster.UserStatus(ctx, user)
 		}
 		return func() {
 			if s.panel.people.user == user {
@@ -237,18 +262,19 @@ func (s *session) complete(text string) {
 	list = list[:min(len(list), maxCompletions)]
 	names := make([]string, len(list))
 	for i, completion := range list {
-		names[i] = oneLine(s.st.Profiles.Get(command.CompletedUser(completion)).Label())
+		names[i] = oneLine(command.DescribeCompletion(s.st, word, completion))
 	}
 	s.next.Completions = &completions{Text: text, Word: word, List: list, Names: names}
 }
 
 // lookUpCompletions requests the users or rooms that may complete text, and reports whether they are still pending.
 func (s *session) lookUpCompletions(text string) (isPending bool) {
-	if strings.ContainsAny(text, "#/") {
+	if strings.ContainsAny(text, "#＃/") {
 		s.chat.RefreshRooms()
 		isPending = !s.chat.HasRoomList()
 	}
 	typed := command.TypedUser(text)
+	isPending = s.chat.FindTeams(typed) || isPending
 	return (typed != "" && s.chat.FindPeople(typed).Pending) || isPending
 }
 

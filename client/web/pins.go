@@ -8,15 +8,19 @@ import (
 	"positivity-exchange/client/markup"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/roles"
 )
 
-// pins are the pinned messages of the active room that still exist. They are loaded when a room is opened, and when its
-// pins change.
+// pins are the pinned messages of the active room that still exist, and its settings. They are loaded when a room is opened,
+// and when its pins or the user's permissions change.
 type pins struct {
 	room    string
 	lastPin uint64 // state.Room.LastPin at the last request
+	posting int    // state.Posting.Changes at the last request
 	seqs    []uint64
 	changes int // how often seqs has changed
+
+	settings roles.Settings
 }
 
 func (s *session) isPinned(seq uint64) bool {
@@ -26,7 +30,7 @@ func (s *session) isPinned(seq uint64) bool {
 // followPins requests the pins of the active room, unless they are current.
 func (s *session) followPins() {
 	r, cluster := s.st.Current(), s.chat.Session()
-	room, lastPin := r.Name, r.LastPin
+	room, lastPin, posting := r.Name, r.LastPin, r.Posting.Changes
 	if room != s.pins.room {
 		s.pins = pins{changes: s.pins.changes}
 	}
@@ -34,20 +38,29 @@ func (s *session) followPins() {
 		l, loaded := r.MessageOf(seq)
 		return loaded && l.Fields.Change() == comms.ChangeDeleted
 	})
-	if cluster == nil || !r.Joined || room == s.pins.room && lastPin == s.pins.lastPin {
+	isCurrent := func() bool { return room == s.pins.room && lastPin == s.pins.lastPin && posting == s.pins.posting }
+	if cluster == nil || !r.Joined || isCurrent() {
 		return
 	}
-	s.pins.room, s.pins.lastPin = room, lastPin
+	s.pins.room, s.pins.lastPin, s.pins.posting = room, lastPin, posting
 	s.effects.Request(func(ctx context.Context) func() {
-		found, err := command.FetchPins(ctx, cluster, room)
+		var found []command.Pin
+		facts, err := cluster.Facts(ctx, room)
+		if err == nil {
+			found, err = command.FetchPinsIn(ctx, cluster, room, facts)
+		}
 		return func() {
+			if err != nil || !isCurrent() {
+				return
+			}
+			s.pins.settings = s.menuSettings(facts)
 			var seqs []uint64
 			for _, pin := range found {
 				if pin.Exists() {
 					seqs = append(seqs, pin.Seq)
 				}
 			}
-			if err == nil && room == s.pins.room && lastPin == s.pins.lastPin && !slices.Equal(seqs, s.pins.seqs) {
+			if !slices.Equal(seqs, s.pins.seqs) {
 				s.pins.seqs = seqs
 				s.pins.changes++
 			}
@@ -88,7 +101,7 @@ func (s *session) pinsPanel() *pinsPanel {
 	if fetched == nil {
 		return nil
 	}
-	p := &pinsPanel{CanUnpin: s.isOwner() || comms.IsPrivate(s.st.Active)}
+	p := &pinsPanel{CanUnpin: s.canPin()}
 	for _, pin := range slices.Backward(fetched.pins) {
 		l, missing := pin.Message(fetched.atRequest, s.st)
 		item := pinItem{roomLink: s.roomLink(fetched.atRequest.Active), Seq: pin.Seq, Text: missing}

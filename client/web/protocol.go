@@ -146,6 +146,10 @@ type pageState struct {
 	ReadOnly string `json:"readOnly,omitempty"` // why the user cannot post, which replaces the input
 	Archived bool   `json:"archived,omitempty"`
 
+	// These decide what a message's menu offers.
+	Moderates bool `json:"moderates,omitempty"`
+	CanPin    bool `json:"canPin,omitempty"`
+
 	External bool   `json:"external,omitempty"` // the user has an external account; see externalStyles
 	Readers  string `json:"readers,omitempty"`  // the input's notice that external users read the room
 	NoRooms  string `json:"noRooms,omitempty"`  // replaces the conversation of a user who is in no room

@@ -29,6 +29,8 @@
  * @property {boolean} [held]
  * @property {string} [readOnly]
  * @property {boolean} [archived]
+ * @property {boolean} [moderates]
+ * @property {boolean} [canPin]
  * @property {boolean} [external]
  * @property {string} [readers]
  * @property {string} [noRooms]

@@ -170,6 +170,7 @@ func (s *session) renderChat() pageState {
 	page.Threads, page.Later = badges.UnreadThreads(), len(s.st.Personal.Kept())
 	page.Missed, page.ReadOnly = s.hasMissed(), access.ForBrowser(s.st.PostingRefusal(r))
 	page.Archived, page.Held = r.Archived, r.HoldsMarks()
+	page.Moderates, page.CanPin = s.isOwner(), s.canPin()
 	page.External, page.Readers = s.st.Server.External, oneLine(s.st.ExternalNotice(r))
 	if s.st.HasNoRooms() {
 		page.NoRooms = state.NoRoomsText
@@ -280,9 +281,10 @@ type roomItem struct {
 	External           bool   // the title is followed by the mark of a room with outsiders
 	Readers            string // replaces pageState.Readers until the room has loaded
 	Badge              string
-	ForUser            bool // ForUser: the badge counts mentions or direct messages
-	Count              int  // users who are present
-	Pins               int  // pinned messages
+	ForUser            bool   // ForUser: the badge counts mentions or direct messages
+	Count              int    // users who are present
+	Pins               int    // pinned messages
+	Usage              string // in the directory
 	// Removed changes when messages are deleted or expire. The page then discards the rows that it remembers of the room.
 	Removed uint64
 }

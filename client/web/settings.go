@@ -2,7 +2,6 @@ package web
 
 import (
 	"cmp"
-	"slices"
 	"strings"
 
 	"positivity-exchange/client/command/syntax"
@@ -81,11 +80,6 @@ func dialogOf(command string) string {
 	return map[string]string{"pins": "pins", "set": "settings", "dnd": "dnd", "bot": "bots"}[command]
 }
 
-// mayOpenDialog reports whether a command can move the page's focus to a dialog or a search.
-func mayOpenDialog(command string) bool {
-	return dialogOf(command) != "" || slices.Contains([]string{"rooms", "help", "search", "find", "mentions", "threads", "later"}, command)
-}
-
 // roomPanel has the settings of the active room.
 type roomPanel struct {
 	roomItem
@@ -121,6 +115,7 @@ func (s *session) roomPanel() roomPanel {
 // advancedPanel has the settings of the active room that are rarely changed.
 type advancedPanel struct {
 	Owner, Public, CanPublish, Direct, OwnersSetTopic bool
+	ChoosesPinners, PostersPin                        bool
 	Retention, Page                                   string
 	Positions                                         []position
 }
@@ -137,6 +132,7 @@ func (s *session) advancedPanel() advancedPanel {
 		Owner: s.isOwner(), CanPublish: !comms.IsPrivate(r.Name) && !s.st.Server.Private, Direct: state.IsConversation(r.Name),
 		OwnersSetTopic: s.setting(comms.FactTopics) != "", Page: s.setting(comms.FactPage), Public: !comms.IsPrivate(r.Name),
 	}
+	p.ChoosesPinners, p.PostersPin = p.Public && s.st.Server.Private, s.setting(comms.FactPinners) != ""
 	if r.Keeps > 0 {
 		p.Retention = comms.InWords(r.Keeps)
 	}

@@ -134,9 +134,10 @@ func (s *session) switcherPanel(dialog, text string) switcherPanel {
 		}
 	}
 	if !p.OnlyUsers && !comms.IsPrivate(p.Query) && st.OffersCommand("create") {
-		if room := command.RoomFor(typed); st.Room(room.Name) != nil {
-			add(st.Room(room.Name))
-		} else {
+		room := command.RoomFor(typed)
+		if existing := roomLike(st, room); existing != nil {
+			add(existing)
+		} else if s.chat.HasRoomList() {
 			p.NewRoom = offerRoom(room)
 		}
 	}
@@ -169,12 +170,22 @@ func offerRoom(room comms.Room) *newRoom {
 type createPanel struct {
 	Room     *newRoom
 	Existing *roomItem
+	Pending  bool
+}
+
+// roomLike returns a known room with the name or the title of a new one, or nil.
+func roomLike(st state.State, room comms.Room) *state.Room {
+	if room.Name == "" {
+		return nil
+	}
+	rooms := append(st.MatchRooms(cmp.Or(room.Title, room.Name)), st.MatchRooms(room.Name)...)
+	return cmp.Or(rooms...)
 }
 
 func (s *session) createPanel(title string) createPanel {
 	room := command.RoomFor(title)
-	p := createPanel{Room: offerRoom(room)}
-	if r := cmp.Or(s.st.Room(s.st.ResolveRoom(room.Name)), s.st.Room(s.st.ResolveRoom(room.Title))); r != nil {
+	p := createPanel{Room: offerRoom(room), Pending: title != "" && !s.chat.HasRoomList()}
+	if r := roomLike(s.st, room); r != nil {
 		item := s.roomItem(r)
 		p.Existing = &item
 	}
@@ -186,8 +197,13 @@ func (s *session) listIsComplete() bool {
 	if s.loadsPanel > 0 && s.panel.Name != "" {
 		return false
 	}
-	if isPeopleList(s.panel.Name) {
+	switch {
+	case isPeopleList(s.panel.Name):
 		return !s.chat.FindPeople(s.panel.Text).Pending
+	case s.panel.Name == "people":
+		return !s.panelMembers().IsPending
+	case s.panel.Name == "browse", s.panel.Name == "create":
+		return s.chat.HasRoomList()
 	}
 	isFinder := slices.Contains([]string{"rooms", "direct", "share"}, s.panel.Name)
 	return !isFinder || !s.switcherPanel(s.panel.Name, s.panel.Text).Pending

@@ -15,7 +15,14 @@ const (
 		`(?:on|next|this|by) (?:mon|tues?|wed|thu|thurs|fri|sat|sun)|\d+(?:st|nd|rd|th)|\d+/\d[\d/]*|on \d+\.\d+|\d{4}-\d\d-\d\d|` +
 		`(?:in(?: \S+){1,3}|next|every(?: \S+)?|each|end of(?: the)?) (?:day|week|month|year)s?|` +
 		monthPattern + `(?: \d+\S*){1,2}|(?:in|on|of|\d\S*) ` + monthPattern
-	hourPattern = `\d\d?(?::\d\d)? ?[ap]\.?m\.?|\d\d?:\d\d|at \d\d?|noon|midnight|morning|afternoon|evening|night|tonight|eod`
+	hourPattern       = `\d\d?(?::\d\d)? ?[ap]\.?m\.?|\d\d?:\d\d|at \d\d?|noon|midnight|morning|afternoon|evening|night|tonight|eod`
+	foreignDayPattern = `\d\d?\.\d\d?\.(?:\d\d){0,2}|\d\d?-\d\d?-\d{2,4}|(?:am|zum|vom|den|le|el) \d\d?(?:[.-]\d*)?|` +
+		`\d\d?\.? (?:de )?(?:jän|mär|mai|okt|dez|fév|avr|jui|aoû|déc|ene|abr|ago|dic)\pL*|` +
+		`(?:über)?morgen|(?:mon|diens|donners|frei|sams|sonn)tag|mittwoch|woche|` +
+		`demain|(?:lun|mar|mercre|jeu|vendre|same)di|dimanche|semaine|` +
+		`mañana|lunes|martes|miércoles|jueves|viernes|sábado|domingo|semana|завтра|` +
+		`غد[اً]*|بكرة|يوم|ال(?:أحد|[اإ]ثنين|ثلاثاء|أربعاء|خميس|جمعة|سبت|أسبوع)`
+	unspacedDayPattern = `\pN+ ?[日月号일월]|明[日後天]|来[週月]|曜|あした|星期|내일|요일`
 	// joiningPattern matches the words that change the meaning of a time after them.
 	joiningPattern = `the|this|next|last|every|each|daily|weekly|monthly|after|before|past|for|to|by|until|from|sat|sun|` +
 		`(?:in|on) \S*\d\.?|in(?: \S+){1,3} (?:minute|hour)s?`
@@ -25,6 +32,8 @@ var (
 	namesDay   = regexp.MustCompile(`\b(?:` + dayPattern + `)\b`)
 	namesHour  = regexp.MustCompile(`\b(?:` + hourPattern + `)\b`)
 	endsInPart = regexp.MustCompile(`(?:^| )(?:` + dayPattern + `|` + hourPattern + `|` + joiningPattern + `),?$`)
+	// namesForeignDay matches the dates of other languages, which px does not parse.
+	namesForeignDay = regexp.MustCompile(`(?:^|[^\pL\d.])(?:` + foreignDayPattern + `)(?:$|[^\pL\d])|` + unspacedDayPattern)
 	// smallHour matches a time of day that most users mean as one in the afternoon.
 	smallHour = regexp.MustCompile(`(?:^| )[1-6]:\d\d(?:$| [^ap])`)
 	// ordinaryWord matches the start of a time that is more likely a part of the sentence, as in "where he sat".
@@ -55,7 +64,7 @@ func IsUnclear(when, rest string) bool {
 		return false
 	}
 	day, _, hasClock := cutClock(when)
-	lacksDay := day == "" && namesDay.MatchString(rest)
+	lacksDay := day == "" && (namesDay.MatchString(rest) || namesForeignDay.MatchString(rest))
 	lacksHour := !hasClock && namesHour.MatchString(rest)
 	return lacksDay || lacksHour || smallHour.MatchString(when)
 }

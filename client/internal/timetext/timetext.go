@@ -67,7 +67,10 @@ func parse(text string, now time.Time, direction int) (time.Time, bool) {
 		return time.Time{}, false
 	}
 	if days, rest, ok := parseDelay(strings.TrimPrefix(text, "in ")); ok {
-		return now.AddDate(0, 0, direction*days).Add(time.Duration(direction) * rest), true
+		if days != 0 { // AddDate loses which of the two passes through a repeated hour now is in.
+			now = now.AddDate(0, 0, direction*days)
+		}
+		return now.Add(time.Duration(direction) * rest), true
 	}
 	day, clock, hasClock := cutClock(text)
 	if !hasClock && direction > 0 {

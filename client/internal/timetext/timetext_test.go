@@ -134,3 +134,24 @@ func FuzzFuture(f *testing.F) {
 		}
 	})
 }
+
+func TestDelaysAreExactWhileTheClocksGoBack(t *testing.T) {
+	for name, change := range map[string]time.Time{
+		"Europe/Berlin":    time.Date(2026, 10, 25, 1, 0, 0, 0, time.UTC),
+		"America/New_York": time.Date(2026, 11, 1, 6, 0, 0, 0, time.UTC),
+	} {
+		zone, err := time.LoadLocation(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for offset := -90 * time.Minute; offset <= 90*time.Minute; offset += 10 * time.Minute {
+			now := change.Add(offset).In(zone)
+			if due, err := Future("30m", now); err != nil || due.Sub(now) != 30*time.Minute {
+				t.Errorf("30m after %v: got %v, %v", now, due, err)
+			}
+			if then, _ := Past("30m", now); now.Sub(then) != 30*time.Minute {
+				t.Errorf("30m before %v: got %v", now, then)
+			}
+		}
+	}
+}

@@ -192,7 +192,8 @@ document.addEventListener('click', e => {
 		return followLink(new URL(url).hash)
 	}
 	const control = closest(e.target, '[data-room], [data-do], [data-panel], :is(a, button)[data-run]')
-	if (!control || (control.dataset.do === 'confirm' && defers(e))) return // Its command depends on the earlier choices.
+	// The command of "confirm" depends on the earlier choices, and the server has the exact texts to copy.
+	if (!control || (['confirm', 'copy', 'copy-link'].includes(control.dataset.do ?? '') && defers(e))) return
 	e.preventDefault()
 	activate(control)
 	// After a click with the mouse, Space and Enter belong to the text, and must not press the button again.
@@ -216,7 +217,7 @@ dialog.addEventListener('submit', e => {
 	const form = closest(e.target, 'form')
 	if (!state.online) return showOffline()
 	if (!form || form.dataset.confirm && !confirm(form.dataset.confirm)) return
-	const fields = [...form.querySelectorAll('select'), ...form.querySelectorAll('input')].map(field => field.value)
+	const fields = [...form.elements].flatMap(field => field instanceof HTMLInputElement || field instanceof HTMLSelectElement ? field.value : [])
 	const value = fields.join(form.matches('.hours') ? '-' : ' ')
 	if (form.dataset.send) send({do: form.dataset.send, text: `${form.dataset.text} ${value}`})
 	else runFromDialog(`${form.dataset.run} ${value}`, /^\/(member|share)/.test(form.dataset.run ?? ''))

@@ -48,7 +48,8 @@ export function showCompletions(completions, isPartial = false) {
 function showKnown(text) {
 	const word = text.match(/(?:^|\s)([@#][\w-]*)$/)?.[1]
 	if (!word || input.value.startsWith('/')) return // Each command has its own candidates.
-	const rooms = findAll($('rooms'), 'a').map(link => link.dataset.room ?? '').filter(room => !room.includes('~'))
+	const rooms = findAll($('rooms'), 'a').map(link => link.dataset) // Only the server knows how to write a title.
+		.flatMap(({room = '', label}) => room.includes('+') || (label === '#' + room && !room.includes('~')) ? room : [])
 	const known = new Set([
 		...findAll($('rows'), 'article[data-user]').reverse().map(message => '@' + message.dataset.user),
 		...rooms.flatMap(room => room.includes('+') ? room.split('+').map(user => '@' + user) : '#' + room),
@@ -131,9 +132,9 @@ export function handleCompletionKey(e) {
 	return true
 }
 
-/** A command, a room, a user or an emoji before the cursor. A display name may have up to three words. */
-const completable = /(^\/[\w-]*|(^|\s)([@#][\p{L}\p{M}\w-]*|@\S+( [\p{L}\p{M}'-]+){1,2}|:[\w+-]{2,}))$/u
-const endsInName = /(^|\s)[@#]\S+$/
+/** A command, a room, a user or an emoji before the cursor; see wordStart in Go. A display name may have up to three words. */
+const completable = /(^\/[\w-]*|(^|\s):[\w+-]{2,}|((^|[^!-~\p{sc=Latn}])[@#]|[＠＃])([\p{L}\p{M}\w-]*|(?<=[@＠])\S+( [\p{L}\p{M}'-]+){1,2}))$/u
+const endsInName = /((^|[^!-~\p{sc=Latn}])[@#]|[＠＃])\S+$/u
 
 export function requestCompletions() {
 	isPicked = false

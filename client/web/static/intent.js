@@ -7,7 +7,7 @@ import {visibleRows} from './scroll.js'
 import {isPlaceholder, placeOf, state} from './state.js'
 
 /** A command, or a text that may address a user. */
-const describable = /^\s*\/|@|^[^\n:,]{1,64}[:,：，]/u
+const describable = /^\s*\/|[@＠]|^[^\n:,]{1,64}[:,：，]/u
 const maxDescribed = 16_000
 
 /** @type {Description | null} the server's newest description, which may be of an earlier text */

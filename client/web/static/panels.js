@@ -2,6 +2,7 @@
 /** @import {Action} from '../protocol.js' */
 import {ask, isAnswered} from './connection.js'
 import {$, closest, dialog, find, findAll, input, parse, touch, updateChildren} from './dom.js'
+import {messageMenu} from './message_menu.js'
 import {canNotify} from './notices.js'
 import {reportView} from './scroll.js'
 import {applyResults, hasSearch, isActivity, isSearch, repeatSearch, requestSearch, searchField, showSearch} from './search.js'
@@ -17,6 +18,8 @@ const shareForm = find(document, '#share', HTMLFormElement)
 let subject = {}
 /** @type {{update?: DocumentFragment} | null} set while the dialog ignores the server; see restorePanel */
 let frozen = null
+/** @type {HTMLDataElement | null} the server's part of the message's menu */
+let menuTexts = null
 /** The user has typed into one of the dialog's forms, and has not submitted it. */
 let hasInput = false
 
@@ -89,6 +92,8 @@ export function openPanel(name, {text, seq, from} = {}) {
 	if (dialog.open && infoOf(name).textContent === $('panel-title').textContent) text ??= query.value
 	showPanel(name, {text, seq, from})
 	if (findsRooms()) showRooms(knownRooms())
+	menuTexts = null
+	showMessageMenu()
 	ask({do: 'panel', panel: name, text, seq})
 	reportView()
 }
@@ -134,7 +139,16 @@ export function applyPanel(html) {
 	if (wanted.querySelector('[data-query]')) applyResults(wanted)
 	else if (frozen) frozen.update = wanted
 	else if (findsRooms()) showRooms(wanted)
+	else if (wanted.querySelector('data')) showMessageMenu(wanted.querySelector('data'))
 	else updateChildren(body, wanted)
+}
+
+/** showMessageMenu draws the dialog "message", if it is open. */
+export function showMessageMenu(texts = menuTexts) {
+	if (dialog.dataset.name !== 'message') return
+	if (texts?.dataset.seq === String(subject.seq)) menuTexts = texts
+	const menu = messageMenu(subject.seq, menuTexts)
+	if (menu) updateChildren(body, menu)
 }
 
 /** @param {DocumentFragment} wanted replaces the finder's list. The row to which the user has moved keeps the focus. */

@@ -14,7 +14,7 @@ import {applyDescription} from './intent.js'
 import {choose, linkInURL} from './navigation.js'
 import {notify, notLoaded, showIcon, showNotice} from './notices.js'
 import {ask, discard, entries, entryOf, resend, run, settle, showOutbox, takeRunning} from './outbox.js'
-import {applyPanel, closePanel, openPanel, restorePanel, showListed, showPanel} from './panels.js'
+import {applyPanel, closePanel, openPanel, restorePanel, showListed, showMessageMenu, showPanel} from './panels.js'
 import {changePlace, showRoom} from './place.js'
 import {hideReactions, settleReaction, showReactions} from './reactions.js'
 import {applyRoomList, clearRoomList, showIndicators} from './room_list.js'
@@ -125,6 +125,7 @@ function applyFrame(frame) {
 	showOutbox()
 	showReactions()
 	restoreScroll(anchors, serverHasRoom() ? frame.scroll : undefined)
+	if (frame.page || frame.rows) showMessageMenu()
 	if (frame.answered) showListed()
 }
 

@@ -190,8 +190,8 @@ func (f *Frame) DrawRightPane(r *state.Room, x, width, bottom int) {
 // that it shows.
 const maxSortedUsers = 200
 
-// paneUsers returns the rows of the user list: the participants and, after an empty name, the other members of a private
-// room.
+// paneUsers returns the rows of the user list: the participants and, after an empty name, the room's other
+// members.
 func (f *Frame) paneUsers(r *state.Room) []string {
 	sorted := func(users []string) []string {
 		if len(users) > maxSortedUsers {
@@ -201,7 +201,7 @@ func (f *Frame) paneUsers(r *state.Room) []string {
 			return strings.Compare(strings.ToLower(f.State.Profiles.Name(a)), strings.ToLower(f.State.Profiles.Name(b)))
 		})
 	}
-	if absent := r.Readers.Without(r.Users...); len(absent) > 0 && r.Joined {
+	if absent, _ := f.State.Absent(r); len(absent) > 0 && r.Joined {
 		return slices.Concat(sorted(r.Users), []string{""}, sorted(absent))
 	}
 	return sorted(r.Users)
@@ -211,7 +211,8 @@ func (f *Frame) paneUsers(r *state.Room) []string {
 func (f *Frame) drawPeople(r *state.Room, x, width, bottom int) {
 	users, space := f.paneUsers(r), width-3
 	if rows := max(0, bottom-1); len(users) > rows && rows > 0 {
-		total := max(r.Count, len(r.Readers.With(r.Users...)))
+		absent, unlisted := f.State.Absent(r)
+		total := max(r.Count, len(r.Users)+len(absent)+unlisted)
 		users = users[:rows-1]
 		listed := len(slices.DeleteFunc(slices.Clone(users), func(user string) bool { return user == "" }))
 		f.Canvas.Put(x+2, rows, width-2, f.Theme.Dim, fmt.Sprintf("and %d more", total-listed))

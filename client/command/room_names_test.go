@@ -1,0 +1,83 @@
+package command
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"positivity-exchange/client"
+	"positivity-exchange/client/state"
+	"positivity-exchange/comms"
+)
+
+// titledRooms returns a state with the user's own and other rooms, most of which are displayed under another name.
+func titledRooms() state.State {
+	s := stateInRoom("general").WithRooms([]comms.Room{
+		{Name: "board"}, {Name: "room-1"}, {Name: "devops"}, {Name: "buero", Title: "Büro München"},
+		{Name: "a1", Title: "Twins"}, {Name: "a2", Title: "twins"}, {Name: "old", Title: "Attic", Archived: true},
+	})
+	for _, room := range [][2]string{
+		{"updates", "news"}, {"dev", "開発"}, {"dev-ops", "dev_ops"}, {"square", "Town Square"}, {"room-11", ""}, {board, ""},
+		{"jury~aaaaaaaa", ""}, {"jury~bbbbbbbb", ""}, {"mimic", "general"}, {"sales", "مبيعات"},
+	} {
+		s = s.Apply(client.Joined{Room: room[0]}).Update(room[0], func(r *state.Room) { r.SetTitle(room[1]) })
+	}
+	return s
+}
+
+func TestEveryRouteMatchesARoomsNameAlike(t *testing.T) {
+	s := titledRooms()
+	for typed, want := range map[string]string{
+		"updates": "updates", "開発": "dev", "DEV_OPS": "dev-ops", "devops": "devops", "مبيعات": "sales",
+		"town square": "square", "town-square": "square", "TownSquare": "square", "buro munchen": "buero", "room-1": "room-1",
+		"news": "updates", "board": board,
+	} {
+		if got, err := s.FindRoom(typed); got != want || err != nil {
+			t.Errorf("a command takes %q for %q, %v; want %s", typed, got, err, want)
+		}
+		if got, _, err := Find(s, "#"+typed, func(string) bool { return true }); got != want {
+			t.Errorf("the finder takes %q for %q, %v; want %s", typed, got, err, want)
+		}
+		if got := s.Find(state.Query{Text: `x in:"` + typed + `"`}, nil).Rooms; !slices.Equal(got, []string{want}) {
+			t.Errorf("in: takes %q for %q, want %s", typed, got, want)
+		}
+		if _, list := Completions(s, "#"+strings.ReplaceAll(typed, " ", "-")); len(list) == 0 || s.ResolveRoom(list[0]) != want {
+			t.Errorf("%q completes to %q, want a name of %s first", typed, list, want)
+		}
+	}
+	if got, _ := s.FindRoom("general"); got != "general" {
+		t.Errorf("another room's title displaces #general: got %s", got)
+	}
+}
+
+func TestTiedRoomNamesAreReported(t *testing.T) {
+	s := titledRooms()
+	for line, want := range map[string]string{
+		"/dm #jury hi":        "use #jury~aaaaaaaa or #jury~bbbbbbbb",
+		"/invite @bob #jury":  "several rooms are called #jury",
+		"/dm #twins good day": "use #a1 or #a2",
+	} {
+		if got := resolved(t, s, line, state.Sight{}); !got.IsRefused || !strings.Contains(got.Does, want) {
+			t.Errorf("%s: got %+v, want a refusal with %q", line, got, want)
+		}
+	}
+}
+
+func TestRoomsCompleteToTheirDisplayedNames(t *testing.T) {
+	for text, want := range map[string]string{"see #開": "#開発 ", "これは＃開": "#開発 ", "#tow": "#Town-Square ", "#dev_": "#dev_ops ", "#upd": "#news "} {
+		if _, list := Completions(titledRooms(), text); len(list) == 0 || list[0] != want {
+			t.Errorf("%q completes to %q, want %q first", text, list, want)
+		}
+	}
+}
+
+func TestDirectoryBeginsWithRoomsToJoin(t *testing.T) {
+	var names []string
+	for _, r := range Directory(titledRooms(), "") {
+		names = append(names, r.Name)
+	}
+	const want = "board buero devops room-1 a1 a2 dev-ops general mimic updates room-11 square sales dev old"
+	if got := strings.Join(names, " "); got != want {
+		t.Errorf("got %s\nwant %s", got, want)
+	}
+}

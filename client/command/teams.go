@@ -1,0 +1,87 @@
+package command
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"positivity-exchange/client/state"
+	"positivity-exchange/comms"
+	"positivity-exchange/comms/atname"
+	"positivity-exchange/comms/textformat"
+)
+
+// px has no managed groups. Instead, @design can be replaced in the draft with the members of the public room #design,
+// so that the message has only ordinary mentions.
+
+// maxTeams limits the names in one draft that are compared with rooms.
+const maxTeams = 4
+
+// atWord matches a mention whose name may be in any script.
+var atWord = regexp.MustCompile(`(?:^|[^\p{Latin}\d/\\&#@_=])([@＠]([\pL\pM\pN](?:[\pL\pM\pN_-]*[\pL\pM\pN])?))`)
+
+// Team is the users whom a room's name can be completed to.
+type Team struct {
+	Room     string   // "" if the name is not that of one public room
+	Users    []string // nil until they are loaded, and if there are none or too many
+	IsTooBig bool
+}
+
+func (t Team) mentions() string { return "@" + strings.Join(t.Users, " @") }
+
+// mayBeTeam reports whether @name has no other meaning.
+func mayBeTeam(st state.State, name string) bool {
+	name = strings.ToLower(name)
+	return name != "" && !textformat.MeansRoom(name) && !st.KnowsUser(name) && !st.IsListedMember(name)
+}
+
+// TeamNames returns the first names after an @ in a draft that are not known to be usernames.
+func TeamNames(st state.State, draft string) (names []string) {
+	if len(draft) > comms.MaxContent {
+		return nil
+	}
+	for _, m := range atWord.FindAllStringSubmatch(textformat.WithoutCode(draft), 2*atname.Max) {
+		if len(names) < maxTeams && mayBeTeam(st, m[2]) {
+			names = append(names, m[2])
+		}
+	}
+	return names
+}
+
+// FindTeam returns the other users of the public room with a name or title, except bots. In a private room, it returns
+// only those who can read it.
+func FindTeam(st state.State, name string) (team Team) {
+	if !st.ListsMembers(state.General) || !mayBeTeam(st, name) {
+		return team
+	}
+	public := st
+	public.Rooms = slices.DeleteFunc(slices.Clone(st.Rooms), func(r *state.Room) bool { return comms.IsPrivate(r.Name) })
+	rooms := public.MatchRooms(name)
+	if len(rooms) != 1 {
+		return team
+	}
+	members := st.MembersOf(rooms[0].Name)
+	team = Team{Room: rooms[0].Name, IsTooBig: members.Size > atname.Max}
+	for _, user := range members.Users {
+		canRead := !comms.IsPrivate(st.Active) || st.Current().Readers.Has(user)
+		if !team.IsTooBig && canRead && user != st.User && !st.Profiles.Get(user).Bot {
+			team.Users = append(team.Users, user)
+		}
+	}
+	return team
+}
+
+// describeTeam describes the first team in a message, and returns the message with its members instead.
+func describeTeam(st state.State, text string) (does, fix string) {
+	for _, m := range atWord.FindAllStringSubmatchIndex(textformat.WithoutCode(text), 2*atname.Max) {
+		team := FindTeam(st, text[m[4]:m[5]])
+		switch label := st.Label(team.Room); {
+		case team.IsTooBig:
+			return fmt.Sprintf("%s has more than %d members, so mention them by name", label, atname.Max), ""
+		case team.Users != nil:
+			return "Tab inserts " + team.mentions(), text[:m[2]] + team.mentions() + text[m[3]:]
+		}
+	}
+	return "", ""
+}

@@ -1,0 +1,94 @@
+package command
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"positivity-exchange/client"
+	"positivity-exchange/client/people"
+	"positivity-exchange/client/state"
+	"positivity-exchange/comms"
+	"positivity-exchange/comms/atname"
+)
+
+// withTeams returns the office with the members of its room, of #design, and of #all, which is too large for a team.
+func withTeams(t *testing.T) state.State {
+	s := office(t).WithRooms([]comms.Room{{Name: "design", Title: "Gestaltung"}, {Name: "all"}, {Name: "bob"}})
+	var crowd []string
+	for i := range atname.Max + 2 {
+		crowd = append(crowd, fmt.Sprintf("u%02d", i))
+	}
+	for room, users := range map[string][]string{"go": {"ada", "bob"}, "design": {"ada", "bob", "zoe"}, "all": crowd, "bob": {"zoe"}} {
+		list := state.Members{Users: users, Size: len(users), IsLoaded: true}
+		s = s.WithMemberList(state.MembersQuery{Room: room}, list, time.Time{})
+	}
+	return s
+}
+
+func TestTeamsCompleteToMentions(t *testing.T) {
+	public, onPublicServer := withTeams(t), withTeams(t)
+	onPublicServer.Server.Private = false
+	private := public.Apply(client.Joined{Room: board}).Open(board).Update(board, func(r *state.Room) { r.Readers = state.Names{"ada", "zoe"} })
+	for name, c := range map[string]struct {
+		st   state.State
+		text string
+		want []string
+	}{
+		"by name":            {public, "hi @design", []string{"@bob @zoe "}},
+		"by title":           {public, "＠gestaltung", []string{"@bob @zoe "}},
+		"a username wins":    {public, "@bob", []string{"@bob "}},
+		"too many members":   {public, "@all", nil},
+		"in a private room":  {private, "@design", []string{"@zoe "}},
+		"as an argument":     {public, "/dm @design", nil},
+		"on a public server": {onPublicServer, "@design", nil},
+	} {
+		if _, got := Completions(c.st, c.text); !slices.Equal(got, c.want) {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+	}
+}
+
+func TestInputTellsWhomAMessageAddsAndMisses(t *testing.T) {
+	s := withTeams(t)
+	for text, want := range map[string]state.Intent{
+		"@design: look":  {Does: "Notifies nobody. Tab inserts @bob @zoe", Fix: "@bob @zoe: look"},
+		"@bob @zoe look": {Does: "Notifies bob, zoe. Adds to the room: zoe"},
+		"@all look":      {Does: "Notifies nobody. #all has more than 20 members, so mention them by name"},
+		"`@design` look": {},
+	} {
+		if got := resolved(t, s, text, state.Sight{}); got.Does != want.Does || got.Fix != want.Fix {
+			t.Errorf("%q: got %q and the fix %q, want %q and %q", text, got.Does, got.Fix, want.Does, want.Fix)
+		}
+	}
+	crowd := "@" + strings.Join(s.MembersOf("all").Users, " @")
+	if got := resolved(t, s, crowd, state.Sight{}).Does; !strings.HasPrefix(got, "Names 22 users, but px notifies only the first 20") {
+		t.Errorf("22 mentions: got %q", got)
+	}
+}
+
+func TestWhatCompletesAlsoNotifies(t *testing.T) {
+	s := stateInRoom("go").Apply(client.People{Room: "go", Users: []string{"tanaka"}, Count: 1})
+	s.Profiles = &people.Cache{}
+	if _, err := s.Profiles.Fetch(t.Context(), namedAccounts{"tanaka": "田中 太郎"}, "tanaka"); err != nil {
+		t.Fatal(err)
+	}
+	for _, before := range []string{"", "hi ", "お疲れ様です", "はい。", "はい\u3000", "(", "a=", "مرحبا", "https://example.org/あ", "*"} {
+		for _, name := range []string{"@tana", "＠tana", "＠田", "@田中太", "＠田中 太"} {
+			word, list := Completions(s, before+name)
+			if len(list) != 1 {
+				t.Errorf("%q completes to %q, want one name", before+name, list)
+			} else if text := strings.TrimSuffix(before+name, word) + list[0]; !atname.Mentions(text, "tanaka") {
+				t.Errorf("%q completes to %q, which notifies nobody", before+name, text)
+			}
+		}
+	}
+	if _, list := Completions(s, "mail@tana"); list != nil {
+		t.Errorf("an email address completes to %q", list)
+	}
+	if got := resolved(t, s, "/dm 田中太郎 hi", state.Sight{}).Line; got != "/dm @tanaka hi" {
+		t.Errorf("a name without its space: got %q", got)
+	}
+}

@@ -1,0 +1,120 @@
+package state
+
+import (
+	"fmt"
+	"strings"
+
+	"positivity-exchange/comms"
+	"positivity-exchange/comms/textformat"
+)
+
+// Users type the name that they see, which may be a room's name, its title or a private room's short name. This file has
+// the one rule for that, which commands, search filters, completion and the finder share.
+
+// RoomMatch is how well a typed name fits a room. A greater value is a better match.
+type RoomMatch int
+
+// The matches.
+const (
+	NoMatch RoomMatch = iota
+	MatchesPrefix
+	MatchesUnspacedTitle // the title, apart from spaces and hyphens
+	MatchesTitle         // the title, apart from case and accents, and with hyphens for its spaces
+	MatchesShortName     // of a private room
+	MatchesName
+)
+
+// IsExact reports whether the whole name was typed.
+func (m RoomMatch) IsExact() bool { return m > MatchesPrefix }
+
+// RoomQuery is a typed room name.
+type RoomQuery struct{ name, titleKey string }
+
+// NewRoomQuery ignores the case of typed, and a leading '#'.
+func NewRoomQuery(typed string) RoomQuery {
+	name := strings.ToLower(strings.TrimSpace(strings.TrimLeft(typed, " #＃")))
+	return RoomQuery{name, nameLike(name)}
+}
+
+// Match compares the query with a room. A conversation or a group matches only by its full name.
+func (q RoomQuery) Match(r *Room) RoomMatch {
+	short, _, _ := strings.Cut(r.Name, "~")
+	hasTitle := r.Title != ""
+	switch {
+	case r.Name == q.name:
+		return MatchesName
+	case short == q.name && !r.IsDirect():
+		return MatchesShortName
+	case hasTitle && r.titleKey == q.titleKey:
+		return MatchesTitle
+	case hasTitle && withoutHyphens(r.titleKey) == withoutHyphens(q.titleKey):
+		return MatchesUnspacedTitle
+	case strings.HasPrefix(r.Name, q.name), hasTitle && strings.HasPrefix(withoutHyphens(r.titleKey), withoutHyphens(q.titleKey)):
+		return MatchesPrefix
+	}
+	return NoMatch
+}
+
+func withoutHyphens(key string) string { return strings.ReplaceAll(key, "-", "") }
+
+// MatchRooms returns the known rooms that a typed name fits best; several are a tie. Anyone can create a namesake, so the
+// user's own rooms win, except that no title displaces another room's name.
+func (s State) MatchRooms(typed string) []*Room {
+	type kind struct {
+		isOwn bool
+		match RoomMatch
+	}
+	query, found := NewRoomQuery(typed), map[kind][]*Room{}
+	for _, r := range s.Rooms {
+		if k := (kind{r.Place > 0, query.Match(r)}); k.match.IsExact() {
+			found[k] = append(found[k], r)
+		}
+	}
+	for _, k := range []kind{
+		{true, MatchesName}, {true, MatchesShortName}, {false, MatchesName}, {true, MatchesTitle}, {false, MatchesShortName},
+		{false, MatchesTitle}, {true, MatchesUnspacedTitle}, {false, MatchesUnspacedTitle},
+	} {
+		if found[k] != nil {
+			return found[k]
+		}
+	}
+	return nil
+}
+
+// FindRoom returns the room that a typed name means. An unknown name is returned unchanged, because the state lacks
+// some public rooms. The error lists the rooms of a tie.
+func (s State) FindRoom(typed string) (string, error) {
+	switch rooms := s.MatchRooms(typed); len(rooms) {
+	case 0:
+		return typed, nil
+	case 1:
+		return rooms[0].Name, nil
+	default:
+		var names []string
+		for _, r := range rooms[:min(len(rooms), maxCandidates)] {
+			names = append(names, "#"+r.Name)
+		}
+		return "", fmt.Errorf("several rooms are called #%s; use %s", typed, strings.Join(names, " or "))
+	}
+}
+
+// ResolveRoom is FindRoom for a caller that cannot report a tie. It then returns the typed name.
+func (s State) ResolveRoom(typed string) string {
+	if room, err := s.FindRoom(typed); err == nil {
+		return room
+	}
+	return typed
+}
+
+// TypedName returns one word that names a room in commands and messages: its displayed title if that is unambiguous,
+// and otherwise its short name.
+func (s State) TypedName(r *Room) string {
+	word := strings.Join(strings.Fields(s.titleOf(r.Name, r)), "-")
+	if r.Title == "" || strings.EqualFold(word, comms.RoomTitle(r.Name, s.User)) || !textformat.IsRoomWord(word) {
+		return s.ShortName(r.Name)
+	}
+	if room, _ := s.FindRoom(word); room != r.Name {
+		return s.ShortName(r.Name)
+	}
+	return word
+}

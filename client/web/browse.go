@@ -1,0 +1,38 @@
+package web
+
+import "positivity-exchange/client/command"
+
+// This file has the dialog "browse", the directory of public rooms.
+
+type browsePanel struct {
+	Sections         []browseSection
+	Pending, HasMore bool
+}
+
+type browseSection struct {
+	Title string
+	Rooms []roomItem
+}
+
+func (s *session) browsePanel(text string) browsePanel {
+	rooms := command.Directory(s.st, text)
+	p := browsePanel{Pending: !s.chat.HasRoomList(), HasMore: len(rooms) > maxListed}
+	if p.Pending { // The user's own rooms would be listed first, and then move.
+		return p
+	}
+	for _, r := range rooms[:min(len(rooms), maxListed)] {
+		title := "Rooms you can join"
+		if r.Archived {
+			title = "Archived"
+		} else if r.Place > 0 {
+			title = "Your rooms"
+		}
+		if len(p.Sections) == 0 || p.Sections[len(p.Sections)-1].Title != title {
+			p.Sections = append(p.Sections, browseSection{Title: title})
+		}
+		item, section := s.roomItem(r), &p.Sections[len(p.Sections)-1]
+		item.Topic, item.Usage = oneLine(r.Description), command.DescribeUsage(r.Usage, s.st.Now)
+		section.Rooms = append(section.Rooms, item)
+	}
+	return p
+}
