@@ -109,6 +109,7 @@ func generateKeystrokes(random *rand.Rand) []keystroke {
 			"{palette}{query}{move}{send}", "{palette}{query}{move}{send}", "{palette}{query}{clear}",
 			"/dm {name}{send}", "/join {room}{send}{any}", "/private {word}{send}/invite {name}{complete}{send}",
 			"@{name}{complete}", "/dm {name}{complete}", "/edit ", "/reply ", "{history-older}",
+			"/rooms{send}{room}{move}{send}", "@tea{complete}", "/status {word}{send}",
 			"{choose-older}{send}", "{choose-older}{choose-older}{any}", "{choose-older}{thread}",
 			"{next-room}{choose-older}{send}", "{find}"+pick("coffee", "welcome", "morning")+"{move}{send}",
 		) + "{word}{send}"

@@ -94,6 +94,8 @@ func generatePageSteps(random *rand.Rand, keys []string) []pageStep {
 			"@{query}<Tab>", "@{query}{move}<Enter>", "#{room}|<Tab>", "/dm {query}<Tab>", ":smil|<Tab>",
 			openGroup+"{pick}{pick}{pick}{confirm}", openGroup+"{pick}{pick}{pick}{unpick}{confirm}",
 			"/private {word}<Enter>|[#header [data-panel=people]]|[dialog [data-panel=add]]{pick}{pick}{unpick}{confirm}",
+			"[#rooms [data-panel=browse]]|"+pick("tea", "team", "gen")+"|{move}<Enter>", "@tea|<Tab>", "@team please|<Tab>",
+			"[#header [data-panel=people]]{query}<Enter>|<Escape>", "/status {word}<Enter>", "[#me]|[[data-panel=edit-profile]]|<Escape>",
 			openShare+"{query}<Enter>", "<Shift-ArrowUp>|"+pick("r", "t", "<ArrowUp>|r"), "[#add-emoji]|tea|<Enter>",
 		) + "{word}<Enter>|"
 	}

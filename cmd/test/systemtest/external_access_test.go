@@ -100,6 +100,8 @@ func externalRequests() []externalRequest {
 		{"both", "no", comms.ListRooms{}},
 		{"both", "no", comms.Status{}},
 		{"both", "no", comms.Status{Focus: &comms.Focus{Limit: 9}}},
+		{"both", "no", comms.ListRooms{Usage: true}},
+		{"both", "no", comms.ListPeople{In: publicRoom}},
 		{"both", "no", comms.ListPeople{}},
 		{"both", "no", comms.ListPeople{Query: "x"}},
 		{"both", "no", comms.ListPeople{Users: []string{"mia", "olga"}, Group: true}},

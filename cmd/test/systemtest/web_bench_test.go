@@ -18,6 +18,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/cmd/test/released"
+	"positivity-exchange/comms"
 )
 
 var (
@@ -27,7 +28,7 @@ var (
 	benchUnread   = flag.Int("web-unread", 0, "BenchmarkWebPages: messages that the tabs miss before the first run")
 	benchBuilds   = flag.String("web-builds", "current,released",
 		"BenchmarkWebPages: the gateways to measure: current, released, a commit, or the absolute path of a binary")
-	benchParts = flag.String("web-parts", "visible,unfocused,hidden,restart", "BenchmarkWebPages: what to measure")
+	benchParts = flag.String("web-parts", "visible,unfocused,hidden,restart,return", "BenchmarkWebPages: what to measure")
 	benchRuns  = flag.Int("web-runs", 1, "BenchmarkWebPages: how often to measure the broadcaster and each gateway, in turn")
 )
 
@@ -72,6 +73,9 @@ func concurrently(b *testing.B, count int, do func(i int) error) {
 	}
 }
 
+// benchAuthors is how many users with display names have written the history of the busy room.
+const benchAuthors = 50
+
 // benchCluster is a cluster with many rooms and accounts.
 type benchCluster struct {
 	dir, router string
@@ -85,7 +89,17 @@ func startBenchCluster(b *testing.B) benchCluster {
 	c.router = startRouter(b, c.dir).addr("client")
 	c.speaker = connectTo(b, "speaker", c.router)
 	drainEvents(c.speaker)
-	postAll(b, c.speaker, benchRoom, slices.Repeat([]string{benchMessage}, 100)...)
+	for i := range benchAuthors {
+		author := connectWithKey(b, fmt.Sprint("author", i), newKey(b), c.router)
+		drainEvents(author)
+		name := comms.ChangeName{User: author.User(), Do: comms.SetDisplayName, Value: fmt.Sprint("Ada Number ", i)}
+		if err := author.ChangeName(b.Context(), name); err != nil {
+			b.Fatal(err)
+		}
+		postAll(b, author, benchRoom, benchMessage, "@author1 "+benchMessage)
+		author.Close()
+	}
+	postAll(b, c.speaker, benchRoom)
 	// Accounts come first, because rooms make each login slower.
 	concurrently(b, *benchAccounts, func(i int) error {
 		options := client.Options{Routers: []string{c.router}, User: fmt.Sprint("other", i), Key: newKey(b), Claim: true}
@@ -190,6 +204,19 @@ func (c benchCluster) measureGateway(b *testing.B, program string, least deliver
 		b.ReportMetric(time.Since(began).Seconds(), "restart-s")
 		sleep(b.Context(), 6*time.Second) // Hidden tabs finish their work after they have their rows.
 		b.ReportMetric(usageOf(b, server).CPU.Seconds(), "restart-cpu-s")
+	}
+	if measures("return") { // Every tab is visible, and has the rows of many authors.
+		tabs.hidden.Store(false)
+		tabs.unfocused.Store(false)
+		tabs.mostlyHidden.Store(false)
+		server.kill()
+		await(b, "the tabs to disconnect", func() bool { return tabs.ready.Load() == 0 })
+		tabs.bytes.Store(0)
+		server = c.startGateway(b, program, addr)
+		tabs.awaitAll()
+		sleep(b.Context(), 6*time.Second)
+		b.ReportMetric(float64(usageOf(b, server).CPU.Microseconds())/1000/float64(len(c.cookies)), "return-ms/tab")
+		b.ReportMetric(float64(tabs.bytes.Load())/1000/float64(len(c.cookies)), "return-KB/tab")
 	}
 	b.ReportMetric(float64(tabs.rejected.Load()), "rejected-logins")
 	b.ReportMetric(0, "ns/op")

@@ -142,6 +142,7 @@ func TestLongWebAccessibility(t *testing.T) {
 		shows  string
 	}{
 		{"rooms", []string{"[data-panel=rooms]", ""}, "random"},
+		{"browse", []string{"[data-panel=browse]", ""}, "active in the last hour"},
 		{"mentions", []string{"[data-panel=mentions]", ""}, "lunch"},
 		{"room", []string{"[data-panel=room]", ""}, "Slow mode"},
 		{"people", []string{"[data-panel=people]", ""}, "owner"},
