@@ -31,7 +31,7 @@ func (p *lineClient) printJoined(e client.Joined) {
 func (p *lineClient) printRecord(m client.Message) {
 	line := state.Line{Record: m.Record}
 	switch {
-	case p.st.Personal.Silences(m.Record), p.isReplayedPrivateRecord(m), p.st.StartsGroup(m.Room, line):
+	case p.st.Personal.Silences(m.Record), p.isReplayedPrivateRecord(m), p.st.IsInitialSetting(m.Room, line):
 		return
 	case m.Kind != comms.KindMessage:
 		p.Say("%s: %s", p.st.Label(m.Room), p.st.Describe(line))

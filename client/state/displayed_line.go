@@ -13,7 +13,7 @@ import (
 // Displayed returns line i of a room as front ends display it; ok is false if the line is hidden. A multipart message
 // is displayed at its first part, and has only that part's text; see Room.Whole.
 func (s State) Displayed(r *Room, i int) (l Line, ok bool) {
-	if l = *r.Lines[i]; r.IsOnlyInThread(l) || !r.Begins(l) || r.IsAttached(l) || s.StartsGroup(r.Name, l) {
+	if l = *r.Lines[i]; r.IsOnlyInThread(l) || !r.Begins(l) || r.IsAttached(l) || s.IsInitialSetting(r.Name, l) {
 		return l, false
 	}
 	if ok = len(r.Parts(l)) > 0; ok {

@@ -38,14 +38,22 @@ func (r *Room) ListsMember(l Line) bool {
 	return roles.IsKey(fact.Key)
 }
 
-// StartsGroup reports whether l names one of the members with whom a group was created. Clients omit such lines,
-// because the group's title lists the members.
-func (s State) StartsGroup(room string, l Line) bool {
+// IsInitialSetting reports whether l is a setting that a room was created with, and that clients omit: the default for pins,
+// or one of a group's members, whom its title lists.
+func (s State) IsInitialSetting(room string, l Line) bool {
+	if l.User == comms.NoticeUser && setsPinners(l) {
+		return true
+	}
 	if l.Seq > group.MaxMembers || !group.HasName(room) || !s.IsDirect(room) {
 		return false
 	}
 	fact, _ := l.Fields.Fact()
 	return roles.IsKey(fact.Key) && fact.Value == comms.RoleMember && l.User != comms.OperatorUser
+}
+
+func setsPinners(l Line) bool {
+	fact, _ := l.Fields.Fact()
+	return fact.Key == comms.FactPinners
 }
 
 // WithMembers records the result of group.Members for a room.

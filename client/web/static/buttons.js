@@ -172,7 +172,7 @@ function activate(control) {
 	const {text, room, opensThread, panel, do: action, run: command, confirm: question} = control.dataset
 	if (question && !confirm(question)) return
 	const seq = Number(closest(control, '[data-seq]')?.dataset.seq ?? 0)
-	const subject = {text, seq, id: control.closest('article')?.id, from: control}
+	const subject = {text: text ?? control.getAttribute('value') ?? undefined, seq, id: control.closest('article')?.id, from: control}
 	if (opensThread) choose({...linkOf(control), thread: {user: '', seq: Number(opensThread)}})
 	else if (room) choose(linkOf(control), seq)
 	else if (panel) openPanel(panel, subject)

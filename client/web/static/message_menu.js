@@ -5,9 +5,10 @@ import {state} from './state.js'
 /**
  * messageMenu returns the content of the dialog "message", or undefined if the page lacks the message.
  * @param {number | undefined} seq
- * @param {HTMLDataElement | null} texts from the server's panel
+ * @param {HTMLDataElement | null} texts from the server's panel. They are stored as the buttons' values, because a button
+ * whose data-text changes is replaced, and would lose a waiting click.
  */
-export function messageMenu(seq, texts = null) {
+export function messageMenu(seq, texts) {
 	const [message] = findAll($('chat'), `div[data-seq="${seq}"] > article`)
 	if (!message) return
 	const menu = document.importNode(find(document, '#message-menu', HTMLTemplateElement).content, true)
@@ -23,8 +24,8 @@ export function messageMenu(seq, texts = null) {
 		part('.hint').append(`${dataset.text}\ufe0f from `, names, document.createElement('br'))
 	}
 	part('.emoji').prepend(...[...part('.emoji').dataset.emoji ?? ''].map(emojiButton))
-	part('[data-do=copy]').dataset.text = texts?.value ?? message.dataset.source ?? text
-	part('[data-do=copy-link]').dataset.text = texts?.dataset.link ?? new URL(`#${state.room}/${seq}`, location.href).href
+	part('[data-do=copy]').setAttribute('value', texts?.value ?? message.dataset.source ?? text)
+	part('[data-do=copy-link]').setAttribute('value', texts?.dataset.link ?? new URL(`#${state.room}/${seq}`, location.href).href)
 	part('[data-panel=user]').dataset.text = message.dataset.user
 	part('[data-panel=user] span').append(state.page.moderates ? 'Moderate ' : 'About ', ...author())
 

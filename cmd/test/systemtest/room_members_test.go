@@ -82,6 +82,7 @@ func TestPublicRoomListsItsMembersOnlyOnAPrivateServer(t *testing.T) {
 		got, _ := membersOf(t, ada, "design")
 		return slices.Equal(got, []string{"bob", "cy"})
 	})
+	c.admin("user block", "external")
 	c.admin("access public", "--yes")
 	await(t, "a public server to hide the size", func() bool {
 		list, err := ada.Rooms(ctx, comms.ListRooms{Prefix: "design", Usage: true})
@@ -172,7 +173,8 @@ func TestLongWebMembersDirectoryAndStatus(t *testing.T) {
 	p, bob, ctx := d.frontEnd.(chatPage).tab, d.sessions["bob"], testContext(t)
 	d.createRooms("design")
 	d.must(bob.SetFact(ctx, "design", comms.Fact{Key: comms.FactTitle, Value: "Gestaltung"}))
-	d.must(bob.SetTopic(ctx, "design", "Colours, type and icons"))
+	_, err := bob.PostTopic("design", "Colours, type and icons")
+	d.must(err)
 	for _, user := range []string{"alex", "pn7"} {
 		d.must(bob.Invite(ctx, user, "design"))
 		d.await(user+" in #design", func() bool {
@@ -202,7 +204,7 @@ func TestLongWebMembersDirectoryAndStatus(t *testing.T) {
 	p.press("Tab", 0)
 	p.seeInput("@alex @pn7 ")
 	p.see("#intent", "Notifies Alex Meyer (alex), Priya Nair (pn7)")
-	p.await(`(r => r.right > $('#rows').getBoundingClientRect().right - 60)((r => (r.selectNodeContents($('#rows [dir=rtl]')), r.getClientRects()[0]))(new Range))`)
+	p.await(`(r => r.left > $('#input').getBoundingClientRect().left + 300)((r => (r.selectNodeContents($('#rows [dir=rtl]')), r.getClientRects()[0]))(new Range))`)
 	look("team")
 	p.eval("$('#input').select()")
 	p.say("/join Gestaltung")
