@@ -71,7 +71,7 @@ func DescribeProfile(u comms.UserStatus, now time.Time, clock string) ProfileDet
 	return details
 }
 
-func (d ProfileDetails) String() string { return textio.JoinParts(d.Status, d.Job, d.LocalTime) }
+func (d ProfileDetails) String() string { return textio.JoinParts(d.Status, d.LocalTime, d.Job) }
 
 // resolveStatus describes /status. The time comes first, because a narrow screen cuts off the end.
 func (r Resolver) resolveStatus(args string) state.Intent {

@@ -28,8 +28,8 @@ func TestStatusAndItsEndTime(t *testing.T) {
 func TestProfileIsDescribedInTheReadersTime(t *testing.T) {
 	u := comms.UserStatus{Text: "away", Until: noon.Add(time.Hour).UnixMilli(), Job: "Designer", Zone: "Pacific/Auckland"}
 	for now, want := range map[time.Time]string{
-		noon.Add(-2 * time.Hour): "away until 13:00 · Designer · 23:00 local time",
-		noon.Add(time.Hour):      "Designer · Tue 02:00 local time",
+		noon.Add(-2 * time.Hour): "away until 13:00 · 23:00 local time · Designer",
+		noon.Add(time.Hour):      "Tue 02:00 local time · Designer",
 	} {
 		if got := DescribeProfile(u, now, "15:04").String(); got != want {
 			t.Errorf("at %v: got %q, want %q", now, got, want)

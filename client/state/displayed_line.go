@@ -71,10 +71,10 @@ func (s State) FoldedMention(l Line, whole, shown string) string {
 // maxMentionLookups keeps a message with many made-up names from filling the cache of profiles.
 const maxMentionLookups = 100
 
-// Mentioned returns the @names that are displayed as mentions in a text of a line in the active room: those of accounts and
-// of guests who are present, and @here and @channel if the shard has accepted them.
-func (s State) Mentioned(l Line, text string) []string {
-	names := textformat.AtNames(text)
+// Mentioned returns those of the @names in a line of the active room that are displayed as mentions: those of accounts and
+// of guests who are present, and @here and @channel if the shard has accepted them. See textformat.AtNames.
+func (s State) Mentioned(l Line, atNames []string) []string {
+	names := slices.Clone(atNames)
 	slices.Sort(names)
 	names = slices.Compact(names)
 	return slices.DeleteFunc(names[:min(len(names), maxMentionLookups)], func(name string) bool {

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/textformat"
 )
 
 func TestOnlyRealNamesAreDisplayedAsMentions(t *testing.T) {
@@ -21,7 +22,7 @@ func TestOnlyRealNamesAreDisplayedAsMentions(t *testing.T) {
 		{"@here @channel", comms.Fields("").WithHere(), "here"},
 		{"@here @everyone", comms.Fields("").WithEveryone(), "everyone"},
 	} {
-		if got := strings.Join(s.Mentioned(Line{Record: comms.Record{Fields: c.fields}}, c.text), " "); got != c.want {
+		if got := strings.Join(s.Mentioned(Line{Record: comms.Record{Fields: c.fields}}, textformat.AtNames(c.text)), " "); got != c.want {
 			t.Errorf("%q with %s: got %q, want %q", c.text, c.fields, got, c.want)
 		}
 	}

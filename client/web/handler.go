@@ -70,8 +70,9 @@ type Handler struct {
 	assets    assets
 	team      teamCache
 	templates *template.Template
-	rows      rowCache[sharedRow]
-	roomRows  rowCache[roomRow]
+	rows      rowCache[sharedRow, renderedRow]
+	roomRows  rowCache[roomRow, string]
+	atNames   rowCache[string, []string] // by the text of a row
 	userLists userLists
 	workers   workers
 	buffers   sync.Pool // of *bytes.Buffer, for encoding frames

@@ -38,8 +38,11 @@ func (s *session) peoplePanel() peoplePanel {
 		Bots: r.Bots.Notices, CanAdd: s.canAdd() && s.panel.Text == "", HasMore: members.IsPartial,
 		Pending: members.IsPending && !members.IsLoaded,
 	}
-	if members.Size > 0 {
-		p.Size = state.Plural(members.Size, "member")
+	if size := members.Size; size > 0 {
+		if size == len(members.Users) { // The list may be older than the users who are present.
+			size = len(members.Users.With(r.Users...))
+		}
+		p.Size = state.Plural(size, "member")
 	}
 	if members.Err != nil {
 		p.Failure = errorText(members.Err)

@@ -3,14 +3,18 @@ package web
 import (
 	"fmt"
 	"hash/crc32"
+	"strings"
 	"time"
 
+	"positivity-exchange/comms/textformat"
 	"positivity-exchange/resources/contain"
 )
 
 const (
-	// rowCacheBytes limits the HTML in a rowCache.
+	// rowCacheBytes limits the text in a rowCache.
 	rowCacheBytes = 2 << 20
+	// rowOverhead is roughly what an entry of a rowCache takes besides its text.
+	rowOverhead = 100
 	// rowCacheLifetime limits how long the text of a deleted message stays in a rowCache.
 	rowCacheLifetime = time.Minute
 )
@@ -24,9 +28,9 @@ type renderedRow struct {
 // rowCache holds the HTML of recently rendered rows of conversations or room lists. Rendering is the largest cost of a
 // login or a delivery, and most rows are identical on many pages. The key is the template's entire input, so a page can
 // only get the HTML that it would have rendered itself.
-type rowCache[Row comparable] struct {
+type rowCache[Row comparable, Value any] struct {
 	mu     contain.Mutex
-	html   map[Row]renderedRow
+	values map[Row]Value
 	bytes  int
 	expiry *time.Timer // empties the cache
 }
@@ -53,7 +57,7 @@ func (s *session) rowHTML(r row) renderedRow {
 	html := s.html("row", r)
 	rendered := renderedRow{html, crc32.ChecksumIEEE([]byte(html))}
 	if isPlain {
-		s.handler.rows.put(key, rendered)
+		s.handler.rows.put(key, rendered, len(html))
 	}
 	return rendered
 }
@@ -66,36 +70,49 @@ type roomRow struct {
 
 // roomHTML renders a room, or takes it from the handler's cache. Each join changes the header on all pages of a room.
 func (s *session) roomHTML(name string, room roomItem) string {
-	rendered, cached := s.handler.roomRows.get(roomRow{name, room})
+	html, cached := s.handler.roomRows.get(roomRow{name, room})
 	if !cached {
-		rendered.html = s.html(name, room)
-		s.handler.roomRows.put(roomRow{name, room}, rendered)
+		html = s.html(name, room)
+		s.handler.roomRows.put(roomRow{name, room}, html, len(html))
 	}
-	return rendered.html
+	return html
 }
 
-func (c *rowCache[Row]) get(r Row) (rendered renderedRow, cached bool) {
+// atNames is textformat.AtNames through the handler's cache. The key of a row depends on it, and it parses the text.
+func (s *session) atNames(text string) []string {
+	if !strings.ContainsAny(text, "@＠") {
+		return nil
+	}
+	names, cached := s.handler.atNames.get(text)
+	if !cached {
+		names = textformat.AtNames(text)
+		s.handler.atNames.put(text, names, rowOverhead+len(text))
+	}
+	return names
+}
+
+func (c *rowCache[Row, Value]) get(r Row) (value Value, cached bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	rendered, cached = c.html[r]
-	return rendered, cached
+	value, cached = c.values[r]
+	return value, cached
 }
 
 // put adds a row. A full cache is emptied first, which costs only one more rendering of each row that is still in use.
-func (c *rowCache[Row]) put(r Row, rendered renderedRow) {
+func (c *rowCache[Row, Value]) put(r Row, value Value, bytes int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.html == nil || c.bytes+len(rendered.html) > rowCacheBytes {
+	if c.values == nil || c.bytes+bytes > rowCacheBytes {
 		if c.expiry != nil {
 			c.expiry.Stop()
 		}
-		c.html, c.bytes, c.expiry = map[Row]renderedRow{}, 0, time.AfterFunc(rowCacheLifetime, c.clear)
+		c.values, c.bytes, c.expiry = map[Row]Value{}, 0, time.AfterFunc(rowCacheLifetime, c.clear)
 	}
-	c.html[r], c.bytes = rendered, c.bytes+len(rendered.html)
+	c.values[r], c.bytes = value, c.bytes+bytes
 }
 
-func (c *rowCache[Row]) clear() {
+func (c *rowCache[Row, Value]) clear() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.html = nil
+	c.values = nil
 }

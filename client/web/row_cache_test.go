@@ -2,7 +2,6 @@ package web
 
 import (
 	"fmt"
-	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -34,7 +33,7 @@ func TestCachedRowsMatchRenderedRows(t *testing.T) {
 			}
 		}
 	}
-	if n := len(s.handler.rows.html); n != 9 {
+	if n := len(s.handler.rows.values); n != 9 {
 		t.Errorf("%d rows are cached, want 9", n)
 	}
 }
@@ -61,12 +60,12 @@ func TestCachedRoomListMatchesRenderedList(t *testing.T) {
 
 func TestRowCacheIsLimitedInSizeAndAge(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var c rowCache[plainRow]
+		var c rowCache[plainRow, renderedRow]
 		var r plainRow
 		for i := range 10 {
 			r.ID = fmt.Sprint(i)
-			if c.put(r, renderedRow{html: strings.Repeat("x", rowCacheBytes/4)}); len(c.html) > 4 {
-				t.Fatalf("the cache holds %d rows, want at most 4", len(c.html))
+			if c.put(r, renderedRow{}, rowCacheBytes/4); len(c.values) > 4 {
+				t.Fatalf("the cache holds %d rows, want at most 4", len(c.values))
 			}
 		}
 		if _, cached := c.get(r); !cached {

@@ -117,7 +117,7 @@ func (s *session) newRow(id string, l, above state.Line, in *rowInputs) row {
 	if start := fold(out.Text); !in.expanded && start != out.Text && !l.StaysUnfolded() {
 		out.Text, out.Folded = start, describeSize(out.Text)
 	}
-	out.Mentioned = strings.Join(st.Mentioned(l, out.Text), " ")
+	out.Mentioned = strings.Join(st.Mentioned(l, s.atNames(out.Text)), " ")
 	original, loaded, isReply := st.Current().RepliedTo(l)
 	continuesThread := above.Root() == original.Seq && out.Day == "" && !out.New
 	out.Reply = isReply

@@ -16,6 +16,7 @@ import (
 	"positivity-exchange/client/tui/internal/canvas"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/displayname"
+	"positivity-exchange/comms/textformat"
 )
 
 const (
@@ -203,7 +204,7 @@ func (f *Frame) LineCells(l state.Line, text string, style tcell.Style, search s
 	if markup.IsLiteral(l.Record) {
 		cells = f.Theme.Literal(text, style, l.Seq, search)
 	} else {
-		cells = canvas.MarkMentions(f.Theme.Styled(text, style, l.Seq, search), f.State.Mentioned(l, text))
+		cells = canvas.MarkMentions(f.Theme.Styled(text, style, l.Seq, search), f.State.Mentioned(l, textformat.AtNames(text)))
 	}
 	if l.Fields.Bot() {
 		return append(canvas.PlainCells(people.BotMark+" ", f.Theme.Dim), cells...)
