@@ -43,8 +43,8 @@ func (a *app) askTypedOrPasted() {
 }
 
 // resolveEscOrAlt handles an ESC before the first waiting event. If Esc has nothing to close, it stands for Alt anyway,
-// except before a slash. The palette's key needs no question, because the palette takes the text that follows. Nor do the
-// usual keys for a draft or a selected message, which keep that text in its room.
+// except before a slash. The usual keys for a draft or a selected message need no question, because they keep the text that
+// follows in its room.
 func (a *app) resolveEscOrAlt() {
 	q := &a.ahead
 	key, isKey := q.events[0].(*tcell.EventKey)
@@ -59,11 +59,11 @@ func (a *app) resolveEscOrAlt() {
 	st := &a.st
 	closes := st.Overlay != state.OverlayNone || st.Destination != nil || st.Chosen != 0 || st.Search != "" || a.inThread()
 	act, isBound := a.keys.find(withAlt)
-	editsDraft := (editsLine(act.name) || act.name == "newline") && !st.Draft().Empty()
+	editsDraft := (editsLine(act.name) || act.name == "newline") && !st.Draft().Empty() && st.Chosen == 0
 	opensThread := act.name == "thread" && !a.inThread()
 	isExpected := (editsDraft || opensThread) && st.Overlay == state.OverlayNone && st.Destination == nil
 	switch {
-	case st.Page != state.PageChat, asAlt.label == a.keyOf("palette"), isExpected:
+	case st.Page != state.PageChat, isExpected:
 		asAlt.apply()
 	case !isBound:
 		asEsc.apply()

@@ -26,8 +26,7 @@ const (
 // typeAhead holds the terminal's input that has not run yet.
 type typeAhead struct {
 	events    []tcell.Event
-	lastAt    time.Time // when the last event that has run arrived
-	isDrawn   bool      // a frame has followed that event, and all responses since
+	isDrawn   bool      // a frame has followed the last event that has run, and all responses since
 	busySince time.Time // when the client began to wait for the cluster; zero if it does not
 	isInPaste bool      // the newest event is part of a marked paste
 	question  burstQuestion
@@ -70,7 +69,7 @@ func (a *app) runWaitingInput(run func(tcell.Event)) (needsFrame bool) {
 			q.events = q.events[1:]
 			a.resolveEscOrAlt()
 		default:
-			q.events, q.lastAt, q.isDrawn = q.events[1:], e.When(), false
+			q.events, q.isDrawn = q.events[1:], false
 			run(e)
 		}
 		needsFrame = true
@@ -78,11 +77,10 @@ func (a *app) runWaitingInput(run func(tcell.Event)) (needsFrame bool) {
 	return needsFrame
 }
 
-// mustWait reports whether an event is ahead of the screen on which it depends. At a local terminal, only a burst can be.
+// mustWait reports whether an event is ahead of the screen on which it depends.
 func (a *app) mustWait(e tcell.Event) bool {
 	q := &a.ahead
-	mayBeAhead := a.opts.Remote || len(q.events) > 1 || e.When().Sub(q.lastAt) < frameTime
-	if !mayBeAhead || a.st.Paste.Arriving || a.st.Page != state.PageChat || len(q.events) > maxWaitingEvents {
+	if a.st.Paste.Arriving || a.st.Page != state.PageChat || len(q.events) > maxWaitingEvents {
 		return false
 	}
 	if key, isKey := e.(*tcell.EventKey); isKey && a.dependsOnScreen(key) {

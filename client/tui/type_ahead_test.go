@@ -29,6 +29,7 @@ func TestBurstsLoseNoText(t *testing.T) {
 		"Alt":                    {"b" + escOrAlt + "ba", "", "ab", ""},
 		"Esc before text":        {escOrAlt + "ok\r", "ok", "", ""},
 		"Esc before a command":   {escOrAlt + "/dm bob x\r", "", "", "/dm bob x"},
+		"Alt-K with a list open": {"\x1bk" + escOrAlt + "k\rx\r", "", "", "kx"},
 		"preview accepted":       {paste + " ox\x7fk\r", "", text + " ok", ""},
 		"preview cancelled":      {paste + "ok" + esc, "", "ok", ""},
 		"preview and a paste":    {paste + paste + "\r", "", text + text, ""},
