@@ -1,6 +1,12 @@
 package web
 
-import "positivity-exchange/client/command"
+import (
+	"cmp"
+	"strings"
+
+	"positivity-exchange/client/command"
+	"positivity-exchange/client/textio"
+)
 
 // This file has the dialog "browse", the directory of public rooms.
 
@@ -31,7 +37,11 @@ func (s *session) browsePanel(text string) browsePanel {
 			p.Sections = append(p.Sections, browseSection{Title: title})
 		}
 		item, section := s.roomItem(r), &p.Sections[len(p.Sections)-1]
-		item.Topic, item.Usage = oneLine(r.Description), command.DescribeUsage(r.Usage, s.st.Now)
+		// The usage arrives later, and must not move the rows. Anyone can copy a title, but not a name.
+		item.Topic, item.Usage = oneLine(r.Description), cmp.Or(command.DescribeUsage(r.Usage, s.st.Now), "\u00a0")
+		if item.Title != r.Name {
+			item.Usage = textio.JoinParts("#"+r.Name, strings.TrimSpace(item.Usage))
+		}
 		section.Rooms = append(section.Rooms, item)
 	}
 	return p

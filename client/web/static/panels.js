@@ -13,6 +13,9 @@ export const query = find(document, '#query', HTMLInputElement)
 /** @typedef {{text?: string, seq?: number, from?: HTMLElement}} About the subject of a dialog, and its opener */
 
 const body = $('panel-body')
+/** The server's list of users begins with this button. Without it, the first user would be in its place for a round trip. */
+const groupButton = '<button data-panel="group"><svg class="icon" aria-hidden="true"><use href="#i-people"/></svg>' +
+	'<span>Message several people</span></button>'
 const shareForm = find(document, '#share', HTMLFormElement)
 /** @type {About} of the open dialog */
 let subject = {}
@@ -169,7 +172,7 @@ function knownRooms() {
 	const onlyUsers = sign === '@' || dialog.dataset.name === 'direct'
 	const rank = (/** @type {HTMLElement} */ link) => typed ? link.dataset.label?.length ?? 0 : Number(!link.matches('.unread'))
 	const own = findAll($('rooms'), 'a').sort((a, b) => rank(a) - rank(b))
-	const fragment = parse('<div class="list"></div>')
+	const fragment = parse(`<div class="list">${dialog.dataset.name === 'direct' && !typed ? groupButton : ''}</div>`)
 	const listed = new Set()
 	for (const link of [...own, ...findAll(body, 'a')]) {
 		const {room = '', label = ''} = link.dataset

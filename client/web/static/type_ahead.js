@@ -149,6 +149,7 @@ function replay({text, key, click}) {
 	if (!click) return true
 	const {target, detail, seq} = click
 	if (!target.isConnected || seqOf(target) !== seq) return false
+	if (target === dialog && !dialog.open) return false // The click was meant for a control behind the dialog.
 	closest(target, 'a, button, input, textarea, [tabindex]')?.focus({preventScroll: true})
 	target.dispatchEvent(new MouseEvent('click', {detail, bubbles: true, cancelable: true}))
 	return true
