@@ -164,7 +164,7 @@ func (h Health) Describe() Integrity {
 		return describe(StateIsolated, ShortOfDisk, fmt.Sprintf("its disk was stalled"+without+"it returns in %s if the disk stays healthy", left))
 	case h.lacksCPU():
 		return describe(StateSlow, ShortOfCPU,
-			"px gets too little CPU time there; it keeps its role until the other machines are healthy, have had no delays "+
+			"px gets too little CPU time there, so give it more; it keeps its role until the other machines are healthy, have had no delays "+
 				"for a minute, and run release 0.9.0 or later")
 	case h.HasSlowDisk():
 		return describe(StateSlow, ShortOfDisk,
