@@ -73,7 +73,7 @@ func inRooms(t *testing.T, f *chattest.Server, rooms ...string) (a *frontEnd, un
 	a, until = newOfflineFrontEnd(t, rooms[0], f.Addr())
 	a.opts.Dial = f.Dial
 	a.logIn(f.Addr(), "ada", true)
-	until("logged in", func() bool { return a.Session() != nil && a.st.Router.Up })
+	until("logged in", func() bool { return a.Session() != nil && a.st.Router.Up && a.HasRoomList() })
 	for _, name := range rooms {
 		a.Open(name)
 		until("in #"+name, func() bool { return a.st.Room(name).Joined && !a.st.Room(name).Joining })

@@ -104,7 +104,7 @@ func runProfile(p Program, line syntax.Parsed) bool {
 func describeProfile(change comms.ChangeName, name string) string {
 	switch {
 	case change.Do == comms.ClearProfile:
-		return fmt.Sprintf("removed the display name and picture of %s", change.User)
+		return fmt.Sprintf("removed the display name, picture, status and job title of %s", change.User)
 	case change.Do == comms.SetPicture:
 		return "removed your picture"
 	case name != "":

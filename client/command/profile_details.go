@@ -28,6 +28,8 @@ func parseStatus(args string, now time.Time) (profiletext.Status, error) {
 		when := m[3]
 		if strings.EqualFold(m[2], "for") {
 			when = "in " + when
+		} else if strings.EqualFold(when, "today") { // A day alone means its morning.
+			when = "23:59"
 		}
 		if timetext.IsTime(when, now) {
 			until, err := timetext.Future(when, now)
@@ -75,7 +77,7 @@ func (d ProfileDetails) String() string { return textio.JoinParts(d.Status, d.Lo
 
 // resolveStatus describes /status. The time comes first, because a narrow screen cuts off the end.
 func (r Resolver) resolveStatus(args string) state.Intent {
-	if args == "" || args == "off" {
+	if args == "" || strings.EqualFold(args, "off") {
 		return state.Intent{}
 	}
 	now := r.State.Now.In(r.Zone)
@@ -93,7 +95,7 @@ func (r Resolver) resolveStatus(args string) state.Intent {
 func runStatus(s Screen, args string) bool {
 	now := s.Now()
 	switch current := profiletext.CurrentStatus(s.State().Personal.Value(profiletext.StatusKey), now); {
-	case args == "off":
+	case strings.EqualFold(args, "off"):
 		return setProfileDetail(s, comms.Fact{Key: profiletext.StatusKey}, "cleared your status")
 	case args == "" && current.Text == "":
 		s.Say("you have no status; /status at lunch until 1pm sets one")

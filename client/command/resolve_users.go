@@ -41,11 +41,7 @@ func (r Resolver) resolveUsers(line syntax.Parsed) state.Intent {
 	switch {
 	case line.Room == "":
 	case row.Target == syntax.Recipients:
-		room, err := r.State.FindRoom(line.Room)
-		if err != nil {
-			return refusal("%v", err)
-		}
-		return state.Intent{Does: "Post in " + r.State.MarkedLabel(room)}
+		return r.resolvePost(line.Room, line.Text)
 	default:
 		room, refused := shareRoom(r.State, "#"+line.Room)
 		if refused != "" {

@@ -63,11 +63,31 @@ func TestTiedRoomNamesAreReported(t *testing.T) {
 	}
 }
 
-func TestRoomsCompleteToTheirDisplayedNames(t *testing.T) {
-	for text, want := range map[string]string{"see #開": "#開発 ", "これは＃開": "#開発 ", "#tow": "#Town-Square ", "#dev_": "#dev_ops ", "#upd": "#news "} {
+func TestTitlesCompleteToPermanentNames(t *testing.T) {
+	for text, want := range map[string]string{"see #開": "#dev ", "これは＃開": "#dev ", "#tow": "#square ", "#dev_": "#dev-ops ", "#new": "#updates "} {
 		if _, list := Completions(titledRooms(), text); len(list) == 0 || list[0] != want {
 			t.Errorf("%q completes to %q, want %q first", text, list, want)
 		}
+	}
+}
+
+func TestTextWithTwoReadingsAsksForItsRoom(t *testing.T) {
+	s := titledRooms().Apply(client.Joined{Room: "board"}).Apply(client.Joined{Room: "town"})
+	for line, want := range map[string][]string{
+		"/dm #Town Square at noon": {"/dm #town Square at noon", "/dm #square at noon", ""},
+		"/dm #board layoffs":       {"/dm #" + board + " layoffs", "/dm #board layoffs", ""},
+		"/dm #town hall":           nil,
+	} {
+		var got []string
+		for _, option := range resolved(t, s, line, state.Sight{}).Options {
+			got = append(got, option.Line)
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("%s: got the options %q, want %q", line, got, want)
+		}
+	}
+	if got := resolved(t, titledRooms(), "/dm #Town Square at noon", state.Sight{}).Line; got != "/dm #square at noon" {
+		t.Errorf("a title of two words: got %q", got)
 	}
 }
 

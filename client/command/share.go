@@ -65,6 +65,20 @@ func (r Resolver) resolveShare(line syntax.Parsed, sight state.Sight) state.Inte
 		text = rest(m)
 	}
 	place, comment := cutPlace(text)
+	if _, err := r.State.FindRoom(place); place[0] == '#' && err == nil {
+		share := func(reading roomReading) state.Intent { return r.shareWith(source, "#"+reading.room, reading.text) }
+		switch readings := roomReadings(r.State, place, comment); {
+		case len(readings) > 1:
+			return askWhichRoom(readings, share)
+		case len(readings) == 1 && readings[0].text != comment:
+			return share(readings[0])
+		}
+	}
+	return r.shareWith(source, place, comment)
+}
+
+// shareWith completes the description of /share, given that of its message. place is #ROOM or @USERNAME.
+func (r Resolver) shareWith(source state.Intent, place, comment string) state.Intent {
 	room, refused := shareRoom(r.State, place)
 	if refused != "" {
 		return refusal("%s", refused)
@@ -78,7 +92,7 @@ func (r Resolver) resolveShare(line syntax.Parsed, sight state.Sight) state.Inte
 		does, place = "Share in "+r.State.MarkedLabel(room), "#"+room
 	}
 	source.Does = does + privacyNote(r.State, room) + ":" + strings.TrimPrefix(source.Does, "Share")
-	source.Line = explicit(line.Command, source.Seq, place+" "+comment)
+	source.Line = explicit("share", source.Seq, place+" "+comment)
 	return source
 }
 

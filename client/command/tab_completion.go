@@ -127,7 +127,8 @@ func completeCommand(s state.State, word string) (list []string) {
 }
 
 // completeRoom returns the names of the rooms that word begins or names, best first, each followed by end. They have a
-// '#' if word does. A direct conversation or a group is returned under its full name and never has a '#'.
+// '#' if word does. A title is never inserted, because a link with it would not survive a rename.
+// A direct conversation or a group is returned under its full name and never has a '#'.
 func completeRoom(s state.State, rooms []*state.Room, word, end string) (list []string) {
 	query, hasSign := state.NewRoomQuery(word), isRoomWord(word)
 	rooms = slices.DeleteFunc(slices.Clone(rooms), func(r *state.Room) bool {
@@ -139,9 +140,9 @@ func completeRoom(s state.State, rooms []*state.Room, word, end string) (list []
 		case r.IsDirect():
 			list = append(list, r.Name+end)
 		case hasSign:
-			list = append(list, "#"+s.TypedName(r)+end)
+			list = append(list, "#"+s.ShortName(r.Name)+end)
 		default:
-			list = append(list, s.TypedName(r)+end)
+			list = append(list, s.ShortName(r.Name)+end)
 		}
 	}
 	return list

@@ -62,7 +62,10 @@ func FindTeam(st state.State, name string) (team Team) {
 		return team
 	}
 	members := st.MembersOf(rooms[0].Name)
-	team = Team{Room: rooms[0].Name, IsTooBig: members.Size > atname.Max}
+	if members.IsLoaded && members.Err == nil { // The list may be older than the users who are present.
+		members.Users = members.Users.With(rooms[0].Users...)
+	}
+	team = Team{Room: rooms[0].Name, IsTooBig: max(members.Size, len(members.Users)) > atname.Max}
 	for _, user := range members.Users {
 		canRead := !comms.IsPrivate(st.Active) || st.Current().Readers.Has(user)
 		if !team.IsTooBig && canRead && user != st.User && !st.Profiles.Get(user).Bot {
@@ -81,6 +84,8 @@ func describeTeam(st state.State, text string) (does, fix string) {
 			return fmt.Sprintf("%s has more than %d members, so mention them by name", label, atname.Max), ""
 		case team.Users != nil:
 			return "Tab inserts " + team.mentions(), text[:m[2]] + team.mentions() + text[m[3]:]
+		case team.Room != "" && st.MembersOf(team.Room).IsLoaded:
+			return label + " has nobody to mention here; its list of members can be a minute old", ""
 		}
 	}
 	return "", ""

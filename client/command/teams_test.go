@@ -32,6 +32,7 @@ func TestTeamsCompleteToMentions(t *testing.T) {
 	public, onPublicServer := withTeams(t), withTeams(t)
 	onPublicServer.Server.Private = false
 	private := public.Apply(client.Joined{Room: board}).Open(board).Update(board, func(r *state.Room) { r.Readers = state.Names{"ada", "zoe"} })
+	withNewcomer := public.Apply(client.Joined{Room: "design"}).Apply(client.People{Room: "design", Users: []string{"cy"}, Count: 1})
 	for name, c := range map[string]struct {
 		st   state.State
 		text string
@@ -39,6 +40,7 @@ func TestTeamsCompleteToMentions(t *testing.T) {
 	}{
 		"by name":            {public, "hi @design", []string{"@bob @zoe "}},
 		"by title":           {public, "＠gestaltung", []string{"@bob @zoe "}},
+		"with a newcomer":    {withNewcomer, "@design", []string{"@bob @cy @zoe "}},
 		"a username wins":    {public, "@bob", []string{"@bob "}},
 		"too many members":   {public, "@all", nil},
 		"in a private room":  {private, "@design", []string{"@zoe "}},

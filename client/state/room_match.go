@@ -3,9 +3,6 @@ package state
 import (
 	"fmt"
 	"strings"
-
-	"positivity-exchange/comms"
-	"positivity-exchange/comms/textformat"
 )
 
 // Users type the name that they see, which may be a room's name, its title or a private room's short name. This file has
@@ -104,17 +101,4 @@ func (s State) ResolveRoom(typed string) string {
 		return room
 	}
 	return typed
-}
-
-// TypedName returns one word that names a room in commands and messages: its displayed title if that is unambiguous,
-// and otherwise its short name.
-func (s State) TypedName(r *Room) string {
-	word := strings.Join(strings.Fields(s.titleOf(r.Name, r)), "-")
-	if r.Title == "" || strings.EqualFold(word, comms.RoomTitle(r.Name, s.User)) || !textformat.IsRoomWord(word) {
-		return s.ShortName(r.Name)
-	}
-	if room, _ := s.FindRoom(word); room != r.Name {
-		return s.ShortName(r.Name)
-	}
-	return word
 }

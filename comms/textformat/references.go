@@ -54,12 +54,6 @@ func FindReferences(text string, found func(from, to int, r Reference)) {
 	}
 }
 
-// IsRoomWord reports whether all of word is a reference to a room if it follows a '#'.
-func IsRoomWord(word string) (isWhole bool) {
-	FindReferences("#"+word, func(from, to int, _ Reference) { isWhole = isWhole || to-from > len(word) })
-	return isWhole
-}
-
 // AtNames returns the name of each @name in a message that is outside code and links, in lowercase.
 func AtNames(text string) (names []string) {
 	defer contain.Recover(nil)
