@@ -4,7 +4,7 @@ import {placeIn} from './commands.js'
 import {recallEntry, retryEntry, startEdit, startReply} from './composer.js'
 import {send} from './connection.js'
 import {fail, openWith} from './destination.js'
-import {closest, dialog, find, input, touch} from './dom.js'
+import {closest, dialog, find, findAll, input, touch} from './dom.js'
 import {setContext} from './drafts.js'
 import {choose, closeThread, followLink, linkOf, openList, openThread, reveal, writeIn} from './navigation.js'
 import {notLoaded, showConfirmation, showNotice, showOffline} from './notices.js'
@@ -217,7 +217,7 @@ dialog.addEventListener('submit', e => {
 	const form = closest(e.target, 'form')
 	if (!state.online) return showOffline()
 	if (!form || form.dataset.confirm && !confirm(form.dataset.confirm)) return
-	const fields = [...form.elements].flatMap(field => field instanceof HTMLInputElement || field instanceof HTMLSelectElement ? field.value : [])
+	const fields = findAll(form, 'input, select').flatMap(field => field instanceof HTMLInputElement || field instanceof HTMLSelectElement ? field.value : [])
 	const value = fields.join(form.matches('.hours') ? '-' : ' ')
 	if (form.dataset.send) send({do: form.dataset.send, text: `${form.dataset.text} ${value}`})
 	else runFromDialog(`${form.dataset.run} ${value}`, /^\/(member|share)/.test(form.dataset.run ?? ''))
