@@ -17,7 +17,7 @@ export function messageMenu(seq, texts) {
 	const text = find(message, ':scope > .text', HTMLElement).innerText.replace(/✓$/, '')
 	const reactions = findAll(message, '.reactions button')
 	part('.preview b').append(...author())
-	part('.preview small').textContent = find(message, 'time', HTMLElement).textContent
+	part('.preview b + small').textContent = find(message, 'time', HTMLElement).textContent
 	part('.preview [dir]').textContent = text.slice(0, 300)
 	for (const {dataset, title} of reactions) {
 		const names = Object.assign(document.createElement('bdi'), {textContent: title})
