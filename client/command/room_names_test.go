@@ -8,6 +8,7 @@ import (
 	"positivity-exchange/client"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/roomlist"
 )
 
 // titledRooms returns a state with the user's own and other rooms, most of which are displayed under another name.
@@ -88,6 +89,29 @@ func TestTextWithTwoReadingsAsksForItsRoom(t *testing.T) {
 	}
 	if got := resolved(t, titledRooms(), "/dm #Town Square at noon", state.Sight{}).Line; got != "/dm #square at noon" {
 		t.Errorf("a title of two words: got %q", got)
+	}
+}
+
+func TestUnopenedRoomOfTheAccountIsNotDisplacedByAPrivateOne(t *testing.T) {
+	s := stateInRoom("general").Apply(client.Joined{Room: board}).WithPersonal([]comms.Fact{roomlist.Entry{Room: "board", IsListed: true}.Fact()})
+	if got := (Resolver{State: s}).resolvePost("board", "hi"); got.Lookup != listLookup {
+		t.Errorf("without the list of rooms: got %+v, want a lookup", got)
+	}
+	s = s.WithRooms([]comms.Room{{Name: "board"}})
+	if got := resolved(t, s, "/dm #board hi", state.Sight{}); len(got.Options) != 3 {
+		t.Errorf("got %+v, want a question about two rooms", got)
+	}
+	if got, _ := s.FindRoom("board"); got != "board" {
+		t.Errorf("a command takes board for %s", got)
+	}
+}
+
+func TestVoicingMarksDistinguishTitles(t *testing.T) {
+	s := stateInRoom("general").WithRooms([]comms.Room{{Name: "bus", Title: "バス"}, {Name: "pass", Title: "パス"}})
+	for typed, want := range map[string]string{"バス": "bus", "パス": "pass", "ﾊﾟｽ": "pass"} {
+		if got, err := s.FindRoom(typed); got != want {
+			t.Errorf("%s: got %q, %v; want %s", typed, got, err, want)
+		}
 	}
 }
 

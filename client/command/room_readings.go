@@ -5,7 +5,9 @@ import (
 	"strings"
 	"unicode"
 
+	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/state"
+	"positivity-exchange/comms"
 )
 
 // In "#Design Review looks good", the room may be #design or the one titled "Design Review". A public room can also have
@@ -17,13 +19,22 @@ const maxTitleWords = 8
 // roomReading is a way to split a line into a room and a text.
 type roomReading struct{ room, text string }
 
+// listLookup is the Intent.Lookup for the public rooms.
+const listLookup = "\nrooms"
+
+// needsRoomList reports whether a typed name could mean one of the user's rooms that the state lacks.
+func (r Resolver) needsRoomList(typed string) bool {
+	_, isLookedUp := r.State.Lookups[listLookup]
+	return !isLookedUp && !r.IsOffline && !comms.IsPrivate(syntax.RoomName(typed)) && r.State.LacksOwnRooms()
+}
+
 // roomReadings returns the user's rooms that name may mean, alone or with the first words of text.
 func roomReadings(st state.State, name, text string) (readings []roomReading) {
 	for range maxTitleWords {
 		query := state.NewRoomQuery(name)
 		for _, r := range st.Rooms {
 			isListed := slices.ContainsFunc(readings, func(other roomReading) bool { return other.room == r.Name })
-			if r.Place > 0 && !isListed && query.Match(r) >= state.MatchesTitle {
+			if st.IsOwn(r) && !isListed && query.Match(r) >= state.MatchesTitle {
 				readings = append(readings, roomReading{r.Name, text})
 			}
 		}
@@ -51,6 +62,9 @@ func askWhichRoom(readings []roomReading, resolve func(roomReading) state.Intent
 
 // resolvePost describes "/dm #ROOM TEXT".
 func (r Resolver) resolvePost(name, text string) state.Intent {
+	if r.needsRoomList(name) {
+		return state.Intent{Lookup: listLookup}
+	}
 	room, err := r.State.FindRoom(name)
 	if err != nil {
 		return refusal("%v", err)

@@ -96,6 +96,9 @@ const MaxListedRooms = 2000
 
 // resolveJoin looks up anything but the name of a known room, because the state lacks some public rooms.
 func (r Resolver) resolveJoin(typed string) state.Intent {
+	if typed != "" && r.needsRoomList(typed) {
+		return state.Intent{Lookup: listLookup}
+	}
 	st := r.State
 	_, isLookedUp := st.Lookups[titleLookup+typed]
 	isKnown := slices.ContainsFunc(st.MatchRooms(typed), func(r *state.Room) bool {
@@ -107,9 +110,14 @@ func (r Resolver) resolveJoin(typed string) state.Intent {
 	return state.Intent{Lookup: titleLookup + typed}
 }
 
+func publicRooms(ctx context.Context, s *client.Session) ([]comms.Room, error) {
+	rooms, _, err := query.FirstRooms(ctx, s.Rooms, "", MaxListedRooms)
+	return rooms, err
+}
+
 // findRooms returns the public rooms that a typed name fits.
 func findRooms(ctx context.Context, s *client.Session, typed string) ([]comms.Room, error) {
-	rooms, _, err := query.FirstRooms(ctx, s.Rooms, "", MaxListedRooms)
+	rooms, err := publicRooms(ctx, s)
 	matches := state.State{}.WithRooms(rooms).MatchRooms(typed)
 	return slices.DeleteFunc(rooms, func(room comms.Room) bool {
 		return !slices.ContainsFunc(matches, func(r *state.Room) bool { return r.Name == room.Name })

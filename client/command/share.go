@@ -65,6 +65,9 @@ func (r Resolver) resolveShare(line syntax.Parsed, sight state.Sight) state.Inte
 		text = rest(m)
 	}
 	place, comment := cutPlace(text)
+	if place[0] == '#' && r.needsRoomList(place) {
+		return state.Intent{Lookup: listLookup}
+	}
 	if _, err := r.State.FindRoom(place); place[0] == '#' && err == nil {
 		share := func(reading roomReading) state.Intent { return r.shareWith(source, "#"+reading.room, reading.text) }
 		switch readings := roomReadings(r.State, place, comment); {

@@ -3,6 +3,8 @@ package state
 import (
 	"fmt"
 	"strings"
+
+	"positivity-exchange/comms"
 )
 
 // Users type the name that they see, which may be a room's name, its title or a private room's short name. This file has
@@ -63,7 +65,7 @@ func (s State) MatchRooms(typed string) []*Room {
 	}
 	query, found := NewRoomQuery(typed), map[kind][]*Room{}
 	for _, r := range s.Rooms {
-		if k := (kind{r.Place > 0, query.Match(r)}); k.match.IsExact() {
+		if k := (kind{s.IsOwn(r), query.Match(r)}); k.match.IsExact() {
 			found[k] = append(found[k], r)
 		}
 	}
@@ -76,6 +78,21 @@ func (s State) MatchRooms(typed string) []*Room {
 		}
 	}
 	return nil
+}
+
+// IsOwn reports whether the user has joined a room. Line mode opens only some of those that the account lists.
+func (s State) IsOwn(r *Room) bool {
+	return r.Place > 0 || (!r.Parted && !comms.IsPrivate(r.Name) && s.Personal.Entry(r.Name).IsListed)
+}
+
+// LacksOwnRooms reports whether the account lists a public room that the state does not have.
+func (s State) LacksOwnRooms() bool {
+	for name := range s.Personal.ListedRooms() {
+		if !comms.IsPrivate(name) && s.Room(name) == nil {
+			return true
+		}
+	}
+	return false
 }
 
 // FindRoom returns the room that a typed name means. An unknown name is returned unchanged, because the state lacks

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"time"
 
+	"golang.org/x/text/unicode/norm"
+
 	"positivity-exchange/client/textio"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/displayname"
@@ -50,8 +52,11 @@ func (s *Settings) SetTitle(title string) {
 
 // nameLike returns the room name that a reader could take a title for: "team-a" for "Team A".
 func nameLike(title string) string {
-	return cmp.Or(strings.Join(strings.Fields(displayname.Skeleton(title)), "-"), title)
+	return cmp.Or(strings.Join(strings.Fields(displayname.Skeleton(voicingMarks.Replace(norm.NFKD.String(title)))), "-"), title)
 }
+
+// voicingMarks keeps the marks of Japanese kana from being removed like accents, because they make another word.
+var voicingMarks = strings.NewReplacer("\u3099", "〃", "\u309a", "〆")
 
 // withEntry returns a copy of r with what a room list shows. A joined room has newer settings than the list.
 func (r Room) withEntry(entry comms.Room) *Room {
