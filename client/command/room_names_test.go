@@ -77,6 +77,7 @@ func TestTextWithTwoReadingsAsksForItsRoom(t *testing.T) {
 	for line, want := range map[string][]string{
 		"/dm #Town Square at noon": {"/dm #town Square at noon", "/dm #square at noon", ""},
 		"/dm #board layoffs":       {"/dm #" + board + " layoffs", "/dm #board layoffs", ""},
+		"/join board":              {"/join " + board, "/join board", ""},
 		"/dm #town hall":           nil,
 	} {
 		var got []string
@@ -86,6 +87,9 @@ func TestTextWithTwoReadingsAsksForItsRoom(t *testing.T) {
 		if !slices.Equal(got, want) {
 			t.Errorf("%s: got the options %q, want %q", line, got, want)
 		}
+	}
+	if got := resolved(t, titledRooms(), "/dm #board hi", state.Sight{}); len(got.Options) != 3 {
+		t.Errorf("a private room beside a public one that the user has not joined: got %+v, want a question", got)
 	}
 	if got := resolved(t, titledRooms(), "/dm #Town Square at noon", state.Sight{}).Line; got != "/dm #square at noon" {
 		t.Errorf("a title of two words: got %q", got)

@@ -28,13 +28,14 @@ func (r Resolver) needsRoomList(typed string) bool {
 	return !isLookedUp && !r.IsOffline && !comms.IsPrivate(syntax.RoomName(typed)) && r.State.LacksOwnRooms()
 }
 
-// roomReadings returns the user's rooms that name may mean, alone or with the first words of text.
+// roomReadings returns the user's rooms that name may mean, alone or with the first words of text. If one of them is
+// private, other public rooms count too, because any user can add another to a private room with any name.
 func roomReadings(st state.State, name, text string) (readings []roomReading) {
 	for range maxTitleWords {
 		query := state.NewRoomQuery(name)
 		for _, r := range st.Rooms {
 			isListed := slices.ContainsFunc(readings, func(other roomReading) bool { return other.room == r.Name })
-			if st.IsOwn(r) && !isListed && query.Match(r) >= state.MatchesTitle {
+			if (st.IsOwn(r) || !comms.IsPrivate(r.Name)) && !isListed && query.Match(r) >= state.MatchesTitle {
 				readings = append(readings, roomReading{r.Name, text})
 			}
 		}
@@ -44,7 +45,10 @@ func roomReadings(st state.State, name, text string) (readings []roomReading) {
 		end := strings.IndexFunc(text+" ", unicode.IsSpace)
 		name, text = name+" "+text[:end], strings.TrimSpace(text[end:])
 	}
-	return readings
+	if slices.ContainsFunc(readings, func(reading roomReading) bool { return comms.IsPrivate(reading.room) }) {
+		return readings
+	}
+	return slices.DeleteFunc(readings, func(reading roomReading) bool { return !st.IsOwn(st.Room(reading.room)) })
 }
 
 // askWhichRoom returns the question between several readings. resolve returns the line that a reading runs.
@@ -52,7 +56,7 @@ func askWhichRoom(readings []roomReading, resolve func(roomReading) state.Intent
 	question := state.Intent{Does: "Which room do you mean?"}
 	for _, reading := range readings {
 		intent := resolve(reading)
-		if intent.Line == "" {
+		if intent.Lookup != "" {
 			return intent
 		}
 		question.Options = append(question.Options, state.Option{Label: "#" + reading.room + ": " + intent.Does, Line: intent.Line, IsExact: true})

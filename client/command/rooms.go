@@ -100,6 +100,13 @@ func (r Resolver) resolveJoin(typed string) state.Intent {
 		return state.Intent{Lookup: listLookup}
 	}
 	st := r.State
+	if _, err := st.FindRoom(typed); typed != "" && err == nil {
+		if readings := roomReadings(st, typed, ""); len(readings) > 1 {
+			return askWhichRoom(readings, func(reading roomReading) state.Intent {
+				return state.Intent{Line: "/join " + reading.room, Does: "Open " + st.MarkedLabel(reading.room)}
+			})
+		}
+	}
 	_, isLookedUp := st.Lookups[titleLookup+typed]
 	isKnown := slices.ContainsFunc(st.MatchRooms(typed), func(r *state.Room) bool {
 		return state.NewRoomQuery(typed).Match(r) >= state.MatchesShortName
