@@ -88,8 +88,9 @@ func TestTextWithTwoReadingsAsksForItsRoom(t *testing.T) {
 			t.Errorf("%s: got the options %q, want %q", line, got, want)
 		}
 	}
-	if got := resolved(t, titledRooms(), "/dm #board hi", state.Sight{}); len(got.Options) != 3 {
-		t.Errorf("a private room beside a public one that the user has not joined: got %+v, want a question", got)
+	got := resolved(t, titledRooms(), "/dm #board hi", state.Sight{})
+	if len(got.Options) != 3 || slices.ContainsFunc(got.Options, func(o state.Option) bool { return o.Line == "/dm #board hi" }) {
+		t.Errorf("with an unjoined public namesake: got %+v, want a question in which only the full name posts", got)
 	}
 	if got := resolved(t, titledRooms(), "/dm #Town Square at noon", state.Sight{}).Line; got != "/dm #square at noon" {
 		t.Errorf("a title of two words: got %q", got)

@@ -19,13 +19,18 @@ const maxTitleWords = 8
 // roomReading is a way to split a line into a room and a text.
 type roomReading struct{ room, text string }
 
+func (r roomReading) isPrivate() bool { return comms.IsPrivate(r.room) }
+
 // listLookup is the Intent.Lookup for the public rooms.
 const listLookup = "\nrooms"
 
-// needsRoomList reports whether a typed name could mean one of the user's rooms that the state lacks.
-func (r Resolver) needsRoomList(typed string) bool {
+// needsRoomList reports whether the roomReadings of a line may depend on public rooms that the state lacks.
+func (r Resolver) needsRoomList(name, text string) bool {
 	_, isLookedUp := r.State.Lookups[listLookup]
-	return !isLookedUp && !r.IsOffline && !comms.IsPrivate(syntax.RoomName(typed)) && r.State.LacksOwnRooms()
+	if isLookedUp || r.IsOffline || r.State.Server.External || comms.IsPrivate(syntax.RoomName(name)) {
+		return false
+	}
+	return r.State.LacksOwnRooms() || slices.ContainsFunc(roomReadings(r.State, name, text), roomReading.isPrivate)
 }
 
 // roomReadings returns the user's rooms that name may mean, alone or with the first words of text. If one of them is
@@ -45,16 +50,21 @@ func roomReadings(st state.State, name, text string) (readings []roomReading) {
 		end := strings.IndexFunc(text+" ", unicode.IsSpace)
 		name, text = name+" "+text[:end], strings.TrimSpace(text[end:])
 	}
-	if slices.ContainsFunc(readings, func(reading roomReading) bool { return comms.IsPrivate(reading.room) }) {
+	if slices.ContainsFunc(readings, roomReading.isPrivate) {
 		return readings
 	}
 	return slices.DeleteFunc(readings, func(reading roomReading) bool { return !st.IsOwn(st.Room(reading.room)) })
 }
 
 // askWhichRoom returns the question between several readings. resolve returns the line that a reading runs.
-func askWhichRoom(readings []roomReading, resolve func(roomReading) state.Intent) state.Intent {
+func askWhichRoom(st state.State, readings []roomReading, resolve func(roomReading) state.Intent) state.Intent {
 	question := state.Intent{Does: "Which room do you mean?"}
 	for _, reading := range readings {
+		if st.ResolveRoom(reading.room) != reading.room { // No command can name it, because the user's private room wins.
+			label := "#" + reading.room + ": cancel; to join this public room, choose it in the finder or under /rooms"
+			question.Options = append(question.Options, state.Option{Label: label})
+			continue
+		}
 		intent := resolve(reading)
 		if intent.Lookup != "" {
 			return intent
@@ -66,21 +76,23 @@ func askWhichRoom(readings []roomReading, resolve func(roomReading) state.Intent
 
 // resolvePost describes "/dm #ROOM TEXT".
 func (r Resolver) resolvePost(name, text string) state.Intent {
-	if r.needsRoomList(name) {
-		return state.Intent{Lookup: listLookup}
-	}
 	room, err := r.State.FindRoom(name)
 	if err != nil {
 		return refusal("%v", err)
+	}
+	asTyped := state.Intent{Does: "Post in " + r.State.MarkedLabel(room)}
+	if r.needsRoomList(name, text) {
+		asTyped.Lookup = listLookup
+		return asTyped
 	}
 	post := func(reading roomReading) state.Intent {
 		return state.Intent{Line: strings.TrimSpace("/dm #" + reading.room + " " + reading.text), Does: "Post in " + r.State.MarkedLabel(reading.room)}
 	}
 	switch readings := roomReadings(r.State, name, text); {
 	case len(readings) > 1:
-		return askWhichRoom(readings, post)
+		return askWhichRoom(r.State, readings, post)
 	case len(readings) == 1 && readings[0].text != text:
 		return post(readings[0])
 	}
-	return state.Intent{Does: "Post in " + r.State.MarkedLabel(room)}
+	return asTyped
 }

@@ -96,13 +96,13 @@ const MaxListedRooms = 2000
 
 // resolveJoin looks up anything but the name of a known room, because the state lacks some public rooms.
 func (r Resolver) resolveJoin(typed string) state.Intent {
-	if typed != "" && r.needsRoomList(typed) {
+	if typed != "" && r.needsRoomList(typed, "") {
 		return state.Intent{Lookup: listLookup}
 	}
 	st := r.State
 	if _, err := st.FindRoom(typed); typed != "" && err == nil {
 		if readings := roomReadings(st, typed, ""); len(readings) > 1 {
-			return askWhichRoom(readings, func(reading roomReading) state.Intent {
+			return askWhichRoom(st, readings, func(reading roomReading) state.Intent {
 				return state.Intent{Line: "/join " + reading.room, Does: "Open " + st.MarkedLabel(reading.room)}
 			})
 		}

@@ -65,14 +65,14 @@ func (r Resolver) resolveShare(line syntax.Parsed, sight state.Sight) state.Inte
 		text = rest(m)
 	}
 	place, comment := cutPlace(text)
-	if place[0] == '#' && r.needsRoomList(place) {
+	if place[0] == '#' && r.needsRoomList(place, comment) {
 		return state.Intent{Lookup: listLookup}
 	}
 	if _, err := r.State.FindRoom(place); place[0] == '#' && err == nil {
 		share := func(reading roomReading) state.Intent { return r.shareWith(source, "#"+reading.room, reading.text) }
 		switch readings := roomReadings(r.State, place, comment); {
 		case len(readings) > 1:
-			return askWhichRoom(readings, share)
+			return askWhichRoom(r.State, readings, share)
 		case len(readings) == 1 && readings[0].text != comment:
 			return share(readings[0])
 		}

@@ -122,9 +122,3 @@ func (s *session) threadRow(id string, l, above state.Line) string {
 	}
 	return s.rowHTML(out).html
 }
-
-// threadOf returns the thread that opens for a message.
-func (s *session) threadOf(l state.Line) threadLink {
-	root := s.st.Current().RootOf(comms.Answer{User: l.User, Seq: l.Seq})
-	return threadLink{User: root.User, Seq: root.Seq}
-}
