@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"syscall"
@@ -102,8 +103,9 @@ func serveCompany(b *testing.B, dir string, machines int) (addrs []string) {
 		}
 	}
 	await(b, "the replicas", func() bool {
-		out, _, _ := px("machine", "list", "--data", dir, "--router", addrs[0])
-		return machines == 1 || strings.Contains(out, "10 of 10 streams have 3 current replicas")
+		out, _, _ := px("machine", "list", "--data", dir)
+		counts := regexp.MustCompile(`(\d+) of (\d+) streams have 3 current replicas`).FindStringSubmatch(out)
+		return machines == 1 || (counts != nil && counts[1] == counts[2])
 	})
 	return addrs
 }
@@ -134,8 +136,8 @@ func p99Of(latencies []time.Duration) float64 {
 	return float64(latencies[len(latencies)*99/100])
 }
 
-// BenchmarkRoomMembers reports how long the first and a cached list of members take, and a room's p99 latency during
-// the scan as a multiple of that in the five seconds before it.
+// BenchmarkRoomMembers reports how long the first and a cached list of members take, and a room's p99 latency in the
+// five seconds from the start of the scan, or until its end, as a multiple of that in the five seconds before.
 func BenchmarkRoomMembers(b *testing.B) {
 	for _, machines := range []int{1, 3} {
 		for _, size := range []int{500, 5000} {
@@ -166,7 +168,11 @@ func BenchmarkRoomMembers(b *testing.B) {
 				}
 				sendWhile(b, sender, func() { sleep(b.Context(), 3*time.Second) })
 				usual := sendWhile(b, sender, func() { sleep(b.Context(), 5*time.Second) })
-				during := sendWhile(b, sender, func() { b.ReportMetric(timeOf(listMembers), "first-ms") })
+				during := sendWhile(b, sender, func() {
+					end := time.Now().Add(5 * time.Second)
+					b.ReportMetric(timeOf(listMembers), "first-ms")
+					sleep(b.Context(), time.Until(end))
+				})
 				b.ReportMetric(p99Of(usual)/1e6, "usual-p99-ms")
 				b.ReportMetric(p99Of(during)/p99Of(usual), "x-p99")
 				b.ReportMetric(timeOf(listMembers), "cached-ms")

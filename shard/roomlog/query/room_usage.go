@@ -5,9 +5,6 @@ import (
 	"errors"
 	"slices"
 	"strings"
-	"sync"
-
-	"golang.org/x/sync/errgroup"
 
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/roles"
@@ -17,20 +14,13 @@ import (
 
 // A public room does not store its members: each user's personal room lists that user's rooms. This file inverts those lists.
 
-// usageReaders is how many partitions are read at a time. With NATS, each takes several round trips, but more readers
-// would delay the chat.
-const usageReaders = 2
-
 // ReadRoomUsage returns the usage of all public rooms by name. A room that is not stored yet can have members too.
 func ReadRoomUsage(ctx context.Context, log roomlog.Log, partitions int) (map[string]roomlist.Usage, error) {
 	scan := usageScan{log: log, rooms: map[string]roomlist.Usage{}}
-	readers, ctx := errgroup.WithContext(ctx)
-	readers.SetLimit(usageReaders)
-	for partition := range partitions {
-		readers.Go(func() error { return scan.readPartition(ctx, partition) })
-	}
-	if err := readers.Wait(); err != nil {
-		return nil, err
+	for partition := range partitions { // Reading several at a time would delay the chat.
+		if err := scan.readPartition(ctx, partition); err != nil {
+			return nil, err
+		}
 	}
 	for name, usage := range scan.rooms {
 		usage.Members = slices.DeleteFunc(usage.Members, usage.Bans)
@@ -41,9 +31,7 @@ func ReadRoomUsage(ctx context.Context, log roomlog.Log, partitions int) (map[st
 }
 
 type usageScan struct {
-	log roomlog.Log
-
-	mu    sync.Mutex
+	log   roomlog.Log
 	rooms map[string]roomlist.Usage
 }
 
@@ -68,8 +56,6 @@ func (s *usageScan) readPartition(ctx context.Context, partition int) error {
 
 // addMember adds a user to the public rooms that the settings of the user's personal room list.
 func (s *usageScan) addMember(user string, settings map[string]string) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
 	for key, value := range settings {
 		if name, isPublic := strings.CutPrefix(key, comms.FactJoined); isPublic && roomlist.IsMembership(key, value) {
 			usage := s.rooms[name]
@@ -81,8 +67,6 @@ func (s *usageScan) addMember(user string, settings map[string]string) {
 
 // addRoom adds what a public room itself stores. newest has its newest record, if there is one.
 func (s *usageScan) addRoom(room roomlog.RoomInfo, newest []roomlog.Record) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
 	usage := s.rooms[room.Name]
 	usage.Banned = roles.Settings(room.Facts).Users(comms.RoleBanned)
 	if len(newest) > 0 {
