@@ -53,10 +53,13 @@ func (c *Controller) RefreshRooms() {
 func (c *Controller) HasRoomList() bool { return c.hasRoomList || c.st.Server.External }
 
 // ForgetRoomList removes the cluster's rooms from the state once the list is stale. Each of them costs memory, and time
-// at every event, so a browser's controller has them only after RefreshRooms.
+// at every event, so a browser's controller has them only after RefreshRooms or a lookup.
 func (c *Controller) ForgetRoomList() {
-	if c.hasRoomList && c.opts.Now().Sub(c.roomsListed) >= relistInterval {
+	isStale := func(since time.Time) bool { return c.opts.Now().Sub(since) >= relistInterval }
+	hasLookups := c.st.Lookups != nil
+	if (c.hasRoomList || hasLookups) && isStale(c.roomsListed) && (!hasLookups || isStale(c.peopleSearches.usedAt)) {
 		*c.st, c.hasRoomList = c.st.WithoutListedRooms(), false
+		c.st.Lookups = nil // They would vouch for rooms that are gone.
 	}
 }
 
