@@ -26,7 +26,8 @@ const (
 // typeAhead holds the terminal's input that has not run yet.
 type typeAhead struct {
 	events    []tcell.Event
-	isDrawn   bool      // a frame has followed the last event that has run, and all responses since
+	lastAt    time.Time // when the last event that has run arrived
+	isDrawn   bool      // a frame has followed that event, and all responses since
 	busySince time.Time // when the client began to wait for the cluster; zero if it does not
 	isInPaste bool      // the newest event is part of a marked paste
 	question  burstQuestion
@@ -69,7 +70,7 @@ func (a *app) runWaitingInput(run func(tcell.Event)) (needsFrame bool) {
 			q.events = q.events[1:]
 			a.resolveEscOrAlt()
 		default:
-			q.events, q.isDrawn = q.events[1:], false
+			q.events, q.lastAt, q.isDrawn = q.events[1:], e.When(), false
 			run(e)
 		}
 		needsFrame = true
@@ -77,10 +78,16 @@ func (a *app) runWaitingInput(run func(tcell.Event)) (needsFrame bool) {
 	return needsFrame
 }
 
-// mustWait reports whether an event is ahead of the screen on which it depends.
+// mustWait reports whether an event is ahead of the screen on which it depends. At a local terminal, only a burst can
+// be, and the keys that depend on a message being stored or on the directory.
 func (a *app) mustWait(e tcell.Event) bool {
 	q := &a.ahead
-	if a.st.Paste.Arriving || a.st.Page != state.PageChat || len(q.events) > maxWaitingEvents {
+	mayBeAhead := a.opts.Remote || len(q.events) > 1 || e.When().Sub(q.lastAt) < frameTime
+	if key, isKey := e.(*tcell.EventKey); isKey && !mayBeAhead {
+		act, _ := a.keys.find(key)
+		mayBeAhead = act.name == "choose-older" || act.name == "complete"
+	}
+	if !mayBeAhead || a.st.Paste.Arriving || a.st.Page != state.PageChat || len(q.events) > maxWaitingEvents {
 		return false
 	}
 	if key, isKey := e.(*tcell.EventKey); isKey && a.dependsOnScreen(key) {
