@@ -131,7 +131,7 @@ func TestLongImportedAccountsBelongToTheirUsers(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if err := ada.SetFact(ctx, "general", comms.ChangeOf(2, "hello again")); err != nil {
+	if err := ada.SetFact(ctx, "general", comms.ChangeOf(3, "hello again")); err != nil {
 		t.Errorf("ada cannot edit her imported message: %v", err)
 	}
 	facts, err := ada.Facts(ctx, "@ada")
