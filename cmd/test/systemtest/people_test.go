@@ -221,8 +221,8 @@ func TestLongGroupWorksWithAnOlderClient(t *testing.T) {
 	t.Parallel()
 	c, home := startTeam(t, t.TempDir(), []string{"s1", "s2"}), t.TempDir()
 	c.users = registerUsers(t, c.router, "ada", "bob", "eve")
+	old := released.Px(t, "d3cbf1ff") // Building it must not count against the context's deadline.
 	ctx, ada, bob := testContext(t), c.users["ada"], c.users["bob"]
-	old := released.Px(t, "d3cbf1ff")
 	c.runIn(home, old, "", "user", "register", "cy")
 	if _, err := ada.CreateGroup(ctx, []string{"bob", "nobody"}); codeOfRefusal(err) != comms.CodeNotAllowed {
 		t.Errorf("a group with an unregistered name: %v", err)
