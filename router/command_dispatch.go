@@ -74,13 +74,6 @@ func (c *conn) locate(command comms.Locate) comms.Event {
 	if !found {
 		return comms.Error{Code: comms.CodeNoShard, Message: "no shard is available; try again", Room: command.Room, Retry: 500}
 	}
-	answer := comms.Located{Room: command.Room, Partition: membership.Partition(command.Room), Shard: m.Name, Addr: m.Client}
-	boot := m.Boot
-	for _, m := range c.router.opts.Gossip.Members() {
-		if command.At != "" && m.Client == command.At {
-			boot = m.Boot
-		}
-	}
-	c.watchForFailover(command.Room, boot, command.At != "")
-	return answer
+	c.watchForFailover(command.Room, m.Boot, command.At)
+	return comms.Located{Room: command.Room, Partition: membership.Partition(command.Room), Shard: m.Name, Addr: m.Client}
 }

@@ -15,6 +15,17 @@ type locatedRoom struct {
 	boot       string // boot ID of the node that serves the room
 	connected  bool   // the client reported that it is connected to this shard
 	lastLocate uint64 // conn.locateCount at the last locate for this room
+
+	// unknownAddr is the address that the client reported, for as long as gossip lists no node there. A client can
+	// follow a handover before this router hears of the new shard.
+	unknownAddr string
+}
+
+// identifyNode watches the node at l.unknownAddr, if it is among members.
+func (l *locatedRoom) identifyNode(members []membership.Member) {
+	if i := slices.IndexFunc(members, func(m membership.Member) bool { return m.Client == l.unknownAddr }); i >= 0 {
+		l.boot, l.unknownAddr = members[i].Boot, ""
+	}
 }
 
 // reconnectSpread returns the time, in milliseconds, over which the clients of a failed shard spread their
@@ -43,14 +54,14 @@ func (r *Router) watchFailover(ctx context.Context) {
 			continue
 		}
 		due = false
-		now := r.placement()
+		now, members := r.placement(), r.opts.Gossip.Members()
 		gone := map[string]bool{}
 		var moving []*conn
 		for _, c := range r.connections() {
 			// Gone may read from storage, which can be slow. It is called without c.mu, which the connection's reader
 			// needs.
 			moves := false
-			for _, boot := range c.supersededNodes(now) {
+			for _, boot := range c.supersededNodes(now, members) {
 				due = true
 				if _, known := gone[boot]; !known {
 					gone[boot] = r.opts.Gone(boot)
@@ -67,9 +78,14 @@ func (r *Router) watchFailover(ctx context.Context) {
 	}
 }
 
-// watchForFailover records which node serves a room. At maxLocated it evicts another room, except on the relay's
-// connection, which serves many users.
-func (c *conn) watchForFailover(room, boot string, connected bool) {
+// watchForFailover records which node serves a room: the one at the address that the client reported, if any, or else
+// the one with the given boot ID. At maxLocated it evicts another room, except on the relay's connection, which serves
+// many users.
+func (c *conn) watchForFailover(room, boot, reportedAddr string) {
+	watch := locatedRoom{boot: boot, unknownAddr: reportedAddr}
+	if reportedAddr != "" {
+		watch.identifyNode(c.router.opts.Gossip.Members())
+	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.locateCount++
@@ -77,7 +93,8 @@ func (c *conn) watchForFailover(room, boot string, connected bool) {
 	if !known && len(c.located) >= maxLocated && !c.isRelay {
 		delete(c.located, c.roomToEvict())
 	}
-	c.located[room] = locatedRoom{boot, connected || before.connected, c.locateCount}
+	watch.connected, watch.lastLocate = reportedAddr != "" || before.connected, c.locateCount
+	c.located[room] = watch
 	c.router.newlyLocated.Store(true)
 }
 
@@ -94,10 +111,14 @@ func (c *conn) roomToEvict() (room string) {
 }
 
 // supersededNodes returns the boot IDs of nodes that served the connection's rooms but are no longer assigned to them.
-func (c *conn) supersededNodes(now placement) (boots []string) {
+func (c *conn) supersededNodes(now placement, members []membership.Member) (boots []string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for room, l := range c.located {
+		if l.unknownAddr != "" {
+			l.identifyNode(members)
+			c.located[room] = l
+		}
 		if now, ok := now.nodeFor(c, room); ok && now.Boot != l.boot && !slices.Contains(boots, l.boot) {
 			boots = append(boots, l.boot)
 		}
@@ -115,7 +136,7 @@ func (c *conn) notifyMoved(next placement, gone map[string]bool, spread int64) {
 		if !ok || now.Boot == l.boot || !gone[l.boot] {
 			continue
 		}
-		l.boot = now.Boot
+		l.boot, l.unknownAddr = now.Boot, ""
 		c.located[room] = l
 		if moved[p] == nil {
 			moved[p] = &comms.RoomMoved{Partition: p, Shard: now.Name, Addr: now.Client, Spread: spread}

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/resources/testkit/testwait"
 )
 
 // TestRouterWatchesMostRecentlyLocatedRooms locates more rooms than the router watches per client. The router keeps the
@@ -60,4 +61,27 @@ func TestReconnectSpreadCountsOnlyAffectedClients(t *testing.T) {
 	if got := c.expect(`"room_moved"`); strings.Contains(got, `"spread"`) {
 		t.Errorf("got %s, want no spread for a single client", got)
 	}
+}
+
+// A client can follow a handover before the router has heard of the new shard. If that shard later freezes, a client that
+// only reads has no other way to find out.
+func TestRouterWatchesAReportedShardOnceItKnowsIt(t *testing.T) {
+	r := start(t)
+	old, joined := shardAt("s1", "127.0.0.1:1"), shardAt("s2", "127.0.0.1:2")
+	r.gossip.set(old)
+	c := r.dial()
+	c.send(hello, `{"_ct":"locate","r":"go","at":"127.0.0.1:2"}`)
+	c.expect(`"located"`, `"s1"`)
+	r.gossip.set(old, joined)
+	testwait.Until(t, "the router to watch s2", func() bool {
+		conn := r.connections()[0]
+		conn.mu.Lock()
+		defer conn.mu.Unlock()
+		return conn.located["go"].boot == joined.Boot
+	})
+	r.mu.Lock()
+	r.gone[joined.Boot] = true
+	r.mu.Unlock()
+	r.gossip.set(old)
+	c.expect(`"room_moved"`, `"go"`, `"127.0.0.1:1"`)
 }
