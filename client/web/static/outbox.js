@@ -80,12 +80,22 @@ function mayWait(entry) {
 	return own.has(entry.id) && !entry.failure && !entry.opens && (!!entry.sight || !!entry.linked)
 }
 
+/**
+ * hasUnplacedText reports whether an entry is opening a room for which there is text. That may turn out to be any room.
+ * @param {Entry} entry
+ */
+function hasUnplacedText(entry) {
+	if (!entry.opens || !own.has(entry.id) || entry.failure) return false
+	return hasText(entry.text) || entries().some(other => other.room === placeholderFor(entry.id))
+}
+
 /** @param {Entry} entry */
 function transmit(entry) {
 	if (!state.online || entry.failure || isPlaceholder(entry.room)) return
 	own.add(entry.id)
 	const mustKeepOrder = entry.isNew && !entry.opens
-	const isBehind = mustKeepOrder && entries().some(other => other.at < entry.at && other.room === entry.room && mayWait(other))
+	const goesFirst = (/** @type {Entry} */ other) => (other.room === entry.room && mayWait(other)) || hasUnplacedText(other)
+	const isBehind = mustKeepOrder && entries().some(other => other.at < entry.at && goesFirst(other))
 	if (entry.question || isBehind) return
 	rewrite({...entry, isNew: false})
 	if (runsOnce(entry)) running.add(entry.id)
@@ -193,7 +203,7 @@ export function settle(id, failure) {
 	if (!failure) save('out.' + id, '')
 	else if (entry) rewrite({...entry, question: undefined, failure})
 	else showNotice(failure)
-	if (captions.delete(id) || (entry && mayWait(entry))) transmitWaiting()
+	if (captions.delete(id) || (entry && (entry.opens || mayWait(entry)))) transmitWaiting()
 	own.delete(id)
 }
 
@@ -204,10 +214,11 @@ export function settle(id, failure) {
  */
 export function moveEntries(placeholder, to) {
 	for (const entry of entries().filter(entry => entry.room === placeholder)) {
-		const moved = {...entry, ...targetOf(to), seen: state.lastSeqs.get(to.room) ?? 0}
-		rewrite(moved)
-		transmit(moved)
+		rewrite({...entry, ...targetOf(to), seen: state.lastSeqs.get(to.room) ?? 0})
+		own.add(entry.id)
 	}
+	own.delete(placeholder.slice(1))
+	transmitWaiting()
 }
 
 /**
@@ -222,6 +233,7 @@ export function failEntries({room, label}, matches, failure = notOpened) {
 		else rewrite({...entry, room, label, question: undefined, failure: hasFailed(entry) ? entry.failure : failure})
 		captions.delete(entry.id)
 	}
+	transmitWaiting()
 }
 
 /**

@@ -50,6 +50,25 @@ func TestLongWebKeysWaitInOrder(t *testing.T) {
 	p.see(".failed", "secret")
 	d.startIn(0)
 
+	t.Log("a click behind a dialog that has closed meanwhile stops the page")
+	d.link.hold()
+	p.press("k", withCtrl)
+	p.typeText("wong")
+	p.press("ArrowDown", 0)
+	p.press("Enter", 0)
+	p.eval("$('dialog').click()")
+	p.say("hidden")
+	d.link.repair()
+	p.seeInput("hidden")
+	d.startIn(0)
+
+	t.Log("no row takes the place of a button that has yet to arrive")
+	d.link.hold()
+	p.click("#rooms [data-panel=direct]", "")
+	p.await("$('#panel-body .list').firstElementChild?.dataset.panel === 'group'")
+	d.link.repair()
+	p.press("Escape", 0)
+
 	t.Log("Enter picks nobody in a tie")
 	for _, step := range pageSteps(openGroup + "bob stone|<Enter>") {
 		p.settle()
