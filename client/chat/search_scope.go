@@ -9,7 +9,6 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/command"
-	"positivity-exchange/client/query"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/wordsearch"
@@ -39,7 +38,7 @@ func (s *Search) addPublicRooms() {
 	list, session := &publicRooms{pending: true}, s.core.session
 	s.public = list
 	s.core.effects.Request(func(ctx context.Context) func() {
-		rooms, err := PublicRooms(ctx, session)
+		rooms, err := command.PublicRooms(ctx, session)
 		return func() {
 			if s.public != list {
 				return
@@ -65,12 +64,6 @@ func (s *Search) addJoinedRoom(room string) {
 		s.refetch(func(ref state.MessageLink) bool { return ref.Room == room }) // The user may have gained access.
 		s.findMore()
 	}
-}
-
-// PublicRooms returns the rooms for state.State.AddPublicRooms.
-func PublicRooms(ctx context.Context, s *client.Session) ([]comms.Room, error) {
-	rooms, _, err := query.FirstRooms(ctx, s.Rooms, "", command.MaxListedRooms)
-	return rooms, err
 }
 
 // ResolveAuthor is state.State.ResolveAuthor for a program that keeps no profiles. It waits for the directory, and

@@ -117,14 +117,15 @@ func (r Resolver) resolveJoin(typed string) state.Intent {
 	return state.Intent{Lookup: titleLookup + typed}
 }
 
-func publicRooms(ctx context.Context, s *client.Session) ([]comms.Room, error) {
+// PublicRooms returns the first MaxListedRooms public rooms.
+func PublicRooms(ctx context.Context, s *client.Session) ([]comms.Room, error) {
 	rooms, _, err := query.FirstRooms(ctx, s.Rooms, "", MaxListedRooms)
 	return rooms, err
 }
 
 // findRooms returns the public rooms that a typed name fits.
 func findRooms(ctx context.Context, s *client.Session, typed string) ([]comms.Room, error) {
-	rooms, err := publicRooms(ctx, s)
+	rooms, err := PublicRooms(ctx, s)
 	matches := state.State{}.WithRooms(rooms).MatchRooms(typed)
 	return slices.DeleteFunc(rooms, func(room comms.Room) bool {
 		return !slices.ContainsFunc(matches, func(r *state.Room) bool { return r.Name == room.Name })

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"positivity-exchange/client/chat"
+	"positivity-exchange/client/command"
 	"positivity-exchange/client/query"
 	"positivity-exchange/client/state"
 	"positivity-exchange/client/textio"
@@ -161,7 +162,7 @@ func (p *lineClient) continueSearch() {
 			timeout = chat.PageTimeout
 		}
 		if s.needsRooms {
-			rooms, err := chat.PublicRooms(ctx, p.Session)
+			rooms, err := command.PublicRooms(ctx, p.Session)
 			if err != nil {
 				return func() { p.Say("cannot list the public rooms: %s; enter /find to retry", chat.ErrorText(err)) }
 			}
