@@ -1,6 +1,12 @@
 package chat
 
-import "positivity-exchange/client/state"
+import (
+	"context"
+	"errors"
+
+	"positivity-exchange/client/command"
+	"positivity-exchange/client/state"
+)
 
 // This file serves a terminal whose keys arrive faster than the cluster responds.
 
@@ -15,6 +21,16 @@ func (c *Controller) AwaitsResponse() bool {
 	isSearching := c.search.isListed() && c.search.Active() && (c.search.matches.isDebouncing || c.search.Results().Pending)
 	isLoading := r.Loading || c.history.fillingHole[r.Name]
 	return isOpening || isLoading || isSearching || c.st.HasPending() || c.effects.awaited.Load() > 0
+}
+
+// AwaitsNames reports whether the name before the cursor may complete differently once the cluster has responded.
+func (c *Controller) AwaitsNames() bool {
+	typed := command.TypedUser(c.st.Draft().Before())
+	if typed == "" {
+		return false
+	}
+	result := c.FindPeople(typed)
+	return result.Pending || errors.Is(result.Err, context.DeadlineExceeded) || c.effects.awaited.Load() > 0
 }
 
 // Withhold lists lines as not sent. The destination fails, because the lines may have been meant to change it.

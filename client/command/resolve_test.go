@@ -330,3 +330,13 @@ func TestInviteAsksIfAPrivateRoomHasAPublicNamesake(t *testing.T) {
 		}
 	}
 }
+
+func TestNoMessageIsImpliedWhileTheLastIsBeingSent(t *testing.T) {
+	s := office(t)
+	s.Current().Waiting = []state.Line{{Mine: true}}
+	for _, typed := range []string{"/edit new", "/delete", "/pin", "/later"} {
+		if got := outcome(resolved(t, s, typed, state.Sight{})); !strings.Contains(got, "still being sent") {
+			t.Errorf("%s: got %s, want a refusal", typed, got)
+		}
+	}
+}

@@ -74,7 +74,10 @@ func (s State) PinTarget() (l Line, refused string) {
 	if selected, ok := s.SelectedMessage(); ok {
 		return selected, ""
 	}
-	if l = s.newestBeforeCommand(func(Line) bool { return true }); l.Seq == 0 {
+	switch l = s.newestBeforeCommand(func(Line) bool { return true }); {
+	case s.Current().HasPending():
+		refused = "your last message is still being sent; for an older message, give its number, such as #1234"
+	case l.Seq == 0:
 		refused = "this " + s.viewName() + " has no message yet"
 	}
 	return l, refused

@@ -111,9 +111,12 @@ func (s State) LoggedOut() State {
 
 // HasPending reports whether any room has a record that is awaiting acknowledgement.
 func (s State) HasPending() bool {
-	return slices.ContainsFunc(s.Rooms, func(r *Room) bool {
-		return slices.ContainsFunc(r.Waiting, func(l Line) bool { return l.Mark != Failed })
-	})
+	return slices.ContainsFunc(s.Rooms, (*Room).HasPending)
+}
+
+// HasPending reports whether a record of the room is neither stored nor failed.
+func (r *Room) HasPending() bool {
+	return slices.ContainsFunc(r.Waiting, func(l Line) bool { return l.Mark != Failed })
 }
 
 // Unposted returns the queued records not yet passed to a session, oldest first.

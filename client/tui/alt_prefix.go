@@ -63,8 +63,7 @@ func (a *app) applyAltPrefix(e *tcell.EventKey) (meant *tcell.EventKey, ok bool)
 		if !bound {
 			return e, true
 		}
-		opensList := slices.Contains([]string{"palette", "mentions", "search", "find", "bare"}, act.name) // It takes the next keys.
-		if term.KeyName(e) != "" || opensList {
+		if term.KeyName(e) != "" || opensList(act.name) {
 			return with, true
 		}
 		wait := typingWindow
@@ -79,6 +78,11 @@ func (a *app) applyAltPrefix(e *tcell.EventKey) (meant *tcell.EventKey, ok bool)
 		})
 		return nil, false
 	}
+}
+
+// opensList reports whether an action takes the keys that follow it.
+func opensList(action string) bool {
+	return slices.Contains([]string{"palette", "mentions", "search", "find", "bare"}, action)
 }
 
 // settleAltShortcut ends the wait of a shortcut. If the next key continues a text, the user has pressed Esc only out of

@@ -21,7 +21,8 @@ const readingTime = 400 * time.Millisecond
 // burstQuestion asks what the events in typeAhead mean.
 type burstQuestion struct {
 	readings []reading
-	picked   int // counted from 1; 0 if none
+	picked   int    // counted from 1; 0 if none
+	awaited  string // see awaitedBy; the question ends by itself when this arrives
 }
 
 // reading is an answer to a burstQuestion.
@@ -42,10 +43,17 @@ func (a *app) askTypedOrPasted() {
 	}
 }
 
+// askToGoOnWithout asks whether the first waiting key may run although what it depends on has not arrived.
+func (a *app) askToGoOnWithout(awaited string) {
+	q := &a.ahead
+	q.question.awaited = awaited
+	q.question.readings = []reading{{"Go on with what the screen shows", func() { q.confirmed = q.events[0] }}}
+}
+
 // resolveEscOrAlt handles an ESC before the first waiting event. If Esc has nothing to close, it stands for Alt anyway,
-// except before a slash. The usual keys for a draft or a selected message need no question, because they keep the text that
-// follows in its room.
-func (a *app) resolveEscOrAlt() {
+// except before a slash or a word. The usual keys for a draft or a selected message need no question, because they keep the
+// text that follows in its room.
+func (a *app) resolveEscOrAlt(isInText bool) {
 	q := &a.ahead
 	key, isKey := q.events[0].(*tcell.EventKey)
 	if !isKey {
@@ -67,7 +75,7 @@ func (a *app) resolveEscOrAlt() {
 		asAlt.apply()
 	case !isBound:
 		asEsc.apply()
-	case closes || key.Rune() == '/':
+	case closes, key.Rune() == '/', isInText && !opensList(act.name):
 		q.question.readings = []reading{asEsc, asAlt}
 	default:
 		asAlt.apply()
@@ -110,7 +118,11 @@ func (a *app) answerBurstQuestion(e tcell.Event) bool {
 func (a *app) drawBurstQuestion(w, h int) {
 	q := a.ahead.question
 	top := h - 1 - len(q.readings)
-	a.canvas.Put(1, 0, w-1, a.theme.Bold, "This arrived at once. Choose what you meant:")
+	title := "This arrived at once. Choose what you meant:"
+	if q.awaited != "" {
+		title = "Waiting for " + q.awaited + "…"
+	}
+	a.canvas.Put(1, 0, w-1, a.theme.Bold, title)
 	drawFirstLines(a.view(), strings.TrimRight(a.ahead.waitingText(), "\n"), w, top-2)
 	for i, one := range q.readings {
 		style, mark := a.theme.Plain, "  "

@@ -17,7 +17,7 @@ import (
 // waits until the earlier keys have had their effect, and later keys wait behind it.
 
 const (
-	// maxCatchUp is how long keys wait for the cluster. The client must stay usable during an outage.
+	// maxCatchUp is how long keys wait for the cluster without a question. The client must stay usable during an outage.
 	maxCatchUp = 2 * time.Second
 
 	maxWaitingEvents = 1 << 15
@@ -31,6 +31,7 @@ type typeAhead struct {
 	busySince time.Time // when the client began to wait for the cluster; zero if it does not
 	isInPaste bool      // the newest event is part of a marked paste
 	question  burstQuestion
+	confirmed tcell.Event // the key that may run without what it depends on
 }
 
 // receive queues an event of the terminal for runWaitingInput, unless it answers a burstQuestion.
@@ -54,21 +55,27 @@ func (a *app) receive(e tcell.Event) {
 // runWaitingInput runs events until one has to wait, and reports whether it needs another frame.
 func (a *app) runWaitingInput(run func(tcell.Event)) (needsFrame bool) {
 	q := &a.ahead
+	if q.question.awaited != "" && q.question.picked == 0 && a.awaitedBy(q.events[0]) == "" {
+		q.question, q.isDrawn = burstQuestion{}, false
+	}
 	for len(q.events) > 0 && !q.question.isOpen() && !a.quitting.wanted {
 		e := q.events[0]
 		key, isKey := e.(*tcell.EventKey)
 		isKey = isKey && !a.st.Paste.Arriving
+		isEscOrAlt := isKey && (key.Rune() == term.EscOrAltRune || key.Rune() == term.EscOrAltInTextRune)
 		switch {
 		case a.mustWait(e):
 			return true
+		case isKey && e != q.confirmed && a.awaitedBy(e) != "":
+			a.askToGoOnWithout(a.awaitedBy(e))
 		case isKey && key.Rune() == term.BurstRune:
 			q.events = q.events[1:]
 			a.askTypedOrPasted()
-		case isKey && key.Rune() == term.EscOrAltRune && len(q.events) == 1:
+		case isEscOrAlt && len(q.events) == 1:
 			return needsFrame // The key that follows is on its way.
-		case isKey && key.Rune() == term.EscOrAltRune:
+		case isEscOrAlt:
 			q.events = q.events[1:]
-			a.resolveEscOrAlt()
+			a.resolveEscOrAlt(key.Rune() == term.EscOrAltInTextRune)
 		default:
 			q.events, q.lastAt, q.isDrawn = q.events[1:], e.When(), false
 			run(e)
@@ -94,6 +101,22 @@ func (a *app) mustWait(e tcell.Event) bool {
 		return a.isCatchingUp() || !q.isDrawn
 	}
 	return a.st.Destination != nil && a.isCatchingUp() // The place that is opening may have a draft.
+}
+
+// awaitedBy names what has yet to arrive for a key that would otherwise choose another message or user, or returns "".
+// Commands need no such rule, because they wait for the cluster or are refused.
+func (a *app) awaitedBy(e tcell.Event) string {
+	key, isKey := e.(*tcell.EventKey)
+	if !isKey || a.st.Page != state.PageChat || a.st.Overlay != state.OverlayNone {
+		return ""
+	}
+	switch act, _ := a.keys.find(key); {
+	case act.name == "choose-older" && a.st.Chosen == 0 && a.st.Current().HasPending():
+		return "your last message"
+	case act.name == "complete" && a.chat.AwaitsNames():
+		return "the list of users"
+	}
+	return ""
 }
 
 // dependsOnScreen is true of all keys except those that write and send a message, scroll or quit.

@@ -10,7 +10,76 @@ import (
 
 	"positivity-exchange/client/state"
 	"positivity-exchange/client/tui/term"
+	"positivity-exchange/comms"
 )
+
+// runFrames runs the waiting input as the event loop does.
+func (a *app) runFrames() {
+	for a.runWaitingInput(a.handleTerminalEvent) {
+		time.Sleep(time.Millisecond)
+		a.draw()
+		a.ahead.isDrawn = true
+	}
+}
+
+// receiveKeys passes what a terminal sends to the client.
+func (a *app) receiveKeys(keys string) {
+	events := make(chan tcell.Event, 100)
+	tcell.NewInputProcessor(events).ScanUTF8([]byte(keys))
+	for len(events) > 0 {
+		a.receive(<-events)
+		a.runFrames()
+	}
+}
+
+// In these cases, the client applies no response until the test calls settle.
+func TestKeysOutlastALongStall(t *testing.T) {
+	const shiftUp, goOn = "\x1b[1;2A", "\x1b[B\r"
+	for name, c := range map[string]struct{ keys, answer, draft string }{
+		"select the last message": {"two\r" + shiftUp + "\r", "", "/reply #2 "},
+		"select an older one":     {"two\r" + shiftUp + "\r", goOn, "/reply #1 "},
+		"complete a name":         {"ask @zo\t", "", "ask @zoe "},
+		"give up on a name":       {"ask @zo\t", goOn, "ask @zo"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				f, a, _ := newAccountApp(t)
+				f.Mu.Lock()
+				f.Override = func(command comms.Command) comms.Event {
+					if list, ok := command.(comms.ListPeople); ok {
+						return comms.PeopleList{Tag: list.Tag, People: []comms.Profile{{User: "zoe"}}}
+					}
+					return nil
+				}
+				f.Mu.Unlock()
+				a.typed("one\n")
+				a.settle()
+				for _, keys := range []string{c.keys, c.answer} {
+					a.receiveKeys(keys)
+					time.Sleep(2 * maxCatchUp)
+					a.runFrames()
+				}
+				a.settle()
+				a.runFrames()
+				if got := a.st.Draft().String(); got != c.draft || a.ahead.question.isOpen() {
+					t.Errorf("got the draft %q and the question %v, want %q and none", got, a.ahead.question, c.draft)
+				}
+			})
+		})
+	}
+}
+
+func TestEscAndAWordAfterASelectionAsk(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		_, a, _ := newAccountApp(t)
+		a.typed("see you\n")
+		a.settle()
+		a.receiveKeys("\x1b[1;2A\r" + string(term.EscOrAltRune) + "bye\r") // Alt-B would move the cursor.
+		if got := a.st.Draft().String(); got != "/reply #1 " || !a.ahead.question.isOpen() {
+			t.Errorf("got the draft %q and the question %v, want the unchanged command and a question", got, a.ahead.question)
+		}
+	})
+}
 
 func TestBurstsLoseNoText(t *testing.T) {
 	const (
@@ -28,6 +97,7 @@ func TestBurstsLoseNoText(t *testing.T) {
 		"interrupted":            {lines + "\x03", "", "", "ab"},
 		"Alt":                    {"b" + escOrAlt + "ba", "", "ab", ""},
 		"Esc before text":        {escOrAlt + "ok\r", "ok", "", ""},
+		"Esc before a word":      {string(term.EscOrAltInTextRune) + "hello\r", "", "", "hello"},
 		"Esc before a command":   {escOrAlt + "/dm bob x\r", "", "", "/dm bob x"},
 		"Alt-K with a list open": {"\x1bk" + escOrAlt + "k\rx\r", "", "", "kx"},
 		"preview accepted":       {paste + " ox\x7fk\r", "", text + " ok", ""},
@@ -47,10 +117,7 @@ func TestBurstsLoseNoText(t *testing.T) {
 		})
 		for len(events) > 0 {
 			a.receive(<-events)
-			for a.runWaitingInput(a.handleTerminalEvent) {
-				a.draw()
-				a.ahead.isDrawn = true
-			}
+			a.runFrames()
 		}
 		a.keepInputAtExit()
 		got := c

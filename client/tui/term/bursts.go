@@ -18,6 +18,8 @@ const (
 	// Like RetractionRune, these keys are noncharacters.
 	BurstRune    = '\ufdd0' // the following lines were either typed or pasted
 	EscOrAltRune = '\ufdd1' // either the Esc key, or Alt for the following key
+	// EscOrAltInTextRune is EscOrAltRune before a character that may begin a text, because more typing follows it.
+	EscOrAltInTextRune = '\ufdd2'
 
 	burstWait = 5 * time.Millisecond  // input that follows this quickly belongs to the same burst
 	pasteWait = 30 * time.Millisecond // maximum gap between two chunks of a paste
@@ -41,6 +43,9 @@ var (
 
 	// escapeBeforeKey matches an ESC that starts no sequence.
 	escapeBeforeKey = regexp.MustCompile(`\x1b([^\x1b\t\[\]\\OX^_]|O[GJ-LNT-We-i]|\x1b[\[O])`)
+
+	// markBeforeText matches EscOrAltRune before a character, and a further character, Enter, Tab or Backspace.
+	markBeforeText = regexp.MustCompile(`\x{fdd1}([\pL\pN\pP\pS][\pL\pN\pP\pS \r\t\x7f])`)
 )
 
 // readBurst appends the rest of a burst. Ordinary characters mean the same in any case, and do not wait.
@@ -82,7 +87,8 @@ func separateEscapes(read []byte) []byte {
 	if oneAltKey.Match(read) {
 		return read
 	}
-	return escapeBeforeKey.ReplaceAll(read, []byte(string(EscOrAltRune)+"$1"))
+	read = escapeBeforeKey.ReplaceAll(read, []byte(string(EscOrAltRune)+"$1"))
+	return markBeforeText.ReplaceAll(read, []byte(string(EscOrAltInTextRune)+"$1"))
 }
 
 var oneAltKey = regexp.MustCompile(`(?s)^\x1b(?:\x1b[\[O]\d*)?.$`)

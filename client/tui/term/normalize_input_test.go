@@ -44,7 +44,7 @@ func keysIn(t *testing.T, sent ...string) string {
 			case *tcell.EventPaste:
 				got = append(got, map[bool]string{true: "(", false: ")"}[e.Start()])
 			case *tcell.EventKey:
-				if e.Rune() == EscOrAltRune {
+				if e.Rune() == EscOrAltRune || e.Rune() == EscOrAltInTextRune {
 					next := (<-events).(*tcell.EventKey)
 					e = tcell.NewEventKey(next.Key(), next.Rune(), next.Modifiers()|tcell.ModAlt)
 				}
@@ -86,7 +86,7 @@ func TestNoKeyOrPasteMakesTheClientDeaf(t *testing.T) {
 	}
 }
 
-// TestBurstsAreToldApartByContent writes BurstRune as "?", and EscOrAltRune as "^".
+// TestBurstsAreToldApartByContent writes BurstRune as "?", EscOrAltRune as "^", and EscOrAltInTextRune as "~".
 func TestBurstsAreToldApartByContent(t *testing.T) {
 	long := strings.Repeat("line\r", 50)
 	for name, c := range map[string]struct {
@@ -99,7 +99,8 @@ func TestBurstsAreToldApartByContent(t *testing.T) {
 		"letters of many bytes":     {[]string{"ja\rüber\r日本"}, "?ja\rüber\r日本"},
 		"with colours":              {[]string{"one\rtwo \x1b[31mred\x1b[m"}, "?one\rtwo \x1b[31mred\x1b[m"},
 		"with Backspace":            {[]string{"5\x7f", "6\rtwo"}, "5\x7f6\rtwo"},
-		"with a shortcut":           {[]string{"\x1bk", "bob\rhi"}, "^kbob\rhi"},
+		"with a shortcut":           {[]string{"\x1bk", "bob\rhi"}, "~kbob\rhi"},
+		"a shortcut, but no text":   {[]string{"a\x1bk\x0e"}, "a^k\x0e"},
 		"after a reply":             {[]string{pastesAreMarked, "a\rb"}, pastesAreMarked + "a\rb"},
 		"after a refusal":           {[]string{"\x1b[?2004;0$y", "a\rb"}, "\x1b[?2004;0$y?a\rb"},
 		"many lines":                {[]string{long}, "(" + long + ")"},
@@ -116,7 +117,8 @@ func TestBurstsAreToldApartByContent(t *testing.T) {
 		in := &reads{left: c.reads}
 		k := &Keyboard{Tty: in, waitForInput: func(time.Duration) bool { return len(in.left) > 0 }}
 		b, err := io.ReadAll(k)
-		if got := strings.NewReplacer(pasteBegins, "(", pasteEnds, ")", string(BurstRune), "?", string(EscOrAltRune), "^").Replace(string(b)); got != c.want || err != nil {
+		marks := strings.NewReplacer(pasteBegins, "(", pasteEnds, ")", string(BurstRune), "?", string(EscOrAltRune), "^", string(EscOrAltInTextRune), "~")
+		if got := marks.Replace(string(b)); got != c.want || err != nil {
 			t.Errorf("%s: %q, %v, want %q", name, got, err, c.want)
 		}
 	}
