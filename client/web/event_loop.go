@@ -116,6 +116,10 @@ func (l *eventLoop) handleEvent(e client.Event) {
 		l.scheduleMarks()
 		return
 	}
+	if _, is := e.(client.Presence); is && l.panel.Name == "" && l.st.Current().Count > largeRoom {
+		l.sendFrameWithin(max(presenceFrame, l.activity().frameDelay()))
+		return
+	}
 	m, isRecord := e.(client.Message)
 	l.scheduleFrame(isRecord && !state.Line{Record: m.Record}.IsPart() && len(l.chat.SessionEvents()) == 0)
 }

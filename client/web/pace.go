@@ -11,6 +11,10 @@ const (
 	hiddenFrame    = 5 * time.Second
 	// marksFrame is how long read positions wait for another change whose frame they can share.
 	marksFrame = time.Second
+	// presenceFrame is how long a user's arrival or departure waits while a room of more than largeRoom users is open.
+	// After a restart, each page would otherwise get a frame for nearly every user who returns.
+	presenceFrame = 2 * time.Second
+	largeRoom     = 50
 
 	// A session does its periodic work every tick, every passiveTick while the user only reads, and every idleTick while
 	// the user is elsewhere or nothing has happened for that long. That work includes confirming, sharing and saving read

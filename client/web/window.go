@@ -68,7 +68,7 @@ type windowInputs struct {
 	own, marker, expanded uint64
 	profiles              uint64 // sentState.rowProfilesVersion
 	hasNew, isGroup       bool
-	accounts, screenRows  int
+	screenRows            int
 	pinChanges            int
 	newReplies            uint64 // the sum of their sequence numbers
 	holeEnd               uint64 // decides whether reply counts are exact
@@ -88,6 +88,9 @@ type sentWindow struct {
 	hasSpace              bool          // more rows would fit at the top
 	linesAbove            int           // from the top of the window to the lowest visible line
 	gapAbove              chat.SeqRange // the missing records above the window
+
+	accounts     int  // size of State.Owned
+	usesAccounts bool // a row has reactions or a guest's name, and so depends on State.Owned
 
 	bottom    state.Line // the last displayed line, if hasBottom
 	bottomKey rowKey
@@ -126,7 +129,7 @@ func (s *session) renderRows() (older, newer bool) {
 	defer s.recordProfileLookups()()
 	inputs := windowInputs{
 		view: r.View, profiles: s.sent.rowProfilesVersion, own: r.Own, marker: r.Marker, expanded: s.viewport.expanded, hasNew: r.New > 0,
-		accounts: len(s.st.Owned), screenRows: s.viewport.screenRows(), resumeRows: s.viewport.resumeRows, pinChanges: s.pins.changes,
+		screenRows: s.viewport.screenRows(), resumeRows: s.viewport.resumeRows, pinChanges: s.pins.changes,
 		isGroup: r.IsGroup(), previews: s.st.Previews,
 		preferences: preferences{strings.Join(s.st.Personal.Ignored(), " "), s.chat.Config().Text(), s.chat.Location()},
 	}
@@ -145,7 +148,7 @@ func (s *session) renderRows() (older, newer bool) {
 	if w.rows == nil {
 		w.rows, w.lines, s.next.Reset = map[rowKey]sentRow{}, nil, true
 	}
-	if w.onlyGrew(r, inputs) {
+	if hasSameAccounts := !w.usesAccounts || w.accounts == len(s.st.Owned); hasSameAccounts && w.onlyGrew(r, inputs) {
 		for i := len(w.lines); i < len(r.Lines); i++ {
 			s.renderRow(r, i)
 			w.last, w.appended = i, w.appended+1
@@ -163,7 +166,7 @@ func (s *session) renderRows() (older, newer bool) {
 			}
 		}
 	}
-	w.lines, w.waiting, w.answered = r.Lines, r.Waiting, r.Answered
+	w.lines, w.waiting, w.answered, w.accounts = r.Lines, r.Waiting, r.Answered, len(s.st.Owned)
 	w.linesAbove, w.gapAbove = len(r.Lines)-r.Scroll-w.first, chat.SeqRange{}
 	if from, to, missing := r.Gap(w.first); missing {
 		w.gapAbove = chat.SeqRange{From: from, To: to}
@@ -198,7 +201,11 @@ func (s *session) renderRow(r *state.Room, i int) {
 		key.local++
 	}
 	quoted, _, _ := r.RepliedTo(l)
-	isTaken := func(l *state.Line) bool { return !l.Own && l.User != "" && owned.Has(l.User) }
+	isTaken := func(l *state.Line) bool {
+		isByGuest := !l.Own && l.User != ""
+		w.usesAccounts = w.usesAccounts || isByGuest
+		return isByGuest && owned.Has(l.User)
+	}
 	in := rowInputs{
 		line: l.Record, above: above.Record, quoted: quoted.Record, newest: l.Seq == r.Own, expanded: l.Seq == s.viewport.expanded,
 		isNew:       r.New > 0 && l.Seq > r.Marker && above.Position() <= r.Marker && (w.hasBottom || l.Seq == r.Marker+1),
@@ -219,7 +226,7 @@ func (s *session) renderRow(r *state.Room, i int) {
 		in.profiles = w.inputs.profiles
 	}
 	if len(l.Fields.Reactions()) > 0 {
-		in.accounts, in.profiles = len(owned), w.inputs.profiles
+		in.accounts, in.profiles, w.usesAccounts = len(owned), w.inputs.profiles, true
 	}
 
 	sent, hash := w.rows[key], s.hashInputs(&in, r.Parts(l), r.Files(l))

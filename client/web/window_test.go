@@ -77,6 +77,7 @@ func TestOtherUsersLoginWalksNoRows(t *testing.T) {
 		walks uint32
 	}{{"kim", 1}, {"bob", 2}, {"lee", 2}, {"eve", 3}} {
 		s.rename(step.user, "Name of "+step.user)
+		s.st = s.st.WithAccounts(step.user)
 		s.renderRows()
 		if got := s.sent.window.walks; got != step.walks {
 			t.Errorf("after the profile of %s: %d walks, want %d", step.user, got, step.walks)
