@@ -63,10 +63,11 @@ type storedItem struct {
 // run plays seeds, starting with 1, until enough of them count. It shrinks and reports the first failure.
 func (d differential[S]) run(t *testing.T, enough int) {
 	var (
-		mu                       sync.Mutex
-		played, counted, stopped int
-		running                  sync.WaitGroup
-		shrinking                sync.Once
+		mu              sync.Mutex
+		played, counted int
+		stopped, asked  int
+		running         sync.WaitGroup
+		shrinking       sync.Once
 	)
 	turns := make(chan struct{}, min(d.parallel, enough))
 	for _, seed := range carelessSeeds(t, 1, uint64(4*enough)) {
@@ -92,20 +93,26 @@ func (d differential[S]) run(t *testing.T, enough int) {
 				played++
 				if patient.counts {
 					counted++
-					if hurried.wasAsked || (hurried.hasStopped && !haveSameEffect(patient, hurried)) {
+					if hurried.hasStopped && !haveSameEffect(patient, hurried) {
 						stopped++
+					} else if hurried.wasAsked {
+						asked++
 					}
 				}
 			})
 		})
 	}
 	running.Wait()
-	t.Logf("%d seeds played, %d counted; the hurried run stopped in %d of those", played, counted, stopped)
+	t.Logf("%d seeds played, %d counted; the hurried run stopped in %d of those, and asked in %d more", played, counted, stopped, asked)
 	if userSeeds == "" && counted < enough && !t.Failed() {
 		t.Errorf("%d seeds stored a message after a choice or an edit, want %d", counted, enough)
 	}
 	if counted >= 50 && stopped*10 >= counted { // The share of a few seeds means nothing.
 		t.Error("a tenth or more of the hurried runs stopped")
+	}
+	// Many terminals send the same bytes for Alt-H as for Esc and "h", or for typed lines as for pasted ones.
+	if counted >= 50 && asked*4 >= counted {
+		t.Error("a quarter or more of the hurried runs asked what a burst means")
 	}
 }
 
