@@ -136,8 +136,9 @@ func p99Of(latencies []time.Duration) float64 {
 	return float64(latencies[len(latencies)*99/100])
 }
 
-// BenchmarkRoomMembers reports how long the first and a cached list of members take, and a room's p99 latency in the
-// five seconds from the start of the scan, or until its end, as a multiple of that in the five seconds before.
+// BenchmarkRoomMembers reports how long the first and a cached list of members take, and a room's p99 latency as a
+// multiple of the usual one. It measures that for the five seconds from the start of the scan, and for the whole minute
+// of the scan's lifetime, in which a client asks for both lists every second.
 func BenchmarkRoomMembers(b *testing.B) {
 	for _, machines := range []int{1, 3} {
 		for _, size := range []int{500, 5000} {
@@ -167,16 +168,22 @@ func BenchmarkRoomMembers(b *testing.B) {
 					return err
 				}
 				sendWhile(b, sender, func() { sleep(b.Context(), 3*time.Second) })
-				usual := sendWhile(b, sender, func() { sleep(b.Context(), 5*time.Second) })
-				during := sendWhile(b, sender, func() {
-					end := time.Now().Add(5 * time.Second)
+				usual := sendWhile(b, sender, func() { sleep(b.Context(), 15*time.Second) })
+				began := time.Now()
+				scanning := sendWhile(b, sender, func() {
 					b.ReportMetric(timeOf(listMembers), "first-ms")
-					sleep(b.Context(), time.Until(end))
+					sleep(b.Context(), 5*time.Second-time.Since(began))
+				})
+				cached := sendWhile(b, sender, func() {
+					for time.Since(began) < 59*time.Second {
+						b.ReportMetric(timeOf(listMembers), "cached-ms")
+						b.ReportMetric(timeOf(listRooms), "directory-ms")
+						sleep(b.Context(), time.Second)
+					}
 				})
 				b.ReportMetric(p99Of(usual)/1e6, "usual-p99-ms")
-				b.ReportMetric(p99Of(during)/p99Of(usual), "x-p99")
-				b.ReportMetric(timeOf(listMembers), "cached-ms")
-				b.ReportMetric(timeOf(listRooms), "directory-ms")
+				b.ReportMetric(p99Of(scanning)/p99Of(usual), "x-p99-scan")
+				b.ReportMetric(p99Of(slices.Concat(scanning, cached))/p99Of(usual), "x-p99-minute")
 				b.ReportMetric(0, "ns/op")
 			})
 		}
