@@ -30,7 +30,8 @@ func (c *Controller) AwaitsNames() bool {
 		return false
 	}
 	result := c.FindPeople(typed)
-	return result.Pending || errors.Is(result.Err, context.DeadlineExceeded) || c.effects.awaited.Load() > 0
+	isCutOff := errors.Is(result.Err, context.DeadlineExceeded) || (result.Err != nil && c.peopleSearches.running)
+	return result.Pending || isCutOff || c.FindTeams(c.st.Draft().String())
 }
 
 // Withhold lists lines as not sent. The destination fails, because the lines may have been meant to change it.

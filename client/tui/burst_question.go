@@ -51,8 +51,8 @@ func (a *app) askToGoOnWithout(awaited string) {
 }
 
 // resolveEscOrAlt handles an ESC before the first waiting event. If Esc has nothing to close, it stands for Alt anyway,
-// except before a slash or a word. The usual keys for a draft or a selected message need no question, because they keep the
-// text that follows in its room.
+// except before a slash. The usual keys for a draft or a selected message need no question either. But a character that
+// may begin a word always needs one, unless it opens a list, which it also does when typed slowly after Esc.
 func (a *app) resolveEscOrAlt(isInText bool) {
 	q := &a.ahead
 	key, isKey := q.events[0].(*tcell.EventKey)
@@ -70,12 +70,13 @@ func (a *app) resolveEscOrAlt(isInText bool) {
 	editsDraft := (editsLine(act.name) || act.name == "newline") && !st.Draft().Empty() && st.Chosen == 0
 	opensThread := act.name == "thread" && !a.inThread()
 	isExpected := (editsDraft || opensThread) && st.Overlay == state.OverlayNone && st.Destination == nil
+	mayBeginWord := isInText && !opensList(act.name)
 	switch {
-	case st.Page != state.PageChat, isExpected:
+	case st.Page != state.PageChat, isExpected && !mayBeginWord:
 		asAlt.apply()
 	case !isBound:
 		asEsc.apply()
-	case closes, key.Rune() == '/', isInText && !opensList(act.name):
+	case closes, key.Rune() == '/', mayBeginWord:
 		q.question.readings = []reading{asEsc, asAlt}
 	default:
 		asAlt.apply()

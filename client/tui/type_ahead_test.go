@@ -98,6 +98,7 @@ func TestBurstsLoseNoText(t *testing.T) {
 		"Alt":                    {"b" + escOrAlt + "ba", "", "ab", ""},
 		"Esc before text":        {escOrAlt + "ok\r", "ok", "", ""},
 		"Esc before a word":      {string(term.EscOrAltInTextRune) + "hello\r", "", "", "hello"},
+		"Esc within a draft":     {"a " + string(term.EscOrAltInTextRune) + "bit\r", "", "a ", "bit"},
 		"Esc before a command":   {escOrAlt + "/dm bob x\r", "", "", "/dm bob x"},
 		"Alt-K with a list open": {"\x1bk" + escOrAlt + "k\rx\r", "", "", "kx"},
 		"preview accepted":       {paste + " ox\x7fk\r", "", text + " ok", ""},

@@ -93,7 +93,8 @@ func roomSubcommands() []*cli.Command {
 		}.command(),
 		roomChange{
 			name: "pinning", args: "owners|posters", example: "posters", usage: "set who may pin messages in a public room",
-			details: "With \"posters\", everyone who may post in the room may pin and unpin messages. It applies only on a private server, where new rooms start with it.",
+			details: "With \"posters\", everyone who may post in the room may pin and unpin messages. " +
+				"It applies only on a private server, where new rooms start with it.",
 		}.command(),
 		roomChange{
 			name: "title", args: "TEXT|off", example: "'Town square'", usage: "set the title that clients show instead of the name",

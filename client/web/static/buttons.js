@@ -217,7 +217,8 @@ dialog.addEventListener('submit', e => {
 	const form = closest(e.target, 'form')
 	if (!state.online) return showOffline()
 	if (!form || form.dataset.confirm && !confirm(form.dataset.confirm)) return
-	const fields = findAll(form, 'input, select').flatMap(field => field instanceof HTMLInputElement || field instanceof HTMLSelectElement ? field.value : [])
+	const fields = findAll(form, 'input, select')
+		.flatMap(field => field instanceof HTMLInputElement || field instanceof HTMLSelectElement ? field.value : [])
 	const value = fields.join(form.matches('.hours') ? '-' : ' ')
 	if (form.dataset.send) send({do: form.dataset.send, text: `${form.dataset.text} ${value}`})
 	else runFromDialog(`${form.dataset.run} ${value}`, /^\/(member|share)/.test(form.dataset.run ?? ''))
