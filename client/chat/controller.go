@@ -56,6 +56,7 @@ type Controller struct {
 	deleting         string     // the room whose deletion the user has requested last
 	missingRoom      string     // see openPrivateNamesake
 	isLookingAhead   bool       // see lookAhead
+	roomsDue         time.Time  // when isLoadingRooms gives up; zero once the rooms have loaded
 	views            Views      // for the lines that wait in a destination
 	startingGroup    sync.Mutex // held by the effect that finds or creates a group, so that a repeated command finds it
 }
@@ -185,6 +186,9 @@ func (c *Controller) ReadAll() { c.reads.readAll() }
 // Maintain does the work that can wait until a frame is displayed: it loads the records that the view lacks, sends read
 // marks to the user's other clients, and saves the state. Call it after every frame and every Tick.
 func (c *Controller) Maintain() {
+	if !c.isLoadingRooms() {
+		c.roomsDue = time.Time{}
+	}
 	c.showLinked()
 	c.history.loadActive()
 	c.checks.schedule()

@@ -17,7 +17,9 @@ import (
 
 // resolver returns the resolver for lines that are typed in the active room of st.
 func (c *Controller) resolver(st state.State) command.Resolver {
-	return command.Resolver{State: st, Zone: c.Location(), Clock: c.ClockLayout(), IsOffline: !c.CanQuery("")}
+	return command.Resolver{
+		State: st, Zone: c.Location(), Clock: c.ClockLayout(), IsOffline: !c.CanQuery(""), IsLoadingRooms: c.isLoadingRooms(),
+	}
 }
 
 // resolve returns what a line does if the user enters it now. sight has what only the draft can tell.

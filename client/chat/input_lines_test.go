@@ -127,3 +127,23 @@ func TestForgottenRoomsAreLookedUpAgain(t *testing.T) {
 		}
 	})
 }
+
+func TestRoomNameWaitsForTheAccountsRooms(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := chattest.ServeInBubble(t, "go", "board", board, comms.PersonalRoom("ada"))
+		f.GiveNames("A", map[string]string{})
+		a, until := inRooms(t, f, "go", "board")
+		f.Mu.Lock()
+		f.Known = append(f.Known, comms.Fact{Key: comms.FactRoom + board, Value: "yes"})
+		f.Mu.Unlock()
+		a.joinPersonalRoom() // as at a login after another device has created the private room
+		a.Run("/dm #board layoffs", nil)
+		until("a question, or the message", func() bool {
+			_, isAsking := a.st.Destination.Question()
+			return isAsking || a.st.Destination == nil
+		})
+		if question, _ := a.st.Destination.Question(); len(question.Options) != 3 {
+			t.Errorf("got %+v, want a question about two rooms", question)
+		}
+	})
+}

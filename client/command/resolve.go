@@ -21,6 +21,8 @@ type Resolver struct {
 	Zone      *time.Location
 	Clock     string // the layout of a time of day
 	IsOffline bool   // nothing can be looked up, so only the users in State count
+
+	IsLoadingRooms bool // State may lack some of the user's rooms, or their current titles, because the login is recent
 }
 
 // Resolve returns what a line does. It has no effects.

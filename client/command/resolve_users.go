@@ -16,6 +16,7 @@ import (
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/linktext"
+	"positivity-exchange/resources/ctxtime"
 )
 
 // maxUserOptions is how many users a question lists. With Cancel, each option has one digit.
@@ -182,6 +183,9 @@ func withFoundUsers(st state.State, text string) (_ state.State, missing string)
 // LookUp fetches what Intent.Lookup names: a message, public rooms, the users who match a name, or State.Web. It returns
 // the function that adds the result to the state.
 func LookUp(ctx context.Context, s *client.Session, st state.State, query string) (func(state.State) state.State, error) {
+	if query == loadingLookup {
+		return func(now state.State) state.State { return now }, ctxtime.Sleep(ctx, loadingPause)
+	}
 	var found state.Lookup
 	var page comms.HistoryPage
 	var err error

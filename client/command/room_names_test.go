@@ -130,3 +130,14 @@ func TestDirectoryBeginsWithRoomsToJoin(t *testing.T) {
 		t.Errorf("got %s\nwant %s", got, want)
 	}
 }
+
+func TestTitleThatMovesWhileTheUserTypesAsks(t *testing.T) {
+	s := stateInRoom("general").Apply(client.Joined{Room: board, Title: "Alpha"}).Apply(client.Joined{Room: "misc"})
+	for _, change := range [][2]string{{board, "Omega"}, {"misc", "Alpha"}} {
+		fact := comms.Fact{Key: comms.FactTitle, Value: change[1]}
+		s = s.Apply(client.Message{Room: change[0], Record: comms.Record{Kind: comms.KindMessage, Seq: 1, User: "bob", Fields: fact.Fields()}})
+	}
+	if got := resolved(t, s, "/dm #Alpha layoffs", state.Sight{}); s.ResolveRoom("Alpha") != "misc" || len(got.Options) != 3 {
+		t.Errorf("got %+v, want a question about two rooms", got)
+	}
+}

@@ -1,8 +1,10 @@
 package command
 
 import (
+	"fmt"
 	"slices"
 	"strings"
+	"time"
 	"unicode"
 
 	"positivity-exchange/client/command/syntax"
@@ -24,13 +26,24 @@ func (r roomReading) isPrivate() bool { return comms.IsPrivate(r.room) }
 // listLookup is the Intent.Lookup for the public rooms.
 const listLookup = "\nrooms"
 
-// needsRoomList reports whether the roomReadings of a line may depend on public rooms that the state lacks.
-func (r Resolver) needsRoomList(name, text string) bool {
-	_, isLookedUp := r.State.Lookups[listLookup]
-	if isLookedUp || r.IsOffline || r.State.Server.External || comms.IsPrivate(syntax.RoomName(name)) {
-		return false
+// loadingLookup is the Intent.Lookup while Resolver.IsLoadingRooms is set. It only waits for loadingPause.
+const (
+	loadingLookup = "\nloading"
+	loadingPause  = 50 * time.Millisecond
+)
+
+// lookupForRoom returns the Intent.Lookup for the rooms on which the roomReadings of a line may depend, or "" if the
+// state has them.
+func (r Resolver) lookupForRoom(name, text string) string {
+	switch _, isLookedUp := r.State.Lookups[listLookup]; {
+	case r.IsOffline, comms.IsPrivate(syntax.RoomName(name)):
+	case r.IsLoadingRooms:
+		return loadingLookup
+	case isLookedUp, r.State.Server.External:
+	case r.State.LacksOwnRooms(), slices.ContainsFunc(roomReadings(r.State, name, text), roomReading.isPrivate):
+		return listLookup
 	}
-	return r.State.LacksOwnRooms() || slices.ContainsFunc(roomReadings(r.State, name, text), roomReading.isPrivate)
+	return ""
 }
 
 // roomReadings returns the user's rooms that name may mean, alone or with the first words of text. If one of them is
@@ -40,7 +53,8 @@ func roomReadings(st state.State, name, text string) (readings []roomReading) {
 		query := state.NewRoomQuery(name)
 		for _, r := range st.Rooms {
 			isListed := slices.ContainsFunc(readings, func(other roomReading) bool { return other.room == r.Name })
-			if (st.IsOwn(r) || !comms.IsPrivate(r.Name)) && !isListed && query.Match(r) >= state.MatchesTitle {
+			fits := query.Match(r) >= state.MatchesTitle || query.MatchesFormerTitle(r)
+			if (st.IsOwn(r) || !comms.IsPrivate(r.Name)) && !isListed && fits {
 				readings = append(readings, roomReading{r.Name, text})
 			}
 		}
@@ -69,7 +83,12 @@ func askWhichRoom(st state.State, readings []roomReading, resolve func(roomReadi
 		if intent.Lookup != "" {
 			return intent
 		}
-		question.Options = append(question.Options, state.Option{Label: "#" + reading.room + ": " + intent.Does, Line: intent.Line, IsExact: true})
+		kind := "public"
+		if reading.isPrivate() {
+			kind = "private"
+		}
+		label := fmt.Sprintf("#%s (%s): %s", reading.room, kind, intent.Does)
+		question.Options = append(question.Options, state.Option{Label: label, Line: intent.Line, IsExact: true})
 	}
 	return question
 }
@@ -81,8 +100,7 @@ func (r Resolver) resolvePost(name, text string) state.Intent {
 		return refusal("%v", err)
 	}
 	asTyped := state.Intent{Does: "Post in " + r.State.MarkedLabel(room)}
-	if r.needsRoomList(name, text) {
-		asTyped.Lookup = listLookup
+	if asTyped.Lookup = r.lookupForRoom(name, text); asTyped.Lookup != "" {
 		return asTyped
 	}
 	post := func(reading roomReading) state.Intent {

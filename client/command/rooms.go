@@ -96,8 +96,8 @@ const MaxListedRooms = 2000
 
 // resolveJoin looks up anything but the name of a known room, because the state lacks some public rooms.
 func (r Resolver) resolveJoin(typed string) state.Intent {
-	if typed != "" && r.needsRoomList(typed, "") {
-		return state.Intent{Lookup: listLookup}
+	if lookup := r.lookupForRoom(typed, ""); typed != "" && lookup != "" {
+		return state.Intent{Lookup: lookup}
 	}
 	st := r.State
 	if _, err := st.FindRoom(typed); typed != "" && err == nil {

@@ -65,8 +65,8 @@ func (r Resolver) resolveShare(line syntax.Parsed, sight state.Sight) state.Inte
 		text = rest(m)
 	}
 	place, comment := cutPlace(text)
-	if place[0] == '#' && r.needsRoomList(place, comment) {
-		return state.Intent{Lookup: listLookup}
+	if lookup := r.lookupForRoom(place, comment); place[0] == '#' && lookup != "" {
+		return state.Intent{Lookup: lookup}
 	}
 	if _, err := r.State.FindRoom(place); place[0] == '#' && err == nil {
 		share := func(reading roomReading) state.Intent { return r.shareWith(source, "#"+reading.room, reading.text) }

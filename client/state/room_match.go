@@ -54,6 +54,12 @@ func (q RoomQuery) Match(r *Room) RoomMatch {
 	return NoMatch
 }
 
+// MatchesFormerTitle reports whether the room had the title until its last change while the client was running. The user
+// may have typed it before that change.
+func (q RoomQuery) MatchesFormerTitle(r *Room) bool {
+	return r.formerTitleKey != "" && r.formerTitleKey == q.titleKey
+}
+
 func withoutHyphens(key string) string { return strings.ReplaceAll(key, "-", "") }
 
 // MatchRooms returns the known rooms that a typed name fits best; several are a tie. Anyone can create a namesake, so the

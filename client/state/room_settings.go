@@ -25,6 +25,8 @@ type Settings struct {
 	Posting  Posting
 	Audience comms.Audience
 	Usage    Usage
+
+	formerTitleKey string // see RoomQuery.MatchesFormerTitle
 }
 
 // Usage is what the directory of rooms shows of a public room; see comms.Room.
@@ -75,6 +77,7 @@ func (r Room) withEntry(entry comms.Room) *Room {
 func (r *Room) applySetting(fact comms.Fact, user string) {
 	switch fact.Key {
 	case comms.FactTitle:
+		r.formerTitleKey = cmp.Or(r.titleKey, r.formerTitleKey)
 		r.SetTitle(fact.Value)
 		r.Posting.Changes++ // The refusal names the room.
 	case comms.FactArchived:
