@@ -53,12 +53,13 @@ type Controller struct {
 	peerAskedAt      time.Time // when State.Peer was last requested
 	typing           typingReports
 	peopleSearches   peopleSearches
-	deleting         string     // the room whose deletion the user has requested last
-	missingRoom      string     // see openPrivateNamesake
-	isLookingAhead   bool       // see lookAhead
-	roomsDue         time.Time  // when isLoadingRooms gives up; zero once the rooms have loaded
-	views            Views      // for the lines that wait in a destination
-	startingGroup    sync.Mutex // held by the effect that finds or creates a group, so that a repeated command finds it
+	deleting         string             // the room whose deletion the user has requested last
+	missingRoom      string             // see openPrivateNamesake
+	skipped          *state.Destination // the place chosen before the last one, if the user left it while it was opening
+	isLookingAhead   bool               // see lookAhead
+	roomsDue         time.Time          // when isLoadingRooms gives up; zero once the rooms have loaded
+	views            Views              // for the lines that wait in a destination
+	startingGroup    sync.Mutex         // held by the effect that finds or creates a group, so that a repeated command finds it
 }
 
 // core holds the data that the components of a Controller (history, read marks, persistence, search) share: the

@@ -27,15 +27,25 @@ func (c *Controller) depart(label string) *state.Destination {
 // Return gives the input back to the active room. What the user has written stays with the previous destination.
 func (c *Controller) Return() {
 	d := c.st.Destination
-	if d == nil {
+	if c.skipped = nil; d == nil {
 		return
 	}
-	c.st.Destination = nil
+	if c.st.Destination = nil; d.Phase() == state.PhaseOpening {
+		c.skipped = d
+	}
 	if d.Phase() == state.PhaseFailed {
 		c.fail(d, d.Failure)
 	} else {
 		c.advance(d)
 	}
+}
+
+// PreviousRoom returns the room that the user chose before the active one, even if it has opened only in the background.
+func (c *Controller) PreviousRoom() string {
+	if d := c.skipped; d != nil && d.Phase() == state.PhaseArrived && d.Room != c.st.Active {
+		return d.Room
+	}
+	return c.st.Previous
 }
 
 // arrive opens the room of a destination, in the background if the user has chosen another place since.

@@ -147,3 +147,23 @@ func TestRoomNameWaitsForTheAccountsRooms(t *testing.T) {
 		}
 	})
 }
+
+func TestPreviousRoomMayHaveOpenedInTheBackground(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a, until := inRooms(t, chattest.ServeInBubble(t, "go", "tea", "slow"), "tea", "go")
+		a.st = a.st.WithoutListedRooms()
+		a.Run("/join slow", nil)
+		if !a.AwaitsPlace() {
+			t.Fatal("#slow opened without a lookup")
+		}
+		a.Open("tea")
+		until("#slow is open", func() bool { return !a.AwaitsPlace() })
+		if got := a.PreviousRoom(); got != "slow" {
+			t.Errorf("got #%s, want #slow", got)
+		}
+		a.Open("go")
+		if got := a.PreviousRoom(); got != "tea" {
+			t.Errorf("after the next choice: got #%s, want #tea", got)
+		}
+	})
+}

@@ -3,6 +3,7 @@ package chat
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"positivity-exchange/client/command"
 	"positivity-exchange/client/state"
@@ -23,15 +24,28 @@ func (c *Controller) AwaitsResponse() bool {
 	return isOpening || isLoading || isSearching || c.st.HasPending() || c.effects.awaited.Load() > 0
 }
 
-// AwaitsNames reports whether the name before the cursor may complete differently once the cluster has responded.
+// AwaitsNames reports whether the name before the cursor may complete differently once the cluster has responded. It
+// repeats a search that has timed out.
 func (c *Controller) AwaitsNames() bool {
-	typed := command.TypedUser(c.st.Draft().Before())
+	typed, results := command.TypedUser(c.st.Draft().Before()), c.peopleSearches.results
 	if typed == "" {
 		return false
 	}
-	result := c.FindPeople(typed)
-	isCutOff := errors.Is(result.Err, context.DeadlineExceeded) || (result.Err != nil && c.peopleSearches.running)
-	return result.Pending || isCutOff || c.FindTeams(c.st.Draft().String())
+	if errors.Is(results[typed].Err, context.DeadlineExceeded) {
+		delete(results, typed)
+	}
+	if _, isKnown := results[typed]; !isKnown && !c.CanQuery("") {
+		return true
+	}
+	return c.FindPeople(typed).Pending || c.FindTeams(c.st.Draft().String())
+}
+
+// AwaitsPlace reports whether a place that the user has chosen is still opening.
+func (c *Controller) AwaitsPlace() bool {
+	return slices.ContainsFunc(c.st.Destinations, func(d *state.Destination) bool {
+		_, isAsking := d.Question()
+		return d.Phase() == state.PhaseOpening && !isAsking
+	})
 }
 
 // Withhold lists lines as not sent. The destination fails, because the lines may have been meant to change it.

@@ -182,7 +182,7 @@ func completeTopic(s state.State, word string) []string {
 // completeEdit completes an empty argument of /edit to the message that it would change. It includes the message
 // number, because another client may send a newer message meanwhile. Other words are completed like message text.
 func completeEdit(s state.State, word string) []string {
-	if own, _ := s.EditTarget("edit"); word == "" && own.Seq != 0 {
+	if own, refused := s.EditTarget("edit"); word == "" && refused == "" {
 		return []string{fmt.Sprintf("#%d %s", own.Seq, s.Current().Whole(own).Text())}
 	}
 	if word == "" {

@@ -33,6 +33,14 @@ type reading struct {
 
 func (q burstQuestion) isOpen() bool { return q.readings != nil }
 
+// offered returns the readings that the user can pick. Keys that were typed ahead never go on without what they await.
+func (q *typeAhead) offered() []reading {
+	if q.question.awaited != "" && len(q.events) > 1 {
+		return nil
+	}
+	return q.question.readings
+}
+
 func (a *app) askTypedOrPasted() {
 	a.ahead.question.readings = []reading{
 		{"Typed: send or run each line", func() {}},
@@ -95,15 +103,16 @@ func (a *app) answerBurstQuestion(e tcell.Event) bool {
 		return true
 	}
 	hasPaused := e.When().Sub(waiting[len(waiting)-1].When()) >= readingTime
+	canPick := hasPaused && key.Modifiers() == tcell.ModNone && len(a.ahead.offered()) > 0
 	switch act, _ := a.keys.find(term.ToLatinKey(key)); {
 	case act.name == "quit":
 		a.abandonWaitingInput()
 		return false
 	case act.name == "interrupt", hasPaused && key.Key() == tcell.KeyEscape:
 		a.abandonWaitingInput()
-	case hasPaused && key.Key() == tcell.KeyDown:
+	case canPick && key.Key() == tcell.KeyDown:
 		q.picked = min(q.picked+1, len(q.readings))
-	case hasPaused && key.Key() == tcell.KeyUp:
+	case canPick && key.Key() == tcell.KeyUp:
 		q.picked = max(q.picked-1, 1)
 	case q.picked > 0 && key.Key() == tcell.KeyEnter:
 		q.readings[q.picked-1].apply()
@@ -117,20 +126,23 @@ func (a *app) answerBurstQuestion(e tcell.Event) bool {
 
 // drawBurstQuestion draws the waiting text, and the readings below it.
 func (a *app) drawBurstQuestion(w, h int) {
-	q := a.ahead.question
-	top := h - 1 - len(q.readings)
+	q, readings, hint := a.ahead.question, a.ahead.offered(), "↑ ↓ select · Enter confirms · Esc cancels"
+	if len(readings) == 0 {
+		hint = "Esc cancels"
+	}
+	top := h - 1 - len(readings)
 	title := "This arrived at once. Choose what you meant:"
 	if q.awaited != "" {
 		title = "Waiting for " + q.awaited + "…"
 	}
 	a.canvas.Put(1, 0, w-1, a.theme.Bold, title)
 	drawFirstLines(a.view(), strings.TrimRight(a.ahead.waitingText(), "\n"), w, top-2)
-	for i, one := range q.readings {
+	for i, one := range readings {
 		style, mark := a.theme.Plain, "  "
 		if i+1 == q.picked {
 			style, mark = a.theme.Selected, "▸ "
 		}
 		a.canvas.Put(1, top+i, w-1, style, mark+one.label)
 	}
-	a.canvas.Put(1, h-1, w-1, a.theme.Dim, "↑ ↓ select · Enter confirms · Esc cancels")
+	a.canvas.Put(1, h-1, w-1, a.theme.Dim, hint)
 }

@@ -86,10 +86,10 @@ func (a *app) runWaitingInput(run func(tcell.Event)) (needsFrame bool) {
 }
 
 // mustWait reports whether an event is ahead of the screen on which it depends. At a local terminal, only a burst can
-// be, and the keys that depend on a message being stored or on the directory.
+// be, and the keys that depend on a message being stored, on a room being open or on the directory.
 func (a *app) mustWait(e tcell.Event) bool {
 	q := &a.ahead
-	mayBeAhead := a.opts.Remote || len(q.events) > 1 || e.When().Sub(q.lastAt) < frameTime
+	mayBeAhead := a.opts.Remote || len(q.events) > 1 || e.When().Sub(q.lastAt) < frameTime || a.awaitedBy(e) != ""
 	if key, isKey := e.(*tcell.EventKey); isKey && !mayBeAhead {
 		act, _ := a.keys.find(key)
 		mayBeAhead = act.name == "choose-older" || act.name == "complete"
@@ -103,16 +103,21 @@ func (a *app) mustWait(e tcell.Event) bool {
 	return a.st.Destination != nil && a.isCatchingUp() // The place that is opening may have a draft.
 }
 
-// awaitedBy names what has yet to arrive for a key that would otherwise choose another message or user, or returns "".
-// Commands need no such rule, because they wait for the cluster or are refused.
+// awaitedBy names what has yet to arrive for a key that would otherwise choose another message, room or user, or returns
+// "". Commands need no such rule, because they wait for the cluster or are refused.
 func (a *app) awaitedBy(e tcell.Event) string {
 	key, isKey := e.(*tcell.EventKey)
 	if !isKey || a.st.Page != state.PageChat || a.st.Overlay != state.OverlayNone {
 		return ""
 	}
-	switch act, _ := a.keys.find(key); {
-	case act.name == "choose-older" && a.st.Chosen == 0 && a.st.Current().HasPending():
+	act, _ := a.keys.find(key)
+	completesEdit := act.name == "complete" && strings.HasPrefix(a.st.Draft().String(), "/edit ")
+	isRelativeMove := slices.Contains([]string{"next-room", "previous-room", "next-unread", "last-room"}, act.name)
+	switch {
+	case (act.name == "choose-older" || completesEdit) && a.st.Chosen == 0 && a.st.Current().HasPending():
 		return "your last message"
+	case isRelativeMove && a.chat.AwaitsPlace():
+		return "the room to open"
 	case act.name == "complete" && a.chat.AwaitsNames():
 		return "the list of users"
 	}

@@ -36,10 +36,13 @@ func (a *app) receiveKeys(keys string) {
 func TestKeysOutlastALongStall(t *testing.T) {
 	const shiftUp, goOn = "\x1b[1;2A", "\x1b[B\r"
 	for name, c := range map[string]struct{ keys, answer, draft string }{
-		"select the last message": {"two\r" + shiftUp + "\r", "", "/reply #2 "},
-		"select an older one":     {"two\r" + shiftUp + "\r", goOn, "/reply #1 "},
-		"complete a name":         {"ask @zo\t", "", "ask @zoe "},
-		"give up on a name":       {"ask @zo\t", goOn, "ask @zo"},
+		"select the last message":   {"two\r" + shiftUp + "\r", "", "/reply #2 "},
+		"select an older one":       {"two\r" + shiftUp, goOn + "\r", "/reply #1 "},
+		"typing ahead is no answer": {"two\r" + shiftUp + "\r", goOn[:3], "/reply #2 "},
+		"nor is Shift-Up":           {"two\r" + shiftUp, shiftUp + "\r", "/reply #1 "},
+		"complete an edit":          {"two\r/edit \t", "", "/edit #2 two"},
+		"complete a name":           {"ask @zo\t", "", "ask @zoe "},
+		"give up on a name":         {"ask @zo\t", goOn, "ask @zo"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

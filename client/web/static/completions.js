@@ -1,6 +1,6 @@
 // Completion of names, rooms, emoji and commands in the input.
 /** @import {Completions} from '../protocol.js' */
-import {isKnownCommand} from './commands.js'
+import {isCommand, isKnownCommand} from './commands.js'
 import {ask, isAnswered} from './connection.js'
 import {$, findAll, input} from './dom.js'
 import {state} from './state.js'
@@ -116,7 +116,7 @@ export function handleCompletionKey(e) {
 	const isListed = isCurrent && list.some(candidate => candidate.trim() === word)
 	if (needsFinalList(e, isListed) && defers(e, isAnswered, e.key === 'Enter')) return true
 	// Without this, Tab would move to the Send button, and the next space would press it.
-	if (!list.length) return e.key === 'Tab' && !e.shiftKey && endsInName.test(beforeCursor())
+	if (!list.length) return e.key === 'Tab' && !e.shiftKey && (endsInName.test(beforeCursor()) || isCommand(input.value))
 	const accepts = e.key === 'Tab' || (e.key === 'Enter' && (isPicked || (chosen >= 0 && !isListed)))
 	if (e.key === 'ArrowUp' || e.key === 'ArrowDown') {
 		isPicked = true

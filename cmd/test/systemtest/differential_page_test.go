@@ -34,6 +34,7 @@ func TestLongKeysInAStallInPage(t *testing.T) {
 		"completion": "ask @won|<Tab>|about it|<Enter>|and @pn|<Enter>|too|<Enter>|<ArrowUp>|!|<Enter>",
 		"new room":   "<Ctrl-k>|alex|<ArrowDown>|<ArrowDown>|<Enter>|one|<Enter>|:smil|<Tab>|two|<Enter>",
 		"same room":  "/join tea|<Enter>|one|<Enter>|[#rooms a[data-room=tea]]|two|<Enter>",
+		"early Tab":  "one|<Enter>|/topic |<Tab>|two words|<Enter>",
 		"closed":     "/help|<Enter>|<Escape>|do not|<Enter>|/search x|<Enter>|<Escape>|deploy|<Enter>",
 		"dialogs":    "/rooms|<Enter>|te|<ArrowDown>|<ArrowDown>|<Enter>|one|<Enter>|" + openShare + "ps42|<Enter>|two|<Enter>",
 	} {
@@ -152,6 +153,8 @@ func playInPage(t *testing.T, steps []pacedStep[pageStep], isHurried bool) (resu
 			}
 			if s.text != "" || s.key == "Enter" || p.eval(pageHasStopped) == "false" {
 				p.perform(s)
+			} else if p.eval("$('dialog').open") == "true" { // The later text assumes this step, and must not choose a room.
+				p.press("Escape", 0)
 			}
 		})
 	} else {
