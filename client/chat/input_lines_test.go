@@ -133,6 +133,8 @@ func TestRoomNameWaitsForTheAccountsRooms(t *testing.T) {
 		f := chattest.ServeInBubble(t, "go", "board", board, comms.PersonalRoom("ada"))
 		f.GiveNames("A", map[string]string{})
 		a, until := inRooms(t, f, "go", "board")
+		until("the account's settings", func() bool { return a.st.Personal.Known })
+		synctest.Wait()
 		f.Mu.Lock()
 		f.Known = append(f.Known, comms.Fact{Key: comms.FactRoom + board, Value: "yes"})
 		f.Mu.Unlock()

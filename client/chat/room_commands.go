@@ -73,6 +73,9 @@ func (c *commands) SetFact(room string, fact comms.Fact, requiredSanction string
 	user, isRole := roles.UserOf(fact.Key)
 	seen := isRole && c.st.HasSeen(room, user) // whether the user was seen in the room; checked now, before a ban removes the user
 	end := c.keepUntilConfirmed(room, editLine(fact))
+	if ofMessages { // A change that has timed out may be stored all the same.
+		c.changedRooms, timeout = append(c.changedRooms, room), max(timeout, PageTimeout)
+	}
 	c.effects.RequestWithTimeout(timeout, func(ctx context.Context) func() {
 		err := setFact(ctx, s, room, requiredSanction, append([]comms.Fact{fact}, then...))
 		if requiresOwner && c.grantOperatorIfDenied(ctx, s, err) {
@@ -83,6 +86,9 @@ func (c *commands) SetFact(room string, fact comms.Fact, requiredSanction string
 			notice = ChangeNotice(ctx, s, room, fact)
 		}
 		return func() {
+			if i := slices.Index(c.changedRooms, room); ofMessages && i >= 0 {
+				c.changedRooms = slices.Delete(c.changedRooms, i, i+1)
+			}
 			report(room, 0, err)
 			end(err != nil && !c.restoreRejectedEdit(room, fact))
 			switch {

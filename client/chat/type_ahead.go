@@ -40,6 +40,11 @@ func (c *Controller) AwaitsNames() bool {
 	return c.FindPeople(typed).Pending || c.FindTeams(c.st.Draft().String())
 }
 
+// AwaitsOwnChange reports whether a message, topic, edit or deletion of the user is on its way to the active room.
+func (c *Controller) AwaitsOwnChange() bool {
+	return c.st.Current().HasPending() || slices.Contains(c.changedRooms, c.st.Active)
+}
+
 // AwaitsPlace reports whether a place that the user has chosen is still opening.
 func (c *Controller) AwaitsPlace() bool {
 	return slices.ContainsFunc(c.st.Destinations, func(d *state.Destination) bool {

@@ -141,3 +141,12 @@ func TestTitleThatMovesWhileTheUserTypesAsks(t *testing.T) {
 		t.Errorf("got %+v, want a question about two rooms", got)
 	}
 }
+
+func TestTextForAnotherRoomIsConfirmedWhileOffline(t *testing.T) {
+	offline := Resolver{State: stateInRoom("general").Apply(client.Joined{Room: "tea"}).Apply(client.Joined{Room: board}), IsOffline: true}
+	for name, options := range map[string]int{"tea": 1, "board": 1, board: 0} {
+		if got := offline.resolvePost(name, "hi"); len(got.Options) != options {
+			t.Errorf("#%s: got %+v, want %d options", name, got, options)
+		}
+	}
+}

@@ -70,9 +70,18 @@ func roomReadings(st state.State, name, text string) (readings []roomReading) {
 	return slices.DeleteFunc(readings, func(reading roomReading) bool { return !st.IsOwn(st.Room(reading.room)) })
 }
 
-// askWhichRoom returns the question between several readings. resolve returns the line that a reading runs.
+// isInDoubt reports whether a text needs a question about its room. Without a connection, the user may have entered a
+// namesake on another device.
+func (r Resolver) isInDoubt(name string, readings []roomReading) bool {
+	return len(readings) > 1 || (len(readings) == 1 && r.IsOffline && !comms.IsPrivate(syntax.RoomName(name)))
+}
+
+// askWhichRoom returns the question about some readings. resolve returns the line that a reading runs.
 func askWhichRoom(st state.State, readings []roomReading, resolve func(roomReading) state.Intent) state.Intent {
 	question := state.Intent{Does: "Which room do you mean?"}
+	if len(readings) == 1 {
+		question.Does = "Not connected, so your room list may be outdated. Do you mean this room?"
+	}
 	for _, reading := range readings {
 		if st.ResolveRoom(reading.room) != reading.room { // No command can name it, because the user's private room wins.
 			label := "#" + reading.room + ": cancel; to join this public room, choose it in the finder or under /rooms"
@@ -107,7 +116,7 @@ func (r Resolver) resolvePost(name, text string) state.Intent {
 		return state.Intent{Line: strings.TrimSpace("/dm #" + reading.room + " " + reading.text), Does: "Post in " + r.State.MarkedLabel(reading.room)}
 	}
 	switch readings := roomReadings(r.State, name, text); {
-	case len(readings) > 1:
+	case r.isInDoubt(name, readings):
 		return askWhichRoom(r.State, readings, post)
 	case len(readings) == 1 && readings[0].text != text:
 		return post(readings[0])

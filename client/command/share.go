@@ -71,7 +71,7 @@ func (r Resolver) resolveShare(line syntax.Parsed, sight state.Sight) state.Inte
 	if _, err := r.State.FindRoom(place); place[0] == '#' && err == nil {
 		share := func(reading roomReading) state.Intent { return r.shareWith(source, "#"+reading.room, reading.text) }
 		switch readings := roomReadings(r.State, place, comment); {
-		case len(readings) > 1:
+		case r.isInDoubt(place, readings):
 			return askWhichRoom(r.State, readings, share)
 		case len(readings) == 1 && readings[0].text != comment:
 			return share(readings[0])

@@ -1,6 +1,7 @@
 package tui
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -21,6 +22,11 @@ const (
 	maxCatchUp = 2 * time.Second
 
 	maxWaitingEvents = 1 << 15
+)
+
+var (
+	completesToStoredText = regexp.MustCompile(`^/(edit|topic) $`)
+	impliesLastMessage    = regexp.MustCompile(`^/(edit|delete|pin)($| +[^ #]| +$)`)
 )
 
 // typeAhead holds the terminal's input that has not run yet.
@@ -104,17 +110,19 @@ func (a *app) mustWait(e tcell.Event) bool {
 }
 
 // awaitedBy names what has yet to arrive for a key that would otherwise choose another message, room or user, or returns
-// "". Commands need no such rule, because they wait for the cluster or are refused.
+// "". Other commands need no such rule, because they wait for the cluster themselves.
 func (a *app) awaitedBy(e tcell.Event) string {
 	key, isKey := e.(*tcell.EventKey)
 	if !isKey || a.st.Page != state.PageChat || a.st.Overlay != state.OverlayNone {
 		return ""
 	}
 	act, _ := a.keys.find(key)
-	completesEdit := act.name == "complete" && strings.HasPrefix(a.st.Draft().String(), "/edit ")
+	draft := a.st.Draft().String()
+	usesLastChange := act.name == "choose-older" || (act.name == "complete" && completesToStoredText.MatchString(draft)) ||
+		(act.name == "send" && impliesLastMessage.MatchString(draft))
 	isRelativeMove := slices.Contains([]string{"next-room", "previous-room", "next-unread", "last-room"}, act.name)
 	switch {
-	case (act.name == "choose-older" || completesEdit) && a.st.Chosen == 0 && a.st.Current().HasPending():
+	case usesLastChange && a.st.Chosen == 0 && a.chat.AwaitsOwnChange():
 		return "your last message"
 	case isRelativeMove && a.chat.AwaitsPlace():
 		return "the room to open"

@@ -72,6 +72,22 @@ func TestKeysOutlastALongStall(t *testing.T) {
 	}
 }
 
+func TestKeysWaitForEveryKindOfChange(t *testing.T) {
+	for _, change := range []string{"two\r", "/edit #1 two\r", "/delete #1\r", "/topic two\r"} {
+		for _, keys := range []string{"\x1b[1;2A", "/edit \t", "/topic \t", "/edit three\r", "/delete\r", "/pin\r"} {
+			synctest.Test(t, func(t *testing.T) {
+				_, a, _ := newAccountApp(t)
+				a.typed("one\n")
+				a.settle()
+				a.receiveKeys(change + keys)
+				if a.ahead.question.awaited == "" {
+					t.Errorf("%q has not waited for %q", keys, change)
+				}
+			})
+		}
+	}
+}
+
 func TestEscAndAWordAfterASelectionAsk(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, a, _ := newAccountApp(t)

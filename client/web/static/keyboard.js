@@ -5,6 +5,7 @@ import {$, closest, dialog, findAll, input} from './dom.js'
 import {context} from './drafts.js'
 import {format} from './formatting.js'
 import {choose, linkOf} from './navigation.js'
+import {hasCommandOnItsWay} from './outbox.js'
 import {openPanel, openSearch} from './panels.js'
 import {roomLinks} from './place.js'
 import {isShown} from './room_list.js'
@@ -73,7 +74,7 @@ const hasOpened = () => !isPlaceholder(state.room) || hasStopped()
 function hasFinalRows() {
 	if (hasStopped()) return true
 	const isLoaded = state.inThread ? !!$('thread-rows').querySelector('[data-thread]') : hasCurrentRows() || !state.room
-	return isLoaded && !$('chat').querySelector('.unsent:not(.failed)')
+	return isLoaded && !hasCommandOnItsWay() && !$('chat').querySelector('.unsent:not(.failed)')
 }
 
 /** editLast edits the user's last message, unless the page cannot know which that is. */

@@ -107,6 +107,12 @@ function transmitWaiting() {
 	for (const entry of entries().filter(entry => entry.isNew && own.has(entry.id))) transmit(entry)
 }
 
+/** hasCommandOnItsWay reports whether a command of this page, such as an edit, may be about to change the rows. */
+export function hasCommandOnItsWay() {
+	const isSent = (/** @type {Entry} */ entry) => own.has(entry.id) && !entry.failure && !entry.question
+	return running.size > 0 || entries().some(entry => entry.command && isHere(entry) && isSent(entry))
+}
+
 /** questions returns the entries whose question is for the chosen place. */
 export const questions = () => entries().filter(entry => entry.question && isHere(entry))
 

@@ -35,6 +35,7 @@ func TestLongKeysInAStallInPage(t *testing.T) {
 		"new room":   "<Ctrl-k>|alex|<ArrowDown>|<ArrowDown>|<Enter>|one|<Enter>|:smil|<Tab>|two|<Enter>",
 		"same room":  "/join tea|<Enter>|one|<Enter>|[#rooms a[data-room=tea]]|two|<Enter>",
 		"early Tab":  "one|<Enter>|/topic |<Tab>|two words|<Enter>",
+		"two edits":  "one|<Enter>|<ArrowUp>|!|<Enter>|<ArrowUp>|?|<Enter>|/edit two|<Enter>|<ArrowUp>| three|<Enter>",
 		"closed":     "/help|<Enter>|<Escape>|do not|<Enter>|/search x|<Enter>|<Escape>|deploy|<Enter>",
 		"dialogs":    "/rooms|<Enter>|te|<ArrowDown>|<ArrowDown>|<Enter>|one|<Enter>|" + openShare + "ps42|<Enter>|two|<Enter>",
 	} {
@@ -49,7 +50,10 @@ const (
 )
 
 // pageStep is a key by its name in keyboard.js, a click on the first match of a CSS selector, or some text.
-type pageStep struct{ key, click, text string }
+type pageStep struct {
+	key, click, text string
+	isHidden         bool // the patient run could not click, so the hurried run must not either
+}
 
 func (s pageStep) String() string { return cmp.Or(s.key, s.click, strconv.Quote(s.text)) }
 
@@ -146,6 +150,9 @@ func playInPage(t *testing.T, steps []pacedStep[pageStep], isHurried bool) (resu
 	p.settle()
 	if isHurried {
 		playHurriedly(d.link, steps, func(s pageStep) {
+			if s.isHidden {
+				return
+			}
 			// A user clicks only what is on the screen, and reads a failure before she goes elsewhere.
 			if s.click != "" && p.eval(fmt.Sprintf("%s || !$(%q)", pageIsQueueing, s.click)) == "true" {
 				d.link.repair()
@@ -158,7 +165,8 @@ func playInPage(t *testing.T, steps []pacedStep[pageStep], isHurried bool) (resu
 			}
 		})
 	} else {
-		for _, s := range steps {
+		for i, s := range steps {
+			steps[i].step.isHidden = s.step.click != "" && !p.canClick(s.step.click)
 			if s.step.key == "Enter" && p.eval("$('#context').innerText.includes('Editing')") == "true" {
 				result.replaced = append(result.replaced, d.storedItems()...)
 			}
@@ -184,12 +192,16 @@ func (p *tab) settle() {
 	p.await("Date.now() - window.changedAt > 100 && !(" + pageIsBusy + ")")
 }
 
+func (p *tab) canClick(selector string) bool {
+	return p.eval(fmt.Sprintf(`!!$(%q)?.checkVisibility() && $('dialog').open === $('dialog').contains($(%[1]q))`, selector)) == "true"
+}
+
 // perform skips a click on a control that is not displayed.
 func (p *tab) perform(s pageStep) {
 	p.t.Helper()
 	switch {
 	case s.click != "":
-		if p.eval(fmt.Sprintf(`!!$(%q)?.checkVisibility() && $('dialog').open === $('dialog').contains($(%[1]q))`, s.click)) == "true" {
+		if p.canClick(s.click) {
 			p.click(s.click, "")
 		}
 	case s.text != "":
