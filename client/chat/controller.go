@@ -58,9 +58,9 @@ type Controller struct {
 	skipped          *state.Destination // the place chosen before the last one, if the user left it while it was opening
 	changedRooms     []string           // the room of each edit or deletion in progress
 	isLookingAhead   bool               // see lookAhead
-	roomsDue         time.Time          // when isLoadingRooms gives up; zero once the rooms have loaded
-	views            Views              // for the lines that wait in a destination
-	startingGroup    sync.Mutex         // held by the effect that finds or creates a group, so that a repeated command finds it
+	loading          roomListLoading
+	views            Views      // for the lines that wait in a destination
+	startingGroup    sync.Mutex // held by the effect that finds or creates a group, so that a repeated command finds it
 }
 
 // core holds the data that the components of a Controller (history, read marks, persistence, search) share: the
@@ -188,9 +188,7 @@ func (c *Controller) ReadAll() { c.reads.readAll() }
 // Maintain does the work that can wait until a frame is displayed: it loads the records that the view lacks, sends read
 // marks to the user's other clients, and saves the state. Call it after every frame and every Tick.
 func (c *Controller) Maintain() {
-	if !c.isLoadingRooms() {
-		c.roomsDue = time.Time{}
-	}
+	c.maintainLoading()
 	c.showLinked()
 	c.history.loadActive()
 	c.checks.schedule()

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/command/syntax"
@@ -166,6 +167,27 @@ func TestPreviousRoomMayHaveOpenedInTheBackground(t *testing.T) {
 		a.Open("go")
 		if got := a.PreviousRoom(); got != "tea" {
 			t.Errorf("after the next choice: got #%s, want #tea", got)
+		}
+	})
+}
+
+func TestRoomNameWaitsAfterAnOutage(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := chattest.ServeInBubble(t, "go", comms.PersonalRoom("ada"))
+		f.GiveNames("A", map[string]string{})
+		a, until := inRooms(t, f, "go")
+		until("the rooms", func() bool { return !a.isLoadingRooms() })
+		a.maintainLoading()
+		for _, isUp := range []bool{false, true} {
+			a.st.Router.Up = isUp
+			a.Apply(client.RoomLink{Room: comms.PersonalRoom("ada"), State: client.LinkReconnecting})
+			a.maintainLoading()
+		}
+		if a.Apply(client.RoomLink{Room: comms.PersonalRoom("ada"), State: client.LinkUp}); !a.isLoadingRooms() {
+			t.Error("the wait has ended before the missed records could arrive")
+		}
+		if time.Sleep(catchUpTime); a.isLoadingRooms() {
+			t.Error("the wait has not ended")
 		}
 	})
 }

@@ -2,7 +2,6 @@ package chat
 
 import (
 	"context"
-	"slices"
 	"time"
 
 	"positivity-exchange/client"
@@ -30,7 +29,7 @@ func (c *Controller) trimConversations(joined string) {
 func (c *Controller) joinPersonalRoom() {
 	c.st.Personal, c.reads = c.st.Personal.Remembered(), readMarks{core: c.core} // discard the previous login's data
 	c.pushFailure, c.joinedRooms = "", joinedRooms{}
-	c.problems, c.roomsDue = ProblemChecks{}, c.opts.Now().Add(PageTimeout)
+	c.problems, c.loading = ProblemChecks{}, roomListLoading{giveUpAt: time.Now().Add(PageTimeout)}
 	c.resetPeople()
 	switch {
 	case !c.session.Own():
@@ -38,18 +37,6 @@ func (c *Controller) joinPersonalRoom() {
 	case !c.login.newName, c.st.Server.External:
 		c.loadPersonalRoom()
 	}
-}
-
-// isLoadingRooms reports whether the login has yet to list and join the user's rooms, which also provides their titles.
-// Rooms that are down do not count.
-func (c *Controller) isLoadingRooms() bool {
-	if c.session == nil || !c.opts.Now().Before(c.roomsDue) {
-		return false
-	}
-	awaitsList := c.session.Own() && !c.st.Personal.Known && !c.login.newName
-	return awaitsList || slices.ContainsFunc(c.st.Rooms, func(r *state.Room) bool {
-		return r.Joining && (r.Link.Room == "" || r.Link.State != client.LinkReconnecting)
-	})
 }
 
 // loadPersonalRoom joins the user's personal room and applies the account state stored there: private rooms,
@@ -130,6 +117,9 @@ func (c *Controller) applyPersonalRoomEvent(e client.Event) bool {
 	}
 	if steps.Reload {
 		c.loadPersonalRoom()
+	}
+	if link, is := e.(client.RoomLink); is {
+		c.loading.observeLink(link)
 	}
 	if told, is := e.(client.FactTold); is {
 		c.handlePushFailure(told)

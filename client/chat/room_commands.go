@@ -60,7 +60,7 @@ func (c *commands) Create(room comms.Room) bool {
 // operator role and retries.
 func (c *commands) SetFact(room string, fact comms.Fact, requiredSanction string, then ...comms.Fact) {
 	s := c.session
-	_, ofMessages := fact.Messages()
+	seqs, ofMessages := fact.Messages()
 	_, reacts := fact.Reaction()
 	// requiresOwner is true if the change requires the room owner's rights. Reacting does not, and neither does
 	// editing a message, which only its author may do.
@@ -75,6 +75,9 @@ func (c *commands) SetFact(room string, fact comms.Fact, requiredSanction string
 	end := c.keepUntilConfirmed(room, editLine(fact))
 	if ofMessages { // A change that has timed out may be stored all the same.
 		c.changedRooms, timeout = append(c.changedRooms, room), max(timeout, PageTimeout)
+	}
+	if ofMessages && fact.Value == "" {
+		*c.st = c.st.Update(room, func(r *state.Room) { r.DeletedHere = seqs[0] })
 	}
 	c.effects.RequestWithTimeout(timeout, func(ctx context.Context) func() {
 		err := setFact(ctx, s, room, requiredSanction, append([]comms.Fact{fact}, then...))

@@ -22,7 +22,7 @@ type Resolver struct {
 	Clock     string // the layout of a time of day
 	IsOffline bool   // nothing can be looked up, so only the users in State count
 
-	IsLoadingRooms bool // State may lack some of the user's rooms, or their current titles, because the login is recent
+	IsLoadingRooms bool // State may lack some of the user's rooms, or their current titles, after a login or an outage
 }
 
 // Resolve returns what a line does. It has no effects.

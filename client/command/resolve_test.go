@@ -340,3 +340,12 @@ func TestNoMessageIsImpliedWhileTheLastIsBeingSent(t *testing.T) {
 		}
 	}
 }
+
+func TestOwnDeletionDoesNotRefuseTheNextCommand(t *testing.T) {
+	s := office(t).Apply(changeRecord("ada", comms.DeletionOf(5), 7))
+	s.Current().DeletedHere = 5
+	sight := state.Sight{OnScreen: []uint64{3, 4, 5, 6}, Newest: 6}
+	if got := outcome(resolved(t, s, "/edit new", sight)); !strings.HasPrefix(got, "/edit #4 new") {
+		t.Errorf("got %s, want an edit of #4", got)
+	}
+}

@@ -33,6 +33,7 @@ type Room struct {
 	LastPin      uint64 // sequence number of the last pin or unpin that has arrived; 0 if none has
 	LastPosted   uint64 // sequence number of the newest record that this client has posted; 0 if none
 	LastDeletion uint64 // sequence number of the newest deletion that has been loaded; 0 if none has
+	DeletedHere  uint64 // sequence number of the message that this client has deleted last; 0 if none
 	CommandAt    uint64 // newest sequence number when the user began typing the command in Draft; 0 if unknown
 
 	Group     Group

@@ -52,7 +52,7 @@ const (
 // pageStep is a key by its name in keyboard.js, a click on the first match of a CSS selector, or some text.
 type pageStep struct {
 	key, click, text string
-	isHidden         bool // the patient run could not click, so the hurried run must not either
+	isHidden         bool // the patient run has skipped the step, so the hurried run must too
 }
 
 func (s pageStep) String() string { return cmp.Or(s.key, s.click, strconv.Quote(s.text)) }
@@ -165,13 +165,18 @@ func playInPage(t *testing.T, steps []pacedStep[pageStep], isHurried bool) (resu
 			}
 		})
 	} else {
+		isStuck := false
 		for i, s := range steps {
-			steps[i].step.isHidden = s.step.click != "" && !p.canClick(s.step.click)
+			if steps[i].step.isHidden = isStuck || (s.step.click != "" && !p.canClick(s.step.click)); steps[i].step.isHidden {
+				continue
+			}
 			if s.step.key == "Enter" && p.eval("$('#context').innerText.includes('Editing')") == "true" {
 				result.replaced = append(result.replaced, d.storedItems()...)
 			}
 			p.perform(s.step)
 			p.settle()
+			// The finder stays open if nothing matches, and takes all later keys. An early Enter closes it, and fails.
+			isStuck = s.step.key == "Enter" && p.eval("$('dialog').open && $('dialog').innerText.includes('No room or user has')") == "true"
 		}
 	}
 	p.settle()
