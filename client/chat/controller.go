@@ -56,7 +56,7 @@ type Controller struct {
 	deleting         string             // the room whose deletion the user has requested last
 	missingRoom      string             // see openPrivateNamesake
 	skipped          *state.Destination // the place chosen before the last one, if the user left it while it was opening
-	changedRooms     []string           // the room of each edit or deletion in progress
+	ownChanges       []*ownChange       // oldest first
 	isLookingAhead   bool               // see lookAhead
 	loading          roomListLoading
 	views            Views      // for the lines that wait in a destination

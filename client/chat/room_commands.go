@@ -73,8 +73,9 @@ func (c *commands) SetFact(room string, fact comms.Fact, requiredSanction string
 	user, isRole := roles.UserOf(fact.Key)
 	seen := isRole && c.st.HasSeen(room, user) // whether the user was seen in the room; checked now, before a ban removes the user
 	end := c.keepUntilConfirmed(room, editLine(fact))
+	change := &ownChange{room, fact.Key}
 	if ofMessages { // A change that has timed out may be stored all the same.
-		c.changedRooms, timeout = append(c.changedRooms, room), max(timeout, PageTimeout)
+		c.ownChanges, timeout = append(c.ownChanges, change), max(timeout, PageTimeout)
 	}
 	if ofMessages && fact.Value == "" {
 		*c.st = c.st.Update(room, func(r *state.Room) { r.DeletedHere = seqs[0] })
@@ -89,9 +90,7 @@ func (c *commands) SetFact(room string, fact comms.Fact, requiredSanction string
 			notice = ChangeNotice(ctx, s, room, fact)
 		}
 		return func() {
-			if i := slices.Index(c.changedRooms, room); ofMessages && i >= 0 {
-				c.changedRooms = slices.Delete(c.changedRooms, i, i+1)
-			}
+			c.endOwnChange(change, err)
 			report(room, 0, err)
 			end(err != nil && !c.restoreRejectedEdit(room, fact))
 			switch {

@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"time"
 
+	"positivity-exchange/client"
 	"positivity-exchange/client/command"
 	"positivity-exchange/client/state"
 )
@@ -42,7 +44,34 @@ func (c *Controller) AwaitsNames() bool {
 
 // AwaitsOwnChange reports whether a message, topic, edit or deletion of the user is on its way to the active room.
 func (c *Controller) AwaitsOwnChange() bool {
-	return c.st.Current().HasPending() || slices.Contains(c.changedRooms, c.st.Active)
+	return c.st.Current().HasPending() || slices.ContainsFunc(c.ownChanges, func(one *ownChange) bool { return one.room == c.st.Active })
+}
+
+// ownChange is an edit or a deletion whose record this client has yet to apply.
+type ownChange struct{ room, key string }
+
+// noteOwnChange ends the oldest change of which e is the record.
+func (c *Controller) noteOwnChange(e client.Event) {
+	m, isRecord := e.(client.Message)
+	if !isRecord || len(c.ownChanges) == 0 || m.User != c.st.User {
+		return
+	}
+	fact, _ := m.Fields.Fact()
+	if i := slices.IndexFunc(c.ownChanges, func(one *ownChange) bool { return *one == ownChange{m.Room, fact.Key} }); i >= 0 {
+		c.ownChanges = slices.Delete(c.ownChanges, i, i+1)
+	}
+}
+
+// endOwnChange handles the response to a change. That can overtake the record, but a change without effect has none.
+func (c *Controller) endOwnChange(change *ownChange, err error) {
+	end := func() {
+		c.ownChanges = slices.DeleteFunc(c.ownChanges, func(one *ownChange) bool { return one == change })
+	}
+	if err != nil {
+		end()
+	} else if slices.Contains(c.ownChanges, change) {
+		c.effects.After(time.Second, end)
+	}
 }
 
 // AwaitsPlace reports whether a place that the user has chosen is still opening.
