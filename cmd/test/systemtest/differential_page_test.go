@@ -53,6 +53,7 @@ const (
 type pageStep struct {
 	key, click, text string
 	isHidden         bool // the patient run has skipped the step, so the hurried run must too
+	followsStop      bool // the patient run has performed it with a failure on the screen
 }
 
 func (s pageStep) String() string { return cmp.Or(s.key, s.click, strconv.Quote(s.text)) }
@@ -158,7 +159,7 @@ func playInPage(t *testing.T, steps []pacedStep[pageStep], isHurried bool) (resu
 				d.link.repair()
 				p.settle()
 			}
-			if s.text != "" || s.key == "Enter" || p.eval(pageHasStopped) == "false" {
+			if s.text != "" || s.key == "Enter" || s.followsStop || p.eval(pageHasStopped) == "false" {
 				p.perform(s)
 			} else if p.eval("$('dialog').open") == "true" { // The later text assumes this step, and must not choose a room.
 				p.press("Escape", 0)
@@ -170,6 +171,7 @@ func playInPage(t *testing.T, steps []pacedStep[pageStep], isHurried bool) (resu
 			if steps[i].step.isHidden = isStuck || (s.step.click != "" && !p.canClick(s.step.click)); steps[i].step.isHidden {
 				continue
 			}
+			steps[i].step.followsStop = p.eval(pageHasStopped) == "true"
 			if s.step.key == "Enter" && p.eval("$('#context').innerText.includes('Editing')") == "true" {
 				result.replaced = append(result.replaced, d.storedItems()...)
 			}
