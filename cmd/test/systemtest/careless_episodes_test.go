@@ -321,8 +321,12 @@ func (u *carelessUser) changeLastMessage() {
 		return
 	}
 	u.pause()
+	_, isTerminal := u.frontEnd.(*simulatedTerminal)
 	s := u.awaitSight("the outcome of the edit", func(s sight) bool {
 		u.check()
+		if isTerminal { // There, the line stays in the input only while Enter waits for her last message.
+			s.Input = ""
+		}
 		return s.Question != "" || edit.seq != 0 || strings.Contains(s.Unsent+s.Input, edit.text)
 	})
 	if s.Question != "" {

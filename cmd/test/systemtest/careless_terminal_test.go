@@ -117,6 +117,9 @@ func (term *simulatedTerminal) rows() (rows []string) {
 // with the description, the messages, and the header.
 func (term *simulatedTerminal) look() (s sight) {
 	rows := term.rows()
+	if strings.HasPrefix(rows[0], " Waiting for ") { // A key has waited for long, and its notice covers the screen.
+		return sight{Destination: opening, DescribedAtEnter: term.describedAtEnter, Waiting: true, Everything: strings.Join(rows, "\n")}
+	}
 	status := rows[len(rows)-1]
 	input := lastRowWith(rows, `^ *(ada )?▸`)
 	rule := lastRowWith(rows[:input], `^─`)
