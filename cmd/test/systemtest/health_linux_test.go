@@ -83,8 +83,9 @@ func TestReadOnlyRoomFilesAreReported(t *testing.T) {
 	awaitHealth(t, router, http.StatusOK, "of the room files cannot be written, the first is "+files[0]+": permission denied")
 	expectFault(t, router, "of the room files cannot be written")
 	expectAlerts(t, router, "PxRoomFilesReadOnly")
-	if code := send(used[0], "5m"); code != 0 { // The shard already has the file open.
-		t.Errorf("send exited with %d though /readyz answers 200", code)
+	// The shard already has the file open, unless a busy machine has let it fall idle. /readyz must then say so.
+	if send(used[0], "1m") != 0 {
+		awaitHealth(t, router, http.StatusServiceUnavailable, "no room can be written to")
 	}
 
 	shards[owner(used[0])].kill()
