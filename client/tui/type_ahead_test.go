@@ -8,6 +8,7 @@ import (
 
 	"github.com/gdamore/tcell/v2"
 
+	"positivity-exchange/client/internal/chattest"
 	"positivity-exchange/client/state"
 	"positivity-exchange/client/tui/term"
 	"positivity-exchange/comms"
@@ -16,7 +17,9 @@ import (
 // runFrames runs the waiting input as the event loop does.
 func (a *app) runFrames() {
 	for a.runWaitingInput(a.handleTerminalEvent) {
-		time.Sleep(time.Millisecond)
+		if a.chat.AwaitsResponse() { // Only tests in a synctest bubble have a session.
+			time.Sleep(maxCatchUp / 4)
+		}
 		a.draw()
 		a.ahead.isDrawn = true
 	}
@@ -46,15 +49,16 @@ func TestKeysOutlastALongStall(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				f, a, _ := newAccountApp(t)
-				f.Mu.Lock()
+				f := chattest.ServeInBubble(t, "go")
 				f.Override = func(command comms.Command) comms.Event {
 					if list, ok := command.(comms.ListPeople); ok {
 						return comms.PeopleList{Tag: list.Tag, People: []comms.Profile{{User: "zoe"}}}
 					}
 					return nil
 				}
-				f.Mu.Unlock()
+				a, until := newOfflineApp(t, "go", f.Addr())
+				a.logIn(t, f)
+				until("in the room", func() bool { return a.st.Current().Joined })
 				a.typed("one\n")
 				a.settle()
 				for _, keys := range []string{c.keys, c.answer} {
