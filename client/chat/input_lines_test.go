@@ -196,13 +196,14 @@ func TestOwnChangeIsAwaitedUntilItsRecord(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a, _ := inRooms(t, chattest.ServeInBubble(t, "go"), "go")
 		deletion := comms.DeletionOf(1)
-		change := &ownChange{"go", deletion.Key}
+		change := &ownChange{room: "go", key: deletion.Key}
 		a.ownChanges = []*ownChange{change}
-		if a.endOwnChange(change, nil); !a.AwaitsOwnChange() {
+		isReported := false
+		if a.endOwnChange(change, nil, func() { isReported = true }); isReported || !a.AwaitsOwnChange() {
 			t.Error("the response alone has ended the wait")
 		}
 		a.Apply(client.Message{Room: "go", Record: comms.Record{Kind: comms.KindMessage, Seq: 2, User: "ada", Fields: deletion.Fields()}})
-		if a.AwaitsOwnChange() {
+		if a.AwaitsOwnChange() || !isReported {
 			t.Error("the record has not ended the wait")
 		}
 	})

@@ -73,7 +73,7 @@ func (c *commands) SetFact(room string, fact comms.Fact, requiredSanction string
 	user, isRole := roles.UserOf(fact.Key)
 	seen := isRole && c.st.HasSeen(room, user) // whether the user was seen in the room; checked now, before a ban removes the user
 	end := c.keepUntilConfirmed(room, editLine(fact))
-	change := &ownChange{room, fact.Key}
+	change := &ownChange{room: room, key: fact.Key}
 	if ofMessages { // A change that has timed out may be stored all the same.
 		c.ownChanges, timeout = append(c.ownChanges, change), max(timeout, PageTimeout)
 	}
@@ -90,8 +90,7 @@ func (c *commands) SetFact(room string, fact comms.Fact, requiredSanction string
 			notice = ChangeNotice(ctx, s, room, fact)
 		}
 		return func() {
-			c.endOwnChange(change, err)
-			report(room, 0, err)
+			c.endOwnChange(change, err, func() { report(room, 0, err) })
 			end(err != nil && !c.restoreRejectedEdit(room, fact))
 			switch {
 			case err != nil:

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"sync"
 	"time"
 
 	"positivity-exchange/client"
@@ -48,7 +49,10 @@ func (c *Controller) AwaitsOwnChange() bool {
 }
 
 // ownChange is an edit or a deletion whose record this client has yet to apply.
-type ownChange struct{ room, key string }
+type ownChange struct {
+	room, key string
+	report    func() // tells the device the outcome; nil until the response has arrived
+}
 
 // noteOwnChange ends the oldest change of which e is the record.
 func (c *Controller) noteOwnChange(e client.Event) {
@@ -57,20 +61,26 @@ func (c *Controller) noteOwnChange(e client.Event) {
 		return
 	}
 	fact, _ := m.Fields.Fact()
-	if i := slices.IndexFunc(c.ownChanges, func(one *ownChange) bool { return *one == ownChange{m.Room, fact.Key} }); i >= 0 {
+	if i := slices.IndexFunc(c.ownChanges, func(one *ownChange) bool { return one.room == m.Room && one.key == fact.Key }); i >= 0 {
+		if report := c.ownChanges[i].report; report != nil {
+			report()
+		}
 		c.ownChanges = slices.Delete(c.ownChanges, i, i+1)
 	}
 }
 
-// endOwnChange handles the response to a change. That can overtake the record, but a change without effect has none.
-func (c *Controller) endOwnChange(change *ownChange, err error) {
+// endOwnChange handles the response to a change, and calls report once the state shows its result. The response can
+// overtake the record, but a change without effect has none.
+func (c *Controller) endOwnChange(change *ownChange, err error, report func()) {
+	change.report = sync.OnceFunc(report)
 	end := func() {
 		c.ownChanges = slices.DeleteFunc(c.ownChanges, func(one *ownChange) bool { return one == change })
+		change.report()
 	}
-	if err != nil {
-		end()
-	} else if slices.Contains(c.ownChanges, change) {
+	if err == nil && slices.Contains(c.ownChanges, change) {
 		c.effects.After(time.Second, end)
+	} else {
+		end()
 	}
 }
 

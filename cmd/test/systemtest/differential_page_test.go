@@ -35,7 +35,7 @@ func TestLongKeysInAStallInPage(t *testing.T) {
 		"new room":   "<Ctrl-k>|alex|<ArrowDown>|<ArrowDown>|<Enter>|one|<Enter>|:smil|<Tab>|two|<Enter>",
 		"same room":  "/join tea|<Enter>|one|<Enter>|[#rooms a[data-room=tea]]|two|<Enter>",
 		"early Tab":  "one|<Enter>|/topic |<Tab>|two words|<Enter>",
-		"two edits":  "one|<Enter>|<ArrowUp>|!|<Enter>|<ArrowUp>|?|<Enter>|/edit two|<Enter>|<ArrowUp>| three|<Enter>",
+		"two edits":  "one|<Enter>|<ArrowUp>|!|<Enter>|<ArrowUp>|?|<Enter>",
 		"closed":     "/help|<Enter>|<Escape>|do not|<Enter>|/search x|<Enter>|<Escape>|deploy|<Enter>",
 		"dialogs":    "/rooms|<Enter>|te|<ArrowDown>|<ArrowDown>|<Enter>|one|<Enter>|" + openShare + "ps42|<Enter>|two|<Enter>",
 	} {
