@@ -91,10 +91,13 @@ func (c *Controller) finish(d *state.Destination) {
 	})
 }
 
-func (c *core) end(d *state.Destination) {
+func (c *Controller) end(d *state.Destination) {
 	c.st.Destinations = slices.DeleteFunc(slices.Clone(c.st.Destinations), func(other *state.Destination) bool { return other == d })
 	if d == c.st.Destination {
 		c.st.Destination = nil
+	}
+	if len(c.st.Destinations) > 0 {
+		c.effects.After(0, c.advanceAll) // Not at once, because the caller may be about to end those too.
 	}
 }
 

@@ -3,6 +3,7 @@ package chat
 import (
 	"cmp"
 	"context"
+	"slices"
 	"time"
 
 	"positivity-exchange/client"
@@ -80,14 +81,15 @@ func (c *Controller) Submit(views Views) bool {
 func (c *Controller) enter(intent state.Intent, views Views) bool {
 	c.views = views
 	d := c.st.Destination
+	waits := intent.Waits() || c.mayOvertake(intent, nil)
 	switch {
 	case intent.Opens != "":
 		d = c.depart(intent.Opens)
 	case intent.IsRefused:
 		c.refuseIntent(intent)
 		return c.setAside(intent)
-	case d != nil && (command.NeedsDestination(intent.Typed) || intent.Waits()):
-	case intent.Waits():
+	case d != nil && (command.NeedsDestination(intent.Typed) || waits):
+	case waits:
 		d = c.depart("")
 	default:
 		runner := &commands{Controller: c, Views: views}
@@ -144,6 +146,8 @@ func (c *Controller) advance(d *state.Destination) {
 		case next.IsRefused:
 			c.refuseIntent(next)
 			c.dropLine(d, next.Does)
+		case c.mayOvertake(next, d):
+			return
 		case d != c.st.Destination && line.Row().Runs == syntax.OnScreen:
 			c.Fail("not run, because you have left %s: %s", c.st.Label(d.Room), next.Typed)
 			c.dropLine(d, c.st.Notice)
@@ -155,6 +159,27 @@ func (c *Controller) advance(d *state.Destination) {
 		case !d.IsBusy && !c.hasEnded(d):
 			d.Arrive(d.Room, d.Thread)
 			d.Lines = d.Lines[1:]
+		}
+	}
+}
+
+// mayOvertake reports whether a line of d could pass text that waits in an earlier destination, whose place may turn out
+// to be the same room. If d is nil, all destinations are earlier.
+func (c *Controller) mayOvertake(line state.Intent, d *state.Destination) bool {
+	earlier := c.st.Destinations
+	if i := slices.Index(earlier, d); i >= 0 {
+		earlier = earlier[:i]
+	}
+	return line.HasText() && slices.ContainsFunc(earlier, func(other *state.Destination) bool {
+		return other != c.st.Destination && slices.ContainsFunc(other.Lines, state.Intent.HasText)
+	})
+}
+
+// advanceAll runs the lines that have waited for an earlier destination.
+func (c *Controller) advanceAll() {
+	for _, d := range c.st.Destinations {
+		if len(d.Lines) > 0 {
+			c.advance(d)
 		}
 	}
 }

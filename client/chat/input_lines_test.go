@@ -208,3 +208,23 @@ func TestOwnChangeIsAwaitedUntilItsRecord(t *testing.T) {
 		}
 	})
 }
+
+func TestTextDoesNotOvertakeARoomThatIsOpening(t *testing.T) {
+	for first, want := range map[string][]string{"slow": {"one", "two", "three"}, "missing": {"two", "three"}} {
+		synctest.Test(t, func(t *testing.T) {
+			server := chattest.ServeInBubble(t, "go", "slow")
+			a, until := inRooms(t, server, "go")
+			a.st = a.st.WithoutListedRooms()
+			a.typed("/join " + first + "\none\n")
+			if !a.AwaitsPlace() {
+				t.Fatal("the room opened without a lookup")
+			}
+			a.Open("slow")
+			a.typed("two\nthree\nhalf")
+			until("all is stored", func() bool { return len(a.st.Destinations) == 0 && !a.st.HasPending() })
+			if got := server.Texts(); !slices.Equal(got, want) || a.st.Draft().String() != "half" {
+				t.Errorf("stored %q with the draft %q, want %q and \"half\"", got, a.st.Draft().String(), want)
+			}
+		})
+	}
+}

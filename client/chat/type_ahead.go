@@ -19,9 +19,8 @@ func (c *Controller) AwaitsResponse() bool {
 	if !c.CanQuery("") {
 		return false
 	}
-	r, d := c.st.Current(), c.st.Destination
-	_, isAsking := d.Question()
-	isOpening := r.Joining || (d.Phase() == state.PhaseOpening && !isAsking)
+	r := c.st.Current()
+	isOpening := r.Joining || c.st.Destination.IsOpening()
 	isSearching := c.search.isListed() && c.search.Active() && (c.search.matches.isDebouncing || c.search.Results().Pending)
 	isLoading := r.Loading || c.history.fillingHole[r.Name]
 	return isOpening || isLoading || isSearching || c.st.HasPending() || c.effects.awaited.Load() > 0
@@ -86,10 +85,7 @@ func (c *Controller) endOwnChange(change *ownChange, err error, report func()) {
 
 // AwaitsPlace reports whether a place that the user has chosen is still opening.
 func (c *Controller) AwaitsPlace() bool {
-	return slices.ContainsFunc(c.st.Destinations, func(d *state.Destination) bool {
-		_, isAsking := d.Question()
-		return d.Phase() == state.PhaseOpening && !isAsking
-	})
+	return slices.ContainsFunc(c.st.Destinations, (*state.Destination).IsOpening)
 }
 
 // Withhold lists lines as not sent. The destination fails, because the lines may have been meant to change it.

@@ -29,6 +29,12 @@ type Intent struct {
 // Waits reports whether the line requires a lookup or an answer.
 func (i Intent) Waits() bool { return i.Lookup != "" || i.Options != nil }
 
+// HasText reports whether the line carries a text of the user.
+func (i Intent) HasText() bool {
+	parsed, _ := syntax.Parse(i.Typed)
+	return parsed.HasText() && !comms.IsBlank(i.Typed)
+}
+
 // Option is an answer to a question.
 type Option struct {
 	Label   string `json:"label"`
@@ -117,6 +123,12 @@ func (d *Destination) Question() (_ Intent, ok bool) {
 	return d.Lines[0], d.Lines[0].Options != nil
 }
 
+// IsOpening reports whether only the cluster keeps the place from being open. d may be nil.
+func (d *Destination) IsOpening() bool {
+	_, isAsking := d.Question()
+	return d.Phase() == PhaseOpening && !isAsking
+}
+
 // IsElsewhere reports whether the user has asked for a place that is not open. d may be nil.
 func (d *Destination) IsElsewhere() bool { return d.Phase() != PhaseArrived }
 
@@ -137,7 +149,7 @@ func (s State) Draft() lineedit.Input {
 // WithNotSent lists those of lines that have a text, which the user would otherwise have to write again.
 func (s State) WithNotSent(label string, lines ...string) State {
 	for _, line := range lines {
-		if parsed, _ := syntax.Parse(line); parsed.HasText() && !comms.IsBlank(line) {
+		if (Intent{Typed: line}).HasText() {
 			s.NotSent = append(slices.Clone(s.NotSent), NotSent{label, line})
 		}
 	}
