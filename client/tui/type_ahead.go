@@ -1,13 +1,13 @@
 package tui
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/gdamore/tcell/v2"
 
+	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/state"
 	"positivity-exchange/client/tui/term"
 	"positivity-exchange/resources/contain"
@@ -22,11 +22,6 @@ const (
 	maxCatchUp = 2 * time.Second
 
 	maxWaitingEvents = 1 << 15
-)
-
-var (
-	completesToStoredText = regexp.MustCompile(`^/(edit|topic) $`)
-	impliesLastMessage    = regexp.MustCompile(`^/(edit|delete|pin)($| +[^ #]| +$)`)
 )
 
 // typeAhead holds the terminal's input that has not run yet.
@@ -117,13 +112,13 @@ func (a *app) awaitedBy(e tcell.Event) string {
 		return ""
 	}
 	act, _ := a.keys.find(key)
-	draft := a.st.Draft().String()
-	usesLastChange := act.name == "choose-older" || (act.name == "complete" && completesToStoredText.MatchString(draft)) ||
-		(act.name == "send" && impliesLastMessage.MatchString(draft))
+	line, _ := syntax.Parse(a.st.Draft().String())
+	completesToStoredText := act.name == "complete" && line.Args == "" && (line.Command == "edit" || line.Command == "topic")
+	usesLastChange := act.name == "choose-older" || completesToStoredText || (act.name == "send" && line.MayMeanLastMessage())
 	isRelativeMove := slices.Contains([]string{"next-room", "previous-room", "next-unread", "last-room"}, act.name)
 	switch {
 	case usesLastChange && a.st.Chosen == 0 && a.chat.AwaitsOwnChange():
-		return "your last message"
+		return "your last message or edit"
 	case isRelativeMove && a.chat.AwaitsPlace():
 		return "the room to open"
 	case act.name == "complete" && a.chat.AwaitsNames():

@@ -77,6 +77,17 @@ func (p Parsed) Opens() Place {
 	return row.Opens
 }
 
+// MayMeanLastMessage reports whether the line names no message, and would act on one that the user has just sent.
+func (p Parsed) MayMeanLastMessage() bool {
+	seq, _ := CutNumber(p.Args)
+	switch p.Row().Target {
+	case OwnMessage, NewestMessage, MessageAndPlace, MessageAndTime, NoteAndTime:
+		return seq == 0
+	default:
+		return p.Command == "thread" && seq == 0
+	}
+}
+
 // HasText reports whether the line carries the user's text or files.
 func (p Parsed) HasText() bool {
 	carries := p.Row().Text
