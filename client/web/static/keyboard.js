@@ -1,6 +1,7 @@
 // Shortcuts, and the rule that typing goes to the input.
 import {perform} from './buttons.js'
 import {send} from './connection.js'
+import {fail} from './destination.js'
 import {$, closest, dialog, findAll, input} from './dom.js'
 import {context} from './drafts.js'
 import {format} from './formatting.js'
@@ -77,11 +78,15 @@ function hasFinalRows() {
 	return isLoaded && !hasCommandOnItsWay() && !$('chat').querySelector('.unsent:not(.failed)')
 }
 
-/** editLast edits the user's last message, unless the page cannot know which that is. */
+/** editLast edits the user's last message. If the page lacks it, the correction that follows must not become a message. */
 function editLast() {
-	const hasLater = (state.page.newer && !state.inThread) || !!$('chat').querySelector('.unsent')
+	if (context.reply || context.edit || hasStopped()) return
 	const last = findAll($(state.inThread ? 'thread-rows' : 'rows'), '.editable').at(-1)
-	if (last && !hasLater && !context.reply && !context.edit) perform('edit', {seq: Number(last.parentElement?.dataset.seq)})
+	const hasUnsent = !!$('chat').querySelector('.unsent') || hasCommandOnItsWay()
+	const showsNewest = state.inThread || !state.page.newer
+	if (hasUnsent) fail('Edit', 'you cannot edit your last message while some of your text is not sent')
+	else if (!last && !hasFinalRows()) fail('Edit', 'you are offline, and your last message is not loaded')
+	else if (last && showsNewest) perform('edit', {seq: Number(last.parentElement?.dataset.seq)})
 }
 
 /**

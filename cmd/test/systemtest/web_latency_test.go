@@ -62,6 +62,17 @@ func TestLongWebKeysWaitInOrder(t *testing.T) {
 	p.seeInput("hidden")
 	d.startIn(0)
 
+	t.Log("without a connection, a correction of an unsent message does not become a message")
+	d.link.unplug()
+	p.see("#status", "Offline")
+	p.say("at 5")
+	p.press("ArrowUp", 0)
+	p.say(" pm")
+	d.link.repair()
+	d.awaitStored("at 5", "general")
+	p.see(".failed", "pm")
+	d.startIn(0)
+
 	t.Log("no row takes the place of a button that has yet to arrive")
 	d.link.hold()
 	p.click("#rooms [data-panel=direct]", "")
