@@ -65,7 +65,7 @@ func AskAsOperator(ctx context.Context, dial peer.Dial, addr string, secret []by
 	for {
 		switch e, err := conn.ReadEvent(); e := e.(type) {
 		case nil:
-			return nil, err
+			return nil, cmp.Or(ctx.Err(), err) // The end of ctx closes the connection.
 		case comms.Error:
 			return nil, &e
 		case comms.Goodbye: // The shard is stopping or full, and has not executed the command.
