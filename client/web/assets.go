@@ -133,10 +133,10 @@ func joinStyles(contents map[string][]byte) {
 	contents[joined] = regexp.MustCompile(`(?s) ?/\*.*?\*/`).ReplaceAll(contents[joined], nil)
 }
 
-// commandKinds returns the names and aliases of the slash commands, each as name:kind:text:dialog. A command that
+// commandKinds returns the names and aliases of the slash commands, each as name:kind:text:dialog:last. A command that
 // opens a room is "again" or "once", which says whether the page may repeat it after a lost connection. A command that
 // needs no room is "anywhere". /dm and /thread depend on their arguments. text is a syntax.Carries. dialog is
-// empty unless the command may open a dialog or a search.
+// empty unless the command may open a dialog or a search, and last unless it may mean the user's last message.
 func commandKinds() string {
 	var words []string
 	for _, c := range syntax.Commands() {
@@ -153,12 +153,15 @@ func commandKinds() string {
 		case c.Runs == syntax.Anywhere:
 			kind = "anywhere"
 		}
-		dialog := ""
+		dialog, last := "", ""
 		if c.HasDialog {
 			dialog = "yes"
 		}
+		if (syntax.Parsed{Command: c.Name}).MayMeanLastMessage() {
+			last = "yes"
+		}
 		for _, name := range append([]string{c.Name}, c.Also...) {
-			words = append(words, name+":"+kind+":"+string(c.Text)+":"+dialog)
+			words = append(words, strings.Join([]string{name, kind, string(c.Text), dialog, last}, ":"))
 		}
 	}
 	return strings.Join(words, " ")

@@ -8,7 +8,7 @@ import {closest, dialog, find, findAll, input, touch} from './dom.js'
 import {setContext} from './drafts.js'
 import {choose, closeThread, followLink, linkOf, openList, openThread, reveal, writeIn} from './navigation.js'
 import {notLoaded, showConfirmation, showNotice, showOffline} from './notices.js'
-import {discard, newEntry, post, run} from './outbox.js'
+import {discard, hasCommandOnItsWay, newEntry, post, run} from './outbox.js'
 import {changePanel, closePanel, isListed, openPanel, openSearch, query, releasePanel, shareWith} from './panels.js'
 import {react} from './reactions.js'
 import {toggleSection} from './room_list.js'
@@ -18,7 +18,7 @@ import {closeSearch, searchField, showResults} from './search.js'
 import {signOut} from './signin.js'
 import {state} from './state.js'
 import {threadCoversRoom} from './thread.js'
-import {defers, resumeKeys} from './type_ahead.js'
+import {defers, resumeKeys, whenReady} from './type_ahead.js'
 
 const picture = find(document, '#picture', HTMLInputElement)
 
@@ -36,7 +36,10 @@ export const actions = {
 	signout: signOut,
 	notes: () => runFromDialog('/dm @' + state.page.user),
 	reply: ({seq}) => startReply(seq),
-	edit: ({seq}) => startEdit(seq),
+	edit({seq}) {
+		closePanel()
+		whenReady(() => !hasCommandOnItsWay(), () => startEdit(seq)) // With its old text, it would undo an earlier edit.
+	},
 	thread: ({seq, text}) => openThread(text ? {user: text, seq} : threadOf(seq)),
 	'close-thread': closeThread,
 	'write-here': () => writeIn(!state.inThread),

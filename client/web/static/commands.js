@@ -1,9 +1,9 @@
 // What the page must know about slash commands before the server has responded; see commandKinds in assets.go.
 
-/** The kind of each command, which of its arguments are the user's text, and whether it may open a dialog, by its names. */
+/** The properties of each command, by its names. */
 const commands = new Map(document.documentElement.dataset.commands?.split(' ').map(word => {
-	const [name, kind, text, dialog] = word.split(':')
-	return ['/' + name, {kind, text, dialog}]
+	const [name, kind, text, dialog, last] = word.split(':')
+	return ['/' + name, {kind, text, dialog, last}]
 }))
 
 /** @param {string} text */
@@ -26,6 +26,9 @@ export const isKnownCommand = text => commands.has(text)
 
 /** @param {string} text is a command that may open a dialog or a search, which then gets the next keys */
 export const mayOpenDialog = text => !!commandIn(text)?.dialog
+
+/** @param {string} text is a command that names no message, and would act on one that the user has just sent */
+export const mayMeanLastMessage = text => !!commandIn(text)?.last && !/^\S+ +#\d/.test(text)
 
 /** @param {string} text is an unknown command, or one that opens a room but names none */
 export function isIncomplete(text) {

@@ -1,7 +1,7 @@
 // Sending what the user has written.
 /** @import {Entry, Reply} from '../protocol.js' */
 import {attachedElsewhere, attachedIn, attachedTo, postWithFiles, recallAttachments, showAttachments} from './attachments.js'
-import {carriesText, escapePaste, isCommand, isIncomplete, isRepeatable, mayOpenDialog, needsNoRoom, placeIn} from './commands.js'
+import {carriesText, escapePaste, isCommand, isIncomplete, isRepeatable, mayMeanLastMessage, mayOpenDialog, needsNoRoom, placeIn} from './commands.js'
 import {handleCompletionKey, hideCompletions} from './completions.js'
 import {ask} from './connection.js'
 import {cancel, openWith} from './destination.js'
@@ -17,7 +17,7 @@ import {hideToolbar, messageOf, textOf} from './rows.js'
 import {goToEnd, scrollByPages} from './scroll.js'
 import {isPlaceholder, state, targetOf} from './state.js'
 import {alsoInRoom, showThreadEnd, threadCoversRoom} from './thread.js'
-import {deferNextKeys, defers} from './type_ahead.js'
+import {deferNextKeys, defers, defersEvenOffline} from './type_ahead.js'
 
 /** The server closes the connection for a larger action. */
 const maxActionBytes = 1e6
@@ -182,10 +182,10 @@ function replyInThread(user) {
 	focusInput()
 }
 
-/** @param {number} seq */
+/** @param {number} seq of a message, which may have been deleted. The result tells whether the edit has begun. */
 export function startEdit(seq) {
 	const text = messageOf(seq)?.dataset.source
-	if (text === undefined) return
+	if (text === undefined) return false
 	const isOnlyInThread = threadCoversRoom() || !!messageOf(seq)?.closest('#thread')
 	const hasThreadFocus = !!closest(document.activeElement, '#thread') && !!$('thread-rows').querySelector(`[data-seq="${seq}"]`)
 	writeIn(isOnlyInThread || hasThreadFocus, false)
@@ -194,6 +194,7 @@ export function startEdit(seq) {
 		setContext({edit: {seq, text}})
 	}
 	focusInput()
+	return true
 }
 
 function focusInput() {
@@ -202,12 +203,19 @@ function focusInput() {
 	input.focus()
 }
 
+/** @param {Event} e would send the input. It waits for the conversion of a paste, or for the message that a command may mean. */
+function defersSending(e) {
+	if (defers(e, () => !isConverting(), true)) return true
+	const hasTarget = () => !sight().isSending || !!state.failure || !$('question').hidden
+	return !context.edit && mayMeanLastMessage(input.value) && defersEvenOffline(e, hasTarget)
+}
+
 input.addEventListener('input', saveDraft)
 input.addEventListener('input', noteDraftRoot)
 input.addEventListener('keydown', e => {
 	if (e.isComposing || e.keyCode === 229 || e.altKey) return // 229: an input method is composing a word
 	if (e.key === 'Escape' && e.shiftKey) return // See keyboard.js.
-	if (e.key === 'Enter' && defers(e, () => !isConverting(), true)) return
+	if (e.key === 'Enter' && defersSending(e)) return
 	if (handleCompletionKey(e) || handleIntentKey(e)) return e.preventDefault()
 	const enterSends = e.ctrlKey || e.metaKey || !touch.matches && !isInCodeBlock()
 	if (e.key === 'Escape' && (context.reply || context.edit)) setContext({})
@@ -223,5 +231,5 @@ $('composer').addEventListener('submit', e => {
 	e.preventDefault()
 	submit()
 })
-$('send').addEventListener('click', e => defers(e, () => !isConverting(), true))
+$('send').addEventListener('click', defersSending)
 $('send').addEventListener('pointerdown', e => e.preventDefault()) // keeps a phone's keyboard open

@@ -12,7 +12,7 @@ import {roomLinks} from './place.js'
 import {isShown} from './room_list.js'
 import {hasCurrentRows, visibleRows} from './scroll.js'
 import {isPlaceholder, state} from './state.js'
-import {defers} from './type_ahead.js'
+import {defers, defersEvenOffline} from './type_ahead.js'
 
 /** @type {Record<string, () => void>} by shortcutOf. TestLongWebRoutes requires a row for each. */
 export const shortcuts = {
@@ -75,17 +75,16 @@ const hasOpened = () => !isPlaceholder(state.room) || hasStopped()
 function hasFinalRows() {
 	if (hasStopped()) return true
 	const isLoaded = state.inThread ? !!$('thread-rows').querySelector('[data-thread]') : hasCurrentRows() || !state.room
-	return isLoaded && !hasCommandOnItsWay() && !$('chat').querySelector('.unsent:not(.failed)')
+	const hasCachedRows = !state.online && !!$(state.inThread ? 'thread-rows' : 'rows').querySelector('article')
+	return (isLoaded || hasCachedRows) && !hasCommandOnItsWay() && !$('chat').querySelector('.unsent:not(.failed)')
 }
 
-/** editLast edits the user's last message. If the page lacks it, the correction that follows must not become a message. */
+/** editLast edits the user's last message. If that has failed, the correction that follows must not become a message. */
 function editLast() {
 	if (context.reply || context.edit || hasStopped()) return
 	const last = findAll($(state.inThread ? 'thread-rows' : 'rows'), '.editable').at(-1)
-	const hasUnsent = !!$('chat').querySelector('.unsent') || hasCommandOnItsWay()
 	const showsNewest = state.inThread || !state.page.newer
-	if (hasUnsent) fail('Edit', 'you cannot edit your last message while some of your text is not sent')
-	else if (!last && !hasFinalRows()) fail('Edit', 'you are offline, and your last message is not loaded')
+	if ($('chat').querySelector('.unsent')) fail('Edit', 'you cannot edit your last message while some of your text is not sent')
 	else if (last && showsNewest) perform('edit', {seq: Number(last.parentElement?.dataset.seq)})
 }
 
@@ -96,7 +95,7 @@ function editLast() {
 function handleMessageKey(e) {
 	const message = closest(e.target, '#rows article, #thread-rows article')
 	const isUp = e.target === input && e.key === 'ArrowUp' && !input.value
-	if (isUp && defers(e, hasFinalRows)) return true
+	if (isUp && defersEvenOffline(e, hasFinalRows)) return true
 	if (isUp && !e.shiftKey) {
 		editLast()
 	} else if (isUp) {

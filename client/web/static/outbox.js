@@ -109,8 +109,8 @@ function transmitWaiting() {
 
 /** hasCommandOnItsWay reports whether a command of this page, such as an edit, may be about to change the rows. */
 export function hasCommandOnItsWay() {
-	const isSent = (/** @type {Entry} */ entry) => own.has(entry.id) && !entry.failure && !entry.question
-	return running.size > 0 || entries().some(entry => entry.command && isHere(entry) && isSent(entry))
+	const willRun = (/** @type {Entry} */ entry) => (own.has(entry.id) || !state.online) && !entry.failure && !entry.question
+	return running.size > 0 || entries().some(entry => entry.command && isHere(entry) && willRun(entry))
 }
 
 /** questions returns the entries whose question is for the chosen place. */

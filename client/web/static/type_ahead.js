@@ -6,9 +6,11 @@ import {$, closest, dialog, find} from './dom.js'
 import {placeOf, state} from './state.js'
 
 /**
- * One of: some typed text, another key, or a click with the message that its target belonged to.
- * @typedef {{text?: string, key?: KeyboardEventInit, click?: {target: Element, detail: number, seq?: string}}} Step
+ * One of: some typed text, another key, a click with the message that its target belonged to, or an action of whenReady.
+ * @typedef {{text?: string, key?: KeyboardEventInit, click?: Click, action?: () => boolean}} Step
  */
+
+/** @typedef {{target: Element, detail: number, seq?: string}} Click */
 
 /** @typedef {HTMLInputElement | HTMLTextAreaElement} TextField */
 
@@ -46,12 +48,29 @@ export const isWaiting = () => !!wait
  * Without a connection, no key begins to wait.
  * @param {Event} e
  */
-export function defers(e, isReady = isAnswered, worksOffline = false) {
-	if (isReady() || !state.online) return false
+export const defers = (e, isReady = isAnswered, worksOffline = false) => state.online && defersEvenOffline(e, isReady, worksOffline)
+
+/**
+ * defersEvenOffline is defers for an event that would act on the wrong text while the user's earlier ones are not stored.
+ * @param {Event} e
+ * @param {() => boolean} isReady
+ */
+export function defersEvenOffline(e, isReady, worksOffline = false) {
+	if (isReady()) return false
 	e.preventDefault()
 	e.stopImmediatePropagation()
 	startWaiting(stepOf(e), isReady, worksOffline)
 	return true
+}
+
+/**
+ * whenReady runs an action at once, or else makes it wait like a key.
+ * @param {() => boolean} isReady
+ * @param {() => boolean} action reports whether it was possible
+ */
+export function whenReady(isReady, action) {
+	if (isReady()) action()
+	else startWaiting({action}, isReady, false)
 }
 
 /** deferNextKeys makes the next keys wait for the server's response to the last ask. */
@@ -143,7 +162,8 @@ export function resumeKeys() {
 }
 
 /** @param {Step} step is replayed if that is possible, which is reported */
-function replay({text, key, click}) {
+function replay({text, key, click, action}) {
+	if (action) return action()
 	if (key) return press(key)
 	if (text) return type(text)
 	if (!click) return true

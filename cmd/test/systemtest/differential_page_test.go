@@ -35,7 +35,7 @@ func TestLongKeysInAStallInPage(t *testing.T) {
 		"new room":   "<Ctrl-k>|alex|<ArrowDown>|<ArrowDown>|<Enter>|one|<Enter>|:smil|<Tab>|two|<Enter>",
 		"same room":  "/join tea|<Enter>|one|<Enter>|[#rooms a[data-room=tea]]|two|<Enter>",
 		"early Tab":  "one|<Enter>|/topic |<Tab>|two words|<Enter>",
-		"two edits":  "one|<Enter>|<ArrowUp>|!|<Enter>|<ArrowUp>|?|<Enter>",
+		"edits":      "one|<Enter>|<ArrowUp>|!|<Enter>|<ArrowUp>|?|<Enter>|/edit two|<Enter>|three|<Enter>",
 		"closed":     "/help|<Enter>|<Escape>|do not|<Enter>|/search x|<Enter>|<Escape>|deploy|<Enter>",
 		"dialogs":    "/rooms|<Enter>|te|<ArrowDown>|<ArrowDown>|<Enter>|one|<Enter>|" + openShare + "ps42|<Enter>|two|<Enter>",
 	} {
@@ -95,7 +95,8 @@ func generatePageSteps(random *rand.Rand, keys []string) []pageStep {
 	var sequence string
 	for range 3 {
 		sequence += pick(
-			"{any}", "{word}{any}", "{word}<Enter>{any}", "{word}<Enter>|<ArrowUp>", "[#rooms a[data-room={room}]]",
+			"{any}", "{word}{any}", "{word}<Enter>{any}", "{word}<Enter>|<ArrowUp>", "{word}<Enter>|/edit ",
+			"[#rooms a[data-room={room}]]",
 			"<Ctrl-k>{query}{move}<Enter>", "/rooms|<Enter>{query}{move}<Enter>", "/dm {name}|<Enter>", "/join {room}|<Enter>{any}",
 			pick("/help", "/search x", "/pins", "/mentions")+"|<Enter>|<Escape>",
 			"@{query}<Tab>", "@{query}{move}<Enter>", "#{room}|<Tab>", "/dm {query}<Tab>", ":smil|<Tab>",
@@ -172,7 +173,7 @@ func playInPage(t *testing.T, steps []pacedStep[pageStep], isHurried bool) (resu
 				continue
 			}
 			steps[i].step.followsStop = p.eval(pageHasStopped) == "true"
-			if s.step.key == "Enter" && p.eval("$('#context').innerText.includes('Editing')") == "true" {
+			if s.step.key == "Enter" && p.eval("$('#context').innerText.includes('Editing') || /^.edit /.test($('#input').value)") == "true" {
 				result.replaced = append(result.replaced, d.storedItems()...)
 			}
 			p.perform(s.step)

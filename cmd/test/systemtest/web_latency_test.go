@@ -62,17 +62,6 @@ func TestLongWebKeysWaitInOrder(t *testing.T) {
 	p.seeInput("hidden")
 	d.startIn(0)
 
-	t.Log("without a connection, a correction of an unsent message does not become a message")
-	d.link.unplug()
-	p.see("#status", "Offline")
-	p.say("at 5")
-	p.press("ArrowUp", 0)
-	p.say(" pm")
-	d.link.repair()
-	d.awaitStored("at 5", "general")
-	p.see(".failed", "pm")
-	d.startIn(0)
-
 	t.Log("no row takes the place of a button that has yet to arrive")
 	d.link.hold()
 	p.click("#rooms [data-panel=direct]", "")
@@ -101,6 +90,52 @@ func TestLongWebKeysWaitInOrder(t *testing.T) {
 	if got := p.pasted(clipboard{"<table><tr><th>Cost<th>Price<tr><td>Desk<td>200<td>450</table>", partOfTable}); got != partOfTable {
 		t.Errorf("a selection that begins in the second column is pasted as %q, want the plain text", got)
 	}
+}
+
+func TestLongWebEditsWaitForEarlierChangesOffline(t *testing.T) {
+	testlevel.Long(t)
+	t.Parallel()
+	d := newPlaceDesk(t)
+	p := d.p
+	d.startIn(0)
+	for _, c := range []struct{ steps, want string }{
+		{"at 5|<Enter>|<ArrowUp>| pm|<Enter>", "at 5 pm"},
+		{"at 6|<Enter>|<Shift-ArrowUp>|e| pm|<Enter>", "at 6 pm"},
+		{"at 4|<Enter>|/edit at 3|<Enter>|<ArrowUp>| pm|<Enter>", "at 3 pm"},
+		{"/edit at 7|<Enter>|<ArrowUp>| pm|<Enter>", "at 7 pm"},
+		{"<ArrowUp>| or|<Enter>|<Shift-ArrowUp>|e| 8|<Enter>", "at 7 pm or 8"},
+	} {
+		d.link.unplug()
+		p.see("#status", "Offline")
+		for _, step := range pageSteps(c.steps) {
+			p.perform(step)
+		}
+		d.link.repair()
+		p.seeStored(c.want)
+		p.settle()
+	}
+
+	t.Log("the toolbar does not load the text from before an edit")
+	d.link.hold()
+	p.press("ArrowUp", 0)
+	p.say(", sharp")
+	p.click("#rows .text", "at 7 pm")
+	p.click(".toolbar [data-do=edit]", "")
+	p.await(pageIsQueueing + " && !$('#input').value")
+	d.link.repair()
+	p.seeInput("at 7 pm or 8, sharp")
+	p.press("Escape", 0)
+
+	t.Log("while a line is listed as failed, a correction does not become a message")
+	d.link.hold()
+	p.say("/edit #9999 at 10")
+	p.typeText("x") // Otherwise the command returns to the input.
+	d.link.repair()
+	p.see(".failed", "at 10")
+	p.press("Backspace", 0)
+	p.press("ArrowUp", 0)
+	p.say("correction")
+	p.see(".failed", "correction")
 }
 
 func TestLongWebTextIsNeitherDiscardedNorSplit(t *testing.T) {
