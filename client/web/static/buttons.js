@@ -78,7 +78,9 @@ export const actions = {
 	delete({seq}) {
 		if (!confirm('Delete this message for everyone?')) return
 		closePanel()
-		run('/delete #' + seq)
+		const line = '/delete #' + seq
+		post({...newEntry(state, line), line, command: true})
+		if (!touch.matches) input.focus() // The next keys must not depend on whether the message is gone yet.
 	},
 	pick({text}) {
 		send({do: 'pick', text})

@@ -9,6 +9,7 @@ import {$, closest, input, touch} from './dom.js'
 import {clearDraft, context, isEmptyDraft, saveDraft, setContext, startsWithPaste} from './drafts.js'
 import {isConverting, isInCodeBlock} from './formatting.js'
 import {describe, describedLine, handleIntentKey, sight} from './intent.js'
+import {hasFinalRows} from './keyboard.js'
 import {choose, closeThread, writeIn} from './navigation.js'
 import {showNotice} from './notices.js'
 import {answer, discard, entryOf, newEntry, notOpened, onAnswer, post, run} from './outbox.js'
@@ -115,7 +116,9 @@ function submit() {
  * @param {Entry} entry
  */
 export function offerCorrection(entry) {
-	if (!entry.command || entry.shown || entry.room !== state.room || !!entry.thread !== state.inThread || input.value || context.edit) return false
+	const isFromButton = !!entry.line && !entry.sight
+	const isHere = entry.room === state.room && !!entry.thread === state.inThread
+	if (!entry.command || isFromButton || !isHere || input.value || context.edit) return false
 	input.value = entry.text
 	saveDraft()
 	describe()
@@ -206,8 +209,7 @@ function focusInput() {
 /** @param {Event} e would send the input. It waits for the conversion of a paste, or for the message that a command may mean. */
 function defersSending(e) {
 	if (defers(e, () => !isConverting(), true)) return true
-	const hasTarget = () => !sight().isSending || !!state.failure || !$('question').hidden
-	return !context.edit && mayMeanLastMessage(input.value) && defersEvenOffline(e, hasTarget)
+	return !context.edit && mayMeanLastMessage(input.value) && defersEvenOffline(e, hasFinalRows)
 }
 
 input.addEventListener('input', saveDraft)

@@ -72,7 +72,7 @@ const hasStopped = () => !!state.failure || !$('question').hidden
 const hasOpened = () => !isPlaceholder(state.room) || hasStopped()
 
 /** hasFinalRows reports whether the place shows its messages, including the user's last, or never will by itself. */
-function hasFinalRows() {
+export function hasFinalRows() {
 	if (hasStopped()) return true
 	const isLoaded = state.inThread ? !!$('thread-rows').querySelector('[data-thread]') : hasCurrentRows() || !state.room
 	const hasCachedRows = !state.online && !!$(state.inThread ? 'thread-rows' : 'rows').querySelector('article')

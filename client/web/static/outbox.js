@@ -209,6 +209,7 @@ export function settle(id, failure) {
 	if (!failure) save('out.' + id, '')
 	else if (entry) rewrite({...entry, question: undefined, failure})
 	else showNotice(failure)
+	if (failure && entry && entry.room !== state.room) showNotice(`In ${entry.label}: ${failure}`) // Its row is out of sight.
 	if (captions.delete(id) || (entry && (entry.opens || mayWait(entry)))) transmitWaiting()
 	own.delete(id)
 }

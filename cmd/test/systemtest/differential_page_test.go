@@ -36,6 +36,7 @@ func TestLongKeysInAStallInPage(t *testing.T) {
 		"same room":  "/join tea|<Enter>|one|<Enter>|[#rooms a[data-room=tea]]|two|<Enter>",
 		"early Tab":  "one|<Enter>|/topic |<Tab>|two words|<Enter>",
 		"edits":      "one|<Enter>|<ArrowUp>|!|<Enter>|<ArrowUp>|?|<Enter>|/edit two|<Enter>|three|<Enter>",
+		"edit there": "[#rooms a[data-room=tea]]|one|<Enter>|/edit two|<Enter>|[#rooms a[data-room=general]]|three|<Enter>",
 		"closed":     "/help|<Enter>|<Escape>|do not|<Enter>|/search x|<Enter>|<Escape>|deploy|<Enter>",
 		"dialogs":    "/rooms|<Enter>|te|<ArrowDown>|<ArrowDown>|<Enter>|one|<Enter>|" + openShare + "ps42|<Enter>|two|<Enter>",
 	} {

@@ -98,12 +98,14 @@ func TestLongWebEditsWaitForEarlierChangesOffline(t *testing.T) {
 	d := newPlaceDesk(t)
 	p := d.p
 	d.startIn(0)
+	p.eval("window.confirm = () => true")
 	for _, c := range []struct{ steps, want string }{
 		{"at 5|<Enter>|<ArrowUp>| pm|<Enter>", "at 5 pm"},
 		{"at 6|<Enter>|<Shift-ArrowUp>|e| pm|<Enter>", "at 6 pm"},
 		{"at 4|<Enter>|/edit at 3|<Enter>|<ArrowUp>| pm|<Enter>", "at 3 pm"},
 		{"/edit at 7|<Enter>|<ArrowUp>| pm|<Enter>", "at 7 pm"},
 		{"<ArrowUp>| or|<Enter>|<Shift-ArrowUp>|e| 8|<Enter>", "at 7 pm or 8"},
+		{"oops|<Enter>|<Shift-ArrowUp>|<Delete>|<Enter>|<ArrowUp>|?|<Enter>", "at 7 pm or 8?"},
 	} {
 		d.link.unplug()
 		p.see("#status", "Offline")
@@ -123,7 +125,7 @@ func TestLongWebEditsWaitForEarlierChangesOffline(t *testing.T) {
 	p.click(".toolbar [data-do=edit]", "")
 	p.await(pageIsQueueing + " && !$('#input').value")
 	d.link.repair()
-	p.seeInput("at 7 pm or 8, sharp")
+	p.seeInput("at 7 pm or 8?, sharp")
 	p.press("Escape", 0)
 
 	t.Log("while a line is listed as failed, a correction does not become a message")
@@ -136,6 +138,14 @@ func TestLongWebEditsWaitForEarlierChangesOffline(t *testing.T) {
 	p.press("ArrowUp", 0)
 	p.say("correction")
 	p.see(".failed", "correction")
+
+	t.Log("a failure in a room that the user has left is reported")
+	d.startIn(0)
+	d.link.hold()
+	p.say("/edit #9999 at 11")
+	p.click("#rooms a", "team")
+	d.link.repair()
+	p.see("#notice", "In #general")
 }
 
 func TestLongWebTextIsNeitherDiscardedNorSplit(t *testing.T) {
