@@ -6,10 +6,11 @@ import {hasText, isRepeatable, placeIn} from './commands.js'
 import {$, find, input} from './dom.js'
 import {isEmptyDraft, moveDraft, saveDraft, showDraft, takeDraft} from './drafts.js'
 import {choose, linkInURL, openThread, reveal} from './navigation.js'
+import {showNotice} from './notices.js'
 import {discard, entries, entryOf, failEntries, moveEntries, newEntry, notOpened, post, questions, settle, showIn, showOutbox} from './outbox.js'
 import {closePanel} from './panels.js'
 import {changePlace, request, requestMessage} from './place.js'
-import {isPlaceholder, newID, placeholderFor, placeOf, state, targetOf} from './state.js'
+import {isPlaceholder, newID, noRoom, placeholderFor, placeOf, state, targetOf} from './state.js'
 import {requestThread} from './thread.js'
 import {followCommand, onStop} from './type_ahead.js'
 
@@ -19,7 +20,7 @@ let previous = state.origin
 /** leave cancels the open questions, and lists the draft of a failed destination as not sent. */
 function leave() {
 	previous = state.origin
-	for (const entry of questions()) cancel(entry)
+	for (const entry of questions()) cancelUnanswered(entry)
 	if (state.failure) closePlaceholder(state)
 }
 
@@ -30,11 +31,18 @@ function closePlaceholder({room, label}) {
 	if (text.trim() || files.length) postWithFiles({...newEntry({room, label}, text), failure: notOpened}, files)
 }
 
+/** @param {Entry} entry whose question the user has left behind, perhaps without seeing it */
+export function cancelUnanswered(entry) {
+	const reason = 'you left before you answered its question'
+	if (entry.text && !entry.opens) showNotice(`${entry.text.split(/\s/, 1)[0]} did not run in ${entry.label}: ${reason}.`)
+	cancel(entry, reason)
+}
+
 /** @param {Entry} entry whose question the user does not answer */
-export function cancel(entry) {
-	if (entry.opens) return abandon(entry.id, 'you cancelled the question')
+export function cancel(entry, reason = 'you cancelled the question') {
+	if (entry.opens) return abandon(entry.id, reason)
 	if (!entry.sight?.isPasted && !hasText(entry.text)) return discard(entry.id)
-	settle(entry.id, 'Not sent: you cancelled the question.')
+	settle(entry.id, `Not sent: ${reason}.`)
 	showOutbox()
 }
 
@@ -189,7 +197,7 @@ export function arrive({link, thread, lost}) {
 onStop(text => {
 	if (!state.page.user) return
 	closePanel()
-	fail('No room', 'your last keys had no effect, and nothing is sent until you choose a room')
+	fail(noRoom, 'your last keys had no effect, and nothing is sent until you choose a room')
 	input.value = text
 	saveDraft()
 })

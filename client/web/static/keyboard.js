@@ -11,7 +11,7 @@ import {openPanel, openSearch} from './panels.js'
 import {roomLinks} from './place.js'
 import {isShown} from './room_list.js'
 import {hasCurrentRows, visibleRows} from './scroll.js'
-import {isPlaceholder, state} from './state.js'
+import {isPlaceholder, noRoom, state} from './state.js'
 import {defers, defersEvenOffline} from './type_ahead.js'
 
 /** @type {Record<string, () => void>} by shortcutOf. TestLongWebRoutes requires a row for each. */
@@ -84,7 +84,7 @@ function editLast() {
 	if (context.reply || context.edit || hasStopped()) return
 	const last = findAll($(state.inThread ? 'thread-rows' : 'rows'), '.editable').at(-1)
 	const showsNewest = state.inThread || !state.page.newer
-	if ($('chat').querySelector('.unsent')) fail('Edit', 'you cannot edit your last message while some of your text is not sent')
+	if ($('chat').querySelector('.unsent')) fail(noRoom, 'you cannot edit your last message while some of your text is not sent')
 	else if (last && showsNewest) perform('edit', {seq: Number(last.parentElement?.dataset.seq)})
 }
 

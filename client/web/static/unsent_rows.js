@@ -1,7 +1,7 @@
 // The rows of the outbox's entries.
 /** @import {Entry} from '../protocol.js' */
 import {$, find, findAll, instantiate} from './dom.js'
-import {isPlaceholder, state} from './state.js'
+import {isPlaceholder, noRoom, state} from './state.js'
 
 /** @param {HTMLElement} element with an avatar and a name, which become the user's */
 export function showUser(element) {
@@ -58,7 +58,8 @@ function showEntry(entry, shown, isFailed) {
 	row.classList.toggle('failed', isFailed)
 	const elsewhere = entry.room === state.room ? '' : `For ${entry.label ?? entry.room}. `
 	const files = entry.files ? `With ${entry.files}. ` : ''
-	const failure = isFailed ? elsewhere + files + entry.failure : ''
+	const reason = entry.label === noRoom ? files + 'Not sent: an earlier key had no effect.' : elsewhere + files + entry.failure
+	const failure = isFailed ? reason : ''
 	find(row, '[data-do=retry]', HTMLElement).hidden = isPlaceholder(entry.room)
 	const error = find(row, '.error span', HTMLElement)
 	if (error.textContent !== failure) error.textContent = failure

@@ -146,6 +146,15 @@ func TestLongWebEditsWaitForEarlierChangesOffline(t *testing.T) {
 	p.click("#rooms a", "team")
 	d.link.repair()
 	p.see("#notice", "In #general")
+
+	t.Log("and so is a deletion whose question arrives too late")
+	d.startIn(0)
+	d.link.hold()
+	unseen := postAll(t, d.sessions[randomUserName], "general", "from another device")
+	p.say(fmt.Sprint("/delete #", unseen))
+	p.click("#rooms a", "team")
+	d.link.repair()
+	p.see("#notice", "/delete did not run in #general")
 }
 
 func TestLongWebTextIsNeitherDiscardedNorSplit(t *testing.T) {

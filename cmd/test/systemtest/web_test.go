@@ -110,6 +110,7 @@ func TestLongWebEverydayUseByKeyboard(t *testing.T) {
 	willow.press("Escape", 0)
 	willow.say(strings.Repeat("a line of a long log file\n", 999) + "the end")
 	willow.see(".expand", "1000 lines")
+	willow.settle() // The page cannot replay a Tab that waits behind Shift-Up.
 	willow.press("ArrowUp", withShift)
 	willow.press("Tab", 0)
 	willow.press("Enter", 0)
