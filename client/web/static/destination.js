@@ -20,7 +20,11 @@ let previous = state.origin
 /** leave cancels the open questions, and lists the draft of a failed destination as not sent. */
 function leave() {
 	previous = state.origin
-	for (const entry of questions()) cancelUnanswered(entry)
+	for (const entry of questions()) {
+		const isCommand = entry.text && !entry.opens // Its question may have appeared only a moment ago.
+		if (isCommand) showNotice(`${entry.text.split(/\s/, 1)[0]} did not run in ${entry.label}: you did not answer the question.`)
+		cancel(entry)
+	}
 	if (state.failure) closePlaceholder(state)
 }
 
@@ -31,18 +35,18 @@ function closePlaceholder({room, label}) {
 	if (text.trim() || files.length) postWithFiles({...newEntry({room, label}, text), failure: notOpened}, files)
 }
 
-/** @param {Entry} entry whose question the user has left behind, perhaps without seeing it */
-export function cancelUnanswered(entry) {
-	const reason = 'you left before you answered its question'
-	if (entry.text && !entry.opens) showNotice(`${entry.text.split(/\s/, 1)[0]} did not run in ${entry.label}: ${reason}.`)
-	cancel(entry, reason)
+/** @param {Entry} entry whose question has arrived after the user left. It is listed even if it has no text of the user. */
+export function failUnasked(entry) {
+	const reason = 'this line needed your confirmation, but you had left'
+	if (entry.opens) abandon(entry.id, reason)
+	else settle(entry.id, `Not sent: ${reason}.`)
 }
 
 /** @param {Entry} entry whose question the user does not answer */
-export function cancel(entry, reason = 'you cancelled the question') {
-	if (entry.opens) return abandon(entry.id, reason)
+export function cancel(entry) {
+	if (entry.opens) return abandon(entry.id, 'you cancelled the question')
 	if (!entry.sight?.isPasted && !hasText(entry.text)) return discard(entry.id)
-	settle(entry.id, `Not sent: ${reason}.`)
+	settle(entry.id, 'Not sent: you cancelled the question.')
 	showOutbox()
 }
 

@@ -75,8 +75,7 @@ const hasOpened = () => !isPlaceholder(state.room) || hasStopped()
 export function hasFinalRows() {
 	if (hasStopped()) return true
 	const isLoaded = state.inThread ? !!$('thread-rows').querySelector('[data-thread]') : hasCurrentRows() || !state.room
-	const hasCachedRows = !state.online && !!$(state.inThread ? 'thread-rows' : 'rows').querySelector('article')
-	return (isLoaded || hasCachedRows) && !hasCommandOnItsWay() && !$('chat').querySelector('.unsent:not(.failed)')
+	return isLoaded && !hasCommandOnItsWay() && !$('chat').querySelector('.unsent:not(.failed)')
 }
 
 /** editLast edits the user's last message. If that has failed, the correction that follows must not become a message. */

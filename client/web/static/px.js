@@ -7,7 +7,7 @@ import {discardAttachments} from './attachments.js'
 import {requestCompletions, showCompletions} from './completions.js'
 import {offerCorrection} from './composer.js'
 import {checkConnection, close, connect, listen, send, setAnswered} from './connection.js'
-import {abandon, arrive, cancelUnanswered, catchUp, enterFirstPlace, follow, reject, resolve} from './destination.js'
+import {abandon, arrive, catchUp, enterFirstPlace, failUnasked, follow, reject, resolve} from './destination.js'
 import {$, dialog, find, parse, updateChildren} from './dom.js'
 import {hasDraft} from './drafts.js'
 import {applyDescription} from './intent.js'
@@ -116,7 +116,7 @@ function applyFrame(frame) {
 	for (const [id, failure] of Object.entries(frame.outcomes ?? {})) applyOutcome(id, failure, frame.rejected?.includes(id))
 	for (const [id, question] of Object.entries(frame.questions ?? {})) {
 		const entry = entryOf(id)
-		if (entry && !ask(entry, question)) cancelUnanswered(entry)
+		if (entry && !ask(entry, question)) failUnasked(entry)
 	}
 	if (frame.description) applyDescription(frame.description)
 	if (frame.completions) showCompletions(frame.completions)

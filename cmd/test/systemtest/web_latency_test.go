@@ -154,7 +154,21 @@ func TestLongWebEditsWaitForEarlierChangesOffline(t *testing.T) {
 	p.say(fmt.Sprint("/delete #", unseen))
 	p.click("#rooms a", "team")
 	d.link.repair()
-	p.see("#notice", "/delete did not run in #general")
+	p.see("#notice", "needed your confirmation")
+
+	t.Log("Up waits for a room that has changed since it was cached")
+	d.link.unplug()
+	p.see("#status", "Offline")
+	postAll(t, d.sessions[randomUserName], "general", "the newest")
+	p.click("#rooms a", "general")
+	p.see(".failed", "/delete")
+	for p.canClick(".failed [data-do=discard]") {
+		p.click(".failed [data-do=discard]", "")
+	}
+	p.click("#input", "")
+	p.press("ArrowUp", 0)
+	d.link.repair()
+	p.seeInput("the newest")
 }
 
 func TestLongWebTextIsNeitherDiscardedNorSplit(t *testing.T) {
