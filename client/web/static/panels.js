@@ -5,12 +5,15 @@ import {$, closest, dialog, find, findAll, input, parse, touch, updateChildren} 
 import {messageMenu} from './message_menu.js'
 import {canNotify} from './notices.js'
 import {reportView} from './scroll.js'
-import {applyResults, hasSearch, isActivity, isSearch, repeatSearch, requestSearch, searchField, showSearch} from './search.js'
-import {state} from './state.js'
+import {applyResults, hasSearch, isActivity, isSearch, repeatSearch, requestSearch, searchCoversRoom, searchField, showSearch} from './search.js'
+import {isPlaceholder, state} from './state.js'
 
 export const query = find(document, '#query', HTMLInputElement)
 
 /** @typedef {{text?: string, seq?: number, from?: HTMLElement}} About the subject of a dialog, and its opener */
+
+/** The user has opened the dialog or the search pane while a room was still opening. */
+let wasOpenedEarly = false
 
 const body = $('panel-body')
 /** The server's list of users begins with this button. Without it, the first user would be in its place for a round trip. */
@@ -88,6 +91,7 @@ function anchorTo(control) {
  * @param {About} about
  */
 export function openPanel(name, {text, seq, from} = {}) {
+	wasOpenedEarly = isPlaceholder(state.room)
 	if (isSearch(name)) {
 		showPanel(name, {text: text ?? (isActivity(name) ? '' : searchField.value)}) // A leftover query would hide rows.
 		return repeatSearch()
@@ -117,13 +121,17 @@ export function shareWith(destination, row) {
 /** openSearch returns to the open search, or begins one in all rooms. */
 export function openSearch() {
 	if (!hasSearch() || isActivity()) return openPanel('find')
+	wasOpenedEarly = isPlaceholder(state.room)
 	closePanel()
 	showSearch()
 	searchField.select()
 }
 
-/** keepsFocus reports whether a late response must leave a search field alone, or the rest of the query would be posted. */
-export const keepsFocus = () => state.inFrame && ((dialog.open && !query.hidden) || document.activeElement === searchField)
+/** keepsFocus reports whether a late response must leave a dialog or a search alone, or the next keys would be posted. */
+export function keepsFocus() {
+	const hasQuery = (dialog.open && !query.hidden) || document.activeElement === searchField
+	return state.inFrame && (hasQuery || (wasOpenedEarly && (dialog.open || searchCoversRoom())))
+}
 
 export function closePanel() {
 	if (!dialog.dataset.name) return

@@ -62,6 +62,16 @@ func TestLongWebKeysWaitInOrder(t *testing.T) {
 	p.seeInput("hidden")
 	d.startIn(0)
 
+	t.Log("a room that opens late leaves a dialog open")
+	d.link.hold()
+	p.say("/dm ps42")
+	p.click("#me", "")
+	d.link.repair()
+	p.see("#header", "ps42")
+	p.see("dialog", "Edit profile")
+	p.press("Escape", 0)
+	d.startIn(0)
+
 	t.Log("no row takes the place of a button that has yet to arrive")
 	d.link.hold()
 	p.click("#rooms [data-panel=direct]", "")
