@@ -4,7 +4,7 @@ import {placeIn} from './commands.js'
 import {recallEntry, retryEntry, startEdit, startReply} from './composer.js'
 import {send} from './connection.js'
 import {fail, openWith} from './destination.js'
-import {closest, dialog, find, findAll, input, touch} from './dom.js'
+import {$, closest, dialog, find, findAll, input, touch} from './dom.js'
 import {setContext} from './drafts.js'
 import {choose, closeThread, followLink, linkOf, openList, openThread, reveal, writeIn} from './navigation.js'
 import {notLoaded, showConfirmation, showNotice, showOffline} from './notices.js'
@@ -38,7 +38,7 @@ export const actions = {
 	reply: ({seq}) => startReply(seq),
 	edit({seq}) {
 		closePanel()
-		whenReady(() => !hasCommandOnItsWay(), () => startEdit(seq)) // With its old text, it would undo an earlier edit.
+		whenReady(() => !hasCommandOnItsWay() || !$('question').hidden, () => startEdit(seq)) // With its old text, it would undo an earlier edit.
 	},
 	thread: ({seq, text}) => openThread(text ? {user: text, seq} : threadOf(seq)),
 	'close-thread': closeThread,

@@ -29,7 +29,7 @@ export function sight() {
 	})
 	const onScreen = [...visibleRows(), ...inThread].map(row => Number(row.dataset.seq ?? 0))
 	newest ||= state.lastSeqs.get(state.room) ?? 0 // Enter may have waited for the room.
-	const isSending = !!$('chat').querySelector('.unsent:not(.failed)')
+	const isSending = !!question || !!$('chat').querySelector('.unsent:not(.failed)')
 	return {onScreen, newest, isBlank: !newest, isSending, isPasted: startsWithPaste()}
 }
 

@@ -15,11 +15,15 @@ import {placeOf, state} from './state.js'
 /** @typedef {HTMLInputElement | HTMLTextAreaElement} TextField */
 
 /**
- * @typedef {object} Wait
+ * @typedef {object} Condition
  * @property {() => boolean} isReady
- * @property {boolean} worksOffline the key stops waiting if the connection is lost
- * @property {string} place that the input belongs to; see placeOf
- * @property {Element | null} focus returns to this element
+ * @property {boolean} [worksOffline] the key stops waiting if the connection is lost
+ * @property {boolean} [followsChanges] the key assumes that the user's earlier lines run, so a question about one stops it
+ */
+
+/**
+ * The place is the one that the input belongs to; see placeOf. The focus returns to its element.
+ * @typedef {Condition & {place: string, focus: Element | null}} Wait
  */
 
 const bar = $('type-ahead')
@@ -48,18 +52,26 @@ export const isWaiting = () => !!wait
  * Without a connection, no key begins to wait.
  * @param {Event} e
  */
-export const defers = (e, isReady = isAnswered, worksOffline = false) => state.online && defersEvenOffline(e, isReady, worksOffline)
+export function defers(e, isReady = isAnswered, worksOffline = false) {
+	return state.online && defer(e, {isReady, worksOffline})
+}
 
 /**
  * defersEvenOffline is defers for an event that would act on the wrong text while the user's earlier ones are not stored.
  * @param {Event} e
  * @param {() => boolean} isReady
  */
-export function defersEvenOffline(e, isReady, worksOffline = false) {
-	if (isReady()) return false
+export const defersEvenOffline = (e, isReady) => defer(e, {isReady, followsChanges: true})
+
+/**
+ * @param {Event} e
+ * @param {Condition} condition
+ */
+function defer(e, condition) {
+	if (condition.isReady()) return false
 	e.preventDefault()
 	e.stopImmediatePropagation()
-	startWaiting(stepOf(e), isReady, worksOffline)
+	startWaiting(stepOf(e), condition)
 	return true
 }
 
@@ -70,24 +82,23 @@ export function defersEvenOffline(e, isReady, worksOffline = false) {
  */
 export function whenReady(isReady, action) {
 	if (isReady()) action()
-	else startWaiting({action}, isReady, false)
+	else startWaiting({action}, {isReady, followsChanges: true})
 }
 
 /** deferNextKeys makes the next keys wait for the server's response to the last ask. */
 export function deferNextKeys() {
-	if (state.online) startWaiting({}, isAnswered, false)
+	if (state.online) startWaiting({}, {isReady: isAnswered})
 }
 
 /**
  * @param {Step} first
- * @param {() => boolean} isReady
- * @param {boolean} worksOffline
+ * @param {Condition} condition
  */
-function startWaiting(first, isReady, worksOffline) {
+function startWaiting(first, condition) {
 	field.value = textOf(steps)
 	queuedLength = field.value.length
 	steps.unshift(first)
-	wait = {isReady, worksOffline, place: placeOf(), focus: document.activeElement}
+	wait = {...condition, place: placeOf(), focus: document.activeElement}
 	bar.hidden = false
 	takeFocus()
 }
@@ -153,7 +164,8 @@ function stop() {
 export function resumeKeys() {
 	if (!wait || isComposing) return
 	const hasLostDialog = bar.parentElement === dialog && !dialog.open
-	if (hasLostDialog || wait.place !== placeOf()) return stop()
+	const hasQuestion = wait.followsChanges && !$('question').hidden
+	if (hasLostDialog || hasQuestion || wait.place !== placeOf()) return stop()
 	if (!(state.online ? wait.isReady() : wait.worksOffline)) return
 	endWait()
 	while (steps.length > 0 && !isWaiting()) {

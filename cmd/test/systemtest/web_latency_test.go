@@ -179,6 +179,17 @@ func TestLongWebEditsWaitForEarlierChangesOffline(t *testing.T) {
 	p.press("ArrowUp", 0)
 	d.link.repair()
 	p.seeInput("the newest")
+	p.press("Escape", 0)
+
+	t.Log("keys that follow a command stop at its question")
+	d.link.hold()
+	postAll(t, d.sessions[randomUserName], "general", "also from another device")
+	p.say("/delete")
+	p.press("ArrowUp", 0)
+	p.say("correction")
+	d.link.repair()
+	p.see("#header", "No room")
+	p.seeInput("correction")
 }
 
 func TestLongWebTextIsNeitherDiscardedNorSplit(t *testing.T) {
