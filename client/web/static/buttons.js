@@ -38,7 +38,8 @@ export const actions = {
 	reply: ({seq}) => startReply(seq),
 	edit({seq}) {
 		closePanel()
-		whenReady(() => !hasCommandOnItsWay() || !$('question').hidden, () => startEdit(seq)) // With its old text, it would undo an earlier edit.
+		// An edit that began with the old text would undo an earlier one.
+		whenReady(() => !hasCommandOnItsWay() || !$('question').hidden, () => startEdit(seq))
 	},
 	thread: ({seq, text}) => openThread(text ? {user: text, seq} : threadOf(seq)),
 	'close-thread': closeThread,
