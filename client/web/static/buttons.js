@@ -3,8 +3,8 @@ import {attachedTo, discardAttachments} from './attachments.js'
 import {placeIn} from './commands.js'
 import {recallEntry, retryEntry, startEdit, startReply} from './composer.js'
 import {send} from './connection.js'
-import {fail, openWith} from './destination.js'
-import {$, closest, dialog, find, findAll, input, touch} from './dom.js'
+import {fail, hasStopped, openWith} from './destination.js'
+import {closest, dialog, find, findAll, input, touch} from './dom.js'
 import {setContext} from './drafts.js'
 import {choose, closeThread, followLink, linkOf, openList, openThread, reveal, writeIn} from './navigation.js'
 import {notLoaded, showConfirmation, showNotice, showOffline} from './notices.js'
@@ -39,7 +39,7 @@ export const actions = {
 	edit({seq}) {
 		closePanel()
 		// An edit that began with the old text would undo an earlier one.
-		whenReady(() => !hasCommandOnItsWay() || !$('question').hidden, () => startEdit(seq))
+		whenReady(() => !hasCommandOnItsWay() || hasStopped(), () => startEdit(seq))
 	},
 	thread: ({seq, text}) => openThread(text ? {user: text, seq} : threadOf(seq)),
 	'close-thread': closeThread,

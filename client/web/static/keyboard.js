@@ -1,16 +1,15 @@
 // Shortcuts, and the rule that typing goes to the input.
 import {perform} from './buttons.js'
 import {send} from './connection.js'
-import {fail} from './destination.js'
+import {fail, hasFinalRows, hasStopped} from './destination.js'
 import {$, closest, dialog, findAll, input} from './dom.js'
 import {context} from './drafts.js'
 import {format} from './formatting.js'
 import {choose, linkOf} from './navigation.js'
-import {hasCommandOnItsWay} from './outbox.js'
 import {openPanel, openSearch} from './panels.js'
 import {roomLinks} from './place.js'
 import {isShown} from './room_list.js'
-import {hasCurrentRows, visibleRows} from './scroll.js'
+import {visibleRows} from './scroll.js'
 import {isPlaceholder, noRoom, state} from './state.js'
 import {defers, defersEvenOffline} from './type_ahead.js'
 
@@ -67,16 +66,7 @@ function chooseNeighbour(step, onlyUnread) {
 	if (link && link !== links[at]) choose(linkOf(link))
 }
 
-const hasStopped = () => !!state.failure || !$('question').hidden
-
 const hasOpened = () => !isPlaceholder(state.room) || hasStopped()
-
-/** hasFinalRows reports whether the place shows its messages, including the user's last, or never will by itself. */
-export function hasFinalRows() {
-	if (hasStopped()) return true
-	const isLoaded = state.inThread ? !!$('thread-rows').querySelector('[data-thread]') : hasCurrentRows() || !state.room
-	return isLoaded && !hasCommandOnItsWay() && !$('chat').querySelector('.unsent:not(.failed)')
-}
 
 /** editLast edits the user's last message. If that has failed, the correction that follows must not become a message. */
 function editLast() {
