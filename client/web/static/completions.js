@@ -3,7 +3,7 @@
 import {isCommand, isKnownCommand} from './commands.js'
 import {ask, isAnswered} from './connection.js'
 import {$, findAll, input} from './dom.js'
-import {state} from './state.js'
+import {isPlaceholder, state} from './state.js'
 import {defers, isWaiting} from './type_ahead.js'
 
 /** See maxCompletions in actions.go. */
@@ -15,8 +15,16 @@ let offer = {text: '', word: '', list: []}
 let chosen = 0
 /** The user has chosen the highlighted row with the arrow keys, and has not typed since. */
 let isPicked = false
+/** The room of the last request. */
+let askedIn = ''
 
 const beforeCursor = () => input.value.slice(0, input.selectionStart).slice(-200)
+
+/** lacksRoom reports whether a mention would complete for the previous room, because the chosen one is still opening. */
+function lacksRoom() {
+	const isOpening = isPlaceholder(state.room) && !state.failure && $('question').hidden
+	return isOpening && !isCommand(input.value) && /[@＠]/.test(completable.exec(beforeCursor())?.[0] ?? '')
+}
 
 export function hideCompletions() {
 	isPicked = false
@@ -114,7 +122,11 @@ export function handleCompletionKey(e) {
 	const {text, word, list} = offer
 	const isCurrent = text === beforeCursor()
 	const isListed = isCurrent && list.some(candidate => candidate.trim() === word)
-	if (needsFinalList(e, isListed) && defers(e, isAnswered, e.key === 'Enter')) return true
+	if (needsFinalList(e, isListed)) {
+		if (defers(e, () => !lacksRoom(), e.key === 'Enter')) return true
+		if (isPlaceholder(askedIn) && askedIn !== state.room) requestCompletions()
+		if (defers(e, isAnswered, e.key === 'Enter')) return true
+	}
 	// Without this, Tab would move to the Send button, and the next space would press it.
 	if (!list.length) return e.key === 'Tab' && !e.shiftKey && (endsInName.test(beforeCursor()) || isCommand(input.value))
 	const accepts = e.key === 'Tab' || (e.key === 'Enter' && (isPicked || (chosen >= 0 && !isListed)))
@@ -138,7 +150,8 @@ const endsInName = /((^|[^!-~\p{sc=Latn}])[@#]|[＠＃])\S+$/u
 
 export function requestCompletions() {
 	isPicked = false
-	if (!completable.test(beforeCursor())) return hideCompletions()
+	askedIn = state.room
+	if (!completable.test(beforeCursor()) || lacksRoom()) return hideCompletions()
 	ask({do: 'complete', text: beforeCursor()})
 	narrow()
 	showKnown(beforeCursor())

@@ -37,6 +37,7 @@ func TestLongKeysInAStallInPage(t *testing.T) {
 		"early Tab":  "one|<Enter>|/topic |<Tab>|two words|<Enter>",
 		"edits":      "one|<Enter>|<ArrowUp>|!|<Enter>|<ArrowUp>|?|<Enter>|/edit two|<Enter>|three|<Enter>",
 		"edit there": "[#rooms a[data-room=tea]]|one|<Enter>|/edit two|<Enter>|[#rooms a[data-room=general]]|three|<Enter>",
+		"team in DM": "/dm ps42|<Enter>|one|<Enter>|@tea|<Tab>|two|<Enter>|/dm pn7|<Enter>|ask @won|<Tab>|<Enter>",
 		"closed":     "/help|<Enter>|<Escape>|do not|<Enter>|/search x|<Enter>|<Escape>|deploy|<Enter>",
 		"dialogs":    "/rooms|<Enter>|te|<ArrowDown>|<ArrowDown>|<Enter>|one|<Enter>|" + openShare + "ps42|<Enter>|two|<Enter>",
 	} {
