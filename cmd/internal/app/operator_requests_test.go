@@ -16,7 +16,7 @@ func TestSilentNodeCausesATimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dial := func(context.Context, string) (net.Conn, error) {
 			client, node := net.Pipe()
-			go io.Copy(io.Discard, node) //nolint:errcheck // ends with the connection
+			go io.Copy(io.Discard, node)
 			return client, nil
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
