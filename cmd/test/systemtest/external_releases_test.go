@@ -35,7 +35,10 @@ func (team *externalTeam) previous(args ...string) *exec.Cmd {
 
 func (team *externalTeam) startPrevious(args ...string) *process {
 	team.t.Helper()
-	p, err := launch(team.t, team.previous(append(args, "--data", team.dir, "--listen", "127.0.0.1:0")...))
+	limited := team.previous(append(args, "--data", team.dir, "--listen", "127.0.0.1:0")...)
+	cmd := exec.Command(limited.Path, limited.Args[1:]...) // A server must outlast the time limit of a command.
+	cmd.Env = limited.Env
+	p, err := launch(team.t, cmd)
 	if err != nil {
 		team.t.Fatal(err, p.log())
 	}
