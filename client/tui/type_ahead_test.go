@@ -78,7 +78,9 @@ func TestKeysOutlastALongStall(t *testing.T) {
 
 func TestKeysWaitForEveryKindOfChange(t *testing.T) {
 	for _, change := range []string{"two\r", "/edit #1 two\r", "/delete #1\r", "/topic two\r"} {
-		for _, keys := range []string{"\x1b[1;2A", "/edit \t", "/topic \t", "/edit three\r", "/delete\r", "/pin\r", "/later\r", "/share #go\r", "/thread\r"} {
+		for _, keys := range []string{
+			"\x1b[1;2A", "/edit \t", "/topic \t", "/edit three\r", "/delete\r", "/pin\r", "/later\r", "/share #go\r", "/thread\r",
+		} {
 			synctest.Test(t, func(t *testing.T) {
 				_, a, _ := newAccountApp(t)
 				a.typed("one\n")
