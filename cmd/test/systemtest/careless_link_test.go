@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -16,6 +17,7 @@ type dialFunc = func(ctx context.Context, addr string) (net.Conn, error)
 type slowLink struct {
 	dial    dialFunc
 	copying sync.WaitGroup
+	packets atomic.Int64 // in flight
 
 	mu       sync.Mutex
 	delay    time.Duration // in each direction
@@ -80,6 +82,7 @@ func (l *slowLink) relay(to, from net.Conn) {
 			l.mu.Lock()
 			p := packet{append([]byte(nil), buffer[:size]...), time.Now().Add(l.delay), l.released}
 			l.mu.Unlock()
+			l.packets.Add(1)
 			inFlight <- p
 		}
 	})
@@ -91,6 +94,7 @@ func (l *slowLink) relay(to, from net.Conn) {
 				<-p.released
 			}
 			to.Write(p.data)
+			l.packets.Add(-1)
 		}
 	})
 }
@@ -135,6 +139,22 @@ func (l *slowLink) repair() {
 	}
 	l.delay, l.released, l.isDown = 0, nil, false
 }
+
+// whileRepaired calls do with a working link, and then restores the link's delay or stall.
+func (l *slowLink) whileRepaired(do func()) {
+	l.mu.Lock()
+	delay, wasHeld := l.delay, l.released != nil
+	l.mu.Unlock()
+	l.repair()
+	do()
+	l.setDelay(delay)
+	if wasHeld {
+		l.hold()
+	}
+}
+
+// isEmpty reports whether no data is in flight.
+func (l *slowLink) isEmpty() bool { return l.packets.Load() == 0 }
 
 // close closes all connections, and waits for the link's goroutines.
 func (l *slowLink) close() {

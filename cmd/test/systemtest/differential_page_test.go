@@ -31,11 +31,12 @@ func TestLongKeysInAStallInPage(t *testing.T) {
 	testlevel.Long(t)
 	for name, steps := range map[string]string{
 		"group":      openGroup + "awong|<Enter>|pn7|<Enter>|alex|<Enter>|[[data-do=unpick][data-text=pn7]]|[.picked .primary]|one|<Enter>",
+		"removal":    openGroup + "awong|<Enter>|…pn7|<Enter>|…[[data-do=unpick][data-text=pn7]]|<Enter>|one|<Enter>",
 		"completion": "ask @won|<Tab>|about it|<Enter>|and @pn|<Enter>|too|<Enter>|<ArrowUp>|!|<Enter>",
 		"new room":   "<Ctrl-k>|alex|<ArrowDown>|<ArrowDown>|<Enter>|one|<Enter>|:smil|<Tab>|two|<Enter>",
 		"same room":  "/join tea|<Enter>|one|<Enter>|[#rooms a[data-room=tea]]|two|<Enter>",
 		"early Tab":  "one|<Enter>|/topic |<Tab>|two words|<Enter>",
-		"edits":      "one|<Enter>|<ArrowUp>|!|<Enter>|<ArrowUp>|?|<Enter>|/edit two|<Enter>|three|<Enter>",
+		"edits":      "one|<Enter>|<ArrowUp>|!|<Enter>|<ArrowUp>|?|<Enter>|/edit two|<Enter>|<ArrowUp>|.|<Enter>|three|<Enter>",
 		"edit there": "[#rooms a[data-room=tea]]|one|<Enter>|/edit two|<Enter>|[#rooms a[data-room=general]]|three|<Enter>",
 		"team in DM": "/dm ps42|<Enter>|one|<Enter>|@tea|<Tab>|two|<Enter>|/dm pn7|<Enter>|ask @won|<Tab>|<Enter>",
 		"closed":     "/help|<Enter>|<Escape>|do not|<Enter>|/search x|<Enter>|<Escape>|deploy|<Enter>",
@@ -54,22 +55,30 @@ const (
 // pageStep is a key by its name in keyboard.js, a click on the first match of a CSS selector, or some text.
 type pageStep struct {
 	key, click, text string
+	followsPause     bool // the hurried run also waits for the screen before this step
 	isHidden         bool // the patient run has skipped the step, so the hurried run must too
 	followsStop      bool // the patient run has performed it with a failure on the screen
 }
 
-func (s pageStep) String() string { return cmp.Or(s.key, s.click, strconv.Quote(s.text)) }
+func (s pageStep) String() string {
+	name := cmp.Or(s.key, s.click, strconv.Quote(s.text))
+	if s.followsPause {
+		return "pause, then " + name
+	}
+	return name
+}
 
-// pageSteps parses a sequence such as "hello|<Enter>|[#send]".
+// pageSteps parses a sequence such as "hello|<Enter>|[#send]". A step that begins with "…" follows a pause.
 func pageSteps(sequence string) (all []pageStep) {
 	for part := range strings.SplitSeq(sequence, "|") {
+		part, followsPause := strings.CutPrefix(part, "…")
 		switch {
 		case strings.HasPrefix(part, "<"):
-			all = append(all, pageStep{key: part[1 : len(part)-1]})
+			all = append(all, pageStep{key: part[1 : len(part)-1], followsPause: followsPause})
 		case strings.HasPrefix(part, "["):
-			all = append(all, pageStep{click: part[1 : len(part)-1]})
+			all = append(all, pageStep{click: part[1 : len(part)-1], followsPause: followsPause})
 		case part != "":
-			all = append(all, pageStep{text: part})
+			all = append(all, pageStep{text: part, followsPause: followsPause})
 		}
 	}
 	return all
@@ -135,7 +144,18 @@ func generatePageSteps(random *rand.Rand, keys []string) []pageStep {
 			return "|<" + pick(keys...) + ">|"
 		}
 	})
-	return pageSteps(sequence)
+	return withRandomPauses(random, pageSteps(sequence))
+}
+
+// withRandomPauses adds pauses to half of the sequences. A user who never pauses acts only on lists that are missing, and
+// rarely on one that her last step has outdated.
+func withRandomPauses(random *rand.Rand, steps []pageStep) []pageStep {
+	if random.IntN(2) == 0 {
+		for i := range steps {
+			steps[i].followsPause = random.IntN(3) == 0
+		}
+	}
+	return steps
 }
 
 // JavaScript expressions about the page.
@@ -151,16 +171,20 @@ func playInPage(t *testing.T, steps []pacedStep[pageStep], isHurried bool) (resu
 	d := newBrowserDesk(t)
 	p := d.frontEnd.(chatPage).tab
 	p.eval(`new MutationObserver(() => window.changedAt = Date.now()).observe(document, {subtree: true, childList: true, attributes: true})`)
-	p.settle()
+	catchUp := func() {
+		await(t, "the data in flight", d.link.isEmpty)
+		p.settle()
+	}
+	catchUp()
 	if isHurried {
 		playHurriedly(d.link, steps, func(s pageStep) {
 			if s.isHidden {
 				return
 			}
 			// A user clicks only what is on the screen, and reads a failure before she goes elsewhere.
-			if s.click != "" && p.eval(fmt.Sprintf("%s || !$(%q)", pageIsQueueing, s.click)) == "true" {
-				d.link.repair()
-				p.settle()
+			lacksTarget := s.click != "" && p.eval(fmt.Sprintf("%s || !$(%q)", pageIsQueueing, s.click)) == "true"
+			if s.followsPause || lacksTarget {
+				d.link.whileRepaired(catchUp)
 			}
 			if s.text != "" || s.key == "Enter" || s.followsStop || p.eval(pageHasStopped) == "false" {
 				p.perform(s)
@@ -184,7 +208,7 @@ func playInPage(t *testing.T, steps []pacedStep[pageStep], isHurried bool) (resu
 			isStuck = s.step.key == "Enter" && p.eval("$('dialog').open && $('dialog').innerText.includes('No room or user has')") == "true"
 		}
 	}
-	p.settle()
+	catchUp()
 	result.stored, result.screen = d.storedItems(), p.eval("document.body.innerText.replace(/\\n+/g, ' | ') + $('#input').value")
 	result.hasStopped = p.eval(pageHasStopped) == "true"
 	result.recoverable = p.eval("Object.values(localStorage).join(' ') + ' ' + $('#query').value")
