@@ -3,7 +3,7 @@
 import {isCommand, isKnownCommand} from './commands.js'
 import {ask, isAnswered} from './connection.js'
 import {$, findAll, input} from './dom.js'
-import {isPlaceholder, state} from './state.js'
+import {hasOpened, isPlaceholder, state} from './state.js'
 import {defers, isWaiting} from './type_ahead.js'
 
 /** See maxCompletions in actions.go. */
@@ -22,8 +22,7 @@ const beforeCursor = () => input.value.slice(0, input.selectionStart).slice(-200
 
 /** lacksRoom reports whether a mention would complete for the previous room, because the chosen one is still opening. */
 function lacksRoom() {
-	const isOpening = isPlaceholder(state.room) && !state.failure && $('question').hidden
-	return isOpening && !isCommand(input.value) && /[@＠]/.test(completable.exec(beforeCursor())?.[0] ?? '')
+	return !hasOpened() && !isCommand(input.value) && /[@＠]/.test(completable.exec(beforeCursor())?.[0] ?? '')
 }
 
 export function hideCompletions() {

@@ -7,19 +7,19 @@ import {$, find, input} from './dom.js'
 import {isEmptyDraft, moveDraft, saveDraft, showDraft, takeDraft} from './drafts.js'
 import {choose, linkInURL, openThread, reveal} from './navigation.js'
 import {showNotice} from './notices.js'
-import {discard, entries, entryOf, failEntries, hasCommandOnItsWay, moveEntries, newEntry, notOpened, post, questions, settle, showIn, showOutbox} from './outbox.js'
+import {
+	discard, entries, entryOf, failEntries, hasCommandOnItsWay, moveEntries, newEntry, notOpened, post, questions,
+	settle, showIn, showOutbox,
+} from './outbox.js'
 import {closePanel} from './panels.js'
 import {changePlace, request, requestMessage} from './place.js'
 import {hasCurrentRows} from './scroll.js'
-import {isPlaceholder, newID, noRoom, placeholderFor, placeOf, state, targetOf} from './state.js'
+import {hasStopped, isPlaceholder, newID, noRoom, placeholderFor, placeOf, state, targetOf} from './state.js'
 import {requestThread} from './thread.js'
 import {followCommand, onStop} from './type_ahead.js'
 
 /** Where the user was before the chosen room. */
 let previous = state.origin
-
-/** hasStopped reports whether a failure or a question waits for the user. */
-export const hasStopped = () => !!state.failure || !$('question').hidden
 
 /** hasFinalRows reports whether the place shows its messages, including the user's last, or never will by itself. */
 export function hasFinalRows() {

@@ -1,7 +1,7 @@
 // Shortcuts, and the rule that typing goes to the input.
 import {perform} from './buttons.js'
 import {send} from './connection.js'
-import {fail, hasFinalRows, hasStopped} from './destination.js'
+import {fail, hasFinalRows} from './destination.js'
 import {$, closest, dialog, findAll, input} from './dom.js'
 import {context} from './drafts.js'
 import {format} from './formatting.js'
@@ -10,7 +10,7 @@ import {openPanel, openSearch} from './panels.js'
 import {roomLinks} from './place.js'
 import {isShown} from './room_list.js'
 import {visibleRows} from './scroll.js'
-import {isPlaceholder, noRoom, state} from './state.js'
+import {hasOpened, hasStopped, noRoom, state} from './state.js'
 import {defers, defersEvenOffline} from './type_ahead.js'
 
 /** @type {Record<string, () => void>} by shortcutOf. TestLongWebRoutes requires a row for each. */
@@ -65,8 +65,6 @@ function chooseNeighbour(step, onlyUnread) {
 	const link = links.at(step < 0 ? Math.max(at, 0) - 1 : (at + 1) % links.length)
 	if (link && link !== links[at]) choose(linkOf(link))
 }
-
-const hasOpened = () => !isPlaceholder(state.room) || hasStopped()
 
 /** editLast edits the user's last message. If that has failed, the correction that follows must not become a message. */
 function editLast() {

@@ -1,5 +1,6 @@
 // What all modules know about the page.
 /** @import {PageState, Reply} from '../protocol.js' */
+import {$} from './dom.js'
 
 /**
  * Where the user is. The server may not know it yet.
@@ -76,6 +77,12 @@ export const noRoom = 'No room'
 
 /** @param {string} room */
 export const isPlaceholder = room => room.startsWith('?')
+
+/** hasStopped reports whether a failure or a question waits for the user. */
+export const hasStopped = () => !!state.failure || !$('question').hidden
+
+/** hasOpened reports whether the chosen room is known, or never will be without the user. */
+export const hasOpened = () => !isPlaceholder(state.room) || hasStopped()
 
 /** serverHasRoom reports whether the server's frames are about the room that the user has chosen. */
 export const serverHasRoom = () => state.page.choice === state.choice && state.page.room === state.room
