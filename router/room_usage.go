@@ -9,6 +9,7 @@ import (
 
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/roomlist"
+	"positivity-exchange/comms/server/accounts"
 )
 
 // The members and the last activity of public rooms are known only from a scan of all rooms. A router scans when a client
@@ -39,10 +40,11 @@ type usageCache struct {
 
 // usageScan is one scan. Its other fields are set once done is closed.
 type usageScan struct {
-	done    chan struct{}
-	rooms   map[string]roomlist.Usage
-	err     error
-	expires time.Time
+	done     chan struct{}
+	rooms    map[string]roomlist.Usage
+	accounts accounts.State // with which the rooms' members were filtered
+	err      error
+	expires  time.Time
 }
 
 func (s *usageScan) hasExpired() bool {
@@ -54,10 +56,10 @@ func (s *usageScan) hasExpired() bool {
 	}
 }
 
-// roomUsage returns the usage of all public rooms, which the caller must not modify. The error is a *comms.Error.
-func (r *Router) roomUsage() (map[string]roomlist.Usage, error) {
+// roomUsage returns a finished scan, whose rooms the caller must not modify. The error is a *comms.Error.
+func (r *Router) roomUsage() (usageScan, error) {
 	if r.opts.ReadRoomUsage == nil {
-		return nil, nil
+		return usageScan{}, nil
 	}
 	r.usage.mu.Lock()
 	scan := r.usage.scan
@@ -69,9 +71,9 @@ func (r *Router) roomUsage() (map[string]roomlist.Usage, error) {
 	r.usage.mu.Unlock()
 	select {
 	case <-scan.done:
-		return scan.rooms, scan.err
+		return *scan, scan.err
 	case <-time.After(usageWait):
-		return nil, errUsagePending
+		return usageScan{}, errUsagePending
 	}
 }
 
@@ -87,6 +89,7 @@ func (r *Router) runUsageScan(ctx context.Context, scan *usageScan) {
 		return
 	}
 	r.refreshAccounts(ctx) // A member may have registered just now.
+	scan.accounts = r.opts.Names.State()
 	for name, usage := range rooms {
 		usage.Members = r.opts.Names.FullMembers(usage.Members)
 		rooms[name] = usage
@@ -100,14 +103,14 @@ func (c *conn) listRooms(command comms.ListRooms) comms.Event {
 	if !command.Usage {
 		return list
 	}
-	usage, err := c.router.roomUsage()
+	scan, err := c.router.roomUsage()
 	if errors.Is(err, errUsagePending) {
 		return *errUsagePending
 	}
 	for i, room := range list.Rooms {
-		list.Rooms[i].Active = usage[room.Name].Active
+		list.Rooms[i].Active = scan.rooms[room.Name].Active
 		if c.router.opts.Names.Private() {
-			list.Rooms[i].Size = len(usage[room.Name].Members)
+			list.Rooms[i].Size = len(scan.rooms[room.Name].Members)
 		}
 	}
 	return list
@@ -119,11 +122,11 @@ func (c *conn) listMembers(command comms.ListPeople, isOperator bool) comms.Even
 	if !names.Private() {
 		return *errMembersPrivate
 	}
-	rooms, err := c.router.roomUsage()
+	scan, err := c.router.roomUsage()
 	if err != nil {
 		return *comms.AsError(err)
 	}
-	room := rooms[command.In]
+	room := scan.rooms[command.In]
 	botOwner, _ := names.BotOwner(c.user)
 	switch {
 	case !c.router.directory.Has(command.In):
@@ -131,7 +134,10 @@ func (c *conn) listMembers(command comms.ListPeople, isOperator bool) comms.Even
 	case room.Bans(c.user), room.Bans(botOwner):
 		return comms.Error{Code: comms.CodeNotAllowed, Message: "you are banned from #" + command.In, Reason: comms.ReasonBanned}
 	}
-	members := names.FullMembers(slices.Clone(room.Members)) // An account may have changed since the scan.
+	members := room.Members
+	if names.State() != scan.accounts {
+		members = names.FullMembers(slices.Clone(members))
+	}
 	list, err := names.PeopleAmong(members, command, isOperator)
 	if err != nil {
 		return *comms.AsError(err)

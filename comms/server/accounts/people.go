@@ -2,8 +2,6 @@ package accounts
 
 import (
 	"cmp"
-	"iter"
-	"maps"
 	"slices"
 	"time"
 
@@ -18,20 +16,23 @@ func (d *Directory) People(q comms.ListPeople, forOperator bool) (comms.PeopleLi
 	defer d.mu.RUnlock()
 	names := slices.Clone(q.Users)
 	if len(names) == 0 {
-		names = d.matchingNames(maps.Keys(d.byFoldedName), q)
+		matches := pageFilter(q)
+		for _, e := range d.byFoldedName {
+			if matches(e) {
+				names = append(names, e.Name)
+			}
+		}
 	}
-	return d.page(names, q, forOperator)
+	slices.Sort(names)
+	return d.page(slices.Compact(names), q, forOperator)
 }
 
-// PeopleAmong is like People for a page of the given users.
+// PeopleAmong is like People for a page of the given users, which are sorted.
 func (d *Directory) PeopleAmong(users []string, q comms.ListPeople, forOperator bool) (comms.PeopleList, error) {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
-	folded := make([]string, len(users))
-	for i, user := range users {
-		folded[i] = Fold(user)
-	}
-	return d.page(d.matchingNames(slices.Values(folded), q), q, forOperator)
+	from, _ := slices.BinarySearch(users, q.After)
+	return d.page(users[from:], q, forOperator)
 }
 
 // FullMembers removes the names from users that have no account, or one that is blocked, deleted or external.
@@ -44,16 +45,16 @@ func (d *Directory) FullMembers(users []string) []string {
 	})
 }
 
-// page returns the first page of the accounts with the given names, which it sorts. The caller holds d.mu.
+// page returns the first page of the matching accounts among names, which are sorted. The caller holds d.mu.
 func (d *Directory) page(names []string, q comms.ListPeople, forOperator bool) (comms.PeopleList, error) {
 	if d.loading {
 		return comms.PeopleList{}, ErrNotLoaded
 	}
-	slices.Sort(names)
+	matches := pageFilter(q)
 	list := comms.PeopleList{People: []comms.Profile{}}
-	for _, name := range slices.Compact(names) {
+	for _, name := range names {
 		e := d.byFoldedName[Fold(name)]
-		if e.Name != name || !e.Claimed {
+		if e.Name != name || !e.Claimed || !matches(e) {
 			continue
 		}
 		if e.Deleted || (e.isBlocked() && !forOperator) {
@@ -71,16 +72,12 @@ func (d *Directory) page(names []string, q comms.ListPeople, forOperator bool) (
 	return list, nil
 }
 
-// matchingNames returns the names that match the filters of a page, in no order. The caller holds d.mu.
-func (d *Directory) matchingNames(foldedNames iter.Seq[string], q comms.ListPeople) (names []string) {
+// pageFilter returns a function that reports whether an account matches the filters of a page.
+func pageFilter(q comms.ListPeople) func(Entry) bool {
 	query := displayname.NewQuery(q.Query)
-	for folded := range foldedNames {
-		e := d.byFoldedName[folded]
-		if e.Name > q.After && (q.InvitedBy == "" || e.InvitedBy == q.InvitedBy) && query.Matches(e.Name, e.Profile().Name) {
-			names = append(names, e.Name)
-		}
+	return func(e Entry) bool {
+		return e.Name > q.After && (q.InvitedBy == "" || e.InvitedBy == q.InvitedBy) && query.Matches(e.Name, e.Profile().Name)
 	}
-	return names
 }
 
 // profileOf returns what other users may know about an account. The caller holds d.mu.
