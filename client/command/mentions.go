@@ -72,7 +72,20 @@ func (r Resolver) describeMentions(typed string) (intent state.Intent) {
 		name, _ := cutMention(written)
 		intent.Does += fmt.Sprintf(". For %s, write @%s", name, strings.Join(missed[:2], " or @"))
 	}
+	if completesLastWord(typed, intent.Fix) {
+		intent.Fix += " " // as after any completion, or the next word would become a part of the username
+	}
 	return intent
+}
+
+// completesLastWord reports whether a correction ends with a mention that the typed text does not end with.
+func completesLastWord(typed, fix string) bool {
+	mentions := atWord.FindAllStringSubmatch(fix, -1)
+	if mentions == nil {
+		return false
+	}
+	last := mentions[len(mentions)-1][1]
+	return strings.HasSuffix(fix, last) && !strings.HasSuffix(typed, last)
 }
 
 // mentionedUsers returns the known users whom a message mentions, by whether they can read the active room.

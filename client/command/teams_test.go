@@ -57,6 +57,7 @@ func TestInputTellsWhomAMessageAddsAndMisses(t *testing.T) {
 	s := withTeams(t)
 	for text, want := range map[string]state.Intent{
 		"@design: look":  {Does: "Notifies nobody. Tab inserts @bob @zoe", Fix: "@bob @zoe: look"},
+		"ask @design":    {Does: "Notifies nobody. Tab inserts @bob @zoe", Fix: "ask @bob @zoe "},
 		"@bob @zoe look": {Does: "Notifies bob, zoe. Adds to the room: zoe"},
 		"@all look":      {Does: "Notifies nobody. #all has more than 20 members, so mention them by name"},
 		"`@design` look": {},
