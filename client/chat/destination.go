@@ -88,6 +88,7 @@ func (c *Controller) finish(d *state.Destination) {
 			draft = old.Command(draft.Own()) // The old draft returns afterwards. Joined, they could post a command as text.
 		}
 		r.SetDraft(d.Thread, draft)
+		r.CommandAt = 0 // The room's value is that of an earlier command.
 	})
 }
 

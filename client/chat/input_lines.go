@@ -59,7 +59,6 @@ func (c *Controller) Run(line string, views Views) bool {
 // history. Rejected input stays in the draft.
 func (c *Controller) Submit(views Views) bool {
 	intent, draft := c.Intent(), c.st.Draft()
-	isForElsewhere := c.st.Destination.IsElsewhere() && intent.Opens == "" && command.NeedsDestination(intent.Typed)
 	*c.st = c.st.Edit(func(in lineedit.Input) lineedit.Input { return in.Set("") }) // The line may change the input.
 	if !c.enter(intent, views) {
 		*c.st = c.st.Edit(func(lineedit.Input) lineedit.Input { return draft })
@@ -71,11 +70,17 @@ func (c *Controller) Submit(views Views) bool {
 	if parsed, _ := syntax.Parse(intent.Line); parsed.Command != "goto" { // /goto has just selected its message.
 		c.st.Chosen = 0
 	}
-	if !hasPushCredentials(intent.Typed) && !isForElsewhere { // The history is that of the active room.
+	if !hasPushCredentials(intent.Typed) && !isForOpeningPlace(intent) {
 		*c.st = c.st.Remember(intent.Typed)
 	}
 	c.persist.savedAt = time.Time{} // save immediately, so that a crash cannot restore a line that has already run
 	return true
+}
+
+// isForOpeningPlace reports whether a line was written for a place that was not open yet. It enters the input history
+// only when it runs, because each room has its own.
+func isForOpeningPlace(line state.Intent) bool {
+	return line.Sight.IsBlank && line.Opens == "" && command.NeedsDestination(line.Typed)
 }
 
 func (c *Controller) enter(intent state.Intent, views Views) bool {
@@ -159,6 +164,9 @@ func (c *Controller) advance(d *state.Destination) {
 		case !d.IsBusy && !c.hasEnded(d):
 			d.Arrive(d.Room, d.Thread)
 			d.Lines = d.Lines[1:]
+			if isForOpeningPlace(next) {
+				*c.st = c.st.RememberIn(d.Room, next.Typed)
+			}
 		}
 	}
 }

@@ -79,12 +79,13 @@ func (c *Controller) FindLater() bool {
 	isCommand := selected == "" && c.st.Palette.Chosen.Name != ""
 	_, isExact, _ := command.Find(*c.st, query, anyRoom)
 	isFinal := isExact || isCommand || c.st.Palette.IsMoved || query == "" || strings.ContainsAny(query, "#/")
-	if isFinal || !c.FindPeople(query).Pending {
+	needsRooms := c.lacksNewRooms && c.CanQuery("")
+	if isFinal || (!needsRooms && !c.FindPeople(query).Pending) {
 		return false
 	}
 	d := c.depart(query)
 	d.IsBusy = true
-	c.lookUp(*c.st, query, func(error) { // After an error, the known rooms and users count.
+	open := func(error) { // After an error, the known rooms and users count.
 		st := *c.st
 		st.Found = st.Lookups[query].Users
 		room, isExact, err := command.Find(st, query, anyRoom)
@@ -97,6 +98,13 @@ func (c *Controller) FindLater() bool {
 			c.fail(d, c.st.Notice)
 		default:
 			c.travel(d, room, 0, nil)
+		}
+	}
+	c.lookUp(*c.st, query, func(err error) {
+		if err == nil && c.lacksNewRooms {
+			c.lookUp(*c.st, command.ListLookup, open)
+		} else {
+			open(err)
 		}
 	})
 	return true

@@ -20,7 +20,7 @@ func (c *Controller) listRooms(prefix string, userRequested bool) {
 		return
 	}
 	if prefix == "" {
-		c.roomsListed = c.opts.Now()
+		c.roomsListed, c.lacksNewRooms = c.opts.Now(), true
 	}
 	s := c.session
 	c.effects.Request(func(ctx context.Context) func() {
@@ -36,6 +36,9 @@ func (c *Controller) listRooms(prefix string, userRequested bool) {
 				c.Say("showing the first %d rooms; %s others", len(rooms), c.st.Advice("/rooms PREFIX finds", "type a name to find"))
 			}
 			c.login.roomsListed, c.hasRoomList = true, c.hasRoomList || prefix == ""
+			if prefix == "" && err == nil {
+				c.lacksNewRooms = false
+			}
 			c.printAccountNotice()
 			c.search.resolveRooms()
 		}

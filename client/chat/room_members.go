@@ -7,6 +7,7 @@ import (
 
 	"positivity-exchange/client/command"
 	"positivity-exchange/client/state"
+	"positivity-exchange/comms"
 )
 
 // A list of a public room's members can make a router scan all rooms. This file therefore requests one only for what
@@ -64,9 +65,10 @@ func (c *Controller) FindTeams(draft string) (isPending bool) {
 		c.RefreshRooms()
 	}
 	isPending = names != nil && !c.HasRoomList()
+	lacksReaders := comms.IsPrivate(c.st.Active) && c.st.Current().In() && c.st.Current().Readers == nil
 	for _, name := range names {
 		if room := command.FindTeam(*c.st, name).Room; room != "" {
-			isPending = !find(room, true).IsLoaded || isPending
+			isPending = !find(room, true).IsLoaded || lacksReaders || isPending
 			isPending = c.FindPeople("@"+name).Pending || isPending // An account may have the name.
 		}
 	}

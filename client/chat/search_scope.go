@@ -37,7 +37,7 @@ func (s *Search) addPublicRooms() {
 	}
 	list, session := &publicRooms{pending: true}, s.core.session
 	s.public = list
-	s.core.effects.Request(func(ctx context.Context) func() {
+	s.core.effects.RequestWithTimeout(PageTimeout, func(ctx context.Context) func() {
 		rooms, err := command.PublicRooms(ctx, session)
 		return func() {
 			if s.public != list {

@@ -21,9 +21,8 @@ func (c *Controller) AwaitsResponse() bool {
 	}
 	r := c.st.Current()
 	isOpening := r.Joining || c.st.Destination.IsOpening()
-	isSearching := c.search.isListed() && c.search.Active() && (c.search.matches.isDebouncing || c.search.Results().Pending)
 	isLoading := r.Loading || c.history.fillingHole[r.Name]
-	return isOpening || isLoading || isSearching || c.st.HasPending() || c.effects.awaited.Load() > 0
+	return isOpening || isLoading || c.isSearching() || c.st.HasPending() || c.effects.awaited.Load() > 0
 }
 
 // AwaitsNames reports whether the name before the cursor may complete differently once the cluster has responded. It
@@ -86,6 +85,45 @@ func (c *Controller) endOwnChange(change *ownChange, err error, report func()) {
 // AwaitsPlace reports whether a place that the user has chosen is still opening.
 func (c *Controller) AwaitsPlace() bool {
 	return slices.ContainsFunc(c.st.Destinations, (*state.Destination).IsOpening)
+}
+
+// AwaitsRoom reports whether the screen has yet to show the place that has the input, with its newest messages and the
+// lines that the user has entered there.
+func (c *Controller) AwaitsRoom() bool {
+	if d := c.st.Destination; d != nil {
+		_, isAsking := d.Question()
+		return !isAsking && d.Phase() != state.PhaseFailed
+	}
+	r := c.st.Current()
+	isLoading := r.Joining || (!r.HasLoaded && c.history.fillingHole[r.Name])
+	return isLoading || c.AwaitsThread()
+}
+
+// AwaitsThread reports whether the open thread lacks its first message, without which a reply is rejected.
+func (c *Controller) AwaitsThread() bool {
+	r := c.st.Current()
+	if r.Thread.Root == 0 || r.Thread.Failure != "" || c.st.Destination != nil {
+		return false
+	}
+	_, hasAddress := c.st.ThreadAddress(r)
+	_, isIncomplete := r.MissingReplies(r.Thread.Root)
+	return !hasAddress && isIncomplete
+}
+
+// AwaitsMatch reports whether a search is running that has found nothing yet. It repeats one that has timed out.
+func (c *Controller) AwaitsMatch() bool {
+	m := c.search.matches
+	if m == nil || len(m.Found) > 0 {
+		return false
+	}
+	if len(m.timedOut) > 0 && !c.isSearching() {
+		c.search.Retry("")
+	}
+	return c.isSearching()
+}
+
+func (c *Controller) isSearching() bool {
+	return c.search.isListed() && c.search.Active() && (c.search.matches.isDebouncing || c.search.Results().Pending)
 }
 
 // Withhold lists lines as not sent. The destination fails, because the lines may have been meant to change it.

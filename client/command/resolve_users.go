@@ -200,7 +200,7 @@ func LookUp(ctx context.Context, s *client.Session, st state.State, query string
 		name := strings.TrimPrefix(query, roomLookup)
 		list, err = s.Rooms(ctx, comms.ListRooms{Prefix: name, Limit: 1})
 		found.HasRoom = len(list.Rooms) > 0 && list.Rooms[0].Name == name
-	case query == listLookup:
+	case query == ListLookup:
 		rooms, err = PublicRooms(ctx, s)
 	case strings.HasPrefix(query, titleLookup):
 		rooms, err = findRooms(ctx, s, strings.TrimPrefix(query, titleLookup))

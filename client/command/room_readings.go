@@ -23,8 +23,8 @@ type roomReading struct{ room, text string }
 
 func (r roomReading) isPrivate() bool { return comms.IsPrivate(r.room) }
 
-// listLookup is the Intent.Lookup for the public rooms.
-const listLookup = "\nrooms"
+// ListLookup is the Intent.Lookup for the public rooms.
+const ListLookup = "\nrooms"
 
 // loadingLookup is the Intent.Lookup while Resolver.IsLoadingRooms is set. It only waits for loadingPause.
 const (
@@ -35,13 +35,13 @@ const (
 // lookupForRoom returns the Intent.Lookup for the rooms on which the roomReadings of a line may depend, or "" if the
 // state has them.
 func (r Resolver) lookupForRoom(name, text string) string {
-	switch _, isLookedUp := r.State.Lookups[listLookup]; {
+	switch _, isLookedUp := r.State.Lookups[ListLookup]; {
 	case r.IsOffline, comms.IsPrivate(syntax.RoomName(name)):
 	case r.IsLoadingRooms:
 		return loadingLookup
 	case isLookedUp, r.State.Server.External:
 	case r.State.LacksOwnRooms(), slices.ContainsFunc(roomReadings(r.State, name, text), roomReading.isPrivate):
-		return listLookup
+		return ListLookup
 	}
 	return ""
 }

@@ -56,11 +56,14 @@ func (t Typed) InputsIn(room string) (lines []string) {
 
 // Remember adds a line sent in the active room to the input history. It skips a repeat of the previous entry, and
 // long texts, which would use too much memory.
-func (s State) Remember(text string) State {
-	if n := len(s.Sent); text == "" || len(text) > comms.MaxContent || n > 0 && s.Sent[n-1].Text == text && s.Sent[n-1].Room == s.Active {
+func (s State) Remember(text string) State { return s.RememberIn(s.Active, text) }
+
+// RememberIn is Remember for any room.
+func (s State) RememberIn(room, text string) State {
+	if n := len(s.Sent); text == "" || len(text) > comms.MaxContent || n > 0 && s.Sent[n-1].Text == text && s.Sent[n-1].Room == room {
 		return s
 	}
-	s.Sent = append(slices.Clone(s.Sent[max(0, len(s.Sent)-maxInputs+1):]), SentLine{Text: text, Room: s.Active})
+	s.Sent = append(slices.Clone(s.Sent[max(0, len(s.Sent)-maxInputs+1):]), SentLine{Text: text, Room: room})
 	return s
 }
 

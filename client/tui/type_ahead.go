@@ -7,6 +7,7 @@ import (
 
 	"github.com/gdamore/tcell/v2"
 
+	"positivity-exchange/client/command"
 	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/state"
 	"positivity-exchange/client/tui/term"
@@ -58,6 +59,7 @@ func (a *app) runWaitingInput(run func(tcell.Event)) (needsFrame bool) {
 	q := &a.ahead
 	if q.question.awaited != "" && q.question.picked == 0 && a.awaitedBy(q.events[0]) == "" {
 		q.question, q.isDrawn = burstQuestion{}, false
+		return true // The key acts on the room, which the question has covered.
 	}
 	for len(q.events) > 0 && !q.question.isOpen() && !a.quitting.wanted {
 		e := q.events[0]
@@ -108,7 +110,14 @@ func (a *app) mustWait(e tcell.Event) bool {
 // "". Other commands need no such rule, because they wait for the cluster themselves.
 func (a *app) awaitedBy(e tcell.Event) string {
 	key, isKey := e.(*tcell.EventKey)
-	if !isKey || a.st.Page != state.PageChat || a.st.Overlay != state.OverlayNone {
+	if !isKey || a.st.Page != state.PageChat {
+		return ""
+	}
+	choosesRow := slices.Contains([]tcell.Key{tcell.KeyEnter, tcell.KeyUp, tcell.KeyDown}, key.Key())
+	if a.st.Overlay == state.OverlaySearch && choosesRow && a.chat.AwaitsMatch() {
+		return "the search"
+	}
+	if a.st.Overlay != state.OverlayNone {
 		return ""
 	}
 	act, _ := a.keys.find(key)
@@ -121,10 +130,32 @@ func (a *app) awaitedBy(e tcell.Event) string {
 		return "your last message or edit"
 	case isRelativeMove && a.chat.AwaitsPlace():
 		return "the room to open"
+	case !isRelativeMove && a.chat.AwaitsRoom() && a.usesRoomContent(key):
+		return "the room's messages"
 	case act.name == "complete" && a.chat.AwaitsNames():
 		return "the list of users"
 	}
 	return ""
+}
+
+// usesRoomContent reports whether a key can depend on what the room has loaded. It lists the exceptions, so that a new
+// action waits by default. They keep the client usable while a room does not load.
+func (a *app) usesRoomContent(e *tcell.EventKey) bool {
+	act, isBound := a.keys.find(e)
+	draft := a.st.Draft().String()
+	if a.st.Chosen != 0 && a.st.Destination == nil && !a.chat.AwaitsThread() {
+		return false // The user has already chosen from the screen.
+	}
+	switch act.name {
+	case "send":
+		line, _ := syntax.Parse(draft)
+		return line.UsesRoomContent() || (line.Row().Runs == syntax.InRoom && a.chat.AwaitsThread())
+	case "complete", "complete-back":
+		return command.NeedsDestination(draft)
+	case "palette", "find", "mentions", "help", "clear", "suspend", "redraw", "editor", "rooms", "people", "numbers":
+		return false
+	}
+	return isBound && a.dependsOnScreen(e) && !strings.HasPrefix(act.name, "room-")
 }
 
 // dependsOnScreen is true of all keys except those that write and send a message, scroll or quit.

@@ -88,6 +88,17 @@ func (p Parsed) MayMeanLastMessage() bool {
 	}
 }
 
+// UsesRoomContent reports whether the line's effect can depend on the messages or users that its room has loaded.
+func (p Parsed) UsesRoomContent() bool {
+	switch row := p.Row(); row.Target {
+	case NoTarget, User, UserAndTime, Users, Recipients, Topic, NewRoom:
+		leavesRoom := row.Opens == Room || row.Name == "leave"
+		return row.Runs == OnScreen && !leavesRoom
+	default:
+		return true
+	}
+}
+
 // HasText reports whether the line carries the user's text or files.
 func (p Parsed) HasText() bool {
 	carries := p.Row().Text
