@@ -59,7 +59,8 @@ func (a *app) runWaitingInput(run func(tcell.Event)) (needsFrame bool) {
 	q := &a.ahead
 	if q.question.awaited != "" && q.question.picked == 0 && a.awaitedBy(q.events[0]) == "" {
 		q.question, q.isDrawn = burstQuestion{}, false
-		return true // The key acts on the room, which the question has covered.
+		q.busySince = time.Time{} // The cluster responds again, so the other responses are worth waiting for.
+		return true               // The key acts on the room, which the question has covered.
 	}
 	for len(q.events) > 0 && !q.question.isOpen() && !a.quitting.wanted {
 		e := q.events[0]
