@@ -37,7 +37,7 @@ type Controller struct {
 	ids              *comms.IDSource // generates IDs for records that are queued without a session
 	roomsListed      time.Time       // when the full room list was last requested
 	hasRoomList      bool            // that request has finished or failed, or an earlier one has
-	lacksNewRooms    bool            // that request is in progress, or has failed
+	isListingRooms   bool            // that request is in progress
 	joinedRooms      joinedRooms     // changes to the stored list of public rooms
 	levels           unsentLevels    // notification levels that are not stored yet
 	cutUnderDraft    client.Cut      // storage lost records while the input had text, which may reply to one of them

@@ -79,7 +79,7 @@ func (c *Controller) FindLater() bool {
 	isCommand := selected == "" && c.st.Palette.Chosen.Name != ""
 	_, isExact, _ := command.Find(*c.st, query, anyRoom)
 	isFinal := isExact || isCommand || c.st.Palette.IsMoved || query == "" || strings.ContainsAny(query, "#/")
-	needsRooms := c.lacksNewRooms && c.CanQuery("")
+	needsRooms := c.isListingRooms && c.CanQuery("")
 	if isFinal || (!needsRooms && !c.FindPeople(query).Pending) {
 		return false
 	}
@@ -101,7 +101,7 @@ func (c *Controller) FindLater() bool {
 		}
 	}
 	c.lookUp(*c.st, query, func(err error) {
-		if err == nil && c.lacksNewRooms {
+		if err == nil && c.isListingRooms {
 			c.lookUp(*c.st, command.ListLookup, open)
 		} else {
 			open(err)

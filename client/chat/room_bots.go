@@ -25,10 +25,15 @@ func FindBots(st *state.State, effects *Effects, s *client.Session, announce fun
 			*st = st.Update(room, func(r *state.Room) { r.Bots.Changes++ })
 		}
 	}
+	noteResponse := func() {
+		if st.Room(room) != nil {
+			*st = st.Update(room, func(r *state.Room) { r.Bots.Loaded = max(r.Bots.Loaded, asked) })
+		}
+	}
 	effects.RequestWithTimeout(BackgroundTimeout, func(ctx context.Context) func() {
 		readers, returning, err := people.Readers(ctx, s, room)
 		if refusal.Is(err) {
-			return func() {}
+			return noteResponse
 		}
 		if err != nil { // State.ExternalNotice must not stay outdated.
 			return func() { effects.After(RequestTimeout, askAgain) }
@@ -39,6 +44,7 @@ func FindBots(st *state.State, effects *Effects, s *client.Session, announce fun
 		}
 		bots, err := profiles.Bots(ctx, s, others...)
 		return func() {
+			noteResponse()
 			r := st.Room(room)
 			if r == nil || r.Bots.Asked != asked {
 				return

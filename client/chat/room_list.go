@@ -20,10 +20,13 @@ func (c *Controller) listRooms(prefix string, userRequested bool) {
 		return
 	}
 	if prefix == "" {
-		c.roomsListed, c.lacksNewRooms = c.opts.Now(), true
+		c.roomsListed, c.isListingRooms = c.opts.Now(), true
 	}
-	s := c.session
-	c.effects.Request(func(ctx context.Context) func() {
+	s, timeout := c.session, RequestTimeout
+	if !userRequested {
+		timeout = PageTimeout // Keys may wait for the list, and a failure is not displayed.
+	}
+	c.effects.RequestWithTimeout(timeout, func(ctx context.Context) func() {
 		rooms, more, err := query.FirstRooms(ctx, s.Rooms, prefix, command.MaxListedRooms)
 		return func() {
 			*c.st = c.st.WithRooms(rooms)
@@ -36,8 +39,8 @@ func (c *Controller) listRooms(prefix string, userRequested bool) {
 				c.Say("showing the first %d rooms; %s others", len(rooms), c.st.Advice("/rooms PREFIX finds", "type a name to find"))
 			}
 			c.login.roomsListed, c.hasRoomList = true, c.hasRoomList || prefix == ""
-			if prefix == "" && err == nil {
-				c.lacksNewRooms = false
+			if prefix == "" {
+				c.isListingRooms = false
 			}
 			c.printAccountNotice()
 			c.search.resolveRooms()

@@ -64,8 +64,9 @@ func (c *Controller) FindTeams(draft string) (isPending bool) {
 	if names != nil && (isNew || !c.HasRoomList()) {
 		c.RefreshRooms()
 	}
-	isPending = names != nil && !c.HasRoomList()
-	lacksReaders := comms.IsPrivate(c.st.Active) && c.st.Current().In() && c.st.Current().Readers == nil
+	isPending = names != nil && (!c.HasRoomList() || c.isListingRooms)
+	r := c.st.Current()
+	lacksReaders := comms.IsPrivate(r.Name) && r.In() && r.Bots.Loaded < r.Bots.Changes
 	for _, name := range names {
 		if room := command.FindTeam(*c.st, name).Room; room != "" {
 			isPending = !find(room, true).IsLoaded || lacksReaders || isPending

@@ -10,6 +10,7 @@ import (
 	"positivity-exchange/client"
 	"positivity-exchange/client/command"
 	"positivity-exchange/client/state"
+	"positivity-exchange/comms"
 )
 
 // This file serves a terminal whose keys arrive faster than the cluster responds.
@@ -38,7 +39,8 @@ func (c *Controller) AwaitsNames() bool {
 	if _, isKnown := results[typed]; !isKnown && !c.CanQuery("") {
 		return true
 	}
-	return c.FindPeople(typed).Pending || c.FindTeams(c.st.Draft().String())
+	mayGainMembers := comms.IsPrivate(c.st.Active) && c.effects.awaited.Load() > 0 // The request may be an /invite.
+	return c.FindPeople(typed).Pending || c.FindTeams(c.st.Draft().String()) || mayGainMembers
 }
 
 // AwaitsOwnChange reports whether a message, topic, edit or deletion of the user is on its way to the active room.

@@ -59,6 +59,7 @@ type Bots struct {
 	Notices []string // see people.BotNotice
 	Changes int      // counts the events after which the members may differ
 	Asked   int      // Changes at the time of the newest request
+	Loaded  int      // Asked of the newest request that has been answered
 }
 
 // Membership tracks whether the user is in a room.

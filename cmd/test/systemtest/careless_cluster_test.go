@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/roomlist"
 	"positivity-exchange/comms/server/accounts"
 	"positivity-exchange/comms/server/peer"
 	"positivity-exchange/membership"
@@ -81,6 +82,9 @@ func startBubbleCluster(t *testing.T) *bubbleCluster {
 		Name: r.Name, Boot: r.Boot, Cluster: "bubble", Listener: r.listener, HTTP: c.listen(r.host), Gossip: r.view,
 		Gone: r.monitor.Gone, Peers: r.peers, Dial: r.host.Dial, Keys: keys, Rooms: rooms, Logger: logger,
 		Names: directory, ReadNames: readAccounts,
+		ReadRoomUsage: func(ctx context.Context) (map[string]roomlist.Usage, error) {
+			return query.ReadRoomUsage(ctx, log, membership.Partitions)
+		},
 	}).Run)
 	c.router = r.Client
 	c.running.Go(func() {

@@ -1,6 +1,7 @@
 package systemtest
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -21,12 +22,13 @@ func TestKeysOutlastAStalledCluster(t *testing.T) {
 		"open a thread":    join + "/thread #2|<Enter>|one|<Enter>|two|<Enter>",
 		"old thread":       "/join long|<Enter>|/thread #2|<Enter>|one|<Enter>|/dm ps42 private|<Enter>",
 		"select a thread":  join + "<Shift-Up>|<Alt-T>|one|<Enter>",
-		"reply":            join + "/reply one|<Enter>|<Shift-Up>|<Shift-Up>|<Enter>|two|<Enter>",
+		"reply":            join + "/reply #2 one|<Enter>|<Shift-Up>|<Shift-Up>|<Enter>|two|<Enter>",
 		"react":            "<Alt-K>|news|<Enter>|<Shift-Up>|+1|<Enter>|one|<Enter>",
 		"users":            join + "/users|<Enter>|one|<Enter>",
 		"edit":             group + "<Shift-Up>|<Enter>| more|<Enter>|two|<Enter>|/edit three|<Enter>",
 		"delete":           group + "two|<Enter>|/delete|<Enter>",
 		"team":             "/dm alex,pn7|<Enter>|@news|<Tab>|one|<Enter>",
+		"invited team":     "/private plans|<Enter>|/invite alex|<Enter>|@news|<Tab>|one|<Enter>|/invite bobby|<Enter>|@news|<Tab>|two|<Enter>",
 		"search":           "<Ctrl-S>|coffee|<Enter>|one|<Enter>",
 		"public search":    "<Ctrl-S>|<Tab>|headline|<Enter>|one|<Enter>",
 		"input history":    group + "<Up>| again|<Enter>",
@@ -62,11 +64,13 @@ func playAtLocalTerminal(t *testing.T, steps []pacedStep[keystroke], isHurried b
 		}
 		time.Sleep(settlingTime)
 		d.link.repair()
-		time.Sleep(4 * settlingTime)
+		d.link.setDelay(800 * time.Millisecond) // The responses then arrive in different frames.
+		time.Sleep(time.Minute)
 		result.stored, result.screen = d.storedItems(), strings.Join(term.rows(), "\n")
 	})
-	if !isHurried && len(result.stored) == 0 {
-		t.Errorf("the sequence stores nothing:\n%s", result.screen)
+	hasFirstWord := func(item storedItem) bool { return slices.Contains(strings.Fields(item.text), "one") }
+	if !isHurried && !slices.ContainsFunc(result.stored, hasFirstWord) { // Two runs that both fail would be equal.
+		t.Errorf("the word \"one\" is not stored:\n%s", result.screen)
 	}
 	return result
 }
