@@ -164,7 +164,7 @@ func (c *Controller) advance(d *state.Destination) {
 		case !d.IsBusy && !c.hasEnded(d):
 			d.Arrive(d.Room, d.Thread)
 			d.Lines = d.Lines[1:]
-			if isForOpeningPlace(next) {
+			if !hasPushCredentials(next.Typed) && isForOpeningPlace(next) {
 				*c.st = c.st.RememberIn(d.Room, next.Typed)
 			}
 		}
