@@ -37,7 +37,7 @@ type withdrawal struct {
 	failedAt   time.Time // when the shard last failed or was out
 	probation  time.Duration
 	series     int64 // Monitor.UnbrokenSince at the last check
-	unanswered int
+	unanswered int   // comparisons without a response during the current failure
 }
 
 // withdrawalLoop withdraws and returns this shard until ctx ends. It is separate from Run's loop because Gossip.SetCut
@@ -64,6 +64,9 @@ func (k *Manager) updateWithdrawal(ctx context.Context, w *withdrawal) {
 		gap = c.LastBreak()
 	}
 	w.series = c.UnbrokenSince()
+	if gap < unreachableAfter {
+		w.unanswered = 0
+	}
 	if !w.isOut {
 		if gap < unreachableAfter || !k.findBetterShard(ctx, w, gap) {
 			return

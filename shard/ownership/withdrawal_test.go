@@ -71,6 +71,19 @@ func TestFailedShardWithdrawsInTheEnd(t *testing.T) {
 	}
 }
 
+func TestUnansweredComparisonsDoNotAddUpAcrossOutages(t *testing.T) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
+		a, _ := w.start("a"), w.start("b")
+		a.set(func() { a.unreachable["b"] = true })
+		for range maxUnanswered {
+			a.registry.failBeats.Store(true)
+			expectNoWithdrawal(t, w, unreachableAfter+storageCheckInterval, func() {})
+			a.registry.failBeats.Store(false)
+			expectNoWithdrawal(t, w, forgiveAfter, func() {})
+		}
+	})
+}
+
 func TestShardThatKeepsFailingStaysOutLonger(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		a, _ := w.start("a"), w.start("b")
