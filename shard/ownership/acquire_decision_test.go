@@ -17,6 +17,7 @@ func TestDecideNeverTakesFromLiveOwner(t *testing.T) {
 	assignedHere := roomlog.Owner{Epoch: 4, Name: "me", Boot: "b-me", Addr: "me:1"}
 	released := roomlog.Owner{Epoch: 4, Name: "holder", Boot: "b-holder", Released: true}
 	to := func(o roomlog.Owner, name, addr string) roomlog.Owner { o.NextName, o.NextAddr = name, addr; return o }
+	promised := to(released, "third", "third:1")
 	for name, c := range map[string]struct {
 		v     decisionInputs
 		want  verdict
@@ -28,7 +29,8 @@ func TestDecideNeverTakesFromLiveOwner(t *testing.T) {
 		"released, given to us":               {decisionInputs{self: me, tableOwner: me, record: released}, acquire, ""},
 		"released to us, table says another":  {decisionInputs{self: me, tableOwner: other, record: to(released, "me", "me:1")}, acquire, ""},
 		"released to us, who drain":           {decisionInputs{self: draining, tableOwner: other, record: to(released, "me", "me:1")}, redirect, "other:1"},
-		"released to a living shard":          {decisionInputs{self: me, tableOwner: me, record: to(released, "third", "third:1"), promisedTo: third}, redirect, "third:2"},
+		"promised away, given to another":     {decisionInputs{self: me, tableOwner: other, record: promised, promisedTo: third}, redirect, "third:2"},
+		"promised away, given to us":          {decisionInputs{self: me, tableOwner: me, record: promised, promisedTo: third}, acquire, ""},
 		"released to a dead shard":            {decisionInputs{self: me, tableOwner: me, record: to(released, "third", "third:1")}, acquire, ""},
 		"held by a living shard":              {decisionInputs{self: me, tableOwner: me, record: held}, ask, "holder:1"},
 		"held by a living shard, not ours":    {decisionInputs{self: me, tableOwner: other, record: held}, redirect, "holder:1"},

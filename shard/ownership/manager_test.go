@@ -235,7 +235,7 @@ func TestOutageOfTheLogDeposesNoOwner(t *testing.T) {
 func TestRedirectUsesNewAddressOfRestartedShard(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		a, b := w.start("a"), w.start("b")
-		p := a.partitionOf(a)
+		p := a.partitionOf(w.start("d"))
 		before, err := a.log.Acquire(t.Context(), p, roomlog.Owner{}, roomlog.Owner{Name: "c", Boot: "ended", Addr: "where c was"})
 		if err != nil {
 			t.Fatal(err)

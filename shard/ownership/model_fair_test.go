@@ -184,7 +184,7 @@ func (m *model) followRedirects(s *modelState, i, p int) int {
 		if s.owns(i, p) {
 			return i
 		}
-		action, where := decide(m.gatherView(s, i, p))
+		action, where := m.decide(m.gatherView(s, i, p))
 		if action == acquire {
 			return i
 		}

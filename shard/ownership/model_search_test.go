@@ -253,8 +253,35 @@ func (m *model) check(s *modelState) string {
 		if s.releases[p] > 3 {
 			return bounces
 		}
+		if m.isMisrouted(s, p) {
+			return misrouted
+		}
 	}
 	return ""
+}
+
+// isMisrouted reports whether all tables assign a released partition to a shard that would not acquire it. Only a
+// client's command ends that state, so a client that follows no redirect would never be served.
+func (m *model) isMisrouted(s *modelState, p int) bool {
+	if !s.record[p].released {
+		return false
+	}
+	named := noProc
+	for i := range m.procs {
+		if s.run[i] != running {
+			continue
+		}
+		owner := m.tableOwner(s, i, p)
+		if owner == noProc || (named != noProc && owner != named) {
+			return false
+		}
+		named = owner
+	}
+	if named == noProc || !s.canServe(named) {
+		return false
+	}
+	action, _ := m.decide(m.gatherView(s, named, p))
+	return action != acquire
 }
 
 func (f searchResult) String() string {

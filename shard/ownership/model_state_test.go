@@ -168,6 +168,7 @@ type design struct {
 	registryInOneFile bool // the whole registry is one file
 	toNobody          bool // a release names no next owner
 	unasked           bool // a release names a next owner without asking it
+	lastingPromise    bool // the promise to a successor also binds the shard that the table names
 	unsettled         bool // honour a request immediately after the previous one
 	skipFence         bool // append without checking the epoch
 	sameEpoch         bool // acquire without raising the epoch
@@ -345,6 +346,14 @@ func (m *model) gatherView(s *modelState, i, p int) decisionInputs {
 		}
 	}
 	return v
+}
+
+// decide calls the real function, unless a rejected design decides otherwise.
+func (m *model) decide(v decisionInputs) (verdict, Where) {
+	if to := v.promisedTo; m.design.lastingPromise && to.Name != "" && to.Name != v.self.Name {
+		return redirect, Where{Name: to.Name, Addr: to.Client}
+	}
+	return decide(v)
 }
 
 // mayAnswer reports whether i would serve p without reading the owner record.

@@ -15,6 +15,7 @@ const (
 	givesToDead     = "gives to the living"
 	orphaned        = "a release has a taker"
 	unreachable     = "ends owned and reachable"
+	misrouted       = "the table's shard serves"
 	neverConverges  = "comes to rest"
 )
 
@@ -33,7 +34,7 @@ func (m *model) use(s *modelState, i, p int, empty bool) (to int, changed bool, 
 	v := m.gatherView(s, i, p)
 	r := s.record[p]
 	h := int(r.holder)
-	action, where := decide(v)
+	action, where := m.decide(v)
 	if where.Addr != "" {
 		to = procAt(where.Addr)
 	}

@@ -96,6 +96,7 @@ func TestModelCatchesRejectedDesigns(t *testing.T) {
 		{"an acquire alone ends who stands still in a transaction", design{acquireForces: true}, model{faults: freeze | freezeInside | appends, budget: 2}, unreachable},
 		{"wants reach holders alone", design{wantsOfHeld: true}, model{faults: blackHole | loseAnswer, budget: 2}, unreachable},
 		{"requests without a notice", design{noNotice: true}, model{faults: blackHole | loseAnswer, budget: 2}, unreachable},
+		{"a promise outlasts the table", design{lastingPromise: true}, model{faults: gossipCut, budget: 1}, misrouted},
 		{"wants count at once after a want", design{unsettled: true}, model{faults: gossipCut, budget: 1}, neverConverges},
 
 		{"no check of the epoch", design{skipFence: true}, model{faults: freeze | appends, budget: 1}, twoWriters},

@@ -101,6 +101,13 @@ func startOnSQLite(t *testing.T, seed uint64, changes []func(*cluster)) *cluster
 	for _, change := range changes {
 		change(c)
 	}
+	t.Cleanup(func() { log.Close() })
+	c.runDuring(t)
+	return c
+}
+
+// runDuring starts the cluster, and stops it at the end of the test.
+func (c *cluster) runDuring(t *testing.T) {
 	ctx, cancel := context.WithCancel(context.Background())
 	var gossip sync.WaitGroup
 	gossip.Go(func() { c.views.Run(ctx) })
@@ -108,12 +115,10 @@ func startOnSQLite(t *testing.T, seed uint64, changes []func(*cluster)) *cluster
 		c.stop()
 		cancel()
 		gossip.Wait()
-		log.Close()
 	})
 	if err := c.boot(); err != nil {
 		t.Fatal(err)
 	}
-	return c
 }
 
 // room returns the model of a room, or nil.
