@@ -113,9 +113,21 @@ func (s *Session) dialRouter(addr string, now time.Time) {
 		case ok && !l.welcomed:
 			s.handleLoginError(l, refused)
 			return
+		case ok && refused.Tag == "" && s.mayOwnTakenName(refused):
+			s.routerLost(l, errGuestLoginEnded)
+			return
 		}
 		s.handleRouterEvent(l, e)
 	}, func(err error) { s.routerLost(l, err) })
+}
+
+var errGuestLoginEnded = errors.New("the guest login has ended")
+
+// mayOwnTakenName reports whether e rejects a guest whose name may now be registered to the session's own key, as after
+// a slow registration. The next login at a router decides that.
+func (s *Session) mayOwnTakenName(e comms.Error) bool {
+	hasKey := s.opts.Key != nil || s.opts.Vouch != nil
+	return e.Code == comms.CodeNameTaken && hasKey && !s.authenticated
 }
 
 // handleRouterEvent handles an event from a router.
@@ -181,6 +193,11 @@ func (s *Session) handleRouterWelcome(l *link, e comms.Welcome) {
 	s.routers.cluster, s.routers.loggedIn, s.routers.failures = e.Cluster, true, 0
 	r.round, r.lastUsed, r.retryAt = nil, l.addr, time.Time{}
 	s.learnRouters(l)
+	if e.Own && !s.authenticated {
+		for _, shard := range s.shards.links { // These still have the guest's ticket.
+			s.shardLost(shard, errGuestLoginEnded)
+		}
+	}
 	s.user, s.authenticated, s.guestReason, s.hasAccounts = e.User, e.Own, e.Guest, e.Names
 	if s.authenticated {
 		// A device code works only once. Without it, a later failed login reports the rejected key, not a used code.

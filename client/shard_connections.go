@@ -136,7 +136,7 @@ func (s *Session) handleRoomsMoved(l *link, e comms.RoomMoved) {
 func (s *Session) handleShardError(l *link, e comms.Error) {
 	refusal := refusedBy(e)
 	switch {
-	case l.welcomed:
+	case l.welcomed && !s.mayOwnTakenName(e):
 	case e.Code == comms.CodeTooMany, comms.Retryable(e.Code): // The shard may accept the connection later.
 		s.shardLost(l, refusal)
 		return

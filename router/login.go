@@ -213,10 +213,18 @@ func (c *conn) authenticate(h comms.Hello) (key string, err error) {
 		return key, nil
 	}
 	limiter.RefundQuota(limits.AccountQuota, c.userAddr)
-	if code := comms.AsError(err).Code; code == comms.CodeNameTaken || code == comms.CodeNameBlocked || code == comms.CodeBadCode {
+	code := comms.AsError(err).Code
+	if code == comms.CodeNameTaken || code == comms.CodeNameBlocked || code == comms.CodeBadCode {
 		return "", err
 	}
-	// Accounts are not enabled yet, or the shard did not respond in time. The client is a guest for now.
+	if isStored, _ := names.Check(h.User, h.Key); isStored {
+		return h.Key, nil
+	}
+	if comms.Retryable(code) && len(c.router.opts.Gossip.Table().Shards()) > 0 {
+		// A slow shard may still store the registration, which would lock a guest out of the name. The client retries.
+		return "", err
+	}
+	// Accounts are not enabled yet, or no shard runs. The client is a guest for now.
 	c.router.logger.Debug("cannot register an account", "user", h.User, "err", err)
 	return "", nil
 }
