@@ -49,9 +49,7 @@ func runBackup(c *cli.Context) error {
 			}
 			return secret.String(), err
 		},
-		Report: func(report transfer.FileReport) error {
-			return reportExportedFiles(report, filepath.Join(dir, "files"))
-		},
+		Report: reportExportedFiles,
 	}
 	if c.Bool("config-from-stdin") {
 		opts.Config = c.App.Reader

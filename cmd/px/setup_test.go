@@ -199,7 +199,26 @@ func TestRestoreChoosesTheNewestExport(t *testing.T) {
 	}
 	const restore, tuesday, incomplete = "--restore BACKUP", "/backup/rooms-Tue.jsonl", "/backup/incomplete.jsonl"
 	damaged := with(values{incomplete: fakeExport(2, damagedEnd)})
+	ofOtherStorage := func(end string, records ...string) string {
+		return `{"px_export":1,"log":"b","partitions":271}` + "\n" + strings.Join(records, "\n") + "\n" + end
+	}
+	const shared, message, setting = `{"seq":1,"time":1000}`, `{"seq":2,"time":2000}`, `{"seq":1,"in":"@people","time":2000}`
+	const monday, below = "/backup/rooms-Mon.jsonl", "/backup/cluster-b/rooms-Tue.jsonl"
+	restored, unrelated := ofOtherStorage(intactEnd, shared, message), ofOtherStorage(intactEnd, message)
+	empty := ofOtherStorage(intactEnd, setting)
 	checkSetup(t, []setupCase{
+		{flags: restore, prepare: with(values{tuesday: restored}), planned: "import " + tuesday},
+		{flags: restore, prepare: with(values{below: restored, below + ".secret": fakeSecret, "/backup/cluster-b/px.conf": "PX_WEB_URL=http://b"}),
+			planned: "import " + below},
+		{flags: restore, prepare: with(values{tuesday: unrelated}), problem: "unrelated clusters"},
+		{flags: restore, prepare: with(values{below: unrelated}), problem: "unrelated clusters"},
+		{flags: restore + "/rooms-Mon.jsonl", prepare: with(values{tuesday: unrelated}), planned: "import " + monday},
+		{flags: restore, prepare: with(values{tuesday: unrelated, monday: fakeExport(1, "")}), problem: "another cluster"},
+		{flags: restore, prepare: with(values{below: unrelated, monday: "unreadable"}), problem: "another cluster"},
+		{flags: restore, prepare: with(values{tuesday: empty}), planned: "import " + monday},
+		{flags: restore, prepare: with(values{tuesday: empty, monday: "unreadable"}), problem: "no usable export"},
+		{flags: restore, prepare: with(values{monday: empty}), planned: "import " + monday},
+
 		{flags: restore, prepare: with(values{tuesday: fakeExport(2, intactEnd), tuesday + ".secret": fakeSecret}),
 			planned: "import " + tuesday + ` "" ` + tuesday + ".secret"},
 		{flags: restore, prepare: with(values{tuesday: fakeExport(0, intactEnd)}), planned: "import /backup/rooms-Mon.jsonl"},

@@ -45,7 +45,7 @@ func optionalPath(c *cli.Context, flag string) string {
 
 func hasBackups(c *cli.Context) bool {
 	dir := optionalPath(c, "backup")
-	return dir != "" && !backupdir.Newest(dir).IsZero()
+	return dir != "" && backupdir.HasBackups(dir)
 }
 
 func isRestoring(c *cli.Context) bool {
@@ -62,6 +62,9 @@ func restoreOrRefuse(c *cli.Context, opts *agent.Options) error {
 		}
 	}
 	restores := optionalPath(c, "restore") != ""
+	if restores && c.String("store") == "" {
+		explainUnusedRestore(c, opts)
+	}
 	switch {
 	case c.String("store") != "" && restores:
 		return cmdline.Usagef("--restore cannot be used with --store: restore with px import")
@@ -86,6 +89,25 @@ func restoreOrRefuse(c *cli.Context, opts *agent.Options) error {
 		return permanentError{errors.New(machine.BackupsExist)}
 	}
 	return nil
+}
+
+// explainUnusedRestore prints why --restore has no effect, if it has none. That is no error, because the flag may stay
+// set after a restore.
+func explainUnusedRestore(c *cli.Context, opts *agent.Options) {
+	data := c.String("data")
+	state, _ := machine.Load(data) // The agent reports a damaged file.
+	const unused = "warning: --restore has no effect, because "
+	switch {
+	case isRestoring(c):
+	case opts != nil && opts.Token != nil:
+		printNote(unused + "--join copies the rooms from a cluster")
+	case state != nil && len(state.Roster.Current()) > 1:
+		printNote(unused + "this machine already belongs to a cluster. If the restore is still to be done, " +
+			`see "Several machines" in px help backup`)
+	case state != nil || agent.HasRooms(data):
+		printNote(unused+"%s already has a cluster's data. If the restore is still to be done, stop px, "+
+			"move that directory away (in a container, replace the data volume), and start px again", data)
+	}
 }
 
 // restoreIfEmpty imports the backup in --restore, or resumes that import.

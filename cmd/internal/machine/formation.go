@@ -81,6 +81,14 @@ type Backup struct {
 	Ends         time.Time `json:"ends"`             // the time of its newest record
 	RosterID     string    `json:"roster,omitempty"` // of the machine that made it
 	FromReplicas bool      `json:"from_replicas,omitempty"`
+	// Origins identifies the clusters whose backups are in the same directory. It omits clusters without accounts.
+	Origins []string `json:"origins,omitempty"`
+}
+
+// hasOtherCluster reports whether b's directory is known to have backups of a cluster that other's lacks.
+func (b Backup) hasOtherCluster(other Backup) bool {
+	isMissing := func(origin string) bool { return !slices.Contains(other.Origins, origin) }
+	return len(other.Origins) > 0 && slices.ContainsFunc(b.Origins, isMissing)
 }
 
 // Supersedes reports whether b is newer than other. A cluster never returns to SQLite, so a later backup of its SQLite
@@ -205,10 +213,11 @@ const restartAll = "; then restart px on all machines (in Kubernetes, delete all
 
 // BackupsExist explains why px founds no empty cluster.
 const BackupsExist = "there are backups, but no rooms: check that the data directory's disk is mounted. " +
-	"Otherwise add --restore with the backup directory, or --new-cluster to start empty and overwrite the backups"
+	"Otherwise add --restore with the backup directory, or --new-cluster to start empty"
 
 func decideFounding(self Peer, before, now Answers, ignoresBackups bool) Decision {
 	hasBackups, isConfirmed, newest := self.HasBackups, true, self
+	var unrelated Addr
 	for _, addr := range self.Peers {
 		switch p, answered := now[addr]; {
 		case addr == self.Addr:
@@ -224,6 +233,9 @@ func decideFounding(self Peer, before, now Answers, ignoresBackups bool) Decisio
 			if p.Restores.Supersedes(newest.Restores) {
 				newest = p
 			}
+			if p.Restores.hasOtherCluster(self.Restores) {
+				unrelated = addr
+			}
 			// One survey is no snapshot. If the same processes are empty twice, all were empty at once in between.
 			isConfirmed = isConfirmed && before[addr].Name == p.Name
 		}
@@ -236,6 +248,9 @@ func decideFounding(self Peer, before, now Answers, ignoresBackups bool) Decisio
 		return wait(BackupsExist + restartAll)
 	case self.Addr != self.Peers[0]:
 		return wait("the first peer, %s, has yet to found the cluster: see its log", self.Peers[0])
+	case unrelated != "" && self.WantsRestore:
+		return wait("this machine and %s have backups of unrelated clusters: list the machine with the right backup first in --peers "+
+			"(firstPeer in the chart), and pass the path of its export as --restore"+restartAll, unrelated)
 	case newest.Addr != self.Addr && self.WantsRestore && !self.Restores.Ends.IsZero():
 		return wait("%s has a newer backup, which ends at %s UTC: list that machine first in --peers (firstPeer in the chart) "+
 			"and give it --restore too, or pass one of this machine's exports as --restore, which omits the newer messages"+restartAll,

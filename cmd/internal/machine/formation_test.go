@@ -47,6 +47,11 @@ func TestDecide(t *testing.T) {
 	backup := func(second int64) Peer { return backupOf("x", true, second) }
 	withoutRestore := Peer{HasBackups: true, Restores: backup(2).Restores}
 	outdated, restored := backupOf("x", false, 9), backupOf("y", false, 9)
+	ofClusters := func(origins ...string) Peer {
+		p := backup(1)
+		p.Restores.Origins = origins
+		return p
+	}
 	server := NewRoster("b", "b")
 	unreplicated := NewRoster("old", "a").With(Member{Name: "b", Addr: "b", Order: 2})
 	for name, test := range map[string]struct {
@@ -70,6 +75,9 @@ func TestDecide(t *testing.T) {
 		"an outdated copy's backup": {a: outdated, b: backup(1), ignoresBackups: true, reason: "b has a newer backup"},
 		"the same on another peer":  {a: backup(1), b: outdated, ignoresBackups: true, want: Found},
 		"a later cluster's backup":  {a: restored, b: backup(1), ignoresBackups: true, want: Found},
+		"another cluster's backup":  {a: ofClusters("x"), b: ofClusters("x", "y"), ignoresBackups: true, reason: "unrelated clusters"},
+		"the same cluster's backup": {a: ofClusters("x"), b: ofClusters("x"), c: backup(1), ignoresBackups: true, want: Found},
+		"a chosen cluster":          {a: Peer{WantsRestore: true}, b: ofClusters("x", "y"), ignoresBackups: true, want: Found},
 		"a chosen export":           {a: Peer{WantsRestore: true}, b: backup(2), ignoresBackups: true, want: Found},
 		"a restore and a cluster":   {b: Peer{Roster: server}, ignoresBackups: true, want: Join},
 		"a server with an old list": {b: Peer{Roster: server, Peers: []Addr{"b"}}, want: Join},

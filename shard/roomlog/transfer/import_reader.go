@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"strings"
-	"time"
 
 	"positivity-exchange/resources/textfile"
 )
@@ -34,23 +33,4 @@ func CheckStart(r io.Reader, partitions int) (io.Reader, error) {
 		return nil, fmt.Errorf("%w; nothing was imported", err)
 	}
 	return io.MultiReader(&start, r), nil
-}
-
-// NewestRecord returns the time of an export's newest record, and whether the export ended with an IncompleteError. It
-// returns an error if the export is truncated.
-func NewestRecord(r io.Reader, partitions int) (at time.Time, isIncomplete bool, err error) {
-	in := newImportReader(r)
-	_, err = in.readHeader(partitions)
-	var newest int64
-	for err == nil {
-		var line any
-		line, err = in.next()
-		switch line := line.(type) {
-		case *recordLine:
-			newest = max(newest, line.Time)
-		case *totalLine:
-			return time.UnixMilli(newest), line.Incomplete, nil
-		}
-	}
-	return time.Time{}, false, err
 }

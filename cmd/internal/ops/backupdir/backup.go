@@ -7,6 +7,7 @@
 //	px.conf, machine.json  the configuration, for px setup --restore
 //	files/                 the uploaded files, which all exports share
 //	unused-files.json      since when the cluster has not had some of those files
+//	cluster-ID/            all of the above, for a cluster that has found another one's exports; see clusters.go
 //
 // If the disk is too small, the newest export has priority over the uploaded files, and those over older exports.
 package backupdir
@@ -41,7 +42,7 @@ type Options struct {
 
 	Open   func() (roomlog.Log, transfer.Options, error) // opens storage, and configures its export
 	Secret func() (string, error)                        // reads the cluster secret; "" if there is none
-	Report func(transfer.FileReport) error               // prints a report, and returns an error if files are missing
+	Report func(r transfer.FileReport, dir string) error // prints a report, and returns an error if files are missing
 }
 
 // Run makes a backup, and records its result in the data directory. A process that root has started must already act
@@ -115,10 +116,11 @@ type backup struct {
 	Options
 	log      roomlog.Log
 	transfer transfer.Options
-	isSaved  bool // Dir has this run's export
+	home     string // where this cluster's backups are: Dir, or a subdirectory
+	isSaved  bool   // home has this run's export
 }
 
-func (b *backup) path(name string) string { return filepath.Join(b.Dir, name) }
+func (b *backup) path(name string) string { return filepath.Join(b.home, name) }
 
 func (b *backup) note(format string, args ...any) { fmt.Fprintf(b.Output, "px: "+format+"\n", args...) }
 
@@ -142,6 +144,10 @@ func (b *backup) run(ctx context.Context) (err error) {
 		return err
 	}
 	defer b.log.Close()
+	if err := b.chooseHome(ctx); err != nil {
+		return err
+	}
+	b.noteOtherExports()
 	b.transfer.CheckSpace = func(bytes int64) error { return CheckSpace(b.Dir, bytes) }
 	exportErr := b.saveRooms(ctx)
 	if !b.isSaved {
@@ -165,10 +171,10 @@ func (b *backup) saveConfig() error {
 	if err != nil {
 		return fmt.Errorf("cannot read the configuration: %w", err)
 	}
-	return machine.WriteFile(b.Dir, "px.conf", string(config))
+	return machine.WriteFile(b.home, "px.conf", string(config))
 }
 
-// copyFile makes a file in Dir equal to the one at from. If that is missing, it removes the file.
+// copyFile makes a file in home equal to the one at from. If that is missing, it removes the file.
 func (b *backup) copyFile(from, name string) error {
 	content, err := os.ReadFile(from)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -177,7 +183,7 @@ func (b *backup) copyFile(from, name string) error {
 	if err != nil {
 		return err
 	}
-	return machine.WriteFile(b.Dir, name, string(content))
+	return machine.WriteFile(b.home, name, string(content))
 }
 
 // runAfter runs the operator's command, as the user who started px.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"path/filepath"
 	"slices"
 	"time"
 
@@ -97,10 +98,10 @@ func (b *backup) install(name, secret string) error {
 	}
 	if secret == "" {
 		b.note("the backup does not include the cluster's secret: set PX_SECRET_FILE in /etc/px.conf")
-	} else if err := errors.Join(machine.WriteFile(b.Dir, name+secretSuffix, secret), machine.WriteFile(b.Dir, "secret", secret)); err != nil {
+	} else if err := errors.Join(machine.WriteFile(b.home, name+secretSuffix, secret), machine.WriteFile(b.home, "secret", secret)); err != nil {
 		return err
 	}
-	if err := errors.Join(os.Rename(b.path(newExport), b.path(name)), atomicfile.SyncDir(b.Dir)); err != nil || !isComplete {
+	if err := errors.Join(os.Rename(b.path(newExport), b.path(name)), atomicfile.SyncDir(b.home)); err != nil || !isComplete {
 		return err
 	}
 	return b.removeExport(replacedExport)
@@ -125,12 +126,14 @@ func (b *backup) removeExport(name string) error {
 	return remove(b.path(name + secretSuffix))
 }
 
-// exports returns the files in Dir that match any of the patterns, oldest first.
-func (b *backup) exports(patterns ...string) (found []fs.FileInfo) {
+func (b *backup) exports(patterns ...string) []fs.FileInfo { return exportsIn(b.home, patterns...) }
+
+// exportsIn returns the files in dir that match any of the patterns, oldest first.
+func exportsIn(dir string, patterns ...string) (found []fs.FileInfo) {
 	for _, pattern := range patterns {
-		names, _ := fs.Glob(os.DirFS(b.Dir), pattern) // The patterns are valid.
+		names, _ := fs.Glob(os.DirFS(dir), pattern) // The patterns are valid.
 		for _, name := range names {
-			if info, err := os.Stat(b.path(name)); err == nil {
+			if info, err := os.Stat(filepath.Join(dir, name)); err == nil {
 				found = append(found, info)
 			}
 		}

@@ -39,7 +39,7 @@ func (b *backup) saveFiles(ctx context.Context, mayDelete bool) error {
 	if err != nil {
 		return fmt.Errorf("the rooms were exported, but some uploaded files could not be copied: %w", err)
 	}
-	return b.Report(report)
+	return b.Report(report, b.files().Path)
 }
 
 // retryOmitted deletes old exports and copies the files again, but only if all files then fit.
@@ -92,7 +92,7 @@ func (b *backup) pruneFiles(ctx context.Context, used map[filestore.Key]bool) er
 	if err != nil {
 		return err
 	}
-	return machine.WriteFile(b.Dir, unusedFiles, string(text))
+	return machine.WriteFile(b.home, unusedFiles, string(text))
 }
 
 // Files is a backup's directory of uploaded files, which may be accessible only to the caller of sudo px. It

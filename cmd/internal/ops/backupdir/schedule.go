@@ -2,20 +2,22 @@ package backupdir
 
 import (
 	"context"
+	"io/fs"
 	"math/rand/v2"
+	"slices"
 	"time"
 
 	"positivity-exchange/resources/ctxtime"
 )
 
-// Newest returns when the newest export in dir was saved, or the zero time if there is none.
-func Newest(dir string) time.Time {
-	b := backup{Options: Options{Dir: dir}}
-	exports := b.exports(weekdayExports, incompleteExport)
-	if len(exports) == 0 {
-		return time.Time{}
+// HasBackups reports whether px backup has saved an export of any cluster in dir.
+func HasBackups(dir string) bool { return len(savedExports(dir)) > 0 }
+
+func savedExports(root string) (all []fs.FileInfo) {
+	for _, dir := range clusterDirs(root) {
+		all = append(all, exportsIn(dir, weekdayExports, incompleteExport)...)
 	}
-	return exports[len(exports)-1].ModTime()
+	return all
 }
 
 // Nightly calls run whenever dir has no export of the current day, but at most once an hour, until ctx ends. That is
@@ -24,10 +26,13 @@ func Nightly(ctx context.Context, dir string, run func()) {
 	delay := rand.N(time.Hour)
 	for pause := time.Minute; ctxtime.Sleep(ctx, pause) == nil; {
 		pause = time.Minute
-		now, newest := time.Now(), Newest(dir)
+		now := time.Now()
 		year, month, day := now.Add(-delay).Date()
 		midnight := time.Date(year, month, day, 0, 0, 0, 0, time.Local)
-		if newest.Before(midnight) || newest.After(now.Add(time.Hour)) { // A wrong clock must not suspend the backups.
+		isCurrent := func(export fs.FileInfo) bool { // A wrong clock must not suspend the backups.
+			return !export.ModTime().Before(midnight) && export.ModTime().Before(now.Add(time.Hour))
+		}
+		if !slices.ContainsFunc(savedExports(dir), isCurrent) {
 			run()
 			pause = time.Hour
 		}

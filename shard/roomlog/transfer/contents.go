@@ -1,0 +1,126 @@
+package transfer
+
+import (
+	"context"
+	"errors"
+	"io"
+	"time"
+
+	"positivity-exchange/comms"
+	"positivity-exchange/comms/server/accounts"
+	"positivity-exchange/shard/roomlog"
+)
+
+// This file tells which cluster an export belongs to. No ID does that: an import creates storage with a new ID, a
+// restore may change the secret, and unrelated clusters may share one. Records keep their epochs, however, and an epoch
+// is the millisecond in which a shard acquired a partition. Two histories that share an epoch have a common origin.
+
+// Contents describes an export.
+type Contents struct {
+	Newest  time.Time // the time of its newest record
+	Records uint64
+	Damaged bool // the export ended with an IncompleteError
+	IsUsed  bool // it has an account or a room's record, and not only the settings of a new server
+	// Origin is the ID of the first record of accounts.Room, which is never truncated. It is empty if there is none.
+	Origin string
+
+	storage string
+	marks   map[historyMark]bool
+}
+
+// historyMark is a moment in the history of a partition.
+type historyMark struct {
+	partition int
+	at        uint64 // Unix milliseconds
+}
+
+// minTimeEpoch separates epochs that are times from those of the first release, which counted from 1 in every cluster.
+const minTimeEpoch = 1e11
+
+func markOf(partition int, r *roomlog.Record) historyMark {
+	if r.Epoch < minTimeEpoch {
+		return historyMark{partition, uint64(r.Time)}
+	}
+	return historyMark{partition, r.Epoch}
+}
+
+// StorageID returns the roomlog.Log.Identity of an export's source. It reads only the header, which may have any version.
+// The result is empty if r does not begin with a header.
+func StorageID(r io.Reader) string {
+	line, err := newImportReader(r).next()
+	if h, ok := line.(*header); ok && err == nil {
+		return h.Log
+	}
+	return ""
+}
+
+// ReadContents reads a whole export. If that is truncated or invalid, it returns an error, and describes the part that
+// precedes the error.
+func ReadContents(r io.Reader, partitions int) (Contents, error) {
+	in := newImportReader(r)
+	h, err := in.readHeader(partitions)
+	c := Contents{Newest: time.UnixMilli(0), storage: h.Log, marks: map[historyMark]bool{}}
+	for partition := 0; err == nil; {
+		var line any
+		line, err = in.next()
+		switch line := line.(type) {
+		case *roomLine:
+			partition = line.Partition
+		case *recordLine:
+			c.add(partition, line.record())
+		case *totalLine:
+			c.Damaged = line.Incomplete
+			return c, nil
+		}
+	}
+	return c, err
+}
+
+func (c *Contents) add(partition int, r *roomlog.Record) {
+	c.Records++
+	c.Newest = time.UnixMilli(max(c.Newest.UnixMilli(), r.Time))
+	c.marks[markOf(partition, r)] = true
+	if entry, _ := r.Name(); r.Room != accounts.Room || comms.CheckUserName(entry.Key) == nil {
+		c.IsUsed = true
+	}
+	if r.Room == accounts.Room && r.Seq == 1 {
+		c.Origin = r.ID
+	}
+}
+
+// IsRelated reports whether two exports are from one cluster, which may have been restored or migrated in between.
+func (c Contents) IsRelated(other Contents) bool {
+	for mark := range c.marks {
+		if other.marks[mark] {
+			return true
+		}
+	}
+	return c.storage == other.storage
+}
+
+// IsRelatedToLog is like IsRelated, for a cluster's storage. It reads at most two records of each room, and skips
+// damaged ones.
+func (c Contents) IsRelatedToLog(ctx context.Context, log roomlog.Log, partitions int) (bool, error) {
+	for partition := range partitions {
+		rooms, err := readersOf(ctx, log, partition)
+		if err != nil && !errors.Is(err, roomlog.ErrDamaged) {
+			return false, err
+		}
+		for _, room := range rooms {
+			for _, seq := range []uint64{room.next, max(room.next, room.head.Seq)} {
+				var page []roomlog.Record
+				err := retryRefused(ctx, func() (err error) {
+					page, err = log.Read(ctx, partition, room.info.Name, seq, 1, pageBytes)
+					return err
+				})
+				if err != nil && !errors.Is(err, roomlog.ErrDamaged) && !room.lacksEnd {
+					return false, err
+				}
+				if len(page) > 0 && c.marks[markOf(partition, &page[0])] {
+					return true, nil
+				}
+			}
+		}
+	}
+	return c.storage == log.Identity(), nil
+}
