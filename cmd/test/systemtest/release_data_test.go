@@ -2,6 +2,7 @@ package systemtest
 
 import (
 	"bufio"
+	"crypto/ed25519"
 	"crypto/sha256"
 	"errors"
 	"fmt"
@@ -19,6 +20,7 @@ import (
 	"golang.org/x/crypto/ssh"
 
 	"positivity-exchange/cmd/test/released"
+	"positivity-exchange/comms"
 	"positivity-exchange/resources/testkit/testlevel"
 )
 
@@ -36,6 +38,7 @@ func TestLongDataOfEveryReleaseOpens(t *testing.T) {
 		"0.6.0": {checkTitlesBotAndUnread},
 		"0.7.0": {checkLaterCommentsAndUnsentLines},
 		"0.8.0": {checkExternalAccountAndRebalancing, checkThreeOfFiveMachines},
+		"0.9.0": {checkPersonalRoom, checkPersonalRoomOnThreeMachines},
 	}
 	for _, r := range released.All()[1:] {
 		if checks[r.Number] == nil {
@@ -436,4 +439,38 @@ func checkThreeOfFiveMachines(d *releaseData) {
 		return code == 0
 	})
 	d.expect("tail --no-follow --room general", "stored on five machines")
+}
+
+func checkPersonalRoom(d *releaseData) {
+	d.serve("up --no-client --data m4 --http off --gossip 127.0.0.1:0 --listen " + d.router)
+	d.awaitPort(d.router)
+	d.expectPersonalRoom()
+}
+
+func checkPersonalRoomOnThreeMachines(d *releaseData) {
+	d.upThreeMachines("127.0.30.1:8080", "--secret-file", "secret")
+	d.expectPersonalRoom()
+}
+
+// expectPersonalRoom checks a killed server on which a picture and a profile precede 300 records of read positions and
+// drafts. Another room has a file, an edit and a deletion.
+func (d *releaseData) expectPersonalRoom() {
+	ada := connectWithKey(d, "ada", ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)), d.router)
+	ctx := testContext(d)
+	if err := errors.Join(ada.Join(ctx, "@ada", nil), ada.Join(ctx, "tea", nil)); err != nil {
+		d.Fatal(err)
+	}
+	var menu strings.Builder
+	picture, pictureErr := ada.Picture(ctx, "ada")
+	facts, factsErr := ada.Facts(ctx, "@ada")
+	_, menuErr := ada.Download(ctx, "tea", 1, &menu, nil)
+	history, historyErr := ada.History(ctx, comms.History{Room: "tea", From: 1, Limit: 50})
+	if err := errors.Join(pictureErr, factsErr, menuErr, historyErr); err != nil {
+		d.Fatal(err)
+	}
+	d.contains("the picture", fmt.Sprintf("%x", sha256.Sum256(picture)),
+		"229771503ece1dc150896dc58c7f0205a2f23675cf7141f54460ceecd9d6baf6")
+	d.contains("the account's settings", fmt.Sprint(facts), "Designer", "go:280", "draft 19")
+	d.contains("the file", menu.String(), "sencha")
+	d.contains("the history", fmt.Sprint(history), "at six", "!at five", "!wrong room")
 }
