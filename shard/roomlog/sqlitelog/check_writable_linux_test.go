@@ -69,7 +69,7 @@ func TestCheckWritableNamesUnwritableFiles(t *testing.T) {
 	}{
 		"another user's":           {func(dir string) error { return os.Chown(dir+there, 0, -1) }, []string{"003.db: permission denied", "chown"}},
 		"read-only":                {func(dir string) error { return os.Chmod(dir+there, 0o400) }, []string{"003.db: permission denied", "chmod"}},
-		"its write-ahead log":      {func(dir string) error { return os.WriteFile(dir+there+"-wal", nil, 0o600) }, []string{"003.db-wal: permission denied"}},
+		"its write-ahead log":      {func(dir string) error { return os.Chown(dir+there+"-wal", 0, -1) }, []string{"003.db-wal: permission denied"}},
 		"a directory of another's": {func(dir string) error { return os.Chown(dir+"/partitions", 0, -1) }, []string{"cannot be made", "permission denied", "chown"}},
 		"a read-only directory":    {func(dir string) error { return os.Chmod(dir+"/partitions", 0o500) }, []string{"cannot be made", "permission denied"}},
 	} {

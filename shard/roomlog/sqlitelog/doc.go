@@ -52,4 +52,5 @@
 // registry with a live node on another host. Containers on one host count as one host.
 //
 // A copy of the directory is a separate cluster: copy_detection.go gives it a new identity.
+// repeated_copy.go makes a copy on top of an earlier copy complete.
 package sqlitelog

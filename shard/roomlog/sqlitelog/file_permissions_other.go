@@ -18,3 +18,5 @@ func checkFileWritable(path string) error {
 	}
 	return err
 }
+
+func copyPermissions(*os.File, os.FileInfo) error { return nil }

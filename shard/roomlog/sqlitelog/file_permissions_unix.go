@@ -5,6 +5,7 @@ package sqlitelog
 import (
 	"errors"
 	"fmt"
+	"os"
 	"syscall"
 
 	"golang.org/x/sys/unix"
@@ -29,4 +30,13 @@ func checkSameFileOwner(dir, existingFile, newFile string) error {
 // checkFileWritable returns an error if this process may not read and write the file at path.
 func checkFileWritable(path string) error {
 	return unix.Faccessat(unix.AT_FDCWD, path, unix.R_OK|unix.W_OK, unix.AT_EACCESS)
+}
+
+// copyPermissions gives a new file the mode of a database and, if px runs as root, its owner. SQLite does the same.
+func copyPermissions(f *os.File, database os.FileInfo) error {
+	err := f.Chmod(database.Mode().Perm())
+	if owner, ok := database.Sys().(*syscall.Stat_t); ok && os.Geteuid() == 0 {
+		f.Chown(int(owner.Uid), int(owner.Gid)) //nolint:errcheck // in a container, root may lack the capability
+	}
+	return err
 }

@@ -171,6 +171,7 @@ func (l *Log) Close() error {
 	for _, p := range l.allFiles() {
 		errs = append(errs, p.close())
 	}
+	l.prepareCopy()
 	return errors.Join(errs...)
 }
 

@@ -281,11 +281,13 @@ func (p *partitionFile) closeLocked() error {
 	if p.db == nil {
 		return nil
 	}
+	hadWAL := !p.hasEmptyWAL()
 	var err error
 	if p.writer != nil {
 		err = p.writer.close()
 	}
 	err = errors.Join(err, p.db.Close())
+	p.prepareCopy(hadWAL)
 	p.db, p.writer = nil, nil
 	p.log.openFiles.Add(-1)
 	return err

@@ -73,6 +73,16 @@ func (r *recorder) recordedName(path string) string {
 	return filepath.Base(path)
 }
 
+// wasRemoved reports whether the newest event of a file is its removal.
+func (r *recorder) wasRemoved(name string) bool {
+	for _, e := range slices.Backward(r.events) {
+		if e.name == name {
+			return e.kind == removed || e.kind == deleted
+		}
+	}
+	return false
+}
+
 // at returns the C structure at address p.
 func at[T any](p uintptr) *T { return *(**T)(unsafe.Pointer(&p)) }
 
@@ -114,7 +124,7 @@ var newRecorder = sync.OnceValue(func() *recorder {
 		if code != sqlite3.SQLITE_OK || name == "" || f.FpMethods == 0 {
 			return code
 		}
-		if err != nil {
+		if err != nil || r.wasRemoved(name) { // leaveWAL creates files without SQLite.
 			r.add(event{kind: created, name: name})
 		}
 		r.open[file] = name
