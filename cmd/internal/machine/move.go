@@ -16,7 +16,8 @@ import (
 // must not take its original's place, so the directory keeps its recorded address, and runs no store, until the rules
 // in this file accept the move. For a start at the recorded address, see Report.ProvesRollbackOf.
 
-// ErrCopied is returned for a data directory that must not run, because another directory has its machine's name.
+// ErrCopied is returned for a data directory that must not run, because another directory has its machine's name, or
+// because it mixes two copies.
 var ErrCopied = errors.New("cannot use this data directory")
 
 // MoveAway is the advice for a data directory that cannot be used. px never advises deleting one.

@@ -95,6 +95,9 @@ type Agent struct {
 // cluster, and writes no file unless the cluster accepts the token. With peers it waits for their cluster.
 // cfg is the router's configuration; an empty cfg.Listen means the machine's address.
 func New(ctx context.Context, cfg app.Config, opts Options) (*Agent, error) {
+	if err := store.CheckLeftovers(cfg.Data); err != nil {
+		return nil, err
+	}
 	a := &Agent{cfg: cfg, opts: opts, logger: cfg.Logger, ready: make(chan struct{}), started: make(chan struct{})}
 	a.markReady = sync.OnceFunc(func() { close(a.ready) })
 	a.markStarted = sync.OnceFunc(func() { close(a.started) })

@@ -119,7 +119,7 @@ func (v inventory) prepare(storeDir string, files map[string]fileSizes) error {
 	if err := v.checkShrunk(storeDir, files); err != nil {
 		return err
 	}
-	v.Stopped = false
+	v.Stopped, v.Files = false, nil
 	return v.save(storeDir)
 }
 

@@ -191,6 +191,29 @@ func TestCheckAcceptsIntactStores(t *testing.T) {
 	}
 }
 
+func TestNewFilesAreLeftoversOnlyIfTheStoreHasNotRun(t *testing.T) {
+	for name, since := range map[string]func(t *testing.T, dir, newest string){
+		"not started":             func(*testing.T, string, string) {},
+		"crashed":                 crash,
+		"crashed after the check": func(t *testing.T, dir, _ string) { runCheck(t, dir) },
+		"run by a release without inventory": func(t *testing.T, _, newest string) {
+			edit(t, newest, func(data []byte) []byte { return append(data, data...) })
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			dir, file := smallStore(t)
+			check(t, OpenInventory(dir).Close(nil))
+			check(t, CheckLeftovers(dir))
+			since(t, dir, file(3))
+			check(t, os.Link(file(1), file(4)))
+			_, err := listReplicas(dir) // An export begins with this.
+			if want := name == "not started"; (err != nil) != want {
+				t.Errorf("got %v, want an error: %t", err, want)
+			}
+		})
+	}
+}
+
 func TestTornRecordBelowTheInventorysSizeIsNoProof(t *testing.T) {
 	dir, file := smallStore(t)
 	edit(t, file(3), func(data []byte) []byte { return append(data, data[:500]...) })

@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/nats-io/nats-server/v2/server"
@@ -89,6 +90,8 @@ func (f fileSizes) largerThan(other fileSizes) string {
 type inventory struct {
 	Stopped bool                 `json:"stopped,omitempty"` // it was taken after the server had stopped in order
 	Streams map[string]fileSizes `json:"streams"`
+	// Files is the result of listStoreFiles after an orderly stop. Releases up to 0.9.0 remove it when they start.
+	Files fileSizes `json:"files,omitempty"`
 }
 
 // loadInventory returns an empty inventory if the file is missing or, with an error, if it is unusable. Callers can
@@ -103,6 +106,42 @@ func loadInventory(storeDir string) (inventory, error) {
 }
 
 func (v inventory) save(storeDir string) error { return saveJSON(storeDir, inventoryFile, v) }
+
+// listStoreFiles returns the message files, Raft logs and snapshots of a stopped store, by their paths in storeDir.
+func listStoreFiles(storeDir string) (fileSizes, error) {
+	root, sizes := os.DirFS(storeDir), fileSizes{}
+	for _, pattern := range []string{"msgs/*.blk", "snapshots/snap.*"} {
+		paths, _ := fs.Glob(root, server.JetStreamStoreDir+"/*/*/*/"+pattern) // The pattern is valid.
+		for _, path := range paths {
+			info, err := fs.Stat(root, path)
+			if err != nil {
+				return nil, err
+			}
+			sizes[path] = info.Size()
+		}
+	}
+	return sizes, nil
+}
+
+// CheckLeftovers returns an error if the stopped store in the data directory dir was copied on top of another copy.
+// NATS would load the files that the original has deleted in between. CheckLeftovers changes nothing.
+func CheckLeftovers(dir string) error {
+	storeDir := filepath.Join(dir, subdirectory)
+	saved, _ := loadInventory(storeDir) // Check reports unreadable files.
+	files, _ := listStoreFiles(storeDir)
+	for path, size := range saved.Files {
+		if files[path] != size { // The store is damaged, or has run without updating its inventory. Check decides.
+			return nil
+		}
+		delete(files, path)
+	}
+	if !saved.Stopped || len(saved.Files) == 0 || len(files) == 0 {
+		return nil
+	}
+	return fmt.Errorf("%w: %s has files that it did not have when px stopped, as after a copy on top of an earlier copy. "+
+		"Copy the original again with rsync -a --delete --checksum, or move these files out of it:\n%s",
+		machine.ErrCopied, storeDir, strings.Join(slices.Sorted(maps.Keys(files)), "\n"))
+}
 
 // loadJSON reads a file that saveJSON has written. A missing file is no error.
 func loadJSON(path string, value any) error {
@@ -145,17 +184,18 @@ func OpenInventory(dir string) *Inventory {
 
 // Update records the files of a running store. The entries of the suspect streams stay, so that the next Check suspects
 // these streams again.
-func (v *Inventory) Update(suspects []string) error { return v.update(suspects, false) }
+func (v *Inventory) Update(suspects []string) error { return v.update(suspects, false, nil) }
 
 // Close records the files of a store that has stopped in order. From then on, any loss is proof of damage.
 func (v *Inventory) Close(suspects []string) error {
 	clear(v.listed)
-	return v.update(suspects, len(suspects) == 0)
+	files, err := listStoreFiles(v.storeDir)
+	return errors.Join(err, v.update(suspects, len(suspects) == 0, files))
 }
 
-func (v *Inventory) update(suspects []string, stopped bool) error {
-	v.unsaved = v.unsaved || v.saved.Stopped != stopped
-	v.saved.Stopped = stopped
+func (v *Inventory) update(suspects []string, stopped bool, files fileSizes) error {
+	v.unsaved = v.unsaved || v.saved.Stopped != stopped || !maps.Equal(v.saved.Files, files)
+	v.saved.Stopped, v.saved.Files = stopped, files
 	streams, err := streamNames(v.storeDir)
 	if err != nil {
 		return err

@@ -42,6 +42,9 @@ func compareReplicas(a, b Replica) int {
 
 // listReplicas returns the replicas in a data directory by stream, without their counts.
 func listReplicas(dataDir string) (map[string]Replica, error) {
+	if err := CheckLeftovers(dataDir); err != nil {
+		return nil, err
+	}
 	source := filepath.Join(dataDir, subdirectory)
 	files, err := listAllFiles(source)
 	if err != nil {
