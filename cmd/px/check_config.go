@@ -21,6 +21,9 @@ func checkConfigFlag() cli.Flag {
 // withConfigCheck returns the action of a command that runs nodes: it calls run unless --check-config is set.
 func withConfigCheck(run cli.ActionFunc) cli.ActionFunc {
 	return func(c *cli.Context) error {
+		if err := checkNotNested(c.String("data")); err != nil && !c.Bool("new-cluster") {
+			return err
+		}
 		if !c.Bool("check-config") {
 			return run(c)
 		}

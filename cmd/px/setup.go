@@ -56,6 +56,10 @@ func runSetup(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
+	// An unfinished recovery has moved the machine's files to a subdirectory.
+	if err := checkNotNested(facts.Data); err != nil && req.Kind != setup.Recover {
+		return err
+	}
 	plan, err := setup.Plan(req, facts, host)
 	if err != nil {
 		return err
