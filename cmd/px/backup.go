@@ -26,6 +26,7 @@ func backupCommand() *cli.Command {
 			cmdline.StringFlag("after-backup", "", "run the shell `COMMAND` in DIR after each backup, to copy it to another host. "+
 				"If the command fails, the backup counts as failed"),
 			&cli.BoolFlag{Name: "config-from-stdin", Usage: "save standard input as px.conf, for px setup --restore", DisableDefaultText: true},
+			&cli.BoolFlag{Name: "skip-unused", Usage: "do nothing if the server has no accounts and no messages", Hidden: true},
 		),
 		Action: runBackup,
 	}
@@ -61,7 +62,20 @@ func runBackup(c *cli.Context) error {
 	if err := switchToDataOwner(opts.Data); err != nil {
 		return err
 	}
+	if c.Bool("skip-unused") && isUnusedServer(c) {
+		return nil
+	}
 	return backupdir.Run(c.Context, opts)
+}
+
+// isUnusedServer reports whether storage is known to have no accounts and no messages.
+func isUnusedServer(c *cli.Context) bool {
+	log, err := openStorageWith(c, openExistingLog)
+	if err != nil {
+		return false // The backup reports the error.
+	}
+	defer log.Close()
+	return !transfer.IsUsed(c.Context, log, membership.Partitions)
 }
 
 func openForBackup(c *cli.Context, dir string) (roomlog.Log, transfer.Options, error) {

@@ -151,11 +151,11 @@ func startBackups(c *cli.Context, logger *slog.Logger) (stop func()) {
 	var running sync.WaitGroup
 	if dir := optionalPath(c, "backup"); dir != "" {
 		running.Go(func() {
-			backupdir.Nightly(ctx, dir, func() {
+			backupdir.Nightly(ctx, dir, c.String("data"), func() {
 				output, err := runBackupProcess(ctx, c, dir)
-				if err == nil {
+				if err == nil && output != "" {
 					logger.Info("made the daily backup", "output", output)
-				} else if ctx.Err() == nil {
+				} else if err != nil && ctx.Err() == nil {
 					logger.Error("the daily backup has failed", "err", err, "output", output)
 				}
 			})
@@ -174,7 +174,8 @@ func runBackupProcess(ctx context.Context, c *cli.Context, dir string) (output s
 	if err != nil {
 		return "", err
 	}
-	cmd := exec.CommandContext(ctx, program, "backup", "--", dir)
+	// On a replacement host, an empty server's export would take the name of one that the operator has yet to copy.
+	cmd := exec.CommandContext(ctx, program, "backup", "--skip-unused", "--", dir)
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
 	cmd.WaitDelay = 5 * time.Second
 	cmd.Env = os.Environ() // All users of the host could read the password of --store in a command line.

@@ -42,6 +42,12 @@ func ScheduleBackups(dir string) error {
 	return f.Close()
 }
 
+// HasScheduledBackups reports whether px backup has run for a data directory.
+func HasScheduledBackups(dir string) bool {
+	_, err := os.Stat(filepath.Join(dir, backupScheduledFile))
+	return err == nil
+}
+
 // watchBackups reports the age of the last backup until ctx is cancelled.
 func (m *node) watchBackups(ctx context.Context) error {
 	for {

@@ -88,10 +88,41 @@ func TestEmptyServerDoesNotBuryABackup(t *testing.T) {
 	start(t, singleServerArgs(s.data, "--setup")...).kill()
 	empty := start(t, singleServerArgs(s.data, "--setup", "--restore", s.backup)...)
 	testwait.Until(t, "the warning", func() bool { return strings.Contains(empty.log(), "--restore has no effect") })
+	s.run(0, "", "--skip-unused")
+	if made := s.find("cluster-*"); len(made) > 0 {
+		t.Errorf("the scheduled backup of an empty server has created %q", made)
+	}
 	s.run(0, "another cluster's exports")
 	// Release 0.9.0 saved such an export beside the others.
 	s.must(os.Link(s.find("cluster-*/rooms-*.jsonl")[0], filepath.Join(s.backup, "rooms-empty.jsonl")))
 
 	s.data = s.expectRestore(s.backup, file)
-	s.run(0, " to "+filepath.Join(s.backup, "rooms-"))
+	s.run(0, " to "+filepath.Join(s.backup, "rooms-"), "--skip-unused")
+	if kept := s.find("*-unrestored.jsonl"); len(kept) > 0 {
+		t.Errorf("after a complete restore, px keeps %q", kept)
+	}
+}
+
+func TestExportThatWasNotRestoredStaysForAWeek(t *testing.T) {
+	t.Parallel()
+	s := startBackupSite(t, t.TempDir())
+	earlyFile, older := s.upload(10), filepath.Join(s.backup, "rooms-older.jsonl")
+	s.run(0, "exported")
+	s.must(os.Rename(s.find("rooms-*.jsonl")[0], older))
+	lateFile := s.upload(20)
+	s.run(0, "exported")
+
+	s.data = s.expectRestore(older, earlyFile)
+	s.run(0, "exported")
+	if len(s.find("rooms-???.jsonl")) > 1 {
+		t.Skip("midnight has passed, so the backup has replaced nothing")
+	}
+	kept := s.find("*-unrestored.jsonl")
+	if len(kept) != 1 {
+		t.Fatalf("px keeps %q, want one export", kept)
+	}
+	s.expectRestore(kept[0], lateFile)
+	s.must(os.Chtimes(kept[0], daysAgo(8), daysAgo(8)))
+	s.run(0, "exported")
+	s.expect(filepath.Base(kept[0]), false)
 }

@@ -20,12 +20,19 @@ type Contents struct {
 	Newest  time.Time // the time of its newest record
 	Records uint64
 	Damaged bool // the export ended with an IncompleteError
-	IsUsed  bool // it has an account or a room's record, and not only the settings of a new server
+	IsUsed  bool // it has an account or a message; see showsUse
 	// Origin is the ID of the first record of accounts.Room, which is never truncated. It is empty if there is none.
 	Origin string
 
 	storage string
 	marks   map[historyMark]bool
+	ends    map[string]roomEnd // by room
+}
+
+// roomEnd is the position of a room's last record.
+type roomEnd struct {
+	partition int
+	roomlog.Position
 }
 
 // historyMark is a moment in the history of a partition.
@@ -59,7 +66,7 @@ func StorageID(r io.Reader) string {
 func ReadContents(r io.Reader, partitions int) (Contents, error) {
 	in := newImportReader(r)
 	h, err := in.readHeader(partitions)
-	c := Contents{Newest: time.UnixMilli(0), storage: h.Log, marks: map[historyMark]bool{}}
+	c := Contents{Newest: time.UnixMilli(0), storage: h.Log, marks: map[historyMark]bool{}, ends: map[string]roomEnd{}}
 	for partition := 0; err == nil; {
 		var line any
 		line, err = in.next()
@@ -80,12 +87,50 @@ func (c *Contents) add(partition int, r *roomlog.Record) {
 	c.Records++
 	c.Newest = time.UnixMilli(max(c.Newest.UnixMilli(), r.Time))
 	c.marks[markOf(partition, r)] = true
-	if entry, _ := r.Name(); r.Room != accounts.Room || comms.CheckUserName(entry.Key) == nil {
-		c.IsUsed = true
-	}
+	c.ends[r.Room] = roomEnd{partition, roomlog.Position{Seq: r.Seq, Epoch: r.Epoch}}
+	c.IsUsed = c.IsUsed || showsUse(r)
 	if r.Room == accounts.Room && r.Seq == 1 {
 		c.Origin = r.ID
 	}
+}
+
+// showsUse reports whether a record is an account's or a room's, and not one of the settings that a new server stores.
+func showsUse(r *roomlog.Record) bool {
+	entry, _ := r.Name()
+	return r.Room != accounts.Room || comms.CheckUserName(entry.Key) == nil
+}
+
+// IsUsed returns Contents.IsUsed for a cluster's storage. Unreadable storage counts as used.
+func IsUsed(ctx context.Context, log roomlog.Log, partitions int) bool {
+	for partition := range partitions {
+		rooms, err := readersOf(ctx, log, partition)
+		if err != nil {
+			return true
+		}
+		for _, room := range rooms {
+			for r, err := range roomlog.EachRecord(ctx, log, partition, room.info.Name, room.next) {
+				if err != nil || showsUse(r) {
+					return true
+				}
+			}
+		}
+	}
+	return false
+}
+
+// IsContainedIn reports whether a cluster is known to have had all records of the export. That is false after the
+// restore of an older export.
+func (c Contents) IsContainedIn(ctx context.Context, log roomlog.Log) bool {
+	for room, end := range c.ends {
+		page, err := log.Read(ctx, end.partition, room, end.Seq, 1, pageBytes)
+		if err != nil || len(page) == 0 {
+			return false
+		}
+		if hasExpired := page[0].Seq > end.Seq; !hasExpired && page[0].Epoch != end.Epoch {
+			return false
+		}
+	}
+	return true
 }
 
 // IsRelated reports whether two exports are from one cluster, which may have been restored or migrated in between.

@@ -1,6 +1,7 @@
 // Package backupdir implements px backup, which keeps a week of backups in a directory:
 //
 //	rooms-Mon.jsonl        each weekday's export; its uploaded files may be missing
+//	*-unrestored.jsonl     a replaced export that has more than the one from which the cluster was restored
 //	incomplete.jsonl       the latest export of damaged storage, which replaces no other export
 //	EXPORT.secret          the cluster secret at the time of that export
 //	secret                 the newest of those secrets

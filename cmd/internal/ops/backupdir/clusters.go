@@ -3,7 +3,6 @@ package backupdir
 import (
 	"context"
 	"errors"
-	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -108,24 +107,16 @@ func (b *backup) ownerOfDir(ctx context.Context, dir string) (who owner, err err
 
 // ownerOfExport reads only the header if the export's storage ID is in related. It adds the ID of a related export.
 func (b *backup) ownerOfExport(ctx context.Context, path string, related map[string]bool) (owner, error) {
-	f, err := os.Open(path)
-	if errors.Is(err, fs.ErrPermission) {
-		return otherCluster, nil
-	} else if err != nil {
-		return otherCluster, err
-	}
-	defer f.Close()
-	storage := transfer.StorageID(f)
+	storage, err := storageOf(path)
 	switch {
+	case errors.Is(err, fs.ErrPermission):
+		return otherCluster, nil
 	case storage == "":
-		return nobody, nil
+		return nobody, err
 	case related[storage]:
 		return thisCluster, nil
 	}
-	if _, err := f.Seek(0, io.SeekStart); err != nil {
-		return otherCluster, err
-	}
-	contents, readErr := transfer.ReadContents(f, b.transfer.Partitions)
+	contents, readErr := b.readContents(path)
 	related[storage], err = contents.IsRelatedToLog(ctx, b.log, b.transfer.Partitions)
 	switch {
 	case related[storage]:
@@ -134,4 +125,23 @@ func (b *backup) ownerOfExport(ctx context.Context, path string, related map[str
 		return nobody, err
 	}
 	return otherCluster, err
+}
+
+// storageOf returns transfer.StorageID of the file at path.
+func storageOf(path string) (string, error) {
+	f, err := os.Open(path)
+	if err != nil {
+		return "", err
+	}
+	defer f.Close()
+	return transfer.StorageID(f), nil
+}
+
+func (b *backup) readContents(path string) (transfer.Contents, error) {
+	f, err := os.Open(path)
+	if err != nil {
+		return transfer.Contents{}, err
+	}
+	defer f.Close()
+	return transfer.ReadContents(f, b.transfer.Partitions)
 }

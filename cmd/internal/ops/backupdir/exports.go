@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"positivity-exchange/cmd/internal/machine"
@@ -20,6 +21,7 @@ const (
 	replacedExport   = "rooms-old.jsonl" // last week's export, while it is being replaced
 	weekdayExports   = "rooms-*.jsonl"   // a pattern, which also matches replacedExport
 	incompleteExport = "incomplete.jsonl"
+	unrestoredSuffix = "-unrestored.jsonl" // see isUnrestored
 	secretSuffix     = ".secret"
 )
 
@@ -41,7 +43,7 @@ func (b *backup) saveRooms(ctx context.Context) error {
 	} else if err != nil {
 		return err
 	}
-	if err := b.install(name, secret); err != nil {
+	if err := b.install(ctx, name, secret); err != nil {
 		return err
 	}
 	b.isSaved = true
@@ -49,12 +51,12 @@ func (b *backup) saveRooms(ctx context.Context) error {
 	if isIncomplete {
 		return fmt.Errorf("the backup is incomplete: it was saved as %s, and the complete backups were kept", b.path(name))
 	}
-	for _, old := range b.exports(incompleteExport) {
+	for _, old := range b.exports(incompleteExport, "rooms-*"+unrestoredSuffix) {
 		if time.Since(old.ModTime()) > week {
-			return b.removeExport(old.Name())
+			err = errors.Join(err, b.removeExport(old.Name()))
 		}
 	}
-	return nil
+	return err
 }
 
 // export writes newExport, and returns the secret that belongs to it. It starts over after making space, or if the
@@ -79,7 +81,7 @@ func (b *backup) export(ctx context.Context) (sum transfer.Summary, secret strin
 
 // install gives newExport its name and its secret. Wherever a crash interrupts it, no export has another export's
 // secret, and the export that is being replaced, which may be the only one, still exists.
-func (b *backup) install(name, secret string) error {
+func (b *backup) install(ctx context.Context, name, secret string) error {
 	for _, export := range b.exports(weekdayExports) { // Early releases kept one secret for all exports.
 		if own := export.Name() + secretSuffix; !exists(b.path(own)) {
 			if err := b.copyFile(b.path("secret"), own); err != nil {
@@ -89,7 +91,12 @@ func (b *backup) install(name, secret string) error {
 	}
 	isComplete := name != incompleteExport
 	if isComplete && exists(b.path(name)) {
-		if err := b.setAside(name); err != nil {
+		aside := replacedExport
+		if b.isUnrestored(ctx, name) {
+			aside = strings.TrimSuffix(name, ".jsonl") + time.Now().Format("-150405") + unrestoredSuffix
+			b.note("%s has records that were not restored, so px keeps it as %s until it is a week old", name, aside)
+		}
+		if err := b.setAside(name, aside); err != nil {
 			return err
 		}
 	}
@@ -107,15 +114,28 @@ func (b *backup) install(name, secret string) error {
 	return b.removeExport(replacedExport)
 }
 
-// setAside renames an export to replacedExport.
-func (b *backup) setAside(name string) error {
-	if err := b.removeExport(replacedExport); err != nil {
+// isUnrestored reports whether an export precedes a restore, and may have records that the restored one lacked.
+// After a week, it expires like any other.
+func (b *backup) isUnrestored(ctx context.Context, name string) bool {
+	if info, err := os.Stat(b.path(name)); err != nil || time.Since(info.ModTime()) > week {
+		return false
+	}
+	if storage, _ := storageOf(b.path(name)); storage == "" || storage == b.log.Identity() {
+		return false
+	}
+	contents, err := b.readContents(b.path(name))
+	return err != nil || (contents.IsUsed && !contents.IsContainedIn(ctx, b.log))
+}
+
+// setAside renames an export, and copies its secret.
+func (b *backup) setAside(name, aside string) error {
+	if err := b.removeExport(aside); err != nil {
 		return err
 	}
-	if err := b.copyFile(b.path(name+secretSuffix), replacedExport+secretSuffix); err != nil {
+	if err := b.copyFile(b.path(name+secretSuffix), aside+secretSuffix); err != nil {
 		return err
 	}
-	return os.Rename(b.path(name), b.path(replacedExport))
+	return os.Rename(b.path(name), b.path(aside))
 }
 
 // removeExport removes an export, if it exists, and then its secret.

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"positivity-exchange/cmd/internal/app"
 	"positivity-exchange/resources/ctxtime"
 )
 
@@ -22,8 +23,9 @@ func savedExports(root string) (all []fs.FileInfo) {
 
 // Nightly calls run whenever dir has no export of the current day, but at most once an hour, until ctx ends. That is
 // in the hour after midnight, at a random time so that machines differ, or a minute after a start that follows a missed night.
-func Nightly(ctx context.Context, dir string, run func()) {
-	delay := rand.N(time.Hour)
+// A data directory's first backup does not wait, because the exports in dir may be another cluster's.
+func Nightly(ctx context.Context, dir, data string, run func()) {
+	delay, isFirst := rand.N(time.Hour), !app.HasScheduledBackups(data)
 	for pause := time.Minute; ctxtime.Sleep(ctx, pause) == nil; {
 		pause = time.Minute
 		now := time.Now()
@@ -32,9 +34,9 @@ func Nightly(ctx context.Context, dir string, run func()) {
 		isCurrent := func(export fs.FileInfo) bool { // A wrong clock must not suspend the backups.
 			return !export.ModTime().Before(midnight) && export.ModTime().Before(now.Add(time.Hour))
 		}
-		if !slices.ContainsFunc(savedExports(dir), isCurrent) {
+		if isFirst || !slices.ContainsFunc(savedExports(dir), isCurrent) {
 			run()
-			pause = time.Hour
+			pause, isFirst = time.Hour, false
 		}
 	}
 }

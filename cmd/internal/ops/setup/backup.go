@@ -77,6 +77,9 @@ func FindImport(path string) (ImportSource, error) {
 		source.Notes = append(source.Notes, "warning: skipping "+skipped)
 	}
 	source.Notes = append(source.Notes, "restoring "+b.String())
+	if !b.IsUsed {
+		source.Notes = append(source.Notes, "warning: that export has no accounts and no messages")
+	}
 	return source, err
 }
 
