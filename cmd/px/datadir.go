@@ -11,7 +11,6 @@ import (
 
 	"positivity-exchange/cmd/internal/app"
 	"positivity-exchange/cmd/internal/cmdline"
-	"positivity-exchange/cmd/internal/machine/agent"
 )
 
 // dataFlag returns the --data flag, which names the cluster's data directory.
@@ -47,25 +46,4 @@ func resolveDataDirEarly(c *cli.Context) error {
 		}
 	}
 	return resolveDataDir(c)
-}
-
-// checkNotNested rejects a data directory that contains nothing except another one, as after rsync without a trailing
-// slash. px would start an empty cluster there.
-func checkNotNested(dir string) error {
-	entries, _ := os.ReadDir(dir) // Opening the storage reports an unusable directory.
-	nested := ""
-	for _, e := range entries {
-		switch path := filepath.Join(dir, e.Name()); {
-		case e.Name() == "lost+found", strings.HasPrefix(e.Name(), "."): // File systems and useradd create these.
-		case agent.HasRooms(path):
-			nested = path
-		default:
-			return nil
-		}
-	}
-	if nested == "" {
-		return nil
-	}
-	return permanentError{fmt.Errorf("data directory %s is empty except for the data directory %s: move its content up one level, "+
-		"or use --data %[2]s; to start without its rooms, move it elsewhere, or run px up with --new-cluster once", dir, nested)}
 }

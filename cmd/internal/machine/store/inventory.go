@@ -139,7 +139,7 @@ func CheckLeftovers(dir string) error {
 		return nil
 	}
 	return fmt.Errorf("%w: %s has files that it did not have when px stopped, as after a copy on top of an earlier copy. "+
-		"Copy the original again with rsync -a --delete --checksum, or move these files out of it:\n%s",
+		"Copy the original again with rsync -a --delete --checksum, or move these files out of %[2]s:\n%[3]s",
 		machine.ErrCopied, storeDir, strings.Join(slices.Sorted(maps.Keys(files)), "\n"))
 }
 
