@@ -22,8 +22,9 @@ func checkConfigFlag() cli.Flag {
 func withConfigCheck(run cli.ActionFunc) cli.ActionFunc {
 	return func(c *cli.Context) error {
 		if err := checkNotNested(c.String("data")); err != nil && !c.Bool("new-cluster") {
-			return err
+			return permanentError{err}
 		}
+		warnOfNested(c.String("data"))
 		if !c.Bool("check-config") {
 			return run(c)
 		}

@@ -16,17 +16,29 @@ import (
 
 // checkNotNested rejects a data directory if the data that the operator means is in a subdirectory.
 func checkNotNested(dir string) error {
+	// Advice to replace dir with its subdirectory would invite an rsync --delete that deletes its own source.
+	const advice = "use --data %[2]s, or copy the original directory again, with a slash after its name"
 	if nested := onlyDataBelow(dir); nested != "" && nested != dir {
-		return permanentError{fmt.Errorf("data directory %s has no rooms, but contains the data directory %s: move the content "+
-			"of %[2]s to %[1]s, or use --data %[2]s; to start empty, run px up with --new-cluster once", dir, nested)}
+		return fmt.Errorf("data directory %s has no rooms, but contains the data directory %s: "+advice+
+			"; to start empty, run px up with --new-cluster once", dir, nested)
 	}
 	for _, nested := range subdirectories(dir) {
 		if isNewerCopy(nested, dir) {
-			return permanentError{fmt.Errorf("data directory %s contains a newer copy of itself, %s: replace the directory "+
-				"with that copy, or use --data %[2]s; to serve the older data, move the copy elsewhere", dir, nested)}
+			return fmt.Errorf("data directory %s contains a newer copy of itself, %s: "+advice+
+				"; to use the older data, move that copy elsewhere", dir, nested)
 		}
 	}
 	return nil
+}
+
+// warnOfNested names the subdirectories with rooms that checkNotNested accepts, because they may be spare copies.
+func warnOfNested(dir string) {
+	for _, nested := range subdirectories(dir) {
+		if exists(filepath.Join(nested, "partitions")) {
+			printNote("warning: %s has room files that px does not serve; if you meant to copy them to %s, "+
+				`see "Moving to another server" in px help backup`, nested, dir)
+		}
+	}
 }
 
 // onlyDataBelow returns dir if it is a data directory. Otherwise it returns one below dir, provided that every

@@ -58,7 +58,7 @@ func runSetup(c *cli.Context) error {
 	}
 	// An unfinished recovery has moved the machine's files to a subdirectory.
 	if err := checkNotNested(facts.Data); err != nil && req.Kind != setup.Recover {
-		return err
+		return permanentError{err}
 	}
 	plan, err := setup.Plan(req, facts, host)
 	if err != nil {

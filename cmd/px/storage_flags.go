@@ -87,6 +87,9 @@ func openStorageWith(c *cli.Context, open func(app.Config) (roomlog.Log, error))
 // cluster.
 func openExistingLog(cfg app.Config) (roomlog.Log, error) {
 	if cfg.Log == "" {
+		if err := checkNotNested(cfg.Data); err != nil { // Opening an earlier copy would make it look newer.
+			return nil, err
+		}
 		_, err := os.Stat(filepath.Join(cfg.Data, "cluster.json"))
 		if errors.Is(err, fs.ErrNotExist) {
 			_, err = os.Stat(filepath.Join(cfg.Data, machine.FileName))

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"positivity-exchange/resources/testkit/testlevel"
+	"positivity-exchange/resources/testkit/testwait"
 )
 
 // rsync copies the content of a directory, which may be in use, and returns a list of the changes.
@@ -97,9 +98,13 @@ func TestServersRejectANestedDataDirectory(t *testing.T) {
 			t.Errorf("px %v: got %q, want the advice --data %s", args, errs, nested)
 		}
 	}
+	if _, errs := mustPx(t, exitFailed, "export", "--data", dir, "-"); !strings.Contains(errs, "--data "+nested) {
+		t.Errorf("px export: got %q, want the advice --data %s", errs, nested)
+	}
 	if entries, err := os.ReadDir(dir); len(entries) != 3 {
 		t.Errorf("the directory has %v (%v), want nothing new", entries, err)
 	}
 	start(t, append(up, "--data", dir, "--new-cluster")...).kill()
-	start(t, append(up, "--data", dir)...)
+	server := start(t, append(up, "--data", dir)...)
+	testwait.Until(t, "a warning", func() bool { return strings.Contains(server.log(), nested+" has room files") })
 }
