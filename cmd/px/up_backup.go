@@ -151,13 +151,18 @@ func startBackups(c *cli.Context, logger *slog.Logger) (stop func()) {
 	var running sync.WaitGroup
 	if dir := optionalPath(c, "backup"); dir != "" {
 		running.Go(func() {
-			backupdir.Nightly(ctx, dir, c.String("data"), func() {
+			backupdir.Nightly(ctx, dir, c.String("data"), func() (isSkipped bool) {
 				output, err := runBackupProcess(ctx, c, dir)
-				if err == nil && output != "" {
+				switch {
+				case err == nil && output == "":
+					logger.Info("skipped the daily backup, because the server has no accounts and no messages")
+					return true
+				case err == nil:
 					logger.Info("made the daily backup", "output", output)
-				} else if err != nil && ctx.Err() == nil {
+				case ctx.Err() == nil:
 					logger.Error("the daily backup has failed", "err", err, "output", output)
 				}
+				return false
 			})
 		})
 	}

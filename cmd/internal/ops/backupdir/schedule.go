@@ -24,7 +24,7 @@ func savedExports(root string) (all []fs.FileInfo) {
 // Nightly calls run whenever dir has no export of the current day, but at most once an hour, until ctx ends. That is
 // in the hour after midnight, at a random time so that machines differ, or a minute after a start that follows a missed night.
 // A data directory's first backup does not wait, because the exports in dir may be another cluster's.
-func Nightly(ctx context.Context, dir, data string, run func()) {
+func Nightly(ctx context.Context, dir, data string, run func() (isSkipped bool)) {
 	delay, isFirst := rand.N(time.Hour), !app.HasScheduledBackups(data)
 	for pause := time.Minute; ctxtime.Sleep(ctx, pause) == nil; {
 		pause = time.Minute
@@ -35,8 +35,8 @@ func Nightly(ctx context.Context, dir, data string, run func()) {
 			return !export.ModTime().Before(midnight) && export.ModTime().Before(now.Add(time.Hour))
 		}
 		if isFirst || !slices.ContainsFunc(savedExports(dir), isCurrent) {
-			run()
-			pause, isFirst = time.Hour, false
+			isFirst = run() // After a skipped backup, the first is still due.
+			pause = time.Hour
 		}
 	}
 }

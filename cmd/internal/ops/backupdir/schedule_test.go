@@ -18,16 +18,17 @@ func TestNightlyRetriesHourlyAndThenRunsAfterEachMidnight(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), 48*time.Hour)
 		defer cancel()
 		dir, runs := t.TempDir(), ""
-		Nightly(ctx, dir, t.TempDir(), func() {
+		Nightly(ctx, dir, t.TempDir(), func() bool {
 			isFirst := runs == ""
 			runs += time.Now().Add(-time.Second).Format("Mon 15,")
 			if isFirst { // This backup fails.
-				return
+				return false
 			}
 			path := filepath.Join(dir, time.Now().Format("rooms-Mon.jsonl"))
 			if err := errors.Join(os.WriteFile(path, nil, 0o600), os.Chtimes(path, time.Now(), time.Now())); err != nil {
 				t.Fatal(err)
 			}
+			return false
 		})
 		if want := "Mon 12,Mon 13,Tue 00,Wed 00,"; runs != want {
 			t.Errorf("got backups at %s; want %s", runs, want)
@@ -43,14 +44,18 @@ func TestOnlyTheFirstBackupIgnoresTodaysExport(t *testing.T) {
 		err := errors.Join(os.WriteFile(path, nil, 0o600), os.Chtimes(path, time.Now(), time.Now()))
 		for range 2 {
 			ctx, cancel := context.WithTimeout(t.Context(), 3*time.Hour)
-			Nightly(ctx, dir, data, func() {
+			Nightly(ctx, dir, data, func() (isSkipped bool) {
 				runs++
+				if runs == 1 {
+					return true
+				}
 				err = errors.Join(err, app.ScheduleBackups(data))
+				return false
 			})
 			cancel()
 		}
-		if runs != 1 || err != nil {
-			t.Errorf("two starts made %d backups (%v), want 1", runs, err)
+		if runs != 2 || err != nil {
+			t.Errorf("two starts made %d attempts (%v), want a skipped one and a backup", runs, err)
 		}
 	})
 }
