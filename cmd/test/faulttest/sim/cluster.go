@@ -32,6 +32,8 @@ type cluster struct {
 	hasAccounts bool        // users can register
 	push        push.Poster
 
+	beatsPerRead int // see liveness.Options
+
 	running       sync.WaitGroup // the processes' goroutines
 	delayedWrites sync.WaitGroup // writes that take effect after their call has returned
 
@@ -60,6 +62,7 @@ func newCluster(seed uint64, opts Options) *cluster {
 	c := &cluster{
 		seed: seed, logger: opts.Logger, network: n, views: membershiptest.NewViews(n, seed), store: memlog.NewStore(), defect: opts.Defect,
 		keys: newKeys(), current: map[string]*process{},
+		beatsPerRead: 25 * int(seed%2), // with odd seeds, the registry is read as rarely as in a cluster of 200 nodes
 	}
 	if c.logger == nil {
 		c.logger = slog.New(slog.DiscardHandler)

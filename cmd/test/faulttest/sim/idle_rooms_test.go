@@ -20,6 +20,9 @@ func TestRouterNamesTheShardThatServes(t *testing.T) {
 		t.Run(fmt.Sprint(from+i), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				c := newCluster(from+i, Options{})
+				// This rate is that of 100 nodes. With 200, a shard may take over ten seconds to see a new node's heartbeat, and
+				// asks the first client to retry if that node has died by then.
+				c.beatsPerRead = min(c.beatsPerRead, 13)
 				for n := range 16 {
 					c.rooms = append(c.rooms, comms.Room{Name: fmt.Sprint("idle-", n)})
 				}

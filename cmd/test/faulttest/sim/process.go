@@ -72,9 +72,8 @@ func (c *cluster) start(name string, role membership.Role, at string) *process {
 		p.accounts = accounts.NewUnloaded()
 	}
 	peers := peer.NewPool(c.keys, name, self.Boot, h.Dial)
-	beatsPerRead := 25 * int(c.seed%2) // with odd seeds, the registry is read as rarely as in a cluster of 200 nodes
 	p.monitor = liveness.NewMonitor(p.log, roomlog.Process{Name: name, Boot: self.Boot, Role: string(role), Client: self.Client, Alone: true, Version: roomlog.NewestVersion},
-		liveness.Options{Logger: logger, Alive: p.view.Alive, BeatsPerRead: beatsPerRead})
+		liveness.Options{Logger: logger, Alive: p.view.Alive, BeatsPerRead: c.beatsPerRead})
 	drain := func(context.Context) error { return nil }
 	var serve func(context.Context) error
 	if role == membership.RoleShard {
