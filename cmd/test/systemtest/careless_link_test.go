@@ -140,16 +140,19 @@ func (l *slowLink) repair() {
 	l.delay, l.released, l.isDown = 0, nil, false
 }
 
-// whileRepaired calls do with a working link, and then restores the link's delay or stall.
+// whileRepaired calls do with a working link, and then restores the link's delay, stall or outage.
 func (l *slowLink) whileRepaired(do func()) {
 	l.mu.Lock()
-	delay, wasHeld := l.delay, l.released != nil
+	delay, wasHeld, wasDown := l.delay, l.released != nil, l.isDown
 	l.mu.Unlock()
 	l.repair()
 	do()
 	l.setDelay(delay)
 	if wasHeld {
 		l.hold()
+	}
+	if wasDown {
+		l.unplug()
 	}
 }
 

@@ -119,7 +119,7 @@ func (d *sshDesk) play(steps []pacedStep[keystroke], isHurried bool) (result run
 			d.pressPatiently(s.step.encode())
 		}
 	}
-	result.wasAsked = d.finish(steps)
+	d.finish(steps)
 	result.stored, result.screen = d.storedItems(), d.screen()
 	result.hasStopped = strings.Contains(result.screen, "not sent") || strings.Contains(result.screen, "Enter confirms")
 	result.recoverable, result.counts = result.screen, storesAfterChoice(steps, result.stored)

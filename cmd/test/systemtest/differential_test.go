@@ -17,8 +17,9 @@ import (
 
 // The same keys must have the same effect at any latency, also on routes that no table lists. A differential test
 // therefore plays a generated sequence twice from the same state. The patient run waits for the screen after every step,
-// and the hurried run types in bursts over a bad link. Both must store the same, unless the hurried run has visibly
-// stopped with its text recoverable. This file has the parts that do not depend on the client.
+// and the hurried run types in bursts over a bad link. Both must store the same, except for mentions that were not
+// completed. Only a request for another room or a line with two readings may stop the hurried run, visibly and with its
+// text recoverable. This file has the parts that do not depend on the client.
 //
 // PX_USER_SEEDS selects the seeds, and PX_USER_BINARY the px under test.
 
@@ -32,10 +33,28 @@ type differential[S any] struct {
 
 // pacedStep is a step with its timing in the hurried run, which it keeps while a sequence shrinks.
 type pacedStep[S any] struct {
-	step      S
-	delay     time.Duration // of the link, in each direction
-	isStalled bool          // the link delivers nothing until a step that is not stalled
+	step  S
+	delay time.Duration // of the link, in each direction
+	link  linkCondition
 }
+
+// linkCondition is the state of the link during a step.
+type linkCondition string
+
+const (
+	linkUp      linkCondition = "up"
+	linkStalled linkCondition = "stalled" // it delivers its data later
+	linkDown    linkCondition = "down"    // its connections are closed
+)
+
+// allowedQuestion is a kind of question that a hurried run may get.
+type allowedQuestion string
+
+const (
+	askedAboutLines    allowedQuestion = "several unmarked lines"
+	askedAboutEsc      allowedQuestion = "an ambiguous Esc"
+	askedAboutReadings allowedQuestion = "a line with two readings" // The test leaves it unanswered.
+)
 
 // runResult is what one run has left behind. Names that differ between runs must not appear in it.
 type runResult struct {
@@ -46,18 +65,19 @@ type runResult struct {
 	counts   bool         // a message was stored after a choice or an edit
 
 	// Of a hurried run:
-	hasStopped  bool   // the screen shows a question or a failure
+	asksForRoom bool   // one of the steps asks for another room
 	recoverable string // the text that the user can still send
-	wasAsked    bool   // it stopped at a question, and went on after the answer
+	questions   []allowedQuestion
 
-	screen string // for reports
+	hasStopped bool   // the screen shows a question or a failure
+	screen     string // for reports
 }
 
 // storedItem is a message, or another property of a room, such as a member.
 type storedItem struct {
 	where  place
 	text   string // what the user has typed, if anything
-	detail string // such as "reply to 3" or "role.bob=member"
+	detail string // such as " (reply to 3)" or "role.bob=member"
 }
 
 // run plays seeds, starting with 1, until enough of them count. It shrinks and reports the first failure.
@@ -65,7 +85,8 @@ func (d differential[S]) run(t *testing.T, enough int) {
 	var (
 		mu              sync.Mutex
 		played, counted int
-		stopped, asked  int
+		stopped         int
+		asked           = map[allowedQuestion]int{}
 		running         sync.WaitGroup
 		shrinking       sync.Once
 	)
@@ -93,34 +114,62 @@ func (d differential[S]) run(t *testing.T, enough int) {
 				played++
 				if patient.counts {
 					counted++
-					if hurried.hasStopped && !haveSameEffect(patient, hurried) {
-						stopped++
-					} else if hurried.wasAsked {
-						asked++
-					}
+				}
+				isAsking := slices.Contains(hurried.questions, askedAboutReadings)
+				if hurried.hasStopped && !isAsking && !haveSameEffect(patient, hurried) {
+					stopped++
+				}
+				for _, question := range slices.Compact(slices.Sorted(slices.Values(hurried.questions))) {
+					asked[question]++
 				}
 			})
 		})
 	}
 	running.Wait()
-	t.Logf("%d seeds played, %d counted; the hurried run stopped in %d of those, and asked in %d more", played, counted, stopped, asked)
+	t.Logf("%d seeds played, %d counted; %d hurried runs stopped on the way to another room; questions: %v",
+		played, counted, stopped, asked)
 	if userSeeds == "" && counted < enough && !t.Failed() {
 		t.Errorf("%d seeds stored a message after a choice or an edit, want %d", counted, enough)
 	}
-	if counted >= 50 && stopped*10 >= counted { // The share of a few seeds means nothing.
+	if counted >= 50 && stopped*10 >= played { // The share of a few seeds means nothing.
 		t.Error("a tenth or more of the hurried runs stopped")
 	}
-	// Many terminals send the same bytes for Alt-H as for Esc and "h", or for typed lines as for pasted ones.
-	if counted >= 50 && asked*4 >= counted {
-		t.Error("a quarter or more of the hurried runs asked what a burst means")
+}
+
+// expect plays a sequence that once failed, with the link in one condition throughout. want is the outcome of the hurried
+// run; see runResult.outcome.
+func (d differential[S]) expect(t *testing.T, link linkCondition, steps []S, want string) {
+	var paced []pacedStep[S]
+	for _, step := range steps {
+		paced = append(paced, pacedStep[S]{step: step, link: link})
 	}
+	if result := d.play(t, paced, true); result.outcome() != want {
+		t.Errorf("got  %s\nwant %s\n%s", result.outcome(), want, result.screen)
+	}
+}
+
+// outcome returns a text such as "#general: one; @ps42: two (reply to 1); asked about an ambiguous Esc; stopped".
+func (r runResult) outcome() string {
+	var parts []string
+	for _, item := range byPlace(r.stored) {
+		if item.text != "" {
+			parts = append(parts, fmt.Sprintf("%s: %s%s", item.where, item.text, item.detail))
+		}
+	}
+	for _, question := range r.questions {
+		parts = append(parts, "asked about "+string(question))
+	}
+	if r.hasStopped {
+		parts = append(parts, "stopped")
+	}
+	return strings.Join(parts, "; ")
 }
 
 // check plays a sequence that once failed, with all steps in one stall.
 func (d differential[S]) check(t *testing.T, steps ...S) {
 	var stalled []pacedStep[S]
 	for _, step := range steps {
-		stalled = append(stalled, pacedStep[S]{step: step, isStalled: true})
+		stalled = append(stalled, pacedStep[S]{step: step, link: linkStalled})
 	}
 	if difference := compareRuns(d.playTwice(t, stalled)); difference != "" {
 		t.Error(difference)
@@ -167,17 +216,18 @@ func shrinkSteps[S any](steps []S, fails func([]S) bool) []S {
 
 func formatSteps[S any](steps []pacedStep[S]) (lines string) {
 	for _, s := range steps {
-		lines += fmt.Sprintf("  %v (delay %v, stalled %v)\n", s.step, s.delay, s.isStalled)
+		lines += fmt.Sprintf("  %v (delay %v, link %s)\n", s.step, s.delay, s.link)
 	}
 	return lines
 }
 
-// withRandomPace divides steps into bursts, each with a delay or a stall.
+// withRandomPace divides steps into bursts, each with a delay, a stall or an outage.
 func withRandomPace[S any](random *rand.Rand, steps []S) (paced []pacedStep[S]) {
 	var next pacedStep[S]
 	for i, step := range steps {
 		if i == 0 || random.IntN(6) == 0 {
-			next.delay, next.isStalled = time.Duration(random.IntN(4))*80*time.Millisecond, random.IntN(2) == 0
+			next.delay = time.Duration(random.IntN(4)) * 80 * time.Millisecond
+			next.link = []linkCondition{linkUp, linkUp, linkStalled, linkStalled, linkDown}[random.IntN(5)]
 		}
 		next.step = step
 		paced = append(paced, next)
@@ -188,20 +238,37 @@ func withRandomPace[S any](random *rand.Rand, steps []S) (paced []pacedStep[S]) 
 // playHurriedly performs the steps without waiting for the screen, and then repairs the link.
 func playHurriedly[S any](link *slowLink, steps []pacedStep[S], perform func(S)) {
 	defer link.repair()
-	wasStalled := false
+	condition := linkUp
 	for _, s := range steps {
-		if !s.isStalled {
+		if s.link != condition {
 			link.repair()
-		} else if !wasStalled {
-			link.hold()
+			switch condition = s.link; condition {
+			case linkStalled:
+				link.hold()
+			case linkDown:
+				link.unplug()
+			}
 		}
-		wasStalled = s.isStalled
 		link.setDelay(s.delay)
 		perform(s.step)
 	}
 }
 
-func haveSameEffect(a, b runResult) bool { return slices.Equal(byPlace(a.stored), byPlace(b.stored)) }
+func haveSameEffect(patient, hurried runResult) bool {
+	return slices.EqualFunc(byPlace(patient.stored), byPlace(hurried.stored), isSameItem)
+}
+
+// isSameItem reports whether two items are equal, except for mentions of the hurried run that name no user.
+func isSameItem(patient, hurried storedItem) bool {
+	pattern := regexp.MustCompile(`@\w+ ?`).ReplaceAllStringFunc(regexp.QuoteMeta(hurried.text), func(mention string) string {
+		if _, isUser := confusableNames()[strings.Trim(mention, "@ ")]; isUser {
+			return mention
+		}
+		return `(@\w+ ?)+` + strings.Join(typedWord.FindAllString(mention, -1), "") + " ?"
+	})
+	hasSameText := patient.text == hurried.text || regexp.MustCompile("^"+pattern+"$").MatchString(patient.text)
+	return hasSameText && patient.where == hurried.where && patient.detail == hurried.detail
+}
 
 func byPlace(items []storedItem) []storedItem {
 	return slices.SortedStableFunc(slices.Values(items), func(a, b storedItem) int {
@@ -219,6 +286,13 @@ func isStoredWord(text string, stored []storedItem) bool {
 // compareRuns describes how the hurried run has gone wrong, or returns "".
 func compareRuns(patient, hurried runResult) string {
 	extra, missing := surplus(hurried.stored, patient.stored), surplus(patient.stored, hurried.stored)
+	isUnexpected := func(item storedItem) bool {
+		return !slices.ContainsFunc(slices.Concat(missing, patient.replaced), func(other storedItem) bool { return isSameItem(other, item) })
+	}
+	for _, item := range extra {
+		hurried.recoverable += " " + item.text
+	}
+	mayStop := patient.hasStopped || hurried.asksForRoom || slices.Contains(hurried.questions, askedAboutReadings)
 	isLost := func(item storedItem) bool {
 		if words := typedWord.FindAllString(item.text, -1); words != nil { // Completions and links were not typed.
 			return len(surplus(words, typedWord.FindAllString(hurried.recoverable, -1))) > 0
@@ -227,11 +301,13 @@ func compareRuns(patient, hurried runResult) string {
 	}
 	var problem string
 	switch {
+	case hurried.hasStopped && !mayStop:
+		problem = "the hurried run stopped, although it never asked for another room"
 	case haveSameEffect(patient, hurried):
 		return ""
 	case !hurried.hasStopped:
 		problem = "the runs differ in what they stored, or in its order"
-	case len(surplus(extra, patient.replaced)) > 0:
+	case slices.ContainsFunc(extra, isUnexpected):
 		problem = "the hurried run stopped, but stored something else"
 	case slices.ContainsFunc(missing, isLost):
 		problem = "the hurried run stopped, and lost text"
@@ -257,7 +333,13 @@ func surplus[T comparable](list, others []T) []T {
 func (o *office) storedItems() (items []storedItem) {
 	for _, s := range o.stored() {
 		text := regexp.MustCompile(`http://\S+?#(\w+)\S*/`).ReplaceAllString(s.text, "#$1/") // Links have ports and random names.
-		items = append(items, storedItem{s.where, text, fmt.Sprintf("reply to %d, topic %v", s.replyTo, s.isTopic)})
+		item := storedItem{where: s.where, text: text}
+		if s.isTopic {
+			item.detail = " (topic)"
+		} else if s.replyTo != 0 {
+			item.detail = fmt.Sprintf(" (reply to %d)", s.replyTo)
+		}
+		items = append(items, item)
 	}
 	for where, room := range o.rooms {
 		if !comms.IsPrivate(room) || comms.RoomPeople(room) != nil {
