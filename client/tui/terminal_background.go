@@ -6,8 +6,6 @@ import (
 	"time"
 
 	"github.com/gdamore/tcell/v2"
-
-	"positivity-exchange/client/tui/term"
 )
 
 // This file queries the terminal's background colour (OSC 11). Many terminals reply late or never, so drawing does
@@ -36,14 +34,6 @@ func (a *app) queryBackgroundColour() {
 	if ok && (theme == "auto" || theme == "rich") && len(a.theme.Names) > 0 && !a.opts.Terminal.IsConsole() {
 		a.background.askedAt = time.Now()
 		io.WriteString(tty, backgroundQuery) //nolint:errcheck // the reply is optional
-	}
-}
-
-// queryPasteMarks asks whether the terminal marks pastes. The Keyboard takes the reply, which precedes that for the colour.
-func (a *app) queryPasteMarks() {
-	if tty, ok := a.screen.Tty(); ok && !a.opts.Terminal.IsConsole() {
-		a.background.askedAt = time.Now()
-		io.WriteString(tty, term.PasteQuery) //nolint:errcheck // the reply is optional
 	}
 }
 

@@ -116,7 +116,6 @@ func runClient(ctx context.Context, opts Options) (err error) {
 	opts.Screen.EnableFocus()
 	ctx, cancel := context.WithCancel(ctx)
 	a := newApp(ctx, opts, keys)
-	a.queryPasteMarks()
 	a.queryBackgroundColour()
 	if opts.Terminal == nil {
 		a.resumeSignals = notifyOnResume()

@@ -7,14 +7,11 @@ import (
 	"time"
 )
 
-// Input that arrives at once was pasted by a terminal that marks no pastes, or typed while a link stalled. Its speed cannot
-// tell which. This file decides by the content where it can, and otherwise passes the doubt on to the program.
+// Input that arrives at once was pasted without marks, or typed while a link stalled. Its speed cannot tell which, and
+// neither can earlier pastes: tmux marks only some. This file decides by the content where it can, and otherwise passes
+// the doubt on to the program.
 
 const (
-	// PasteQuery asks whether the terminal marks pastes (DECRQM). Many terminals that do so never reply.
-	PasteQuery      = "\x1b[?2004$p"
-	pastesAreMarked = "\x1b[?2004;1$y"
-
 	// Like RetractionRune, these keys are noncharacters.
 	BurstRune    = '\ufdd0' // the following lines were either typed or pasted
 	EscOrAltRune = '\ufdd1' // either the Esc key, or Alt for the following key
@@ -24,8 +21,7 @@ const (
 	burstWait = 5 * time.Millisecond  // input that follows this quickly belongs to the same burst
 	pasteWait = 30 * time.Millisecond // maximum gap between two chunks of a paste
 
-	// Users do not type more during a stall. The limits also apply to a terminal that marks pastes, because a multiplexer
-	// can paste without marks.
+	// Users do not type more during a stall.
 	maxTypedLines = 20
 	maxTypedBytes = 4096
 )
@@ -62,7 +58,7 @@ func (k *Keyboard) readBurst(read []byte) []byte {
 }
 
 // markBurst adds paste marks to a burst that was pasted, and BurstRune to one that may have been.
-func (k *Keyboard) markBurst(read []byte) []byte {
+func markBurst(read []byte) []byte {
 	if bytes.Contains(read, []byte(pasteBegins)) {
 		return read
 	}
@@ -72,9 +68,8 @@ func (k *Keyboard) markBurst(read []byte) []byte {
 	isHuge := lines > 1 && len(read) > maxTypedBytes
 	switch {
 	case endsPaste, isHuge && !hasKeys, lines > maxTypedLines && (isHuge || !hasKeys):
-		k.marksPastes = false
 		return slices.Concat([]byte(pasteBegins), withoutEscapes(pasted), []byte(pasteEnds), keys)
-	case lines == 1, lines <= maxTypedLines && (hasKeys || k.marksPastes):
+	case lines == 1, lines <= maxTypedLines && hasKeys:
 		return read
 	}
 	return append([]byte(string(BurstRune)), read...)

@@ -53,8 +53,6 @@ var (
 
 // framer holds the state for reassembling escape sequences that are split across reads.
 type framer struct {
-	marksPastes bool // the terminal has marked a paste, or has replied that it will
-
 	inPaste   bool      // pasteBegins has arrived, but the sequence that ends the paste has not
 	held      []byte    // incomplete sequence at the end of the last read
 	ambiguous string    // the last input, if it was delivered as a key but may be the start of a sequence
@@ -85,13 +83,12 @@ func (k *Keyboard) readFramed() ([]byte, error) {
 		switch {
 		case found && k.inPaste:
 			framed, read, k.inPaste = append(append(framed, withoutEscapes(before)...), mark...), after, false
-			k.marksPastes = true
 		case found:
 			framed, read, k.inPaste = append(append(framed, before...), mark...), after, true
 		case k.inPaste && k.isInterrupted(read):
 			text := withoutEscapes(interruptAtEnd.ReplaceAll(read, nil))
 			framed, read = append(append(framed, text...), mark...), nil
-			k.inPaste, k.marksPastes = false, false // The rest of the paste may still follow.
+			k.inPaste = false
 		case k.inPaste:
 			if i := bytes.LastIndexByte(read, '\x1b'); i >= 0 && bytes.HasPrefix([]byte(mark), read[i:]) {
 				read, k.held = read[:i], read[i:]
@@ -103,7 +100,6 @@ func (k *Keyboard) readFramed() ([]byte, error) {
 			framed = append(framed, keys...)
 		}
 	}
-	k.marksPastes = k.marksPastes || bytes.Contains(framed, []byte(pastesAreMarked))
 	return k.extractBackground(framed), nil
 }
 

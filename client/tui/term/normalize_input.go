@@ -21,6 +21,7 @@ type Keyboard struct {
 	// OnBackground is called once with the terminal's background colour. It may be nil.
 	OnBackground func(tcell.Color)
 	wheel        func(tcell.ButtonMask) // called for each wheel notch that arrives as arrow keys; may be nil
+	isInTmux     bool                   // see applicationKeypad
 
 	// escapeDelay is the extra time, as a time.Duration, to wait for the rest of an escape sequence before delivering
 	// ESC as the Esc key. The program sets it while Esc would do something that cannot be undone.
@@ -55,7 +56,7 @@ func (k *Keyboard) Read(b []byte) (n int, err error) {
 		}
 		contain.Inject("keyboard", read)
 		if !wasInPaste {
-			read = k.markBurst(k.extractWheel(k.readBurst(read)))
+			read = markBurst(k.extractWheel(k.readBurst(read)))
 		}
 		k.ready.Write(escapeControlStringKeys(rewriteSpecialKeys(normalizeKeys(separateEscapes(read)))))
 		if k.ready.Len() == 0 {
@@ -96,8 +97,10 @@ func escapeControlStringKeys(read []byte) []byte {
 }
 
 // Write forwards tcell's output to the terminal. It extends tcell's kitty keyboard protocol request so that the
-// terminal also reports base layout keys: the key at the same position on a US keyboard. It keeps the keypad numeric.
+// terminal also reports base layout keys: the key at the same position on a US keyboard.
 func (k *Keyboard) Write(b []byte) (int, error) {
-	b = bytes.ReplaceAll(b, []byte(applicationKeypad), []byte(numericKeypad))
+	if !k.isInTmux {
+		b = bytes.ReplaceAll(b, []byte(applicationKeypad), []byte(numericKeypad))
+	}
 	return k.Tty.Write(bytes.ReplaceAll(b, []byte(askForKeys), []byte(askForBaseKeys)))
 }

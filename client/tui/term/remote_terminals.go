@@ -156,9 +156,10 @@ func (t *Terminal) Print(text string) {
 
 // Keyboard returns the terminal's tcell.Tty and capabilities. If info is nil, tcell looks them up.
 func (t *Terminal) Keyboard() (keys *Keyboard, info *terminfo.Terminfo, err error) {
+	isInTmux := t.Env("TMUX") != "" || strings.HasPrefix(t.Env("TERM"), "tmux")
 	if t != nil {
-		return &Keyboard{Tty: t.conn, waitForInput: t.conn.waitForInput}, &t.info, nil
+		return &Keyboard{Tty: t.conn, waitForInput: t.conn.waitForInput, isInTmux: isInTmux}, &t.info, nil
 	}
 	tty, err := tcell.NewDevTty()
-	return &Keyboard{Tty: tty, waitForInput: newInputWaiter()}, nil, err
+	return &Keyboard{Tty: tty, waitForInput: newInputWaiter(), isInTmux: isInTmux}, nil, err
 }

@@ -7,7 +7,8 @@ import (
 
 // tcell decodes the keys of all terminals with one table, which lacks some and mistakes others. This file rewrites those.
 
-// tcell switches the keypad to application mode, in which PuTTY sends its /, * and - as F2, F3 and F4.
+// tcell switches the keypad to application mode, in which PuTTY sends its /, * and - as F2, F3 and F4. So px keeps it
+// numeric, except in tmux, which would then send the keypad's Enter as Ctrl-J. tmux sets its own terminal's mode regardless.
 const applicationKeypad, numericKeypad = "\x1b=", "\x1b>"
 
 var specialKeyRewrites = []struct {
