@@ -66,6 +66,9 @@
 // is stored as several parts. px client displays the parts as one message, a
 // [Joiner] reassembles them, and [Session.Rewrite] edits or deletes them together.
 //
+// Calls such as [Session.Edit] are not ordered with posted messages or with
+// concurrent calls. [Session.QueueChange] orders them.
+//
 // # Errors and failover
 //
 // Lost connections, moved rooms and crashed shards need no handling. The session

@@ -50,6 +50,7 @@ func (s *Session) step(now time.Time) {
 	}
 	s.stepRouters(now)
 	s.dirty.step(s.rooms, now)
+	s.changes.step()
 }
 
 // nextDelay returns how long the loop may sleep before its next step. Idle sessions wake rarely, because one process

@@ -8,7 +8,7 @@ import (
 
 // Event is a value received from [Session.Events]. It is one of [Message], [Joined], [Left], [Presence], [People],
 // [NamesTaken], [FactTold], [Cut], [SendFailed], [Held], [RoomLink], [RouterLink] and [ServerChanged]. A Relay also emits
-// Seated, Unseated and Said.
+// Seated, Unseated and Said, and [Session.QueueChange] leads to [Changed].
 type Event interface{ event() }
 
 // Message delivers one record of a room: a chat message (comms.KindMessage) or another kind. A change of a setting,

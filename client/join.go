@@ -178,6 +178,7 @@ func (r *room) handleJoined(e comms.UserJoinedRoom) {
 	r.state, r.epoch, r.lastErr, r.outage = stateUp, e.Epoch, nil, nil
 	r.locating.failures, r.locating.redirects, r.clients = 0, 0, 0
 	r.position.head = comms.Position{Seq: e.Head, Epoch: e.HeadEpoch}
+	r.position.changedAt = min(r.position.changedAt, e.Head) // Storage may have lost its tail.
 	if r.join.caller != nil {
 		r.join.caller <- nil
 		r.join.caller = nil

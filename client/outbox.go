@@ -107,6 +107,9 @@ func (r *room) sendRecords(now time.Time) {
 	}
 	for b.inFlight < min(len(b.records), limit) && !now.Before(b.pausedUntil) && !r.shard.writer.full() {
 		o := b.records[b.inFlight]
+		if r.session.changes.holdsBack(o) {
+			return
+		}
 		b.inFlight++
 		// The Relay sends such a record only once, and leaves retries to the author's client. A resend by the Relay
 		// could be stored ahead of an earlier record that was rejected and that the client has yet to retry.

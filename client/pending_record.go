@@ -24,10 +24,11 @@ type Pending struct {
 // outgoing is an unacknowledged record.
 type outgoing struct {
 	Pending
-	sentBefore bool         // sent at least once, possibly by an earlier session; later sends are marked as retries
-	caller     chan outcome // receives the outcome for Session.Send; nil if no call is waiting
-	seat       *Seat        // the relayed author's room membership; nil outside a Relay
-	forwarded  bool         // a Relay has sent the record, and only the author's client may retry it
+	afterChange uint64       // changeQueues.count when the record was posted
+	sentBefore  bool         // sent at least once, possibly by an earlier session; later sends are marked as retries
+	caller      chan outcome // receives the outcome for Session.Send; nil if no call is waiting
+	seat        *Seat        // the relayed author's room membership; nil outside a Relay
+	forwarded   bool         // a Relay has sent the record, and only the author's client may retry it
 }
 
 // outcome is the result of posting a record.

@@ -95,6 +95,7 @@ func (s *Session) enqueue(p Pending, caller chan outcome) (*outgoing, error) {
 		case r.outbox.find(o.ID) >= 0:
 			return &RefusedError{Code: comms.CodePending, Message: "the message is already being sent; wait for its acknowledgement"}
 		}
+		o.afterChange = s.changes.count
 		r.outbox.records = append(r.outbox.records, o)
 		return nil
 	})

@@ -13,7 +13,8 @@ import (
 // joined the room. The change is stored as a record: members receive a Message that describes it, and whose
 // Fields.Fact returns the fact.
 func (s *Session) SetFact(ctx context.Context, name string, fact comms.Fact) error {
-	_, err := s.setFact(ctx, comms.SetFact{Room: name, Key: fact.Key, Value: fact.Value}, comms.Person{})
+	done, err := s.setFact(ctx, comms.SetFact{Room: name, Key: fact.Key, Value: fact.Value}, comms.Person{})
+	s.noteHead(name, done.Head)
 	return err
 }
 

@@ -23,6 +23,23 @@ func (s *Session) runOnLoop(ctx context.Context, f func() error) error {
 	}
 }
 
+// update runs f on the event loop, unless the session is closed.
+func (s *Session) update(f func()) {
+	s.runOnLoop(context.Background(), func() error { //nolint:errcheck // the only error is ErrClosed
+		f()
+		return nil
+	})
+}
+
+// updateRoom is like update, for a room that is joined or being joined.
+func (s *Session) updateRoom(name string, f func(*room)) {
+	s.update(func() {
+		if r := s.joinedRoom(name); r != nil {
+			f(r)
+		}
+	})
+}
+
 // inspect runs f, which reads the session's state, on the event loop. After the loop has stopped, it calls f
 // directly.
 func (s *Session) inspect(f func()) {

@@ -43,6 +43,7 @@ type Session struct {
 	shards        shards           // connections to shards
 	rooms         map[string]*room // rooms that are joined, being joined or being left, by name
 	dirty         dirtyRooms       // rooms that the next step visits
+	changes       changeQueues     // see QueueChange
 	revoked       error            // the *RefusedError that revoked the login, or nil; see loginRevoked
 	closing       bool             // Close has begun and is waiting for the shards to disconnect
 }
@@ -78,6 +79,7 @@ func newSession(ctx context.Context, opts Options) *Session {
 		routers:  routers{known: newKnownRouters()},
 		shards:   shards{links: map[string]*link{}, suspects: map[string]time.Duration{}},
 		rooms:    map[string]*room{},
+		changes:  changeQueues{byRoom: map[string][]*Change{}},
 		dirty:    dirtyRooms{rooms: map[string]bool{}},
 	}
 	s.ctx, s.cancel = contain.Detach(ctx)

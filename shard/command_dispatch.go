@@ -17,6 +17,7 @@ type request struct {
 
 	retryAsOperator func()        // reruns a denied SetFact command with operator permissions; nil for non-operators
 	audit           *commandAudit // set for a SetFact that may need an audit entry
+	head            uint64        // see comms.Done
 }
 
 // commandHandler describes how the shard handles one type of command after the hello.

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/shard/room"
 )
 
 // reply queues a response without flushing it. Only the session's reader goroutine may call it; the reader flushes
@@ -35,12 +36,20 @@ func (req request) replyToChange(err error, room string) {
 			answer.replyToChange(err, room)
 		})
 	case err == nil:
-		req.send(comms.Done{Room: room})
+		req.send(comms.Done{Room: room, Head: req.head})
 	case req.retryAsOperator != nil && comms.AsError(err).Code == comms.CodeNotAllowed:
 		req.session.server.wg.Go(req.retryAsOperator)
 	default:
 		req.reject(err, room)
 	}
+}
+
+// replyWithHead is replyToChange for a change that was queued in r. The caller holds the partition's lock.
+func (req request) replyWithHead(err error, r *openRoom) {
+	if err == nil && r.Facts().Allowed(&req.actor.Person, room.ActHistory) == nil {
+		req.head = r.Head().Seq
+	}
+	req.replyToChange(err, r.Name())
 }
 
 // reply queues an untagged event without flushing it. Only the session's reader goroutine may call it; the reader

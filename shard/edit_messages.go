@@ -56,7 +56,7 @@ func (req request) queueMessageChange(p *partition, r *openRoom, fact comms.Fact
 		if _, changes := fact.Messages(); changes && fact.Value == "" && err == nil {
 			p.server.deleteFiles(messages)
 		}
-		req.replyToChange(err, r.Name())
+		req.replyWithHead(err, r)
 	}}
 	change.Decide = func(record *roomlog.Record) (changes bool, err error) {
 		p.endRead(since)

@@ -78,7 +78,7 @@ func (req request) setFact(c comms.SetFact) {
 			if c.Key == comms.FactClosed && err == nil {
 				s.server.deleteRoomFiles(c.Room)
 			}
-			req.replyToChange(err, c.Room)
+			req.replyWithHead(err, r)
 		},
 	})
 }
