@@ -110,7 +110,7 @@ func (s *outgoingRunner) run() bool {
 	switch {
 	case intent.IsRefused:
 		return s.refuseIntent(intent)
-	case intent.Lookup != "":
+	case intent.Lookup.IsNeeded():
 		report := s.deviceOutbox.postpone()
 		s.lookUp(s.State(), intent.Lookup, func(err error) {
 			if err != nil {
@@ -138,7 +138,7 @@ func (s *outgoingRunner) followLinked() state.Intent {
 	}
 	r := s.State().Current()
 	l, isLoaded := r.MessageOf(o.Linked)
-	link := linktext.Permalink("", o.Room, o.Linked)
+	link := state.LookUpMessage.Of(linktext.Permalink("", o.Room, o.Linked))
 	switch _, isLookedUp := s.st.Lookups[link]; {
 	case !isLoaded && !isLookedUp:
 		return state.Intent{Lookup: link}

@@ -136,13 +136,13 @@ func (c *Controller) advance(d *state.Destination) {
 			return
 		}
 		runner, next := &commands{Controller: c, Views: c.views, destination: d}, d.Lines[0]
-		if next.Lookup != "" {
+		if next.Lookup.IsNeeded() {
 			next = c.resolver(runner.State()).Continue(next, state.Option{Line: next.Line})
 			d.Lines[0] = next
 		}
 		line, _ := syntax.Parse(next.Line)
 		switch {
-		case next.Lookup != "":
+		case next.Lookup.IsNeeded():
 			c.awaitLookup(d, runner.State(), next.Lookup)
 		case next.Options != nil && d == c.st.Destination:
 			return
@@ -229,7 +229,7 @@ func (c *Controller) dropLine(d *state.Destination, reason string) {
 	d.Lines = d.Lines[1:]
 }
 
-func (c *Controller) awaitLookup(d *state.Destination, st state.State, query string) {
+func (c *Controller) awaitLookup(d *state.Destination, st state.State, query state.Lookup) {
 	d.IsBusy = true
 	c.lookUp(st, query, func(err error) {
 		if c.hasEnded(d) {
@@ -245,7 +245,7 @@ func (c *Controller) awaitLookup(d *state.Destination, st state.State, query str
 }
 
 // lookUp fetches an Intent.Lookup into the state, and calls then.
-func (c *Controller) lookUp(st state.State, query string, then func(error)) {
+func (c *Controller) lookUp(st state.State, query state.Lookup, then func(error)) {
 	s := c.session
 	if s == nil {
 		then(client.ErrClosed)
@@ -267,7 +267,7 @@ func (c *Controller) lookUp(st state.State, query string, then func(error)) {
 // lookAhead fetches what the description of an unfinished line lacks. It runs one lookup at a time, so that fast typing
 // skips most of them.
 func (c *Controller) lookAhead(intent state.Intent) {
-	if intent.Lookup == "" || c.isLookingAhead {
+	if !intent.Lookup.IsNeeded() || c.isLookingAhead {
 		return
 	}
 	c.isLookingAhead = true

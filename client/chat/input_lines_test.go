@@ -121,7 +121,7 @@ func TestLostRoomKeepsTheDraftsOfItsThreads(t *testing.T) {
 func TestForgottenRoomsAreLookedUpAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a, _ := inRooms(t, chattest.ServeInBubble(t, "go", "tea"), "go")
-		a.st.Lookups, a.roomsListed = map[string]state.Lookup{"rooms": {}}, a.opts.Now().Add(-relistInterval)
+		a.st.Lookups, a.roomsListed = map[state.Lookup]state.LookupResult{state.LookUpRooms.Of(""): {}}, a.opts.Now().Add(-relistInterval)
 		a.ForgetRoomList()
 		if a.st.Room("tea") != nil || a.st.Lookups != nil {
 			t.Errorf("got the room %v and the lookups %v, want neither", a.st.Room("tea"), a.st.Lookups)

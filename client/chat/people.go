@@ -87,7 +87,7 @@ func (c *Controller) FindLater() bool {
 	d.IsBusy = true
 	open := func(error) { // After an error, the known rooms and users count.
 		st := *c.st
-		st.Found = st.Lookups[query].Users
+		st.Found = st.Lookups[state.LookUpUsers.Of(query)].Users
 		room, isExact, err := command.Find(st, query, anyRoom)
 		switch {
 		case c.hasEnded(d):
@@ -100,9 +100,9 @@ func (c *Controller) FindLater() bool {
 			c.travel(d, room, 0, nil)
 		}
 	}
-	c.lookUp(*c.st, query, func(err error) {
+	c.lookUp(*c.st, state.LookUpUsers.Of(query), func(err error) {
 		if err == nil && c.isListingRooms {
-			c.lookUp(*c.st, command.ListLookup, open)
+			c.lookUp(*c.st, state.LookUpRooms.Of(""), open)
 		} else {
 			open(err)
 		}

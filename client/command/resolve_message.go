@@ -36,7 +36,7 @@ func (r Resolver) resolveMessage(line syntax.Parsed, sight state.Sight) state.In
 	numbered := r.withMessage(line, number, text, sight)
 	l, _ := r.State.Current().MessageOf(number)
 	switch {
-	case numbered.Lookup != "":
+	case numbered.Lookup.IsNeeded():
 		return state.Intent{Lookup: numbered.Lookup}
 	case line.Row().Target == syntax.OwnMessage && !l.Mine, implied.Does == state.TargetIsGone:
 		return implied
@@ -99,7 +99,7 @@ func (r Resolver) withMessage(line syntax.Parsed, seq uint64, text string, sight
 	}
 	intent := state.Intent{Line: explicit(line.Command, seq, text)}
 	l, isLoaded := r.State.Current().MessageOf(seq)
-	link := linktext.Permalink("", r.State.Active, seq)
+	link := state.LookUpMessage.Of(linktext.Permalink("", r.State.Active, seq))
 	_, isLookedUp := r.State.Lookups[link]
 	switch {
 	case r.State.Active == "":

@@ -39,16 +39,16 @@ func office(tb testing.TB) state.State {
 
 // resolved resolves a line with all its lookups. No message is found.
 func resolved(tb testing.TB, s state.State, typed string, sight state.Sight) state.Intent {
-	s.Lookups = map[string]state.Lookup{}
+	s.Lookups = map[state.Lookup]state.LookupResult{}
 	for {
 		intent := Resolver{State: s, Zone: time.UTC, Clock: "15:04"}.Resolve(typed, sight)
-		if intent.Lookup == "" {
+		if !intent.Lookup.IsNeeded() {
 			return intent
 		}
 		if _, isRepeated := s.Lookups[intent.Lookup]; isRepeated {
-			tb.Fatalf("%q looks up %q twice", typed, intent.Lookup)
+			tb.Fatalf("%q looks up %v twice", typed, intent.Lookup)
 		}
-		s.Lookups[intent.Lookup], _ = findUsers(tb.Context(), colleagues(), s, intent.Lookup)
+		s.Lookups[intent.Lookup], _ = findUsers(tb.Context(), colleagues(), s, intent.Lookup.Name)
 	}
 }
 
@@ -316,12 +316,12 @@ func TestInviteAsksIfAPrivateRoomHasAPublicNamesake(t *testing.T) {
 	const line = "/invite @bob #" + private
 	s := office(t).Open(private).Apply(client.Joined{Room: private}).Open("go")
 	resolve := func(typed string) state.Intent { return Resolver{State: s}.Resolve(typed, state.Sight{}) }
-	if got := resolve("/invite @bob #design"); got.Lookup != roomLookup+"design" {
+	if got := resolve("/invite @bob #design"); got.Lookup != state.LookUpRoom.Of("design") {
 		t.Errorf("got %+v, want a lookup of the public room", got)
 	}
 	const adds = line + " | Add bob to the private room #design"
 	for hasRoom, want := range map[bool]string{false: adds, true: "asks: " + line} {
-		s.Lookups = map[string]state.Lookup{roomLookup + "design": {HasRoom: hasRoom}}
+		s.Lookups = map[state.Lookup]state.LookupResult{state.LookUpRoom.Of("design"): {HasRoom: hasRoom}}
 		if got := outcome(resolve("/invite @bob #design")); got != want {
 			t.Errorf("a public namesake exists: %t\n got %s\nwant %s", hasRoom, got, want)
 		}

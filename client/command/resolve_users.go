@@ -16,14 +16,10 @@ import (
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/linktext"
-	"positivity-exchange/resources/ctxtime"
 )
 
 // maxUserOptions is how many users a question lists. With Cancel, each option has one digit.
 const maxUserOptions = 8
-
-// roomLookup precedes a room's name in Intent.Lookup. No user's name contains a newline.
-const roomLookup = "\nroom "
 
 // separators match at the start of a further name.
 var separators = map[syntax.Target]*regexp.Regexp{
@@ -92,10 +88,10 @@ func (r Resolver) resolveUsers(line syntax.Parsed) state.Intent {
 // askIfPublicNamesake asks before a line grants access to a private room whose short name may mean a public room. The
 // state's list of public rooms may be outdated, so a router is asked.
 func (r Resolver) askIfPublicNamesake(name string, intent state.Intent) state.Intent {
-	found, isLookedUp := r.State.Lookups[roomLookup+name]
+	found, isLookedUp := r.State.Lookups[state.LookUpRoom.Of(name)]
 	switch {
 	case !isLookedUp && !r.IsOffline:
-		return state.Intent{Lookup: roomLookup + name}
+		return state.Intent{Lookup: state.LookUpRoom.Of(name)}
 	case isLookedUp && !found.HasRoom:
 		return intent
 	}
@@ -123,7 +119,7 @@ func (r Resolver) resolveName(text string, isListed bool, lineWith func(state.Us
 	st, lookup := withFoundUsers(r.State, name)
 	isKnownUsername := name == first && st.KnowsUser(asUsername.User) // No display name can be an account's username.
 	if lookup != "" && !r.IsOffline && !isKnownUsername {
-		return state.UserMatch{}, state.Intent{Lookup: lookup}
+		return state.UserMatch{}, state.Intent{Lookup: state.LookUpUsers.Of(lookup)}
 	}
 	matches, isExact := st.NamedUsers(name, hasRest)
 	for i := range matches {
@@ -167,11 +163,11 @@ func (r Resolver) fullName(user string) string {
 // withFoundUsers adds the users whom the lookups for the start of text have found, or returns the lookup that is missing.
 func withFoundUsers(st state.State, text string) (_ state.State, missing string) {
 	query := state.FirstWord(text)
-	found, isDone := st.Lookups[query]
+	found, isDone := st.Lookups[state.LookUpUsers.Of(query)]
 	st.Found = st.Found.With(found.Users...)
 	if words := strings.Fields(text); found.More && len(words) > 1 { // The first name is too common.
 		query += " " + state.FirstWord(words[1])
-		found, isDone = st.Lookups[query]
+		found, isDone = st.Lookups[state.LookUpUsers.Of(query)]
 		st.Found = st.Found.With(found.Users...)
 	}
 	if isDone {
@@ -182,29 +178,26 @@ func withFoundUsers(st state.State, text string) (_ state.State, missing string)
 
 // LookUp fetches what Intent.Lookup names: a message, public rooms, the users who match a name, or State.Web. It returns
 // the function that adds the result to the state.
-func LookUp(ctx context.Context, s *client.Session, st state.State, query string) (func(state.State) state.State, error) {
-	if query == loadingLookup {
-		return func(now state.State) state.State { return now }, ctxtime.Sleep(ctx, loadingPause)
-	}
-	var found state.Lookup
+func LookUp(ctx context.Context, s *client.Session, st state.State, lookup state.Lookup) (func(state.State) state.State, error) {
+	var found state.LookupResult
 	var page comms.HistoryPage
 	var err error
-	room, seq, isMessage := linktext.ParsePermalink(query)
+	query := lookup.Name
+	room, seq, _ := linktext.ParsePermalink(query)
 	var web string
 	var rooms []comms.Room
-	switch {
-	case query == webLookup:
+	switch lookup.Kind {
+	case state.LookUpWeb:
 		web = FetchWebURL(ctx, s)
-	case strings.HasPrefix(query, roomLookup):
+	case state.LookUpRoom:
 		var list comms.RoomList
-		name := strings.TrimPrefix(query, roomLookup)
-		list, err = s.Rooms(ctx, comms.ListRooms{Prefix: name, Limit: 1})
-		found.HasRoom = len(list.Rooms) > 0 && list.Rooms[0].Name == name
-	case query == ListLookup:
+		list, err = s.Rooms(ctx, comms.ListRooms{Prefix: query, Limit: 1})
+		found.HasRoom = len(list.Rooms) > 0 && list.Rooms[0].Name == query
+	case state.LookUpRooms:
 		rooms, err = PublicRooms(ctx, s)
-	case strings.HasPrefix(query, titleLookup):
-		rooms, err = findRooms(ctx, s, strings.TrimPrefix(query, titleLookup))
-	case isMessage:
+	case state.LookUpTitle:
+		rooms, err = findRooms(ctx, s, query)
+	case state.LookUpMessage:
 		page, err = s.History(ctx, comms.History{Room: room, From: seq, Limit: 1})
 	default:
 		found, err = findUsers(ctx, s, st, query)
@@ -220,7 +213,7 @@ func LookUp(ctx context.Context, s *client.Session, st state.State, query string
 		if rooms != nil {
 			now = now.WithRooms(rooms)
 		}
-		lookups := map[string]state.Lookup{query: found}
+		lookups := map[state.Lookup]state.LookupResult{lookup: found}
 		maps.Copy(lookups, now.Lookups)
 		now.Lookups, now.Web = lookups, cmp.Or(now.Web, web)
 		return now
@@ -228,9 +221,9 @@ func LookUp(ctx context.Context, s *client.Session, st state.State, query string
 }
 
 // findUsers returns the users who match a name, and stores their profiles.
-func findUsers(ctx context.Context, directory people.Directory, st state.State, name string) (state.Lookup, error) {
+func findUsers(ctx context.Context, directory people.Directory, st state.State, name string) (state.LookupResult, error) {
 	matches, err := st.Profiles.Search(ctx, directory, name)
-	found := state.Lookup{Users: state.Names{}.With(matches.Users...), More: matches.More}
+	found := state.LookupResult{Users: state.Names{}.With(matches.Users...), More: matches.More}
 	// A search omits some accounts. Text for a blocked or deleted user must not go to a colleague with that first name.
 	if user := state.NormalizeUser(name); err == nil && comms.CheckOwnName(user) == nil && !found.Users.Has(user) {
 		var list comms.PeopleList

@@ -99,7 +99,7 @@ func TestTextWithTwoReadingsAsksForItsRoom(t *testing.T) {
 
 func TestUnopenedRoomOfTheAccountIsNotDisplacedByAPrivateOne(t *testing.T) {
 	s := stateInRoom("general").Apply(client.Joined{Room: board}).WithPersonal([]comms.Fact{roomlist.Entry{Room: "board", IsListed: true}.Fact()})
-	if got := (Resolver{State: s}).resolvePost("board", "hi"); got.Lookup != ListLookup {
+	if got := (Resolver{State: s}).resolvePost("board", "hi"); got.Lookup != state.LookUpRooms.Of("") {
 		t.Errorf("without the list of rooms: got %+v, want a lookup", got)
 	}
 	s = s.WithRooms([]comms.Room{{Name: "board"}})

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 	"unicode"
 
 	"positivity-exchange/client/command/syntax"
@@ -23,27 +22,18 @@ type roomReading struct{ room, text string }
 
 func (r roomReading) isPrivate() bool { return comms.IsPrivate(r.room) }
 
-// ListLookup is the Intent.Lookup for the public rooms.
-const ListLookup = "\nrooms"
-
-// loadingLookup is the Intent.Lookup while Resolver.IsLoadingRooms is set. It only waits for loadingPause.
-const (
-	loadingLookup = "\nloading"
-	loadingPause  = 50 * time.Millisecond
-)
-
-// lookupForRoom returns the Intent.Lookup for the rooms on which the roomReadings of a line may depend, or "" if the
+// lookupForRoom returns the Intent.Lookup for the rooms on which the roomReadings of a line may depend, unless the
 // state has them.
-func (r Resolver) lookupForRoom(name, text string) string {
-	switch _, isLookedUp := r.State.Lookups[ListLookup]; {
+func (r Resolver) lookupForRoom(name, text string) state.Lookup {
+	switch _, isLookedUp := r.State.Lookups[state.LookUpRooms.Of("")]; {
 	case r.IsOffline, comms.IsPrivate(syntax.RoomName(name)):
 	case r.IsLoadingRooms:
-		return loadingLookup
+		return state.AwaitOwnRooms.Of("")
 	case isLookedUp, r.State.Server.External:
 	case r.State.LacksOwnRooms(), slices.ContainsFunc(roomReadings(r.State, name, text), roomReading.isPrivate):
-		return ListLookup
+		return state.LookUpRooms.Of("")
 	}
-	return ""
+	return state.Lookup{}
 }
 
 // roomReadings returns the user's rooms that name may mean, alone or with the first words of text. If one of them is
@@ -89,7 +79,7 @@ func askWhichRoom(st state.State, readings []roomReading, resolve func(roomReadi
 			continue
 		}
 		intent := resolve(reading)
-		if intent.Lookup != "" {
+		if intent.Lookup.IsNeeded() {
 			return intent
 		}
 		kind := "public"
@@ -109,7 +99,7 @@ func (r Resolver) resolvePost(name, text string) state.Intent {
 		return refusal("%v", err)
 	}
 	asTyped := state.Intent{Does: "Post in " + r.State.MarkedLabel(room)}
-	if asTyped.Lookup = r.lookupForRoom(name, text); asTyped.Lookup != "" {
+	if asTyped.Lookup = r.lookupForRoom(name, text); asTyped.Lookup.IsNeeded() {
 		return asTyped
 	}
 	post := func(reading roomReading) state.Intent {

@@ -88,15 +88,12 @@ func DescribeRoom(room comms.Room) string {
 	return textio.JoinParts(room.Title, archived, room.Description)
 }
 
-// titleLookup precedes a typed room name in Intent.Lookup.
-const titleLookup = "\ntitle "
-
 // MaxListedRooms limits the public rooms that a client fetches at once. Users find the others by their names.
 const MaxListedRooms = 2000
 
 // resolveJoin looks up anything but the name of a known room, because the state lacks some public rooms.
 func (r Resolver) resolveJoin(typed string) state.Intent {
-	if lookup := r.lookupForRoom(typed, ""); typed != "" && lookup != "" {
+	if lookup := r.lookupForRoom(typed, ""); typed != "" && lookup.IsNeeded() {
 		return state.Intent{Lookup: lookup}
 	}
 	st := r.State
@@ -107,14 +104,14 @@ func (r Resolver) resolveJoin(typed string) state.Intent {
 			})
 		}
 	}
-	_, isLookedUp := st.Lookups[titleLookup+typed]
+	_, isLookedUp := st.Lookups[state.LookUpTitle.Of(typed)]
 	isKnown := slices.ContainsFunc(st.MatchRooms(typed), func(r *state.Room) bool {
 		return state.NewRoomQuery(typed).Match(r) >= state.MatchesShortName
 	})
 	if typed == "" || isKnown || isLookedUp || r.IsOffline || st.Server.External || comms.IsPrivate(typed) {
 		return state.Intent{}
 	}
-	return state.Intent{Lookup: titleLookup + typed}
+	return state.Intent{Lookup: state.LookUpTitle.Of(typed)}
 }
 
 // PublicRooms returns the first MaxListedRooms public rooms.

@@ -33,7 +33,7 @@ func LookUpUsers(ctx context.Context, directory people.Directory, st state.State
 	if st.Profiles == nil {
 		st.Profiles = &people.Cache{}
 	}
-	st.Lookups = map[string]state.Lookup{}
+	st.Lookups = map[state.Lookup]state.LookupResult{}
 	for {
 		withUsers, query := withFoundUsers(st, text)
 		if query == "" {
@@ -43,7 +43,7 @@ func LookUpUsers(ctx context.Context, directory people.Directory, st state.State
 		if err != nil {
 			return withUsers, err
 		}
-		st.Lookups[query] = found
+		st.Lookups[state.LookUpUsers.Of(query)] = found
 	}
 }
 

@@ -15,8 +15,6 @@ import (
 
 const (
 	shareUsage = "usage: /share [#NUMBER] #ROOM [COMMENT] or /share [#NUMBER] NAME [COMMENT]"
-	// webLookup is the Intent.Lookup for State.Web. No name contains a newline.
-	webLookup = "\nweb"
 	// webURLTimeout is short, because codes and links to messages are useful without the URL.
 	webURLTimeout = 2 * time.Second
 )
@@ -65,7 +63,7 @@ func (r Resolver) resolveShare(line syntax.Parsed, sight state.Sight) state.Inte
 		text = rest(m)
 	}
 	place, comment := cutPlace(text)
-	if lookup := r.lookupForRoom(place, comment); place[0] == '#' && lookup != "" {
+	if lookup := r.lookupForRoom(place, comment); place[0] == '#' && lookup.IsNeeded() {
 		return state.Intent{Lookup: lookup}
 	}
 	if _, err := r.State.FindRoom(place); place[0] == '#' && err == nil {
@@ -86,8 +84,8 @@ func (r Resolver) shareWith(source state.Intent, place, comment string) state.In
 	if refused != "" {
 		return refusal("%s", refused)
 	}
-	if _, isLookedUp := r.State.Lookups[webLookup]; r.State.Web == "" && !isLookedUp && !r.IsOffline {
-		return state.Intent{Lookup: webLookup}
+	if _, isLookedUp := r.State.Lookups[state.LookUpWeb.Of("")]; r.State.Web == "" && !isLookedUp && !r.IsOffline {
+		return state.Intent{Lookup: state.LookUpWeb.Of("")}
 	}
 	// The destination comes first, because a narrow screen cuts the description.
 	does := "Share with " + r.fullName(state.NormalizeUser(place))

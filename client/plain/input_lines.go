@@ -77,7 +77,7 @@ func (p *lineClient) pursue(intent state.Intent) {
 	switch {
 	case intent.IsRefused:
 		giveUp(intent.Does)
-	case intent.Lookup != "":
+	case intent.Lookup.IsNeeded():
 		st := p.resolver().State
 		p.request(func(ctx context.Context) func() {
 			apply, err := command.LookUp(ctx, p.Session, st, intent.Lookup)

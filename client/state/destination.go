@@ -22,12 +22,12 @@ type Intent struct {
 
 	// If one of these is set, Line must not run.
 	IsRefused bool
-	Lookup    string   // what command.LookUp must fetch before Line is resolved again
+	Lookup    Lookup   // what must arrive before Line is resolved again
 	Options   []Option // the answers to a question
 }
 
 // Waits reports whether the line requires a lookup or an answer.
-func (i Intent) Waits() bool { return i.Lookup != "" || i.Options != nil }
+func (i Intent) Waits() bool { return i.Lookup.IsNeeded() || i.Options != nil }
 
 // HasText reports whether the line carries a text of the user.
 func (i Intent) HasText() bool {
@@ -44,21 +44,15 @@ type Option struct {
 
 // Sight is what the user had on the screen while typing a line.
 type Sight struct {
-	OnScreen  []uint64 // the messages of the active room and of its open thread
-	Selected  uint64
-	Newest    uint64 // the room's newest record when the user began the line; 0 if unknown
-	Changed   uint64 // without Newest, the first edit or deletion that may have arrived since then; 0 if none
-	IsBlank   bool   // the room had not been displayed yet
-	IsPasted  bool   // the line's first word was pasted
-	IsSending bool   // an earlier line was still waiting in the front end
-}
-
-// Lookup is the result of command.LookUp.
-type Lookup struct {
-	Users Names
-	More  bool // too many users match
-
-	HasRoom bool // a public room has the name
+	OnScreen       []uint64 // the messages of the active room and of its open thread
+	Selected       uint64
+	SelectedID     string // see Unstored
+	Newest         uint64 // the room's newest record when the user began the line; 0 if unknown
+	Changed        uint64 // without Newest, the first edit or deletion that may have arrived since then; 0 if none
+	IsBlank        bool   // the room had not been displayed yet
+	IsPasted       bool   // the line's first word was pasted
+	IsSending      bool   // an earlier line was still waiting in the front end
+	FollowsFailure bool   // an earlier line with text has failed since
 }
 
 // Phase is the stage that a Destination has reached.

@@ -62,7 +62,7 @@ type State struct {
 	Typists  []Typist
 	Profiles *people.Cache            // display names and pictures; shared, and changed in place
 	Found    Names                    // the users that the last search of the directory has found
-	Lookups  map[string]Lookup        // by Intent.Lookup
+	Lookups  map[Lookup]LookupResult  // by Intent.Lookup
 	Members  map[MembersQuery]Members // never changed in place
 	Previews *LinkPreviews            // of the messages to which others link; nil if there are none
 	Web      string                   // URL of the web client; empty if there is none, or until a link requires it

@@ -47,7 +47,7 @@ func (s *session) describe() {
 	}
 	awaitsTeams := s.chat.FindTeams(o.Line)
 	intent := s.chat.Describe(o)
-	s.describingWaits = intent.Lookup != "" || awaitsTeams
+	s.describingWaits = intent.Lookup.IsNeeded() || awaitsTeams
 	d := description{Room: o.Room, Text: o.Line, Does: intent.Does, Seq: intent.Seq, Fix: intent.Fix}
 	if !intent.Waits() && !intent.IsRefused && intent.Line != o.Line {
 		d.Line = intent.Line
