@@ -51,12 +51,12 @@ func (s *Session) QueueChange(room string) *Change {
 
 // Apply waits for the change's turn, and calls change, which may use methods such as Edit and SetFact. A [Changed] event
 // reports the result. If change is nil, that event only marks the point at which a joined room has caught up.
-func (c *Change) Apply(ctx context.Context, change func() error) {
+func (c *Change) Apply(ctx context.Context, change func(context.Context) error) {
 	s := c.session
 	err := c.await(ctx, c.followsNoMessage)
 	if err == nil && change != nil {
 		s.updateRoom(c.room, func(r *room) { r.position.changedAt = 0 })
-		if err = change(); err == nil {
+		if err = change(ctx); err == nil {
 			c.fetchMissingHead(ctx)
 		}
 	}

@@ -31,6 +31,7 @@ type Controller struct {
 	persist persistence
 	search  Search
 	links   previewLoader
+	input   Input
 
 	sessionEvents    <-chan client.Event
 	login            loginAttempt    // the current or most recent login attempt
@@ -54,13 +55,8 @@ type Controller struct {
 	peerAskedAt      time.Time // when State.Peer was last requested
 	typing           typingReports
 	peopleSearches   peopleSearches
-	deleting         string             // the room whose deletion the user has requested last
-	missingRoom      string             // see openPrivateNamesake
-	skipped          *state.Destination // the place chosen before the last one, if the user left it while it was opening
-	ownChanges       []*ownChange       // oldest first
-	isLookingAhead   bool               // see lookAhead
-	loading          roomListLoading
-	views            Views      // for the lines that wait in a destination
+	deleting         string     // the room whose deletion the user has requested last
+	missingRoom      string     // see openPrivateNamesake
 	startingGroup    sync.Mutex // held by the effect that finds or creates a group, so that a repeated command finds it
 }
 
@@ -83,6 +79,7 @@ type core struct {
 	dnd        dndCache
 
 	deviceOutbox deviceOutbox
+	changes      Changes
 }
 
 // View describes the part of a conversation that the front end displays.
@@ -119,6 +116,7 @@ func New(st *state.State, effects *Effects, opts *Options) *Controller {
 			c.loadPersonalRoom()
 		}
 	}}
+	c.input = Input{core: shared, owner: c}
 	c.threads = threadLoader{core: shared}
 	c.links = previewLoader{core: shared}
 	c.reads = readMarks{core: shared}
@@ -171,6 +169,9 @@ func (c *Controller) Session() *client.Session { return c.session }
 // Search returns the controller's search.
 func (c *Controller) Search() *Search { return &c.search }
 
+// Input returns the controller's input.
+func (c *Controller) Input() *Input { return &c.input }
+
 // Selection returns the controller's message selection.
 func (c *Controller) Selection() *Selection { return &c.selection }
 
@@ -189,7 +190,6 @@ func (c *Controller) ReadAll() { c.reads.readAll() }
 // Maintain does the work that can wait until a frame is displayed: it loads the records that the view lacks, sends read
 // marks to the user's other clients, and saves the state. Call it after every frame and every Tick.
 func (c *Controller) Maintain() {
-	c.maintainLoading()
 	c.showLinked()
 	c.history.loadActive()
 	c.checks.schedule()
@@ -207,6 +207,7 @@ func (c *Controller) Maintain() {
 	c.reads.storeSeenAhead()
 	c.reads.requestReceipt()
 	c.reminders.Announce(*c.st, c.effects, c.session, c.alertOfReminder)
+	c.input.maintain()
 	c.updateStatus()
 	c.reportDraftChange()
 	c.maintainPeople()

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/state"
 )
@@ -14,49 +15,57 @@ import (
 // The page of client/web has its own copy of these rules, in destination.js.
 
 // depart gives the input a new destination. label names the place that is opening, or is "" for the active room.
-func (c *Controller) depart(label string) *state.Destination {
-	c.Return()
-	d := &state.Destination{Room: c.st.Active, Thread: c.st.Current().Thread.Root}
+func (q *Input) depart(label string) *state.Destination {
+	q.Return()
+	d := &state.Destination{Room: q.st.Active, Thread: q.st.Current().Thread.Root}
 	if label != "" {
 		d.Open(label)
 	}
-	c.st.Destination, c.st.Destinations = d, append(slices.Clone(c.st.Destinations), d)
+	q.st.Destination, q.st.Destinations = d, append(slices.Clone(q.st.Destinations), d)
 	return d
 }
 
 // Return gives the input back to the active room. What the user has written stays with the previous destination.
-func (c *Controller) Return() {
-	d := c.st.Destination
-	if c.skipped = nil; d == nil {
+func (q *Input) Return() {
+	d := q.st.Destination
+	if q.skipped = nil; d == nil {
 		return
 	}
-	if c.st.Destination = nil; d.Phase() == state.PhaseOpening {
-		c.skipped = d
+	if q.st.Destination = nil; d.Phase() == state.PhaseOpening {
+		q.skipped = d
 	}
 	if d.Phase() == state.PhaseFailed {
-		c.fail(d, d.Failure)
+		q.fail(d, d.Failure)
 	} else {
-		c.advance(d)
+		q.advance(d)
 	}
+	if d.Phase() == state.PhaseArrived && !slices.ContainsFunc(d.Lines, opensThread) { // Its lines may wait for long.
+		q.releaseDraft(d)
+	}
+}
+
+func opensThread(line state.Intent) bool {
+	parsed, _ := syntax.Parse(line.Line)
+	return parsed.Opens() == syntax.Thread
 }
 
 // PreviousRoom returns the room that the user chose before the active one, even if it has opened only in the background.
-func (c *Controller) PreviousRoom() string {
-	if d := c.skipped; d != nil && d.Phase() == state.PhaseArrived && d.Room != c.st.Active {
+func (q *Input) PreviousRoom() string {
+	if d := q.skipped; d != nil && d.Phase() == state.PhaseArrived && d.Room != q.st.Active {
 		return d.Room
 	}
-	return c.st.Previous
+	return q.st.Previous
 }
 
 // arrive opens the room of a destination, in the background if the user has chosen another place since.
-func (c *Controller) arrive(d *state.Destination, room string) bool {
-	if !c.st.MayOpen(room) {
-		return c.refuse(state.NoPublicRooms)
+func (q *Input) arrive(d *state.Destination, room string) bool {
+	if !q.st.MayOpen(room) {
+		return q.refuse(state.NoPublicRooms)
 	}
-	if d != c.st.Destination {
-		*c.st = c.st.Update(room, func(*state.Room) {})
-		c.join(room)
-	} else if !c.showRoom(room) {
+	if d != q.st.Destination {
+		*q.st = q.st.Update(room, func(*state.Room) {})
+		q.owner.join(room)
+	} else if !q.owner.showRoom(room) {
 		return false
 	}
 	d.Arrive(room, 0)
@@ -64,25 +73,33 @@ func (c *Controller) arrive(d *state.Destination, room string) bool {
 }
 
 // fail lists the lines of a destination as not sent. If it still has the input, it keeps it.
-func (c *Controller) fail(d *state.Destination, reason string) {
-	*c.st = c.st.Abandon(d)
-	d.Fail(cmp.Or(d.Label, c.st.Label(d.Room)), reason)
-	if d != c.st.Destination {
-		*c.st = c.st.WithNotSent(d.Label, d.Draft.Aside(), d.Draft.Own())
-		c.end(d)
+func (q *Input) fail(d *state.Destination, reason string) {
+	*q.st = q.st.Abandon(d)
+	d.Fail(cmp.Or(d.Label, q.st.Label(d.Room)), reason)
+	if d != q.st.Destination {
+		*q.st = q.st.WithNotSent(d.Label, d.Draft.Aside(), d.Draft.Own())
+		q.end(d)
 	}
 }
 
-// finish ends a destination whose lines have run, and moves its draft to its room or thread.
-func (c *Controller) finish(d *state.Destination) {
-	c.end(d)
+// Withhold makes the input fail, because the user has asked for a place that px could not determine.
+func (q *Input) Withhold(reason string) { q.fail(q.depart("a room"), reason) }
+
+// finish ends a destination whose lines have run.
+func (q *Input) finish(d *state.Destination) {
+	q.end(d)
+	q.releaseDraft(d)
+}
+
+// releaseDraft moves the draft of a destination to its room or thread.
+func (q *Input) releaseDraft(d *state.Destination) {
 	if d.Draft.Empty() {
 		return
 	}
-	if r := c.st.Room(d.Room); r != nil {
-		*c.st = c.st.WithDisplaced(d.Room, r.DraftOf(d.Thread))
+	if r := q.st.Room(d.Room); r != nil {
+		*q.st = q.st.WithDisplaced(d.Room, r.DraftOf(d.Thread))
 	}
-	*c.st = c.st.Update(d.Room, func(r *state.Room) {
+	*q.st = q.st.Update(d.Room, func(r *state.Room) {
 		draft := d.Draft
 		if old := r.DraftOf(d.Thread); !old.Empty() {
 			draft = old.Command(draft.Own()) // The old draft returns afterwards. Joined, they could post a command as text.
@@ -90,15 +107,16 @@ func (c *Controller) finish(d *state.Destination) {
 		r.SetDraft(d.Thread, draft)
 		r.CommandAt = 0 // The room's value is that of an earlier command.
 	})
+	d.Draft = lineedit.Input{}
 }
 
-func (c *Controller) end(d *state.Destination) {
-	c.st.Destinations = slices.DeleteFunc(slices.Clone(c.st.Destinations), func(other *state.Destination) bool { return other == d })
-	if d == c.st.Destination {
-		c.st.Destination = nil
+func (q *Input) end(d *state.Destination) {
+	q.st.Destinations = slices.DeleteFunc(slices.Clone(q.st.Destinations), func(other *state.Destination) bool { return other == d })
+	if d == q.st.Destination {
+		q.st.Destination = nil
 	}
-	if len(c.st.Destinations) > 0 {
-		c.effects.After(0, c.advanceAll) // Not at once, because the caller may be about to end those too.
+	if len(q.st.Destinations) > 0 {
+		q.effects.After(0, q.advanceAll) // Not at once, because the caller may be about to end those too.
 	}
 }
 
@@ -108,10 +126,10 @@ func (c *core) hasEnded(d *state.Destination) bool {
 }
 
 // failAll ends all destinations, because their login has ended.
-func (c *Controller) failAll() {
-	c.st.Destination = nil
-	for _, d := range c.st.Destinations {
-		c.fail(d, "you were logged out")
+func (q *Input) failAll() {
+	q.st.Destination = nil
+	for _, d := range q.st.Destinations {
+		q.fail(d, "you were logged out")
 	}
 }
 
@@ -138,13 +156,13 @@ func (c *Controller) failIfRoomChanged(before state.State, room string) {
 	reason := cmp.Or(c.st.Notice, c.st.NotIn(room))
 	d := c.st.Destination
 	if d == nil {
-		d = c.depart(label)
+		d = c.input.depart(label)
 		d.Draft = draft
 	} else {
 		*c.st = c.st.WithNotSent(label, draft.Aside(), draft.Own())
 	}
 	d.Open(label)
-	c.fail(d, reason)
+	c.input.fail(d, reason)
 }
 
 // keepUntilConfirmed lists a command as not sent if the client exits before end is called, or if end reports it as lost.
@@ -168,15 +186,15 @@ func (c *core) keepUntilConfirmed(room, line string) (end func(isLost bool)) {
 
 // recallNotSent moves text of State.NotSent into the input line, where the user decides what becomes of it. It takes the
 // text for one place: the active room, or else the last one listed. A command is never joined with another line.
-func (c *Controller) recallNotSent() bool {
-	if c.st.Draft().Aside() != "" {
-		return c.refuse("send or clear the input first")
+func (q *Input) recallNotSent() bool {
+	if q.st.Draft().Aside() != "" {
+		return q.refuse("send or clear the input first")
 	}
-	all, label := c.st.NotSent, c.st.Label(c.st.Active)
+	all, label := q.st.NotSent, q.st.Label(q.st.Active)
 	isForPlace := func(one state.NotSent) bool { return one.For == label }
 	if !slices.ContainsFunc(all, isForPlace) {
 		label = all[len(all)-1].For
-		c.Say("this text was meant for %s", label)
+		q.Say("this text was meant for %s", label)
 	}
 	isText := func(line string) bool { return !strings.HasPrefix(strings.TrimSpace(line), "/") }
 	first := slices.IndexFunc(all, isForPlace)
@@ -184,7 +202,7 @@ func (c *Controller) recallNotSent() bool {
 	for ; end < len(all) && isForPlace(all[end]) && isText(text) && isText(all[end].Line); end++ {
 		text += "\n" + all[end].Line
 	}
-	c.st.NotSent = slices.Concat(all[:first], all[end:])
-	*c.st = c.st.Edit(func(in lineedit.Input) lineedit.Input { return in.Command(text) })
+	q.st.NotSent = slices.Concat(all[:first], all[end:])
+	*q.st = q.st.Edit(func(in lineedit.Input) lineedit.Input { return in.Command(text) })
 	return true
 }

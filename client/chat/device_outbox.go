@@ -6,7 +6,6 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/state"
-	"positivity-exchange/comms"
 )
 
 // Outcome is the final result of an Outgoing line.
@@ -67,7 +66,7 @@ type pendingLine struct {
 func (o *deviceOutbox) track(id string, r *state.Room) {
 	p := pendingLine{room: r.Name}
 	for _, l := range r.Waiting {
-		if messageID(l.ID) == id {
+		if state.MessageID(l.ID) == id {
 			p.parts = append(p.parts, l.ID)
 		}
 	}
@@ -78,13 +77,13 @@ func (o *deviceOutbox) track(id string, r *state.Room) {
 
 // has reports whether a record belongs to a line that the device keeps.
 func (o *deviceOutbox) has(recordID string) bool {
-	_, pending := o.pending[messageID(recordID)]
+	_, pending := o.pending[state.MessageID(recordID)]
 	return pending
 }
 
 // acknowledge handles a room's record. Only a shard's acknowledgement proves that a message is stored.
 func (o *deviceOutbox) acknowledge(m client.Message) {
-	id := messageID(m.ID)
+	id := state.MessageID(m.ID)
 	p, waits := o.pending[id]
 	if !waits || !m.Mine || p.room != m.Room {
 		return
@@ -109,7 +108,7 @@ func (c *Controller) TakeOutcomes() (outcomes []Outcome) {
 		o.outcomes = append(o.outcomes, Outcome{ID: id, Failure: failure})
 		if st := c.st; st.Room(p.room) != nil {
 			*st = st.Update(p.room, func(r *state.Room) {
-				r.Waiting = slices.DeleteFunc(slices.Clone(r.Waiting), func(l state.Line) bool { return messageID(l.ID) == id })
+				r.Waiting = slices.DeleteFunc(slices.Clone(r.Waiting), func(l state.Line) bool { return state.MessageID(l.ID) == id })
 			})
 			if r := st.Room(p.room); !r.Visited && !r.Joined && !r.Joining && r.Place == 0 && p.room != st.Active {
 				*st = st.Forget(p.room)
@@ -129,7 +128,7 @@ func (c *core) failureOf(id, room string) string {
 	}
 	for _, l := range slices.Backward(r.Waiting) {
 		switch {
-		case messageID(l.ID) != id:
+		case state.MessageID(l.ID) != id:
 		case l.Mark != state.Failed:
 			return ""
 		case l.Unsure:
@@ -139,12 +138,4 @@ func (c *core) failureOf(id, room string) string {
 		}
 	}
 	return failure
-}
-
-// messageID returns the ID of the message that a record is, or is a part of.
-func messageID(recordID string) string {
-	if part, ok := comms.FindPart(recordID); ok {
-		return part.Of
-	}
-	return recordID
 }

@@ -44,8 +44,8 @@
 //
 //   - Login. While State.Page is PageConnect, show State.Connect, and call EditLoginField and LogIn. If Connect.Known
 //     is set, ask the user and call ConfirmKnownCluster.
-//   - Input. Intent describes the draft, Submit runs it, and Run runs any line. While State.Destination is set, show
-//     it, and call Pick, Answer and Cancel. Describe and Send are for lines that the user's device keeps and may
+//   - Input. Run runs any line. [Input] describes and submits the draft. While State.Destination is set, show
+//     it, and call Input.Pick, Answer and Cancel. Describe and Send are for lines that the user's device keeps and may
 //     repeat. Discard input while InputIsStale.
 //   - Navigation. Use Open, OpenAt, JumpTo and ShowNewest, and call LoadAround after scrolling. [Search] and [Selection]
 //     have their own methods.

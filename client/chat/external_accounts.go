@@ -65,7 +65,7 @@ func (c *Controller) dropPublicRooms() {
 	}
 	for _, d := range slices.Clone(c.st.Destinations) { // the rooms that the user has asked to open
 		if d.Room != "" && !c.st.MayOpen(d.Room) && !d.IsElsewhere() {
-			c.fail(d, state.NoPublicRooms)
+			c.input.fail(d, state.NoPublicRooms)
 		}
 	}
 	c.links.reset()
@@ -91,7 +91,7 @@ func (c *Controller) openIfNoRoom(room string) {
 		return
 	}
 	if d := c.st.Destination; d.Phase() == state.PhaseFailed && d.Draft.Empty() {
-		c.Return()
+		c.input.Return()
 	}
 	draft := c.st.Current().Draft
 	c.openRoom(room)

@@ -140,7 +140,7 @@ func (a *frontEnd) typed(text string) {
 		case a.st.Page == state.PageConnect:
 			a.LogIn()
 		case !a.st.Draft().Empty():
-			a.Submit(a)
+			a.input.Submit(a)
 		}
 	}
 }

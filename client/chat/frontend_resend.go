@@ -88,12 +88,12 @@ type outgoingRunner struct {
 // Describe returns what Send would do with a line. Call it again while the result has a lookup.
 func (c *Controller) Describe(o Outgoing) state.Intent {
 	intent := (&outgoingRunner{commands: commands{Controller: c}, line: o}).resolveLine()
-	c.lookAhead(intent)
+	c.input.lookAhead(intent)
 	return intent
 }
 
 func (s *outgoingRunner) resolveLine() state.Intent {
-	return s.resolver(s.State()).Resolve(s.line.Line, s.line.Sight)
+	return s.input.resolver(s.State()).Resolve(s.line.Line, s.line.Sight)
 }
 
 // run resolves and runs the line. After a lookup it starts again, and a question goes back to the device.
@@ -109,10 +109,10 @@ func (s *outgoingRunner) run() bool {
 	}
 	switch {
 	case intent.IsRefused:
-		return s.refuseIntent(intent)
+		return s.input.refuseIntent(intent)
 	case intent.Lookup.IsNeeded():
 		report := s.deviceOutbox.postpone()
-		s.lookUp(s.State(), intent.Lookup, func(err error) {
+		s.input.lookUp(s.State(), intent.Lookup, func(err error) {
 			if err != nil {
 				report("", 0, err)
 			} else {

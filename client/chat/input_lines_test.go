@@ -20,10 +20,11 @@ func TestEditBehindAQuestionSparesTheOlderMessage(t *testing.T) {
 		a.typed("keep me\n")
 		until("it is stored", func() bool { return len(a.st.Current().Waiting) == 0 })
 		a.SetView(View{Room: "go", Messages: loadedRecords(a.st)})
-		a.typed("/topic #tea\ntypo\n/edit fixed\n")
-		want := []state.NotSent{{For: "#go", Line: "/edit fixed"}}
-		if !slices.Equal(a.st.NotSent, want) || len(a.st.Destination.Lines) != 2 {
-			t.Errorf("not sent: %q, want %q; waiting: %+v", a.st.NotSent, want, a.st.Destination.Lines)
+		a.typed(" /topic typo\n/edit fixed\n")
+		a.input.Cancel()
+		want := []state.NotSent{{For: "#go", Line: " /topic typo"}, {For: "#go", Line: "/edit fixed"}}
+		if !slices.Equal(a.st.NotSent, want) {
+			t.Errorf("not sent: %q, want %q", a.st.NotSent, want)
 		}
 	})
 }
@@ -31,7 +32,7 @@ func TestEditBehindAQuestionSparesTheOlderMessage(t *testing.T) {
 func TestNextLineIsNotAppendedToARefusedEdit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a, _ := inRooms(t, chattest.ServeInBubble(t, "go", "tea"), "go")
-		a.typed("typo\n/edit fixed\n/join tea\n")
+		a.typed("/edit fixed\n/join tea\n")
 		if a.st.Active != "tea" || len(a.st.NotSent) != 1 {
 			t.Errorf("in #%s, with %q; not sent: %q", a.st.Active, a.st.Draft().String(), a.st.NotSent)
 		}
@@ -42,7 +43,7 @@ func TestEscDoesNotLeaveARoomThatIsOpening(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a, until := inRooms(t, chattest.ServeInBubble(t, "go"), "go")
 		a.typed("/create tea\nhalf")
-		a.Cancel()
+		a.input.Cancel()
 		a.typed(" and the rest")
 		until("#tea is open", func() bool { return len(a.st.Destinations) == 0 })
 		if got := a.st.Room("tea").Draft.String(); got != "half and the rest" {
@@ -73,7 +74,7 @@ func TestPasteThatLooksLikeACommandAsks(t *testing.T) {
 			a, until := inRooms(t, server, "go")
 			a.edit(func(in lineedit.Input) lineedit.Input { return in.Paste(syntax.EscapePaste(text)) })
 			a.typed("\n")
-			if got := a.Pick(2) && a.Answer(); got != asks {
+			if got := a.input.Pick(2) && a.input.Answer(); got != asks {
 				t.Errorf("%q asks: %v, want %v", text, got, asks)
 			}
 			until("it is stored", func() bool { return !a.st.HasPending() })
@@ -89,8 +90,8 @@ func TestLinesBehindARejectedCommandFail(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			a, until := inRooms(t, chattest.ServeInBubble(t, "go"), "go")
 			a.typed(lines + "\nsecret\n")
-			a.Pick(1)
-			a.Answer()
+			a.input.Pick(1)
+			a.input.Answer()
 			until(lines+" has failed", func() bool { return a.st.Destination.Phase() == state.PhaseFailed })
 			if n := len(a.st.NotSent); n == 0 || a.st.NotSent[n-1].Line != "secret" {
 				t.Errorf("after %q, not sent: %q", lines, a.st.NotSent)
@@ -156,16 +157,16 @@ func TestPreviousRoomMayHaveOpenedInTheBackground(t *testing.T) {
 		a, until := inRooms(t, chattest.ServeInBubble(t, "go", "tea", "slow"), "tea", "go")
 		a.st = a.st.WithoutListedRooms()
 		a.Run("/join slow", nil)
-		if !a.AwaitsPlace() {
+		if a.input.Progress() != OpeningPlace {
 			t.Fatal("#slow opened without a lookup")
 		}
 		a.Open("tea")
-		until("#slow is open", func() bool { return !a.AwaitsPlace() })
-		if got := a.PreviousRoom(); got != "slow" {
+		until("#slow is open", func() bool { return a.input.Progress() != OpeningPlace })
+		if got := a.input.PreviousRoom(); got != "slow" {
 			t.Errorf("got #%s, want #slow", got)
 		}
 		a.Open("go")
-		if got := a.PreviousRoom(); got != "tea" {
+		if got := a.input.PreviousRoom(); got != "tea" {
 			t.Errorf("after the next choice: got #%s, want #tea", got)
 		}
 	})
@@ -176,35 +177,20 @@ func TestRoomNameWaitsAfterAnOutage(t *testing.T) {
 		f := chattest.ServeInBubble(t, "go", comms.PersonalRoom("ada"))
 		f.GiveNames("A", map[string]string{})
 		a, until := inRooms(t, f, "go")
-		until("the rooms", func() bool { return !a.isLoadingRooms() })
-		a.maintainLoading()
+		until("the rooms", func() bool { return !a.input.isLoadingRooms() })
+		a.input.maintain()
 		for _, isUp := range []bool{false, true} {
 			a.st.Router.Up = isUp
 			a.Apply(client.RoomLink{Room: comms.PersonalRoom("ada"), State: client.LinkReconnecting})
-			a.maintainLoading()
+			a.input.maintain()
 		}
-		if a.Apply(client.RoomLink{Room: comms.PersonalRoom("ada"), State: client.LinkUp}); !a.isLoadingRooms() {
+		if a.Apply(client.RoomLink{Room: comms.PersonalRoom("ada"), State: client.LinkUp}); !a.input.isLoadingRooms() {
 			t.Error("the wait has ended before the missed records could arrive")
 		}
-		if time.Sleep(catchUpTime); a.isLoadingRooms() {
-			t.Error("the wait has not ended")
-		}
-	})
-}
-
-func TestOwnChangeIsAwaitedUntilItsRecord(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		a, _ := inRooms(t, chattest.ServeInBubble(t, "go"), "go")
-		deletion := comms.DeletionOf(1)
-		change := &ownChange{room: "go", key: deletion.Key}
-		a.ownChanges = []*ownChange{change}
-		isReported := false
-		if a.endOwnChange(change, nil, func() { isReported = true }); isReported || !a.AwaitsOwnChange() {
-			t.Error("the response alone has ended the wait")
-		}
-		a.Apply(client.Message{Room: "go", Record: comms.Record{Kind: comms.KindMessage, Seq: 2, User: "ada", Fields: deletion.Fields()}})
-		if a.AwaitsOwnChange() || !isReported {
-			t.Error("the record has not ended the wait")
+		began := time.Now()
+		until("the end of the wait", func() bool { return !a.input.isLoadingRooms() })
+		if waited := time.Since(began); waited > time.Second {
+			t.Errorf("waited %v for a room that had missed nothing", waited)
 		}
 	})
 }
@@ -216,7 +202,7 @@ func TestTextDoesNotOvertakeARoomThatIsOpening(t *testing.T) {
 			a, until := inRooms(t, server, "go")
 			a.st = a.st.WithoutListedRooms()
 			a.typed("/join " + first + "\none\n")
-			if !a.AwaitsPlace() {
+			if a.input.Progress() != OpeningPlace {
 				t.Fatal("the room opened without a lookup")
 			}
 			a.Open("slow")

@@ -18,7 +18,7 @@ const joinRetryDelay = 10 * time.Second
 // Open opens a room at the user's request, and makes it the destination of the input.
 func (c *Controller) Open(name string) bool {
 	if comms.CheckRoomName(syntax.RoomName(name)) == nil { // An invalid name chooses no place.
-		c.Return()
+		c.input.Return()
 	}
 	return c.showRoom(name)
 }

@@ -25,27 +25,48 @@ func (s *Selection) Expanded() bool { return s.expanded }
 
 // Select selects the message with a sequence number; 0 clears the selection. It removes a pending delete or
 // react command for the previous selection from the input line, since the next key would run it.
-func (s *Selection) Select(seq uint64) {
-	if seq != s.st.Chosen && (s.DraftDeletes() || s.DraftReacts()) {
+func (s *Selection) Select(seq uint64) { s.change(seq, "") }
+
+// SelectLine selects a message of State.Forecast.
+func (s *Selection) SelectLine(l state.Line) {
+	if l.Seq > s.st.Current().Last {
+		s.change(state.Unstored, l.ID)
+	} else {
+		s.Select(l.Seq)
+	}
+}
+
+func (s *Selection) change(seq uint64, id string) {
+	if seq == s.st.Chosen && id == s.st.ChosenID {
+		return
+	}
+	if s.DraftDeletes() || s.DraftReacts() {
 		*s.st = s.st.Edit(func(in lineedit.Input) lineedit.Input { return in.Set("") })
 	}
-	if seq != s.st.Chosen && s.expanded {
+	if s.expanded {
 		s.collapse()
 	}
-	s.st.Chosen = seq
+	s.st.Chosen, s.st.ChosenID = seq, id
+}
+
+// Command returns the start of a command for the selected message. It has the message's number if there was one, so that
+// it stays correct if the selection changes.
+func (s *Selection) Command(name string) string {
+	if s.st.ChosenID != "" {
+		return "/" + name
+	}
+	return fmt.Sprintf("/%s #%d", name, s.st.Chosen)
 }
 
 // DraftDeletes reports whether the input line holds the command that deletes the selected message.
 func (s *Selection) DraftDeletes() bool {
-	return s.st.Chosen != 0 && s.st.Draft().String() == DeleteCommand(s.st.Chosen)
+	return s.st.Chosen != 0 && s.st.Draft().String() == s.Command("delete")
 }
-
-// DeleteCommand returns the command that deletes a message.
-func DeleteCommand(seq uint64) string { return fmt.Sprintf("/delete #%d", seq) }
 
 // Index returns the index of the selected message in lines, or -1.
 func (s *Selection) Index(lines []*state.Line) int {
-	return slices.IndexFunc(lines, func(l *state.Line) bool { return l.Seq != 0 && l.Seq == s.st.Chosen })
+	chosen := s.st.Forecast().Chosen
+	return slices.IndexFunc(lines, func(l *state.Line) bool { return l.Seq != 0 && l.Seq == chosen })
 }
 
 // Clear clears the selection and removes its command from the input line, since the next Enter would run it.
@@ -53,8 +74,11 @@ func (s *Selection) Index(lines []*state.Line) int {
 func (s *Selection) Clear() {
 	line, _ := syntax.Parse(s.st.Draft().String()) // Args is empty for anything but a command
 	number, text, _ := strings.Cut(line.Args, " ")
-	switch {
-	case s.st.Chosen == 0 || number != fmt.Sprintf("#%d", s.st.Chosen):
+	if s.st.ChosenID != "" {
+		text = line.Args
+	}
+	switch isForSelection := s.st.ChosenID != "" || number == fmt.Sprintf("#%d", s.st.Chosen); {
+	case s.st.Chosen == 0 || !isForSelection:
 	case line.Command == "reply":
 		*s.st = s.st.Edit(func(in lineedit.Input) lineedit.Input { return in.Set(text) })
 	case line.Command == "edit", line.Command == "react":
@@ -73,10 +97,7 @@ func (s *Selection) collapse() {
 	})
 }
 
-// ReactCommand returns the start of the command that reacts to a message.
-func ReactCommand(seq uint64) string { return fmt.Sprintf("/react #%d ", seq) }
-
-// DraftReacts reports whether the input line holds exactly the ReactCommand of the selected message.
+// DraftReacts reports whether the input line holds only the start of the command that reacts to the selected message.
 func (s *Selection) DraftReacts() bool {
-	return s.st.Chosen != 0 && s.st.Draft().String() == ReactCommand(s.st.Chosen)
+	return s.st.Chosen != 0 && s.st.Draft().String() == s.Command("react")+" "
 }

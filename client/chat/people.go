@@ -71,6 +71,19 @@ func (c *Controller) FindPeople(text string) PeopleResult {
 	return PeopleResult{Pending: true}
 }
 
+// AwaitsNames reports whether the name at the end of a text may complete differently once the cluster has responded. It
+// repeats a search that has timed out.
+func (c *Controller) AwaitsNames(text string) bool {
+	typed, results := command.TypedUser(text), c.peopleSearches.results
+	if typed == "" {
+		return false
+	}
+	if errors.Is(results[typed].Err, context.DeadlineExceeded) {
+		delete(results, typed)
+	}
+	return !c.CanQuery("") || c.FindPeople(typed).Pending || c.FindTeams(c.st.Draft().String())
+}
+
 // FindLater handles Enter in the palette if the directory may still find a better match than the selected one, and
 // reports whether it did. It opens an exact match, or else the selected room, or else the result of command.Find.
 func (c *Controller) FindLater() bool {
@@ -83,7 +96,7 @@ func (c *Controller) FindLater() bool {
 	if isFinal || (!needsRooms && !c.FindPeople(query).Pending) {
 		return false
 	}
-	d := c.depart(query)
+	d := c.input.depart(query)
 	d.IsBusy = true
 	open := func(error) { // After an error, the known rooms and users count.
 		st := *c.st
@@ -95,14 +108,14 @@ func (c *Controller) FindLater() bool {
 			c.travel(d, selected, 0, nil)
 		case err != nil:
 			c.Fail("%v", err)
-			c.fail(d, c.st.Notice)
+			c.input.fail(d, c.st.Notice)
 		default:
 			c.travel(d, room, 0, nil)
 		}
 	}
-	c.lookUp(*c.st, state.LookUpUsers.Of(query), func(err error) {
+	c.input.lookUp(*c.st, state.LookUpUsers.Of(query), func(err error) {
 		if err == nil && c.isListingRooms {
-			c.lookUp(*c.st, state.LookUpRooms.Of(""), open)
+			c.input.lookUp(*c.st, state.LookUpRooms.Of(""), open)
 		} else {
 			open(err)
 		}
@@ -133,7 +146,7 @@ func (c *Controller) maintainPeople() {
 	c.FindTeams(c.st.Draft().String())
 	c.findTypedName()
 	c.loadMembersForPane()
-	c.lookAhead(c.Intent())
+	c.input.lookAhead(c.input.Intent())
 	if users := c.st.Current().Users; !c.opts.Browser { // A terminal omits usernames, so it must know which names are alike.
 		for _, user := range users[:min(len(users), comms.MaxPage)] {
 			c.st.Profiles.Name(user)

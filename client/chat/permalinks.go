@@ -23,7 +23,7 @@ type linkedMessage struct {
 // OpenAt opens a room, joining it if necessary, and then calls show for one of its records. Input waits until then,
 // because the record may be in a thread.
 func (c *Controller) OpenAt(room string, seq uint64, show ShowFunc) {
-	c.travel(c.depart(c.st.Label(room)), room, seq, show)
+	c.travel(c.input.depart(c.st.Label(room)), room, seq, show)
 }
 
 // travel opens the room of a destination, at a record unless seq is 0, and then runs the lines that wait for it.
@@ -37,18 +37,18 @@ func (c *Controller) travel(d *state.Destination, room string, seq uint64, show 
 	switch {
 	case comms.CheckRoomName(room) != nil:
 		c.Fail("%v", comms.CheckRoomName(room))
-		c.fail(d, c.st.Notice)
+		c.input.fail(d, c.st.Notice)
 	case !c.st.MayOpen(room):
 		c.Fail(state.NoPublicRooms)
-		c.fail(d, c.st.Notice)
+		c.input.fail(d, c.st.Notice)
 	case seq == 0:
-		c.arrive(d, room)
-		c.advance(d)
+		c.input.arrive(d, room)
+		c.input.advance(d)
 	case isJoined || isCached:
 		c.loadLinked(linkedMessage{room, seq, show, d})
 	default:
 		label := d.Label
-		c.arrive(d, room)
+		c.input.arrive(d, room)
 		d.Open(label) // The record may be in a thread.
 		c.linked = append(c.linked, linkedMessage{room, seq, show, d})
 	}
@@ -72,7 +72,7 @@ func (c *Controller) showLinked() {
 		case isJoined:
 			c.loadLinked(linked)
 		default:
-			c.fail(d, cmp.Or(c.st.Notice, c.st.NotIn(linked.room)))
+			c.input.fail(d, cmp.Or(c.st.Notice, c.st.NotIn(linked.room)))
 		}
 	}
 }
@@ -86,7 +86,7 @@ func (c *Controller) loadLinked(linked linkedMessage) {
 		}
 		if failure != "" {
 			c.Fail("%s", failure)
-			c.fail(d, failure)
+			c.input.fail(d, failure)
 			return
 		}
 		r := c.st.Room(room)
@@ -107,7 +107,7 @@ func (c *Controller) loadLinked(linked linkedMessage) {
 		}
 		d.Arrive(room, thread)
 		d.IsBusy = false
-		c.advance(d)
+		c.input.advance(d)
 	})
 }
 
@@ -133,7 +133,7 @@ func (c *Controller) FollowLink(link string, show ShowFunc) {
 		c.OpenAt(room, seq, show)
 		return
 	}
-	session, d := c.session, c.depart(c.st.Label(room))
+	session, d := c.session, c.input.depart(c.st.Label(room))
 	d.IsBusy = true
 	c.effects.Request(func(ctx context.Context) func() {
 		web := c.opts.Web
@@ -147,7 +147,7 @@ func (c *Controller) FollowLink(link string, show ShowFunc) {
 				c.travel(d, room, seq, show)
 			default:
 				c.Say("the link has another server's address; /goto #%s opens that message here", message)
-				c.fail(d, c.st.Notice)
+				c.input.fail(d, c.st.Notice)
 			}
 		}
 	})

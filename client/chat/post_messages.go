@@ -110,7 +110,7 @@ func (c *Controller) FailQueued() {
 func (c *Controller) Retry() bool {
 	room := c.st.Active
 	if _, failed := c.st.Discard(room); len(c.st.NotSent) > 0 && (len(failed) == 0 || c.st.Destination != nil) {
-		return c.recallNotSent()
+		return c.input.recallNotSent()
 	}
 	if c.rejectIfLeft(room) {
 		return false

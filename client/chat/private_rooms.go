@@ -29,7 +29,7 @@ func (c *Controller) trimConversations(joined string) {
 func (c *Controller) joinPersonalRoom() {
 	c.st.Personal, c.reads = c.st.Personal.Remembered(), readMarks{core: c.core} // discard the previous login's data
 	c.pushFailure, c.joinedRooms = "", joinedRooms{}
-	c.problems, c.loading = ProblemChecks{}, roomListLoading{giveUpAt: time.Now().Add(PageTimeout)}
+	c.problems, c.input.rooms = ProblemChecks{}, roomListLoading{giveUpAt: time.Now().Add(PageTimeout)}
 	c.resetPeople()
 	switch {
 	case !c.session.Own():
@@ -85,9 +85,9 @@ func (c *Controller) openPrivateNamesake() {
 	if !isAwaited || !comms.IsPrivate(room) || c.opts.Browser {
 		return
 	}
-	c.end(d)
+	c.input.end(d)
 	c.st.Notice, c.missingRoom = "", ""
-	next := c.depart(d.Label)
+	next := c.input.depart(d.Label)
 	next.Draft = d.Draft
 	c.travel(next, room, 0, nil)
 }
@@ -117,9 +117,6 @@ func (c *Controller) applyPersonalRoomEvent(e client.Event) bool {
 	}
 	if steps.Reload {
 		c.loadPersonalRoom()
-	}
-	if link, is := e.(client.RoomLink); is {
-		c.loading.observeLink(link)
 	}
 	if told, is := e.(client.FactTold); is {
 		c.handlePushFailure(told)

@@ -60,7 +60,7 @@ func (c *commands) Create(room comms.Room) bool {
 // operator role and retries.
 func (c *commands) SetFact(room string, fact comms.Fact, requiredSanction string, then ...comms.Fact) {
 	s := c.session
-	seqs, ofMessages := fact.Messages()
+	_, ofMessages := fact.Messages()
 	_, reacts := fact.Reaction()
 	// requiresOwner is true if the change requires the room owner's rights. Reacting does not, and neither does
 	// editing a message, which only its author may do.
@@ -73,41 +73,40 @@ func (c *commands) SetFact(room string, fact comms.Fact, requiredSanction string
 	user, isRole := roles.UserOf(fact.Key)
 	seen := isRole && c.st.HasSeen(room, user) // whether the user was seen in the room; checked now, before a ban removes the user
 	end := c.keepUntilConfirmed(room, editLine(fact))
-	change := &ownChange{room: room, key: fact.Key}
-	if ofMessages { // A change that has timed out may be stored all the same.
-		c.ownChanges, timeout = append(c.ownChanges, change), max(timeout, PageTimeout)
+	if ofMessages || reacts || fact.PinnedMessage() != 0 { // Like messages, these outlast an outage.
+		timeout = BackgroundTimeout
 	}
-	if ofMessages && fact.Value == "" {
-		*c.st = c.st.Update(room, func(r *state.Room) { r.DeletedHere = seqs[0] })
-	}
-	c.effects.RequestWithTimeout(timeout, func(ctx context.Context) func() {
+	*c.st = c.st.WithPendingFact(room, fact)
+	notice := ""
+	change := func(ctx context.Context) error {
 		err := setFact(ctx, s, room, requiredSanction, append([]comms.Fact{fact}, then...))
 		if requiresOwner && c.grantOperatorIfDenied(ctx, s, err) {
 			err = setFact(ctx, s, room, requiredSanction, append([]comms.Fact{fact}, then...))
 		}
-		notice := ""
 		if err == nil {
 			notice = ChangeNotice(ctx, s, room, fact)
 		}
-		return func() {
-			c.endOwnChange(change, err, func() { report(room, 0, err) })
-			end(err != nil && !c.restoreRejectedEdit(room, fact))
-			switch {
-			case err != nil:
-				c.showError(err)
-			case notice != "":
-				c.Say("%s", notice)
-			case isRole && fact.Value == comms.RoleBanned && room != c.st.Active:
-				// Show no hint, because the commands suggested below would act on the active room.
-			case isRole && fact.Value == comms.RoleBanned && !seen:
-				c.Say("%s has not been seen in this room; if you mistyped the name, %s", user,
-					c.st.Advice("/unban "+user+" lifts the ban", "lift the ban under “People”"))
-			case isRole && fact.Value == comms.RoleBanned:
-				purge := c.st.Advice("/purge "+user, "“Delete recent messages” in the user's profile")
-				c.Say("%s deletes the messages that %s sent here in the last hour", purge, user)
-			case fact.Key == comms.FactGuests && fact.Value != comms.SpeakAll:
-				c.Say("%s exempts a user from the room's posting restriction", c.st.Advice("/member NAME", "“More settings”"))
-			}
+		return err
+	}
+	c.changes.Queue(c.effects, s, room, timeout, change, func(err error) {
+		*c.st = c.st.WithoutPendingFact(room, fact)
+		report(room, 0, err)
+		end(err != nil && !c.restoreRejectedEdit(room, fact))
+		switch {
+		case err != nil:
+			c.showError(err)
+		case notice != "":
+			c.Say("%s", notice)
+		case isRole && fact.Value == comms.RoleBanned && room != c.st.Active:
+			// Show no hint, because the commands suggested below would act on the active room.
+		case isRole && fact.Value == comms.RoleBanned && !seen:
+			c.Say("%s has not been seen in this room; if you mistyped the name, %s", user,
+				c.st.Advice("/unban "+user+" lifts the ban", "lift the ban under “People”"))
+		case isRole && fact.Value == comms.RoleBanned:
+			purge := c.st.Advice("/purge "+user, "“Delete recent messages” in the user's profile")
+			c.Say("%s deletes the messages that %s sent here in the last hour", purge, user)
+		case fact.Key == comms.FactGuests && fact.Value != comms.SpeakAll:
+			c.Say("%s exempts a user from the room's posting restriction", c.st.Advice("/member NAME", "“More settings”"))
 		}
 	})
 }
@@ -173,11 +172,14 @@ func (c *commands) restoreRejectedEdit(room string, fact comms.Fact) (isRestored
 	return true
 }
 
-// editLine returns the command for a fact that edits a message, and otherwise "".
+// editLine returns the command for a fact that edits or deletes a message, and otherwise "".
 func editLine(fact comms.Fact) string {
 	seqs, _ := fact.Messages()
-	if len(seqs) == 0 || fact.Value == "" {
+	switch {
+	case len(seqs) == 0:
 		return ""
+	case fact.Value == "":
+		return fmt.Sprintf("/delete #%d", seqs[len(seqs)-1])
 	}
 	return fmt.Sprintf("/edit #%d %s", seqs[0], fact.Value)
 }

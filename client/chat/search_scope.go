@@ -102,7 +102,7 @@ func YourRooms(st state.State, search *state.Search) string {
 // OpenMatch calls show for a search result. It first opens and joins the result's room if the user is not in it.
 func (c *Controller) OpenMatch(match state.Match, show ShowFunc) {
 	search := c.st.Search // Opening a room would end the search.
-	mark, d := c.search.Mark(match, ""), c.depart(c.st.Label(match.Room))
+	mark, d := c.search.Mark(match, ""), c.input.depart(c.st.Label(match.Room))
 	d.AsksForThread = mark.Thread != 0
 	c.travel(d, match.Room, mark.Target, show)
 	c.st.Search = search

@@ -22,7 +22,11 @@ func (c *Controller) remindOfSignOn(previous string) {
 
 // Apply applies a session event to the state and starts any follow-up work.
 func (c *Controller) Apply(e client.Event) {
-	c.noteOwnChange(e)
+	defer c.input.wake()
+	if c.changes.Apply(e) {
+		return
+	}
+	c.input.observeLink(e)
 	defer c.retryRegistration()
 	defer c.checks.schedule()
 	if c.applyPersonalRoomEvent(e) {

@@ -22,6 +22,7 @@ type commands struct {
 	*Controller
 	Views
 	destination *state.Destination // where the line has waited; nil if it runs at once
+	selected    uint64             // the selection when that line was entered
 }
 
 var _ command.Screen = (*commands)(nil)
@@ -32,7 +33,9 @@ func (c *commands) State() state.State {
 	if d == nil {
 		return *c.st
 	}
-	return stateAt(*c.st, d.Room, d.Thread)
+	st := stateAt(*c.st, d.Room, d.Thread)
+	st.Chosen = c.selected
+	return st
 }
 
 // stateAt returns st as if a room and one of its threads, unless that is 0, were open.
@@ -48,7 +51,7 @@ func (c *commands) Open(room string) bool {
 	if c.destination == nil {
 		return c.Controller.Open(room)
 	}
-	return c.arrive(c.destination, syntax.RoomName(room))
+	return c.input.arrive(c.destination, syntax.RoomName(room))
 }
 
 // Search runs /search and /find.

@@ -7,7 +7,8 @@ import (
 
 // endSession ends the session before another login. Unsent messages are kept for the next session.
 func (c *Controller) endSession() {
-	c.failAll()
+	c.input.failAll()
+	c.changes.abandon()
 	c.persist.closeSession()
 	c.session, c.sessionEvents = nil, nil
 	*c.st = c.st.LoggedOut()
@@ -23,7 +24,7 @@ func (c *Controller) Connect(server string) bool {
 	case server != "" && c.opts.Remote:
 		return c.refuse("cannot switch servers in this session%s", c.st.Advice("; run px client on your own device", ""))
 	}
-	c.failAll()
+	c.input.failAll()
 	c.cancelLogin()
 	if c.session != nil {
 		c.endSession()

@@ -34,7 +34,7 @@ func (c *Controller) ReturnTo(p Viewport) {
 		return
 	}
 	if p.room != c.st.Active {
-		c.Return()
+		c.input.Return()
 		c.openRoom(p.room)
 		c.st.Previous = p.previous
 	}

@@ -93,7 +93,8 @@ func runReact(p Program, line syntax.Parsed) bool {
 		p.Say("%q is not an emoji; type the start of an emoji name, such as :th, and press Tab, or use /reply to send text", text)
 		return false
 	}
-	p.SetFact(s.Active, comms.Reaction{Seq: l.Seq, Emoji: symbol, Back: s.HasReacted(l, symbol)}.Fact(), "")
+	expected, _ := s.Forecast().ReactTarget(l.Seq)
+	p.SetFact(s.Active, comms.Reaction{Seq: l.Seq, Emoji: symbol, Back: s.HasReacted(expected, symbol)}.Fact(), "")
 	return true
 }
 

@@ -3,6 +3,7 @@ package command
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 	"unicode"
@@ -23,6 +24,8 @@ type Resolver struct {
 	IsOffline bool   // nothing can be looked up, so only the users in State count
 
 	IsLoadingRooms bool // State may lack some of the user's rooms, or their current titles, after a login or an outage
+	LacksHistory   bool // the active room has yet to get its newest messages, or the lines that precede this one
+	LacksThread    bool // the open thread has yet to get its first message, without which a reply is rejected
 }
 
 // Resolve returns what a line does. It has no effects.
@@ -32,9 +35,16 @@ func (r Resolver) Resolve(typed string, sight state.Sight) (intent state.Intent)
 		intent.Opens = Opens(typed)
 	})
 	contain.Inject("resolve", typed)
-	r.State.Chosen = sight.Selected
+	if room := r.State.Current(); sight.Selected == state.Unstored && !room.IsSending(sight.SelectedID) {
+		sight.Selected = cmp.Or(room.NumberOf(sight.SelectedID), state.Unstored)
+		sight.OnScreen = append(slices.Clip(sight.OnScreen), sight.Selected)
+	}
+	r.State.Chosen, r.State.ChosenID = sight.Selected, sight.SelectedID
 	r.State = r.State.Update(r.State.Active, func(room *state.Room) { room.CommandAt = sight.Newest })
 	intent = r.resolve(typed, sight)
+	if intent.Lookup.Kind == state.AwaitStored { // Later messages must not change the target.
+		sight.Selected, sight.SelectedID = state.Unstored, intent.Lookup.Name
+	}
 	intent.Typed, intent.Sight, intent.Does = typed, sight, textio.OneLine(intent.Does)
 	if intent.Line == "" {
 		intent.Line = typed
@@ -50,7 +60,7 @@ func (r Resolver) Resolve(typed string, sight state.Sight) (intent state.Intent)
 
 // Continue resolves a line again after its lookup, or with the option that the user has chosen.
 func (r Resolver) Continue(intent state.Intent, chosen state.Option) state.Intent {
-	next := state.Intent{Line: chosen.Line, Opens: Opens(chosen.Line)}
+	next := state.Intent{Line: chosen.Line, Sight: state.Sight{Selected: intent.Sight.Selected}, Opens: Opens(chosen.Line)}
 	if !chosen.IsExact {
 		intent.Sight.IsPasted = false
 		next = r.Resolve(chosen.Line, intent.Sight)
@@ -70,12 +80,23 @@ func (r Resolver) resolve(typed string, sight state.Sight) state.Intent {
 	if err != nil {
 		return state.Intent{} // Run reports the error. A command is unknown until its last letter is typed.
 	}
+	needsHistory := r.LacksHistory && line.UsesRoomContent() && sight.Selected == 0
+	if needsHistory || (r.LacksThread && line.Row().Runs == syntax.InRoom) {
+		return state.Intent{Lookup: state.AwaitHistory.Of("")}
+	}
 	if line.Command == "" {
 		return r.describeMentions(typed)
 	}
 	if !r.State.Offers(line.Row()) {
 		return state.Intent{} // Run refuses the line, which needs no lookup.
 	}
+	if usesForecast(line, sight) {
+		return r.resolveInForecast(line, typed, sight)
+	}
+	return r.resolveCommand(line, typed, sight)
+}
+
+func (r Resolver) resolveCommand(line syntax.Parsed, typed string, sight state.Sight) state.Intent {
 	switch line.Command {
 	case "join":
 		return r.resolveJoin(line.Room)

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -12,6 +13,49 @@ import (
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/linktext"
 )
+
+// usesForecast reports whether the user's waiting messages and changes can decide which message a command means.
+func usesForecast(line syntax.Parsed, sight state.Sight) bool {
+	if sight.Selected == 0 {
+		return line.MayMeanLastMessage()
+	}
+	seq, _ := syntax.CutNumber(line.Args)
+	return sight.Selected == state.Unstored && seq == 0 && line.TakesMessage()
+}
+
+// resolveInForecast resolves a command in State.Forecast. If its message is not stored yet, it waits for that.
+func (r Resolver) resolveInForecast(line syntax.Parsed, typed string, sight state.Sight) state.Intent {
+	stored := r.State.Current().Last
+	r.State = r.State.Forecast()
+	if sight.Selected != 0 && r.State.Current().NumberOf(sight.SelectedID) == 0 {
+		return refusal("the message that you meant was not sent")
+	}
+	sight.Selected = r.State.Chosen
+	for seq := stored + 1; seq <= r.State.Current().Last; seq++ {
+		sight.OnScreen = append(slices.Clip(sight.OnScreen), seq)
+	}
+	intent := r.resolveCommand(line, typed, sight)
+	target := intent.Seq
+	switch {
+	case line.Row().Target == syntax.Selection && line.Args == "":
+		target = cmp.Or(sight.Selected, r.State.NewestReply())
+	case intent.Options != nil && target == 0: // The options have provisional numbers.
+		newest, _ := r.State.PinTarget()
+		target = newest.Seq
+	}
+	if target <= stored {
+		return intent
+	}
+	l, _ := r.State.Current().MessageOf(target)
+	isChange := slices.Contains([]string{"edit", "delete", "react", "pin"}, line.Command)
+	switch {
+	case line.Opens() == syntax.Thread && l.Root() != 0:
+		return state.Intent{Line: explicit(line.Command, l.Root(), "")}
+	case line.Command == "edit" && line.Args == "":
+		return state.Intent{Does: intent.Does} // Run rejects the line.
+	}
+	return state.Intent{Lookup: state.AwaitStored.Of(l.ID), Does: intent.Does, CanPark: isChange && intent.Options == nil}
+}
 
 // resolveMessage resolves a command that acts on one message.
 func (r Resolver) resolveMessage(line syntax.Parsed, sight state.Sight) state.Intent {
@@ -63,8 +107,8 @@ func (r Resolver) withImpliedMessage(line syntax.Parsed, sight state.Sight) stat
 	switch line.Row().Target {
 	case syntax.OwnMessage:
 		l, refused = r.State.EditTarget(line.Command)
-		if sight.IsSending && sight.Selected == 0 {
-			refused = "your last line is still waiting; to change an older message, give its number"
+		if sight.FollowsFailure && sight.Selected == 0 {
+			refused = "your last line was not sent; to change an older message, give its number"
 		}
 	case syntax.MessageForUser:
 		l, refused = r.State.ReplyTarget(0)
@@ -76,9 +120,6 @@ func (r Resolver) withImpliedMessage(line syntax.Parsed, sight state.Sight) stat
 	if r.State.HasLostTarget(line.Row().Target, l.Seq, sight) {
 		refused = state.TargetIsGone
 	}
-	if sight.IsBlank {
-		refused = "no message is displayed yet"
-	}
 	if refused != "" {
 		return refusal("%s", refused)
 	}
@@ -87,6 +128,10 @@ func (r Resolver) withImpliedMessage(line syntax.Parsed, sight state.Sight) stat
 	isNewer := l.Seq > sight.Newest && l.Seq > room.LastPosted
 	if sight.Newest > 0 && sight.Selected == 0 && isNewer {
 		sight.OnScreen = nil
+	}
+	// The screen had no number for a message that was stored while the user typed, or while the line waited.
+	if l.Seq == room.LastPosted && l.Seq > sight.Newest && (sight.Newest > 0 || sight.IsSending) {
+		sight.OnScreen = []uint64{l.Seq}
 	}
 	return r.withMessage(line, l.Seq, line.Args, sight)
 }

@@ -331,19 +331,25 @@ func TestInviteAsksIfAPrivateRoomHasAPublicNamesake(t *testing.T) {
 	}
 }
 
-func TestNoMessageIsImpliedWhileTheLastIsBeingSent(t *testing.T) {
+func TestCommandWaitsForTheMessageThatIsBeingSent(t *testing.T) {
 	s := office(t)
-	s.Current().Waiting = []state.Line{{Mine: true}}
+	s = s.Queue(client.Pending{Room: s.Active, ID: "x.1", Content: "typo"})
 	for _, typed := range []string{"/edit new", "/delete", "/pin", "/later"} {
-		if got := outcome(resolved(t, s, typed, state.Sight{})); !strings.Contains(got, "still being sent") {
-			t.Errorf("%s: got %s, want a refusal", typed, got)
+		resolver := Resolver{State: s, Zone: time.UTC}
+		intent := resolver.Resolve(typed, state.Sight{})
+		if intent.Lookup != state.AwaitStored.Of("x.1") || !strings.Contains(intent.Does, "typo") {
+			t.Errorf("%s: got %+v, want a wait for the message", typed, intent)
+		}
+		resolver.State = s.FailUnposted(s.Active, "rejected")
+		if got := resolver.Continue(intent, state.Option{Line: intent.Line}); !got.IsRefused {
+			t.Errorf("%s: got %+v after the message has failed, want a refusal", typed, got)
 		}
 	}
 }
 
 func TestOwnDeletionDoesNotRefuseTheNextCommand(t *testing.T) {
 	s := office(t).Apply(changeRecord("ada", comms.DeletionOf(5), 7))
-	s.Current().DeletedHere = 5
+	s.Current().DeletedHere = comms.Spans{{5, 5}}
 	sight := state.Sight{OnScreen: []uint64{3, 4, 5, 6}, Newest: 6}
 	if got := outcome(resolved(t, s, "/edit new", sight)); !strings.HasPrefix(got, "/edit #4 new") {
 		t.Errorf("got %s, want an edit of #4", got)

@@ -170,7 +170,7 @@ func completeNotifyLevel(_ state.State, word string) []string {
 // completeTopic completes an empty argument of /topic to the current topic, for editing. Other words are completed
 // like message text.
 func completeTopic(s state.State, word string) []string {
-	if about := s.Current().Description; word == "" && about != "" {
+	if about := s.Forecast().Current().Description; word == "" && about != "" {
 		return []string{about}
 	}
 	if word == "" {
@@ -182,8 +182,13 @@ func completeTopic(s state.State, word string) []string {
 // completeEdit completes an empty argument of /edit to the message that it would change. It includes the message
 // number, because another client may send a newer message meanwhile. Other words are completed like message text.
 func completeEdit(s state.State, word string) []string {
-	if own, refused := s.EditTarget("edit"); word == "" && refused == "" {
-		return []string{fmt.Sprintf("#%d %s", own.Seq, s.Current().Whole(own).Text())}
+	expected := s.Forecast()
+	if own, refused := expected.EditTarget("edit"); word == "" && refused == "" {
+		text := expected.Current().Whole(own).Text()
+		if own.Seq > s.Current().Last {
+			return []string{text}
+		}
+		return []string{fmt.Sprintf("#%d %s", own.Seq, text)}
 	}
 	if word == "" {
 		return nil

@@ -43,7 +43,15 @@ func (p *lineClient) handleLine(line textio.InputLine) {
 func (p *lineClient) enter(line string) {
 	number, err := strconv.Atoi(strings.TrimPrefix(strings.TrimSpace(line), "/"))
 	isAnswer := err == nil && strings.HasPrefix(line, "/") && p.question.Options != nil
-	switch {
+	switch parsed, _ := syntax.Parse(line); {
+	case parsed.MayMeanLastMessage() && p.st.Current().HasPending():
+		p.queueChange(p.st.Active, chat.RequestTimeout, nil, func(err error) {
+			if err != nil {
+				p.Say("not run, because your last message is still being sent: %s", line)
+			} else {
+				p.enter(line)
+			}
+		})
 	case p.Script:
 		p.run(line)
 	case isAnswer && (number < 1 || number > len(p.question.Options)):

@@ -145,6 +145,7 @@ type lineClient struct {
 	askedGroups  state.Names      // the groups whose members label has requested
 	missed       missedMessages
 	systemZone   chat.SystemZone
+	changes      chat.Changes
 	follower     follow.Follower
 	problems     chat.ProblemChecks
 	zoneKnown    bool // st has the account's time zone, even if the personal room is not joined

@@ -16,7 +16,7 @@ import (
 
 // apply applies a session event to the state and prints it.
 func (p *lineClient) apply(e client.Event) {
-	if p.applyPersonalRoomEvent(e) {
+	if p.changes.Apply(e) || p.applyPersonalRoomEvent(e) {
 		return
 	}
 	if room := state.RoomOf(e); room != "" && !p.st.MayOpen(room) { // The event was queued before a demotion.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"strconv"
 	"strings"
 	"time"
@@ -224,20 +225,36 @@ func (p *lineClient) List(prefix string) {
 
 // SetFact changes a room setting (a fact).
 func (p *lineClient) SetFact(room string, fact comms.Fact, requiredSanction string, then ...comms.Fact) {
-	setFact, _ := chat.ChangeFor(p.st, room, fact) // ignore the suggested timeout; p.request sets its own
-	p.request(func(ctx context.Context) func() {
+	setFact, timeout := chat.ChangeFor(p.st, room, fact)
+	notice := ""
+	change := func(ctx context.Context) error {
 		err := setFact(ctx, p.Session, room, requiredSanction, append([]comms.Fact{fact}, then...))
-		notice := ""
-		if err != nil {
-			notice = chat.ErrorText(err)
-		} else {
+		if err == nil {
 			notice = chat.ChangeNotice(ctx, p.Session, room, fact)
 		}
-		return func() {
-			if notice != "" {
-				p.Say("%s", notice)
-			}
+		return err
+	}
+	p.queueChange(room, timeout, change, func(err error) {
+		if err != nil {
+			notice = chat.ErrorText(err)
 		}
+		if notice != "" {
+			p.Say("%s", notice)
+		}
+	})
+}
+
+// queueChange is like request, for chat.Changes.Queue.
+func (p *lineClient) queueChange(room string, timeout time.Duration, change func(context.Context) error, then func(error)) {
+	p.busy = true
+	p.requests++
+	if p.Script {
+		timeout = math.MaxInt64
+	}
+	p.changes.Queue(&p.effects, p.Session, room, timeout, change, func(err error) {
+		p.requests--
+		p.busy = p.requests > 0
+		then(err)
 	})
 }
 

@@ -142,6 +142,9 @@ func (s State) applyMessage(e client.Message) State {
 	if e.User == s.User {
 		s = s.linkInput(e.Room, e.Record)
 	}
+	if e.Mine && s.Chosen == Unstored && s.ChosenID == e.ID {
+		s.Chosen = e.Seq
+	}
 	return s.recordAccounts(e.Record).forgetInputs(e.Room, e.Record).Update(e.Room, func(r *Room) {
 		if e.Mine {
 			r.dropWaiting(e.ID)

@@ -49,7 +49,7 @@ func (s State) HasLostTarget(target syntax.Target, chosen uint64, sight Sight) b
 		l, _ := r.loaded(seq)
 		isOutOfView := r.Thread.Root == 0 && !s.LineMode && r.IsOnlyInThread(l)
 		switch {
-		case seq <= chosen || !r.wasBeforeCommand(seq) || isOutOfView || seq == r.DeletedHere:
+		case seq <= chosen || !r.wasBeforeCommand(seq) || isOutOfView || r.DeletedHere.Overlaps(seq, seq):
 			return false
 		case target == syntax.MessageForUser:
 			return !l.Mine && r.changedForUser.Overlaps(seq, seq)

@@ -20,6 +20,8 @@ type Intent struct {
 	Seq  uint64 // the message that Does names
 	Fix  string // the corrected line that Does offers for Tab
 
+	CanPark bool // the line only changes a message that is not stored yet; see PhaseParked
+
 	// If one of these is set, Line must not run.
 	IsRefused bool
 	Lookup    Lookup   // what must arrive before Line is resolved again
@@ -52,7 +54,7 @@ type Sight struct {
 	IsBlank        bool   // the room had not been displayed yet
 	IsPasted       bool   // the line's first word was pasted
 	IsSending      bool   // an earlier line was still waiting in the front end
-	FollowsFailure bool   // an earlier line with text has failed since
+	FollowsFailure bool   // an earlier line has failed while this one waited
 }
 
 // Phase is the stage that a Destination has reached.
@@ -63,6 +65,7 @@ const (
 	PhaseArrived Phase = iota // the place is open, and lines wait for a lookup or an answer
 	PhaseOpening              // lines wait for the place
 	PhaseFailed               // lines are listed as not sent
+	PhaseParked               // one change waits for the number of its message, without the input, and later lines pass it
 )
 
 // Destination takes the input in place of the active room. It is shared, and changed in place. Only the transitions
@@ -79,6 +82,21 @@ type Destination struct {
 	Picked        int      // the selected option of Question, counted from 1; 0 if none
 	IsBusy        bool     // a request is in progress
 	AsksForThread bool     // the thread of the linked message opens, even if the room displays that message
+}
+
+// Parked returns a destination in PhaseParked for a line of d.
+func (d *Destination) Parked(line Intent) *Destination {
+	return &Destination{phase: PhaseParked, Room: d.Room, Thread: d.Thread, Lines: []Intent{line}}
+}
+
+// ParkedLines returns the lines of a room that are in PhaseParked, oldest first.
+func (s State) ParkedLines(room string) (lines []Intent) {
+	for _, d := range s.Destinations {
+		if d.phase == PhaseParked && d.Room == room {
+			lines = append(lines, d.Lines...)
+		}
+	}
+	return lines
 }
 
 // Phase returns the phase. If d is nil, the input is with the active room, and so has arrived.
@@ -124,7 +142,9 @@ func (d *Destination) IsOpening() bool {
 }
 
 // IsElsewhere reports whether the user has asked for a place that is not open. d may be nil.
-func (d *Destination) IsElsewhere() bool { return d.Phase() != PhaseArrived }
+func (d *Destination) IsElsewhere() bool {
+	return d.Phase() == PhaseOpening || d.Phase() == PhaseFailed
+}
 
 // NotSent is a line whose destination did not open.
 type NotSent struct {
@@ -181,7 +201,9 @@ func (s State) Abandon(d *Destination) State {
 		label = s.Label(d.Room)
 	}
 	for _, intent := range d.Lines {
-		s = s.WithNotSent(label, intent.Typed)
+		if intent.HasText() || intent.CanPark {
+			s.NotSent = append(slices.Clone(s.NotSent), NotSent{label, intent.Typed})
+		}
 	}
 	return s
 }
@@ -189,7 +211,7 @@ func (s State) Abandon(d *Destination) State {
 // notSentAtExit returns NotSent as it would be if no destination opened and no request ended any more.
 func (s State) notSentAtExit() []NotSent {
 	for _, one := range s.Unconfirmed {
-		s = s.WithNotSent(one.For, one.Line)
+		s.NotSent = append(slices.Clone(s.NotSent), *one)
 	}
 	for _, d := range s.Destinations {
 		closed := *d

@@ -17,9 +17,9 @@ type Typed struct {
 	Killed string     // most recently cut text, shared by all rooms
 
 	Destination  *Destination   // nil while input goes to the active room
-	Destinations []*Destination // Destination, and those that the user has left while they were opening
+	Destinations []*Destination // Destination, and those that the user has left or that are parked
 	NotSent      []NotSent
-	Unconfirmed  []*NotSent // the edits and uploads in progress, which have no record in the outbox
+	Unconfirmed  []*NotSent // the edits, deletions and uploads in progress, which have no record in the outbox
 }
 
 // SentLine is an entry in the input history.

@@ -27,13 +27,15 @@ type Room struct {
 	Waiting []Line         // the user's unacknowledged records, oldest first
 	Thread  Thread         // the open thread; see SetThread
 
+	PendingFacts []comms.Fact // the user's changes that Lines may not show yet, oldest first
+	DeletedHere  comms.Spans  // the messages that this client has deleted
+
 	otherDrafts    map[uint64]lineedit.Input // drafts other than Draft, by the root of their thread; 0 is the room itself
 	changedForUser comms.Spans               // the edited and deleted messages that may have addressed the user before
 
 	LastPin      uint64 // sequence number of the last pin or unpin that has arrived; 0 if none has
 	LastPosted   uint64 // sequence number of the newest record that this client has posted; 0 if none
 	LastDeletion uint64 // sequence number of the newest deletion that has been loaded; 0 if none has
-	DeletedHere  uint64 // sequence number of the message that this client has deleted last; 0 if none
 	CommandAt    uint64 // newest sequence number when the user began typing the command in Draft; 0 if unknown
 
 	Group     Group

@@ -40,6 +40,7 @@ type State struct {
 	Highlight []string // additional words that count as mentions
 	Search    string   // text that is highlighted in the conversation
 	Chosen    uint64   // sequence number of the selected message in the active room; 0 if none
+	ChosenID  string   // its ID, if it was Unstored when the user selected it
 	Blurred   bool     // the user is not looking at the terminal, as far as is known
 	Shares    bool     // the process hosts many users; to save memory, the active room keeps no more lines than others
 	Browser   bool     // the user has a web browser and no terminal

@@ -33,7 +33,7 @@ func (a *app) altPrefixPending() bool {
 // handleEscKey cancels a question or a destination, or else ends the search and clears the selection. If there was
 // none of these and no notice, it acts as an Alt prefix for the next key.
 func (a *app) handleEscKey() {
-	if a.chat.Cancel() {
+	if a.chat.Input().Cancel() {
 		return
 	}
 	closes := a.alt.hadNotice || a.st.Chosen != 0 || a.st.Search != "" || a.chat.Search().Active()

@@ -2,9 +2,11 @@ package tui
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
+	"unicode"
 
 	"github.com/gdamore/tcell/v2"
 
@@ -20,9 +22,9 @@ const readingTime = 400 * time.Millisecond
 
 // burstQuestion asks what the events in typeAhead mean.
 type burstQuestion struct {
-	readings []reading
-	picked   int    // counted from 1; 0 if none
-	awaited  string // see awaitedBy; the question ends by itself when this arrives
+	readings   []reading
+	picked     int  // counted from 1; 0 if none
+	isAboutEsc bool // an ESC preceded the first waiting event
 }
 
 // reading is an answer to a burstQuestion.
@@ -33,33 +35,19 @@ type reading struct {
 
 func (q burstQuestion) isOpen() bool { return q.readings != nil }
 
-// offered returns the readings that the user can pick. Keys that were typed ahead never go on without what they await.
-func (q *typeAhead) offered() []reading {
-	if q.question.awaited != "" && len(q.events) > 1 {
-		return nil
-	}
-	return q.question.readings
-}
-
 func (a *app) askTypedOrPasted() {
 	a.ahead.question.readings = []reading{
 		{"Typed: send or run each line", func() {}},
-		{"Pasted: add all to the draft", func() {
-			a.insertPaste(a.ahead.waitingText())
-			a.ahead.events = nil
-		}},
+		{"Pasted: add all to the draft", a.moveWaitingTextToDraft},
 	}
 }
 
-// askToGoOnWithout asks whether the first waiting key may run although what it depends on has not arrived.
-func (a *app) askToGoOnWithout(awaited string) {
-	q := &a.ahead
-	q.question.awaited = awaited
-	q.question.readings = []reading{{"Go on with what the screen shows", func() { q.confirmed = q.events[0] }}}
+func withAlt(key *tcell.EventKey) *tcell.EventKey {
+	return term.ToLatinKey(tcell.NewEventKey(key.Key(), key.Rune(), key.Modifiers()|tcell.ModAlt))
 }
 
 // resolveEscOrAlt handles an ESC before the first waiting event. If Esc has nothing to close, it stands for Alt anyway,
-// except before a slash. The usual keys for a draft or a selected message need no question either. But a character that
+// except before a slash. The usual keys for a draft or a selected message need no question either. But a letter that
 // may begin a word always needs one, unless it opens a list, which it also does when typed slowly after Esc.
 func (a *app) resolveEscOrAlt(isInText bool) {
 	q := &a.ahead
@@ -67,25 +55,25 @@ func (a *app) resolveEscOrAlt(isInText bool) {
 	if !isKey {
 		return
 	}
-	withAlt := term.ToLatinKey(tcell.NewEventKey(key.Key(), key.Rune(), key.Modifiers()|tcell.ModAlt))
-	asAlt := reading{term.KeyName(withAlt), func() { q.events[0] = withAlt }}
+	shortcut := withAlt(key)
+	asAlt := reading{term.KeyName(shortcut), func() { q.events[0] = shortcut }}
 	asEsc := reading{"Esc, then " + cmp.Or(term.KeyName(key), string(key.Rune())), func() {
 		q.events = slices.Insert(q.events, 0, tcell.Event(tcell.NewEventKey(tcell.KeyEscape, 0, tcell.ModNone)))
 	}}
 	st := &a.st
 	closes := st.Overlay != state.OverlayNone || st.Destination != nil || st.Chosen != 0 || st.Search != "" || a.inThread()
-	act, isBound := a.keys.find(withAlt)
+	act, isBound := a.keys.find(shortcut)
 	editsDraft := (editsLine(act.name) || act.name == "newline") && !st.Draft().Empty() && st.Chosen == 0
 	opensThread := act.name == "thread" && !a.inThread()
 	isExpected := (editsDraft || opensThread) && st.Overlay == state.OverlayNone && st.Destination == nil
-	mayBeginWord := isInText && !opensList(act.name)
+	mayBeginWord := isInText && !opensList(act.name) && !unicode.IsDigit(key.Rune())
 	switch {
 	case st.Page != state.PageChat, isExpected && !mayBeginWord:
 		asAlt.apply()
 	case !isBound:
 		asEsc.apply()
 	case closes, key.Rune() == '/', mayBeginWord:
-		q.question.readings = []reading{asEsc, asAlt}
+		q.question = burstQuestion{readings: []reading{asEsc, asAlt}, isAboutEsc: true}
 	default:
 		asAlt.apply()
 	}
@@ -103,7 +91,7 @@ func (a *app) answerBurstQuestion(e tcell.Event) bool {
 		return true
 	}
 	hasPaused := e.When().Sub(waiting[len(waiting)-1].When()) >= readingTime
-	canPick := hasPaused && key.Modifiers() == tcell.ModNone && len(a.ahead.offered()) > 0
+	canPick := hasPaused && key.Modifiers() == tcell.ModNone
 	switch act, _ := a.keys.find(term.ToLatinKey(key)); {
 	case act.name == "quit":
 		a.abandonWaitingInput()
@@ -124,25 +112,18 @@ func (a *app) answerBurstQuestion(e tcell.Event) bool {
 	return true
 }
 
-// drawBurstQuestion draws the waiting text, and the readings below it.
-func (a *app) drawBurstQuestion(w, h int) {
-	q, readings, hint := a.ahead.question, a.ahead.offered(), "↑ ↓ select · Enter confirms · Esc cancels"
-	if len(readings) == 0 {
-		hint = "Esc cancels"
+// burstRows returns the start of the waiting text, the question and its readings.
+func (a *app) burstRows() (rows []pendingRow) {
+	lines := strings.Split(strings.TrimRight(a.ahead.waitingText(), "\n"), "\n")
+	if len(lines) > maxPendingLines+1 {
+		lines = append(lines[:maxPendingLines], fmt.Sprintf("and %d more", len(lines)-maxPendingLines-1), lines[len(lines)-1])
 	}
-	top := h - 1 - len(readings)
-	title := "This arrived at once. Choose what you meant:"
-	if q.awaited != "" {
-		title = "Waiting for " + q.awaited + "…"
+	for _, line := range lines {
+		rows = append(rows, pendingRow{text: fmt.Sprintf("%c %s", state.Queued, line), style: a.theme.Dim})
 	}
-	a.canvas.Put(1, 0, w-1, a.theme.Bold, title)
-	drawFirstLines(a.view(), strings.TrimRight(a.ahead.waitingText(), "\n"), w, top-2)
-	for i, one := range readings {
-		style, mark := a.theme.Plain, "  "
-		if i+1 == q.picked {
-			style, mark = a.theme.Selected, "▸ "
-		}
-		a.canvas.Put(1, top+i, w-1, style, mark+one.label)
+	rows = append(rows, pendingRow{text: "This arrived at once. Choose what you meant:", style: a.theme.Bold})
+	for i, one := range a.ahead.question.readings {
+		rows = append(rows, a.optionRow(one.label, i+1, a.ahead.question.picked))
 	}
-	a.canvas.Put(1, h-1, w-1, a.theme.Dim, hint)
+	return rows
 }

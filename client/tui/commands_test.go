@@ -61,7 +61,7 @@ func TestCommandsFailAtOnceWithoutAServer(t *testing.T) {
 			t.Errorf("%s: the notice is %q, the line %q", c.line, a.st.Notice, got)
 		}
 		a.st.Overlay = state.OverlayNone
-		a.chat.Return()
+		a.chat.Input().Return()
 	}
 	a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return in.Set("") })
 	a.typed("/whoami\n/names\n")

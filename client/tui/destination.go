@@ -32,9 +32,9 @@ func (a *app) inputNote(intent state.Intent, w int) string {
 	switch n := len(a.st.Draft().String()); {
 	case n > parts.MaxText*9/10:
 		return fmt.Sprintf("%d of %d KiB", (n+1023)>>10, parts.MaxText>>10)
-	case intent.Does != "" && a.queryInput() == nil:
+	case intent.Does != "" && a.queryInput() == nil && !a.ahead.question.isOpen():
 		return intent.Does
-	case isAsking:
+	case isAsking, a.ahead.question.isOpen():
 		return "↑ ↓ select · Enter confirms" + a.view().Hint(" · ", "clear", "cancels")
 	case d.Phase() == state.PhaseFailed && a.st.IsWithoutRoom():
 		return a.view().Hint("", "clear", "closes this")
@@ -72,16 +72,15 @@ func (a *app) pendingRows(w, maxRows int) (rows []pendingRow) {
 	if len(notSent) > 0 {
 		add(a.theme.Dim, fmt.Sprintf("  %d not sent · /retry moves the text to the input · /discard", len(notSent)))
 	}
+	for _, line := range a.waitingChanges() {
+		add(a.theme.Dim, fmt.Sprintf("%c %s", state.Queued, line))
+	}
 	if d := a.st.Destination; d != nil {
 		waiting := d.Lines
 		if question, isOpen := d.Question(); isOpen {
 			wrap(a.theme.Bold, question.Does)
 			for i, option := range question.Options {
-				row := pendingRow{"  " + option.Label, a.theme.Plain, i + 1}
-				if row.option == d.Picked {
-					row.text, row.style = "▸ "+option.Label, a.theme.Selected
-				}
-				rows = append(rows, row)
+				rows = append(rows, a.optionRow(option.Label, i+1, d.Picked))
 			}
 			waiting = waiting[1:]
 		} else if d.Phase() == state.PhaseFailed {
@@ -97,7 +96,34 @@ func (a *app) pendingRows(w, maxRows int) (rows []pendingRow) {
 	if a.st.HasNoRooms() {
 		wrap(a.theme.Plain, state.NoRoomsText)
 	}
+	if a.ahead.question.isOpen() {
+		rows = a.burstRows()
+	}
 	return rows[max(0, len(rows)-max(0, maxRows)):]
+}
+
+func (a *app) optionRow(label string, number, picked int) pendingRow {
+	if number == picked {
+		return pendingRow{"▸ " + label, a.theme.Selected, number}
+	}
+	return pendingRow{"  " + label, a.theme.Plain, number}
+}
+
+// waitingChanges returns the active room's commands that wait without the input.
+func (a *app) waitingChanges() (lines []string) {
+	for _, one := range a.st.Unconfirmed {
+		if one.For == a.st.Label(a.st.Active) && !a.chat.CanQuery(a.st.Active) {
+			lines = append(lines, one.Line)
+		}
+	}
+	for _, d := range a.st.Destinations {
+		if d != a.st.Destination && d.Room == a.st.Active && !d.IsElsewhere() {
+			for _, intent := range d.Lines {
+				lines = append(lines, intent.Typed)
+			}
+		}
+	}
+	return lines[max(0, len(lines)-maxPendingLines):]
 }
 
 // drawPending draws rows from row y on, between the columns x and end.

@@ -63,6 +63,8 @@ func TestSelectionKeysAreHintedAndFillTheInputLine(t *testing.T) {
 		}
 		press(a, tcell.KeyCtrlC)
 	}
+	chosen("Enter edits")
+	draft(tcell.KeyEnter, "/edit restarting the seed now")
 	chosen("Enter replies · + reacts · Alt-T thread · Alt-C copies · Esc cancels")
 	draft(tcell.KeyEnter, "/reply #6 ")
 	chosen("Enter edits · Delete deletes · + reacts · Alt-T thread · Esc cancels")

@@ -39,8 +39,9 @@ func TestIgnoredUsersAreHidden(t *testing.T) {
 	if n := a.st.Current().Unseen().Count(1, comms.MaxSeq); n > 0 {
 		t.Errorf("%d messages wait to be seen", n)
 	}
-	a.handleTerminalEvent(tcell.NewEventKey(tcell.KeyUp, 0, tcell.ModShift))
-	a.handleTerminalEvent(tcell.NewEventKey(tcell.KeyUp, 0, tcell.ModShift))
+	for range 3 {
+		a.handleTerminalEvent(tcell.NewEventKey(tcell.KeyUp, 0, tcell.ModShift))
+	}
 	if a.st.Chosen != 4 {
 		t.Errorf("chosen is #%d", a.st.Chosen)
 	}

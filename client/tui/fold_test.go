@@ -35,8 +35,9 @@ func TestFoldingOfLongMessages(t *testing.T) {
 	}
 	folded := []string{"eve step 1 is done", "step 6 is done", "… 194 more lines", "bob why?"}
 	shows(folded...)
-	a.handleTerminalEvent(tcell.NewEventKey(tcell.KeyUp, 0, tcell.ModShift))
-	a.handleTerminalEvent(tcell.NewEventKey(tcell.KeyUp, 0, tcell.ModShift))
+	for range 3 {
+		a.handleTerminalEvent(tcell.NewEventKey(tcell.KeyUp, 0, tcell.ModShift))
+	}
 	if a.draw(); !strings.Contains(dump(s), "Enter opens · + reacts · Alt-T thread · Alt-C copies") {
 		t.Fatalf("nothing says how it is opened:\n%s", dump(s))
 	}

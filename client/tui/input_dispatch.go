@@ -197,7 +197,7 @@ func (a *app) editFocusedInput(change func(lineedit.Input) lineedit.Input) {
 // moveCursorOrRecallHistory moves the cursor up (by is 1) or down (by is -1) in a multi-line draft. Past the first or
 // last line, it steps through history, the lines that the user has sent. While a question is open, it selects an answer.
 func (a *app) moveCursorOrRecallHistory(history []string, by int) {
-	if a.chat.Pick(-by) {
+	if a.chat.Input().Pick(-by) {
 		return
 	}
 	a.editFocusedInput(func(in lineedit.Input) lineedit.Input {

@@ -53,8 +53,8 @@ func TestPastedTextIsSentUnchanged(t *testing.T) {
 			a.typed("\n")
 		}
 		a.typed("\n")
-		a.chat.Pick(answer)
-		a.chat.Answer()
+		a.chat.Input().Pick(answer)
+		a.chat.Input().Answer()
 		for _, l := range a.st.Room("go").Waiting {
 			sent += l.Content
 		}

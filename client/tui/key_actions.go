@@ -2,12 +2,9 @@ package tui
 
 import (
 	"fmt"
-	"regexp"
 
 	"positivity-exchange/client/chat"
-	"positivity-exchange/client/command"
 	"positivity-exchange/client/command/syntax"
-	"positivity-exchange/client/filetransfer"
 	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/state"
 	"positivity-exchange/client/tui/internal/view"
@@ -57,7 +54,7 @@ func actionGroups() []actionGroup {
 			{"next-room", []string{"Ctrl-N", "Alt-Down", "Alt-Right"}, "next room", func(a *app) { a.openAdjacentRoom(1) }},
 			{"previous-room", []string{"Ctrl-P", "Alt-Up", "Alt-Left"}, "previous room", func(a *app) { a.openAdjacentRoom(-1) }},
 			{"next-unread", []string{"Alt-A"}, "next unread item or room", (*app).openNextUnread},
-			{"last-room", []string{"Alt-/"}, "last visited room", func(a *app) { a.openRoomOrNotify(a.chat.PreviousRoom(), "") }},
+			{"last-room", []string{"Alt-/"}, "last visited room", func(a *app) { a.openRoomOrNotify(a.chat.Input().PreviousRoom(), "") }},
 			{"read", []string{"Alt-X"}, "mark this room as read", func(a *app) { a.chat.ReadRoom(a.st.Current().Last) }},
 			{"read-all", []string{"Alt-H"}, "mark all rooms as read", func(a *app) { a.chat.ReadAll() }},
 			{"room-up", []string{"Alt-Shift-Up"}, "move the room in the list", moveRoomAction(-1)},
@@ -123,43 +120,6 @@ func actions() (all []action) {
 		all = append(all, action{fmt.Sprintf("room-%d", i), []string{fmt.Sprintf("Alt-%d", i)}, "", func(a *app) { a.openRoomOrNotify(a.st.At(i-1), none) }})
 	}
 	return all
-}
-
-// uploadCommand matches a line up to the path of a file to share.
-var uploadCommand = regexp.MustCompile(`^(/reply #\d+ +)?/upload +(#\d+ +)?`)
-
-// completePath completes the path that begins at an offset. After the only candidate, the next Tab continues from there.
-func completePath(in lineedit.Input, from, by int) lineedit.Input {
-	paths := filetransfer.CompletePath(in.Before()[from:])
-	if len(paths) == 1 && !in.IsCompleting() {
-		return in.Insert(paths[0][len(in.Before())-from:])
-	}
-	return in.Complete(by, func(string) (int, []string) { return from, paths })
-}
-
-// completeAction returns an action that completes the word before the cursor. After a lone slash it lists the
-// commands.
-func completeAction(by int) func(*app) {
-	return func(a *app) {
-		if a.st.Draft().String() == "/" {
-			a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return in.Set("") })
-			a.openPalette()
-			a.insert("/")
-			return
-		}
-		if fix := a.chat.Intent().Fix; fix != "" {
-			a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return in.Set(fix) })
-			return
-		}
-		if upload := uploadCommand.FindString(a.st.Draft().Before()); upload != "" && !a.opts.Remote {
-			a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return completePath(in, len(upload), by) })
-			return
-		}
-		a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return command.Complete(a.st, in, by) })
-		if named := command.NameBefore(a.st, a.st.Draft().Before()); named != "" {
-			a.Say("%s", named)
-		}
-	}
 }
 
 // togglePane hides or shows a pane. If the screen is too narrow for the pane, it shows a notice instead.

@@ -170,7 +170,7 @@ func TestGoToNumberOrDate(t *testing.T) {
 	defer s.Fini()
 	a.draw()
 	for where, want := range map[string]string{"6": "not connected", "1": "", "#2": "", "9": "the newest message in #general is #8", "2026-11-23": "not connected", "soon": "a message number", "": "a message number"} {
-		a.chat.Return()
+		a.chat.Input().Return()
 		a.st.Notice = ""
 		if a.goTo(where); want == "" && a.st.Notice != "" || !strings.Contains(a.st.Notice, want) {
 			t.Errorf("%q: %q", where, a.st.Notice)

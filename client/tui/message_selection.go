@@ -2,12 +2,10 @@ package tui
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
 
-	"positivity-exchange/client/chat"
 	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/markup"
 	"positivity-exchange/client/state"
@@ -24,7 +22,7 @@ func (a *app) selectNext(by int) {
 		a.selectInThread(by)
 		return
 	}
-	r := a.st.Current()
+	r := a.st.Forecast().Current()
 	at := a.chat.Selection().Index(r.Lines)
 	if at < 0 && by > 0 {
 		return
@@ -38,8 +36,10 @@ func (a *app) selectNext(by int) {
 	case at >= len(r.Lines): // moving down past the newest message clears the selection
 		a.chat.Selection().Select(0)
 	case at >= 0:
-		a.chat.Selection().Select(r.Lines[at].Seq)
-		a.scrollToSelected(-by)
+		a.chat.Selection().SelectLine(*r.Lines[at])
+		if a.st.Chosen != state.Unstored {
+			a.scrollToSelected(-by)
+		}
 	}
 }
 
@@ -62,7 +62,7 @@ func (a *app) scrollToSelected(by int) {
 // actionableSelection returns the selected message, and reports whether keys act on it. They do while the input line
 // is blank and no overlay is open.
 func (a *app) actionableSelection() (l state.Line, actionable bool) {
-	l, ok := a.st.SelectedMessage()
+	l, ok := a.st.Forecast().SelectedMessage()
 	isInRoom := a.st.Page == state.PageChat && a.st.Overlay == state.OverlayNone && a.st.Destination == nil
 	return l, ok && isInRoom && comms.IsBlank(a.st.Draft().String())
 }
@@ -71,29 +71,33 @@ func (a *app) actionableSelection() (l state.Line, actionable bool) {
 // to edit the message or, if it cannot be edited, to reply to it.
 func (a *app) activateSelected() {
 	switch l, actionable := a.actionableSelection(); {
-	case actionable && a.view().IsFolded(l, a.drawn.thread):
+	case actionable && a.isFolded(l):
 		a.expandSelected()
 	case actionable && l.CanChange():
-		a.prefillCommand("/edit #%d %s", l.Seq, a.st.Current().Whole(l).Text())
+		a.prefillCommand("edit", " "+a.st.Forecast().Current().Whole(l).Text())
 	case actionable:
-		a.prefillCommand("/reply #%d ", l.Seq)
+		a.prefillCommand("reply", " ")
 	}
+}
+
+// isFolded reports whether the selected message can be expanded.
+func (a *app) isFolded(l state.Line) bool {
+	return a.st.Chosen != state.Unstored && a.view().IsFolded(l, a.drawn.thread)
 }
 
 // deleteRight deletes the character right of the cursor. In an empty line, it inserts the command that deletes the
 // selected message.
 func (a *app) deleteRight() {
-	if l, actionable := a.actionableSelection(); actionable {
-		a.prefillCommand("%s", chat.DeleteCommand(l.Seq))
+	if _, actionable := a.actionableSelection(); actionable {
+		a.prefillCommand("delete", "")
 		return
 	}
 	a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return in.Delete(1) })
 }
 
-// prefillCommand puts a command into the input line. Commands name their message explicitly, so they stay correct if
-// the selection changes before they are sent.
-func (a *app) prefillCommand(format string, args ...any) {
-	a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return in.Command(fmt.Sprintf(format, args...)) })
+// prefillCommand puts a command for the selected message into the input line.
+func (a *app) prefillCommand(name, rest string) {
+	a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return in.Command(a.chat.Selection().Command(name) + rest) })
 }
 
 // selectionHint lists the keys that act on the selected message. It omits the least important ones to fit width
@@ -106,7 +110,7 @@ func (a *app) selectionHint(width int) string {
 		return a.quickEmojiHint()
 	case a.chat.Selection().DraftDeletes():
 		hint = a.view().Hint(" · ", "send", "deletes")
-	case actionable && a.view().IsFolded(l, a.drawn.thread):
+	case actionable && a.isFolded(l):
 		hint = a.view().Hint(" · ", "send", "opens")
 	case actionable && l.CanChange():
 		hint = a.view().Hint(" · ", "send", "edits") + a.view().Hint(" · ", "delete-right", "deletes")

@@ -64,8 +64,9 @@ func TestMultipartMessageIsShownAsOne(t *testing.T) {
 	if n := strings.Count(dump(s), "step "); n != 6 {
 		t.Fatalf("%d lines of it are on\n%s", n, dump(s))
 	}
-	a.handleTerminalEvent(tcell.NewEventKey(tcell.KeyUp, 0, tcell.ModShift))
-	a.handleTerminalEvent(tcell.NewEventKey(tcell.KeyUp, 0, tcell.ModShift))
+	for range 3 {
+		a.handleTerminalEvent(tcell.NewEventKey(tcell.KeyUp, 0, tcell.ModShift))
+	}
 	shows("Enter opens")
 	press(a, tcell.KeyEnter)
 	shows("step 1 of", "step 19 of")

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"strings"
 
-	"positivity-exchange/client/chat"
 	"positivity-exchange/client/state"
 )
 
@@ -14,10 +13,10 @@ import (
 // message and an empty line, '+' starts a /react command. A digit after that picks a common emoji and sends it
 // immediately.
 func (a *app) handleReactionKey(character rune) bool {
-	l, actionable := a.actionableSelection()
+	_, actionable := a.actionableSelection()
 	switch {
 	case actionable && character == '+':
-		a.prefillCommand("%s", chat.ReactCommand(l.Seq))
+		a.prefillCommand("react", " ")
 	case a.chat.Selection().DraftReacts() && character > '0' && int(character-'0') <= len([]rune(state.QuickEmoji)):
 		a.insert(string(character))
 		a.submitInput()

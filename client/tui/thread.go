@@ -61,7 +61,7 @@ func (a *app) scrollThread(by int) {
 
 // selectInThread is selectNext for the open thread.
 func (a *app) selectInThread(by int) {
-	r := a.st.Current()
+	r := a.st.Forecast().Current()
 	lines := slices.DeleteFunc(a.st.ThreadLines(r), func(l state.Line) bool { return !a.view().IsSelectable(l) })
 	at := a.chat.Selection().Index(state.Pointers(lines))
 	if at < 0 {
@@ -71,7 +71,7 @@ func (a *app) selectInThread(by int) {
 		a.chat.Selection().Select(0)
 		return
 	}
-	a.chat.Selection().Select(lines[at].Seq)
+	a.chat.Selection().SelectLine(lines[at])
 	rows := a.view().ThreadRows(r, a.drawn.thread)
 	below := len(rows) - 1 - view.RowOf(rows, lines[at].Seq)
 	a.scrollThread(min(below, max(r.Thread.Under, below-a.drawn.height+1)) - r.Thread.Under)

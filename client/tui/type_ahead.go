@@ -7,20 +7,20 @@ import (
 
 	"github.com/gdamore/tcell/v2"
 
+	"positivity-exchange/client/chat"
 	"positivity-exchange/client/command"
-	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/state"
 	"positivity-exchange/client/tui/term"
 	"positivity-exchange/resources/contain"
 )
 
-// A link that stalls delivers keys together that were typed seconds apart. Shift-Up would then select a message before the
-// one just sent is stored, and Tab complete a name before the directory has responded. So a key that depends on the screen
-// waits until the earlier keys have had their effect, and later keys wait behind it.
+// A link that stalls delivers keys together that were typed seconds apart. Down would then move in a list that the keys
+// before it have yet to fill. So a key that depends on the screen lets the client catch up first, briefly. What needs
+// the cluster for longer waits as a line, in chat.Input.
 
 const (
-	// maxCatchUp is how long keys wait for the cluster without a question. The client must stay usable during an outage.
-	maxCatchUp = 2 * time.Second
+	maxCatchUp    = 2 * time.Second
+	maxTabCatchUp = 250 * time.Millisecond // see lateCompletion
 
 	maxWaitingEvents = 1 << 15
 )
@@ -33,7 +33,6 @@ type typeAhead struct {
 	busySince time.Time // when the client began to wait for the cluster; zero if it does not
 	isInPaste bool      // the newest event is part of a marked paste
 	question  burstQuestion
-	confirmed tcell.Event // the key that may run without what it depends on
 }
 
 // receive queues an event of the terminal for runWaitingInput, unless it answers a burstQuestion.
@@ -57,11 +56,6 @@ func (a *app) receive(e tcell.Event) {
 // runWaitingInput runs events until one has to wait, and reports whether it needs another frame.
 func (a *app) runWaitingInput(run func(tcell.Event)) (needsFrame bool) {
 	q := &a.ahead
-	if q.question.awaited != "" && q.question.picked == 0 && a.awaitedBy(q.events[0]) == "" {
-		q.question, q.isDrawn = burstQuestion{}, false
-		q.busySince = time.Time{} // The cluster responds again, so the other responses are worth waiting for.
-		return true               // The key acts on the room, which the question has covered.
-	}
 	for len(q.events) > 0 && !q.question.isOpen() && !a.quitting.wanted {
 		e := q.events[0]
 		key, isKey := e.(*tcell.EventKey)
@@ -70,8 +64,8 @@ func (a *app) runWaitingInput(run func(tcell.Event)) (needsFrame bool) {
 		switch {
 		case a.mustWait(e):
 			return true
-		case isKey && e != q.confirmed && a.awaitedBy(e) != "":
-			a.askToGoOnWithout(a.awaitedBy(e))
+		case isKey && a.needsPlace(key) && strings.TrimSpace(q.waitingText()) != "": // The user has typed it blindly.
+			a.withhold("the place that you asked for did not load in time")
 		case isKey && key.Rune() == term.BurstRune:
 			q.events = q.events[1:]
 			a.askTypedOrPasted()
@@ -89,74 +83,39 @@ func (a *app) runWaitingInput(run func(tcell.Event)) (needsFrame bool) {
 	return needsFrame
 }
 
-// mustWait reports whether an event is ahead of the screen on which it depends. At a local terminal, only a burst can
-// be, and the keys that depend on a message being stored, on a room being open or on the directory.
+// mustWait reports whether an event is ahead of the screen on which it depends.
 func (a *app) mustWait(e tcell.Event) bool {
 	q := &a.ahead
-	mayBeAhead := a.opts.Remote || len(q.events) > 1 || e.When().Sub(q.lastAt) < frameTime || a.awaitedBy(e) != ""
-	if key, isKey := e.(*tcell.EventKey); isKey && !mayBeAhead {
-		act, _ := a.keys.find(key)
-		mayBeAhead = act.name == "choose-older" || act.name == "complete"
-	}
-	if !mayBeAhead || a.st.Paste.Arriving || a.st.Page != state.PageChat || len(q.events) > maxWaitingEvents {
+	if a.st.Paste.Arriving || a.st.Page != state.PageChat || len(q.events) > maxWaitingEvents {
 		return false
 	}
-	if key, isKey := e.(*tcell.EventKey); isKey && a.dependsOnScreen(key) {
-		return a.isCatchingUp() || !q.isDrawn
-	}
-	return a.st.Destination != nil && a.isCatchingUp() // The place that is opening may have a draft.
-}
-
-// awaitedBy names what has yet to arrive for a key that would otherwise choose another message, room or user, or returns
-// "". Other commands need no such rule, because they wait for the cluster themselves.
-func (a *app) awaitedBy(e tcell.Event) string {
 	key, isKey := e.(*tcell.EventKey)
-	if !isKey || a.st.Page != state.PageChat {
-		return ""
-	}
-	choosesRow := slices.Contains([]tcell.Key{tcell.KeyEnter, tcell.KeyUp, tcell.KeyDown}, key.Key())
-	if a.st.Overlay == state.OverlaySearch && choosesRow && a.chat.AwaitsMatch() {
-		return "the search"
-	}
-	if a.st.Overlay != state.OverlayNone {
-		return ""
-	}
-	act, _ := a.keys.find(key)
-	line, _ := syntax.Parse(a.st.Draft().String())
-	completesToStoredText := act.name == "complete" && line.Args == "" && (line.Command == "edit" || line.Command == "topic")
-	usesLastChange := act.name == "choose-older" || completesToStoredText || (act.name == "send" && line.MayMeanLastMessage())
-	isRelativeMove := slices.Contains([]string{"next-room", "previous-room", "next-unread", "last-room"}, act.name)
+	isInBurst := len(q.events) > 1 || e.When().Sub(q.lastAt) < frameTime
 	switch {
-	case usesLastChange && a.st.Chosen == 0 && a.chat.AwaitsOwnChange():
-		return "your last message or edit"
-	case isRelativeMove && a.chat.AwaitsPlace():
-		return "the room to open"
-	case !isRelativeMove && a.chat.AwaitsRoom() && a.usesRoomContent(key):
-		return "the room's messages"
-	case act.name == "complete" && a.chat.AwaitsNames():
-		return "the list of users"
+	case isKey && a.needsPlace(key):
+		return time.Since(e.When()) < maxCatchUp || a.isCatchingUp(maxCatchUp)
+	case !isInBurst && !a.opts.Remote:
+		return false
+	case isKey && key.Key() == tcell.KeyTab:
+		return a.isCatchingUp(maxTabCatchUp) || !q.isDrawn
+	case isKey && a.dependsOnScreen(key):
+		return a.isCatchingUp(maxCatchUp) || !q.isDrawn
 	}
-	return ""
+	return a.st.Destination != nil && a.isCatchingUp(maxCatchUp) // The place that is opening may have a draft.
 }
 
-// usesRoomContent reports whether a key can depend on what the room has loaded. It lists the exceptions, so that a new
-// action waits by default. They keep the client usable while a room does not load.
-func (a *app) usesRoomContent(e *tcell.EventKey) bool {
-	act, isBound := a.keys.find(e)
-	draft := a.st.Draft().String()
-	if a.st.Chosen != 0 && a.st.Destination == nil && !a.chat.AwaitsThread() {
-		return false // The user has already chosen from the screen.
+// needsPlace reports whether a key chooses from, or moves on from, a place that the screen does not show yet.
+func (a *app) needsPlace(e *tcell.EventKey) bool {
+	act, _ := a.keys.find(e)
+	switch {
+	case movesOn(act.name):
+		return a.st.Overlay == state.OverlayNone && a.chat.Input().Progress() == chat.OpeningPlace
+	case act.name == "choose-older":
+		return a.st.Overlay == state.OverlayNone && a.chat.Input().Progress() >= chat.LoadingPlace
+	case e.Key() == tcell.KeyEnter, e.Key() == tcell.KeyUp, e.Key() == tcell.KeyDown:
+		return a.st.Overlay == state.OverlaySearch && a.chat.Input().Progress() >= chat.LoadingPlace
 	}
-	switch act.name {
-	case "send":
-		line, _ := syntax.Parse(draft)
-		return line.UsesRoomContent() || (line.Row().Runs == syntax.InRoom && a.chat.AwaitsThread())
-	case "complete", "complete-back":
-		return command.NeedsDestination(draft)
-	case "palette", "find", "mentions", "help", "clear", "suspend", "redraw", "editor", "rooms", "people", "numbers":
-		return false
-	}
-	return isBound && a.dependsOnScreen(e) && !strings.HasPrefix(act.name, "room-")
+	return false
 }
 
 // dependsOnScreen is true of all keys except those that write and send a message, scroll or quit.
@@ -173,14 +132,14 @@ func (a *app) dependsOnScreen(e *tcell.EventKey) bool {
 	return isBound && !isImmediate && !editsLine(act.name)
 }
 
-// isCatchingUp reports whether the client has been waiting for the cluster, but for less than maxCatchUp.
-func (a *app) isCatchingUp() bool {
+// isCatchingUp reports whether the client has been waiting for the cluster, but for less than limit.
+func (a *app) isCatchingUp(limit time.Duration) bool {
 	a.noteWaitForCluster()
-	return time.Since(a.ahead.busySince) < maxCatchUp
+	return time.Since(a.ahead.busySince) < limit
 }
 
 func (a *app) noteWaitForCluster() {
-	if !a.chat.AwaitsResponse() {
+	if a.chat.Input().Progress() == chat.UpToDate {
 		a.ahead.busySince = time.Time{}
 	} else if a.ahead.busySince.IsZero() {
 		a.ahead.busySince = time.Now()
@@ -201,11 +160,56 @@ func (q *typeAhead) waitingText() string {
 	return string(text)
 }
 
-// abandonWaitingInput lists the text of the events that have not run as not sent.
+// abandonWaitingInput cancels the events that have not run.
 func (a *app) abandonWaitingInput() {
-	if text := a.ahead.waitingText(); strings.TrimSpace(text) != "" {
-		a.chat.Withhold(strings.Split(text, "\n"))
+	if a.mayLeadElsewhere() {
+		a.withhold("you cancelled the question")
+	} else {
+		a.moveWaitingTextToDraft()
 	}
+}
+
+// mayLeadElsewhere reports whether some of the waiting text may be meant for another room.
+func (a *app) mayLeadElsewhere() bool {
+	mayHaveAlt := a.ahead.question.isAboutEsc
+	for _, e := range a.ahead.events {
+		key, isKey := e.(*tcell.EventKey)
+		if !isKey {
+			continue
+		}
+		if mayHaveAlt {
+			key = withAlt(key)
+		}
+		if act, _ := a.keys.find(key); changesPlace(act.name) {
+			return true
+		}
+		mayHaveAlt = key.Rune() == term.EscOrAltRune || key.Rune() == term.EscOrAltInTextRune
+	}
+	opens := func(line string) bool { return command.Opens(line) != "" }
+	text := a.ahead.waitingText()
+	return text != "" && (a.queryInput() != nil || slices.ContainsFunc(strings.Split(text, "\n"), opens))
+}
+
+func changesPlace(action string) bool {
+	return opensList(action) || strings.HasPrefix(action, "room-") || movesOn(action)
+}
+
+// movesOn reports whether the room that an action opens depends on the current one.
+func movesOn(action string) bool {
+	return slices.Contains([]string{"next-room", "previous-room", "next-unread", "last-room"}, action)
+}
+
+// withhold puts the waiting text into an input that has no room.
+func (a *app) withhold(reason string) {
+	if a.queryInput() != nil {
+		a.st.Overlay = state.OverlayNone
+	}
+	a.chat.Input().Withhold(reason)
+	a.moveWaitingTextToDraft()
+}
+
+func (a *app) moveWaitingTextToDraft() {
+	a.insertPaste(a.ahead.waitingText())
 	a.ahead.events, a.ahead.question = nil, burstQuestion{}
 	a.st.Paste.Arriving = a.ahead.isInPaste // Its start mark is gone.
 }
@@ -213,8 +217,8 @@ func (a *app) abandonWaitingInput() {
 // keepInputAtExit moves the text that is in no draft yet to where it is saved.
 func (a *app) keepInputAtExit() {
 	defer contain.Recover(func() {}) // The state may be broken by an earlier panic, and must still be saved.
+	a.abandonWaitingInput()
 	if a.st.Overlay == state.OverlayPreview {
 		a.closePastePreview(true)
 	}
-	a.abandonWaitingInput()
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/gdamore/tcell/v2"
 
+	"positivity-exchange/client/chat"
 	"positivity-exchange/client/internal/chattest"
 	"positivity-exchange/client/state"
 	"positivity-exchange/client/tui/term"
@@ -17,7 +18,7 @@ import (
 // runFrames runs the waiting input as the event loop does.
 func (a *app) runFrames() {
 	for a.runWaitingInput(a.handleTerminalEvent) {
-		if a.chat.AwaitsResponse() { // Only tests in a synctest bubble have a session.
+		if a.chat.Input().Progress() != chat.UpToDate { // Only tests in a synctest bubble have a session.
 			time.Sleep(maxCatchUp / 4)
 		}
 		a.draw()
@@ -36,16 +37,20 @@ func (a *app) receiveKeys(keys string) {
 }
 
 // In these cases, the client applies no response until the test calls settle.
-func TestKeysOutlastALongStall(t *testing.T) {
-	const shiftUp, goOn = "\x1b[1;2A", "\x1b[B\r"
-	for name, c := range map[string]struct{ keys, answer, draft string }{
-		"select the last message":   {"two\r" + shiftUp + "\r", "", "/reply #2 "},
-		"select an older one":       {"two\r" + shiftUp, goOn + "\r", "/reply #1 "},
-		"typing ahead is no answer": {"two\r" + shiftUp + "\r", goOn[:3], "/reply #2 "},
-		"nor is Shift-Up":           {"two\r" + shiftUp, shiftUp + "\r", "/reply #1 "},
-		"complete an edit":          {"two\r/edit \t", "", "/edit #2 two"},
-		"complete a name":           {"ask @zo\t", "", "ask @zoe "},
-		"give up on a name":         {"ask @zo\t", goOn, "ask @zo"},
+func TestKeysActDuringAStall(t *testing.T) {
+	const shiftUp, left, esc = "\x1b[1;2A", "\x1b[D", "\x1b[27u"
+	for name, c := range map[string]struct{ keys, during, after string }{
+		"select the last message":   {"two\r" + shiftUp + "\r", "/reply ", "/reply "},
+		"select an older one":       {"two\r" + shiftUp + shiftUp + "\r", "/reply #1 ", "/reply #1 "},
+		"cancel a reply":            {"two\r" + shiftUp + "\rno" + esc, "no", "no"},
+		"complete an edit":          {"two\r/edit \t", "/edit two", "/edit two"},
+		"complete a second edit":    {"two\r/edit three\r/edit \t", "/edit three", "/edit three"},
+		"complete after a deletion": {"two\r/delete\r/edit \t", "/edit #1 one", "/edit #1 one"},
+		"complete a topic":          {"/topic two\r/topic \t", "/topic two", "/topic two"},
+		"complete a name":           {"ask @zo\t", "ask @zo ", "ask @zoe "},
+		"type on":                   {"ask @zo\tnow", "ask @zo now", "ask @zoe now"},
+		"change the name":           {"ask @zo\t" + left + "o", "ask @zoo ", "ask @zoo "},
+		"send the name":             {"ask @zo\t\rask @zo ", "ask @zo ", "ask @zo "},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -61,36 +66,19 @@ func TestKeysOutlastALongStall(t *testing.T) {
 				until("in the room", func() bool { return a.st.Current().Joined })
 				a.typed("one\n")
 				a.settle()
-				for _, keys := range []string{c.keys, c.answer} {
-					a.receiveKeys(keys)
-					time.Sleep(2 * maxCatchUp)
-					a.runFrames()
+				a.receiveKeys(c.keys)
+				if got := a.st.Draft().String(); got != c.during {
+					t.Errorf("during the stall: got the draft %q, want %q", got, c.during)
 				}
-				a.settle()
-				a.runFrames()
-				if got := a.st.Draft().String(); got != c.draft || a.ahead.question.isOpen() {
-					t.Errorf("got the draft %q and the question %v, want %q and none", got, a.ahead.question, c.draft)
+				for range 2 { // The search for the whole name follows that for its start.
+					a.settle()
+					a.draw()
+				}
+				if got := a.st.Draft().String(); got != c.after {
+					t.Errorf("afterwards: got the draft %q, want %q", got, c.after)
 				}
 			})
 		})
-	}
-}
-
-func TestKeysWaitForEveryKindOfChange(t *testing.T) {
-	for _, change := range []string{"two\r", "/edit #1 two\r", "/delete #1\r", "/topic two\r"} {
-		for _, keys := range []string{
-			"\x1b[1;2A", "/edit \t", "/topic \t", "/edit three\r", "/delete\r", "/pin\r", "/later\r", "/share #go\r", "/thread\r",
-		} {
-			synctest.Test(t, func(t *testing.T) {
-				_, a, _ := newAccountApp(t)
-				a.typed("one\n")
-				a.settle()
-				a.receiveKeys(change + keys)
-				if a.ahead.question.awaited == "" {
-					t.Errorf("%q has not waited for %q", keys, change)
-				}
-			})
-		}
 	}
 }
 
@@ -116,16 +104,18 @@ func TestBurstsLoseNoText(t *testing.T) {
 	for name, c := range map[string]struct{ input, sent, draft, notSent string }{ // "|" is a pause.
 		"typed":                  {lines + "|c|" + down + "\r", "a", "bc", ""},
 		"pasted":                 {lines + "|cx\x7f|" + down + down + "\r", "", "a\nbc", ""},
-		"typing on is no answer": {lines + down + "\r|\r|c\r", "", "", "abc"},
-		"a paste is no answer":   {lines + "|" + down + "\x1b[200~\r\x03c\x1b[201~", "", "", "abc"},
-		"cancelled":              {lines + "|" + esc + "c\r", "", "", "abc"},
-		"interrupted":            {lines + "\x03", "", "", "ab"},
+		"typing on is no answer": {lines + down + "\r|\r|c\r", "", "a\nb\n\nc", ""},
+		"a paste is no answer":   {lines + "|" + down + "\x1b[200~\r\x03c\x1b[201~", "", "a\nb\nc", ""},
+		"cancelled":              {"x " + lines + "|" + esc + "c", "", "x a\nbc", ""},
+		"interrupted":            {lines + "\x03", "", "a\nb", ""},
+		"cancelled, with a room": {lines + "\r/dm bob\rc|" + esc + "\r", "", "", "a\nb\n/dm bob\nc"},
+		"Alt and a digit":        {string(term.EscOrAltInTextRune) + "1hi\r", "hi", "", ""},
 		"Alt":                    {"b" + escOrAlt + "ba", "", "ab", ""},
 		"Esc before text":        {escOrAlt + "ok\r", "ok", "", ""},
-		"Esc before a word":      {string(term.EscOrAltInTextRune) + "hello\r", "", "", "hello"},
-		"Esc within a draft":     {"a " + string(term.EscOrAltInTextRune) + "bit\r", "", "a ", "bit"},
+		"Esc before a word":      {string(term.EscOrAltInTextRune) + "hello\r", "", "hello", ""},
+		"Esc within a draft":     {"a " + string(term.EscOrAltInTextRune) + "bit\r", "", "a bit", ""},
 		"Esc before a command":   {escOrAlt + "/dm bob x\r", "", "", "/dm bob x"},
-		"Alt-K with a list open": {"\x1bk" + escOrAlt + "k\rx\r", "", "", "kx"},
+		"Alt-K with a list open": {"\x1bk" + escOrAlt + "k\rx\r", "", "", "k\nx"},
 		"preview accepted":       {paste + " ox\x7fk\r", "", text + " ok", ""},
 		"preview cancelled":      {paste + "ok" + esc, "", "ok", ""},
 		"preview and a paste":    {paste + paste + "\r", "", text + text, ""},
@@ -151,7 +141,7 @@ func TestBurstsLoseNoText(t *testing.T) {
 		for _, l := range a.st.Room("go").Waiting {
 			got.sent += l.Content
 		}
-		for _, one := range a.st.NotSent {
+		for _, one := range a.st.Save().NotSent {
 			got.notSent += one.Line
 		}
 		if got != c {

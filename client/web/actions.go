@@ -156,7 +156,7 @@ func (s *session) followLink(a action) {
 func (s *session) cancelLink() {
 	if s.link != 0 {
 		s.link = 0
-		s.chat.Return()
+		s.chat.Input().Return()
 	}
 }
 

@@ -243,7 +243,7 @@ func (s *session) takeEvents() {
 	}
 	if d := s.st.Destination; d.Phase() == state.PhaseFailed { // The page has the destination.
 		s.next.Lost = oneLine(d.Failure)
-		s.chat.Return()
+		s.chat.Input().Return()
 	}
 	if s.st.Destination == nil {
 		s.next.Link, s.link = s.link, 0

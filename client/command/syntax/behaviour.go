@@ -1,6 +1,7 @@
 package syntax
 
 import (
+	"slices"
 	"strings"
 	"unicode"
 )
@@ -70,12 +71,14 @@ func (p Parsed) Row() Command {
 func (p Parsed) Opens() Place {
 	row := p.Row()
 	postsInRoom := row.Target == Recipients && strings.HasPrefix(p.Args, "#")
-	postsInThread := row.Opens == Thread && p.HasText()
-	if postsInRoom || postsInThread {
+	if postsInRoom || p.PostsInThread() {
 		return NoPlace
 	}
 	return row.Opens
 }
+
+// PostsInThread reports whether the line is a reply in a thread that it does not open.
+func (p Parsed) PostsInThread() bool { return p.Row().Opens == Thread && p.HasText() }
 
 // MayMeanLastMessage reports whether the line names no message, and would act on one that the user has just sent.
 func (p Parsed) MayMeanLastMessage() bool {
@@ -88,15 +91,14 @@ func (p Parsed) MayMeanLastMessage() bool {
 	}
 }
 
+// TakesMessage reports whether the command can act on a message.
+func (p Parsed) TakesMessage() bool {
+	return !slices.Contains([]Target{NoTarget, User, UserAndTime, Users, Recipients, Topic, NewRoom}, p.Row().Target)
+}
+
 // UsesRoomContent reports whether the line's effect can depend on the messages or users that its room has loaded.
 func (p Parsed) UsesRoomContent() bool {
-	switch row := p.Row(); row.Target {
-	case NoTarget, User, UserAndTime, Users, Recipients, Topic, NewRoom:
-		leavesRoom := row.Opens == Room || row.Name == "leave"
-		return row.Runs == OnScreen && !leavesRoom
-	default:
-		return true
-	}
+	return p.TakesMessage() || slices.Contains([]string{"copy", "files", "search", "users"}, p.Command)
 }
 
 // HasText reports whether the line carries the user's text or files.

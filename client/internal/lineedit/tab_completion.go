@@ -21,6 +21,22 @@ func (in Input) Complete(by int, find func(before string) (from int, candidates 
 	return in.writeCandidate(completion{from: from, candidates: candidates}, min(by, 0))
 }
 
+// CompleteAt replaces the text between two offsets with the first candidate, if there is one. The cursor stays with the
+// text around it.
+func (in Input) CompleteAt(from, to int, candidates []string) Input {
+	if len(candidates) == 0 || (in.cursor > from && in.cursor < to) {
+		return in
+	}
+	out := in.moveTo(to).writeCandidate(completion{from: from, candidates: candidates}, 0)
+	switch {
+	case in.cursor <= from:
+		return out.moveTo(in.cursor)
+	case in.cursor > to:
+		return out.moveTo(out.cursor + in.cursor - to)
+	}
+	return out
+}
+
 // IsCompleting reports whether Complete would select the next candidate.
 func (in Input) IsCompleting() bool { return len(in.completion.candidates) > 0 }
 

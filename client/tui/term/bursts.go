@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"slices"
 	"time"
+	"unicode"
 )
 
 // Input that arrives at once was pasted without marks, or typed while a link stalled. Its speed cannot tell which, and
@@ -44,6 +45,19 @@ var (
 	markBeforeText = regexp.MustCompile(`\x{fdd1}([\pL\pN\pP\pS][\pL\pN\pP\pS \r\t\x7f])`)
 )
 
+// frameBurst completes and marks the burst that a read begins or continues.
+func (k *Keyboard) frameBurst(read []byte) []byte {
+	if time.Since(k.lastTextAt) >= burstWait {
+		k.lastText = nil
+	}
+	read = markBurst(k.lastText, k.extractWheel(k.readBurst(read)))
+	k.lastText, k.lastTextAt = nil, time.Now()
+	if !bytes.ContainsFunc(read, unicode.IsControl) {
+		k.lastText = read
+	}
+	return read
+}
+
 // readBurst appends the rest of a burst. Ordinary characters mean the same in any case, and do not wait.
 func (k *Keyboard) readBurst(read []byte) []byte {
 	continues := bytes.ContainsAny(read, "\r\n") || typedKey.Match(read)
@@ -57,13 +71,14 @@ func (k *Keyboard) readBurst(read []byte) []byte {
 	return read
 }
 
-// markBurst adds paste marks to a burst that was pasted, and BurstRune to one that may have been.
-func markBurst(read []byte) []byte {
+// markBurst adds paste marks to a burst that was pasted, and BurstRune to one that may have been. start is the text
+// of the same burst that the program already has.
+func markBurst(start, read []byte) []byte {
 	if bytes.Contains(read, []byte(pasteBegins)) {
 		return read
 	}
 	pasted, keys, endsPaste := bytes.Cut(read, []byte(pasteEnds)) // The paste has resumed after Ctrl-C.
-	lines := len(textAfterLine.FindAllIndex(read, maxTypedLines)) + 1
+	lines := len(textAfterLine.FindAllIndex(slices.Concat(start, read), maxTypedLines)) + 1
 	hasKeys := typedKey.Match(read)
 	isHuge := lines > 1 && len(read) > maxTypedBytes
 	switch {

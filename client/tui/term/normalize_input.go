@@ -32,6 +32,9 @@ type Keyboard struct {
 	isClosed     atomic.Bool // see CloseScreen
 	isDelivering atomic.Bool // tcell has read input, and has not asked for more yet
 
+	lastText   []byte // the previous read, if it had only ordinary characters
+	lastTextAt time.Time
+
 	framer
 	sizeLatch
 	ready bytes.Buffer // normalized input that tcell has not yet read
@@ -56,7 +59,7 @@ func (k *Keyboard) Read(b []byte) (n int, err error) {
 		}
 		contain.Inject("keyboard", read)
 		if !wasInPaste {
-			read = markBurst(k.extractWheel(k.readBurst(read)))
+			read = k.frameBurst(read)
 		}
 		k.ready.Write(escapeControlStringKeys(rewriteSpecialKeys(normalizeKeys(separateEscapes(read)))))
 		if k.ready.Len() == 0 {

@@ -101,7 +101,8 @@ func TestBurstsAreToldApartByContent(t *testing.T) {
 		"with Backspace":            {[]string{"5\x7f", "6\rtwo"}, "5\x7f6\rtwo"},
 		"with a shortcut":           {[]string{"\x1bk", "bob\rhi"}, "~kbob\rhi"},
 		"a shortcut, but no text":   {[]string{"a\x1bk\x0e"}, "a^k\x0e"},
-		"after a marked paste":      {[]string{"\x1b[200~x\x1b[201~", "a\rb"}, "(x)?a\rb"},
+		"after a marked paste":      {[]string{"\x1b[200~x", "\x1b[201~", "a\rb"}, "(x)?a\rb"},
+		"split before a newline":    {[]string{"one", "\r", "two"}, "one?\rtwo"},
 		"many lines":                {[]string{long}, "(" + long + ")"},
 		"many with Backspace":       {[]string{"\b" + long}, "?\b" + long},
 		"Esc before a paste":        {[]string{"\x1b\x1b[200~a\x1b[201~"}, escapeKey + "(a)"},
@@ -114,7 +115,9 @@ func TestBurstsAreToldApartByContent(t *testing.T) {
 	} {
 		in := &reads{left: c.reads}
 		k := &Keyboard{Tty: in, waitForInput: func(time.Duration) bool { return len(in.left) > 0 }}
-		b, err := io.ReadAll(k)
+		var b []byte
+		var err error
+		synctest.Test(t, func(*testing.T) { b, err = io.ReadAll(k) })
 		marks := strings.NewReplacer(pasteBegins, "(", pasteEnds, ")", string(BurstRune), "?", string(EscOrAltRune), "^", string(EscOrAltInTextRune), "~")
 		if got := marks.Replace(string(b)); got != c.want || err != nil {
 			t.Errorf("%s: %q, %v, want %q", name, got, err, c.want)

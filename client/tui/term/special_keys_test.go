@@ -1,6 +1,7 @@
 package term
 
 import (
+	"bytes"
 	"os"
 	"regexp"
 	"strings"
@@ -59,5 +60,19 @@ func TestEachKeyDoesItsJobOrNothing(t *testing.T) {
 		"\x1b[13;28;13;1;256;1_": "Enter", "\x1b[16;42;0;1;16;1_": "", "\x1bO5D": "Ctrl-Left", "\x1bO2M": "", "\x1bN": "Alt-N",
 	} {
 		check("a key outside terminfo", sequence, job)
+	}
+}
+
+func TestKeypadIsNumericExceptInTmux(t *testing.T) {
+	for name, want := range map[string]string{"putty": numericKeypad, "screen": numericKeypad, "tmux-256color": applicationKeypad} {
+		var output bytes.Buffer
+		terminal, err := new(Terminals).Open(&output, map[string]string{"TERM": name})
+		if err != nil {
+			t.Fatal(err)
+		}
+		keys, _, _ := terminal.Keyboard()
+		if _, err := keys.Write([]byte(applicationKeypad)); err != nil || output.String() != want {
+			t.Errorf("%s: got %q, %v, want %q", name, &output, err, want)
+		}
 	}
 }

@@ -31,41 +31,49 @@ type simulatedTerminal struct {
 
 // atTerminalDesk starts a cluster and the user's terminal client in a synctest bubble, and calls use there.
 func atTerminalDesk(t *testing.T, use func(*desk)) {
+	inClientBubble(t, func(t *testing.T) { use(newTerminalDesk(t)) })
+}
+
+// inClientBubble is synctest.Test for a test that starts the terminal client.
+func inClientBubble(t *testing.T, test func(*testing.T)) {
 	// The client asks for a signal. The first such request starts a goroutine, which must be outside the bubble.
 	signals := make(chan os.Signal, 1)
 	signal.Notify(signals, syscall.SIGCONT)
 	defer signal.Stop(signals)
-	synctest.Test(t, func(t *testing.T) { use(newTerminalDesk(t)) })
+	synctest.Test(t, test)
 }
 
 func newTerminalDesk(t *testing.T) *desk {
-	for _, variable := range []string{"XDG_STATE_HOME", "XDG_CACHE_HOME", "XDG_CONFIG_HOME"} {
-		t.Setenv(variable, t.TempDir())
-	}
 	c := startBubbleCluster(t)
 	term := &simulatedTerminal{screen: tcell.NewSimulationScreen("UTF-8")}
 	d := &desk{frontEnd: term, link: &slowLink{dial: c.network.Host().Dial}}
 	d.office = newOffice(t, c.router, c.secret, c.network.Host().Dial)
-	opts := tui.Options{
-		Routers: []string{c.router}, User: randomUserName, Room: "general", Config: profile.Defaults(),
-		Screen: term.screen, Dial: d.link.connect,
-		LogIn: func(ctx context.Context, opts client.Options) (*client.Session, error) {
-			opts.Key = d.key
-			return client.Connect(ctx, opts)
-		},
+	d.startTerminalClient(tui.Options{Routers: []string{c.router}, Screen: term.screen, Dial: d.link.connect}, d.link)
+	d.awaitDestination("#general")
+	return d
+}
+
+// startTerminalClient runs the user's client until the test ends, and then closes its link.
+func (o *office) startTerminalClient(opts tui.Options, link *slowLink) {
+	t := o.t
+	for _, variable := range []string{"XDG_STATE_HOME", "XDG_CACHE_HOME", "XDG_CONFIG_HOME"} {
+		t.Setenv(variable, t.TempDir())
+	}
+	opts.User, opts.Room, opts.Config = randomUserName, "general", profile.Defaults()
+	opts.LogIn = func(ctx context.Context, opts client.Options) (*client.Session, error) {
+		opts.Key = o.key
+		return client.Connect(ctx, opts)
 	}
 	ctx, stop := context.WithCancel(context.Background())
 	ended := make(chan error)
 	go func() { ended <- tui.Run(ctx, opts) }()
 	t.Cleanup(func() {
-		d.link.repair()
+		link.repair()
 		stop()
 		<-ended
-		d.link.close()
+		link.close()
 	})
 	time.Sleep(5 * time.Second) // On the simulated clock, the client loads all rooms and names.
-	d.awaitDestination("#general")
-	return d
 }
 
 func (term *simulatedTerminal) inject(key tcell.Key, r rune, modifiers tcell.ModMask) {
@@ -117,9 +125,6 @@ func (term *simulatedTerminal) rows() (rows []string) {
 // with the description, the messages, and the header.
 func (term *simulatedTerminal) look() (s sight) {
 	rows := term.rows()
-	if strings.HasPrefix(rows[0], " Waiting for ") { // A key has waited for long, and its notice covers the screen.
-		return sight{Destination: opening, DescribedAtEnter: term.describedAtEnter, Waiting: true, Everything: strings.Join(rows, "\n")}
-	}
 	status := rows[len(rows)-1]
 	input := lastRowWith(rows, `^ *(ada )?▸`)
 	rule := lastRowWith(rows[:input], `^─`)

@@ -18,9 +18,8 @@ import (
 type terminalKind int
 
 const (
-	plainTerminal    terminalKind = iota // replies to no query, and sends Alt as ESC
-	replyingTerminal                     // replies that it marks pastes
-	kittyTerminal                        // also has its own sequences for Esc and Alt
+	plainTerminal terminalKind = iota // sends Alt as ESC
+	kittyTerminal                     // has its own sequences for Esc and Alt
 )
 
 // keystroke is a key by its name in the key map, or some text.
@@ -30,6 +29,11 @@ type keystroke struct {
 }
 
 func (k keystroke) String() string { return cmp.Or(k.key, strconv.Quote(k.text)) }
+
+// asksForRoom reports whether a key or a command can lead to another room.
+func (k keystroke) asksForRoom() bool {
+	return regexp.MustCompile(`^(Alt-([KGAM/1-9]|Up|Down|Left|Right)|Ctrl-[NPS]|F3)$|/(dm|join|private|rooms)`).MatchString(k.key + k.text)
+}
 
 // keystrokes parses a sequence such as "hello|<Enter>".
 func keystrokes(terminal terminalKind, sequence string) (all []keystroke) {
@@ -111,6 +115,8 @@ func generateKeystrokes(random *rand.Rand) []keystroke {
 			"@{name}{complete}", "/dm {name}{complete}", "/edit ", "/reply ", "{history-older}",
 			"/rooms{send}{room}{move}{send}", "@tea{complete}", "/status {word}{send}",
 			"{choose-older}{send}", "{choose-older}{choose-older}{any}", "{choose-older}{thread}",
+			"{paste}", "{word}{left}{left}{line-start}{paste}{line-end}", "@{name}{complete}{paste}", "{word}{send}/delete{send}",
+			"{word}{send}/edit {word}{send}/edit ", "{word}{send}{choose-older}{send}{word}{send}{choose-older}{send}{word-left}",
 			"{next-room}{choose-older}{send}", "{find}"+pick("coffee", "welcome", "morning")+"{move}{send}",
 		) + "{word}{send}"
 	}
@@ -120,6 +126,9 @@ func generateKeystrokes(random *rand.Rand) []keystroke {
 		case "word":
 			words++
 			return fmt.Sprintf("|%s%d|", pick("apple", "olive", "pear", "quince", "vanilla"), words)
+		case "paste":
+			words++
+			return fmt.Sprintf("|\x1b[200~pear%d%s\x1b[201~|", words, pick(" ", "\rand "))
 		case "name":
 			return pick("alex", "aw", "bob", "pn7", "ps42", "Priya")
 		case "room":
@@ -134,7 +143,7 @@ func generateKeystrokes(random *rand.Rand) []keystroke {
 			return "|<" + pick(keys[action]...) + ">|"
 		}
 	})
-	return keystrokes(terminalKind(random.IntN(3)), sequence)
+	return keystrokes(terminalKind(random.IntN(2)), sequence)
 }
 
 // storesAfterChoice reports whether a word is stored that was typed after a key that chooses or edits.

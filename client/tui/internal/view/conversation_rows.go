@@ -43,6 +43,7 @@ type Row struct {
 	Begins       uint64        // sequence number of the record whose text starts here; 0: none
 	ends         uint64        // sequence number of the record whose text ends here; 0: none
 	record       uint64        // sequence number of the record to which the row belongs
+	isChosen     bool          // the row belongs to the selected message, which has no sequence number yet
 }
 
 // LineRows lays out the i-th line, preceded by a rule for any gap above it. A hidden line yields only that rule.
@@ -110,6 +111,7 @@ func (f *Frame) textRows(r *state.Room, l state.Line, above *state.Line, c Colum
 	}
 	name, text, style := f.LineText(l)
 	one, search := Row{record: l.Seq}, f.State.Search
+	one.isChosen = f.State.Chosen == state.Unstored && l.ID == f.State.ChosenID
 	if name != "" {
 		one.author, one.user, one.guest = f.AuthorIn(l, c.Names), l.User, f.State.Guest(l)
 		if name != actionSign {

@@ -100,7 +100,7 @@ func (f *Frame) drawRow(one Row, name string, c Columns, y int) {
 	if at := end - len(one.shownTime); at > after {
 		f.Canvas.Put(at, y, len(one.shownTime), f.Theme.Dim, one.shownTime)
 	}
-	if one.record != 0 && one.record == cmp.Or(f.Described, f.State.Chosen) {
+	if one.isChosen || (one.record != 0 && one.record == cmp.Or(f.Described, f.State.Chosen)) {
 		f.Canvas.Paint(left, y, end-left, f.Theme.Selected)
 	}
 }

@@ -1,0 +1,75 @@
+package tui
+
+import (
+	"regexp"
+	"strings"
+
+	"positivity-exchange/client/command"
+	"positivity-exchange/client/filetransfer"
+	"positivity-exchange/client/internal/lineedit"
+)
+
+// Tab completes from what the client has, and never waits for the directory. This file also applies a late response.
+
+// uploadCommand matches a line up to the path of a file to share.
+var uploadCommand = regexp.MustCompile(`^(/reply #\d+ +)?/upload +(#\d+ +)?`)
+
+// completePath completes the path that begins at an offset. After the only candidate, the next Tab continues from there.
+func completePath(in lineedit.Input, from, by int) lineedit.Input {
+	paths := filetransfer.CompletePath(in.Before()[from:])
+	if len(paths) == 1 && !in.IsCompleting() {
+		return in.Insert(paths[0][len(in.Before())-from:])
+	}
+	return in.Complete(by, func(string) (int, []string) { return from, paths })
+}
+
+// completeAction returns an action that completes the word before the cursor. After a lone slash it lists the
+// commands.
+func completeAction(by int) func(*app) {
+	return func(a *app) {
+		if a.st.Draft().String() == "/" {
+			a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return in.Set("") })
+			a.openPalette()
+			a.insert("/")
+			return
+		}
+		if fix := a.chat.Input().Intent().Fix; fix != "" {
+			a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return in.Set(fix) })
+			return
+		}
+		if upload := uploadCommand.FindString(a.st.Draft().Before()); upload != "" && !a.opts.Remote {
+			a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return completePath(in, len(upload), by) })
+			return
+		}
+		a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return command.Complete(a.st, in, by) })
+		if draft := a.st.Draft(); !draft.IsCompleting() && a.chat.AwaitsNames(draft.Before()) {
+			a.late = lateCompletion{a.st.Active, draft.Before()}
+			a.insert(" ") // The user types on as if the name were complete.
+			return
+		}
+		if named := command.NameBefore(a.st, a.st.Draft().Before()); named != "" {
+			a.Say("%s", named)
+		}
+	}
+}
+
+// lateCompletion is a Tab for which the client had no name yet.
+type lateCompletion struct {
+	room   string
+	before string // the draft up to the end of the word; "" if there is no such Tab
+}
+
+// completeLate completes the word of a lateCompletion once the cluster has responded, unless the user has changed it.
+func (a *app) completeLate() {
+	late := a.late
+	isUntouched := late.before != "" && late.room == a.st.Active && strings.HasPrefix(a.st.Draft().String(), late.before+" ")
+	if isUntouched && a.chat.AwaitsNames(late.before) {
+		return
+	}
+	a.late = lateCompletion{}
+	if isUntouched {
+		word, list := command.Completions(a.st, late.before)
+		end := len(late.before)
+		a.st = a.st.Edit(func(in lineedit.Input) lineedit.Input { return in.CompleteAt(end-len(word), end+1, list) })
+	}
+}
