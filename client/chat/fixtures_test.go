@@ -108,6 +108,7 @@ func (a *frontEnd) until(t *testing.T, what string, holds func() bool) {
 		select {
 		case result := <-a.effects.Results:
 			result()
+			a.input.wake()
 		case e := <-a.SessionEvents():
 			a.Apply(e)
 		case <-deadline:

@@ -18,7 +18,7 @@ func TestEditBehindAQuestionSparesTheOlderMessage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a, until := inRooms(t, chattest.ServeInBubble(t, "go"), "go")
 		a.typed("keep me\n")
-		until("it is stored", func() bool { return len(a.st.Current().Waiting) == 0 })
+		until("it is stored", func() bool { return !a.st.HasPending() && a.st.Current().HasLoaded })
 		a.SetView(View{Room: "go", Messages: loadedRecords(a.st)})
 		a.typed(" /topic typo\n/edit fixed\n")
 		a.input.Cancel()
@@ -31,7 +31,8 @@ func TestEditBehindAQuestionSparesTheOlderMessage(t *testing.T) {
 
 func TestNextLineIsNotAppendedToARefusedEdit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		a, _ := inRooms(t, chattest.ServeInBubble(t, "go", "tea"), "go")
+		a, until := inRooms(t, chattest.ServeInBubble(t, "go", "tea"), "go")
+		until("the history", func() bool { return a.st.Current().HasLoaded })
 		a.typed("/edit fixed\n/join tea\n")
 		if a.st.Active != "tea" || len(a.st.NotSent) != 1 {
 			t.Errorf("in #%s, with %q; not sent: %q", a.st.Active, a.st.Draft().String(), a.st.NotSent)

@@ -131,7 +131,7 @@ func (site clientSite) play(t *testing.T, steps []pacedStep[keystroke], isHurrie
 			result.recoverable += d.screen()
 		}
 	})
-	result.hasStopped = regexp.MustCompile(`not sent|Enter confirms|choose a room`).MatchString(result.screen)
+	result.hasStopped = regexp.MustCompile(`not sent|Enter confirms|choose a room|Esc closes`).MatchString(result.screen)
 	result.counts = storesAfterChoice(steps, result.stored)
 	result.asksForRoom = slices.ContainsFunc(steps, func(s pacedStep[keystroke]) bool { return s.step.asksForRoom() })
 	return result
