@@ -18,8 +18,8 @@ const (
 	// retry would start from scratch.
 	PageTimeout = 30 * time.Second
 
-	// BackgroundTimeout limits requests that the user is not waiting for. It is long enough to outlast most outages.
-	BackgroundTimeout = time.Hour
+	// BackgroundTimeout limits requests that the user is not waiting for.
+	BackgroundTimeout = command.OutageTimeout
 )
 
 // Effects runs blocking work (requests, timers, the editor) in goroutines, so that the event loop never blocks. Each

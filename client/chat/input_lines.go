@@ -40,7 +40,7 @@ func (q *Input) resolver(st state.State) command.Resolver {
 // resolve returns what a line does if the user enters it now. sight has what only the draft can tell.
 func (q *Input) resolve(line string, sight state.Sight) state.Intent {
 	resolver, d := q.resolver(*q.st), q.st.Destination
-	sight.IsSending = d != nil
+	sight.IsSending = d != nil || q.st.Current().HasPending()
 	resolver.LacksHistory = resolver.LacksHistory || d != nil
 	if d.IsElsewhere() {
 		resolver.State.Active, sight.IsBlank = "", true // The messages on the screen are not those of the destination.
@@ -118,8 +118,8 @@ func (q *Input) enter(intent state.Intent, views Views) bool {
 			return true
 		}
 		line, _ := syntax.Parse(intent.Line)
-		lacksConnection := !runner.Has(line.Row().Needs, cmp.Or(line.Room, q.st.Active)) && !runner.mayMeanElsewhere(intent.Line)
-		return lacksConnection && q.setAside(intent)
+		mayLackConnection := line.Command != "" && line.Row().Needs != syntax.NeedsNothing && !q.CanQuery("")
+		return mayLackConnection && line.Opens() == syntax.NoPlace && q.setAside(intent)
 	}
 	d.Lines = append(d.Lines, intent)
 	if d.Phase() == state.PhaseFailed {
@@ -176,14 +176,11 @@ func (q *Input) advance(d *state.Destination) {
 			q.awaitLookup(d, runner.State(), state.AwaitHistory.Of(""))
 		case q.mayOvertake(next, d):
 			return
-		case d != q.st.Destination && line.Row().Runs == syntax.OnScreen && !line.PostsInThread():
+		case d != q.st.Destination && line.Row().Runs == syntax.OnScreen && line.Row().Opens != syntax.Thread:
 			q.Fail("not run, because you have left %s: %s", q.st.Label(d.Room), next.Typed)
 			q.dropLine(d, q.st.Notice)
 		case !command.Run(runner, next.Line):
 			q.rejectLine(d, runner.mayMeanElsewhere(next.Line))
-		case line.Opens() == syntax.Thread:
-			d.Arrive(d.Room, q.st.Current().Thread.Root)
-			d.Lines = d.Lines[1:]
 		case !d.IsBusy && !q.hasEnded(d):
 			d.Arrive(d.Room, d.Thread)
 			d.Lines = d.Lines[1:]
@@ -252,7 +249,7 @@ func (q *Input) offerCorrection(d *state.Destination) bool {
 
 // dropLine gives up the first line of a destination. If that was to open its place, the later lines fail too.
 func (q *Input) dropLine(d *state.Destination, reason string) {
-	if d.IsElsewhere() {
+	if d.IsElsewhere() || opensThread(d.Lines[0]) {
 		q.fail(d, reason)
 		return
 	}

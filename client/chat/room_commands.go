@@ -142,24 +142,32 @@ func (c *core) grantOperatorIfDenied(ctx context.Context, s *client.Session, err
 // the time of the call.
 func (c *commands) Query(opts command.QueryOptions, request command.Request) {
 	s, active := c.session, c.State().Active
-	c.effects.RequestWithTimeout(cmp.Or(opts.Timeout, PageTimeout), func(ctx context.Context) func() {
-		lines, err := request(ctx, s)
+	var lines command.Lines
+	run := func(ctx context.Context) (err error) {
+		lines, err = request(ctx, s)
 		if opts.Moderates && c.grantOperatorIfDenied(ctx, s, err) {
 			lines, err = request(ctx, s)
 		}
-		return c.orShowError(err, func() {
-			if lines == nil {
-				return
+		return err
+	}
+	show := func() {
+		if lines == nil {
+			return
+		}
+		for _, line := range lines(*c.st) {
+			if opts.Notice {
+				c.Say("%s", line)
+			} else {
+				c.printIn(active, line)
 			}
-			for _, line := range lines(*c.st) {
-				if opts.Notice {
-					c.Say("%s", line)
-				} else {
-					c.printIn(active, line)
-				}
-			}
-		})
-	})
+		}
+	}
+	timeout := cmp.Or(opts.Timeout, PageTimeout)
+	if opts.Changes != "" {
+		c.changes.Queue(c.effects, s, opts.Changes, timeout, run, func(err error) { c.orShowError(err, show)() })
+	} else {
+		c.effects.RequestWithTimeout(timeout, func(ctx context.Context) func() { return c.orShowError(run(ctx), show) })
+	}
 }
 
 // restoreRejectedEdit puts a rejected /edit command back into the empty input line if the text is too long for the

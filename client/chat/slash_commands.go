@@ -54,6 +54,17 @@ func (c *commands) Open(room string) bool {
 	return c.input.arrive(c.destination, syntax.RoomName(room))
 }
 
+// EnterThread runs /thread. If the user has gone elsewhere, only the waiting lines go to the thread.
+func (c *commands) EnterThread(seq uint64) {
+	d := c.destination
+	if d != nil {
+		d.Arrive(d.Room, c.State().OpenThread(seq).Current().Thread.Root)
+	}
+	if d == nil || d == c.st.Destination {
+		*c.st = c.st.OpenThread(seq)
+	}
+}
+
 // Search runs /search and /find.
 func (c *commands) Search(text string, all bool) bool { return c.search.Run(text, all, c.ShowMatch) }
 

@@ -71,7 +71,8 @@ type Screen interface {
 	Retry() bool             // resends the active room's failed messages
 	LeaveUnread(comms.Marks) // marks messages after the given positions as unread, on all the user's clients
 
-	Threads() // lists the followed threads
+	EnterThread(seq uint64) // makes the thread of a message the destination of the input
+	Threads()               // lists the followed threads
 	ListLater()
 	ClockLayout() string
 	ZoneName() string                         // the IANA name of the user's time zone, or "" if it is unknown
@@ -144,6 +145,9 @@ const (
 	// RewriteTimeout limits a change of many records. Every record counts against the shard's rate limit, so the last
 	// ones may be delayed into the next minute.
 	RewriteTimeout = 2 * time.Minute
+
+	// OutageTimeout is long enough to outlast most outages.
+	OutageTimeout = time.Hour
 )
 
 // Request is the part of a command that uses the network. It runs outside the event loop, so it must not call the
@@ -156,6 +160,7 @@ type QueryOptions struct {
 	Timeout   time.Duration // 0: long enough to load a page of history
 	Notice    bool          // the output is a brief confirmation, shown as by Say
 	Moderates bool          // if permission is denied, a user who runs the cluster becomes an operator and retries
+	Changes   string        // the room that the request changes, after its earlier messages and changes; "" if none
 }
 
 // Lines returns the output of a query. It receives the state at the time when the output is shown.

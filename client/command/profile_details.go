@@ -144,11 +144,12 @@ func setProfileDetail(p Program, fact comms.Fact, confirmation string) bool {
 		p.Say("%v", err)
 		return false
 	}
-	if !p.Has(syntax.NeedsRouter, "") {
+	if !p.Has(syntax.NeedsSession, "") {
 		p.Say("changing your profile requires a connection; try again after reconnecting")
 		return false
 	}
-	p.Query(QueryOptions{Notice: true}, func(ctx context.Context, s *client.Session) (Lines, error) {
+	opts := QueryOptions{Notice: true, Changes: comms.PersonalRoom(st.User), Timeout: OutageTimeout}
+	p.Query(opts, func(ctx context.Context, s *client.Session) (Lines, error) {
 		if !s.Own() {
 			return nil, guestsLack(st, "profile")
 		}

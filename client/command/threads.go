@@ -47,7 +47,7 @@ func runThread(p Program, line syntax.Parsed) bool {
 		p.Say("the newest message in %s is #%d", p.State().Label(r.Name), r.Last)
 		return false
 	}
-	screen.Change(func(s state.State) state.State { return s.OpenThread(seq) })
+	screen.EnterThread(seq)
 	return true
 }
 

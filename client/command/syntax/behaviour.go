@@ -71,14 +71,12 @@ func (p Parsed) Row() Command {
 func (p Parsed) Opens() Place {
 	row := p.Row()
 	postsInRoom := row.Target == Recipients && strings.HasPrefix(p.Args, "#")
-	if postsInRoom || p.PostsInThread() {
+	postsInThread := row.Opens == Thread && p.HasText()
+	if postsInRoom || postsInThread {
 		return NoPlace
 	}
 	return row.Opens
 }
-
-// PostsInThread reports whether the line is a reply in a thread that it does not open.
-func (p Parsed) PostsInThread() bool { return p.Row().Opens == Thread && p.HasText() }
 
 // MayMeanLastMessage reports whether the line names no message, and would act on one that the user has just sent.
 func (p Parsed) MayMeanLastMessage() bool {

@@ -109,6 +109,7 @@ func (o *office) createRooms(names ...string) {
 		o.must(o.sessions["bob"].Create(o.t.Context(), name, ""))
 		o.rooms[place("#"+name)] = name
 		o.post("bob", place("#"+name), "welcome")
+		time.Sleep(time.Millisecond) // On a simulated clock, search results would otherwise tie.
 	}
 }
 

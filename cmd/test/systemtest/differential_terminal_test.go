@@ -76,7 +76,11 @@ func TestKeysOverABadLinkInTerminal(t *testing.T) {
 			"#general: @awong one!; #tea: two"},
 		"own thread offline": {onDevice, linkDown, "one|<Enter>|<Shift-Up>|<Alt-T>|two|<Enter>",
 			"#general: one; #general: two (reply to 8)"},
-		"uncompleted team": {onDevice, linkStalled, "@news|<Tab>|one|<Enter>", "#general: @news one"},
+		"thread left offline": {onDevice, linkDown, "one|<Enter>|<Shift-Up>|<Alt-T>|two|<Enter>|/join tea|<Enter>|three|<Enter>",
+			"#general: one; #general: two (reply to 8); #tea: three"},
+		"status offline":             {onDevice, linkDown, "/status away|<Enter>|one|<Enter>", "#general: one"},
+		"edit in a new conversation": {onDevice, linkStalled, "/dm pn7|<Enter>|one|<Enter>|/edit two|<Enter>", "@pn7: two"},
+		"uncompleted team":           {onDevice, linkStalled, "@news|<Tab>|one|<Enter>", "#general: @news one"},
 		"thread by number": {onDevice, linkStalled, join + "/thread #4 one|<Enter>|/dm ps42 two|<Enter>",
 			"#news: one (reply to 4); @ps42: two"},
 		"open a thread":          {onDevice, linkStalled, join + "/thread #4|<Enter>|one|<Enter>", "#news: one (reply to 4)"},
@@ -131,7 +135,7 @@ func (site clientSite) play(t *testing.T, steps []pacedStep[keystroke], isHurrie
 			result.recoverable += d.screen()
 		}
 	})
-	result.hasStopped = regexp.MustCompile(`not sent|Enter confirms|choose a room|Esc closes`).MatchString(result.screen)
+	result.hasStopped = regexp.MustCompile(`not sent|Enter confirms|choose a room|Enter opens · Tab`).MatchString(result.screen)
 	result.counts = storesAfterChoice(steps, result.stored)
 	result.asksForRoom = slices.ContainsFunc(steps, func(s pacedStep[keystroke]) bool { return s.step.asksForRoom() })
 	return result
@@ -171,6 +175,12 @@ func (site clientSite) newDesk(t *testing.T, hasLongRoom bool) *terminalDesk {
 	go io.Copy(&d.output, conn) //nolint:errcheck // it ends with the connection
 	t.Cleanup(func() { conn.Close() })
 	d.startTerminalClient(opts, d.link)
+	for range 4 { // Offline, a room that was never open has no messages to select.
+		d.send(keystroke{key: "Ctrl-N"}.encode())
+		time.Sleep(time.Second)
+	}
+	d.post("bob", "@bob,ps42", "anyone?")
+	time.Sleep(time.Second)
 	return d
 }
 

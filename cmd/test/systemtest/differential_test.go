@@ -131,8 +131,9 @@ func (d differential[S]) run(t *testing.T, enough int) {
 	if userSeeds == "" && counted < enough && !t.Failed() {
 		t.Errorf("%d seeds stored a message after a choice or an edit, want %d", counted, enough)
 	}
-	if counted >= 50 && stopped*10 >= played { // The share of a few seeds means nothing.
-		t.Error("a tenth or more of the hurried runs stopped")
+	// A search or a new room cannot open during an outage.
+	if counted >= 50 && stopped*5 >= played { // The share of a few seeds means nothing.
+		t.Error("a fifth or more of the hurried runs stopped")
 	}
 }
 
