@@ -9,6 +9,12 @@ services:
       PX_RESTORE: ${PX_RESTORE:-off}
     ports: ["443:8443"]
     volumes: ["data:/data", "backup:/backup"]
+    working_dir: /backup # for the files of px export and px import
+    healthcheck:
+      test: [CMD, /px, status]
+      interval: 30s
+      timeout: 25s
+      start_period: 5m # a restore precedes the start
     read_only: true
     restart: unless-stopped
     stop_grace_period: 1m
