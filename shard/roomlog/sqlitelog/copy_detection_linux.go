@@ -1,6 +1,7 @@
 package sqlitelog
 
 import (
+	"errors"
 	"fmt"
 	"time"
 
@@ -9,10 +10,17 @@ import (
 
 // dirFingerprint identifies a directory by inode and creation time, which differ for any file-level copy. A disk
 // snapshot has the same fingerprint: the device number would distinguish it, but changes when a host or container
-// restarts. createdAt is the creation time, or zero if the file system does not record it.
+// restarts. createdAt is the creation time, or zero if the file system or the kernel does not report it.
 func dirFingerprint(dir string) (fingerprint string, createdAt time.Time, err error) {
 	var st unix.Statx_t
-	if err := unix.Statx(unix.AT_FDCWD, dir, 0, unix.STATX_INO|unix.STATX_BTIME, &st); err != nil {
+	err = unix.Statx(unix.AT_FDCWD, dir, 0, unix.STATX_INO|unix.STATX_BTIME, &st)
+	// Linux before 4.11 lacks statx, and the seccomp filters of old container engines reject it.
+	if errors.Is(err, unix.ENOSYS) || errors.Is(err, unix.EPERM) {
+		var basic unix.Stat_t
+		err = unix.Stat(dir, &basic)
+		st.Ino = basic.Ino
+	}
+	if err != nil {
 		return "", time.Time{}, fmt.Errorf("cannot inspect %s in the data directory: %w", dir, err)
 	}
 	if st.Mask&unix.STATX_BTIME != 0 {

@@ -7,9 +7,13 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"sync"
 	"testing"
+	"unsafe"
+
+	"golang.org/x/sys/unix"
 
 	"positivity-exchange/membership"
 	"positivity-exchange/shard/roomlog"
@@ -109,6 +113,44 @@ func TestOnlyCopiedDirectoryGetsNewIdentity(t *testing.T) {
 				}
 			})
 		}
+	}
+}
+
+// failStatx makes the system call statx fail in the calling goroutine, whose thread ends with it.
+func failStatx(t *testing.T, errno unix.Errno) {
+	t.Helper()
+	runtime.LockOSThread()
+	rules := []unix.SockFilter{
+		{Code: unix.BPF_LD | unix.BPF_W | unix.BPF_ABS}, // the number of the call
+		{Code: unix.BPF_JMP | unix.BPF_JEQ, K: unix.SYS_STATX, Jf: 1},
+		{Code: unix.BPF_RET, K: unix.SECCOMP_RET_ERRNO | uint32(errno)},
+		{Code: unix.BPF_RET, K: unix.SECCOMP_RET_ALLOW},
+	}
+	if err := unix.Prctl(unix.PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0); err != nil {
+		t.Fatal(err)
+	}
+	filter := unix.SockFprog{Len: uint16(len(rules)), Filter: &rules[0]}
+	if _, _, err := unix.Syscall(unix.SYS_SECCOMP, unix.SECCOMP_SET_MODE_FILTER, 0, uintptr(unsafe.Pointer(&filter))); err != 0 {
+		t.Skip("cannot install a seccomp filter:", err)
+	}
+}
+
+func TestCopyIsDetectedWithoutStatx(t *testing.T) {
+	for _, errno := range []unix.Errno{unix.ENOSYS, unix.EPERM} {
+		t.Run(errno.Error(), func(t *testing.T) {
+			failStatx(t, errno)
+			dir, copied := t.TempDir(), t.TempDir()
+			was := openAsNode(t, dir)
+			if is := openAsNode(t, dir); is != was {
+				t.Errorf("after a restart, got the identity %s, want %s", is, was)
+			}
+			if err := os.CopyFS(copied, os.DirFS(dir)); err != nil {
+				t.Fatal(err)
+			}
+			if openAsNode(t, copied) == was {
+				t.Error("the copy has the original's identity")
+			}
+		})
 	}
 }
 
