@@ -42,6 +42,65 @@ func TestChartUsesOrRejectsEachValue(t *testing.T) {
 	}
 }
 
+// Helm reads every number in a values file as a float, and off as false.
+func TestChartRendersOrRejectsEachType(t *testing.T) {
+	requireProgram(t, "helm")
+	const rejected = ""
+	for _, c := range []struct{ values, want string }{
+		{"image: {tag: 20270101}", `"px:20270101"`},
+		{"image: {tag: 0}", `"px:0"`},
+		{"image: {tag: '1.10'}", `"px:1.10"`},
+		{"image: {tag: null}", `"px:` + app.Release},
+		{"image: {tag: 1.10}", rejected},
+		{"image: {tag: 12345678901234567890}", rejected},
+		{"image: {pullSecrets: [a]}", `- name: "a"`},
+		{"image: {pullSecrets: [{name: a}]}", `- name: "a"`},
+		{"image: {pullSecrets: [{secret: a}]}", rejected},
+		{"extraArgs: [--history, 20000000]", `- "20000000"`},
+		{"extraArgs: [--rate-limit, 0.5]", `- "0.5"`},
+		{"extraArgs: [--retention, off]", rejected},
+		{"extraArgs: [{a: b}]", rejected},
+		{"extraEnv: [A=b]", rejected},
+		{"extraEnv: [{name: A, value: 1}]", rejected},
+		{"extraVolumes: [a]", rejected},
+		{"extraVolumeMounts: [a]", rejected},
+		{"tolerations: [a]", rejected},
+		{"nodeSelector: {a: true}", rejected},
+		{"trustedProxies: [{cidr: 10.0.0.0/8}]", rejected},
+		{"volumes: {data: {size: 10000000000}}", "storage: 10000000000"},
+		{"volumes: {data: {size: [1Gi]}}", rejected},
+		{"volumes: {data: {storageClass: {name: a}}}", rejected},
+		{"resources: {limits: 1Gi}", rejected},
+		{"service: {type: 'a # b'}", rejected},
+		{"clusterDomain: 'a: b'", rejected},
+		{"machines: null", rejected},
+		{"enabled: false", rejected},
+	} {
+		helm := exec.Command("helm", "template", "px", root+"/resources/package/chart", "--values", "-",
+			"--set", "image.repository=px,url=https://chat.example.org")
+		helm.Stdin = strings.NewReader(c.values)
+		out, errs, status := runCommand(helm)
+		if (status != 0) != (c.want == rejected) || !strings.Contains(out, c.want) {
+			t.Errorf("%s: got status %d, %s; want the output %q", c.values, status, errs, c.want)
+		}
+	}
+}
+
+func TestChartIsAnOptionalSubchart(t *testing.T) {
+	requireProgram(t, "helm")
+	parent := t.TempDir()
+	shell(t, root, `mkdir "$0/charts"; cp -r resources/package/chart "$0/charts/px"`, parent)
+	shell(t, parent, `echo "$0" >Chart.yaml`,
+		`{apiVersion: v2, name: parent, version: 1.0.0, dependencies: [{name: px, version: "*", condition: px.enabled}]}`)
+	for _, isEnabled := range []bool{true, false} {
+		values := fmt.Sprint("px.image.repository=px,px.url=https://chat.example.org,px.enabled=", isEnabled)
+		out, errs, status := runCommand(exec.Command("helm", "template", "chat", parent, "--set", values))
+		if status != 0 || strings.Contains(out, "StatefulSet") != isEnabled {
+			t.Errorf("enabled=%v: got status %d, %s%s", isEnabled, status, errs, out)
+		}
+	}
+}
+
 // TestLongChartFirstStart also wipes the founder halfway, and in the end a majority.
 func TestLongChartFirstStart(t *testing.T) {
 	testlevel.Long(t)

@@ -9,9 +9,9 @@ existingSecret: px
 
 image:
   repository: '' # required
-  tag: '' # default: the chart's appVersion
+  tag: '' # default: the chart's appVersion. Quote a tag such as '1.0' or '007', which YAML reads as a number.
   pullPolicy: ''
-  pullSecrets: [] # names of Secrets
+  pullSecrets: [] # Secrets, each as NAME or {name: NAME}
 
 ingress:
   enabled: false

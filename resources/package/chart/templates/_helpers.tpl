@@ -32,6 +32,11 @@ capabilities: {drop: [ALL]}
 {{- toJson $merged }}
 {{- end }}
 
+{{/* Prints a string or a number, and nothing for null. Helm itself prints 20270101 as 2.0270101e+07. */}}
+{{- define "px.text" -}}
+{{ if kindIs "string" . }}{{ . }}{{ else if not (kindIs "invalid" .) }}{{ toJson . }}{{ end }}
+{{- end }}
+
 {{/* The domain in which the headless Service names the pods. */}}
 {{- define "px.domain" -}}
 {{ .Release.Name }}-peers.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}

@@ -1,3 +1,6 @@
+{{- if eq (toJson .Values.enabled) "false" }}
+{{- fail "enabled=false requires a parent chart whose dependency has a condition, such as px.enabled" }}
+{{- end -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -38,12 +41,12 @@ spec:
       {{- with .Values.image.pullSecrets }}
       imagePullSecrets:
         {{- range . }}
-        - name: {{ quote . }}
+        - name: {{ if kindIs "map" . }}{{ quote .name }}{{ else }}{{ include "px.text" . | quote }}{{ end }}
         {{- end }}
       {{- end }}
       containers:
         - name: px
-          image: "{{ required "set image.repository" .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
+          image: "{{ required "set image.repository" .Values.image.repository }}:{{ include "px.text" .Values.image.tag | default .Chart.AppVersion }}"
           {{- with .Values.image.pullPolicy }}
           imagePullPolicy: {{ . }}
           {{- end }}
@@ -69,7 +72,7 @@ spec:
             - --new-cluster
             {{- end }}
             {{- range .Values.extraArgs }}
-            - {{ quote . }}
+            - {{ include "px.text" . | quote }}
             {{- end }}
           env:
             - name: POD_NAME
@@ -116,10 +119,10 @@ spec:
         name: {{ $name }}
       spec:
         accessModes: [ReadWriteOnce]
-        {{- with $volume.storageClass }}
+        {{- with include "px.text" $volume.storageClass }}
         storageClassName: {{ quote . }}
         {{- end }}
         resources:
           requests:
-            storage: {{ $volume.size }}
+            storage: {{ include "px.text" $volume.size }}
     {{- end }}
