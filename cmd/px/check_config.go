@@ -5,10 +5,13 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"os"
+	"path/filepath"
 
 	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/cmd/internal/cmdline"
+	"positivity-exchange/cmd/internal/service"
 	"positivity-exchange/membership"
 )
 
@@ -61,8 +64,41 @@ func withConfigCheck(run cli.ActionFunc) cli.ActionFunc {
 		if err != nil && (hasExplicitSecret(c) || !errors.Is(err, fs.ErrNotExist)) { // The first start generates DIR/secret.
 			return err
 		}
+		if err := checkDirsWritable(c); err != nil {
+			return err
+		}
 		return printConfigValid(c)
 	}
+}
+
+// checkDirsWritable returns an error if a node could not write to its data directory or its backup directory.
+func checkDirsWritable(c *cli.Context) error {
+	var dirs []string
+	if data := c.String("data"); c.String("store") == "" {
+		dirs = append(dirs, data)
+		for _, name := range []string{"partitions", "roll", "store"} { // A chown without -R misses these.
+			if dir := filepath.Join(data, name); exists(dir) {
+				dirs = append(dirs, dir)
+			}
+		}
+	}
+	if backup := optionalPath(c, "backup"); backup != "" {
+		dirs = append(dirs, backup)
+	}
+	for _, dir := range dirs {
+		existing := dir
+		for !exists(existing) && existing != filepath.Dir(existing) {
+			existing = filepath.Dir(existing)
+		}
+		switch err := service.CheckWritable(existing); {
+		case err == nil:
+		case existing == dir:
+			return &fs.PathError{Op: "cannot write to directory", Path: dir, Err: err}
+		case !service.IsSwitched(): // A missing directory is no error, because systemd or a mount may yet provide it.
+			fmt.Fprintf(c.App.ErrWriter, "px: warning: UID %d cannot create the directory %s: %v\n", os.Geteuid(), dir, err)
+		}
+	}
+	return nil
 }
 
 func printConfigValid(c *cli.Context) error {

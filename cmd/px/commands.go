@@ -90,7 +90,7 @@ func newApp() *cli.App {
 			"example: px send --user ada --room general Hello",
 		Description: "px up starts a local cluster and opens the client. px COMMAND --help describes a command, and px help TOPIC " +
 			"prints a page of the manual.",
-		Commands:       withFlagValidation(withOptionLineCheck(withEnvFile(withTLS(cmdline.Flatten(commandGroups()))))),
+		Commands:       withFlagValidation(withOptionLineCheck(withUIDHint(withEnvFile(withTLS(cmdline.Flatten(commandGroups())))))),
 		Writer:         os.Stdout,
 		ErrWriter:      os.Stderr,
 		HideHelp:       true, // cmdline.FlagsFirst turns --help into px help.

@@ -3,9 +3,12 @@ package main
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
+	"syscall"
 
 	"github.com/urfave/cli/v2"
 
@@ -46,4 +49,28 @@ func resolveDataDirEarly(c *cli.Context) error {
 		}
 	}
 	return resolveDataDir(c)
+}
+
+// withUIDHint adds the UID to the file permission errors of the commands that write to volumes. In a container, the
+// image chooses that UID, so the owner of the volume does not know it.
+func withUIDHint(commands []*cli.Command) []*cli.Command {
+	for _, command := range commands {
+		if !isServer(command) && !slices.Contains([]string{"backup", "export", "import"}, command.Name) {
+			continue
+		}
+		action := command.Action
+		command.Action = func(c *cli.Context) error {
+			err := action(c)
+			path, isFile := errors.AsType[*fs.PathError](err)
+			switch uid := os.Getuid(); {
+			case !isFile, uid <= 0: // Root switches between users, and Windows has no UIDs.
+			case errors.Is(path, syscall.EACCES):
+				return fmt.Errorf("%w; px runs as UID %d, so give that user access, as with chown -R %[2]d", err, uid)
+			case errors.Is(path, syscall.EROFS):
+				return fmt.Errorf("%w; use a volume that is writable for UID %d", err, uid)
+			}
+			return err
+		}
+	}
+	return commands
 }

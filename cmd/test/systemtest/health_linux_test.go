@@ -155,6 +155,7 @@ func TestCheckConfigReadsFilesAsTheServiceUser(t *testing.T) {
 	}
 	state := filepath.Join(dir, "cluster.json")
 	err = errors.Join(os.WriteFile(state, nil, 0o600), os.Chmod(filepath.Dir(dir), 0o755), os.Chmod(dir, 0o755))
+	err = errors.Join(err, os.Chown(dir, nobody, nobody))
 	if err := errors.Join(err, os.Chown(state, nobody, nobody), os.Chown(files.Cert, nobody, nobody)); err != nil {
 		t.Fatal(err)
 	}

@@ -1,0 +1,55 @@
+package systemtest
+
+import (
+	"errors"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+)
+
+func TestUnwritableVolumeNamesTheUID(t *testing.T) {
+	t.Parallel()
+	if os.Getuid() != 0 {
+		t.Skip("px runs as another user here")
+	}
+	dir, err := os.MkdirTemp("", "px-test-nobody-")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { os.RemoveAll(dir) })
+	if err := errors.Join(os.Chmod(dir, 0o755), os.Chmod(filepath.Dir(pxBinary()), 0o755)); err != nil {
+		t.Fatal(err)
+	}
+	shell(t, dir, `mkdir -m 755 own volume mixed mixed/partitions; mkdir -m 700 closed; chown 65534 own mixed`, "")
+	own := filepath.Join(dir, "own")
+	startAsNobody(t, own, "shard", "--name", "s1")
+	sendMessages(t, startAsNobody(t, own, "router", "--http", "off").addr("client"), "general", "hello")
+	shell(t, dir, `"$0" export --data own - >rooms.jsonl; chmod 644 rooms.jsonl`, pxBinary())
+
+	for line, want := range map[string]int{
+		"up --data volume":                             exitFailed,
+		"up --data closed":                             exitFailed,
+		"up --data volume --machine " + freeAddr(t):    exitFailed,
+		"router --data volume":                         exitFailed,
+		"shard --name s1 --data volume":                exitFailed,
+		"import --data volume rooms.jsonl":             exitFailed,
+		"export --data own volume/rooms.jsonl":         exitFailed,
+		"backup --data own volume":                     exitFailed,
+		"up --check-config --data volume":              exitFailed,
+		"up --check-config --data closed":              exitFailed,
+		"up --check-config --data mixed":               exitFailed,
+		"up --check-config --data own --backup volume": exitFailed,
+		"router --check-config --data volume":          exitFailed,
+		"up --check-config --data volume/new/px":       0,
+	} {
+		cmd := exec.CommandContext(testContext(t), pxBinary(), strings.Fields(line)...)
+		cmd.Dir = dir
+		cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: nobody, Gid: nobody}}
+		if _, errs, status := runCommand(cmd); status != want || strings.Count(errs, "UID 65534") != 1 {
+			t.Errorf("px %s: got status %d and %q, want %d and the UID", line, status, errs, want)
+		}
+	}
+}
