@@ -169,7 +169,7 @@ func dialFailureReason(err error) string {
 		return "the server is not a px router"
 	case errors.As(err, &name) && !name.IsTimeout:
 		return name.Err
-	case err == nil, err == errSilentRouter, errors.Is(err, context.DeadlineExceeded), errors.As(err, &slow) && slow.Timeout():
+	case err == nil, err == errSilentRouter, err == errNoAnswer, errors.Is(err, context.DeadlineExceeded), errors.As(err, &slow) && slow.Timeout():
 		return "no response"
 	case errors.Is(err, io.EOF):
 		return "the server closed the connection"

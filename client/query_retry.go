@@ -39,6 +39,9 @@ func ask[Answer comms.Event](ctx context.Context, s *Session, q *query) (answer 
 	e, err := s.awaitResponse(ctx, q)
 	if err != nil && err == ctx.Err() {
 		err = s.runOnLoop(context.Background(), func() error {
+			if q.refusal == nil && q.link != nil {
+				q.refusal = s.wrongPublicAddr(q.link, errNoAnswer)
+			}
 			q.withdraw()
 			return s.timeoutError(err, q.refusal)
 		})

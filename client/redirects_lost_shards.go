@@ -1,11 +1,14 @@
 package client
 
 import (
+	"cmp"
 	"errors"
+	"fmt"
 	"time"
 
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/tlsconn"
+	"positivity-exchange/comms/wsconn"
 )
 
 const (
@@ -91,6 +94,7 @@ func (s *Session) shardLost(l *link, err error) {
 	if l.closed {
 		return // The loss of this connection has already been handled.
 	}
+	err = cmp.Or(s.wrongPublicAddr(l, err), err)
 	l.err = err
 	s.closeShard(l)
 	if s.closing {
@@ -106,6 +110,22 @@ func (s *Session) shardLost(l *link, err error) {
 			r.connectionLost(err)
 		}
 	}
+}
+
+// wrongPublicAddr explains why l failed with cause, if the router responds but its --public address never has, as when
+// a container's port is published under another number. Otherwise it returns nil. The error is a RefusedError, because
+// front ends display only those as the reason for a wait.
+func (s *Session) wrongPublicAddr(l *link, cause error) error {
+	router := s.routers.current
+	if router == nil || s.shards.reached || l.addr != s.shards.public || wsconn.IsURL(l.addr) {
+		return nil
+	}
+	if _, isRefused := errors.AsType[*RefusedError](cause); isRefused || tlsconn.IsConfigError(cause) {
+		return nil
+	}
+	return &RefusedError{Code: comms.CodeNotReady, Message: fmt.Sprintf(
+		"cannot use %s, the server's --public address: %s; set --public to an address that clients reach, such as %s",
+		l.addr, dialFailureReason(cause), router.addr)}
 }
 
 // closeShard closes a shard connection and removes it from the session.

@@ -220,6 +220,9 @@ func (l *link) dispatchResponse(e comms.Event) comms.Command {
 	if i < 0 {
 		return nil
 	}
+	if located, ok := e.(comms.Located); ok && located.Shard == l.name && located.Addr != l.addr {
+		l.session.shards.public = located.Addr
+	}
 	r := l.requests[i]
 	l.session.dirty.add(r.room) // The response may change the room's state.
 	l.requests = slices.Delete(l.requests, i, i+1)

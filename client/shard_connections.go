@@ -18,6 +18,9 @@ type shards struct {
 	// it until it responds again. Other shards may redirect the session back to it, as they cannot know whether
 	// clients can reach it.
 	suspects map[string]time.Duration
+
+	public  string // the address at which the router offers to relay rooms, if the session dialed it at another
+	reached bool   // a shard or a relaying router has accepted a hello
 }
 
 // maxKnownShards is how many shard addresses the session remembers.
@@ -58,6 +61,7 @@ func (s *Session) handleShardEvent(l *link, e comms.Event) {
 	switch e := e.(type) {
 	case comms.Welcome:
 		l.handleWelcome(e.Name)
+		s.shards.reached = true
 		s.dirty.markAll() // Rooms may be waiting for this handshake before they send their joins.
 		s.ticket.setFromShard(e.Ticket)
 	case comms.Ticket:

@@ -65,6 +65,8 @@ func (s State) Status(r *Room, width int, narrow bool) string {
 		add(rankLink, "offline: "+s.Offline, "offline")
 	case !r.Joined && s.Router.Up && !s.Browser && refusal.Code(r.Link.Err) == comms.CodeNoShard:
 		add(rankLink, refusal.NoShardAdvice, "no shard")
+	case !r.Joined && s.Router.Up && !s.Browser && refusal.Code(r.Link.Err) == comms.CodeNotReady && seconds >= 3:
+		add(rankLink, markup.Clean(r.Link.Err.Error()), "") // The reason may be a wrong --public address.
 	case r.Link.State == client.LinkReconnecting && seconds >= 1: // An ordinary room move takes less than a second.
 		room := *r
 		if !s.Router.Up {

@@ -2,6 +2,9 @@ package systemtest
 
 import (
 	"errors"
+	"net"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -51,5 +54,49 @@ func TestUnwritableVolumeNamesTheUID(t *testing.T) {
 		if _, errs, status := runCommand(cmd); status != want || strings.Count(errs, "UID 65534") != 1 {
 			t.Errorf("px %s: got status %d and %q, want %d and the UID", line, status, errs, want)
 		}
+	}
+}
+
+func TestRemappedPortNamesPublic(t *testing.T) {
+	t.Parallel()
+	web := httptest.NewServer(http.NotFoundHandler())
+	t.Cleanup(web.Close)
+	silent, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { silent.Close() })
+	other := freeAddr(t)
+	start(t, "router", "--data", t.TempDir(), "--gossip", "127.0.0.1:0", "--http", "off", "--listen", other, "--public", other)
+
+	for name, public := range map[string]string{
+		"closed": freeAddr(t), "web server": web.Listener.Addr().String(), "silent": silent.Addr().String(), "other px": other,
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			router := freeAddr(t)
+			start(t, "up", "--shards", "1", "--data", t.TempDir(), "--gossip", "127.0.0.1:0", "--http", "off",
+				"--listen", router, "--public", public)
+			want := public + ", the server's --public address"
+			results := make(chan string)
+			lines := []string{"send --timeout 10s --room general hello", "tail --no-follow general", "search general hello"}
+			for _, line := range lines {
+				go func() {
+					command, args, _ := strings.Cut(line, " ")
+					_, errs, _ := pxWithDefaultTimeout(append([]string{command, "--router", router}, strings.Fields(args)...)...)
+					results <- line + ": " + errs
+				}()
+			}
+			for range lines {
+				if got := <-results; !strings.Contains(got, want) {
+					t.Errorf("got %q, want %q", got, want)
+				}
+			}
+			if name == "closed" && !t.Failed() {
+				client := pxBinary() + " client --room general --router " + router
+				newTerminal(t).open("full-screen", 80, 24, client+" --user ada").seeText("--public")
+				newTerminal(t).open("plain", 200, 24, client+" --user bob --plain").seeText(want)
+			}
+		})
 	}
 }
