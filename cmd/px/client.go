@@ -199,6 +199,8 @@ func fullScreenUnavailableReason() string {
 	switch name := os.Getenv("TERM"); {
 	case !xterm.IsTerminal(int(os.Stdin.Fd())) || !xterm.IsTerminal(int(os.Stdout.Fd())):
 		return "input or output is not a terminal"
+	case runtime.GOOS != "windows" && !service.HasTerminal(): // as under setsid or su -c
+		return "px has no controlling terminal"
 	case runtime.GOOS != "windows" && term.IsLineTerminal(name):
 		return fmt.Sprintf("the terminal does not support full-screen programs (TERM=%q)", name)
 	case runtime.GOOS != "windows" && !term.SupportsTerminal(name):

@@ -28,7 +28,7 @@ func WithSignals(ctx context.Context, editing func() bool, exitCode int) (contex
 	if !signal.Ignored(syscall.SIGHUP) { // Under nohup, px must outlive the terminal.
 		signal.Notify(signals, syscall.SIGHUP)
 	}
-	hadTerminal := watchTerminal(ctx, hasTerminal)
+	hadTerminal := watchTerminal(ctx, HasTerminal)
 	go func() {
 		for s := range signals {
 			switch stopping := ctx.Err() != nil; {
@@ -52,8 +52,8 @@ func HandleReload(ctx context.Context, reload func()) {
 	ctx.Value(hangupKey{}).(*atomic.Pointer[func()]).Store(&reload)
 }
 
-// hasTerminal reports whether px has a controlling terminal, regardless of redirections. A service has none.
-func hasTerminal() bool {
+// HasTerminal reports whether px has a controlling terminal, regardless of redirections. A service has none.
+func HasTerminal() bool {
 	f, err := os.Open("/dev/tty")
 	if err != nil {
 		return false
@@ -84,7 +84,7 @@ func watchTerminal(ctx context.Context, isOpen func() bool) *atomic.Bool {
 // half a second for the terminal to disappear.
 func isTerminalClosing() bool {
 	for range 25 {
-		if !hasTerminal() {
+		if !HasTerminal() {
 			return true
 		}
 		time.Sleep(20 * time.Millisecond)

@@ -100,3 +100,16 @@ func TestRemappedPortNamesPublic(t *testing.T) {
 		})
 	}
 }
+
+// Under setsid, the standard streams are a terminal, but /dev/tty cannot be opened.
+func TestCommandsRunWithoutControllingTerminal(t *testing.T) {
+	t.Parallel()
+	router := freeAddr(t)
+	open := func(name, args string) *pane {
+		// The end of the terminal sends no signal to another session.
+		return newTerminal(t).open(name, 200, 50, "sh -c 'setsid setpriv --pdeathsig KILL "+pxBinary()+" "+args+"; cat'")
+	}
+	open("up", "up --shards 1 --http off --gossip 127.0.0.1:0 --listen "+router+" --data "+t.TempDir()).seeText("ready router")
+	sendMessages(t, router, "general", "hello")
+	open("client", "client --user ada --room general --router "+router).seeText("hello")
+}
