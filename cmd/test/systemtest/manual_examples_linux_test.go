@@ -83,7 +83,7 @@ var manualExamples = map[string]manualExample{
 	"benchmarks":   {exempt: "its commands measure for minutes on an idle host"},
 	"bots":         {exempt: "TestLongManualBotsDoTheirTask runs its bots"},
 	"commands":     {exempt: "it is generated from the help, whose examples TestDocumentedCommandLinesParse covers"},
-	"containers":   {exempt: "it requires a container engine; TestLongChartFirstStart runs the chart's commands"},
+	"containers":   {exempt: "scripts/container runs the image, and TestLongChartFirstStart the chart's commands"},
 	"contributing": {exempt: "its first example runs the tests"},
 	"install":      {exempt: "its first example builds px, as TestMain does; scripts/setup installs the package"},
 	"nats":         {exempt: "scripts/three-machines runs this setup"},
