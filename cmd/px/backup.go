@@ -15,6 +15,9 @@ import (
 	"positivity-exchange/shard/roomlog/transfer"
 )
 
+// backupSkipped is what px backup --skip-unused prints if it does nothing. px up looks for this text.
+const backupSkipped = "skipped the daily backup, because the server has no accounts and no messages"
+
 func backupCommand() *cli.Command {
 	return &cli.Command{
 		Name: "backup", Usage: "make the daily backup in a directory, and keep a week of them",
@@ -63,6 +66,7 @@ func runBackup(c *cli.Context) error {
 		return err
 	}
 	if c.Bool("skip-unused") && isUnusedServer(c) {
+		printNote(backupSkipped)
 		return nil
 	}
 	return backupdir.Run(c.Context, opts)

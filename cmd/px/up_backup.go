@@ -154,8 +154,8 @@ func startBackups(c *cli.Context, logger *slog.Logger) (stop func()) {
 			backupdir.Nightly(ctx, dir, c.String("data"), func() (isSkipped bool) {
 				output, err := runBackupProcess(ctx, c, dir)
 				switch {
-				case err == nil && output == "":
-					logger.Info("skipped the daily backup, because the server has no accounts and no messages")
+				case err == nil && strings.Contains(output, backupSkipped):
+					logger.Info(backupSkipped)
 					return true
 				case err == nil:
 					logger.Info("made the daily backup", "output", output)

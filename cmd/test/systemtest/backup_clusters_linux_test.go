@@ -88,7 +88,7 @@ func TestEmptyServerDoesNotBuryABackup(t *testing.T) {
 	start(t, singleServerArgs(s.data, "--setup")...).kill()
 	empty := start(t, singleServerArgs(s.data, "--setup", "--restore", s.backup)...)
 	testwait.Until(t, "the warning", func() bool { return strings.Contains(empty.log(), "--restore has no effect") })
-	s.run(0, "", "--skip-unused")
+	s.run(0, "skipped the daily backup", "--skip-unused")
 	if made := s.find("cluster-*"); len(made) > 0 {
 		t.Errorf("the scheduled backup of an empty server has created %q", made)
 	}
