@@ -27,7 +27,7 @@ func withConfigCheck(run cli.ActionFunc) cli.ActionFunc {
 		if err := checkNotNested(c.String("data")); err != nil && !c.Bool("new-cluster") {
 			return permanentError{err}
 		}
-		warnOfNested(c.String("data"))
+		warnOfNested(c.App.ErrWriter, c.String("data"))
 		if !c.Bool("check-config") {
 			return run(c)
 		}

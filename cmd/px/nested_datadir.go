@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -9,6 +10,7 @@ import (
 	"time"
 
 	"positivity-exchange/cmd/internal/machine/agent"
+	"positivity-exchange/cmd/internal/ops/setup"
 )
 
 // rsync without a trailing slash, and tar with a full path, put a data directory below its destination. px would then
@@ -32,11 +34,11 @@ func checkNotNested(dir string) error {
 }
 
 // warnOfNested names the subdirectories with rooms that checkNotNested accepts, because they may be spare copies.
-func warnOfNested(dir string) {
+func warnOfNested(w io.Writer, dir string) {
 	for _, nested := range subdirectories(dir) {
-		if exists(filepath.Join(nested, "partitions")) {
-			printNote("warning: %s has room files that px does not serve; if you meant to copy them to %s, "+
-				`see "Moving to another server" in px help backup`, nested, dir)
+		if exists(filepath.Join(nested, "partitions")) && !setup.IsRecoveryDir(filepath.Base(nested)) {
+			fmt.Fprintf(w, "px: warning: %s has room files that px does not serve; if you meant to copy them to %s, "+
+				"see \"Moving to another server\" in px help backup\n", nested, dir)
 		}
 	}
 }

@@ -41,3 +41,17 @@ func TestNestedDataDirectories(t *testing.T) {
 		}
 	}
 }
+
+func TestDataThatARecoveryKeepsCausesNoWarning(t *testing.T) {
+	for name, want := range map[string]bool{"px": true, "recovery": false, "old-m1": false} {
+		dir := t.TempDir()
+		if err := os.MkdirAll(filepath.Join(dir, name, "partitions"), 0o700); err != nil {
+			t.Fatal(err)
+		}
+		var got strings.Builder
+		warnOfNested(&got, dir)
+		if (got.Len() > 0) != want {
+			t.Errorf("%s: got %q, want a warning: %t", name, &got, want)
+		}
+	}
+}

@@ -23,6 +23,11 @@ const (
 	moved, imported = "moved", "imported"
 )
 
+// IsRecoveryDir reports whether px setup --recover keeps a machine's earlier data in the subdirectory with this name.
+func IsRecoveryDir(name string) bool {
+	return name == recoveryDir || strings.HasPrefix(name, oldDataPrefix)
+}
+
 func (p *planner) recoveryProgress() string { return p.Read(filepath.Join(p.Data, progressFile)) }
 
 // planRecovery turns a survivor of a cluster into the first machine of a new one, at the same address and with
