@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"os"
 	"time"
 
 	"positivity-exchange/comms"
@@ -22,7 +23,8 @@ type Contents struct {
 	Damaged bool // the export ended with an IncompleteError
 	IsUsed  bool // it has an account or a message; see showsUse
 	// Origin is the ID of the first record of accounts.Room, which is never truncated. It is empty if there is none.
-	Origin string
+	Origin   string
+	Modified time.Time // the file's modification time; zero if the file cannot be opened
 
 	storage string
 	marks   map[historyMark]bool
@@ -61,12 +63,24 @@ func StorageID(r io.Reader) string {
 	return ""
 }
 
-// ReadContents reads a whole export. If that is truncated or invalid, it returns an error, and describes the part that
-// precedes the error.
-func ReadContents(r io.Reader, partitions int) (Contents, error) {
-	in := newImportReader(r)
+// ReadContents reads the whole export at path. If that is truncated or invalid, it returns an error, and describes the
+// part that precedes the error.
+func ReadContents(path string, partitions int) (Contents, error) {
+	f, err := os.Open(path)
+	if err != nil {
+		return Contents{}, err
+	}
+	defer f.Close()
+	info, err := f.Stat()
+	if err != nil {
+		return Contents{}, err
+	}
+	in := newImportReader(f)
 	h, err := in.readHeader(partitions)
-	c := Contents{Newest: time.UnixMilli(0), storage: h.Log, marks: map[historyMark]bool{}, ends: map[string]roomEnd{}}
+	c := Contents{
+		Newest: time.UnixMilli(0), Modified: info.ModTime(),
+		storage: h.Log, marks: map[historyMark]bool{}, ends: map[string]roomEnd{},
+	}
 	for partition := 0; err == nil; {
 		var line any
 		line, err = in.next()

@@ -3,6 +3,8 @@ package transfer
 import (
 	"bytes"
 	"errors"
+	"os"
+	"path/filepath"
 	"testing"
 
 	"positivity-exchange/comms"
@@ -25,8 +27,10 @@ func logWith(t *testing.T, epoch uint64, r roomlog.Record) roomlog.Log {
 func contentsOf(t *testing.T, log roomlog.Log) (Contents, *bytes.Buffer) {
 	var export bytes.Buffer
 	_, exportErr := Export(t.Context(), log, &export, options)
-	contents, err := ReadContents(bytes.NewReader(export.Bytes()), partitions)
-	if err := errors.Join(exportErr, err); err != nil {
+	path := filepath.Join(t.TempDir(), "rooms.jsonl")
+	writeErr := os.WriteFile(path, export.Bytes(), 0o600)
+	contents, err := ReadContents(path, partitions)
+	if err := errors.Join(exportErr, writeErr, err); err != nil {
 		t.Fatal(err)
 	}
 	return contents, &export

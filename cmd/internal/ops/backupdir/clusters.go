@@ -116,7 +116,7 @@ func (b *backup) ownerOfExport(ctx context.Context, path string, related map[str
 	case related[storage]:
 		return thisCluster, nil
 	}
-	contents, readErr := b.readContents(path)
+	contents, readErr := transfer.ReadContents(path, b.transfer.Partitions)
 	related[storage], err = contents.IsRelatedToLog(ctx, b.log, b.transfer.Partitions)
 	switch {
 	case related[storage]:
@@ -135,13 +135,4 @@ func storageOf(path string) (string, error) {
 	}
 	defer f.Close()
 	return transfer.StorageID(f), nil
-}
-
-func (b *backup) readContents(path string) (transfer.Contents, error) {
-	f, err := os.Open(path)
-	if err != nil {
-		return transfer.Contents{}, err
-	}
-	defer f.Close()
-	return transfer.ReadContents(f, b.transfer.Partitions)
 }

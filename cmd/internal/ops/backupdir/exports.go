@@ -123,7 +123,7 @@ func (b *backup) isUnrestored(ctx context.Context, name string) bool {
 	if storage, _ := storageOf(b.path(name)); storage == "" || storage == b.log.Identity() {
 		return false
 	}
-	contents, err := b.readContents(b.path(name))
+	contents, err := transfer.ReadContents(b.path(name), b.transfer.Partitions)
 	return err != nil || (contents.IsUsed && !contents.IsContainedIn(ctx, b.log))
 }
 

@@ -3,7 +3,6 @@ package setup
 import (
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -19,29 +18,19 @@ import (
 // export is a file that px export has written.
 type export struct {
 	transfer.Contents
-	path     string
-	modified time.Time // zero if the file cannot be opened
+	path string
 }
 
 func readExport(path string) (export, error) {
-	f, err := os.Open(path)
-	if err != nil {
-		return export{path: path}, err
-	}
-	defer f.Close()
-	info, err := f.Stat()
-	if err != nil {
-		return export{path: path}, err
-	}
-	contents, err := transfer.ReadContents(f, membership.Partitions)
-	return export{Contents: contents, path: path, modified: info.ModTime()}, err
+	contents, err := transfer.ReadContents(path, membership.Partitions)
+	return export{Contents: contents, path: path}, err
 }
 
 // compareExports compares the records, because a copy of the directory may lack the files' times. Those decide a tie,
 // which one record from a wrong clock can cause.
 func compareExports(a, b export) int {
 	if a.Newest.Equal(b.Newest) {
-		return a.modified.Compare(b.modified)
+		return a.Modified.Compare(b.Modified)
 	}
 	return a.Newest.Compare(b.Newest)
 }
@@ -116,7 +105,7 @@ func (c candidates) choose() (export, error) {
 		return export{}, errors.New(text)
 	}
 	for _, e := range c.unusable {
-		mayMatter := e.IsUsed || e.modified.IsZero() || filepath.Dir(e.path) != filepath.Dir(newest.path)
+		mayMatter := e.IsUsed || e.Modified.IsZero() || filepath.Dir(e.path) != filepath.Dir(newest.path)
 		if mayMatter && !e.isRelatedToAny(c.usable) {
 			return export{}, fmt.Errorf("%s may be the backup of another cluster, but is unusable (%s). Repair it, or pass %s",
 				e.path, strings.Join(c.skipped, "; "), newest.path)
