@@ -159,16 +159,30 @@ func (c *Client) AskRouter(ctx context.Context, s *client.Session, command comms
 	if err != nil {
 		return nil, err
 	}
-	for _, m := range report.Members {
-		if m.Role != string(membership.RoleRouter) {
-			continue
+	return c.askAnyRouter(ctx, report.Members, command)
+}
+
+// askAnyRouter tries the routers among nodes in turn. If one has timed out, it starts over with twice the timeout.
+func (c *Client) askAnyRouter(ctx context.Context, nodes []comms.MemberStatus, command comms.Command) (answer comms.Event, err error) {
+	for timeout := attemptTimeout; ; timeout *= 2 {
+		hasTimedOut := false
+		for _, m := range nodes {
+			if m.Role != string(membership.RoleRouter) {
+				continue
+			}
+			attempt, cancel := context.WithTimeout(ctx, timeout)
+			answer, err = c.AskNode(attempt, m.Client, command)
+			cancel()
+			if err == nil {
+				return answer, nil
+			}
+			hasTimedOut = hasTimedOut || errors.Is(err, context.DeadlineExceeded)
+			err = ExplainSecret(c.opts.SecretSource, "the router at "+m.Client, err)
 		}
-		if answer, err = c.askRouterAt(ctx, m.Client, command); err == nil {
-			break
+		if !hasTimedOut || ctx.Err() != nil {
+			return nil, err
 		}
-		err = ExplainSecret(c.opts.SecretSource, "the router at "+m.Client, err)
 	}
-	return answer, err
 }
 
 // Drain hands over all partitions of a shard, and returns once the shard has left the cluster. report is the status
