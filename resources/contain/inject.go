@@ -4,12 +4,13 @@ import (
 	"bytes"
 	"fmt"
 	"os"
+	"path/filepath"
 	"runtime/debug"
 	"strings"
 )
 
-// testReport is the file in which a px that was built by containtest.Build records an unexpected panic. Only the
-// linker sets it.
+// testReport is the file in which a px that was built by containtest.Build records an unexpected panic. It is in
+// the binary's directory. Only the linker sets the name.
 var testReport string
 
 var isTest = testReport != "" || isRunByGoTest(os.Args)
@@ -50,7 +51,9 @@ func failTestUnlessInjected(value any) {
 	}
 	fmt.Fprintln(os.Stderr, "unexpected panic in a test:", value)
 	if testReport != "" { // Many tests tolerate the end of a process.
-		os.WriteFile(testReport, fmt.Appendf(nil, "%v\n%s", value, debug.Stack()), 0o600) //nolint:errcheck // The crash remains.
+		binary, _ := os.Executable() // Without /proc, the report goes to the working directory.
+		path := filepath.Join(filepath.Dir(binary), testReport)
+		os.WriteFile(path, fmt.Appendf(nil, "%v\n%s", value, debug.Stack()), 0o600) //nolint:errcheck // The crash remains.
 	}
 	crash(value)
 }

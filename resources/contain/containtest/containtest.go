@@ -13,9 +13,9 @@ const reportName = "unexpected-panic"
 
 // Build builds px at path, with contain.Inject enabled. Any other contained panic ends that px, and fails ExitCode.
 func Build(path string, tags ...string) error {
-	report := filepath.Join(filepath.Dir(path), reportName)
+	// The flags must not depend on path: go build compiles the main package again whenever they change.
 	// scripts/module rewrites only literals that are a whole import path, and the linker ignores a wrong path.
-	link := fmt.Sprintf("-ldflags=-w -X '%s.testReport=%s'", "positivity-exchange/resources/contain", report)
+	link := fmt.Sprintf("-ldflags=-w -X '%s.testReport=%s'", "positivity-exchange/resources/contain", reportName)
 	build := exec.Command("go", "build", link, "-tags", strings.Join(tags, ","), "-o", path, "positivity-exchange/cmd/px")
 	if out, err := build.CombinedOutput(); err != nil {
 		return fmt.Errorf("build px: %w: %s", err, out)
