@@ -28,6 +28,7 @@ func TestChartNamesThisRelease(t *testing.T) {
 }
 
 func TestChartUsesOrRejectsEachValue(t *testing.T) {
+	t.Parallel()
 	requireProgram(t, "helm")
 	for value, isKnown := range map[string]bool{
 		"replicaCount": false, "volumes.data.storageClassName": false, "volumes.logs.size": false, "ingress.host": false,
@@ -44,6 +45,7 @@ func TestChartUsesOrRejectsEachValue(t *testing.T) {
 
 // Helm reads every number in a values file as a float, and off as false.
 func TestChartRendersOrRejectsEachType(t *testing.T) {
+	t.Parallel()
 	requireProgram(t, "helm")
 	const rejected = ""
 	for _, c := range []struct{ values, want string }{
@@ -87,6 +89,7 @@ func TestChartRendersOrRejectsEachType(t *testing.T) {
 }
 
 func TestChartIsAnOptionalSubchart(t *testing.T) {
+	t.Parallel()
 	requireProgram(t, "helm")
 	parent := t.TempDir()
 	shell(t, root, `mkdir "$0/charts"; cp -r resources/package/chart "$0/charts/px"`, parent)
