@@ -98,6 +98,7 @@ func TestConcurrentRebuildsKeepAllChanges(t *testing.T) {
 // TestJoinsAndLeavesMoveFewPartitions builds tables of 1 to 20 shards for up to 100 sets of names. It bounds the load
 // of the fullest shard, and the number of partitions that move between two remaining shards.
 func TestJoinsAndLeavesMoveFewPartitions(t *testing.T) {
+	testlevel.Sequential(t)
 	testJoinsAndLeavesMoveFewPartitions(t, 2)
 }
 

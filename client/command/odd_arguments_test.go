@@ -7,11 +7,13 @@ import (
 
 	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/state"
+	"positivity-exchange/resources/testkit/testlevel"
 )
 
 // A client resolves, describes and completes its draft at every key, so every unfinished line must be harmless. Fuzzing
 // rarely combines a command's name with the punctuation that its grammar looks for.
 func TestEveryCommandSurvivesOddArguments(t *testing.T) {
+	testlevel.Sequential(t)
 	tokens := []string{"", " ", ",", `"`, "@", "#", "\n", "@bob", "sam", "4", "İ"}
 	arguments := map[string]bool{}
 	for _, a := range tokens {

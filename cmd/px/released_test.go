@@ -17,6 +17,7 @@ import (
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/cmd/test/released"
 	"positivity-exchange/comms/setting"
+	"positivity-exchange/resources/testkit/testlevel"
 )
 
 // flagsOf lists every name and environment variable of the flags, also of hidden ones. The name of a flag that takes
@@ -67,6 +68,7 @@ func flagTable(t *testing.T) string {
 // TestReleasedFlagsAreAccepted requires the commands, flags and variables of every release. With -update, it first
 // writes the table of the newest release from the current code, if that table is missing.
 func TestReleasedFlagsAreAccepted(t *testing.T) {
+	testlevel.Sequential(t)
 	t.Parallel()
 	for _, release := range released.All() {
 		path := filepath.Join("testdata", release.Commit+"-flags.txt")

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/resources/testkit/testlevel"
 )
 
 var outageIDs = regexp.MustCompile(` \[[a-z2-7]{10}\]`)
@@ -153,6 +154,7 @@ func TestEachOutageIsAnnouncedOnce(t *testing.T) {
 }
 
 func TestLargeGroupsNameEveryHost(t *testing.T) {
+	testlevel.Sequential(t)
 	var room alertRoom
 	var hosts []string
 	for i := range 1000 {

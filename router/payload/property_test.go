@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"positivity-exchange/resources/testkit/testlevel"
 )
 
 // generator builds JSON bodies and records what their sender expects to be displayed.
@@ -140,6 +142,7 @@ func (g *generator) unknown(depth int) field {
 }
 
 func TestEveryDisplayedValueAppears(t *testing.T) {
+	testlevel.Sequential(t)
 	for name, format := range map[string]func(*generator) field{
 		"Slack": (*generator).slack, "Discord": (*generator).discord, "ntfy": (*generator).ntfy, "Gotify": (*generator).gotify,
 		"unknown": func(g *generator) field { return g.unknown(3) },

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"positivity-exchange/resources/testkit/testlevel"
 )
 
 const minutesPerDay = 24 * 60
@@ -24,6 +26,7 @@ func rounds(p *Placement, loadAt func(minute int) *Load) (minutes []int) {
 
 // Each partition's load varies by 20% from minute to minute, and the whole load threefold during the day.
 func TestSteadyNoisyDayHasOneRound(t *testing.T) {
+	testlevel.Sequential(t)
 	days := map[int]int{}
 	for seed := range 31 {
 		rng := rand.New(rand.NewPCG(uint64(seed), 1))

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"positivity-exchange/membership"
+	"positivity-exchange/resources/testkit/testlevel"
 )
 
 // ringOf returns the placement of the hash ring on a number of shards.
@@ -67,6 +68,7 @@ func TestQuietExceptionsMakeRoomInAFullList(t *testing.T) {
 }
 
 func TestPlanApproachesTheLowerBound(t *testing.T) {
+	testlevel.Sequential(t)
 	const workloads = 1000
 	var rings []*Placement
 	for shards := 2; shards <= 32; shards++ {

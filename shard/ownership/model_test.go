@@ -15,6 +15,7 @@ const allFaults = freeze | kill | gossipCut | blackHole | cutLog | stallBeats | 
 // TestModelSatisfiesInvariants explores all states of the protocol within bounds. PX_MODEL=big widens the bounds to
 // 14 million states, which takes 90 seconds and several gigabytes.
 func TestModelSatisfiesInvariants(t *testing.T) {
+	testlevel.Sequential(t)
 	t.Parallel()
 	type bound struct {
 		name  string
@@ -26,9 +27,6 @@ func TestModelSatisfiesInvariants(t *testing.T) {
 		{"one of everything, the third joins", model{procs: 3, parts: 1, startsLater: 4, faults: allFaults, budget: 2, epochs: 3}, 2_000_000},
 		{"a frozen shard and its next boot", model{procs: 4, parts: 1, startsLater: 8, faults: freeze | restart, budget: 2, epochs: 3}, 500_000},
 		{"two partitions", model{procs: 3, parts: 2, faults: freeze | drain | gossipCut | kill, budget: 1, epochs: 2}, 1_000_000},
-	}
-	if testing.Short() {
-		bounds = bounds[:1]
 	}
 	if os.Getenv("PX_MODEL") == "big" {
 		bounds = append(bounds,

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/resources/testkit/testlevel"
 	"positivity-exchange/shard/roomlog"
 )
 
@@ -104,6 +105,7 @@ func TestAcceptedInvitationsDoNotCountTowardsLimits(t *testing.T) {
 // TestInvitationSpamDoesNotDisplaceOlderAccounts floods an absent user with invitations. Invitations from accounts
 // older than the spammers' must be accepted and kept.
 func TestInvitationSpamDoesNotDisplaceOlderAccounts(t *testing.T) {
+	testlevel.Sequential(t)
 	for strangers, each := range map[int]int{90: MaxOpenFromOne + 1, MaxOpen + 1: 1} {
 		f, open := Facts{Set: map[string]string{}}, map[string]int{}
 		invite := func(from, room string) {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/resources/testkit/testlevel"
 	"positivity-exchange/shard/roomlog"
 )
 
@@ -49,6 +50,7 @@ func TestWhoMayReact(t *testing.T) {
 }
 
 func TestReactionsHaveLimits(t *testing.T) {
+	testlevel.Sequential(t)
 	r := Open("go", InitialState{}, Limits{})
 	message, now := roomlog.Record{Room: "go", Seq: 1, Kind: roomlog.KindMessage, User: "bob", Content: "lunch?"}, epoch
 	react := func(user string, emoji rune, back bool) string {

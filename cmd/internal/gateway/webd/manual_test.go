@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"positivity-exchange/resources/docs"
+	"positivity-exchange/resources/testkit/testlevel"
 )
 
 func getManual(file string) *httptest.ResponseRecorder {
@@ -20,6 +21,7 @@ func getManual(file string) *httptest.ResponseRecorder {
 
 // Markdown drops text silently: in a surplus table cell, in what resembles an HTML tag, or as the target of a link.
 func TestServedManualHasEveryWord(t *testing.T) {
+	testlevel.Sequential(t)
 	markup := regexp.MustCompile("(?m)<!--.*-->|!\\[[^]]*]|^ *\\d+\\. |^ *```+\\w*")
 	target := regexp.MustCompile(`]\([^ )]+\)`)
 	tag, word := regexp.MustCompile(`<[^>]*>`), regexp.MustCompile(`[\pL\pN]+`)

@@ -15,6 +15,7 @@ import (
 	"golang.org/x/text/unicode/norm"
 
 	"positivity-exchange/cmd/internal/ops/chatimport/source/sourcetest"
+	"positivity-exchange/resources/testkit/testlevel"
 )
 
 // collector is a Sink that describes each message in a line.
@@ -104,6 +105,7 @@ func TestExportIsReadHoweverItWasSaved(t *testing.T) {
 }
 
 func TestUnusableExportIsRejectedWithTheCause(t *testing.T) {
+	testlevel.Sequential(t)
 	slack, day := sourcetest.Slack(), "general/2020-09-20.json"
 	garbled := slack.With(sourcetest.Export{"caf??_??t??/1.json": "[]"})
 	delete(garbled, "café_été/2020-09-13.json")
