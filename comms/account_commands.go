@@ -33,7 +33,7 @@ import (
 //   - AdmitKey: the HashInvitation of the code, with which a private server registers the name
 //   - SetPhone: Phone.String
 //   - SetDisplayName: the name
-//   - SetPicture: "SEQ:SHA256", the number of a file message in the user's personal room and the file's hash
+//   - SetPicture, MovePicture: "SEQ:SHA256", the number of a file message in the user's personal room and the file's hash
 //   - SetHostKey: KeyList.Host
 //   - ChangeSecret: the step, such as SecretNew, followed by Keys.Secrets as of that step
 //   - PinPartition: a room, a space and a shard's name, or only the room to remove the pin
@@ -73,6 +73,7 @@ const (
 
 	SetDisplayName = "display-name"  // set the name that clients show beside the username; an empty value removes it
 	SetPicture     = "picture"       // set the profile picture; an empty value removes it
+	MovePicture    = "move-picture"  // name a later message that has the current picture; for shards
 	ClearProfile   = "clear-profile" // remove a user's display name, picture and FactProfile; for operators
 
 	AppointName = "appoint" // grant the operator role to an account
@@ -228,7 +229,7 @@ func checkAccountAction(c ChangeName) error {
 		SetDisplayName, SetPicture, ClearProfile, SetSubscription, NotePush, DropSubscription, CreatePushKey, ResetPushKey,
 		KeepName, UnkeepName, UnblockName, AppointName, DismissName, NoteAct, RevokeInvitation,
 		SetDoor, SetAccess, SetTeamName, FinishSetup, SetHostKey, RetireBot, AdoptBot, SetBotCreators,
-		SetDefaultRooms, StampPosts, SetException, SetAutoRebalance, MakeExternal, MakeInternal:
+		SetDefaultRooms, StampPosts, SetException, SetAutoRebalance, MakeExternal, MakeInternal, MovePicture:
 	default:
 		err = errorf(CodeBadField, "unknown account action %q", truncateForError(c.Do))
 	}

@@ -11,6 +11,10 @@ const (
 	FactStar = "star."
 	// FactOrder is "name" if the room list is alphabetical.
 	FactOrder = "order"
+	// FactPreference is a key prefix. With "rooms", the value lists the rooms as the user has arranged them, separated by
+	// spaces. With the name of a client setting, such as "highlight", it is that setting's value in TOML syntax, for
+	// clients without a configuration file.
+	FactPreference = "pref."
 	// FactIdle is the time of the last search for old conversations, in Unix milliseconds, followed by a space and
 	// those conversations with their newest sequence numbers, in the format of Marks. The room list omits each of them
 	// until it has a newer record.

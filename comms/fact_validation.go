@@ -37,6 +37,7 @@ var factRules = map[string]factRule{
 	FactNotify:       {isPersonal: true, value: oneOf("", "all", "mentions", "none"), ending: CheckRoomName},
 	FactOrder:        {isPersonal: true, value: oneOf("", "name")},
 	FactPause:        {isPersonal: true, value: checkTime},
+	FactPreference:   {isPersonal: true, value: checkPreference},
 	FactProfile:      {isPersonal: true, value: checkProfileDetail},
 	FactQuiet:        {isPersonal: true, value: checkQuietHours},
 	FactRead:         {isPersonal: true, value: checkMarks},
@@ -237,6 +238,17 @@ func checkClientState(f Fact) error {
 		return errorf(CodeTooLong, "the saved client state has %d bytes; %d are allowed", len(f.Value), MaxContent)
 	}
 	return nil
+}
+
+func checkPreference(f Fact) error {
+	names := []string{"rooms", "bell", "clock", "desktop", "highlight", "mouse", "order", "shard", "theme"}
+	if !slices.Contains(names, strings.TrimPrefix(f.Key, FactPreference)) {
+		return unknownKey(f)
+	}
+	if len(f.Value) > MaxContent {
+		return errorf(CodeTooLong, "the setting has %d bytes; %d are allowed", len(f.Value), MaxContent)
+	}
+	return checkText(f.Value, "")
 }
 
 func checkQuietHours(f Fact) error {

@@ -26,7 +26,9 @@ func (req request) changeMessages(c comms.SetFact) {
 		p.mu.Unlock()
 		messages, err := p.readMessages(req.session.ctx, c.Room, fact, isOperator)
 		if _, changes := fact.Messages(); err == nil && changes && fact.Value == "" {
-			messages, err = p.withCommentsFiles(req.session.ctx, c.Room, messages)
+			if messages, err = p.withPictureCopies(req.session.ctx, c.Room, messages); err == nil {
+				messages, err = p.withCommentsFiles(req.session.ctx, c.Room, messages)
+			}
 		}
 		var former *room.FormerTopic
 		if err == nil {

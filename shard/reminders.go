@@ -109,20 +109,27 @@ func (s *Server) remind(ctx context.Context, user string, due []later.Entry) (fi
 
 // markPushed advances a reminder to later.Pushed. It returns false if the reminder has changed since it was read.
 func (p *partition) markPushed(ctx context.Context, user string, entry later.Entry) (bool, error) {
-	r, err := p.openRoom(ctx, comms.PersonalRoom(user))
+	entry.Stage = later.Pushed
+	return p.storeInRoom(ctx, comms.PersonalRoom(user), func(r *openRoom, outcome chan<- room.Outcome) {
+		r.SetForOwner(user, comms.Fact{Key: entry.Key(), Value: entry.Value()}, outcome)
+	})
+}
+
+// storeInRoom calls queue with mu held, and reports whether the record that it has queued was stored.
+func (p *partition) storeInRoom(ctx context.Context, name string, queue func(*openRoom, chan<- room.Outcome)) (bool, error) {
+	r, err := p.openRoom(ctx, name)
 	if err != nil {
 		return false, err
 	}
-	entry.Stage = later.Pushed
 	outcome := make(chan room.Outcome, 1)
-	r.SetForOwner(user, comms.Fact{Key: entry.Key(), Value: entry.Value()}, outcome)
+	queue(r, outcome)
 	p.scheduleRoom(r)
 	p.ensureCommitter()
 	p.mu.Unlock()
 	select {
 	case result := <-outcome:
 		return result.IsStored, result.Err
-	case <-p.server.ctx.Done(): // After a mere timeout, the record could still be stored, and nothing would be pushed.
+	case <-p.server.ctx.Done(): // After a mere timeout, the record could still be stored unnoticed.
 		return false, errStopping
 	}
 }

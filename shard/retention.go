@@ -73,6 +73,8 @@ func (p *partition) expireRooms(ctx context.Context, epoch uint64) (pause time.D
 			pause = min(pause, period/retentionScans)
 			p.server.background.yield(ctx)
 			err = p.expireRoom(ctx, epoch, info, period)
+		} else if err == nil {
+			err = p.trimIfDue(ctx, epoch, info)
 		}
 		if errors.Is(err, roomlog.ErrFenced) || errors.Is(err, roomlog.ErrNoAnswer) || errors.Is(err, errPartitionEnded) || ctx.Err() != nil {
 			return pause, err
@@ -91,11 +93,14 @@ func (s *Server) retentionPeriod(info roomlog.RoomInfo) time.Duration {
 	return facts.Retention(s.roomLimits())
 }
 
-// hasRetention reports whether any room of a partition has a retention period.
+// hasRetention reports whether any room of a partition has a retention period, or is due to be trimmed.
 func (s *Server) hasRetention(ctx context.Context, partition int) (bool, error) {
 	for info, err := range roomlog.EachRoom(ctx, s.opts.Log, partition, "") {
 		if err != nil || s.retentionPeriod(info) > 0 {
 			return err == nil, err
+		}
+		if isDue, err := s.isTrimDue(ctx, partition, info); err != nil || isDue {
+			return isDue, err
 		}
 	}
 	return false, nil
@@ -127,15 +132,21 @@ func (e *expiryScan) topicAuthorNote(first uint64) []roomlog.Record {
 	return []roomlog.Record{roomlog.TopicAuthorNote(&e.topic)}
 }
 
-// beginExpiry prepares the scan of one room. It returns nil if nothing in the room can have expired, or if the clock
-// cannot be trusted. The caller holds eraseSlot.
-func (s *Server) beginExpiry(ctx context.Context, partition int, info roomlog.RoomInfo, period time.Duration) (*expiryScan, error) {
-	now := time.Now()
+// observeClock passes a reading to the clock guard. The caller holds eraseSlot.
+func (s *Server) observeClock(now time.Time) {
 	// Use the Server's start time as the first reading, so that clock jumps before the first scan are detected too.
 	if s.clock.began.IsZero() {
 		s.clock.observe(s.began.Round(0), 0)
 	}
-	if s.clock.observe(now.Round(0), now.Sub(s.began)); !s.clock.isSettled(period) {
+	s.clock.observe(now.Round(0), now.Sub(s.began))
+}
+
+// beginExpiry prepares the scan of one room. It returns nil if nothing in the room can have expired, or if the clock
+// cannot be trusted. The caller holds eraseSlot.
+func (s *Server) beginExpiry(ctx context.Context, partition int, info roomlog.RoomInfo, period time.Duration) (*expiryScan, error) {
+	now := time.Now()
+	s.observeClock(now)
+	if !s.clock.isSettled(period) {
 		return nil, nil
 	}
 	oldest, err := s.opts.Log.Read(ctx, partition, info.Name, max(info.First, 1), 2, 1<<20)
@@ -178,11 +189,16 @@ func (p *partition) expireRoom(ctx context.Context, epoch uint64, info roomlog.R
 	if err != nil || first <= max(info.First, 1) || r.retentionPeriod() != period { // If the period has changed, the next scan applies it.
 		return err
 	}
+	return p.cutRoom(ctx, epoch, r, first, e.topicAuthorNote(first))
+}
+
+// cutRoom is removeRecordsBefore for an open room. The caller holds mu, which cutRoom releases while it waits for storage.
+func (p *partition) cutRoom(ctx context.Context, epoch uint64, r *openRoom, first uint64, note []roomlog.Record) error {
 	// Update the room before deleting from the log. Code that finds a record missing from the log compares its sequence
 	// with the room's first sequence to tell whether it has expired.
 	r.RemoveBefore(first)
 	p.mu.Unlock()
-	err = p.removeRecordsBefore(ctx, epoch, info.Name, first, e.topicAuthorNote(first))
+	err := p.removeRecordsBefore(ctx, epoch, r.Name(), first, note)
 	p.mu.Lock()
 	r.discardDeletedText(time.Now())
 	return err

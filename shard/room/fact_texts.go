@@ -8,6 +8,7 @@ import (
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/roles"
 	"positivity-exchange/comms/setting"
+	"positivity-exchange/shard/roomlog"
 )
 
 // describeFact returns the readable text of a record in which author changes a setting. For roles, see describeStatus.
@@ -45,7 +46,7 @@ func describeFact(author string, fact comms.Fact) string {
 		return "deleted the saved client state"
 	case fact.Key == comms.FactVisit:
 		return "saved the client state"
-	case fact.TellsRead(), fact.Key == comms.FactSeen, strings.HasPrefix(fact.Key, comms.FactInbox):
+	case roomlog.IsReadPosition(fact):
 		return "updated read positions"
 	}
 	return "changed " + fact.Key

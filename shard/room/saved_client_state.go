@@ -35,6 +35,21 @@ func (r *Room) newClientState(person *Person, text string) comms.Fact {
 	return fact
 }
 
+// RenewClientState is like SetForOwner, but saves the client state again if its record precedes first. Once that
+// record was removed, no later save could schedule the erasure of its text.
+func (r *Room) RenewClientState(first uint64, outcome chan<- Outcome) {
+	owner := comms.RoomPeople(r.Name())[0]
+	r.queueForOwner(r.recordBy(owner, nil, func() string {
+		visit := comms.ParseVisit(r.facts.Set[comms.FactVisit])
+		if visit.Seq == 0 || visit.Seq >= first {
+			return ""
+		}
+		visit.Seq = r.sequencer.upcoming()
+		fact := comms.Fact{Key: comms.FactVisit, Value: visit.String()}
+		return roomlog.SetContent(describeFact(owner, fact), fact)
+	}), outcome)
+}
+
 // replacedClientState checks whether next replaces the saved client state. If so, it returns the record of the previous
 // state, converted to a deleted message. Otherwise it returns nil.
 func (r *Room) replacedClientState(next *roomlog.Record) []roomlog.Record {

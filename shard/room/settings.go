@@ -240,14 +240,31 @@ type Outcome struct {
 // SetForOwner queues a change of a setting of a personal room, in its owner's name: clients announce anyone else's record
 // there as an invitation. The channel must have room for the outcome.
 func (r *Room) SetForOwner(owner string, fact comms.Fact, outcome chan<- Outcome) {
-	var content string
-	q := r.recordBy(owner, nil, func() string {
+	r.queueForOwner(r.recordBy(owner, nil, func() string {
+		return r.settingRecordContent(&Person{User: owner}, fact, time.Time{})
+	}), outcome)
+}
+
+// CopyMessage is like SetForOwner, but queues a copy of a stored message if isCurrent still holds when it is numbered.
+// The copy has the same author and ID, and therefore the same file.
+func (r *Room) CopyMessage(m roomlog.Record, isCurrent func() bool, outcome chan<- Outcome) {
+	r.queueForOwner(queued{
+		from:    &Person{User: m.User, Key: "copy"}, // Any key marks the record as written by the account.
+		message: r.trackPending(roomlog.Record{Kind: m.Kind, User: m.User, ID: m.ID, Content: m.Content}),
+		change:  &Change{Decide: func(*roomlog.Record) (bool, error) { return isCurrent(), nil }},
+	}, outcome)
+}
+
+// queueForOwner queues a change that is dropped if the room is closed, and reports its outcome.
+func (r *Room) queueForOwner(q queued, outcome chan<- Outcome) {
+	decide, changes := q.change.Decide, false
+	q.change.Decide = func(record *roomlog.Record) (_ bool, err error) {
 		if !r.facts.Closed() {
-			content = r.settingRecordContent(&Person{User: owner}, fact, time.Time{})
+			changes, err = decide(record)
 		}
-		return content
-	})
-	q.change.Answer = func(err error) { outcome <- Outcome{err == nil && content != "", err} }
+		return changes, err
+	}
+	q.change.Answer = func(err error) { outcome <- Outcome{err == nil && changes, err} }
 	r.queue = append(r.queue, q)
 }
 

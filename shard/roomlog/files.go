@@ -46,6 +46,15 @@ func (r *Record) HasFile() bool {
 	return ok
 }
 
+// IsProfilePicture reports whether the record is a current or former picture that client.Session.SetPicture has posted.
+func (r *Record) IsProfilePicture() bool {
+	if !comms.IsPersonal(r.Room) || r.Kind != KindAnswer {
+		return false
+	}
+	file, _ := r.message().Fields.File()
+	return strings.HasPrefix(file.Name, "profile-picture")
+}
+
 // Files returns the earlier files that belong to the message; see comms.Fields.Files.
 func (r *Record) Files() []uint64 {
 	if (r.Kind != KindAnswer && r.Kind != KindChanged) || !strings.Contains(r.Content, `"files"`) {

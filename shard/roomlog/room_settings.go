@@ -1,6 +1,8 @@
 package roomlog
 
 import (
+	"strings"
+
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/setting"
 )
@@ -54,4 +56,9 @@ func PostersPin() (text string, fact comms.Fact) {
 	fact = comms.Fact{Key: comms.FactPinners, Value: "posters"}
 	s, _ := setting.Find(fact.Key)
 	return s.Describe(fact.Value, comms.InWords).Record, fact
+}
+
+// IsReadPosition reports whether a setting of a personal room tells how far its user or bot has read.
+func IsReadPosition(fact comms.Fact) bool {
+	return fact.TellsRead() || fact.Key == comms.FactSeen || strings.HasPrefix(fact.Key, comms.FactInbox)
 }

@@ -151,6 +151,7 @@ var externalActions = map[string][]string{
 		comms.ReplaceKey, comms.FirstCode, comms.RecoverCode, comms.UsePasskey, comms.AddHook, comms.AddReader, comms.AddBot,
 		comms.RetireBot, comms.AdoptBot, comms.SetBotCreators, comms.StampPosts, comms.SignOn, comms.SignOnExternal,
 		comms.ExemptName, comms.RequireSignOn, comms.ClearProfile, comms.NotePush, comms.DropSubscription, comms.CreatePushKey,
+		comms.MovePicture,
 		comms.ResetPushKey, comms.KeepName, comms.UnkeepName, comms.BlockName, comms.UnblockName, comms.AppointName,
 		comms.DismissName, comms.NoteAct, comms.Invite, comms.RevokeInvitation, comms.InviteOperator, comms.InviteExternal,
 		comms.MakeExternal, comms.MakeInternal, comms.SetDoor, comms.SetAccess, comms.SetTeamName, comms.FinishSetup,

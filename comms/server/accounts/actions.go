@@ -94,6 +94,7 @@ func actionTable() map[string]action {
 		// Profiles
 		comms.SetDisplayName: {callers: owner | external | botOwner | bot, account: profile},
 		comms.SetPicture:     {callers: owner | external | bot, account: profile},
+		comms.MovePicture:    {callers: nobody, account: onEntry((*Entry).movePicture), ignoredIfDeleted: true},
 		comms.ClearProfile:   {callers: operator, audit: describeClearProfile, account: profile},
 
 		// Push notifications

@@ -258,7 +258,8 @@ func TestEveryActionHasItsCredentialRows(t *testing.T) {
 	createsNone := []string{
 		comms.UseName, comms.UnclaimName, comms.LeaveName, comms.StayName, comms.DeleteName, comms.SignOutKey,
 		comms.RemoveKey, comms.ExemptName, comms.RequireSignOn, comms.SetDisplayName, comms.SetPicture,
-		comms.ClearProfile, comms.NotePush, comms.DropSubscription, comms.KeepName, comms.UnkeepName, comms.BlockName,
+		comms.ClearProfile, comms.MovePicture,
+		comms.NotePush, comms.DropSubscription, comms.KeepName, comms.UnkeepName, comms.BlockName,
 		comms.UnblockName, comms.AppointName, comms.DismissName, comms.NoteAct, comms.RevokeInvitation, comms.SetDoor,
 		comms.SetAccess, comms.SetTeamName, comms.FinishSetup, comms.PinPartition, comms.SetDefaultRooms,
 		comms.RetireBot, comms.AdoptBot, comms.SetBotCreators, comms.StampPosts, comms.SetException, comms.SetAutoRebalance,

@@ -123,7 +123,8 @@ func TestEveryWayIntoAnAccountDecidesItsKind(t *testing.T) {
 	covered := []string{
 		comms.UseName, comms.UnclaimName, comms.LeaveName, comms.StayName, comms.DeleteName, comms.SignOutKey, comms.RemoveKey,
 		comms.AddCode, comms.AddPasskey, comms.RetireBot, comms.AdoptBot, comms.SetDisplayName, comms.SetPicture,
-		comms.ClearProfile, comms.SetPhone, comms.SetSubscription, comms.NotePush, comms.DropSubscription, comms.KeepName,
+		comms.ClearProfile, comms.MovePicture,
+		comms.SetPhone, comms.SetSubscription, comms.NotePush, comms.DropSubscription, comms.KeepName,
 		comms.UnkeepName, comms.BlockName, comms.AppointName, comms.DismissName,
 	}
 	synctest.Test(t, func(t *testing.T) {

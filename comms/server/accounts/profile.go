@@ -127,6 +127,16 @@ func (d *Directory) changeProfile(e *Entry, c comms.ChangeName, now time.Time) (
 	return nil
 }
 
+// movePicture applies comms.MovePicture, unless the user has changed the picture since the shard read it.
+func (e *Entry) movePicture(c comms.ChangeName, _ time.Time) error {
+	seq, hash, err := ParsePicture(c.Value)
+	if p := e.Profile(); hash == p.Picture && seq > p.PictureSeq {
+		p.PictureSeq = seq
+		e.setProfile(p)
+	}
+	return err
+}
+
 // ParsePicture parses the value of comms.SetPicture, and returns the hash as a Profile holds it. The error is a
 // *comms.Error.
 func ParsePicture(value string) (seq uint64, hash string, err error) {

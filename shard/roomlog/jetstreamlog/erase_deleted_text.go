@@ -70,7 +70,7 @@ func (l *Log) eraseAll(ctx context.Context, p *partitionState, epoch uint64) err
 	}
 	// Purge last, for two reasons: the text of a purged message can no longer be overwritten, and a missing NATS
 	// permission to purge must not prevent the erasures above.
-	if err := l.purgeDue(ctx, p, purges); err != nil {
+	if err := l.purgeDue(ctx, p, epoch, purges); err != nil {
 		return err
 	}
 	return l.eraseListed(ctx, p, epoch, purges) // removes the purged rooms from the erasure list

@@ -170,8 +170,11 @@ type purgeTracker struct {
 }
 
 // purgeDue purges the truncated records of the rooms in purges.due.
-func (l *Log) purgeDue(ctx context.Context, p *partitionState, purges *purgeTracker) error {
+func (l *Log) purgeDue(ctx context.Context, p *partitionState, epoch uint64, purges *purgeTracker) error {
 	for room := range purges.due {
+		if err := l.eraseTrimmed(ctx, p, epoch, room); err != nil {
+			return err
+		}
 		first, err := l.purgeTruncated(ctx, p, room)
 		if err != nil {
 			return fmt.Errorf("purging the expired messages failed: %w", err)

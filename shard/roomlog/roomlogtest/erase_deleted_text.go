@@ -65,6 +65,7 @@ func WriteAndDelete(t *testing.T, l roomlog.Log, partition int) (mustRemain, mus
 	mustBeErased = append(mustBeErased, []byte(batch[0].Content), []byte(batch[1].Content))
 	store()
 	mustBeErased = append(mustBeErased, storeClientState(t, l, partition, own.Epoch)...)
+	mustBeErased = append(mustBeErased, trimPersonalRoom(t, l, partition, own.Epoch)...)
 	// Simulate deleting a user: close a personal room, and remove another room's initial topic.
 	drafts, made := uniqueText(1_003), creation("hill", uniqueText(1_004))
 	mustBeErased = append(mustBeErased, []byte(drafts), []byte(made.Content))
@@ -179,6 +180,31 @@ func storeClientState(t *testing.T, l roomlog.Log, partition int, epoch uint64) 
 		batch = []roomlog.Record{visit.WithText("")}
 	}
 	return mustBeErased
+}
+
+// trimPersonalRoom removes the records of former statuses, and then deletes the user. It returns the statuses. The first
+// shares an append with a replaced client state, as after an import.
+func trimPersonalRoom(t *testing.T, l roomlog.Log, partition int, epoch uint64) (mustBeErased [][]byte) {
+	t.Helper()
+	const room, key = "@tom", comms.FactProfile + "status"
+	store := func(records ...roomlog.Record) {
+		if err := l.Append(t.Context(), partition, epoch, records); err != nil {
+			t.Fatal(err)
+		}
+	}
+	first, second, visit := uniqueText(3_000), uniqueText(3_001), factRecord(room, 1, comms.FactVisit, "{}")
+	visit.Epoch = epoch
+	store(creation(room, ""), visit, factRecord(room, 2, key, first))
+	store(factRecord(room, 3, comms.FactVisit, "{ }"), visit.WithText(""))
+	Erase(t, l, partition, epoch)
+	store(factRecord(room, 4, key, second))
+	store(factRecord(room, 5, comms.FactRead, "go:1"))
+	if err := l.Cut(t.Context(), partition, epoch, room, 5); err != nil {
+		t.Fatal(err)
+	}
+	Erase(t, l, partition, epoch)
+	store(factRecord(room, 6, comms.FactClosed, "yes"))
+	return [][]byte{[]byte(first), []byte(second)}
 }
 
 // testImportedChanges appends messages that were edited, deleted or reacted to elsewhere, as imports and migrations

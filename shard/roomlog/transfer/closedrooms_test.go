@@ -88,3 +88,13 @@ func TestImportMarksClosedRoomTextForErasure(t *testing.T) {
 		t.Errorf("nothing is left to erase: %v", err)
 	}
 }
+
+// TestDeletedUsersSettingsAreNotExported covers a trimmed personal room, whose settings are in the room's line.
+func TestDeletedUsersSettingsAreNotExported(t *testing.T) {
+	facts := map[string]string{comms.FactClosed: "yes", comms.FactVisit: "a draft"}
+	room := &roomReader{info: roomlog.RoomInfo{Name: "@ada", First: 300, Facts: facts}}
+	hideClosedRoomText([]*roomReader{room})
+	if got := room.line(0).Facts; len(got) != 1 || got[comms.FactClosed] == "" {
+		t.Errorf("got %v, want only that the room is closed", got)
+	}
+}

@@ -93,6 +93,7 @@ func hideClosedRoomText(rooms []*roomReader) {
 	for _, c := range rooms {
 		if c.info.IsClosed() {
 			c.hidesText, c.info.Description = true, ""
+			c.info.Facts = roomlog.FactsAfterErase(c.info.Name, c.info.Facts)
 		}
 	}
 }
