@@ -75,6 +75,8 @@ func (s *session) act(a action) {
 		s.refreshProfile()
 	case "panel":
 		s.setPanel(panelState{a.Panel, a.Text, a.Seq})
+	case "more-rooms":
+		s.panel.morePages++
 	case "more":
 		if slices.Contains(searchPanels, s.panel.Name) {
 			s.chat.Search().Move(len(s.chat.Search().Results().Found) + 1)

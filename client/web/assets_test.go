@@ -46,3 +46,16 @@ func TestScriptsHaveNoImportCycle(t *testing.T) {
 	}
 	visit("px.js", nil)
 }
+
+// Chromium restyles for all rules with :has() together. If one of them can select any element, each key restyles the
+// whole page, with every row of the room list.
+func TestRulesAfterHasNameTheirElements(t *testing.T) {
+	a, err := loadAssets()
+	if err != nil {
+		t.Fatal(err)
+	}
+	selectsAnything := regexp.MustCompile(`:has\([^{,]*\)[^{,(]* (\*|:has\(|:not\()[^{]*`)
+	if found := selectsAnything.FindAllString(string(a.files["/px.css"].plain), -1); found != nil {
+		t.Errorf("these selectors need a class or an ID at their end: %q", found)
+	}
+}

@@ -22,11 +22,12 @@ type browseSection struct {
 
 func (s *session) browsePanel(text string) browsePanel {
 	rooms := command.Directory(s.st, text)
-	p := browsePanel{Pending: !s.chat.HasRoomList(), HasMore: len(rooms) > maxListed}
+	limit := maxListed * (1 + s.panel.morePages)
+	p := browsePanel{Pending: !s.chat.HasRoomList(), HasMore: len(rooms) > limit}
 	if p.Pending { // The user's own rooms would be listed first, and then move.
 		return p
 	}
-	for _, r := range rooms[:min(len(rooms), maxListed)] {
+	for _, r := range rooms[:min(len(rooms), limit)] {
 		title := "Rooms you can join"
 		if r.Archived {
 			title = "Archived"

@@ -44,6 +44,7 @@ type panel struct {
 	pins       *fetchedPins     // nil until loaded
 
 	hasAskedForMembers bool
+	morePages          int // how often the user has asked for more rooms
 }
 
 // showPanel opens a dialog as the result of a command.
