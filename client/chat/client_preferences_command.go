@@ -62,6 +62,7 @@ func (c *Controller) setConfigured(name, value string) bool {
 	if err := c.configure(name, value); err != nil {
 		return c.refuse("%v", err)
 	}
+	c.shareConfigured(name)
 	until := " and saved"
 	if c.persist.saver == nil {
 		until = " for this session"

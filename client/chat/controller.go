@@ -40,7 +40,7 @@ type Controller struct {
 	hasRoomList      bool            // that request has finished or failed, or an earlier one has
 	isListingRooms   bool            // that request is in progress
 	joinedRooms      joinedRooms     // changes to the stored list of public rooms
-	levels           unsentLevels    // notification levels that are not stored yet
+	settings         settingQueue    // account settings that are not stored yet
 	cutUnderDraft    client.Cut      // storage lost records while the input had text, which may reply to one of them
 	follower         follow.Follower
 	invitationAlerts invitationAlerts // limits how often invitations ring the bell
@@ -213,6 +213,7 @@ func (c *Controller) Maintain() {
 	c.maintainPeople()
 	c.checkPosting()
 	c.checkServerProblems()
+	c.shareRoomOrder()
 	c.persist.save(false) //nolint:errcheck // save displays errors itself
 	c.persist.storeRemoteState()
 }

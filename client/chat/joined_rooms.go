@@ -55,6 +55,13 @@ func (c *Controller) restoreRoomList(facts []comms.Fact) {
 			isListed[room] = true
 			*c.st = c.st.Update(room, func(r *state.Room) { r.Visited = true })
 		}
+		if room, isJoined := strings.CutPrefix(fact.Key, comms.FactRoom); isJoined {
+			*c.st = c.st.Take(room)
+		}
+	}
+	*c.st = c.st.ReadElsewhere(state.StoredMarks(facts))
+	if c.opts.RoomIsResumed && comms.IsPrivate(c.opts.Room) { // The saved state omits the room of a page.
+		*c.st = c.st.Take(c.opts.Room)
 	}
 	// Reopening a private room that the user has since left would join it again on all devices.
 	for _, r := range c.st.Rooms {

@@ -119,6 +119,7 @@ func (c *Controller) startLogin(router string, request LoginRequest) {
 		var left *remoteState
 		if err == nil && c.opts.Remote && result.Session.Own() {
 			left = loadRemoteState(ctx, result.Session, justRegistered)
+			left.isBrowser = c.opts.Browser
 		}
 		delivered = c.effects.Deliver(func() {
 			switch isCurrent := c.login.number == number; {
@@ -189,10 +190,7 @@ func (c *Controller) openRemoteState(name string) {
 			c.st.Active = cmp.Or(c.st.Active, active)
 			c.openInitialRoom()
 		}
-		config, err := profile.ParseConfig(c.persist.lastSaved.Settings)
-		if c.applyConfig(config); err != nil {
-			c.Fail("%v", err)
-		}
+		c.restoreConfig(c.persist.lastSaved.Settings)
 	}
 	c.persist.rejectedProfile = ""
 }
@@ -248,6 +246,9 @@ func (c *Controller) showOtherCluster(router string) {
 // An external user without a saved room gets the first room that is joined.
 func (c *Controller) openInitialRoom() {
 	notice, last := c.st.Notice, c.st.Active
+	if r := c.st.Room(c.opts.LastRoom); r != nil && r.Place > 0 {
+		last = r.Name
+	}
 	if comms.CheckRoomName(last) != nil { // no room was saved
 		last = c.config.Room
 	}

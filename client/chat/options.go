@@ -25,6 +25,7 @@ type Options struct {
 	User            string         // empty: a guest if Remote; otherwise the last username, or else the connect page asks
 	Room            string         // the initial room; empty: the last active room, or else that of Config
 	RoomIsResumed   bool           // Room was merely open before, so it is not joined if the user has left it since
+	LastRoom        string         // the last active room, if the device keeps that itself
 	ShowConnectPage bool           // do not log in until Controller.LogIn is called
 	Config          profile.Config // the initial configuration; a remote user's saved settings replace it
 	Warning         string         // the initial notice, such as a configuration error

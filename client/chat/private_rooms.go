@@ -41,7 +41,11 @@ func (c *Controller) joinPersonalRoom() {
 
 // loadPersonalRoom joins the user's personal room and applies the account state stored there: private rooms,
 // invitations and read marks.
-func (c *Controller) loadPersonalRoom() {
+func (c *Controller) loadPersonalRoom() { c.reloadPersonalRoom(state.Personal{}) }
+
+// reloadPersonalRoom is like loadPersonalRoom. outdated has the account state before a range of trimmed records that
+// this client has missed, if there is one.
+func (c *Controller) reloadPersonalRoom(outdated state.Personal) {
 	c.login.newName = false
 	s := c.session
 	c.effects.Start(func(ctx context.Context) func() {
@@ -53,12 +57,14 @@ func (c *Controller) loadPersonalRoom() {
 			}
 			before := c.st.Personal
 			*c.st = c.st.WithPersonal(facts)
+			c.leaveUnlistedRooms(outdated)
 			c.joinPrivateRooms()
 			c.syncRoomList(facts)
 			if !c.st.Server.External { // The user may have been promoted while without a room.
 				c.openIfNoRoom(c.st.DefaultRoom(c.st.First()))
 			}
 			c.shareLevels()
+			c.syncPreferences()
 			c.shareQuietHours()
 			c.effects.After(idleCheckDelay, c.findIdleConversations)
 			// Join first, because read marks apply only to known rooms.
@@ -92,12 +98,21 @@ func (c *Controller) openPrivateNamesake() {
 	c.travel(next, room, 0, nil)
 }
 
+// leaveUnlistedRooms leaves the private rooms that the user has left on another client since the state outdated.
+func (c *Controller) leaveUnlistedRooms(outdated state.Personal) {
+	for _, r := range c.st.Rooms {
+		if outdated.IsIn(r.Name) && !c.st.Personal.IsIn(r.Name) && r.In() && len(r.Waiting) == 0 {
+			c.leaveRoom(r.Name)
+		}
+	}
+}
+
 // joinPrivateRooms joins the saved private rooms, except those that another of the user's clients has since left.
 func (c *Controller) joinPrivateRooms() {
 	for _, r := range c.st.Rooms {
 		out := r.Place > 0 && !r.Joined && !r.Joining && len(r.Unposted()) == 0
 		switch {
-		case !comms.IsPrivate(r.Name):
+		case !comms.IsPrivate(r.Name), r.Joined && r.Parted:
 		case out && !c.st.Personal.IsIn(r.Name):
 			*c.st = c.st.Leave(r.Name)
 		case r.Joined: // joined while the account's room list was still loading
@@ -115,7 +130,9 @@ func (c *Controller) applyPersonalRoomEvent(e client.Event) bool {
 	if !steps.IsPersonal {
 		return false
 	}
-	if steps.Reload {
+	if cut, _ := e.(client.Cut); cut.Removed {
+		c.reloadPersonalRoom(before)
+	} else if steps.Reload {
 		c.loadPersonalRoom()
 	}
 	if told, is := e.(client.FactTold); is {
@@ -149,9 +166,10 @@ func (c *Controller) applyPersonalRoomEvent(e client.Event) bool {
 		c.leaveRoom(steps.Leave)
 	}
 	c.followMembership(fact)
+	c.applyPreference(fact)
 	c.search.applyRecord(m)
 	if c.persist.remote != nil && fact.Key == comms.FactVisit {
-		c.persist.remote.handleFact(fact, c.persist.stateToSave())
+		c.adoptSettings(c.persist.remote.handleFact(fact, c.persist.stateToSave()))
 	}
 	ReportIgnored(*c.st, fact, c.Say)
 	if m.User != c.st.User && fact.Value != "" {
@@ -176,6 +194,9 @@ func (c *Controller) joinListedRoom(room string, atLogin bool) {
 	invited := !c.st.Personal.IsIn(room)
 	*c.st = c.st.Update(room, func(r *state.Room) { r.Visited = r.Visited || invited || atLogin })
 	c.join(room)
+	if mark, isShared := c.reads.shared[room]; isShared && !atLogin { // The user was in the room before.
+		*c.st = c.st.ReadElsewhere(comms.Marks{room: mark})
+	}
 }
 
 // forgetPrivateRoom forgets a private room to which the user has no access, including its messages.

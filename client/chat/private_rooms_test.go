@@ -167,3 +167,17 @@ func TestShortNameOpensAPrivateRoomThatBecomesKnownLater(t *testing.T) {
 		}
 	})
 }
+
+// TestMissedLeaveIsAppliedAfterTrimming covers a device that has slept for days. After a restore, however, the account
+// lacks rooms that the user has not left.
+func TestMissedLeaveIsAppliedAfterTrimming(t *testing.T) {
+	for _, isTrimmed := range []bool{true, false} {
+		a, until := inRooms(t, chattest.Serve(t, "go", board, "@ada"), board, "go")
+		a.st = a.st.WithPersonal([]comms.Fact{{Key: comms.FactRoom + board, Value: "yes"}, {Key: comms.FactHidden, Value: "yes"}})
+		a.Apply(client.Cut{Room: "@ada", At: 300, Removed: isTrimmed})
+		until("the account is reloaded", func() bool { return a.st.Personal.Value(comms.FactHidden) == "" })
+		if hasLeft := a.st.Room(board).Parted; hasLeft != isTrimmed {
+			t.Errorf("left the room: %v, want %v", hasLeft, isTrimmed)
+		}
+	}
+}

@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"hash/crc32"
+	"slices"
 	"time"
 
 	"positivity-exchange/client"
@@ -27,15 +29,20 @@ const remoteLoadTimeout = time.Minute
 var errNoSpace = errors.New("not enough space")
 
 // remoteState saves a remote user's state in the personal room (comms.FactVisit), where a client on any gateway finds
-// it. If several clients are running, the one that the user used last wins.
+// it. If several clients are running, the one that the user used last wins, but keeps the text that the others have
+// saved.
 type remoteState struct {
 	loaded  state.Saved  // the state that the previous client saved
 	loadErr error        // why the previous client's state could not be loaded; nil on success
 	facts   []comms.Fact // the personal room as of the login
 
+	isBrowser bool         // the device keeps its own drafts, read positions and active room
+	other     *state.Saved // what another client has last stored, without the text that this one has had since; may be nil
+
 	seen       state.Saved // the state at the last Save, or when another client last stored its own; user changes are detected against it
 	text       string      // the encoded state to store next
 	stored     string      // the encoded state that this client last stored or is storing
+	echoes     []uint32    // checksums of the states that this client has sent, and has yet to receive as records
 	dirtySince time.Time   // time of the oldest unstored user change; zero if none
 	changedAt  time.Time   // time of the latest user change
 	superseded bool        // another client has stored its state, and the user has been idle here since
@@ -56,7 +63,8 @@ func loadRemoteState(ctx context.Context, s *client.Session, justRegistered bool
 	v.facts = facts
 	for _, fact := range facts {
 		if fact.Key == comms.FactVisit {
-			err = json.Unmarshal([]byte(comms.ParseVisit(fact.Value).Text), &v.loaded)
+			v.stored = comms.ParseVisit(fact.Value).Text
+			v.text, err = v.stored, json.Unmarshal([]byte(v.stored), &v.loaded)
 		}
 	}
 	if err != nil {
@@ -73,31 +81,68 @@ func (v *remoteState) Load() (state.Saved, error) {
 
 // Save implements saver. It only buffers the state; storeRemoteState sends it.
 func (v *remoteState) Save(s state.Saved) error {
-	now, done := time.Now(), s.Fingerprint() != v.seen.Fingerprint()
-	switch {
-	case !done && v.superseded:
-		return nil
-	case done && v.dirtySince.IsZero():
-		v.dirtySince = now
-		fallthrough
-	case done:
-		v.changedAt = now
+	if s.Fingerprint() != v.seen.Fingerprint() {
+		v.markChanged()
 	}
+	if v.superseded {
+		return nil
+	}
+	v.seen = s
+	s = v.withOthersText(s)
 	text, kept := s.EncodeWithin(comms.MaxContent)
-	v.text, v.seen, v.superseded = text, s, false
+	v.text = text
+	if v.isBrowser && s.IsBlank() {
+		v.text = ""
+	}
 	if left := s.DescribeUnsaved(kept); left != "" {
 		return fmt.Errorf("%w for %s", errNoSpace, left)
 	}
 	return v.failure
 }
 
+// markChanged schedules a store, because the user has changed something on this client.
+func (v *remoteState) markChanged() {
+	v.changedAt, v.superseded = time.Now(), false
+	if v.dirtySince.IsZero() {
+		v.dirtySince = v.changedAt
+	}
+}
+
+// withOthersText adds to this client's state what the user has typed only on another client.
+func (v *remoteState) withOthersText(s state.Saved) state.Saved {
+	if v.other == nil {
+		return s
+	}
+	if v.isBrowser {
+		s = s.WithoutDrafts() // They are an SSH session's, as of this login.
+		s.HideRooms, s.HidePeople = v.other.HideRooms, v.other.HidePeople
+	}
+	*v.other = v.other.WithoutTextOf(s)
+	return s.WithTextOf(*v.other)
+}
+
 // handleFact is called when any of the user's clients has stored its state (fact) in the personal room. If it was
 // another client and the user has made no unstored change here, this client's state s is marked as superseded, so that
-// it does not overwrite the newer one.
-func (v *remoteState) handleFact(fact comms.Fact, s state.Saved) {
-	if comms.ParseVisit(fact.Value).Text != v.stored && v.dirtySince.IsZero() {
+// it does not overwrite the newer one. It returns the other client's Saved.Settings.
+func (v *remoteState) handleFact(fact comms.Fact, s state.Saved) (settings string) {
+	text := comms.ParseVisit(fact.Value).Text
+	if i := slices.Index(v.echoes, crc32.ChecksumIEEE([]byte(text))); i >= 0 {
+		v.echoes = v.echoes[i+1:]
+		return ""
+	}
+	if text == v.stored && !v.superseded { // The shard has renewed the record.
+		return ""
+	}
+	v.other = &state.Saved{}
+	json.Unmarshal([]byte(text), v.other) //nolint:errcheck // a deleted or unreadable state has no text to keep
+	v.text, _ = v.withOthersText(s).EncodeWithin(comms.MaxContent)
+	if len(v.echoes) > 0 { // The pending store will replace the other client's text.
+		v.markChanged()
+	}
+	if v.dirtySince.IsZero() {
 		v.seen, v.text, v.superseded = s, v.stored, true
 	}
+	return v.other.Settings
 }
 
 // isDue reports whether the buffered state should be stored now.
@@ -110,6 +155,7 @@ func (v *remoteState) isDue(now time.Time) bool {
 func (v *remoteState) prepareStore(s *client.Session) func(ctx context.Context) error {
 	text := v.text
 	v.stored, v.dirtySince = text, time.Time{}
+	v.echoes = append(v.echoes, crc32.ChecksumIEEE([]byte(text)))
 	return func(ctx context.Context) error {
 		err := s.SetFact(ctx, comms.PersonalRoom(s.User()), comms.Fact{Key: comms.FactVisit, Value: text})
 		if refusal.Code(err) == comms.CodeBadField {

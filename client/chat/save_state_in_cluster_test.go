@@ -60,3 +60,19 @@ func TestOversizedDraftIsReportedAndTheRestSaved(t *testing.T) {
 		t.Errorf("got %v, and %s", err, v.text)
 	}
 }
+
+func TestLateEchoDoesNotRestoreASentDraft(t *testing.T) {
+	v, sent := &remoteState{}, state.Saved{Active: "go"}
+	var texts []string
+	for _, s := range []state.Saved{{Rooms: map[string]state.SavedRoom{"go": {Draft: "hello"}}}, sent} {
+		if err := v.Save(s); err != nil {
+			t.Fatal(err)
+		}
+		v.prepareStore(nil)
+		texts = append(texts, v.text)
+	}
+	v.handleFact(comms.Fact{Key: comms.FactVisit, Value: comms.Visit{Seq: 1, Text: texts[0]}.String()}, sent)
+	if err := v.Save(state.Saved{Active: "tea"}); err != nil || strings.Contains(v.text, "hello") {
+		t.Errorf("got %s, %v; want no draft", v.text, err)
+	}
+}

@@ -119,6 +119,15 @@ func (c Config) SetInMemory(name, typed string) (Config, error) {
 	return next, err
 }
 
+// WithValue is like SetInMemory for a Setting.Value. An invalid value, as from a later version, changes nothing.
+func (c Config) WithValue(name, value string) Config {
+	next, err := parseConfig(c.file.path, withSetting(c.file.text, name, value))
+	if err != nil {
+		return c
+	}
+	return next
+}
+
 // withChangedSetting changes a setting in a configuration text, and returns the new configuration and text.
 func (c Config) withChangedSetting(path, text, name, typed string) (next Config, changed string, err error) {
 	settings := c.Settings()

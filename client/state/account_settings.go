@@ -71,16 +71,17 @@ func (p Personal) TimeZone() string { return p.facts[comms.FactTimeZone].Value }
 // Remembered returns only the account settings that stay in effect until the settings are next loaded from the cluster:
 // the ignore list, the time zone and the preferences.
 func (p Personal) Remembered() Personal {
-	s := State{Personal: cachedPersonal(p.Ignored(), p.TimeZone())}
-	return s.WithPreferences(slices.Collect(maps.Values(p.facts))).Personal
+	return State{}.WithPreferences(slices.Collect(maps.Values(p.facts))).Personal
 }
 
-// WithPreferences applies those of facts that arrange the room list or silence notifications. Applying them before the
-// other account settings keeps the first room list from being rearranged.
+// WithPreferences applies those of facts that affect the display or silence notifications. Applying them before the
+// other account settings keeps the first frame from being rearranged.
 func (s State) WithPreferences(facts []comms.Fact) State {
-	keys := []string{comms.FactPause, comms.FactQuiet, comms.FactOrder, comms.FactIdle}
+	keys := []string{comms.FactPause, comms.FactQuiet, comms.FactOrder, comms.FactIdle, comms.FactTimeZone}
+	prefixes := []string{comms.FactStar, comms.FactIgnored, comms.FactNotify, comms.FactPreference}
 	for _, fact := range facts {
-		if slices.Contains(keys, fact.Key) || strings.HasPrefix(fact.Key, comms.FactStar) {
+		kind, _, _ := strings.Cut(fact.Key, ".")
+		if slices.Contains(keys, fact.Key) || slices.Contains(prefixes, kind+".") {
 			s = s.WithFact(fact)
 		}
 	}

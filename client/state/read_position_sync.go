@@ -17,6 +17,18 @@ func (s State) Marks() comms.Marks {
 	return marks
 }
 
+// StoredMarks returns the read positions among the facts of a personal room, with its unread marks applied.
+func StoredMarks(facts []comms.Fact) comms.Marks {
+	account := State{}.WithPersonal(facts).Personal
+	marks := account.Marks()
+	for room := range marks {
+		if mark, isMarked := account.UnreadMark(room); isMarked {
+			marks[room] = mark
+		}
+	}
+	return marks
+}
+
 // ReadBefore is like ReadElsewhere, for positions that other clients stored before this one logged in. If a room has
 // been displayed meanwhile, it also advances the "new" divider.
 func (s State) ReadBefore(marks comms.Marks) State {

@@ -19,8 +19,10 @@ type RoomList struct {
 	Previous string  // previously active room
 	NewFirst bool    // the displayed list has unread rooms first
 	ByName   bool    // the displayed list is sorted by name, because the user has not moved a room
+	Moves    int     // how often the user has moved a room since the order was last shared with the account
 
-	placeholder *Room // has the draft and the output of commands while State.IsWithoutRoom; may be nil
+	order       []string // the account's order, which may have rooms that this client has yet to join
+	placeholder *Room    // has the draft and the output of commands while State.IsWithoutRoom; may be nil
 }
 
 // Room returns the named room, or nil.
@@ -141,15 +143,15 @@ func (r *Room) listSection() int {
 	return 0
 }
 
-// Take appends a room to the user's room list, unless it is already there.
+// Take adds a room to the user's room list, unless it is already there. A room that the account's order lacks comes last.
 func (s State) Take(name string) State {
-	last := 0
+	last := len(s.order)
 	for _, r := range s.Rooms {
 		last = max(last, r.Place)
 	}
 	return s.Update(name, func(r *Room) {
 		if r.Place == 0 {
-			r.Place = last + 1
+			r.Place = cmp.Or(slices.Index(s.order, name)+1, last+1)
 		}
 	})
 }

@@ -231,6 +231,7 @@ func (s State) Move(to int) State {
 		return s
 	}
 	s = s.startArranging()
+	s.Moves++
 	rooms, above := s.Neighbours()
 	at := slices.Index(rooms, s.Current())
 	moved := slices.Delete(slices.Clone(rooms), at, at+1)
@@ -253,6 +254,46 @@ func (s State) startArranging() State {
 		s = s.Update(r.Name, func(r *Room) { r.Place = i + 1 })
 	}
 	return s
+}
+
+// FactRoomOrder is the account setting that holds the result of Order.
+const FactRoomOrder = comms.FactPreference + "rooms"
+
+// Order returns the user's rooms in their arranged order, as many as fit into a setting.
+func (s State) Order() string {
+	var names []string
+	size := 0
+	for _, r := range s.UserRooms() {
+		if size += len(r.Name) + 1; size <= comms.MaxContent {
+			names = append(names, r.Name)
+		}
+	}
+	return strings.Join(names, " ")
+}
+
+// WithOrder arranges the room list like the one whose Order is given. Other rooms follow.
+func (s State) WithOrder(order string) State {
+	s.ByName, s.order = false, strings.Fields(order)
+	rooms := slices.Clone(s.Rooms)
+	for i, r := range rooms {
+		if r.Place > 0 {
+			rooms[i] = new(*r)
+			rooms[i].Place = cmp.Or(slices.Index(s.order, r.Name)+1, len(s.order)+i+1)
+		}
+	}
+	s.Rooms = sorted(rooms)
+	return s
+}
+
+// IsRearranged reports whether the list is neither sorted by name, nor has the public rooms as they were joined.
+func (s State) IsRearranged() bool {
+	var places []int
+	for _, r := range s.UserRooms() {
+		if entry := s.Personal.Entry(r.Name); entry.IsListed {
+			places = append(places, entry.Place)
+		}
+	}
+	return !s.ByName && !slices.IsSorted(places)
 }
 
 // ActivePosition returns the active room's 1-based position in the manually ordered room list.

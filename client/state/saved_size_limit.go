@@ -9,8 +9,8 @@ import (
 )
 
 // EncodeWithin encodes s as JSON of at most maxBytes, which must be at least 1,000, and also returns what was kept.
-// To fit, it drops the oldest input history first, then the oldest of NotSent, then the longest drafts and unsent
-// messages, and finally all rooms except the active one.
+// To fit, it drops the oldest input history first, then everything about rooms except their drafts, then the settings,
+// then the oldest of NotSent, and finally the longest drafts and unsent messages.
 func (s Saved) EncodeWithin(maxBytes int) (text string, kept Saved) {
 	for {
 		b, err := json.Marshal(s)
@@ -24,8 +24,7 @@ func (s Saved) EncodeWithin(maxBytes int) (text string, kept Saved) {
 	}
 }
 
-// shrink returns a smaller copy of s. It drops about the given number of bytes of input history if there is any, or
-// else the longest draft or unsent message, or else all rooms except the active one.
+// shrink takes the next step of EncodeWithin. Of the input history, it drops about the given number of bytes.
 func (s Saved) shrink(bytes int) Saved {
 	lines := 0
 	for ; lines < len(s.Inputs) && bytes > 0; lines++ {
@@ -33,6 +32,18 @@ func (s Saved) shrink(bytes int) Saved {
 	}
 	if lines > 0 {
 		s.Inputs, s.InputRooms, s.InputMessages = s.Inputs[lines:], s.InputRooms[lines:], s.InputMessages[lines:]
+		return s
+	}
+	drafts := s.drafts()
+	if r, isSaved := s.Rooms[s.Active]; isSaved { // The next login must not reopen the room if the user has left it.
+		drafts[s.Active] = SavedRoom{Joined: r.Joined, Parted: r.Parted}.withDraftsOf(r)
+	}
+	if !reflect.DeepEqual(drafts, s.Rooms) {
+		s.Rooms = drafts
+		return s
+	}
+	if s.Settings != "" {
+		s.Settings = ""
 		return s
 	}
 	if len(s.NotSent) > 0 {
@@ -60,8 +71,7 @@ func (s Saved) shrink(bytes int) Saved {
 		return s
 	}
 	if longest == 0 {
-		s.Rooms = map[string]SavedRoom{s.Active: {Joined: true}}
-		return s
+		return Saved{User: s.User, Active: s.Active}
 	}
 	r := s.Rooms[room]
 	if thread == 0 {
@@ -78,12 +88,7 @@ func (s Saved) shrink(bytes int) Saved {
 // Fingerprint returns a string that changes whenever the user's actions on this client change s. It omits the fields
 // that also change when messages arrive or when the user uses another client.
 func (s Saved) Fingerprint() string {
-	done := Saved{Active: s.Active, Outbox: s.Outbox, HideRooms: s.HideRooms, HidePeople: s.HidePeople, Settings: s.Settings, Rooms: map[string]SavedRoom{}}
-	done.NotSent = s.NotSent
-	for name, r := range s.Rooms {
-		if one := (SavedRoom{Draft: r.Draft, Aside: r.Aside, ThreadDrafts: r.ThreadDrafts, Parted: r.Parted, Level: r.Level}); !reflect.ValueOf(one).IsZero() {
-			done.Rooms[name] = one
-		}
-	}
+	done := Saved{Active: s.Active, HideRooms: s.HideRooms, HidePeople: s.HidePeople}
+	done.Rooms, done.Outbox, done.NotSent = s.drafts(), s.Outbox, s.NotSent
 	return fmt.Sprintf("%+v", done)
 }

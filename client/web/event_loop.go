@@ -140,7 +140,8 @@ func (l *eventLoop) handleTick() {
 	l.ticker.Reset(l.period)
 	hasSameTexts := l.status() == l.sent.page.Status && l.silencedUntil() == l.sent.page.Silenced
 	isCurrent := hasSameTexts && l.sent.profiles == l.st.Profiles.Version()
-	if !isCurrent || l.awaitsRows() {
+	awaitsList := l.sent.rooms == nil && l.st.LoggedIn && l.st.Active != "" // see titleWait
+	if !isCurrent || awaitsList || l.awaitsRows() {
 		l.scheduleFrame(false)
 	} else if l.next.Marks != "" {
 		l.scheduleMarks()

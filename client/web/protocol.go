@@ -26,7 +26,9 @@ type action struct {
 	Zone   string // IANA name of the browser's time zone
 	Hour12 bool   // the browser's locale has a 12-hour clock
 	Marks  string // the last frame.Marks that the browser has received for this name
-	Resume bool   // Room is where the page was, not a room that the user asks for; "open": Seq and Rows are as in "hello"
+	// LastRoom is the room that this name has last opened in the browser.
+	LastRoom string
+	Resume   bool // Room is where the page was, not a room that the user asks for; "open": Seq and Rows are as in "hello"
 	// In "thread", Resume means that the thread is from the page's URL, and that the page needs its author in frame.Thread.
 
 	CanWait bool // "hello" and "ping": the tab is hidden and has nothing to send, so other pages may log in first

@@ -1,8 +1,15 @@
 package web
 
 import (
+	"slices"
+	"time"
+
 	"positivity-exchange/client/state"
 )
+
+// titleWait is how long after the login the first room list may wait for the joins. They provide the titles and show
+// which rooms are archived, so an earlier list would be rearranged.
+const titleWait = time.Second
 
 // listSections holds the names of the listed rooms, by state.Section.
 type listSections [state.SectionDirect + 1][]string
@@ -24,6 +31,10 @@ type listedRoom struct {
 // renderRoomList adds the changes of the room list to the next frame. Usually that is at most one badge.
 func (s *session) renderRoomList(rooms []*state.Room) {
 	sent := s.sent.rooms
+	mayWait := sent == nil && s.st.Now.Sub(s.st.Since) < titleWait
+	if mayWait && slices.ContainsFunc(rooms, func(r *state.Room) bool { return r.Joining }) {
+		return
+	}
 	var change roomListChange
 	isArranged := len(rooms) == len(sent)
 	for i, r := range rooms {

@@ -227,7 +227,7 @@ func (s *session) lookUpCookie() {
 
 // logIn logs in with hello.Text, which is a name and optionally a code, and then opens hello.Room.
 func (s *session) logIn(hello action) {
-	s.opts.Room, s.opts.RoomIsResumed = hello.Room, hello.Resume
+	s.opts.Room, s.opts.RoomIsResumed, s.opts.LastRoom = hello.Room, hello.Resume, hello.LastRoom
 	if comms.CheckRoomName(hello.Room) != nil {
 		s.opts.Room = ""
 	}

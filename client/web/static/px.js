@@ -46,6 +46,7 @@ function hello() {
 		text,
 		isNew: signIn.isEntered(),
 		marks: load('marks.' + text),
+		lastRoom: load('room.' + text),
 		room: state.room ? state.origin.room : linkInURL().room,
 		resume: state.room ? serverHasRoom() : wasReloaded,
 		choice: state.choice,
@@ -80,6 +81,7 @@ function applyFrame(frame) {
 	const anchors = takeAnchors()
 	hideReactions()
 	const wasOnline = state.online
+	const roomBefore = state.page.room
 	const wasOpen = wasOnline && serverHasRoom()
 	if (frame.page) applyPage(frame.page)
 	else if (frame.title) applyPage({...state.page, title: frame.title})
@@ -93,6 +95,7 @@ function applyFrame(frame) {
 	if (!wasOnline) resume()
 	if (frame.notice && frame.notice !== state.failure && (frame.failed || !isSavingName)) showNotice(frame.notice, !!frame.failed)
 	if (frame.notice) isSavingName = false
+	if (state.page.room !== roomBefore) trySave('room.' + state.page.user, state.page.room ?? '')
 	if (frame.marks) trySave('marks.' + state.page.user, frame.marks)
 	const {device} = frame
 	if (device) import('./device.js').then(module => module.updateDevice(device), () => {}) // The chat works without it.

@@ -1,0 +1,180 @@
+package chat
+
+import (
+	"context"
+	"strings"
+	"time"
+
+	"positivity-exchange/client/profile"
+	"positivity-exchange/client/refusal"
+	"positivity-exchange/client/state"
+	"positivity-exchange/comms"
+)
+
+// One device must not revert what the user has set on another. The account therefore has a key for the order of rooms
+// and for each setting of a remote user's configuration (comms.FactPreference), and a client stores only the key that
+// the user has changed.
+//
+// Gateways up to 0.9.0 know only the configuration text in the saved state, so that keeps a copy. Comments in the copy
+// give the account's values at that time, which reveals the settings that such a gateway has changed since.
+
+// accountComment starts a comment that has a setting's name and its value in the account.
+const accountComment = "#account "
+
+// settingRetry is the pause before a setting is stored again after a timeout.
+const settingRetry = 5 * time.Second
+
+// settingQueue holds the account settings that are in effect on this client, but are not stored yet.
+type settingQueue struct {
+	user    string // whose settings they are
+	byKey   map[string]string
+	storing bool // one request at a time keeps a key's changes in order
+}
+
+// unsentSettings returns the current user's queued values by key, and discards those of an earlier login.
+func (c *Controller) unsentSettings() map[string]string {
+	if c.settings.byKey == nil || c.settings.user != c.st.User {
+		c.settings.user, c.settings.byKey = c.st.User, map[string]string{}
+	}
+	return c.settings.byKey
+}
+
+// queueSetting stores an account setting as soon as possible. One that the cluster rejects stays on this device.
+func (c *Controller) queueSetting(key, value string) {
+	c.unsentSettings()[key] = value
+	c.storeSettings()
+}
+
+// storeSettings stores the queued settings in the background.
+func (c *Controller) storeSettings() {
+	s, unsent := c.session, c.unsentSettings()
+	if s == nil || !c.st.Personal.Known || c.settings.storing || len(unsent) == 0 {
+		return
+	}
+	var fact comms.Fact
+	for fact.Key, fact.Value = range unsent {
+		break
+	}
+	c.settings.storing = true
+	c.effects.RequestWithTimeout(BackgroundTimeout, func(ctx context.Context) func() {
+		err := s.SetFact(ctx, comms.PersonalRoom(s.User()), fact)
+		return func() {
+			c.settings.storing = false
+			if err != nil && !refusal.Is(err) {
+				c.effects.After(settingRetry, c.storeSettings)
+				return
+			}
+			if unsent[fact.Key] == fact.Value {
+				delete(unsent, fact.Key)
+			}
+			c.storeSettings()
+		}
+	})
+}
+
+// sharePreference stores a preference in the account, and its copy in the saved state.
+func (c *Controller) sharePreference(key, value string) {
+	c.queueSetting(key, value)
+	if v := c.persist.remote; v != nil && v.loadErr == nil {
+		v.markChanged()
+		c.persist.savedText = "" // force a save
+	}
+}
+
+// shareConfigured shares a setting of a remote user's configuration. Quiet hours have their own key.
+func (c *Controller) shareConfigured(name string) {
+	for _, s := range c.config.Settings() {
+		if s.Name == name && name != comms.FactQuiet && c.opts.Remote {
+			c.sharePreference(comms.FactPreference+name, s.Value)
+		}
+	}
+}
+
+// shareRoomOrder shares the order of the room list if the user has moved a room.
+func (c *Controller) shareRoomOrder() {
+	if c.st.Moves > 0 {
+		c.st.Moves = 0
+		c.sharePreference(state.FactRoomOrder, c.st.Order())
+	}
+}
+
+// applyPreference applies a fact if it is a preference, unless this client is about to store another value.
+func (c *Controller) applyPreference(fact comms.Fact) {
+	c.shareRoomOrder()
+	name, isPreference := strings.CutPrefix(fact.Key, comms.FactPreference)
+	switch unsent, isQueued := c.unsentSettings()[fact.Key]; {
+	case !isPreference, fact.Value == "", isQueued && unsent != fact.Value:
+	case fact.Key == state.FactRoomOrder:
+		*c.st = c.st.WithOrder(fact.Value)
+	case c.opts.Remote:
+		c.applyConfig(c.config.WithValue(name, fact.Value))
+	}
+}
+
+// syncPreferences applies the account's preferences. An account without an order adopts this client's.
+func (c *Controller) syncPreferences() {
+	for _, fact := range c.st.Personal.Facts() {
+		c.applyPreference(fact)
+	}
+	if c.st.Personal.Value(state.FactRoomOrder) == "" && c.st.IsRearranged() {
+		c.queueSetting(state.FactRoomOrder, c.st.Order())
+	}
+	c.storeSettings()
+}
+
+// configToSave returns the copy of the configuration for the saved state.
+func (c *core) configToSave() string {
+	text := c.config.Text()
+	if text == "" {
+		return ""
+	}
+	var comments []string
+	for _, fact := range c.st.Personal.Facts() {
+		if name, is := strings.CutPrefix(fact.Key, comms.FactPreference); is && fact.Key != state.FactRoomOrder {
+			comments = append(comments, accountComment+name+" "+fact.Value+"\n")
+		}
+	}
+	return strings.Join(comments, "") + text
+}
+
+// parseSavedConfig reverses configToSave. accountValues has the values of its comments by name.
+func parseSavedConfig(saved string) (config profile.Config, accountValues map[string]string, err error) {
+	accountValues = map[string]string{}
+	var text strings.Builder
+	for line := range strings.Lines(saved) {
+		if setting, isComment := strings.CutPrefix(strings.TrimSpace(line), accountComment); isComment {
+			name, value, _ := strings.Cut(setting, " ")
+			accountValues[name] = value
+		} else {
+			text.WriteString(line)
+		}
+	}
+	config, err = profile.ParseConfig(text.String())
+	return config, accountValues, err
+}
+
+// restoreConfig merges a result of configToSave with the account's preferences.
+func (c *Controller) restoreConfig(saved string) {
+	config, _, err := parseSavedConfig(saved)
+	c.applyConfig(config)
+	if err != nil {
+		c.Fail("%v", err)
+	}
+	c.adoptSettings(saved)
+	c.syncPreferences()
+}
+
+// adoptSettings stores the changes that only a result of configToSave has, unless the account has a later change.
+func (c *Controller) adoptSettings(saved string) {
+	config, formerValues, err := parseSavedConfig(saved)
+	if err != nil || saved == "" {
+		return
+	}
+	for _, s := range config.Settings() {
+		key := comms.FactPreference + s.Name
+		isChanged := config.Sets(s.Name) && s.Value != formerValues[s.Name] && s.Name != comms.FactQuiet
+		if isChanged && c.st.Personal.Value(key) == formerValues[s.Name] && c.unsentSettings()[key] == "" {
+			c.queueSetting(key, s.Value)
+		}
+	}
+}

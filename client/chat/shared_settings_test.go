@@ -1,0 +1,37 @@
+package chat
+
+import (
+	"testing"
+
+	"positivity-exchange/client/profile"
+	"positivity-exchange/client/state"
+	"positivity-exchange/comms"
+)
+
+func TestSavedSettingsMergeWithTheAccount(t *testing.T) {
+	const key, dark, wasLight = comms.FactPreference + "theme", `theme = "dark"`, "#account theme \"light\"\n"
+	for name, c := range map[string]struct{ saved, account, want, wantStored string }{
+		"from before the upgrade":       {dark, "", "dark", `"dark"`},
+		"outdated, from an old gateway": {dark, `"light"`, "light", ""},
+		"changed on an old gateway":     {wasLight + dark, `"light"`, "dark", `"dark"`},
+		"also changed in the account":   {wasLight + dark, `"mono"`, "mono", ""},
+		"dropped by an old gateway":     {"", `"mono"`, "mono", ""},
+		"a value from a later version":  {dark, `"sepia"`, "dark", ""},
+	} {
+		a := newFrontEnd(t, state.State{}.WithFact(comms.Fact{Key: key, Value: c.account}))
+		a.opts.Remote = true
+		a.restoreConfig(c.saved)
+		if got, stored := a.config.Theme, a.unsentSettings()[key]; got != c.want || stored != c.wantStored {
+			t.Errorf("%s: got %s and stored %q, want %s and %q", name, got, stored, c.want, c.wantStored)
+		}
+	}
+}
+
+func TestAccountAcceptsEverySetting(t *testing.T) {
+	for _, s := range profile.Defaults().Settings() {
+		err := comms.CheckFact(comms.Fact{Key: comms.FactPreference + s.Name, Value: s.Value})
+		if err != nil && s.Name != comms.FactQuiet {
+			t.Error(err)
+		}
+	}
+}
