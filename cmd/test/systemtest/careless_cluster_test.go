@@ -34,6 +34,7 @@ type bubbleCluster struct {
 	secret  membership.Secret
 	router  string // its address
 	running sync.WaitGroup
+	stop    func()
 }
 
 // bubbleNode has what a shard and a router both need.
@@ -47,8 +48,11 @@ type bubbleNode struct {
 }
 
 // startBubbleCluster starts a cluster with the room #general, which runs until the test ends.
-func startBubbleCluster(t *testing.T) *bubbleCluster {
-	log, err := sqlitelog.Open(t.TempDir(), sqlitelog.Options{})
+func startBubbleCluster(t *testing.T) *bubbleCluster { return startBubbleClusterIn(t, t.TempDir(), 0) }
+
+// startBubbleClusterIn is startBubbleCluster for a given data directory and shard.Options.TrimBatch.
+func startBubbleClusterIn(t *testing.T, dir string, trimBatch uint64) *bubbleCluster {
+	log, err := sqlitelog.Open(dir, sqlitelog.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -56,11 +60,12 @@ func startBubbleCluster(t *testing.T) *bubbleCluster {
 	c := &bubbleCluster{t: t, network: network, views: membershiptest.NewViews(network, 1), log: log}
 	c.secret.Present = secret[:]
 	ctx, stop := context.WithCancel(context.Background())
-	t.Cleanup(func() {
+	c.stop = sync.OnceFunc(func() {
 		stop()
 		c.running.Wait()
 		log.Close()
 	})
+	t.Cleanup(c.stop)
 	c.running.Go(func() { c.views.Run(ctx) })
 
 	keys, rooms, logger := comms.NewKeys(secret[:]), []comms.Room{{Name: "general"}}, slog.New(slog.DiscardHandler)
@@ -72,7 +77,10 @@ func startBubbleCluster(t *testing.T) *bubbleCluster {
 	c.run(ctx, s, shard.New(shard.Options{
 		Name: s.Name, Boot: s.Boot, Cluster: "bubble", Listener: s.listener, Log: log, Gossip: s.view, Monitor: s.monitor,
 		Peers: shard.NewPeers(s.peers, s.Name, s.Boot), Keys: keys, Rooms: rooms, Accounts: directory, Logger: logger,
-		Ownership: ownership.Options{Logger: logger},
+		Ownership: ownership.Options{Logger: logger}, TrimBatch: trimBatch,
+		ChangeAccount: func(ctx context.Context, change comms.ChangeName) error {
+			return s.peers.ChangeName(ctx, func() string { return s.Client }, change)
+		},
 		SendPush: func(ctx context.Context, call comms.Call) error { // also adds a room to a user's list
 			return s.peers.RequestPush(ctx, func() string { return s.Client }, call)
 		},

@@ -38,7 +38,7 @@ func TestLongDataOfEveryReleaseOpens(t *testing.T) {
 		"0.6.0": {checkTitlesBotAndUnread},
 		"0.7.0": {checkLaterCommentsAndUnsentLines},
 		"0.8.0": {checkExternalAccountAndRebalancing, checkThreeOfFiveMachines},
-		"0.9.0": {checkPersonalRoom, checkPersonalRoomOnThreeMachines},
+		"0.9.0": {checkPersonalRoom, checkTrimmedPersonalRoom, checkPictureDeletedWhileMoving, checkPersonalRoomOnThreeMachines},
 	}
 	for _, r := range released.All()[1:] {
 		if checks[r.Number] == nil {
