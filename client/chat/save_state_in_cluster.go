@@ -37,7 +37,9 @@ type remoteState struct {
 	facts   []comms.Fact // the personal room as of the login
 
 	isBrowser bool         // the device keeps its own drafts, read positions and active room
-	other     *state.Saved // what another client has last stored, without the text that this one has had since; may be nil
+	other     *state.Saved // what another client has last stored, without the text that this one has changed; may be nil
+	sent      state.Saved  // this client's own part of its last store
+	synced    state.Saved  // the same once that store has been received as a record; a draft that differs is newer than other
 
 	seen       state.Saved // the state at the last Save, or when another client last stored its own; user changes are detected against it
 	text       string      // the encoded state to store next
@@ -75,7 +77,7 @@ func loadRemoteState(ctx context.Context, s *client.Session, justRegistered bool
 
 // Load implements saver.
 func (v *remoteState) Load() (state.Saved, error) {
-	v.seen = v.loaded
+	v.seen, v.synced = v.loaded, v.loaded
 	return v.loaded, v.loadErr
 }
 
@@ -113,11 +115,11 @@ func (v *remoteState) withOthersText(s state.Saved) state.Saved {
 	if v.other == nil {
 		return s
 	}
+	*v.other = v.other.WithoutTextOf(s, v.synced)
 	if v.isBrowser {
 		s = s.WithoutDrafts() // They are an SSH session's, as of this login.
 		s.HideRooms, s.HidePeople = v.other.HideRooms, v.other.HidePeople
 	}
-	*v.other = v.other.WithoutTextOf(s)
 	return s.WithTextOf(*v.other)
 }
 
@@ -127,7 +129,7 @@ func (v *remoteState) withOthersText(s state.Saved) state.Saved {
 func (v *remoteState) handleFact(fact comms.Fact, s state.Saved) (settings string) {
 	text := comms.ParseVisit(fact.Value).Text
 	if i := slices.Index(v.echoes, crc32.ChecksumIEEE([]byte(text))); i >= 0 {
-		v.echoes = v.echoes[i+1:]
+		v.synced, v.echoes = v.sent, v.echoes[i+1:]
 		return ""
 	}
 	if text == v.stored && !v.superseded { // The shard has renewed the record.
@@ -154,7 +156,7 @@ func (v *remoteState) isDue(now time.Time) bool {
 // changed or the client has exited.
 func (v *remoteState) prepareStore(s *client.Session) func(ctx context.Context) error {
 	text := v.text
-	v.stored, v.dirtySince = text, time.Time{}
+	v.stored, v.sent, v.dirtySince = text, v.seen, time.Time{}
 	v.echoes = append(v.echoes, crc32.ChecksumIEEE([]byte(text)))
 	return func(ctx context.Context) error {
 		err := s.SetFact(ctx, comms.PersonalRoom(s.User()), comms.Fact{Key: comms.FactVisit, Value: text})

@@ -76,3 +76,19 @@ func TestLateEchoDoesNotRestoreASentDraft(t *testing.T) {
 		t.Errorf("got %s, %v; want no draft", v.text, err)
 	}
 }
+
+func TestDraftThatWasEditedLastWins(t *testing.T) {
+	in := func(active, draft string) state.Saved {
+		return state.Saved{Active: active, Rooms: map[string]state.SavedRoom{"go": {Draft: draft}}}
+	}
+	for own, want := range map[string]string{"begun": "continued", "rewritten": "rewritten", "": ""} {
+		v := &remoteState{loaded: in("go", "begun")}
+		loaded, _ := v.Load()
+		others, _ := in("go", "continued").EncodeWithin(comms.MaxContent)
+		v.handleFact(comms.Fact{Key: comms.FactVisit, Value: comms.Visit{Seq: 1, Text: others}.String()}, loaded)
+		wantText, _ := in("tea", want).EncodeWithin(comms.MaxContent)
+		if err := v.Save(in("tea", own)); err != nil || v.text != wantText {
+			t.Errorf("with the draft %q: got %s, %v; want %s", own, v.text, err, wantText)
+		}
+	}
+}

@@ -2,6 +2,7 @@ package state
 
 import (
 	"maps"
+	"reflect"
 	"slices"
 
 	"positivity-exchange/comms"
@@ -91,10 +92,12 @@ func (s Saved) WithoutDrafts() Saved {
 	return s
 }
 
-// WithoutTextOf returns s without the unsent messages that other has too, and without the rooms in which other has drafts.
-func (s Saved) WithoutTextOf(other Saved) Saved {
+// WithoutTextOf returns s without the unsent messages that other has too, and without the rooms whose drafts differ
+// between other and its earlier version.
+func (s Saved) WithoutTextOf(other, earlier Saved) Saved {
 	s.Rooms = s.drafts()
-	maps.DeleteFunc(s.Rooms, func(name string, _ SavedRoom) bool { return other.Rooms[name].hasDraft() })
+	now, before := other.drafts(), earlier.drafts()
+	maps.DeleteFunc(s.Rooms, func(name string, _ SavedRoom) bool { return !reflect.DeepEqual(now[name], before[name]) })
 	s.NotSent = slices.DeleteFunc(slices.Clone(s.NotSent), func(line NotSent) bool { return slices.Contains(other.NotSent, line) })
 	s.Outbox = slices.DeleteFunc(slices.Clone(s.Outbox), func(m SavedMessage) bool {
 		return slices.ContainsFunc(other.Outbox, func(o SavedMessage) bool { return o.ID == m.ID })
@@ -102,7 +105,7 @@ func (s Saved) WithoutTextOf(other Saved) Saved {
 	return s
 }
 
-// WithTextOf adds the drafts and unsent messages of other to s.
+// WithTextOf adds the drafts and unsent messages of other to s. In a room with drafts in both, other wins.
 func (s Saved) WithTextOf(other Saved) Saved {
 	rooms := map[string]SavedRoom{}
 	maps.Copy(rooms, s.Rooms)
