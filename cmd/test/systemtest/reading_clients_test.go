@@ -96,7 +96,7 @@ type readingTerminal struct {
 // openSSH starts the client as the SSH gateway does.
 func (c *bubbleCluster) openSSH(user string) *readingTerminal {
 	near, far := net.Pipe()
-	go io.Copy(io.Discard, far) //nolint:errcheck // ends with the test
+	go io.Copy(io.Discard, far)
 	c.t.Cleanup(func() { far.Close() })
 	remote, err := new(term.Terminals).Open(near, map[string]string{"TERM": "xterm"})
 	c.must(err)
