@@ -138,7 +138,8 @@ func (v *remoteState) handleFact(fact comms.Fact, s state.Saved) (settings strin
 	v.other = &state.Saved{}
 	json.Unmarshal([]byte(text), v.other) //nolint:errcheck // a deleted or unreadable state has no text to keep
 	v.text, _ = v.withOthersText(s).EncodeWithin(comms.MaxContent)
-	if len(v.echoes) > 0 { // The pending store will replace the other client's text.
+	// A pending store will replace the other client's text, and the user may have typed since the last Save.
+	if len(v.echoes) > 0 || s.Fingerprint() != v.seen.Fingerprint() {
 		v.markChanged()
 	}
 	if v.dirtySince.IsZero() {

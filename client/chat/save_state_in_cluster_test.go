@@ -92,3 +92,11 @@ func TestDraftThatWasEditedLastWins(t *testing.T) {
 		}
 	}
 }
+
+func TestTextTypedJustBeforeAnotherClientsStoreIsSaved(t *testing.T) {
+	v, typed := &remoteState{}, state.Saved{Rooms: map[string]state.SavedRoom{"go": {Draft: "hello"}}}
+	v.handleFact(comms.Fact{Key: comms.FactVisit, Value: comms.Visit{Seq: 1, Text: "{}"}.String()}, typed)
+	if err := v.Save(typed); err != nil || !strings.Contains(v.text, "hello") {
+		t.Errorf("got %q, %v; want the draft", v.text, err)
+	}
+}
