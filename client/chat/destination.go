@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"positivity-exchange/client"
 	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/state"
@@ -44,6 +45,23 @@ func (q *Input) Return() {
 	}
 }
 
+// IsOpeningThread reports whether the input is for a thread that a waiting line will open.
+func (q *Input) IsOpeningThread() bool {
+	return q.st.Destination != nil && slices.ContainsFunc(q.st.Destination.Lines, opensThread)
+}
+
+// CloseThread gives the input to the room. The lines that wait still go to their thread.
+func (q *Input) CloseThread() {
+	switch {
+	case !q.st.Destination.IsElsewhere():
+		q.Return()
+	case q.IsOpeningThread():
+		q.Withhold("the thread's room has not opened yet")
+	}
+	*q.st = q.st.CloseThread()
+	q.owner.ViewChanged()
+}
+
 func opensThread(line state.Intent) bool {
 	parsed, _ := syntax.Parse(line.Line)
 	return parsed.Opens() == syntax.Thread
@@ -51,6 +69,9 @@ func opensThread(line state.Intent) bool {
 
 // PreviousRoom returns the room that the user chose before the active one, even if it has opened only in the background.
 func (q *Input) PreviousRoom() string {
+	if d := q.st.Destination; d.IsOpening() && q.st.Current().In() {
+		return q.st.Active
+	}
 	if d := q.skipped; d != nil && d.Phase() == state.PhaseArrived && d.Room != q.st.Active {
 		return d.Room
 	}
@@ -184,6 +205,31 @@ func (c *core) keepUntilConfirmed(room, line string) (end func(isLost bool)) {
 	}
 }
 
+// resumeParked runs the lines that were parked for a message when the client last ended.
+func (q *Input) resumeParked(m client.Message) {
+	isForMessage := func(one state.NotSent) bool { return m.Mine && one.Message != "" && one.Message == m.ID }
+	saved := q.st.NotSent
+	if !slices.ContainsFunc(saved, isForMessage) {
+		return
+	}
+	q.st.NotSent = slices.DeleteFunc(slices.Clone(saved), isForMessage)
+	for _, one := range saved {
+		if isForMessage(one) {
+			q.park(&state.Destination{Room: m.Room}, state.Intent{
+				Typed: one.Line, Line: one.Line, CanPark: true,
+				Lookup: state.AwaitStored.Of(m.ID), Sight: state.Sight{Selected: state.Unstored, SelectedID: m.ID},
+			})
+		}
+	}
+}
+
+// park lets a line of d wait by itself.
+func (q *Input) park(d *state.Destination, line state.Intent) {
+	parked := d.Parked(line)
+	q.st.Destinations = append(slices.Clone(q.st.Destinations), parked)
+	q.awaitLookup(parked, stateAt(*q.st, d.Room, d.Thread), line.Lookup)
+}
+
 // recallNotSent moves text of State.NotSent into the input line, where the user decides what becomes of it. It takes the
 // text for one place: the active room, or else the last one listed. A command is never joined with another line.
 func (q *Input) recallNotSent() bool {
@@ -201,6 +247,9 @@ func (q *Input) recallNotSent() bool {
 	text, end := all[first].Line, first+1
 	for ; end < len(all) && isForPlace(all[end]) && isText(text) && isText(all[end].Line); end++ {
 		text += "\n" + all[end].Line
+	}
+	if id := all[first].Message; id != "" {
+		q.st.Chosen, q.st.ChosenID = state.Unstored, id
 	}
 	q.st.NotSent = slices.Concat(all[:first], all[end:])
 	*q.st = q.st.Edit(func(in lineedit.Input) lineedit.Input { return in.Command(text) })

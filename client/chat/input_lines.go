@@ -134,7 +134,7 @@ func (q *Input) enter(intent state.Intent, views Views) bool {
 // setAside takes a command out of the input that may succeed at a later Enter. Whatever the user types next would
 // otherwise become a part of it. It returns true.
 func (q *Input) setAside(intent state.Intent) bool {
-	*q.st = q.st.WithNotSent(q.st.Label(q.st.Active), intent.Typed)
+	*q.st = q.st.WithUnsentLine(q.st.Label(q.st.Active), intent)
 	return true
 }
 
@@ -160,9 +160,8 @@ func (q *Input) advance(d *state.Destination) {
 		runner.selected = next.Sight.Selected
 		switch {
 		case next.CanPark && d.Phase() != state.PhaseParked:
-			parked := d.Parked(next)
-			d.Lines, q.st.Destinations = d.Lines[1:], append(slices.Clone(q.st.Destinations), parked)
-			q.awaitLookup(parked, runner.State(), next.Lookup)
+			d.Lines = d.Lines[1:]
+			q.park(d, next)
 		case next.Lookup.IsNeeded():
 			q.awaitLookup(d, runner.State(), next.Lookup)
 		case next.Options != nil && d == q.st.Destination:
@@ -253,7 +252,7 @@ func (q *Input) dropLine(d *state.Destination, reason string) {
 		q.fail(d, reason)
 		return
 	}
-	*q.st = q.st.WithNotSent(q.st.Label(d.Room), d.Lines[0].Typed)
+	*q.st = q.st.WithUnsentLine(q.st.Label(d.Room), d.Lines[0])
 	d.Lines = d.Lines[1:]
 	for i := range d.Lines {
 		d.Lines[i].Sight.FollowsFailure = true

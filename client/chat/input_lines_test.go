@@ -215,3 +215,20 @@ func TestTextDoesNotOvertakeARoomThatIsOpening(t *testing.T) {
 		})
 	}
 }
+
+func TestChangeOfAnUnsentMessageSurvivesARestart(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		server := chattest.ServeInBubble(t, "go")
+		a, _ := newOfflineFrontEnd(t, "go", server.Addr())
+		a.typed("wrong\n/edit right\nafter\n")
+		saved := a.st.Save()
+
+		a, until := newOfflineFrontEnd(t, "go", server.Addr())
+		a.st, a.opts.Dial = a.st.Restore(saved), server.Dial
+		a.logIn(server.Addr(), "ada", true)
+		until("the edit", func() bool { return len(a.st.Current().PendingFacts) > 0 })
+		if got, want := a.st.Current().PendingFacts[0], comms.ChangeOf(1, "right"); got != want || len(a.st.NotSent) > 0 {
+			t.Errorf("got %v, and not sent %q, want only %v", got, a.st.NotSent, want)
+		}
+	})
+}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"positivity-exchange/client/command"
 	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/state"
@@ -49,13 +50,15 @@ func (s *Selection) change(seq uint64, id string) {
 	s.st.Chosen, s.st.ChosenID = seq, id
 }
 
-// Command returns the start of a command for the selected message. It has the message's number if there was one, so that
-// it stays correct if the selection changes.
-func (s *Selection) Command(name string) string {
+// Command returns the start of a command for the selected message. It names that message, so that it never acts on the
+// default one after the selection has ended.
+func (s *Selection) Command(name string) string { return "/" + name + " " + s.number() }
+
+func (s *Selection) number() string {
 	if s.st.ChosenID != "" {
-		return "/" + name
+		return command.UnknownNumber
 	}
-	return fmt.Sprintf("/%s #%d", name, s.st.Chosen)
+	return fmt.Sprintf("#%d", s.st.Chosen)
 }
 
 // DraftDeletes reports whether the input line holds the command that deletes the selected message.
@@ -74,11 +77,8 @@ func (s *Selection) Index(lines []*state.Line) int {
 func (s *Selection) Clear() {
 	line, _ := syntax.Parse(s.st.Draft().String()) // Args is empty for anything but a command
 	number, text, _ := strings.Cut(line.Args, " ")
-	if s.st.ChosenID != "" {
-		text = line.Args
-	}
-	switch isForSelection := s.st.ChosenID != "" || number == fmt.Sprintf("#%d", s.st.Chosen); {
-	case s.st.Chosen == 0 || !isForSelection:
+	switch {
+	case s.st.Chosen == 0 || number != s.number():
 	case line.Command == "reply":
 		*s.st = s.st.Edit(func(in lineedit.Input) lineedit.Input { return in.Set(text) })
 	case line.Command == "edit", line.Command == "react":

@@ -72,8 +72,8 @@ func (c *commands) SetFact(room string, fact comms.Fact, requiredSanction string
 	setFact, timeout := ChangeFor(*c.st, room, fact)
 	user, isRole := roles.UserOf(fact.Key)
 	seen := isRole && c.st.HasSeen(room, user) // whether the user was seen in the room; checked now, before a ban removes the user
-	end := c.keepUntilConfirmed(room, editLine(fact))
-	if ofMessages || reacts || fact.PinnedMessage() != 0 { // Like messages, these outlast an outage.
+	end := c.keepUntilConfirmed(room, commandFor(fact))
+	if commandFor(fact) != "" { // Like messages, these outlast an outage.
 		timeout = BackgroundTimeout
 	}
 	*c.st = c.st.WithPendingFact(room, fact)
@@ -91,7 +91,7 @@ func (c *commands) SetFact(room string, fact comms.Fact, requiredSanction string
 	c.changes.Queue(c.effects, s, room, timeout, change, func(err error) {
 		*c.st = c.st.WithoutPendingFact(room, fact)
 		report(room, 0, err)
-		end(err != nil && !c.restoreRejectedEdit(room, fact))
+		end(err != nil && ofMessages && !c.restoreRejectedEdit(room, fact))
 		switch {
 		case err != nil:
 			c.showError(err)
@@ -176,14 +176,18 @@ func (c *commands) restoreRejectedEdit(room string, fact comms.Fact) (isRestored
 	if r := c.st.Room(room); len(fact.Value) <= comms.MaxContent || r == nil || !r.Draft.Empty() {
 		return false
 	}
-	*c.st = c.st.Update(room, func(r *state.Room) { r.Draft = r.Draft.Command(editLine(fact)) })
+	*c.st = c.st.Update(room, func(r *state.Room) { r.Draft = r.Draft.Command(commandFor(fact)) })
 	return true
 }
 
-// editLine returns the command for a fact that edits or deletes a message, and otherwise "".
-func editLine(fact comms.Fact) string {
+// commandFor returns the command for a fact that changes a message, and otherwise "".
+func commandFor(fact comms.Fact) string {
 	seqs, _ := fact.Messages()
-	switch {
+	switch reaction, reacts := fact.Reaction(); {
+	case reacts:
+		return fmt.Sprintf("/react #%d %s", reaction.Seq, reaction.Emoji)
+	case fact.PinnedMessage() != 0 && fact.Value != "":
+		return fmt.Sprintf("/pin #%d", fact.PinnedMessage())
 	case len(seqs) == 0:
 		return ""
 	case fact.Value == "":

@@ -52,6 +52,7 @@ func (c *Controller) Apply(e client.Event) {
 	switch e := e.(type) {
 	case client.Message:
 		c.deviceOutbox.acknowledge(e)
+		c.input.resumeParked(e)
 		c.remindOfNote(e)
 		c.search.applyRecord(e)
 		c.persist.invalidateCache(e)

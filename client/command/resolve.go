@@ -15,6 +15,9 @@ import (
 	"positivity-exchange/resources/contain"
 )
 
+// UnknownNumber stands in a command for the number of the selected message, which was not stored yet.
+const UnknownNumber = "#?"
+
 // Resolver decides what input lines do. Every interactive client describes that value, and passes its Line to Run.
 // Scripts call Run directly, because nobody can answer their questions.
 type Resolver struct {
@@ -79,6 +82,15 @@ func (r Resolver) resolve(typed string, sight state.Sight) state.Intent {
 	line, err := syntax.Parse(typed)
 	if err != nil {
 		return state.Intent{} // Run reports the error. A command is unknown until its last letter is typed.
+	}
+	if rest, isForSelection := strings.CutPrefix(line.Args, UnknownNumber); isForSelection && line.TakesMessage() {
+		if sight.Selected == 0 {
+			return refusal("select the message again")
+		}
+		short := "/" + line.Command + rest
+		intent := r.resolve(short, sight)
+		intent.Line = cmp.Or(intent.Line, short)
+		return intent
 	}
 	needsHistory := r.LacksHistory && line.UsesRoomContent() && sight.Selected == 0
 	if needsHistory || (r.LacksThread && line.Row().Runs == syntax.InRoom) {

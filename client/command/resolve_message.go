@@ -47,14 +47,13 @@ func (r Resolver) resolveInForecast(line syntax.Parsed, typed string, sight stat
 		return intent
 	}
 	l, _ := r.State.Current().MessageOf(target)
-	isChange := slices.Contains([]string{"edit", "delete", "react", "pin"}, line.Command)
 	switch {
 	case line.Opens() == syntax.Thread && l.Root() != 0:
 		return state.Intent{Line: explicit(line.Command, l.Root(), "")}
 	case line.Command == "edit" && line.Args == "":
 		return state.Intent{Does: intent.Does} // Run rejects the line.
 	}
-	return state.Intent{Lookup: state.AwaitStored.Of(l.ID), Does: intent.Does, CanPark: isChange && intent.Options == nil}
+	return state.Intent{Lookup: state.AwaitStored.Of(l.ID), Does: intent.Does, CanPark: line.ChangesMessage() && intent.Options == nil}
 }
 
 // resolveMessage resolves a command that acts on one message.
@@ -67,6 +66,9 @@ func (r Resolver) resolveMessage(line syntax.Parsed, sight state.Sight) state.In
 		return r.withMessage(line, seq, text, sight)
 	}
 	number, _ := syntax.CutNumber("#" + first)
+	if sight.Selected != 0 && sight.SelectedID != "" { // See UnknownNumber.
+		number = 0
+	}
 	isEmoji := line.Command == "react" && text == "" // A digit stands for one of state.QuickEmoji.
 	if number != 0 && !line.HasText() && !isEmoji {
 		return r.withMessage(line, number, text, sight)

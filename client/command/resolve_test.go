@@ -331,6 +331,12 @@ func TestInviteAsksIfAPrivateRoomHasAPublicNamesake(t *testing.T) {
 	}
 }
 
+func TestUnknownNumberRequiresASelection(t *testing.T) {
+	if got := resolved(t, office(t), "/edit #? new", state.Sight{}); !got.IsRefused {
+		t.Errorf("got %+v, want a refusal", got)
+	}
+}
+
 func TestCommandWaitsForTheMessageThatIsBeingSent(t *testing.T) {
 	s := office(t)
 	s = s.Queue(client.Pending{Room: s.Active, ID: "x.1", Content: "typo"})

@@ -20,6 +20,8 @@ import (
 // Line mode reads no input while a place is opening or a lookup is in progress, so its destination is the active room,
 // or else has failed.
 
+const stillSending = "not run, because your last message is still being sent: "
+
 // handleLine posts an input line or runs its command.
 func (p *lineClient) handleLine(line textio.InputLine) {
 	p.linesRead = line.Number
@@ -43,11 +45,12 @@ func (p *lineClient) handleLine(line textio.InputLine) {
 func (p *lineClient) enter(line string) {
 	number, err := strconv.Atoi(strings.TrimPrefix(strings.TrimSpace(line), "/"))
 	isAnswer := err == nil && strings.HasPrefix(line, "/") && p.question.Options != nil
+	mayWait := p.Script || p.st.Current().Link.State != client.LinkReconnecting // No key is echoed meanwhile.
 	switch parsed, _ := syntax.Parse(line); {
-	case parsed.MayMeanLastMessage() && p.st.Current().HasPending():
+	case parsed.MayMeanLastMessage() && p.st.Current().HasPending() && mayWait:
 		p.queueChange(p.st.Active, chat.RequestTimeout, nil, func(err error) {
 			if err != nil {
-				p.Say("not run, because your last message is still being sent: %s", line)
+				p.Say("%s", stillSending+line)
 			} else {
 				p.enter(line)
 			}
@@ -85,6 +88,8 @@ func (p *lineClient) pursue(intent state.Intent) {
 	switch {
 	case intent.IsRefused:
 		giveUp(intent.Does)
+	case intent.Lookup.IsWait():
+		giveUp(stillSending + intent.Typed)
 	case intent.Lookup.IsNeeded():
 		st := p.resolver().State
 		p.request(func(ctx context.Context) func() {

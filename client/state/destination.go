@@ -150,6 +150,8 @@ func (d *Destination) IsElsewhere() bool {
 type NotSent struct {
 	For  string `json:"for"`
 	Line string `json:"line"`
+	// Message is the ID of the message that Line changes, if that had no number yet.
+	Message string `json:"message,omitempty"`
 }
 
 // Draft returns the text of the input line.
@@ -164,9 +166,18 @@ func (s State) Draft() lineedit.Input {
 func (s State) WithNotSent(label string, lines ...string) State {
 	for _, line := range lines {
 		if (Intent{Typed: line}).HasText() {
-			s.NotSent = append(slices.Clone(s.NotSent), NotSent{label, line})
+			s.NotSent = append(slices.Clone(s.NotSent), NotSent{For: label, Line: line})
 		}
 	}
+	return s
+}
+
+// WithUnsentLine is like WithNotSent, but a change of an unsent message is always listed, and keeps its target.
+func (s State) WithUnsentLine(label string, line Intent) State {
+	if parsed, _ := syntax.Parse(line.Typed); line.Sight.Selected != Unstored || !parsed.ChangesMessage() {
+		return s.WithNotSent(label, line.Typed)
+	}
+	s.NotSent = append(slices.Clone(s.NotSent), NotSent{label, line.Typed, line.Sight.SelectedID})
 	return s
 }
 
@@ -201,9 +212,7 @@ func (s State) Abandon(d *Destination) State {
 		label = s.Label(d.Room)
 	}
 	for _, intent := range d.Lines {
-		if intent.HasText() || intent.CanPark {
-			s.NotSent = append(slices.Clone(s.NotSent), NotSent{label, intent.Typed})
-		}
+		s = s.WithUnsentLine(label, intent)
 	}
 	return s
 }

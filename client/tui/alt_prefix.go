@@ -39,8 +39,8 @@ func (a *app) handleEscKey() {
 	closes := a.alt.hadNotice || a.st.Chosen != 0 || a.st.Search != "" || a.chat.Search().Active()
 	a.chat.Selection().Clear()
 	a.chat.Search().End()
-	if !closes && a.inThread() {
-		a.closeThread()
+	if (!closes && a.inThread()) || a.chat.Input().IsOpeningThread() {
+		a.chat.Input().CloseThread()
 	} else if !closes {
 		a.alt.escPressedAt = a.opts.Now()
 	}

@@ -112,16 +112,21 @@ func (a *app) answerBurstQuestion(e tcell.Event) bool {
 	return true
 }
 
-// burstRows returns the start of the waiting text, the question and its readings.
-func (a *app) burstRows() (rows []pendingRow) {
-	lines := strings.Split(strings.TrimRight(a.ahead.waitingText(), "\n"), "\n")
+// typedAheadRows returns the start and the end of the waiting text.
+func (a *app) typedAheadRows() (rows []pendingRow) {
+	lines := strings.FieldsFunc(a.ahead.waitingText(), func(r rune) bool { return r == '\n' })
 	if len(lines) > maxPendingLines+1 {
 		lines = append(lines[:maxPendingLines], fmt.Sprintf("and %d more", len(lines)-maxPendingLines-1), lines[len(lines)-1])
 	}
 	for _, line := range lines {
 		rows = append(rows, pendingRow{text: fmt.Sprintf("%c %s", state.Queued, line), style: a.theme.Dim})
 	}
-	rows = append(rows, pendingRow{text: "This arrived at once. Choose what you meant:", style: a.theme.Bold})
+	return rows
+}
+
+// burstRows returns the waiting text, the question and its readings.
+func (a *app) burstRows() []pendingRow {
+	rows := append(a.typedAheadRows(), pendingRow{text: "This arrived at once. Choose what you meant:", style: a.theme.Bold})
 	for i, one := range a.ahead.question.readings {
 		rows = append(rows, a.optionRow(one.label, i+1, a.ahead.question.picked))
 	}

@@ -2,6 +2,7 @@ package tui
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 
 	"positivity-exchange/client/command"
@@ -33,6 +34,10 @@ func completeAction(by int) func(*app) {
 			a.insert("/")
 			return
 		}
+		if n := len(a.late); n > 0 && a.st.Draft().Before() == a.late[n-1].before+" " {
+			a.late[n-1].index += by
+			return
+		}
 		if fix := a.chat.Input().Intent().Fix; fix != "" {
 			a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return in.Set(fix) })
 			return
@@ -43,7 +48,7 @@ func completeAction(by int) func(*app) {
 		}
 		a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return command.Complete(a.st, in, by) })
 		if draft := a.st.Draft(); !draft.IsCompleting() && a.chat.AwaitsNames(draft.Before()) {
-			a.late = lateCompletion{a.st.Active, draft.Before()}
+			a.late = append(a.late, lateCompletion{a.st.Active, draft.Before(), min(by, 0)})
 			a.insert(" ") // The user types on as if the name were complete.
 			return
 		}
@@ -56,20 +61,22 @@ func completeAction(by int) func(*app) {
 // lateCompletion is a Tab for which the client had no name yet.
 type lateCompletion struct {
 	room   string
-	before string // the draft up to the end of the word; "" if there is no such Tab
+	before string // the draft up to the end of the word
+	index  int    // the candidate that further Tabs have chosen
 }
 
-// completeLate completes the word of a lateCompletion once the cluster has responded, unless the user has changed it.
+// completeLate completes the words of app.late once the cluster has responded, unless the user has changed them. The last
+// word comes first, which leaves the text before the others as it is.
 func (a *app) completeLate() {
-	late := a.late
-	isUntouched := late.before != "" && late.room == a.st.Active && strings.HasPrefix(a.st.Draft().String(), late.before+" ")
-	if isUntouched && a.chat.AwaitsNames(late.before) {
-		return
-	}
-	a.late = lateCompletion{}
-	if isUntouched {
-		word, list := command.Completions(a.st, late.before)
-		end := len(late.before)
-		a.st = a.st.Edit(func(in lineedit.Input) lineedit.Input { return in.CompleteAt(end-len(word), end+1, list) })
+	for i, late := range slices.Backward(a.late) {
+		if late.room == a.st.Active && strings.HasPrefix(a.st.Draft().String(), late.before+" ") {
+			if a.chat.AwaitsNames(late.before) {
+				return
+			}
+			word, list := command.Completions(a.st, late.before)
+			end := len(late.before)
+			a.st = a.st.Edit(func(in lineedit.Input) lineedit.Input { return in.CompleteAt(end-len(word), end+1, list, late.index) })
+		}
+		a.late = a.late[:i]
 	}
 }

@@ -2,6 +2,7 @@ package tui
 
 import (
 	"fmt"
+	"time"
 
 	"github.com/gdamore/tcell/v2"
 
@@ -42,6 +43,8 @@ func (a *app) inputNote(intent state.Intent, w int) string {
 		return "choose a room" + a.view().Hint(" · ", "palette", "finds one") + a.view().Hint(" · ", "clear", "returns to "+a.st.Label(r.Name))
 	case d.Phase() == state.PhaseOpening:
 		return "opening " + textio.OneLine(d.Label) + "…"
+	case a.chat.Input().IsOpeningThread():
+		return "opening the thread…"
 	case a.st.PostingRefusal(r) != "":
 		return "read-only · / starts a command"
 	case a.inThread() && !r.IsDirect() && w >= view.Narrow:
@@ -98,6 +101,8 @@ func (a *app) pendingRows(w, maxRows int) (rows []pendingRow) {
 	}
 	if a.ahead.question.isOpen() {
 		rows = a.burstRows()
+	} else if waiting := a.ahead.events; len(waiting) > 0 && time.Since(waiting[0].When()) > maxTabCatchUp {
+		rows = append(rows, a.typedAheadRows()...)
 	}
 	return rows[max(0, len(rows)-max(0, maxRows)):]
 }

@@ -64,7 +64,7 @@ func TestSelectionKeysAreHintedAndFillTheInputLine(t *testing.T) {
 		press(a, tcell.KeyCtrlC)
 	}
 	chosen("Enter edits")
-	draft(tcell.KeyEnter, "/edit restarting the seed now")
+	draft(tcell.KeyEnter, "/edit #? restarting the seed now")
 	chosen("Enter replies · + reacts · Alt-T thread · Alt-C copies · Esc cancels")
 	draft(tcell.KeyEnter, "/reply #6 ")
 	chosen("Enter edits · Delete deletes · + reacts · Alt-T thread · Esc cancels")

@@ -17,16 +17,11 @@ func (a *app) inThread() bool { return a.st.Current().Thread.Root != 0 }
 
 // toggleThread closes the open thread, or else runs /thread.
 func (a *app) toggleThread() {
-	if a.inThread() {
-		a.closeThread()
+	if a.inThread() || a.chat.Input().IsOpeningThread() {
+		a.chat.Input().CloseThread()
 	} else {
 		a.chat.Run("/thread", a)
 	}
-}
-
-func (a *app) closeThread() {
-	a.st = a.st.CloseThread()
-	a.chat.ViewChanged()
 }
 
 // drawThread draws the open thread, and marks its visible messages as displayed unless an overlay will cover them.

@@ -20,6 +20,7 @@ import (
 
 const (
 	maxCatchUp    = 2 * time.Second
+	maxPlaceWait  = chat.RequestTimeout    // see needsPlace
 	maxTabCatchUp = 250 * time.Millisecond // see lateCompletion
 
 	maxWaitingEvents = 1 << 15
@@ -93,7 +94,7 @@ func (a *app) mustWait(e tcell.Event) bool {
 	isInBurst := len(q.events) > 1 || e.When().Sub(q.lastAt) < frameTime
 	switch {
 	case isKey && a.needsPlace(key):
-		return time.Since(e.When()) < maxCatchUp || a.isCatchingUp(maxCatchUp)
+		return time.Since(e.When()) < maxPlaceWait || a.isCatchingUp(maxCatchUp)
 	case !isInBurst && !a.opts.Remote:
 		return false
 	case isKey && key.Key() == tcell.KeyTab:
@@ -108,6 +109,8 @@ func (a *app) mustWait(e tcell.Event) bool {
 func (a *app) needsPlace(e *tcell.EventKey) bool {
 	act, _ := a.keys.find(e)
 	switch {
+	case act.name == "last-room" && a.chat.Input().PreviousRoom() == a.st.Active:
+	case act.name == "choose-older" && a.st.Destination == nil && a.st.Chosen == 0 && a.st.Current().HasPending():
 	case movesOn(act.name):
 		return a.st.Overlay == state.OverlayNone && a.chat.Input().Progress() == chat.OpeningPlace
 	case act.name == "choose-older":
@@ -205,7 +208,11 @@ func (a *app) withhold(reason string) {
 		a.st.Overlay = state.OverlayNone
 	}
 	a.chat.Input().Withhold(reason)
+	endsLine := strings.HasSuffix(a.ahead.waitingText(), "\n")
 	a.moveWaitingTextToDraft()
+	if endsLine { // The user may type on without looking.
+		a.insert("\n")
+	}
 }
 
 func (a *app) moveWaitingTextToDraft() {

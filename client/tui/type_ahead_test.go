@@ -40,7 +40,7 @@ func (a *app) receiveKeys(keys string) {
 func TestKeysActDuringAStall(t *testing.T) {
 	const shiftUp, left, esc = "\x1b[1;2A", "\x1b[D", "\x1b[27u"
 	for name, c := range map[string]struct{ keys, during, after string }{
-		"select the last message":   {"two\r" + shiftUp + "\r", "/reply ", "/reply "},
+		"select the last message":   {"two\r" + shiftUp + "\r", "/reply #? ", "/reply #? "},
 		"select an older one":       {"two\r" + shiftUp + shiftUp + "\r", "/reply #1 ", "/reply #1 "},
 		"cancel a reply":            {"two\r" + shiftUp + "\rno" + esc, "no", "no"},
 		"complete an edit":          {"two\r/edit \t", "/edit two", "/edit two"},
@@ -48,6 +48,8 @@ func TestKeysActDuringAStall(t *testing.T) {
 		"complete after a deletion": {"two\r/delete\r/edit \t", "/edit #1 one", "/edit #1 one"},
 		"complete a topic":          {"/topic two\r/topic \t", "/topic two", "/topic two"},
 		"complete a name":           {"ask @zo\t", "ask @zo ", "ask @zoe "},
+		"second Tab":                {"@zo\t\tnow", "@zo now", "@zoltan now"},
+		"two names":                 {"@zo\t@zol\tnow", "@zo @zol now", "@zoe @zoltan now"},
 		"type on":                   {"ask @zo\tnow", "ask @zo now", "ask @zoe now"},
 		"change the name":           {"ask @zo\t" + left + "o", "ask @zoo ", "ask @zoo "},
 		"send the name":             {"ask @zo\t\rask @zo ", "ask @zo ", "ask @zo "},
@@ -57,7 +59,7 @@ func TestKeysActDuringAStall(t *testing.T) {
 				f := chattest.ServeInBubble(t, "go")
 				f.Override = func(command comms.Command) comms.Event {
 					if list, ok := command.(comms.ListPeople); ok {
-						return comms.PeopleList{Tag: list.Tag, People: []comms.Profile{{User: "zoe"}}}
+						return comms.PeopleList{Tag: list.Tag, People: []comms.Profile{{User: "zoe"}, {User: "zoltan"}}}
 					}
 					return nil
 				}
@@ -70,7 +72,7 @@ func TestKeysActDuringAStall(t *testing.T) {
 				if got := a.st.Draft().String(); got != c.during {
 					t.Errorf("during the stall: got the draft %q, want %q", got, c.during)
 				}
-				for range 2 { // The search for the whole name follows that for its start.
+				for range 3 { // The search for the whole name follows that for its start.
 					a.settle()
 					a.draw()
 				}
@@ -114,8 +116,8 @@ func TestBurstsLoseNoText(t *testing.T) {
 		"Esc before text":        {escOrAlt + "ok\r", "ok", "", ""},
 		"Esc before a word":      {string(term.EscOrAltInTextRune) + "hello\r", "", "hello", ""},
 		"Esc within a draft":     {"a " + string(term.EscOrAltInTextRune) + "bit\r", "", "a bit", ""},
-		"Esc before a command":   {escOrAlt + "/dm bob x\r", "", "", "/dm bob x"},
-		"Alt-K with a list open": {"\x1bk" + escOrAlt + "k\rx\r", "", "", "k\nx"},
+		"Esc before a command":   {escOrAlt + "/dm bob x\r", "", "", "/dm bob x\n"},
+		"Alt-K with a list open": {"\x1bk" + escOrAlt + "k\rx\r", "", "", "k\nx\n"},
 		"preview accepted":       {paste + " ox\x7fk\r", "", text + " ok", ""},
 		"preview cancelled":      {paste + "ok" + esc, "", "ok", ""},
 		"preview and a paste":    {paste + paste + "\r", "", text + text, ""},

@@ -94,6 +94,11 @@ func (p Parsed) TakesMessage() bool {
 	return !slices.Contains([]Target{NoTarget, User, UserAndTime, Users, Recipients, Topic, NewRoom}, p.Row().Target)
 }
 
+// ChangesMessage reports whether the command changes a message, and posts none.
+func (p Parsed) ChangesMessage() bool {
+	return slices.Contains([]string{"edit", "delete", "react", "pin"}, p.Command)
+}
+
 // UsesRoomContent reports whether the line's effect can depend on the messages or users that its room has loaded.
 func (p Parsed) UsesRoomContent() bool {
 	return p.TakesMessage() || slices.Contains([]string{"copy", "files", "search", "users"}, p.Command)

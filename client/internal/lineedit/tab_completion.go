@@ -21,13 +21,13 @@ func (in Input) Complete(by int, find func(before string) (from int, candidates 
 	return in.writeCandidate(completion{from: from, candidates: candidates}, min(by, 0))
 }
 
-// CompleteAt replaces the text between two offsets with the first candidate, if there is one. The cursor stays with the
+// CompleteAt replaces the text between two offsets with one of candidates, if there are any. The cursor stays with the
 // text around it.
-func (in Input) CompleteAt(from, to int, candidates []string) Input {
+func (in Input) CompleteAt(from, to int, candidates []string, index int) Input {
 	if len(candidates) == 0 || (in.cursor > from && in.cursor < to) {
 		return in
 	}
-	out := in.moveTo(to).writeCandidate(completion{from: from, candidates: candidates}, 0)
+	out := in.moveTo(to).writeCandidate(completion{from: from, candidates: candidates}, index)
 	switch {
 	case in.cursor <= from:
 		return out.moveTo(in.cursor)

@@ -78,6 +78,11 @@ func TestKeysOverABadLinkInTerminal(t *testing.T) {
 			"#general: one; #general: two (reply to 8)"},
 		"thread left offline": {onDevice, linkDown, "one|<Enter>|<Shift-Up>|<Alt-T>|two|<Enter>|/join tea|<Enter>|three|<Enter>",
 			"#general: one; #general: two (reply to 8); #tea: three"},
+		"thread closed offline": {onDevice, linkDown, "one|<Enter>|<Shift-Up>|<Alt-T>|two|<Enter>|<Alt-T>|three|<Enter>",
+			"#general: one; #general: two (reply to 8); #general: three"},
+		"thread cancelled":           {onDevice, linkStalled, "one|<Enter>|<Shift-Up>|<Alt-T>|<Esc>|two|<Enter>", "#general: one; #general: two"},
+		"there and back":             {onDevice, linkStalled, group + "<Alt-/>|two|<Enter>", "#general: two; @alex,pn7: one"},
+		"select in a loading room":   {onDevice, linkStalled, join + "one|<Enter>|" + editLast + "!|<Enter>", "#news: one!"},
 		"status offline":             {onDevice, linkDown, "/status away|<Enter>|one|<Enter>", "#general: one"},
 		"edit in a new conversation": {onDevice, linkStalled, "/dm pn7|<Enter>|one|<Enter>|/edit two|<Enter>", "@pn7: two"},
 		"uncompleted team":           {onDevice, linkStalled, "@news|<Tab>|one|<Enter>", "#general: @news one"},
@@ -205,7 +210,7 @@ func (d *terminalDesk) typeHurriedly(site clientSite, steps []pacedStep[keystrok
 	}
 	playHurriedly(d.link, steps, func(k keystroke) {
 		if k.encode() == "" {
-			time.Sleep(4 * time.Second)
+			time.Sleep(6 * time.Second)
 			return
 		}
 		d.send(k.encode())
