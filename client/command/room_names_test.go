@@ -97,6 +97,44 @@ func TestTextWithTwoReadingsAsksForItsRoom(t *testing.T) {
 	}
 }
 
+func TestStrangersRoomNeverDecidesWhatANameMeans(t *testing.T) {
+	const exec = "exec-team~aaaaaaaa"
+	for _, c := range []struct {
+		own, title, public, line string
+		want                     []string // the options, sorted and without Cancel
+	}{
+		{exec, "Exec Team", "execteam", "/join execteam", []string{"/join " + exec, "/join execteam"}},
+		{exec, "", "execteam", "/join execteam", []string{"/join " + exec, "/join execteam"}},
+		{board, "Exec Team", "e-xecteam", "/dm #e-xecteam hi", []string{"/dm #" + board + " hi", "/dm #e-xecteam hi"}},
+		{exec, "", "exec", "/dm #exec team hi", []string{"/dm #exec team hi", "/dm #" + exec + " hi"}},
+		{"square", "Town Square", "town", "/dm #town square is closed", []string{"/dm #square is closed", "/dm #town square is closed"}},
+		{"updates", "News", "news", "/join news", []string{"/join news", "/join updates"}},
+		{"square", "Town Square", "town", "/dm #town hall is closed", nil},
+		{"town", "Town Square", "town-square", "/dm #town square is closed", nil},
+		{exec, "Exec Team", "execteam", "/join " + exec, nil},
+	} {
+		s := stateInRoom("general").Apply(client.Joined{Room: c.own, Title: c.title})
+		if got := (Resolver{State: s}).Resolve(c.line, state.Sight{}); got.Waits() != (c.want != nil) {
+			t.Errorf("%s, without the list of rooms: got %+v, want a lookup only before a question", c.line, got)
+		}
+		s = s.WithRooms([]comms.Room{{Name: c.public}})
+		intent := resolved(t, s, c.line, state.Sight{})
+		var got []string
+		for _, option := range intent.Options {
+			if option.Line != "" {
+				got = append(got, option.Line)
+			}
+		}
+		slices.Sort(got)
+		if !slices.Equal(got, c.want) || intent.Line != c.line {
+			t.Errorf("%s: got %q with the options %q, want the same line with %q", c.line, intent.Line, got, c.want)
+		}
+		if got := s.ResolveRoom(c.public); got != c.public {
+			t.Errorf("a script takes %s for %s", c.public, got)
+		}
+	}
+}
+
 func TestUnopenedRoomOfTheAccountIsNotDisplacedByAPrivateOne(t *testing.T) {
 	s := stateInRoom("general").Apply(client.Joined{Room: board}).WithPersonal([]comms.Fact{roomlist.Entry{Room: "board", IsListed: true}.Fact()})
 	if got := (Resolver{State: s}).resolvePost("board", "hi"); got.Lookup != state.LookUpRooms.Of("") {

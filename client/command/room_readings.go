@@ -30,21 +30,28 @@ func (r Resolver) lookupForRoom(name, text string) state.Lookup {
 	case r.IsLoadingRooms:
 		return state.AwaitOwnRooms.Of("")
 	case isLookedUp, r.State.Server.External:
-	case r.State.LacksOwnRooms(), slices.ContainsFunc(roomReadings(r.State, name, text), roomReading.isPrivate):
+	case r.State.LacksOwnRooms(), mayHavePublicNamesake(r.State, name, text):
 		return state.LookUpRooms.Of("")
 	}
 	return state.Lookup{}
 }
 
-// roomReadings returns the user's rooms that name may mean, alone or with the first words of text. If one of them is
-// private, other public rooms count too, because any user can add another to a private room with any name.
+// mayHavePublicNamesake reports whether a line may mean a room by anything but its unique name.
+func mayHavePublicNamesake(st state.State, name, text string) bool {
+	return slices.ContainsFunc(roomReadings(st, name, text), func(reading roomReading) bool {
+		return state.NewRoomQuery(name).Match(st.Room(reading.room)) != state.MatchesName
+	})
+}
+
+// roomReadings returns the rooms that name may mean, alone or with the first words of text: the user's own, and the one
+// that the command would take without a question. If one of them is private, all public rooms count, because any user
+// can add another to a private room with any name.
 func roomReadings(st state.State, name, text string) (readings []roomReading) {
+	best := st.ResolveRoom(name)
 	for range maxTitleWords {
-		query := state.NewRoomQuery(name)
-		for _, r := range st.Rooms {
+		for _, r := range st.RoomsNamed(name) {
 			isListed := slices.ContainsFunc(readings, func(other roomReading) bool { return other.room == r.Name })
-			fits := query.Match(r) >= state.MatchesTitle || query.MatchesFormerTitle(r)
-			if (st.IsOwn(r) || !comms.IsPrivate(r.Name)) && !isListed && fits {
+			if (st.IsOwn(r) || !comms.IsPrivate(r.Name)) && !isListed {
 				readings = append(readings, roomReading{r.Name, text})
 			}
 		}
@@ -57,7 +64,9 @@ func roomReadings(st state.State, name, text string) (readings []roomReading) {
 	if slices.ContainsFunc(readings, roomReading.isPrivate) {
 		return readings
 	}
-	return slices.DeleteFunc(readings, func(reading roomReading) bool { return !st.IsOwn(st.Room(reading.room)) })
+	return slices.DeleteFunc(readings, func(reading roomReading) bool {
+		return reading.room != best && !st.IsOwn(st.Room(reading.room))
+	})
 }
 
 // isInDoubt reports whether a text needs a question about its room. Without a connection, the user may have entered a

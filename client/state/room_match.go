@@ -54,26 +54,39 @@ func (q RoomQuery) Match(r *Room) RoomMatch {
 	return NoMatch
 }
 
-// MatchesFormerTitle reports whether the room had the title until its last change while the client was running. The user
-// may have typed it before that change.
-func (q RoomQuery) MatchesFormerTitle(r *Room) bool {
-	return r.formerTitleKey != "" && r.formerTitleKey == q.titleKey
+// resembles reports whether the user may mean a room that the query does not match: by the title that the room had until
+// its last change while the client was running, or by a private room's short name with other hyphens.
+func (q RoomQuery) resembles(r *Room) bool {
+	typed := withoutHyphens(q.titleKey)
+	short, _, isPrivate := strings.Cut(r.Name, "~")
+	hadTitle := r.formerTitleKey != "" && withoutHyphens(r.formerTitleKey) == typed
+	return hadTitle || (isPrivate && !r.IsDirect() && withoutHyphens(nameLike(short)) == typed)
 }
 
 func withoutHyphens(key string) string { return strings.ReplaceAll(key, "-", "") }
 
-// MatchRooms returns the known rooms that a typed name fits best; several are a tie. Anyone can create a namesake, so the
-// user's own rooms win, except that no title displaces another room's name.
+// RoomsNamed returns all known rooms that a typed name can mean.
+func (s State) RoomsNamed(typed string) (rooms []*Room) {
+	query := NewRoomQuery(typed)
+	for _, r := range s.Rooms {
+		if query.Match(r).IsExact() || query.resembles(r) {
+			rooms = append(rooms, r)
+		}
+	}
+	return rooms
+}
+
+// MatchRooms returns the best of RoomsNamed, for a caller that cannot ask; several are a tie. Anyone can create a
+// namesake, so the user's own rooms win, except that no title displaces another room's name.
 func (s State) MatchRooms(typed string) []*Room {
 	type kind struct {
 		isOwn bool
 		match RoomMatch
 	}
 	query, found := NewRoomQuery(typed), map[kind][]*Room{}
-	for _, r := range s.Rooms {
-		if k := (kind{s.IsOwn(r), query.Match(r)}); k.match.IsExact() {
-			found[k] = append(found[k], r)
-		}
+	for _, r := range s.RoomsNamed(typed) {
+		k := kind{s.IsOwn(r), query.Match(r)}
+		found[k] = append(found[k], r)
 	}
 	for _, k := range []kind{
 		{true, MatchesName}, {true, MatchesShortName}, {false, MatchesName}, {true, MatchesTitle}, {false, MatchesShortName},

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"slices"
 
 	"github.com/urfave/cli/v2"
 
@@ -53,6 +54,8 @@ func externalRoom(c *cli.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
+	// A similar name is not enough to grant access.
+	matches = slices.DeleteFunc(matches, func(name string) bool { return comms.RoomTitle(name, "") != room })
 	if len(matches) != 1 {
 		const advice = "use its full name, such as board~k3f9q2x7, which px create prints and which ends its link in the browser"
 		return "", cmdline.Usagef("--room %s: external users can be invited only to a private room; %s", room, advice)

@@ -11,6 +11,7 @@ import (
 	"positivity-exchange/client"
 	"positivity-exchange/client/query"
 	"positivity-exchange/client/refusal"
+	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/roomlist"
 )
@@ -18,12 +19,16 @@ import (
 // Clients display the private room board~k3f9q2x7 as #board. Commands never resolve that short name, because anyone can
 // create a public namesake. This file keeps a user who types it from posting in public instead.
 
-// namesakesIn returns the full names of the session's private rooms that clients display as room.
+// namesakesIn returns the full names of the session's private rooms that the name of a public room can mean.
 func namesakesIn(ctx context.Context, s *client.Session, room string) (matches []string, err error) {
 	facts, err := query.PersonalFacts(ctx, s)
+	var st state.State
 	for listed := range roomlist.Rooms(facts) {
-		if listed != room && comms.RoomPeople(listed) == nil && comms.RoomTitle(listed, s.User()) == room {
-			matches = append(matches, listed)
+		st.Rooms = append(st.Rooms, &state.Room{Name: listed})
+	}
+	for _, r := range st.RoomsNamed(room) {
+		if r.Name != room {
+			matches = append(matches, r.Name)
 		}
 	}
 	slices.Sort(matches)
