@@ -61,6 +61,8 @@ func (s *session) act(a action) {
 		s.viewport.expanded = a.Seq
 	case "complete":
 		s.complete(a.Text)
+	case "tab":
+		s.tab = earlyTab{a.Room, a.Text}
 	case "describe":
 		s.describing = a.outgoing()
 	case "typing":
@@ -114,6 +116,10 @@ func (s *session) send(a action) {
 	}
 	if a.Room == "" {
 		a.Room = s.fallbackRoom(a.Text)
+	}
+	if !a.numberMessages(s.st) {
+		s.next.setOutcome(a.ID, "Not sent: the message that it refers to was not found.")
+		return
 	}
 	if a.Opens {
 		s.opening[a.ID] = comms.Answer{}

@@ -133,10 +133,11 @@ func joinStyles(contents map[string][]byte) {
 	contents[joined] = regexp.MustCompile(`(?s) ?/\*.*?\*/`).ReplaceAll(contents[joined], nil)
 }
 
-// commandKinds returns the names and aliases of the slash commands, each as name:kind:text:dialog:last. A command that
-// opens a room is "again" or "once", which says whether the page may repeat it after a lost connection. A command that
-// needs no room is "anywhere". /dm and /thread depend on their arguments. text is a syntax.Carries. dialog is
-// empty unless the command may open a dialog or a search, and last unless it may mean the user's last message.
+// commandKinds returns the names and aliases of the slash commands, each as name:kind:text:standard:last:external. A
+// command that opens a room is "again" or "once", which says whether the page may repeat it after a lost connection. A
+// command that needs no room is "anywhere". /dm and /thread depend on their arguments. text is a syntax.Carries, and
+// standard the name that an alias stands for. last is empty unless the command may mean the user's last message, and
+// external unless external users may run it.
 func commandKinds() string {
 	var words []string
 	for _, c := range syntax.Commands() {
@@ -153,15 +154,15 @@ func commandKinds() string {
 		case c.Runs == syntax.Anywhere:
 			kind = "anywhere"
 		}
-		dialog, last := "", ""
-		if c.HasDialog {
-			dialog = "yes"
+		external, last := "", ""
+		if c.External {
+			external = "yes"
 		}
 		if (syntax.Parsed{Command: c.Name}).MayMeanLastMessage() {
 			last = "yes"
 		}
 		for _, name := range append([]string{c.Name}, c.Also...) {
-			words = append(words, strings.Join([]string{name, kind, string(c.Text), dialog, last}, ":"))
+			words = append(words, strings.Join([]string{name, kind, string(c.Text), c.Name, last, external}, ":"))
 		}
 	}
 	return strings.Join(words, " ")

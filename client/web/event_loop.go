@@ -133,7 +133,8 @@ func (l *eventLoop) handleTick() {
 	l.chat.Maintain()
 	l.keepMarks()
 	l.shareUserLists()
-	if l.panel.Name == "" && len(l.switcher.waiting) == 0 && l.completing == "" && l.describing.Line == "" {
+	isTyping := l.completing != "" || l.tab.text != "" || l.describing.Line != ""
+	if l.panel.Name == "" && len(l.switcher.waiting) == 0 && !isTyping {
 		l.chat.ForgetRoomList()
 	}
 	l.period = l.activity().tickPeriod()

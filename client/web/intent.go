@@ -1,10 +1,18 @@
 package web
 
 import (
+	"fmt"
+	"slices"
+	"strings"
+
 	"positivity-exchange/client/chat"
+	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
+
+// maxUnsent limits how many IDs of sight.Unsent are looked up.
+const maxUnsent = 50
 
 // description tells what Enter will do with the text in the input; see state.Intent.
 type description struct {
@@ -27,7 +35,7 @@ type question struct {
 func (a action) outgoing() chat.Outgoing {
 	o := chat.Outgoing{
 		Room: a.Room, Line: a.Text, ID: a.ID, Seen: a.Seen, IsNew: a.IsNew, ReplyTo: a.Reply.Answer, ReplyTime: a.Reply.Time,
-		InThread: a.Thread, File: a.File, AfterFile: a.After, AlsoInRoom: a.Also, Sight: a.Sight, Linked: a.Linked,
+		InThread: a.Thread, File: a.File, AfterFile: a.After, AlsoInRoom: a.Also, Sight: a.Sight.Sight, Linked: a.Linked,
 	}
 	if a.Linked != 0 && a.Reply.User == "" { // The thread is from a URL.
 		o.ReplyTo = comms.Answer{}
@@ -36,6 +44,42 @@ func (a action) outgoing() chat.Outgoing {
 		o.Line, o.IsExact = a.Line, true
 	}
 	return o
+}
+
+// numberMessages adds the numbers of the messages that were unsent when the user typed a command. It returns false if the
+// command means one that was not stored, because it would then change an older message.
+func (a *action) numberMessages(st state.State) bool {
+	if a.Target != "" {
+		seq := seqOfOwn(st, a.Room, a.Target)
+		name, text, _ := strings.Cut(a.Line, " ")
+		a.Line = fmt.Sprintf("%s #%d %s", name, seq, text)
+		return seq != 0
+	}
+	if line, _ := syntax.Parse(a.Text); !line.MayMeanLastMessage() || len(a.Sight.Unsent) == 0 {
+		return true
+	}
+	var seq uint64
+	for _, id := range a.Sight.Unsent[max(0, len(a.Sight.Unsent)-maxUnsent):] {
+		seq = seqOfOwn(st, a.Room, id)
+		a.Sight.OnScreen = append(a.Sight.OnScreen, seq)
+	}
+	if a.Sight.IsBlank || a.Sight.Newest != 0 {
+		a.Sight.IsBlank, a.Sight.Newest = false, max(a.Sight.Newest, seq)
+	}
+	return seq != 0
+}
+
+// seqOfOwn returns the sequence number of the user's loaded message with an ID, or 0.
+func seqOfOwn(st state.State, room, id string) uint64 {
+	if r := st.Room(room); r != nil {
+		for _, l := range slices.Backward(r.Lines) {
+			part, _ := comms.FindPart(l.ID)
+			if l.User == st.User && (l.ID == id || part.Of == id) {
+				return l.Seq
+			}
+		}
+	}
+	return 0
 }
 
 // describe adds the description of the page's input to the next frame if it has changed, as after a lookup.
@@ -66,9 +110,6 @@ func (s *session) takeOutcomes() {
 	}
 	for _, outcome := range s.chat.TakeOutcomes() {
 		delete(s.opening, outcome.ID)
-		if outcome.IsRejected {
-			s.next.Rejected = append(s.next.Rejected, outcome.ID)
-		}
 		asked := outcome.Question
 		if asked == nil {
 			s.next.setOutcome(outcome.ID, oneLine(outcome.Failure))

@@ -258,13 +258,17 @@ func (s *session) complete(text string) {
 	if s.lookUpCompletions(text) {
 		s.completing = text
 	}
-	word, list := command.Completions(s.st, text)
+	s.next.Completions = completionsOf(s.st, text)
+}
+
+func completionsOf(st state.State, text string) *completions {
+	word, list := command.Completions(st, text)
 	list = list[:min(len(list), maxCompletions)]
 	names := make([]string, len(list))
 	for i, completion := range list {
-		names[i] = oneLine(command.DescribeCompletion(s.st, word, completion))
+		names[i] = oneLine(command.DescribeCompletion(st, word, completion))
 	}
-	s.next.Completions = &completions{Text: text, Word: word, List: list, Names: names}
+	return &completions{Text: text, Word: word, List: list, Names: names}
 }
 
 // lookUpCompletions requests the users or rooms that may complete text, and reports whether they are still pending.
@@ -283,6 +287,19 @@ func (s *session) completeAgain() {
 	if s.completing != "" && !s.lookUpCompletions(s.completing) {
 		s.complete(s.completing)
 	}
+}
+
+// earlyTab is the text before a Tab for which the page had no completion.
+type earlyTab struct{ room, text string }
+
+// answerTab responds to a "tab" action once its lookups have ended.
+func (s *session) answerTab() {
+	if s.tab.text == "" || s.lookUpCompletions(s.tab.text) {
+		return
+	}
+	st := s.st
+	st.Active = s.tab.room
+	s.next.Tab, s.tab = completionsOf(st, s.tab.text), earlyTab{}
 }
 
 // serveUsername responds with the username that the sign-up form suggests for the display name in the request's body.

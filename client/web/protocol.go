@@ -46,9 +46,10 @@ type action struct {
 	File   comms.File  // "send": the file that the page has uploaded under ID, if any
 	After  string      // "send": see client.Pending.AfterFile
 
-	Line   string      // "send": what to run instead of Text, without resolving it; see chat.Outgoing
-	Sight  state.Sight // "send" and "describe"
-	Linked uint64      // "send": see chat.Outgoing
+	Line   string // "send": what to run instead of Text, without resolving it; see chat.Outgoing
+	Target string // "send": ID of the user's message that Line changes, if the page lacked its number
+	Sight  sight  // "send" and "describe"
+	Linked uint64 // "send": see chat.Outgoing
 
 	Data string // "subscribe" and "passkey": the value of comms.SetSubscription or comms.AddPasskey
 
@@ -64,6 +65,12 @@ type action struct {
 	AtEnd    bool     // "view": the newest message is on the screen
 	Scroll   int      // "view": the Number of the last scrollRequest that the page has applied
 	Frames   int      // "view": how many frames the page has received on this connection
+}
+
+// sight is what the page displayed while the user typed a command.
+type sight struct {
+	state.Sight
+	Unsent []string // IDs of the user's messages that had no number yet, oldest first
 }
 
 // replyTarget is a message as the page displayed it.
@@ -92,7 +99,6 @@ type frame struct {
 	Scroll *scrollRequest `json:"scroll,omitempty"`
 
 	Outcomes    map[string]string      `json:"outcomes,omitempty"`  // chat.Outcome.Failure by ID
-	Rejected    []string               `json:"rejected,omitempty"`  // the IDs with chat.Outcome.IsRejected
 	Opened      map[string]openedPlace `json:"opened,omitempty"`    // the rooms that commands and "go" actions lead to, by ID
 	Questions   map[string]question    `json:"questions,omitempty"` // by ID
 	Description *description           `json:"description,omitempty"`
@@ -105,6 +111,7 @@ type frame struct {
 	Panel       *panelState            `json:"panel,omitempty"`  // a command has opened a dialog
 	Thread      *threadLink            `json:"thread,omitempty"` // the server has opened a thread
 	Completions *completions           `json:"completions,omitempty"`
+	Tab         *completions           `json:"tab,omitempty"` // the response to "tab"
 
 	// Answered is the last action.Ask, once the dialog, the completions and the description are final.
 	Answered int `json:"answered,omitempty"`

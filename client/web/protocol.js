@@ -44,7 +44,8 @@
 /** @typedef {{pushKey: string, endpoint: string, canSavePasskey: boolean, passkeys: string, offerPasskey: boolean}} DeviceState */
 /** @typedef {{user: string, seq: number, time?: number}} Reply */
 /** @typedef {RoomLink & {seq: number, thread?: Reply}} OpenedPlace */
-/** @typedef {{onScreen: number[], newest: number, isBlank: boolean, isSending: boolean, isPasted?: boolean}} Sight */
+/** @typedef {{seq: number, id?: string}} MessageRef a message by its number, or by its entry's ID while that number is 0 */
+/** @typedef {{onScreen: number[], unsent?: string[], newest: number, isBlank: boolean, isPasted?: boolean}} Sight */
 /** @typedef {{room: string, text: string, does: string, seq: number, line: string, fix: string}} Description */
 /** @typedef {{label: string, line: string, exact: boolean}} Option */
 /** @typedef {{text: string, seq: number, options: Option[]}} Question */
@@ -66,7 +67,6 @@
  * @property {string[]} [gone]
  * @property {ScrollRequest} [scroll]
  * @property {Record<string, string>} [outcomes]
- * @property {string[]} [rejected]
  * @property {Record<string, OpenedPlace>} [opened]
  * @property {Record<string, Question>} [questions]
  * @property {Description} [description]
@@ -80,6 +80,7 @@
  * @property {number} [link]
  * @property {number} [answered]
  * @property {Completions} [completions]
+ * @property {Completions} [tab]
  */
 
 /** @typedef {{do: string} & Record<string, unknown>} Action */
@@ -99,6 +100,9 @@
  * @property {string} [line] runs in place of text, without being resolved
  * @property {Sight} [sight] what the user saw while typing a command
  * @property {number} [linked] the message that was still being opened, whose thread gets the text
+ * @property {string} [target] ID of the message that line changes, which had no number yet
+ * @property {MessageRef} [lastOwn] what a command without a number is expected to change; the server decides
+ * @property {string[]} [tabs] the completions that it waits for; see early_tabs.js
  * @property {Question} [question] waits for the user's answer
  * @property {string} [panel] the dialog in which the text of a "go" was typed
  * @property {Reply} [reply]

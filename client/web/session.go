@@ -70,6 +70,7 @@ type session struct {
 	opening    map[string]comms.Answer // by ID of a command whose room the page waits for: the root of its thread, if any
 	signIn     signIn
 	describing chat.Outgoing // the text in the page's input, if the page wants its description
+	tab        earlyTab      // the "tab" action without a response
 	completing string        // the text whose completions wait for the directory or the room list
 	asked      int           // the last action.Ask, until it is answered
 	marks      string        // read positions from the page that have not been applied yet
@@ -233,6 +234,7 @@ func (s *session) sendFrame() {
 // takeEvents moves the controller's one-time output into the next frame.
 func (s *session) takeEvents() {
 	s.answerQueries()
+	s.answerTab()
 	s.completeAgain()
 	s.describe()
 	s.takeOutcomes()

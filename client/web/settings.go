@@ -59,7 +59,8 @@ func (s *session) uses12Hours() bool {
 	return s.localeHas12Hours
 }
 
-// showDialogFor opens the dialog that replaces a command's output, and reports whether there is one.
+// showDialogFor opens the dialog that replaces a command's output, and reports whether there is one. The page opens
+// the dialog of a typed command itself, so this is for a pasted one.
 func (s *session) showDialogFor(a action) bool {
 	if !strings.HasPrefix(a.Text, "/") || a.Room != s.st.Active {
 		return false

@@ -17,8 +17,7 @@ type Command struct {
 	Shows   string // describes the line before Enter; for users, the first %s is their names, and a second one the room
 	Text    Carries
 
-	HasDialog bool // in the browser, the command may open a dialog or a search, which gets the next keys
-	External  bool // external accounts can use the command; it is hidden from them otherwise
+	External bool // external accounts can use the command; it is hidden from them otherwise
 
 	// split separates the room argument from the text. It is nil if the command takes no room.
 	split func(args string) (room, text string)
@@ -116,12 +115,12 @@ func CommandGroups() []CommandGroup {
 			{Name: "create", Args: "ROOM [TOPIC]", Does: "create a public room", Needs: NeedsRouter, split: roomAndText,
 				Runs: Anywhere, Opens: Room, Repeats: true, Target: NewRoom, Shows: "Create the public room", Text: TextAfterFirst},
 			{Name: "rooms", Also: []string{"list", "channels"}, Args: "[PREFIX]", Does: "browse public rooms", split: roomOnly,
-				Runs: Anywhere, HasDialog: true},
+				Runs: Anywhere},
 			{Name: "topic", Also: []string{"t"}, Args: "[TEXT]", Does: "show or set the topic",
 				Runs: InRoom, Target: Topic, Text: AllText, External: true},
 			{Name: "users", Also: []string{"names", "n", "who"}, Args: "[ROOM]", Does: "list the users in a room", split: roomOnly,
 				Runs: OnScreen, External: true},
-			{Name: "pins", Does: "list pinned messages", Needs: NeedsRoom, Runs: OnScreen, HasDialog: true, External: true},
+			{Name: "pins", Does: "list pinned messages", Needs: NeedsRoom, Runs: OnScreen, External: true},
 			{Name: "notify", Args: "all, mentions or none", Does: "choose when to be notified", Needs: NeedsScreen,
 				Runs: OnScreen, External: true},
 			{Name: "star", Args: "[off]", Does: "list the room first", Needs: NeedsScreen, Runs: OnScreen, External: true},
@@ -160,20 +159,20 @@ func CommandGroups() []CommandGroup {
 			{Name: "admin", Args: "[SUBCOMMAND]", Does: "administer the server", Needs: NeedsRouter, Runs: OnScreen},
 		}},
 		{ForReading, []Command{
-			{Name: "search", Args: "[TEXT]", Does: "search this room", Runs: OnScreen, HasDialog: true, External: true},
-			{Name: "find", Args: "[TEXT]", Does: "search all rooms", Runs: Anywhere, HasDialog: true, External: true},
+			{Name: "search", Args: "[TEXT]", Does: "search this room", Runs: OnScreen, External: true},
+			{Name: "find", Args: "[TEXT]", Does: "search all rooms", Runs: Anywhere, External: true},
 			{Name: "unread", Args: "[#NUMBER]", Does: "mark as unread", Needs: NeedsScreen,
 				Runs: OnScreen, Target: Selection, External: true},
-			{Name: "mentions", Also: []string{"activity"}, Does: "Activity: messages for you", Runs: Anywhere, HasDialog: true, External: true},
+			{Name: "mentions", Also: []string{"activity"}, Does: "Activity: messages for you", Runs: Anywhere, External: true},
 			{Name: "later", Args: "[#NUMBER] [TIME, done, list]", Does: "keep a message for later", Needs: NeedsScreen,
-				Runs: InRoom, HasDialog: true, Target: MessageAndTime, External: true},
+				Runs: InRoom, Target: MessageAndTime, External: true},
 			{Name: "remind", Args: "[me to TEXT] TIME", Does: "set a reminder", Needs: NeedsScreen,
 				Runs: InRoom, Target: NoteAndTime, Text: TextAfterFirst, External: true},
 			{Name: "replies", Args: "[#NUMBER]", Does: "list replies to a message",
 				Runs: OnScreen, Target: Selection, External: true},
 			{Name: "thread", Args: "[#NUMBER [TEXT]]", Does: "open or write in a thread",
 				Runs: OnScreen, Opens: Thread, Target: Selection, Text: TextAfterFirst, External: true},
-			{Name: "threads", Does: "list threads you follow", Needs: NeedsScreen, Runs: Anywhere, HasDialog: true, External: true},
+			{Name: "threads", Does: "list threads you follow", Needs: NeedsScreen, Runs: Anywhere, External: true},
 			{Name: "also", Args: "TEXT", Does: "reply in thread and room", Needs: NeedsScreen,
 				Runs: InRoom, Text: AllText, External: true},
 			{Name: "follow", Args: "[#NUMBER]", Does: "get a thread's replies", Needs: NeedsScreen,
@@ -200,15 +199,15 @@ func CommandGroups() []CommandGroup {
 			{Name: "webhook", Also: []string{"hook"}, Args: "[ROOM]", Does: "create a webhook", Needs: NeedsScreen, split: roomOnly,
 				Runs: OnScreen},
 			{Name: "bot", Also: []string{"bots"}, Args: "[create NAME]", Does: "list or manage your bots", Needs: NeedsRouter,
-				Runs: OnScreen, HasDialog: true},
-			{Name: "dnd", Args: "[TIME, off]", Does: "pause notifications", Needs: NeedsScreen, Runs: Anywhere, HasDialog: true, External: true},
+				Runs: OnScreen},
+			{Name: "dnd", Args: "[TIME, off]", Does: "pause notifications", Needs: NeedsScreen, Runs: Anywhere, External: true},
 			{Name: "push", Also: []string{"phone"}, Args: "[URL [text], off]", Does: "set up push notifications", Needs: NeedsScreen,
 				Runs: Anywhere, External: true},
 			{Name: "set", Also: []string{"settings"}, Args: "[SETTING VALUE]", Does: "show or change settings",
-				Runs: Anywhere, HasDialog: true, External: true},
+				Runs: Anywhere, External: true},
 			{Name: "where", Args: "[ROOM]", Does: "show a room's shard", Needs: NeedsRoom, split: roomOnly, Runs: OnScreen},
 			{Name: "whoami", Does: "show your name and router", Runs: Anywhere, External: true},
-			{Name: "help", Args: "[COMMAND or WORD]", Does: "list keys and commands", Runs: Anywhere, HasDialog: true, External: true},
+			{Name: "help", Args: "[COMMAND or WORD]", Does: "list keys and commands", Runs: Anywhere, External: true},
 			{Name: "quit", Also: []string{"q", "exit"}, Does: "quit; drafts are saved", Runs: Anywhere, External: true},
 		}},
 	}

@@ -1,14 +1,14 @@
 // The buttons, links and forms that the templates and index.html declare with data attributes.
 import {attachedTo, discardAttachments} from './attachments.js'
 import {placeIn} from './commands.js'
-import {recallEntry, retryEntry, startEdit, startReply} from './composer.js'
+import {changeEntry, recallEntry, retryEntry, startEdit, startReply} from './composer.js'
 import {send} from './connection.js'
 import {fail, openWith} from './destination.js'
 import {closest, dialog, find, findAll, input, touch} from './dom.js'
 import {setContext} from './drafts.js'
 import {choose, closeThread, followLink, linkOf, openList, openThread, reveal, writeIn} from './navigation.js'
 import {notLoaded, showConfirmation, showNotice, showOffline} from './notices.js'
-import {discard, hasCommandOnItsWay, newEntry, post, run} from './outbox.js'
+import {discard, newEntry, post, run} from './outbox.js'
 import {changePanel, closePanel, isListed, openPanel, openSearch, query, releasePanel, shareWith} from './panels.js'
 import {react} from './reactions.js'
 import {toggleSection} from './room_list.js'
@@ -16,9 +16,9 @@ import {threadOf} from './rows.js'
 import {goToEnd} from './scroll.js'
 import {closeSearch, searchField, showResults} from './search.js'
 import {signOut} from './signin.js'
-import {hasStopped, state} from './state.js'
+import {state} from './state.js'
 import {threadCoversRoom} from './thread.js'
-import {defers, resumeKeys, whenReady} from './type_ahead.js'
+import {defers, resumeKeys} from './type_ahead.js'
 
 const picture = find(document, '#picture', HTMLInputElement)
 
@@ -36,11 +36,7 @@ export const actions = {
 	signout: signOut,
 	notes: () => runFromDialog('/dm @' + state.page.user),
 	reply: ({seq}) => startReply(seq),
-	edit({seq}) {
-		closePanel()
-		// An edit that began with the old text would undo an earlier one.
-		whenReady(() => !hasCommandOnItsWay() || hasStopped(), () => startEdit(seq))
-	},
+	edit: startEdit,
 	thread: ({seq, text}) => openThread(text ? {user: text, seq} : threadOf(seq)),
 	'close-thread': closeThread,
 	'write-here': () => writeIn(!state.inThread),
@@ -76,11 +72,10 @@ export const actions = {
 			showNotice(notLoaded)
 		}).finally(resumeKeys)
 	},
-	delete({seq}) {
+	delete(message) {
 		if (!confirm('Delete this message for everyone?')) return
 		closePanel()
-		const line = '/delete #' + seq
-		post({...newEntry(state, line), line, command: true})
+		post(changeEntry(message, ''))
 		if (!touch.matches) input.focus() // The next keys must not depend on whether the message is gone yet.
 	},
 	pick({text}) {

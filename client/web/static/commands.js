@@ -1,9 +1,10 @@
 // What the page must know about slash commands before the server has responded; see commandKinds in assets.go.
+import {state} from './state.js'
 
 /** The properties of each command, by its names. */
 const commands = new Map(document.documentElement.dataset.commands?.split(' ').map(word => {
-	const [name, kind, text, dialog, last] = word.split(':')
-	return ['/' + name, {kind, text, dialog, last}]
+	const [name, kind, text, standard, last, external] = word.split(':')
+	return ['/' + name, {kind, text, standard, last, external}]
 }))
 
 /** @param {string} text */
@@ -11,6 +12,9 @@ const commandIn = text => commands.get(text.trimStart().split(' ', 1)[0])
 
 /** @param {string} text */
 const kindOf = text => commandIn(text)?.kind ?? ''
+
+/** @param {string} text */
+const opensRoom = text => ['again', 'once', 'dm'].includes(kindOf(text))
 
 /**
  * isCommand reports whether a line may be a command, known or not, unlike "//text", "/me" and paths.
@@ -21,20 +25,51 @@ export function isCommand(text) {
 	return commands.has(word) || (!!word && !slash && (!indentation || /^\/\p{L}/u.test(word)))
 }
 
-/** @param {string} text is exactly the name of a command */
-export const isKnownCommand = text => commands.has(text)
+/** @param {string} text is a command that the user may run */
+const isOffered = text => !state.page.external || !!commandIn(text)?.external
 
-/** @param {string} text is a command that may open a dialog or a search, which then gets the next keys */
-export const mayOpenDialog = text => !!commandIn(text)?.dialog
+/** @param {string} word is completed to the standard names of commands, or else to aliases; see completeCommand in Go */
+export function commandsFor(word) {
+	const names = [...commands.keys()].filter(name => name.startsWith(word) && isOffered(name))
+	const standard = names.filter(name => name === '/' + commandIn(name)?.standard)
+	return standard.length ? standard : names
+}
+
+/** @type {Record<string, string>} the panel that each line opens. An asterisk stands for its query, which may be empty. */
+const panels = {
+	'help *': 'help', 'rooms *': 'browse', 'search *': 'search', 'find *': 'find', mentions: 'mentions', threads: 'threads',
+	'later list': 'later', pins: 'pins', set: 'settings', dnd: 'dnd', 'bot *': 'bots',
+}
+
+/** @param {string} line may open a dialog or a search, which is returned with its query */
+export function panelIn(line) {
+	const command = commandIn(line)?.standard
+	const args = line.replace(/^\S+\s*/, '')
+	const name = panels[`${command} ${args}`.trim()] ?? panels[command + ' *']
+	if (!name || !line.startsWith('/') || !isOffered(line)) return undefined
+	if (name === 'help' && commands.has('/' + args)) return {name, text: '/' + args}
+	return {name, text: command + ' *' in panels ? args : ''}
+}
+
+/** @param {string} line may edit or delete a message. The result has its number or 0, and its new text or "". */
+export function changeIn(line) {
+	const [, seq = 0, text = ''] = line.match(/^\S+(?: +#(\d+)(?= |$))? *([^]*)/) ?? []
+	const command = commandIn(line)?.standard
+	if (command === 'delete') return {seq: Number(seq || text) || 0, text: ''}
+	return command === 'edit' && text ? {seq: Number(seq), text} : undefined
+}
 
 /** @param {string} text is a command that names no message, and would act on one that the user has just sent */
 export const mayMeanLastMessage = text => !!commandIn(text)?.last && !/^\S+ +#\d/.test(text)
 
 /** @param {string} text is an unknown command, or one that opens a room but names none */
 export function isIncomplete(text) {
-	const lacksRoom = ['again', 'once', 'dm'].includes(kindOf(text)) && !text.includes(' ')
+	const lacksRoom = opensRoom(text) && !text.includes(' ')
 	return text.startsWith('/') && isCommand(text) && (!commandIn(text) || lacksRoom)
 }
+
+/** @param {string} text is a command that may post a message in its room */
+export const postsMessage = text => ['reply', 'also', 'dm'].includes(commandIn(text)?.standard ?? '')
 
 /** @param {string} text is a command that can have a message or a comment */
 export const carriesText = text => !!commandIn(text)?.text
@@ -49,7 +84,7 @@ export function hasText(text) {
 export const escapePaste = text => /^\/(?!\p{L})/u.test(text) && (isIncomplete(text) || text[1] === '/') ? '/' + text : text
 
 /** @param {string} text */
-export const isRepeatable = text => ['again', 'dm'].includes(kindOf(text))
+export const isRepeatable = text => ['again', 'dm'].includes(kindOf(text)) || !!changeIn(text)?.text
 
 /** @param {string} text */
 const postsInNamedRoom = text => kindOf(text) === 'dm' && /^\S+ +#/.test(text)
@@ -62,8 +97,6 @@ export const needsNoRoom = text => kindOf(text) === 'anywhere' || postsInNamedRo
  * @param {string} text
  */
 export function placeIn(text) {
-	if (isCommand(text) && !commandIn(text)) return text.trim().split(/\s/, 1)[0] // It may have meant another room.
 	if (kindOf(text) === 'thread') return /^\S+( +#?\d+)?$/.test(text) ? 'Thread' : ''
-	const opens = isRepeatable(text) || kindOf(text) === 'once'
-	return opens && !postsInNamedRoom(text) ? text.match(/^\s*\S+ +(?:"([^"]+)|(\S+))/)?.slice(1).join('') ?? '' : ''
+	return opensRoom(text) && !postsInNamedRoom(text) ? text.match(/^\s*\S+ +(?:"([^"]+)|(\S+))/)?.slice(1).join('') ?? '' : ''
 }

@@ -1,10 +1,11 @@
 // Completion of names, rooms, emoji and commands in the input.
 /** @import {Completions} from '../protocol.js' */
-import {isCommand, isKnownCommand} from './commands.js'
+import {commandsFor, isCommand} from './commands.js'
 import {ask, isAnswered} from './connection.js'
 import {$, findAll, input} from './dom.js'
-import {hasOpened, isPlaceholder, state} from './state.js'
-import {defers, isWaiting} from './type_ahead.js'
+import {addTab} from './early_tabs.js'
+import {hasFix} from './intent.js'
+import {isPlaceholder, state} from './state.js'
 
 /** See maxCompletions in actions.go. */
 const maxKnown = 8
@@ -15,14 +16,14 @@ let offer = {text: '', word: '', list: []}
 let chosen = 0
 /** The user has chosen the highlighted row with the arrow keys, and has not typed since. */
 let isPicked = false
-/** The room of the last request. */
-let askedIn = ''
+/** The text whose list the user has closed, perhaps before it arrived. */
+let dismissed = ''
 
 const beforeCursor = () => input.value.slice(0, input.selectionStart).slice(-200)
 
 /** lacksRoom reports whether a mention would complete for the previous room, because the chosen one is still opening. */
 function lacksRoom() {
-	return !hasOpened() && !isCommand(input.value) && /[@＠]/.test(completable.exec(beforeCursor())?.[0] ?? '')
+	return isPlaceholder(state.room) && !isCommand(input.value) && /[@＠]/.test(completable.exec(beforeCursor())?.[0] ?? '')
 }
 
 export function hideCompletions() {
@@ -36,7 +37,7 @@ export function hideCompletions() {
  * @param {boolean} isPartial means that the word may be a complete name that the list lacks, so Enter must not replace it
  */
 export function showCompletions(completions, isPartial = false) {
-	if (completions.text !== beforeCursor()) return
+	if (completions.text !== beforeCursor() || completions.text === dismissed) return
 	// A later list for the same word leaves the rows up to the highlighted one in place.
 	const isSameWord = completions.text === offer.text && completions.word === offer.word
 	const kept = isSameWord || isPicked ? offer.list.slice(0, chosen + 1) : []
@@ -101,16 +102,18 @@ function complete(index) {
 	input.dispatchEvent(new Event('input'))
 }
 
-/**
- * needsFinalList reports whether the effect of a key depends on the server's response to the text.
- * @param {KeyboardEvent} e
- * @param {boolean} isListed whether the word before the cursor is known to be complete
- */
-function needsFinalList({key, shiftKey}, isListed) {
-	if (shiftKey || isPicked || !input.value) return false
-	if (key === 'Tab') return true // It may also apply the description's correction.
-	if (!completable.test(beforeCursor())) return false
-	return key === 'Enter' ? !isListed && !isKnownCommand(input.value) : ['ArrowUp', 'ArrowDown', 'Escape'].includes(key)
+/** awaitsList reports whether the server may have completions that the page lacks. */
+function awaitsList() {
+	const text = beforeCursor()
+	const isMissing = text !== offer.text || !state.online || !isAnswered()
+	return isMissing && completable.test(text) && text !== dismissed
+}
+
+/** handleTabWithoutList reports whether the focus must stay. On the Send button, the next space would press it. */
+function handleTabWithoutList() {
+	if (!awaitsList() || hasFix()) return endsInName.test(beforeCursor()) || isCommand(input.value)
+	addTab()
+	return true
 }
 
 /**
@@ -121,41 +124,51 @@ export function handleCompletionKey(e) {
 	const {text, word, list} = offer
 	const isCurrent = text === beforeCursor()
 	const isListed = isCurrent && list.some(candidate => candidate.trim() === word)
-	if (needsFinalList(e, isListed)) {
-		if (defers(e, () => !lacksRoom(), e.key === 'Enter')) return true
-		if (isPlaceholder(askedIn) && askedIn !== state.room) requestCompletions()
-		if (defers(e, isAnswered, e.key === 'Enter')) return true
+	const expectsList = !isAnswered() && awaitsList() && /[@#:＠＃]\S*$/.test(beforeCursor()) // Later words rarely have one.
+	if (e.key === 'Escape' && (list.length || expectsList)) {
+		dismissed = beforeCursor()
+		hideCompletions()
+		return true
 	}
-	// Without this, Tab would move to the Send button, and the next space would press it.
-	if (!list.length) return e.key === 'Tab' && !e.shiftKey && (endsInName.test(beforeCursor()) || isCommand(input.value))
+	const canComplete = list.length > 0 && (isCurrent || isPicked)
+	if (e.key === 'Tab' && !e.shiftKey && !canComplete) return handleTabWithoutList()
+	if (!list.length) return false
 	const accepts = e.key === 'Tab' || (e.key === 'Enter' && (isPicked || (chosen >= 0 && !isListed)))
 	if (e.key === 'ArrowUp' || e.key === 'ArrowDown') {
 		isPicked = true
 		chosen = (e.key === 'ArrowUp' ? Math.max(chosen, 0) + list.length - 1 : chosen + 1) % list.length
 		draw()
-	} else if (accepts && !e.shiftKey && (isCurrent || isPicked)) {
+	} else if (accepts && !e.shiftKey && canComplete) {
 		complete(Math.max(chosen, 0))
-	} else if (e.key === 'Escape') {
-		hideCompletions()
 	} else {
 		return false
 	}
 	return true
 }
 
-/** A command, a room, a user or an emoji before the cursor; see wordStart in Go. A display name may have up to three words. */
-const completable = /(^\/[\w-]*|(^|\s):[\w+-]{2,}|((^|[^!-~\p{sc=Latn}])[@#]|[＠＃])([\p{L}\p{M}\w-]*|(?<=[@＠])\S+( [\p{L}\p{M}'-]+){1,2}))$/u
+/** A room, a user or an emoji before the cursor; see wordStart in Go. A display name may have up to three words. */
+const completable = /((^|\s):[\w+-]{2,}|((^|[^!-~\p{sc=Latn}])[@#]|[＠＃])([\p{L}\p{M}\w-]*|(?<=[@＠])\S+( [\p{L}\p{M}'-]+){1,2}))$/u
 const endsInName = /((^|[^!-~\p{sc=Latn}])[@#]|[＠＃])\S+$/u
 
-export function requestCompletions() {
+/** refreshCompletions requests the list that a lost connection or an opening room has kept from the user. */
+export function refreshCompletions() {
+	if (document.activeElement === input && !isPicked && !dismissed) requestCompletions()
+}
+
+function requestCompletions() {
+	const text = beforeCursor()
 	isPicked = false
-	askedIn = state.room
-	if (!completable.test(beforeCursor()) || lacksRoom()) return hideCompletions()
-	ask({do: 'complete', text: beforeCursor()})
+	dismissed = ''
+	if (/^\/[\w-]*$/.test(text)) {
+		const list = commandsFor(text.toLowerCase()).slice(0, maxKnown).map(name => name + ' ')
+		return showCompletions({text, word: text, list, names: []})
+	}
+	if (!completable.test(text) || lacksRoom()) return hideCompletions()
+	ask({do: 'complete', text})
 	narrow()
-	showKnown(beforeCursor())
+	showKnown(text)
 }
 
 input.addEventListener('input', requestCompletions)
-input.addEventListener('blur', () => isWaiting() || hideCompletions())
+input.addEventListener('blur', hideCompletions)
 box.addEventListener('pointerdown', e => e.preventDefault()) // keeps a phone's keyboard open

@@ -1,23 +1,24 @@
 // Sending what the user has written.
-/** @import {Entry, Reply} from '../protocol.js' */
+/** @import {Entry, MessageRef, Reply} from '../protocol.js' */
 import {attachedElsewhere, attachedIn, attachedTo, postWithFiles, recallAttachments, showAttachments} from './attachments.js'
-import {carriesText, escapePaste, isCommand, isIncomplete, isRepeatable, mayMeanLastMessage, mayOpenDialog, needsNoRoom, placeIn} from './commands.js'
+import {carriesText, escapePaste, isCommand, isIncomplete, isRepeatable, mayMeanLastMessage, needsNoRoom, panelIn, placeIn} from './commands.js'
 import {handleCompletionKey, hideCompletions} from './completions.js'
-import {ask} from './connection.js'
-import {cancel, hasFinalRows, openWith} from './destination.js'
+import {cancel, openWith} from './destination.js'
 import {$, closest, input, touch} from './dom.js'
 import {clearDraft, context, isEmptyDraft, saveDraft, setContext, startsWithPaste} from './drafts.js'
+import {keepTabs} from './early_tabs.js'
 import {isConverting, isInCodeBlock} from './formatting.js'
-import {describe, describedLine, handleIntentKey, sight} from './intent.js'
+import {describe, describedLine, handleIntentKey, hasRows, sight} from './intent.js'
 import {choose, closeThread, writeIn} from './navigation.js'
 import {showNotice} from './notices.js'
-import {answer, discard, entryOf, newEntry, notOpened, onAnswer, post, run} from './outbox.js'
-import {closePanel} from './panels.js'
+import {answer, discard, entryOf, failEntries, newEntry, notOpened, onAnswer, post, run} from './outbox.js'
+import {isSameMessage, lastOwnMessage, ownMessages} from './own_messages.js'
+import {closePanel, openPanel} from './panels.js'
 import {hideToolbar, messageOf, textOf} from './rows.js'
 import {goToEnd, scrollByPages} from './scroll.js'
 import {isPlaceholder, state, targetOf} from './state.js'
 import {alsoInRoom, showThreadEnd, threadCoversRoom} from './thread.js'
-import {deferNextKeys, defers, defersEvenOffline} from './type_ahead.js'
+import {defers} from './type_ahead.js'
 
 /** The server closes the connection for a larger action. */
 const maxActionBytes = 1e6
@@ -29,41 +30,51 @@ const maxActionBytes = 1e6
  */
 function entryFor(text) {
 	const {edit, reply} = context
-	if (edit && !state.failure) {
-		if (!text) return {...newEntry(state, ''), command: true, question: askToDelete(edit.seq)}
-		return editEntry(edit.seq, text)
-	}
+	const tabs = keepTabs()
+	if (edit && !state.failure) return text ? {...changeEntry(edit, text), tabs} : askToDelete(edit)
 	/** @type {Entry} */
-	const entry = {...newEntry(state, text), ...targetOf(), reply}
-	if (isCommand(text)) Object.assign(entry, {command: true, repeat: isRepeatable(text), sight: sight(), line: describedLine(text)})
+	const entry = {...newEntry(state, text), ...targetOf(), reply, tabs}
+	const line = tabs.length ? '' : describedLine(text)
+	if (isCommand(text)) Object.assign(entry, {command: true, repeat: isRepeatable(text), sight: sight(), line})
+	if (mayMeanLastMessage(text)) entry.lastOwn = lastOwnMessage()
 	if (state.failure && !placeIn(text)) entry.failure = notOpened
 	if (!state.inThread || !state.thread) return entry
 	const root = draftRoot?.seq === state.thread.seq ? draftRoot : withTime(state.thread)
 	return {...entry, reply: root, also: alsoInRoom.checked}
 }
 
+/** @param {MessageRef} message */
+const findOwn = message => ownMessages().find(other => isSameMessage(message, other))
+
 /**
- * @param {number} seq of the message whose text is replaced
+ * changeEntry returns the entry that replaces the text of a message, or deletes the message if the text is empty.
+ * @param {MessageRef} message
  * @param {string} text
  * @returns {Entry}
  */
-function editEntry(seq, text) {
-	const line = `/edit #${seq} ${text}`
-	return {...newEntry(state, line), line, command: true, repeat: true, shown: text}
+export function changeEntry(message, text) {
+	const seq = message.seq || findOwn(message)?.seq
+	const line = [text ? '/edit' : '/delete', seq && '#' + seq, text].filter(Boolean).join(' ')
+	const entry = {...newEntry(state, line), line, command: true, target: seq ? undefined : message.id}
+	return text ? {...entry, repeat: true, shown: text} : entry
 }
 
 /** keepOpenEdit lists a changed edit as not sent, before a reply or another edit replaces it. */
 function keepOpenEdit() {
-	const {seq = 0, text = ''} = context.edit ?? {}
-	const isChanged = !!text.trim() && text !== messageOf(seq)?.dataset.source
-	if (isChanged) post({...editEntry(seq, text), failure: 'This edit was not saved.'})
+	const {edit} = context
+	if (!edit?.text.trim() || edit.text === findOwn(edit)?.text) return
+	post({...changeEntry(edit, edit.text), failure: 'This edit was not saved.'})
 }
 
-/** @param {number} seq of a message whose edit the user has emptied */
-function askToDelete(seq) {
-	const options = [{label: 'Delete it', line: '/delete #' + seq, exact: true}, {label: 'Keep it', line: '', exact: false}]
-	return {text: 'Delete this message for everyone?', seq, options}
+/** @param {MessageRef} message whose edit the user has emptied */
+function askToDelete(message) {
+	const entry = changeEntry(message, '')
+	const options = [{label: 'Delete it', line: entry.text, exact: true}, {label: 'Keep it', line: '', exact: false}]
+	return {...entry, text: '', line: '', question: {text: 'Delete this message for everyone?', seq: message.seq, options}}
 }
+
+/** The ID of the last message that the user has submitted. */
+let lastSubmitted = ''
 
 /** @type {Reply | null} the thread's first message, as it was displayed when the user began the draft */
 let draftRoot = null
@@ -90,6 +101,12 @@ function submit() {
 	// An incomplete command stays in the input, and the server explains why.
 	if (!context.edit && !isPasted && isIncomplete(text)) return run(text, state.origin)
 	hideCompletions()
+	const panel = !isPasted && panelIn(entry.text)
+	if (panel) {
+		clearDraft()
+		describe()
+		return openPanel(panel.name, panel)
+	}
 	try {
 		if (placeIn(entry.text)) return openWith(entry, clearDraft)
 		if (isPlaceholder(state.room) && needsNoRoom(text) && !isPasted) run(text, state.origin)
@@ -101,13 +118,12 @@ function submit() {
 	showAttachments()
 	draftRoot = null
 	describe()
-	if (!entry.command) alsoInRoom.checked = false
+	if (!entry.command) {
+		alsoInRoom.checked = false
+		lastSubmitted = entry.id
+	}
 	if (entry.thread) showThreadEnd()
 	else if (!entry.command) goToEnd()
-	if (entry.command && mayOpenDialog(entry.text)) {
-		ask({do: 'ping'})
-		deferNextKeys()
-	}
 }
 
 /**
@@ -151,6 +167,10 @@ export function recallEntry(id) {
 }
 
 onAnswer((entry, option) => {
+	if (!option.exact && isIncomplete(entry.text.trim())) { // An unknown command may have meant another room.
+		const isBehind = (/** @type {Entry} */ other) => other.room === entry.room && other.at > entry.at && !!other.isNew
+		failEntries(state, isBehind, 'Not sent: it followed an unknown command.')
+	}
 	if (!option.line) {
 		if (!entry.opens && offerCorrection(entry)) discard(entry.id)
 		else cancel(entry)
@@ -184,19 +204,29 @@ function replyInThread(user) {
 	focusInput()
 }
 
-/** @param {number} seq of a message, which may have been deleted. The result tells whether the edit has begun. */
-export function startEdit(seq) {
-	const text = messageOf(seq)?.dataset.source
-	if (text === undefined) return false
+/** editLast edits the user's last message. If that has failed, it returns to the input instead. */
+export function editLast() {
+	const submitted = entryOf(lastSubmitted)
+	if (submitted?.failure && submitted.room === state.room && !submitted.files) return recallEntry(lastSubmitted)
+	const last = lastOwnMessage()
+	const showsNewest = state.inThread || !state.page.newer
+	if (last && (showsNewest || !last.seq)) startEdit(last)
+}
+
+/** @param {MessageRef} message may have been deleted */
+export function startEdit(message) {
+	const own = findOwn(message)
+	if (!own) return
+	const {seq, id, text} = own
 	const isOnlyInThread = threadCoversRoom() || !!messageOf(seq)?.closest('#thread')
 	const hasThreadFocus = !!closest(document.activeElement, '#thread') && !!$('thread-rows').querySelector(`[data-seq="${seq}"]`)
-	writeIn(isOnlyInThread || hasThreadFocus, false)
-	if (context.edit?.seq !== seq) {
+	if (seq) writeIn(isOnlyInThread || hasThreadFocus, false)
+	if (!context.edit || !isSameMessage(context.edit, own)) {
 		keepOpenEdit()
-		setContext({edit: {seq, text}})
+		setContext({edit: {seq, id, text}})
+		keepTabs(own.tabs ?? [])
 	}
 	focusInput()
-	return true
 }
 
 function focusInput() {
@@ -205,10 +235,10 @@ function focusInput() {
 	input.focus()
 }
 
-/** @param {Event} e would send the input. It waits for the conversion of a paste, or for the message that a command may mean. */
+/** @param {Event} e would send the input. It waits for the conversion of a paste, and /thread for a room that is loading. */
 function defersSending(e) {
-	if (defers(e, () => !isConverting(), true)) return true
-	return !context.edit && mayMeanLastMessage(input.value) && defersEvenOffline(e, hasFinalRows)
+	const opensLastThread = mayMeanLastMessage(input.value) && !!placeIn(input.value) && !state.failure
+	return defers(e, () => !isConverting() && (!opensLastThread || hasRows()), true)
 }
 
 input.addEventListener('input', saveDraft)

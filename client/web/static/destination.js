@@ -7,26 +7,15 @@ import {$, find, input} from './dom.js'
 import {isEmptyDraft, moveDraft, saveDraft, showDraft, takeDraft} from './drafts.js'
 import {choose, linkInURL, openThread, reveal} from './navigation.js'
 import {showNotice} from './notices.js'
-import {
-	discard, entries, entryOf, failEntries, hasCommandOnItsWay, moveEntries, newEntry, notOpened, post, questions,
-	settle, showIn, showOutbox,
-} from './outbox.js'
+import {discard, entryOf, failEntries, moveEntries, newEntry, notOpened, post, questions, settle, showIn, showOutbox} from './outbox.js'
 import {closePanel} from './panels.js'
 import {changePlace, request, requestMessage} from './place.js'
-import {hasCurrentRows} from './scroll.js'
-import {hasStopped, isPlaceholder, newID, noRoom, placeholderFor, placeOf, state, targetOf} from './state.js'
+import {isPlaceholder, newID, placeholderFor, placeOf, state, targetOf} from './state.js'
 import {requestThread} from './thread.js'
 import {followCommand, onStop} from './type_ahead.js'
 
 /** Where the user was before the chosen room. */
 let previous = state.origin
-
-/** hasFinalRows reports whether the place shows its messages, including the user's last, or never will by itself. */
-export function hasFinalRows() {
-	if (hasStopped()) return true
-	const isLoaded = state.inThread ? !!$('thread-rows').querySelector('[data-thread]') : hasCurrentRows() || !state.room
-	return isLoaded && !hasCommandOnItsWay() && !$('chat').querySelector('.unsent:not(.failed)')
-}
 
 /** leave cancels the open questions, and lists the draft of a failed destination as not sent. */
 function leave() {
@@ -146,24 +135,6 @@ function failHere(reason) {
 	fail(failed.label, reason, failed.room)
 }
 
-/**
- * reject fails whatever the user has written since a malformed command, and reports whether there is anything.
- * @param {Entry} command
- * @param {string} reason
- */
-export function reject(command, reason) {
-	const failed = {room: placeholderFor(command.id), label: command.text.split(' ', 1)[0]}
-	const isBehind = (/** @type {Entry} */ entry) => entry.room === command.room && entry.at > command.at && !!entry.isNew
-	const isHere = placeOf() === placeOf({...state.place, room: command.room, thread: command.thread ? command.reply : undefined})
-	if (!entries().some(isBehind) && (!isHere || !input.value)) return false
-	failEntries(failed, entry => entry.id === command.id || isBehind(entry), 'Not sent: the command failed.')
-	if (isHere) {
-		moveDraft(placeOf(), failed.room)
-		fail(failed.label, reason, failed.room)
-	}
-	return true
-}
-
 /** catchUp tells a new connection what the user has chosen since it was opened. */
 export function catchUp() {
 	if (!isPlaceholder(state.room)) {
@@ -209,11 +180,13 @@ export function arrive({link, thread, lost}) {
 	else changePlace({room, label, thread, isBeside})
 }
 
-onStop(text => {
+onStop((text, isForElsewhere) => {
 	if (!state.page.user) return
 	closePanel()
-	fail(noRoom, 'your last keys had no effect, and nothing is sent until you choose a room')
-	input.value = text
+	if (!isForElsewhere) showNotice('Your last keys had no effect. Any text is in the input.')
+	else if (!state.failure) fail('No room', 'your last keys had no effect, and nothing is sent until you choose a room')
+	input.value = [input.value, text].filter(Boolean).join('\n')
+	input.focus()
 	saveDraft()
 })
 $('composer').addEventListener('leaving', leave)

@@ -1,10 +1,10 @@
 // What the user is writing in each room and thread: the text, its files, and the message that it replies to, or an edit.
-/** @import {Reply} from '../protocol.js' */
+/** @import {MessageRef, Reply} from '../protocol.js' */
 import {$, find, input} from './dom.js'
 import {placeOf, state} from './state.js'
 import {keysOf, load, trySave} from './storage.js'
 
-/** @typedef {{reply?: Reply, edit?: {seq: number, text: string}}} Context */
+/** @typedef {{reply?: Reply, edit?: MessageRef & {text: string}}} Context */
 
 /** @type {Map<string, string>} the values for which the storage had no space */
 const unsaved = new Map()

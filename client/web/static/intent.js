@@ -1,9 +1,11 @@
 // What Enter will do: the line that describes it while the user types, and the question that a line can lead to.
 /** @import {Description, Entry, Option, Sight} from '../protocol.js' */
-import {ask, send} from './connection.js'
+import {changeIn, mayMeanLastMessage} from './commands.js'
+import {ask, isAnswered, send} from './connection.js'
 import {$, findAll, input, touch} from './dom.js'
 import {context, notePaste, startsWithPaste} from './drafts.js'
-import {visibleRows} from './scroll.js'
+import {pendingEntries} from './outbox.js'
+import {hasCurrentRows, visibleRows} from './scroll.js'
 import {isPlaceholder, placeOf, state} from './state.js'
 
 /** A command, or a text that may address a user. */
@@ -13,12 +15,18 @@ const maxDescribed = 16_000
 /** @type {Description | null} the server's newest description, which may be of an earlier text */
 let described = null
 /** The place and the text that the server was last asked about. */
-let asked = {place: '', text: ''}
+let asked = {place: '', text: '', connection: 0}
 /** The room's newest record when the user began the command in the input. */
 let newest = 0
 /** @type {{entry: Entry, answer: (option: Option) => void} | null} */
 let question = null
 let picked = -1
+
+/** hasRows reports whether the server has sent the messages of the room or thread that has the input. */
+export function hasRows() {
+	const lacksThread = state.inThread && !$('thread-rows').querySelector('[data-thread]')
+	return !state.room || (hasCurrentRows() && !lacksThread)
+}
 
 /** @returns {Sight} what the user has on the screen */
 export function sight() {
@@ -28,9 +36,17 @@ export function sight() {
 		return bottom > edges.top && top < edges.bottom
 	})
 	const onScreen = [...visibleRows(), ...inThread].map(row => Number(row.dataset.seq ?? 0))
-	newest ||= state.lastSeqs.get(state.room) ?? 0 // Enter may have waited for the room.
-	const isSending = !!question || !!$('chat').querySelector('.unsent:not(.failed)')
-	return {onScreen, newest, isBlank: !newest, isSending, isPasted: startsWithPaste()}
+	const last = state.lastSeqs.get(state.room) ?? 0
+	const pending = pendingEntries()
+	// The server rejects a command whose message was deleted after "newest". The user's own deletion is no reason for that.
+	const followsDeletion = pending.some(entry => changeIn(entry.text)?.text === '')
+	return {
+		onScreen,
+		unsent: pending.filter(entry => !entry.command && entry.text).map(entry => entry.id),
+		newest: followsDeletion ? 0 : newest || last,
+		isBlank: !last || (state.inThread && !inThread.length),
+		isPasted: startsWithPaste(),
+	}
 }
 
 /**
@@ -43,14 +59,17 @@ export const describedLine = text => described?.text === text && asked.place ===
 export function describe() {
 	const value = input.value.trimEnd()
 	const isWanted = !context.edit && !isPlaceholder(state.room) && value.length < maxDescribed && describable.test(value)
-	const text = isWanted ? value : ''
-	if (asked.place === placeOf() && asked.text === text) return
+	const lacksTarget = mayMeanLastMessage(value) && pendingEntries().length > 0
+	const text = isWanted && !lacksTarget ? value : ''
+	if (!text) newest = 0
+	if (asked.place === placeOf() && asked.text === text && asked.connection === state.connections) return
 	if (asked.place !== placeOf() || !text || !state.online) described = null
-	if (asked.place !== placeOf() || !asked.text.startsWith('/') || !newest) newest = state.lastSeqs.get(state.room) ?? 0
+	const isSameCommand = asked.place === placeOf() && asked.text.startsWith('/') && newest > 0
+	if (text && !isSameCommand) newest = state.lastSeqs.get(state.room) ?? 0
 	const thread = state.inThread ? {thread: true, reply: state.thread} : {}
 	if (text) ask({do: 'describe', room: state.room, text, sight: sight(), ...thread})
 	else if (asked.text) send({do: 'describe'})
-	asked = {place: placeOf(), text}
+	asked = {place: placeOf(), text, connection: state.connections}
 	showIntent()
 }
 
@@ -104,11 +123,12 @@ function pick(index) {
 	else input.setAttribute('aria-activedescendant', 'option-' + index)
 }
 
+export const hasFix = () => described?.text === input.value.trimEnd() && !!described.fix
+
 /** applyFix makes the correction that the description offers, and reports whether there is one. */
 function applyFix() {
-	const text = input.value.trimEnd()
-	if (described?.text !== text || !described.fix) return false
-	input.value = described.fix + input.value.slice(text.length)
+	if (!hasFix()) return false
+	input.value = described?.fix + input.value.slice(input.value.trimEnd().length)
 	input.dispatchEvent(new Event('input'))
 	return true
 }
@@ -120,7 +140,7 @@ function applyFix() {
 export function handleIntentKey(e) {
 	const options = question?.entry.question?.options ?? []
 	if (e.key === 'Tab' && !e.shiftKey) {
-		return applyFix()
+		return applyFix() || (!!input.value && !isAnswered()) // A Tab that expects a correction must not leave the input.
 	} else if (!question) {
 		return false
 	} else if (e.key === 'ArrowDown') {

@@ -1,17 +1,22 @@
 // Shortcuts, and the rule that typing goes to the input.
 import {perform} from './buttons.js'
+import {postsMessage} from './commands.js'
+import {editLast} from './composer.js'
 import {send} from './connection.js'
-import {fail, hasFinalRows} from './destination.js'
+import {fail} from './destination.js'
 import {$, closest, dialog, findAll, input} from './dom.js'
 import {context} from './drafts.js'
 import {format} from './formatting.js'
+import {hasRows} from './intent.js'
 import {choose, linkOf} from './navigation.js'
+import {showNotice} from './notices.js'
+import {pendingEntries} from './outbox.js'
 import {openPanel, openSearch} from './panels.js'
 import {roomLinks} from './place.js'
 import {isShown} from './room_list.js'
 import {visibleRows} from './scroll.js'
-import {hasOpened, hasStopped, noRoom, state} from './state.js'
-import {defers, defersEvenOffline} from './type_ahead.js'
+import {hasOpened, hasStopped, state} from './state.js'
+import {defers} from './type_ahead.js'
 
 /** @type {Record<string, () => void>} by shortcutOf. TestLongWebRoutes requires a row for each. */
 export const shortcuts = {
@@ -66,13 +71,35 @@ function chooseNeighbour(step, onlyUnread) {
 	if (link && link !== links[at]) choose(linkOf(link))
 }
 
-/** editLast edits the user's last message. If that has failed, the correction that follows must not become a message. */
-function editLast() {
-	if (context.reply || context.edit || hasStopped()) return
-	const last = findAll($(state.inThread ? 'thread-rows' : 'rows'), '.editable').at(-1)
-	const showsNewest = state.inThread || !state.page.newer
-	if ($('chat').querySelector('.unsent')) fail(noRoom, 'you cannot edit your last message while some of your text is not sent')
-	else if (last && showsNewest) perform('edit', {seq: Number(last.parentElement?.dataset.seq)})
+/** knowsLastMessage reports whether the page has the text of the user's last message. A command such as /reply may post one. */
+function knowsLastMessage() {
+	const last = pendingEntries().findLast(({command, text}) => !command || postsMessage(text))
+	return !!state.failure || (last ? !last.command : hasRows())
+}
+
+/** hasFinalRows reports whether the place shows its messages, including the user's last, or never will by itself. */
+const hasFinalRows = () => !!state.failure || (hasRows() && !pendingEntries().length)
+
+/**
+ * selectable returns the messages of the open thread or of the room, followed by the unsent ones.
+ * @param {boolean} inThread
+ */
+function selectable(inThread) {
+	const lists = inThread ? '#thread-rows, #thread-outbox' : '#rows, #outbox'
+	return findAll($('chat'), `:is(${lists}) article[tabindex]:not(.failed)`)
+}
+
+/**
+ * @param {HTMLElement} message is selected
+ * @param {string} action a value of messageKeys, or "menu"
+ */
+function actOn(message, action) {
+	const subject = {seq: Number(message.parentElement?.dataset.seq ?? 0), id: message.id, from: message}
+	const isPossible = subject.seq > 0 || action === 'edit' || action === 'delete'
+	if (!isPossible && action === 'thread') fail('Thread', 'its message has not been sent yet')
+	else if (!isPossible) showNotice('This message has not been sent yet.')
+	else if (action === 'menu') openPanel('message', subject)
+	else perform(action, subject)
 }
 
 /**
@@ -80,22 +107,21 @@ function editLast() {
  * @param {KeyboardEvent} e
  */
 function handleMessageKey(e) {
-	const message = closest(e.target, '#rows article, #thread-rows article')
+	const message = closest(e.target, '#rows article, #thread-rows article, .unsent:not(.failed)')
 	const isUp = e.target === input && e.key === 'ArrowUp' && !input.value
-	if (isUp && defersEvenOffline(e, hasFinalRows)) return true
+	if (isUp && defers(e, e.shiftKey ? hasFinalRows : knowsLastMessage, e.shiftKey)) return true
 	if (isUp && !e.shiftKey) {
-		editLast()
+		if (!context.reply && !context.edit && !hasStopped()) editLast()
 	} else if (isUp) {
-		const rows = state.inThread ? findAll($('thread-rows'), 'div[data-seq]') : visibleRows()
-		rows.map(row => row.querySelector('article')).findLast(Boolean)?.focus()
+		const rows = visibleRows()
+		selectable(state.inThread).findLast(other => !other.closest('#rows') || rows.some(row => row.contains(other)))?.focus()
 	} else if (message && stepOf(e)) {
-		const all = findAll(closest(message, '#rows, #thread-rows') ?? message, 'article')
+		const all = selectable(!!message.closest('#thread'))
 		const next = all[Math.max(0, all.indexOf(message) + stepOf(e))] ?? input
 		next.focus()
 	} else if (message && selecting) {
-		const subject = {seq: Number(message.parentElement?.dataset.seq), from: message}
-		if (keyOf(e) in messageKeys) perform(messageKeys[keyOf(e)], subject)
-		else if (e.target === message && (e.key === 'Enter' || e.key === '+')) openPanel('message', subject)
+		if (keyOf(e) in messageKeys) actOn(message, messageKeys[keyOf(e)])
+		else if (e.target === message && (e.key === 'Enter' || e.key === '+')) actOn(message, 'menu')
 		else return false
 		return true
 	} else {

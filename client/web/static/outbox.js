@@ -1,10 +1,10 @@
 // The outbox. A message stays in the storage, and is resent under the same ID, until its outcome arrives.
 /** @import {Entry, Option, Question, RoomLink} from '../protocol.js' */
 /** @import {ChosenPlace} from './state.js' */
-import {hasText, isCommand, needsNoRoom} from './commands.js'
+import {hasText, isCommand, mayMeanLastMessage, needsNoRoom} from './commands.js'
 import {send} from './connection.js'
 import {$} from './dom.js'
-import {showIntent, showQuestion} from './intent.js'
+import {hasRows, showIntent, showQuestion, sight} from './intent.js'
 import {showNotice, showOffline} from './notices.js'
 import {isPlaceholder, newID, placeholderFor, state, targetOf} from './state.js'
 import {load, loadAll, save, trySave} from './storage.js'
@@ -37,7 +37,7 @@ export const entries = () => loadAll('out.').map(text => JSON.parse(text || 'nul
 	.filter(entry => entry?.user === state.page.user).sort((a, b) => a.at - b.at)
 
 /** @param {Entry} entry */
-const rewrite = entry => trySave('out.' + entry.id, JSON.stringify(entry))
+export const rewrite = entry => trySave('out.' + entry.id, JSON.stringify(entry))
 
 /**
  * runsOnce reports whether an entry must not be repeated. A second /react would undo the first.
@@ -72,12 +72,13 @@ export function post(entry) {
 }
 
 /**
- * mayWait reports whether an entry may need an upload, a lookup or an answer. Later ones must not overtake it.
+ * mayWait reports whether an entry may need an upload, a completion, a lookup or an answer. Later ones must not overtake it.
  * @param {Entry} entry
  */
 function mayWait(entry) {
 	if (captions.has(entry.id)) return true
-	return own.has(entry.id) && !entry.failure && !entry.opens && (!!entry.sight || !!entry.linked)
+	const isUnresolved = !!entry.sight || !!entry.linked || !!entry.target || !!entry.tabs?.length
+	return own.has(entry.id) && !entry.failure && !entry.opens && isUnresolved
 }
 
 /**
@@ -89,28 +90,41 @@ function hasUnplacedText(entry) {
 	return hasText(entry.text) || entries().some(other => other.room === placeholderFor(entry.id))
 }
 
+/** @param {Entry} entry is a command for a message whose number is known only once the room's earlier entries are stored */
+const lacksNumber = entry => !!entry.target || (!!entry.sight && mayMeanLastMessage(entry.line || entry.text))
+
+/** @param {Entry} entry must wait for an earlier one */
+function isBehind(entry) {
+	if (!entry.isNew || (entry.opens && !lacksNumber(entry))) return false
+	return entries().filter(other => other.at < entry.at).some(other => {
+		const mayBeTarget = lacksNumber(entry) && own.has(other.id) && !other.failure
+		return (other.room === entry.room && (mayWait(other) || mayBeTarget)) || hasUnplacedText(other)
+	})
+}
+
 /** @param {Entry} entry */
 function transmit(entry) {
 	if (!state.online || entry.failure || isPlaceholder(entry.room)) return
 	own.add(entry.id)
-	const mustKeepOrder = entry.isNew && !entry.opens
-	const goesFirst = (/** @type {Entry} */ other) => (other.room === entry.room && mayWait(other)) || hasUnplacedText(other)
-	const isBehind = mustKeepOrder && entries().some(other => other.at < entry.at && goesFirst(other))
-	if (entry.question || isBehind) return
+	if (entry.question || entry.tabs?.length || isBehind(entry)) return
+	if (lacksNumber(entry) && entry.room === state.room) {
+		if (!hasRows() || state.inFrame) return void rewrite({...entry, isNew: true}) // See transmitWaiting.
+		if (entry.sight?.isBlank) entry.sight = {...sight(), unsent: entry.sight.unsent, isPasted: entry.sight.isPasted}
+	}
 	rewrite({...entry, isNew: false})
 	if (runsOnce(entry)) running.add(entry.id)
 	send(entry)
 }
 
-/** transmitWaiting sends the entries that have waited behind another. */
-function transmitWaiting() {
+/** transmitWaiting sends the entries that need no longer wait. It runs after every frame, when the rows are in place. */
+export function transmitWaiting() {
 	for (const entry of entries().filter(entry => entry.isNew && own.has(entry.id))) transmit(entry)
 }
 
-/** hasCommandOnItsWay reports whether a command of this page, such as an edit, may be about to change the rows. */
-export function hasCommandOnItsWay() {
-	const willRun = (/** @type {Entry} */ entry) => (own.has(entry.id) || !state.online) && !entry.failure && !entry.question
-	return running.size > 0 || entries().some(entry => entry.command && isHere(entry) && willRun(entry))
+/** pendingEntries returns the chosen room's entries that will be stored or run without the user's help. */
+export function pendingEntries() {
+	const willBeSent = (/** @type {Entry} */ {id, room}) => own.has(id) || captions.has(id) || !state.online || isPlaceholder(room)
+	return entries().filter(entry => entry.room === state.room && willBeSent(entry) && !hasFailed(entry) && !entry.question)
 }
 
 /** questions returns the entries whose question is for the chosen place. */
@@ -159,7 +173,7 @@ export function holdBack(entry) {
  */
 export function release(caption, files) {
 	const entry = {...caption, failure: '', files: undefined}
-	for (const [i, file] of files.entries()) post({...entry, ...file, at: entry.at - 1 / (i + 2), after: files[i - 1]?.id})
+	for (const [i, file] of files.entries()) post({...entry, ...file, tabs: [], at: entry.at - 1 / (i + 2), after: files[i - 1]?.id})
 	captions.delete(entry.id)
 	if (!entry.text) return discard(entry.id)
 	post({...entry, after: files.at(-1)?.id, failure: files.length ? '' : caption.failure})

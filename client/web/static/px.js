@@ -4,16 +4,17 @@
 import './keyboard.js'
 import './panel_keys.js'
 import {discardAttachments} from './attachments.js'
-import {requestCompletions, showCompletions} from './completions.js'
+import {refreshCompletions, showCompletions} from './completions.js'
 import {offerCorrection} from './composer.js'
 import {checkConnection, close, connect, listen, send, setAnswered} from './connection.js'
-import {abandon, arrive, catchUp, enterFirstPlace, failUnasked, follow, reject, resolve} from './destination.js'
+import {abandon, arrive, catchUp, enterFirstPlace, failUnasked, follow, resolve} from './destination.js'
 import {$, dialog, find, parse, updateChildren} from './dom.js'
 import {hasDraft} from './drafts.js'
-import {applyDescription} from './intent.js'
+import {applyTab, requestTab} from './early_tabs.js'
+import {applyDescription, describe} from './intent.js'
 import {choose, linkInURL} from './navigation.js'
 import {notify, notLoaded, showIcon, showNotice} from './notices.js'
-import {ask, discard, entries, entryOf, resend, run, settle, showOutbox, takeRunning} from './outbox.js'
+import {ask, discard, entries, entryOf, resend, run, settle, showOutbox, takeRunning, transmitWaiting} from './outbox.js'
 import {applyPanel, closePanel, openPanel, restorePanel, showListed, showMessageMenu, showPanel} from './panels.js'
 import {changePlace, showRoom} from './place.js'
 import {hideReactions, settleReaction, showReactions} from './reactions.js'
@@ -22,10 +23,10 @@ import {applyRows, forgetRows, rowSums} from './rows.js'
 import {position, reportView, restoreScroll, setRowsAreCurrent, takeAnchors} from './scroll.js'
 import {closeSearch, showCount} from './search.js'
 import * as signIn from './signin.js'
-import {isPlaceholder, newID, placeOf, serverHasRoom, state} from './state.js'
+import {isPlaceholder, newID, serverHasRoom, state} from './state.js'
 import {hasStorage, load, trySave} from './storage.js'
 import {applyThread} from './thread.js'
-import {followCommand, isWaiting, resumeKeys} from './type_ahead.js'
+import {resumeKeys} from './type_ahead.js'
 import {showUser} from './unsent_rows.js'
 
 const pageID = newID()
@@ -67,6 +68,9 @@ function handleFrame(frame) {
 	} finally {
 		state.inFrame = false
 	}
+	transmitWaiting()
+	requestTab()
+	describe()
 	resumeKeys()
 }
 
@@ -93,17 +97,14 @@ function applyFrame(frame) {
 	follow(frame, wasOpen)
 	if (serverHasRoom()) arrive(frame)
 	if (!wasOnline) resume()
+	if (!wasOnline || frame.opened) refreshCompletions()
 	if (frame.notice && frame.notice !== state.failure && (frame.failed || !isSavingName)) showNotice(frame.notice, !!frame.failed)
 	if (frame.notice) isSavingName = false
 	if (state.page.room !== roomBefore) trySave('room.' + state.page.user, state.page.room ?? '')
 	if (frame.marks) trySave('marks.' + state.page.user, frame.marks)
 	const {device} = frame
 	if (device) import('./device.js').then(module => module.updateDevice(device), () => {}) // The chat works without it.
-	if (frame.panel) {
-		const from = placeOf() // A search closes the thread.
-		showPanel(frame.panel.name, frame.panel)
-		followCommand(from)
-	}
+	if (frame.panel) showPanel(frame.panel.name, frame.panel)
 	if (frame.rooms) applyRoomList(frame.rooms)
 	for (const [id, html] of Object.entries(frame.parts ?? {})) {
 		if (id === 'thread-rows') applyThread(html)
@@ -116,13 +117,14 @@ function applyFrame(frame) {
 		$('typing').textContent = state.page.typing ?? ''
 		applyRows(frame)
 	}
-	for (const [id, failure] of Object.entries(frame.outcomes ?? {})) applyOutcome(id, failure, frame.rejected?.includes(id))
+	for (const [id, failure] of Object.entries(frame.outcomes ?? {})) applyOutcome(id, failure)
 	for (const [id, question] of Object.entries(frame.questions ?? {})) {
 		const entry = entryOf(id)
 		if (entry && !ask(entry, question)) failUnasked(entry)
 	}
 	if (frame.description) applyDescription(frame.description)
 	if (frame.completions) showCompletions(frame.completions)
+	if (frame.tab) applyTab(frame.tab)
 	if (frame.alert) notify(frame.alert, alert => choose(alert, alert.seq))
 	showRoom()
 	showOutbox()
@@ -197,7 +199,6 @@ function failUnconfirmed() {
 function resume() {
 	catchUp()
 	restorePanel()
-	if (isWaiting()) requestCompletions()
 	if (wantsDeviceCode) openPanel('link', {text: 'terminal'})
 	wantsDeviceCode = false
 	if (signIn.pendingInvitation()) send({do: 'accept', id: 'invitation', text: signIn.pendingInvitation()})
@@ -210,14 +211,12 @@ function resume() {
 /**
  * @param {string} id
  * @param {string} failure is empty for a success
- * @param {boolean} isRejected whether the line is an unknown or malformed command
  */
-function applyOutcome(id, failure, isRejected = false) {
+function applyOutcome(id, failure) {
 	if (id === 'invitation') return signIn.forgetInvitation()
 	settleReaction(id, failure)
 	const entry = entryOf(id)
 	if (failure && entry?.opens && !entry.opened) return abandon(id, failure)
-	if (isRejected && entry?.sight && reject(entry, failure)) return
 	if (failure && entry && !entry.opened && offerCorrection(entry)) discard(id)
 	settle(id, failure)
 }

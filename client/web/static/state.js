@@ -72,9 +72,6 @@ export const newID = () => 'w' + [...crypto.getRandomValues(new Uint32Array(3))]
  */
 export const placeholderFor = id => '?' + id
 
-/** The label of the placeholder that takes the input after a key could not have its effect. */
-export const noRoom = 'No room'
-
 /** @param {string} room */
 export const isPlaceholder = room => room.startsWith('?')
 

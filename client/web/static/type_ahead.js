@@ -1,30 +1,31 @@
-// A key must have the same effect at any latency, but some act on what the server has yet to send, such as Enter on the
-// first row of a list. Such a key waits for it. Whatever the user types or clicks meanwhile queues behind that key, and is
-// then replayed in order. If that is impossible, the page stops, and keeps the text.
+// Some keys choose from what the server has yet to send: a row of a dialog, or a message of a room that is loading. Such a
+// key waits for it. Whatever the user types or clicks meanwhile queues behind that key, and is then replayed in order. If
+// that is impossible, the text goes to the input. Writing a message never waits here; see early_tabs.js and own_messages.js.
+import {placeIn} from './commands.js'
 import {isAnswered} from './connection.js'
 import {$, closest, dialog, find} from './dom.js'
-import {placeOf, state} from './state.js'
+import {edit, focused, isField, paste, press} from './key_replay.js'
+import {isPlaceholder, placeOf, state} from './state.js'
 
 /**
- * One of: some typed text, another key, a click with the message that its target belonged to, or an action of whenReady.
- * @typedef {{text?: string, key?: KeyboardEventInit, click?: Click, action?: () => boolean}} Step
+ * One of: some typed or pasted text, another key, or a click with the message that its target belonged to.
+ * @typedef {{text?: string, isPasted?: boolean, key?: KeyboardEventInit, click?: Click}} Step
  */
 
-/** @typedef {{target: Element, detail: number, seq?: string}} Click */
-
-/** @typedef {HTMLInputElement | HTMLTextAreaElement} TextField */
+/** @typedef {{target: Element, detail: number, seq?: string, mayLeave: boolean}} Click */
 
 /**
- * @typedef {object} Condition
+ * @typedef {object} Wait
  * @property {() => boolean} isReady
- * @property {boolean} [worksOffline] the key stops waiting if the connection is lost
- * @property {boolean} [followsChanges] the key assumes that the user's earlier lines run, so a question about one stops it
+ * @property {boolean} worksOffline the key is replayed if the connection is lost
+ * @property {string} place the one that the input belongs to; see placeOf
+ * @property {Element | null} focus gets the focus back
  */
 
-/**
- * The place is the one that the input belongs to; see placeOf. The focus returns to its element.
- * @typedef {Condition & {place: string, focus: Element | null}} Wait
- */
+/** The dialogs and controls that choose where the user's next text goes. */
+const placeDialogs = ['rooms', 'direct', 'browse', 'create', 'group', 'share']
+const placeControls = 'a[href*="#"]:not([data-panel]), #rooms [data-panel], [data-room], [data-panel=rooms], ' +
+	'[data-do*=thread], [data-do=write-here], [data-do=notes]'
 
 const bar = $('type-ahead')
 /** Receives the text, so that input methods and the keyboards of phones work. */
@@ -37,10 +38,10 @@ let steps = []
 /** How much of the field's text is in steps. */
 let queuedLength = 0
 let isComposing = false
-/** @type {(text: string) => void} */
+/** @type {(text: string, isForElsewhere: boolean) => void} */
 let handleStop = () => {}
 
-/** @param {typeof handleStop} handler keeps the text that could not be replayed, and what follows, from being sent */
+/** @param {typeof handleStop} handler keeps the text that could not be replayed */
 export function onStop(handler) {
 	handleStop = handler
 }
@@ -53,61 +54,23 @@ export const isWaiting = () => !!wait
  * @param {Event} e
  */
 export function defers(e, isReady = isAnswered, worksOffline = false) {
-	return state.online && defer(e, {isReady, worksOffline})
-}
-
-/**
- * defersEvenOffline is defers for an event that would act on the wrong text while the user's earlier ones are not stored.
- * @param {Event} e
- * @param {() => boolean} isReady
- */
-export const defersEvenOffline = (e, isReady) => defer(e, {isReady, followsChanges: true})
-
-/**
- * @param {Event} e
- * @param {Condition} condition
- */
-function defer(e, condition) {
-	if (condition.isReady()) return false
+	if (!state.online || isReady()) return false
 	e.preventDefault()
 	e.stopImmediatePropagation()
-	startWaiting(stepOf(e), condition)
-	return true
-}
-
-/**
- * whenReady runs an action at once, or else makes it wait like a key.
- * @param {() => boolean} isReady
- * @param {() => boolean} action reports whether it was possible
- */
-export function whenReady(isReady, action) {
-	if (isReady()) action()
-	else startWaiting({action}, {isReady, followsChanges: true})
-}
-
-/** deferNextKeys makes the next keys wait for the server's response to the last ask. */
-export function deferNextKeys() {
-	if (state.online) startWaiting({}, {isReady: isAnswered})
-}
-
-/**
- * @param {Step} first
- * @param {Condition} condition
- */
-function startWaiting(first, condition) {
 	field.value = textOf(steps)
 	queuedLength = field.value.length
-	steps.unshift(first)
-	wait = {...condition, place: placeOf(), focus: document.activeElement}
+	steps.unshift(stepOf(e))
+	wait = {isReady, worksOffline, place: placeOf(), focus: document.activeElement}
 	bar.hidden = false
 	takeFocus()
+	return true
 }
 
 /** takeFocus also moves the bar, because nothing outside an open dialog can have the focus. */
 function takeFocus() {
 	if (!wait) return
-	const parent = dialog.open ? dialog : document.body
-	if (bar.parentElement !== parent) parent.append(bar)
+	const parent = dialog.open ? dialog : $('composer').parentElement
+	if (bar.parentElement !== parent) parent?.append(bar)
 	field.focus({preventScroll: true})
 }
 
@@ -126,7 +89,10 @@ function stepOf(e) {
 		return {key: {key, code, ctrlKey, metaKey, altKey, shiftKey}}
 	}
 	const target = closest(e.target, 'a, button') ?? (e.target instanceof Element ? e.target : document.body)
-	return {click: {target, detail: e instanceof UIEvent ? e.detail : 0, seq: seqOf(target)}}
+	const {detail = 0, clientX = 0} = e instanceof MouseEvent ? e : {}
+	const isOnRoomList = target === dialog && clientX < $('rooms').getBoundingClientRect().right // behind the dialog
+	const mayLeave = isOnRoomList || target.matches(placeControls) || !!placeIn(target.getAttribute('data-run') ?? '')
+	return {click: {target, detail, seq: seqOf(target), mayLeave}}
 }
 
 /** @param {Element} target may be in the toolbar, which moves from message to message */
@@ -138,7 +104,7 @@ const textOf = list => list.map(({text = '', key}) => key?.key === 'Enter' ? '\n
 /** @param {Step} step follows the text that was typed since the previous one */
 function enqueue(step = {}) {
 	if (field.value.length > queuedLength) steps.push({text: field.value.slice(queuedLength)})
-	if (step.key || step.click) steps.push(step)
+	if (step.text || step.key || step.click) steps.push(step)
 	field.value += textOf([step])
 	queuedLength = field.value.length
 }
@@ -153,31 +119,42 @@ function endWait() {
 	field.value = ''
 }
 
+/** @param {Step} step may ask for another place */
+function mayLeave({key = {}, click}) {
+	const names = key.altKey ? ['a', 'KeyA', 'ArrowUp', 'ArrowDown'] : ['k', 'KeyK'] // See shortcuts in keyboard.js.
+	return click?.mayLeave || names.some(name => name === key.key || name === key.code)
+}
+
 function stop() {
+	const hasLeft = isPlaceholder(state.room) || (!!wait && wait.place !== placeOf())
 	if (wait) endWait()
 	const text = textOf(steps).trim()
+	const asksForPlace = placeDialogs.includes(dialog.dataset.name ?? '') || steps.some(mayLeave) || text.split('\n').some(placeIn)
 	steps = []
-	handleStop(text)
+	handleStop(text, hasLeft || asksForPlace)
 }
 
 /** resumeKeys must be called after every change that a key may be waiting for. */
 export function resumeKeys() {
 	if (!wait || isComposing) return
 	const hasLostDialog = bar.parentElement === dialog && !dialog.open
-	const hasQuestion = wait.followsChanges && !$('question').hidden
-	if (hasLostDialog || hasQuestion || wait.place !== placeOf()) return stop()
+	const hasQuestion = !dialog.open && !$('question').hidden && steps[0].key?.key === 'ArrowUp' // The keys would answer it.
+	const blocksOfflineUse = !dialog.open && !state.online && !wait.worksOffline
+	if (hasLostDialog || hasQuestion || blocksOfflineUse || wait.place !== placeOf()) return stop()
 	if (!(state.online ? wait.isReady() : wait.worksOffline)) return
 	endWait()
 	while (steps.length > 0 && !isWaiting()) {
-		if (!replay(steps.shift() ?? {})) return stop()
+		const step = steps.shift() ?? {}
+		if (replay(step)) continue
+		steps.unshift(step)
+		return stop()
 	}
 }
 
 /** @param {Step} step is replayed if that is possible, which is reported */
-function replay({text, key, click, action}) {
-	if (action) return action()
+function replay({text, isPasted, key, click}) {
 	if (key) return press(key)
-	if (text) return type(text)
+	if (text) return isPasted ? paste(text) : type(text)
 	if (!click) return true
 	const {target, detail, seq} = click
 	if (!target.isConnected || seqOf(target) !== seq) return false
@@ -186,19 +163,6 @@ function replay({text, key, click, action}) {
 	target.dispatchEvent(new MouseEvent('click', {detail, bubbles: true, cancelable: true}))
 	return true
 }
-
-/** focused ignores an element that has just been hidden, which keeps the focus until the browser draws the page. */
-function focused() {
-	const element = document.activeElement
-	if (element instanceof HTMLElement && !element.getClientRects().length) element.blur()
-	return document.activeElement
-}
-
-/**
- * @param {Element | null} element
- * @returns {element is TextField}
- */
-const isField = element => element instanceof HTMLInputElement || element instanceof HTMLTextAreaElement
 
 /** @param {string} text outside a field, its first character may be a shortcut, or may move the focus to the input */
 function type(text) {
@@ -209,59 +173,12 @@ function type(text) {
 	return press({key: first})
 }
 
-/**
- * press passes a key to the page's handlers. The browser does nothing for such an event, so the common defaults follow.
- * @param {KeyboardEventInit} init
- */
-function press(init) {
-	const event = new KeyboardEvent('keydown', {...init, bubbles: true, cancelable: true})
-	if (!focused()?.dispatchEvent(event)) return true
-	const {key} = event
-	const target = focused()
-	if (event.ctrlKey || event.metaKey || event.altKey) return false
-	if (key === 'Escape') return !dialog.open || dialog.dispatchEvent(new Event('cancel'))
-	if (key === 'Tab') return target?.id === 'input' // An early Tab never leaves the input.
-	if (isField(target)) return pressInField(key, target)
-	if (key === 'Enter' || key === ' ') closest(target, 'a, button')?.click()
-	return true
-}
-
-/**
- * @param {string} key
- * @param {TextField} target
- */
-function pressInField(key, target) {
-	if ([...key].length === 1) return edit(target, 'insertText', key)
-	if (key === 'Backspace') return edit(target, 'deleteContentBackward', '')
-	if (key !== 'Enter') return !target.value // The key would move the cursor.
-	if (target instanceof HTMLTextAreaElement) return edit(target, 'insertLineBreak', '\n')
-	target.form?.requestSubmit()
-	return true
-}
-
-/**
- * edit replaces a field's selection, with the events that typing would cause. execCommand would do nothing just after a
- * dialog has closed.
- * @param {TextField} target
- * @param {string} inputType
- * @param {string} text is empty for Backspace
- */
-function edit(target, inputType, text) {
-	const {value, selectionStart: start, selectionEnd: end} = target
-	if (start === null || end === null) return false // such as a field for a date
-	if (!target.dispatchEvent(new InputEvent('beforeinput', {inputType, cancelable: true}))) return true
-	const erased = !text && start === end ? [...value.slice(0, start)].at(-1) ?? '' : ''
-	target.setRangeText(text, start - erased.length, end, 'end')
-	target.dispatchEvent(new InputEvent('input', {inputType, bubbles: true}))
-	return true
-}
-
 /** @param {KeyboardEvent} e types a character, or is left to the browser or an input method */
 function isForField(e) {
 	const isCharacter = [...e.key].length === 1
 	const isShortcut = (e.ctrlKey || e.metaKey || e.altKey) && !e.getModifierState('AltGraph')
-	const isPaste = isShortcut && !e.altKey && e.code === 'KeyV'
-	return e.isComposing || isPaste || (isCharacter && !isShortcut) || /^(F\d|Shift|Control|Alt|Meta|Caps|Dead|Process|Unid)/.test(e.key)
+	const usesClipboard = isShortcut && !e.altKey && [e.key, e.code].some(name => /^(Key)?[cv]$/i.test(name))
+	return e.isComposing || usesClipboard || (isCharacter && !isShortcut) || /^(F\d|Shift|Control|Alt|Meta|Caps|Dead|Process|Unid)/.test(e.key)
 }
 
 addEventListener('keydown', e => {
@@ -287,8 +204,15 @@ addEventListener('focusin', e => {
 	wait.focus = document.activeElement
 	queueMicrotask(takeFocus) // The code that has moved the focus may still need it.
 })
-// A paste cannot be replayed, because it may have files, and must not run as a command.
-for (const type of ['paste', 'drop', 'pagehide']) addEventListener(type, () => wait && stop(), true)
+addEventListener('paste', e => {
+	if (!wait) return
+	const text = e.clipboardData?.getData('text/plain').replace(/\r\n?/g, '\n')
+	if (!text) return stop() // Files cannot be replayed.
+	e.preventDefault()
+	e.stopPropagation()
+	enqueue({text, isPasted: true})
+}, true)
+for (const type of ['drop', 'pagehide']) addEventListener(type, () => wait && stop(), true)
 field.addEventListener('compositionstart', () => {
 	isComposing = true
 })

@@ -1,7 +1,7 @@
 // The rows of the outbox's entries.
 /** @import {Entry} from '../protocol.js' */
 import {$, find, findAll, instantiate} from './dom.js'
-import {isPlaceholder, noRoom, state} from './state.js'
+import {isPlaceholder, state} from './state.js'
 
 /** @param {HTMLElement} element with an avatar and a name, which become the user's */
 export function showUser(element) {
@@ -22,12 +22,15 @@ export function showUnsent(all, hasFailed) {
 	const listed = findAll($('rooms'), 'a').map(link => link.dataset.room)
 	const shown = all.filter(entry => hasFailed(entry)
 		? entry.room === state.room || !listed.includes(entry.room)
-		: entry.room === state.room && (entry.command ? entry.shown : entry.text) && !isInClosedThread(entry))
+		: entry.room === state.room && hasRow(entry) && !isInClosedThread(entry))
 	for (const row of [...$('outbox').children, ...$('thread-outbox').children]) {
 		if (!shown.some(entry => entry.id === row.id && listOf(entry) === row.parentElement)) row.remove()
 	}
 	for (const entry of shown) showEntry(entry, shown, hasFailed(entry))
 }
+
+/** @param {Entry} entry is a message, an edit, or a typed command that has to wait */
+const hasRow = entry => entry.command ? entry.shown || (entry.sight && entry.isNew && !entry.question && !entry.opens) : entry.text
 
 /** @param {Entry} entry */
 const isInClosedThread = entry => !!entry.thread && !entry.also && listOf(entry) === $('outbox')
@@ -49,17 +52,19 @@ function showEntry(entry, shown, isFailed) {
 		row = listOf(entry).insertBefore(instantiate('unsent'), next ?? null)
 		row.id = entry.id
 		row.dataset.user = entry.user
-		find(row, '.text span', HTMLElement).textContent = entry.shown ?? entry.text
+		if (!entry.command) row.tabIndex = -1
 		find(row, '[data-do=recall]', HTMLElement).hidden = !!entry.file
 		showUser(row)
 	}
+	const text = find(row, '.text span', HTMLElement)
+	const wanted = entry.shown ?? entry.text
+	if (text.textContent !== wanted) text.textContent = wanted
 	const above = row.previousElementSibling ?? (entry.thread ? null : $('rows').lastElementChild?.querySelector('article'))
 	row.classList.toggle('continued', entry.room === state.room && above?.getAttribute('data-user') === entry.user)
 	row.classList.toggle('failed', isFailed)
 	const elsewhere = entry.room === state.room ? '' : `For ${entry.label ?? entry.room}. `
 	const files = entry.files ? `With ${entry.files}. ` : ''
-	const reason = entry.label === noRoom ? files + 'Not sent: an earlier key had no effect.' : elsewhere + files + entry.failure
-	const failure = isFailed ? reason : ''
+	const failure = isFailed ? elsewhere + files + entry.failure : ''
 	find(row, '[data-do=retry]', HTMLElement).hidden = isPlaceholder(entry.room)
 	const error = find(row, '.error span', HTMLElement)
 	if (error.textContent !== failure) error.textContent = failure

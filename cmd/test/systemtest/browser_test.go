@@ -325,7 +325,8 @@ const (
 func (p *tab) press(key string, modifiers int) {
 	p.t.Helper()
 	code := map[string]int{
-		"Backspace": 8, "Tab": 9, "Enter": 13, "Escape": 27, "End": 35, "ArrowUp": 38, "ArrowRight": 39, "ArrowDown": 40, "Delete": 46,
+		"Backspace": 8, "Tab": 9, "Enter": 13, "Escape": 27, "End": 35, "Home": 36,
+		"ArrowLeft": 37, "ArrowUp": 38, "ArrowRight": 39, "ArrowDown": 40, "Delete": 46,
 	}[key]
 	down := params{"type": "keyDown", "key": key, "windowsVirtualKeyCode": code, "modifiers": modifiers}
 	if key == "Enter" {

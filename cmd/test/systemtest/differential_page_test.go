@@ -29,22 +29,52 @@ func TestSoakSameKeysInPage(t *testing.T) {
 // TestLongKeysInAStallInPage plays sequences whose effect has depended on latency.
 func TestLongKeysInAStallInPage(t *testing.T) {
 	testlevel.Long(t)
-	for name, steps := range map[string]string{
-		"group":      openGroup + "awong|<Enter>|pn7|<Enter>|alex|<Enter>|[[data-do=unpick][data-text=pn7]]|[.picked .primary]|one|<Enter>",
-		"removal":    openGroup + "awong|<Enter>|…pn7|<Enter>|…[[data-do=unpick][data-text=pn7]]|<Enter>|one|<Enter>",
-		"completion": "ask @won|<Tab>|about it|<Enter>|and @pn|<Enter>|too|<Enter>|<ArrowUp>|!|<Enter>",
-		"new room":   "<Ctrl-k>|alex|<ArrowDown>|<ArrowDown>|<Enter>|one|<Enter>|:smil|<Tab>|two|<Enter>",
-		"same room":  "/join tea|<Enter>|one|<Enter>|[#rooms a[data-room=tea]]|two|<Enter>",
-		"early Tab":  "one|<Enter>|/topic |<Tab>|two words|<Enter>",
-		"edits":      "one|<Enter>|<ArrowUp>|!|<Enter>|<ArrowUp>|?|<Enter>|/edit two|<Enter>|<ArrowUp>|.|<Enter>|three|<Enter>",
-		"edit there": "[#rooms a[data-room=tea]]|one|<Enter>|/edit two|<Enter>|[#rooms a[data-room=general]]|three|<Enter>",
-		"team in DM": "/dm ps42|<Enter>|one|<Enter>|@tea|<Tab>|two|<Enter>|/dm pn7|<Enter>|ask @won|<Tab>|<Enter>",
-		"closed":     "/help|<Enter>|<Escape>|do not|<Enter>|/search x|<Enter>|<Escape>|deploy|<Enter>",
-		"dialogs":    "/rooms|<Enter>|te|<ArrowDown>|<ArrowDown>|<Enter>|one|<Enter>|" + openShare + "ps42|<Enter>|two|<Enter>",
+	for _, c := range []struct {
+		name        string
+		link        linkCondition
+		steps, want string
+	}{
+		{"group", linkStalled,
+			openGroup + "awong|<Enter>|pn7|<Enter>|alex|<Enter>|[[data-do=unpick][data-text=pn7]]|[.picked .primary]|one|<Enter>",
+			"@alex,awong: one"},
+		{"removal", linkStalled,
+			openGroup + "awong|<Enter>|…pn7|<Enter>|…[[data-do=unpick][data-text=pn7]]|<Enter>|one|<Enter>", "@awong: one"},
+		{"completion", linkStalled, completions, afterCompletions},
+		{"completion offline", linkDown, completions, afterCompletions},
+		{"new room", linkStalled,
+			"<Ctrl-k>|alex|<ArrowDown>|<ArrowDown>|<Enter>|(oe)|<ArrowLeft>|n|<Enter>|:tada|<Tab>|two|<Enter>",
+			"@awong: one; @awong: 🎉 two"},
+		{"same room", linkStalled, "/jo|<Tab>|tea|<Enter>|one|<Enter>|[#rooms a[data-room=tea]]|two|<Enter>", "#tea: one; #tea: two"},
+		{"early Tab", linkStalled, "one|<Enter>|/status |<Tab>|two words|<Enter>", "#general: one"},
+		{"edits", linkStalled, repeatedEdits, afterRepeatedEdits},
+		{"edits offline", linkDown, repeatedEdits, afterRepeatedEdits},
+		{"edit there", linkStalled,
+			"[#rooms a[data-room=tea]]|one|<Enter>|/edit two|<Enter>|<ArrowUp>|!|<Enter>|[#rooms a[data-room=general]]|three|<Enter>",
+			"#general: three; #tea: two!"},
+		{"team in DM", linkStalled,
+			"/dm ps42|<Enter>|one|<Enter>|@tea|<Tab>|two|<Enter>|/dm pn7|<Enter>|ask @won|<Tab>|<Enter>",
+			"@pn7: ask @awong; @ps42: one; @ps42: @tea two"},
+		{"closed", linkDown, "/help|<Enter>|<Escape>|do not|<Enter>|/search x|<Enter>|<Escape>|deploy|<Enter>",
+			"#general: do not; #general: deploy"},
+		{"failed command", linkStalled, "/dnd soon|<Enter>|one|<Enter>|two|…<Enter>", "#general: one; #general: two; stopped"},
+		{"dialogs", linkStalled,
+			"/rooms|<Enter>|te|<ArrowDown>|<ArrowDown>|<Enter>|one|<Enter>|" + openShare + "ps42|<Enter>|two|<Enter>",
+			"#team: one; @ps42: two\n#team/4"},
 	} {
-		t.Run(name, func(t *testing.T) { pageDifferential(t).check(t, pageSteps(steps)...) })
+		t.Run(c.name, func(t *testing.T) { pageDifferential(t).expect(t, c.link, pageSteps(c.steps), c.want) })
 	}
 }
+
+// Sequences that have the same outcome in a stall and in an outage.
+const (
+	completions = "ask @won|<Tab>|(or )|@shar|<Tab>|nw|<ArrowLeft>|o|<Enter>|<ArrowUp>|!|<Enter>|@zed|<Tab>|too|<Enter>|" +
+		"and @pn|<Enter>|<ArrowUp>|7 @nai|<Tab>|<Enter>|@won|<Tab>|<Backspace>|der|<Enter>"
+	afterCompletions = "#general: ask @awong or @ps42 now!; #general: @zed too; #general: and @pn7 @pn7; #general: @wonder"
+
+	repeatedEdits = "one|<Enter>|<ArrowUp>|!|<Enter>|<ArrowUp>|?|<Enter>|two|<Enter>|/edit three|<Enter>|" +
+		"a|<Enter>|b|<Enter>|c|<Enter>|/delete|<Enter>|/delete|<Enter>|/delete|<Enter>|<ArrowUp>|.|<Enter>"
+	afterRepeatedEdits = "#general: one!?; #general: three."
+)
 
 // Sequences that open a dialog.
 const (
@@ -55,6 +85,8 @@ const (
 // pageStep is a key by its name in keyboard.js, a click on the first match of a CSS selector, or some text.
 type pageStep struct {
 	key, click, text string
+	isPasted         bool
+	needsServer      bool // in the patient run, the step has used a dialog or a selected message
 	followsPause     bool // the hurried run also waits for the screen before this step
 	isHidden         bool // the patient run has skipped the step, so the hurried run must too
 	followsStop      bool // the patient run has performed it with a failure on the screen
@@ -62,13 +94,20 @@ type pageStep struct {
 
 func (s pageStep) String() string {
 	name := cmp.Or(s.key, s.click, strconv.Quote(s.text))
+	if s.isPasted {
+		name = "paste " + name
+	}
 	if s.followsPause {
 		return "pause, then " + name
 	}
 	return name
 }
 
-// pageSteps parses a sequence such as "hello|<Enter>|[#send]". A step that begins with "…" follows a pause.
+func (s pageStep) asksForRoom() bool {
+	return regexp.MustCompile(`^(Ctrl-k|Alt-|#rooms |/dm|/join|/private|/rooms)`).MatchString(s.key + s.click + s.text)
+}
+
+// pageSteps parses a sequence such as "typed|(pasted)|<Enter>|[#send]". A step that begins with "…" follows a pause.
 func pageSteps(sequence string) (all []pageStep) {
 	for part := range strings.SplitSeq(sequence, "|") {
 		part, followsPause := strings.CutPrefix(part, "…")
@@ -77,6 +116,8 @@ func pageSteps(sequence string) (all []pageStep) {
 			all = append(all, pageStep{key: part[1 : len(part)-1], followsPause: followsPause})
 		case strings.HasPrefix(part, "["):
 			all = append(all, pageStep{click: part[1 : len(part)-1], followsPause: followsPause})
+		case strings.HasPrefix(part, "("):
+			all = append(all, pageStep{text: part[1 : len(part)-1], isPasted: true, followsPause: followsPause})
 		case part != "":
 			all = append(all, pageStep{text: part, followsPause: followsPause})
 		}
@@ -100,20 +141,23 @@ func pageDifferential(t *testing.T) differential[pageStep] {
 	return differential[pageStep]{generate: generate, play: playInPage, parallel: 3}
 }
 
-// generatePageSteps strings phrases together. Uniformly random keys would rarely store anything.
+// generatePageSteps strings phrases together. Uniformly random keys would rarely store anything. Keys that act on a
+// displayed completion or correction follow a pause, because they mean something else without it.
 func generatePageSteps(random *rand.Rand, keys []string) []pageStep {
 	pick := func(list ...string) string { return list[random.IntN(len(list))] }
 	var sequence string
 	for range 3 {
 		sequence += pick(
 			"{any}", "{word}{any}", "{word}<Enter>{any}", "{word}<Enter>|<ArrowUp>", "{word}<Enter>|/edit ",
+			"{word}<Enter>|<ArrowUp>{word}<Enter>|<ArrowUp>{cursor}", "{word}<Enter>|/edit {word}<Enter>|<ArrowUp>{paste}",
+			"{word}<Enter>{word}<Enter>|/delete|<Enter>|<ArrowUp>", "{paste}{cursor}", "@{query}<Tab>{paste} .|<ArrowLeft>",
 			"[#rooms a[data-room={room}]]",
 			"<Ctrl-k>{query}{move}<Enter>", "/rooms|<Enter>{query}{move}<Enter>", "/dm {name}|<Enter>", "/join {room}|<Enter>{any}",
 			pick("/help", "/search x", "/pins", "/mentions")+"|<Enter>|<Escape>",
-			"@{query}<Tab>", "@{query}{move}<Enter>", "#{room}|<Tab>", "/dm {query}<Tab>", ":smil|<Tab>",
+			"@{query}<Tab>", "@{query}…"+pick("", "<ArrowDown>|")+"<Enter>", "#{room}|<Tab>", "/dm {query}<Tab>", ":smil|<Tab>",
 			openGroup+"{pick}{pick}{pick}{confirm}", openGroup+"{pick}{pick}{pick}{unpick}{confirm}",
 			"/private {word}<Enter>|[#header [data-panel=people]]|[dialog [data-panel=add]]{pick}{pick}{unpick}{confirm}",
-			"[#rooms [data-panel=browse]]|"+pick("tea", "team", "gen")+"|{move}<Enter>", "@tea|<Tab>", "@team please|<Tab>",
+			"[#rooms [data-panel=browse]]|"+pick("tea", "team", "gen")+"|{move}<Enter>", "@tea|<Tab>", "@team please|…<Tab>",
 			"[#header [data-panel=people]]{query}<Enter>|<Escape>", "/status {word}<Enter>", "[#me]|[[data-panel=edit-profile]]|<Escape>",
 			openShare+"{query}<Enter>", "<Shift-ArrowUp>|"+pick("r", "t", "<ArrowUp>|r"), "[#add-emoji]|tea|<Enter>",
 		) + "{word}<Enter>|"
@@ -125,6 +169,11 @@ func generatePageSteps(random *rand.Rand, keys []string) []pageStep {
 		case "word":
 			words++
 			return fmt.Sprintf("|%s%d|", pick("apple", "olive", "pear", "quince", "vanilla"), words)
+		case "paste":
+			words++
+			return fmt.Sprintf("|(olive%d%s)|", words, pick("", "\nand more "))
+		case "cursor":
+			return pick("|<Home>|", "|<Home>|<End>|", "| .|<ArrowLeft>|", "|<ArrowLeft>|<ArrowRight>|")
 		case "name":
 			return name()
 		case "room":
@@ -152,7 +201,7 @@ func generatePageSteps(random *rand.Rand, keys []string) []pageStep {
 func withRandomPauses(random *rand.Rand, steps []pageStep) []pageStep {
 	if random.IntN(2) == 0 {
 		for i := range steps {
-			steps[i].followsPause = random.IntN(3) == 0
+			steps[i].followsPause = random.IntN(3) == 0 || steps[i].followsPause
 		}
 	}
 	return steps
@@ -162,6 +211,11 @@ func withRandomPauses(random *rand.Rand, steps []pageStep) []pageStep {
 const (
 	pageIsQueueing = `$('#type-ahead')?.hidden === false`
 	pageHasStopped = `(!!$('[data-destination=failed], .failed') || !$('#question').hidden)`
+	pageIsOffline  = `!!$('#status.offline')`
+	pageIsChoosing = `$('dialog').open || document.activeElement.matches('article')`
+	// pageRisksCommand is true if an outage may cancel a command, or keys that wait for a room.
+	pageRisksCommand = pageIsQueueing + ` || Object.keys(localStorage).filter(key => key.startsWith('px.out.'))
+		.map(key => JSON.parse(localStorage[key])).some(entry => entry.command && !entry.repeat)`
 	// pageIsBusy does not notice a dialog of release 0.8.0 that is still loading.
 	pageIsBusy = pageIsQueueing + ` || !!$('#type-ahead') && !!$('dialog[open]:not(.listed)') || $('#question').hidden &&
 		Object.entries(localStorage).some(([key, value]) => key.startsWith('px.out.') && !JSON.parse(value).failure)`
@@ -172,26 +226,13 @@ func playInPage(t *testing.T, steps []pacedStep[pageStep], isHurried bool) (resu
 	p := d.frontEnd.(chatPage).tab
 	p.eval(`new MutationObserver(() => window.changedAt = Date.now()).observe(document, {subtree: true, childList: true, attributes: true})`)
 	catchUp := func() {
+		p.await("!" + pageIsOffline)
 		await(t, "the data in flight", d.link.isEmpty)
 		p.settle()
 	}
 	catchUp()
 	if isHurried {
-		playHurriedly(d.link, steps, func(s pageStep) {
-			if s.isHidden {
-				return
-			}
-			// A user clicks only what is on the screen, and reads a failure before she goes elsewhere.
-			lacksTarget := s.click != "" && p.eval(fmt.Sprintf("%s || !$(%q)", pageIsQueueing, s.click)) == "true"
-			if s.followsPause || lacksTarget {
-				d.link.whileRepaired(catchUp)
-			}
-			if s.text != "" || s.key == "Enter" || s.followsStop || p.eval(pageHasStopped) == "false" {
-				p.perform(s)
-			} else if p.eval("$('dialog').open") == "true" { // The later text assumes this step, and must not choose a room.
-				p.press("Escape", 0)
-			}
-		})
+		p.hurry(d.link, steps, catchUp)
 	} else {
 		isStuck := false
 		for i, s := range steps {
@@ -202,8 +243,10 @@ func playInPage(t *testing.T, steps []pacedStep[pageStep], isHurried bool) (resu
 			if s.step.key == "Enter" && p.eval("$('#context').innerText.includes('Editing') || /^.edit /.test($('#input').value)") == "true" {
 				result.replaced = append(result.replaced, d.storedItems()...)
 			}
+			wasChoosing := p.eval(pageIsChoosing) == "true"
 			p.perform(s.step)
 			p.settle()
+			steps[i].step.needsServer = wasChoosing || p.eval(pageIsChoosing) == "true"
 			// The finder stays open if nothing matches, and takes all later keys. An early Enter closes it, and fails.
 			isStuck = s.step.key == "Enter" && p.eval("$('dialog').open && $('dialog').innerText.includes('No room or user has')") == "true"
 		}
@@ -211,12 +254,51 @@ func playInPage(t *testing.T, steps []pacedStep[pageStep], isHurried bool) (resu
 	catchUp()
 	result.stored, result.screen = d.storedItems(), p.eval("document.body.innerText.replace(/\\n+/g, ' | ') + $('#input').value")
 	result.hasStopped = p.eval(pageHasStopped) == "true"
+	result.asksForRoom = slices.ContainsFunc(steps, func(s pacedStep[pageStep]) bool { return s.step.asksForRoom() })
+	if p.eval("$('#question').hidden") == "false" && p.eval("/ it$/.test($('#option-0').innerText)") == "false" {
+		result.questions = append(result.questions, askedAboutReadings) // The confirmation of a change is not allowed.
+	}
 	result.recoverable = p.eval("Object.values(localStorage).join(' ') + ' ' + $('#query').value")
 	first := slices.IndexFunc(steps, func(s pacedStep[pageStep]) bool { return s.step.text == "" && s.step.key != "Enter" })
 	result.counts = first >= 0 && slices.ContainsFunc(steps[first:], func(s pacedStep[pageStep]) bool {
 		return isStoredWord(s.step.text, result.stored)
 	})
 	return result
+}
+
+// hurry performs the steps of a hurried run. Outages spare what the manual says requires a connection.
+func (p *tab) hurry(link *slowLink, steps []pacedStep[pageStep], catchUp func()) {
+	steps = slices.Clone(steps)
+	for i, s := range steps {
+		if s.link == linkDown && s.step.needsServer {
+			steps[i].link = linkStalled
+		}
+	}
+	is := func(condition string) bool { return p.eval(condition) == "true" }
+	next := 0
+	playHurriedly(link, steps, func(s pageStep) {
+		isDown := steps[next].link == linkDown
+		next++
+		// A user clicks only what is on the screen, and reads a failure before she goes elsewhere.
+		lacksTarget := s.click != "" && is(fmt.Sprintf("%s || !$(%q)", pageIsQueueing, s.click))
+		if s.followsPause || lacksTarget || (s.needsServer && is(pageIsOffline)) {
+			link.whileRepaired(catchUp)
+		}
+		if isDown {
+			p.await(pageIsOffline)
+		}
+		switch {
+		case s.isHidden:
+		case s.text != "" || s.key == "Enter" || s.followsStop || !is(pageHasStopped):
+			p.perform(s)
+		case is("$('dialog').open"): // The later text assumes this step, and must not choose a room.
+			p.press("Escape", 0)
+		}
+		precedesOutage := !isDown && next < len(steps) && steps[next].link == linkDown
+		if precedesOutage && (s.needsServer || is(pageRisksCommand)) {
+			link.whileRepaired(catchUp)
+		}
+	})
 }
 
 // settle waits until the page has no work left, and has not changed for a while.
@@ -238,6 +320,8 @@ func (p *tab) perform(s pageStep) {
 		if p.canClick(s.click) {
 			p.click(s.click, "")
 		}
+	case s.isPasted:
+		p.paste("", s.text, 0)
 	case s.text != "":
 		chatPage{tab: p}.write(s.text)
 	default:

@@ -47,9 +47,9 @@ func TestLongWebAnswersWithoutServer(t *testing.T) {
 	page.typeText("Ston")
 	seeTexts("#completions [role=option]", "@bobby,@bob")
 	page.press("ArrowDown", 0)
-	page.press("Enter", 0) // Both keys wait for the final list.
+	page.press("Enter", 0) // Both keys act on the displayed list.
+	page.await("$('#input').value === '@bobby '")
 	release()
-	page.await("$('#input').value === '@bob '")
 	d.press(keyClear)
 
 	d.link.hold()

@@ -19,6 +19,14 @@ func (p *tab) seeInput(want string) {
 	p.await(fmt.Sprintf("$('#input').value === %q", want))
 }
 
+// performAll performs a sequence of pageSteps without waiting.
+func (p *tab) performAll(sequence string) {
+	p.t.Helper()
+	for _, step := range pageSteps(sequence) {
+		p.perform(step)
+	}
+}
+
 // TestLongWebKeysWaitInOrder covers what the differential test does not generate.
 func TestLongWebKeysWaitInOrder(t *testing.T) {
 	testlevel.Long(t)
@@ -26,7 +34,7 @@ func TestLongWebKeysWaitInOrder(t *testing.T) {
 	d := newPlaceDesk(t)
 	p := d.p
 
-	t.Log("a click queues too, and the keys survive a lost connection")
+	t.Log("a line waits for its completion, even across a lost connection, but a click does not")
 	d.startIn(0)
 	d.link.hold()
 	p.typeText("ask @won")
@@ -34,15 +42,49 @@ func TestLongWebKeysWaitInOrder(t *testing.T) {
 	p.say("first")
 	p.click("#rooms a", "team")
 	p.say("second")
+	p.see("#header", "team")
 	d.link.cut()
 	d.link.repair()
 	d.awaitStored("ask @awong first", "general")
 	d.awaitStored("second", "team")
 
-	t.Log("after a stop, the text is kept and nothing is sent")
+	t.Log("a late completion leaves the cursor in place")
 	d.link.hold()
+	p.performAll("@shar|<Tab>|(see this)|<Home>|<End>|<ArrowLeft>")
+	p.seeInput("@shar see this")
+	d.link.repair()
+	p.seeInput("@ps42 see this")
+	p.say("ng")
+	d.awaitStored("@ps42 see things", "team")
+
+	t.Log("a word that was typed offline gets its list afterwards")
+	d.link.unplug()
+	p.see("#status", "Offline")
 	p.typeText("@shar")
-	p.press("Tab", 0)
+	d.link.repair()
+	p.see("#completions", "ps42")
+	p.performAll("<Enter>|hello|<Enter>")
+	d.awaitStored("@ps42 hello", "team")
+
+	t.Log("cancelled keys return to the draft")
+	d.link.hold()
+	p.performAll("kept|[#header [data-panel=people]]|<Enter>|in |(one piece)|<Escape>|<Escape>")
+	p.seeInput("kept\nin one piece")
+	d.link.repair()
+	p.press("Enter", 0)
+	d.awaitStored("kept\nin one piece", "team")
+
+	t.Log("so does a pasted line that is not meant as a command")
+	p.performAll("(/tmp is full)|<Enter>")
+	p.see("#question", "Is it a command?")
+	p.press("Escape", 0)
+	p.seeInput("/tmp is full")
+	p.performAll("<Home>|our |<Enter>")
+	d.awaitStored("our /tmp is full", "team")
+
+	t.Log("after a stop on the way to another room, the text is kept and nothing is sent")
+	d.link.hold()
+	p.performAll("<Ctrl-k>|shar|<ArrowDown>|<Enter>")
 	p.typeText("sec")
 	p.click("#type-ahead button", "Stop")
 	d.link.repair()
@@ -119,9 +161,8 @@ func TestLongWebEditsWaitForEarlierChangesOffline(t *testing.T) {
 	} {
 		d.link.unplug()
 		p.see("#status", "Offline")
-		for _, step := range pageSteps(c.steps) {
-			p.perform(step)
-		}
+		p.performAll(c.steps)
+		p.await("!(" + pageIsQueueing + ")")
 		d.link.repair()
 		p.seeStored(c.want)
 		p.settle()
@@ -133,21 +174,24 @@ func TestLongWebEditsWaitForEarlierChangesOffline(t *testing.T) {
 	p.say(", sharp")
 	p.click("#rows .text", "at 7 pm")
 	p.click(".toolbar [data-do=edit]", "")
-	p.await(pageIsQueueing + " && !$('#input').value")
-	d.link.repair()
 	p.seeInput("at 7 pm or 8?, sharp")
+	d.link.repair()
 	p.press("Escape", 0)
 
-	t.Log("while a line is listed as failed, a correction does not become a message")
-	d.link.hold()
-	p.say("/edit #9999 at 10")
-	p.typeText("x") // Otherwise the command returns to the input.
+	t.Log("the changes of a message that has failed spare older messages, and Up brings the message back")
+	d.link.unplug()
+	p.see("#status", "Offline")
+	p.performAll("at 9|<Enter>|<ArrowUp>| pm|<Enter>|/delete|<Enter>|x") // A draft keeps /delete from returning to the input.
+	p.eval(`{
+		const key = 'px.out.' + $$('.unsent').find(row => row.querySelector('.text span').innerText === 'at 9').id
+		localStorage[key] = JSON.stringify({...JSON.parse(localStorage[key]), failure: 'Not sent.'})
+	}`)
 	d.link.repair()
-	p.see(".failed", "at 10")
-	p.press("Backspace", 0)
-	p.press("ArrowUp", 0)
-	p.say("correction")
-	p.see(".failed", "correction")
+	p.see(".failed", "at 9 pm")
+	p.see(".failed", "/delete")
+	p.see("#rows", "at 7 pm or 8?, sharp")
+	p.performAll("<Backspace>|<ArrowUp>|:30|<Enter>")
+	d.awaitStored("at 9:30", "general")
 
 	t.Log("a failure in a room that the user has left is reported")
 	d.startIn(0)
@@ -167,8 +211,7 @@ func TestLongWebEditsWaitForEarlierChangesOffline(t *testing.T) {
 	p.see("#notice", "needed your confirmation")
 
 	t.Log("Up waits for a room that has changed since it was cached")
-	d.link.unplug()
-	p.see("#status", "Offline")
+	d.link.hold()
 	postAll(t, d.sessions[randomUserName], "general", "the newest")
 	p.click("#rooms a", "general")
 	p.see(".failed", "/delete")
@@ -181,14 +224,16 @@ func TestLongWebEditsWaitForEarlierChangesOffline(t *testing.T) {
 	p.seeInput("the newest")
 	p.press("Escape", 0)
 
-	t.Log("keys that follow a command stop at its question")
+	t.Log("keys that follow a command do not answer its question")
 	d.link.hold()
 	postAll(t, d.sessions[randomUserName], "general", "also from another device")
 	p.say("/delete")
 	p.press("ArrowUp", 0)
-	p.say("correction")
+	p.say("!")
+	p.typeText("correction")
 	d.link.repair()
-	p.see("#header", "No room")
+	p.see("#question", "also from another device")
+	p.see("#header", "general")
 	p.seeInput("correction")
 }
 
