@@ -21,8 +21,10 @@ type chatPage struct {
 }
 
 // newBrowserDesk starts a cluster, and logs the user in to its web client.
-func newBrowserDesk(t *testing.T) *desk {
-	chromium, dir := startChromium(t), t.TempDir()
+func newBrowserDesk(t *testing.T) *desk { return newDeskIn(t, startChromium(t).newBrowser()) }
+
+func newDeskIn(t *testing.T, b browser) *desk {
+	dir := t.TempDir()
 	serve := func(args ...string) *process {
 		p, err := launch(t, exec.Command(cmp.Or(userBinary, pxBinary()), append(args, "--data", dir, "--log-level", "warn")...))
 		if err != nil {
@@ -56,7 +58,7 @@ func newBrowserDesk(t *testing.T) *desk {
 
 	code, err := d.sessions[randomUserName].NewDeviceCode(t.Context())
 	d.must(err)
-	page := chromium.newBrowser().open(access.DeviceLink("http://"+listener.Addr().String(), randomUserName, code))
+	page := b.open(access.DeviceLink("http://"+listener.Addr().String(), randomUserName, code))
 	page.resize(900, 500) // A small window is drawn faster.
 	page.click("#login-button", "")
 	page.see("#rooms a", "team")

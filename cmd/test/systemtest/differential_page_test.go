@@ -18,17 +18,18 @@ import (
 
 func TestLongKeysAtRandomInPage(t *testing.T) {
 	testlevel.Long(t)
-	pageDifferential(t).run(t, 2)
+	pageDifferential(t, 2).run(t, 2)
 }
 
 func TestSoakSameKeysInPage(t *testing.T) {
 	testlevel.Soak(t)
-	pageDifferential(t).run(t, 200)
+	pageDifferential(t, 3).run(t, 200)
 }
 
 // TestLongKeysInAStallInPage plays sequences whose effect has depended on latency.
 func TestLongKeysInAStallInPage(t *testing.T) {
 	testlevel.Long(t)
+	d := pageDifferential(t, 1)
 	for _, c := range []struct {
 		name        string
 		link        linkCondition
@@ -61,7 +62,7 @@ func TestLongKeysInAStallInPage(t *testing.T) {
 			"/rooms|<Enter>|te|<ArrowDown>|<ArrowDown>|<Enter>|one|<Enter>|" + openShare + "ps42|<Enter>|two|<Enter>",
 			"#team: one; @ps42: two\n#team/4"},
 	} {
-		t.Run(c.name, func(t *testing.T) { pageDifferential(t).expect(t, c.link, pageSteps(c.steps), c.want) })
+		t.Run(c.name, func(t *testing.T) { d.expect(t, c.link, pageSteps(c.steps), c.want) })
 	}
 }
 
@@ -125,7 +126,7 @@ func pageSteps(sequence string) (all []pageStep) {
 	return all
 }
 
-func pageDifferential(t *testing.T) differential[pageStep] {
+func pageDifferential(t *testing.T, parallel int) differential[pageStep] {
 	source, err := os.ReadFile("../../../client/web/static/keyboard.js")
 	if err != nil {
 		t.Fatal(err)
@@ -138,7 +139,19 @@ func pageDifferential(t *testing.T) differential[pageStep] {
 		}
 	}
 	generate := func(random *rand.Rand) []pageStep { return generatePageSteps(random, keys) }
-	return differential[pageStep]{generate: generate, play: playInPage, parallel: 3}
+	idle := make(chan *chromium, parallel) // Concurrent runs must not share a clipboard.
+	for range parallel {
+		idle <- startChromium(t)
+	}
+	play := func(t *testing.T, steps []pacedStep[pageStep], isHurried bool) runResult {
+		c := <-idle
+		defer func() { idle <- c }()
+		c.t = t
+		b := c.newBrowser()
+		defer c.call("", "Target.disposeBrowserContext", params{"browserContextId": b.context}, nil)
+		return playInPage(t, newDeskIn(t, b), steps, isHurried)
+	}
+	return differential[pageStep]{generate: generate, play: play, parallel: parallel}
 }
 
 // generatePageSteps strings phrases together. Uniformly random keys would rarely store anything. Keys that act on a
@@ -221,8 +234,7 @@ const (
 		Object.entries(localStorage).some(([key, value]) => key.startsWith('px.out.') && !JSON.parse(value).failure)`
 )
 
-func playInPage(t *testing.T, steps []pacedStep[pageStep], isHurried bool) (result runResult) {
-	d := newBrowserDesk(t)
+func playInPage(t *testing.T, d *desk, steps []pacedStep[pageStep], isHurried bool) (result runResult) {
 	p := d.frontEnd.(chatPage).tab
 	p.eval(`new MutationObserver(() => window.changedAt = Date.now()).observe(document, {subtree: true, childList: true, attributes: true})`)
 	catchUp := func() {
