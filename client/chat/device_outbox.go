@@ -12,8 +12,6 @@ import (
 type Outcome struct {
 	ID      string
 	Failure string // why the line failed, for a browser; empty if its message is stored or its command has run
-	// IsRejected means that the line is an unknown or malformed command, so later lines may be meant for another place.
-	IsRejected bool
 	// Question is set if the line has not run, and the device must send the line of one of the options instead.
 	Question *state.Intent
 }

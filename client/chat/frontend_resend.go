@@ -64,7 +64,7 @@ func (c *Controller) Send(o Outgoing, views Views) bool {
 	switch {
 	case !ok:
 		failure := cmp.Or(c.st.Notice, "the command failed")
-		outbox.outcomes = append(outbox.outcomes, Outcome{ID: o.ID, Failure: failure, IsRejected: runner.isRejected})
+		outbox.outcomes = append(outbox.outcomes, Outcome{ID: o.ID, Failure: failure})
 		c.st.Notice = ""
 	case !postponed:
 		outbox.opened = append(outbox.opened, Opened{ID: o.ID, Room: cmp.Or(runner.opened, o.Room)})
@@ -81,8 +81,6 @@ type outgoingRunner struct {
 	commands
 	line   Outgoing
 	opened string // the room that the line has opened, if any
-
-	isRejected bool // see Outcome
 }
 
 // Describe returns what Send would do with a line. Call it again while the result has a lookup.
@@ -123,7 +121,6 @@ func (s *outgoingRunner) run() bool {
 		s.deviceOutbox.postpone()
 		s.deviceOutbox.outcomes = append(s.deviceOutbox.outcomes, Outcome{ID: s.line.ID, Question: &intent})
 	case !command.Run(s, intent.Line):
-		s.isRejected = s.mayMeanElsewhere(intent.Line)
 		return false
 	}
 	return true

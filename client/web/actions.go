@@ -121,6 +121,10 @@ func (s *session) send(a action) {
 		s.next.setOutcome(a.ID, "Not sent: the message that it refers to was not found.")
 		return
 	}
+	if a.meansUnseenMessage() {
+		s.next.setOutcome(a.ID, "no message is displayed yet")
+		return
+	}
 	if a.Opens {
 		s.opening[a.ID] = comms.Answer{}
 	}

@@ -69,6 +69,15 @@ func (a *action) numberMessages(st state.State) bool {
 	return seq != 0
 }
 
+// meansUnseenMessage reports whether a command without a number would choose from a room that the page had not displayed.
+func (a action) meansUnseenMessage() bool {
+	line, _ := syntax.Parse(a.Text)
+	seq, _ := syntax.CutNumber(line.Args)
+	mayNeedNone := slices.Contains([]syntax.Target{syntax.NoteAndTime, syntax.OptionalMessage, syntax.Selection}, line.Row().Target)
+	needsMessage := (line.TakesMessage() && !mayNeedNone) || line.Opens() == syntax.Thread
+	return a.Sight.IsBlank && a.Line == "" && seq == 0 && needsMessage
+}
+
 // seqOfOwn returns the sequence number of the user's loaded message with an ID, or 0.
 func seqOfOwn(st state.State, room, id string) uint64 {
 	if r := st.Room(room); r != nil {
