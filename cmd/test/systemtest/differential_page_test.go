@@ -230,13 +230,15 @@ const (
 	pageRisksCommand = pageIsQueueing + ` || Object.keys(localStorage).filter(key => key.startsWith('px.out.'))
 		.map(key => JSON.parse(localStorage[key])).some(entry => entry.command && !entry.repeat)`
 	// pageIsBusy does not notice a dialog of release 0.8.0 that is still loading.
-	pageIsBusy = pageIsQueueing + ` || !!$('#type-ahead') && !!$('dialog[open]:not(.listed)') || $('#question').hidden &&
+	pageIsBusy = pageIsQueueing + ` || window.isAnswered?.() === false ||
+		!!$('#type-ahead') && !!$('dialog[open]:not(.listed)') || $('#question').hidden &&
 		Object.entries(localStorage).some(([key, value]) => key.startsWith('px.out.') && !JSON.parse(value).failure)`
 )
 
 func playInPage(t *testing.T, d *desk, steps []pacedStep[pageStep], isHurried bool) (result runResult) {
 	p := d.frontEnd.(chatPage).tab
 	p.eval(`new MutationObserver(() => window.changedAt = Date.now()).observe(document, {subtree: true, childList: true, attributes: true})`)
+	p.eval(`import(new URL('connection.js', $('script[type=module]').src)).then(module => { window.isAnswered = module.isAnswered })`)
 	catchUp := func() {
 		p.await("!" + pageIsOffline)
 		await(t, "the data in flight", d.link.isEmpty)
