@@ -65,7 +65,10 @@ export function applyTab(completions) {
 	const start = completions.text.length - completions.word.length
 	const end = completions.text.length + 1
 	const result = complete(input.value)
-	input.setRangeText(result.slice(start, end + result.length - input.value.length), start, end)
+	const growth = result.length - input.value.length
+	const [from, to] = [input.selectionStart, input.selectionEnd].map(at => at > start ? Math.max(start, at + growth) : at)
+	input.setRangeText(result.slice(start, end + growth), start, end)
+	input.setSelectionRange(from, to) // The browser would select the word if the cursor was at its end.
 	input.dispatchEvent(new Event('input'))
 }
 

@@ -42,6 +42,7 @@ func TestLongKeysInAStallInPage(t *testing.T) {
 			openGroup + "awong|<Enter>|…pn7|<Enter>|…[[data-do=unpick][data-text=pn7]]|<Enter>|one|<Enter>", "@awong: one"},
 		{"completion", linkStalled, completions, afterCompletions},
 		{"completion offline", linkDown, completions, afterCompletions},
+		{"late completion", linkStalled, "@won|<Tab>|…one|<Enter>", "#general: @awong one"},
 		{"new room", linkStalled,
 			"<Ctrl-k>|alex|<ArrowDown>|<ArrowDown>|<Enter>|(oe)|<ArrowLeft>|n|<Enter>|:tada|<Tab>|two|<Enter>",
 			"@awong: one; @awong: 🎉 two"},
