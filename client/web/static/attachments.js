@@ -4,8 +4,9 @@
 /** @import {Entry} from '../protocol.js' */
 import {$, dialog, find, input, instantiate} from './dom.js'
 import {filePlaces} from './drafts.js'
+import {captions, entryOf} from './entries.js'
 import {showConfirmation, showNotice} from './notices.js'
-import {captions, entryOf, holdBack, post, release, settle, showOutbox} from './outbox.js'
+import {holdBack, post, release, settle, showOutbox} from './outbox.js'
 import {scaledDown, withoutLocation} from './photo.js'
 import {isPlaceholder, newID, placeOf, state} from './state.js'
 import {keysOf, load, trySave} from './storage.js'

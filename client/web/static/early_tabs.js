@@ -3,7 +3,7 @@
 /** @import {Completions} from '../protocol.js' */
 import {send} from './connection.js'
 import {input} from './dom.js'
-import {entries, rewrite} from './outbox.js'
+import {entries, rewrite} from './entries.js'
 import {isPlaceholder, state} from './state.js'
 
 /** @type {string[]} the Tabs of the input */

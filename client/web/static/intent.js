@@ -4,7 +4,7 @@ import {changeIn, mayMeanLastMessage} from './commands.js'
 import {ask, isAnswered, send} from './connection.js'
 import {$, findAll, input, touch} from './dom.js'
 import {context, notePaste, startsWithPaste} from './drafts.js'
-import {pendingEntries} from './outbox.js'
+import {pendingEntries} from './entries.js'
 import {hasCurrentRows, visibleRows} from './scroll.js'
 import {isPlaceholder, placeOf, state} from './state.js'
 

@@ -4,10 +4,11 @@
 import {hasText, isCommand, mayMeanLastMessage, needsNoRoom} from './commands.js'
 import {send} from './connection.js'
 import {$} from './dom.js'
+import {captions, entries, entryOf, hasFailed, own, rewrite} from './entries.js'
 import {hasRows, showIntent, showQuestion, sight} from './intent.js'
 import {showNotice, showOffline} from './notices.js'
 import {isPlaceholder, newID, placeholderFor, state, targetOf} from './state.js'
-import {load, loadAll, save, trySave} from './storage.js'
+import {save} from './storage.js'
 import {showUnsent} from './unsent_rows.js'
 
 export const notOpened = 'Not sent: the room did not open.'
@@ -21,32 +22,12 @@ export function onAnswer(handler) {
 
 /** @type {Set<string>} this page's commands that must not be sent again, and have no outcome yet */
 const running = new Set()
-/** @type {Set<string>} the entries that this page has tried to send. Those of a closed tab must hold back nothing. */
-const own = new Set()
-/** @type {Set<string>} the captions whose files this page is uploading; see holdBack */
-export const captions = new Set()
-
-/**
- * @param {string} id
- * @returns {Entry | null}
- */
-export const entryOf = id => JSON.parse(load('out.' + id) || 'null')
-
-/** @returns {Entry[]} the user's entries, oldest first */
-export const entries = () => loadAll('out.').map(text => JSON.parse(text || 'null'))
-	.filter(entry => entry?.user === state.page.user).sort((a, b) => a.at - b.at)
-
-/** @param {Entry} entry */
-export const rewrite = entry => trySave('out.' + entry.id, JSON.stringify(entry))
 
 /**
  * runsOnce reports whether an entry must not be repeated. A second /react would undo the first.
  * @param {Entry} entry
  */
 const runsOnce = entry => !!entry.command && !entry.repeat
-
-/** @param {Entry} entry */
-const hasFailed = entry => !!entry.failure && !captions.has(entry.id)
 
 /** nextTime returns a value of Entry.at that follows all entries. */
 const nextTime = () => Math.max(Date.now(), ...entries().map(entry => Math.ceil(entry.at) + 1))
@@ -119,12 +100,6 @@ function transmit(entry) {
 /** transmitWaiting sends the entries that need no longer wait. It runs after every frame, when the rows are in place. */
 export function transmitWaiting() {
 	for (const entry of entries().filter(entry => entry.isNew && own.has(entry.id))) transmit(entry)
-}
-
-/** pendingEntries returns the chosen room's entries that will be stored or run without the user's help. */
-export function pendingEntries() {
-	const willBeSent = (/** @type {Entry} */ {id, room}) => own.has(id) || captions.has(id) || !state.online || isPlaceholder(room)
-	return entries().filter(entry => entry.room === state.room && willBeSent(entry) && !hasFailed(entry) && !entry.question)
 }
 
 /** questions returns the entries whose question is for the chosen place. */

@@ -2,7 +2,7 @@
 /** @import {Entry, MessageRef} from '../protocol.js' */
 import {changeIn} from './commands.js'
 import {$, findAll} from './dom.js'
-import {pendingEntries} from './outbox.js'
+import {pendingEntries} from './entries.js'
 import {state} from './state.js'
 
 /** @typedef {MessageRef & {text: string, tabs?: string[], isInView: boolean}} OwnMessage */

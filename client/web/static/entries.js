@@ -1,0 +1,31 @@
+// The stored entries of the outbox, which outbox.js sends.
+/** @import {Entry} from '../protocol.js' */
+import {isPlaceholder, state} from './state.js'
+import {load, loadAll, trySave} from './storage.js'
+
+/** @type {Set<string>} the entries that this page has tried to send. Those of a closed tab must hold back nothing. */
+export const own = new Set()
+/** @type {Set<string>} the captions whose files this page is uploading; see holdBack */
+export const captions = new Set()
+
+/**
+ * @param {string} id
+ * @returns {Entry | null}
+ */
+export const entryOf = id => JSON.parse(load('out.' + id) || 'null')
+
+/** @returns {Entry[]} the user's entries, oldest first */
+export const entries = () => loadAll('out.').map(text => JSON.parse(text || 'null'))
+	.filter(entry => entry?.user === state.page.user).sort((a, b) => a.at - b.at)
+
+/** @param {Entry} entry */
+export const rewrite = entry => trySave('out.' + entry.id, JSON.stringify(entry))
+
+/** @param {Entry} entry */
+export const hasFailed = entry => !!entry.failure && !captions.has(entry.id)
+
+/** pendingEntries returns the chosen room's entries that will be stored or run without the user's help. */
+export function pendingEntries() {
+	const willBeSent = (/** @type {Entry} */ {id, room}) => own.has(id) || captions.has(id) || !state.online || isPlaceholder(room)
+	return entries().filter(entry => entry.room === state.room && willBeSent(entry) && !hasFailed(entry) && !entry.question)
+}
