@@ -105,7 +105,7 @@ func (s State) WithoutPendingFact(room string, fact comms.Fact) State {
 // NumberOf returns the sequence number of the user's loaded message with an ID, or 0.
 func (r *Room) NumberOf(id string) uint64 {
 	for _, l := range slices.Backward(r.Lines) {
-		if l.Mine && l.ID == id {
+		if l.Mine && MessageID(l.ID) == MessageID(id) && !isLaterPart(l.ID) {
 			return l.Seq
 		}
 	}

@@ -81,12 +81,7 @@ func (a action) meansUnseenMessage() bool {
 // seqOfOwn returns the sequence number of the user's loaded message with an ID, or 0.
 func seqOfOwn(st state.State, room, id string) uint64 {
 	if r := st.Room(room); r != nil {
-		for _, l := range slices.Backward(r.Lines) {
-			part, _ := comms.FindPart(l.ID)
-			if l.User == st.User && (l.ID == id || part.Of == id) {
-				return l.Seq
-			}
-		}
+		return r.NumberOf(id)
 	}
 	return 0
 }

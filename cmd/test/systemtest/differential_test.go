@@ -166,17 +166,6 @@ func (r runResult) outcome() string {
 	return strings.Join(parts, "; ")
 }
 
-// check plays a sequence that once failed, with all steps in one stall.
-func (d differential[S]) check(t *testing.T, steps ...S) {
-	var stalled []pacedStep[S]
-	for _, step := range steps {
-		stalled = append(stalled, pacedStep[S]{step: step, link: linkStalled})
-	}
-	if difference := compareRuns(d.playTwice(t, stalled)); difference != "" {
-		t.Error(difference)
-	}
-}
-
 // playTwice uses subtests, so that each run releases its resources at once.
 func (d differential[S]) playTwice(t *testing.T, steps []pacedStep[S]) (patient, hurried runResult) {
 	havePlayed := t.Run("patient", func(t *testing.T) { patient = d.play(t, steps, false) }) &&
