@@ -61,7 +61,7 @@ func reportExportedFiles(report transfer.FileReport, dir string) (err error) {
 	return err
 }
 
-const lostFilesAdvice = "run px import --files DIR with another backup, or delete the messages listed above"
+const lostFilesAdvice = "run px import --files DIR with a backup whose files px can read, or delete the messages listed above"
 
 // errLostFiles marks an import that lacks only some uploaded files.
 var errLostFiles = errors.New("the cluster can start")

@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -18,19 +19,26 @@ import (
 
 // checkNotNested rejects a data directory if the data that the operator means is in a subdirectory.
 func checkNotNested(dir string) error {
-	// Advice to replace dir with its subdirectory would invite an rsync --delete that deletes its own source.
-	const advice = "use --data %[2]s, or copy the original directory again, with a slash after its name"
+	// Copying on top of an earlier copy can lose messages, and rsync --delete can delete its own source.
+	const advice = "move all contents of %[1]s elsewhere, and copy the original again with rsync -a ORIGINAL/ %[1]s/"
 	if nested := onlyDataBelow(dir); nested != "" && nested != dir {
-		return fmt.Errorf("data directory %s has no rooms, but contains the data directory %s: "+advice+
+		return fmt.Errorf("data directory %s has no rooms, but contains the data directory %s: use --data %[2]s, or "+advice+
 			"; to start empty, run px up with --new-cluster once", dir, nested)
 	}
 	for _, nested := range subdirectories(dir) {
-		if isNewerCopy(nested, dir) {
-			return fmt.Errorf("data directory %s contains a newer copy of itself, %s: "+advice+
-				"; to use the older data, move that copy elsewhere", dir, nested)
+		if (agent.HasRooms(dir) && hasNameOfSource(nested)) || isNewerCopy(nested, dir) {
+			return fmt.Errorf("data directory %s contains another one, %s, which may be newer: "+advice+
+				"; if %[2]s is only a spare copy, move only that", dir, nested)
 		}
 	}
 	return nil
+}
+
+// hasNameOfSource reports whether a subdirectory has rooms, and the name that a missing slash usually gives it. File times
+// cannot tell which copy is newer if px has run on the destination as a test.
+func hasNameOfSource(nested string) bool {
+	usualNames := []string{"px", "positivity-exchange", filepath.Base(filepath.Dir(nested))}
+	return slices.Contains(usualNames, filepath.Base(nested)) && agent.HasRooms(nested)
 }
 
 // warnOfNested names the subdirectories with rooms that checkNotNested accepts, because they may be spare copies.

@@ -12,7 +12,7 @@ import (
 func TestNestedDataDirectories(t *testing.T) {
 	type times = map[string]int64 // modification times by path
 	withCopy := func(created, changed int64) times {
-		return times{"cluster.json": 1, "partitions/001.db": 5, "px/cluster.json": created, "px/partitions/001.db": changed}
+		return times{"cluster.json": 1, "partitions/001.db": 5, "old/cluster.json": created, "old/partitions/001.db": changed}
 	}
 	for name, c := range map[string]struct {
 		files times
@@ -23,11 +23,13 @@ func TestNestedDataDirectories(t *testing.T) {
 		"after a failed backup":       {times{"px/cluster.json": 1, "backup-failed": 1}, "px"},
 		"an extracted archive":        {times{"var/lib/px/cluster.json": 1, "px.tar": 1}, "var/lib/px"},
 		"a directory with other uses": {times{"px/cluster.json": 1, "work/notes": 1}, ""},
-		"a second pass":               {withCopy(1, 6), "px"},
+		"a second pass":               {withCopy(1, 6), "old"},
+		"after a test start":          {times{"cluster.json": 9, "px/cluster.json": 1}, "px"},
+		"the same name":               {times{"cluster.json": 9, "chat/cluster.json": 1}, "chat"},
 		"a spare copy":                {withCopy(1, 5), ""},
 		"a spare copy without times":  {withCopy(9, 9), ""},
 	} {
-		dir := t.TempDir()
+		dir := filepath.Join(t.TempDir(), "chat")
 		for file, seconds := range c.files {
 			path, at := filepath.Join(dir, file), time.Unix(seconds, 0)
 			err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, nil, 0o600), os.Chtimes(path, at, at))
@@ -36,7 +38,7 @@ func TestNestedDataDirectories(t *testing.T) {
 			}
 		}
 		err := checkNotNested(dir)
-		if (err == nil) != (c.want == "") || (err != nil && !strings.Contains(err.Error(), "--data "+filepath.Join(dir, c.want))) {
+		if (err == nil) != (c.want == "") || (err != nil && !strings.Contains(err.Error(), filepath.Join(dir, c.want))) {
 			t.Errorf("%s: got %v, want the subdirectory %q", name, err, c.want)
 		}
 	}
