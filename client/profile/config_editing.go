@@ -143,6 +143,10 @@ func (c Config) withChangedSetting(path, text, name, typed string) (next Config,
 			words = append(words, word)
 		}
 		value = words
+		var list struct{ Words []any }
+		if _, err := toml.Decode("words = "+typed, &list); err == nil { // The user has copied the syntax that /set prints.
+			value = list.Words
+		}
 	case old == "true" || old == "false":
 		is, known := map[string]bool{"true": true, "yes": true, "on": true, "false": false, "no": false, "off": false}[typed]
 		if !known {
@@ -162,7 +166,8 @@ func (c Config) withChangedSetting(path, text, name, typed string) (next Config,
 // withSetting returns the configuration text with a top-level setting replaced or added.
 func withSetting(text, name, value string) string {
 	lines := strings.SplitAfter(text, "\n")
-	set := regexp.MustCompile(`^((?:` + newerPrefix + `)?\s*` + name + `\s*=\s*)("[^"]*"|'[^']*'|\[[^\]]*\]|\w+)`)
+	const quoted = `"(?:[^"\\]|\\.)*"|'[^']*'`
+	set := regexp.MustCompile(`^((?:` + newerPrefix + `)?\s*` + name + `\s*=\s*)(` + quoted + `|\[(?:` + quoted + `|[^\]"'])*\]|\w+)`)
 	at := 0 // insertion point, after the last top-level setting
 	for i, line := range lines {
 		if strings.HasPrefix(strings.TrimSpace(line), "[") {

@@ -4,6 +4,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -96,5 +97,23 @@ func TestShardSettingIsACommentForRelease060(t *testing.T) {
 func TestSettingOfALaterVersionIsIgnored(t *testing.T) {
 	if _, err := ParseConfig("#px+ future = 1\n"); err != nil {
 		t.Error(err)
+	}
+}
+
+func TestListSettingAcceptsItsOwnSyntaxAndBrackets(t *testing.T) {
+	config := Defaults()
+	for _, step := range []struct {
+		typed string
+		want  []string
+	}{
+		{`["release", "on call"]`, []string{"release", "on call"}},
+		{`[urgent] a"]b`, []string{"[urgent]", `a"]b`}},
+		{"kiwi", []string{"kiwi"}},
+		{"[]", nil},
+	} {
+		var err error
+		if config, err = config.SetInMemory("highlight", step.typed); err != nil || !slices.Equal(config.Highlight, step.want) {
+			t.Errorf("%s: got %q, %v, want %q", step.typed, config.Highlight, err, step.want)
+		}
 	}
 }
