@@ -74,6 +74,9 @@ func (c *Controller) reloadPersonalRoom(outdated state.Personal) {
 			c.openPrivateNamesake()
 			for _, fact := range facts {
 				c.reads.handleReadFact(fact, state.State.ReadBefore)
+				if before.Known { // After a restore or trimming, no record brings the saved state.
+					c.mergeSavedState(fact)
+				}
 			}
 			c.reads.loadUnreadMarks(before)
 			c.checks.schedule()
@@ -168,9 +171,7 @@ func (c *Controller) applyPersonalRoomEvent(e client.Event) bool {
 	c.followMembership(fact)
 	c.applyPreference(fact)
 	c.search.applyRecord(m)
-	if c.persist.remote != nil && fact.Key == comms.FactVisit {
-		c.adoptSettings(c.persist.remote.handleFact(fact, c.persist.stateToSave()))
-	}
+	c.mergeSavedState(fact)
 	ReportIgnored(*c.st, fact, c.Say)
 	if m.User != c.st.User && fact.Value != "" {
 		sender, text := m.User+c.st.Profiles.Get(m.User).ExternalMark(), "sent you a direct message"

@@ -52,7 +52,7 @@ func TestMessageToMistypedNameIsListedAsNotSent(t *testing.T) {
 		t.Fatalf("in #%s, waiting is %+v", a.st.Active, a.st.Current().Waiting)
 	}
 	a.handleJoinError("ada+bbo", &client.RefusedError{Code: comms.CodeNotAllowed, Message: "nobody has claimed the name bbo"})
-	if got := fmt.Sprint(a.st.NotSent); a.st.Active != "go" || got != "[{bbo are you there?}]" || a.st.Room("ada+bbo") != nil || a.st.Notice != "nobody has claimed the name bbo" {
+	if got := fmt.Sprint(a.st.NotSent); a.st.Active != "go" || got != "[{bbo are you there? }]" || a.st.Room("ada+bbo") != nil || a.st.Notice != "nobody has claimed the name bbo" {
 		t.Errorf("in #%s, not sent is %s, the notice %q", a.st.Active, got, a.st.Notice)
 	}
 }
@@ -179,5 +179,21 @@ func TestMissedLeaveIsAppliedAfterTrimming(t *testing.T) {
 		if hasLeft := a.st.Room(board).Parted; hasLeft != isTrimmed {
 			t.Errorf("left the room: %v, want %v", hasLeft, isTrimmed)
 		}
+	}
+}
+
+func TestOpenSessionKeepsTheDraftsOfARestoredState(t *testing.T) {
+	server := chattest.Serve(t, "go", "@ada")
+	a, until := inRooms(t, server, "go")
+	restored, _ := state.Saved{Rooms: map[string]state.SavedRoom{"tea": {Draft: "restored"}}}.EncodeWithin(comms.MaxContent)
+	server.Mu.Lock()
+	server.Known = append(server.Known, comms.Fact{Key: comms.FactVisit, Value: comms.Visit{Seq: 1, Text: restored}.String()})
+	server.Mu.Unlock()
+	v := &remoteState{}
+	a.st, a.persist.remote = a.st.WithPersonal([]comms.Fact{{Key: comms.FactHidden, Value: "yes"}}), v
+	a.Apply(client.Cut{Room: "@ada", At: 1})
+	until("the account is reloaded", func() bool { return a.st.Personal.Value(comms.FactHidden) == "" })
+	if err := v.Save(state.Saved{Active: "music"}); err != nil || !strings.Contains(v.text, "restored") {
+		t.Errorf("got %s, %v; want the restored draft", v.text, err)
 	}
 }

@@ -224,3 +224,10 @@ func awaitRemoteState(stored <-chan error) error {
 		return errors.New("the cluster is not responding; your latest input is lost unless the cluster recovers within a few minutes")
 	}
 }
+
+// mergeSavedState keeps another client's text and settings, if a fact of the personal room is its saved state.
+func (c *Controller) mergeSavedState(fact comms.Fact) {
+	if c.persist.remote != nil && fact.Key == comms.FactVisit {
+		c.adoptSettings(c.persist.remote.handleFact(fact, c.persist.stateToSave()))
+	}
+}

@@ -135,14 +135,14 @@ func (d *device) acknowledge() {
 // run runs a slash command, and confirms it if its message is not on the screen.
 func (d *device) run(format string, args ...any) {
 	d.do(func() {
-		d.Cancel() // Esc frees the input, which is held if the user has left the open room on another device.
+		d.Input().Cancel() // Esc frees the input, which is held if the user has left the open room on another device.
 		if line := fmt.Sprintf(format, args...); !d.Run(line, nil) {
 			d.team.t.Fatalf("%s: %s: %s", d, line, d.st.Notice)
 		}
 	})
 	d.team.await("the lookup for "+d.String(), func() bool {
-		if d.Pick(1) {
-			d.Answer()
+		if d.Input().Pick(1) {
+			d.Input().Answer()
 		}
 		return d.st.Destination == nil
 	})
