@@ -19,10 +19,10 @@ import (
 
 // checkNotNested rejects a data directory if the data that the operator means is in a subdirectory.
 func checkNotNested(dir string) error {
-	// Copying on top of an earlier copy can lose messages, and rsync --delete can delete its own source.
-	const advice = "move all contents of %[1]s elsewhere, and copy the original again with rsync -a ORIGINAL/ %[1]s/"
+	// Without the first step, rsync could delete its own source, or unrelated files.
+	const advice = "move all contents of %[1]s elsewhere, and copy the original again with rsync -a --delete --checksum ORIGINAL/ %[1]s/"
 	if nested := onlyDataBelow(dir); nested != "" && nested != dir {
-		return fmt.Errorf("data directory %s has no rooms, but contains the data directory %s: use --data %[2]s, or "+advice+
+		return fmt.Errorf("data directory %s has no rooms, but contains the data directory %s: "+advice+
 			"; to start empty, run px up with --new-cluster once", dir, nested)
 	}
 	for _, nested := range subdirectories(dir) {
