@@ -116,6 +116,7 @@ func (v *remoteState) withOthersText(s state.Saved) state.Saved {
 		return s
 	}
 	*v.other = v.other.WithoutTextOf(s, v.synced)
+	s = s.WithoutDraftsOf(v.loaded) // The other client had them too, and may have sent them.
 	if v.isBrowser {
 		s = s.WithoutDrafts() // They are an SSH session's, as of this login.
 		s.HideRooms, s.HidePeople = v.other.HideRooms, v.other.HidePeople

@@ -100,3 +100,14 @@ func TestTextTypedJustBeforeAnotherClientsStoreIsSaved(t *testing.T) {
 		t.Errorf("got %q, %v; want the draft", v.text, err)
 	}
 }
+
+func TestDraftThatAnotherSessionHasSentDoesNotReturn(t *testing.T) {
+	v := &remoteState{loaded: state.Saved{Rooms: map[string]state.SavedRoom{"go": {Draft: "sent"}, "tea": {Draft: "kept"}}}}
+	own, _ := v.Load()
+	others, _ := state.Saved{Rooms: map[string]state.SavedRoom{"tea": {Draft: "kept"}}}.EncodeWithin(comms.MaxContent)
+	v.handleFact(comms.Fact{Key: comms.FactVisit, Value: comms.Visit{Seq: 1, Text: others}.String()}, own)
+	own.Active = "music"
+	if err := v.Save(own); err != nil || strings.Contains(v.text, `:"sent"`) || !strings.Contains(v.text, "kept") {
+		t.Errorf("got %s, %v; want only the draft of #tea", v.text, err)
+	}
+}

@@ -92,6 +92,18 @@ func (s Saved) WithoutDrafts() Saved {
 	return s
 }
 
+// WithoutDraftsOf returns s without the drafts that have not changed since earlier.
+func (s Saved) WithoutDraftsOf(earlier Saved) Saved {
+	now := s.drafts()
+	s.Rooms = maps.Clone(s.Rooms)
+	for name, before := range earlier.drafts() {
+		if reflect.DeepEqual(now[name], before) {
+			s.Rooms[name] = s.Rooms[name].withDraftsOf(SavedRoom{})
+		}
+	}
+	return s
+}
+
 // WithoutTextOf returns s without the unsent messages that other has too, and without the rooms whose drafts differ
 // between other and its earlier version.
 func (s Saved) WithoutTextOf(other, earlier Saved) Saved {
