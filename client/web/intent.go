@@ -49,6 +49,10 @@ func (a action) outgoing() chat.Outgoing {
 // numberMessages adds the numbers of the messages that were unsent when the user typed a command. It returns false if the
 // command means one that was not stored, because it would then change an older message.
 func (a *action) numberMessages(st state.State) bool {
+	if a.Target != "" && a.Line == "" {
+		a.Reply.Seq = seqOfOwn(st, a.Room, a.Target)
+		return a.Reply.Seq != 0
+	}
 	if a.Target != "" {
 		seq := seqOfOwn(st, a.Room, a.Target)
 		name, text, _ := strings.Cut(a.Line, " ")

@@ -47,7 +47,7 @@ type action struct {
 	After  string      // "send": see client.Pending.AfterFile
 
 	Line   string // "send": what to run instead of Text, without resolving it; see chat.Outgoing
-	Target string // "send": ID of the user's message that Line changes, if the page lacked its number
+	Target string // "send": ID of the user's message that Line changes or Reply means, if the page lacked its number
 	Sight  sight  // "send" and "describe"
 	Linked uint64 // "send": see chat.Outgoing
 

@@ -42,7 +42,7 @@
 /** @typedef {{number: number, to: 'end' | 'opened' | 'unread' | 'resume' | 'show', seq: number}} ScrollRequest */
 /** @typedef {{text: string, word: string, list: string[] | null, names: string[]}} Completions */
 /** @typedef {{pushKey: string, endpoint: string, canSavePasskey: boolean, passkeys: string, offerPasskey: boolean}} DeviceState */
-/** @typedef {{user: string, seq: number, time?: number}} Reply */
+/** @typedef {{user: string, seq: number, time?: number, id?: string}} Reply */
 /** @typedef {RoomLink & {seq: number, thread?: Reply}} OpenedPlace */
 /** @typedef {{seq: number, id?: string}} MessageRef a message by its number, or by its entry's ID while that number is 0 */
 /** @typedef {{onScreen: number[], unsent?: string[], newest: number, isBlank: boolean, isPasted?: boolean}} Sight */

@@ -35,7 +35,7 @@ export const actions = {
 	end: goToEnd,
 	signout: signOut,
 	notes: () => runFromDialog('/dm @' + state.page.user),
-	reply: ({seq}) => startReply(seq),
+	reply: startReply,
 	edit: startEdit,
 	thread: ({seq, text}) => openThread(text ? {user: text, seq} : threadOf(seq)),
 	'close-thread': closeThread,

@@ -35,6 +35,7 @@ function entryFor(text) {
 	if (edit && !state.failure) return text ? {...changeEntry(edit, text), tabs} : askToDelete(edit)
 	/** @type {Entry} */
 	const entry = {...newEntry(state, text), ...targetOf(), reply, tabs}
+	if (!isCommand(text)) entry.target = reply?.id
 	const line = tabs.length ? '' : describedLine(text)
 	if (isCommand(text)) Object.assign(entry, {command: true, repeat: isRepeatable(text), sight: sight(), line})
 	if (mayMeanLastMessage(text)) entry.lastOwn = lastOwnMessage()
@@ -183,14 +184,14 @@ onAnswer((entry, option) => {
 	}
 })
 
-/** @param {number} seq */
-export function startReply(seq) {
-	const message = messageOf(seq)
+/** @param {MessageRef} message may be unsent */
+export function startReply({seq, id = ''}) {
+	const message = seq ? messageOf(seq) : document.getElementById(id)
 	if (!message) return
 	if (threadCoversRoom() || message.closest('#thread')) return replyInThread(message.dataset.user ?? '')
 	writeIn(false, false)
 	keepOpenEdit()
-	setContext({reply: withTime({user: message.dataset.user ?? '', seq})}, textOf(message))
+	setContext({reply: withTime({user: message.dataset.user ?? '', seq, id: seq ? undefined : id})}, textOf(message))
 	focusInput()
 }
 

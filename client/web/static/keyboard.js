@@ -95,7 +95,7 @@ function selectable(inThread) {
  */
 function actOn(message, action) {
 	const subject = {seq: Number(message.parentElement?.dataset.seq ?? 0), id: message.id, from: message}
-	const isPossible = subject.seq > 0 || action === 'edit' || action === 'delete'
+	const isPossible = subject.seq > 0 || ['edit', 'delete', 'reply'].includes(action)
 	if (!isPossible && action === 'thread') fail('Thread', 'its message has not been sent yet')
 	else if (!isPossible) showNotice('This message has not been sent yet.')
 	else if (action === 'menu') openPanel('message', subject)

@@ -50,6 +50,7 @@ func TestLongKeysInAStallInPage(t *testing.T) {
 		{"early Tab", linkStalled, "one|<Enter>|/status |<Tab>|two words|<Enter>", "#general: one"},
 		{"edits", linkStalled, repeatedEdits, afterRepeatedEdits},
 		{"edits offline", linkDown, repeatedEdits, afterRepeatedEdits},
+		{"reply offline", linkDown, "one|<Enter>|<Shift-ArrowUp>|r|two|<Enter>", "#general: one; #general: two (reply to 8)"},
 		{"edit there", linkStalled,
 			"[#rooms a[data-room=tea]]|one|<Enter>|/edit two|<Enter>|<ArrowUp>|!|<Enter>|[#rooms a[data-room=general]]|three|<Enter>",
 			"#general: three; #tea: two!"},
