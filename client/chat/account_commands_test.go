@@ -22,9 +22,8 @@ func TestAccountCommandsRejectGuestsAndOfflineUsers(t *testing.T) {
 			"/device", "/webhook", "/push", "/delete-account", "/invite-code list", "/invite-code revoke abc",
 		} {
 			for a, want := range map[*frontEnd]string{guest: "requires an account", offline: "try again after reconnecting"} {
-				// Offline, the command must leave the input, or the next message would become its argument.
-				if leavesInput := a.Run(line, a); leavesInput != (a == offline) {
-					t.Errorf("%s leaves the input: %v, with the notice %q", line, leavesInput, a.st.Notice)
+				if a.Run(line, a) {
+					t.Errorf("%s was accepted, want %q", line, want)
 				} else if !strings.Contains(a.st.Notice, want) {
 					t.Errorf("%s: the notice is %q, want %q", line, a.st.Notice, want)
 				}

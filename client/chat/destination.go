@@ -17,7 +17,11 @@ import (
 
 // depart gives the input a new destination. label names the place that is opening, or is "" for the active room.
 func (q *Input) depart(label string) *state.Destination {
-	q.Return()
+	if label == "" {
+		q.stay()
+	} else {
+		q.Return()
+	}
 	d := &state.Destination{Room: q.st.Active, Thread: q.st.Current().Thread.Root}
 	if label != "" {
 		d.Open(label)
@@ -45,6 +49,13 @@ func (q *Input) Return() {
 	}
 }
 
+// stay is like Return, but the user has not chosen a room, so PreviousRoom remains.
+func (q *Input) stay() {
+	skipped := q.skipped
+	q.Return()
+	q.skipped = skipped
+}
+
 // IsOpeningThread reports whether the input is for a thread that a waiting line will open.
 func (q *Input) IsOpeningThread() bool {
 	return q.st.Destination != nil && slices.ContainsFunc(q.st.Destination.Lines, opensThread)
@@ -54,7 +65,7 @@ func (q *Input) IsOpeningThread() bool {
 func (q *Input) CloseThread() {
 	switch {
 	case !q.st.Destination.IsElsewhere():
-		q.Return()
+		q.stay()
 	case q.IsOpeningThread():
 		q.Withhold("the thread's room has not opened yet")
 	}

@@ -118,7 +118,8 @@ func (q *Input) enter(intent state.Intent, views Views) bool {
 			return true
 		}
 		line, _ := syntax.Parse(intent.Line)
-		mayLackConnection := line.Command != "" && line.Row().Needs != syntax.NeedsNothing && !q.CanQuery("")
+		checksConnectionItself := line.Row().Needs == syntax.NeedsScreen && line.HasText()
+		mayLackConnection := !runner.Has(line.Row().Needs, cmp.Or(line.Room, q.st.Active)) || (checksConnectionItself && !q.CanQuery(""))
 		return mayLackConnection && line.Opens() == syntax.NoPlace && q.setAside(intent)
 	}
 	d.Lines = append(d.Lines, intent)

@@ -80,8 +80,10 @@ func TestKeysOverABadLinkInTerminal(t *testing.T) {
 			"#general: one; #general: two (reply to 8); #tea: three"},
 		"thread closed offline": {onDevice, linkDown, "one|<Enter>|<Shift-Up>|<Alt-T>|two|<Enter>|<Alt-T>|three|<Enter>",
 			"#general: one; #general: two (reply to 8); #general: three"},
-		"thread cancelled":           {onDevice, linkStalled, "one|<Enter>|<Shift-Up>|<Alt-T>|<Esc>|two|<Enter>", "#general: one; #general: two"},
-		"there and back":             {onDevice, linkStalled, group + "<Alt-/>|two|<Enter>", "#general: two; @alex,pn7: one"},
+		"thread cancelled": {onDevice, linkStalled, "one|<Enter>|<Shift-Up>|<Alt-T>|<Esc>|two|<Enter>", "#general: one; #general: two"},
+		"there and back":   {onDevice, linkStalled, group + "<Alt-/>|two|<Enter>", "#general: two; @alex,pn7: one"},
+		"there, back and there": {onDevice, linkStalled, "/join tea|<Enter>|" + group + "<Alt-/>|two|<Enter>|<Alt-/>|three|<Enter>",
+			"#tea: two; @alex,pn7: one; stopped"},
 		"select in a loading room":   {onDevice, linkStalled, join + "one|<Enter>|" + editLast + "!|<Enter>", "#news: one!"},
 		"status offline":             {onDevice, linkDown, "/status away|<Enter>|one|<Enter>", "#general: one"},
 		"edit in a new conversation": {onDevice, linkStalled, "/dm pn7|<Enter>|one|<Enter>|/edit two|<Enter>", "@pn7: two"},
@@ -177,7 +179,7 @@ func (site clientSite) newDesk(t *testing.T, hasLongRoom bool) *terminalDesk {
 	}
 	d.must(err)
 	d.keys = conn
-	go io.Copy(&d.output, conn) //nolint:errcheck // it ends with the connection
+	go io.Copy(&d.output, conn)
 	t.Cleanup(func() { conn.Close() })
 	d.startTerminalClient(opts, d.link)
 	for range 4 { // Offline, a room that was never open has no messages to select.
