@@ -38,6 +38,7 @@ type remoteState struct {
 
 	isBrowser bool         // the device keeps its own drafts, read positions and active room
 	other     *state.Saved // what another client has last stored, without the text that this one has changed; may be nil
+	inherited state.Saved  // the drafts of loaded that the user has never changed on this client
 	sent      state.Saved  // this client's own part of its last store
 	synced    state.Saved  // the same once that store has been received as a record; a draft that differs is newer than other
 
@@ -77,7 +78,7 @@ func loadRemoteState(ctx context.Context, s *client.Session, justRegistered bool
 
 // Load implements saver.
 func (v *remoteState) Load() (state.Saved, error) {
-	v.seen, v.synced = v.loaded, v.loaded
+	v.seen, v.synced, v.inherited = v.loaded, v.loaded, v.loaded
 	return v.loaded, v.loadErr
 }
 
@@ -112,11 +113,12 @@ func (v *remoteState) markChanged() {
 
 // withOthersText adds to this client's state what the user has typed only on another client.
 func (v *remoteState) withOthersText(s state.Saved) state.Saved {
+	v.inherited = v.inherited.WithoutTextOf(s, v.inherited)
 	if v.other == nil {
 		return s
 	}
 	*v.other = v.other.WithoutTextOf(s, v.synced)
-	s = s.WithoutDraftsOf(v.loaded) // The other client had them too, and may have sent them.
+	s = s.WithoutDraftsOf(v.inherited) // The other client had them too, and may have sent them.
 	if v.isBrowser {
 		s = s.WithoutDrafts() // They are an SSH session's, as of this login.
 		s.HideRooms, s.HidePeople = v.other.HideRooms, v.other.HidePeople

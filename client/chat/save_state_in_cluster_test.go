@@ -110,4 +110,9 @@ func TestDraftThatAnotherSessionHasSentDoesNotReturn(t *testing.T) {
 	if err := v.Save(own); err != nil || strings.Contains(v.text, `:"sent"`) || !strings.Contains(v.text, "kept") {
 		t.Errorf("got %s, %v; want only the draft of #tea", v.text, err)
 	}
+	for _, draft := range []string{"kept!", "kept"} {
+		if err := v.Save(state.Saved{Rooms: map[string]state.SavedRoom{"tea": {Draft: draft}}}); err != nil || !strings.Contains(v.text, draft) {
+			t.Errorf("got %s, %v; want the edited draft %q", v.text, err, draft)
+		}
+	}
 }
