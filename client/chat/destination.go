@@ -78,9 +78,27 @@ func opensThread(line state.Intent) bool {
 	return parsed.Opens() == syntax.Thread
 }
 
+// IsLeavingActiveRoom reports whether the only place that the user has chosen since the active room is that of a command
+// which has yet to run.
+func (q *Input) IsLeavingActiveRoom() bool {
+	d := q.st.Destination
+	awaitsCommand := d.IsOpening() && len(d.Lines) > 0 && d.Lines[0].Opens != ""
+	return awaitsCommand && q.skipped == nil && q.st.Current().In()
+}
+
+// OpenPrevious opens PreviousRoom. If the user's previous choice has not opened, the input fails instead.
+func (q *Input) OpenPrevious() {
+	switch d := q.skipped; {
+	case d.IsElsewhere():
+		q.fail(q.depart(d.Label), cmp.Or(d.Failure, d.Label+" has not opened yet"))
+	case q.PreviousRoom() != "":
+		q.owner.Open(q.PreviousRoom())
+	}
+}
+
 // PreviousRoom returns the room that the user chose before the active one, even if it has opened only in the background.
 func (q *Input) PreviousRoom() string {
-	if d := q.st.Destination; d.IsOpening() && q.st.Current().In() {
+	if q.IsLeavingActiveRoom() {
 		return q.st.Active
 	}
 	if d := q.skipped; d != nil && d.Phase() == state.PhaseArrived && d.Room != q.st.Active {

@@ -232,3 +232,17 @@ func TestChangeOfAnUnsentMessageSurvivesARestart(t *testing.T) {
 		}
 	})
 }
+
+func TestReturnToARoomThatDidNotOpenFails(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a, _ := inRooms(t, chattest.ServeInBubble(t, "go", "tea"), "tea", "go")
+		a.Run("/create plans", nil)
+		opening := a.st.Destination
+		a.input.OpenPrevious()
+		a.input.fail(opening, "the request was rejected")
+		a.input.OpenPrevious()
+		if a.st.Active != "go" || a.st.Destination.Phase() != state.PhaseFailed {
+			t.Errorf("in #%s with the destination %+v, want #go and a failure", a.st.Active, a.st.Destination)
+		}
+	})
+}

@@ -54,7 +54,7 @@ func actionGroups() []actionGroup {
 			{"next-room", []string{"Ctrl-N", "Alt-Down", "Alt-Right"}, "next room", func(a *app) { a.openAdjacentRoom(1) }},
 			{"previous-room", []string{"Ctrl-P", "Alt-Up", "Alt-Left"}, "previous room", func(a *app) { a.openAdjacentRoom(-1) }},
 			{"next-unread", []string{"Alt-A"}, "next unread item or room", (*app).openNextUnread},
-			{"last-room", []string{"Alt-/"}, "last visited room", func(a *app) { a.openRoomOrNotify(a.chat.Input().PreviousRoom(), "") }},
+			{"last-room", []string{"Alt-/"}, "last visited room", func(a *app) { a.chat.Input().OpenPrevious() }},
 			{"read", []string{"Alt-X"}, "mark this room as read", func(a *app) { a.chat.ReadRoom(a.st.Current().Last) }},
 			{"read-all", []string{"Alt-H"}, "mark all rooms as read", func(a *app) { a.chat.ReadAll() }},
 			{"room-up", []string{"Alt-Shift-Up"}, "move the room in the list", moveRoomAction(-1)},

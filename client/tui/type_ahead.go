@@ -109,7 +109,7 @@ func (a *app) mustWait(e tcell.Event) bool {
 func (a *app) needsPlace(e *tcell.EventKey) bool {
 	act, _ := a.keys.find(e)
 	switch {
-	case act.name == "last-room" && a.chat.Input().PreviousRoom() == a.st.Active:
+	case act.name == "last-room" && a.chat.Input().IsLeavingActiveRoom():
 	case act.name == "choose-older" && a.st.Destination == nil && a.st.Chosen == 0 && a.st.Current().HasPending():
 	case movesOn(act.name):
 		return a.st.Overlay == state.OverlayNone && a.chat.Input().Progress() == chat.OpeningPlace

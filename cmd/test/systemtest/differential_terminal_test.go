@@ -84,6 +84,7 @@ func TestKeysOverABadLinkInTerminal(t *testing.T) {
 		"there and back":   {onDevice, linkStalled, group + "<Alt-/>|two|<Enter>", "#general: two; @alex,pn7: one"},
 		"there, back and there": {onDevice, linkStalled, "/join tea|<Enter>|" + group + "<Alt-/>|two|<Enter>|<Alt-/>|three|<Enter>",
 			"#tea: two; @alex,pn7: one; stopped"},
+		"back to an unopened room":   {onDevice, linkStalled, group + "/private plans|<Enter>|<Alt-/>|two|<Enter>", "@alex,pn7: one; stopped"},
 		"select in a loading room":   {onDevice, linkStalled, join + "one|<Enter>|" + editLast + "!|<Enter>", "#news: one!"},
 		"status offline":             {onDevice, linkDown, "/status away|<Enter>|one|<Enter>", "#general: one"},
 		"edit in a new conversation": {onDevice, linkStalled, "/dm pn7|<Enter>|one|<Enter>|/edit two|<Enter>", "@pn7: two"},
