@@ -91,6 +91,13 @@ func (q *Input) OpenPrevious() {
 	switch d := q.skipped; {
 	case d.IsElsewhere():
 		q.fail(q.depart(d.Label), cmp.Or(d.Failure, d.Label+" has not opened yet"))
+	case q.st.Destination.Phase() == state.PhaseFailed && q.st.Current().In(): // It counts as the user's last choice.
+		failed, room := q.st.Destination, q.st.Active
+		if d != nil {
+			room = d.Room
+		}
+		q.owner.Open(room)
+		q.skipped = failed
 	case q.PreviousRoom() != "":
 		q.owner.Open(q.PreviousRoom())
 	}

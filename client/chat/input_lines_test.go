@@ -244,5 +244,11 @@ func TestReturnToARoomThatDidNotOpenFails(t *testing.T) {
 		if a.st.Active != "go" || a.st.Destination.Phase() != state.PhaseFailed {
 			t.Errorf("in #%s with the destination %+v, want #go and a failure", a.st.Active, a.st.Destination)
 		}
+		for _, want := range []state.Phase{state.PhaseArrived, state.PhaseFailed} {
+			a.input.OpenPrevious()
+			if got := a.st.Destination.Phase(); a.st.Active != "go" || got != want {
+				t.Errorf("in #%s in phase %d, want #go in phase %d", a.st.Active, got, want)
+			}
+		}
 	})
 }
