@@ -23,7 +23,7 @@ func checkNotNested(dir string) error {
 	const advice = "move all contents of %[1]s elsewhere, and copy the original again with rsync -a --delete --checksum ORIGINAL/ %[1]s/"
 	if nested := onlyDataBelow(dir); nested != "" && nested != dir {
 		return fmt.Errorf("data directory %s has no rooms, but contains the data directory %s: "+advice+
-			"; to start empty, run px up with --new-cluster once", dir, nested)
+			"; to start empty, only move the contents", dir, nested)
 	}
 	for _, nested := range subdirectories(dir) {
 		if (agent.HasRooms(dir) && hasNameOfSource(nested)) || isNewerCopy(nested, dir) {

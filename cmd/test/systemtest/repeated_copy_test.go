@@ -94,17 +94,22 @@ func TestServersRejectANestedDataDirectory(t *testing.T) {
 		{"shard", "--name", "s1", "--gossip", "127.0.0.1:0"},
 		{"router", "--http", "off", "--listen", "127.0.0.1:0", "--gossip", "127.0.0.1:0"},
 	} {
-		if _, errs := mustPx(t, exitUsage, append(args, "--data", dir)...); !strings.Contains(errs, "--data "+nested) {
-			t.Errorf("px %v: got %q, want the advice --data %s", args, errs, nested)
+		if _, errs := mustPx(t, exitUsage, append(args, "--data", dir)...); !strings.Contains(errs, nested) {
+			t.Errorf("px %v: got %q, want the path %s", args, errs, nested)
 		}
 	}
-	if _, errs := mustPx(t, exitFailed, "export", "--data", dir, "-"); !strings.Contains(errs, "--data "+nested) {
-		t.Errorf("px export: got %q, want the advice --data %s", errs, nested)
+	if _, errs := mustPx(t, exitFailed, "export", "--data", dir, "-"); !strings.Contains(errs, nested) {
+		t.Errorf("px export: got %q, want the path %s", errs, nested)
 	}
 	if entries, err := os.ReadDir(dir); len(entries) != 3 {
 		t.Errorf("the directory has %v (%v), want nothing new", entries, err)
 	}
 	start(t, append(up, "--data", dir, "--new-cluster")...).kill()
+	mustPx(t, exitUsage, append(up, "--data", dir)...)
+	spare := filepath.Join(dir, "spare")
+	if err := os.Rename(nested, spare); err != nil {
+		t.Fatal(err)
+	}
 	server := start(t, append(up, "--data", dir)...)
-	testwait.Until(t, "a warning", func() bool { return strings.Contains(server.log(), nested+" has room files") })
+	testwait.Until(t, "a warning", func() bool { return strings.Contains(server.log(), spare+" has room files") })
 }
