@@ -35,6 +35,7 @@ func scenarios() []scenario {
 			&cli.DurationFlag{Name: "wait", Value: 2 * time.Minute, Usage: "time from the start to the first search"},
 			&cli.StringFlag{Name: "against", Usage: "also measure the px binary in `FILE`, for comparison"},
 		}, searchCompany},
+		{"age", "time, CPU time, bytes read and memory of everyday actions and bulk jobs, after years of history", ageFlags(), measureAge},
 		{"relay", "3,000 relayed clients compared with 3,000 direct clients: CPU time per message, and memory per user", nil, measureRelayCost},
 		{"silence", "how CPU time per message changes with idle users on the same router, and with users who sync their read positions", []cli.Flag{
 			&cli.BoolFlag{Name: "public", Value: true, Usage: "relay all clients through the router"},

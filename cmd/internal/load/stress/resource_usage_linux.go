@@ -34,6 +34,15 @@ func usageOf(pid int) (u Usage, err error) {
 	return u, nil
 }
 
+// ActivityOf measures a process, and resets its peak memory.
+func ActivityOf(pid int) (Activity, error) {
+	usage, usageErr := usageOf(pid)
+	read, readErr := procField(pid, "io", "rchar:")
+	peakKiB, peakErr := procField(pid, "status", "VmHWM:")
+	resetErr := os.WriteFile(fmt.Sprintf("/proc/%d/clear_refs", pid), []byte("5"), 0)
+	return Activity{CPU: usage.CPU, BytesRead: read, PeakMemory: peakKiB << 10}, errors.Join(usageErr, readErr, peakErr, resetErr)
+}
+
 // procField reads the number after key in a file of /proc/PID.
 func procField(pid int, file, key string) (int64, error) {
 	path := fmt.Sprintf("/proc/%d/%s", pid, file)

@@ -18,3 +18,9 @@ func Listener(string) (int, error) { return 0, errNotHere }
 
 // raiseDescriptorLimit does nothing: Go's runtime has raised the limit as far as it can.
 func raiseDescriptorLimit(uint64) error { return nil }
+
+// ActivityOf is supported only on Linux.
+func ActivityOf(pid int) (Activity, error) {
+	_, err := usageOf(pid)
+	return Activity{}, err
+}
