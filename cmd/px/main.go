@@ -22,6 +22,7 @@ const (
 
 func main() {
 	service.ApplyTimeZone()
+	service.LimitMemory()
 	ctx, editing := tui.WithEditor(context.Background())
 	ctx, cancel := service.WithSignals(ctx, editing, exitInterrupted)
 	defer cancel()

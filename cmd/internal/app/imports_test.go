@@ -48,6 +48,7 @@ func TestImportsFollowArchitecture(t *testing.T) {
 		"golang.org/x/oauth2":                    "cmd/internal/gateway/openid",
 		"github.com/yuin/goldmark":               "cmd/internal/gateway/webd",
 		"rsc.io/qr":                              "client/access",
+		"github.com/KimMachineGun/automemlimit":  "cmd/internal/service",
 		"github.com/sahilm/fuzzy":                "client/command",
 		"golang.org/x/term":                      "cmd",
 		"golang.org/x/crypto/ssh":                "cmd",
