@@ -117,20 +117,29 @@ func withRecoveryAdvice(c *cli.Context, err error) error {
 // openForExport opens the running cluster's storage, or else a copy in tempDir of stopped machines' replicas.
 func openForExport(ctx context.Context, cfg app.Config, survivors []string, tempDir string) (roomlog.Log, error) {
 	if cfg.Log != "" {
-		return openExistingLog(cfg)
+		return openCached(ctx, cfg)
 	}
 	stopped, err := agent.OpenIfStopped(ctx, cfg, survivors, tempDir)
 	if err != nil {
 		return nil, err
 	}
 	if stopped == nil {
-		return openExistingLog(cfg)
+		return openCached(ctx, cfg)
 	}
 	printNote("warning: the cluster is not running, so the export has only these replicas, and may lack the newest messages")
 	for _, source := range stopped.Sources() {
 		printNote("%s", source)
 	}
 	return stopped, nil
+}
+
+// openCached opens a running cluster's storage for an export.
+func openCached(ctx context.Context, cfg app.Config) (roomlog.Log, error) {
+	log, err := openExistingLog(cfg)
+	if err == nil {
+		cfg.BuildReadCache(ctx, log, app.CacheForExport, nil)
+	}
+	return log, err
 }
 
 // replicaLosses returns transfer.Options.Losses for the result of openForExport.

@@ -12,6 +12,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"positivity-exchange/cmd/internal/app"
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/cmd/internal/ops/admin"
 	"positivity-exchange/comms"
@@ -51,6 +52,7 @@ func withPurge(c *cli.Context, since time.Time, do func(context.Context, *admin.
 		return err
 	}
 	defer log.Close()
+	storeConfig(c).BuildReadCache(c.Context, log, app.CacheForScan, nil)
 	names := accounts.New()
 	if err := query.ReadAccounts(c.Context, log, membership.Partition(accounts.Room), names); err != nil {
 		return err

@@ -43,6 +43,7 @@ func shardCommand() *cli.Command {
 				return ignoreCanceled(c.Context, err)
 			}
 			defer log.Close()
+			cfg.BuildReadCache(c.Context, log, app.CacheForShards, service.ExtendStartTimeout)
 			s, err := app.NewShard(cfg, log)
 			if err != nil {
 				return err

@@ -39,6 +39,7 @@ func storeFlags() []cli.Flag {
 		cmdline.StringFlag("nats-inbox-prefix", "", "receive NATS replies on subjects that begin with `PREFIX` instead of _INBOX. Use this flag if px's NATS user may subscribe only to its own inbox subjects"),
 		cmdline.StringFlag("nats-domain", "", "`NAME` of the JetStream domain that stores the rooms. Use this flag if the NATS servers in --store, such as leaf nodes, are outside that domain"),
 		cmdline.StringFlag("nats-stream-size", "", "limit each JetStream stream that px creates to `SIZE`, such as 10GB. Use this flag if your NATS account requires a size limit on every stream"),
+		cmdline.BoolFlag("nats-read-cache", "let each shard cache all rooms on the disk of its data directory, so that old rooms open quickly"),
 	)...)
 }
 
@@ -55,7 +56,7 @@ func storeConfig(c *cli.Context) app.Config {
 		SecretFile: c.String("secret-file"), Secret: os.Getenv("PX_SECRET"),
 		NATS: app.NATS{
 			Creds: c.String("nats-creds"), NKey: c.String("nats-nkey"), CA: c.String("nats-ca"), Cert: c.String("nats-cert"), Key: c.String("nats-key"),
-			Replicas: c.Int("nats-replicas"), Monitor: c.StringSlice("nats-monitor"),
+			Replicas: c.Int("nats-replicas"), Monitor: c.StringSlice("nats-monitor"), ReadCache: c.Bool("nats-read-cache"),
 			TLSFirst: c.Bool("nats-tls-first"), InboxPrefix: c.String("nats-inbox-prefix"), Domain: c.String("nats-domain"), StreamSize: c.String("nats-stream-size"),
 		},
 	}

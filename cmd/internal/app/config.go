@@ -138,6 +138,7 @@ type NATS struct {
 	InboxPrefix string // prefix of reply subjects; empty: _INBOX
 	Domain      string // JetStream domain; empty: that of the servers
 	StreamSize  string // size limit of each new stream; empty: none
+	ReadCache   bool   // shards keep a read cache, as they always do on several machines
 }
 
 // Network connects nodes. Tests use an in-memory implementation.

@@ -1,6 +1,7 @@
 package app
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -35,6 +36,7 @@ func NewUp(cfg Config, n int) (*Up, error) {
 	if err != nil {
 		return nil, err
 	}
+	cfg.BuildReadCache(cmp.Or(cfg.StartContext, context.Background()), log, CacheForShards, nil)
 	return newUp(cfg, n, log, log.Close)
 }
 

@@ -75,8 +75,8 @@ func (l *Log) tryAppend(ctx context.Context, p *partitionState, epoch uint64, re
 	if err := l.prepareWrite(ctx, p, epoch); err != nil {
 		return err
 	}
-	if len(records) == 0 { // Only a write shows that a majority of the replicas agrees.
-		return l.publishAuxiliary(ctx, p, takeoverMarker(p))
+	if len(records) == 0 {
+		return l.confirmOwner(ctx, p)
 	}
 	if err := l.narrowFenceIfDue(ctx, p, len(records)); err != nil {
 		return err
@@ -159,10 +159,23 @@ func (l *Log) tryAppend(ctx context.Context, p *partitionState, epoch uint64, re
 	return nil
 }
 
+// confirmOwner stores an empty message, because only a write shows that a majority of the replicas agrees.
+func (l *Log) confirmOwner(ctx context.Context, p *partitionState) error {
+	marker := takeoverMarker(p)
+	if !l.mayRollUp(p, 0) { // Clients can cause any number of these messages, so they must not accumulate.
+		newest, err := l.newestMessages(ctx, p, marker.Subject)
+		if err != nil {
+			return err
+		}
+		l.limitRollup(p, marker, newest[marker.Subject])
+	}
+	return l.publishAuxiliary(ctx, p, marker)
+}
+
 // publishNext calls publish, expecting that the partition has no message newer than p.newestSeq. The caller holds
 // p.mu and has called prepareWrite.
 func (l *Log) publishNext(ctx context.Context, p *partitionState, msgs []*nats.Msg, failpointName string, findOutcome outcomeFinder) (uint64, error) {
-	msgs = p.endInsideFence(msgs)
+	msgs = l.endInsideFence(p, msgs)
 	fence := p.fenceFilter(p.narrow)
 	expectNewest(msgs[0], fence, p.newestSeq)
 	expectNewest(msgs[len(msgs)-1], fence, p.newestSeq)

@@ -20,6 +20,8 @@
 //	px.17._wrote           ends a write that would end outside the narrow fence; only the newest is kept
 //	px.17._unerased        changed records whose old text is still on disk, and truncated rooms
 //
+// In a long stream, a subject that keeps only its newest message may have older ones: see rollups.go.
+//
 // Other programs may read the streams: nats stream view px-records-1. A pack is a
 // message with the records of one append for one room, one JSON line each. The
 // headers Px-Seq and Px-Last give the first and last sequence, and Px-Epoch the epoch.
@@ -58,6 +60,10 @@
 // search with next-by-subject requests, starting from where earlier pages ended. Owner
 // records are trusted only while the leader hears from a majority (see also suspensions.go).
 //
+// Those requests load every block that a room spans. Shards and bulk jobs therefore read
+// from a local cache that follows the streams (cache_reads.go, cache_follower.go), and use
+// the streams only as a fallback. Appends and owner records never use the cache.
+//
 // # Erasing
 //
 // A changed record is stored again as a single record, under its own subject, which
@@ -77,7 +83,7 @@
 //
 // # Goroutines
 //
-// The package starts no long-lived goroutines. Those of the NATS client run until Close.
+// Log.CacheReads starts one goroutine per stream. They and the NATS client's run until Close.
 //
 // # Durability
 //

@@ -150,6 +150,9 @@ func (l *Log) changeMessages(ctx context.Context, p *partitionState, changed []r
 			list[r.Room] = append(list[r.Room], r.Seq)
 		}
 	}
-	m, err := list.message(p)
+	if !erase && newest[unerasedSubject(p)].streamSeq > 0 { // The list exists, and is unchanged.
+		return msgs, nil
+	}
+	m, err := l.erasureListMessage(p, list, newest[unerasedSubject(p)])
 	return append(msgs, m), err
 }

@@ -127,12 +127,12 @@ func (l *Log) deleteBatch(ctx context.Context, p *partitionState, epoch uint64, 
 		return 0, err
 	}
 	defer done()
-	head, headAt, err := l.roomHead(ctx, p, room)
+	head, _, err := l.roomHead(ctx, p, room)
 	if err != nil {
 		return 0, err
 	}
 	to := min(from+deleteBatchSize-1, head.Seq)
-	records, err := l.readPage(ctx, p, room, from, to, deleteBatchSize, math.MaxInt, streamPos{head.Seq, headAt})
+	records, err := l.Read(ctx, p.number, room, from, deleteBatchSize, math.MaxInt)
 	if err != nil {
 		return 0, err
 	}
@@ -213,5 +213,6 @@ func (l *Log) clearTopic(ctx context.Context, p *partitionState, epoch uint64, r
 	if err != nil {
 		return err
 	}
+	l.omitCostlyRollup(p, m)
 	return l.publishAuxiliary(ctx, p, m)
 }

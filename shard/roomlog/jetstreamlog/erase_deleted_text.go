@@ -2,15 +2,12 @@ package jetstreamlog
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"time"
 
 	"github.com/nats-io/nats.go"
-	"github.com/nats-io/nats.go/jetstream"
 
-	"positivity-exchange/resources/ctxtime"
 	"positivity-exchange/shard/roomlog"
 )
 
@@ -136,7 +133,11 @@ func (l *Log) eraseBatch(ctx context.Context, p *partitionState, epoch uint64, p
 		return false, err
 	}
 	defer done()
-	list, err := l.readErasureList(ctx, p)
+	newest, err := l.newestMessages(ctx, p, unerasedSubject(p))
+	if err != nil {
+		return false, err
+	}
+	list, err := decodeErasureList(newest[unerasedSubject(p)])
 	if err != nil || len(list) == 0 {
 		return false, err
 	}
@@ -178,7 +179,7 @@ func (l *Log) eraseBatch(ctx context.Context, p *partitionState, epoch uint64, p
 	if err := l.awaitReplicas(ctx, p.stream, 0); err != nil {
 		return false, err
 	}
-	m, err := list.message(p)
+	m, err := l.erasureListMessage(p, list, newest[unerasedSubject(p)])
 	if err != nil {
 		return false, err
 	}
@@ -237,8 +238,16 @@ func reactionIn(room string, pack message, seq uint64) (target uint64, ok bool) 
 // eraseOldVersions erases all messages of a subject except the newest, and reports whether it finished. A bot may
 // have edited a message thousands of times, so it stops at the deadline, after erasing at least one.
 func (l *Log) eraseOldVersions(ctx context.Context, p *partitionState, subject string, deadline time.Time) (finished bool, err error) {
+	count, err := l.countVersions(ctx, p, subject)
+	if err != nil || count <= 1 {
+		return err == nil, err
+	}
+	hinted, err := l.eraseHintedVersions(ctx, p, subject, count, deadline)
+	erased := hinted > 0
+	if err != nil || hinted == count-1 || (erased && time.Now().After(deadline)) {
+		return hinted == count-1, err
+	}
 	var former uint64 // stream sequence of the previous message
-	erased := false
 	for from := uint64(1); ; from = former + 1 {
 		m, err := l.getFromLeader(ctx, p.stream, getMessageRequest{Seq: from, NextFor: subject})
 		if errors.Is(err, errNoMessage) {
@@ -263,7 +272,7 @@ func (l *Log) findPack(ctx context.Context, p *partitionState, room string, seq 
 	if err != nil {
 		return message{}, err
 	}
-	from, err := l.seekRecord(ctx, p.stream, roomSubject(p, room), seq, streamPos{head.Seq, headAt})
+	from, err := l.seekWithHints(ctx, p, room, seq, streamPos{head.Seq, headAt})
 	for err == nil {
 		var m message
 		if m, err = l.getFromLeader(ctx, p.stream, getMessageRequest{Seq: from, NextFor: roomSubject(p, room)}); err != nil {
@@ -295,21 +304,22 @@ func (l *Log) splitPack(ctx context.Context, p *partitionState, room string, pac
 	if err != nil {
 		return err
 	}
-	singles := singleRecords{log: l, partition: p, room: room, minStreamSeq: p.minReadSeq.Load()}
-	first, err := singles.skipRemoved(ctx, 1) // skip the creation record; the topic is stored separately
+	subjects := []string{markerSubject(p, room)}
+	for i := range records {
+		subjects = append(subjects, singleSubject(p, room, records[i].Seq))
+	}
+	newest, err := l.newestFromReplica(ctx, p, p.minReadSeq.Load(), subjects...)
+	if err != nil {
+		return err
+	}
+	first, err := decodeMarker(newest[markerSubject(p, room)])
 	if err != nil {
 		return err
 	}
 	var msgs []*nats.Msg
 	for i := range records {
-		if records[i].Seq < first {
-			continue
-		}
-		_, there, err := singles.find(ctx, records[i].Seq)
-		if err != nil {
-			return err
-		}
-		if there {
+		_, isSingle := newest[singleSubject(p, room, records[i].Seq)]
+		if isSingle || records[i].Seq < max(first, 1) { // skip the creation record too; the topic is stored separately
 			continue
 		}
 		m, err := encodeSingle(p, &records[i])
@@ -333,57 +343,4 @@ func (l *Log) publishAuxiliary(ctx context.Context, p *partitionState, msgs ...*
 		p.dropWriteCache()
 	}
 	return err
-}
-
-// eraseMessage makes all replicas overwrite a message.
-func (l *Log) eraseMessage(ctx context.Context, stream string, streamSeq uint64) error {
-	for {
-		err := l.requestRemoval(ctx, stream, l.eraseSubject(stream), fmt.Sprintf(`{"seq":%d}`, streamSeq))
-		if err == nil || errors.Is(err, nats.ErrPermissionViolation) {
-			return err
-		}
-		// The erasure may have succeeded even though the reply was lost.
-		if _, look := l.getFromLeader(ctx, stream, getMessageRequest{Seq: streamSeq}); errors.Is(look, errNoMessage) {
-			return nil
-		}
-		if ctx.Err() != nil || ctxtime.Sleep(ctx, eraseRetryDelay) != nil {
-			return unreachableError(stream, err)
-		}
-	}
-}
-
-// eraseSubject returns the API subject for erasing one message of a stream.
-func (l *Log) eraseSubject(stream string) string { return l.apiPrefix + "STREAM.MSG.DELETE." + stream }
-
-// purgeSubject returns the API subject for purging a stream.
-func (l *Log) purgeSubject(stream string) string { return l.apiPrefix + "STREAM.PURGE." + stream }
-
-// requestRemoval sends one erase or purge request to a stream's leader. It fails immediately on a permission
-// violation.
-func (l *Log) requestRemoval(ctx context.Context, stream, subject, request string) error {
-	ctx, stop := l.denials.watch(ctx, subject)
-	defer stop()
-	ctx, cancel := l.canceler.begin(ctx, stream)
-	defer cancel()
-	reply, err := l.nc.RequestWithContext(ctx, subject, []byte(request))
-	if denied := explainDenial(ctx, nil); err != nil && denied != nil {
-		return fmt.Errorf("%w: %w", roomlog.ErrRefused, denied)
-	}
-	if err != nil {
-		return err
-	}
-	var answer struct {
-		Error   *jetstream.APIError `json:"error"`
-		Success bool                `json:"success"`
-	}
-	if err := json.Unmarshal(reply.Data, &answer); err != nil {
-		return err
-	}
-	if answer.Error != nil {
-		return answer.Error
-	}
-	if !answer.Success {
-		return fmt.Errorf("JetStream did not report success for the request %s with body %s", subject, request)
-	}
-	return nil
 }

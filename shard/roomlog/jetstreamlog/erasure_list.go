@@ -34,12 +34,12 @@ func decodeErasureList(m message) (list erasureList, err error) {
 	return list, nil
 }
 
-// message encodes the list of records that await erasure as a NATS message that replaces the partition's previous
-// list.
-func (list erasureList) message(p *partitionState) (*nats.Msg, error) {
+// erasureListMessage encodes the list of records that await erasure as a NATS message that replaces former.
+func (l *Log) erasureListMessage(p *partitionState, list erasureList, former message) (*nats.Msg, error) {
 	b, err := json.Marshal(list)
 	m := nats.NewMsg(unerasedSubject(p))
 	m.Data = b
 	m.Header.Set(headerRollup, "sub")
+	l.limitRollup(p, m, former)
 	return m, err
 }

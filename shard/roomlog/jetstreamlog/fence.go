@@ -49,12 +49,13 @@ func (p *partitionState) fenceFilter(narrow bool) string {
 
 // endInsideFence returns msgs, followed by a marker if the last message would not advance the partition's fence. The
 // caller holds p.mu.
-func (p *partitionState) endInsideFence(msgs []*nats.Msg) []*nats.Msg {
+func (l *Log) endInsideFence(p *partitionState, msgs []*nats.Msg) []*nats.Msg {
 	if !p.narrow || !strings.Contains(strings.TrimPrefix(msgs[len(msgs)-1].Subject, roomSubject(p, "")), ".") {
 		return msgs
 	}
 	marker := nats.NewMsg(roomSubject(p, "_wrote"))
 	marker.Header.Set(headerRollup, "sub")
+	l.omitCostlyRollup(p, marker)
 	return append(slices.Clip(msgs), marker)
 }
 
@@ -97,7 +98,7 @@ func (l *Log) narrowFenceIfDue(ctx context.Context, p *partitionState, records i
 	if now.Epoch != p.epoch || now.Released {
 		return errStale
 	}
-	m, err := ownerMessage(p, now.Owner, true)
+	m, err := l.ownerMessage(p, now.Owner, true, now.streamSeq)
 	if err != nil {
 		return err
 	}

@@ -48,7 +48,7 @@ func editMessages(t testing.TB, l *Log, n int) (head uint64) {
 		head++
 		err := errors.Join(l.Append(t.Context(), 0, 1, posted), l.Append(t.Context(), 0, 1, append(edited, record("go", head))))
 		if err == nil { // empty the erasure list, as Erase would after several minutes
-			list, _ := erasureList{}.message(l.partitions[0])
+			list, _ := l.erasureListMessage(l.partitions[0], erasureList{}, message{})
 			err = l.publishAuxiliary(t.Context(), l.partitions[0], list)
 		}
 		if err != nil {

@@ -180,6 +180,7 @@ type streamInfo struct {
 	} `json:"config"`
 	State struct {
 		LastSeq  uint64            `json:"last_seq"`
+		LastTime string            `json:"last_ts"`
 		Bytes    int64             `json:"bytes"`
 		Messages uint64            `json:"messages"`
 		Subjects map[string]uint64 `json:"subjects"`
@@ -216,5 +217,6 @@ func (l *Log) fetchInfo(ctx context.Context, stream, filter string, offset int) 
 	if info.Error != nil {
 		return info, info.Error
 	}
+	l.observeEnd(stream, info.State.LastSeq)
 	return info, nil
 }

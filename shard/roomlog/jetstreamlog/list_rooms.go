@@ -12,8 +12,8 @@ import (
 // servers allow at most 1,024 per request.
 const roomInfoBatchSize = 340
 
-// Rooms lists rooms by name.
-func (l *Log) Rooms(ctx context.Context, partition int, after string, limit int) ([]roomlog.RoomInfo, error) {
+// roomsFromStream implements Rooms without the read cache.
+func (l *Log) roomsFromStream(ctx context.Context, partition int, after string, limit int) ([]roomlog.RoomInfo, error) {
 	p, err := l.stateOf(partition)
 	if err != nil {
 		return nil, err
@@ -27,14 +27,8 @@ func (l *Log) Rooms(ctx context.Context, partition int, after string, limit int)
 	if err != nil {
 		return nil, err
 	}
-	first, found := slices.BinarySearch(names, after)
-	if found {
-		first++
-	}
-	names = names[first:]
-	names = names[:min(limit, len(names))]
 	var rooms []roomlog.RoomInfo
-	for chunk := range slices.Chunk(names, roomInfoBatchSize) {
+	for chunk := range slices.Chunk(pageOfNames(names, after, limit), roomInfoBatchSize) {
 		described, err := l.readRoomInfos(ctx, p, chunk, upTo)
 		if err != nil {
 			return nil, err
@@ -42,6 +36,16 @@ func (l *Log) Rooms(ctx context.Context, partition int, after string, limit int)
 		rooms = append(rooms, described...)
 	}
 	return rooms, nil
+}
+
+// pageOfNames returns at most limit of the sorted names, beginning after the given one.
+func pageOfNames(names []string, after string, limit int) []string {
+	first, found := slices.BinarySearch(names, after)
+	if found {
+		first++
+	}
+	names = names[first:]
+	return names[:min(limit, len(names))]
 }
 
 // roomNames returns the sorted names of a partition's rooms, and the stream's newest sequence. Each room has both a

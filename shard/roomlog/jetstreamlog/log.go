@@ -45,6 +45,10 @@ type Log struct {
 	calls      *activeCalls            // calls in progress
 	damage     roomlog.Damage          // partitions in which reads have found gaps
 	disks      diskReports             // free space of the embedded servers
+	caches     readCaches
+
+	streamEnds  map[string]*atomic.Uint64 // by record stream: a recent stream sequence; see rollups.go
+	rollupRange uint64                    // tests lower it
 
 	healthyAt   atomic.Pointer[time.Time] // when Inspect last queried the streams; nil if it found a fault
 	suspensions suspensions               // watched only if this process has an embedded server
@@ -122,11 +126,14 @@ func Open(opts Options) (*Log, error) {
 		budgets:   map[string]*budget{},
 		imports:   opts.Imports,
 
+		streamEnds:      map[string]*atomic.Uint64{},
+		rollupRange:     rollupRange,
 		upgradeFailures: roomlog.NewOutage(opts.Logger, "cannot upgrade the storage to version 4 of its format, so writes may become slower", ""),
 	}
 	for k := range recordStreams {
 		stream := recordStream(opts.Cluster, k)
 		l.leaders[stream], l.budgets[stream] = newLeaderCheck(), newBudget()
+		l.streamEnds[stream] = new(atomic.Uint64)
 	}
 	for p := range opts.Partitions {
 		base := fmt.Sprintf("%s.%d.", opts.Cluster, p)
@@ -192,6 +199,7 @@ func (l *Log) Close() error {
 	if l.calls.close() {
 		l.suspensions.stop()
 		l.nc.Close()
+		l.caches.running.Wait()
 	}
 	return nil
 }

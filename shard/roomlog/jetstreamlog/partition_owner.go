@@ -91,8 +91,8 @@ func (l *Log) newestSeq(ctx context.Context, p *partitionState, narrow bool) (ui
 	return m.streamSeq, err
 }
 
-// ownerMessage returns the message that replaces the partition's owner record with o.
-func ownerMessage(p *partitionState, o roomlog.Owner, narrow bool) (*nats.Msg, error) {
+// ownerMessage returns the message that replaces the partition's owner record at stream sequence former with o.
+func (l *Log) ownerMessage(p *partitionState, o roomlog.Owner, narrow bool, former uint64) (*nats.Msg, error) {
 	b, err := encodeOwner(o, narrow)
 	if err != nil {
 		return nil, err
@@ -100,6 +100,7 @@ func ownerMessage(p *partitionState, o roomlog.Owner, narrow bool) (*nats.Msg, e
 	m := nats.NewMsg(p.ownerSubject)
 	m.Data = b
 	m.Header.Set(headerRollup, "sub")
+	l.limitRollup(p, m, message{streamSeq: former})
 	return m, nil
 }
 
@@ -172,7 +173,7 @@ func sameOwner(a, b roomlog.Owner) bool {
 // returns the new record's stream sequence. It returns errStale if the stored record is no longer the expected one.
 // narrow selects the fence of the new record; the write itself uses that of the expected one.
 func (l *Log) overwriteOwner(ctx context.Context, p *partitionState, expected *ownerAt, to roomlog.Owner, narrow bool) (uint64, error) {
-	record, err := ownerMessage(p, to, narrow)
+	record, err := l.ownerMessage(p, to, narrow, expected.streamSeq)
 	if err != nil {
 		return 0, err
 	}
@@ -194,6 +195,7 @@ func (l *Log) overwriteOwner(ctx context.Context, p *partitionState, expected *o
 		}
 		if newest == expected.streamSeq {
 			taken := takeoverMarker(p)
+			l.omitCostlyRollup(p, taken)
 			expectNewest(taken, p.ownerSubject, expected.streamSeq)
 			msgs = []*nats.Msg{taken, record}
 		}
@@ -269,21 +271,21 @@ func (l *Log) tryRelease(ctx context.Context, p *partitionState, epoch uint64, r
 	if err := l.prepareWrite(ctx, p, epoch); err != nil {
 		return err
 	}
-	var o roomlog.Owner
+	var o ownerAt
 	if known := p.knownOwner.Load(); known != nil && known.Epoch == epoch && !known.Released {
-		o = known.Owner // use the cached owner record; if it is outdated, the server rejects the release
+		o = *known // use the cached owner record; if it is outdated, the server rejects the release
 	} else {
 		now, err := l.readOwner(ctx, p)
 		if err != nil {
 			return err
 		}
-		o = now.Owner
+		o = now
 	}
 	if o.Epoch != epoch || o.Released {
 		return fmt.Errorf("%w: epoch %d of %s", roomlog.ErrFenced, o.Epoch, o.Name)
 	}
 	o.Released, o.NextName, o.NextAddr, o.Handover = true, r.NextName, r.NextAddr, r.Handover
-	m, err := ownerMessage(p, o, p.narrow)
+	m, err := l.ownerMessage(p, o.Owner, p.narrow, o.streamSeq)
 	if err != nil {
 		return err
 	}

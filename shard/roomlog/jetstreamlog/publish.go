@@ -34,6 +34,7 @@ const (
 	headerEpoch  = "Px-Epoch"
 	headerRollup = "Nats-Rollup" // with "sub", the message replaces all earlier ones of its subject
 
+	headerTime       = "Nats-Time-Stamp"
 	headerExpected   = "Nats-Expected-Last-Subject-Sequence"
 	headerExpectedOf = "Nats-Expected-Last-Subject-Sequence-Subject"
 	headerBatch      = "Nats-Batch-Id"
@@ -96,6 +97,8 @@ func (l *Log) publish(ctx context.Context, w write) (uint64, error) {
 				return 0, fmt.Errorf("%w: %w", roomlog.ErrRefused, err)
 			}
 		case a.Error == nil:
+			l.observeEnd(w.stream, a.Seq)
+			l.deleteReplaced(w)
 			return a.Seq, nil
 		default:
 			err = a.Error
@@ -117,6 +120,7 @@ func (l *Log) publish(ctx context.Context, w write) (uint64, error) {
 						return 0, fmt.Errorf("%w: %w", roomlog.ErrUnknown, err)
 					}
 					if stored {
+						l.deleteReplaced(w)
 						return at, nil
 					}
 				}

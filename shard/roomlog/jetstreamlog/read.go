@@ -25,8 +25,8 @@ const catchUpTimeout = time.Second
 // errLagging means that a replica is behind the leader.
 var errLagging = errors.New("no replica has caught up")
 
-// Head returns a room's newest position, topic and settings (facts).
-func (l *Log) Head(ctx context.Context, partition int, room string) (at roomlog.Position, info roomlog.RoomInfo, err error) {
+// headFromStream implements Head without the read cache.
+func (l *Log) headFromStream(ctx context.Context, partition int, room string) (at roomlog.Position, info roomlog.RoomInfo, err error) {
 	p, err := l.stateOf(partition)
 	if err != nil {
 		return at, info, err
@@ -183,8 +183,8 @@ func (l *Log) lowerMinReadSeq(ctx context.Context, p *partitionState, seen uint6
 	return info.State.LastSeq
 }
 
-// Creation returns the record that created a room. If the message that held it was erased, only Room is set.
-func (l *Log) Creation(ctx context.Context, partition int, room string) (roomlog.Record, error) {
+// creationFromStream implements Creation without the read cache.
+func (l *Log) creationFromStream(ctx context.Context, partition int, room string) (roomlog.Record, error) {
 	none := roomlog.Record{Room: room}
 	p, err := l.stateOf(partition)
 	if err != nil {
@@ -218,15 +218,18 @@ func (l *Log) readCreation(ctx context.Context, p *partitionState, room string) 
 	if err != nil || records[0].Kind != roomlog.KindCreated {
 		return none, err
 	}
-	changed := singleRecords{log: l, partition: p, room: room, minStreamSeq: p.minReadSeq.Load()}
-	if deleted, is, err := changed.find(ctx, 0); is || err != nil {
-		return deleted, err
+	changed, err := l.newestMessages(ctx, p, singleSubject(p, room, 0))
+	if deleted, is := changed[singleSubject(p, room, 0)]; is {
+		records, err = decodeRecords(room, deleted)
+	}
+	if err != nil {
+		return none, err
 	}
 	return records[0], nil
 }
 
-// Read returns records with Seq >= from in ascending order.
-func (l *Log) Read(ctx context.Context, partition int, room string, from uint64, limit, maxBytes int) ([]roomlog.Record, error) {
+// readFromStream implements Read without the read cache.
+func (l *Log) readFromStream(ctx context.Context, partition int, room string, from uint64, limit, maxBytes int) ([]roomlog.Record, error) {
 	p, err := l.stateOf(partition)
 	if err != nil {
 		return nil, err
@@ -244,8 +247,8 @@ func (l *Log) Read(ctx context.Context, partition int, room string, from uint64,
 	return l.readPage(ctx, p, room, from, head.Seq, limit, maxBytes, streamPos{head.Seq, headAt})
 }
 
-// ReadBack returns the newest records with Seq < before in ascending order.
-func (l *Log) ReadBack(ctx context.Context, partition int, room string, before uint64, limit, maxBytes int) ([]roomlog.Record, error) {
+// readBackFromStream implements ReadBack without the read cache.
+func (l *Log) readBackFromStream(ctx context.Context, partition int, room string, before uint64, limit, maxBytes int) ([]roomlog.Record, error) {
 	p, err := l.stateOf(partition)
 	if err != nil {
 		return nil, err

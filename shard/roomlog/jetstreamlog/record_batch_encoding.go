@@ -82,12 +82,15 @@ type recordRange struct {
 
 // decodeRecordRange parses a NATS message's headers for the range of records that it holds.
 func decodeRecordRange(m message) (s recordRange, err error) {
-	for header, into := range map[string]*uint64{headerFirst: &s.first, headerLast: &s.last, headerEpoch: &s.epoch} {
-		if *into, err = strconv.ParseUint(m.header.Get(header), 10, 64); err != nil {
-			return s, damagedError(m, err)
+	parse := func(header string) uint64 {
+		n, parseErr := strconv.ParseUint(m.header.Get(header), 10, 64)
+		if parseErr != nil {
+			err = damagedError(m, parseErr)
 		}
+		return n
 	}
-	return s, nil
+	s = recordRange{first: parse(headerFirst), last: parse(headerLast), epoch: parse(headerEpoch)}
+	return s, err
 }
 
 // damagedError returns the error for a message that cannot be decoded.
@@ -103,18 +106,25 @@ func decodeRecords(room string, m message) ([]roomlog.Record, error) {
 	}
 	var records []roomlog.Record
 	for line := range bytes.SplitSeq(m.data, []byte("\n")) {
-		var b recordBody
-		if err := json.Unmarshal(line, &b); err != nil {
+		r, err := decodeRecord(room, roomlog.Position{Seq: s.first + uint64(len(records)), Epoch: s.epoch}, line)
+		if err != nil {
 			return nil, damagedError(m, err)
 		}
-		records = append(records, roomlog.Record{
-			Room: room, Seq: s.first + uint64(len(records)), Epoch: s.epoch, Kind: b.Kind, Own: b.Own, User: b.User, ID: b.ID, Time: b.Time, Content: b.Content,
-		})
+		records = append(records, r)
 	}
 	if newest := records[len(records)-1].Seq; newest != s.last {
 		return nil, damagedError(m, fmt.Errorf("it ends at %d, not %d", newest, s.last))
 	}
 	return records, nil
+}
+
+// decodeRecord decodes one line of a NATS message.
+func decodeRecord(room string, at roomlog.Position, line []byte) (roomlog.Record, error) {
+	var b recordBody
+	err := json.Unmarshal(line, &b)
+	return roomlog.Record{
+		Room: room, Seq: at.Seq, Epoch: at.Epoch, Kind: b.Kind, Own: b.Own, User: b.User, ID: b.ID, Time: b.Time, Content: b.Content,
+	}, err
 }
 
 // decodePosition returns the position of a message's last record.

@@ -36,6 +36,7 @@ func decodeFacts(m message) (facts map[string]string, err error) {
 // settings are read here.
 func (l *Log) factsMessages(ctx context.Context, p *partitionState, records []roomlog.Record) (msgs []*nats.Msg, err error) {
 	changed, hadVisit := map[string]map[string]string{}, map[string]bool{}
+	former := map[string]message{}
 	for i := range records {
 		r := &records[i]
 		set := r.RoomFacts()
@@ -48,7 +49,8 @@ func (l *Log) factsMessages(ctx context.Context, p *partitionState, records []ro
 			if err != nil {
 				return nil, err
 			}
-			if facts, err = decodeFacts(newest[factsSubject(p, r.Room)]); err != nil {
+			former[r.Room] = newest[factsSubject(p, r.Room)]
+			if facts, err = decodeFacts(former[r.Room]); err != nil {
 				return nil, err
 			}
 			hadVisit[r.Room] = facts[comms.FactVisit] != ""
@@ -73,6 +75,8 @@ func (l *Log) factsMessages(ctx context.Context, p *partitionState, records []ro
 		}
 		if keepsFormer { // old versions may contain private text, so eraseOldVersions must find them
 			m.Header.Del(headerRollup)
+		} else {
+			l.limitRollup(p, m, former[room])
 		}
 		msgs = append(msgs, m)
 	}

@@ -135,7 +135,7 @@ func (l *Log) tryCut(ctx context.Context, p *partitionState, epoch uint64, room 
 		return err
 	}
 	list[room] = append([]uint64{}, list[room]...) // list the room even if it has no changed records
-	listed, err := list.message(p)
+	listed, err := l.erasureListMessage(p, list, newest[unerasedSubject(p)])
 	if err != nil {
 		return err
 	}
@@ -150,7 +150,7 @@ func (l *Log) findPurgeBound(ctx context.Context, p *partitionState, room string
 	if err != nil {
 		return 0, err
 	}
-	for at, err = l.seekRecord(ctx, p.stream, roomSubject(p, room), first, streamPos{head.Seq, headAt}); err == nil; {
+	for at, err = l.seekWithHints(ctx, p, room, first, streamPos{head.Seq, headAt}); err == nil; {
 		m, err := l.getFromLeader(ctx, p.stream, getMessageRequest{Seq: at, NextFor: roomSubject(p, room)})
 		if err != nil {
 			return 0, err

@@ -17,9 +17,12 @@ import (
 	"positivity-exchange/shard/roomlog/jetstreamlog"
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 	"positivity-exchange/shard/roomlog/memlog"
+	"positivity-exchange/shard/roomlog/roomlogtest"
 	"positivity-exchange/shard/roomlog/sqlitelog"
 	"positivity-exchange/shard/roomlog/transfer"
 )
+
+const partitions = roomlogtest.WorkloadPartitions
 
 func TestMain(m *testing.M) {
 	natstest.Main()
@@ -105,10 +108,10 @@ type passKey struct{}
 // the run, because the partitions are copied one at a time.
 func runRandomMigration(t *testing.T, seed uint64, source, target roomlog.Log, rounds int) {
 	rng := rand.New(rand.NewPCG(seed, 1))
-	w := &workload{t: t, rng: rng}
+	w := &roomlogtest.Workload{T: t, Rand: rng}
 	work := func(n int) {
 		for range n {
-			w.step()
+			w.Step()
 		}
 	}
 	live := true
@@ -124,16 +127,16 @@ func runRandomMigration(t *testing.T, seed uint64, source, target roomlog.Log, r
 		switch n := rng.IntN(10); {
 		case round == 0 || n == 0:
 			tracker := NewTracker(busy, partitions)
-			w.log, w.boot, m = tracker, fmt.Sprint("boot", round), New(tracker, flaky)
+			w.Log, w.Boot, m = tracker, fmt.Sprint("boot", round), New(tracker, flaky)
 			must(t, m.prepare(t.Context()))
 		case n == 1:
-			w.log, w.boot = source, fmt.Sprint("foreign", round)
+			w.Log, w.Boot = source, fmt.Sprint("foreign", round)
 			work(10)
-			w.log, w.boot = m.from, fmt.Sprint("boot", round)
+			w.Log, w.Boot = m.from, fmt.Sprint("boot", round)
 		case n == 2:
 			live = false
 			finishAndCompare(t, m, source, target)
-			live, w.boot = true, fmt.Sprint("boot", round)
+			live, w.Boot = true, fmt.Sprint("boot", round)
 		}
 		work(rng.IntN(40))
 		for _, p := range m.partitions {
@@ -283,14 +286,14 @@ func TestPassesRunConcurrentlyWithWrites(t *testing.T) {
 	t.Parallel()
 	source, target := memlog.NewStore().Open(), memlog.NewStore().Open()
 	tracker := NewTracker(source, partitions)
-	w := &workload{t: t, rng: rand.New(rand.NewPCG(1, 2)), log: tracker, boot: "b"}
+	w := &roomlogtest.Workload{T: t, Rand: rand.New(rand.NewPCG(1, 2)), Log: tracker, Boot: "b"}
 	writing, done := context.WithCancel(t.Context())
 	var writer sync.WaitGroup
 	defer writer.Wait()
 	writer.Go(func() {
 		defer done()
 		for range 2000 {
-			w.step()
+			w.Step()
 		}
 	})
 	m := New(tracker, target)
@@ -303,12 +306,12 @@ func TestPassesRunConcurrentlyWithWrites(t *testing.T) {
 // history writes the first steps of a fixed workload to a new log, and then other steps that depend on the seed.
 func history(t *testing.T, steps, otherSteps int, seed uint64) *Tracker {
 	tracker := NewTracker(memlog.NewStore().Open(), partitions)
-	w := &workload{t: t, rng: rand.New(rand.NewPCG(5, 5)), log: tracker, boot: "b"}
+	w := &roomlogtest.Workload{T: t, Rand: rand.New(rand.NewPCG(5, 5)), Log: tracker, Boot: "b"}
 	for i := range steps + otherSteps {
 		if i == steps {
-			w.rng = rand.New(rand.NewPCG(seed, 6))
+			w.Rand = rand.New(rand.NewPCG(seed, 6))
 		}
-		w.step()
+		w.Step()
 	}
 	return tracker
 }

@@ -72,6 +72,9 @@ func (a *Agent) runNodes(ctx context.Context) error {
 		return err
 	}
 	defer log.Close()
+	if err := a.cacheReads(ctx, log); err != nil {
+		return err
+	}
 	needed := a.nodePorts(a.file.State())
 	if a.nodes.Load() == nil { // Otherwise the caller already listens.
 		needed.tcp = append(needed.tcp, a.opts.SSH)
@@ -97,6 +100,17 @@ func (a *Agent) runNodes(ctx context.Context) error {
 			return err
 		}
 	}
+}
+
+// cacheReads builds the read cache. The shards wait for it, because opening their rooms without it would slow all machines.
+func (a *Agent) cacheReads(ctx context.Context, log roomlog.Log) error {
+	waiting, stopWaiting := context.WithCancel(ctx)
+	defer stopWaiting()
+	if a.nodes.Load() != nil { // Chat is paused for the switch from SQLite, whose copied rooms are quick to read.
+		stopWaiting()
+	}
+	a.cfg.BuildReadCache(waiting, log, app.CacheForShards, a.opts.OnChecking)
+	return ctx.Err()
 }
 
 // serveStreams runs the nodes on the replicated rooms until they end, ctx does, or the machine is isolated.

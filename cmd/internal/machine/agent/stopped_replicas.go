@@ -170,6 +170,8 @@ func OpenSurvivors(ctx context.Context, cfg app.Config, survivors []string, temp
 	if err != nil {
 		return nil, errors.Join(err, replicas.Close())
 	}
+	cfg.Data = tempDir // The survivors' directories must not change.
+	cfg.BuildReadCache(ctx, r.Log, app.CacheForRecovery, nil)
 	if err := r.findLosses(ctx); err != nil {
 		return nil, errors.Join(err, r.Close())
 	}

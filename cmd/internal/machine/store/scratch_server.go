@@ -14,7 +14,7 @@ import (
 )
 
 // scratchSubdirectory is where a scratchServer keeps its files within the store's directory.
-const scratchSubdirectory = "check"
+const scratchSubdirectory = "check/scratch"
 
 // scratchServer is a temporary NATS server without ports, which interprets message files for px.
 type scratchServer struct {

@@ -1,0 +1,183 @@
+package jetstreamlog
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"positivity-exchange/resources/atomicfile"
+	"positivity-exchange/shard/roomlog/jetstreamlog/readcache"
+)
+
+// A cache that outlives its process saves the next start from fetching the whole stream, but it keeps the text that is
+// deleted meanwhile. Only a process that runs a replica of the stream therefore keeps its cache: erasure waits for that
+// machine anyway. All other caches have no name, and start as a copy of the kept one if the machine has it.
+
+// maxCacheReserve is the free space that caches leave to the rooms. On a small disk, they leave a tenth.
+const maxCacheReserve = 2 << 30
+
+// cacheLifetime tells whether a cache outlives its process.
+type cacheLifetime int
+
+const (
+	temporary cacheLifetime = iota
+	kept
+)
+
+// cacheFile is the file of a cache's items.
+type cacheFile struct {
+	*os.File
+	closer   io.Closer
+	lifetime cacheLifetime
+}
+
+func (f cacheFile) dir() string { return filepath.Dir(f.Name()) }
+
+// cachePosition is what a follower needs to continue from a snapshot.
+type cachePosition struct {
+	Anchors, Doubted []anchor
+	Replicas         []string
+}
+
+// keptPaths returns the files of a stream's kept cache.
+func (c *readCaches) keptPaths(stream string) (items, snapshot string) {
+	base := filepath.Join(c.opts.KeptDir, stream)
+	return base + ".items", base + ".index"
+}
+
+// ownsKeptCaches reports whether this process runs the machine's server, and may thus change CacheOptions.KeptDir.
+func (l *Log) ownsKeptCaches() bool {
+	return l.caches.opts.KeptDir != "" && l.embedded != nil && l.embedded.LocalName != ""
+}
+
+// lifetimeFor returns the lifetime of a cache whose stream has replicas on the given servers.
+func (l *Log) lifetimeFor(replicas []string) cacheLifetime {
+	if l.ownsKeptCaches() && slices.ContainsFunc(replicas, l.embedded.isLocal) {
+		return kept
+	}
+	return temporary
+}
+
+// removeKeptCache deletes the names of a stream's kept cache. A follower that has it open can still use it.
+func (l *Log) removeKeptCache(stream string) {
+	if !l.ownsKeptCaches() {
+		return
+	}
+	items, snapshot := l.caches.keptPaths(stream)
+	if err := errors.Join(os.RemoveAll(snapshot), os.RemoveAll(items)); err != nil {
+		l.logger.Warn("cannot delete an outdated read cache, which may contain deleted text", "err", err)
+	}
+}
+
+// openFile opens the follower's file, which may have to hold that many more bytes.
+func (f *follower) openFile(lifetime cacheLifetime, bytes uint64) error {
+	c := &f.log.caches
+	if lifetime == kept {
+		items, _ := c.keptPaths(f.stream)
+		if err := os.MkdirAll(c.opts.KeptDir, 0o700); err != nil {
+			return err
+		}
+		file, err := os.OpenFile(items, os.O_RDWR|os.O_CREATE, 0o600)
+		if err != nil {
+			return err
+		}
+		f.file = cacheFile{file, file, kept}
+	} else {
+		spool, err := atomicfile.NewSpool(c.opts.TempDir)
+		if err != nil {
+			return err
+		}
+		f.file = cacheFile{spool.File, spool, temporary}
+	}
+	if c.opts.ForExport { // An export is about half as large as the streams.
+		bytes += bytes * recordStreams / 2
+	}
+	return f.checkSpace(bytes)
+}
+
+// checkSpace returns an error if the cache's disk cannot spare that many more bytes.
+func (f *follower) checkSpace(bytes uint64) error {
+	measure := f.log.caches.opts.DiskSpace
+	if measure == nil {
+		return nil
+	}
+	free, size := measure(f.file.dir())
+	needed := min(max(size/10, 2*minReserve), maxCacheReserve) + bytes
+	if size > 0 && free < needed {
+		return fmt.Errorf("the disk of %s has %d MB free, but the cache requires %d MB; free some space", f.file.dir(), free>>20, needed>>20)
+	}
+	return nil
+}
+
+// startEmpty gives a new follower an empty cache.
+func (f *follower) startEmpty(info streamInfo) error {
+	f.log.removeKeptCache(f.stream)
+	f.anchors, f.replicas = []anchor{{}}, info.servers()
+	if err := f.openFile(f.log.lifetimeFor(f.replicas), uint64(info.State.Bytes)); err != nil {
+		return err
+	}
+	f.cache = readcache.New(f.file.File)
+	return f.cache.Flush()
+}
+
+// startFromKept gives a new follower the machine's kept cache, or a copy of it.
+func (f *follower) startFromKept(info streamInfo) error {
+	items, snapshot := f.log.caches.keptPaths(f.stream)
+	encoded, err := os.ReadFile(snapshot) // The items must be read later, so that they are no older.
+	if err != nil {
+		return err
+	}
+	if f.log.ownsKeptCaches() {
+		err = f.openFile(kept, 0)
+	} else {
+		err = f.copyFile(items, uint64(info.State.Bytes))
+	}
+	if err != nil {
+		return err
+	}
+	cache, at, err := readcache.Resume[cachePosition](f.file.File, encoded)
+	if err != nil {
+		return err
+	}
+	f.cache, f.anchors, f.doubted, f.replicas = cache, at.Anchors, at.Doubted, at.Replicas
+	if f.hasOtherReplicas(info) {
+		return errors.New("the stream's replicas have changed")
+	}
+	return nil
+}
+
+// copyFile fills a temporary file with the items at path.
+func (f *follower) copyFile(path string, streamBytes uint64) error {
+	source, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	defer source.Close()
+	if err := f.openFile(temporary, streamBytes); err != nil {
+		return err
+	}
+	_, err = io.Copy(f.file.File, source)
+	return err
+}
+
+// save stores the snapshot of a kept cache. If that fails, the next start only takes longer.
+func (f *follower) save() {
+	if f.file.lifetime != kept {
+		return
+	}
+	f.mu.RLock()
+	encoded, err := readcache.Snapshot(f.cache, cachePosition{f.anchors, f.doubted, f.replicas})
+	f.mu.RUnlock()
+	if err == nil {
+		err = f.file.Sync() // fails if the cache was closed
+	}
+	if _, path := f.log.caches.keptPaths(f.stream); err == nil {
+		err = atomicfile.Replace(path, encoded)
+	}
+	if err != nil {
+		f.log.logger.Debug("cannot save the index of a read cache", "stream", f.stream, "err", err)
+	}
+}

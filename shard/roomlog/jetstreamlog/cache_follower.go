@@ -1,0 +1,289 @@
+package jetstreamlog
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"positivity-exchange/resources/ctxtime"
+	"positivity-exchange/shard/internal/ctxsync"
+	"positivity-exchange/shard/roomlog/jetstreamlog/readcache"
+)
+
+// A read cache may answer only if the stream would give the same answer. Two rules ensure that.
+//
+// The stream may have lost messages that are cached, and stored others in their place. Each fetch therefore starts at
+// the newest cached message, the anchor. If the stream has it with the same time stamp, the histories agree up to there.
+// If the anchor is missing, px may have removed it. The follower then goes back to an earlier anchor, and expects to find
+// the successors of all messages that it went back over.
+//
+// A part of a stream is no state that the stream ever had: it can end inside an atomic batch, or between a removed message
+// and its successor. Reads therefore wait for a fetch that reaches the end of a replica.
+
+const (
+	// A replica accepts no writes during a fetch, so fetches are small. They shrink further after a timeout.
+	minFetchBytes, maxFetchBytes = 64 << 10, 512 << 10
+	maxFetchMessages             = 4096
+	// fetchTimeout is short, because all reads of a stream wait while a fetch goes to a replica that has failed.
+	fetchTimeout = 2 * normalReplyTime
+	// keptAnchors is how far a follower can at least go back.
+	keptAnchors = 1024
+)
+
+var (
+	errCacheBehind   = errors.New("the read cache has more messages to fetch")
+	errCacheDiverged = errors.New("the stream no longer has messages that were cached")
+)
+
+// anchor identifies a message that a follower has applied. The zero anchor is the start of the stream.
+type anchor struct {
+	StreamSeq uint64
+	Time      string
+	Size      int
+	Item      readcache.Ref // 0 if the message has added none
+}
+
+// followState tells whether a cache holds a state that its stream has had.
+type followState int
+
+const (
+	fetching   followState = iota // the last fetch did not reach the end of its replica
+	settling                      // it did, but that replica may be behind one that answered earlier
+	consistent                    // reads are allowed
+)
+
+// follower keeps one read cache current.
+type follower struct {
+	log      *Log
+	stream   string
+	file     cacheFile
+	replicas []string // the stream's servers when the cache was built
+	failure  atomic.Pointer[error]
+	applied  atomic.Uint64 // number of messages
+
+	steps     *ctxsync.Shared[uint64] // runs one step at a time, and thus guards this group of fields
+	fetchSize int
+	settleAt  uint64    // the stream sequence at which settling ends
+	aheadAt   time.Time // since when the replicas have ended before the anchor; zero if they do not
+
+	mu      sync.RWMutex // only steps change these fields
+	cache   *readcache.Cache
+	anchors []anchor // in stream order; never empty
+	doubted []anchor // the messages that the follower went back over
+	state   followState
+}
+
+// close ends the use of the cache, and returns the cause.
+func (f *follower) close(cause error) error {
+	if f.failure.CompareAndSwap(nil, &cause) && f.file.closer != nil {
+		f.file.closer.Close()
+	}
+	return cause
+}
+
+// err returns the cause for which the cache was closed, or nil.
+func (f *follower) err() error {
+	if cause := f.failure.Load(); cause != nil {
+		return *cause
+	}
+	return nil
+}
+
+func (f *follower) newest() anchor { return f.anchors[len(f.anchors)-1] }
+
+// reach returns once a fetch that began after the call has left the cache consistent, at or beyond a stream sequence.
+func (f *follower) reach(ctx context.Context, streamSeq uint64) error {
+	for began := time.Now(); f.err() == nil; {
+		reached, err := f.steps.Do(ctx, func() (uint64, error) { return f.step(ctx) })
+		if err == nil && reached >= streamSeq {
+			return nil
+		}
+		if errors.Is(err, errCacheBehind) {
+			began = time.Now()
+			continue
+		}
+		if err == nil {
+			err = errLagging
+		}
+		if ctxtime.Backoff(ctx, began, time.Millisecond) != nil {
+			return unreachableError(f.stream, err)
+		}
+	}
+	return f.err()
+}
+
+// reachLeader is like reach, for the end of the leader that sent info. If nothing is new, it makes no server load a block.
+func (f *follower) reachLeader(ctx context.Context, info streamInfo) error {
+	f.mu.RLock()
+	newest, state := f.newest(), f.state
+	f.mu.RUnlock()
+	hasSameTime := newest.StreamSeq == 0 || newest.Time == info.State.LastTime
+	if state == consistent && newest.StreamSeq == info.State.LastSeq && hasSameTime {
+		return f.err()
+	}
+	return f.reach(ctx, info.State.LastSeq)
+}
+
+// step fetches and applies messages once. If the cache is then consistent, it returns its newest stream sequence.
+func (f *follower) step(ctx context.Context) (uint64, error) {
+	ctx, cancel := context.WithTimeout(ctx, f.log.calls.scale(fetchTimeout))
+	defer cancel()
+	from := f.newest()
+	found, err := f.fetch(ctx, from)
+	if err != nil {
+		return 0, err
+	}
+	isAtEnd := len(found) == 0 || found[len(found)-1].header.Get("Nats-Num-Pending") == "0"
+	if from.StreamSeq > 0 {
+		if err := f.checkAnchor(ctx, from, found); err != nil {
+			return 0, err
+		}
+		found = found[1:]
+	}
+	if len(found) == 0 && !isAtEnd { // The replica cannot read its newest messages.
+		return 0, errLagging
+	}
+	if !isAtEnd {
+		f.setState(fetching)
+	}
+	if err := f.apply(found); err != nil {
+		return 0, f.close(err)
+	}
+	if !isAtEnd {
+		return 0, errCacheBehind
+	}
+	return f.newest().StreamSeq, f.settle(ctx)
+}
+
+// fetch returns the messages of any replica, starting with an anchor.
+func (f *follower) fetch(ctx context.Context, from anchor) ([]message, error) {
+	request := getMessageRequest{Seq: max(from.StreamSeq, 1), Batch: maxFetchMessages, MaxBytes: from.Size + f.fetchSize}
+	found, _, err := f.log.getFromReplica(ctx, f.stream, request)
+	if err != nil {
+		f.fetchSize = max(f.fetchSize/2, minFetchBytes)
+	} else {
+		f.fetchSize = min(f.fetchSize+minFetchBytes, maxFetchBytes)
+	}
+	return found, err
+}
+
+// checkAnchor returns nil if the fetched messages start with the anchor.
+func (f *follower) checkAnchor(ctx context.Context, from anchor, found []message) error {
+	if len(found) == 0 {
+		return f.checkLostTail(ctx, from)
+	}
+	f.aheadAt = time.Time{}
+	switch {
+	case found[0].streamSeq != from.StreamSeq:
+		return f.goBack()
+	case found[0].header.Get(headerTime) != from.Time:
+		return f.close(errCacheDiverged)
+	}
+	return nil
+}
+
+// checkLostTail returns the error for a replica that ends before the anchor. Usually that replica is only behind.
+func (f *follower) checkLostTail(ctx context.Context, from anchor) error {
+	if f.aheadAt.IsZero() {
+		f.aheadAt = time.Now()
+	}
+	if time.Since(f.aheadAt) > catchUpTimeout {
+		if end, err := f.leaderEnd(ctx); err == nil && end < from.StreamSeq {
+			return f.close(errCacheDiverged)
+		}
+	}
+	return errLagging
+}
+
+func (f *follower) leaderEnd(ctx context.Context) (uint64, error) {
+	info, err := f.log.fetchInfo(ctx, f.stream, "", 0)
+	if err == nil && !f.log.trustsLeader(info) {
+		err = errNoMajority
+	}
+	return info.State.LastSeq, err
+}
+
+// goBack chooses an earlier anchor, twice as far back each time. Applying messages again does no harm.
+func (f *follower) goBack() error {
+	if len(f.anchors) == 1 {
+		return f.close(errCacheDiverged)
+	}
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	keep := max(len(f.anchors)-len(f.doubted)-1, 1)
+	f.doubted = append(f.doubted, f.anchors[keep:]...)
+	f.anchors, f.state = f.anchors[:keep], fetching
+	return errCacheBehind
+}
+
+func (f *follower) apply(found []message) error {
+	if len(found) == 0 {
+		return nil
+	}
+	if err := f.checkSpace(0); err != nil {
+		return err
+	}
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	for _, m := range found {
+		f.anchors = append(f.anchors, anchor{m.streamSeq, m.header.Get(headerTime), len(m.data), cacheMessage(f.cache, m)})
+	}
+	if len(f.anchors) > 2*keptAnchors {
+		f.anchors = slices.Delete(f.anchors, 0, len(f.anchors)-keptAnchors)
+	}
+	f.applied.Add(uint64(len(found)))
+	f.log.caches.applied.Add(uint64(len(found)))
+	if err := f.cache.Flush(); err != nil {
+		f.state = fetching
+		return f.close(err) // before anything can be saved
+	}
+	return nil
+}
+
+// settle is called at the end of a replica, and returns nil if the cache is consistent.
+func (f *follower) settle(ctx context.Context) (err error) {
+	if f.state == consistent {
+		return nil
+	}
+	if f.state == fetching {
+		if f.settleAt, err = f.leaderEnd(ctx); err != nil {
+			return err
+		}
+		f.setState(settling)
+	}
+	if f.newest().StreamSeq < f.settleAt {
+		return errLagging
+	}
+	var doubted []readcache.Ref
+	for _, a := range f.doubted {
+		if a.Item != 0 {
+			doubted = append(doubted, a.Item)
+		}
+	}
+	if f.cache.HasAny(doubted) {
+		return f.close(errCacheDiverged)
+	}
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.doubted, f.state = nil, consistent
+	return nil
+}
+
+func (f *follower) setState(state followState) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.state = state
+}
+
+// view calls read if the cache is consistent.
+func (f *follower) view(read func(*readcache.Cache) error) error {
+	f.mu.RLock()
+	defer f.mu.RUnlock()
+	if f.state != consistent {
+		return errCacheBehind
+	}
+	return read(f.cache)
+}

@@ -1,0 +1,270 @@
+package jetstreamlog
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/sync/semaphore"
+
+	"positivity-exchange/resources/ctxtime"
+	"positivity-exchange/shard/internal/ctxsync"
+	"positivity-exchange/shard/roomlog"
+)
+
+// Reads keep a cache current, but they cannot wait for one to be built, and an unread cache would keep deleted text. One
+// goroutine per stream therefore builds the cache, polls for new messages, and replaces the cache when necessary.
+
+const (
+	// A cache polls every busyPollInterval while its stream gets busyMessages between polls, so that no read has much to fetch.
+	idlePollInterval, busyPollInterval = 10 * time.Second, time.Second
+	busyMessages                       = 200
+
+	// stallTimeout is how long a cache may fail to advance although its stream has a leader. It allows for an election.
+	stallTimeout     = 15 * time.Second
+	maxRebuildDelay  = 10 * time.Minute
+	concurrentBuilds = 2
+	// snapshotMessages is about the most that a stream's cache fetches again after a crash.
+	snapshotMessages = 10_000
+	// minGarbage is the size of the replaced items from which a cache is rebuilt, if they are most of its file.
+	minGarbage = 16 << 20
+)
+
+var (
+	errCacheClosed  = errors.New("the read cache is closed")
+	errCacheSkipped = errors.New("a replica has skipped messages, and may be damaged")
+)
+
+// CacheOptions configures Log.CacheReads.
+type CacheOptions struct {
+	KeptDir   string                               // where the machine keeps its caches between runs; may be empty
+	TempDir   string                               // the preferred directory for other caches; may be empty
+	DiskSpace func(dir string) (free, size uint64) // size is 0 if unknown; may be nil
+	// ForExport leaves enough of the disk free for an export of all rooms.
+	ForExport bool
+}
+
+// readCaches holds the read caches of a Log.
+type readCaches struct {
+	followers [recordStreams]atomic.Pointer[follower] // nil while the stream has no cache
+	applied   atomic.Uint64                           // see CachedMessages
+
+	opts    CacheOptions
+	builds  *semaphore.Weighted
+	running sync.WaitGroup
+}
+
+// CacheReads copies all rooms to the local disk, and keeps them current until Close. A read then costs what it returns,
+// however long the streams are. Results do not change, and reads use the streams while a cache is unavailable. The
+// channel is closed when each stream is cached, or has failed once. Call CacheReads at most once.
+func (l *Log) CacheReads(opts CacheOptions) <-chan struct{} {
+	c := &l.caches
+	c.opts, c.builds = opts, semaphore.NewWeighted(concurrentBuilds)
+	failures := roomlog.NewOutage(l.logger, "cannot keep a read cache, so reading old rooms is slow; retrying", "")
+	var firstAttempts sync.WaitGroup
+	for k := range min(recordStreams, len(l.partitions)) {
+		firstAttempts.Add(1)
+		c.running.Go(func() { l.maintainCache(l.calls.ctx, k, failures, sync.OnceFunc(firstAttempts.Done)) })
+	}
+	built := make(chan struct{})
+	c.running.Go(func() {
+		firstAttempts.Wait()
+		close(built)
+	})
+	return built
+}
+
+// CachedMessages returns how many NATS messages the read caches have fetched so far.
+func (l *Log) CachedMessages() uint64 { return l.caches.applied.Load() }
+
+// maintainCache keeps a cache of the k-th stream until ctx ends.
+func (l *Log) maintainCache(ctx context.Context, k int, failures *roomlog.Outage, attempted func()) {
+	stream, slot := recordStream(l.cluster, k), &l.caches.followers[k]
+	install := func(f *follower) {
+		if former := slot.Swap(f); former != nil {
+			former.close(errCacheClosed) //nolint:errcheck // close returns its argument
+		}
+	}
+	defer install(nil)
+	open := l.resumeCache
+	for delay := time.Second; ; {
+		f, err := open(ctx, stream)
+		install(f)
+		attempted()
+		if err == nil {
+			openedAt := time.Now()
+			err, open = f.poll(ctx), l.buildCache
+			if time.Since(openedAt) > maxRebuildDelay {
+				delay = time.Second
+			}
+		}
+		if err != nil && !isOutage(err) && ctx.Err() == nil {
+			l.removeKeptCache(stream)
+			failures.Observe(err, "stream", stream)
+			delay = min(2*delay, maxRebuildDelay)
+		}
+		if ctxtime.Sleep(ctx, delay) != nil {
+			return
+		}
+	}
+}
+
+// isOutage reports whether an error is due to the servers and not to the cache. Other parts of px report outages.
+func isOutage(err error) bool {
+	return errors.Is(err, roomlog.ErrNoAnswer) && !errors.Is(err, errLagging)
+}
+
+// leaderInfo returns the information of a stream that has a leader.
+func (l *Log) leaderInfo(ctx context.Context, stream string) (streamInfo, error) {
+	ctx, cancel := context.WithTimeout(ctx, l.calls.scale(readTimeout))
+	defer cancel()
+	for began := time.Now(); ; {
+		info, err := l.awaitInfo(ctx, stream, "", 0)
+		if err != nil || !info.isLeaderless() {
+			return info, err
+		}
+		if ctxtime.Backoff(ctx, began, 20*time.Millisecond) != nil {
+			return info, unreachableError(stream, errNoMajority)
+		}
+	}
+}
+
+// resumeCache continues from the machine's kept cache if that is usable, and otherwise builds a new one.
+func (l *Log) resumeCache(ctx context.Context, stream string) (*follower, error) {
+	if l.caches.opts.KeptDir != "" {
+		f, err := l.openCache(ctx, stream, (*follower).startFromKept)
+		if err == nil || isOutage(err) || ctx.Err() != nil {
+			return f, err
+		}
+		if !errors.Is(err, fs.ErrNotExist) {
+			l.logger.Info("cannot use the stored read cache; building a new one", "stream", stream, "err", err)
+		}
+	}
+	return l.buildCache(ctx, stream)
+}
+
+// buildCache reads a whole stream into a new cache.
+func (l *Log) buildCache(ctx context.Context, stream string) (*follower, error) {
+	f, err := l.openCache(ctx, stream, (*follower).startEmpty)
+	if err != nil {
+		return nil, err
+	}
+	if err := f.checkCount(ctx); err != nil {
+		return nil, f.close(err)
+	}
+	return f, nil
+}
+
+// openCache returns a follower that has caught up from where start has put it.
+func (l *Log) openCache(ctx context.Context, stream string, start func(*follower, streamInfo) error) (*follower, error) {
+	info, err := l.leaderInfo(ctx, stream)
+	if err != nil {
+		return nil, err
+	}
+	if err := l.caches.builds.Acquire(ctx, 1); err != nil {
+		return nil, err
+	}
+	defer l.caches.builds.Release(1)
+	f := &follower{log: l, stream: stream, steps: ctxsync.NewShared[uint64](), fetchSize: maxFetchBytes / 2}
+	if err = start(f, info); err == nil {
+		err = f.advance(ctx, info)
+	}
+	if err != nil {
+		return nil, f.close(err)
+	}
+	return f, nil
+}
+
+// advance is like reachLeader, but continues for as long as messages arrive.
+func (f *follower) advance(ctx context.Context, info streamInfo) error {
+	timeout := stallTimeout
+	if info.Config.Replicas <= 1 {
+		timeout = f.log.calls.scale(readTimeout)
+	}
+	for {
+		before := f.applied.Load()
+		limited, cancel := context.WithTimeout(ctx, timeout)
+		err := f.reachLeader(limited, info)
+		cancel()
+		if err == nil || f.applied.Load() == before {
+			return err
+		}
+	}
+}
+
+// checkCount compares a new cache with the leader, because a replica silently skips messages that it cannot read.
+func (f *follower) checkCount(ctx context.Context) error {
+	info, err := f.log.leaderInfo(ctx, f.stream)
+	newer := info.State.LastSeq - min(f.newest().StreamSeq, info.State.LastSeq)
+	if err == nil && f.applied.Load()+newer < info.State.Messages {
+		return errCacheSkipped
+	}
+	return err
+}
+
+// poll keeps the cache current. It returns nil if the cache is to be rebuilt, and can answer reads until then.
+func (f *follower) poll(ctx context.Context) error {
+	defer f.save()
+	var saveAt uint64
+	for interval := busyPollInterval; f.err() == nil; {
+		before := f.applied.Load()
+		if before >= saveAt {
+			f.save()
+			saveAt = before + snapshotMessages
+		}
+		if err := ctxtime.Tick(ctx, interval); err != nil {
+			return err
+		}
+		if err := f.checkSpace(0); err != nil {
+			return f.close(err)
+		}
+		info, err := f.log.leaderInfo(ctx, f.stream)
+		if err == nil {
+			err = f.advance(ctx, info)
+		}
+		if errors.Is(err, errLagging) { // Every read would wait for this cache in vain.
+			if _, leaderErr := f.leaderEnd(ctx); leaderErr == nil {
+				return f.close(err)
+			}
+		}
+		if err == nil && f.needsRebuild(info) {
+			return nil
+		}
+		interval = idlePollInterval
+		if f.applied.Load()-before >= busyMessages {
+			interval = busyPollInterval
+		}
+	}
+	return f.err()
+}
+
+// needsRebuild reports whether the cache is mostly garbage, or the stream has other replicas.
+func (f *follower) needsRebuild(info streamInfo) bool {
+	f.mu.RLock()
+	defer f.mu.RUnlock()
+	size, garbage := f.cache.Size()
+	return garbage > max(size/2, minGarbage) || f.hasOtherReplicas(info)
+}
+
+// hasOtherReplicas reports whether this machine has gained or lost its replica, or the stream has a new one that has caught
+// up. That may replace a damaged or diverged replica, from which the cache has read.
+func (f *follower) hasOtherReplicas(info streamInfo) bool {
+	isNew := func(r replica) bool {
+		return !r.isSilent(followerTimeout) && r.Lag <= eraseMaxLag && !slices.Contains(f.replicas, r.Name)
+	}
+	hasNew := isNew(replica{Name: info.Cluster.Leader}) || slices.ContainsFunc(info.Cluster.Replicas, isNew)
+	return hasNew || f.file.lifetime != f.log.lifetimeFor(info.servers())
+}
+
+// servers returns the names of the servers that have a replica of the stream.
+func (i *streamInfo) servers() []string {
+	names := []string{i.Cluster.Leader}
+	for _, r := range i.Cluster.Replicas {
+		names = append(names, r.Name)
+	}
+	return names
+}

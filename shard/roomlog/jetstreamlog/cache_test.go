@@ -1,0 +1,328 @@
+package jetstreamlog
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"github.com/nats-io/nats.go"
+
+	"positivity-exchange/comms"
+	"positivity-exchange/resources/testkit/testlevel"
+	"positivity-exchange/resources/testkit/testwait"
+	"positivity-exchange/shard/roomlog"
+	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
+	"positivity-exchange/shard/roomlog/jetstreamlog/readcache"
+	"positivity-exchange/shard/roomlog/roomlogtest"
+)
+
+// awaitCache waits until a partition's cache is current.
+func awaitCache(t *testing.T, l retryLog, partition int) *follower {
+	t.Helper()
+	testwait.Until(t, "a current cache", func() bool {
+		return l.viewCache(t.Context(), partition, asLeader, func(*readcache.Cache) error { return nil })
+	})
+	return l.caches.followers[partition].Load()
+}
+
+func withCache(t *testing.T, l retryLog) *follower {
+	t.Helper()
+	<-l.CacheReads(CacheOptions{TempDir: t.TempDir()})
+	return awaitCache(t, l, 0)
+}
+
+func setFact(room string, seq uint64, key, value string) roomlog.Record {
+	return roomlog.Record{Room: room, Seq: seq, Kind: roomlog.KindSet, Content: roomlog.SetContent("", comms.Fact{Key: key, Value: value})}
+}
+
+func mustAppend(t *testing.T, l retryLog, records ...roomlog.Record) {
+	t.Helper()
+	mustSucceed(t, l.Append(t.Context(), 0, 1, records))
+}
+
+func expectRecords(t *testing.T, l retryLog, want int) {
+	t.Helper()
+	if got, err := l.Read(t.Context(), 0, "go", 1, 100, 1<<20); err != nil || len(got) != want {
+		t.Fatalf("read %d records, %v; want %d", len(got), err, want)
+	}
+}
+
+func TestLongConformanceWithCacheAndWithoutRollups(t *testing.T) {
+	testlevel.Long(t)
+	t.Parallel()
+	plain, dir := implementationAt(natstest.Start(t, natstest.Config{}).URL()), t.TempDir()
+	cached := plain
+	cached.Processes = false
+	cached.Open = func(spec string) (roomlog.Log, error) {
+		log, err := plain.Open(spec)
+		if err == nil {
+			log.(retryLog).Log.rollupRange = 0
+			<-log.(retryLog).CacheReads(CacheOptions{TempDir: dir})
+		}
+		return log, err
+	}
+	roomlogtest.Test(t, cached)
+}
+
+func TestCostOfQuietRoomIsIndependentOfOtherRooms(t *testing.T) {
+	t.Parallel()
+	const blocks, blockBytes = 10, 8 << 20
+	s := natstest.Start(t, natstest.Config{})
+	l, ctx := openOwned(t, s.URL()), t.Context()
+	l.rollupRange = 10
+	mustAppend(t, l, setFact("go", 1, "role.ada", "owner"), roomlog.Record{Room: "busy", Kind: roomlog.KindCreated})
+	mustAppend(t, l, record("go", 2))
+	for seq := range uint64(16 * blocks) {
+		mustAppend(t, l, roomlog.Record{Room: "busy", Seq: seq + 1, Kind: roomlog.KindMessage, Content: strings.Repeat("x", blockBytes/16)})
+	}
+	mustAppend(t, l, record("go", 3))
+	withCache(t, l)
+	old := record("go", 2)
+	old.Epoch = 1
+	for _, action := range []struct {
+		name string
+		do   func()
+	}{
+		{"read", func() { expectRecords(t, l, 3) }},
+		{"ban", func() { mustAppend(t, l, setFact("go", 4, "role.eve", "banned")) }},
+		{"erase", func() {
+			mustAppend(t, l, record("go", 5), old.WithText(""))
+			mustSucceed(t, l.Erase(ctx, 0, 1))
+		}},
+		{"release", func() { mustSucceed(t, l.Release(ctx, 0, 1, roomlog.Release{})) }},
+	} {
+		s.Stop() // empties the server's caches
+		s.Start(t)
+		awaitCache(t, l, 0)
+		before := s.BytesRead(t)
+		action.do()
+		if read := (s.BytesRead(t) - before) / blockBytes; read >= blocks-1 {
+			t.Errorf("%s: the server has read %d blocks of %d", action.name, read, blocks)
+		}
+	}
+}
+
+func TestReplacedMessagesAreDeletedWithoutRollups(t *testing.T) {
+	t.Parallel()
+	url, ctx := natstest.Start(t, natstest.Config{}).URL(), t.Context()
+	l := createRoomAsAda(t, mustOpen(t, Options{URL: url, Cluster: "px", Partitions: 1, TimeoutFactor: natstest.TimeoutFactor}))
+	l.rollupRange = 0
+	for seq := range uint64(5) {
+		mustAppend(t, l, setFact("go", seq+1, "role.eve", fmt.Sprint(seq)))
+		mustAppend(t, l)
+	}
+	mustSucceed(t, l.Release(ctx, 0, 1, roomlog.Release{}))
+	l.calls.wg.Wait()
+	p := l.partitions[0]
+	for _, subject := range []string{factsSubject(p, "go"), p.ownerSubject, p.takeoverSubject} {
+		if count, err := l.countVersions(ctx, p, subject); count != 1 || err != nil {
+			t.Errorf("%s has %d messages, %v; want 1", subject, count, err)
+		}
+	}
+
+	// A diverged replica could name any message as the predecessor.
+	before, err := l.awaitInfo(ctx, p.stream, "", 0)
+	mustSucceed(t, err)
+	for seq := range before.State.LastSeq {
+		if err := l.deleteFormer(ctx, p.stream, factsSubject(p, "go"), fmt.Sprint(seq+1)); !errors.Is(err, errNoMessage) {
+			mustSucceed(t, err)
+		}
+	}
+	if after, err := l.awaitInfo(ctx, p.stream, "", 0); err != nil || after.State.Messages != before.State.Messages {
+		t.Errorf("wrong predecessors have left %d of %d messages, %v", after.State.Messages, before.State.Messages, err)
+	}
+}
+
+func TestDamagedCacheIsReplaced(t *testing.T) {
+	t.Parallel()
+	l := openOwned(t, natstest.Start(t, natstest.Config{}).URL())
+	mustAppend(t, l, record("go", 1), record("go", 2))
+	damaged := withCache(t, l)
+	mustSucceed(t, damaged.file.Truncate(100))
+	for damaged.err() == nil { // On a busy machine, a read may not wait for the cache.
+		expectRecords(t, l, 2)
+	}
+	awaitCache(t, l, 0)
+	expectRecords(t, l, 2)
+}
+
+// openAsMachine opens a log that keeps its caches in dir, like the process that runs one of the servers.
+func openAsMachine(t *testing.T, opts Options, dir string) retryLog {
+	t.Helper()
+	l := mustOpen(t, opts)
+	testwait.Until(t, "a leader", func() bool {
+		info, err := l.leaderInfo(t.Context(), l.partitions[0].stream)
+		l.embedded = &Embedded{LocalName: info.Cluster.Leader}
+		return err == nil
+	})
+	<-l.CacheReads(CacheOptions{KeptDir: dir})
+	return l
+}
+
+func TestKeptCacheFetchesOnlyNewMessages(t *testing.T) {
+	t.Parallel()
+	opts := Options{URL: natstest.Start(t, natstest.Config{}).URL(), Cluster: "px", Partitions: 1, TimeoutFactor: natstest.TimeoutFactor}
+	writer, dir := createRoomAsAda(t, mustOpen(t, opts)), t.TempDir()
+	secret := roomlog.Record{Room: "go", Seq: 1, Epoch: 1, Kind: roomlog.KindMessage, Content: "the password"}
+	mustAppend(t, writer, secret)
+	for seq := range uint64(29) {
+		mustAppend(t, writer, record("go", seq+2))
+	}
+	hasSecret := func() bool {
+		data, err := os.ReadFile(filepath.Join(dir, "px-records-0.items"))
+		mustSucceed(t, err)
+		return bytes.Contains(data, []byte(secret.Content))
+	}
+	openAsMachine(t, opts, dir).Close()
+	mustAppend(t, writer, record("go", 31), secret.WithText(""))
+
+	command := mustOpen(t, opts)
+	<-command.CacheReads(CacheOptions{KeptDir: dir, TempDir: t.TempDir()})
+	if !hasSecret() {
+		t.Error("a command has changed the machine's cache")
+	}
+	for name, l := range map[string]retryLog{"command": command, "machine": openAsMachine(t, opts, dir)} {
+		expectRecords(t, l, 31)
+		if got := l.CachedMessages(); got != 3 {
+			t.Errorf("the %s has fetched %d messages, want the 3 of the deletion", name, got)
+		}
+	}
+	if hasSecret() {
+		t.Error("the cache keeps text that was deleted while its machine was down")
+	}
+}
+
+func TestMachineWithoutReplicaKeepsNoCache(t *testing.T) {
+	t.Parallel()
+	opts := Options{URL: natstest.Start(t, natstest.Config{}).URL(), Cluster: "px", Partitions: 1, TimeoutFactor: natstest.TimeoutFactor}
+	dir := t.TempDir()
+	openAsMachine(t, opts, dir).Close()
+	l := mustOpen(t, opts)
+	l.embedded = &Embedded{LocalName: "former replica"}
+	<-l.CacheReads(CacheOptions{KeptDir: dir, TempDir: dir})
+	awaitCache(t, l, 0)
+	if files, err := os.ReadDir(dir); err != nil || len(files) > 0 {
+		t.Errorf("the directory has %v, %v; want nothing", files, err)
+	}
+}
+
+func TestCacheLeavesNearlyFullDisk(t *testing.T) {
+	t.Parallel()
+	l, dir := openOwned(t, natstest.Start(t, natstest.Config{}).URL()), t.TempDir()
+	var free atomic.Uint64
+	free.Store(1 << 30)
+	<-l.CacheReads(CacheOptions{TempDir: dir, DiskSpace: func(string) (uint64, uint64) { return free.Load(), 1 << 30 }})
+	first := awaitCache(t, l, 0)
+	if files, err := os.ReadDir(dir); err != nil || len(files) > 0 {
+		t.Errorf("the cache has named files: %v, %v", files, err)
+	}
+	free.Store(90 << 20)
+	mustAppend(t, l, record("go", 1))
+	expectRecords(t, l, 1)
+	testwait.Until(t, "the end of the cache's file", func() bool { return errors.Is(first.file.Sync(), os.ErrClosed) })
+	free.Store(1 << 30)
+	awaitCache(t, l, 0)
+}
+
+// The stream has lost a ban. The message that took its sequence is gone too, so no time stamp shows the difference.
+func TestCacheNoticesLostMessageBehindRemovedOne(t *testing.T) {
+	t.Parallel()
+	l, ctx := openOwned(t, natstest.Start(t, natstest.Config{}).URL()), t.Context()
+	mustAppend(t, l, setFact("go", 0, "role.eve", "banned"))
+	f := withCache(t, l)
+	_, err := f.steps.Do(ctx, func() (uint64, error) { // keeps the cache from polling meanwhile
+		return 0, errors.Join(l.Release(ctx, 0, 1, roomlog.Release{}), l.eraseMessage(ctx, f.stream, f.newest().StreamSeq))
+	})
+	mustSucceed(t, err)
+	if _, info, err := l.Head(ctx, 0, "go"); err != nil || info.Facts != nil {
+		t.Errorf("the room's settings are %v, %v; want none", info.Facts, err)
+	}
+}
+
+func TestCacheIsNotBuiltFromReplicaThatSkipsAnEdit(t *testing.T) {
+	t.Parallel()
+	s := natstest.Start(t, natstest.Config{})
+	l, edited := openOwned(t, s.URL()), record("go", 1)
+	mustAppend(t, l, edited)
+	mustAppend(t, l, record("go", 2), edited.WithText("corrected"))
+	s.Stop()
+	blocks, err := filepath.Glob(filepath.Join(s.Config.Dir, "jetstream/*/streams/*-records-0/msgs/1.blk"))
+	mustSucceed(t, err)
+	data, err := os.ReadFile(blocks[0])
+	mustSucceed(t, err)
+	mustSucceed(t, os.WriteFile(blocks[0], bytes.Replace(data, []byte("corrected"), []byte("corrupted"), 1), 0o600))
+	s.Start(t)
+	<-l.CacheReads(CacheOptions{TempDir: t.TempDir()})
+	retryNoAnswer(func() error {
+		_, err = l.buildCache(t.Context(), l.partitions[0].stream)
+		return err
+	})
+	if !errors.Is(err, errCacheSkipped) {
+		t.Errorf("building the cache: got %v, want %v", err, errCacheSkipped)
+	}
+}
+
+func newTestCache(t testing.TB) *readcache.Cache {
+	file, err := os.Create(filepath.Join(t.TempDir(), "cache"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { file.Close() })
+	return readcache.New(file)
+}
+
+func TestWhenCacheIsRebuilt(t *testing.T) {
+	for _, tc := range []struct {
+		name     string
+		leader   string
+		follower replica
+		topics   int // of 1 MiB each
+		want     bool
+	}{
+		{"election", "b", replica{Name: "a"}, 2, false},
+		{"replacement", "a", replica{Name: "c"}, 0, true},
+		{"replacement leads", "c", replica{Name: "a"}, 0, true},
+		{"replacement is still copying", "a", replica{Name: "c", Lag: 5000}, 0, false},
+		{"leader lacks the name of a stopped server", "a", replica{Name: "unknown", Offline: true}, 0, false},
+		{"garbage", "a", replica{Name: "b"}, 18, true},
+	} {
+		f := &follower{log: &Log{}, cache: newTestCache(t), replicas: []string{"a", "b"}}
+		for range tc.topics {
+			cacheMessage(f.cache, message{subject: "px.0.go.topic", data: make([]byte, 1<<20)})
+			mustSucceed(t, f.cache.Flush())
+		}
+		var info streamInfo
+		info.Cluster.Leader, info.Cluster.Replicas = tc.leader, []replica{tc.follower}
+		if got := f.needsRebuild(info); got != tc.want {
+			t.Errorf("%s: got %v, want %v", tc.name, got, tc.want)
+		}
+	}
+}
+
+// Whatever another program has published, the cache returns no other records than the stream's decoder does.
+func FuzzCacheMessage(f *testing.F) {
+	f.Add("px.0.go", "1", "2", []byte("{\"kind\":1}\n{\"content\":\"x\"}"))
+	f.Add("px.0.go", "1", "18446744073709551615", []byte("{}"))
+	f.Add("px.0.go.begins", "0", "18446744073709551615", []byte("{}"))
+	f.Add("px.0.go.m.0.1", "", "", []byte("x"))
+	f.Fuzz(func(t *testing.T, subject, first, last string, data []byte) {
+		header := nats.Header{headerFirst: {first}, headerLast: {last}, headerEpoch: {"1"}, headerRoomFirstSeq: {last}}
+		m, cache := message{subject: subject, streamSeq: 1, header: header, data: data}, newTestCache(t)
+		cacheMessage(cache, m)
+		room := cache.Find(0, "go")
+		if cache.Flush() != nil || room == nil || room.Condition != readcache.Usable {
+			return
+		}
+		records, _ := decodeRecords("go", m) // none if it is damaged
+		for _, want := range records {
+			if got, err := (cachedRoom{room, "go"}).record(want.Seq); want.Seq > 0 && got != want {
+				t.Errorf("got %+v, %v; want %+v", got, err, want)
+			}
+		}
+	})
+}
