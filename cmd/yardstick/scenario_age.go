@@ -24,8 +24,6 @@ import (
 // The other scenarios start with little history. This one shows which costs grow with the years.
 
 const (
-	// idleTime ends before the shards begin to index their unused partitions.
-	idleTime = 15 * time.Second
 	// scanTime follows the indexing. The shards scan their newly opened partitions as they do every hour, and NATS drops
 	// its caches, which last two minutes.
 	scanTime = 130 * time.Second
@@ -57,6 +55,7 @@ func measureAge(b *bench, f *metrics) error {
 			run := ageRun{bench: b, ctx: b.Context.Context}
 			run.cluster = &agedCluster{storage: storage(name), px: b.px, dir: filepath.Join(b.dir, "aged"), logTo: b.logTo}
 			err := run.measure(messages)
+			run.addOwnCPU()
 			for i, m := range run.results {
 				f.add(fmt.Sprintf("%s %d: %s", name, messages, m.name), m.values[0])
 				if i < len(first) && first[i].values[0] > 0 {
@@ -82,7 +81,7 @@ type ageRun struct {
 	cluster    *agedCluster
 	user       *client.Session
 	commandCPU time.Duration // of the current step's px command
-	idleCores  float64       // of the servers, for the bystanders and for nothing
+	spent      []spentCPU
 	results    metrics
 
 	mu    sync.Mutex
@@ -105,9 +104,9 @@ func (r *ageRun) steps() []ageStep {
 		}
 	}
 	return []ageStep{
-		{"idle", 1, wait(idleTime)},
 		{"indexing", 1, func(int) error { return r.awaitIndex() }},
 		{"scans", 1, wait(scanTime)},
+		{"idle", 1, wait(4 * r.Duration("duration"))},
 		{"ban", quietRooms, func(n int) error {
 			return r.user.SetFact(r.ctx, quietRoom(n), comms.Fact{Key: comms.FactRole + leaver, Value: comms.RoleBanned})
 		}},
@@ -205,7 +204,6 @@ func (r *ageRun) takeWaits() []float64 {
 }
 
 // record measures a step. Its time is the median of the repetitions. CPU time and bytes are the totals of all servers.
-// After the step "idle", the CPU time excludes what that step has needed for the same duration.
 func (r *ageRun) record(step ageStep) error {
 	before := map[int]stress.Activity{}
 	for _, p := range r.cluster.servers {
@@ -233,18 +231,32 @@ func (r *ageRun) record(step ageStep) error {
 		total.BytesRead += after.BytesRead - before[p.pid()].BytesRead
 		total.PeakMemory = max(total.PeakMemory, after.PeakMemory)
 	}
-	seconds := time.Since(stepBegan).Seconds()
+	r.spent = append(r.spent, spentCPU{step.name, total.CPU.Seconds(), time.Since(stepBegan).Seconds()})
 	_, median, _ := minMedianMax(took)
 	waits := r.takeWaits()
 	r.results.add(step.name+", ms", median)
-	r.results.add(step.name+", CPU s", total.CPU.Seconds()-r.idleCores*seconds)
+	r.results.add(step.name+", CPU s", total.CPU.Seconds())
 	r.results.add(step.name+", MB read", float64(total.BytesRead)/1e6)
 	r.results.add(step.name+", peak MB of a server", float64(total.PeakMemory)/1e6)
 	r.results.add(step.name+", bystanders' p99 ms", waits[len(waits)*99/100])
-	if step.name == "idle" {
-		r.idleCores = total.CPU.Seconds() / seconds
-	}
 	return nil
+}
+
+// spentCPU is the CPU time and the duration of a step, in seconds.
+type spentCPU struct {
+	step      string
+	cpu, wall float64
+}
+
+// addOwnCPU adds each step's CPU time without the share of the bystanders, which the step "idle" has measured.
+func (r *ageRun) addOwnCPU() {
+	i := slices.IndexFunc(r.spent, func(s spentCPU) bool { return s.step == "idle" })
+	if i < 0 {
+		return
+	}
+	for _, s := range r.spent[1:] { // The start has no bystanders.
+		r.results.add(s.step+", own CPU s", s.cpu-s.wall*r.spent[i].cpu/r.spent[i].wall)
+	}
 }
 
 // awaitIndex waits until the shards have indexed all their partitions.
