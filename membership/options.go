@@ -52,6 +52,9 @@ type Options struct {
 	OutlastsRejection bool
 	// OutlastsOtherStorage does the same if a node has another LogID, for storage that a majority of machines has confirmed.
 	OutlastsOtherStorage bool
+
+	// OnClockReading receives another host's time, and when it was requested. It must not block, and may be nil.
+	OnClockReading func(host string, unixMilli int64, sent time.Time)
 }
 
 // defaultPort is the default gossip port, the same as memberlist's.
@@ -84,7 +87,7 @@ func (c *Cluster) memberlistConfig(host, advertise string, port int) *memberlist
 	cfg.EnableCompression, cfg.UDPBufferSize = false, 1400
 	cfg.Label, cfg.SecretKey = c.opts.Cluster, c.opts.Secret
 	d := delegate{c}
-	cfg.Delegate, cfg.Events, cfg.Merge, cfg.Alive = d, d, d, d
+	cfg.Delegate, cfg.Events, cfg.Merge, cfg.Alive, cfg.Ping = d, d, d, d, d
 	cfg.Logger = slog.NewLogLogger(c.logger.Handler(), slog.LevelDebug)
 	return cfg
 }

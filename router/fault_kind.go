@@ -27,6 +27,7 @@ var faultKinds = []struct {
 	{"replica-damaged", faultPattern(`the replicas on machine \S+ (are damaged|have diverged)`)},
 	{"disk-slow", faultPattern(`the disk of machine \S+ is slow or hangs`)},
 	{"cpu-slow", faultPattern(`machine \S+ is short of CPU time`)},
+	{"clock", faultPattern(`the clock of .* differs from `)},
 	{"tls-expired", faultPattern(`the TLS certificate has expired|.* cannot be reached at .*certificate of .* expired on `)},
 	{"unreachable", faultPattern(`(shard|router) .* cannot be reached at `)},
 	{"tls-unused", faultPattern(`the new TLS certificate is not used`)},

@@ -29,6 +29,7 @@ func TestFaultKind(t *testing.T) {
 		{"unreachable", "shard s2 cannot be reached at h:1: no answer"},
 		{"tls-expired", "shard s2 cannot be reached at h:1: the certificate of h:1 expired on 2026-01-01"},
 		{"tls-expired", "the TLS certificate has expired, so clients and other members refuse it"},
+		{"clock", "the clock of machine m3c6929 at 10.0.0.3 differs from the majority"},
 		{"cpu-slow", "machine m3c6929 is short of CPU time"},
 		{"disk-slow", "the disk of machine m3c6929 is slow or hangs"},
 		{"replica-damaged", "the replicas on machine m3c6929 are damaged"},

@@ -75,7 +75,7 @@ func (a *actor) enterRoomWith(lookUp headSource, name string, action room.Action
 		case err == nil, action == room.ActCreate && errors.Is(err, roomlog.ErrNoRoom):
 			err = nil
 			if !a.Router {
-				err = known.WithoutExpiredSanctions(time.Now()).Allowed(&a.Person, action)
+				err = s.server.inEffect(&known).Allowed(&a.Person, action)
 			}
 			due := a.dueRecord(&known, action, err == nil)
 			if (err != nil || due != nil) && r != nil {

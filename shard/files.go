@@ -160,7 +160,7 @@ func (s *Server) sweepFilesPeriodically(ctx context.Context) {
 		table, self := s.opts.Gossip.Table(), s.opts.Gossip.Self()
 		err := sweepFiles(ctx, s.opts.Log, sweepGrace, func(partition int) bool {
 			owner, ok := table.Owner(partition)
-			return ok && owner.Boot == self.Boot
+			return ok && owner.Boot == self.Boot && !s.doubtsClock()
 		})
 		if err != nil && ctx.Err() == nil {
 			s.logger.Warn("cannot remove unused files; retrying in an hour", "err", err)

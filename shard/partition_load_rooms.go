@@ -186,7 +186,7 @@ func (p *partition) readRoom(ctx context.Context, name string) error {
 		p.rooms[name] = r
 		delete(p.prefetched.heads, name)
 		delete(p.prefetched.tails, name)
-		r.ExpireSanctions(time.Now()) // Lift expired bans and mutes before any new message.
+		p.expireSanctions(r, time.Now()) // Lift expired bans and mutes before any new message.
 		r.DeleteStaleClientState(p.server.opts.Accounts)
 		p.scheduleRoom(r)
 		p.ensureCommitter()

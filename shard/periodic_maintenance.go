@@ -142,7 +142,7 @@ func (p *partition) isMaintenanceDue(now time.Time) bool {
 func (p *partition) releaseThrottled(now time.Time, all bool) {
 	for _, r := range p.rooms {
 		r.ReleaseThrottled(&p.effects, now, all, func(person *room.Person) error { return actorOf(person).checkLogin() })
-		r.ExpireSanctions(now)
+		p.expireSanctions(r, now)
 		p.applyEffects(r)
 		p.scheduleRoom(r)
 	}

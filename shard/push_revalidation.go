@@ -42,7 +42,7 @@ func (s *Server) revalidatePushes(ctx context.Context, user string, pending []co
 			if err != nil {
 				return nil, err
 			}
-			rooms[call.Room] = facts.WithoutExpiredSanctions(time.Now())
+			rooms[call.Room] = s.inEffect(&facts)
 		}
 		if !s.mayBeNotified(rooms[call.Room], user) || s.opts.Accounts.IsBlocked(call.By) || !push.Wants(personal.Set, call) {
 			continue

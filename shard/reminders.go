@@ -26,7 +26,7 @@ type reminderTimes [membership.Partitions]atomic.Int64
 // pushReminders pushes the reminders of this shard's partitions when they are due, until ctx ends.
 func (s *Server) pushReminders(ctx context.Context) {
 	for ctxtime.Tick(ctx, time.Second) == nil {
-		if !s.opts.Accounts.HasPushTargets() {
+		if !s.opts.Accounts.HasPushTargets() || s.doubtsClock() {
 			continue
 		}
 		isServed := s.servedPartitions()

@@ -289,6 +289,9 @@ func (s *Server) reclaimExpiredSpace(ctx context.Context, id int, acquireErr err
 // makes timed bans expire, and the server would date the resulting records with that same wrong clock. The caller
 // holds eraseSlot.
 func (s *Server) hasRecentActivity(ctx context.Context) (bool, error) {
+	if s.doubtsClock() { // Recent records may have their dates from the same clock.
+		return false, nil
+	}
 	if s.clock.hasRecentRecord() { // Common case: no need to scan.
 		return true, nil
 	}
@@ -301,7 +304,7 @@ func (s *Server) hasRecentActivity(ctx context.Context) (bool, error) {
 			if err != nil {
 				return false, err
 			}
-			if len(newest) > 0 && newest[0].User != comms.NoticeUser && s.clock.observeRecord(time.UnixMilli(newest[0].Time)) {
+			if len(newest) > 0 && showsUserActivity(&newest[0]) && s.clock.observeRecord(time.UnixMilli(newest[0].Time)) {
 				return true, nil
 			}
 		}

@@ -1,6 +1,13 @@
 package shard
 
-import "time"
+import (
+	"time"
+
+	"positivity-exchange/comms"
+	"positivity-exchange/comms/later"
+	"positivity-exchange/shard/room"
+	"positivity-exchange/shard/roomlog"
+)
 
 // A machine may boot with a clock that is wrong by years, which would make retention delete every message. These
 // constants define when the clock is trusted.
@@ -48,3 +55,40 @@ func (c *clockGuard) hasRecentRecord() bool { return c.observeRecord(c.recordAt)
 
 // lastReading returns the last wall clock time passed to observe.
 func (c *clockGuard) lastReading() time.Time { return c.began.Add(c.uptime) }
+
+// doubtsClock reports whether other hosts contradict the wall clock. Call it after reading the time that is to be used.
+func (s *Server) doubtsClock() bool { return s.opts.DoubtsClock != nil && s.opts.DoubtsClock() }
+
+// recordTime returns the date for new records. It ignores a backward step that other hosts contradict, because the next
+// owner would expire those records early.
+func (s *Server) recordTime() time.Time {
+	now := time.Now()
+	unstepped := s.began.Round(0).Add(now.Sub(s.began))
+	if unstepped.Sub(now) > clockJumpThreshold && s.doubtsClock() {
+		return unstepped
+	}
+	return now
+}
+
+// expireSanctions lifts a room's expired bans and mutes, unless the clock is in doubt. The caller holds mu.
+func (p *partition) expireSanctions(r *openRoom, now time.Time) {
+	if r.HasSanctionsDue(now) && !p.server.doubtsClock() {
+		r.ExpireSanctions(now)
+	}
+}
+
+// inEffect returns a room's settings without the expired bans and mutes, unless the clock is in doubt.
+func (s *Server) inEffect(stored *room.Facts) *room.Facts {
+	if current := stored.WithoutExpiredSanctions(time.Now()); current != stored && !s.doubtsClock() {
+		return current
+	}
+	return stored
+}
+
+// showsUserActivity reports whether a user has caused a record. The shard marks a reminder as pushed in its user's name,
+// and a wrong clock makes all reminders due.
+func showsUserActivity(r *roomlog.Record) bool {
+	fact, _ := r.Fact()
+	entry, _ := later.Parse(fact.Key, fact.Value)
+	return r.User != comms.NoticeUser && entry.Stage != later.Pushed
+}

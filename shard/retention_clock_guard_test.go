@@ -3,6 +3,10 @@ package shard
 import (
 	"testing"
 	"time"
+
+	"positivity-exchange/comms"
+	"positivity-exchange/comms/later"
+	"positivity-exchange/shard/roomlog"
 )
 
 // TestRetentionRequiresTrustworthyClock covers wall clocks that are wrong by up to years.
@@ -41,5 +45,15 @@ func TestRetentionRequiresTrustworthyClock(t *testing.T) {
 				t.Errorf("got %v, want %v", got, test.want)
 			}
 		})
+	}
+}
+
+func TestPushedReminderDoesNotVouchForTheClock(t *testing.T) {
+	for stage, want := range map[later.Stage]bool{later.Waiting: true, later.Pushed: false, later.Seen: true} {
+		entry := later.Entry{Room: "go", Seq: 1, Sent: 1, Due: 2, Stage: stage}
+		content := roomlog.SetContent("changed a reminder", comms.Fact{Key: entry.Key(), Value: entry.Value()})
+		if got := showsUserActivity(&roomlog.Record{Kind: roomlog.KindSet, User: "ada", Content: content}); got != want {
+			t.Errorf("stage %d: got %t, want %t", stage, got, want)
+		}
 	}
 }

@@ -1,6 +1,7 @@
 package shard
 
 import (
+	"sync/atomic"
 	"testing"
 
 	"positivity-exchange/comms"
@@ -27,7 +28,13 @@ func TestBanExpiresWhileRoomIsUnloaded(t *testing.T) {
 	if err := log.Release(ctx, partition, 1, roomlog.Release{}); err != nil {
 		t.Fatal(err)
 	}
-	addr := serveOn(t, log)
+	var isDoubted atomic.Bool
+	isDoubted.Store(true)
+	addr := serveOn(t, log, func(s *Server) { s.opts.DoubtsClock = isDoubted.Load })
+	if got := login(t, addr, "bob").errorCode(comms.History{Room: "go", Limit: 1}); got != comms.CodeNotAllowed {
+		t.Errorf("while the clock is in doubt, bob gets %q", got)
+	}
+	isDoubted.Store(false)
 	bob, eve := login(t, addr, "bob"), login(t, addr, "eve")
 	for _, command := range []comms.Command{comms.History{Room: "go", Limit: 1}, comms.JoinRoom{Room: "go"}} {
 		if refused, is := bob.ask(command).(comms.Error); is {

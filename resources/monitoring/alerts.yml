@@ -17,7 +17,7 @@ groups:
 
       # Faults that have an alert of their own.
       - record: px:known_fault
-        expr: px:fault{kind=~"store-(read-only|missing|full|sqlite|away|no-majority|limit)|damaged|names|failing|replica|(cpu|disk)-slow|unreachable|backup|peers|tls-(expired|unused|untrusted)"}
+        expr: px:fault{kind=~"store-(read-only|missing|full|sqlite|away|no-majority|limit)|damaged|names|failing|replica|(cpu|disk)-slow|unreachable|backup|peers|clock|tls-(expired|unused|untrusted)"}
 
       # Each storage fault also causes faults of the kinds damaged, names and failing. Their alerts are suppressed in
       # that case, because their runbooks would give the wrong advice.
@@ -126,6 +126,14 @@ groups:
         annotations:
           summary: A machine is short of CPU time, or its disk is slow
           runbook: troubleshooting.md#pxmachineslow
+          description: *faults
+      - alert: PxClockWrong
+        expr: max by (job, kind) (px:known_fault{kind="clock"})
+        for: 3m
+        labels: {severity: warning}
+        annotations:
+          summary: The clock of a host differs from the others
+          runbook: troubleshooting.md#pxclockwrong
           description: *faults
       - alert: PxMemberUnreachable
         expr: max by (job, kind) (px:known_fault{kind="unreachable"})

@@ -85,6 +85,11 @@ func (f *Facts) WithoutExpiredSanctions(now time.Time) *Facts {
 	return &still
 }
 
+// HasSanctionsDue reports whether ExpireSanctions has anything to store.
+func (r *Room) HasSanctionsDue(now time.Time) bool {
+	return len(r.facts.expiredUsers(now)) > 0
+}
+
 // ExpireSanctions queues records that lift the expired bans and mutes. Storing expiry as an ordinary record means that
 // clients do not need a clock to know who is banned.
 func (r *Room) ExpireSanctions(now time.Time) {

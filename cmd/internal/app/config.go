@@ -94,6 +94,9 @@ type Config struct {
 	Replicas   router.Replicas // may be nil
 	Probes     *ProbePort      // already listens on HTTP; may be nil
 
+	// DoubtsClock is a machine's shard.Options.DoubtsClock. If it is nil, gossip decides.
+	DoubtsClock func() bool
+
 	// GivenFlags lists those of SharedFlags that the operator has set. A machine does not inherit them.
 	GivenFlags  []string
 	customRooms []comms.Room // content of RoomsFile, or the inherited list; set by Inherit

@@ -9,6 +9,7 @@ import (
 
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/rawconn"
+	"positivity-exchange/comms/server/clocks"
 	"positivity-exchange/comms/server/health"
 	"positivity-exchange/comms/server/peer"
 	"positivity-exchange/membership"
@@ -29,6 +30,7 @@ type node struct {
 	log      roomlog.Log
 	accounts *accountCache // shared by the nodes of the process
 	linker   *linker
+	clocks   clocks.Comparison
 	health   *health.Registry
 	logger   *slog.Logger
 
@@ -87,6 +89,7 @@ func newNode(cfg Config, role membership.Role, client string, log roomlog.Log) (
 		Cluster: cfg.Cluster, Name: cfg.Name, Role: role, Client: advertised, Public: public, Boot: m.boot,
 		MachineTLS: m.tlsState.machines != nil, Unhurried: cfg.onMachine, Lateness: func() time.Duration { return m.liveness.Lateness() },
 		Bind: cfg.Gossip, Advertise: advertiseHost(cfg.Advertise), Join: cfg.Join, Dir: cfg.Data, DirHasStorage: !roomlog.IsRemote(log),
+		OnClockReading:    m.clocks.Observe,
 		OutlastsRejection: cfg.onMachine, OutlastsOtherStorage: cfg.onMachine && roomlog.IsRemote(log),
 		Secret: m.secret.Present, LogID: log.Identity(), StoreCheck: storeCheck{m}, Linker: m.linker, Transport: gossip, Logger: logger,
 	})
@@ -121,6 +124,8 @@ func (m *node) join(ctx context.Context, g *group) error {
 	}
 	if m.cfg.onMachine {
 		g.Go("encryption", m.watchEncryption)
+	} else {
+		g.Go("clocks", m.watchClocks)
 	}
 	if err := m.liveness.Register(ctx); err != nil {
 		return err

@@ -3,6 +3,7 @@ package machine
 import (
 	"time"
 
+	"positivity-exchange/comms/server/clocks"
 	"positivity-exchange/membership"
 )
 
@@ -91,6 +92,10 @@ type Report struct {
 	Settings Settings `json:"settings,omitempty"`
 
 	Generations Generations `json:"generations,omitempty"`
+
+	// Releases up to 0.9.0 send neither of these.
+	Time  int64          `json:"time,omitempty"` // by the machine's clock, in Unix milliseconds
+	Clock clocks.Finding `json:"clock,omitzero"` // about that clock
 
 	Integrity Integrity         `json:"integrity,omitzero"` // empty from releases that do not check their replicas
 	Failing   map[string]string `json:"failing,omitempty"`  // the errors of the background steps that keep failing, by step

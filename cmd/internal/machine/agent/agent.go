@@ -13,6 +13,7 @@ import (
 	"positivity-exchange/cmd/internal/app"
 	"positivity-exchange/cmd/internal/machine"
 	"positivity-exchange/cmd/internal/machine/store"
+	"positivity-exchange/comms/server/clocks"
 )
 
 // ErrRemoved is returned by a machine that was removed from its cluster, or replaced.
@@ -63,6 +64,7 @@ type Agent struct {
 	peers   peerReports
 	foreign foreignCalls
 	rivals  rivals
+	clock   clockWatch
 	abort   context.CancelCauseFunc // makes Run return an error; set by Run
 
 	store    atomic.Pointer[store.Store]      // nil until the store has started
@@ -142,6 +144,10 @@ func New(ctx context.Context, cfg app.Config, opts Options) (*Agent, error) {
 	a.measureDisk()     // Reports begin before the store starts, and would describe the disk as full.
 	a.client = machine.NewClient(a.keys)
 	a.cfg.Cluster, a.cfg.Replicas = state.Cluster, a
+	a.cfg.DoubtsClock = func() bool {
+		_, harmful := a.clock.judge(a.file.State())
+		return harmful.Standing != clocks.Agreed
+	}
 	a.caughtUp.Store(state.ServesSQLite() || state.Self().NoStore)
 	a.warnOfLoopback(state.Self().Addr)
 	return a, nil
@@ -190,6 +196,7 @@ func (a *Agent) Run(ctx context.Context) error {
 	}
 	if err == nil {
 		defer start(a.syncPeers)()
+		defer start(a.watchClock)()
 		defer start(a.findCluster)()
 		defer start(a.watchRoster)()
 		defer start(a.watchFounding)()

@@ -30,7 +30,7 @@ func (a *Agent) reportFaults(ctx context.Context, router *app.Router) {
 			}
 		}
 		gossip := unheard.faults(running, router.Members(), time.Now())
-		router.SetFaults("machines", slices.Concat(a.settingFaults(), gossip, a.oldPeerFaults(), a.rivalFaults())...)
+		router.SetFaults("machines", slices.Concat(a.settingFaults(), gossip, a.oldPeerFaults(), a.rivalFaults(), a.clockFaults())...)
 	}
 }
 

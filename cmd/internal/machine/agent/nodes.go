@@ -86,6 +86,13 @@ func (a *Agent) runNodes(ctx context.Context) error {
 		// A node gives up if storage does not respond while it registers. Exiting would also stop this machine's store,
 		// which the others may need for a majority.
 		err := a.serveStreams(ctx, log)
+		if errors.Is(err, errWithdrawn) {
+			a.onWaiting()
+			if a.clock.awaitWithdrawn(ctx, false) != nil {
+				return nil //nolint:nilerr // px is stopping, and the nodes have already drained
+			}
+			continue
+		}
 		if errors.Is(err, errIsolated) {
 			if err := a.awaitIsolated(ctx, false); err != nil {
 				return err
@@ -113,8 +120,12 @@ func (a *Agent) cacheReads(ctx context.Context, log roomlog.Log) error {
 	return ctx.Err()
 }
 
-// serveStreams runs the nodes on the replicated rooms until they end, ctx does, or the machine is isolated.
+// serveStreams runs the nodes on the replicated rooms until they end, ctx does, or the machine is isolated or
+// withdrawn.
 func (a *Agent) serveStreams(ctx context.Context, log roomlog.Log) error {
+	if a.clock.state().isWithdrawn {
+		return errWithdrawn
+	}
 	n, err := a.startNodes(log)
 	if err != nil {
 		return err
@@ -123,7 +134,11 @@ func (a *Agent) serveStreams(ctx context.Context, log roomlog.Log) error {
 	var cleanup sync.WaitGroup
 	cleanup.Go(func() { a.forgetRemovedNodes(untilDone, log) })
 	cleanup.Go(func() { a.removeMigratedFiles(untilDone) })
-	var isAbandoned bool
+	var isAbandoned, isWithdrawn bool
+	cleanup.Go(func() {
+		isWithdrawn = a.clock.awaitWithdrawn(untilDone, true) == nil
+		cancel()
+	})
 	cleanup.Go(func() { // Without storage, the router would serve outdated accounts and no files. Clients switch machines.
 		if a.awaitIsolated(untilDone, true) == nil {
 			isAbandoned = true
@@ -137,10 +152,14 @@ func (a *Agent) serveStreams(ctx context.Context, log roomlog.Log) error {
 	}
 	cancel()
 	cleanup.Wait()
-	if err := n.stop(); !isAbandoned {
+	switch err := n.stop(); {
+	case isAbandoned:
+		return errIsolated
+	case isWithdrawn:
+		return errWithdrawn
+	default:
 		return err
 	}
-	return errIsolated
 }
 
 // awaitStreams waits until the rooms are replicated, and opens them.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"positivity-exchange/cmd/internal/machine"
+	"positivity-exchange/comms/server/clocks"
 	"positivity-exchange/resources/ctxtime"
 )
 
@@ -45,6 +46,9 @@ type peerReport struct {
 	nodes    []string
 	settings machine.Settings
 
+	clock         clocks.Finding
+	seemsMistimed bool // the report was delayed, or the clocks differ
+
 	integrity  machine.Integrity
 	failing    map[string]string
 	dependable bool
@@ -61,6 +65,7 @@ type peerReport struct {
 func newPeerReport(r machine.Report) peerReport {
 	return peerReport{
 		at: time.Now(), pin: r.Pin, routes: r.Routes, progress: r.Progress, nodes: r.Nodes, settings: r.Settings,
+		clock: r.Clock, seemsMistimed: r.Time != 0 && time.Since(time.UnixMilli(r.Time)).Abs() > clocks.Noticeable,
 		integrity: r.Integrity, failing: r.Failing, dependable: r.Dependable, hasCPU: r.HasCPU, cpuUse: r.CPUUse, voters: r.Voters,
 		replicated: r.Roster.Replicated, replication: r.Roster.Replication, maxReplicas: r.MaxReplicas, diskRoom: r.DiskRoom,
 	}
@@ -127,6 +132,7 @@ func (a *Agent) report() machine.Report {
 	state := a.file.State()
 	r := machine.Report{Name: state.Name, Roster: state.Roster, Pin: a.keys.Pin(), Nodes: a.activeNodes(), Settings: *a.settings.Load()}
 	r.Integrity, r.Generations = a.replicas.integrity(), a.peers.knownGenerations()
+	r.Time, r.Clock = time.Now().UnixMilli(), a.clock.state().finding
 	health := a.health.Load()
 	speed := health.Describe()
 	r.HasCPU, r.CPUUse, r.Failing = health.hasCPU(), health.cpuUse, a.steps.lasting()
@@ -207,8 +213,10 @@ func (a *Agent) syncWith(ctx context.Context, m machine.Member) error {
 	ctx, cancel := context.WithTimeout(ctx, syncTimeout)
 	defer cancel()
 	_, wasCalled := a.peers.callers.Load(m.Name)
+	sent := time.Now()
 	reply, err := machine.Sync.Call(ctx, a.client, m.Addr, machine.SyncRequest{To: m.Name, WasCalled: wasCalled, Report: a.report()})
 	if err == nil {
+		a.clock.Observe(m.Name, reply.Time, sent)
 		err = a.receive(reply)
 	}
 	if err != nil {
@@ -288,6 +296,9 @@ func (a *Agent) awaitNextSync(ctx context.Context, m machine.Member, changed <-c
 		case <-changed:
 			return true
 		case <-time.After(ctxtime.UntilTick(intervalOf(self))):
+		}
+		if a.peers.last(m).seemsMistimed || a.clock.state().differing > 0 { // Only a round trip measures a clock.
+			break
 		}
 		wasCalled, _ := a.peers.callers.Load(m.Name)
 		if !hasSucceeded || wasCalled != true || self.Name < m.Name || time.Since(a.peers.last(m).at) > 3*syncInterval/2 {

@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -56,7 +57,8 @@ func (w *waitNotice) write(reason string) {
 	}
 }
 
-// explainStart keeps the notice up to date until the machine is ready, and its replicas have caught up.
+// explainStart keeps the notice up to date until the machine is ready, and its replicas have caught up. From then on,
+// only a wrong clock is a reason.
 func (a *Agent) explainStart(ctx context.Context) error {
 	defer a.waiting.set("")
 	for delay := missedSyncs * syncInterval; ; delay = syncInterval { // Until the first reports, all machines seem down.
@@ -64,9 +66,13 @@ func (a *Agent) explainStart(ctx context.Context) error {
 		case <-ctx.Done():
 			return nil
 		case <-a.started:
+			a.waiting.set("")
+			for ctxtime.Tick(ctx, syncInterval) == nil {
+				a.waiting.set(a.clock.state().obstacle())
+			}
 			return nil
 		case <-time.After(delay):
-			a.waiting.set(a.startObstacle())
+			a.waiting.set(cmp.Or(a.clock.state().obstacle(), a.startObstacle()))
 		}
 	}
 }
