@@ -55,7 +55,8 @@ func machineCommand() *cli.Command {
 		}, machineReplicasCommand(), {
 			Name: "confirm-move", Usage: "confirm that machines with new addresses are not copies",
 			UsageText: "px machine confirm-move [OPTIONS]\nexample: px machine confirm-move",
-			Description: "Run this command on one machine that waits after a change of address. It also lets px judge a data " +
+			Description: "Run this command on one machine that waits after a change of address, or after the restore of several snapshots. " +
+				"It also lets px judge a data " +
 				"directory again that was rejected as a copy. px still rejects the directory if its original responds, " +
 				"or if another machine has seen newer data, unless the directory is at its old address and a majority serves without it. " +
 				"See px help repair.",
@@ -129,27 +130,34 @@ func confirmMove(c *cli.Context) error {
 		return cmp.Or(err, noMachineError(c))
 	}
 	if state.Move == (machine.Move{}) {
-		return fmt.Errorf("machine %s has no move to confirm: run this command where px up waits at a new address", state.Name)
+		return fmt.Errorf("machine %s has no move to confirm: run this command where px up asks for it", state.Name)
 	}
-	if state.Move.IsForked {
-		return fmt.Errorf("there is no move to confirm: %w", state.Move.Err())
+	confirmed, effect, err := state.Move.Confirm(machine.Waiting(dir))
+	if err != nil {
+		return err
 	}
 	what := "the move of machine " + state.Name
 	if state.Move.IsRolledBack {
 		what = "the restore of machine " + state.Name
 	}
-	const risk = "no other data directory of a confirmed machine may ever run again; if this data directory is a copy, " +
+	risk := "no other data directory of a confirmed machine may ever run again; if this data directory is a copy, " +
 		"the cluster can lose the messages that were sent after it was made"
+	if confirmed.Newest != "" {
+		risk = "the cluster continues from the data of machine " + confirmed.Newest + ", without any messages that were sent later"
+	}
 	if err := cmdline.LogAndConfirm(c, "Confirm "+what+"?", risk); err != nil {
 		return err
 	}
 	if err := switchToDataOwner(dir); err != nil {
 		return err
 	}
-	if err := (machine.Move{Name: state.Name, To: state.Move.To, Confirmed: true}).Save(dir); err != nil {
+	if now, err := machine.LoadMove(dir, state.Name); err != nil || now != state.Move {
+		return cmp.Or(err, errors.New("nothing was confirmed, because the machine's state has changed meanwhile: see the log of px up"))
+	}
+	if err := confirmed.Save(dir); err != nil {
 		return err
 	}
-	_, err = fmt.Fprintf(c.App.Writer, "confirmed %s; start px up unless it is running, and see its log\n", what)
+	_, err = fmt.Fprintf(c.App.Writer, "confirmed %s; %s\n", what, effect)
 	return err
 }
 

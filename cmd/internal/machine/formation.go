@@ -47,6 +47,8 @@ type Peer struct {
 	MovesTo      Addr `json:"moves_to,omitempty"`      // where a Mover runs; Addr is then its recorded address
 	WantsRestore bool `json:"wants_restore,omitempty"` // it has --restore, and is no single server that has ignored it
 
+	Rollback Rollback `json:"rollback,omitempty"`
+
 	// A machine of a cluster reports these.
 	Roster   Roster   `json:"roster,omitzero"`
 	Cluster  string   `json:"cluster,omitempty"`

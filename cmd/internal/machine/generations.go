@@ -52,7 +52,15 @@ func (g Generation) runOf(number uint64) int64 {
 // abandons reports whether g continues a copy that was made before the other generation began.
 func (g Generation) abandons(other Generation) bool {
 	common := min(g.Number, other.Number)
-	return other.runOf(common) != 0 && g.runOf(common) > other.runOf(common)
+	own, others := g.runOf(common), other.runOf(common)
+	if own == 0 || others == 0 || other.hasRun(own) {
+		return false
+	}
+	return g.hasRun(others) || own > others // The clock decides only if neither run descends from the other.
+}
+
+func (g Generation) hasRun(started int64) bool {
+	return slices.ContainsFunc(g.Runs, func(run Run) bool { return run.Started == started })
 }
 
 // precedes reports whether the other generation continues g.
@@ -95,6 +103,14 @@ func (g Generations) Merge(other Generations) Generations {
 		}
 	}
 	return merged
+}
+
+// SkipTo returns g with the named machine's generation from seen, if that continues the one in g.
+func (g Generations) SkipTo(name string, seen Generations) Generations {
+	if !g[name].precedes(seen[name]) {
+		return g
+	}
+	return g.Merge(Generations{name: seen[name]})
 }
 
 // Equal reports whether both values have the same generations.

@@ -48,3 +48,11 @@ func TestForgottenRunIsNoFork(t *testing.T) {
 		t.Errorf("got %v, want %d runs that continue %v", last, maxRuns, first)
 	}
 }
+
+func TestLineageOutranksTheClock(t *testing.T) {
+	snapshot := Generation{}.Next(time.Unix(100, 0))
+	lost, restored := snapshot.Next(time.Unix(100, 0)), snapshot.Next(time.Unix(1, 0))
+	if !restored.abandons(lost) || lost.abandons(restored) {
+		t.Errorf("%v does not count as later than %v", restored, lost)
+	}
+}

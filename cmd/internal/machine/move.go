@@ -14,7 +14,7 @@ import (
 
 // A data directory that starts at a new address has either moved, or is a copy whose original is still in use. A copy
 // must not take its original's place, so the directory keeps its recorded address, and runs no store, until the rules
-// in this file accept the move. For a start at the recorded address, see Report.ProvesRollbackOf.
+// in this file accept the move. For a start at the recorded address, see verdict.go.
 
 // ErrCopied is returned for a data directory that must not run, because another directory has its machine's name, or
 // because it mixes two copies.
@@ -35,7 +35,8 @@ type Move struct {
 	IsReplaced bool   `json:"replaced,omitempty"`  // the cluster has accepted another directory, which no confirmation undoes
 	IsForked   bool   `json:"forked,omitempty"`    // see Generations.AbandonedBy; no confirmation undoes that either
 
-	IsRolledBack bool `json:"rolled_back,omitempty"` // see Report.ProvesRollbackOf
+	IsRolledBack bool   `json:"rolled_back,omitempty"` // see Report.ProvesRollbackOf
+	Newest       string `json:"newest,omitempty"`      // see Ruling.Newest
 }
 
 // LoadMove returns the Move of the named machine in a data directory.
@@ -59,47 +60,70 @@ func EndMove(dir string) error {
 
 // Err returns why the directory's commands must not contact the recorded addresses, or nil if they may.
 func (m Move) Err() error {
+	replace := "start px with --join TOKEN --replaces " + m.Name + ", using a token from px machine token on another machine"
 	switch {
 	case m.IsForked:
-		return fmt.Errorf("%w: %s. To use this host, %s; then start px with --peers or --join TOKEN. "+
-			`To read those messages, or to continue from them, see "Restored snapshots" in px help repair`, ErrCopied, m.Rejected, MoveAway)
+		return fmt.Errorf("%w: %s. To use this host, %s; then %s. "+
+			`To read those messages, or to continue from them, see "Restored snapshots" in px help repair`,
+			ErrCopied, m.Rejected, MoveAway, replace)
 	case m.IsRolledBack:
-		return fmt.Errorf("%w: %s. Start all other machines first; once they serve, run px machine confirm-move here, and start px. "+
-			`If several machines were restored or lost, they cannot serve: keep all data directories, `+
-			`and see "Restored snapshots" in px help repair`, ErrCopied, m.Rejected)
+		return fmt.Errorf("%w: %s. Run px up on all machines, at their recorded addresses; this machine then logs what it waits for",
+			ErrCopied, m.Rejected)
 	case m.IsReplaced:
 		return fmt.Errorf("%w: %s. To use this host, %s. Then stop the copy, move its directory here and start px; "+
-			"if that directory is lost, start px with --peers or --join TOKEN", ErrCopied, m.Rejected, MoveAway)
+			"if that directory is lost, %s", ErrCopied, m.Rejected, MoveAway, replace)
 	case m.Rejected != "":
-		return fmt.Errorf("%w: %s. To use this host, %s; then start px with --peers or --join TOKEN. "+
-			"Only if the other directory of machine %s will never run again, run px machine confirm-move instead, and start px. "+
-			`For a test cluster, see "Staging copies" in px help repair`, ErrCopied, m.Rejected, MoveAway, m.Name)
+		return fmt.Errorf("%w: %s. To use this host, %s. If the original is lost, then %s; to add a machine, omit --replaces. "+
+			`For a test cluster, see "Staging copies" in px help repair`, ErrCopied, m.Rejected, MoveAway, replace)
 	case m.To != "":
 		return fmt.Errorf("the move of machine %s to %s has not been accepted yet; px up logs why", m.Name, m.To)
 	}
 	return nil
 }
 
-// Mover is a machine that has started at a new address.
-type Mover struct {
-	Peer             // with MovesTo
-	IsConfirmed bool // see Move.Confirmed
-	TokenAddr   Addr // the machine that has issued its join token, if it has one
+// Confirm returns the move after px machine confirm-move, and describes the effect. It returns an error if a confirmation
+// cannot help. waiting is the result of Waiting for the directory.
+func (m Move) Confirm(waiting string) (confirmed Move, effect string, err error) {
+	confirmed = Move{Name: m.Name, To: m.To, Confirmed: true}
+	switch isSuspended := m.IsRolledBack && waiting != ""; {
+	case m.IsForked, m.IsReplaced:
+		return m, "", fmt.Errorf("there is no move to confirm: %w", m.Err())
+	case isSuspended && m.Newest == "":
+		return m, "", fmt.Errorf("there is nothing to confirm: %s", waiting)
+	case isSuspended:
+		m.Confirmed = true
+		return m, "the other machines now catch up from machine " + m.Newest, nil
+	case m.Rejected != "":
+		return confirmed, "px up checks this directory again at its next start, " +
+			"but no confirmation overrides a running original, or a machine that has seen newer data", nil
+	}
+	return confirmed, "start px up unless it is running, and see its log", nil
 }
 
-// Ruling is the result of Mover.Judge. Exactly one field is set.
+// Mover is a machine that has started at a new address, or from a restored snapshot.
+type Mover struct {
+	Peer             // with MovesTo or Rollback
+	IsConfirmed bool // see Move.Confirmed
+	TokenAddr   Addr // the machine that has issued its join token, if it has one
+
+	CaughtUp []string // with Rollback: the machines that have replied true to HasCaughtUp
+}
+
+// Ruling is the result of Mover.Judge. Exactly one of the first four fields is set.
 type Ruling struct {
 	Accepted Roster // has the new address
 	Original Addr   // where the machine is still running
 	Rejected string // other evidence that the directory is a copy
 	Waiting  string
+
+	Newest string // with Waiting: the machine from which a confirmation lets restored snapshots catch up
 }
 
-// witnesses returns the answers of this cluster's machines, by name, except for those that are moving too.
+// witnesses returns the answers of this cluster's machines, by name, except for those that are waiting too.
 func (m Mover) witnesses(answers Answers) map[string]Peer {
 	found := map[string]Peer{}
 	for _, p := range answers {
-		if p.Roster.ID == m.Roster.ID && p.MovesTo == "" {
+		if p.Roster.ID == m.Roster.ID && p.MovesTo == "" && p.Rollback == "" {
 			found[p.Name] = p
 		}
 	}
@@ -131,6 +155,9 @@ func (m Mover) RecordedAddrs(answers Answers) []Addr {
 
 // Judge decides on the move. No confirmation overrides evidence of a copy.
 func (m Mover) Judge(answers Answers) Ruling {
+	if m.Rollback != "" {
+		return m.judgeRollback(answers)
+	}
 	witnesses, roster := m.witnesses(answers), m.Roster
 	if original, runs := witnesses[m.Name]; runs {
 		return Ruling{Original: original.Addr}
@@ -192,7 +219,7 @@ func (m Mover) judgeConfirmed(roster Roster, answers Answers) Ruling {
 	present := m.witnesses(answers)
 	present[m.Name] = m.Peer
 	for _, p := range answers {
-		if _, isTaken := present[p.Name]; !isTaken && p.Roster.ID == roster.ID && !m.isContradicted(p, answers) {
+		if _, isTaken := present[p.Name]; !isTaken && p.MovesTo != "" && p.Roster.ID == roster.ID && !m.isContradicted(p, answers) {
 			roster, present[p.Name] = roster.Merge(p.Roster).withAddr(p.Name, p.MovesTo), p
 		}
 	}

@@ -102,16 +102,16 @@ func TestSoakRestoredSnapshotWaitsForTheOthers(t *testing.T) {
 	nodes[1].kill()
 
 	hosts[2].up()
-	snapshot.expect(exitUsage, "Start all other machines first", "up", "--no-client", "--http", "off")
+	snapshot.up()
+	awaitReason(t, snapshot, "Start all other machines")
+	snapshot.expect(exitFailed, "nothing to confirm", "machine", "confirm-move")
 	hosts[0].up()
 	hosts[2].await("after the snapshot", "tail", "--no-follow", "general")
-	snapshot.px("machine", "confirm-move")
-	snapshot.up()
 	snapshot.await("after the snapshot", "tail", "--no-follow", "general")
 }
 
 // Two confirmed snapshots once elected leaders for some streams beside the intact machine, which mixed the histories.
-func TestSoakTwoSnapshotsNeverJoinTheIntactMachine(t *testing.T) {
+func TestSoakTwoSnapshotsCatchUpFromTheIntactMachine(t *testing.T) {
 	testlevel.Soak(t)
 	t.Parallel()
 	hosts, nodes := startThreeMachines(t)
@@ -129,16 +129,22 @@ func TestSoakTwoSnapshotsNeverJoinTheIntactMachine(t *testing.T) {
 		node.kill()
 	}
 
-	node := intact.up()
+	intact.up()
 	for _, snapshot := range snapshots {
-		snapshot.expect(exitUsage, "only while a majority serves", "up", "--no-client", "--http", "off")
-		snapshot.px("machine", "confirm-move")
-		snapshot.expect(exitUsage, "only while a majority serves", "up", "--no-client", "--http", "off")
+		snapshot.up()
+		awaitReason(t, snapshot, "restore of a snapshot")
 	}
-	node.kill()
-	if !strings.Contains(intact.px("export", "-"), "after the snapshots") {
-		t.Error("the export of the intact machine lacks its message")
+	awaitReason(t, snapshots[0], intact.name()+" at "+intact.addr+" has the newest data")
+	snapshots[0].px("machine", "confirm-move")
+	awaitThreeMachines(intact, snapshots[0], snapshots[1])
+	for _, snapshot := range snapshots {
+		snapshot.await("after the snapshots", "tail", "--no-follow", "general")
 	}
+}
+
+func awaitReason(t *testing.T, h machineHost, want string) {
+	t.Helper()
+	await(t, want, func() bool { return strings.Contains(machine.Waiting(h.data), want) })
 }
 
 // Only the machine that starts last has the message, and knows that the snapshot is one.

@@ -17,26 +17,6 @@ import (
 // isolatedAfter is how long a machine may reach no other store before it logs the addresses that it dials.
 const isolatedAfter = 5 * time.Second
 
-// checkNotCopied stops this machine if another machine's roster has a newer address for it. The cluster has then accepted
-// the move of a copy.
-func (a *Agent) checkNotCopied(other machine.Roster) error {
-	self := a.Self()
-	newest, _ := a.roster().Merge(other).Find(self.Name)
-	if newest.Addr == self.Addr || newest.Stage == machine.Removed {
-		return nil
-	}
-	evidence := fmt.Sprintf("a copy of machine %s has taken over at %s", self.Name, newest.Addr)
-	return a.stopRejected(machine.Move{IsReplaced: true}, evidence)
-}
-
-// stopRejected is reject for a machine that is running.
-func (a *Agent) stopRejected(move machine.Move, evidence string) error {
-	move.Name = a.Self().Name
-	err := a.reject(move, evidence)
-	a.abort(err)
-	return err
-}
-
 // warnOfLoopback warns if the machine's host name has made it listen where no other machine can reach it. Debian and
 // Ubuntu map a machine's own name to 127.0.1.1.
 func (a *Agent) warnOfLoopback(addr machine.Addr) {

@@ -42,12 +42,12 @@ type Options struct {
 	// OnWaiting is called when the machine is part of the cluster, but cannot serve until other machines join,
 	// return, or finish the migration.
 	OnWaiting func()
-	// OnMoving is called while the machine waits at a new address. It may be nil.
+	// OnMoving is called while the machine waits at a new address, or as a restored snapshot. It may be nil.
 	OnMoving func(name string, addr machine.Addr)
 	// OnChecking is called regularly while the machine reads its replicas, which can take longer than any start timeout.
 	OnChecking func()
 	// Restart replaces the process with a new run of the same command, and Abort ends it with an error. Neither cleans up
-	// or returns. They are called only if the replicas are damaged, or a founding is abandoned.
+	// or returns. They are called only if the replicas are damaged or rolled back, or a founding is abandoned.
 	Restart func()
 	Abort   func(error)
 }

@@ -65,7 +65,7 @@ func (a *Agent) form(ctx context.Context) (state machine.State, err error) {
 		return state, err
 	}
 	a.warnOfLoopback(self.Addr)
-	stop := a.answerPeers(ctx, keys, surveyMux(keys, self))
+	stop := a.answerPeers(ctx, keys, surveyMux(keys, func() machine.Peer { return self }))
 	joined, err := a.awaitDecision(ctx, machine.NewClient(keys), self)
 	stop()
 	switch {
@@ -88,10 +88,10 @@ func (a *Agent) form(ctx context.Context) (state machine.State, err error) {
 var errWaiting = errors.New("that machine has not joined a cluster yet: see its log")
 
 // surveyMux returns the handler for the control port of a machine that takes no part in a cluster yet.
-func surveyMux(keys *machine.Keys, self machine.Peer) *http.ServeMux {
+func surveyMux(keys *machine.Keys, describe func() machine.Peer) *http.ServeMux {
 	mux := http.NewServeMux()
-	handle(mux, machine.Survey, keys.Verify, func(*http.Request, machine.Peer) (machine.Peer, error) { return self, nil })
-	if self.MovesTo == "" { // A possible copy must not count as its original.
+	handle(mux, machine.Survey, keys.Verify, func(*http.Request, machine.Peer) (machine.Peer, error) { return describe(), nil })
+	if self := describe(); self.MovesTo == "" && self.Rollback == "" { // A possible copy must not count as its original.
 		handle(mux, machine.Identify, keys.Verify, func(*http.Request, struct{}) (string, error) { return self.Name, nil })
 	}
 	mux.HandleFunc("/", func(w http.ResponseWriter, _ *http.Request) {

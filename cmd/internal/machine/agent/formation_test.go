@@ -56,7 +56,8 @@ func TestOutdatedCopyStopsOnceItsClusterRuns(t *testing.T) {
 			if hasPeers {
 				peer := &Agent{logger: outdated.logger}
 				must(t, peer.listen(addrs[1]))
-				defer peer.answerPeers(t.Context(), keys, surveyMux(keys, machine.Peer{Name: "m2", Addr: addrs[1], Roster: grown}))()
+				describe := func() machine.Peer { return machine.Peer{Name: "m2", Addr: addrs[1], Roster: grown} }
+				defer peer.answerPeers(t.Context(), keys, surveyMux(keys, describe))()
 			} else {
 				client := machine.NewClient(keys)
 				defer client.Close()

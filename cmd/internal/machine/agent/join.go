@@ -32,7 +32,7 @@ var ErrForeignToken = errors.New("the join token belongs to another cluster than
 // succeeded.
 func (a *Agent) setUp(ctx context.Context) (machine.State, error) {
 	saved, err := machine.Load(a.cfg.Data)
-	if saved != nil && saved.Move.Rejected != "" {
+	if saved != nil && saved.Move.Rejected != "" && !saved.Move.IsRolledBack {
 		return machine.State{}, saved.Move.Err()
 	}
 	if a.opts.Peers != nil {
@@ -149,6 +149,12 @@ func (a *Agent) resume(ctx context.Context, state machine.State) (machine.State,
 	isRestart := err == nil && addr == self.Addr
 	mayShareDirectory := addr == self.Addr || isLocal(self.Addr)
 	switch {
+	case state.Move.IsRolledBack && !isRestart:
+		err = cmp.Or(err, state.Move.Err())
+	case state.Move.IsRolledBack:
+		if err = a.awaitCatchUp(ctx, keys, state); err == nil {
+			err = a.listen(addr)
+		}
 	case !isRestart && mayShareDirectory && isRunning(ctx, client, self):
 		err = a.explainRunning(ctx, client, machine.Move{Name: self.Name, To: addr}, self.Addr)
 	case err == nil && addr != self.Addr:

@@ -41,7 +41,7 @@ func (a *Agent) move(ctx context.Context, keys *machine.Keys, state machine.Stat
 		Name: state.Name, Addr: state.Self().Addr, MovesTo: to, Peers: a.opts.Peers, Roster: state.Roster, Generations: generations,
 	}
 	var caller atomic.Pointer[machine.Addr] // Without --peers, only a call reveals another machine's new address.
-	mux := surveyMux(keys, self)
+	mux := surveyMux(keys, func() machine.Peer { return self })
 	handle(mux, machine.Sync, keys.Verify, func(_ *http.Request, req machine.SyncRequest) (machine.Report, error) {
 		if m, ok := req.Roster.Find(req.Name); ok && req.Roster.ID == self.Roster.ID {
 			caller.Store(&m.Addr)

@@ -156,32 +156,8 @@ func (a *Agent) receive(r machine.Report) error {
 	if r.Roster.ID != a.roster().ID {
 		return errOtherCluster
 	}
-	self := machine.Peer{Name: a.Self().Name, Roster: a.roster(), Generations: a.peers.knownGenerations()}
-	sender := machine.Peer{Name: r.Name, Roster: r.Roster, Generations: r.Generations}
-	if sender.IsOlderCopy(self) { // This machine's report stops the sender.
-		return nil
-	}
-	if err := a.checkNotCopied(r.Roster); err != nil {
-		return err
-	}
-	if self.IsOlderCopy(sender) {
-		return a.stopRejected(machine.Move{}, machine.OlderCopy(self.Name, r.Name))
-	}
-	if r.ProvesRollbackOf(self) && !r.ServesWithout(self.Name) {
-		if m, _ := r.Roster.Find(r.Name); m.NoStore { // Only a store knows whether a majority serves.
-			return nil
-		}
-		return a.stopRejected(machine.Move{IsRolledBack: true}, machine.RolledBack(self.Name, r.Name))
-	}
-	if restored, found := self.Generations.AbandonedBy(r.Generations); found && self.Roster.Replicated && !a.Self().NoStore {
-		if a.report().ServesWithout(r.Name) { // The sender belongs to a copy of the cluster.
-			return nil
-		}
-		return a.stopRejected(machine.Move{IsForked: true}, fmt.Sprintf("machine %s was restored from a snapshot, "+
-			"and has formed a majority that lacks the newer data in this directory", restored))
-	}
-	if _, found := r.Generations.AbandonedBy(self.Generations); found { // This machine's report stops or corrects the sender.
-		return nil
+	if verdict := machine.JudgeReport(a.report(), r); verdict.Outcome != machine.Accept {
+		return a.enforce(verdict)
 	}
 	a.peers.mergeGenerations(r.Generations) // This comes first, because the report lets the next generation begin.
 	a.peers.set(r)
@@ -190,7 +166,7 @@ func (a *Agent) receive(r machine.Report) error {
 
 // mergeRoster saves what another machine of this cluster knows.
 func (a *Agent) mergeRoster(other machine.Roster) error {
-	if err := a.checkNotCopied(other); err != nil {
+	if err := a.enforce(machine.JudgeRoster(a.Self().Name, a.roster(), other)); err != nil {
 		return err
 	}
 	return a.file.Update(func(s *machine.State) { s.Roster = s.Roster.Merge(other) })

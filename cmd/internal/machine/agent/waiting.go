@@ -126,7 +126,8 @@ func (a *Agent) reachObstacle() string {
 	}
 	switch stores := len(others) + 1; {
 	case !isMajority:
-		return fmt.Sprintf("only %d of the %d machines that store replicas respond: start px on %s, and check the firewalls; %s",
+		return fmt.Sprintf("only %d of the %d machines that store replicas respond: start px on %s, and check the firewalls; "+
+			"if px is running there, follow its log; %s",
 			stores-len(down), stores, describeAddrs(down), jetstreamlog.RestoreFromSurvivor)
 	case len(oneWay) > 0:
 		return fmt.Sprintf("%s cannot reach this machine at %s yet: wait for cached DNS records to expire, and check the firewalls",
