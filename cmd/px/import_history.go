@@ -16,6 +16,7 @@ import (
 	"positivity-exchange/client/textio"
 	"positivity-exchange/cmd/internal/app"
 	"positivity-exchange/cmd/internal/cmdline"
+	"positivity-exchange/cmd/internal/machine"
 	"positivity-exchange/cmd/internal/ops/chatimport"
 	"positivity-exchange/cmd/internal/ops/chatimport/plan"
 	"positivity-exchange/cmd/internal/ops/chatimport/source"
@@ -74,8 +75,20 @@ func suggestFrom(path string, err error) error {
 	return err
 }
 
+var errImportIntoMachines = errors.New("cannot import into a cluster of several machines: an import requires px to be stopped, " +
+	"and the machines then have no storage. Restore a backup on one machine, import there, and then let the others join; " +
+	"see px help moving")
+
 // importHistory imports the export of another chat.
 func importHistory(c *cli.Context) error {
+	cfg := storeConfig(c)
+	state, _ := machine.Load(cfg.Data) // Opening the storage reports a damaged file.
+	if cfg.Log == "" && state != nil && !state.SQLite {
+		if !c.Bool("dry-run") {
+			return errImportIntoMachines
+		}
+		defer fmt.Fprintln(os.Stderr, "px: warning:", errImportIntoMachines) // The plan is still of use.
+	}
 	progress := &historyProgress{transferProgress: transferProgress{ProgressLine: cmdline.NewProgressLine(os.Stderr)}}
 	err := runHistoryImport(c, progress)
 	progress.Clear()

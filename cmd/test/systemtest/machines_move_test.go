@@ -34,6 +34,7 @@ func TestLongClonesWaitAndRenumberedMachinesReturn(t *testing.T) {
 	testlevel.Long(t)
 	t.Parallel()
 	hosts, nodes := startThreeMachines(t)
+	hosts[0].expect(exitFailed, "several machines", "import", "--from", "slack", t.TempDir())
 	hosts[0].px("send", "--room", "general", "before the move")
 	await(t, "the message in the replica that is cloned", func() bool { // Only a majority has it when it is acknowledged.
 		streams := filepath.Join(hosts[0].data, "store", "jetstream", "$G", "streams")
