@@ -1,10 +1,11 @@
 package shard
 
 import (
-	"sort"
+	"time"
 
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/roomlist"
+	"positivity-exchange/comms/server/clocks"
 	"positivity-exchange/shard/room"
 )
 
@@ -95,17 +96,8 @@ func (p *partition) findResumePoint(s *session, c comms.JoinRoom, first uint64) 
 	if err != nil || epoch == c.After.Epoch {
 		return c.After.Seq, false, err
 	}
-	// The log has lost records that the client saw, and their sequences may have been reused under a newer epoch.
-	// Epochs never decrease as the sequence grows, so a binary search finds the first record whose epoch is newer
-	// than the client's. A missing record counts as newer.
-	first = max(first, 1)
-	shared := sort.Search(int(c.After.Seq-first), func(i int) bool {
-		if err == nil { // After an error, finish the search without further reads.
-			epoch, err = epochAt(first + uint64(i))
-		}
-		return err != nil || epoch == 0 || epoch > c.After.Epoch
-	})
-	return first - 1 + uint64(shared), true, err
+	after, err = clocks.LastShared(*c.After, first, time.Now(), epochAt)
+	return after, true, err
 }
 
 // joinLocked adds the session's user to the room, sends the response, and attaches the session to the room's event

@@ -1,6 +1,10 @@
 package roomlog
 
-import "time"
+import (
+	"time"
+
+	"positivity-exchange/comms/server/clocks"
+)
 
 const (
 	// clockSlack is how far, in milliseconds, the previous epoch may be ahead of the clock before NewEpoch assumes
@@ -8,7 +12,7 @@ const (
 	clockSlack = uint64(time.Hour / time.Millisecond)
 	// era is the step, about 35 years in milliseconds, that NewEpoch adds to the time to exceed an epoch from the
 	// future.
-	era = 1 << 40
+	era = clocks.Era
 )
 
 // NewEpoch returns the epoch for an ownership that begins now. last is the previous epoch, or 0 if there is none.

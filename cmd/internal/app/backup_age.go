@@ -65,7 +65,7 @@ func (m *node) watchBackups(ctx context.Context) error {
 func checkBackups(dir string, now time.Time) (last int64, faults []comms.Fault) {
 	modified := func(name string) int64 {
 		info, err := os.Stat(filepath.Join(dir, name))
-		if dir == "" || err != nil {
+		if dir == "" || err != nil || info.ModTime().After(now.Add(backupOverdueAfter)) { // A wrong clock has dated that file.
 			return 0
 		}
 		return info.ModTime().UnixMilli()
@@ -77,9 +77,9 @@ func checkBackups(dir string, now time.Time) (last int64, faults []comms.Fault) 
 			filepath.Join(dir, backupScheduledFile),
 	}
 	switch failed := modified(backupFailedFile); {
-	case scheduled == 0:
+	case dir == "" || !HasScheduledBackups(dir):
 		return last, nil
-	case now.UnixMilli() >= due:
+	case max(last, scheduled) != 0 && now.UnixMilli() >= due:
 		fault.What, fault.Since = "the daily backup is overdue", due
 	case failed > last:
 		fault.What, fault.Since = "the daily backup has failed", failed

@@ -85,6 +85,10 @@ type Backup struct {
 	FromReplicas bool      `json:"from_replicas,omitempty"`
 	// Origins identifies the clusters whose backups are in the same directory. It omits clusters without accounts.
 	Origins []string `json:"origins,omitempty"`
+
+	// Written counts the records that the storage with this ID has ever had. Releases up to 0.9.0 send neither.
+	Storage string `json:"storage,omitempty"`
+	Written uint64 `json:"written,omitempty"`
 }
 
 // hasOtherCluster reports whether b's directory is known to have backups of a cluster that other's lacks.
@@ -98,6 +102,9 @@ func (b Backup) hasOtherCluster(other Backup) bool {
 func (b Backup) Supersedes(other Backup) bool {
 	if b.RosterID == other.RosterID && b.FromReplicas != other.FromReplicas {
 		return b.FromReplicas
+	}
+	if b.Storage != "" && b.Storage == other.Storage { // One record from a wrong clock gives all later backups the same end.
+		return b.Written > other.Written
 	}
 	return b.Ends.After(other.Ends)
 }

@@ -8,12 +8,12 @@ import (
 	"fmt"
 	"net"
 	"net/http"
-	"sort"
 	"strings"
 	"time"
 
 	"positivity-exchange/client"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/server/clocks"
 )
 
 // writeTimeout is how long an HTTP client has to accept one chunk of a response.
@@ -170,15 +170,10 @@ func (l *streamReader) rewindIfLost(ctx context.Context, since comms.Position, f
 	if err != nil || last.Epoch == since.Epoch {
 		return err
 	}
-	// Find the newest record that both the client and storage have. Epochs never decrease as sequences rise, so records
-	// with a later epoch than the client's last record are replacements for lost ones.
-	first = max(first, 1)
-	shared := first - 1 + uint64(sort.Search(int(since.Seq+1-first), func(i int) bool { // the number of records to search is below comms.MaxSeq, so it fits in an int
-		if err == nil { // after an error, finish the search without more requests
-			last, err = l.record(ctx, first+uint64(i))
-		}
-		return err != nil || last.Seq == 0 || last.Epoch > since.Epoch
-	}))
+	shared, err := clocks.LastShared(since, first, time.Now(), func(seq uint64) (uint64, error) {
+		record, err := l.record(ctx, seq)
+		return record.Epoch, err
+	})
 	if err == nil {
 		last, err = l.record(ctx, shared)
 	}

@@ -1,6 +1,7 @@
 package transfer
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -35,6 +36,8 @@ type Contents struct {
 type roomEnd struct {
 	partition int
 	roomlog.Position
+	mark  historyMark
+	first uint64 // the sequence of the room's oldest record
 }
 
 // historyMark is a moment in the history of a partition.
@@ -101,7 +104,8 @@ func (c *Contents) add(partition int, r *roomlog.Record) {
 	c.Records++
 	c.Newest = time.UnixMilli(max(c.Newest.UnixMilli(), r.Time))
 	c.marks[markOf(partition, r)] = true
-	c.ends[r.Room] = roomEnd{partition, roomlog.Position{Seq: r.Seq, Epoch: r.Epoch}}
+	first := cmp.Or(c.ends[r.Room].first, r.Seq)
+	c.ends[r.Room] = roomEnd{partition, roomlog.Position{Seq: r.Seq, Epoch: r.Epoch}, markOf(partition, r), first}
 	c.IsUsed = c.IsUsed || showsUse(r)
 	if r.Room == accounts.Room && r.Seq == 1 {
 		c.Origin = r.ID
@@ -145,6 +149,29 @@ func (c Contents) IsContainedIn(ctx context.Context, log roomlog.Log) bool {
 		}
 	}
 	return true
+}
+
+// Storage returns the StorageID of the export.
+func (c Contents) Storage() string { return c.storage }
+
+// Written returns how many records the rooms have ever had, including expired ones.
+func (c Contents) Written() (records uint64) {
+	for _, end := range c.ends {
+		records += end.Seq
+	}
+	return records
+}
+
+// Continues reports whether c has the history of an intact export, and more. That makes c newer, whatever the dates are.
+func (c Contents) Continues(other Contents) bool {
+	for room, end := range other.ends {
+		own := c.ends[room]
+		isKnown := c.marks[end.mark] || own.first > end.Seq
+		if own.Seq < end.Seq || !isKnown {
+			return false
+		}
+	}
+	return !other.Damaged && c.Written() > other.Written()
 }
 
 // IsRelated reports whether two exports are from one cluster, which may have been restored or migrated in between.

@@ -95,7 +95,7 @@ func NewestBackup(dir string) (described machine.Backup, skipped []string) {
 		return described, found.skipped
 	}
 	newest := found.usable[0]
-	described.Ends = newest.Newest
+	described.Ends, described.Storage, described.Written = newest.Newest, newest.Storage(), newest.Written()
 	if state, _ := machine.Load(filepath.Dir(newest.path)); state != nil {
 		described.RosterID, described.FromReplicas = state.Roster.ID, !state.SQLite
 	}

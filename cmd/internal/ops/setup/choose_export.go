@@ -26,10 +26,15 @@ func readExport(path string) (export, error) {
 	return export{Contents: contents, path: path}, err
 }
 
-// compareExports compares the records, because a copy of the directory may lack the files' times. Those decide a tie,
-// which one record from a wrong clock can cause.
+// compareExports uses dates only if neither export continues the other, because a clock may have been wrong. The files'
+// times come last, because a copy of the directory may lack them.
 func compareExports(a, b export) int {
-	if a.Newest.Equal(b.Newest) {
+	switch {
+	case a.Continues(b.Contents):
+		return 1
+	case b.Continues(a.Contents):
+		return -1
+	case a.Newest.Equal(b.Newest):
 		return a.Modified.Compare(b.Modified)
 	}
 	return a.Newest.Compare(b.Newest)
