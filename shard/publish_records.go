@@ -111,7 +111,8 @@ func (p *partition) reject(effect *room.Effect, name string) {
 func (p *partition) publish(r *openRoom, effect *room.Effect) {
 	if effect.Record.Kind == roomlog.KindName {
 		entry, ok := effect.Record.Name()
-		p.server.opts.Accounts.Apply(comms.Position{Seq: effect.Record.Seq, Epoch: effect.Record.Epoch}, entry, ok)
+		at := comms.Position{Seq: effect.Record.Seq, Epoch: effect.Record.Epoch}
+		p.server.opts.Accounts.ApplyDated(at, effect.Record.Time, entry, ok)
 	}
 	if fact, _ := effect.Record.Fact(); fact.Key == comms.FactKeeps {
 		p.retention.next = time.Time{}

@@ -28,7 +28,7 @@ func (f *Facts) expiries() (ends map[string]int64) {
 			continue
 		}
 		s := f.statusOf(user)
-		if at := earlier(s.ban.until, s.mute.until); at != 0 {
+		if at := earlier(f.earliestEnd(s.ban), f.earliestEnd(s.mute)); at != 0 {
 			if ends == nil {
 				ends = map[string]int64{}
 			}
@@ -59,8 +59,8 @@ func (f *Facts) expiredUsers(now time.Time) (users []string) {
 	if f.nextExpiry == 0 || now.UnixMilli() < f.nextExpiry { // Common case: nothing has expired.
 		return nil
 	}
-	for user, at := range f.expiries() {
-		if now.UnixMilli() >= at {
+	for user := range f.expiries() {
+		if s := f.statusOf(user); f.withoutExpired(s, now) != s {
 			users = append(users, user)
 		}
 	}
@@ -87,7 +87,8 @@ func (f *Facts) WithoutExpiredSanctions(now time.Time) *Facts {
 
 // HasSanctionsDue reports whether ExpireSanctions has anything to store.
 func (r *Room) HasSanctionsDue(now time.Time) bool {
-	return len(r.facts.expiredUsers(now)) > 0
+	_, isFromFuture := r.futureLimit(now)
+	return isFromFuture || len(r.facts.expiredUsers(now)) > 0
 }
 
 // ExpireSanctions queues records that lift the expired bans and mutes. Storing expiry as an ordinary record means that
@@ -95,6 +96,10 @@ func (r *Room) HasSanctionsDue(now time.Time) bool {
 func (r *Room) ExpireSanctions(now time.Time) {
 	if r.expiryQueued {
 		return
+	}
+	if limit, found := r.futureLimit(now); found {
+		r.expiryQueued = true
+		r.queue = append(r.queue, r.systemRecord(&r.expiryQueued, func() string { return limit.recountContent(now) }))
 	}
 	for _, user := range r.facts.expiredUsers(now) {
 		r.expiryQueued = true
@@ -105,7 +110,7 @@ func (r *Room) ExpireSanctions(now time.Time) {
 // expiryRecordContent returns the content of the record that lifts a user's expired sanctions, or "" if there are none.
 func (f *Facts) expiryRecordContent(user string, now time.Time) (content string) {
 	before := f.statusOf(user)
-	after := before.withoutExpired(now)
+	after := f.withoutExpired(before, now)
 	if after == before {
 		return ""
 	}

@@ -117,6 +117,7 @@ func (r *Room) publish(effects *Effects, q *queued, rec *roomlog.Record) {
 	r.dedup.add(q.message)
 	r.sequencer.advance(rec)
 	r.trackHere(rec)
+	r.trackTimeLimit(rec)
 	if c != nil && r.facts.grantsMembership(rec) {
 		effects.add(Effect{Type: MemberAdded, Record: rec})
 	}

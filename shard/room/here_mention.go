@@ -42,6 +42,14 @@ func (r *Room) trackHere(rec *roomlog.Record) {
 	}
 }
 
+// hereWait returns what is left of hereInterval. A use that is dated in the future has no known age, and does not count.
+func (r *Room) hereWait(now int64) time.Duration {
+	if r.nextHereAt-now > (hereInterval + comms.ClockSkew).Milliseconds() {
+		return 0
+	}
+	return time.Duration(r.nextHereAt-now) * time.Millisecond
+}
+
 // checkHere returns why a queued message may not be an @here or @channel, or nil. now is in Unix milliseconds. Only stored
 // messages and the current batch count, so that a message whose write failed can be retried.
 func (r *Room) checkHere(q *queued, now int64) error {
@@ -49,7 +57,7 @@ func (r *Room) checkHere(q *queued, now int64) error {
 	if word == "" || r.canModerate(q.from) {
 		return nil
 	}
-	wait := time.Duration(r.nextHereAt-now) * time.Millisecond
+	wait := r.hereWait(now)
 	if slices.ContainsFunc(r.batch, func(b queued) bool { return r.isLimitedHere(&b.message.Record) }) {
 		wait = hereInterval
 	}

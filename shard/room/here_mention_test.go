@@ -73,6 +73,9 @@ func TestHereLimit(t *testing.T) {
 	want("an owner is exempt", 1, hereRecord("ada", "2"))
 	r.now = r.now.Add(time.Millisecond)
 	want("after ten minutes", 1, hereRecord("cat", "2"))
+	r.now = r.now.AddDate(-1, 0, 0)
+	want("after a correction of the clock", 1, hereRecord("bob", "4"))
+	want("the limit applies again", 0, hereRecord("cat", "4"))
 
 	stored := hereRecord("bob", "1")
 	stored.Seq, stored.Time = 1, r.now.UnixMilli()

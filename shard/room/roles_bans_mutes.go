@@ -82,9 +82,6 @@ func (s sanction) untilText() string {
 	return strconv.FormatInt(s.until, 10)
 }
 
-// isOver reports whether a timed sanction has expired.
-func (s sanction) isOver(now time.Time) bool { return s.until != 0 && s.until <= now.UnixMilli() }
-
 // effective returns the ban, mute or role that is in effect and when it ends, as the values of comms.FactRole and
 // comms.FactUntil.
 func (s userStatus) effective() (role, until string) {
@@ -121,11 +118,11 @@ func (s userStatus) toRoleChange(user string) roomlog.RoleChange {
 }
 
 // withoutExpired returns the status without the sanctions that have expired.
-func (s userStatus) withoutExpired(now time.Time) userStatus {
-	if s.ban.isOver(now) {
+func (f *Facts) withoutExpired(s userStatus, now time.Time) userStatus {
+	if f.isOver(s.ban, now) {
 		s.ban, s.muteLast = sanction{}, false
 	}
-	if s.mute.isOver(now) {
+	if f.isOver(s.mute, now) {
 		s.mute, s.muteLast = sanction{}, false
 	}
 	return s
@@ -199,7 +196,7 @@ func (f *Facts) roleRecordContent(person *Person, user, value string, now time.T
 		return ""
 	}
 	words := describeStatus(person.User == user, before, after, value)
-	change := after.withoutExpired(now).toRoleChange(user)
+	change := f.withoutExpired(after, now).toRoleChange(user)
 	if isExternal {
 		return externalRoleContent(change, words)
 	}

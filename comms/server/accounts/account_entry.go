@@ -22,6 +22,8 @@ type Entry struct {
 	BlockedUntil int64 // the name is blocked until this time, Unix milliseconds
 	Keyless      bool  // the name is reserved for programs that log in without a key; older versions also allowed this for accounts
 
+	blockCountdown countdown // for BlockedUntil
+
 	DeletionRequested int64 // when the user requested deletion, Unix milliseconds; 0 if not requested
 	Deleted           bool  // the account was deleted, and the entry is a permanent tombstone
 
@@ -72,7 +74,7 @@ func (e *Entry) setCode(hash string, expires time.Time) {
 
 // isBlocked reports whether the name is currently blocked or deleted.
 func (e *Entry) isBlocked() bool {
-	return e.Blocked || e.Deleted || e.BlockedUntil > time.Now().UnixMilli()
+	return e.Blocked || e.Deleted || (e.BlockedUntil > time.Now().UnixMilli() && !e.blockCountdown.isOver())
 }
 
 // Tokens in an encoded entry. Those that end in a colon are prefixes. Public keys are longer than any token, so the

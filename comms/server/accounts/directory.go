@@ -17,8 +17,8 @@ const Room = "@people"
 // Directory is an in-memory replica of all accounts, invitations and cluster-wide settings. It is safe for concurrent
 // use.
 type Directory struct {
-	enabled atomic.Bool            // whether accounts are enabled; false while storage has the first release's format
-	policy  atomic.Pointer[Policy] // registration policy, or nil if never set; written with mu held
+	enabled atomic.Bool                 // whether accounts are enabled; false while storage has the first release's format
+	policy  atomic.Pointer[timedPolicy] // registration policy, or nil if never set; written with mu held
 
 	hasBots      atomic.Bool  // see HasBots
 	hasExternals atomic.Bool  // any account is or was external
@@ -128,7 +128,10 @@ func (d *Directory) Replace(by *Directory) {
 
 // Apply applies the next record of the accounts room, and ignores any record that is not next in sequence. Pass ok as
 // false for a record that holds no key-value pair; it still advances the position.
-func (d *Directory) Apply(at comms.Position, fact comms.Fact, ok bool) {
+func (d *Directory) Apply(at comms.Position, fact comms.Fact, ok bool) { d.ApplyDated(at, 0, fact, ok) }
+
+// ApplyDated is Apply for a record whose time is known, in Unix milliseconds; see future_dates.go.
+func (d *Directory) ApplyDated(at comms.Position, storedAt int64, fact comms.Fact, ok bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if at.Seq != d.applied.Seq+1 {
@@ -136,12 +139,12 @@ func (d *Directory) Apply(at comms.Position, fact comms.Fact, ok bool) {
 	}
 	d.applied = at
 	if ok {
-		d.applyFact(fact)
+		d.applyFact(fact, storedAt)
 	}
 }
 
 // applyFact stores an account entry, invitation or cluster-wide setting. The caller holds d.mu.
-func (d *Directory) applyFact(fact comms.Fact) {
+func (d *Directory) applyFact(fact comms.Fact, storedAt int64) {
 	code, isInvitation := strings.CutPrefix(fact.Key, invitationPrefix)
 	switch {
 	case isInvitation:
@@ -152,7 +155,7 @@ func (d *Directory) applyFact(fact comms.Fact) {
 		d.invitations[code] = i
 	case fact.Key == policyKey:
 		policy, _ := ParsePolicy(fact.Value) // An unrecognized policy from a newer version counts as open.
-		d.policy.Store(&policy)
+		d.policy.Store(&timedPolicy{policy, newCountdown(storedAt, policy.Until.UnixMilli())})
 	case fact.Key == serverKey:
 		settings := serverSettings{}.with(fact.Value)
 		d.server = &settings
@@ -170,6 +173,10 @@ func (d *Directory) applyFact(fact comms.Fact) {
 	default:
 		e := parseEntry(fact.Key, fact.Value)
 		before := d.byFoldedName[Fold(e.Name)]
+		e.blockCountdown = before.blockCountdown
+		if e.BlockedUntil != before.BlockedUntil {
+			e.blockCountdown = newCountdown(storedAt, e.BlockedUntil)
+		}
 		if e.Deleted && !before.Deleted {
 			d.deletedCount++
 		}

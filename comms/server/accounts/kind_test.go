@@ -30,19 +30,19 @@ func teamWithEve(t *testing.T, start string) *Directory {
 	for code, room := range map[string]string{"code": board, "revoked": board, "plain": "", "revoked-plain": ""} {
 		i := invitation{author: "olga", maxUses: 1, expires: time.Now().Add(time.Hour), room: room}
 		i.revoked = strings.HasPrefix(code, "revoked")
-		d.applyFact(comms.Fact{Key: invitationPrefix + code, Value: i.String()})
+		d.applyFact(comms.Fact{Key: invitationPrefix + code, Value: i.String()}, 0)
 	}
 	switch {
 	case has("imported"):
-		d.applyFact(Imported(ImportedUser{Name: "eve", IsGuest: has("guest"), Blocked: has("blocked")}, !has("public")))
+		d.applyFact(Imported(ImportedUser{Name: "eve", IsGuest: has("guest"), Blocked: has("blocked")}, !has("public")), 0)
 	case has("unparsable"):
-		d.applyFact(comms.Fact{Key: "eve", Value: "eve panic-in-account"})
+		d.applyFact(comms.Fact{Key: "eve", Value: "eve panic-in-account"}, 0)
 	case has("member"), has("external"):
 		e := Entry{Name: "eve", External: has("external"), Blocked: has("blocked")}
 		e.addDevice("eve", "", time.Now())
 		e.setCode("device", time.Now().Add(time.Hour))
 		e.passkeys = []passkey{{id: "aWQ", name: "passkey", publicKey: "a2V5"}}
-		d.applyFact(comms.Fact{Key: "eve", Value: e.encode()})
+		d.applyFact(comms.Fact{Key: "eve", Value: e.encode()}, 0)
 	}
 	return reloaded(t, d)
 }

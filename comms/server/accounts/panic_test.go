@@ -18,7 +18,7 @@ func TestEntryThatPanicsItsParserAdmitsNobody(t *testing.T) {
 func TestUnparsableEntryIsNeverOverwritten(t *testing.T) {
 	const stored = "her-key external panic-in-account"
 	d := establishedTeam(t)
-	d.applyFact(comms.Fact{Key: "eve", Value: stored})
+	d.applyFact(comms.Fact{Key: "eve", Value: stored}, 0)
 	if snapshot := string(d.Save("log")); !strings.Contains(snapshot, "eve "+stored+"\n") {
 		t.Errorf("the snapshot lacks the stored entry:\n%s", snapshot)
 	}

@@ -105,7 +105,7 @@ func TestLargestProfileNeedsUnder250Bytes(t *testing.T) {
 		for i := range users {
 			e := Entry{Name: fmt.Sprint("user", i, "x"), Devices: []Device{newDevice(strings.Repeat("k", 43))}}
 			e.setProfile(p)
-			d.applyFact(comms.Fact{Key: e.Name, Value: e.encode()})
+			d.applyFact(comms.Fact{Key: e.Name, Value: e.encode()}, 0)
 		}
 		runtime.GC()
 		runtime.ReadMemStats(&after)

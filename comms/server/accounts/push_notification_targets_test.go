@@ -71,7 +71,7 @@ func BenchmarkPushCandidates(b *testing.B) {
 	d, now := New(), time.Now().UnixMilli()
 	for i := range 1000 {
 		e := Entry{Name: "user" + string(rune('a'+i/26/26)) + string(rune('a'+i/26%26)) + string(rune('a'+i%26)), Claimed: true, Since: now, Phone: comms.Phone{URL: "https://ntfy.sh/t"}}
-		d.applyFact(comms.Fact{Key: e.Name, Value: e.encode()})
+		d.applyFact(comms.Fact{Key: e.Name, Value: e.encode()}, 0)
 	}
 	const text = "the build of yesterday is green again, thanks to whoever has found that it was the clock of the second machine"
 	for b.Loop() {

@@ -56,8 +56,8 @@ func reopenHint(policy Policy, now time.Time) string {
 func (d *Directory) Policy() Policy { return d.policyAt(time.Now()) }
 
 func (d *Directory) policyAt(now time.Time) Policy {
-	if policy := d.policy.Load(); policy != nil {
-		return effectiveAt(*policy, now)
+	if policy := d.policy.Load(); policy != nil && !policy.countdown.isOver() {
+		return effectiveAt(policy.Policy, now)
 	}
 	return effectiveAt(Policy{}, now)
 }
@@ -93,9 +93,6 @@ func (d *Directory) CheckPolicy(name, key string) error {
 	}
 	return notAllowed("new accounts have read-only access" + reopenHint(policy, now))
 }
-
-// age returns the time since registration. An account without a registration time counts as very old.
-func (e *Entry) age(now time.Time) time.Duration { return now.Sub(time.UnixMilli(e.Since)) }
 
 // Age returns the time since a name was registered, or 0 if it is unregistered.
 func (d *Directory) Age(name string) time.Duration {

@@ -13,6 +13,9 @@ import (
 // record, and the snapshotHash. Change the first word whenever the snapshot format changes.
 const snapshotHeader = "px-names-1 %q %d %d %x\n"
 
+// datedSnapshot precedes the header if a line has a snapshotDate. Releases up to 0.9.0 then read the accounts room instead.
+const datedSnapshot = "dated-"
+
 // Save returns a snapshot of the directory, with one line per entry. The snapshot includes storageID, so that Load
 // can reject one made from other storage. It can be much smaller than the accounts room, which has a record for every
 // change.
@@ -21,13 +24,13 @@ func (d *Directory) Save(storageID string) []byte {
 	defer d.mu.RUnlock()
 	var entries bytes.Buffer
 	for _, e := range d.byFoldedName {
-		entries.WriteString(e.Name + " " + e.encode() + "\n")
+		entries.WriteString(e.blockCountdown.snapshotDate() + e.Name + " " + e.encode() + "\n")
 	}
 	for code, i := range d.invitations {
 		entries.WriteString(invitationPrefix + code + " " + i.String() + "\n")
 	}
 	if policy := d.policy.Load(); policy != nil {
-		entries.WriteString(policyKey + " " + policy.String() + "\n")
+		entries.WriteString(policy.countdown.snapshotDate() + policyKey + " " + policy.String() + "\n")
 	}
 	if d.server != nil {
 		entries.WriteString(serverKey + " " + d.server.String() + "\n")
@@ -49,6 +52,9 @@ func (d *Directory) Save(storageID string) []byte {
 		entries.WriteString(fact.Key + " " + fact.Value + "\n")
 	}
 	header := fmt.Sprintf(snapshotHeader, storageID, d.applied.Seq, d.applied.Epoch, snapshotHash(d.applied, entries.String()))
+	if bytes.ContainsRune(entries.Bytes(), '\t') {
+		header = datedSnapshot + header
+	}
 	return append([]byte(header), entries.Bytes()...)
 }
 
@@ -57,7 +63,7 @@ func (d *Directory) Save(storageID string) []byte {
 func (d *Directory) Load(saved []byte, storageID string) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	header, entries, _ := strings.Cut(string(saved), "\n")
+	header, entries, _ := strings.Cut(strings.TrimPrefix(string(saved), datedSnapshot), "\n")
 	var of string
 	var hash []byte
 	upTo := d.applied
@@ -71,7 +77,8 @@ func (d *Directory) Load(saved []byte, storageID string) bool {
 	d.byFoldedName = make(map[string]Entry, strings.Count(entries, "\n"))
 	for line := range strings.Lines(entries) {
 		name, value, _ := strings.Cut(strings.TrimSuffix(line, "\n"), " ")
-		d.applyFact(comms.Fact{Key: name, Value: value})
+		setAt, name := cutSnapshotDate(name)
+		d.applyFact(comms.Fact{Key: name, Value: value}, setAt)
 	}
 	d.applied = upTo
 	return true

@@ -123,7 +123,7 @@ func (e *Entry) block(c comms.ChangeName, now time.Time) error {
 		return nil
 	}
 	lasts, _ := time.ParseDuration(c.Value) // validated by comms.CheckCommand
-	e.BlockedUntil = now.Add(lasts).UnixMilli()
+	e.BlockedUntil, e.blockCountdown = now.Add(lasts).UnixMilli(), countdown{}
 	return nil
 }
 

@@ -65,7 +65,7 @@ func applyAccountRecords(ctx context.Context, log roomlog.Log, partition int, d 
 		}
 		for i := range page {
 			fact, ok := page[i].Name()
-			d.Apply(comms.Position{Seq: page[i].Seq, Epoch: page[i].Epoch}, fact, ok)
+			d.ApplyDated(comms.Position{Seq: page[i].Seq, Epoch: page[i].Epoch}, page[i].Time, fact, ok)
 		}
 	}
 }
