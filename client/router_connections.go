@@ -140,7 +140,7 @@ func (s *Session) handleRouterEvent(l *link, e comms.Event) {
 	case comms.ServerInfo:
 		s.setServer(e)
 	case comms.Ticket:
-		s.ticket.setFromRouter(e.Ticket)
+		s.ticket.setFromRouter(e.Ticket, e.Expires)
 	case comms.RoomMoved:
 		for _, name := range e.Rooms {
 			if r := s.room(name); r != nil {
@@ -203,7 +203,7 @@ func (s *Session) handleRouterWelcome(l *link, e comms.Welcome) {
 		// A device code works only once. Without it, a later failed login reports the rejected key, not a used code.
 		s.opts.Code = ""
 	}
-	s.ticket.setFromRouter(e.Ticket)
+	s.ticket.setFromRouter(e.Ticket, e.Expires)
 	s.ticket.askedAt = time.Now()
 	s.events.add(RouterLink{Up: true, Addr: l.addr})
 	s.login.end(nil)

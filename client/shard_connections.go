@@ -63,9 +63,9 @@ func (s *Session) handleShardEvent(l *link, e comms.Event) {
 		l.handleWelcome(e.Name)
 		s.shards.reached = true
 		s.dirty.markAll() // Rooms may be waiting for this handshake before they send their joins.
-		s.ticket.setFromShard(e.Ticket)
+		s.ticket.setFromShard(e.Ticket, e.Expires)
 	case comms.Ticket:
-		s.ticket.setFromShard(e.Ticket)
+		s.ticket.setFromShard(e.Ticket, e.Expires)
 	case comms.HistoryCut:
 		if r := l.room(e.Room); r != nil {
 			removed := e.At >= r.position.last.Seq
@@ -125,7 +125,7 @@ func (s *Session) handleRoomsMoving(l *link, e comms.RoomMoving) {
 // handleRoomsMoved rejoins handed-over rooms at their new shard.
 func (s *Session) handleRoomsMoved(l *link, e comms.RoomMoved) {
 	if e.Ticket != "" {
-		s.ticket.setFromShard(e.Ticket)
+		s.ticket.setFromShard(e.Ticket, e.Expires)
 	}
 	delete(s.shards.suspects, e.Addr) // The new shard has acquired the rooms, so it is alive.
 	for _, name := range e.Rooms {

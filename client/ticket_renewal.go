@@ -1,6 +1,7 @@
 package client
 
 import (
+	"sync/atomic"
 	"time"
 
 	"positivity-exchange/comms"
@@ -12,16 +13,52 @@ type ticket struct {
 	text         string    // the encoded credential, which is opaque to the client
 	fromRouterAt time.Time // wall-clock time when a router issued it; zero if a shard has renewed it since
 	askedAt      time.Time // when renewal was last requested
+
+	issued atomic.Pointer[issueTime] // of the newest ticket; nil if no server has reported one
+}
+
+// issueTime is when a ticket was issued, by the server's clock and by this device's.
+type issueTime struct{ server, local time.Time }
+
+// minClockOffset is the smallest difference between the clocks that is not taken for a delay of the network.
+const minClockOffset = 5 * time.Second
+
+// ClockOffset returns what must be added to this device's time to get the servers' time, by which records are dated.
+// It is 0 if the clocks agree within a few seconds. It never blocks.
+func (s *Session) ClockOffset() time.Duration {
+	issued := s.ticket.issued.Load()
+	if issued == nil {
+		return 0
+	}
+	// The monotonic clock is immune to steps. It may stop during a suspend, but each new connection brings a ticket.
+	offset := time.Until(issued.server.Add(time.Since(issued.local)))
+	if offset.Abs() < minClockOffset {
+		return 0
+	}
+	return offset
+}
+
+// noteExpiry derives the server's time from the expiry of a ticket that has just arrived.
+func (t *ticket) noteExpiry(expires int64) {
+	if expires != 0 {
+		t.issued.Store(&issueTime{time.UnixMilli(expires).Add(-comms.TicketLifetime), time.Now()})
+	}
 }
 
 // renewInterval is how often the session renews its ticket.
 const renewInterval = 4 * time.Minute
 
 // setFromRouter stores a ticket issued by a router.
-func (t *ticket) setFromRouter(text string) { t.text, t.fromRouterAt = text, wallTime() }
+func (t *ticket) setFromRouter(text string, expires int64) {
+	t.text, t.fromRouterAt = text, wallTime()
+	t.noteExpiry(expires)
+}
 
 // setFromShard stores a ticket renewed by a shard.
-func (t *ticket) setFromShard(text string) { t.text, t.fromRouterAt = text, time.Time{} }
+func (t *ticket) setFromShard(text string, expires int64) {
+	t.text, t.fromRouterAt = text, time.Time{}
+	t.noteExpiry(expires)
+}
 
 // wallTime returns the current time without its monotonic reading. Tickets expire by wall-clock time, which keeps
 // running while the machine sleeps.

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/server/clocks"
 )
 
 // maxThrottledListed is the most rate-limited users that are listed per room.
@@ -71,9 +72,9 @@ func (v *activityCollector) addRoom(r *openRoom) {
 	shown := comms.ShownRoom(r.Name())
 	a := comms.RoomActivity{
 		Room: shown, Partition: r.partition.id, Shard: v.shardName, People: r.ClientCount(),
-		Flow: r.meter.ratesPerMinute(v.now.UnixNano(), &v.delays), Behind: len(v.lags[r.Name()]),
+		Flow: r.meter.ratesPerMinute(clocks.Monotonic(v.now), &v.delays), Behind: len(v.lags[r.Name()]),
 	}
-	a.Waiting, a.Waited = r.Backlog(v.now.UnixNano())
+	a.Waiting, a.Waited = r.Backlog(clocks.Monotonic(v.now))
 	if shown != "" {
 		v.openRooms[a.Partition]++
 		a.Slowed = r.Throttled(maxThrottledListed)

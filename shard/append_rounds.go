@@ -3,6 +3,8 @@ package shard
 import (
 	"sync"
 	"time"
+
+	"positivity-exchange/comms/server/clocks"
 )
 
 // A replicated append costs three syncs and several network writes, however few records it has. Busy partitions
@@ -87,7 +89,7 @@ func (p *partition) awaitRound() *appendRound {
 		return nil
 	}
 	p.mu.Lock()
-	isBusy := len(p.commits.waiting) > 0 && time.Since(time.Unix(0, p.commits.endedAt)) < busyPartitionGap
+	isBusy := len(p.commits.waiting) > 0 && time.Since(clocks.FromMonotonic(p.commits.endedAt)) < busyPartitionGap
 	p.mu.Unlock()
 	if !isBusy {
 		return nil

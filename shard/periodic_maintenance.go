@@ -6,6 +6,7 @@ import (
 
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/accounts"
+	"positivity-exchange/comms/server/clocks"
 	"positivity-exchange/comms/server/fanout"
 	"positivity-exchange/resources/ctxtime"
 	"positivity-exchange/shard/room"
@@ -114,7 +115,7 @@ func (p *partition) maintain(now time.Time) (rings []*fanout.Ring) {
 			if r.audience.Invited && r.announceAudience() {
 				rings = append(rings, r.ring)
 			}
-			if r.meter.isStale(now.UnixNano()) {
+			if r.meter.isStale(clocks.Monotonic(now)) {
 				r.meter = nil
 			}
 		}

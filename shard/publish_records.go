@@ -8,6 +8,7 @@ import (
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/later"
 	"positivity-exchange/comms/roles"
+	"positivity-exchange/comms/server/clocks"
 	"positivity-exchange/comms/server/fanout"
 	"positivity-exchange/shard/room"
 	"positivity-exchange/shard/roomlog"
@@ -18,7 +19,7 @@ import (
 // caller holds mu.
 func (p *partition) finishBatch(rings []*fanout.Ring, stored []bool, err error) []*fanout.Ring {
 	now := time.Now()
-	p.commits.endedAt = now.UnixNano()
+	p.commits.endedAt = clocks.Monotonic(now)
 	p.server.counts.lastCommit.Store(p.commits.endedAt)
 	p.erase.storedAt = now
 	at := 0

@@ -12,7 +12,7 @@ import (
 // meterPeriod is the length of a meter's counting period.
 const meterPeriod = 5 * time.Second
 
-// trafficMeter counts a room's traffic in the current and the previous period. Times are Unix nanoseconds.
+// trafficMeter counts a room's traffic in the current and the previous period. Times are monotonic nanoseconds.
 type trafficMeter struct {
 	began             int64 // when counting began
 	period            int64 // index of the current period

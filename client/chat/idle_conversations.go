@@ -29,7 +29,9 @@ func (c *Controller) findIdleConversations() {
 		found := comms.Marks{}
 		for _, room := range candidates {
 			page, err := s.History(ctx, comms.History{Room: room, Before: comms.MaxSeq, Limit: 1})
-			isRecent := func(rec comms.Record) bool { return now.Sub(time.UnixMilli(rec.Time)) < idleConversationAge }
+			isRecent := func(rec comms.Record) bool {
+				return now.Add(s.ClockOffset()).Sub(time.UnixMilli(rec.Time)) < idleConversationAge
+			}
 			if err == nil && page.Head > 0 && !slices.ContainsFunc(page.Records, isRecent) { // After an error, it stays listed.
 				found[room] = comms.Mark{Read: page.Head}
 			}

@@ -150,6 +150,7 @@ func (c *Controller) handleLoginSuccess(s *client.Session, routers []string, nam
 	c.updateAccessInstructions()
 	c.links.reset()
 	c.st.LoggedIn, c.st.User, c.st.Since, c.st.HasNames = true, s.User(), c.opts.Now(), s.HasNames()
+	c.st.ClockOffset = s.ClockOffset()
 	c.st.Server = s.Server()
 	if s.Own() {
 		*c.st = c.st.WithAccounts(s.User())

@@ -89,7 +89,7 @@ func (c *Controller) emitItemAlerts(found comms.RoomUnread) {
 	for _, item := range found.Items {
 		l, isLoaded := r.MessageOf(item.Seq)
 		needsShard := item.Reason == comms.ReasonThread || l.Fields.InThread() || l.Fields.ChangesMessages()
-		isFresh := isLoaded && item.Seq > c.checks.alerted[r.Name] && c.opts.Now().Sub(l.At()) < alertMaxAge
+		isFresh := isLoaded && item.Seq > c.checks.alerted[r.Name] && c.st.Age(l.Record) < alertMaxAge
 		_, isUnread := c.st.Item(r.Name, item.Message)
 		if !needsShard || !isFresh || !isUnread || r.Level == state.NotifyNone || c.IsSilenced() {
 			continue

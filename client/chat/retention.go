@@ -25,7 +25,7 @@ func (h *historyLoader) dropExpired() {
 		if r.Keeps == 0 || !r.Joined || !h.CanQuery(r.Name) {
 			continue
 		}
-		hasOld := slices.ContainsFunc(r.Lines, func(l *state.Line) bool { return now.Sub(l.At()) > r.Keeps })
+		hasOld := slices.ContainsFunc(r.Lines, func(l *state.Line) bool { return h.st.Age(l.Record) > r.Keeps })
 		mayBeCached := !r.HasLoaded && !h.opts.Remote
 		if !hasOld && !mayBeCached && r.Badge() == "" {
 			continue

@@ -154,7 +154,7 @@ func (s *Search) startSearch(where Scope) {
 		m.text = s.core.st.User
 	}
 	if q.ForUser || (q.Threads && q.Text == "") {
-		m.since = s.core.st.Now.Add(-RecentMentions).UnixMilli()
+		m.since = s.core.st.Now.Add(s.core.st.ClockOffset - RecentMentions).UnixMilli()
 	}
 	typed := q.Text
 	resolved, err := s.core.st.ResolveAuthor(strings.TrimSpace(s.query.String())) // State.Find reports the error.

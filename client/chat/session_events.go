@@ -23,6 +23,9 @@ func (c *Controller) remindOfSignOn(previous string) {
 // Apply applies a session event to the state and starts any follow-up work.
 func (c *Controller) Apply(e client.Event) {
 	defer c.input.wake()
+	if c.session != nil {
+		c.st.ClockOffset = c.session.ClockOffset()
+	}
 	if c.changes.Apply(e) {
 		return
 	}

@@ -73,5 +73,5 @@ func (p *lineClient) printMessage(m client.Message) {
 // isReplayedPrivateRecord reports whether a record of a private room predates this client's start. A resumed conversation replays such
 // records.
 func (p *lineClient) isReplayedPrivateRecord(m client.Message) bool {
-	return comms.IsPrivate(m.Room) && m.Time < p.st.Since.Add(-comms.ClockSkew).UnixMilli()
+	return comms.IsPrivate(m.Room) && m.Time < p.st.Since.Add(p.st.ClockOffset-comms.ClockSkew).UnixMilli()
 }

@@ -121,7 +121,7 @@ func (p *lineClient) findMentions(rooms []string) {
 	rooms = slices.DeleteFunc(rooms, func(room string) bool { return !p.st.MayOpen(room) })
 	slices.Sort(rooms)
 	p.beginSearch(state.Query{ForUser: true}, slices.Compact(rooms), "", false)
-	p.search.since = time.Now().Add(-chat.RecentMentions).UnixMilli()
+	p.search.since = time.Now().Add(p.st.ClockOffset - chat.RecentMentions).UnixMilli()
 	p.printActivity(func(printed []state.Match) {
 		p.search.unread = printed
 		p.continueSearch()

@@ -16,6 +16,9 @@ import (
 
 // apply applies a session event to the state and prints it.
 func (p *lineClient) apply(e client.Event) {
+	if p.Session != nil {
+		p.st.ClockOffset = p.Session.ClockOffset()
+	}
 	if p.changes.Apply(e) || p.applyPersonalRoomEvent(e) {
 		return
 	}

@@ -22,5 +22,5 @@ func WithHere(p client.Pending) client.Pending {
 
 // NotifiedByHere reports whether a record that has just arrived in r is an @here that counts as a mention.
 func (s State) NotifiedByHere(r *Room, rec comms.Record) bool {
-	return rec.Fields.Here() && r.Level != NotifyNone && s.Now.Sub(time.UnixMilli(rec.Time)) < hereMaxAge
+	return rec.Fields.Here() && r.Level != NotifyNone && s.Age(rec) < hereMaxAge
 }

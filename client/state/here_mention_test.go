@@ -35,6 +35,7 @@ func TestHereIsMentionOnlyLiveAndUnmuted(t *testing.T) {
 		s := stateInRoom("go").Apply(client.Joined{Room: "tea"}).Update("tea", func(r *Room) { r.Level = c.level })
 		m := textMessage("tea", "bob", "@here hi", 1)
 		m.Fields, m.Time = c.fields, s.Now.Add(-c.age).UnixMilli()
+		s.Now, s.ClockOffset = s.Now.Add(time.Hour), -time.Hour // The device's clock does not matter.
 		if got := s.Apply(m).Room("tea").Mentions(); got != c.mentions {
 			t.Errorf("%+v: %d mentions", c, got)
 		}

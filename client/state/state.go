@@ -83,6 +83,8 @@ type Login struct {
 	HowIn    string            // a sentence that explains how others can connect to the cluster
 	Offline  string            // why there is no session yet; empty during the first attempt
 
+	ClockOffset time.Duration // see client.Session.ClockOffset; as of the last event
+
 	signOnErr error // see SignOnExpired; it outlasts other failures of a router
 }
 
@@ -91,6 +93,11 @@ type Paste struct {
 	Text     string         // the pasted text, not sanitized
 	Later    lineedit.Input // what the user has typed during the preview
 	Arriving bool           // the terminal is still sending the paste
+}
+
+// Age returns how long ago a record was stored, by the servers' clock.
+func (s State) Age(rec comms.Record) time.Duration {
+	return s.Now.Add(s.ClockOffset).Sub(time.UnixMilli(rec.Time))
 }
 
 // Online returns the formatted time since login.

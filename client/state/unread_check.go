@@ -73,7 +73,7 @@ func (s State) unreadRequest() comms.ListUnread {
 func (s State) threadsSince() int64 {
 	since, err := strconv.ParseInt(s.Personal.facts[comms.FactThreadsSince].Value, 10, 64)
 	if err != nil {
-		return s.Since.UnixMilli()
+		return s.Since.Add(s.ClockOffset).UnixMilli()
 	}
 	return since
 }

@@ -17,7 +17,7 @@ type Effect struct {
 	Err      error            // reason for a rejection
 	Record   *roomlog.Record  // the record as stored
 	Shown    *roomlog.Record  // the record as sent to subscribers
-	Accepted int64            // when Record was queued, in Unix nanoseconds; 0 unless it is a message or topic
+	Accepted int64            // when Record was queued, in monotonic nanoseconds; 0 unless it is a message or topic
 	Change   *Change          // the change to respond to
 	Messages []roomlog.Record // new versions of changed messages
 }

@@ -12,7 +12,7 @@ type queued struct {
 	from     *Person  // the sender, who receives the response
 	message  *Message // the record's entry in the deduplication window
 	size     int64    // bytes counted against the sender's limit on data that is not stored yet
-	accepted int64    // when the record was queued, in Unix nanoseconds; 0 unless it is a message or topic
+	accepted int64    // when the record was queued, in monotonic nanoseconds; 0 unless it is a message or topic
 	again    bool     // the client marked the record as a resend
 	change   *Change  // validates and answers a change of settings or messages; nil for a new message or topic
 }
@@ -44,7 +44,7 @@ func (r *Room) Propose(effects *Effects, person *Person, kind roomlog.Kind, id s
 func (r *Room) HasQueued() bool { return len(r.queue) > 0 }
 
 // Backlog returns the number of unstored records, including the current batch, and how long the oldest message has
-// waited. now is in Unix nanoseconds.
+// waited. now is in monotonic nanoseconds.
 func (r *Room) Backlog(now int64) (records int, waited time.Duration) {
 	for _, list := range [][]queued{r.batch, r.queue} {
 		records += len(list)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/server/clocks"
 	"positivity-exchange/comms/server/ratelimit"
 	"positivity-exchange/shard/roomlog"
 )
@@ -34,7 +35,7 @@ type senderLimit struct {
 // third user posts, or until neither posts for botLoopTimeout.
 type botLoop struct {
 	last, other *senderLimit // the last two distinct senders
-	at          int64        // time of the last message, in Unix nanoseconds
+	at          int64        // time of the last message, in monotonic nanoseconds
 	turns       int          // how many times in a row the two senders have alternated
 	throttled   bool         // the two senders are being throttled
 }
@@ -203,7 +204,7 @@ func (r *Room) allowSettingChange(person *Person, now time.Time) bool {
 	if r.limits.MessageRate.Every == 0 || person.Operator {
 		return true
 	}
-	return r.limiter.senderOf(person.User).facts.Take(&factRate, now.UnixNano())
+	return r.limiter.senderOf(person.User).facts.Take(&factRate, clocks.Monotonic(now))
 }
 
 // ReleaseThrottled queues the delayed records that the rate limit now allows, or all of them if all is true. It rejects
@@ -214,7 +215,7 @@ func (r *Room) ReleaseThrottled(effects *Effects, now time.Time, all bool, forbi
 	}
 	for _, sender := range r.limiter.holding {
 		n := 0
-		for n < len(sender.held) && (all || r.allowMessage(sender, sender.held[n].message, now.UnixNano())) {
+		for n < len(sender.held) && (all || r.allowMessage(sender, sender.held[n].message, clocks.Monotonic(now))) {
 			n++
 		}
 		for _, q := range sender.held[:n] {
@@ -222,7 +223,7 @@ func (r *Room) ReleaseThrottled(effects *Effects, now time.Time, all bool, forbi
 				r.reject(effects, &q, err)
 				continue
 			}
-			q.accepted = now.UnixNano()
+			q.accepted = clocks.Monotonic(now)
 			r.queue = append(r.queue, q)
 		}
 		sender.held = slices.Delete(sender.held, 0, n)
@@ -233,7 +234,8 @@ func (r *Room) ReleaseThrottled(effects *Effects, now time.Time, all bool, forbi
 // pruneSenders deletes the rate limit state of users who have left the room, once their limits have recovered.
 func (r *Room) pruneSenders(now time.Time) {
 	for user, sender := range r.limiter.senders {
-		if len(sender.held) == 0 && sender.messages.Idle(now.UnixNano()) && sender.facts.Idle(now.UnixNano()) && r.presence.users[user].seats == 0 {
+		isIdle := sender.messages.Idle(clocks.Monotonic(now)) && sender.facts.Idle(clocks.Monotonic(now))
+		if len(sender.held) == 0 && isIdle && r.presence.users[user].seats == 0 {
 			delete(r.limiter.senders, user)
 		}
 	}

@@ -35,7 +35,7 @@ var (
 	errIDConflict = &comms.Error{Code: comms.CodeConflict, Message: "another message has this id; use a new id for each new message"}
 )
 
-// Submit submits a message or topic from a person in the room. now is in Unix nanoseconds.
+// Submit submits a message or topic from a person in the room. now is in monotonic nanoseconds.
 func (r *Room) Submit(effects *Effects, person *Person, rec roomlog.Record, repeat Resend, now int64) Verdict {
 	seat := r.seats[person]
 	if seat == nil {

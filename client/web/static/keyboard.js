@@ -33,8 +33,8 @@ export const shortcuts = {
 export const messageKeys = {r: 'reply', t: 'thread', e: 'edit', Delete: 'delete', Backspace: 'delete'}
 /** The user has selected the focused message with the arrow keys. A message that was clicked has no shortcuts. */
 let selecting = false
-let reportedAt = 0
-let typedAt = 0
+let reportedAt = -Infinity
+let typedAt = -Infinity
 
 /**
  * keyOf returns the name of a key, or its lowercase letter. A layout without Latin letters gets that of the US layout.
@@ -168,15 +168,15 @@ function stopSelecting() {
 function reportInput(e) {
 	const isMove = e.type === 'pointermove'
 	const pause = state.page.held ? 50 : 500
-	if (isMove && !state.page.held || Date.now() - reportedAt < pause) return
-	reportedAt = Date.now()
+	if (isMove && !state.page.held || performance.now() - reportedAt < pause) return
+	reportedAt = performance.now()
 	send({do: isMove ? 'pointer' : 'input'})
 }
 
 /** reportTyping feeds the typing indicator of a direct conversation or a group. */
 function reportTyping() {
-	if (state.label.startsWith('#') || context.edit || !/^[^/]/.test(input.value) || Date.now() - typedAt < 1600) return
-	typedAt = Date.now()
+	if (state.label.startsWith('#') || context.edit || !/^[^/]/.test(input.value) || performance.now() - typedAt < 1600) return
+	typedAt = performance.now()
 	send({do: 'typing', room: state.room})
 }
 

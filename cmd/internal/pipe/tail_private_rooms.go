@@ -48,7 +48,7 @@ func TailDirect(ctx context.Context, s *client.Session, opts DirectOptions) erro
 	defer cancel()
 	d := &privateRoomsTail{
 		opts: opts, session: s, effects: chat.Effects{Ctx: ctx, Results: make(chan func())},
-		since: time.Now().Add(-comms.ClockSkew), last: map[string]comms.Position{}, joined: joinedRooms{},
+		since: time.Now().Add(s.ClockOffset() - comms.ClockSkew), last: map[string]comms.Position{}, joined: joinedRooms{},
 	}
 	d.load(nil) // Existing rooms are followed from their newest message.
 	return explainRevocation(s, d.printMessages(ctx))

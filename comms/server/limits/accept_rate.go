@@ -3,6 +3,7 @@ package limits
 import (
 	"time"
 
+	"positivity-exchange/comms/server/clocks"
 	"positivity-exchange/comms/server/ratelimit"
 	"positivity-exchange/resources/contain"
 )
@@ -20,7 +21,7 @@ type acceptLimiter struct {
 // wait blocks until the next connection may be accepted.
 func (t *acceptLimiter) wait() {
 	for {
-		now := time.Now().UnixNano()
+		now := clocks.Monotonic(time.Now())
 		t.mu.Lock()
 		taken, wait := t.accepted.Take(&acceptRate, now), t.accepted.Wait(&acceptRate, now)
 		t.mu.Unlock()

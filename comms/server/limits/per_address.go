@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/server/clocks"
 	"positivity-exchange/comms/server/health"
 	"positivity-exchange/comms/server/ratelimit"
 	"positivity-exchange/resources/contain"
@@ -132,7 +133,7 @@ func (a *addressLimiter) admitConnection(addr netip.Addr, now time.Time, limited
 	case from.open >= maxConnections:
 		a.reportRejection(addr, "connections")
 		return &comms.Error{Code: comms.CodeTooMany, Message: fmt.Sprintf("your address has reached the limit of %d connections", maxConnections), Retry: retryDelay.Milliseconds()}
-	case !from.connected.Take(&connectRate, now.UnixNano()):
+	case !from.connected.Take(&connectRate, clocks.Monotonic(now)):
 		a.reportRejection(addr, "new connections")
 		return &comms.Error{Code: comms.CodeTooMany, Message: "too many new connections from your address; try again later", Retry: retryDelay.Milliseconds()}
 	}
@@ -145,13 +146,13 @@ func (a *addressLimiter) takeQuota(addr netip.Addr, what Quota, now time.Time) e
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	made := &a.usage(addr, now).quotas[what]
-	if made.Take(&quotaRate, now.UnixNano()) {
+	if made.Take(&quotaRate, clocks.Monotonic(now)) {
 		return nil
 	}
 	a.reportRejection(addr, what.String())
 	return &comms.Error{
 		Code: comms.CodeTooMany, Message: fmt.Sprintf("your address has reached the limit of %d %s per hour; try again in a minute", quotaRate.Burst, what),
-		Retry: made.Wait(&quotaRate, now.UnixNano()).Milliseconds() + 1,
+		Retry: made.Wait(&quotaRate, clocks.Monotonic(now)).Milliseconds() + 1,
 	}
 }
 
@@ -174,7 +175,7 @@ func (a *addressLimiter) disconnect(addr netip.Addr) {
 // prune removes addresses that have no connections and whose rate limits have fully recovered.
 func (a *addressLimiter) prune(now time.Time) {
 	a.nextPrune = now.Add(pruneInterval)
-	at := now.UnixNano()
+	at := clocks.Monotonic(now)
 	for addr, from := range a.byAddr {
 		busy := slices.ContainsFunc(from.quotas[:], func(b ratelimit.Bucket) bool { return !b.Idle(at) })
 		if from.open == 0 && from.connected.Idle(at) && !busy {

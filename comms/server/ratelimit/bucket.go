@@ -19,11 +19,11 @@ func PerSecond(n, burst int) Limit {
 
 // Bucket tracks the usage of one user or address. The zero value is a full bucket. It is not safe for concurrent use.
 type Bucket struct {
-	// fullAt is when the bucket will be full again, in Unix nanoseconds. Each action advances it by Limit.Every.
+	// fullAt is when the bucket will be full again, in monotonic nanoseconds. Each action advances it by Limit.Every.
 	fullAt int64
 }
 
-// Take consumes a token, and reports whether one was available. The time now is in Unix nanoseconds.
+// Take consumes a token, and reports whether one was available. The time now is in monotonic nanoseconds.
 func (b *Bucket) Take(l *Limit, now int64) bool {
 	if l.Every == 0 {
 		return true

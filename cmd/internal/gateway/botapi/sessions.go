@@ -12,6 +12,7 @@ import (
 	"positivity-exchange/client"
 	"positivity-exchange/client/bot"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/server/clocks"
 	"positivity-exchange/comms/server/ratelimit"
 	"positivity-exchange/resources/contain"
 )
@@ -88,7 +89,7 @@ func (all *sessions) acquire(ctx context.Context, token string, from netip.Addr)
 		defer fresh.close() // This is the session that has lost the race or has ended, if any.
 	}
 	defer all.mu.Unlock()
-	if s.requests >= maxRequests || !s.rate.Take(&requestRate, time.Now().UnixNano()) {
+	if s.requests >= maxRequests || !s.rate.Take(&requestRate, clocks.Monotonic(time.Now())) {
 		why := fmt.Sprintf("a token can make 100 requests a second, and %d at a time", maxRequests)
 		return nil, nil, &client.RefusedError{Code: comms.CodeTooMany, Message: why, Retry: time.Second}
 	}
