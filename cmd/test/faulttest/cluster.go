@@ -55,7 +55,8 @@ type Cluster struct {
 	keys  comms.Keys
 	peers *peer.Pool
 
-	hasStalledDisk atomic.Bool // a machine has had a reason to isolate itself
+	hasSteppedClock atomic.Bool
+	hasStalledDisk  atomic.Bool // a machine has had a reason to isolate itself
 
 	mu          sync.Mutex
 	all         []*Process // every process ever started, in start order

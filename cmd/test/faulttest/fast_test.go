@@ -16,6 +16,7 @@ import (
 var (
 	buildDir         string
 	px               = sync.OnceValues(func() (string, error) { return Build(buildDir) })
+	pxWithClock      = sync.OnceValues(func() (string, error) { return BuildWithClock(buildDir) })
 	pxWithFailpoints = sync.OnceValues(func() (string, error) { return Build(buildDir, "failpoint") })
 )
 

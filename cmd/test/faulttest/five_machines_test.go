@@ -91,7 +91,7 @@ func TestSoakFiveReplicasWithRandomFaults(t *testing.T) {
 	testlevel.Soak(t)
 	const length = 20 * time.Minute
 	plan := fiveMachinePlan(t, 5)
-	plan.Cluster.DiskSize = longDiskSize
+	plan.Build, plan.Cluster.DiskSize = pxWithClock, longDiskSize
 	if seed, err := strconv.ParseUint(os.Getenv("PX_FAULT_SEED"), 10, 64); err == nil {
 		plan.Seed = seed
 	}

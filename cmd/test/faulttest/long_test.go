@@ -36,7 +36,7 @@ func TestRandomSchedule(t *testing.T) {
 	case "nats":
 		plan.NATS = 3
 	case "machines":
-		plan.Cluster.Machines, plan.Load, plan.Build = 3, machineLoad, px
+		plan.Cluster.Machines, plan.Load, plan.Build = 3, machineLoad, pxWithClock
 		plan.Phases = append(SequentialSchedule(seed, "machine-restart"), RandomSchedule(seed, MachineNemeses(), length)...)
 	default:
 		t.Fatalf("PX_FAULT_LOG is %q: use sqlite, nats or machines", log)

@@ -16,6 +16,7 @@ import (
 	"positivity-exchange/cmd/internal/load/child"
 	"positivity-exchange/cmd/internal/machine"
 	"positivity-exchange/cmd/test/faulttest/netns"
+	"positivity-exchange/resources/testkit/testclock"
 )
 
 // machineTimeout is how long a machine may take to become ready, or the streams to become healthy. Either may have to
@@ -122,6 +123,12 @@ func (c *Cluster) SpawnMachine(host string, flags ...string) (*Process, error) {
 	args := []string{"up", "--data", c.dataOf(host), "--http", where.Host + ":8081", "--limit-exempt", c.opts.Site.Net.Host()}
 	cmd := netns.IsolatedCommand(c.opts.Binary, slices.Concat(args, c.opts.Args, flags)...)
 	cmd.Env = append(os.Environ(), env, machineMemoryLimit)
+	if filepath.Base(c.opts.Binary) == clockBinary {
+		cmd.Env = append(cmd.Env, testclock.Variable+"="+p.clockFile())
+		if err := testclock.Set(p.clockFile(), 0); err != nil {
+			return p, err
+		}
+	}
 	p.Process, err = child.Start(cmd, opts)
 	return p, err
 }

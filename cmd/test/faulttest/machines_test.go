@@ -171,6 +171,25 @@ func TestSoakMachinesWithHealthyDisksAreNotIsolated(t *testing.T) {
 	Execute(t, plan)
 }
 
+// TestSoakOnlyWrongClocksAreBlamed first slows machines down, and then steps their clocks.
+func TestSoakOnlyWrongClocksAreBlamed(t *testing.T) {
+	testlevel.Soak(t)
+	plan := machinePlan(t, "PX_SOAK")
+	plan.Build = pxWithClock
+	plan.CustomSteps = func(ctx context.Context, r *run) {
+		for _, phase := range SequentialSchedule(plan.Seed, "machine-throttle", "machine-stall", "machines-throttle") {
+			r.phase(ctx, phase)
+		}
+		if err := r.cluster.checkNoFalseAlarm(); err != nil {
+			t.Error(err)
+		}
+		for _, phase := range SequentialSchedule(plan.Seed, "machine-clock-ahead", "machine-clock-behind") {
+			r.phase(ctx, phase)
+		}
+	}
+	Execute(t, plan)
+}
+
 func TestSoakMachinesThatLoseOnlyEachOther(t *testing.T) {
 	testlevel.Soak(t)
 	plan := machinePlan(t, "PX_SOAK")

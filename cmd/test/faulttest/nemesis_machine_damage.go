@@ -156,6 +156,9 @@ func (c *Cluster) checkNoFalseAlarm() (err error) {
 	if n := c.countLogged(divergedWarning); n > 0 {
 		err = errors.Join(err, fmt.Errorf("machines have logged %q %d times", divergedWarning, n))
 	}
+	if n := c.countLogged(clockError); n > 0 && !c.hasSteppedClock.Load() {
+		err = errors.Join(err, fmt.Errorf("machines have reported a wrong clock %d times, although none was stepped", n))
+	}
 	if n := c.countLogged(diskIsolationWarning); n > 0 && !c.hasStalledDisk.Load() {
 		err = errors.Join(err, fmt.Errorf("machines have isolated themselves %d times, although no disk was stalled", n))
 	}

@@ -48,6 +48,8 @@ func MachineNemeses() []Nemesis {
 		nemesis("machine-throttle", 20*time.Second, slowMachineLimits, throttleMachine),
 		nemesis("machine-stall", 20*time.Second, slowMachineLimits, stallMachine),
 		nemesis("machines-throttle", 20*time.Second, Limits{}, throttleAllMachines),
+		requiringClock(nemesis("machine-clock-ahead", 20*time.Second, slowMachineLimits, stepClock(2*time.Hour))),
+		requiringClock(nemesis("machine-clock-behind", 20*time.Second, slowMachineLimits, stepClock(-2*time.Hour))),
 	}
 }
 

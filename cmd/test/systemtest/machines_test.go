@@ -1,6 +1,7 @@
 package systemtest
 
 import (
+	"cmp"
 	"net"
 	"net/http"
 	"os"
@@ -23,6 +24,8 @@ import (
 type machineHost struct {
 	t                 *testing.T
 	addr, data, other string // other is a directory for the secret, the home directory and systemd's socket
+
+	binary string // empty for the usual px
 }
 
 func newMachineHost(t *testing.T) machineHost {
@@ -53,7 +56,7 @@ func newFirstMachineHost(t *testing.T) machineHost {
 }
 
 func (h machineHost) command(args ...string) *exec.Cmd {
-	cmd := exec.Command(pxBinary(), args...)
+	cmd := exec.Command(cmp.Or(h.binary, pxBinary()), args...)
 	cmd.Env = append(os.Environ(), "HOME="+h.other, "XDG_STATE_HOME="+h.other, "PX_DATA="+h.data, "PX_ROUTER="+h.addr,
 		"PX_SECRET_FILE="+filepath.Join(h.other, "secret"), "NOTIFY_SOCKET="+filepath.Join(h.other, "notify"))
 	return cmd
