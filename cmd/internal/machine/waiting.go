@@ -1,6 +1,7 @@
 package machine
 
 import (
+	"cmp"
 	"os"
 	"path/filepath"
 	"strings"
@@ -17,16 +18,15 @@ const WaitingRefresh = 3 * time.Second
 // SetWaiting records why the machine of a data directory is not ready. An empty reason ends the wait.
 func SetWaiting(dir, reason string) error {
 	path := filepath.Join(dir, waitingFile)
-	switch reason {
-	case "":
+	if reason == "" {
 		return os.RemoveAll(path)
-	case Waiting(dir):
-		return os.Chtimes(path, time.Time{}, time.Now())
 	}
-	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return err
+	if reason != Waiting(dir) {
+		if err := cmp.Or(os.MkdirAll(dir, 0o700), WriteFile(dir, waitingFile, reason)); err != nil {
+			return err
+		}
 	}
-	return WriteFile(dir, waitingFile, reason)
+	return os.Chtimes(path, time.Time{}, time.Now()) // The file system may have another clock.
 }
 
 // Waiting returns why the machine of a data directory is not ready, or "" if that is unknown.

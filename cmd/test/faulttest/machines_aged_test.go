@@ -30,7 +30,7 @@ func TestSoakAgedMachinesWithRandomFaults(t *testing.T) {
 	testlevel.Soak(t)
 	const length = 20 * time.Minute
 	plan := machinePlan(t, "PX_SOAK")
-	plan.Load, plan.Cluster.Args = minimalLoad, []string{"--rate-limit", "off"}
+	plan.Build, plan.Load, plan.Cluster.Args = pxWithClock, minimalLoad, []string{"--rate-limit", "off"}
 	if seed, err := strconv.ParseUint(os.Getenv("PX_FAULT_SEED"), 10, 64); err == nil {
 		plan.Seed = seed
 	}

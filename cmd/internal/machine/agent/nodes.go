@@ -116,7 +116,13 @@ func (a *Agent) cacheReads(ctx context.Context, log roomlog.Log) error {
 	if a.nodes.Load() != nil { // Chat is paused for the switch from SQLite, whose copied rooms are quick to read.
 		stopWaiting()
 	}
-	a.cfg.BuildReadCache(waiting, log, app.CacheForShards, a.opts.OnChecking)
+	defer a.setRetried(nil)
+	a.cfg.BuildReadCache(waiting, log, app.CacheForShards, func() {
+		a.setRetried(errors.New("px is building this machine's read cache"))
+		if a.opts.OnChecking != nil {
+			a.opts.OnChecking()
+		}
+	})
 	return ctx.Err()
 }
 
