@@ -53,7 +53,8 @@ type Check struct {
 // Percent returns how much of the store Run has read. It may be called concurrently with Run.
 func (c *Check) Percent() int { return int(100 * c.done.Load() / max(c.total.Load(), 1)) }
 
-// Run reads every message and every Raft log. It returns a *DamageError if it can prove that data is lost.
+// Run verifies every message and every Raft log, except known uploads; see verified.go.
+// It returns a *DamageError if it can prove that data is lost.
 func (c *Check) Run(ctx context.Context) (Findings, error) {
 	storeDir := filepath.Join(c.Dir, subdirectory)
 	files, err := listAllFiles(storeDir)
@@ -73,10 +74,11 @@ func (c *Check) Run(ctx context.Context) (Findings, error) {
 		return found, nil
 	}
 	c.total.Add(totalSize(files))
-	if err := c.verifyUntouched(ctx, storeDir, saved, files); err != nil {
+	intact, err := c.verifyUntouched(ctx, storeDir, saved, files)
+	if err != nil {
 		return Findings{}, err
 	}
-	unreadable, err := c.readStreams(ctx, storeDir, files, found.Counts)
+	unreadable, err := c.readStreams(ctx, storeDir, files, intact, found.Counts)
 	if err != nil { // NATS cannot open a stream that has an unreadable sector.
 		return Findings{}, errors.Join(err, findUnreadable(ctx, storeDir, files))
 	}
@@ -153,23 +155,30 @@ func (v inventory) removeIndexes(storeDir string) error {
 // verifyUntouched returns a *DamageError if a stream that is unchanged since an orderly stop has a wrong checksum. It must
 // run before NATS opens the stream with its index: NATS then uses a record's sequence without verifying the record, and
 // one flipped bit there makes it allocate memory without end. After a crash, NATS has no index and verifies first.
-func (c *Check) verifyUntouched(ctx context.Context, storeDir string, saved inventory, files map[string]fileSizes) (err error) {
-	untouched := maps.Clone(files)
-	maps.DeleteFunc(untouched, func(stream string, sizes fileSizes) bool {
-		return !saved.Stopped || !maps.Equal(sizes, saved.Streams[stream])
-	})
-	c.total.Add(totalSize(untouched))
+func (c *Check) verifyUntouched(
+	ctx context.Context, storeDir string, saved inventory, files map[string]fileSizes,
+) (intact map[string]verifiedStream, err error) {
 	v := verifier{storeDir: storeDir}
 	defer func() { err = errors.Join(err, v.close()) }()
-	for stream, sizes := range untouched {
-		for name, size := range sizes {
-			if err := v.checkIntact(ctx, stream, name); err != nil {
-				return err
+	verified := loadVerified(storeDir)
+	defer verified.save(storeDir)
+	intact = map[string]verifiedStream{}
+	for stream, sizes := range files {
+		if !saved.Stopped || !maps.Equal(sizes, saved.Streams[stream]) {
+			continue
+		}
+		intact[stream] = verified.retain(stream, sizes)
+		for name, file := range intact[stream] {
+			if !file.maySkip(storeDir, stream, name) {
+				if file, err = v.checkIntact(ctx, stream, name, file); err != nil {
+					return nil, err
+				}
 			}
-			c.done.Add(size)
+			intact[stream][name] = file
+			c.done.Add(sizes[name])
 		}
 	}
-	return nil
+	return intact, nil
 }
 
 func totalSize(files map[string]fileSizes) (total int64) {
@@ -186,7 +195,7 @@ func totalSize(files map[string]fileSizes) (total int64) {
 // A clustered replica answers reads only after it has joined its group, and may then become the leader. A standalone
 // server refuses replicated streams. Each replica's messages are therefore linked into an unreplicated stream.
 func (c *Check) readStreams(
-	ctx context.Context, storeDir string, files map[string]fileSizes, counts machine.Counts,
+	ctx context.Context, storeDir string, files map[string]fileSizes, intact map[string]verifiedStream, counts machine.Counts,
 ) (unreadable map[string]bool, err error) {
 	scratch, err := startScratch(storeDir, func(reason string) { // Name the file, and not its link.
 		c.OnDamage(strings.ReplaceAll(reason, filepath.Join(storeDir, scratchSubdirectory), storeDir))
@@ -206,6 +215,13 @@ func (c *Check) readStreams(
 		state, err := scratch.openLinked(ctx, storeDir, stream, files[stream])
 		if err != nil {
 			return nil, fmt.Errorf("stream %s: %w", stream, err)
+		}
+		if intact[stream].covers(ctx, scratch, stream, state) {
+			counts[stream] = countOf(state)
+			continue
+		}
+		if intact[stream] != nil { // The stream is read a second time.
+			c.total.Add(bytes[stream])
 		}
 		before := c.done.Load()
 		read, err := scratch.readAll(ctx, stream, func(read uint64) {
@@ -292,7 +308,7 @@ func verifyFiles(ctx context.Context, storeDir, stream string, files fileSizes) 
 	v := verifier{storeDir: storeDir}
 	defer func() { err = errors.Join(err, v.close()) }()
 	for name := range files {
-		if err := v.checkIntact(ctx, stream, name); err != nil {
+		if _, err := v.checkIntact(ctx, stream, name, verifiedFile{}); err != nil {
 			return err
 		}
 	}

@@ -23,6 +23,8 @@ const (
 	forkedFile    = "forked"         // a checksum, then the streams whose history differs from their leader's
 	inventoryFile = "inventory.json" // see Inventory
 	positionsFile = "positions.json" // see PositionRecorder
+
+	verifiedFilesFile = "verified.json" // see verifiedStore
 )
 
 // damageWarning matches the NATS warnings which prove that stored data is unreadable. It is anchored, because other

@@ -29,6 +29,12 @@ func check(t testing.TB, err error) {
 // fillStore returns the data directory of a stopped standalone server, whose stream has files of 32 kB if small is set.
 func fillStore(t testing.TB, messages, size int, small bool) string {
 	t.Helper()
+	return fillStream(t, testStream, messages, size, small)
+}
+
+// fillStream is fillStore for any stream. It finally deletes the given sequences.
+func fillStream(t testing.TB, stream string, messages, size int, small bool, deleted ...uint64) string {
+	t.Helper()
 	dir := t.TempDir()
 	s := &Store{log: &serverLog{logger: slog.New(slog.DiscardHandler)}}
 	var err error
@@ -38,11 +44,11 @@ func fillStore(t testing.TB, messages, size int, small bool) string {
 	check(t, err)
 	check(t, s.start())
 	defer s.shutdown()
-	config := server.StreamConfig{Name: testStream, Subjects: []string{"room"}, Storage: server.FileStorage}
+	config := server.StreamConfig{Name: stream, Subjects: []string{"room"}, Storage: server.FileStorage}
 	if small {
 		config.MaxBytes = 100_000
 	}
-	check(t, request(t.Context(), s.rooms, fmt.Sprintf(server.JSApiStreamCreateT, testStream), config, &server.ApiResponse{}))
+	check(t, request(t.Context(), s.rooms, fmt.Sprintf(server.JSApiStreamCreateT, stream), config, &server.ApiResponse{}))
 	for i := 1; i <= messages; i++ {
 		text := fmt.Appendf(nil, "message-%0*d", size, i)
 		if i%1000 != 0 && i != messages {
@@ -51,6 +57,10 @@ func fillStore(t testing.TB, messages, size int, small bool) string {
 		}
 		_, err := s.rooms.RequestWithContext(t.Context(), "room", text)
 		check(t, err)
+	}
+	for _, seq := range deleted {
+		deletion := server.JSApiMsgDeleteRequest{Seq: seq, NoErase: true}
+		check(t, request(t.Context(), s.rooms, fmt.Sprintf(server.JSApiMsgDeleteT, stream), deletion, &server.ApiResponse{}))
 	}
 	return dir
 }
@@ -300,7 +310,7 @@ func TestScratchServerInspectsEachFileOnItsOwn(t *testing.T) {
 		for _, name := range []string{"1.blk", "2.blk", "3.blk"} {
 			found, err := v.verify(t.Context(), testStream, name, verifiedFile{})
 			check(t, err)
-			messages += found.messages
+			messages += found.Messages
 		}
 		if messages != testMessages {
 			t.Fatalf("got %d messages, want %d", messages, testMessages)

@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"time"
 
 	"github.com/nats-io/nats-server/v2/server"
 )
@@ -56,7 +57,10 @@ func (s *scratchServer) close() error {
 // open creates an unreplicated stream, which adopts the message files that are already in its directory. Unless their
 // index is up to date, NATS reads them all, and truncates each at its first damaged record.
 func (s *scratchServer) open(ctx context.Context, stream string) (server.StreamState, error) {
-	config, err := json.Marshal(server.StreamConfig{Name: stream, Storage: server.FileStorage, AllowDirect: true})
+	config, err := json.Marshal(server.StreamConfig{
+		Name: stream, Storage: server.FileStorage, AllowDirect: true,
+		Duplicates: 100 * time.Millisecond, // the minimum; NATS reads all messages that are newer
+	})
 	if err != nil {
 		return server.StreamState{}, err
 	}
@@ -73,8 +77,10 @@ func (s *scratchServer) open(ctx context.Context, stream string) (server.StreamS
 
 // fileContent is what NATS finds in one message file.
 type fileContent struct {
-	intact   int64  // the number of bytes before the first damaged record
-	messages uint64 // includes messages whose deletion is recorded in a later file
+	Intact   int64  `json:"intact"`   // the number of bytes before the first damaged record
+	Messages uint64 `json:"messages"` // includes messages whose deletion is recorded in a later file
+	First    uint64 `json:"first"`    // the sequence of the first message
+	Last     uint64 `json:"last"`
 }
 
 // inspect opens a copy of a message file. The checksums depend on the names of the stream and the file.
@@ -83,9 +89,9 @@ func (s *scratchServer) inspect(ctx context.Context, stream, file string, data [
 		return fileContent{}, err
 	}
 	state, err := s.describe(ctx, stream)
-	content := fileContent{intact: int64(len(data)), messages: state.Msgs}
+	content := fileContent{Intact: int64(len(data)), Messages: state.Msgs, First: state.FirstSeq, Last: state.LastSeq}
 	if state.Lost != nil {
-		content.intact -= int64(state.Lost.Bytes)
+		content.Intact -= int64(state.Lost.Bytes)
 	}
 	return content, err
 }

@@ -1,10 +1,11 @@
 package store
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"hash/maphash"
+	"hash/crc32"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -23,15 +24,6 @@ const (
 	restFactor, minScrubRest, maxScrubRest = 10, 15 * time.Second, 24 * time.Hour
 )
 
-// verifiedFile is the result of verifying a message file.
-type verifiedFile struct {
-	fileContent
-	size int64
-	hash uint64
-}
-
-func (f verifiedFile) isDamaged() bool { return f.intact < f.size }
-
 func readMessageFile(storeDir, stream, name string) ([]byte, error) {
 	return readFile(filepath.Join(messagesDir(storeDir, stream), name))
 }
@@ -48,22 +40,23 @@ func readFile(path string) ([]byte, error) {
 // verifier verifies copies of message files. It starts a scratchServer when it first needs one.
 type verifier struct {
 	storeDir string
-	seed     maphash.Seed
 	scratch  *scratchServer
 }
 
-// verify reads a file. It returns known if the file is unchanged since then, which saves writing a copy.
+// verify reads a file. If its content is that of known, no copy has to be written.
 func (v *verifier) verify(ctx context.Context, stream, name string, known verifiedFile) (verifiedFile, error) {
+	info, err := os.Stat(filepath.Join(messagesDir(v.storeDir, stream), name))
+	if err != nil {
+		return verifiedFile{}, err
+	}
 	data, err := readMessageFile(v.storeDir, stream, name)
 	if err != nil || len(data) == 0 {
 		return verifiedFile{}, err
 	}
-	if v.seed == (maphash.Seed{}) {
-		v.seed = maphash.MakeSeed()
-	}
-	found := verifiedFile{size: int64(len(data)), hash: maphash.Bytes(v.seed, data)}
-	if found.size == known.size && found.hash == known.hash {
-		return known, nil
+	found := verifiedFile{Size: int64(len(data)), Hash: hashOf(data), Modified: info.ModTime().UnixNano(), Verified: time.Now().Unix()}
+	if found.Size == known.Size && found.Hash == known.Hash {
+		found.fileContent = known.fileContent
+		return found, nil
 	}
 	if err := v.start(); err != nil {
 		return found, err
@@ -72,13 +65,18 @@ func (v *verifier) verify(ctx context.Context, stream, name string, known verifi
 	return found, err
 }
 
-// checkIntact returns a *DamageError if a file, which no server is writing, has a damaged record.
-func (v *verifier) checkIntact(ctx context.Context, stream, name string) error {
-	found, err := v.verify(ctx, stream, name, verifiedFile{})
+// hashOf combines two checksums that CPUs compute at several GB/s.
+func hashOf(data []byte) uint64 {
+	return uint64(crc32.ChecksumIEEE(data))<<32 | uint64(crc32.Checksum(data, crc32.MakeTable(crc32.Castagnoli)))
+}
+
+// checkIntact is like verify, but returns a *DamageError if the file, which no server is writing, has a damaged record.
+func (v *verifier) checkIntact(ctx context.Context, stream, name string, known verifiedFile) (verifiedFile, error) {
+	found, err := v.verify(ctx, stream, name, known)
 	if err == nil && found.isDamaged() {
-		return damagedRecord(v.storeDir, stream, name, found.intact)
+		err = damagedRecord(v.storeDir, stream, name, found.Intact)
 	}
-	return err
+	return found, cmp.Or(err, ctx.Err())
 }
 
 func (v *verifier) start() (err error) {
@@ -104,18 +102,21 @@ type Scrubber struct {
 
 	verifier verifier
 	counts   func() machine.Counts
-	verified map[string]map[string]verifiedFile // by stream and file name
-	paced    time.Duration                      // how long the last pass takes at scrubRate
-	failures int                                // consecutive passes that ended early
+	verified verifiedStore
+	paced    time.Duration // how long the last pass takes at scrubRate
+	failures int           // consecutive passes that ended early
 }
 
 // NewScrubber returns a Scrubber for the store in the data directory dir. counts is that store's Counts method.
 func NewScrubber(dir string, counts func() machine.Counts) *Scrubber {
 	return &Scrubber{
 		verifier: verifier{storeDir: filepath.Join(dir, subdirectory)}, counts: counts,
-		verified: map[string]map[string]verifiedFile{},
+		verified: loadVerified(filepath.Join(dir, subdirectory)),
 	}
 }
+
+// Save records which files are verified, for the next Check and the next Scrubber.
+func (s *Scrubber) Save() { s.verified.save(s.verifier.storeDir) }
 
 // Rest returns how long to wait before the next pass. It depends on the amount of data and not on the clock, which would
 // multiply each stall of the machine. A failed pass is repeated sooner, because it has left files unverified.
@@ -157,9 +158,9 @@ func (s *Scrubber) scrubStream(ctx context.Context, stream string) (missing uint
 		return 0, err
 	}
 	var messages uint64
-	verified := map[string]verifiedFile{}
-	for name, size := range files {
-		pause := time.Duration(size) * time.Second / scrubRate
+	verified := s.verified.retain(stream, files)
+	for _, name := range verified.oldestFirst() {
+		pause := time.Duration(files[name]) * time.Second / scrubRate
 		s.paced += pause
 		if s.IsBusy != nil && s.IsBusy() {
 			pause += busyPause
@@ -171,10 +172,11 @@ func (s *Scrubber) scrubStream(ctx context.Context, stream string) (missing uint
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return 0, err
 		}
-		verified[name] = found
-		messages += found.messages
+		if !found.isDamaged() { // NATS is still appending to the others.
+			verified[name] = found
+		}
+		messages += found.Messages
 	}
-	s.verified[stream] = verified
 	after := s.counts()[stream]
 	if !before.Current || !after.Current || after.Last < before.Last || after.Absent < before.Absent {
 		return 0, nil
@@ -183,7 +185,7 @@ func (s *Scrubber) scrubStream(ctx context.Context, stream string) (missing uint
 }
 
 func (s *Scrubber) scrubFile(ctx context.Context, stream, name string) (verifiedFile, error) {
-	first, err := s.verifier.verify(ctx, stream, name, s.verified[stream][name])
+	first, err := s.verifier.verify(ctx, stream, name, s.verified.Streams[stream][name])
 	if err != nil || !first.isDamaged() {
 		return first, err
 	}
@@ -192,8 +194,8 @@ func (s *Scrubber) scrubFile(ctx context.Context, stream, name string) (verified
 		return first, fmt.Errorf("stream %s is not current, so %s may be incomplete", stream, name)
 	}
 	second, err := s.verifier.verify(ctx, stream, name, verifiedFile{})
-	if err == nil && second.isDamaged() && second.intact == first.intact {
-		err = damagedRecord(s.verifier.storeDir, stream, name, second.intact)
+	if err == nil && second.isDamaged() && second.Intact == first.Intact {
+		err = damagedRecord(s.verifier.storeDir, stream, name, second.Intact)
 	}
 	return second, err
 }
