@@ -5,6 +5,7 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"sync"
 	"time"
 
 	"positivity-exchange/cmd/internal/machine"
@@ -30,6 +31,10 @@ func (a *Agent) steer(ctx context.Context, s *store.Store) {
 	var outdoneSince, nextBalance time.Time
 	var lastRoutes map[string][]string
 	var stalled store.StalledLeaders
+	moves := make(chan store.Move)
+	var watching sync.WaitGroup
+	defer watching.Wait()
+	watching.Go(func() { a.watchMoves(ctx, s, moves) })
 	for ctxtime.Tick(ctx, steerInterval) == nil {
 		a.canVote.Store(s.CanVote())
 		a.voters.Store(int64(s.FewestVoters()))
@@ -50,7 +55,7 @@ func (a *Agent) steer(ctx context.Context, s *store.Store) {
 		case self.Stage != machine.Active: // A machine cannot complete its own removal.
 			a.steps.observe(stepPlace, s.MoveMetaLeader(ctx, ""))
 		case time.Now().After(nextBalance):
-			busy, err := a.balance(ctx, s, routes, &stalled)
+			busy, err := a.balance(ctx, s, routes, &stalled, moves)
 			a.steps.observe(stepPlace, err)
 			if !busy || !a.health.Load().HasCPU() {
 				nextBalance = time.Now().Add(balancedInterval)
@@ -88,7 +93,9 @@ func (a *Agent) yieldLeadership(ctx context.Context, s *store.Store, better []st
 
 // balance takes one step towards the placement that the roster calls for. Only the metadata leader runs it. It reports
 // whether more steps are likely to follow.
-func (a *Agent) balance(ctx context.Context, s *store.Store, routes map[string][]string, stalled *store.StalledLeaders) (busy bool, err error) {
+func (a *Agent) balance(
+	ctx context.Context, s *store.Store, routes map[string][]string, stalled *store.StalledLeaders, started chan<- store.Move,
+) (busy bool, err error) {
 	roster := a.roster()
 	for _, m := range s.Voters(roster.Members) {
 		if m.Stage == machine.Removed {
@@ -125,14 +132,25 @@ func (a *Agent) balance(ctx context.Context, s *store.Store, routes map[string][
 			staying = append(staying, m.Name)
 		}
 	}
-	move, ok := store.NextMove(streams, staying, leaving)
+	move, ok := store.NextMove(streams, staying, leaving, a.storeRoom())
 	if !ok {
-		return !healthy && len(routes) == len(roster.Stores()), nil
+		return !healthy && len(routes) == len(roster.Stores()), checkCanLeave(streams, staying, leaving)
 	}
 	if move.Leadership {
 		a.logger.Info("moving a leader", "stream", move.Stream, "from", move.From, "to", move.To)
-	} else {
-		a.logger.Info("moving a replica", "stream", move.Stream, "from", move.From, "to", move.To)
+		return true, s.Apply(ctx, move)
 	}
-	return true, s.Apply(ctx, move)
+	if move.To == a.Self().Name { // If this machine failed, none would cancel the move.
+		others := slices.DeleteFunc(staying, func(name string) bool { return name == move.To })
+		if len(others) > 0 {
+			return true, s.MoveMetaLeader(ctx, others[0])
+		}
+	}
+	a.logger.Info("moving a replica", "stream", move.Stream, "from", move.From, "to", move.To)
+	err = s.Apply(ctx, move)
+	select {
+	case started <- move: // also after an error, whose outcome may be unknown
+	case <-ctx.Done():
+	}
+	return true, err
 }

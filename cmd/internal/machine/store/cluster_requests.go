@@ -21,6 +21,10 @@ const (
 	// A replica counts as current if its leader has heard from it within maxSilence, and it is at most maxLag entries
 	// behind. In a busy stream a healthy replica is always a few entries behind.
 	maxSilence, maxLag = 2500 * time.Millisecond, 100
+	// maxLagBytes lowers maxLag in a stream with large messages, such as the chunks of files.
+	maxLagBytes = 1 << 20
+	// moveSilence is below the 3 s after which NATS stops waiting for a new replica, and deletes the old one.
+	moveSilence = 2 * time.Second
 )
 
 // Streams asks the metadata leader where all streams are.
@@ -30,9 +34,7 @@ func (s *Store) Streams(ctx context.Context) (streams []Stream, err error) {
 		return nil, fmt.Errorf("cannot ask the embedded NATS servers where their replicas are: %w", err)
 	}
 	for _, info := range list.Streams {
-		stream := newStream(info.Config.Name, info.Config.Replicas, info.Cluster)
-		stream.Bytes = int64(info.State.Bytes)
-		streams = append(streams, stream)
+		streams = append(streams, newStream(info.Config.Name, info.Config.Replicas, info.State, info.Cluster))
 	}
 	for _, name := range list.Missing {
 		streams = append(streams, Stream{Name: name})
@@ -48,13 +50,14 @@ func (s *Store) LocalStreams() (streams []Stream) {
 		return nil
 	}
 	for _, detail := range account.Streams {
-		streams = append(streams, newStream(detail.Name, detail.Config.Replicas, detail.Cluster))
+		streams = append(streams, newStream(detail.Name, detail.Config.Replicas, detail.State, detail.Cluster))
 	}
 	return streams
 }
 
-func newStream(name string, replicas int, info *server.ClusterInfo) Stream {
-	stream := Stream{Name: name, Replicas: replicas, Lags: map[string]uint64{}}
+func newStream(name string, replicas int, state server.StreamState, info *server.ClusterInfo) Stream {
+	stream := Stream{Name: name, Replicas: replicas, Bytes: int64(state.Bytes), Lags: map[string]uint64{}}
+	messageSize := state.Bytes / max(state.Msgs, 1)
 	if info == nil {
 		return stream
 	}
@@ -74,7 +77,10 @@ func newStream(name string, replicas int, info *server.ClusterInfo) Stream {
 		if responds && !r.Current && r.Lag > 0 && r.Active > 0 {
 			stream.Lags[r.Name] = r.Lag
 		}
-		isClose := r.Lag < maxLag && r.Active > 0
+		if r.Active > moveSilence {
+			stream.Silent = append(stream.Silent, r.Name)
+		}
+		isClose := r.Lag < maxLag && r.Lag*messageSize <= maxLagBytes && r.Active > 0
 		if info.Leader != "" && responds && (r.Current || isClose) {
 			stream.Current = append(stream.Current, r.Name)
 		} else if !r.Offline && r.Lag < maxLag {
@@ -139,6 +145,16 @@ func (s *Store) Apply(ctx context.Context, m Move) error {
 	}
 	move := server.JSApiMetaServerStreamMoveRequest{Server: m.From, Tags: []string{m.To}}
 	return request(ctx, s.system, fmt.Sprintf(server.JSApiServerStreamMoveT, roomsAccount, m.Stream), move, &server.ApiResponse{})
+}
+
+// Cancel returns a moving replica to its former store. It succeeds if the move has ended.
+func (s *Store) Cancel(ctx context.Context, m Move) error {
+	subject := fmt.Sprintf(server.JSApiServerStreamCancelMoveT, roomsAccount, m.Stream)
+	err := request(ctx, s.system, subject, struct{}{}, &server.ApiResponse{})
+	if server.IsNatsErr(err, server.JSStreamReconfigureNotInProgressErr) {
+		return nil
+	}
+	return err
 }
 
 // MoveMetaLeader makes the metadata leader step down in favour of the store named to, or of any store if to is empty.

@@ -20,6 +20,7 @@ type Stream struct {
 	Current   []string          // the holders that respond and have caught up, including the leader
 	Behind    []string          // the followers that lack some of the leader's entries or messages
 	Lags      map[string]uint64 // how many they lack, for those that respond
+	Silent    []string          // the followers that NATS is about to consider dead
 	Unnoticed bool              // a follower is not current, but NATS considers it online and hardly behind
 	Stalled   []string          // the holders that should not lead; see StalledLeaders
 	Healthy   bool              // it has a leader and exactly the configured replicas, which are all current
@@ -55,6 +56,15 @@ type Move struct {
 	Leadership       bool
 }
 
+// DiskRoom has the bytes that each store can still use. A store without an entry does not report that.
+type DiskRoom map[string]int64
+
+// Fits reports whether a store has space for a replica, plus a quarter for its Raft log and its deleted messages.
+func (r DiskRoom) Fits(s Stream, store string) bool {
+	room, isKnown := r[store]
+	return !isKnown || room > s.Bytes+s.Bytes/4
+}
+
 // Count returns the number of replicas and of leaders on each store.
 func Count(streams []Stream) (replicas, leaders map[string]int) {
 	replicas, leaders = map[string]int{}, map[string]int{}
@@ -70,7 +80,7 @@ func Count(streams []Stream) (replicas, leaders map[string]int) {
 // NextMove returns the next step towards an even distribution over stores, because NATS places a stream only once. It
 // first replaces stalled leaders, then empties the leaving stores, then evens out replicas, and then leaders. Only the
 // first of these happens while a stream is unhealthy, so at most one replica is being copied at a time.
-func NextMove(streams []Stream, stores, leaving []string) (Move, bool) {
+func NextMove(streams []Stream, stores, leaving []string, room DiskRoom) (Move, bool) {
 	for _, s := range streams {
 		if to := s.successors(stores); slices.Contains(s.Stalled, s.Leader) && len(to) > 0 {
 			return Move{Stream: s.Name, From: s.Leader, To: to[0], Leadership: true}, true
@@ -88,7 +98,7 @@ func NextMove(streams []Stream, stores, leaving []string) (Move, bool) {
 			if !slices.Contains(leaving, from) && replicas[from] <= replicas[to]+1 {
 				break
 			}
-			if move, ok := replicaMove(streams, from, to); ok {
+			if move, ok := replicaMove(streams, from, to, room); ok {
 				return move, true
 			}
 		}
@@ -137,9 +147,9 @@ func leaderMove(streams []Stream, stores []string, leaders map[string]int) (move
 
 // replicaMove finds a stream that can move from one store to another. It prefers one that from does not lead, so that
 // no room waits for an election.
-func replicaMove(streams []Stream, from, to string) (move Move, ok bool) {
+func replicaMove(streams []Stream, from, to string, room DiskRoom) (move Move, ok bool) {
 	for _, s := range streams {
-		if holders := s.Holders(); slices.Contains(holders, from) && !slices.Contains(holders, to) {
+		if holders := s.Holders(); slices.Contains(holders, from) && !slices.Contains(holders, to) && room.Fits(s, to) {
 			if move, ok = (Move{Stream: s.Name, From: from, To: to}), true; s.Leader != from {
 				break
 			}

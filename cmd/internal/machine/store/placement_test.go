@@ -21,7 +21,7 @@ func TestMovesEndInBalance(t *testing.T) {
 			streams[i] = Stream{Name: fmt.Sprint(i), Leader: at[0], Followers: at[1:3], Healthy: true}
 		}
 		for moves := 0; ; moves++ {
-			move, ok := NextMove(streams, stores, leaving)
+			move, ok := NextMove(streams, stores, leaving, nil)
 			if !ok {
 				break
 			}
@@ -54,7 +54,7 @@ func TestMovesEndInBalance(t *testing.T) {
 func TestNothingMovesWhileAStreamIsUnhealthy(t *testing.T) {
 	streams := slices.Repeat([]Stream{{Leader: "a", Followers: []string{"b", "c"}, Healthy: true}}, 9)
 	streams[8].Healthy = false
-	if move, ok := NextMove(streams, []string{"a", "b", "d"}, []string{"c"}); ok {
+	if move, ok := NextMove(streams, []string{"a", "b", "d"}, []string{"c"}, nil); ok {
 		t.Errorf("got %+v", move)
 	}
 }
@@ -78,12 +78,12 @@ func TestBetterConnected(t *testing.T) {
 
 func TestLeadershipDoesNotMoveToAReplicaThatIsCatchingUp(t *testing.T) {
 	for _, isCurrent := range []bool{true, false} {
-		stream := newStream("files", 3, &server.ClusterInfo{Leader: "a", Replicas: []*server.PeerInfo{
+		stream := newStream("files", 3, server.StreamState{}, &server.ClusterInfo{Leader: "a", Replicas: []*server.PeerInfo{
 			{Name: "b", Current: true, Active: time.Millisecond},
 			{Name: "c", Current: isCurrent, Lag: 90, Active: time.Millisecond},
 		}})
 		ledByB := Stream{Name: "rooms", Leader: "b", Followers: []string{"a", "c"}, Healthy: true}
-		move, ok := NextMove([]Stream{stream, stream, ledByB}, []string{"a", "b", "c"}, nil)
+		move, ok := NextMove([]Stream{stream, stream, ledByB}, []string{"a", "b", "c"}, nil, nil)
 		if ok != isCurrent {
 			t.Errorf("current: %v; got the move %+v, %v", isCurrent, move, ok)
 		}
@@ -101,7 +101,7 @@ func TestStreamWaitsForAStoreUntilItsLeaderReportsItAsCurrent(t *testing.T) {
 		"not yet assigned": {nil, true},
 		"placed elsewhere": {[]*server.PeerInfo{{Name: "d", Offline: true}}, false},
 	} {
-		stream := newStream("files", 3, &server.ClusterInfo{Leader: "a", Replicas: append(test.third, &server.PeerInfo{Name: "b"})})
+		stream := newStream("files", 3, server.StreamState{}, &server.ClusterInfo{Leader: "a", Replicas: append(test.third, &server.PeerInfo{Name: "b"})})
 		if got := stream.waitsFor("c"); got != test.want {
 			t.Errorf("%s: got %t, want %t", name, got, test.want)
 		}
@@ -116,7 +116,7 @@ func TestStreamShrinksOnlyOnceNATSWouldDropTheDeadReplica(t *testing.T) {
 		{Active: time.Minute, Lag: maxLag}:   true,
 		{Active: time.Minute, Offline: true}: true,
 	} {
-		stream := newStream("s", 5, &server.ClusterInfo{Leader: "a", Replicas: []*server.PeerInfo{live, live, live, dead}})
+		stream := newStream("s", 5, server.StreamState{}, &server.ClusterInfo{Leader: "a", Replicas: []*server.PeerInfo{live, live, live, dead}})
 		if _, got := NextResize([]Stream{stream}, 3); got != want {
 			t.Errorf("%+v: got %t, want %t", dead, got, want)
 		}
@@ -139,6 +139,26 @@ func TestNextResize(t *testing.T) {
 	} {
 		if got, _ := NextResize([]Stream{test.a, test.b}, test.wanted); got != test.want {
 			t.Errorf("%s: got %q, want %q", name, got, test.want)
+		}
+	}
+}
+
+func TestReplicaMovesOnlyWhereItFits(t *testing.T) {
+	streams := []Stream{{Name: "files", Leader: "a", Followers: []string{"b", "c"}, Bytes: 1000, Healthy: true}}
+	for room, want := range map[int64]string{500: "", 1100: "", 2000: "e"} {
+		move, _ := NextMove(streams, []string{"a", "b", "d", "e"}, []string{"c"}, DiskRoom{"d": 900, "e": room})
+		if move.To != want {
+			t.Errorf("with room for %d bytes, the replica moves to %q, want %q", room, move.To, want)
+		}
+	}
+}
+
+func TestReplicaThatLacksMegabytesIsNotCurrent(t *testing.T) {
+	for bytes, want := range map[uint64]bool{45 << 10: true, 45 << 20: false} {
+		followers := []*server.PeerInfo{{Name: "b", Current: true}, {Name: "c", Lag: 92, Active: 1}}
+		stream := newStream("s", 3, server.StreamState{Msgs: 180, Bytes: bytes}, &server.ClusterInfo{Leader: "a", Replicas: followers})
+		if stream.Healthy != want {
+			t.Errorf("a replica lacks half of %d bytes: healthy is %t, want %t", bytes, stream.Healthy, want)
 		}
 	}
 }

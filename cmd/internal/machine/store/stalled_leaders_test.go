@@ -25,7 +25,7 @@ var threeNames = []string{"a", "b", "c"}
 // withLag returns a stream that a leads, and in which b is current.
 func withLag(c server.PeerInfo) Stream {
 	c.Name = "c"
-	return newStream(testStream, 3, &server.ClusterInfo{Leader: "a", Replicas: []*server.PeerInfo{{Name: "b", Current: true}, &c}})
+	return newStream(testStream, 3, server.StreamState{}, &server.ClusterInfo{Leader: "a", Replicas: []*server.PeerInfo{{Name: "b", Current: true}, &c}})
 }
 
 func TestLeaderIsReplacedIfAFollowerMakesNoProgress(t *testing.T) {
@@ -49,7 +49,7 @@ func TestLeaderIsReplacedIfAFollowerMakesNoProgress(t *testing.T) {
 			streams = []Stream{withLag(report)}
 			stalled.Mark(streams, time.Unix(0, 0).Add(time.Duration(i)*stallDelay/2))
 		}
-		if move, ok := NextMove(streams, threeNames, nil); ok != test.want || ok && move.To != "b" {
+		if move, ok := NextMove(streams, threeNames, nil, nil); ok != test.want || ok && move.To != "b" {
 			t.Errorf("%s: got the move %+v, %v", name, move, ok)
 		}
 	}
@@ -64,7 +64,7 @@ func TestBalancingAvoidsAStalledLeaderForAWhile(t *testing.T) {
 	for _, later := range []time.Duration{time.Minute, 2 * stallMemory} {
 		streams := slices.Repeat([]Stream{{Name: testStream, Leader: "b", Followers: []string{"a", "c"}, Healthy: true}}, 2)
 		stalled.Mark(streams, start.Add(later))
-		if move, _ := NextMove(streams, threeNames, nil); (move.To == "a") != (later > stallMemory) {
+		if move, _ := NextMove(streams, threeNames, nil, nil); (move.To == "a") != (later > stallMemory) {
 			t.Errorf("after %s: got the move %+v", later, move)
 		}
 	}
@@ -153,7 +153,7 @@ func TestLongStreamRecoversFromAnAbandonedCatchUp(t *testing.T) {
 		}
 		now = now.Add(stallDelay)
 		stalled.Mark(streams, now)
-		if move, ok := NextMove(streams, threeNames, nil); ok {
+		if move, ok := NextMove(streams, threeNames, nil, nil); ok {
 			t.Logf("move %+v: %v", move, s.Apply(t.Context(), move))
 		}
 		return false
