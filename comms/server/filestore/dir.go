@@ -21,6 +21,7 @@ const partSuffix = ".part"
 type Dir struct {
 	Path      string
 	DiskSpace func() (free, size uint64) // may be nil
+	Sizes     *SizeCache                 // speeds up Usage; may be nil
 }
 
 func (d Dir) pathOf(key Key) string { return filepath.Join(d.Path, key.Room, key.Hash) }
@@ -107,43 +108,37 @@ func removeIfPresent(path string) error {
 }
 
 // List implements Store.
-func (d Dir) List(_ context.Context, room string) (keys []Key, err error) {
-	err = d.walk(room, func(key Key, _ fs.DirEntry) { keys = append(keys, key) })
+func (d Dir) List(_ context.Context, onlyRoom string) (keys []Key, err error) {
+	rooms, err := d.rooms()
+	for _, room := range rooms {
+		if err == nil && (onlyRoom == "" || room == onlyRoom) {
+			err = d.walk(room, func(key Key, _ fs.DirEntry) { keys = append(keys, key) })
+		}
+	}
 	return slices.Compact(keys), err
 }
 
-// Usage implements Store.
-func (d Dir) Usage(context.Context) (u Usage, err error) {
-	if d.DiskSpace != nil {
-		u.DiskFree, u.DiskSize = d.DiskSpace()
+// rooms returns the sorted rooms that have a directory.
+func (d Dir) rooms() (names []string, err error) {
+	entries, err := os.ReadDir(d.Path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
 	}
-	err = d.walk("", func(_ Key, entry fs.DirEntry) {
-		if info, err := entry.Info(); err == nil { // The file may just have been deleted.
-			u.Bytes += info.Size()
+	for _, entry := range entries {
+		if entry.IsDir() && KeyOf(entry.Name(), "", "", "").Valid() {
+			names = append(names, entry.Name())
 		}
-	})
-	return u, err
+	}
+	return names, err
 }
 
-// walk visits the files of a room, or of all rooms, in name order. It skips anything that Put has not created.
-func (d Dir) walk(onlyRoom string, visit func(Key, fs.DirEntry)) error {
-	rooms, err := os.ReadDir(d.Path)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return err
-	}
-	for _, room := range rooms {
-		if !room.IsDir() || onlyRoom != "" && room.Name() != onlyRoom || !KeyOf(room.Name(), "", "", "").Valid() {
-			continue
-		}
-		entries, err := os.ReadDir(filepath.Join(d.Path, room.Name()))
-		if err != nil {
-			return err
-		}
-		for _, entry := range entries {
-			if key := (Key{room.Name(), strings.TrimSuffix(entry.Name(), partSuffix)}); key.Valid() && entry.Type().IsRegular() {
-				visit(key, entry)
-			}
+// walk visits the files of a room in name order. It skips anything that Put has not created.
+func (d Dir) walk(room string, visit func(Key, fs.DirEntry)) error {
+	entries, err := os.ReadDir(filepath.Join(d.Path, room))
+	for _, entry := range entries {
+		if key := (Key{room, strings.TrimSuffix(entry.Name(), partSuffix)}); key.Valid() && entry.Type().IsRegular() {
+			visit(key, entry)
 		}
 	}
-	return nil
+	return err
 }

@@ -13,7 +13,7 @@ import (
 
 func TestDirKeepsTheContract(t *testing.T) {
 	t.Parallel()
-	filestoretest.Run(t, filestore.Dir{Path: filepath.Join(t.TempDir(), "files")})
+	filestoretest.Run(t, filestore.Dir{Path: filepath.Join(t.TempDir(), "files"), Sizes: &filestore.SizeCache{}})
 }
 
 func TestCopierCopiesOnlyCompleteFilesAndEachOnce(t *testing.T) {

@@ -63,13 +63,14 @@ type Info struct {
 // Usage describes the space that a Store takes.
 type Usage struct {
 	Bytes              int64
+	Files              int    // only a Folder counts them
 	DiskFree, DiskSize uint64 // both 0 if unknown
 }
 
 // Store stores files. All methods are safe for concurrent use by several processes.
 type Store interface {
-	// Put durably stores size bytes of content. If the file is already complete, Put only updates Info.Uploaded and
-	// does not read content. Every Put of a key must have the same content.
+	// Put durably stores size bytes of content. If the file is already complete, Put updates Info.Uploaded, and
+	// only a Folder reads content again. Every Put of a key must have the same content.
 	Put(ctx context.Context, key Key, size int64, content io.Reader) error
 	// Open returns the content of a complete file, or ErrNotFound.
 	Open(ctx context.Context, key Key) (io.ReadSeekCloser, error)

@@ -9,8 +9,10 @@ import (
 	"sync"
 	"testing"
 	"testing/iotest"
+	"time"
 
 	"positivity-exchange/comms/server/filestore"
+	"positivity-exchange/resources/testkit/testwait"
 )
 
 // Run tests an empty store.
@@ -51,9 +53,14 @@ func Run(t *testing.T, s filestore.Store) {
 	if err := s.Put(ctx, key, size, bytes.NewReader(content[:size/2])); err == nil {
 		t.Fatal("Put accepted half of the content")
 	}
-	wantList("", key)
+	_, isFolder := s.(filestore.Folder)
 	wantMissing("after an interrupted Put")
-	if info, err := s.Stat(ctx, key); err != nil || info.Complete {
+	if isFolder {
+		wantList("")
+	} else {
+		wantList("", key)
+	}
+	if info, err := s.Stat(ctx, key); (err != nil) != isFolder || info.Complete {
 		t.Fatalf("Stat after an interrupted Put = %+v, %v", info, err)
 	}
 
@@ -68,8 +75,13 @@ func Run(t *testing.T, s filestore.Store) {
 	retries.Wait()
 	first, err := s.Stat(ctx, key)
 	must(err)
-	must(s.Put(ctx, other, 1, bytes.NewReader(content)))
-	must(s.Put(ctx, key, size, iotest.ErrReader(errors.New("a complete file must not be read again"))))
+	must(s.Put(ctx, other, 1, bytes.NewReader(content[:1])))
+	if isFolder {
+		testwait.Until(t, "the next second has begun", func() bool { return time.Since(first.Uploaded) > 1100*time.Millisecond })
+		must(s.Put(ctx, key, size, bytes.NewReader(content)))
+	} else {
+		must(s.Put(ctx, key, size, iotest.ErrReader(errors.New("a complete file must not be read again"))))
+	}
 	if info, err := s.Stat(ctx, key); err != nil || !info.Complete || info.Size != size || !info.Uploaded.After(first.Uploaded) {
 		t.Fatalf("Stat after a repeated Put = %+v, %v; before it: %+v", info, err, first)
 	}
@@ -98,5 +110,23 @@ func Run(t *testing.T, s filestore.Store) {
 	wantList("", other)
 	if u, err := s.Usage(ctx); err != nil || u.Bytes > 1024 {
 		t.Fatalf("Usage after Delete = %v, %v", u, err)
+	}
+}
+
+// RunPlacement tests the placement of an empty store.
+func RunPlacement(t *testing.T, s filestore.Embedded) {
+	for turns := range 12 {
+		p, revision, err := s.Placement(t.Context())
+		if err != nil || p.Turns != turns {
+			t.Fatalf("Placement = %+v, %v; want %d turns", p, err, turns)
+		}
+		if err := s.SetPlacement(t.Context(), filestore.Placement{Turns: turns + 1}, revision); err != nil {
+			t.Fatal(err)
+		}
+		for _, outdated := range []uint64{0, revision} {
+			if err := s.SetPlacement(t.Context(), p, outdated); !errors.Is(err, filestore.ErrConflict) {
+				t.Fatalf("SetPlacement of the outdated revision %d: %v, want ErrConflict", outdated, err)
+			}
+		}
 	}
 }

@@ -1,0 +1,159 @@
+package filestore
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+)
+
+// A clone of a cluster knows the original's folder, and would delete the original's newer files as orphans. Deleting
+// therefore requires the folder's claim: a random value that the owner keeps replacing, and records in its Placement first.
+// A clone has only old values. One that was made a moment ago has the current value too, so a new process leaves the claim
+// alone until a running original would have replaced it.
+
+const (
+	// ClaimInterval is the time between two calls of KeepClaim.
+	ClaimInterval = 15 * time.Second
+	// claimProbation is how long a new process waits for another cluster to advance the claim.
+	claimProbation = 4 * ClaimInterval
+	// keptClaims allows for delayed writes of the cluster's other processes.
+	keptClaims = 16
+)
+
+var (
+	// ErrStaleClaim means that the folder belongs to another cluster.
+	ErrStaleClaim = errors.New("another cluster has claimed the files in the S3 bucket, so this one deletes none of them")
+	// ErrClaimPending means that this process has started too recently to rely on the claim.
+	ErrClaimPending = fmt.Errorf("%w yet: px is checking that no other cluster uses it", ErrBucket)
+)
+
+// sighting is a claim that this process has read.
+type sighting struct {
+	claim string
+	at    time.Time
+}
+
+func (v view) readClaim(ctx context.Context) (string, error) {
+	claim, err := v.folder.Claim(ctx)
+	if errors.Is(err, ErrNotFound) {
+		return "", fmt.Errorf("%w: it lacks the object %s/claim.txt, so --s3-url may be wrong", ErrBucket, v.Folder)
+	}
+	return claim, err
+}
+
+// checkClaim returns the claim of a view's folder and a newer view, if this process may delete files there.
+func (t *Tiered) checkClaim(ctx context.Context, v view) (string, view, error) {
+	claim, err := v.readClaim(ctx)
+	if err == nil {
+		v, err = t.view(ctx) // Only a placement that is read after the claim is sure to list it.
+	}
+	if err != nil {
+		return "", v, err
+	}
+	t.firstClaim.CompareAndSwap(nil, &sighting{claim, time.Now()})
+	switch first := t.firstClaim.Load(); {
+	case v.folder == nil:
+		err = ErrConflict
+	case v.Claimant != t.Identity() || !slices.Contains(v.Claims, claim):
+		err = ErrStaleClaim
+	case claim == first.claim && time.Since(first.at) < claimProbation:
+		err = ErrClaimPending
+	}
+	return claim, v, err
+}
+
+// deleteFromFolder is the only function that deletes from a bucket.
+func (t *Tiered) deleteFromFolder(ctx context.Context, v view, key Key) error {
+	_, err := v.folder.Stat(ctx, key)
+	if errors.Is(err, ErrNotFound) {
+		return nil
+	}
+	if err == nil {
+		_, _, err = t.checkClaim(ctx, v)
+	}
+	if err != nil {
+		return err
+	}
+	return v.folder.Delete(ctx, key)
+}
+
+// KeepClaim advances the cluster's claim, unless another node has recently done so.
+func (t *Tiered) KeepClaim(ctx context.Context) error {
+	v, err := t.view(ctx)
+	if err != nil {
+		return err
+	}
+	if v.folder == nil {
+		t.firstClaim.Store(&sighting{}) // Any later claim is newer than this process.
+		return nil
+	}
+	claim, v, err := t.checkClaim(ctx, v)
+	if err != nil {
+		return err
+	}
+	last := t.lastClaim.Load()
+	if last == nil || last.claim != claim {
+		t.lastClaim.Store(&sighting{claim, time.Now()})
+		return nil
+	}
+	if time.Since(last.at) < ClaimInterval/2 {
+		return nil
+	}
+	next := rand.Text()
+	v.Claims = append(v.Claims[max(len(v.Claims)-keptClaims, 0):], claim, next) // The write of next may fail.
+	if err := t.Embedded.SetPlacement(ctx, v.Placement, v.revision); err != nil {
+		return err
+	}
+	t.lastClaim.Store(&sighting{next, time.Now()})
+	return v.folder.SetClaim(ctx, next)
+}
+
+// TakeClaim makes this cluster the owner of its folder. The former owner's claim becomes stale.
+func (t *Tiered) TakeClaim(ctx context.Context) error {
+	return t.update(ctx, func(v *view) error {
+		if v.folder == nil {
+			return errors.New("this cluster has no files in S3, so there is nothing to claim")
+		}
+		return t.claimAnew(ctx, v)
+	})
+}
+
+func (t *Tiered) claimAnew(ctx context.Context, v *view) error {
+	v.Claimant, v.Claims = t.Identity(), []string{rand.Text()}
+	t.firstClaim.Store(&sighting{})
+	return v.folder.SetClaim(ctx, v.Claims[0])
+}
+
+// update changes the placement, and starts again after a conflict.
+func (t *Tiered) update(ctx context.Context, change func(*view) error) error {
+	for {
+		v, err := t.view(ctx)
+		if err == nil {
+			err = change(&v)
+		}
+		if err == nil {
+			err = t.Embedded.SetPlacement(ctx, v.Placement, v.revision)
+		}
+		if !errors.Is(err, ErrConflict) {
+			return err
+		}
+	}
+}
+
+// HandOver gives the placement to the storage to which the cluster is migrating.
+func (t *Tiered) HandOver(ctx context.Context, to *Tiered) error {
+	p, revision, err := t.Embedded.Placement(ctx)
+	if err != nil || revision == 0 {
+		return err
+	}
+	if p.Claimant == t.Identity() {
+		p.Claimant = to.Identity()
+	}
+	if _, revision, err = to.Embedded.Placement(ctx); err != nil {
+		return err
+	}
+	return to.Embedded.SetPlacement(ctx, p, revision)
+}

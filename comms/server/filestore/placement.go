@@ -1,0 +1,114 @@
+package filestore
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+
+	"positivity-exchange/resources/atomicfile"
+	"positivity-exchange/resources/checksum"
+)
+
+// All processes of a cluster must agree on where its files are. The embedded store records that, and not the room log: a
+// restored export must not know the folder of the cluster that it came from.
+
+// Tier is a place for files.
+type Tier string
+
+// The tiers.
+const (
+	TierEmbedded Tier = "embedded"
+	TierS3       Tier = "s3"
+)
+
+// Placement is where a cluster's files are. The zero value means that all are embedded.
+type Placement struct {
+	Folder   string   `json:"folder"`             // in the bucket; empty if that has no files
+	Target   Tier     `json:"target,omitempty"`   // of uploads
+	Turns    int      `json:"turns,omitempty"`    // how often Target has changed
+	Settled  Tier     `json:"settled,omitempty"`  // equals Target once no move in the other direction can still delete a file
+	Claimant string   `json:"claimant,omitempty"` // the identity of the storage that has claimed the folder
+	Claims   []string `json:"claims,omitempty"`   // the values that this cluster may have written as the folder's claim
+}
+
+// ErrConflict means that another process has changed the Placement.
+var ErrConflict = errors.New("another process has changed the location of the files; try again")
+
+// Embedded is the Store in a cluster's own storage.
+type Embedded interface {
+	Store
+	// Placement returns the current placement and its revision, which is 0 if none was ever set.
+	Placement(ctx context.Context) (p Placement, revision uint64, err error)
+	// SetPlacement durably replaces a revision, or returns ErrConflict.
+	SetPlacement(ctx context.Context, p Placement, revision uint64) error
+}
+
+// A Dir has a file for each of the newest revisions. Only one process can create the next, so none holds a lock.
+const (
+	placementDir, placementSuffix = ".placement", ".json"
+	keptRevisions                 = 8 // A program that copies the directory must find one of those that it has listed.
+)
+
+func (d Dir) placementPath(revision uint64) string {
+	return filepath.Join(d.Path, placementDir, fmt.Sprint(revision, placementSuffix))
+}
+
+// revisions returns the stored revisions in ascending order.
+func (d Dir) revisions() (all []uint64, err error) {
+	entries, err := os.ReadDir(filepath.Join(d.Path, placementDir))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	for _, entry := range entries {
+		if revision, err := strconv.ParseUint(strings.TrimSuffix(entry.Name(), placementSuffix), 10, 64); err == nil {
+			all = append(all, revision)
+		}
+	}
+	slices.Sort(all)
+	return all, err
+}
+
+// Placement implements Embedded.
+func (d Dir) Placement(context.Context) (p Placement, revision uint64, err error) {
+	all, err := d.revisions()
+	if err != nil || len(all) == 0 {
+		return p, 0, err
+	}
+	revision = slices.Max(all)
+	data, err := os.ReadFile(d.placementPath(revision))
+	if err == nil && (checksum.VerifyJSON(data) != nil || json.Unmarshal(data, &p) != nil) {
+		err = fmt.Errorf("%s is damaged: delete it, and run px files claim", d.placementPath(revision))
+	}
+	return p, revision, err
+}
+
+// SetPlacement implements Embedded.
+func (d Dir) SetPlacement(_ context.Context, p Placement, revision uint64) error {
+	dir := filepath.Join(d.Path, placementDir)
+	data, err := json.Marshal(p)
+	if err := errors.Join(err, os.MkdirAll(dir, 0o700)); err != nil {
+		return err
+	}
+	temp, err := atomicfile.WriteTemp(dir, "new-*", string(checksum.AddToJSON(data)))
+	if err != nil {
+		return err
+	}
+	defer os.Remove(temp)
+	linkErr := os.Link(temp, d.placementPath(revision+1))
+	all, err := d.revisions()
+	isOvertaken := len(all) > 0 && slices.Max(all) > revision+1
+	if errors.Is(linkErr, fs.ErrExist) || isOvertaken {
+		return ErrConflict
+	}
+	for _, old := range all[:max(len(all)-keptRevisions, 0)] {
+		err = errors.Join(err, removeIfPresent(d.placementPath(old)))
+	}
+	return errors.Join(linkErr, err, atomicfile.SyncDir(dir), atomicfile.SyncDir(d.Path), atomicfile.SyncDir(filepath.Dir(d.Path)))
+}
