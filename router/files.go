@@ -70,7 +70,7 @@ func (c *conn) putFile(command comms.PutFile, tag string) (reason string) {
 	defer spool.Close()
 	c.reply(comms.FileReady{Head: head}, tag)
 	hash, buf := sha256.New(), make([]byte, transferBuffer)
-	progress := &uploadProgress{conn: c, reportedAt: time.Now()}
+	progress := &uploadProgress{conn: c, spool: spool, reportedAt: time.Now()}
 	for left := command.Size; left > 0; {
 		n, readErr := c.reader.ReadRaw(buf[:min(left, transferBuffer)])
 		if left -= int64(n); readErr != nil && left > 0 {
@@ -90,7 +90,7 @@ func (c *conn) putFile(command comms.PutFile, tag string) (reason string) {
 		err = c.checkMayPost(command)
 	}
 	if err == nil {
-		content := io.TeeReader(io.NewSectionReader(spool, 0, command.Size), progress)
+		content := io.NewSectionReader(progress, 0, command.Size)
 		err = c.router.opts.Files.Store.Put(c.ctx, c.uploadKey(command), command.Size, content)
 	}
 	finish(err)
@@ -100,6 +100,7 @@ func (c *conn) putFile(command comms.PutFile, tag string) (reason string) {
 // uploadProgress sends keep-alives while an upload is being received or stored.
 type uploadProgress struct {
 	conn       *conn
+	spool      io.ReaderAt
 	reportedAt time.Time
 }
 
@@ -110,9 +111,9 @@ func (u *uploadProgress) report() {
 	}
 }
 
-func (u *uploadProgress) Write(p []byte) (int, error) {
+func (u *uploadProgress) ReadAt(p []byte, offset int64) (int, error) {
 	u.report()
-	return len(p), nil
+	return u.spool.ReadAt(p, offset)
 }
 
 func (c *conn) uploadKey(command comms.PutFile) filestore.Key {
@@ -342,6 +343,9 @@ func (c *conn) transferError(err error) comms.Error {
 		refusal = &comms.Error{Code: comms.CodeShutdown, Message: "the connection is closing"}
 	case errors.Is(err, filestore.ErrNotFound):
 		refusal = errFileGone
+	case errors.Is(err, filestore.ErrBucket):
+		c.router.logger.Warn("a file transfer failed", "err", err)
+		refusal = &comms.Error{Code: comms.CodeStorage, Message: "the chat server " + err.Error() + "; try again later", Retry: 2000}
 	default:
 		c.router.logger.Warn("a file transfer failed", "err", err)
 		refusal = &comms.Error{Code: comms.CodeStorage, Message: "the file store is unavailable (the router's log shows why); try again", Retry: 2000}

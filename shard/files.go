@@ -62,7 +62,18 @@ func (a *actor) checkUpload(c comms.SendMessage) (refusal, err error) {
 	}
 	ctx, cancel := context.WithTimeout(a.session.ctx, fileCheckTimeout)
 	defer cancel()
-	info, err := files.Stat(ctx, filestore.KeyOf(c.Room, a.User, c.ID, c.File.SHA256))
+	key := filestore.KeyOf(c.Room, a.User, c.ID, c.File.SHA256)
+	var info filestore.Info
+	if tiered, ok := files.(*filestore.Tiered); ok {
+		info, err = tiered.StatWithin(ctx, key, bucketCheckTimeout)
+	} else {
+		info, err = files.Stat(ctx, key)
+	}
+	if errors.Is(err, filestore.ErrBucket) {
+		// Retries would hold up the user's later messages. Clients post only after an upload, and one that does not
+		// merely breaks its own link.
+		return nil, nil
+	}
 	if err != nil && !errors.Is(err, filestore.ErrNotFound) {
 		return nil, err
 	}
@@ -73,7 +84,7 @@ func (a *actor) checkUpload(c comms.SendMessage) (refusal, err error) {
 }
 
 // fileCheckTimeout is short because the check blocks a connection, which a router shares among its relayed clients.
-const fileCheckTimeout = time.Second
+const fileCheckTimeout, bucketCheckTimeout = time.Second, 250 * time.Millisecond
 
 // withCommentsFiles adds the files of the comments to the messages of a deletion. Its errors can be sent to the client.
 func (p *partition) withCommentsFiles(ctx context.Context, name string, messages []roomlog.Record) ([]roomlog.Record, error) {
@@ -123,12 +134,38 @@ func (s *Server) deleteFiles(messages []roomlog.Record) {
 		return
 	}
 	s.wg.Go(func() {
+		deleted := time.Now()
 		for _, key := range keys {
-			if err := files.Delete(s.ctx, key); err != nil && s.ctx.Err() == nil {
+			err := files.Delete(s.ctx, key)
+			err = retryWhileBucketFails(s.ctx, err, func() error { return deleteIfOlder(s.ctx, files, key, deleted) })
+			if err != nil && s.ctx.Err() == nil {
 				s.logger.Warn("cannot delete the file of a deleted message; the next periodic file cleanup will retry", "err", err)
 			}
 		}
 	})
+}
+
+// retryWhileBucketFails repeats a deletion that has ended with err, for about half an hour. The sweep does the rest.
+func retryWhileBucketFails(ctx context.Context, err error, again func() error) error {
+	for wait := 5 * time.Second; wait < 10*time.Minute; wait += wait / 2 {
+		if !errors.Is(err, filestore.ErrBucket) || ctxtime.Sleep(ctx, wait) != nil {
+			break
+		}
+		err = again()
+	}
+	return err
+}
+
+// deleteIfOlder deletes a file unless it was uploaded again since cutoff.
+func deleteIfOlder(ctx context.Context, files filestore.Store, key filestore.Key, cutoff time.Time) error {
+	info, err := files.Stat(ctx, key)
+	if err == nil && info.Uploaded.Before(cutoff) {
+		err = files.Delete(ctx, key)
+	}
+	if errors.Is(err, filestore.ErrNotFound) {
+		return nil
+	}
+	return err
 }
 
 // deleteUnpostedFile removes the file of a message whose ID was already taken, in the background. It scans the room
@@ -211,11 +248,7 @@ func sweepRoom(ctx context.Context, log roomlog.Log, name string, keys []filesto
 		if attached[key] {
 			continue
 		}
-		info, err := files.Stat(ctx, key)
-		if err == nil && info.Uploaded.Before(cutoff) {
-			err = files.Delete(ctx, key)
-		}
-		if err != nil && !errors.Is(err, filestore.ErrNotFound) {
+		if err := deleteIfOlder(ctx, files, key, cutoff); err != nil {
 			return err
 		}
 	}
@@ -228,11 +261,15 @@ func (s *Server) deleteRoomFiles(name string) {
 	if files == nil {
 		return
 	}
-	s.wg.Go(func() {
+	sweep := func() error {
 		keys, err := files.List(s.ctx, name)
 		if err == nil && len(keys) > 0 {
 			err = sweepRoom(s.ctx, s.opts.Log, name, keys, 0) // which checks in storage that the room is closed
 		}
+		return err
+	}
+	s.wg.Go(func() {
+		err := retryWhileBucketFails(s.ctx, sweep(), sweep)
 		if err != nil && s.ctx.Err() == nil {
 			s.logger.Warn("cannot delete the files of a closed room; the next periodic file cleanup will retry", "err", err)
 		}

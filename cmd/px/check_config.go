@@ -67,6 +67,9 @@ func withConfigCheck(run cli.ActionFunc) cli.ActionFunc {
 		if err := checkDirsWritable(c); err != nil {
 			return err
 		}
+		if err := probeBucket(c); err != nil { // An outage of S3 must not keep a server from starting.
+			fmt.Fprintln(c.App.ErrWriter, "px: warning:", err)
+		}
 		return printConfigValid(c)
 	}
 }

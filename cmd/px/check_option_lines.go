@@ -98,7 +98,7 @@ func checkUnitFlags(c *cli.Context, server string, flags []string) error {
 
 // warnOfUnknownVariables reports the PX_ variables, from the environment or from --env-file, that no command reads.
 func warnOfUnknownVariables(c *cli.Context) {
-	known := []string{"PX_SECRET"}
+	known := []string{"PX_SECRET", s3SecretVariable}
 	for _, command := range c.App.Commands {
 		for _, f := range command.Flags {
 			known = append(known, cmdline.Variables(f)...)

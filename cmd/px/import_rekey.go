@@ -64,6 +64,9 @@ func importFrom(c *cli.Context, from importSource, done string, open func(app.Co
 	if err != nil {
 		return err
 	}
+	if err := restoreIntoBucket(c); err != nil {
+		return err
+	}
 	return importFiles(c, from.files)
 }
 

@@ -127,6 +127,9 @@ func nodeConfig(c *cli.Context, logTo io.Writer) (app.Config, error) {
 	if err != nil {
 		return app.Config{}, err
 	}
+	if err := checkS3Flags(c); err != nil {
+		return cfg, err
+	}
 	if cfg.FileSpace, err = fileSpaceValue(c); err != nil {
 		return app.Config{}, err
 	}

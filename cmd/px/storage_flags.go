@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/urfave/cli/v2"
 
@@ -22,7 +23,7 @@ func storeFlags() []cli.Flag {
 	file := func(name, theirs, usage string) cli.Flag {
 		return &cli.StringFlag{Name: name, Usage: usage, TakesFile: true, EnvVars: []string{cmdline.EnvName(name), theirs}}
 	}
-	return append(cmdline.Group("Storage",
+	return slices.Concat(cmdline.Group("Storage",
 		cmdline.StringFlag("store", "", "`URL` of the external NATS servers that store the rooms, in the form nats://host[,host...] (default: rooms are stored in the data directory)"),
 		cmdline.StringFlag("cluster", membership.DefaultCluster, "`NAME` of the px cluster; clusters that share the same NATS account must have different names"),
 		cmdline.StringFlag("sync", "normal", "durability `MODE`, \"normal\" or \"full\". With \"normal\", acknowledged messages survive a crash of px. With \"full\", they also survive a power failure"),
@@ -40,7 +41,7 @@ func storeFlags() []cli.Flag {
 		cmdline.StringFlag("nats-domain", "", "`NAME` of the JetStream domain that stores the rooms. Use this flag if the NATS servers in --store, such as leaf nodes, are outside that domain"),
 		cmdline.StringFlag("nats-stream-size", "", "limit each JetStream stream that px creates to `SIZE`, such as 10GB. Use this flag if your NATS account requires a size limit on every stream"),
 		cmdline.BoolFlag("nats-read-cache", "let each shard cache all rooms on the disk of its data directory, so that old rooms open quickly"),
-	)...)
+	), s3Flags())
 }
 
 // storageAccessFlags returns the flags of a command that requires both the cluster's storage and its secret.
@@ -53,7 +54,7 @@ func storageAccessFlags() []cli.Flag {
 func storeConfig(c *cli.Context) app.Config {
 	return app.Config{
 		Log: c.String("store"), Cluster: c.String("cluster"), Data: c.String("data"), Sync: c.String("sync"), LocalDisk: c.Bool("local-disk"), StartContext: c.Context,
-		SecretFile: c.String("secret-file"), Secret: os.Getenv("PX_SECRET"),
+		SecretFile: c.String("secret-file"), Secret: os.Getenv("PX_SECRET"), S3: s3Config(c),
 		NATS: app.NATS{
 			Creds: c.String("nats-creds"), NKey: c.String("nats-nkey"), CA: c.String("nats-ca"), Cert: c.String("nats-cert"), Key: c.String("nats-key"),
 			Replicas: c.Int("nats-replicas"), Monitor: c.StringSlice("nats-monitor"), ReadCache: c.Bool("nats-read-cache"),

@@ -25,6 +25,12 @@ func Files(log Log) filestore.Store {
 	return nil
 }
 
+// Tiered returns the log's file store if that can use S3, and otherwise nil.
+func Tiered(log Log) *filestore.Tiered {
+	tiered, _ := Files(log).(*filestore.Tiered)
+	return tiered
+}
+
 // FileKey returns the key of the file that is attached to the message. If there is none, ok is false.
 func (r *Record) FileKey() (key filestore.Key, ok bool) {
 	if r.Kind != KindAnswer && r.Kind != KindChanged {

@@ -14,7 +14,8 @@ const (
 	Version5      = 5 // the server is private, unless a record in accounts.Room makes it public
 	Version6      = 6 // files may exceed comms.MaxFileSize; shards of earlier releases would delete those as orphans
 	Version7      = 7 // accounts may be external; nodes of earlier releases would give those full access
-	NewestVersion = Version7
+	Version8      = 8 // files may be in S3, where nodes of earlier releases would neither find nor delete them
+	NewestVersion = Version8
 )
 
 // accountsRoom must equal accounts.Room. It is repeated here so that storage does not depend on package accounts.

@@ -18,6 +18,8 @@ type Process struct {
 
 	// Version is the newest storage format that the node supports; 0 means VersionFirst.
 	Version int `json:"version,omitempty"`
+	// Bucket is the node's --s3-url.
+	Bucket string `json:"bucket,omitempty"`
 }
 
 // OSProcess identifies an operating system process, even after its PID is reused. Unknown fields are zero. Two values

@@ -15,6 +15,7 @@ import (
 	"positivity-exchange/client/profile"
 	"positivity-exchange/cmd/internal/machine"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/server/filestore/s3store"
 	"positivity-exchange/comms/server/limits"
 	"positivity-exchange/comms/server/ratelimit"
 	"positivity-exchange/membership"
@@ -69,6 +70,8 @@ type Config struct {
 	// FileSpace is the limit on the total size of uploaded files, in bytes. A negative value rejects uploads. 0 selects
 	// DefaultFileSpace, or rejects uploads in a cluster created by a release without files.
 	FileSpace int64
+	// S3 is the bucket to which files can be moved. Its URL is empty if there is none.
+	S3 s3store.Config
 	// LimitExempt lists the networks that are exempt from per-address limits because many users share them, as behind a
 	// proxy. nil means the loopback networks.
 	LimitExempt []netip.Prefix

@@ -47,6 +47,7 @@ func TestImportsFollowArchitecture(t *testing.T) {
 		"github.com/coreos/go-oidc":              "cmd/internal/gateway/openid",
 		"golang.org/x/oauth2":                    "cmd/internal/gateway/openid",
 		"github.com/yuin/goldmark":               "cmd/internal/gateway/webd",
+		"github.com/minio/minio-go":              "comms/server/filestore/s3store",
 		"rsc.io/qr":                              "client/access",
 		"github.com/KimMachineGun/automemlimit":  "cmd/internal/service",
 		"github.com/sahilm/fuzzy":                "client/command",

@@ -28,6 +28,10 @@ func (c Config) readSecret() (membership.Secret, error) {
 
 // OpenStreams opens the rooms in the embedded stores of a cluster of several machines. Only an import creates streams.
 func OpenStreams(cfg Config, state machine.State) (roomlog.Log, error) {
+	return cfg.WithBucket(openStreams(cfg, state))
+}
+
+func openStreams(cfg Config, state machine.State) (roomlog.Log, error) {
 	keys, err := machine.NewFollowingKeys(state.Name, cfg.readSecret)
 	if err != nil {
 		return nil, err
@@ -60,7 +64,7 @@ func openMachineLog(cfg Config, state machine.State) (roomlog.Log, error) {
 	case !state.Roster.Replicated:
 		return nil, errors.New("the rooms are not replicated yet: run px machine list to see what the cluster is waiting for")
 	}
-	return OpenStreams(cfg, state)
+	return openStreams(cfg, state)
 }
 
 // OnMachine returns the configuration of a node that runs on a machine of a cluster of several, with defaults that the

@@ -20,7 +20,9 @@ func (c Config) StoreLocation() string {
 
 // OpenLog opens the storage that cfg.Log names. If that is empty, it opens the SQLite files below cfg.Data, or the
 // embedded stores of the cluster to which that directory belongs.
-func OpenLog(cfg Config) (roomlog.Log, error) {
+func OpenLog(cfg Config) (roomlog.Log, error) { return cfg.WithBucket(openLog(cfg)) }
+
+func openLog(cfg Config) (roomlog.Log, error) {
 	cluster := cmp.Or(cfg.Cluster, membership.DefaultCluster)
 	if cfg.Log == "" {
 		state, err := machine.Load(cfg.Data)

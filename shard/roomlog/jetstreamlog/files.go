@@ -53,7 +53,7 @@ type fileStore struct {
 }
 
 // Files implements roomlog.FileStorer.
-func (l *Log) Files() filestore.Store { return l.fileStore() }
+func (l *Log) Files() filestore.Store { return l.files }
 
 func fileStream(cluster string) string { return cluster + "-files" }
 

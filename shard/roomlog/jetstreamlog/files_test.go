@@ -22,6 +22,7 @@ func TestFileStoreKeepsTheContract(t *testing.T) {
 		t.Error("a new log predates files")
 	}
 	filestoretest.Run(t, l.Files())
+	filestoretest.RunPlacement(t, l.fileStore())
 }
 
 func TestDeletedFilesAreOverwrittenOnAllReplicas(t *testing.T) {

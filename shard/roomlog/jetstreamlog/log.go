@@ -11,6 +11,7 @@ import (
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
+	"positivity-exchange/comms/server/filestore"
 	"positivity-exchange/shard/roomlog"
 )
 
@@ -52,6 +53,8 @@ type Log struct {
 
 	healthyAt   atomic.Pointer[time.Time] // when Inspect last queried the streams; nil if it found a fault
 	suspensions suspensions               // watched only if this process has an embedded server
+
+	files *filestore.Tiered
 
 	predatesFiles bool // see roomlog.FileStorer
 	imports       bool // see Options.Imports
@@ -130,6 +133,7 @@ func Open(opts Options) (*Log, error) {
 		rollupRange:     rollupRange,
 		upgradeFailures: roomlog.NewOutage(opts.Logger, "cannot upgrade the storage to version 4 of its format, so writes may become slower", ""),
 	}
+	l.files = &filestore.Tiered{Embedded: l.fileStore(), Identity: l.Identity}
 	for k := range recordStreams {
 		stream := recordStream(opts.Cluster, k)
 		l.leaders[stream], l.budgets[stream] = newLeaderCheck(), newBudget()

@@ -2,6 +2,7 @@ package mirror
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -9,6 +10,7 @@ import (
 	"io"
 
 	"positivity-exchange/comms/server/filestore"
+	"positivity-exchange/shard/roomlog"
 )
 
 // copyFiles copies the files that users have attached since the previous call. Files that are deleted after they were
@@ -17,8 +19,15 @@ func (m *Mirror) copyFiles(ctx context.Context) error {
 	if m.files == nil {
 		return nil
 	}
-	_, err := m.files.Copy(ctx)
-	return err
+	from := roomlog.Tiered(m.from.Log)
+	if p, _, err := from.Embedded.Placement(ctx); err != nil || p.Target == filestore.TierEmbedded {
+		// That move could take a file out of the bucket after the last pass.
+		return cmp.Or(err, errors.New("the files are being moved out of S3: complete px files move embedded"))
+	}
+	if _, err := m.files.Copy(ctx); err != nil {
+		return err
+	}
+	return from.HandOver(ctx, roomlog.Tiered(m.to))
 }
 
 // verifyingStore reads back each file that it stores.

@@ -45,8 +45,8 @@ type Mirror struct {
 func New(from *Tracker, to roomlog.Log) *Mirror {
 	from.Reset()
 	m := &Mirror{from: from, to: to, concurrency: firstConcurrency}
-	if src, dst := roomlog.Files(from.Log), roomlog.Files(to); src != nil && dst != nil {
-		m.files = filestore.NewCopier(verifyingStore{dst}, src)
+	if src, dst := roomlog.Tiered(from.Log), roomlog.Tiered(to); src != nil && dst != nil { // Files in S3 stay there.
+		m.files = filestore.NewCopier(verifyingStore{dst.Embedded}, src.Embedded)
 	}
 	for id := range from.partitions {
 		m.partitions = append(m.partitions, &partitionCopy{id: id, from: from, to: to, steps: &m.steps})

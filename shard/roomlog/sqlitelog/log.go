@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"positivity-exchange/comms/server/filestore"
 	"positivity-exchange/shard/roomlog"
 )
 
@@ -46,6 +47,7 @@ type Log struct {
 	identity string
 	sync     string // roomlog.SyncNormal or SyncFull
 	logger   *slog.Logger
+	uploads  *filestore.Tiered
 
 	files     sync.Map     // *partitionFile by partition, open or not
 	openFiles atomic.Int64 // number of open files
@@ -112,8 +114,10 @@ func Open(dir string, opts Options) (*Log, error) {
 }
 
 func newLog(dir, identity, sync string, logger *slog.Logger) *Log {
-	return &Log{dir: dir, identity: identity, sync: sync, logger: logger, otherHosts: otherHostHeartbeats{byBoot: map[string]uint64{}},
+	l := &Log{dir: dir, identity: identity, sync: sync, logger: logger, otherHosts: otherHostHeartbeats{byBoot: map[string]uint64{}},
 		checkpointSignal: make(chan struct{}, 1), stop: make(chan struct{})}
+	l.uploads = &filestore.Tiered{Embedded: l.uploadsDir(), Identity: l.Identity}
+	return l
 }
 
 // Identity returns the log's permanent ID. A copy of the directory gets a different one.

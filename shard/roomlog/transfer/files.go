@@ -57,6 +57,9 @@ func ExportFiles(ctx context.Context, log roomlog.Log, backup filestore.Store, o
 			}
 		}
 		fault := verify(ctx, cluster, a)
+		if errors.Is(fault, filestore.ErrBucket) { // The file is not lost, and all others would fail too.
+			return fault
+		}
 		if fault != nil && wasDeleted(ctx, log, a) {
 			return nil
 		}
@@ -124,6 +127,9 @@ func ImportFiles(ctx context.Context, log roomlog.Log, backup filestore.Store, o
 	cluster := roomlog.Files(log)
 	err := report.eachAttachment(ctx, log, opts, func(a roomlog.Attachment) error {
 		fault := verify(ctx, cluster, a)
+		if errors.Is(fault, filestore.ErrBucket) { // The file is not lost, and all others would fail too.
+			return fault
+		}
 		if fault == nil {
 			report.count(a)
 			return nil
@@ -184,7 +190,8 @@ func (r *FileReport) store(ctx context.Context, dst, src filestore.Store, a room
 	}
 	defer content.Close()
 	if fault != nil {
-		if err := dst.Delete(ctx, a.Key); err != nil { // Put would keep what is there.
+		// Put would keep what is there, except in a bucket.
+		if err := dst.Delete(ctx, a.Key); err != nil && !errors.Is(err, filestore.ErrClaimPending) {
 			return err
 		}
 	}

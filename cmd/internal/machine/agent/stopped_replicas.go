@@ -167,6 +167,9 @@ func OpenSurvivors(ctx context.Context, cfg app.Config, survivors []string, temp
 		URL: "nats://" + state.Name, Embedded: &jetstreamlog.Embedded{Local: replicas, Metadata: replicas.Metadata},
 		Cluster: state.Cluster, Partitions: membership.Partitions, Replicas: 1, Logger: cfg.Logger, Opening: ctx,
 	})
+	if err == nil {
+		_, err = cfg.WithBucket(r.Log, nil)
+	}
 	if err != nil {
 		return nil, errors.Join(err, replicas.Close())
 	}
