@@ -31,3 +31,10 @@ func (s *Session) Acts(ctx context.Context, before uint64, limit int) ([]comms.A
 	answer, err := ask[comms.ActList](ctx, s, &query{request: request{command: command, tag: command.Tag}})
 	return answer.Acts, err
 }
+
+// Space returns what uses the cluster's storage. It requires an operator. While the report's Time is 0, the router is
+// still counting: call Space again.
+func (s *Session) Space(ctx context.Context) (comms.SpaceReport, error) {
+	command := comms.MeasureSpace{Tag: newTag()}
+	return ask[comms.SpaceReport](ctx, s, &query{request: request{command: command, tag: command.Tag}})
+}

@@ -77,6 +77,8 @@ func roomAndTag(e comms.Event) (room, tag string) {
 		return "", e.Tag
 	case comms.DeviceList:
 		return "", e.Tag
+	case comms.SpaceReport:
+		return "", e.Tag
 	case comms.ActList:
 		return "", e.Tag
 	case comms.InvitationList:

@@ -80,6 +80,9 @@ type StatusReport struct {
 // IsDiskLow reports whether less than a tenth of the node's data disk is free.
 func (m MemberStatus) IsDiskLow() bool { return m.DiskFree < m.DiskSize/10 }
 
+// IsFileSpaceLow reports whether uploaded files use over 90% of their quota.
+func (r StatusReport) IsFileSpaceLow() bool { return r.FileSpace > 0 && r.FileBytes > r.FileSpace/10*9 }
+
 // LastBackup returns when the last complete export on any node's host finished, in Unix milliseconds, or 0 if unknown.
 func (r StatusReport) LastBackup() (last int64) {
 	for _, m := range r.Members {

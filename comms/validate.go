@@ -254,6 +254,8 @@ func CheckCommand(c Command) error {
 		return checkChangeName(c)
 	case Status:
 		return c.Focus.validate()
+	case MeasureSpace:
+		return checkOptionalID(c.Tag)
 	case ListActs:
 		if c.Limit < 1 || c.Limit > MaxPage {
 			return errorf(CodeBadRange, "the limit must be 1 to %d audit entries, not %d", MaxPage, c.Limit)

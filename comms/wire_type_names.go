@@ -8,14 +8,14 @@ var (
 		Hello{}, JoinRoom{}, LeaveRoom{}, SendMessage{}, SetTopic{}, Quit{}, History{}, CreateRoom{}, ListRooms{},
 		Locate{}, Ping{}, Pong{}, Renew{}, Status{}, Drain{}, Yield{}, Offer{}, WatchRooms{}, SearchRoom{},
 		SetFact{}, ListFacts{}, ChangeName{}, ListDevices{}, ListActs{}, ListArrivals{}, Call{}, ListKeys{}, ListSaid{}, ListInvitations{}, PutFile{}, GetFile{}, Whois{},
-		ListPeople{}, GetPicture{}, ListThreads{}, ListUnread{}, Forward{},
+		ListPeople{}, GetPicture{}, ListThreads{}, ListUnread{}, Forward{}, MeasureSpace{},
 	)
 	eventTypes = typesByName[Event](Event.EventType,
 		LoginSuccessful{}, RoomParticipation{}, UserJoinedRoom{}, UserMessage{}, TopicChanged{}, HistoryPage{},
 		HistoryCut{}, Welcome{}, RouterList{}, ServerInfo{}, Ticket{}, RoomLeft{}, RoomCreated{}, RoomList{}, Presence{}, PresenceList{},
 		Located{}, Redirect{}, RoomMoving{}, RoomMoved{}, Error{}, PingEvent{}, PongEvent{}, Goodbye{},
 		StatusReport{}, DrainProgress{}, Yielded{}, Offered{}, RoomReport{}, SearchPage{}, Done{}, RoomFacts{}, FactTold{}, NamesTaken{}, DeviceList{}, ActList{}, ArrivalList{}, KeyList{}, SaidPage{}, InvitationList{}, FileReady{}, FileStart{}, FileChunk{}, UserStatus{},
-		PeopleList{}, Picture{}, ThreadList{}, UnreadList{},
+		PeopleList{}, Picture{}, ThreadList{}, UnreadList{}, SpaceReport{},
 	)
 )
 

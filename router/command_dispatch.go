@@ -34,6 +34,8 @@ func (c *conn) handle(command comms.Command, tag string) {
 		c.reply(c.listPeople(command), tag)
 	case comms.ListKeys:
 		c.reply(c.listKeys(command), tag)
+	case comms.MeasureSpace:
+		c.reply(c.measureSpace(), tag)
 	case comms.ListActs:
 		c.reply(c.listAudit(command), tag)
 	case comms.ListSaid:

@@ -64,6 +64,8 @@ type Options struct {
 
 	// ReadRoomUsage scans storage for the members and the last activity of all public rooms. It may be nil.
 	ReadRoomUsage func(context.Context) (map[string]roomlist.Usage, error)
+	// ReadSpace scans storage for comms.MeasureSpace. It may be nil.
+	ReadSpace func(context.Context) (comms.SpaceReport, error)
 
 	// Public is this router's address for clients that cannot reach the shards because of a firewall, proxy or
 	// container. Their rooms are relayed by this or another public router; see relay.Proxy. If it is empty,
@@ -107,6 +109,7 @@ type Router struct {
 
 	directory *directory.Directory
 	usage     usageCache
+	space     spaceCache
 	logins    recentLogins
 
 	transfers transferCounter

@@ -35,6 +35,7 @@ type AdminResult struct {
 	Access      []AccessList    // what the user holds
 	Invitations []comms.Invitation
 	Audit       []comms.Act // newest first, reworded for display
+	Space       []SpaceRow
 	Policy      *Policy
 	LastBackup  int64    // with Policy: see comms.StatusReport.LastBackup
 	Problems    []string // with Policy: the server's lasting faults
@@ -64,6 +65,7 @@ func adminCommands() []adminCommand {
 		{"policy", "[open, known, invited or closed]", "show or set the registration policy", Admin.policy},
 		{"name", "[TEXT or off]", "show or set the team's name", Admin.teamName},
 		{"rooms", "[ROOM ... or off]", "show or set the rooms in which new users start", Admin.defaultRooms},
+		{"space", "", "show which rooms use the storage", Admin.space},
 		{"audit", "[NUMBER]", "list the audit log, or its entries before a number", Admin.audit},
 		{"report", "[ROOM NUMBER] [delete, block [REASON]]", "show or act on a reported message", Admin.report},
 		{"recover", "NAME", "create a login link for a locked-out user", Admin.recoverAccount},

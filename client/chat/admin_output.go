@@ -73,6 +73,9 @@ func (r AdminResult) lines(st state.State, zone *time.Location) (lines []string)
 	if len(r.Invitations) > maxInvitationsShown {
 		add(fmt.Sprintf("Older invitations are not shown; px invite list prints all %d.", len(r.Invitations)))
 	}
+	for _, row := range r.Space {
+		add(row.Label, " · ", row.Detail())
+	}
 	for _, act := range r.Audit {
 		add(clock(act.Time), " ", act.By, inParentheses(act.Device), " ", act.Did, inParentheses(act.Why))
 	}

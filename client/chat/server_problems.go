@@ -71,6 +71,9 @@ func serverProblems(report comms.StatusReport, now time.Time) (problems []string
 	if slices.ContainsFunc(report.Members, comms.MemberStatus.IsDiskLow) {
 		problems = append(problems, "less than 10% of the disk is free")
 	}
+	if report.IsFileSpaceLow() {
+		problems = append(problems, "uploaded files use over 90% of their quota")
+	}
 	for _, f := range faulttext.Plain(report.Faults) {
 		text := textio.OneLine(f.What)
 		if now.Sub(time.UnixMilli(f.Since)) >= problemMinAge && !slices.Contains(problems, text) {

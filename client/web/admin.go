@@ -31,7 +31,7 @@ func isAdminView(args string) bool {
 		return true
 	}
 	switch words[0] {
-	case "members", "member", "audit":
+	case "members", "member", "audit", "space":
 		return true
 	case "invitations":
 		return len(words) == 1 || words[1] == chat.ExternalFilter
@@ -107,6 +107,7 @@ type adminPanel struct {
 	Access           []chat.AccessList
 	Invitations      []adminEntry
 	Audit            []adminEntry
+	Space            []chat.SpaceRow
 	Policies         []policyChoice
 	PolicyEnds       string // when the registration policy reverts to open, if it does
 	LastBackup       string // empty if there is none
@@ -208,7 +209,7 @@ func (s *session) adminPanel() adminPanel {
 			p.PolicyEnds = s.dateAndTime(r.Policy.Until)
 		}
 	}
-	p.Problems = r.Problems
+	p.Problems, p.Space = r.Problems, r.Space
 	if r.LastBackup != 0 {
 		p.LastBackup = s.dateAndTime(r.LastBackup)
 	}

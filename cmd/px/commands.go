@@ -60,6 +60,7 @@ func commandGroups() []*cli.Command {
 			machineCommand(),
 			secretCommand(),
 			pushCommand(),
+			spaceCommand(),
 			filesCommand(),
 			fileLimitCommand(),
 			backupCommand(),

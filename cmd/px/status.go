@@ -119,6 +119,9 @@ func printShardNotices(to io.Writer, report comms.StatusReport) {
 	if !slices.ContainsFunc(report.Members, func(m comms.MemberStatus) bool { return m.Role == string(membership.RoleShard) }) {
 		fmt.Fprintln(to, "px:", refusal.NoShardAdvice+", and the router's --data and secret")
 	}
+	if report.IsFileSpaceLow() {
+		fmt.Fprintln(to, "px: warning: uploaded files use over 90% of their quota: raise --file-space, or find the largest rooms with px space")
+	}
 	for _, m := range report.Members {
 		if report.AutoRebalance && m.RebalanceWait != "" {
 			fmt.Fprintln(to, "px: automatic rebalancing is waiting:", markup.Clean(m.RebalanceWait))

@@ -52,6 +52,12 @@ func (r *Record) HasFile() bool {
 	return ok
 }
 
+// FileSize returns the size of the file of a record for which HasFile is true.
+func (r *Record) FileSize() int64 {
+	file, _ := r.message().Fields.File()
+	return file.Size
+}
+
 // IsProfilePicture reports whether the record is a current or former picture that client.Session.SetPicture has posted.
 func (r *Record) IsProfilePicture() bool {
 	if !comms.IsPersonal(r.Room) || r.Kind != KindAnswer {

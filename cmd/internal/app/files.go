@@ -12,6 +12,7 @@ import (
 	"positivity-exchange/router"
 	"positivity-exchange/shard/room"
 	"positivity-exchange/shard/roomlog"
+	"positivity-exchange/shard/roomlog/query"
 )
 
 // DefaultFileSpace is the default of Config.FileSpace in a new cluster.
@@ -67,4 +68,9 @@ func (n *accountCache) mayPost(ctx context.Context, name string, user comms.Pers
 	facts := room.StoredFacts(name, info)
 	person := &room.Person{User: user.User, Key: user.Key, Standing: n.Directory}
 	return facts.WithoutExpiredSanctions(time.Now()).AllowedToSend(person)
+}
+
+// readSpace counts the messages and files of all rooms.
+func (n *accountCache) readSpace(ctx context.Context) (comms.SpaceReport, error) {
+	return query.ReadSpace(ctx, n.log, membership.Partitions)
 }

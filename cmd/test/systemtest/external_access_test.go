@@ -113,6 +113,7 @@ func externalRequests() []externalRequest {
 		{"both", "no", comms.ListDevices{User: "eve", Bots: true}},
 		{"both", "no", comms.ListDevices{User: "eve", Remaining: true}},
 		{"both", "no", comms.ListInvitations{}},
+		{"both", "no", comms.MeasureSpace{}},
 		{"both", "no", comms.ListActs{Limit: 9}},
 		{"both", "no", comms.ListArrivals{Limit: 9}},
 		{"both", "no", comms.ListKeys{User: "olga"}},
