@@ -218,6 +218,8 @@ func namesVersion(header string, file comms.File) bool {
 func (h *Handler) failTransfer(w http.ResponseWriter, err error) {
 	refused, ok := errors.AsType[*client.RefusedError](err)
 	switch {
+	case ok && refused.Code == comms.CodeStorage:
+		http.Error(w, oneLine(refused.Message), http.StatusServiceUnavailable)
 	case !ok || comms.Retryable(refused.Code):
 		h.opts.Logger.Debug("a file transfer failed", "err", err)
 		http.Error(w, "the transfer failed; try again", http.StatusServiceUnavailable)

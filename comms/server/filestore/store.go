@@ -1,6 +1,7 @@
 package filestore
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -51,6 +52,11 @@ func KeyOf(room, author, messageID, contentHash string) Key {
 // Valid reports whether KeyOf could have returned k. Only valid keys are safe in paths and subjects.
 func (k Key) Valid() bool {
 	return comms.CheckRoomName(k.Room) == nil && len(k.Hash) == 2*sha256.Size && strings.Trim(k.Hash, "0123456789abcdef") == ""
+}
+
+// Compare orders keys by room, and then by hash.
+func (k Key) Compare(other Key) int {
+	return cmp.Or(cmp.Compare(k.Room, other.Room), cmp.Compare(k.Hash, other.Hash))
 }
 
 // Info describes a stored file.

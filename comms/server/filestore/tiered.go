@@ -216,7 +216,7 @@ func (t *Tiered) List(ctx context.Context, room string) (keys []Key, err error) 
 	if !errors.Is(err, ErrNotFound) {
 		return nil, err
 	}
-	slices.SortFunc(keys, func(a, b Key) int { return cmp.Or(cmp.Compare(a.Room, b.Room), cmp.Compare(a.Hash, b.Hash)) })
+	slices.SortFunc(keys, Key.Compare)
 	return slices.Compact(keys), nil
 }
 

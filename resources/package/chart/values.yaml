@@ -33,6 +33,12 @@ volumes:
     size: 20Gi
     storageClass: ''
 
+# A bucket for uploaded files, which px uses after px files move s3. See px help s3.
+s3:
+  url: '' # https://HOST/BUCKET[/PREFIX]
+  region: ''
+  existingSecret: px-s3 # with the keys "accessKey" and "secretKey"
+
 # If all data volumes are empty, import this path from the first peer's backup volume: /backup, or one export in it.
 restore: ''
 # The ordinal of the pod that founds or restores the cluster.

@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 	"sync"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
 	"positivity-exchange/comms/server/filestore"
+	"positivity-exchange/resources/ctxtime"
 	"positivity-exchange/shard/roomlog"
 )
 
@@ -16,6 +18,9 @@ import (
 
 // concurrentMoves hides the latency of S3, and leaves most of a machine to the chat.
 const concurrentMoves = 4
+
+// moveAttempts lets a move of several hours survive an election or a brief failure of S3.
+const moveAttempts = 5
 
 // FileMover moves the files of a log that may be in use.
 type FileMover struct {
@@ -69,7 +74,14 @@ func (m *FileMover) moveRoom(ctx context.Context, room string, keys []filestore.
 	moves, ctx := errgroup.WithContext(ctx)
 	moves.SetLimit(concurrentMoves)
 	for _, key := range keys {
-		moves.Go(func() error { return m.moveFile(ctx, key, byKey[key]) })
+		moves.Go(func() error {
+			for attempt := 1; ; attempt++ {
+				err := m.moveFile(ctx, key, byKey[key])
+				if err == nil || attempt == moveAttempts || ctxtime.Sleep(ctx, time.Duration(attempt)*time.Second) != nil {
+					return err
+				}
+			}
+		})
 	}
 	return moves.Wait()
 }

@@ -9,6 +9,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/minio/minio-go/v7"
@@ -144,6 +145,7 @@ func (f folder) List(ctx context.Context, room string) (keys []filestore.Key, er
 		room += "/"
 	}
 	err = f.walk(ctx, room, func(key filestore.Key, _ int64) { keys = append(keys, key) })
+	slices.SortFunc(keys, filestore.Key.Compare) // rclone does not list by name.
 	return keys, err
 }
 

@@ -88,6 +88,19 @@ spec:
               value: /data
             - name: PX_WEB_URL
               value: {{ required "set url, such as https://chat.example.org" .Values.url | quote }}
+            {{- if (.Values.s3).url }}
+            - name: PX_S3_URL
+              value: {{ quote .Values.s3.url }}
+            - name: PX_S3_REGION
+              value: {{ .Values.s3.region | default "" | quote }}
+            {{- range $variable, $key := dict "PX_S3_ACCESS_KEY" "accessKey" "PX_S3_SECRET_KEY" "secretKey" }}
+            - name: {{ $variable }}
+              valueFrom:
+                secretKeyRef:
+                  name: {{ $.Values.s3.existingSecret | default "px-s3" | quote }}
+                  key: {{ $key }}
+            {{- end }}
+            {{- end }}
             {{- range .Values.extraEnv }}
             - {{ toJson . }}
             {{- end }}

@@ -18,6 +18,8 @@ type Server struct {
 	Config s3store.Config
 	// Failure is the HTTP status of all responses, Hang, or 0 for normal service.
 	Failure atomic.Int64
+	// Observer is called before each request, if it is set.
+	Observer atomic.Pointer[func(*http.Request)]
 }
 
 // Hang is the Failure of a server that never responds.
@@ -31,6 +33,9 @@ func Start(t testing.TB) *Server {
 	}
 	s, handler := &Server{}, gofakes3.New(backend).Server()
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if observe := s.Observer.Load(); observe != nil {
+			(*observe)(r)
+		}
 		switch failure := s.Failure.Load(); failure {
 		case 0:
 			handler.ServeHTTP(w, r)
