@@ -20,8 +20,9 @@ import (
 
 // This file turns an operator's settings into a client, and the client's errors into causes that a user may see.
 
-// stallTimeout ends a request that makes no progress. It is below the time for which clients wait for a router.
-const stallTimeout = 8 * time.Second
+// These limits end a request that makes no progress, before a client gives up on its router. An upload gets longer,
+// because a server may only begin to store it after the last byte.
+const stallTimeout, uploadStallTimeout = 8 * time.Second, 20 * time.Second
 
 var errStalled = errors.New("the server did not respond in time")
 
@@ -91,7 +92,7 @@ func begin(ctx context.Context) request {
 
 // Read notes progress. The client calls it for each part of an upload.
 func (r request) Read(p []byte) (int, error) {
-	r.timer.Reset(stallTimeout)
+	r.timer.Reset(uploadStallTimeout)
 	return len(p), nil
 }
 
