@@ -100,6 +100,9 @@ func (d Dir) Delete(_ context.Context, key Key) error {
 	return errors.Join(removeIfPresent(d.pathOf(key)), removeIfPresent(d.pathOf(key)+partSuffix))
 }
 
+// Evict implements Embedded.
+func (d Dir) Evict(ctx context.Context, key Key) error { return d.Delete(ctx, key) }
+
 func removeIfPresent(path string) error {
 	if err := os.Remove(path); !errors.Is(err, fs.ErrNotExist) {
 		return err

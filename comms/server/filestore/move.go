@@ -164,6 +164,9 @@ func (m *Move) tryDelete(ctx context.Context, store Store, key Key) error {
 	if _, isFolder := store.(Folder); isFolder {
 		return m.tiered.deleteFromFolder(ctx, v, key)
 	}
+	if v.Target == TierS3 {
+		return m.tiered.Embedded.Evict(ctx, key)
+	}
 	return store.Delete(ctx, key)
 }
 

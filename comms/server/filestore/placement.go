@@ -44,6 +44,8 @@ var ErrConflict = errors.New("another process has changed the location of the fi
 // Embedded is the Store in a cluster's own storage.
 type Embedded interface {
 	Store
+	// Evict is like Delete for a file that lives on elsewhere, and whose bytes need not be overwritten.
+	Evict(ctx context.Context, key Key) error
 	// Placement returns the current placement and its revision, which is 0 if none was ever set.
 	Placement(ctx context.Context) (p Placement, revision uint64, err error)
 	// SetPlacement durably replaces a revision, or returns ErrConflict.

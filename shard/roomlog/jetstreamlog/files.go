@@ -329,6 +329,20 @@ func (s fileStore) Delete(ctx context.Context, key filestore.Key) error {
 	return s.log.eraseMessage(ctx, s.stream, headerSeq)
 }
 
+// Evict implements filestore.Embedded. Erasing would rewrite a block for each chunk, although a move empties all blocks.
+func (s fileStore) Evict(ctx context.Context, key filestore.Key) error {
+	ctx, done, err := s.log.calls.begin(ctx, fileTimeout)
+	if err != nil {
+		return err
+	}
+	defer done()
+	if err := s.log.awaitReplicas(ctx, s.stream, eraseMaxLag); err != nil {
+		return err
+	}
+	request := fmt.Sprintf(`{"filter":%q}`, s.prefix+key.Room+"."+key.Hash+".*")
+	return s.log.requestRemoval(ctx, s.stream, s.log.purgeSubject(s.stream), request)
+}
+
 // List implements filestore.Store.
 func (s fileStore) List(ctx context.Context, room string) (keys []filestore.Key, err error) {
 	ctx, done, err := s.log.calls.begin(ctx, fileTimeout)
