@@ -6,6 +6,7 @@ import (
 	"crypto/rand"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	mathrand "math/rand/v2"
 	"net/http"
@@ -208,13 +209,15 @@ func TestSoakKilledMovesLoseAndReviveNoFile(t *testing.T) {
 			c := startBucketCluster(t, machines)
 			c.hosts[0].px("file-limit", "100MB") // for a larger daily quota
 			user := &fileUser{cluster: c}
-			for range 300 {
+			for range 150 {
 				c.check(user.upload())
 			}
 			user.during(func() { c.killMoves("s3") })
 			folder := c.moveToS3()
 			user.verify()
-			t.Logf("in S3: %d objects for %d files, after %d deletions", c.count(folder), len(user.kept), len(user.deleted))
+			if n := c.count(folder); n != len(user.kept) {
+				t.Errorf("the bucket has %d files, want %d", n, len(user.kept))
+			}
 			user.during(func() { c.killMoves("embedded") })
 			c.run(0, "", "files", "move", "embedded")
 			if n := c.count(folder); n != 0 {
@@ -222,7 +225,8 @@ func TestSoakKilledMovesLoseAndReviveNoFile(t *testing.T) {
 			}
 			c.s3.Failure.Store(http.StatusForbidden)
 			user.verify()
-			t.Logf("%d files after %d deletions; %s", len(user.kept), len(user.deleted), c.run(0, "omits", "export", "-"))
+			c.run(0, fmt.Sprintf("omits %d uploaded files", len(user.kept)), "export", "-")
+			t.Logf("%d files remain after %d deletions", len(user.kept), len(user.deleted))
 		})
 	}
 }

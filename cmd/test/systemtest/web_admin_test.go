@@ -112,6 +112,10 @@ func administerInBrowser(t *testing.T, c *cluster, p *tab, users map[string]*cli
 	p.see("dialog .profile", "recovered by ada")
 	check("admin-recovery")
 
+	p.click(".tabs button", "Storage")
+	p.see("dialog .list", "All private rooms")
+	check("admin-storage")
+
 	p.click(".tabs button", "Audit log")
 	for _, entry := range []string{"recovered the account kofi", "blocked eve", "deleted messages in #general", "set the registration policy to invited"} {
 		p.see("dialog .list", "ada "+entry)

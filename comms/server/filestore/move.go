@@ -100,6 +100,21 @@ func (m *Move) Folder() string { return m.view.Folder }
 // Remaining lists the files that the source still has.
 func (m *Move) Remaining(ctx context.Context) ([]Key, error) { return m.from.List(ctx, "") }
 
+// Arrived lists the files that the target has.
+func (m *Move) Arrived(ctx context.Context) ([]Key, error) { return m.to.List(ctx, "") }
+
+// HashOfCopy returns the SHA-256 of a file in the target.
+func (m *Move) HashOfCopy(ctx context.Context, key Key) (string, error) {
+	content, err := m.to.Open(ctx, key)
+	if err != nil {
+		return "", err
+	}
+	defer content.Close()
+	hash := sha256.New()
+	_, err = io.Copy(hash, content)
+	return hex.EncodeToString(hash.Sum(nil)), err
+}
+
 // Copy gives the target a verified copy of a file, and returns its size. file is from the file's message, or zero if there is
 // none. Copy returns ErrNotFound or ErrDamaged if the source has no intact file to copy.
 func (m *Move) Copy(ctx context.Context, key Key, file comms.File) (int64, error) {
@@ -141,7 +156,7 @@ func (m *Move) Copy(ctx context.Context, key Key, file comms.File) (int64, error
 // Release deletes the original of a file after Copy.
 func (m *Move) Release(ctx context.Context, key Key) error { return m.deleteFrom(ctx, m.from, key) }
 
-// Discard deletes the copy of a file whose message was deleted during Copy.
+// Discard deletes the copy of a file whose message was deleted.
 func (m *Move) Discard(ctx context.Context, key Key) error { return m.deleteFrom(ctx, m.to, key) }
 
 // deleteFrom waits for the claim if necessary.

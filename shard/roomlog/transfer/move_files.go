@@ -41,6 +41,13 @@ func (m *FileMover) Run(ctx context.Context) (FileReport, error) {
 			return m.report, err
 		}
 	}
+	arrived, err := m.Move.Arrived(ctx)
+	if err == nil {
+		err = m.eachRoom(ctx, arrived, m.discardDeleted)
+	}
+	if err != nil {
+		return m.report, err
+	}
 	return m.report, m.Move.Finish(ctx)
 }
 
@@ -50,33 +57,96 @@ func (m *FileMover) pass(ctx context.Context) error {
 		return err
 	}
 	m.total += uint64(len(keys))
-	byRoom := map[string][]filestore.Key{}
+	return m.eachRoom(ctx, keys, m.moveRoom)
+}
+
+// roomFiles has some of a room's files with their messages. The value is zero for a file without a message.
+type roomFiles map[filestore.Key]roomlog.Attachment
+
+func (m *FileMover) eachRoom(ctx context.Context, keys []filestore.Key, visit func(context.Context, string, roomFiles) error) error {
+	byRoom := map[string]roomFiles{}
 	for _, key := range keys {
-		byRoom[key.Room] = append(byRoom[key.Room], key)
+		if byRoom[key.Room] == nil {
+			byRoom[key.Room] = roomFiles{}
+		}
+		byRoom[key.Room][key] = roomlog.Attachment{}
 	}
-	for room, keys := range byRoom {
-		if err := m.moveRoom(ctx, room, keys); err != nil {
+	for room, files := range byRoom {
+		attachments, err := roomlog.Attachments(ctx, m.Log, m.Partition(room), room)
+		if err := unlessUnreadable(err); err != nil {
+			return err
+		}
+		for _, a := range attachments {
+			if _, isListed := files[a.Key]; isListed {
+				files[a.Key] = a
+			}
+		}
+		if err := visit(ctx, room, files); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (m *FileMover) moveRoom(ctx context.Context, room string, keys []filestore.Key) error {
-	attachments, err := roomlog.Attachments(ctx, m.Log, m.Partition(room), room)
-	if err != nil && !errors.Is(err, roomlog.ErrNoRoom) && !errors.Is(err, roomlog.ErrDamaged) {
-		return err
+// unlessUnreadable drops the errors of a missing or damaged room, whose files move like those without a message.
+func unlessUnreadable(err error) error {
+	if errors.Is(err, roomlog.ErrNoRoom) || errors.Is(err, roomlog.ErrDamaged) {
+		return nil
 	}
-	byKey := map[filestore.Key]roomlog.Attachment{}
-	for _, a := range attachments {
-		byKey[a.Key] = a
+	return err
+}
+
+// discardDeleted removes the copies whose message is deleted, such as those of a killed move. They look like uploads that
+// are about to be posted, but their key follows from their content and from what remains of the message.
+func (m *FileMover) discardDeleted(ctx context.Context, room string, files roomFiles) error {
+	hashes := map[filestore.Key]string{}
+	for key, a := range files {
+		if a.Seq != 0 {
+			continue
+		}
+		hash, err := m.Move.HashOfCopy(ctx, key)
+		if err == nil {
+			hashes[key] = hash
+		} else if !errors.Is(err, filestore.ErrNotFound) {
+			return err
+		}
 	}
+	if len(hashes) == 0 {
+		return nil
+	}
+	deleted := map[filestore.Key]bool{}
+	for r, err := range roomlog.EachRecord(ctx, m.Log, m.Partition(room), room, 1) {
+		if err != nil {
+			return unlessUnreadable(err)
+		}
+		if key, ok := r.FileKey(); ok { // A client can reuse the ID of a deleted message.
+			delete(hashes, key)
+			delete(deleted, key)
+		}
+		if !r.IsDeleted() {
+			continue
+		}
+		for key, hash := range hashes {
+			if filestore.KeyOf(room, r.User, r.ID, hash) == key {
+				deleted[key] = true
+			}
+		}
+	}
+	for key := range deleted {
+		if err := m.Move.Discard(ctx, key); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (m *FileMover) moveRoom(ctx context.Context, _ string, files roomFiles) error {
 	moves, ctx := errgroup.WithContext(ctx)
 	moves.SetLimit(concurrentMoves)
-	for _, key := range keys {
+	for key, a := range files {
 		moves.Go(func() error {
 			for attempt := 1; ; attempt++ {
-				err := m.moveFile(ctx, key, byKey[key])
+				err := m.moveFile(ctx, key, a)
 				if err == nil || attempt == moveAttempts || ctxtime.Sleep(ctx, time.Duration(attempt)*time.Second) != nil {
 					return err
 				}
