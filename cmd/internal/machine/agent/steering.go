@@ -5,7 +5,6 @@ import (
 	"errors"
 	"maps"
 	"slices"
-	"sync"
 	"time"
 
 	"positivity-exchange/cmd/internal/machine"
@@ -31,10 +30,6 @@ func (a *Agent) steer(ctx context.Context, s *store.Store) {
 	var outdoneSince, nextBalance time.Time
 	var lastRoutes map[string][]string
 	var stalled store.StalledLeaders
-	moves := make(chan store.Move)
-	var watching sync.WaitGroup
-	defer watching.Wait()
-	watching.Go(func() { a.watchMoves(ctx, s, moves) })
 	for ctxtime.Tick(ctx, steerInterval) == nil {
 		a.canVote.Store(s.CanVote())
 		a.voters.Store(int64(s.FewestVoters()))
@@ -55,7 +50,7 @@ func (a *Agent) steer(ctx context.Context, s *store.Store) {
 		case self.Stage != machine.Active: // A machine cannot complete its own removal.
 			a.steps.observe(stepPlace, s.MoveMetaLeader(ctx, ""))
 		case time.Now().After(nextBalance):
-			busy, err := a.balance(ctx, s, routes, &stalled, moves)
+			busy, err := a.balance(ctx, s, routes, &stalled)
 			a.steps.observe(stepPlace, err)
 			if !busy || !a.health.Load().HasCPU() {
 				nextBalance = time.Now().Add(balancedInterval)
@@ -93,9 +88,7 @@ func (a *Agent) yieldLeadership(ctx context.Context, s *store.Store, better []st
 
 // balance takes one step towards the placement that the roster calls for. Only the metadata leader runs it. It reports
 // whether more steps are likely to follow.
-func (a *Agent) balance(
-	ctx context.Context, s *store.Store, routes map[string][]string, stalled *store.StalledLeaders, started chan<- store.Move,
-) (busy bool, err error) {
+func (a *Agent) balance(ctx context.Context, s *store.Store, routes map[string][]string, stalled *store.StalledLeaders) (busy bool, err error) {
 	roster := a.roster()
 	for _, m := range s.Voters(roster.Members) {
 		if m.Stage == machine.Removed {
@@ -138,19 +131,8 @@ func (a *Agent) balance(
 	}
 	if move.Leadership {
 		a.logger.Info("moving a leader", "stream", move.Stream, "from", move.From, "to", move.To)
-		return true, s.Apply(ctx, move)
+	} else {
+		a.logger.Info("moving a replica", "stream", move.Stream, "from", move.From, "to", move.To)
 	}
-	if move.To == a.Self().Name { // If this machine failed, none would cancel the move.
-		others := slices.DeleteFunc(staying, func(name string) bool { return name == move.To })
-		if len(others) > 0 {
-			return true, s.MoveMetaLeader(ctx, others[0])
-		}
-	}
-	a.logger.Info("moving a replica", "stream", move.Stream, "from", move.From, "to", move.To)
-	err = s.Apply(ctx, move)
-	select {
-	case started <- move: // also after an error, whose outcome may be unknown
-	case <-ctx.Done():
-	}
-	return true, err
+	return true, s.Apply(ctx, move)
 }

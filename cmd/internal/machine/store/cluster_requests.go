@@ -23,8 +23,6 @@ const (
 	maxSilence, maxLag = 2500 * time.Millisecond, 100
 	// maxLagBytes lowers maxLag in a stream with large messages, such as the chunks of files.
 	maxLagBytes = 1 << 20
-	// moveSilence is below the 3 s after which NATS stops waiting for a new replica, and deletes the old one.
-	moveSilence = 2 * time.Second
 )
 
 // Streams asks the metadata leader where all streams are.
@@ -76,9 +74,6 @@ func newStream(name string, replicas int, state server.StreamState, info *server
 		responds := !r.Offline && !r.Pending && r.Active < maxSilence
 		if responds && !r.Current && r.Lag > 0 && r.Active > 0 {
 			stream.Lags[r.Name] = r.Lag
-		}
-		if r.Active > moveSilence {
-			stream.Silent = append(stream.Silent, r.Name)
 		}
 		isClose := r.Lag < maxLag && r.Lag*messageSize <= maxLagBytes && r.Active > 0
 		if info.Leader != "" && responds && (r.Current || isClose) {
@@ -145,16 +140,6 @@ func (s *Store) Apply(ctx context.Context, m Move) error {
 	}
 	move := server.JSApiMetaServerStreamMoveRequest{Server: m.From, Tags: []string{m.To}}
 	return request(ctx, s.system, fmt.Sprintf(server.JSApiServerStreamMoveT, roomsAccount, m.Stream), move, &server.ApiResponse{})
-}
-
-// Cancel returns a moving replica to its former store. It succeeds if the move has ended.
-func (s *Store) Cancel(ctx context.Context, m Move) error {
-	subject := fmt.Sprintf(server.JSApiServerStreamCancelMoveT, roomsAccount, m.Stream)
-	err := request(ctx, s.system, subject, struct{}{}, &server.ApiResponse{})
-	if server.IsNatsErr(err, server.JSStreamReconfigureNotInProgressErr) {
-		return nil
-	}
-	return err
 }
 
 // MoveMetaLeader makes the metadata leader step down in favour of the store named to, or of any store if to is empty.

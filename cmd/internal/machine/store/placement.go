@@ -3,6 +3,7 @@ package store
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"positivity-exchange/cmd/internal/machine"
 	"positivity-exchange/resources/quorum"
@@ -20,7 +21,6 @@ type Stream struct {
 	Current   []string          // the holders that respond and have caught up, including the leader
 	Behind    []string          // the followers that lack some of the leader's entries or messages
 	Lags      map[string]uint64 // how many they lack, for those that respond
-	Silent    []string          // the followers that NATS is about to consider dead
 	Unnoticed bool              // a follower is not current, but NATS considers it online and hardly behind
 	Stalled   []string          // the holders that should not lead; see StalledLeaders
 	Healthy   bool              // it has a leader and exactly the configured replicas, which are all current
@@ -32,6 +32,12 @@ func (s Stream) Holders() []string {
 		return s.Followers
 	}
 	return append(slices.Clone(s.Followers), s.Leader)
+}
+
+// hasUploads reports whether the stream stores uploaded files. It then moves only off a leaving store: NATS can delete the
+// old replica before the new one is complete, and this copy can take hours without adding any capacity.
+func (s Stream) hasUploads() bool {
+	return strings.HasSuffix(s.Name, uploadsSuffix) && s.Bytes > maxLagBytes
 }
 
 // waitsFor reports whether a store has yet to catch up with the stream, or may be about to get a missing replica.
@@ -94,11 +100,15 @@ func NextMove(streams []Stream, stores, leaving []string, room DiskRoom) (Move, 
 	fullest := slices.Clone(emptiest)
 	slices.Reverse(fullest)
 	for _, from := range slices.Concat(leaving, fullest) {
+		movable := streams
+		if !slices.Contains(leaving, from) {
+			movable = slices.DeleteFunc(slices.Clone(streams), Stream.hasUploads)
+		}
 		for _, to := range emptiest {
 			if !slices.Contains(leaving, from) && replicas[from] <= replicas[to]+1 {
 				break
 			}
-			if move, ok := replicaMove(streams, from, to, room); ok {
+			if move, ok := replicaMove(movable, from, to, room); ok {
 				return move, true
 			}
 		}

@@ -162,3 +162,15 @@ func TestReplicaThatLacksMegabytesIsNotCurrent(t *testing.T) {
 		}
 	}
 }
+
+func TestUploadsMoveOnlyOffALeavingStore(t *testing.T) {
+	files := Stream{Name: "px-files", Leader: "a", Followers: []string{"b", "c"}, Bytes: 1 << 30, Healthy: true}
+	records := files
+	records.Name = "px-records-0"
+	if move, _ := NextMove([]Stream{files, records}, []string{"a", "b", "c", "d"}, nil, nil); move.Stream != records.Name {
+		t.Errorf("a new store gets %q, want the records", move.Stream)
+	}
+	if _, ok := NextMove([]Stream{files}, []string{"a", "b", "d"}, []string{"c"}, nil); !ok {
+		t.Error("the files stay on a leaving store")
+	}
+}
