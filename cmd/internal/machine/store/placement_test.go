@@ -101,7 +101,9 @@ func TestStreamWaitsForAStoreUntilItsLeaderReportsItAsCurrent(t *testing.T) {
 		"not yet assigned": {nil, true},
 		"placed elsewhere": {[]*server.PeerInfo{{Name: "d", Offline: true}}, false},
 	} {
-		stream := newStream("files", 3, server.StreamState{}, &server.ClusterInfo{Leader: "a", Replicas: append(test.third, &server.PeerInfo{Name: "b"})})
+		stream := newStream("files", 3, server.StreamState{}, &server.ClusterInfo{
+			Leader: "a", Replicas: append(test.third, &server.PeerInfo{Name: "b"}),
+		})
 		if got := stream.waitsFor("c"); got != test.want {
 			t.Errorf("%s: got %t, want %t", name, got, test.want)
 		}

@@ -25,7 +25,8 @@ var threeNames = []string{"a", "b", "c"}
 // withLag returns a stream that a leads, and in which b is current.
 func withLag(c server.PeerInfo) Stream {
 	c.Name = "c"
-	return newStream(testStream, 3, server.StreamState{}, &server.ClusterInfo{Leader: "a", Replicas: []*server.PeerInfo{{Name: "b", Current: true}, &c}})
+	followers := []*server.PeerInfo{{Name: "b", Current: true}, &c}
+	return newStream(testStream, 3, server.StreamState{}, &server.ClusterInfo{Leader: "a", Replicas: followers})
 }
 
 func TestLeaderIsReplacedIfAFollowerMakesNoProgress(t *testing.T) {
