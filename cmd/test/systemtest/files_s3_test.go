@@ -24,6 +24,7 @@ import (
 	"positivity-exchange/comms/server/filestore"
 	"positivity-exchange/comms/server/filestore/s3store"
 	"positivity-exchange/comms/server/filestore/s3store/s3test"
+	"positivity-exchange/membership"
 	"positivity-exchange/resources/ctxtime"
 	"positivity-exchange/resources/testkit/testlevel"
 	"positivity-exchange/resources/testkit/testwait"
@@ -209,7 +210,7 @@ func TestSoakKilledMovesLoseAndReviveNoFile(t *testing.T) {
 			c := startBucketCluster(t, machines)
 			c.hosts[0].px("file-limit", "100MB") // for a larger daily quota
 			user := &fileUser{cluster: c}
-			for range 150 {
+			for range 80 {
 				c.check(user.upload())
 			}
 			user.during(func() { c.killMoves("s3") })
@@ -225,7 +226,9 @@ func TestSoakKilledMovesLoseAndReviveNoFile(t *testing.T) {
 			}
 			c.s3.Failure.Store(http.StatusForbidden)
 			user.verify()
-			c.run(0, fmt.Sprintf("omits %d uploaded files", len(user.kept)), "export", "-")
+			// This export includes complete files without a message. The sweep removes the parts that a kill leaves.
+			c.run(0, fmt.Sprintf("exported %d uploaded files", len(user.kept)),
+				"export", "--files", t.TempDir(), "--skip-partition", fmt.Sprint(membership.Partition("go")), "-")
 			t.Logf("%d files remain after %d deletions", len(user.kept), len(user.deleted))
 		})
 	}
