@@ -79,6 +79,14 @@ func TestReplacedRecordsAreNew(t *testing.T) {
 	}
 }
 
+func TestDividerMovesBackFromALostReadPosition(t *testing.T) {
+	s := State{User: "ada", Now: noon}.Restore(Saved{User: "ada", Rooms: map[string]SavedRoom{"go": {Read: 9, Epoch: 1}}}).Open("go")
+	s = s.Apply(client.Joined{Room: "go", Head: comms.Position{Seq: 10, Epoch: 2}})
+	if r := s.ConfirmKept("go", 7).Room("go"); r.Marker != 7 || r.New != 3 {
+		t.Errorf("marker %d, %d new; want 7 and 3", r.Marker, r.New)
+	}
+}
+
 // A resend carries the sequence number that was known at the first send. After a cut, the message may be stored under
 // a lower one.
 func TestCutLowersSeenOfPendingMessages(t *testing.T) {

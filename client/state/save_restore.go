@@ -286,8 +286,12 @@ func (r *Room) restore(saved SavedRoom) {
 // ConfirmKept ends the check of Room.Kept, which has shown that the records up to valid are those that were read.
 func (s State) ConfirmKept(room string, valid uint64) State {
 	return s.Update(room, func(r *Room) {
-		if r.ConfirmKept(valid) {
-			r.countMissed(r.Last, s)
+		if !r.ConfirmKept(valid) {
+			return
+		}
+		r.countMissed(r.Last, s)
+		if r.Name == s.Active { // Its "new" divider is at the lost position.
+			r.onShown(s)
 		}
 	})
 }
