@@ -112,6 +112,24 @@ func (f *follower) checkSpace(bytes uint64) error {
 	return nil
 }
 
+// checkFile returns an error if another program has replaced a kept cache, which would then keep deleted text.
+func (f *follower) checkFile() error {
+	if f.file.lifetime != kept {
+		return nil
+	}
+	f.mu.RLock()
+	defer f.mu.RUnlock()
+	open, openErr := f.file.Stat()
+	named, err := os.Stat(f.file.Name())
+	if err := errors.Join(openErr, err); err != nil {
+		return err
+	}
+	if size, _ := f.cache.Size(); !os.SameFile(open, named) || open.Size() != size {
+		return fmt.Errorf("another program has replaced %s", f.file.Name())
+	}
+	return nil
+}
+
 // startEmpty gives a new follower an empty cache.
 func (f *follower) startEmpty(info streamInfo) error {
 	f.log.removeKeptCache(f.stream)

@@ -76,12 +76,12 @@ type follower struct {
 	state   followState
 }
 
-// close ends the use of the cache, and returns the cause.
+// close ends the use of the cache, and returns the first cause for that.
 func (f *follower) close(cause error) error {
 	if f.failure.CompareAndSwap(nil, &cause) && f.file.closer != nil {
 		f.file.closer.Close()
 	}
-	return cause
+	return f.err()
 }
 
 // err returns the cause for which the cache was closed, or nil.

@@ -86,7 +86,7 @@ func (l *Log) maintainCache(ctx context.Context, k int, failures *roomlog.Outage
 	stream, slot := recordStream(l.cluster, k), &l.caches.followers[k]
 	install := func(f *follower) {
 		if former := slot.Swap(f); former != nil {
-			former.close(errCacheClosed) //nolint:errcheck // close returns its argument
+			former.close(errCacheClosed) //nolint:errcheck // the result is only the cause
 		}
 	}
 	defer install(nil)
@@ -219,7 +219,7 @@ func (f *follower) poll(ctx context.Context) error {
 		if err := ctxtime.Tick(ctx, interval); err != nil {
 			return err
 		}
-		if err := f.checkSpace(0); err != nil {
+		if err := errors.Join(f.checkSpace(0), f.checkFile()); err != nil {
 			return f.close(err)
 		}
 		info, err := f.log.leaderInfo(ctx, f.stream)

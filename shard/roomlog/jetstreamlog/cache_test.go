@@ -197,6 +197,18 @@ func TestKeptCacheFetchesOnlyNewMessages(t *testing.T) {
 	}
 }
 
+func TestCacheThatAnotherProgramHasReplacedIsDeleted(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	l := openAsMachine(t, Options{URL: natstest.Start(t, natstest.Config{}).URL(), Cluster: "px", Partitions: 1}, dir)
+	path := awaitCache(t, l, 0).file.Name()
+	mustSucceed(t, errors.Join(os.Remove(path), os.WriteFile(path, []byte("deleted text"), 0o600)))
+	testwait.Until(t, "a new cache", func() bool {
+		data, err := os.ReadFile(path)
+		return err == nil && !bytes.Contains(data, []byte("text"))
+	})
+}
+
 func TestMachineWithoutReplicaKeepsNoCache(t *testing.T) {
 	t.Parallel()
 	opts := Options{URL: natstest.Start(t, natstest.Config{}).URL(), Cluster: "px", Partitions: 1, TimeoutFactor: natstest.TimeoutFactor}
