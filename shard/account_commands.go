@@ -3,7 +3,6 @@ package shard
 import (
 	"context"
 	"errors"
-	"time"
 
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/accounts"
@@ -83,7 +82,7 @@ func (req request) changeAccount(c comms.ChangeName) {
 				record.Content = roomlog.NameContent(exception, act)
 				return exception.Key != "", err
 			}
-			entry, err := known.Change(c, time.Now())
+			entry, err := known.Change(c, s.server.recordTime())
 			if err != nil || entry.Key == "" && len(former) == 0 {
 				return false, err
 			}

@@ -17,7 +17,7 @@ import (
 // earlier releases would give such an account full access.
 func (s *Server) prepareExternal(ctx context.Context, c comms.ChangeName) error {
 	s.refreshAccounts(ctx)
-	record, err := s.opts.Accounts.Change(c, time.Now())
+	record, err := s.opts.Accounts.Change(c, s.recordTime())
 	if err != nil || !accounts.RequiresVersion7(record) { // Such a change must not prevent a rollback.
 		return err
 	}

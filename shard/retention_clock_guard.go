@@ -59,11 +59,11 @@ func (c *clockGuard) lastReading() time.Time { return c.began.Add(c.uptime) }
 // doubtsClock reports whether other hosts contradict the wall clock. Call it after reading the time that is to be used.
 func (s *Server) doubtsClock() bool { return s.opts.DoubtsClock != nil && s.opts.DoubtsClock() }
 
-// recordTime returns the date for new records. It ignores a backward step that other hosts contradict, because the next
-// owner would expire those records early.
+// recordTime returns the date for new records and time limits. It ignores a backward step that other hosts contradict,
+// because the next owner would expire those early.
 func (s *Server) recordTime() time.Time {
 	now := time.Now()
-	unstepped := s.began.Round(0).Add(now.Sub(s.began))
+	unstepped := s.beganWall.Add(now.Sub(s.began))
 	if unstepped.Sub(now) > clockJumpThreshold && s.doubtsClock() {
 		return unstepped
 	}

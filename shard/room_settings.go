@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"slices"
 	"strings"
-	"time"
 
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/roles"
@@ -72,7 +71,7 @@ func (req request) setFact(c comms.SetFact) {
 	defer p.mu.Unlock()
 	req.proposeFact(p, r, &room.Change{
 		Decide: func(record *roomlog.Record) (bool, error) {
-			return r.DecideFact(&a.Person, fact, r.targetIsRegistered(fact), time.Now(), record)
+			return r.DecideFact(&a.Person, fact, r.targetIsRegistered(fact), r.partition.server.recordTime(), record)
 		},
 		Answer: func(err error) {
 			if c.Key == comms.FactClosed && err == nil {

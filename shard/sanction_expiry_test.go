@@ -1,8 +1,10 @@
 package shard
 
 import (
+	"strconv"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"positivity-exchange/comms"
 	"positivity-exchange/membership"
@@ -43,5 +45,22 @@ func TestBanExpiresWhileRoomIsUnloaded(t *testing.T) {
 		if refused, _ := eve.ask(command).(comms.Error); refused.Code != comms.CodeNotAllowed {
 			t.Errorf("eve's %s: got %+v", command.CommandType(), refused)
 		}
+	}
+}
+
+func TestRestrictionsKeepTheirDurationAfterABackwardStep(t *testing.T) {
+	t.Parallel()
+	const step = 3 * time.Hour
+	log, earliest := memlog.NewStore().Open(), time.Now().Add(step).UnixMilli()
+	s := serverOn(t, log, func(s *Server) {
+		s.beganWall, s.opts.DoubtsClock = s.beganWall.Add(step), func() bool { return true }
+	})
+	operator := loginOperator(t, s.opts.Listener.Addr().String())
+	if code := operator.setFact("role.bob", comms.RoleBanned) + operator.setFact("until.bob", "+60000"); code != "" {
+		t.Fatal(code)
+	}
+	_, info, err := log.Head(t.Context(), membership.Partition("go"), "go")
+	if until, _ := strconv.ParseInt(info.Facts["until.bob"], 10, 64); err != nil || until < earliest {
+		t.Errorf("the ban ends at %d, %v; want at least %d", until, err, earliest)
 	}
 }

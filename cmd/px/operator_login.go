@@ -69,7 +69,7 @@ func (o *operator) connect() (*client.Session, error) {
 		s, err = dial(c.Context, c, c.String("router"), client.Options{EventBuffer: -1})
 	}
 	if isLoginRejected(err) {
-		return nil, fmt.Errorf("the server is private, and rejected the cluster secret from %s", secretSource(c))
+		return nil, fmt.Errorf("the server is private, and rejected the cluster secret from %s; check the secret and the clocks", secretSource(c))
 	}
 	return s, err
 }
