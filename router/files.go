@@ -70,7 +70,7 @@ func (c *conn) putFile(command comms.PutFile, tag string) (reason string) {
 	defer spool.Close()
 	c.reply(comms.FileReady{Head: head}, tag)
 	hash, buf := sha256.New(), make([]byte, transferBuffer)
-	progress := &uploadProgress{conn: c, spool: spool, reportedAt: time.Now()}
+	progress := &transferProgress{conn: c, spool: spool, reportedAt: time.Now()}
 	for left := command.Size; left > 0; {
 		n, readErr := c.reader.ReadRaw(buf[:min(left, transferBuffer)])
 		if left -= int64(n); readErr != nil && left > 0 {
@@ -97,21 +97,26 @@ func (c *conn) putFile(command comms.PutFile, tag string) (reason string) {
 	return ""
 }
 
-// uploadProgress sends keep-alives while an upload is being received or stored.
-type uploadProgress struct {
+// transferProgress sends keep-alives while a file is being received, stored or verified.
+type transferProgress struct {
 	conn       *conn
 	spool      io.ReaderAt
 	reportedAt time.Time
 }
 
-func (u *uploadProgress) report() {
+func (u *transferProgress) report() {
 	if time.Since(u.reportedAt) >= uploadKeepAlive {
 		u.conn.send(comms.PongEvent{}) // A client would respond to a ping in the middle of the file.
 		u.reportedAt = time.Now()
 	}
 }
 
-func (u *uploadProgress) ReadAt(p []byte, offset int64) (int, error) {
+func (u *transferProgress) Write(p []byte) (int, error) {
+	u.report()
+	return len(p), nil
+}
+
+func (u *transferProgress) ReadAt(p []byte, offset int64) (int, error) {
 	u.report()
 	return u.spool.ReadAt(p, offset)
 }
@@ -215,6 +220,9 @@ func (c *conn) streamFile(command comms.GetFile, tag string) error {
 	}
 	defer end()
 	key := filestore.KeyOf(command.Room, message.User, message.ID, file.SHA256)
+	if err := c.verifyForPart(command, key, file); err != nil {
+		return err
+	}
 	content, err := c.router.opts.Files.Store.Open(c.ctx, key)
 	if err != nil {
 		return err

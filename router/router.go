@@ -113,6 +113,7 @@ type Router struct {
 	logins    recentLogins
 
 	transfers transferCounter
+	verified  verifiedFiles
 	uploads   uploadQuotas
 
 	fileSpaceRefresher refresher

@@ -2,6 +2,8 @@ package systemtest
 
 import (
 	"bytes"
+	"cmp"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
@@ -25,6 +27,29 @@ func wantParts(t *testing.T, s *client.Session, content []byte) {
 		if want := content[min(part[0], size):min(part[0]+part[1], size)]; err != nil || !bytes.Equal(got.Bytes(), want) {
 			t.Errorf("%+v: got %d bytes, %v; they differ from the %d sent", request, got.Len(), err, len(want))
 		}
+	}
+}
+
+func TestNoPartOfADamagedFileIsServed(t *testing.T) {
+	t.Parallel()
+	dir, ctx := t.TempDir(), testContext(t)
+	startShard(t, dir, "s1")
+	ada := connectWithKey(t, "ada", newKey(t), startRouter(t, dir).addr("client"))
+	message, err := ada.Upload(ctx, client.Upload{Room: "go", Name: "talk.mp3", Content: strings.NewReader("intact")})
+	if err := cmp.Or(err, ada.Join(ctx, "go", nil)); err != nil {
+		t.Fatal(err)
+	}
+	sent, err := ada.SendRecord(ctx, message)
+	stored, _ := filepath.Glob(filepath.Join(dir, "files", "go", "*"))
+	if err != nil || len(stored) != 1 {
+		t.Fatal(stored, err)
+	}
+	if err := os.WriteFile(stored[0], []byte("broken"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	var got bytes.Buffer
+	if _, err := ada.DownloadPart(ctx, comms.GetFile{Room: "go", Seq: sent.Seq, Offset: 1}, &got); err == nil || got.Len() > 0 {
+		t.Errorf("got %q, %v; want only an error", &got, err)
 	}
 }
 
