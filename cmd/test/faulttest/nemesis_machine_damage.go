@@ -76,7 +76,12 @@ func damageMachine(ctx context.Context, e *Episode, p *Process) error {
 	for end := time.Now().Add(e.Length); !isRepaired() && time.Now().Before(end) && ctx.Err() == nil; {
 		sleep(ctx, 100*time.Millisecond)
 	}
-	return c.AwaitHealthyStreams(ctx)
+	if err := c.AwaitHealthyStreams(ctx); err != nil {
+		return err
+	}
+	// A repaired machine builds its read cache before it serves, which takes longer the more the run has stored.
+	isReady := func() bool { return machine.Waiting(c.dataOf(p.Name)) == "" }
+	return e.ErrUnlessOverlapping(waitFor(ctx, machineTimeout+scrubDelay(c.dataOf(p.Name)), "return of "+p.Name, isReady))
 }
 
 // scrubDelay returns how long the scrub may take to find damage in a data directory. By the manual, a pass reads 4 MB/s
