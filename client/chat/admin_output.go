@@ -3,6 +3,7 @@ package chat
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -73,7 +74,7 @@ func (r AdminResult) lines(st state.State, zone *time.Location) (lines []string)
 	if len(r.Invitations) > maxInvitationsShown {
 		add(fmt.Sprintf("Older invitations are not shown; px invite list prints all %d.", len(r.Invitations)))
 	}
-	for _, row := range r.Space {
+	for _, row := range slices.Backward(r.Space) { // The sums and the largest rooms must not scroll away.
 		add(row.Label, " · ", row.Detail())
 	}
 	for _, act := range r.Audit {

@@ -45,6 +45,9 @@ func printSpace(c *cli.Context) error {
 		report.Tag = ""
 		return printJSON(c, report)
 	}
+	if age := time.Since(time.UnixMilli(report.Time)); age > 5*time.Second {
+		printNote("this count began %s ago", comms.InWords(age.Round(time.Second)))
+	}
 	return printTable(os.Stdout, func(w io.Writer) {
 		fmt.Fprintln(w, "ROOM\tFILES\tFILE SIZE\tMESSAGES\tMESSAGE SIZE")
 		for _, r := range chat.SpaceRows(report) {

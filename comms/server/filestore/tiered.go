@@ -160,10 +160,22 @@ func (t *Tiered) Open(ctx context.Context, key Key) (io.ReadSeekCloser, error) {
 		return content, err
 	}
 	content, err := open()
+	if errors.Is(err, ErrNotFound) {
+		err = cmp.Or(t.checkFolder(ctx), err)
+	}
 	if err != nil {
 		return nil, err
 	}
 	return &followingReader{content, open}, nil
+}
+
+// checkFolder returns an error if the bucket lacks the cluster's folder, so that a wrong URL does not look like lost files.
+func (t *Tiered) checkFolder(ctx context.Context) error {
+	v, err := t.view(ctx)
+	if v.folder != nil {
+		_, err = v.readClaim(ctx)
+	}
+	return err
 }
 
 // followingReader continues in the other tier if its file moves during a download.

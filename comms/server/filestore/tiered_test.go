@@ -25,6 +25,9 @@ func (b dirBucket) Folder(name string) filestore.Folder {
 
 func (b dirBucket) Claim(context.Context) (string, error) {
 	claim, err := os.ReadFile(b.Path + ".claim")
+	if errors.Is(err, os.ErrNotExist) {
+		err = filestore.ErrNotFound
+	}
 	return string(claim), err
 }
 
@@ -69,6 +72,15 @@ func upload(t *testing.T, s filestore.Store) filestore.Key {
 func TestTieredKeepsTheContract(t *testing.T) {
 	filestoretest.Run(t, newTiered(t))
 	filestoretest.RunPlacement(t, newTiered(t).Embedded)
+}
+
+func TestWrongBucketDoesNotLookLikeLostFiles(t *testing.T) {
+	s := newTiered(t)
+	beginMove(t, s, filestore.TierS3)
+	key := upload(t, s)
+	s.Bucket = newTiered(t).Bucket
+	_, err := s.Open(t.Context(), key)
+	expect(t, err, filestore.ErrBucket)
 }
 
 func TestCloneDeletesNothingUntilItTakesTheClaim(t *testing.T) {

@@ -49,8 +49,8 @@ func New(c Config) (*Bucket, error) {
 		return nil, errURL
 	}
 	name, prefix, _ := strings.Cut(strings.TrimPrefix(path.Clean(u.Path), "/"), "/")
-	if s3utils.CheckValidBucketName(name) != nil {
-		return nil, errURL
+	if err := s3utils.CheckValidBucketName(name); err != nil {
+		return nil, fmt.Errorf("%w: %w", errURL, err)
 	}
 	if c.SecretKeyFile != "" {
 		text, err := os.ReadFile(c.SecretKeyFile)
