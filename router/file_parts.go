@@ -1,60 +1,116 @@
 package router
 
 import (
-	"errors"
+	"crypto/sha256"
+	"encoding/hex"
+	"hash/crc32"
+	"io"
 	"maps"
 	"sync"
 	"time"
 
 	"positivity-exchange/comms"
-	"positivity-exchange/comms/server/filestore"
 )
 
 // A client can verify a whole file, but not the parts that a media player or a resumed download requests. The router
-// therefore verifies a file before it serves a part. A player requests many, so the result is kept for a while.
+// therefore verifies the file first, and remembers a checksum of each block, against which it checks the parts.
 
-const verifiedFileLifetime = 10 * time.Minute
+const (
+	// blockSumsLifetime limits the memory for the checksums. A player requests its parts within minutes.
+	blockSumsLifetime = time.Hour
+	checkedBlock      = 64 << 10
+)
 
 var errFileAltered = &comms.Error{
 	Code:    comms.CodeBadContent,
 	Message: "the stored file is damaged: its checksum is wrong; an operator can restore it from a backup (px help backup)",
 }
 
-// verifiedFiles remembers when files were found intact.
+// blockSums has the checksums of an intact file's blocks.
+type blockSums struct {
+	sums []uint32
+	at   time.Time
+}
+
+// verifiedFiles remembers the blockSums of recently requested files.
 type verifiedFiles struct {
-	mu sync.Mutex
-	at map[filestore.Key]time.Time
+	mu     sync.Mutex
+	byFile map[comms.File]blockSums
 }
 
-func (v *verifiedFiles) has(key filestore.Key) bool {
+func (v *verifiedFiles) find(file comms.File) []uint32 {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	return time.Since(v.at[key]) < verifiedFileLifetime
+	return v.byFile[file].sums
 }
 
-func (v *verifiedFiles) add(key filestore.Key) {
+func (v *verifiedFiles) add(file comms.File, sums []uint32) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	if v.at == nil {
-		v.at = map[filestore.Key]time.Time{}
+	if v.byFile == nil {
+		v.byFile = map[comms.File]blockSums{}
 	}
-	maps.DeleteFunc(v.at, func(_ filestore.Key, at time.Time) bool { return time.Since(at) >= verifiedFileLifetime })
-	v.at[key] = time.Now()
+	maps.DeleteFunc(v.byFile, func(_ comms.File, old blockSums) bool { return time.Since(old.at) > blockSumsLifetime })
+	v.byFile[file] = blockSums{sums, time.Now()}
 }
 
-// verifyForPart returns an error if a command requests a part of a damaged file.
-func (c *conn) verifyForPart(command comms.GetFile, key filestore.Key, file comms.File) error {
-	isWhole := command.Offset == 0 && command.Length == 0
-	if isWhole || c.router.verified.has(key) {
-		return nil
+// checkedFile is an io.ReaderAt that returns errFileAltered instead of damaged bytes. It is not safe for concurrent use.
+type checkedFile struct {
+	content io.ReadSeeker
+	size    int64
+	sums    []uint32
+	block   []byte // the block that was read last
+	number  int64  // of block; -1 unless that was checked
+}
+
+// checkParts returns a reader for the parts of a file.
+func (c *conn) checkParts(content io.ReadSeeker, file comms.File) (io.ReadSeeker, error) {
+	f := &checkedFile{content: content, size: file.Size, sums: c.router.verified.find(file), block: make([]byte, checkedBlock), number: -1}
+	if f.sums == nil {
+		hash, progress := sha256.New(), transferProgress{conn: c, reportedAt: time.Now()}
+		for number := int64(0); number*checkedBlock < f.size; number++ {
+			if err := f.load(number); err != nil {
+				return nil, err
+			}
+			hash.Write(f.block)
+			f.sums = append(f.sums, crc32.ChecksumIEEE(f.block))
+			progress.report()
+		}
+		if hex.EncodeToString(hash.Sum(nil)) != file.SHA256 {
+			return nil, errFileAltered
+		}
+		c.router.verified.add(file, f.sums)
 	}
-	err := filestore.CopyVerified(c.ctx, &transferProgress{conn: c, reportedAt: time.Now()}, c.router.opts.Files.Store, key, file)
-	if errors.Is(err, filestore.ErrDamaged) {
-		c.router.logger.Error("a stored file is damaged; restore it with px import --files DIR", "file", key.Hash)
-		return errFileAltered
+	return io.NewSectionReader(f, 0, file.Size), nil
+}
+
+// load reads a block without checking it.
+func (f *checkedFile) load(number int64) error {
+	f.block, f.number = f.block[:min(checkedBlock, f.size-number*checkedBlock)], -1
+	if _, err := f.content.Seek(number*checkedBlock, io.SeekStart); err != nil {
+		return err
 	}
-	if err == nil {
-		c.router.verified.add(key)
+	_, err := io.ReadFull(f.content, f.block)
+	if err == io.EOF || err == io.ErrUnexpectedEOF { // A wrapped EOF is a lost connection to storage.
+		return errFileDamaged
 	}
 	return err
+}
+
+// ReadAt requires a range within the file.
+func (f *checkedFile) ReadAt(p []byte, offset int64) (n int, err error) {
+	for n < len(p) {
+		at := offset + int64(n)
+		if number := at / checkedBlock; number != f.number {
+			if err := f.load(number); err != nil {
+				return n, err
+			}
+			if crc32.ChecksumIEEE(f.block) != f.sums[number] {
+				return n, errFileAltered
+			}
+			f.number = number
+		}
+		n += copy(p[n:], f.block[at%checkedBlock:])
+	}
+	return n, nil
 }

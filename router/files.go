@@ -111,11 +111,6 @@ func (u *transferProgress) report() {
 	}
 }
 
-func (u *transferProgress) Write(p []byte) (int, error) {
-	u.report()
-	return len(p), nil
-}
-
 func (u *transferProgress) ReadAt(p []byte, offset int64) (int, error) {
 	u.report()
 	return u.spool.ReadAt(p, offset)
@@ -220,14 +215,17 @@ func (c *conn) streamFile(command comms.GetFile, tag string) error {
 	}
 	defer end()
 	key := filestore.KeyOf(command.Room, message.User, message.ID, file.SHA256)
-	if err := c.verifyForPart(command, key, file); err != nil {
-		return err
-	}
-	content, err := c.router.opts.Files.Store.Open(c.ctx, key)
+	stored, err := c.router.opts.Files.Store.Open(c.ctx, key)
 	if err != nil {
 		return err
 	}
-	defer content.Close()
+	defer stored.Close()
+	var content io.ReadSeeker = stored
+	if command.Offset > 0 || command.Length > 0 {
+		if content, err = c.checkParts(stored, file); err != nil {
+			return err
+		}
+	}
 	offset := min(command.Offset, file.Size)
 	if _, err := content.Seek(offset, io.SeekStart); err != nil {
 		return err

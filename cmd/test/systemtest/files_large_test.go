@@ -44,12 +44,15 @@ func TestNoPartOfADamagedFileIsServed(t *testing.T) {
 	if err != nil || len(stored) != 1 {
 		t.Fatal(stored, err)
 	}
-	if err := os.WriteFile(stored[0], []byte("broken"), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	var got bytes.Buffer
-	if _, err := ada.DownloadPart(ctx, comms.GetFile{Room: "go", Seq: sent.Seq, Offset: 1}, &got); err == nil || got.Len() > 0 {
-		t.Errorf("got %q, %v; want only an error", &got, err)
+	for _, step := range []struct{ stored, want string }{{"broken", ""}, {"intact", "ntact"}, {"broken", ""}, {"int", ""}} {
+		if err := os.WriteFile(stored[0], []byte(step.stored), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		var got bytes.Buffer
+		_, err := ada.DownloadPart(ctx, comms.GetFile{Room: "go", Seq: sent.Seq, Offset: 1}, &got)
+		if got.String() != step.want || (err == nil) == (step.want == "") {
+			t.Errorf("with %q stored: got %q, %v; want %q", step.stored, &got, err, step.want)
+		}
 	}
 }
 
