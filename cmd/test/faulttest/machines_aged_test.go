@@ -42,7 +42,11 @@ func TestSoakAgedMachinesWithRandomFaults(t *testing.T) {
 			return
 		}
 		defer s.Close()
-		rooms := idleRoomsOfAllStreams(append(r.load.Rooms(), editRoom))
+		busy := append(r.load.Rooms(), editRoom)
+		for _, test := range r.load.accessTests {
+			busy = append(busy, test.room)
+		}
+		rooms := idleRoomsOfAllStreams(busy)
 		r.stepWithin(ctx, "age", 0, func() error { return onEach(rooms, func(room string) error { return ageRoom(ctx, s, room) }) })
 		for seed, start := plan.Seed, time.Now(); time.Since(start) < length; seed++ {
 			for _, phase := range RandomSchedule(seed, MachineNemeses(), 2*time.Minute) {
@@ -110,7 +114,7 @@ func awaitErasure(ctx context.Context, r *run) error {
 	}
 	r.load.editor.mu.Unlock()
 	var found []string
-	err := waitFor(ctx, 10*time.Minute, "erasure", func() bool {
+	err := waitFor(ctx, 20*time.Minute, "erasure", func() bool { // An erasure that a fault has interrupted waits ten minutes.
 		sleep(ctx, 10*time.Second) // Each attempt reads all files.
 		found = nil
 		for _, p := range r.cluster.Live("up") {

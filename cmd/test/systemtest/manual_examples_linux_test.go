@@ -88,6 +88,7 @@ var manualExamples = map[string]manualExample{
 	"install":      {exempt: "its first example builds px, as TestMain does; scripts/setup installs the package"},
 	"nats":         {exempt: "scripts/three-machines runs this setup"},
 	"repair":       {exempt: "it requires three machines, one of them lost; the fault tests replace a machine"},
+	"s3":           {exempt: "its first example requires a bucket; the tests of px files move start one"},
 	"setup":        {exempt: "scripts/setup runs it under systemd"},
 	"sso":          {exempt: "its first example requires an OIDC provider and systemd"},
 	"tutorial":     {exempt: "its first example is the README's scenario, which TestReadmeScenario runs"},
