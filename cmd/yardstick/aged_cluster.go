@@ -218,5 +218,5 @@ func (c *agedCluster) restore(ctx context.Context, cache string, messages int) e
 	if out, err := exec.CommandContext(ctx, "cp", "-a", cached, c.dir).CombinedOutput(); err != nil { // os.CopyFS changes permissions
 		return fmt.Errorf("copy %s: %w: %s", cached, err, out)
 	}
-	return nil
+	return exec.CommandContext(ctx, "sync").Run() // Otherwise the servers' own syncs would wait for the copy.
 }
