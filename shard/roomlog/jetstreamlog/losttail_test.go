@@ -114,3 +114,14 @@ func TestReadsStopWaitingForLostTail(t *testing.T) {
 		t.Errorf("%+v, %v", records, err)
 	}
 }
+
+// An edited record at the start of a page must not hide that the position of the page is outdated.
+func TestOutdatedPositionIsNoGap(t *testing.T) {
+	t.Parallel()
+	l := openOwned(t, natstest.Start(t, natstest.Config{}).URL())
+	mustAppend(t, l, record("go", 1), record("go", 2))
+	mustAppend(t, l, record("go", 3), record("go", 1).WithText("edited"))
+	p := l.partitions[0]
+	l.positions.add(roomSubject(p, "go"), streamPos{seq: 1, streamSeq: p.minReadSeq.Load() - 1})
+	expectRecords(t, l, 3)
+}

@@ -2,6 +2,7 @@ package jetstreamlog
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"positivity-exchange/resources/ctxtime"
@@ -13,6 +14,10 @@ import (
 // stored records cannot fill; the rest is requested again, possibly from another replica.
 func (l *Log) readPage(ctx context.Context, p *partitionState, room string, from, to uint64, limit, maxBytes int, head streamPos) ([]roomlog.Record, error) {
 	records, err := l.fetchPage(ctx, p, room, from, to, limit, maxBytes, head)
+	if _, isGap := errors.AsType[*roomlog.GapError](err); isGap { // After a lost tail, a cached position can skip records.
+		l.positions.forget(roomSubject(p, room))
+		records, err = l.fetchPage(ctx, p, room, from, to, limit, maxBytes, head)
+	}
 	l.damage.Observe(p.number, err, func(ctx context.Context) error {
 		_, err := l.Read(ctx, p.number, room, from, limit, maxBytes)
 		return err
