@@ -109,6 +109,8 @@ func TestLongEveryCommandWithRegistrationClosed(t *testing.T) {
 		{secret, "people out eve", 0, "1 name put out"},
 		{secret, "access", 0, "access: public"},
 		{secret, "file-limit", 0, "10"},
+		{secret, "space", 0, "All private rooms"},
+		{secret, "files move embedded --yes", 0, "already embedded"},
 		{secret, "sso", 0, "(not linked)"},
 		{secret, "push reset --yes", 0, ""},
 		{secret, "rebalance --dry-run --window 1s --json", 0, `"shards"`},
