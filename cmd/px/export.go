@@ -135,6 +135,7 @@ func openForExport(ctx context.Context, cfg app.Config, survivors []string, temp
 
 // openCached opens a running cluster's storage for an export.
 func openCached(ctx context.Context, cfg app.Config) (roomlog.Log, error) {
+	service.LimitProcessors()
 	log, err := openExistingLog(cfg)
 	if err == nil {
 		cfg.BuildReadCache(ctx, log, app.CacheForExport, nil)

@@ -15,6 +15,7 @@ import (
 	"positivity-exchange/cmd/internal/app"
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/cmd/internal/ops/admin"
+	"positivity-exchange/cmd/internal/service"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/accounts"
 	"positivity-exchange/membership"
@@ -52,6 +53,7 @@ func withPurge(c *cli.Context, since time.Time, do func(context.Context, *admin.
 		return err
 	}
 	defer log.Close()
+	service.LimitProcessors()
 	storeConfig(c).BuildReadCache(c.Context, log, app.CacheForScan, nil)
 	names := accounts.New()
 	if err := query.ReadAccounts(c.Context, log, membership.Partition(accounts.Room), names); err != nil {

@@ -42,6 +42,7 @@ func (room Room) Build(ctx context.Context) error {
 		if err := ctxtime.Sleep(ctx, min(buildPause*time.Since(began), time.Second)); err != nil {
 			return err
 		}
+		room.Partition.index.text.syncIfDue()
 	}
 	return nil
 }

@@ -7,7 +7,10 @@ import (
 	"os"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
+
+	"positivity-exchange/resources/atomicfile"
 )
 
 const (
@@ -54,6 +57,14 @@ func (t *textFiles) open() *textFile {
 	return t.file
 }
 
+// syncIfDue writes the new copies to the disk in small parts, for the reasons of atomicfile.PacedWriter.
+func (t *textFiles) syncIfDue() {
+	if f := t.open(); f != nil && f.unsynced.Load() >= atomicfile.PacedBytes {
+		f.unsynced.Store(0)
+		f.file.Sync() //nolint:errcheck // a copy that was not written fails its check, and is read from the log
+	}
+}
+
 func (t *textFiles) isNearlyFull() bool {
 	if t.diskSpace == nil || t.dir == "" {
 		return false
@@ -82,7 +93,8 @@ func (t *textFiles) close() {
 // textFile holds the records of blocks. Each block is encrypted with its own key, which exists only in memory, so
 // dropping a block erases its text without any write.
 type textFile struct {
-	file *os.File
+	file     *os.File
+	unsynced atomic.Int64 // bytes
 
 	mu     sync.Mutex
 	size   int64
@@ -109,6 +121,7 @@ func (f *textFile) write(data []byte) (textCopy, error) {
 	}
 	sealed := aead.Seal(data[:0], nonce, data, nil)
 	c.size = len(sealed)
+	f.unsynced.Add(int64(c.size))
 	c.offset = f.allocate(unitsOf(c.size))
 	if _, err := f.file.WriteAt(sealed, c.offset); err != nil {
 		return textCopy{}, err

@@ -39,7 +39,8 @@ func (c Config) BuildReadCache(ctx context.Context, log roomlog.Log, use CacheUs
 	if !ok || isUnwanted {
 		return
 	}
-	opts := jetstreamlog.CacheOptions{TempDir: c.Data, DiskSpace: sqlitelog.DiskSpace, ForExport: use >= CacheForExport}
+	isExport := use == CacheForExport || use == CacheForRecovery
+	opts := jetstreamlog.CacheOptions{TempDir: c.Data, DiskSpace: sqlitelog.DiskSpace, ForExport: isExport}
 	if c.Log == "" && use != CacheForRecovery {
 		opts.KeptDir = filepath.Join(c.Data, keptCacheDir)
 	}

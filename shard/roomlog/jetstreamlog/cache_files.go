@@ -177,7 +177,7 @@ func (f *follower) copyFile(path string, streamBytes uint64) error {
 	if err := f.openFile(temporary, streamBytes); err != nil {
 		return err
 	}
-	_, err = io.Copy(f.file.File, source)
+	_, err = io.Copy(&atomicfile.PacedWriter{File: f.file.File}, source)
 	return err
 }
 

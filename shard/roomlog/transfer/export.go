@@ -103,7 +103,7 @@ func ExportFile(ctx context.Context, log roomlog.Log, path string, opts Options)
 		return s, err
 	}
 	defer f.Close()
-	out := &spaceWriter{file: f, check: opts.CheckSpace}
+	out := &spaceWriter{file: atomicfile.PacedWriter{File: f}, check: opts.CheckSpace}
 	for err = errTruncated; errors.Is(err, errTruncated); {
 		s, err = exportTo(ctx, log, out, opts)
 	}
@@ -127,7 +127,7 @@ func ExportFile(ctx context.Context, log roomlog.Log, path string, opts Options)
 
 // exportTo writes all rooms of log to out, keeping what an interrupted export has already written there.
 func exportTo(ctx context.Context, log roomlog.Log, out *spaceWriter, opts Options) (s Summary, err error) {
-	f := out.file
+	f := out.file.File
 	if _, err := f.Seek(0, io.SeekStart); err != nil {
 		return s, err
 	}

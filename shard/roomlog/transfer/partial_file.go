@@ -8,6 +8,8 @@ import (
 	"os"
 	"runtime"
 	"syscall"
+
+	"positivity-exchange/resources/atomicfile"
 )
 
 // openPartialFile opens path's .part file and locks it until it is closed. path must not exist. With
@@ -62,7 +64,7 @@ func removePartialFile(f *os.File) error {
 
 // spaceWriter writes to a file for as long as its disk has space.
 type spaceWriter struct {
-	file  *os.File
+	file  atomicfile.PacedWriter
 	check func(bytes int64) error // see Options.CheckSpace
 	full  error                   // why there is no more space
 }
