@@ -12,6 +12,8 @@ const (
 	// because keeping an exception costs nothing, and noise would otherwise move its partition back and forth.
 	samplesToDrop = 6 * SamplesPerWindow
 
+	// Each move pauses its rooms, so automatic mode ignores light loads and small gains. busyLoad is about 100 messages a
+	// second to five readers each.
 	busyLoad   = 0.05 // the least load of the busiest shard, in cores, at which partitions move
 	imbalance  = 1.2  // the multiple of Load.LowerBound that the busiest shard's mean load must exceed
 	worthwhile = 0.9  // the fraction of the busiest shard's load that may remain after a plan, in each measurement

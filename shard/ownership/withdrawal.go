@@ -27,7 +27,7 @@ const (
 	comparisonTimeout, maxUnanswered = 750 * time.Millisecond, 10
 
 	// A shard that fails again within forgiveAfter returns only after a probation with unbroken heartbeats. The
-	// probation doubles with each further failure.
+	// probation doubles with each further failure, because every withdrawal and return moves the shard's rooms.
 	minProbation, maxProbation, forgiveAfter = 2 * time.Second, 32 * time.Second, time.Minute
 )
 

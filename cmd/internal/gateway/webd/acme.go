@@ -137,7 +137,9 @@ func (a *ACME) watch(ctx context.Context) {
 	}
 }
 
-// retryDelay returns the time until the next attempt, after attempts have been failing for the given time.
+// retryDelay returns the time until the next attempt, after attempts have been failing for the given time. The delay
+// reaches maxACMERetry on the fifth day, so that Let's Encrypt never pauses the name. It is at least the authority's
+// Retry-After.
 func retryDelay(err error, failing time.Duration) time.Duration {
 	delay := min(max(failing/4, minACMERetry), maxACMERetry)
 	if errors.Is(err, errValidation) {

@@ -17,10 +17,11 @@ import (
 )
 
 const (
+	// positionsInterval is short, because a start cannot detect the loss of Raft entries that were not recorded yet.
 	inventoryInterval, positionsInterval = time.Second, 250 * time.Millisecond
 	// A replica has diverged if it differs from the majority in confirmations comparisons in a row.
 	compareInterval, confirmations = 2 * time.Second, 3
-	// While all replicas agree and none changes, only one of idleComparisons takes place.
+	// While all replicas agree and none changes, only one of idleComparisons takes place, to save CPU time.
 	idleComparisons = 5
 	// maxUnconfirmed limits the counts per stream that wait for a leader.
 	maxUnconfirmed = 8

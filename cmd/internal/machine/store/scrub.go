@@ -21,6 +21,7 @@ const (
 	// busyPause is added before each file while the machine is slow.
 	busyPause = 10 * time.Second
 	// After a pass, the scrub rests restFactor times as long as the pass takes at scrubRate, within these limits.
+	// Scrubbing thus takes only a small share of the disk's and the CPU's time.
 	restFactor, minScrubRest, maxScrubRest = 10, 15 * time.Second, 24 * time.Hour
 )
 
