@@ -60,7 +60,7 @@ type checkedFile struct {
 	size    int64
 	sums    []uint32
 	block   []byte // the block that was read last
-	number  int64  // of block; -1 unless that was checked
+	number  int64  // the index of block in the file; -1 until its checksum has matched
 }
 
 // checkParts returns a reader for the parts of a file.

@@ -93,9 +93,9 @@ func (p *partition) trimIfDue(ctx context.Context, epoch uint64, info roomlog.Ro
 	return p.cutRoom(ctx, epoch, r, first, nil)
 }
 
-// movePicture reports whether a user's picture survives the removal of the records before first. If not, it copies the
-// picture's message, or else points the account to the copy. One step per scan gives routers and running exports time
-// to finish with the previous state.
+// movePicture reports whether a user's picture survives the removal of the records before first. If not, it takes one
+// of two steps: the first scan copies the picture's message, and the second points the account to the copy. The third
+// scan can then trim. One step per scan gives routers and running exports time to finish with the previous state.
 func (p *partition) movePicture(ctx context.Context, name string, first uint64) (isSafe bool, err error) {
 	s, user := p.server, comms.RoomPeople(name)[0]
 	if err := query.ReadAccounts(ctx, s.opts.Log, membership.Partition(accounts.Room), s.opts.Accounts); err != nil {

@@ -19,7 +19,7 @@ import (
 
 // checkNotNested rejects a data directory if the data that the operator means is in a subdirectory.
 func checkNotNested(dir string) error {
-	// Without the first step, rsync could delete its own source, or unrelated files.
+	// The advice empties the directory first, because rsync could otherwise delete its own source, or unrelated files.
 	const advice = "move all contents of %[1]s elsewhere, and copy the original again with rsync -a --delete --checksum ORIGINAL/ %[1]s/"
 	if nested := onlyDataBelow(dir); nested != "" && nested != dir {
 		return fmt.Errorf("data directory %s has no rooms, but contains the data directory %s: "+advice+
@@ -65,7 +65,7 @@ func onlyDataBelow(dir string) (found string) {
 	return found
 }
 
-// subdirectories omits those that file systems and useradd create.
+// subdirectories lists the directories in dir, except lost+found and hidden ones, such as those that useradd creates.
 func subdirectories(dir string) (paths []string) {
 	entries, _ := os.ReadDir(dir) // Opening the storage reports an unusable directory.
 	for _, e := range entries {

@@ -13,7 +13,8 @@ import (
 
 // A ten-minute mute that was set while the clock was a year ahead ends in a year. A room that finds a time limit from
 // the future cannot tell whether the clock was wrong then, or is wrong now. It therefore keeps the stored end, and also
-// counts the whole duration again by the present clock. Neither end comes early.
+// counts the whole duration again by the present clock. The sanction expires at the earlier of the two ends, neither of
+// which shortens its duration.
 
 // factRecount is a key prefix, followed by the stored end of a sanction. The value has the times at which the limit was
 // set, and at which the second count began. comms.CheckFact rejects the key, so no client can change it.
@@ -62,8 +63,9 @@ func (limit timeLimit) recountContent(now time.Time) string {
 	return roomlog.SetContent("restarted the timer of a ban or mute, because the server's clock was set back", fact)
 }
 
-// recountedEnd returns when the second count for a stored end is complete, or 0 if there is none. That count is void from
-// voidAt on: a clock that is nearer to the original date may have been set forward again.
+// recountedEnd returns when the second count for a stored end is complete, or 0 if there is none. The second count no
+// longer applies from voidAt, halfway to the date at which the limit was set. A clock beyond that may have been set
+// forward again, and would end the sanction early.
 func (f *Facts) recountedEnd(until int64) (end, voidAt int64) {
 	first, second, found := strings.Cut(f.Set[recountKey(until)], " ")
 	if !found {

@@ -13,12 +13,15 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// A cluster with files in S3 must keep its claim, know their size, and report an outage before a user runs into it.
+// A cluster with files in S3 has three background tasks: renewing the claim that lets it delete from the bucket (see
+// filestore.Tiered.KeepClaim), measuring the files for the quota, and reporting an outage before users notice it.
 
-// listingRest is the pause between two listings for each file, because providers charge for every thousand listed.
+// listingRest is what each file adds to the pause between two listings of the bucket, because providers charge for
+// every thousand listed objects.
 const listingRest = 10 * time.Millisecond
 
-// WithBucket gives the result of opening a log access to the configured bucket, if there is one.
+// WithBucket connects a log to the configured bucket, if there is one. Its arguments are the results of opening the
+// log, so that it can wrap that call.
 func (c Config) WithBucket(log roomlog.Log, err error) (roomlog.Log, error) {
 	if err != nil || c.S3.URL == "" {
 		return log, err

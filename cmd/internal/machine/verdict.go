@@ -47,7 +47,7 @@ func JudgeReport(own, received Report) Judgement {
 	isRolledBack := received.ProvesRollbackOf(self) && !isOutvoted
 	restored, isAbandoned := own.Generations.AbandonedBy(received.Generations)
 	restoredHere, abandons := received.Generations.AbandonedBy(own.Generations)
-	// If the order of two histories rests on a wrong clock, the one that a majority serves still wins.
+	// A wrong clock can reverse which of two histories seems abandoned. The one that a majority serves wins anyway.
 	hasLostFork := own.hasReplicas() && (isAbandoned || (abandons && isOutvoted))
 	switch replaced := JudgeRoster(own.Name, own.Roster, received.Roster); {
 	case sender.IsOlderCopy(self):
@@ -65,8 +65,8 @@ func JudgeReport(own, received Report) Judgement {
 	case isRolledBack, hasLostFork, abandons:
 		return Judgement{Outcome: Ignore}
 	case own.hasStore() && own.ProvesRollbackOf(sender) && !outvotes:
-		// This directory may be a snapshot too. If the sender completed its majority, it would begin a generation that
-		// stops the newest machine.
+		// This directory may be a snapshot too. If it formed a majority with the sender, their new generation would stop the
+		// newest machine.
 		return Judgement{Outcome: Ignore}
 	}
 	return Judgement{}

@@ -6,8 +6,8 @@ import "github.com/KimMachineGun/automemlimit/memlimit"
 // Without a limit, a process can therefore be killed for memory that it does not need.
 
 // memoryShare is the part of the available memory at which Go collects more often. The rest is for SQLite, the program's
-// code and the kernel. A process would collect constantly only if its live data came near this share, and without a limit
-// it would have run out of memory before: even a gateway's heap grows by half between collections.
+// code and the kernel. The limit causes constant collections only if live data comes near it. Such a process would run
+// out of memory without the limit, because even a gateway's heap grows by half between collections.
 const memoryShare = 0.8
 
 // LimitMemory sets Go's memory limit from that of the cgroup, or else from the host's memory, unless GOMEMLIMIT is set.

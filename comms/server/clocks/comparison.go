@@ -27,7 +27,7 @@ type Standing int
 
 // The standings.
 const (
-	Agreed   Standing = iota // with a majority, or with all known clocks
+	Agreed   Standing = iota // it agrees with a majority, or with all known clocks
 	Disputed                 // it differs from another clock, and no majority decides between them
 	Outlier                  // a majority agrees on another time
 )
@@ -35,7 +35,7 @@ const (
 // Finding is the judgement of one clock.
 type Finding struct {
 	Standing Standing      `json:"standing"`
-	Ahead    time.Duration `json:"ahead"` // of the clocks that differ; negative if it is behind
+	Ahead    time.Duration `json:"ahead"` // its lead over the clocks that differ; negative if it is behind
 }
 
 // Fault describes a finding other than Agreed. owner is the machine or host that has the clock.
@@ -54,7 +54,7 @@ func (f Finding) Fault(owner string) comms.Fault {
 	}
 }
 
-// span contains the time that a clock shows.
+// span is the range in which a clock's current time lies. Network delays make the exact time unknown.
 type span struct{ earliest, latest time.Time }
 
 // aheadOf returns the smallest difference that both spans allow.
@@ -62,7 +62,7 @@ func (s span) aheadOf(other span) time.Duration {
 	return max(s.earliest.Sub(other.latest), 0) + min(s.latest.Sub(other.earliest), 0)
 }
 
-// reading is a time that another host has read between two local moments.
+// reading is the time in another host's reply, with the local times of the request and of the reply.
 type reading struct{ shown, sent, received time.Time }
 
 // at advances the reading by the monotonic clock, so that a step of the local wall clock is evident at once.

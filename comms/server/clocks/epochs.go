@@ -10,11 +10,13 @@ import (
 // After a restore, new records reuse the numbers of lost ones, and a reader must go back to where the histories part.
 // Epochs are times, so the new records normally have higher ones. A wrong clock breaks that order.
 
-// Era is the step, about 35 years in milliseconds, that is added to the time to exceed an epoch from the future.
+// Era is about 35 years in milliseconds. If a wrong clock has left an epoch in the future, roomlog.NewEpoch adds
+// multiples of Era to the current time, so that epochs still increase.
 const Era = 1 << 40
 
-// LastShared returns a sequence up to which a room has the same records as a reader, whose position the room lacks. If
-// the epochs prove nothing, that is the one before first, the room's oldest. epochAt returns 0 for a missing record.
+// LastShared returns a sequence up to which a room and a reader have the same records. lost is the reader's position,
+// which the room no longer has, and first is the room's oldest sequence. If the epochs prove nothing, the result is
+// first-1. epochAt returns 0 for a missing record.
 func LastShared(lost comms.Position, first uint64, now time.Time, epochAt func(seq uint64) (uint64, error)) (_ uint64, err error) {
 	first = max(first, 1)
 	lastUpTo := func(limit uint64) (last comms.Position) { // Epochs never decrease within one history.

@@ -10,7 +10,8 @@ import (
 // Operators move a directory in two passes: they copy it while px runs, stop px, and copy it again to the same place.
 // The second pass must replace everything that the first has copied, even if it deletes nothing.
 
-// prepareCopy is called after the file was closed. hadWAL is whether its write-ahead log had content until then.
+// prepareCopy ensures that a second pass copies a file that was just closed. hadWAL is whether its write-ahead log had
+// content until then.
 func (p *partitionFile) prepareCopy(hadWAL bool) {
 	info, err := os.Stat(p.path)
 	if err != nil || !p.hasEmptyWAL() { // The file was removed, or another process will close it last.
@@ -22,7 +23,7 @@ func (p *partitionFile) prepareCopy(hadWAL bool) {
 	p.logUnprepared(p.leaveWAL())
 }
 
-// prepareCopy covers the partitions that this process has not closed last, as after a crash or an upgrade.
+// prepareCopy prepares the files that another process was the last to use, as after a crash or an upgrade.
 func (l *Log) prepareCopy() {
 	files, _ := listPartitionFiles(l.partitionsDir()) // A retired directory has none.
 	for _, partition := range files.partitions {

@@ -164,7 +164,7 @@ func (m *FileMover) moveFile(ctx context.Context, key filestore.Key, a roomlog.A
 	size, fault := m.Move.Copy(ctx, key, a.File)
 	var err error
 	switch {
-	case a.Seq != 0 && wasDeleted(ctx, m.Log, a): // Its shard may have looked for the copy too early.
+	case a.Seq != 0 && wasDeleted(ctx, m.Log, a): // The shard's deletion may have preceded the copy.
 		a, fault = roomlog.Attachment{}, filestore.ErrNotFound
 		err = errors.Join(m.Move.Discard(ctx, key), m.Move.Release(ctx, key))
 	case fault == nil:

@@ -15,22 +15,23 @@ import (
 // A machine with a wrong clock would lock users out of its rooms, because tickets seem expired. Each machine therefore
 // compares its clock with those of the stores, and stops its nodes while it is far off. Its store needs no wall clock.
 
-// clockPatience is the number of checks for which a difference must last. It outlasts the readings from before a
-// suspend, and lets NTP step all machines.
+// clockPatience is the number of checks for which a difference must last. In that time, new readings replace those from
+// before a suspend, and NTP can step the other machines' clocks too.
 const clockPatience = 8
 
 var errWithdrawn = errors.New("this machine's shards and router stay stopped until its clock is corrected")
 
 // clockState is what a machine has concluded about its own clock.
 type clockState struct {
-	finding     clocks.Finding // zero until it has lasted
+	finding     clocks.Finding // zero until the difference has lasted for clockPatience checks
 	differing   int            // consecutive checks with a noticeable difference
 	outlying    int            // consecutive checks as a harmful outlier
 	isWithdrawn bool
 }
 
-// next returns the state after one check, with the findings for both tolerances. A withdrawal outlasts the restart of a
-// machine of the majority, but never leaves the cluster without nodes.
+// next returns the state after one check, with the findings for both tolerances. A withdrawn machine stays out until
+// its clock agrees, even if a restart briefly leaves the other clocks without a majority. It returns at once if no
+// other machine serves.
 func (s clockState) next(noticeable, harmful clocks.Finding, othersServe bool) (next clockState) {
 	if noticeable.Standing != clocks.Agreed {
 		next.differing = s.differing + 1
@@ -75,7 +76,7 @@ func (w *clockWatch) judge(state machine.State) (noticeable, harmful clocks.Find
 	return now.Judge(state.Name, clocks.Noticeable), now.Judge(state.Name, clocks.Harmful)
 }
 
-// awaitWithdrawn waits until the machine is withdrawn, or until it is not.
+// awaitWithdrawn waits until clockState.isWithdrawn equals want.
 func (w *clockWatch) awaitWithdrawn(ctx context.Context, want bool) error {
 	for w.state().isWithdrawn != want {
 		if err := ctxtime.Tick(ctx, refreshInterval); err != nil {

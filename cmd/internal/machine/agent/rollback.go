@@ -59,7 +59,8 @@ func (a *Agent) awaitCatchUp(ctx context.Context, keys *machine.Keys, state mach
 			}
 		}
 		ruling := mover.Judge(answers)
-		if ruling.Waiting == "" { // With the lost generation, the next report does not suspend this machine again.
+		if ruling.Waiting == "" {
+			// Adopt the generation that the peers remember, or their next report would suspend this machine again.
 			a.peers.mergeGenerations(generations.SkipTo(state.Name, seen))
 			return nil
 		}

@@ -14,8 +14,8 @@ import (
 	"github.com/nats-io/nats-server/v2/server"
 )
 
-// Having NATS verify a message file costs several reads and a write. px therefore remembers which files were intact. After
-// an orderly stop, it only compares the checksums of those with messages, and does not read those with uploads at all.
+// Having NATS verify a message file costs several reads and a write. px therefore remembers which files were intact.
+// After a clean stop, it only compares the checksums of the rooms' files, and skips the files that hold uploads.
 
 const (
 	// uploadsSuffix ends the name of the stream with the uploaded files.
@@ -69,7 +69,7 @@ func (v verifiedStore) save(storeDir string) {
 	saveJSON(storeDir, verifiedFilesFile, v) //nolint:errcheck // A full disk must not end a check; see loadVerified.
 }
 
-// retain forgets a stream's other files, and returns its entries for the caller to update.
+// retain drops a stream's entries that are not in files, and returns the stream's entries for the caller to update.
 func (v verifiedStore) retain(stream string, files fileSizes) verifiedStream {
 	kept := verifiedStream{}
 	for name := range files {
@@ -84,8 +84,8 @@ func (v verifiedStream) oldestFirst() []string {
 	return slices.SortedFunc(maps.Keys(v), func(a, b string) int { return cmp.Compare(v[a].Verified, v[b].Verified) })
 }
 
-// covers reports whether the files have all messages that the index of an open stream lists. A file that was cut between
-// two records before the store stopped has only correct checksums.
+// covers reports whether the files have all messages that the index of an open stream lists. Checksums cannot show
+// that: they are all correct in a file that was truncated between two records.
 func (v verifiedStream) covers(ctx context.Context, scratch *scratchServer, stream string, index server.StreamState) bool {
 	if v == nil || index.NumDeleted > maxListedDeletions {
 		return false

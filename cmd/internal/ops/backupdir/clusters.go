@@ -56,13 +56,13 @@ func ExportName(path string) string {
 	return filepath.Base(path)
 }
 
-// owner says whose an export is. A directory has the highest value among its exports.
+// owner is the cluster that has made an export. A directory's owner is the highest value among its exports.
 type owner int
 
 const (
-	nobody       owner = iota // the file is no export, or that of another server that was never used
-	thisCluster               // or a cluster from which this one was restored or migrated
-	otherCluster              // or the export is unreadable
+	nobody       owner = iota // the file is not an export, or is from another server that was never used
+	thisCluster               // includes a cluster from which this one was restored or migrated
+	otherCluster              // also assumed for an unreadable export
 )
 
 // chooseHome sets b.home to the directory of this cluster's earlier backups, or else to an unused one.

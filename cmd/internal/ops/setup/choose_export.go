@@ -95,7 +95,8 @@ func (e export) isRelatedToAny(others []export) bool {
 	return slices.ContainsFunc(others, func(other export) bool { return e.IsRelated(other.Contents) })
 }
 
-// choose returns the newest export. It returns an error if an older one has something that the newest lacks.
+// choose returns the newest export. It returns an error if the operator must choose: the exports may be from unrelated
+// clusters, or the newest is damaged and an older one is intact.
 func (c candidates) choose() (export, error) {
 	if len(c.usable) == 0 {
 		return export{}, errors.New(strings.Join(append(c.skipped,
