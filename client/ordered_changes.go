@@ -73,7 +73,8 @@ func (c *Change) Apply(ctx context.Context, change func(context.Context) error) 
 	})
 }
 
-// fetchMissingHead replaces comms.Done.Head, which shards and relaying routers before 0.10.0 omit.
+// fetchMissingHead requests the room's head if the response lacked comms.Done.Head, which shards and relaying routers
+// before 0.10.0 omit.
 func (c *Change) fetchMissingHead(ctx context.Context) {
 	isMissing := false
 	c.session.updateRoom(c.room, func(r *room) { isMissing = r.position.changedAt == 0 })

@@ -10,8 +10,8 @@ import (
 	"positivity-exchange/comms"
 )
 
-// Some lines depend on what arrives without a request of their own; see state.Lookup.IsWait. This file decides when such
-// a wait is over.
+// Some input lines must wait for data that is already on its way, such as the room list; see state.Lookup.IsWait. This
+// file decides when such a wait is over.
 
 // maxWaits limits the lines that a device can make its server hold.
 const maxWaits = 256
@@ -140,7 +140,7 @@ const (
 	OpeningPlace          // the room that the user has asked for is not known yet
 )
 
-// Progress returns what the screen is waiting for. Offline, that can only be a place.
+// Progress returns what the screen is waiting for. Offline, it returns only OpeningPlace or UpToDate.
 func (q *Input) Progress() Progress {
 	r, search := q.st.Current(), &q.owner.search
 	isSearching := search.isListed() && search.Active() && (search.matches.isDebouncing || search.Results().Pending)

@@ -15,7 +15,7 @@ import (
 // and for each setting of a remote user's configuration (comms.FactPreference), and a client stores only the key that
 // the user has changed.
 //
-// Gateways up to 0.9.0 know only the configuration text in the saved state, so that keeps a copy. Comments in the copy
+// Gateways up to 0.9.0 read settings only from the saved state, which therefore keeps a copy. Comments in the copy
 // give the account's values at that time, which reveals the settings that such a gateway has changed since.
 
 // accountComment starts a comment that has a setting's name and its value in the account.
@@ -164,7 +164,8 @@ func (c *Controller) restoreConfig(saved string) {
 	c.syncPreferences()
 }
 
-// adoptSettings stores the changes that only a result of configToSave has, unless the account has a later change.
+// adoptSettings copies into the account the settings that an older gateway has changed in the saved state, unless the
+// account's value has changed too.
 func (c *Controller) adoptSettings(saved string) {
 	config, formerValues, err := parseSavedConfig(saved)
 	if err != nil || saved == "" {

@@ -11,7 +11,7 @@ import (
 // All of a user's browsers and SSH sessions save their state in one record of limited size; see comms.FactVisit. This
 // file leaves that space to typed text, and keeps one session from overwriting the text of another.
 
-// ForCluster returns the result of Save without what the next login gets from the account and from the rooms. A browser
+// ForCluster removes from saved what the next login can load from the account and the rooms. A browser
 // keeps its active room and read positions itself, so it passes on savedActive, the room that was saved before.
 func (s State) ForCluster(saved Saved, savedActive string) Saved {
 	if s.Browser {
@@ -36,7 +36,7 @@ func (s State) ForCluster(saved Saved, savedActive string) Saved {
 	return saved
 }
 
-// asJoined returns the room with its read position at the end of the messages from before the user joined.
+// asJoined returns the room with its read position reset to where the user joined.
 func (r SavedRoom) asJoined() SavedRoom {
 	r.Read, r.Epoch, r.Calls = 0, 0, nil
 	if len(r.Before) > 0 {

@@ -24,8 +24,8 @@ import (
 // The other scenarios start with little history. This one shows which costs grow with the years.
 
 const (
-	// scanTime follows the indexing. The shards scan their newly opened partitions as they do every hour, and NATS drops
-	// its caches, which last two minutes.
+	// scanTime is the wait after the indexing. Meanwhile, the shards scan their newly opened partitions as they do every
+	// hour, and NATS drops its caches, which last two minutes.
 	scanTime = 130 * time.Second
 	// erasureTime allows for the idle minute after which a shard erases deleted text.
 	erasureTime    = 80 * time.Second
@@ -165,7 +165,7 @@ func (r *ageRun) measure(messages int) (err error) {
 	return nil
 }
 
-// startBystanders chats until ctx ends, in partitions without quiet rooms, which would otherwise never become idle.
+// startBystanders chats until ctx ends. It avoids the quiet rooms' partitions, which must be idle for erasure.
 func (r *ageRun) startBystanders(ctx context.Context, chatting *sync.WaitGroup) error {
 	rooms := roomPerPartition()
 	for n := range quietRooms {

@@ -1,12 +1,13 @@
-// Tab on a word that only the server can complete. The user types on, and the response replaces the word in the input or
-// in the outbox. Such a Tab is stored as the text before it, so it has no effect once the user has changed that text.
+// The Tab key on a word that only the server can complete. The user types on, and the response replaces the word in the
+// input or in the outbox. Such a Tab is stored as the text before it, so it has no effect once the user has changed
+// that text.
 /** @import {Completions} from '../protocol.js' */
 import {send} from './connection.js'
 import {input} from './dom.js'
 import {entries, rewrite} from './entries.js'
 import {isPlaceholder, state} from './state.js'
 
-/** @type {string[]} the Tabs of the input */
+/** @type {string[]} for each pending completion, the input's text before the cursor */
 let inputTabs = []
 /** @type {{room: string, connection: number} | undefined} the only request without a response */
 let request
@@ -19,7 +20,7 @@ export function addTab() {
 	requestTab()
 }
 
-/** keepTabs gives the input those Tabs whose text it still has, and returns them. */
+/** keepTabs drops the pending completions whose text has changed, and returns the others. */
 export function keepTabs(tabs = inputTabs) {
 	inputTabs = tabs.filter(tab => input.value.startsWith(tab + ' '))
 	return inputTabs

@@ -3,7 +3,7 @@
 import {isPlaceholder, state} from './state.js'
 import {load, loadAll, trySave} from './storage.js'
 
-/** @type {Set<string>} the entries that this page has tried to send. Those of a closed tab must hold back nothing. */
+/** @type {Set<string>} the entries that this page has tried to send. Only these may delay later entries. */
 export const own = new Set()
 /** @type {Set<string>} the captions whose files this page is uploading; see holdBack */
 export const captions = new Set()

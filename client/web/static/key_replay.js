@@ -1,4 +1,4 @@
-// What the browser does for real keys, but not for those that type_ahead.js replays.
+// Browsers run no default action for the keys that type_ahead.js replays. This module imitates those actions.
 import {$, closest, dialog} from './dom.js'
 
 /** @typedef {HTMLInputElement | HTMLTextAreaElement} TextField */

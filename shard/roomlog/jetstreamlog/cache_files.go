@@ -14,7 +14,7 @@ import (
 
 // A cache that outlives its process saves the next start from fetching the whole stream, but it keeps the text that is
 // deleted meanwhile. Only a process that runs a replica of the stream therefore keeps its cache: erasure waits for that
-// machine anyway. All other caches have no name, and start as a copy of the kept one if the machine has it.
+// machine anyway. All other caches are unlinked temporary files, and start as a copy of the kept one if the machine has it.
 
 // maxCacheReserve is the free space that caches leave to the rooms. On a small disk, they leave a tenth.
 const maxCacheReserve = 2 << 30
@@ -61,7 +61,7 @@ func (l *Log) lifetimeFor(replicas []string) cacheLifetime {
 	return temporary
 }
 
-// removeKeptCache deletes the names of a stream's kept cache. A follower that has it open can still use it.
+// removeKeptCache unlinks the files of a stream's kept cache. A follower that has it open can still use it.
 func (l *Log) removeKeptCache(stream string) {
 	if !l.ownsKeptCaches() {
 		return
@@ -72,7 +72,7 @@ func (l *Log) removeKeptCache(stream string) {
 	}
 }
 
-// openFile opens the follower's file, which may have to hold that many more bytes.
+// openFile opens the follower's file, and checks that its disk has space for the given number of bytes.
 func (f *follower) openFile(lifetime cacheLifetime, bytes uint64) error {
 	c := &f.log.caches
 	if lifetime == kept {

@@ -17,11 +17,11 @@ import (
 //
 // The stream may have lost messages that are cached, and stored others in their place. Each fetch therefore starts at
 // the newest cached message, the anchor. If the stream has it with the same time stamp, the histories agree up to there.
-// If the anchor is missing, px may have removed it. The follower then goes back to an earlier anchor, and expects to find
-// the successors of all messages that it went back over.
+// If the anchor is missing, px may have removed it. The follower then goes back to an earlier anchor, and fetches
+// again. Each later message must reappear or have been replaced; otherwise the cache has diverged.
 //
-// A part of a stream is no state that the stream ever had: it can end inside an atomic batch, or between a removed message
-// and its successor. Reads therefore wait for a fetch that reaches the end of a replica.
+// A partly fetched stream can show a state that never existed: it can end inside an atomic batch, or between a removed
+// message and its successor. Reads therefore wait for a fetch that reaches the end of a replica.
 
 const (
 	// A replica accepts no writes during a fetch, so fetches are small. They shrink further after a timeout.
@@ -29,7 +29,7 @@ const (
 	maxFetchMessages             = 4096
 	// fetchTimeout is short, because all reads of a stream wait while a fetch goes to a replica that has failed.
 	fetchTimeout = 2 * normalReplyTime
-	// keptAnchors is how far a follower can at least go back.
+	// keptAnchors is the minimum number of recent anchors that a follower keeps.
 	keptAnchors = 1024
 )
 
@@ -51,7 +51,7 @@ type followState int
 
 const (
 	fetching   followState = iota // the last fetch did not reach the end of its replica
-	settling                      // it did, but that replica may be behind one that answered earlier
+	settling                      // the last fetch reached the end of a replica, which may be behind another
 	consistent                    // reads are allowed
 )
 
@@ -67,7 +67,7 @@ type follower struct {
 	steps     *ctxsync.Shared[uint64] // runs one step at a time, and thus guards this group of fields
 	fetchSize int
 	settleAt  uint64    // the stream sequence at which settling ends
-	aheadAt   time.Time // since when the replicas have ended before the anchor; zero if they do not
+	aheadAt   time.Time // when a replica was first found to end before the anchor; zero once one reaches it
 
 	mu      sync.RWMutex // only steps change these fields
 	cache   *readcache.Cache

@@ -30,7 +30,7 @@ const (
 	concurrentBuilds = 2
 	// snapshotMessages is about the most that a stream's cache fetches again after a crash.
 	snapshotMessages = 10_000
-	// minGarbage is the size of the replaced items from which a cache is rebuilt, if they are most of its file.
+	// A cache is rebuilt once its replaced items exceed both minGarbage and half of its file.
 	minGarbage = 16 << 20
 )
 
@@ -58,8 +58,8 @@ type readCaches struct {
 	running sync.WaitGroup
 }
 
-// CacheReads copies all rooms to the local disk, and keeps them current until Close. A read then costs what it returns,
-// however long the streams are. Results do not change, and reads use the streams while a cache is unavailable. The
+// CacheReads copies all rooms to the local disk, and keeps them current until Close. The cost of a read then depends
+// only on the size of its result. Results do not change, and reads use the streams while a cache is unavailable. The
 // channel is closed when each stream is cached, or has failed once. Call CacheReads at most once.
 func (l *Log) CacheReads(opts CacheOptions) <-chan struct{} {
 	c := &l.caches

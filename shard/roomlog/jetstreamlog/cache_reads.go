@@ -23,6 +23,7 @@ type freshness int
 const (
 	// asOwnWrites includes this process's writes to the partition. Without such writes, it is asLeader.
 	asOwnWrites freshness = iota
+	// asLeader includes everything that the stream's leader has stored.
 	asLeader
 )
 

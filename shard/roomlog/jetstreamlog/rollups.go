@@ -8,10 +8,11 @@ import (
 	"github.com/nats-io/nats.go"
 )
 
-// Settings, owner records and erasure lists replace their predecessors, normally with a rollup. For a rollup, every replica
-// loads all blocks since the subject's previous rollup, and accepts no write meanwhile. If those would be many, the new
-// message is stored without one, and its predecessor is deleted afterwards, which loads one block. Reads use a subject's
-// newest message, so a predecessor that is left behind costs only its space.
+// Settings, owner records and erasure lists replace their predecessors, normally with a rollup: a header that makes
+// NATS purge the subject's earlier messages. For a rollup, every replica loads all blocks since the subject's previous
+// rollup, and accepts no write meanwhile. If those would be many, the new message is stored without one, and its
+// predecessor is deleted afterwards, which loads one block. Reads use a subject's newest message, so a predecessor that
+// is left behind costs only its space.
 
 const (
 	// rollupRange is the largest distance, in stream sequences, that a rollup may cover. It is about half a block.

@@ -35,7 +35,7 @@ func (c *Cache) allRooms(yield func(*Room) bool) {
 	}
 }
 
-// HasAny reports whether any of some recent items has not been replaced.
+// HasAny reports whether the cache still uses any of the items. It is fast if they are recent.
 func (c *Cache) HasAny(items []Ref) bool {
 	if len(items) == 0 {
 		return false

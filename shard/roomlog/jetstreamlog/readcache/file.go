@@ -57,7 +57,7 @@ func newItemFile(file *os.File) *itemFile {
 	return &itemFile{file: file, salt: salt, unwritten: binary.LittleEndian.AppendUint32(nil, salt)}
 }
 
-// seedOf returns the seed of an item's checksum, which is thus wrong at any other place.
+// seedOf returns the seed of an item's checksum. It includes the offset, so that a misplaced item fails the check.
 func (f *itemFile) seedOf(r Ref) uint32 { return f.salt + uint32(r.offset()) }
 
 func checksum(seed uint32, data []byte) uint32 {
