@@ -68,7 +68,8 @@ func (w *Workload) Step() {
 		w.count++
 		name := fmt.Sprintf([]string{"room-%d", "room-%d", "@ada%d"}[w.Rand.IntN(3)], w.count)
 		w.rooms[p] = append(w.rooms[p], name)
-		w.must(w.Log.Append(ctx, p, owner.Epoch, []roomlog.Record{{Room: name, Kind: roomlog.KindCreated, User: "ada", Own: true, Time: 7, Content: w.text()}}))
+		creation := roomlog.Record{Room: name, Kind: roomlog.KindCreated, User: "ada", Own: true, Time: 7, Content: w.text()}
+		w.must(w.Log.Append(ctx, p, owner.Epoch, []roomlog.Record{creation}))
 	default:
 		w.changeRoom(ctx, p, owner.Epoch, w.Rand.IntN(len(w.rooms[p])))
 	}
@@ -81,7 +82,10 @@ func (w *Workload) changeRoom(ctx context.Context, p int, epoch uint64, index in
 	var batch []roomlog.Record
 	add := func(kind roomlog.Kind, content string) {
 		head.Seq++
-		batch = append(batch, roomlog.Record{Room: name, Seq: head.Seq, Kind: kind, User: "bob", Own: w.Rand.IntN(2) == 0, ID: fmt.Sprint("id", w.count), Time: int64(w.count), Content: content})
+		batch = append(batch, roomlog.Record{
+			Room: name, Seq: head.Seq, Kind: kind, User: "bob", Own: w.Rand.IntN(2) == 0,
+			ID: fmt.Sprint("id", w.count), Time: int64(w.count), Content: content,
+		})
 	}
 	set := func(fact comms.Fact) { add(roomlog.KindSet, roomlog.SetContent("sets", fact)) }
 	old, err := w.Log.Read(ctx, p, name, 1+w.Rand.Uint64N(head.Seq+1), 1, 1)
@@ -106,7 +110,10 @@ func (w *Workload) changeRoom(ctx context.Context, p int, epoch uint64, index in
 		add(roomlog.KindTopic, w.text())
 	case n < 48:
 		pick := func(values ...string) string { return values[w.Rand.IntN(len(values))] }
-		add(roomlog.KindSet, roomlog.RoleChange{User: pick("a", "b"), Role: pick("", "owner", "banned"), Status: pick("", "x"), Until: pick("", "9")}.Content("changes a role"))
+		change := roomlog.RoleChange{
+			User: pick("a", "b"), Role: pick("", "owner", "banned"), Status: pick("", "x"), Until: pick("", "9"),
+		}
+		add(roomlog.KindSet, change.Content("changes a role"))
 	case n < 56:
 		w.must(w.Log.Cut(ctx, p, epoch, name, info.First+w.Rand.Uint64N(2*(head.Seq-info.First)+1)))
 		batch = append(batch, roomlog.TopicAuthorNote(&roomlog.Record{Room: name, Seq: head.Seq, Content: w.text()}))
