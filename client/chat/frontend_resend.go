@@ -39,6 +39,10 @@ type Outgoing struct {
 	Sight   state.Sight // what the device displayed
 	Linked  uint64      // the message of Room that the user had asked for, and that the device had not shown yet
 	IsExact bool        // Line is from a button, a description or an answer, and is not resolved again
+
+	// AwaitsQuery delays the outcome until the command's request has ended, so that a form can show a rejection. A typed
+	// command does not set it, because the device's later messages would have to wait as well.
+	AwaitsQuery bool
 }
 
 // Send is like Run, but posts idempotently, in o.Room and with the message ID o.ID. Sending the same o again posts no
@@ -145,6 +149,16 @@ func (s *outgoingRunner) followLinked() state.Intent {
 		o.ReplyTo, o.InThread = r.RootOf(comms.Answer{User: l.User, Seq: l.Seq}), true
 	}
 	return state.Intent{Line: o.Line}
+}
+
+// Query runs a command's request; see Outgoing.AwaitsQuery.
+func (s *outgoingRunner) Query(opts command.QueryOptions, request command.Request) {
+	if !s.line.AwaitsQuery {
+		s.commands.Query(opts, request)
+		return
+	}
+	report := s.deviceOutbox.postpone()
+	s.queryThen(opts, request, func(err error) { report(s.line.Room, 0, err) })
 }
 
 // GoTo runs /goto in Outgoing.Room.

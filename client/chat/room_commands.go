@@ -141,6 +141,11 @@ func (c *core) grantOperatorIfDenied(ctx context.Context, s *client.Session, err
 // Query runs a request in the background. Unless its lines are a notice, it prints them in the room that is active at
 // the time of the call.
 func (c *commands) Query(opts command.QueryOptions, request command.Request) {
+	c.queryThen(opts, request, func(error) {})
+}
+
+// queryThen is like Query, and also passes the request's error to then, in the event loop.
+func (c *commands) queryThen(opts command.QueryOptions, request command.Request, then func(error)) {
 	s, active := c.session, c.State().Active
 	var lines command.Lines
 	run := func(ctx context.Context) (err error) {
@@ -162,11 +167,18 @@ func (c *commands) Query(opts command.QueryOptions, request command.Request) {
 			}
 		}
 	}
+	finish := func(err error) {
+		then(err)
+		c.orShowError(err, show)()
+	}
 	timeout := cmp.Or(opts.Timeout, PageTimeout)
 	if opts.Changes != "" {
-		c.changes.Queue(c.effects, s, opts.Changes, timeout, run, func(err error) { c.orShowError(err, show)() })
+		c.changes.Queue(c.effects, s, opts.Changes, timeout, run, finish)
 	} else {
-		c.effects.RequestWithTimeout(timeout, func(ctx context.Context) func() { return c.orShowError(run(ctx), show) })
+		c.effects.RequestWithTimeout(timeout, func(ctx context.Context) func() {
+			err := run(ctx)
+			return func() { finish(err) }
+		})
 	}
 }
 

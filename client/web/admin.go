@@ -49,23 +49,17 @@ func (s *session) administer(args string) {
 		return
 	}
 	action := ""
-	switch args = strings.TrimSpace(args); {
-	case isAdminView(args):
+	args = strings.TrimSpace(args)
+	if isAdminView(args) {
 		d.view, d.loaded = cmp.Or(args, "members"), nil
-	case args == "name", args == "rooms": // The field was emptied.
-		action = args + " off"
-	default:
+	} else {
 		action = args
 	}
 	d.requests++
 	d.done, d.acting, s.panel.err = chat.AdminResult{}, action != "", ""
 	admin, view, request := chat.Admin{Session: s.chat.Session(), Web: s.opts.Web}, d.view, d.requests
 	s.effects.RequestWithTimeout(chat.PageTimeout, func(ctx context.Context) func() {
-		var done chat.AdminResult
-		var failure error
-		if action != "" {
-			done, failure = admin.Run(ctx, action)
-		}
+		done, failure := runAdminLines(ctx, admin, action)
 		loaded, err := admin.Run(ctx, view)
 		if done.Changed != "" {
 			s.handler.profiles.Fetch(ctx, admin.Session, done.Changed) //nolint:errcheck // the cache also refreshes itself
@@ -88,6 +82,19 @@ func (s *session) administer(args string) {
 			}
 		}
 	})
+}
+
+// runAdminLines runs one subcommand per line until one fails. It returns the last result, with the notices of all.
+func runAdminLines(ctx context.Context, admin chat.Admin, lines string) (done chat.AdminResult, err error) {
+	for line := range strings.Lines(lines) {
+		result, err := admin.Run(ctx, line)
+		if err != nil {
+			return done, err
+		}
+		result.Notice = strings.TrimSpace(done.Notice + " " + result.Notice)
+		done = result
+	}
+	return done, nil
 }
 
 // adminPanel is the data of the templates in admin.html.

@@ -13,6 +13,7 @@ import (
 
 // accountPanel lists the user's devices.
 type accountPanel struct {
+	Profile  editProfilePanel
 	User     string
 	Face     face
 	Guest    bool

@@ -167,7 +167,9 @@ func (s *session) renderPanel() (html string) {
 	case "message", "remind":
 		html = s.html("panel-"+name, s.messagePanel())
 	case "account":
-		html = s.html("panel-account", s.accountPanel())
+		p := s.accountPanel()
+		p.Profile = s.editProfilePanel()
+		html = s.html("panel-account", p)
 	case "link", "invitation", "invite-external":
 		html = s.html("panel-"+name, s.codePanel())
 	case "admin", "report":

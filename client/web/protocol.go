@@ -50,6 +50,7 @@ type action struct {
 	Target string // "send": ID of the user's message that Line changes or Reply means, if the page lacked its number
 	Sight  sight  // "send" and "describe"
 	Linked uint64 // "send": see chat.Outgoing
+	Awaits bool   // "send": see chat.Outgoing.AwaitsQuery
 
 	Data string // "subscribe" and "passkey": the value of comms.SetSubscription or comms.AddPasskey
 

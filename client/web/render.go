@@ -98,7 +98,7 @@ func (f *frame) setOpened(id string, place openedPlace) {
 
 func parseTemplates() (*template.Template, error) {
 	return template.New("").Funcs(template.FuncMap{
-		"hue": hue, "emoji": emojiPresentation, "qrPath": qrPath, "join": strings.Join,
+		"hue": hue, "emoji": emojiPresentation, "qrPath": qrPath, "join": strings.Join, "words": strings.Fields,
 		"literal": func(text string) []markup.Block { return plainRow{Text: text, Literal: true}.Blocks() },
 	}).ParseFS(embedded, "templates/*.html")
 }

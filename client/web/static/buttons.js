@@ -16,7 +16,7 @@ import {threadOf} from './rows.js'
 import {goToEnd} from './scroll.js'
 import {closeSearch, searchField, showResults} from './search.js'
 import {signOut} from './signin.js'
-import {state} from './state.js'
+import {state, targetOf} from './state.js'
 import {threadCoversRoom} from './thread.js'
 import {defers, resumeKeys} from './type_ahead.js'
 
@@ -89,6 +89,7 @@ export const actions = {
 	},
 	confirm: ({from}) => isListed() ? runFromDialog(from?.dataset.command ?? '') : showOffline(),
 	picture: () => picture.click(),
+	'remove-picture': () => run('/profile picture off'), // The dialog stays, with what the user has typed.
 	notify() {
 		Notification.requestPermission()
 		closePanel()
@@ -168,6 +169,22 @@ function runFromDialog(command, hasText = false) {
 	else run(command)
 }
 
+/**
+ * saveForm makes the user's next keys wait, because the server decides whether the dialog closes.
+ * @param {Event} e
+ * @param {HTMLElement} form
+ */
+async function saveForm(e, form) {
+	const target = targetOf()
+	let isDone = false
+	defers(e, () => isDone, true)
+	await import('./forms.js').then(forms => forms.save(form, target), () => showNotice(notLoaded))
+	isDone = true
+	resumeKeys()
+	form.onclick = null
+	releasePanel()
+}
+
 /** @param {HTMLElement} control */
 function activate(control) {
 	const {text, room, opensThread, panel, do: action, run: command, confirm: question} = control.dataset
@@ -213,11 +230,16 @@ picture.addEventListener('change', async () => {
 	if (file) await import('./profile.js').then(profile => profile.setPicture(file), () => showNotice(notLoaded))
 	picture.value = ''
 })
+dialog.addEventListener('input', e => { // A new status does not inherit the end of the old one.
+	const oldEnd = closest(e.target, '.status input') && dialog.querySelector('.old-end')
+	if (oldEnd instanceof HTMLOptionElement) oldEnd.selected = false
+})
 dialog.addEventListener('submit', e => {
 	e.preventDefault()
 	const form = closest(e.target, 'form')
 	if (!state.online) return showOffline()
 	if (!form || form.dataset.confirm && !confirm(form.dataset.confirm)) return
+	if ('save' in form.dataset) return saveForm(e, form)
 	const fields = findAll(form, 'input, select')
 		.flatMap(field => field instanceof HTMLInputElement || field instanceof HTMLSelectElement ? field.value : [])
 	const value = fields.join(form.matches('.hours') ? '-' : ' ')

@@ -55,8 +55,8 @@ export const touch = matchMedia('(pointer: coarse)')
  */
 function identityOf(node) {
 	if (!(node instanceof HTMLElement)) return node.nodeName
-	const {room, seq, run, do: action, panel, text, keep} = node.dataset
-	return JSON.stringify([node.nodeName, room, seq, run, action, panel, text, keep])
+	const {room, seq, run, do: action, panel, text, keep, command} = node.dataset
+	return JSON.stringify([node.nodeName, node.role, room, seq, run, action ?? command, panel, text, keep])
 }
 
 /**

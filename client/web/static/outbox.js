@@ -22,6 +22,8 @@ export function onAnswer(handler) {
 
 /** @type {Set<string>} this page's commands that must not be sent again, and have no outcome yet */
 const running = new Set()
+/** @type {Map<string, (failure: string) => void>} the forms that wait for an outcome, by the ID of their command */
+export const awaited = new Map()
 
 /**
  * runsOnce reports whether an entry must not be repeated. A second /react would undo the first.
@@ -159,14 +161,15 @@ export function release(caption, files) {
  * run runs the command of a button, which has no entry.
  * @param {string} text
  * @param {RoomLink} to
+ * @param {Partial<Entry> & {awaits?: boolean}} [extra] further fields of the action
  */
-export function run(text, to = state) {
+export function run(text, to = state, extra) {
 	if (!state.online) return void showOffline()
 	const hasRoom = !isPlaceholder(to.room)
 	if (!hasRoom && !needsNoRoom(text)) return void showNotice('No room is open. Choose a room, and try again.')
 	const entry = newEntry(hasRoom ? to : state.origin, text)
 	running.add(entry.id)
-	send({...entry, line: text})
+	send({...extra, ...entry, line: text})
 	return entry.id
 }
 
@@ -195,6 +198,7 @@ export function takeRunning() {
 export function settle(id, failure) {
 	const entry = entryOf(id)
 	running.delete(id)
+	awaited.get(id)?.(failure)
 	if (!failure) save('out.' + id, '')
 	else if (entry) rewrite({...entry, question: undefined, failure})
 	else showNotice(failure)

@@ -39,7 +39,7 @@ function goTo(name) {
 }
 
 dialog.addEventListener('keydown', e => {
-	if (e.isComposing || closest(e.target, 'select, .help, #share')) return
+	if (e.isComposing || closest(e.target, 'select, textarea, .help, #share')) return
 	if (e.key === 'ArrowUp' || e.key === 'ArrowDown') {
 		if (defers(e)) return
 		const items = findAll(dialog, '#query, .list > :is(a, button)').filter(item => item.offsetHeight)

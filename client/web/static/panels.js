@@ -235,7 +235,7 @@ function sendQuery() {
 
 query.addEventListener('input', sendQuery)
 body.addEventListener('input', e => {
-	hasInput ||= e.target instanceof HTMLInputElement
+	hasInput ||= !!closest(e.target, 'input, textarea')
 })
 body.addEventListener('submit', () => {
 	hasInput &&= !state.online

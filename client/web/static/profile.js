@@ -1,8 +1,8 @@
 // Choosing a profile picture. The page loads this module on first use.
 import {send} from './connection.js'
 import {$} from './dom.js'
+import {hideFailure, showFailure} from './forms.js'
 import {showNotice} from './notices.js'
-import {closePanel} from './panels.js'
 import {state} from './state.js'
 
 // The limits of comms/picture.go.
@@ -37,6 +37,7 @@ export async function setPicture(file) {
 	const progress = Object.assign(document.createElement('p'), {className: 'hint', role: 'status'})
 	progress.dataset.keep = ''
 	progress.append('Saving the picture… ', Object.assign(document.createElement('progress'), {ariaLabel: 'Upload'}))
+	hideFailure()
 	$('panel-body').append(progress)
 	try {
 		const body = await squareOf(file)
@@ -45,8 +46,9 @@ export async function setPicture(file) {
 		if (!response?.ok) throw new Error(response && isFromPx ? await response.text() : 'The picture was not saved. Try again.')
 		send({do: 'refresh'})
 	} catch (error) {
-		closePanel() // which covers the notice
-		showNotice(error instanceof Error ? error.message : String(error))
+		const failure = error instanceof Error ? error.message : String(error)
+		showFailure(progress, failure)
+		showNotice(failure) // The user may have closed the dialog.
 	} finally {
 		progress.remove()
 	}

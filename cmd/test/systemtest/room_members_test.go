@@ -223,9 +223,9 @@ func TestLongWebMembersDirectoryAndStatus(t *testing.T) {
 
 	p.click("#me", "")
 	p.click("[data-panel=edit-profile]", "")
-	p.click("form.status input", "")
+	p.click(".status input", "")
 	p.typeText("At lunch")
-	p.eval("$('form.status select').value = 'for 1h'")
+	p.eval("$('.status select').value = 'for 1h'")
 	look("edit-profile")
 	p.press("Enter", 0)
 	d.await("the status", func() bool {

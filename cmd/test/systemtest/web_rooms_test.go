@@ -47,7 +47,7 @@ func TestLongWebRoomLifecycle(t *testing.T) {
 	ada.click("#me", "")
 	ada.click("[data-panel=admin]", "")
 	ada.click(".tabs button", "Settings")
-	submit("[data-text=rooms]", room)
+	submit("[data-command=rooms]", room)
 	ada.see(".confirmation", "also start in")
 	ada.click("[data-do=close]", "")
 
@@ -70,7 +70,7 @@ func TestLongWebRoomLifecycle(t *testing.T) {
 	ada.say("/member bob")
 	bob.await("$('#composer').checkVisibility()")
 	ada.click("#header [data-panel=room]", "")
-	submit("[data-run='/title']", "Team News")
+	submit("[data-command='/title']", "Team News")
 	bob.see("#header", "Team News")
 	cy.seeText("#Team News")
 
