@@ -31,6 +31,8 @@ func handlers() map[string]handler {
 		"edit":           {complete: completeEdit, run: runEdit},
 		"delete":         {run: runEdit},
 		"react":          {run: runReact},
+		"poll":           {run: runPoll},
+		"vote":           {run: runVote},
 		"upload":         {run: runUpload},
 		"files":          {run: runFiles},
 		"save":           {run: runSave},

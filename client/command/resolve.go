@@ -112,6 +112,10 @@ func (r Resolver) resolveCommand(line syntax.Parsed, typed string, sight state.S
 	switch line.Command {
 	case "join":
 		return r.resolveJoin(line.Room)
+	case "poll":
+		return describePoll(line.Args)
+	case "vote":
+		return r.resolveVote(line, sight)
 	case "status":
 		return r.resolveStatus(line.Args)
 	}

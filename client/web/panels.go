@@ -162,6 +162,8 @@ func (s *session) renderPanel() (html string) {
 		html = s.html("panel-pick", s.peopleList())
 	case "share":
 		html = s.html("panel-share", s.sharePanel())
+	case "poll":
+		html = s.html("panel-poll", nil)
 	case "date":
 		html = s.html("panel-date", s.panel.Text)
 	case "message", "remind":

@@ -49,6 +49,9 @@ func (s *session) rowHTML(r row) renderedRow {
 	for _, one := range r.Reactions {
 		key.reactions += fmt.Sprintf("%q %d %t %q ", one.Emoji, len(one.Users), one.Mine, one.Names)
 	}
+	for _, answer := range r.Answers {
+		key.reactions += fmt.Sprintf("%#v", answer)
+	}
 	if isPlain {
 		if rendered, cached := s.handler.rows.get(key); cached {
 			return rendered

@@ -29,6 +29,7 @@ type row struct {
 	Files     []*attachment // of a message with a comment or several files, including File
 	Tiled     bool          // its picture continues a grid that begins in a row above
 	Reactions []reaction
+	Answers   []state.PollAnswer // of a poll, whose first line is Text
 	Linked    []linkPreview
 	Report    *chat.Report // the message that this one reports, if any
 }
@@ -73,7 +74,7 @@ type reaction struct {
 }
 
 func (s *session) reactions(l state.Line) (all []reaction) {
-	for _, one := range s.st.Reactions(l) {
+	for _, one := range s.st.ReactionsExceptVotes(l) {
 		names := oneLine(s.st.Reactors(one, s.st.Profiles.Name))
 		all = append(all, reaction{one, s.st.HasReacted(l, one.Emoji), names})
 	}
@@ -111,6 +112,9 @@ func (s *session) newRow(id string, l, above state.Line, in *rowInputs) row {
 		return out
 	}
 	out.Text = st.WithoutSharedLink(l, out.Text)
+	if heading, answers := st.PollResult(l); answers != nil {
+		out.Text, out.Answers = heading, answers
+	}
 	if what, isAction := markup.CutAction(out.Text); isAction {
 		out.Action, out.Text = true, oneLine(st.AuthorName(l))+" "+what
 	}

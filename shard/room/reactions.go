@@ -2,9 +2,11 @@ package room
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/poll"
 	"positivity-exchange/shard/roomlog"
 )
 
@@ -27,7 +29,7 @@ func (r *Room) decideReaction(person *Person, to comms.Reaction, message *roomlo
 	if !changes {
 		return nil, nil
 	}
-	if err := checkReactions(changed.Reactions()); err != nil && !to.Back {
+	if err := checkReactions(withAnswersReserved(&changed, to.Emoji)); err != nil && !to.Back {
 		return nil, err
 	}
 	if !r.canModerate(person) {
@@ -56,4 +58,30 @@ func checkReactions(all []comms.Reactions) error {
 		return &comms.Error{Code: comms.CodeTooMany, Message: fmt.Sprintf("the message has reached the limit of %d reactions", comms.MaxReactions)}
 	}
 	return nil
+}
+
+// withAnswersReserved returns the reactions that count towards a message's limits when an emoji is added. Unless that
+// emoji is a vote, they include a poll's answers without votes, which other emoji could otherwise crowd out.
+func withAnswersReserved(message *roomlog.Record, added string) []comms.Reactions {
+	all := message.Reactions()
+	p, _ := poll.Parse(message.Body())
+	if p.AnswerFor(added) != "" {
+		return all
+	}
+	for i := range p.Answers {
+		if !slices.ContainsFunc(all, func(one comms.Reactions) bool { return one.Emoji == poll.Emoji(i) }) {
+			all = append(all, comms.Reactions{Emoji: poll.Emoji(i)})
+		}
+	}
+	return all
+}
+
+// movesVotes reports whether an edit changes the answer for which one of a message's reactions votes. That includes
+// ending or starting a poll, because two such edits could swap its answers.
+func movesVotes(message, edited *roomlog.Record) bool {
+	before, _ := poll.Parse(message.Body())
+	after, _ := poll.Parse(edited.Body())
+	return slices.ContainsFunc(message.Reactions(), func(one comms.Reactions) bool {
+		return before.AnswerFor(one.Emoji) != after.AnswerFor(one.Emoji)
+	})
 }

@@ -38,7 +38,7 @@ export function commandsFor(word) {
 /** @type {Record<string, string>} the panel that each line opens. An asterisk stands for its query, which may be empty. */
 const panels = {
 	'help *': 'help', 'rooms *': 'browse', 'search *': 'search', 'find *': 'find', mentions: 'mentions', threads: 'threads',
-	'later list': 'later', pins: 'pins', set: 'settings', dnd: 'dnd', 'bot *': 'bots',
+	'later list': 'later', pins: 'pins', set: 'settings', dnd: 'dnd', poll: 'poll', 'bot *': 'bots',
 }
 
 /** @param {string} line may open a dialog or a search, which is returned with its query */
@@ -69,7 +69,7 @@ export function isIncomplete(text) {
 }
 
 /** @param {string} text is a command that may post a message in its room */
-export const postsMessage = text => ['reply', 'also', 'dm'].includes(commandIn(text)?.standard ?? '')
+export const postsMessage = text => ['reply', 'also', 'dm', 'poll'].includes(commandIn(text)?.standard ?? '')
 
 /** @param {string} text is a command that can have a message or a comment */
 export const carriesText = text => !!commandIn(text)?.text

@@ -15,7 +15,7 @@ export function messageMenu(seq, texts) {
 	const part = (/** @type {string} */ selector) => find(menu, selector, HTMLElement)
 	const author = () => find(message, '.author', HTMLElement).cloneNode(true).childNodes
 	const text = find(message, ':scope > .text', HTMLElement).innerText.replace(/✓$/, '')
-	const reactions = findAll(message, '.reactions button')
+	const reactions = findAll(message, '.reactions button, .poll [title]')
 	part('.preview b').append(...author())
 	part('.preview b + small').textContent = find(message, 'time', HTMLElement).textContent
 	part('.preview [dir]').textContent = text.slice(0, 300)

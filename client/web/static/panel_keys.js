@@ -40,6 +40,7 @@ function goTo(name) {
 
 dialog.addEventListener('keydown', e => {
 	if (e.isComposing || closest(e.target, 'select, textarea, .help, #share')) return
+	if (dialog.dataset.name === 'poll' && e.key !== 'Escape' && defers(e)) return // The question's field is on its way.
 	if (e.key === 'ArrowUp' || e.key === 'ArrowDown') {
 		if (defers(e)) return
 		const items = findAll(dialog, '#query, .list > :is(a, button)').filter(item => item.offsetHeight)

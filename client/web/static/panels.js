@@ -147,11 +147,13 @@ export function closePanel() {
 /** @param {string} html of the server's panel, which is either search results or the content of the dialog */
 export function applyPanel(html) {
 	const wanted = parse(html)
+	const isFirst = !body.firstChild
 	if (wanted.querySelector('[data-query]')) applyResults(wanted)
 	else if (frozen) frozen.update = wanted
 	else if (findsRooms()) showRooms(wanted)
 	else if (wanted.querySelector('data')) showMessageMenu(wanted.querySelector('data'))
 	else updateChildren(body, wanted)
+	if (isFirst) findAll(body, '[autofocus]')[0]?.focus()
 }
 
 /** showMessageMenu draws the dialog "message", if it is open. */

@@ -110,6 +110,10 @@ func (f *Frame) textRows(r *state.Room, l state.Line, above *state.Line, c Colum
 		return append(rows, Row{rule: markup.Clean(l.DisplayText()), style: f.Theme.Warn})
 	}
 	name, text, style := f.LineText(l)
+	heading, answers := f.State.PollResult(l)
+	if answers != nil {
+		text = markup.Clean(heading)
+	}
 	one, search := Row{record: l.Seq}, f.State.Search
 	one.isChosen = f.State.Chosen == state.Unstored && l.ID == f.State.ChosenID
 	if name != "" {
@@ -140,6 +144,9 @@ func (f *Frame) textRows(r *state.Room, l state.Line, above *state.Line, c Colum
 	said := f.withFileRows(f.layOutMessageCached(r, l, text, opts), r, l, c.Text)
 	rows = slices.Grow(rows, len(said))
 	for _, cells := range said {
+		add(cells)
+	}
+	for _, cells := range f.pollRows(l, answers, c.Text) {
 		add(cells)
 	}
 	for i, cells := range f.previewRows(l, c.Text) {

@@ -52,7 +52,7 @@ func (f *Frame) isExpanded(l state.Line) bool {
 
 // IsFolded reports whether part of a message in the active room is hidden.
 func (f *Frame) IsFolded(l state.Line, c Columns) bool {
-	if f.isExpanded(l) || l.StaysUnfolded() {
+	if _, isPoll := l.Poll(); isPoll || f.isExpanded(l) || l.StaysUnfolded() {
 		return false
 	}
 	if len(f.State.Current().Parts(l)) > 1 {

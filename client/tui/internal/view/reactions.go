@@ -2,6 +2,7 @@ package view
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"positivity-exchange/client/state"
@@ -16,7 +17,7 @@ const maxReactors = 3
 // withReactions adds a message's reactions to its rows, which are width columns wide. They follow the last row's
 // text, with names or else with counts, and get their own row if neither fits.
 func (f *Frame) withReactions(rows []Row, l state.Line, width int) []Row {
-	all := f.State.Reactions(l)
+	all := f.State.ReactionsExceptVotes(l)
 	if len(all) == 0 {
 		return rows
 	}
@@ -64,4 +65,28 @@ func (f *Frame) EmojiText(emoji string) string {
 		return state.EmojiName(emoji)
 	}
 	return textio.OneLine(emoji)
+}
+
+// pollRows lays out a poll's answers, followed by how to vote. It writes their numbers as digits, because terminals
+// disagree about the width of keycap emoji.
+func (f *Frame) pollRows(l state.Line, answers []state.PollAnswer, width int) (rows [][]canvas.Cell) {
+	widest := 0
+	for _, a := range answers {
+		widest = max(widest, canvas.TextWidth(a.Text))
+	}
+	for i, a := range answers {
+		box, style := "[ ]", f.Theme.Plain
+		if a.Mine {
+			box, style = "[x]", f.Theme.Bold
+		}
+		padding := strings.Repeat(" ", max(0, min(widest, width/2)-canvas.TextWidth(a.Text)))
+		text := fmt.Sprintf("%s %*d. %s%s  ", box, len(fmt.Sprint(len(answers))), i+1, a.Text, padding)
+		votes := canvas.PlainCells(textio.JoinParts(state.Plural(a.Votes, "vote"), a.Names), f.Theme.Dim)
+		rows = append(rows, canvas.WrapCells(slices.Concat(f.Theme.Literal(text, style, l.Seq, f.State.Search), votes), width)...)
+	}
+	if answers != nil && l.Seq != 0 && !f.State.Current().Archived {
+		hint := fmt.Sprintf("/vote #%d 1 votes for the first answer", l.Seq)
+		rows = append(rows, canvas.PlainCells(canvas.Shorten(hint, width), f.Theme.Dim))
+	}
+	return rows
 }

@@ -1,0 +1,105 @@
+package command
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+
+	"positivity-exchange/client/command/syntax"
+	"positivity-exchange/client/state"
+	"positivity-exchange/client/textio"
+	"positivity-exchange/comms/poll"
+)
+
+// A poll's text and its votes' emoji are hard to type. /poll and /vote write them for the user.
+
+// parsePoll parses the arguments of /poll. Bars separate the question and the answers, unless each has its own line.
+func parsePoll(args string) (p poll.Poll, err error) {
+	separator := "|"
+	if strings.Contains(args, "\n") {
+		separator = "\n"
+	}
+	for i, part := range strings.Split(args, separator) {
+		part = syntax.Content(strings.TrimSpace(part))
+		if i == 0 {
+			p.Question = part
+		} else if part != "" {
+			p.Answers = append(p.Answers, part)
+		}
+	}
+	return p, p.Check()
+}
+
+// describePoll tells how px has split the arguments of /poll.
+func describePoll(args string) state.Intent {
+	p, err := parsePoll(args)
+	if p.Answers == nil {
+		return state.Intent{Does: "Post a poll: QUESTION | ANSWER | ANSWER"}
+	}
+	if err != nil {
+		return refusal("%v", err)
+	}
+	return state.Intent{Does: fmt.Sprintf("Post a poll with %d answers: %s", len(p.Answers), quote(p.Question))}
+}
+
+// runPoll implements /poll.
+func runPoll(p Program, line syntax.Parsed) bool {
+	asked, err := parsePoll(line.Args)
+	if err != nil {
+		p.Say("%v%s", err, p.State().Advice("; example: /poll Lunch? | Pizza | Sushi", ""))
+		return false
+	}
+	return postTyped(p, newMessage(p.State().Active, asked.String()))
+}
+
+// parseVote returns the poll and the answer that the arguments of /vote mean. The answer is nil if they have none.
+func parseVote(s state.State, args string) (l state.Line, answer *state.PollAnswer, refused string) {
+	seq, choice := syntax.CutNumber(args)
+	l, refused = s.VoteTarget(seq)
+	if refused != "" || choice == "" {
+		return l, nil, refused
+	}
+	_, answers := s.PollResult(l)
+	number, err := strconv.Atoi(choice)
+	if err != nil || number < 1 || number > len(answers) {
+		return l, nil, fmt.Sprintf("/vote requires the number of one answer, from 1 to %d", len(answers))
+	}
+	return l, &answers[number-1], ""
+}
+
+// resolveVote describes /vote, and adds the poll's number, so that a newer poll cannot get the vote.
+func (r Resolver) resolveVote(line syntax.Parsed, sight state.Sight) state.Intent {
+	seq, choice := syntax.CutNumber(line.Args)
+	l, answer, refused := parseVote(r.State, line.Args)
+	if seq == 0 && r.State.HasLostTarget(line.Row().Target, l.Seq, sight) {
+		refused = state.TargetIsGone
+	}
+	does := "List the voters"
+	switch {
+	case refused != "":
+		return refusal("%s", refused)
+	case answer != nil && answer.Mine:
+		does = "Withdraw your vote for " + quote(answer.Text)
+	case answer != nil:
+		does = "Vote for " + quote(answer.Text)
+	}
+	asked, _ := l.Poll()
+	return state.Intent{Line: explicit(line.Command, l.Seq, choice), Seq: l.Seq, Does: does + " in " + quote(asked.Question)}
+}
+
+// runVote implements /vote, which toggles the user's vote for an answer. Without an answer, it lists all voters.
+func runVote(p Program, line syntax.Parsed) bool {
+	l, answer, refused := parseVote(p.State(), line.Args)
+	if refused != "" {
+		p.Say("%s", refused)
+		return false
+	}
+	if answer != nil {
+		return Run(p, explicit("react", l.Seq, answer.Emoji))
+	}
+	_, answers := p.State().PollResult(l)
+	for i, a := range answers {
+		p.Tell(textio.JoinParts(fmt.Sprintf("%d. %s", i+1, a.Text), state.Plural(a.Votes, "vote"), strings.Join(a.Users, ", ")))
+	}
+	return true
+}
