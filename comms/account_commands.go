@@ -229,7 +229,7 @@ func checkAccountAction(c ChangeName) error {
 		SetDisplayName, SetPicture, ClearProfile, SetSubscription, NotePush, DropSubscription, CreatePushKey, ResetPushKey,
 		KeepName, UnkeepName, UnblockName, AppointName, DismissName, NoteAct, RevokeInvitation,
 		SetDoor, SetAccess, SetTeamName, FinishSetup, SetHostKey, RetireBot, AdoptBot, SetBotCreators,
-		SetDefaultRooms, StampPosts, SetException, SetAutoRebalance, MakeExternal, MakeInternal, MovePicture:
+		SetDefaultRooms, SetCallURL, StampPosts, SetException, SetAutoRebalance, MakeExternal, MakeInternal, MovePicture:
 	default:
 		err = errorf(CodeBadField, "unknown account action %q", truncateForError(c.Do))
 	}

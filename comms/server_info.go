@@ -21,6 +21,10 @@ type ServerInfo struct {
 
 	Web string `json:"web,omitempty"` // StatusReport.Web; only external users, who cannot request that report, receive it
 
+	// CallURL is the template of links to calls, in which a client replaces "{id}" with a random name. Only users with an
+	// account receive it.
+	CallURL string `json:"call_url,omitempty"`
+
 	FileLimit int64 `json:"file_limit,omitempty"` // see FileSizeLimit
 
 	// StampsSince is the time, in Unix milliseconds, from which the bots' HTTP API includes a message's time in its ID.
@@ -51,6 +55,8 @@ const (
 	SetTeamName = "team"
 	// SetDefaultRooms sets ServerInfo.DefaultRooms to Value, which may be empty. Operators may send it.
 	SetDefaultRooms = "default-rooms"
+	// SetCallURL sets ServerInfo.CallURL to Value, which may be empty. Operators may send it.
+	SetCallURL = "call-url"
 	// InviteOperator replaces the setup invitation, which registers the server's first operator. Code is the
 	// HashInvitation of its code. It requires the cluster secret.
 	InviteOperator = "setup-invite"

@@ -65,6 +65,7 @@ func adminCommands() []adminCommand {
 		{"policy", "[open, known, invited or closed]", "show or set the registration policy", Admin.policy},
 		{"name", "[TEXT or off]", "show or set the team's name", Admin.teamName},
 		{"rooms", "[ROOM ... or off]", "show or set the rooms in which new users start", Admin.defaultRooms},
+		{"calls", "[URL or off]", "show or set the link for calls, with {id}", Admin.callURL},
 		{"space", "", "show which rooms use the storage", Admin.space},
 		{"audit", "[NUMBER]", "list the audit log, or its entries before a number", Admin.audit},
 		{"report", "[ROOM NUMBER] [delete, block [REASON]]", "show or act on a reported message", Admin.report},

@@ -69,3 +69,18 @@ func parsePolicy(text string) *Policy {
 	}
 	return policy
 }
+
+func (a Admin) callURL(ctx context.Context, first, rest string) (r AdminResult, err error) {
+	template := a.Session.Server().CallURL
+	if first != "" {
+		template = strings.TrimSpace(first + " " + rest)
+		if template == "off" {
+			template = ""
+		}
+		err = a.Session.ChangeName(ctx, comms.ChangeName{User: a.Session.User(), Do: comms.SetCallURL, Value: template})
+	}
+	if template == "" {
+		return AdminResult{Notice: "Calls are off."}, err
+	}
+	return AdminResult{Notice: "Calls use " + template + "."}, err
+}

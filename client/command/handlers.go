@@ -3,6 +3,7 @@ package command
 import (
 	"cmp"
 	"context"
+	"crypto/rand"
 	"fmt"
 	"strconv"
 	"strings"
@@ -33,6 +34,7 @@ func handlers() map[string]handler {
 		"react":          {run: runReact},
 		"poll":           {run: runPoll},
 		"vote":           {run: runVote},
+		"call":           {run: runCall},
 		"upload":         {run: runUpload},
 		"files":          {run: runFiles},
 		"save":           {run: runSave},
@@ -140,6 +142,21 @@ func runTopic(p Program, line syntax.Parsed) bool {
 		p.Tell(p.State().Label(r.Name) + ": " + r.Description)
 	}
 	return true
+}
+
+// runCall implements /call, which posts a link to a new call. The link alone may admit users, so it must be unguessable.
+func runCall(p Program, line syntax.Parsed) bool {
+	s := p.State()
+	switch {
+	case line.Args != "": // "/call bob" must not invite the whole room.
+		p.Say("/call accepts no arguments; open the room or conversation that you want to call")
+		return false
+	case s.Server.CallURL == "":
+		p.Say("calls require an account, and a link that an operator sets %s", s.Advice("with /admin calls", "under Administration"))
+		return false
+	}
+	link := strings.ReplaceAll(s.Server.CallURL, "{id}", strings.ToLower(rand.Text()))
+	return postTyped(p, newMessage(s.Active, "📞 Join the call: "+link))
 }
 
 // runNames implements /users, which lists the participants of a joined room, and its other members if they are known.

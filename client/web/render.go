@@ -187,6 +187,7 @@ func (s *session) renderChat() pageState {
 	withoutTyping.Typists = nil
 	header := s.roomItem(r)
 	header.Pins = len(s.pins.seqs)
+	header.CanCall = s.st.Server.CallURL != "" && page.ReadOnly == ""
 	if header.Topic, header.Count, header.Badge, header.ForUser = oneLine(withoutTyping.Subtitle(r)), r.Count, "", false; header != s.sent.header {
 		s.sent.header = header
 		s.next.setPart("header", s.roomHTML("header", header))
@@ -281,9 +282,10 @@ type roomItem struct {
 	External           bool   // the title is followed by the mark of a room with outsiders
 	Readers            string // replaces pageState.Readers until the room has loaded
 	Badge              string
-	ForUser            bool   // ForUser: the badge counts mentions or direct messages
-	Count              int    // users who are present
-	Pins               int    // pinned messages
+	ForUser            bool // ForUser: the badge counts mentions or direct messages
+	Count              int  // users who are present
+	Pins               int  // pinned messages
+	CanCall            bool
 	Usage              string // in the directory
 	// Removed changes when messages are deleted or expire. The page then discards the rows that it remembers of the room.
 	Removed uint64

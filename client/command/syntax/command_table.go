@@ -90,6 +90,7 @@ func CommandGroups() []CommandGroup {
 		{ForPeople, []Command{
 			{Name: "dm", Also: []string{"msg", "query", "pm"}, Args: "NAME or #ROOM TEXT", Does: "send a direct message", split: hashRoomAndText,
 				Runs: Anywhere, Opens: Room, Repeats: true, Target: Recipients, Shows: "Direct message to %s", Text: TextAfterFirst, External: true},
+			{Name: "call", Does: "post a link to a new call", Needs: NeedsSession, Runs: InRoom, External: true},
 			{Name: "people", Args: "[TEXT]", Does: "find users by name", Needs: NeedsRouter, Runs: Anywhere, External: true},
 			{Name: "private", Args: "ROOM [TOPIC]", Does: "create a private room", Needs: NeedsRouter, split: roomAndText,
 				Runs: Anywhere, Opens: Room, Target: NewRoom, Shows: "Create the private room", Text: TextAfterFirst},

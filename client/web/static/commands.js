@@ -69,7 +69,7 @@ export function isIncomplete(text) {
 }
 
 /** @param {string} text is a command that may post a message in its room */
-export const postsMessage = text => ['reply', 'also', 'dm', 'poll'].includes(commandIn(text)?.standard ?? '')
+export const postsMessage = text => ['reply', 'also', 'dm', 'poll', 'call'].includes(commandIn(text)?.standard ?? '')
 
 /** @param {string} text is a command that can have a message or a comment */
 export const carriesText = text => !!commandIn(text)?.text

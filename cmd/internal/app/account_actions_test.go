@@ -157,6 +157,8 @@ func exampleChange(do, user string) comms.ChangeName {
 		c.Device, c.Value = "passkey", "aWQ MCowBQYDK2VwAyEAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA"
 	case comms.SetDisplayName, comms.SetTeamName:
 		c.Value = "The Example"
+	case comms.SetCallURL:
+		c.Value = "https://meet.example.org/{id}"
 	case comms.SetDefaultRooms:
 		c.Value = "general"
 	case comms.SetDoor:

@@ -156,7 +156,7 @@ var externalActions = map[string][]string{
 		comms.ResetPushKey, comms.KeepName, comms.UnkeepName, comms.BlockName, comms.UnblockName, comms.AppointName,
 		comms.DismissName, comms.NoteAct, comms.Invite, comms.RevokeInvitation, comms.InviteOperator, comms.InviteExternal,
 		comms.MakeExternal, comms.MakeInternal, comms.SetDoor, comms.SetAccess, comms.SetTeamName, comms.FinishSetup,
-		comms.SetHostKey, comms.ChangeSecret, comms.PinPartition, comms.SetDefaultRooms, comms.SetException,
+		comms.SetHostKey, comms.ChangeSecret, comms.PinPartition, comms.SetDefaultRooms, comms.SetCallURL, comms.SetException,
 		comms.SetAutoRebalance, comms.SignOnInvited,
 	},
 }

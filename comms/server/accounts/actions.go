@@ -135,6 +135,7 @@ func actionTable() map[string]action {
 		comms.ChangeSecret: {callers: nobody, audit: describeRotation, setting: (*Directory).rotateSecret},
 		comms.PinPartition: {callers: nobody},
 
+		comms.SetCallURL:      {callers: operator, audit: describeSettings, setting: (*Directory).changeCallURL},
 		comms.SetDefaultRooms: {callers: operator, audit: describeSettings, setting: (*Directory).changeDefaultRooms},
 
 		// Load balancing

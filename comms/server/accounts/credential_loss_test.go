@@ -261,7 +261,7 @@ func TestEveryActionHasItsCredentialRows(t *testing.T) {
 		comms.ClearProfile, comms.MovePicture,
 		comms.NotePush, comms.DropSubscription, comms.KeepName, comms.UnkeepName, comms.BlockName,
 		comms.UnblockName, comms.AppointName, comms.DismissName, comms.NoteAct, comms.RevokeInvitation, comms.SetDoor,
-		comms.SetAccess, comms.SetTeamName, comms.FinishSetup, comms.PinPartition, comms.SetDefaultRooms,
+		comms.SetAccess, comms.SetTeamName, comms.FinishSetup, comms.PinPartition, comms.SetDefaultRooms, comms.SetCallURL,
 		comms.RetireBot, comms.AdoptBot, comms.SetBotCreators, comms.StampPosts, comms.SetException, comms.SetAutoRebalance,
 		comms.MakeExternal, comms.MakeInternal, comms.AcceptInvitation,
 		comms.SignOnInvited, // It only registers, with the same kind of device as comms.SignOn.

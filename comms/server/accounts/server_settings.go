@@ -25,6 +25,7 @@ const (
 	FileLimitPrefix   = "files:" // followed by the size of the largest file, in bytes
 
 	tokenTeamName = "name:" // followed by the URL-escaped name
+	tokenCallURL  = "call:" // followed by the URL-escaped template
 	// tokenDefaultRooms is followed by the time of the change in Unix milliseconds, a colon and the URL-escaped rooms.
 	tokenDefaultRooms = "rooms:"
 )
@@ -34,6 +35,9 @@ const MaxTeamName = 40
 
 // maxDefaultRooms is the maximum number of rooms in comms.ServerInfo.DefaultRooms.
 const maxDefaultRooms = 20
+
+// maxCallURL is the maximum length of comms.ServerInfo.CallURL.
+const maxCallURL = 200
 
 // Limits on the size of a file with storage version 6, in bytes.
 const (
@@ -57,6 +61,7 @@ type serverSettings struct {
 	// AccessPublic, or losing a later record would open a private server.
 	access   string
 	name     string
+	callURL  string
 	recovery bool
 	signOn   Requirement
 
@@ -82,6 +87,9 @@ func (s serverSettings) String() string {
 	}
 	if s.defaultRooms != "" {
 		text += fmt.Sprint(" ", tokenDefaultRooms, s.defaultRoomsSince, ":", url.QueryEscape(s.defaultRooms))
+	}
+	if s.callURL != "" {
+		text += " " + tokenCallURL + url.QueryEscape(s.callURL)
 	}
 	if s.stampsSince != 0 {
 		text += fmt.Sprint(" ", tokenStamps, s.stampsSince)
@@ -116,6 +124,8 @@ func (s serverSettings) with(text string) serverSettings {
 			s.stampsSince, _ = strconv.ParseInt(token[len(tokenStamps):], 10, 64) // An invalid time is set again.
 		case strings.HasPrefix(token, tokenRebalance):
 			s.rebalanceWindow, _ = time.ParseDuration(token[len(tokenRebalance):]) // An invalid window means off.
+		case strings.HasPrefix(token, tokenCallURL):
+			s.callURL, _ = url.QueryUnescape(token[len(tokenCallURL):]) // An invalid template turns calls off.
 		case isLimit:
 			s.fileLimit = limit
 		case isName:
@@ -201,6 +211,9 @@ func (d *Directory) serverInfo(user string) comms.ServerInfo {
 	if e.Owner != "" {
 		info.StampsSince = s.stampsSince
 	}
+	if e.Claimed {
+		info.CallURL = s.callURL
+	}
 	info.External = e.External
 	if e.Claimed && !e.External && (s.defaultRooms != "" || e.promoted != 0) {
 		info.DefaultRooms, info.JoinsDefault = s.defaultRooms, max(e.Since, e.promoted) >= s.defaultRoomsSince
@@ -251,7 +264,7 @@ func (d *Directory) changeSettings(c comms.ChangeName, now time.Time) (fact comm
 	}
 	asked := serverSettings{}.with(access)
 	hasOtherSetting := asked.unknown != "" || asked.name != "" || asked.defaultRooms != "" || asked.signOn.IsOn() ||
-		asked.rebalanceWindow != 0
+		asked.rebalanceWindow != 0 || asked.callURL != ""
 	isBadSetup := c.Do == comms.FinishSetup && (asked.access == "" || asked.fileLimit != 0)
 	if hasOtherSetting || isBadSetup {
 		return fact, &comms.Error{Code: comms.CodeBadField, Message: "invalid access setting; see px access --help"}
@@ -298,4 +311,29 @@ func (d *Directory) changeDefaultRooms(c comms.ChangeName, now time.Time) (fact 
 	}
 	s.defaultRooms, s.defaultRoomsSince = names, now.UnixMilli()
 	return comms.Fact{Key: serverKey, Value: s.String()}, nil
+}
+
+// changeCallURL validates a comms.SetCallURL, and returns the record to store for it.
+func (d *Directory) changeCallURL(c comms.ChangeName, _ time.Time) (fact comms.Fact, err error) {
+	if c.Value != "" && !isCallURL(c.Value) {
+		const format = "the link for calls must look like https://meet.example.org/{id}, and have at most %d characters"
+		return fact, &comms.Error{Code: comms.CodeBadContent, Message: fmt.Sprintf(format, maxCallURL)}
+	}
+	s := d.settings()
+	if s.callURL == c.Value {
+		return fact, nil
+	}
+	s.callURL = c.Value
+	return comms.Fact{Key: serverKey, Value: s.String()}, nil
+}
+
+// isCallURL reports whether a template yields a different web link for each call.
+func isCallURL(template string) bool {
+	u, err := url.Parse(template) // rejects braces in the host
+	if err != nil || len(template) > maxCallURL || !strings.Contains(template, "{id}") {
+		return false
+	}
+	isWeb := u.Scheme == "https" || u.Scheme == "http"
+	endsLink := func(r rune) bool { return r <= ' ' || r > '~' || strings.ContainsRune("<>\"`", r) }
+	return isWeb && u.Hostname() != "" && u.User == nil && !strings.ContainsFunc(template, endsLink)
 }
