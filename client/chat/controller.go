@@ -50,7 +50,7 @@ type Controller struct {
 	problems         ProblemChecks
 	linked           []linkedMessage
 	resume           resumption
-	paneRoom         string    // the room for which loadMembersForPane has last run
+	membersRoom      string    // the room for which loadActiveMembers has last run
 	teamsDraft       string    // the last draft of FindTeams
 	peerAskedAt      time.Time // when State.Peer was last requested
 	typing           typingReports

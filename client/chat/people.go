@@ -131,7 +131,7 @@ func (c *Controller) ForgetPeople() {
 // resetPeople discards what the previous login has learned about users, who may belong to another cluster.
 func (c *Controller) resetPeople() {
 	c.ForgetPeople()
-	c.st.Members, c.paneRoom = nil, ""
+	c.st.Members, c.membersRoom = nil, ""
 	c.st.Profiles = c.opts.Profiles
 	if c.st.Profiles == nil || c.st.Server.External { // In a shared cache, a name's form reveals its namesakes.
 		c.st.Profiles = &people.Cache{}
@@ -145,7 +145,7 @@ func (c *Controller) maintainPeople() {
 	}
 	c.FindTeams(c.st.Draft().String())
 	c.findTypedName()
-	c.loadMembersForPane()
+	c.loadActiveMembers()
 	c.input.lookAhead(c.input.Intent())
 	if users := c.st.Current().Users; !c.opts.Browser { // A terminal omits usernames, so it must know which names are alike.
 		for _, user := range users[:min(len(users), comms.MaxPage)] {

@@ -77,10 +77,10 @@ func (c *Controller) FindTeams(draft string) (isPending bool) {
 	return isPending
 }
 
-// loadMembersForPane requests the members of a room that the user has just opened in a terminal.
-func (c *Controller) loadMembersForPane() {
-	if !c.opts.Browser && !c.st.HidePeople && c.st.Current().Joined && c.paneRoom != c.st.Active {
-		c.paneRoom = c.st.Active
-		c.FindMembers(state.MembersQuery{Room: c.paneRoom}, false)
+// loadActiveMembers requests the members of a room that the user has just opened, for its header and user list.
+func (c *Controller) loadActiveMembers() {
+	if c.st.Current().Joined && c.membersRoom != c.st.Active {
+		c.membersRoom = c.st.Active
+		c.FindMembers(state.MembersQuery{Room: c.membersRoom}, false)
 	}
 }

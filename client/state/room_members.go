@@ -58,3 +58,23 @@ func (s State) Absent(r *Room) (users Names, unlisted int) {
 	}
 	return r.Readers.With(list.Users...).Without(r.Users...), unlisted
 }
+
+// MemberCount returns the number of a room's members on a private server, or 0 if it is unknown.
+func (s State) MemberCount(r *Room) int {
+	list := s.MembersOf(r.Name)
+	switch {
+	case !s.Server.Private:
+		return 0
+	case !isPublicName(r.Name):
+		return len(r.Readers)
+	case !list.IsLoaded || list.Err != nil:
+		return 0
+	}
+	count := list.Size
+	for _, user := range r.Users {
+		if !list.IsPartial && !list.Users.Has(user) { // The user has joined since the list was made.
+			count++
+		}
+	}
+	return max(count, r.Count)
+}

@@ -187,6 +187,7 @@ func (s *session) renderChat() pageState {
 	withoutTyping.Typists = nil
 	header := s.roomItem(r)
 	header.Pins = len(s.pins.seqs)
+	header.Members = s.st.MemberCount(r)
 	header.CanCall = s.st.Server.CallURL != "" && page.ReadOnly == ""
 	if header.Topic, header.Count, header.Badge, header.ForUser = oneLine(withoutTyping.Subtitle(r)), r.Count, "", false; header != s.sent.header {
 		s.sent.header = header
@@ -283,7 +284,9 @@ type roomItem struct {
 	Readers            string // replaces pageState.Readers until the room has loaded
 	Badge              string
 	ForUser            bool // ForUser: the badge counts mentions or direct messages
+	Skipped            bool // the badge is an arrow, which needs a word of explanation
 	Count              int  // users who are present
+	Members            int  // see state.State.MemberCount
 	Pins               int  // pinned messages
 	CanCall            bool
 	Usage              string // in the directory
@@ -299,6 +302,7 @@ func (s *session) roomItem(r *state.Room) roomItem {
 		Name: r.Name, Label: label, Title: title, Icon: "hash",
 		Badge: s.badge(r), ForUser: r.ForUser() > 0, Removed: r.LastDeletion + r.First,
 	}
+	item.Skipped = item.Badge == "↑"
 	if r.Audience.HasOutsiders() {
 		item.External, item.Readers = s.st.RoomMark(r) != "", s.st.ExternalNotice(r)
 	}

@@ -32,6 +32,9 @@ func (f *Frame) DrawHeader(r *state.Room, w int) {
 		}
 	} else if r.Joined {
 		counts = fmt.Sprintf("%d here ", r.Count)
+		if members := f.State.MemberCount(r); members > r.Count {
+			counts = fmt.Sprintf("%d members, %s", members, counts)
+		}
 	}
 	if r.Keeps > 0 && !isNarrow {
 		counts = "retention " + comms.InWords(r.Keeps) + "  " + counts
