@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"positivity-exchange/client/access"
+	"positivity-exchange/client/query"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
@@ -58,12 +59,19 @@ func (a Admin) teamName(ctx context.Context, first, rest string) (r AdminResult,
 }
 
 func (a Admin) defaultRooms(ctx context.Context, first, rest string) (r AdminResult, err error) {
-	rooms := strings.Fields(strings.NewReplacer("#", " ", ",", " ").Replace(strings.ToLower(first + " " + rest)))
-	if len(rooms) == 0 {
+	var rooms []string
+	switch typed := strings.TrimSpace(first + " " + rest); strings.ToLower(typed) {
+	case "":
 		rooms = strings.Fields(a.Session.Server().DefaultRooms)
-	} else {
-		if slices.Equal(rooms, []string{"off"}) {
-			rooms = nil
+	case "off":
+		err = a.setDefaultRooms(ctx, nil)
+	default:
+		var public []comms.Room
+		if public, err = query.Rooms(ctx, a.Session.Rooms, ""); err != nil {
+			return r, err
+		}
+		if rooms, err = (state.State{}).WithRooms(public).FindRooms(typed); err != nil {
+			return r, err
 		}
 		err = a.setDefaultRooms(ctx, rooms)
 	}

@@ -91,6 +91,7 @@ type outgoingRunner struct {
 func (c *Controller) Describe(o Outgoing) state.Intent {
 	intent := (&outgoingRunner{commands: commands{Controller: c}, line: o}).resolveLine()
 	c.input.lookAhead(intent)
+	c.findStatuses(intent.Named)
 	return intent
 }
 

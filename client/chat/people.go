@@ -131,7 +131,7 @@ func (c *Controller) ForgetPeople() {
 // resetPeople discards what the previous login has learned about users, who may belong to another cluster.
 func (c *Controller) resetPeople() {
 	c.ForgetPeople()
-	c.st.Members, c.membersRoom = nil, ""
+	c.st.Members, c.st.Statuses, c.membersRoom = nil, nil, ""
 	c.st.Profiles = c.opts.Profiles
 	if c.st.Profiles == nil || c.st.Server.External { // In a shared cache, a name's form reveals its namesakes.
 		c.st.Profiles = &people.Cache{}
@@ -146,7 +146,9 @@ func (c *Controller) maintainPeople() {
 	c.FindTeams(c.st.Draft().String())
 	c.findTypedName()
 	c.loadActiveMembers()
-	c.input.lookAhead(c.input.Intent())
+	intent := c.input.Intent()
+	c.input.lookAhead(intent)
+	c.findStatuses(intent.Named)
 	if users := c.st.Current().Users; !c.opts.Browser { // A terminal omits usernames, so it must know which names are alike.
 		for _, user := range users[:min(len(users), comms.MaxPage)] {
 			c.st.Profiles.Name(user)

@@ -68,8 +68,8 @@ func (c *Controller) FindTeams(draft string) (isPending bool) {
 	r := c.st.Current()
 	lacksReaders := comms.IsPrivate(r.Name) && r.In() && r.Bots.Loaded < r.Bots.Changes
 	for _, name := range names {
-		if room := command.FindTeam(*c.st, name).Room; room != "" {
-			isPending = !find(room, true).IsLoaded || lacksReaders || isPending
+		for _, team := range command.MatchTeams(*c.st, name) {
+			isPending = !find(team.Room, true).IsLoaded || lacksReaders || isPending
 			isPending = c.FindPeople("@"+name).Pending || isPending // An account may have the name.
 		}
 	}

@@ -2,6 +2,7 @@ package chat
 
 import (
 	"context"
+	"maps"
 	"time"
 
 	"positivity-exchange/client/command"
@@ -46,4 +47,35 @@ func (c *Controller) updateStatus() {
 			}
 		}
 	})
+}
+
+// findStatuses requests the outdated statuses of the users whom a draft mentions. No key waits for them.
+func (c *Controller) findStatuses(users []string) {
+	if users == nil || !c.st.Personal.Known || !c.CanQuery("") || c.Idle() >= follow.IdleAfter {
+		return
+	}
+	s, now := c.session, c.opts.Now()
+	store := func(user, text string) {
+		statuses := map[string]state.MentionedStatus{}
+		maps.Copy(statuses, c.st.Statuses) // Earlier states share the old map.
+		statuses[user] = state.MentionedStatus{Text: text, AskedAt: now}
+		c.st.Statuses = statuses
+	}
+	for _, user := range users {
+		known := c.st.Statuses[user]
+		if now.Sub(known.AskedAt) < peerStatusInterval || !c.st.Profiles.Get(user).Exists {
+			continue
+		}
+		store(user, known.Text)
+		c.effects.RequestWithTimeout(BackgroundTimeout, func(ctx context.Context) func() {
+			ctx, cancel := context.WithTimeout(ctx, PageTimeout)
+			defer cancel()
+			status, _ := s.UserStatus(ctx, user) // After an error, no status is shown.
+			return func() {
+				if c.session == s {
+					store(user, command.DescribeProfile(status, c.inUserZone(now), c.ClockLayout()).Status)
+				}
+			}
+		})
+	}
 }

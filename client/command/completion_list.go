@@ -38,8 +38,10 @@ func Completions(s state.State, text string) (word string, list []string) {
 // DescribeCompletion returns what a list shows beside one of the Completions of a word.
 func DescribeCompletion(s state.State, word, completion string) string {
 	name, _ := cutMention(word)
-	if team := FindTeam(s, name); team.Users != nil && strings.TrimSpace(completion) == team.mentions() {
-		return "members of " + s.Label(team.Room)
+	for _, team := range MatchTeams(s, name) {
+		if team.Users != nil && strings.TrimSpace(completion) == team.mentions() {
+			return "members of " + s.Label(team.Room)
+		}
 	}
 	if rooms := s.MatchRooms(completion); strings.HasPrefix(completion, "#") && len(rooms) == 1 {
 		if title := s.RoomTitle(rooms[0].Name); title != strings.TrimSpace(completion[1:]) {

@@ -56,7 +56,7 @@ func (r Resolver) describeMentions(typed string) (intent state.Intent) {
 	case len(notified) > maxDescribedUsers:
 		intent.Does = fmt.Sprintf("Notifies %d users", len(notified))
 	default:
-		intent.Does = "Notifies " + r.fullNames(notified)
+		intent.Does, intent.Named = "Notifies "+r.fullNames(notified), notified
 	}
 	if outsiders != nil {
 		intent.Does += ". Not a member: " + r.fullNames(outsiders)
@@ -71,6 +71,11 @@ func (r Resolver) describeMentions(typed string) (intent state.Intent) {
 	case missed != nil:
 		name, _ := cutMention(written)
 		intent.Does += fmt.Sprintf(". For %s, write @%s", name, strings.Join(missed[:2], " or @"))
+	}
+	for _, user := range intent.Named { // Statuses come last, because a narrow screen cuts off the end.
+		if status := st.Statuses[user].Text; status != "" {
+			intent.Does += ". " + user + ": “" + status + "”"
+		}
 	}
 	if completesLastWord(typed, intent.Fix) {
 		intent.Fix += " " // as after any completion, or the next word would become a part of the username

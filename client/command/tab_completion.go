@@ -75,13 +75,15 @@ func candidates(s state.State, word, before string) []string {
 	}
 }
 
-// completeMention returns the users whom a word with an @ may mean, followed by the team that it names.
+// completeMention returns the users whom a word with an @ may mean, followed by the teams.
 func completeMention(s state.State, word, before string) []string {
 	name, _ := cutMention(word)
 	sign := mentionSign(before)
 	list := withAffixes(sign, s.MatchUsers(usersAfter(s, before), name), " ")
-	if team := FindTeam(s, name); team.Users != nil && !isUserArgument(before) {
-		list = append(list, sign+team.mentions()[1:]+" ")
+	for _, team := range MatchTeams(s, name) {
+		if team.Users != nil && !isUserArgument(before) {
+			list = append(list, sign+team.mentions()[1:]+" ")
+		}
 	}
 	return list
 }

@@ -15,8 +15,11 @@ import (
 // px has no managed groups. Instead, @design can be replaced in the draft with the members of the public room #design,
 // so that the message has only ordinary mentions.
 
-// maxTeams limits the names in one draft that are compared with rooms.
+// maxTeams limits the names in one draft that are compared with rooms, and the teams that one name completes to.
 const maxTeams = 4
+
+// minTeamPrefix is how many bytes of a name complete to teams. Each team costs a request for its members.
+const minTeamPrefix = 3
 
 // atWord matches a mention whose name may be in any script.
 var atWord = regexp.MustCompile(`(?:^|[^\p{Latin}\d/\\&#@_=])([@＠]([\pL\pM\pN](?:[\pL\pM\pN_-]*[\pL\pM\pN])?))`)
@@ -61,11 +64,33 @@ func FindTeam(st state.State, name string) (team Team) {
 	if len(rooms) != 1 {
 		return team
 	}
-	members := st.MembersOf(rooms[0].Name)
-	if members.IsLoaded && members.Err == nil { // The list may be older than the users who are present.
-		members.Users = members.Users.With(rooms[0].Users...)
+	return teamOf(st, rooms[0])
+}
+
+// MatchTeams returns the team with a name, or else the first teams of which it starts the title or a word of the name.
+func MatchTeams(st state.State, name string) (teams []Team) {
+	if team := FindTeam(st, name); team.Room != "" {
+		return []Team{team}
 	}
-	team = Team{Room: rooms[0].Name, IsTooBig: max(members.Size, len(members.Users)) > atname.Max}
+	if len(name) < minTeamPrefix || !st.ListsMembers(state.General) || !mayBeTeam(st, name) {
+		return nil
+	}
+	query, laterWord := state.NewRoomQuery(name), "-"+strings.ToLower(name)
+	for _, r := range st.Rooms {
+		matches := query.Match(r) != state.NoMatch || strings.Contains(r.Name, laterWord)
+		if matches && st.ListsMembers(r.Name) && !r.Archived && len(teams) < maxTeams {
+			teams = append(teams, teamOf(st, r))
+		}
+	}
+	return teams
+}
+
+func teamOf(st state.State, r *state.Room) Team {
+	members := st.MembersOf(r.Name)
+	if members.IsLoaded && members.Err == nil { // The list may be older than the users who are present.
+		members.Users = members.Users.With(r.Users...)
+	}
+	team := Team{Room: r.Name, IsTooBig: max(members.Size, len(members.Users)) > atname.Max}
 	for _, user := range members.Users {
 		canRead := !comms.IsPrivate(st.Active) || st.Current().Readers.Has(user)
 		if !team.IsTooBig && canRead && user != st.User && !st.Profiles.Get(user).Bot {

@@ -26,6 +26,8 @@ type Intent struct {
 	IsRefused bool
 	Lookup    Lookup   // what must arrive before Line is resolved again
 	Options   []Option // the answers to a question
+
+	Named []string // the mentioned users whose State.Statuses belong in Does
 }
 
 // Waits reports whether the line requires a lookup or an answer.

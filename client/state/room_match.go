@@ -2,6 +2,7 @@ package state
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"positivity-exchange/comms"
@@ -129,6 +130,25 @@ func (s State) FindRoom(typed string) (string, error) {
 		}
 		return "", fmt.Errorf("several rooms are called #%s; use %s", typed, strings.Join(names, " or "))
 	}
+}
+
+// FindRooms is FindRoom for a list. Commas separate its entries. So do spaces, except within a title.
+func (s State) FindRooms(list string) (rooms []string, err error) {
+	for entry := range strings.SplitSeq(list, ",") {
+		names := strings.Fields(strings.ReplaceAll(entry, "#", " "))
+		hasOtherWords := slices.ContainsFunc(names, func(name string) bool { return s.Room(name) == nil })
+		if hasOtherWords && s.MatchRooms(entry) != nil {
+			names = []string{strings.TrimSpace(entry)}
+		}
+		for _, name := range names {
+			room, err := s.FindRoom(strings.ToLower(name))
+			if err != nil {
+				return nil, err
+			}
+			rooms = append(rooms, room)
+		}
+	}
+	return rooms, nil
 }
 
 // ResolveRoom is FindRoom for a caller that cannot report a tie. It then returns the typed name.

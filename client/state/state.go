@@ -60,6 +60,7 @@ type State struct {
 	RoomList
 	Personal Personal
 	Peer     PeerStatus
+	Statuses map[string]MentionedStatus // by username
 	Typists  []Typist
 	Profiles *people.Cache            // display names and pictures; shared, and changed in place
 	Found    Names                    // the users that the last search of the directory has found

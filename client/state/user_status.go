@@ -2,6 +2,7 @@ package state
 
 import (
 	"slices"
+	"time"
 
 	"positivity-exchange/client/textio"
 	"positivity-exchange/comms"
@@ -13,6 +14,12 @@ type PeerStatus struct {
 	Status string // see comms.UserStatus; "" if unknown
 
 	Details string // the user's status text, job title and local time
+}
+
+// MentionedStatus is the status of a user whom a recent draft has mentioned.
+type MentionedStatus struct {
+	Text    string // with its end time; "" if there is none, or it is not loaded yet
+	AskedAt time.Time
 }
 
 // Subtitle returns the text next to a room's name: its topic, after the typing indicator or the other user's status in

@@ -15,6 +15,7 @@ import (
 	"positivity-exchange/client"
 	"positivity-exchange/client/markup"
 	"positivity-exchange/client/query"
+	"positivity-exchange/client/refusal"
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/comms"
 	"positivity-exchange/membership"
@@ -48,12 +49,29 @@ func whereCommand() *cli.Command {
 			return runAsAnyone(c, room, func(ctx context.Context, l login) error {
 				at, err := l.session.Where(ctx, room)
 				if err != nil {
-					return err
+					return withSimilarRoom(ctx, l.session, room, err)
 				}
 				return printLocation(c, at)
 			})
 		},
 	}
+}
+
+// withSimilarRoom replaces the advice in the error about an unknown room if a public room has a similar name.
+func withSimilarRoom(ctx context.Context, s *client.Session, room string, err error) error {
+	if refusal.Code(err) != comms.CodeNoRoom || comms.IsPrivate(room) {
+		return err
+	}
+	rooms, _ := query.Rooms(ctx, s.Rooms, "") // Without the list, the error stays as it is.
+	var names []string
+	for _, r := range rooms {
+		names = append(names, r.Name)
+	}
+	near := cmdline.Nearest(room, names)
+	if near == "" || near == room {
+		return err
+	}
+	return &client.RefusedError{Code: comms.CodeNoRoom, Message: fmt.Sprintf("there is no room #%s; did you mean #%s?", room, near)}
 }
 
 // printLocation prints which shard serves a room.

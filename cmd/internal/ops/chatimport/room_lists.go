@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/profiletext"
 	"positivity-exchange/comms/roomlist"
 	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/transfer"
@@ -16,11 +17,18 @@ import (
 // maxListedRooms leaves a user room to join more, because a session can be in at most 1,000.
 const maxListedRooms = 900
 
-// writeRoomLists adds the rooms to their members' room lists, and marks the imported messages as read.
+// writeRoomLists adds the rooms to their members' room lists, and marks the imported messages as read. It also stores
+// the job titles of new accounts, which belong in the same personal rooms.
 func (i *Import) writeRoomLists(ctx context.Context, out *transfer.Appender) error {
 	rooms := slices.Clone(i.rooms)
 	slices.SortStableFunc(rooms, func(a, b *room) int { return cmp.Compare(b.stored.active, a.stored.active) })
-	byUser := map[string][]*room{}
+	byUser, jobs := map[string][]*room{}, map[string][]comms.Fact{}
+	for _, u := range i.choices.newUsers {
+		if job := (comms.Fact{Key: profiletext.JobKey, Value: u.job}); u.job != "" && comms.CheckFact(job) == nil {
+			jobs[u.name] = []comms.Fact{job}
+			byUser[u.name] = nil // The user may be in no room.
+		}
+	}
 	for _, r := range rooms {
 		// Members could not find an archived private room again, because its name is secret.
 		if r.skipped || r.stored.closed || r.channel.Archived && !comms.IsPrivate(r.name) {
@@ -42,7 +50,7 @@ func (i *Import) writeRoomLists(ctx context.Context, out *transfer.Appender) err
 			continue
 		}
 		now := time.Now().UnixMilli()
-		for _, fact := range roomListChanges(b.info.Facts, byUser[name]) {
+		for _, fact := range append(roomListChanges(b.info.Facts, byUser[name]), jobs[name]...) {
 			if !b.exists {
 				b.create(roomlog.Record{Time: now})
 			}

@@ -26,6 +26,7 @@ type User struct {
 	ID       string
 	Name     string // the username in the exported chat
 	RealName string
+	Job      string // the job title
 	Email    string
 	Inactive string // why the user should not be able to log in, such as "bot"; "" for an ordinary user
 	IsGuest  bool   // the user could read only the channels to which the user was added

@@ -37,6 +37,7 @@ type slackUser struct {
 	Profile      struct {
 		RealName string `json:"real_name"`
 		Email    string
+		Title    string
 	}
 }
 
@@ -108,6 +109,7 @@ func (r *slackReader) readUsers() error {
 			return errors.New(cmp.Or(flaw, "the user has no ID"))
 		}
 		user := &User{ID: u.ID, Name: u.Name, RealName: cmp.Or(u.Profile.RealName, u.RealName), Email: u.Profile.Email}
+		user.Job = u.Profile.Title
 		switch {
 		case u.IsBot || u.ID == slackbotID:
 			user.Inactive = inactiveBot
