@@ -84,6 +84,7 @@ func (r *Record) IsInSamePlace(other *Record) bool {
 type Attachment struct {
 	Partition int
 	Seq       uint64
+	Time      int64 // of the message
 	Key       filestore.Key
 	File      comms.File
 }
@@ -102,7 +103,7 @@ func Attachments(ctx context.Context, log Log, partition int, room string) (foun
 		}
 		if key, ok := r.FileKey(); ok {
 			file, _ := r.message().Fields.File()
-			found = append(found, Attachment{Partition: partition, Seq: r.Seq, Key: key, File: file})
+			found = append(found, Attachment{Partition: partition, Seq: r.Seq, Time: r.Time, Key: key, File: file})
 		}
 		last = r.Seq
 	}

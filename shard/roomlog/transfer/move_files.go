@@ -1,8 +1,11 @@
 package transfer
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"maps"
+	"slices"
 	"sync"
 	"time"
 
@@ -57,17 +60,28 @@ func (m *FileMover) pass(ctx context.Context) error {
 		return err
 	}
 	m.total += uint64(len(keys))
-	return m.eachRoom(ctx, keys, m.moveRoom)
+	all := postedFiles{}
+	err = m.eachRoom(ctx, keys, func(_ context.Context, _ string, files postedFiles) error {
+		maps.Copy(all, files)
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	// NATS reads and frees whole blocks, which files of the same age share. In any other order, it would read each block
+	// many times, and free most of them only at the end.
+	slices.SortFunc(keys, func(a, b filestore.Key) int { return cmp.Compare(all[a].Time, all[b].Time) })
+	return m.moveFiles(ctx, keys, all)
 }
 
-// roomFiles has some of a room's files with their messages. The value is zero for a file without a message.
-type roomFiles map[filestore.Key]roomlog.Attachment
+// postedFiles has files with their messages. The value is zero for a file without a message.
+type postedFiles map[filestore.Key]roomlog.Attachment
 
-func (m *FileMover) eachRoom(ctx context.Context, keys []filestore.Key, visit func(context.Context, string, roomFiles) error) error {
-	byRoom := map[string]roomFiles{}
+func (m *FileMover) eachRoom(ctx context.Context, keys []filestore.Key, visit func(context.Context, string, postedFiles) error) error {
+	byRoom := map[string]postedFiles{}
 	for _, key := range keys {
 		if byRoom[key.Room] == nil {
-			byRoom[key.Room] = roomFiles{}
+			byRoom[key.Room] = postedFiles{}
 		}
 		byRoom[key.Room][key] = roomlog.Attachment{}
 	}
@@ -98,7 +112,7 @@ func unlessUnreadable(err error) error {
 
 // discardDeleted removes the copies whose message is deleted, such as those of a killed move. They look like uploads that
 // are about to be posted, but their key follows from their content and from what remains of the message.
-func (m *FileMover) discardDeleted(ctx context.Context, room string, files roomFiles) error {
+func (m *FileMover) discardDeleted(ctx context.Context, room string, files postedFiles) error {
 	hashes := map[filestore.Key]string{}
 	for key, a := range files {
 		if a.Seq != 0 {
@@ -140,13 +154,13 @@ func (m *FileMover) discardDeleted(ctx context.Context, room string, files roomF
 	return nil
 }
 
-func (m *FileMover) moveRoom(ctx context.Context, _ string, files roomFiles) error {
+func (m *FileMover) moveFiles(ctx context.Context, keys []filestore.Key, files postedFiles) error {
 	moves, ctx := errgroup.WithContext(ctx)
 	moves.SetLimit(concurrentMoves)
-	for key, a := range files {
+	for _, key := range keys {
 		moves.Go(func() error {
 			for attempt := 1; ; attempt++ {
-				err := m.moveFile(ctx, key, a)
+				err := m.moveFile(ctx, key, files[key])
 				if err == nil || attempt == moveAttempts || ctxtime.Sleep(ctx, time.Duration(attempt)*time.Second) != nil {
 					return err
 				}
