@@ -39,7 +39,6 @@ type user struct {
 	origin  string
 	line    *plan.Line
 	entry   comms.Fact // the new account; zero if it exists, or is another user's
-	job     string     // the job title of the new account
 	merged  bool
 	blocked bool
 	deleted bool
@@ -143,7 +142,6 @@ func (c *choices) chooseUsers(isPrivate bool) error {
 			u.entry = accounts.Imported(accounts.ImportedUser{
 				Name: u.name, DisplayName: c.displayName(u, from, created), Blocked: u.blocked, IsGuest: u.guest,
 			}, isPrivate)
-			u.job = strings.Join(strings.Fields(from.Job), " ")
 			u.blocked = u.blocked || (u.guest && !isPrivate)
 		}
 	}

@@ -89,3 +89,17 @@ func TestNamelessSlackFilesAreDescribed(t *testing.T) {
 		"files": [{"id": "F8", "mode": "tombstone"}, {"id": "F9", "mode": "hidden_by_limit"}]}]`}, "").mustRun(t, log)
 	expect(t, dump(t, log), "[file not imported] (deleted in Slack)", "[file not imported] (hidden by Slack's plan limit)")
 }
+
+func TestSlackJobTitlesAreImportedOnce(t *testing.T) {
+	export := sourcetest.Export{
+		"users.json": `[{"id": "U1", "name": "ada", "profile": {"title": "Head of\nDesign"}},
+			{"id": "U2", "name": "bob", "profile": {"title": "\u202einvalid"}}]`,
+		"channels.json": `[{"id": "C1", "name": "tea"}]`,
+	}
+	j, log := job{format: source.Slack, path: export.Zip(t), plan: keepPublic}, newLog(t)
+	j.mustRun(t, log)
+	j.mustRun(t, log)
+	if got := dump(t, log); strings.Count(got, "Head of Design") != 1 || strings.Contains(got, "invalid") {
+		t.Errorf("got %s, want only ada's title, once", got)
+	}
+}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"positivity-exchange/comms"
@@ -18,16 +19,13 @@ import (
 const maxListedRooms = 900
 
 // writeRoomLists adds the rooms to their members' room lists, and marks the imported messages as read. It also stores
-// the job titles of new accounts, which belong in the same personal rooms.
+// the job titles, which belong in the same personal rooms.
 func (i *Import) writeRoomLists(ctx context.Context, out *transfer.Appender) error {
 	rooms := slices.Clone(i.rooms)
 	slices.SortStableFunc(rooms, func(a, b *room) int { return cmp.Compare(b.stored.active, a.stored.active) })
-	byUser, jobs := map[string][]*room{}, map[string][]comms.Fact{}
-	for _, u := range i.choices.newUsers {
-		if job := (comms.Fact{Key: profiletext.JobKey, Value: u.job}); u.job != "" && comms.CheckFact(job) == nil {
-			jobs[u.name] = []comms.Fact{job}
-			byUser[u.name] = nil // The user may be in no room.
-		}
+	byUser, jobs := map[string][]*room{}, i.jobTitles()
+	for name := range jobs {
+		byUser[name] = nil // The user may be in no room.
 	}
 	for _, r := range rooms {
 		// Members could not find an archived private room again, because its name is secret.
@@ -50,7 +48,11 @@ func (i *Import) writeRoomLists(ctx context.Context, out *transfer.Appender) err
 			continue
 		}
 		now := time.Now().UnixMilli()
-		for _, fact := range append(roomListChanges(b.info.Facts, byUser[name]), jobs[name]...) {
+		changes := roomListChanges(b.info.Facts, byUser[name])
+		if job, ok := jobs[name]; ok && !b.exists { // Otherwise the user may have changed or removed the title in px.
+			changes = append(changes, job)
+		}
+		for _, fact := range changes {
 			if !b.exists {
 				b.create(roomlog.Record{Time: now})
 			}
@@ -62,6 +64,19 @@ func (i *Import) writeRoomLists(ctx context.Context, out *transfer.Appender) err
 		}
 	}
 	return nil
+}
+
+// jobTitles returns the export's job titles that px allows, by username.
+func (i *Import) jobTitles() map[string]comms.Fact {
+	jobs := map[string]comms.Fact{}
+	for id, from := range i.export.Users {
+		job := comms.Fact{Key: profiletext.JobKey, Value: strings.Join(strings.Fields(from.Job), " ")}
+		isValid := job.Value != "" && comms.CheckFact(job) == nil
+		if u := i.choices.users[id]; isValid && u != nil && !u.merged {
+			jobs[u.name] = job
+		}
+	}
+	return jobs
 }
 
 // admits reports whether a user may join the room.
