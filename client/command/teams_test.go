@@ -39,6 +39,9 @@ func TestTeamsCompleteToMentions(t *testing.T) {
 		want []string
 	}{
 		"by name":            {public, "hi @design", []string{"@bob @zoe "}},
+		"by part of a name":  {public, "@des", []string{"@bob @zoe "}},
+		"by part of a title": {public, "@gest", []string{"@bob @zoe "}},
+		"too short a part":   {public, "@ge", nil},
 		"by title":           {public, "＠gestaltung", []string{"@bob @zoe "}},
 		"with a newcomer":    {withNewcomer, "@design", []string{"@bob @cy @zoe "}},
 		"a username wins":    {public, "@bob", []string{"@bob "}},
@@ -93,5 +96,16 @@ func TestWhatCompletesAlsoNotifies(t *testing.T) {
 	}
 	if got := resolved(t, s, "/dm 田中太郎 hi", state.Sight{}).Line; got != "/dm @tanaka hi" {
 		t.Errorf("a name without its space: got %q", got)
+	}
+}
+
+func TestListsOfRoomsAcceptTitles(t *testing.T) {
+	s := state.State{}.WithRooms([]comms.Room{{Name: "news"}, {Name: "tea"}, {Name: "c1", Title: "News Tea"}})
+	for typed, want := range map[string]string{
+		"news tea": "news tea", "#news,#Tea": "news tea", "tea, News Tea": "tea c1", "news-tea other": "c1 other",
+	} {
+		if got, err := s.FindRooms(typed); err != nil || strings.Join(got, " ") != want {
+			t.Errorf("%q: got %q, %v, want %q", typed, got, err, want)
+		}
 	}
 }

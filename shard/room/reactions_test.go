@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/poll"
 	"positivity-exchange/resources/testkit/testlevel"
 	"positivity-exchange/shard/roomlog"
 )
@@ -99,4 +100,46 @@ func codeOf(err error) string {
 		return ""
 	}
 	return comms.AsError(err).Code
+}
+
+func pollText(question string, answers ...string) string {
+	return poll.Poll{Question: question, Answers: answers}.String()
+}
+
+func TestEditsCannotMoveVotes(t *testing.T) {
+	lunch := pollText("Lunch?", "Pizza", "Sushi")
+	for name, c := range map[string]struct{ before, after, code string }{
+		"the question":            {lunch, pollText("Lunch today?", "Pizza", "Sushi"), ""},
+		"an answer without votes": {lunch, pollText("Lunch?", "Pizza", "Soup"), ""},
+		"a further answer":        {lunch, pollText("Lunch?", "Pizza", "Sushi", "Soup"), ""},
+		"a deletion":              {lunch, "", ""},
+		"an ordinary message":     {"tea", "coffee", ""},
+		"a swap":                  {lunch, pollText("Lunch?", "Sushi", "Pizza"), comms.CodeNotAllowed},
+		"ending the poll":         {lunch, "tea", comms.CodeNotAllowed},
+		"starting a poll":         {"tea", lunch, comms.CodeNotAllowed},
+	} {
+		m := roomlog.Record{Room: "go", Seq: 1, Kind: roomlog.KindMessage, User: "bob", Own: true, Content: c.before}
+		m, _ = m.WithReaction(comms.Reaction{Seq: 1, Emoji: poll.Emoji(0)}, "ada", true, 2)
+		r, bob := Open("go", InitialState{}, Limits{}), &Person{User: "bob", Key: "k"}
+		_, err := r.DecideChange(bob, comms.ChangeOf(1, c.after), []roomlog.Record{m}, epoch, &roomlog.Record{})
+		if codeOf(err) != c.code {
+			t.Errorf("%s: got %v, want the code %q", name, err, c.code)
+		}
+	}
+}
+
+func TestOtherEmojiLeaveRoomForVotes(t *testing.T) {
+	r, ada := Open("go", InitialState{}, Limits{}), &Person{User: "ada", Key: "k"}
+	messages := []roomlog.Record{{Room: "go", Seq: 1, Kind: roomlog.KindMessage, User: "bob", Content: pollText("?", "a", "b")}}
+	react := func(emoji string) bool {
+		replaced, err := r.DecideChange(ada, comms.Reaction{Seq: 1, Emoji: emoji}.Fact(), messages, epoch, &roomlog.Record{})
+		copy(messages, replaced)
+		return err == nil
+	}
+	for i := range rune(comms.MaxEmoji) {
+		react(string('😀' + i))
+	}
+	if !react(poll.Emoji(0)) || !react(poll.Emoji(1)) {
+		t.Errorf("a vote was rejected after %v", messages[0].Reactions())
+	}
 }

@@ -17,8 +17,8 @@ func TestLongWebRoomLifecycle(t *testing.T) {
 	ada := chromium.signUp(url, "ada")
 	c.withSecret(t, "operator add", "ada")
 	ada.eval(axe + ";0; window.confirm = () => true; ''")
-	submit := func(form, text string) {
-		ada.click("dialog form"+form+" input", "")
+	submit := func(field, text string) {
+		ada.click("dialog "+field+" input", "")
 		ada.eval("document.activeElement.select()")
 		ada.say(text)
 	}
@@ -47,8 +47,8 @@ func TestLongWebRoomLifecycle(t *testing.T) {
 	ada.click("#me", "")
 	ada.click("[data-panel=admin]", "")
 	ada.click(".tabs button", "Settings")
-	submit("[data-command=rooms]", room)
-	ada.see(".confirmation", "also start in")
+	submit("[data-command=rooms]", "お知らせ")
+	ada.see(".confirmation", "also start in #"+room)
 	ada.click("[data-do=close]", "")
 
 	// New users start in the room, where they can only react.

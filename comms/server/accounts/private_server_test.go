@@ -189,3 +189,24 @@ func TestDefaultRoomsApplyToLaterAccounts(t *testing.T) {
 		}
 	}
 }
+
+func TestCallURLIsAWebLinkForAccounts(t *testing.T) {
+	const valid = "https://meet.example.org/acme-{id}#config.a=1%202"
+	d, at := invitingUsers(t), time.Now()
+	applyAt(d, at, serverChange(comms.SetCallURL, valid))
+	for _, value := range []string{
+		"javascript://example.org/{id}", "example.org/{id}", "https:///{id}", "https://example.org/", "https://{id}.example.org",
+		"https://a:b@example.org/{id}", "https://example.org/ {id}", valid + strings.Repeat("a", maxCallURL),
+	} {
+		if applyAt(d, at, serverChange(comms.SetCallURL, value)) == "" {
+			t.Errorf("%q was accepted", value)
+		}
+	}
+	applyAt(d, at, serverChange(comms.SetAccess, tokenCallURL+"unchecked"))
+	applyAt(d, at, serverChange(comms.SetTeamName, "Acme"))
+	for user, want := range map[string]string{"": "", "ada": valid} {
+		if got := d.ServerInfo(user).CallURL; got != want {
+			t.Errorf("%q: got %q, want %q", user, got, want)
+		}
+	}
+}

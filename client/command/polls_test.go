@@ -1,0 +1,73 @@
+package command
+
+import (
+	"fmt"
+	"regexp"
+	"testing"
+
+	"positivity-exchange/client/state"
+	"positivity-exchange/comms"
+	"positivity-exchange/comms/poll"
+)
+
+const lunchPoll = "📊 Poll: Lunch?\n1️⃣ Pizza\n2️⃣ Sushi"
+
+func TestPollPostsReadableText(t *testing.T) {
+	for typed, want := range map[string]string{
+		"/poll Lunch? | Pizza|Sushi |":        lunchPoll,
+		"/poll Lunch?\nPizza\n\nSushi | rice": lunchPoll + " | rice",
+		"/poll Lunch? | Pizza":                "",
+		"/poll | Pizza | Sushi | Soup":        "",
+	} {
+		p := &postRecorder{factRecorder: factRecorder{st: stateInRoom("go")}}
+		if ok := Run(p, typed); p.posted.Content != want || ok != (want != "") {
+			t.Errorf("%q: got %q, %t, want %q", typed, p.posted.Content, ok, want)
+		}
+	}
+}
+
+func TestVoteGoesToThePollThatTheUserSaw(t *testing.T) {
+	s := stateInRoom("go").Apply(textMessage("go", "bob", lunchPoll, 1)).Apply(textMessage("go", "bob", "hungry", 2))
+	s = s.Apply(textMessage("go", "bob", lunchPoll, 3)) // arrives while the user types
+	for typed, want := range map[string]string{
+		"/vote 2": "m.1+2⃣", "/vote #3 1": "m.3+1⃣", "/vote #2 1": "", "/vote 3": "", "/vote 0": "", "/vote": "",
+	} {
+		p := &factRecorder{st: s}
+		Run(p, resolved(t, s, typed, state.Sight{Newest: 2}).Line)
+		if p.fact.Key != want {
+			t.Errorf("%q: got %q (%s), want %q", typed, p.fact.Key, p.said, want)
+		}
+	}
+	s = s.Apply(changeRecord("bob", comms.DeletionOf(3), 4))
+	if got := resolved(t, s, "/vote 1", state.Sight{Newest: 3}); !got.IsRefused {
+		t.Errorf("after the poll's deletion, got %q, want a refusal", got.Line)
+	}
+}
+
+func TestPollNamesTheFirstVoters(t *testing.T) {
+	s := stateInRoom("go").Apply(textMessage("go", "bob", lunchPoll, 1))
+	for i := range uint64(40) {
+		s = s.Apply(reactionRecord(fmt.Sprint("u", i), comms.Reaction{Seq: 1, Emoji: poll.Emoji(1)}, i+2))
+	}
+	const want = "u0, u1, u2, u3, u4 and 35 more"
+	if _, got, _ := parseVote(s, "2"); got.Names != want {
+		t.Errorf("got %q, want %q", got.Names, want)
+	}
+}
+
+func TestCallPostsANewLinkEachTime(t *testing.T) {
+	p := &postRecorder{factRecorder: factRecorder{st: stateInRoom("go")}}
+	if Run(p, "/call") {
+		t.Error("/call succeeded without a template")
+	}
+	p.st.Server.CallURL = "https://meet.example.org/{id}"
+	if Run(p, "/call bob") {
+		t.Error("/call bob invited the whole room")
+	}
+	Run(p, "/call")
+	first := p.posted.Content
+	Run(p, "/call")
+	if first == p.posted.Content || !regexp.MustCompile(`\.org/[a-z2-7]{26,}$`).MatchString(first) {
+		t.Errorf("got %q and %q, want two random links", first, p.posted.Content)
+	}
+}
