@@ -1,7 +1,9 @@
 package app
 
 import (
+	"cmp"
 	"context"
+	"crypto/rand"
 	"errors"
 	"time"
 
@@ -11,6 +13,7 @@ import (
 	"positivity-exchange/membership"
 	"positivity-exchange/resources/ctxtime"
 	"positivity-exchange/shard/roomlog"
+	"positivity-exchange/shard/roomlog/sqlitelog"
 )
 
 // A cluster with files in S3 has three background tasks: renewing the claim that lets it delete from the bucket (see
@@ -30,7 +33,9 @@ func (c Config) WithBucket(log roomlog.Log, err error) (roomlog.Log, error) {
 	if err != nil {
 		return nil, errors.Join(err, log.Close())
 	}
-	roomlog.Tiered(log).Bucket = bucket
+	files := roomlog.Tiered(log)
+	files.Bucket = bucket
+	files.Place = cmp.Or(roomlog.ThisProcess().Kernel, rand.Text()) + "/" + cmp.Or(sqlitelog.DirID(c.Data), rand.Text())
 	return log, nil
 }
 

@@ -1,11 +1,13 @@
 package filestore
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -13,6 +15,10 @@ import (
 // therefore requires the folder's claim: a random value that the owner keeps replacing, and records in its Placement first.
 // A clone has only old values. One that was made a moment ago has the current value too, so a new process leaves the claim
 // alone until a running original would have replaced it.
+//
+// If the original is stopped, a clone looks like a reboot. Resuming a claim in a new place is therefore a possible fork: it
+// postpones deletions, and later claims name the resumed value. An original that returns recognizes that value, and voids
+// the claim for both.
 
 const (
 	// ClaimInterval is the time between two calls of KeepClaim.
@@ -21,6 +27,10 @@ const (
 	claimProbation = 4 * ClaimInterval
 	// keptClaims allows for delayed writes of the cluster's other processes.
 	keptClaims = 16
+	// forkDelay is how long the original has to return. A server that reboots daily must still get to delete.
+	forkDelay             = 12 * time.Hour
+	keptForks, keptPlaces = 8, 16
+	voidClaim             = "void"
 )
 
 var (
@@ -28,6 +38,10 @@ var (
 	ErrStaleClaim = errors.New("another cluster has claimed the files in the S3 bucket, so this one deletes none of them")
 	// ErrClaimPending means that this process has started too recently to rely on the claim.
 	ErrClaimPending = fmt.Errorf("%w yet: px is checking that no other cluster uses it", ErrBucket)
+	// ErrPossibleClone means that forkDelay has not passed.
+	ErrPossibleClone = fmt.Errorf("%w for deletions until 12 hours after a reboot or a move of the whole cluster: "+
+		"wait, or run px files claim if this is the production cluster", ErrBucket)
+	errForked = fmt.Errorf("%w", ErrStaleClaim) // The other cluster has resumed a claim of this one.
 )
 
 // sighting is a claim that this process has read.
@@ -53,16 +67,28 @@ func (t *Tiered) checkClaim(ctx context.Context, v view) (string, view, error) {
 	if err != nil {
 		return "", v, err
 	}
+	claim, forks, _ := strings.Cut(claim, " ")
+	isOwn := func(claim string) bool { return v.Claimant == t.Identity() && slices.Contains(v.Claims, claim) }
 	t.firstClaim.CompareAndSwap(nil, &sighting{claim, time.Now()})
 	switch first := t.firstClaim.Load(); {
 	case v.folder == nil:
 		err = ErrConflict
-	case v.Claimant != t.Identity() || !slices.Contains(v.Claims, claim):
+	case !isOwn(claim) && slices.ContainsFunc(strings.Fields(forks), isOwn):
+		err = errForked
+	case !isOwn(claim):
 		err = ErrStaleClaim
 	case claim == first.claim && time.Since(first.at) < claimProbation:
 		err = ErrClaimPending
+	case claim == first.claim && !slices.Contains(v.Places, t.Place): // KeepClaim saves this.
+		v.Forks, v.Forked = appendRecent(v.Forks, claim, keptForks), time.Now()
 	}
 	return claim, v, err
+}
+
+// appendRecent makes value the last of at most limit distinct values.
+func appendRecent(values []string, value string, limit int) []string {
+	values = slices.DeleteFunc(values, func(old string) bool { return old == value })
+	return append(values[max(len(values)-limit+1, 0):], value)
 }
 
 // deleteFromFolder is the only function that deletes from a bucket.
@@ -71,11 +97,11 @@ func (t *Tiered) deleteFromFolder(ctx context.Context, v view, key Key) error {
 	if errors.Is(err, ErrNotFound) {
 		return nil
 	}
-	if err == nil {
-		_, _, err = t.checkClaim(ctx, v)
-	}
 	if err != nil {
 		return err
+	}
+	if _, now, err := t.checkClaim(ctx, v); err != nil || time.Since(now.Forked) < forkDelay {
+		return cmp.Or(err, ErrPossibleClone)
 	}
 	return v.folder.Delete(ctx, key)
 }
@@ -91,24 +117,28 @@ func (t *Tiered) KeepClaim(ctx context.Context) error {
 		return nil
 	}
 	claim, v, err := t.checkClaim(ctx, v)
+	if errors.Is(err, errForked) {
+		return errors.Join(err, v.folder.SetClaim(ctx, voidClaim))
+	}
 	if err != nil {
 		return err
 	}
-	last := t.lastClaim.Load()
-	if last == nil || last.claim != claim {
+	last := t.lastClaim.Load() // Each process advances the claim once, to record its place.
+	if last != nil && last.claim != claim {
 		t.lastClaim.Store(&sighting{claim, time.Now()})
 		return nil
 	}
-	if time.Since(last.at) < ClaimInterval/2 {
+	if last != nil && time.Since(last.at) < ClaimInterval/2 {
 		return nil
 	}
 	next := rand.Text()
+	v.Places = appendRecent(v.Places, t.Place, keptPlaces)
 	v.Claims = append(v.Claims[max(len(v.Claims)-keptClaims, 0):], claim, next) // The write of next may fail.
 	if err := t.Embedded.SetPlacement(ctx, v.Placement, v.revision); err != nil {
 		return err
 	}
 	t.lastClaim.Store(&sighting{next, time.Now()})
-	return v.folder.SetClaim(ctx, next)
+	return v.folder.SetClaim(ctx, next+" "+strings.Join(v.Forks, " "))
 }
 
 // TakeClaim makes this cluster the owner of its folder. The former owner's claim becomes stale.
@@ -123,6 +153,7 @@ func (t *Tiered) TakeClaim(ctx context.Context) error {
 
 func (t *Tiered) claimAnew(ctx context.Context, v *view) error {
 	v.Claimant, v.Claims = t.Identity(), []string{rand.Text()}
+	v.Places, v.Forks, v.Forked = appendRecent(v.Places, t.Place, keptPlaces), nil, time.Time{}
 	t.firstClaim.Store(&sighting{})
 	return v.folder.SetClaim(ctx, v.Claims[0])
 }

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"positivity-exchange/resources/atomicfile"
 	"positivity-exchange/resources/checksum"
@@ -36,6 +37,10 @@ type Placement struct {
 	Settled  Tier     `json:"settled,omitempty"`  // equals Target once no move in the other direction can still delete a file
 	Claimant string   `json:"claimant,omitempty"` // the identity of the storage that has claimed the folder
 	Claims   []string `json:"claims,omitempty"`   // the values that this cluster may have written as the folder's claim
+
+	Places []string  `json:"places,omitempty"` // the Tiered.Place of the processes that have recently advanced the claim
+	Forks  []string  `json:"forks,omitempty"`  // the claims that were resumed in a new place
+	Forked time.Time `json:"forked,omitzero"`  // when that last happened
 }
 
 // ErrConflict means that another process has changed the Placement.

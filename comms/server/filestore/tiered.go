@@ -37,6 +37,7 @@ type Tiered struct {
 	Embedded Embedded
 	Identity func() string // of the cluster's storage
 	Bucket   Bucket        // nil if none is configured; must be set before the first call
+	Place    string        // differs in any copy of the storage, but usually survives a restart; set with Bucket
 
 	firstClaim, lastClaim atomic.Pointer[sighting] // see claim.go
 	bucketBytes           atomic.Int64             // see MeasureBucket

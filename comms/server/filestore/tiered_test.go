@@ -52,7 +52,7 @@ func newTiered(t *testing.T) *filestore.Tiered {
 func cloneOf(t *testing.T, original *filestore.Tiered, identity string) *filestore.Tiered {
 	dir := filestore.Dir{Path: t.TempDir()}
 	expect(t, os.CopyFS(dir.Path, os.DirFS(original.Embedded.(filestore.Dir).Path)), nil)
-	return &filestore.Tiered{Embedded: dir, Bucket: original.Bucket, Identity: func() string { return identity }}
+	return &filestore.Tiered{Embedded: dir, Bucket: original.Bucket, Place: dir.Path, Identity: func() string { return identity }}
 }
 
 func beginMove(t *testing.T, s *filestore.Tiered, target filestore.Tier) *filestore.Move {
@@ -104,10 +104,64 @@ func TestCloneDeletesNothingUntilItTakesTheClaim(t *testing.T) {
 	})
 }
 
+// restarted returns a new process on the same storage.
+func restarted(s *filestore.Tiered, place string) *filestore.Tiered {
+	return &filestore.Tiered{Embedded: s.Embedded, Bucket: s.Bucket, Identity: s.Identity, Place: place}
+}
+
+// keepClaims runs processes for longer than their probation, and returns the last result.
+func keepClaims(t *testing.T, processes ...*filestore.Tiered) (err error) {
+	for range 6 {
+		for _, s := range processes {
+			err = s.KeepClaim(t.Context())
+		}
+		time.Sleep(filestore.ClaimInterval)
+	}
+	return err
+}
+
+func TestCloneOfAStoppedClusterDeletesNothing(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx, production := t.Context(), newTiered(t)
+		beginMove(t, production, filestore.TierS3)
+		clone, key := cloneOf(t, production, "production"), upload(t, production)
+		for _, place := range []string{"first boot", "first boot", "second boot"} {
+			clone = restarted(clone, place)
+			expect(t, keepClaims(t, clone), nil)
+			expect(t, clone.Delete(ctx, key), filestore.ErrPossibleClone)
+		}
+		production = restarted(production, "rebooted")
+		expect(t, keepClaims(t, clone, production), filestore.ErrStaleClaim)
+		time.Sleep(24 * time.Hour)
+		expect(t, clone.Delete(ctx, key), filestore.ErrStaleClaim)
+		expect(t, production.TakeClaim(ctx), nil)
+		expect(t, keepClaims(t, production, clone), filestore.ErrStaleClaim)
+		expect(t, production.Delete(ctx, key), nil)
+	})
+}
+
+func TestOnlyARebootOfAllMachinesPostponesDeletions(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx, first := t.Context(), newTiered(t)
+		beginMove(t, first, filestore.TierS3)
+		outdated := cloneOf(t, first, "production")
+		expect(t, keepClaims(t, first, restarted(first, "replacement")), nil)
+		s := restarted(first, "replacement")
+		expect(t, keepClaims(t, s), nil)
+		expect(t, s.Delete(ctx, upload(t, s)), nil)
+		s = restarted(s, "rebooted")
+		expect(t, keepClaims(t, outdated, s), nil)
+		expect(t, s.Delete(ctx, upload(t, s)), filestore.ErrPossibleClone)
+		time.Sleep(12 * time.Hour)
+		expect(t, s.Delete(ctx, upload(t, s)), nil)
+	})
+}
+
 func TestMigratedStorageKeepsTheClaim(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		before := newTiered(t)
 		after := cloneOf(t, before, "replicated")
+		after.Place = before.Place
 		beginMove(t, before, filestore.TierS3)
 		key := upload(t, before)
 		expect(t, before.HandOver(t.Context(), after), nil)

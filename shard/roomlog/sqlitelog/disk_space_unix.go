@@ -3,6 +3,7 @@
 package sqlitelog
 
 import (
+	"fmt"
 	"path/filepath"
 
 	"golang.org/x/sys/unix"
@@ -23,4 +24,13 @@ func isMountPoint(dir string) bool {
 	dir, err := filepath.EvalSymlinks(dir)
 	var here, above unix.Stat_t
 	return err == nil && unix.Stat(dir, &here) == nil && unix.Stat(filepath.Dir(dir), &above) == nil && here.Dev != above.Dev
+}
+
+// DirID distinguishes a directory from its copies and snapshots on the same running host. It is empty if unknown.
+func DirID(dir string) string {
+	var st unix.Stat_t
+	if unix.Stat(dir, &st) != nil {
+		return ""
+	}
+	return fmt.Sprint(st.Dev, "-", st.Ino)
 }
