@@ -63,7 +63,8 @@ type JoinRequest struct {
 	Replaces string   `json:"replaces,omitempty"`
 	Settings Settings `json:"settings,omitempty"` // for Enroll: those that the machine will not inherit
 
-	MaxReplicas int `json:"max_replicas,omitempty"` // of the machine's release; 0 up to 0.7.0
+	MaxReplicas int    `json:"max_replicas,omitempty"` // of the machine's release; 0 up to 0.7.0
+	DiskFree    uint64 `json:"disk_free,omitempty"`    // 0 if unknown
 }
 
 // Enrollment is the reply to Enroll.

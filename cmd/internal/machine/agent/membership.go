@@ -35,7 +35,7 @@ func (a *Agent) checkJoin(ctx context.Context, req machine.JoinRequest) error {
 	if most := roster.Replication.Most(); most > max(req.MaxReplicas, quorum.Default) {
 		return machine.Reject(fmt.Errorf("the cluster keeps %d replicas, which this release of px does not support: upgrade px", most))
 	}
-	if err := roster.CheckJoin(req.Member, req.Replaces); err != nil {
+	if err := cmp.Or(roster.CheckJoin(req.Member, req.Replaces), a.checkReplacementFits(req)); err != nil {
 		return machine.Reject(err)
 	}
 	if old, ok := roster.Find(req.Replaces); ok && isRunning(ctx, a.client, old) {

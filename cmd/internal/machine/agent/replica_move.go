@@ -3,7 +3,9 @@ package agent
 import (
 	"fmt"
 	"slices"
+	"strings"
 
+	"positivity-exchange/cmd/internal/machine"
 	"positivity-exchange/cmd/internal/machine/store"
 	"positivity-exchange/comms"
 )
@@ -21,13 +23,32 @@ func (a *Agent) storeRoom() store.DiskRoom {
 	return room
 }
 
-// checkCanLeave returns an error if a leaving machine has a replica that no other machine has space for.
-func checkCanLeave(streams []store.Stream, staying, leaving []string) error {
+// checkCanLeave returns an error if a leaving machine has a replica that cannot move for lack of space.
+func checkCanLeave(streams []store.Stream, staying, leaving []string, room store.DiskRoom) error {
 	move, ok := store.NextMove(streams, staying, leaving, nil)
 	if !ok || !slices.Contains(leaving, move.From) {
 		return nil
 	}
 	i := slices.IndexFunc(streams, func(s store.Stream) bool { return s.Name == move.Stream })
-	return fmt.Errorf("cannot remove machine %s, because no other machine has space for its replica of %s (%s): "+
-		"free space on machine %s, or add a machine", move.From, move.Stream, comms.FormatSize(streams[i].Bytes), move.To)
+	return fmt.Errorf("cannot remove machine %s, because its replica of %s (%s) does not fit on machine %s: "+
+		"free space there, or replace that machine with a larger one", move.From, move.Stream,
+		comms.FormatSize(streams[i].Bytes), strings.Join(room.TooSmall(streams[i], staying), " or "))
+}
+
+// checkReplacementFits returns an error if a machine would get a replica of every stream, and lacks the space.
+func (a *Agent) checkReplacementFits(req machine.JoinRequest) error {
+	s, roster := a.store.Load(), a.roster()
+	getsAll := req.Replaces != "" && !req.Member.NoStore && len(roster.Stores()) <= roster.Replication.Wanted()
+	if s == nil || !getsAll || req.DiskFree == 0 {
+		return nil
+	}
+	var needed int64
+	for _, stream := range s.LocalStreams() {
+		needed += stream.Bytes
+	}
+	if free := int64(req.DiskFree); free < needed {
+		return fmt.Errorf("cannot replace machine %s: its replicas require %s, but only %s are free here: use a larger disk",
+			req.Replaces, comms.FormatSize(needed), comms.FormatSize(free))
+	}
+	return nil
 }

@@ -125,9 +125,14 @@ func (a *Agent) balance(ctx context.Context, s *store.Store, routes map[string][
 			staying = append(staying, m.Name)
 		}
 	}
-	move, ok := store.NextMove(streams, staying, leaving, a.storeRoom())
+	room := a.storeRoom()
+	if stream, from, ok := store.NextDrop(streams, slices.Collect(maps.Keys(routes)), leaving, room); ok {
+		a.logger.Info("deleting a replica if three others are complete", "stream", stream.Name, "machine", from)
+		return true, s.Drop(ctx, stream, from)
+	}
+	move, ok := store.NextMove(streams, staying, leaving, room)
 	if !ok {
-		return !healthy && len(routes) == len(roster.Stores()), checkCanLeave(streams, staying, leaving)
+		return !healthy && len(routes) == len(roster.Stores()), checkCanLeave(streams, staying, leaving, room)
 	}
 	if move.Leadership {
 		a.logger.Info("moving a leader", "stream", move.Stream, "from", move.From, "to", move.To)

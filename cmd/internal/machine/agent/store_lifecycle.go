@@ -68,7 +68,8 @@ func (a *Agent) runStore(ctx context.Context) error {
 			}
 			return err
 		}
-		failures.Observe(errors.Join(s.RefreshRoutes(), revoked.check(a, s), a.enforceIsolation(s)))
+		isLeaving := a.Self().Stage == machine.Leaving
+		failures.Observe(errors.Join(s.RefreshRoutes(), s.SetLeaving(isLeaving), revoked.check(a, s), a.enforceIsolation(s)))
 		select {
 		case <-ctx.Done():
 			return nil

@@ -54,7 +54,7 @@ func (s *Store) LocalStreams() (streams []Stream) {
 }
 
 func newStream(name string, replicas int, state server.StreamState, info *server.ClusterInfo) Stream {
-	stream := Stream{Name: name, Replicas: replicas, Bytes: int64(state.Bytes), Lags: map[string]uint64{}}
+	stream := Stream{Name: name, Replicas: replicas, Bytes: int64(state.Bytes), Last: state.LastSeq, Lags: map[string]uint64{}}
 	messageSize := state.Bytes / max(state.Msgs, 1)
 	if info == nil {
 		return stream
@@ -137,6 +137,9 @@ func (s *Store) RemoveVoter(ctx context.Context, m machine.Member) error {
 func (s *Store) Apply(ctx context.Context, m Move) error {
 	if m.Leadership {
 		return request(ctx, s.rooms, fmt.Sprintf(server.JSApiStreamLeaderStepDownT, m.Stream), stepDown(m.To), &server.ApiResponse{})
+	}
+	if m.Spare {
+		return s.Resize(ctx, m.Stream, withSpare)
 	}
 	move := server.JSApiMetaServerStreamMoveRequest{Server: m.From, Tags: []string{m.To}}
 	return request(ctx, s.system, fmt.Sprintf(server.JSApiServerStreamMoveT, roomsAccount, m.Stream), move, &server.ApiResponse{})

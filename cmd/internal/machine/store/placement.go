@@ -16,7 +16,8 @@ type Stream struct {
 	Replicas  int    // the configured number
 	Voters    quorum.Voters
 	Bytes     int64
-	Changing  bool // NATS is adding, moving or removing replicas
+	Last      uint64 // the newest stream sequence
+	Changing  bool   // NATS is adding, moving or removing replicas
 	Followers []string
 	Current   []string          // the holders that respond and have caught up, including the leader
 	Behind    []string          // the followers that lack some of the leader's entries or messages
@@ -34,8 +35,8 @@ func (s Stream) Holders() []string {
 	return append(slices.Clone(s.Followers), s.Leader)
 }
 
-// hasUploads reports whether the stream stores uploaded files. It then moves only off a leaving store: NATS can delete the
-// old replica before the new one is complete, and this copy can take hours without adding any capacity.
+// hasUploads reports whether the stream stores uploaded files. It then moves only off a leaving store,
+// because the copy can take hours without adding any capacity.
 func (s Stream) hasUploads() bool {
 	return strings.HasSuffix(s.Name, uploadsSuffix) && s.Bytes > maxLagBytes
 }
@@ -60,6 +61,7 @@ func (s Stream) successors(stores []string) []string {
 type Move struct {
 	Stream, From, To string
 	Leadership       bool
+	Spare            bool // only add a replica, on To or an equally empty store; NextDrop completes the move
 }
 
 // DiskRoom has the bytes that each store can still use. A store without an entry does not report that.
@@ -69,6 +71,16 @@ type DiskRoom map[string]int64
 func (r DiskRoom) Fits(s Stream, store string) bool {
 	room, isKnown := r[store]
 	return !isKnown || room > s.Bytes+s.Bytes/4
+}
+
+// TooSmall returns those of stores that have neither a replica nor the space for one.
+func (r DiskRoom) TooSmall(s Stream, stores []string) (small []string) {
+	for _, name := range stores {
+		if !slices.Contains(s.Holders(), name) && !r.Fits(s, name) {
+			small = append(small, name)
+		}
+	}
+	return small
 }
 
 // Count returns the number of replicas and of leaders on each store.
@@ -108,7 +120,8 @@ func NextMove(streams []Stream, stores, leaving []string, room DiskRoom) (Move, 
 			if !slices.Contains(leaving, from) && replicas[from] <= replicas[to]+1 {
 				break
 			}
-			if move, ok := replicaMove(movable, from, to, room); ok {
+			rivals := slices.DeleteFunc(slices.Clone(stores), func(name string) bool { return replicas[name] > replicas[to] })
+			if move, ok := replicaMove(movable, from, to, rivals, room); ok {
 				return move, true
 			}
 		}
@@ -123,7 +136,7 @@ func NextResize(streams []Stream, wanted int) (name string, ok bool) {
 	allHealthy := !slices.ContainsFunc(streams, func(s Stream) bool { return !s.Healthy })
 	for _, s := range streams {
 		mayGrow := s.Replicas < wanted && allHealthy
-		mayShrink := s.Replicas > wanted && len(s.Current) >= wanted && !s.Unnoticed
+		mayShrink := s.Replicas > max(wanted, withSpare) && len(s.Current) >= wanted && !s.Unnoticed
 		if mayGrow || mayShrink {
 			return s.Name, true
 		}
@@ -156,11 +169,14 @@ func leaderMove(streams []Stream, stores []string, leaders map[string]int) (move
 }
 
 // replicaMove finds a stream that can move from one store to another. It prefers one that from does not lead, so that
-// no room waits for an election.
-func replicaMove(streams []Stream, from, to string, room DiskRoom) (move Move, ok bool) {
+// no room waits for an election. NATS may put a spare replica on any of the rivals instead.
+func replicaMove(streams []Stream, from, to string, rivals []string, room DiskRoom) (move Move, ok bool) {
 	for _, s := range streams {
+		if s.needsSpare() && room.TooSmall(s, rivals) != nil {
+			continue
+		}
 		if holders := s.Holders(); slices.Contains(holders, from) && !slices.Contains(holders, to) && room.Fits(s, to) {
-			if move, ok = (Move{Stream: s.Name, From: from, To: to}), true; s.Leader != from {
+			if move, ok = (Move{Stream: s.Name, From: from, To: to, Spare: s.needsSpare()}), true; s.Leader != from {
 				break
 			}
 		}

@@ -58,6 +58,9 @@ func (s *Store) serverOptions() *server.Options {
 			PingInterval: routePingInterval, MaxPingsOut: routeMaxPingsOut,
 		},
 	}
+	if s.isLeaving {
+		o.Tags = append(o.Tags, "!jetstream") // NATS then places no replicas here.
+	}
 	for _, addr := range s.routes { // A server without data derives its majority from the number of routes.
 		o.Routes = append(o.Routes, &url.URL{Scheme: "nats", Host: addr})
 	}

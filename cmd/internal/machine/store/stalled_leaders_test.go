@@ -71,18 +71,20 @@ func TestBalancingAvoidsAStalledLeaderForAWhile(t *testing.T) {
 	}
 }
 
-// startThreeStores starts connected servers without TLS, and returns them by name.
-func startThreeStores(t *testing.T) map[string]*Store {
+func startThreeStores(t *testing.T) map[string]*Store { return startStores(t, threeNames) }
+
+// startStores starts connected servers without TLS, and returns them by name.
+func startStores(t *testing.T, names []string) map[string]*Store {
 	t.Helper()
 	testlevel.System(t)
 	stores := map[string]*Store{}
 	var ports []int
 	var routes []*url.URL
-	for i := range threeNames {
+	for i := range names {
 		ports = append(ports, testport.Reserve(t))
 		routes = append(routes, &url.URL{Scheme: "nats", Host: fmt.Sprint("127.0.0.1:", ports[i])})
 	}
-	for i, name := range threeNames {
+	for i, name := range names {
 		s := &Store{log: &serverLog{logger: slog.New(slog.DiscardHandler)}}
 		s.opts = Options{Dir: t.TempDir(), Self: machine.Member{Name: name, Addr: "127.0.0.1:1"}}
 		options := s.serverOptions()

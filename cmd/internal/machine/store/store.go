@@ -36,8 +36,8 @@ type Options struct {
 	IsUnchecked func(name string) bool
 }
 
-// Store is a running NATS server. It is safe for concurrent use, except that RefreshRoutes, CloseRoutesExcept
-// and Close require one caller.
+// Store is a running NATS server. It is safe for concurrent use, except that RefreshRoutes, CloseRoutesExcept,
+// SetLeaving and Close require one caller.
 type Store struct {
 	opts                Options
 	clientTLS, routeTLS *tls.Config
@@ -45,6 +45,7 @@ type Store struct {
 	server              *server.Server
 	rooms, system       *nats.Conn // in-process connections to the two accounts
 	routes              []string   // route addresses of all stores, including this one
+	isLeaving           bool
 
 	isolated atomic.Pointer[[]string] // see SetIsolated
 }
@@ -150,6 +151,15 @@ func (s *Store) RefreshRoutes() error {
 		s.routes = before
 	}
 	return err
+}
+
+// SetLeaving keeps NATS from choosing a leaving store, which soon is the emptiest, for another store's replicas.
+func (s *Store) SetLeaving(isLeaving bool) error {
+	if s.isLeaving == isLeaving {
+		return nil
+	}
+	s.isLeaving = isLeaving
+	return s.reload(s.serverOptions())
 }
 
 // Close hands over everything that this store leads, and stops the server. NATS also steps down when it stops, but
