@@ -34,7 +34,7 @@ func TestLongWebAdministration(t *testing.T) {
 func administerInBrowser(t *testing.T, c *cluster, p *tab, users map[string]*client.Session, check func(string, ...func())) string {
 	c.withSecret(t, "access", "--yes", "--recovery", "operators")
 	submit := func(form, text string) {
-		p.click("dialog form[data-text^='"+form+"'] input", "")
+		p.click("dialog :is(form[data-text^='"+form+"'], [data-command='"+form+"']) input", "")
 		p.eval("document.activeElement.select()")
 		p.say(text)
 	}

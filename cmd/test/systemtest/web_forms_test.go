@@ -18,7 +18,8 @@ func (p *tab) fill(command, text string) {
 func TestLongWebFormsPollsAndCalls(t *testing.T) {
 	testlevel.Long(t)
 	t.Parallel()
-	c := startTeam(t, t.TempDir(), []string{"s1"})
+	axe, c := loadAxe(t), startCluster(t)
+	t.Cleanup(c.kill)
 	ada := startChromium(t).signUp(startWeb(t, c.dir, c.router).addr("url"), "ada")
 	c.withSecret(t, "operator add", "ada")
 	ada.eval(axe + ";0; window.confirm = () => true; ''")
@@ -40,7 +41,7 @@ func TestLongWebFormsPollsAndCalls(t *testing.T) {
 	ada.say("/status lunch for 30m")
 	ada.click("#me", "")
 	ada.await("$('.old-end')")
-	ada.click("[data-panel=edit-profile]", "")
+	ada.click("dialog [data-panel=edit-profile]", "")
 	ada.fill("/profile name", "bob")
 	ada.fill("/profile job", "Designer")
 	ada.fill("/status", "At home")

@@ -70,22 +70,26 @@ func (f *Frame) EmojiText(emoji string) string {
 // pollRows lays out a poll's answers, followed by how to vote. It writes their numbers as digits, because terminals
 // disagree about the width of keycap emoji.
 func (f *Frame) pollRows(l state.Line, answers []state.PollAnswer, width int) (rows [][]canvas.Cell) {
-	widest := 0
-	for _, a := range answers {
-		widest = max(widest, canvas.TextWidth(a.Text))
-	}
 	for i, a := range answers {
 		box, style := "[ ]", f.Theme.Plain
 		if a.Mine {
 			box, style = "[x]", f.Theme.Bold
 		}
-		padding := strings.Repeat(" ", max(0, min(widest, width/2)-canvas.TextWidth(a.Text)))
-		text := fmt.Sprintf("%s %*d. %s%s  ", box, len(fmt.Sprint(len(answers))), i+1, a.Text, padding)
+		label := fmt.Sprintf("%s %d. ", box, i+1)
+		space := max(1, width-len(label))
+		text := f.Theme.Literal(a.Text, style, l.Seq, f.State.Search)
 		votes := canvas.PlainCells(textio.JoinParts(state.Plural(a.Votes, "vote"), a.Names), f.Theme.Dim)
-		rows = append(rows, canvas.WrapCells(slices.Concat(f.Theme.Literal(text, style, l.Seq, f.State.Search), votes), width)...)
+		wrapped := canvas.WrapCells(slices.Concat(text, canvas.PlainCells("  ", style), votes), space)
+		if len(wrapped) > 1 {
+			wrapped = append(canvas.WrapCells(text, space), canvas.ShortenCells(votes, space))
+		}
+		for _, cells := range wrapped {
+			rows = append(rows, slices.Concat(canvas.PlainCells(label, style), cells))
+			label = strings.Repeat(" ", len(label))
+		}
 	}
 	if answers != nil && l.Seq != 0 && !f.State.Current().Archived {
-		hint := fmt.Sprintf("/vote #%d 1 votes for the first answer", l.Seq)
+		hint := fmt.Sprintf("to choose answer 1: /vote #%d 1", l.Seq)
 		rows = append(rows, canvas.PlainCells(canvas.Shorten(hint, width), f.Theme.Dim))
 	}
 	return rows
