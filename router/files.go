@@ -194,7 +194,7 @@ func (c *conn) getFile(command comms.GetFile, tag string) {
 	}
 }
 
-func (c *conn) streamFile(command comms.GetFile, tag string) error {
+func (c *conn) streamFile(command comms.GetFile, tag string) (err error) {
 	if !c.helloDone {
 		return errHelloFirst
 	}
@@ -220,6 +220,11 @@ func (c *conn) streamFile(command comms.GetFile, tag string) error {
 		return err
 	}
 	defer stored.Close()
+	defer func() {
+		if errors.Is(err, errFileDamaged) || errors.Is(err, errFileAltered) {
+			c.router.logger.Error("a stored file is truncated or altered; restore it with px import --files DIR", "file", key.Hash)
+		}
+	}()
 	var content io.ReadSeeker = stored
 	if command.Offset > 0 || command.Length > 0 {
 		if content, err = c.checkParts(stored, file); err != nil {
@@ -241,7 +246,6 @@ func (c *conn) streamFile(command comms.GetFile, tag string) error {
 		chunk := line[:len(line)+int(size)]
 		_, err := io.ReadFull(content, chunk[len(line):])
 		if err == io.EOF || err == io.ErrUnexpectedEOF { // A wrapped EOF is a lost connection to storage.
-			c.router.logger.Error("a stored file is truncated; restore it with px import --files DIR", "file", key.Hash)
 			return errFileDamaged
 		}
 		if err != nil {
@@ -349,6 +353,8 @@ func (c *conn) transferError(err error) comms.Error {
 		refusal = &comms.Error{Code: comms.CodeShutdown, Message: "the connection is closing"}
 	case errors.Is(err, filestore.ErrNotFound):
 		refusal = errFileGone
+	case errors.Is(err, filestore.ErrNoFolder): // Clients would retry CodeStorage. px status has the fault.
+		refusal = &comms.Error{Code: comms.CodeNotAllowed, Message: "the chat server " + err.Error()}
 	case errors.Is(err, filestore.ErrBucket):
 		c.router.logger.Warn("a file transfer failed", "err", err)
 		refusal = &comms.Error{Code: comms.CodeStorage, Message: "the chat server " + err.Error() + "; try again later", Retry: 2000}

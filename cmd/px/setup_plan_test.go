@@ -29,7 +29,10 @@ func setupScenarios() []setupScenario {
 		{name: "grow", config: "SHARD_OPTIONS='--retention 9d'", flags: "--machine 10.0.0.1", prepare: serve},
 		{name: "token", flags: "--machine 10.0.0.1", prepare: func(h *fakeHost) { h.serve(secureFlags + " --machine 10.0.0.1") }},
 		{name: "token-in-cluster", flags: "--machine 10.0.0.1", prepare: (*fakeHost).replicate},
-		{name: "join", flags: "--join TOKEN", prepare: func(h *fakeHost) { h.offer.ClientSecret = "hush" }},
+		{name: "join", flags: "--join TOKEN", prepare: func(h *fakeHost) {
+			h.offer.ClientSecret, h.offer.S3Secret = "hush", "key"
+			h.offer.Variables["PX_S3_URL"], h.offer.Variables["PX_S3_ACCESS_KEY"] = "https://s3.example/chat", "id"
+		}},
 		{name: "replace", flags: "--join TOKEN --replaces m3"},
 		{name: "recover", flags: "--recover", prepare: (*fakeHost).replicate},
 		{name: "restore", flags: "--restore BACKUP", prepare: func(h *fakeHost) {

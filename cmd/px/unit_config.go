@@ -48,7 +48,11 @@ func environmentConfig(app *cli.App) setup.Config {
 // sharedSetup returns the part of a running machine's configuration that px setup --join copies.
 func sharedSetup(config setup.Config) (machine.Setup, error) {
 	secret, err := readClientSecret(config.Flag("web", setup.ClientSecretFlag))
-	return machine.Setup{Variables: config.Shared(), ClientSecret: secret}, err
+	s3Secret := []byte(config.Values[s3SecretVariable])
+	if path := config.Flag("up", "s3-secret-key-file"); path != "" && err == nil {
+		s3Secret, err = os.ReadFile(path)
+	}
+	return machine.Setup{Variables: config.Shared(), ClientSecret: secret, S3Secret: strings.TrimSpace(string(s3Secret))}, err
 }
 
 // localRouter describes the router that the units of this host run.

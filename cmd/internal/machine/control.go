@@ -80,6 +80,7 @@ type Enrollment struct {
 type Setup struct {
 	Variables    map[string]string `json:"variables"`               // lines of the configuration file
 	ClientSecret string            `json:"client_secret,omitempty"` // for single sign-on
+	S3Secret     string            `json:"s3_secret,omitempty"`
 }
 
 // Report is what machines regularly tell each other.

@@ -38,6 +38,8 @@ var (
 	ErrStaleClaim = errors.New("another cluster has claimed the files in the S3 bucket, so this one deletes none of them")
 	// ErrClaimPending means that this process has started too recently to rely on the claim.
 	ErrClaimPending = fmt.Errorf("%w yet: px is checking that no other cluster uses it", ErrBucket)
+	// ErrNoFolder means that the bucket responds, but is not the cluster's. A retry does not help.
+	ErrNoFolder = fmt.Errorf("%w: it lacks the object", ErrBucket)
 	// ErrPossibleClone means that forkDelay has not passed.
 	ErrPossibleClone = fmt.Errorf("%w for deletions until 12 hours after a reboot or a move of the whole cluster: "+
 		"wait, or run px files claim if this is the production cluster", ErrBucket)
@@ -53,7 +55,7 @@ type sighting struct {
 func (v view) readClaim(ctx context.Context) (string, error) {
 	claim, err := v.folder.Claim(ctx)
 	if errors.Is(err, ErrNotFound) {
-		return "", fmt.Errorf("%w: it lacks the object %s/claim.txt, so --s3-url may be wrong", ErrBucket, v.Folder)
+		return "", fmt.Errorf("%w %s/claim.txt, so --s3-url may be wrong", ErrNoFolder, v.Folder)
 	}
 	return claim, err
 }

@@ -80,7 +80,7 @@ func TestWrongBucketDoesNotLookLikeLostFiles(t *testing.T) {
 	key := upload(t, s)
 	s.Bucket = newTiered(t).Bucket
 	_, err := s.Open(t.Context(), key)
-	expect(t, err, filestore.ErrBucket)
+	expect(t, err, filestore.ErrNoFolder)
 }
 
 func TestCloneDeletesNothingUntilItTakesTheClaim(t *testing.T) {

@@ -17,11 +17,13 @@ const (
 	ClientSecretFlag = "oidc-client-secret-file"
 	// joinedClientSecret is where px setup --join stores that secret.
 	joinedClientSecret = "/etc/px/oidc-client-secret"
+	joinedS3Secret     = "/etc/px/s3-secret-key"
 )
 
 // sharedVariables returns the names of the variables that px setup --join copies.
 func (c Config) sharedVariables() []string {
-	names := []string{"WEB_OPTIONS", "PX_WEB_URL", "PX_OLD_URL", webPush, "PX_WEBHOOK_URL", "PX_MAX_SESSIONS"}
+	names := []string{"WEB_OPTIONS", "PX_WEB_URL", "PX_OLD_URL", webPush, "PX_WEBHOOK_URL", "PX_MAX_SESSIONS",
+		"PX_S3_URL", "PX_S3_REGION", "PX_S3_ACCESS_KEY"}
 	for _, flag := range c.Commands.Command("web").Flags {
 		name := flag.Names()[0]
 		isSignOn := strings.HasPrefix(name, "oidc-") && name != ClientSecretFlag
@@ -69,6 +71,10 @@ func (p *planner) planJoin() error {
 		if p.config.web(ClientSecretFlag) == "" {
 			p.config.Values[cmdline.EnvName(ClientSecretFlag)] = joinedClientSecret
 		}
+	}
+	if offer.S3Secret != "" && p.config.Values["PX_S3_SECRET_KEY"]+p.config.Flag("up", "s3-secret-key-file") == "" {
+		p.add(InstallSecret, joinedS3Secret, offer.S3Secret+"\n")
+		p.config.Values["PX_S3_SECRET_KEY_FILE"] = joinedS3Secret
 	}
 	p.startUnits(p.save(true) || p.Machine == nil)
 	p.awaitCertificate()
