@@ -178,10 +178,19 @@ func TestLongFirstFileIsStoredWhileAMachineIsDown(t *testing.T) {
 		t.Logf("machine %s has stopped: %v", m.Self().Name, m.stop())
 	}
 	startMachine(t, machines[1].cfg.Data, Options{})
-	streams, err := startMachine(t, machines[0].cfg.Data, Options{}).awaitStreams(t.Context())
+	first := startMachine(t, machines[0].cfg.Data, Options{})
+	streams, err := first.awaitStreams(t.Context())
 	must(t, err)
 	defer streams.Close()
 	must(t, roomlog.Files(streams).Put(t.Context(), filestore.KeyOf("general", "ada", "1", ""), 5, strings.NewReader("hello")))
+
+	free := freeSpaceFor(t.TempDir() + "/not/created")
+	for diskFree, fits := range map[uint64]bool{free: true, min(free, 1): false} {
+		err := first.checkReplacementFits(machine.JoinRequest{Replaces: machines[2].Self().Name, DiskFree: diskFree})
+		if (err == nil) != fits {
+			t.Errorf("a replacement with %d free bytes: got %v", diskFree, err)
+		}
+	}
 }
 
 // TestStoresAcceptOnlyTheCurrentSecret also checks that a rotation closes the connections of a process that has only

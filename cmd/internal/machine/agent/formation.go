@@ -212,7 +212,7 @@ func (a *Agent) joinPeers(ctx context.Context, client *machine.Client, self mach
 	request := machine.JoinRequest{
 		Member: machine.Member{Name: self.Name, Addr: self.Addr}, Replaces: d.Replaces, MaxReplicas: machine.MaxReplicas,
 	}
-	request.DiskFree, _ = a.measureDisk()
+	request.DiskFree = freeSpaceFor(a.cfg.Data)
 	roster, err := machine.Admit.CallAny(ctx, client, machine.Addrs(admitters, d.Cluster.Name), admitTimeout, request)
 	if err != nil {
 		return machine.State{}, err

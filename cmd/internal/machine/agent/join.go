@@ -206,7 +206,7 @@ func (a *Agent) enroll(ctx context.Context) (state machine.State, err error) {
 	defer client.Close()
 	self := machine.Member{Name: machine.NewName(), Addr: a.opts.Addr, NoStore: a.opts.NoStore}
 	request := machine.JoinRequest{Member: self, Replaces: a.opts.Replaces, Settings: a.cfg.GivenSettings(), MaxReplicas: machine.MaxReplicas}
-	request.DiskFree, _ = a.measureDisk()
+	request.DiskFree = freeSpaceFor(a.cfg.Data)
 	reply, err := machine.Enroll.CallAny(ctx, client, a.opts.Token.Addrs, enrollTimeout, request)
 	if err != nil {
 		return state, explainEnrollError(*a.opts.Token, err)

@@ -2,12 +2,14 @@ package agent
 
 import (
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 
 	"positivity-exchange/cmd/internal/machine"
 	"positivity-exchange/cmd/internal/machine/store"
 	"positivity-exchange/comms"
+	"positivity-exchange/shard/roomlog/sqlitelog"
 )
 
 // NATS moves a replica regardless of the target's disk, so px checks the space first.
@@ -51,4 +53,13 @@ func (a *Agent) checkReplacementFits(req machine.JoinRequest) error {
 			req.Replaces, comms.FormatSize(needed), comms.FormatSize(free))
 	}
 	return nil
+}
+
+// freeSpaceFor returns the free bytes for a directory that may not exist yet, or 0 if they are unknown.
+func freeSpaceFor(dir string) uint64 {
+	free, size := sqlitelog.DiskSpace(dir)
+	if parent := filepath.Dir(dir); size == 0 && parent != dir {
+		return freeSpaceFor(parent)
+	}
+	return free
 }
