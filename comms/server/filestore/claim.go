@@ -13,7 +13,7 @@ import (
 
 // A clone of a cluster knows the original's folder, and would delete the original's newer files as orphans. Deleting
 // therefore requires the folder's claim: a random value that the owner keeps replacing, and records in its Placement first.
-// A clone has only old values. One that was made a moment ago has the current value too, so a new process leaves the claim
+// A clone's values soon become outdated. A fresh clone still has the current one, so a new process leaves the claim
 // alone until a running original would have replaced it.
 //
 // If the original is stopped, a clone looks like a reboot. Resuming a claim in a new place is therefore a possible fork: it
@@ -25,7 +25,7 @@ const (
 	ClaimInterval = 15 * time.Second
 	// claimProbation is how long a new process waits for another cluster to advance the claim.
 	claimProbation = 4 * ClaimInterval
-	// keptClaims allows for delayed writes of the cluster's other processes.
+	// keptClaims is how many earlier claims stay valid, because another node's write to the bucket may arrive late.
 	keptClaims = 16
 	// forkDelay is how long the original has to return. A server that reboots daily must still get to delete.
 	forkDelay             = 12 * time.Hour

@@ -37,8 +37,8 @@ type Move struct {
 	from, to Store
 }
 
-// BeginMove sends all further uploads to a tier. It calls onWait before a longer wait. The result is nil if the files
-// are to be embedded, and the cluster uses no bucket.
+// BeginMove sends all further uploads to a tier. It calls onWait before it waits for turnDelay. The result is nil if
+// the files are to be embedded, and the cluster uses no bucket.
 func (t *Tiered) BeginMove(ctx context.Context, target Tier, onWait func()) (*Move, error) {
 	v, err := t.view(ctx)
 	if err != nil || (v.folder == nil && target == TierEmbedded) {

@@ -31,8 +31,8 @@ const (
 
 // Placement is where a cluster's files are. The zero value means that all are embedded.
 type Placement struct {
-	Folder   string   `json:"folder"`             // in the bucket; empty if that has no files
-	Target   Tier     `json:"target,omitempty"`   // of uploads
+	Folder   string   `json:"folder"`             // the cluster's folder in the bucket; empty if all files are embedded
+	Target   Tier     `json:"target,omitempty"`   // where new uploads go
 	Turns    int      `json:"turns,omitempty"`    // how often Target has changed
 	Settled  Tier     `json:"settled,omitempty"`  // equals Target once no move in the other direction can still delete a file
 	Claimant string   `json:"claimant,omitempty"` // the identity of the storage that has claimed the folder

@@ -168,7 +168,7 @@ func (f folder) walk(ctx context.Context, prefix string, visit func(key filestor
 		}
 		r.timer.Reset(stallTimeout)
 		room, hash, _ := strings.Cut(strings.TrimPrefix(object.Key, f.prefix), "/")
-		room = strings.ReplaceAll(room, " ", "+") // If a server did not encode it, a move would miss direct messages.
+		room = strings.ReplaceAll(room, " ", "+") // Direct conversations have a +, which some servers do not encode.
 		if key := (filestore.Key{Room: room, Hash: hash}); key.Valid() {
 			visit(key, object.Size)
 		}
