@@ -23,7 +23,7 @@ type chatPage struct {
 // newBrowserDesk starts a cluster, and logs the user in to its web client.
 func newBrowserDesk(t *testing.T) *desk { return newDeskIn(t, startChromium(t).newBrowser()) }
 
-func newDeskIn(t *testing.T, b browser) *desk {
+func newDeskIn(t *testing.T, b browser, beforeLogin ...func(*desk)) *desk {
 	dir := t.TempDir()
 	serve := func(args ...string) *process {
 		p, err := launch(t, exec.Command(cmp.Or(userBinary, pxBinary()), append(args, "--data", dir, "--log-level", "warn")...))
@@ -56,6 +56,9 @@ func newDeskIn(t *testing.T, b browser) *desk {
 		d.link.close()
 	})
 
+	for _, prepare := range beforeLogin {
+		prepare(d)
+	}
 	code, err := d.sessions[randomUserName].NewDeviceCode(t.Context())
 	d.must(err)
 	page := b.open(access.DeviceLink("http://"+listener.Addr().String(), randomUserName, code))

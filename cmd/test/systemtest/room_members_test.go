@@ -169,19 +169,22 @@ func TestPostersPinInNewRoomsOfAPrivateServer(t *testing.T) {
 func TestLongWebMembersDirectoryAndStatus(t *testing.T) {
 	testlevel.Long(t)
 	t.Parallel()
-	d := newBrowserDesk(t)
-	p, bob, ctx := d.frontEnd.(chatPage).tab, d.sessions["bob"], testContext(t)
-	d.createRooms("design")
-	d.must(bob.SetFact(ctx, "design", comms.Fact{Key: comms.FactTitle, Value: "Gestaltung"}))
-	_, err := bob.PostTopic("design", "Colours, type and icons")
-	d.must(err)
-	for _, user := range []string{"alex", "pn7"} {
-		d.must(bob.Invite(ctx, user, "design"))
-		d.await(user+" in #design", func() bool {
-			facts, _ := d.sessions[user].Facts(ctx, comms.PersonalRoom(user))
-			return roomlist.Public(roles.In(facts), "design").IsListed
-		})
-	}
+	// The page's header makes the router count the members, which it then remembers for a minute.
+	d := newDeskIn(t, startChromium(t).newBrowser(), func(d *desk) {
+		bob, ctx := d.sessions["bob"], t.Context()
+		d.createRooms("design")
+		d.must(bob.SetFact(ctx, "design", comms.Fact{Key: comms.FactTitle, Value: "Gestaltung"}))
+		_, err := bob.PostTopic("design", "Colours, type and icons")
+		d.must(err)
+		for _, user := range []string{"alex", "pn7"} {
+			d.must(bob.Invite(ctx, user, "design"))
+			d.await(user+" in #design", func() bool {
+				facts, _ := d.sessions[user].Facts(ctx, comms.PersonalRoom(user))
+				return roomlist.Public(roles.In(facts), "design").IsListed
+			})
+		}
+	})
+	p, bob, ctx := d.frontEnd.(chatPage).tab, d.sessions["bob"], t.Context()
 	d.must(d.sessions["alex"].SetFact(ctx, "@alex", comms.Fact{Key: profiletext.JobKey, Value: "Product designer"}))
 	d.must(d.sessions["alex"].SetFact(ctx, "@alex", comms.Fact{Key: profiletext.ZoneKey, Value: "Asia/Tokyo"}))
 	d.must(d.sessions["alex"].SetFact(ctx, "@alex", comms.Fact{Key: profiletext.StatusKey, Value: "0 In a workshop"}))

@@ -76,6 +76,7 @@ func TestLongWebFormsPollsAndCalls(t *testing.T) {
 	ada.click(".toolbar [data-do=thread]", "")
 	ada.see("#thread-rows", "Join the call")
 	ada.click("#add-poll", "")
+	ada.await("$('.fields input:focus')")
 	ada.typeText("Lunch?")
 	ada.press("Tab", 0)
 	ada.typeText("Pizza")
