@@ -42,7 +42,13 @@ func TestSpareReplicaWaitsWhileNATSCouldChooseASmallDisk(t *testing.T) {
 
 func TestOldReplicaStaysUntilTheNewOneIsComplete(t *testing.T) {
 	t.Parallel()
-	ctx, up := t.Context(), []string{"a", "b", "c", "d"}
+	t.Run("four stores", func(t *testing.T) { testSpareReplica(t, "a", "b", "c", "d") })
+	t.Run("five stores", func(t *testing.T) { testSpareReplica(t, "a", "b", "c", "d", "e") })
+}
+
+func testSpareReplica(t *testing.T, up ...string) {
+	t.Parallel()
+	ctx := t.Context()
 	stores := startStores(t, up)
 	s := stores["a"]
 	config := server.StreamConfig{Name: testStream, Subjects: []string{"room"}, Storage: server.FileStorage, Replicas: 3}
@@ -92,6 +98,8 @@ func TestOldReplicaStaysUntilTheNewOneIsComplete(t *testing.T) {
 	move, s = begin(stream.Followers[0]), stores[stream.Leader]
 	up = stream.Holders()
 	await("the move has begun", func() bool { return s.Apply(ctx, move) == nil && stream.Replicas == withSpare })
+	await("NATS has chosen the target", func() bool { return len(stream.Holders()) == withSpare })
+	move.To = slices.DeleteFunc(stream.Holders(), func(name string) bool { return slices.Contains(up, name) })[0]
 	stores[move.To].shutdown()
 	await("the target is not current", func() bool { return stream.Leader != "" && !slices.Contains(stream.Current, move.To) })
 	finish(move.From)
