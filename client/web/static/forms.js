@@ -2,7 +2,7 @@
 // one of them. Each element with data-command holds the fields of one command. The page loads this module on first use.
 /** @import {Entry, RoomLink} from '../protocol.js' */
 import {send} from './connection.js'
-import {findAll} from './dom.js'
+import {findAll, input, touch} from './dom.js'
 import {awaited, run} from './outbox.js'
 import {closePanel} from './panels.js'
 import {goToEnd} from './scroll.js'
@@ -79,6 +79,7 @@ export async function save(form, target) {
 	// type_ahead.js replays the submission as a click, followed by the keys that the user has typed since.
 	form.onclick = () => {
 		closePanel()
+		if (!touch.matches) input.focus()
 		if (form.dataset.save !== 'message') return
 		if (target.thread) showThreadEnd()
 		else goToEnd()

@@ -89,7 +89,7 @@ func TestLongWebFormsPollsAndCalls(t *testing.T) {
 	ada.press("Tab", 0)
 	ada.press("Enter", 0)
 	cy := newTerminal(t).client("cy", 80, 24, "--router", c.router, "--user", "cy")
-	cy.seeText("1 reply")
+	cy.seeText("Join the call")
 	cy.line("/thread")
 	cy.seeText("[ ] 1. Pizza  1 vote")
 	cy.line("/vote 1")
