@@ -87,7 +87,7 @@ func (c *Controller) ListRooms(prefix string) {
 		defer cancel()
 		rooms, _, _ := query.FirstRooms(ctx, query.WithUsage(s.Rooms), "", command.MaxListedRooms) // The list works without it.
 		return func() {
-			if c.session == s && c.hasRoomList {
+			if c.session == s && (c.hasRoomList || c.isListingRooms) { // The usage can overtake the list.
 				*c.st = c.st.WithRooms(rooms)
 			}
 		}
