@@ -3,13 +3,20 @@
 /** @import {Entry, RoomLink} from '../protocol.js' */
 import {send} from './connection.js'
 import {findAll, input, touch} from './dom.js'
-import {awaited, run} from './outbox.js'
+import {awaited, newEntry, run} from './outbox.js'
 import {closePanel} from './panels.js'
 import {goToEnd} from './scroll.js'
+import {state} from './state.js'
 import {showThreadEnd} from './thread.js'
+import {queuedClicks} from './type_ahead.js'
 
 /** @typedef {HTMLInputElement | HTMLTextAreaElement | HTMLSelectElement} Field */
 /** @typedef {RoomLink & Partial<Entry>} Target the room and thread in which the form was submitted */
+
+/** @type {Partial<Entry> | undefined} the last command, if its outcome was lost. With its ID, a retry posts no duplicate. */
+let unconfirmed
+/** @type {WeakSet<HTMLElement>} the groups whose initial values are outdated, because this form has saved others */
+const saved = new WeakSet()
 
 /** @param {HTMLElement} group */
 const fieldsOf = group => /** @type {Field[]} */ (findAll(group, 'input, textarea, select'))
@@ -36,10 +43,15 @@ function commandOf(group) {
  * @param {Target} target
  * @returns {Promise<string>}
  */
-function attempt(command, target) {
-	const id = run(command, target, {...target, awaits: true})
-	if (!id) return Promise.resolve('Not saved: you are offline, or no room is open.')
-	return new Promise(resolve => awaited.set(id, resolve)).finally(() => awaited.delete(id))
+async function attempt(command, target) {
+	const isRetry = unconfirmed?.text === command && unconfirmed.room === target.room
+	const entry = isRetry ? {...unconfirmed, isNew: false} : newEntry(target, command)
+	const id = run(command, target, {...entry, ...target, awaits: true})
+	if (!id) return 'Not saved: you are offline, or no room is open.'
+	const failure = await new Promise(resolve => awaited.set(id, resolve))
+	awaited.delete(id)
+	unconfirmed = state.online ? undefined : entry
+	return failure
 }
 
 /**
@@ -62,7 +74,7 @@ export const hideFailure = () => document.getElementById('rejection')?.remove()
  * @param {Target} target
  */
 export async function save(form, target) {
-	const changed = findAll(form, '[data-command]').filter(group => fieldsOf(group).some(isChanged))
+	const changed = findAll(form, '[data-command]').filter(group => saved.has(group) || fieldsOf(group).some(isChanged))
 	const commands = changed.map(commandOf)
 	hideFailure()
 	if (form.dataset.send) { // The server shows the result in the dialog.
@@ -75,7 +87,10 @@ export async function save(form, target) {
 			showFailure(group, failure)
 			return fieldsOf(group)[0].focus()
 		}
+		saved.add(group)
 	}
+	const isStillEditing = queuedClicks().some(clicked => clicked.closest('[data-command]'))
+	if (isStillEditing && form.dataset.save !== 'message') return
 	// type_ahead.js replays the submission as a click, followed by the keys that the user has typed since.
 	form.onclick = () => {
 		closePanel()

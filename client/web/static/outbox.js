@@ -3,7 +3,7 @@
 /** @import {ChosenPlace} from './state.js' */
 import {hasText, isCommand, mayMeanLastMessage, needsNoRoom} from './commands.js'
 import {send} from './connection.js'
-import {$} from './dom.js'
+import {$, dialog} from './dom.js'
 import {captions, entries, entryOf, hasFailed, own, rewrite} from './entries.js'
 import {hasRows, showIntent, showQuestion, sight} from './intent.js'
 import {showNotice, showOffline} from './notices.js'
@@ -161,15 +161,15 @@ export function release(caption, files) {
  * run runs the command of a button, which has no entry.
  * @param {string} text
  * @param {RoomLink} to
- * @param {Partial<Entry> & {awaits?: boolean}} [extra] further fields of the action
+ * @param {Partial<Entry> & {awaits?: boolean}} [extra] overrides fields of the action
  */
 export function run(text, to = state, extra) {
 	if (!state.online) return void showOffline()
 	const hasRoom = !isPlaceholder(to.room)
 	if (!hasRoom && !needsNoRoom(text)) return void showNotice('No room is open. Choose a room, and try again.')
-	const entry = newEntry(hasRoom ? to : state.origin, text)
+	const entry = {...newEntry(hasRoom ? to : state.origin, text), ...extra}
 	running.add(entry.id)
-	send({...extra, ...entry, line: text})
+	send({...entry, line: text})
 	return entry.id
 }
 
@@ -201,7 +201,7 @@ export function settle(id, failure) {
 	awaited.get(id)?.(failure)
 	if (!failure) save('out.' + id, '')
 	else if (entry) rewrite({...entry, question: undefined, failure})
-	else showNotice(failure)
+	else if (!awaited.has(id) || !dialog.open) showNotice(failure)
 	if (failure && entry && entry.room !== state.room) showNotice(`In ${entry.label}: ${failure}`) // Its row is out of sight.
 	if (captions.delete(id) || (entry && (entry.opens || mayWait(entry)))) transmitWaiting()
 	own.delete(id)

@@ -1,9 +1,11 @@
 package systemtest
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
+	"positivity-exchange/comms"
 	"positivity-exchange/resources/testkit/testlevel"
 )
 
@@ -55,6 +57,17 @@ func TestLongWebFormsPollsAndCalls(t *testing.T) {
 	submit()
 	expectProfile("")
 
+	t.Log("a field that is chosen during a slow Save gets its text")
+	ada.click("#me", "")
+	ada.fill("/status", "At")
+	ada.hold("WebSocket.prototype", "send")
+	ada.click("dialog form > button", "")
+	ada.eval("void $('.status input').click()")
+	ada.say(" work")
+	ada.release()
+	ada.await("!$('dialog').open")
+	expectProfile("At work")
+
 	t.Log("calls")
 	ada.seeNone("[data-run='/call']")
 	ada.click("#me", "")
@@ -83,8 +96,28 @@ func TestLongWebFormsPollsAndCalls(t *testing.T) {
 	ada.click("dialog form > button", "")
 	ada.see("#rejection", "2 to 10 answers")
 	ada.eval(`$('.fields textarea').value += '\nSushi'`)
-	submit()
+	ada.eval(`{ // The poll is stored, but its outcome is lost.
+		const send = WebSocket.prototype.send
+		WebSocket.prototype.send = function(data) {
+			send.call(this, data)
+			if (!data.includes('/poll')) return
+			WebSocket.prototype.send = send
+			this.onmessage = null
+			window.deafSocket = this
+		}
+	}; ''`)
+	ada.click("dialog form > button", "")
+	countPolls := func() int {
+		page, _ := bob.History(t.Context(), comms.History{Room: "general", Before: comms.MaxSeq, Limit: 50})
+		return strings.Count(fmt.Sprint(page.Records), "Poll: Lunch?")
+	}
+	await(t, "the stored poll", func() bool { return countPolls() == 1 })
+	ada.eval("void deafSocket.close()")
 	ada.see("#thread-rows .poll", "Sushi")
+	submit()
+	if got := countPolls(); got != 1 {
+		t.Fatalf("got %d polls after the retry, want 1", got)
+	}
 	ada.press("ArrowUp", 8) // with Shift
 	ada.press("Tab", 0)
 	ada.press("Enter", 0)
