@@ -2,6 +2,8 @@ package command
 
 import (
 	"fmt"
+	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -13,14 +15,27 @@ import (
 
 // A poll's text and its votes' emoji are hard to type. /poll and /vote write them for the user.
 
-// parsePoll parses the arguments of /poll. Bars separate the question and the answers, unless each has its own line.
-func parsePoll(args string) (p poll.Poll, err error) {
-	separator := "|"
+// pollPart matches the question or an answer, with the bar after it. Code can contain bars.
+var pollPart = regexp.MustCompile("((?:`[^`]*`|[^|])*)\\|?")
+
+// splitPoll splits the arguments of /poll at bars, unless the question and each answer have their own line.
+func splitPoll(args string) (parts []string) {
 	if strings.Contains(args, "\n") {
-		separator = "\n"
+		return strings.Split(args, "\n")
 	}
-	for i, part := range strings.Split(args, separator) {
+	for _, match := range pollPart.FindAllStringSubmatch(args, -1) {
+		parts = append(parts, match[1])
+	}
+	return parts
+}
+
+// parsePoll parses the arguments of /poll.
+func parsePoll(args string) (p poll.Poll, err error) {
+	for i, part := range splitPoll(args) {
 		part = syntax.Content(strings.TrimSpace(part))
+		if slices.Contains(p.Answers, part) {
+			return p, fmt.Errorf("the poll has the answer %s twice", quote(part))
+		}
 		if i == 0 {
 			p.Question = part
 		} else if part != "" {
@@ -97,7 +112,8 @@ func runVote(p Program, line syntax.Parsed) bool {
 	if answer != nil {
 		return Run(p, explicit("react", l.Seq, answer.Emoji))
 	}
-	_, answers := p.State().PollResult(l)
+	heading, answers := p.State().PollResult(l)
+	p.Tell(textio.OneLine(heading))
 	for i, a := range answers {
 		p.Tell(textio.JoinParts(fmt.Sprintf("%d. %s", i+1, a.Text), state.Plural(a.Votes, "vote"), strings.Join(a.Users, ", ")))
 	}

@@ -16,6 +16,8 @@ func TestPollPostsReadableText(t *testing.T) {
 	for typed, want := range map[string]string{
 		"/poll Lunch? | Pizza|Sushi |":        lunchPoll,
 		"/poll Lunch?\nPizza\n\nSushi | rice": lunchPoll + " | rice",
+		"/poll Lunch?|Pizza|Sushi `a || b`":   lunchPoll + " `a || b`",
+		"/poll Lunch? | Pizza | Pizza":        "",
 		"/poll Lunch? | Pizza":                "",
 		"/poll | Pizza | Sushi | Soup":        "",
 	} {
@@ -37,6 +39,10 @@ func TestVoteGoesToThePollThatTheUserSaw(t *testing.T) {
 		if p.fact.Key != want {
 			t.Errorf("%q: got %q (%s), want %q", typed, p.fact.Key, p.said, want)
 		}
+	}
+	scrolled := s.Update("go", func(r *state.Room) { r.Scroll = 1 })
+	if got := resolved(t, scrolled, "/vote 1", state.Sight{Newest: 3}); !got.IsRefused {
+		t.Errorf("with the newest poll below the screen, got %q, want a refusal", got.Line)
 	}
 	s = s.Apply(changeRecord("bob", comms.DeletionOf(3), 4))
 	if got := resolved(t, s, "/vote 1", state.Sight{Newest: 3}); !got.IsRefused {

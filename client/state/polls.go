@@ -87,6 +87,8 @@ func (s State) VoteTarget(seq uint64) (l Line, refused string) {
 		l = s.newestBeforeCommand(isPoll)
 		if l.Seq == 0 || s.Current().viewMissesAfter(l.Seq) {
 			refused = "no recent poll in this " + s.viewName() + "; give its number, as in /vote #1234 2"
+		} else if s.mayShowOlder(l, isPoll) {
+			refused = "there are several polls; give the number of one, as in /vote #1234 2"
 		}
 		return l, refused
 	}
@@ -95,4 +97,14 @@ func (s State) VoteTarget(seq uint64) (l Line, refused string) {
 		refused = "that message is not a poll"
 	}
 	return l, refused
+}
+
+// mayShowOlder reports whether the view is scrolled up, and has a matching message before the newest one.
+func (s State) mayShowOlder(newest Line, matches func(Line) bool) bool {
+	r := s.Current()
+	isScrolled := !r.AtEnd()
+	if r.Thread.Root != 0 {
+		isScrolled = r.Thread.Under > 0
+	}
+	return isScrolled && s.NewestInView(func(l Line) bool { return l.Seq < newest.Seq && matches(l) }).Seq != 0
 }

@@ -123,7 +123,7 @@ func (r *Room) DecideChange(person *Person, fact comms.Fact, messages []roomlog.
 		case m.IsDeleted():
 			return nil, NotAllowed(fmt.Sprintf("message %d is deleted: it cannot be edited", m.Seq))
 		case fact.Value != "" && movesVotes(&m, &changed):
-			return nil, NotAllowed("a poll's answers that have votes must keep their text and number; add an answer, or post a new poll")
+			return nil, NotAllowed("a poll's answers must keep their text, and new ones need an unused emoji number; post a new poll")
 		default:
 			if replaced = append(replaced, changed); m.Seq > 0 {
 				seqs = append(seqs, m.Seq)

@@ -76,12 +76,12 @@ func withAnswersReserved(message *roomlog.Record, added string) []comms.Reaction
 	return all
 }
 
-// movesVotes reports whether an edit changes the answer for which one of a message's reactions votes. That includes
-// ending or starting a poll, because two such edits could swap its answers.
+// movesVotes reports whether an edit could make a reaction count for another answer. Even an answer without votes must
+// stay, because one may be on its way. A new answer must not inherit earlier reactions.
 func movesVotes(message, edited *roomlog.Record) bool {
 	before, _ := poll.Parse(message.Body())
 	after, _ := poll.Parse(edited.Body())
-	return slices.ContainsFunc(message.Reactions(), func(one comms.Reactions) bool {
-		return before.AnswerFor(one.Emoji) != after.AnswerFor(one.Emoji)
-	})
+	kept := after.Answers[:min(len(before.Answers), len(after.Answers))]
+	becomesVote := func(one comms.Reactions) bool { return before.AnswerFor(one.Emoji) != after.AnswerFor(one.Emoji) }
+	return !slices.Equal(before.Answers, kept) || slices.ContainsFunc(message.Reactions(), becomesVote)
 }

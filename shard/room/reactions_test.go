@@ -110,7 +110,7 @@ func TestEditsCannotMoveVotes(t *testing.T) {
 	lunch := pollText("Lunch?", "Pizza", "Sushi")
 	for name, c := range map[string]struct{ before, after, code string }{
 		"the question":            {lunch, pollText("Lunch today?", "Pizza", "Sushi"), ""},
-		"an answer without votes": {lunch, pollText("Lunch?", "Pizza", "Soup"), ""},
+		"an answer without votes": {lunch, pollText("Lunch?", "Pizza", "Soup"), comms.CodeNotAllowed},
 		"a further answer":        {lunch, pollText("Lunch?", "Pizza", "Sushi", "Soup"), ""},
 		"a deletion":              {lunch, "", ""},
 		"an ordinary message":     {"tea", "coffee", ""},

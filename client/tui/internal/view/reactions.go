@@ -89,7 +89,7 @@ func (f *Frame) pollRows(l state.Line, answers []state.PollAnswer, width int) (r
 		}
 	}
 	if answers != nil && l.Seq != 0 && !f.State.Current().Archived {
-		hint := fmt.Sprintf("to choose answer 1: /vote #%d 1", l.Seq)
+		hint := fmt.Sprintf("vote or withdraw: /vote #%d NUMBER", l.Seq)
 		rows = append(rows, canvas.PlainCells(canvas.Shorten(hint, width), f.Theme.Dim))
 	}
 	return rows
