@@ -3,6 +3,7 @@
 /** @import {Entry, RoomLink} from '../protocol.js' */
 import {send} from './connection.js'
 import {findAll, input, touch} from './dom.js'
+import {reveal} from './navigation.js'
 import {awaited, newEntry, run} from './outbox.js'
 import {closePanel} from './panels.js'
 import {goToEnd} from './scroll.js'
@@ -93,9 +94,9 @@ export async function save(form, target) {
 	if (isStillEditing && form.dataset.save !== 'message') return
 	// type_ahead.js replays the submission as a click, followed by the keys that the user has typed since.
 	form.onclick = () => {
+		if (form.dataset.save !== 'message') return reveal()
 		closePanel()
 		if (!touch.matches) input.focus()
-		if (form.dataset.save !== 'message') return
 		if (target.thread) showThreadEnd()
 		else goToEnd()
 	}
