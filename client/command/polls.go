@@ -16,7 +16,7 @@ import (
 // A poll's text and its votes' emoji are hard to type. /poll and /vote write them for the user.
 
 // pollPart matches the question or an answer, with the bar after it. Code can contain bars.
-var pollPart = regexp.MustCompile("((?:`[^`]*`|[^|])*)\\|?")
+var pollPart = regexp.MustCompile("((?:`+[^`]+`+|[^|])*)\\|?")
 
 // splitPoll splits the arguments of /poll at bars, unless the question and each answer have their own line.
 func splitPoll(args string) (parts []string) {

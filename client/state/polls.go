@@ -88,7 +88,7 @@ func (s State) VoteTarget(seq uint64) (l Line, refused string) {
 		if l.Seq == 0 || s.Current().viewMissesAfter(l.Seq) {
 			refused = "no recent poll in this " + s.viewName() + "; give its number, as in /vote #1234 2"
 		} else if s.mayShowOlder(l, isPoll) {
-			refused = "there are several polls; give the number of one, as in /vote #1234 2"
+			refused = "there are several polls; " + s.Advice("give the number of one, as in /vote #1234 2", "click an answer")
 		}
 		return l, refused
 	}

@@ -169,20 +169,17 @@ function runFromDialog(command, hasText = false) {
 	else run(command)
 }
 
-/**
- * saveForm makes the user's next keys wait, because the server decides whether the dialog closes.
- * @param {Event} e
- * @param {HTMLElement} form
- */
-async function saveForm(e, form) {
-	const target = targetOf()
-	let isDone = false
-	defers(e, () => isDone, true)
-	await import('./forms.js').then(forms => forms.save(form, target), () => showNotice(notLoaded))
-	isDone = true
-	resumeKeys()
-	form.onclick = null
-	releasePanel()
+/** @param {HTMLElement} form stays editable until the server has responded, so this copies its values */
+function saveForm(form) {
+	const fields = /** @type {import('./forms.js').Field[]} */ (findAll(form, 'input, textarea, select'))
+	const values = new Map(fields.map(field => [field, field.value]))
+	const submission = {form, values, target: targetOf(), isLastInput: true}
+	for (const type of ['input', 'focusin', 'submit']) {
+		form.addEventListener(type, () => {
+			submission.isLastInput = false
+		}, {once: true})
+	}
+	import('./forms.js').then(forms => forms.submit(submission), () => showNotice(notLoaded))
 }
 
 /** @param {HTMLElement} control */
@@ -239,7 +236,7 @@ dialog.addEventListener('submit', e => {
 	const form = closest(e.target, 'form')
 	if (!state.online) return showOffline()
 	if (!form || form.dataset.confirm && !confirm(form.dataset.confirm)) return
-	if ('save' in form.dataset) return saveForm(e, form)
+	if ('save' in form.dataset) return saveForm(form)
 	const fields = findAll(form, 'input, select')
 		.flatMap(field => field instanceof HTMLInputElement || field instanceof HTMLSelectElement ? field.value : [])
 	const value = fields.join(form.matches('.hours') ? '-' : ' ')

@@ -2,40 +2,56 @@
 // one of them. Each element with data-command holds the fields of one command. The page loads this module on first use.
 /** @import {Entry, RoomLink} from '../protocol.js' */
 import {send} from './connection.js'
-import {findAll, input, touch} from './dom.js'
+import {dialog, findAll, input, touch} from './dom.js'
 import {reveal} from './navigation.js'
+import {showNotice} from './notices.js'
 import {awaited, newEntry, run} from './outbox.js'
-import {closePanel} from './panels.js'
+import {closePanel, releasePanel} from './panels.js'
 import {goToEnd} from './scroll.js'
 import {state} from './state.js'
 import {showThreadEnd} from './thread.js'
-import {queuedClicks} from './type_ahead.js'
 
 /** @typedef {HTMLInputElement | HTMLTextAreaElement | HTMLSelectElement} Field */
 /** @typedef {RoomLink & Partial<Entry>} Target the room and thread in which the form was submitted */
 
+/**
+ * @typedef {object} Submission
+ * @property {HTMLElement} form
+ * @property {Map<Field, string>} values as they were submitted
+ * @property {Target} target
+ * @property {boolean} isLastInput the user has not continued in the form
+ */
+
 /** @type {Partial<Entry> | undefined} the last command, if its outcome was lost. With its ID, a retry posts no duplicate. */
 let unconfirmed
-/** @type {WeakSet<HTMLElement>} the groups whose initial values are outdated, because this form has saved others */
-const saved = new WeakSet()
+/** @type {WeakMap<HTMLElement, string>} each group's last successful command */
+const saved = new WeakMap()
+let saving = Promise.resolve()
 
 /** @param {HTMLElement} group */
 const fieldsOf = group => /** @type {Field[]} */ (findAll(group, 'input, textarea, select'))
 
 /** @param {Field} field */
-function isChanged(field) {
-	if (field instanceof HTMLSelectElement) return !field.selectedOptions[0].defaultSelected
-	return field.value !== field.defaultValue
+function initialValue(field) {
+	if (field instanceof HTMLSelectElement) return [...field.options].find(option => option.defaultSelected)?.value
+	return field.defaultValue
 }
 
 /**
- * commandOf returns the command with its fields as arguments. An empty first field turns the setting off.
- * @param {HTMLElement} group
+ * changesOf returns the commands of the changed groups. The others are not sent, because another device may have changed
+ * them meanwhile. An empty first field turns a setting off.
+ * @param {Submission} submission
  */
-function commandOf(group) {
-	const {command, separator = ' ', empty = 'off'} = group.dataset
-	const values = fieldsOf(group).map(field => field.value.trim())
-	return `${command} ${values[0] ? values.join(separator) : empty}`
+function changesOf({form, values}) {
+	return findAll(form, '[data-command]').flatMap(group => {
+		const {command: name, separator = ' ', empty = 'off'} = group.dataset
+		const fields = fieldsOf(group).filter(field => values.has(field))
+		const texts = fields.map(field => values.get(field)?.trim())
+		const command = `${name} ${texts[0] ? texts.join(separator) : empty}`
+		const isEdited = fields.some(field => values.get(field) !== initialValue(field))
+		const isChanged = saved.has(group) ? saved.get(group) !== command : isEdited
+		return isChanged ? {group, command} : []
+	})
 }
 
 /**
@@ -68,36 +84,38 @@ export function showFailure(element, text) {
 
 export const hideFailure = () => document.getElementById('rejection')?.remove()
 
+/** @param {Submission} submission waits for earlier ones, so that a double click finds nothing left to save */
+export function submit(submission) {
+	saving = saving.then(() => save(submission)).catch(reportError).finally(releasePanel)
+}
+
 /**
- * save runs the commands of the changed fields, and stops at the first rejection. The other fields are not sent, because
- * another device may have changed them meanwhile.
- * @param {HTMLElement} form
- * @param {Target} target
+ * save runs a form's commands until one is rejected. If the user has continued in the form, it neither moves the focus
+ * nor closes the dialog, which would send the next keys to the room.
+ * @param {Submission} submission
  */
-export async function save(form, target) {
-	const changed = findAll(form, '[data-command]').filter(group => saved.has(group) || fieldsOf(group).some(isChanged))
-	const commands = changed.map(commandOf)
+async function save(submission) {
+	const {form, target} = submission
+	const changes = changesOf(submission)
+	const isShown = () => dialog.open && form.isConnected
 	hideFailure()
 	if (form.dataset.send) { // The server shows the result in the dialog.
-		if (commands.length) send({do: form.dataset.send, text: commands.join('\n')})
+		if (changes.length) send({do: form.dataset.send, text: changes.map(change => change.command).join('\n')})
 		return
 	}
-	for (const [i, group] of changed.entries()) {
-		const failure = await attempt(commands[i], target)
+	for (const {group, command} of changes) {
+		const failure = await attempt(command, target)
+		if (failure && !isShown()) return showNotice(failure)
 		if (failure) {
-			showFailure(group, failure)
-			return fieldsOf(group)[0].focus()
+			if (submission.isLastInput) fieldsOf(group)[0].focus()
+			return showFailure(group, failure)
 		}
-		saved.add(group)
+		saved.set(group, command)
 	}
-	const isStillEditing = queuedClicks().some(clicked => clicked.closest('[data-command]'))
-	if (isStillEditing && form.dataset.save !== 'message') return
-	// type_ahead.js replays the submission as a click, followed by the keys that the user has typed since.
-	form.onclick = () => {
-		if (form.dataset.save !== 'message') return reveal()
-		closePanel()
-		if (!touch.matches) input.focus()
-		if (target.thread) showThreadEnd()
-		else goToEnd()
-	}
+	if (!isShown() || !submission.isLastInput) return
+	if (form.dataset.save !== 'message') return reveal()
+	closePanel()
+	if (!touch.matches) input.focus()
+	if (target.thread) showThreadEnd()
+	else goToEnd()
 }

@@ -3,7 +3,7 @@
 /** @import {ChosenPlace} from './state.js' */
 import {hasText, isCommand, mayMeanLastMessage, needsNoRoom} from './commands.js'
 import {send} from './connection.js'
-import {$, dialog} from './dom.js'
+import {$} from './dom.js'
 import {captions, entries, entryOf, hasFailed, own, rewrite} from './entries.js'
 import {hasRows, showIntent, showQuestion, sight} from './intent.js'
 import {showNotice, showOffline} from './notices.js'
@@ -201,7 +201,7 @@ export function settle(id, failure) {
 	awaited.get(id)?.(failure)
 	if (!failure) save('out.' + id, '')
 	else if (entry) rewrite({...entry, question: undefined, failure})
-	else if (!awaited.has(id) || !dialog.open) showNotice(failure)
+	else if (!awaited.has(id)) showNotice(failure)
 	if (failure && entry && entry.room !== state.room) showNotice(`In ${entry.label}: ${failure}`) // Its row is out of sight.
 	if (captions.delete(id) || (entry && (entry.opens || mayWait(entry)))) transmitWaiting()
 	own.delete(id)

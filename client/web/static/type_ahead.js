@@ -48,9 +48,6 @@ export function onStop(handler) {
 
 export const isWaiting = () => !!wait
 
-/** queuedClicks returns the targets of the clicks that have yet to be replayed. */
-export const queuedClicks = () => steps.flatMap(step => step.click?.target ?? [])
-
 /**
  * defers reports whether a key or a click must wait. Its handler then returns, and gets the event again once it is ready.
  * Without a connection, no key begins to wait.
@@ -161,7 +158,7 @@ function replay({text, isPasted, key, click}) {
 	if (!click) return true
 	const {target, detail, seq} = click
 	if (!target.isConnected || seqOf(target) !== seq) return false
-	if (dialog.contains(target) && !dialog.open) return false // The click was for a control in the dialog, or behind it.
+	if (target === dialog && !dialog.open) return false // The click was meant for a control behind the dialog.
 	closest(target, 'a, button, input, textarea, [tabindex]')?.focus({preventScroll: true})
 	target.dispatchEvent(new MouseEvent('click', {detail, bubbles: true, cancelable: true}))
 	return true
@@ -197,7 +194,6 @@ addEventListener('click', e => {
 	e.preventDefault()
 	e.stopPropagation()
 	if (closest(e.target, '#type-ahead button')) stop()
-	else if (e.detail > 1 && closest(e.target, 'form[data-save] > button')) return // a double click
 	else if (e.target !== field) enqueue(stepOf(e))
 }, true)
 addEventListener('mousedown', e => {

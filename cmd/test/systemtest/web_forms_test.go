@@ -62,7 +62,8 @@ func TestLongWebFormsPollsAndCalls(t *testing.T) {
 	ada.fill("/status", "At")
 	ada.hold("WebSocket.prototype", "send")
 	ada.click("dialog form > button", "")
-	ada.eval("void $('.status input').click()")
+	ada.press("Tab", 8) // with Shift
+	ada.click(".status input", "")
 	ada.say(" work")
 	ada.release()
 	ada.await("!$('dialog').open")
