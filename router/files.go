@@ -225,11 +225,9 @@ func (c *conn) streamFile(command comms.GetFile, tag string) (err error) {
 			c.router.logger.Error("a stored file is truncated or altered; restore it with px import --files DIR", "file", key.Hash)
 		}
 	}()
-	var content io.ReadSeeker = stored
-	if command.Offset > 0 || command.Length > 0 {
-		if content, err = c.checkParts(stored, file); err != nil {
-			return err
-		}
+	content, err := c.verifyFile(stored, file)
+	if err != nil {
+		return err
 	}
 	offset := min(command.Offset, file.Size)
 	if _, err := content.Seek(offset, io.SeekStart); err != nil {
@@ -244,11 +242,7 @@ func (c *conn) streamFile(command comms.GetFile, tag string) (err error) {
 		size := min(left, transferBuffer)
 		line := comms.AppendAnswer(buf, comms.FileChunk{Size: size}, tag)
 		chunk := line[:len(line)+int(size)]
-		_, err := io.ReadFull(content, chunk[len(line):])
-		if err == io.EOF || err == io.ErrUnexpectedEOF { // A wrapped EOF is a lost connection to storage.
-			return errFileDamaged
-		}
-		if err != nil {
+		if _, err := io.ReadFull(content, chunk[len(line):]); err != nil {
 			return err
 		}
 		c.out.Queue(chunk) // in one piece, so that no other event comes between the line and its bytes

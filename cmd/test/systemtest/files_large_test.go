@@ -53,6 +53,10 @@ func TestNoPartOfADamagedFileIsServed(t *testing.T) {
 		if got.String() != step.want || (err == nil) == (step.want == "") {
 			t.Errorf("with %q stored: got %q, %v; want %q", step.stored, &got, err, step.want)
 		}
+		got.Reset()
+		if _, err := ada.Download(ctx, "go", sent.Seq, &got, nil); err != nil && got.Len() > 0 {
+			t.Errorf("with %q stored, a failed download of the whole file delivered %q", step.stored, &got)
+		}
 	}
 }
 

@@ -149,11 +149,16 @@ func (t *Tiered) TakeClaim(ctx context.Context) error {
 		if v.folder == nil {
 			return errors.New("this cluster has no files in S3, so there is nothing to claim")
 		}
-		return t.claimAnew(ctx, v)
+		if _, err := v.readClaim(ctx); errors.Is(err, ErrNoFolder) { // Uploads would go to a mistyped prefix.
+			return fmt.Errorf("%w; if the URL is right, create that object with any text, and try again", err)
+		} else if err != nil {
+			return err
+		}
+		return t.resetClaim(ctx, v)
 	})
 }
 
-func (t *Tiered) claimAnew(ctx context.Context, v *view) error {
+func (t *Tiered) resetClaim(ctx context.Context, v *view) error {
 	v.Claimant, v.Claims = t.Identity(), []string{rand.Text()}
 	v.Places, v.Forks, v.Forked = appendRecent(v.Places, t.Place, keptPlaces), nil, time.Time{}
 	t.firstClaim.Store(&sighting{})

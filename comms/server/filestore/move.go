@@ -75,7 +75,7 @@ func (t *Tiered) turn(ctx context.Context, v *view, target Tier) error {
 	if v.folder == nil {
 		name := time.Now().UTC().Format("20060102-") + strings.ToLower(rand.Text()[:12])
 		v.Placement, v.folder = Placement{Folder: name, Target: target, Settled: target}, t.Bucket.Folder(name)
-		return t.claimAnew(ctx, v)
+		return t.resetClaim(ctx, v)
 	}
 	if v.Target != target {
 		v.Target, v.Settled = target, ""

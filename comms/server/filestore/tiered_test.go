@@ -81,6 +81,7 @@ func TestWrongBucketDoesNotLookLikeLostFiles(t *testing.T) {
 	s.Bucket = newTiered(t).Bucket
 	_, err := s.Open(t.Context(), key)
 	expect(t, err, filestore.ErrNoFolder)
+	expect(t, s.TakeClaim(t.Context()), filestore.ErrNoFolder)
 }
 
 func TestCloneDeletesNothingUntilItTakesTheClaim(t *testing.T) {

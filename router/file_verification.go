@@ -12,8 +12,9 @@ import (
 	"positivity-exchange/comms"
 )
 
-// A client can verify a whole file, but not the parts that a media player or a resumed download requests. The router
-// therefore verifies the file first, and remembers a checksum of each block, against which it checks the parts.
+// Browsers and media players verify nothing, and resume a download that was cut off for a wrong hash. The router must
+// therefore send no damaged byte. It verifies the whole file first, and remembers a checksum of each block, against which
+// it checks what it sends.
 
 const (
 	// blockSumsLifetime limits the memory for the checksums. A player requests its parts within minutes.
@@ -63,8 +64,8 @@ type checkedFile struct {
 	number  int64  // the index of block in the file; -1 until its checksum has matched
 }
 
-// checkParts returns a reader for the parts of a file.
-func (c *conn) checkParts(content io.ReadSeeker, file comms.File) (io.ReadSeeker, error) {
+// verifyFile returns a reader that yields only intact bytes of a file.
+func (c *conn) verifyFile(content io.ReadSeeker, file comms.File) (io.ReadSeeker, error) {
 	f := &checkedFile{content: content, size: file.Size, sums: c.router.verified.find(file), block: make([]byte, checkedBlock), number: -1}
 	if f.sums == nil {
 		hash, progress := sha256.New(), transferProgress{conn: c, reportedAt: time.Now()}
