@@ -2,7 +2,6 @@ package command
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -11,20 +10,20 @@ import (
 	"positivity-exchange/client/state"
 	"positivity-exchange/client/textio"
 	"positivity-exchange/comms/poll"
+	"positivity-exchange/comms/textformat"
 )
 
 // A poll's text and its votes' emoji are hard to type. /poll and /vote write them for the user.
 
-// pollPart matches the question or an answer, with the bar after it. Code can contain bars.
-var pollPart = regexp.MustCompile("((?:`+[^`]+`+|[^|])*)\\|?")
-
-// splitPoll splits the arguments of /poll at bars, unless the question and each answer have their own line.
+// splitPoll splits the arguments of /poll at bars outside code, unless the question and each answer have their own line.
 func splitPoll(args string) (parts []string) {
 	if strings.Contains(args, "\n") {
 		return strings.Split(args, "\n")
 	}
-	for _, match := range pollPart.FindAllStringSubmatch(args, -1) {
-		parts = append(parts, match[1])
+	start := 0
+	for prose := range strings.SplitSeq(textformat.WithoutCode(args), "|") {
+		parts = append(parts, args[start:start+len(prose)])
+		start += len(prose) + 1
 	}
 	return parts
 }

@@ -17,7 +17,7 @@ func TestPollPostsReadableText(t *testing.T) {
 		"/poll Lunch? | Pizza|Sushi |":        lunchPoll,
 		"/poll Lunch?\nPizza\n\nSushi | rice": lunchPoll + " | rice",
 		"/poll Lunch?|Pizza|Sushi `a || b`":   lunchPoll + " `a || b`",
-		"/poll Lunch?|Pizza|Sushi ``a|b``":    lunchPoll + " ``a|b``",
+		"/poll Lunch?|Pizza|Sushi ``a`|b``":   lunchPoll + " ``a`|b``",
 		"/poll Lunch? | Pizza | Pizza":        "",
 		"/poll Lunch? | Pizza":                "",
 		"/poll | Pizza | Sushi | Soup":        "",

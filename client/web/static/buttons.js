@@ -173,11 +173,9 @@ function runFromDialog(command, hasText = false) {
 function saveForm(form) {
 	const fields = /** @type {import('./forms.js').Field[]} */ (findAll(form, 'input, textarea, select'))
 	const values = new Map(fields.map(field => [field, field.value]))
-	const submission = {form, values, target: targetOf(), isLastInput: true}
+	const submission = {form, values, target: targetOf(), laterEvents: new Set()}
 	for (const type of ['input', 'focusin', 'submit']) {
-		form.addEventListener(type, () => {
-			submission.isLastInput = false
-		}, {once: true})
+		form.addEventListener(type, () => submission.laterEvents.add(type), {once: true})
 	}
 	import('./forms.js').then(forms => forms.submit(submission), () => showNotice(notLoaded))
 }

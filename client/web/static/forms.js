@@ -19,7 +19,7 @@ import {showThreadEnd} from './thread.js'
  * @property {HTMLElement} form
  * @property {Map<Field, string>} values as they were submitted
  * @property {Target} target
- * @property {boolean} isLastInput the user has not continued in the form
+ * @property {Set<string>} laterEvents the types of the events with which the user has continued in the form
  */
 
 /** @type {Partial<Entry> | undefined} the last command, if its outcome was lost. With its ID, a retry posts no duplicate. */
@@ -95,7 +95,8 @@ export function submit(submission) {
  * @param {Submission} submission
  */
 async function save(submission) {
-	const {form, target} = submission
+	const {form, target, laterEvents} = submission
+	if (laterEvents.has('submit')) return // That has newer values, and may have come first while this module was loading.
 	const changes = changesOf(submission)
 	const isShown = () => dialog.open && form.isConnected
 	hideFailure()
@@ -107,12 +108,12 @@ async function save(submission) {
 		const failure = await attempt(command, target)
 		if (failure && !isShown()) return showNotice(failure)
 		if (failure) {
-			if (submission.isLastInput) fieldsOf(group)[0].focus()
+			if (laterEvents.size === 0) fieldsOf(group)[0].focus()
 			return showFailure(group, failure)
 		}
 		saved.set(group, command)
 	}
-	if (!isShown() || !submission.isLastInput) return
+	if (!isShown() || laterEvents.size > 0) return
 	if (form.dataset.save !== 'message') return reveal()
 	closePanel()
 	if (!touch.matches) input.focus()

@@ -39,6 +39,15 @@ func TestLongWebFormsPollsAndCalls(t *testing.T) {
 		}
 	}
 
+	t.Log("the last Save wins, even while the script for forms is loading")
+	ada.click("#me", "")
+	ada.await("$('.status input')")
+	ada.eval(`for (const text of 'abcdefgh') { $('.status input').value = text; $('form[data-save]').requestSubmit() }; ''`)
+	ada.await("!$('dialog').open")
+	if got, err := bob.UserStatus(t.Context(), "ada"); got.Text != "h" {
+		t.Fatalf("got the status %q, %v, want h", got.Text, err)
+	}
+
 	t.Log("a rejected field keeps the others, and a new status drops the old end")
 	ada.say("/status lunch for 30m")
 	ada.click("#me", "")
