@@ -149,6 +149,7 @@ func (s fileStore) ensureStream(ctx context.Context) error {
 			Name: s.stream, Subjects: []string{s.prefix + ">"}, Description: "px: files of " + s.log.cluster,
 			Storage: jetstream.FileStorage, Retention: jetstream.LimitsPolicy, Discard: jetstream.DiscardNew, MaxMsgsPerSubject: 1,
 			Replicas: records.Config.Replicas, MaxBytes: records.Config.MaxBytes, AllowDirect: true,
+			Duplicates: 100 * time.Millisecond, // the minimum; at its start, NATS reads all chunks that are newer
 		})
 		return err
 	})

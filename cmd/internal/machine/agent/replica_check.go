@@ -61,7 +61,7 @@ func (a *Agent) checkStore(ctx context.Context) error {
 	if _, damaged := errors.AsType[*store.DamageError](err); damaged || ctx.Err() != nil {
 		return err
 	}
-	if err != nil { // The disk is full, or has no symbolic links. The cluster may need this store all the same.
+	if err != nil { // The disk is full, or supports no links. The cluster may need this store all the same.
 		a.logger.Warn("cannot check this machine's replicas before starting; they are verified in the background", "err", err)
 		return nil
 	}

@@ -247,7 +247,11 @@ func (s *scratchServer) openLinked(ctx context.Context, storeDir, stream string,
 		return server.StreamState{}, err
 	}
 	for name := range files {
-		if err := os.Symlink(filepath.Join(dir, name), filepath.Join(links, name)); err != nil {
+		file, link := filepath.Join(dir, name), filepath.Join(links, name)
+		if os.Link(file, link) == nil { // A symbolic link occupies a disk block, and takes ten times as long to remove.
+			continue
+		}
+		if err := os.Symlink(file, link); err != nil {
 			return server.StreamState{}, err
 		}
 	}
