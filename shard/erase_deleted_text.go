@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"math/rand/v2"
 	"time"
 
 	"positivity-exchange/membership"
@@ -16,6 +17,7 @@ import (
 const (
 	eraseQuiet        = time.Minute    // a partition is quiet after this long without an append
 	eraseRetryFactor  = 10             // retry delay after a failure, in multiples of eraseQuiet
+	eraseSpread       = 40             // an erasure starts after a random delay of up to eraseQuiet divided by this
 	eraseAfter        = 12 * time.Hour // after this long, erase even if the partition is busy
 	eraseScanInterval = time.Hour      // time between scans of partitions that are not open
 
@@ -59,6 +61,8 @@ func (p *partition) eraseIfDue(now time.Time) {
 	p.erase.running = true
 	changed, epoch := p.textChanges, p.epoch
 	s.wg.Go(func() {
+		// All shards inspect their partitions at the same moments, and their erasures rewrite files on the same disks.
+		ctxtime.Sleep(s.ctx, rand.N(s.timing.eraseQuiet/eraseSpread)) //nolint:errcheck // Erase then fails too
 		s.background.yield(s.ctx)
 		err := s.opts.Log.Erase(s.ctx, p.id, epoch)
 		err = cmp.Or(err, p.dropClosedRooms(s.ctx))
