@@ -12,9 +12,9 @@ import (
 	"positivity-exchange/comms"
 )
 
-// Browsers and media players verify nothing, and resume a download that was cut off for a wrong hash. The router must
-// therefore send no damaged byte. It verifies the whole file first, and remembers a checksum of each block, against which
-// it checks what it sends.
+// Browsers and media players verify nothing. If px aborted a download because of a wrong hash, they would resume it.
+// The router must therefore send no damaged byte. It verifies the whole file first, and remembers a checksum of each
+// block, against which it checks what it sends.
 
 const (
 	// blockSumsLifetime limits the memory for the checksums. A player requests its parts within minutes.

@@ -66,7 +66,7 @@ func runPoll(p Program, line syntax.Parsed) bool {
 	return postTyped(p, newMessage(p.State().Active, asked.String()))
 }
 
-// parseVote returns the poll and the answer that the arguments of /vote mean. The answer is nil if they have none.
+// parseVote returns the poll and the answer that /vote refers to. The answer is nil if the arguments specify none.
 func parseVote(s state.State, args string) (l state.Line, answer *state.PollAnswer, refused string) {
 	seq, choice := syntax.CutNumber(args)
 	l, refused = s.VoteTarget(seq)

@@ -25,7 +25,7 @@ type PollAnswer struct {
 	Mine    bool
 }
 
-// Poll returns the poll that a line is, if it is one.
+// Poll parses the line as a poll, and reports whether it is one.
 func (l Line) Poll() (poll.Poll, bool) {
 	p, ok := poll.Parse(l.Text())
 	if !ok || !l.IsMessage() || l.IsPart() || l.HasFile() {

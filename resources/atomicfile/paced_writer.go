@@ -5,7 +5,7 @@ import "os"
 // The kernel collects a large file in memory and then writes it all at once. On the same disk, the syncs of chat messages
 // would wait for that.
 
-// PacedBytes is the amount between two syncs. A disk writes it in a few milliseconds.
+// PacedBytes is the number of bytes written between two syncs. A disk writes them in a few milliseconds.
 const PacedBytes = 2 << 20
 
 // PacedWriter writes a large file to the disk in small parts.

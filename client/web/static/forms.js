@@ -19,7 +19,7 @@ import {showThreadEnd} from './thread.js'
  * @property {HTMLElement} form
  * @property {Map<Field, string>} values as they were submitted
  * @property {Target} target
- * @property {Set<string>} laterEvents the types of the events with which the user has continued in the form
+ * @property {Set<string>} laterEvents the types of the user's events in the form since this submission
  */
 
 /** @type {Partial<Entry> | undefined} the last command, if its outcome was lost. With its ID, a retry posts no duplicate. */
@@ -61,9 +61,10 @@ function changesOf({form, values}) {
  * @returns {Promise<string>}
  */
 async function attempt(command, target) {
-	const isRetry = unconfirmed?.text === command && unconfirmed.room === target.room
-	const entry = isRetry ? {...unconfirmed, isNew: false} : newEntry(target, command)
-	const id = run(command, target, {...entry, ...target, awaits: true})
+	const isSamePlace = unconfirmed?.room === target.room && unconfirmed.reply?.seq === target.reply?.seq
+	const isRetry = isSamePlace && unconfirmed?.text === command
+	const entry = isRetry ? {...unconfirmed, isNew: false} : {...newEntry(target, command), ...target}
+	const id = run(command, target, {...entry, awaits: true})
 	if (!id) return 'Not saved: you are offline, or no room is open.'
 	const failure = await new Promise(resolve => awaited.set(id, resolve))
 	awaited.delete(id)
@@ -96,7 +97,7 @@ export function submit(submission) {
  */
 async function save(submission) {
 	const {form, target, laterEvents} = submission
-	if (laterEvents.has('submit')) return // That has newer values, and may have come first while this module was loading.
+	if (laterEvents.has('submit')) return // A later submission has newer values, and may already have run.
 	const changes = changesOf(submission)
 	const isShown = () => dialog.open && form.isConnected
 	hideFailure()

@@ -16,9 +16,9 @@ import (
 // A clone's values soon become outdated. A fresh clone still has the current one, so a new process leaves the claim
 // alone until a running original would have replaced it.
 //
-// If the original is stopped, a clone looks like a reboot. Resuming a claim in a new place is therefore a possible fork: it
-// postpones deletions, and later claims name the resumed value. An original that returns recognizes that value, and voids
-// the claim for both.
+// If the original is stopped, a clone looks like a reboot. A process that resumes a claim in a new place (another
+// directory or boot) therefore postpones deletions, and lists the resumed value as a fork in later claims. An original
+// that returns recognizes that value, and voids the claim for both.
 
 const (
 	// ClaimInterval is the time between two calls of KeepClaim.

@@ -14,7 +14,8 @@ import (
 
 // When NATS moves a replica, it deletes the old one as soon as the target is silent or stalls. px therefore gives a large
 // stream a fourth replica, and drops one only once three others are complete. The stream's number of replicas is the only
-// state, so any metadata leader continues the move. NATS allows no sixth replica, but four of five stay complete anyway.
+// state, so any metadata leader continues the move. A stream with five replicas, the limit of NATS, gets no spare; four
+// stay complete.
 
 const withSpare = quorum.Default + 1
 
@@ -22,7 +23,7 @@ const withSpare = quorum.Default + 1
 func (s Stream) needsSpare() bool { return s.Replicas == quorum.Default && s.Bytes > maxLagBytes }
 
 // NextDrop returns a stream with a spare replica and the store that should lose its replica, once the copy has ended or
-// failed. The store is empty if it has already been removed.
+// failed. The store's name is "" if that store has already been removed.
 func NextDrop(streams []Stream, up, leaving []string, room DiskRoom) (s Stream, store string, ok bool) {
 	i := slices.IndexFunc(streams, func(s Stream) bool { return s.Replicas == withSpare && len(s.Current) >= quorum.Default })
 	if i < 0 {
@@ -67,8 +68,8 @@ func (s *Store) Drop(ctx context.Context, stream Stream, store string) error {
 	}
 }
 
-// isComplete asks a store whether it has all that the stream had. A leader also calls a replica current that has only
-// received the Raft log, and has yet to request the messages.
+// isComplete asks a store whether its replica has reached stream.Last and stream.Bytes. A leader reports a replica as
+// current once it has the Raft log, even if it still lacks the messages.
 func (s *Store) isComplete(ctx context.Context, stream Stream, store string) (bool, error) {
 	query := server.JszEventOptions{
 		JSzOptions:         server.JSzOptions{Account: roomsAccount, Streams: true},
