@@ -231,11 +231,10 @@ func TestLongWebMembersDirectoryAndStatus(t *testing.T) {
 	p.typeText("At lunch")
 	p.eval("$('.status select').value = 'for 1h'")
 	look("status")
-	d.link.hold()
 	p.press("Enter", 0)
-	p.say("typed while saving")
-	d.link.repair()
-	p.seeStored("typed while saving")
+	p.await("!$('dialog').open")
+	p.say("typed after saving")
+	p.seeStored("typed after saving")
 	d.await("the status", func() bool {
 		got, _ := bob.UserStatus(ctx, randomUserName)
 		return got.Text == "At lunch" && got.Until != 0

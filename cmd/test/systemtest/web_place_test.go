@@ -239,7 +239,8 @@ func (d *placeDesk) routes() []route {
 // checkRows requires a route for every shortcut and button, unless it is listed here as one that opens no place.
 func (d *placeDesk) checkRows(routes []route) {
 	known := strings.Fields(`r e Delete Backspace edit delete reply list close results close-search cancel end signout copy
-		copy-link copy-here retry recall discard react emoji pick unpick confirm picture notify read read-all missed more expand`)
+		copy-link copy-here retry recall discard react emoji pick unpick confirm picture remove-picture notify read
+		read-all missed more expand`)
 	for _, r := range routes {
 		name, _, _ := strings.Cut(r.name, ":")
 		known = append(known, name)
