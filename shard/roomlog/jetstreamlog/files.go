@@ -187,8 +187,16 @@ func (s fileStore) subjects(ctx context.Context, filter string) (subjects []stri
 }
 
 func (s fileStore) isComplete(ctx context.Context, key filestore.Key, header fileHeader) (bool, error) {
-	found, err := s.subjects(ctx, s.chunkSubject(key, header.chunks()-1))
-	return len(found) > 0, err
+	last := s.chunkSubject(key, header.chunks()-1)
+	if found, err := s.subjects(ctx, last); err != nil || len(found) > 0 {
+		return err == nil, err
+	}
+	// A lagging follower may have sent the subjects: a stream's first leader keeps responding for some seconds.
+	_, err := s.get(ctx, last)
+	if errors.Is(err, filestore.ErrNotFound) {
+		return false, nil
+	}
+	return err == nil, err
 }
 
 // get returns the message with a subject, or filestore.ErrNotFound. The stream must exist.

@@ -2,6 +2,7 @@ package jetstreamlog
 
 import (
 	"bytes"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -12,6 +13,7 @@ import (
 	"positivity-exchange/comms/server/filestore"
 	"positivity-exchange/comms/server/filestore/filestoretest"
 	"positivity-exchange/resources/ctxtime"
+	"positivity-exchange/resources/testkit/testlevel"
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 )
 
@@ -96,4 +98,24 @@ func streamFilesContain(t *testing.T, dir, text string) (found bool) {
 		t.Fatal(err)
 	}
 	return found
+}
+
+func TestLongUploadsAreCompleteAfterALeaderMove(t *testing.T) {
+	testlevel.Long(t)
+	t.Parallel()
+	l := mustOpen(t, Options{URL: natstest.URLs(natstest.StartCluster(t, 3)), Cluster: "px", Partitions: 1})
+	files := l.fileStore()
+	for i := range 100 {
+		key := filestore.KeyOf("go", "ada", fmt.Sprint(i), "")
+		if err := files.Put(t.Context(), key, 2, strings.NewReader("hi")); err != nil {
+			t.Fatal(err)
+		}
+		if complete, err := files.isComplete(t.Context(), key, fileHeader{Size: 2}); !complete {
+			t.Fatalf("upload %d is reported as incomplete: %v", i, err)
+		}
+		if i == 0 {
+			_, err := l.nc.Request(l.apiPrefix+"STREAM.LEADER.STEPDOWN."+files.stream, nil, 5*time.Second)
+			t.Log("moving the leader:", err) // On a busy machine, an election may already be running.
+		}
+	}
 }
