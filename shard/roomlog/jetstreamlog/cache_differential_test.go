@@ -73,6 +73,9 @@ func sameResult[T any](c *cacheTrial, call string, read func(roomlog.Log) (T, er
 	want, err := read(c.plain)
 	mustSucceed(c.t, err)
 	for i, log := range c.cached {
+		if c.random.IntN(2) == 0 {
+			makeCold(c.t, log)
+		}
 		if got, err := read(log); err != nil || !reflect.DeepEqual(got, want) {
 			c.t.Fatalf("%s through cache %d:\n got %+v, %v\nwant %+v", call, i, got, err, want)
 		}

@@ -29,6 +29,8 @@ const (
 	maxFetchMessages             = 4096
 	// fetchTimeout is short, because all reads of a stream wait while a fetch goes to a replica that has failed.
 	fetchTimeout = 2 * normalReplyTime
+	// coldAfter is the time after a fetch at which the servers may have dropped the anchor's block from their memory.
+	coldAfter = 5 * time.Second
 	// keptAnchors is the minimum number of recent anchors that a follower keeps.
 	keptAnchors = 1024
 )
@@ -66,6 +68,7 @@ type follower struct {
 
 	steps     *ctxsync.Shared[uint64] // runs one step at a time, and thus guards this group of fields
 	fetchSize int
+	fetchedAt time.Time // when the last fetch ended
 	settleAt  uint64    // the stream sequence at which settling ends
 	aheadAt   time.Time // when a replica was first found to end before the anchor; zero once one reaches it
 
@@ -94,10 +97,10 @@ func (f *follower) err() error {
 
 func (f *follower) newest() anchor { return f.anchors[len(f.anchors)-1] }
 
-// reach returns once a fetch that began after the call has left the cache consistent, at or beyond a stream sequence.
+// reach returns once a step that began after the call has left the cache consistent, at or beyond a stream sequence.
 func (f *follower) reach(ctx context.Context, streamSeq uint64) error {
 	for began := time.Now(); f.err() == nil; {
-		reached, err := f.steps.Do(ctx, func() (uint64, error) { return f.step(ctx) })
+		reached, err := f.steps.Do(ctx, func() (uint64, error) { return f.step(ctx, streamSeq) })
 		if err == nil && reached >= streamSeq {
 			return nil
 		}
@@ -117,18 +120,40 @@ func (f *follower) reach(ctx context.Context, streamSeq uint64) error {
 
 // reachLeader is like reach, for the end of the leader that sent info. If nothing is new, it makes no server load a block.
 func (f *follower) reachLeader(ctx context.Context, info streamInfo) error {
-	f.mu.RLock()
-	newest, state := f.newest(), f.state
-	f.mu.RUnlock()
-	hasSameTime := newest.StreamSeq == 0 || newest.Time == info.State.LastTime
-	if state == consistent && newest.StreamSeq == info.State.LastSeq && hasSameTime {
+	if f.endsLike(info) {
 		return f.err()
 	}
 	return f.reach(ctx, info.State.LastSeq)
 }
 
-// step fetches and applies messages once. If the cache is then consistent, it returns its newest stream sequence.
-func (f *follower) step(ctx context.Context) (uint64, error) {
+// endsLike reports whether the cache is consistent, and ends with the same message as the server that sent info.
+func (f *follower) endsLike(info streamInfo) bool {
+	f.mu.RLock()
+	defer f.mu.RUnlock()
+	newest := f.newest()
+	hasSameTime := newest.StreamSeq == 0 || newest.Time == info.State.LastTime
+	return f.state == consistent && newest.StreamSeq == info.State.LastSeq && hasSameTime
+}
+
+// step tries once to reach a stream sequence. If the cache is then consistent, it returns its newest stream sequence.
+func (f *follower) step(ctx context.Context, streamSeq uint64) (uint64, error) {
+	// A fetch is the cheaper request, unless a replica must load a whole block only to return the anchor.
+	if end := f.newest().StreamSeq; end >= streamSeq && time.Since(f.fetchedAt) > coldAfter && f.isConfirmed(ctx) {
+		return end, nil
+	}
+	return f.fetchAndApply(ctx)
+}
+
+// isConfirmed reports whether the leader promptly confirms that the stream has nothing new.
+func (f *follower) isConfirmed(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, f.log.calls.scale(normalReplyTime))
+	defer cancel()
+	info, err := f.log.fetchInfo(ctx, f.stream, "", 0)
+	return err == nil && f.endsLike(info)
+}
+
+// fetchAndApply adds the next messages to the cache, and returns the results of step.
+func (f *follower) fetchAndApply(ctx context.Context) (uint64, error) {
 	ctx, cancel := context.WithTimeout(ctx, f.log.calls.scale(fetchTimeout))
 	defer cancel()
 	from := f.newest()
@@ -162,6 +187,7 @@ func (f *follower) step(ctx context.Context) (uint64, error) {
 func (f *follower) fetch(ctx context.Context, from anchor) ([]message, error) {
 	request := getMessageRequest{Seq: max(from.StreamSeq, 1), Batch: maxFetchMessages, MaxBytes: from.Size + f.fetchSize}
 	found, _, err := f.log.getFromReplica(ctx, f.stream, request)
+	f.fetchedAt = time.Now()
 	if err != nil {
 		f.fetchSize = max(f.fetchSize/2, minFetchBytes)
 	} else {

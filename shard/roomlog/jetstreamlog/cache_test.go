@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/nats-io/nats.go"
 
@@ -28,6 +29,20 @@ func awaitCache(t *testing.T, l retryLog, partition int) *follower {
 		return l.viewCache(t.Context(), partition, asLeader, func(*readcache.Cache) error { return nil })
 	})
 	return l.caches.followers[partition].Load()
+}
+
+// makeCold puts a log's caches into the state that they have after a pause.
+func makeCold(t *testing.T, l retryLog) {
+	t.Helper()
+	for k := range l.caches.followers {
+		f := l.caches.followers[k].Load()
+		for hasRun := false; f != nil && !hasRun; { // Do may share another caller's step instead.
+			f.steps.Do(t.Context(), func() (uint64, error) { //nolint:errcheck // the error makes other callers retry
+				f.fetchedAt, hasRun = time.Time{}, true
+				return 0, errCacheBehind
+			})
+		}
+	}
 }
 
 func withCache(t *testing.T, l retryLog) *follower {
@@ -73,8 +88,15 @@ func TestCostOfQuietRoomIsIndependentOfOtherRooms(t *testing.T) {
 	t.Parallel()
 	const blocks, blockBytes = 10, 8 << 20
 	s := natstest.Start(t, natstest.Config{})
-	l, ctx := openOwned(t, s.URL()), t.Context()
+	l := createRoomAsAda(t, mustOpen(t, Options{URL: s.URL(), Cluster: "px", Partitions: 1, TimeoutFactor: natstest.TimeoutFactor}))
+	p, ctx := l.partitions[0], t.Context()
 	l.rollupRange = 10
+	stream, err := l.js.Stream(ctx, p.stream)
+	mustSucceed(t, err)
+	config := stream.CachedInfo().Config
+	config.Duplicates = 100 * time.Millisecond // A starting server loads the blocks of this period.
+	_, err = l.js.UpdateStream(ctx, config)
+	mustSucceed(t, err)
 	mustAppend(t, l, setFact("go", 1, "role.ada", "owner"), roomlog.Record{Room: "busy", Kind: roomlog.KindCreated})
 	mustAppend(t, l, record("go", 2))
 	for seq := range uint64(16 * blocks) {
@@ -85,25 +107,54 @@ func TestCostOfQuietRoomIsIndependentOfOtherRooms(t *testing.T) {
 	old := record("go", 2)
 	old.Epoch = 1
 	for _, action := range []struct {
-		name string
-		do   func()
+		name      string
+		maxBlocks float64 // Writes may load a block again after each garbage collection.
+		do        func()
 	}{
-		{"read", func() { expectRecords(t, l, 3) }},
-		{"ban", func() { mustAppend(t, l, setFact("go", 4, "role.eve", "banned")) }},
-		{"erase", func() {
+		{"read", 0.1, func() { expectRecords(t, l, 3) }},
+		{"recent head", 0.9, func() {
+			_, _, err := l.roomHead(ctx, p, "go")
+			mustSucceed(t, err)
+		}},
+		{"ban", blocks - 1, func() { mustAppend(t, l, setFact("go", 4, "role.eve", "banned")) }},
+		{"erase", blocks - 1, func() {
 			mustAppend(t, l, record("go", 5), old.WithText(""))
 			mustSucceed(t, l.Erase(ctx, 0, 1))
 		}},
-		{"release", func() { mustSucceed(t, l.Release(ctx, 0, 1, roomlog.Release{})) }},
+		{"expire", blocks - 1, func() {
+			mustSucceed(t, l.Cut(ctx, 0, 1, "busy", 5))
+			mustSucceed(t, l.Erase(ctx, 0, 1))
+		}},
+		{"release", blocks - 1, func() { mustSucceed(t, l.Release(ctx, 0, 1, roomlog.Release{})) }},
 	} {
 		s.Stop() // empties the server's caches
 		s.Start(t)
 		awaitCache(t, l, 0)
+		makeCold(t, l)
 		before := s.BytesRead(t)
 		action.do()
-		if read := (s.BytesRead(t) - before) / blockBytes; read >= blocks-1 {
-			t.Errorf("%s: the server has read %d blocks of %d", action.name, read, blocks)
+		if read := float64(s.BytesRead(t)-before) / blockBytes; read > action.maxBlocks {
+			t.Errorf("%s: the server has read %.1f blocks of %d, want at most %.1f", action.name, read, blocks, action.maxBlocks)
 		}
+	}
+}
+
+func TestReadAfterPauseFetchesNoMessage(t *testing.T) {
+	t.Parallel()
+	opts := Options{URL: natstest.Start(t, natstest.Config{}).URL(), Cluster: "px", Partitions: 1, TimeoutFactor: natstest.TimeoutFactor}
+	l := createRoomAsAda(t, mustOpen(t, opts))
+	mustAppend(t, l, record("go", 1))
+	withCache(t, l)
+	makeCold(t, l)
+	fetches, err := l.nc.SubscribeSync(l.apiPrefix + "DIRECT.GET.>")
+	mustSucceed(t, err)
+	for want := range 2 {
+		expectRecords(t, l, want+1)
+		mustSucceed(t, l.nc.FlushTimeout(time.Minute))
+		if got, _, err := fetches.Pending(); err != nil || min(got, 1) != want {
+			t.Errorf("with %d new records, the read has caused %d fetches, %v", want, got, err)
+		}
+		mustAppend(t, l, record("go", uint64(want+2)))
 	}
 }
 

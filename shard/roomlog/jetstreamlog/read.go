@@ -140,14 +140,21 @@ func (l *Log) newestMessages(ctx context.Context, p *partitionState, subjects ..
 // the stream sequence in the parameter seen. Subjects may contain wildcards.
 func (l *Log) newestFromReplica(ctx context.Context, p *partitionState, seen uint64, subjects ...string) (map[string]message, error) {
 	newest := map[string]message{}
-	anchor := p.ownerSubject
+	// An empty reply does not report the replica's newest stream sequence. The request therefore includes the owner
+	// record, which exists unless storage is damaged. An old one costs loading its block, and is added only if necessary.
+	var filler []string
+	if owner := p.knownOwner.Load(); owner == nil || l.isRecent(p.stream, owner.streamSeq) {
+		filler = []string{p.ownerSubject}
+	}
 	for began := time.Now(); ; {
-		// Also request the owner record, which exists unless storage is damaged. The reply is then not empty, and so
-		// reports the replica's newest stream sequence.
-		found, upTo, err := l.getFromReplica(ctx, p.stream, getMessageRequest{MultiLast: append(slices.Clone(subjects), anchor)})
+		found, upTo, err := l.getFromReplica(ctx, p.stream, getMessageRequest{MultiLast: slices.Concat(subjects, filler)})
+		if err == nil && len(found) == 0 && filler == nil {
+			filler = []string{p.ownerSubject}
+			continue
+		}
 		if err == nil && len(found) == 0 { // The owner record is lost, or the replica is empty.
 			if m, err := l.getFromLeader(ctx, p.stream, getMessageRequest{LastFor: p.filter}); err == nil {
-				anchor = m.subject
+				filler = []string{m.subject}
 			}
 		}
 		if err == nil && upTo < seen && time.Since(began) > catchUpTimeout {

@@ -23,7 +23,12 @@ const (
 
 // mayRollUp reports whether to use a rollup that reaches back to a stream sequence.
 func (l *Log) mayRollUp(p *partitionState, since uint64) bool {
-	return p.denyDelete || l.streamEnds[p.stream].Load() < since+l.rollupRange
+	return p.denyDelete || l.isRecent(p.stream, since)
+}
+
+// isRecent reports whether a message is probably in one of its stream's two newest blocks.
+func (l *Log) isRecent(stream string, streamSeq uint64) bool {
+	return l.streamEnds[stream].Load() < streamSeq+l.rollupRange
 }
 
 // limitRollup replaces the rollup of m by the deletion of former, its subject's newest message, if that costs less.
