@@ -119,8 +119,8 @@ func (r *ageRun) steps() []ageStep {
 		}},
 		{"erasure", 1, r.erase},
 		{"export", 1, command("export", filepath.Join(r.cluster.dir, "export.jsonl"))},
+		{"join", 1, r.join}, // precedes the deletion, whose erasure continues for minutes
 		{"user-deletion", 1, command("user", "delete", leaver, "--yes", "--router", machineAddr(0))},
-		{"join", 1, r.join},
 		{"crash", 1, func(int) error {
 			r.cluster.servers[1].Kill()
 			r.cluster.servers = slices.Delete(r.cluster.servers, 1, 2)
