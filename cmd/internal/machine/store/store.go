@@ -159,7 +159,11 @@ func (s *Store) SetLeaving(isLeaving bool) error {
 		return nil
 	}
 	s.isLeaving = isLeaving
-	return s.reload(s.serverOptions())
+	err := s.reload(s.serverOptions())
+	if err != nil {
+		s.isLeaving = !isLeaving // The next call tries again.
+	}
+	return err
 }
 
 // Close hands over everything that this store leads, and stops the server. NATS also steps down when it stops, but
