@@ -42,16 +42,20 @@ func (a Admin) invitations(ctx context.Context, do, arg string) (r AdminResult, 
 	return r, err
 }
 
-func (a Admin) teamName(ctx context.Context, first, rest string) (r AdminResult, err error) {
-	name := strings.TrimSpace(first + " " + rest)
-	if name == "" {
-		name = a.Session.Server().Name
-	} else {
-		if name == "off" {
-			name = ""
-		}
-		err = a.Session.ChangeName(ctx, comms.ChangeName{User: a.Session.User(), Do: comms.SetTeamName, Value: name})
+// changeSetting stores the typed value of a server setting, if there is one, and returns the resulting value.
+func (a Admin) changeSetting(ctx context.Context, change, current, typed string) (string, error) {
+	value := strings.TrimSpace(typed)
+	switch value {
+	case "":
+		return current, nil
+	case "off":
+		value = ""
 	}
+	return value, a.Session.ChangeName(ctx, comms.ChangeName{User: a.Session.User(), Do: change, Value: value})
+}
+
+func (a Admin) teamName(ctx context.Context, first, rest string) (AdminResult, error) {
+	name, err := a.changeSetting(ctx, comms.SetTeamName, a.Session.Server().Name, first+" "+rest)
 	if name == "" {
 		return AdminResult{Notice: "The team has no name."}, err
 	}

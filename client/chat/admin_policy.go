@@ -70,15 +70,8 @@ func parsePolicy(text string) *Policy {
 	return policy
 }
 
-func (a Admin) callURL(ctx context.Context, first, rest string) (r AdminResult, err error) {
-	template := a.Session.Server().CallURL
-	if first != "" {
-		template = strings.TrimSpace(first + " " + rest)
-		if template == "off" {
-			template = ""
-		}
-		err = a.Session.ChangeName(ctx, comms.ChangeName{User: a.Session.User(), Do: comms.SetCallURL, Value: template})
-	}
+func (a Admin) callURL(ctx context.Context, first, rest string) (AdminResult, error) {
+	template, err := a.changeSetting(ctx, comms.SetCallURL, a.Session.Server().CallURL, first+" "+rest)
 	if template == "" {
 		return AdminResult{Notice: "Calls are off."}, err
 	}
