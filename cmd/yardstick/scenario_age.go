@@ -117,6 +117,10 @@ func (r *ageRun) steps() []ageStep {
 			_, err := (&companyRun{ctx: r.ctx}).search(r.user, companyRare, []string{quietRoom(0), busyRoom(0)})
 			return err
 		}},
+		{"directory", 1, func(int) error { // The same scan of all rooms counts their members.
+			_, err := r.user.Rooms(r.ctx, comms.ListRooms{Usage: true})
+			return err
+		}},
 		{"erasure", 1, r.erase},
 		{"export", 1, command("export", filepath.Join(r.cluster.dir, "export.jsonl"))},
 		{"join", 1, r.join}, // precedes the deletion, whose erasure continues for minutes
