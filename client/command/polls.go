@@ -1,7 +1,9 @@
 package command
 
 import (
+	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -15,22 +17,37 @@ import (
 
 // A poll's text and its votes' emoji are hard to type. /poll and /vote write them for the user.
 
-// splitPoll splits the arguments of /poll at bars outside code, unless the question and each answer have their own line.
-func splitPoll(args string) (parts []string) {
+var (
+	// These match a bar that is doubled or escaped, one between two characters, and one with a space beside it.
+	literalBar = regexp.MustCompile(`[|\\]\|`)
+	tightBar   = regexp.MustCompile(`\S\|\S`)
+	spacedBar  = regexp.MustCompile(`\s\||\|\s`)
+
+	errAmbiguousBar = errors.New("a | may be part of the text; put each answer on its own line instead")
+)
+
+// splitPoll splits the arguments of /poll into lines, or a single line at its bars. Answers cannot be edited later, so it
+// rejects a line if any of its bars may be part of a link, code or other text.
+func splitPoll(args string) ([]string, error) {
 	if strings.Contains(args, "\n") {
-		return strings.Split(args, "\n")
+		return strings.Split(args, "\n"), nil
 	}
-	start := 0
-	for prose := range strings.SplitSeq(textformat.WithoutCode(args), "|") {
-		parts = append(parts, args[start:start+len(prose)])
-		start += len(prose) + 1
+	inline := strings.ReplaceAll(args, "```", "``") // Three backticks mark code only on lines of their own.
+	splitsCode := strings.Count(textformat.WithoutCode(inline), "|") < strings.Count(args, "|")
+	mixesStyles := tightBar.MatchString(args) && spacedBar.MatchString(args)
+	if splitsCode || mixesStyles || literalBar.MatchString(args) {
+		return nil, errAmbiguousBar
 	}
-	return parts
+	return strings.Split(args, "|"), nil
 }
 
 // parsePoll parses the arguments of /poll.
 func parsePoll(args string) (p poll.Poll, err error) {
-	for i, part := range splitPoll(args) {
+	parts, err := splitPoll(args)
+	if err != nil {
+		return p, err
+	}
+	for i, part := range parts {
 		part = syntax.Content(strings.TrimSpace(part))
 		if slices.Contains(p.Answers, part) {
 			return p, fmt.Errorf("the poll has the answer %s twice", quote(part))
@@ -47,7 +64,7 @@ func parsePoll(args string) (p poll.Poll, err error) {
 // describePoll tells how px has split the arguments of /poll.
 func describePoll(args string) state.Intent {
 	p, err := parsePoll(args)
-	if p.Answers == nil {
+	if p.Answers == nil && !errors.Is(err, errAmbiguousBar) {
 		return state.Intent{Does: "Post a poll: QUESTION | ANSWER | ANSWER"}
 	}
 	if err != nil {

@@ -14,13 +14,19 @@ const lunchPoll = "📊 Poll: Lunch?\n1️⃣ Pizza\n2️⃣ Sushi"
 
 func TestPollPostsReadableText(t *testing.T) {
 	for typed, want := range map[string]string{
-		"/poll Lunch? | Pizza|Sushi |":        lunchPoll,
-		"/poll Lunch?\nPizza\n\nSushi | rice": lunchPoll + " | rice",
-		"/poll Lunch?|Pizza|Sushi `a || b`":   lunchPoll + " `a || b`",
-		"/poll Lunch?|Pizza|Sushi ``a`|b``":   lunchPoll + " ``a`|b``",
-		"/poll Lunch? | Pizza | Pizza":        "",
-		"/poll Lunch? | Pizza":                "",
-		"/poll | Pizza | Sushi | Soup":        "",
+		"/poll Lunch? | Pizza| Sushi |":           lunchPoll,
+		"/poll Lunch?|Pizza|Sushi `hot`":          lunchPoll + " `hot`",
+		"/poll Lunch?\nPizza\n\nSushi | rice":     lunchPoll + " | rice",
+		"/poll Which? | `ls | wc` | ls":           "",
+		"/poll Which?|``a`|b``|c":                 "",
+		"/poll Which? | ```c | d``` | e":          "",
+		"/poll Key? | Ctrl+` | Alt+` | F12":       "",
+		"/poll Which? | https://a.org/?q=a|b | c": "",
+		"/poll Which? | a || b | c":               "",
+		`/poll Which? | a \| b | c`:               "",
+		"/poll Lunch? | Pizza | Pizza":            "",
+		"/poll Lunch? | Pizza":                    "",
+		"/poll | Pizza | Sushi | Soup":            "",
 	} {
 		p := &postRecorder{factRecorder: factRecorder{st: stateInRoom("go")}}
 		if ok := Run(p, typed); p.posted.Content != want || ok != (want != "") {
