@@ -21,6 +21,8 @@ import {threadCoversRoom} from './thread.js'
 import {defers, resumeKeys} from './type_ahead.js'
 
 const picture = find(document, '#picture', HTMLInputElement)
+/** @type {WeakSet<EventTarget>} the dialog's fields that have had input */
+const touched = new WeakSet()
 
 /** @typedef {{seq: number, text?: string, id?: string, from?: HTMLElement}} Subject what a button is about */
 
@@ -173,7 +175,7 @@ function runFromDialog(command, hasText = false) {
 function saveForm(form) {
 	const fields = /** @type {import('./forms.js').Field[]} */ (findAll(form, 'input, textarea, select'))
 	const values = new Map(fields.map(field => [field, field.value]))
-	const submission = {form, values, target: targetOf(), laterEvents: new Set()}
+	const submission = {form, values, touched: fields.filter(field => touched.has(field)), target: targetOf(), laterEvents: new Set()}
 	for (const type of ['input', 'focusin', 'submit']) {
 		form.addEventListener(type, () => submission.laterEvents.add(type), {once: true})
 	}
@@ -225,7 +227,9 @@ picture.addEventListener('change', async () => {
 	if (file) await import('./profile.js').then(profile => profile.setPicture(file), () => showNotice(notLoaded))
 	picture.value = ''
 })
-dialog.addEventListener('input', e => { // A new status does not inherit the end of the old one.
+dialog.addEventListener('input', e => {
+	if (e.target) touched.add(e.target)
+	// A new status does not inherit the end of the old one.
 	const oldEnd = closest(e.target, '.status input') && dialog.querySelector('.old-end')
 	if (oldEnd instanceof HTMLOptionElement) oldEnd.selected = false
 })

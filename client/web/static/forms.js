@@ -18,6 +18,7 @@ import {showThreadEnd} from './thread.js'
  * @typedef {object} Submission
  * @property {HTMLElement} form
  * @property {Map<Field, string>} values as they were submitted
+ * @property {Field[]} touched these count as edited even with their initial value, which a pending Save may outdate
  * @property {Target} target
  * @property {Set<string>} laterEvents the types of the user's events in the form since this submission
  */
@@ -42,13 +43,13 @@ function initialValue(field) {
  * them meanwhile. An empty first field turns a setting off.
  * @param {Submission} submission
  */
-function changesOf({form, values}) {
+function changesOf({form, values, touched}) {
 	return findAll(form, '[data-command]').flatMap(group => {
 		const {command: name, separator = ' ', empty = 'off'} = group.dataset
 		const fields = fieldsOf(group).filter(field => values.has(field))
 		const texts = fields.map(field => values.get(field)?.trim())
 		const command = `${name} ${texts[0] ? texts.join(separator) : empty}`
-		const isEdited = fields.some(field => values.get(field) !== initialValue(field))
+		const isEdited = fields.some(field => touched.includes(field) || values.get(field) !== initialValue(field))
 		const isChanged = saved.has(group) ? saved.get(group) !== command : isEdited
 		return isChanged ? {group, command} : []
 	})

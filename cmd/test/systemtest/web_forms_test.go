@@ -78,6 +78,13 @@ func TestLongWebFormsPollsAndCalls(t *testing.T) {
 	ada.await("!$('dialog').open")
 	expectProfile("At work")
 
+	t.Log("a retyped value is saved, although the dialog has not learned of a change meanwhile")
+	ada.click("#me", "")
+	ada.fill("/status", "Out")
+	ada.eval(`{ const field = $('.status input'); field.defaultValue = field.value; field.form.requestSubmit() }; ''`)
+	ada.await("!$('dialog').open")
+	expectProfile("Out")
+
 	t.Log("calls")
 	ada.seeNone("[data-run='/call']")
 	ada.click("#me", "")
