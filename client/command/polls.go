@@ -18,12 +18,10 @@ import (
 // A poll's text and its votes' emoji are hard to type. /poll and /vote write them for the user.
 
 var (
-	// These match a bar that is doubled or escaped, one between two characters, and one with a space beside it.
-	literalBar = regexp.MustCompile(`[|\\]\|`)
-	tightBar   = regexp.MustCompile(`\S\|\S`)
-	spacedBar  = regexp.MustCompile(`\s\||\|\s`)
+	// textBar matches a bar that touches another character, follows another bar, or is in brackets, like a link's label.
+	textBar = regexp.MustCompile(`[^\s\pZ]\||\|[^\s\pZ]|\|\s+\||\[[^\]]*\|[^\[]*\]`)
 
-	errAmbiguousBar = errors.New("a | may be part of the text; put each answer on its own line instead")
+	errAmbiguousBar = errors.New(`separate answers with " | ", or only with line breaks if the text has a |`)
 )
 
 // splitPoll splits the arguments of /poll into lines, or a single line at its bars. Answers cannot be edited later, so it
@@ -34,8 +32,7 @@ func splitPoll(args string) ([]string, error) {
 	}
 	inline := strings.ReplaceAll(args, "```", "``") // Three backticks mark code only on lines of their own.
 	splitsCode := strings.Count(textformat.WithoutCode(inline), "|") < strings.Count(args, "|")
-	mixesStyles := tightBar.MatchString(args) && spacedBar.MatchString(args)
-	if splitsCode || mixesStyles || literalBar.MatchString(args) {
+	if splitsCode || textBar.MatchString(args) {
 		return nil, errAmbiguousBar
 	}
 	return strings.Split(args, "|"), nil

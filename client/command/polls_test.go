@@ -14,8 +14,8 @@ const lunchPoll = "📊 Poll: Lunch?\n1️⃣ Pizza\n2️⃣ Sushi"
 
 func TestPollPostsReadableText(t *testing.T) {
 	for typed, want := range map[string]string{
-		"/poll Lunch? | Pizza| Sushi |":           lunchPoll,
-		"/poll Lunch?|Pizza|Sushi `hot`":          lunchPoll + " `hot`",
+		"/poll Lunch? | Pizza | Sushi |":          lunchPoll,
+		"/poll Lunch? | Pizza | Sushi `hot`":      lunchPoll + " `hot`",
 		"/poll Lunch?\nPizza\n\nSushi | rice":     lunchPoll + " | rice",
 		"/poll Which? | `ls | wc` | ls":           "",
 		"/poll Which?|``a`|b``|c":                 "",
@@ -24,6 +24,10 @@ func TestPollPostsReadableText(t *testing.T) {
 		"/poll Which? | https://a.org/?q=a|b | c": "",
 		"/poll Which? | a || b | c":               "",
 		`/poll Which? | a \| b | c`:               "",
+		"/poll Which?|https://a.org/?q=a|b|c":     "",
+		"/poll Which? | [a | b](https://a.org)":   "",
+		"/poll Is |x| positive? | yes | no":       "",
+		"/poll Separator? | , | | | ;":            "",
 		"/poll Lunch? | Pizza | Pizza":            "",
 		"/poll Lunch? | Pizza":                    "",
 		"/poll | Pizza | Sushi | Soup":            "",
