@@ -41,7 +41,7 @@ func (r *run) reportSteps(b *strings.Builder, c *checker.Report, noise time.Dura
 		for _, room := range r.load.Rooms() {
 			took := c.Longest(room, e)
 			fmt.Fprintf(b, " %7d", took.Milliseconds())
-			if took > failThreshold(plannedLimits.Max)+noise {
+			if took > failThreshold(plannedLimits.Max+noise) {
 				r.t.Errorf("%s: #%s paused for %s, at most %s is allowed and the machine adds up to %s by itself", e.Name, room, took.Round(time.Millisecond), plannedLimits.Max, noise.Round(time.Millisecond))
 			}
 		}

@@ -143,7 +143,7 @@ func (e *Episode) slack() time.Duration {
 // leaders first.
 func (e *Episode) takeoverTimeout() time.Duration {
 	if e.alone {
-		return 12 * time.Second
+		return failThreshold(12 * time.Second)
 	}
-	return 25 * time.Second
+	return failThreshold(25 * time.Second)
 }

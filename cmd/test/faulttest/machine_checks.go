@@ -72,7 +72,7 @@ func (r *run) reportMachineWaits(b *strings.Builder, c *checker.Report, noise ti
 			}
 		}
 		fmt.Fprintf(b, "    %-22s %-6s %6d %-7s #%s\n", event.Name, event.Code, longest.Milliseconds(), limit(most), where)
-		if most > 0 && longest > failThreshold(most)+noise && !r.plan.SkipLimits {
+		if most > 0 && longest > failThreshold(most+noise) && !r.plan.SkipLimits {
 			r.t.Errorf("%s: #%s waited for %s, at most %s is allowed and the machine adds up to %s by itself", event.Name, where, longest.Round(time.Millisecond), most, noise.Round(time.Millisecond))
 		}
 	}

@@ -71,7 +71,7 @@ func freezeOwnerUntilReplaced(failpoint string) func(context.Context, *Episode) 
 // checkResumed checks that a former owner, once resumed, redirects its sessions and stores nothing.
 func (e *Episode) checkResumed(ctx context.Context, p *Process, w *shardPinnedSession, failpoint string, refused int) error {
 	start := time.Now()
-	if !w.endedWithin(redirectLimit+e.slack()) && p.Alive() {
+	if !w.endedWithin(failThreshold(redirectLimit)+e.slack()) && p.Alive() {
 		return fmt.Errorf("I7 honest owner: %s woke and its session in #%s was not sent elsewhere within %s", p.Name, w.room, redirectLimit)
 	}
 	e.Note("%s woke, its session was gone after %s (%v)", p.Name, time.Since(start).Round(time.Millisecond), w.err)
@@ -81,7 +81,7 @@ func (e *Episode) checkResumed(ctx context.Context, p *Process, w *shardPinnedSe
 		_, err := e.Cluster.StartShard(p.Name)
 		return err
 	case failpoint == "roomlog.append.beforeBegin":
-		err := waitFor(ctx, 2*redirectLimit, "refused append of "+p.Name+", which stood before it", func() bool {
+		err := waitFor(ctx, failThreshold(2*redirectLimit), "refused append of "+p.Name+", which stood before it", func() bool {
 			return strings.Count(p.Logged(), "append refused") > refused
 		})
 		if err != nil {

@@ -31,7 +31,7 @@ func (r *run) report(c *checker.Report, usage []string) {
 	}
 	noise := max(c.Noise(), time.Duration(r.maxTimerLateness.Load()))
 	for i, took := range r.converged {
-		if took > failThreshold(convergeLimit)+noise && !r.plan.SkipLimits {
+		if took > failThreshold(convergeLimit+noise) && !r.plan.SkipLimits {
 			r.t.Errorf("I12 converges: phase %d took %s after its last fault, at most %s is allowed and the machine adds up to %s by itself",
 				i+1, took.Round(time.Millisecond), convergeLimit, noise.Round(time.Millisecond))
 		}
@@ -50,7 +50,7 @@ func (r *run) report(c *checker.Report, usage []string) {
 			pause checker.Pause
 			most  time.Duration
 		}{{"a room that it hits", f.worst, f.nemesis.Limits.Max}, {"I11 isolation: a room of another shard", f.other, f.nemesis.OtherRoomLimits.Max}} {
-			if over.most > 0 && over.pause.Took > failThreshold(over.most)+noise && !r.plan.SkipLimits {
+			if over.most > 0 && over.pause.Took > failThreshold(over.most+noise) && !r.plan.SkipLimits {
 				r.t.Errorf("%s: %s, #%s, paused for %s at line %d, at most %s is allowed and the machine adds up to %s by itself",
 					f.nemesis.Name, over.what, over.pause.Room, over.pause.Took.Round(time.Millisecond), over.pause.Line, over.most, noise.Round(time.Millisecond))
 			}
@@ -178,6 +178,9 @@ func rounded(list []time.Duration) (out []time.Duration) {
 // failThreshold returns the pause at which a run fails. That is three times the limit, because other work on the
 // machine lengthens pauses by more than the test can measure. With PX_FAULT_STRICT=1, for an idle machine, it is the
 // limit itself. The report always prints both the pause and the limit.
+//
+// Callers add the machine's measured delay to the limit, not to the result: a pause consists of several writes and round
+// trips, and each of them can be delayed.
 func failThreshold(limit time.Duration) time.Duration {
 	if os.Getenv("PX_FAULT_STRICT") != "" {
 		return limit

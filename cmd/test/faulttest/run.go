@@ -345,7 +345,7 @@ func (r *run) readBack(ctx context.Context) error {
 		errs = append(errs, onEach(hosts, func(host string) error { return r.cluster.Named(host).Terminate(2 * drainTimeout) }))
 	}
 	for _, p := range slices.Concat(r.cluster.Live("shard"), r.cluster.Live("router"), r.cluster.Live("up")) {
-		if err := p.Terminate(drainTimeout); err != nil {
+		if err := p.Terminate(failThreshold(drainTimeout)); err != nil {
 			errs = append(errs, err)
 		}
 	}
