@@ -38,7 +38,7 @@ type model struct {
 	seen   int               // number of entries ever added to shards
 	owners []partitionOwner  // indexed by partition
 	events []event           // newest first
-	rooms  map[string]int    // the result of Options.Rooms, if the newest report has a new table
+	rooms  map[string]int    // the combined results of Options.Rooms
 
 	printed     bool // the page goes to standard output; see printedWords
 	hasMeasured bool // see Options.Window

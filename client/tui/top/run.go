@@ -20,8 +20,8 @@ import (
 type Options struct {
 	// Fetch fetches a report, which must have an Activity. It is never called concurrently.
 	Fetch func(context.Context, comms.Focus) (comms.StatusReport, error)
-	// Rooms returns the partition of every public room. Run calls it after Fetch, if the partition table has changed.
-	// If it is nil or fails, the event for that change names no rooms.
+	// Rooms returns the partition of every public room. Run calls it after Fetch, at the start and whenever the partition
+	// table has changed. If it is nil, the events for such changes name no rooms.
 	Rooms func(context.Context) (map[string]int, error)
 	// Drain drains shard, which is one of the nodes in report, and returns once the shard has left the cluster. It is
 	// nil if the operator may not drain.
@@ -147,7 +147,7 @@ func (s *eventLoop) run(ctx context.Context) error {
 	defer cancel()
 	events := make(chan tcell.Event)
 	s.wg.Go(func() { s.screen.ChannelEvents(events, ctx.Done()) })
-	s.due = time.NewTimer(RefreshInterval(s.view.report))
+	s.due = time.NewTimer(0) // The first refresh lists the rooms, which must happen before they move.
 	defer s.due.Stop()
 	for {
 		s.view.width, s.view.height = s.screen.Size()
@@ -202,11 +202,11 @@ func (s *eventLoop) refresh(ctx context.Context) {
 	}
 	s.fetching = true
 	v, focus, began := &s.view, s.view.open, time.Now()
-	table := v.report.Table
+	table, isFirst := v.report.Table, v.rooms == nil
 	s.async(ctx, func() func() {
 		report, err := s.opts.Fetch(ctx, *withLimit(focus))
 		var rooms map[string]int
-		if err == nil && report.Table != table && s.opts.Rooms != nil {
+		if err == nil && (isFirst || report.Table != table) && s.opts.Rooms != nil {
 			rooms, _ = s.opts.Rooms(ctx) // The next Fetch reports a lasting failure.
 		}
 		return func() {
