@@ -24,7 +24,7 @@
 //   - Call e.RecordStart at the moment of injection. Pauses are measured from then.
 //   - Reserve processes with e.Claim, which leaves overlapping episodes a healthy shard.
 //   - SkipReason returns the reason why the nemesis cannot run here. The run logs it and skips the nemesis.
-//   - Run returns an error if a requirement beyond the invariants is violated.
+//   - Run returns an error if a requirement beyond the invariants is violated. For a time limit, call e.RecordTiming.
 //
 // Options.HostFor puts processes on separate networks or disks. It returns where a process listens and how to start it,
 // for example in a network namespace.

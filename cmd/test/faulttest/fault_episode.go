@@ -29,6 +29,13 @@ type Episode struct {
 	began   bool
 	claimed []*Process
 	notes   []string
+	timings []timing
+}
+
+// timing is a duration that a nemesis has measured.
+type timing struct {
+	what        string
+	took, limit time.Duration
 }
 
 // expectsSteadyTable reports whether only this episode's fault could change the partition table.
@@ -52,6 +59,14 @@ func (e *Episode) Note(format string, args ...any) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.notes = append(e.notes, fmt.Sprintf(format, args...))
+}
+
+// RecordTiming adds a duration to the report. Unless episodes overlap, the report checks it against the limit: only at the
+// end of the run is it known how busy the machine was.
+func (e *Episode) RecordTiming(what string, took, limit time.Duration) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.timings = append(e.timings, timing{what, took.Round(time.Millisecond), limit})
 }
 
 // Claim reserves a process until the episode ends. It returns false if another episode has claimed the process, or if

@@ -56,7 +56,7 @@ func diskFull(ctx context.Context, e *Episode) error {
 	}
 	for ; lasts() && ctx.Err() == nil; sleep(ctx, 50*time.Millisecond) {
 		start := time.Now()
-		code, failed := e.Load.sendOnce(ctx, room, 5*time.Second)
+		code, failed := e.Load.sendOnce(ctx, room, failThreshold(5*time.Second))
 		worst = max(worst, time.Since(start))
 		switch {
 		case failed != nil && !e.alone: // another nemesis may have stopped the shard
@@ -69,29 +69,22 @@ func diskFull(ctx context.Context, e *Episode) error {
 			refused[code]++
 		}
 	}
-	e.Note("while it is full: refused %v, taken %d, the slowest answer after %s", refused, acked, worst.Round(time.Millisecond))
-	switch {
-	case err != nil:
-	case len(refused) == 0 && unanswered == 0:
+	e.Note("while it is full: refused %v, taken %d", refused, acked)
+	e.RecordTiming("the slowest answer on the full disk came", worst, rejectLimit)
+	if err == nil && len(refused) == 0 && unanswered == 0 {
 		err = fmt.Errorf("nothing was refused by a full disk, %d messages were taken", acked)
-	case worst > failThreshold(rejectLimit) && e.alone:
-		err = fmt.Errorf("an answer on a full disk took %s, at most %s is allowed", worst, rejectLimit)
 	}
 	if freed := d.Free(); freed != nil {
 		return errors.Join(err, freed)
 	}
 	start := time.Now()
 	why := ""
-	wait := waitFor(ctx, 5*time.Second, "acknowledgement after the disk was freed", func() bool {
+	wait := waitFor(ctx, failThreshold(5*time.Second), "acknowledgement after the disk was freed", func() bool {
 		code, sent := e.Load.sendOnce(ctx, room, time.Second)
 		why = fmt.Sprint(code, sent)
 		return sent == nil && code == ""
 	})
-	took := time.Since(start)
-	e.Note("writable %s after it was freed", took.Round(time.Millisecond))
-	if wait == nil && took > failThreshold(diskRecoveryLimit) && e.alone {
-		wait = fmt.Errorf("writable %s after the disk was freed, at most %s is allowed", took, diskRecoveryLimit)
-	}
+	e.RecordTiming("the freed disk was writable", time.Since(start), diskRecoveryLimit)
 	if wait != nil {
 		wait = fmt.Errorf("%w: %s", wait, why)
 	}

@@ -220,22 +220,13 @@ func (e *Episode) cut(ctx context.Context, hit []*Process, what string, c netns.
 func (e *Episode) awaitAgreedTable(ctx context.Context) error {
 	start := time.Now()
 	var why error
-	var slowest time.Duration // slowest poll of all tables, a measure of machine load
-	err := waitFor(ctx, 2*healLimit, "single table", func() bool {
-		look := time.Now()
+	err := waitFor(ctx, failThreshold(2*healLimit), "single table", func() bool {
 		_, why = e.Cluster.AgreedTable(ctx)
-		slowest = max(slowest, time.Since(look))
 		return why == nil
 	})
-	took := time.Since(start)
-	e.Note("one table %s after the heal", took.Round(time.Millisecond))
-	switch {
-	case !e.alone:
-		return nil
-	case err != nil:
+	e.RecordTiming("I8 one table: the healed nodes agreed", time.Since(start), healLimit)
+	if err != nil && e.alone {
 		return fmt.Errorf("I8 one table: %w: %w", err, why)
-	case took > failThreshold(healLimit)+slowest:
-		return fmt.Errorf("I8 one table: %s after the heal, at most %s is allowed and a look at all of them takes up to %s", took.Round(time.Millisecond), healLimit, slowest.Round(time.Millisecond))
 	}
 	return nil
 }

@@ -13,10 +13,7 @@ import (
 )
 
 // storageCutLimit is how long a shard that is disconnected from storage may leave a message unanswered.
-const (
-	storageCutLimit = 3 * time.Second
-	cutNoise        = 500 * time.Millisecond // margin for a loaded machine
-)
+const storageCutLimit = 3 * time.Second
 
 func storageCutNemeses() []Nemesis {
 	return []Nemesis{
@@ -43,7 +40,7 @@ func cutShardFromStorage(ctx context.Context, e *Episode) error {
 	for _, s := range e.Cluster.NATS() {
 		ports = append(ports, s.Config.Port)
 	}
-	asking, cancel := context.WithTimeout(ctx, e.Length+convergeLimit)
+	asking, cancel := context.WithTimeout(ctx, e.Length+convergeTimeout)
 	defer cancel()
 	person, err := e.Load.connect(asking, "cut-off")
 	if err != nil {
@@ -60,10 +57,7 @@ func cutShardFromStorage(ctx context.Context, e *Episode) error {
 	}
 	cut := time.Now()
 	what, took, err := e.Load.postAndTime(asking, person, room, p.Name)
-	e.Note("%s %s after the cut", what, took.Round(time.Millisecond))
-	if err == nil && took > failThreshold(storageCutLimit)+cutNoise && e.alone {
-		err = fmt.Errorf("%s %s after a shard's log was cut, at most %s is allowed", what, took, storageCutLimit)
-	}
+	e.RecordTiming("a message was "+what, took, storageCutLimit)
 	sleep(ctx, time.Until(cut.Add(e.Length)))
 	return errors.Join(err, heal(), e.awaitAgreedTable(ctx))
 }

@@ -60,6 +60,13 @@ func (r *run) report(c *checker.Report, usage []string) {
 		for _, note := range e.notes {
 			fmt.Fprintf(&b, "    %s: %s\n", e.ID, note)
 		}
+		for _, m := range e.timings {
+			fmt.Fprintf(&b, "    %s: %s after %s %s\n", e.ID, m.what, m.took, limit(m.limit))
+			if e.alone && m.took > failThreshold(m.limit+noise) {
+				r.t.Errorf("%s: %s after %s, at most %s is allowed and the machine adds up to %s by itself",
+					e.ID, m.what, m.took, m.limit, noise.Round(time.Millisecond))
+			}
+		}
 	}
 	if r.plan.Cluster.Machines > 0 {
 		r.reportMachineWaits(&b, c, noise)

@@ -85,7 +85,7 @@ func (p *Process) State() byte {
 }
 
 func (p *Process) awaitState(ctx context.Context, want byte, timeout time.Duration) error {
-	return waitFor(ctx, timeout, fmt.Sprintf("%s in state %c", p.Name, want), func() bool { return p.State() == want })
+	return waitFor(ctx, failThreshold(timeout), fmt.Sprintf("%s in state %c", p.Name, want), func() bool { return p.State() == want })
 }
 
 // FreezeAt freezes the process the next time it reaches the given failpoint, and returns once it has stopped there.
