@@ -11,7 +11,6 @@ import (
 	"github.com/gdamore/tcell/v2"
 
 	"positivity-exchange/comms"
-	"positivity-exchange/resources/testkit/testwait"
 )
 
 func TestFirstTableChangeNamesRoomsThatTheRouterOmits(t *testing.T) {
@@ -33,15 +32,16 @@ func TestFirstTableChangeNamesRoomsThatTheRouterOmits(t *testing.T) {
 				return report, nil
 			},
 		}
-		go Run(t.Context(), opts) //nolint:errcheck // it ends with the test
-		testwait.Within(t, "the event with the room", 5*time.Second, func() bool {
-			synctest.Wait()
-			cells, _, _ := screen.GetContents()
-			var text strings.Builder
-			for _, cell := range cells {
-				text.Write(cell.Bytes)
-			}
-			return strings.Contains(text.String(), "1 room reassigned: #moves")
-		})
+		go Run(t.Context(), opts)           //nolint:errcheck // it ends with the test
+		time.Sleep(2500 * time.Millisecond) // of simulated time, until between two refreshes
+		synctest.Wait()
+		cells, _, _ := screen.GetContents()
+		var text strings.Builder
+		for _, cell := range cells {
+			text.Write(cell.Bytes)
+		}
+		if want := "1 room reassigned: #moves"; !strings.Contains(text.String(), want) {
+			t.Errorf("the screen lacks %q: %s", want, text.String())
+		}
 	})
 }
