@@ -25,6 +25,9 @@ import (
 
 // Writing years of history takes minutes, so the age scenario needs clusters that outlive a run, unlike the other targets.
 
+// hostFlushTime allows the host of a virtual machine to write what the guest has already synced.
+const hostFlushTime = 40 * time.Second
+
 // storage is where an agedCluster keeps its rooms.
 type storage string
 
@@ -218,5 +221,9 @@ func (c *agedCluster) restore(ctx context.Context, cache string, messages int) e
 	if out, err := exec.CommandContext(ctx, "cp", "-a", cached, c.dir).CombinedOutput(); err != nil { // os.CopyFS changes permissions
 		return fmt.Errorf("copy %s: %w: %s", cached, err, out)
 	}
-	return exec.CommandContext(ctx, "sync").Run() // Otherwise the servers' own syncs would wait for the copy.
+	// The servers' own syncs must not wait for the copy.
+	if err := exec.CommandContext(ctx, "sync").Run(); err != nil {
+		return err
+	}
+	return ctxtime.Sleep(ctx, hostFlushTime)
 }
