@@ -199,3 +199,13 @@ func (f *follower) save() {
 		f.log.logger.Debug("cannot save the index of a read cache", "stream", f.stream, "err", err)
 	}
 }
+
+// closeGradually closes the cache when the log closes. An export would otherwise free all its caches at once.
+func (f *follower) closeGradually() {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.file.lifetime == temporary {
+		atomicfile.EmptyGradually(f.file.File) //nolint:errcheck // closing frees the rest
+	}
+	f.close(errCacheClosed) //nolint:errcheck // the result is only the cause
+}

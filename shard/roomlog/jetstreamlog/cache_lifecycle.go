@@ -89,7 +89,11 @@ func (l *Log) maintainCache(ctx context.Context, k int, failures *roomlog.Outage
 			former.close(errCacheClosed) //nolint:errcheck // the result is only the cause
 		}
 	}
-	defer install(nil)
+	defer func() {
+		if last := slot.Swap(nil); last != nil {
+			last.closeGradually()
+		}
+	}()
 	open := l.resumeCache
 	for delay := time.Second; ; {
 		f, err := open(ctx, stream)
