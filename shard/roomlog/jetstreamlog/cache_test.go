@@ -55,6 +55,14 @@ func setFact(room string, seq uint64, key, value string) roomlog.Record {
 	return roomlog.Record{Room: room, Seq: seq, Kind: roomlog.KindSet, Content: roomlog.SetContent("", comms.Fact{Key: key, Value: value})}
 }
 
+// reaction returns the records that react to a message. seq is the room's next sequence.
+func reaction(message roomlog.Record, seq uint64) []roomlog.Record {
+	to := comms.Reaction{Seq: message.Seq, Emoji: "👍"}
+	message.Epoch = 1
+	changed, _ := message.WithReaction(to, "bob", true, seq)
+	return []roomlog.Record{setFact(message.Room, seq, to.Fact().Key, to.Fact().Value), changed}
+}
+
 func mustAppend(t *testing.T, l retryLog, records ...roomlog.Record) {
 	t.Helper()
 	mustSucceed(t, l.Append(t.Context(), 0, 1, records))
@@ -99,10 +107,12 @@ func TestCostOfQuietRoomIsIndependentOfOtherRooms(t *testing.T) {
 	mustSucceed(t, err)
 	mustAppend(t, l, setFact("go", 1, "role.ada", "owner"), roomlog.Record{Room: "busy", Kind: roomlog.KindCreated})
 	mustAppend(t, l, record("go", 2))
+	mustAppend(t, l, roomlog.Record{Room: "liked", Kind: roomlog.KindCreated}, record("liked", 1), record("liked", 2))
+	mustAppend(t, l, reaction(record("liked", 1), 3)...) // creates the erasure list
 	for seq := range uint64(16 * blocks) {
 		mustAppend(t, l, roomlog.Record{Room: "busy", Seq: seq + 1, Kind: roomlog.KindMessage, Content: strings.Repeat("x", blockBytes/16)})
 	}
-	mustAppend(t, l, record("go", 3))
+	mustAppend(t, l, record("go", 3), record("liked", 4))
 	withCache(t, l)
 	old := record("go", 2)
 	old.Epoch = 1
@@ -116,6 +126,7 @@ func TestCostOfQuietRoomIsIndependentOfOtherRooms(t *testing.T) {
 			_, _, err := l.roomHead(ctx, p, "go")
 			mustSucceed(t, err)
 		}},
+		{"reaction", 0.9, func() { mustAppend(t, l, reaction(record("liked", 2), 5)...) }},
 		{"ban", blocks - 1, func() { mustAppend(t, l, setFact("go", 4, "role.eve", "banned")) }},
 		{"erase", blocks - 1, func() {
 			mustAppend(t, l, record("go", 5), old.WithText(""))

@@ -111,6 +111,11 @@ func (s *singleRecords) read(ctx context.Context, block uint64) error {
 func (l *Log) changeMessages(ctx context.Context, p *partitionState, changed []roomlog.Record, erase bool) (msgs []*nats.Msg, err error) {
 	p.neverEditedOrCut.Store(false)
 	subjects := []string{unerasedSubject(p)}
+	skipsList := !erase && len(changed) > 0 && l.knowsErasureList(ctx, p)
+	if skipsList {
+		// If none of the subjects had a message, newestFromReplica would load the owner record, which is often old.
+		subjects = []string{roomSubject(p, changed[0].Room)}
+	}
 	for i := range changed {
 		if marker := markerSubject(p, changed[i].Room); !slices.Contains(subjects, marker) {
 			subjects = append(subjects, marker)
@@ -150,7 +155,7 @@ func (l *Log) changeMessages(ctx context.Context, p *partitionState, changed []r
 			list[r.Room] = append(list[r.Room], r.Seq)
 		}
 	}
-	if !erase && newest[unerasedSubject(p)].streamSeq > 0 { // The list exists, and is unchanged.
+	if skipsList || !erase && newest[unerasedSubject(p)].streamSeq > 0 { // The list exists, and is unchanged.
 		return msgs, nil
 	}
 	m, err := l.erasureListMessage(p, list, newest[unerasedSubject(p)])

@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	// eraseBurst is how long erasure may block appends at a time. Erasing one message takes a server about 5 ms,
+	// eraseBurst is how long erasure may block appends at a time. Erasing one message takes a server 5 to 50 ms,
 	// because it rewrites the whole block file of up to 8 MiB.
 	eraseBurst          = 40 * time.Millisecond
 	eraseStepTimeout    = 5 * time.Second        // longest that appends are blocked if servers do not respond

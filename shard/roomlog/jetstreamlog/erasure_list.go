@@ -23,6 +23,18 @@ func (l *Log) readErasureList(ctx context.Context, p *partitionState) (list eras
 	return decodeErasureList(newest[unerasedSubject(p)])
 }
 
+// knowsErasureList reports whether the partition certainly has an erasure list. Unlike reading the list, which may be
+// old, this loads no block. The caller holds p.mu and has called prepareWrite.
+func (l *Log) knowsErasureList(ctx context.Context, p *partitionState) bool {
+	if !p.sawErasureList {
+		ctx, cancel := context.WithTimeout(ctx, l.calls.scale(normalReplyTime))
+		defer cancel()
+		count, err := l.countVersions(ctx, p, unerasedSubject(p))
+		p.sawErasureList = err == nil && count > 0
+	}
+	return p.sawErasureList
+}
+
 // decodeErasureList decodes the list of records that await erasure. The zero message yields an empty list.
 func decodeErasureList(m message) (list erasureList, err error) {
 	if len(m.data) == 0 {

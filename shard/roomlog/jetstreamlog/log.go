@@ -92,6 +92,8 @@ type partitionState struct {
 	heads     map[string]uint64 // by room: the sequence of its newest record, cached for appends
 	absent    roomAt            // the room that Head last found missing, cached for its creation
 
+	sawErasureList bool // the partition has an erasure list; valid like heads
+
 	narrow        bool // the owner record of epoch has the narrow fence; see fence.go
 	aged          bool // the partition has at least agedPartitionSingles individually stored records
 	sinceAgeCheck int  // records appended since upgradeIfAged was last called
@@ -183,6 +185,12 @@ func (l *Log) CloseIdle(partition int) {
 	p.minReadSeq.Store(0)
 	p.neverEditedOrCut.Store(false)
 	p.mu.Unlock()
+}
+
+// startWriteCache begins to cache the write state of an epoch. The caller holds p.mu.
+func (p *partitionState) startWriteCache(epoch, newestSeq uint64) {
+	p.epoch, p.newestSeq, p.heads, p.sawErasureList = epoch, newestSeq, map[string]uint64{}, false
+	p.minReadSeq.Store(newestSeq)
 }
 
 // dropWriteCache drops the cached write state, so that the next write reads it again. The caller holds p.mu.

@@ -157,8 +157,8 @@ func (l *Log) Acquire(ctx context.Context, partition int, from, to roomlog.Owner
 			return roomlog.Owner{}, fmt.Errorf("acquire partition %d: %w", partition, err)
 		}
 		failpoint.Hit("roomlog.acquire.afterCommit")
-		p.epoch, p.newestSeq, p.heads, p.narrow = to.Epoch, at, map[string]uint64{}, narrow
-		p.minReadSeq.Store(at)
+		p.narrow = narrow
+		p.startWriteCache(to.Epoch, at)
 		p.knownOwner.Store(&ownerAt{to, at, narrow})
 		return to, nil
 	}
@@ -230,8 +230,7 @@ func (l *Log) prepareWrite(ctx context.Context, p *partitionState, epoch uint64)
 		p.dropWriteCache()
 		return l.prepareWrite(ctx, p, epoch)
 	}
-	p.epoch, p.newestSeq, p.heads = epoch, newest, map[string]uint64{}
-	p.minReadSeq.Store(newest)
+	p.startWriteCache(epoch, newest)
 	return nil
 }
 
