@@ -244,7 +244,8 @@ func (d *releaseData) scanPersonalRoom(scans int, check func(*bubbleCluster, *cl
 	})
 }
 
-// checkTrimmedPersonalRoom reads the trimmed room and its export, with this version and with the newest release.
+// checkTrimmedPersonalRoom reads the trimmed room and its export, with this version and with 0.9.0, the last release
+// that does not trim.
 func checkTrimmedPersonalRoom(d *releaseData) {
 	d.scanPersonalRoom(3, func(c *bubbleCluster, _ *client.Session) {
 		info, records := c.personalRoom("ada")
@@ -254,7 +255,7 @@ func checkTrimmedPersonalRoom(d *releaseData) {
 	})
 	d.expect("export --data m4 --files files rooms.jsonl")
 	d.expect("import --data imported --files files rooms.jsonl")
-	for _, program := range []string{pxBinary(), released.Px(d, released.Newest().Commit)} {
+	for _, program := range []string{pxBinary(), released.Px(d, "e6515b58")} {
 		for _, data := range []string{"m4", "imported"} {
 			d.Run(data, func(t *testing.T) {
 				d := &releaseData{T: t, dir: d.dir, router: freeAddr(t)}

@@ -21,6 +21,7 @@ import (
 
 	"positivity-exchange/cmd/test/released"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/server/filestore/s3store/s3test"
 	"positivity-exchange/resources/testkit/testlevel"
 )
 
@@ -39,6 +40,8 @@ func TestLongDataOfEveryReleaseOpens(t *testing.T) {
 		"0.7.0": {checkLaterCommentsAndUnsentLines},
 		"0.8.0": {checkExternalAccountAndRebalancing, checkThreeOfFiveMachines},
 		"0.9.0": {checkPersonalRoom, checkTrimmedPersonalRoom, checkPictureDeletedWhileMoving, checkPersonalRoomOnThreeMachines},
+
+		"0.10.0": {checkBucketAndPoll, checkBucketAndPollOnThreeMachines},
 	}
 	for _, r := range released.All()[1:] {
 		if checks[r.Number] == nil {
@@ -57,6 +60,7 @@ func TestLongDataOfEveryReleaseOpens(t *testing.T) {
 type releaseData struct {
 	*testing.T
 	dir, router string
+	variables   []string // added to the environment of all commands
 }
 
 func unpackRelease(t *testing.T, r released.Release) *releaseData {
@@ -106,10 +110,10 @@ func (d *releaseData) command(home, line string) *exec.Cmd {
 }
 
 func (d *releaseData) environment(home string) []string {
-	return []string{
+	return append([]string{
 		"HOME=" + filepath.Join(d.dir, home), "PX_ROUTER=" + d.router,
 		"XDG_STATE_HOME=", "XDG_CACHE_HOME=", "XDG_CONFIG_HOME=", "XDG_DATA_HOME=",
-	}
+	}, d.variables...)
 }
 
 func (d *releaseData) serve(line string) {
@@ -257,9 +261,8 @@ func (d *releaseData) expectPlan(line string) {
 	}
 }
 
-// upThreeMachines starts machines that were all killed. Their addresses are stored in their directories, and router is
-// one of them.
-func (d *releaseData) upThreeMachines(router string, flags ...string) {
+// useStoredRouter makes further commands connect to a loopback address that the release's data contains.
+func (d *releaseData) useStoredRouter(router string) {
 	d.router = router
 	ln, err := net.Listen("tcp", router)
 	if errors.Is(err, syscall.EADDRNOTAVAIL) {
@@ -269,6 +272,12 @@ func (d *releaseData) upThreeMachines(router string, flags ...string) {
 		d.Fatal(err)
 	}
 	ln.Close()
+}
+
+// upThreeMachines starts machines that were all killed. Their addresses are stored in their directories, and router is
+// one of them.
+func (d *releaseData) upThreeMachines(router string, flags ...string) {
+	d.useStoredRouter(router)
 	for _, dir := range []string{"m1", "m2", "m3"} {
 		d.serve("up --no-client --http off --data " + dir + " " + strings.Join(flags, " "))
 	}
@@ -473,4 +482,55 @@ func (d *releaseData) expectPersonalRoom() {
 	d.contains("the account's settings", fmt.Sprint(facts), "Designer", "go:280", "draft 19")
 	d.contains("the file", menu.String(), "sencha")
 	d.contains("the history", fmt.Sprint(history), "at six", "!at five", "!wrong room")
+}
+
+func checkBucketAndPoll(d *releaseData) {
+	d.serveBucket()
+	d.useStoredRouter("127.0.31.4:8080")
+	d.serve("up --no-client --data m4 --http off --gossip 127.0.0.1:0 --listen " + d.router)
+	d.awaitPort(d.router)
+	d.expectBucketAndPoll()
+}
+
+// checkBucketAndPollOnThreeMachines starts machines that have read caches.
+func checkBucketAndPollOnThreeMachines(d *releaseData) {
+	d.serveBucket()
+	d.upThreeMachines("127.0.31.1:8080", "--secret-file", "secret")
+	d.expectBucketAndPoll()
+}
+
+// serveBucket starts an S3 server with the objects in the directory s3/chat, and configures further commands for it.
+func (d *releaseData) serveBucket() {
+	bucket := s3test.Start(d).Config
+	d.variables = []string{"PX_S3_URL=" + bucket.URL, "PX_S3_ACCESS_KEY=" + bucket.AccessKey, "PX_S3_SECRET_KEY=" + bucket.SecretKey}
+	objects := os.DirFS(filepath.Join(d.dir, "s3", "chat"))
+	err := fs.WalkDir(objects, ".", func(path string, entry fs.DirEntry, err error) error {
+		if err != nil || entry.IsDir() {
+			return err
+		}
+		content, err := fs.ReadFile(objects, path)
+		if status, body := request(d.T, "PUT", bucket.URL+"/"+path, "", string(content)); status != http.StatusOK {
+			return fmt.Errorf("store %s: status %d: %s", path, status, body)
+		}
+		return err
+	})
+	if err != nil {
+		d.Fatal(err)
+	}
+}
+
+// expectBucketAndPoll checks a killed server with a poll, and with edits and a deletion that await erasure. Its first
+// file was moved to S3, and its second was uploaded there.
+func (d *releaseData) expectBucketAndPoll() {
+	d.variables = append(d.variables, "XDG_STATE_HOME="+filepath.Join(d.dir, ".local", "state"))
+	d.expect("tail --user ada --no-follow --json --since 0 --room general",
+		`"text":"📊 Poll: Lunch?\n1️⃣ Soup\n2️⃣ Pizza"`, `"reactions":{"2⃣":["bob"]}`,
+		`"text":"Well word1 word2 word3 word4"`, `!word3"`, `"content":"(deleted)"`, `"content":"deleted #8"`)
+	for line, sum := range map[string]string{
+		"get --user ada books 1": "b5522725f65691de77d329f3124bb1ddcd70e4f201c7a0b6f841c6ee138c37c6",
+		"get --user ada books 2": "4b79b7d144ff3f17d0fdf600e1bd04547f2e76735ab288e74f30447af641ad58",
+	} {
+		d.contains("px "+line, fmt.Sprintf("%x", sha256.Sum256([]byte(d.expect(line)))), sum)
+	}
+	d.expect("send --user bob --room general --timeout 60s --json again", `"seq":10`)
 }
