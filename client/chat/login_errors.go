@@ -17,9 +17,10 @@ import (
 // it stay loaded, so that they carry over to the next username. Keys that the user typed for the chat page are dropped,
 // since on the connect page they would edit the username or quit.
 func (c *Controller) handleLoginFailure(reason error) {
+	c.cancelLogin() // The attempt's timers must not replace this error.
 	page := &c.st.Connect
 	c.staleInput = c.staleInput || c.st.Page == state.PageChat
-	c.st.Page, page.Busy, page.Waiting = state.PageConnect, false, false
+	c.st.Page, page.Busy = state.PageConnect, false
 	page.Error, page.Reason = c.st.Advice(reason.Error(), BrowserErrorText(reason)), access.Reason(reason)
 	var refused *client.RefusedError
 	if !errors.As(reason, &refused) {
@@ -27,8 +28,10 @@ func (c *Controller) handleLoginFailure(reason error) {
 			page.Error += "; if the server has a web client, enter " + url
 		}
 		page.GoTo(page.Field)
-		c.suggestFallbackRouter(page.Router.String())
-		c.waitForServer(reason)
+		if _, isUnreachable := errors.AsType[*client.UnreachableError](reason); isUnreachable {
+			c.waitForServer()
+			c.suggestFallbackRouter(page.Router.String())
+		}
 		return
 	}
 	c.search.reset() // another user may log in next
@@ -46,13 +49,28 @@ func (c *Controller) handleLoginFailure(reason error) {
 	}
 }
 
+// reportRetriedError shows, once, why a login that keeps retrying has failed at a server that responds, as with an expired
+// certificate. A remote user is not told, because only the gateway's operator can correct its connection.
+func (c *Controller) reportRetriedError(number int, err error) {
+	if c.login.number != number || c.opts.Remote || c.login.retriedError != nil {
+		return
+	}
+	c.login.retriedError = err
+	if c.st.Page == state.PageConnect {
+		c.st.Connect.Error = err.Error()
+		return
+	}
+	c.st.Offline = "cannot log in at " + c.st.Connect.Router.String()
+	c.Tell("Cannot log in: " + err.Error())
+}
+
 // waitForServer repeats a login that reached no server, until one responds or the user changes the form. It skips a
 // login with a code, which works only once.
-func (c *Controller) waitForServer(reason error) {
+func (c *Controller) waitForServer() {
 	page := &c.st.Connect
 	name, code, err := page.Who()
 	hasCode := code != "" || c.serverLink().Code != ""
-	if _, isUnreachable := errors.AsType[*client.UnreachableError](reason); !isUnreachable || hasCode || err != nil {
+	if hasCode || err != nil {
 		return
 	}
 	c.logIn(strings.TrimSpace(page.Router.String()), name, true)

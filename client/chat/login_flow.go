@@ -21,6 +21,7 @@ type loginAttempt struct {
 	number int                // attempt counter; results of earlier attempts are dropped
 	cancel context.CancelFunc // nil before the first attempt
 
+	retriedError  error              // what reportRetriedError has shown in this attempt; nil if nothing
 	newName       bool               // the first login has just registered the name, so the personal room does not exist yet
 	accountNotice string             // pending text for printAccountNotice; empty if none
 	awaitsShard   bool               // see retryRegistration
@@ -32,7 +33,7 @@ type loginAttempt struct {
 // abandon cancels the attempt and invalidates its result.
 func (l *loginAttempt) abandon() {
 	l.number++
-	l.awaitsShard = false
+	l.awaitsShard, l.retriedError = false, nil
 	if l.cancel != nil {
 		l.cancel()
 	}
@@ -48,12 +49,19 @@ func (c *Controller) restoreAndLogIn(router, name string) {
 	c.st.Page, c.st.User = state.PageChat, name
 	c.openInitialRoom()
 	c.logIn(router, name, true)
+	number := c.login.number
 	c.effects.After(ConnectTimeout, func() {
-		if c.session == nil {
+		if c.awaitsServer(number) {
 			c.st.Offline = "no server at " + router // the connection errors are in the log file
 			c.suggestFallbackRouter(router)
 		}
 	})
+}
+
+// awaitsServer reports whether the login attempt with the given number is still the current one, and has no other problem
+// than that no server has responded.
+func (c *Controller) awaitsServer(number int) bool {
+	return c.login.number == number && c.session == nil && c.login.retriedError == nil
 }
 
 // LogIn logs in with the values on the connect page.
@@ -100,6 +108,9 @@ func (c *Controller) startLogin(router string, request LoginRequest) {
 	c.cancelLogin()
 	request.MinTimeout, request.LogIn = c.opts.MinTimeout, c.opts.LogIn
 	number := c.login.number
+	request.onRetry = func(err error) {
+		c.effects.Deliver(func() { c.reportRetriedError(number, err) })
+	}
 	ctx, cancel := context.WithCancel(c.effects.Ctx)
 	c.login.cancel = cancel
 	opts := client.Options{Routers: routers, User: request.Name, TLS: c.opts.TLS, Dial: c.opts.Dial, Logger: c.opts.Logger}
@@ -198,7 +209,7 @@ func (c *Controller) openRemoteState(name string) {
 
 // openClusterProfile opens the user's local profile for a cluster, unless it is already open.
 func (c *Controller) openClusterProfile(cluster string, routers []string, name string) {
-	if err := profile.SaveRouters(routers, c.opts.Trust); err != nil {
+	if err := profile.SaveRouters(name, routers, c.opts.Trust); err != nil {
 		c.opts.Logger.Warn("cannot save the router addresses", "err", err)
 	}
 	if name == "" {
@@ -292,6 +303,7 @@ func (c *Controller) suggestFallbackRouter(last string) {
 		return
 	}
 	opts, request := client.Options{Routers: []string{c.opts.FallbackRouter}, Dial: c.opts.Dial, Logger: c.opts.Logger}, LoginRequest{MinTimeout: c.opts.MinTimeout}
+	number := c.login.number
 	c.effects.Start(func(ctx context.Context) func() {
 		s, err := request.NewSession(ctx, opts)
 		if err != nil {
@@ -301,7 +313,7 @@ func (c *Controller) suggestFallbackRouter(last string) {
 		return func() {
 			page := &c.st.Connect
 			switch {
-			case c.session != nil:
+			case !c.awaitsServer(number):
 			case c.st.Page == state.PageConnect && !page.Busy && page.Router.String() == last:
 				c.cancelLogin()
 				page.Router = lineedit.NewInput(c.opts.FallbackRouter)

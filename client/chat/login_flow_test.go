@@ -19,6 +19,7 @@ import (
 	"positivity-exchange/client/profile"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
+	"positivity-exchange/resources/ctxtime"
 )
 
 // TestHistoryLoadsBeforePersonalRoomIsCreated matters because a shard handles requests in order, and creating a room
@@ -183,13 +184,73 @@ func TestFallbackServerIsSuggested(t *testing.T) {
 		}
 		a.until(t, "it is named", isNamed)
 		a.st.Page = state.PageConnect // as for a new user
-		a.handleLoginFailure(errors.New("nobody answers"))
+		a.handleLoginFailure(&client.UnreachableError{Routers: a.opts.Routers, Err: syscall.ECONNREFUSED})
 		a.until(t, "the page names it, too", func() bool { return a.st.Connect.Router.String() == f.Addr() })
 		a.st.Page = state.PageChat
 		a.typed("/connect " + f.Addr() + "\n\n")
 		a.until(t, "there", func() bool { return a.Session() != nil && a.st.Current().Joined })
 		a.leave(t)
 	})
+}
+
+// TestRespondingServerIsNotCalledUnreachable lets the last server reject a login while the fallback server runs.
+func TestRespondingServerIsNotCalledUnreachable(t *testing.T) {
+	const cause = "the real cause"
+	failures := map[string]error{
+		"rejection": &client.RefusedError{Code: comms.CodeNameTaken, Message: cause},
+		"TLS":       &comms.Error{Code: comms.CodeTLS, Message: cause},
+	}
+	for name, failure := range failures {
+		for _, user := range []string{"ada", "new-user"} {
+			// With the delay, the failure arrives while the client tries the fallback server.
+			for _, delay := range []time.Duration{0, ConnectTimeout + time.Second/2} {
+				t.Run(fmt.Sprint(name, "/", user, "/", delay), func(t *testing.T) {
+					synctest.Test(t, func(t *testing.T) {
+						got := screenAfterFailedLogin(t, user, failure, delay)
+						if strings.Count(got, cause) != 1 || strings.Contains(got, "Cannot reach") {
+							t.Errorf("got %q, want only %q, once", got, cause)
+						}
+					})
+				})
+			}
+		}
+	}
+}
+
+// screenAfterFailedLogin returns the errors that are displayed once all timeouts have passed. Only ada has saved rooms.
+func screenAfterFailedLogin(t *testing.T, user string, failure error, delay time.Duration) string {
+	const last = "last:1"
+	fallback := chattest.ServeInBubble(t, "general")
+	a, _ := newOfflineFrontEnd(t, "general", "")
+	chattest.SaveProfile(t, last, "A")
+	a.persist.name, a.st = "", state.State{Now: noon}
+	a.opts.User, a.opts.Routers, a.opts.FallbackRouter = user, []string{last}, fallback.Addr()
+	a.opts.Dial = func(ctx context.Context, addr string) (net.Conn, error) {
+		if err := ctxtime.Sleep(ctx, time.Second); err != nil {
+			return nil, err
+		}
+		return fallback.Dial(ctx, addr)
+	}
+	respondsAt := time.Now().Add(delay)
+	a.opts.LogIn = func(ctx context.Context, opts client.Options) (*client.Session, error) {
+		if err := ctxtime.Sleep(ctx, time.Until(respondsAt)); err != nil {
+			return nil, &client.UnreachableError{Routers: opts.Routers, Err: err}
+		}
+		return nil, failure
+	}
+	a.Start()
+	defer a.leave(t)
+	hasEnded := false
+	a.effects.After(4*ConnectTimeout, func() { hasEnded = true })
+	a.until(t, "the timeouts", func() bool { return hasEnded })
+	if a.st.Page == state.PageConnect {
+		return a.st.Connect.Error
+	}
+	var lines []string
+	for _, line := range a.st.Current().Lines {
+		lines = append(lines, line.DisplayText())
+	}
+	return strings.Join(lines, "\n")
 }
 
 func TestGuestDoesNotSendPreviousUsersMessages(t *testing.T) {

@@ -29,7 +29,8 @@ type LoginRequest struct {
 	MinTimeout time.Duration // lower bound for the login timeouts; 0: use the defaults
 	LogIn      LogInFunc     // creates the session; nil: log in with the key in the local profile
 
-	isRetry bool // repeats the registration of a first login; see Controller.retryRegistration
+	isRetry bool        // repeats the registration of a first login; see Controller.retryRegistration
+	onRetry func(error) // receives each error after which Persist repeats the login; may be nil
 }
 
 // LoginResult is the outcome of a successful login.
@@ -118,6 +119,9 @@ func (r *LoginRequest) NewSession(ctx context.Context, opts client.Options) (s *
 		s, err := connect(ctx, opts)
 		if err == nil || refusal.Is(err) {
 			return s, err
+		}
+		if r.onRetry != nil && ctx.Err() == nil {
+			r.onRetry(err)
 		}
 		select {
 		case <-time.After(loginRetryDelay):

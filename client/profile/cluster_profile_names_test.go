@@ -154,14 +154,14 @@ func TestCorruptServerListIsNotOverwritten(t *testing.T) {
 
 func TestLastRoutersAreSaved(t *testing.T) {
 	t.Setenv("XDG_STATE_HOME", t.TempDir())
-	if routers, trust := LastRouters(); routers != "" || trust != "" {
+	if routers, trust := LastRouters(""); routers != "" || trust != "" {
 		t.Errorf("at first: %q, %q", routers, trust)
 	}
 	for _, want := range []string{"", TrustSystem, "/etc/a place/ca.pem"} {
-		if err := SaveRouters([]string{"one:8080", "[::1]:2"}, want); err != nil {
+		if err := SaveRouters("", []string{"one:8080", "[::1]:2"}, want); err != nil {
 			t.Fatal(err)
 		}
-		if routers, trust := LastRouters(); routers != "one:8080,[::1]:2" || trust != want {
+		if routers, trust := LastRouters(""); routers != "one:8080,[::1]:2" || trust != want {
 			t.Errorf("%q, %q", routers, trust)
 		}
 	}

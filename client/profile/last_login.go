@@ -1,6 +1,7 @@
 package profile
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
@@ -8,23 +9,35 @@ import (
 	"positivity-exchange/comms"
 )
 
-func lastRoutersPath() string { return filepath.Join(stateHome(), "routers") }
+// lastRoutersPath returns the file with the routers of a user's last login, or of this device's if user is empty.
+// Releases up to 0.10.0 use only the device's file.
+func lastRoutersPath(user string) string {
+	if user == "" {
+		return filepath.Join(stateHome(), "routers")
+	}
+	return filepath.Join(stateHome(), "last-routers", fileName(strings.ToLower(user)))
+}
 
-// LastRouters returns the comma-separated router addresses and the trust setting saved by SaveRouters. Both are empty
-// if nothing was saved.
-func LastRouters() (routers, trust string) {
-	b, _ := os.ReadFile(lastRoutersPath()) // a missing file means no routers
+// LastRouters returns the comma-separated router addresses and the trust setting that SaveRouters saved for a user. For
+// an empty or new name, it returns those of this device's last login. Both are empty if nothing was saved.
+func LastRouters(user string) (routers, trust string) {
+	b, _ := os.ReadFile(lastRoutersPath(user)) // a missing file means no routers
+	if len(b) == 0 && user != "" {
+		return LastRouters("")
+	}
 	routers, trust, _ = strings.Cut(string(b), "\n")
 	return strings.TrimSpace(routers), strings.TrimSpace(trust)
 }
 
-// SaveRouters saves the routers of a successful login for the next start. trust is the path of a CA certificate file,
-// TrustSystem, or "" for no TLS.
-func SaveRouters(routers []string, trust string) error {
-	if err := makeDir(stateHome()); err != nil {
+// SaveRouters saves the routers of a successful login for the next start. user is empty for a guest without a name.
+// trust is the path of a CA certificate file, TrustSystem, or "" for no TLS.
+func SaveRouters(user string, routers []string, trust string) error {
+	path := lastRoutersPath(user)
+	if err := makeDir(filepath.Dir(path)); err != nil {
 		return err
 	}
-	return os.WriteFile(lastRoutersPath(), []byte(strings.Join(routers, ",")+"\n"+trust+"\n"), 0o600)
+	content := []byte(strings.Join(routers, ",") + "\n" + trust + "\n")
+	return errors.Join(os.WriteFile(path, content, 0o600), os.WriteFile(lastRoutersPath(""), content, 0o600))
 }
 
 // TrustSystem selects the system's CA certificates; see SaveRouters.

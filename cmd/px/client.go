@@ -31,7 +31,7 @@ func clientCommand() *cli.Command {
 		Description: "LINK is the server's URL, an invitation or device link, or a link to a message. " +
 			"Press ? in the client for keyboard shortcuts. See px help terminal and px help slash-commands.",
 		Flags: []cli.Flag{
-			cmdline.Group(connectionHeading, cmdline.StringFlag("router", "", routerUsage+" (default: the router in the configuration file, else the last one used, else localhost:8080)"))[0],
+			cmdline.Group(connectionHeading, cmdline.StringFlag("router", "", routerUsage+" (default: the router in the configuration file, else the user's last one, else localhost:8080)"))[0],
 			cmdline.StringFlag("user", "", "log in as `NAME` for this run only. By default, px uses the username in the configuration file, or else the one that you chose when you first started the client. If the file has no username and standard input is not a terminal, px logs in as a guest"),
 			cmdline.StringFlag("room", "", "open `ROOM` at startup (default: the room that you last had open, or else the room in the configuration file)"),
 			cmdline.BoolFlag("connect", "prompt for the username and the server before connecting"),
@@ -110,7 +110,7 @@ func runClient(c *cli.Context) error {
 	}
 	if config.Router == "" {
 		opts.RoutersAreDefault = true
-		if config.Router, err = lastRouters(c); err != nil {
+		if config.Router, err = lastRouters(c, cmp.Or(config.User, profile.LastUser())); err != nil {
 			return err
 		}
 		if !c.Bool("tls") && c.String("tls-ca") == "" {
@@ -174,11 +174,11 @@ func applyClientArg(c *cli.Context) (access.Link, error) {
 	return link, errors.Join(err, c.Set("router", link.Server))
 }
 
-// lastRouters returns the routers that the client last used, and restores that connection's TLS flags unless one is
+// lastRouters returns the routers that a user last used, and restores that connection's TLS flags unless one is
 // set now. It returns defaultRouter on the first run, for scripts and with --profile: their behaviour must not depend
 // on where a user last chatted.
-func lastRouters(c *cli.Context) (string, error) {
-	routers, trust := profile.LastRouters()
+func lastRouters(c *cli.Context, user string) (string, error) {
+	routers, trust := profile.LastRouters(user)
 	if routers == "" || c.String("profile") != "" || !xterm.IsTerminal(int(os.Stdin.Fd())) {
 		return defaultRouter, nil
 	}

@@ -58,8 +58,11 @@ func runPlain(c *cli.Context, config profile.Config, link access.Link) (err erro
 			fmt.Fprintln(os.Stderr, "px: cannot save the username:", err)
 		}
 	}
-	if interactive && link.Server != "" {
-		rememberServer(c, link.Server, s)
+	if interactive {
+		trust := rememberServer(c, user, config.Router)
+		if link.Server != "" && s.Own() {
+			fmt.Fprintln(os.Stderr, "px:", access.CommandVariables(link.Server, trust, s.User()))
+		}
 	}
 	out, isOnScreen := io.Writer(os.Stdout), term.IsTerminal(int(os.Stdout.Fd()))
 	if editor, restore, err := lineterm.OpenLocal(in); err == nil { // Otherwise the input is read as it comes.
@@ -81,18 +84,16 @@ func runPlain(c *cli.Context, config profile.Config, link access.Link) (err erro
 	return err
 }
 
-// rememberServer saves the server of a link for the next px client, and prints how other commands use it.
-func rememberServer(c *cli.Context, server string, s *client.Session) {
+// rememberServer saves the server and its trust setting for the user's next px client, and returns that setting.
+func rememberServer(c *cli.Context, user, server string) (trust string) {
 	trust, err := caCertSource(c)
 	if err == nil {
-		err = profile.SaveRouters([]string{server}, trust)
+		err = profile.SaveRouters(user, []string{server}, trust)
 	}
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "px: cannot save the server's address:", err)
 	}
-	if s.Own() {
-		fmt.Fprintln(os.Stderr, "px:", access.CommandVariables(server, trust, s.User()))
-	}
+	return trust
 }
 
 // registerCommandLine returns the command that registers user in the cluster at routers.

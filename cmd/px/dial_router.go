@@ -105,7 +105,7 @@ func routerHint(tried []string) string {
 	if url := access.GuessURL(strings.Join(tried, ",")); url != "" {
 		hint = "if the server has a web client, use --router " + url
 	}
-	last, trust := profile.LastRouters()
+	last, trust := profile.LastRouters("")
 	switch {
 	case last == "" || last == strings.Join(tried, ","):
 		return hint

@@ -59,6 +59,25 @@ func TestFromFirstRunToFirstMessage(t *testing.T) {
 	w.awaitExit()
 }
 
+// TestLineModeReturnsToEachUsersLastServer uses two clusters from one home directory.
+func TestLineModeReturnsToEachUsersLastServer(t *testing.T) {
+	t.Parallel()
+	term := newTerminal(t)
+	routers := map[string]string{}
+	for _, user := range []string{"ada", "bob"} {
+		dir := t.TempDir()
+		startShard(t, dir, "s1")
+		routers[user] = startRouter(t, dir).addr("client")
+		term.client(user, 80, 24, "--plain", "--user", user, "--router", routers[user]).seeText("#general")
+	}
+	for _, user := range []string{"ada", "bob"} {
+		w := term.client(user+"-again", 120, 24, "--plain", "--user", user)
+		w.seeText("#general")
+		w.line("/whoami")
+		w.seeText(routers[user])
+	}
+}
+
 // TestMissingCAFileOfLastRouterIsExplained covers a saved CA path, as after trying TLS with a self-signed certificate.
 // The command line does not mention that file.
 func TestMissingCAFileOfLastRouterIsExplained(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 
 func TestAnUnreachableRouterNamesTheFlagAndTheLastAddress(t *testing.T) {
 	t.Setenv("XDG_STATE_HOME", t.TempDir())
-	if err := profile.SaveRouters([]string{"chat.example.org:8080"}, profile.TrustSystem); err != nil {
+	if err := profile.SaveRouters("ada", []string{"chat.example.org:8080"}, profile.TrustSystem); err != nil {
 		t.Fatal(err)
 	}
 	dead, data := freeAddr(t), t.TempDir()
