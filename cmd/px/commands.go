@@ -12,8 +12,12 @@ import (
 // commandGroups returns all top-level commands, in the order of px --help.
 func commandGroups() []*cli.Command {
 	return slices.Concat(
-		category("Chat",
+		category("Cluster",
+			shardCommand(),
+			routerCommand(),
 			clientCommand(),
+		),
+		category("Chat",
 			sendCommand(),
 			getCommand(),
 			tailCommand(),
@@ -45,8 +49,6 @@ func commandGroups() []*cli.Command {
 		category("Servers",
 			setupCommand(),
 			upCommand(),
-			shardCommand(),
-			routerCommand(),
 			sshCommand(),
 			webCommand(),
 			demoCommand(),
@@ -87,10 +89,11 @@ func category(heading string, commands ...*cli.Command) []*cli.Command {
 
 func newApp() *cli.App {
 	app := &cli.App{
-		Name: "px", Usage: "a self-hosted chat server for browsers and terminals",
-		UsageText: "px COMMAND [OPTIONS]\nexample: px up\nexample: px client https://chat.example.org\n" +
-			"example: px send --user ada --room general Hello",
-		Description: "px up starts a local cluster and opens the client. px COMMAND --help describes a command, and px help TOPIC " +
+		Name: "px", Usage: "a self-hosted chat cluster for terminals and browsers",
+		UsageText: "px COMMAND [OPTIONS]\nexample: px shard --name s1\nexample: px router\nexample: px client --user ada\n" +
+			"example: px up\nexample: px client https://chat.example.org\nexample: px send --user ada --room general Hello",
+		Description: "Start any number of shards and a router, and connect the client; rooms rebalance when a shard joins. " +
+			"px up does all three in one process. px COMMAND --help describes a command, and px help TOPIC " +
 			"prints a page of the manual.",
 		Commands:       withFlagValidation(withOptionLineCheck(withUIDHint(withEnvFile(withTLS(cmdline.Flatten(commandGroups())))))),
 		Writer:         os.Stdout,

@@ -83,6 +83,7 @@ var scriptOutput = map[string]string{
 	"protocols: client %d, node %d\n":                  "speaks: clients %d, members %d\n",
 	"storage: SQLite schema %d, JetStream schema %d\n": "stores: SQLite schema %d, JetStream schema %d\n",
 	", cannot write to storage":                        ", cut off from the log",
+	"ROOMS IN USE":                                     "ROOMS",
 
 	// px room
 	"none":                      "nobody",

@@ -23,7 +23,9 @@ import (
 	"positivity-exchange/resources/natural"
 )
 
-const statusHelp = `A row shows "-" instead of numbers for a shard that did not respond (state "unreachable"), and for every router except the one that px status asked.
+const statusHelp = `A shard loads a room on demand, so the table counts only the rooms in use. px where lists all public rooms by shard.
+
+A row shows "-" instead of numbers for a shard that did not respond (state "unreachable"), and for every router except the one that px status asked.
 
 See px help monitoring and px help troubleshooting.
 
@@ -92,7 +94,8 @@ func statusCommand() *cli.Command {
 // printNodes prints one line per cluster node.
 func printNodes(to io.Writer, report comms.StatusReport) error {
 	return printTable(to, func(w io.Writer) {
-		fmt.Fprintf(w, "cluster %s, table %s\n\nNAME\tROLE\tSTATE\tCLIENT\tOWNED\tROOMS\tSESSIONS\n", report.Cluster, report.Table)
+		fmt.Fprintf(w, "cluster %s, table %s\n\n", report.Cluster, report.Table)
+		fmt.Fprintf(w, "NAME\tROLE\tSTATE\tCLIENT\tOWNED\t%s\tSESSIONS\n", terminalText("ROOMS IN USE"))
 		byName := func(a, b comms.MemberStatus) int { return natural.Compare(a.Name, b.Name) }
 		for _, m := range slices.SortedStableFunc(slices.Values(report.Members), byName) {
 			numbers := fmt.Sprintf("%d\t%d\t%d", m.Owned, m.Rooms, m.Sessions)

@@ -42,6 +42,14 @@ func TestReadmeScenario(t *testing.T) {
 	if len(s.blocks) > 0 {
 		t.Errorf("the test does not cover these blocks: %q", s.blocks)
 	}
+	s.host.run(t, hostOwner, "./px status").seeText("OWNED  ROOMS IN USE  SESSIONS")
+	s.host.run(t, hostOwner, "./px status | cat").seeText("OWNED  ROOMS  SESSIONS")
+
+	// The relay that bob has used must not become the server of ada, whose key is for the first router.
+	ada.keys("C-q")
+	ada.seeText("[exit status 0]")
+	const header = "#general … on s3  2 here"
+	s.host.run(t, hostOwner, "./px client --user ada").see(header, func(screen string) bool { return showsOutput(screen, header) })
 }
 
 func newReadmeScenario(t *testing.T) *readmeScenario {
