@@ -33,7 +33,7 @@ func routerCommand() *cli.Command {
 			if err != nil {
 				return err
 			}
-			cfg.Name, cfg.Listen, cfg.HTTP = routerNameOrRandom(c.String("name")), c.String("listen"), c.String("http")
+			cfg.Name, cfg.Listen = routerNameOrRandom(c.String("name")), c.String("listen")
 			if cfg, err = joinLocalMachine(c, cfg); err != nil {
 				return err
 			}

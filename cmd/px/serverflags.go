@@ -99,6 +99,7 @@ func nodeConfig(c *cli.Context, logTo io.Writer) (app.Config, error) {
 	}
 	cfg := storeConfig(c)
 	cfg.Advertise, cfg.Gossip, cfg.Join, cfg.RoomsFile = c.String("advertise"), c.String("gossip"), c.StringSlice("join"), c.String("rooms")
+	cfg.HTTP, cfg.HTTPIsDefault = c.String("http"), !c.IsSet("http")
 	if cfg.Public = c.String("public"); cfg.Public != "" {
 		if err := checkPublicAddr(cfg.Public); err != nil {
 			return app.Config{}, err

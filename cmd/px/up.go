@@ -84,7 +84,7 @@ func runUp(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	cfg.Name, cfg.Listen, cfg.HTTP = routerNameOrRandom(""), c.String("listen"), c.String("http")
+	cfg.Name, cfg.Listen = routerNameOrRandom(""), c.String("listen")
 	cfg.RestartCommand = upRestartAdvice
 	notice := startWaitNotice(c, "waiting for storage at "+cfg.StoreLocation()) // Print this on the terminal, because the log may go to a file.
 	defer notice.Stop()

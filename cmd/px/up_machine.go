@@ -140,7 +140,7 @@ func runMachine(c *cli.Context, opts agent.Options) error {
 		return err
 	}
 	cfg.Join = withoutTokens(cfg.Join)
-	cfg.HTTP, cfg.RestartCommand = c.String("http"), upRestartAdvice
+	cfg.RestartCommand = upRestartAdvice
 	if c.IsSet("listen") {
 		cfg.Listen = c.String("listen")
 	}

@@ -6,16 +6,27 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"syscall"
 
 	"positivity-exchange/membership"
 )
 
-// ListenHTTP listens on c.HTTP for health and status requests.
+// ListenHTTP listens on c.HTTP for health and status requests. The listener is nil if c.HTTP is empty, or if it is the
+// default address and in use, as it is for the second router on a host.
 func (c Config) ListenHTTP() (net.Listener, error) {
+	if c.HTTP == "" { // An empty address would bind a random port on every interface.
+		return nil, nil
+	}
 	if c.Probes != nil {
 		return c.Probes.Lend(), nil
 	}
-	return c.listenOn("--http", c.HTTP)
+	ln, err := c.listenOn("--http", c.HTTP)
+	if c.HTTPIsDefault && errors.Is(err, syscall.EADDRINUSE) {
+		c.Logger.Warn("cannot serve health checks and metrics, because the default address is in use; "+
+			"set --http to another address, or to off", "addr", c.HTTP)
+		return nil, nil
+	}
+	return ln, err
 }
 
 // listenOn listens on addr. flag is the name of its flag, for the error message.

@@ -32,12 +32,10 @@ func NewRouter(cfg Config, log roomlog.Log) (*Router, error) {
 	if cfg.Machine != nil {
 		ln = withLoopback(ln)
 	}
-	var web net.Listener
-	if cfg.HTTP != "" { // An empty address would bind a random port on every interface.
-		if web, err = cfg.ListenHTTP(); err != nil {
-			ln.Close()
-			return nil, err
-		}
+	web, err := cfg.ListenHTTP()
+	if err != nil {
+		ln.Close()
+		return nil, err
 	}
 	var hooks net.Listener
 	derivesWebhookURL := cfg.WebhookURL == ""

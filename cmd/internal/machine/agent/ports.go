@@ -47,10 +47,15 @@ func (a *Agent) openProbePort(self machine.Member) error {
 		return nil
 	}
 	ln, err := a.cfg.ListenHTTP()
-	if err == nil {
+	switch {
+	case err != nil:
+		return err
+	case ln == nil:
+		a.cfg.HTTP = "" // Otherwise the router would try the address again, and repeat the warning.
+	default:
 		a.cfg.Probes = app.ServeProbes(ln, a.cfg.Data)
 	}
-	return err
+	return nil
 }
 
 // checkPorts returns an error unless the machine can listen on all its ports at the same time.
