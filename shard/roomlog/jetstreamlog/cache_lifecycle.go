@@ -52,6 +52,7 @@ type CacheOptions struct {
 type readCaches struct {
 	followers [recordStreams]atomic.Pointer[follower] // nil while the stream has no cache
 	applied   atomic.Uint64                           // see CachedMessages
+	hits      atomic.Uint64                           // reads that a cache has served; tests cannot tell from the results
 
 	opts    CacheOptions
 	builds  *semaphore.Weighted

@@ -45,8 +45,11 @@ func (l *Log) viewCache(ctx context.Context, partition int, fresh freshness, rea
 	for l.refreshCache(ctx, f, p, fresh) == nil {
 		switch err := f.view(read); {
 		case errors.Is(err, errCacheBehind): // Another goroutine has begun to fetch.
-		case err == nil || errors.Is(err, readcache.ErrMissing) || errors.Is(err, roomlog.ErrDamaged):
-			return err == nil
+		case err == nil:
+			l.caches.hits.Add(1)
+			return true
+		case errors.Is(err, readcache.ErrMissing) || errors.Is(err, roomlog.ErrDamaged):
+			return false
 		default:
 			f.close(fmt.Errorf("cannot read %s: %w", f.file.Name(), err)) //nolint:errcheck // maintainCache logs it
 		}

@@ -81,15 +81,26 @@ func TestLongConformanceWithCacheAndWithoutRollups(t *testing.T) {
 	plain, dir := implementationAt(natstest.Start(t, natstest.Config{}).URL()), t.TempDir()
 	cached := plain
 	cached.Processes = false
+	var opened []retryLog
 	cached.Open = func(spec string) (roomlog.Log, error) {
 		log, err := plain.Open(spec)
 		if err == nil {
 			log.(retryLog).Log.rollupRange = 0
 			<-log.(retryLog).CacheReads(CacheOptions{TempDir: dir})
+			opened = append(opened, log.(retryLog))
 		}
 		return log, err
 	}
 	roomlogtest.Test(t, cached)
+	var hits uint64
+	for _, log := range opened {
+		hits += log.caches.hits.Load()
+	}
+	// A read falls back to the stream silently, so the suite alone would also pass without any cache.
+	const minHits = 100
+	if hits < minHits {
+		t.Errorf("the caches served %d reads, want at least %d", hits, minHits)
+	}
 }
 
 func TestCostOfQuietRoomIsIndependentOfOtherRooms(t *testing.T) {
