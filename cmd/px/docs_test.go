@@ -129,3 +129,30 @@ func TestReferencesToTheManualResolve(t *testing.T) {
 		t.Errorf("found %d references, %v", found, err)
 	}
 }
+
+func TestReadmeRepeatsTheBenchmarksFigures(t *testing.T) {
+	texts := pages(t)
+	readme, benchmarks := texts[filepath.Join(root, "README.md")], texts[filepath.Join(root, "resources/docs/benchmarks.md")]
+	// figure returns the number that follows the first match of a pattern.
+	figure := func(page, pattern string) string {
+		match := regexp.MustCompile(pattern + `(\d[\d.]*) `).FindStringSubmatch(page)
+		if match == nil {
+			t.Fatalf("no figure follows %q", pattern)
+		}
+		return match[1]
+	}
+	const nextCell = `[^|\n]*\| `
+	const replicated = `(?s:## Three machines compared.*?)\| `
+	for _, c := range []struct{ inReadme, inBenchmarks string }{
+		{"1 room of 1,000 users" + nextCell, "`fanout`:" + nextCell},
+		{"24 rooms of 100 users" + nextCell, "`rooms`:" + nextCell},
+		{"24 rooms of 5 users" + nextCell, "`small`:" + nextCell},
+		{"24 rooms of 100 users" + nextCell + nextCell, replicated + "`rooms`" + nextCell},
+		{"24 rooms of 5 users" + nextCell + nextCell, replicated + "`small`" + nextCell},
+		{`rooms pause for \[at most `, "when its shard is killed" + nextCell},
+	} {
+		if got, want := figure(readme, c.inReadme), figure(benchmarks, c.inBenchmarks); got != want {
+			t.Errorf("after %q, the README has %s; benchmarks.md has %s", c.inReadme, got, want)
+		}
+	}
+}
