@@ -62,6 +62,9 @@ func (c *Controller) reportRetriedError(number int, err error) {
 	}
 	c.st.Offline = "cannot log in at " + c.st.Connect.Router.String()
 	c.Tell("Cannot log in: " + err.Error())
+	if c.opts.RoutersAreDefault && c.opts.Trust != "" {
+		c.Tell("px reuses the TLS settings of your last login, unless you start it with --router.")
+	}
 }
 
 // waitForServer repeats a login that reached no server, until one responds or the user changes the form. It skips a

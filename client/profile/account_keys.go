@@ -24,6 +24,18 @@ func keyPath(user, router string) string {
 	return filepath.Join(stateHome(), "keys", fileName(user+"@"+normalizeAddr(router)))
 }
 
+// usersWithKey returns the users who have a key stored for a router address.
+func usersWithKey(router string) (users []string) {
+	dir, suffix := filepath.Split(keyPath("", router))
+	files, _ := os.ReadDir(dir) // Without the directory, there are no keys.
+	for _, file := range files {
+		if user, ok := strings.CutSuffix(file.Name(), suffix); ok {
+			users = append(users, user)
+		}
+	}
+	return users
+}
+
 // Key returns the user's account key for any of the routers, or nil if this device has none.
 func Key(user string, routers []string) (ed25519.PrivateKey, error) {
 	key, err := storedKey(user, routers)

@@ -1,43 +1,84 @@
 package profile
 
 import (
-	"errors"
+	"cmp"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"positivity-exchange/comms"
 )
 
-// lastRoutersPath returns the file with the routers of a user's last login, or of this device's if user is empty.
-// Releases up to 0.10.0 use only the device's file.
-func lastRoutersPath(user string) string {
-	if user == "" {
-		return filepath.Join(stateHome(), "routers")
-	}
+// deviceRoutersPath returns the file with the routers of this device's last login. Releases up to 0.10.0 use only this
+// file, for all users.
+func deviceRoutersPath() string { return filepath.Join(stateHome(), "routers") }
+
+// userRoutersPath returns the file with the routers of a user's last login.
+func userRoutersPath(user string) string {
 	return filepath.Join(stateHome(), "last-routers", fileName(strings.ToLower(user)))
 }
+
+// deviceCopyPath returns a copy of the device's file. The two differ after an older release has logged in elsewhere.
+func deviceCopyPath() string { return filepath.Join(stateHome(), "last-routers", "@device") }
 
 // LastRouters returns the comma-separated router addresses and the trust setting that SaveRouters saved for a user. For
 // an empty or new name, it returns those of this device's last login. Both are empty if nothing was saved.
 func LastRouters(user string) (routers, trust string) {
-	b, _ := os.ReadFile(lastRoutersPath(user)) // a missing file means no routers
-	if len(b) == 0 && user != "" {
-		return LastRouters("")
+	if user != "" && !slices.Contains(usersOfOlderLogin(), strings.ToLower(user)) {
+		routers, trust = readRouters(userRoutersPath(user))
 	}
-	routers, trust, _ = strings.Cut(string(b), "\n")
-	return strings.TrimSpace(routers), strings.TrimSpace(trust)
+	if routers == "" {
+		return readRouters(deviceRoutersPath())
+	}
+	return routers, trust
 }
 
 // SaveRouters saves the routers of a successful login for the next start. user is empty for a guest without a name.
 // trust is the path of a CA certificate file, TrustSystem, or "" for no TLS.
 func SaveRouters(user string, routers []string, trust string) error {
-	path := lastRoutersPath(user)
-	if err := makeDir(filepath.Dir(path)); err != nil {
+	err := makeDir(filepath.Dir(deviceCopyPath()))
+	if err != nil {
 		return err
 	}
-	content := []byte(strings.Join(routers, ",") + "\n" + trust + "\n")
-	return errors.Join(os.WriteFile(path, content, 0o600), os.WriteFile(lastRoutersPath(""), content, 0o600))
+	write := func(path, routers, trust string) {
+		err = cmp.Or(err, os.WriteFile(path, []byte(routers+"\n"+trust+"\n"), 0o600))
+	}
+	olderRouters, olderTrust := readRouters(deviceRoutersPath())
+	for _, other := range usersOfOlderLogin() {
+		write(userRoutersPath(other), olderRouters, olderTrust)
+	}
+	list := strings.Join(routers, ",")
+	if user != "" {
+		write(userRoutersPath(user), list, trust)
+	}
+	write(deviceRoutersPath(), list, trust)
+	write(deviceCopyPath(), list, trust)
+	return err
+}
+
+// usersOfOlderLogin returns the users who may have made this device's last login, if a release up to 0.10.0 has saved
+// it without a name: those with a key for its address, and LastUser unless that user has saved other routers.
+func usersOfOlderLogin() (users []string) {
+	routers, trust := readRouters(deviceRoutersPath())
+	copiedRouters, copiedTrust := readRouters(deviceCopyPath())
+	if routers == "" || (routers == copiedRouters && trust == copiedTrust) {
+		return nil
+	}
+	for router := range strings.SplitSeq(routers, ",") {
+		users = append(users, usersWithKey(router)...)
+	}
+	last := LastUser()
+	if saved, _ := readRouters(userRoutersPath(last)); last != "" && saved == "" {
+		users = append(users, last)
+	}
+	return users
+}
+
+func readRouters(path string) (routers, trust string) {
+	b, _ := os.ReadFile(path) // a missing file means no routers
+	routers, trust, _ = strings.Cut(string(b), "\n")
+	return strings.TrimSpace(routers), strings.TrimSpace(trust)
 }
 
 // TrustSystem selects the system's CA certificates; see SaveRouters.

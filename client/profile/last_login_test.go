@@ -2,6 +2,7 @@ package profile
 
 import (
 	"errors"
+	"os"
 	"testing"
 )
 
@@ -27,4 +28,32 @@ func TestEachUserHasOwnLastRouters(t *testing.T) {
 			t.Errorf("LastRouters(%q) = %q, %q; want %q, %q", c.user, routers, trust, c.routers, c.trust)
 		}
 	}
+}
+
+// TestLoginOfOlderReleaseKeepsItsUsers covers an upgrade, and an upgrade after a rollback.
+func TestLoginOfOlderReleaseKeepsItsUsers(t *testing.T) {
+	t.Setenv("XDG_STATE_HOME", t.TempDir())
+	logInAsOlderRelease := func(user, router string) error {
+		_, err := MakeKey(user, []string{router})
+		return errors.Join(err, os.WriteFile(deviceRoutersPath(), []byte(router+"\n\n"), 0o600))
+	}
+	expectAfter := func(err error, want map[string]string) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+		for user, router := range want {
+			if got, _ := LastRouters(user); got != router {
+				t.Errorf("the last router of %s is %q, want %q", user, got, router)
+			}
+		}
+	}
+	const team = "https://chat.example.org"
+	expectAfter(SaveUser("keyless", false), map[string]string{"keyless": ""})
+	expectAfter(logInAsOlderRelease("ada", team), map[string]string{"ada": team, "keyless": team})
+	expectAfter(SaveRouters("bob", []string{"b:1"}, ""), map[string]string{"ada": team, "keyless": team, "bob": "b:1"})
+
+	afterRollback := map[string]string{"ada": "localhost:1", "keyless": team, "bob": "b:1"}
+	expectAfter(logInAsOlderRelease("ada", "localhost:1"), afterRollback)
+	expectAfter(SaveRouters("cy", []string{team}, ""), afterRollback)
 }
