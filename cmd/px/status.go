@@ -23,7 +23,8 @@ import (
 	"positivity-exchange/resources/natural"
 )
 
-const statusHelp = `A shard loads a room on demand, so the table counts only the rooms in use. px where lists all public rooms by shard.
+const statusHelp = `A shard loads a room on demand, so the table counts only the rooms in use, and OWNED only the partitions that are
+in use or indexed. px where lists all public rooms by shard.
 
 A row shows "-" instead of numbers for a shard that did not respond (state "unreachable"), and for every router except the one that px status asked.
 

@@ -19,7 +19,7 @@ func (c Config) listenWebhooks(addr string) (ln net.Listener, base string, err e
 	if c.WebhookListen == socketActivation {
 		ln, err = systemdListener()
 	} else {
-		ln, err = c.listenOn("--hooks", c.WebhookListen)
+		ln, err = c.listenOn("--webhook-listen", c.WebhookListen)
 	}
 	if err != nil || c.WebhookURL != "" {
 		return ln, c.WebhookURL, err
