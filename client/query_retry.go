@@ -71,7 +71,8 @@ func (s *Session) awaitResponse(ctx context.Context, q *query) (comms.Event, err
 		case nil: // No response. The room may have moved meanwhile.
 			addr = s.servingAddr(q.room)
 		case comms.Error:
-			q.refusal = refusedBy(e)
+			asked.refusal = refusedBy(e)
+			q.refusal = asked.refusal
 			if !comms.Retryable(e.Code) {
 				return nil, q.refusal
 			}
@@ -88,6 +89,9 @@ func (s *Session) awaitResponse(ctx context.Context, q *query) (comms.Event, err
 		default:
 			if asked == q {
 				return e, nil
+			}
+			if errors.Is(q.refusal, locate.refusal) { // The router's earlier rejection would not explain a timeout now.
+				q.refusal = nil
 			}
 			addr = e.(comms.Located).Addr
 			continue

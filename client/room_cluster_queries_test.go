@@ -1,6 +1,7 @@
 package client_test
 
 import (
+	"context"
 	"errors"
 	"strings"
 	"testing"
@@ -73,5 +74,32 @@ func TestSearchFollowsRedirectAndRetries(t *testing.T) {
 		if _, err := s.Search(t.Context(), q); err == nil {
 			t.Errorf("%+v was asked", q)
 		}
+	}
+}
+
+// The router's first rejection must not hide that the shard is the one that does not respond.
+func TestQueryForgetsRoutersRejectionOnceTheRoomIsLocated(t *testing.T) {
+	c, s := connected(t, "s1")
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	hasRejected := false
+	c.set(func() {
+		c.intercept = func(_ string, command comms.Command) comms.Event {
+			switch command := command.(type) {
+			case comms.Locate:
+				if !hasRejected && command.Room == "tea" {
+					hasRejected = true
+					return comms.Error{Code: comms.CodeNoShard, Room: command.Room, Message: "no shard is running"}
+				}
+			case comms.SearchRoom:
+				cancel()
+				return comms.SearchPage{Room: "other"} // not a response to the search
+			}
+			return nil
+		}
+	})
+	_, err := s.Search(ctx, comms.SearchRoom{Room: "tea", Text: "x", Limit: 1})
+	if _, isRefused := errors.AsType[*client.RefusedError](err); isRefused || !errors.Is(err, context.Canceled) {
+		t.Errorf("got %v, want only the context's error", err)
 	}
 }
