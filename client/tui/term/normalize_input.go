@@ -57,10 +57,10 @@ func (k *Keyboard) Read(b []byte) (n int, err error) {
 		if err != nil {
 			return 0, err
 		}
-		contain.Inject("keyboard", read)
 		if !wasInPaste {
 			read = k.frameBurst(read)
 		}
+		contain.Inject("keyboard", read)
 		k.ready.Write(escapeControlStringKeys(rewriteSpecialKeys(normalizeKeys(separateEscapes(read)))))
 		if k.ready.Len() == 0 {
 			return 0, nil
