@@ -122,6 +122,16 @@ go_test_named() {
   go_test -run "^$prefix" "$@" $packages
 }
 
+# extended_patterns GROUPS prints the patterns of .ci/extended.txt, one per line. GROUPS are separated by |.
+extended_patterns() {
+  sed -nE "s/^($1) +//p" .ci/extended.txt
+}
+
+# extended_tests GROUPS prints those patterns as one regular expression, to be matched at the start of a test's name.
+extended_tests() {
+  printf '(%s)\\b' "$(extended_patterns "$1" | paste -sd'|' -)"
+}
+
 # install_tool PACKAGE VERSION installs a Go program, unless that version is installed.
 install_tool() {
   if ! go version -m "$bin/${1##*/}" 2>/dev/null | grep -F "$2" >/dev/null; then

@@ -22,6 +22,7 @@ func TestOnePort(t *testing.T) {
 	if brief() {
 		t.Skip("runs with PX_FAULTS=1")
 	}
+	t.Parallel()
 	onePort(t, 0)
 }
 

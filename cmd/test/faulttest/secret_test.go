@@ -13,6 +13,7 @@ func TestNewSecret(t *testing.T) {
 	if brief() {
 		t.Skip("runs with PX_FAULTS=1")
 	}
+	t.Parallel()
 	program := released.Build(t, releasedClientSource)
 	Execute(t, Plan{
 		Seed: 1, Build: px, SkipLimits: raceEnabled, MinMoves: -1,

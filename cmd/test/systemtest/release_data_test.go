@@ -25,10 +25,19 @@ import (
 	"positivity-exchange/resources/testkit/testlevel"
 )
 
-// TestLongDataOfEveryReleaseOpens checks the archives in testdata/COMMIT. They contain a data directory (data), the
+func TestLongDataOfNewestReleaseOpens(t *testing.T) {
+	checkDataOfReleases(t, released.Newest())
+}
+
+func TestLongDataOfIntermediateReleasesOpens(t *testing.T) {
+	all := released.All()
+	checkDataOfReleases(t, all[1:len(all)-1]...)
+}
+
+// checkDataOfReleases checks the archives in testdata/COMMIT. They contain a data directory (data), the
 // users' home directory (client), and values that the release printed (kept). The checks use that release's commands.
 // release_test.go checks the data of the first release.
-func TestLongDataOfEveryReleaseOpens(t *testing.T) {
+func checkDataOfReleases(t *testing.T, releases ...released.Release) {
 	testlevel.Long(t)
 	t.Parallel()
 	checks := map[string][]func(*releaseData){
@@ -43,7 +52,7 @@ func TestLongDataOfEveryReleaseOpens(t *testing.T) {
 
 		"0.10.0": {checkBucketAndPoll, checkBucketAndPollOnThreeMachines},
 	}
-	for _, r := range released.All()[1:] {
+	for _, r := range releases {
 		if checks[r.Number] == nil {
 			t.Errorf("release %s has no check of its stored data", r.Number)
 		}

@@ -6,6 +6,8 @@
 //	TestLongWeb…  Long        PX_LONG=1    .ci/run, in the step for browser tests
 //	TestSoak…     Soak        PX_SOAK=1    scripts/release-check
 //
+// The file .ci/extended.txt moves further tests from .ci/run to scripts/release-check.
+//
 // A test that merely grows at a higher level is a function with a size argument and one caller for each level.
 package testlevel
 
