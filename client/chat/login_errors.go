@@ -1,6 +1,7 @@
 package chat
 
 import (
+	"crypto/tls"
 	"errors"
 	"slices"
 	"strings"
@@ -62,7 +63,7 @@ func (c *Controller) reportRetriedError(number int, err error) {
 	}
 	c.st.Offline = "cannot log in at " + c.st.Connect.Router.String()
 	c.Tell("Cannot log in: " + err.Error())
-	if c.opts.RoutersAreDefault && c.opts.Trust != "" {
+	if _, lacksTLS := errors.AsType[tls.RecordHeaderError](err); lacksTLS && c.opts.RoutersAreDefault {
 		c.Tell("px reuses the TLS settings of your last login, unless you start it with --router.")
 	}
 }

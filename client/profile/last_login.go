@@ -2,6 +2,7 @@ package profile
 
 import (
 	"cmp"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -19,8 +20,9 @@ func userRoutersPath(user string) string {
 	return filepath.Join(stateHome(), "last-routers", fileName(strings.ToLower(user)))
 }
 
-// deviceCopyPath returns a copy of the device's file. The two differ after an older release has logged in elsewhere.
-func deviceCopyPath() string { return filepath.Join(stateHome(), "last-routers", "@device") }
+// routersFormat is the content of both files: the routers, the trust setting and an empty line. Releases up to 0.10.0
+// ignore the empty line and do not write it, which is how usersOfOlderLogin recognizes their logins.
+const routersFormat = "%s\n%s\n\n"
 
 // LastRouters returns the comma-separated router addresses and the trust setting that SaveRouters saved for a user. For
 // an empty or new name, it returns those of this device's last login. Both are empty if nothing was saved.
@@ -37,12 +39,9 @@ func LastRouters(user string) (routers, trust string) {
 // SaveRouters saves the routers of a successful login for the next start. user is empty for a guest without a name.
 // trust is the path of a CA certificate file, TrustSystem, or "" for no TLS.
 func SaveRouters(user string, routers []string, trust string) error {
-	err := makeDir(filepath.Dir(deviceCopyPath()))
-	if err != nil {
-		return err
-	}
+	var err error
 	write := func(path, routers, trust string) {
-		err = cmp.Or(err, os.WriteFile(path, []byte(routers+"\n"+trust+"\n"), 0o600))
+		err = cmp.Or(err, writeRouters(path, routers, trust))
 	}
 	olderRouters, olderTrust := readRouters(deviceRoutersPath())
 	for _, other := range usersOfOlderLogin() {
@@ -53,7 +52,6 @@ func SaveRouters(user string, routers []string, trust string) error {
 		write(userRoutersPath(user), list, trust)
 	}
 	write(deviceRoutersPath(), list, trust)
-	write(deviceCopyPath(), list, trust)
 	return err
 }
 
@@ -61,8 +59,8 @@ func SaveRouters(user string, routers []string, trust string) error {
 // it without a name: those with a key for its address, and LastUser unless that user has saved other routers.
 func usersOfOlderLogin() (users []string) {
 	routers, trust := readRouters(deviceRoutersPath())
-	copiedRouters, copiedTrust := readRouters(deviceCopyPath())
-	if routers == "" || (routers == copiedRouters && trust == copiedTrust) {
+	content, _ := os.ReadFile(deviceRoutersPath()) // a missing file means no routers
+	if routers == "" || string(content) == fmt.Sprintf(routersFormat, routers, trust) {
 		return nil
 	}
 	for router := range strings.SplitSeq(routers, ",") {
@@ -79,6 +77,13 @@ func readRouters(path string) (routers, trust string) {
 	b, _ := os.ReadFile(path) // a missing file means no routers
 	routers, trust, _ = strings.Cut(string(b), "\n")
 	return strings.TrimSpace(routers), strings.TrimSpace(trust)
+}
+
+func writeRouters(path, routers, trust string) error {
+	if err := makeDir(filepath.Dir(path)); err != nil {
+		return err
+	}
+	return os.WriteFile(path, fmt.Appendf(nil, routersFormat, strings.TrimSpace(routers), trust), 0o600)
 }
 
 // TrustSystem selects the system's CA certificates; see SaveRouters.

@@ -56,4 +56,7 @@ func TestLoginOfOlderReleaseKeepsItsUsers(t *testing.T) {
 	afterRollback := map[string]string{"ada": "localhost:1", "keyless": team, "bob": "b:1"}
 	expectAfter(logInAsOlderRelease("ada", "localhost:1"), afterRollback)
 	expectAfter(SaveRouters("cy", []string{team}, ""), afterRollback)
+
+	// This login of the older release does not change the device's last router.
+	expectAfter(logInAsOlderRelease("bob", team), map[string]string{"bob": team})
 }

@@ -106,15 +106,21 @@ func routerHint(tried []string) string {
 		hint = "if the server has a web client, use --router " + url
 	}
 	last, trust := profile.LastRouters("")
-	switch {
-	case last == "" || last == strings.Join(tried, ","):
+	if last == "" || last == strings.Join(tried, ",") {
 		return hint
-	case trust == profile.TrustSystem:
-		return hint + "; px client last used --router " + last + " --tls"
-	case trust != "":
-		return hint + "; px client last used --router " + last + " --tls-ca " + syntax.ShellQuote(trust)
 	}
-	return hint + "; px client last used --router " + last
+	return hint + "; px client last used " + formatRouterFlags(last, trust)
+}
+
+// formatRouterFlags returns the flags that select routers with a trust setting of profile.SaveRouters.
+func formatRouterFlags(routers, trust string) string {
+	switch trust {
+	case "":
+		return "--router " + routers
+	case profile.TrustSystem:
+		return "--router " + routers + " --tls"
+	}
+	return "--router " + routers + " --tls-ca " + syntax.ShellQuote(trust)
 }
 
 // explainLogin returns the error for a rejected login. If the name is already registered, it adds advice on using the

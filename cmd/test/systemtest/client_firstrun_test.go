@@ -72,9 +72,12 @@ func TestLineModeReturnsToEachUsersLastServer(t *testing.T) {
 	}
 	for _, user := range []string{"ada", "bob"} {
 		w := term.client(user+"-again", 120, 24, "--plain", "--user", user)
+		w.seeText("using --router " + routers[user])
 		w.seeText("#general")
-		w.line("/whoami")
-		w.seeText(routers[user])
+		w.line("back again")
+		if texts := storedTexts(t, routers[user], "general", 1); len(texts) != 1 {
+			t.Errorf("the server of %s has %q, want one message", user, texts)
+		}
 	}
 }
 
