@@ -55,6 +55,12 @@ func SaveRouters(user string, routers []string, trust string) error {
 	return err
 }
 
+// KeepRouters saves the routers to which a user has returned, so that another user's login cannot replace them. Unlike
+// SaveRouters, it does not change what other users get.
+func KeepRouters(user, routers, trust string) error {
+	return writeRouters(userRoutersPath(user), routers, trust)
+}
+
 // usersOfOlderLogin returns the users who may have made this device's last login, if a release up to 0.10.0 has saved
 // it without a name: those with a key for its address, and LastUser unless that user has saved other routers.
 func usersOfOlderLogin() (users []string) {

@@ -129,12 +129,8 @@ func runClient(c *cli.Context) error {
 		if opts.Warning != "" {
 			fmt.Fprintln(os.Stderr, "px:", opts.Warning)
 		}
-		if opts.RoutersAreDefault && xterm.IsTerminal(int(os.Stdin.Fd())) { // Nothing else in line mode names the server.
-			trust, _ := caCertSource(c) // The login reports an unusable CA file.
-			fmt.Fprintln(os.Stderr, "px: using", formatRouterFlags(config.Router, trust))
-		}
 		config.Room = cmp.Or(room, config.Room)
-		return runPlain(c, config, link)
+		return runPlain(c, config, link, opts.RoutersAreDefault && c.String("profile") == "")
 	}
 	if opts.TLS, err = clientTLS(c); err != nil {
 		return err

@@ -24,10 +24,15 @@ import (
 	"positivity-exchange/comms"
 )
 
-func runPlain(c *cli.Context, config profile.Config, link access.Link) (err error) {
+// runPlain runs line mode. usesLastServer means that config.Router is the result of lastRouters.
+func runPlain(c *cli.Context, config profile.Config, link access.Link, usesLastServer bool) (err error) {
 	in, user, interactive := io.Reader(os.Stdin), cmp.Or(link.User, config.User), term.IsTerminal(int(os.Stdin.Fd()))
 	if interactive && user == "" && link.Code == "" {
 		user = profile.LastUser()
+	}
+	trust, _ := caCertSource(c)        // The login reports an unusable CA file.
+	if interactive && usesLastServer { // Nothing else in line mode names the server.
+		fmt.Fprintln(os.Stderr, "px: using", formatRouterFlags(config.Router, trust))
 	}
 	connect := client.Connect
 	if interactive && user == "" {
@@ -58,11 +63,19 @@ func runPlain(c *cli.Context, config profile.Config, link access.Link) (err erro
 			fmt.Fprintln(os.Stderr, "px: cannot save the username:", err)
 		}
 	}
-	if interactive {
-		trust := rememberServer(c, user, config.Router)
-		if link.Server != "" && s.Own() {
+	// A server that --router has selected is not remembered, so a short visit does not redirect the next start.
+	var saveErr error
+	switch {
+	case interactive && link.Server != "":
+		saveErr = profile.SaveRouters(user, []string{link.Server}, trust)
+		if s.Own() {
 			fmt.Fprintln(os.Stderr, "px:", access.CommandVariables(link.Server, trust, s.User()))
 		}
+	case interactive && usesLastServer && user != "":
+		saveErr = profile.KeepRouters(user, config.Router, trust)
+	}
+	if saveErr != nil {
+		fmt.Fprintln(os.Stderr, "px: cannot save the server's address:", saveErr)
 	}
 	out, isOnScreen := io.Writer(os.Stdout), term.IsTerminal(int(os.Stdout.Fd()))
 	if editor, restore, err := lineterm.OpenLocal(in); err == nil { // Otherwise the input is read as it comes.
@@ -82,18 +95,6 @@ func runPlain(c *cli.Context, config profile.Config, link access.Link) (err erro
 		return service.ErrInterrupted
 	}
 	return err
-}
-
-// rememberServer saves the server and its trust setting for the user's next px client, and returns that setting.
-func rememberServer(c *cli.Context, user, server string) (trust string) {
-	trust, err := caCertSource(c)
-	if err == nil {
-		err = profile.SaveRouters(user, []string{server}, trust)
-	}
-	if err != nil {
-		fmt.Fprintln(os.Stderr, "px: cannot save the server's address:", err)
-	}
-	return trust
 }
 
 // registerCommandLine returns the command that registers user in the cluster at routers.

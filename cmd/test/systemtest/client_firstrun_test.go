@@ -63,21 +63,24 @@ func TestFromFirstRunToFirstMessage(t *testing.T) {
 func TestLineModeReturnsToEachUsersLastServer(t *testing.T) {
 	t.Parallel()
 	term := newTerminal(t)
-	routers := map[string]string{}
-	for _, user := range []string{"ada", "bob"} {
+	startServerOf := func(user string) string {
 		dir := t.TempDir()
 		startShard(t, dir, "s1")
-		routers[user] = startRouter(t, dir).addr("client")
-		term.client(user, 80, 24, "--plain", "--user", user, "--router", routers[user]).seeText("#general")
+		router := startRouter(t, dir).addr("client")
+		term.client(user, 80, 24, "--user", user, "--router", router).seeRegistered(user)
+		return router
 	}
-	for _, user := range []string{"ada", "bob"} {
+	first := startServerOf("ada")
+	term.client("cy", 80, 24, "--plain", "--user", "cy").seeText("you are in #general") // A new user gets ada's server.
+	second := startServerOf("bob")
+	term.client("visit", 80, 24, "--plain", "--user", "ada", "--router", second).seeText("you are in #general")
+
+	for user, router := range map[string]string{"ada": first, "cy": first, "bob": second} {
 		w := term.client(user+"-again", 120, 24, "--plain", "--user", user)
-		w.seeText("using --router " + routers[user])
-		w.seeText("#general")
-		w.line("back again")
-		if texts := storedTexts(t, routers[user], "general", 1); len(texts) != 1 {
-			t.Errorf("the server of %s has %q, want one message", user, texts)
-		}
+		w.seeText("using --router " + router)
+		w.seeText("you are in #general")
+		w.line(user + " is back")
+		awaitOutput(t, t.TempDir(), 0, user+" is back", "tail", "--no-follow", "--router", router, "general")
 	}
 }
 
