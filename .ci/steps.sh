@@ -132,6 +132,11 @@ extended_tests() {
   printf '(%s)\\b' "$(extended_patterns "$1" | paste -sd'|' -)"
 }
 
+# extended_packages prints the import paths of the group "package".
+extended_packages() {
+  go list ./... | grep -xE "$(go list -m)/$(extended_tests package)"
+}
+
 # install_tool PACKAGE VERSION installs a Go program, unless that version is installed.
 install_tool() {
   if ! go version -m "$bin/${1##*/}" 2>/dev/null | grep -F "$2" >/dev/null; then

@@ -38,7 +38,6 @@ func TestExportOmitsTextOfClosedRoom(t *testing.T) {
 // used again.
 func TestLongClosedRoomIsErasedAfterCrash(t *testing.T) {
 	testlevel.Long(t)
-	t.Parallel()
 	dir := t.TempDir()
 	shard := startShard(t, dir, "s1")
 	sendSecretAndClose(t, dir, startRouter(t, dir).addr("client"), "go")
@@ -52,6 +51,7 @@ func TestLongClosedRoomIsErasedAfterCrash(t *testing.T) {
 		t.Fatal("the secret is in no file, though nobody has erased it")
 	}
 	startShard(t, dir, "s1")
+	t.Parallel() // The shard takes two minutes, which pass while the test waits for its turn.
 	for deadline := time.Now().Add(5 * time.Minute); hasSecret(); sleep(t.Context(), 10*time.Second) {
 		if time.Now().After(deadline) {
 			t.Fatal("the secret is still there")
