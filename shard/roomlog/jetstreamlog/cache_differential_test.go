@@ -171,19 +171,23 @@ func TestLongCachedReadsEqualThoseFromRepairedStreams(t *testing.T) {
 	eachSeed(t, func(t *testing.T, seed int) {
 		servers := natstest.StartCluster(t, 3)
 		c := newCacheTrial(t, natstest.URLs(servers), seed)
+		awaitReplicas := func() {
+			for _, p := range c.plain.partitions {
+				testwait.Until(t, "all replicas", func() bool { return c.plain.awaitReplicas(t.Context(), p.stream, 0) == nil })
+			}
+		}
 		for range 2 {
 			c.write(60)
 			// Until the next write, a leader reports no lag for an emptied replica. Stopping another server before that
 			// replica has caught up would leave the stream without a leader.
-			for _, p := range c.plain.partitions {
-				testwait.Until(t, "all replicas", func() bool { return c.plain.awaitReplicas(t.Context(), p.stream, 0) == nil })
-			}
+			awaitReplicas()
 			repaired := servers[c.random.IntN(len(servers))]
 			repaired.Stop()
 			c.compare()
 			repaired.Config.Dir = t.TempDir()
 			repaired.Start(t)
 			c.compareRebuilt()
+			awaitReplicas() // The next writes erase text, which requires all replicas.
 		}
 	})
 }
