@@ -45,7 +45,8 @@ type Joined struct {
 	Archived    bool           // see comms.FactArchived
 	ReadOnly    string         // see Session.ReadOnly
 
-	ReadOnlyNamesAt string // see comms.UserJoinedRoom
+	ReadOnlyNamesAt string        // see comms.UserJoinedRoom
+	Slow            time.Duration // see comms.UserJoinedRoom
 
 	Audience comms.Audience // a FactTold with the key comms.FactAudience reports each change
 }

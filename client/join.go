@@ -178,7 +178,7 @@ func (r *room) handleJoined(e comms.UserJoinedRoom) {
 	r.state, r.epoch, r.lastErr, r.outage = stateUp, e.Epoch, nil, nil
 	r.locating.failures, r.locating.redirects, r.clients = 0, 0, 0
 	r.position.head = comms.Position{Seq: e.Head, Epoch: e.HeadEpoch}
-	r.position.changedAt = min(r.position.changedAt, e.Head) // Storage may have lost its tail.
+	s.changes.limitHeads(r.name, e.Head)
 	if r.join.caller != nil {
 		r.join.caller <- nil
 		r.join.caller = nil
@@ -188,6 +188,7 @@ func (r *room) handleJoined(e comms.UserJoinedRoom) {
 			Room: e.Room, Users: e.Users, Count: e.Count, Own: e.Own, Description: e.Description,
 			Head: r.position.head, Epoch: e.Epoch, Keeps: time.Duration(e.Keeps) * time.Millisecond, First: e.First,
 			Title: e.Title, Archived: e.Archived, ReadOnly: e.ReadOnly, ReadOnlyNamesAt: e.ReadOnlyNamesAt,
+			Slow:     milliseconds(e.Slow),
 			Audience: e.Audience,
 		})
 	} else if !e.Silent {

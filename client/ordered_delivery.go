@@ -12,7 +12,6 @@ import (
 type position struct {
 	last       comms.Position // newest record delivered
 	head       comms.Position // the room's newest record at the last join
-	changedAt  uint64         // its newest record after the current Change; 0 if unknown
 	gapRejoins int            // number of rejoins made to fetch the currently missing records
 	aheadSince time.Time      // when a record of this session was acknowledged before earlier records had arrived; zero if none
 }

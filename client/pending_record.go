@@ -19,6 +19,7 @@ type Pending struct {
 
 	AfterFile string // ID of the file, posted just before, with which this record forms one message; see comms.SendMessage
 	NoWait    bool   // fail instead of waiting for slow mode; see comms.SendMessage
+	IsNew     bool   // the caller has chosen ID, but has never posted it, so this is no retry
 }
 
 // outgoing is an unacknowledged record.

@@ -70,7 +70,8 @@ func (s *Session) enqueue(p Pending, caller chan outcome) (*outgoing, error) {
 		}
 	}
 	p.Topic = p.Kind == comms.KindTopic
-	repeat := p.ID != ""
+	repeat := p.ID != "" && !p.IsNew
+	p.IsNew = false // Unacknowledged returns the record for a retry.
 	if !repeat {
 		p.Seen = 0 // Seen is filled in when the record is first sent.
 	}
@@ -90,7 +91,7 @@ func (s *Session) enqueue(p Pending, caller chan outcome) (*outgoing, error) {
 		switch {
 		case r == nil:
 			return ErrNotJoined
-		case !repeat:
+		case o.ID == "":
 			o.ID = s.ids.Next()
 		case r.outbox.find(o.ID) >= 0:
 			return &RefusedError{Code: comms.CodePending, Message: "the message is already being sent; wait for its acknowledgement"}

@@ -14,7 +14,9 @@ import (
 // Fields.Fact returns the fact.
 func (s *Session) SetFact(ctx context.Context, name string, fact comms.Fact) error {
 	done, err := s.setFact(ctx, comms.SetFact{Room: name, Key: fact.Key, Value: fact.Value}, comms.Person{})
-	s.noteHead(name, done.Head)
+	if c, ok := ctx.Value(changeKey{}).(*Change); ok && c.room == name {
+		c.noteHead(done.Head)
+	}
 	return err
 }
 

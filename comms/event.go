@@ -61,6 +61,9 @@ type UserJoinedRoom struct {
 	// ReadOnlyNamesAt has the byte offsets of the usernames in ReadOnly, separated by spaces. It is empty before 0.7.0.
 	ReadOnlyNamesAt string `json:"read_only_names_at,omitempty"`
 
+	// Slow is the interval of slow mode in milliseconds, unless the user is exempt. It is 0 before 0.11.0.
+	Slow int64 `json:"slow,omitempty"`
+
 	Shard string `json:"shard,omitempty"` // name of the room's shard, also if a router relayed the join; empty before 0.7.0
 
 	Audience Audience `json:"audience,omitzero"`

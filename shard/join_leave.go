@@ -194,7 +194,7 @@ func (r *openRoom) joinResponse(person *room.Person) comms.UserJoinedRoom {
 		Room: r.Name(), Description: entry.Description, Title: entry.Title, Archived: entry.Archived,
 		Head: head.Seq, HeadEpoch: head.Epoch, Epoch: r.partition.epoch, Shard: r.partition.server.opts.Name,
 		Keeps: r.retentionPeriod().Milliseconds(), First: r.First(), ReadOnly: readOnly, ReadOnlyNamesAt: namesAt,
-		Audience: r.audience,
+		Audience: r.audience, Slow: r.SlowModeInterval(person.User).Milliseconds(),
 	}
 }
 

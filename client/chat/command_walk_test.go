@@ -141,11 +141,12 @@ func TestEditsAndUploadsInProgressAreSavedAsNotSent(t *testing.T) {
 		a.runFor(time.Second)
 		a.SetView(View{Room: "go", Messages: []uint64{1}})
 		a.typed("/edit #1 two\n/upload missing.txt -- notes\n")
-		if got, want := fmt.Sprint(a.st.Save().NotSent), "[{#go /edit #1 two } {#go /upload missing.txt -- notes }]"; got != want {
+		want := "[not confirmed in #go: /edit #1 two not sent to #go: /upload missing.txt -- notes]"
+		if got := fmt.Sprint(a.st.Save().NotSent); got != want {
 			t.Errorf("before the responses, got %s, want %s", got, want)
 		}
 		a.runFor(time.Second)
-		if got, want := fmt.Sprint(a.st.Save().NotSent), "[{#go /upload missing.txt -- notes }]"; got != want {
+		if got, want := fmt.Sprint(a.st.Save().NotSent), "[not sent to #go: /upload missing.txt -- notes]"; got != want {
 			t.Errorf("after the responses, got %s, want %s", got, want)
 		}
 	})

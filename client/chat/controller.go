@@ -55,9 +55,10 @@ type Controller struct {
 	peerAskedAt      time.Time // when State.Peer was last requested
 	typing           typingReports
 	peopleSearches   peopleSearches
-	deleting         string     // the room whose deletion the user has requested last
-	missingRoom      string     // see openPrivateNamesake
-	startingGroup    sync.Mutex // held by the effect that finds or creates a group, so that a repeated command finds it
+	deleting         string      // the room whose deletion the user has requested last
+	leaving          state.Names // the rooms that the user has left, and in which the session still has work
+	missingRoom      string      // see openPrivateNamesake
+	startingGroup    sync.Mutex  // held by the effect that finds or creates a group, so that a repeated command finds it
 }
 
 // core holds the data that the components of a Controller (history, read marks, persistence, search) share: the
@@ -79,7 +80,7 @@ type core struct {
 	dnd        dndCache
 
 	deviceOutbox deviceOutbox
-	changes      Changes
+	queue        *Queue
 }
 
 // View describes the part of a conversation that the front end displays.
@@ -116,6 +117,8 @@ func New(st *state.State, effects *Effects, opts *Options) *Controller {
 			c.loadPersonalRoom()
 		}
 	}}
+	fail := func(e client.SendFailed) { *st = st.Apply(e) }
+	shared.queue = NewQueue(st, effects, QueueClient{Session: c.Session, Fail: fail})
 	c.input = Input{core: shared, owner: c}
 	c.threads = threadLoader{core: shared}
 	c.links = previewLoader{core: shared}
@@ -218,11 +221,14 @@ func (c *Controller) Maintain() {
 	c.persist.storeRemoteState()
 }
 
-// Stop stores the read marks and ends all background work. cancel must cancel Effects.Ctx. The front end may still
+// Stop hands over waiting messages, stores the read marks and ends all background work. cancel must cancel Effects.Ctx. The front end may still
 // change drafts, and must then call Close.
 func (c *Controller) Stop(cancel context.CancelFunc) {
 	defer contain.Recover(cancel) // The state may be broken by an earlier panic, and Close must still run.
 	c.persist.save(true)          //nolint:errcheck // save early, as an effect may be slow to end; Close saves again and reports errors
+	for _, r := range c.st.Rooms {
+		c.queue.HandOver(r.Name)
+	}
 	c.reads.awaitReceipt()
 	keepRead := c.reads.prepareStoreRead()
 	cancel()

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+	"unicode"
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/command/syntax"
@@ -266,16 +267,44 @@ func (q *Input) park(d *state.Destination, line state.Intent) {
 	q.awaitLookup(parked, stateAt(*q.st, d.Room, d.Thread), line.Lookup)
 }
 
+// passes handles a line that must not wait behind those of d, and reports whether it is one. /edit and /delete change
+// the text that waits last. An urgent command passes lines that wait for a message.
+func (q *Input) passes(d *state.Destination, intent state.Intent) bool {
+	if d == nil || len(d.Lines) == 0 {
+		return false
+	}
+	line, _ := syntax.Parse(intent.Line)
+	last := &d.Lines[len(d.Lines)-1]
+	waiting, err := syntax.Parse(last.Line)
+	meansLast := line.MayMeanLastMessage() && intent.Sight.Selected == 0
+	meansText := meansLast && len(d.Lines) > 1 && err == nil && waiting.Command == "" && last.Options == nil
+	switch {
+	case meansText && intent.Typed == "/delete":
+		d.Lines = d.Lines[:len(d.Lines)-1]
+	case meansText && line.Command == "edit" && intent.Options == nil && unicode.IsLetter([]rune(line.Args + " ")[0]):
+		last.Line, last.Typed = line.Args, line.Args // Any other start may be a message's number or a command.
+	case d.AwaitsMessage() && line.IsUrgent() && !meansLast && intent.Options == nil:
+		parked := d.Parked(intent)
+		q.st.Destinations = append(slices.Clone(q.st.Destinations), parked)
+		q.advance(parked)
+	default:
+		return false
+	}
+	return true
+}
+
 // recallNotSent moves text of State.NotSent into the input line, where the user decides what becomes of it. It takes the
 // text for one place: the active room, or else the last one listed. A command is never joined with another line.
 func (q *Input) recallNotSent() bool {
 	if q.st.Draft().Aside() != "" {
 		return q.refuse("send or clear the input first")
 	}
-	all, label := q.st.NotSent, q.st.Label(q.st.Active)
-	isForPlace := func(one state.NotSent) bool { return one.For == label }
+	all, room, label := q.st.NotSent, q.st.Active, q.st.Label(q.st.Active)
+	isForPlace := func(one state.NotSent) bool {
+		return one.Room == room || (one.Room == "" && one.For == label)
+	}
 	if !slices.ContainsFunc(all, isForPlace) {
-		label = all[len(all)-1].For
+		label, room = all[len(all)-1].For, cmp.Or(all[len(all)-1].Room, room)
 		q.Say("this text was meant for %s", label)
 	}
 	isText := func(line string) bool { return !strings.HasPrefix(strings.TrimSpace(line), "/") }
@@ -284,10 +313,34 @@ func (q *Input) recallNotSent() bool {
 	for ; end < len(all) && isForPlace(all[end]) && isText(text) && isText(all[end].Line); end++ {
 		text += "\n" + all[end].Line
 	}
+	switch one, room := all[first], q.roomOf(all[first]); {
+	case !one.IsBoundToRoom():
+	case room == "": // The room is gone, and only the text is of use.
+		line, _ := syntax.Parse(text)
+		_, text = syntax.CutNumber(line.Args)
+	case room != q.st.Active || q.st.Destination != nil:
+		q.Say("that command is for %s; open it, and use /retry there", label)
+		return true
+	case one.Thread == 0:
+		*q.st = q.st.CloseThread()
+	case one.Thread != q.st.Current().Thread.Root:
+		*q.st = q.st.OpenThread(one.Thread)
+	}
 	if id := all[first].Message; id != "" {
 		q.st.Chosen, q.st.ChosenID = state.Unstored, id
 	}
 	q.st.NotSent = slices.Concat(all[:first], all[end:])
 	*q.st = q.st.Edit(func(in lineedit.Input) lineedit.Input { return in.Command(text) })
 	return true
+}
+
+// roomOf returns the room of a line that was not sent, or "" if the user is not in it.
+func (q *Input) roomOf(one state.NotSent) string {
+	for _, r := range q.st.Rooms {
+		isMeant := r.Name == one.Room || (one.Room == "" && q.st.Label(r.Name) == one.For)
+		if isMeant && (r.Place > 0 || r.Name == q.st.Active) {
+			return r.Name
+		}
+	}
+	return ""
 }

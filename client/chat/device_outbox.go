@@ -73,6 +73,20 @@ func (o *deviceOutbox) track(id string, r *state.Room) {
 	}
 }
 
+// revise follows State.Revise for a message of r. A discarded message, and each of its files, counts as a success.
+func (o *deviceOutbox) revise(id string, r *state.Room) {
+	if o.has(id) {
+		o.track(id, r) // The new text may have other parts.
+	}
+	for id, p := range o.pending {
+		isWaiting := slices.ContainsFunc(r.Waiting, func(l state.Line) bool { return state.MessageID(l.ID) == id })
+		if p.room == r.Name && !isWaiting {
+			delete(o.pending, id)
+			o.outcomes = append(o.outcomes, Outcome{ID: id})
+		}
+	}
+}
+
 // has reports whether a record belongs to a line that the device keeps.
 func (o *deviceOutbox) has(recordID string) bool {
 	_, pending := o.pending[state.MessageID(recordID)]

@@ -5,7 +5,7 @@
 // # Driving a Controller
 //
 // A front end owns a state.State, an [Effects] and one goroutine, which makes every call to the [Controller]. Only
-// Stop and Close wait for the network; other methods start an effect, whose result arrives on Effects.Results.
+// Finish, Stop and Close wait for the network; other methods start an effect, whose result arrives on Effects.Results.
 //
 //	ctx, cancel := context.WithCancel(ctx)
 //	var st state.State
@@ -34,6 +34,7 @@
 //		c.FrameSent()
 //		c.Maintain()
 //	}
+//	c.Finish()
 //	c.Stop(cancel)
 //	_, err := c.Close()
 //
@@ -63,5 +64,5 @@
 // # Operations without a Controller
 //
 // Line mode (client/plain) receives a session that is already logged in, waits for each request and keeps no history,
-// so it has its own loop. It shares the package-level functions, such as [LogIn] and [SetFact].
+// so it has its own loop. It shares [Queue] and the package-level functions, such as [LogIn] and [SetFact].
 package chat

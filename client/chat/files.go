@@ -1,7 +1,9 @@
 package chat
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -39,28 +41,47 @@ func (c *commands) Upload(path string, replyTo comms.Answer) bool {
 	if replyTo.Seq != 0 {
 		line = fmt.Sprintf("/upload #%d %s", replyTo.Seq, path)
 	}
-	end := c.keepUntilConfirmed(room, line)
-	c.effects.Start(func(ctx context.Context) func() {
-		records, err := filetransfer.UploadPaths(ctx, session, room, path, c.showProgress())
-		return func() {
-			end(err != nil || c.session != session)
-			if c.session != session { // The user has logged in again, possibly under another name.
-				return
-			}
-			if c.st.Notice = ""; err != nil {
-				c.printIn(room, "not uploaded: "+err.Error())
-				return
-			}
+	action := c.State().NewAction(room, comms.Fact{}, line)
+	action.Kind = state.ActionUpload
+	var records []client.Pending
+	upload := func(ctx context.Context) (err error) {
+		records, err = filetransfer.UploadPaths(ctx, session, room, path, c.showProgress())
+		return err
+	}
+	c.queue.Add(action, Job{Run: upload, Then: func(err error) {
+		c.st.Notice = ""
+		switch {
+		case errors.Is(err, ErrTakenBack):
+		case err != nil:
+			c.keepFailure(action, err)
+			c.printIn(room, "not uploaded: "+err.Error())
+		default:
 			for _, p := range records {
 				if inThread {
-					c.Post(c.st.AsThreadReply(p, replyTo))
+					c.postUploaded(c.st.AsThreadReply(p, replyTo))
 				} else {
-					c.Post(state.AsReply(p, replyTo))
+					c.postUploaded(state.AsReply(p, replyTo))
 				}
 			}
 		}
-	})
+	}})
 	return true
+}
+
+// postUploaded posts a record of an upload. Leaving and archiving, which have waited for the upload, wait for it too.
+func (c *commands) postUploaded(p client.Pending) {
+	if c.leaving.Has(p.Room) {
+		p.ID = cmp.Or(p.ID, c.ids.Next())
+		*c.st = c.st.QueueNew(p)
+	} else if !c.Post(p) {
+		return
+	}
+	waiting := c.st.Room(p.Room).Waiting
+	for _, a := range c.st.ActionsIn(p.Room) {
+		if a.Kind == state.ActionFinal || a.Kind == state.ActionUnarchive {
+			a.Follows = append(a.Follows, state.MessageID(waiting[len(waiting)-1].ID))
+		}
+	}
 }
 
 // SaveFile runs /save, which downloads the files of a message in the active room.

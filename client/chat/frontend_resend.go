@@ -2,7 +2,9 @@ package chat
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
+	"strings"
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/command"
@@ -18,6 +20,9 @@ const (
 	maxWaitingBytes = 2 << 20
 	waitingOverhead = 1 << 10
 )
+
+// TargetNotFound is the failure of a line that refers to a message which was not stored.
+const TargetNotFound = "Not sent: the message that it refers to was not found."
 
 // Outgoing is an input line that the user's device keeps, and repeats until its message is stored. A front end whose
 // controller can be replaced in the meantime, as on a web server, sends every message this way.
@@ -39,6 +44,11 @@ type Outgoing struct {
 	Sight   state.Sight // what the device displayed
 	Linked  uint64      // the message of Room that the user had asked for, and that the device had not shown yet
 	IsExact bool        // Line is from a button, a description or an answer, and is not resolved again
+
+	// Target is the ID of the message that Line edits or deletes, if the device does not know its number. IsShared means
+	// that another session may have that message, so that it cannot be taken back.
+	Target   string
+	IsShared bool
 
 	// AwaitsQuery delays the outcome until the command's request has ended, so that a form can show a rejection. A typed
 	// command does not set it, because the device's later messages would have to wait as well.
@@ -106,7 +116,9 @@ func (s *outgoingRunner) run() bool {
 		if o := s.line; o.File != (comms.File{}) {
 			return s.Post(client.Pending{Room: o.Room, Kind: comms.KindMessage, Content: o.File.Content(), File: o.File})
 		}
-		if !s.line.IsExact {
+		if s.line.Target != "" {
+			intent = s.resolveTarget()
+		} else if !s.line.IsExact {
 			intent = s.resolveLine()
 		}
 	}
@@ -125,10 +137,31 @@ func (s *outgoingRunner) run() bool {
 	case intent.Options != nil:
 		s.deviceOutbox.postpone()
 		s.deviceOutbox.outcomes = append(s.deviceOutbox.outcomes, Outcome{ID: s.line.ID, Question: &intent})
+	case intent.Revises != state.Revision{}:
+		return s.revise(s.line.Room, intent.Revises)
 	case !command.Run(s, intent.Line):
 		return false
 	}
 	return true
+}
+
+// resolveTarget resolves a line with Outgoing.Target.
+func (s *outgoingRunner) resolveTarget() state.Intent {
+	r, id := s.State().Current(), s.line.Target
+	name, text, _ := strings.Cut(s.line.Line, " ")
+	switch {
+	case r.CanTakeBack(id) && !s.line.IsShared:
+		return state.Intent{Revises: state.Revision{ID: id, Text: syntax.Content(text)}}
+	case r.IsSending(id) && s.line.IsShared:
+		return state.Intent{Lookup: state.AwaitStored.Of(id)}
+	case r.IsSending(id):
+		return state.Intent{Lookup: state.AwaitChangeable.Of(id)}
+	case r.NumberOf(id) != 0:
+		return state.Intent{Line: fmt.Sprintf("%s #%d %s", name, r.NumberOf(id), text)}
+	case s.input.lacksHistory(r):
+		return state.Intent{Lookup: state.AwaitHistory.Of("")}
+	}
+	return state.Intent{IsRefused: true, Does: TargetNotFound}
 }
 
 // followLinked moves the line to the thread of Outgoing.Linked, if that message stays in one or the user has asked for
@@ -232,7 +265,7 @@ func (s *outgoingRunner) Post(p client.Pending) bool {
 		if r := s.st.Room(p.Room); !slices.ContainsFunc(slices.Concat(r.Lines, state.Pointers(r.Waiting)), isPart) {
 			*s.st = s.st.Queue(part).Update(p.Room, func(r *state.Room) {
 				queued := &r.Waiting[len(r.Waiting)-1]
-				queued.Seen, queued.IsNew = seen, s.line.IsNew && seen == 0
+				queued.Seen, queued.IsNew, queued.IsLocal = seen, s.line.IsNew && seen == 0, s.line.IsNew
 			})
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/state"
+	"positivity-exchange/comms"
 )
 
 // This file runs the lines of a front end without an outbox of its own. A line that leads elsewhere, or needs a lookup
@@ -109,12 +110,14 @@ func (q *Input) enter(intent state.Intent, views Views) bool {
 	case intent.IsRefused:
 		q.refuseIntent(intent)
 		return q.setAside(intent)
+	case q.passes(d, intent):
+		return true
 	case d != nil && (command.NeedsDestination(intent.Typed) || waits):
 	case waits:
 		d = q.depart("")
 	default:
 		runner := &commands{Controller: q.owner, Views: views}
-		if command.Run(runner, intent.Line) {
+		if runner.runIntent(intent) {
 			return true
 		}
 		line, _ := syntax.Parse(intent.Line)
@@ -135,7 +138,7 @@ func (q *Input) enter(intent state.Intent, views Views) bool {
 // setAside takes a command out of the input that may succeed at a later Enter. Whatever the user types next would
 // otherwise become a part of it. It returns true.
 func (q *Input) setAside(intent state.Intent) bool {
-	*q.st = q.st.WithUnsentLine(q.st.Label(q.st.Active), intent)
+	*q.st = q.st.WithUnsentLine(&state.Destination{Room: q.st.Active, Thread: q.st.Current().Thread.Root}, intent)
 	return true
 }
 
@@ -179,7 +182,7 @@ func (q *Input) advance(d *state.Destination) {
 		case d != q.st.Destination && line.Row().Runs == syntax.OnScreen && line.Row().Opens != syntax.Thread:
 			q.Fail("not run, because you have left %s: %s", q.st.Label(d.Room), next.Typed)
 			q.dropLine(d, q.st.Notice)
-		case !command.Run(runner, next.Line):
+		case !runner.runIntent(next):
 			q.rejectLine(d, runner.mayMeanElsewhere(next.Line))
 		case !d.IsBusy && !q.hasEnded(d):
 			d.Arrive(d.Room, d.Thread)
@@ -247,13 +250,16 @@ func (q *Input) offerCorrection(d *state.Destination) bool {
 	return true
 }
 
-// dropLine gives up the first line of a destination. If that was to open its place, the later lines fail too.
+// dropLine gives up the first line of a destination. If that was to open its place, or to remove a reader, the later
+// lines fail too.
 func (q *Input) dropLine(d *state.Destination, reason string) {
-	if d.IsElsewhere() || opensThread(d.Lines[0]) {
+	line, _ := syntax.Parse(d.Lines[0].Line)
+	guardsText := line.Command == "ban" && comms.IsPrivate(d.Room) && slices.ContainsFunc(d.Lines, state.Intent.HasText)
+	if d.IsElsewhere() || opensThread(d.Lines[0]) || guardsText {
 		q.fail(d, reason)
 		return
 	}
-	*q.st = q.st.WithUnsentLine(q.st.Label(d.Room), d.Lines[0])
+	*q.st = q.st.WithUnsentLine(d, d.Lines[0])
 	d.Lines = d.Lines[1:]
 	for i := range d.Lines {
 		d.Lines[i].Sight.FollowsFailure = true
@@ -314,65 +320,6 @@ func (q *Input) lookAhead(intent state.Intent) {
 			done()
 		}
 	})
-}
-
-// Pick moves the selection among the options of the open question, and reports whether there is one.
-func (q *Input) Pick(by int) bool {
-	d := q.st.Destination
-	question, isOpen := d.Question()
-	if isOpen {
-		n := len(question.Options) + 1 // One position selects nothing.
-		d.Picked = (d.Picked + by + n) % n
-	}
-	return isOpen
-}
-
-// Answer confirms the selected option of the open question, and reports whether there is one.
-func (q *Input) Answer() bool {
-	d := q.st.Destination
-	question, isOpen := d.Question()
-	if !isOpen || d.Picked == 0 {
-		return false
-	}
-	chosen := question.Options[d.Picked-1]
-	d.Picked = 0
-	if chosen.Line == "" {
-		return q.Cancel()
-	}
-	st := (&commands{Controller: q.owner, destination: d}).State()
-	next := q.resolver(st).Continue(question, chosen)
-	if next.Opens != "" && !d.IsElsewhere() { // The waiting lines were written for this room.
-		d.Lines = d.Lines[1:]
-		return q.enter(next, q.views)
-	}
-	if next.Opens == "" {
-		d.Arrive(d.Room, d.Thread)
-	} else {
-		d.Open(next.Opens)
-	}
-	d.Lines[0] = next
-	q.advance(d)
-	return true
-}
-
-// Cancel closes the open question, or returns the input from a failed destination to the active room. It reports whether
-// it did either. A place that is opening is not cancelled, or the result of a stray Esc would depend on the network.
-func (q *Input) Cancel() bool {
-	d := q.st.Destination
-	_, isOpen := d.Question()
-	switch {
-	case d == nil, !isOpen && d.Phase() != state.PhaseFailed:
-		return false
-	case isOpen && q.offerCorrection(d):
-		q.advance(d)
-	case isOpen:
-		d.Picked = 0
-		q.dropLine(d, "you cancelled the question")
-		q.advance(d)
-	default:
-		q.Return()
-	}
-	return true
 }
 
 // postpone is for a command that learns from the cluster where it leads. It returns the function that reports the room,

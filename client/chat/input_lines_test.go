@@ -22,7 +22,7 @@ func TestEditBehindAQuestionSparesTheOlderMessage(t *testing.T) {
 		a.SetView(View{Room: "go", Messages: loadedRecords(a.st)})
 		a.typed(" /topic typo\n/edit fixed\n")
 		a.input.Cancel()
-		want := []state.NotSent{{For: "#go", Line: " /topic typo"}, {For: "#go", Line: "/edit fixed"}}
+		want := []state.NotSent{{For: "#go", Line: " /topic typo"}, {For: "#go", Line: "/edit fixed", Room: "go"}}
 		if !slices.Equal(a.st.NotSent, want) {
 			t.Errorf("not sent: %q, want %q", a.st.NotSent, want)
 		}
@@ -220,14 +220,16 @@ func TestChangeOfAnUnsentMessageSurvivesARestart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		server := chattest.ServeInBubble(t, "go")
 		a, _ := newOfflineFrontEnd(t, "go", server.Addr())
-		a.typed("wrong\n/edit right\nafter\n")
+		a.typed("wrong\n")
+		a.st = a.st.LoggedOut() // A session may have sent it.
+		a.typed("/edit right\nafter\n")
 		saved := a.st.Save()
 
 		a, until := newOfflineFrontEnd(t, "go", server.Addr())
 		a.st, a.opts.Dial = a.st.Restore(saved), server.Dial
 		a.logIn(server.Addr(), "ada", true)
-		until("the edit", func() bool { return len(a.st.Current().PendingFacts) > 0 })
-		if got, want := a.st.Current().PendingFacts[0], comms.ChangeOf(1, "right"); got != want || len(a.st.NotSent) > 0 {
+		until("the edit", func() bool { return len(a.st.Actions) > 0 })
+		if got, want := a.st.Actions[0].Fact, comms.ChangeOf(1, "right"); got != want || len(a.st.NotSent) > 0 {
 			t.Errorf("got %v, and not sent %q, want only %v", got, a.st.NotSent, want)
 		}
 	})

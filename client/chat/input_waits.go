@@ -29,6 +29,9 @@ func (q *Input) await(w wait) {
 		return
 	}
 	q.waits = append(q.waits, w)
+	if w.lookup.Kind == state.AwaitChangeable {
+		*q.st = q.st.AwaitChange(w.room, w.lookup.Name)
+	}
 }
 
 func (q *Input) isOver(w wait) bool {
@@ -38,7 +41,7 @@ func (q *Input) isOver(w wait) bool {
 	case state.AwaitHistory:
 		return r == nil || (!q.lacksHistory(r) && !q.lacksThread(r))
 	default:
-		return r == nil || !r.IsSending(w.lookup.Name)
+		return !r.Delays(w.lookup)
 	}
 }
 
@@ -62,8 +65,8 @@ func (q *Input) maintain() {
 	} else if !q.isLoadingRooms() { // Later joins cause no wait.
 		q.rooms.giveUpAt = time.Time{}
 	}
-	if slices.ContainsFunc(q.waits, q.isOver) {
-		q.effects.After(0, q.wake) // The front end draws again after a result.
+	if slices.ContainsFunc(q.waits, q.isOver) || slices.ContainsFunc(q.owner.leaving, q.st.IsSettled) {
+		q.effects.After(0, q.owner.step) // The front end draws again after a result.
 	}
 }
 
@@ -109,7 +112,7 @@ func (q *Input) observeLink(e client.Event) {
 		q.rooms.personal = personalCutOff
 	case q.rooms.personal == personalCutOff:
 		q.rooms.personal = personalCatchingUp
-		q.changes.Queue(q.effects, q.session, link.Room, PageTimeout, nil, func(error) {
+		q.queue.Queue(q.effects, q.session, link.Room, PageTimeout, nil, func(error) {
 			if q.rooms.personal == personalCatchingUp {
 				q.rooms.personal = personalCurrent
 			}

@@ -52,6 +52,10 @@ func (c *Controller) join(name string) {
 		return
 	}
 	*c.st = c.st.Update(name, func(r *state.Room) { r.Parted = false })
+	if c.leaving.Has(name) && r.Joined { // The session has not left yet.
+		*c.st, c.leaving = c.st.Take(name), c.leaving.Without(name)
+		return
+	}
 	c.persist.loadCache(name)
 	if c.session == nil {
 		return // the room is joined after the login succeeds
@@ -86,20 +90,6 @@ func (c *Controller) joinsAtLogin(r *state.Room) bool {
 		return false // joined once the account's room list has loaded, unless another client has left the room
 	}
 	return r.Place > 0 || r.Name == c.st.Active && !r.Parted || len(r.Unposted()) > 0
-}
-
-// submitQueuedRecords passes a room's queued records to the session, in order.
-func (c *Controller) submitQueuedRecords(name string) {
-	for _, l := range c.st.Room(name).Unposted() {
-		if l.IsNew {
-			l.Seen = c.st.Room(name).Last
-		}
-		if _, err := c.session.PostRecord(l.Pending(name)); err != nil {
-			c.Fail("%v", err)
-			return
-		}
-		*c.st = c.st.Submitted(name, l.ID, l.Seen)
-	}
 }
 
 // handleLeft runs after the user has left a room. If that room is active, it opens the previous room or else the
@@ -249,8 +239,13 @@ func (c *Controller) forgetDeletedRoom(name string, err error) {
 }
 
 // Leave leaves a room at the user's request. The next room opens at once, before the user can type for either.
+// The session stays until the user's last actions there have ended.
 func (c *commands) Leave(room string) {
-	c.leaveRoom(room)
+	if r := c.st.Room(room); r != nil && r.In() && !c.st.IsSettled(room) {
+		*c.st, c.leaving = c.st.Leave(room), c.leaving.With(room)
+	} else {
+		c.leaveRoom(room)
+	}
 	if room == c.st.Active && c.st.Current().Parted {
 		c.openNextRoom()
 	}
@@ -258,6 +253,8 @@ func (c *commands) Leave(room string) {
 
 // leaveRoom leaves a room, or shows why it cannot.
 func (c *Controller) leaveRoom(room string) {
+	c.leaving = c.leaving.Without(room)
+	c.queue.HandOver(room)
 	var failure string
 	if *c.st, failure = LeaveRoom(c.effects.Ctx, c.session, *c.st, room); failure != "" {
 		c.Fail("%s", failure)

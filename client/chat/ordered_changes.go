@@ -20,15 +20,19 @@ type Changes struct {
 func (c *Changes) Queue(
 	effects *Effects, s *client.Session, room string, timeout time.Duration, change func(context.Context) error, then func(error),
 ) {
-	queued := s.QueueChange(room)
-	if c.then == nil {
-		c.then = map[*client.Change]func(error){}
-	}
-	c.then[queued] = then
+	queued := c.track(s.QueueChange(room), then)
 	effects.RequestWithTimeout(timeout, func(ctx context.Context) func() {
 		queued.Apply(ctx, change)
 		return nil
 	})
+}
+
+func (c *Changes) track(change *client.Change, then func(error)) *client.Change {
+	if c.then == nil {
+		c.then = map[*client.Change]func(error){}
+	}
+	c.then[change] = then
+	return change
 }
 
 // Apply reports whether an event has ended a change.

@@ -66,14 +66,14 @@ func (c *Controller) post(p client.Pending) bool {
 		return c.postParts(p)
 	}
 	if p.File != (comms.File{}) { // The file is stored under the record's ID, which must therefore be kept.
-		*c.st = c.st.Queue(p)
+		*c.st = c.st.QueueNew(p)
 		c.postQueued(p.Room)
 		return true
 	}
-	if r := c.st.Room(p.Room); c.session == nil || !r.Joined || r.Joining || len(r.Unposted()) > 0 {
+	if c.session == nil || c.st.MustQueue(p.Room) {
 		p.ID = c.ids.Next()
 		*c.st = c.st.QueueNew(p)
-		c.join(p.Room)
+		c.postQueued(p.Room)
 		return true
 	}
 	var err error
@@ -109,6 +109,12 @@ func (c *Controller) FailQueued() {
 // Retry resends the failed messages of the active room. If there are none, it moves State.NotSent into the input line.
 func (c *Controller) Retry() bool {
 	room := c.st.Active
+	for _, a := range c.st.ActionsIn(room) {
+		if a.Kind == state.ActionFinal && a.Stage == state.Untransmitted && a.Connected >= state.BriefWait {
+			a.Kind = state.ActionSetting // See State.WaitText.
+			return true
+		}
+	}
 	if _, failed := c.st.Discard(room); len(c.st.NotSent) > 0 && (len(failed) == 0 || c.st.Destination != nil) {
 		return c.input.recallNotSent()
 	}
@@ -144,7 +150,7 @@ func (c *Controller) postAgain(room string, l state.Line) {
 // postQueued submits a room's queued records to the session, joining the room first if necessary.
 func (c *Controller) postQueued(room string) {
 	if r := c.st.Room(room); c.session != nil && r.In() && !r.Joining {
-		c.submitQueuedRecords(room)
+		c.queue.Step()
 	} else {
 		c.join(room)
 	}

@@ -52,7 +52,8 @@ func TestMessageToMistypedNameIsListedAsNotSent(t *testing.T) {
 		t.Fatalf("in #%s, waiting is %+v", a.st.Active, a.st.Current().Waiting)
 	}
 	a.handleJoinError("ada+bbo", &client.RefusedError{Code: comms.CodeNotAllowed, Message: "nobody has claimed the name bbo"})
-	if got := fmt.Sprint(a.st.NotSent); a.st.Active != "go" || got != "[{bbo are you there? }]" || a.st.Room("ada+bbo") != nil || a.st.Notice != "nobody has claimed the name bbo" {
+	if got := fmt.Sprint(a.st.NotSent); a.st.Active != "go" || got != "[not sent to bbo: are you there?]" ||
+		a.st.Room("ada+bbo") != nil || a.st.Notice != "nobody has claimed the name bbo" {
 		t.Errorf("in #%s, not sent is %s, the notice %q", a.st.Active, got, a.st.Notice)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/command"
@@ -69,14 +70,13 @@ func (c *commands) SetFact(room string, fact comms.Fact, requiredSanction string
 	if fact.Key == comms.FactClosed {
 		c.deleting = room
 	}
-	setFact, timeout := ChangeFor(*c.st, room, fact)
+	setFact := ChangeFor(*c.st, room, fact)
 	user, isRole := roles.UserOf(fact.Key)
 	seen := isRole && c.st.HasSeen(room, user) // whether the user was seen in the room; checked now, before a ban removes the user
-	end := c.keepUntilConfirmed(room, commandFor(fact))
-	if commandFor(fact) != "" { // Like messages, these outlast an outage.
-		timeout = BackgroundTimeout
+	action := c.State().NewAction(room, fact, cmp.Or(commandFor(fact), c.typed))
+	if c.destination != nil { // The screen already shows that the line waits.
+		action.Since = time.Time{}
 	}
-	*c.st = c.st.WithPendingFact(room, fact)
 	notice := ""
 	change := func(ctx context.Context) error {
 		err := setFact(ctx, s, room, requiredSanction, append([]comms.Fact{fact}, then...))
@@ -88,12 +88,16 @@ func (c *commands) SetFact(room string, fact comms.Fact, requiredSanction string
 		}
 		return err
 	}
-	c.changes.Queue(c.effects, s, room, timeout, change, func(err error) {
-		*c.st = c.st.WithoutPendingFact(room, fact)
+	c.queue.Add(action, Job{Run: change, Then: func(err error) {
+		if errors.Is(err, ErrTakenBack) {
+			err = nil
+		}
 		report(room, 0, err)
-		end(err != nil && ofMessages && !c.restoreRejectedEdit(room, fact))
 		switch {
 		case err != nil:
+			if !c.restoreRejectedEdit(room, fact) {
+				c.keepFailure(action, err)
+			}
 			c.showError(err)
 		case notice != "":
 			c.Say("%s", notice)
@@ -108,7 +112,7 @@ func (c *commands) SetFact(room string, fact comms.Fact, requiredSanction string
 		case fact.Key == comms.FactGuests && fact.Value != comms.SpeakAll:
 			c.Say("%s exempts a user from the room's posting restriction", c.st.Advice("/member NAME", "“More settings”"))
 		}
-	})
+	}})
 }
 
 // checkPosting asks whether the user can post in the active room, unless that is known.
@@ -172,9 +176,19 @@ func (c *commands) queryThen(opts command.QueryOptions, request command.Request,
 		c.orShowError(err, show)()
 	}
 	timeout := cmp.Or(opts.Timeout, PageTimeout)
-	if opts.Changes != "" {
-		c.changes.Queue(c.effects, s, opts.Changes, timeout, run, finish)
-	} else {
+	switch {
+	case opts.Follows != "":
+		action := c.State().NewAction(active, comms.Fact{}, c.typed)
+		action.Key = opts.Follows
+		c.queue.Add(action, Job{Run: run, Timeout: timeout, Then: func(err error) {
+			if err != nil {
+				c.keepFailure(action, err)
+			}
+			finish(err)
+		}})
+	case opts.Changes != "":
+		c.queue.Queue(c.effects, s, opts.Changes, timeout, run, finish)
+	default:
 		c.effects.RequestWithTimeout(timeout, func(ctx context.Context) func() {
 			err := run(ctx)
 			return func() { finish(err) }

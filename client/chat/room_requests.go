@@ -6,11 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"strings"
-	"time"
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/access"
-	"positivity-exchange/client/command"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
@@ -69,12 +67,12 @@ func rewriteMessage(ctx context.Context, s *client.Session, room, _ string, fact
 // package.
 type ChangeFunc func(ctx context.Context, s *client.Session, room, requiredSanction string, changes []comms.Fact) error
 
-// ChangeFor returns the function that applies a change to a room setting or message (a fact), and the timeout for it.
-func ChangeFor(st state.State, room string, fact comms.Fact) (ChangeFunc, time.Duration) {
+// ChangeFor returns the function that applies a change to a room setting or message (a fact).
+func ChangeFor(st state.State, room string, fact comms.Fact) ChangeFunc {
 	if st.MayHaveParts(room, fact) {
-		return rewriteMessage, command.RewriteTimeout
+		return rewriteMessage
 	}
-	return SetFact, RequestTimeout
+	return SetFact
 }
 
 // ChangeNotice returns the notice that follows a successful change of a room's setting, or "" if there is none. For a

@@ -12,6 +12,7 @@ import (
 	"positivity-exchange/client"
 	"positivity-exchange/client/profile"
 	"positivity-exchange/client/state"
+	"positivity-exchange/client/textio"
 	"positivity-exchange/comms"
 )
 
@@ -176,8 +177,8 @@ func (d *persistence) stateToSave() state.Saved {
 	return saved
 }
 
-// UnsentText returns the line about unsent messages that is printed at exit, or "" if there are none.
-func (c *Controller) UnsentText() string {
+// UnsentText returns the lines about unsent messages and unfinished commands that are printed at exit.
+func (c *Controller) UnsentText() (text string) {
 	next := "px client"
 	switch {
 	case c.opts.RunsCluster:
@@ -185,9 +186,22 @@ func (c *Controller) UnsentText() string {
 	case c.opts.Remote:
 		next = "login"
 	}
+	for _, one := range c.st.Save().NotSent[len(c.st.NotSent):] {
+		text += textio.OneLine(one.String())
+		if c.persist.saver != nil && (one.Message != "" || one.Change != comms.Fact{}) {
+			text += " (the next " + next + " will send it)"
+		}
+		text += "\n"
+	}
+	return text + c.unsentMessagesText(next)
+}
+
+func (c *Controller) unsentMessagesText(next string) string {
 	switch n := c.st.Unsent(); {
 	case n == 0:
 		return ""
+	case !slices.ContainsFunc(c.st.Rooms, c.keepsMessages) && !c.opts.RunsCluster:
+		return "the server will post " + state.Plural(n, "waiting message") + " when slow mode allows it\n"
 	case c.persist.saver == nil || c.opts.Demo != nil: // nothing is saved for guests or demos
 		return fmt.Sprintf("unsent messages lost: %d\n", n)
 	case n == 1:
@@ -195,6 +209,12 @@ func (c *Controller) UnsentText() string {
 	default:
 		return fmt.Sprintf("%d messages are not sent yet: the next %s will send them\n", n, next)
 	}
+}
+
+// keepsMessages reports whether a room has messages that wait for anything but slow mode.
+func (c *Controller) keepsMessages(r *state.Room) bool {
+	isHandedOver := r.Slow.IsPaused && c.st.IsReachable(r.Name) && c.st.IsSettled(r.Name)
+	return r.HasPending() && !isHandedOver
 }
 
 // saveCache writes changed rooms to the cache. If final is set it writes all of them, and otherwise one per call, so

@@ -22,11 +22,11 @@ func (c *Controller) remindOfSignOn(previous string) {
 
 // Apply applies a session event to the state and starts any follow-up work.
 func (c *Controller) Apply(e client.Event) {
-	defer c.input.wake()
+	defer c.step()
 	if c.session != nil {
 		c.st.ClockOffset = c.session.ClockOffset()
 	}
-	if c.changes.Apply(e) {
+	if c.queue.Apply(e) {
 		return
 	}
 	c.input.observeLink(e)
@@ -108,7 +108,8 @@ func (c *Controller) Apply(e client.Event) {
 		c.printAccountNotice()
 		c.reads.clampToLogEnd(e.Room, e.Head.Seq)
 		c.checkKeptMark(e.Room)
-		c.submitQueuedRecords(e.Room)
+		c.resumeChanges(e.Room)
+		c.queue.Step()
 		c.trimConversations(e.Room)
 		ShareJoined(c.st.Personal, e.Room, c.effects, c.session)
 		c.shareMembership(e.Room)

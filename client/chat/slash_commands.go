@@ -1,6 +1,8 @@
 package chat
 
 import (
+	"time"
+
 	"positivity-exchange/client/command"
 	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/state"
@@ -23,6 +25,30 @@ type commands struct {
 	Views
 	destination *state.Destination // where the line has waited; nil if it runs at once
 	selected    uint64             // the selection when that line was entered
+	typed       string             // the line that is running
+}
+
+// runIntent runs a resolved line, and reports whether it was accepted.
+func (c *commands) runIntent(intent state.Intent) bool {
+	if intent.Revises != (state.Revision{}) {
+		return c.revise(c.State().Active, intent.Revises)
+	}
+	c.typed = intent.Line
+	return command.Run(c, intent.Line)
+}
+
+// revise takes back a message or an upload of a room.
+func (c *commands) revise(room string, change state.Revision) bool {
+	notice, err := c.queue.Revise(room, change)
+	if err != nil {
+		return c.refuse("%v", err)
+	}
+	if notice != "" {
+		c.Say("%s", notice)
+	}
+	c.persist.savedAt = time.Time{} // Save immediately, or a crash would restore the old text.
+	c.deviceOutbox.revise(state.MessageID(change.ID), c.st.Room(room))
+	return true
 }
 
 var _ command.Screen = (*commands)(nil)

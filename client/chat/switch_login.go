@@ -8,7 +8,8 @@ import (
 // endSession ends the session before another login. Unsent messages are kept for the next session.
 func (c *Controller) endSession() {
 	c.input.failAll()
-	c.changes.abandon()
+	c.queue.abandon()
+	c.leaving = nil
 	c.persist.closeSession()
 	c.session, c.sessionEvents = nil, nil
 	*c.st = c.st.LoggedOut()

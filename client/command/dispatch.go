@@ -161,6 +161,7 @@ type QueryOptions struct {
 	Notice    bool          // the output is a brief confirmation, shown as by Say
 	Moderates bool          // if permission is denied, a user who runs the cluster becomes an operator and retries
 	Changes   string        // the room that the request changes, after its earlier messages and changes; "" if none
+	Follows   string        // the key of the active room's facts whose waiting changes the request follows; "" if none
 }
 
 // Lines returns the output of a query. It receives the state at the time when the output is shown.

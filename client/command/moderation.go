@@ -229,7 +229,8 @@ func runClean(p Program, line syntax.Parsed) bool {
 		p.Say("usage: /purge NAME [TIME]; /purge eve 2h deletes eve's messages of the last 2 hours (default: 1h)")
 		return false
 	}
-	room, opts := p.State().Active, QueryOptions{Timeout: RewriteTimeout, Notice: true, Moderates: true}
+	room := p.State().Active
+	opts := QueryOptions{Timeout: RewriteTimeout, Notice: true, Moderates: true, Follows: comms.FactRole + user}
 	p.Query(opts, func(ctx context.Context, s *client.Session) (Lines, error) {
 		seqs, err := s.SaidBy(ctx, room, user, time.Now().Add(-lately))
 		if err != nil || len(seqs) == 0 {

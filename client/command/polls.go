@@ -87,7 +87,8 @@ func parseVote(s state.State, args string) (l state.Line, answer *state.PollAnsw
 	if refused != "" || choice == "" {
 		return l, nil, refused
 	}
-	_, answers := s.PollResult(l)
+	expected, _ := s.Forecast().VoteTarget(l.Seq)
+	_, answers := s.PollResult(expected)
 	number, err := strconv.Atoi(choice)
 	if err != nil || number < 1 || number > len(answers) {
 		return l, nil, fmt.Sprintf("/vote requires the number of one answer, from 1 to %d", len(answers))

@@ -127,7 +127,11 @@ func runInvite(p Program, line syntax.Parsed) bool {
 func invite(p Program, user, room string) {
 	st := p.State()
 	isAnnounced := st.LineMode && room == st.Active && st.Current().Bots.Asked > 0 // see chat.FindBots
-	p.Query(QueryOptions{Timeout: RequestTimeout}, func(ctx context.Context, s *client.Session) (Lines, error) {
+	opts := QueryOptions{Timeout: RequestTimeout}
+	if room == st.Active && len(st.ActionsIn(room)) > 0 {
+		opts.Follows = comms.FactRole + user
+	}
+	p.Query(opts, func(ctx context.Context, s *client.Session) (Lines, error) {
 		if err := s.Invite(ctx, user, room); err != nil {
 			return nil, err
 		}

@@ -45,7 +45,7 @@ func (r Resolver) Resolve(typed string, sight state.Sight) (intent state.Intent)
 	r.State.Chosen, r.State.ChosenID = sight.Selected, sight.SelectedID
 	r.State = r.State.Update(r.State.Active, func(room *state.Room) { room.CommandAt = sight.Newest })
 	intent = r.resolve(typed, sight)
-	if intent.Lookup.Kind == state.AwaitStored { // Later messages must not change the target.
+	if intent.Lookup.IsForMessage() { // Later messages must not change the target.
 		sight.Selected, sight.SelectedID = state.Unstored, intent.Lookup.Name
 	}
 	intent.Typed, intent.Sight, intent.Does = typed, sight, textio.OneLine(intent.Does)

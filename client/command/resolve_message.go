@@ -25,7 +25,11 @@ func usesForecast(line syntax.Parsed, sight state.Sight) bool {
 
 // resolveInForecast resolves a command in State.Forecast. If its message is not stored yet, it waits for that.
 func (r Resolver) resolveInForecast(line syntax.Parsed, typed string, sight state.Sight) state.Intent {
-	stored := r.State.Current().Last
+	if intent, ok := r.resolveTakeBack(line, sight); ok {
+		return intent
+	}
+	room := r.State.Current()
+	stored := room.Last
 	r.State = r.State.Forecast()
 	if sight.Selected != 0 && r.State.Current().NumberOf(sight.SelectedID) == 0 {
 		return refusal("the message that you meant was not sent")
@@ -52,8 +56,37 @@ func (r Resolver) resolveInForecast(line syntax.Parsed, typed string, sight stat
 		return state.Intent{Line: explicit(line.Command, l.Root(), "")}
 	case line.Command == "edit" && line.Args == "":
 		return state.Intent{Does: intent.Does} // Run rejects the line.
+	case rewrites(line) && intent.Options == nil && room.CanTakeBack(l.ID):
+		return state.Intent{Does: intent.Does, Revises: state.Revision{ID: l.ID, Text: syntax.Content(line.Args)}}
+	case rewrites(line) && intent.Options == nil:
+		return state.Intent{Does: intent.Does, Lookup: state.AwaitChangeable.Of(l.ID), CanPark: true}
 	}
 	return state.Intent{Lookup: state.AwaitStored.Of(l.ID), Does: intent.Does, CanPark: line.ChangesMessage() && intent.Options == nil}
+}
+
+// rewrites reports whether a line without a message number is a complete /edit or /delete.
+func rewrites(line syntax.Parsed) bool {
+	return line.Row().Target == syntax.OwnMessage && line.HasText() != comms.IsBlank(line.Args)
+}
+
+// resolveTakeBack resolves an /edit or /delete whose target the forecast lacks: an upload, a rejected message, or the
+// message for which the line has been parked.
+func (r Resolver) resolveTakeBack(line syntax.Parsed, sight state.Sight) (_ state.Intent, ok bool) {
+	target := state.Revision{ID: sight.SelectedID}
+	if sight.Selected == 0 {
+		target = r.State.LastUnposted()
+	}
+	target.Text = syntax.Content(line.Args)
+	switch {
+	case !rewrites(line), sight.FollowsFailure && sight.Selected == 0:
+	case target.Upload != nil && target.Text != "":
+		return refusal("your last message is still being uploaded; /delete cancels it"), true
+	case target.Upload != nil:
+		return state.Intent{Does: "Cancel the upload", Revises: target}, true
+	case r.State.Current().CanTakeBack(target.ID):
+		return state.Intent{Does: line.Row().Shows + " your unsent message", Revises: target}, true
+	}
+	return state.Intent{}, false
 }
 
 // resolveMessage resolves a command that acts on one message.

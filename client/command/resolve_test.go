@@ -343,10 +343,10 @@ func TestCommandWaitsForTheMessageThatIsBeingSent(t *testing.T) {
 	for _, typed := range []string{"/edit new", "/delete", "/pin", "/later"} {
 		resolver := Resolver{State: s, Zone: time.UTC}
 		intent := resolver.Resolve(typed, state.Sight{})
-		if intent.Lookup != state.AwaitStored.Of("x.1") || !strings.Contains(intent.Does, "typo") {
+		if !intent.Lookup.IsForMessage() || intent.Lookup.Name != "x.1" || !strings.Contains(intent.Does, "typo") {
 			t.Errorf("%s: got %+v, want a wait for the message", typed, intent)
 		}
-		resolver.State = s.FailUnposted(s.Active, "rejected")
+		resolver.State = s.FailQueued(s.Active, "unconfirmed")
 		if got := resolver.Continue(intent, state.Option{Line: intent.Line}); !got.IsRefused {
 			t.Errorf("%s: got %+v after the message has failed, want a refusal", typed, got)
 		}

@@ -80,6 +80,9 @@ func completeMention(s state.State, word, before string) []string {
 	name, _ := cutMention(word)
 	sign := mentionSign(before)
 	list := withAffixes(sign, s.MatchUsers(usersAfter(s, before), name), " ")
+	if name == s.User && len(list) > 0 { // It is not offered otherwise, but must not be replaced by a longer name.
+		list = slices.Insert(list, 0, sign+name+" ")
+	}
 	for _, team := range MatchTeams(s, name) {
 		if team.Users != nil && !isUserArgument(before) {
 			list = append(list, sign+team.mentions()[1:]+" ")

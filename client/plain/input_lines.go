@@ -45,10 +45,11 @@ func (p *lineClient) handleLine(line textio.InputLine) {
 func (p *lineClient) enter(line string) {
 	number, err := strconv.Atoi(strings.TrimPrefix(strings.TrimSpace(line), "/"))
 	isAnswer := err == nil && strings.HasPrefix(line, "/") && p.question.Options != nil
-	mayWait := p.Script || p.st.Current().Link.State != client.LinkReconnecting // No key is echoed meanwhile.
-	switch parsed, _ := syntax.Parse(line); {
+	parsed, _ := syntax.Parse(line)
+	mayWait := p.Script || (!parsed.ChangesMessage() && !p.st.MustQueue(p.st.Active)) // No key is echoed meanwhile.
+	switch {
 	case parsed.MayMeanLastMessage() && p.st.Current().HasPending() && mayWait:
-		p.queueChange(p.st.Active, chat.RequestTimeout, nil, func(err error) {
+		p.queueChange(p.st.Active, nil, func(err error) {
 			if err != nil {
 				p.Say("%s", stillSending+line)
 			} else {
@@ -88,6 +89,10 @@ func (p *lineClient) pursue(intent state.Intent) {
 	switch {
 	case intent.IsRefused:
 		giveUp(intent.Does)
+	case intent.Revises != state.Revision{}:
+		p.revise(intent.Revises)
+	case intent.CanPark:
+		p.park(intent)
 	case intent.Lookup.IsWait():
 		giveUp(stillSending + intent.Typed)
 	case intent.Lookup.IsNeeded():
@@ -152,6 +157,7 @@ func (p *lineClient) enterHeld() {
 }
 
 func (p *lineClient) run(line string) {
+	p.running = line
 	if !command.Run(p, line) {
 		p.reject(line)
 	}

@@ -13,6 +13,7 @@ import (
 	"positivity-exchange/client/people"
 	"positivity-exchange/client/state"
 	"positivity-exchange/client/textio"
+	"positivity-exchange/comms"
 	"positivity-exchange/comms/linktext"
 	"positivity-exchange/resources/contain"
 )
@@ -66,6 +67,8 @@ func Run(ctx context.Context, opts Options) error {
 		defer contain.Guard(ctx)
 		readErr = textio.ReadLines(ctx, opts.In, lines)
 	}()
+	p.initQueue()
+	defer p.handOver()
 	p.st.LineMode = true
 	if opts.DisplayNames {
 		p.st.Profiles = &people.Cache{}
@@ -82,7 +85,7 @@ func Run(ctx context.Context, opts Options) error {
 	lastInputAt, idleCheck := time.Now(), time.NewTicker(idleCheckInterval)
 	defer idleCheck.Stop()
 	defer p.printEdits(func(client.Message) bool { return true })
-	for !p.ended || p.st.HasPending() {
+	for ; !p.ended || p.hasWork(); p.step() {
 		if p.st.Personal.Known {
 			chat.ReportIdle(&p.follower, time.Since(lastInputAt), &p.effects, p.Session)
 		}
@@ -145,7 +148,8 @@ type lineClient struct {
 	askedGroups  state.Names      // the groups whose members label has requested
 	missed       missedMessages
 	systemZone   chat.SystemZone
-	changes      chat.Changes
+	queue        *chat.Queue
+	ids          *comms.IDSource
 	follower     follow.Follower
 	problems     chat.ProblemChecks
 	zoneKnown    bool // st has the account's time zone, even if the personal room is not joined
@@ -163,6 +167,8 @@ type lineClient struct {
 	skippedLine     int    // number of the last discarded line, whose remaining parts are discarded too
 	busy            bool   // a join or request is pending; no input is read until it completes
 	requests        int    // pending requests; one command may start several
+	running         string // the last line that has run
+	leaving         string // the room that the user leaves once it is settled; busy stays set until then
 	opening         string // the requested room whose join is pending
 	entering        string // the joined room whose Joined event is pending; busy stays set until then
 	lateInitialRoom string // the initial room, if its join is so slow that the client stopped waiting and accepts input

@@ -313,6 +313,7 @@ func TestPlainExplainsRemovalFromRoom(t *testing.T) {
 	} {
 		var out strings.Builder
 		p := &lineClient{Options: Options{Out: &out, Script: true}, st: state.State{User: "ada"}.Apply(client.Joined{Room: room}).Open(room)}
+		p.initQueue()
 		p.apply(client.Left{Room: room, Err: &client.RefusedError{Code: c.code, Message: c.why}})
 		if out.String() != c.want {
 			t.Errorf("%q, want %q", out.String(), c.want)
@@ -332,6 +333,7 @@ func TestPlainHidesTextDeletedDuringRequest(t *testing.T) {
 		} {
 			var out strings.Builder
 			p := &lineClient{Options: Options{Session: s, Out: &out}, effects: chat.Effects{Ctx: ctx, Results: make(chan func())}}
+			p.initQueue()
 			p.st = state.State{User: "ada"}.Open("go").Apply(client.Joined{Room: "go", Head: comms.Position{Seq: 50}})
 			ask(p)
 			show := <-p.effects.Results
@@ -350,6 +352,7 @@ func TestPlainHidesTextDeletedDuringRequest(t *testing.T) {
 func TestPlainInviteHasNoDataRace(t *testing.T) {
 	ctx, s := chattest.Serve(t, "go").Session(t)
 	p := &lineClient{Options: Options{Session: s, Out: io.Discard}, effects: chat.Effects{Ctx: ctx, Results: make(chan func())}}
+	p.initQueue()
 	p.st, p.deferredPost = state.State{User: "ada"}.Open("ada+bob"), &client.Pending{Room: "ada+bob", Content: "hi"}
 	p.postDeferred()
 	for range 100 {
@@ -424,6 +427,7 @@ func TestPlainHidesIgnoredUsers(t *testing.T) {
 func TestPlainReportsForeignClusterOnce(t *testing.T) {
 	var out strings.Builder
 	p := &lineClient{Options: Options{Out: &out}}
+	p.initQueue()
 	for _, e := range foreign() {
 		p.apply(e)
 	}
@@ -504,6 +508,7 @@ func TestPlainSearchOfLargeRoomReportsProgress(t *testing.T) {
 func TestPlainNamesTheRoomThatInputGoesTo(t *testing.T) {
 	var out strings.Builder
 	p := &lineClient{Options: Options{Out: &out}, st: state.State{User: "ada"}, opening: "general"}
+	p.initQueue()
 	p.apply(client.Joined{Room: "ada+mia"})
 	p.apply(client.Joined{Room: "general"})
 	p.st, p.opening = p.st.Open("general"), ""

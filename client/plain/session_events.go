@@ -19,7 +19,7 @@ func (p *lineClient) apply(e client.Event) {
 	if p.Session != nil {
 		p.st.ClockOffset = p.Session.ClockOffset()
 	}
-	if p.changes.Apply(e) || p.applyPersonalRoomEvent(e) {
+	if p.applyToQueue(e) || p.applyPersonalRoomEvent(e) {
 		return
 	}
 	if room := state.RoomOf(e); room != "" && !p.st.MayOpen(room) { // The event was queued before a demotion.

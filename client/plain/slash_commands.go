@@ -51,8 +51,7 @@ func (p *lineClient) Post(record client.Pending) bool {
 	if !p.Script { // A shard may reject an @here or @channel, and a script must not lose the line.
 		record = state.WithHere(record)
 	}
-	if record.ID, err = p.Session.PostRecord(record); err == nil {
-		p.st = p.st.Posted(record)
+	if err = p.submit(record); err == nil {
 		if r := p.st.Room(record.Room); r != nil && r.Name != p.st.Active && p.st.ExternalNotice(r) != "" && !p.Script {
 			p.Say("%s: %s", p.st.Label(r.Name), p.st.ExternalNotice(r))
 		}
@@ -102,6 +101,23 @@ func (p *lineClient) switchTo(room string) {
 
 // Leave leaves a room.
 func (p *lineClient) Leave(room string) {
+	if p.st.IsSettled(room) {
+		p.leaveNow(room)
+		return
+	}
+	p.leaving, p.busy = room, true
+	p.effects.After(chat.FinishTimeout, func() {
+		if p.leaving == room {
+			p.leaveNow(room)
+		}
+	})
+}
+
+func (p *lineClient) leaveNow(room string) {
+	if p.leaving != "" {
+		p.leaving, p.busy = "", p.requests > 0
+	}
+	p.queue.HandOver(room)
 	var failure string
 	if p.st, failure = chat.LeaveRoom(p.effects.Ctx, p.Session, p.st, room); failure != "" {
 		p.Say("%s", failure)
@@ -132,7 +148,7 @@ func (p *lineClient) Help(about string) {
 
 // Quit stops reading input. Run returns once every message is acknowledged.
 func (p *lineClient) Quit() {
-	if !p.Script && p.st.HasPending() {
+	if !p.Script && p.hasWork() {
 		p.Say("waiting until all your messages are stored; Ctrl-C quits immediately")
 	}
 	p.ended = true
@@ -158,21 +174,30 @@ func (p *lineClient) request(fetch func(ctx context.Context) (then func())) {
 }
 
 // Query runs a request, and prints its lines.
-func (p *lineClient) Query(_ command.QueryOptions, request command.Request) {
-	p.request(func(ctx context.Context) func() {
-		lines, err := request(ctx, p.Session)
-		return func() {
-			if err != nil {
-				p.Tell(chat.ErrorText(err))
-				return
-			}
-			if lines == nil {
-				return
-			}
+func (p *lineClient) Query(opts command.QueryOptions, request command.Request) {
+	var lines command.Lines
+	run := func(ctx context.Context) (err error) {
+		lines, err = request(ctx, p.Session)
+		return err
+	}
+	show := func(err error) {
+		if err == nil && lines != nil {
 			for _, line := range lines(p.st) {
 				p.Tell(line)
 			}
 		}
+	}
+	if opts.Follows != "" && !p.Script {
+		action := p.State().NewAction(p.st.Active, comms.Fact{}, p.running)
+		action.Key = opts.Follows
+		p.addAction(action, chat.Job{Run: run, Then: show, Timeout: opts.Timeout})
+		return
+	}
+	p.request(func(ctx context.Context) func() {
+		if err := run(ctx); err != nil {
+			return func() { p.Tell(chat.ErrorText(err)) }
+		}
+		return func() { show(nil) }
 	})
 }
 
@@ -225,7 +250,7 @@ func (p *lineClient) List(prefix string) {
 
 // SetFact changes a room setting (a fact).
 func (p *lineClient) SetFact(room string, fact comms.Fact, requiredSanction string, then ...comms.Fact) {
-	setFact, timeout := chat.ChangeFor(p.st, room, fact)
+	setFact := chat.ChangeFor(p.st, room, fact)
 	notice := ""
 	change := func(ctx context.Context) error {
 		err := setFact(ctx, p.Session, room, requiredSanction, append([]comms.Fact{fact}, then...))
@@ -234,24 +259,31 @@ func (p *lineClient) SetFact(room string, fact comms.Fact, requiredSanction stri
 		}
 		return err
 	}
-	p.queueChange(room, timeout, change, func(err error) {
-		if err != nil {
+	action := p.State().NewAction(room, fact, p.running)
+	show := func(err error) {
+		if err != nil && p.Script {
 			notice = chat.ErrorText(err)
 		}
 		if notice != "" {
 			p.Say("%s", notice)
 		}
-	})
+	}
+	if p.Script {
+		p.queueChange(room, change, show)
+	} else {
+		p.addAction(action, chat.Job{Run: change, Then: show})
+	}
 }
 
 // queueChange is like request, for chat.Changes.Queue.
-func (p *lineClient) queueChange(room string, timeout time.Duration, change func(context.Context) error, then func(error)) {
+func (p *lineClient) queueChange(room string, change func(context.Context) error, then func(error)) {
 	p.busy = true
 	p.requests++
+	timeout := chat.RequestTimeout
 	if p.Script {
 		timeout = math.MaxInt64
 	}
-	p.changes.Queue(&p.effects, p.Session, room, timeout, change, func(err error) {
+	p.queue.Queue(&p.effects, p.Session, room, timeout, change, func(err error) {
 		p.requests--
 		p.busy = p.requests > 0
 		then(err)

@@ -46,7 +46,7 @@ func (s State) Apply(e client.Event) State {
 		}
 		return s.updateWaiting(e.Room, func(l *Line) {
 			if l.ID == e.ID {
-				l.Mark, l.Reason, l.Unsure = Failed, e.Err.Error(), unsure
+				l.Mark, l.Reason, l.Unsure, l.After = Failed, e.Err.Error(), unsure, s.Room(e.Room).Last
 			}
 		})
 	case client.Held:
@@ -99,7 +99,7 @@ func (s State) applyJoined(e client.Joined) State {
 		r.replaceParticipants(e.Users, e.Count, s.Now)
 		r.Topic, r.Keeps = Topic{e.Description, e.Head.Seq}, e.Keeps
 		r.SetTitle(e.Title)
-		r.Audience = e.Audience
+		r.Audience, r.Slow = e.Audience, SlowMode{Every: e.Slow}
 		r.Archived, r.Posting = e.Archived, Posting{Refusal: e.ReadOnly, NamesAt: e.ReadOnlyNamesAt, AskedAt: s.Now}
 		// Too many records were missed to fetch them all. They may edit or delete the loaded messages, so drop those.
 		if r.isFarBehind(e.Head.Seq) {

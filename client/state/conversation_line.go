@@ -50,6 +50,10 @@ type Delivery struct {
 	Reason string    // error text, if the record failed
 	Since  time.Time // when Mark was set
 	Seen   uint64    // the room's newest sequence number at posting; shards search for duplicates after it
+
+	IsLocal   bool // unless Posted is set, no shard has the record, and no other session is known to have it
+	NoWait    bool // the record was last posted with client.Pending.NoWait
+	HasChange bool // an edit or a deletion waits for the record
 }
 
 // storedLine returns the line for a record of a room's history. It is the same for all readers except the author.

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -26,6 +27,7 @@ type Intent struct {
 	IsRefused bool
 	Lookup    Lookup   // what must arrive before Line is resolved again
 	Options   []Option // the answers to a question
+	Revises   Revision // what the line takes back
 
 	Named []string // the mentioned users whose State.Statuses belong in Does
 }
@@ -143,6 +145,11 @@ func (d *Destination) IsOpening() bool {
 	return d.Phase() == PhaseOpening && !isAsking
 }
 
+// AwaitsMessage reports whether the lines wait for one of the user's messages, which can take long. d may be nil.
+func (d *Destination) AwaitsMessage() bool {
+	return d != nil && len(d.Lines) > 0 && d.Lines[0].Lookup.IsForMessage()
+}
+
 // IsElsewhere reports whether the user has asked for a place that is not open. d may be nil.
 func (d *Destination) IsElsewhere() bool {
 	return d.Phase() == PhaseOpening || d.Phase() == PhaseFailed
@@ -154,6 +161,34 @@ type NotSent struct {
 	Line string `json:"line"`
 	// Message is the ID of the message that Line changes, if that had no number yet.
 	Message string `json:"message,omitempty"`
+
+	// Room and Thread are where a command was entered. They are empty if its place did not open, and before 0.11.0.
+	Room   string `json:"room,omitempty"`
+	Thread uint64 `json:"thread,omitempty"`
+	Unsure bool   `json:"unsure,omitempty"` // the command may have run
+
+	// Change is set if the next start sends the command unasked. Time is that of the message which it changes.
+	Change comms.Fact `json:"change,omitzero"`
+	Time   int64      `json:"time,omitempty"`
+}
+
+// NotSentHere returns the entry for a line of the active room and its open thread.
+func (s State) NotSentHere(line string) NotSent {
+	return NotSent{For: s.Label(s.Active), Line: line, Room: s.Active, Thread: s.Current().Thread.Root}
+}
+
+// IsBoundToRoom reports whether the line must not run in another room.
+func (n NotSent) IsBoundToRoom() bool {
+	line, _ := syntax.Parse(n.Line)
+	return n.Room != "" || line.IsBoundToRoom()
+}
+
+// String describes the entry to the user.
+func (n NotSent) String() string {
+	if n.Unsure {
+		return "not confirmed in " + n.For + ": " + n.Line
+	}
+	return "not sent to " + n.For + ": " + n.Line
 }
 
 // Draft returns the text of the input line.
@@ -174,12 +209,21 @@ func (s State) WithNotSent(label string, lines ...string) State {
 	return s
 }
 
-// WithUnsentLine is like WithNotSent, but a change of an unsent message is always listed, and keeps its target.
-func (s State) WithUnsentLine(label string, line Intent) State {
-	if parsed, _ := syntax.Parse(line.Typed); line.Sight.Selected != Unstored || !parsed.ChangesMessage() {
-		return s.WithNotSent(label, line.Typed)
+// WithUnsentLine is like WithNotSent, for a line of d. A command keeps its room and its thread. A change of an unsent
+// message is always listed, and keeps its target, and so is an urgent command that has waited in an open room.
+func (s State) WithUnsentLine(d *Destination, line Intent) State {
+	one := NotSent{For: cmp.Or(d.Label, s.Label(d.Room)), Line: line.Typed}
+	parsed, _ := syntax.Parse(line.Typed)
+	if parsed.IsBoundToRoom() && !d.IsElsewhere() {
+		one.Room, one.Thread = d.Room, d.Thread
 	}
-	s.NotSent = append(slices.Clone(s.NotSent), NotSent{label, line.Typed, line.Sight.SelectedID})
+	if line.Sight.Selected == Unstored && parsed.ChangesMessage() {
+		one.Message = line.Sight.SelectedID
+	}
+	isInterrupted := parsed.IsUrgent() && line.Lookup.IsNeeded() && one.Room != ""
+	if line.HasText() || one.Message != "" || isInterrupted {
+		s.NotSent = append(slices.Clone(s.NotSent), one)
+	}
 	return s
 }
 
@@ -209,12 +253,8 @@ func asTyped(text string) string {
 
 // Abandon lists the waiting lines of a destination as not sent.
 func (s State) Abandon(d *Destination) State {
-	label := d.Label
-	if label == "" {
-		label = s.Label(d.Room)
-	}
 	for _, intent := range d.Lines {
-		s = s.WithUnsentLine(label, intent)
+		s = s.WithUnsentLine(d, intent)
 	}
 	return s
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"positivity-exchange/client/command/syntax"
+	"positivity-exchange/client/textio"
 	"positivity-exchange/comms"
 )
 
@@ -17,7 +18,7 @@ const Unstored = math.MaxUint64
 // Forecast returns the state after the active room has stored the user's waiting messages and changes. Sequence numbers
 // beyond the real Room.Last are provisional, and must not leave the client.
 func (s State) Forecast() State {
-	if r := s.Current(); !r.HasPending() && len(r.PendingFacts) == 0 {
+	if r := s.Current(); !r.HasPending() && len(s.Actions) == 0 {
 		return s
 	}
 	s = s.Update(s.Active, func(r *Room) {
@@ -27,8 +28,11 @@ func (s State) Forecast() State {
 				r.assumeStored(l, s.Personal.Known || !s.LoggedIn)
 			}
 		}
-		for _, fact := range slices.Concat(r.PendingFacts, s.parkedEdits(r)) {
-			r.assumeChange(fact, s.User)
+		for _, a := range s.ActionsIn(r.Name) {
+			r.assumeChange(a.Fact, s.User, s.Owned.Has(s.User))
+		}
+		for _, fact := range s.parkedEdits(r) {
+			r.assumeChange(fact, s.User, true)
 		}
 	})
 	if s.Chosen == Unstored {
@@ -47,7 +51,7 @@ func (r *Room) assumeStored(l Line, hasAccount bool) {
 	}
 }
 
-func (r *Room) assumeChange(fact comms.Fact, user string) {
+func (r *Room) assumeChange(fact comms.Fact, user string, hasAccount bool) {
 	seqs, _ := fact.Messages()
 	for _, seq := range seqs {
 		first, _ := r.MessageOf(seq)
@@ -59,7 +63,7 @@ func (r *Room) assumeChange(fact comms.Fact, user string) {
 		r.updateMessage(seq, func(old comms.Record) comms.Record { return withText(old, fact.Value) })
 	}
 	if _, reacts := fact.Reaction(); reacts {
-		l := &Line{Record: comms.Record{Kind: comms.KindMessage, Seq: r.Last + 1, User: user, Fields: fact.Fields()}}
+		l := &Line{Record: comms.Record{Kind: comms.KindMessage, Seq: r.Last + 1, User: user, Own: hasAccount, Fields: fact.Fields()}}
 		r.add(l, math.MaxInt16)
 		r.applyReactions([]*Line{l})
 	}
@@ -68,38 +72,33 @@ func (r *Room) assumeChange(fact comms.Fact, user string) {
 // parkedEdits returns the edits and deletions that wait for the number of their message.
 func (s State) parkedEdits(r *Room) (edits []comms.Fact) {
 	for _, intent := range s.ParkedLines(r.Name) {
-		if line, _ := syntax.Parse(intent.Line); line.Row().Target == syntax.OwnMessage {
+		if line, _ := syntax.Parse(intent.Line); intent.Lookup.Kind == AwaitChangeable {
 			edits = append(edits, comms.ChangeOf(r.NumberOf(intent.Lookup.Name), syntax.Content(line.Args)))
 		}
 	}
 	return edits
 }
 
-// WithPendingFact records that the user has requested a change, if the state has its room.
-func (s State) WithPendingFact(room string, fact comms.Fact) State {
-	if s.Room(room) == nil {
-		return s
-	}
-	return s.Update(room, func(r *Room) {
-		r.PendingFacts = append(slices.Clip(r.PendingFacts), fact)
-		if seqs, _ := fact.Messages(); fact.Value == "" {
-			for _, seq := range seqs {
-				r.DeletedHere = r.DeletedHere.Add(seq, seq)
-			}
+// ChangeNote returns the note on a message that has a waiting edit or deletion, or "".
+func (s State) ChangeNote(r *Room, l Line) (note string) {
+	describe := func(text string) {
+		note = " (deleting…)"
+		if text != "" {
+			note = " (changing to: " + textio.OneLine(text) + ")"
 		}
-	})
-}
-
-// WithoutPendingFact records that a change has ended.
-func (s State) WithoutPendingFact(room string, fact comms.Fact) State {
-	if s.Room(room) == nil {
-		return s
 	}
-	return s.Update(room, func(r *Room) {
-		if i := slices.Index(r.PendingFacts, fact); i >= 0 {
-			r.PendingFacts = slices.Delete(slices.Clone(r.PendingFacts), i, i+1)
+	for _, a := range s.Actions {
+		rewrites := a.Kind == ActionEdit || a.Kind == ActionDeletion
+		if rewrites && a.Room == r.Name && a.Seq == l.Seq && s.WaitText(a) != "" {
+			describe(a.Fact.Value)
 		}
-	})
+	}
+	for _, intent := range s.ParkedLines(r.Name) {
+		if line, _ := syntax.Parse(intent.Line); l.HasChange && intent.Lookup == AwaitChangeable.Of(l.ID) {
+			describe(line.Args)
+		}
+	}
+	return note
 }
 
 // NumberOf returns the sequence number of the user's loaded message with an ID, or 0.

@@ -19,7 +19,8 @@ type Typed struct {
 	Destination  *Destination   // nil while input goes to the active room
 	Destinations []*Destination // Destination, and those that the user has left or that are parked
 	NotSent      []NotSent
-	Unconfirmed  []*NotSent // the edits, deletions and uploads in progress, which have no record in the outbox
+	Unconfirmed  []*NotSent // the notes whose reminders are not stored yet
+	Actions      []*Action  // of all rooms, oldest first
 }
 
 // SentLine is an entry in the input history.
@@ -155,6 +156,11 @@ func (s State) forgetInputs(room string, records ...comms.Record) State {
 		}
 		delete(former, text)
 	}
+	return s.forgetTexts(former)
+}
+
+// forgetTexts removes the copies of former texts from the input history, the drafts' undo lists and the kill buffer.
+func (s State) forgetTexts(former map[string]bool) State {
 	delete(former, "")
 	if len(former) == 0 {
 		return s

@@ -15,9 +15,10 @@ const (
 	LookUpRooms              // the list of public rooms
 	LookUpWeb                // State.Web
 
-	AwaitOwnRooms // the user's rooms and their titles, after a login or an outage
-	AwaitHistory  // the newest messages of the line's room or thread
-	AwaitStored   // the sequence number of the user's message whose ID is Name
+	AwaitOwnRooms   // the user's rooms and their titles, after a login or an outage
+	AwaitHistory    // the newest messages of the line's room or thread
+	AwaitStored     // the sequence number of the user's message whose ID is Name
+	AwaitChangeable // the same, or the certainty that the message can be taken back
 )
 
 // Lookup is what a line lacks.
@@ -31,6 +32,9 @@ func (l Lookup) IsNeeded() bool { return l.Kind != NoLookup }
 
 // IsWait reports whether the result arrives without a request.
 func (l Lookup) IsWait() bool { return l.Kind >= AwaitOwnRooms }
+
+// IsForMessage reports whether the line waits for one of the user's messages.
+func (l Lookup) IsForMessage() bool { return l.Kind >= AwaitStored }
 
 // Of returns the lookup of this kind for a name.
 func (k LookupKind) Of(name string) Lookup { return Lookup{k, name} }

@@ -26,23 +26,39 @@ func (s State) Queue(p client.Pending) State {
 // QueueNew is like Queue, for a record whose ID has never been sent. Its Seen is set when it is submitted. The room may
 // not be joined yet, and a shard rejects a record whose Seen is older than the room's retained history.
 func (s State) QueueNew(p client.Pending) State {
-	return s.Queue(p).Update(p.Room, func(r *Room) { r.Waiting[len(r.Waiting)-1].IsNew = true })
+	return s.Queue(p).Update(p.Room, func(r *Room) {
+		l := &r.Waiting[len(r.Waiting)-1]
+		l.IsNew, l.IsLocal = true, true
+	})
 }
 
 // Posted adds an outgoing record that has been passed to a session.
 func (s State) Posted(p client.Pending) State {
 	s = s.Queue(p)
-	return s.Submitted(p.Room, p.ID, s.Room(p.Room).Last)
+	p.Seen = s.Room(p.Room).Last
+	return s.Submitted(p)
 }
 
-// Submitted records that a queued record has been passed to a session. seen is the room's newest sequence number at
-// that time.
-func (s State) Submitted(room, id string, seen uint64) State {
-	return s.updateWaiting(room, func(l *Line) {
-		if l.ID == id {
-			l.Posted, l.IsNew, l.Seen = true, false, seen
+// Submitted records that a queued record has been passed to a session.
+func (s State) Submitted(p client.Pending) State {
+	return s.updateWaiting(p.Room, func(l *Line) {
+		if l.ID == p.ID {
+			l.Posted, l.IsNew, l.Seen, l.NoWait = true, false, p.Seen, p.NoWait
 		}
 	})
+}
+
+// MayTransmit reports whether a room's first unposted record waits for nothing but the pause of slow mode.
+func (s State) MayTransmit(room, id string) bool {
+	r := s.Room(room)
+	isConnected := r != nil && r.Joined && !r.Joining && s.IsReachable(room)
+	return isConnected && s.messageObstacle(room, id) == "" && !slices.ContainsFunc(r.Waiting, Line.isProbe)
+}
+
+// MustQueue reports whether a new record of a room cannot be passed to a session directly.
+func (s State) MustQueue(room string) bool {
+	r := s.Room(room)
+	return !s.MayTransmit(room, "") || r.Slow.Every != 0 || len(r.Unposted()) > 0
 }
 
 // FailUnposted marks a room's records that were never passed to a session as failed.
@@ -76,7 +92,7 @@ func (s State) FailQueued(room, reason string) State {
 
 // Requeue queues a failed record again. It keeps its ID, so it cannot be stored twice.
 func (s State) Requeue(room string, l Line) State {
-	l.Mark, l.Since, l.Posted, l.Reason = Queued, s.Now, false, ""
+	l.Mark, l.Since, l.Posted, l.Reason, l.IsLocal = Queued, s.Now, false, "", !l.Unsure
 	return s.Update(room, func(r *Room) { r.Waiting = append(slices.Clone(r.Waiting), l) })
 }
 
@@ -103,7 +119,7 @@ func (s State) LoggedOut() State {
 		s = s.Update(r.Name, func(r *Room) {
 			r.ClearJoined()
 			r.Joining = false
-			r.updateWaiting(func(l *Line) { l.Posted = false })
+			r.updateWaiting(func(l *Line) { l.Posted, l.IsLocal = false, false })
 		})
 	}
 	return s

@@ -95,7 +95,7 @@ func TestMessagesQueuedOfflineAreSubmittedOnce(t *testing.T) {
 	var ids []string
 	for _, l := range s.Room("go").Unposted() {
 		ids = append(ids, l.ID)
-		s = s.Submitted("go", l.ID, 7)
+		s = s.Submitted(client.Pending{Room: "go", ID: l.ID, Seen: 7})
 	}
 	if !slices.Equal(ids, []string{"1", "2"}) || len(s.Room("go").Unposted()) != 0 || s.Room("go").Waiting[0].Seen != 7 {
 		t.Errorf("%v, then %+v", ids, s.Room("go").Waiting)

@@ -27,8 +27,8 @@ type Room struct {
 	Waiting []Line         // the user's unacknowledged records, oldest first
 	Thread  Thread         // the open thread; see SetThread
 
-	PendingFacts []comms.Fact // the user's changes that Lines may not show yet, oldest first
-	DeletedHere  comms.Spans  // the messages that this client has deleted
+	Slow        SlowMode
+	DeletedHere comms.Spans // the messages that this client has deleted
 
 	otherDrafts    map[uint64]lineedit.Input // drafts other than Draft, by the root of their thread; 0 is the room itself
 	changedForUser comms.Spans               // the edited and deleted messages that may have addressed the user before

@@ -85,6 +85,10 @@ func (r *Room) applySetting(fact comms.Fact, user string) {
 		r.Posting.Changes++
 	case comms.FactGuests, comms.FactPinners, comms.FactRole + user:
 		r.Posting.Changes++
+		r.Slow.IsPaused = false // The user may be exempt now, or may be rejected.
+	case comms.FactSlow:
+		every, _ := time.ParseDuration(fact.Value + "s") // 0 if slow mode is off
+		r.Slow = SlowMode{Every: every}
 	}
 }
 

@@ -165,6 +165,7 @@ func (s Saved) Inherit(old Saved) Saved {
 
 // Save returns the state to persist.
 func (s State) Save() Saved {
+	s = s.withActionsInterrupted()
 	saved := Saved{User: s.User, Active: s.Active, Rooms: map[string]SavedRoom{}, Asked: s.Asked, HideRooms: s.HideRooms, HidePeople: s.HidePeople, Ignored: s.Personal.Ignored(), TimeZone: s.Personal.TimeZone(), NotesShown: true}
 	saved.NotSent, saved.ByName, saved.External = s.notSentAtExit(), s.ByName, s.Server.External
 	for _, line := range s.Sent {

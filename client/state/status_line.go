@@ -83,11 +83,8 @@ func (s State) Status(r *Room, width int, narrow bool) string {
 	}
 	waiting, failed := s.countUnsent(r)
 	if waiting > 0 {
-		text := fmt.Sprintf("%d waiting to be sent", waiting)
-		if r.Held != "" {
-			text = fmt.Sprintf("%d waiting: %s", waiting, r.Held)
-		}
-		add(rankWaiting, text, fmt.Sprintf("%d waiting", waiting))
+		text, short := s.waitingText(r, waiting)
+		add(rankWaiting, text, short)
 	}
 	if failed > 0 {
 		add(rankFailed, fmt.Sprintf("%d failed: /retry or /discard", failed), fmt.Sprintf("%d failed", failed))
@@ -113,6 +110,22 @@ func (s State) Status(r *Room, width int, narrow bool) string {
 		}
 	}
 	return fitParts(parts, width)
+}
+
+// waitingText returns the long and short status texts for a room's waiting messages.
+func (s State) waitingText(r *Room, count int) (text, short string) {
+	short = fmt.Sprintf("%d waiting", count)
+	switch obstacle := s.messageObstacle(r.Name, r.Waiting[len(r.Waiting)-1].ID); {
+	case r.Held != "":
+		return short + ": " + r.Held, short
+	case !s.IsReachable(r.Name):
+	case obstacle != "":
+		return short + " for " + string(obstacle), short
+	case r.Slow.Every != 0:
+		text = short + ": " + r.Slow.String()
+		return text, s.Advice(short+": slow mode", text)
+	}
+	return short + " to be sent", short
 }
 
 // Unsent counts the messages in all rooms that have been queued long enough to be reported to the user.

@@ -70,7 +70,7 @@ func (a *app) pendingRows(w, maxRows int) (rows []pendingRow) {
 	}
 	notSent := a.st.NotSent
 	for _, one := range notSent[max(0, len(notSent)-maxPendingLines):] {
-		add(a.theme.Bad, fmt.Sprintf("%c not sent to %s: %s", state.Failed, one.For, one.Line))
+		add(a.theme.Bad, fmt.Sprintf("%c %s", state.Failed, one))
 	}
 	if len(notSent) > 0 {
 		add(a.theme.Dim, fmt.Sprintf("  %d not sent · /retry moves the text to the input · /discard", len(notSent)))
@@ -121,14 +121,28 @@ func (a *app) waitingChanges() (lines []string) {
 			lines = append(lines, one.Line)
 		}
 	}
+	for _, action := range a.st.ActionsIn(a.st.Active) {
+		if why := a.st.WaitText(action); why != "" {
+			lines = append(lines, withReason(action.Input.Line, why))
+		}
+	}
 	for _, d := range a.st.Destinations {
 		if d != a.st.Destination && d.Room == a.st.Active && !d.IsElsewhere() {
 			for _, intent := range d.Lines {
+				if intent.Lookup.Kind == state.AwaitChangeable {
+					intent.Typed = withReason(intent.Typed, state.MayAppear)
+				}
 				lines = append(lines, intent.Typed)
 			}
 		}
 	}
 	return lines[max(0, len(lines)-maxPendingLines):]
+}
+
+// withReason shortens a waiting line, so that its row has space for the reason.
+func withReason(line, why string) string {
+	const width = 28
+	return canvas.Shorten(textio.OneLine(truncateForField(line)), width) + " · " + why
 }
 
 // drawPending draws rows from row y on, between the columns x and end.

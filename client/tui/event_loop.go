@@ -117,6 +117,7 @@ func (a *app) run(ctx context.Context) (err error) {
 			frame.Reset(max(0, pause-time.Since(drawnAt)))
 		}
 	}
+	a.finishActions()
 	return nil
 }
 

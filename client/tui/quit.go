@@ -53,3 +53,13 @@ func (a *app) shouldQuit() bool {
 
 // Quit requests the program to exit, which may need confirmation; see shouldQuit.
 func (a *app) Quit() { a.quitting.wanted = true }
+
+// finishActions waits briefly for the user's last actions, so that quitting does not abandon a deletion.
+func (a *app) finishActions() {
+	if a.chat.IsFinished() || a.editor.open {
+		return
+	}
+	a.Say("finishing your last actions…")
+	a.draw()
+	a.chat.Finish()
+}

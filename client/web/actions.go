@@ -3,6 +3,7 @@ package web
 import (
 	"slices"
 
+	"positivity-exchange/client/chat"
 	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
@@ -118,7 +119,7 @@ func (s *session) send(a action) {
 		a.Room = s.fallbackRoom(a.Text)
 	}
 	if !a.numberMessages(s.st) {
-		s.next.setOutcome(a.ID, "Not sent: the message that it refers to was not found.")
+		s.next.setOutcome(a.ID, chat.TargetNotFound)
 		return
 	}
 	if a.meansUnseenMessage() {

@@ -133,8 +133,8 @@ func joinStyles(contents map[string][]byte) {
 	contents[joined] = regexp.MustCompile(`(?s) ?/\*.*?\*/`).ReplaceAll(contents[joined], nil)
 }
 
-// commandKinds returns the names and aliases of the slash commands, each as name:kind:text:standard:last:external. A
-// command that opens a room is "again" or "once", which says whether the page may repeat it after a lost connection. A
+// commandKinds returns the names and aliases of the slash commands, each as name:kind:text:standard:last:external:lane.
+// A command that opens a room is "again" or "once", which says whether the page may repeat it after a lost connection. A
 // command that needs no room is "anywhere". /dm and /thread depend on their arguments. text is a syntax.Carries, and
 // standard the name that an alias stands for. last is empty unless the command may mean the user's last message, and
 // external unless external users may run it.
@@ -162,10 +162,29 @@ func commandKinds() string {
 			last = "yes"
 		}
 		for _, name := range append([]string{c.Name}, c.Also...) {
-			words = append(words, strings.Join([]string{name, kind, string(c.Text), c.Name, last, external}, ":"))
+			words = append(words, strings.Join([]string{name, kind, string(c.Text), c.Name, last, external, laneOf(c)}, ":"))
 		}
 	}
 	return strings.Join(words, " ")
+}
+
+// laneOf returns the group of commands with which a command keeps its order in the page; see entry_order.js.
+func laneOf(c syntax.Command) string {
+	switch c.Name {
+	case "edit", "delete":
+		return "text"
+	case "react", "vote":
+		return "reaction"
+	case "archive", "unarchive", "delete-room":
+		return "room"
+	}
+	for _, group := range syntax.CommandGroups() {
+		isCommand := func(other syntax.Command) bool { return other.Name == c.Name }
+		if group.Purpose == syntax.ForOwners && slices.ContainsFunc(group.Commands, isCommand) {
+			return "setting"
+		}
+	}
+	return ""
 }
 
 // ServeHTTP serves a file. Browsers revalidate the page on every load, so that an upgrade takes effect at once. Its

@@ -27,6 +27,7 @@
 //	switcher.go              finding a room or user by name, also to share a message
 //	templates/, static/      markup, styles and JavaScript modules; start with static/px.js
 //	static/type_ahead.js     keys that wait for a list from the server
+//	static/take_back.js      edits and deletions of messages that have not left the browser
 //	protocol.js              the types of protocol.go, for scripts/check-js
 //
 // The messages between page and server are private, and may change with every build: a page reloads when the server's

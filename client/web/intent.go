@@ -1,9 +1,7 @@
 package web
 
 import (
-	"fmt"
 	"slices"
-	"strings"
 
 	"positivity-exchange/client/chat"
 	"positivity-exchange/client/command/syntax"
@@ -42,7 +40,7 @@ func (a action) outgoing() chat.Outgoing {
 		o.ReplyTo = comms.Answer{}
 	}
 	if a.Line != "" {
-		o.Line, o.IsExact = a.Line, true
+		o.Line, o.IsExact, o.Target, o.IsShared = a.Line, true, a.Target, a.Shared
 	}
 	return o
 }
@@ -53,12 +51,6 @@ func (a *action) numberMessages(st state.State) bool {
 	if a.Target != "" && a.Line == "" {
 		a.Reply.Seq = seqOfOwn(st, a.Room, a.Target)
 		return a.Reply.Seq != 0
-	}
-	if a.Target != "" {
-		seq := seqOfOwn(st, a.Room, a.Target)
-		name, text, _ := strings.Cut(a.Line, " ")
-		a.Line = fmt.Sprintf("%s #%d %s", name, seq, text)
-		return seq != 0
 	}
 	if line, _ := syntax.Parse(a.Text); !line.MayMeanLastMessage() || len(a.Sight.Unsent) == 0 {
 		return true

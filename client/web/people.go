@@ -259,6 +259,7 @@ func (s *session) complete(text string) {
 		s.completing = text
 	}
 	s.next.Completions = completionsOf(s.st, text)
+	s.next.Completions.IsPartial = s.completing != ""
 }
 
 func completionsOf(st state.State, text string) *completions {

@@ -40,7 +40,7 @@
 /** @typedef {{rows?: Record<string, string>, counts?: Record<string, string>, sections?: string[][], left?: string[]}} RoomListChange */
 /** @typedef {RoomLink & {seq: number, title: string, text: string, sound: boolean, due: number}} Alert */
 /** @typedef {{number: number, to: 'end' | 'opened' | 'unread' | 'resume' | 'show', seq: number}} ScrollRequest */
-/** @typedef {{text: string, word: string, list: string[] | null, names: string[]}} Completions */
+/** @typedef {{text: string, word: string, list: string[] | null, names: string[], isPartial?: boolean}} Completions */
 /** @typedef {{pushKey: string, endpoint: string, canSavePasskey: boolean, passkeys: string, offerPasskey: boolean}} DeviceState */
 /** @typedef {{user: string, seq: number, time?: number, id?: string}} Reply */
 /** @typedef {RoomLink & {seq: number, thread?: Reply}} OpenedPlace */
@@ -111,11 +111,13 @@
  * @property {unknown} [file] as the server has described it
  * @property {string} [files] the names of its files, until they are uploaded
  * @property {string} [after] ID of the file with which it forms one message
- * @property {boolean} [isNew] it has never been sent
+ * @property {boolean} [isNew] the next attempt counts as its first
+ * @property {string} [sentBy] the ID of the only page that has sent it, "several", or "" if none has. It is never reset.
  * @property {boolean} [command] it is a slash command
  * @property {boolean} [repeat] it is a command that may be sent again, as every message may
  * @property {boolean} [opens] it is a command that opens a room
  * @property {boolean} [opened] it has done so
+ * @property {number} [retriedAt] when the user last chose Retry
  * @property {string} [failure] why it is not sent again until the user asks
  */
 

@@ -143,6 +143,7 @@ func (s *session) run() {
 	s.loop()
 	s.stop()
 	s.disconnect()
+	s.chat.Finish()
 	s.chat.Stop(cancel)
 	if _, err := s.chat.Close(); err != nil {
 		s.opts.Logger.Debug("cannot save a web user's state", "user", s.st.User, "err", err)

@@ -135,6 +135,9 @@ func (r *Room) slowModeRate(user string) ratelimit.Limit {
 	return ratelimit.Limit{Burst: 1, Every: time.Duration(seconds) * time.Second}
 }
 
+// SlowModeInterval returns the time that slow mode requires between a user's messages, or 0.
+func (r *Room) SlowModeInterval(user string) time.Duration { return r.slowModeRate(user).Every }
+
 // checkSlowMode rejects a record if the room is in slow mode and is already delaying maxHeldInSlowMode records from its
 // author. With noWait, it rejects any record that slow mode would delay.
 func (r *Room) checkSlowMode(rec *roomlog.Record, noWait bool, now int64) error {

@@ -99,6 +99,19 @@ func (p Parsed) ChangesMessage() bool {
 	return slices.Contains([]string{"edit", "delete", "react", "pin"}, p.Command)
 }
 
+// IsUrgent reports whether the command limits harm, and so passes the lines that wait for a message.
+func (p Parsed) IsUrgent() bool {
+	return slices.Contains([]string{"delete", "ban", "unban", "mute", "unmute", "purge"}, p.Command)
+}
+
+// IsBoundToRoom reports whether the command would change something else in another room.
+func (p Parsed) IsBoundToRoom() bool {
+	if seq, _ := CutNumber(p.Args); p.Command == "upload" || p.Command == "remind" {
+		return seq != 0
+	}
+	return p.TakesMessage() || p.IsUrgent() || p.Command == "topic" || p.Command == "title"
+}
+
 // UsesRoomContent reports whether the line's effect can depend on the messages or users that its room has loaded.
 func (p Parsed) UsesRoomContent() bool {
 	return p.TakesMessage() || slices.Contains([]string{"copy", "files", "search", "users"}, p.Command)

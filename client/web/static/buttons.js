@@ -1,14 +1,17 @@
 // The buttons, links and forms that the templates and index.html declare with data attributes.
 import {attachedTo, discardAttachments} from './attachments.js'
 import {placeIn} from './commands.js'
-import {changeEntry, recallEntry, retryEntry, startEdit, startReply} from './composer.js'
+import {recallEntry, retryEntry, startEdit, startReply} from './composer.js'
 import {send} from './connection.js'
 import {fail, openWith} from './destination.js'
 import {closest, dialog, find, findAll, input, touch} from './dom.js'
 import {setContext} from './drafts.js'
+import {entryOf} from './entries.js'
+import {isRemoval} from './entry_order.js'
 import {choose, closeThread, followLink, linkOf, openList, openThread, reveal, writeIn} from './navigation.js'
 import {notLoaded, showConfirmation, showNotice, showOffline} from './notices.js'
 import {discard, newEntry, post, run} from './outbox.js'
+import {changeEntry} from './own_messages.js'
 import {changePanel, closePanel, isListed, openPanel, openSearch, query, releasePanel, shareWith} from './panels.js'
 import {react} from './reactions.js'
 import {toggleSection} from './room_list.js'
@@ -17,7 +20,8 @@ import {goToEnd} from './scroll.js'
 import {closeSearch, searchField, showResults} from './search.js'
 import {signOut} from './signin.js'
 import {state, targetOf} from './state.js'
-import {threadCoversRoom} from './thread.js'
+import {postCommand} from './take_back.js'
+import {showThreadEnd, threadCoversRoom} from './thread.js'
 import {defers, resumeKeys} from './type_ahead.js'
 
 const picture = find(document, '#picture', HTMLInputElement)
@@ -55,6 +59,10 @@ export const actions = {
 	share: ({text, from}) => shareWith(text, from),
 	collapse: ({text = ''}) => toggleSection(text),
 	retry: ({id = ''}) => retryEntry(id),
+	'run-now'({id = ''}) {
+		const entry = entryOf(id)
+		if (entry?.isNew) post({...entry, at: 0})
+	},
 	return: () => choose(state.origin),
 	recall: ({id = ''}) => recallEntry(id),
 	discard({id = ''}) {
@@ -75,9 +83,9 @@ export const actions = {
 		}).finally(resumeKeys)
 	},
 	delete(message) {
-		if (!confirm('Delete this message for everyone?')) return
+		if (!confirm(message.seq ? 'Delete this message for everyone?' : 'Delete this message?')) return
 		closePanel()
-		post(changeEntry(message, ''))
+		postCommand(changeEntry(message, ''))
 		if (!touch.matches) input.focus() // The next keys must not depend on whether the message is gone yet.
 	},
 	pick({text}) {
@@ -166,9 +174,29 @@ export async function writeClipboard(text) {
 function runFromDialog(command, hasText = false) {
 	if (!state.online && !placeIn(command)) return showOffline() // The dialog stays, with what the user has typed.
 	reveal()
+	const entry = {...newEntry(state, command), command: true}
 	if (placeIn(command)) openWith(newEntry(state, command))
-	else if (hasText) post({...newEntry(state, command), command: true})
+	else if (hasText) post(entry)
+	else if (isRemoval(entry)) post({...entry, line: command})
 	else run(command)
+}
+
+/**
+ * postPoll closes the dialog at once, because the poll may have to wait like any message. It returns false if the server
+ * should explain in the dialog what is wrong with the answers.
+ * @param {HTMLElement} form
+ */
+function postPoll(form) {
+	const question = find(form, 'input', HTMLInputElement).value.trim()
+	const answers = find(form, 'textarea', HTMLTextAreaElement).value.split('\n').map(line => line.trim()).filter(Boolean)
+	if (!question || answers.length < 2 || answers.length > 10 || new Set(answers).size < answers.length) return false
+	const line = ['/poll ' + question, ...answers].join('\n')
+	post({...newEntry(state, line), ...targetOf(), line, command: true, repeat: true})
+	closePanel()
+	if (!touch.matches) input.focus()
+	if (state.inThread) showThreadEnd()
+	else goToEnd()
+	return true
 }
 
 /** @param {HTMLElement} form stays editable until the server has responded, so this copies its values */
@@ -236,6 +264,7 @@ dialog.addEventListener('input', e => {
 dialog.addEventListener('submit', e => {
 	e.preventDefault()
 	const form = closest(e.target, 'form')
+	if (form?.dataset.save === 'poll' && postPoll(form)) return
 	if (!state.online) return showOffline()
 	if (!form || form.dataset.confirm && !confirm(form.dataset.confirm)) return
 	if ('save' in form.dataset) return saveForm(form)

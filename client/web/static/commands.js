@@ -3,8 +3,8 @@ import {state} from './state.js'
 
 /** The properties of each command, by its names. */
 const commands = new Map(document.documentElement.dataset.commands?.split(' ').map(word => {
-	const [name, kind, text, standard, last, external] = word.split(':')
-	return ['/' + name, {kind, text, standard, last, external}]
+	const [name, kind, text, standard, last, external, lane] = word.split(':')
+	return ['/' + name, {kind, text, standard, last, external, lane}]
 }))
 
 /** @param {string} text */
@@ -12,6 +12,9 @@ const commandIn = text => commands.get(text.trimStart().split(' ', 1)[0])
 
 /** @param {string} text */
 const kindOf = text => commandIn(text)?.kind ?? ''
+
+/** @param {string} text is a command; see laneOf in assets.go */
+export const laneOf = text => commandIn(text)?.lane ?? ''
 
 /** @param {string} text */
 const opensRoom = text => ['again', 'once', 'dm'].includes(kindOf(text))
@@ -84,7 +87,7 @@ export function hasText(text) {
 export const escapePaste = text => /^\/(?!\p{L})/u.test(text) && (isIncomplete(text) || text[1] === '/') ? '/' + text : text
 
 /** @param {string} text */
-export const isRepeatable = text => ['again', 'dm'].includes(kindOf(text)) || !!changeIn(text)?.text
+export const isRepeatable = text => ['again', 'dm'].includes(kindOf(text)) || !!changeIn(text)?.text || !!changeIn(text)?.seq
 
 /** @param {string} text */
 const postsInNamedRoom = text => kindOf(text) === 'dm' && /^\S+ +#/.test(text)

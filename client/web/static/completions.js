@@ -3,7 +3,7 @@
 import {commandsFor, isCommand} from './commands.js'
 import {ask, isAnswered} from './connection.js'
 import {$, findAll, input} from './dom.js'
-import {addTab} from './early_tabs.js'
+import {addTab, isExact} from './early_tabs.js'
 import {hasFix} from './intent.js'
 import {isPlaceholder, state} from './state.js'
 
@@ -11,7 +11,7 @@ import {isPlaceholder, state} from './state.js'
 const maxKnown = 8
 
 const box = $('completions')
-/** @type {{text: string, word: string, list: string[], names?: string[]}} */
+/** @type {{text: string, word: string, list: string[], names?: string[], isPartial?: boolean}} */
 let offer = {text: '', word: '', list: []}
 let chosen = 0
 /** The user has chosen the highlighted row with the arrow keys, and has not typed since. */
@@ -32,11 +32,8 @@ export function hideCompletions() {
 	draw()
 }
 
-/**
- * @param {Completions} completions are shown unless the user has typed on
- * @param {boolean} isPartial means that the word may be a complete name that the list lacks, so Enter must not replace it
- */
-export function showCompletions(completions, isPartial = false) {
+/** @param {Completions} completions are shown unless the user has typed on */
+export function showCompletions(completions) {
 	if (completions.text !== beforeCursor() || completions.text === dismissed) return
 	// A later list for the same word leaves the rows up to the highlighted one in place.
 	const isSameWord = completions.text === offer.text && completions.word === offer.word
@@ -45,7 +42,7 @@ export function showCompletions(completions, isPartial = false) {
 	const list = [...new Set([...kept, ...fresh])]
 	const names = list.map(text => completions.names[fresh.indexOf(text)] ?? offer.names?.[offer.list.indexOf(text)] ?? '')
 	offer = {...completions, list, names}
-	chosen = Math.max(isPartial ? -1 : 0, kept.length - 1)
+	chosen = Math.max(completions.isPartial ? -1 : 0, kept.length - 1)
 	draw()
 }
 
@@ -65,7 +62,8 @@ function showKnown(text) {
 	known.delete('@' + state.page.user)
 	const typed = word.toLowerCase()
 	const matches = [...new Set([typed, ...known])].filter(name => known.has(name) && name.startsWith(typed))
-	if (matches.length) showCompletions({text, word, list: matches.slice(0, maxKnown).map(name => name + ' '), names: []}, true)
+	const list = matches.slice(0, maxKnown).map(name => name + ' ')
+	if (list.length) showCompletions({text, word, list, names: [], isPartial: true})
 }
 
 /** narrow removes the rows that the user has ruled out by typing on, until the server's next list arrives. */
@@ -105,7 +103,7 @@ function complete(index) {
 /** awaitsList reports whether the server may have completions that the page lacks. */
 function awaitsList() {
 	const text = beforeCursor()
-	const isMissing = text !== offer.text || !state.online || !isAnswered()
+	const isMissing = text !== offer.text || !!offer.isPartial || !state.online || !isAnswered()
 	return isMissing && completable.test(text) && text !== dismissed
 }
 
@@ -119,27 +117,30 @@ function handleTabWithoutList() {
 /**
  * handleCompletionKey reports whether a key in the input was meant for the list.
  * @param {KeyboardEvent} e
+ * @param {boolean} enterSends
  */
-export function handleCompletionKey(e) {
+export function handleCompletionKey(e, enterSends) {
 	const {text, word, list} = offer
 	const isCurrent = text === beforeCursor()
-	const isListed = isCurrent && list.some(candidate => candidate.trim() === word)
+	const isListed = isExact({text, word: beforeCursor().slice(text.length - word.length), list, names: []})
 	const expectsList = !isAnswered() && awaitsList() && /[@#:＠＃]\S*$/.test(beforeCursor()) // Later words rarely have one.
 	if (e.key === 'Escape' && (list.length || expectsList)) {
 		dismissed = beforeCursor()
 		hideCompletions()
 		return true
 	}
-	const canComplete = list.length > 0 && (isCurrent || isPicked)
+	const canComplete = list.length > 0 && ((isCurrent && (!offer.isPartial || isListed)) || isPicked)
 	if (e.key === 'Tab' && !e.shiftKey && !canComplete) return handleTabWithoutList()
 	if (!list.length) return false
-	const accepts = e.key === 'Tab' || (e.key === 'Enter' && (isPicked || (chosen >= 0 && !isListed)))
+	const accepts = e.key === 'Tab' || (e.key === 'Enter' && (isPicked || !isListed))
 	if (e.key === 'ArrowUp' || e.key === 'ArrowDown') {
 		isPicked = true
 		chosen = (e.key === 'ArrowUp' ? Math.max(chosen, 0) + list.length - 1 : chosen + 1) % list.length
 		draw()
 	} else if (accepts && !e.shiftKey && canComplete) {
 		complete(Math.max(chosen, 0))
+	} else if (accepts && !e.shiftKey) { // The word may be a complete name that the list lacks.
+		addTab(enterSends && input.selectionStart === input.value.length)
 	} else {
 		return false
 	}

@@ -6,18 +6,19 @@ import {handleCompletionKey, hideCompletions} from './completions.js'
 import {cancel, openWith} from './destination.js'
 import {$, closest, input, touch} from './dom.js'
 import {clearDraft, context, isEmptyDraft, saveDraft, setContext, startsWithPaste} from './drafts.js'
-import {keepTabs} from './early_tabs.js'
+import {keepTabs, onExactWord} from './early_tabs.js'
 import {entryOf} from './entries.js'
 import {isConverting, isInCodeBlock} from './formatting.js'
 import {describe, describedLine, handleIntentKey, hasRows, sight} from './intent.js'
 import {choose, closeThread, writeIn} from './navigation.js'
 import {showNotice} from './notices.js'
 import {answer, discard, failEntries, newEntry, notOpened, onAnswer, post, run} from './outbox.js'
-import {isSameMessage, lastOwnMessage, ownMessages} from './own_messages.js'
+import {changeEntry, changeOfLast, findOwn, isSameMessage, lastOwnMessage} from './own_messages.js'
 import {closePanel, openPanel} from './panels.js'
 import {hideToolbar, messageOf, textOf} from './rows.js'
 import {goToEnd, scrollByPages} from './scroll.js'
-import {isPlaceholder, state, targetOf} from './state.js'
+import {isPlaceholder, placeholderFor, state, targetOf} from './state.js'
+import {postCommand} from './take_back.js'
 import {alsoInRoom, showThreadEnd, threadCoversRoom} from './thread.js'
 import {defers} from './type_ahead.js'
 
@@ -33,6 +34,8 @@ function entryFor(text) {
 	const {edit, reply} = context
 	const tabs = keepTabs()
 	if (edit && !state.failure) return text ? {...changeEntry(edit, text), tabs} : askToDelete(edit)
+	const change = changeOfLast(text, tabs, lastSubmitted)
+	if (change) return change
 	/** @type {Entry} */
 	const entry = {...newEntry(state, text), ...targetOf(), reply, tabs}
 	if (!isCommand(text)) entry.target = reply?.id
@@ -43,22 +46,6 @@ function entryFor(text) {
 	if (!state.inThread || !state.thread) return entry
 	const root = draftRoot?.seq === state.thread.seq ? draftRoot : withTime(state.thread)
 	return {...entry, reply: root, also: alsoInRoom.checked}
-}
-
-/** @param {MessageRef} message */
-const findOwn = message => ownMessages().find(other => isSameMessage(message, other))
-
-/**
- * changeEntry returns the entry that replaces the text of a message, or deletes the message if the text is empty.
- * @param {MessageRef} message
- * @param {string} text
- * @returns {Entry}
- */
-export function changeEntry(message, text) {
-	const seq = message.seq || findOwn(message)?.seq
-	const line = [text ? '/edit' : '/delete', seq && '#' + seq, text].filter(Boolean).join(' ')
-	const entry = {...newEntry(state, line), line, command: true, target: seq ? undefined : message.id}
-	return text ? {...entry, repeat: true, shown: text} : entry
 }
 
 /** keepOpenEdit lists a changed edit as not sent, before a reply or another edit replaces it. */
@@ -112,6 +99,7 @@ function submit() {
 	try {
 		if (placeIn(entry.text)) return openWith(entry, clearDraft)
 		if (isPlaceholder(state.room) && needsNoRoom(text) && !isPasted) run(text, state.origin)
+		else if (entry.command) postCommand(entry)
 		else postWithFiles(entry, files)
 	} catch {
 		return showNotice('Not sent: the browser has no space to keep the message.')
@@ -146,7 +134,7 @@ export function offerCorrection(entry) {
 export function retryEntry(id) {
 	const entry = entryOf(id)
 	if (entry?.files && !attachedTo(id).length) recallEntry(id)
-	else if (entry) postWithFiles({...entry, failure: ''}, attachedTo(id))
+	else if (entry) postWithFiles({...entry, failure: '', retriedAt: Date.now()}, attachedTo(id))
 }
 
 /** The input after the last recallEntry, and what that text was written for. */
@@ -160,7 +148,9 @@ export function recallEntry(id) {
 	const continues = recalled.target === target && recalled.text === input.value
 	if (!isEmptyDraft() && !continues) return showNotice('Send or delete your draft first.')
 	if (entry.files && !attachedTo(id).length) showNotice(`Attach ${entry.files} again.`)
-	input.value = [input.value, entry.shown ?? entry.text].filter(Boolean).join('\n')
+	const isElsewhere = entry.room !== state.room && !entry.opens // A message's number must not move to another room.
+	const text = entry.command && isElsewhere ? entry.text.replace(/^\S+ +#\d+ */, '') : entry.text
+	input.value = [input.value, entry.shown ?? text].filter(Boolean).join('\n')
 	recalled = {text: input.value, target}
 	recallAttachments(id)
 	saveDraft()
@@ -179,9 +169,37 @@ onAnswer((entry, option) => {
 	} else if (placeIn(option.line) && !option.exact && !entry.opens) {
 		discard(entry.id)
 		openWith(newEntry(state, option.line))
+	} else if (entry.target && entry.command) {
+		discard(entry.id)
+		postCommand(changeEntry({seq: 0, id: entry.target}, ''))
 	} else {
 		answer(entry, option)
 	}
+})
+
+onExactWord((text, entry) => {
+	if (!entry) {
+		const rest = input.value.slice(text.length + 1)
+		const tabs = keepTabs().map(tab => tab.slice(text.length + 1))
+		input.value = text
+		submit()
+		input.value += input.value === text ? ' ' + rest : rest
+		keepTabs(tabs)
+		return void input.dispatchEvent(new Event('input'))
+	}
+	const typed = entry.shown ?? entry.text
+	const first = entry.text.slice(0, -typed.length) + text
+	const rest = typed.slice(text.length + 1)
+	const room = entry.opens ? placeholderFor(entry.id) : entry.room
+	post({...entry, text: first, line: entry.line && first, shown: entry.shown && text, tabs: []})
+	if (!rest) return
+	const thread = entry.thread && !entry.opens ? {thread: true, reply: entry.reply} : {}
+	const tabs = entry.tabs?.map(tab => tab.slice(text.length + 1))
+	const second = {...newEntry({room, label: entry.label ?? ''}, rest), ...thread, tabs, at: entry.at + 0.25}
+	if (!isCommand(rest)) return post(second)
+	const failure = 'Not sent: a command was typed before the previous line was complete.' // It may lead to another room.
+	post({...second, command: true, failure})
+	failEntries({room, label: second.label ?? ''}, other => other.room === room && other.at > second.at && !!other.isNew, failure)
 })
 
 /** @param {MessageRef} message may be unsent */
@@ -249,8 +267,8 @@ input.addEventListener('keydown', e => {
 	if (e.isComposing || e.keyCode === 229 || e.altKey) return // 229: an input method is composing a word
 	if (e.key === 'Escape' && e.shiftKey) return // See keyboard.js.
 	if (e.key === 'Enter' && defersSending(e)) return
-	if (handleCompletionKey(e) || handleIntentKey(e)) return e.preventDefault()
-	const enterSends = e.ctrlKey || e.metaKey || !touch.matches && !isInCodeBlock()
+	const enterSends = e.ctrlKey || e.metaKey || (!touch.matches && !isInCodeBlock())
+	if (handleCompletionKey(e, enterSends) || handleIntentKey(e)) return e.preventDefault()
 	if (e.key === 'Escape' && (context.reply || context.edit)) setContext({})
 	else if (e.key === 'Escape' && state.failure) choose(state.origin)
 	else if (e.key === 'Escape' && state.thread) closeThread()

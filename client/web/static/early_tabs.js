@@ -1,10 +1,11 @@
 // The Tab key on a word that only the server can complete. The user types on, and the response replaces the word in the
 // input or in the outbox. Such a Tab is stored as the text before it, so it has no effect once the user has changed
-// that text.
-/** @import {Completions} from '../protocol.js' */
+// that text. Enter on an outdated list does the same, but sends that text if its word turns out to be complete.
+/** @import {Completions, Entry} from '../protocol.js' */
 import {send} from './connection.js'
 import {input} from './dom.js'
 import {entries, rewrite} from './entries.js'
+import {showNotice} from './notices.js'
 import {isPlaceholder, state} from './state.js'
 
 /** @type {string[]} for each pending completion, the input's text before the cursor */
@@ -12,9 +13,28 @@ let inputTabs = []
 /** @type {{room: string, connection: number} | undefined} the only request without a response */
 let request
 
-/** addTab ends the word before the cursor with a space, as its completion will. */
-export function addTab() {
-	inputTabs.push(input.value.slice(0, input.selectionStart))
+/** @type {Set<string>} the pending completions for which the key was Enter */
+let enters = new Set()
+/** @type {(text: string, entry?: Entry) => void} */
+let handleExactWord = () => {}
+
+/** @param {typeof handleExactWord} handler sends the start of an entry, or else of the input, as a line of its own */
+export function onExactWord(handler) {
+	handleExactWord = handler
+}
+
+/** @param {Completions} completions leave nothing for Enter to complete */
+export const isExact = ({word, list}) => !list?.length || list.some(candidate => candidate.trim() === word)
+
+/**
+ * addTab ends the word before the cursor with a space, as its completion will.
+ * @param {boolean} maySend the key sends the text if it has nothing to complete
+ */
+export function addTab(maySend = false) {
+	const text = input.value.slice(0, input.selectionStart)
+	inputTabs.push(text)
+	if (maySend) enters.add(text)
+	else enters.delete(text)
 	input.setRangeText(' ', input.selectionStart, input.selectionEnd, 'end')
 	input.dispatchEvent(new Event('input'))
 	requestTab()
@@ -48,12 +68,32 @@ function completed(text, {text: tab, word, list}) {
 	return /^[\p{L}\p{N}@#]/u.test(rest) ? text : tab + rest
 }
 
+/**
+ * @param {string} text is sent as the user had entered it
+ * @param {string | undefined} room
+ */
+function sendExact(text, room) {
+	const later = (/** @type {string[]} */ tabs) => tabs.filter(tab => tab.startsWith(text + ' '))
+	for (const tab of later([...enters])) enters.add(tab.slice(text.length + 1))
+	const entry = entries().find(entry => entry.room === room && entry.tabs?.includes(text))
+	if (entry) {
+		handleExactWord(text, {...entry, tabs: later(entry.tabs ?? [])})
+	} else if (room === state.room && keepTabs().includes(text)) {
+		inputTabs = later(inputTabs)
+		handleExactWord(text)
+	} else {
+		showNotice('Not sent: you went on before the name was completed. The text is still in its draft.')
+	}
+}
+
 /** @param {Completions} completions are the response to requestTab */
 export function applyTab(completions) {
 	const room = request?.room
 	request = undefined
+	if (enters.delete(completions.text) && isExact(completions)) return sendExact(completions.text, room)
 	const complete = (/** @type {string} */ text) => completed(text, completions)
 	const others = (/** @type {string[]} */ tabs) => tabs.filter(tab => tab !== completions.text).map(complete)
+	enters = new Set(others([...enters]))
 	for (const entry of entries()) {
 		if (entry.room !== room || !entry.tabs?.includes(completions.text)) continue
 		const typed = entry.shown ?? entry.text

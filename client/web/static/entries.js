@@ -1,5 +1,6 @@
 // The stored entries of the outbox, which outbox.js sends.
 /** @import {Entry} from '../protocol.js' */
+import {changeIn} from './commands.js'
 import {isPlaceholder, state} from './state.js'
 import {load, loadAll, trySave} from './storage.js'
 
@@ -7,6 +8,8 @@ import {load, loadAll, trySave} from './storage.js'
 export const own = new Set()
 /** @type {Set<string>} the captions whose files this page is uploading; see holdBack */
 export const captions = new Set()
+/** @type {Set<string>} the entries that this page has sent, unless the server has rejected them */
+export const transmitted = new Set()
 
 /**
  * @param {string} id
@@ -28,4 +31,18 @@ export const hasFailed = entry => !!entry.failure && !captions.has(entry.id)
 export function pendingEntries() {
 	const willBeSent = (/** @type {Entry} */ {id, room}) => own.has(id) || captions.has(id) || !state.online || isPlaceholder(room)
 	return entries().filter(entry => entry.room === state.room && willBeSent(entry) && !hasFailed(entry) && !entry.question)
+}
+
+/** @param {Entry} entry may be an edit or a deletion; see changeIn */
+export const changeOf = entry => entry.command ? changeIn(entry.line || entry.text) : undefined
+
+/**
+ * @param {Entry} message
+ * @param {Entry} edit
+ * @returns {Entry} the message with its new text, which must not become a command
+ */
+export function withEdit(message, {shown = '', tabs = []}) {
+	const escape = (/** @type {string} */ text) => text.replace(/^\/(?!me )/, '//')
+	const line = /^\s+\//.test(shown) ? shown : ''
+	return {...message, text: escape(shown), line, tabs: tabs.map(escape)}
 }

@@ -2,14 +2,11 @@
 // one of them. Each element with data-command holds the fields of one command. The page loads this module on first use.
 /** @import {Entry, RoomLink} from '../protocol.js' */
 import {send} from './connection.js'
-import {dialog, findAll, input, touch} from './dom.js'
+import {dialog, findAll} from './dom.js'
 import {reveal} from './navigation.js'
 import {showNotice} from './notices.js'
-import {awaited, newEntry, run} from './outbox.js'
-import {closePanel, releasePanel} from './panels.js'
-import {goToEnd} from './scroll.js'
-import {state} from './state.js'
-import {showThreadEnd} from './thread.js'
+import {awaited, run} from './outbox.js'
+import {releasePanel} from './panels.js'
 
 /** @typedef {HTMLInputElement | HTMLTextAreaElement | HTMLSelectElement} Field */
 /** @typedef {RoomLink & Partial<Entry>} Target the room and thread in which the form was submitted */
@@ -23,8 +20,6 @@ import {showThreadEnd} from './thread.js'
  * @property {Set<string>} laterEvents the types of the user's events in the form since this submission
  */
 
-/** @type {Partial<Entry> | undefined} the last command, if its outcome was lost. With its ID, a retry posts no duplicate. */
-let unconfirmed
 /** @type {WeakMap<HTMLElement, string>} each group's last successful command */
 const saved = new WeakMap()
 let saving = Promise.resolve()
@@ -62,14 +57,10 @@ function changesOf({form, values, touched}) {
  * @returns {Promise<string>}
  */
 async function attempt(command, target) {
-	const isSamePlace = unconfirmed?.room === target.room && unconfirmed.reply?.seq === target.reply?.seq
-	const isRetry = isSamePlace && unconfirmed?.text === command
-	const entry = isRetry ? {...unconfirmed, isNew: false} : {...newEntry(target, command), ...target}
-	const id = run(command, target, {...entry, awaits: true})
+	const id = run(command, target, {...target, awaits: true})
 	if (!id) return 'Not saved: you are offline, or no room is open.'
 	const failure = await new Promise(resolve => awaited.set(id, resolve))
 	awaited.delete(id)
-	unconfirmed = state.online ? undefined : entry
 	return failure
 }
 
@@ -115,10 +106,5 @@ async function save(submission) {
 		}
 		saved.set(group, command)
 	}
-	if (!isShown() || laterEvents.size > 0) return
-	if (form.dataset.save !== 'message') return reveal()
-	closePanel()
-	if (!touch.matches) input.focus()
-	if (target.thread) showThreadEnd()
-	else goToEnd()
+	if (isShown() && laterEvents.size === 0) reveal()
 }

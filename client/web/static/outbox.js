@@ -1,13 +1,14 @@
 // The outbox. A message stays in the storage, and is resent under the same ID, until its outcome arrives.
 /** @import {Entry, Option, Question, RoomLink} from '../protocol.js' */
 /** @import {ChosenPlace} from './state.js' */
-import {hasText, isCommand, mayMeanLastMessage, needsNoRoom} from './commands.js'
+import {hasText, isCommand, laneOf, needsNoRoom} from './commands.js'
 import {send} from './connection.js'
 import {$} from './dom.js'
-import {captions, entries, entryOf, hasFailed, own, rewrite} from './entries.js'
+import {captions, entries, entryOf, hasFailed, own, rewrite, transmitted, withEdit} from './entries.js'
+import {isBehind, isRemoval, lacksNumber, mayWait} from './entry_order.js'
 import {hasRows, showIntent, showQuestion, sight} from './intent.js'
 import {showNotice, showOffline} from './notices.js'
-import {isPlaceholder, newID, placeholderFor, state, targetOf} from './state.js'
+import {isPlaceholder, newID, pageID, placeholderFor, state, targetOf} from './state.js'
 import {save} from './storage.js'
 import {showUnsent} from './unsent_rows.js'
 
@@ -25,6 +26,9 @@ const running = new Set()
 /** @type {Map<string, (failure: string) => void>} the forms that wait for an outcome, by the ID of their command */
 export const awaited = new Map()
 
+/** See staleAfter in action_queue.go. */
+const staleAfter = 60_000
+
 /**
  * runsOnce reports whether an entry must not be repeated. A second /react would undo the first.
  * @param {Entry} entry
@@ -41,7 +45,8 @@ const nextTime = () => Math.max(Date.now(), ...entries().map(entry => Math.ceil(
  * @returns {Entry}
  */
 export function newEntry({room, label}, text) {
-	return {do: 'send', id: newID(), at: nextTime(), user: state.page.user, room, label, text, seen: state.lastSeqs.get(room) ?? 0, isNew: true}
+	const seen = state.lastSeqs.get(room) ?? 0
+	return {do: 'send', id: newID(), at: nextTime(), user: state.page.user, room, label, text, seen, isNew: true, sentBy: ''}
 }
 
 /**
@@ -54,35 +59,20 @@ export function post(entry) {
 	showOutbox()
 }
 
-/**
- * mayWait reports whether an entry may need an upload, a completion, a lookup or an answer. Later ones must not overtake it.
- * @param {Entry} entry
- */
-function mayWait(entry) {
-	if (captions.has(entry.id)) return true
-	const isUnresolved = !!entry.sight || !!entry.linked || !!entry.target || !!entry.tabs?.length
-	return own.has(entry.id) && !entry.failure && !entry.opens && isUnresolved
+/** @param {Entry} entry is moderation or a setting from before an outage or a reload, which may be wrong by now */
+function isStale(entry) {
+	const expires = !!entry.command && ['setting', 'room'].includes(laneOf(entry.text))
+	return expires && (entry.retriedAt ?? entry.at) < Math.max(performance.timeOrigin, Date.now() - staleAfter)
 }
 
-/**
- * hasUnplacedText reports whether an entry is opening a room for which there is text. That may turn out to be any room.
- * @param {Entry} entry
- */
-function hasUnplacedText(entry) {
-	if (!entry.opens || !own.has(entry.id) || entry.failure) return false
-	return hasText(entry.text) || entries().some(other => other.room === placeholderFor(entry.id))
-}
-
-/** @param {Entry} entry is a command for a message whose number is known only once the room's earlier entries are stored */
-const lacksNumber = entry => !!entry.target || (!!entry.sight && mayMeanLastMessage(entry.line || entry.text))
-
-/** @param {Entry} entry must wait for an earlier one */
-function isBehind(entry) {
-	if (!entry.isNew || (entry.opens && !lacksNumber(entry))) return false
-	return entries().filter(other => other.at < entry.at).some(other => {
-		const mayBeTarget = lacksNumber(entry) && own.has(other.id) && !other.failure
-		return (other.room === entry.room && (mayWait(other) || mayBeTarget)) || hasUnplacedText(other)
-	})
+/** @param {Entry} entry has failed. If it was to remove a reader, the text behind it needs the user's confirmation. */
+export function withholdAfter(entry) {
+	if (!isRemoval(entry)) return
+	for (const later of entries().filter(other => other.room === entry.room && other.at > entry.at && other.isNew)) {
+		if (later.command && !hasText(later.text)) continue
+		captions.delete(later.id)
+		rewrite({...later, failure: 'Not sent: a member whom you wanted to remove may still read this room.'})
+	}
 }
 
 /** @param {Entry} entry */
@@ -94,9 +84,11 @@ function transmit(entry) {
 		if (!hasRows() || state.inFrame) return void rewrite({...entry, isNew: true}) // See transmitWaiting.
 		if (entry.sight?.isBlank) entry.sight = {...sight(), unsent: entry.sight.unsent, isPasted: entry.sight.isPasted}
 	}
-	rewrite({...entry, isNew: false})
+	rewrite({...entry, isNew: false, sentBy: entry.sentBy === '' || entry.sentBy === pageID ? pageID : 'several'})
+	transmitted.add(entry.id)
 	if (runsOnce(entry)) running.add(entry.id)
-	send(entry)
+	const target = entry.target ? entryOf(entry.target) : null
+	send({...entry, shared: !!target && target.sentBy !== pageID})
 }
 
 /** transmitWaiting sends the entries that need no longer wait. It runs after every frame, when the rows are in place. */
@@ -177,8 +169,11 @@ export function run(text, to = state, extra) {
 export function resend() {
 	const waiting = entries().filter(entry => !entry.failure)
 	const lost = waiting.filter(entry => runsOnce(entry) && !entry.isNew)
-	for (const entry of waiting) {
-		if (!lost.includes(entry)) transmit(isHere(entry) ? entry : {...entry, question: undefined})
+	const stale = waiting.filter(entry => entry.isNew && isStale(entry))
+	for (const entry of [...lost, ...stale]) withholdAfter(entry)
+	for (const entry of stale) rewrite({...entry, question: undefined, failure: 'Not sent: it has waited, and needs your confirmation.'})
+	for (const entry of entries()) {
+		if (!lost.some(({id}) => id === entry.id)) transmit(isHere(entry) ? entry : {...entry, question: undefined})
 	}
 	return lost.map(entry => entry.id)
 }
@@ -199,6 +194,9 @@ export function settle(id, failure) {
 	const entry = entryOf(id)
 	running.delete(id)
 	awaited.get(id)?.(failure)
+	const edited = entry?.shown && !failure ? entryOf(entry.target ?? '') : null
+	if (entry && edited) rewrite(withEdit(edited, entry)) // The server has taken the old text back.
+	if (failure.startsWith('Not sent')) transmitted.delete(id)
 	if (!failure) save('out.' + id, '')
 	else if (entry) rewrite({...entry, question: undefined, failure})
 	else if (!awaited.has(id)) showNotice(failure)

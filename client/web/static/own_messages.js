@@ -1,8 +1,11 @@
 // The user's messages as they will be once the outbox is empty, so that an edit need not wait for the server.
 /** @import {Entry, MessageRef} from '../protocol.js' */
-import {changeIn} from './commands.js'
+import {changeIn, postsMessage} from './commands.js'
 import {$, findAll} from './dom.js'
-import {pendingEntries} from './entries.js'
+import {startsWithPaste} from './drafts.js'
+import {changeOf, entries, entryOf, hasFailed, pendingEntries} from './entries.js'
+import {sight} from './intent.js'
+import {newEntry} from './outbox.js'
 import {state} from './state.js'
 
 /** @typedef {MessageRef & {text: string, tabs?: string[], isInView: boolean}} OwnMessage */
@@ -18,6 +21,9 @@ function isInView({thread, reply, also}) {
 	return state.inThread ? reply?.seq === state.thread?.seq : !thread || !!also
 }
 
+/** waitingEntries is like pendingEntries, but includes those of other tabs, which the room displays too. */
+const waitingEntries = () => entries().filter(entry => entry.room === state.room && !hasFailed(entry) && !entry.question)
+
 /** @returns {OwnMessage[]} the editable messages of the room and of its open thread, each oldest first */
 export function ownMessages() {
 	const view = $(state.inThread ? 'thread-rows' : 'rows')
@@ -26,7 +32,7 @@ export function ownMessages() {
 		const {seq, sent: id} = message.parentElement?.dataset ?? {}
 		return {seq: Number(seq), id, text: message.dataset.source ?? '', isInView: view.contains(message)}
 	})
-	for (const entry of pendingEntries()) {
+	for (const entry of waitingEntries()) {
 		const {id, text, tabs, command, file} = entry
 		if (command) messages = withChange(messages, entry)
 		else if (text && !file) messages.push({seq: 0, id, text: text.replace(/^\/\//, '/'), tabs, isInView: isInView(entry)})
@@ -54,4 +60,57 @@ function withChange(messages, command) {
 export function lastOwnMessage() {
 	const last = ownMessages().findLast(message => message.isInView)
 	return last && {seq: last.seq, id: last.id}
+}
+
+/**
+ * lastUnsent returns the entry that /edit and /delete mean without a number, unless the last message is stored.
+ * @param {string} lastID is the last message that the user has submitted, which counts even if it has failed
+ */
+function lastUnsent(lastID) {
+	const pending = waitingEntries()
+	const last = entryOf(lastID)
+	const failed = last && hasFailed(last) && last.room === state.room ? [last] : []
+	const isDeleted = (/** @type {Entry} */ {id}) => pending.some(other => other.target === id && changeOf(other)?.text === '')
+	const posts = (/** @type {Entry} */ entry) => !entry.command || (postsMessage(entry.text) && !/^\S+ +#\D/.test(entry.text))
+	const isAttached = (/** @type {Entry} */ {id}) => pending.some(other => other.after === id)
+	return [...pending, ...failed].sort((a, b) => a.at - b.at)
+		.findLast(entry => posts(entry) && !entry.opens && isInView(entry) && !isDeleted(entry) && !isAttached(entry))
+}
+
+/**
+ * changeOfLast returns the entry for an /edit or /delete without a number, if the server could choose its message only
+ * after a wait. A text that starts with a digit may start with a number, which only the server can tell.
+ * @param {string} line
+ * @param {string[]} tabs
+ * @param {string} lastID see lastUnsent
+ */
+export function changeOfLast(line, tabs, lastID) {
+	const text = changeIn(line)?.text
+	const isPlain = /^\/\S+( +[^\d# ]|$)/.test(line) && (!!text || !line.includes(' ')) && !startsWithPaste()
+	const pending = pendingEntries()
+	const followsUnresolved = pending.some(other => other.lastOwn && !other.line)
+	if (text === undefined || !isPlain || followsUnresolved || state.failure) return undefined
+	const unsent = lastUnsent(lastID)
+	if (text && (unsent?.command || unsent?.file)) return undefined
+	const stored = lastOwnMessage()
+	const wouldWait = pending.length > 0 || !state.online
+	const isDisplayed = !state.page.newer && sight().onScreen.includes(stored?.seq || -1)
+	const message = unsent ? {seq: 0, id: unsent.id} : wouldWait && isDisplayed && stored
+	return message ? {...changeEntry(message, text), tabs: tabs.map(tab => tab.slice(line.length - text.length))} : undefined
+}
+
+/** @param {MessageRef} message */
+export const findOwn = message => ownMessages().find(other => isSameMessage(message, other))
+
+/**
+ * changeEntry returns the entry that replaces the text of a message, or deletes the message if the text is empty.
+ * @param {MessageRef} message
+ * @param {string} text
+ * @returns {Entry}
+ */
+export function changeEntry(message, text) {
+	const seq = message.seq || findOwn(message)?.seq
+	const line = [text ? '/edit' : '/delete', seq && '#' + seq, text].filter(Boolean).join(' ')
+	const entry = {...newEntry(state, line), line, command: true, repeat: true, target: seq ? undefined : message.id}
+	return text ? {...entry, shown: text} : entry
 }

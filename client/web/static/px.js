@@ -15,7 +15,7 @@ import {entries, entryOf} from './entries.js'
 import {applyDescription, describe} from './intent.js'
 import {choose, linkInURL} from './navigation.js'
 import {notify, notLoaded, showIcon, showNotice} from './notices.js'
-import {ask, discard, resend, run, settle, showOutbox, takeRunning, transmitWaiting} from './outbox.js'
+import {ask, discard, resend, run, settle, showOutbox, takeRunning, transmitWaiting, withholdAfter} from './outbox.js'
 import {applyPanel, closePanel, openPanel, restorePanel, showListed, showMessageMenu, showPanel} from './panels.js'
 import {changePlace, showRoom} from './place.js'
 import {hideReactions, settleReaction, showReactions} from './reactions.js'
@@ -24,13 +24,12 @@ import {applyRows, forgetRows, rowSums} from './rows.js'
 import {position, reportView, restoreScroll, setRowsAreCurrent, takeAnchors} from './scroll.js'
 import {closeSearch, showCount} from './search.js'
 import * as signIn from './signin.js'
-import {isPlaceholder, newID, serverHasRoom, state} from './state.js'
+import {isPlaceholder, pageID, serverHasRoom, state} from './state.js'
 import {hasStorage, load, trySave} from './storage.js'
 import {applyThread} from './thread.js'
 import {resumeKeys} from './type_ahead.js'
 import {showUser} from './unsent_rows.js'
 
-const pageID = newID()
 const wasReloaded = performance.getEntriesByType('navigation').some(e => e instanceof PerformanceNavigationTiming && e.type === 'reload')
 /** The user has signed in to get a code for a terminal. */
 let wantsDeviceCode = location.hash === '#device=new'
@@ -217,6 +216,7 @@ function applyOutcome(id, failure) {
 	if (id === 'invitation') return signIn.forgetInvitation()
 	settleReaction(id, failure)
 	const entry = entryOf(id)
+	if (failure && entry) withholdAfter(entry)
 	if (failure && entry?.opens && !entry.opened) return abandon(id, failure)
 	if (failure && entry && !entry.opened && offerCorrection(entry)) discard(id)
 	settle(id, failure)

@@ -65,6 +65,8 @@ export function targetOf({room, label, thread, isBeside, linked} = place) {
 
 export const newID = () => 'w' + [...crypto.getRandomValues(new Uint32Array(3))].map(n => n.toString(36)).join('')
 
+export const pageID = newID()
+
 /**
  * placeholderFor returns the name that stands for the room which a command such as /join will open. Whatever the user
  * writes until the server has named that room belongs to the placeholder, and waits.

@@ -15,6 +15,7 @@
 //	offered.USER         the offers that the user has answered
 //	collapsed.USER       the collapsed sections of the room list, separated by spaces
 //	moved                "yes": do not look for a sign-in at the server's old URLs
+//	taken                set for a moment, to tell other tabs of a change; see take_back.js
 //	sounded              when a tab last played the sound for a mention
 
 const prefix = 'px.'

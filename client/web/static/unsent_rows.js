@@ -1,7 +1,15 @@
 // The rows of the outbox's entries.
 /** @import {Entry} from '../protocol.js' */
+import {postsMessage} from './commands.js'
 import {$, find, findAll, instantiate} from './dom.js'
+import {changeOf} from './entries.js'
 import {isPlaceholder, state} from './state.js'
+
+/** Most entries are gone within so many milliseconds, and need no buttons. */
+const buttonDelay = 1000
+
+/** @type {HTMLElement[]} the texts that have the note of a change */
+let changed = []
 
 /** @param {HTMLElement} element with an avatar and a name, which become the user's */
 export function showUser(element) {
@@ -27,10 +35,51 @@ export function showUnsent(all, hasFailed) {
 		if (!shown.some(entry => entry.id === row.id && listOf(entry) === row.parentElement)) row.remove()
 	}
 	for (const entry of shown) showEntry(entry, shown, hasFailed(entry))
+	showChanges(all.filter(entry => entry.room === state.room && !hasFailed(entry) && !entry.question))
 }
 
-/** @param {Entry} entry is a message, an edit, or a typed command that has to wait */
-const hasRow = entry => entry.command ? entry.shown || (entry.sight && entry.isNew && !entry.question && !entry.opens) : entry.text
+/** @param {Entry} entry is a message, or a command that has to wait and cannot be shown on its message */
+function hasRow(entry) {
+	if (!entry.command) return !!entry.text
+	if (entry.question || entry.opens || entry.target || textsChangedBy(entry).length) return false
+	return !!entry.shown || postsMessage(entry.text) || (!!entry.sight && !!entry.isNew)
+}
+
+/** @param {Entry} entry may be an edit or a deletion, whose message may be displayed in the room and in its thread */
+function textsChangedBy(entry) {
+	const change = changeOf(entry)
+	if (!change) return []
+	const seq = change.seq || entry.lastOwn?.seq
+	const id = entry.target ?? entry.lastOwn?.id
+	return findAll($('chat'), seq ? `div[data-seq="${seq}"] > article > .text` : `:is([id="${id}"], [data-sent="${id}"] > article) > .text`)
+}
+
+/** @param {Entry[]} waiting are the room's entries, whose edits and deletions become notes on their messages */
+function showChanges(waiting) {
+	const notes = new Map(waiting.flatMap(entry => {
+		const text = changeOf(entry)?.text
+		const warning = entry.target ? '; others may see the original briefly' : ''
+		return textsChangedBy(entry).map(element => [element, `(${text ? 'changing to: ' + text : 'deleting…'}${warning})`])
+	}))
+	for (const element of changed.filter(element => !notes.has(element))) delete element.dataset.change
+	for (const [element, note] of notes) element.dataset.change = note
+	changed = [...notes.keys()]
+}
+
+/**
+ * @param {HTMLElement} row gets the buttons of a waiting entry
+ * @param {Entry} entry
+ */
+function showButtons(row, entry) {
+	const isMessage = !entry.command || postsMessage(entry.text)
+	const isOffered = {
+		edit: !entry.command && !entry.file,
+		delete: isMessage,
+		discard: !isMessage && entry.isNew,
+		'run-now': state.online && ['/archive', '/leave'].includes(entry.text),
+	}
+	for (const [name, is] of Object.entries(isOffered)) find(row, `.waiting [data-do=${name}]`, HTMLElement).hidden = !is
+}
 
 /** @param {Entry} entry */
 const isInClosedThread = entry => !!entry.thread && !entry.also && listOf(entry) === $('outbox')
@@ -55,9 +104,11 @@ function showEntry(entry, shown, isFailed) {
 		if (!entry.command) row.tabIndex = -1
 		find(row, '[data-do=recall]', HTMLElement).hidden = !!entry.file
 		showUser(row)
+		setTimeout(() => document.getElementById(entry.id)?.classList.add('late'), state.online ? buttonDelay : 0)
 	}
+	showButtons(row, entry)
 	const text = find(row, '.text span', HTMLElement)
-	const wanted = entry.shown ?? entry.text
+	const wanted = entry.shown ?? (entry.command ? entry.text.replace(/^\/poll /, 'Poll: ') : entry.text)
 	if (text.textContent !== wanted) text.textContent = wanted
 	const above = row.previousElementSibling ?? (entry.thread ? null : $('rows').lastElementChild?.querySelector('article'))
 	row.classList.toggle('continued', entry.room === state.room && above?.getAttribute('data-user') === entry.user)

@@ -23,7 +23,14 @@ type chatPage struct {
 // newBrowserDesk starts a cluster, and logs the user in to its web client.
 func newBrowserDesk(t *testing.T) *desk { return newDeskIn(t, startChromium(t).newBrowser()) }
 
-func newDeskIn(t *testing.T, b browser, beforeLogin ...func(*desk)) *desk {
+// linkedWebCluster is a cluster whose web client is behind a slow link.
+type linkedWebCluster struct {
+	router, url string
+	secret      membership.Secret
+	link        *slowLink
+}
+
+func startLinkedWebCluster(t *testing.T) linkedWebCluster {
 	dir := t.TempDir()
 	serve := func(args ...string) *process {
 		p, err := launch(t, exec.Command(cmp.Or(userBinary, pxBinary()), append(args, "--data", dir, "--log-level", "warn")...))
@@ -47,21 +54,28 @@ func newDeskIn(t *testing.T, b browser, beforeLogin ...func(*desk)) *desk {
 	dial := func(ctx context.Context, addr string) (net.Conn, error) {
 		return new(net.Dialer).DialContext(ctx, "tcp", addr)
 	}
-	d := &desk{office: newOffice(t, router, secret, dial), link: &slowLink{dial: dial}}
+	link := &slowLink{dial: dial}
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	d.must(err)
-	d.link.copying.Go(func() { d.link.serve(listener, gateway) })
+	if err != nil {
+		t.Fatal(err)
+	}
+	link.copying.Go(func() { link.serve(listener, gateway) })
 	t.Cleanup(func() {
 		listener.Close()
-		d.link.close()
+		link.close()
 	})
+	return linkedWebCluster{router, "http://" + listener.Addr().String(), secret, link}
+}
 
+func newDeskIn(t *testing.T, b browser, beforeLogin ...func(*desk)) *desk {
+	c := startLinkedWebCluster(t)
+	d := &desk{office: newOffice(t, c.router, c.secret, c.link.dial), link: c.link}
 	for _, prepare := range beforeLogin {
 		prepare(d)
 	}
 	code, err := d.sessions[randomUserName].NewDeviceCode(t.Context())
 	d.must(err)
-	page := b.open(access.DeviceLink("http://"+listener.Addr().String(), randomUserName, code))
+	page := b.open(access.DeviceLink(c.url, randomUserName, code))
 	page.resize(900, 500) // A small window is drawn faster.
 	page.click("#login-button", "")
 	page.see("#rooms a", "team")

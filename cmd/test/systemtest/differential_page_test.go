@@ -42,6 +42,8 @@ func TestLongKeysInAStallInPage(t *testing.T) {
 			openGroup + "awong|<Enter>|…pn7|<Enter>|…[[data-do=unpick][data-text=pn7]]|<Enter>|one|<Enter>", "@awong: one"},
 		{"completion", linkStalled, completions, afterCompletions},
 		{"completion offline", linkDown, completions, afterCompletions},
+		{"Enter on an old list", linkStalled, "thanks @awo|<Enter>|one|<Enter>", "#general: thanks @awong one"},
+		{"Enter on an exact name", linkStalled, "thanks @bob|<Enter>|one|<Enter>", "#general: thanks @bob; #general: one"},
 		{"late completion", linkStalled, "@won|<Tab>|…one|<Enter>", "#general: @awong one"},
 		{"new room", linkStalled,
 			"<Ctrl-k>|alex|<ArrowDown>|<ArrowDown>|<Enter>|(oe)|<ArrowLeft>|n|<Enter>|:tada|<Tab>|two|<Enter>",
@@ -71,7 +73,7 @@ func TestLongKeysInAStallInPage(t *testing.T) {
 // Sequences that have the same outcome in a stall and in an outage.
 const (
 	completions = "ask @won|<Tab>|(or )|@shar|<Tab>|nw|<ArrowLeft>|o|<Enter>|<ArrowUp>|!|<Enter>|@zed|<Tab>|too|<Enter>|" +
-		"and @pn|<Enter>|<ArrowUp>|7 @nai|<Tab>|<Enter>|@won|<Tab>|<Backspace>|der|<Enter>"
+		"and @pn|<Escape>|<Enter>|<ArrowUp>|7 @nai|<Tab>|<Enter>|@won|<Tab>|<Backspace>|der|<Enter>"
 	afterCompletions = "#general: ask @awong or @ps42 now!; #general: @zed too; #general: and @pn7 @pn7; #general: @wonder"
 
 	repeatedEdits = "one|<Enter>|<ArrowUp>|!|<Enter>|<ArrowUp>|?|<Enter>|two|<Enter>|/edit three|<Enter>|" +

@@ -41,7 +41,7 @@ type cachedLayout struct {
 // layOutMessageCached returns the rows of a message. For a multipart message, text is that of the first part.
 func (f *Frame) layOutMessageCached(r *state.Room, l state.Line, text string, opts layoutOptions) [][]canvas.Cell {
 	opts.incomplete = f.State.Age(l.Record) >= partsTimeout && r.IsIncomplete(l)
-	opts.note, opts.failure = LineNote(l), f.failureText(l)
+	opts.note, opts.failure = LineNote(l)+f.State.ChangeNote(r, l), f.failureText(l)
 	opts.profiles = f.State.Profiles.Version()
 	if f.State.Personal.Keeps(r.Name, l) {
 		opts.note += " (kept for later)"

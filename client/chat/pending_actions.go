@@ -1,0 +1,109 @@
+package chat
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"positivity-exchange/client"
+	"positivity-exchange/client/state"
+	"positivity-exchange/comms"
+	"positivity-exchange/resources/contain"
+)
+
+// An action can outlast the user's visit to its room, and the client itself. This file ensures that each one is finished,
+// resumed at the next start, or listed.
+
+// step continues whatever an event may have released. Lines come first, because they may take messages back.
+func (c *Controller) step() {
+	c.input.wake()
+	c.queue.Step()
+	for _, room := range c.leaving {
+		if c.session != nil && c.st.IsSettled(room) {
+			c.leaveRoom(room)
+		}
+	}
+}
+
+// FailureText describes the failure of an action.
+func FailureText(a *state.Action, err error) string {
+	if errors.Is(err, context.DeadlineExceeded) {
+		return "not confirmed: " + a.Input.Line + ": " + ErrorText(err)
+	}
+	return "not done: " + a.Input.Line + ": " + ErrorText(err)
+}
+
+// keepFailure records the failure of an action in its room, because the next key clears the notice. If the line has the
+// user's text, or may succeed later, /retry gets it.
+func (c *core) keepFailure(a *state.Action, err error) {
+	isUnanswered := errors.Is(err, context.DeadlineExceeded) || errors.Is(err, client.ErrClosed)
+	switch {
+	case c.opts.Browser: // The page keeps its own lines.
+	case isUnanswered, errors.Is(err, errStale), a.HasText(), a.Kind == state.ActionDeletion:
+		line := a.Input
+		line.Unsure = isUnanswered && a.Stage == state.Transmitted
+		c.st.NotSent = append(slices.Clone(c.st.NotSent), line)
+	case c.st.Room(a.Input.Room) != nil:
+		*c.st = c.st.AddNotice(a.Input.Room, FailureText(a, err))
+	}
+}
+
+// resumeChanges queues the changes of a room's messages that were unfinished when the client last ended.
+func (c *Controller) resumeChanges(room string) {
+	isResumable := func(one state.NotSent) bool { return one.Room == room && one.Change != (comms.Fact{}) }
+	saved, s := c.st.NotSent, c.session
+	for _, one := range saved {
+		if !isResumable(one) {
+			continue
+		}
+		c.st.NotSent = slices.DeleteFunc(slices.Clone(c.st.NotSent), isResumable)
+		a := c.st.NewAction(room, one.Change, one.Line)
+		a.Input, a.Input.Change = one, comms.Fact{}
+		apply := ChangeFor(*c.st, room, a.Fact)
+		run := func(ctx context.Context) error {
+			page, err := s.History(ctx, comms.History{Room: room, From: a.Seq, Limit: 1})
+			if err != nil || len(page.Records) == 0 || page.Records[0].Time != one.Time { // A restore reuses numbers.
+				return cmp.Or(err, errors.New(state.TargetIsGone))
+			}
+			if page.Records[0].Fields.Change() == comms.ChangeDeleted && a.Kind != state.ActionDeletion {
+				return nil
+			}
+			return apply(ctx, s, room, "", []comms.Fact{a.Fact})
+		}
+		c.queue.Add(a, Job{Run: run, Then: func(err error) {
+			if err != nil && !errors.Is(err, ErrTakenBack) {
+				c.keepFailure(a, err)
+				c.showError(err)
+			}
+		}})
+	}
+}
+
+// IsFinished reports whether Finish would return at once.
+func (c *Controller) IsFinished() bool {
+	isLookingUp := func(d *state.Destination) bool { return d.IsBusy && !d.AwaitsMessage() && c.CanQuery("") }
+	isBusy := func(r *state.Room) bool { return !c.st.IsSettled(r.Name) }
+	return c.session == nil || !(slices.ContainsFunc(c.st.Rooms, isBusy) || slices.ContainsFunc(c.st.Destinations, isLookingUp))
+}
+
+// Finish takes over from the front end's event loop, and gives the user's last actions up to FinishTimeout.
+func (c *Controller) Finish() {
+	defer contain.Recover(func() {}) // Stop must still run.
+	for timeout := time.After(FinishTimeout); !c.IsFinished(); c.step() {
+		select {
+		case e, ok := <-c.sessionEvents:
+			if !ok {
+				return
+			}
+			c.Apply(e)
+		case result := <-c.effects.Results:
+			result()
+		case <-c.effects.Ctx.Done():
+			return
+		case <-timeout:
+			return
+		}
+	}
+}

@@ -1,0 +1,108 @@
+package plain
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+
+	"positivity-exchange/client"
+	"positivity-exchange/client/chat"
+	"positivity-exchange/client/state"
+	"positivity-exchange/comms"
+)
+
+// An interactive user must be able to delete a message while others wait. This file passes her lines through chat.Queue,
+// and prints what waits. A script's lines stay sequential.
+
+func (p *lineClient) initQueue() {
+	session := func() *client.Session { return p.Session }
+	fail := func(e client.SendFailed) { p.apply(e) }
+	p.queue = chat.NewQueue(&p.st, &p.effects, chat.QueueClient{Session: session, Fail: fail})
+	p.ids = comms.NewIDSource()
+}
+
+func (p *lineClient) hasWork() bool { return p.st.HasPending() || len(p.st.Actions) > 0 }
+
+// submit posts a record, or queues it if it has to wait.
+func (p *lineClient) submit(record client.Pending) (err error) {
+	if r := p.st.Room(record.Room); p.Script || r == nil || !r.In() || !p.st.MustQueue(record.Room) {
+		if record.ID, err = p.Session.PostRecord(record); err == nil {
+			p.st = p.st.Posted(record)
+		}
+		return err
+	}
+	record.ID = cmp.Or(record.ID, p.ids.Next())
+	p.st = p.st.QueueNew(record)
+	return nil
+}
+
+// applyToQueue reports whether an event concerns only the queue.
+func (p *lineClient) applyToQueue(e client.Event) bool {
+	if failed, ok := e.(client.SendFailed); ok && p.st.SlowModePause(failed) > 0 {
+		p.Say("%s: your message waits, because %s", p.st.Label(failed.Room), p.st.Room(failed.Room).Slow)
+	}
+	return p.queue.Apply(e)
+}
+
+// addAction queues an action, and prints its failure.
+func (p *lineClient) addAction(a *state.Action, job chat.Job) {
+	then := job.Then
+	job.Then = func(err error) {
+		if err != nil && !errors.Is(err, chat.ErrTakenBack) {
+			p.Say("%s", chat.FailureText(a, err))
+		}
+		then(err)
+	}
+	if !p.st.IsReachable(a.Room) {
+		p.Say("%s waits for the connection", a.Input.Line)
+	}
+	p.queue.Add(a, job)
+}
+
+func (p *lineClient) revise(change state.Revision) {
+	isRejected := !p.st.Current().IsSending(change.ID)
+	switch notice, err := p.queue.Revise(p.st.Active, change); {
+	case err != nil:
+		p.Say("%v", err)
+	case isRejected && change.Text != "":
+		p.Say("not sent, because the message was rejected: %s", change.Text)
+	default:
+		p.Say("%s", cmp.Or(notice, "the waiting message is changed"))
+	}
+}
+
+// park lets a change wait for its message, while later lines run.
+func (p *lineClient) park(intent state.Intent) {
+	here := state.Destination{Room: p.st.Active}
+	p.st.Destinations = append(p.st.Destinations, here.Parked(intent))
+	if intent.Lookup.Kind == state.AwaitChangeable {
+		p.st = p.st.AwaitChange(here.Room, intent.Lookup.Name)
+		p.Say("your message is on its way, so %s", state.MayAppear)
+	}
+}
+
+// step continues whatever an event or a line may have released.
+func (p *lineClient) step() {
+	for _, d := range slices.Clone(p.st.Destinations) {
+		if intent, active := d.Lines[0], p.st.Active; !p.st.Room(d.Room).Delays(intent.Lookup) {
+			p.st.Destinations = slices.DeleteFunc(p.st.Destinations, func(other *state.Destination) bool { return other == d })
+			p.st.Active = d.Room
+			p.pursue(p.resolver().Continue(intent, state.Option{Line: intent.Line}))
+			p.st.Active = active
+		}
+	}
+	p.queue.Step()
+	if p.leaving != "" && p.st.IsSettled(p.leaving) {
+		p.leaveNow(p.leaving)
+	}
+}
+
+// handOver runs at the exit, and names the commands that an interruption leaves unfinished.
+func (p *lineClient) handOver() {
+	for _, r := range p.st.Rooms {
+		p.queue.HandOver(r.Name)
+	}
+	for _, one := range p.st.Save().NotSent {
+		p.Say("%s", one)
+	}
+}

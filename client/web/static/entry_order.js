@@ -1,0 +1,62 @@
+// The server orders the actions that it has resolved; see state/actions.go. This module decides only which entries must
+// stay in the page for now, because an earlier one has yet to get that far.
+/** @import {Entry} from '../protocol.js' */
+import {changeIn, hasText, laneOf, mayMeanLastMessage} from './commands.js'
+import {captions, changeOf, entries, entryOf, own} from './entries.js'
+import {placeholderFor} from './state.js'
+
+/** @param {Entry} entry may need an upload, a completion, a lookup or an answer */
+export function mayWait(entry) {
+	if (captions.has(entry.id)) return true
+	const isUnresolved = !!entry.sight || !!entry.linked || !!entry.target || !!entry.tabs?.length || isRemoval(entry)
+	return own.has(entry.id) && !entry.failure && !entry.opens && isUnresolved
+}
+
+/** @param {Entry} entry removes a member of a private room, who must not see the text that follows */
+export const isRemoval = ({command, room, text}) => !!command && room.includes('~') && text.startsWith('/ban ')
+
+/**
+ * hasUnplacedText reports whether an entry is opening a room for which there is text. That may turn out to be any room.
+ * @param {Entry} entry
+ */
+function hasUnplacedText(entry) {
+	if (!entry.opens || !own.has(entry.id) || entry.failure) return false
+	return hasText(entry.text) || entries().some(other => other.room === placeholderFor(entry.id))
+}
+
+/** @param {Entry} entry is a command whose message the server chooses once the room's earlier entries are stored */
+const meansLastMessage = entry => !!entry.sight && mayMeanLastMessage(entry.line || entry.text)
+
+/** @param {Entry} entry is for a message whose number the page does not know */
+export const lacksNumber = entry => !!entry.target || meansLastMessage(entry)
+
+/** @param {Entry} entry whose lane is returned, if it need not keep its order with messages */
+const freeLaneOf = entry => entry.command && !meansLastMessage(entry) ? laneOf(entry.text).replace('room', '') : ''
+
+/**
+ * waitsFor reports whether an entry must not overtake an earlier one of its room.
+ * @param {Entry} entry
+ * @param {Entry} earlier
+ */
+function waitsFor(entry, earlier) {
+	const lane = freeLaneOf(entry)
+	const earlierLane = earlier.command ? laneOf(earlier.text) : ''
+	if (!lane) {
+		const mayBeTarget = lacksNumber(entry) && own.has(earlier.id) && !earlier.failure
+		const canPass = ['text', 'reaction'].includes(freeLaneOf(earlier)) && !earlier.question
+		return mayBeTarget || (mayWait(earlier) && !canPass)
+	}
+	if (!mayWait(earlier)) return false
+	if (earlier.text === '/unarchive' || (isRemoval(earlier) && changeIn(entry.text)?.text)) return true
+	const isSameMessage = entry.target === earlier.target && changeOf(entry)?.seq === changeOf(earlier)?.seq
+	return lane === earlierLane && (lane !== 'text' || isSameMessage || meansLastMessage(earlier))
+}
+
+/** @param {Entry} entry must wait for an earlier one */
+export function isBehind(entry) {
+	if (!entry.isNew || (entry.opens && !lacksNumber(entry))) return false
+	const target = entry.command && entry.target ? entryOf(entry.target) : null
+	if (target && !target.failure && (target.isNew || !own.has(target.id))) return true // This session lacks it.
+	return entries().filter(other => other.at < entry.at)
+		.some(other => (other.room === entry.room && waitsFor(entry, other)) || (hasUnplacedText(other) && !freeLaneOf(entry)))
+}

@@ -1,0 +1,84 @@
+// A message that is posted and then deleted still notifies its readers with its text. This module changes the entries that
+// have never left the browser instead. The server does the same for those that wait there; see state/take_back.go.
+/** @import {Entry} from '../protocol.js' */
+import {attachedTo, discardAttachments} from './attachments.js'
+import {laneOf} from './commands.js'
+import {captions, changeOf, entries, entryOf, own, transmitted, withEdit} from './entries.js'
+import {discard, post} from './outbox.js'
+import {save, trySave} from './storage.js'
+
+/** How long the tab that has sent a message gets to send its change too, in milliseconds. */
+const otherTabTimeout = 2000
+
+/** @param {Entry | null} entry cannot be stored. In doubt, it was transmitted. */
+function isUntransmitted(entry) {
+	if (entry?.failure) return entry.failure.startsWith('Not sent')
+	return !!entry?.isNew && entry.sentBy === '' && !transmitted.has(entry.id)
+}
+
+/**
+ * @param {string} id
+ * @returns {(Entry | null)[]} an entry and its files, with null for one that is stored
+ */
+function withFiles(id) {
+	const entry = entryOf(id)
+	return entry?.after ? [entry, ...withFiles(entry.after)] : [entry]
+}
+
+/**
+ * takeBack applies an edit or a deletion to its unsent message, and reports whether that was possible.
+ * @param {Entry} change
+ */
+function takeBack(change) {
+	const all = withFiles(change.target ?? '')
+	const [message] = all
+	if (!message || !all.every(isUntransmitted)) return false
+	if (change.shown) {
+		post(withEdit(message, change))
+	} else {
+		for (const entry of all) save('out.' + entry?.id, '')
+		captions.delete(message.id)
+		discardAttachments(attachedTo(message.id))
+		discard(message.id)
+	}
+	// The storage has no transactions, so another tab may be sending the message right now. It then gets this event.
+	trySave('taken', JSON.stringify(change))
+	trySave('taken', '')
+	return true
+}
+
+/**
+ * postCommand is like post, but first takes back what the command makes pointless.
+ * @param {Entry} entry
+ */
+export function postCommand(entry) {
+	if (entry.question || entry.failure) return post(entry)
+	if (takeBack(entry)) return
+	const waiting = entries().filter(other => other.room === entry.room && !other.failure && isUntransmitted(other))
+	const last = waiting.at(-1)
+	if (laneOf(entry.text) === 'reaction' && last?.text === entry.text && last.reply?.seq === entry.reply?.seq) {
+		return discard(last.id) // The two toggles cancel each other.
+	}
+	const seq = changeOf(entry)?.seq
+	const isReplaced = (/** @type {Entry} */ other) => seq ? changeOf(other)?.seq === seq : !!entry.target && other.target === entry.target
+	for (const edit of waiting.filter(other => changeOf(other)?.text && isReplaced(other))) save('out.' + edit.id, '')
+	post(entry)
+	if (entry.target) setTimeout(() => sendTarget(entry.id), otherTabTimeout)
+}
+
+/** @param {string} id of a change. If it still waits, the tab that has sent its message may be closed. */
+function sendTarget(id) {
+	const change = entryOf(id)
+	const target = entryOf(change?.target ?? '')
+	if (change?.isNew && target && !own.has(target.id)) post(target)
+}
+
+addEventListener('storage', ({key, newValue}) => {
+	if (!newValue || !(key === 'px.taken' || key?.startsWith('px.out.'))) return
+	/** @type {Entry} */
+	const change = JSON.parse(newValue)
+	const target = change.command && change.isNew && !change.question ? change.target ?? '' : ''
+	const hasLostRace = key === 'px.taken' && transmitted.has(target)
+	const hasTarget = key !== 'px.taken' && own.has(target) && !own.has(change.id) && !!entryOf(change.id)?.isNew
+	if (hasLostRace || hasTarget) post(change)
+})

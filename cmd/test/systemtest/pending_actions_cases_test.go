@@ -1,0 +1,129 @@
+package systemtest
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/gdamore/tcell/v2"
+
+	"positivity-exchange/client"
+	"positivity-exchange/client/plain"
+	"positivity-exchange/comms"
+)
+
+// This file has the cases of pending actions that the enumerated sequences lack: quitting, leaving, and line mode.
+
+// In #hall, the message "old" has the number 3. No user must receive the text "secret".
+func TestPendingActionsInTerminal(t *testing.T) {
+	for name, c := range map[string]struct {
+		pace        actionPace
+		where       place
+		steps, want string
+	}{
+		"quitting finishes a deletion": {longLink, inHall, "x|/delete|<quit>", "old a b c"},
+		"quitting hands over":          {inSlowMode, inHall, "x|y|secret|/delete|<quit>", "old a b c x y"},
+		"leaving finishes a deletion":  {longLink, inBoard, "x|/delete|/leave", "old a b c"},
+		"leaving hands over":           {inSlowMode, inHall, "x|y|/leave", "old a b c x y"},
+		"returning before leaving":     {longLink, inHall, "x|/delete|/leave|/join hall|y", "old a b c y"},
+		"archiving comes last":         {longLink, inBoard, "x|/edit y|/archive", "old a b c y"},
+		"unarchiving comes first":      {longLink, inBoard, "/archive|/unarchive|x", "old a b c x"},
+		"three wait in slow mode":      {inSlowMode, inHall, "x|y|z|secret|<see 3 waiting: slow mode>", "old a b c x y z"},
+		"the end of slow mode":         {inSlowMode, inHall, "x|y|<slow off>|<see y ✓>", "old a b c x y"},
+		"an edit keeps its place":      {inSlowMode, inHall, "secret|y|<up>|<up>|/edit x", "old a b c x y"},
+		"deletion behind a reply":      {inSlowMode, inHall, "x|<up>|/reply y|/delete #3|<deleted>|<quit>", "a b c x"},
+		"reply to a discarded message": {inSlowMode, inHall, "secret|<up>|/reply y|<up>|/delete|<see /reply y>", "old a b c"},
+		"notes on messages": {fastLink, inHall, "<unplug>|/edit x|/delete #3|<see c (changing to: x)>|<see old (deleting…)>|<repair>",
+			"a b x"},
+		"a saved command keeps its room": {fastLink, inBoard,
+			"<unplug>|/ban eve|secret|<quit>|<start>|/join hall|/retry|<see that command is for #board>", "old a b c"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inClientBubble(t, func(t *testing.T) {
+				d := newActionDesk(t, c.pace)
+				d.goTo(c.where)
+				for step := range strings.SplitSeq(c.steps, "|") {
+					d.perform(step)
+				}
+				d.expectTexts(c.where, c.want)
+			})
+		})
+	}
+}
+
+func (d *actionDesk) perform(step string) {
+	switch name, argument, _ := strings.Cut(strings.TrimSuffix(step, ">"), " "); name {
+	case "<quit":
+		d.inject(tcell.KeyCtrlQ, 0, tcell.ModNone)
+		<-d.ended
+	case "<start":
+		d.start()
+	case "<up":
+		d.inject(tcell.KeyUp, 0, tcell.ModShift)
+	case "<unplug":
+		d.link.unplug()
+	case "<repair":
+		d.link.repair()
+	case "<slow":
+		d.set(inHall, comms.FactSlow, "")
+	case "<deleted":
+		d.expectDeletion()
+	case "<see":
+		time.Sleep(time.Second)
+		if !strings.Contains(d.text(), argument) {
+			d.t.Errorf("the screen lacks %q:\n%s", argument, d.text())
+		}
+	default:
+		d.write(step)
+		d.inject(tcell.KeyEnter, 0, tcell.ModNone)
+	}
+}
+
+// expectDeletion checks that "old" disappears from #hall within a simulated second.
+func (w *watchedRooms) expectDeletion() {
+	time.Sleep(time.Second)
+	if w.appliedAt(pendingAction{verb: verbDeleteOld, where: inHall, target: "old"}).IsZero() {
+		w.t.Error("the deletion still waits")
+	}
+}
+
+// expectTexts checks the user's messages after the first, once the simulated clock has let all of them pass.
+func (w *watchedRooms) expectTexts(where place, want string) {
+	time.Sleep(4 * slowModePause)
+	if got := strings.Join(w.current(where).order[1:], " "); got != want {
+		w.t.Errorf("%s has %q, want %q", where, got, want)
+	}
+	if w.hasRead("bob", pendingAction{where: where, text: "secret"}) {
+		w.t.Error("bob has received the secret")
+	}
+}
+
+func TestPendingActionsInLineMode(t *testing.T) {
+	inClientBubble(t, func(t *testing.T) {
+		d := newActionDesk(t, inSlowMode)
+		login := client.Options{Routers: []string{d.router}, User: randomUserName, Key: d.key, Dial: d.link.connect}
+		session, err := client.Connect(t.Context(), login)
+		d.must(err)
+		term := &lineTerminal{entered: make(chan string, 100)}
+		defer close(term.entered)
+		ctx, interrupt := context.WithCancel(t.Context())
+		go func() {
+			defer session.Close()
+			plain.Run(ctx, plain.Options{Session: session, Room: "hall", Backlog: 20, In: term, Out: term}) //nolint:errcheck // interrupted
+		}()
+		time.Sleep(time.Second)
+		for _, line := range []string{"secret", "/edit x", "secret", "/delete", "y", fmt.Sprint("/delete #", d.first[inHall]+1)} {
+			term.entered <- line
+		}
+		d.expectDeletion()
+		interrupt()
+		d.expectTexts(inHall, "a b c x y")
+		term.mu.Lock()
+		defer term.mu.Unlock()
+		if output := term.output.String(); !strings.Contains(output, "waits, because slow mode") {
+			t.Errorf("the output does not name slow mode:\n%s", output)
+		}
+	})
+}

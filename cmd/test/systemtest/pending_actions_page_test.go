@@ -1,0 +1,197 @@
+package systemtest
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"positivity-exchange/client"
+	"positivity-exchange/client/access"
+	"positivity-exchange/comms"
+	"positivity-exchange/resources/testkit/testlevel"
+)
+
+// This file plays pending actions in two tabs, which share their outbox but not their sessions.
+
+// twoTabs is the user's browser in the watched rooms.
+type twoTabs struct {
+	*watchedRooms
+	linkedWebCluster
+	tabs      [2]*tab
+	roomCount int
+}
+
+const pageOutboxIsEmpty = `!Object.keys(localStorage).some(key => key.startsWith('px.out.') && !JSON.parse(localStorage[key]).failure)`
+
+func openTwoTabs(t *testing.T) *twoTabs {
+	c, b := startLinkedWebCluster(t), startChromium(t).newBrowser()
+	d := &twoTabs{watchedRooms: newWatchedRooms(t, c.router, c.link.dial), linkedWebCluster: c}
+	code, err := d.sessions[randomUserName].NewDeviceCode(t.Context())
+	d.must(err)
+	d.tabs[0] = b.open(access.DeviceLink(c.url, randomUserName, code))
+	d.tabs[0].click("#login-button", "")
+	d.tabs[0].see("#rooms a", "general")
+	d.tabs[1] = b.open(c.url)
+	d.tabs[1].see("#rooms a", "general")
+	return d
+}
+
+// openNew opens a fresh room in both tabs. With slow mode, the user's next message has to wait.
+func (d *twoTabs) openNew(where place, hasSlowMode bool) {
+	d.roomCount++
+	title := fmt.Sprint("room", d.roomCount)
+	if where == inBoard {
+		d.create(where, comms.NewPrivateRoom(title))
+	} else {
+		d.create(where, title)
+	}
+	if hasSlowMode {
+		d.set(where, comms.FactSlow, "3600")
+		d.must(d.sessions[randomUserName].Delete(d.t.Context(), title, d.post(randomUserName, where, "starts the pause")))
+	}
+	d.post("bob", where, "ready in "+title)
+	for _, p := range d.tabs {
+		p.eval(fmt.Sprintf("location.hash = %q", d.rooms[where]))
+		p.see("#rows", "ready in "+title)
+	}
+}
+
+// enter enters a line in a tab, and waits until the other tab has the same storage.
+func (d *twoTabs) enter(in int, line string) {
+	p := d.tabs[in]
+	p.eval("$('#input').focus()")
+	p.typeText(line)
+	p.press("Enter", 0)
+	d.tabs[1-in].await("localStorage.entered === '" + p.eval("localStorage.entered = Math.random()") + "'")
+}
+
+func (d *twoTabs) unplug() {
+	d.link.unplug()
+	for _, p := range d.tabs {
+		p.await(pageIsOffline)
+	}
+}
+
+func (d *twoTabs) repair() {
+	d.link.repair()
+	for _, p := range d.tabs {
+		p.eval("dispatchEvent(new Event('online'))")
+		p.await("!" + pageIsOffline)
+	}
+}
+
+func (d *twoTabs) awaitTexts(want string) {
+	d.t.Helper()
+	d.await(want, func() bool { return strings.Join(d.current(inHall).order[1:], " ") == want })
+}
+
+// Each tab enters one action of a pair. Actions in different rooms cannot affect each other.
+func TestLongWebPairsOfPendingActions(t *testing.T) {
+	testlevel.Long(t)
+	t.Parallel()
+	d := openTwoTabs(t)
+	for _, actions := range actionSequences(2) {
+		if actions[0].where != actions[1].where {
+			continue
+		}
+		d.playPair(actions, false)
+		if actions[0].where == inHall && actions[0].verb == verbSay {
+			d.playPair(actions, true)
+		}
+	}
+}
+
+// playPair plays two actions in slow mode, or else offline.
+func (d *twoTabs) playPair(actions []pendingAction, hasSlowMode bool) {
+	where := actions[0].where
+	d.openNew(where, hasSlowMode)
+	if !hasSlowMode {
+		d.unplug()
+	}
+	for i, a := range actions {
+		d.enter(i, a.lineFor(d.first[where]))
+	}
+	if hasSlowMode {
+		d.tabs[1].await(`!Object.values(localStorage).some(value => value.includes('"command":true') && !value.includes('"failure":"'))`)
+		d.set(where, comms.FactSlow, "")
+	}
+	d.repair()
+	for _, p := range d.tabs {
+		p.await(pageOutboxIsEmpty)
+	}
+	got, want := d.current(where), roomAfter(actions, where)
+	if hasSlowMode && actions[1].verb == verbSay { // Two sessions have no common order.
+		slices.Sort(got.order[len(got.order)-2:])
+	}
+	if got.String() != want.String() {
+		d.t.Errorf("%v, slow mode %t: got %v, want %v, with %s", actions, hasSlowMode, got, want, d.tabs[1].eval("$('#outbox').innerText"))
+	}
+	d.checkSecrecy(actions, func(pendingAction) bool { return true })
+}
+
+func TestLongWebWaitingMessagesCanBeChanged(t *testing.T) {
+	testlevel.Long(t)
+	t.Parallel()
+	d := openTwoTabs(t)
+	p := d.tabs[0]
+	d.openNew(inHall, true)
+	p.do("Page.bringToFront", nil)
+	p.eval("window.confirm = () => true")
+	d.enter(0, "secret")
+	p.see("#status", "slow mode")
+	p.click("#outbox [data-do=edit]", "")
+	p.eval("$('#input').select()")
+	d.enter(0, "x")
+	p.await("$('#outbox .text span').textContent === 'x'")
+
+	d.enter(0, "/poll")
+	p.await("document.activeElement.matches('dialog input')")
+	p.eval("$('dialog form input[required]').value = 'Tea?'; $('dialog textarea').value = 'yes\\nno'")
+	p.click("dialog button", "Post poll")
+	p.typeText("y")
+	p.press("Enter", 0)
+	p.click("#outbox article:nth-child(2) [data-do=delete]", "")
+	p.await("$$('#outbox article').length === 2")
+
+	d.unplug()
+	p.attachFile("wrong.txt", []byte("secret"))
+	d.enter(0, "secret")
+	d.enter(0, "/delete")
+	d.enter(0, "/delete #3")
+	p.await("$('#rows [data-change]')?.innerText === 'old'")
+	d.tabs[1].close()
+	d.tabs[1] = p
+	d.repair()
+	d.awaitTexts("a b c")
+
+	p.close()
+	d.set(inHall, comms.FactSlow, "")
+	d.awaitTexts("a b c x y")
+	if d.hasRead("bob", pendingAction{where: inHall, text: "secret"}) {
+		t.Error("bob has received the secret")
+	}
+}
+
+// The page knows bob, but not bo.
+func TestLongWebEnterKeepsAnUnlistedName(t *testing.T) {
+	testlevel.Long(t)
+	t.Parallel()
+	d := openTwoTabs(t)
+	d.register(client.Options{Routers: []string{d.router}, User: "bo", Key: newKey(t)})
+	d.openNew(inHall, false)
+	d.post("bo", inHall)
+	p := d.tabs[0]
+	p.see("#header", "3")
+	d.link.hold()
+	for _, line := range []string{"@bo", "x", "y @bo"} {
+		d.enter(0, line)
+	}
+	p.typeText("z")
+	d.link.repair()
+	p.await("$('#input').value === 'z'")
+	d.awaitTexts("old a b c @bo x y @bo")
+	if got := len(d.current(inHall).order); got != 8 {
+		t.Errorf("the user has %d messages, want 8", got)
+	}
+}
