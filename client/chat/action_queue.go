@@ -24,8 +24,6 @@ const (
 
 	// FinishTimeout limits how long quitting waits for the user's last actions.
 	FinishTimeout = 5 * time.Second
-
-	stepInterval = 100 * time.Millisecond
 )
 
 var (
@@ -106,11 +104,20 @@ func (q *Queue) Step() {
 	}
 	if len(q.jobs) > 0 && !q.hasTimer {
 		q.hasTimer = true
-		q.effects.After(stepInterval, func() {
+		q.effects.After(q.stepInterval(), func() {
 			q.hasTimer = false
 			q.Step()
 		})
 	}
+}
+
+// stepInterval is short only while a brief wait may end. Each step also redraws the screen.
+func (q *Queue) stepInterval() time.Duration {
+	isRecent := func(a *state.Action) bool { return a.Connected < state.BriefWait && q.st.IsReachable(a.Room) }
+	if slices.ContainsFunc(q.st.Actions, isRecent) {
+		return 100 * time.Millisecond
+	}
+	return 400 * time.Millisecond
 }
 
 func (q *Queue) stepAction(s *client.Session, a *state.Action, job *Job) {
@@ -218,7 +225,7 @@ func (q *Queue) submit(s *client.Session, room string) {
 		if r.Slow.IsPaused || !q.st.MayTransmit(room, l.ID) {
 			return
 		}
-		q.post(s, room, l, r.Slow.Every != 0 && l.Kind == comms.KindMessage)
+		q.post(s, room, l, r.Slow.Every != 0 && l.IsLocal && l.Kind == comms.KindMessage)
 	}
 }
 

@@ -173,3 +173,16 @@ func (noViews) Help(string)      {}
 func (noViews) List(string)      {}
 func (noViews) Copy(string) bool { return true }
 func (noViews) Quit()            {}
+
+func TestDeleteCancelsARunningUpload(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		_, a, _ := newAccountFrontEnd(t)
+		a.typed("/join go\none\n")
+		a.runFor(time.Second)
+		a.SetView(View{Room: "go", Messages: []uint64{1}})
+		a.typed("/upload missing.txt\n/delete\n")
+		if got := a.st.Save().NotSent; len(got) > 0 || a.st.Notice != "the upload is cancelled" {
+			t.Errorf("%v is unfinished, and the notice is %q, want only a cancelled upload", got, a.st.Notice)
+		}
+	})
+}

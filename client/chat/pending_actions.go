@@ -84,8 +84,12 @@ func (c *Controller) resumeChanges(room string) {
 // IsFinished reports whether Finish would return at once.
 func (c *Controller) IsFinished() bool {
 	isLookingUp := func(d *state.Destination) bool { return d.IsBusy && !d.AwaitsMessage() && c.CanQuery("") }
-	isBusy := func(r *state.Room) bool { return !c.st.IsSettled(r.Name) }
-	return c.session == nil || !(slices.ContainsFunc(c.st.Rooms, isBusy) || slices.ContainsFunc(c.st.Destinations, isLookingUp))
+	isBusy := func(r *state.Room) bool {
+		awaitsAck := r.HasPending() && r.Joined && r.Slow.Every == 0 && c.st.IsReachable(r.Name)
+		return !c.st.IsSettled(r.Name) || (awaitsAck && !c.opts.Browser) // A page resends its messages.
+	}
+	hasWork := slices.ContainsFunc(c.st.Rooms, isBusy) || slices.ContainsFunc(c.st.Destinations, isLookingUp)
+	return c.session == nil || !hasWork
 }
 
 // Finish takes over from the front end's event loop, and gives the user's last actions up to FinishTimeout.

@@ -47,7 +47,6 @@ func (s State) PauseForSlowMode(room string) State {
 		r.updateWaiting(func(l *Line) {
 			if l.isProbe() {
 				l.Posted = false
-				l.IsLocal = l.IsLocal || !s.Browser // A page's earlier session may still have the message.
 			}
 		})
 	})

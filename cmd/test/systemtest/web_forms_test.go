@@ -131,7 +131,7 @@ func TestLongWebFormsPollsAndCalls(t *testing.T) {
 	await(t, "the stored poll", func() bool { return countPolls() == 1 })
 	ada.eval("void deafSocket.close()")
 	ada.see("#thread-rows .poll", "Sushi")
-	submit()
+	ada.await(pageOutboxIsEmpty)
 	if got := countPolls(); got != 1 {
 		t.Fatalf("got %d polls after the retry, want 1", got)
 	}

@@ -181,14 +181,16 @@ func TestLongWebEditsWaitForEarlierChangesOffline(t *testing.T) {
 	t.Log("the changes of a message that has failed spare older messages, and Up brings the message back")
 	d.link.unplug()
 	p.see("#status", "Offline")
-	p.performAll("at 9|<Enter>|<ArrowUp>| pm|<Enter>|/delete|<Enter>|x") // A draft keeps /delete from returning to the input.
-	p.eval(`{
-		const key = 'px.out.' + $$('.unsent').find(row => row.querySelector('.text span').innerText === 'at 9').id
-		localStorage[key] = JSON.stringify({...JSON.parse(localStorage[key]), failure: 'Not sent.'})
-	}`)
+	p.say("at 9")
+	key := p.eval("'px.out.' + $$('.unsent').find(row => row.innerText.includes('at 9')).id")
+	patch := func(fields string) {
+		p.eval(fmt.Sprintf("localStorage[%[1]q] = JSON.stringify({...JSON.parse(localStorage[%[1]q]), %s})", key, fields))
+	}
+	patch("sentBy: 'several'") // Otherwise the page would take the message back.
+	p.performAll("<ArrowUp>| pm|<Enter>|x")
+	patch("failure: 'Not sent.'")
 	d.link.repair()
 	p.see(".failed", "at 9 pm")
-	p.see(".failed", "/delete")
 	p.see("#rows", "at 7 pm or 8?, sharp")
 	p.performAll("<Backspace>|<ArrowUp>|:30|<Enter>")
 	d.awaitStored("at 9:30", "general")

@@ -240,7 +240,7 @@ func (d *placeDesk) routes() []route {
 func (d *placeDesk) checkRows(routes []route) {
 	known := strings.Fields(`r e Delete Backspace edit delete reply list close results close-search cancel end signout copy
 		copy-link copy-here retry recall discard react emoji pick unpick confirm picture remove-picture notify read
-		read-all missed more expand`)
+		read-all missed more expand run-now`)
 	for _, r := range routes {
 		name, _, _ := strings.Cut(r.name, ":")
 		known = append(known, name)
