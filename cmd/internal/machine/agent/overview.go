@@ -60,7 +60,7 @@ func (a *Agent) streams(ctx context.Context) ([]store.Stream, error) {
 	if s == nil {
 		return nil, errors.New("this machine's embedded NATS server has not started")
 	}
-	return s.Streams(ctx)
+	return s.ConfirmedStreams(ctx)
 }
 
 // overview describes the cluster. The silent machines count as down.

@@ -68,26 +68,9 @@ func (s *Store) Drop(ctx context.Context, stream Stream, store string) error {
 	}
 }
 
-// isComplete asks a store whether its replica has reached stream.Last and stream.Bytes. A leader reports a replica as
-// current once it has the Raft log, even if it still lacks the messages.
+// isComplete asks a store whether its replica has reached stream.Last and stream.Bytes.
 func (s *Store) isComplete(ctx context.Context, stream Stream, store string) (bool, error) {
-	query := server.JszEventOptions{
-		JSzOptions:         server.JSzOptions{Account: roomsAccount, Streams: true},
-		EventFilterOptions: server.EventFilterOptions{Name: store, ExactMatch: true},
-	}
-	var reply struct {
-		server.ApiResponse
-		Data server.JSInfo `json:"data"`
-	}
-	if err := request(ctx, s.system, "$SYS.REQ.SERVER.PING.JSZ", query, &reply); err != nil {
-		return false, fmt.Errorf("cannot ask machine %s for the size of its replica: %w", store, err)
-	}
-	for _, account := range reply.Data.AccountDetails {
-		for _, replica := range account.Streams {
-			if replica.Name == stream.Name {
-				return replica.State.LastSeq >= stream.Last && int64(replica.State.Bytes) >= stream.Bytes, nil
-			}
-		}
-	}
-	return false, nil
+	replicas, err := s.replicasOn(ctx, store)
+	replica, exists := replicas[stream.Name]
+	return exists && replica.LastSeq >= stream.Last && int64(replica.Bytes) >= stream.Bytes, err
 }

@@ -59,7 +59,7 @@ func testSpareReplica(t *testing.T, up ...string) {
 	await := func(what string, done func() bool) {
 		t.Helper()
 		testwait.Until(t, what, func() bool {
-			streams, err := s.Streams(ctx)
+			streams, err := s.ConfirmedStreams(ctx)
 			if err != nil || len(streams) != 1 {
 				return false
 			}

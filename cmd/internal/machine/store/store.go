@@ -116,7 +116,7 @@ func (s *Store) HasCaughtUp(ctx context.Context) bool {
 	if !s.IsCurrent() {
 		return false
 	}
-	streams, err := s.Streams(ctx)
+	streams, err := s.ConfirmedStreams(ctx)
 	return err == nil && !slices.ContainsFunc(streams, func(stream Stream) bool { return stream.waitsFor(s.opts.Self.Name) })
 }
 
