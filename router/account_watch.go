@@ -24,21 +24,25 @@ func (r *Router) watchAccounts(ctx context.Context) {
 		}
 		staleRemain = staleRemain && r.closeConnsWithStaleSecret()
 		if now := r.opts.Names.State(); now != seen {
+			users := r.opts.Names.ConcernedSince(seen)
 			seen = now
-			r.closeUnauthorized()
-			r.announceServerInfo()
+			r.closeUnauthorized(users)
+			r.announceServerInfo(users)
 			r.api.CloseRevokedStreams()
 		}
 	}
 }
 
-// closeUnauthorized closes every connection whose user name and key may no longer log in.
-func (r *Router) closeUnauthorized() {
+// closeUnauthorized closes those of the users' connections whose user name and key may no longer log in.
+func (r *Router) closeUnauthorized(users accounts.Concerned) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for c := range r.conns {
+		var err error
 		c.mu.Lock()
-		err := c.checkLogin(c.user, c.key)
+		if users.Has(c.user) {
+			err = c.checkLogin(c.user, c.key)
+		}
 		helloDone, hasSecret, isLegacy := c.helloDone, c.hasSecret, c.isLegacy
 		c.mu.Unlock()
 		switch {

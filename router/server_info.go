@@ -1,6 +1,9 @@
 package router
 
-import "positivity-exchange/comms"
+import (
+	"positivity-exchange/comms"
+	"positivity-exchange/comms/server/accounts"
+)
 
 // serverInfo returns the server's settings as they apply to this client. The caller holds c.mu.
 func (c *conn) serverInfo() comms.ServerInfo {
@@ -23,13 +26,15 @@ func (c *conn) welcome(welcome comms.Welcome, tag string) {
 	c.reply(welcome, tag)
 }
 
-// announceServerInfo sends the server's settings to the clients for which they have changed.
-func (r *Router) announceServerInfo() {
+// announceServerInfo sends the server's settings to those of the users' clients for which they have changed.
+func (r *Router) announceServerInfo(users accounts.Concerned) {
 	for _, c := range r.connections() {
 		c.mu.Lock()
-		if info := c.serverInfo(); c.announced != nil && info != *c.announced {
-			*c.announced = info
-			c.send(info)
+		if c.announced != nil && users.Has(c.user) {
+			if info := c.serverInfo(); info != *c.announced {
+				*c.announced = info
+				c.send(info)
+			}
 		}
 		c.mu.Unlock()
 	}

@@ -5,18 +5,22 @@ import (
 	"slices"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/server/accounts"
 	"positivity-exchange/comms/server/fanout"
 )
 
 // closeUnauthorizedSessions disconnects the users who may no longer use their names, for example after a name was registered
 // or blocked. It also evicts such users if they are relayed by a router.
-func (s *Server) closeUnauthorizedSessions() {
+func (s *Server) closeUnauthorizedSessions(users accounts.Concerned) {
 	ended := map[*session]error{}
 	var routers []*session
 	s.open.mu.Lock()
 	for sess := range s.open.sessions {
 		switch sess.role {
 		case comms.AsClient:
+			if !users.Has(sess.actor.User) {
+				continue
+			}
 			if err := sess.actor.checkLogin(); err != nil {
 				ended[sess] = err
 			}
@@ -31,20 +35,24 @@ func (s *Server) closeUnauthorizedSessions() {
 		sess.out.Close(comms.AppendEvent(nil, comms.Goodbye{Reason: refused.Code}), goodbyeGrace)
 	}
 	for _, sess := range routers {
-		sess.evictUnauthorized()
+		sess.evictUnauthorized(users)
 	}
 }
 
 // notifyAccountChanges updates the open rooms after accounts have changed. It tells subscribers which guest names
 // have been registered, and tells each user's clients whether push notifications are enabled. It also deletes the
 // saved client state of unregistered accounts, evicts external users from public rooms, and announces new audiences.
-func (s *Server) notifyAccountChanges() {
+func (s *Server) notifyAccountChanges(users accounts.Concerned) {
 	for _, p := range s.open.allPartitions() {
 		p.mu.Lock()
 		var rings []*fanout.Ring
 		for name, r := range p.rooms {
 			if comms.IsPersonal(name) {
-				r.SetPushEnabled(s.hasPush(comms.RoomPeople(name)[0]))
+				user := comms.RoomPeople(name)[0]
+				if !users.Has(user) {
+					continue
+				}
+				r.SetPushEnabled(s.hasPush(user))
 				r.DeleteStaleClientState(s.opts.Accounts)
 				p.scheduleRoom(r)
 			}
@@ -68,7 +76,7 @@ func (s *Server) notifyAccountChanges() {
 }
 
 // evictUnauthorized evicts this router's relayed clients that may no longer use their names.
-func (s *session) evictUnauthorized() {
+func (s *session) evictUnauthorized(users accounts.Concerned) {
 	s.mu.Lock()
 	joined := maps.Clone(s.joined)
 	s.mu.Unlock()
@@ -76,7 +84,8 @@ func (s *session) evictUnauthorized() {
 		p.mu.Lock()
 		if r := p.rooms[name]; r != nil {
 			for person := range r.People() {
-				if a := actorOf(person); a.session == s && a != &s.actor && a.checkLogin() != nil {
+				a := actorOf(person)
+				if a.session == s && a != &s.actor && users.Has(a.User) && a.checkLogin() != nil {
 					r.evict(a)
 				}
 			}

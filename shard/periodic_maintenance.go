@@ -51,9 +51,10 @@ func (s *Server) maintainLoop(ctx context.Context) {
 		case <-tick.C:
 		}
 		if now := s.opts.Accounts.State(); now != namesSeen {
+			users := s.opts.Accounts.ConcernedSince(namesSeen)
 			namesSeen = now
-			s.closeUnauthorizedSessions()
-			s.notifyAccountChanges()
+			s.closeUnauthorizedSessions(users)
+			s.notifyAccountChanges(users)
 			for _, user := range s.opts.Accounts.AdvanceSignOnStages(signOnStages) {
 				s.wg.Go(func() { s.remindOfSignOn(user) })
 			}

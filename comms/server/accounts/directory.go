@@ -26,6 +26,7 @@ type Directory struct {
 
 	mu      contain.RWMutex
 	loading bool // the directory is not loaded yet, so every name is rejected
+	changes changeLog
 	contents
 }
 
@@ -101,25 +102,13 @@ func (d *Directory) LastApplied() comms.Position {
 	return d.applied
 }
 
-// State is a comparable version of the directory. If two States differ, accounts may have changed or expired
-// between them.
-type State struct {
-	enabled  bool
-	applied  comms.Position
-	deadline int64
-}
-
-// State returns the directory's current version.
-func (d *Directory) State() State {
-	return State{d.Enabled(), d.LastApplied(), d.nextDeadline(time.Now())}
-}
-
 // Replace takes over the contents of another directory, which must not be used elsewhere. It is for reloading Room
 // after storage has lost records that were already applied.
 func (d *Directory) Replace(by *Directory) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.contents = by.contents
+	d.changes.add("")
 	d.hasBots.Store(by.hasBots.Load())
 	d.hasExternals.Store(by.hasExternals.Load())
 	d.deadline.Store(0)
@@ -138,9 +127,15 @@ func (d *Directory) ApplyDated(at comms.Position, storedAt int64, fact comms.Fac
 		return
 	}
 	d.applied = at
+	namesBefore := len(d.byFoldedName)
 	if ok {
 		d.applyFact(fact, storedAt)
 	}
+	registered := ""
+	if len(d.byFoldedName) > namesBefore && d.claimed(fact.Key) {
+		registered = fact.Key
+	}
+	d.changes.add(registered)
 }
 
 // applyFact stores an account entry, invitation or cluster-wide setting. The caller holds d.mu.

@@ -101,6 +101,7 @@ func TestReplaceTakesEveryField(t *testing.T) {
 		}
 	}
 	d.Replace(other)
+	d.changes = other.changes // They count the changes of one directory.
 	if !reflect.DeepEqual(d, other) {
 		t.Errorf("got %+v, want %+v", d, other)
 	}
