@@ -13,7 +13,7 @@ type Room struct {
 	Title       string `json:"title,omitempty"`    // see FactTitle
 	Archived    bool   `json:"archived,omitempty"` // see FactArchived
 
-	// These fields require ListRooms.Usage, and may be a minute old.
+	// These fields require ListRooms.Usage, and may be a few minutes old.
 	Active int64 `json:"active,omitempty"` // the time of the newest record, in Unix milliseconds
 	Size   int   `json:"size,omitempty"`   // the number of members; only on a private server
 }

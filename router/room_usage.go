@@ -19,6 +19,8 @@ const (
 	usageLifetime = time.Minute
 	// usageRestFactor extends the lifetime after a long scan, so that scans take only a small part of the time.
 	usageRestFactor = 10
+	// usageGrace is how long an expired result is still served while the next scan runs.
+	usageGrace = 5 * time.Minute
 	// usageRetryDelay is the lifetime of a failure.
 	usageRetryDelay = 5 * time.Second
 	// usageWait is how long a request waits for the scan. It delays the connection's later commands, such as a relayed
@@ -34,8 +36,9 @@ var (
 
 // usageCache holds the newest scan.
 type usageCache struct {
-	mu   sync.Mutex
-	scan *usageScan // nil before the first
+	mu       sync.Mutex
+	scan     *usageScan // nil before the first
+	previous *usageScan // the newest successful scan before it, or nil
 }
 
 // usageScan is one scan. Its other fields are set once done is closed.
@@ -64,17 +67,24 @@ func (r *Router) roomUsage() (usageScan, error) {
 	r.usage.mu.Lock()
 	scan := r.usage.scan
 	if scan == nil || scan.hasExpired() {
+		if scan != nil && scan.err == nil {
+			r.usage.previous = scan
+		}
 		scan = &usageScan{done: make(chan struct{})}
 		r.usage.scan = scan
 		r.wg.Go(func() { r.runUsageScan(r.ctx, scan) })
 	}
+	previous := r.usage.previous
 	r.usage.mu.Unlock()
 	select {
 	case <-scan.done:
 		return *scan, scan.err
 	case <-time.After(usageWait):
-		return usageScan{}, errUsagePending
 	}
+	if previous != nil && time.Since(previous.expires) < usageGrace {
+		return *previous, nil
+	}
+	return usageScan{}, errUsagePending
 }
 
 func (r *Router) runUsageScan(ctx context.Context, scan *usageScan) {

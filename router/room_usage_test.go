@@ -34,9 +34,10 @@ func TestRoomUsageIsScannedOnceAMinute(t *testing.T) {
 			{want: errUsagePending, scans: 1},
 			{after: time.Second, scans: 1},
 			{after: 58 * time.Second, scans: 1},
-			{after: 3 * time.Second, want: errUsagePending, scans: 2},
+			{after: 3 * time.Second, scans: 2},
 			{after: time.Second, want: errUsageUnreadable, scans: 2},
-			{after: usageRetryDelay, want: errUsagePending, scans: 3},
+			{after: usageRetryDelay, scans: 3},
+			{after: time.Second + usageLifetime + usageGrace, want: errUsagePending, scans: 4},
 		} {
 			time.Sleep(step.after)
 			if _, err := r.roomUsage(); !errors.Is(err, step.want) || scans.Load() != step.scans {
