@@ -62,7 +62,7 @@ type matches struct {
 	isDebouncing bool               // the first request waits for searchDebounce
 	isAmbiguous  bool               // the from: filter names several users
 	since        int64              // current limit on how far back to search, in Unix milliseconds; 0: no limit
-	cancel       context.CancelFunc // cancels the pending request; nil if there is none
+	cancel       context.CancelFunc // cancels the pending requests; nil if there are none
 	delay        time.Duration      // wait before the next request
 	timedOut     TimedOutShards
 	outdated     state.Names // the rooms whose threads have changed since they were listed

@@ -9,7 +9,7 @@ import (
 	"positivity-exchange/client/textio"
 )
 
-// This file fetches search results: first from loaded records, then from the shards. Requests are sent one at a time,
+// This file fetches search results: first from loaded records, then from the shards. Requests are sent in rounds,
 // because a shard allows only one search per user at once. Each covers all rooms of its shard.
 
 // findMore fetches older matches until there are enough for two screens: first from loaded records, then from the
@@ -44,7 +44,7 @@ func (s *Search) findLoaded(timeout time.Duration) (more bool) {
 	return false
 }
 
-// requestMatches requests older matches from a room's shard, in all the rooms that it serves.
+// requestMatches requests older matches from a room's shard and a few others, in all the rooms that they serve.
 func (s *Search) requestMatches(part *state.SearchPart) {
 	session, m, timeout, shard := s.core.session, s.matches, RequestTimeout, ShardOf(*s.core.st, part.Room)
 	failed := m.timedOut[shard]
@@ -61,28 +61,36 @@ func (s *Search) requestMatches(part *state.SearchPart) {
 	}
 	ctx, stop := context.WithTimeout(s.core.effects.Ctx, timeout)
 	m.cancel = stop
-	asked, question, rest := *s.core.st, m.Request(part, SearchPage, m.since), m.delay
-	s.core.effects.Start(func(context.Context) func() {
-		select {
-		case <-time.After(rest):
-		case <-ctx.Done():
-		}
-		began := time.Now()
-		page, err := session.Search(ctx, question)
-		took := time.Since(began)
-		stop()
-		return func() {
-			m.cancel, m.delay = nil, m.PauseAfter(took)
-			if err != nil {
-				m.timedOut.RecordFailure(m.Search, part.Room, shard, err)
-			} else if s.matches == m {
-				s.keepingSelection(func() { m.Take(part, s.core.st.PageUpToDate(asked, part.Room, page)) })
+	asked, rest := *s.core.st, m.delay
+	round := NewSearchRound(asked, m.Search, part, m.since, m.timedOut)
+	pending := len(round.Parts)
+	for _, part := range round.Parts {
+		question := m.Request(part, SearchPage, m.since)
+		s.core.effects.Start(func(context.Context) func() {
+			select {
+			case <-time.After(rest):
+			case <-ctx.Done():
 			}
-			if s.isListing(m) {
-				s.findMore()
+			began := time.Now()
+			page, err := session.Search(ctx, question)
+			took := time.Since(began)
+			return func() {
+				pending--
+				if pending == 0 {
+					stop()
+					m.cancel, m.delay = nil, m.PauseAfter(took)
+				}
+				if err != nil {
+					m.timedOut.RecordFailure(m.Search, part.Room, ShardOf(asked, part.Room), err)
+				} else if s.matches == m {
+					s.keepingSelection(func() { round.Take(part, s.core.st.PageUpToDate(asked, part.Room, page)) })
+				}
+				if s.isListing(m) {
+					s.findMore()
+				}
 			}
-		}
-	})
+		})
+	}
 }
 
 // Retry retries the search in a room where it failed, or in all such rooms if room is empty.
@@ -108,13 +116,15 @@ const (
 // remaining rooms of those shards, so that it does not wait for one timeout per room.
 type TimedOutShards map[string]string
 
-// ShardOf returns the name of the shard that serves a room, "" if it is not known.
 // The rooms that the user has not joined count as one shard, because there may be too many to wait for each.
+const shardOfUnjoinedRooms = "(not joined)"
+
+// ShardOf returns the name of the shard that serves a room, "" if it is not known.
 func ShardOf(st state.State, room string) string {
 	if r := st.Room(room); r != nil && r.Place > 0 {
 		return r.Link.Shard
 	}
-	return "(not joined)"
+	return shardOfUnjoinedRooms
 }
 
 // RecordFailure marks a room as failed in search, and remembers its shard if the request timed out.

@@ -8,6 +8,7 @@ import (
 	"math"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"positivity-exchange/client/chat"
@@ -17,6 +18,7 @@ import (
 	"positivity-exchange/client/textio"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/wordsearch"
+	"positivity-exchange/resources/contain"
 )
 
 // searchStep is how long an interactive search of one room runs before it prints what it has found. The user cannot
@@ -186,15 +188,33 @@ func (p *lineClient) continueSearch() {
 				ctx, stop = context.WithTimeout(p.effects.Ctx, timeout)
 				defer stop()
 			}
-			page, err := p.Session.Search(ctx, s.Request(part, chat.SearchPage, since))
-			if err != nil {
-				silent.RecordFailure(s.Search, part.Room, shard, err)
-			} else {
-				s.Take(part, page)
-			}
+			p.searchRound(ctx, part, since, silent)
 		}
 		return func() { p.withZone(p.printMatches) }
 	})
+}
+
+// searchRound asks the shard of first and a few others, and waits for all responses.
+func (p *lineClient) searchRound(ctx context.Context, first *state.SearchPart, since int64, silent chat.TimedOutShards) {
+	s := &p.search
+	round := chat.NewSearchRound(s.initialState, s.Search, first, since, silent)
+	pages, failures := make([]comms.SearchPage, len(round.Parts)), make([]error, len(round.Parts))
+	var requests sync.WaitGroup
+	for i, part := range round.Parts {
+		question := s.Request(part, chat.SearchPage, since)
+		requests.Go(func() {
+			defer contain.Guard(ctx)
+			pages[i], failures[i] = p.Session.Search(ctx, question)
+		})
+	}
+	requests.Wait()
+	for i, part := range round.Parts {
+		if failures[i] != nil {
+			silent.RecordFailure(s.Search, part.Room, chat.ShardOf(s.initialState, part.Room), failures[i])
+		} else {
+			round.Take(part, pages[i])
+		}
+	}
 }
 
 // printMatches prints the next page of matches.

@@ -69,7 +69,7 @@ func (p *SearchPart) Request(limit int, since int64) comms.SearchRoom {
 // later, so the client does not need to know which shard serves a room.
 func (s *Search) Request(part *SearchPart, limit int, since int64) comms.SearchRoom {
 	var cursors []comms.SearchCursor
-	for _, other := range s.companions(part) {
+	for _, other := range s.Companions(part) {
 		if other.Back >= since {
 			cursors = append(cursors, comms.SearchCursor{Room: other.Room, Before: other.From})
 		}
@@ -79,8 +79,8 @@ func (s *Search) Request(part *SearchPart, limit int, since int64) comms.SearchR
 	return q
 }
 
-// companions returns the open parts that search other rooms for the same text as part.
-func (s *Search) companions(part *SearchPart) (others []*SearchPart) {
+// Companions returns the open parts that search other rooms for the same text as part.
+func (s *Search) Companions(part *SearchPart) (others []*SearchPart) {
 	for _, other := range s.parts {
 		if other.isOpen() && other.request == part.request && other.Room != part.Room {
 			others = append(others, other)
@@ -151,7 +151,7 @@ func (s *Search) Take(part *SearchPart, page comms.SearchPage) {
 	for _, also := range page.Also {
 		pages[also.Room] = also
 	}
-	for _, other := range s.companions(part) {
+	for _, other := range s.Companions(part) {
 		if also, searched := pages[other.Room]; searched {
 			s.takePage(other, also)
 		}
