@@ -37,7 +37,7 @@ type conn struct {
 	canPark   bool       // the OS can signal incoming data, so an idle connection needs no goroutine
 	idleEntry idle.Entry // entry in idleWatcher while the connection has no reader
 
-	remoteAddr   net.Addr // the TCP peer, which may be a gateway; after comms.Forward, the user
+	remoteAddr   net.Addr // whose limits count the connection: the TCP peer, the user after comms.Forward, or nil
 	userAddr     net.Addr // the user's address; differs from the remote address behind a gateway
 	session      string   // id in the greeting, which clients sign to log in
 	binding      []byte   // TLS channel binding, which clients sign with the session ID

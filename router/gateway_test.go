@@ -2,11 +2,13 @@ package router
 
 import (
 	"crypto/ed25519"
+	"net"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/server/limits"
 )
 
 // TestGatewayVouchesForUsers checks that a gateway with the cluster secret can list an account's keys and vouch for
@@ -67,6 +69,26 @@ func TestGatewayVouchesForUsers(t *testing.T) {
 		for _, logins := range r.logins.list(comms.ListArrivals{Limit: 9}) {
 			if logins.From == "192.0.2.8" {
 				t.Errorf("the router trusted eve's forged address: %+v", logins)
+			}
+		}
+	})
+}
+
+func TestOnlyGatewaysAreExemptFromTheLimitOfTheirAddress(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r, stop := newPipeRouter()
+		defer stop()
+		host := limits.Address("192.0.2.1")
+		for r.limiter.Move(nil, host, r.preLogin) == nil {
+		}
+		for i, signer := range []comms.Keys{r.opts.Keys, comms.NewKeys([]byte("other"))} {
+			ours, theirs := net.Pipe()
+			defer ours.Close()
+			r.wg.Go(func() { r.serve(lentConn{theirs, host, func() { theirs.Close() }}, false) })
+			conn, session := readGreeting(t, ours)
+			roundTrip(t, conn, signer.Vouch(comms.Hello{Version: comms.Version, User: "ada", From: "192.0.2.7"}, session, nil))
+			if isFreed, want := r.limiter.Move(nil, host, r.preLogin) == nil, i == 0; isFreed != want {
+				t.Errorf("signer %d: the address has room for another connection: got %t, want %t", i, isFreed, want)
 			}
 		}
 	})

@@ -241,10 +241,16 @@ func (c *conn) verifyHelloSignature(h comms.Hello) error {
 	return err
 }
 
-// recordAddress records the user's address as reported by a gateway. The hello must have been verified.
+// recordAddress records the user's address as reported by a gateway, and exempts the connection from the limits of the
+// gateway's address. The hello must have been verified.
 func (c *conn) recordAddress(h comms.Hello) {
-	if h.From != "" {
-		c.userAddr = limits.Address(h.From)
+	if h.From == "" {
+		return
+	}
+	c.userAddr = limits.Address(h.From)
+	if !c.isRelay {
+		c.router.limiter.Exempt(c.remoteAddr)
+		c.remoteAddr = nil
 	}
 }
 

@@ -65,3 +65,37 @@ func TestFullShardRejectsClientsButAcceptsNodes(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyGatewaysAreExemptFromTheLimitOfTheirAddress(t *testing.T) {
+	limiter, host := limits.NewConnLimiter(0), limits.Address("127.0.0.1")
+	limiter.SetExempt(nil)
+	server := serverOn(t, memlog.NewStore().Open(), func(s *Server) { s.connLimiter = limiter })
+	for limiter.Move(nil, host, server.preLogin) == nil {
+	}
+	limiter.Exempt(host) // One connection is left.
+	isWelcome := func(from string) bool {
+		nc, err := tlsconn.Dial(t.Context(), server.opts.Listener.Addr().String(), nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { nc.Close() })
+		hello := comms.Hello{Version: comms.Version, User: "ada", Ticket: keys.IssueClient("ada", time.Now()).Ticket, From: from}
+		if from != "" {
+			hello = keys.Vouch(hello, "", nil)
+		}
+		conn := comms.NewClientConn(nc)
+		conn.SetIdle(time.Minute)
+		conn.WriteCommand(hello) //nolint:errcheck // a rejected connection may be closed already
+		response, _ := conn.ReadEvent()
+		_, is := response.(comms.Welcome)
+		return is
+	}
+	for i, step := range []struct {
+		from string
+		want bool
+	}{{"192.0.2.7", true}, {"192.0.2.7", true}, {"192.0.2.8", true}, {"", true}, {"", false}} {
+		if got := isWelcome(step.from); got != step.want {
+			t.Errorf("connection %d, for %q: accepted %t, want %t", i, step.from, got, step.want)
+		}
+	}
+}

@@ -37,7 +37,7 @@ func (req request) hello(c comms.Command) (reason string) {
 	default:
 		err = s.server.opts.Keys.Check(h.Ticket, issuedTo, h.User, time.Now())
 		if err == nil && h.From != "" { // A gateway supplies the user's address.
-			s.remoteAddr, err = limits.Address(h.From), s.server.opts.Keys.CheckVisit(h)
+			err = s.acceptGateway(h)
 		}
 	}
 	if err == nil && role == comms.AsClient && s.server.connLimiter.Full() {
@@ -64,6 +64,19 @@ func (req request) hello(c comms.Command) (reason string) {
 	}
 	req.reply(w)
 	return ""
+}
+
+// acceptGateway verifies a gateway's signature. The user's address then replaces the gateway's, whose limits would
+// otherwise apply to all its users together.
+func (s *session) acceptGateway(h comms.Hello) error {
+	if err := s.server.opts.Keys.CheckVisit(h); err != nil {
+		return err
+	}
+	if !s.isUncounted.Swap(true) {
+		s.server.connLimiter.Exempt(s.remoteAddr)
+	}
+	s.remoteAddr = limits.Address(h.From)
+	return nil
 }
 
 // authenticate sets the session's user, role and key. It rejects a client that uses another user's name. It holds

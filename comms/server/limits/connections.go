@@ -165,6 +165,14 @@ func (p *ConnLimiter) Move(from, to net.Addr, l *PreLogin) *comms.Error {
 	return nil
 }
 
+// Exempt stops counting an accepted connection toward its address, once it has authenticated as a gateway's. A gateway
+// limits its users itself. The caller must then pass nil to Free.
+func (p *ConnLimiter) Exempt(from net.Addr) {
+	if addr := p.CountedAddr(from); addr.IsValid() {
+		p.addresses.refundConnection(addr)
+	}
+}
+
 // Free releases the slot of a closed connection whose remote address was from.
 func (p *ConnLimiter) Free(from net.Addr) {
 	if addr := p.CountedAddr(from); addr.IsValid() {

@@ -172,6 +172,14 @@ func (a *addressLimiter) disconnect(addr netip.Addr) {
 	a.byAddr[addr].open--
 }
 
+// refundConnection reverses admitConnection.
+func (a *addressLimiter) refundConnection(addr netip.Addr) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.byAddr[addr].open--
+	a.byAddr[addr].connected.Return(&connectRate)
+}
+
 // prune removes addresses that have no connections and whose rate limits have fully recovered.
 func (a *addressLimiter) prune(now time.Time) {
 	a.nextPrune = now.Add(pruneInterval)
