@@ -23,10 +23,7 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// Writing years of history takes minutes, so the age scenario needs clusters that outlive a run, unlike the other targets.
-
-// hostFlushTime allows the host of a virtual machine to write what the guest has already synced.
-const hostFlushTime = 40 * time.Second
+// Writing years of history takes minutes, so the age and grow scenarios need clusters that outlive a run, unlike the other targets.
 
 // storage is where an agedCluster keeps its rooms.
 type storage string
@@ -121,6 +118,16 @@ func (c *agedCluster) stop() {
 		})
 	}
 	stopping.Wait()
+	c.servers = nil
+}
+
+// kill ends a cluster whose data is not needed any more. A clean shutdown would hand rooms to servers that stop too.
+func (c *agedCluster) kill() {
+	for _, p := range c.servers {
+		if p != nil {
+			p.Kill()
+		}
+	}
 	c.servers = nil
 }
 
@@ -221,9 +228,5 @@ func (c *agedCluster) restore(ctx context.Context, cache string, messages int) e
 	if out, err := exec.CommandContext(ctx, "cp", "-a", cached, c.dir).CombinedOutput(); err != nil { // os.CopyFS changes permissions
 		return fmt.Errorf("copy %s: %w: %s", cached, err, out)
 	}
-	// The servers' own syncs must not wait for the copy.
-	if err := exec.CommandContext(ctx, "sync").Run(); err != nil {
-		return err
-	}
-	return ctxtime.Sleep(ctx, hostFlushTime)
+	return exec.CommandContext(ctx, "sync").Run() // The servers' own syncs must not wait for the copy.
 }

@@ -79,6 +79,17 @@ func (f *metrics) add(name string, value float64) {
 	(*f)[i].values = append((*f)[i].values, value)
 }
 
+// median returns the median of a metric's values, or 0 if it has none.
+func (f *metrics) median(name string) float64 {
+	for _, x := range *f {
+		if x.name == name {
+			_, middle, _ := minMedianMax(slices.Clone(x.values))
+			return middle
+		}
+	}
+	return 0
+}
+
 func (f *metrics) print() {
 	for _, x := range *f {
 		low, middle, high := minMedianMax(slices.Clone(x.values))

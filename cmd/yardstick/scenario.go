@@ -36,6 +36,7 @@ func scenarios() []scenario {
 			&cli.StringFlag{Name: "against", Usage: "also measure the px binary in `FILE`, for comparison"},
 		}, searchCompany},
 		{"age", "time, CPU time, bytes read and memory of everyday actions and bulk jobs, after years of history", ageFlags(), measureAge},
+		{"grow", "each machine's CPU time, disk, memory and traffic as three machines grow to six and nine, under one load", growFlags(), measureGrowth},
 		{"relay", "3,000 relayed clients compared with 3,000 direct clients: CPU time per message, and memory per user", nil, measureRelayCost},
 		{"silence", "how CPU time per message changes with idle users on the same router, and with users who sync their read positions", []cli.Flag{
 			&cli.BoolFlag{Name: "public", Value: true, Usage: "relay all clients through the router"},

@@ -28,7 +28,9 @@ const (
 	// hour, and NATS drops its caches, which last two minutes.
 	scanTime = 130 * time.Second
 	// erasureTime allows for the idle minute after which a shard erases deleted text.
-	erasureTime    = 80 * time.Second
+	erasureTime = 80 * time.Second
+	// hostFlushTime allows the host of a virtual machine to write what the guest has already synced.
+	hostFlushTime  = 40 * time.Second
 	bystanderRooms = 16
 	bystanderPause = 500 * time.Millisecond
 )
@@ -40,8 +42,12 @@ func ageFlags() []cli.Flag {
 			Name: "storage", Value: cli.NewStringSlice(string(onMachines), string(onSQLite)), Usage: "`NAME` of a storage; may be repeated",
 		},
 		&cli.StringSliceFlag{Name: "step", Usage: "after the start, measure only the step `NAME`; may be repeated"},
-		&cli.StringFlag{Name: "cache", Value: filepath.Join(os.TempDir(), "yardstick-age"), Usage: "keep the generated histories in `DIR`"},
+		historyCacheFlag(),
 	}
+}
+
+func historyCacheFlag() cli.Flag {
+	return &cli.StringFlag{Name: "cache", Value: filepath.Join(os.TempDir(), "yardstick-age"), Usage: "keep the generated histories in `DIR`"}
 }
 
 // measureAge measures each step on each storage and size, and relates the larger histories to the first.
@@ -104,13 +110,13 @@ func (r *ageRun) steps() []ageStep {
 		}
 	}
 	return []ageStep{
-		{"indexing", 1, func(int) error { return r.awaitIndex() }},
+		{"indexing", 1, func(int) error { return awaitIndex(r.ctx, r.user) }},
 		{"scans", 1, wait(scanTime)},
 		{"idle", 1, wait(4 * r.Duration("duration"))},
 		{"ban", quietRooms, func(n int) error {
 			return r.user.SetFact(r.ctx, quietRoom(n), comms.Fact{Key: comms.FactRole + leaver, Value: comms.RoleBanned})
 		}},
-		{"opening", quietRooms, r.open},
+		{"opening", quietRooms, func(n int) error { return openQuietRoom(r.ctx, r.user, quietConversation(n)) }},
 		{"sign-in", quietRooms, r.signIn},
 		{"reaction", quietRooms, func(n int) error { return r.user.React(r.ctx, quietRoom(n), 2, "🎉") }},
 		{"search", quietRooms, func(int) error {
@@ -128,7 +134,7 @@ func (r *ageRun) steps() []ageStep {
 		{"crash", 1, func(int) error {
 			r.cluster.servers[1].Kill()
 			r.cluster.servers = slices.Delete(r.cluster.servers, 1, 2)
-			return r.awaitIndex()
+			return awaitIndex(r.ctx, r.user)
 		}},
 	}
 }
@@ -136,6 +142,9 @@ func (r *ageRun) steps() []ageStep {
 func (r *ageRun) measure(messages int) (err error) {
 	defer os.RemoveAll(r.cluster.dir)
 	if err := r.cluster.restore(r.ctx, r.String("cache"), messages); err != nil {
+		return err
+	}
+	if err := ctxtime.Sleep(r.ctx, hostFlushTime); err != nil {
 		return err
 	}
 	defer r.cluster.stop()
@@ -264,13 +273,13 @@ func (r *ageRun) addOwnCPU() {
 }
 
 // awaitIndex waits until the shards have indexed all their partitions.
-func (r *ageRun) awaitIndex() error {
+func awaitIndex(ctx context.Context, user *client.Session) error {
 	// A shard also reports no work while it lists its partitions, so that must hold several times in a row.
 	for wait, finished := indexingBegun, 0; finished < 5; wait = time.Second {
-		if err := ctxtime.Sleep(r.ctx, wait); err != nil {
+		if err := ctxtime.Sleep(ctx, wait); err != nil {
 			return err
 		}
-		report, err := r.user.Status(r.ctx)
+		report, err := user.Status(ctx)
 		if err != nil {
 			return err
 		}
@@ -284,11 +293,12 @@ func (r *ageRun) awaitIndex() error {
 	return nil
 }
 
-func (r *ageRun) open(n int) error {
-	if err := r.user.Join(r.ctx, quietConversation(n), nil); err != nil {
+// openQuietRoom joins a room of the aged history, and loads its newest page.
+func openQuietRoom(ctx context.Context, user *client.Session, room string) error {
+	if err := user.Join(ctx, room, nil); err != nil {
 		return err
 	}
-	page, err := r.user.History(r.ctx, comms.History{Room: quietConversation(n), Before: comms.MaxSeq, Limit: 50})
+	page, err := user.History(ctx, comms.History{Room: room, Before: comms.MaxSeq, Limit: 50})
 	if err == nil && len(page.Records) != 50 {
 		err = fmt.Errorf("the page has %d records instead of 50", len(page.Records))
 	}
@@ -349,5 +359,5 @@ func (r *ageRun) join(int) error {
 		return err
 	}
 	r.cluster.servers = append(r.cluster.servers, shard)
-	return r.awaitIndex()
+	return awaitIndex(r.ctx, r.user)
 }
