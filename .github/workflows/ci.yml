@@ -20,7 +20,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        step: [lint, api, systems, tests, long, browser, faults, race]
+        step: [lint, api, systems, tests, actions, long, browser, faults, race]
     steps:
       - uses: actions/checkout@v5
         with:

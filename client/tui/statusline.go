@@ -113,7 +113,8 @@ func (a *app) timeDependentText() string {
 	for _, l := range r.Waiting {
 		marks = append(marks, a.st.MarkShown(r, l))
 	}
-	return strings.Join(a.statusRows(r, w, maxNotice), "\n") + string(marks) + a.view().Local(a.st.Now).Format("-0700") // include the UTC offset, so that a time zone change causes a redraw
+	offset := a.view().Local(a.st.Now).Format("-0700") // A change of the time zone causes a redraw.
+	return strings.Join(append(a.statusRows(r, w, maxNotice), a.waitingChanges()...), "\n") + string(marks) + offset
 }
 
 // expireNotice removes the notice, which hides the status line, once there has been time to read it. Time counts only

@@ -231,8 +231,8 @@ func (d *actionDesk) play(trial *actionTrial) {
 // settledScreen waits until a room shows nothing that waits.
 func (d *actionDesk) settledScreen(where place) string {
 	d.goTo(where)
-	for range 60 {
-		time.Sleep(500 * time.Millisecond)
+	for range 50 {
+		time.Sleep(600 * time.Millisecond) // A mark appears at the first tick after 300 ms.
 		if screen := d.text(); !strings.Contains(screen, "○") {
 			return screen
 		}
