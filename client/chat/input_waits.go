@@ -65,7 +65,7 @@ func (q *Input) maintain() {
 	} else if !q.isLoadingRooms() { // Later joins cause no wait.
 		q.rooms.giveUpAt = time.Time{}
 	}
-	if slices.ContainsFunc(q.waits, q.isOver) || slices.ContainsFunc(q.owner.leaving, q.st.IsSettled) {
+	if slices.ContainsFunc(q.waits, q.isOver) || slices.ContainsFunc(q.owner.leaving, q.st.MayLeave) {
 		q.effects.After(0, q.owner.step) // The front end draws again after a result.
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"positivity-exchange/client"
@@ -100,6 +101,14 @@ func (c *Controller) handleLeft(name string) {
 	}
 	if !c.openNextRoom() {
 		c.printIn(name, fmt.Sprintf("%s; %s reopens it", c.st.LeftNotice(name), c.reopener(name))+c.keyHint(", ", "palette", "finds other rooms"))
+	}
+}
+
+// reportLeftBehind names a left room that has rejected messages, because the screen no longer shows them.
+func (c *Controller) reportLeftBehind(name string) {
+	isRejected := func(l state.Line) bool { return l.Mark == state.Failed && !l.Unsure }
+	if r := c.st.Room(name); r != nil && !c.opts.Browser && slices.ContainsFunc(r.Waiting, isRejected) {
+		c.Fail("a message to %s was not sent; %s shows it", c.st.Label(name), c.reopener(name))
 	}
 }
 
@@ -241,7 +250,7 @@ func (c *Controller) forgetDeletedRoom(name string, err error) {
 // Leave leaves a room at the user's request. The next room opens at once, before the user can type for either.
 // The session stays until the user's last actions there have ended.
 func (c *commands) Leave(room string) {
-	if r := c.st.Room(room); r != nil && r.In() && !c.st.IsSettled(room) {
+	if r := c.st.Room(room); r != nil && r.In() && !c.st.MayLeave(room) {
 		*c.st, c.leaving = c.st.Leave(room), c.leaving.With(room)
 	} else {
 		c.leaveRoom(room)

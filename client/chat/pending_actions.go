@@ -21,7 +21,7 @@ func (c *Controller) step() {
 	c.input.wake()
 	c.queue.Step()
 	for _, room := range c.leaving {
-		if c.session != nil && c.st.IsSettled(room) {
+		if c.session != nil && c.st.MayLeave(room) {
 			c.leaveRoom(room)
 		}
 	}

@@ -106,7 +106,8 @@ func (c *Controller) FailQueued() {
 	}
 }
 
-// Retry resends the failed messages of the active room. If there are none, it moves State.NotSent into the input line.
+// Retry resends the failed messages of the active room. If there are none, or they must follow a ban, it moves
+// State.NotSent into the input line.
 func (c *Controller) Retry() bool {
 	room := c.st.Active
 	for _, a := range c.st.ActionsIn(room) {
@@ -115,13 +116,14 @@ func (c *Controller) Retry() bool {
 			return true
 		}
 	}
-	if _, failed := c.st.Discard(room); len(c.st.NotSent) > 0 && (len(failed) == 0 || c.st.Destination != nil) {
+	_, failed := c.st.Discard(room)
+	recallsFirst := len(failed) == 0 || c.st.Destination != nil || c.st.HasUnsentRemoval(room)
+	if len(c.st.NotSent) > 0 && recallsFirst {
 		return c.input.recallNotSent()
 	}
 	if c.rejectIfLeft(room) {
 		return false
 	}
-	var failed []state.Line
 	if *c.st, failed = c.st.Discard(room); len(failed) == 0 {
 		c.Say("no failed messages in this room")
 	}

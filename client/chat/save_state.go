@@ -74,6 +74,9 @@ func (d *persistence) openProfile(place, name string) bool {
 	}
 	unusable := d.readOnlyErr != nil && !errors.Is(d.readOnlyErr, profile.ErrInUse)
 	saved, err := d.saver.Load()
+	if errors.Is(d.readOnlyErr, profile.ErrInUse) { // The other client sends these, unless the user takes them back there.
+		saved.Outbox, saved.NotSent = nil, nil
+	}
 	if d.readOnlyErr = cmp.Or(d.readOnlyErr, err); d.readOnlyErr != nil {
 		problems = append(problems, d.readOnlyErr.Error())
 	}

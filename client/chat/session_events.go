@@ -129,6 +129,7 @@ func (c *Controller) Apply(e client.Event) {
 			ShareLeft(c.st.Personal, e.Room, c.effects, c.session)
 			c.shareMembership(e.Room)
 			c.handleLeft(e.Room)
+			c.reportLeftBehind(e.Room)
 			c.failIfRoomChanged(before, e.Room)
 		}
 	}

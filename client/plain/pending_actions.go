@@ -92,7 +92,7 @@ func (p *lineClient) step() {
 		}
 	}
 	p.queue.Step()
-	if p.leaving != "" && p.st.IsSettled(p.leaving) {
+	if p.leaving != "" && p.st.MayLeave(p.leaving) {
 		p.leaveNow(p.leaving)
 	}
 }

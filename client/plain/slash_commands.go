@@ -101,7 +101,7 @@ func (p *lineClient) switchTo(room string) {
 
 // Leave leaves a room.
 func (p *lineClient) Leave(room string) {
-	if p.st.IsSettled(room) {
+	if p.st.MayLeave(room) {
 		p.leaveNow(room)
 		return
 	}
@@ -118,6 +118,11 @@ func (p *lineClient) leaveNow(room string) {
 		p.leaving, p.busy = "", p.requests > 0
 	}
 	p.queue.HandOver(room)
+	if r := p.st.Room(room); r != nil {
+		for _, l := range r.Unposted() {
+			p.apply(client.SendFailed{Room: room, ID: l.ID, Err: state.ErrLeftUnsent})
+		}
+	}
 	var failure string
 	if p.st, failure = chat.LeaveRoom(p.effects.Ctx, p.Session, p.st, room); failure != "" {
 		p.Say("%s", failure)

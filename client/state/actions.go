@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/roles"
 )
@@ -195,6 +196,14 @@ func (s State) Withheld(removal *Action) (failures []client.SendFailed) {
 	return failures
 }
 
+// HasUnsentRemoval reports whether NotSent has a ban from a private room.
+func (s State) HasUnsentRemoval(room string) bool {
+	return comms.IsPrivate(room) && slices.ContainsFunc(s.NotSent, func(one NotSent) bool {
+		line, _ := syntax.Parse(one.Line)
+		return one.Room == room && line.Command == "ban"
+	})
+}
+
 // withActionsInterrupted returns the state as it would be if no action ended any more.
 func (s State) withActionsInterrupted() State {
 	if s.Browser { // The page keeps its own lines.
@@ -232,6 +241,13 @@ func (s State) IsSettled(room string) bool {
 	needsResponse := func(l Line) bool { return l.Mark == Queued && (l.HasChange || l.isProbe()) }
 	isBusy := len(s.ActionsIn(room)) > 0 || (r != nil && slices.ContainsFunc(r.Waiting, needsResponse))
 	return !isBusy || !s.IsReachable(room)
+}
+
+// MayLeave is like IsSettled, but also requires a connection if a message waits.
+func (s State) MayLeave(room string) bool {
+	r := s.Room(room)
+	awaitsConnection := r != nil && r.HasPending() && !s.IsReachable(room)
+	return s.IsSettled(room) && !awaitsConnection
 }
 
 // WaitText tells why an action has not ended. It returns "" at first, because most actions end at once.

@@ -118,13 +118,16 @@ func (s State) applyJoined(e client.Joined) State {
 	})
 }
 
+// ErrLeftUnsent is the failure of a message that still waits when the user leaves its room.
+var ErrLeftUnsent = errors.New("you left the room before the message was sent")
+
 // applyLeft marks a room as left. It also marks the messages not yet passed to a session as failed, because the next
 // login would otherwise rejoin the room to send them.
 func (s State) applyLeft(e client.Left) State {
 	if r := s.Room(e.Room); r != nil && r.Joining { // The user is already rejoining; a Joined event will follow.
 		return s.Update(e.Room, (*Room).ClearJoined)
 	}
-	why := "you left the room before the message was sent"
+	why := ErrLeftUnsent.Error()
 	if e.Err != nil {
 		why, s = e.Err.Error(), s.forgetRoomInputs(e.Room)
 	}

@@ -128,7 +128,7 @@ func (s State) EditTarget(command string) (l Line, refused string) {
 	switch {
 	case r.viewMissesAfter(l.Seq) || mayBeOlder:
 		refused = fmt.Sprintf("your last message may not be loaded yet; give the message number, as in /%s #1234", command)
-	case len(r.Waiting) > 0:
+	case r.HasPending(), s.LastUnposted().ID != "":
 		refused = "your last message is still being sent; to change an older message, give its number, as in /" + command + " #1234"
 	case l.Seq == 0:
 		refused = "you have no message to edit or delete in this " + s.viewName()

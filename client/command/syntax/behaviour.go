@@ -96,7 +96,7 @@ func (p Parsed) TakesMessage() bool {
 
 // ChangesMessage reports whether the command changes a message, and posts none.
 func (p Parsed) ChangesMessage() bool {
-	return slices.Contains([]string{"edit", "delete", "react", "pin"}, p.Command)
+	return slices.Contains([]string{"edit", "delete", "react", "vote", "pin"}, p.Command)
 }
 
 // IsUrgent reports whether the command limits harm, and so passes the lines that wait for a message.

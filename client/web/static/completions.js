@@ -11,7 +11,7 @@ import {isPlaceholder, state} from './state.js'
 const maxKnown = 8
 
 const box = $('completions')
-/** @type {{text: string, word: string, list: string[], names?: string[], isPartial?: boolean}} */
+/** @type {{text: string, word: string, list: string[], names?: string[], isPartial?: boolean, wasListed?: boolean}} */
 let offer = {text: '', word: '', list: []}
 let chosen = 0
 /** The user has chosen the highlighted row with the arrow keys, and has not typed since. */
@@ -71,7 +71,7 @@ function narrow() {
 	const typed = beforeCursor().slice(offer.text.length - offer.word.length + 1).toLowerCase()
 	const rows = offer.list.map((text, i) => [text, offer.names?.[i] ?? ''])
 		.filter(row => row.join(' ').toLowerCase().includes(typed))
-	offer = {...offer, list: rows.map(row => row[0]), names: rows.map(row => row[1])}
+	offer = {...offer, list: rows.map(row => row[0]), names: rows.map(row => row[1]), wasListed: offer.wasListed || !!offer.list.length}
 	chosen = -1
 	draw()
 }
@@ -107,6 +107,12 @@ function awaitsList() {
 	return isMissing && completable.test(text) && text !== dismissed
 }
 
+/** hasOutrunList reports whether the user has ruled out all rows of the word's list, and the next list is on its way. */
+function hasOutrunList() {
+	const isSameWord = beforeCursor().startsWith(offer.text) && /^\S+$/.test(beforeCursor().slice(offer.text.length))
+	return !!offer.wasListed && !offer.list.length && isSameWord && state.online
+}
+
 /** handleTabWithoutList reports whether the focus must stay. On the Send button, the next space would press it. */
 function handleTabWithoutList() {
 	if (!awaitsList() || hasFix()) return endsInName.test(beforeCursor()) || isCommand(input.value)
@@ -131,8 +137,9 @@ export function handleCompletionKey(e, enterSends) {
 	}
 	const canComplete = list.length > 0 && ((isCurrent && (!offer.isPartial || isListed)) || isPicked)
 	if (e.key === 'Tab' && !e.shiftKey && !canComplete) return handleTabWithoutList()
-	if (!list.length) return false
-	const accepts = e.key === 'Tab' || (e.key === 'Enter' && (isPicked || !isListed))
+	const entersOutrunList = e.key === 'Enter' && hasOutrunList()
+	if (!list.length && !entersOutrunList) return false
+	const accepts = e.key === 'Tab' || entersOutrunList || (e.key === 'Enter' && (isPicked || !isListed))
 	if (e.key === 'ArrowUp' || e.key === 'ArrowDown') {
 		isPicked = true
 		chosen = (e.key === 'ArrowUp' ? Math.max(chosen, 0) + list.length - 1 : chosen + 1) % list.length

@@ -38,6 +38,15 @@ func TestPendingActionsInTerminal(t *testing.T) {
 		"reply to a discarded message": {inSlowMode, inHall, "secret|<up>|/reply y|<up>|/delete|<see /reply y>", "old a b c"},
 		"notes on messages": {fastLink, inHall, "<unplug>|/edit x|/delete #3|<see c (changing to: x)>|<see old (deleting…)>|<repair>",
 			"a b x"},
+		"leaving offline":            {fastLink, inHall, "<unplug>|<see cannot reach>|x|/leave|<repair>", "old a b c x"},
+		"leaving a rejected message": {longLink, inHall, "<mute>|secret|/leave|<see a message to #hall was not sent>", "old a b c"},
+		"an edit after a rejection": {longLink, inHall, "<mute>|secret|<see 1 failed>|<unmute>|<see 1 failed>|x|<see ada x>|/edit y",
+			"old a b c y"},
+		"a poll with a waiting vote": {fastLink, inHall,
+			"<unplug>|<see cannot reach>|/poll secret | a | b|/vote 1|/delete|<see not sent to #hall: /vote 1>|<repair>", "old a b c"},
+		"a second client leaves the outbox alone": {inSlowMode, inHall, "secret|<second>|/delete|<quit>", "old a b c"},
+		"a retry begins with the ban": {fastLink, inBoard,
+			"<unplug>|/ban eve|secret|<quit>|<start>|/retry|<see ▸ /ban @eve>", "old a b c"},
 		"a saved command keeps its room": {fastLink, inBoard,
 			"<unplug>|/ban eve|secret|<quit>|<start>|/join hall|/retry|<see that command is for #board>", "old a b c"},
 	} {
@@ -45,8 +54,8 @@ func TestPendingActionsInTerminal(t *testing.T) {
 			inClientBubble(t, func(t *testing.T) {
 				d := newActionDesk(t, c.pace)
 				d.goTo(c.where)
-				for step := range strings.SplitSeq(c.steps, "|") {
-					d.perform(step)
+				for step := range strings.SplitSeq(strings.ReplaceAll(c.steps, " | ", "¦"), "|") { // A poll has spaced bars.
+					d.perform(strings.ReplaceAll(step, "¦", " | "))
 				}
 				d.expectTexts(c.where, c.want)
 			})
@@ -69,10 +78,22 @@ func (d *actionDesk) perform(step string) {
 		d.link.repair()
 	case "<slow":
 		d.set(inHall, comms.FactSlow, "")
+	case "<mute":
+		d.set(inHall, comms.FactRole+randomUserName, comms.RoleMuted)
+	case "<unmute":
+		d.set(inHall, comms.FactRole+randomUserName, "")
+	case "<second":
+		time.Sleep(2500 * time.Millisecond) // The first client saves its outbox.
+		second := *d
+		second.start()
+		d.t.Cleanup(func() {
+			second.terminate()
+			<-second.ended
+		})
 	case "<deleted":
 		d.expectDeletion()
 	case "<see":
-		time.Sleep(time.Second)
+		time.Sleep(time.Second + 3*d.delay)
 		if !strings.Contains(d.text(), argument) {
 			d.t.Errorf("the screen lacks %q:\n%s", argument, d.text())
 		}

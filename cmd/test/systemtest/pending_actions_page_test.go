@@ -195,3 +195,25 @@ func TestLongWebEnterKeepsAnUnlistedName(t *testing.T) {
 		t.Errorf("the user has %d messages, want 8", got)
 	}
 }
+
+// The list for ":th" lacks the emoji, so typing on empties it.
+func TestLongWebEnterCompletesAWordThatOutrunsItsList(t *testing.T) {
+	testlevel.Long(t)
+	t.Parallel()
+	d := openTwoTabs(t)
+	d.openNew(inHall, false)
+	p := d.tabs[0]
+	p.eval("$('#input').focus()")
+	for _, c := range []struct{ rest, input string }{{"umbsu", "👍"}, {"zzz", ""}} {
+		p.typeText(":th")
+		p.await("!$('#completions').hidden")
+		d.link.hold()
+		p.typeText(c.rest)
+		p.await("$('#completions').hidden")
+		p.press("Enter", 0)
+		d.link.repair()
+		p.await(fmt.Sprintf("$('#input').value.trim() === %q", c.input))
+		p.eval("$('#input').select()")
+	}
+	d.awaitTexts("old a b c :thzzz")
+}
