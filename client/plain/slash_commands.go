@@ -105,6 +105,10 @@ func (p *lineClient) Leave(room string) {
 		p.leaveNow(room)
 		return
 	}
+	if !p.Script && !p.st.IsReachable(room) {
+		p.Say("you are still in %s, because a message waits for the connection; /delete takes it back", p.st.Label(room))
+		return
+	}
 	p.leaving, p.busy = room, true
 	p.effects.After(chat.FinishTimeout, func() {
 		if p.leaving == room {

@@ -2,6 +2,7 @@ package state
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 	"time"
 
@@ -95,6 +96,9 @@ func (r *Room) applySetting(fact comms.Fact, user string) {
 // PostingRefusal returns why the user cannot post in a room, or "" if the user can. It names the owners whom the shard
 // suggests, as in "; ada, bob could unmute you", by their display names.
 func (s State) PostingRefusal(r *Room) string {
+	if r.Archived && slices.ContainsFunc(s.ActionsIn(r.Name), func(a *Action) bool { return a.Kind == ActionUnarchive }) {
+		return "" // A message waits for that action.
+	}
 	refusal := r.Posting.Refusal
 	if r.Posting.NamesAt != "" {
 		refusal = roles.Rename(refusal, r.Posting.NamesAt, s.Profiles.Name)

@@ -180,10 +180,10 @@ onAnswer((entry, option) => {
 onExactWord((text, entry) => {
 	if (!entry) {
 		const rest = input.value.slice(text.length + 1)
-		const tabs = keepTabs().map(tab => tab.slice(text.length + 1))
-		input.value = text
+		const tabs = keepTabs().filter(tab => tab.length > text.length).map(tab => tab.slice(text.length + 1))
+		input.value = text + ' '
 		submit()
-		input.value += input.value === text ? ' ' + rest : rest
+		input.value += rest
 		keepTabs(tabs)
 		return void input.dispatchEvent(new Event('input'))
 	}

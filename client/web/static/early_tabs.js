@@ -2,6 +2,7 @@
 // input or in the outbox. Such a Tab is stored as the text before it, so it has no effect once the user has changed
 // that text. Enter on an outdated list does the same, but sends that text if its word turns out to be complete.
 /** @import {Completions, Entry} from '../protocol.js' */
+import {isCommand} from './commands.js'
 import {send} from './connection.js'
 import {input} from './dom.js'
 import {entries, rewrite} from './entries.js'
@@ -84,6 +85,12 @@ function sendExact(text, room) {
 	} else {
 		showNotice('Not sent: you went on before the name was completed. The text is still in its draft.')
 	}
+}
+
+/** sendEntered sends the input up to its last pending Enter, because the user is about to leave its place. */
+export function sendEntered() {
+	const text = keepTabs().findLast(tab => enters.has(tab))
+	if (text && !isCommand(text)) handleExactWord(text)
 }
 
 /** @param {Completions} completions are the response to requestTab */

@@ -25,7 +25,7 @@ function hasUnplacedText(entry) {
 }
 
 /** @param {Entry} entry is a command whose message the server chooses once the room's earlier entries are stored */
-const meansLastMessage = entry => !!entry.sight && mayMeanLastMessage(entry.line || entry.text)
+export const meansLastMessage = entry => !!entry.sight && mayMeanLastMessage(entry.line || entry.text)
 
 /** @param {Entry} entry is for a message whose number the page does not know */
 export const lacksNumber = entry => !!entry.target || meansLastMessage(entry)

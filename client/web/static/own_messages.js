@@ -1,6 +1,6 @@
 // The user's messages as they will be once the outbox is empty, so that an edit need not wait for the server.
 /** @import {Entry, MessageRef} from '../protocol.js' */
-import {changeIn, postsMessage} from './commands.js'
+import {changeIn, laneOf, postsMessage} from './commands.js'
 import {$, findAll} from './dom.js'
 import {startsWithPaste} from './drafts.js'
 import {changeOf, entries, entryOf, hasFailed, pendingEntries} from './entries.js'
@@ -88,7 +88,7 @@ export function changeOfLast(line, tabs, lastID) {
 	const text = changeIn(line)?.text
 	const isPlain = /^\/\S+( +[^\d# ]|$)/.test(line) && (!!text || !line.includes(' ')) && !startsWithPaste()
 	const pending = pendingEntries()
-	const followsUnresolved = pending.some(other => other.lastOwn && !other.line)
+	const followsUnresolved = pending.some(other => other.lastOwn && !other.line && laneOf(other.text) !== 'reaction')
 	if (text === undefined || !isPlain || followsUnresolved || state.failure) return undefined
 	const unsent = lastUnsent(lastID)
 	if (text && (unsent?.command || unsent?.file)) return undefined

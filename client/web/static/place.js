@@ -6,6 +6,7 @@ import {hideCompletions} from './completions.js'
 import {send} from './connection.js'
 import {$, find, findAll, input, instantiate} from './dom.js'
 import {hasDraft, moveDraft, showDraft} from './drafts.js'
+import {sendEntered} from './early_tabs.js'
 import {replaceStep} from './history.js'
 import {describe} from './intent.js'
 import {showNotice} from './notices.js'
@@ -31,6 +32,7 @@ export function changePlace(to, {seq = 0, at = 0, followsServer = false} = {}) {
 	const from = state.place
 	const isOtherRoom = to.room !== from.room
 	const isOtherThread = address(to) !== address(from)
+	if (placeOf(to) !== placeOf(from) && !followsServer && !isPlaceholder(from.room)) sendEntered()
 	if (isOtherRoom) $('composer').dispatchEvent(new Event('leaving'))
 	if (placeOf(to) !== placeOf(from)) keepLinkedDraft()
 	setPlace(to)

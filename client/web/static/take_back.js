@@ -4,7 +4,8 @@
 import {attachedTo, discardAttachments} from './attachments.js'
 import {laneOf} from './commands.js'
 import {captions, changeOf, entries, entryOf, own, transmitted, withEdit} from './entries.js'
-import {discard, post} from './outbox.js'
+import {meansLastMessage} from './entry_order.js'
+import {discard, failEntries, post} from './outbox.js'
 import {save, trySave} from './storage.js'
 
 /** How long the tab that has sent a message gets to send its change too, in milliseconds. */
@@ -48,11 +49,25 @@ function takeBack(change) {
 }
 
 /**
+ * failCommandsFor fails the commands that meant a deleted poll or reply, or they would act on an older message. For other
+ * messages the server does that; see Sight.unsent.
+ * @param {Entry} change
+ */
+function failCommandsFor(change) {
+	const message = entryOf(change.target ?? '')
+	if (!message?.command || change.shown) return
+	const meansIt = (/** @type {Entry} */ other) =>
+		other.room === message.room && other.at > message.at && !!other.isNew && meansLastMessage(other)
+	failEntries({room: message.room, label: message.label ?? ''}, meansIt, 'Not sent: you have deleted its message.')
+}
+
+/**
  * postCommand is like post, but first takes back what the command makes pointless.
  * @param {Entry} entry
  */
 export function postCommand(entry) {
 	if (entry.question || entry.failure) return post(entry)
+	failCommandsFor(entry)
 	if (takeBack(entry)) return
 	const waiting = entries().filter(other => other.room === entry.room && !other.failure && isUntransmitted(other))
 	const last = waiting.at(-1)

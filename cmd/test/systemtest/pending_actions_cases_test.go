@@ -10,6 +10,7 @@ import (
 	"github.com/gdamore/tcell/v2"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/chat"
 	"positivity-exchange/client/plain"
 	"positivity-exchange/comms"
 )
@@ -23,19 +24,20 @@ func TestPendingActionsInTerminal(t *testing.T) {
 		where       place
 		steps, want string
 	}{
-		"quitting finishes a deletion": {longLink, inHall, "x|/delete|<quit>", "old a b c"},
-		"quitting hands over":          {inSlowMode, inHall, "x|y|secret|/delete|<quit>", "old a b c x y"},
-		"handing over twice":           {inSlowMode, inHall, "x|<quit>|<start>|/join hall|y|<quit>", "old a b c x y"},
-		"leaving finishes a deletion":  {longLink, inBoard, "x|/delete|/leave", "old a b c"},
-		"leaving hands over":           {inSlowMode, inHall, "x|y|/leave", "old a b c x y"},
-		"returning before leaving":     {longLink, inHall, "x|/delete|/leave|/join hall|y", "old a b c y"},
-		"archiving comes last":         {longLink, inBoard, "x|/edit y|/archive", "old a b c y"},
-		"unarchiving comes first":      {longLink, inBoard, "/archive|/unarchive|x", "old a b c x"},
-		"three wait in slow mode":      {inSlowMode, inHall, "x|y|z|secret|<see 3 waiting: slow mode>", "old a b c x y z"},
-		"the end of slow mode":         {inSlowMode, inHall, "x|y|<slow off>|<see y ✓>", "old a b c x y"},
-		"an edit keeps its place":      {inSlowMode, inHall, "secret|y|<up>|<up>|/edit x", "old a b c x y"},
-		"deletion behind a reply":      {inSlowMode, inHall, "x|<up>|/reply y|/delete #3|<deleted>|<quit>", "a b c x"},
-		"reply to a discarded message": {inSlowMode, inHall, "secret|<up>|/reply y|<up>|/delete|<see /reply y>", "old a b c"},
+		"quitting finishes a deletion":  {longLink, inHall, "x|/delete|<quit>", "old a b c"},
+		"quitting hands over":           {inSlowMode, inHall, "x|y|secret|/delete|<quit>", "old a b c x y"},
+		"handing over twice":            {inSlowMode, inHall, "x|<quit>|<start>|/join hall|y|<quit>", "old a b c x y"},
+		"leaving finishes a deletion":   {longLink, inBoard, "x|/delete|/leave", "old a b c"},
+		"leaving hands over":            {inSlowMode, inHall, "x|y|/leave", "old a b c x y"},
+		"returning before leaving":      {longLink, inHall, "x|/delete|/leave|/join hall|y", "old a b c y"},
+		"archiving comes last":          {longLink, inBoard, "x|/edit y|/archive", "old a b c y"},
+		"unarchiving comes first":       {longLink, inBoard, "/archive|/unarchive|x", "old a b c x"},
+		"a message follows unarchiving": {longLink, inBoard, "/archive|<see archived>|/unarchive|x", "old a b c x"},
+		"three wait in slow mode":       {inSlowMode, inHall, "x|y|z|secret|<see 3 waiting: slow mode>", "old a b c x y z"},
+		"the end of slow mode":          {inSlowMode, inHall, "x|y|<slow off>|<see y ✓>", "old a b c x y"},
+		"an edit keeps its place":       {inSlowMode, inHall, "secret|y|<up>|<up>|/edit x", "old a b c x y"},
+		"deletion behind a reply":       {inSlowMode, inHall, "x|<up>|/reply y|/delete #3|<deleted>|<quit>", "a b c x"},
+		"reply to a discarded message":  {inSlowMode, inHall, "secret|<up>|/reply y|<up>|/delete|<see /reply y>", "old a b c"},
 		"notes on messages": {fastLink, inHall, "<unplug>|/edit x|/delete #3|<see c (changing to: x)>|<see old (deleting…)>|<repair>",
 			"a b x"},
 		"leaving offline":            {fastLink, inHall, "<unplug>|<see cannot reach>|x|/leave|<repair>", "old a b c x"},
@@ -140,6 +142,12 @@ func TestPendingActionsInLineMode(t *testing.T) {
 			term.entered <- line
 		}
 		d.expectDeletion()
+		d.link.unplug()
+		time.Sleep(100 * time.Millisecond)
+		term.entered <- "/leave"
+		time.Sleep(2 * chat.FinishTimeout)
+		d.link.repair()
+		time.Sleep(slowModePause)
 		interrupt()
 		d.expectTexts(inHall, "a b c x y")
 		term.mu.Lock()

@@ -215,5 +215,31 @@ func TestLongWebEnterCompletesAWordThatOutrunsItsList(t *testing.T) {
 		p.await(fmt.Sprintf("$('#input').value.trim() === %q", c.input))
 		p.eval("$('#input').select()")
 	}
-	d.awaitTexts("old a b c :thzzz")
+	p.typeText(":th")
+	p.await("!$('#completions').hidden")
+	d.link.hold()
+	p.typeText("umbsu")
+	p.press("Enter", 0)
+	p.click("#rooms a", "general")
+	d.link.repair()
+	d.awaitTexts("old a b c :thzzz 👍")
+}
+
+func TestLongWebVoteFailsWithItsDeletedPoll(t *testing.T) {
+	testlevel.Long(t)
+	t.Parallel()
+	d := openTwoTabs(t)
+	d.openNew(inHall, false)
+	d.enter(0, "/poll older | a | b")
+	d.tabs[0].see("#rows", "older")
+	d.unplug()
+	for _, line := range []string{"/poll secret | x | y", "/vote 1", "/delete"} {
+		d.enter(0, line)
+	}
+	d.repair()
+	d.tabs[0].see("#outbox .failed", "/vote 1")
+	d.tabs[0].await(pageOutboxIsEmpty)
+	if room := d.current(inHall); room.hasReaction || len(room.order) != 6 {
+		t.Errorf("got %v, want only the older poll, without a vote", room)
+	}
 }
