@@ -86,6 +86,8 @@ const (
 	AddHook   = "hook"   // create a webhook that posts to one room under the name; an unregistered name is registered to it
 	AddReader = "reader" // like AddHook, but create a token that can read the room and cannot post
 	SetPhone  = "phone"  // set the user's push notification target (see Phone); an empty value removes it
+	// NoteFiles adds a px files command to the audit log. It requires the cluster secret. Value describes the action.
+	NoteFiles = "files"
 	// AdmitKey adds a public key that a user offered to a gateway without proving possession of the private key. It
 	// requires a device code.
 	AdmitKey   = "admit"
@@ -227,7 +229,7 @@ func checkAccountAction(c ChangeName) error {
 		err = CheckRoomName(room)
 	case UnclaimName, UseName, LeaveName, StayName, DeleteName, AddPasskey, RequireSignOn, ExemptName,
 		SetDisplayName, SetPicture, ClearProfile, SetSubscription, NotePush, DropSubscription, CreatePushKey, ResetPushKey,
-		KeepName, UnkeepName, UnblockName, AppointName, DismissName, NoteAct, RevokeInvitation,
+		KeepName, UnkeepName, UnblockName, AppointName, DismissName, NoteAct, NoteFiles, RevokeInvitation,
 		SetDoor, SetAccess, SetTeamName, FinishSetup, SetHostKey, RetireBot, AdoptBot, SetBotCreators,
 		SetDefaultRooms, SetCallURL, StampPosts, SetException, SetAutoRebalance, MakeExternal, MakeInternal, MovePicture:
 	default:

@@ -72,6 +72,10 @@ func (req request) changeAccount(c comms.ChangeName) {
 				record.Content = roomlog.NoteContent(act, c.Code, roomlog.Outcome(c.Value))
 				return true, nil
 			}
+			if c.Do == comms.NoteFiles {
+				record.Content = roomlog.NameContent(comms.Fact{}, act)
+				return true, nil
+			}
 			if c.Do == comms.PinPartition {
 				pin := known.ChangePin(requestedPin(c))
 				record.Content = roomlog.NameContent(pin, act)

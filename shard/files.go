@@ -148,7 +148,8 @@ func (s *Server) deleteFiles(messages []roomlog.Record) {
 // retryWhileBucketFails repeats a deletion that has ended with err, for about half an hour. The sweep does the rest.
 func retryWhileBucketFails(ctx context.Context, err error, again func() error) error {
 	for wait := 5 * time.Second; wait < 10*time.Minute; wait += wait / 2 {
-		if !errors.Is(err, filestore.ErrBucket) || ctxtime.Sleep(ctx, wait) != nil {
+		mayPass := errors.Is(err, filestore.ErrBucket) || errors.Is(err, filestore.ErrUnreadable)
+		if !mayPass || ctxtime.Sleep(ctx, wait) != nil {
 			break
 		}
 		err = again()
@@ -158,7 +159,11 @@ func retryWhileBucketFails(ctx context.Context, err error, again func() error) e
 
 // deleteIfOlder deletes a file unless it was uploaded again since cutoff.
 func deleteIfOlder(ctx context.Context, files filestore.Store, key filestore.Key, cutoff time.Time) error {
-	info, err := files.Stat(ctx, key)
+	var info filestore.Info
+	err := filestore.Classify(ctx, files, func() (err error) {
+		info, err = files.Stat(ctx, key)
+		return err
+	})
 	if err == nil && info.Uploaded.Before(cutoff) {
 		err = files.Delete(ctx, key)
 	}
@@ -244,15 +249,18 @@ func sweepRoom(ctx context.Context, log roomlog.Log, name string, keys []filesto
 		attached[a.Key] = true
 	}
 	files := roomlog.Files(log)
+	var unreadable error
 	for _, key := range keys {
 		if attached[key] {
 			continue
 		}
-		if err := deleteIfOlder(ctx, files, key, cutoff); err != nil {
+		if err := deleteIfOlder(ctx, files, key, cutoff); errors.Is(err, filestore.ErrUnreadable) {
+			unreadable = err
+		} else if err != nil {
 			return err
 		}
 	}
-	return nil
+	return unreadable
 }
 
 // deleteRoomFiles removes the files of a room that has just been closed, in the background.

@@ -1,9 +1,11 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"slices"
 
@@ -13,6 +15,7 @@ import (
 	"positivity-exchange/cmd/internal/ops/backupdir"
 	"positivity-exchange/cmd/internal/service"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/server/filestore"
 	"positivity-exchange/membership"
 	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/transfer"
@@ -61,7 +64,10 @@ func reportExportedFiles(report transfer.FileReport, dir string) (err error) {
 	return err
 }
 
-const lostFilesAdvice = "run px import --files DIR with a backup whose files px can read, or delete the messages listed above"
+// lostFilesAdvice lists the remedies for files without an intact copy, the least destructive first.
+const lostFilesAdvice = "run px import --files DIR with a backup whose files px can read. If the files were in S3, the bucket may " +
+	"still have them: keep its folders, and run px files reconnect with the S3 settings. If no copy exists, " +
+	"run px files check --accept-losses"
 
 // errLostFiles marks an import that lacks only some uploaded files.
 var errLostFiles = errors.New("the cluster can start")
@@ -70,6 +76,12 @@ var errLostFiles = errors.New("the cluster can start")
 func printFileReport(report transfer.FileReport) {
 	if report.Repaired > 0 {
 		fmt.Fprintf(os.Stderr, "px: replaced the damaged copy of %s\n", countFiles(report.Repaired))
+	}
+	for _, name := range slices.Sorted(maps.Keys(report.Recovered)) {
+		printNote("copied %s from the bucket's folder %s, and left that folder unchanged", countFiles(report.Recovered[name]), name)
+	}
+	if len(report.Accepted) > 0 {
+		printNote("skipped %s whose loss was accepted", countFiles(len(report.Accepted)))
 	}
 	for _, err := range report.Unchecked {
 		fmt.Fprintln(os.Stderr, "px: warning: cannot compare a room's files with its messages:", err)
@@ -91,17 +103,29 @@ func checkFilesDir(c *cli.Context) error {
 	return err
 }
 
+// importStage is what has preceded an import of files.
+type importStage int
+
+const (
+	afterRooms importStage = iota // this command has imported the rooms
+	filesOnly
+)
+
 // importFiles restores the files of the cluster's messages from dir. If that is empty, it only warns if files are
 // missing.
-func importFiles(c *cli.Context, dir string) error {
+func importFiles(c *cli.Context, dir string, stage importStage) error {
 	log, err := openStorageWith(c, openExistingLog)
 	if err != nil {
 		return err
 	}
 	defer log.Close()
+	if err := restoreIntoBucket(c, log, stage); err != nil {
+		return fmt.Errorf("the rooms were imported, but no files: %w; correct the S3 settings or add --s3-url off, "+
+			"and run px import --files %s without the export file argument", err, cmp.Or(dir, "DIR"))
+	}
 	opts := transfer.Options{Partitions: membership.Partitions}
-	if dir == "" { // The cluster is its own backup, so nothing is copied.
-		report, err := transfer.ImportFiles(c.Context, log, roomlog.Files(log), opts)
+	if dir == "" {
+		report, err := transfer.CheckFiles(c.Context, log, opts, transfer.CheckContent)
 		if len(report.Lost) > 0 {
 			fmt.Fprintf(os.Stderr, "px: warning: the import omits %s; to add the files, run px import --files DIR without the export file argument\n",
 				countFiles(len(report.Lost)))
@@ -109,6 +133,11 @@ func importFiles(c *cli.Context, dir string) error {
 		return err
 	}
 	report, err := transfer.ImportFiles(c.Context, log, backupdir.NewFiles(dir), opts)
+	if err == nil && len(report.Lost) > 0 && s3Config(c).URL != "" {
+		if err := recoverFromOtherFolders(c, log, &report); err != nil {
+			printNote("warning: cannot search the bucket's other folders for the missing files: %v", err)
+		}
+	}
 	if err == nil {
 		fmt.Fprintf(os.Stderr, "imported %s (%s)\n", countFiles(report.Files), comms.FormatSize(report.Bytes))
 		printFileReport(report)
@@ -124,6 +153,45 @@ func importFiles(c *cli.Context, dir string) error {
 			dir, countFiles(len(report.Lost)), errLostFiles, lostFilesAdvice)
 	}
 	return nil
+}
+
+// restoreIntoBucket gives a restored cluster a new folder if its original has used S3, because the files may not fit on
+// its disk. A later import of only the files does that too, until the cluster has had all its files.
+func restoreIntoBucket(c *cli.Context, log roomlog.Log, stage importStage) error {
+	files := roomlog.Tiered(log)
+	version, err := log.Version(c.Context)
+	if err != nil || version < roomlog.Version8 {
+		return err
+	}
+	if stage == afterRooms {
+		if err := files.Amend(c.Context, func(p *filestore.Placement) { p.Restored = true }); err != nil {
+			return err
+		}
+	}
+	p, _, err := files.Embedded.Placement(c.Context)
+	needsFolder := p.Restored && p.Folder == "" && !p.Complete && s3Config(c).URL != ""
+	if err != nil || !needsFolder {
+		return err
+	}
+	if stage == filesOnly {
+		if err := checkNodesUseBucket(c, log); err != nil {
+			return err
+		}
+	}
+	move, err := files.BeginMove(c.Context, filestore.TierS3, func() {})
+	if err == nil {
+		printNote("restoring the files to the new folder %s/%s", s3Config(c).URL, move.Folder())
+	}
+	return err
+}
+
+// recoverFromOtherFolders copies a report's lost files from the folder of the original cluster, or from any other.
+func recoverFromOtherFolders(c *cli.Context, log roomlog.Log, report *transfer.FileReport) error {
+	names, err := transfer.OtherFolders(c.Context, log)
+	if err != nil {
+		return err
+	}
+	return report.RecoverFrom(c.Context, log, names)
 }
 
 func countFiles(n int) string {

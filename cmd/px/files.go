@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"os"
 	"slices"
@@ -10,6 +11,7 @@ import (
 
 	"positivity-exchange/cmd/internal/app"
 	"positivity-exchange/cmd/internal/cmdline"
+	"positivity-exchange/cmd/internal/ops/setup"
 	"positivity-exchange/cmd/internal/service"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/accounts"
@@ -19,17 +21,32 @@ import (
 	"positivity-exchange/shard/roomlog/transfer"
 )
 
-// px files lets an operator choose where a running cluster keeps its uploaded files.
+// px files lets an operator choose where a running cluster keeps its uploaded files. files_check.go has the subcommands
+// for missing files.
 
 func filesCommand() *cli.Command {
 	flags := func() []cli.Flag {
 		return slices.Concat(cmdline.ConfirmFlags(), secretOnlyFlags(), storeFlags(), []cli.Flag{logLevelFlag("warn")})
 	}
 	return &cli.Command{
-		Name: "files", Usage: "move uploaded files to or from an S3 bucket",
-		UsageText:   "px files COMMAND [OPTIONS]\nexample: px files move s3",
+		Name: "files", Usage: "check the uploaded files, or move them to or from an S3 bucket",
+		UsageText:   "px files COMMAND [OPTIONS]\nexample: px files check\nexample: px files move s3",
 		Description: "Run these commands on a server, with the same S3 settings. See px help s3.",
 		Subcommands: []*cli.Command{{
+			Name: "check", Usage: "list the messages whose file is missing or damaged",
+			UsageText: "px files check [OPTIONS]\nexample: px files check\nexample: px files check --accept-losses",
+			Description: "px reads the file of every message, and exits with status 1 if any is missing, damaged or unreadable, " +
+				"unless its loss was accepted. The cluster may be running.\n\n" +
+				"--json prints an object with the keys \"files\" and \"bytes\" for the intact files, \"lost\", \"accepted\" and " +
+				"\"unreadable_rooms\". Each lost or accepted file has \"room\", \"message\", \"name\" and \"error\".",
+			Flags: append([]cli.Flag{
+				&cli.BoolFlag{Name: "quick", Usage: "compare only the files' sizes, without reading them", DisableDefaultText: true},
+				&cli.BoolFlag{Name: "accept-losses", DisableDefaultText: true,
+					Usage: "let moves and backups succeed without the listed files. px deletes neither them nor their messages"},
+				objectJSONFlag(),
+			}, flags()...),
+			Action: withoutArgs(checkFiles),
+		}, {
 			Name: "move", Usage: "move all uploaded files while users chat",
 			UsageText: "px files move [OPTIONS] s3|embedded\nexample: px files move s3\nexample: px files move embedded",
 			Description: "New uploads go to the target at once. px verifies the copy of each file, and then deletes the original. " +
@@ -42,6 +59,13 @@ func filesCommand() *cli.Command {
 			Description: "A copy of a cluster deletes nothing in the bucket. Run this command if the copy has permanently replaced " +
 				"the original, as after a move to another server. Never run it on a test or staging copy.",
 			Flags: flags(), Action: withoutArgs(claimFiles),
+		}, {
+			Name: "reconnect", Usage: "find missing files in the bucket's folders",
+			UsageText: "px files reconnect [OPTIONS] [FOLDER]\nexample: px files reconnect",
+			Description: "If the cluster has lost the name of its folder, px finds the folder that has the missing files, and serves them " +
+				"from there again. A restored cluster, or one that has a newer folder, copies them instead. " +
+				"px deletes nothing, and does not take the folder's claim.",
+			Flags: flags(), Action: reconnectFiles,
 		}},
 	}
 }
@@ -55,6 +79,15 @@ func openAsNode(c *cli.Context) (roomlog.Log, error) {
 		cfg.AnyCluster = false
 		return openExistingLog(cfg)
 	})
+}
+
+// openForScan is openAsNode for a command that reads all rooms.
+func openForScan(c *cli.Context) (roomlog.Log, error) {
+	log, err := openAsNode(c)
+	if err == nil {
+		storeConfig(c).BuildReadCache(c.Context, log, app.CacheForScan, nil)
+	}
+	return log, err
 }
 
 func claimFiles(c *cli.Context) error {
@@ -71,6 +104,7 @@ func claimFiles(c *cli.Context) error {
 	if err := roomlog.Tiered(log).TakeClaim(c.Context); err != nil {
 		return err
 	}
+	auditFiles(c, log, "claimed the files in S3")
 	printNote("this cluster has claimed its files in the bucket")
 	return nil
 }
@@ -80,11 +114,14 @@ func moveFiles(c *cli.Context) error {
 	if c.NArg() != 1 || (target != filestore.TierS3 && target != filestore.TierEmbedded) {
 		return cmdline.Usagef("px files move requires one target: s3 or embedded")
 	}
-	log, err := openAsNode(c)
+	log, err := openForScan(c)
 	if err != nil {
 		return err
 	}
 	defer log.Close()
+	if err := checkNoFolderIsLost(c, log); err != nil {
+		return err
+	}
 	if target == filestore.TierS3 {
 		err = prepareS3(c, log)
 	} else {
@@ -102,9 +139,13 @@ func moveFiles(c *cli.Context) error {
 }
 
 func runMove(c *cli.Context, log roomlog.Log, target filestore.Tier) error {
+	defer roomlog.Tiered(log).AnnounceMove(c.Context)()
 	move, err := roomlog.Tiered(log).BeginMove(c.Context, target, func() {
 		printNote("waiting a minute, until any move in the other direction has stopped")
 	})
+	if errors.Is(err, filestore.ErrStaleClaim) {
+		return fmt.Errorf("%w; if this is the production cluster, run px files claim; see px help s3", err)
+	}
 	if err != nil {
 		return fmt.Errorf("%w; see px help s3", err)
 	}
@@ -112,21 +153,27 @@ func runMove(c *cli.Context, log roomlog.Log, target filestore.Tier) error {
 		printNote("all files are already embedded")
 		return nil
 	}
+	auditFiles(c, log, "began to move the files: px files move "+string(target))
 	move.SpoolDir = c.String("data")
 	progress := &transferProgress{ProgressLine: cmdline.NewProgressLine(os.Stderr)}
-	mover := transfer.FileMover{Log: log, Move: move, Partition: membership.Partition, Progress: progress.show}
+	mover := transfer.FileMover{
+		Log: log, Move: move, Partitions: membership.Partitions, Partition: membership.Partition, Progress: progress.show,
+	}
 	report, err := mover.Run(c.Context)
 	progress.Clear()
 	fmt.Fprintf(os.Stderr, "moved %s (%s)\n", countFiles(report.Files), comms.FormatSize(report.Bytes))
 	printFileReport(report)
-	if err == nil && len(report.Lost) > 0 {
-		err = fmt.Errorf("there is no intact copy of %s; %s", countFiles(len(report.Lost)), lostFilesAdvice)
+	err = cmp.Or(err, lossError(report))
+	if errors.Is(err, transfer.ErrUnchecked) {
+		err = fmt.Errorf("%w; repair the rooms, or run px files check --accept-losses", err)
 	}
 	if err != nil {
 		return fmt.Errorf("the move is incomplete: %w; run the same command to resume", err)
 	}
 	if target == filestore.TierS3 {
 		printNote("the files are in %s/%s", s3Config(c).URL, move.Folder())
+	} else {
+		printNote("the cluster no longer uses %s/%s", s3Config(c).URL, move.Folder())
 	}
 	return nil
 }
@@ -141,14 +188,8 @@ func prepareS3(c *cli.Context, log roomlog.Log) error {
 	if err := cmp.Or(err, probeBucket(c), roomlog.CheckNodeVersions(c.Context, log, roomlog.Version8)); err != nil {
 		return err
 	}
-	nodes, err := roomlog.LiveNodes(c.Context, log)
-	if err != nil {
+	if err := checkNodesUseBucket(c, log); err != nil {
 		return err
-	}
-	for _, node := range nodes {
-		if node.Bucket != url {
-			return fmt.Errorf("%s %s does not use this bucket: restart it with --s3-url %s", node.Role, node.Name, url)
-		}
 	}
 	effects := []string{"this moves all files to " + url + ", and deletes them from the cluster's disks"}
 	if version < roomlog.Version8 {
@@ -162,33 +203,40 @@ func prepareS3(c *cli.Context, log roomlog.Log) error {
 		if version < roomlog.Version5 {
 			keep += " " + accounts.AccessPublic
 		}
-		if err := sendAccountChange(c, comms.ChangeName{User: comms.OperatorUser, Do: comms.SetAccess, Value: keep}); err != nil {
+		change := comms.ChangeName{User: comms.OperatorUser, Do: comms.SetAccess, Value: keep, Why: "px files move s3 keeps the current settings"}
+		if err := sendAccountChange(c, change); err != nil {
 			return err
 		}
 	}
 	return roomlog.RequireVersion(c.Context, log, roomlog.Version8)
 }
 
-// restoreIntoBucket gives a restored cluster a new folder if its original has used S3, because the files may not fit on
-// its disk.
-func restoreIntoBucket(c *cli.Context) error {
-	if s3Config(c).URL == "" {
-		return nil
+// checkNodesUseBucket returns an error unless all running nodes use the bucket of this command.
+func checkNodesUseBucket(c *cli.Context, log roomlog.Log) error {
+	nodes, err := roomlog.LiveNodes(c.Context, log)
+	for _, node := range nodes {
+		if url := s3Config(c).URL; node.Bucket != url && !isSameBucket(c, node.Bucket) {
+			return fmt.Errorf("%s %s does not use this bucket: restart it with --s3-url %s", node.Role, node.Name, url)
+		}
 	}
-	log, err := openStorageWith(c, openExistingLog)
+	return err
+}
+
+// auditFiles records an action in the audit log. Only a running cluster can do that, and these commands also repair
+// stopped ones, so a failure is a warning.
+func auditFiles(c *cli.Context, log roomlog.Log, did string) {
+	nodes, err := roomlog.LiveNodes(c.Context, log)
+	router := slices.IndexFunc(nodes, func(e roomlog.Entry) bool { return e.Role == string(membership.RoleRouter) })
+	if err == nil && router < 0 {
+		err = errors.New("the cluster is not running")
+	}
+	if err == nil && !c.IsSet("router") { // The default address may be another cluster's.
+		err = c.Set("router", setup.DialableAddr(nodes[router].Client))
+	}
+	if err == nil {
+		err = sendAccountChange(c, comms.ChangeName{User: comms.OperatorUser, Do: comms.NoteFiles, Value: did})
+	}
 	if err != nil {
-		return err
+		printNote("warning: cannot record this action in the audit log: %v", err)
 	}
-	defer log.Close()
-	version, versionErr := log.Version(c.Context)
-	_, revision, err := roomlog.Tiered(log).Embedded.Placement(c.Context)
-	if err := cmp.Or(versionErr, err); err != nil || version < roomlog.Version8 || revision > 0 {
-		return err
-	}
-	move, err := roomlog.Tiered(log).BeginMove(c.Context, filestore.TierS3, func() {})
-	if err != nil {
-		return fmt.Errorf("the rooms were imported, but no files: %w; repeat the command, or use --s3-url off", err)
-	}
-	printNote("restoring the files to the new folder %s/%s", s3Config(c).URL, move.Folder())
-	return nil
 }

@@ -48,7 +48,7 @@ func importCommand() *cli.Command {
 				return keepPartialImport(c)
 			}
 			if c.String("files") != "" && !c.Args().Present() {
-				return importFiles(c, c.String("files"))
+				return importFiles(c, c.String("files"), filesOnly)
 			}
 			if err := cmdline.RequireArgs(c, 1, "one file"); err != nil {
 				return err

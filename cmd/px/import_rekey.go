@@ -64,10 +64,7 @@ func importFrom(c *cli.Context, from importSource, done string, open func(app.Co
 	if err != nil {
 		return err
 	}
-	if err := restoreIntoBucket(c); err != nil {
-		return err
-	}
-	return importFiles(c, from.files)
+	return importFiles(c, from.files, afterRooms)
 }
 
 // readBackupSecret returns the secret that belongs to the export, or the zero Secret if there is none. It also checks

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"crypto/rand"
 	"fmt"
 	"os"
 	"strings"
@@ -8,6 +9,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/cmd/internal/cmdline"
+	"positivity-exchange/comms/server/filestore"
 	"positivity-exchange/comms/server/filestore/s3store"
 )
 
@@ -56,7 +58,26 @@ func probeBucket(c *cli.Context) error {
 		return err
 	}
 	if _, err := bucket.Folder("probe").List(c.Context, ""); err != nil {
-		return fmt.Errorf("%w; check --s3-url, --s3-region and the credentials", err)
+		return fmt.Errorf("%w; check --s3-url, --s3-region, the credentials and, for a private CA, SSL_CERT_FILE", err)
 	}
 	return nil
+}
+
+// isSameBucket reports whether a node's --s3-url leads to the bucket of this command. It stores a temporary object
+// through one URL, and looks for it through the other.
+func isSameBucket(c *cli.Context, url string) bool {
+	config := s3Config(c)
+	own, ownErr := s3store.New(config)
+	config.URL = url
+	other, err := s3store.New(config)
+	if ownErr != nil || err != nil {
+		return false
+	}
+	key := filestore.KeyOf("probe", "", rand.Text(), "")
+	if own.Folder("probe").Put(c.Context, key, 1, strings.NewReader("x")) != nil {
+		return false
+	}
+	defer own.Folder("probe").Delete(c.Context, key) //nolint:errcheck // the object is harmless
+	_, err = other.Folder("probe").Stat(c.Context, key)
+	return err == nil
 }

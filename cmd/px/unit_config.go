@@ -14,6 +14,7 @@ import (
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/cmd/internal/machine"
 	"positivity-exchange/cmd/internal/ops/setup"
+	"positivity-exchange/resources/textfile"
 )
 
 // isServer reports whether a unit runs the command.
@@ -50,7 +51,7 @@ func sharedSetup(config setup.Config) (machine.Setup, error) {
 	secret, err := readClientSecret(config.Flag("web", setup.ClientSecretFlag))
 	s3Secret := []byte(config.Values[s3SecretVariable])
 	if path := config.Flag("up", "s3-secret-key-file"); path != "" && err == nil {
-		s3Secret, err = os.ReadFile(path)
+		s3Secret, err = textfile.Read(path)
 	}
 	return machine.Setup{Variables: config.Shared(), ClientSecret: secret, S3Secret: strings.TrimSpace(string(s3Secret))}, err
 }

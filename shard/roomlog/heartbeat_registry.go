@@ -20,6 +20,8 @@ type Process struct {
 	Version int `json:"version,omitempty"`
 	// Bucket is the node's --s3-url.
 	Bucket string `json:"bucket,omitempty"`
+	// RequestsClaim is set by nodes that request renewals of the claim in the bucket. Others rely on frequent ones.
+	RequestsClaim bool `json:"requests_claim,omitempty"`
 }
 
 // OSProcess identifies an operating system process, even after its PID is reused. Unknown fields are zero. Two values

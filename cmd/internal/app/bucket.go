@@ -5,23 +5,20 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
-	"time"
+	"maps"
+	"slices"
+	"strings"
 
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/filestore"
 	"positivity-exchange/comms/server/filestore/s3store"
 	"positivity-exchange/membership"
-	"positivity-exchange/resources/ctxtime"
 	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/sqlitelog"
 )
 
-// A cluster with files in S3 has three background tasks: renewing the claim that lets it delete from the bucket (see
-// filestore.Tiered.KeepClaim), measuring the files for the quota, and reporting an outage before users notice it.
-
-// listingRest is what each file adds to the pause between two listings of the bucket, because providers charge for
-// every thousand listed objects.
-const listingRest = 10 * time.Millisecond
+// This file connects a node to the bucket, and turns what filestore.Tiered.Watch observes into faults. Faults name no room,
+// because every operator can read them.
 
 // WithBucket connects a log to the configured bucket, if there is one. Its arguments are the results of opening the
 // log, so that it can wrap that call.
@@ -34,55 +31,88 @@ func (c Config) WithBucket(log roomlog.Log, err error) (roomlog.Log, error) {
 		return nil, errors.Join(err, log.Close())
 	}
 	files := roomlog.Tiered(log)
-	files.Bucket = bucket
+	files.Bucket, files.Clock = bucket, bucket.Clock
 	files.Place = cmp.Or(roomlog.ThisProcess().Kernel, rand.Text()) + "/" + cmp.Or(sqlitelog.DirID(c.Data), rand.Text())
 	return log, nil
 }
 
 // watchBucket keeps the claim and reports the bucket's faults, until ctx ends.
 func (m *node) watchBucket(ctx context.Context) error {
-	files := roomlog.Tiered(m.accounts.log)
-	for files != nil && ctx.Err() == nil {
-		err := files.KeepClaim(ctx)
-		if len(bucketFaults(err)) > 0 && ctxtime.Sleep(ctx, time.Second) == nil { // One failed request is no fault.
-			err = files.KeepClaim(ctx)
-		}
-		if ctx.Err() == nil {
-			m.health.Set("bucket", bucketFaults(err)...)
-		}
-		ctxtime.Sleep(ctx, filestore.ClaimInterval) //nolint:errcheck // the loop checks ctx
-	}
-	return nil
-}
-
-// bucketFaults converts the result of KeepClaim. Other probes report the faults of the embedded storage.
-func bucketFaults(err error) []comms.Fault {
-	switch {
-	case errors.Is(err, filestore.ErrStaleClaim):
-		return []comms.Fault{{
-			What:   filestore.ErrStaleClaim.Error(),
-			Remedy: "if this is the production cluster, stop its copies and run px files claim; never run that on a copy (px help s3)",
-		}}
-	case errors.Is(err, filestore.ErrBucket) && !errors.Is(err, filestore.ErrClaimPending):
-		return []comms.Fault{{
-			What:   "the S3 bucket is unavailable, so file transfers fail",
-			Remedy: err.Error() + "; check the S3 server, --s3-url and the credentials (px help s3)",
-		}}
+	if files := roomlog.Tiered(m.accounts.log); files != nil {
+		files.Watch(ctx, func() bool { return m.hasOldNodes(ctx) }, func(h filestore.Health) {
+			var urls []string
+			if h.IsSplit || errors.Is(h.Claim, filestore.ErrStaleClaim) {
+				urls = m.bucketURLs(ctx)
+			}
+			m.health.Set("bucket", bucketFaults(h, urls)...)
+		})
 	}
 	return nil
 }
 
 // measureBucket keeps a router's figure for the file quota current, until ctx ends.
 func (m *node) measureBucket(ctx context.Context) error {
-	if m.cfg.S3.URL == "" || m.cluster.Self().Role != membership.RoleRouter {
-		return nil
-	}
-	for rest := time.Duration(0); ctxtime.Sleep(ctx, rest) == nil; {
-		files, err := roomlog.Tiered(m.accounts.log).MeasureBucket(ctx)
-		if err != nil && ctx.Err() == nil {
-			m.logger.Debug("cannot measure the files in the S3 bucket", "err", err)
-		}
-		rest = max(filestore.ClaimInterval, time.Duration(files)*listingRest)
+	if m.cfg.S3.URL != "" && m.cluster.Self().Role == membership.RoleRouter {
+		roomlog.Tiered(m.accounts.log).KeepMeasuring(ctx, func() bool { return m.hasOldNodes(ctx) })
 	}
 	return nil
+}
+
+// liveEntries returns the registry entries of the nodes that gossip lists.
+func (m *node) liveEntries(ctx context.Context) ([]roomlog.Entry, error) {
+	entries, err := m.accounts.log.Entries(ctx)
+	return slices.DeleteFunc(entries, func(e roomlog.Entry) bool { return !m.cluster.Alive(e.Boot) }), err
+}
+
+// hasOldNodes reports whether nodes of release 0.10.0 may be running.
+func (m *node) hasOldNodes(ctx context.Context) bool {
+	entries, err := m.liveEntries(ctx)
+	return err != nil || slices.ContainsFunc(entries, func(e roomlog.Entry) bool { return !e.RequestsClaim })
+}
+
+// bucketURLs returns the distinct values of --s3-url in the cluster.
+func (m *node) bucketURLs(ctx context.Context) (urls []string) {
+	entries, _ := m.liveEntries(ctx) // Other probes report the faults of the embedded storage.
+	for _, e := range entries {
+		if e.Bucket != "" {
+			urls = append(urls, e.Bucket)
+		}
+	}
+	slices.Sort(urls)
+	return slices.Compact(urls)
+}
+
+// bucketFaults converts a node's observations. urls is the result of bucketURLs.
+func bucketFaults(h filestore.Health, urls []string) (faults []comms.Fault) {
+	if filestore.IsOutage(h.Claim) { // That explains all other failures.
+		return []comms.Fault{{
+			What:   "the S3 bucket is unavailable, so file transfers fail",
+			Remedy: h.Claim.Error() + "; check the S3 server and its quota, --s3-url and the credentials (px help s3)",
+		}}
+	}
+	if h.IsSplit {
+		faults = append(faults, comms.Fault{
+			What: "the machines use different S3 buckets, so each lacks some files",
+			Remedy: "they use " + strings.Join(urls, " and ") + "; copy all objects to one bucket, and restart the machines with its " +
+				"--s3-url; see Changing the provider in px help s3",
+		})
+	}
+	if errors.Is(h.Claim, filestore.ErrStaleClaim) {
+		remedy := "if this is the production cluster, stop its copies and run px files claim; never run that on a copy (px help s3)"
+		if len(urls) > 1 { // An old copy of the bucket has a claim that the cluster no longer recognizes.
+			remedy = "the machines may use different S3 buckets (" + strings.Join(urls, " and ") + "): first give all the same one. Then, " + remedy
+		}
+		faults = append(faults, comms.Fault{What: filestore.ErrStaleClaim.Error(), Remedy: remedy})
+	}
+	for _, kind := range slices.Sorted(maps.Keys(h.Refusals)) {
+		advice := "check the key's permissions and the bucket's quota and policy"
+		if kind == filestore.Downloads {
+			advice = "run px files check to list the unreadable files"
+		}
+		faults = append(faults, comms.Fault{
+			What:   "the S3 bucket refuses " + string(kind),
+			Remedy: h.Refusals[kind].Err.Error() + "; " + advice + ". This fault ends with the next success, or after an hour (px help s3)",
+		})
+	}
+	return faults
 }

@@ -100,7 +100,7 @@ func newNode(cfg Config, role membership.Role, client string, log roomlog.Log) (
 		return nil, errors.Join(err, m.peers.Close())
 	}
 	process := roomlog.Process{Name: cfg.Name, Boot: m.boot, Role: string(role), Client: client, OS: roomlog.ThisProcess(), Alone: cfg.ShardsOnly, Version: roomlog.NewestVersion}
-	process.Bucket = cfg.S3.URL
+	process.Bucket, process.RequestsClaim = cfg.S3.URL, true
 	livenessOpts := liveness.Options{Logger: logger, Alive: m.cluster.Alive, InStep: cfg.onMachine}
 	if cfg.onMachine { // Silence matters only after gossip has noticed it, and every heartbeat reads from then on.
 		livenessOpts.BeatsPerRead = 4
@@ -146,6 +146,7 @@ func (m *node) join(ctx context.Context, g *group) error {
 	g.Go("backups", m.watchBackups)
 	g.Go("bucket", m.watchBucket)
 	g.Go("bucket size", m.measureBucket)
+	g.Go("file locations", m.watchFileLocations)
 	g.Go("certificates", m.watchCertificates)
 	return nil
 }

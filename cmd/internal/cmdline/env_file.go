@@ -53,11 +53,23 @@ func ReadEnvFile(path string) (map[string]string, error) {
 	return variables, nil
 }
 
-// SetDefaults sets those PX_ variables of a configuration file that the environment does not have in any spelling.
+// networkVariables returns the variables without the prefix PX_ that a command needs to reach the same servers as the units.
+func networkVariables() []string {
+	return []string{"SSL_CERT_FILE", "SSL_CERT_DIR", "HTTP_PROXY", "HTTPS_PROXY", "NO_PROXY"}
+}
+
+// SetDefaults sets those PX_ and network variables of a configuration file that the environment does not have in any
+// spelling.
 func SetDefaults(variables map[string]string) error {
 	missing := maps.Clone(variables)
 	maps.DeleteFunc(missing, func(name, _ string) bool {
-		return !strings.HasPrefix(name, "PX_") || slices.ContainsFunc(variableNames(name), func(spelling string) bool {
+		spellings := variableNames(name)
+		if upper := strings.ToUpper(name); slices.Contains(networkVariables(), upper) {
+			spellings = []string{upper, strings.ToLower(name)}
+		} else if !strings.HasPrefix(name, "PX_") {
+			return true
+		}
+		return slices.ContainsFunc(spellings, func(spelling string) bool {
 			_, isSet := os.LookupEnv(spelling)
 			return isSet
 		})

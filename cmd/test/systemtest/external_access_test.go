@@ -154,7 +154,7 @@ var externalActions = map[string][]string{
 		comms.ExemptName, comms.RequireSignOn, comms.ClearProfile, comms.NotePush, comms.DropSubscription, comms.CreatePushKey,
 		comms.MovePicture,
 		comms.ResetPushKey, comms.KeepName, comms.UnkeepName, comms.BlockName, comms.UnblockName, comms.AppointName,
-		comms.DismissName, comms.NoteAct, comms.Invite, comms.RevokeInvitation, comms.InviteOperator, comms.InviteExternal,
+		comms.DismissName, comms.NoteAct, comms.NoteFiles, comms.Invite, comms.RevokeInvitation, comms.InviteOperator, comms.InviteExternal,
 		comms.MakeExternal, comms.MakeInternal, comms.SetDoor, comms.SetAccess, comms.SetTeamName, comms.FinishSetup,
 		comms.SetHostKey, comms.ChangeSecret, comms.PinPartition, comms.SetDefaultRooms, comms.SetCallURL, comms.SetException,
 		comms.SetAutoRebalance, comms.SignOnInvited,

@@ -134,6 +134,7 @@ func actionTable() map[string]action {
 		comms.SetHostKey:   {callers: gateway, setting: (*Directory).changeHostKey},
 		comms.ChangeSecret: {callers: nobody, audit: describeRotation, setting: (*Directory).rotateSecret},
 		comms.PinPartition: {callers: nobody},
+		comms.NoteFiles:    {callers: nobody, audit: func(c comms.ChangeName) string { return c.Value }},
 
 		comms.SetCallURL:      {callers: operator, audit: describeSettings, setting: (*Directory).changeCallURL},
 		comms.SetDefaultRooms: {callers: operator, audit: describeSettings, setting: (*Directory).changeDefaultRooms},

@@ -260,7 +260,7 @@ func TestEveryActionHasItsCredentialRows(t *testing.T) {
 		comms.RemoveKey, comms.ExemptName, comms.RequireSignOn, comms.SetDisplayName, comms.SetPicture,
 		comms.ClearProfile, comms.MovePicture,
 		comms.NotePush, comms.DropSubscription, comms.KeepName, comms.UnkeepName, comms.BlockName,
-		comms.UnblockName, comms.AppointName, comms.DismissName, comms.NoteAct, comms.RevokeInvitation, comms.SetDoor,
+		comms.UnblockName, comms.AppointName, comms.DismissName, comms.NoteAct, comms.NoteFiles, comms.RevokeInvitation, comms.SetDoor,
 		comms.SetAccess, comms.SetTeamName, comms.FinishSetup, comms.PinPartition, comms.SetDefaultRooms, comms.SetCallURL,
 		comms.RetireBot, comms.AdoptBot, comms.SetBotCreators, comms.StampPosts, comms.SetException, comms.SetAutoRebalance,
 		comms.MakeExternal, comms.MakeInternal, comms.AcceptInvitation,

@@ -8,13 +8,16 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 )
 
 // A clone of a cluster knows the original's folder, and would delete the original's newer files as orphans. Deleting
 // therefore requires the folder's claim: a random value that the owner keeps replacing, and records in its Placement first.
-// A clone's values soon become outdated. A fresh clone still has the current one, so a new process leaves the claim
-// alone until a running original would have replaced it.
+// The owner replaces it after each change of the files, so an older clone has an outdated value. A clone of an idle
+// cluster still has the current one. A new process therefore appends a request to the claim, and leaves the value alone
+// until a running original would have responded by replacing it. So does a process that has missed some time, because it
+// may have been resumed from a snapshot of the host's memory.
 //
 // If the original is stopped, a clone looks like a reboot. A process that resumes a claim in a new place (another
 // directory or boot) therefore postpones deletions, and lists the resumed value as a fork in later claims. An original
@@ -25,6 +28,13 @@ const (
 	ClaimInterval = 15 * time.Second
 	// claimProbation is how long a new process waits for another cluster to advance the claim.
 	claimProbation = 4 * ClaimInterval
+	// idleRenewal is how often the claim is replaced without another reason. Providers limit an object's versions.
+	idleRenewal = 20 * time.Minute
+	// A process starts a new probation after a pause between these limits. After a longer one, a running original has
+	// replaced the claim anyway.
+	minPause, maxPause = ClaimInterval * 3 / 2, 2 * idleRenewal
+	// renewalRequest ends a claim whose owner is to replace it. Release 0.10.0 reads it as a fork that matches nothing.
+	renewalRequest = " ?"
 	// keptClaims is how many earlier claims stay valid, because another node's write to the bucket may arrive late.
 	keptClaims = 16
 	// forkDelay is how long the original has to return. A server that reboots daily must still get to delete.
@@ -46,10 +56,48 @@ var (
 	errForked = fmt.Errorf("%w", ErrStaleClaim) // The other cluster has resumed a claim of this one.
 )
 
-// sighting is a claim that this process has read.
+// probation tracks whether a process may rely on the claim.
+type probation struct {
+	mu       sync.Mutex
+	first    *sighting // nil before the first read
+	lastRead time.Time // by Tiered.Clock
+}
+
+// sighting is the claim with which a probation began.
 type sighting struct {
-	claim string
-	at    time.Time
+	claim     string
+	requested time.Time // since when the claim is known to have a renewalRequest; zero before that
+}
+
+// observe records a read of the claim, and returns the sighting that began the current probation.
+func (p *probation) observe(text string, now time.Time) sighting {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	claim, _, _ := strings.Cut(text, " ")
+	pause, isRequested := now.Sub(p.lastRead), strings.HasSuffix(text, renewalRequest)
+	isUnanswered := p.first != nil && p.first.claim == claim && isRequested
+	if p.first == nil || (pause > minPause && pause < maxPause && !isUnanswered) {
+		p.first = &sighting{claim: claim}
+	}
+	if p.first.claim == claim && isRequested && p.first.requested.IsZero() {
+		p.first.requested = time.Now()
+	}
+	p.lastRead = now
+	return *p.first
+}
+
+// skip ends the probation, because any later claim is newer than this process.
+func (p *probation) skip() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.first, p.lastRead = &sighting{}, time.Time{}
+}
+
+func (t *Tiered) now() time.Time {
+	if t.Clock == nil {
+		return time.Now().Round(0) // The monotonic clock stops during a suspension.
+	}
+	return t.Clock()
 }
 
 func (v view) readClaim(ctx context.Context) (string, error) {
@@ -60,31 +108,64 @@ func (v view) readClaim(ctx context.Context) (string, error) {
 	return claim, err
 }
 
-// checkClaim returns the claim of a view's folder and a newer view, if this process may delete files there.
-func (t *Tiered) checkClaim(ctx context.Context, v view) (string, view, error) {
-	claim, err := v.readClaim(ctx)
-	if err == nil {
-		v, err = t.view(ctx) // Only a placement that is read after the claim is sure to list it.
+// checkClaim returns the text of the claim in a view's folder and a newer view, if this process may delete files there.
+func (t *Tiered) checkClaim(ctx context.Context, before view) (string, view, error) {
+	text, err := before.readClaim(ctx)
+	if err != nil {
+		return "", before, err
 	}
+	v, err := t.view(ctx) // Only a placement that is read after the claim is sure to list it.
 	if err != nil {
 		return "", v, err
 	}
-	claim, forks, _ := strings.Cut(claim, " ")
+	claim, forks, _ := strings.Cut(text, " ")
 	isOwn := func(claim string) bool { return v.Claimant == t.Identity() && slices.Contains(v.Claims, claim) }
-	t.firstClaim.CompareAndSwap(nil, &sighting{claim, time.Now()})
-	switch first := t.firstClaim.Load(); {
+	isSettled := v.Written != "" && v.Written == before.Written && !strings.HasSuffix(text, renewalRequest)
+	if isOwn(claim) && isSettled && text != v.Written {
+		t.watch.noteMissedWrite()
+	}
+	switch first := t.probation.observe(text, t.now()); {
 	case v.folder == nil:
 		err = ErrConflict
 	case !isOwn(claim) && slices.ContainsFunc(strings.Fields(forks), isOwn):
 		err = errForked
 	case !isOwn(claim):
 		err = ErrStaleClaim
-	case claim == first.claim && time.Since(first.at) < claimProbation:
+	case claim != first.claim: // A process that is past its probation has replaced the claim.
+	case first.requested.IsZero():
+		if err = t.writeClaim(ctx, v, text+renewalRequest); err == nil {
+			t.probation.observe(text+renewalRequest, t.now())
+			err = ErrClaimPending
+		}
+	case time.Since(first.requested) < claimProbation:
 		err = ErrClaimPending
-	case claim == first.claim && !slices.Contains(v.Places, t.Place): // KeepClaim saves this.
+	case !slices.Contains(v.Places, t.Place): // KeepClaim saves this.
 		v.Forks, v.Forked = appendRecent(v.Forks, claim, keptForks), time.Now()
 	}
-	return claim, v, err
+	return text, v, err
+}
+
+// writeClaim stores the claim, and then records its text. A node that reads another text uses another bucket.
+func (t *Tiered) writeClaim(ctx context.Context, v view, text string) error {
+	if err := v.folder.SetClaim(ctx, text); err != nil {
+		return err
+	}
+	return t.Amend(ctx, func(p *Placement) {
+		p.Written = "" // Concurrent writes can arrive in any order.
+		if len(p.Claims) > 0 && strings.HasPrefix(text, p.Claims[len(p.Claims)-1]) {
+			p.Written = text
+		}
+	})
+}
+
+// noteChange makes a node replace the claim, and the routers measure the folder, after an upload or a deletion.
+func (t *Tiered) noteChange(ctx context.Context) {
+	if p, _, err := t.Embedded.Placement(ctx); err == nil && p.Changed {
+		return
+	}
+	if t.Amend(ctx, func(p *Placement) { p.Changed = true }) != nil {
+		t.watch.isRenewed.Store(false)
+	}
 }
 
 // appendRecent makes value the last of at most limit distinct values.
@@ -95,52 +176,56 @@ func appendRecent(values []string, value string, limit int) []string {
 
 // deleteFromFolder is the only function that deletes from a bucket.
 func (t *Tiered) deleteFromFolder(ctx context.Context, v view, key Key) error {
-	_, err := v.folder.Stat(ctx, key)
-	if errors.Is(err, ErrNotFound) {
+	if _, err := v.folder.Stat(ctx, key); errors.Is(err, ErrNotFound) { // An unreadable object must be deleted too.
 		return nil
-	}
-	if err != nil {
-		return err
 	}
 	if _, now, err := t.checkClaim(ctx, v); err != nil || time.Since(now.Forked) < forkDelay {
 		return cmp.Or(err, ErrPossibleClone)
 	}
-	return v.folder.Delete(ctx, key)
+	err := t.watch.record(ctx, Deletions, v.folder.Delete(ctx, key))
+	if err == nil {
+		t.noteChange(ctx)
+	}
+	return err
 }
 
-// KeepClaim advances the cluster's claim, unless another node has recently done so.
-func (t *Tiered) KeepClaim(ctx context.Context) error {
+// KeepClaim reads the cluster's claim, and advances it if there is a reason to.
+func (t *Tiered) KeepClaim(ctx context.Context) error { return t.keepClaim(ctx, idleRenewal) }
+
+func (t *Tiered) keepClaim(ctx context.Context, maxAge time.Duration) error {
 	v, err := t.view(ctx)
 	if err != nil {
 		return err
 	}
 	if v.folder == nil {
-		t.firstClaim.Store(&sighting{}) // Any later claim is newer than this process.
+		t.probation.skip()
 		return nil
 	}
-	claim, v, err := t.checkClaim(ctx, v)
+	text, v, err := t.checkClaim(ctx, v)
 	if errors.Is(err, errForked) {
 		return errors.Join(err, v.folder.SetClaim(ctx, voidClaim))
 	}
 	if err != nil {
 		return err
 	}
-	last := t.lastClaim.Load() // Each process advances the claim once, to record its place.
-	if last != nil && last.claim != claim {
-		t.lastClaim.Store(&sighting{claim, time.Now()})
+	isWanted := strings.HasSuffix(text, renewalRequest) || v.Changed || time.Since(v.Renewed).Abs() >= maxAge
+	if !isWanted && t.watch.isRenewed.Load() {
 		return nil
 	}
-	if last != nil && time.Since(last.at) < ClaimInterval/2 {
-		return nil
-	}
+	claim, _, _ := strings.Cut(text, " ")
 	next := rand.Text()
 	v.Places = appendRecent(v.Places, t.Place, keptPlaces)
 	v.Claims = append(v.Claims[max(len(v.Claims)-keptClaims, 0):], claim, next) // The write of next may fail.
+	if v.Changed {
+		v.Changes++
+	}
+	v.Renewed, v.Written, v.Changed = time.Now(), "", false
 	if err := t.Embedded.SetPlacement(ctx, v.Placement, v.revision); err != nil {
 		return err
 	}
-	t.lastClaim.Store(&sighting{next, time.Now()})
-	return v.folder.SetClaim(ctx, next+" "+strings.Join(v.Forks, " "))
+	err = t.writeClaim(ctx, v, next+" "+strings.Join(v.Forks, " "))
+	t.watch.isRenewed.Store(err == nil)
+	return err
 }
 
 // TakeClaim makes this cluster the owner of its folder. The former owner's claim becomes stale.
@@ -154,6 +239,7 @@ func (t *Tiered) TakeClaim(ctx context.Context) error {
 		} else if err != nil {
 			return err
 		}
+		v.Target = cmp.Or(v.Target, TierS3) // See Reconnect.
 		return t.resetClaim(ctx, v)
 	})
 }
@@ -161,7 +247,8 @@ func (t *Tiered) TakeClaim(ctx context.Context) error {
 func (t *Tiered) resetClaim(ctx context.Context, v *view) error {
 	v.Claimant, v.Claims = t.Identity(), []string{rand.Text()}
 	v.Places, v.Forks, v.Forked = appendRecent(v.Places, t.Place, keptPlaces), nil, time.Time{}
-	t.firstClaim.Store(&sighting{})
+	v.Renewed, v.Written = time.Now(), v.Claims[0]
+	t.probation.skip()
 	return v.folder.SetClaim(ctx, v.Claims[0])
 }
 

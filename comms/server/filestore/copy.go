@@ -33,16 +33,21 @@ func (c *Copier) Copy(ctx context.Context) (Summary, error) {
 	if err != nil {
 		return c.total, fmt.Errorf("cannot list the files: %w", err)
 	}
+	var failures error
 	for _, key := range keys {
 		if err := ctx.Err(); err != nil {
 			return c.total, err
 		}
-		// ErrNotFound means that the file is still being uploaded, or was deleted meanwhile.
-		if err := c.copyFile(ctx, key); err != nil && !errors.Is(err, ErrNotFound) {
-			return c.total, fmt.Errorf("cannot copy file %s: %w", key.Hash, err)
+		err := Classify(ctx, c.src, func() error { return c.copyFile(ctx, key) })
+		if err == nil || errors.Is(err, ErrNotFound) { // The file is still being uploaded, or was deleted meanwhile.
+			continue
+		}
+		failures = errors.Join(failures, fmt.Errorf("cannot copy file %s: %w", key.Hash, err))
+		if !errors.Is(err, ErrUnreadable) {
+			break
 		}
 	}
-	return c.total, nil
+	return c.total, failures
 }
 
 func (c *Copier) copyFile(ctx context.Context, key Key) error {

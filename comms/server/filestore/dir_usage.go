@@ -28,11 +28,17 @@ type roomSizes struct {
 	total    int64
 }
 
-// Usage implements Store.
-func (d Dir) Usage(context.Context) (u Usage, err error) {
-	if d.DiskSpace != nil {
-		u.DiskFree, u.DiskSize = d.DiskSpace()
+// FreeSpace implements Embedded.
+func (d Dir) FreeSpace(context.Context) (free, size uint64) {
+	if d.DiskSpace == nil {
+		return 0, 0
 	}
+	return d.DiskSpace()
+}
+
+// Usage implements Store.
+func (d Dir) Usage(ctx context.Context) (u Usage, err error) {
+	u.DiskFree, u.DiskSize = d.FreeSpace(ctx)
 	cache := cmp.Or(d.Sizes, &SizeCache{})
 	rooms, err := d.rooms()
 	for _, room := range rooms {

@@ -7,8 +7,11 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
+	"fmt"
 	"io"
+	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"positivity-exchange/comms"
@@ -23,6 +26,8 @@ const (
 	// Two moves in opposite directions could each delete one copy of a file. A move therefore deletes only within
 	// releaseTimeout of having checked the direction, and waits for turnDelay after changing it.
 	releaseTimeout, turnDelay = 45 * time.Second, time.Minute
+	// moveSilence is how long after its last heartbeat a move counts as interrupted.
+	moveSilence = 2 * ClaimInterval
 )
 
 var errTurned = errors.New("another px files move has changed the direction")
@@ -35,6 +40,42 @@ type Move struct {
 	tiered   *Tiered
 	view     view
 	from, to Store
+}
+
+// AnnounceMove keeps UnfinishedMove from reporting a move until end is called, or this process dies.
+func (t *Tiered) AnnounceMove(ctx context.Context) (end func()) {
+	beat := func(ctx context.Context, at time.Time) {
+		t.Amend(ctx, func(p *Placement) { p.Moved = at }) //nolint:errcheck // the move reports storage errors
+	}
+	beat(ctx, time.Now())
+	running, cancel := context.WithCancel(ctx)
+	var beats sync.WaitGroup
+	beats.Go(func() {
+		for ctxtime.Sleep(running, moveSilence/3) == nil {
+			beat(running, time.Now())
+		}
+	})
+	return func() {
+		cancel()
+		beats.Wait()
+		beat(ctx, time.Time{})
+	}
+}
+
+// UnfinishedMove returns the target of a move that has stopped before its end, or "".
+func (t *Tiered) UnfinishedMove(ctx context.Context) (Tier, error) {
+	p, _, err := t.Embedded.Placement(ctx)
+	if err != nil || p.Folder == "" || time.Since(p.Moved) < moveSilence {
+		return "", err
+	}
+	if p.Target != TierS3 {
+		return p.Target, nil
+	}
+	keys, err := t.Embedded.List(ctx, "")
+	if slices.ContainsFunc(keys, func(key Key) bool { return !p.Accepts(key.ID()) && isComplete(ctx, t.Embedded, key) }) {
+		return TierS3, nil
+	}
+	return "", err
 }
 
 // BeginMove sends all further uploads to a tier. It calls onWait before it waits for turnDelay. The result is nil if
@@ -74,8 +115,12 @@ func (t *Tiered) turn(ctx context.Context, v *view, target Tier) error {
 	}
 	if v.folder == nil {
 		name := time.Now().UTC().Format("20060102-") + strings.ToLower(rand.Text()[:12])
-		v.Placement, v.folder = Placement{Folder: name, Target: target, Settled: target}, t.Bucket.Folder(name)
-		return t.resetClaim(ctx, v)
+		v.Placement, v.folder = v.withFolder(name, target), t.Bucket.Folder(name)
+		if err := t.resetClaim(ctx, v); err != nil {
+			return err
+		}
+		_, err := v.folder.List(ctx, "") // Only a folder with a claim shows whether listings work.
+		return err
 	}
 	if v.Target != target {
 		v.Target, v.Settled = target, ""
@@ -100,57 +145,91 @@ func (m *Move) Folder() string { return m.view.Folder }
 // Remaining lists the files that the source still has.
 func (m *Move) Remaining(ctx context.Context) ([]Key, error) { return m.from.List(ctx, "") }
 
-// Arrived lists the files that the target has.
-func (m *Move) Arrived(ctx context.Context) ([]Key, error) { return m.to.List(ctx, "") }
+// Arrived lists the complete files that the target has.
+func (m *Move) Arrived(ctx context.Context) ([]Key, error) {
+	keys, err := m.to.List(ctx, "")
+	if err != nil || m.view.Target == TierS3 {
+		return keys, err
+	}
+	return slices.DeleteFunc(keys, func(key Key) bool { return !isComplete(ctx, m.to, key) }), nil
+}
 
-// HashOfCopy returns the SHA-256 of a file in the target.
-func (m *Move) HashOfCopy(ctx context.Context, key Key) (string, error) {
-	content, err := m.to.Open(ctx, key)
+func isComplete(ctx context.Context, store Store, key Key) bool {
+	info, err := store.Stat(ctx, key)
+	return err == nil && info.Complete
+}
+
+// HashOfCopy returns the SHA-256 of a file in the target. Its errors are those of Classify.
+func (m *Move) HashOfCopy(ctx context.Context, key Key) (hash string, err error) {
+	err = Classify(ctx, m.tiered, func() error {
+		found, err := describe(ctx, io.Discard, m.to, key)
+		hash = found.SHA256
+		return err
+	})
+	return hash, err
+}
+
+// describe writes a stored file to w, and returns its size and hash.
+func describe(ctx context.Context, w io.Writer, store Store, key Key) (comms.File, error) {
+	content, err := store.Open(ctx, key)
 	if err != nil {
-		return "", err
+		return comms.File{}, err
 	}
 	defer content.Close()
 	hash := sha256.New()
-	_, err = io.Copy(hash, content)
-	return hex.EncodeToString(hash.Sum(nil)), err
+	size, err := io.Copy(io.MultiWriter(w, hash), content)
+	return comms.File{Size: size, SHA256: hex.EncodeToString(hash.Sum(nil))}, err
 }
 
 // Copy gives the target a verified copy of a file, and returns its size. file is from the file's message, or zero if there is
-// none. Copy returns ErrNotFound or ErrDamaged if the source has no intact file to copy.
+// none. IsFileFault is true for the error only if neither tier has an intact file.
 func (m *Move) Copy(ctx context.Context, key Key, file comms.File) (int64, error) {
-	if file.SHA256 != "" && CopyVerified(ctx, io.Discard, m.to, key, file) == nil {
+	verifyCopy := func() error { return CopyVerified(ctx, io.Discard, m.to, key, file) }
+	if file.SHA256 != "" && verifyCopy() == nil {
 		return file.Size, nil
 	}
-	original, err := m.from.Open(ctx, key)
-	if err != nil {
-		return 0, err
-	}
-	defer original.Close()
 	spool, err := atomicfile.NewSpool(m.SpoolDir)
 	if err != nil {
 		return 0, err
 	}
 	defer spool.Close()
-	hash := sha256.New()
-	size, err := io.Copy(io.MultiWriter(spool, hash), original)
+	var found comms.File
+	err = Classify(ctx, m.tiered, func() (err error) {
+		found, err = describe(ctx, io.NewOffsetWriter(spool, 0), m.from, key)
+		if err == nil && file.SHA256 != "" && file.SHA256 != found.SHA256 {
+			return ErrDamaged
+		}
+		return err
+	})
+	if IsFileFault(err) && file.SHA256 != "" { // The first request may have failed, or another move was faster.
+		if copyErr := Classify(ctx, m.tiered, verifyCopy); !errors.Is(copyErr, ErrNotFound) {
+			return file.Size, copyErr
+		}
+	}
 	if err != nil {
 		return 0, err
 	}
-	found := comms.File{Size: size, SHA256: hex.EncodeToString(hash.Sum(nil))}
-	if file.SHA256 != "" && file.SHA256 != found.SHA256 {
-		return 0, ErrDamaged
+	return found.Size, m.store(ctx, key, found, io.NewSectionReader(spool, 0, found.Size))
+}
+
+// store writes a file to the target, and reads it back.
+func (m *Move) store(ctx context.Context, key Key, file comms.File, content io.Reader) error {
+	if m.view.Target == TierEmbedded {
+		if free, size := m.tiered.Embedded.FreeSpace(ctx); size > 0 && free < size/10+uint64(file.Size) {
+			return errors.New("the files would leave less than 10% of a disk free: free some space")
+		}
 	}
-	if u, err := m.tiered.Usage(ctx); err != nil || (u.DiskSize > 0 && u.DiskFree < u.DiskSize/10+uint64(size)) {
-		return 0, cmp.Or(err, errors.New("the files would leave less than 10% of a disk free: free some space"))
+	if err := m.to.Put(ctx, key, file.Size, content); err != nil {
+		return err
 	}
-	if err := m.to.Put(ctx, key, size, io.NewSectionReader(spool, 0, size)); err != nil {
-		return 0, err
-	}
-	err = CopyVerified(ctx, io.Discard, m.to, key, found)
+	err := CopyVerified(ctx, io.Discard, m.to, key, file)
 	if errors.Is(err, ErrDamaged) {
-		err = errors.Join(errors.New("the copy of a file differs from the original"), m.deleteFrom(ctx, m.to, key))
+		return errors.Join(errors.New("the copy of a file differs from the original"), m.deleteFrom(ctx, m.to, key))
 	}
-	return size, err
+	if err != nil {
+		return fmt.Errorf("cannot verify the copy of a file: %v", err) // Not wrapped, because the original is intact.
+	}
+	return nil
 }
 
 // Release deletes the original of a file after Copy.
@@ -185,17 +264,32 @@ func (m *Move) tryDelete(ctx context.Context, store Store, key Key) error {
 	return store.Delete(ctx, key)
 }
 
-// Finish ends the cluster's use of the bucket after a move out of it.
-func (m *Move) Finish(ctx context.Context) error {
+// Finish ends the cluster's use of the bucket after a move out of it. The caller must have found every message's file in
+// the target, because a listing can omit files. The folder may still have the abandoned files.
+func (m *Move) Finish(ctx context.Context, abandoned ...Key) error {
 	if m.view.Target == TierS3 {
 		return nil
 	}
-	if left, err := m.Remaining(ctx); err != nil || len(left) > 0 {
+	left, err := m.Remaining(ctx)
+	if err != nil || slices.ContainsFunc(left, func(key Key) bool { return !slices.Contains(abandoned, key) }) {
 		return cmp.Or(err, errors.New("the bucket still has files"))
 	}
 	return m.tiered.update(ctx, func(v *view) error {
 		err := m.checkDirection(*v)
-		v.Placement = Placement{}
+		v.Placement = v.withFolder("", "")
+		v.Complete = true
 		return err
+	})
+}
+
+// Reconnect makes a cluster without a folder read its files from the named one. The cluster does not get the claim, so it
+// deletes nothing there. New uploads stay embedded until TakeClaim, because the claim's owner would delete them as orphans.
+func (t *Tiered) Reconnect(ctx context.Context, name string) error {
+	return t.update(ctx, func(v *view) error {
+		if v.folder != nil {
+			return fmt.Errorf("this cluster already uses the folder %s", v.Folder)
+		}
+		v.Placement = v.withFolder(name, "")
+		return nil
 	})
 }

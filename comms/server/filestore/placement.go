@@ -41,6 +41,42 @@ type Placement struct {
 	Places []string  `json:"places,omitempty"` // the Tiered.Place of the processes that have recently advanced the claim
 	Forks  []string  `json:"forks,omitempty"`  // the claims that were resumed in a new place
 	Forked time.Time `json:"forked,omitzero"`  // when that last happened
+
+	// Release 0.10.0 drops the remaining fields whenever it writes the placement.
+	Renewed time.Time `json:"renewed,omitzero"`  // when the claim was last advanced
+	Written string    `json:"written,omitempty"` // the text that the folder's claim must have; empty if that is uncertain
+	Changed bool      `json:"changed,omitempty"` // the folder's files have changed since Renewed
+	Changes int       `json:"changes,omitempty"` // how many renewals have found Changed set
+
+	Moved    time.Time `json:"moved,omitzero"`     // the last heartbeat of a running move
+	Restored bool      `json:"restored,omitempty"` // the rooms are from an export, so other folders are another cluster's
+	Complete bool      `json:"complete,omitempty"` // an inventory has found all files without a folder
+	Accepted []string  `json:"accepted,omitempty"` // the sorted Key.ID of the files whose loss the operator has accepted
+}
+
+// Accepts reports whether the operator has accepted the loss with this ID.
+func (p Placement) Accepts(id string) bool {
+	_, found := slices.BinarySearch(p.Accepted, id)
+	return found
+}
+
+// withFolder returns a placement for another folder, or for none. It keeps only what does not depend on the folder.
+func (p Placement) withFolder(name string, target Tier) Placement {
+	return Placement{Folder: name, Target: target, Settled: target, Moved: p.Moved, Restored: p.Restored, Accepted: p.Accepted}
+}
+
+// Amend changes the placement, and starts again after a conflict. It requires no bucket.
+func (t *Tiered) Amend(ctx context.Context, change func(*Placement)) error {
+	for {
+		p, revision, err := t.Embedded.Placement(ctx)
+		if err == nil {
+			change(&p)
+			err = t.Embedded.SetPlacement(ctx, p, revision)
+		}
+		if !errors.Is(err, ErrConflict) || ctx.Err() != nil {
+			return err
+		}
+	}
 }
 
 // ErrConflict means that another process has changed the Placement.
@@ -51,6 +87,8 @@ type Embedded interface {
 	Store
 	// Evict is like Delete for a file that lives on elsewhere, and whose bytes need not be overwritten.
 	Evict(ctx context.Context, key Key) error
+	// FreeSpace returns Usage.DiskFree and Usage.DiskSize without measuring the files.
+	FreeSpace(ctx context.Context) (free, size uint64)
 	// Placement returns the current placement and its revision, which is 0 if none was ever set.
 	Placement(ctx context.Context) (p Placement, revision uint64, err error)
 	// SetPlacement durably replaces a revision, or returns ErrConflict.
@@ -91,7 +129,7 @@ func (d Dir) Placement(context.Context) (p Placement, revision uint64, err error
 	revision = slices.Max(all)
 	data, err := os.ReadFile(d.placementPath(revision))
 	if err == nil && (checksum.VerifyJSON(data) != nil || json.Unmarshal(data, &p) != nil) {
-		err = fmt.Errorf("%s is damaged: delete it, and run px files claim", d.placementPath(revision))
+		err = fmt.Errorf("%s is damaged: delete it, and follow the advice of px status", d.placementPath(revision))
 	}
 	return p, revision, err
 }

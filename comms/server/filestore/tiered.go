@@ -22,6 +22,8 @@ var ErrNoBucket = fmt.Errorf("%w: --s3-url is not set", ErrBucket)
 // Bucket is an S3 bucket, in which each cluster has its own folder.
 type Bucket interface {
 	Folder(name string) Folder
+	// Folders lists the names of the folders.
+	Folders(ctx context.Context) ([]string, error)
 }
 
 // Folder is a Store in a Bucket. Its files are never incomplete.
@@ -38,9 +40,12 @@ type Tiered struct {
 	Identity func() string // of the cluster's storage
 	Bucket   Bucket        // nil if none is configured; must be set before the first call
 	Place    string        // differs in any copy of the storage, but usually survives a restart; set with Bucket
+	// Clock returns the bucket's time at the last read of a claim. If it is nil, this host's clock is used.
+	Clock func() time.Time
 
-	firstClaim, lastClaim atomic.Pointer[sighting] // see claim.go
-	bucketBytes           atomic.Int64             // see MeasureBucket
+	probation   probation    // see claim.go
+	watch       watch        // see watch.go
+	bucketBytes atomic.Int64 // see MeasureBucket
 }
 
 // view is a Placement with its stores.
@@ -100,9 +105,10 @@ func (t *Tiered) putInFolder(ctx context.Context, v view, key Key, size int64, c
 	if _, err := v.readClaim(ctx); err != nil { // With a wrong --s3-url, no other node would find the file.
 		return err
 	}
-	err := v.folder.Put(ctx, key, size, content)
+	err := t.watch.record(ctx, Uploads, v.folder.Put(ctx, key, size, content))
 	if err == nil {
 		t.bucketBytes.Add(size)
+		t.noteChange(ctx)
 	}
 	return err
 }
@@ -164,10 +170,11 @@ func (t *Tiered) Open(ctx context.Context, key Key) (io.ReadSeekCloser, error) {
 	if errors.Is(err, ErrNotFound) {
 		err = cmp.Or(t.checkFolder(ctx), err)
 	}
+	record := func(err error) error { return t.watch.record(ctx, Downloads, err) }
 	if err != nil {
-		return nil, err
+		return nil, record(err)
 	}
-	return &followingReader{content, open}, nil
+	return &followingReader{content, open, record}, nil
 }
 
 // checkFolder returns an error if the bucket lacks the cluster's folder, so that a wrong URL does not look like lost files.
@@ -182,13 +189,14 @@ func (t *Tiered) checkFolder(ctx context.Context) error {
 // followingReader continues in the other tier if its file moves during a download.
 type followingReader struct {
 	io.ReadSeekCloser
-	open func() (io.ReadSeekCloser, error)
+	open   func() (io.ReadSeekCloser, error)
+	record func(error) error
 }
 
 func (r *followingReader) Read(p []byte) (int, error) {
 	n, err := r.ReadSeekCloser.Read(p)
 	if !errors.Is(err, ErrNotFound) {
-		return n, err
+		return n, r.record(err)
 	}
 	if n > 0 {
 		return n, nil
@@ -256,6 +264,7 @@ func (t *Tiered) MeasureBucket(ctx context.Context) (files int, err error) {
 	v, err := t.view(ctx)
 	if v.folder != nil {
 		u, err = v.folder.Usage(ctx)
+		err = t.watch.record(ctx, Listings, err)
 	}
 	if err == nil {
 		t.bucketBytes.Add(u.Bytes - before)

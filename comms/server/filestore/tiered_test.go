@@ -23,6 +23,8 @@ func (b dirBucket) Folder(name string) filestore.Folder {
 	return dirBucket{filestore.Dir{Path: filepath.Join(b.Path, name)}}
 }
 
+func (b dirBucket) Folders(context.Context) ([]string, error) { return nil, errors.ErrUnsupported }
+
 func (b dirBucket) Claim(context.Context) (string, error) {
 	claim, err := os.ReadFile(b.Path + ".claim")
 	if errors.Is(err, os.ErrNotExist) {

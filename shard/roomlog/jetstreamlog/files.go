@@ -376,9 +376,16 @@ func (s fileStore) Usage(ctx context.Context) (u filestore.Usage, err error) {
 		return u, err
 	}
 	defer done()
-	fullest := s.log.measureDisks(ctx).fullest()
-	u.DiskFree, u.DiskSize = fullest.Free, fullest.Size
+	u.DiskFree, u.DiskSize = s.FreeSpace(ctx)
 	info, _, err := s.info(ctx, "", 0)
 	u.Bytes = info.State.Bytes
 	return u, err
+}
+
+// FreeSpace implements filestore.Embedded. It describes the fullest disk.
+func (s fileStore) FreeSpace(ctx context.Context) (free, size uint64) {
+	ctx, cancel := context.WithTimeout(ctx, appendTimeout)
+	defer cancel()
+	fullest := s.log.measureDisks(ctx).fullest()
+	return fullest.Free, fullest.Size
 }

@@ -3,37 +3,12 @@ package transfer
 import (
 	"context"
 	"errors"
-	"fmt"
 	"hash/crc32"
-	"io"
-	"slices"
 	"time"
 
 	"positivity-exchange/comms/server/filestore"
 	"positivity-exchange/shard/roomlog"
 )
-
-// FileFault describes a message whose file is missing or damaged.
-type FileFault struct {
-	roomlog.Attachment
-	Err error // filestore.ErrNotFound, filestore.ErrDamaged, ErrNoSpace or a read error
-}
-
-func (f FileFault) String() string {
-	return fmt.Sprintf("message %d in %s, %q: %v", f.Seq, f.Key.Room, f.File.Name, f.Err)
-}
-
-// FileReport is the result of comparing stored files with the messages that refer to them.
-type FileReport struct {
-	filestore.Summary             // the files that the destination has
-	Repaired          int         // damaged files in the destination that were replaced
-	Lost              []FileFault // files of which neither side has an intact copy, with the fault of the source
-	OnlyInBackup      []FileFault // files that are intact in the backup, but not in the cluster
-	Omitted           []FileFault // files for which the backup has no space
-	Unchecked         []error     // why rooms could not be read to their end
-
-	Used map[filestore.Key]bool // the files to which the messages refer; only ExportFiles sets it
-}
 
 // ExportFiles copies the log's files to a backup, verifies both copies against their messages, and replaces damaged
 // copies in the backup. Files without a message are omitted. If some messages were skipped or unreadable, such files
@@ -66,7 +41,7 @@ func ExportFiles(ctx context.Context, log roomlog.Log, backup filestore.Store, o
 		backupFault := verify(ctx, backup, a)
 		switch {
 		case fault == nil:
-			return report.store(ctx, backup, cluster, a, backupFault)
+			return filestore.Classify(ctx, cluster, func() error { return report.store(ctx, backup, cluster, a, backupFault) })
 		case backupFault == nil:
 			report.OnlyInBackup = append(report.OnlyInBackup, FileFault{a, fault})
 			if opts.VerifyInterval > 0 { // The file stays due, so that every backup reports it.
@@ -75,8 +50,7 @@ func ExportFiles(ctx context.Context, log roomlog.Log, backup filestore.Store, o
 			}
 			return report.store(ctx, backup, backup, a, nil) // which keeps the only good copy from being pruned
 		}
-		report.Lost = append(report.Lost, FileFault{a, fault})
-		return nil
+		return report.addLoss(ctx, log, FileFault{a, fault})
 	})
 	if err != nil || len(opts.Skip) == 0 && len(report.Unchecked) == 0 {
 		return report, err
@@ -138,48 +112,11 @@ func ImportFiles(ctx context.Context, log roomlog.Log, backup filestore.Store, o
 			return nil
 		}
 		if backupFault := verify(ctx, backup, a); backupFault != nil {
-			report.Lost = append(report.Lost, FileFault{a, backupFault})
-			return nil
+			return report.addLoss(ctx, log, FileFault{a, backupFault})
 		}
 		return report.store(ctx, cluster, backup, a, fault)
 	})
 	return report, err
-}
-
-// eachAttachment calls visit for each message with a file. It records unreadable rooms in r.Unchecked, and continues.
-func (r *FileReport) eachAttachment(ctx context.Context, log roomlog.Log, opts Options, visit func(roomlog.Attachment) error) error {
-	version, err := log.Version(ctx)
-	if err != nil || version < roomlog.Version4 { // The first upload sets that version.
-		return err
-	}
-	for partition := range opts.Partitions {
-		if slices.Contains(opts.Skip, partition) {
-			continue
-		}
-		for room, err := range roomlog.EachRoom(ctx, log, partition, "") {
-			var attachments []roomlog.Attachment
-			if err == nil {
-				attachments, err = roomlog.Attachments(ctx, log, partition, room.Name)
-			}
-			if ctx.Err() != nil {
-				return ctx.Err()
-			}
-			if err != nil {
-				r.Unchecked = append(r.Unchecked, fmt.Errorf("partition %d: %w", partition, err))
-			}
-			for _, a := range attachments {
-				err := visit(a)
-				if errors.Is(err, filestore.ErrNotFound) && wasDeleted(ctx, log, a) { // while its file was being copied
-					err = nil
-				}
-				if err := errors.Join(err, ctx.Err()); err != nil {
-					return fmt.Errorf("the file of message %d in %s: %w", a.Seq, room.Name, err)
-				}
-			}
-		}
-		log.CloseIdle(partition)
-	}
-	return nil
 }
 
 // store copies a file that is intact in src. fault is what is wrong with the copy in dst, if anything.
@@ -190,13 +127,21 @@ func (r *FileReport) store(ctx context.Context, dst, src filestore.Store, a room
 	}
 	defer content.Close()
 	if fault != nil {
-		// Put would keep what is there, except in a bucket.
-		if err := dst.Delete(ctx, a.Key); err != nil && !errors.Is(err, filestore.ErrClaimPending) {
+		keeper := dst // Put would keep what is there, except in a bucket.
+		if tiered, ok := dst.(*filestore.Tiered); ok {
+			keeper = tiered.Embedded
+		}
+		if err := keeper.Delete(ctx, a.Key); err != nil {
 			return err
 		}
 	}
 	if err := dst.Put(ctx, a.Key, a.File.Size, content); err != nil {
 		return err
+	}
+	if errors.Is(fault, filestore.ErrUnreadable) { // The key may lack the permission to read.
+		if err := verify(ctx, dst, a); err != nil {
+			return err
+		}
 	}
 	if fault != nil && !errors.Is(fault, filestore.ErrNotFound) {
 		r.Repaired++
@@ -208,22 +153,4 @@ func (r *FileReport) store(ctx context.Context, dst, src filestore.Store, a room
 func (r *FileReport) count(a roomlog.Attachment) {
 	r.Files++
 	r.Bytes += a.File.Size
-}
-
-// verify returns an error unless a stored file matches the hash in its message.
-func verify(ctx context.Context, store filestore.Store, a roomlog.Attachment) error {
-	return filestore.CopyVerified(ctx, io.Discard, store, a.Key, a.File)
-}
-
-// wasDeleted reports whether a running cluster has removed a message, or closed its room, since the room was scanned.
-func wasDeleted(ctx context.Context, log roomlog.Log, a roomlog.Attachment) bool {
-	_, info, err := log.Head(ctx, a.Partition, a.Key.Room)
-	if err != nil {
-		return false
-	}
-	if info.IsClosed() || info.First > a.Seq {
-		return true
-	}
-	records, err := log.Read(ctx, a.Partition, a.Key.Room, a.Seq, 1, maxLine)
-	return err == nil && len(records) == 1 && records[0].IsDeleted()
 }

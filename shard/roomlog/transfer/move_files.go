@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -27,79 +26,83 @@ const moveAttempts = 5
 
 // FileMover moves the files of a log that may be in use.
 type FileMover struct {
-	Log       roomlog.Log
-	Move      *filestore.Move
-	Partition func(room string) int
-	Progress  func(done, total uint64)
+	Log        roomlog.Log
+	Move       *filestore.Move
+	Partitions int
+	Partition  func(room string) int
+	Progress   func(done, total uint64)
 
 	mu          sync.Mutex
 	report      FileReport
+	abandoned   []filestore.Key // the files that cannot be moved
 	done, total uint64
 }
 
-// Run moves all files. Those in the report's Lost are damaged, and stay where they are.
-func (m *FileMover) Run(ctx context.Context) (FileReport, error) {
+// Run moves all files. Those in the report's Lost stay where they are, and the cluster then keeps its folder.
+func (m *FileMover) Run(ctx context.Context) (_ FileReport, err error) {
+	var posted postedFiles
 	for range 2 { // The second pass finds the uploads that were in progress when the move began.
-		if err := m.pass(ctx); err != nil || len(m.report.Lost) > 0 {
+		if posted, err = m.pass(ctx); err != nil || len(m.report.Lost) > 0 {
 			return m.report, err
 		}
 	}
 	arrived, err := m.Move.Arrived(ctx)
-	if err == nil {
-		err = m.eachRoom(ctx, arrived, m.discardDeleted)
-	}
 	if err != nil {
 		return m.report, err
 	}
-	return m.report, m.Move.Finish(ctx)
+	unposted := map[string][]filestore.Key{}
+	for _, key := range arrived {
+		if _, isPosted := posted[key]; !isPosted {
+			unposted[key.Room] = append(unposted[key.Room], key)
+		}
+	}
+	for room, keys := range unposted {
+		if err := m.discardDeleted(ctx, room, keys); err != nil {
+			return m.report, err
+		}
+	}
+	if len(m.report.Unchecked) > 0 {
+		accepted, err := isAccepted(ctx, m.Log, uncheckedID)
+		isDamage := !slices.ContainsFunc(m.report.Unchecked, func(err error) bool { return unlessUnreadable(err) != nil })
+		if !accepted || !isDamage {
+			return m.report, cmp.Or(err, ErrUnchecked)
+		}
+	}
+	return m.report, m.Move.Finish(ctx, m.abandoned...)
 }
 
-func (m *FileMover) pass(ctx context.Context) error {
-	keys, err := m.Move.Remaining(ctx)
-	if err != nil {
-		return err
-	}
-	m.total += uint64(len(keys))
-	all := postedFiles{}
-	err = m.eachRoom(ctx, keys, func(_ context.Context, _ string, files postedFiles) error {
-		maps.Copy(all, files)
+// ErrUnchecked means that a move cannot account for all files. FileReport.Unchecked has the reasons.
+var ErrUnchecked = errors.New("some rooms cannot be read, so their files are unaccounted for")
+
+// postedFiles has the files to which messages refer.
+type postedFiles map[filestore.Key]roomlog.Attachment
+
+// pass moves the files that the source lists, and those of all messages that the target does not list. If a listing
+// fails, it moves the messages' files before it returns that error.
+func (m *FileMover) pass(ctx context.Context) (postedFiles, error) {
+	keys, sourceErr := m.Move.Remaining(ctx)
+	posted := postedFiles{}
+	m.report.Unchecked, m.report.Accepted = nil, nil
+	err := m.report.eachAttachment(ctx, m.Log, Options{Partitions: m.Partitions}, func(a roomlog.Attachment) error {
+		posted[a.Key] = a
 		return nil
 	})
 	if err != nil {
-		return err
+		return nil, err
+	}
+	arrived, targetErr := m.Move.Arrived(ctx)
+	slices.SortFunc(arrived, filestore.Key.Compare)
+	for key := range posted {
+		if _, hasArrived := slices.BinarySearchFunc(arrived, key, filestore.Key.Compare); !hasArrived {
+			keys = append(keys, key)
+		}
 	}
 	// NATS reads and frees whole blocks, which files of the same age share. In any other order, it would read each block
 	// many times, and free most of them only at the end.
-	slices.SortFunc(keys, func(a, b filestore.Key) int { return cmp.Compare(all[a].Time, all[b].Time) })
-	return m.moveFiles(ctx, keys, all)
-}
-
-// postedFiles has files with their messages. The value is zero for a file without a message.
-type postedFiles map[filestore.Key]roomlog.Attachment
-
-func (m *FileMover) eachRoom(ctx context.Context, keys []filestore.Key, visit func(context.Context, string, postedFiles) error) error {
-	byRoom := map[string]postedFiles{}
-	for _, key := range keys {
-		if byRoom[key.Room] == nil {
-			byRoom[key.Room] = postedFiles{}
-		}
-		byRoom[key.Room][key] = roomlog.Attachment{}
-	}
-	for room, files := range byRoom {
-		attachments, err := roomlog.Attachments(ctx, m.Log, m.Partition(room), room)
-		if err := unlessUnreadable(err); err != nil {
-			return err
-		}
-		for _, a := range attachments {
-			if _, isListed := files[a.Key]; isListed {
-				files[a.Key] = a
-			}
-		}
-		if err := visit(ctx, room, files); err != nil {
-			return err
-		}
-	}
-	return nil
+	slices.SortFunc(keys, func(a, b filestore.Key) int { return cmp.Or(cmp.Compare(posted[a].Time, posted[b].Time), a.Compare(b)) })
+	keys = slices.Compact(keys)
+	m.total += uint64(len(keys))
+	return posted, cmp.Or(m.moveFiles(ctx, keys, posted), sourceErr, targetErr)
 }
 
 // unlessUnreadable drops the errors of a missing or damaged room, whose files move like those without a message.
@@ -112,16 +115,13 @@ func unlessUnreadable(err error) error {
 
 // discardDeleted removes the copies whose message is deleted, such as those of a killed move. They look like uploads that
 // are about to be posted, but their key follows from their content and from what remains of the message.
-func (m *FileMover) discardDeleted(ctx context.Context, room string, files postedFiles) error {
+func (m *FileMover) discardDeleted(ctx context.Context, room string, unposted []filestore.Key) error {
 	hashes := map[filestore.Key]string{}
-	for key, a := range files {
-		if a.Seq != 0 {
-			continue
-		}
+	for _, key := range unposted {
 		hash, err := m.Move.HashOfCopy(ctx, key)
 		if err == nil {
 			hashes[key] = hash
-		} else if !errors.Is(err, filestore.ErrNotFound) {
+		} else if !filestore.IsFileFault(err) {
 			return err
 		}
 	}
@@ -183,21 +183,27 @@ func (m *FileMover) moveFile(ctx context.Context, key filestore.Key, a roomlog.A
 		err = errors.Join(m.Move.Discard(ctx, key), m.Move.Release(ctx, key))
 	case fault == nil:
 		err = m.Move.Release(ctx, key)
-	case errors.Is(fault, filestore.ErrNotFound) && a.Seq != 0:
-		_, fault = m.Move.Copy(ctx, key, a.File) // Another move may have been faster.
-	case !errors.Is(fault, filestore.ErrNotFound) && !errors.Is(fault, filestore.ErrDamaged):
+	case !filestore.IsFileFault(fault):
 		err = fault
 	}
 	if err != nil {
 		return err
 	}
+	var losses FileReport
+	if fault != nil && a.Seq != 0 {
+		if err := losses.addLoss(ctx, m.Log, FileFault{a, fault}); err != nil {
+			return err
+		}
+	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	m.report.Lost = append(m.report.Lost, losses.Lost...)
+	m.report.Accepted = append(m.report.Accepted, losses.Accepted...)
 	if fault == nil {
 		m.report.Files++
 		m.report.Bytes += size
-	} else if a.Seq != 0 {
-		m.report.Lost = append(m.report.Lost, FileFault{a, fault})
+	} else {
+		m.abandoned = append(m.abandoned, key)
 	}
 	m.done++
 	m.Progress(m.done, m.total)

@@ -5,10 +5,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
+	"net/http"
 	"net/url"
-	"os"
 	"path"
+	"regexp"
+	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/minio/minio-go/v7"
@@ -16,6 +20,7 @@ import (
 	"github.com/minio/minio-go/v7/pkg/s3utils"
 
 	"positivity-exchange/comms/server/filestore"
+	"positivity-exchange/resources/textfile"
 )
 
 // This file turns an operator's settings into a client, and the client's errors into causes that a user may see.
@@ -24,7 +29,19 @@ import (
 // because a server may only begin to store it after the last byte.
 const stallTimeout, uploadStallTimeout = 8 * time.Second, 20 * time.Second
 
-var errStalled = errors.New("the server did not respond in time")
+var (
+	errStalled = errors.New("the server did not respond in time")
+	errListing = fmt.Errorf("%w: its listings are incomplete; in --s3-url, the bucket's name must directly follow "+
+		"the server's host name, and must not be part of it", filestore.ErrBucket)
+
+	// bucketInHost splits the host names of providers that display a bucket's URL in this form. For other hosts, only a
+	// request could show whether the first label is a bucket.
+	bucketInHost = regexp.MustCompile(`^(.+)\.(s3(?:[.-]dualstack)?(?:[.-][a-z]{2}(?:-[a-z]+)+-\d+)?\.amazonaws\.com(?:\.cn)?|` +
+		`s3\.[\w-]+\.(?:backblazeb2\.com|wasabisys\.com|scw\.cloud)|[0-9a-f]{32}(?:\.\w+)?\.r2\.cloudflarestorage\.com|` +
+		`\w+\.(?:digitaloceanspaces|your-objectstorage)\.com|storage\.googleapis\.com|oss-[\w-]+\.aliyuncs\.com)$`)
+	folderName = regexp.MustCompile(`^\d{8}-[a-z0-9]{12}$`) // see filestore.Tiered.BeginMove
+	regionName = regexp.MustCompile(`^[\w-]{1,40}$`)
+)
 
 // Config selects a bucket.
 type Config struct {
@@ -32,12 +49,15 @@ type Config struct {
 	Region               string // empty: the one in an AWS host name, or else us-east-1
 	AccessKey, SecretKey string
 	SecretKeyFile        string // replaces SecretKey
+
+	Transport http.RoundTripper // nil: the network
 }
 
 // Bucket implements filestore.Bucket.
 type Bucket struct {
-	client       *minio.Core
-	name, prefix string
+	client               *minio.Core
+	name, prefix, region string
+	clock                atomic.Int64 // see Clock; Unix seconds
 }
 
 // New validates the configuration. It does not use the network.
@@ -48,12 +68,18 @@ func New(c Config) (*Bucket, error) {
 	if err != nil || (u.Scheme != "https" && u.Scheme != "http") || u.User != nil || u.RawQuery+u.Fragment != "" {
 		return nil, errURL
 	}
-	name, prefix, _ := strings.Cut(strings.TrimPrefix(path.Clean(u.Path), "/"), "/")
+	if m := bucketInHost.FindStringSubmatch(u.Host); m != nil {
+		u.Host, u.Path = m[2], path.Join(m[1], u.Path)
+	}
+	name, prefix, _ := strings.Cut(strings.TrimPrefix(path.Clean("/"+u.Path), "/"), "/")
+	if label, rest, ok := strings.Cut(u.Host, "."); ok && name == "" && net.ParseIP(u.Hostname()) == nil {
+		return nil, fmt.Errorf("%w; if %s is the bucket, use %s://%s/%[2]s", errURL, label, u.Scheme, rest)
+	}
 	if err := s3utils.CheckValidBucketName(name); err != nil {
 		return nil, fmt.Errorf("%w: %w", errURL, err)
 	}
 	if c.SecretKeyFile != "" {
-		text, err := os.ReadFile(c.SecretKeyFile)
+		text, err := textfile.Read(c.SecretKeyFile)
 		if err != nil {
 			return nil, fmt.Errorf("cannot read --s3-secret-key-file: %w", err)
 		}
@@ -63,19 +89,53 @@ func New(c Config) (*Bucket, error) {
 	if accessKey == "" || secretKey == "" {
 		return nil, errors.New("--s3-url requires credentials: set PX_S3_ACCESS_KEY, and PX_S3_SECRET_KEY or --s3-secret-key-file")
 	}
+	region := cmp.Or(c.Region, s3utils.GetRegionFromURL(*u), "us-east-1")
 	client, err := minio.NewCore(u.Host, &minio.Options{
 		Creds: credentials.NewStaticV4(accessKey, secretKey, ""), Secure: u.Scheme == "https", MaxRetries: 3,
-		Region: cmp.Or(c.Region, s3utils.GetRegionFromURL(*u), "us-east-1"),
+		Region: region, Transport: c.Transport,
 	})
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", errURL, err)
 	}
-	return &Bucket{client: client, name: name, prefix: prefix}, nil
+	client.SetS3EnableDualstack(strings.Contains(u.Host, ".dualstack.")) // A firewall may allow only the configured host.
+	return &Bucket{client: client, name: name, prefix: prefix, region: region}, nil
+}
+
+// Clock returns the server's time at the last read of a claim. Unlike a host's clock, no snapshot can have stopped it.
+func (b *Bucket) Clock() time.Time { return time.Unix(b.clock.Load(), 0) }
+
+// Folders implements filestore.Bucket.
+func (b *Bucket) Folders(ctx context.Context) (names []string, err error) {
+	options := minio.ListObjectsOptions{Prefix: strings.TrimPrefix(b.prefix+"/", "/")}
+	err = b.list(ctx, options, func(object string, _ int64) {
+		if name, _, ok := strings.Cut(strings.TrimPrefix(object, options.Prefix), "/"); ok && folderName.MatchString(name) {
+			names = append(names, name)
+		}
+	})
+	slices.Sort(names)
+	return slices.Compact(names), err
+}
+
+func (b *Bucket) list(ctx context.Context, options minio.ListObjectsOptions, visit func(object string, size int64)) error {
+	r := b.begin(ctx)
+	defer r.end()
+	for object := range b.client.ListObjectsIter(r.ctx, b.name, options) {
+		if object.Err != nil {
+			object.Err = r.explain(object.Err)
+			if errors.Is(object.Err, filestore.ErrNotFound) { // The server has mistaken the listing for a download.
+				return errListing
+			}
+			return object.Err
+		}
+		r.timer.Reset(stallTimeout)
+		visit(object.Key, object.Size)
+	}
+	return r.explain(r.ctx.Err()) // A cancelled listing can end without an error.
 }
 
 // Folder implements filestore.Bucket.
 func (b *Bucket) Folder(name string) filestore.Folder {
-	return folder{client: b.client, bucket: b.name, prefix: path.Join(b.prefix, name) + "/"}
+	return folder{bucket: b, prefix: path.Join(b.prefix, name) + "/"}
 }
 
 // request is a call that is cancelled after stallTimeout without progress.
@@ -83,11 +143,12 @@ type request struct {
 	ctx    context.Context
 	cancel context.CancelCauseFunc
 	timer  *time.Timer
+	region string
 }
 
-func begin(ctx context.Context) request {
+func (b *Bucket) begin(ctx context.Context) request {
 	ctx, cancel := context.WithCancelCause(ctx)
-	return request{ctx, cancel, time.AfterFunc(stallTimeout, func() { cancel(errStalled) })}
+	return request{ctx, cancel, time.AfterFunc(stallTimeout, func() { cancel(errStalled) }), b.region}
 }
 
 // Read notes progress. The client calls it for each part of an upload.
@@ -102,13 +163,23 @@ func (r request) end() {
 }
 
 // explain converts an error of the client. It drops URLs and the server's own text, which can name a private room.
+// Only S3's own XML error means that an object is missing: the client also reports NoSuchKey for a proxy's 404.
 func (r request) explain(err error) error {
 	response := minio.ToErrorResponse(err)
+	isFromS3 := response.XMLName.Local == "Error"
+	mayBeRegion := response.StatusCode == http.StatusBadRequest || response.StatusCode/100 == 3
 	switch {
 	case err == nil:
 		return nil
-	case response.Code == minio.NoSuchKey:
+	case response.Code == minio.NoSuchKey && isFromS3:
 		return filestore.ErrNotFound
+	case response.StatusCode == http.StatusNotFound && !isFromS3:
+		return fmt.Errorf("%w: the response (HTTP 404) is not from S3, but perhaps from a proxy", filestore.ErrBucket)
+	case mayBeRegion && response.Region != r.region && regionName.MatchString(response.Region):
+		return fmt.Errorf("%w: its region is not %s: set --s3-region %s", filestore.ErrBucket, r.region, response.Region)
+	case response.Code == minio.AuthorizationHeaderMalformed || response.Code == minio.InvalidRegion:
+		return fmt.Errorf("%w: the server responded with %s, so its region may not be %s: set --s3-region",
+			filestore.ErrBucket, response.Code, r.region)
 	case response.Code != "":
 		return fmt.Errorf("%w: the server responded with %s (HTTP %d)", filestore.ErrBucket, response.Code, response.StatusCode)
 	case r.ctx.Err() != nil:

@@ -9,8 +9,10 @@ import (
 	"encoding/hex"
 	"errors"
 	"io"
+	"net/http"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/minio/minio-go/v7"
 
@@ -24,8 +26,8 @@ const claimObject, maxClaim = "claim.txt", 256
 
 // folder implements filestore.Folder.
 type folder struct {
-	client         *minio.Core
-	bucket, prefix string
+	bucket *Bucket
+	prefix string
 }
 
 func (f folder) object(key filestore.Key) string { return f.prefix + key.Room + "/" + key.Hash }
@@ -47,20 +49,27 @@ func (f folder) put(ctx context.Context, object string, size int64, content io.R
 	if _, err := content.Seek(0, io.SeekStart); err != nil {
 		return err
 	}
-	r := begin(ctx)
+	r := f.bucket.begin(ctx)
 	defer r.end()
 	// Despite its name, the option only disables the chunked encoding, which not all servers support.
 	options := minio.PutObjectOptions{DisableContentSha256: true, Progress: r}
-	_, err := f.client.PutObject(r.ctx, f.bucket, object, content, size,
+	_, err := f.bucket.client.PutObject(r.ctx, f.bucket.name, object, content, size,
 		base64.StdEncoding.EncodeToString(md5Sum.Sum(nil)), hex.EncodeToString(shaSum.Sum(nil)), options)
 	return r.explain(err)
 }
 
 // Stat implements filestore.Store.
 func (f folder) Stat(ctx context.Context, key filestore.Key) (filestore.Info, error) {
-	r := begin(ctx)
+	r := f.bucket.begin(ctx)
 	defer r.end()
-	info, err := f.client.StatObject(r.ctx, f.bucket, f.object(key), minio.StatObjectOptions{})
+	info, err := f.bucket.client.StatObject(r.ctx, f.bucket.name, f.object(key), minio.StatObjectOptions{})
+	if status := minio.ToErrorResponse(err).StatusCode; status/100 == 4 { // Only the response to a GET includes the reason.
+		var body io.ReadCloser
+		body, info, _, err = f.bucket.client.GetObject(r.ctx, f.bucket.name, f.object(key), minio.GetObjectOptions{})
+		if err == nil {
+			body.Close()
+		}
+	}
 	return filestore.Info{Size: info.Size, Uploaded: info.LastModified, Complete: err == nil}, r.explain(err)
 }
 
@@ -101,8 +110,8 @@ func (d *download) ReadAt(p []byte, offset int64) (int, error) {
 			return 0, err
 		}
 	}
-	r := begin(d.ctx)
-	body, _, _, err := d.folder.client.GetObject(r.ctx, d.folder.bucket, d.object, options)
+	r := d.folder.bucket.begin(d.ctx)
+	body, _, _, err := d.folder.bucket.client.GetObject(r.ctx, d.folder.bucket.name, d.object, options)
 	if err != nil {
 		defer r.end()
 		return 0, r.explain(err)
@@ -130,9 +139,9 @@ func (d *download) Close() error {
 
 // Delete implements filestore.Store.
 func (f folder) Delete(ctx context.Context, key filestore.Key) error {
-	r := begin(ctx)
+	r := f.bucket.begin(ctx)
 	defer r.end()
-	err := r.explain(f.client.RemoveObject(r.ctx, f.bucket, f.object(key), minio.RemoveObjectOptions{}))
+	err := r.explain(f.bucket.client.RemoveObject(r.ctx, f.bucket.name, f.object(key), minio.RemoveObjectOptions{}))
 	if errors.Is(err, filestore.ErrNotFound) {
 		return nil
 	}
@@ -158,32 +167,41 @@ func (f folder) Usage(ctx context.Context) (u filestore.Usage, err error) {
 	return u, err
 }
 
-// walk visits the files whose names begin with prefix. It skips anything that Put has not created.
+// walk visits the files whose names begin with prefix. It skips anything that Put has not created. A listing of the
+// whole folder must include the claim, because a wrong URL can make every listing empty.
 func (f folder) walk(ctx context.Context, prefix string, visit func(key filestore.Key, size int64)) error {
-	r := begin(ctx)
-	defer r.end()
-	for object := range f.client.ListObjectsIter(r.ctx, f.bucket, minio.ListObjectsOptions{Prefix: f.prefix + prefix, Recursive: true}) {
-		if object.Err != nil {
-			return r.explain(object.Err)
-		}
-		r.timer.Reset(stallTimeout)
-		room, hash, _ := strings.Cut(strings.TrimPrefix(object.Key, f.prefix), "/")
+	hasClaim := false
+	options := minio.ListObjectsOptions{Prefix: f.prefix + prefix, Recursive: true}
+	err := f.bucket.list(ctx, options, func(object string, size int64) {
+		hasClaim = hasClaim || object == f.prefix+claimObject
+		room, hash, _ := strings.Cut(strings.TrimPrefix(object, f.prefix), "/")
 		room = strings.ReplaceAll(room, " ", "+") // Direct conversations have a +, which some servers do not encode.
 		if key := (filestore.Key{Room: room, Hash: hash}); key.Valid() {
-			visit(key, object.Size)
+			visit(key, size)
 		}
+	})
+	if err != nil || hasClaim || prefix != "" {
+		return err
 	}
-	return r.explain(r.ctx.Err()) // A cancelled listing can end without an error.
+	if _, err := f.Claim(ctx); !errors.Is(err, filestore.ErrNotFound) {
+		return cmp.Or(err, errListing)
+	}
+	return nil
 }
 
 // Claim implements filestore.Folder.
 func (f folder) Claim(ctx context.Context) (string, error) {
-	r := begin(ctx)
+	r := f.bucket.begin(ctx)
 	defer r.end()
-	body, _, _, err := f.client.GetObject(r.ctx, f.bucket, f.prefix+claimObject, minio.GetObjectOptions{})
+	body, _, header, err := f.bucket.client.GetObject(r.ctx, f.bucket.name, f.prefix+claimObject, minio.GetObjectOptions{})
 	if err != nil {
 		return "", r.explain(err)
 	}
+	now, err := http.ParseTime(header.Get("Date"))
+	if err != nil {
+		now = time.Now()
+	}
+	f.bucket.clock.Store(now.Unix())
 	claim, err := io.ReadAll(io.LimitReader(body, maxClaim))
 	return string(claim), r.explain(cmp.Or(err, body.Close()))
 }
