@@ -87,6 +87,7 @@ const (
 	AddReader = "reader" // like AddHook, but create a token that can read the room and cannot post
 	SetPhone  = "phone"  // set the user's push notification target (see Phone); an empty value removes it
 	// NoteFiles adds a px files command to the audit log. It requires the cluster secret. Value describes the action.
+	// As the Did of a SetAccess, it marks the settings that px files move s3 stores before it upgrades the storage.
 	NoteFiles = "files"
 	// AdmitKey adds a public key that a user offered to a gateway without proving possession of the private key. It
 	// requires a device code.

@@ -55,7 +55,7 @@ func reportExportedFiles(report transfer.FileReport, dir string) (err error) {
 			countFiles(len(report.OnlyInBackup)), dir)
 	}
 	if len(report.Lost) > 0 {
-		err = fmt.Errorf("the backup lacks %s, of which the cluster has no intact copy; %s", countFiles(len(report.Lost)), lostFilesAdvice)
+		err = fmt.Errorf("the backup lacks %s, of which the cluster has no intact copy; %s", countFiles(len(report.Lost)), lostFilesAdvice(report))
 	}
 	if len(report.Omitted) > 0 {
 		err = errors.Join(err, fmt.Errorf("the rooms were exported, but there is not enough space for %s on the disk of %q: "+
@@ -64,10 +64,16 @@ func reportExportedFiles(report transfer.FileReport, dir string) (err error) {
 	return err
 }
 
-// lostFilesAdvice lists the remedies for files without an intact copy, the least destructive first.
-const lostFilesAdvice = "run px import --files DIR with a backup whose files px can read. If the files were in S3, the bucket may " +
-	"still have them: keep its folders, and run px files reconnect with the S3 settings. If no copy exists, " +
-	"run px files check --accept-losses"
+// lostFilesAdvice lists the remedies for a report's lost files, the least destructive first.
+func lostFilesAdvice(report transfer.FileReport) string {
+	advice := "run px import --files DIR with a backup whose files px can read. If the files were in S3, the bucket may " +
+		"still have them: keep its folders, and run px files reconnect with the S3 settings. If no copy exists, " +
+		"run px files check --accept-losses"
+	if slices.ContainsFunc(report.Lost, func(f transfer.FileFault) bool { return errors.Is(f.Err, filestore.ErrUnreadable) }) {
+		return "make the objects readable at the S3 provider and try again, or " + advice
+	}
+	return advice
+}
 
 // errLostFiles marks an import that lacks only some uploaded files.
 var errLostFiles = errors.New("the cluster can start")
@@ -130,6 +136,9 @@ func importFiles(c *cli.Context, dir string, stage importStage) error {
 			fmt.Fprintf(os.Stderr, "px: warning: the import omits %s; to add the files, run px import --files DIR without the export file argument\n",
 				countFiles(len(report.Lost)))
 		}
+		if len(report.Lost) > 0 && s3Config(c).URL != "" {
+			printNote("px files reconnect can also copy the files from the original cluster's folder in the bucket")
+		}
 		return err
 	}
 	report, err := transfer.ImportFiles(c.Context, log, backupdir.NewFiles(dir), opts)
@@ -150,7 +159,7 @@ func importFiles(c *cli.Context, dir string, stage importStage) error {
 	}
 	if len(report.Lost) > 0 {
 		return fmt.Errorf("%s has no intact copy of %s. Everything else is restored, and %w; %s",
-			dir, countFiles(len(report.Lost)), errLostFiles, lostFilesAdvice)
+			dir, countFiles(len(report.Lost)), errLostFiles, lostFilesAdvice(report))
 	}
 	return nil
 }

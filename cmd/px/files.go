@@ -203,7 +203,7 @@ func prepareS3(c *cli.Context, log roomlog.Log) error {
 		if version < roomlog.Version5 {
 			keep += " " + accounts.AccessPublic
 		}
-		change := comms.ChangeName{User: comms.OperatorUser, Do: comms.SetAccess, Value: keep, Why: "px files move s3 keeps the current settings"}
+		change := comms.ChangeName{User: comms.OperatorUser, Do: comms.SetAccess, Value: keep, Did: comms.NoteFiles}
 		if err := sendAccountChange(c, change); err != nil {
 			return err
 		}

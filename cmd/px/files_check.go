@@ -32,7 +32,7 @@ func lossError(report transfer.FileReport) error {
 	if len(report.Lost) == 0 {
 		return nil
 	}
-	return fmt.Errorf("there is no intact copy of %s; %s", countFiles(len(report.Lost)), lostFilesAdvice)
+	return fmt.Errorf("there is no intact copy of %s; %s", countFiles(len(report.Lost)), lostFilesAdvice(report))
 }
 
 func checkFiles(c *cli.Context) error {

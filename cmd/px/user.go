@@ -172,7 +172,7 @@ func useKnownKey(name string, routers []string, known string) error {
 
 // sendAccountChange sends an account or registration change, as --user or with the cluster secret.
 func sendAccountChange(c *cli.Context, change comms.ChangeName) error {
-	change.Why = cmp.Or(c.String("reason"), change.Why)
+	change.Why = c.String("reason")
 	accountMay := accounts.OperatorsMay(change.Do) || accounts.IsAboutInvitation(change.Do)
 	if c.String("user") != "" && !accountMay {
 		return cmdline.Usagef("px %s requires the cluster secret; remove --user", c.Command.Name)

@@ -2,8 +2,6 @@ package app
 
 import (
 	"context"
-	"errors"
-	"slices"
 
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/filestore"
@@ -65,8 +63,7 @@ func (s *lostFolderSearch) isLost(ctx context.Context) bool {
 			return false
 		}
 		report, err := transfer.CheckFiles(ctx, s.log, transfer.Options{Partitions: membership.Partitions}, transfer.CheckSize)
-		isInterrupted := slices.ContainsFunc(report.Unchecked, func(err error) bool { return !errors.Is(err, roomlog.ErrDamaged) })
-		if err != nil || isInterrupted {
+		if err != nil || report.WasInterrupted() {
 			return len(report.Lost) > 0
 		}
 		s.inventory = &report

@@ -67,6 +67,8 @@ func describeSettings(c comms.ChangeName) string {
 	switch {
 	case c.Do == comms.InviteOperator:
 		return "created a setup link"
+	case c.Do == comms.SetAccess && c.Did == comms.NoteFiles:
+		return "kept the current settings for px files move s3 (" + c.Value + ")"
 	case c.Do == comms.SetCallURL:
 		return "set the link for calls to " + cmp.Or(c.Value, "none")
 	case c.Do == comms.SetDefaultRooms:

@@ -220,11 +220,11 @@ func (t *Tiered) keepClaim(ctx context.Context, maxAge time.Duration) error {
 		v.Changes++
 	}
 	v.Renewed, v.Written, v.Changed = time.Now(), "", false
-	if err := t.Embedded.SetPlacement(ctx, v.Placement, v.revision); err != nil {
-		return err
+	err = t.Embedded.SetPlacement(ctx, v.Placement, v.revision)
+	if err == nil {
+		err = t.writeClaim(ctx, v, next+" "+strings.Join(v.Forks, " "))
 	}
-	err = t.writeClaim(ctx, v, next+" "+strings.Join(v.Forks, " "))
-	t.watch.isRenewed.Store(err == nil)
+	t.watch.isRenewed.Store(err == nil) // The placement may have been stored despite an error.
 	return err
 }
 

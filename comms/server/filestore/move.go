@@ -142,8 +142,15 @@ func (m *Move) checkDirection(now view) error {
 // Folder returns the name of the cluster's folder in the bucket.
 func (m *Move) Folder() string { return m.view.Folder }
 
-// Remaining lists the files that the source still has.
-func (m *Move) Remaining(ctx context.Context) ([]Key, error) { return m.from.List(ctx, "") }
+// Remaining lists the files that the source still has. It may omit some, so that a cluster can leave a bucket whose
+// listings never work.
+func (m *Move) Remaining(ctx context.Context) ([]Key, error) {
+	keys, err := m.from.List(ctx, "")
+	if errors.Is(err, ErrListing) {
+		return keys, nil
+	}
+	return keys, err
+}
 
 // Arrived lists the complete files that the target has.
 func (m *Move) Arrived(ctx context.Context) ([]Key, error) {
@@ -277,7 +284,7 @@ func (m *Move) Finish(ctx context.Context, abandoned ...Key) error {
 	return m.tiered.update(ctx, func(v *view) error {
 		err := m.checkDirection(*v)
 		v.Placement = v.withFolder("", "")
-		v.Complete = true
+		v.Restored = false
 		return err
 	})
 }

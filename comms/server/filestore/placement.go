@@ -49,7 +49,7 @@ type Placement struct {
 	Changes int       `json:"changes,omitempty"` // how many renewals have found Changed set
 
 	Moved    time.Time `json:"moved,omitzero"`     // the last heartbeat of a running move
-	Restored bool      `json:"restored,omitempty"` // the rooms are from an export, so other folders are another cluster's
+	Restored bool      `json:"restored,omitempty"` // the rooms are from an export, so a lost folder is another cluster's
 	Complete bool      `json:"complete,omitempty"` // an inventory has found all files without a folder
 	Accepted []string  `json:"accepted,omitempty"` // the sorted Key.ID of the files whose loss the operator has accepted
 }

@@ -6,7 +6,6 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
-	"fmt"
 	"io"
 	"strings"
 	"time"
@@ -19,46 +18,6 @@ var ErrNotFound = errors.New("the file is not stored")
 
 // ErrDamaged means that a file's content does not match its message.
 var ErrDamaged = errors.New("the file is damaged: its SHA-256 differs from the one in the message")
-
-// ErrUnreadable means that the bucket works, but fails to return one object.
-var ErrUnreadable = errors.New("the S3 bucket cannot read the file")
-
-// Classify calls read, which reads one file of a store, and decides whether a failure concerns only that file. The
-// result is then ErrNotFound, ErrDamaged or ErrUnreadable, and a bulk job continues. It is ErrBucket if the claim is
-// unreadable too, so that all other files would fail as well.
-func Classify(ctx context.Context, store Store, read func() error) (err error) {
-	for range 2 { // An outage may have ended just before the claim was read.
-		err = read()
-		isDoubtful := errors.Is(err, ErrBucket) || errors.Is(err, ErrDamaged)
-		if !isDoubtful {
-			return err
-		}
-		var outage error
-		switch store := store.(type) {
-		case *Tiered:
-			outage = store.checkFolder(ctx)
-		case Folder:
-			_, outage = store.Claim(ctx)
-		default:
-			return err
-		}
-		if errors.Is(outage, ErrNotFound) { // The bucket works, but another cluster's folder lacks its claim.
-			continue
-		}
-		if outage != nil {
-			return outage
-		}
-	}
-	if errors.Is(err, ErrDamaged) {
-		return err
-	}
-	return fmt.Errorf("%w%s", ErrUnreadable, strings.TrimPrefix(err.Error(), ErrBucket.Error()))
-}
-
-// IsFileFault reports whether a result of Classify concerns only one file.
-func IsFileFault(err error) bool {
-	return errors.Is(err, ErrNotFound) || errors.Is(err, ErrDamaged) || errors.Is(err, ErrUnreadable)
-}
 
 // CopyVerified writes the content of a stored file to w, and then returns ErrDamaged unless it matches the description.
 func CopyVerified(ctx context.Context, w io.Writer, store Store, key Key, file comms.File) error {

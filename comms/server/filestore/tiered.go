@@ -19,6 +19,10 @@ var ErrBucket = errors.New("cannot use the S3 bucket")
 // ErrNoBucket means that this process lacks the configuration for S3.
 var ErrNoBucket = fmt.Errorf("%w: --s3-url is not set", ErrBucket)
 
+// ErrListing means that the bucket responds to listings, but omits objects that exist.
+var ErrListing = fmt.Errorf("%w: its listings are incomplete; in --s3-url, the bucket's name must directly follow "+
+	"the server's host name, and must not be part of it", ErrBucket)
+
 // Bucket is an S3 bucket, in which each cluster has its own folder.
 type Bucket interface {
 	Folder(name string) Folder

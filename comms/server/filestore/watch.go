@@ -135,7 +135,7 @@ func (t *Tiered) watchOnce(ctx context.Context, hasOldNodes func() bool) (h Heal
 	}
 	maxAge := idleRenewal
 	if t.Bucket != nil && hasOldNodes() {
-		maxAge = ClaimInterval / 2
+		maxAge = ClaimInterval - time.Second
 	}
 	next = time.Now().Add(ClaimInterval)
 	err := t.keepClaim(ctx, maxAge)

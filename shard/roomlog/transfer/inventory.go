@@ -45,6 +45,14 @@ type FileReport struct {
 	Recovered map[string]int         // by other folder of the bucket, how many files were copied from it
 }
 
+// WasInterrupted reports whether a room is unchecked for a reason that may pass.
+func (r *FileReport) WasInterrupted() bool {
+	return slices.ContainsFunc(r.Unchecked, func(err error) bool {
+		isUnavailable := errors.Is(err, roomlog.ErrRefused) || errors.Is(err, roomlog.ErrNoAnswer)
+		return isUnavailable && !errors.Is(err, roomlog.ErrDamaged)
+	})
+}
+
 // Depth is how closely CheckFiles examines each file.
 type Depth int
 

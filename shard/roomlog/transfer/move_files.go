@@ -63,8 +63,7 @@ func (m *FileMover) Run(ctx context.Context) (_ FileReport, err error) {
 	}
 	if len(m.report.Unchecked) > 0 {
 		accepted, err := isAccepted(ctx, m.Log, uncheckedID)
-		isDamage := !slices.ContainsFunc(m.report.Unchecked, func(err error) bool { return unlessUnreadable(err) != nil })
-		if !accepted || !isDamage {
+		if !accepted || m.report.WasInterrupted() {
 			return m.report, cmp.Or(err, ErrUnchecked)
 		}
 	}

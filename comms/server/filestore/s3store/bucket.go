@@ -31,8 +31,6 @@ const stallTimeout, uploadStallTimeout = 8 * time.Second, 20 * time.Second
 
 var (
 	errStalled = errors.New("the server did not respond in time")
-	errListing = fmt.Errorf("%w: its listings are incomplete; in --s3-url, the bucket's name must directly follow "+
-		"the server's host name, and must not be part of it", filestore.ErrBucket)
 
 	// bucketInHost splits the host names of providers that display a bucket's URL in this form. For other hosts, only a
 	// request could show whether the first label is a bucket.
@@ -123,7 +121,7 @@ func (b *Bucket) list(ctx context.Context, options minio.ListObjectsOptions, vis
 		if object.Err != nil {
 			object.Err = r.explain(object.Err)
 			if errors.Is(object.Err, filestore.ErrNotFound) { // The server has mistaken the listing for a download.
-				return errListing
+				return filestore.ErrListing
 			}
 			return object.Err
 		}

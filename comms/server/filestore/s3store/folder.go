@@ -184,7 +184,7 @@ func (f folder) walk(ctx context.Context, prefix string, visit func(key filestor
 		return err
 	}
 	if _, err := f.Claim(ctx); !errors.Is(err, filestore.ErrNotFound) {
-		return cmp.Or(err, errListing)
+		return cmp.Or(err, filestore.ErrListing)
 	}
 	return nil
 }
