@@ -2,6 +2,7 @@ package cmdline
 
 import (
 	"fmt"
+	"os"
 	"strings"
 	"testing"
 )
@@ -68,4 +69,20 @@ func FuzzSplitOptions(f *testing.F) {
 			t.Errorf("%q was read as %q", arg, got)
 		}
 	})
+}
+
+func TestSetDefaultsAppliesNetworkVariables(t *testing.T) {
+	for _, name := range []string{"SSL_CERT_FILE", "no_proxy", "NO_PROXY", "HTTPS_PROXY", "RESTIC_PASSWORD"} {
+		t.Setenv(name, "")
+		os.Unsetenv(name)
+	}
+	t.Setenv("https_proxy", "from the environment")
+	if err := SetDefaults(map[string]string{"SSL_CERT_FILE": "x", "no_proxy": "x", "HTTPS_PROXY": "x", "RESTIC_PASSWORD": "x"}); err != nil {
+		t.Fatal(err)
+	}
+	for name, want := range map[string]string{"SSL_CERT_FILE": "x", "no_proxy": "x", "HTTPS_PROXY": "", "RESTIC_PASSWORD": ""} {
+		if got := os.Getenv(name); got != want {
+			t.Errorf("%s = %q, want %q", name, got, want)
+		}
+	}
 }

@@ -138,6 +138,49 @@ func TestLongFilesInS3AreServedBackedUpAndSafeFromCopies(t *testing.T) {
 	c.run(exitFailed, "could not be copied", "export", "--files", backup, "-")
 }
 
+func TestLongLostFolderIsReportedAndReconnected(t *testing.T) {
+	testlevel.Long(t)
+	t.Parallel()
+	c := startBucketCluster(t, 1)
+	host := c.hosts[0]
+	seq, err := c.share(1000)
+	c.check(err)
+	_, err = c.share(2000)
+	c.check(err)
+	folder := c.moveToS3()
+	c.nodes[0].kill()
+	c.check(os.RemoveAll(filepath.Join(host.data, "files")))
+	host.up(c.flags...)
+	host.await("has no folder in the S3 bucket", "status")
+	c.run(exitFailed, "no intact copy of 2", "files", "check")
+	c.run(exitFailed, "px files reconnect", "files", "move", "embedded")
+	c.run(exitFailed, "px files reconnect", "files", "move", "s3")
+
+	claim, err := folder.Claim(t.Context())
+	c.check(err)
+	c.run(0, "reconnected", "files", "reconnect")
+	c.check(c.download(seq))
+	c.run(exitFailed, "px files claim", "files", "move", "embedded")
+	if now, err := folder.Claim(t.Context()); now != claim {
+		t.Errorf("reconnecting has changed the claim from %q to %q, %v", claim, now, err)
+	}
+	c.run(0, "has claimed its files", "files", "claim")
+
+	keys, err := folder.List(t.Context(), "")
+	c.check(err)
+	c.check(folder.Delete(t.Context(), keys[0]))
+	export := []string{"export", "--files", t.TempDir(), "-"}
+	c.run(exitFailed, "--accept-losses", export...)
+	c.run(0, "accepted the loss of 1", "files", "check", "--accept-losses")
+	c.run(0, "whose loss was accepted", export...)
+	audit := host.px("audit")
+	for _, want := range []string{"kept the current settings", "began to move", "reconnected the S3 folder", "claimed the files", "accepted the loss"} {
+		if !strings.Contains(audit, want) {
+			t.Errorf("the audit log lacks %q:\n%s", want, audit)
+		}
+	}
+}
+
 func TestSpaceNamesNoPrivateRoom(t *testing.T) {
 	t.Parallel()
 	host := newFirstMachineHost(t)

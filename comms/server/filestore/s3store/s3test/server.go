@@ -25,13 +25,17 @@ type Server struct {
 // Hang is the Failure of a server that never responds.
 const Hang = -1
 
-// Start starts a Server, which stops with the test.
-func Start(t testing.TB) *Server {
+func newHandler(t testing.TB) http.Handler {
 	backend := s3mem.New()
 	if err := backend.CreateBucket("chat"); err != nil {
 		t.Fatal(err)
 	}
-	s, handler := &Server{}, gofakes3.New(backend).Server()
+	return gofakes3.New(backend).Server()
+}
+
+// Start starts a Server, which stops with the test.
+func Start(t testing.TB) *Server {
+	s, handler := &Server{}, newHandler(t)
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if observe := s.Observer.Load(); observe != nil {
 			(*observe)(r)
