@@ -54,6 +54,8 @@ func (l *bucketLog) must(err error) {
 // resetFiles leaves the messages without files, like an import.
 func (l *bucketLog) resetFiles() {
 	l.files = &filestore.Tiered{Embedded: filestore.Dir{Path: l.t.TempDir()}, Bucket: l.s3.Bucket(), Identity: l.Identity}
+	start := time.Now()
+	l.files.Clock = func() time.Time { return start } // No node would end the probation that follows a pause.
 }
 
 func newBucketLog(t *testing.T) *bucketLog {
