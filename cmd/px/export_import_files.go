@@ -55,7 +55,8 @@ func reportExportedFiles(report transfer.FileReport, dir string) (err error) {
 			countFiles(len(report.OnlyInBackup)), dir)
 	}
 	if len(report.Lost) > 0 {
-		err = fmt.Errorf("the backup lacks %s, of which the cluster has no intact copy; %s", countFiles(len(report.Lost)), lostFilesAdvice(report))
+		err = fmt.Errorf("the backup lacks %s, of which the cluster has no intact copy; %s",
+			countFiles(len(report.Lost)), lostFilesAdvice(report))
 	}
 	if len(report.Omitted) > 0 {
 		err = errors.Join(err, fmt.Errorf("the rooms were exported, but there is not enough space for %s on the disk of %q: "+

@@ -100,7 +100,8 @@ func bucketFaults(h filestore.Health, urls []string) (faults []comms.Fault) {
 	if errors.Is(h.Claim, filestore.ErrStaleClaim) {
 		remedy := "if this is the production cluster, stop its copies and run px files claim; never run that on a copy (px help s3)"
 		if len(urls) > 1 { // An old copy of the bucket has a claim that the cluster no longer recognizes.
-			remedy = "the machines may use different S3 buckets (" + strings.Join(urls, " and ") + "): first give all the same one. Then, " + remedy
+			remedy = "the machines may use different S3 buckets (" + strings.Join(urls, " and ") + "): " +
+				"first give all the same one. Then, " + remedy
 		}
 		faults = append(faults, comms.Fault{What: filestore.ErrStaleClaim.Error(), Remedy: remedy})
 	}
@@ -110,8 +111,9 @@ func bucketFaults(h filestore.Health, urls []string) (faults []comms.Fault) {
 			advice = "run px files check to list the unreadable files"
 		}
 		faults = append(faults, comms.Fault{
-			What:   "the S3 bucket refuses " + string(kind),
-			Remedy: h.Refusals[kind].Err.Error() + "; " + advice + ". This fault ends with the next success, or after an hour (px help s3)",
+			What: "the S3 bucket refuses " + string(kind),
+			Remedy: h.Refusals[kind].Err.Error() + "; " + advice +
+				". This fault ends with the next success, or after an hour (px help s3)",
 		})
 	}
 	return faults
