@@ -395,3 +395,29 @@ func TestFolderIsKeptUntilItsLossesAreAccepted(t *testing.T) {
 		})
 	}
 }
+
+func TestAcceptedLossCoversNoOtherFailure(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		ctx, l := t.Context(), newBucketLog(t)
+		l.succeed(l.export())
+		complete, key := l.backup, l.posted[0].Key
+		l.backup = filestore.Dir{Path: t.TempDir()}
+		l.succeed(l.move(filestore.TierS3))
+		loseAndAccept := func() {
+			l.must(l.folder().Delete(ctx, key))
+			report, err := transfer.CheckFiles(ctx, l, allPartitions(), transfer.CheckContent)
+			l.must(cmp.Or(err, transfer.AcceptLosses(ctx, l, report)))
+		}
+		loseAndAccept()
+		l.succeed(transfer.ImportFiles(ctx, l, complete, allPartitions()))
+		if accepted := l.placement().Accepted; len(accepted) > 0 {
+			t.Errorf("after the import, the accepted losses are %v", accepted)
+		}
+		loseAndAccept()
+		l.breakObject(key)
+		if report, err := l.export(); err != nil || len(report.Lost) != 1 {
+			t.Errorf("the backup returned %+v, %v; want the unreadable file as a loss", report, err)
+		}
+	})
+}

@@ -30,6 +30,10 @@ func exportFiles(ctx context.Context, c *cli.Context, log roomlog.Log) error {
 		if len(keys) > 0 {
 			fmt.Fprintf(os.Stderr, "px: warning: the export omits %s; add --files DIR to include them\n", countFiles(len(keys)))
 		}
+		if errors.Is(err, filestore.ErrListing) {
+			printNote("warning: the export omits the uploaded files; add --files DIR to include them")
+			return nil
+		}
 		return err
 	}
 	if err := service.AsCaller(dir, func() error { return os.MkdirAll(dir, 0o700) }); err != nil {

@@ -131,6 +131,9 @@ func checkNoFolderIsLost(c *cli.Context, log roomlog.Log) error {
 
 func reconnectFiles(c *cli.Context) error {
 	names := c.Args().Slice()
+	for i := range names { // Tools list a folder with a final slash.
+		names[i] = strings.TrimSuffix(names[i], "/")
+	}
 	if len(names) > 1 || slices.ContainsFunc(names, func(name string) bool { return strings.ContainsAny(name, "/.") || name == "" }) {
 		return cmdline.Usagef("px files reconnect accepts the name of one folder, without the bucket's URL")
 	}
@@ -156,11 +159,13 @@ func reconnectFiles(c *cli.Context) error {
 			return fmt.Errorf("%w; to continue without a listing, pass the folder's name", err)
 		}
 	}
+	version, versionErr := log.Version(c.Context)
 	p, _, err := roomlog.Tiered(log).Embedded.Placement(c.Context)
-	if err != nil {
+	if err := cmp.Or(versionErr, err); err != nil {
 		return err
 	}
-	if p.Folder != "" || p.Restored {
+	hasNeverUsedS3 := version < roomlog.Version8 // It may be restored from an export that precedes the original's move.
+	if p.Folder != "" || p.Restored || hasNeverUsedS3 {
 		err = copyFromFolders(c, log, names, &report)
 	} else {
 		err = reconnectFolder(c, log, names, &report)
@@ -196,7 +201,7 @@ func reconnectFolder(c *cli.Context, log roomlog.Log, names []string, report *tr
 	}
 	if len(fullest) > 1 {
 		return fmt.Errorf("the folders %s each have %d of the missing files: run px files reconnect FOLDER. Their names begin "+
-			"with the day of their creation, and a restore creates a newer one", strings.Join(fullest, " and "), found)
+			"with the day of their creation, and a running cluster rewrites the claim.txt of its own", strings.Join(fullest, " and "), found)
 	}
 	if err := checkNodesUseBucket(c, log); err != nil {
 		return err

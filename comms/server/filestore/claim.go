@@ -103,7 +103,8 @@ func (t *Tiered) now() time.Time {
 func (v view) readClaim(ctx context.Context) (string, error) {
 	claim, err := v.folder.Claim(ctx)
 	if errors.Is(err, ErrNotFound) {
-		return "", fmt.Errorf("%w %s/claim.txt, so --s3-url may be wrong", ErrNoFolder, v.Folder)
+		return "", fmt.Errorf("%w %s/claim.txt, so --s3-url may be wrong; if you have changed it, copy that folder from the "+
+			"former URL", ErrNoFolder, v.Folder)
 	}
 	return claim, err
 }
@@ -199,6 +200,7 @@ func (t *Tiered) keepClaim(ctx context.Context, maxAge time.Duration) error {
 	}
 	if v.folder == nil {
 		t.probation.skip()
+		t.watch.forgetRefusals()
 		return nil
 	}
 	text, v, err := t.checkClaim(ctx, v)

@@ -86,6 +86,13 @@ func (w *watch) record(ctx context.Context, kind Requests, err error) error {
 	return err
 }
 
+// forgetRefusals is for a cluster without a folder, which makes no request that could succeed.
+func (w *watch) forgetRefusals() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.refusals = nil
+}
+
 func (w *watch) noteMissedWrite() {
 	w.mu.Lock()
 	defer w.mu.Unlock()

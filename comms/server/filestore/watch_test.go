@@ -215,3 +215,21 @@ func TestMachineWithACopyOfTheBucketIsReported(t *testing.T) {
 		c.expectHealthy()
 	})
 }
+
+func TestRefusalsEndWithTheFolder(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := startWatchedCluster(t)
+		m := c.machines[0]
+		isListing := func(r *http.Request) bool { return r.URL.Query().Has("list-type") }
+		c.refuses.Store(&isListing)
+		if _, err := m.MeasureBucket(t.Context()); err == nil {
+			t.Fatal("the listing has succeeded")
+		}
+		c.refuses.Store(nil)
+		if err := beginMove(t, m.Tiered, filestore.TierEmbedded).Finish(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(2 * filestore.ClaimInterval)
+		c.expectHealthy()
+	})
+}

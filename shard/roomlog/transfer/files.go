@@ -116,7 +116,10 @@ func ImportFiles(ctx context.Context, log roomlog.Log, backup filestore.Store, o
 		}
 		return report.store(ctx, cluster, backup, a, fault)
 	})
-	return report, err
+	if err != nil {
+		return report, err
+	}
+	return report, report.forgetRecovered(ctx, log, opts)
 }
 
 // store copies a file that is intact in src. fault is what is wrong with the copy in dst, if anything.

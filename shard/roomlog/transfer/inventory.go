@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 
 	"positivity-exchange/comms/server/filestore"
 	"positivity-exchange/shard/roomlog"
@@ -17,6 +18,8 @@ import (
 const (
 	// uncheckedID stands for the files of all unreadable rooms in filestore.Placement.Accepted.
 	uncheckedID = "unreadable-rooms"
+	// unreadableSuffix marks the accepted loss of a file that the bucket has, but cannot read.
+	unreadableSuffix = "?"
 	// maxAccepted keeps the placement within the size of a NATS message.
 	maxAccepted = 50_000
 )
@@ -29,6 +32,15 @@ type FileFault struct {
 
 func (f FileFault) String() string {
 	return fmt.Sprintf("message %d in %s, %q: %v", f.Seq, f.Key.Room, f.File.Name, f.Err)
+}
+
+// lossID identifies the loss in filestore.Placement.Accepted. An unreadable file has another ID than a missing one: it
+// exists, so accepting its absence must not cover a passing failure of the bucket.
+func (f FileFault) lossID() string {
+	if errors.Is(f.Err, filestore.ErrUnreadable) {
+		return f.Key.ID() + unreadableSuffix
+	}
+	return f.Key.ID()
 }
 
 // FileReport is the result of comparing stored files with the messages that refer to them.
@@ -65,7 +77,27 @@ const (
 // CheckFiles compares the log's files with its messages. The log may be in use. It fails if the bucket is unavailable.
 func CheckFiles(ctx context.Context, log roomlog.Log, opts Options, depth Depth) (report FileReport, err error) {
 	err = report.eachAttachment(ctx, log, opts, func(a roomlog.Attachment) error { return report.check(ctx, log, a, depth) })
+	if err == nil && depth == CheckContent {
+		err = report.forgetRecovered(ctx, log, opts)
+	}
 	return report, err
+}
+
+// forgetRecovered ends the accepted losses of the files that are intact again. The report must be from reading all files.
+func (r *FileReport) forgetRecovered(ctx context.Context, log roomlog.Log, opts Options) error {
+	tiered := roomlog.Tiered(log)
+	if tiered == nil || len(r.Unchecked)+len(opts.Skip) > 0 {
+		return nil
+	}
+	isLost := map[string]bool{}
+	for _, f := range slices.Concat(r.Lost, r.Accepted) {
+		isLost[f.Key.ID()] = true
+	}
+	isRecovered := func(id string) bool { return !isLost[strings.TrimSuffix(id, unreadableSuffix)] }
+	if p, _, err := tiered.Embedded.Placement(ctx); err != nil || !slices.ContainsFunc(p.Accepted, isRecovered) {
+		return err
+	}
+	return tiered.Amend(ctx, func(p *filestore.Placement) { p.Accepted = slices.DeleteFunc(p.Accepted, isRecovered) })
 }
 
 // IsStillLost reports whether CheckFiles would list a file in Lost again.
@@ -98,7 +130,7 @@ func (r *FileReport) addLoss(ctx context.Context, log roomlog.Log, f FileFault) 
 	if wasDeleted(ctx, log, f.Attachment) {
 		return nil
 	}
-	accepted, err := isAccepted(ctx, log, f.Key.ID())
+	accepted, err := isAccepted(ctx, log, f.lossID())
 	if accepted {
 		r.Accepted = append(r.Accepted, f)
 	} else {
@@ -120,8 +152,10 @@ func isAccepted(ctx context.Context, log roomlog.Log, id string) (bool, error) {
 func AcceptLosses(ctx context.Context, log roomlog.Log, report FileReport) error {
 	var ids []string
 	for _, f := range slices.Concat(report.Lost, report.Accepted) {
-		ids = append(ids, f.Key.ID())
+		ids = append(ids, f.Key.ID(), f.lossID())
 	}
+	slices.Sort(ids)
+	ids = slices.Compact(ids)
 	if len(ids) > maxAccepted {
 		return fmt.Errorf("px can record at most %d lost files: restore some, or delete their messages", maxAccepted)
 	}

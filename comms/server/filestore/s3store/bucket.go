@@ -178,6 +178,8 @@ func (r request) explain(err error) error {
 	case response.Code == minio.AuthorizationHeaderMalformed || response.Code == minio.InvalidRegion:
 		return fmt.Errorf("%w: the server responded with %s, so its region may not be %s: set --s3-region",
 			filestore.ErrBucket, response.Code, r.region)
+	case response.Code != "" && response.StatusCode == 0: // The client has made this code up.
+		return fmt.Errorf("%w: the response is not valid S3, but perhaps a web page", filestore.ErrBucket)
 	case response.Code != "":
 		return fmt.Errorf("%w: the server responded with %s (HTTP %d)", filestore.ErrBucket, response.Code, response.StatusCode)
 	case r.ctx.Err() != nil:
