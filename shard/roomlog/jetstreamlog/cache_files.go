@@ -49,26 +49,26 @@ func (c *readCaches) keptPaths(stream string) (items, snapshot string) {
 }
 
 // ownsKeptCaches reports whether this process runs the machine's server, and may thus change CacheOptions.KeptDir.
-func (l *Log) ownsKeptCaches() bool {
-	return l.caches.opts.KeptDir != "" && l.embedded != nil && l.embedded.LocalName != ""
+func (c *readCaches) ownsKeptCaches() bool {
+	return c.opts.KeptDir != "" && c.log.embedded != nil && c.log.embedded.LocalName != ""
 }
 
 // lifetimeFor returns the lifetime of a cache whose stream has replicas on the given servers.
-func (l *Log) lifetimeFor(replicas []string) cacheLifetime {
-	if l.ownsKeptCaches() && slices.ContainsFunc(replicas, l.embedded.isLocal) {
+func (c *readCaches) lifetimeFor(replicas []string) cacheLifetime {
+	if c.ownsKeptCaches() && slices.ContainsFunc(replicas, c.log.embedded.isLocal) {
 		return kept
 	}
 	return temporary
 }
 
 // removeKeptCache unlinks the files of a stream's kept cache. A follower that has it open can still use it.
-func (l *Log) removeKeptCache(stream string) {
-	if !l.ownsKeptCaches() {
+func (c *readCaches) removeKeptCache(stream string) {
+	if !c.ownsKeptCaches() {
 		return
 	}
-	items, snapshot := l.caches.keptPaths(stream)
+	items, snapshot := c.keptPaths(stream)
 	if err := errors.Join(os.RemoveAll(snapshot), os.RemoveAll(items)); err != nil {
-		l.logger.Warn("cannot delete an outdated read cache, which may contain deleted text", "err", err)
+		c.log.logger.Warn("cannot delete an outdated read cache, which may contain deleted text", "err", err)
 	}
 }
 
@@ -132,9 +132,9 @@ func (f *follower) checkFile() error {
 
 // startEmpty gives a new follower an empty cache.
 func (f *follower) startEmpty(info streamInfo) error {
-	f.log.removeKeptCache(f.stream)
+	f.log.caches.removeKeptCache(f.stream)
 	f.anchors, f.replicas = []anchor{{}}, info.servers()
-	if err := f.openFile(f.log.lifetimeFor(f.replicas), uint64(info.State.Bytes)); err != nil {
+	if err := f.openFile(f.log.caches.lifetimeFor(f.replicas), uint64(info.State.Bytes)); err != nil {
 		return err
 	}
 	f.cache = readcache.New(f.file.File)
@@ -148,7 +148,7 @@ func (f *follower) startFromKept(info streamInfo) error {
 	if err != nil {
 		return err
 	}
-	if f.log.ownsKeptCaches() {
+	if f.log.caches.ownsKeptCaches() {
 		err = f.openFile(kept, 0)
 	} else {
 		err = f.copyFile(items, uint64(info.State.Bytes))

@@ -15,24 +15,42 @@ import (
 // maxHintedVersions limits how far back the versions of a record are followed.
 const maxHintedVersions = 10_000
 
-// seekWithHints is like seekRecord, but first tries the cached positions of the record and of those just before it.
-func (l *Log) seekWithHints(ctx context.Context, p *partitionState, room string, want uint64, head streamPos) (uint64, error) {
-	var hints []uint64
-	l.viewRoom(ctx, p.number, room, func(r cachedRoom) error {
-		for back := range min(want+1, packRecords) {
-			if versions := r.RecordVersions(want-back, maxHintedVersions); len(versions) > 0 {
-				hints = append(hints, versions[len(versions)-1])
-			}
-			if !r.IsSingle(want - back) { // Its pack has not been erased.
-				break
-			}
+// packHints returns the stream sequences at which the pack of a record may be, or an earlier one of its room.
+func (r cachedRoom) packHints(seq uint64) (hints []uint64) {
+	for back := range min(seq+1, packRecords) {
+		if versions := r.RecordVersions(seq-back, maxHintedVersions); len(versions) > 0 {
+			hints = append(hints, versions[len(versions)-1])
 		}
-		return nil
-	})
+		if !r.IsSingle(seq - back) { // Its pack has not been erased.
+			break
+		}
+	}
 	if len(hints) > 2 {
 		hints = []uint64{hints[0], hints[len(hints)-1]}
 	}
-	for _, hint := range hints {
+	return hints
+}
+
+// versionHints returns the stream sequences of the newest messages of the subject with a suffix, newest first.
+func (r cachedRoom) versionHints(suffix string, limit int) []uint64 {
+	if part, ok := partOf(suffix); ok {
+		return r.PartVersions(part, limit)
+	}
+	if seq, err := strconv.ParseUint(suffix[strings.LastIndexByte(suffix, '.')+1:], 10, 64); err == nil {
+		return r.RecordVersions(seq, limit)
+	}
+	return nil
+}
+
+// hints returns the result of a query for hints, or nothing if it fails.
+func (r *roomReader) hints(ctx context.Context, q query) []uint64 {
+	found, _ := r.read(ctx, q)
+	return found.Hints
+}
+
+// seekWithHints is like seekRecord, but first tries the cached positions of the record and of those just before it.
+func (l *Log) seekWithHints(ctx context.Context, p *partitionState, room string, want uint64, head streamPos) (uint64, error) {
+	for _, hint := range l.hints(ctx, query{Kind: queryPackHints, Partition: p.number, Room: room, Seq: want}) {
 		m, err := l.getFromLeader(ctx, p.stream, getMessageRequest{Seq: max(hint, 1)})
 		if err != nil || m.subject != roomSubject(p, room) {
 			continue
@@ -53,24 +71,11 @@ func (l *Log) countVersions(ctx context.Context, p *partitionState, subject stri
 	return int(info.State.Subjects[subject]), err
 }
 
-// hintedVersions returns the cached stream sequences of a subject's newest messages, newest first.
-func (l *Log) hintedVersions(ctx context.Context, p *partitionState, subject string, limit int) (hints []uint64) {
-	_, room, suffix, _ := splitSubject(subject)
-	l.viewRoom(ctx, p.number, room, func(r cachedRoom) error {
-		if part, ok := partOf(suffix); ok {
-			hints = r.PartVersions(part, limit)
-		} else if seq, err := strconv.ParseUint(suffix[strings.LastIndexByte(suffix, '.')+1:], 10, 64); err == nil {
-			hints = r.RecordVersions(seq, limit)
-		}
-		return nil
-	})
-	return hints
-}
-
 // eraseHintedVersions erases the oldest of a subject's count messages, but never the newest. It stops at the first wrong
 // hint or at the deadline, and returns how many it has erased.
 func (l *Log) eraseHintedVersions(ctx context.Context, p *partitionState, subject string, count int, deadline time.Time) (erased int, err error) {
-	hints := l.hintedVersions(ctx, p, subject, count)
+	_, room, suffix, _ := splitSubject(subject)
+	hints := l.hints(ctx, query{Kind: queryVersionHints, Partition: p.number, Room: room, Suffix: suffix, Limit: count})
 	if len(hints) < count {
 		return 0, nil
 	}

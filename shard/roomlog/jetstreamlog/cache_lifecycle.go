@@ -50,6 +50,7 @@ type CacheOptions struct {
 
 // readCaches holds the read caches of a Log.
 type readCaches struct {
+	log       *Log
 	followers [recordStreams]atomic.Pointer[follower] // nil while the stream has no cache
 	applied   atomic.Uint64                           // see CachedMessages
 	hits      atomic.Uint64                           // reads that a cache has served; tests cannot tell from the results
@@ -69,7 +70,7 @@ func (l *Log) CacheReads(opts CacheOptions) <-chan struct{} {
 	var firstAttempts sync.WaitGroup
 	for k := range min(recordStreams, len(l.partitions)) {
 		firstAttempts.Add(1)
-		c.running.Go(func() { l.maintainCache(l.calls.ctx, k, failures, sync.OnceFunc(firstAttempts.Done)) })
+		c.running.Go(func() { c.maintainCache(l.calls.ctx, k, failures, sync.OnceFunc(firstAttempts.Done)) })
 	}
 	built := make(chan struct{})
 	c.running.Go(func() {
@@ -83,8 +84,8 @@ func (l *Log) CacheReads(opts CacheOptions) <-chan struct{} {
 func (l *Log) CachedMessages() uint64 { return l.caches.applied.Load() }
 
 // maintainCache keeps a cache of the k-th stream until ctx ends.
-func (l *Log) maintainCache(ctx context.Context, k int, failures *roomlog.Outage, attempted func()) {
-	stream, slot := recordStream(l.cluster, k), &l.caches.followers[k]
+func (c *readCaches) maintainCache(ctx context.Context, k int, failures *roomlog.Outage, attempted func()) {
+	stream, slot := recordStream(c.log.cluster, k), &c.followers[k]
 	install := func(f *follower) {
 		if former := slot.Swap(f); former != nil {
 			former.close(errCacheClosed) //nolint:errcheck // the result is only the cause
@@ -95,20 +96,20 @@ func (l *Log) maintainCache(ctx context.Context, k int, failures *roomlog.Outage
 			last.closeGradually()
 		}
 	}()
-	open := l.resumeCache
+	open := c.resumeCache
 	for delay := time.Second; ; {
 		f, err := open(ctx, stream)
 		install(f)
 		attempted()
 		if err == nil {
 			openedAt := time.Now()
-			err, open = f.poll(ctx), l.buildCache
+			err, open = f.poll(ctx), c.buildCache
 			if time.Since(openedAt) > maxRebuildDelay {
 				delay = time.Second
 			}
 		}
 		if err != nil && !isOutage(err) && ctx.Err() == nil {
-			l.removeKeptCache(stream)
+			c.removeKeptCache(stream)
 			failures.Observe(err, "stream", stream)
 			delay = min(2*delay, maxRebuildDelay)
 		}
@@ -139,22 +140,22 @@ func (l *Log) leaderInfo(ctx context.Context, stream string) (streamInfo, error)
 }
 
 // resumeCache continues from the machine's kept cache if that is usable, and otherwise builds a new one.
-func (l *Log) resumeCache(ctx context.Context, stream string) (*follower, error) {
-	if l.caches.opts.KeptDir != "" {
-		f, err := l.openCache(ctx, stream, (*follower).startFromKept)
+func (c *readCaches) resumeCache(ctx context.Context, stream string) (*follower, error) {
+	if c.opts.KeptDir != "" {
+		f, err := c.openCache(ctx, stream, (*follower).startFromKept)
 		if err == nil || isOutage(err) || ctx.Err() != nil {
 			return f, err
 		}
 		if !errors.Is(err, fs.ErrNotExist) {
-			l.logger.Info("cannot use the stored read cache; building a new one", "stream", stream, "err", err)
+			c.log.logger.Info("cannot use the stored read cache; building a new one", "stream", stream, "err", err)
 		}
 	}
-	return l.buildCache(ctx, stream)
+	return c.buildCache(ctx, stream)
 }
 
 // buildCache reads a whole stream into a new cache.
-func (l *Log) buildCache(ctx context.Context, stream string) (*follower, error) {
-	f, err := l.openCache(ctx, stream, (*follower).startEmpty)
+func (c *readCaches) buildCache(ctx context.Context, stream string) (*follower, error) {
+	f, err := c.openCache(ctx, stream, (*follower).startEmpty)
 	if err != nil {
 		return nil, err
 	}
@@ -165,16 +166,16 @@ func (l *Log) buildCache(ctx context.Context, stream string) (*follower, error) 
 }
 
 // openCache returns a follower that has caught up from where start has put it.
-func (l *Log) openCache(ctx context.Context, stream string, start func(*follower, streamInfo) error) (*follower, error) {
-	info, err := l.leaderInfo(ctx, stream)
+func (c *readCaches) openCache(ctx context.Context, stream string, start func(*follower, streamInfo) error) (*follower, error) {
+	info, err := c.log.leaderInfo(ctx, stream)
 	if err != nil {
 		return nil, err
 	}
-	if err := l.caches.builds.Acquire(ctx, 1); err != nil {
+	if err := c.builds.Acquire(ctx, 1); err != nil {
 		return nil, err
 	}
-	defer l.caches.builds.Release(1)
-	f := &follower{log: l, stream: stream, steps: ctxsync.NewShared[uint64](), fetchSize: maxFetchBytes / 2}
+	defer c.builds.Release(1)
+	f := &follower{log: c.log, stream: stream, steps: ctxsync.NewShared[uint64](), fetchSize: maxFetchBytes / 2}
 	if err = start(f, info); err == nil {
 		err = f.advance(ctx, info)
 	}
@@ -262,7 +263,7 @@ func (f *follower) hasOtherReplicas(info streamInfo) bool {
 		return !r.isSilent(followerTimeout) && r.Lag <= eraseMaxLag && !slices.Contains(f.replicas, r.Name)
 	}
 	hasNew := isNew(replica{Name: info.Cluster.Leader}) || slices.ContainsFunc(info.Cluster.Replicas, isNew)
-	return hasNew || f.file.lifetime != f.log.lifetimeFor(info.servers())
+	return hasNew || f.file.lifetime != f.log.caches.lifetimeFor(info.servers())
 }
 
 // servers returns the names of the servers that have a replica of the stream.

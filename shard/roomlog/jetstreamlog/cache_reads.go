@@ -5,78 +5,103 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"time"
 
 	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/jetstreamlog/readcache"
 )
 
-// This file implements roomlog.Reader. Each read tries the read cache, which returns only complete results. Whatever is
-// missing, damaged or unusual is read from the stream instead (read.go), so that all errors are the stream's.
+// This file answers queries from the read caches of this process.
 
-// cacheTimeout is how long a read waits for the cache to catch up. It allows for detecting a lost tail.
-const cacheTimeout = catchUpTimeout + 500*time.Millisecond
+// errNoCache means that a stream has no working cache.
+var errNoCache = errors.New("the stream has no read cache")
 
-// freshness is how current the result of a read must be.
-type freshness int
+func (c *readCaches) read(ctx context.Context, q query) (found result, err error) {
+	err = c.view(ctx, q, func(cache *readcache.Cache) (err error) {
+		found, err = answer(cache, q)
+		return err
+	})
+	return found, err
+}
 
-const (
-	// asOwnWrites includes this process's writes to the partition. Without such writes, it is asLeader.
-	asOwnWrites freshness = iota
-	// asLeader includes everything that the stream's leader has stored.
-	asLeader
-)
-
-// viewCache calls read with the current cache of a partition's stream, and reports whether that succeeded.
-func (l *Log) viewCache(ctx context.Context, partition int, fresh freshness, read func(*readcache.Cache) error) bool {
-	p, err := l.stateOf(partition)
-	if err != nil {
-		return false
-	}
-	f := l.caches.followers[partition%recordStreams].Load()
+// view calls read once the cache of a query's stream is current enough for the query.
+func (c *readCaches) view(ctx context.Context, q query, read func(*readcache.Cache) error) error {
+	f := c.followers[q.Partition%recordStreams].Load()
 	if f == nil || f.err() != nil {
-		return false
+		return errNoCache
 	}
-	ctx, done, err := l.calls.begin(ctx, cacheTimeout)
-	if err != nil {
-		return false
-	}
-	defer done()
-	for l.refreshCache(ctx, f, p, fresh) == nil {
+	for {
+		if err := f.refresh(ctx, q.MinStreamSeq); err != nil {
+			return err
+		}
 		switch err := f.view(read); {
 		case errors.Is(err, errCacheBehind): // Another goroutine has begun to fetch.
 		case err == nil:
-			l.caches.hits.Add(1)
-			return true
+			c.hits.Add(1)
+			return nil
 		case errors.Is(err, readcache.ErrMissing) || errors.Is(err, roomlog.ErrDamaged):
-			return false
+			return readcache.ErrMissing
 		default:
-			f.close(fmt.Errorf("cannot read %s: %w", f.file.Name(), err)) //nolint:errcheck // maintainCache logs it
+			return f.close(fmt.Errorf("cannot read %s: %w", f.file.Name(), err)) // The cache's goroutine logs it.
 		}
 	}
-	return false
 }
 
-func (l *Log) refreshCache(ctx context.Context, f *follower, p *partitionState, fresh freshness) error {
-	if written := p.minReadSeq.Load(); written > 0 && fresh == asOwnWrites {
-		return f.reach(ctx, written)
+// refresh makes the cache current; see query.MinStreamSeq.
+func (f *follower) refresh(ctx context.Context, minStreamSeq uint64) error {
+	if minStreamSeq > 0 {
+		return f.reach(ctx, minStreamSeq)
 	}
-	info, err := l.leaderInfo(ctx, p.stream)
+	info, err := f.log.leaderInfo(ctx, f.stream)
 	if err != nil {
 		return err
 	}
 	return f.reachLeader(ctx, info)
 }
 
-// viewRoom is like viewCache, for one room.
-func (l *Log) viewRoom(ctx context.Context, partition int, name string, read func(cachedRoom) error) bool {
-	return l.viewCache(ctx, partition, asOwnWrites, func(cache *readcache.Cache) error {
-		room, err := l.findCached(cache, partition, name)
+// answer returns a query's result from a current cache.
+func answer(cache *readcache.Cache, q query) (found result, err error) {
+	if q.Kind == queryRooms {
+		found.Rooms, err = listCached(cache, q)
+		return found, err
+	}
+	r, err := findCached(cache, q.Partition, q.Room)
+	if err != nil {
+		return found, err
+	}
+	switch q.Kind {
+	case queryHead:
+		found.Head = r.Head
+		found.Info, err = r.info()
+	case queryCreation:
+		found.Creation, err = r.creation()
+	case queryForward:
+		found.Records, err = r.records(max(q.Seq, r.First, 1), 1, q.Limit, q.MaxBytes)
+	case queryBackward:
+		found.Records, err = r.records(min(max(q.Seq, 1)-1, r.Head.Seq), -1, q.Limit, q.MaxBytes)
+		slices.Reverse(found.Records)
+	case queryPackHints:
+		found.Hints = r.packHints(q.Seq)
+	case queryVersionHints:
+		found.Hints = r.versionHints(q.Suffix, q.Limit)
+	default:
+		err = readcache.ErrMissing
+	}
+	return found, err
+}
+
+func listCached(cache *readcache.Cache, q query) (rooms []roomlog.RoomInfo, err error) {
+	for _, name := range pageOfNames(cache.Names(q.Partition), q.Room, q.Limit) {
+		room, err := findCached(cache, q.Partition, name)
 		if err != nil {
-			return err
+			return nil, err
 		}
-		return read(room)
-	})
+		info, err := room.info()
+		if err != nil {
+			return nil, err
+		}
+		rooms = append(rooms, info)
+	}
+	return rooms, nil
 }
 
 // cachedRoom decodes the items of a room.
@@ -85,10 +110,9 @@ type cachedRoom struct {
 	name string
 }
 
-func (l *Log) findCached(cache *readcache.Cache, partition int, name string) (cachedRoom, error) {
+func findCached(cache *readcache.Cache, partition int, name string) (cachedRoom, error) {
 	room := cache.Find(partition, name)
-	_, isReclaimed := l.partitions[partition].purgedCreations.Load(name) // Until Cut, no message tells the cache.
-	if room == nil || room.Condition != readcache.Usable || isReclaimed {
+	if room == nil || room.Condition != readcache.Usable {
 		return cachedRoom{}, readcache.ErrMissing
 	}
 	return cachedRoom{room, name}, nil
@@ -132,79 +156,13 @@ func (r cachedRoom) records(from uint64, step, limit, maxBytes int) (records []r
 	return records, nil
 }
 
-// Head returns a room's newest position, topic and settings (facts).
-func (l *Log) Head(ctx context.Context, partition int, room string) (at roomlog.Position, info roomlog.RoomInfo, err error) {
-	isCached := l.viewRoom(ctx, partition, room, func(r cachedRoom) (err error) {
-		at = r.Head
-		info, err = r.info()
-		return err
-	})
-	if isCached {
-		return at, info, nil
+func (r cachedRoom) creation() (roomlog.Record, error) {
+	if r.IsSingle(0) { // The result depends on whether the original has been erased.
+		return roomlog.Record{}, readcache.ErrMissing
 	}
-	return l.headFromStream(ctx, partition, room)
-}
-
-// Creation returns the record that created a room. If the message that held it was erased, only Room is set.
-func (l *Log) Creation(ctx context.Context, partition int, room string) (creation roomlog.Record, err error) {
-	isCached := l.viewRoom(ctx, partition, room, func(r cachedRoom) (err error) {
-		if r.IsSingle(0) { // The result depends on whether the original has been erased.
-			return readcache.ErrMissing
-		}
-		creation, err = r.record(0)
-		return err
-	})
-	if isCached && creation.Kind == roomlog.KindCreated {
-		return creation, nil
+	creation, err := r.record(0)
+	if err == nil && creation.Kind != roomlog.KindCreated {
+		err = readcache.ErrMissing
 	}
-	return l.creationFromStream(ctx, partition, room)
-}
-
-// Read returns records with Seq >= from in ascending order.
-func (l *Log) Read(ctx context.Context, partition int, room string, from uint64, limit, maxBytes int) ([]roomlog.Record, error) {
-	var records []roomlog.Record
-	isCached := l.viewRoom(ctx, partition, room, func(r cachedRoom) (err error) {
-		records, err = r.records(max(from, r.First, 1), 1, limit, maxBytes)
-		return err
-	})
-	if isCached {
-		return records, nil
-	}
-	return l.readFromStream(ctx, partition, room, from, limit, maxBytes)
-}
-
-// ReadBack returns the newest records with Seq < before in ascending order.
-func (l *Log) ReadBack(ctx context.Context, partition int, room string, before uint64, limit, maxBytes int) ([]roomlog.Record, error) {
-	var records []roomlog.Record
-	isCached := l.viewRoom(ctx, partition, room, func(r cachedRoom) (err error) {
-		records, err = r.records(min(max(before, 1)-1, r.Head.Seq), -1, limit, maxBytes)
-		return err
-	})
-	if isCached {
-		slices.Reverse(records)
-		return records, nil
-	}
-	return l.readBackFromStream(ctx, partition, room, before, limit, maxBytes)
-}
-
-// Rooms lists rooms by name.
-func (l *Log) Rooms(ctx context.Context, partition int, after string, limit int) (rooms []roomlog.RoomInfo, err error) {
-	isCached := l.viewCache(ctx, partition, asLeader, func(cache *readcache.Cache) error {
-		for _, name := range pageOfNames(cache.Names(partition), after, limit) {
-			room, err := l.findCached(cache, partition, name)
-			if err != nil {
-				return err
-			}
-			info, err := room.info()
-			if err != nil {
-				return err
-			}
-			rooms = append(rooms, info)
-		}
-		return nil
-	})
-	if isCached {
-		return rooms, nil
-	}
-	return l.roomsFromStream(ctx, partition, after, limit)
+	return creation, err
 }

@@ -2,6 +2,7 @@ package jetstreamlog
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -26,7 +27,9 @@ import (
 func awaitCache(t *testing.T, l retryLog, partition int) *follower {
 	t.Helper()
 	testwait.Until(t, "a current cache", func() bool {
-		return l.viewCache(t.Context(), partition, asLeader, func(*readcache.Cache) error { return nil })
+		ctx, cancel := context.WithTimeout(t.Context(), cacheTimeout)
+		defer cancel()
+		return l.caches.view(ctx, query{Partition: partition}, func(*readcache.Cache) error { return nil }) == nil
 	})
 	return l.caches.followers[partition].Load()
 }
@@ -344,7 +347,7 @@ func TestCacheIsNotBuiltFromReplicaThatSkipsAnEdit(t *testing.T) {
 	s.Start(t)
 	<-l.CacheReads(CacheOptions{TempDir: t.TempDir()})
 	retryNoAnswer(func() error {
-		_, err = l.buildCache(t.Context(), l.partitions[0].stream)
+		_, err = l.caches.buildCache(t.Context(), l.partitions[0].stream)
 		return err
 	})
 	if !errors.Is(err, errCacheSkipped) {

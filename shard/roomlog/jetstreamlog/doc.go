@@ -1,6 +1,6 @@
 // Package jetstreamlog implements roomlog.Log on NATS JetStream, for shards on
 // several hosts. It does not run NATS servers; a single host can use sqlitelog
-// instead. Start with log.go, then append.go and read.go.
+// instead. Start with log.go, then append.go and reader.go.
 //
 // A cluster named px has one stream for the heartbeat registry, and a few record
 // streams over which the partitions are distributed:

@@ -15,10 +15,10 @@ import (
 //
 // The order of the requests excludes a false alarm: Erase stores a pack's records individually before it removes the
 // pack, and Cut stores its marker before anything is purged.
-func (l *Log) findOnLeader(ctx context.Context, p *partitionState, room string, seq, at uint64) ([]message, error) {
+func (s streamReader) findOnLeader(ctx context.Context, p *partitionState, room string, seq, at uint64) ([]message, error) {
 	var next recordRange
 	for next.last < seq {
-		m, err := l.getFromLeader(ctx, p.stream, getMessageRequest{Seq: at, NextFor: roomSubject(p, room)})
+		m, err := s.log.getFromLeader(ctx, p.stream, getMessageRequest{Seq: at, NextFor: roomSubject(p, room)})
 		if errors.Is(err, errNoMessage) { // A new leader has yet to catch up.
 			return nil, nil
 		}
@@ -33,7 +33,7 @@ func (l *Log) findOnLeader(ctx context.Context, p *partitionState, room string, 
 		}
 		at = m.streamSeq + 1
 	}
-	singles, err := l.singlesBefore(ctx, p, room, next.first)
+	singles, err := s.log.singlesBefore(ctx, p, room, next.first)
 	if err != nil {
 		return nil, err
 	}
@@ -41,7 +41,7 @@ func (l *Log) findOnLeader(ctx context.Context, p *partitionState, room string, 
 	if i, _ := slices.BinarySearch(singles, seq); i < len(singles) {
 		gap.To = singles[i] - 1
 	}
-	marker, err := l.getFromLeader(ctx, p.stream, getMessageRequest{LastFor: markerSubject(p, room)})
+	marker, err := s.log.getFromLeader(ctx, p.stream, getMessageRequest{LastFor: markerSubject(p, room)})
 	if err != nil && !errors.Is(err, errNoMessage) {
 		return nil, err
 	}
@@ -53,9 +53,9 @@ func (l *Log) findOnLeader(ctx context.Context, p *partitionState, room string, 
 
 // mayLackMarker reports whether a room's oldest records may have been purged without a truncation marker. Only a full
 // stream needs that, and embedded servers have no limit.
-func (l *Log) mayLackMarker(p *partitionState, room string) bool {
+func (s streamReader) mayLackMarker(p *partitionState, room string) bool {
 	_, isReclaimed := p.purgedCreations.Load(room)
-	return l.embedded == nil || isReclaimed
+	return s.log.embedded == nil || isReclaimed
 }
 
 // damageRemedy is the fix for records that a stream has lost.

@@ -12,24 +12,15 @@ import (
 // servers allow at most 1,024 per request.
 const roomInfoBatchSize = 340
 
-// roomsFromStream implements Rooms without the read cache.
-func (l *Log) roomsFromStream(ctx context.Context, partition int, after string, limit int) ([]roomlog.RoomInfo, error) {
-	p, err := l.stateOf(partition)
-	if err != nil {
-		return nil, err
-	}
-	ctx, done, err := l.calls.begin(ctx, readTimeout)
-	if err != nil {
-		return nil, err
-	}
-	defer done()
-	names, upTo, err := l.roomNames(ctx, p)
+// rooms implements Rooms.
+func (s streamReader) rooms(ctx context.Context, p *partitionState, after string, limit int) ([]roomlog.RoomInfo, error) {
+	names, upTo, err := s.roomNames(ctx, p)
 	if err != nil {
 		return nil, err
 	}
 	var rooms []roomlog.RoomInfo
 	for chunk := range slices.Chunk(pageOfNames(names, after, limit), roomInfoBatchSize) {
-		described, err := l.readRoomInfos(ctx, p, chunk, upTo)
+		described, err := s.readRoomInfos(ctx, p, chunk, upTo)
 		if err != nil {
 			return nil, err
 		}
@@ -50,11 +41,11 @@ func pageOfNames(names []string, after string, limit int) []string {
 
 // roomNames returns the sorted names of a partition's rooms, and the stream's newest sequence. Each room has both a
 // topic and records, but damage may have destroyed either.
-func (l *Log) roomNames(ctx context.Context, p *partitionState) (names []string, upTo uint64, err error) {
+func (s streamReader) roomNames(ctx context.Context, p *partitionState) (names []string, upTo uint64, err error) {
 	prefix := strings.TrimSuffix(p.filter, ">")
 	for _, suffix := range []string{"", ".topic"} {
 		for listed := 0; ; {
-			info, err := l.awaitInfo(ctx, p.stream, prefix+"*"+suffix, listed)
+			info, err := s.log.awaitInfo(ctx, p.stream, prefix+"*"+suffix, listed)
 			if err != nil {
 				return nil, 0, err
 			}
@@ -75,12 +66,12 @@ func (l *Log) roomNames(ctx context.Context, p *partitionState) (names []string,
 
 // readRoomInfos reads the topics, settings and truncation markers of rooms from a replica that has reached stream
 // sequence upTo.
-func (l *Log) readRoomInfos(ctx context.Context, p *partitionState, names []string, upTo uint64) ([]roomlog.RoomInfo, error) {
+func (s streamReader) readRoomInfos(ctx context.Context, p *partitionState, names []string, upTo uint64) ([]roomlog.RoomInfo, error) {
 	subjects := make([]string, 0, 3*len(names))
 	for _, name := range names {
 		subjects = append(subjects, topicSubject(p, name), factsSubject(p, name), markerSubject(p, name))
 	}
-	newest, err := l.newestFromReplica(ctx, p, upTo, subjects...)
+	newest, err := s.log.newestFromReplica(ctx, p, upTo, subjects...)
 	if err != nil {
 		return nil, err
 	}

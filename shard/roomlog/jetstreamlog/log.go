@@ -27,6 +27,8 @@ const (
 
 // Log implements roomlog.Log on JetStream streams.
 type Log struct {
+	roomReader
+
 	nc       *nats.Conn
 	js       jetstream.JetStream
 	canceler *requestCanceler
@@ -135,6 +137,8 @@ func Open(opts Options) (*Log, error) {
 		rollupRange:     rollupRange,
 		upgradeFailures: roomlog.NewOutage(opts.Logger, "cannot upgrade the storage to version 4 of its format, so writes may become slower", ""),
 	}
+	l.caches.log = l
+	l.roomReader = roomReader{log: l, cached: []source{&l.caches}, stream: streamReader{l}}
 	l.files = &filestore.Tiered{Embedded: l.fileStore(), Identity: l.Identity}
 	for k := range recordStreams {
 		stream := recordStream(opts.Cluster, k)

@@ -25,17 +25,33 @@ const catchUpTimeout = time.Second
 // errLagging means that a replica is behind the leader.
 var errLagging = errors.New("no replica has caught up")
 
-// headFromStream implements Head without the read cache.
-func (l *Log) headFromStream(ctx context.Context, partition int, room string) (at roomlog.Position, info roomlog.RoomInfo, err error) {
-	p, err := l.stateOf(partition)
+// streamReader answers queries from the streams.
+type streamReader struct{ log *Log }
+
+func (s streamReader) read(ctx context.Context, q query) (found result, err error) {
+	ctx, done, err := s.log.calls.begin(ctx, readTimeout)
 	if err != nil {
-		return at, info, err
-	}
-	ctx, done, err := l.calls.begin(ctx, readTimeout)
-	if err != nil {
-		return at, info, err
+		return found, err
 	}
 	defer done()
+	switch p := s.log.partitions[q.Partition]; q.Kind {
+	case queryHead:
+		found.Head, found.Info, err = s.head(ctx, p, q.Room)
+	case queryCreation:
+		found.Creation, err = s.creation(ctx, p, q.Room)
+	case queryForward:
+		found.Records, err = s.forward(ctx, p, q.Room, q.Seq, q.Limit, q.MaxBytes)
+	case queryBackward:
+		found.Records, err = s.backward(ctx, p, q.Room, q.Seq, q.Limit, q.MaxBytes)
+	case queryRooms:
+		found.Rooms, err = s.rooms(ctx, p, q.Room, q.Limit)
+	default: // Only caches have hints.
+	}
+	return found, err
+}
+
+// head implements Head.
+func (s streamReader) head(ctx context.Context, p *partitionState, room string) (at roomlog.Position, info roomlog.RoomInfo, err error) {
 	seen := p.minReadSeq.Load()
 	if !validRoom(room) {
 		return at, info, fmt.Errorf("%w: %q", roomlog.ErrNoRoom, room)
@@ -44,7 +60,7 @@ func (l *Log) headFromStream(ctx context.Context, partition int, room string) (a
 	if seen > 0 {
 		subjects = append(subjects, unerasedSubject(p)) // also learn whether the partition has edited or truncated records
 	}
-	newest, err := l.newestMessages(ctx, p, subjects...)
+	newest, err := s.log.newestMessages(ctx, p, subjects...)
 	if err != nil {
 		return at, info, err
 	}
@@ -59,7 +75,7 @@ func (l *Log) headFromStream(ctx context.Context, partition int, room string) (a
 	if info, err = decodeRoomInfo(p, room, newest); err != nil {
 		return at, info, err
 	}
-	l.positions.add(roomSubject(p, room), streamPos{at.Seq, in})
+	s.log.positions.add(roomSubject(p, room), streamPos{at.Seq, in})
 	p.cacheHead(room, at.Seq, seen, seen > 0 && newest[unerasedSubject(p)].streamSeq == 0)
 	return at, info, nil
 }
@@ -190,22 +206,12 @@ func (l *Log) lowerMinReadSeq(ctx context.Context, p *partitionState, seen uint6
 	return info.State.LastSeq
 }
 
-// creationFromStream implements Creation without the read cache.
-func (l *Log) creationFromStream(ctx context.Context, partition int, room string) (roomlog.Record, error) {
-	none := roomlog.Record{Room: room}
-	p, err := l.stateOf(partition)
-	if err != nil {
-		return none, err
+// creation implements Creation.
+func (s streamReader) creation(ctx context.Context, p *partitionState, room string) (roomlog.Record, error) {
+	if _, _, err := s.log.roomHead(ctx, p, room); err != nil {
+		return roomlog.Record{Room: room}, err
 	}
-	ctx, done, err := l.calls.begin(ctx, readTimeout)
-	if err != nil {
-		return none, err
-	}
-	defer done()
-	if _, _, err := l.roomHead(ctx, p, room); err != nil {
-		return none, err
-	}
-	return l.readCreation(ctx, p, room)
+	return s.log.readCreation(ctx, p, room)
 }
 
 // readCreation implements Creation for a room that exists.
@@ -235,60 +241,42 @@ func (l *Log) readCreation(ctx context.Context, p *partitionState, room string) 
 	return records[0], nil
 }
 
-// readFromStream implements Read without the read cache.
-func (l *Log) readFromStream(ctx context.Context, partition int, room string, from uint64, limit, maxBytes int) ([]roomlog.Record, error) {
-	p, err := l.stateOf(partition)
-	if err != nil {
-		return nil, err
-	}
-	ctx, done, err := l.calls.begin(ctx, readTimeout)
-	if err != nil {
-		return nil, err
-	}
-	defer done()
-	head, headAt, err := l.roomHead(ctx, p, room)
+// forward implements Read.
+func (s streamReader) forward(ctx context.Context, p *partitionState, room string, from uint64, limit, maxBytes int) ([]roomlog.Record, error) {
+	head, headAt, err := s.log.roomHead(ctx, p, room)
 	from = max(from, 1) // skip the creation record
 	if err != nil || from > head.Seq || limit < 1 {
 		return nil, err
 	}
-	return l.readPage(ctx, p, room, from, head.Seq, limit, maxBytes, streamPos{head.Seq, headAt})
+	return s.readPage(ctx, p, room, from, head.Seq, limit, maxBytes, streamPos{head.Seq, headAt})
 }
 
-// readBackFromStream implements ReadBack without the read cache.
-func (l *Log) readBackFromStream(ctx context.Context, partition int, room string, before uint64, limit, maxBytes int) ([]roomlog.Record, error) {
-	p, err := l.stateOf(partition)
-	if err != nil {
-		return nil, err
-	}
-	ctx, done, err := l.calls.begin(ctx, readTimeout)
-	if err != nil {
-		return nil, err
-	}
-	defer done()
+// backward implements ReadBack.
+func (s streamReader) backward(ctx context.Context, p *partitionState, room string, before uint64, limit, maxBytes int) ([]roomlog.Record, error) {
 	// Only the partition's owner, whose p.minReadSeq is set, can skip reading the room's head. Other processes must
 	// read it to learn which stream sequence a replica must have reached to have the latest edits.
-	if high, known := l.positions.lookup(roomSubject(p, room), max(before, 1)-1); known && p.minReadSeq.Load() > 0 {
-		records, err := l.readBack(ctx, p, room, before, limit, maxBytes, high)
+	if high, known := s.log.positions.lookup(roomSubject(p, room), max(before, 1)-1); known && p.minReadSeq.Load() > 0 {
+		records, err := s.readBack(ctx, p, room, before, limit, maxBytes, high)
 		if err == nil {
 			return records, nil
 		}
-		l.positions.forget(roomSubject(p, room)) // the cached position is wrong if the stream has lost its newest messages
+		s.log.positions.forget(roomSubject(p, room)) // the cached position is wrong if the stream has lost its newest messages
 		return nil, err
 	}
-	head, at, err := l.roomHead(ctx, p, room)
+	head, at, err := s.log.roomHead(ctx, p, room)
 	if err != nil {
 		return nil, err
 	}
-	return l.readBack(ctx, p, room, before, limit, maxBytes, streamPos{head.Seq, at})
+	return s.readBack(ctx, p, room, before, limit, maxBytes, streamPos{head.Seq, at})
 }
 
-// readBack implements ReadBack. high is the stream position of the record with sequence before-1, or of the room's
+// readBack implements backward. high is the stream position of the record with sequence before-1, or of the room's
 // newest record.
-func (l *Log) readBack(ctx context.Context, p *partitionState, room string, before uint64, limit, maxBytes int, high streamPos) ([]roomlog.Record, error) {
+func (s streamReader) readBack(ctx context.Context, p *partitionState, room string, before uint64, limit, maxBytes int, high streamPos) ([]roomlog.Record, error) {
 	var records []roomlog.Record // newest first
 	for to := min(max(before, 1)-1, high.seq); to > 0 && len(records) < limit && maxBytes > 0; {
 		n := min(uint64(limit-len(records)), pageMessages, to)
-		page, err := l.readPage(ctx, p, room, to-n+1, to, int(n), math.MaxInt, high)
+		page, err := s.readPage(ctx, p, room, to-n+1, to, int(n), math.MaxInt, high)
 		if err != nil {
 			return nil, err
 		}

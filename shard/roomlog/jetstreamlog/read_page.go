@@ -12,23 +12,23 @@ import (
 // readPage returns the records from..to, stopping early at limit records or maxBytes of content, and skipping
 // truncated ones. "to" must not exceed head.seq. A replica's reply is used only up to the first gap that individually
 // stored records cannot fill; the rest is requested again, possibly from another replica.
-func (l *Log) readPage(ctx context.Context, p *partitionState, room string, from, to uint64, limit, maxBytes int, head streamPos) ([]roomlog.Record, error) {
-	records, err := l.fetchPage(ctx, p, room, from, to, limit, maxBytes, head)
+func (s streamReader) readPage(ctx context.Context, p *partitionState, room string, from, to uint64, limit, maxBytes int, head streamPos) ([]roomlog.Record, error) {
+	records, err := s.fetchPage(ctx, p, room, from, to, limit, maxBytes, head)
 	if _, isGap := errors.AsType[*roomlog.GapError](err); isGap { // After a lost tail, a cached position can skip records.
-		l.positions.forget(roomSubject(p, room))
-		records, err = l.fetchPage(ctx, p, room, from, to, limit, maxBytes, head)
+		s.log.positions.forget(roomSubject(p, room))
+		records, err = s.fetchPage(ctx, p, room, from, to, limit, maxBytes, head)
 	}
-	l.damage.Observe(p.number, err, func(ctx context.Context) error {
-		_, err := l.Read(ctx, p.number, room, from, limit, maxBytes)
+	s.log.damage.Observe(p.number, err, func(ctx context.Context) error {
+		_, err := s.log.Read(ctx, p.number, room, from, limit, maxBytes)
 		return err
 	})
 	return records, err
 }
 
 // fetchPage implements readPage.
-func (l *Log) fetchPage(ctx context.Context, p *partitionState, room string, from, to uint64, limit, maxBytes int, head streamPos) ([]roomlog.Record, error) {
+func (s streamReader) fetchPage(ctx context.Context, p *partitionState, room string, from, to uint64, limit, maxBytes int, head streamPos) ([]roomlog.Record, error) {
 	subject := roomSubject(p, room)
-	singles := singleRecords{log: l, partition: p, room: room, minStreamSeq: max(p.minReadSeq.Load(), head.streamSeq)}
+	singles := singleRecords{log: s.log, partition: p, room: room, minStreamSeq: max(p.minReadSeq.Load(), head.streamSeq)}
 	from, err := singles.skipRemoved(ctx, from)
 	if err != nil || from > to {
 		return nil, err
@@ -36,7 +36,7 @@ func (l *Log) fetchPage(ctx context.Context, p *partitionState, room string, fro
 	if span := uint64(limit); span <= to-from {
 		to = from + span - 1
 	}
-	at, err := l.seekRecord(ctx, p.stream, subject, from, head)
+	at, err := s.log.seekRecord(ctx, p.stream, subject, from, head)
 	if err != nil {
 		return nil, err
 	}
@@ -53,8 +53,8 @@ func (l *Log) fetchPage(ctx context.Context, p *partitionState, room string, fro
 		most := min(min(maxBytes, pageBytes)*3/2+1<<10, int(want)*512+16<<10) // byte limit of the request; one message may hold many records
 		var found []message
 		if !asksLeader {
-			found, _, err = l.getFromReplica(ctx, p.stream, getMessageRequest{Seq: at, NextFor: subject, Batch: int(want), MaxBytes: most})
-		} else if found, err = l.findOnLeader(ctx, p, room, from, at); err != nil {
+			found, _, err = s.log.getFromReplica(ctx, p.stream, getMessageRequest{Seq: at, NextFor: subject, Batch: int(want), MaxBytes: most})
+		} else if found, err = s.findOnLeader(ctx, p, room, from, at); err != nil {
 			return nil, err
 		}
 		progress := false
@@ -106,7 +106,7 @@ func (l *Log) fetchPage(ctx context.Context, p *partitionState, room string, fro
 		wait = min(2*wait, 50*time.Millisecond)
 		singles.dropCache() // the missing records may meanwhile have been stored individually, or truncated
 		begins, err := singles.skipRemoved(ctx, from)
-		if err == nil && begins == from && len(found) > 0 && l.mayLackMarker(p, room) {
+		if err == nil && begins == from && len(found) > 0 && s.mayLackMarker(p, room) {
 			begins, err = singles.skipPurged(ctx, from)
 		}
 		if err != nil || begins > from && len(records) > 0 || begins > to {
@@ -114,14 +114,14 @@ func (l *Log) fetchPage(ctx context.Context, p *partitionState, room string, fro
 		}
 		from, asksLeader = begins, asksLeader && begins == from
 		if len(records) == 0 { // the cached position is wrong if the stream has lost its newest messages
-			l.positions.forget(subject)
-			if at, err = l.seekRecord(ctx, p.stream, subject, from, head); err != nil {
+			s.log.positions.forget(subject)
+			if at, err = s.log.seekRecord(ctx, p.stream, subject, from, head); err != nil {
 				return nil, err
 			}
 		}
 	}
 	if last.streamSeq > 0 {
-		l.positions.add(subject, last)
+		s.log.positions.add(subject, last)
 	}
 	return records, nil
 }
