@@ -195,7 +195,7 @@ func (p *partition) buildIndex(ctx context.Context) (failure error) {
 		p.server.background.yield(ctx)
 		head, err := p.cachedHead(ctx, listed.Name)
 		if err == nil && !head.info.IsClosed() {
-			err = p.indexedRoom(listed.Name, head).Build(ctx)
+			err = p.indexedRoom(listed.Name, head).Build(roomlog.AsBulk(ctx))
 		}
 		if err != nil {
 			failure = err

@@ -39,7 +39,7 @@ func EachRoom(ctx context.Context, log Log, partition int, after string) iter.Se
 func EachRecord(ctx context.Context, log Log, partition int, room string, from uint64) iter.Seq2[*Record, error] {
 	return func(yield func(*Record, error) bool) {
 		for {
-			page, err := log.Read(ctx, partition, room, from, iterPageSize, 1<<20)
+			page, err := log.Read(AsBulk(ctx), partition, room, from, iterPageSize, 1<<20)
 			if err != nil {
 				yield(nil, err)
 				return
@@ -61,7 +61,7 @@ func EachRecord(ctx context.Context, log Log, partition int, room string, from u
 func EachRecordBackward(ctx context.Context, log Log, partition int, room string, before uint64) iter.Seq2[*Record, error] {
 	return func(yield func(*Record, error) bool) {
 		for before = min(before, comms.MaxSeq); before > 1; {
-			page, err := log.ReadBack(ctx, partition, room, before, iterPageSize, 1<<20)
+			page, err := log.ReadBack(AsBulk(ctx), partition, room, before, iterPageSize, 1<<20)
 			if err != nil {
 				yield(nil, err)
 				return

@@ -100,6 +100,8 @@ type Config struct {
 
 	// DoubtsClock is a machine's shard.Options.DoubtsClock. If it is nil, gossip decides.
 	DoubtsClock func() bool
+	// IsStoreIntact is a machine's jetstreamlog.CacheOptions.IsIntact. It may be nil.
+	IsStoreIntact func(machine string) bool
 
 	// GivenFlags lists those of SharedFlags that the operator has set. A machine does not inherit them.
 	GivenFlags  []string

@@ -2,6 +2,7 @@ package app
 
 import (
 	"context"
+	"os"
 	"path/filepath"
 	"time"
 
@@ -28,11 +29,14 @@ const (
 	CacheForShards CacheUse = iota // on external NATS servers, this requires NATS.ReadCache
 	CacheForScan
 	CacheForExport
-	CacheForRecovery // an export of stopped replicas, whose damage the machine's cache would hide
+	CacheForRecovery // an export of stopped replicas, whose damage any machine's cache would hide
 )
 
-// BuildReadCache gives log a read cache, and waits until it is built, has failed, or ctx ends. The build continues until
-// log is closed. onWaiting is called regularly meanwhile, and may be nil.
+// RemoveReadCache deletes the machine's read cache. No log may be using it.
+func (c Config) RemoveReadCache() error { return os.RemoveAll(filepath.Join(c.Data, keptCacheDir)) }
+
+// BuildReadCache gives log a read cache, and waits until this or another machine has built it, it has failed, or ctx ends.
+// The build continues until log is closed. onWaiting is called regularly meanwhile, and may be nil.
 func (c Config) BuildReadCache(ctx context.Context, log roomlog.Log, use CacheUse, onWaiting func()) {
 	streams, ok := log.(*jetstreamlog.Log)
 	isUnwanted := use == CacheForShards && c.Log != "" && !c.NATS.ReadCache
@@ -41,6 +45,7 @@ func (c Config) BuildReadCache(ctx context.Context, log roomlog.Log, use CacheUs
 	}
 	isExport := use == CacheForExport || use == CacheForRecovery
 	opts := jetstreamlog.CacheOptions{TempDir: c.Data, DiskSpace: sqlitelog.DiskSpace, ForExport: isExport}
+	opts.ReadsAll, opts.IsIntact = use != CacheForShards, c.IsStoreIntact
 	if c.Log == "" && use != CacheForRecovery {
 		opts.KeptDir = filepath.Join(c.Data, keptCacheDir)
 	}

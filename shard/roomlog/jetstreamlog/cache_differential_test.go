@@ -21,24 +21,28 @@ type cacheTrial struct {
 	t        *testing.T
 	random   *rand.Rand
 	workload *roomlogtest.Workload
-	cached   [2]retryLog // the first also writes; the second is kept, and falls behind
-	plain    retryLog    // has no cache, and always uses rollups, like a release that the operator has rolled back to
+	cached   []retryLog // the first also writes; the second is kept, and falls behind; the third reads from the second
+	plain    retryLog   // has no cache, and always uses rollups, like a release that the operator has rolled back to
 	boots    int
 	opts     Options
 	keptDirs []string // the kept caches of cached[1], as its stops and crashes have left them
 }
 
-func newCacheTrial(t *testing.T, url string, seed int) *cacheTrial {
-	opts := Options{URL: url, Cluster: "px", Partitions: roomlogtest.WorkloadPartitions}
-	c := &cacheTrial{t: t, random: rand.New(rand.NewPCG(uint64(seed), 1)), plain: mustOpen(t, opts)}
+func newTrialWithoutCaches(t *testing.T, opts Options, seed int) *cacheTrial {
+	c := &cacheTrial{t: t, random: rand.New(rand.NewPCG(uint64(seed), 1)), plain: mustOpen(t, opts), opts: opts}
 	mustSucceed(t, c.plain.SetVersion(t.Context(), roomlog.NewestVersion))
 	c.plain.rollupRange = math.MaxUint32
-	c.cached[0] = mustOpen(t, opts)
-	c.cached[0].rollupRange = 20
-	<-c.cached[0].CacheReads(CacheOptions{TempDir: t.TempDir()})
-	c.opts, c.keptDirs = opts, []string{t.TempDir()}
-	c.cached[1] = openAsMachine(t, opts, c.keptDirs[0])
 	c.workload = &roomlogtest.Workload{T: t, Rand: c.random}
+	return c
+}
+
+func newCacheTrial(t *testing.T, url string, seed int) *cacheTrial {
+	c := newTrialWithoutCaches(t, Options{URL: url, Cluster: "px", Partitions: roomlogtest.WorkloadPartitions}, seed)
+	writer := mustOpen(t, c.opts)
+	writer.rollupRange = 20
+	<-writer.CacheReads(CacheOptions{TempDir: t.TempDir()})
+	c.keptDirs = []string{t.TempDir()}
+	c.cached = []retryLog{writer, openAsMachine(t, c.opts, c.keptDirs[0])}
 	return c
 }
 
@@ -121,9 +125,11 @@ func (c *cacheTrial) compareRoom(p int, room string) {
 // compareRebuilt also compares once all caches work again, because reads from the streams would agree in any case.
 func (c *cacheTrial) compareRebuilt() {
 	c.compare()
-	for _, l := range c.cached {
-		for p := range roomlogtest.WorkloadPartitions {
-			awaitCache(c.t, l, p)
+	for p := range roomlogtest.WorkloadPartitions {
+		awaitCache(c.t, c.cached[0], p)
+		awaitCache(c.t, c.cached[1], p)
+		for _, l := range c.cached[2:] {
+			awaitRemoteRead(c.t, l, p)
 		}
 	}
 	c.compare()
@@ -141,6 +147,7 @@ func TestCachedReadsEqualThoseFromStreams(t *testing.T) {
 	eachSeed(t, func(t *testing.T, seed int) {
 		s := natstest.Start(t, natstest.Config{})
 		c := newCacheTrial(t, s.URL(), seed)
+		c.cached = append(c.cached, openWithoutReplica(t, c.opts, t.TempDir()))
 		first := awaitCache(t, c.cached[0], 0)
 		for round := range 8 {
 			c.write(c.random.IntN(50))
@@ -151,6 +158,9 @@ func TestCachedReadsEqualThoseFromStreams(t *testing.T) {
 		}
 		if err := first.err(); errors.Is(err, errCacheDiverged) {
 			t.Errorf("ordinary writes have ended a cache: %v", err)
+		}
+		if hits := c.cached[2].caches.remote.hits.Load(); hits < 100 {
+			t.Errorf("the holder has answered only %d queries", hits)
 		}
 		for _, lost := range []int{1 + c.random.IntN(4), 40} { // a lost tail, and a restored snapshot
 			loseWrites(t, s, func() {

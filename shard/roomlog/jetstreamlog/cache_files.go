@@ -133,8 +133,8 @@ func (f *follower) checkFile() error {
 // startEmpty gives a new follower an empty cache.
 func (f *follower) startEmpty(info streamInfo) error {
 	f.log.caches.removeKeptCache(f.stream)
-	f.anchors, f.replicas = []anchor{{}}, info.servers()
-	if err := f.openFile(f.log.caches.lifetimeFor(f.replicas), uint64(info.State.Bytes)); err != nil {
+	f.anchors, f.replicas = []anchor{{}}, info.onlineServers()
+	if err := f.openFile(f.log.caches.lifetimeFor(info.servers()), uint64(info.State.Bytes)); err != nil {
 		return err
 	}
 	f.cache = readcache.New(f.file.File)

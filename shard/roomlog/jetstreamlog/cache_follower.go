@@ -59,12 +59,11 @@ const (
 
 // follower keeps one read cache current.
 type follower struct {
-	log      *Log
-	stream   string
-	file     cacheFile
-	replicas []string // the stream's servers when the cache was built
-	failure  atomic.Pointer[error]
-	applied  atomic.Uint64 // number of messages
+	log     *Log
+	stream  string
+	file    cacheFile
+	failure atomic.Pointer[error]
+	applied atomic.Uint64 // number of messages
 
 	steps     *ctxsync.Shared[uint64] // runs one step at a time, and thus guards this group of fields
 	fetchSize int
@@ -77,6 +76,8 @@ type follower struct {
 	anchors []anchor // in stream order; never empty
 	doubted []anchor // the messages that the follower went back over
 	state   followState
+
+	replicas []string // the servers from which the cache may have read; guarded by mu, and changed by poll
 }
 
 // close ends the use of the cache, and returns the first cause for that.

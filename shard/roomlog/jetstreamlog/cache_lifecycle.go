@@ -16,8 +16,9 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// Reads keep a cache current, but they cannot wait for one to be built, and an unread cache would keep deleted text. One
-// goroutine per stream therefore builds the cache, polls for new messages, and replaces the cache when necessary.
+// Reads keep a cache current, but they cannot wait for one to be built, and an unread cache would keep deleted text. Each
+// stream's goroutine (cache_placement.go) therefore builds the cache, polls for new messages, and replaces the cache when
+// necessary.
 
 const (
 	// A cache polls every busyPollInterval while its stream gets busyMessages between polls, so that no read has much to fetch.
@@ -41,36 +42,51 @@ var (
 
 // CacheOptions configures Log.CacheReads.
 type CacheOptions struct {
-	KeptDir   string                               // where the machine keeps its caches between runs; may be empty
+	// KeptDir is where the machine keeps its caches between runs. If it is set, the cluster's machines share their caches,
+	// and the process caches only the streams that its server replicates. Otherwise it caches all, and asks no other process.
+	KeptDir   string
 	TempDir   string                               // the preferred directory for other caches; may be empty
 	DiskSpace func(dir string) (free, size uint64) // size is 0 if unknown; may be nil
+	// ReadsAll is for a command that scans all rooms. It copies the machine's kept caches, and its other reads are bulk reads.
+	ReadsAll bool
 	// ForExport leaves enough of the disk free for an export of all rooms.
 	ForExport bool
+	// IsIntact reports whether a server that no longer has its replica is known to have had no damage. It may be nil.
+	IsIntact func(server string) bool
 }
 
 // readCaches holds the read caches of a Log.
 type readCaches struct {
 	log       *Log
 	followers [recordStreams]atomic.Pointer[follower] // nil while the stream has no cache
+	hasFailed [recordStreams]atomic.Bool              // the last cache has failed, and not because of an outage
 	applied   atomic.Uint64                           // see CachedMessages
 	hits      atomic.Uint64                           // reads that a cache has served; tests cannot tell from the results
+	remote    remoteCaches
 
-	opts    CacheOptions
-	builds  *semaphore.Weighted
-	running sync.WaitGroup
+	opts     CacheOptions
+	builds   *semaphore.Weighted
+	bulkTurn *semaphore.Weighted
+	running  sync.WaitGroup
 }
 
-// CacheReads copies all rooms to the local disk, and keeps them current until Close. The cost of a read then depends
-// only on the size of its result. Results do not change, and reads use the streams while a cache is unavailable. The
-// channel is closed when each stream is cached, or has failed once. Call CacheReads at most once.
+// CacheReads makes reads use caches that are indexed by room, and keeps those current until Close. The cost of a read then
+// depends only on the size of its result. Results do not change, and reads use the streams while no cache is available. The
+// channel is closed when each stream is cached here or by a holder, or has failed once. Call CacheReads at most once, and
+// not concurrently with a read.
 func (l *Log) CacheReads(opts CacheOptions) <-chan struct{} {
 	c := &l.caches
-	c.opts, c.builds = opts, semaphore.NewWeighted(concurrentBuilds)
+	c.opts, c.builds, c.bulkTurn = opts, semaphore.NewWeighted(concurrentBuilds), semaphore.NewWeighted(1)
 	failures := roomlog.NewOutage(l.logger, "cannot keep a read cache, so reading old rooms is slow; retrying", "")
+	if err := c.share(); err != nil {
+		l.logger.Warn("cannot share read caches with the other machines", "err", err)
+	}
 	var firstAttempts sync.WaitGroup
 	for k := range min(recordStreams, len(l.partitions)) {
 		firstAttempts.Add(1)
-		c.running.Go(func() { c.maintainCache(l.calls.ctx, k, failures, sync.OnceFunc(firstAttempts.Done)) })
+		keeper := &cacheKeeper{readCaches: c, k: k, stream: recordStream(l.cluster, k), failures: failures}
+		keeper.markReady = sync.OnceFunc(firstAttempts.Done)
+		c.running.Go(func() { keeper.run(l.calls.ctx) })
 	}
 	built := make(chan struct{})
 	c.running.Go(func() {
@@ -80,44 +96,27 @@ func (l *Log) CacheReads(opts CacheOptions) <-chan struct{} {
 	return built
 }
 
+// isShared reports whether the process may read from the caches of other machines.
+func (c *readCaches) isShared() bool { return c.opts.KeptDir != "" }
+
+// share prepares the reads from and by other machines, if the options allow them.
+func (c *readCaches) share() error {
+	if !c.isShared() {
+		return nil
+	}
+	replies, err := newReplyMux(c.log.nc, &timeouts{})
+	if err != nil {
+		return err
+	}
+	c.remote.replies, c.remote.holders = replies, map[string][]string{}
+	if !c.ownsKeptCaches() {
+		return nil
+	}
+	return c.serve()
+}
+
 // CachedMessages returns how many NATS messages the read caches have fetched so far.
 func (l *Log) CachedMessages() uint64 { return l.caches.applied.Load() }
-
-// maintainCache keeps a cache of the k-th stream until ctx ends.
-func (c *readCaches) maintainCache(ctx context.Context, k int, failures *roomlog.Outage, attempted func()) {
-	stream, slot := recordStream(c.log.cluster, k), &c.followers[k]
-	install := func(f *follower) {
-		if former := slot.Swap(f); former != nil {
-			former.close(errCacheClosed) //nolint:errcheck // the result is only the cause
-		}
-	}
-	defer func() {
-		if last := slot.Swap(nil); last != nil {
-			last.closeGradually()
-		}
-	}()
-	open := c.resumeCache
-	for delay := time.Second; ; {
-		f, err := open(ctx, stream)
-		install(f)
-		attempted()
-		if err == nil {
-			openedAt := time.Now()
-			err, open = f.poll(ctx), c.buildCache
-			if time.Since(openedAt) > maxRebuildDelay {
-				delay = time.Second
-			}
-		}
-		if err != nil && !isOutage(err) && ctx.Err() == nil {
-			c.removeKeptCache(stream)
-			failures.Observe(err, "stream", stream)
-			delay = min(2*delay, maxRebuildDelay)
-		}
-		if ctxtime.Sleep(ctx, delay) != nil {
-			return
-		}
-	}
-}
 
 // isOutage reports whether an error is due to the servers and not to the cache. Other parts of px report outages.
 func isOutage(err error) bool {
@@ -230,6 +229,7 @@ func (f *follower) poll(ctx context.Context) error {
 		}
 		info, err := f.log.leaderInfo(ctx, f.stream)
 		if err == nil {
+			f.log.caches.remote.setHolders(f.stream, info)
 			err = f.advance(ctx, info)
 		}
 		if errors.Is(err, errLagging) { // Every read would wait for this cache in vain.
@@ -240,6 +240,9 @@ func (f *follower) poll(ctx context.Context) error {
 		if err == nil && f.needsRebuild(info) {
 			return nil
 		}
+		if err == nil && f.trackReplicas(info) {
+			saveAt = 0
+		}
 		interval = idlePollInterval
 		if f.applied.Load()-before >= busyMessages {
 			interval = busyPollInterval
@@ -248,7 +251,7 @@ func (f *follower) poll(ctx context.Context) error {
 	return f.err()
 }
 
-// needsRebuild reports whether the cache is mostly garbage, or the stream has other replicas.
+// needsRebuild reports whether the cache is mostly garbage, or does not suit the stream's replicas.
 func (f *follower) needsRebuild(info streamInfo) bool {
 	f.mu.RLock()
 	defer f.mu.RUnlock()
@@ -256,21 +259,54 @@ func (f *follower) needsRebuild(info streamInfo) bool {
 	return garbage > max(size/2, minGarbage) || f.hasOtherReplicas(info)
 }
 
-// hasOtherReplicas reports whether this machine has gained or lost its replica, or the stream has a new one that has caught
-// up. That may replace a damaged or diverged replica, from which the cache has read.
+// hasOtherReplicas reports whether this machine has gained or lost its replica, or a replica from which the cache has read
+// has been replaced for an unknown reason. That replica may have been damaged, or have diverged.
 func (f *follower) hasOtherReplicas(info streamInfo) bool {
-	isNew := func(r replica) bool {
-		return !r.isSilent(followerTimeout) && r.Lag <= eraseMaxLag && !slices.Contains(f.replicas, r.Name)
+	c, servers := &f.log.caches, info.servers()
+	isSuspect := func(name string) bool {
+		return !slices.Contains(servers, name) && (c.opts.IsIntact == nil || !c.opts.IsIntact(name))
 	}
-	hasNew := isNew(replica{Name: info.Cluster.Leader}) || slices.ContainsFunc(info.Cluster.Replicas, isNew)
-	return hasNew || f.file.lifetime != f.log.caches.lifetimeFor(info.servers())
+	return f.file.lifetime != c.lifetimeFor(servers) || (info.isComplete() && slices.ContainsFunc(f.replicas, isSuspect))
+}
+
+// trackReplicas updates the servers from which the cache has read, and reports whether they have changed. It forgets
+// those that hasOtherReplicas has just found harmless.
+func (f *follower) trackReplicas(info streamInfo) bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	before, now := f.replicas, info.onlineServers()
+	if !info.isComplete() {
+		now = append(now, before...)
+	}
+	slices.Sort(now)
+	f.replicas = slices.Compact(now)
+	return !slices.Equal(f.replicas, before)
+}
+
+// isComplete reports whether the stream has all its replicas, and they have caught up.
+func (i *streamInfo) isComplete() bool {
+	return len(i.caughtUpServers()) >= max(i.Config.Replicas, len(i.servers()))
 }
 
 // servers returns the names of the servers that have a replica of the stream.
-func (i *streamInfo) servers() []string {
+func (i *streamInfo) servers() []string { return i.serversWith(func(replica) bool { return true }) }
+
+// onlineServers omits the offline servers, whose names a restarted leader lacks.
+func (i *streamInfo) onlineServers() []string {
+	return i.serversWith(func(r replica) bool { return !r.Offline })
+}
+
+func (i *streamInfo) caughtUpServers() []string {
+	return i.serversWith(func(r replica) bool { return !r.isSilent(followerTimeout) && r.Lag <= eraseMaxLag })
+}
+
+// serversWith returns the names of the leader, and of the followers that satisfy a condition.
+func (i *streamInfo) serversWith(holds func(replica) bool) []string {
 	names := []string{i.Cluster.Leader}
 	for _, r := range i.Cluster.Replicas {
-		names = append(names, r.Name)
+		if holds(r) {
+			names = append(names, r.Name)
+		}
 	}
 	return names
 }

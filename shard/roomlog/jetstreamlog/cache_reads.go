@@ -12,38 +12,41 @@ import (
 
 // This file answers queries from the read caches of this process.
 
-// errNoCache means that a stream has no working cache.
-var errNoCache = errors.New("the stream has no read cache")
+var (
+	errNoCache      = errors.New("the stream has no working read cache")
+	errCachePending = errors.New("the stream's read cache has not been built yet")
+)
 
 func (c *readCaches) read(ctx context.Context, q query) (found result, err error) {
-	err = c.view(ctx, q, func(cache *readcache.Cache) (err error) {
-		found, err = answer(cache, q)
-		return err
-	})
+	f, err := c.followerOf(q.Partition % recordStreams)
+	if err != nil || q.Kind == queryProbe {
+		return found, err
+	}
+	for err = errCacheBehind; errors.Is(err, errCacheBehind); { // Another goroutine may begin to fetch after the refresh.
+		if err := f.refresh(ctx, q.MinStreamSeq); err != nil {
+			return result{}, err
+		}
+		if q.Yields {
+			found, err = c.answerInTurn(ctx, f, q)
+		} else {
+			found, err = f.answer(q)
+		}
+	}
+	if err == nil {
+		c.hits.Add(1)
+	}
 	return found, err
 }
 
-// view calls read once the cache of a query's stream is current enough for the query.
-func (c *readCaches) view(ctx context.Context, q query, read func(*readcache.Cache) error) error {
-	f := c.followers[q.Partition%recordStreams].Load()
-	if f == nil || f.err() != nil {
-		return errNoCache
+// followerOf returns the working cache of the k-th stream.
+func (c *readCaches) followerOf(k int) (*follower, error) {
+	switch f := c.followers[k].Load(); {
+	case f != nil && f.err() == nil:
+		return f, nil
+	case c.hasFailed[k].Load():
+		return nil, errNoCache
 	}
-	for {
-		if err := f.refresh(ctx, q.MinStreamSeq); err != nil {
-			return err
-		}
-		switch err := f.view(read); {
-		case errors.Is(err, errCacheBehind): // Another goroutine has begun to fetch.
-		case err == nil:
-			c.hits.Add(1)
-			return nil
-		case errors.Is(err, readcache.ErrMissing) || errors.Is(err, roomlog.ErrDamaged):
-			return readcache.ErrMissing
-		default:
-			return f.close(fmt.Errorf("cannot read %s: %w", f.file.Name(), err)) // The cache's goroutine logs it.
-		}
-	}
+	return nil, errCachePending // Other processes ask only holders, which build a cache once they notice their replica.
 }
 
 // refresh makes the cache current; see query.MinStreamSeq.
@@ -58,8 +61,22 @@ func (f *follower) refresh(ctx context.Context, minStreamSeq uint64) error {
 	return f.reachLeader(ctx, info)
 }
 
-// answer returns a query's result from a current cache.
-func answer(cache *readcache.Cache, q query) (found result, err error) {
+// answer returns a query's result, or errCacheBehind. It closes a cache whose file is unreadable.
+func (f *follower) answer(q query) (found result, err error) {
+	err = f.view(func(cache *readcache.Cache) (err error) {
+		found, err = lookUp(cache, q)
+		return err
+	})
+	switch {
+	case err == nil || errors.Is(err, errCacheBehind):
+		return found, err
+	case errors.Is(err, readcache.ErrMissing) || errors.Is(err, roomlog.ErrDamaged):
+		return result{}, readcache.ErrMissing
+	}
+	return result{}, f.close(fmt.Errorf("cannot read %s: %w", f.file.Name(), err)) // The cacheKeeper logs it.
+}
+
+func lookUp(cache *readcache.Cache, q query) (found result, err error) {
 	if q.Kind == queryRooms {
 		found.Rooms, err = listCached(cache, q)
 		return found, err

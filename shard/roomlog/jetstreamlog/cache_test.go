@@ -29,7 +29,8 @@ func awaitCache(t *testing.T, l retryLog, partition int) *follower {
 	testwait.Until(t, "a current cache", func() bool {
 		ctx, cancel := context.WithTimeout(t.Context(), cacheTimeout)
 		defer cancel()
-		return l.caches.view(ctx, query{Partition: partition}, func(*readcache.Cache) error { return nil }) == nil
+		_, err := l.caches.read(ctx, query{Kind: queryRooms, Partition: partition})
+		return err == nil
 	})
 	return l.caches.followers[partition].Load()
 }
@@ -236,7 +237,7 @@ func openAsMachine(t *testing.T, opts Options, dir string) retryLog {
 		l.embedded = &Embedded{LocalName: info.Cluster.Leader}
 		return err == nil
 	})
-	<-l.CacheReads(CacheOptions{KeptDir: dir})
+	<-l.CacheReads(CacheOptions{KeptDir: dir, TempDir: t.TempDir()})
 	return l
 }
 
@@ -258,7 +259,7 @@ func TestKeptCacheFetchesOnlyNewMessages(t *testing.T) {
 	mustAppend(t, writer, record("go", 31), secret.WithText(""))
 
 	command := mustOpen(t, opts)
-	<-command.CacheReads(CacheOptions{KeptDir: dir, TempDir: t.TempDir()})
+	<-command.CacheReads(CacheOptions{KeptDir: dir, TempDir: t.TempDir(), ReadsAll: true})
 	if !hasSecret() {
 		t.Error("a command has changed the machine's cache")
 	}
@@ -290,13 +291,8 @@ func TestMachineWithoutReplicaKeepsNoCache(t *testing.T) {
 	opts := Options{URL: natstest.Start(t, natstest.Config{}).URL(), Cluster: "px", Partitions: 1, TimeoutFactor: natstest.TimeoutFactor}
 	dir := t.TempDir()
 	openAsMachine(t, opts, dir).Close()
-	l := mustOpen(t, opts)
-	l.embedded = &Embedded{LocalName: "former replica"}
-	<-l.CacheReads(CacheOptions{KeptDir: dir, TempDir: dir})
-	awaitCache(t, l, 0)
-	if files, err := os.ReadDir(dir); err != nil || len(files) > 0 {
-		t.Errorf("the directory has %v, %v; want nothing", files, err)
-	}
+	awaitCache(t, openWithoutReplica(t, opts, dir), 0)
+	expectNoFiles(t, dir)
 }
 
 func TestCacheLeavesNearlyFullDisk(t *testing.T) {
@@ -306,9 +302,7 @@ func TestCacheLeavesNearlyFullDisk(t *testing.T) {
 	free.Store(1 << 30)
 	<-l.CacheReads(CacheOptions{TempDir: dir, DiskSpace: func(string) (uint64, uint64) { return free.Load(), 1 << 30 }})
 	first := awaitCache(t, l, 0)
-	if files, err := os.ReadDir(dir); err != nil || len(files) > 0 {
-		t.Errorf("the cache has named files: %v, %v", files, err)
-	}
+	expectNoFiles(t, dir)
 	free.Store(90 << 20)
 	mustAppend(t, l, record("go", 1))
 	expectRecords(t, l, 1)
@@ -365,28 +359,46 @@ func newTestCache(t testing.TB) *readcache.Cache {
 }
 
 func TestWhenCacheIsRebuilt(t *testing.T) {
+	type layout []replica // the leader first
+	a, b, c, d := replica{Name: "a"}, replica{Name: "b"}, replica{Name: "c"}, replica{Name: "d"}
+	unnamed := replica{Name: "unknown", Offline: true}
 	for _, tc := range []struct {
-		name     string
-		leader   string
-		follower replica
-		topics   int // of 1 MiB each
-		want     bool
+		name    string
+		polls   []layout // after a and b
+		damaged string   // the servers that are not known to be intact
+		topics  int      // of 1 MiB each
+		want    bool
 	}{
-		{"election", "b", replica{Name: "a"}, 2, false},
-		{"replacement", "a", replica{Name: "c"}, 0, true},
-		{"replacement leads", "c", replica{Name: "a"}, 0, true},
-		{"replacement is still copying", "a", replica{Name: "c", Lag: 5000}, 0, false},
-		{"leader lacks the name of a stopped server", "a", replica{Name: "unknown", Offline: true}, 0, false},
-		{"garbage", "a", replica{Name: "b"}, 18, true},
+		{"election", []layout{{b, a}}, "ab", 2, false},
+		{"replacement", []layout{{a, c}}, "b", 0, true},
+		{"replacement leads", []layout{{c, a}}, "b", 0, true},
+		{"replacement is missing", []layout{{a}}, "b", 0, false},
+		{"replacement is still copying", []layout{{a, {Name: "c", Lag: 5000}}}, "b", 0, false},
+		{"replacement has copied", []layout{{a}, {a, {Name: "c", Lag: 5000}}, {a, c}}, "b", 0, true},
+		{"leader lacks the name of a stopped server", []layout{{a, unnamed}, {a, b}}, "b unknown", 0, false},
+		{"stopped server without a name is replaced", []layout{{a, unnamed}, {a, c}}, "b", 0, true},
+		{"planned move", []layout{{a, b, c}, {a, c}}, "", 0, false},
+		{"planned move between two polls", []layout{{a, c}}, "", 0, false},
+		{"target of a move is replaced", []layout{{a, c}, {a, d}}, "c", 0, true},
+		{"replica that never caught up is replaced", []layout{{a, {Name: "c", Lag: 5000}}, {a, d}}, "c", 0, true},
+		{"damaged replica is dropped", []layout{{a, b, c}, {a, c}}, "b", 0, true},
+		{"garbage", []layout{{a, b}}, "", 18, true},
 	} {
 		f := &follower{log: &Log{}, cache: newTestCache(t), replicas: []string{"a", "b"}}
+		f.log.caches.log = f.log
+		f.log.caches.opts.IsIntact = func(server string) bool { return !strings.Contains(tc.damaged, server) }
 		for range tc.topics {
 			cacheMessage(f.cache, message{subject: "px.0.go.topic", data: make([]byte, 1<<20)})
 			mustSucceed(t, f.cache.Flush())
 		}
-		var info streamInfo
-		info.Cluster.Leader, info.Cluster.Replicas = tc.leader, []replica{tc.follower}
-		if got := f.needsRebuild(info); got != tc.want {
+		var got bool
+		for _, servers := range tc.polls {
+			var info streamInfo
+			info.Config.Replicas, info.Cluster.Leader, info.Cluster.Replicas = 2, servers[0].Name, servers[1:]
+			got = got || f.needsRebuild(info)
+			f.trackReplicas(info)
+		}
+		if got != tc.want {
 			t.Errorf("%s: got %v, want %v", tc.name, got, tc.want)
 		}
 	}

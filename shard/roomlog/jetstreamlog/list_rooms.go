@@ -36,7 +36,7 @@ func pageOfNames(names []string, after string, limit int) []string {
 		first++
 	}
 	names = names[first:]
-	return names[:min(limit, len(names))]
+	return names[:min(max(limit, 0), len(names))]
 }
 
 // roomNames returns the sorted names of a partition's rooms, and the stream's newest sequence. Each room has both a

@@ -137,8 +137,8 @@ func Open(opts Options) (*Log, error) {
 		rollupRange:     rollupRange,
 		upgradeFailures: roomlog.NewOutage(opts.Logger, "cannot upgrade the storage to version 4 of its format, so writes may become slower", ""),
 	}
-	l.caches.log = l
-	l.roomReader = roomReader{log: l, cached: []source{&l.caches}, stream: streamReader{l}}
+	l.caches.log, l.caches.remote.log = l, l
+	l.roomReader = roomReader{log: l, cached: []source{&l.caches, &l.caches.remote}, stream: streamReader{l}}
 	l.files = &filestore.Tiered{Embedded: l.fileStore(), Identity: l.Identity}
 	for k := range recordStreams {
 		stream := recordStream(opts.Cluster, k)

@@ -10,8 +10,9 @@ import (
 )
 
 // Reading a room from its stream gets slower with the whole cluster's history. This file implements roomlog.Reader by
-// trying the caches first, which return only complete results. Whatever is missing, damaged or unusual is read from the
-// stream instead (read.go), so that all errors are the stream's.
+// trying this process's cache (cache_reads.go), and then those of other machines (cache_remote.go). Caches return only
+// complete results. Whatever is missing, damaged or unusual is read from the stream (read.go), so that all errors are the
+// stream's.
 
 // cacheTimeout is how long a read waits for all caches together. It allows for detecting a lost tail.
 const cacheTimeout = catchUpTimeout + 500*time.Millisecond
@@ -27,6 +28,7 @@ const (
 	queryRooms        // rooms whose names follow Room
 	queryPackHints    // see cachedRoom.packHints
 	queryVersionHints // see cachedRoom.versionHints
+	queryProbe        // nothing; it succeeds if the stream has a working cache
 )
 
 // query is one read of a partition.
@@ -40,6 +42,8 @@ type query struct {
 
 	// MinStreamSeq is the stream sequence that a cache must have reached. 0 means the end of the stream's leader.
 	MinStreamSeq uint64
+	// Yields makes a holder prefer other work.
+	Yields bool
 }
 
 // result holds the fields that the kind of its query calls for.

@@ -76,6 +76,7 @@ type Agent struct {
 	caughtUp atomic.Bool // see HasCaughtUp
 	health   atomic.Pointer[checkedHealth]
 	steps    failingSteps
+	leavers  sync.Map // the names of the machines that this process has seen in the stage Leaving
 
 	canVote  atomic.Bool  // the last result of Store.CanVote, which waits for the disk
 	voters   atomic.Int64 // the last result of Store.FewestVoters, which does too
@@ -170,6 +171,7 @@ func (a *Agent) HasCaughtUp() bool { return a.caughtUp.Load() }
 func (a *Agent) Run(ctx context.Context) error {
 	defer a.client.Close()
 	defer a.cfg.Probes.Close()
+	defer a.removeCacheIfRemoved()
 	serving, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
 	a.abort = fail
@@ -233,7 +235,11 @@ func (a *Agent) checkNotRemoved() error {
 
 // watchRoster returns an error when this machine is removed.
 func (a *Agent) watchRoster(ctx context.Context) error {
-	return cmp.Or(a.awaitState(ctx, func(s machine.State) bool { return s.Self().Stage == machine.Removed }), a.checkNotRemoved())
+	err := a.awaitState(ctx, func(s machine.State) bool {
+		a.noteLeaving(s.Roster)
+		return s.Self().Stage == machine.Removed
+	})
+	return cmp.Or(err, a.checkNotRemoved())
 }
 
 // awaitState waits until the machine's state satisfies a condition.

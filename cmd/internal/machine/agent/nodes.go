@@ -109,23 +109,6 @@ func (a *Agent) runNodes(ctx context.Context) error {
 	}
 }
 
-// cacheReads builds the read cache. The shards wait for it, because opening their rooms without it would slow all machines.
-func (a *Agent) cacheReads(ctx context.Context, log roomlog.Log) error {
-	waiting, stopWaiting := context.WithCancel(ctx)
-	defer stopWaiting()
-	if a.nodes.Load() != nil { // Chat is paused for the switch from SQLite, whose copied rooms are quick to read.
-		stopWaiting()
-	}
-	defer a.setRetried(nil)
-	a.cfg.BuildReadCache(waiting, log, app.CacheForShards, func() {
-		a.setRetried(errors.New("px is building this machine's read cache"))
-		if a.opts.OnChecking != nil {
-			a.opts.OnChecking()
-		}
-	})
-	return ctx.Err()
-}
-
 // serveStreams runs the nodes on the replicated rooms until they end, ctx does, or the machine is isolated or
 // withdrawn.
 func (a *Agent) serveStreams(ctx context.Context, log roomlog.Log) error {
