@@ -181,10 +181,10 @@ func (f *follower) copyFile(path string, streamBytes uint64) error {
 	return err
 }
 
-// save stores the snapshot of a kept cache. If that fails, the next start only takes longer.
-func (f *follower) save() {
+// save stores the snapshot of a kept cache, and returns its size. If that fails, the next start only takes longer.
+func (f *follower) save() (bytes int) {
 	if f.file.lifetime != kept {
-		return
+		return 0
 	}
 	f.mu.RLock()
 	encoded, err := readcache.Snapshot(f.cache, cachePosition{f.anchors, f.doubted, f.replicas})
@@ -198,6 +198,7 @@ func (f *follower) save() {
 	if err != nil {
 		f.log.logger.Debug("cannot save the index of a read cache", "stream", f.stream, "err", err)
 	}
+	return len(encoded)
 }
 
 // closeGradually closes the cache when the log closes. An export would otherwise free all its caches at once.

@@ -29,8 +29,9 @@ const (
 	stallTimeout     = 15 * time.Second
 	maxRebuildDelay  = 10 * time.Minute
 	concurrentBuilds = 2
-	// snapshotMessages is about the most that a stream's cache fetches again after a crash.
-	snapshotMessages = 10_000
+	// A snapshot has the whole index, so the next one waits for a message per snapshotBytesPerMessage of it, and for at
+	// least minSnapshotMessages. A cache fetches those again after a crash.
+	minSnapshotMessages, snapshotBytesPerMessage = 10_000, 256
 	// A cache is rebuilt once its replaced items exceed both minGarbage and half of its file.
 	minGarbage = 16 << 20
 )
@@ -218,8 +219,7 @@ func (f *follower) poll(ctx context.Context) error {
 	for interval := busyPollInterval; f.err() == nil; {
 		before := f.applied.Load()
 		if before >= saveAt {
-			f.save()
-			saveAt = before + snapshotMessages
+			saveAt = before + snapshotInterval(f.save())
 		}
 		if err := ctxtime.Tick(ctx, interval); err != nil {
 			return err
@@ -249,6 +249,11 @@ func (f *follower) poll(ctx context.Context) error {
 		}
 	}
 	return f.err()
+}
+
+// snapshotInterval returns the number of messages between a snapshot of the given size and the next one.
+func snapshotInterval(bytes int) uint64 {
+	return uint64(max(bytes/snapshotBytesPerMessage, minSnapshotMessages))
 }
 
 // needsRebuild reports whether the cache is mostly garbage, or does not suit the stream's replicas.

@@ -404,6 +404,17 @@ func TestWhenCacheIsRebuilt(t *testing.T) {
 	}
 }
 
+func TestCostOfSnapshotsIsProportionalToMessages(t *testing.T) {
+	const messages, indexBytesPerMessage = 100_000_000, 8
+	var written uint64
+	for applied := uint64(0); applied < messages; applied += snapshotInterval(int(applied * indexBytesPerMessage)) {
+		written += applied * indexBytesPerMessage
+	}
+	if got := written / messages; got > 300 {
+		t.Errorf("the snapshots have taken %d bytes per message, want at most 300", got)
+	}
+}
+
 // Whatever another program has published, the cache returns no other records than the stream's decoder does.
 func FuzzCacheMessage(f *testing.F) {
 	f.Add("px.0.go", "1", "2", []byte("{\"kind\":1}\n{\"content\":\"x\"}"))
