@@ -90,6 +90,7 @@ func (r *remoteCaches) read(ctx context.Context, q query) (result, error) {
 // holderReply is the outcome of asking one holder.
 type holderReply struct {
 	holder string
+	took   time.Duration
 	found  result
 	err    error
 }
@@ -108,8 +109,9 @@ func (r *remoteCaches) askInOrder(ctx context.Context, q query) (result, error) 
 		if asked < len(holders) {
 			holder := holders[asked]
 			asking.Go(func() {
+				began := time.Now()
 				found, err := r.ask(ctx, holder, q)
-				replies <- holderReply{holder, found, err}
+				replies <- holderReply{holder, time.Since(began), found, err}
 			})
 			asked++
 			next = time.After(r.delayFor(q))
@@ -118,6 +120,9 @@ func (r *remoteCaches) askInOrder(ctx context.Context, q query) (result, error) 
 		case <-next:
 		case reply := <-replies:
 			if reply.err == nil || errors.Is(reply.err, readcache.ErrMissing) {
+				if !q.Yields {
+					r.replyTime.Observe(reply.took)
+				}
 				r.prefer(stream, reply.holder)
 				return reply.found, reply.err
 			}
@@ -146,7 +151,7 @@ func (r *remoteCaches) ask(ctx context.Context, holder string, q query) (result,
 	if err != nil {
 		return result{}, err
 	}
-	began, replies := time.Now(), r.replies.newRequest()
+	replies := r.replies.newRequest()
 	defer replies.unregister()
 	if err := r.log.nc.PublishRequest(querySubject+holder, replies.subject, request); err != nil {
 		return result{}, err
@@ -163,9 +168,6 @@ func (r *remoteCaches) ask(ctx context.Context, holder string, q query) (result,
 		}
 		encoded = append(encoded, part.Data...)
 		isComplete = len(encoded) >= size
-	}
-	if !q.Yields {
-		r.replyTime.Observe(time.Since(began))
 	}
 	return decodeGob[result](encoded)
 }
