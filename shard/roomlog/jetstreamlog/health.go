@@ -128,7 +128,8 @@ func (l *Log) Inspect(ctx context.Context) (h roomlog.Health) {
 // streamsSeemHealthy reports whether Inspect can skip its queries: the last ones found nothing, and all embedded
 // servers are still reporting their disks. External servers send no such signs of life.
 func (l *Log) streamsSeemHealthy() bool {
-	at, reporting := l.healthyAt.Load(), l.disks.since(time.Now().Add(-3*diskInterval))
+	const maxSilence = repeatInterval + 2*diskInterval // A server whose disk does not change reports every repeatInterval.
+	at, reporting := l.healthyAt.Load(), l.disks.since(time.Now().Add(-maxSilence))
 	return at != nil && time.Since(*at) < healthyMaxAge && len(reporting) > 0 && len(reporting.down()) == 0
 }
 

@@ -3,6 +3,7 @@ package jetstreamlog
 import (
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
@@ -98,5 +99,23 @@ func TestLostMajorityNamesTheMachinesThatAreDown(t *testing.T) {
 	l := &Log{embedded: &Embedded{}}
 	if got := l.noMajorityRemedy(threeOfFive()); !strings.Contains(got, "machines d, e,") || !strings.Contains(got, RestoreFromSurvivor) {
 		t.Errorf("got %q, want both machines and the recovery", got)
+	}
+}
+
+// Every server receives each query, so needless ones cost a cluster the square of its size.
+func TestStreamsAreQueriedOnlyIfAServerHasMissedAReport(t *testing.T) {
+	layout := Layout{Stores: map[string]string{"a": "m1", "b": "m2"}}
+	for silence, want := range map[time.Duration]bool{0: true, repeatInterval: true, 2 * repeatInterval: false} {
+		synctest.Test(t, func(t *testing.T) {
+			l, now := &Log{}, time.Now()
+			l.healthyAt.Store(&now)
+			l.disks.byMachine = map[string]diskReport{
+				"m1": {disk{Machine: "m1", Layout: layout}, now},
+				"m2": {disk{Machine: "m2", Layout: layout}, now.Add(-silence)},
+			}
+			if got := l.streamsSeemHealthy(); got != want {
+				t.Errorf("after a silence of %s: got %v, want %v", silence, got, want)
+			}
+		})
 	}
 }
