@@ -35,9 +35,13 @@ func applyAccountRecords(ctx context.Context, log roomlog.Log, partition int, d 
 		}
 		d.Enable()
 	}
-	if poller, ok := log.(roomlog.Poller); ok && d.Loaded() && d.LastApplied().Seq > 0 {
+	if poller, ok := log.(roomlog.Poller); ok && d.Loaded() {
 		newest, err := poller.Newest(ctx, partition, accounts.Room)
-		isUnchanged := d.LastApplied() == comms.Position{Seq: newest.Seq, Epoch: newest.Epoch}
+		if errors.Is(err, roomlog.ErrNoRoom) {
+			err = nil
+		}
+		isStillEmpty := err == nil && newest.Seq == 0 && d.LastApplied().Seq == 0
+		isUnchanged := isStillEmpty || (newest.Seq > 0 && d.LastApplied() == comms.Position{Seq: newest.Seq, Epoch: newest.Epoch})
 		if isUnchanged || errors.Is(err, roomlog.ErrNoAnswer) {
 			return err
 		}

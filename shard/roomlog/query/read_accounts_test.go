@@ -60,3 +60,37 @@ func TestFailedReloadKeepsAccounts(t *testing.T) {
 		t.Errorf("got %+v up to %+v", all, known.LastApplied())
 	}
 }
+
+// pollingLog is a failingLog that can check for new records without a read.
+type pollingLog struct{ failingLog }
+
+func (l *pollingLog) Newest(ctx context.Context, partition int, room string) (roomlog.Position, error) {
+	at, _, err := l.Head(ctx, partition, room)
+	return at, err
+}
+
+func TestPollReadsAccountsOnlyAfterAChange(t *testing.T) {
+	ctx, known, log := t.Context(), accounts.New(), memlog.NewStore().Open()
+	_, err := log.Acquire(ctx, 0, roomlog.Owner{}, roomlog.Owner{Epoch: 1, Boot: "b"})
+	if err := errors.Join(err, query.ReadAccounts(ctx, log, 0, known)); err != nil {
+		t.Fatal(err)
+	}
+	claim := roomlog.SetContent("claim ada", comms.Fact{Key: "ada", Value: "K"})
+	for i, records := range [][]roomlog.Record{
+		nil,
+		{{Room: accounts.Room, Kind: roomlog.KindCreated}},
+		{{Room: accounts.Room, Seq: 1, Kind: roomlog.KindName, Content: claim}},
+		nil,
+	} {
+		if err := log.Append(ctx, 0, 1, records); err != nil {
+			t.Fatal(err)
+		}
+		err := query.ReadAccounts(ctx, &pollingLog{failingLog{Log: log}}, 0, known)
+		if hasRead, want := err != nil, i == 2; hasRead != want {
+			t.Errorf("step %d: the poll has read the room: %v, want %v", i, hasRead, want)
+		}
+		if err := query.ReadAccounts(ctx, log, 0, known); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
