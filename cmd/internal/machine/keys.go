@@ -48,6 +48,9 @@ type credentials struct {
 	secret  membership.Secret
 	cert    *tls.Certificate
 	signers []ed25519.PublicKey // the cluster keys of all accepted secrets
+	// verified has the newest certificate of each peer name that one of signers has signed. Every request between
+	// machines is verified, and the signature would be its most expensive part.
+	verified *sync.Map
 }
 
 // NewKeys returns the keys for a process on the machine with the given name. read returns the cluster secret. It is
@@ -82,7 +85,7 @@ func NewFollowingKeys(name string, read func() (membership.Secret, error)) (*Key
 }
 
 func (k *Keys) derive(secret membership.Secret) (c credentials, err error) {
-	c.secret = secret
+	c.secret, c.verified = secret, &sync.Map{}
 	for _, accepted := range acceptedSecrets(secret) {
 		c.signers = append(c.signers, publicKey(clusterKey(accepted)))
 	}
@@ -114,9 +117,16 @@ func (k *Keys) Pin() string { return k.pin }
 
 // Verify returns ErrWrongSecret unless the peer's certificate was signed with a secret that is currently accepted.
 func (k *Keys) Verify(state tls.ConnectionState) error {
-	if !slices.ContainsFunc(k.current().signers, func(signer ed25519.PublicKey) bool { return isSignedBy(state, signer) }) {
-		return &WrongSecretError{Peer: PeerName(state)}
+	c, name := k.current(), PeerName(state)
+	if known, ok := c.verified.Load(name); ok && len(state.PeerCertificates) > 0 {
+		if state.PeerCertificates[0].Equal(known.(*x509.Certificate)) {
+			return nil
+		}
 	}
+	if !slices.ContainsFunc(c.signers, func(signer ed25519.PublicKey) bool { return isSignedBy(state, signer) }) {
+		return &WrongSecretError{Peer: name}
+	}
+	c.verified.Store(name, state.PeerCertificates[0])
 	return nil
 }
 
