@@ -23,6 +23,8 @@ const (
 	compareInterval, confirmations = 2 * time.Second, 3
 	// While all replicas agree and none changes, only one of idleComparisons takes place, to save CPU time.
 	idleComparisons = 5
+	// callsPerInterval spaces out the comparisons of a large cluster while nothing is suspect, because each asks all stores.
+	callsPerInterval = 2
 	// maxUnconfirmed limits the counts per stream that wait for a leader.
 	maxUnconfirmed = 8
 )
@@ -131,15 +133,29 @@ func (a *Agent) compareReplicas(ctx context.Context, s *store.Store) {
 		a.handleDiverged(ctx, s, diverged, now)
 		a.replicas.update(suspects, diverged)
 		before = now
-		for range idleComparisons {
+		isCalm := len(suspects)+len(diverged) == 0 && isUnremarkable(now.Own, differences)
+		for waited := 1; waited <= idleComparisons; waited++ {
 			if ctxtime.Sleep(ctx, compareInterval) != nil {
 				return
+			}
+			if isCalm && waited*callsPerInterval < len(now.Others) {
+				continue
 			}
 			if !allAgree || len(diverged) > 0 || !maps.Equal(s.Counts(), now.Own) {
 				break
 			}
 		}
 	}
+}
+
+// isUnremarkable reports whether all replicas are current, and the last comparison has found no difference.
+func isUnremarkable(own machine.Counts, differences map[string]int) bool {
+	for stream, count := range own {
+		if !count.Current || differences[stream] > 0 {
+			return false
+		}
+	}
+	return true
 }
 
 // countDifferences returns the number of consecutive differences after another comparison. A confirmed difference stays
