@@ -14,8 +14,10 @@ import (
 )
 
 const (
-	// statusInterval is how often the router polls the shards for their status.
-	statusInterval = time.Second
+	// statusInterval is how often the router polls the shards for their status. Every router polls every shard, so a large
+	// cluster waits one interval for each nodesPerInterval nodes, but at most maxStatusIntervals.
+	statusInterval                       = time.Second
+	nodesPerInterval, maxStatusIntervals = 6, 3
 	// statusTimeout is how long a shard has to respond to the poll. It is generous because a timeout closes the
 	// connection, and the next one starts with a full room report.
 	statusTimeout = 2 * time.Second
@@ -24,8 +26,9 @@ const (
 // pollShardStatus polls the status of all shards until ctx ends.
 func (r *Router) pollShardStatus(ctx context.Context) {
 	for {
-		r.queryShards(ctx, statusTimeout, nil)
-		if ctxtime.Tick(ctx, statusInterval) != nil {
+		report := r.queryShards(ctx, statusTimeout, nil)
+		intervals := min(max(len(report.Members)/nodesPerInterval, 1), maxStatusIntervals)
+		if ctxtime.Tick(ctx, time.Duration(intervals)*statusInterval) != nil {
 			return
 		}
 	}
