@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"runtime"
 	"slices"
 	"strconv"
@@ -245,8 +246,11 @@ func TestSoakMachinesAreReplacedAddedAndRemoved(t *testing.T) {
 				p := c.Named(host)
 				p.MayEnd()
 				c.forgetMachine(host)
-				err := removeMachine(ctx, c, host)
-				return errors.Join(err, waitFor(ctx, machineTimeout, "exit of "+host, func() bool { return !p.Alive() }))
+				err := errors.Join(removeMachine(ctx, c, host), waitFor(ctx, machineTimeout, "exit of "+host, func() bool { return !p.Alive() }))
+				if _, statErr := os.Stat(filepath.Join(c.dataOf(host), readCacheDir)); statErr == nil {
+					return errors.Join(err, errors.New("the removed machine has kept its read cache"))
+				}
+				return err
 			})
 		}
 		// host3 stays, because the simulated users were given only the first three routers.
