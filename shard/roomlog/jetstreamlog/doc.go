@@ -61,8 +61,11 @@
 // records are trusted only while the leader hears from a majority (see also suspensions.go).
 //
 // Those requests load every block that a room spans. Shards and bulk jobs therefore read
-// from a local cache that follows the streams (cache_reads.go, cache_follower.go), and use
-// the streams only as a fallback. Appends and owner records never use the cache.
+// from a cache that follows the stream (cache_reads.go, cache_follower.go), and use the
+// streams only as a fallback. With embedded servers, only a stream's holders, the machines
+// with a replica, cache it (cache_placement.go). Other processes send their queries to
+// $PX.READ.1.<server> (cache_remote.go, cache_service.go). Appends and owner records never
+// use a cache.
 //
 // # Erasing
 //
@@ -83,7 +86,8 @@
 //
 // # Goroutines
 //
-// Log.CacheReads starts one goroutine per stream. They and the NATS client's run until Close.
+// Log.CacheReads starts one goroutine per stream, and a holder one for each query of another
+// process. They and the NATS client's run until Close.
 //
 // # Durability
 //

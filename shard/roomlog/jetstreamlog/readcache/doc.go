@@ -8,6 +8,6 @@
 //
 // # Why not SQLite
 //
-// Every machine adds every message, in no order that a B-tree could use. Appending to one file costs far less, and deleted
+// Every holder adds every message, in no order that a B-tree could use. Appending to one file costs far less, and deleted
 // text has exactly one place, so erasing it needs no VACUUM.
 package readcache
