@@ -246,7 +246,8 @@ func TestSoakMachinesAreReplacedAddedAndRemoved(t *testing.T) {
 				p := c.Named(host)
 				p.MayEnd()
 				c.forgetMachine(host)
-				err := errors.Join(removeMachine(ctx, c, host), waitFor(ctx, machineTimeout, "exit of "+host, func() bool { return !p.Alive() }))
+				err := removeMachine(ctx, c, host)
+				err = errors.Join(err, waitFor(ctx, machineTimeout, "exit of "+host, func() bool { return !p.Alive() }))
 				if _, statErr := os.Stat(filepath.Join(c.dataOf(host), readCacheDir)); statErr == nil {
 					return errors.Join(err, errors.New("the removed machine has kept its read cache"))
 				}

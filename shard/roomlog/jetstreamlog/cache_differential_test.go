@@ -21,7 +21,7 @@ type cacheTrial struct {
 	t        *testing.T
 	random   *rand.Rand
 	workload *roomlogtest.Workload
-	cached   []retryLog // the first also writes; the second is kept, and falls behind; the third reads from the second
+	cached   []retryLog // the first also writes; the second is kept, and falls behind; a third reads from the second
 	plain    retryLog   // has no cache, and always uses rollups, like a release that the operator has rolled back to
 	boots    int
 	opts     Options

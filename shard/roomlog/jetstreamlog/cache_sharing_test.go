@@ -156,7 +156,8 @@ func TestResultsOfAnySizeArriveWhole(t *testing.T) {
 			t.Errorf("%+v: the holder returns %v, want %v", tc.q, err, tc.wantErr)
 		}
 		if got, err := l.read(t.Context(), tc.q); err != nil || !reflect.DeepEqual(got, want) {
-			t.Errorf("%+v: got %+v and %d records, %v; want %+v and %d", tc.q, got.Info, len(got.Records), err, want.Info, len(want.Records))
+			t.Errorf("%+v: got %+v and %d records, %v; want %+v and %d",
+				tc.q, got.Info, len(got.Records), err, want.Info, len(want.Records))
 		}
 	}
 }

@@ -51,7 +51,9 @@ func (s streamReader) read(ctx context.Context, q query) (found result, err erro
 }
 
 // head implements Head.
-func (s streamReader) head(ctx context.Context, p *partitionState, room string) (at roomlog.Position, info roomlog.RoomInfo, err error) {
+func (s streamReader) head(
+	ctx context.Context, p *partitionState, room string,
+) (at roomlog.Position, info roomlog.RoomInfo, err error) {
 	seen := p.minReadSeq.Load()
 	if !validRoom(room) {
 		return at, info, fmt.Errorf("%w: %q", roomlog.ErrNoRoom, room)
@@ -242,7 +244,9 @@ func (l *Log) readCreation(ctx context.Context, p *partitionState, room string) 
 }
 
 // forward implements Read.
-func (s streamReader) forward(ctx context.Context, p *partitionState, room string, from uint64, limit, maxBytes int) ([]roomlog.Record, error) {
+func (s streamReader) forward(
+	ctx context.Context, p *partitionState, room string, from uint64, limit, maxBytes int,
+) ([]roomlog.Record, error) {
 	head, headAt, err := s.log.roomHead(ctx, p, room)
 	from = max(from, 1) // skip the creation record
 	if err != nil || from > head.Seq || limit < 1 {
@@ -252,7 +256,9 @@ func (s streamReader) forward(ctx context.Context, p *partitionState, room strin
 }
 
 // backward implements ReadBack.
-func (s streamReader) backward(ctx context.Context, p *partitionState, room string, before uint64, limit, maxBytes int) ([]roomlog.Record, error) {
+func (s streamReader) backward(
+	ctx context.Context, p *partitionState, room string, before uint64, limit, maxBytes int,
+) ([]roomlog.Record, error) {
 	// Only the partition's owner, whose p.minReadSeq is set, can skip reading the room's head. Other processes must
 	// read it to learn which stream sequence a replica must have reached to have the latest edits.
 	if high, known := s.log.positions.lookup(roomSubject(p, room), max(before, 1)-1); known && p.minReadSeq.Load() > 0 {
@@ -272,7 +278,9 @@ func (s streamReader) backward(ctx context.Context, p *partitionState, room stri
 
 // readBack implements backward. high is the stream position of the record with sequence before-1, or of the room's
 // newest record.
-func (s streamReader) readBack(ctx context.Context, p *partitionState, room string, before uint64, limit, maxBytes int, high streamPos) ([]roomlog.Record, error) {
+func (s streamReader) readBack(
+	ctx context.Context, p *partitionState, room string, before uint64, limit, maxBytes int, high streamPos,
+) ([]roomlog.Record, error) {
 	var records []roomlog.Record // newest first
 	for to := min(max(before, 1)-1, high.seq); to > 0 && len(records) < limit && maxBytes > 0; {
 		n := min(uint64(limit-len(records)), pageMessages, to)

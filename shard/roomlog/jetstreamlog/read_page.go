@@ -12,7 +12,9 @@ import (
 // readPage returns the records from..to, stopping early at limit records or maxBytes of content, and skipping
 // truncated ones. "to" must not exceed head.seq. A replica's reply is used only up to the first gap that individually
 // stored records cannot fill; the rest is requested again, possibly from another replica.
-func (s streamReader) readPage(ctx context.Context, p *partitionState, room string, from, to uint64, limit, maxBytes int, head streamPos) ([]roomlog.Record, error) {
+func (s streamReader) readPage(
+	ctx context.Context, p *partitionState, room string, from, to uint64, limit, maxBytes int, head streamPos,
+) ([]roomlog.Record, error) {
 	records, err := s.fetchPage(ctx, p, room, from, to, limit, maxBytes, head)
 	if _, isGap := errors.AsType[*roomlog.GapError](err); isGap { // After a lost tail, a cached position can skip records.
 		s.log.positions.forget(roomSubject(p, room))
@@ -26,7 +28,9 @@ func (s streamReader) readPage(ctx context.Context, p *partitionState, room stri
 }
 
 // fetchPage implements readPage.
-func (s streamReader) fetchPage(ctx context.Context, p *partitionState, room string, from, to uint64, limit, maxBytes int, head streamPos) ([]roomlog.Record, error) {
+func (s streamReader) fetchPage(
+	ctx context.Context, p *partitionState, room string, from, to uint64, limit, maxBytes int, head streamPos,
+) ([]roomlog.Record, error) {
 	subject := roomSubject(p, room)
 	singles := singleRecords{log: s.log, partition: p, room: room, minStreamSeq: max(p.minReadSeq.Load(), head.streamSeq)}
 	from, err := singles.skipRemoved(ctx, from)
@@ -53,7 +57,8 @@ func (s streamReader) fetchPage(ctx context.Context, p *partitionState, room str
 		most := min(min(maxBytes, pageBytes)*3/2+1<<10, int(want)*512+16<<10) // byte limit of the request; one message may hold many records
 		var found []message
 		if !asksLeader {
-			found, _, err = s.log.getFromReplica(ctx, p.stream, getMessageRequest{Seq: at, NextFor: subject, Batch: int(want), MaxBytes: most})
+			request := getMessageRequest{Seq: at, NextFor: subject, Batch: int(want), MaxBytes: most}
+			found, _, err = s.log.getFromReplica(ctx, p.stream, request)
 		} else if found, err = s.findOnLeader(ctx, p, room, from, at); err != nil {
 			return nil, err
 		}
