@@ -85,7 +85,7 @@ func TestOnlyGatewaysAreExemptFromTheLimitOfTheirAddress(t *testing.T) {
 		}
 		conn := comms.NewClientConn(nc)
 		conn.SetIdle(time.Minute)
-		conn.WriteCommand(hello) //nolint:errcheck // a rejected connection may be closed already
+		conn.WriteCommand(hello) // A rejected connection may be closed already.
 		response, _ := conn.ReadEvent()
 		_, is := response.(comms.Welcome)
 		return is

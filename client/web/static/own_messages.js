@@ -88,7 +88,7 @@ export function changeOfLast(line, tabs, lastID) {
 	const text = changeIn(line)?.text
 	const isPlain = /^\/\S+( +[^\d# ]|$)/.test(line) && (!!text || !line.includes(' ')) && !startsWithPaste()
 	const pending = pendingEntries()
-	const followsUnresolved = pending.some(other => other.lastOwn && !other.line && laneOf(other.text) !== 'reaction')
+	const followsUnresolved = pending.some(other => other.lastOwn && !other.line && laneOf(other.text) === 'text')
 	if (text === undefined || !isPlain || followsUnresolved || state.failure) return undefined
 	const unsent = lastUnsent(lastID)
 	if (text && (unsent?.command || unsent?.file)) return undefined

@@ -135,7 +135,7 @@ func TestPendingActionsInLineMode(t *testing.T) {
 		ctx, interrupt := context.WithCancel(t.Context())
 		go func() {
 			defer session.Close()
-			plain.Run(ctx, plain.Options{Session: session, Room: "hall", Backlog: 20, In: term, Out: term}) //nolint:errcheck // interrupted
+			plain.Run(ctx, plain.Options{Session: session, Room: "hall", Backlog: 20, In: term, Out: term})
 		}()
 		time.Sleep(time.Second)
 		for _, line := range []string{"secret", "/edit x", "secret", "/delete", "y", fmt.Sprint("/delete #", d.first[inHall]+1)} {

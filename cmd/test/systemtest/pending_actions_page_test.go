@@ -225,7 +225,7 @@ func TestLongWebEnterCompletesAWordThatOutrunsItsList(t *testing.T) {
 	d.awaitTexts("old a b c :thzzz 👍")
 }
 
-func TestLongWebVoteFailsWithItsDeletedPoll(t *testing.T) {
+func TestLongWebCommandsFailWithTheirDeletedMessage(t *testing.T) {
 	testlevel.Long(t)
 	t.Parallel()
 	d := openTwoTabs(t)
@@ -233,13 +233,17 @@ func TestLongWebVoteFailsWithItsDeletedPoll(t *testing.T) {
 	d.enter(0, "/poll older | a | b")
 	d.tabs[0].see("#rows", "older")
 	d.unplug()
-	for _, line := range []string{"/poll secret | x | y", "/vote 1", "/delete"} {
+	for _, line := range []string{"/poll secret | x | y", "/vote 1", "/delete", "secret", "/pin", "/delete"} {
 		d.enter(0, line)
 	}
 	d.repair()
 	d.tabs[0].see("#outbox .failed", "/vote 1")
+	d.tabs[0].await("$('#input').value === '/pin'") // A rejected command returns to the input.
 	d.tabs[0].await(pageOutboxIsEmpty)
 	if room := d.current(inHall); room.hasReaction || len(room.order) != 6 {
 		t.Errorf("got %v, want only the older poll, without a vote", room)
+	}
+	if d.hasRead("bob", pendingAction{where: inHall, text: "secret"}) {
+		t.Error("bob has received the secret")
 	}
 }

@@ -159,7 +159,7 @@ func (d *actionDesk) start() {
 	ctx, d.terminate = context.WithCancel(context.Background())
 	go func() {
 		defer close(d.ended)
-		tui.Run(ctx, opts) //nolint:errcheck // the tests check its effects
+		tui.Run(ctx, opts)
 	}()
 	time.Sleep(300 * time.Millisecond)
 	d.goTo(inBoard)
