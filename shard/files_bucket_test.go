@@ -415,6 +415,16 @@ func TestAcceptedLossCoversNoOtherFailure(t *testing.T) {
 			t.Errorf("after the import, the accepted losses are %v", accepted)
 		}
 		loseAndAccept()
+		content, err := complete.Open(ctx, key)
+		l.must(err)
+		defer content.Close()
+		l.must(l.folder().Put(ctx, key, l.posted[0].File.Size, content))
+		l.succeed(l.export())
+		if accepted := l.placement().Accepted; len(accepted) > 0 {
+			t.Errorf("after a backup has read the file, the accepted losses are %v", accepted)
+		}
+		l.backup = filestore.Dir{Path: t.TempDir()}
+		loseAndAccept()
 		l.breakObject(key)
 		if report, err := l.export(); err != nil || len(report.Lost) != 1 {
 			t.Errorf("the backup returned %+v, %v; want the unreadable file as a loss", report, err)

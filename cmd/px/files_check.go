@@ -214,8 +214,8 @@ func reconnectFolder(c *cli.Context, log roomlog.Log, names []string, report *tr
 		return err
 	}
 	auditFiles(c, log, "reconnected the S3 folder "+fullest[0])
-	printNote("reconnected %s. This cluster stores and deletes nothing there until you run px files claim; "+
-		"never run that on a copy", folder)
+	printNote("reconnected %s. Keep that folder, because this cluster serves its files from there. The cluster stores and "+
+		"deletes nothing there until you run px files claim; never run that on a copy", folder)
 	*report, err = takeInventory(c, log, transfer.CheckSize)
 	return err
 }

@@ -52,6 +52,9 @@ func ExportFiles(ctx context.Context, log roomlog.Log, backup filestore.Store, o
 		}
 		return report.addLoss(ctx, log, FileFault{a, fault})
 	})
+	if err == nil {
+		report.forgetRecovered(ctx, log, opts) //nolint:errcheck // a backup must succeed on storage that rejects writes
+	}
 	if err != nil || len(opts.Skip) == 0 && len(report.Unchecked) == 0 {
 		return report, err
 	}

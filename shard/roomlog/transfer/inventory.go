@@ -83,14 +83,14 @@ func CheckFiles(ctx context.Context, log roomlog.Log, opts Options, depth Depth)
 	return report, err
 }
 
-// forgetRecovered ends the accepted losses of the files that are intact again. The report must be from reading all files.
+// forgetRecovered ends the accepted losses of the files that are intact again. The report must cover all files.
 func (r *FileReport) forgetRecovered(ctx context.Context, log roomlog.Log, opts Options) error {
 	tiered := roomlog.Tiered(log)
 	if tiered == nil || len(r.Unchecked)+len(opts.Skip) > 0 {
 		return nil
 	}
 	isLost := map[string]bool{}
-	for _, f := range slices.Concat(r.Lost, r.Accepted) {
+	for _, f := range slices.Concat(r.Lost, r.Accepted, r.OnlyInBackup, r.Omitted) {
 		isLost[f.Key.ID()] = true
 	}
 	isRecovered := func(id string) bool { return !isLost[strings.TrimSuffix(id, unreadableSuffix)] }
