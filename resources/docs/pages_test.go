@@ -19,7 +19,7 @@ func TestReleasedTopicsHaveAPage(t *testing.T) {
 }
 
 func TestPagesForUsersAreShort(t *testing.T) {
-	for topic := range strings.FieldsSeq("accounts chatting guide join limits notifications terminal web") {
+	for topic := range strings.FieldsSeq("accounts chatting guide join limits notifications terminal waiting web") {
 		if page, _ := Page(topic); len(strings.Fields(page)) > 2000 {
 			t.Errorf("%s.md has more than 2,000 words", topic)
 		}
