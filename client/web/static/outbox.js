@@ -26,6 +26,11 @@ const running = new Set()
 /** @type {Map<string, (failure: string) => void>} the forms that wait for an outcome, by the ID of their command */
 export const awaited = new Map()
 
+/** @type {Set<string>} the reactions and votes that the user has entered in this page */
+const toggles = new Set()
+/** How long another tab gets to send its own reactions and votes, in milliseconds. */
+const toggleDelay = 5000
+
 /** See staleAfter in action_queue.go. */
 const staleAfter = 60_000
 
@@ -34,6 +39,9 @@ const staleAfter = 60_000
  * @param {Entry} entry
  */
 const runsOnce = entry => !!entry.command && !entry.repeat
+
+/** @param {Entry} entry would undo itself if two tabs sent it, as they may when they reconnect together */
+const isToggle = entry => runsOnce(entry) && laneOf(entry.text) === 'reaction'
 
 /** nextTime returns a value of Entry.at that follows all entries. */
 const nextTime = () => Math.max(Date.now(), ...entries().map(entry => Math.ceil(entry.at) + 1))
@@ -55,6 +63,7 @@ export function newEntry({room, label}, text) {
  */
 export function post(entry) {
 	save('out.' + entry.id, JSON.stringify(entry))
+	if (isToggle(entry)) toggles.add(entry.id)
 	transmit(entry)
 	showOutbox()
 }
@@ -173,9 +182,17 @@ export function resend() {
 	for (const entry of [...lost, ...stale]) withholdAfter(entry)
 	for (const entry of stale) rewrite({...entry, question: undefined, failure: 'Not sent: it has waited, and needs your confirmation.'})
 	for (const entry of entries()) {
-		if (!lost.some(({id}) => id === entry.id)) transmit(isHere(entry) ? entry : {...entry, question: undefined})
+		if (lost.some(({id}) => id === entry.id)) continue
+		if (isToggle(entry) && !toggles.has(entry.id)) setTimeout(() => adopt(entry.id), toggleDelay)
+		else transmit(isHere(entry) ? entry : {...entry, question: undefined})
 	}
 	return lost.map(entry => entry.id)
+}
+
+/** @param {string} id of an entry whose tab may be closed */
+function adopt(id) {
+	const entry = entryOf(id)
+	if (entry?.isNew) transmit({...entry, question: undefined})
 }
 
 /** takeRunning returns the IDs of the commands whose outcome is lost with the connection. */
@@ -203,6 +220,7 @@ export function settle(id, failure) {
 	if (failure && entry && entry.room !== state.room) showNotice(`In ${entry.label}: ${failure}`) // Its row is out of sight.
 	if (captions.delete(id) || (entry && (entry.opens || mayWait(entry)))) transmitWaiting()
 	own.delete(id)
+	toggles.delete(id)
 }
 
 /**
