@@ -121,7 +121,7 @@ func (t *Tiered) checkClaim(ctx context.Context, before view) (string, view, err
 	}
 	claim, forks, _ := strings.Cut(text, " ")
 	isOwn := func(claim string) bool { return v.Claimant == t.Identity() && slices.Contains(v.Claims, claim) }
-	isSettled := v.Written != "" && v.Written == before.Written && !strings.HasSuffix(text, renewalRequest)
+	isSettled := v.Written != "" && v.Written == before.Written && text != v.Written+renewalRequest
 	if isOwn(claim) && isSettled && text != v.Written {
 		t.watch.noteMissedWrite()
 	}
@@ -210,7 +210,8 @@ func (t *Tiered) keepClaim(ctx context.Context, maxAge time.Duration) error {
 	if err != nil {
 		return err
 	}
-	isWanted := strings.HasSuffix(text, renewalRequest) || v.Changed || time.Since(v.Renewed).Abs() >= maxAge
+	isOutdated := v.Changed || v.Written == "" || time.Since(v.Renewed).Abs() >= maxAge
+	isWanted := isOutdated || strings.HasSuffix(text, renewalRequest)
 	if !isWanted && t.watch.isRenewed.Load() {
 		return nil
 	}

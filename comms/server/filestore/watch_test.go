@@ -233,3 +233,22 @@ func TestRefusalsEndWithTheFolder(t *testing.T) {
 		c.expectHealthy()
 	})
 }
+
+// A machine that stops during a renewal leaves the claim's text uncertain.
+func TestOtherBucketIsNoticedAfterAnInterruptedRenewal(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx, c, other := t.Context(), startWatchedCluster(t), s3test.NewMemory(t)
+		old := c.machines[2]
+		old.stop()
+		p, _, err := old.Embedded.Placement(ctx)
+		interrupt := func(p *filestore.Placement) { p.Claims, p.Written = append(p.Claims, "unwritten"), "" }
+		if err := errors.Join(err, other.Bucket().Folder(p.Folder).SetClaim(ctx, p.Written), old.Amend(ctx, interrupt)); err != nil {
+			t.Fatal(err)
+		}
+		moved := c.start(restarted(old.Tiered, "third"), other)
+		time.Sleep(2*filestore.ClaimInterval + time.Second)
+		if h := moved.health.Load(); !h.IsSplit {
+			t.Errorf("the machine reports %+v, want different buckets", *h)
+		}
+	})
+}
