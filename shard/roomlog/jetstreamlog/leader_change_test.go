@@ -24,7 +24,10 @@ func dropRequests(t *testing.T, l *Log) (dropNext func(subject string)) {
 		subject := strings.TrimPrefix(m.Subject, "relay.")
 		if d := drop.Load(); d != nil && strings.HasPrefix(subject, *d) {
 			drop.Store(nil)
-		} else if err := l.nc.PublishRequest("$JS.API."+subject, m.Reply, m.Data); err != nil {
+			return
+		}
+		err := l.nc.PublishRequest("$JS.API."+subject, m.Reply, m.Data)
+		if err != nil && !errors.Is(err, nats.ErrConnectionClosed) { // A request can arrive after the test has ended.
 			t.Error(err)
 		}
 	})
