@@ -16,26 +16,17 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// failingListLog cannot list one partition's rooms while down or damaged is set. While down, it fails once or twice
-// and then blocks until back is closed.
+// failingListLog cannot list one partition's rooms while down or damaged is set.
 type failingListLog struct {
 	roomlog.Log
 	partition int
 	down      atomic.Bool
 	damaged   atomic.Bool
-	asked     chan struct{} // capacity 1; receives a value on the first failure
-	back      chan struct{} // closed after down is cleared
 }
 
 func (l *failingListLog) Rooms(ctx context.Context, partition int, after string, limit int) ([]roomlog.RoomInfo, error) {
 	if partition == l.partition && l.down.Load() {
-		select {
-		case l.asked <- struct{}{}:
-			return nil, errors.New("no leader")
-		case <-ctx.Done():
-			return nil, ctx.Err()
-		case <-l.back:
-		}
+		return nil, errors.New("no leader")
 	}
 	if partition == l.partition && l.damaged.Load() {
 		return nil, fmt.Errorf("%w: not a database", roomlog.ErrDamaged)
@@ -48,7 +39,7 @@ func TestRoomReportIsNeverPartial(t *testing.T) {
 	t.Parallel()
 	const made = "made-since"
 	partition := membership.Partition(made)
-	log := &failingListLog{Log: memlog.NewStore().Open(), partition: partition, asked: make(chan struct{}, 1), back: make(chan struct{})}
+	log := &failingListLog{Log: memlog.NewStore().Open(), partition: partition}
 	addr := serveOn(t, log)
 	ada := login(t, addr, "ada")
 	if created, ok := ada.ask(comms.CreateRoom{Room: made}).(comms.RoomCreated); !ok || created.Room != made {
@@ -59,16 +50,14 @@ func TestRoomReportIsNeverPartial(t *testing.T) {
 	ticket, _ := keys.Issue(comms.AsMember, "r1", time.Now())
 	router.send(comms.Hello{Version: comms.Version, User: "r1", As: comms.AsMember, Ticket: ticket}, comms.WatchRooms{})
 	reported := map[int]bool{}
-	for len(reported) < membership.Partitions-1 {
+	for len(reported) < membership.Partitions {
 		if r, ok := router.next().(comms.RoomReport); ok {
-			if reported[r.Partition] = true; r.Partition == partition {
+			if reported[r.Partition] = true; r.Partition == partition && r.Failed == "" {
 				t.Fatalf("reported without its log: %+v", r)
 			}
 		}
 	}
-	<-log.asked
 	log.down.Store(false)
-	close(log.back)
 	for {
 		r, ok := router.next().(comms.RoomReport)
 		if !ok || r.Partition != partition {
