@@ -3,6 +3,8 @@ package shard
 import (
 	"context"
 	"errors"
+	"maps"
+	"slices"
 	"time"
 
 	"positivity-exchange/comms"
@@ -32,9 +34,6 @@ func (r *ownershipHooks) Announce(partition int, to membership.Member) {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	// Queue all messages that the rate limit has delayed, so that they are stored before the move. Their senders may
-	// have disconnected, and would then not resend them to the next owner.
-	p.releaseThrottled(time.Now(), true)
 	moving := map[*session][]string{}
 	for name, room := range p.rooms {
 		for sess := range room.subscribers {
@@ -55,6 +54,7 @@ func (r *ownershipHooks) Stop(ctx context.Context, partition int) ([]byte, error
 	if p == nil {
 		return nil, nil // The partition was not used since the shard acquired it.
 	}
+	p.storeThrottled(ctx)
 	// The load lock keeps createFileRooms from running, because it must not append to the log once the partition is
 	// released.
 	if err := p.loadLock.acquire(ctx); err != nil {
@@ -66,6 +66,34 @@ func (r *ownershipHooks) Stop(ctx context.Context, partition int) ([]byte, error
 	if p.paused == nil {
 		p.paused = make(chan struct{})
 	}
+	p.awaitBatches(ctx, func() bool { return !p.commits.storing })
+	if p.commits.resolving {
+		return nil, errResolving // The ownership manager retries the move.
+	}
+	return p.writeHandover(time.Now()), ctx.Err()
+}
+
+// storeThrottledLimit is how long storeThrottled delays a move. In a busy partition, the queue may never be empty.
+const storeThrottledLimit = 2 * time.Second
+
+// storeThrottled stores all messages that the rate limit or slow mode is delaying. Their senders may have quit, and
+// would then not resend them to the next owner.
+func (p *partition) storeThrottled(ctx context.Context) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	isThrottling := func(r *openRoom) bool { return len(r.Throttled(1)) > 0 }
+	if !slices.ContainsFunc(slices.Collect(maps.Values(p.rooms)), isThrottling) {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, storeThrottledLimit)
+	defer cancel()
+	p.releaseThrottled(time.Now(), true)
+	p.awaitBatches(ctx, func() bool { return len(p.commits.waiting) == 0 })
+}
+
+// awaitBatches waits until isDone returns true after a batch, the outcome of an append is unknown, or ctx ends. The caller
+// holds mu.
+func (p *partition) awaitBatches(ctx context.Context, isDone func() bool) {
 	// Storage may hang, and a drain must not wait forever: wake the loop below when ctx ends.
 	unblock := context.AfterFunc(ctx, func() {
 		p.mu.Lock()
@@ -73,13 +101,9 @@ func (r *ownershipHooks) Stop(ctx context.Context, partition int) ([]byte, error
 		p.commits.storingChanged.Broadcast()
 	})
 	defer unblock()
-	for p.commits.storing && !p.commits.resolving && ctx.Err() == nil {
+	for !isDone() && !p.commits.resolving && ctx.Err() == nil {
 		p.commits.storingChanged.Wait()
 	}
-	if p.commits.resolving {
-		return nil, errResolving // The ownership manager retries the move.
-	}
-	return p.writeHandover(time.Now()), ctx.Err()
 }
 
 // Resume makes the partition accept records again after Stop.

@@ -59,29 +59,29 @@ func TestThrottlingDoesNotDelayOtherUsersOrRooms(t *testing.T) {
 	}
 }
 
-// TestThrottledMessagesAreStoredBeforeMove covers a sender who has disconnected, and therefore cannot resend.
+// TestThrottledMessagesAreStoredBeforeMove covers a sender who has quit, and therefore cannot resend. A room without
+// sessions moves unannounced.
 func TestThrottledMessagesAreStoredBeforeMove(t *testing.T) {
 	t.Parallel()
-	server := serverOn(t, memlog.NewStore().Open(), withMessageRate(ratelimit.Limit{Burst: 10, Every: time.Hour}))
-	addr := server.opts.Listener.Addr().String()
-	ada, eve := login(t, addr, "ada"), login(t, addr, "eve")
-	ada.join("go", nil)
+	log := memlog.NewStore().Open()
+	server := serverOn(t, log, withMessageRate(ratelimit.Limit{Burst: 10, Every: time.Hour}))
+	eve := login(t, server.opts.Listener.Addr().String(), "eve")
 	eve.join("go", nil)
 	const n = 100
 	eve.flood("go", n)
 	eve.send(comms.Quit{})
 	await(t, "the rest is held", func() bool { return server.totals.throttled.Load() == n-10 })
-	(*ownershipHooks)(server).Announce(membership.Partition("go"), membership.Member{})
-	for i := 0; i < n; {
-		switch e := ada.next().(type) {
-		case comms.RoomMoving:
-		case comms.UserMessage:
-			if e.ID != strconv.Itoa(i) {
-				t.Fatalf("got message %s, want %d", e.ID, i)
-			}
-			i++
-		default:
-			t.Fatalf("got %+v", e)
+	partition := membership.Partition("go")
+	if _, err := (*ownershipHooks)(server).Stop(t.Context(), partition); err != nil {
+		t.Fatal(err)
+	}
+	stored, err := log.ReadBack(t.Context(), partition, "go", comms.MaxSeq, n, 1<<20)
+	if err != nil || len(stored) != n {
+		t.Fatalf("got %d records and %v, want %d", len(stored), err, n)
+	}
+	for i, r := range stored {
+		if r.ID != strconv.Itoa(i) {
+			t.Fatalf("got message %s, want %d", r.ID, i)
 		}
 	}
 }
@@ -101,7 +101,7 @@ func TestThrottledMessagesOfBlockedUserAreDropped(t *testing.T) {
 	if code := loginOperator(t, addr).changeAccount(comms.ChangeName{User: "eve", Do: comms.BlockName}); code != "" {
 		t.Fatal(code)
 	}
-	(*ownershipHooks)(server).Announce(membership.Partition("go"), membership.Member{}) // flushes throttled messages
+	server.findPartition(membership.Partition("go")).storeThrottled(t.Context())
 	ada.send(comms.SendMessage{Room: "go", ID: "end", Content: "x"})
 	heard := 0
 	for e := ada.next(); ; e = ada.next() {
