@@ -1,6 +1,11 @@
 package roomlog
 
-import "positivity-exchange/comms"
+import (
+	"slices"
+	"strings"
+
+	"positivity-exchange/comms"
+)
 
 // When a message is edited, deleted or reacted to, a KindChanged record replaces it in storage. History pages,
 // searches and exports therefore return the current state without any special handling.
@@ -67,6 +72,44 @@ func (r *Record) IsMessage() bool {
 // IsDeleted reports whether the record is a message that was deleted.
 func (r *Record) IsDeleted() bool {
 	return r.Kind == KindChanged && (r.Content == deletedContent || r.Content == deletedInThread)
+}
+
+// Retains reports whether the record still shows everything that an earlier version of it showed, as when a program
+// streams a message by editing it. That version then needs no erasure.
+func (r *Record) Retains(former *Record) bool {
+	was, now := former.message(), r.message()
+	switch {
+	case !former.IsMessage() || !r.IsMessage():
+		return false
+	case was.Fields.Change() == comms.ChangeDeleted:
+		return true
+	case now.Fields.Change() == comms.ChangeDeleted || was.Content == "":
+		return false
+	}
+	return strings.HasPrefix(now.Content, withoutStreamingMarks(was.Content)) && hasAll(r.Reactions(), former.Reactions())
+}
+
+// withoutStreamingMarks removes what programs append to unfinished text: a cursor, an ellipsis or a closing code fence.
+func withoutStreamingMarks(text string) string {
+	for {
+		trimmed := strings.TrimRight(text, " \n…█▉▊▋▌▍▎▏▮")
+		trimmed = strings.TrimSuffix(strings.TrimSuffix(trimmed, "```"), "...")
+		if trimmed == text {
+			return text
+		}
+		text = trimmed
+	}
+}
+
+// hasAll reports whether now includes each of the former reactions.
+func hasAll(now, former []comms.Reactions) bool {
+	for _, one := range former {
+		i := slices.IndexFunc(now, func(other comms.Reactions) bool { return other.Emoji == one.Emoji })
+		if i < 0 || slices.ContainsFunc(one.Users, func(user string) bool { return !slices.Contains(now[i].Users, user) }) {
+			return false
+		}
+	}
+	return true
 }
 
 // Reaction returns the reaction stored in a KindSet record. ok is false for other records.

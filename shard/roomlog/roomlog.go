@@ -105,9 +105,10 @@ type Writer interface {
 	Cut(ctx context.Context, partition int, epoch uint64, room string, before uint64) error
 	// Erase overwrites the former text of replaced records on disk, so that it cannot be recovered. It also erases
 	// closed rooms: Record.WithoutText and FactsAfterErase define what remains, their topics become empty, and
-	// comms.FactClosed becomes ClosedErased. The partition owner calls it when idle, because it blocks appends, for
-	// seconds in a large partition. It returns quickly if there is nothing to erase, and may be retried after any
-	// error.
+	// comms.FactClosed becomes ClosedErased. A version of a message may stay for as long as Record.Retains is true.
+	// The partition owner calls Erase when idle, because it blocks appends, for seconds in a large partition. It returns
+	// quickly if there is nothing to erase, and may be retried after any error. With a Pacer, it may take hours, during
+	// which Cut may be called.
 	Erase(ctx context.Context, partition int, epoch uint64) error
 	// HasUnerased reports whether the partition has deleted text or truncated records for Erase to remove from disk.
 	// The caller need not own the partition.

@@ -19,13 +19,13 @@ const createUnerased = "CREATE TABLE IF NOT EXISTS unerased (change INTEGER PRIM
 // insertUnerased marks the file as needing erasure.
 const insertUnerased = "INSERT INTO unerased DEFAULT VALUES"
 
-// replaceRecord stores a changed message in place of the record with the same sequence. If erase is true, the old text
-// is marked for erasure. Changes are rare, so the statements are prepared on each call.
+// replaceRecord stores a changed message in place of the record with the same sequence. If erase is true, old text
+// that disappears is marked for erasure. Changes are rare, so the statements are prepared on each call.
 func (w *writer) replaceRecord(room int64, epoch uint64, r *roomlog.Record, erase bool) error {
 	if r.Epoch != 0 {
 		epoch = r.Epoch
 	}
-	stored, found, err := w.firstSeqFrom(room, r.Seq)
+	stored, found, err := w.firstRecordFrom(room, r.Seq)
 	if err != nil {
 		return err
 	}
@@ -34,14 +34,15 @@ func (w *writer) replaceRecord(room int64, epoch uint64, r *roomlog.Record, eras
 		// file would make Erase rewrite all of it.
 		return w.insertRecord(room, epoch, r)
 	}
-	if erase {
+	isTruncated := stored.Seq != r.Seq
+	if erase && (isTruncated || !r.Retains(&stored)) {
 		for _, query := range []string{createUnerased, insertUnerased} {
 			if err := w.conn.Exec(query); err != nil {
 				return err
 			}
 		}
 	}
-	if stored != r.Seq { // Do not restore a record that truncation has removed.
+	if isTruncated { // Do not restore a record that truncation has removed.
 		return nil
 	}
 	replace, err := w.conn.Prepare("REPLACE INTO records VALUES (?, ?, ?, ?, ?, ?, ?)")
@@ -51,20 +52,21 @@ func (w *writer) replaceRecord(room int64, epoch uint64, r *roomlog.Record, eras
 	return errors.Join(runWithRecord(replace, room, epoch, r), replace.Close())
 }
 
-// firstSeqFrom returns the lowest sequence in a room that is at least from.
-func (w *writer) firstSeqFrom(room int64, from uint64) (seq uint64, found bool, err error) {
-	s, err := w.conn.Prepare("SELECT key FROM records WHERE key BETWEEN ? AND ? ORDER BY key LIMIT 1")
+// firstRecordFrom returns the sequence, kind and content of a room's first record whose sequence is at least from.
+func (w *writer) firstRecordFrom(room int64, from uint64) (r roomlog.Record, found bool, err error) {
+	s, err := w.conn.Prepare("SELECT key, kind, content FROM records WHERE key BETWEEN ? AND ? ORDER BY key LIMIT 1")
 	if err != nil {
-		return 0, false, err
+		return r, false, err
 	}
 	err = errors.Join(s.BindInt(1, room<<roomShift|int64(from)), s.BindInt(2, room<<roomShift|maxSeq))
 	if err == nil {
 		found, err = s.Step()
 	}
 	if found {
-		seq = uint64(s.Int(0) & maxSeq)
+		r.Seq, r.Content = uint64(s.Int(0)&maxSeq), strings.Clone(s.Text(2))
+		r.Kind, r.Own = decodeKindAndAuth(s.Int(1))
 	}
-	return seq, found, errors.Join(err, s.Close())
+	return r, found, errors.Join(err, s.Close())
 }
 
 // Erase overwrites the text of replaced records and closed rooms in the partition's files. This requires VACUUM,
@@ -97,6 +99,18 @@ func (l *Log) HasUnerased(ctx context.Context, partition int) (has bool, err err
 	}
 	return has, err
 }
+
+// RewriteSize implements roomlog.Rewriter.
+func (l *Log) RewriteSize(ctx context.Context, partition int) (size int64) {
+	if has, _ := l.HasUnerased(ctx, partition); has { // Erase reports any error.
+		l.withDB(partition, func(db *sql.DB) error { //nolint:errcheck // as above
+			return db.QueryRowContext(ctx, selectUsedBytes).Scan(&size)
+		})
+	}
+	return size
+}
+
+const selectUsedBytes = "SELECT (page_count - freelist_count) * page_size FROM pragma_page_count, pragma_freelist_count, pragma_page_size"
 
 // pendingErasure is the erasure work pending in a partition file.
 type pendingErasure struct {
@@ -211,8 +225,8 @@ const maxInMemoryVacuum = 64 << 20
 func (l *Log) vacuum(ctx context.Context, conn *sql.Conn) error {
 	l.vacuumMu.Lock()
 	defer l.vacuumMu.Unlock()
-	var size int64 // bytes in use
-	if err := conn.QueryRowContext(ctx, "SELECT (page_count - freelist_count) * page_size FROM pragma_page_count, pragma_freelist_count, pragma_page_size").Scan(&size); err != nil {
+	var size int64
+	if err := conn.QueryRowContext(ctx, selectUsedBytes).Scan(&size); err != nil {
 		return err
 	}
 	if free, disk := DiskSpace(l.partitionsDir()); disk > 0 && free < 2*uint64(size) {

@@ -4,6 +4,7 @@ import (
 	"database/sql"
 	"testing"
 
+	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/roomlogtest"
 )
 
@@ -50,5 +51,29 @@ func TestErasingWaitsForReaders(t *testing.T) {
 	}
 	if n, example := roomlogtest.FindInFiles(t, goes, dir); n > 0 {
 		t.Errorf("%d of %d deleted texts are still there: %s", n, len(goes), example)
+	}
+}
+
+func TestOnlyLostTextCausesRewrite(t *testing.T) {
+	l, ctx := open(t, t.TempDir()), t.Context()
+	own, err := l.Acquire(ctx, 7, roomlog.Owner{}, roomlog.Owner{Boot: "b1"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	posted := roomlog.Record{Room: "go", Seq: 1, Kind: roomlog.KindMessage, Own: true, Content: "Well ▉"}
+	for i, step := range []struct {
+		records  []roomlog.Record
+		rewrites bool
+	}{
+		{[]roomlog.Record{{Room: "go", Kind: roomlog.KindCreated}, posted}, false},
+		{[]roomlog.Record{posted.WithText("Well, yes")}, false},
+		{[]roomlog.Record{posted.WithText("Well, no")}, true},
+	} {
+		if err := l.Append(ctx, 7, own.Epoch, step.records); err != nil {
+			t.Fatal(err)
+		}
+		if size := l.RewriteSize(ctx, 7); (size > 0) != step.rewrites {
+			t.Errorf("after step %d: RewriteSize = %d, want a rewrite: %t", i, size, step.rewrites)
+		}
 	}
 }
