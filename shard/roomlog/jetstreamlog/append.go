@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -86,7 +87,7 @@ func (l *Log) tryAppend(ctx context.Context, p *partitionState, epoch uint64, re
 	if err != nil {
 		return err
 	}
-	msgs, err := l.factsMessages(ctx, p, records)
+	msgs, unsaved, err := l.factsMessages(ctx, p, records)
 	if err != nil {
 		return err
 	}
@@ -156,6 +157,7 @@ func (l *Log) tryAppend(ctx context.Context, p *partitionState, epoch uint64, re
 	for room, seq := range heads {
 		p.heads[room] = seq
 	}
+	maps.Copy(p.unsaved, unsaved)
 	return nil
 }
 
@@ -297,4 +299,18 @@ func (l *Log) headForWrite(ctx context.Context, p *partitionState, room string) 
 		return 0, false, nil
 	}
 	return at.Seq, err == nil, err
+}
+
+// publishAuxiliary publishes NATS messages that add no new records, such as truncation markers and the erasure list.
+// After an error they may or may not be stored, and the caller must retry. The caller holds p.mu and has called
+// prepareWrite, usually through erasure.locked.
+func (l *Log) publishAuxiliary(ctx context.Context, p *partitionState, msgs ...*nats.Msg) error {
+	if len(msgs) == 0 {
+		return nil
+	}
+	_, err := l.publishNext(ctx, p, msgs, "roomlog.erase.inTx", func(context.Context, uint64) (uint64, bool, error) { return 0, false, roomlog.ErrNoAnswer })
+	if err != nil && !errors.Is(err, roomlog.ErrLostTail) {
+		p.dropWriteCache()
+	}
+	return err
 }

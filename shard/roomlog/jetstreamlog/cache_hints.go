@@ -2,11 +2,8 @@ package jetstreamlog
 
 import (
 	"context"
-	"errors"
-	"slices"
 	"strconv"
 	"strings"
-	"time"
 )
 
 // Erasure must find old messages, and searching the stream for them loads many blocks while writes wait. The read cache
@@ -69,35 +66,4 @@ func (l *Log) countVersions(ctx context.Context, p *partitionState, subject stri
 		err = unreachableError(p.stream, errLagging)
 	}
 	return int(info.State.Subjects[subject]), err
-}
-
-// eraseHintedVersions erases the oldest of a subject's count messages, but never the newest. It stops at the first wrong
-// hint or at the deadline, and returns how many it has erased.
-func (l *Log) eraseHintedVersions(ctx context.Context, p *partitionState, subject string, count int, deadline time.Time) (erased int, err error) {
-	_, room, suffix, _ := splitSubject(subject)
-	hints := l.hints(ctx, query{Kind: queryVersionHints, Partition: p.number, Room: room, Suffix: suffix, Limit: count})
-	if len(hints) < count {
-		return 0, nil
-	}
-	newest, err := l.getFromLeader(ctx, p.stream, getMessageRequest{LastFor: subject})
-	if err != nil {
-		return 0, err
-	}
-	for _, hint := range slices.Backward(hints[1:]) {
-		if erased > 0 && time.Now().After(deadline) {
-			break
-		}
-		m, err := l.getFromLeader(ctx, p.stream, getMessageRequest{Seq: max(hint, 1)})
-		if err != nil && !errors.Is(err, errNoMessage) {
-			return erased, err
-		}
-		if m.subject != subject || m.streamSeq >= newest.streamSeq {
-			break
-		}
-		if err := l.eraseMessage(ctx, p.stream, m.streamSeq); err != nil {
-			return erased, err
-		}
-		erased++
-	}
-	return erased, nil
 }

@@ -162,6 +162,7 @@ func (c *readCaches) buildCache(ctx context.Context, stream string) (*follower, 
 	if err := f.checkCount(ctx); err != nil {
 		return nil, f.close(err)
 	}
+	f.cache.ForgetGarbage() // The stream keeps those versions, so a rebuild would fetch them again.
 	return f, nil
 }
 

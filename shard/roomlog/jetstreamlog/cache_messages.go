@@ -29,6 +29,8 @@ func partOf(suffix string) (part readcache.Part, ok bool) {
 		return readcache.Topic, true
 	case "facts":
 		return readcache.Facts, true
+	case "reads":
+		return readcache.Positions, true
 	case "begins":
 		return readcache.Marker, true
 	}

@@ -137,10 +137,12 @@ func findCached(cache *readcache.Cache, partition int, name string) (cachedRoom,
 
 func (r cachedRoom) info() (roomlog.RoomInfo, error) {
 	topic, topicErr := r.Part(readcache.Topic)
-	encoded, factsErr := r.Part(readcache.Facts)
-	facts, err := decodeFacts(message{data: encoded.Data})
+	snapshot, factsErr := r.Part(readcache.Facts)
+	positions, positionsErr := r.Part(readcache.Positions)
+	facts, err := mergeFacts(
+		message{streamSeq: snapshot.StreamSeq, data: snapshot.Data}, message{streamSeq: positions.StreamSeq, data: positions.Data})
 	info := roomlog.RoomInfo{Name: r.name, Description: string(topic.Data), Facts: facts, First: r.First}
-	return info, errors.Join(topicErr, factsErr, err)
+	return info, errors.Join(topicErr, factsErr, positionsErr, err)
 }
 
 // record returns a record. The creation of a truncated room is in its marker.

@@ -14,6 +14,7 @@
 //	px.17.<room>           the room's records in packs, starting with the creation
 //	px.17.<room>.topic     the topic; the newest message is current
 //	px.17.<room>.facts     the facts, as JSON; the newest message is current
+//	px.17.<room>.reads     read positions, which override those in an older .facts; see read_positions.go
 //	px.17.<room>.m.2.1234  record 1234 as a single record, because it or another
 //	                       record of its pack was changed; 2 is 1234/500
 //	px.17.<room>.begins    truncation marker: the first sequence, in a header, and the creation record
@@ -74,7 +75,8 @@
 // too, and makes the servers overwrite the pack. Replicated servers may also have the
 // pack in their Raft log, which they compact every few minutes. Streams created by
 // px's first release forbid erasure (DenyDelete). For a closed room, Erase first
-// deletes every message.
+// deletes every message. Versions that the current text merely extends stay
+// (erase_versions.go), and the caller sets the pace (erase_deleted_text.go).
 //
 // Cut only stores a truncation marker. Erase then purges the older messages, one
 // subject at a time. In a full stream, Cut purges them itself before storing anything.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/nats-io/nats.go"
 
+	"positivity-exchange/comms"
 	"positivity-exchange/shard/roomlog"
 )
 
@@ -129,6 +130,7 @@ func (l *Log) changeMessages(ctx context.Context, p *partitionState, changed []r
 	if err != nil {
 		return nil, err
 	}
+	before := list.size()
 	for i := range changed {
 		r := &changed[i]
 		begins, err := decodeMarker(newest[markerSubject(p, r.Room)])
@@ -153,9 +155,12 @@ func (l *Log) changeMessages(ctx context.Context, p *partitionState, changed []r
 		msgs = append(msgs, m)
 		if erase && !p.denyDelete && !slices.Contains(list[r.Room], r.Seq) {
 			list[r.Room] = append(list[r.Room], r.Seq)
+			if len(changed) <= maxIndividualChanges && !comms.IsPersonal(r.Room) {
+				p.urgent.add(r.Room, r.Seq)
+			}
 		}
 	}
-	if skipsList || !erase && newest[unerasedSubject(p)].streamSeq > 0 { // The list exists, and is unchanged.
+	if skipsList || (list.size() == before && newest[unerasedSubject(p)].streamSeq > 0) { // The list exists, and is unchanged.
 		return msgs, nil
 	}
 	m, err := l.erasureListMessage(p, list, newest[unerasedSubject(p)])

@@ -3,6 +3,7 @@ package jetstreamlog
 import (
 	"context"
 	"math"
+	"slices"
 	"time"
 
 	"github.com/nats-io/nats.go"
@@ -10,6 +11,9 @@ import (
 	"positivity-exchange/comms"
 	"positivity-exchange/shard/roomlog"
 )
+
+// Erasing a closed room can take hours, and read caches keep its text until the stream has a successor. The room is therefore
+// blanked completely first. Its records then join the erasure list in batches, because that list is one message.
 
 // deleteBatchSize is the number of a closed room's records that are deleted before each round of erasure. Their NATS
 // messages and the updated erasure list are published as one atomic batch, so they must fit in maxBatch.
@@ -34,69 +38,154 @@ func (l *Log) closedRooms(ctx context.Context, p *partitionState) (closed []room
 	}
 }
 
+// Blank implements roomlog.Blanker.
+func (l *Log) Blank(ctx context.Context, partition int, epoch uint64, room string) error {
+	_, info, err := l.Head(ctx, partition, room)
+	if err != nil || !info.HasTextToErase() {
+		return err
+	}
+	return l.attemptErasure(ctx, partition, epoch, func(e *erasure, ctx context.Context) error { return e.blankRoom(ctx, info) })
+}
+
+// blankRoom replaces the text of a closed room. Normally that does not require all replicas.
+func (e *erasure) blankRoom(ctx context.Context, info roomlog.RoomInfo) error {
+	var newest []roomlog.Record
+	err := e.locked(ctx, func(ctx context.Context) (err error) {
+		if newest, _, err = e.newestPack(ctx, info.Name); err != nil {
+			return err
+		}
+		if closedAt := time.UnixMilli(newest[len(newest)-1].Time); closedAt.Before(e.unlisted.Since) {
+			e.unlisted.Since = closedAt
+		}
+		return e.clearRoomState(ctx, info.Name)
+	})
+	for from := max(info.First, 1); err == nil && from < newest[0].Seq; from += deleteBatchSize {
+		limit := min(newest[0].Seq-from, deleteBatchSize)
+		err = e.locked(ctx, func(ctx context.Context) error { return e.blankBatch(ctx, info.Name, from, int(limit)) })
+	}
+	if err != nil {
+		return err
+	}
+	return e.clearNewestPack(ctx, info.Name)
+}
+
 // eraseRoom deletes every message of a closed room, as a user would, and erases the text. It marks the room as erased
 // last, so that the next call starts over after an interruption.
-func (l *Log) eraseRoom(ctx context.Context, p *partitionState, epoch uint64, info roomlog.RoomInfo, purges *purgeTracker) error {
+func (e *erasure) eraseRoom(ctx context.Context, info roomlog.RoomInfo) error {
 	room := info.Name
-	if !p.denyDelete {
-		if err := l.clearNewestPack(ctx, p, epoch, room); err != nil {
-			return err
+	head, _, err := e.Head(ctx, e.p.number, room)
+	if err == nil {
+		err = e.clearNewestPack(ctx, room)
+	}
+	for from := max(info.First, 1); err == nil && from <= head.Seq; from += deleteBatchSize {
+		if err = e.eraseListed(ctx); err == nil {
+			err = e.locked(ctx, func(ctx context.Context) error { return e.deleteBatch(ctx, room, from) })
 		}
 	}
-	for next := max(info.First, 1); next > 0; {
-		var err error
-		if next, err = l.deleteBatch(ctx, p, epoch, room, next); err != nil {
-			return err
-		}
-		if err := l.eraseListed(ctx, p, epoch, purges); err != nil {
-			return err
+	if err == nil {
+		err = e.locked(ctx, func(ctx context.Context) error { return e.listRoomState(ctx, room) })
+	}
+	if err == nil {
+		err = e.eraseListed(ctx)
+	}
+	if err != nil {
+		return err
+	}
+	return e.locked(ctx, func(ctx context.Context) error { return e.markErased(ctx, room) })
+}
+
+// clearRoomState removes the text from a closed room's topic, settings and truncation marker. Their old versions stay in
+// the stream, so that they can be found and erased.
+func (e *erasure) clearRoomState(ctx context.Context, room string) error {
+	p := e.p
+	newest, err := e.newestMessages(ctx, p, infoSubjects(p, room)...)
+	if err != nil {
+		return err
+	}
+	info, err := decodeRoomInfo(p, room, newest)
+	if err != nil {
+		return err
+	}
+	var cleared []*nats.Msg
+	for _, subject := range []string{topicSubject(p, room), positionsSubject(p, room)} {
+		if len(newest[subject].data) > 0 {
+			cleared = append(cleared, nats.NewMsg(subject))
 		}
 	}
-	return l.clearTopic(ctx, p, epoch, room, info.First)
+	if lasting := roomlog.FactsAfterErase(room, info.Facts); len(lasting) < len(info.Facts) {
+		m, err := e.snapshotMessage(p, room, lasting, message{}, true)
+		if err != nil {
+			return err
+		}
+		cleared = append(cleared, m)
+	}
+	if info.First > 0 { // the truncation marker holds the creation record
+		creation, err := e.readCreation(ctx, p, room)
+		if err != nil {
+			return err
+		}
+		if creation.Content != "" {
+			creation.Content = ""
+			marker, err := markerMessage(p, &creation, info.First)
+			if err != nil {
+				return err
+			}
+			cleared = append(cleared, marker)
+		}
+	}
+	return e.publishAuxiliary(ctx, p, cleared...)
+}
+
+// newestPack returns the records of a room's newest pack, and its stream sequence.
+func (e *erasure) newestPack(ctx context.Context, room string) ([]roomlog.Record, uint64, error) {
+	messages, err := e.newestMessages(ctx, e.p, roomSubject(e.p, room))
+	if err != nil {
+		return nil, 0, err
+	}
+	newest := messages[roomSubject(e.p, room)]
+	records, err := decodeRecords(room, newest)
+	return records, newest.streamSeq, err
 }
 
 // clearNewestPack replaces the room's newest pack (a NATS message that holds a batch of records) if it contains text.
 // That pack cannot simply be erased, because it is the only record of the room's newest sequence.
-func (l *Log) clearNewestPack(ctx context.Context, p *partitionState, epoch uint64, room string) error {
-	ctx, done, err := l.beginErasing(ctx, p, epoch)
-	if err != nil {
-		return err
+func (e *erasure) clearNewestPack(ctx context.Context, room string) error {
+	if e.p.denyDelete {
+		return nil
 	}
-	defer done()
-	messages, err := l.newestMessages(ctx, p, roomSubject(p, room))
-	if err != nil {
-		return err
-	}
-	newest := messages[roomSubject(p, room)]
-	records, err := decodeRecords(room, newest)
-	if err != nil {
-		return err
-	}
-	var cleared []*roomlog.Record
-	changes, factsAlone := false, true
-	for _, r := range records {
-		without := r.WithoutText()
-		if r.Kind == roomlog.KindCreated { // after an import, the creation record may be in the newest message
-			without.Content = ""
-		}
-		changes, factsAlone = changes || without != r, factsAlone && r.Kind == roomlog.KindSet && without == r
-		cleared = append(cleared, &without)
-	}
-	if factsAlone {
-		return nil // usually the newest message holds only the record that closed the room
-	}
-	at := newest.streamSeq
-	if changes {
-		m, err := encodeRecords(p, records[0].Epoch, cleared)
+	return e.locked(ctx, func(ctx context.Context) error {
+		records, at, err := e.newestPack(ctx, room)
 		if err != nil {
 			return err
 		}
-		if err := l.publishAuxiliary(ctx, p, m); err != nil {
+		var cleared []*roomlog.Record
+		changes, factsAlone := false, true
+		for _, r := range records {
+			without := r.WithoutText()
+			if r.Kind == roomlog.KindCreated { // after an import, the creation record may be in the newest message
+				without.Content = ""
+			}
+			changes, factsAlone = changes || without != r, factsAlone && r.Kind == roomlog.KindSet && without == r
+			cleared = append(cleared, &without)
+		}
+		if factsAlone {
+			return nil // usually the newest message holds only the record that closed the room
+		}
+		if err := e.requireReplicas(ctx); err != nil {
 			return err
 		}
-		at = p.newestSeq
-	}
-	return l.eraseOldPackCopies(ctx, p, room, records[0].Seq, at)
+		if changes {
+			m, err := encodeRecords(e.p, records[0].Epoch, cleared)
+			if err != nil {
+				return err
+			}
+			if err := e.publishAuxiliary(ctx, e.p, m); err != nil {
+				return err
+			}
+			at = e.p.newestSeq
+		}
+		return e.eraseOldPackCopies(ctx, e.p, room, records[0].Seq, at)
+	})
 }
 
 // eraseOldPackCopies erases older copies of a pack (a NATS message that holds a batch of records). first is the
@@ -119,100 +208,89 @@ func (l *Log) eraseOldPackCopies(ctx context.Context, p *partitionState, room st
 	}
 }
 
-// deleteBatch deletes a batch of a closed room's messages, starting at from. It returns the next sequence, or 0 at
-// the end of the room.
-func (l *Log) deleteBatch(ctx context.Context, p *partitionState, epoch uint64, room string, from uint64) (next uint64, err error) {
-	ctx, done, err := l.beginErasing(ctx, p, epoch)
-	if err != nil {
-		return 0, err
-	}
-	defer done()
-	head, _, err := l.roomHead(ctx, p, room)
-	if err != nil {
-		return 0, err
-	}
-	to := min(from+deleteBatchSize-1, head.Seq)
-	records, err := l.Read(ctx, p.number, room, from, deleteBatchSize, math.MaxInt)
-	if err != nil {
-		return 0, err
-	}
-	var deleted []roomlog.Record
-	for _, r := range records {
-		if without := r.WithoutText(); without != r {
-			deleted = append(deleted, without)
-		}
-	}
-	if len(deleted) > 0 {
-		msgs, err := l.changeMessages(ctx, p, deleted, true)
-		if err != nil {
-			return 0, err
-		}
-		if err := l.publishAuxiliary(ctx, p, msgs...); err != nil {
-			return 0, err
-		}
-	}
-	if to == head.Seq {
-		return 0, nil
-	}
-	return to + 1, nil
+// readUndeleted reads records of a closed room, and returns those that Record.WithoutText changes.
+func (e *erasure) readUndeleted(ctx context.Context, room string, from uint64, limit int) ([]roomlog.Record, error) {
+	records, err := e.Read(ctx, e.p.number, room, from, limit, math.MaxInt)
+	return slices.DeleteFunc(records, func(r roomlog.Record) bool { return r.WithoutText() == r }), err
 }
 
-// clearTopic removes a closed room's topic and marks the room as erased in its settings. first is the room's first
-// sequence if it was truncated, and otherwise 0.
-func (l *Log) clearTopic(ctx context.Context, p *partitionState, epoch uint64, room string, first uint64) error {
-	ctx, done, err := l.beginErasing(ctx, p, epoch)
+// blankBatch replaces a batch of a closed room's records by placeholders.
+func (e *erasure) blankBatch(ctx context.Context, room string, from uint64, limit int) error {
+	records, err := e.readUndeleted(ctx, room, from, limit)
 	if err != nil {
 		return err
 	}
-	defer done()
-	newest, err := l.newestMessages(ctx, p, factsSubject(p, room))
-	if err != nil {
-		return err
-	}
-	facts, err := decodeFacts(newest[factsSubject(p, room)])
-	if err != nil {
-		return err
-	}
-	facts = roomlog.FactsAfterErase(room, facts)
-	lasting, err := encodeFacts(p, room, facts)
-	if err != nil {
-		return err
-	}
-	lasting.Header.Del(headerRollup) // keep old versions visible, so that they can be found and erased
-	cleared := []*nats.Msg{nats.NewMsg(topicSubject(p, room)), lasting}
-	if first > 0 { // the truncation marker holds the creation record
-		creation, err := l.readCreation(ctx, p, room)
-		if err != nil {
-			return err
-		}
-		creation.Content = ""
-		marker, err := markerMessage(p, &creation, first)
-		if err != nil {
-			return err
-		}
-		cleared = append(cleared, marker)
-	}
-	if err := l.publishAuxiliary(ctx, p, cleared...); err != nil {
-		return err
-	}
-	if !p.denyDelete {
-		end := time.Now().Add(eraseStepTimeout) // allow as much time as ctx does; a room has few old topics
-		for _, m := range cleared {
-			if _, err := l.eraseOldVersions(ctx, p, m.Subject, end); err != nil {
-				return err
-			}
-		}
-		if _, err := l.eraseRecord(ctx, p, room, 0, end); err != nil { // the creation record contains a topic too
-			return err
+	e.unlisted.Count += len(records)
+	var blanks []roomlog.Record
+	for _, r := range records {
+		if blank := placeholderFor(r); blank != r {
+			blanks = append(blanks, blank)
 		}
 	}
-	if err := l.awaitReplicas(ctx, p.stream, 0); err != nil {
-		return err
-	}
-	m, err := encodeFacts(p, room, roomlog.WithFact(facts, comms.Fact{Key: comms.FactClosed, Value: roomlog.ClosedErased}))
+	return e.storeChanges(ctx, blanks, false)
+}
+
+// placeholderFor returns a deleted message that differs from Record.WithoutText. Every release therefore still deletes it
+// and erases its earlier versions, although it is not on the erasure list.
+func placeholderFor(r roomlog.Record) roomlog.Record {
+	r = r.WithoutText()
+	text, fields, _ := comms.SplitContent(r.Content)
+	r.Content = comms.JoinContent(text, fields.With("unerased", "yes"))
+	return r
+}
+
+// deleteBatch deletes a batch of a closed room's records, and lists them for erasure.
+func (e *erasure) deleteBatch(ctx context.Context, room string, from uint64) error {
+	records, err := e.readUndeleted(ctx, room, from, deleteBatchSize)
 	if err != nil {
 		return err
 	}
-	l.omitCostlyRollup(p, m)
-	return l.publishAuxiliary(ctx, p, m)
+	e.unlisted.Count -= len(records)
+	for i := range records {
+		records[i] = records[i].WithoutText()
+	}
+	return e.storeChanges(ctx, records, true)
+}
+
+// storeChanges publishes the result of changeMessages.
+func (e *erasure) storeChanges(ctx context.Context, changed []roomlog.Record, erase bool) error {
+	if len(changed) == 0 {
+		return nil
+	}
+	msgs, err := e.changeMessages(ctx, e.p, changed, erase)
+	if err != nil {
+		return err
+	}
+	return e.publishAuxiliary(ctx, e.p, msgs...)
+}
+
+// listRoomState lists a room's creation record for erasure, and with it the room's old topics and settings.
+func (e *erasure) listRoomState(ctx context.Context, room string) error {
+	if err := e.clearRoomState(ctx, room); err != nil || e.p.denyDelete { // blankRoom may have failed
+		return err
+	}
+	list, former, err := e.readList(ctx)
+	if err != nil {
+		return err
+	}
+	list[room] = append(list[room], 0)
+	m, err := e.erasureListMessage(e.p, list, former)
+	if err != nil {
+		return err
+	}
+	return e.publishAuxiliary(ctx, e.p, m)
+}
+
+// markErased records in a closed room's settings that its text is erased.
+func (e *erasure) markErased(ctx context.Context, room string) error {
+	facts, _, err := e.factsForWrite(ctx, e.p, room, true)
+	if err != nil {
+		return err
+	}
+	m, err := encodeFacts(e.p, room, roomlog.WithFact(facts, comms.Fact{Key: comms.FactClosed, Value: roomlog.ClosedErased}))
+	if err != nil {
+		return err
+	}
+	e.omitCostlyRollup(e.p, m)
+	return e.publishAuxiliary(ctx, e.p, m)
 }

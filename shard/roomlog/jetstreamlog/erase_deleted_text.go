@@ -4,43 +4,48 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
-
-	"github.com/nats-io/nats.go"
 
 	"positivity-exchange/shard/roomlog"
 )
 
+// Erasing one message takes a server 5 to 50 ms, because it rewrites the whole block file of up to 8 MiB. Erase therefore
+// works in turns of one block; see roomlog.Pacer. Between turns it holds no lock, and no time limit runs.
+
 const (
-	// eraseBurst is how long erasure may block appends at a time. Erasing one message takes a server 5 to 50 ms,
-	// because it rewrites the whole block file of up to 8 MiB.
-	eraseBurst          = 40 * time.Millisecond
+	eraseBurst          = 40 * time.Millisecond  // how long a turn may block appends to search for old text
 	eraseStepTimeout    = 5 * time.Second        // longest that appends are blocked if servers do not respond
 	eraseRetryDelay     = 100 * time.Millisecond // delay between attempts to erase a message
 	replicaPollInterval = 10 * time.Millisecond  // interval for polling the replicas
 	eraseMaxLag         = 100                    // operations that a replica may lag, since other partitions keep writing
 )
 
+// erasure is one attempt to erase everything in a partition.
+type erasure struct {
+	*Log
+	p     *partitionState
+	epoch uint64
+
+	listed   roomlog.Backlog // of the erasure list, as last read
+	unlisted roomlog.Backlog // of the closed rooms
+
+	scans     map[string]*versionScan // by subject
+	purgesDue map[string]uint64       // by room: the sequence below which it stays listed only for a purge
+	purged    map[string]uint64       // by room: the sequence below which it was purged
+
+	blocks   int       // that the current turn has rewritten
+	deadline time.Time // of the current turn's search
+}
+
 // Erase makes the servers overwrite the old text of replaced records and the text of closed rooms. Streams created by
 // px's first release forbid erasing messages. In those streams, old text is only hidden from reads, and stays on disk
 // until the log is exported and imported into new streams.
 func (l *Log) Erase(ctx context.Context, partition int, epoch uint64) error {
-	p, err := l.stateOf(partition)
-	if err != nil {
-		return err
-	}
-	ctx, done, err := l.calls.begin(ctx, eraseTimeout)
-	if err != nil {
-		return err
-	}
-	defer done()
-	err = errStale
-	for errors.Is(err, errStale) { // an earlier write that timed out was stored late, so start over
-		err = l.eraseAll(ctx, p, epoch)
-	}
+	err := l.attemptErasure(ctx, partition, epoch, (*erasure).eraseAll)
 	if isFull(err) {
-		if err = l.purgeListed(ctx, p); err == nil {
-			err = l.eraseAll(ctx, p, epoch)
+		if err = l.purgeListed(ctx, l.partitions[partition]); err == nil {
+			err = l.attemptErasure(ctx, partition, epoch, (*erasure).eraseAll)
 		}
 	}
 	if err != nil {
@@ -49,52 +54,122 @@ func (l *Log) Erase(ctx context.Context, partition int, epoch uint64) error {
 	return nil
 }
 
-// eraseAll makes one attempt to erase everything. It returns errStale if the partition has a newer message than
-// expected.
-func (l *Log) eraseAll(ctx context.Context, p *partitionState, epoch uint64) error {
-	closed, err := l.closedRooms(ctx, p)
+// attemptErasure calls attempt, and starts over whenever an earlier write that timed out was stored late.
+func (l *Log) attemptErasure(ctx context.Context, partition int, epoch uint64, attempt func(*erasure, context.Context) error) error {
+	p, err := l.stateOf(partition)
 	if err != nil {
 		return err
 	}
-	purges := &purgeTracker{due: map[string]bool{}, done: map[string]uint64{}}
+	for err = errStale; errors.Is(err, errStale); {
+		err = attempt(&erasure{
+			Log: l, p: p, epoch: epoch, unlisted: roomlog.Backlog{Since: time.Now()},
+			scans: map[string]*versionScan{}, purgesDue: map[string]uint64{}, purged: map[string]uint64{},
+		}, ctx)
+	}
+	return err
+}
+
+func (e *erasure) eraseAll(ctx context.Context) error {
+	closed, err := e.closedRooms(ctx, e.p)
+	if err != nil {
+		return err
+	}
 	for _, room := range closed {
-		if err := l.eraseRoom(ctx, p, epoch, room, purges); err != nil {
+		if err := e.blankRoom(ctx, room); err != nil && !isFull(err) { // In a full stream, erasing makes room for the rest.
 			return err
 		}
 	}
-	if err := l.eraseListed(ctx, p, epoch, purges); err != nil || len(purges.due) == 0 {
+	for _, room := range closed {
+		if err := e.eraseRoom(ctx, room); err != nil {
+			return err
+		}
+	}
+	if err := e.eraseListed(ctx); err != nil || len(e.purgesDue) == 0 {
 		return err
 	}
 	// Purge last, for two reasons: the text of a purged message can no longer be overwritten, and a missing NATS
 	// permission to purge must not prevent the erasures above.
-	if err := l.purgeDue(ctx, p, epoch, purges); err != nil {
+	if err := e.purgeDue(ctx); err != nil {
 		return err
 	}
-	return l.eraseListed(ctx, p, epoch, purges) // removes the purged rooms from the erasure list
+	return e.eraseListed(ctx) // removes the purged rooms from the erasure list
 }
 
-// beginErasing blocks appends to the partition until done is called, checks that all replicas are up to date, and
-// calls prepareWrite, so that later reads see everything that precedes the next write. The returned context expires
-// after eraseStepTimeout.
-func (l *Log) beginErasing(ctx context.Context, p *partitionState, epoch uint64) (_ context.Context, done func(), err error) {
-	p.mu.Lock()
-	ctx, cancel := context.WithTimeout(ctx, l.calls.scale(eraseStepTimeout))
-	done = func() {
-		cancel()
-		p.mu.Unlock()
+// inTurn calls work in the partition's next turn.
+func (e *erasure) inTurn(ctx context.Context, work func(context.Context) error) error {
+	backlog := e.listed
+	backlog.IsUrgent = e.p.urgent.isWaiting
+	backlog.Count += max(e.unlisted.Count, 0)
+	if e.unlisted.Count > 0 && e.unlisted.Since.Before(backlog.Since) {
+		backlog.Since = e.unlisted.Since
 	}
-	info, err := l.awaitInfo(ctx, p.stream, "", 0)
-	if err == nil {
-		err = info.checkReplicas(eraseMaxLag)
+	for _, scan := range e.scans {
+		backlog.Count += scan.left
 	}
-	if err == nil {
-		err = l.prepareWrite(ctx, p, epoch)
-	}
+	return e.takeTurn(ctx, e.p.stream, backlog, func(ctx context.Context) (int, error) {
+		e.blocks = 0
+		err := work(ctx)
+		return e.blocks, err
+	})
+}
+
+// takeTurn waits for a turn, and then calls work, which returns how many blocks of a stream it has rewritten.
+func (l *Log) takeTurn(ctx context.Context, stream string, backlog roomlog.Backlog, work func(context.Context) (int, error)) error {
+	fullest := l.disks.current().fullest()
+	backlog.LacksSpace = backlog.LacksSpace || fullest.Free < fullest.Size/10 || l.isNearlyFull(ctx, stream)
+	end, err := roomlog.AwaitTurn(ctx, backlog)
 	if err != nil {
-		done()
-		return nil, nil, err
+		return err
 	}
-	return ctx, done, nil
+	var blocks int
+	defer func() { end(blocks) }()
+	ctx, done, err := l.calls.begin(ctx, eraseTimeout)
+	if err != nil {
+		return err
+	}
+	defer done()
+	blocks, err = work(ctx)
+	return err
+}
+
+// overwrite erases one message, which uses up the turn.
+func (e *erasure) overwrite(ctx context.Context, streamSeq uint64) error {
+	e.blocks++
+	return e.eraseMessage(ctx, e.p.stream, streamSeq)
+}
+
+// locked calls work while appends to the partition are blocked, for at most eraseStepTimeout. The reads of work see
+// everything that precedes the next write.
+func (e *erasure) locked(ctx context.Context, work func(context.Context) error) error {
+	e.p.mu.Lock()
+	defer e.p.mu.Unlock()
+	ctx, done, err := e.calls.begin(ctx, eraseStepTimeout)
+	if err != nil {
+		return err
+	}
+	defer done()
+	if err := e.prepareWrite(ctx, e.p, e.epoch); err != nil {
+		return err
+	}
+	return work(ctx)
+}
+
+// onAllReplicas is like locked, but fails if a replica would miss an erasure.
+func (e *erasure) onAllReplicas(ctx context.Context, work func(context.Context) error) error {
+	return e.locked(ctx, func(ctx context.Context) error {
+		if err := e.requireReplicas(ctx); err != nil {
+			return err
+		}
+		return work(ctx)
+	})
+}
+
+func (e *erasure) requireReplicas(ctx context.Context) error {
+	info, err := e.awaitInfo(ctx, e.p.stream, "", 0)
+	if err != nil {
+		return err
+	}
+	return info.checkReplicas(eraseMaxLag)
 }
 
 // HasUnerased reports whether the servers' files may contain text that should be erased.
@@ -116,231 +191,108 @@ func (l *Log) HasUnerased(ctx context.Context, partition int) (bool, error) {
 }
 
 // eraseListed erases the old text of every record on the partition's erasure list. It adds truncated rooms that need
-// a purge to purges.
-func (l *Log) eraseListed(ctx context.Context, p *partitionState, epoch uint64, purges *purgeTracker) error {
-	for {
-		if more, err := l.eraseBatch(ctx, p, epoch, purges); err != nil || !more {
-			return err
-		}
-	}
-}
-
-// eraseBatch erases the old text of records on the partition's erasure list for about the duration eraseBurst, and
-// reports whether more remain.
-func (l *Log) eraseBatch(ctx context.Context, p *partitionState, epoch uint64, purges *purgeTracker) (more bool, err error) {
-	ctx, done, err := l.beginErasing(ctx, p, epoch)
-	if err != nil {
-		return false, err
-	}
-	defer done()
-	newest, err := l.newestMessages(ctx, p, unerasedSubject(p))
-	if err != nil {
-		return false, err
-	}
-	list, err := decodeErasureList(newest[unerasedSubject(p)])
-	if err != nil || len(list) == 0 {
-		return false, err
-	}
-	deadline := time.Now().Add(eraseBurst)
-	for room, seqs := range list {
-		if len(seqs) == 0 && purges.due[room] {
-			continue
-		}
-		delete(purges.due, room)
-		for len(seqs) > 0 && time.Now().Before(deadline) {
-			finished, err := l.eraseRecord(ctx, p, room, seqs[0], deadline)
-			if err != nil {
-				return false, err
-			}
-			if finished {
-				seqs = seqs[1:]
-			}
-		}
-		list[room] = seqs
-		if len(seqs) > 0 || time.Now().After(deadline) {
-			continue
-		}
-		finished, err := l.eraseMetadata(ctx, p, room, deadline)
-		if err != nil {
-			return false, err
-		}
-		if !finished {
-			continue
-		}
-		switch first, err := l.readFirstSeq(ctx, p, room); {
-		case err != nil:
-			return false, err
-		case first == purges.done[room]: // already purged, or never truncated (both 0)
-			delete(list, room)
-		default:
-			purges.due[room] = true
-		}
-	}
-	if err := l.awaitReplicas(ctx, p.stream, 0); err != nil {
-		return false, err
-	}
-	m, err := l.erasureListMessage(p, list, newest[unerasedSubject(p)])
-	if err != nil {
-		return false, err
-	}
-	return len(list) > len(purges.due), l.publishAuxiliary(ctx, p, m)
-}
-
-// eraseMetadata erases old versions of a room's topic, settings and truncation marker. It stops at the deadline, and
-// reports whether it finished.
-func (l *Log) eraseMetadata(ctx context.Context, p *partitionState, room string, deadline time.Time) (finished bool, err error) {
-	if !p.denyDelete {
-		// A changed record may have set the topic or a room setting, which are also stored in these subjects.
-		for _, subject := range []string{topicSubject(p, room), factsSubject(p, room), markerSubject(p, room)} {
-			if finished, err := l.eraseOldVersions(ctx, p, subject, deadline); err != nil || !finished {
-				return false, err
-			}
-		}
-	}
-	return true, nil
-}
-
-// eraseRecord erases the old text of a changed record: the batch message (pack) that first stored it, and its earlier
-// edits. It stops at the deadline, and reports whether it finished.
-func (l *Log) eraseRecord(ctx context.Context, p *partitionState, room string, seq uint64, deadline time.Time) (finished bool, err error) {
-	pack, err := l.findPack(ctx, p, room, seq)
-	if err != nil {
-		return false, err
-	}
-	if pack.streamSeq > 0 {
-		if target, is := reactionIn(room, pack, seq); is { // old versions of the reaction's target also contain the user and emoji
-			if finished, err := l.eraseRecord(ctx, p, room, target, deadline); err != nil || !finished {
-				return false, err
-			}
-		}
-		if err := l.splitPack(ctx, p, room, pack); err != nil {
-			return false, err
-		}
-		if err := l.eraseMessage(ctx, p.stream, pack.streamSeq); err != nil {
-			return false, err
-		}
-	}
-	return l.eraseOldVersions(ctx, p, singleSubject(p, room, seq), deadline)
-}
-
-// reactionIn returns the sequence of the message that the record with sequence seq reacts to. ok is false unless that
-// record is a reaction and the only record in pack, its NATS message. Only imported reactions share a pack with other
-// records.
-func reactionIn(room string, pack message, seq uint64) (target uint64, ok bool) {
-	records, err := decodeRecords(room, pack)
-	if err != nil || len(records) != 1 {
-		return 0, false
-	}
-	to, ok := records[0].Reaction()
-	return to.Seq, ok && to.Seq < seq
-}
-
-// eraseOldVersions erases all messages of a subject except the newest, and reports whether it finished. A bot may
-// have edited a message thousands of times, so it stops at the deadline, after erasing at least one.
-func (l *Log) eraseOldVersions(ctx context.Context, p *partitionState, subject string, deadline time.Time) (finished bool, err error) {
-	count, err := l.countVersions(ctx, p, subject)
-	if err != nil || count <= 1 {
-		return err == nil, err
-	}
-	hinted, err := l.eraseHintedVersions(ctx, p, subject, count, deadline)
-	erased := hinted > 0
-	if err != nil || hinted == count-1 || (erased && time.Now().After(deadline)) {
-		return hinted == count-1, err
-	}
-	var former uint64 // stream sequence of the previous message
-	for from := uint64(1); ; from = former + 1 {
-		m, err := l.getFromLeader(ctx, p.stream, getMessageRequest{Seq: from, NextFor: subject})
-		if errors.Is(err, errNoMessage) {
-			return true, nil
-		}
-		if err != nil || erased && time.Now().After(deadline) {
-			return false, err
-		}
-		if former > 0 {
-			if err := l.eraseMessage(ctx, p.stream, former); err != nil {
-				return false, err
-			}
-			erased = true
-		}
-		former = m.streamSeq
-	}
-}
-
-// findPack returns the batch message (pack) that contains a record, or the zero message if that was erased.
-func (l *Log) findPack(ctx context.Context, p *partitionState, room string, seq uint64) (message, error) {
-	head, headAt, err := l.roomHead(ctx, p, room)
-	if err != nil {
-		return message{}, err
-	}
-	from, err := l.seekWithHints(ctx, p, room, seq, streamPos{head.Seq, headAt})
-	for err == nil {
-		var m message
-		if m, err = l.getFromLeader(ctx, p.stream, getMessageRequest{Seq: from, NextFor: roomSubject(p, room)}); err != nil {
-			break
-		}
-		var found recordRange
-		if found, err = decodeRecordRange(m); err != nil {
-			break
-		}
-		switch {
-		case found.first > seq:
-			return message{}, nil
-		case m.streamSeq == headAt && seq == 0: // clearNewestPack has already erased the creation's text
-			return message{}, nil
-		case m.streamSeq == headAt: // cannot happen: every edit appends a newer record to the room
-			return message{}, fmt.Errorf("%w: internal error: cannot erase record %d of %s, because it is the room's newest", roomlog.ErrRefused, seq, room)
-		case found.last >= seq:
-			return m, nil
-		}
-		from = m.streamSeq + 1
-	}
-	return message{}, err
-}
-
-// splitPack stores each record of a batch message (pack) as a separate message, unless it already has one, so that the
-// batch can be erased.
-func (l *Log) splitPack(ctx context.Context, p *partitionState, room string, pack message) error {
-	records, err := decodeRecords(room, pack)
-	if err != nil {
+// a purge to purgesDue.
+func (e *erasure) eraseListed(ctx context.Context) error {
+	var hasWork bool
+	err := e.locked(ctx, func(ctx context.Context) error {
+		list, _, err := e.readList(ctx)
+		hasWork = e.nextRoom(list) != ""
 		return err
-	}
-	subjects := []string{markerSubject(p, room)}
-	for i := range records {
-		subjects = append(subjects, singleSubject(p, room, records[i].Seq))
-	}
-	newest, err := l.newestFromReplica(ctx, p, p.minReadSeq.Load(), subjects...)
-	if err != nil {
-		return err
-	}
-	first, err := decodeMarker(newest[markerSubject(p, room)])
-	if err != nil {
-		return err
-	}
-	var msgs []*nats.Msg
-	for i := range records {
-		_, isSingle := newest[singleSubject(p, room, records[i].Seq)]
-		if isSingle || records[i].Seq < max(first, 1) { // skip the creation record too; the topic is stored separately
-			continue
-		}
-		m, err := encodeSingle(p, &records[i])
-		if err != nil {
-			return err
-		}
-		msgs = append(msgs, m)
-	}
-	if len(msgs) == 0 {
-		return nil
-	}
-	return l.publishAuxiliary(ctx, p, msgs...)
-}
-
-// publishAuxiliary publishes NATS messages that add no new records, such as truncation markers and the erasure list.
-// After an error they may or may not be stored, and the caller must retry. The caller holds p.mu and has called
-// prepareWrite, usually through beginErasing.
-func (l *Log) publishAuxiliary(ctx context.Context, p *partitionState, msgs ...*nats.Msg) error {
-	_, err := l.publishNext(ctx, p, msgs, "roomlog.erase.inTx", func(context.Context, uint64) (uint64, bool, error) { return 0, false, roomlog.ErrNoAnswer })
-	if err != nil && !errors.Is(err, roomlog.ErrLostTail) {
-		p.dropWriteCache()
+	})
+	for hasWork && err == nil {
+		err = e.inTurn(ctx, func(ctx context.Context) error {
+			return e.onAllReplicas(ctx, func(ctx context.Context) (err error) {
+				hasWork, err = e.eraseBatch(ctx)
+				return err
+			})
+		})
 	}
 	return err
+}
+
+// readList returns the erasure list with its message, and updates the backlog.
+func (e *erasure) readList(ctx context.Context) (erasureList, message, error) {
+	newest, err := e.newestMessages(ctx, e.p, unerasedSubject(e.p))
+	if err != nil {
+		return nil, message{}, err
+	}
+	m := newest[unerasedSubject(e.p)]
+	list, err := decodeErasureList(m)
+	e.listed = roomlog.Backlog{Count: list.size(), Since: listedSince(m), LacksSpace: len(m.data) > longListBytes}
+	return list, m, err
+}
+
+// eraseBatch works on the erasure list for one turn, and reports whether work remains.
+func (e *erasure) eraseBatch(ctx context.Context) (hasWork bool, err error) {
+	list, former, err := e.readList(ctx)
+	if err != nil {
+		return false, err
+	}
+	before := list.size()
+	e.deadline = time.Now().Add(eraseBurst)
+	for room := e.nextRoom(list); room != ""; room = e.nextRoom(list) {
+		if err := e.advance(ctx, list, room); err != nil {
+			return false, err
+		}
+		if e.blocks > 0 || time.Now().After(e.deadline) {
+			break
+		}
+	}
+	e.p.urgent.charge(e.blocks)
+	hasWork = e.nextRoom(list) != ""
+	if err := e.awaitReplicas(ctx, e.p.stream, 0); err != nil || list.size() == before {
+		return hasWork, err
+	}
+	m, err := e.erasureListMessage(e.p, list, former)
+	if err != nil {
+		return false, err
+	}
+	return hasWork, e.publishAuxiliary(ctx, e.p, m)
+}
+
+// nextRoom returns the room of the most urgent record, which it moves to the front. Without one, it returns the room
+// with the least work, or "" if only purges remain.
+func (e *erasure) nextRoom(list erasureList) (next string) {
+	if room, i, ok := e.p.urgent.next(list); ok {
+		list[room][0], list[room][i] = list[room][i], list[room][0]
+		return room
+	}
+	for room, seqs := range list {
+		hasWork := len(seqs) > 0 || e.purgesDue[room] == 0
+		if hasWork && (next == "" || len(seqs) < len(list[next])) {
+			next = room
+		}
+	}
+	return next
+}
+
+// advance works on the first listed record of a room, and after the last one on the room itself. It removes from the list
+// what it has finished.
+func (e *erasure) advance(ctx context.Context, list erasureList, room string) error {
+	delete(e.purgesDue, room)
+	if seqs := list[room]; len(seqs) > 0 {
+		if finished, err := e.eraseRecord(ctx, room, seqs[0]); err != nil || !finished {
+			return err
+		}
+		if list[room] = slices.Delete(seqs, 0, 1); len(seqs) > 1 {
+			return nil
+		}
+	}
+	if !e.p.denyDelete {
+		// A changed record may have set the topic or a room setting, which are also stored in these subjects.
+		for _, subject := range []string{topicSubject(e.p, room), factsSubject(e.p, room), markerSubject(e.p, room)} {
+			if finished, err := e.eraseOldVersions(ctx, subject); err != nil || !finished {
+				return err
+			}
+		}
+	}
+	switch first, err := e.readFirstSeq(ctx, e.p, room); {
+	case err != nil:
+		return err
+	case first == e.purged[room]: // already purged, or never truncated (both 0)
+		delete(list, room)
+	default:
+		e.purgesDue[room] = first // A later Cut may remove records that await erasure.
+	}
+	return nil
 }

@@ -74,30 +74,6 @@ func TestEraseContinuesAfterLateWrite(t *testing.T) {
 	}
 }
 
-// Old versions are erased in short steps, so that appends can proceed in between.
-func TestManyOldVersionsAreErasedInSteps(t *testing.T) {
-	l := openOwned(t, natstest.Start(t, natstest.Config{}).URL())
-	deleteFirst(t, l)
-	for seq := uint64(3); seq < 103; seq++ {
-		if err := l.Append(t.Context(), 0, 1, []roomlog.Record{record("go", seq), record("go", 1).WithText("again")}); err != nil {
-			t.Fatal(err)
-		}
-	}
-	p, err := l.stateOf(0)
-	if err != nil {
-		t.Fatal(err)
-	}
-	subject, steps := singleSubject(p, "go", 1), 0
-	for all := false; !all; steps++ {
-		if all, err = l.eraseOldVersions(t.Context(), p, subject, time.Now()); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if steps != 100 {
-		t.Errorf("with an expired deadline, erasing took %d steps, want 100", steps)
-	}
-}
-
 // Streams created by the first release deny message deletion, so old text can only be hidden from readers.
 func TestDenyDeleteStreamsHideDeletedText(t *testing.T) {
 	t.Parallel()

@@ -13,69 +13,62 @@ import (
 // overwritten. The records that Cut has removed from a personal room are therefore erased before the purge. Read
 // positions are only purged: they hold no text, they are most of the records, and each erasure rewrites a block file.
 
-// purgeEvery is the number of NATS messages after which eraseTrimmed purges, so that it need not start over after a
-// timeout.
+// purgeEvery is the number of read positions after which eraseNextText purges, so that it need not start over after a
+// failure.
 const purgeEvery = 5000
 
-// eraseTrimmed overwrites the removed records of a personal room that may hold private text.
-func (l *Log) eraseTrimmed(ctx context.Context, p *partitionState, epoch uint64, room string) error {
-	if !comms.IsPersonal(room) || p.denyDelete {
+// eraseTrimmed overwrites the records of a personal room that precede first and may hold private text.
+func (e *erasure) eraseTrimmed(ctx context.Context, room string, first uint64) error {
+	if !comms.IsPersonal(room) || e.p.denyDelete {
 		return nil
 	}
-	first, err := l.readFirstSeq(ctx, p, room)
-	if err != nil {
+	var singles []uint64
+	err := e.inTurn(ctx, func(ctx context.Context) (err error) {
+		singles, err = e.singlesBefore(ctx, e.p, room, first)
 		return err
-	}
-	singles, err := l.singlesBefore(ctx, p, room, first)
-	if err != nil {
-		return err
-	}
+	})
+	var subjects []string
 	for _, seq := range singles {
-		if err := l.eraseTextBefore(ctx, p, epoch, room, singleSubject(p, room, seq), first); err != nil {
-			return err
+		subjects = append(subjects, singleSubject(e.p, room, seq))
+	}
+	for _, subject := range append(subjects, roomSubject(e.p, room)) {
+		for from := uint64(1); from > 0 && err == nil; {
+			err = e.inTurn(ctx, func(ctx context.Context) (err error) {
+				from, err = e.eraseNextText(ctx, room, subject, from, first)
+				return err
+			})
+			if err == nil && e.p.urgent.isWaiting() {
+				err = e.eraseListed(ctx)
+			}
 		}
 	}
-	return l.eraseTextBefore(ctx, p, epoch, room, roomSubject(p, room), first)
+	return err
 }
 
-// eraseTextBefore erases the messages of a subject that may hold private text, and whose records all precede first.
-func (l *Log) eraseTextBefore(ctx context.Context, p *partitionState, epoch uint64, room, subject string, first uint64) error {
-	for from, count := uint64(1), 1; ; count++ {
-		m, err := l.getFromLeader(ctx, p.stream, getMessageRequest{Seq: from, NextFor: subject})
+// eraseNextText erases the next message of a subject that may hold private text, if all its records precede first. It starts
+// at the stream sequence from, and returns the one at which to continue, or 0 at the end.
+func (e *erasure) eraseNextText(ctx context.Context, room, subject string, from, first uint64) (next uint64, err error) {
+	for range purgeEvery {
+		m, err := e.getFromLeader(ctx, e.p.stream, getMessageRequest{Seq: from, NextFor: subject})
 		if errors.Is(err, errNoMessage) {
-			return nil
+			return 0, nil
 		}
 		if err != nil {
-			return err
+			return 0, err
 		}
 		records, err := decodeRecords(room, m)
 		if err != nil || records[len(records)-1].Seq >= first {
-			return err
+			return 0, err
 		}
 		from = m.streamSeq + 1
 		if slices.ContainsFunc(records, mayHoldText) {
-			err = l.eraseOnAllReplicas(ctx, p, epoch, m.streamSeq)
-		}
-		if err == nil && count%purgeEvery == 0 {
-			err = l.purge(ctx, p.stream, subject, from)
-		}
-		if err != nil {
-			return err
+			return from, e.onAllReplicas(ctx, func(ctx context.Context) error { return e.overwrite(ctx, m.streamSeq) })
 		}
 	}
+	return from, e.purge(ctx, e.p.stream, subject, from)
 }
 
 func mayHoldText(r roomlog.Record) bool {
 	fact, _ := r.Fact()
 	return r.Content != "" && !r.IsDeleted() && !roomlog.IsReadPosition(fact)
-}
-
-// eraseOnAllReplicas erases a message, provided that no replica would miss that.
-func (l *Log) eraseOnAllReplicas(ctx context.Context, p *partitionState, epoch, streamSeq uint64) error {
-	ctx, done, err := l.beginErasing(ctx, p, epoch)
-	if err != nil {
-		return err
-	}
-	defer done()
-	return l.eraseMessage(ctx, p.stream, streamSeq)
 }

@@ -3,6 +3,8 @@ package jetstreamlog
 import (
 	"context"
 	"encoding/json"
+	"strconv"
+	"time"
 
 	"github.com/nats-io/nats.go"
 )
@@ -11,6 +13,30 @@ import (
 // listed too, possibly without records. The list is stored as one message that each change replaces. The message is
 // kept even when the list is empty, to show that the partition has changed records.
 type erasureList map[string][]uint64
+
+const (
+	// headerSince has the time, in Unix milliseconds, since which the list has not been empty. Releases up to 0.10.0 omit it.
+	headerSince = "Px-Since"
+	// longListBytes is near the size at which NATS would reject the list, and with it the partition's edits and deletions.
+	longListBytes = 768 << 10
+)
+
+// size returns the number of the list's rooms and records.
+func (list erasureList) size() int {
+	size := len(list)
+	for _, seqs := range list {
+		size += len(seqs)
+	}
+	return size
+}
+
+// listedSince returns the time since which a stored list has had entries, or the current time.
+func listedSince(m message) time.Time {
+	if millis, err := strconv.ParseInt(m.header.Get(headerSince), 10, 64); err == nil {
+		return time.UnixMilli(millis)
+	}
+	return time.Now()
+}
 
 func unerasedSubject(p *partitionState) string { return p.filter[:len(p.filter)-1] + "_unerased" }
 
@@ -52,6 +78,9 @@ func (l *Log) erasureListMessage(p *partitionState, list erasureList, former mes
 	m := nats.NewMsg(unerasedSubject(p))
 	m.Data = b
 	m.Header.Set(headerRollup, "sub")
+	if len(list) > 0 {
+		m.Header.Set(headerSince, strconv.FormatInt(listedSince(former).UnixMilli(), 10))
+	}
 	l.limitRollup(p, m, former)
 	return m, err
 }

@@ -42,7 +42,7 @@ type fileHeader struct {
 
 func (h fileHeader) chunks() int { return int((h.Size + chunkSize - 1) / chunkSize) }
 
-// timeoutFor returns the time limit for writing or erasing a file: fileTimeout for each 10 MiB.
+// timeoutFor returns the time limit for writing a file: fileTimeout for each 10 MiB.
 func timeoutFor(size int64) time.Duration { return fileTimeout * time.Duration(max(1, size/(10<<20))) }
 
 // fileStore implements filestore.Store.
@@ -300,44 +300,6 @@ func (r *chunkReader) fetch(index int) error {
 	return err
 }
 
-// Delete implements filestore.Store. All replicas overwrite the file's messages. Delete fails while a replica is
-// offline, because that replica could keep the bytes permanently.
-func (s fileStore) Delete(ctx context.Context, key filestore.Key) error {
-	info, err := s.Stat(ctx, key)
-	if err != nil && !errors.Is(err, filestore.ErrNotFound) {
-		return err
-	}
-	ctx, done, err := s.log.calls.begin(ctx, timeoutFor(info.Size))
-	if err != nil {
-		return err
-	}
-	defer done()
-	header, headerSeq, err := s.header(ctx, key)
-	if errors.Is(err, filestore.ErrNotFound) {
-		return nil
-	}
-	if err != nil {
-		return err
-	}
-	if err := s.log.awaitReplicas(ctx, s.stream, eraseMaxLag); err != nil {
-		return err
-	}
-	for i := header.chunks() - 1; i >= 0; i-- {
-		m, err := s.get(ctx, s.chunkSubject(key, i))
-		if err == nil {
-			err = s.log.eraseMessage(ctx, s.stream, m.streamSeq)
-		}
-		if err != nil && !errors.Is(err, filestore.ErrNotFound) {
-			return err
-		}
-	}
-	if err := s.log.awaitReplicas(ctx, s.stream, 0); err != nil {
-		return err
-	}
-	// If a concurrent Put has replaced the header, the new one stays, so that List finds the chunks of that Put.
-	return s.log.eraseMessage(ctx, s.stream, headerSeq)
-}
-
 // Evict implements filestore.Embedded. Erasing would rewrite a block for each chunk, although a move empties all blocks.
 func (s fileStore) Evict(ctx context.Context, key filestore.Key) error {
 	ctx, done, err := s.log.calls.begin(ctx, fileTimeout)
@@ -348,7 +310,7 @@ func (s fileStore) Evict(ctx context.Context, key filestore.Key) error {
 	if err := s.log.awaitReplicas(ctx, s.stream, eraseMaxLag); err != nil {
 		return err
 	}
-	request := fmt.Sprintf(`{"filter":%q}`, s.prefix+key.Room+"."+key.Hash+".*")
+	request := fmt.Sprintf(`{"filter":%q}`, s.prefix+key.Room+"."+key.Hash+".>")
 	return s.log.requestRemoval(ctx, s.stream, s.log.purgeSubject(s.stream), request)
 }
 
@@ -369,7 +331,8 @@ func (s fileStore) List(ctx context.Context, room string) (keys []filestore.Key,
 	return keys, err
 }
 
-// Usage implements filestore.Store. It counts one replica, and describes the fullest disk of the embedded servers.
+// Usage implements filestore.Store. It counts one replica without deleted files, and describes the fullest disk of
+// the embedded servers.
 func (s fileStore) Usage(ctx context.Context) (u filestore.Usage, err error) {
 	ctx, done, err := s.log.calls.begin(ctx, appendTimeout)
 	if err != nil {
@@ -378,7 +341,11 @@ func (s fileStore) Usage(ctx context.Context) (u filestore.Usage, err error) {
 	defer done()
 	u.DiskFree, u.DiskSize = s.FreeSpace(ctx)
 	info, _, err := s.info(ctx, "", 0)
-	u.Bytes = info.State.Bytes
+	if err != nil {
+		return u, err
+	}
+	deleted, err := s.deletedBytes(ctx)
+	u.Bytes = max(info.State.Bytes-deleted, 0)
 	return u, err
 }
 

@@ -53,8 +53,8 @@ func TestDroppedRequestsAreRetried(t *testing.T) {
 		"SetVersion, read":   {"STREAM.INFO", setVersion},
 		"SetVersion, update": {"STREAM.UPDATE", setVersion},
 		"Erase": {"STREAM.INFO", func(ctx context.Context, l *Log) error {
-			_, err := l.eraseBatch(ctx, l.partitions[0], 1, &purgeTracker{})
-			return err
+			e := &erasure{Log: l, p: l.partitions[0], epoch: 1}
+			return e.onAllReplicas(ctx, func(context.Context) error { return nil })
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -8,9 +8,9 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// roomInfoBatchSize is the maximum number of rooms for readRoomInfos. It requests three subjects per room, and
+// roomInfoBatchSize is the maximum number of rooms for readRoomInfos. It requests up to four subjects per room, and
 // servers allow at most 1,024 per request.
-const roomInfoBatchSize = 340
+const roomInfoBatchSize = 255
 
 // rooms implements Rooms.
 func (s streamReader) rooms(ctx context.Context, p *partitionState, after string, limit int) ([]roomlog.RoomInfo, error) {
@@ -67,9 +67,9 @@ func (s streamReader) roomNames(ctx context.Context, p *partitionState) (names [
 // readRoomInfos reads the topics, settings and truncation markers of rooms from a replica that has reached stream
 // sequence upTo.
 func (s streamReader) readRoomInfos(ctx context.Context, p *partitionState, names []string, upTo uint64) ([]roomlog.RoomInfo, error) {
-	subjects := make([]string, 0, 3*len(names))
+	var subjects []string
 	for _, name := range names {
-		subjects = append(subjects, topicSubject(p, name), factsSubject(p, name), markerSubject(p, name))
+		subjects = append(subjects, infoSubjects(p, name)...)
 	}
 	newest, err := s.log.newestFromReplica(ctx, p, upTo, subjects...)
 	if err != nil {
@@ -90,10 +90,15 @@ func decodeRoomInfos(p *partitionState, names []string, newest map[string]messag
 	return rooms, nil
 }
 
+// infoSubjects returns the subjects that decodeRoomInfo needs.
+func infoSubjects(p *partitionState, room string) []string {
+	return append(settingsSubjects(p, room), topicSubject(p, room), markerSubject(p, room))
+}
+
 // decodeRoomInfo builds a RoomInfo from the newest message of each of the room's subjects.
 func decodeRoomInfo(p *partitionState, name string, newest map[string]message) (room roomlog.RoomInfo, err error) {
 	room = roomlog.RoomInfo{Name: name, Description: string(newest[topicSubject(p, name)].data)}
-	if room.Facts, err = decodeFacts(newest[factsSubject(p, name)]); err == nil {
+	if room.Facts, err = mergeFacts(newest[factsSubject(p, name)], newest[positionsSubject(p, name)]); err == nil {
 		room.First, err = decodeMarker(newest[markerSubject(p, name)])
 	}
 	return room, err

@@ -20,7 +20,7 @@ const (
 	appendTimeout = 10 * time.Second // time limit for Append and Cut
 	ownerTimeout  = 3 * time.Second  // time limit for Acquire, Release and Register
 	readTimeout   = 2 * time.Second  // time limit for reads and heartbeats
-	eraseTimeout  = 5 * time.Minute  // time limit for Erase and Reclaim
+	eraseTimeout  = 5 * time.Minute  // time limit for Reclaim, and for each turn of Erase
 	openTimeout   = 20 * time.Second // time limit for connecting, and again for creating and checking the streams
 	closeTimeout  = time.Second      // how long Close waits before cancelling calls in progress
 )
@@ -88,6 +88,8 @@ type partitionState struct {
 	tooFullToAcquire atomic.Bool // the last Acquire failed for lack of space
 	purgedCreations  sync.Map    // by room name: creation records that Reclaim purged, until Cut stores them again
 
+	urgent urgentErasures
+
 	mu        sync.Mutex        // held for each write; guards the fields below
 	epoch     uint64            // epoch for which newestSeq and heads are valid; 0 if unknown
 	newestSeq uint64            // stream sequence of the partition's newest message
@@ -95,6 +97,8 @@ type partitionState struct {
 	absent    roomAt            // the room that Head last found missing, cached for its creation
 
 	sawErasureList bool // the partition has an erasure list; valid like heads
+	// unsaved has the settings of the rooms whose snapshot lacks their newest read positions; valid like heads.
+	unsaved map[string]map[string]string
 
 	narrow        bool // the owner record of epoch has the narrow fence; see fence.go
 	aged          bool // the partition has at least agedPartitionSingles individually stored records
@@ -194,6 +198,7 @@ func (l *Log) CloseIdle(partition int) {
 // startWriteCache begins to cache the write state of an epoch. The caller holds p.mu.
 func (p *partitionState) startWriteCache(epoch, newestSeq uint64) {
 	p.epoch, p.newestSeq, p.heads, p.sawErasureList = epoch, newestSeq, map[string]uint64{}, false
+	p.unsaved = map[string]map[string]string{}
 	p.minReadSeq.Store(newestSeq)
 }
 

@@ -247,6 +247,9 @@ func (l *Log) Release(ctx context.Context, partition int, epoch uint64, r roomlo
 	defer done()
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	if err := l.savePositions(ctx, p, epoch); err != nil {
+		l.logger.Debug("cannot store read positions for older releases", "partition", partition, "err", err)
+	}
 	for {
 		if err := l.tryRelease(ctx, p, epoch, r); !errors.Is(err, errStale) {
 			p.dropWriteCache()

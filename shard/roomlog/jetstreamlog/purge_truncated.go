@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -68,17 +69,8 @@ func (l *Log) Reclaim(ctx context.Context, partition int, room string, before ui
 	return l.purgeBefore(ctx, p, room, first)
 }
 
-// purgeTruncated purges the records that Cut has removed from a room, and returns the sequence of the room's oldest
-// remaining record. Purging does not overwrite anything: the text stays in a server's file until half of that file is
-// unused.
-func (l *Log) purgeTruncated(ctx context.Context, p *partitionState, room string) (first uint64, err error) {
-	if first, err = l.readFirstSeq(ctx, p, room); err != nil || first == 0 {
-		return first, err
-	}
-	return first, l.purgeBefore(ctx, p, room, first)
-}
-
-// purgeBefore purges a room's records with sequences below first, starting with the oldest.
+// purgeBefore purges a room's records with sequences below first, starting with the oldest. Purging does not overwrite
+// anything: the text stays in a server's file until half of that file is unused.
 //
 // Each purge request names a single subject. Given a wildcard, nats-server (in fileStore.PurgeEx) would read every
 // block file up to the newest match, whatever the sequence limit, and accept no writes to the stream meanwhile.
@@ -163,24 +155,17 @@ func (s *singleRecords) skipPurged(ctx context.Context, from uint64) (uint64, er
 	return from, nil
 }
 
-// purgeTracker tracks the truncated rooms to purge during one Erase.
-type purgeTracker struct {
-	due  map[string]bool   // rooms that stay on the erasure list only because they need a purge
-	done map[string]uint64 // by room: the sequence below which it was purged
-}
-
-// purgeDue purges the truncated records of the rooms in purges.due.
-func (l *Log) purgeDue(ctx context.Context, p *partitionState, epoch uint64, purges *purgeTracker) error {
-	for room := range purges.due {
-		if err := l.eraseTrimmed(ctx, p, epoch, room); err != nil {
+// purgeDue purges the truncated records of the rooms in purgesDue.
+func (e *erasure) purgeDue(ctx context.Context) error {
+	for room, first := range maps.Clone(e.purgesDue) {
+		if err := e.eraseTrimmed(ctx, room, first); err != nil {
 			return err
 		}
-		first, err := l.purgeTruncated(ctx, p, room)
-		if err != nil {
+		if err := e.inTurn(ctx, func(ctx context.Context) error { return e.purgeBefore(ctx, e.p, room, first) }); err != nil {
 			return fmt.Errorf("purging the expired messages failed: %w", err)
 		}
-		purges.done[room] = first
-		delete(purges.due, room)
+		e.purged[room] = first
+		delete(e.purgesDue, room)
 	}
 	return nil
 }
@@ -188,11 +173,23 @@ func (l *Log) purgeDue(ctx context.Context, p *partitionState, epoch uint64, pur
 // purgeListed purges the removed records of every truncated room on the partition's erasure list. This frees space
 // for the messages that Erase itself must write.
 func (l *Log) purgeListed(ctx context.Context, p *partitionState) error {
+	ctx, done, err := l.calls.begin(ctx, eraseTimeout)
+	if err != nil {
+		return err
+	}
+	defer done()
 	list, err := l.readErasureList(ctx, p)
+	if err != nil {
+		return err
+	}
 	for room := range list {
-		if err == nil {
-			_, err = l.purgeTruncated(ctx, p, room)
+		first, err := l.readFirstSeq(ctx, p, room)
+		if err == nil && first > 0 {
+			err = l.purgeBefore(ctx, p, room, first)
+		}
+		if err != nil {
+			return err
 		}
 	}
-	return err
+	return nil
 }

@@ -58,7 +58,7 @@ func (s streamReader) head(
 	if !validRoom(room) {
 		return at, info, fmt.Errorf("%w: %q", roomlog.ErrNoRoom, room)
 	}
-	subjects := []string{roomSubject(p, room), topicSubject(p, room), factsSubject(p, room), markerSubject(p, room)}
+	subjects := append(infoSubjects(p, room), roomSubject(p, room))
 	if seen > 0 {
 		subjects = append(subjects, unerasedSubject(p)) // also learn whether the partition has edited or truncated records
 	}

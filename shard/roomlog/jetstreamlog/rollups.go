@@ -38,9 +38,14 @@ func (l *Log) limitRollup(p *partitionState, m *nats.Msg, former message) {
 		previousRollup = former.streamSeq
 	}
 	if former.streamSeq > 0 && !l.mayRollUp(p, previousRollup) {
-		m.Header.Del(headerRollup)
-		m.Header.Set(headerReplaces, strconv.FormatUint(former.streamSeq, 10))
+		replaceOnly(m, former)
 	}
+}
+
+// replaceOnly makes m replace former, but no earlier message of its subject.
+func replaceOnly(m *nats.Msg, former message) {
+	m.Header.Del(headerRollup)
+	m.Header.Set(headerReplaces, strconv.FormatUint(former.streamSeq, 10))
 }
 
 // omitCostlyRollup is for rare, small messages whose predecessors are not worth finding.

@@ -66,6 +66,7 @@ func WriteAndDelete(t *testing.T, l roomlog.Log, partition int) (mustRemain, mus
 	store()
 	mustBeErased = append(mustBeErased, storeClientState(t, l, partition, own.Epoch)...)
 	mustBeErased = append(mustBeErased, trimPersonalRoom(t, l, partition, own.Epoch)...)
+	mustBeErased = append(mustBeErased, changeProfile(t, l, partition, own.Epoch)...)
 	// Simulate deleting a user: close a personal room, and remove another room's initial topic.
 	drafts, made := uniqueText(1_003), creation("hill", uniqueText(1_004))
 	mustBeErased = append(mustBeErased, []byte(drafts), []byte(made.Content))
@@ -204,6 +205,30 @@ func trimPersonalRoom(t *testing.T, l roomlog.Log, partition int, epoch uint64) 
 	}
 	Erase(t, l, partition, epoch)
 	store(factRecord(room, 6, comms.FactClosed, "yes"))
+	return [][]byte{[]byte(first), []byte(second)}
+}
+
+// changeProfile changes the status of a user without client state, with read positions in between, and deletes the user.
+// It returns the statuses.
+func changeProfile(t *testing.T, l roomlog.Log, partition int, epoch uint64) (mustBeErased [][]byte) {
+	t.Helper()
+	const room, key = "@eve", comms.FactProfile + "status"
+	first, second := uniqueText(4_000), uniqueText(4_001)
+	for _, r := range []roomlog.Record{
+		creation(room, ""),
+		factRecord(room, 1, key, first),
+		factRecord(room, 2, comms.FactRead, "go:1"),
+		factRecord(room, 3, comms.FactAway, "yes"),
+		factRecord(room, 4, key, second),
+		factRecord(room, 5, key, ""),
+		factRecord(room, 6, comms.FactRead, "go:2"),
+		factRecord(room, 7, comms.FactRead, "go:3"),
+		factRecord(room, 8, comms.FactClosed, "yes"),
+	} {
+		if err := l.Append(t.Context(), partition, epoch, []roomlog.Record{r}); err != nil {
+			t.Fatal(err)
+		}
+	}
 	return [][]byte{[]byte(first), []byte(second)}
 }
 

@@ -25,6 +25,9 @@ func (c *Cache) Flush() error { return c.items.flush() }
 // Size returns the size of the file, and how much of it holds replaced items.
 func (c *Cache) Size() (total, garbage int64) { return c.items.size, c.items.garbage }
 
+// ForgetGarbage stops counting the items that have been replaced so far.
+func (c *Cache) ForgetGarbage() { c.items.garbage = 0 }
+
 func (c *Cache) allRooms(yield func(*Room) bool) {
 	for _, rooms := range c.rooms {
 		for _, room := range rooms {
@@ -43,7 +46,7 @@ func (c *Cache) HasAny(items []Ref) bool {
 	oldest := slices.Min(items)
 	isListed := func(r Ref) bool { return r >= oldest && slices.Contains(items, r) }
 	for room := range c.allRooms {
-		if slices.ContainsFunc(room.Parts[:], isListed) {
+		if slices.ContainsFunc(room.Parts[:], isListed) || isListed(room.ReadPositions) {
 			return true
 		}
 		for _, refs := range room.Pages {
@@ -79,7 +82,7 @@ const (
 	Topic Part = iota
 	Facts
 	Marker // the truncation marker
-	partCount
+	Positions
 )
 
 // Condition tells whether a cached room can answer reads.
@@ -103,17 +106,26 @@ type Room struct {
 	Head      roomlog.Position
 	First     uint64 // see roomlog.RoomInfo
 
-	// Parts and Pages are exported only for Snapshot.
-	Parts [partCount]Ref
-	Pages map[uint64]*page // by sequence / pageRecords
+	// These fields are exported only for Snapshot. A longer array would make the snapshots of 0.10.0 unreadable.
+	Parts         [Positions]Ref
+	ReadPositions Ref
+	Pages         map[uint64]*page // by sequence / pageRecords
 
 	items *itemFile
 }
 
+func (r *Room) slot(part Part) *Ref {
+	if part == Positions {
+		return &r.ReadPositions
+	}
+	return &r.Parts[part]
+}
+
 // SetPart replaces a part.
 func (r *Room) SetPart(part Part, item Item) Ref {
-	r.Parts[part] = r.items.add(item, r.Parts[part])
-	return r.Parts[part]
+	slot := r.slot(part)
+	*slot = r.items.add(item, *slot)
+	return *slot
 }
 
 // SetPacked stores a record of a pack, unless it was truncated or stored individually.
@@ -178,10 +190,10 @@ func (r *Room) Record(seq uint64) (Item, error) { return r.items.read(r.ref(seq)
 
 // Part returns a part, or the zero Item if the room has none.
 func (r *Room) Part(part Part) (Item, error) {
-	if r.Parts[part] == 0 {
+	if *r.slot(part) == 0 {
 		return Item{}, nil
 	}
-	return r.items.read(r.Parts[part])
+	return r.items.read(*r.slot(part))
 }
 
 // RecordVersions returns the stream sequences of a record's newest versions, newest first. They are only hints: no
@@ -192,5 +204,5 @@ func (r *Room) RecordVersions(seq uint64, limit int) []uint64 {
 
 // PartVersions is like RecordVersions, for a part.
 func (r *Room) PartVersions(part Part, limit int) []uint64 {
-	return r.items.versions(r.Parts[part], limit)
+	return r.items.versions(*r.slot(part), limit)
 }

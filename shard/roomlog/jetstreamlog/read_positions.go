@@ -1,0 +1,86 @@
+package jetstreamlog
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/nats-io/nats.go"
+
+	"positivity-exchange/comms"
+	"positivity-exchange/comms/profiletext"
+	"positivity-exchange/shard/roomlog"
+)
+
+// Each snapshot of a personal room's settings repeats the user's status and drafts, so each must be erased one day. Read
+// positions change far too often for that. While a room has such text, they go to a subject of their own, whose message
+// has all of them and applies while it is newer than the snapshot.
+//
+// Releases up to 0.10.0 read only the snapshot, so an owner stores a complete one when it releases the partition.
+
+// savePositionsBatch is the number of snapshots in one write.
+const savePositionsBatch = 200
+
+func positionsSubject(p *partitionState, room string) string { return roomSubject(p, room) + ".reads" }
+
+// settingsSubjects returns the subjects that mergeFacts needs.
+func settingsSubjects(p *partitionState, room string) []string {
+	if comms.IsPersonal(room) {
+		return []string{factsSubject(p, room), positionsSubject(p, room)}
+	}
+	return []string{factsSubject(p, room)}
+}
+
+// hasPrivateText reports whether a room's settings include text that its user has written, and that can be erased.
+func hasPrivateText(p *partitionState, room string, facts map[string]string) bool {
+	keys := []string{comms.FactVisit, profiletext.StatusKey, profiletext.JobKey, comms.FactPreference + "highlight"}
+	return comms.IsPersonal(room) && !p.denyDelete && slices.ContainsFunc(keys, func(key string) bool { return facts[key] != "" })
+}
+
+func isPosition(key, _ string) bool { return roomlog.IsReadPosition(comms.Fact{Key: key}) }
+
+// mergeFacts returns a room's settings. Either message may be zero.
+func mergeFacts(snapshot, positions message) (map[string]string, error) {
+	facts, err := decodeFacts(snapshot)
+	if err != nil || facts == nil || positions.streamSeq <= snapshot.streamSeq {
+		return facts, err
+	}
+	newer, err := decodeFacts(positions)
+	maps.DeleteFunc(facts, isPosition)
+	maps.Copy(facts, newer)
+	return facts, err
+}
+
+// positionsMessage returns the successor of former, with the read positions among facts.
+func (l *Log) positionsMessage(p *partitionState, room string, facts map[string]string, former message) (*nats.Msg, error) {
+	positions := maps.Clone(facts)
+	maps.DeleteFunc(positions, func(key, value string) bool { return !isPosition(key, value) })
+	m, err := encodeFacts(p, room, positions)
+	if err == nil {
+		m.Subject = positionsSubject(p, room)
+		l.limitRollup(p, m, former)
+	}
+	return m, err
+}
+
+// savePositions stores the snapshots of partitionState.unsaved. The caller holds p.mu.
+func (l *Log) savePositions(ctx context.Context, p *partitionState, epoch uint64) error {
+	if p.epoch != epoch {
+		return nil
+	}
+	var msgs []*nats.Msg
+	for room, facts := range p.unsaved {
+		m, err := l.snapshotMessage(p, room, facts, message{}, true)
+		if err != nil {
+			return err
+		}
+		msgs = append(msgs, m)
+	}
+	clear(p.unsaved)
+	for batch := range slices.Chunk(msgs, savePositionsBatch) {
+		if err := l.publishAuxiliary(ctx, p, batch...); err != nil {
+			return err
+		}
+	}
+	return nil
+}
