@@ -46,6 +46,9 @@ type MemberStatus struct {
 	IndexMemory int64 `json:"index_memory,omitempty"` // bytes of memory that the search index uses
 	IndexFull   bool  `json:"index_full,omitempty"`   // the index has reached its memory limit, so searches scan some rooms
 
+	Unerased        int   `json:"unerased,omitempty"`         // estimated number of changed messages and file chunks that await erasure
+	UnerasedSeconds int64 `json:"unerased_seconds,omitempty"` // how long the oldest of them has waited
+
 	Panics uint64 `json:"panics,omitempty"` // panics that the node's process has contained since startup
 
 	Load uint64 `json:"load_us,omitempty"` // like ShardActivity.Load, but without private rooms

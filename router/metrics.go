@@ -38,6 +38,10 @@ var metrics = []struct {
 	{"px_push_failed_total", "counter", "Failed attempts to post a push notification. Expired subscriptions are not counted.", true, func(m *comms.MemberStatus) any { return m.PushFailed }},
 	{"px_partitions_unindexed", "gauge", "Number of partitions whose search index the shard is still building. Searches of their rooms are slower.", true, func(m *comms.MemberStatus) any { return m.Unindexed }},
 	{"px_index_memory_bytes", "gauge", "Bytes of memory that the shard's search index uses.", true, func(m *comms.MemberStatus) any { return m.IndexMemory }},
+	{"px_erasure_backlog", "gauge", "Estimated number of edited or deleted messages, and of 256 KiB chunks of deleted files, that the shard " +
+		"has yet to erase from storage.", true, func(m *comms.MemberStatus) any { return m.Unerased }},
+	{"px_erasure_backlog_age_seconds", "gauge", "Age of the shard's erasure backlog. px reports a fault if it exceeds a day.", true,
+		func(m *comms.MemberStatus) any { return m.UnerasedSeconds }},
 	{"px_missing_replicas", "gauge", "Number of offline replicas of the NATS streams in which px stores its data.", true, func(m *comms.MemberStatus) any { return m.MissingReplicas }},
 	{"px_disk_free_bytes", "gauge", "Free bytes on the disk that stores the rooms.", true, func(m *comms.MemberStatus) any { return diskValue(m, m.DiskFree) }},
 	{"px_disk_size_bytes", "gauge", "Size in bytes of the disk that stores the rooms.", true, func(m *comms.MemberStatus) any { return diskValue(m, m.DiskSize) }},

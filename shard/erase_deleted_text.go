@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"math/rand/v2"
+	"sync"
 	"time"
 
 	"positivity-exchange/membership"
@@ -25,6 +26,8 @@ const (
 	// deleted from a personal room. Every login replaces the client state that is saved there, and erasing may
 	// rewrite the whole partition.
 	eraseClientStateFactor = 360
+	// eraseBytesPerQuiet limits logs that rewrite the whole partition: they then rest for eraseQuiet for each that many bytes.
+	eraseBytesPerQuiet = 1 << 20
 )
 
 // eraseState schedules the erasure of a partition's deleted text from storage. The partition's mu guards it.
@@ -32,6 +35,7 @@ type eraseState struct {
 	since    time.Time // when the oldest unerased text was deleted; zero if there is none
 	storedAt time.Time // time of the last append
 	retryAt  time.Time // earliest retry after a failure
+	restEnds time.Time // until then, being quiet is no reason for another rewrite
 	running  bool
 }
 
@@ -44,10 +48,12 @@ func newEraseState(now time.Time) eraseState {
 
 // due reports whether the partition's deleted text should be erased now.
 func (e *eraseState) due(now time.Time, quiet time.Duration) bool {
-	return !e.since.IsZero() && !e.running && now.After(e.retryAt) && (now.Sub(e.storedAt) >= quiet && now.Sub(e.since) >= quiet || now.Sub(e.since) >= eraseAfter)
+	isQuiet := now.Sub(e.storedAt) >= quiet && now.Sub(e.since) >= quiet && !now.Before(e.restEnds)
+	return !e.since.IsZero() && !e.running && now.After(e.retryAt) && (isQuiet || now.Sub(e.since) >= eraseAfter)
 }
 
-// eraseIfDue starts erasing deleted text if that is due. Only one partition is erased at a time. The caller holds mu.
+// eraseIfDue starts erasing deleted text if that is due. It holds eraseSlot until the log first waits for a turn of
+// the eraseBudget. The caller holds mu.
 func (p *partition) eraseIfDue(now time.Time) {
 	s := p.server
 	if !p.erase.due(now, s.timing.eraseQuiet) {
@@ -64,24 +70,69 @@ func (p *partition) eraseIfDue(now time.Time) {
 		// All shards inspect their partitions at the same moments, and their erasures rewrite files on the same disks.
 		ctxtime.Sleep(s.ctx, rand.N(s.timing.eraseQuiet/eraseSpread)) //nolint:errcheck // Erase then fails too
 		s.background.yield(s.ctx)
-		err := s.opts.Log.Erase(s.ctx, p.id, epoch)
+		var rewritten int64
+		if log, ok := s.opts.Log.(roomlog.Rewriter); ok {
+			rewritten = log.RewriteSize(s.ctx, p.id)
+		}
+		releaseSlot := sync.OnceFunc(func() { <-s.eraseSlot })
+		err := s.opts.Log.Erase(s.erasures.paced(s.ctx, p.eraseJob(), releaseSlot), p.id, epoch)
 		err = cmp.Or(err, p.dropClosedRooms(s.ctx))
-		<-s.eraseSlot
+		releaseSlot()
 		if err != nil && !errors.Is(err, roomlog.ErrFenced) && s.ctx.Err() == nil {
 			s.logger.Warn("cannot erase deleted text from storage; retrying later", "partition", p.id, "err", err)
 		}
 		p.mu.Lock()
 		defer p.mu.Unlock()
 		p.erase.running = false
-		switch {
-		case err != nil:
+		if err == nil || p.ended {
+			s.erasures.forget(p.eraseJob())
+		}
+		if err != nil {
 			p.erase.retryAt = time.Now().Add(eraseRetryFactor * s.timing.eraseQuiet)
-		case p.textChanges == changed:
-			p.erase.since = time.Time{}
-		default:
+			return
+		}
+		p.erase.restEnds = time.Now().Add(time.Duration(rewritten/eraseBytesPerQuiet) * s.timing.eraseQuiet)
+		p.erase.since = time.Time{}
+		if p.textChanges != changed {
 			p.erase.since = now
+			p.addToBacklog(1)
 		}
 	})
+}
+
+func (p *partition) eraseJob() eraseJob { return eraseJob{partition: p.serial} }
+
+// addToBacklog counts changes that await erasure. The caller holds mu.
+func (p *partition) addToBacklog(count int) {
+	if !p.ended {
+		p.server.erasures.add(p.eraseJob(), count)
+	}
+}
+
+// blankRoom removes the text of a room that has just been closed from the search index and the log's caches, in the
+// background. The caller holds mu.
+func (p *partition) blankRoom(name string) {
+	s, epoch := p.server, p.epoch
+	s.wg.Go(func() {
+		p.index.DropRoom(name)
+		log, ok := s.opts.Log.(roomlog.Blanker)
+		if !ok {
+			return
+		}
+		if err := log.Blank(s.ctx, p.id, epoch, name); err != nil && !errors.Is(err, roomlog.ErrFenced) && s.ctx.Err() == nil {
+			s.logger.Warn("cannot remove a closed room's text from the read caches; retrying later", "partition", p.id, "err", err)
+		}
+	})
+}
+
+// countShards returns the number of shards that are assigned a partition, and at least 1.
+func (s *Server) countShards() int {
+	table, boots := s.opts.Gossip.Table(), map[string]bool{}
+	for id := range membership.Partitions {
+		owner, _ := table.Owner(id)
+		boots[owner.Boot] = true
+	}
+	return len(boots)
 }
 
 // openPartitionsNeedingCleanup periodically opens the partitions that have unerased text or a retention period, until ctx

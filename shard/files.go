@@ -136,13 +136,43 @@ func (s *Server) deleteFiles(messages []roomlog.Record) {
 	s.wg.Go(func() {
 		deleted := time.Now()
 		for _, key := range keys {
-			err := files.Delete(s.ctx, key)
-			err = retryWhileBucketFails(s.ctx, err, func() error { return deleteIfOlder(s.ctx, files, key, deleted) })
+			err := s.deleteFile(s.ctx, key)
+			err = retryWhileBucketFails(s.ctx, err, func() error { return deleteIfOlder(s.ctx, files, key, deleted, s.deleteFile) })
 			if err != nil && s.ctx.Err() == nil {
 				s.logger.Warn("cannot delete the file of a deleted message; the next periodic file cleanup will retry", "err", err)
 			}
 		}
 	})
+}
+
+// deleteFunc deletes a file, like filestore.Store.Delete.
+type deleteFunc func(context.Context, filestore.Key) error
+
+// deleteFile is a deleteFunc that returns once the file's quota is free. If its erasure must wait for the eraseBudget, that
+// continues in the background.
+func (s *Server) deleteFile(_ context.Context, key filestore.Key) error {
+	files, job, deleted := roomlog.Files(s.opts.Log), eraseJob{file: key}, time.Now()
+	result, hasReturned := make(chan error, 1), false
+	ctx := s.erasures.paced(s.ctx, job, func() {
+		hasReturned = true
+		result <- nil
+	})
+	s.wg.Go(func() {
+		err := files.Delete(ctx, key)
+		if !hasReturned {
+			result <- err
+			return
+		}
+		defer s.erasures.forget(job)
+		for err != nil && ctx.Err() == nil {
+			s.outages.erasing.Observe(err)
+			if ctxtime.Sleep(ctx, eraseRetryFactor*s.timing.eraseQuiet) == nil {
+				err = deleteIfOlder(ctx, files, key, deleted, files.Delete)
+			}
+		}
+		s.outages.erasing.Observe(nil)
+	})
+	return <-result
 }
 
 // retryWhileBucketFails repeats a deletion that has ended with err, for about half an hour. The sweep does the rest.
@@ -158,14 +188,14 @@ func retryWhileBucketFails(ctx context.Context, err error, again func() error) e
 }
 
 // deleteIfOlder deletes a file unless it was uploaded again since cutoff.
-func deleteIfOlder(ctx context.Context, files filestore.Store, key filestore.Key, cutoff time.Time) error {
+func deleteIfOlder(ctx context.Context, files filestore.Store, key filestore.Key, cutoff time.Time, remove deleteFunc) error {
 	var info filestore.Info
 	err := filestore.Classify(ctx, files, func() (err error) {
 		info, err = files.Stat(ctx, key)
 		return err
 	})
 	if err == nil && info.Uploaded.Before(cutoff) {
-		err = files.Delete(ctx, key)
+		err = remove(ctx, key)
 	}
 	if errors.Is(err, filestore.ErrNotFound) {
 		return nil
@@ -186,7 +216,7 @@ func (s *Server) deleteUnpostedFile(message *roomlog.Record) {
 		defer s.unpostedScan.Unlock()
 		_, err := files.Stat(s.ctx, key)
 		if err == nil {
-			err = sweepRoom(s.ctx, s.opts.Log, key.Room, []filestore.Key{key}, 0)
+			err = sweepRoom(s.ctx, s.opts.Log, key.Room, []filestore.Key{key}, 0, s.deleteFile)
 		}
 		if err != nil && !errors.Is(err, filestore.ErrNotFound) && s.ctx.Err() == nil {
 			s.logger.Warn("cannot delete the file of a rejected message; the periodic file cleanup will retry", "err", err)
@@ -200,7 +230,7 @@ func (s *Server) sweepFilesPeriodically(ctx context.Context) {
 	for wait := s.timing.eraseQuiet; ctxtime.Sleep(ctx, wait) == nil; {
 		wait = sweepInterval
 		table, self := s.opts.Gossip.Table(), s.opts.Gossip.Self()
-		err := sweepFiles(ctx, s.opts.Log, sweepGrace, func(partition int) bool {
+		err := sweepFiles(ctx, s.opts.Log, sweepGrace, s.deleteFile, func(partition int) bool {
 			owner, ok := table.Owner(partition)
 			return ok && owner.Boot == self.Boot && !s.doubtsClock()
 		})
@@ -212,7 +242,7 @@ func (s *Server) sweepFilesPeriodically(ctx context.Context) {
 }
 
 // sweepFiles deletes the files in the selected partitions that no message refers to and that are older than grace.
-func sweepFiles(ctx context.Context, log roomlog.Log, grace time.Duration, selected func(partition int) bool) error {
+func sweepFiles(ctx context.Context, log roomlog.Log, grace time.Duration, remove deleteFunc, selected func(partition int) bool) error {
 	files := roomlog.Files(log)
 	if files == nil {
 		return nil
@@ -228,7 +258,7 @@ func sweepFiles(ctx context.Context, log roomlog.Log, grace time.Duration, selec
 		}
 	}
 	for name, keys := range byRoom {
-		if failed := sweepRoom(ctx, log, name, keys, grace); err == nil { // One unreadable room must not stop the sweep.
+		if failed := sweepRoom(ctx, log, name, keys, grace, remove); err == nil { // One unreadable room must not stop the sweep.
 			err = failed
 		}
 	}
@@ -236,7 +266,7 @@ func sweepFiles(ctx context.Context, log roomlog.Log, grace time.Duration, selec
 }
 
 // sweepRoom deletes those of a room's files that no message refers to and that are older than grace.
-func sweepRoom(ctx context.Context, log roomlog.Log, name string, keys []filestore.Key, grace time.Duration) error {
+func sweepRoom(ctx context.Context, log roomlog.Log, name string, keys []filestore.Key, grace time.Duration, remove deleteFunc) error {
 	ctx, cancel := context.WithTimeout(ctx, sweepTimeout)
 	defer cancel()
 	cutoff := time.Now().Add(-grace) // taken before the scan, in case the process is suspended during it
@@ -254,7 +284,7 @@ func sweepRoom(ctx context.Context, log roomlog.Log, name string, keys []filesto
 		if attached[key] {
 			continue
 		}
-		if err := deleteIfOlder(ctx, files, key, cutoff); errors.Is(err, filestore.ErrUnreadable) {
+		if err := deleteIfOlder(ctx, files, key, cutoff, remove); errors.Is(err, filestore.ErrUnreadable) {
 			unreadable = err
 		} else if err != nil {
 			return err
@@ -272,7 +302,7 @@ func (s *Server) deleteRoomFiles(name string) {
 	sweep := func() error {
 		keys, err := files.List(s.ctx, name)
 		if err == nil && len(keys) > 0 {
-			err = sweepRoom(s.ctx, s.opts.Log, name, keys, 0) // which checks in storage that the room is closed
+			err = sweepRoom(s.ctx, s.opts.Log, name, keys, 0, s.deleteFile) // which checks in storage that the room is closed
 		}
 		return err
 	}

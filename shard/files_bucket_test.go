@@ -215,7 +215,7 @@ func bulkJobs() map[string]bulkJob {
 				l.must(l.files.Put(l.t.Context(), filestore.KeyOf("go", "ada", "orphan", ""), 1, strings.NewReader("x")))
 			},
 			run: func(l *bucketLog) (transfer.FileReport, error) {
-				return transfer.FileReport{}, sweepFiles(l.t.Context(), l, -time.Minute, func(int) bool { return true })
+				return transfer.FileReport{}, sweepFiles(l.t.Context(), l, -time.Minute, roomlog.Files(l).Delete, func(int) bool { return true })
 			},
 			destination: (*bucketLog).folder,
 		},

@@ -68,7 +68,7 @@ func TestSweepRemovesOnlyOldUnreferencedFiles(t *testing.T) {
 	must(log.files.Put(ctx, keyOf("reuploaded"), 1, strings.NewReader("x")))
 	sweep := func(when string, selected, fails bool, want ...string) {
 		t.Helper()
-		if err := sweepFiles(ctx, log, sweepGrace, func(int) bool { return selected }); (err != nil) != fails {
+		if err := sweepFiles(ctx, log, sweepGrace, roomlog.Files(log).Delete, func(int) bool { return selected }); (err != nil) != fails {
 			t.Errorf("%s: the sweep returned %v", when, err)
 		}
 		got := slices.DeleteFunc(slices.Clone(all), func(id string) bool {

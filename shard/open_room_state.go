@@ -118,10 +118,11 @@ func (r *openRoom) retentionPeriod() time.Duration {
 }
 
 // discardDeletedText handles the deletion of text in the room: it clears the event buffer, so that the text is never
-// sent again, and schedules erasure from storage.
-func (r *openRoom) discardDeletedText(now time.Time) {
+// sent again, and schedules erasure from storage. count is the number of changed messages, if that is known.
+func (r *openRoom) discardDeletedText(now time.Time, count int) {
 	r.ring.Invalidate()
 	r.partition.textChanges++
+	r.partition.addToBacklog(max(count, 1))
 	if comms.IsPersonal(r.Name()) {
 		now = now.Add(eraseClientStateFactor * r.partition.server.timing.eraseQuiet)
 	}

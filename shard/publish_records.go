@@ -70,7 +70,7 @@ func (p *partition) applyEffects(r *openRoom) {
 			p.publish(r, effect)
 		case room.Changed:
 			p.updateReaders(r.Name(), effect.Messages)
-			r.discardDeletedText(time.Now())
+			r.discardDeletedText(time.Now(), len(effect.Messages))
 		case room.Reacted:
 			// Unlike an edit, a reaction leaves the event buffer valid: subscribers get the buffered message first and
 			// the reaction afterwards.

@@ -200,7 +200,7 @@ func (p *partition) cutRoom(ctx context.Context, epoch uint64, r *openRoom, firs
 	p.mu.Unlock()
 	err := p.removeRecordsBefore(ctx, epoch, r.Name(), first, note)
 	p.mu.Lock()
-	r.discardDeletedText(time.Now())
+	r.discardDeletedText(time.Now(), 0)
 	return err
 }
 

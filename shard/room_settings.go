@@ -76,6 +76,7 @@ func (req request) setFact(c comms.SetFact) {
 		Answer: func(err error) {
 			if c.Key == comms.FactClosed && err == nil {
 				s.server.deleteRoomFiles(c.Room)
+				p.blankRoom(c.Room)
 			}
 			req.replyWithHead(err, r)
 		},

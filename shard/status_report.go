@@ -46,6 +46,8 @@ func (s *Server) Status() comms.StatusReport {
 func (s *Server) addHealthAndTotals(m *comms.MemberStatus) {
 	s.opts.Health.Describe(m)
 	s.totals.addToStatus(m)
+	unerased, age := s.erasures.backlog()
+	m.Unerased, m.UnerasedSeconds = unerased, int64(age.Seconds())
 	m.PushAccepted, m.PushFailed = s.pushTotals.accepted.Load(), s.pushTotals.failed.Load()
 	if store := s.storeHealth.Load(); store != nil {
 		m.Stuck, m.MissingReplicas, m.DiskFree, m.DiskSize = store.Stuck, store.MissingReplicas, store.DiskFree, store.DiskSize

@@ -30,6 +30,7 @@ const (
 	probeDamage = "store damage" // reads have found damage
 	probeSlow   = "store slow"   // the storage health check is slow
 	probeUse    = "store use"    // storage operations are failing
+	probeErase  = "erasure"      // erasure is overdue
 )
 
 // watchStore checks the health of storage until ctx ends.
@@ -53,6 +54,7 @@ func (s *Server) watchStore(ctx context.Context) {
 			failing = s.operationFaults(healthySince)
 		}
 		s.opts.Health.Set(probeUse, failing...)
+		s.opts.Health.Set(probeErase, s.erasures.faults()...)
 		if ctxtime.Tick(ctx, inspectInterval) != nil {
 			return
 		}

@@ -54,6 +54,7 @@ Each node's object has these keys:
   memory  the memory use of the node's process, in bytes
   unindexed  the number of partitions whose search index the shard is still building; omitted if 0
   index_memory, index_full  the bytes of memory that the search index uses, and true if it has reached its limit
+  unerased, unerased_seconds  the estimated number of changes that await erasure from storage, and their age; omitted if 0
   delays  a histogram of the time that the node took to store each message. "counts" is the number of messages in each bucket, and "us" is the sum of all times in microseconds
 
 px help protocol describes the remaining keys, including "faults" (current failures), "hooks" (the base URL of

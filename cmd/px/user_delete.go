@@ -84,6 +84,6 @@ func deleteAccount(ctx context.Context, c *cli.Context, p *admin.Purge, name str
 			return err
 		}
 	}
-	fmt.Printf(outputText(c, "deleted %s; the messages are erased from storage once their rooms have been idle for a minute, or after 12 hours\n"), name)
+	fmt.Printf(outputText(c, "deleted %s; the messages are erased from storage within a day\n"), name)
 	return nil
 }

@@ -1,0 +1,85 @@
+package systemtest
+
+import (
+	"os/exec"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+
+	"positivity-exchange/cmd/test/released"
+	"positivity-exchange/comms"
+	"positivity-exchange/comms/profiletext"
+	"positivity-exchange/membership"
+	"positivity-exchange/resources/testkit/testlevel"
+	"positivity-exchange/shard/roomlog"
+	"positivity-exchange/shard/roomlog/jetstreamlog"
+	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
+)
+
+// TestSoakOlderShardErasesWhatANewerOneHasKept rolls back to 0.10.0 with a streamed message, a blanked room, and read positions
+// that are stored apart from a job title. It waits minutes for that shard's erasure.
+func TestSoakOlderShardErasesWhatANewerOneHasKept(t *testing.T) {
+	testlevel.Soak(t)
+	t.Parallel()
+	old, ctx := released.Px(t, "b0c49a9d"), t.Context()
+	must := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	server := natstest.Start(t, natstest.Config{})
+	a := newNATSCluster(t, server.URL())
+	router := a.router()
+	shard := a.start("shard", "--name", "s1")
+	ada, personal := connectWithKey(t, "ada", newKey(t), router), comms.PersonalRoom("ada")
+	drainEvents(ada)
+	for _, room := range []string{"answers", "attic"} {
+		must(ada.Create(ctx, room, ""))
+		must(ada.Join(ctx, room, nil))
+	}
+	_, err := ada.Send(ctx, "answers", "yes, ada")
+	must(err)
+	streamed, err := ada.Send(ctx, "answers", adaPrefix)
+	must(err)
+	for n := range 20 {
+		must(ada.Edit(ctx, "answers", streamed.Seq, adaPrefix+strings.Repeat(" word", n+1)+" ▉"))
+	}
+	shard.kill()
+	log, err := jetstreamlog.Open(jetstreamlog.Options{URL: a.log, Cluster: "px", Partitions: membership.Partitions})
+	must(err)
+	defer log.Close()
+	eraseFiles(t, nil, func() (roomlog.Log, error) {
+		return jetstreamlog.Open(jetstreamlog.Options{URL: a.log, Cluster: "px", Partitions: membership.Partitions})
+	})
+	if out, _ := exec.Command("grep", "-rao", adaPrefix, server.Config.Dir).Output(); strings.Count(string(out), "\n") != 21 {
+		t.Fatalf("after the erasure, the files have these versions, want 21:\n%s", out)
+	}
+
+	shard = a.start("shard", "--name", "s2")
+	_, err = ada.Send(ctx, "attic", adaPrefix+" in the attic")
+	must(err)
+	must(ada.SetFact(ctx, "attic", comms.Fact{Key: comms.FactClosed, Value: "yes"}))
+	await(t, "the blanking of the closed room", func() bool {
+		records, err := log.Read(ctx, membership.Partition("attic"), "attic", 2, 1, 1<<20)
+		return err == nil && records[0].Words() == comms.DeletedWords
+	})
+	position := comms.Fact{Key: comms.FactInbox + "answers", Value: "7"}
+	must(ada.SetFact(ctx, personal, comms.Fact{Key: profiletext.JobKey, Value: "cook"}))
+	must(ada.SetFact(ctx, personal, position))
+	shard.signal(syscall.SIGTERM)
+	await(t, "the release of the personal room", func() bool {
+		owner, err := log.Owner(ctx, membership.Partition(personal))
+		return err == nil && owner.Released
+	})
+
+	args := []string{"shard", "--name", "old", "--data", t.TempDir(), "--secret-file", a.secret, "--log", a.log}
+	_, err = launch(t, exec.Command(old, append(args, "--gossip", "127.0.0.1:0", "--join", a.join[0])...))
+	must(err)
+	must(ada.Delete(ctx, "answers", streamed.Seq))
+	if facts, err := ada.Facts(ctx, personal); err != nil || !slices.Contains(facts, position) {
+		t.Errorf("after the rollback, the settings are %v, %v; want %v among them", facts, err, position)
+	}
+	checkErased(t, adaPrefix, true, server.Config.Dir)
+}
