@@ -187,7 +187,7 @@ func (p *agedPartition) change(m roomlog.Record) []roomlog.Record {
 	case n == 0:
 		p.edits++
 		edit := p.next(m.Room, roomlog.KindSet, m.User, roomlog.SetContent("edited a message", comms.DeletionOf(m.Seq)))
-		return []roomlog.Record{edit, m.WithText(m.Body() + " edited")}
+		return []roomlog.Record{edit, m.WithText("edited " + m.Body())}
 	case n <= 50:
 		to := comms.Reaction{Seq: m.Seq, Emoji: "👍"}
 		reaction := p.next(m.Room, roomlog.KindSet, m.User, roomlog.SetContent("reacted to a message", to.Fact()))

@@ -27,8 +27,8 @@ const (
 	// scanTime is the wait after the indexing. Meanwhile, the shards scan their newly opened partitions as they do every
 	// hour, and NATS drops its caches, which last two minutes.
 	scanTime = 130 * time.Second
-	// erasureTime allows for the idle minute after which a shard erases deleted text.
-	erasureTime = 80 * time.Second
+	// erasureTime allows for the idle minute after which a shard erases deleted text, and for the pace of erasure.
+	erasureTime = 100 * time.Second
 	// hostFlushTime allows the host of a virtual machine to write what the guest has already synced.
 	hostFlushTime  = 40 * time.Second
 	bystanderRooms = 16
@@ -58,9 +58,9 @@ func measureAge(b *bench, f *metrics) error {
 		}
 		var first metrics
 		for _, messages := range b.IntSlice("messages") {
-			run := ageRun{bench: b, ctx: b.Context.Context}
+			run := ageRun{bench: b, ctx: b.Context.Context, messages: messages}
 			run.cluster = &agedCluster{storage: storage(name), px: b.px, dir: filepath.Join(b.dir, "aged"), logTo: b.logTo}
-			err := run.measure(messages)
+			err := run.measure()
 			run.addOwnCPU()
 			for i, m := range run.results {
 				f.add(fmt.Sprintf("%s %d: %s", name, messages, m.name), m.values[0])
@@ -84,9 +84,11 @@ func measureAge(b *bench, f *metrics) error {
 type ageRun struct {
 	*bench
 	ctx        context.Context
+	messages   int
 	cluster    *agedCluster
 	user       *client.Session
 	commandCPU time.Duration // of the current step's px command
+	openings   int           // see timeOpenings
 	spent      []spentCPU
 	results    metrics
 
@@ -128,9 +130,11 @@ func (r *ageRun) steps() []ageStep {
 			return err
 		}},
 		{"erasure", 1, r.erase},
+		{"streaming", 1, r.stream},
 		{"export", 1, command("export", filepath.Join(r.cluster.dir, "export.jsonl"))},
 		{"join", 1, r.join}, // precedes the deletion, whose erasure continues for minutes
 		{"user-deletion", 1, command("user", "delete", leaver, "--yes", "--router", machineAddr(0))},
+		{"backlog", 1, r.openDuringBacklog},
 		{"crash", 1, func(int) error {
 			r.cluster.servers[1].Kill()
 			r.cluster.servers = slices.Delete(r.cluster.servers, 1, 2)
@@ -139,9 +143,9 @@ func (r *ageRun) steps() []ageStep {
 	}
 }
 
-func (r *ageRun) measure(messages int) (err error) {
+func (r *ageRun) measure() (err error) {
 	defer os.RemoveAll(r.cluster.dir)
-	if err := r.cluster.restore(r.ctx, r.String("cache"), messages); err != nil {
+	if err := r.cluster.restore(r.ctx, r.String("cache"), r.messages); err != nil {
 		return err
 	}
 	if err := ctxtime.Sleep(r.ctx, hostFlushTime); err != nil {
@@ -165,6 +169,11 @@ func (r *ageRun) measure(messages int) (err error) {
 	for _, step := range r.steps() {
 		if wanted := r.StringSlice("step"); len(wanted) > 0 && !slices.Contains(wanted, step.name) {
 			continue
+		}
+		if step.name == "backlog" {
+			if err := r.deleteOldMessages(); err != nil {
+				return err
+			}
 		}
 		if err := r.record(step); err != nil {
 			return err
@@ -242,6 +251,7 @@ func (r *ageRun) record(step ageStep) error {
 		}
 		total.CPU += after.CPU - before[p.pid()].CPU
 		total.BytesRead += after.BytesRead - before[p.pid()].BytesRead
+		total.BytesWritten += after.BytesWritten - before[p.pid()].BytesWritten
 		total.PeakMemory = max(total.PeakMemory, after.PeakMemory)
 	}
 	r.spent = append(r.spent, spentCPU{step.name, total.CPU.Seconds(), time.Since(stepBegan).Seconds()})
@@ -250,6 +260,7 @@ func (r *ageRun) record(step ageStep) error {
 	r.results.add(step.name+", ms", median)
 	r.results.add(step.name+", CPU s", total.CPU.Seconds())
 	r.results.add(step.name+", MB read", float64(total.BytesRead)/1e6)
+	r.results.add(step.name+", MB written", float64(total.BytesWritten)/1e6)
 	r.results.add(step.name+", peak MB of a server", float64(total.PeakMemory)/1e6)
 	r.results.add(step.name+", bystanders' p99 ms", waits[len(waits)*99/100])
 	return nil

@@ -30,9 +30,10 @@ func UsageOf(pids []int) (sum Usage, err error) {
 
 // Activity is what a process has done so far.
 type Activity struct {
-	CPU        time.Duration
-	BytesRead  int64 // from files and sockets
-	PeakMemory int64 // bytes resident, since the previous call of ActivityOf
+	CPU          time.Duration
+	BytesRead    int64 // from files and sockets
+	BytesWritten int64 // to files and sockets
+	PeakMemory   int64 // bytes resident, since the previous call of ActivityOf
 }
 
 // Listeners returns the local processes that listen on addrs. If any is not found it returns nil, because the usage

@@ -38,9 +38,11 @@ func usageOf(pid int) (u Usage, err error) {
 func ActivityOf(pid int) (Activity, error) {
 	usage, usageErr := usageOf(pid)
 	read, readErr := procField(pid, "io", "rchar:")
+	written, writtenErr := procField(pid, "io", "wchar:")
 	peakKiB, peakErr := procField(pid, "status", "VmHWM:")
 	resetErr := os.WriteFile(fmt.Sprintf("/proc/%d/clear_refs", pid), []byte("5"), 0)
-	return Activity{CPU: usage.CPU, BytesRead: read, PeakMemory: peakKiB << 10}, errors.Join(usageErr, readErr, peakErr, resetErr)
+	activity := Activity{CPU: usage.CPU, BytesRead: read, BytesWritten: written, PeakMemory: peakKiB << 10}
+	return activity, errors.Join(usageErr, readErr, writtenErr, peakErr, resetErr)
 }
 
 // procField reads the number after key in a file of /proc/PID.
