@@ -60,6 +60,7 @@ func TestSoakOlderShardErasesWhatANewerOneHasKept(t *testing.T) {
 	shard = a.start("shard", "--name", "s2")
 	_, err = ada.Send(ctx, "attic", adaPrefix+" in the attic")
 	must(err)
+	must(ada.Leave(ctx, "attic"))
 	must(ada.SetFact(ctx, "attic", comms.Fact{Key: comms.FactClosed, Value: "yes"}))
 	await(t, "the blanking of the closed room", func() bool {
 		records, err := log.Read(ctx, membership.Partition("attic"), "attic", 2, 1, 1<<20)
