@@ -92,6 +92,12 @@ px_partitions_unindexed{name="s\"1\\",role="shard",boot="b"} 0
 # HELP px_index_memory_bytes Bytes of memory that the shard's search index uses.
 # TYPE px_index_memory_bytes gauge
 px_index_memory_bytes{name="s\"1\\",role="shard",boot="b"} 0
+# HELP px_erasure_backlog Estimated number of edited or deleted messages, and of 256 KiB chunks of deleted files, that the shard has yet to erase from storage.
+# TYPE px_erasure_backlog gauge
+px_erasure_backlog{name="s\"1\\",role="shard",boot="b"} 0
+# HELP px_erasure_backlog_age_seconds Age of the shard's erasure backlog. px reports a fault if it exceeds a day.
+# TYPE px_erasure_backlog_age_seconds gauge
+px_erasure_backlog_age_seconds{name="s\"1\\",role="shard",boot="b"} 0
 # HELP px_missing_replicas Number of offline replicas of the NATS streams in which px stores its data.
 # TYPE px_missing_replicas gauge
 px_missing_replicas{name="s\"1\\",role="shard",boot="b"} 1
