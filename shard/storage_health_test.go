@@ -27,7 +27,7 @@ func (l slowLog) Inspect(context.Context) roomlog.Health {
 // storage.
 func TestSlowStorageIsReportedAsFault(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := &Server{opts: Options{Log: slowLog{takes: time.Minute}, Health: &health.Registry{}}}
+		s := &Server{opts: Options{Log: slowLog{takes: time.Minute}, Health: &health.Registry{}}, erasures: newEraseBudget(nil)}
 		done := make(chan struct{})
 		began := time.Now()
 		go func() {
