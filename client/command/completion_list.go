@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"positivity-exchange/client/markup"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms/displayname"
 )
@@ -37,6 +38,9 @@ func Completions(s state.State, text string) (word string, list []string) {
 
 // DescribeCompletion returns what a list shows beside one of the Completions of a word.
 func DescribeCompletion(s state.State, word, completion string) string {
+	if strings.HasPrefix(word, ":") {
+		return ":" + markup.EmojiName(strings.TrimSpace(completion)) + ":"
+	}
 	name, _ := cutMention(word)
 	for _, team := range MatchTeams(s, name) {
 		if team.Users != nil && strings.TrimSpace(completion) == team.mentions() {

@@ -65,7 +65,7 @@ func candidates(s state.State, word, before string) []string {
 	case isRoomWord(word):
 		return completeRoom(s, s.Rooms, word, " ")
 	case word[0] == ':' && len(word) > 1:
-		return markup.CompleteEmoji(word)
+		return completeEmoji(word)
 	case isMention(word):
 		return completeMention(s, word, before)
 	case isUserArgument(before):
@@ -73,6 +73,14 @@ func candidates(s state.State, word, before string) []string {
 	default:
 		return completeUser(s, word, first)
 	}
+}
+
+// completeEmoji returns the emoji that a word with a leading colon may mean. A second colon ends a name.
+func completeEmoji(word string) []string {
+	if !strings.HasSuffix(word, ":") {
+		return withAffixes("", markup.SearchEmoji(word), " ")
+	}
+	return withAffixes("", strings.Fields(markup.EmojiWithPrefix(word)), " ")
 }
 
 // completeMention returns the users whom a word with an @ may mean, followed by the teams.
@@ -115,7 +123,7 @@ func usersAfter(s state.State, before string) []string {
 // no standard name matches.
 func completeCommand(s state.State, word string) (list []string) {
 	var aliases []string
-	for _, c := range s.Commands() {
+	for _, c := range syntax.MostUsefulFirst(s.Commands()) {
 		if strings.HasPrefix("/"+c.Name, word) {
 			list = append(list, "/"+c.Name+" ")
 		}

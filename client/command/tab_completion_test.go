@@ -21,6 +21,9 @@ func TestCompletion(t *testing.T) {
 		"/jo":       {"/join "},
 		"see #ga":   {"see #games "},
 		":wave":     {"👋 "},
+		":wave:":    {"👋 "},
+		":thanks":   {"🙏 "},
+		"/d":        {"/dm ", "/delete "},
 		":thumbs":   {"👍 ", "👎 "},
 		"hi zo":     {"hi zoe "}, // zoe has left
 		"/topic ":   {"/topic Tea at four"},

@@ -9,7 +9,9 @@ import (
 	"unicode/utf8"
 
 	"github.com/kyokomi/emoji/v2"
+	"github.com/rivo/uniseg"
 
+	"positivity-exchange/comms"
 	"positivity-exchange/comms/textformat"
 )
 
@@ -45,7 +47,7 @@ func EmojiName(symbol string) string {
 	if len(aliases) == 0 {
 		return symbol
 	}
-	return strings.Trim(slices.MinFunc(aliases, func(a, b string) int { return cmp.Or(len(a)-len(b), strings.Compare(a, b)) }), ":")
+	return strings.Trim(slices.MinFunc(aliases, compareLength), ":")
 }
 
 // wordCanFollow reports whether a word can start directly after text.
@@ -54,20 +56,33 @@ func wordCanFollow(text string) bool {
 	return n == 0 || unicode.IsSpace(r) || strings.ContainsRune("(\"'", r)
 }
 
-// CompleteEmoji returns the distinct emoji whose :name: starts with word, shortest name first.
-func CompleteEmoji(word string) (list []string) {
-	codes := emoji.CodeMap()
-	var names []string
+// EmojiWithPrefix returns the emoji with the shortest :name: that starts with prefix, or "".
+func EmojiWithPrefix(prefix string) string {
+	codes, best := emoji.CodeMap(), ""
 	for name := range codes {
-		if strings.HasPrefix(name, word) {
-			names = append(names, name)
+		if strings.HasPrefix(name, prefix) && (best == "" || compareLength(name, best) < 0) {
+			best = name
 		}
 	}
-	slices.SortFunc(names, func(a, b string) int { return cmp.Or(len(a)-len(b), strings.Compare(a, b)) })
-	for _, name := range names {
-		if symbol := strings.TrimSpace(codes[name]) + " "; !slices.Contains(list, symbol) {
-			list = append(list, symbol)
+	return codes[best]
+}
+
+func compareLength(a, b string) int { return cmp.Or(len(a)-len(b), strings.Compare(a, b)) }
+
+// maxLargeEmoji is how many emoji a message can have and still be displayed large.
+const maxLargeEmoji = 3
+
+// IsLargeEmoji reports whether a message has only a few emoji, and spaces.
+func IsLargeEmoji(text string) bool {
+	count := 0
+	for characters := uniseg.NewGraphemes(text); characters.Next(); {
+		if characters.Str() == " " {
+			continue
+		}
+		count++
+		if _, isEmoji := comms.ParseEmoji(characters.Str()); !isEmoji || count > maxLargeEmoji {
+			return false
 		}
 	}
-	return list
+	return count > 0
 }

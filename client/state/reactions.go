@@ -98,12 +98,7 @@ func EmojiOf(text string) (symbol string, ok bool) {
 	if symbol, ok = comms.ParseEmoji(emoji.CodeMap()[":"+strings.Trim(name, ":")+":"]); ok || !strings.HasPrefix(name, ":") || len(name) < 2 {
 		return symbol, ok
 	}
-	for _, named := range markup.CompleteEmoji(name) {
-		if symbol, ok = comms.ParseEmoji(named); ok {
-			return symbol, true
-		}
-	}
-	return "", false
+	return comms.ParseEmoji(markup.EmojiWithPrefix(name))
 }
 
 // EmojiName returns the shortest name of an emoji with its colons, or the emoji itself if it has none.

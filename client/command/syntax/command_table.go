@@ -1,6 +1,9 @@
 package syntax
 
-import "sync"
+import (
+	"slices"
+	"sync"
+)
 
 // Command is a slash command. CommandGroups defines them all.
 type Command struct {
@@ -120,7 +123,7 @@ func CommandGroups() []CommandGroup {
 				Runs: Anywhere, Opens: Room, Repeats: true, Target: NewRoom, Shows: "Create the public room", Text: TextAfterFirst},
 			{Name: "rooms", Also: []string{"list", "channels"}, Args: "[PREFIX]", Does: "browse public rooms", split: roomOnly,
 				Runs: Anywhere},
-			{Name: "topic", Also: []string{"t"}, Args: "[TEXT]", Does: "show or set the topic",
+			{Name: "topic", Also: []string{"t"}, Args: "[TEXT or off]", Does: "show or set the topic",
 				Runs: InRoom, Target: Topic, Text: AllText, External: true},
 			{Name: "users", Also: []string{"names", "n", "who"}, Args: "[ROOM]", Does: "list the users in a room", split: roomOnly,
 				Runs: OnScreen, External: true},
@@ -223,6 +226,14 @@ func Commands() (all []Command) {
 		all = append(all, group.Commands...)
 	}
 	return all
+}
+
+// MostUsefulFirst sorts commands for completion, and returns them. The others keep their order.
+func MostUsefulFirst(commands []Command) []Command {
+	first := []string{"dm", "poll", "call", "remind", "status", "search", "join", "invite", "topic", "help"}
+	slices.Reverse(first) // The index -1 then puts the others last.
+	slices.SortStableFunc(commands, func(a, b Command) int { return slices.Index(first, b.Name) - slices.Index(first, a.Name) })
+	return commands
 }
 
 // Lookup finds a command by name or alias.
