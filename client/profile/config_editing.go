@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"unicode"
 
 	"github.com/BurntSushi/toml"
 
@@ -84,8 +85,8 @@ func valueText(value any) string {
 }
 
 // Set changes a setting in the configuration file and returns the new configuration. typed is the value without
-// quotes or brackets, with list items separated by spaces. The rest of the file is preserved. An invalid value
-// changes nothing.
+// quotes or brackets, with list items separated by spaces or commas. The rest of the file is preserved. An invalid
+// value changes nothing.
 func (c Config) Set(name, typed string) (Config, error) {
 	path := cmp.Or(c.file.path, ConfigPath())
 	if real, err := filepath.EvalSymlinks(path); err == nil {
@@ -139,7 +140,8 @@ func (c Config) withChangedSetting(path, text, name, typed string) (next Config,
 	switch old := settings[i].Value; {
 	case strings.HasPrefix(old, "["):
 		words := []any{}
-		for _, word := range strings.Fields(typed) {
+		isSeparator := func(r rune) bool { return unicode.IsSpace(r) || strings.ContainsRune(",，、", r) }
+		for word := range strings.FieldsFuncSeq(typed, isSeparator) {
 			words = append(words, word)
 		}
 		value = words

@@ -109,6 +109,7 @@ func TestListSettingAcceptsItsOwnSyntaxAndBrackets(t *testing.T) {
 		{`["release", "on call"]`, []string{"release", "on call"}},
 		{`[urgent] a"]b`, []string{"[urgent]", `a"]b`}},
 		{"kiwi", []string{"kiwi"}},
+		{"release, outage,s4", []string{"release", "outage", "s4"}},
 		{"[]", nil},
 	} {
 		var err error
