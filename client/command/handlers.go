@@ -3,7 +3,6 @@ package command
 import (
 	"cmp"
 	"context"
-	"crypto/rand"
 	"fmt"
 	"strconv"
 	"strings"
@@ -130,10 +129,12 @@ func fullScreenOnly(run func(s Screen, args string) bool) func(Program, syntax.P
 	return func(p Program, line syntax.Parsed) bool { return run(p.(Screen), line.Args) }
 }
 
-// runTopic implements /topic. It sets the topic, or shows it if no text is given.
+// runTopic implements /topic. It sets or removes the topic, or shows it if no text is given.
 func runTopic(p Program, line syntax.Parsed) bool {
 	r := p.State().Current()
 	switch {
+	case line.Args == "off":
+		return p.Post(client.Pending{Room: p.State().Active, Kind: comms.KindTopic})
 	case line.Args != "":
 		return p.Post(client.Pending{Room: p.State().Active, Kind: comms.KindTopic, Content: line.Args})
 	case r.Description == "":
@@ -142,21 +143,6 @@ func runTopic(p Program, line syntax.Parsed) bool {
 		p.Tell(p.State().Label(r.Name) + ": " + r.Description)
 	}
 	return true
-}
-
-// runCall implements /call, which posts a link to a new call. The link alone may admit users, so it must be unguessable.
-func runCall(p Program, line syntax.Parsed) bool {
-	s := p.State()
-	switch {
-	case line.Args != "": // "/call bob" must not invite the whole room.
-		p.Say("/call accepts no arguments; open the room or conversation that you want to call")
-		return false
-	case s.Server.CallURL == "":
-		p.Say("calls require an account, and a link that an operator sets %s", s.Advice("with /admin calls", "under Administration"))
-		return false
-	}
-	link := strings.ReplaceAll(s.Server.CallURL, "{id}", strings.ToLower(rand.Text()))
-	return postTyped(p, newMessage(s.Active, "📞 Join the call: "+link))
 }
 
 // runNames implements /users, which lists the participants of a joined room, and its other members if they are known.

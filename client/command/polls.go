@@ -1,6 +1,7 @@
 package command
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"regexp"
@@ -8,9 +9,12 @@ import (
 	"strconv"
 	"strings"
 
+	"positivity-exchange/client"
 	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/state"
 	"positivity-exchange/client/textio"
+	"positivity-exchange/comms"
+	"positivity-exchange/comms/linktext"
 	"positivity-exchange/comms/poll"
 	"positivity-exchange/comms/textformat"
 )
@@ -20,6 +24,8 @@ import (
 var (
 	// textBar matches a bar that touches another character, follows another bar, or is in brackets, like a link's label.
 	textBar = regexp.MustCompile(`[^\s\pZ]\||\|[^\s\pZ]|\|\s+\||\[[^\]]*\|[^\[]*\]`)
+	// spacedBar shows that the user separates answers with spaces, so that other bars may be text.
+	spacedBar = regexp.MustCompile(`[\s\pZ]\|[\s\pZ]`)
 
 	errAmbiguousBar = errors.New(`separate answers with " | ", or only with line breaks if the text has a |`)
 )
@@ -29,6 +35,10 @@ var (
 func splitPoll(args string) ([]string, error) {
 	if strings.Contains(args, "\n") {
 		return strings.Split(args, "\n"), nil
+	}
+	hasLink := len(textformat.Parse(strings.ReplaceAll(args, "|", " ")).Links) > 0
+	if !hasLink && !spacedBar.MatchString(args) && !strings.Contains(args, "`") {
+		return strings.Split(args, "|"), nil
 	}
 	inline := strings.ReplaceAll(args, "```", "``") // Three backticks mark code only on lines of their own.
 	splitsCode := strings.Count(textformat.WithoutCode(inline), "|") < strings.Count(args, "|")
@@ -77,7 +87,48 @@ func runPoll(p Program, line syntax.Parsed) bool {
 		p.Say("%v%s", err, p.State().Advice("; example: /poll Lunch? | Pizza | Sushi", ""))
 		return false
 	}
-	return postTyped(p, newMessage(p.State().Active, asked.String()))
+	if !postTyped(p, newMessage(p.State().Active, asked.String())) {
+		return false
+	}
+	warnIfMembersCannotVote(p)
+	return true
+}
+
+// warnIfMembersCannotVote tells a poll's author if the room restricts reactions, which votes are. Scripts, which have no
+// profiles, get no further output.
+func warnIfMembersCannotVote(p Program) {
+	st := p.State()
+	if st.Profiles == nil || !st.IsReachable(st.Active) {
+		return
+	}
+	p.Query(QueryOptions{Timeout: RequestTimeout, Notice: true}, func(ctx context.Context, s *client.Session) (Lines, error) {
+		facts, _ := s.Facts(ctx, st.Active) // An error would read as if the poll had failed.
+		warning := votingWarning(facts, st.Server.Private)
+		if warning == "" {
+			return nil, nil
+		}
+		fix := st.Advice("with /reactions everyone", "under “Who can react” in the room's settings")
+		return oneLine(warning + "; an owner can let everyone vote " + fix), nil
+	})
+}
+
+// votingWarning returns which users a room's settings keep from voting, or "".
+func votingWarning(facts []comms.Fact, isPrivateServer bool) string {
+	settings := map[string]string{}
+	for _, fact := range facts {
+		settings[fact.Key] = fact.Value
+	}
+	switch posters := settings[comms.FactGuests]; {
+	case posters == comms.SpeakAll, settings[comms.FactReactions] != "":
+		return ""
+	case posters == comms.SpeakMembers:
+		return "only owners and exempt users can vote here"
+	case posters != comms.SpeakNames:
+		return "new users cannot vote here"
+	case !isPrivateServer:
+		return "guests cannot vote here"
+	}
+	return ""
 }
 
 // parseVote returns the poll and the answer that /vote refers to. The answer is nil if the arguments specify none.
@@ -99,6 +150,11 @@ func parseVote(s state.State, args string) (l state.Line, answer *state.PollAnsw
 // resolveVote describes /vote, and adds the poll's number, so that a newer poll cannot get the vote.
 func (r Resolver) resolveVote(line syntax.Parsed, sight state.Sight) state.Intent {
 	seq, choice := syntax.CutNumber(line.Args)
+	link := state.LookUpMessage.Of(linktext.Permalink("", r.State.Active, seq))
+	_, isLoaded := r.State.Current().MessageOf(seq)
+	if _, isLookedUp := r.State.Lookups[link]; seq != 0 && !isLoaded && !isLookedUp && !r.IsOffline {
+		return state.Intent{Lookup: link}
+	}
 	l, answer, refused := parseVote(r.State, line.Args)
 	if seq == 0 && r.State.HasLostTarget(line.Row().Target, l.Seq, sight) {
 		refused = state.TargetIsGone
@@ -129,7 +185,7 @@ func runVote(p Program, line syntax.Parsed) bool {
 	heading, answers := p.State().PollResult(l)
 	p.Tell(textio.OneLine(heading))
 	for i, a := range answers {
-		p.Tell(textio.JoinParts(fmt.Sprintf("%d. %s", i+1, a.Text), state.Plural(a.Votes, "vote"), strings.Join(a.Users, ", ")))
+		p.Tell(textio.JoinParts(fmt.Sprintf("%d. %s", i+1, a.Text), state.Plural(a.Votes, "vote"), p.State().Voters(a)))
 	}
 	return true
 }

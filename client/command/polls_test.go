@@ -3,6 +3,7 @@ package command
 import (
 	"fmt"
 	"regexp"
+	"strings"
 	"testing"
 
 	"positivity-exchange/client/state"
@@ -17,6 +18,11 @@ func TestPollPostsReadableText(t *testing.T) {
 		"/poll Lunch? | Pizza | Sushi |":          lunchPoll,
 		"/poll Lunch? | Pizza | Sushi `hot`":      lunchPoll + " `hot`",
 		"/poll Lunch?\nPizza\n\nSushi | rice":     lunchPoll + " | rice",
+		"/poll Lunch?|Pizza|Sushi":                lunchPoll,
+		"/poll Lunch?| Pizza| Sushi|":             lunchPoll,
+		"/poll Lunch? | Pizza|Sushi":              "",
+		"/poll Which?|www.a.org/?q=a|b":           "",
+		"/poll Which?|[a|b](https://a.org)|c":     "",
 		"/poll Which? | `ls | wc` | ls":           "",
 		"/poll Which?|``a`|b``|c":                 "",
 		"/poll Which? | ```c | d``` | e":          "",
@@ -86,5 +92,49 @@ func TestCallPostsANewLinkEachTime(t *testing.T) {
 	Run(p, "/call")
 	if first == p.posted.Content || !regexp.MustCompile(`\.org/[a-z2-7]{26,}$`).MatchString(first) {
 		t.Errorf("got %q and %q, want two random links", first, p.posted.Content)
+	}
+}
+
+func TestOnlyLinksOfTheOperatorsServiceAreCalls(t *testing.T) {
+	const template = "https://meet.example.org/px-{id}?lang=en"
+	p := &postRecorder{factRecorder: factRecorder{st: stateInRoom("go")}}
+	p.st.Server.CallURL = template
+	Run(p, "/call")
+	posted := p.posted.Content
+	for text, isCall := range map[string]bool{
+		posted:                   true,
+		posted + " now":          false,
+		posted + "\n":            false,
+		posted[len(callPrefix):]: false,
+		callPrefix + "https://meet-example.org/px-a?lang=en":            false,
+		callPrefix + "https://meet.example.org.other.test/px-a?lang=en": false,
+		callPrefix + "https://meet.example.org/px-a/../out?lang=en":     false,
+	} {
+		if got := CallLink(template, text); (got != "") != isCall || !strings.HasSuffix(text, got) {
+			t.Errorf("%q: got %q, want a call: %t", text, got, isCall)
+		}
+	}
+	if got := CallLink("", callPrefix); got != "" {
+		t.Errorf("without a template, got %q", got)
+	}
+}
+
+func TestVotingWarningNamesWhoCannotVote(t *testing.T) {
+	for _, c := range []struct {
+		posters, reactions string
+		isPrivateServer    bool
+		want               string
+	}{
+		{comms.SpeakAll, "", false, ""},
+		{comms.SpeakMembers, "", true, "only owners and exempt users can vote here"},
+		{comms.SpeakMembers, "yes", true, ""},
+		{comms.SpeakKnown, "", true, "new users cannot vote here"},
+		{comms.SpeakNames, "", false, "guests cannot vote here"},
+		{comms.SpeakNames, "", true, ""},
+	} {
+		facts := []comms.Fact{{Key: comms.FactGuests, Value: c.posters}, {Key: comms.FactReactions, Value: c.reactions}}
+		if got := votingWarning(facts, c.isPrivateServer); got != c.want {
+			t.Errorf("%+v: got %q", c, got)
+		}
 	}
 }

@@ -162,6 +162,9 @@ func (r Resolver) resolveTopic(line syntax.Parsed, typed string) state.Intent {
 	if line.Args == "" {
 		return state.Intent{}
 	}
+	if line.Args == "off" {
+		return state.Intent{Does: "Remove the topic of " + r.place()}
+	}
 	does := "Set the topic of " + r.place()
 	first, _, _ := strings.Cut(line.Args, " ")
 	room, hasSign := strings.CutPrefix(strings.ToLower(first), "#")

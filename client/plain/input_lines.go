@@ -56,6 +56,8 @@ func (p *lineClient) enter(line string) {
 				p.enter(line)
 			}
 		})
+	case p.Script && parsed.Command == "vote" && strings.HasPrefix(parsed.Args, "#"): // The poll may not be loaded.
+		p.pursue(p.resolver().Resolve(line, state.Sight{}))
 	case p.Script:
 		p.run(line)
 	case isAnswer && (number < 1 || number > len(p.question.Options)):

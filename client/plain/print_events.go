@@ -64,6 +64,9 @@ func (p *lineClient) printMessage(m client.Message) {
 	if _, hasFile := m.Fields.File(); hasFile {
 		text += fmt.Sprintf(" /save %d", m.Seq)
 	}
+	if _, isPoll := (state.Line{Record: m.Record}).Poll(); isPoll && !p.Script {
+		text += fmt.Sprintf("\nvote or withdraw: /vote #%d NUMBER", m.Seq)
+	}
 	defer p.notePrinted(m.Room, m.Seq)
 	for _, row := range strings.Split(textio.FormatWithPrefix(p.prefix(m.Room)+" ", p.author(m.Record), text), "\n") {
 		p.print("%s", row)

@@ -138,7 +138,12 @@ func (l Line) describe(author string, name func(user string) string) string {
 	case LinePresence:
 		return presenceText(l.presence.joined, l.presence.left, name)
 	case comms.KindTopic:
-		if l.Seq == 0 {
+		switch {
+		case l.Content == "" && l.Seq == 0:
+			return author + " removes the topic"
+		case l.Content == "":
+			return author + " removed the topic"
+		case l.Seq == 0:
 			return author + " sets the topic: " + l.Content
 		}
 		return author + " set the topic: " + l.Content

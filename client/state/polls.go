@@ -59,6 +59,11 @@ func (s State) PollResult(l Line) (heading string, answers []PollAnswer) {
 	return poll.Prefix + p.Question, answers
 }
 
+// Voters returns the names of all users who have voted for an answer, sanitized.
+func (s State) Voters(a PollAnswer) string {
+	return textio.OneLine(s.Reactors(a.Reactions, s.Profiles.Name))
+}
+
 func reactionsWith(all []comms.Reactions, emoji string) comms.Reactions {
 	if i := slices.IndexFunc(all, func(one comms.Reactions) bool { return one.Emoji == emoji }); i >= 0 {
 		return all[i]

@@ -120,16 +120,30 @@ func Parse(text string) (t Text) {
 		}
 		at = end
 	}
-	for _, link := range t.Links {
-		for i := link.Label; i < link.To; i++ {
-			t.Looks[i] &^= Code
-		}
-	}
+	t.removeCodeFromLinks()
 	if len(bullets) > 1 { // A single line that starts with a dash or a number is not a list.
 		for _, bullet := range bullets {
 			paint(bullet, Bullet)
 		}
 	}
+	return t
+}
+
+func (t *Text) removeCodeFromLinks() {
+	for _, link := range t.Links {
+		for i := link.Label; i < link.To; i++ {
+			t.Looks[i] &^= Code
+		}
+	}
+}
+
+// ParsePhrase is like Parse for a part of a line, such as an answer of a poll. "> 5 days" is no quotation there.
+func ParsePhrase(text string) (t Text) {
+	defer contain.Recover(func() { t = unformatted(text) })
+	t = unformatted(text)
+	line{text, t.Looks[:len(text)], t.Drop[:len(text)]}.parseCode()
+	t.parseInline(text, 0, len(text))
+	t.removeCodeFromLinks()
 	return t
 }
 

@@ -27,6 +27,11 @@ func (t Theme) Literal(text string, base tcell.Style, id uint64, search string) 
 	return t.cells(text, textformat.ParseLiteral(text), base, id, search)
 }
 
+// Phrase is like Styled for a part of a line; see textformat.ParsePhrase.
+func (t Theme) Phrase(text string, base tcell.Style, id uint64, search string) []Cell {
+	return t.cells(text, textformat.ParsePhrase(text), base, id, search)
+}
+
 func (t Theme) cells(text string, marked textformat.Text, base tcell.Style, id uint64, search string) []Cell {
 	styles := make([]tcell.Style, len(text)+1) // the style of each byte of the text
 	for i, look := range marked.Looks {

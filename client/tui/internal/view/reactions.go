@@ -77,7 +77,7 @@ func (f *Frame) pollRows(l state.Line, answers []state.PollAnswer, width int) (r
 		}
 		label := fmt.Sprintf("%s %d. ", box, i+1)
 		space := max(1, width-len(label))
-		text := f.Theme.Literal(a.Text, style, l.Seq, f.State.Search)
+		text := f.Theme.Phrase(a.Text, style, l.Seq, f.State.Search)
 		votes := canvas.PlainCells(textio.JoinParts(state.Plural(a.Votes, "vote"), a.Names), f.Theme.Dim)
 		wrapped := canvas.WrapCells(slices.Concat(text, canvas.PlainCells("  ", style), votes), space)
 		if len(wrapped) > 1 {
