@@ -271,6 +271,10 @@ func (s *outgoingRunner) Post(p client.Pending) bool {
 	}
 	if s.line.IsNew && p.Room == s.st.Active {
 		s.endUnreadMark(p.Room)
+		// The device scrolls to its other posts itself, but cannot tell whether a name means the active room.
+		if line, _ := syntax.Parse(s.line.Line); line.Command == "dm" || line.Command == "share" {
+			s.ShowNewest()
+		}
 	}
 	s.deviceOutbox.track(p.ID, s.st.Room(p.Room))
 	s.postQueued(p.Room)

@@ -24,6 +24,8 @@ type Span struct {
 	// Only Blocks sets the remaining fields.
 	Host bool // the span is the host of a link with a label, in place of its URL
 	textformat.Reference
+
+	Name string // displayed in place of User, if it is not empty; see KeepMentions
 }
 
 // Spans splits text into runs of one style, omitting the markup characters.
@@ -49,7 +51,7 @@ func spansOf(t textformat.Text, text string, onlyHosts bool) (all []Span) {
 		}
 		span.Text = text[at:end]
 		if span.Host {
-			span.Text, end = hostOf(span.URL), limit
+			span.Text, end = HostOf(span.URL), limit
 		}
 		if !t.Drop[at] {
 			all = append(all, span)
@@ -246,12 +248,15 @@ func splitReferences(spans []Span) (all []Span) {
 	return all
 }
 
-// KeepMentions turns each @name in blocks that is not among names into ordinary text, and returns blocks.
-func KeepMentions(blocks []Block, names []string) []Block {
+// KeepMentions turns each @name in blocks that is not a key of names into ordinary text, and returns blocks. The
+// values are the names to display.
+func KeepMentions(blocks []Block, names map[string]string) []Block {
 	for _, block := range blocks {
 		for _, run := range block.Runs {
 			for i, span := range run.Spans {
-				if !slices.Contains(names, span.User) {
+				name, isMention := names[span.User]
+				run.Spans[i].Name = name
+				if !isMention {
 					run.Spans[i].User = ""
 				}
 			}
@@ -260,8 +265,8 @@ func KeepMentions(blocks []Block, names []string) []Block {
 	return blocks
 }
 
-// hostOf returns the host and port of the URL of a link with a label.
-func hostOf(url string) string {
+// HostOf returns the host and port of a web link.
+func HostOf(url string) string {
 	_, rest, _ := strings.Cut(url, "://")
 	return strings.ToLower(rest[:strings.IndexAny(rest+"/", "/?#")])
 }

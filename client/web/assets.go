@@ -8,6 +8,7 @@ import (
 	"encoding/base64"
 	"errors"
 	"fmt"
+	"html"
 	"io/fs"
 	"maps"
 	"net/http"
@@ -84,7 +85,7 @@ func loadAssets(salt ...string) (assets, error) {
 	a.inlineScript = "'sha256-" + base64.StdEncoding.EncodeToString(retryHash[:]) + "'"
 	placeholders := strings.NewReplacer(
 		"{{build}}", a.build, "{{preloads}}", preloads.String(), "{{commands}}", commandKinds(), "{{retry}}", string(retry),
-		"{{emoji}}", commonEmoji,
+		"{{emoji}}", commonEmoji, "{{descriptions}}", commandDescriptions(),
 	)
 	for name, content := range contents {
 		url, isStatic := strings.CutPrefix(name, "static")
@@ -140,7 +141,7 @@ func joinStyles(contents map[string][]byte) {
 // external unless external users may run it.
 func commandKinds() string {
 	var words []string
-	for _, c := range syntax.Commands() {
+	for _, c := range syntax.MostUsefulFirst(syntax.Commands()) {
 		kind := ""
 		switch {
 		case c.Target == syntax.Recipients:
@@ -166,6 +167,15 @@ func commandKinds() string {
 		}
 	}
 	return strings.Join(words, " ")
+}
+
+// commandDescriptions returns an attribute's value with a line for each standard name in commandKinds.
+func commandDescriptions() string {
+	var lines []string
+	for _, c := range syntax.MostUsefulFirst(syntax.Commands()) {
+		lines = append(lines, html.EscapeString(c.Does))
+	}
+	return strings.Join(lines, "\n")
 }
 
 // laneOf returns the group of commands with which a command keeps its order in the page; see entry_order.js.

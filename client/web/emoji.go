@@ -42,6 +42,12 @@ type listedEmoji struct {
 	Names  []string `json:"names"`           // shortest first
 }
 
+// foundEmoji is the result of the picker's search.
+type foundEmoji struct {
+	Query   string
+	Symbols []string
+}
+
 // emojiCategories returns the empty categories. The library has none, but Unicode keeps similar emoji together.
 func emojiCategories() []emojiCategory {
 	return []emojiCategory{

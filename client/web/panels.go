@@ -162,6 +162,8 @@ func (s *session) renderPanel() (html string) {
 		html = s.html("panel-pick", s.peopleList())
 	case "share":
 		html = s.html("panel-share", s.sharePanel())
+	case "emoji":
+		html = s.html("panel-emoji", foundEmoji{s.panel.Text, markup.SearchEmoji(s.panel.Text)})
 	case "poll":
 		html = s.html("panel-poll", nil)
 	case "date":

@@ -361,7 +361,7 @@ func (r plainRow) Blocks() []markup.Block {
 	case r.Action:
 		kind = markup.Action
 	}
-	return markup.KeepMentions(markup.BlocksWith(codehighlight.Parse, r.Text, kind), strings.Fields(r.Mentioned))
+	return markup.KeepMentions(markup.BlocksWith(codehighlight.Parse, r.Text, kind), r.Mentioned.names())
 }
 
 // emojiPresentation asks for the coloured form of a symbol. Reactions are stored without the variation selector.

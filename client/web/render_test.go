@@ -62,6 +62,7 @@ func TestRowKeepsTabsAndSetsTheDirectionOfLines(t *testing.T) {
 		"<span dir=\"ltr\">hi\n</span><span dir=\"rtl\"><a ":         {Text: "hi\n@dana שלום", Mentioned: "dana"},
 		`@dan <bdi class="reference" dir="ltr">@channel</bdi> @here`: {Text: "@dan @channel @here", Mentioned: "channel"},
 		`class="item depth1 dotted"><span>  - </span>b</span>`:       {Text: "- a\n  - b"},
+		`title="@dana">@<bdi>Dana &lt;b&gt;</bdi></a>`:               {Text: "@dana", Mentioned: "dana Dana <b>"},
 		`<a href="mailto:a@e.org"`:                                   {Text: "a@e.org"},
 		"_a_ <a href=\"https://e.org\"":                              {Text: "_a_ https://e.org", Literal: true},
 	} {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"positivity-exchange/client/chat"
+	"positivity-exchange/client/command"
 	"positivity-exchange/client/markup"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
@@ -29,7 +30,7 @@ type row struct {
 	Files     []*attachment // of a message with a comment or several files, including File
 	Tiled     bool          // its picture continues a grid that begins in a row above
 	Reactions []reaction
-	Answers   []state.PollAnswer // of a poll, whose first line is Text
+	Answers   []pollAnswer // of a poll, whose first line is Text
 	Linked    []linkPreview
 	Report    *chat.Report // the message that this one reports, if any
 }
@@ -44,7 +45,8 @@ type plainRow struct {
 	Author    string // User, marked if a guest wrote under a name that is now registered
 	Face      face   // has no name or picture unless the author was logged in to the account
 	Text      string
-	Mentioned string // the @names in Text that are mentions, separated by spaces
+	Mentioned mentionList
+	Call      string // the link of a call, whose card is shown instead of Text
 	Day, Time string // Day is set for the first row of a day
 	Date      string // Day as YYYY-MM-DD
 	SentAs    string // ID of the user's own message, which the page may still have in its outbox
@@ -57,6 +59,8 @@ type plainRow struct {
 	FoldedMention string // the words that mention the user, if they are not in Text
 
 	New, Continued, Reply, Literal, Action, Mention, Guest, Edited, Editable, Stored, Pinned, Kept bool
+
+	LargeEmoji bool
 }
 
 // quote is the message that a row replies to.
@@ -112,16 +116,18 @@ func (s *session) newRow(id string, l, above state.Line, in *rowInputs) row {
 		return out
 	}
 	out.Text = st.WithoutSharedLink(l, out.Text)
-	if heading, answers := st.PollResult(l); answers != nil {
-		out.Text, out.Answers = heading, answers
-	}
+	out.Call, out.LargeEmoji = command.CallLink(st.Server.CallURL, out.Text), markup.IsLargeEmoji(out.Text)
 	if what, isAction := markup.CutAction(out.Text); isAction {
 		out.Action, out.Text = true, oneLine(st.AuthorName(l))+" "+what
 	}
 	if start := fold(out.Text); !in.expanded && start != out.Text && !l.StaysUnfolded() {
 		out.Text, out.Folded = start, describeSize(out.Text)
 	}
-	out.Mentioned = strings.Join(st.Mentioned(l, s.atNames(out.Text)), " ")
+	out.Mentioned = s.mentionsIn(l, out.Text)
+	if heading, answers := st.PollResult(l); answers != nil {
+		out.Mentioned = s.mentionsIn(l, l.Text())
+		out.Text, out.Folded, out.Answers = heading, "", s.pollAnswers(answers, out.Mentioned)
+	}
 	original, loaded, isReply := st.Current().RepliedTo(l)
 	continuesThread := above.Root() == original.Seq && out.Day == "" && !out.New
 	out.Reply = isReply

@@ -25,7 +25,7 @@ func (s *session) settingsPanel() settingsPanel {
 	return settingsPanel{
 		Sound: config.Bell, Hour12: s.uses12Hours(), Guest: !s.chat.Session().Own(),
 		UnreadFirst: s.st.NewFirst && !personal.SortsByName(), ByName: personal.SortsByName(),
-		Highlight: strings.Join(config.Highlight, " "), Zone: personal.TimeZone(),
+		Highlight: strings.Join(config.Highlight, ", "), Zone: personal.TimeZone(),
 		Hidden: personal.Has(comms.Fact{Key: comms.FactHidden, Value: "yes"}), Ignored: ignored,
 	}
 }

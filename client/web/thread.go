@@ -88,6 +88,10 @@ func (s *session) renderThread() {
 		s.next.Thread, s.next.Lost = &threadLink{For: s.sent.threadRoot}, "that thread was not found"
 	}
 	s.sent.threadInputs = inputs
+	if recorded, shared := s.sent.rowProfiles, s.st.Profiles; recorded != nil { // A name may appear only in the thread.
+		s.st.Profiles = recorded.View()
+		defer func() { s.st.Profiles = shared }()
+	}
 	view := threadView{Room: r.Name, Seq: r.Thread.Root, Summary: oneLine(inputs.status), IsLoading: r.IsLoadingThread()}
 	view.IsDirect = r.IsDirect()
 	view.CanFollow, view.IsFollowed = s.st.Personal.Known && !view.IsDirect, s.st.Follows(r.Name, r.Thread.Root)

@@ -32,10 +32,11 @@ func (k rowKey) id() string {
 	return "m" + strconv.FormatUint(k.position, 10) + "-" + strconv.Itoa(k.local)
 }
 
-// preferences are the user's settings that affect how rows look.
+// preferences are the user's and the server's settings that affect how rows look.
 type preferences struct {
 	ignored, config string
 	zone            *time.Location
+	callURL         string
 }
 
 // rowInputs is everything that a row is rendered from, except files, previews and the further parts of a long message.
@@ -131,7 +132,7 @@ func (s *session) renderRows() (older, newer bool) {
 		view: r.View, profiles: s.sent.rowProfilesVersion, own: r.Own, marker: r.Marker, expanded: s.viewport.expanded, hasNew: r.New > 0,
 		screenRows: s.viewport.screenRows(), resumeRows: s.viewport.resumeRows, pinChanges: s.pins.changes,
 		isGroup: r.IsGroup(), previews: s.st.Previews,
-		preferences: preferences{strings.Join(s.st.Personal.Ignored(), " "), s.chat.Config().Text(), s.chat.Location()},
+		preferences: preferences{strings.Join(s.st.Personal.Ignored(), " "), s.chat.Config().Text(), s.chat.Location(), s.st.Server.CallURL},
 	}
 	_, inputs.holeEnd, _ = r.Hole()
 	for item := range r.Activity {

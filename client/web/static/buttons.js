@@ -2,6 +2,7 @@
 import {attachedTo, discardAttachments} from './attachments.js'
 import {placeIn} from './commands.js'
 import {recallEntry, retryEntry, startEdit, startReply} from './composer.js'
+import {confirmControl, confirmThen} from './confirm.js'
 import {send} from './connection.js'
 import {fail, openWith} from './destination.js'
 import {closest, dialog, find, findAll, input, touch} from './dom.js'
@@ -13,6 +14,7 @@ import {notLoaded, showConfirmation, showNotice, showOffline} from './notices.js
 import {discard, newEntry, post, run} from './outbox.js'
 import {changeEntry} from './own_messages.js'
 import {changePanel, closePanel, isListed, openPanel, openSearch, query, releasePanel, shareWith} from './panels.js'
+import {showPosted} from './posted.js'
 import {react} from './reactions.js'
 import {toggleSection} from './room_list.js'
 import {threadOf} from './rows.js'
@@ -21,7 +23,7 @@ import {closeSearch, searchField, showResults} from './search.js'
 import {signOut} from './signin.js'
 import {state, targetOf} from './state.js'
 import {postCommand} from './take_back.js'
-import {showThreadEnd, threadCoversRoom} from './thread.js'
+import {threadCoversRoom} from './thread.js'
 import {defers, resumeKeys} from './type_ahead.js'
 
 const picture = find(document, '#picture', HTMLInputElement)
@@ -83,10 +85,12 @@ export const actions = {
 		}).finally(resumeKeys)
 	},
 	delete(message) {
-		if (!confirm(message.seq ? 'Delete this message for everyone?' : 'Delete this message?')) return
-		closePanel()
-		postCommand(changeEntry(message, ''))
-		if (!touch.matches) input.focus() // The next keys must not depend on whether the message is gone yet.
+		const question = message.seq ? 'Delete this message for everyone?' : 'Delete this message?'
+		confirmThen({question, accept: 'Delete', isDangerous: true}, () => {
+			closePanel()
+			postCommand(changeEntry(message, ''))
+			if (!touch.matches) input.focus() // The next keys must not depend on whether the message is gone yet.
+		})
 	},
 	pick({text}) {
 		send({do: 'pick', text})
@@ -178,7 +182,7 @@ function runFromDialog(command, hasText = false) {
 	if (placeIn(command)) openWith(newEntry(state, command))
 	else if (hasText) post(entry)
 	else if (isRemoval(entry)) post({...entry, line: command})
-	else run(command)
+	else showPosted({id: run(command) ?? '', text: command})
 }
 
 /**
@@ -191,11 +195,11 @@ function postPoll(form) {
 	const answers = find(form, 'textarea', HTMLTextAreaElement).value.split('\n').map(line => line.trim()).filter(Boolean)
 	if (!question || answers.length < 2 || answers.length > 10 || new Set(answers).size < answers.length) return false
 	const line = ['/poll ' + question, ...answers].join('\n')
-	post({...newEntry(state, line), ...targetOf(), line, command: true, repeat: true})
+	const entry = {...newEntry(state, line), ...targetOf(), line, command: true, repeat: true}
+	post(entry)
 	closePanel()
 	if (!touch.matches) input.focus()
-	if (state.inThread) showThreadEnd()
-	else goToEnd()
+	showPosted(entry)
 	return true
 }
 
@@ -210,10 +214,21 @@ function saveForm(form) {
 	import('./forms.js').then(forms => forms.submit(submission), () => showNotice(notLoaded))
 }
 
+/** @param {HTMLElement} form */
+function submitForm(form) {
+	if (!state.online) return showOffline()
+	if ('save' in form.dataset) return saveForm(form)
+	const fields = findAll(form, 'input, select')
+		.flatMap(field => field instanceof HTMLInputElement || field instanceof HTMLSelectElement ? field.value : [])
+	const value = fields.join(form.matches('.hours') ? '-' : ' ')
+	if (form.dataset.send) send({do: form.dataset.send, text: `${form.dataset.text} ${value}`})
+	else runFromDialog(`${form.dataset.run} ${value}`, /^\/(member|share)/.test(form.dataset.run ?? ''))
+	releasePanel()
+}
+
 /** @param {HTMLElement} control */
 function activate(control) {
-	const {text, room, opensThread, panel, do: action, run: command, confirm: question} = control.dataset
-	if (question && !confirm(question)) return
+	const {text, room, opensThread, panel, do: action, run: command} = control.dataset
 	const seq = Number(closest(control, '[data-seq]')?.dataset.seq ?? 0)
 	const subject = {text: text ?? control.getAttribute('value') ?? undefined, seq, id: control.closest('article')?.id, from: control}
 	if (opensThread) choose({...linkOf(control), thread: {user: '', seq: Number(opensThread)}})
@@ -226,7 +241,6 @@ function activate(control) {
 }
 
 document.addEventListener('click', e => {
-	if (e.target === dialog) closePanel()
 	const link = closest(e.target, 'a')
 	if (link && (e.ctrlKey || e.metaKey || e.shiftKey)) return // Those open another tab.
 	const url = link?.getAttribute('href') ?? ''
@@ -235,20 +249,22 @@ document.addEventListener('click', e => {
 		return followLink(new URL(url).hash)
 	}
 	const control = closest(e.target, '[data-room], [data-do], [data-panel], :is(a, button)[data-run]')
+	if (link && !link.contains(control)) return // a link in the answer of a poll
 	// The command of "confirm" depends on the earlier choices, and the server has the exact texts to copy.
 	if (!control || (['confirm', 'copy', 'copy-link'].includes(control.dataset.do ?? '') && defers(e))) return
 	e.preventDefault()
-	activate(control)
+	confirmControl(control, () => activate(control))
 	// After a click with the mouse, Space and Enter belong to the text, and must not press the button again.
 	const isTypingElsewhere = dialog.open || document.activeElement === searchField
 	if (e.detail > 0 && !touch.matches && !isTypingElsewhere) input.focus({preventScroll: true})
 })
 document.addEventListener('change', ({target}) => {
 	if (!(target instanceof HTMLSelectElement) || !target.dataset.run) return
-	const question = target.selectedOptions[0].dataset.confirm
-	const isConfirmed = !question || confirm(question)
-	if (isConfirmed && state.online) run(`${target.dataset.run} ${target.value}`)
-	else target.selectedIndex = Math.max(0, [...target.options].findIndex(option => option.defaultSelected))
+	const [chosen] = target.selectedOptions
+	target.selectedIndex = Math.max(0, [...target.options].findIndex(option => option.defaultSelected))
+	confirmControl(chosen, () => {
+		if (run(`${target.dataset.run} ${chosen.value}`)) chosen.selected = true
+	})
 })
 picture.addEventListener('change', async () => {
 	const [file] = picture.files ?? []
@@ -265,13 +281,5 @@ dialog.addEventListener('submit', e => {
 	e.preventDefault()
 	const form = closest(e.target, 'form')
 	if (form?.dataset.save === 'poll' && postPoll(form)) return
-	if (!state.online) return showOffline()
-	if (!form || form.dataset.confirm && !confirm(form.dataset.confirm)) return
-	if ('save' in form.dataset) return saveForm(form)
-	const fields = findAll(form, 'input, select')
-		.flatMap(field => field instanceof HTMLInputElement || field instanceof HTMLSelectElement ? field.value : [])
-	const value = fields.join(form.matches('.hours') ? '-' : ' ')
-	if (form.dataset.send) send({do: form.dataset.send, text: `${form.dataset.text} ${value}`})
-	else runFromDialog(`${form.dataset.run} ${value}`, /^\/(member|share)/.test(form.dataset.run ?? ''))
-	releasePanel()
+	if (form) confirmControl(form, () => submitForm(form))
 })

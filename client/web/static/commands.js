@@ -7,6 +7,9 @@ const commands = new Map(document.documentElement.dataset.commands?.split(' ').m
 	return ['/' + name, {kind, text, standard, last, external, lane}]
 }))
 
+const standardNames = [...commands].filter(([name, {standard}]) => name === '/' + standard).map(([name]) => name)
+const descriptions = document.documentElement.dataset.descriptions?.split('\n') ?? []
+
 /** @param {string} text */
 const commandIn = text => commands.get(text.trimStart().split(' ', 1)[0])
 
@@ -34,9 +37,12 @@ const isOffered = text => !state.page.external || !!commandIn(text)?.external
 /** @param {string} word is completed to the standard names of commands, or else to aliases; see completeCommand in Go */
 export function commandsFor(word) {
 	const names = [...commands.keys()].filter(name => name.startsWith(word) && isOffered(name))
-	const standard = names.filter(name => name === '/' + commandIn(name)?.standard)
+	const standard = names.filter(name => standardNames.includes(name))
 	return standard.length ? standard : names
 }
+
+/** @param {string} name of a command, with its slash */
+export const descriptionOf = name => descriptions[standardNames.indexOf('/' + commandIn(name)?.standard)]
 
 /** @type {Record<string, string>} the panel that each line opens. An asterisk stands for its query, which may be empty. */
 const panels = {
@@ -73,6 +79,12 @@ export function isIncomplete(text) {
 
 /** @param {string} text is a command that may post a message in its room */
 export const postsMessage = text => ['reply', 'also', 'dm', 'poll', 'call'].includes(commandIn(text)?.standard ?? '')
+
+/** @param {string} text is a command that posts where it is typed. The server scrolls for /dm and /share. */
+export const postsHere = text => postsMessage(text) && kindOf(text) !== 'dm'
+
+/** @param {string} text */
+export const startsCall = text => commandIn(text)?.standard === 'call'
 
 /** @param {string} text is a command that can have a message or a comment */
 export const carriesText = text => !!commandIn(text)?.text

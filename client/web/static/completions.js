@@ -1,8 +1,8 @@
 // Completion of names, rooms, emoji and commands in the input.
 /** @import {Completions} from '../protocol.js' */
-import {commandsFor, isCommand} from './commands.js'
+import {commandsFor, descriptionOf, isCommand} from './commands.js'
 import {ask, isAnswered} from './connection.js'
-import {$, findAll, input} from './dom.js'
+import {$, findAll, input, replaceInInput} from './dom.js'
 import {addTab, isExact} from './early_tabs.js'
 import {hasFix} from './intent.js'
 import {isPlaceholder, state} from './state.js'
@@ -88,6 +88,8 @@ function draw() {
 		option.onclick = () => complete(i)
 		return option
 	}))
+	box.classList.toggle('commands', offer.word.startsWith('/'))
+	box.children[chosen]?.scrollIntoView({block: 'nearest'})
 	if (offer.list[chosen]) input.setAttribute('aria-activedescendant', 'completion-' + chosen)
 	else input.removeAttribute('aria-activedescendant')
 }
@@ -96,8 +98,7 @@ function draw() {
 function complete(index) {
 	if (!beforeCursor().startsWith(offer.text)) return
 	const length = offer.word.length + beforeCursor().length - offer.text.length // The user may have typed on.
-	input.setRangeText(offer.list[index], input.selectionStart - length, input.selectionStart, 'end')
-	input.dispatchEvent(new Event('input'))
+	replaceInInput(input.selectionStart - length, input.selectionStart, offer.list[index])
 }
 
 /** awaitsList reports whether the server may have completions that the page lacks. */
@@ -168,8 +169,8 @@ function requestCompletions() {
 	isPicked = false
 	dismissed = ''
 	if (/^\/[\w-]*$/.test(text)) {
-		const list = commandsFor(text.toLowerCase()).slice(0, maxKnown).map(name => name + ' ')
-		return showCompletions({text, word: text, list, names: []})
+		const commands = commandsFor(text.toLowerCase())
+		return showCompletions({text, word: text, list: commands.map(name => name + ' '), names: commands.map(descriptionOf)})
 	}
 	if (!completable.test(text) || lacksRoom()) return hideCompletions()
 	ask({do: 'complete', text})

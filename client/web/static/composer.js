@@ -15,11 +15,12 @@ import {showNotice} from './notices.js'
 import {answer, discard, failEntries, newEntry, notOpened, onAnswer, post, run} from './outbox.js'
 import {changeEntry, changeOfLast, findOwn, isSameMessage, lastOwnMessage} from './own_messages.js'
 import {closePanel, openPanel} from './panels.js'
+import {showPosted} from './posted.js'
 import {hideToolbar, messageOf, textOf} from './rows.js'
 import {goToEnd, scrollByPages} from './scroll.js'
 import {isPlaceholder, placeholderFor, state, targetOf} from './state.js'
 import {postCommand} from './take_back.js'
-import {alsoInRoom, showThreadEnd, threadCoversRoom} from './thread.js'
+import {alsoInRoom, threadCoversRoom} from './thread.js'
 import {defers} from './type_ahead.js'
 
 /** The server closes the connection for a larger action. */
@@ -112,8 +113,7 @@ function submit() {
 		alsoInRoom.checked = false
 		lastSubmitted = entry.id
 	}
-	if (entry.thread) showThreadEnd()
-	else if (!entry.command) goToEnd()
+	showPosted(entry)
 }
 
 /**

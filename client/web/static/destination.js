@@ -2,7 +2,8 @@
 // never falls back to another room. client/chat/destination.go has the same rules for the terminal.
 /** @import {Entry, Frame, OpenedPlace, RoomLink} from '../protocol.js' */
 import {attachedIn, postWithFiles, showAttachments, uploadAll} from './attachments.js'
-import {hasText, isRepeatable, placeIn} from './commands.js'
+import {hasText, isRepeatable, placeIn, postsMessage} from './commands.js'
+import {send} from './connection.js'
 import {$, find, input} from './dom.js'
 import {isEmptyDraft, moveDraft, saveDraft, showDraft, takeDraft} from './drafts.js'
 import {entryOf} from './entries.js'
@@ -86,6 +87,7 @@ export function resolve(id, link) {
 		moveDraft(placeholder, placeOf(to))
 		choose({...link, thread: undefined}, link.seq)
 		if (link.thread) openThread(link.thread)
+		if (entry && postsMessage(entry.text) && hasText(entry.text)) send({do: 'end'}) // not at its first unread message
 		followCommand(placeholder)
 	} else if (placeOf(link) === placeOf() && !isEmptyDraft()) { // The draft must not displace what the user is typing.
 		closePlaceholder({...link, room: placeholder})

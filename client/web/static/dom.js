@@ -50,6 +50,20 @@ export const dialog = find(document, '#panel', HTMLDialogElement)
 export const touch = matchMedia('(pointer: coarse)')
 
 /**
+ * replaceInInput replaces a range of the input, with an input event, and leaves the cursor behind the new text. While the
+ * input has the focus, the user can undo that.
+ * @param {number} from
+ * @param {number} to
+ * @param {string} text
+ */
+export function replaceInInput(from, to, text) {
+	input.setSelectionRange(from, to)
+	if (document.activeElement === input && document.execCommand(text ? 'insertText' : 'delete', false, text)) return
+	input.setRangeText(text, from, to, 'end')
+	input.dispatchEvent(new Event('input'))
+}
+
+/**
  * identityOf is equal for two nodes if one may be updated to the other. A control never changes its meaning.
  * @param {Node} node
  */

@@ -4,7 +4,7 @@
 /** @import {Completions, Entry} from '../protocol.js' */
 import {isCommand} from './commands.js'
 import {send} from './connection.js'
-import {input} from './dom.js'
+import {input, replaceInInput} from './dom.js'
 import {entries, rewrite} from './entries.js'
 import {showNotice} from './notices.js'
 import {isPlaceholder, state} from './state.js'
@@ -36,8 +36,7 @@ export function addTab(maySend = false) {
 	inputTabs.push(text)
 	if (maySend) enters.add(text)
 	else enters.delete(text)
-	input.setRangeText(' ', input.selectionStart, input.selectionEnd, 'end')
-	input.dispatchEvent(new Event('input'))
+	replaceInInput(input.selectionStart, input.selectionEnd, ' ')
 	requestTab()
 }
 
@@ -115,9 +114,9 @@ export function applyTab(completions) {
 	const result = complete(input.value)
 	const growth = result.length - input.value.length
 	const [from, to] = [input.selectionStart, input.selectionEnd].map(at => at > start ? Math.max(start, at + growth) : at)
-	input.setRangeText(result.slice(start, end + growth), start, end)
-	input.setSelectionRange(from, to) // The browser would select the word if the cursor was at its end.
-	input.dispatchEvent(new Event('input'))
+	replaceInInput(start, end, result.slice(start, end + growth))
+	input.setSelectionRange(from, to)
+	input.dispatchEvent(new Event('input')) // The list of completions depends on the cursor.
 }
 
 input.addEventListener('input', () => keepTabs())

@@ -1,9 +1,10 @@
 // The emoji picker, which is loaded on first use; see emoji.go.
-import {$, closest, dialog, findAll, input} from './dom.js'
+import {$, closest, dialog, findAll, input, replaceInInput} from './dom.js'
 import {react} from './reactions.js'
 import {closePanel, query} from './panels.js'
 import {state} from './state.js'
 import {load, trySave} from './storage.js'
+import {defers} from './type_ahead.js'
 
 /** @typedef {{symbol: string, toned?: string, names: string[]}} Emoji */
 /** @typedef {{name: string, icon: string, emoji: Emoji[]}} Category */
@@ -29,6 +30,10 @@ toneList.append(...tones.map(tone => new Option('✋' + tone, tone)))
 let file
 /** @type {Category[]} the user's recent emoji, followed by those of the file */
 let categories = []
+/** @type {Map<string, Emoji>} */
+let bySymbol = new Map()
+/** What the grid was drawn from. */
+let drawn = ''
 /** The message to react to, or 0 to write the emoji. */
 let target = 0
 
@@ -42,9 +47,8 @@ export async function showEmoji(seq) {
 	target = seq
 	file ??= await (await fetch(new URL('emoji.json', import.meta.url))).json()
 	if (!file || dialog.dataset.name !== 'emoji') return
-	const all = file.categories.flatMap(category => category.emoji)
-	const recent = [...recentSymbols(), ...file.common]
-		.flatMap(symbol => all.find(entry => entry.symbol === symbol || entry.symbol === symbol + '\ufe0f') ?? [])
+	bySymbol = new Map(file.categories.flatMap(category => category.emoji).map(entry => [entry.symbol, entry]))
+	const recent = [...recentSymbols(), ...file.common].flatMap(symbol => bySymbol.get(symbol) ?? bySymbol.get(symbol + '\ufe0f') ?? [])
 	categories = [{name: 'Recent and common', icon: '🕘', emoji: [...new Set(recent)].slice(0, maxRecent)}, ...file.categories]
 	tabs.replaceChildren(...categories.map(({name, icon}, i) => {
 		return create('button', {textContent: icon, title: name, ariaLabel: name, onclick: () => showCategory(i)})
@@ -56,6 +60,7 @@ export async function showEmoji(seq) {
 		tabs.append(toneList)
 		tabs.before(actionButton)
 	}
+	drawn = ''
 	draw()
 }
 
@@ -73,23 +78,22 @@ function buttonFor({symbol, toned, names}) {
 	return create('button', {textContent, value: symbol, title: `:${names[0]}:`, tabIndex: -1})
 }
 
-/** @param {string[]} words */
-function matching(words) {
-	/** @param {Emoji} entry */
-	const rank = ({names}) => names.includes(words.join('_')) ? 0 : names.some(name => name.startsWith(words[0])) ? 1 : 2
-	return [...new Set(categories.flatMap(category => category.emoji))]
-		.filter(({names}) => words.every(word => names.some(name => name.includes(word))))
-		.sort((a, b) => rank(a) - rank(b))
-}
+/** found returns the server's result, whose query may be outdated. */
+const found = () => document.getElementById('found-emoji')?.dataset ?? {}
 
 function draw() {
-	const typed = query.value.toLowerCase().replace(/^[\s:]+|[\s:]+$/g, '')
-	grid.replaceChildren(...typed
-		? matching(typed.split(/[\s_]+/)).map(buttonFor)
+	const {for: searched = '', symbols = ''} = found()
+	const isSearching = /[^\s:]/.test(query.value) && /[^\s:]/.test(searched)
+	const wanted = JSON.stringify([isSearching && symbols, toneList.value])
+	if (wanted === drawn) return // Replacing the buttons would lose the focus, and a click in progress.
+	drawn = wanted
+	$('panel-body').scrollTop = 0
+	grid.replaceChildren(...isSearching
+		? symbols.split(' ').flatMap(symbol => bySymbol.get(symbol) ?? []).map(buttonFor)
 		: categories.flatMap(({name, emoji}) => [create('h3', {textContent: name}), ...emoji.map(buttonFor)]))
 	const first = grid.querySelector('button')
 	if (first) first.tabIndex = 0 // The arrow keys reach the others.
-	else grid.append(create('h3', {textContent: 'No emoji has this name.'}))
+	else grid.append(create('h3', {textContent: 'No emoji was found.'}))
 }
 
 /** @param {HTMLButtonElement} button */
@@ -97,18 +101,14 @@ function pick({value, textContent}) {
 	trySave('emoji.' + state.page.user, [...new Set([value, ...recentSymbols()])].slice(0, maxRecent).join(' '))
 	closePanel()
 	if (target) return react(target, value)
-	input.setRangeText(textContent ?? value, input.selectionStart, input.selectionEnd, 'end')
-	returnToInput()
+	input.focus()
+	replaceInInput(input.selectionStart, input.selectionEnd, textContent ?? value)
 }
 
 /** writeAction makes the message one that is displayed as a sentence about its author. */
 function writeAction() {
 	closePanel()
 	if (!input.value.startsWith('/me ')) input.value = '/me ' + input.value
-	returnToInput()
-}
-
-function returnToInput() {
 	input.dispatchEvent(new Event('input'))
 	input.focus()
 }
@@ -129,6 +129,9 @@ function neighbourOf(button, key) {
 function handleKey(e) {
 	if (!grid.isConnected || e.isComposing) return
 	const button = closest(e.target, '.all button')
+	const choosesResult = e.target === query && ['Enter', 'ArrowDown'].includes(e.key)
+	const isOutdated = !!query.value && found().for !== query.value
+	if (choosesResult && isOutdated) return void (defers(e) || e.preventDefault())
 	if (e.target === query && e.key === 'Enter') grid.querySelector('button')?.click()
 	else if (e.target === query && e.key === 'ArrowDown') grid.querySelector('button')?.focus()
 	else if (button && e.key.startsWith('Arrow')) neighbourOf(button, e.key)?.focus()
@@ -145,9 +148,5 @@ toneList.addEventListener('change', () => {
 	draw()
 })
 actionButton.addEventListener('click', writeAction)
-query.addEventListener('input', () => {
-	if (!grid.isConnected) return
-	draw()
-	$('panel-body').scrollTop = 0
-})
+dialog.addEventListener('updated', () => grid.isConnected && draw())
 dialog.addEventListener('keydown', handleKey, true)

@@ -1,6 +1,6 @@
 // The formatting buttons and keys, which write the markup of comms/textformat.
 import {isCommand} from './commands.js'
-import {$, closest, input} from './dom.js'
+import {$, closest, input, replaceInInput} from './dom.js'
 import {isWaiting, resumeKeys} from './type_ahead.js'
 
 const fence = '```'
@@ -20,8 +20,7 @@ export const isInCodeBlock = () => /^ *```/m.test(input.value.slice(0, input.sel
  */
 function replace(from, to, text, before = 0, after = before) {
 	input.focus()
-	input.setSelectionRange(from, to)
-	document.execCommand(text ? 'insertText' : 'delete', false, text) // Unlike setRangeText, this can be undone.
+	replaceInInput(from, to, text)
 	input.setSelectionRange(from + before, from + text.length - after)
 }
 

@@ -2,7 +2,7 @@
 /** @import {Description, Entry, Option, Sight} from '../protocol.js' */
 import {changeIn, mayMeanLastMessage} from './commands.js'
 import {ask, isAnswered, send} from './connection.js'
-import {$, findAll, input, touch} from './dom.js'
+import {$, findAll, input, replaceInInput, touch} from './dom.js'
 import {context, notePaste, startsWithPaste} from './drafts.js'
 import {pendingEntries} from './entries.js'
 import {hasCurrentRows, visibleRows} from './scroll.js'
@@ -128,8 +128,7 @@ export const hasFix = () => described?.text === input.value.trimEnd() && !!descr
 /** applyFix makes the correction that the description offers, and reports whether there is one. */
 function applyFix() {
 	if (!hasFix()) return false
-	input.value = described?.fix + input.value.slice(input.value.trimEnd().length)
-	input.dispatchEvent(new Event('input'))
+	replaceInInput(0, input.value.length, described?.fix + input.value.slice(input.value.trimEnd().length))
 	return true
 }
 

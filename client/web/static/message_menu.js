@@ -1,5 +1,6 @@
 // A message's menu is built from its row, so that it opens without a round trip. Only the texts to copy arrive later.
 import {$, find, findAll} from './dom.js'
+import {showUsernames} from './mentions.js'
 import {state} from './state.js'
 
 /**
@@ -14,11 +15,14 @@ export function messageMenu(seq, texts) {
 	const menu = document.importNode(find(document, '#message-menu', HTMLTemplateElement).content, true)
 	const part = (/** @type {string} */ selector) => find(menu, selector, HTMLElement)
 	const author = () => find(message, '.author', HTMLElement).cloneNode(true).childNodes
-	const text = find(message, ':scope > .text', HTMLElement).innerText.replace(/✓$/, '')
+	const readText = () => find(message, ':scope > .text', HTMLElement).innerText.replace(/✓$/, '')
+	const showNames = showUsernames(message)
+	const text = readText()
+	showNames()
 	const reactions = findAll(message, '.reactions button, .poll [title]')
 	part('.preview b').append(...author())
 	part('.preview b + small').textContent = find(message, 'time', HTMLElement).textContent
-	part('.preview [dir]').textContent = text.slice(0, 300)
+	part('.preview [dir]').textContent = readText().slice(0, 300)
 	for (const {dataset, title} of reactions) {
 		const names = Object.assign(document.createElement('bdi'), {textContent: title})
 		part('.hint').append(`${dataset.text}\ufe0f from `, names, document.createElement('br'))

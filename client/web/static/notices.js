@@ -4,6 +4,8 @@ import {$, find, touch} from './dom.js'
 import {load, trySave} from './storage.js'
 
 let noticeTimer = 0
+/** @type {Set<string>} the IDs of what the user has sent since the last notice. An earlier success must not hide it. */
+const sentSinceNotice = new Set()
 
 /** @param {string} text empty removes the notice */
 export function showNotice(text, isError = true) {
@@ -13,8 +15,19 @@ export function showNotice(text, isError = true) {
 		place.classList.toggle('failure', isError)
 	}
 	$('notice').classList.toggle('verbatim', /^[/#@]/.test(text)) // A command or a name must not be capitalized.
+	sentSinceNotice.clear()
 	clearTimeout(noticeTimer)
 	noticeTimer = setTimeout(() => places.forEach(place => place.replaceChildren()), 10_000)
+}
+
+/** @param {string} id of a message or command, whose success removes the error that is displayed now */
+export function noteSent(id) {
+	if ($('notice').matches('.failure:not(:empty)')) sentSinceNotice.add(id)
+}
+
+/** @param {string} id */
+export function noteSuccess(id) {
+	if (sentSinceNotice.has(id)) showNotice('')
 }
 
 /** @param {string} text */

@@ -7,7 +7,7 @@ import {$} from './dom.js'
 import {captions, entries, entryOf, hasFailed, own, rewrite, transmitted, withEdit} from './entries.js'
 import {isBehind, isRemoval, lacksNumber, mayWait} from './entry_order.js'
 import {hasRows, showIntent, showQuestion, sight} from './intent.js'
-import {showNotice, showOffline} from './notices.js'
+import {noteSent, noteSuccess, showNotice, showOffline} from './notices.js'
 import {isPlaceholder, newID, pageID, placeholderFor, state, targetOf} from './state.js'
 import {save} from './storage.js'
 import {showUnsent} from './unsent_rows.js'
@@ -64,6 +64,7 @@ export function newEntry({room, label}, text) {
 export function post(entry) {
 	save('out.' + entry.id, JSON.stringify(entry))
 	if (isToggle(entry)) toggles.add(entry.id)
+	noteSent(entry.id)
 	transmit(entry)
 	showOutbox()
 }
@@ -170,6 +171,7 @@ export function run(text, to = state, extra) {
 	if (!hasRoom && !needsNoRoom(text)) return void showNotice('No room is open. Choose a room, and try again.')
 	const entry = {...newEntry(hasRoom ? to : state.origin, text), ...extra}
 	running.add(entry.id)
+	noteSent(entry.id)
 	send({...entry, line: text})
 	return entry.id
 }
@@ -214,6 +216,7 @@ export function settle(id, failure) {
 	const edited = entry?.shown && !failure ? entryOf(entry.target ?? '') : null
 	if (entry && edited) rewrite(withEdit(edited, entry)) // The server has taken the old text back.
 	if (failure.startsWith('Not sent')) transmitted.delete(id)
+	if (!failure) noteSuccess(id)
 	if (!failure) save('out.' + id, '')
 	else if (entry) rewrite({...entry, question: undefined, failure})
 	else if (!awaited.has(id)) showNotice(failure)

@@ -28,6 +28,8 @@ let frozen = null
 let menuTexts = null
 /** The user has typed into one of the dialog's forms, and has not submitted it. */
 let hasInput = false
+/** The pointer was last pressed outside the dialog. A selection that ends there causes a click too. */
+let wasPressedOutside = false
 
 /** @param {string} name */
 const infoOf = name => find(find(document, '#panels', HTMLTemplateElement).content, `[data-name="${name}"]`, HTMLElement)
@@ -154,6 +156,7 @@ export function applyPanel(html) {
 	else if (wanted.querySelector('data')) showMessageMenu(wanted.querySelector('data'))
 	else updateChildren(body, wanted)
 	if (isFirst) findAll(body, '[autofocus]')[0]?.focus()
+	dialog.dispatchEvent(new Event('updated'))
 }
 
 /** showMessageMenu draws the dialog "message", if it is open. */
@@ -235,6 +238,20 @@ function sendQuery() {
 	changePanel({do: 'panel', panel: dialog.dataset.name, text: query.value, seq: subject.seq})
 }
 
+/** hasUnsavedInput reports whether closing the dialog would lose the user's work. A query that only filters is none. */
+function hasUnsavedInput() {
+	const fields = /** @type {HTMLInputElement[]} */ (findAll(dialog, 'form :is(input, textarea)'))
+	const namesNewRoom = dialog.dataset.name === 'create' && !!query.value
+	return namesNewRoom || !!body.querySelector('[data-do=unpick]') || fields.some(field => field.value !== field.defaultValue)
+}
+
+dialog.addEventListener('pointerdown', ({target, clientX: x, clientY: y}) => {
+	const {left, right, top, bottom} = dialog.getBoundingClientRect()
+	wasPressedOutside = target === dialog && (x < left || x > right || y < top || y > bottom)
+})
+dialog.addEventListener('click', e => {
+	if (e.target === dialog && wasPressedOutside && !hasUnsavedInput()) closePanel()
+})
 query.addEventListener('input', sendQuery)
 body.addEventListener('input', e => {
 	hasInput ||= !!closest(e.target, 'input, textarea')

@@ -18,6 +18,7 @@ import {notify, notLoaded, showIcon, showNotice} from './notices.js'
 import {ask, discard, resend, run, settle, showOutbox, takeRunning, transmitWaiting, withholdAfter} from './outbox.js'
 import {applyPanel, closePanel, openPanel, restorePanel, showListed, showMessageMenu, showPanel} from './panels.js'
 import {changePlace, showRoom} from './place.js'
+import {openStartedCall} from './posted.js'
 import {hideReactions, settleReaction, showReactions} from './reactions.js'
 import {applyRoomList, clearRoomList, showIndicators} from './room_list.js'
 import {applyRows, forgetRows, rowSums} from './rows.js'
@@ -132,6 +133,7 @@ function applyFrame(frame) {
 	restoreScroll(anchors, serverHasRoom() ? frame.scroll : undefined)
 	if (frame.page || frame.rows) showMessageMenu()
 	if (frame.answered) showListed()
+	openStartedCall()
 }
 
 /** @param {PageState} page */

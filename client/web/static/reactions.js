@@ -19,7 +19,7 @@ const messagesOf = seq => findAll($('chat'), `div[data-seq="${seq}"] > article`)
  * @param {HTMLElement} message
  * @param {string} emoji
  */
-const buttonFor = (message, emoji) => findAll(message, '.reactions > *, .poll > *').find(button => button.dataset.text === emoji)
+const buttonFor = (message, emoji) => findAll(message, '.reactions > *, .answer > button').find(button => button.dataset.text === emoji)
 
 /** @param {HTMLElement | undefined} button */
 const isOn = button => button?.getAttribute('aria-pressed') === 'true'
@@ -77,7 +77,7 @@ export function showReactions() {
 
 /** @param {HTMLElement} button */
 function toggle(button) {
-	const counter = button.querySelector('b') ?? button // A poll's answer has more than a count, and stays at 0.
+	const counter = button.closest('.answer')?.querySelector('.votes') ?? button // A poll's answer stays at 0.
 	counter.textContent = counter.textContent.replace(/\d+$/, count => String(Number(count) + (isOn(button) ? -1 : 1)))
 	button.setAttribute('aria-pressed', String(!isOn(button)))
 	button.hidden = counter.textContent.endsWith(' 0')

@@ -2,6 +2,7 @@
 // key waits for it. Whatever the user types or clicks meanwhile queues behind that key, and is then replayed in order. If
 // that is impossible, the text goes to the input. Writing a message never waits here; see early_tabs.js and own_messages.js.
 import {placeIn} from './commands.js'
+import {confirmation} from './confirm.js'
 import {isAnswered} from './connection.js'
 import {$, closest, dialog, find} from './dom.js'
 import {edit, focused, isField, paste, press} from './key_replay.js'
@@ -145,7 +146,7 @@ export function resumeKeys() {
 	endWait()
 	while (steps.length > 0 && !isWaiting()) {
 		const step = steps.shift() ?? {}
-		if (replay(step)) continue
+		if (!confirmation.open && replay(step)) continue // A key from before the question must not answer it.
 		steps.unshift(step)
 		return stop()
 	}

@@ -91,7 +91,7 @@ func startChromium(t testing.TB, flags ...string) *chromium {
 	return c
 }
 
-// read dispatches responses and events until the browser exits. It accepts every confirmation dialog.
+// read dispatches responses and events until the browser exits. It closes the browser's own dialogs.
 func (c *chromium) read(r *bufio.Reader) {
 	for {
 		line, err := r.ReadBytes(0)
@@ -179,6 +179,15 @@ type tab struct {
 	target, session string
 }
 
+// acceptConfirmations is a script that agrees to px's confirmation dialog at once, unless a test sets answersItself.
+const acceptConfirmations = `{
+	const {showModal} = HTMLDialogElement.prototype
+	HTMLDialogElement.prototype.showModal = function() {
+		showModal.call(this)
+		if (this.id === 'confirm' && !window.answersItself) this.querySelector('.primary').click()
+	}
+}`
+
 func (b browser) open(url string) *tab {
 	b.t.Helper()
 	var created struct{ TargetID, SessionID string }
@@ -189,6 +198,7 @@ func (b browser) open(url string) *tab {
 		p.do(domain+".enable", nil)
 	}
 	p.do("Emulation.setFocusEmulationEnabled", params{"enabled": true})
+	p.do("Page.addScriptToEvaluateOnNewDocument", params{"source": acceptConfirmations})
 	p.resize(1280, 800)
 	p.do("Page.navigate", params{"url": url})
 	return p

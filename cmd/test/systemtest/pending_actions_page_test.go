@@ -137,7 +137,6 @@ func TestLongWebWaitingMessagesCanBeChanged(t *testing.T) {
 	p := d.tabs[0]
 	d.openNew(inHall, true)
 	p.do("Page.bringToFront", nil)
-	p.eval("window.confirm = () => true")
 	d.enter(0, "secret")
 	p.see("#status", "slow mode")
 	p.click("#outbox [data-do=edit]", "")

@@ -24,7 +24,7 @@ func TestLongWebFormsPollsAndCalls(t *testing.T) {
 	t.Cleanup(c.kill)
 	ada := startChromium(t).signUp(startWeb(t, c.dir, c.router).addr("url"), "ada")
 	c.withSecret(t, "operator add", "ada")
-	ada.eval(axe + ";0; window.confirm = () => true; ''")
+	ada.eval(axe + ";0")
 	bob := registerUsers(t, c.router, "bob")["bob"]
 	drainEvents(bob)
 	submit := func() {
@@ -98,13 +98,15 @@ func TestLongWebFormsPollsAndCalls(t *testing.T) {
 	ada.see(".confirmation", "Calls use")
 	ada.see("#team", "Acme")
 	ada.click("[data-do=close]", "")
+	ada.eval("void (window.open = url => window.opened = url)")
 	ada.click("[data-run='/call']", "")
-	ada.see("#rows a", "https://meet.example.org/")
+	ada.see("#rows .call", "meet.example.org")
+	ada.await("window.opened === $('.call a').href && opened.startsWith('https://meet.example.org/')")
 
 	t.Log("a poll in a thread keeps the focus and its votes")
 	ada.click("#rows .avatar", "")
 	ada.click(".toolbar [data-do=thread]", "")
-	ada.see("#thread-rows", "Join the call")
+	ada.see("#thread-rows .call", "Join")
 	ada.click("#add-poll", "")
 	ada.await("$('.fields input:focus')")
 	ada.typeText("Lunch?")
@@ -144,7 +146,7 @@ func TestLongWebFormsPollsAndCalls(t *testing.T) {
 	cy.seeText("[ ] 1. Pizza  1 vote")
 	cy.line("/vote 1")
 	cy.seeText("[x] 1. Pizza  2 votes")
-	ada.see(".poll [aria-pressed=true]:focus", "Pizza, votes: 2")
+	ada.see(".answer:has([aria-pressed=true]:focus)", "Pizza, votes: 2")
 	ada.seeNone(".reactions, #rows .poll")
 	checkView(t, ada, "poll")
 	edit := func(change string) {

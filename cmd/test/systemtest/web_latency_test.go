@@ -150,7 +150,6 @@ func TestLongWebEditsWaitForEarlierChangesOffline(t *testing.T) {
 	d := newPlaceDesk(t)
 	p := d.p
 	d.startIn(0)
-	p.eval("window.confirm = () => true")
 	for _, c := range []struct{ steps, want string }{
 		{"at 5|<Enter>|<ArrowUp>| pm|<Enter>", "at 5 pm"},
 		{"at 6|<Enter>|<Shift-ArrowUp>|e| pm|<Enter>", "at 6 pm"},

@@ -16,7 +16,7 @@ func TestLongWebRoomLifecycle(t *testing.T) {
 	url, chromium := startWeb(t, c.dir, c.router).addr("url"), startChromium(t)
 	ada := chromium.signUp(url, "ada")
 	c.withSecret(t, "operator add", "ada")
-	ada.eval(axe + ";0; window.confirm = () => true; ''")
+	ada.eval(axe + ";0")
 	submit := func(field, text string) {
 		ada.click("dialog "+field+" input", "")
 		ada.eval("document.activeElement.select()")
