@@ -13,16 +13,16 @@ import (
 
 // Users know what they want to express, but rarely the :name: of its emoji. This file finds emoji by English keywords.
 
-// emojiKeywords has a line for each emoji, the most used first. Its three columns are the emoji without variation
-// selectors, the keywords on which two independent lists agree, and the other words of those lists.
+// emojiKeywords has a line for each emoji, the most used first. Its columns are the emoji without variation selectors,
+// the keywords on which three independent lists agree, those on which two agree, and the other words of those lists.
 //
 //go:embed emoji_keywords.txt
 var emojiKeywords string
 
 // emojiEntry is an emoji with the words that find it. Each list of words has a space before and after every word.
 type emojiEntry struct {
-	symbol                    string
-	names, mainWords, anyWord string
+	symbol                                 string
+	names, agreedWords, mainWords, anyWord string
 }
 
 // emojiMatch is how well a word fits an emoji. Lower is better.
@@ -30,6 +30,7 @@ type emojiMatch int
 
 const (
 	matchesName emojiMatch = iota
+	matchesAgreedWord
 	matchesMainWord
 	matchesWord
 	startsName
@@ -52,8 +53,9 @@ var emojiIndex = sync.OnceValue(func() (index []emojiEntry) {
 	for line := range strings.SplitSeq(emojiKeywords, "\n") {
 		columns := strings.Split(line, "\t")
 		if entry, isKnown := named[columns[0]]; isKnown {
-			entry.mainWords = " " + columns[1] + " "
-			entry.anyWord = entry.mainWords + columns[2] + strings.ReplaceAll(entry.names, "_", " ")
+			entry.agreedWords = " " + columns[1] + " "
+			entry.mainWords = entry.agreedWords + columns[2] + " "
+			entry.anyWord = entry.mainWords + columns[3] + strings.ReplaceAll(entry.names, "_", " ")
 			index = append(index, entry)
 			delete(named, columns[0])
 		}
@@ -67,11 +69,16 @@ var emojiIndex = sync.OnceValue(func() (index []emojiEntry) {
 func (e emojiEntry) match(word string) emojiMatch {
 	isStem := func(suffix string) bool {
 		stem, hasSuffix := strings.CutSuffix(word, suffix)
-		return hasSuffix && len(stem) > 2 && strings.Contains(e.anyWord, " "+stem+" ")
+		if len(stem) < 6 { // Only a long stem may start a word, as in "congrats".
+			stem += " "
+		}
+		return hasSuffix && len(stem) > 3 && strings.Contains(e.anyWord, " "+stem)
 	}
 	switch {
 	case strings.Contains(e.names, " "+word+" "):
 		return matchesName
+	case strings.Contains(e.agreedWords, " "+word+" "):
+		return matchesAgreedWord
 	case strings.Contains(e.mainWords, " "+word+" "):
 		return matchesMainWord
 	case strings.Contains(e.anyWord, " "+word+" "):

@@ -18,7 +18,7 @@ func TestEmojiNamesBecomeSymbols(t *testing.T) {
 
 func TestSearchEmojiRanksWholeWordsFirst(t *testing.T) {
 	for query, want := range map[string]string{
-		"thanks": "🙏", "lol": "😂", "yes": "👍", "Thank you": "🙏", // by meaning
+		"thanks": "🙏", "lol": "🤣", "congrats": "🎉", "yes": "👍", "Thank you": "🙏", // by meaning
 		"lollipop": "🍭", ":eyes:": "👀", "+1": "👍", "thumbs_down": "👎", "heart eyes": "😍", // by name
 		"lolli": "🍭", "thumbsu": "👍", "tacos": "🌮",
 	} {
