@@ -139,12 +139,7 @@ func (c Config) withChangedSetting(path, text, name, typed string) (next Config,
 	var value any = typed
 	switch old := settings[i].Value; {
 	case strings.HasPrefix(old, "["):
-		words := []any{}
-		isSeparator := func(r rune) bool { return unicode.IsSpace(r) || strings.ContainsRune(",，、", r) }
-		for word := range strings.FieldsFuncSeq(typed, isSeparator) {
-			words = append(words, word)
-		}
-		value = words
+		value = splitList(typed)
 		var list struct{ Words []any }
 		if _, err := toml.Decode("words = "+typed, &list); err == nil { // The user has copied the syntax that /set prints.
 			value = list.Words
@@ -163,6 +158,25 @@ func (c Config) withChangedSetting(path, text, name, typed string) (next Config,
 	}
 	next.Profiled = c.Profiled // Keep the user, router and room, which flags may have overridden.
 	return next, changed, nil
+}
+
+// splitList returns the items of a typed list. If it has commas, only they separate, so that an item can be a phrase.
+func splitList(typed string) []any {
+	items := []any{}
+	if typed == "off" {
+		return items
+	}
+	const commas = ",，、"
+	isSeparator := unicode.IsSpace
+	if strings.ContainsAny(typed, commas) {
+		isSeparator = func(r rune) bool { return strings.ContainsRune(commas, r) }
+	}
+	for item := range strings.FieldsFuncSeq(typed, isSeparator) {
+		if item = strings.TrimSpace(item); item != "" {
+			items = append(items, item)
+		}
+	}
+	return items
 }
 
 // withSetting returns the configuration text with a top-level setting replaced or added.

@@ -110,6 +110,8 @@ func TestListSettingAcceptsItsOwnSyntaxAndBrackets(t *testing.T) {
 		{`[urgent] a"]b`, []string{"[urgent]", `a"]b`}},
 		{"kiwi", []string{"kiwi"}},
 		{"release, outage,s4", []string{"release", "outage", "s4"}},
+		{"on call, x, ", []string{"on call", "x"}},
+		{"off", nil},
 		{"[]", nil},
 	} {
 		var err error
