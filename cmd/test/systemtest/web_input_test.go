@@ -96,6 +96,7 @@ func TestLongWebInputAndDialogs(t *testing.T) {
 	for _, line := range []string{"/dm #plans direct", fmt.Sprintf("/share #%d #plans look", first), "/poll Which?|*Tea*|> 5"} {
 		p.eval("$('#conversation').scrollTop = 0")
 		p.see("#newest", "")
+		p.eval("new Promise(done => requestAnimationFrame(() => setTimeout(done)))") // The page then reports its position.
 		p.say(line)
 		p.await("$('#newest').hidden && " + pageOutboxIsEmpty)
 	}
