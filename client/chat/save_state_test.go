@@ -1,7 +1,9 @@
 package chat
 
 import (
+	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -77,6 +79,14 @@ func TestEditedRoomIsCachedFirst(t *testing.T) {
 		}
 		if records, _, err := a.persist.profile.LoadRoom("go"); err != nil || len(records) == 0 || records[0].Content != step.want {
 			t.Errorf("the disk has %+v, %v; want %q", records, err, step.want)
+		}
+		records, head, _ := a.persist.profile.LoadRoom("go")
+		if step.want == comms.DeletedWords && strings.Contains(fmt.Sprintf("%+v", records), "secret") {
+			t.Errorf("the disk has the edited text of a deleted message: %+v", records)
+		}
+		restored := state.State{}.Open("go").WithHistory("go", comms.HistoryPage{Room: "go", Records: records, Head: head})
+		if got := restored.Room("go").Lines[0].Content; got != step.want {
+			t.Errorf("the next start shows %q, want %q", got, step.want)
 		}
 	}
 }

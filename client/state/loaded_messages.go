@@ -163,10 +163,11 @@ func (c *Conversation) Stretch(i int) (first, last int) {
 // Records returns up to n of the newest loaded records, back to the newest gap, for the cache.
 func (c *Conversation) Records(n int) []comms.Record {
 	var records []comms.Record
+	texts := newestTexts{}
 	_, hole, _ := c.Hole()
 	for i := len(c.Lines) - 1; i >= 0 && c.Lines[i].Position() > hole && len(records) < n; i-- {
 		if l := c.Lines[i]; l.Seq != 0 {
-			records = append(records, l.Record)
+			records = append(records, texts.update(l.Record))
 		}
 	}
 	slices.Reverse(records)

@@ -44,6 +44,25 @@ func (r *Room) applyEdit(rec comms.Record, s State) {
 	}
 }
 
+// newestTexts has the current text of the messages that were edited or deleted, by sequence.
+type newestTexts map[uint64]string
+
+// update is called for records from the newest to the oldest. The record of an edit gets its message's current text, as in
+// history, so that no replaced or deleted text is saved with it.
+func (texts newestTexts) update(rec comms.Record) comms.Record {
+	fact, _ := rec.Fields.Fact()
+	seqs, _ := fact.Messages()
+	for _, seq := range seqs {
+		text, isReplaced := texts[seq]
+		if !isReplaced {
+			texts[seq] = fact.Value
+		} else if fact.Value != "" {
+			rec.Fields = comms.Fact{Key: fact.Key, Value: text}.Fields().WithAddedMentions(rec.Fields.AddedMentions())
+		}
+	}
+	return rec
+}
+
 // withText returns the message with new text. A deleted message stays deleted, because a history page can report a
 // deletion before an earlier edit arrives.
 func withText(message comms.Record, text string) comms.Record {
