@@ -99,6 +99,8 @@ type partitionState struct {
 	sawErasureList bool // the partition has an erasure list; valid like heads
 	// unsaved has the settings of the rooms whose snapshot lacks their newest read positions; valid like heads.
 	unsaved map[string]map[string]string
+	// hasLostUnsaved is set if unsaved may lack rooms, because the former owner has crashed or a write has failed.
+	hasLostUnsaved bool
 
 	narrow        bool // the owner record of epoch has the narrow fence; see fence.go
 	aged          bool // the partition has at least agedPartitionSingles individually stored records
@@ -198,6 +200,7 @@ func (l *Log) CloseIdle(partition int) {
 // startWriteCache begins to cache the write state of an epoch. The caller holds p.mu.
 func (p *partitionState) startWriteCache(epoch, newestSeq uint64) {
 	p.epoch, p.newestSeq, p.heads, p.sawErasureList = epoch, newestSeq, map[string]uint64{}, false
+	p.hasLostUnsaved = p.hasLostUnsaved || len(p.unsaved) > 0
 	p.unsaved = map[string]map[string]string{}
 	p.minReadSeq.Store(newestSeq)
 }

@@ -159,6 +159,7 @@ func (l *Log) Acquire(ctx context.Context, partition int, from, to roomlog.Owner
 		failpoint.Hit("roomlog.acquire.afterCommit")
 		p.narrow = narrow
 		p.startWriteCache(to.Epoch, at)
+		p.hasLostUnsaved = p.hasLostUnsaved || (from.Epoch > 0 && !from.Released)
 		p.knownOwner.Store(&ownerAt{to, at, narrow})
 		return to, nil
 	}

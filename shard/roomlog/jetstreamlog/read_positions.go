@@ -65,8 +65,13 @@ func (l *Log) positionsMessage(p *partitionState, room string, facts map[string]
 
 // savePositions stores the snapshots of partitionState.unsaved. The caller holds p.mu.
 func (l *Log) savePositions(ctx context.Context, p *partitionState, epoch uint64) error {
-	if p.epoch != epoch {
-		return nil
+	if err := l.prepareWrite(ctx, p, epoch); err != nil {
+		return err
+	}
+	if p.hasLostUnsaved {
+		if err := l.findUnsaved(ctx, p); err != nil {
+			return err
+		}
 	}
 	var msgs []*nats.Msg
 	for room, facts := range p.unsaved {
@@ -82,5 +87,22 @@ func (l *Log) savePositions(ctx context.Context, p *partitionState, epoch uint64
 			return err
 		}
 	}
+	return nil
+}
+
+// findUnsaved adds every room that may have newer read positions than its snapshot to partitionState.unsaved. The caller
+// holds p.mu.
+func (l *Log) findUnsaved(ctx context.Context, p *partitionState) error {
+	ctx, cancel := context.WithTimeout(ctx, l.calls.scale(ownerTimeout/3)) // The release needs the rest.
+	defer cancel()
+	for info, err := range roomlog.EachRoom(ctx, l, p.number, "") {
+		if err != nil {
+			return err
+		}
+		if !info.IsClosed() && hasPrivateText(p, info.Name, info.Facts) {
+			p.unsaved[info.Name] = info.Facts
+		}
+	}
+	p.hasLostUnsaved = false
 	return nil
 }
