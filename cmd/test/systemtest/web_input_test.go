@@ -60,7 +60,7 @@ func TestLongWebInputAndDialogs(t *testing.T) {
 	p.typeText("so ")
 	p.click("#add-emoji", "")
 	p.say("lol")
-	p.seeInput("so 😂")
+	p.seeInput("so 🤣")
 	p.shortcut("z", 0)
 	p.seeInput("so ")
 	clear()
