@@ -17,7 +17,7 @@ import (
 // therefore gives one turn at a time to its partitions and deleted files, and pauses after each block.
 const (
 	// eraseBlockInterval is the time between blocks in the whole cluster. Each shard takes an equal share.
-	eraseBlockInterval = time.Second
+	eraseBlockInterval = 4 * time.Second / 3
 	// erasePromise is how soon deleted text must be gone. The pauses shrink as needed to finish by eraseTarget.
 	erasePromise, eraseTarget = 24 * time.Hour, 20 * time.Hour
 )

@@ -50,10 +50,10 @@ func TestEraseBudgetSetsThePace(t *testing.T) {
 		lacksSpace bool
 		want       time.Duration
 	}{
-		"a third of a block a second": {0, false, 300 * time.Second},
-		"little time left":            {eraseTarget - 100*time.Second, false, 100 * time.Second},
-		"no time left":                {eraseTarget, false, 5 * time.Second},
-		"little space left":           {0, true, 5 * time.Second},
+		"a third of the budget": {0, false, 100 * 3 * eraseBlockInterval},
+		"little time left":      {eraseTarget - 100*time.Second, false, 100 * time.Second},
+		"no time left":          {eraseTarget, false, 5 * time.Second},
+		"little space left":     {0, true, 5 * time.Second},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			began := time.Now()
