@@ -1,11 +1,13 @@
 package sqlitelog
 
 import (
+	"database/sql"
 	"errors"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"positivity-exchange/resources/testkit/testlevel"
 	"positivity-exchange/shard/roomlog"
@@ -46,6 +48,28 @@ func open(t *testing.T, dir string) *Log {
 		}
 	})
 	return l
+}
+
+func TestReadWaitsForAFileThatIsBeingCreated(t *testing.T) {
+	t.Parallel()
+	l := open(t, t.TempDir())
+	creator, err := sql.Open("sqlite", dataSourceName(l.fileOf(3).path, l.sync))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer creator.Close()
+	conn, err := creator.Conn(t.Context())
+	if err == nil {
+		err = pooledTx{conn}.begin()
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close()
+	time.AfterFunc(2*lockWait, func() { pooledTx{conn}.rollback() })
+	if rooms, err := l.Rooms(t.Context(), 3, "", 1); err != nil || len(rooms) > 0 {
+		t.Errorf("got %v and %v, want no rooms and no error", rooms, err)
+	}
 }
 
 func TestReadingCreatesNoFile(t *testing.T) {

@@ -22,10 +22,20 @@ func findRoom(ctx context.Context, q rowQuerier, name string) (id int64, descrip
 	return id, description, err
 }
 
+// maxOpenAttempts times lockWait is how long a read waits for a process that is creating or recovering the file. On a busy
+// host, that takes longer than a transaction may.
+const maxOpenAttempts = 20
+
 // withDB opens the partition's file for reading and calls f, retrying while the file is locked. It returns ErrNoRoom
 // if the partition was never used.
 func (l *Log) withDB(partition int, f func(db *sql.DB) error) error {
 	p, err := l.openFile(partition, false)
+	for range maxOpenAttempts - 1 {
+		if _, isBlocked := errors.AsType[*roomlog.BlockedError](err); !isBlocked {
+			break
+		}
+		p, err = l.openFile(partition, false)
+	}
 	if err != nil {
 		return markDamaged(err)
 	}
