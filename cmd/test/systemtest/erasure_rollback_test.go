@@ -1,9 +1,12 @@
 package systemtest
 
 import (
+	"crypto/ed25519"
+	"fmt"
 	"os/exec"
 	"slices"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 
@@ -83,4 +86,46 @@ func TestSoakOlderShardErasesWhatANewerOneHasKept(t *testing.T) {
 		t.Errorf("after the rollback, the settings are %v, %v; want %v among them", facts, err, position)
 	}
 	checkErased(t, adaPrefix, true, server.Config.Dir)
+}
+
+// TestLongReadPositionsSurviveARollbackOfStoppedMachines covers the last machine to stop, which has no majority and
+// therefore cannot release its partitions.
+func TestLongReadPositionsSurviveARollbackOfStoppedMachines(t *testing.T) {
+	testlevel.Long(t)
+	t.Parallel()
+	old, ctx := released.Px(t, "b0c49a9d"), t.Context()
+	hosts, nodes := startThreeMachines(t)
+	position := comms.Fact{Key: comms.FactInbox + "general", Value: "7"}
+	keys := map[string]ed25519.PrivateKey{}
+	for n := range 12 { // enough users for each shard to have some
+		user := fmt.Sprint("user", n)
+		keys[user] = newKey(t)
+		session := connectWithKey(t, user, keys[user], hosts[0].addr)
+		drainEvents(session)
+		for _, fact := range []comms.Fact{{Key: profiletext.JobKey, Value: "cook"}, position} {
+			if err := session.SetFact(ctx, comms.PersonalRoom(user), fact); err != nil {
+				t.Fatal(err)
+			}
+		}
+		session.Close()
+	}
+	for _, node := range nodes[:2] {
+		node.signal(syscall.SIGTERM)
+		<-node.exited
+	}
+	nodes[2].kill() // Without a majority, an orderly stop only waits for timeouts.
+
+	var starting sync.WaitGroup
+	for _, h := range hosts {
+		h.binary = old
+		starting.Go(func() { h.up() })
+	}
+	starting.Wait()
+	for user, key := range keys {
+		session := connectWithKey(t, user, key, hosts[0].addr)
+		drainEvents(session)
+		if facts, err := session.Facts(ctx, comms.PersonalRoom(user)); err != nil || !slices.Contains(facts, position) {
+			t.Errorf("after the rollback, %s has the settings %v, %v; want %v among them", user, facts, err, position)
+		}
+	}
 }

@@ -16,7 +16,8 @@ import (
 // positions change far too often for that. While a room has such text, they go to a subject of their own, whose message
 // has all of them and applies while it is newer than the snapshot.
 //
-// Releases up to 0.10.0 read only the snapshot, so an owner stores a complete one when it releases the partition.
+// Releases up to 0.10.0 read only the snapshot, so an owner stores a complete one when it releases the partition, and in
+// SaveForRollback.
 
 // savePositionsBatch is the number of snapshots in one write.
 const savePositionsBatch = 200
@@ -63,8 +64,27 @@ func (l *Log) positionsMessage(p *partitionState, room string, facts map[string]
 	return m, err
 }
 
+// SaveForRollback implements roomlog.RollbackSaver.
+func (l *Log) SaveForRollback(ctx context.Context, partition int, epoch uint64) error {
+	p, err := l.stateOf(partition)
+	if err != nil {
+		return err
+	}
+	ctx, done, err := l.calls.begin(ctx, ownerTimeout)
+	if err != nil {
+		return err
+	}
+	defer done()
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return l.savePositions(ctx, p, epoch)
+}
+
 // savePositions stores the snapshots of partitionState.unsaved. The caller holds p.mu.
 func (l *Log) savePositions(ctx context.Context, p *partitionState, epoch uint64) error {
+	if len(p.unsaved) == 0 && !p.hasLostUnsaved {
+		return nil
+	}
 	if err := l.prepareWrite(ctx, p, epoch); err != nil {
 		return err
 	}
@@ -84,6 +104,7 @@ func (l *Log) savePositions(ctx context.Context, p *partitionState, epoch uint64
 	clear(p.unsaved)
 	for batch := range slices.Chunk(msgs, savePositionsBatch) {
 		if err := l.publishAuxiliary(ctx, p, batch...); err != nil {
+			p.hasLostUnsaved = true
 			return err
 		}
 	}
