@@ -7,7 +7,8 @@ const (
 	// FactQuiet is the daily period in which the user's notifications are silenced, and its time zone, as in
 	// "22:00-07:00 Europe/Berlin". FactTimeZone overrides that zone.
 	FactQuiet = "quiet"
-	// FactStar is a key prefix, followed by a room name. The value is "yes" if the room is listed first.
+	// FactStar is a key prefix, followed by a room name. The value is "yes" if the room is listed first. Any other
+	// value names the room's section of the list. Older servers reject such a name, and older clients show a star for it.
 	FactStar = "star."
 	// FactOrder is "name" if the room list is alphabetical.
 	FactOrder = "order"

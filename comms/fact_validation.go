@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 	"unicode"
+	"unicode/utf8"
 
 	"positivity-exchange/comms/dnd"
 	"positivity-exchange/comms/later"
@@ -43,7 +44,7 @@ var factRules = map[string]factRule{
 	FactRead:         {isPersonal: true, value: checkMarks},
 	FactRoom:         {isPersonal: true, value: oneOf("", "yes"), ending: checkPrivateRoom},
 	FactSeen:         {isPersonal: true, value: checkMarks},
-	FactStar:         {isPersonal: true, value: oneOf("", "yes"), ending: CheckRoomName},
+	FactStar:         {isPersonal: true, value: checkSectionName, ending: CheckRoomName},
 	FactThreadsSince: {isPersonal: true, value: checkTime},
 	FactTimeZone:     {isPersonal: true, value: func(f Fact) error { return checkTimeZone(f.Value) }},
 	FactUnread:       {isPersonal: true, value: checkUnreadMark, ending: CheckRoomName},
@@ -114,7 +115,6 @@ func checkSetting(s setting.Setting, f Fact) error {
 // checkTitle validates a value of FactTitle. A title cannot imitate the marks with which clients show private rooms
 // and users, or change the direction of the text around it.
 func checkTitle(title string) error {
-	isDirection := func(r rune) bool { return unicode.Is(unicode.Bidi_Control, r) }
 	visible := strings.TrimLeftFunc(title, func(r rune) bool { return IsBlank(string(r)) })
 	switch {
 	case len(title) > MaxTitle:
@@ -125,6 +125,22 @@ func checkTitle(title string) error {
 		return errorf(CodeBadContent, "a title cannot begin with #, @ or [")
 	}
 	return checkText(title, "")
+}
+
+func isDirection(r rune) bool { return unicode.Is(unicode.Bidi_Control, r) }
+
+// checkSectionName validates a value of FactStar.
+func checkSectionName(f Fact) error {
+	const maxCharacters = 40
+	switch n := utf8.RuneCountInString(f.Value); {
+	case n == 0:
+		return nil
+	case n > maxCharacters:
+		return errorf(CodeTooLong, "the section's name has %d characters; %d are allowed", n, maxCharacters)
+	case IsBlank(f.Value) || strings.ContainsFunc(f.Value, isDirection):
+		return errorf(CodeBadContent, "a section's name must be visible text, without direction marks")
+	}
+	return checkText(f.Value, "")
 }
 
 // checkNumericValue returns nil if the value is empty or a number from 1 to limit.

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"positivity-exchange/client/refusal"
+	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
 
@@ -58,14 +59,19 @@ const endsWithSession = "lasts only for this session"
 // Star runs /star, which lists the active room first. "off" undoes that.
 func (c *commands) Star(args string) bool {
 	r := c.st.Current()
-	fact, notice := comms.Fact{Key: comms.FactStar + r.Name, Value: "yes"}, "starred "
+	fact, notice := comms.Fact{Key: comms.FactStar + r.Name, Value: state.Starred}, "starred "
+	section := c.st.Personal.SectionName(r.Name)
 	switch {
+	case args == "off" && section != "":
+		return c.refuse("%s has no star; /section off removes it from its section", c.st.Label(r.Name))
 	case args == "off":
 		fact.Value, notice = "", "removed the star from "
 	case args != "":
 		return c.refuse("usage: /star or /star off")
 	case r.Place == 0 && !r.Joining:
 		return c.refuse("%s", c.st.NotIn(r.Name))
+	case section != "":
+		notice = "moved from “" + section + "” to Starred: "
 	}
 	return c.storePreference(fact, func(where storedIn) {
 		c.Say("%s%s%s", notice, c.st.Label(r.Name), where.caveat(endsWithSession))

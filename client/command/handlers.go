@@ -63,6 +63,7 @@ func handlers() map[string]handler {
 		"users":          {complete: completeJoinedRoom, run: runNames},
 		"notify":         {complete: completeNotifyLevel, run: fullScreenOnly(runNotify)},
 		"star":           {run: fullScreenOnly(Screen.Star)},
+		"section":        {complete: completeSection, run: runSection},
 		"dnd":            {run: fullScreenOnly(Screen.Pause)},
 		"move":           {run: fullScreenOnly(runMove)},
 		"ban":            {run: rejectInDirectMessages(runModeration("ban", ""))},

@@ -32,7 +32,7 @@ func (p Personal) Has(fact comms.Fact) bool { return p.facts[fact.Key] == fact }
 func (p Personal) Value(key string) string { return p.facts[key].Value }
 
 // Stars reports whether the user has starred a room.
-func (p Personal) Stars(room string) bool { return p.facts[comms.FactStar+room].Value != "" }
+func (p Personal) Stars(room string) bool { return p.Value(comms.FactStar+room) == Starred }
 
 // SortsByName reports whether the user's room list is alphabetical.
 func (p Personal) SortsByName() bool { return p.Value(comms.FactOrder) != "" }

@@ -157,7 +157,8 @@ func (s State) NextUnread() (room string, seq uint64) {
 	if back := s.Reminders(); back != nil {
 		return back[0].Room, back[0].Seq
 	}
-	for _, r := range slices.Concat([]*Room{s.Current()}, s.Rooms) {
+	rooms := s.InListOrder()
+	for _, r := range slices.Concat([]*Room{s.Current()}, rooms) {
 		for item := range r.Activity {
 			if item.Reason == comms.ReasonDirect && item.Seq > r.Read() && r.Name != s.Active {
 				return r.Name, 0
@@ -165,7 +166,7 @@ func (s State) NextUnread() (room string, seq uint64) {
 			return r.Name, item.Message
 		}
 	}
-	for _, r := range s.Rooms {
+	for _, r := range rooms {
 		if r.Unread() > 0 && r.Level != NotifyNone {
 			return r.Name, 0
 		}

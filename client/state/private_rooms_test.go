@@ -53,7 +53,7 @@ func TestDirectConversationsAreListedAfterRooms(t *testing.T) {
 		for _, r := range s.Mine() {
 			labels = append(labels, s.Label(r.Name))
 		}
-		if got := strings.Join(labels, " "); got != want || s.Section(s.Mine()[people]) != SectionDirect {
+		if got := strings.Join(labels, " "); got != want || s.Section(s.Mine()[people]).Kind != SectionDirect {
 			t.Errorf("got %s, want %s with a conversation at %d", got, want, people)
 		}
 	}

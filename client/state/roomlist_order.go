@@ -5,19 +5,11 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/displayname"
-)
-
-// Sections of the displayed room list, from the top.
-const (
-	SectionStarred = iota
-	SectionRooms
-	SectionDirect
 )
 
 const (
@@ -32,25 +24,16 @@ const (
 // Empty returns an empty list with the same sort order.
 func (l RoomList) Empty() RoomList { return RoomList{NewFirst: l.NewFirst} }
 
-// Section returns the section of the displayed list to which a room belongs.
-func (s State) Section(r *Room) int {
-	switch {
-	case s.Personal.Stars(r.Name):
-		return SectionStarred
-	case r.IsDirect():
-		return SectionDirect
-	}
-	return SectionRooms
-}
-
 // Mine returns the rooms to display in the list, in order: the user's rooms except idle conversations, and the active
 // room.
 func (s State) Mine() []*Room {
-	rooms := s.listed(s.ByName || s.Personal.SortsByName())
+	sections := s.bySection(s.ByName || s.Personal.SortsByName())
 	if s.NewFirst && !s.Personal.SortsByName() {
-		sortBy(rooms, func(r *Room) string { return strconv.Itoa(s.Section(r)) + s.unreadRank(r) })
+		for _, rooms := range sections {
+			sortBy(rooms, s.unreadRank)
+		}
 	}
-	return rooms
+	return slices.Concat(sections...)
 }
 
 // InListOrder returns all known rooms, starting with the user's rooms as the list has them while none is unread.
@@ -64,37 +47,47 @@ func (s State) isListed(r *Room) bool { return r.Name == s.Active || (r.Place > 
 
 // listed returns the displayed rooms by section, and then by name or in the order in which the user has arranged them.
 // An active room that is not joined yet appears where it will be after joining.
-func (s State) listed(byName bool) []*Room {
-	var sections [SectionDirect + 1][]*Room
+func (s State) listed(byName bool) []*Room { return slices.Concat(s.bySection(byName)...) }
+
+// bySection is like listed, but returns a slice for each section that has rooms.
+func (s State) bySection(byName bool) (sections [][]*Room) {
+	indexes := map[Section]int{}
 	for _, r := range s.Rooms {
-		if s.isListed(r) {
-			section := s.Section(r)
-			sections[section] = append(sections[section], r)
+		if !s.isListed(r) {
+			continue
 		}
+		section := s.Section(r)
+		i, exists := indexes[section]
+		if !exists {
+			i = len(sections)
+			indexes[section], sections = i, append(sections, nil)
+		}
+		sections[i] = append(sections[i], r)
 	}
+	sortBy(sections, func(rooms []*Room) string { return s.Section(rooms[0]).sortKey() })
 	if byName {
 		for _, rooms := range sections {
 			sortBy(rooms, s.sortName)
 		}
 	}
-	return slices.Concat(sections[:]...)
+	return sections
 }
 
-// sortBy is a stable sort in natural order. It calls key only once for each room, because the list is sorted for every
+// sortBy is a stable sort in natural order. It calls key only once for each item, because the list is sorted for every
 // frame.
-func sortBy(rooms []*Room, key func(*Room) string) {
+func sortBy[T any](items []T, key func(T) string) {
 	type entry struct {
 		key   string
 		index int
-		room  *Room
+		item  T
 	}
-	entries := make([]entry, len(rooms))
-	for i, r := range rooms {
-		entries[i] = entry{key(r), i, r}
+	entries := make([]entry, len(items))
+	for i, item := range items {
+		entries[i] = entry{key(item), i, item}
 	}
 	slices.SortFunc(entries, func(a, b entry) int { return cmp.Or(compareNaturally(a.key, b.key), a.index-b.index) })
 	for i, e := range entries {
-		rooms[i] = e.room
+		items[i] = e.item
 	}
 }
 
@@ -166,7 +159,7 @@ func (s State) hides(r *Room) bool {
 	}
 	isUnread := r.Unread() > 0 || r.ForUser() > 0 || r.LeftUnread()
 	isUnsent := len(r.Waiting) > 0 || r.HasDraft()
-	return !isUnread && !isUnsent && !s.Personal.Stars(r.Name)
+	return !isUnread && !isUnsent && s.Personal.Value(comms.FactStar+r.Name) == ""
 }
 
 // IdleCandidates returns the conversations that may have become old. There are none in a short list, or soon after

@@ -15,7 +15,7 @@ import (
 // externalPanels are the dialogs that an external user can open.
 var externalPanels = []string{
 	"rooms", "search", "find", "mentions", "threads", "later", "room", "people", "user", "message", "share", "remind", "date",
-	"pins", "picture", "account", "edit-profile", "link", "install", "settings", "dnd", "help", "emoji", "poll",
+	"pins", "picture", "account", "edit-profile", "link", "install", "settings", "section", "dnd", "help", "emoji", "poll",
 }
 
 // offersPanel reports whether the user can open a dialog. Full members can open all. The name "" closes the dialog.

@@ -196,6 +196,8 @@ func (s *session) renderPanel() (html string) {
 		html = s.html("panel-settings", s.settingsPanel())
 	case "advanced":
 		html = s.html("panel-advanced", s.advancedPanel())
+	case "section":
+		html = s.html("panel-section", s.sectionPanel())
 	case "bots":
 		html = s.html("panel-bots", s.botsPanel())
 	case "help":

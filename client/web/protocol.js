@@ -37,7 +37,8 @@
  */
 
 /** @typedef {{room: string, label: string}} RoomLink */
-/** @typedef {{rows?: Record<string, string>, counts?: Record<string, string>, sections?: string[][], left?: string[]}} RoomListChange */
+/** @typedef {{key: string, name?: string, rooms?: string[]}} ListSection */
+/** @typedef {{rows?: Record<string, string>, counts?: Record<string, string>, sections?: ListSection[], left?: string[]}} RoomListChange */
 /** @typedef {RoomLink & {seq: number, title: string, text: string, sound: boolean, due: number}} Alert */
 /** @typedef {{number: number, to: 'end' | 'opened' | 'unread' | 'resume' | 'show', seq: number}} ScrollRequest */
 /** @typedef {{text: string, word: string, list: string[] | null, names: string[], isPartial?: boolean}} Completions */

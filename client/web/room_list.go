@@ -1,6 +1,7 @@
 package web
 
 import (
+	"net/url"
 	"slices"
 	"time"
 
@@ -11,21 +12,25 @@ import (
 // which rooms are archived, so an earlier list would be rearranged.
 const titleWait = time.Second
 
-// listSections holds the names of the listed rooms, by state.Section.
-type listSections [state.SectionDirect + 1][]string
+// listSection is a section of the page's room list.
+type listSection struct {
+	Key   string   `json:"key"`            // has no spaces, because the page stores the keys of collapsed sections as words
+	Name  string   `json:"name,omitempty"` // the user's name for the section; the page has the built-in headings
+	Rooms []string `json:"rooms,omitempty"`
+}
 
 // roomListChange updates the page's room list.
 type roomListChange struct {
 	Rows     map[string]string `json:"rows,omitempty"`     // HTML of the new and changed rows, by room
 	Counts   map[string]string `json:"counts,omitempty"`   // replaces Rows where only the text of a badge has changed
-	Sections *listSections     `json:"sections,omitempty"` // nil unless a room was added, removed or moved
+	Sections []listSection     `json:"sections,omitempty"` // nil unless a room was added, removed or moved
 	Left     []string          `json:"left,omitempty"`     // the removed rooms, except those that are only hidden, as when archived
 }
 
 // listedRoom is a row of the room list as the page has it.
 type listedRoom struct {
 	roomItem
-	section int
+	section state.Section
 }
 
 // renderRoomList adds the changes of the room list to the next frame. Usually that is at most one badge.
@@ -75,20 +80,47 @@ func withEntry(entries map[string]string, key, value string) map[string]string {
 	return entries
 }
 
-// rearrangeRoomList puts the sent rows into the order of rooms. The row of a new room is left empty.
-func (s *session) rearrangeRoomList(rooms []*state.Room) *listSections {
+// rearrangeRoomList puts the sent rows into the order of rooms. The row of a new room is left empty. The sections
+// Rooms and Direct messages are returned even if they are empty, because their headings have buttons.
+func (s *session) rearrangeRoomList(rooms []*state.Room) (sections []listSection) {
 	known := make(map[string]roomItem, len(s.sent.rooms))
 	for _, row := range s.sent.rooms {
 		known[row.Name] = row.roomItem
 	}
-	sections := listSections{{}, {}, {}} // JSON arrays, not null
+	var order []state.Section
+	members := map[state.Section][]string{}
 	s.sent.rooms = make([]listedRoom, len(rooms))
 	for i, r := range rooms {
 		section := s.st.Section(r)
 		s.sent.rooms[i] = listedRoom{known[r.Name], section}
-		sections[section] = append(sections[section], r.Name)
+		if members[section] == nil && section.Kind < state.SectionRooms {
+			order = append(order, section)
+		}
+		members[section] = append(members[section], r.Name)
 	}
-	return &sections
+	for _, section := range append(order, state.Section{Kind: state.SectionRooms}, state.Section{Kind: state.SectionDirect}) {
+		sections = append(sections, listSection{sectionKey(section), section.Name, members[section]})
+	}
+	return sections
+}
+
+// sectionKey returns a value for listSection.Key.
+func sectionKey(section state.Section) string {
+	return [...]string{
+		state.SectionStarred: "starred", state.SectionRooms: "rooms", state.SectionDirect: "direct",
+		state.SectionNamed: "named:" + url.PathEscape(section.Name),
+	}[section.Kind]
+}
+
+// sectionPanel offers the sections to which the active room can move.
+type sectionPanel struct {
+	Current string // empty for a built-in section
+	Others  []string
+}
+
+func (s *session) sectionPanel() sectionPanel {
+	current := s.st.Personal.SectionName(s.st.Active)
+	return sectionPanel{current, slices.DeleteFunc(s.st.Personal.SectionNames(), func(name string) bool { return name == current })}
 }
 
 // activityCount returns the number of unread messages that address the user, or "" if there are none.

@@ -54,8 +54,16 @@ func TestRoomListSendsOnlyChanges(t *testing.T) {
 	}
 	s.st = s.st.WithFact(comms.Fact{Key: comms.FactStar + "room-9", Value: "yes"}).Leave("room-3")
 	change, _ := next()
-	if got := fmt.Sprint(change.Rows, change.Sections[state.SectionStarred], len(change.Sections[state.SectionRooms])); got != "map[] [room-9] 248" {
+	if got := fmt.Sprint(change.Rows, change.Sections[0].Rooms, len(change.Sections[1].Rooms)); got != "map[] [room-9] 248" {
 		t.Errorf("after a star and a leave: %s", got)
+	}
+	for _, name := range []string{"R&D team", "direct"} {
+		s.st = s.st.WithFact(comms.Fact{Key: comms.FactStar + "room-9", Value: name})
+		change, _ = next()
+		got := change.Sections[0]
+		if len(change.Sections) != 3 || got.Name != name || strings.Contains(got.Key, " ") || got.Key == change.Sections[2].Key {
+			t.Errorf("after a move to %q, the first of %d sections is %+v", name, len(change.Sections), got)
+		}
 	}
 }
 

@@ -85,6 +85,8 @@ func dialogOf(command string) string {
 type roomPanel struct {
 	roomItem
 	OwnTitle            string // the title or name, even if roomItem cannot use the title
+	Section             string // empty for a built-in section
+	HasSections         bool   // false for a guest
 	Starred, Archived   bool
 	Notify, Speak, Slow string
 	AllReact            bool
@@ -102,6 +104,7 @@ func (s *session) roomPanel() roomPanel {
 		Notify: r.Level, Starred: s.st.Personal.Stars(r.Name), Speak: s.setting(comms.FactGuests), Slow: s.setting(comms.FactSlow),
 		AllReact: s.setting(comms.FactReactions) != "", Owner: s.isOwner(),
 		Direct: r.IsDirect(), CanAdd: s.canAdd(), HasGuests: !s.st.Server.Private,
+		Section: s.st.Personal.SectionName(r.Name), HasSections: s.st.Personal.Known,
 	}
 	mayChangeTopic := p.Owner || s.setting(comms.FactTopics) == ""
 	p.Topic, p.CanSetTopic = oneLine(r.Description), mayChangeTopic && r.Posting.Refusal == ""

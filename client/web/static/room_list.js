@@ -1,5 +1,5 @@
 // The room list, its sections, the pointers at its edges, and the indicators above it.
-/** @import {PageState, RoomListChange} from '../protocol.js' */
+/** @import {ListSection, PageState, RoomListChange} from '../protocol.js' */
 import {$, closest, find, findAll, instantiate, parse, update} from './dom.js'
 import {deleteDraft} from './drafts.js'
 import {state} from './state.js'
@@ -9,11 +9,9 @@ import {load, trySave} from './storage.js'
 const aimingTime = 700
 
 const list = $('rooms')
-const sections = findAll(instantiate('room-list'), '.section').map(heading => {
-	const toggle = find(heading, 'button', HTMLElement)
-	return {heading, toggle, name: toggle.dataset.text ?? '', rows: /** @type {HTMLElement[]} */ ([])}
-})
-const [starred, , direct] = sections
+const direct = sectionFor({key: 'direct'})
+/** The server's sections, from the top. They keep their headings, which may have the focus. */
+let sections = [direct]
 /** @type {Map<string, HTMLElement>} the server's rows by room, including those that are not placed yet */
 const rows = new Map()
 /** @type {{children: HTMLElement[], shown: HTMLElement[]} | undefined} the next layout, which must not displace a click */
@@ -21,6 +19,15 @@ let waiting
 /** @type {HTMLElement | null} the child of the list that the mouse is on */
 let hovered = null
 let aimingTimer = 0
+
+/** @param {ListSection} section gets a heading. That of a named section is a copy of the first, Starred. */
+function sectionFor({key, name}) {
+	const toggle = find(instantiate('room-list'), name ? 'button' : `[data-text=${key}]`, HTMLElement)
+	const heading = /** @type {HTMLElement} */ (toggle.closest('.section'))
+	toggle.dataset.text = key
+	if (name) find(toggle, 'bdi', HTMLElement).textContent = toggle.title = name
+	return {heading, toggle, key, rows: /** @type {HTMLElement[]} */ ([])}
+}
 
 /**
  * applyRoomList also deletes the drafts of private rooms that the user has left or was removed from.
@@ -37,19 +44,23 @@ export function applyRoomList(change) {
 		rows.get(room)?.querySelector('.badge')?.firstChild?.replaceWith(count)
 	}
 	if (change.sections) {
-		const listed = new Set(change.sections.flat())
+		const listed = new Set(change.sections.flatMap(section => section.rooms ?? []))
 		for (const [room, row] of rows) {
 			if (listed.has(room)) continue
 			rows.delete(room)
 			if (change.left?.includes(room) && room !== state.room && row.querySelector('[href="#i-lock"]')) deleteDraft(room)
 		}
-		for (const [i, names] of change.sections.entries()) sections[i].rows = names.flatMap(room => rows.get(room) ?? [])
+		sections = change.sections.map(wanted => {
+			const section = sections.find(({key}) => key === wanted.key) ?? sectionFor(wanted)
+			section.rows = wanted.rooms?.flatMap(room => rows.get(room) ?? []) ?? []
+			return section
+		})
 	}
 	if (change.sections || change.rows) layOut()
 	else arrange()
 }
 
-/** collapsed returns the names of the collapsed sections. */
+/** collapsed returns the keys of the collapsed sections. */
 const collapsed = () => load('collapsed.' + state.page.user).split(' ').filter(Boolean)
 
 /** @param {HTMLElement} child of the list. Its style hides it, because an update from the server keeps only that. */
@@ -57,11 +68,10 @@ export const isShown = child => !child.style.display
 
 /** layOut decides what the list shows. A collapsed section keeps its unread rooms and the chosen one. */
 function layOut() {
-	const names = collapsed()
+	const keys = collapsed()
 	waiting = {children: [], shown: []}
 	for (const section of sections) {
-		if (section === starred && section.rows.length === 0) continue
-		const isExpanded = !names.includes(section.name)
+		const isExpanded = !keys.includes(section.key)
 		const shown = section.rows.filter(row => isExpanded || row.matches('.unread') || row.dataset.room === state.room)
 		section.toggle.setAttribute('aria-expanded', String(isExpanded))
 		waiting.children.push(section.heading, ...section.rows)
@@ -75,13 +85,13 @@ export function showChosenRoom() {
 	if (rows.size > 0 && collapsed().length > 0) layOut()
 }
 
-/** @param {string} name of a section that collapses or expands. If its rows are out of sight, the list scrolls to them. */
-export function toggleSection(name) {
-	const isExpanded = sections.some(section => section.name === name && section.toggle.matches('[aria-expanded=true]'))
-	const isOutOfSight = name === direct.name && distanceToDirect() > list.clientHeight - direct.heading.offsetHeight
-	const others = collapsed().filter(other => other !== name)
+/** @param {string} key of a section that collapses or expands. If its rows are out of sight, the list scrolls to them. */
+export function toggleSection(key) {
+	const isExpanded = sections.some(section => section.key === key && section.toggle.matches('[aria-expanded=true]'))
+	const isOutOfSight = key === direct.key && distanceToDirect() > list.clientHeight - direct.heading.offsetHeight
+	const others = collapsed().filter(other => other !== key)
 	const collapses = isExpanded && !isOutOfSight
-	trySave('collapsed.' + state.page.user, (collapses ? [...others, name] : others).join(' '))
+	trySave('collapsed.' + state.page.user, (collapses ? [...others, key] : others).join(' '))
 	stopAiming()
 	layOut()
 	if (isOutOfSight) list.scrollTop += distanceToDirect() - 2 * direct.heading.offsetHeight // below a heading and a pointer
@@ -96,7 +106,8 @@ function distanceToDirect() {
 
 export function clearRoomList() {
 	rows.clear()
-	for (const section of sections) section.rows = []
+	direct.rows = []
+	sections = [direct]
 	waiting = undefined
 	hovered = null
 	list.replaceChildren()

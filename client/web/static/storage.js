@@ -13,7 +13,7 @@
 //	emoji.USER           the emoji that were picked last, separated by spaces
 //	tone.USER            the skin tone for emoji
 //	offered.USER         the offers that the user has answered
-//	collapsed.USER       the collapsed sections of the room list, separated by spaces
+//	collapsed.USER       the keys of the room list's collapsed sections, separated by spaces
 //	moved                "yes": do not look for a sign-in at the server's old URLs
 //	taken                set for a moment, to tell other tabs of a change; see take_back.js
 //	sounded              when a tab last played the sound for a mention

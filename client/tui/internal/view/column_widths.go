@@ -70,6 +70,7 @@ func (f *Frame) roomListWidthNeeded() (longest int) {
 	}
 	for _, r := range mine {
 		longest = max(longest, canvas.TextWidth(f.listTitle(r.Name)+f.roomKey(r.Name))+len(" @9"))
+		longest = max(longest, canvas.TextWidth(f.State.Personal.SectionName(r.Name)))
 	}
 	return longest + Margins
 }

@@ -28,17 +28,53 @@ func (f *Frame) moreRoomsFooter(n int) string {
 	return fmt.Sprintf("%d more", n) + f.Hint(" · ", "palette", "")
 }
 
+// listRow is a row of the room list: a room, a section's heading, or else a gap between sections.
+type listRow struct {
+	room    *state.Room
+	heading string
+}
+
+// roomListRows returns all rows of the room list. If the user has named a section, every section has a heading.
+// Otherwise gaps separate the sections, provided that the whole list then fits into height rows with its footer.
+func (f *Frame) roomListRows(rooms []*state.Room, height int) (rows []listRow) {
+	hasHeadings := slices.ContainsFunc(rooms, func(r *state.Room) bool { return f.State.Section(r).Kind == state.SectionNamed })
+	for i, r := range rooms {
+		section := f.State.Section(r)
+		startsSection := i == 0 || section != f.State.Section(rooms[i-1])
+		if startsSection && hasHeadings {
+			rows = append(rows, listRow{heading: textio.OneLine(section.Title())})
+		} else if startsSection && i > 0 {
+			rows = append(rows, listRow{})
+		}
+		rows = append(rows, listRow{room: r})
+	}
+	if !hasHeadings && len(rows) >= height {
+		return slices.DeleteFunc(rows, func(row listRow) bool { return row.room == nil })
+	}
+	return rows
+}
+
+func roomsIn(rows []listRow) (rooms []*state.Room) {
+	for _, row := range rows {
+		if row.room != nil {
+			rooms = append(rooms, row.room)
+		}
+	}
+	return rooms
+}
+
 // DrawRoomList draws the user's room list in the rows above bottom. The last row counts the other rooms. It returns
-// the name of the room in each screen row, or "" for a row without one. scroll is the index of the first visible room,
+// the name of the room in each screen row, or "" for a row without one. scroll is the index of the first visible row,
 // which changes only to keep the active room in view.
 func (f *Frame) DrawRoomList(width, bottom int, scroll *int) (roomRows []string) {
 	f.Canvas.Fill(width-1, 1, 1, bottom-1, f.Theme.Dim, "│")
-	rooms, height := f.State.Mine(), bottom-1
-	active := slices.IndexFunc(rooms, func(r *state.Room) bool { return r.Name == f.State.Active })
-	first, last := visibleRooms(len(rooms), height, active, *scroll)
-	more := last < len(f.State.Rooms) && height >= minHeightForRoomCount
+	height := bottom - 1
+	rows := f.roomListRows(f.State.Mine(), height)
+	active := slices.IndexFunc(rows, func(row listRow) bool { return row.room != nil && row.room.Name == f.State.Active })
+	first, last := visibleRooms(len(rows), height, active, *scroll)
+	more := len(roomsIn(rows[:last])) < len(f.State.Rooms) && height >= minHeightForRoomCount
 	if more {
-		first, last = visibleRooms(len(rooms), height-1, active, *scroll)
+		first, last = visibleRooms(len(rows), height-1, active, *scroll)
 	}
 	*scroll = first
 	roomRows = []string{""} // screen row 0 holds the header, not a room
@@ -46,34 +82,37 @@ func (f *Frame) DrawRoomList(width, bottom int, scroll *int) (roomRows []string)
 		f.Canvas.Put(1, len(roomRows), width-2, f.Theme.Dim, canvas.Shorten(text, width-2))
 		roomRows = append(roomRows, room)
 	}
-	if first > 0 && height >= minHeightForRoomCount {
-		if room := f.drawPointer("↑", rooms[:first], len(roomRows), width); room != "" {
+	if above := roomsIn(rows[:first]); first > 0 && height >= minHeightForRoomCount {
+		if room := f.drawPointer("↑", above, len(roomRows), width); room != "" {
 			row(room, "")
 		} else {
-			row("", fmt.Sprintf("↑ %d more", first))
+			row("", fmt.Sprintf("↑ %d more", len(above)))
 		}
 	}
 	var names []string
 	badges := 0 // width of the widest badge
-	for _, r := range rooms[first:last] {
+	for _, r := range roomsIn(rows[first:last]) {
 		names, badges = append(names, r.Name), max(badges, canvas.TextWidth(f.roomBadge(r))+1)
 	}
 	shown := f.RoomLabels(names, width-3-badges, f.listTitle)
-	hasGaps := len(rooms)+f.sectionChanges(rooms)+1 <= height // an empty row separates the sections
-	for i, r := range rooms[first:last] {
-		if hasGaps && i > 0 && f.State.Section(r) != f.State.Section(rooms[i-1]) {
-			row("", "")
+	for _, visible := range rows[first:last] {
+		if r := visible.room; r != nil {
+			f.drawRoomRow(r, shown[r.Name], len(roomRows), width-1)
+			row(r.Name, "")
+			continue
 		}
-		f.drawRoomRow(r, shown[r.Name], len(roomRows), width-1)
-		row(r.Name, "")
+		if visible.heading != "" {
+			f.drawHeading(visible.heading, len(roomRows), width-1)
+		}
+		row("", "")
 	}
 	if !more {
 		return roomRows
 	}
-	if room := f.drawPointer("↓", rooms[last:], len(roomRows), width); room != "" {
+	if room := f.drawPointer("↓", roomsIn(rows[last:]), len(roomRows), width); room != "" {
 		return append(roomRows, room)
 	}
-	others := len(f.State.Rooms) - last
+	others := len(f.State.Rooms) - len(roomsIn(rows[:last]))
 	text := f.moreRoomsFooter(others)
 	if canvas.TextWidth(text) > width-3 {
 		text = fmt.Sprintf("+%d", others) + f.Hint(" ", "palette", "")
@@ -82,14 +121,10 @@ func (f *Frame) DrawRoomList(width, bottom int, scroll *int) (roomRows []string)
 	return roomRows
 }
 
-// sectionChanges counts the borders between the sections of the room list.
-func (f *Frame) sectionChanges(rooms []*state.Room) (n int) {
-	for i := 1; i < len(rooms); i++ {
-		if f.State.Section(rooms[i]) != f.State.Section(rooms[i-1]) {
-			n++
-		}
-	}
-	return n
+// drawHeading draws a section's title on a rule in row y, in width columns.
+func (f *Frame) drawHeading(title string, y, width int) {
+	f.Canvas.Fill(0, y, width, 1, f.Theme.Dim, "─")
+	f.Canvas.Put(1, y, width-1, f.Theme.Dim, canvas.Shorten(title, width-1)+" ")
 }
 
 // drawPointer draws in row y how many messages address the user in the rooms beyond an edge of the list, and returns
