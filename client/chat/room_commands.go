@@ -89,7 +89,10 @@ func (c *commands) SetFact(room string, fact comms.Fact, requiredSanction string
 		return err
 	}
 	c.queue.Add(action, Job{Run: change, Then: func(err error) {
-		if errors.Is(err, ErrTakenBack) {
+		// Deleting a room can end the connection before the response arrives. The retry then finds the room deleted.
+		refused, isRefused := errors.AsType[*client.RefusedError](err)
+		isDeleted := fact.Key == comms.FactClosed && isRefused && refused.Reason == comms.ReasonClosed
+		if isDeleted || errors.Is(err, ErrTakenBack) {
 			err = nil
 		}
 		report(room, 0, err)

@@ -3,6 +3,7 @@ package chat
 import (
 	"context"
 	"io"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -104,4 +105,20 @@ func TestReportAndPurgeConfirmWithANotice(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestDeletingADeletedRoomSucceeds(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a, f := startWithAccount(t, false)
+		directory := f.Override
+		f.Override = func(c comms.Command) comms.Event {
+			if set, is := c.(comms.SetFact); is && set.Key == comms.FactClosed {
+				return comms.Error{Code: comms.CodeNotAllowed, Reason: comms.ReasonClosed, Message: "rejected", Room: set.Room, Tag: set.Tag}
+			}
+			return directory(c)
+		}
+		if got := a.outputOf("/delete-room " + a.st.Active); strings.Contains(got, "rejected") {
+			t.Errorf("/delete-room printed %q", got)
+		}
+	})
 }
