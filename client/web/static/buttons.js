@@ -240,6 +240,18 @@ function activate(control) {
 	if (state.online && action !== 'copy-here') releasePanel()
 }
 
+/**
+ * confirmLeaving is like confirmControl. It also asks if the control would close the room's settings before they are saved.
+ * @param {HTMLElement} control
+ * @param {() => void} action
+ */
+function confirmLeaving(control, action) {
+	const leaves = control.matches('[data-name=room] :is([data-run], [data-panel]):not([data-confirm])')
+	const fields = /** @type {HTMLInputElement[]} */ (findAll(dialog, '[data-save] input'))
+	if (!leaves || fields.every(field => field.value.trim() === field.defaultValue)) return confirmControl(control, action)
+	confirmThen({question: 'Discard your unsaved changes?', accept: 'Discard', isDangerous: true}, action)
+}
+
 document.addEventListener('click', e => {
 	const link = closest(e.target, 'a')
 	if (link && (e.ctrlKey || e.metaKey || e.shiftKey)) return // Those open another tab.
@@ -253,7 +265,7 @@ document.addEventListener('click', e => {
 	// The command of "confirm" depends on the earlier choices, and the server has the exact texts to copy.
 	if (!control || (['confirm', 'copy', 'copy-link'].includes(control.dataset.do ?? '') && defers(e))) return
 	e.preventDefault()
-	confirmControl(control, () => activate(control))
+	confirmLeaving(control, () => activate(control))
 	// After a click with the mouse, Space and Enter belong to the text, and must not press the button again.
 	const isTypingElsewhere = dialog.open || document.activeElement === searchField
 	if (e.detail > 0 && !touch.matches && !isTypingElsewhere) input.focus({preventScroll: true})
@@ -281,5 +293,5 @@ dialog.addEventListener('submit', e => {
 	e.preventDefault()
 	const form = closest(e.target, 'form')
 	if (form?.dataset.save === 'poll' && postPoll(form)) return
-	if (form) confirmControl(form, () => submitForm(form))
+	if (form) confirmLeaving(form, () => submitForm(form))
 })
