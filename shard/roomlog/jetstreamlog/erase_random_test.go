@@ -133,7 +133,8 @@ func (c *randomChat) act() {
 	case n < 27:
 		c.changeMessage()
 	case n < 32:
-		c.set(c.room("@user"), []string{profiletext.StatusKey, profiletext.JobKey}[n%2], []string{c.word(), c.word(), ""}[c.random.IntN(3)])
+		keys := []string{profiletext.StatusKey, profiletext.JobKey, comms.FactStar + "go"}
+		c.set(c.room("@user"), keys[n%3], []string{c.word(), c.word(), ""}[c.random.IntN(3)])
 	case n < 37:
 		c.set(c.room("@user"), []string{comms.FactRead, comms.FactInbox + "go", comms.FactIdle}[n%3], fmt.Sprint(c.words))
 	default:

@@ -4,6 +4,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/nats-io/nats.go"
 
@@ -34,8 +35,17 @@ func settingsSubjects(p *partitionState, room string) []string {
 
 // hasPrivateText reports whether a room's settings include text that its user has written, and that can be erased.
 func hasPrivateText(p *partitionState, room string, facts map[string]string) bool {
+	if !comms.IsPersonal(room) || p.denyDelete {
+		return false
+	}
 	keys := []string{comms.FactVisit, profiletext.StatusKey, profiletext.JobKey, comms.FactPreference + "highlight"}
-	return comms.IsPersonal(room) && !p.denyDelete && slices.ContainsFunc(keys, func(key string) bool { return facts[key] != "" })
+	for key, value := range facts {
+		isSectionName := strings.HasPrefix(key, comms.FactStar) && value != "yes"
+		if isSectionName || slices.Contains(keys, key) {
+			return true
+		}
+	}
+	return false
 }
 
 func isPosition(key, _ string) bool { return roomlog.IsReadPosition(comms.Fact{Key: key}) }
