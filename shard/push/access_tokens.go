@@ -5,6 +5,8 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
+
+	"positivity-exchange/comms/server/allowlist"
 )
 
 // SetTokens sets the operator's access tokens from the text of a token file. Each line has a server URL and a token, such
@@ -36,7 +38,7 @@ func (h Hosts) HasTokens() bool { return len(h.tokens) > 0 }
 
 // originOf returns the scheme, host and port of a URL. Tokens are matched by origin, so that a user cannot make px send a
 // token for an HTTPS server in clear text by choosing an http:// topic.
-func originOf(u *url.URL) string { return u.Scheme + "://" + hostOf(u) }
+func originOf(u *url.URL) string { return u.Scheme + "://" + allowlist.HostOf(u) }
 
 // authorize sets the request's credentials: the user's own from the topic URL, or else the operator's token for the server.
 func (h Hosts) authorize(request *http.Request) {

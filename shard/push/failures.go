@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/server/allowlist"
 )
 
 // failureShown is how long a failure stays in the cluster status if no later post shows that it is fixed.
@@ -118,7 +119,7 @@ type recentFailure struct {
 func (f *failures) record(topic *url.URL, failure *Failure, now time.Time) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	host := hostOf(topic)
+	host := allowlist.HostOf(topic)
 	if failure == nil {
 		delete(f.byTopic, host+topic.RequestURI())
 		maps.DeleteFunc(f.byTopic, func(_ string, r recentFailure) bool { return r.Host == host && r.serverDown })

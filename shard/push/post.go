@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/server/allowlist"
 )
 
 // postTimeout limits the request for one notification.
@@ -71,7 +72,7 @@ func (p Poster) PostAbout(ctx context.Context, topic, notice, room string) error
 
 // send sends the request unless its host is not allowed or its sender is rate limited. It returns nil on success.
 func (p Poster) send(request *http.Request) *Failure {
-	host := hostOf(request.URL)
+	host := allowlist.HostOf(request.URL)
 	if err := p.Check(request.URL.String()); err != nil {
 		return &Failure{Host: host, Reason: "the host is not allowed", cause: err}
 	}

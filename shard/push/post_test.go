@@ -7,6 +7,8 @@ import (
 	"net/netip"
 	"strings"
 	"testing"
+
+	"positivity-exchange/comms/server/allowlist"
 )
 
 // TestHostAllowlist checks that only listed hosts are allowed, and only on the default port unless another is listed.
@@ -47,7 +49,7 @@ func TestHostsMustResolveToPublicOrAllowedAddresses(t *testing.T) {
 		{"100.64.0.1 192.0.0.8 198.18.0.1 224.0.0.1 240.0.0.1 255.255.255.255 ff02::1 ::7f00:1 64:ff9b::7f00:1 ::ffff:0:7f00:1 5f00::1 2002:7f00:1:: 2001::1", false},
 	} {
 		for address := range strings.FieldsSeq(c.addresses) {
-			if got := hosts.allowsAddress(netip.MustParseAddr(address)); got != c.want {
+			if got := hosts.allowed.AllowsAddress(netip.MustParseAddr(address)); got != c.want {
 				t.Errorf("%s: %t", address, got)
 			}
 		}
@@ -70,6 +72,7 @@ func TestPostSendsOneRequestToAllowedHost(t *testing.T) {
 	defer server.Close()
 	host := strings.TrimPrefix(server.URL, "http://")
 	allowed, _ := ParseHosts([]string{host})
+	onlyName := allowlist.Hosts{Names: []string{host}} // like a host name that resolves to loopback
 	for _, c := range []struct {
 		hosts       Hosts
 		topic, fail string
@@ -77,7 +80,7 @@ func TestPostSendsOneRequestToAllowedHost(t *testing.T) {
 		{allowed, "/topic", ""},
 		{allowed, "/secret", "403"},
 		{allowed, "/elsewhere", "307"},
-		{Hosts{names: []string{host}}, "/topic", "private address"}, // like a host name that resolves to loopback
+		{Hosts{allowed: onlyName}, "/topic", "private address"},
 		{Hosts{}, "/topic", "an operator can allow it"},
 	} {
 		got = nil
@@ -85,7 +88,7 @@ func TestPostSendsOneRequestToAllowedHost(t *testing.T) {
 		if c.fail == "" && err != nil || c.fail != "" && (err == nil || !strings.Contains(err.Error(), c.fail) || strings.Contains(err.Error(), c.topic)) {
 			t.Errorf("%s: got %v, want %q", c.topic, err, c.fail)
 		}
-		if reaches := c.hosts.networks != nil; reaches != (len(got) == 1) || reaches && got[0] != "POST "+c.topic+" ada: é\r\nX: 1" {
+		if reaches := c.hosts.allowed.Networks != nil; reaches != (len(got) == 1) || reaches && got[0] != "POST "+c.topic+" ada: é\r\nX: 1" {
 			t.Errorf("%s: the host gets %q", c.topic, got)
 		}
 	}

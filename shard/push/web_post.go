@@ -15,6 +15,7 @@ import (
 
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/accounts"
+	"positivity-exchange/comms/server/allowlist"
 )
 
 // WebServices returns the hosts of the browser vendors' push services. A leading "*" stands for any subdomain.
@@ -49,7 +50,7 @@ func (p *WebPoster) Check(endpoint string) error {
 	if err != nil || u.Scheme != "https" || u.User != nil || u.Host == "" {
 		return &comms.Error{Code: comms.CodeBadField, Message: "a push endpoint must be an HTTPS URL without credentials"}
 	}
-	host := hostOf(u)
+	host := allowlist.HostOf(u)
 	isHost := func(service string) bool {
 		suffix, isWildcard := strings.CutPrefix(service, "*")
 		return host == service || isWildcard && len(host) > len(suffix) && strings.HasSuffix(host, suffix)
@@ -113,7 +114,7 @@ func (p *WebPoster) newRequest(ctx context.Context, key accounts.PushKey, to *ac
 
 // send sends the request unless its endpoint is not allowed or is rate limited. It returns nil on success.
 func (p *WebPoster) send(request *http.Request) *Failure {
-	endpoint, host := request.URL.String(), hostOf(request.URL)
+	endpoint, host := request.URL.String(), allowlist.HostOf(request.URL)
 	if err := p.Check(endpoint); err != nil {
 		return &Failure{Host: host, Reason: "the host is not allowed", remedy: "allow it with --web-push-host on every shard"}
 	}
