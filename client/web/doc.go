@@ -15,6 +15,7 @@
 //	pace.go                  how soon a change is sent
 //	render.go, window.go     what has changed since the last frame
 //	rows.go                  how a message is shown
+//	site_previews.go         the previews of links to other sites
 //	scroll.go                the window of rows around the visible ones
 //	panels.go, devices.go    dialogs, which are rendered only while they are open
 //	browse.go                the directory of public rooms

@@ -42,7 +42,7 @@ type Browser struct {
 	From   netip.Addr // taken from http.Request.RemoteAddr
 }
 
-// Options configures a Handler. All fields except URL, Secure, SSO and Move are required.
+// Options configures a Handler. All fields except URL, Secure, SSO, Move and SitePreviewer are required.
 type Options struct {
 	Routers  []string
 	Accounts Accounts
@@ -50,6 +50,8 @@ type Options struct {
 	Secure   bool   // browsers connect with TLS
 	SSO      *SSO   // nil: no single sign-on
 	Move     Move
+
+	SitePreviewer SitePreviewer // nil: links to other sites have no previews
 
 	// LogIn is like client.Connect, but adds the browser's credentials; see chat.Options.LogIn.
 	LogIn func(ctx context.Context, browser Browser, opts client.Options) (*client.Session, error)
@@ -72,7 +74,8 @@ type Handler struct {
 	templates *template.Template
 	rows      rowCache[sharedRow, renderedRow]
 	roomRows  rowCache[roomRow, string]
-	atNames   rowCache[string, []string] // by the text of a row
+	atNames   rowCache[string, []string]     // by the text of a row
+	siteLinks rowCache[string, []linkInText] // by the text of a message
 	userLists userLists
 	workers   workers
 	buffers   sync.Pool // of *bytes.Buffer, for encoding frames

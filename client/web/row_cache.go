@@ -43,7 +43,7 @@ type sharedRow struct {
 
 // rowHTML renders a row, or takes it from the handler's cache.
 func (s *session) rowHTML(r row) renderedRow {
-	hasAttachments := r.File != nil || r.Files != nil || r.Linked != nil
+	hasAttachments := r.File != nil || r.Files != nil || r.Linked != nil || r.Sites != nil
 	isPlain := !hasAttachments && r.Report == nil && r.Kind != "output"
 	key := sharedRow{plainRow: r.plainRow}
 	for _, one := range r.Reactions {

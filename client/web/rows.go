@@ -32,6 +32,7 @@ type row struct {
 	Reactions []reaction
 	Answers   []pollAnswer // of a poll, whose first line is Text
 	Linked    []linkPreview
+	Sites     []siteCard
 	Report    *chat.Report // the message that this one reports, if any
 }
 
@@ -150,7 +151,7 @@ func (s *session) newRow(id string, l, above state.Line, in *rowInputs) row {
 	if out.Pinned || out.Kept {
 		out.Continued = false // The marks are beside the author's name.
 	}
-	out.Reactions, out.Linked = s.reactions(l), s.linkPreviews(l)
+	out.Reactions, out.Linked, out.Sites = s.reactions(l), s.linkPreviews(l), s.siteCards(l)
 	out.Files = s.attachments(l)
 	if file, ok := l.Fields.File(); ok {
 		out.File = newAttachment(st.Active, st.User, l.Seq, file)

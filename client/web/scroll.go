@@ -291,4 +291,5 @@ func (s *session) reportView() {
 		view.Gap, view.HasSpace = w.gapAbove, w.gapAbove == chat.SeqRange{}
 	}
 	s.chat.SetView(view)
+	s.loadSitePreviews()
 }

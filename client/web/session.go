@@ -65,6 +65,7 @@ type session struct {
 	loadsPanel int // how many requests of loadPanel are in progress
 	switcher   switcher
 	pins       pins
+	sites      sitePreviews
 	choice     int                     // see pageState.Choice
 	link       uint64                  // the message that is being opened; see frame.Link
 	opening    map[string]comms.Answer // by ID of a command whose room the page waits for: the root of its thread, if any

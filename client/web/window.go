@@ -71,6 +71,8 @@ type windowInputs struct {
 	hasNew, isGroup       bool
 	screenRows            int
 	pinChanges            int
+	siteChanges           int
+	reach                 Reach
 	newReplies            uint64 // the sum of their sequence numbers
 	holeEnd               uint64 // decides whether reply counts are exact
 	resumeRows            chat.SeqRange
@@ -131,7 +133,7 @@ func (s *session) renderRows() (older, newer bool) {
 	inputs := windowInputs{
 		view: r.View, profiles: s.sent.rowProfilesVersion, own: r.Own, marker: r.Marker, expanded: s.viewport.expanded, hasNew: r.New > 0,
 		screenRows: s.viewport.screenRows(), resumeRows: s.viewport.resumeRows, pinChanges: s.pins.changes,
-		isGroup: r.IsGroup(), previews: s.st.Previews,
+		isGroup: r.IsGroup(), previews: s.st.Previews, siteChanges: s.sites.changes, reach: s.readerReach(),
 		preferences: preferences{strings.Join(s.st.Personal.Ignored(), " "), s.chat.Config().Text(), s.chat.Location(), s.st.Server.CallURL},
 	}
 	_, inputs.holeEnd, _ = r.Hole()
@@ -233,6 +235,9 @@ func (s *session) renderRow(r *state.Room, i int) {
 	sent, hash := w.rows[key], s.hashInputs(&in, r.Parts(l), r.Files(l))
 	for _, preview := range s.linkPreviews(l) {
 		hash = hash*31 + maphash.Comparable(s.handler.seed, preview)
+	}
+	for _, card := range s.siteCards(l) {
+		hash = hash*31 + maphash.Comparable(s.handler.seed, card)
 	}
 	if hash != sent.inputs {
 		id, aboveID := key.id(), ""

@@ -141,7 +141,8 @@ func TestSetupJoins(t *testing.T) {
 		return func(h *fakeHost) {
 			h.write("/secret", "hush\n")
 			first := values{"WEB_OPTIONS": strings.ReplaceAll(options, "SECRET", h.Root+"/secret"), "PX_WEB_URL": "https://a.example",
-				"PX_MACHINE": "10.0.0.2", "PX_DATA": "/data", "PX_OIDC_ALLOW": "any", "PX_TRUSTED_PROXY": "::1"}
+				"PX_MACHINE": "10.0.0.2", "PX_DATA": "/data", "PX_OIDC_ALLOW": "any", "PX_TRUSTED_PROXY": "::1",
+				"PX_PREVIEW_HOST": "a.test,b.test"}
 			var err error
 			h.offer, err = sharedSetup(setup.Config{Values: first, Commands: h.app})
 			h.check(err)
@@ -150,7 +151,8 @@ func TestSetupJoins(t *testing.T) {
 	const join = "--join TOKEN"
 	checkSetup(t, []setupCase{
 		{flags: join, prepare: offering("--listen :443 --acme --http :8083"), want: values{"WEB_OPTIONS": "--acme=true --listen=:443",
-			"PX_MACHINE": "", "PX_DATA": "/var/lib/px", "PX_OIDC_ALLOW": "any", "PX_TRUSTED_PROXY": "::1"}},
+			"PX_MACHINE": "", "PX_DATA": "/var/lib/px", "PX_OIDC_ALLOW": "any", "PX_TRUSTED_PROXY": "::1",
+			"PX_PREVIEW_HOST": "a.test,b.test"}},
 		{flags: join, prepare: offering("--tls-cert= --oidc-client-secret-file SECRET"),
 			want: values{"WEB_OPTIONS": "--tls-cert=", "PX_OIDC_CLIENT_SECRET_FILE": "/etc/px/oidc-client-secret"}},
 		{flags: join + " --listen :443", prepare: offering("--listen 10.0.0.2:443"), want: webLine("--listen=:443")},

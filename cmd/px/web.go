@@ -56,6 +56,7 @@ func webCommand() *cli.Command {
 			cmdline.StringFlag("listen", "127.0.0.1:8000", "listen for browsers on `ADDR`"),
 			&cli.StringFlag{Name: "url", Usage: "public `URL` of the gateway; required if users reach it by a host name or through a proxy", EnvVars: []string{cmdline.EnvName("web-url")}},
 			oldURLFlag(),
+			previewHostFlag(),
 			pprofFlag(),
 			// PX_HTTP is the router's port.
 			&cli.StringFlag{Name: "http", Usage: "serve /healthz, /readyz and /metrics on `ADDR`, " +

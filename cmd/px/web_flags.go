@@ -14,6 +14,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/cmd/internal/cmdline"
+	"positivity-exchange/cmd/internal/gateway/sitepreview"
 	"positivity-exchange/cmd/internal/gateway/webd"
 	"positivity-exchange/cmd/internal/machine"
 	"positivity-exchange/cmd/internal/ops/admin"
@@ -33,6 +34,7 @@ func embeddedWebFlags() []cli.Flag {
 		cmdline.StringFlag("web", "", "run the web gateway on `ADDR` (default: off)"),
 		cmdline.StringFlag("web-http", "", "serve the web gateway's /healthz, /readyz and /metrics on `ADDR`, without authentication (default: off)"),
 		oldURLFlag(),
+		previewHostFlag(),
 		pprofFlag(),
 		maxWebSessionsFlag(),
 		trustedProxyFlag(),
@@ -64,6 +66,15 @@ func trustedProxyFlag() cli.Flag {
 	return &cli.StringSliceFlag{
 		Name: "trusted-proxy", EnvVars: []string{cmdline.EnvName("trusted-proxy")},
 		Usage: "trust the reverse proxy at `ADDR`, an IP address or network; may be repeated. For requests from that proxy, px reads the browser's IP address from the X-Forwarded-For header (default: off)",
+	}
+}
+
+func previewHostFlag() cli.Flag {
+	return &cli.StringSliceFlag{
+		Name: "preview-host", EnvVars: []string{cmdline.EnvName("preview-host")},
+		Usage: "show previews of links to `HOST`, such as github.com, which the web gateway fetches; may be repeated. " +
+			"If HOST resolves to a private IP address, also allow its network, as in --preview-host 10.0.0.0/8. " +
+			"See px help networking (default: off)",
 	}
 }
 
@@ -100,6 +111,11 @@ func webOptions(c *cli.Context, urlFlag string, logger *slog.Logger) (opts webd.
 	proxies := slices.DeleteFunc(c.StringSlice("trusted-proxy"), func(value string) bool { return value == "off" })
 	if opts.TrustedProxies, err = parseNetworkFlag("trusted-proxy", proxies); err != nil {
 		return opts, err
+	}
+	isOff := func(value string) bool { return value == "off" || value == "" }
+	previewHosts := slices.DeleteFunc(slices.Clone(c.StringSlice("preview-host")), isOff)
+	if opts.PreviewHosts, err = sitepreview.ParseHosts(previewHosts); err != nil {
+		return opts, cmdline.Usagef("--preview-host %s", err)
 	}
 	files, err := nodeTLS(c)
 	switch {

@@ -16,17 +16,22 @@ func TestWebFlagsAreChecked(t *testing.T) {
 	t.Setenv("PX_SECRET", strings.Repeat("ab", 32))
 	for flags, want := range map[string]string{ // "": valid
 		"--url https://Chat.example.org:443/ --acme --trusted-proxy 10.0.0.0/8 --http off": "",
-		"--url chat.example.org":                         "use a URL without a path",
-		"--url https://example.org/chat":                 "use a URL without a path",
-		"--acme":                                         "--acme requires --url",
-		"--acme --url http://chat.example.org":           "--acme requires --url",
-		"--acme --url https://192.0.2.1":                 "--acme requires --url",
-		"--acme --url https://a.test --acme-directory x": "--acme-directory",
-		"--acme --tls-cert c --tls-key k":                "cannot be combined",
-		"--tls-cert c":                                   "--tls-key",
-		"--tls-cert c --tls-key k --url http://a.test":   "must start with https://",
-		"--trusted-proxy nginx":                          "use an IP address or a network",
-		"--max-sessions 0":                               "use 1 or more",
+		"--url chat.example.org":                          "use a URL without a path",
+		"--url https://example.org/chat":                  "use a URL without a path",
+		"--acme":                                          "--acme requires --url",
+		"--acme --url http://chat.example.org":            "--acme requires --url",
+		"--acme --url https://192.0.2.1":                  "--acme requires --url",
+		"--acme --url https://a.test --acme-directory x":  "--acme-directory",
+		"--acme --tls-cert c --tls-key k":                 "cannot be combined",
+		"--tls-cert c":                                    "--tls-key",
+		"--tls-cert c --tls-key k --url http://a.test":    "must start with https://",
+		"--trusted-proxy nginx":                           "use an IP address or a network",
+		"--preview-host a.test --preview-host 10.0.0.0/8": "",
+		"--preview-host off":                              "",
+		"--preview-host https://a.test":                   "use a host",
+		"--preview-host *.a.test":                         "without wildcards",
+		"--preview-host 10.0.0.0/8":                       "also list the hosts",
+		"--max-sessions 0":                                "use 1 or more",
 	} {
 		app := newApp()
 		app.Writer = io.Discard

@@ -14,6 +14,7 @@ type Target struct {
 	From, To int    // offsets of the address
 	Label    int    // offset of the label in [label](address); equal to From if there is none
 	URL      string // with the scheme http, https or mailto
+	InCode   bool   // the link is in inline code or a code block
 }
 
 // HasLabel reports whether the link has the form [label](address).
@@ -23,7 +24,7 @@ func (t Target) HasLabel() bool { return t.Label < t.From }
 func (t Target) labelEnd() int { return t.From - len("](") }
 
 func (t Target) movedBy(offset int) Target {
-	return Target{t.From + offset, t.To + offset, t.Label + offset, t.URL}
+	return Target{t.From + offset, t.To + offset, t.Label + offset, t.URL, t.InCode}
 }
 
 // Displayed returns text with a space in place of the bracket that ends each label, so that [label](address) is
@@ -63,6 +64,9 @@ const maxLabel = 300
 // rest of the word again.
 const maxHostsInWord = 10
 
+// MayHaveWebLinks is a quick test that is true for every text in which Parse finds an HTTP or HTTPS link.
+func MayHaveWebLinks(text string) bool { return strings.Contains(text, "://") || mayHaveWWW(text) }
+
 func mayHaveWWW(text string) bool {
 	return strings.Contains(text, "ww.") || strings.Contains(text, "WW.")
 }
@@ -81,7 +85,7 @@ func (l line) parseLinks(formatted bool) (links []Target) {
 				l.drop[m[0]-1] = true
 			default:
 				links = append(links, l.findURLs(done, m[0], formatted)...)
-				links = append(links, Target{m[4], m[5], m[2], l.text[m[4]:m[5]]})
+				links = append(links, Target{From: m[4], To: m[5], Label: m[2], URL: l.text[m[4]:m[5]]})
 				done = m[1]
 			}
 		}
@@ -116,7 +120,8 @@ func (l line) findURLs(from, to int, formatted bool) (links []Target) {
 		if formatted {
 			end = l.endOfURL(start, end)
 		}
-		links = append(links, Target{start, end, start, l.text[start:end]})
+		inCode := l.looks[start]&Code != 0
+		links = append(links, Target{From: start, To: end, Label: start, URL: l.text[start:end], InCode: inCode})
 		paint(l.looks[start:end], Link) // so that its delimiters do not end the next URL
 	}
 	return links
@@ -163,7 +168,7 @@ func (l line) findBareAddresses(from, to int, formatted bool) (links []Target) {
 			}
 		}
 		if !isPart && l.looks[start]&Code == 0 {
-			links = append(links, Target{start, end, start, scheme + l.text[start:end]})
+			links = append(links, Target{From: start, To: end, Label: start, URL: scheme + l.text[start:end]})
 		}
 		from = max(end, start+1)
 	}

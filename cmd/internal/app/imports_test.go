@@ -45,6 +45,7 @@ func TestImportsFollowArchitecture(t *testing.T) {
 		"github.com/coder/websocket":             "client/web",
 		"golang.org/x/image":                     "client/web/thumbnail",
 		"github.com/coreos/go-oidc":              "cmd/internal/gateway/openid",
+		"golang.org/x/net/html":                  "cmd/internal/gateway/sitepreview",
 		"golang.org/x/oauth2":                    "cmd/internal/gateway/openid",
 		"github.com/yuin/goldmark":               "cmd/internal/gateway/webd",
 		"github.com/minio/minio-go":              "comms/server/filestore/s3store",

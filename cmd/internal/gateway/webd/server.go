@@ -20,6 +20,8 @@ import (
 	"positivity-exchange/cmd/internal/gateway"
 	"positivity-exchange/cmd/internal/gateway/botapi"
 	"positivity-exchange/cmd/internal/gateway/openid"
+	"positivity-exchange/cmd/internal/gateway/sitepreview"
+	"positivity-exchange/comms/server/allowlist"
 	"positivity-exchange/comms/server/limits"
 	"positivity-exchange/comms/server/redact"
 	"positivity-exchange/comms/wsconn"
@@ -46,6 +48,7 @@ type Options struct {
 	MaxSessions    int              // maximum number of open pages
 	LimitExempt    []netip.Prefix   // networks exempt from per-address limits
 	TrustedProxies []netip.Prefix   // networks whose X-Forwarded-For header is used
+	PreviewHosts   allowlist.Hosts  // hosts from which link previews are fetched
 	Provider       *openid.Provider // nil: no single sign-on; requires URL
 	CheckMachine   MachineCheck     // nil: the port never closes
 	OnLoginBacklog func(bool)       // see web.Options.OnBacklog
@@ -127,6 +130,11 @@ func (s *Server) serveUsers(ctx context.Context, listener net.Listener, link str
 	opts.Move = web.Move{Secret: secret, ReplaceKey: cluster.ReplaceKey}
 	for _, old := range s.opts.OldURLs {
 		opts.Move.OldURLs = append(opts.Move.OldURLs, old.String())
+	}
+	if len(s.opts.PreviewHosts.Names) > 0 {
+		previews := sitepreview.New(s.opts.PreviewHosts, s.opts.Logger, sitepreview.Options{})
+		defer previews.Close()
+		opts.SitePreviewer = previews
 	}
 	pages, err := web.NewHandler(opts)
 	if err != nil {

@@ -23,7 +23,7 @@ const (
 // sharedVariables returns the names of the variables that px setup --join copies.
 func (c Config) sharedVariables() []string {
 	names := []string{"WEB_OPTIONS", "PX_WEB_URL", "PX_OLD_URL", webPush, "PX_WEBHOOK_URL", "PX_MAX_SESSIONS",
-		"PX_S3_URL", "PX_S3_REGION", "PX_S3_ACCESS_KEY"}
+		"PX_PREVIEW_HOST", "PX_S3_URL", "PX_S3_REGION", "PX_S3_ACCESS_KEY"}
 	for _, flag := range c.Commands.Command("web").Flags {
 		name := flag.Names()[0]
 		isSignOn := strings.HasPrefix(name, "oidc-") && name != ClientSecretFlag

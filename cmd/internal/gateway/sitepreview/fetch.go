@@ -1,0 +1,159 @@
+package sitepreview
+
+import (
+	"compress/gzip"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"mime"
+	"net"
+	"net/http"
+	"net/url"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"positivity-exchange/client/web"
+	"positivity-exchange/comms/server/allowlist"
+	"positivity-exchange/resources/contain"
+)
+
+// A listed host may be slow or hostile, and its DNS records may point anywhere. This file limits what one fetch can cost,
+// and where it can connect.
+
+const (
+	fetchTimeout   = 5 * time.Second // includes all redirects
+	dialTimeout    = 2 * time.Second // for each address of a host
+	maxRedirects   = 3
+	maxHeaderBytes = 64 << 10
+	maxPageBytes   = 512 << 10 // before and after decompression
+)
+
+var errNotAllowed = errors.New("the link, or its redirect, has an unlisted host or may contain a secret")
+
+// result is the outcome of a fetch.
+type result struct {
+	preview  web.SitePreview // zero if the fetch has failed
+	required web.Reach       // ReachPrivate if the link or any redirect has led to a listed private address
+}
+
+// fetch requests a link, and returns its preview. The result's field required is valid even after an error.
+func (c *Cache) fetch(link web.SiteLink) (r result, err error) {
+	defer contain.AsError(&err)
+	ctx, cancel := context.WithTimeout(c.ctx, fetchTimeout)
+	defer cancel()
+	d := &dialer{Options: c.opts, ctx: ctx, hosts: c.hosts, reach: link.Reach}
+	response, err := c.request(ctx, d, link.URL)
+	if d.foundPrivate.Load() {
+		r.required = web.ReachPrivate
+	}
+	if failed, is := errors.AsType[*url.Error](err); is {
+		return r, failed.Err // The URL is part of a message, and must not be logged.
+	} else if err != nil {
+		return r, err
+	}
+	defer response.Body.Close()
+	page, err := readPage(response)
+	if err != nil {
+		return r, err
+	}
+	r.preview, err = parse(page, response.Header.Get("Content-Type"))
+	return r, err
+}
+
+// request sends a GET request without credentials, and follows the allowed redirects. It never uses a proxy, which would
+// prevent it from checking the addresses.
+func (c *Cache) request(ctx context.Context, d *dialer, link string) (*http.Response, error) {
+	if !c.Allows(link) {
+		return nil, errNotAllowed
+	}
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, link, nil)
+	if err != nil {
+		return nil, err
+	}
+	request.Header = http.Header{"User-Agent": {"px-link-preview"}, "Accept": {"text/html"}, "Accept-Encoding": {"gzip"}}
+	client := http.Client{
+		Transport: &http.Transport{
+			DialContext: d.dial, DisableKeepAlives: true,
+			MaxResponseHeaderBytes: maxHeaderBytes, TLSHandshakeTimeout: fetchTimeout,
+		},
+		CheckRedirect: c.checkRedirect,
+	}
+	return client.Do(request)
+}
+
+func (c *Cache) checkRedirect(next *http.Request, earlier []*http.Request) error {
+	if len(earlier) > maxRedirects {
+		return errors.New("too many redirects")
+	}
+	if !c.Allows(next.URL.String()) {
+		return fmt.Errorf("redirect to %s: %w", next.URL.Host, errNotAllowed)
+	}
+	next.Header.Del("Referer") // It would reveal a private URL to a public host.
+	return nil
+}
+
+// readPage returns the start of an HTML response.
+func readPage(response *http.Response) ([]byte, error) {
+	if response.StatusCode != http.StatusOK {
+		return nil, fmt.Errorf("the host returned HTTP %d", response.StatusCode)
+	}
+	mediaType, _, _ := mime.ParseMediaType(response.Header.Get("Content-Type"))
+	if mediaType != "text/html" && mediaType != "application/xhtml+xml" {
+		return nil, errors.New("the response is not HTML")
+	}
+	body := io.LimitReader(response.Body, maxPageBytes)
+	if strings.EqualFold(response.Header.Get("Content-Encoding"), "gzip") {
+		decompressed, err := gzip.NewReader(body)
+		if err != nil {
+			return nil, err
+		}
+		body = io.LimitReader(decompressed, maxPageBytes)
+	}
+	page, err := io.ReadAll(body)
+	if len(page) == 0 {
+		return nil, err
+	}
+	return page, nil // A page that has stalled or was cut off may still have its title.
+}
+
+// dialer makes the connections of one fetch.
+type dialer struct {
+	Options
+	ctx          context.Context // of the fetch; http.Transport does not pass on a request's deadline
+	hosts        allowlist.Hosts
+	reach        web.Reach
+	foundPrivate atomic.Bool // see result.required
+}
+
+// dial connects to the first allowed address of a host that responds. It dials exactly the address that it has checked,
+// which defeats DNS rebinding.
+func (d *dialer) dial(_ context.Context, network, hostPort string) (net.Conn, error) {
+	host, port, err := net.SplitHostPort(hostPort)
+	if err != nil {
+		return nil, err
+	}
+	addresses, err := d.Resolve(d.ctx, "ip", host)
+	if err != nil {
+		return nil, err
+	}
+	err = fmt.Errorf("%s has only private addresses that --preview-host does not list", host)
+	for _, address := range addresses {
+		if !d.hosts.AllowsAddress(address) {
+			continue
+		}
+		if !allowlist.IsPublic(address) {
+			d.foundPrivate.Store(true)
+			if d.reach != web.ReachPrivate {
+				err = fmt.Errorf("%s has a private address, and the reader or author is not a full member", host)
+				continue
+			}
+		}
+		var conn net.Conn
+		if conn, err = d.Dial(d.ctx, network, net.JoinHostPort(address.Unmap().String(), port)); err == nil {
+			return conn, nil
+		}
+	}
+	return nil, err
+}

@@ -1,0 +1,164 @@
+package systemtest
+
+import (
+	"crypto/rand"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+
+	"positivity-exchange/client"
+	"positivity-exchange/comms"
+	"positivity-exchange/resources/testkit/testlevel"
+)
+
+// linkedSite is a web server that messages link to. The title of a page is "Page" and its path. Paths that start with
+// /held respond only after release, and /moved redirects to its query.
+type linkedSite struct {
+	url, host string
+	release   func()
+
+	mu    sync.Mutex
+	paths []string
+}
+
+func startLinkedSite(t *testing.T) *linkedSite {
+	released := make(chan struct{})
+	site := &linkedSite{release: sync.OnceFunc(func() { close(released) })}
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		site.mu.Lock()
+		site.paths = append(site.paths, r.URL.Path)
+		site.mu.Unlock()
+		if r.URL.Path == "/moved" {
+			http.Redirect(w, r, r.URL.RawQuery, http.StatusFound)
+			return
+		}
+		if strings.HasPrefix(r.URL.Path, "/held") {
+			<-released
+		}
+		fmt.Fprintf(w, `<html><title>Page %s</title><meta name="description" content="%s">`,
+			r.URL.Path, strings.Repeat("A description with &lt;b&gt;tags&lt;/b&gt; that needs several lines. ", 5))
+	}))
+	t.Cleanup(server.Close)
+	t.Cleanup(site.release)
+	site.url, site.host = server.URL, server.Listener.Addr().String()
+	return site
+}
+
+// requested returns the paths of all requests, sorted.
+func (s *linkedSite) requested() string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return strings.Join(slices.Sorted(slices.Values(s.paths)), " ")
+}
+
+// awaitRow reads frames until one has a row that contains text.
+func (p *simulatedPage) awaitRow(text string) {
+	p.t.Helper()
+	for {
+		frame, err := p.next()
+		if err != nil {
+			p.t.Fatalf("waiting for a row with %q: %v", text, err)
+		}
+		if slices.ContainsFunc(frame.Rows, func(row [4]string) bool { return strings.Contains(row[2], text) }) {
+			return
+		}
+	}
+}
+
+// TestLinkIsFetchedOncePerGateway has two gateways with previews and 50 tabs each, and one without previews.
+func TestLinkIsFetchedOncePerGateway(t *testing.T) {
+	t.Parallel()
+	c := startCluster(t)
+	t.Cleanup(c.kill)
+	site, unlisted := startLinkedSite(t), startLinkedSite(t)
+	ada := registerUsers(t, c.router, "ada")["ada"]
+	drainEvents(ada)
+	postAll(t, ada, "general", "hello")
+	openTabs := func(user string, count int, flags ...string) (tabs []*simulatedPage) {
+		url, cookie := startWeb(t, c.dir, c.router, flags...).addr("url"), "px="+rand.Text()
+		for range count {
+			tab, _ := openSimulatedPageWithCookie(t, url, cookie, user, "general", "")
+			tab.awaitRow("hello")
+			tabs = append(tabs, tab)
+		}
+		return tabs
+	}
+	tabs := slices.Concat(openTabs("bob", 50, "--preview-host", site.host), openTabs("kim", 50, "--preview-host", site.host))
+	withoutPreviews := openTabs("lee", 1)[0]
+
+	postAll(t, ada, "general", fmt.Sprintf("%[1]s/direct %[2]s/moved?%[1]s/redirected %[2]s/news", unlisted.url, site.url))
+	withoutPreviews.awaitRow("/news")
+	for _, tab := range tabs {
+		tab.awaitRow("Page /news")
+	}
+	const want = "/moved /moved /news /news"
+	await(t, "both redirects", func() bool { return strings.Count(site.requested(), "/moved") >= 2 })
+	if got := site.requested(); got != want {
+		t.Errorf("the listed host got %q, want %q", got, want)
+	}
+	if got := unlisted.requested(); got != "" {
+		t.Errorf("the unlisted host got %q", got)
+	}
+}
+
+// TestLongWebSitePreviews also checks and saves its views as TestLongWebAccessibility does, if WEB_SCREENSHOTS is set.
+func TestLongWebSitePreviews(t *testing.T) {
+	testlevel.Long(t)
+	t.Parallel()
+	c := startCluster(t)
+	t.Cleanup(c.kill)
+	site := startLinkedSite(t)
+	ada := registerUsers(t, c.router, "ada")["ada"]
+	drainEvents(ada)
+	first := postAll(t, ada, "general", "first")
+	postAll(t, ada, "general", slices.Repeat([]string{"one\ntwo\nthree"}, 20)...)
+	p := startChromium(t).signUp(startWeb(t, c.dir, c.router, "--preview-host", site.host).addr("url"), "mia")
+	look := func(view string) {
+		if os.Getenv("WEB_SCREENSHOTS") != "" {
+			p.eval(loadAxe(t) + ";0")
+			checkView(t, p, view)
+		}
+	}
+	const isAtEnd = "(c => c.scrollHeight - c.scrollTop - c.clientHeight < 2)($('#conversation'))"
+	p.resize(390, 844)
+
+	t.Log("the message does not wait for its preview, and the page stays at the end")
+	p.click("#input", "")
+	p.typeText(site.url + "/held")
+	p.click("#send", "")
+	p.seeStored("/held")
+	site.release()
+	p.see("#rows .site", "Page /held")
+	p.see("#rows .site", "<b>tags</b>")
+	p.await(isAtEnd + " && $('#conversation').scrollWidth === $('#conversation').clientWidth")
+	look("site-preview")
+
+	t.Log("a preview above the screen does not move the rows")
+	p.eval("$('#conversation').scrollTop -= 200")
+	p.await("!$('#newest').hidden")
+	const position = "Math.round($('#rows').lastElementChild.getBoundingClientRect().top)"
+	before := p.eval(position)
+	if err := ada.Edit(t.Context(), "general", first, site.url+"/edited is the page"); err != nil {
+		t.Fatal(err)
+	}
+	p.await("$$('#rows .site').length === 2")
+	if after := p.eval(position); after != before {
+		t.Errorf("the last row moved from %s to %s", before, after)
+	}
+
+	t.Log("a reply that is only in its thread")
+	root := postAll(t, ada, "general", "a question")
+	text := comms.Answer{User: "ada", Seq: root}.Content(site.url + "/reply")
+	reply := client.Pending{Room: "general", Content: text, Answers: root, InThread: true}
+	if _, err := ada.SendRecord(t.Context(), reply); err != nil {
+		t.Fatal(err)
+	}
+	p.eval(fmt.Sprintf("location.hash = '#general/thread/%d'", root))
+	p.see("#thread-rows .site", "Page /reply")
+	look("site-preview-thread")
+}
