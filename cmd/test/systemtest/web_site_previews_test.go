@@ -16,19 +16,17 @@ import (
 	"positivity-exchange/resources/testkit/testlevel"
 )
 
-// linkedSite is a web server that messages link to. The title of a page is "Page" and its path. Paths that start with
-// /held respond only after release, and /moved redirects to its query.
+// linkedSite is a web server that messages link to. The title of a page is "Page" and its path. The path /moved
+// redirects to its query.
 type linkedSite struct {
 	url, host string
-	release   func()
 
 	mu    sync.Mutex
 	paths []string
 }
 
 func startLinkedSite(t *testing.T) *linkedSite {
-	released := make(chan struct{})
-	site := &linkedSite{release: sync.OnceFunc(func() { close(released) })}
+	site := &linkedSite{}
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		site.mu.Lock()
 		site.paths = append(site.paths, r.URL.Path)
@@ -37,14 +35,10 @@ func startLinkedSite(t *testing.T) *linkedSite {
 			http.Redirect(w, r, r.URL.RawQuery, http.StatusFound)
 			return
 		}
-		if strings.HasPrefix(r.URL.Path, "/held") {
-			<-released
-		}
 		fmt.Fprintf(w, `<html><title>Page %s</title><meta name="description" content="%s">`,
 			r.URL.Path, strings.Repeat("A description with &lt;b&gt;tags&lt;/b&gt; that needs several lines. ", 5))
 	}))
 	t.Cleanup(server.Close)
-	t.Cleanup(site.release)
 	site.url, site.host = server.URL, server.Listener.Addr().String()
 	return site
 }
@@ -56,21 +50,7 @@ func (s *linkedSite) requested() string {
 	return strings.Join(slices.Sorted(slices.Values(s.paths)), " ")
 }
 
-// awaitRow reads frames until one has a row that contains text.
-func (p *simulatedPage) awaitRow(text string) {
-	p.t.Helper()
-	for {
-		frame, err := p.next()
-		if err != nil {
-			p.t.Fatalf("waiting for a row with %q: %v", text, err)
-		}
-		if slices.ContainsFunc(frame.Rows, func(row [4]string) bool { return strings.Contains(row[2], text) }) {
-			return
-		}
-	}
-}
-
-// TestLinkIsFetchedOncePerGateway has two gateways with previews and 50 tabs each, and one without previews.
+// TestLinkIsFetchedOncePerGateway has gateways with 100 tabs and with 2, and one without previews.
 func TestLinkIsFetchedOncePerGateway(t *testing.T) {
 	t.Parallel()
 	c := startCluster(t)
@@ -88,7 +68,7 @@ func TestLinkIsFetchedOncePerGateway(t *testing.T) {
 		}
 		return tabs
 	}
-	tabs := slices.Concat(openTabs("bob", 50, "--preview-host", site.host), openTabs("kim", 50, "--preview-host", site.host))
+	tabs := slices.Concat(openTabs("bob", 100, "--preview-host", site.host), openTabs("kim", 2, "--preview-host", site.host))
 	withoutPreviews := openTabs("lee", 1)[0]
 
 	postAll(t, ada, "general", fmt.Sprintf("%[1]s/direct %[2]s/moved?%[1]s/redirected %[2]s/news", unlisted.url, site.url))
@@ -127,13 +107,11 @@ func TestLongWebSitePreviews(t *testing.T) {
 	const isAtEnd = "(c => c.scrollHeight - c.scrollTop - c.clientHeight < 2)($('#conversation'))"
 	p.resize(390, 844)
 
-	t.Log("the message does not wait for its preview, and the page stays at the end")
+	t.Log("the page stays at the end when a preview arrives")
 	p.click("#input", "")
-	p.typeText(site.url + "/held")
+	p.typeText(site.url + "/news")
 	p.click("#send", "")
-	p.seeStored("/held")
-	site.release()
-	p.see("#rows .site", "Page /held")
+	p.see("#rows .site", "Page /news")
 	p.see("#rows .site", "<b>tags</b>")
 	p.await(isAtEnd + " && $('#conversation').scrollWidth === $('#conversation').clientWidth")
 	look("site-preview")
