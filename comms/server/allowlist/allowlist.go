@@ -47,8 +47,11 @@ func (h Hosts) Values() []string {
 // AllowsHost reports whether the host and port of a URL are listed. The caller must also check each address of the host
 // with AllowsAddress.
 func (h Hosts) AllowsHost(u *url.URL) bool {
-	host := HostOf(u)
-	return slices.Contains(h.Names, host) || slices.Contains(h.Names, host+defaultPort(u))
+	// Lowering the case can turn another domain into a listed one, as with gİthub.com. Case folding does not.
+	host := strings.TrimSuffix(u.Host, defaultPort(u))
+	return slices.ContainsFunc(h.Names, func(name string) bool {
+		return strings.EqualFold(name, host) || strings.EqualFold(name, host+defaultPort(u))
+	})
 }
 
 // defaultPort returns the default port of a URL's scheme, with a leading colon.

@@ -46,10 +46,8 @@ func (c *Cache) Allows(link string) bool {
 		return false
 	}
 	isWeb := u.Scheme == "http" || u.Scheme == "https"
-	// The lower case of a non-ASCII name may be a listed name, although DNS treats it as another: gİthub.com.
-	isListed := isASCII(u.Host) && c.hosts.AllowsHost(u)
 	hasSecret := u.User != nil || oneTimePath.MatchString(u.Path) || oneTimeQuery.MatchString(u.RawQuery)
-	return isWeb && isListed && !hasSecret
+	return isWeb && c.hosts.AllowsHost(u) && !hasSecret
 }
 
 func isASCII(text string) bool {
