@@ -10,6 +10,7 @@ import (
 
 	"positivity-exchange/comms/dnd"
 	"positivity-exchange/comms/later"
+	"positivity-exchange/comms/schedule"
 	"positivity-exchange/comms/setting"
 )
 
@@ -26,6 +27,9 @@ var factRules = map[string]factRule{
 	FactRole:          {value: oneOf("", RoleOwner, RoleMember, RoleMuted, RoleBanned, LiftBan, LiftMute), ending: CheckUserName},
 	FactUntil:         {value: checkExpiry, ending: CheckUserName},
 	FactPinnedMessage: {value: checkPin},
+
+	schedule.Prefix:     {isPersonal: true, value: checkScheduled},
+	schedule.StepPrefix: {value: func(f Fact) error { return CheckDescription(f.Value) }, ending: CheckUserName},
 
 	FactAway:         {isPersonal: true, value: oneOf("", "yes")},
 	FactFollow:       {isPersonal: true, value: checkThreadChoice},
@@ -247,6 +251,21 @@ func checkLater(f Fact) error {
 		return errorf(CodeBadField, `%q must be named "later.ROOM.SEQ", and be "SENT:DUE:STAGE"`, truncateForError(f.Key))
 	}
 	return CheckRoomName(entry.Room)
+}
+
+func checkScheduled(f Fact) error {
+	entry, ok := schedule.Parse(f.Key, f.Value)
+	switch {
+	case !ok || entry.Due < 0 || entry.Due > MaxSeq || entry.ReplyTo > MaxSeq:
+		return errorf(CodeBadField, `%q must be named "scheduled.SEQ", and be a scheduled message in JSON`, truncateForError(f.Key))
+	case f.Value == "":
+		return nil
+	case IsPersonal(entry.Room):
+		return errorf(CodeBadRoom, "a message cannot be scheduled for a personal room")
+	case entry.ReplyTo != 0 || entry.ReplyUser != "":
+		return cmp.Or(CheckUserName(entry.ReplyUser), checkPrivateRoom(entry.Notes), CheckRoomName(entry.Room))
+	}
+	return cmp.Or(checkPrivateRoom(entry.Notes), CheckRoomName(entry.Room))
 }
 
 func checkClientState(f Fact) error {

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/schedule"
 	"positivity-exchange/shard/room"
 	"positivity-exchange/shard/roomlog"
 )
@@ -42,6 +43,10 @@ func (req request) dispatchSetFact(c comms.SetFact) {
 		req.reportTyping(c)
 	case strings.HasPrefix(c.Key, comms.FactAdd):
 		req.addUser(c)
+	case strings.HasPrefix(c.Key, schedule.StepPrefix) && req.session.role == comms.AsMember:
+		req.session.server.wg.Go(func() { req.runScheduledStep(c) })
+	case strings.HasPrefix(c.Key, schedule.StepPrefix):
+		req.reject(room.NotAllowed("only cluster nodes may send this command"), c.Room)
 	default:
 		req.setFact(c)
 	}

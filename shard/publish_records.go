@@ -8,6 +8,7 @@ import (
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/later"
 	"positivity-exchange/comms/roles"
+	"positivity-exchange/comms/schedule"
 	"positivity-exchange/comms/server/clocks"
 	"positivity-exchange/comms/server/fanout"
 	"positivity-exchange/shard/room"
@@ -117,7 +118,7 @@ func (p *partition) publish(r *openRoom, effect *room.Effect) {
 	}
 	if fact, _ := effect.Record.Fact(); fact.Key == comms.FactKeeps {
 		p.retention.next = time.Time{}
-	} else if strings.HasPrefix(fact.Key, later.Prefix) {
+	} else if strings.HasPrefix(fact.Key, later.Prefix) || strings.HasPrefix(fact.Key, schedule.Prefix) {
 		p.server.reminders[p.id].Store(0)
 	} else if roles.IsKey(fact.Key) || strings.HasPrefix(fact.Key, comms.FactUntil) {
 		r.announceAudience()

@@ -23,12 +23,17 @@ const reminderRescan = time.Hour
 // requests that at once. Pending reminders cost nothing else, and keep no partition open.
 type reminderTimes [membership.Partitions]atomic.Int64
 
-// pushReminders pushes the reminders of this shard's partitions when they are due, until ctx ends.
+// pushReminders pushes the reminders of this shard's partitions when they are due, until ctx ends. The same reads find
+// the scheduled messages that are due.
 func (s *Server) pushReminders(ctx context.Context) {
+	hadTargets := false
 	for ctxtime.Tick(ctx, time.Second) == nil {
-		if !s.opts.Accounts.HasPushTargets() || s.doubtsClock() {
+		if !s.opts.Accounts.Enabled() || s.doubtsClock() {
 			continue
 		}
+		hasTargets := s.opts.Accounts.HasPushTargets()
+		hasFirstTarget := hasTargets && !hadTargets // The earlier reads have ignored the reminders.
+		hadTargets = hasTargets
 		isServed := s.servedPartitions()
 		for id := range s.reminders {
 			readAt, now := &s.reminders[id], time.Now()
@@ -36,7 +41,7 @@ func (s *Server) pushReminders(ctx context.Context) {
 				readAt.Store(0)
 				continue
 			}
-			if now.UnixMilli() < readAt.Load() {
+			if now.UnixMilli() < readAt.Load() && !hasFirstTarget {
 				continue
 			}
 			latest := now.Add(reminderRescan).UnixMilli()
@@ -51,7 +56,8 @@ func (s *Server) pushReminders(ctx context.Context) {
 	}
 }
 
-// pushDueReminders pushes a partition's due reminders. It returns when the next one is due, or latest if that is earlier.
+// pushDueReminders pushes a partition's due reminders, and starts its due scheduled messages. It returns when the next
+// of either is due, or latest if that is earlier.
 func (s *Server) pushDueReminders(ctx context.Context, id int, latest int64) (next int64, firstErr error) {
 	ctx, cancel := context.WithTimeout(ctx, revalidateTimeout)
 	defer cancel()
@@ -61,6 +67,10 @@ func (s *Server) pushDueReminders(ctx context.Context, id int, latest int64) (ne
 			return next, err
 		}
 		if !comms.IsPersonal(info.Name) || info.Facts[comms.FactClosed] != "" {
+			continue
+		}
+		next = s.startDueMessages(info, next)
+		if !s.opts.Accounts.HasPushTargets() {
 			continue
 		}
 		var due []later.Entry

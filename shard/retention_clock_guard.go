@@ -1,10 +1,12 @@
 package shard
 
 import (
+	"strings"
 	"time"
 
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/later"
+	"positivity-exchange/comms/schedule"
 	"positivity-exchange/shard/room"
 	"positivity-exchange/shard/roomlog"
 )
@@ -85,10 +87,10 @@ func (s *Server) inEffect(stored *room.Facts) *room.Facts {
 	return stored
 }
 
-// showsUserActivity reports whether a user has caused a record. The shard marks a reminder as pushed in its user's name,
-// and a wrong clock makes all reminders due.
+// showsUserActivity reports whether a user has caused a record. The shard marks a reminder as pushed, and returns a
+// scheduled message, in its user's name, and a wrong clock makes all of those due.
 func showsUserActivity(r *roomlog.Record) bool {
 	fact, _ := r.Fact()
 	entry, _ := later.Parse(fact.Key, fact.Value)
-	return r.User != comms.NoticeUser && entry.Stage != later.Pushed
+	return r.User != comms.NoticeUser && entry.Stage != later.Pushed && !strings.HasPrefix(r.ID, schedule.IDPrefix)
 }

@@ -7,6 +7,7 @@ import (
 
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/roles"
+	"positivity-exchange/comms/schedule"
 	"positivity-exchange/shard/room"
 	"positivity-exchange/shard/roomlog"
 )
@@ -69,6 +70,10 @@ func (req request) setFact(c comms.SetFact) {
 		return
 	}
 	defer p.mu.Unlock()
+	if entry, isScheduled := schedule.Parse(c.Key, c.Value); isScheduled {
+		req.changeScheduled(p, r, entry)
+		return
+	}
 	req.proposeFact(p, r, &room.Change{
 		Decide: func(record *roomlog.Record) (bool, error) {
 			return r.DecideFact(&a.Person, fact, r.targetIsRegistered(fact), r.partition.server.recordTime(), record)

@@ -31,6 +31,13 @@
 //	roomlog.release.afterCommit   the partition is released, but sessions are not redirected yet
 //	roomlog.beat.inWrite          half of a heartbeat is written
 //
+// A shard that sends a scheduled message defines these:
+//
+//	scheduled.beforeSending   the message is due, and can still be cancelled
+//	scheduled.beforePost      the stage "sending" is stored
+//	scheduled.afterPost       the message is stored in its room
+//	scheduled.afterDelete     its note is deleted, but the stage "sent" is not stored
+//
 // The migration from SQLite to the embedded stores defines these:
 //
 //	migration.inCopy          a page of records is copied but not verified

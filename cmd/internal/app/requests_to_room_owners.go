@@ -18,6 +18,11 @@ func (m *node) inviteMember(ctx context.Context, invitation comms.SetFact) error
 	return m.peers.SetFact(ctx, m.ownerAddrFunc(invitation.Room), invitation)
 }
 
+// requestStep asks the shard that owns a room for a step of sending a scheduled message.
+func (m *node) requestStep(ctx context.Context, step comms.SetFact) error {
+	return m.peers.SetFact(ctx, m.ownerAddrFunc(step.Room), step)
+}
+
 // requestPush notifies the shard that owns a user's personal room of a message for that user, for push notifications.
 func (m *node) requestPush(ctx context.Context, call comms.Call) error {
 	return m.peers.RequestPush(ctx, m.ownerAddrFunc(comms.PersonalRoom(call.User)), call)

@@ -58,7 +58,7 @@ func NewShard(cfg Config, log roomlog.Log) (*Shard, error) {
 		Name: cfg.Name, Boot: m.boot, Cluster: cfg.Cluster, RestartCommand: cfg.RestartCommand, DoubtsClock: m.doubtsClock,
 		Listener: ln, TLS: m.tlsState.listener, MachineTLS: m.tlsState.machines,
 		Log: log, Gossip: m.cluster,
-		Monitor: m.liveness, Peers: shard.NewPeers(m.peers, m.cfg.Name, m.boot), Keys: m.keys, Accounts: m.accounts.Directory, ChangeAccount: m.changeAccount, InviteMember: m.inviteMember, SendPush: m.requestPush, Push: poster, PushDelay: cmp.Or(cfg.PushDelay, DefaultPushDelay), Limiter: cfg.connLimits, Rooms: rooms, OmitsRoom: m.omitsRoom, Health: m.health, Logger: m.logger, Limits: cfg.limits(), ExplicitLimits: roomLimits(cfg.RateLimit, cfg.PresenceLimit),
+		Monitor: m.liveness, Peers: shard.NewPeers(m.peers, m.cfg.Name, m.boot), Keys: m.keys, Accounts: m.accounts.Directory, ChangeAccount: m.changeAccount, InviteMember: m.inviteMember, SendPush: m.requestPush, RequestStep: m.requestStep, Push: poster, PushDelay: cmp.Or(cfg.PushDelay, DefaultPushDelay), Limiter: cfg.connLimits, Rooms: rooms, OmitsRoom: m.omitsRoom, Health: m.health, Logger: m.logger, Limits: cfg.limits(), ExplicitLimits: roomLimits(cfg.RateLimit, cfg.PresenceLimit),
 		WebPush:   webPoster,
 		Index:     searchindex.Options{Dir: cmp.Or(cfg.Data, os.TempDir()), DiskSpace: sqlitelog.DiskSpace},
 		Ownership: ownership.Options{NoFenceKill: cfg.NoFenceKill, Logger: m.logger},

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 )
 
 // stopPoints are the failpoints at which any process of a run can be stopped; see package shard/failpoint.
@@ -16,6 +17,10 @@ var stopPoints = []string{
 // of its PID namespace and cannot stop itself, so the stop action only prints a line, and a delay then holds it.
 var migrationPoints = []string{"migration.inCopy", "migration.afterPass", "migration.beforeSwitch", "migration.afterSwitch", "migration.beforeRemoval"}
 
+// scheduledPoints are the stages of sending a scheduled message. They are not among stopPoints, which a run chooses at
+// random, because its load schedules nothing.
+var scheduledPoints = []string{"scheduled.beforeSending", "scheduled.beforePost", "scheduled.afterPost", "scheduled.afterDelete"}
+
 // failpoints returns the environment variable that configures a process's failpoints. A failpoint stops the process
 // once a file with its name exists in folder.
 func failpoints(folder string) (env string, err error) {
@@ -23,7 +28,7 @@ func failpoints(folder string) (env string, err error) {
 		return "", err
 	}
 	env = "PX_FAILPOINTS="
-	for _, failpoint := range stopPoints {
+	for _, failpoint := range slices.Concat(stopPoints, scheduledPoints) {
 		env += failpoint + "=stop@" + filepath.Join(folder, failpoint) + ";"
 	}
 	for _, failpoint := range migrationPoints {

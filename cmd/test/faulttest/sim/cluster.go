@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"positivity-exchange/cmd/internal/load/checker"
@@ -31,6 +32,7 @@ type cluster struct {
 	sharedLog   roomlog.Log // replaces store, unless it is nil
 	hasAccounts bool        // users can register
 	push        push.Poster
+	doubtsClock atomic.Bool // all shards find their clocks contradicted
 
 	beatsPerRead int // see liveness.Options
 

@@ -166,7 +166,13 @@ func (p *process) newShard(ln net.Listener, peers *peer.Pool, logger *slog.Logge
 		Name: p.name, Boot: self.Boot, Cluster: "twin", Listener: ln, Log: p.log, Gossip: p.view, Monitor: p.monitor,
 		Peers: shard.NewPeers(peers, p.name, self.Boot), Keys: p.cluster.keys, Rooms: p.cluster.rooms, Logger: logger,
 		Ownership: ownership.Options{Logger: logger}, Limits: room.Limits{Retention: p.cluster.retention},
-		Accounts: p.accounts, Push: p.cluster.push,
+		Accounts: p.accounts, Push: p.cluster.push, DoubtsClock: p.cluster.doubtsClock.Load,
+		RequestStep: func(ctx context.Context, step comms.SetFact) error {
+			return peers.SetFact(ctx, func() string {
+				owner, _ := p.view.Table().Owner(membership.Partition(step.Room))
+				return owner.Client
+			}, step)
+		},
 	})
 }
 

@@ -1,0 +1,195 @@
+// Package schedule holds the rules for scheduled messages, which the cluster posts for their author at a later time.
+//
+// The text of a scheduled message is an ordinary message in the author's notes, so it can be edited, exported and erased
+// like any other. An Entry, which is a fact in the author's personal room, refers to that note.
+package schedule
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"positivity-exchange/comms/later"
+)
+
+const (
+	// Prefix begins the key "scheduled.SEQ", where SEQ is the note's sequence number.
+	Prefix = "scheduled."
+	// StepPrefix begins the key "scheduler.USER", with which one shard asks another for a Step. It is never stored.
+	StepPrefix = "scheduler."
+	// IDPrefix begins the ID of each record that a shard stores for a scheduled message in its author's name.
+	IDPrefix = "scheduled-"
+
+	// Grace is how late a message may be posted. After that, it returns to its author.
+	Grace = time.Hour
+	// Max limits a user's scheduled messages, including the returned ones.
+	Max = 100
+	// clockSlack allows for the duration of a request, and for small differences between the hosts' clocks.
+	clockSlack = time.Minute
+)
+
+// Step is a part of sending that requires the shard of another room. The request's value is "STEP SEQ".
+type Step string
+
+// The steps, in their order. Both are idempotent.
+const (
+	Post       Step = "post"        // posts the note's text in Entry.Room
+	DeleteNote Step = "delete-note" // deletes the note, unless it was edited too late
+)
+
+// Stage is the progress of a scheduled message. Its values are stored.
+type Stage string
+
+// The stages. The author can change a message only while it is Waiting or Returned.
+const (
+	Absent   Stage = ""
+	Waiting  Stage = "waiting"
+	Sending  Stage = "sending"  // the message may be stored already
+	Sent     Stage = "sent"     // stays until Grace has passed, so that a late change gets an accurate error
+	Returned Stage = "returned" // only the author can send the message now
+)
+
+// Reasons for which a message returns, other than a rejection by its room.
+const (
+	ReasonLate     = "the server could not send it within an hour of its time"
+	ReasonRestored = "the server was restored from a backup or moved, so check whether the message was sent before"
+	ReasonNoText   = "its text is no longer in your notes"
+)
+
+// Errors of Entry.Change.
+var (
+	ErrSending = errors.New("too late: the message is already being sent")
+	ErrSent    = errors.New("too late: the message was already sent")
+	errPast    = errors.New("that time has passed on the server; check this device's clock")
+	errOther   = errors.New("another scheduled message has this number; schedule the text again")
+)
+
+// Entry is a scheduled message. Its times are in Unix milliseconds.
+type Entry struct {
+	Seq      uint64 `json:"-"`     // of the note
+	Notes    string `json:"notes"` // the note's room
+	NoteTime int64  `json:"t"`     // tells the note from a message that reuses Seq after data loss
+
+	Room      string `json:"r"`
+	ReplyTo   uint64 `json:"answers,omitempty"`
+	ReplyUser string `json:"answers_user,omitempty"` // the author of message ReplyTo
+	InThread  bool   `json:"in_thread,omitempty"`
+	Due       int64  `json:"due"` // in a request, 0 means now
+	Stage     Stage  `json:"stage"`
+
+	// The shard sets the remaining fields.
+	Device  string `json:"device,omitempty"`  // the public key with which the author has last changed the entry
+	Storage string `json:"storage,omitempty"` // the identity of the storage at that time, which a restore changes
+	After   uint64 `json:"after,omitempty"`   // Room's newest sequence before the first attempt
+	Reason  string `json:"reason,omitempty"`  // why the message has returned
+}
+
+// Key returns the key of the entry's fact.
+func (e Entry) Key() string { return fmt.Sprint(Prefix, e.Seq) }
+
+// Value returns the value of the entry's fact, which is empty if the entry is Absent.
+func (e Entry) Value() string {
+	if e.Stage == Absent {
+		return ""
+	}
+	value, _ := json.Marshal(e) // An Entry has only strings, numbers and booleans.
+	return string(value)
+}
+
+// Parse reverses Key and Value. It does not check the names of rooms and users.
+func Parse(key, value string) (e Entry, ok bool) {
+	number, hasPrefix := strings.CutPrefix(key, Prefix)
+	if !hasPrefix {
+		return Entry{}, false
+	}
+	e.Seq, _ = strconv.ParseUint(number, 10, 53)
+	if e.Seq == 0 || e.Key() != key {
+		return Entry{}, false
+	}
+	if value != "" && (json.Unmarshal([]byte(value), &e) != nil || e.Stage == Absent) {
+		return Entry{}, false
+	}
+	return e, true
+}
+
+// Find returns the entry for a note among the facts of a personal room. It is Absent if there is none.
+func Find(facts map[string]string, seq uint64) Entry {
+	key := Entry{Seq: seq}.Key()
+	e, _ := Parse(key, facts[key])
+	e.Seq = seq
+	return e
+}
+
+// Compare orders entries as they are to be sent.
+func Compare(a, b Entry) int { return cmp.Or(cmp.Compare(a.Due, b.Due), cmp.Compare(a.Seq, b.Seq)) }
+
+// MessageID returns the ID under which every attempt posts the message.
+func (e Entry) MessageID() string { return fmt.Sprint(IDPrefix, e.Seq, "-", e.NoteTime) }
+
+// IsUnsent reports whether the entry belongs in its author's list of scheduled messages.
+func (e Entry) IsUnsent() bool { return e.Stage != Absent && e.Stage != Sent }
+
+// IsLate reports whether it is too late to post the message.
+func (e Entry) IsLate(now time.Time) bool { return now.UnixMilli() > e.Due+Grace.Milliseconds() }
+
+// Obstacle returns why the message must not be posted automatically, or "".
+func (e Entry) Obstacle(now time.Time, storage string) string {
+	switch {
+	case e.Storage != storage:
+		return ReasonRestored
+	case e.IsLate(now):
+		return ReasonLate
+	}
+	return ""
+}
+
+// NextStep returns when a shard must next act on the entry. ok is false if only the author can.
+func (e Entry) NextStep(storage string) (at int64, ok bool) {
+	switch {
+	case e.Stage == Sending, e.Stage == Waiting && e.Storage != storage:
+		return 0, true
+	case e.Stage == Waiting:
+		return e.Due, true
+	case e.Stage == Sent:
+		return e.Due + Grace.Milliseconds(), true
+	}
+	return 0, false
+}
+
+// CheckOpen returns an error if the author can no longer change the message.
+func (e Entry) CheckOpen() error { return map[Stage]error{Sending: ErrSending, Sent: ErrSent}[e.Stage] }
+
+// Change returns what replaces a stored entry at its author's request. wanted is Absent to cancel the message.
+func (e Entry) Change(wanted Entry, now time.Time, device, storage string) (Entry, error) {
+	switch err := e.CheckOpen(); {
+	case err != nil:
+		return e, err
+	case wanted.Stage == Absent:
+		e.Stage = Absent
+		return e, nil
+	case e.Stage != Absent && (e.Notes != wanted.Notes || e.NoteTime != wanted.NoteTime):
+		return e, errOther
+	case wanted.Due == 0:
+		wanted.Due = now.UnixMilli()
+	case wanted.Due < now.Add(-clockSlack).UnixMilli():
+		return e, errPast
+	}
+	wanted.Stage, wanted.Device, wanted.Storage, wanted.After, wanted.Reason = Waiting, device, storage, 0, ""
+	return wanted, nil
+}
+
+// Reminder returns the reminder with which the note comes back to its author. isWanted is false if it must be removed.
+//
+// An unsent message has a reminder for just after Grace. That returns the note even after a rollback to a release that
+// sends no scheduled messages.
+func (e Entry) Reminder(now time.Time) (reminder later.Entry, isWanted bool) {
+	reminder = later.Entry{Room: e.Notes, Seq: e.Seq, Sent: e.NoteTime, Due: e.Due + (Grace + clockSlack).Milliseconds()}
+	if e.Stage == Returned {
+		reminder.Due = now.UnixMilli()
+	}
+	return reminder, e.IsUnsent()
+}

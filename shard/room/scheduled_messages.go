@@ -1,0 +1,120 @@
+package room
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+
+	"positivity-exchange/comms"
+	"positivity-exchange/comms/schedule"
+	"positivity-exchange/comms/server/clocks"
+	"positivity-exchange/shard/roomlog"
+)
+
+// A scheduled message involves two rooms. The author's personal room decides the order of the changes to its entry, so
+// a cancellation and the start of sending cannot both succeed. The target room decides whether the message is posted.
+
+var errTooManyScheduled = &comms.Error{
+	Code:    comms.CodeTooMany,
+	Message: fmt.Sprintf("you can have at most %d scheduled messages; cancel some first", schedule.Max),
+}
+
+// ScheduledChanges returns the two changes that replace an entry of this personal room with the result of decide, and
+// then update its reminder. The caller queues both together. answer receives the outcome.
+func (r *Room) ScheduledChanges(
+	seq uint64, now time.Time, decide func(stored schedule.Entry) (schedule.Entry, error), answer func(error),
+) []*Change {
+	var next schedule.Entry
+	var failure error
+	set := func(fact comms.Fact, record *roomlog.Record) bool {
+		record.Content = r.settingRecordContent(&Person{User: record.User}, fact, now)
+		return record.Content != "" && !r.facts.Closed()
+	}
+	entry := &Change{
+		Decide: func(record *roomlog.Record) (_ bool, err error) {
+			next, err = decide(schedule.Find(r.facts.Set, seq))
+			return err == nil && set(comms.Fact{Key: next.Key(), Value: next.Value()}, record), err
+		},
+		Answer: func(err error) { failure = err },
+	}
+	reminder := &Change{
+		Decide: func(record *roomlog.Record) (bool, error) {
+			kept, isWanted := next.Reminder(now)
+			fact := comms.Fact{Key: kept.Key()}
+			if isWanted {
+				fact.Value = kept.Value()
+			}
+			return failure == nil && set(fact, record), nil
+		},
+		Answer: func(err error) { answer(cmp.Or(failure, err)) },
+	}
+	return []*Change{entry, reminder}
+}
+
+// DecideScheduled checks a user's request to schedule, change or cancel a message, and returns the new entry.
+func (r *Room) DecideScheduled(person *Person, stored, wanted schedule.Entry, now time.Time, storage string) (schedule.Entry, error) {
+	if err := r.facts.Allowed(person, ActSet); err != nil {
+		return stored, err
+	}
+	next, err := stored.Change(wanted, now, person.Key, storage)
+	isNew := stored.Stage == schedule.Absent && next.Stage != schedule.Absent
+	switch {
+	case err != nil:
+		return stored, &comms.Error{Code: comms.CodeConflict, Message: err.Error()}
+	case isNew && r.facts.countUnsent() >= schedule.Max:
+		return stored, errTooManyScheduled
+	case !r.allowSettingChange(person, now):
+		return stored, errTooManyFacts
+	}
+	return next, r.facts.checkSpace(comms.Fact{Key: next.Key(), Value: next.Value()})
+}
+
+// countUnsent returns the number of scheduled messages in a personal room.
+func (f *Facts) countUnsent() (n int) {
+	for key, value := range f.Set {
+		if entry, _ := schedule.Parse(key, value); entry.IsUnsent() {
+			n++
+		}
+	}
+	return n
+}
+
+// QueueForScheduler queues changes of a personal room that the shard makes in its owner's name.
+func (r *Room) QueueForScheduler(owner string, changes []*Change) {
+	for _, change := range changes {
+		rec := roomlog.Record{Kind: roomlog.KindSet, User: owner, ID: schedule.IDPrefix + comms.NewSessionID()}
+		r.queue = append(r.queue, queued{from: &Person{User: owner}, message: r.trackPending(rec), change: change})
+	}
+}
+
+var errOtherAttempt = &comms.Error{Code: comms.CodeNotReady, Message: "another attempt may have posted the message", Retry: 200}
+
+// PostScheduled queues a message whose author need not be in the room, unless the room has a message with its ID. The
+// caller has searched the log for that ID up to the sequence searched. check runs when the message is numbered, and can
+// reject it. answer receives nil once the message is stored, and an error with CodeTooMany while a rate limit delays it.
+func (r *Room) PostScheduled(person *Person, rec roomlog.Record, searched uint64, check func() error, answer func(error)) {
+	known := r.dedup.byID[messageID{rec.User, rec.ID}]
+	switch {
+	case known != nil && known.Record.Seq != 0:
+		answer(nil)
+		return
+	case known != nil, searched < r.dedup.completeAfter:
+		answer(errOtherAttempt)
+		return
+	}
+	q := queued{from: person, message: r.trackPending(rec)}
+	decide := func(*roomlog.Record) (bool, error) {
+		now := time.Now()
+		err := cmp.Or(check(), r.facts.AllowedToSend(person), r.checkHere(&q, now.UnixMilli()))
+		if err != nil {
+			return false, err
+		}
+		isWaiting := len(r.limiter.heldOf(rec.User)) > 0
+		if isWaiting || !r.allowMessage(r.limiter.senderOf(rec.User), q.message, clocks.Monotonic(now)) {
+			return false, &comms.Error{Code: comms.CodeTooMany, Message: "slow mode or the rate limit delays the message"}
+		}
+		return true, nil
+	}
+	q.change = &Change{Decide: decide, Answer: answer}
+	r.queue = append(r.queue, q)
+}
