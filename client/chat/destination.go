@@ -225,10 +225,14 @@ func (c *Controller) failIfRoomChanged(before state.State, room string) {
 
 // keepUntilConfirmed lists a command as not sent if the client exits before end is called, or if end reports it as lost.
 func (c *core) keepUntilConfirmed(room, line string) (end func(isLost bool)) {
-	if line == "" || c.opts.Browser { // The page keeps its own text.
+	return c.keepUnconfirmed(&state.NotSent{For: c.st.Label(room), Line: line})
+}
+
+// keepUnconfirmed is like keepUntilConfirmed, for a line that may be bound to its room and thread.
+func (c *core) keepUnconfirmed(kept *state.NotSent) (end func(isLost bool)) {
+	if kept.Line == "" || c.opts.Browser { // The page keeps its own text.
 		return func(bool) {}
 	}
-	kept := &state.NotSent{For: c.st.Label(room), Line: line}
 	c.st.Unconfirmed = append(slices.Clone(c.st.Unconfirmed), kept)
 	return func(isLost bool) {
 		i := slices.Index(c.st.Unconfirmed, kept)
@@ -237,7 +241,7 @@ func (c *core) keepUntilConfirmed(room, line string) (end func(isLost bool)) {
 		}
 		c.st.Unconfirmed = slices.Delete(slices.Clone(c.st.Unconfirmed), i, i+1)
 		if isLost {
-			*c.st = c.st.WithNotSent(kept.For, kept.Line)
+			c.st.NotSent = append(slices.Clone(c.st.NotSent), *kept)
 		}
 	}
 }

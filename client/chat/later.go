@@ -2,6 +2,7 @@ package chat
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"time"
 
@@ -13,6 +14,7 @@ import (
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/later"
+	"positivity-exchange/comms/schedule"
 )
 
 // ListLater runs "/later list".
@@ -51,6 +53,12 @@ func (c *core) MarkDone(room string, seq uint64) bool {
 	entry, isKept := c.st.Personal.Later(room, seq)
 	if !isKept {
 		return c.refuse("this message is not in Later")
+	}
+	switch scheduled, isScheduled := c.st.Personal.ScheduledNote(room, seq); {
+	case isScheduled && scheduled.Stage == schedule.Returned: // The shard also removes the reminder.
+		return c.storeLater(comms.Fact{Key: scheduled.Key()}, "marked as done")
+	case isScheduled && c.st.ReturnReason(scheduled) == "":
+		return c.refuse("this message is scheduled%s", c.st.Advice(fmt.Sprint("; /schedule cancel ", seq, " cancels it"), ""))
 	}
 	return c.storeLater(comms.Fact{Key: entry.Key()}, "marked as done")
 }
@@ -108,6 +116,10 @@ func (c *Controller) alertOfReminder(entry later.Entry, rec comms.Record) {
 		return
 	}
 	const noticeBytes = 60
-	c.Say("reminder in %s: %s", c.st.Label(entry.Room), markup.Excerpt(rec, noticeBytes))
+	if returned := c.st.ReturnNotice(entry); returned != "" {
+		c.Fail("%s", c.forUser(returned))
+	} else {
+		c.Say("reminder in %s: %s", c.st.Label(entry.Room), markup.Excerpt(rec, noticeBytes))
+	}
 	c.emit(Alert{Ring: true, Show: true, Title: "Reminder", Room: entry.Room, Seq: entry.Seq, Due: entry.Due, message: rec})
 }

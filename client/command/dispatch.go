@@ -45,7 +45,8 @@ type Program interface {
 	Set(args string) bool // changes a client setting, or lists all settings
 	// Query runs a request in the background, and shows the lines or the error that it returns.
 	Query(opts QueryOptions, request Request)
-	Admin(args string) // runs a subcommand of /admin
+	Schedule(args string) bool // runs /schedule
+	Admin(args string)         // runs a subcommand of /admin
 	Quit()
 }
 

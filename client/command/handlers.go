@@ -31,6 +31,7 @@ func handlers() map[string]handler {
 		"edit":           {complete: completeEdit, run: runEdit},
 		"delete":         {run: runEdit},
 		"react":          {run: runReact},
+		"schedule":       {run: func(p Program, line syntax.Parsed) bool { return p.Schedule(line.Args) }},
 		"poll":           {run: runPoll},
 		"vote":           {run: runVote},
 		"call":           {run: runCall},

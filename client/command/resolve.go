@@ -116,6 +116,8 @@ func (r Resolver) resolveCommand(line syntax.Parsed, typed string, sight state.S
 		return describePoll(line.Args)
 	case "vote":
 		return r.resolveVote(line, sight)
+	case "schedule":
+		return r.resolveSchedule(line.Args)
 	case "status":
 		return r.resolveStatus(line.Args)
 	}

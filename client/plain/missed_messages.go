@@ -88,6 +88,9 @@ func (m *missedMessages) observe(told client.FactTold) {
 // printReminders prints the reminders that have come back, unless this client has printed them before.
 func (p *lineClient) printReminders() {
 	p.missed.reminders.Announce(p.State(), &p.effects, p.Session, func(entry later.Entry, rec comms.Record) {
+		if returned := p.State().ReturnNotice(entry); returned != "" {
+			p.Tell(returned)
+		}
 		p.printNumbered("reminder: ", entry.Room, rec)
 	})
 }

@@ -210,12 +210,13 @@ func (s *Search) takeFollowed(part *SearchPart, page comms.SearchPage) {
 
 // Mark is the current state of a result.
 type Mark struct {
-	Text     string // such as "New mention" or "45 replies"; may be empty
-	IsUnread bool
-	IsLater  bool   // the row can be marked as done
-	IsDone   bool   // the row has been marked as done, which can be undone
-	Target   uint64 // the message to open: the first unread one, or else the result itself
-	Thread   uint64 // the root of the thread that opens even if the room displays Target; 0 for other rows
+	Text        string // such as "New mention" or "45 replies"; may be empty
+	IsUnread    bool
+	IsLater     bool   // the row can be marked as done
+	IsScheduled bool   // the row is the text of a scheduled message
+	IsDone      bool   // the row has been marked as done, which can be undone
+	Target      uint64 // the message to open: the first unread one, or else the result itself
+	Thread      uint64 // the root of the thread that opens even if the room displays Target; 0 for other rows
 }
 
 // MarkOf describes a result. formatDue formats the time of a reminder.
@@ -230,6 +231,9 @@ func (s State) MarkOf(m Match, formatDue func(time.Time) string) Mark {
 		mark.IsUnread = entry.IsBack(s.Now)
 		if entry.Due != 0 && entry.Stage != later.Seen {
 			mark.Text = "Reminder: " + formatDue(time.UnixMilli(entry.Due))
+		}
+		if scheduled, is := s.Personal.ScheduledNote(m.Room, m.Seq); is {
+			mark.Text, mark.IsScheduled = s.DescribeScheduled(scheduled, formatDue), true
 		}
 		return mark
 	}

@@ -109,7 +109,7 @@ func (p Parsed) IsBoundToRoom() bool {
 	if seq, _ := CutNumber(p.Args); p.Command == "upload" || p.Command == "remind" {
 		return seq != 0
 	}
-	return p.TakesMessage() || p.IsUrgent() || p.Command == "topic" || p.Command == "title"
+	return p.TakesMessage() || p.IsUrgent() || slices.Contains([]string{"topic", "title", "schedule"}, p.Command)
 }
 
 // UsesRoomContent reports whether the line's effect can depend on the messages or users that its room has loaded.

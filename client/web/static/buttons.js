@@ -59,6 +59,7 @@ export const actions = {
 		if (await writeClipboard(from?.previousElementSibling?.textContent ?? '')) showConfirmation('Code copied.')
 	},
 	share: ({text, from}) => shareWith(text, from),
+	schedule: ({from}) => import('./schedule.js').then(module => from && module.scheduleDraft(from), () => showNotice(notLoaded)),
 	collapse: ({text = ''}) => toggleSection(text),
 	retry: ({id = ''}) => retryEntry(id),
 	'run-now'({id = ''}) {

@@ -48,6 +48,7 @@ export const descriptionOf = name => descriptions[standardNames.indexOf('/' + co
 const panels = {
 	'help *': 'help', 'rooms *': 'browse', 'search *': 'search', 'find *': 'find', mentions: 'mentions', threads: 'threads',
 	'later list': 'later', pins: 'pins', set: 'settings', dnd: 'dnd', poll: 'poll', 'bot *': 'bots',
+	schedule: 'schedule', 'schedule list': 'schedule',
 }
 
 /** @param {string} line may open a dialog or a search, which is returned with its query */

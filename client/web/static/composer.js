@@ -31,7 +31,7 @@ const maxActionBytes = 1e6
  * @param {string} text
  * @returns {Entry}
  */
-function entryFor(text) {
+export function entryFor(text) {
 	const {edit, reply} = context
 	const tabs = keepTabs()
 	if (edit && !state.failure) return text ? {...changeEntry(edit, text), tabs} : askToDelete(edit)

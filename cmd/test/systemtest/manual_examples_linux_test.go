@@ -98,6 +98,7 @@ var manualExamples = map[string]manualExample{
 	"guide":          {exempt: noCommands},
 	"limits":         {exempt: noCommands},
 	"notifications":  {exempt: noCommands},
+	"scheduling":     {exempt: noCommands},
 	"waiting":        {exempt: noCommands},
 	"metrics":        {exempt: noCommands},
 	"protocol":       {exempt: noCommands},

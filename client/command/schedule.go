@@ -1,0 +1,139 @@
+package command
+
+import (
+	"errors"
+	"fmt"
+	"regexp"
+	"strings"
+	"time"
+
+	"positivity-exchange/client/command/syntax"
+	"positivity-exchange/client/internal/timetext"
+	"positivity-exchange/client/state"
+	"positivity-exchange/comms"
+)
+
+// This file parses and describes /schedule. Package chat has its requests.
+
+// ScheduleAction is what a /schedule line does. Except for ScheduleNew, its value is the line's first word.
+type ScheduleAction string
+
+// The actions of /schedule.
+const (
+	ScheduleNew    ScheduleAction = "new"
+	ScheduleList   ScheduleAction = "list"
+	ScheduleEdit   ScheduleAction = "edit"
+	ScheduleMove   ScheduleAction = "move"
+	ScheduleSend   ScheduleAction = "send"
+	ScheduleCancel ScheduleAction = "cancel"
+)
+
+// ScheduleLine is a parsed /schedule.
+type ScheduleLine struct {
+	Action ScheduleAction
+	Seq    uint64 // the number of a scheduled message
+	Due    time.Time
+	Text   string
+}
+
+// ScheduleHint lists the commands that change a scheduled message.
+const ScheduleHint = "/schedule edit NUMBER TEXT, move NUMBER TIME, send NUMBER or cancel NUMBER"
+
+var (
+	errScheduleUsage   = errors.New("give a time and then the text, as in /schedule tomorrow 9am: Good morning")
+	errScheduleUnclear = errors.New("the time is unclear; end it with a colon, as in /schedule tomorrow 3:30pm: Hello")
+
+	scheduleWord = regexp.MustCompile(`\S+`)
+)
+
+// ParseSchedule parses the arguments of /schedule. now is in the user's time zone.
+func ParseSchedule(args string, now time.Time) (line ScheduleLine, err error) {
+	first, rest, _ := strings.Cut(args, " ")
+	number, rest, _ := strings.Cut(strings.TrimSpace(rest), " ")
+	line.Action = ScheduleAction(first)
+	line.Seq, _ = syntax.CutNumber("#" + strings.TrimPrefix(number, "#"))
+	errUsage := errors.New("usage: " + ScheduleHint)
+	switch line.Action {
+	case "", ScheduleList:
+		return ScheduleLine{Action: ScheduleList}, nil
+	case ScheduleSend, ScheduleCancel:
+		if rest != "" {
+			return line, errUsage
+		}
+	case ScheduleMove:
+		line.Due, err = timetext.Future(rest, now)
+	case ScheduleEdit:
+		line.Text, err = scheduledText(rest)
+	default:
+		return parseNewSchedule(args, now)
+	}
+	if line.Seq == 0 || errors.Is(err, errScheduleUsage) {
+		return line, errUsage
+	}
+	return line, err
+}
+
+// parseNewSchedule parses "TIME TEXT". The time is the longest that the line starts with, unless a colon or a line
+// break ends it.
+func parseNewSchedule(args string, now time.Time) (line ScheduleLine, err error) {
+	const maxTimeWords = 8
+	var when, text string
+	isDelimited := false
+	for _, word := range scheduleWord.FindAllStringIndex(args, maxTimeWords) {
+		start, hasColon := strings.CutSuffix(args[:word[1]], ":")
+		rest := args[word[1]:]
+		isLast := hasColon || strings.HasPrefix(rest, "\n")
+		if timetext.IsTime(start, now) {
+			when, text, isDelimited = start, rest, isLast
+		}
+		if isLast {
+			break
+		}
+	}
+	if when == "" {
+		return line, errScheduleUsage
+	}
+	if timetext.IsUnclear(when, "") || (!isDelimited && timetext.StartsWithPart(text)) {
+		return line, errScheduleUnclear
+	}
+	line.Action = ScheduleNew
+	if line.Text, err = scheduledText(text[min(1, len(text)):]); err != nil {
+		return line, err
+	}
+	line.Due, err = timetext.Future(when, now)
+	return line, err
+}
+
+// scheduledText returns typed text as the content of a scheduled message, which cannot have several parts.
+func scheduledText(typed string) (string, error) {
+	const replyPrefixBytes = 100
+	text := syntax.Content(typed)
+	switch limit := comms.MaxContent - replyPrefixBytes; {
+	case comms.IsBlank(text):
+		return "", errScheduleUsage
+	case len(text) > limit:
+		return "", fmt.Errorf("a scheduled message can have at most %d bytes; split the text", limit)
+	}
+	return text, comms.CheckContent(text)
+}
+
+// resolveSchedule describes /schedule. The time comes first, because a narrow screen cuts off the end.
+func (r Resolver) resolveSchedule(args string) state.Intent {
+	now := r.State.Now.Add(r.State.ClockOffset).In(r.Zone)
+	line, err := ParseSchedule(args, now)
+	if err != nil {
+		return refusal("%v", err)
+	}
+	due, place := FormatDue(line.Due, now, r.Clock), r.place()
+	if r.State.Current().Thread.Root != 0 {
+		place = "this thread"
+	}
+	return state.Intent{Does: map[ScheduleAction]string{
+		ScheduleNew:    "Send " + due + " to " + place + ": " + quote(line.Text),
+		ScheduleList:   "List your scheduled messages",
+		ScheduleEdit:   fmt.Sprint("Replace the text of scheduled message ", line.Seq),
+		ScheduleMove:   fmt.Sprint("Send scheduled message ", line.Seq, " ", due),
+		ScheduleSend:   fmt.Sprint("Send scheduled message ", line.Seq, " now"),
+		ScheduleCancel: fmt.Sprint("Cancel scheduled message ", line.Seq),
+	}[line.Action]}
+}

@@ -1,0 +1,69 @@
+package command
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+	_ "time/tzdata"
+
+	"positivity-exchange/comms"
+)
+
+func TestParseSchedule(t *testing.T) {
+	berlin, err := time.LoadLocation("Europe/Berlin")
+	if err != nil {
+		t.Fatal(err)
+	}
+	now := time.Date(2027, 3, 27, 12, 0, 0, 0, berlin) // a Saturday; summer time starts in the next night
+	for args, want := range map[string]string{
+		"":                               "list 0 - ",
+		"list":                           "list 0 - ",
+		"2h hello":                       "new 0 27 13:00 hello",
+		"tomorrow 9am Good morning":      "new 0 28 07:00 Good morning",
+		"1d same time":                   "new 0 28 10:00 same time",
+		"24h an hour later":              "new 0 28 12:00 later",
+		"24h: an hour later":             "new 0 28 11:00 an hour later",
+		"3pm: Friday is off":             "new 0 27 14:00 Friday is off",
+		"3pm see you tomorrow":           "new 0 27 14:00 see you tomorrow",
+		"3pm Agenda: one":                "new 0 27 14:00 Agenda: one",
+		"3pm\nmon\n  two":                "new 0 27 14:00 mon\n  two",
+		"2027-04-01 03:30:  /quit":       "new 0 01 01:30  /quit",
+		"edit #7 new text":               "edit 7 - new text",
+		"move 7 mon 8:00":                "move 7 29 06:00 ",
+		"send 7":                         "send 7 - ",
+		"cancel 7":                       "cancel 7 - ",
+		"cancel 7 8":                     "usage",
+		"send the report":                "usage",
+		"edit 7":                         "usage",
+		"hello":                          "give a time",
+		"tomorrow":                       "give a time",
+		"tomorrow at 3 hello":            "the time is unclear",
+		"tomorrow afternoon hello":       "the time is unclear",
+		"3:30 hello":                     "the time is unclear",
+		"today 9am hello":                "that time has passed",
+		"2h " + strings.Repeat("x", 2e4): "a scheduled message can have at most",
+	} {
+		line, err := ParseSchedule(args, now)
+		due := "-"
+		if !line.Due.IsZero() {
+			due = line.Due.UTC().Format("02 15:04")
+		}
+		got := fmt.Sprintf("%s %d %s %s", line.Action, line.Seq, due, line.Text)
+		if (err == nil && got != want) || (err != nil && !strings.HasPrefix(err.Error(), want)) {
+			t.Errorf("%.40q: got %.60q, %v, want %q", args, got, err, want)
+		}
+	}
+}
+
+func FuzzParseSchedule(f *testing.F) {
+	f.Add("tomorrow 9am: hi")
+	f.Add("move 3 2h")
+	now := time.Date(2027, 1, 1, 12, 0, 0, 0, time.UTC)
+	f.Fuzz(func(t *testing.T, args string) {
+		line, err := ParseSchedule(args, now)
+		if err == nil && line.Action == ScheduleNew && (!line.Due.After(now) || comms.CheckContent(line.Text) != nil) {
+			t.Errorf("got %+v, want a later time and a valid text", line)
+		}
+	})
+}

@@ -1,0 +1,57 @@
+package web
+
+import (
+	"context"
+	"time"
+
+	"positivity-exchange/client/access"
+	"positivity-exchange/client/chat"
+	"positivity-exchange/client/command"
+	"positivity-exchange/comms"
+	"positivity-exchange/comms/schedule"
+)
+
+// The dialog "schedule" offers times for the draft, and lists the scheduled messages. Its controls run /schedule.
+
+// scheduledRow is a scheduled message in the dialog.
+type scheduledRow struct {
+	Seq               uint64
+	Status, Text      string
+	Day, Time         string // as the form's fields require them
+	IsReturned        bool
+	IsSending, IsLost bool // the message cannot be changed; it has no text
+}
+
+// loadScheduledTexts requests the notes of the scheduled messages.
+func (s *session) loadScheduledTexts() {
+	session := s.chat.Session()
+	if session == nil || !session.Own() {
+		return
+	}
+	s.loadPanel(func(ctx context.Context) (func(), error) {
+		personal, err := chat.LoadPersonal(ctx, session)
+		notes := map[uint64]comms.Record{}
+		for _, entry := range personal.Scheduled() {
+			notes[entry.Seq] = chat.ScheduledText(ctx, session, entry)
+		}
+		return func() { s.panel.notes = notes }, err
+	})
+}
+
+func (s *session) scheduledRows() (rows []scheduledRow) {
+	now := s.st.Now.In(s.chat.Location())
+	formatDue := func(due time.Time) string { return command.FormatDue(due, now, s.clockLayout()) }
+	for _, entry := range s.st.Personal.Scheduled() {
+		note, isLoaded := s.panel.notes[entry.Seq]
+		if !isLoaded {
+			continue
+		}
+		due := time.UnixMilli(entry.Due).In(now.Location())
+		rows = append(rows, scheduledRow{
+			Seq: entry.Seq, Status: access.ForBrowser(s.st.DescribeScheduled(entry, formatDue)), Text: note.Content,
+			Day: due.Format(time.DateOnly), Time: due.Format("15:04"),
+			IsReturned: s.st.ReturnReason(entry) != "", IsSending: entry.Stage == schedule.Sending, IsLost: note.User == "",
+		})
+	}
+	return rows
+}

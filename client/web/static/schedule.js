@@ -1,0 +1,47 @@
+// Scheduling the draft: it goes to the outbox as a /schedule command, which no server can mistake for a message. The page
+// loads this module on first use.
+import {attachedElsewhere, attachedIn} from './attachments.js'
+import {isCommand} from './commands.js'
+import {entryFor} from './composer.js'
+import {findAll, input} from './dom.js'
+import {clearDraft, context, startsWithPaste} from './drafts.js'
+import {hideFailure, showFailure} from './forms.js'
+import {describe} from './intent.js'
+import {post} from './outbox.js'
+import {closePanel} from './panels.js'
+import {isPlaceholder, state} from './state.js'
+import {alsoInRoom} from './thread.js'
+
+/** obstacle returns why the draft cannot be scheduled, or "". */
+function obstacle() {
+	if (!state.online) return 'You are offline. Try again after reconnecting.'
+	if (state.failure || isPlaceholder(state.room)) return 'No room is open.'
+	if (context.edit) return 'An edit cannot be scheduled.'
+	if (context.reply && !context.reply.seq) return 'The message that you are replying to is not sent yet.'
+	if (attachedIn().length || attachedElsewhere().length) return 'A message with files cannot be scheduled.'
+	if (!input.value.trim()) return 'Write the message first.'
+	return isCommand(input.value) && !startsWithPaste() ? 'A command cannot be scheduled.' : ''
+}
+
+/** @param {HTMLElement} button names a time, or else belongs to the form with the day and the time */
+export function scheduleDraft(button) {
+	const form = button.closest('form')
+	if (form && !form.reportValidity()) return
+	const fields = /** @type {HTMLInputElement[]} */ (form ? findAll(form, 'input') : [])
+	const when = button.dataset.text ?? fields.map(field => field.value).join(' ')
+	const text = startsWithPaste() ? input.value : input.value.replace(/^\/\//, '/')
+	const line = `/schedule ${when}: ${text.trimEnd()}`
+	const choices = button.closest('#schedule-draft')
+	let failure = obstacle()
+	try {
+		if (!failure) post({...entryFor(line), line, tabs: []})
+	} catch {
+		failure = 'The browser has no space to keep the message.'
+	}
+	hideFailure()
+	if (failure) return showFailure(choices instanceof HTMLElement ? choices : button, failure)
+	alsoInRoom.checked = false
+	clearDraft()
+	describe()
+	closePanel()
+}

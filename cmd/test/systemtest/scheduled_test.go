@@ -1,0 +1,203 @@
+package systemtest
+
+import (
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"positivity-exchange/client"
+	"positivity-exchange/client/chat"
+	"positivity-exchange/client/query"
+	"positivity-exchange/client/state"
+	"positivity-exchange/cmd/test/released"
+	"positivity-exchange/comms"
+	"positivity-exchange/comms/schedule"
+	"positivity-exchange/resources/testkit/testlevel"
+)
+
+func (c *team) personalOf(s *client.Session) state.Personal {
+	c.t.Helper()
+	personal, err := chat.LoadPersonal(c.t.Context(), s)
+	c.must(err)
+	return personal
+}
+
+// countMessages returns how many messages of a room contain a text.
+func (c *team) countMessages(s *client.Session, room, text string) (n int) {
+	c.t.Helper()
+	for rec, err := range query.Records(c.t.Context(), s, comms.History{Room: room, From: 1}) {
+		c.must(err)
+		if strings.Contains(rec.Content, text) {
+			n++
+		}
+	}
+	return n
+}
+
+// awaitReturned waits until the user's first scheduled message has returned.
+func (c *team) awaitReturned(s *client.Session, reason string) {
+	c.t.Helper()
+	await(c.t, "a message that has returned because "+reason, func() bool {
+		entries := c.personalOf(s).Scheduled()
+		return len(entries) > 0 && entries[0].Stage == schedule.Returned && strings.Contains(entries[0].Reason, reason)
+	})
+}
+
+func TestScheduledMessagesInLineMode(t *testing.T) {
+	t.Parallel()
+	c, ctx := startTeam(t, t.TempDir(), []string{"s1", "s2"}), t.Context()
+	users := registerUsers(t, c.router, "ada", "bob")
+	ada, bob := users["ada"], users["bob"]
+	drainEvents(ada)
+	drainEvents(bob)
+	device := linkDevice(t, pxBinary(), c.router, ada)
+	run := func(input, want string) {
+		t.Helper()
+		if out := device(input, "client", "--router", c.router, "--user", "ada", "--room", "general"); !strings.Contains(out, want) {
+			t.Fatalf("%q printed %q, want %q", input, out, want)
+		}
+	}
+
+	run("/dm bob\n/schedule 1s: while you are away\n", "Scheduled for")
+	conversation := comms.Conversation("ada", "bob")
+	await(t, "bob's invitation", func() bool { return c.personalOf(bob).Value(comms.FactInvited+conversation) == "ada" })
+	if got := c.countMessages(bob, conversation, "while you are away"); got != 1 {
+		t.Errorf("bob has %d messages, want 1", got)
+	}
+	await(t, "the end of sending", func() bool { return c.personalOf(ada).Scheduled() == nil })
+
+	c.admin("room", "general", "slow", "600") // This keeps the message waiting until the device is removed.
+	run("first\n/schedule 1s: from a lost device\n/schedule\n", "to #general — from a lost device")
+	devices, err := ada.Devices(ctx)
+	c.must(err)
+	c.must(ada.RemoveDevice(ctx, devices[len(devices)-1].Name))
+	c.awaitReturned(ada, "device was removed")
+	if got := c.countMessages(bob, "general", "from a lost device"); got != 0 {
+		t.Errorf("the removed device has posted %d messages, want none", got)
+	}
+}
+
+// TestLongScheduledMessagesAfterRollbackAndRestore rolls back to 0.10.0, upgrades again, and then restores a backup.
+func TestLongScheduledMessagesAfterRollbackAndRestore(t *testing.T) {
+	testlevel.Long(t)
+	t.Parallel()
+	old := released.Px(t, "b0c49a9d")
+	c, key := startTeam(t, t.TempDir(), []string{"s1"}), newKey(t)
+	ada := connectWithKey(t, "ada", key, c.router)
+	drainEvents(ada)
+	home := t.TempDir()
+	code, err := ada.NewDeviceCode(t.Context())
+	c.must(err)
+	c.runIn(home, pxBinary(), "", "user", "register", "--code", code, "ada")
+	lineMode := []string{"client", "--user", "ada", "--room", "general"}
+	c.runIn(home, pxBinary(), "/schedule 5s: in a moment\n/schedule 2d: in two days\n", lineMode...)
+	c.nodes[0].kill()
+
+	oldShard, err := launch(t, exec.Command(old, "shard", "--name", "old", "--data", c.dir, "--gossip", "127.0.0.1:0"))
+	c.must(err)
+	personal := c.personalOf(ada)
+	for _, entry := range personal.Scheduled() {
+		if reminder, _ := personal.Later(entry.Notes, entry.Seq); !entry.IsLate(time.UnixMilli(reminder.Due)) {
+			t.Errorf("%+v has the reminder %+v, want one after the hour of grace", entry, reminder)
+		}
+	}
+	cmd := exec.Command(pxBinary(), lineMode...)
+	cmd.Env = append(cmd.Environ(), "PX_ROUTER="+c.router, "XDG_STATE_HOME="+home, "XDG_CONFIG_HOME="+home)
+	cmd.Stdin = strings.NewReader("/schedule 1s: too new\n")
+	if out, err := cmd.CombinedOutput(); err == nil || !strings.Contains(string(out), "saved in Notes: the server runs an older version") {
+		t.Errorf("with the old shard, /schedule printed %q and ended with %v, want an explanation and a failure", out, err)
+	}
+	c.runIn(home, old, "an old client still works\n", lineMode...)
+	oldShard.kill()
+
+	startShard(t, c.dir, "s2")
+	await(t, "the first message", func() bool { return len(c.personalOf(ada).Scheduled()) == 1 })
+	for text, want := range map[string]int{"in a moment": 1, "in two days": 0, "too new": 0} {
+		if got := c.countMessages(ada, "general", text); got != want {
+			t.Errorf("got %q %d times, want %d", text, got, want)
+		}
+	}
+
+	backup, dir := filepath.Join(t.TempDir(), "rooms.jsonl"), t.TempDir()
+	mustPx(t, 0, "export", "--data", c.dir, backup)
+	mustPx(t, 0, "import", "--data", dir, backup)
+	restored := startTeam(t, dir, []string{"s1"})
+	ada = connectWithKey(t, "ada", key, restored.router)
+	drainEvents(ada)
+	restored.awaitReturned(ada, schedule.ReasonRestored)
+}
+
+func TestLongWebScheduledMessages(t *testing.T) {
+	testlevel.Long(t)
+	t.Parallel()
+	axe, c := loadAxe(t), startTeam(t, t.TempDir(), []string{"s1"})
+	ada := startChromium(t).signUp(startWeb(t, c.dir, c.router).addr("url")+"/#general", "ada")
+	ada.eval(axe + ";0")
+	bob := registerUsers(t, c.router, "bob")["bob"]
+	drainEvents(bob)
+	scheduleDraft := func(text string) {
+		ada.click("#input", "")
+		ada.typeText(text)
+		ada.click("#schedule", "")
+		ada.click("dialog button", "Tomorrow at 9:00")
+	}
+
+	scheduleDraft("<b>first</b> draft")
+	ada.see("#notice", "to #general")
+	ada.seeInput("")
+	ada.click("#schedule", "")
+	ada.see(".scheduled p", "<b>first</b> draft")
+	ada.click(".scheduled summary", "")
+	ada.click(".scheduled textarea", "")
+	ada.saveScreenshot("schedule-edit")
+	if found := ada.eval(`axe.run('dialog', {preload: false}).then(r => r.violations.map(v => v.id).join())`); found != "" {
+		t.Errorf("the dialog violates these accessibility rules: %s", found)
+	}
+	ada.eval("document.activeElement.value = ''")
+	ada.typeText("final text")
+	ada.click(".scheduled form > button", "")
+	ada.await("!$('dialog').open")
+	ada.click("#schedule", "")
+	ada.see(".scheduled p", "final text")
+	ada.click(".scheduled button", "Send now")
+	ada.see("#rows .text", "final text")
+
+	// A time in the past returns the text to the composer, as a command that Enter cannot post.
+	ada.typeText("yesterday's news")
+	ada.click("#schedule", "")
+	ada.await("$('#schedule-draft input')")
+	ada.eval("$('#schedule-draft input').value = '2020-01-01'")
+	ada.click("#schedule-draft form button", "")
+	ada.seeInput("/schedule 2020-01-01 09:00: yesterday's news")
+	ada.eval("$('#input').value = ''")
+
+	scheduleDraft("never posted")
+	ada.see("#notice", "to #general")
+	c.admin("room", "general", "mute", "ada")
+	ada.click("nav [data-panel=later]", "")
+	ada.click("#search [data-panel=schedule]", "")
+	ada.click(".scheduled button", "Send now")
+	ada.awaitActivity("1")
+	ada.click("nav [data-panel=mentions]", "")
+	ada.see("#search", "Not sent to #general: you are muted")
+	ada.saveScreenshot("schedule-returned")
+	c.admin("room", "general", "unmute", "ada")
+	ada.click("#search [data-do=close-search]", "")
+	ada.resize(360, 700)
+	ada.click("#input", "")
+	ada.typeText("on a phone")
+	ada.saveScreenshot("schedule-composer")
+	ada.click("#schedule", "")
+	ada.see(".scheduled .error", "you are muted")
+	ada.saveScreenshot("schedule-phone")
+	ada.click(".scheduled button", "Cancel message")
+	ada.awaitActivity("")
+	ada.seeInput("on a phone")
+	for text, want := range map[string]int{"final text": 1, "draft": 0, "news": 0, "never posted": 0, "on a phone": 0} {
+		if got := c.countMessages(bob, "general", text); got != want {
+			t.Errorf("got %q %d times, want %d", text, got, want)
+		}
+	}
+}
