@@ -15,13 +15,13 @@ import (
 )
 
 // onVirtualTime runs a test with a team whose user bob, who owns no room, has a device in the room #tea.
-func onVirtualTime(t *testing.T, test func(w *team, bob *device)) {
+func onVirtualTime(t *testing.T, test func(t *testing.T, w *team, bob *device)) {
 	skipIfShortOrRace(t)
 	synctest.Test(t, func(t *testing.T) {
 		w := newTeam(t, 1)
 		bob := w.device("bob")
 		w.open(bob, w.room("tea"))
-		test(w, bob)
+		test(t, w, bob)
 	})
 }
 
@@ -152,7 +152,7 @@ func checkScheduledMessages(t *testing.T, seed uint64) {
 }
 
 func TestCancellingAtTheDueTime(t *testing.T) {
-	onVirtualTime(t, func(w *team, bob *device) {
+	onVirtualTime(t, func(t *testing.T, w *team, bob *device) {
 		outcomes := map[bool]int{}
 		for i := range 24 {
 			text := fmt.Sprintf("race %d.", i)
@@ -181,7 +181,7 @@ func TestCancellingAtTheDueTime(t *testing.T) {
 }
 
 func TestRejectedMessageReturns(t *testing.T) {
-	onVirtualTime(t, func(w *team, bob *device) {
+	onVirtualTime(t, func(t *testing.T, w *team, bob *device) {
 		cases := []struct{ room, key, value, reason string }{
 			{"bans", "role.bob", comms.RoleBanned, "banned"},
 			{"mutes", "role.bob", comms.RoleMuted, "muted"},
@@ -218,7 +218,7 @@ func TestRejectedMessageReturns(t *testing.T) {
 }
 
 func TestScheduledMessagesWaitForSlowMode(t *testing.T) {
-	onVirtualTime(t, func(w *team, bob *device) {
+	onVirtualTime(t, func(t *testing.T, w *team, bob *device) {
 		w.adaOwns("slow", bob)
 		w.setFact("ada", "slow", comms.FactSlow, "10")
 		for i := range 5 {
@@ -237,7 +237,7 @@ func TestScheduledMessagesWaitForSlowMode(t *testing.T) {
 }
 
 func TestScheduledMessageFollowsItsNote(t *testing.T) {
-	onVirtualTime(t, func(w *team, bob *device) {
+	onVirtualTime(t, func(t *testing.T, w *team, bob *device) {
 		edited, deleted, moved := bob.schedule("10s: draft"), bob.schedule("10s: regret"), bob.schedule("3d: moved")
 		bob.run("/schedule edit %d final", edited.Seq)
 		bob.run("/schedule move %d 5s", moved.Seq)
@@ -262,7 +262,7 @@ func TestScheduledMessageFollowsItsNote(t *testing.T) {
 }
 
 func TestOnlyShardsPostAndOnlyNotes(t *testing.T) {
-	onVirtualTime(t, func(w *team, bob *device) {
+	onVirtualTime(t, func(t *testing.T, w *team, bob *device) {
 		w.open(bob, w.rooms[2])
 		message, err := bob.Session().Send(t.Context(), w.rooms[2].name, "no note")
 		if err != nil {
@@ -281,7 +281,7 @@ func TestOnlyShardsPostAndOnlyNotes(t *testing.T) {
 }
 
 func TestScheduledMessagesAndTheClock(t *testing.T) {
-	onVirtualTime(t, func(w *team, bob *device) {
+	onVirtualTime(t, func(t *testing.T, w *team, bob *device) {
 		bob.schedule("5s: doubted")
 		w.cluster.doubtsClock.Store(true)
 		w.pass(15 * time.Second)
@@ -304,7 +304,7 @@ func TestScheduledMessagesAndTheClock(t *testing.T) {
 }
 
 func TestScheduledMessagesAreLimited(t *testing.T) {
-	onVirtualTime(t, func(w *team, bob *device) {
+	onVirtualTime(t, func(t *testing.T, w *team, bob *device) {
 		entry := bob.schedule("1d: first")
 		for range schedule.Max - 1 {
 			entry.Seq += 1000
