@@ -37,15 +37,16 @@ func linesFor(t *testing.T, c syntax.Command) []walkedLine {
 	}
 	name := "/" + c.Name
 	lines := map[string][]walkedLine{
-		"join":    {{"/join tea", "tea/0"}, {"/join go", "go/0"}, {"/join tae", "tae/0"}},
-		"dm":      {{"/dm bob " + carriedText, "bob/0"}, {name + args, ""}, {"/dm@bob", "nowhere"}},
-		"create":  {{"/create milk " + carriedText, "milk/0"}},
-		"private": {{"/private jury " + carriedText, "jury/0"}},
-		"goto":    {{"/goto #tea/1", "tea/0"}},
-		"thread":  {{"/thread #2", "go/2"}, {name + args, ""}},
-		"remind":  {{"/remind me to " + carriedText + " at 11pm", ""}, {"/remind me to " + carriedText, ""}, {"/remind me in 2h", ""}},
-		"invite":  {{"/invite bob", ""}, {"/invite @bob #tea", ""}, {"/invite @bob #tae", ""}},
-		"leave":   {{"/leave tea", ""}},
+		"join":     {{"/join tea", "tea/0"}, {"/join go", "go/0"}, {"/join tae", "tae/0"}},
+		"dm":       {{"/dm bob " + carriedText, "bob/0"}, {name + args, ""}, {"/dm@bob", "nowhere"}},
+		"create":   {{"/create milk " + carriedText, "milk/0"}},
+		"private":  {{"/private jury " + carriedText, "jury/0"}},
+		"goto":     {{"/goto #tea/1", "tea/0"}},
+		"thread":   {{"/thread #2", "go/2"}, {name + args, ""}},
+		"remind":   {{"/remind me to " + carriedText + " at 11pm", ""}, {"/remind me to " + carriedText, ""}, {"/remind me in 2h", ""}},
+		"schedule": {{"/schedule 2h: " + carriedText, ""}, {"/schedule " + carriedText + " soon", ""}},
+		"invite":   {{"/invite bob", ""}, {"/invite @bob #tea", ""}, {"/invite @bob #tae", ""}},
+		"leave":    {{"/leave tea", ""}},
 	}[c.Name]
 	switch {
 	case c.Opens != syntax.NoPlace && lines == nil:

@@ -68,7 +68,7 @@ func TestScheduledMessagesInLineMode(t *testing.T) {
 	}
 	await(t, "the end of sending", func() bool { return c.personalOf(ada).Scheduled() == nil })
 
-	c.admin("room", "general", "slow", "600") // This keeps the message waiting until the device is removed.
+	c.admin("room", "general", "slow", "10m") // This keeps the message waiting until the device is removed.
 	run("first\n/schedule 1s: from a lost device\n/schedule\n", "to #general — from a lost device")
 	devices, err := ada.Devices(ctx)
 	c.must(err)
