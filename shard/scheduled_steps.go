@@ -83,9 +83,14 @@ func (a *actor) postScheduled(ctx context.Context, entry schedule.Entry) error {
 			if reason := entry.Obstacle(time.Now(), s.opts.Log.Identity()); reason != "" {
 				return room.NotAllowed(reason)
 			}
-			return cmp.Or(noText, refusal, a.checkLogin())
+			loginErr := a.checkLogin()
+			if loginErr != nil && !isTemporary(loginErr) { // Its text is written for a user who tries to log in.
+				loginErr = room.NotAllowed(schedule.ReasonDevice)
+			}
+			return cmp.Or(noText, loginErr, refusal)
 		}
-		r.PostScheduled(&a.Person, rec, searched, check, func(err error) { outcome <- room.Outcome{Err: err} })
+		answer := func(err error) { outcome <- room.Outcome{Err: err} }
+		r.PostScheduled(&a.Person, rec, searched, time.Now(), check, answer)
 	})
 	return err
 }

@@ -57,6 +57,7 @@ const (
 const (
 	ReasonLate     = "the server could not send it within an hour of its time"
 	ReasonRestored = "the server was restored from a backup or moved, so check whether the message was sent before"
+	ReasonDevice   = "the device on which you scheduled it was removed, or can no longer log in"
 	ReasonNoText   = "its text is no longer in your notes"
 )
 

@@ -92,7 +92,9 @@ var errOtherAttempt = &comms.Error{Code: comms.CodeNotReady, Message: "another a
 // PostScheduled queues a message whose author need not be in the room, unless the room has a message with its ID. The
 // caller has searched the log for that ID up to the sequence searched. check runs when the message is numbered, and can
 // reject it. answer receives nil once the message is stored, and an error with CodeTooMany while a rate limit delays it.
-func (r *Room) PostScheduled(person *Person, rec roomlog.Record, searched uint64, check func() error, answer func(error)) {
+func (r *Room) PostScheduled(
+	person *Person, rec roomlog.Record, searched uint64, now time.Time, check func() error, answer func(error),
+) {
 	known := r.dedup.byID[messageID{rec.User, rec.ID}]
 	switch {
 	case known != nil && known.Record.Seq != 0:
@@ -104,7 +106,6 @@ func (r *Room) PostScheduled(person *Person, rec roomlog.Record, searched uint64
 	}
 	q := queued{from: person, message: r.trackPending(rec)}
 	decide := func(*roomlog.Record) (bool, error) {
-		now := time.Now()
 		err := cmp.Or(check(), r.facts.AllowedToSend(person), r.checkHere(&q, now.UnixMilli()))
 		if err != nil {
 			return false, err

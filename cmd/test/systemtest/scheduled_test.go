@@ -73,7 +73,7 @@ func TestScheduledMessagesInLineMode(t *testing.T) {
 	devices, err := ada.Devices(ctx)
 	c.must(err)
 	c.must(ada.RemoveDevice(ctx, devices[len(devices)-1].Name))
-	c.awaitReturned(ada, "device was removed")
+	c.awaitReturned(ada, schedule.ReasonDevice)
 	if got := c.countMessages(bob, "general", "from a lost device"); got != 0 {
 		t.Errorf("the removed device has posted %d messages, want none", got)
 	}

@@ -168,6 +168,9 @@ func (p *process) newShard(ln net.Listener, peers *peer.Pool, logger *slog.Logge
 		Ownership: ownership.Options{Logger: logger}, Limits: room.Limits{Retention: p.cluster.retention},
 		Accounts: p.accounts, Push: p.cluster.push, DoubtsClock: p.cluster.doubtsClock.Load,
 		RequestStep: func(ctx context.Context, step comms.SetFact) error {
+			if p.cluster.lacksSteps.Load() {
+				return comms.CheckFact(comms.Fact{Key: "unknown"})
+			}
 			return peers.SetFact(ctx, func() string {
 				owner, _ := p.view.Table().Owner(membership.Partition(step.Room))
 				return owner.Client
