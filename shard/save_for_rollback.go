@@ -53,3 +53,19 @@ func (s *Server) saveForRollback(ctx context.Context, log roomlog.RollbackSaver)
 		s.logger.Debug("cannot store read positions for older releases", "err", err)
 	}
 }
+
+// saveAfterCrash acquires and saves a partition that its last owner could not save.
+func (s *Server) saveAfterCrash(ctx context.Context, id int) error {
+	log, ok := s.opts.Log.(roomlog.RollbackSaver)
+	if !ok {
+		return nil
+	}
+	if has, err := log.HasUnsaved(ctx, id); !has {
+		return err
+	}
+	p, err := s.acquirePartition(ctx, id)
+	if err != nil {
+		return err
+	}
+	return log.SaveForRollback(ctx, id, p.epoch)
+}

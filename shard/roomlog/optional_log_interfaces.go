@@ -39,6 +39,8 @@ type Checker interface {
 type RollbackSaver interface {
 	// SaveForRollback also stores that state in the older form, as Release does. It does nothing if nothing has changed.
 	SaveForRollback(ctx context.Context, partition int, epoch uint64) error
+	// HasUnsaved reports whether a partition may have such state, because its last owner has not released it.
+	HasUnsaved(ctx context.Context, partition int) (bool, error)
 }
 
 // Health describes the condition of a log's underlying store.

@@ -9,12 +9,14 @@ import (
 	"sync"
 	"syscall"
 	"testing"
+	"time"
 
 	"positivity-exchange/cmd/test/released"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/profiletext"
 	"positivity-exchange/membership"
 	"positivity-exchange/resources/testkit/testlevel"
+	"positivity-exchange/resources/testkit/testwait"
 	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/jetstreamlog"
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
@@ -127,5 +129,49 @@ func TestLongReadPositionsSurviveARollbackOfStoppedMachines(t *testing.T) {
 		if facts, err := session.Facts(ctx, comms.PersonalRoom(user)); err != nil || !slices.Contains(facts, position) {
 			t.Errorf("after the rollback, %s has the settings %v, %v; want %v among them", user, facts, err, position)
 		}
+	}
+}
+
+// TestLongReadPositionsSurviveARollbackAfterACrash covers a personal room that no client opens after the crash. It waits
+// a minute for the shard's first scan.
+func TestLongReadPositionsSurviveARollbackAfterACrash(t *testing.T) {
+	testlevel.Long(t)
+	t.Parallel()
+	old, ctx := released.Px(t, "b0c49a9d"), t.Context()
+	must := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	a := newNATSCluster(t, natstest.Start(t, natstest.Config{}).URL())
+	router, key, personal := a.router(), newKey(t), comms.PersonalRoom("ada")
+	shard := a.start("shard", "--name", "s1")
+	ada := connectWithKey(t, "ada", key, router)
+	drainEvents(ada)
+	position := comms.Fact{Key: comms.FactInbox + "general", Value: "7"}
+	must(ada.SetFact(ctx, personal, comms.Fact{Key: profiletext.JobKey, Value: "cook"}))
+	must(ada.SetFact(ctx, personal, position))
+	ada.Close()
+	shard.kill()
+
+	shard = a.start("shard", "--name", "s2")
+	log, err := jetstreamlog.Open(jetstreamlog.Options{URL: a.log, Cluster: "px", Partitions: membership.Partitions})
+	must(err)
+	defer log.Close()
+	testwait.Within(t, "the takeover of the personal room", 5*time.Minute, func() bool {
+		owner, err := log.Owner(ctx, membership.Partition(personal))
+		return err == nil && owner.Name == "s2"
+	})
+	shard.signal(syscall.SIGTERM)
+	<-shard.exited
+
+	args := []string{"shard", "--name", "old", "--data", t.TempDir(), "--secret-file", a.secret, "--log", a.log}
+	_, err = launch(t, exec.Command(old, append(args, "--gossip", "127.0.0.1:0", "--join", a.join[0])...))
+	must(err)
+	ada = connectWithKey(t, "ada", key, router)
+	drainEvents(ada)
+	if facts, err := ada.Facts(ctx, personal); err != nil || !slices.Contains(facts, position) {
+		t.Errorf("after the rollback, the settings are %v, %v; want %v among them", facts, err, position)
 	}
 }

@@ -90,6 +90,16 @@ func (l *Log) SaveForRollback(ctx context.Context, partition int, epoch uint64) 
 	return l.savePositions(ctx, p, epoch)
 }
 
+// HasUnsaved implements roomlog.RollbackSaver.
+func (l *Log) HasUnsaved(ctx context.Context, partition int) (bool, error) {
+	owner, err := l.Owner(ctx, partition)
+	if err != nil || owner.Epoch == 0 || owner.Released {
+		return false, err
+	}
+	unsaved, err := l.settingsWithText(ctx, l.partitions[partition])
+	return len(unsaved) > 0, err
+}
+
 // savePositions stores the snapshots of partitionState.unsaved. The caller holds p.mu.
 func (l *Log) savePositions(ctx context.Context, p *partitionState, epoch uint64) error {
 	if len(p.unsaved) == 0 && !p.hasLostUnsaved {
@@ -121,19 +131,29 @@ func (l *Log) savePositions(ctx context.Context, p *partitionState, epoch uint64
 	return nil
 }
 
-// findUnsaved adds every room that may have newer read positions than its snapshot to partitionState.unsaved. The caller
-// holds p.mu.
+// findUnsaved fills partitionState.unsaved with every room that may have newer read positions than its snapshot. The
+// caller holds p.mu.
 func (l *Log) findUnsaved(ctx context.Context, p *partitionState) error {
 	ctx, cancel := context.WithTimeout(ctx, l.calls.scale(ownerTimeout/3)) // The release needs the rest.
 	defer cancel()
+	unsaved, err := l.settingsWithText(ctx, p)
+	if err != nil {
+		return err
+	}
+	p.unsaved, p.hasLostUnsaved = unsaved, false
+	return nil
+}
+
+// settingsWithText returns the settings of the rooms that have private text, by room.
+func (l *Log) settingsWithText(ctx context.Context, p *partitionState) (map[string]map[string]string, error) {
+	settings := map[string]map[string]string{}
 	for info, err := range roomlog.EachRoom(ctx, l, p.number, "") {
 		if err != nil {
-			return err
+			return nil, err
 		}
 		if !info.IsClosed() && hasPrivateText(p, info.Name, info.Facts) {
-			p.unsaved[info.Name] = info.Facts
+			settings[info.Name] = info.Facts
 		}
 	}
-	p.hasLostUnsaved = false
-	return nil
+	return settings, nil
 }
