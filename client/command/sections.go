@@ -75,7 +75,7 @@ func listSections(personal state.Personal, label func(room string) string) (line
 func planSection(personal state.Personal, room, label, args string) (sectionChange, error) {
 	rooms := []string{room}
 	switch word, rest, _ := strings.Cut(args, " "); {
-	case args == "off":
+	case strings.EqualFold(args, "off"):
 		return sectionChange{rooms: rooms, notice: label + " is in no section"}, nil
 	case word == "rename":
 		return planRename(personal, room, rest)

@@ -26,6 +26,7 @@ func TestSectionArguments(t *testing.T) {
 		{room: "art", args: "-- off", rooms: "art", value: "off"},
 		{room: "art", args: "-- rename me", rooms: "art", value: "rename me"},
 		{room: "go", args: "off", rooms: "go"},
+		{room: "go", args: "OFF", rooms: "go"},
 		{room: "go", args: "rename Day job", rooms: "ada+bob old go", value: "Day job"},
 		{room: "go", args: "rename WORK", rooms: "ada+bob old go", value: "WORK"},
 		{room: "go", args: "rename free time", rooms: "ada+bob old go", value: "Free time"},

@@ -62,8 +62,8 @@ func (p Personal) SectionName(room string) string {
 	return p.Value(comms.FactStar + room)
 }
 
-// SectionRooms returns the sorted rooms of each named section. They include the public rooms that the user has left,
-// because such a room returns to its section when the user joins it again.
+// SectionRooms returns the sorted rooms of each named section. They may include rooms that the user has left, because
+// a script that leaves a room does not remove it from its section.
 func (p Personal) SectionRooms() map[string][]string {
 	sections := map[string][]string{}
 	for _, fact := range p.Facts() {

@@ -139,6 +139,7 @@ func TestOnlyAllowedLinksAreRequested(t *testing.T) {
 		"http://public.test@unlisted.test/", "http://ada:pass@public.test/", "http://publİc.test/", "http://203.0.113.1/",
 		"http://10.1.0.5/", "http://10.2.0.7/", "ftp://public.test/", "http://public.test/" + strings.Repeat("a", maxURLBytes),
 		"http://public.test/?reset_token=1", "http://public.test/?a=1&code=2", "http://public.test/password-reset/1",
+		"http://public.test/verify?t=1",
 	} {
 		redirect := func(w http.ResponseWriter, r *http.Request) { http.Redirect(w, r, url, http.StatusFound) }
 		withNetwork(t, redirect, func(n *fakeNetwork) {
@@ -146,6 +147,21 @@ func TestOnlyAllowedLinksAreRequested(t *testing.T) {
 			n.expect("http://public.test/", web.ReachPrivate, "", public)
 			if !slices.Equal(n.resolved, []string{"public.test"}) {
 				n.t.Errorf("%.60s: resolved %q, want only the host that redirects", url, n.resolved)
+			}
+		})
+	}
+}
+
+func TestOrdinaryLinksAreRequestedAsByABrowser(t *testing.T) {
+	for path, want := range map[string]string{
+		"/wiki/Reset":       "/wiki/Reset",
+		"/docs/verify/":     "/docs/verify/",
+		"/ü?q=Grüße&a=b%20": "/%C3%BC?q=Gr%C3%BC%C3%9Fe&a=b%20",
+	} {
+		withNetwork(t, titlePage, func(n *fakeNetwork) {
+			n.expect("http://public.test"+path, web.ReachPublic, "Hello", public)
+			if len(n.requests) != 1 || n.requests[0].RequestURI != want {
+				n.t.Errorf("%s: got the requests %v, want one for %s", path, n.requests, want)
 			}
 		})
 	}

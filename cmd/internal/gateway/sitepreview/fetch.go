@@ -13,6 +13,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"time"
+	"unicode"
 
 	"positivity-exchange/client/web"
 	"positivity-exchange/comms/server/allowlist"
@@ -72,6 +73,7 @@ func (c *Cache) request(ctx context.Context, d *dialer, link string) (*http.Resp
 	if err != nil {
 		return nil, err
 	}
+	request.URL.RawQuery = escapeNonASCII(request.URL.RawQuery)
 	request.Header = http.Header{"User-Agent": {"px-link-preview"}, "Accept": {"text/html"}, "Accept-Encoding": {"gzip"}}
 	client := http.Client{
 		Transport: &http.Transport{
@@ -81,6 +83,19 @@ func (c *Cache) request(ctx context.Context, d *dialer, link string) (*http.Resp
 		CheckRedirect: c.checkRedirect,
 	}
 	return client.Do(request)
+}
+
+// escapeNonASCII encodes a query as browsers do. Package url only does that for the path.
+func escapeNonASCII(query string) string {
+	var escaped strings.Builder
+	for _, r := range query {
+		if r > unicode.MaxASCII {
+			escaped.WriteString(url.QueryEscape(string(r)))
+		} else {
+			escaped.WriteRune(r)
+		}
+	}
+	return escaped.String()
 }
 
 func (c *Cache) checkRedirect(next *http.Request, earlier []*http.Request) error {

@@ -15,10 +15,11 @@ import (
 
 const maxURLBytes = 2048
 
-// A request could use up a one-time link, such as a password reset. These patterns recognize the common forms.
+// A request could use up a one-time link, such as a password reset. These patterns recognize the common forms: a
+// telling path that a token may follow, and a telling parameter.
 var (
 	oneTimePath = regexp.MustCompile(
-		`(?i)/(activate|confirm(ation)?|invit(e|ations?)|magic.?link|(password.)?reset(.password)?|unsubscribe|verify)(/|$)`)
+		`(?i)/(activate|confirm(ation)?|invit(e|ations?)|magic.?link|(password.)?reset(.password)?|unsubscribe|verify)(/[^?]|/?\?.)`)
 	oneTimeQuery = regexp.MustCompile(`(?i)(auth|code|key|nonce|otp|password|secret|sig|signature|ticket|token)=`)
 )
 
@@ -46,7 +47,7 @@ func (c *Cache) Allows(link string) bool {
 		return false
 	}
 	isWeb := u.Scheme == "http" || u.Scheme == "https"
-	hasSecret := u.User != nil || oneTimePath.MatchString(u.Path) || oneTimeQuery.MatchString(u.RawQuery)
+	hasSecret := u.User != nil || oneTimePath.MatchString(u.Path+"?"+u.RawQuery) || oneTimeQuery.MatchString(u.RawQuery)
 	return isWeb && c.hosts.AllowsHost(u) && !hasSecret
 }
 

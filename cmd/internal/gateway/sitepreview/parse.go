@@ -25,7 +25,7 @@ const (
 
 // parse returns the preview of a page, which may be cut off. It prefers the texts that are meant for previews.
 func parse(page []byte, contentType string) (web.SitePreview, error) {
-	title, meta := readHead(decode(page, contentType))
+	title, meta := readMetadata(decode(page, contentType))
 	preview := web.SitePreview{
 		Title:       shorten(cmp.Or(meta["og:title"], meta["twitter:title"], title), maxTitle),
 		Description: shorten(cmp.Or(meta["og:description"], meta["twitter:description"], meta["description"]), maxDescription),
@@ -47,18 +47,23 @@ func decode(page []byte, contentType string) io.Reader {
 	return encoding.NewDecoder().Reader(bytes.NewReader(page))
 }
 
-// readHead returns the first title of a page, and the first content of each meta element by name. Both are sanitized.
-func readHead(page io.Reader) (title string, meta map[string]string) {
+// readMetadata returns the first title of a page, and the first content of each meta element by name. Both are sanitized.
+// It also reads the body, where pages that are streamed have them.
+func readMetadata(page io.Reader) (title string, meta map[string]string) {
 	meta = map[string]string{}
 	tokens := html.NewTokenizer(page)
+	openPictures := 0 // An SVG picture has its own title.
 	for tokens.Next() != html.ErrorToken {
 		tag := tokens.Token()
+		if tag.Type == html.EndTagToken && tag.Data == "svg" {
+			openPictures--
+		}
 		if tag.Type != html.StartTagToken && tag.Type != html.SelfClosingTagToken {
 			continue
 		}
 		switch tag.Data {
 		case "title":
-			if title == "" && tokens.Next() == html.TextToken {
+			if title == "" && openPictures <= 0 && tokens.Next() == html.TextToken {
 				if text := string(tokens.Text()); tokens.Next() == html.EndTagToken { // Otherwise it was cut off.
 					title = sanitize(text)
 				}
@@ -66,8 +71,10 @@ func readHead(page io.Reader) (title string, meta map[string]string) {
 		case "meta":
 			name := strings.ToLower(cmp.Or(attribute(tag, "property"), attribute(tag, "name")))
 			meta[name] = cmp.Or(meta[name], sanitize(attribute(tag, "content")))
-		case "body": // Titles in the body belong to SVG pictures.
-			return title, meta
+		case "svg":
+			if tag.Type == html.StartTagToken {
+				openPictures++
+			}
 		}
 	}
 	return title, meta

@@ -20,6 +20,7 @@ var parseCases = []struct{ page, charset, title, description string }{
 	{page: "<title><b>&lt;i&gt;\u202e\x1b</title>", title: "<b><i>"},
 	{page: "<title>" + strings.Repeat("é", 200) + "</title>", title: strings.Repeat("é", maxTitle-1) + "…"},
 	{page: "<body><svg><title>Logo</title></svg>"},
+	{page: "<body><svg/><svg><title>Logo</title></svg><title>A</title><meta name=description content=b>", title: "A", description: "b"},
 	{page: "<meta name=description content=b>"},
 	{page: "<title>Cut o"},
 	{page: "<title>caf\xe9</title>", title: "café"},
