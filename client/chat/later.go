@@ -2,7 +2,6 @@ package chat
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"time"
 
@@ -54,11 +53,8 @@ func (c *core) MarkDone(room string, seq uint64) bool {
 	if !isKept {
 		return c.refuse("this message is not in Later")
 	}
-	switch scheduled, isScheduled := c.st.Personal.ScheduledNote(room, seq); {
-	case isScheduled && scheduled.Stage == schedule.Returned: // The shard also removes the reminder.
-		return c.storeLater(comms.Fact{Key: scheduled.Key()}, "marked as done")
-	case isScheduled && c.st.ReturnReason(scheduled) == "":
-		return c.refuse("this message is scheduled%s", c.st.Advice(fmt.Sprint("; /schedule cancel ", seq, " cancels it"), ""))
+	if scheduled, is := c.st.Personal.ScheduledNote(room, seq); is && scheduled.Stage == schedule.Returned {
+		return c.storeLater(comms.Fact{Key: scheduled.Key()}, "marked as done") // The shard also removes the reminder.
 	}
 	return c.storeLater(comms.Fact{Key: entry.Key()}, "marked as done")
 }

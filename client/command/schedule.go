@@ -42,8 +42,11 @@ const ScheduleHint = "/schedule edit NUMBER TEXT, move NUMBER TIME, send NUMBER 
 var (
 	errScheduleUsage   = errors.New("give a time and then the text, as in /schedule tomorrow 9am: Good morning")
 	errScheduleUnclear = errors.New("the time is unclear; end it with a colon, as in /schedule tomorrow 3:30pm: Hello")
+	errScheduleCommand = errors.New("a command cannot be scheduled; start the text with // to send a slash")
 
-	scheduleWord = regexp.MustCompile(`\S+`)
+	scheduleWord         = regexp.MustCompile(`\S+`)
+	endsInClock          = regexp.MustCompile(`(?i)(\d\S*|\b[ap]\.?m\.?|noon|midnight)$`)
+	startsWithTimeOrZone = regexp.MustCompile(`^(\d\d?[.h]\d\d|(?i:utc|gmt|[ecmp][sd]t|ces?t)|[ECMP]T|[A-Z]{1,2}ST)\b`)
 )
 
 // ParseSchedule parses the arguments of /schedule. now is in the user's time zone.
@@ -61,7 +64,7 @@ func ParseSchedule(args string, now time.Time) (line ScheduleLine, err error) {
 			return line, errUsage
 		}
 	case ScheduleMove:
-		line.Due, err = timetext.Future(rest, now)
+		line.Due, err = timetext.Future(strings.TrimPrefix(rest, "to "), now)
 	case ScheduleEdit:
 		line.Text, err = scheduledText(rest)
 	default:
@@ -73,35 +76,56 @@ func ParseSchedule(args string, now time.Time) (line ScheduleLine, err error) {
 	return line, err
 }
 
-// parseNewSchedule parses "TIME TEXT". The time is the longest that the line starts with, unless a colon or a line
-// break ends it.
+// parseNewSchedule parses "TIME TEXT". The text is read like an input line, so that a command is never posted.
 func parseNewSchedule(args string, now time.Time) (line ScheduleLine, err error) {
-	const maxTimeWords = 8
-	var when, text string
-	isDelimited := false
-	for _, word := range scheduleWord.FindAllStringIndex(args, maxTimeWords) {
-		start, hasColon := strings.CutSuffix(args[:word[1]], ":")
-		rest := args[word[1]:]
-		isLast := hasColon || strings.HasPrefix(rest, "\n")
-		if timetext.IsTime(start, now) {
-			when, text, isDelimited = start, rest, isLast
-		}
-		if isLast {
-			break
-		}
+	when, text, err := cutScheduleTime(args, now)
+	if err != nil {
+		return line, err
 	}
-	if when == "" {
-		return line, errScheduleUsage
-	}
-	if timetext.IsUnclear(when, "") || (!isDelimited && timetext.StartsWithPart(text)) {
-		return line, errScheduleUnclear
+	typed, err := syntax.Parse(text)
+	if err != nil || typed.Command != "" {
+		return line, errScheduleCommand
 	}
 	line.Action = ScheduleNew
-	if line.Text, err = scheduledText(text[min(1, len(text)):]); err != nil {
+	if line.Text, err = scheduledText(typed.Text); err != nil {
 		return line, err
 	}
 	line.Due, err = timetext.Future(when, now)
 	return line, err
+}
+
+// cutScheduleTime splits "TIME TEXT". A colon or a line break may end the time. Otherwise the time is the longest that
+// args starts with, provided that no word could belong to both parts.
+func cutScheduleTime(args string, now time.Time) (when, text string, err error) {
+	const maxTimeWords = 8
+	var delimited string // the words before the first colon or line break
+	readings := 0
+	for _, word := range scheduleWord.FindAllStringIndex(args, maxTimeWords) {
+		start, hasColon := strings.CutSuffix(args[:word[1]], ":")
+		rest := args[word[1]:]
+		if timetext.IsTime(start, now) {
+			when, text = start, rest[min(1, len(rest)):]
+			readings++
+		}
+		if hasColon || strings.HasPrefix(rest, "\n") {
+			delimited = start
+			break
+		}
+	}
+	mayTakeWords := readings > 1 && !endsInClock.MatchString(when) // as in "9am Friday is off"
+	mayLackWords := timetext.StartsWithPart(text) || startsWithTimeOrZone.MatchString(text)
+	switch {
+	case when != "" && timetext.IsUnclear(when, ""):
+		err = fmt.Errorf("the time %q is unclear; add am or pm", when)
+	case when != "" && (when == delimited || (!mayTakeWords && !mayLackWords)):
+	case delimited != "" && !mayTakeWords:
+		err = fmt.Errorf("cannot read %q as a time in your zone; try tomorrow 9am, mon 14:30 or 2h", delimited)
+	case when == "":
+		err = errScheduleUsage
+	default:
+		err = errScheduleUnclear
+	}
+	return when, text, err
 }
 
 // scheduledText returns typed text as the content of a scheduled message, which cannot have several parts.

@@ -170,7 +170,7 @@ func (s *session) renderPanel() (html string) {
 	case "poll":
 		html = s.html("panel-poll", nil)
 	case "schedule":
-		html = s.html("panel-schedule", s.scheduledRows())
+		html = s.html("panel-schedule", s.schedulePanel())
 	case "date":
 		html = s.html("panel-date", s.panel.Text)
 	case "message", "remind":

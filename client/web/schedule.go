@@ -13,6 +13,12 @@ import (
 
 // The dialog "schedule" offers times for the draft, and lists the scheduled messages. Its controls run /schedule.
 
+// schedulePanel is the data of the dialog.
+type schedulePanel struct {
+	Default time.Time // the form's initial value
+	Rows    []scheduledRow
+}
+
 // scheduledRow is a scheduled message in the dialog.
 type scheduledRow struct {
 	Seq               uint64
@@ -38,8 +44,9 @@ func (s *session) loadScheduledTexts() {
 	})
 }
 
-func (s *session) scheduledRows() (rows []scheduledRow) {
+func (s *session) schedulePanel() (panel schedulePanel) {
 	now := s.st.Now.In(s.chat.Location())
+	panel.Default = time.Date(now.Year(), now.Month(), now.Day(), now.Hour()+1, 0, 0, 0, now.Location())
 	formatDue := func(due time.Time) string { return command.FormatDue(due, now, s.clockLayout()) }
 	for _, entry := range s.st.Personal.Scheduled() {
 		note, isLoaded := s.panel.notes[entry.Seq]
@@ -47,11 +54,11 @@ func (s *session) scheduledRows() (rows []scheduledRow) {
 			continue
 		}
 		due := time.UnixMilli(entry.Due).In(now.Location())
-		rows = append(rows, scheduledRow{
+		panel.Rows = append(panel.Rows, scheduledRow{
 			Seq: entry.Seq, Status: access.ForBrowser(s.st.DescribeScheduled(entry, formatDue)), Text: note.Content,
 			Day: due.Format(time.DateOnly), Time: due.Format("15:04"),
 			IsReturned: s.st.ReturnReason(entry) != "", IsSending: entry.Stage == schedule.Sending, IsLost: note.User == "",
 		})
 	}
-	return rows
+	return panel
 }

@@ -3,9 +3,12 @@ package room
 import (
 	"cmp"
 	"fmt"
+	"strconv"
+	"strings"
 	"time"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/later"
 	"positivity-exchange/comms/schedule"
 	"positivity-exchange/comms/server/clocks"
 	"positivity-exchange/shard/roomlog"
@@ -67,6 +70,21 @@ func (r *Room) DecideScheduled(person *Person, stored, wanted schedule.Entry, no
 		return stored, errTooManyFacts
 	}
 	return next, r.facts.checkSpace(comms.Fact{Key: next.Key(), Value: next.Value()})
+}
+
+// rejectScheduledReminder returns an error if fact changes the reminder of a message that will still be posted. The user
+// would expect that change to postpone or cancel the message.
+func (f *Facts) rejectScheduledReminder(fact comms.Fact) error {
+	if !strings.HasPrefix(fact.Key, later.Prefix) {
+		return nil
+	}
+	seq, _ := strconv.ParseUint(fact.Key[strings.LastIndex(fact.Key, ".")+1:], 10, 64)
+	entry := schedule.Find(f.Set, seq)
+	reminder, isUnsent := entry.Reminder(time.Time{})
+	if !isUnsent || entry.Stage == schedule.Returned || reminder.Key() != fact.Key {
+		return nil
+	}
+	return NotAllowed("this message is scheduled; move or cancel it with /schedule or Send later, in px 0.11.0 or newer")
 }
 
 // countUnsent returns the number of scheduled messages in a personal room.

@@ -1,6 +1,7 @@
 package room
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -207,7 +208,7 @@ func (r *Room) DecideFact(person *Person, fact comms.Fact, targetRegistered bool
 	if err := r.facts.Allowed(person, ActSet); err != nil {
 		return false, err
 	}
-	if err := r.facts.rejectSelfUnmute(person, fact); err != nil {
+	if err := cmp.Or(r.facts.rejectSelfUnmute(person, fact), r.facts.rejectScheduledReminder(fact)); err != nil {
 		return false, err
 	}
 	content := r.settingRecordContent(person, fact, now)

@@ -29,7 +29,7 @@ export function scheduleDraft(button) {
 	if (form && !form.reportValidity()) return
 	const fields = /** @type {HTMLInputElement[]} */ (form ? findAll(form, 'input') : [])
 	const when = button.dataset.text ?? fields.map(field => field.value).join(' ')
-	const text = startsWithPaste() ? input.value : input.value.replace(/^\/\//, '/')
+	const text = startsWithPaste() ? input.value.replace(/^\//, '//') : input.value // A pasted slash is text.
 	const line = `/schedule ${when}: ${text.trimEnd()}`
 	const choices = button.closest('#schedule-draft')
 	let failure = obstacle()

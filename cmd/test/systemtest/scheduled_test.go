@@ -156,11 +156,11 @@ func TestLongWebScheduledMessages(t *testing.T) {
 		t.Errorf("the dialog violates these accessibility rules: %s", found)
 	}
 	ada.eval("document.activeElement.value = ''")
-	ada.typeText("final text")
+	ada.typeText("final text :tada:")
 	ada.click(".scheduled form > button", "")
 	ada.await("!$('dialog').open")
 	ada.click("#schedule", "")
-	ada.see(".scheduled p", "final text")
+	ada.see(".scheduled p", "final text 🎉")
 	ada.click(".scheduled button", "Send now")
 	ada.see("#rows .text", "final text")
 
@@ -168,7 +168,7 @@ func TestLongWebScheduledMessages(t *testing.T) {
 	ada.typeText("yesterday's news")
 	ada.click("#schedule", "")
 	ada.await("$('#schedule-draft input')")
-	ada.eval("$('#schedule-draft input').value = '2020-01-01'")
+	ada.eval("$('#schedule-draft input').value = '2020-01-01'; $('#schedule-draft [type=time]').value = '09:00'")
 	ada.click("#schedule-draft form button", "")
 	ada.seeInput("/schedule 2020-01-01 09:00: yesterday's news")
 	ada.eval("$('#input').value = ''")

@@ -261,6 +261,20 @@ func TestScheduledMessageFollowsItsNote(t *testing.T) {
 	})
 }
 
+// Older clients show a scheduled message as a reminder, which their users could take for a way to stop it.
+func TestReminderOfAScheduledMessageCannotBeChanged(t *testing.T) {
+	onVirtualTime(t, func(t *testing.T, _ *team, bob *device) {
+		reminder, _ := bob.schedule("1d: hello").Reminder(time.Time{})
+		reminder.Due++
+		for _, value := range []string{"", reminder.Value()} {
+			err := bob.Session().SetFact(t.Context(), comms.PersonalRoom("bob"), comms.Fact{Key: reminder.Key(), Value: value})
+			if err == nil || !strings.Contains(err.Error(), "is scheduled") {
+				t.Errorf("setting the reminder to %q returned %v, want a rejection", value, err)
+			}
+		}
+	})
+}
+
 func TestOnlyShardsPostAndOnlyNotes(t *testing.T) {
 	onVirtualTime(t, func(t *testing.T, w *team, bob *device) {
 		w.open(bob, w.rooms[2])
