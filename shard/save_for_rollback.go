@@ -10,9 +10,9 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// Releasing a partition prepares it for a rollback. When all machines stop, however, the last one has no majority and
-// cannot release anything. Each shard therefore prepares its partitions as soon as any shard begins to leave, while that
-// shard's store is still running.
+// Releasing a partition saves its read positions in the format of older releases, so that a rollback keeps them. When all
+// machines stop, however, the last one has no majority and cannot release anything. Each shard therefore saves its
+// partitions as soon as any shard begins to leave, while that shard's store is still running.
 
 // rollbackSavesAtOnce is how many partitions are saved concurrently. The other machines may stop within a second.
 const rollbackSavesAtOnce = 16

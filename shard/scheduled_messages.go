@@ -133,7 +133,8 @@ func (s *Server) advanceScheduled(ctx context.Context, user string, entry schedu
 	return store(schedule.Sent, "")
 }
 
-// requestPost has the message posted. Without an error, the message is stored, or else refusal is why it never will be.
+// requestPost asks the target room's shard to post the message. After an error, the caller must retry. Otherwise refusal
+// is "" if the message is stored, or else the reason for a permanent rejection.
 func (s *Server) requestPost(ctx context.Context, user string, entry schedule.Entry) (refusal string, err error) {
 	err = s.requestStep(ctx, user, entry.Room, schedule.Post, entry)
 	if err == nil || isTemporary(err) {
@@ -142,7 +143,7 @@ func (s *Server) requestPost(ctx context.Context, user string, entry schedule.En
 	if refused := comms.AsError(err); refused.Code != comms.CodeBadField {
 		return refused.Message, nil
 	}
-	// The room's shard runs an older release. Its upgrade may follow, and its predecessor may have posted the message.
+	// The room's shard runs an older release. Retry until it is upgraded, unless an earlier shard has posted the message.
 	posted, _, searchErr := s.findPosted(ctx, user, entry)
 	if posted != nil || searchErr != nil {
 		return "", searchErr

@@ -23,7 +23,7 @@ import (
 var (
 	errNotSending  = &comms.Error{Code: comms.CodeNotReady, Message: "the scheduled message is not being sent", Retry: 200}
 	errNoteDeleted = &comms.Error{Code: comms.CodeNotAllowed, Message: "you have deleted its text"}
-	errNoTrace     = room.NotAllowed("it may have been sent, but the room's retention has removed the messages that would show it")
+	errNoTrace     = room.NotAllowed("the server cannot check whether it was already posted, because the room's messages have expired")
 )
 
 // runScheduledStep handles another shard's request for a schedule.Step. It waits for storage.
@@ -84,7 +84,7 @@ func (a *actor) postScheduled(ctx context.Context, entry schedule.Entry) error {
 				return room.NotAllowed(reason)
 			}
 			loginErr := a.checkLogin()
-			if loginErr != nil && !isTemporary(loginErr) { // Its text is written for a user who tries to log in.
+			if loginErr != nil && !isTemporary(loginErr) { // A login error's wording would confuse the author.
 				loginErr = room.NotAllowed(schedule.ReasonDevice)
 			}
 			return cmp.Or(noText, loginErr, refusal)

@@ -29,7 +29,7 @@ type Scheduler struct {
 	Join    func(notes string) // joins the user's notes without opening them; it runs on the event loop
 
 	// These are optional.
-	ID      string                              // of the note, which makes a repeated line idempotent
+	ID      string                              // the note's message ID, so that a retry creates no second note
 	Address func(client.Pending) client.Pending // makes a new message a reply, in place of the open thread
 }
 
@@ -84,7 +84,14 @@ func (sc Scheduler) add(ctx context.Context, s *client.Session, line command.Sch
 		Seq: note.Seq, Notes: note.Room, NoteTime: note.Time, Due: line.Due.UnixMilli(), Stage: schedule.Waiting,
 		Room: message.Room, ReplyTo: to.Seq, ReplyUser: to.User, InThread: message.InThread,
 	}
-	switch err := storeScheduled(ctx, s, entry); {
+	err = storeScheduled(ctx, s, entry)
+	if refusal.Code(err) == comms.CodeConflict { // This may be a retry after a lost response.
+		_, stage := loadChangeable(ctx, s, entry.Seq)
+		if errors.Is(stage, schedule.ErrSending) || errors.Is(stage, schedule.ErrSent) {
+			return "sent to " + sc.State.Label(entry.Room), nil
+		}
+	}
+	switch {
 	case refusal.Is(err):
 		return "", fmt.Errorf("not scheduled, but saved in Notes: %s", ErrorText(err))
 	case err != nil:
@@ -114,7 +121,7 @@ func (sc Scheduler) postNote(ctx context.Context, s *client.Session, text string
 
 // change edits, moves, sends or cancels a scheduled message.
 func (sc Scheduler) change(ctx context.Context, s *client.Session, line command.ScheduleLine) (notice string, err error) {
-	entry, err := loadOpenEntry(ctx, s, line.Seq)
+	entry, err := loadChangeable(ctx, s, line.Seq)
 	if err != nil {
 		return "", err
 	}
@@ -124,8 +131,8 @@ func (sc Scheduler) change(ctx context.Context, s *client.Session, line command.
 		if err := s.Edit(ctx, entry.Notes, entry.Seq, line.Text); err != nil {
 			return "", err
 		}
-		if _, err := loadOpenEntry(ctx, s, line.Seq); err != nil {
-			return "", fmt.Errorf("%s; the edit may be missing from it", ErrorText(err))
+		if _, err := loadChangeable(ctx, s, line.Seq); err != nil {
+			return "", fmt.Errorf("%s; if it was sent, it may have the old text", ErrorText(err))
 		}
 		return "changed the scheduled message", nil
 	case command.ScheduleMove:
@@ -168,8 +175,8 @@ func LoadPersonal(ctx context.Context, s *client.Session) (state.Personal, error
 	return state.State{}.WithPersonal(facts).Personal, err
 }
 
-// loadOpenEntry requests a scheduled message, and returns an error if it can no longer be changed.
-func loadOpenEntry(ctx context.Context, s *client.Session, seq uint64) (schedule.Entry, error) {
+// loadChangeable requests a scheduled message, and returns an error if it can no longer be changed.
+func loadChangeable(ctx context.Context, s *client.Session, seq uint64) (schedule.Entry, error) {
 	personal, err := LoadPersonal(ctx, s)
 	key := schedule.Entry{Seq: seq}.Key()
 	entry, _ := schedule.Parse(key, personal.Value(key))
@@ -179,7 +186,7 @@ func loadOpenEntry(ctx context.Context, s *client.Session, seq uint64) (schedule
 	case entry.Stage == schedule.Absent:
 		return entry, fmt.Errorf("there is no scheduled message %d; it may have been sent or cancelled", seq)
 	}
-	return entry, entry.CheckOpen()
+	return entry, entry.CheckChangeable()
 }
 
 func storeScheduled(ctx context.Context, s *client.Session, entry schedule.Entry) error {
@@ -204,7 +211,7 @@ func (c *commands) Schedule(args string) bool {
 	return ok
 }
 
-// Schedule runs /schedule for a device, which keeps the line until its request has succeeded.
+// Schedule runs a /schedule line from a device's outbox. The line stays in the outbox until the request has succeeded.
 func (s *outgoingRunner) Schedule(args string) bool {
 	sc, o := s.scheduler(s.State()), s.line
 	sc.ID = o.ID
@@ -238,12 +245,12 @@ func (c *commands) scheduler(st state.State) Scheduler {
 	}}
 }
 
-// runSchedule starts the request of a line. If it returns true, then is called later with the outcome.
-func (c *commands) runSchedule(sc Scheduler, args string, then func(error)) (command.ScheduleLine, bool) {
+// runSchedule starts the request of a line. If it returns true, it calls done later with the outcome.
+func (c *commands) runSchedule(sc Scheduler, args string, done func(error)) (command.ScheduleLine, bool) {
 	line, err := sc.Parse(args)
 	if err != nil {
 		return line, c.refuse("%v", err)
 	}
-	c.queryThen(command.QueryOptions{Notice: line.Action != command.ScheduleList}, sc.Request(line), then)
+	c.queryThen(command.QueryOptions{Notice: line.Action != command.ScheduleList}, sc.Request(line), done)
 	return line, true
 }

@@ -99,27 +99,27 @@ func parseNewSchedule(args string, now time.Time) (line ScheduleLine, err error)
 func cutScheduleTime(args string, now time.Time) (when, text string, err error) {
 	const maxTimeWords = 8
 	var delimited string // the words before the first colon or line break
-	readings := 0
+	validPrefixes := 0
 	for _, word := range scheduleWord.FindAllStringIndex(args, maxTimeWords) {
 		start, hasColon := strings.CutSuffix(args[:word[1]], ":")
 		rest := args[word[1]:]
 		if timetext.IsTime(start, now) {
 			when, text = start, rest[min(1, len(rest)):]
-			readings++
+			validPrefixes++
 		}
 		if hasColon || strings.HasPrefix(rest, "\n") {
 			delimited = start
 			break
 		}
 	}
-	mayTakeWords := readings > 1 && !endsInClock.MatchString(when) // as in "9am Friday is off"
-	mayLackWords := timetext.StartsWithPart(text) || startsWithTimeOrZone.MatchString(text)
+	timeMayHaveText := validPrefixes > 1 && !endsInClock.MatchString(when) // as in "9am Friday is off"
+	textMayHaveTime := timetext.StartsWithPart(text) || startsWithTimeOrZone.MatchString(text)
 	switch {
 	case when != "" && timetext.IsUnclear(when, ""):
 		err = fmt.Errorf("the time %q is unclear; add am or pm", when)
-	case when != "" && (when == delimited || (!mayTakeWords && !mayLackWords)):
-	case delimited != "" && !mayTakeWords:
-		err = fmt.Errorf("cannot read %q as a time in your zone; try tomorrow 9am, mon 14:30 or 2h", delimited)
+	case when != "" && (when == delimited || (!timeMayHaveText && !textMayHaveTime)):
+	case delimited != "" && !timeMayHaveText:
+		err = fmt.Errorf("cannot read %q as a time; omit any time zone, and try tomorrow 9am, mon 14:30 or 2h", delimited)
 	case when == "":
 		err = errScheduleUsage
 	default:

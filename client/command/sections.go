@@ -114,7 +114,7 @@ func findSection(existing []string, typed string) (title, value string, err erro
 		return "", "", fmt.Errorf("“%s” is a built-in section; choose another name", name)
 	case i >= 0:
 		name = existing[i]
-	case name == state.Starred: // The stored value must differ from a star.
+	case name == state.Starred: // The stored value "yes" means that the room is starred.
 		name = "Yes"
 	}
 	return name, name, comms.CheckFact(comms.Fact{Key: comms.FactStar + state.General, Value: name})

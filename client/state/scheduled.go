@@ -27,8 +27,8 @@ func (p Personal) ScheduledNote(room string, seq uint64) (entry schedule.Entry, 
 	return entry, entry.IsUnsent() && entry.Notes == room
 }
 
-// ReturnReason returns why a scheduled message was not sent, or "" if it still may be. A server that was rolled back
-// stores no reason.
+// ReturnReason returns why a scheduled message was not sent, or "" if it may still be sent. A rolled-back server
+// leaves overdue entries Waiting, so the client detects those itself.
 func (s State) ReturnReason(entry schedule.Entry) string {
 	if entry.Stage == schedule.Waiting && entry.IsLate(s.Now.Add(s.ClockOffset)) {
 		return schedule.ReasonLate

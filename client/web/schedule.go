@@ -21,11 +21,12 @@ type schedulePanel struct {
 
 // scheduledRow is a scheduled message in the dialog.
 type scheduledRow struct {
-	Seq               uint64
-	Status, Text      string
-	Day, Time         string // as the form's fields require them
-	IsReturned        bool
-	IsSending, IsLost bool // the message cannot be changed; it has no text
+	Seq          uint64
+	Status, Text string
+	Day, Time    string // as the form's fields require them
+	IsReturned   bool
+	IsSending    bool // it is too late to change the message
+	IsLost       bool // the note is missing or could not be loaded
 }
 
 // loadScheduledTexts requests the notes of the scheduled messages.

@@ -38,7 +38,7 @@ type Step string
 // The steps, in their order. Both are idempotent.
 const (
 	Post       Step = "post"        // posts the note's text in Entry.Room
-	DeleteNote Step = "delete-note" // deletes the note, unless it was edited too late
+	DeleteNote Step = "delete-note" // deletes the note, unless its text differs from the posted message
 )
 
 // Stage is the progress of a scheduled message. Its values are stored.
@@ -161,12 +161,14 @@ func (e Entry) NextStep(storage string) (at int64, ok bool) {
 	return 0, false
 }
 
-// CheckOpen returns an error if the author can no longer change the message.
-func (e Entry) CheckOpen() error { return map[Stage]error{Sending: ErrSending, Sent: ErrSent}[e.Stage] }
+// CheckChangeable returns an error if the author can no longer change the message.
+func (e Entry) CheckChangeable() error {
+	return map[Stage]error{Sending: ErrSending, Sent: ErrSent}[e.Stage]
+}
 
 // Change returns what replaces a stored entry at its author's request. wanted is Absent to cancel the message.
 func (e Entry) Change(wanted Entry, now time.Time, device, storage string) (Entry, error) {
-	switch err := e.CheckOpen(); {
+	switch err := e.CheckChangeable(); {
 	case err != nil:
 		return e, err
 	case wanted.Stage == Absent:

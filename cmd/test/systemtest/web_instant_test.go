@@ -57,7 +57,7 @@ func TestLongWebAnswersWithoutServer(t *testing.T) {
 	page.press("Enter", 0)
 	page.see(".unsent", "ask @alex")
 	release()
-	page.seeStored("ask @alex")
+	page.seeStored("ask @Alex Meyer")
 
 	d.link.hold()
 	d.press(keyFinder)

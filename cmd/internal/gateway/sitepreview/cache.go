@@ -171,7 +171,7 @@ func (e *entry) isDone() bool {
 	}
 }
 
-// needsRefetch reports whether the fetch has stopped at an address that the given reach includes. Otherwise a guest who
+// needsRefetch reports whether the fetch skipped a private address that reach allows. Without a refetch, a guest who
 // reads a link first would hide its preview from everyone.
 func (e *entry) needsRefetch(reach web.Reach) bool {
 	return e.isDone() && e.allowed < e.required && e.required <= reach
