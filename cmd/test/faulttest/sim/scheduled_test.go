@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"positivity-exchange/client/chat"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/schedule"
 	"positivity-exchange/membership"
@@ -258,6 +259,35 @@ func TestScheduledMessageFollowsItsNote(t *testing.T) {
 		if _, fields, _ := comms.SplitContent(reply.Content); reply.Target() != root.Seq || !fields.InThread() {
 			t.Errorf("got %+v, want a reply in the thread of %d", reply, root.Seq)
 		}
+	})
+}
+
+// A device repeats a /schedule line whose response was lost, perhaps only after the message has been posted.
+func TestRepeatedScheduleLinePostsOnce(t *testing.T) {
+	onVirtualTime(t, func(t *testing.T, w *team, bob *device) {
+		bob.schedule("1d: this joins the notes")
+		run := func() string {
+			effects := &chat.Effects{Ctx: t.Context(), Results: make(chan func(), 1)}
+			sc := chat.Scheduler{State: bob.st, Zone: time.UTC, Effects: effects, ID: "line-1"}
+			sc.State.Now = time.Now()
+			line, err := sc.Parse("5s: repeated")
+			if err != nil {
+				t.Fatal(err)
+			}
+			notice, err := sc.Request(line)(t.Context(), bob.Session())
+			if err != nil {
+				t.Fatal(err)
+			}
+			return notice(bob.st)[0]
+		}
+		run()
+		run()
+		w.pass(10 * time.Second)
+		if got := run(); got != "sent to #tea" {
+			t.Errorf("got the notice %q, want that the message was sent", got)
+		}
+		w.pass(10 * time.Second)
+		w.expectStored("tea", "repeated", 1)
 	})
 }
 
