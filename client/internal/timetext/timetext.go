@@ -77,7 +77,7 @@ func parse(text string, now time.Time, direction int) (time.Time, bool) {
 		clock = morning * 60
 	}
 	on := func(date time.Time) time.Time {
-		return time.Date(date.Year(), date.Month(), date.Day(), 0, clock, 0, 0, now.Location())
+		return atClock(date, clock, now.Location())
 	}
 	today := time.Date(now.Year(), now.Month(), now.Day(), 0, 0, 0, 0, time.UTC) // UTC has every day's midnight.
 	if days, rest, ok := parseDelay(strings.TrimPrefix(day, "in ")); ok && rest == 0 {
@@ -105,6 +105,17 @@ func parse(text string, now time.Time, direction int) (time.Time, bool) {
 		}
 	}
 	return time.Time{}, false
+}
+
+// atClock returns a time on a day. clock is in minutes. A time that daylight saving time skips moves forward in every zone,
+// whereas time.Date moves it back in zones west of UTC.
+func atClock(date time.Time, clock int, zone *time.Location) time.Time {
+	const minutesPerDay, longestGap = 24 * 60, 2 * 60
+	t := time.Date(date.Year(), date.Month(), date.Day(), 0, clock, 0, 0, zone)
+	if early := (clock - t.Hour()*60 - t.Minute() + minutesPerDay) % minutesPerDay; early <= longestGap {
+		return t.Add(time.Duration(early) * time.Minute)
+	}
+	return t
 }
 
 // parseDelay parses a text such as "90m" or "1 day and 2 hours". Days are separate, because they keep the time of day

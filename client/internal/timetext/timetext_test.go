@@ -155,3 +155,20 @@ func TestDelaysAreExactWhileTheClocksGoBack(t *testing.T) {
 		}
 	}
 }
+
+func TestSkippedTimeMovesForward(t *testing.T) {
+	for _, c := range []struct{ zone, text, want string }{
+		{"Europe/Berlin", "2027-03-28 2:30am", "28 03:30"},
+		{"America/New_York", "2027-03-14 2:30am", "14 03:30"},
+		{"America/Santiago", "2027-09-05 0:30", "05 01:30"},
+	} {
+		zone, err := time.LoadLocation(c.zone)
+		if err != nil {
+			t.Fatal(err)
+		}
+		got, err := Future(c.text, time.Date(2027, 1, 1, 0, 0, 0, 0, zone))
+		if err != nil || got.Format("02 15:04") != c.want {
+			t.Errorf("%s in %s: got %v, %v, want %s", c.text, c.zone, got, err, c.want)
+		}
+	}
+}
