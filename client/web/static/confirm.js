@@ -1,6 +1,6 @@
 // The dialog that asks before an action which is hard to undo. Unlike the browser's own, it names the action, and keys
 // that were meant for something else do not answer it.
-import {$, closest, dialog, find, input, touch} from './dom.js'
+import {$, closest, dialog, find, input, restoreCaret, touch} from './dom.js'
 
 export const confirmation = find(document, '#confirm', HTMLDialogElement)
 
@@ -49,6 +49,7 @@ function answer(agrees) {
 	const action = asked?.action
 	asked = undefined
 	confirmation.close()
+	restoreCaret()
 	const isOnButton = !dialog.open && !!closest(document.activeElement, 'button')
 	if (isOnButton && !touch.matches) input.focus() // The next space must not press that button again.
 	if (agrees) action?.()

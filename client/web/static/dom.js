@@ -63,6 +63,13 @@ export function replaceInInput(from, to, text) {
 	input.dispatchEvent(new Event('input'))
 }
 
+/** restoreCaret runs after a dialog closes. Chromium may return the focus to the input without a caret, and then ignores typing. */
+export function restoreCaret() {
+	if (document.activeElement !== input) return
+	input.blur()
+	input.focus({preventScroll: true})
+}
+
 /**
  * identityOf is equal for two nodes if one may be updated to the other. A control never changes its meaning.
  * @param {Node} node
