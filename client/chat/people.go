@@ -199,7 +199,8 @@ func ReportUnreached(st *state.State, e client.Event, effects *Effects, s *clien
 	if !m.Mine || m.Kind != comms.KindMessage || r == nil || state.IsConversation(m.Room) {
 		return
 	}
-	if _, hasFile := m.Fields.File(); hasFile {
+	isNote := slices.Equal(r.Group.Members, []string{st.User}) // It may be the text of a scheduled message.
+	if _, hasFile := m.Fields.File(); hasFile || isNote {
 		return
 	}
 	if comms.MentionsEveryone(m.Content) && !m.Fields.Everyone() && !r.IsDirect() {

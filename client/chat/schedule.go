@@ -156,7 +156,7 @@ func (sc Scheduler) list(ctx context.Context, s *client.Session) (command.Lines,
 		lines = append(lines, fmt.Sprintf("%d. %s — %s", entry.Seq, sc.State.DescribeScheduled(entry, sc.formatDue), text))
 	}
 	if lines == nil {
-		lines = append(lines, "you have no scheduled messages; /schedule TIME TEXT adds one")
+		lines = append(lines, "you have no scheduled messages; /schedule TIME: TEXT adds one")
 	} else {
 		lines = append(lines, "to change one: "+command.ScheduleHint)
 	}

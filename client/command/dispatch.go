@@ -102,6 +102,10 @@ func Run(p Program, typed string) bool {
 		return postTyped(p, newMessage(open, line.Text))
 	}
 	command, _ := syntax.Lookup(line.Command)
+	if nestedSchedule.MatchString(command.Name + " " + line.Args) {
+		p.Say("%v", errScheduleNested)
+		return false
+	}
 	h := handlers()[command.Name]
 	// A command with its own completion takes an existing room, so resolve a short title to the full name.
 	if h.complete != nil {

@@ -40,13 +40,14 @@ type ScheduleLine struct {
 const ScheduleHint = "/schedule edit NUMBER TEXT, move NUMBER TIME, send NUMBER or cancel NUMBER"
 
 var (
-	errScheduleUsage   = errors.New("give a time and then the text, as in /schedule tomorrow 9am: Good morning")
-	errScheduleUnclear = errors.New("the time is unclear; end it with a colon, as in /schedule tomorrow 3:30pm: Hello")
-	errScheduleCommand = errors.New("a command cannot be scheduled; start the text with // to send a slash")
+	errScheduleUsage   = errors.New("give a time, a colon and the text, as in /schedule tomorrow 9am: Good morning")
+	errScheduleCommand = errors.New("a command cannot be scheduled; to send it as text, put it in backticks")
+	errScheduleNested  = errors.New("not sent: /schedule must start the line; open the thread or conversation first")
 
-	scheduleWord         = regexp.MustCompile(`\S+`)
-	endsInClock          = regexp.MustCompile(`(?i)(\d\S*|\b[ap]\.?m\.?|noon|midnight)$`)
-	startsWithTimeOrZone = regexp.MustCompile(`^(\d\d?[.h]\d\d|(?i:utc|gmt|[ecmp][sd]t|ces?t)|[ECMP]T|[A-Z]{1,2}ST)\b`)
+	// timeEnd matches what separates the time from the text. Without it, a word could belong to either.
+	timeEnd = regexp.MustCompile(`: *\n|: |\n`)
+	// nestedSchedule matches a command that would post a /schedule line at once, as its text.
+	nestedSchedule = regexp.MustCompile(`^(also|reply( #\d+)?|dm \S+) +/schedule `)
 )
 
 // ParseSchedule parses the arguments of /schedule. now is in the user's time zone.
@@ -76,56 +77,26 @@ func ParseSchedule(args string, now time.Time) (line ScheduleLine, err error) {
 	return line, err
 }
 
-// parseNewSchedule parses "TIME TEXT". The text is read like an input line, so that a command is never posted.
+// parseNewSchedule parses "TIME: TEXT". The text is literal. It must not look like a command, unless it starts on a new line.
 func parseNewSchedule(args string, now time.Time) (line ScheduleLine, err error) {
-	when, text, err := cutScheduleTime(args, now)
-	if err != nil {
-		return line, err
-	}
-	typed, err := syntax.Parse(text)
-	if err != nil || typed.Command != "" {
+	separator := timeEnd.FindString(args)
+	when, text, _ := strings.Cut(args, separator)
+	switch {
+	case separator == "":
+		return line, errScheduleUsage
+	case !timetext.IsTime(when, now):
+		return line, fmt.Errorf("cannot read %s as a time; omit any time zone, and try tomorrow 9am, mon 14:30 or 2h", quote(when))
+	case timetext.IsUnclear(when, ""):
+		return line, fmt.Errorf("the time %s is unclear; add am or pm", quote(when))
+	case separator == ": " && syntax.LooksLikeCommand(text):
 		return line, errScheduleCommand
 	}
 	line.Action = ScheduleNew
-	if line.Text, err = scheduledText(typed.Text); err != nil {
+	if line.Text, err = scheduledText(text); err != nil {
 		return line, err
 	}
 	line.Due, err = timetext.Future(when, now)
 	return line, err
-}
-
-// cutScheduleTime splits "TIME TEXT". A colon or a line break may end the time. Otherwise the time is the longest that
-// args starts with, provided that no word could belong to both parts.
-func cutScheduleTime(args string, now time.Time) (when, text string, err error) {
-	const maxTimeWords = 8
-	var delimited string // the words before the first colon or line break
-	validPrefixes := 0
-	for _, word := range scheduleWord.FindAllStringIndex(args, maxTimeWords) {
-		start, hasColon := strings.CutSuffix(args[:word[1]], ":")
-		rest := args[word[1]:]
-		if timetext.IsTime(start, now) {
-			when, text = start, rest[min(1, len(rest)):]
-			validPrefixes++
-		}
-		if hasColon || strings.HasPrefix(rest, "\n") {
-			delimited = start
-			break
-		}
-	}
-	timeMayHaveText := validPrefixes > 1 && !endsInClock.MatchString(when) // as in "9am Friday is off"
-	textMayHaveTime := timetext.StartsWithPart(text) || startsWithTimeOrZone.MatchString(text)
-	switch {
-	case when != "" && timetext.IsUnclear(when, ""):
-		err = fmt.Errorf("the time %q is unclear; add am or pm", when)
-	case when != "" && (when == delimited || (!timeMayHaveText && !textMayHaveTime)):
-	case delimited != "" && !timeMayHaveText:
-		err = fmt.Errorf("cannot read %q as a time; omit any time zone, and try tomorrow 9am, mon 14:30 or 2h", delimited)
-	case when == "":
-		err = errScheduleUsage
-	default:
-		err = errScheduleUnclear
-	}
-	return when, text, err
 }
 
 // scheduledText returns typed text as the content of a scheduled message, which cannot have several parts.
@@ -146,7 +117,7 @@ func (r Resolver) resolveSchedule(args string) state.Intent {
 	now := r.State.Now.Add(r.State.ClockOffset).In(r.Zone)
 	line, err := ParseSchedule(args, now)
 	if err != nil {
-		return refusal("%v", err)
+		return state.Intent{Does: err.Error()} // Run rejects the line, which then stays in the input.
 	}
 	due, place := FormatDue(line.Due, now, r.Clock), r.place()
 	if r.State.Current().Thread.Root != 0 {

@@ -29,10 +29,9 @@ const (
 )
 
 var (
-	namesDay       = regexp.MustCompile(`\b(?:` + dayPattern + `)\b`)
-	namesHour      = regexp.MustCompile(`\b(?:` + hourPattern + `)\b`)
-	endsInPart     = regexp.MustCompile(`(?:^| )(?:` + dayPattern + `|` + hourPattern + `|` + joiningPattern + `),?$`)
-	startsWithPart = regexp.MustCompile(`^(?:(?:in the|at|this) )?(?:` + dayPattern + `|` + hourPattern + `|\d\d?|[ap]m)(?:$|[ :,])`)
+	namesDay   = regexp.MustCompile(`\b(?:` + dayPattern + `)\b`)
+	namesHour  = regexp.MustCompile(`\b(?:` + hourPattern + `)\b`)
+	endsInPart = regexp.MustCompile(`(?:^| )(?:` + dayPattern + `|` + hourPattern + `|` + joiningPattern + `),?$`)
 	// namesForeignDay matches the dates of other languages, which px does not parse.
 	namesForeignDay = regexp.MustCompile(`(?:^|[^\pL\d.])(?:` + foreignDayPattern + `)(?:$|[^\pL\d])|` + unspacedDayPattern)
 	// smallHour matches a time of day that most users mean as one in the afternoon.
@@ -57,9 +56,6 @@ func CutEnd(sentence string, now time.Time) (rest, when string) {
 
 // EndsInPart reports whether a text ends in words that may qualify a time after them, such as "the day after".
 func EndsInPart(text string) bool { return endsInPart.MatchString(normalize(text)) }
-
-// StartsWithPart reports whether a text starts with words that may belong to a time before them, such as "at 3".
-func StartsWithPart(text string) bool { return startsWithPart.MatchString(normalize(text)) }
 
 // IsUnclear reports whether a time lacks "am" or "pm", or a day or an hour that the rest of its sentence names.
 func IsUnclear(when, rest string) bool {

@@ -79,7 +79,9 @@ export const hideFailure = () => document.getElementById('rejection')?.remove()
 
 /** @param {Submission} submission waits for earlier ones, so that a double click finds nothing left to save */
 export function submit(submission) {
-	saving = saving.then(() => save(submission)).catch(reportError).finally(releasePanel)
+	saving = saving.then(() => save(submission)).catch(reportError).finally(() => {
+		if (!document.getElementById('rejection')) releasePanel() // An update could remove the rejected text.
+	})
 }
 
 /**

@@ -1,7 +1,7 @@
 // The dialog. The server renders its content; index.html has the title of each kind.
 /** @import {Action} from '../protocol.js' */
 import {ask, isAnswered} from './connection.js'
-import {$, closest, dialog, find, findAll, input, parse, touch, updateChildren} from './dom.js'
+import {$, closest, dialog, find, findAll, input, parse, restoreCaret, touch, updateChildren} from './dom.js'
 import {messageMenu} from './message_menu.js'
 import {canNotify} from './notices.js'
 import {reportView} from './scroll.js'
@@ -142,6 +142,7 @@ export function closePanel() {
 	dialog.close()
 	const hasLostFocus = document.activeElement === document.body || dialog.contains(document.activeElement)
 	if (hasLostFocus && !touch.matches) input.focus()
+	else restoreCaret()
 	requestSearch()
 	reportView()
 }
@@ -255,6 +256,7 @@ dialog.addEventListener('click', e => {
 query.addEventListener('input', sendQuery)
 body.addEventListener('input', e => {
 	hasInput ||= !!closest(e.target, 'input, textarea')
+	if (dialog.dataset.name === 'schedule') frozen ??= {} // Its list changes whenever a message is sent.
 })
 body.addEventListener('submit', () => {
 	hasInput &&= !state.online

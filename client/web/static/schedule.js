@@ -1,9 +1,9 @@
 // Scheduling the draft: it goes to the outbox as a /schedule command, which no server can mistake for a message. The page
-// loads this module on first use.
+// loads this module when the dialog "Send later" opens.
 import {attachedElsewhere, attachedIn} from './attachments.js'
 import {isCommand} from './commands.js'
 import {entryFor} from './composer.js'
-import {findAll, input} from './dom.js'
+import {dialog, findAll, input} from './dom.js'
 import {clearDraft, context, startsWithPaste} from './drafts.js'
 import {hideFailure, showFailure} from './forms.js'
 import {describe} from './intent.js'
@@ -25,12 +25,14 @@ function obstacle() {
 
 /** @param {HTMLElement} button names a time, or else belongs to the form with the day and the time */
 export function scheduleDraft(button) {
+	// If the user has closed the dialog while this module was loading, the input may hold another draft.
+	if (!button.isConnected || !dialog.open) return
 	const form = button.closest('form')
 	if (form && !form.reportValidity()) return
 	const fields = /** @type {HTMLInputElement[]} */ (form ? findAll(form, 'input') : [])
 	const when = button.dataset.text ?? fields.map(field => field.value).join(' ')
-	const text = startsWithPaste() ? input.value.replace(/^\//, '//') : input.value // A pasted slash is text.
-	const line = `/schedule ${when}: ${text.trimEnd()}`
+	const text = startsWithPaste() ? input.value : input.value.replace(/^\/\//, '/') // Only a typed slash is an escape.
+	const line = `/schedule ${when}:\n${text.trimEnd()}` // After a line break, no text counts as a command.
 	const choices = button.closest('#schedule-draft')
 	let failure = obstacle()
 	try {

@@ -157,6 +157,8 @@ func TestLongWebScheduledMessages(t *testing.T) {
 	}
 	ada.eval("document.activeElement.value = ''")
 	ada.typeText("final text :tada:")
+	ada.eval("import(new URL('outbox.js', $('script[src]').src)).then(m => m.run('/schedule 1s: meanwhile'))")
+	ada.see("#rows .text", "meanwhile") // The list of scheduled messages has changed twice, but the form stays.
 	ada.click(".scheduled form > button", "")
 	ada.await("!$('dialog').open")
 	ada.click("#schedule", "")
@@ -170,7 +172,7 @@ func TestLongWebScheduledMessages(t *testing.T) {
 	ada.await("$('#schedule-draft input')")
 	ada.eval("$('#schedule-draft input').value = '2020-01-01'; $('#schedule-draft [type=time]').value = '09:00'")
 	ada.click("#schedule-draft form button", "")
-	ada.seeInput("/schedule 2020-01-01 09:00: yesterday's news")
+	ada.seeInput("/schedule 2020-01-01 09:00:\nyesterday's news")
 	ada.eval("$('#input').value = ''")
 
 	scheduleDraft("never posted")

@@ -178,6 +178,19 @@ func (d *placeDesk) routes() []route {
 		opensMenu()
 		opens("dialog [data-panel=share]", `dialog [data-text="#tea"]`, "")()
 	}
+	writesDraft := func() {
+		d.types("for later ")
+		opens("#schedule", "dialog [data-do=schedule]", "")()
+		p.await("performance.getEntriesByType('resource').some(file => file.name.endsWith('/schedule.js'))")
+		p.eval("import(new URL('schedule.js', $('script[src]').src)).then(() => '')")
+	}
+	schedules := func() {
+		p.click("dialog [data-do=schedule]", "")
+		if p.eval("!!$('#status.offline')") == "true" {
+			p.see("dialog", "You are offline")
+			p.press("Escape", 0)
+		}
+	}
 	neighbour := func(by int) string { // The order of the list varies between runs.
 		room := p.eval(fmt.Sprintf("const all = $$('#rooms a').map(a => a.dataset.room); all.at(all.indexOf('general') + %d)", by))
 		return strings.TrimPrefix(string(d.placeOf(room)), "#")
@@ -233,6 +246,7 @@ func (d *placeDesk) routes() []route {
 		{"share: its finder", opensMenu, clicks("dialog [data-panel=share]", ""), wantInField, ""},
 		{"share", shares, clicks(`dialog [data-text="#tea"]`, ""), wantComment, "tea"},
 		{"copy-code", getsCode, clicks("[data-do=copy-code]", ""), wantSame, ""},
+		{"schedule", writesDraft, schedules, wantSame, ""},
 	}
 }
 
@@ -327,4 +341,39 @@ func walkRoutes(t *testing.T, rounds int) {
 			}
 		})
 	}
+}
+
+// A time is chosen before the code that schedules has arrived. Once the dialog is closed, that choice must not take the draft.
+func TestLongWebClosingSendLaterStopsALateChoice(t *testing.T) {
+	testlevel.Long(t)
+	t.Parallel()
+	d := newPlaceDesk(t)
+	d.startIn(0)
+	d.types("for later")
+	d.p.eval("import(new URL('panels.js', $('script[src]').src)).then(m => m.openPanel('schedule'))") // loads no code
+	d.p.see("dialog [data-do=schedule]", "")
+	d.link.hold()
+	d.p.click("dialog [data-do=schedule]", "")
+	d.p.press("Escape", 0)
+	d.types(", or rather now")
+	d.link.repair()
+	d.p.eval("import(new URL('schedule.js', $('script[src]').src)).then(() => '')")
+	d.presses(keyEnter)
+	d.awaitStored("for later, or rather now", "general")
+}
+
+func TestLongWebTypingContinuesAfterAClickInADialog(t *testing.T) {
+	testlevel.Long(t)
+	t.Parallel()
+	d := newPlaceDesk(t)
+	d.startIn(0)
+	d.p.eval("window.answersItself = true")
+	d.types("one")
+	d.p.press("k", withCtrl)
+	d.p.click("dialog [data-do=close]", "")
+	d.types(", two")
+	d.p.eval(`import(new URL('confirm.js', $('script[src]').src)).then(m => m.confirmThen({question: 'Sure?', accept: 'Yes'}, () => {}))`)
+	d.p.click("#confirm-cancel", "")
+	d.types(", three")
+	d.p.seeInput("one, two, three")
 }

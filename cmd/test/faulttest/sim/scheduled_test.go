@@ -262,6 +262,43 @@ func TestScheduledMessageFollowsItsNote(t *testing.T) {
 	})
 }
 
+func TestScheduleLineIsNeverPostedAsAReply(t *testing.T) {
+	onVirtualTime(t, func(t *testing.T, w *team, bob *device) {
+		bob.run("the root")
+		w.await("the root", func() bool { return len(w.stored("tea", "the root")) == 1 && !bob.st.Current().HasPending() })
+		root := w.stored("tea", "the root")[0].Seq
+		bob.run("/thread #%d", root)
+		for _, start := range []string{fmt.Sprint("/reply #", root), "/also", "/dm #tea"} {
+			bob.do(func() { bob.Run(start+" /schedule 1h: too early", nil) })
+			w.pass(time.Second)
+			w.expectStored("tea", "too early", 0)
+		}
+	})
+}
+
+func TestMalformedScheduleLineStaysInTheInput(t *testing.T) {
+	onVirtualTime(t, func(t *testing.T, _ *team, bob *device) {
+		bob.do(func() {
+			if bob.Run("/schedule tomorrow hello", nil) || len(bob.st.NotSent) > 0 || !strings.Contains(bob.st.Notice, "a colon") {
+				t.Errorf("got the notice %q and the unsent lines %v, want only advice", bob.st.Notice, bob.st.NotSent)
+			}
+		})
+	})
+}
+
+// The text is stored in the author's notes, but its mentions are meant for the target room.
+func TestMentionInAScheduledMessageCausesNoWarning(t *testing.T) {
+	onVirtualTime(t, func(t *testing.T, w *team, bob *device) {
+		for range 2 { // The first message also creates the notes.
+			bob.schedule("1d: @ada and @channel, look")
+			w.pass(time.Second)
+			if !strings.Contains(bob.st.Notice, "Scheduled for") {
+				t.Errorf("got the notice %q, want the confirmation", bob.st.Notice)
+			}
+		}
+	})
+}
+
 // A device repeats a /schedule line whose response was lost, perhaps only after the message has been posted.
 func TestRepeatedScheduleLinePostsOnce(t *testing.T) {
 	onVirtualTime(t, func(t *testing.T, w *team, bob *device) {
