@@ -97,6 +97,9 @@ func (p *partition) readHandover(b []byte, now time.Time) {
 	if h.Unerased > 0 {
 		p.erase.since = now.Add(time.Duration(h.Unerased-written) * time.Millisecond)
 	}
+	if p.erase.since.After(now) { // The erasure is deferred, so the log will not report its backlog for hours.
+		p.addToBacklog(1)
+	}
 	if now.UnixMilli()-written > grace+comms.ClockSkew.Milliseconds() {
 		// Clock skew cannot explain the handover's age, so it really is old. Measuring from now makes all its deadlines
 		// lie in the past.

@@ -114,4 +114,15 @@ func TestMovesDoNotDelayErasing(t *testing.T) {
 			t.Errorf("%s: not erased after %s: %+v", name, c.left, p.erase)
 		}
 	}
+
+	// Text in a personal room counts as deleted some hours later. Meanwhile, the metrics must not show an empty backlog.
+	const deferral = eraseClientStateFactor * eraseQuiet
+	before, _ := server.erasures.backlog()
+	p := newPartition(server, ownership.Holding{Handover: ownership.NewHandover(handOver(0, -deferral))})
+	if count, _ := server.erasures.backlog(); count != before+1 {
+		t.Errorf("a deferred erasure changed the backlog from %d to %d, want one more", before, count)
+	}
+	if idleEnds := time.Now().Add(deferral + eraseQuiet); p.erase.due(time.Now().Add(time.Hour), eraseQuiet) || !p.erase.due(idleEnds, eraseQuiet) {
+		t.Errorf("an idle partition is not erased a minute after the deferral: %+v", p.erase)
+	}
 }
