@@ -102,7 +102,7 @@ func Run(p Program, typed string) bool {
 		return postTyped(p, newMessage(open, line.Text))
 	}
 	command, _ := syntax.Lookup(line.Command)
-	if nestedSchedule.MatchString(command.Name + " " + line.Args) {
+	if postsScheduleLine(line) {
 		p.Say("%v", errScheduleNested)
 		return false
 	}

@@ -40,15 +40,20 @@ type ScheduleLine struct {
 const ScheduleHint = "/schedule edit NUMBER TEXT, move NUMBER TIME, send NUMBER or cancel NUMBER"
 
 var (
-	errScheduleUsage   = errors.New("give a time, a colon and the text, as in /schedule tomorrow 9am: Good morning")
+	errScheduleUsage   = errors.New("give a time, then a colon, a space and the text, as in /schedule tomorrow 9am: Good morning")
 	errScheduleCommand = errors.New("a command cannot be scheduled; to send it as text, put it in backticks")
-	errScheduleNested  = errors.New("not sent: /schedule must start the line; open the thread or conversation first")
+	errScheduleNested  = errors.New("not sent: /schedule must start the line; open the thread or conversation first, or use backticks")
 
 	// timeEnd matches what separates the time from the text. Without it, a word could belong to either.
 	timeEnd = regexp.MustCompile(`: *\n|: |\n`)
-	// nestedSchedule matches a command that would post a /schedule line at once, as its text.
-	nestedSchedule = regexp.MustCompile(`^(also|reply( #\d+)?|dm \S+) +/schedule `)
+	// nestedSchedule matches a /schedule line after the recipients, the message or the room in a command's arguments.
+	nestedSchedule = regexp.MustCompile(`^(\S+( *, *\S+)* +)?([#@]\S+ +)?/schedule +\S`)
 )
+
+// postsScheduleLine reports whether a command's text is a /schedule line, which the command would post at once.
+func postsScheduleLine(line syntax.Parsed) bool {
+	return line.HasText() && line.Command != "schedule" && line.Command != "edit" && nestedSchedule.MatchString(line.Args)
+}
 
 // ParseSchedule parses the arguments of /schedule. now is in the user's time zone.
 func ParseSchedule(args string, now time.Time) (line ScheduleLine, err error) {
@@ -65,7 +70,7 @@ func ParseSchedule(args string, now time.Time) (line ScheduleLine, err error) {
 			return line, errUsage
 		}
 	case ScheduleMove:
-		line.Due, err = timetext.Future(strings.TrimPrefix(rest, "to "), now)
+		line.Due, err = parseDue(strings.TrimPrefix(rest, "to "), now)
 	case ScheduleEdit:
 		line.Text, err = scheduledText(rest)
 	default:
@@ -81,22 +86,29 @@ func ParseSchedule(args string, now time.Time) (line ScheduleLine, err error) {
 func parseNewSchedule(args string, now time.Time) (line ScheduleLine, err error) {
 	separator := timeEnd.FindString(args)
 	when, text, _ := strings.Cut(args, separator)
-	switch {
-	case separator == "":
+	if separator == "" {
 		return line, errScheduleUsage
-	case !timetext.IsTime(when, now):
-		return line, fmt.Errorf("cannot read %s as a time; omit any time zone, and try tomorrow 9am, mon 14:30 or 2h", quote(when))
-	case timetext.IsUnclear(when, ""):
-		return line, fmt.Errorf("the time %s is unclear; add am or pm", quote(when))
-	case separator == ": " && syntax.LooksLikeCommand(text):
+	}
+	if line.Due, err = parseDue(when, now); err != nil {
+		return line, err
+	}
+	if separator == ": " && syntax.LooksLikeCommand(text) {
 		return line, errScheduleCommand
 	}
 	line.Action = ScheduleNew
-	if line.Text, err = scheduledText(text); err != nil {
-		return line, err
-	}
-	line.Due, err = timetext.Future(when, now)
+	line.Text, err = scheduledText(text)
 	return line, err
+}
+
+// parseDue parses the time of a scheduled message. It rejects a time that the user may have meant differently.
+func parseDue(when string, now time.Time) (time.Time, error) {
+	switch {
+	case !timetext.IsTime(when, now):
+		return time.Time{}, fmt.Errorf("cannot read %s as a time; try tomorrow 9am, mon 14:30 or 2h, without a time zone", quote(when))
+	case timetext.IsUnclear(when, ""):
+		return time.Time{}, fmt.Errorf("the time %s is unclear; add am or pm", quote(when))
+	}
+	return timetext.Future(when, now)
 }
 
 // scheduledText returns typed text as the content of a scheduled message, which cannot have several parts.

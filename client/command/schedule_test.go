@@ -7,6 +7,7 @@ import (
 	"time"
 	_ "time/tzdata"
 
+	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/comms"
 )
 
@@ -30,6 +31,7 @@ func TestParseSchedule(t *testing.T) {
 		"3pm:\n/quit":                     "new 0 27 14:00 /quit",
 		"edit #7 new text":                "edit 7 - new text",
 		"move 7 mon 8:00":                 "move 7 29 06:00 ",
+		"move 7 mon 3:30":                 "the time “mon 3:30” is unclear",
 		"send 7":                          "send 7 - ",
 		"cancel 7":                        "cancel 7 - ",
 		"cancel 7 8":                      "usage",
@@ -66,6 +68,19 @@ func TestParseSchedule(t *testing.T) {
 		got := fmt.Sprintf("%s %d %s %s", line.Action, line.Seq, due, line.Text)
 		if (err == nil && got != want) || (err != nil && !strings.HasPrefix(err.Error(), want)) {
 			t.Errorf("%.40q: got %.60q, %v, want %q", args, got, err, want)
+		}
+	}
+}
+
+func TestNoCommandPostsAScheduleLine(t *testing.T) {
+	for start, want := range map[string]bool{
+		"/reply": true, "/reply #7": true, "/r 7": true, "/thread #7": true, "/also": true, "/dm bob": true, "/dm bob, kim": true,
+		"/dm #tea": true, "/share #7 #tea": true,
+		"/reply #7 just try": false, "/edit #7": false, "/find": false, "/schedule edit 7": false,
+	} {
+		line, err := syntax.Parse(start + " /schedule 1h: hello")
+		if got := postsScheduleLine(line); err != nil || got != want {
+			t.Errorf("%s: got %t, %v, want %t", start, got, err, want)
 		}
 	}
 }

@@ -116,6 +116,12 @@ function submit() {
 	showPosted(entry)
 }
 
+/** @param {Entry} entry a command that returns to the input. It may have been a reply, as /schedule can be. */
+function restoreReply({reply, thread, also}) {
+	if (thread) alsoInRoom.checked ||= !!also
+	else if (reply?.seq) setContext({reply})
+}
+
 /**
  * offerCorrection puts a rejected command back into the input, unless the user has moved on.
  * @param {Entry} entry
@@ -124,6 +130,7 @@ export function offerCorrection(entry) {
 	const isFromButton = !!entry.line && !entry.sight
 	const isHere = entry.room === state.room && !!entry.thread === state.inThread
 	if (!entry.command || isFromButton || !isHere || input.value || context.edit) return false
+	restoreReply(entry)
 	input.value = entry.text
 	saveDraft()
 	describe()
@@ -150,6 +157,7 @@ export function recallEntry(id) {
 	if (entry.files && !attachedTo(id).length) showNotice(`Attach ${entry.files} again.`)
 	const isElsewhere = entry.room !== state.room && !entry.opens // A message's number must not move to another room.
 	const text = entry.command && isElsewhere ? entry.text.replace(/^\S+ +#\d+ */, '') : entry.text
+	if (entry.command && entry.room === state.room && !!entry.thread === state.inThread) restoreReply(entry)
 	input.value = [input.value, entry.shown ?? text].filter(Boolean).join('\n')
 	recalled = {text: input.value, target}
 	recallAttachments(id)
@@ -283,4 +291,5 @@ $('composer').addEventListener('submit', e => {
 	submit()
 })
 $('send').addEventListener('click', defersSending)
-$('send').addEventListener('pointerdown', e => e.preventDefault()) // keeps a phone's keyboard open
+// The input keeps the focus, so a phone's keyboard stays open, and the next space does not press the button again.
+for (const id of ['send', 'schedule']) $(id).addEventListener('pointerdown', e => e.preventDefault())

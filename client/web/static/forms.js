@@ -42,7 +42,7 @@ function changesOf({form, values, touched}) {
 	return findAll(form, '[data-command]').flatMap(group => {
 		const {command: name, separator = ' ', empty = 'off'} = group.dataset
 		const fields = fieldsOf(group).filter(field => values.has(field))
-		const texts = fields.map(field => values.get(field)?.trim())
+		const texts = fields.map(field => field instanceof HTMLTextAreaElement ? values.get(field)?.trimEnd() : values.get(field)?.trim())
 		const command = `${name} ${texts[0] ? texts.join(separator) : empty}`
 		const isEdited = fields.some(field => touched.includes(field) || values.get(field) !== initialValue(field))
 		const isChanged = saved.has(group) ? saved.get(group) !== command : isEdited

@@ -12,6 +12,9 @@ import {closePanel} from './panels.js'
 import {isPlaceholder, state} from './state.js'
 import {alsoInRoom} from './thread.js'
 
+/** The start of a line that this module has written. It is in the input after the server has rejected its time. */
+const rejectedTime = /^\/schedule .*:\n/
+
 /** obstacle returns why the draft cannot be scheduled, or "". */
 function obstacle() {
 	if (!state.online) return 'You are offline. Try again after reconnecting.'
@@ -20,7 +23,14 @@ function obstacle() {
 	if (context.reply && !context.reply.seq) return 'The message that you are replying to is not sent yet.'
 	if (attachedIn().length || attachedElsewhere().length) return 'A message with files cannot be scheduled.'
 	if (!input.value.trim()) return 'Write the message first.'
-	return isCommand(input.value) && !startsWithPaste() ? 'A command cannot be scheduled.' : ''
+	const isText = !isCommand(input.value) || startsWithPaste() || rejectedTime.test(input.value)
+	return isText ? '' : 'A command cannot be scheduled.'
+}
+
+/** draftText returns the draft as it must arrive. Only a typed slash can escape another. */
+function draftText() {
+	if (startsWithPaste()) return input.value
+	return input.value.startsWith('//') ? input.value.slice(1) : input.value.replace(rejectedTime, '')
 }
 
 /** @param {HTMLElement} button names a time, or else belongs to the form with the day and the time */
@@ -31,8 +41,7 @@ export function scheduleDraft(button) {
 	if (form && !form.reportValidity()) return
 	const fields = /** @type {HTMLInputElement[]} */ (form ? findAll(form, 'input') : [])
 	const when = button.dataset.text ?? fields.map(field => field.value).join(' ')
-	const text = startsWithPaste() ? input.value : input.value.replace(/^\/\//, '/') // Only a typed slash is an escape.
-	const line = `/schedule ${when}:\n${text.trimEnd()}` // After a line break, no text counts as a command.
+	const line = `/schedule ${when}:\n${draftText().trimEnd()}` // After a line break, no text counts as a command.
 	const choices = button.closest('#schedule-draft')
 	let failure = obstacle()
 	try {

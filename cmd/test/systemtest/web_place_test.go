@@ -375,5 +375,8 @@ func TestLongWebTypingContinuesAfterAClickInADialog(t *testing.T) {
 	d.p.eval(`import(new URL('confirm.js', $('script[src]').src)).then(m => m.confirmThen({question: 'Sure?', accept: 'Yes'}, () => {}))`)
 	d.p.click("#confirm-cancel", "")
 	d.types(", three")
-	d.p.seeInput("one, two, three")
+	d.p.click("#schedule", "")
+	d.p.press("Escape", 0)
+	d.types(" and four")
+	d.p.seeInput("one, two, three and four")
 }

@@ -268,7 +268,7 @@ func TestScheduleLineIsNeverPostedAsAReply(t *testing.T) {
 		w.await("the root", func() bool { return len(w.stored("tea", "the root")) == 1 && !bob.st.Current().HasPending() })
 		root := w.stored("tea", "the root")[0].Seq
 		bob.run("/thread #%d", root)
-		for _, start := range []string{fmt.Sprint("/reply #", root), "/also", "/dm #tea"} {
+		for _, start := range []string{fmt.Sprint("/reply #", root), fmt.Sprint("/thread #", root), "/also", "/dm #tea"} {
 			bob.do(func() { bob.Run(start+" /schedule 1h: too early", nil) })
 			w.pass(time.Second)
 			w.expectStored("tea", "too early", 0)
