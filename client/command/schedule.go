@@ -47,7 +47,7 @@ var (
 	// timeEnd matches what separates the time from the text. Without it, a word could belong to either.
 	timeEnd = regexp.MustCompile(`: *\n|: |\n`)
 	// nestedSchedule matches a /schedule line after the recipients, the message or the room in a command's arguments.
-	nestedSchedule = regexp.MustCompile(`^(\S+( *, *\S+)* +)?([#@]\S+ +)?/schedule +\S`)
+	nestedSchedule = regexp.MustCompile(`^(\S+( *, *\S+)*\s+)?([#@]\S+\s+)?(?i:/schedule)\s+\S`)
 )
 
 // postsScheduleLine reports whether a command's text is a /schedule line, which the command would post at once.

@@ -75,7 +75,7 @@ func TestParseSchedule(t *testing.T) {
 func TestNoCommandPostsAScheduleLine(t *testing.T) {
 	for start, want := range map[string]bool{
 		"/reply": true, "/reply #7": true, "/r 7": true, "/thread #7": true, "/also": true, "/dm bob": true, "/dm bob, kim": true,
-		"/dm #tea": true, "/share #7 #tea": true,
+		"/dm #tea": true, "/share #7 #tea": true, "/reply #7 \n": true,
 		"/reply #7 just try": false, "/edit #7": false, "/find": false, "/schedule edit 7": false,
 	} {
 		line, err := syntax.Parse(start + " /schedule 1h: hello")

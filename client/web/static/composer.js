@@ -109,10 +109,8 @@ function submit() {
 	showAttachments()
 	draftRoot = null
 	describe()
-	if (!entry.command) {
-		alsoInRoom.checked = false
-		lastSubmitted = entry.id
-	}
+	if (!entry.command || carriesText(text)) alsoInRoom.checked = false
+	if (!entry.command) lastSubmitted = entry.id
 	showPosted(entry)
 }
 

@@ -380,3 +380,19 @@ func TestLongWebTypingContinuesAfterAClickInADialog(t *testing.T) {
 	d.types(" and four")
 	d.p.seeInput("one, two, three and four")
 }
+
+func TestLongWebAlsoInRoomAppliesToOneScheduledMessage(t *testing.T) {
+	testlevel.Long(t)
+	t.Parallel()
+	d := newPlaceDesk(t)
+	d.startIn(d.home)
+	d.p.click("#also input", "")
+	d.p.click("#input", "")
+	d.p.say("/schedule 2.30pm: for all")
+	d.p.seeInput("/schedule 2.30pm: for all")
+	d.p.await("$('#also input').checked")
+	d.p.eval("$('#input').select()")
+	d.p.say("/schedule 1s: for all")
+	d.p.see("#rows", "for all")
+	d.p.await("!$('#also input').checked")
+}
