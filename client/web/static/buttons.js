@@ -23,7 +23,7 @@ import {closeSearch, searchField, showResults} from './search.js'
 import {signOut} from './signin.js'
 import {state, targetOf} from './state.js'
 import {postCommand} from './take_back.js'
-import {threadCoversRoom} from './thread.js'
+import {alsoInRoom, threadCoversRoom} from './thread.js'
 import {defers, resumeKeys} from './type_ahead.js'
 
 const picture = find(document, '#picture', HTMLInputElement)
@@ -198,6 +198,7 @@ function postPoll(form) {
 	const line = ['/poll ' + question, ...answers].join('\n')
 	const entry = {...newEntry(state, line), ...targetOf(), line, command: true, repeat: true}
 	post(entry)
+	alsoInRoom.checked = false
 	closePanel()
 	if (!touch.matches) input.focus()
 	showPosted(entry)

@@ -381,7 +381,7 @@ func TestLongWebTypingContinuesAfterAClickInADialog(t *testing.T) {
 	d.p.seeInput("one, two, three and four")
 }
 
-func TestLongWebAlsoInRoomAppliesToOneScheduledMessage(t *testing.T) {
+func TestLongWebAlsoInRoomEndsWithAScheduledMessageOrAPoll(t *testing.T) {
 	testlevel.Long(t)
 	t.Parallel()
 	d := newPlaceDesk(t)
@@ -394,5 +394,15 @@ func TestLongWebAlsoInRoomAppliesToOneScheduledMessage(t *testing.T) {
 	d.p.eval("$('#input').select()")
 	d.p.say("/schedule 1s: for all")
 	d.p.see("#rows", "for all")
+	d.p.await("!$('#also input').checked")
+
+	d.p.click("#also input", "")
+	d.p.click("[data-panel=poll]", "")
+	d.p.click("[data-save=poll] input", "")
+	d.p.typeText("Tea?")
+	d.p.click("[data-save=poll] textarea", "")
+	d.p.typeText("yes\nno")
+	d.p.click("[data-save=poll] button", "")
+	d.p.see("#thread-rows", "Tea?")
 	d.p.await("!$('#also input').checked")
 }
