@@ -51,6 +51,7 @@ func checkDataOfReleases(t *testing.T, releases ...released.Release) {
 		"0.9.0": {checkPersonalRoom, checkTrimmedPersonalRoom, checkPictureDeletedWhileMoving, checkPersonalRoomOnThreeMachines},
 
 		"0.10.0": {checkBucketAndPoll, checkBucketAndPollOnThreeMachines},
+		"0.11.0": {checkScheduleAndSection, checkScheduleAndSectionOnThreeMachines},
 	}
 	for _, r := range releases {
 		if checks[r.Number] == nil {
@@ -542,4 +543,39 @@ func (d *releaseData) expectBucketAndPoll() {
 		d.contains("px "+line, fmt.Sprintf("%x", sha256.Sum256([]byte(d.expect(line)))), sum)
 	}
 	d.expect("send --user bob --room general --timeout 60s --json again", `"seq":10`)
+}
+
+func checkScheduleAndSection(d *releaseData) {
+	d.useStoredRouter("127.0.32.4:8080")
+	d.serve("up --no-client --data m4 --http off --gossip 127.0.0.1:0 --listen " + d.router)
+	d.awaitPort(d.router)
+	d.expectScheduleAndSection()
+}
+
+// checkScheduleAndSectionOnThreeMachines also requires the message to stay scheduled. A single server returns it to its
+// author, because it recognizes the unpacked directory as a copy.
+func checkScheduleAndSectionOnThreeMachines(d *releaseData) {
+	d.upThreeMachines("127.0.32.1:8080", "--secret-file", "secret")
+	lists := d.expectScheduleAndSection()
+	if due := time.Date(2027, time.December, 20, 9, 0, 0, 0, time.UTC); time.Now().Before(due) {
+		d.contains("/schedule", lists, "2. Scheduled for", "09:00 to #general — a scheduled greeting")
+	}
+}
+
+// expectScheduleAndSection checks a killed server with a scheduled message, a section, and an answer that was streamed
+// by edits. It returns the output of /schedule and /section.
+func (d *releaseData) expectScheduleAndSection() (lists string) {
+	d.variables = []string{"XDG_STATE_HOME=" + filepath.Join(d.dir, ".local", "state"), "TZ=UTC"}
+	const tail = "tail --user ada --no-follow --json --since 0 --room general"
+	d.expect(tail, `"text":"hello from 0.11.0"`, `"text":"The answer is streamed in parts"`, `"content":"edited #2"`)
+
+	client := d.command("home", "client --plain --user ada --room general")
+	client.Stdin = strings.NewReader("/schedule\n/section\n")
+	out, errs, _ := runCommand(client)
+	lists = out + errs
+	d.contains("/section", lists, "Side projects: #general")
+	// Once its time has passed, the message may be in the room instead.
+	d.contains("/schedule and the room", lists+d.expect(tail), "a scheduled greeting")
+	d.expect("send --user ada --room general --timeout 60s --json again", `"seq"`)
+	return lists
 }
