@@ -32,11 +32,18 @@ const stallTimeout, uploadStallTimeout = 8 * time.Second, 20 * time.Second
 var (
 	errStalled = errors.New("the server did not respond in time")
 
-	// bucketInHost splits the host names of providers that display a bucket's URL in this form. For other hosts, only a
-	// request could show whether the first label is a bucket.
-	bucketInHost = regexp.MustCompile(`^(.+)\.(s3(?:[.-]dualstack)?(?:[.-][a-z]{2}(?:-[a-z]+)+-\d+)?\.amazonaws\.com(?:\.cn)?|` +
-		`s3\.[\w-]+\.(?:backblazeb2\.com|wasabisys\.com|scw\.cloud)|[0-9a-f]{32}(?:\.\w+)?\.r2\.cloudflarestorage\.com|` +
-		`\w+\.(?:digitaloceanspaces|your-objectstorage)\.com|storage\.googleapis\.com|oss-[\w-]+\.aliyuncs\.com)$`)
+	// providerHost splits a host name into a bucket, which may be absent, and the endpoint of a provider that displays
+	// a bucket's URL in this form. The longest endpoint wins, because one endpoint can end with another. For other
+	// hosts, only a request could show whether the first label is a bucket.
+	providerHost = regexp.MustCompile(`^(?:(.+?)\.)??(` + strings.Join([]string{
+		`s3(?:[.-]dualstack)?(?:[.-][a-z]{2}(?:-[a-z]+)+-\d+)?\.amazonaws\.com(?:\.cn)?`,
+		`s3\.[\w-]+\.(?:backblazeb2\.com|wasabisys\.com|scw\.cloud)`,
+		`[0-9a-f]{32}(?:\.[a-z]+)?\.r2\.cloudflarestorage\.com`,
+		`[a-z]+\d+\.(?:digitaloceanspaces|your-objectstorage)\.com`,
+		`storage\.googleapis\.com`,
+		`(?:s3\.)?oss-[\w-]+\.aliyuncs\.com`,
+		`[\w-]+\.oss-(?:accesspoint|object-process|data-acc)\.aliyuncs\.com`, // These begin with the region.
+	}, "|") + `)$`)
 	folderName = regexp.MustCompile(`^\d{8}-[a-z0-9]{12}$`) // see filestore.Tiered.BeginMove
 	regionName = regexp.MustCompile(`^[\w-]{1,40}$`)
 )
@@ -66,7 +73,7 @@ func New(c Config) (*Bucket, error) {
 	if err != nil || (u.Scheme != "https" && u.Scheme != "http") || u.User != nil || u.RawQuery+u.Fragment != "" {
 		return nil, errURL
 	}
-	if m := bucketInHost.FindStringSubmatch(u.Host); m != nil {
+	if m := providerHost.FindStringSubmatch(u.Host); m != nil {
 		u.Host, u.Path = m[2], path.Join(m[1], u.Path)
 	}
 	name, prefix, _ := strings.Cut(strings.TrimPrefix(path.Clean("/"+u.Path), "/"), "/")

@@ -3,7 +3,9 @@ package s3store_test
 import (
 	"net/http"
 	"os"
+	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -26,27 +28,56 @@ func readClaim(t *testing.T, c s3store.Config, status int, body string) (request
 	return request, err
 }
 
-func TestURLsSelectTheHostAndTheBucket(t *testing.T) {
+// r2Account stands for ACCOUNT in testdata/urls.txt.
+const r2Account = "0123456789abcdef0123456789abcdef"
+
+// TestURLsKeepTheirBucketAndPrefix checks that an upgrade from any release finds the same files.
+func TestURLsKeepTheirBucketAndPrefix(t *testing.T) {
 	t.Parallel()
-	const r2 = "0123456789abcdef0123456789abcdef.r2.cloudflarestorage.com"
-	for url, want := range map[string]string{
-		"s3.eu-central-1.amazonaws.com/chat":           "chat.s3.eu-central-1.amazonaws.com",
-		"s3.dualstack.eu-central-1.amazonaws.com/chat": "chat.s3.dualstack.eu-central-1.amazonaws.com",
-		"chat.s3.eu-central-1.amazonaws.com":           "chat.s3.eu-central-1.amazonaws.com",
-		"chat.s3-eu-west-1.amazonaws.com/px":           "chat.s3.eu-west-1.amazonaws.com/px",
-		"my.chat.s3.eu-west-1.amazonaws.com":           "s3.eu-west-1.amazonaws.com/my.chat",
-		"chat.s3.us-west-004.backblazeb2.com/px":       "s3.us-west-004.backblazeb2.com/chat/px",
-		"chat.fra1.digitaloceanspaces.com":             "fra1.digitaloceanspaces.com/chat",
-		"fra1.digitaloceanspaces.com/chat":             "fra1.digitaloceanspaces.com/chat",
-		"chat." + r2:                                   r2 + "/chat",
-		r2 + "/chat":                                   r2 + "/chat",
-		"gateway.s3.example.org/chat":                  "gateway.s3.example.org/chat",
-	} {
-		r, _ := readClaim(t, s3store.Config{URL: "https://" + url}, http.StatusForbidden, "")
-		if got := strings.TrimSuffix(r.URL.Host+r.URL.Path, "/f/claim.txt"); got != want {
-			t.Errorf("%s leads to %s, want %s", url, got, want)
+	table, err := os.ReadFile("testdata/urls.txt")
+	check(t, err)
+	for line := range strings.Lines(strings.ReplaceAll(string(table), "ACCOUNT", r2Account)) {
+		columns := strings.Fields(line)
+		if len(columns) == 0 || columns[0] == "#" {
+			continue
+		}
+		url, want, working := columns[0], columns[1], workingRequests(columns[2:])
+		if _, err := s3store.New(s3store.Config{URL: url, AccessKey: "a", SecretKey: "s"}); err != nil {
+			if want != "-" {
+				t.Errorf("%s is rejected: %v", url, err)
+			}
+			continue
+		}
+		r, _ := readClaim(t, s3store.Config{URL: url}, http.StatusForbidden, "")
+		got := strings.TrimSuffix(r.URL.Host+r.URL.Path, "/f/claim.txt")
+		bucket, _, _ := strings.Cut(want, "/")
+		for _, request := range append(working, got) {
+			if location := locate(request, bucket); location != want {
+				t.Errorf("%s: the request to %s names %s, want %s", url, request, location, want)
+			}
+		}
+		if last := len(working) - 1; last >= 0 && got != working[last] {
+			t.Errorf("%s leads to %s, want %s as in the newest release that works", url, got, working[last])
 		}
 	}
+}
+
+// workingRequests returns those requests of a line in testdata/urls.txt that a provider can serve.
+func workingRequests(columns []string) []string {
+	return slices.DeleteFunc(columns, func(request string) bool { return strings.ContainsAny(request[:1], "-=!") })
+}
+
+// locate returns the BUCKET/PREFIX of a request to HOST/PATH. A host that does not begin with the bucket is an endpoint.
+func locate(request, bucket string) string {
+	host, rest, _ := strings.Cut(request, "/")
+	if strings.HasPrefix(host, bucket+".") {
+		return path.Join(bucket, rest)
+	}
+	return rest
+}
+
+func TestBucketInAnUnknownHostIsExplained(t *testing.T) {
+	t.Parallel()
 	_, err := s3store.New(s3store.Config{URL: "https://chat.s3.example.org:9000/"})
 	if want := "use https://s3.example.org:9000/chat"; err == nil || !strings.HasSuffix(err.Error(), want) {
 		t.Errorf("got %v, want %q", err, want)
@@ -69,9 +100,9 @@ func TestWrongRegionIsNamed(t *testing.T) {
 func TestKeyFileWithOnlyAByteOrderMarkIsEmpty(t *testing.T) {
 	t.Parallel()
 	for _, content := range []string{"\xef\xbb\xbf\r\n", "\xff\xfe\r\x00\n\x00"} {
-		path := filepath.Join(t.TempDir(), "key")
-		check(t, os.WriteFile(path, []byte(content), 0o600))
-		if _, err := s3store.New(s3store.Config{URL: "http://s3.invalid/chat", AccessKey: "a", SecretKeyFile: path}); err == nil {
+		file := filepath.Join(t.TempDir(), "key")
+		check(t, os.WriteFile(file, []byte(content), 0o600))
+		if _, err := s3store.New(s3store.Config{URL: "http://s3.invalid/chat", AccessKey: "a", SecretKeyFile: file}); err == nil {
 			t.Errorf("New has accepted %q as a key", content)
 		}
 	}
