@@ -12,7 +12,7 @@ import (
 	"positivity-exchange/client"
 	"positivity-exchange/client/refusal"
 	"positivity-exchange/comms"
-	"positivity-exchange/comms/dnd"
+	"positivity-exchange/resources/zones"
 )
 
 // AccountZone returns the time zone of the session's account. It returns nil if none is set or it cannot be read.
@@ -28,7 +28,7 @@ func AccountZone(ctx context.Context, s *client.Session) *time.Location {
 	}
 	for _, fact := range facts {
 		if fact.Key == comms.FactTimeZone {
-			return dnd.LoadZone(fact.Value)
+			return zones.Load(fact.Value)
 		}
 	}
 	return nil
@@ -90,7 +90,7 @@ func ZoneFact(value string) (comms.Fact, error) {
 	if fact.Value == zoneOff || fact.Value == "" {
 		return comms.Fact{Key: fact.Key}, nil
 	}
-	if comms.CheckFact(fact) != nil || dnd.LoadZone(fact.Value) == nil {
+	if comms.CheckFact(fact) != nil || zones.Load(fact.Value) == nil {
 		return fact, fmt.Errorf("unknown time zone %q: use a name such as Europe/Berlin, America/New_York or UTC, or off", fact.Value)
 	}
 	return fact, nil
@@ -122,14 +122,14 @@ type zoneCache struct {
 func (c *core) Location() *time.Location {
 	z := &c.zones
 	if name := c.st.Personal.TimeZone(); name != z.name {
-		z.name, z.account = name, dnd.LoadZone(name)
+		z.name, z.account = name, zones.Load(name)
 	}
 	switch {
 	case z.account != nil:
 		return z.account
 	case c.opts.Remote:
 		if z.remote == nil {
-			z.remote = cmp.Or(dnd.LoadZone(strings.TrimPrefix(c.opts.TZ, ":")), time.Local)
+			z.remote = cmp.Or(zones.Load(strings.TrimPrefix(c.opts.TZ, ":")), time.Local)
 		}
 		return z.remote
 	}
@@ -139,12 +139,12 @@ func (c *core) Location() *time.Location {
 // ZoneName returns the IANA name of the zone in which times are shown, or "" if the system does not reveal it.
 func (c *core) ZoneName() string {
 	zone := c.Location()
-	if dnd.LoadZone(zone.String()) != nil {
+	if zones.Load(zone.String()) != nil {
 		return zone.String()
 	}
 	// The zone file is usually a link into the zone database.
 	link, _ := os.Readlink(cmp.Or(c.zones.system.file, "/etc/localtime"))
-	if _, name, _ := strings.Cut(link, "zoneinfo/"); dnd.LoadZone(name) != nil {
+	if _, name, _ := strings.Cut(link, "zoneinfo/"); zones.Load(name) != nil {
 		return name
 	}
 	if abbreviation, _ := c.opts.Now().In(zone).Zone(); abbreviation == "UTC" {

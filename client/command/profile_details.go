@@ -12,8 +12,8 @@ import (
 	"positivity-exchange/client/state"
 	"positivity-exchange/client/textio"
 	"positivity-exchange/comms"
-	"positivity-exchange/comms/dnd"
 	"positivity-exchange/comms/profiletext"
+	"positivity-exchange/resources/zones"
 )
 
 // This file sets and describes a user's status, job title and local time.
@@ -64,7 +64,7 @@ func DescribeProfile(u comms.UserStatus, now time.Time, clock string) ProfileDet
 	if u.Until == 0 || u.Until > now.UnixMilli() {
 		details.Status = DescribeStatus(profiletext.Status{Text: u.Text, Until: u.Until}, now, clock)
 	}
-	if zone := dnd.LoadZone(u.Zone); zone != nil {
+	if zone := zones.Load(u.Zone); zone != nil {
 		if now.In(zone).Day() != now.Day() {
 			clock = "Mon " + clock
 		}

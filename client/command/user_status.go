@@ -12,7 +12,7 @@ import (
 	"positivity-exchange/client/people"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
-	"positivity-exchange/comms/dnd"
+	"positivity-exchange/resources/zones"
 )
 
 // runWhois implements /whois. In a direct conversation, the name defaults to the other user.
@@ -41,7 +41,7 @@ func runWhois(p Program, line syntax.Parsed) bool {
 		p.Tell(user + " is a guest, and is in this room")
 		return true
 	}
-	zone, clock := cmp.Or(dnd.LoadZone(st.Personal.TimeZone()), time.Local), "15:04"
+	zone, clock := cmp.Or(zones.Load(st.Personal.TimeZone()), time.Local), "15:04"
 	if screen, ok := p.(Screen); ok {
 		zone, clock = screen.Now().Location(), screen.ClockLayout()
 	}

@@ -8,7 +8,7 @@ import (
 
 	"positivity-exchange/client/chat"
 	"positivity-exchange/comms"
-	"positivity-exchange/comms/dnd"
+	"positivity-exchange/resources/zones"
 )
 
 // Set shows or changes the time zone, which is the only setting of line mode.
@@ -60,5 +60,5 @@ func (p *lineClient) withZone(then func()) {
 
 // location returns the zone in which times are printed.
 func (p *lineClient) location() *time.Location {
-	return cmp.Or(dnd.LoadZone(p.st.Personal.TimeZone()), p.Zone, p.systemZone.Location())
+	return cmp.Or(zones.Load(p.st.Personal.TimeZone()), p.Zone, p.systemZone.Location())
 }

@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"positivity-exchange/resources/zones"
 )
 
 // Hours is a daily period of local time, in minutes since midnight. It spans midnight if To is less than From. The
@@ -56,7 +58,7 @@ func Parse(pause, quiet, accountZone string) (s Settings) {
 	}
 	if hours, zone, isSet := strings.Cut(quiet, " "); isSet {
 		s.Hours, _ = ParseHours(hours)
-		s.Zone = cmp.Or(LoadZone(accountZone), LoadZone(zone))
+		s.Zone = cmp.Or(zones.Load(accountZone), zones.Load(zone))
 	}
 	return s
 }
@@ -67,16 +69,4 @@ func (s Settings) IsPaused(now time.Time) bool { return now.Before(s.Until) }
 // Silences reports whether now is within the pause or the quiet hours.
 func (s Settings) Silences(now time.Time) bool {
 	return s.IsPaused(now) || s.Hours.Contains(now.In(cmp.Or(s.Zone, time.UTC)))
-}
-
-// LoadZone returns the zone with an IANA name, or nil if there is none.
-func LoadZone(name string) *time.Location {
-	if name == "" || name == "Local" || name == "localtime" { // these names would select the time zone of this process
-		return nil
-	}
-	zone, err := time.LoadLocation(name)
-	if err != nil {
-		return nil
-	}
-	return zone
 }

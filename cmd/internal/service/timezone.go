@@ -4,14 +4,13 @@ import (
 	"os"
 	"strings"
 	"time"
-	_ "time/tzdata" // the zones, for systems without zone files, such as containers
+
+	"positivity-exchange/resources/zones"
 )
 
-// ApplyTimeZone applies TZ on systems without zone files. Go only does that itself if nothing uses local time before
-// the embedded zone database is registered, and some packages do during initialization.
+// ApplyTimeZone applies the zone that TZ names. Go does that itself only on systems with zone files.
 func ApplyTimeZone() {
-	name := strings.TrimPrefix(os.Getenv("TZ"), ":")
-	if zone, err := time.LoadLocation(name); err == nil && name != "" && time.Local.String() == "UTC" {
+	if zone := zones.Load(strings.TrimPrefix(os.Getenv("TZ"), ":")); zone != nil {
 		time.Local = zone
 	}
 }

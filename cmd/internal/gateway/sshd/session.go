@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"strings"
 	"time"
 
 	"golang.org/x/crypto/ssh"
@@ -19,6 +20,7 @@ import (
 	"positivity-exchange/client/tui/term"
 	"positivity-exchange/cmd/internal/lineterm"
 	"positivity-exchange/resources/contain"
+	"positivity-exchange/resources/zones"
 )
 
 // Script is a command that a user runs without a terminal, as in "ssh chat.example.org send ci".
@@ -169,9 +171,7 @@ func (s *session) command(ctx context.Context, line string) int {
 	if s.user.key.id != "" {
 		script.User = s.user.name
 	}
-	if zone, err := time.LoadLocation(s.vars["TZ"]); err == nil && s.vars["TZ"] != "" {
-		script.Zone = zone
-	}
+	script.Zone = zones.Load(strings.TrimPrefix(s.vars["TZ"], ":"))
 	return s.server.opts.Command(ctx, script)
 }
 
