@@ -7,6 +7,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/cmd/internal/cmdline"
+	"positivity-exchange/cmd/internal/service"
 )
 
 // commandGroups returns all top-level commands, in the order of px --help.
@@ -103,7 +104,13 @@ func newApp() *cli.App {
 		Flags:          []cli.Flag{&cli.BoolFlag{Name: "version", Aliases: []string{"v"}, Usage: "print the version", DisableDefaultText: true}},
 		ExitErrHandler: func(*cli.Context, error) {}, // main chooses the exit code.
 		OnUsageError:   cmdline.OnUsageError,
-		Before:         loadPackageConfig,
+		Before: func(c *cli.Context) error {
+			if err := loadPackageConfig(c); err != nil {
+				return err
+			}
+			service.InstallCARoots() // after the configuration files, which can name a private CA
+			return nil
+		},
 		Action: func(c *cli.Context) error {
 			if c.Bool("version") && !c.Args().Present() {
 				version().print(os.Stdout)

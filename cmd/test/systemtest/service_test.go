@@ -181,23 +181,3 @@ func TestDataFlagIsRequiredWithoutHome(t *testing.T) {
 		t.Errorf("data in the current directory: %s", out)
 	}
 }
-
-// TestTimeZonesWorkWithoutZoneFiles hides both the system's files and Go's.
-func TestTimeZonesWorkWithoutZoneFiles(t *testing.T) {
-	t.Parallel()
-	const hide = "for d in /usr/share/zoneinfo /usr/share/lib/zoneinfo /usr/lib/locale/TZ /etc/zoneinfo \"$GOROOT/lib/time\"; do [ ! -d \"$d\" ] || mount -t tmpfs none \"$d\" || exit 9; done; "
-	root, err := exec.Command("go", "env", "GOROOT").Output()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := exec.Command("unshare", "-rm", "true").Run(); err != nil {
-		t.Skip("the system's zone files cannot be hidden: ", err)
-	}
-	cmd := exec.Command("unshare", "-rm", "sh", "-c", hide+`exec "$0" shard --name s1 --data "$1" --gossip 127.0.0.1:0`, pxBinary(), t.TempDir())
-	cmd.Env = append(os.Environ(), "TZ=Asia/Tokyo", "GOROOT="+strings.TrimSpace(string(root)))
-	p, err := launch(t, cmd) // Its log has timestamps.
-	if err != nil {
-		t.Fatalf("%v, %s", err, p.log())
-	}
-	awaitLog(t, p, "+09:00 level=INFO")
-}

@@ -1,0 +1,76 @@
+package service
+
+import (
+	"bytes"
+	"crypto/x509"
+	"io/fs"
+	"os"
+	"runtime"
+	"sync"
+
+	"golang.org/x/crypto/x509roots/fallback/bundle"
+)
+
+// A system without CA certificates, such as the container image, needs px's built-in copy of Mozilla's list. Go uses such
+// a list only while it finds no certificate at all, so a private CA in SSL_CERT_FILE or SSL_CERT_DIR would replace
+// every public one.
+
+var installCARootsOnce sync.Once
+
+// InstallCARoots makes px trust the built-in list and any private CA, unless the system has roots of its own. The first
+// call must follow the last change of the two variables, and precede any use of TLS. Further calls do nothing.
+func InstallCARoots() { installCARootsOnce.Do(installCARoots) }
+
+func installCARoots() {
+	roots := x509.NewCertPool()
+	if namesPrivateCA() && !hasOwnRoots(os.DirFS("/"), os.Getenv("SSL_CERT_FILE")) {
+		if private, err := x509.SystemCertPool(); err == nil {
+			roots = private
+		}
+		// With this setting, SetFallbackRoots replaces the certificates that Go has found.
+		settings := os.Getenv("GODEBUG")
+		os.Setenv("GODEBUG", settings+",x509usefallbackroots=1")
+		defer os.Setenv("GODEBUG", settings)
+	}
+	for root := range bundle.Roots() {
+		if cert, err := x509.ParseCertificate(root.Certificate); err == nil {
+			roots.AddCertWithConstraint(cert, root.Constraint)
+		}
+	}
+	x509.SetFallbackRoots(roots)
+}
+
+// namesPrivateCA reports whether a variable replaces the files from which Go reads the system's roots.
+func namesPrivateCA() bool {
+	readsFiles := runtime.GOOS != "darwin" && runtime.GOOS != "windows"
+	return readsFiles && os.Getenv("SSL_CERT_FILE")+os.Getenv("SSL_CERT_DIR") != ""
+}
+
+// hasOwnRoots reports whether the system has a certificate where Go looks by default, on Linux or BSD. The private CA
+// does not count, because it is often mounted in one of those directories, unless it replaces the system's bundle.
+func hasOwnRoots(system fs.FS, privateFile string) bool {
+	bundles := []string{
+		"etc/ssl/certs/ca-certificates.crt", "etc/ssl/cert.pem", "etc/ssl/ca-bundle.pem", "etc/pki/tls/certs/ca-bundle.crt",
+		"etc/pki/tls/cacert.pem", "etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem", "usr/local/etc/ssl/cert.pem",
+		"usr/local/share/certs/ca-root-nss.crt",
+	}
+	for _, path := range bundles {
+		if content, _ := fs.ReadFile(system, path); hasCertificate(content) {
+			return true
+		}
+	}
+	private, _ := os.ReadFile(privateFile)
+	for _, dir := range []string{"etc/ssl/certs", "etc/pki/tls/certs", "etc/openssl/certs", "usr/local/share/certs"} {
+		entries, _ := fs.ReadDir(system, dir)
+		for _, entry := range entries {
+			if content, _ := fs.ReadFile(system, dir+"/"+entry.Name()); hasCertificate(content) && !bytes.Equal(content, private) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+func hasCertificate(content []byte) bool {
+	return bytes.Contains(content, []byte("-----BEGIN CERTIFICATE-----"))
+}
