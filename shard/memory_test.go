@@ -33,9 +33,16 @@ func inUse() (m runtime.MemStats, sum uint64) {
 // accountSessionBytes is the heap budget of an idle session in 5 rooms, plus its user's personal room.
 const accountSessionBytes = 6400
 
+// staySilent parks sessions soon, and never pings them. On a busy machine, the test outlasts the usual interval. Each
+// ping would then give its session a goroutine for a moment, and unanswered pings would end the session.
+func staySilent(s *Server) {
+	parkSoon(s)
+	s.timing.pingAfter = 24 * time.Hour
+}
+
 // TestIdleSessionMemoryIsBounded uses raw sockets as clients, so that they add nothing to the Go heap.
 func TestIdleSessionMemoryIsBounded(t *testing.T) {
-	t.Run("of a guest", func(t *testing.T) { checkIdleMemory(t, serveWith(t, parkSoon), false, sessionBytes) })
+	t.Run("of a guest", func(t *testing.T) { checkIdleMemory(t, serveWith(t, staySilent), false, sessionBytes) })
 	t.Run("with a personal room", func(t *testing.T) {
 		opts := optionsOn(t, memlog.NewStore().Open())
 		opts.Accounts = accounts.New()
@@ -43,7 +50,7 @@ func TestIdleSessionMemoryIsBounded(t *testing.T) {
 			user := fmt.Sprint("user", i)
 			opts.Accounts.Apply(comms.Position{Seq: uint64(i) + 1, Epoch: 1}, comms.Fact{Key: user, Value: accountKey(user)}, true)
 		}
-		addr := run(t, opts, parkSoon).opts.Listener.Addr().String()
+		addr := run(t, opts, staySilent).opts.Listener.Addr().String()
 		operator, opened := loginOperator(t, addr), map[int]bool{} // open all partitions first, as few personal rooms share each one here
 		for i := 0; len(opened) < membership.Partitions; i++ {
 			if name := fmt.Sprint("opens-", i); !opened[membership.Partition(name)] {
