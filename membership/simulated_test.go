@@ -244,7 +244,7 @@ func TestPacketLossCausesNoFalseFailures(t *testing.T) {
 // A node that is suspected after a brief outage refutes the suspicion. The refutation must reach all nodes, because
 // one that misses it would declare the node dead.
 func TestBriefOutageCausesNoFalseFailures(t *testing.T) {
-	testBriefOutageCausesNoFalseFailures(t, 5)
+	testBriefOutageCausesNoFalseFailures(t, testlevel.Size(t, 1, 5))
 }
 
 func TestLongBriefOutageCausesNoFalseFailures(t *testing.T) {

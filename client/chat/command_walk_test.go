@@ -11,6 +11,7 @@ import (
 	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
+	"positivity-exchange/resources/testkit/testlevel"
 )
 
 const (
@@ -61,10 +62,12 @@ func linesFor(t *testing.T, c syntax.Command) []walkedLine {
 
 // Every command is followed by a message, which is posted whole where the user has asked to be, or else is kept.
 func TestTextAfterEveryCommandArrivesOrIsKept(t *testing.T) {
+	links, places := []string{"slow", "online", "offline"}, []string{"go/0", "go/1", "failed"}
+	links, places = testlevel.Size(t, links[:1], links), testlevel.Size(t, places[:1], places)
 	for _, c := range syntax.Commands() {
 		for _, line := range linesFor(t, c) {
-			for _, link := range []string{"online", "slow", "offline"} {
-				for _, from := range []string{"go/0", "go/1", "failed"} {
+			for _, link := range links {
+				for _, from := range places {
 					t.Run(line.typed+","+link+","+from, func(t *testing.T) {
 						synctest.Test(t, func(t *testing.T) { line.walk(t, link, from) })
 					})

@@ -15,10 +15,11 @@ import (
 func TestEveryCommandSurvivesOddArguments(t *testing.T) {
 	testlevel.Sequential(t)
 	tokens := []string{"", " ", ",", `"`, "@", "#", "\n", "@bob", "sam", "4", "İ"}
+	thirdTokens := testlevel.Size(t, []string{""}, tokens)
 	arguments := map[string]bool{}
 	for _, a := range tokens {
 		for _, b := range tokens {
-			for _, c := range tokens {
+			for _, c := range thirdTokens {
 				arguments[a+b+c] = true
 			}
 		}

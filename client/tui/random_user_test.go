@@ -13,6 +13,7 @@ import (
 	"github.com/gdamore/tcell/v2"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/resources/testkit/testlevel"
 )
 
 // randomUser drives the client with keys alone, and remembers what it has chosen.
@@ -32,7 +33,7 @@ type randomUser struct {
 // TestRandomUser checks that text is stored where the user last chose, and that a command without a number changes only
 // a message of the room or thread on screen. It also checks that a mention stays in Activity until it was on screen.
 func TestRandomUser(t *testing.T) {
-	for seed := range uint64(12) {
+	for seed := range testlevel.Size[uint64](t, 1, 12) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				u := newRandomUser(t, seed)

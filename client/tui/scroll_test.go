@@ -55,7 +55,8 @@ func TestPagingReachesEveryRowOfATallMessage(t *testing.T) {
 	for i := range 30 {
 		own = append(own, fmt.Sprintf("own%02d", i))
 	}
-	for _, size := range [][2]int{{80, 24}, {40, 10}, {130, 12}, {24, 6}} {
+	sizes := [][2]int{{40, 10}, {80, 24}, {130, 12}, {24, 6}}
+	for _, size := range testlevel.Size(t, sizes[:1], sizes) {
 		for overlay, want := range map[int][]string{state.OverlayNone: append(own, want...), state.OverlayBare: want} {
 			st := pasted()
 			st.Overlay = overlay

@@ -16,6 +16,7 @@ import (
 	"positivity-exchange/client/people"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
+	"positivity-exchange/resources/testkit/testlevel"
 )
 
 // pageRows are the rows of a page: their IDs and their HTML.
@@ -159,7 +160,7 @@ func TestIncrementalRenderingEqualsFullRendering(t *testing.T) {
 		t.Fatal(err)
 	}
 	const frames = 300
-	seeds := 8
+	seeds := testlevel.Size(t, 1, 8)
 	if testing.Short() {
 		seeds = 2
 	}

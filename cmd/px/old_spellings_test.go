@@ -117,7 +117,7 @@ func TestOldCommandsBesideNewOnes(t *testing.T) {
 func TestOldFlagsBesideNewOnes(t *testing.T) {
 	testlevel.Sequential(t)
 	commands := newApp().VisibleCommands()
-	for _, a := range cmdline.Aliases {
+	for _, a := range testlevel.Size(t, cmdline.Aliases[:2], cmdline.Aliases) {
 		found := 0
 		for _, command := range commands {
 			f := cmdline.FindFlag(command, cmdline.FlagName(a.New))

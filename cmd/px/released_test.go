@@ -70,7 +70,8 @@ func flagTable(t *testing.T) string {
 func TestReleasedFlagsAreAccepted(t *testing.T) {
 	testlevel.Sequential(t)
 	t.Parallel()
-	for _, release := range released.All() {
+	all := released.All()
+	for _, release := range testlevel.Size(t, all[len(all)-1:], all) {
 		path := filepath.Join("testdata", release.Commit+"-flags.txt")
 		if _, err := os.Stat(path); err != nil && *updateReferences && release == released.Newest() {
 			if err := os.WriteFile(path, []byte(flagTable(t)), 0o644); err != nil {

@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"positivity-exchange/resources/testkit/testlevel"
 )
 
 const secureFlags = "--url https://a.example --acme"
@@ -76,7 +78,8 @@ func TestSetupPlans(t *testing.T) {
 
 func TestSetupIsFinishedByARepeatAfterEveryStep(t *testing.T) {
 	t.Parallel()
-	for _, s := range setupScenarios() {
+	scenarios := setupScenarios()
+	for _, s := range testlevel.Size(t, scenarios[:1], scenarios) {
 		t.Run(s.name, func(t *testing.T) {
 			t.Parallel()
 			whole := s.host(t)

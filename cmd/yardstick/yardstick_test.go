@@ -12,6 +12,7 @@ import (
 	"positivity-exchange/cmd/internal/app"
 	"positivity-exchange/cmd/internal/load/stress"
 	"positivity-exchange/membership"
+	"positivity-exchange/resources/testkit/testlevel"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -38,7 +39,8 @@ func natsServer(t *testing.T, opts *server.Options) (addr string) {
 // TestSameLoadOnNATS checks that the generator can load a NATS server, and that its deliveries pass the checks.
 func TestSameLoadOnNATS(t *testing.T) {
 	addr := natsServer(t, &server.Options{})
-	for _, name := range []string{"fanout", "rooms", "small", "latency", "idle", "churn", "ancestor"} {
+	profiles := []string{"small", "fanout", "rooms", "latency", "idle", "churn", "ancestor"}
+	for _, name := range testlevel.Size(t, profiles[:1], profiles) {
 		t.Run(name, func(t *testing.T) {
 			p := mustProfile(name, 300*time.Millisecond)
 			p.Sessions, p.Warmup = max(p.Sessions/20, 48), 0

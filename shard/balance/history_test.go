@@ -28,7 +28,7 @@ func rounds(p *Placement, loadAt func(minute int) *Load) (minutes []int) {
 func TestSteadyNoisyDayHasOneRound(t *testing.T) {
 	testlevel.Sequential(t)
 	days := map[int]int{}
-	for seed := range 31 {
+	for seed := range testlevel.Size(t, 5, 31) {
 		rng := rand.New(rand.NewPCG(uint64(seed), 1))
 		steady := zipfLoad(rng)
 		got := rounds(ringOf(2+seed%31), func(minute int) *Load {

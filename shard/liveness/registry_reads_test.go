@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"positivity-exchange/resources/testkit/testlevel"
 	"positivity-exchange/resources/testkit/testwait"
 	"positivity-exchange/shard/roomlog"
 )
@@ -29,7 +30,7 @@ func (w *testCluster) entriesPerSecond(d time.Duration) float64 {
 
 func TestRegistryReadsGrowLinearly(t *testing.T) {
 	t.Parallel()
-	for _, n := range []int{8, 50, 200} {
+	for _, n := range testlevel.Size(t, []int{8, 50}, []int{8, 50, 200}) {
 		withCluster(t, func(t *testing.T, w *testCluster) {
 			nodes := w.startMany(n)
 			limit := float64(25 * n)

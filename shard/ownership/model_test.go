@@ -33,8 +33,9 @@ func TestModelSatisfiesInvariants(t *testing.T) {
 			bound{"two of everything", model{procs: 3, parts: 1, faults: allFaults, budget: 2, epochs: 3}, 20_000_000},
 		)
 	}
+	searched := testlevel.Size(t, bounds[:1], bounds)
 	total, steps := 0, map[string]int{}
-	for _, b := range bounds {
+	for _, b := range searched {
 		t.Run(b.name, func(t *testing.T) {
 			f := b.model.search(b.limit)
 			t.Log(f)
@@ -51,6 +52,9 @@ func TestModelSatisfiesInvariants(t *testing.T) {
 		})
 	}
 	t.Logf("%d states searched; steps %v", total, steps)
+	if len(searched) < len(bounds) { // Some steps occur only within the other bounds.
+		return
+	}
 	for _, name := range []string{
 		"use", "useEmpty", "proceed", "beat", "gap", "sayCut", "sayBack", "learn", "reread", "move", "leave", "serveWant", "unwant", "write", "arrive",
 		"freeze", "thaw", "freezeInside", "kill", "gossipCut", "blackHole", "cutLog", "stallBeats", "heal", "drain", "loseAnswer", "duplicate",
@@ -66,6 +70,7 @@ func TestModelSatisfiesInvariants(t *testing.T) {
 func TestModelCatchesRejectedDesigns(t *testing.T) {
 	testlevel.Sequential(t)
 	t.Parallel()
+	controlStates := testlevel.Size(t, 1_000, 50_000)
 	table := "\n| Fallen design | what it breaks | states searched | steps | s |\n|---|---|---|---|---|\n"
 	for _, c := range []struct {
 		name   string
@@ -108,7 +113,7 @@ func TestModelCatchesRejectedDesigns(t *testing.T) {
 				t.Fatalf("broken: %q, want %q; %s\n%s", f.broken, c.broken, f, strings.Join(f.trace, " "))
 			}
 			m.design = design{}
-			if own := m.search(50_000); own.broken != "" {
+			if own := m.search(controlStates); own.broken != "" {
 				t.Errorf("and so is the protocol itself: %s after %s", own.broken, strings.Join(own.trace, " "))
 			}
 			t.Logf("%s: %d states, depth %d, %.3f s: %s", f.broken, f.states, f.depth, f.took.Seconds(), strings.Join(f.trace, " "))

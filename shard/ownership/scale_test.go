@@ -251,7 +251,7 @@ func (f *fleet) moved() (partitions int) {
 func TestHandOverInALargeCluster(t *testing.T) {
 	testlevel.Sequential(t)
 	t.Parallel()
-	size := 20
+	size := testlevel.Size(t, 5, 20)
 	if n, err := strconv.Atoi(os.Getenv("PX_SIM_MEMBERS")); err == nil && n > 2 {
 		size = n
 	} else if testing.Short() {

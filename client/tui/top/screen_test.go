@@ -76,7 +76,7 @@ func TestOutageKeepsTheLastPicture(t *testing.T) {
 func TestEachScreenFits(t *testing.T) {
 	keys := strings.Fields("Down Down Down Up Tab Tab Enter Enter Esc PgDn PgUp d n / # s4 漢 Backspace")
 	const hostile = "\x1b[2J漢字\n\t\u202e" + "a-very-long-name-that-goes-on-and-on-and-on-and-on"
-	for seed := range uint64(30) {
+	for seed := range testlevel.Size[uint64](t, 3, 30) {
 		rng := rand.New(rand.NewPCG(seed, 0))
 		v, s := badDay(1+rng.IntN(200), 2+rng.IntN(60))
 		badly := s.change
@@ -125,7 +125,7 @@ func TestEveryScreenDrawsAtEverySize(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer screen.Fini()
-	for _, keys := range screens {
+	for _, keys := range testlevel.Size(t, screens[:1], screens) {
 		v, s := badDay(80, 24)
 		press(v, keys)
 		s.show(v)

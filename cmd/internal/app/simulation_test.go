@@ -17,6 +17,7 @@ import (
 	"positivity-exchange/comms"
 	"positivity-exchange/membership"
 	"positivity-exchange/membership/membershiptest"
+	"positivity-exchange/resources/testkit/testlevel"
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
@@ -203,6 +204,7 @@ func sendUntilDone(ctx context.Context, s *client.Session, room string) *senderS
 // TestSplitGossipSharedLog splits a cluster's gossip and peer connections in two, while both halves share the room
 // log and clients can reach every node. The halves must not fight over partitions, and every client must be served.
 func TestSplitGossipSharedLog(t *testing.T) {
+	rounds := testlevel.Size(t, 2, 12)
 	simulate(t, func(t *testing.T, c *cluster) {
 		for _, name := range []string{"s1", "s2", "s3", "s4", "r1", "r2"} {
 			c.start(name)
@@ -249,7 +251,7 @@ func TestSplitGossipSharedLog(t *testing.T) {
 				}
 			}
 		}
-		for round := range 12 {
+		for round := range rounds {
 			visit(round)
 			time.Sleep(5 * time.Second)
 		}
@@ -274,7 +276,8 @@ func TestSplitGossipSharedLog(t *testing.T) {
 				t.Errorf("%s: %d sent, the slowest took %s, %v", who, sp.sent, sp.slowest, sp.err)
 			}
 		}
-		t.Logf("%d partitions changed their owner %d times in 60 s; %d messages, slowest acknowledgement %s", len(after), changes, sent, slowest)
+		t.Logf("%d partitions changed their owner %d times in %d s; %d messages, slowest acknowledgement %s",
+			len(after), changes, 5*rounds, sent, slowest)
 	})
 }
 

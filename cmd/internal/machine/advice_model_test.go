@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"positivity-exchange/resources/testkit/testlevel"
 )
 
 // adviceDisk is what a snapshot captures.
@@ -200,7 +202,7 @@ func (m *adviceModel) follow(h, serving *adviceHost) string {
 
 func TestAdviceEndsWithAllReplicasCurrent(t *testing.T) {
 	paths := map[string]int{}
-	for seed := range uint64(200) {
+	for seed := range testlevel.Size[uint64](t, 40, 200) {
 		m := &adviceModel{formationModel: newFormationModel(t, seed, []Addr{"a", "b", "c"}, map[string]int{})}
 		for !m.isFormed() {
 			m.step(m.anyHost())

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"positivity-exchange/resources/quorum"
+	"positivity-exchange/resources/testkit/testlevel"
 )
 
 // modelHost is a peer with its volume. Each answer of a survey and each write is a step of its own, so that faults
@@ -227,7 +228,7 @@ func (m *formationModel) hasLostMajority() bool {
 }
 
 func TestPeersFormExactlyOneClusterDespiteFaults(t *testing.T) {
-	seeds := uint64(2000)
+	seeds := testlevel.Size[uint64](t, 100, 2000)
 	if testing.Short() {
 		seeds = 200
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"positivity-exchange/resources/quorum"
+	"positivity-exchange/resources/testkit/testlevel"
 )
 
 // modelDirectory is a data directory of a replicated cluster, and the process that a supervisor keeps starting on it.
@@ -166,7 +167,7 @@ func (m *moveModel) step() {
 
 func TestCopiesNeverEvictANewerOriginal(t *testing.T) {
 	events := map[string]int{}
-	for seed := range uint64(400) {
+	for seed := range testlevel.Size[uint64](t, 40, 400) {
 		m := &moveModel{t: t, seed: seed, random: rand.New(rand.NewPCG(seed, 0)), size: 3 + 2*int(seed%2), events: events}
 		roster := Roster{ID: "cluster", Replicated: true}
 		for i := range m.size {

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"go.uber.org/goleak"
+
+	"positivity-exchange/resources/testkit/testlevel"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -303,10 +305,10 @@ func (c *xorConn) Read(b []byte) (int, error) {
 // Several rooms publish concurrently to sessions that are in all of them, some slow and some encrypted. Each session
 // receives every record once and in order.
 func TestManySessionsInManyRooms(t *testing.T) {
-	t.Run("walked by whoever wrote", func(t *testing.T) { checkDelivery(t, 5, 20, 3000) })
+	t.Run("walked by whoever wrote", func(t *testing.T) { checkDelivery(t, 5, 20, testlevel.Size(t, 300, 3000)) })
 	t.Run("walked by threads", func(t *testing.T) {
 		setGOMAXPROCS(t, 4)
-		checkDelivery(t, 3, visitsPerTurn+largeRing/2, 100)
+		checkDelivery(t, 3, visitsPerTurn+largeRing/2, testlevel.Size(t, 20, 100))
 	})
 }
 

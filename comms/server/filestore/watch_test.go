@@ -13,6 +13,7 @@ import (
 
 	"positivity-exchange/comms/server/filestore"
 	"positivity-exchange/comms/server/filestore/s3store/s3test"
+	"positivity-exchange/resources/testkit/testlevel"
 )
 
 // machine is a process with a router and two shards.
@@ -93,9 +94,11 @@ func (c *watchedCluster) countFor(d time.Duration) (requests, writes int64) {
 }
 
 func TestIdleClusterRarelyWritesOrLists(t *testing.T) {
+	hours := testlevel.Size[int64](t, 2, 24)
 	synctest.Test(t, func(t *testing.T) {
 		c := startWatchedCluster(t)
-		requests, writes := c.countFor(24 * time.Hour)
+		requests, writes := c.countFor(time.Duration(hours) * time.Hour)
+		requests, writes = requests*24/hours, writes*24/hours
 		t.Logf("%d requests and %d writes in a day", requests, writes)
 		if requests >= 20_000 || requests < 3*5760 || writes >= 100 {
 			t.Errorf("got %d requests and %d writes, want a read every 15 s, and under 20,000 and 100", requests, writes)

@@ -8,7 +8,8 @@
 //
 // The file .ci/extended.txt moves further tests from .ci/run to scripts/release-check.
 //
-// A test that merely grows at a higher level is a function with a size argument and one caller for each level.
+// A large enumeration or a long simulation calls Size. A test that grows further at a higher level is a function with a
+// size argument and one caller for each level.
 package testlevel
 
 import (
@@ -39,6 +40,17 @@ func System(t testing.TB) {
 	if _, isBenchmark := t.(*testing.B); !isBenchmark {
 		system.require(t)
 	}
+}
+
+// Size returns full if system tests are enabled, and otherwise small. In that case it adds a skipped subtest, from which
+// .ci/run learns to repeat the test with PX_SYSTEM=1. Call it outside a synctest bubble, which allows no subtests.
+func Size[T any](t *testing.T, small, full T) T {
+	t.Helper()
+	if system.enabled {
+		return full
+	}
+	t.Run("full size", func(t *testing.T) { system.require(t) })
+	return small
 }
 
 // SystemEnabled reports whether PX_SYSTEM, PX_LONG, PX_SOAK or PX_FAULTS is set.

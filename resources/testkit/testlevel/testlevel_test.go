@@ -52,3 +52,13 @@ func TestNameAndVariableDecideWhetherATestRuns(t *testing.T) {
 		}
 	}
 }
+
+func TestSizeIsFullOnlyInSystemTests(t *testing.T) {
+	defer func(was level) { system = was }(system)
+	for enabled, want := range map[bool]string{false: "small", true: "full"} {
+		system.enabled = enabled
+		if got := Size(t, "small", "full"); got != want {
+			t.Errorf("with PX_SYSTEM set to %v: got %s, want %s", enabled, got, want)
+		}
+	}
+}

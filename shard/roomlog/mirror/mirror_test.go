@@ -240,7 +240,7 @@ func openSQLite(t *testing.T) roomlog.Log {
 }
 
 func TestRandomMigration(t *testing.T) {
-	testRandomMigration(t, seeds(30))
+	testRandomMigration(t, seeds(testlevel.Size[uint64](t, 3, 30)))
 }
 
 func TestSoakRandomMigration(t *testing.T) {

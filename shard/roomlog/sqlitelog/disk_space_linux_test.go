@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"positivity-exchange/resources/testkit/testlevel"
 )
 
 func TestBlockSize(t *testing.T) {
@@ -28,6 +30,7 @@ func TestBlockSize(t *testing.T) {
 // VACUUM makes a temporary copy of the database, and the system's temporary directory may be small, read-only or
 // missing.
 func TestLargeVacuumUsesPartitionsDirectory(t *testing.T) {
+	testlevel.System(t) // It writes 65 MB several times.
 	t.Parallel()
 	l := open(t, filepath.Join(t.TempDir(), "o'clock"))
 	acquireWithRoom(t, l, 7)

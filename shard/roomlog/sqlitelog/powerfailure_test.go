@@ -17,6 +17,7 @@ import (
 
 	sqlite3 "modernc.org/sqlite/lib"
 
+	"positivity-exchange/resources/testkit/testlevel"
 	"positivity-exchange/resources/testkit/testwait"
 	"positivity-exchange/shard/roomlog"
 )
@@ -180,12 +181,13 @@ func checkAfterPowerFailure(t *testing.T, dir, sync string, was acknowledged) (l
 func TestPowerFailureKeepsSyncedData(t *testing.T) {
 	t.Parallel()
 	const partitions = 3
-	cuts := 20 // PX_POWER_CUTS overrides this
+	cuts := testlevel.Size(t, 3, 20) // PX_POWER_CUTS overrides this
 	if n, err := strconv.Atoi(os.Getenv("PX_POWER_CUTS")); err == nil {
 		cuts = n
 	} else if testing.Short() {
 		cuts = 3
 	}
+	duration := testlevel.Size(t, 100*time.Millisecond, 500*time.Millisecond)
 	for _, mode := range []string{"normal", "full"} {
 		t.Run(mode, func(t *testing.T) {
 			seed := uint64(time.Now().UnixNano())
@@ -197,7 +199,7 @@ func TestPowerFailureKeepsSyncedData(t *testing.T) {
 				t.Fatal(err)
 			}
 			var working sync.WaitGroup
-			until := time.Now().Add(500 * time.Millisecond)
+			until := time.Now().Add(duration)
 			for p := range partitions {
 				working.Go(func() { runWorkload(t, l, r, p, seed, until) })
 			}

@@ -17,6 +17,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/resources/testkit/testlevel"
 	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 	"positivity-exchange/shard/roomlog/memlog"
@@ -205,7 +206,7 @@ func TestZeroedSectorsOfSQLiteFilesAreFoundAndSalvaged(t *testing.T) {
 	rowOf := func(seq int) int { return bytes.LastIndex(file, fmt.Appendf(nil, "text %04d", seq)) }
 	offsets := []int{rowOf(records), rowOf(records) / 4096 * 4096, rowOf(150) / 4096 * 4096}
 	rng := rand.New(rand.NewPCG(5, 9))
-	for range 8 {
+	for range testlevel.Size(t, 0, 8) {
 		offsets = append(offsets, rowOf(50+rng.IntN(records-50)))
 	}
 	for _, offset := range offsets {

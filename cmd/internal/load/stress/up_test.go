@@ -8,6 +8,7 @@ import (
 
 	"positivity-exchange/cmd/internal/app"
 	"positivity-exchange/cmd/internal/load/stress"
+	"positivity-exchange/resources/testkit/testlevel"
 )
 
 // TestRealCluster runs smaller versions of the profiles that demand most of a cluster. A test in cmd/test/systemtest runs
@@ -34,7 +35,8 @@ func TestRealCluster(t *testing.T) {
 		t.Fatal(err)
 	}
 	px := stress.NewPx([]string{up.Router.Self().Client}, nil)
-	for _, name := range []string{"churn", "flood", "ancestor"} {
+	profiles := []string{"churn", "flood", "ancestor"}
+	for _, name := range testlevel.Size(t, profiles[:1], profiles) {
 		t.Run(name, func(t *testing.T) {
 			p, err := stress.Named(name)
 			if err != nil {
