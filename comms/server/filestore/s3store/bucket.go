@@ -42,7 +42,7 @@ var (
 		`[a-z]+\d+\.(?:digitaloceanspaces|your-objectstorage)\.com`,
 		`storage\.googleapis\.com`,
 		`(?:s3\.)?oss-[\w-]+\.aliyuncs\.com`,
-		`[\w-]+\.oss-(?:accesspoint|object-process|data-acc)\.aliyuncs\.com`, // These begin with the region.
+		`[\w-]+\.oss(?:-accesspoint|-object-process|-data-acc)?\.aliyuncs\.com`, // These begin with the region.
 	}, "|") + `)$`)
 	folderName = regexp.MustCompile(`^\d{8}-[a-z0-9]{12}$`) // see filestore.Tiered.BeginMove
 	regionName = regexp.MustCompile(`^[\w-]{1,40}$`)
@@ -73,11 +73,13 @@ func New(c Config) (*Bucket, error) {
 	if err != nil || (u.Scheme != "https" && u.Scheme != "http") || u.User != nil || u.RawQuery+u.Fragment != "" {
 		return nil, errURL
 	}
-	if m := providerHost.FindStringSubmatch(u.Host); m != nil {
-		u.Host, u.Path = m[2], path.Join(m[1], u.Path)
+	provider := providerHost.FindStringSubmatch(u.Host)
+	if provider != nil {
+		u.Host, u.Path = provider[2], path.Join(provider[1], u.Path)
 	}
 	name, prefix, _ := strings.Cut(strings.TrimPrefix(path.Clean("/"+u.Path), "/"), "/")
-	if label, rest, ok := strings.Cut(u.Host, "."); ok && name == "" && net.ParseIP(u.Hostname()) == nil {
+	hostMayHaveBucket := provider == nil && net.ParseIP(u.Hostname()) == nil
+	if label, rest, ok := strings.Cut(u.Host, "."); ok && name == "" && hostMayHaveBucket {
 		return nil, fmt.Errorf("%w; if %s is the bucket, use %s://%s/%[2]s", errURL, label, u.Scheme, rest)
 	}
 	if err := s3utils.CheckValidBucketName(name); err != nil {

@@ -76,11 +76,16 @@ func locate(request, bucket string) string {
 	return rest
 }
 
-func TestBucketInAnUnknownHostIsExplained(t *testing.T) {
+func TestURLWithoutAPathIsExplained(t *testing.T) {
 	t.Parallel()
-	_, err := s3store.New(s3store.Config{URL: "https://chat.s3.example.org:9000/"})
-	if want := "use https://s3.example.org:9000/chat"; err == nil || !strings.HasSuffix(err.Error(), want) {
-		t.Errorf("got %v, want %q", err, want)
+	for url, want := range map[string]string{
+		"https://chat.s3.example.org:9000/":       "use https://s3.example.org:9000/chat",
+		"https://s3.oss-cn-hangzhou.aliyuncs.com": "Bucket name cannot be empty",
+		"https://s3.eu-central-1.amazonaws.com":   "Bucket name cannot be empty",
+	} {
+		if _, err := s3store.New(s3store.Config{URL: url}); err == nil || !strings.HasSuffix(err.Error(), want) {
+			t.Errorf("%s: got %v, want %q", url, err, want)
+		}
 	}
 }
 
