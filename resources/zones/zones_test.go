@@ -7,11 +7,13 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/fstest"
 	"time"
 )
 
 func TestBuiltInZonesHaveRecentRules(t *testing.T) {
 	t.Parallel()
+	sources.once.Do(findSources)
 	winter := time.Date(2027, time.January, 20, 12, 0, 0, 0, time.UTC)
 	for name, want := range map[string]string{
 		"America/Vancouver": "-07:00", "Canada/Pacific": "-07:00", "America/Edmonton": "-06:00", "America/Winnipeg": "-05:00",
@@ -30,6 +32,7 @@ func TestBuiltInZonesHaveRecentRules(t *testing.T) {
 // TestBuiltInZonesIncludeThoseOfGo protects the names that accounts have stored. Some distributions omit the older ones.
 func TestBuiltInZonesIncludeThoseOfGo(t *testing.T) {
 	t.Parallel()
+	sources.once.Do(findSources)
 	root, err := exec.Command("go", "env", "GOROOT").Output()
 	if err != nil {
 		t.Fatal(err)
@@ -45,6 +48,27 @@ func TestBuiltInZonesIncludeThoseOfGo(t *testing.T) {
 	for _, file := range goZones.File {
 		if zone := loadBuiltIn(file.Name); zone == nil || zone.String() != file.Name {
 			t.Errorf("got the zone %v, want %s", zone, file.Name)
+		}
+	}
+}
+
+func TestOutdatedFilesAreRecognized(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		file, content string
+		want          bool
+	}{
+		{"tzdata.zi", "# version 2025b\n# redo posix_only\n", true},
+		{"tzdata.zi", "# version " + version, false},
+		{"tzdata.zi", "# version " + strings.TrimSpace(version) + "-rearguard\n", false},
+		{"tzdata.zi", "# version 2999a\n", false},
+		{"tzdata.zi", "# version unknown\n", false},
+		{"+VERSION", "2025b\n", true},
+		{"+VERSION", "2999a", false},
+		{"America/Vancouver", "TZif", false},
+	} {
+		if got := isOutdated(fstest.MapFS{c.file: {Data: []byte(c.content)}}); got != c.want {
+			t.Errorf("%s with %q: got %t, want %t", c.file, c.content, got, c.want)
 		}
 	}
 }
