@@ -2,7 +2,10 @@ package service
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/x509"
+	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"runtime"
@@ -15,6 +18,11 @@ import (
 // a list only while it finds no certificate at all, so a private CA in SSL_CERT_FILE or SSL_CERT_DIR would replace
 // every public one.
 
+const (
+	readsCAFiles = runtime.GOOS != "darwin" && runtime.GOOS != "windows" // On those, Go asks the system to verify.
+	usualBundle  = "etc/ssl/certs/ca-certificates.crt"
+)
+
 var installCARootsOnce sync.Once
 
 // InstallCARoots makes px trust the built-in list and any private CA, unless the system has roots of its own. The first
@@ -23,7 +31,8 @@ func InstallCARoots() { installCARootsOnce.Do(installCARoots) }
 
 func installCARoots() {
 	roots := x509.NewCertPool()
-	if namesPrivateCA() && !hasOwnRoots(os.DirFS("/"), os.Getenv("SSL_CERT_FILE")) {
+	namesPrivateCA := readsCAFiles && os.Getenv("SSL_CERT_FILE")+os.Getenv("SSL_CERT_DIR") != ""
+	if namesPrivateCA && !hasOwnRoots(os.DirFS("/"), os.Getenv("SSL_CERT_FILE")) {
 		if private, err := x509.SystemCertPool(); err == nil {
 			roots = private
 		}
@@ -40,17 +49,30 @@ func installCARoots() {
 	x509.SetFallbackRoots(roots)
 }
 
-// namesPrivateCA reports whether a variable replaces the files from which Go reads the system's roots.
-func namesPrivateCA() bool {
-	readsFiles := runtime.GOOS != "darwin" && runtime.GOOS != "windows"
-	return readsFiles && os.Getenv("SSL_CERT_FILE")+os.Getenv("SSL_CERT_DIR") != ""
+// CheckCAFile returns an error if Go ignores the file in SSL_CERT_FILE, or else the bundle that an operator may have
+// mounted in the image. Go reports neither.
+func CheckCAFile() error {
+	named := os.Getenv("SSL_CERT_FILE")
+	path := cmp.Or(named, "/"+usualBundle)
+	content, err := os.ReadFile(path)
+	isAbsent := named == "" && errors.Is(err, fs.ErrNotExist)
+	switch {
+	case !readsCAFiles, isAbsent:
+		return nil
+	case err != nil:
+		return fmt.Errorf("cannot read CA certificates: %w", err)
+	case !x509.NewCertPool().AppendCertsFromPEM(content):
+		return fmt.Errorf("%s has no usable CA certificate: it must be PEM text without a byte order mark, "+
+			"with the line -----BEGIN CERTIFICATE-----", path)
+	}
+	return nil
 }
 
 // hasOwnRoots reports whether the system has a certificate where Go looks by default, on Linux or BSD. The private CA
 // does not count, because it is often mounted in one of those directories, unless it replaces the system's bundle.
 func hasOwnRoots(system fs.FS, privateFile string) bool {
 	bundles := []string{
-		"etc/ssl/certs/ca-certificates.crt", "etc/ssl/cert.pem", "etc/ssl/ca-bundle.pem", "etc/pki/tls/certs/ca-bundle.crt",
+		usualBundle, "etc/ssl/cert.pem", "etc/ssl/ca-bundle.pem", "etc/pki/tls/certs/ca-bundle.crt",
 		"etc/pki/tls/cacert.pem", "etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem", "usr/local/etc/ssl/cert.pem",
 		"usr/local/share/certs/ca-root-nss.crt",
 	}

@@ -24,6 +24,8 @@ import (
 	"positivity-exchange/comms/tlsconn/testcert"
 )
 
+const systemBundle = "/etc/ssl/certs/ca-certificates.crt"
+
 // onBareSystem returns a px command that finds no zone files and no CA certificates, apart from those that the shell
 // command prepare creates.
 func onBareSystem(t *testing.T, prepare string, args ...string) *exec.Cmd {
@@ -55,11 +57,13 @@ func TestTimeZonesWithoutZoneFiles(t *testing.T) {
 	for name, c := range map[string]struct{ prepare, want string }{
 		"the built-in zone is current":   {"", "-07:00"},
 		"the system's zone has priority": {install, "+04:16"},
+		"the system's zone is outdated":  {install + "; echo '# version 2025b' >/usr/share/zoneinfo/tzdata.zi", "-07:00"},
+		"the system lacks an older name": {install + "; export TZ=Canada/Pacific", "-07:00"},
 		"ZONEINFO names further zones":   {`export TZ=Vancouver ZONEINFO="${ZONE_FILE%/*}"`, "+04:16"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			if _, err := os.Stat("/usr/share/zoneinfo"); err != nil && c.prepare == install {
+			if _, err := os.Stat("/usr/share/zoneinfo"); err != nil && strings.HasPrefix(c.prepare, install) {
 				t.Skip("this system has no directory for zone files")
 			}
 			cmd := onBareSystem(t, c.prepare, "shard", "--name", "s1", "--data", t.TempDir(), "--gossip", "127.0.0.1:0")
@@ -88,7 +92,7 @@ func TestPrivateCAIsAddedToTheBuiltInRoots(t *testing.T) {
 	if err := os.WriteFile(config, []byte("SSL_CERT_FILE="+private.CA+"\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	const inFile, asBundle = "export SSL_CERT_FILE=$CA", "/etc/ssl/certs/ca-certificates.crt"
+	const inFile = "export SSL_CERT_FILE=$CA"
 	for name, c := range map[string]struct {
 		prepare                 string
 		wantPrivate, wantPublic bool
@@ -99,8 +103,8 @@ func TestPrivateCAIsAddedToTheBuiltInRoots(t *testing.T) {
 		"the configuration file":   {"unset SSL_CERT_FILE; export PX_ENV_FILE=$CONFIG", true, true},
 		"a missing file":           {inFile + ".missing", false, true},
 		"in the default directory": {"export SSL_CERT_FILE=/etc/ssl/certs/ca.pem; install -D $CA $SSL_CERT_FILE", true, true},
-		"the system has roots":     {inFile + "; install -D $OTHER_CA " + asBundle, true, false},
-		"as the system's bundle":   {"install -D $CA " + asBundle, true, false},
+		"the system has roots":     {inFile + "; install -D $OTHER_CA " + systemBundle, true, false},
+		"as the system's bundle":   {"install -D $CA " + systemBundle, true, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -118,6 +122,25 @@ func TestPrivateCAIsAddedToTheBuiltInRoots(t *testing.T) {
 				t.Errorf("want trust in the public CA to be %t, got: %s", c.wantPublic, out)
 			}
 		})
+	}
+}
+
+func TestUnusableCAFileIsReported(t *testing.T) {
+	t.Parallel()
+	ca, dir := signedByNewCA(t).CA, t.TempDir()
+	for prepare, want := range map[string]string{
+		"export SSL_CERT_FILE=$CA":       "",
+		"install -D $CA " + systemBundle: "",
+		"export SSL_CERT_FILE=no.pem":    "cannot read CA certificates: open no.pem: no such file",
+		`export SSL_CERT_FILE=bom.pem; printf '\357\273\277' | cat - $CA >bom.pem`: "bom.pem has no usable CA certificate",
+		"install -D /dev/null " + systemBundle:                                     systemBundle + " has no usable CA certificate",
+	} {
+		cmd := onBareSystem(t, prepare, "up", "--check-config", "--data", t.TempDir())
+		cmd.Dir, cmd.Env = dir, append(cmd.Env, "CA="+ca)
+		_, errs, code := runCommand(cmd)
+		if code != 0 || !strings.Contains(errs, want) || strings.Contains(errs, "warning") != (want != "") {
+			t.Errorf("%s: got status %d and %q, want 0 and the warning %q", prepare, code, errs, want)
+		}
 	}
 }
 
