@@ -33,16 +33,16 @@ var (
 	errStalled = errors.New("the server did not respond in time")
 
 	// providerHost splits a host name into a bucket, which may be absent, and the endpoint of a provider that displays
-	// a bucket's URL in this form. The longest endpoint wins, because one endpoint can end with another. For other
-	// hosts, only a request could show whether the first label is a bucket.
-	providerHost = regexp.MustCompile(`^(?:(.+?)\.)??(` + strings.Join([]string{
+	// a bucket's URL in this form. The longest endpoint wins, because one endpoint can end with another. A bucket's
+	// name has at least three characters. For other hosts, only a request could show whether the first label is a bucket.
+	providerHost = regexp.MustCompile(`^(?:(.{3,}?)\.)??(` + strings.Join([]string{
 		`s3(?:[.-]dualstack)?(?:[.-][a-z]{2}(?:-[a-z]+)+-\d+)?\.amazonaws\.com(?:\.cn)?`,
 		`s3\.[\w-]+\.(?:backblazeb2\.com|wasabisys\.com|scw\.cloud)`,
 		`[0-9a-f]{32}(?:\.[a-z]+)?\.r2\.cloudflarestorage\.com`,
 		`[a-z]+\d+\.(?:digitaloceanspaces|your-objectstorage)\.com`,
 		`storage\.googleapis\.com`,
 		`(?:s3\.)?oss-[\w-]+\.aliyuncs\.com`,
-		`[\w-]+\.oss(?:-accesspoint|-object-process|-data-acc)?\.aliyuncs\.com`, // These begin with the region.
+		`(?:s3\.)?[\w-]+\.oss(?:-accesspoint|-object-process|-data-acc)?\.aliyuncs\.com`, // with the region first
 	}, "|") + `)$`)
 	folderName = regexp.MustCompile(`^\d{8}-[a-z0-9]{12}$`) // see filestore.Tiered.BeginMove
 	regionName = regexp.MustCompile(`^[\w-]{1,40}$`)
