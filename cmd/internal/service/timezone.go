@@ -8,7 +8,7 @@ import (
 	"positivity-exchange/resources/zones"
 )
 
-// ApplyTimeZone applies the zone that TZ names. Go does that itself only on systems with zone files.
+// ApplyTimeZone applies the zone that TZ names. Go alone would use only the system's zone files, however old.
 func ApplyTimeZone() {
 	if zone := zones.Load(strings.TrimPrefix(os.Getenv("TZ"), ":")); zone != nil {
 		time.Local = zone
