@@ -7,7 +7,6 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/cmd/internal/cmdline"
-	"positivity-exchange/cmd/internal/service"
 )
 
 // commandGroups returns all top-level commands, in the order of px --help.
@@ -89,6 +88,7 @@ func category(heading string, commands ...*cli.Command) []*cli.Command {
 }
 
 func newApp() *cli.App {
+	commands := withCARoots(cmdline.Flatten(commandGroups()))
 	app := &cli.App{
 		Name: "px", Usage: "a self-hosted chat cluster for terminals and browsers",
 		UsageText: "px COMMAND [OPTIONS]\nexample: px shard --name s1\nexample: px router\nexample: px client --user ada\n" +
@@ -96,7 +96,7 @@ func newApp() *cli.App {
 		Description: "Start any number of shards and a router, and connect the client; rooms rebalance when a shard joins. " +
 			"px up does all three in one process. px COMMAND --help describes a command, and px help TOPIC " +
 			"prints a page of the manual.",
-		Commands:       withFlagValidation(withOptionLineCheck(withUIDHint(withEnvFile(withTLS(cmdline.Flatten(commandGroups())))))),
+		Commands:       withFlagValidation(withOptionLineCheck(withUIDHint(withEnvFile(withTLS(commands))))),
 		Writer:         os.Stdout,
 		ErrWriter:      os.Stderr,
 		HideHelp:       true, // cmdline.FlagsFirst turns --help into px help.
@@ -104,13 +104,7 @@ func newApp() *cli.App {
 		Flags:          []cli.Flag{&cli.BoolFlag{Name: "version", Aliases: []string{"v"}, Usage: "print the version", DisableDefaultText: true}},
 		ExitErrHandler: func(*cli.Context, error) {}, // main chooses the exit code.
 		OnUsageError:   cmdline.OnUsageError,
-		Before: func(c *cli.Context) error {
-			if err := loadPackageConfig(c); err != nil {
-				return err
-			}
-			service.InstallCARoots() // after the configuration files, which can name a private CA
-			return nil
-		},
+		Before:         loadPackageConfig,
 		Action: func(c *cli.Context) error {
 			if c.Bool("version") && !c.Args().Present() {
 				version().print(os.Stdout)

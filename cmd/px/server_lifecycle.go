@@ -38,9 +38,6 @@ func prepareServer(c *cli.Context) error {
 	if err := service.AbortOnCrash(); err != nil {
 		return fmt.Errorf("cannot disable core dumps: %w", err)
 	}
-	if err := service.CheckCAFile(); err != nil && c.App.Metadata[checksLineKey] == nil {
-		fmt.Fprintln(c.App.ErrWriter, "px: warning:", err)
-	}
 	return nil
 }
 

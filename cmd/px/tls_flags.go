@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
+	"fmt"
 	"net"
 	"os"
 	"path/filepath"
@@ -16,6 +17,7 @@ import (
 	"positivity-exchange/cmd/internal/app"
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/cmd/internal/machine"
+	"positivity-exchange/cmd/internal/service"
 	"positivity-exchange/comms/server/peer"
 	"positivity-exchange/comms/tlsconn"
 	"positivity-exchange/comms/wsconn"
@@ -121,4 +123,19 @@ func encryptOnMachine(c *cli.Context, dial peer.Dial) peer.Dial {
 		}
 		return keys.Encrypt(dial, dir)(ctx, addr)
 	}
+}
+
+// withCARoots makes commands install the CA roots just before they run. By then, the configuration files have been read,
+// and root's --check-config has switched to the server's user.
+func withCARoots(commands []*cli.Command) []*cli.Command {
+	for _, command := range commands {
+		action := command.Action
+		command.Action = func(c *cli.Context) error {
+			if err := service.InstallCARoots(); err != nil && isServer(command) {
+				fmt.Fprintln(c.App.ErrWriter, "px: warning:", err)
+			}
+			return action(c)
+		}
+	}
+	return commands
 }

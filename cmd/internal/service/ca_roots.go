@@ -2,7 +2,6 @@ package service
 
 import (
 	"bytes"
-	"cmp"
 	"crypto/x509"
 	"errors"
 	"fmt"
@@ -26,8 +25,15 @@ const (
 var installCARootsOnce sync.Once
 
 // InstallCARoots makes px trust the built-in list and any private CA, unless the system has roots of its own. The first
-// call must follow the last change of the two variables, and precede any use of TLS. Further calls do nothing.
-func InstallCARoots() { installCARootsOnce.Do(installCARoots) }
+// call must follow the last change of the two variables, and precede any use of TLS. Further calls do nothing. The
+// error is only a warning that a file is ignored.
+func InstallCARoots() (warning error) {
+	installCARootsOnce.Do(func() {
+		installCARoots()
+		warning = checkCAFile()
+	})
+	return warning
+}
 
 func installCARoots() {
 	roots := x509.NewCertPool()
@@ -49,21 +55,24 @@ func installCARoots() {
 	x509.SetFallbackRoots(roots)
 }
 
-// CheckCAFile returns an error if Go ignores the file in SSL_CERT_FILE, or else the bundle that an operator may have
+// checkCAFile returns an error if Go ignores the file in SSL_CERT_FILE, or else the bundle that an operator may have
 // mounted in the image. Go reports neither.
-func CheckCAFile() error {
+func checkCAFile() error {
 	named := os.Getenv("SSL_CERT_FILE")
-	path := cmp.Or(named, "/"+usualBundle)
+	path, source := named, "SSL_CERT_FILE"
+	if named == "" {
+		path, source = "/"+usualBundle, "the system's CA bundle"
+	}
 	content, err := os.ReadFile(path)
 	isAbsent := named == "" && errors.Is(err, fs.ErrNotExist)
 	switch {
-	case !readsCAFiles, isAbsent:
+	case !readsCAFiles, isAbsent, path == os.DevNull:
 		return nil
 	case err != nil:
-		return fmt.Errorf("cannot read CA certificates: %w", err)
+		return fmt.Errorf("%s is ignored: %w", source, err)
 	case !x509.NewCertPool().AppendCertsFromPEM(content):
-		return fmt.Errorf("%s has no usable CA certificate: it must be PEM text without a byte order mark, "+
-			"with the line -----BEGIN CERTIFICATE-----", path)
+		return fmt.Errorf("%s is ignored: %s has no certificate in PEM format; save it as text without a byte order mark",
+			source, path)
 	}
 	return nil
 }

@@ -7,6 +7,7 @@ import (
 	"crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
+	"errors"
 	"io"
 	"log"
 	"net"
@@ -129,11 +130,12 @@ func TestUnusableCAFileIsReported(t *testing.T) {
 	t.Parallel()
 	ca, dir := signedByNewCA(t).CA, t.TempDir()
 	for prepare, want := range map[string]string{
-		"export SSL_CERT_FILE=$CA":       "",
-		"install -D $CA " + systemBundle: "",
-		"export SSL_CERT_FILE=no.pem":    "cannot read CA certificates: open no.pem: no such file",
-		`export SSL_CERT_FILE=bom.pem; printf '\357\273\277' | cat - $CA >bom.pem`: "bom.pem has no usable CA certificate",
-		"install -D /dev/null " + systemBundle:                                     systemBundle + " has no usable CA certificate",
+		"export SSL_CERT_FILE=$CA":                                                 "",
+		"install -D $CA " + systemBundle:                                           "",
+		"export SSL_CERT_FILE=/dev/null":                                           "",
+		"export SSL_CERT_FILE=no.pem":                                              "SSL_CERT_FILE is ignored: open no.pem: no such file",
+		`export SSL_CERT_FILE=bom.pem; printf '\357\273\277' | cat - $CA >bom.pem`: "bom.pem has no certificate in PEM format",
+		"install -D /dev/null " + systemBundle:                                     systemBundle + " has no certificate in PEM format",
 	} {
 		cmd := onBareSystem(t, prepare, "up", "--check-config", "--data", t.TempDir())
 		cmd.Dir, cmd.Env = dir, append(cmd.Env, "CA="+ca)
@@ -141,6 +143,27 @@ func TestUnusableCAFileIsReported(t *testing.T) {
 		if code != 0 || !strings.Contains(errs, want) || strings.Contains(errs, "warning") != (want != "") {
 			t.Errorf("%s: got status %d and %q, want 0 and the warning %q", prepare, code, errs, want)
 		}
+	}
+}
+
+func TestRootChecksTheCAFileAsTheServersUser(t *testing.T) {
+	t.Parallel()
+	if os.Geteuid() != 0 {
+		t.Skip("this test requires root")
+	}
+	data, err := os.MkdirTemp("", "px-data-") // Other users cannot enter the parent of t.TempDir.
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer os.RemoveAll(data)
+	identity := filepath.Join(data, "cluster.json")
+	if err := errors.Join(os.WriteFile(identity, nil, 0o600), os.Chown(identity, 1, 1), os.Chown(data, 1, 1)); err != nil {
+		t.Fatal(err)
+	}
+	cmd := exec.Command(pxBinary(), "up", "--check-config", "--data", data)
+	cmd.Env = append(os.Environ(), "SSL_CERT_FILE="+signedByNewCA(t).CA) // Only root may read it.
+	if _, errs, _ := runCommand(cmd); !strings.Contains(errs, "SSL_CERT_FILE is ignored") {
+		t.Errorf("got %q, want a warning", errs)
 	}
 }
 
