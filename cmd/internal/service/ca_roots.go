@@ -26,7 +26,7 @@ var installCARootsOnce sync.Once
 
 // InstallCARoots makes px trust the built-in list and any private CA, unless the system has roots of its own. The first
 // call must follow the last change of the two variables, and precede any use of TLS. Further calls do nothing. The
-// error is only a warning that a file is ignored.
+// error is only a warning that a file is unusable.
 func InstallCARoots() (warning error) {
 	installCARootsOnce.Do(func() {
 		installCARoots()
@@ -55,7 +55,7 @@ func installCARoots() {
 	x509.SetFallbackRoots(roots)
 }
 
-// checkCAFile returns an error if Go ignores the file in SSL_CERT_FILE, or else the bundle that an operator may have
+// checkCAFile returns an error if Go cannot use the file in SSL_CERT_FILE, or else the bundle that an operator may have
 // mounted in the image. Go reports neither.
 func checkCAFile() error {
 	named := os.Getenv("SSL_CERT_FILE")
@@ -69,9 +69,9 @@ func checkCAFile() error {
 	case !readsCAFiles, isAbsent, path == os.DevNull:
 		return nil
 	case err != nil:
-		return fmt.Errorf("%s is ignored: %w", source, err)
+		return fmt.Errorf("cannot use %s: %w", source, err)
 	case !x509.NewCertPool().AppendCertsFromPEM(content):
-		return fmt.Errorf("%s is ignored: %s has no certificate in PEM format; save it as text without a byte order mark",
+		return fmt.Errorf("cannot use %s: %s has no certificate in PEM format; save it as text without a byte order mark",
 			source, path)
 	}
 	return nil

@@ -133,7 +133,7 @@ func TestUnusableCAFileIsReported(t *testing.T) {
 		"export SSL_CERT_FILE=$CA":                                                 "",
 		"install -D $CA " + systemBundle:                                           "",
 		"export SSL_CERT_FILE=/dev/null":                                           "",
-		"export SSL_CERT_FILE=no.pem":                                              "SSL_CERT_FILE is ignored: open no.pem: no such file",
+		"export SSL_CERT_FILE=no.pem":                                              "cannot use SSL_CERT_FILE: open no.pem: no such file",
 		`export SSL_CERT_FILE=bom.pem; printf '\357\273\277' | cat - $CA >bom.pem`: "bom.pem has no certificate in PEM format",
 		"install -D /dev/null " + systemBundle:                                     systemBundle + " has no certificate in PEM format",
 	} {
@@ -162,7 +162,7 @@ func TestRootChecksTheCAFileAsTheServersUser(t *testing.T) {
 	}
 	cmd := exec.Command(pxBinary(), "up", "--check-config", "--data", data)
 	cmd.Env = append(os.Environ(), "SSL_CERT_FILE="+signedByNewCA(t).CA) // Only root may read it.
-	if _, errs, _ := runCommand(cmd); !strings.Contains(errs, "SSL_CERT_FILE is ignored") {
+	if _, errs, _ := runCommand(cmd); !strings.Contains(errs, "cannot use SSL_CERT_FILE") {
 		t.Errorf("got %q, want a warning", errs)
 	}
 }
