@@ -42,7 +42,7 @@ var (
 		`[a-z]+\d+\.(?:digitaloceanspaces|your-objectstorage)\.com`,
 		`storage\.googleapis\.com`,
 		`(?:s3\.)?oss-[\w-]+\.aliyuncs\.com`,
-		`(?:s3\.)?[\w-]+\.oss(?:-accesspoint|-object-process|-data-acc)?\.aliyuncs\.com`, // with the region first
+		`(?:s3\.)?[a-z]+-[\w-]+\.oss(?:-accesspoint|-object-process|-data-acc)?\.aliyuncs\.com`, // with the region first
 	}, "|") + `)$`)
 	folderName = regexp.MustCompile(`^\d{8}-[a-z0-9]{12}$`) // see filestore.Tiered.BeginMove
 	regionName = regexp.MustCompile(`^[\w-]{1,40}$`)

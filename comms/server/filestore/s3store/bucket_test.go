@@ -82,6 +82,7 @@ func TestURLWithoutAPathIsExplained(t *testing.T) {
 		"https://chat.s3.example.org:9000/":       "use https://s3.example.org:9000/chat",
 		"https://s3.oss-cn-hangzhou.aliyuncs.com": "Bucket name cannot be empty",
 		"https://s3.eu-central-1.amazonaws.com":   "Bucket name cannot be empty",
+		"https://chat.oss.aliyuncs.com":           "use https://oss.aliyuncs.com/chat",
 	} {
 		if _, err := s3store.New(s3store.Config{URL: url}); err == nil || !strings.HasSuffix(err.Error(), want) {
 			t.Errorf("%s: got %v, want %q", url, err, want)
