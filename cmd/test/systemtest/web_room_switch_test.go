@@ -180,6 +180,15 @@ func TestLongWebReadsOnlyLegibleMessages(t *testing.T) {
 	p.click("#newest", "")
 	p.await(isOnScreen("#rows .text", "once more"))
 	p.click("[data-do=list]", "")
+	// The gateway must know that the list covers the room. It has applied that report when it answers a later request.
+	p.await("!$('#conversation').offsetHeight")
+	p.eval(`dispatchEvent(new Event('focus'))
+		window.hasReported = false
+		requestAnimationFrame(() => { window.hasReported = true })`)
+	p.await("window.hasReported")
+	p.click("#me", "")
+	p.see("dialog", "Sign out")
+	p.click("[data-do=close]", "")
 	mention = postAll(t, bob, "general", "@ada"+strings.Repeat(" word", 450))
 	p.await(hasMention)
 	p.click("#rooms a", "general")
