@@ -128,6 +128,7 @@ func printSkipped(record io.Reader, out io.Writer, requirePrograms bool) (result
 		switch {
 		case e.Action != "skip":
 			ran[name] = true
+		case strings.Contains(e.Test, "/full_size"): // testlevel.Size has left this mark, and .ci/run has repeated the test.
 		case missingProgram.MatchString(e.Output): // Another step may have skipped the test earlier, as with -short.
 			reasons[name] = e.Output
 		case reasons[name] == "" && !otherLevel.MatchString(e.Output):

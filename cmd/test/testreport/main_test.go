@@ -20,6 +20,7 @@ func TestPasses(t *testing.T)    { t.Log("noise") }
 func TestFails(t *testing.T)     { t.Run("part", func(t *testing.T) { t.Error("wrong sum") }) }
 func TestNeedsNft(t *testing.T)  { t.Log("noise"); t.Skip("nft is missing") }
 func TestElsewhere(t *testing.T) { t.Skip("set PX_LONG=1 to run this test") }
+func TestSized(t *testing.T)     { t.Run("full size", func(t *testing.T) { t.Skip("set PX_SYSTEM=1 to run this test") }) }
 func TestNotShort(t *testing.T)  { if testing.Short() { t.Skip("slow") } }
 func TestCrashes(t *testing.T)   { println("last words"); os.Exit(3) }
 `
