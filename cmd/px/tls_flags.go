@@ -131,8 +131,11 @@ func withCARoots(commands []*cli.Command) []*cli.Command {
 	for _, command := range commands {
 		action := command.Action
 		command.Action = func(c *cli.Context) error {
-			if err := service.InstallCARoots(); err != nil && isServer(command) {
-				fmt.Fprintln(c.App.ErrWriter, "px: warning:", err)
+			isFirst := service.InstallCARoots() // --check-config runs an action for each option line.
+			if isFirst && isServer(command) {
+				if err := service.CheckCAFile(); err != nil {
+					fmt.Fprintln(c.App.ErrWriter, "px: warning:", err)
+				}
 			}
 			return action(c)
 		}

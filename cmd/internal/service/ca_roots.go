@@ -25,14 +25,14 @@ const (
 var installCARootsOnce sync.Once
 
 // InstallCARoots makes px trust the built-in list and any private CA, unless the system has roots of its own. The first
-// call must follow the last change of the two variables, and precede any use of TLS. Further calls do nothing. The
-// error is only a warning that a file is unusable.
-func InstallCARoots() (warning error) {
+// call must follow the last change of the two variables, and precede any use of TLS. Further calls do nothing.
+// InstallCARoots reports whether this was the first.
+func InstallCARoots() (isFirst bool) {
 	installCARootsOnce.Do(func() {
 		installCARoots()
-		warning = checkCAFile()
+		isFirst = true
 	})
-	return warning
+	return isFirst
 }
 
 func installCARoots() {
@@ -55,9 +55,9 @@ func installCARoots() {
 	x509.SetFallbackRoots(roots)
 }
 
-// checkCAFile returns an error if Go cannot use the file in SSL_CERT_FILE, or else the bundle that an operator may have
+// CheckCAFile returns an error if Go cannot use the file in SSL_CERT_FILE, or else the bundle that an operator may have
 // mounted in the image. Go reports neither.
-func checkCAFile() error {
+func CheckCAFile() error {
 	named := os.Getenv("SSL_CERT_FILE")
 	path, source := named, "SSL_CERT_FILE"
 	if named == "" {
