@@ -29,7 +29,7 @@ func newApp() *cli.App {
 	return &cli.App{
 		Name: "yardstick", Usage: "compare px with NATS core", UsageText: "yardstick --px ./px --profile fanout --runs 5 --duration 5s",
 		Flags: append(commonFlags(5),
-			&cli.StringFlag{Name: "against", Usage: "also measure the px binary in `FILE`, for comparison"},
+			againstFlag(),
 			&cli.BoolFlag{Name: "no-nats", Usage: "do not measure NATS"},
 			profileFlag(loadProfiles()...),
 			&cli.DurationFlag{Name: "warmup", Value: time.Second, Usage: "duration of traffic before the measurement"},
@@ -50,6 +50,10 @@ func commonFlags(runs int) []cli.Flag {
 		&cli.BoolFlag{Name: "apart", Usage: "run the servers and the load generator on separate processors"},
 		&cli.StringFlag{Name: "log", Usage: "`FILE` for px's logs", Value: os.DevNull},
 	}
+}
+
+func againstFlag() cli.Flag {
+	return &cli.StringFlag{Name: "against", Usage: "also measure the px binary in `FILE`, for comparison"}
 }
 
 func loadProfiles() []string { return []string{"fanout", "rooms", "small", "latency"} }

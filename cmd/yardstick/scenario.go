@@ -33,7 +33,7 @@ func scenarios() []scenario {
 		{"company", "CPU time, duration and requests of searches in five years of a company's history", []cli.Flag{
 			&cli.StringFlag{Name: "size", Value: "small", Usage: "`SIZE` of the company: tiny, small or large"},
 			&cli.DurationFlag{Name: "wait", Value: 2 * time.Minute, Usage: "time from the start to the first search"},
-			&cli.StringFlag{Name: "against", Usage: "also measure the px binary in `FILE`, for comparison"},
+			againstFlag(),
 		}, searchCompany},
 		{"age", "time, CPU time, bytes read and memory of everyday actions and bulk jobs, after years of history", ageFlags(), measureAge},
 		{"grow", "each machine's CPU time, disk, memory and traffic as three machines grow to six and nine, under one load", growFlags(), measureGrowth},
@@ -46,12 +46,17 @@ func scenarios() []scenario {
 		{"tls", "CPU time per delivery in each load profile, with TLS compared with plaintext", []cli.Flag{profileFlag(loadProfiles()...)}, compareTLS},
 		{"replicated", "px on three machines compared with plain JetStream with three replicas", []cli.Flag{
 			profileFlag("small", "rooms"),
-			&cli.StringFlag{Name: "against", Usage: "also measure the px binary in `FILE`, for comparison"},
+			againstFlag(),
 		}, compareReplicated},
 		{"slow", "messages stored and the longest wait while one or all of three machines are throttled, compared with plain JetStream",
 			[]cli.Flag{&cli.IntSliceFlag{
 				Name: "percent", Value: cli.NewIntSlice(50, 20, 10, 5), Usage: "let the servers run `N` percent of the time; may be repeated",
 			}}, measureSlowMachines},
+		{"paused", "room moves and the longest wait while one of three machines is paused half of the time", nil, measurePausedMachine},
+		{"start", "time and CPU time until many shards that start at once agree on the table, room moves and the longest wait",
+			[]cli.Flag{shardCountsFlag(16, 32, 64, 100), againstFlag()}, measureStart},
+		{"failover", "the longest wait of a message when a shard is killed or frozen",
+			[]cli.Flag{shardCountsFlag(3, 32), againstFlag()}, measureFailover},
 		{"overload", "messages stored and memory at twice and ten times the capacity, on three machines and on SQLite", nil, measureOverload},
 	}
 }

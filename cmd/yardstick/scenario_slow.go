@@ -3,6 +3,8 @@ package main
 import (
 	"context"
 	"fmt"
+	"math/rand/v2"
+	"net/netip"
 	"sync"
 	"time"
 
@@ -41,7 +43,7 @@ func measureSlowMachines(b *bench, f *metrics) error {
 					longest, err := s.drain(ctx)
 					f.add(prefix+"stored/s", stored)
 					f.add(prefix+"longest wait, s", longest.Seconds())
-					f.add(prefix+"rooms moved", float64(s.moves.Load()))
+					f.add(prefix+"rooms moved", s.countMoves())
 					return err
 				})
 				if err != nil {
@@ -51,6 +53,88 @@ func measureSlowMachines(b *bench, f *metrics) error {
 		}
 	}
 	return nil
+}
+
+// pauseRepeatedly stops a process for 1 to 4 s and lets it run for as long, again and again, until ctx ends.
+func pauseRepeatedly(ctx context.Context, random *rand.Rand, pid int) {
+	for ctx.Err() == nil {
+		stretch := time.Second + time.Duration(random.Int64N(int64(3*time.Second)))
+		once, cancel := context.WithTimeout(ctx, 2*stretch)
+		child.Throttle(once, time.Hour, stretch, pid)
+		cancel()
+	}
+}
+
+// measurePausedMachine pauses one of three machines half of the time. The other machines must keep their rooms, and take
+// over the paused machine's within isolationLimit.
+func measurePausedMachine(b *bench, f *metrics) error {
+	const isolationLimit = 30 * time.Second
+	victim := b.turn % replicas
+	return b.withSenders(machinesTarget{"px", b.px, b.logTo}, 30, 100, func(ctx context.Context, r runningTarget, s *senders) error {
+		paused, err := shardOfMachine(ctx, r, victim)
+		if err != nil {
+			return err
+		}
+		s.offer(ctx, b.Duration("duration"), atRate(30))
+		homes, earlier := s.placement()
+		began := time.Now()
+		pausing, stop := context.WithCancel(ctx)
+		var running sync.WaitGroup
+		defer running.Wait()
+		defer stop()
+		running.Go(func() { pauseRepeatedly(pausing, rand.New(rand.NewPCG(uint64(b.turn), 0)), r.pids[victim]) })
+		for _, period := range []string{"in the first 30 s", "in the next 30 s"} {
+			s.offer(ctx, isolationLimit, atRate(30))
+			longest, err := s.drain(ctx)
+			if err != nil {
+				return err
+			}
+			f.add("longest wait "+period+", s", longest.Seconds())
+		}
+		shards, moves := s.placement()
+		var lost, wonBack, kept float64
+		var lastDeparture time.Duration
+		for _, m := range moves[len(earlier):] {
+			switch {
+			case homes[m.room] != paused:
+				lost++
+			case m.to == paused:
+				wonBack++
+			case m.from == paused:
+				lastDeparture = m.at.Sub(began)
+			}
+		}
+		for _, shard := range shards {
+			if shard == paused {
+				kept++
+			}
+		}
+		f.add("moves of the healthy machines' rooms", lost)
+		f.add("moves back to the paused machine", wonBack)
+		f.add("time until its last room left, s", lastDeparture.Seconds())
+		f.add("rooms that it serves at the end", kept)
+		return nil
+	})
+}
+
+// shardOfMachine returns the name of a simulated machine's shard.
+func shardOfMachine(ctx context.Context, r runningTarget, machine int) (string, error) {
+	ticket, err := r.dialect.Login(ctx, "yardstick")
+	if err != nil {
+		return "", err
+	}
+	report, err := requestStatus(ctx, r.dialect, r.addr, ticket)
+	if err != nil {
+		return "", err
+	}
+	for _, m := range report.Members {
+		addr, err := netip.ParseAddrPort(m.Client)
+		port := int(addr.Port())
+		if err == nil && m.Role == "shard" && machinePort(machine) <= port && port < machinePort(machine+1) {
+			return m.Name, nil
+		}
+	}
+	return "", fmt.Errorf("machine %d has no shard", machine)
 }
 
 // measureOverload offers px multiples of its capacity. The messages are large and the servers throttled, so that a
@@ -79,7 +163,7 @@ func measureOverload(b *bench, f *metrics) error {
 			ended := time.Now()
 			_, err := s.drain(ctx)
 			f.add(t.name()+": time to store the backlog, s", time.Since(ended).Seconds())
-			f.add(t.name()+": rooms moved", float64(s.moves.Load()))
+			f.add(t.name()+": rooms moved", s.countMoves())
 			return err
 		})
 		if err != nil {

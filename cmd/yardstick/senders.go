@@ -3,6 +3,8 @@ package main
 import (
 	"context"
 	"fmt"
+	"maps"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -25,10 +27,17 @@ type senders struct {
 	running sync.WaitGroup
 
 	queued, stored atomic.Int64
-	moves          atomic.Int64 // how often a room has changed its shard
 
 	mu          sync.Mutex
 	longestWait time.Duration
+	shards      map[string]string // the shard that serves each room
+	moves       []roomMove
+}
+
+// roomMove is a change of a room's shard, as its sender saw it.
+type roomMove struct {
+	at             time.Time
+	room, from, to string
 }
 
 // withSenders starts a target, connects senders of messages with the given size, and calls measure.
@@ -38,7 +47,7 @@ func (b *bench) withSenders(t target, rooms, size int, measure func(context.Cont
 		return err
 	}
 	defer r.stop()
-	s := &senders{padding: strings.Repeat("x", size), began: time.Now()}
+	s := &senders{padding: strings.Repeat("x", size), began: time.Now(), shards: map[string]string{}}
 	defer s.running.Wait()
 	ctx, cancel := context.WithCancel(b.Context.Context)
 	defer cancel()
@@ -69,17 +78,13 @@ func (s *senders) connectPx(ctx context.Context, router, room string) error {
 	}
 	context.AfterFunc(ctx, func() { session.Close() })
 	s.running.Go(func() {
-		shard := ""
 		for event := range session.Events() {
 			switch e := event.(type) {
 			case client.Message:
 				s.acknowledge(e.Content)
 			case client.RoomLink:
 				if e.Room == room && e.State == client.LinkUp {
-					if shard != "" && e.Shard != shard {
-						s.moves.Add(1)
-					}
-					shard = e.Shard
+					s.noteShard(room, e.Shard)
 				}
 			}
 		}
@@ -89,6 +94,27 @@ func (s *senders) connectPx(ctx context.Context, router, room string) error {
 		return err == nil
 	})
 	return session.Join(ctx, room, nil)
+}
+
+func (s *senders) noteShard(room, shard string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if before := s.shards[room]; before != "" && before != shard {
+		s.moves = append(s.moves, roomMove{at: time.Now(), room: room, from: before, to: shard})
+	}
+	s.shards[room] = shard
+}
+
+// placement returns the shard of each room, and all moves so far.
+func (s *senders) placement() (shards map[string]string, moves []roomMove) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return maps.Clone(s.shards), slices.Clone(s.moves)
+}
+
+func (s *senders) countMoves() float64 {
+	_, moves := s.placement()
+	return float64(len(moves))
 }
 
 // connectJetStream adds a sender that repeats a message after the library's default timeout, in any order.
@@ -147,7 +173,7 @@ func atRate(rate float64) func(int64, time.Duration) bool {
 	return func(offered int64, elapsed time.Duration) bool { return float64(offered) < rate*elapsed.Seconds() }
 }
 
-// drain waits until all queued messages are stored, and returns the longest wait of any message.
+// drain waits until all queued messages are stored, and returns the longest wait of any message since the last call.
 func (s *senders) drain(ctx context.Context) (time.Duration, error) {
 	ctx, cancel := context.WithTimeout(ctx, readyTimeout)
 	defer cancel()
@@ -158,5 +184,7 @@ func (s *senders) drain(ctx context.Context) (time.Duration, error) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.longestWait, nil
+	longest := s.longestWait
+	s.longestWait = 0
+	return longest, nil
 }

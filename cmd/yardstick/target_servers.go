@@ -32,6 +32,7 @@ type runningTarget struct {
 	stop    func()
 
 	data       string        // the data directory
+	shards     []*process    // px's shards, from s1
 	shardAddr  string        // address of the first shard
 	shardReady time.Duration // how long the first shard took to become ready
 }
@@ -103,6 +104,7 @@ func (t pxTarget) start(ctx context.Context) (r runningTarget, err error) {
 		}
 		addrs = append(addrs, p.addr("client"))
 		r.pids = append(r.pids, p.pid())
+		r.shards = append(r.shards, p)
 	}
 	listen := []string{"router", "--listen", "127.0.0.1:0", "--http", "127.0.0.1:0"}
 	if t.public {
@@ -145,13 +147,7 @@ func awaitAgreedTable(ctx context.Context, d stress.Dialect, addrs []string, sha
 	for {
 		tables := map[string]int{}
 		for _, addr := range addrs {
-			nc, err := d.Connect(ctx, addr, "yardstick", ticket)
-			if err != nil {
-				return err
-			}
-			conn := comms.NewClientConn(nc)
-			report, err := request[comms.StatusReport](conn, comms.Status{})
-			conn.Close()
+			report, err := requestStatus(ctx, d, addr, ticket)
 			if err != nil {
 				return err
 			}
@@ -167,6 +163,16 @@ func awaitAgreedTable(ctx context.Context, d stress.Dialect, addrs []string, sha
 			return fmt.Errorf("the nodes do not agree on the partition table: %v", tables)
 		}
 	}
+}
+
+func requestStatus(ctx context.Context, d stress.Dialect, addr, ticket string) (comms.StatusReport, error) {
+	nc, err := d.Connect(ctx, addr, "yardstick", ticket)
+	if err != nil {
+		return comms.StatusReport{}, err
+	}
+	conn := comms.NewClientConn(nc)
+	defer conn.Close()
+	return request[comms.StatusReport](conn, comms.Status{})
 }
 
 func activeShards(report comms.StatusReport) (n int) {
