@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"io"
-	"log"
 	"net"
 	"sync"
 	"syscall"
@@ -20,14 +19,6 @@ type Transport = memberlist.Transport
 // contextDialer is an optional interface of a Transport.
 type contextDialer interface {
 	DialContext(ctx context.Context, addr string) (net.Conn, error)
-}
-
-// socketTransport is the Transport over UDP and TCP.
-type socketTransport struct{ *memberlist.NetTransport }
-
-// DialContext implements contextDialer.
-func (socketTransport) DialContext(ctx context.Context, addr string) (net.Conn, error) {
-	return (&net.Dialer{}).DialContext(ctx, "tcp", addr)
 }
 
 // streamTimeout limits a dial, and each direction of a full state exchange.
@@ -51,12 +42,13 @@ func (c *Cluster) startMemberlist(host, advertise string, port int) error {
 	cfg := c.memberlistConfig(host, advertise, port)
 	transport := c.opts.Transport
 	if transport == nil {
-		t, err := listen(host, port, cfg.Logger)
+		sockets, err := listenForGossip(net.ParseIP(host), port, c.logger)
 		if err != nil {
 			return err
 		}
-		cfg.BindPort, cfg.AdvertisePort = t.GetAutoBindPort(), t.GetAutoBindPort()
-		transport = socketTransport{t}
+		cfg.BindPort = sockets.addr().Port
+		cfg.AdvertisePort = cfg.BindPort
+		transport = sockets
 	}
 	c.transport = &joinTransport{Transport: transport, attempts: map[string]*joinAttempt{}}
 	cfg.Transport = c.transport
@@ -66,20 +58,6 @@ func (c *Cluster) startMemberlist(host, advertise string, port int) error {
 	}
 	c.list, c.announcer, c.keyring = list, newAnnouncer(list), cfg.Keyring
 	return nil
-}
-
-// listen opens sockets at host and port, 0 for any.
-func listen(host string, port int, logger *log.Logger) (*memberlist.NetTransport, error) {
-	var t *memberlist.NetTransport
-	var err error
-	// The free port that TCP picks may be in use for UDP, so retry.
-	for range 10 {
-		t, err = memberlist.NewNetTransport(&memberlist.NetTransportConfig{BindAddrs: []string{host}, BindPort: port, Logger: logger})
-		if err == nil || port != 0 {
-			break
-		}
-	}
-	return t, err
 }
 
 // beginAttempt starts an attempt to join addr. Until done is called, all streams to addr belong to the attempt, and
