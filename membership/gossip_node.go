@@ -14,6 +14,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/cespare/xxhash/v2"
 	"github.com/hashicorp/memberlist"
 )
 
@@ -41,14 +42,19 @@ type Cluster struct {
 	members  atomic.Pointer[[]Member]
 	gossiped atomic.Pointer[[]Member] // all nodes in gossip, including those that use different storage
 
+	// rebuilding is held while the snapshots are built. Otherwise, of two concurrent rebuilds, the one with older data could
+	// store its snapshots last. memberlist's callbacks never wait for it, so a rebuild delays no reply to a probe.
+	rebuilding  sync.Mutex // lock order: rebuilding first, then mu
+	ring        *hashRing
+	tableShards []Member // the shards that table was built from
+	pins        Pins     // applied to table
+
 	mu                sync.Mutex
 	self              meta            // this node's gossip metadata
 	unreachableShards map[string]bool // boot IDs of shards considered dead because connections to them fail
 	// otherStorage records by boot ID whether a node uses different storage. It includes nodes that gossip no longer
 	// lists.
 	otherStorage map[string]bool
-	tableShards  []Member                   // the shards that table was built from
-	pins         Pins                       // applied to table
 	watchers     map[chan struct{}]struct{} // the channels that Watch returned
 	incompatible error                      // why this node cannot join the cluster; Run returns it
 }
@@ -71,6 +77,7 @@ func New(opts Options) (*Cluster, error) {
 		opts: opts, logger: opts.Logger, warnings: &warnings{logger: opts.Logger, logged: map[string]bool{}},
 		nodes:   &nodeSet{live: map[string]node{}, lost: map[string]time.Time{}, doubted: map[string]doubtedNode{}},
 		changed: make(chan struct{}, 1), ready: make(chan struct{}), left: make(chan struct{}),
+		ring:              newHashRing(xxhash.Sum64),
 		unreachableShards: map[string]bool{}, otherStorage: map[string]bool{}, watchers: map[chan struct{}]struct{}{},
 		self: meta{version: Version, constants: constantsHash(), logID: opts.LogID, Member: Member{
 			Name: opts.Name, Boot: opts.Boot, Role: opts.Role, State: StateJoining, Client: opts.Client, Public: opts.Public,
@@ -170,12 +177,21 @@ func (c *Cluster) incompatibility() error {
 	return c.incompatible
 }
 
-// rebuildSnapshots builds new snapshots from memberlist's reports, and signals the watchers. It holds mu throughout;
-// otherwise, of two concurrent rebuilds, the one with older data could store its snapshots last.
+// rebuildSnapshots builds new snapshots from memberlist's reports, and signals the watchers.
 func (c *Cluster) rebuildSnapshots() {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	var members []Member
+	c.rebuilding.Lock()
+	defer c.rebuilding.Unlock()
+	shards := c.storeMembers(c.gossipedMembers())
+	// Rebuild the table only if its shards have changed. Most gossip updates leave them as they are.
+	if !slices.Equal(shards, c.tableShards) {
+		c.tableShards = shards
+		c.table.Store(newTable(shards, c.ring.assign).WithPins(c.pins))
+	}
+	c.signalWatchers()
+}
+
+// gossipedMembers returns the nodes that gossip lists, sorted by name.
+func (c *Cluster) gossipedMembers() (members []Member) {
 	for _, n := range c.nodes.members(c.doubtTime()) {
 		m, err := parseMeta(n.meta)
 		if err != nil {
@@ -185,23 +201,32 @@ func (c *Cluster) rebuildSnapshots() {
 		members = append(members, m.Member)
 	}
 	slices.SortFunc(members, func(a, b Member) int { return strings.Compare(a.Name+a.Boot, b.Name+b.Boot) })
+	return members
+}
+
+// storeMembers stores the snapshots of the nodes, and returns the shards from which the table is to be built.
+func (c *Cluster) storeMembers(gossiped []Member) (shards []Member) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
 	// Clear the unreachable mark of a shard that gossip no longer lists, so that it counts as alive if it returns.
 	maps.DeleteFunc(c.unreachableShards, func(boot string, _ bool) bool {
-		return !slices.ContainsFunc(members, func(m Member) bool { return m.Boot == boot })
+		return !slices.ContainsFunc(gossiped, func(m Member) bool { return m.Boot == boot })
 	})
-	gossiped := slices.Clone(members)
 	c.gossiped.Store(&gossiped)
-	members = slices.DeleteFunc(members, func(m Member) bool { differs, _ := c.usesOtherStorage(m); return differs })
+	members := slices.DeleteFunc(slices.Clone(gossiped), func(m Member) bool {
+		differs, _ := c.usesOtherStorage(m)
+		return differs
+	})
 	c.members.Store(&members)
-	shards := Placed(slices.DeleteFunc(slices.Clone(members), func(m Member) bool {
+	return Placed(slices.DeleteFunc(slices.Clone(members), func(m Member) bool {
 		_, known := c.usesOtherStorage(m)
 		return c.unreachableShards[m.Boot] || !known
 	}))
-	// Rebuild the table only if its shards have changed. Most gossip updates leave them as they are.
-	if !slices.Equal(shards, c.tableShards) {
-		c.tableShards = shards
-		c.table.Store(NewTable(shards).WithPins(c.pins))
-	}
+}
+
+func (c *Cluster) signalWatchers() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
 	for w := range c.watchers {
 		signalChan(w)
 	}

@@ -41,8 +41,13 @@ func Placed(members []Member) []Member {
 }
 
 // NewTable builds the table for the given shards. Of several shards with the same name, the newest boot ID wins. Only
-// the first Partitions names are used. The result does not depend on earlier tables.
+// the first Partitions names are used. Every node has the same table for these shards.
 func NewTable(shards []Member) *Table {
+	return newTable(shards, func(sorted []Member) []int32 { return assignWithSingleSort(xxhash.Sum64, sorted, Partitions) })
+}
+
+// newTable is NewTable with the function that assigns the partitions; see hashRing.assign.
+func newTable(shards []Member, assign func([]Member) []int32) *Table {
 	shards = slices.Clone(shards)
 	slices.SortFunc(shards, func(a, b Member) int {
 		if c := strings.Compare(a.Name, b.Name); c != 0 {
@@ -64,7 +69,7 @@ func NewTable(shards []Member) *Table {
 	if len(shards) == 0 {
 		return t
 	}
-	t.owners = assignPartitions(shards, Partitions)
+	t.owners = assign(shards)
 	return t
 }
 

@@ -8,6 +8,9 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/buraksezer/consistent"
+	"github.com/cespare/xxhash/v2"
+
 	"positivity-exchange/resources/testkit/testlevel"
 )
 
@@ -18,6 +21,52 @@ func numberedShards(prefix string, n int) []Member {
 		names[i] = fmt.Sprintf("%s%03d", prefix, i)
 	}
 	return shards(names...)
+}
+
+// assignWithNewRing returns the owners that the library computes on a new ring, as releases up to 0.11.0 do.
+func assignWithNewRing(hash hasher, shards []Member) []int32 {
+	var members []consistent.Member
+	for _, s := range shards {
+		members = append(members, ringMember(s.Name))
+	}
+	ring := consistent.New(members, consistent.Config{
+		Hasher: hash, PartitionCount: Partitions, ReplicationFactor: ReplicationFactor, Load: LoadFactor,
+	})
+	owners := make([]int32, Partitions)
+	for p := range owners {
+		owners[p] = int32(indexOfShard(shards, ring.GetPartitionOwner(p).String()))
+	}
+	return owners
+}
+
+// Nodes that have seen different histories, or that run an earlier release, must agree on the table.
+func TestKeptRingMatchesNewOneAfterRandomChanges(t *testing.T) {
+	for name, test := range map[string]struct {
+		hash        hasher
+		least, most int
+		steps       int
+	}{
+		"few shards":            {xxhash.Sum64, 1, 8, testlevel.Size(t, 60, 600)},
+		"across libraryShards":  {xxhash.Sum64, libraryShards - 2, libraryShards + 2, testlevel.Size(t, 8, 80)},
+		"some points collide":   {func(b []byte) uint64 { return xxhash.Sum64(b) >> 45 }, 1, 8, testlevel.Size(t, 60, 600)},
+		"most points collide":   {func(b []byte) uint64 { return xxhash.Sum64(b) >> 54 }, 1, 8, testlevel.Size(t, 60, 600)},
+		"from one to very many": {xxhash.Sum64, 1, libraryShards + 20, testlevel.Size(t, 4, 40)},
+	} {
+		t.Run(name, func(t *testing.T) {
+			random := rand.New(rand.NewPCG(7, 8))
+			ring, candidates := newHashRing(test.hash), numberedShards("s", test.most+3)
+			for step := range test.steps {
+				var list []Member
+				size := test.least + random.IntN(test.most-test.least+1)
+				for _, i := range slices.Sorted(slices.Values(random.Perm(len(candidates))[:size])) {
+					list = append(list, candidates[i])
+				}
+				if got, want := ring.assign(list), assignWithNewRing(test.hash, list); !slices.Equal(got, want) {
+					t.Fatalf("step %d, %d shards: got the owners %v, want %v", step, len(list), got, want)
+				}
+			}
+		})
+	}
 }
 
 // Both placement implementations must produce the same table. Otherwise most partitions would move when a cluster
@@ -35,7 +84,7 @@ func testPlacementMatchesLibrary(t *testing.T, sizes ...int) {
 	rng := rand.New(rand.NewPCG(3, 4))
 	for _, n := range sizes {
 		list := NewTable(numberedShards(fmt.Sprintf("%x-", rng.Uint32()), n)).Shards()
-		library, own := assignWithLibrary(list, Partitions), assignWithSingleSort(list, Partitions)
+		library, own := assignWithNewRing(xxhash.Sum64, list), assignWithSingleSort(xxhash.Sum64, list, Partitions)
 		for p := range Partitions {
 			if library[p] != own[p] {
 				t.Fatalf("%d shards: partition %d is %s's, the library's is %s's", n, p, list[own[p]].Name, list[library[p]].Name)
@@ -73,7 +122,7 @@ func testPartitionCountsOfAThousandShards(t *testing.T, counts ...int) {
 	rng := rand.New(rand.NewPCG(5, 6))
 	list := numberedShards("shard-", size+1)
 	for _, partitions := range counts {
-		was, is := assignWithSingleSort(list[:size], partitions), assignWithSingleSort(list, partitions)
+		was, is := assignWithSingleSort(xxhash.Sum64, list[:size], partitions), assignWithSingleSort(xxhash.Sum64, list, partitions)
 		load := make([]int, size)
 		for _, s := range was {
 			load[s]++
@@ -150,5 +199,14 @@ func BenchmarkNewTable(b *testing.B) {
 				NewTable(list)
 			}
 		})
+	}
+}
+
+// BenchmarkTableAfterOneChange removes and adds one of libraryShards shards in turn.
+func BenchmarkTableAfterOneChange(b *testing.B) {
+	list, ring := numberedShards("s", libraryShards), newHashRing(xxhash.Sum64)
+	ring.assign(list)
+	for i := 1; b.Loop(); i++ {
+		newTable(list[i%2:], ring.assign)
 	}
 }

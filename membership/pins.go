@@ -18,7 +18,7 @@ func (t *Table) WithPins(pins Pins) *Table {
 	t = t.Ring()
 	pinned := &Table{owners: slices.Clone(t.owners), shards: t.shards, version: t.version, pins: pins, ring: t}
 	for partition, name := range pins {
-		i := slices.IndexFunc(t.shards, func(m Member) bool { return m.Name == name })
+		i := indexOfShard(t.shards, name)
 		if i >= 0 && partition >= 0 && partition < len(t.owners) {
 			pinned.owners[partition] = int32(i)
 			pinned.version ^= xxhash.Sum64String(fmt.Sprint(partition, " ", name))
@@ -37,14 +37,12 @@ func (t *Table) Pinned(partition int) string { return t.pins[partition] }
 // SetPins applies pins to the partition table, now and after every change of the shards. The caller must not modify
 // the map afterwards.
 func (c *Cluster) SetPins(pins Pins) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
+	c.rebuilding.Lock()
+	defer c.rebuilding.Unlock()
 	if maps.Equal(pins, c.pins) {
 		return
 	}
 	c.pins = pins
-	c.table.Store(NewTable(c.tableShards).WithPins(pins))
-	for w := range c.watchers {
-		signalChan(w)
-	}
+	c.table.Store(c.Table().WithPins(pins))
+	c.signalWatchers()
 }
