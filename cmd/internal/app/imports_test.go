@@ -30,6 +30,7 @@ func TestImportsFollowArchitecture(t *testing.T) {
 	}
 	owner := map[string]string{
 		"github.com/hashicorp/memberlist":        "membership",
+		"github.com/hashicorp/go-sockaddr":       "membership",
 		"github.com/buraksezer/consistent":       "membership",
 		"github.com/cespare/xxhash":              "membership",
 		"github.com/gdamore/tcell":               "client/tui",
