@@ -32,6 +32,7 @@ var errHungUp = errors.New("the peer closed the connection without responding")
 // Join takes no context, and returns errors only as text.
 type joinTransport struct {
 	Transport
+	patience func() time.Duration // see patience.go
 
 	mu       sync.Mutex
 	attempts map[string]*joinAttempt // in progress, by address
@@ -50,7 +51,7 @@ func (c *Cluster) startMemberlist(host, advertise string, port int) error {
 		cfg.AdvertisePort = cfg.BindPort
 		transport = sockets
 	}
-	c.transport = &joinTransport{Transport: transport, attempts: map[string]*joinAttempt{}}
+	c.transport = &joinTransport{Transport: transport, patience: c.streamPatience, attempts: map[string]*joinAttempt{}}
 	cfg.Transport = c.transport
 	list, err := memberlist.Create(cfg)
 	if err != nil {
@@ -80,7 +81,7 @@ func (o *joinTransport) DialTimeout(addr string, timeout time.Duration) (net.Con
 	a := o.attempts[addr]
 	o.mu.Unlock()
 	if a == nil {
-		return o.Transport.DialTimeout(addr, timeout)
+		return o.dialPatiently(addr, timeout)
 	}
 	nc, err := o.dialWithin(a.ctx, addr, timeout)
 	if err != nil {

@@ -152,7 +152,8 @@ func (c *Cluster) rejoin(ctx context.Context) (tried, answered int) {
 	}
 	var n atomic.Int64
 	runParallel(slices.Sorted(maps.Keys(try)), func(addr string) {
-		if c.join(ctx, addr) {
+		// One exchange usually reveals all the other nodes, which then need no exchange of their own.
+		if c.nodes.hasLiveNodeAt(addr) || c.join(ctx, addr) {
 			n.Add(1)
 		}
 	})
@@ -168,6 +169,7 @@ func (c *Cluster) join(ctx context.Context, addr string) bool {
 	a, done := c.transport.beginAttempt(ctx, addr)
 	defer done()
 	c.rejections.Delete(addr)
+	began := time.Now()
 	_, err := c.list.Join([]string{addr})
 	if err == nil {
 		return true
@@ -178,7 +180,11 @@ func (c *Cluster) join(ctx context.Context, addr string) bool {
 	answered, why := a.responded()
 	cause := strings.TrimPrefix(err.Error(), "failed to join "+addr+": ")
 	c.logger.Debug("join", "addr", addr, "err", cause)
-	if why != nil || strings.Contains(cause, "crypt") { // memberlist has no error values for a failed decryption.
+	isUndecryptable := strings.Contains(cause, "crypt") // memberlist has no error values for a failed decryption.
+	if time.Since(began) >= streamTimeout && !isUndecryptable {
+		return answered // One of the nodes was too slow, and the other gave up. That says nothing about the secret.
+	}
+	if why != nil || isUndecryptable {
 		c.rejections.Store(addr, true)
 	}
 	if !answered || ctx.Err() != nil || c.incompatibility() != nil || c.warnings.has(cause) {
@@ -194,10 +200,11 @@ func (c *Cluster) join(ctx context.Context, addr string) bool {
 	return true
 }
 
-// rejoinLoop calls rejoin about every two seconds until ctx ends.
+// rejoinLoop calls rejoin about every two seconds until ctx ends. A late node waits longer, because the nodes that it has
+// lost are probably just as late, and an exchange of the full state is expensive for both.
 func (c *Cluster) rejoinLoop(ctx context.Context) {
 	for {
-		if ctxtime.Sleep(ctx, 1500*time.Millisecond+mathrand.N(time.Second)) != nil {
+		if ctxtime.Sleep(ctx, 1500*time.Millisecond+mathrand.N(time.Second)+c.streamPatience()) != nil {
 			return
 		}
 		c.refreshDiscoveryFile()

@@ -2,7 +2,11 @@ package membership_test
 
 import (
 	"bytes"
+	"cmp"
+	"fmt"
+	"io"
 	"log/slog"
+	"net"
 	"strings"
 	"sync"
 	"testing"
@@ -13,6 +17,8 @@ import (
 
 // logRecorder captures a node's log output at level Warn and above.
 type logRecorder struct {
+	level slog.Leveler // a lower level, or nil
+
 	mu  sync.Mutex
 	buf bytes.Buffer
 }
@@ -23,8 +29,8 @@ func (r *logRecorder) Write(b []byte) (int, error) {
 	return r.buf.Write(b)
 }
 
-// warnings returns the logged lines that contain text.
-func (r *logRecorder) warnings(text string) (lines []string) {
+// lines returns the logged lines that contain text.
+func (r *logRecorder) lines(text string) (lines []string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for line := range strings.Lines(r.buf.String()) {
@@ -37,7 +43,7 @@ func (r *logRecorder) warnings(text string) (lines []string) {
 
 // logTo is an option that makes a node log to r.
 func (r *logRecorder) logTo(o *membership.Options) {
-	o.Logger = slog.New(slog.NewTextHandler(r, &slog.HandlerOptions{Level: slog.LevelWarn}))
+	o.Logger = slog.New(slog.NewTextHandler(r, &slog.HandlerOptions{Level: cmp.Or[slog.Leveler](r.level, slog.LevelWarn)}))
 }
 
 func secret(b byte) []byte { return bytes.Repeat([]byte{b}, 32) }
@@ -62,11 +68,11 @@ func TestRejectedJoinStopsOrWarnsOnce(t *testing.T) {
 				}
 				var logged logRecorder
 				s.start("s2", logged.logTo, func(o *membership.Options) { o.Secret, o.OutlastsRejection = secret(7), true }, c.change)
-				if all := logged.warnings(""); len(all) != c.atStart {
+				if all := logged.lines(""); len(all) != c.atStart {
 					t.Errorf("unexpected warnings at startup: %q", all)
 				}
 				time.Sleep(time.Minute)
-				if n, all := len(logged.warnings("cannot join a node")), logged.warnings(""); n != 1 || len(all) != 1 {
+				if n, all := len(logged.lines("cannot join a node")), logged.lines(""); n != 1 || len(all) != 1 {
 					t.Errorf("got warnings %q after a minute, want one", all)
 				}
 			})
@@ -81,6 +87,58 @@ func TestRejectionBySomeSeedsOrForAMomentIsHarmless(t *testing.T) {
 		s.start("s2", func(o *membership.Options) { o.Join = []string{foreign.Self().Gossip, own.Self().Gossip} })
 		time.AfterFunc(time.Second, func() { foreign.stop() })
 		s.start("s3", func(o *membership.Options) { o.Join = []string{foreign.Self().Gossip} })
+	})
+}
+
+// An overloaded node stops in the middle of an exchange, or hangs up on a peer that it has waited for too long.
+func TestJoinThatTimesOutDoesNotBlameTheSecret(t *testing.T) {
+	const pushPullMessage = 6 // the first byte of memberlist's reply
+	for name, respond := range map[string]func(net.Conn){
+		"a partial reply": func(conn net.Conn) { conn.Write([]byte{pushPullMessage}) }, //nolint:errcheck // the node may have given up
+		"no reply":        func(net.Conn) {},
+	} {
+		t.Run(name, func(t *testing.T) {
+			simulate(t, func(t *testing.T, s *simulation) {
+				slow := s.network.Host()
+				listener, err := slow.Listen(slow.GossipAddr())
+				if err != nil {
+					t.Fatal(err)
+				}
+				defer listener.Close()
+				go func() {
+					for conn, err := listener.Accept(); err == nil; conn, err = listener.Accept() {
+						respond(conn)
+						conn.SetDeadline(time.Now().Add(2 * time.Second)) //nolint:errcheck // cannot fail on an open connection
+						io.Copy(io.Discard, conn)                         //nolint:errcheck // ends with the timeout
+						conn.Close()
+					}
+				}()
+				var logged logRecorder
+				node := s.start("s1", logged.logTo, func(o *membership.Options) { o.Join = []string{slow.GossipAddr()} })
+				time.Sleep(time.Minute)
+				if lines := logged.lines("secret"); len(lines) > 0 || node.IsRejected() {
+					t.Errorf("got the warnings %q, and rejected: %t; want neither", lines, node.IsRejected())
+				}
+			})
+		})
+	}
+}
+
+func TestJoinSkipsAddressesThatHaveBecomeMembers(t *testing.T) {
+	simulate(t, func(t *testing.T, s *simulation) {
+		var nodes []*simNode
+		var addrs []string
+		for i := range 20 {
+			nodes = append(nodes, s.start(fmt.Sprint("s", i)))
+			addrs = append(addrs, nodes[i].Self().Gossip)
+		}
+		time.Sleep(2 * time.Second)
+		logged := logRecorder{level: slog.LevelDebug}
+		s.start("new", logged.logTo, func(o *membership.Options) { o.Join = addrs })
+		// The first eight are tried at once, and a periodic exchange may coincide.
+		if got := len(logged.lines("Initiating push/pull")); got == 0 || got > 9 {
+			t.Errorf("the node exchanged its state %d times, want 1 to 9", got)
+		}
 	})
 }
 
@@ -99,8 +157,8 @@ func TestIncompatibleRunningNodesBothWarn(t *testing.T) {
 		})
 		time.Sleep(time.Minute)
 		for name, logged := range map[string]*logRecorder{"s1": &first, "s2": &second} {
-			if lines := logged.warnings("log-one"); len(lines) != 1 || !strings.Contains(lines[0], "log-two") {
-				t.Errorf("%s warns %q, want one line that names both logs", name, logged.warnings(""))
+			if lines := logged.lines("log-one"); len(lines) != 1 || !strings.Contains(lines[0], "log-two") {
+				t.Errorf("%s warns %q, want one line that names both logs", name, logged.lines(""))
 			}
 		}
 	})
@@ -116,7 +174,7 @@ func TestJoinWithDifferentLogFails(t *testing.T) {
 		if m.err == nil || !strings.Contains(m.err.Error(), "log-one") || !strings.Contains(m.err.Error(), "log-two") {
 			t.Errorf("Run returned %v, want an error that names both logs", m.err)
 		}
-		if all := logged.warnings(""); len(all) != 0 {
+		if all := logged.lines(""); len(all) != 0 {
 			t.Errorf("unexpected warnings: %q", all)
 		}
 		if n := len(a.Members()); n != 1 {
@@ -172,7 +230,7 @@ func TestUnresponsiveSeedsDoNotBlockStartOrStop(t *testing.T) {
 			if took := time.Since(began); took > 100*time.Millisecond {
 				t.Errorf("stopped after %s", took)
 			}
-			if all := logged.warnings(""); len(all) != 1 || !strings.Contains(all[0], "no --join address responds") {
+			if all := logged.lines(""); len(all) != 1 || !strings.Contains(all[0], "no --join address responds") {
 				t.Errorf("unexpected warnings: %q", all)
 			}
 		}

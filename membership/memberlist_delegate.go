@@ -16,7 +16,7 @@ type nodeSet struct {
 	mu      sync.Mutex             // lock order: Cluster.mu first, then mu
 	live    map[string]node        // by memberlist name
 	lost    map[string]time.Time   // gossip addresses of nodes that died or left, with the time of the report
-	doubted map[string]doubtedNode // by gossip address; see doubted_nodes.go
+	doubted map[string]doubtedNode // by gossip address; see patience.go
 }
 
 // node is a copy of a memberlist.Node. The original is not safe to keep, because memberlist modifies it under a private
@@ -31,6 +31,11 @@ func (r *nodeSet) liveNodes() []node {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return slices.Collect(maps.Values(r.live))
+}
+
+// hasLiveNodeAt reports whether a live node has the gossip address.
+func (r *nodeSet) hasLiveNodeAt(addr string) bool {
+	return slices.ContainsFunc(r.liveNodes(), func(n node) bool { return n.addr == addr })
 }
 
 // A node is lost once memberlist reports that it died or left. Nodes lost in the last minute are retried in every

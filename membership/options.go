@@ -39,7 +39,7 @@ type Options struct {
 	// Unhurried halves the pace of gossip, so that it detects a silent node within four seconds instead of two. That suits
 	// nodes whose failure also stops a replica of storage, because the election that follows takes longer.
 	Unhurried bool
-	// Lateness returns how late this node's heartbeats are; see doubted_nodes.go. It may be nil.
+	// Lateness returns how late this node's heartbeats are; see patience.go. It may be nil.
 	Lateness func() time.Duration
 
 	Linker    Linker       // connects to shards; if nil, only gossip detects failures

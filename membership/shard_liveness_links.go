@@ -3,6 +3,7 @@ package membership
 import (
 	"context"
 	"errors"
+	"slices"
 	"syscall"
 	"time"
 )
@@ -62,7 +63,9 @@ func (c *Cluster) monitorShardLink(ctx context.Context, m Member) {
 		case ctx.Err() != nil:
 			return
 		case errors.Is(err, syscall.ECONNREFUSED), errors.Is(err, ErrOtherBoot):
-			c.setShardUnreachable(m.Boot, true)
+			if changed := c.setShardUnreachable(m.Boot, true); changed && c.isActive(m.Boot) && !c.isStopping() {
+				c.logger.Info("a shard's port refuses connections: marking the shard as dead", "shard", m.Name, "boot", m.Boot)
+			}
 		case !reached:
 			if tries++; tries == maxInitialDials {
 				c.logger.Warn("cannot connect to a shard, so other shards serve its partitions: check the unreachable shard's --advertise address and firewall", "shard", m.Name, "addr", m.Client, "err", err)
@@ -77,20 +80,28 @@ func (c *Cluster) monitorShardLink(ctx context.Context, m Member) {
 	}
 }
 
+// isActive reports whether gossip lists a node as active. The exit of a node that has announced it is no news.
+func (c *Cluster) isActive(boot string) bool {
+	return slices.ContainsFunc(*c.members.Load(), func(m Member) bool { return m.Boot == boot && m.State == StateActive })
+}
+
+func (c *Cluster) isStopping() bool {
+	state := c.Self().State
+	return state == StateDraining || state == StateLeaving
+}
+
 // setShardUnreachable records whether this node considers a shard dead, regardless of gossip.
-func (c *Cluster) setShardUnreachable(boot string, refused bool) {
+func (c *Cluster) setShardUnreachable(boot string, refused bool) (changed bool) {
 	c.mu.Lock()
-	changed := c.unreachableShards[boot] != refused
+	defer c.mu.Unlock()
+	if c.unreachableShards[boot] == refused {
+		return false
+	}
 	if refused {
 		c.unreachableShards[boot] = true
 	} else {
 		delete(c.unreachableShards, boot)
 	}
-	c.mu.Unlock()
-	if changed {
-		if refused {
-			c.logger.Info("a shard's port refuses connections: marking the shard as dead", "boot", boot)
-		}
-		signalChan(c.changed)
-	}
+	signalChan(c.changed)
+	return true
 }

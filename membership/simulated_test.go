@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"sync"
 	"syscall"
 	"testing"
@@ -382,6 +383,28 @@ func TestRefusedConnectionMarksShardDeadImmediately(t *testing.T) {
 
 // A shard's client address may be wrong while its gossip works. If it got rooms, clients would be redirected to that
 // address again and again.
+func TestOnlyUnannouncedDeathsAreLoggedWithTheShardsName(t *testing.T) {
+	const active, draining = membership.StateActive, membership.StateDraining
+	for _, test := range []struct {
+		own, other membership.State
+		want       int
+	}{{active, active, 1}, {active, draining, 0}, {draining, active, 0}} {
+		simulate(t, func(t *testing.T, s *simulation) {
+			l, logged := &fakeLinker{}, logRecorder{level: slog.LevelInfo}
+			a, b := s.start("s1", logged.logTo, func(o *membership.Options) { o.Linker = l }), s.start("s2")
+			a.SetState(test.own)
+			b.SetState(test.other)
+			time.Sleep(time.Second)
+			l.set(syscall.ECONNREFUSED)
+			testwait.Within(t, "the death", time.Second, func() bool { return !a.Alive(b.Self().Boot) })
+			synctest.Wait()
+			if all, named := logged.lines(""), logged.lines("shard=s2"); len(all) != test.want || len(named) != test.want {
+				t.Errorf("%+v: got the lines %q", test, all)
+			}
+		})
+	}
+}
+
 func TestShardThatWasNeverReachedGetsNoRooms(t *testing.T) {
 	simulate(t, func(t *testing.T, s *simulation) {
 		l := &fakeLinker{err: errors.New("no such host")}

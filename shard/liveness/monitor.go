@@ -86,7 +86,7 @@ func NewMonitor(log roomlog.Registry, p roomlog.Process, opts Options) *Monitor 
 	if opts.WallClock == nil {
 		opts.WallClock = time.Time.UnixNano
 	}
-	return &Monitor{
+	c := &Monitor{
 		log: log, self: p, alive: opts.Alive, probesFailing: opts.ProbesFailing, logger: opts.Logger, inStep: opts.InStep,
 		outage:            roomlog.NewOutage(opts.Logger, "cannot write heartbeats to storage; retrying", "storage is reachable again: heartbeats resumed"),
 		suspendAwareClock: suspendAwareClock{origin: time.Now(), wall: opts.WallClock},
@@ -96,6 +96,8 @@ func NewMonitor(log roomlog.Registry, p roomlog.Process, opts Options) *Monitor 
 		wants:             WantList{byPartition: map[int]partitionRequest{}, added: make(chan struct{}, 1)},
 		registryRead:      make(chan struct{}, 1), storeCheckLock: ctxsync.NewMutex(),
 	}
+	c.own.dueAt.Store(int64(HeartbeatInterval))
+	return c
 }
 
 // Register adds this process to the heartbeat registry once no other live process has its name. It waits up to 5 s for
@@ -216,8 +218,8 @@ func (c *Monitor) waitForBeat(ctx context.Context, due time.Time) error {
 	isFast := c.SinceBeat() < fastReadInterval // the duration of the heartbeat that has just ended
 	for {
 		left := time.Until(due)
-		// Slow storage gets no additional reads.
-		if left > fastReadInterval && c.probesFailing() && isFast {
+		// Slow storage and a late process make no additional reads.
+		if left > fastReadInterval && c.probesFailing() && isFast && !c.isLate() {
 			left = fastReadInterval
 		}
 		select {
@@ -230,11 +232,19 @@ func (c *Monitor) waitForBeat(ctx context.Context, due time.Time) error {
 		if !time.Now().Before(due) {
 			return nil
 		}
-		if _, err := c.readRegistry(ctx); err != nil {
-			c.logger.Debug("cannot read the heartbeat registry", "err", err)
-		}
-		ctxsync.Signal(c.registryRead)
+		c.readBefore(ctx, due)
 	}
+}
+
+// readBefore reads the registry, but gives up when the next heartbeat is due. A replica that does not respond must not
+// make this process look silent.
+func (c *Monitor) readBefore(ctx context.Context, due time.Time) {
+	ctx, cancel := context.WithDeadline(ctx, due)
+	defer cancel()
+	if _, err := c.readRegistry(ctx); err != nil {
+		c.logger.Debug("cannot read the heartbeat registry", "err", err)
+	}
+	ctxsync.Signal(c.registryRead)
 }
 
 // beat writes one heartbeat with the partitions that this shard wants, and records when it succeeded.

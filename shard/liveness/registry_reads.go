@@ -32,10 +32,9 @@ func (s *readSchedule) beatsPerRead(entries int) int {
 // writeBeat writes one heartbeat that requests the given partitions, and reads the registry if necessary. The caller
 // holds c.own.writing.
 func (c *Monitor) writeBeat(ctx context.Context, wants []int, start time.Time) error {
-	known, notice := c.heartbeats.newest(), c.reads.notice
-	period := uint64(c.reads.beatsPerRead(len(known)))
+	notice := c.reads.notice
 	c.reads.beats++
-	if len(wants) == 0 && c.own.lastBeat.Load() != nil && c.reads.beats%period != 0 && !slices.ContainsFunc(known, c.needsWatching) {
+	if len(wants) == 0 && !c.isReadDue() {
 		var err error
 		if notice, err = c.log.Renew(ctx, c.self.Boot); err != nil || notice == c.reads.notice {
 			return err
@@ -51,6 +50,16 @@ func (c *Monitor) writeBeat(ctx context.Context, wants []int, start time.Time) e
 		c.notify(ctx)
 	}
 	return nil
+}
+
+// isReadDue reports whether the current heartbeat reads the registry even if the notice is unchanged.
+func (c *Monitor) isReadDue() bool {
+	known := c.heartbeats.newest()
+	period := uint64(c.reads.beatsPerRead(len(known)))
+	if c.LastBeat() == nil || c.reads.beats%period == 0 {
+		return true
+	}
+	return !c.isLate() && slices.ContainsFunc(known, c.needsWatching)
 }
 
 // needsWatching reports whether every heartbeat must read the registry because of the entry e.

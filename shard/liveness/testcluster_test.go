@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"go.uber.org/goleak"
 
@@ -139,11 +140,15 @@ type faultyRegistry struct {
 	slow      atomic.Pointer[chan struct{}] // if set, a heartbeat blocks between its read and its write until this is closed
 	frozen    atomic.Pointer[chan struct{}]
 
+	beatTime atomic.Int64 // how long each heartbeat takes
+	hangs    atomic.Bool  // Entries returns only when its context ends
+
 	dropNotify  bool // Notify does nothing, as in earlier releases
 	entriesRead *atomic.Int64
 }
 
 func (s *faultyRegistry) Beat(ctx context.Context, boot string, wants []int) ([]roomlog.Entry, error) {
+	time.Sleep(time.Duration(s.beatTime.Load()))
 	if s.failBeats.Load() {
 		return nil, roomlog.ErrRefused
 	}
@@ -162,6 +167,9 @@ func (s *faultyRegistry) Beat(ctx context.Context, boot string, wants []int) ([]
 }
 
 func (s *faultyRegistry) Entries(ctx context.Context) ([]roomlog.Entry, error) {
+	if s.hangs.Load() {
+		<-ctx.Done()
+	}
 	entries, err := s.Log.Entries(ctx)
 	s.entriesRead.Add(int64(len(entries)))
 	s.freeze()
@@ -176,6 +184,7 @@ func (s *faultyRegistry) Entry(ctx context.Context, boot string) (roomlog.Entry,
 }
 
 func (s *faultyRegistry) Renew(ctx context.Context, boot string) (uint64, error) {
+	time.Sleep(time.Duration(s.beatTime.Load()))
 	if s.failBeats.Load() {
 		return 0, roomlog.ErrRefused
 	}

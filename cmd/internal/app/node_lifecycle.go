@@ -85,9 +85,10 @@ func newNode(cfg Config, role membership.Role, client string, log roomlog.Log) (
 	if public {
 		advertised = cfg.Public
 	}
+	m.liveness = m.newMonitor(role, client)
 	m.cluster, err = membership.New(membership.Options{
 		Cluster: cfg.Cluster, Name: cfg.Name, Role: role, Client: advertised, Public: public, Boot: m.boot,
-		MachineTLS: m.tlsState.machines != nil, Unhurried: cfg.onMachine, Lateness: func() time.Duration { return m.liveness.Lateness() },
+		MachineTLS: m.tlsState.machines != nil, Unhurried: cfg.onMachine, Lateness: m.liveness.Lateness,
 		Bind: cfg.Gossip, Advertise: advertiseHost(cfg.Advertise), Join: cfg.Join, Dir: cfg.Data, DirHasStorage: !roomlog.IsRemote(log),
 		OnClockReading:    m.clocks.Observe,
 		OutlastsRejection: cfg.onMachine, OutlastsOtherStorage: cfg.onMachine && roomlog.IsRemote(log),
@@ -99,17 +100,25 @@ func newNode(cfg Config, role membership.Role, client string, log roomlog.Log) (
 	if err != nil {
 		return nil, errors.Join(err, m.peers.Close())
 	}
-	process := roomlog.Process{Name: cfg.Name, Boot: m.boot, Role: string(role), Client: client, OS: roomlog.ThisProcess(), Alone: cfg.ShardsOnly, Version: roomlog.NewestVersion}
-	process.Bucket, process.RequestsClaim = cfg.S3.URL, true
-	livenessOpts := liveness.Options{Logger: logger, Alive: m.cluster.Alive, InStep: cfg.onMachine}
-	if cfg.onMachine { // Silence matters only after gossip has noticed it, and every heartbeat reads from then on.
-		livenessOpts.BeatsPerRead = 4
-	}
-	if role == membership.RoleShard {
-		livenessOpts.ProbesFailing = m.cluster.ProbesFailing // Only shards report failing gossip probes, because routers have no partitions to take over.
-	}
-	m.liveness = liveness.NewMonitor(log, process, livenessOpts)
 	return m, nil
+}
+
+// newMonitor returns the node's heartbeat monitor, which must not be started before m.cluster is set.
+func (m *node) newMonitor(role membership.Role, client string) *liveness.Monitor {
+	cfg := m.cfg
+	process := roomlog.Process{
+		Name: cfg.Name, Boot: m.boot, Role: string(role), Client: client, OS: roomlog.ThisProcess(), Alone: cfg.ShardsOnly,
+		Version: roomlog.NewestVersion, Bucket: cfg.S3.URL, RequestsClaim: true,
+	}
+	opts := liveness.Options{Logger: m.logger, InStep: cfg.onMachine}
+	opts.Alive = func(boot string) bool { return m.cluster.Alive(boot) }
+	if cfg.onMachine { // Silence matters only after gossip has noticed it, and every heartbeat reads from then on.
+		opts.BeatsPerRead = 4
+	}
+	if role == membership.RoleShard { // Routers have no partitions to take over.
+		opts.ProbesFailing = func() bool { return m.cluster.ProbesFailing() }
+	}
+	return liveness.NewMonitor(m.log, process, opts)
 }
 
 // join joins the cluster and registers the node's name in the heartbeat registry. The tasks that it starts run until

@@ -1,6 +1,7 @@
 package membership_test
 
 import (
+	"log/slog"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -33,6 +34,30 @@ func TestLateNodeDoubtsThatAnotherIsDead(t *testing.T) {
 			test.end(c)
 			if took := testwait.Within(t, name, test.most, agree(2, a)); took < test.least {
 				t.Errorf("%s: c left the table after %s, want at least %s", name, took, test.least)
+			}
+		})
+	}
+}
+
+// lateBy is an option that makes a node's heartbeats late.
+func lateBy(lateness time.Duration) func(*membership.Options) {
+	return func(o *membership.Options) { o.Lateness = func() time.Duration { return lateness } }
+}
+
+func TestLateNodeSuspectsNoSlowNode(t *testing.T) {
+	for lateness, want := range map[time.Duration]bool{0: true, 300 * time.Millisecond: false} {
+		simulate(t, func(t *testing.T, s *simulation) {
+			logged := logRecorder{level: slog.LevelDebug}
+			a, b := s.start("a", logged.logTo, lateBy(lateness)), s.start("b", lateBy(lateness))
+			testwait.Within(t, "all agree", 5*time.Second, agree(2, a, b))
+			for range 5 {
+				b.host.Freeze()
+				time.Sleep(time.Second)
+				b.host.Thaw()
+				time.Sleep(time.Second)
+			}
+			if got := len(logged.lines("Suspect b#")) > 0; got != want {
+				t.Errorf("late by %s: the node suspected the other: got %t, want %t", lateness, got, want)
 			}
 		})
 	}
