@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"positivity-exchange/comms"
 	"positivity-exchange/membership"
@@ -16,6 +17,9 @@ import (
 
 // maxLoggedMoves is how many room moves a shard logs for each version of the partition table.
 const maxLoggedMoves = 5
+
+// drainNoticeTime is how long gossip takes to report that another shard is draining.
+const drainNoticeTime = 300 * time.Millisecond
 
 // loggedMoves counts the room moves that were logged under a version of the partition table.
 type loggedMoves struct {
@@ -52,10 +56,14 @@ func (s *Server) logShareChanges(ctx context.Context) {
 	isSelf := func(m membership.Member) bool { return m.Boot == s.opts.Boot }
 	hasJoined := false // Until then, a share under this shard's name belongs to another process.
 	for {
+		if s.opts.Gossip.Self().State == membership.StateDraining {
+			awaitOtherDrains(ctx, changed)
+		}
 		isLast := ctx.Err() != nil // An idle shard may exit before it has noticed its own drain.
 		after := s.opts.Gossip.Table()
 		hasJoined = hasJoined || slices.ContainsFunc(after.Shards(), isSelf)
-		if hasJoined && after.Version() != before.Version() {
+		hasShards := len(after.Shards()) > 0 // Otherwise no shard takes over.
+		if hasJoined && hasShards && after.Version() != before.Version() {
 			s.logShareChange(before, after)
 			before = after
 		}
@@ -65,6 +73,20 @@ func (s *Server) logShareChanges(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 		case <-changed:
+		}
+	}
+}
+
+// awaitOtherDrains waits until the cluster has not changed for drainNoticeTime, or until ctx ends. Shards that are stopped
+// together hand nothing to each other, and should not log that they do.
+func awaitOtherDrains(ctx context.Context, changed <-chan struct{}) {
+	for {
+		select {
+		case <-changed:
+		case <-time.After(drainNoticeTime):
+			return
+		case <-ctx.Done():
+			return
 		}
 	}
 }
