@@ -20,6 +20,9 @@ import (
 // The heartbeat registry is a stream that keeps one message per boot ID. Each heartbeat replaces the previous one, so
 // the stream stays as small as the cluster. Removing an entry purges its subject.
 
+// minRegistryReadLimit is the least time that a replica gets to return the registry.
+const minRegistryReadLimit = 50 * time.Millisecond
+
 // entrySubject returns the subject of a node's registry entry.
 func (l *Log) entrySubject(boot string) (string, error) {
 	if !validToken(boot) {
@@ -81,11 +84,12 @@ func (l *Log) Beat(ctx context.Context, boot string, wants []int) ([]roomlog.Ent
 		return nil, err
 	}
 	defer done()
+	began := time.Now()
 	own, err := l.renewEntry(ctx, boot, wants)
 	if err != nil {
 		return nil, err
 	}
-	entries, err := l.readRegistryAfter(ctx, own.streamSeq)
+	entries, err := l.readRegistryAfter(ctx, own.streamSeq, time.Since(began))
 	for _, e := range entries {
 		if e.Name == own.Name && e.Boot > boot {
 			return nil, fmt.Errorf("%w: %s is %s", roomlog.ErrNameTaken, e.Name, e.Boot)
@@ -201,7 +205,7 @@ func entriesOf(found []registryEntry) []roomlog.Entry {
 // readRegistry reads the registry from a replica that has caught up with the leader. On a lagging replica, live nodes
 // would appear dead.
 func (l *Log) readRegistry(ctx context.Context) ([]registryEntry, error) {
-	stream := registryStream(l.cluster)
+	stream, began := registryStream(l.cluster), time.Now()
 	newest, err := l.getFromLeader(ctx, stream, getMessageRequest{LastFor: stream + ".>"})
 	if errors.Is(err, errNoMessage) {
 		return nil, nil
@@ -209,19 +213,29 @@ func (l *Log) readRegistry(ctx context.Context) ([]registryEntry, error) {
 	if err != nil {
 		return nil, err
 	}
-	return l.readRegistryAfter(ctx, newest.streamSeq)
+	return l.readRegistryAfter(ctx, newest.streamSeq, time.Since(began))
 }
 
 // readRegistryAfter reads the registry from a replica that has reached stream sequence upTo.
-func (l *Log) readRegistryAfter(ctx context.Context, upTo uint64) ([]registryEntry, error) {
-	stream := registryStream(l.cluster)
+//
+// NATS passes each request to a random replica, which may be on a paused machine. Waiting for that one would delay the
+// heartbeats of a healthy node until it gave up its rooms. An attempt is therefore abandoned early if it takes much longer
+// than the leader's last reply did, which is leaderTook. The limit grows, in case all replicas are slow.
+func (l *Log) readRegistryAfter(ctx context.Context, upTo uint64, leaderTook time.Duration) ([]registryEntry, error) {
+	stream, limit := registryStream(l.cluster), minRegistryReadLimit+2*leaderTook
 	for began := time.Now(); ; {
-		found, err := l.readEntries(ctx, stream, []string{stream + ".>"}, upTo)
+		attempt, cancel := context.WithTimeout(ctx, limit)
+		found, err := l.readEntries(attempt, stream, []string{stream + ".>"}, upTo)
+		cancel()
 		if errors.Is(err, errTooManySubjects) {
 			found, err = l.readRegistryPaged(ctx, stream, upTo)
 		}
 		if err == nil {
 			return decodeEntries(stream, found), nil
+		}
+		if errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
+			limit += limit / 3
+			continue
 		}
 		if ctxtime.Backoff(ctx, began, 5*time.Millisecond) != nil {
 			return nil, unreachableError(stream, err)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/nats-io/nats.go"
 
+	"positivity-exchange/resources/testkit/testwait"
 	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 )
@@ -118,6 +119,34 @@ func TestHeartbeatsRecoverAfterQuorumLoss(t *testing.T) {
 			t.Fatalf("a minute later: %v", err)
 		}
 	}
+}
+
+// NATS passes a read to a random replica. One on a paused machine must not make a healthy node's heartbeat fail.
+func TestHeartbeatDoesNotWaitForPausedReplica(t *testing.T) {
+	t.Parallel()
+	l := mustOpen(t, Options{URL: natstest.Start(t, natstest.Config{}).URL(), Cluster: "px", Partitions: 1})
+	var unanswered atomic.Int32 // how many more reads reach the paused replica
+	_, err := l.nc.Subscribe("relay.>", func(m *nats.Msg) {
+		subject := strings.TrimPrefix(m.Subject, "relay.")
+		if strings.HasPrefix(subject, "DIRECT.GET.px-roll") && unanswered.Add(-1) >= 0 {
+			return
+		}
+		if err := l.nc.PublishRequest("$JS.API."+subject, m.Reply, m.Data); err != nil {
+			t.Error(err)
+		}
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	l.apiPrefix = "relay."
+	if err := l.Register(t.Context(), roomlog.Process{Name: "s1", Boot: "b1"}); err != nil {
+		t.Fatal(err)
+	}
+	testwait.Until(t, "a heartbeat whose first three reads get no reply", func() bool {
+		unanswered.Store(3)
+		entries, err := l.Beat(t.Context(), "b1", nil)
+		return err == nil && len(entries) == 1
+	})
 }
 
 // A leader that was cut off responds to reads until it learns of its successor, and lacks the entries of the nodes that
