@@ -52,7 +52,10 @@ func scenarios() []scenario {
 			[]cli.Flag{&cli.IntSliceFlag{
 				Name: "percent", Value: cli.NewIntSlice(50, 20, 10, 5), Usage: "let the servers run `N` percent of the time; may be repeated",
 			}}, measureSlowMachines},
-		{"paused", "room moves and the longest wait while one of three machines is paused half of the time", nil, measurePausedMachine},
+		{"paused", "room moves and the longest wait while one of three machines is paused half of the time", []cli.Flag{
+			&cli.DurationFlag{Name: "shortest", Value: time.Second, Usage: "length of the shortest pause"},
+			&cli.DurationFlag{Name: "longest", Value: 4 * time.Second, Usage: "length of the longest pause"},
+		}, measurePausedMachine},
 		{"start", "time and CPU time until many shards that start at once agree on the table, room moves and the longest wait",
 			[]cli.Flag{shardCountsFlag(16, 32, 64, 100), againstFlag()}, measureStart},
 		{"failover", "the longest wait of a message when a shard is killed or frozen",

@@ -55,10 +55,10 @@ func measureSlowMachines(b *bench, f *metrics) error {
 	return nil
 }
 
-// pauseRepeatedly stops a process for 1 to 4 s and lets it run for as long, again and again, until ctx ends.
-func pauseRepeatedly(ctx context.Context, random *rand.Rand, pid int) {
+// pauseRepeatedly stops a process for a random time and lets it run for as long, again and again, until ctx ends.
+func pauseRepeatedly(ctx context.Context, pid int, shortest, longest time.Duration) {
 	for ctx.Err() == nil {
-		stretch := time.Second + time.Duration(random.Int64N(int64(3*time.Second)))
+		stretch := shortest + rand.N(max(longest-shortest, 1))
 		once, cancel := context.WithTimeout(ctx, 2*stretch)
 		child.Throttle(once, time.Hour, stretch, pid)
 		cancel()
@@ -69,7 +69,7 @@ func pauseRepeatedly(ctx context.Context, random *rand.Rand, pid int) {
 // over the paused machine's within isolationLimit.
 func measurePausedMachine(b *bench, f *metrics) error {
 	const isolationLimit = 30 * time.Second
-	victim := b.turn % replicas
+	victim := rand.IntN(replicas)
 	return b.withSenders(machinesTarget{"px", b.px, b.logTo}, 30, 100, func(ctx context.Context, r runningTarget, s *senders) error {
 		paused, err := shardOfMachine(ctx, r, victim)
 		if err != nil {
@@ -82,7 +82,7 @@ func measurePausedMachine(b *bench, f *metrics) error {
 		var running sync.WaitGroup
 		defer running.Wait()
 		defer stop()
-		running.Go(func() { pauseRepeatedly(pausing, rand.New(rand.NewPCG(uint64(b.turn), 0)), r.pids[victim]) })
+		running.Go(func() { pauseRepeatedly(pausing, r.pids[victim], b.Duration("shortest"), b.Duration("longest")) })
 		for _, period := range []string{"in the first 30 s", "in the next 30 s"} {
 			s.offer(ctx, isolationLimit, atRate(30))
 			longest, err := s.drain(ctx)

@@ -28,7 +28,7 @@ const (
 
 	// A shard that fails again within forgiveAfter returns only after a probation with unbroken heartbeats. The
 	// probation doubles with each further failure, because every withdrawal and return moves the shard's rooms.
-	minProbation, maxProbation, forgiveAfter = 2 * time.Second, 32 * time.Second, time.Minute
+	minProbation, maxProbation, forgiveAfter = 5 * time.Second, 32 * time.Second, time.Minute
 )
 
 // withdrawal is the state of withdrawalLoop.
@@ -45,7 +45,11 @@ type withdrawal struct {
 func (k *Manager) withdrawalLoop(ctx context.Context) {
 	var w withdrawal
 	for wait := storageCheckInterval; ctxtime.Sleep(ctx, wait) == nil; {
+		wasOut := w.isOut
 		k.updateWithdrawal(ctx, &w)
+		if w.isOut && !wasOut {
+			k.logger.Info("giving up this shard's partitions until its heartbeats are on time")
+		}
 		k.gossip.SetCut(w.isOut)
 		wait = storageCheckInterval
 		if !w.isOut {

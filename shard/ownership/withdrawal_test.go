@@ -87,7 +87,7 @@ func TestUnansweredComparisonsDoNotAddUpAcrossOutages(t *testing.T) {
 func TestShardThatKeepsFailingStaysOutLonger(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		a, _ := w.start("a"), w.start("b")
-		for i, want := range []time.Duration{0, 2, 4, 8, 16, 32, 32, 0} {
+		for i, want := range []time.Duration{0, 5, 10, 20, 32, 32, 0} {
 			if want == 0 {
 				time.Sleep(2 * forgiveAfter)
 			}

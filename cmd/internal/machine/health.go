@@ -86,6 +86,8 @@ func (h Health) Observe(c Check) Health {
 	if c.IsWriteOverdue || (lackedCPU && h.isolatedFor == ShortOfCPU) {
 		h.punctual = 0
 	}
+	// A check ends with its stall, usually before the other machines have reported that they did not stall too.
+	wasJustShort := lackedCPU || h.stalled.failures(2) > 0
 	mustStay := h.wasRecalled && h.sinceReturn < h.required()
 	switch {
 	case !c.IsDispensable:
@@ -96,7 +98,7 @@ func (h Health) Observe(c Check) Health {
 		if h.punctual >= h.required() {
 			h = h.returned(false)
 		}
-	case lackedCPU && h.lacksCPU() && c.OthersHaveCPU && !mustStay:
+	case wasJustShort && h.lacksCPU() && c.OthersHaveCPU && !mustStay:
 		h.isolatedFor, h.punctual = ShortOfCPU, 0
 	case c.IsWriteOverdue && h.HasSlowDisk():
 		h.isolatedFor = ShortOfDisk

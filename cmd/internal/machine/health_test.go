@@ -63,15 +63,19 @@ func TestProbationGrowsAndIsForgiven(t *testing.T) {
 
 // observeCPU applies one check per character: '.' is a punctual second, 's' a starved one, and a digit a stall of that
 // many seconds. 'S' is 's' while the other machines are slow too, 'n' while they need this one, and 'o' while they run
-// an older release. 'q' is an idle second under a CPU quota, and 'D' is 'S' with a hung disk.
+// an older release. 'q' is an idle second under a CPU quota, and 'D' is 'S' with a hung disk. 'p' is a stall of 3 s that
+// ends before the other machines have reported again.
 func observeCPU(h Health, checks string) Health {
 	for _, c := range checks {
 		check := Check{
 			IsStarved: strings.ContainsRune("sSnoD", c) || (c == 'q' && h.NeedsCPUProbe()), IsWriteOverdue: c == 'D',
-			IsDispensable: c != 'n', OthersHaveCPU: !strings.ContainsRune("SoD", c), OthersLackCPU: c == 'S' || c == 'D',
+			IsDispensable: c != 'n', OthersHaveCPU: !strings.ContainsRune("SoDp", c), OthersLackCPU: c == 'S' || c == 'D',
 		}
 		if '1' <= c && c <= '9' {
 			check.Stall = time.Duration(c-'0') * time.Second
+		}
+		if c == 'p' {
+			check.Stall = 3 * time.Second
 		}
 		h = h.Observe(check)
 	}
@@ -90,6 +94,9 @@ func TestCPUHealth(t *testing.T) {
 		{"rare freezes", n("9"+n(".", 60), 5), StateUp, ""},
 		{"starved", starve, StateIsolated, ShortOfCPU},
 		{"two stalls", "3" + n(".", 30) + "4", StateIsolated, ShortOfCPU},
+		{"paused again and again", "p..p.", StateIsolated, ShortOfCPU},
+		{"paused, and then silent peers", "p..p", StateSlow, ShortOfCPU},
+		{"all were paused", "pSSpS" + n(".", 10), StateSlow, ShortOfCPU},
 		{"short stalls", n("..1", 6), StateIsolated, ShortOfCPU},
 		{"all are starved", n("S", 100), StateSlow, ShortOfCPU},
 		{"recovered after the others", n("S", 100) + "..", StateSlow, ShortOfCPU},

@@ -16,6 +16,8 @@ const (
 	// Timers are sampled with long sleeps, which cost an idle machine nothing. After one that is late by alertDelay,
 	// they are sampled with short sleeps, which miss no delay, until a check finds less than calmShare.
 	longSleep, shortSleep, alertDelay = 500 * time.Millisecond, 10 * time.Millisecond, 20 * time.Millisecond
+	// After a delay of longStall, the short sleeps go on for at least stallAlertTime. A long sleep would hide half of the next.
+	longStall, stallAlertTime = longSleep / 2, 10 * time.Second
 	// These are shares of a check's duration. A process is starved if it waits for starvedShare, and uses less than
 	// enoughCPU of one core.
 	calmShare, starvedShare, enoughCPU = 0.2, 0.6, 0.4
@@ -25,8 +27,9 @@ const (
 
 // cpuWatch measures whether this process gets the CPU time that it needs.
 type cpuWatch struct {
-	isAlert bool
-	use     float64 // a moving average, in cores
+	isAlert   bool
+	stalledAt time.Time // the end of the last longStall
+	use       float64   // a moving average, in cores
 }
 
 // check watches the process for one machine.CheckInterval, or until ctx ends.
@@ -50,7 +53,10 @@ func (w *cpuWatch) check(ctx context.Context) (c machine.Check) {
 		w.isAlert = w.isAlert || late > alertDelay
 	}
 	share := waited.Seconds() / time.Since(start).Seconds()
-	if wasAlert && share < calmShare {
+	if c.Stall >= longStall {
+		w.stalledAt = time.Now()
+	}
+	if wasAlert && share < calmShare && time.Since(w.stalledAt) > stallAlertTime {
 		w.isAlert = false
 	}
 	used := coresUsed(start, usedBefore)

@@ -134,10 +134,22 @@ func (a *Agent) balance(ctx context.Context, s *store.Store, routes map[string][
 	if !ok {
 		return !healthy && len(routes) == len(roster.Stores()), checkCanLeave(streams, staying, leaving, room)
 	}
+	// A machine that is about to isolate itself has just handed over its leaders, and must not get them back.
+	isBalancing := move.Leadership && healthy
+	if isBalancing && a.hasCPU(move.From) && !a.hasCPU(move.To) {
+		return false, nil
+	}
 	if move.Leadership {
 		a.logger.Info("moving a leader", "stream", move.Stream, "from", move.From, "to", move.To)
 	} else {
 		a.logger.Info("moving a replica", "stream", move.Stream, "from", move.From, "to", move.To)
 	}
 	return true, s.Apply(ctx, move)
+}
+
+// hasCPU reports whether the named machine has recently had the CPU time that it needed.
+func (a *Agent) hasCPU(name string) bool {
+	m, _ := a.roster().Find(name)
+	report, _ := a.reportOf(m)
+	return report.hasCPU
 }
