@@ -88,7 +88,7 @@ func (c *Cluster) refreshDiscoveryFile() {
 }
 
 func (c *Cluster) discoveryPath() string {
-	return filepath.Join(c.opts.Dir, "members", c.list.LocalNode().Name)
+	return filepath.Join(c.opts.Dir, "members", c.config.Name)
 }
 
 func (c *Cluster) writeDiscoveryFile() error {
@@ -103,16 +103,17 @@ func (c *Cluster) writeDiscoveryFile() error {
 	return nil
 }
 
-// discoveredAddrs returns the gossip addresses in discoveryFiles.
+// discoveredAddrs returns the gossip addresses in the discovery files of nodes that are not members.
 func (c *Cluster) discoveredAddrs() (addrs []string) {
-	for _, file := range c.discoveryFiles() {
+	for _, file := range c.discoveryFiles(c.nodes.isLive) {
 		addrs = append(addrs, file.Gossip)
 	}
 	return addrs
 }
 
-// discoveryFiles returns the discovery files of other nodes, and removes outdated ones.
-func (c *Cluster) discoveryFiles() (files []discoveryFile) {
+// discoveryFiles returns the discovery files of other nodes, and removes outdated ones. It does not read the files of
+// the nodes for whose memberlist names skip returns true.
+func (c *Cluster) discoveryFiles(skip func(name string) bool) (files []discoveryFile) {
 	if c.opts.Dir == "" {
 		return nil
 	}
@@ -125,6 +126,9 @@ func (c *Cluster) discoveryFiles() (files []discoveryFile) {
 		name := entry.Name()
 		if !strings.Contains(name, "#") || strings.HasSuffix(name, ".tmp") {
 			continue // not a discovery file, or still being written
+		}
+		if skip(name) {
+			continue
 		}
 		path := filepath.Join(dir, name)
 		info, statErr := os.Stat(path)

@@ -24,13 +24,13 @@ type Cluster struct {
 	opts       Options
 	logger     *slog.Logger
 	warnings   *warnings
-	list       *memberlist.Memberlist
+	config     *memberlist.Config
+	list       *memberlist.Memberlist // nil before Start
 	announcer  *announcer
-	transport  *joinTransport      // memberlist's transport, wrapped to observe join attempts
-	keyring    *memberlist.Keyring // nil if gossip is not encrypted
-	nodes      *nodeSet            // the nodes that memberlist has reported
-	seeds      []*seed             // from Options.Join; used only by the goroutine that rejoins
-	rejections sync.Map            // has a key for each address that rejected the last attempt to join it
+	transport  *joinTransport // memberlist's transport, wrapped to observe join attempts
+	nodes      *nodeSet       // the nodes that memberlist has reported
+	seeds      []*seed        // from Options.Join; used only by the goroutine that rejoins
+	rejections sync.Map       // has a key for each address that rejected the last attempt to join it
 
 	changed chan struct{} // capacity 1: tells Run to rebuild the snapshots
 	ready   chan struct{} // closed once Run has tried to join others
@@ -106,26 +106,40 @@ func New(opts Options) (*Cluster, error) {
 			return nil, err
 		}
 	}
-	for _, port := range ports {
-		if err = c.startMemberlist(host, advertise, port); err == nil {
-			break
-		}
-	}
-	if err != nil {
+	if err := c.bind(host, advertise, ports); err != nil {
 		return nil, fmt.Errorf("cannot start gossip on %s: %w", opts.Bind, err)
 	}
-	addr := c.list.LocalNode().Address()
-	c.mu.Lock()
-	c.self.Gossip = addr
-	c.mu.Unlock()
+	if opts.StartsLater {
+		return c, nil
+	}
+	if err := c.Start(); err != nil {
+		return nil, err
+	}
 	c.rebuildSnapshots()
 	return c, nil
+}
+
+// Start starts memberlist, unless it has started. Its timers keep the phase of this moment, so nodes that call Start
+// together also wake up together, which halves what they cost while idle.
+func (c *Cluster) Start() error {
+	if c.list != nil {
+		return nil
+	}
+	list, err := memberlist.Create(c.config)
+	if err != nil {
+		return errors.Join(fmt.Errorf("cannot start gossip: %w", err), c.transport.Shutdown())
+	}
+	c.list, c.announcer = list, newAnnouncer(list)
+	return nil
 }
 
 // Run gossips until ctx ends or Leave is called, and returns after all its goroutines have ended. It returns an error
 // if this node is incompatible with the cluster: their constants, storage or protocol versions differ, or its seeds
 // reject it.
 func (c *Cluster) Run(ctx context.Context) error {
+	if err := c.Start(); err != nil {
+		return err
+	}
 	defer c.announcer.shutdown(c.logger)
 	if err := c.createDiscoveryFile(); err != nil {
 		return err
@@ -320,21 +334,22 @@ func (c *Cluster) updateSelf(edit func(*Member)) {
 // SetSecret encrypts outgoing gossip with s.Present, and accepts incoming gossip under any key in s. It must not be
 // called concurrently.
 func (c *Cluster) SetSecret(s Secret) error {
-	if c.keyring == nil {
+	keyring := c.config.Keyring
+	if keyring == nil { // Gossip is not encrypted.
 		return nil
 	}
-	if err := errors.Join(c.keyring.AddKey(s.Present), c.keyring.UseKey(s.Present)); err != nil {
+	if err := errors.Join(keyring.AddKey(s.Present), keyring.UseKey(s.Present)); err != nil {
 		return err
 	}
 	// Remove keys from the end of the list, because memberlist shifts the keys after a removed one while other
 	// goroutines may be reading them. A packet that is lost in the meantime is retransmitted.
-	for _, key := range slices.Backward(c.keyring.GetKeys()[1:]) {
-		if err := c.keyring.RemoveKey(key); err != nil {
+	for _, key := range slices.Backward(keyring.GetKeys()[1:]) {
+		if err := keyring.RemoveKey(key); err != nil {
 			return err
 		}
 	}
 	for _, key := range s.Others() {
-		if err := c.keyring.AddKey(key); err != nil {
+		if err := keyring.AddKey(key); err != nil {
 			return err
 		}
 	}

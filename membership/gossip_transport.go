@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"io"
+	"log/slog"
 	"net"
+	"strconv"
 	"sync"
 	"syscall"
 	"time"
@@ -38,27 +40,38 @@ type joinTransport struct {
 	attempts map[string]*joinAttempt // in progress, by address
 }
 
-// startMemberlist starts memberlist, on Options.Transport or on sockets at host and port.
-func (c *Cluster) startMemberlist(host, advertise string, port int) error {
-	cfg := c.memberlistConfig(host, advertise, port)
-	transport := c.opts.Transport
-	if transport == nil {
-		sockets, err := listenForGossip(net.ParseIP(host), port, c.logger)
-		if err != nil {
+// bind opens sockets at host and the first free one of ports, unless Options.Transport is set. It then completes the
+// configuration of memberlist, and this node's address.
+func (c *Cluster) bind(host, advertise string, ports []int) (err error) {
+	c.config = c.memberlistConfig()
+	if len(c.opts.Secret) > 0 {
+		if c.config.Keyring, err = memberlist.NewKeyring(nil, c.opts.Secret); err != nil {
 			return err
 		}
-		cfg.BindPort = sockets.addr().Port
-		cfg.AdvertisePort = cfg.BindPort
-		transport = sockets
 	}
-	c.transport = &joinTransport{Transport: transport, patience: c.streamPatience, attempts: map[string]*joinAttempt{}}
-	cfg.Transport = c.transport
-	list, err := memberlist.Create(cfg)
+	transport := c.opts.Transport
+	if transport == nil {
+		if transport, err = listenOnFirstFree(net.ParseIP(host), ports, c.logger); err != nil {
+			return err
+		}
+	}
+	ip, port, err := transport.FinalAdvertiseAddr(advertise, ports[0])
 	if err != nil {
 		return errors.Join(err, transport.Shutdown())
 	}
-	c.list, c.announcer, c.keyring = list, newAnnouncer(list), cfg.Keyring
+	c.transport = &joinTransport{Transport: transport, patience: c.streamPatience, attempts: map[string]*joinAttempt{}}
+	c.config.Transport, c.config.AdvertiseAddr, c.config.AdvertisePort = c.transport, ip.String(), port
+	c.self.Gossip = net.JoinHostPort(ip.String(), strconv.Itoa(port))
 	return nil
+}
+
+func listenOnFirstFree(ip net.IP, ports []int, logger *slog.Logger) (sockets *socketTransport, err error) {
+	for _, port := range ports {
+		if sockets, err = listenForGossip(ip, port, logger); err == nil {
+			break
+		}
+	}
+	return sockets, err
 }
 
 // beginAttempt starts an attempt to join addr. Until done is called, all streams to addr belong to the attempt, and

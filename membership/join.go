@@ -204,7 +204,9 @@ func (c *Cluster) join(ctx context.Context, addr string) bool {
 // lost are probably just as late, and an exchange of the full state is expensive for both.
 func (c *Cluster) rejoinLoop(ctx context.Context) {
 	for {
-		if ctxtime.Sleep(ctx, 1500*time.Millisecond+mathrand.N(time.Second)+c.streamPatience()) != nil {
+		due := time.Now().Add(1500*time.Millisecond + mathrand.N(time.Second) + c.streamPatience())
+		due = due.Round(500 * time.Millisecond) // Wake up together with other loops; see ctxtime.UntilTick.
+		if ctxtime.Sleep(ctx, time.Until(due)) != nil {
 			return
 		}
 		c.refreshDiscoveryFile()

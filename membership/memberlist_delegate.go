@@ -33,6 +33,14 @@ func (r *nodeSet) liveNodes() []node {
 	return slices.Collect(maps.Values(r.live))
 }
 
+// isLive reports whether a live node has the memberlist name.
+func (r *nodeSet) isLive(name string) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	_, isLive := r.live[name]
+	return isLive
+}
+
 // hasLiveNodeAt reports whether a live node has the gossip address.
 func (r *nodeSet) hasLiveNodeAt(addr string) bool {
 	return slices.ContainsFunc(r.liveNodes(), func(n node) bool { return n.addr == addr })

@@ -39,6 +39,8 @@ type Options struct {
 	// Unhurried halves the pace of gossip, so that it detects a silent node within four seconds instead of two. That suits
 	// nodes whose failure also stops a replica of storage, because the election that follows takes longer.
 	Unhurried bool
+	// StartsLater leaves the call of Cluster.Start to the caller. Until then, only Self, SetSecret and Run may be called.
+	StartsLater bool
 	// Lateness returns how late this node's heartbeats are; see patience.go. It may be nil.
 	Lateness func() time.Duration
 
@@ -61,7 +63,7 @@ type Options struct {
 const defaultPort = 7946
 
 // memberlistConfig returns the memberlist settings. They are tuned to detect a failure within two seconds on a LAN.
-func (c *Cluster) memberlistConfig(host, advertise string, port int) *memberlist.Config {
+func (c *Cluster) memberlistConfig() *memberlist.Config {
 	cfg := memberlist.DefaultLANConfig()
 	var suffix [18]byte
 	rand.Read(suffix[:])
@@ -69,8 +71,6 @@ func (c *Cluster) memberlistConfig(host, advertise string, port int) *memberlist
 	// The names have random lengths, because memberlist's queue can confuse two broadcasts of the same length and drop
 	// one (hashicorp/memberlist, pull request 263).
 	cfg.Name = c.opts.Name + "#" + hex.EncodeToString(suffix[:])[:4+mathrand.IntN(32)]
-	cfg.BindAddr, cfg.BindPort = host, port
-	cfg.AdvertiseAddr, cfg.AdvertisePort = advertise, port
 	cfg.ProbeInterval, cfg.ProbeTimeout = 250*time.Millisecond, 125*time.Millisecond
 	cfg.SuspicionMult, cfg.SuspicionMaxTimeoutMult, cfg.AwarenessMaxMultiplier = 4, 2, 8
 	cfg.GossipInterval, cfg.GossipNodes, cfg.IndirectChecks = 100*time.Millisecond, 3, 3
@@ -85,7 +85,7 @@ func (c *Cluster) memberlistConfig(host, advertise string, port int) *memberlist
 	cfg.PushPullInterval, cfg.TCPTimeout = 10*time.Second, streamTimeout
 	cfg.GossipToTheDeadTime, cfg.DeadNodeReclaimTime = 30*time.Second, time.Second
 	cfg.EnableCompression, cfg.UDPBufferSize = false, 1400
-	cfg.Label, cfg.SecretKey = c.opts.Cluster, c.opts.Secret
+	cfg.Label = c.opts.Cluster
 	d := delegate{c}
 	cfg.Delegate, cfg.Events, cfg.Merge, cfg.Alive, cfg.Ping = d, d, d, d, d
 	cfg.Logger = slog.NewLogLogger(c.logger.Handler(), slog.LevelDebug)

@@ -79,7 +79,7 @@ func (c *Cluster) rejectingPeers() (addrs []string) {
 // that is this one. It omits nodes that may have exited, because another cluster may then use their ports.
 func (c *Cluster) oldestOnSameStorage() (addr string, isOther bool) {
 	oldest := discoveryFile{Boot: c.Self().Boot}
-	for _, file := range c.discoveryFiles() {
+	for _, file := range c.discoveryFiles(func(string) bool { return false }) {
 		if c.opts.DirHasStorage && file.isFromThisHost() && file.Boot < oldest.Boot {
 			oldest = file
 		}

@@ -65,7 +65,7 @@ func (p *partition) indexedRoom(name string, head roomHead) searchindex.Room {
 // buildIndex indexes the shard's partitions, one after another, until ctx ends.
 func (s *Server) buildIndex(ctx context.Context) {
 	var scan unusedScan
-	for ctxtime.Sleep(ctx, inspectInterval) == nil {
+	for ctxtime.Tick(ctx, inspectInterval) == nil {
 		s.indexOpenPartitions(ctx)
 		if scan.isDue(s.opts.Gossip.Table().Version(), time.Now(), s.timing.tableSettleTime) {
 			s.indexUnusedPartitions(ctx, &scan)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"positivity-exchange/membership"
+	"positivity-exchange/resources/ctxtime"
 	"positivity-exchange/shard/internal/ctxsync"
 	"positivity-exchange/shard/liveness"
 	"positivity-exchange/shard/roomlog"
@@ -123,6 +124,7 @@ func (k *Manager) Run(ctx context.Context) error {
 			wasSuspended := time.Since(last) > liveness.FreshnessWindow+recheckInterval/2
 			k.recheckAll(ctx, wasSuspended)
 			last = time.Now() // A round that slow storage has prolonged is no suspension.
+			tick.Reset(ctxtime.UntilTick(recheckInterval))
 			ctxsync.Signal(k.movesDue)
 		}
 	}

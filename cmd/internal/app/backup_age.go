@@ -54,7 +54,7 @@ func (m *node) watchBackups(ctx context.Context) error {
 		last, faults := checkBackups(m.cfg.Data, time.Now())
 		m.health.SetLastBackup(last)
 		m.health.Set("backup", faults...)
-		if err := ctxtime.Sleep(ctx, backupCheckInterval); err != nil {
+		if err := ctxtime.Tick(ctx, backupCheckInterval); err != nil {
 			return err
 		}
 	}

@@ -25,7 +25,7 @@ const (
 func (m *node) watchCertificates(ctx context.Context) error {
 	for {
 		m.health.Set("acme", certificateFaults(m.cfg.Data, time.Now())...)
-		if err := ctxtime.Sleep(ctx, certificateCheckInterval); err != nil {
+		if err := ctxtime.Tick(ctx, certificateCheckInterval); err != nil {
 			return err
 		}
 	}

@@ -41,7 +41,7 @@ func (m *node) doubtsClock() bool {
 // watchClocks reports the hosts whose clocks differ in two consecutive checks, until ctx ends.
 func (m *node) watchClocks(ctx context.Context) error {
 	var before map[string]int
-	for ctxtime.Sleep(ctx, clockCheckInterval) == nil {
+	for ctxtime.Tick(ctx, clockCheckInterval) == nil {
 		now, _, hosts := m.hostClocks()
 		checks := map[string]int{}
 		var faults []comms.Fault

@@ -89,7 +89,8 @@ func newNode(cfg Config, role membership.Role, client string, log roomlog.Log) (
 	m.cluster, err = membership.New(membership.Options{
 		Cluster: cfg.Cluster, Name: cfg.Name, Role: role, Client: advertised, Public: public, Boot: m.boot,
 		MachineTLS: m.tlsState.machines != nil, Unhurried: cfg.onMachine, Lateness: m.liveness.Lateness,
-		Bind: cfg.Gossip, Advertise: advertiseHost(cfg.Advertise), Join: cfg.Join, Dir: cfg.Data, DirHasStorage: !roomlog.IsRemote(log),
+		StartsLater: cfg.sharesProcess(),
+		Bind:        cfg.Gossip, Advertise: advertiseHost(cfg.Advertise), Join: cfg.Join, Dir: cfg.Data, DirHasStorage: !roomlog.IsRemote(log),
 		OnClockReading:    m.clocks.Observe,
 		OutlastsRejection: cfg.onMachine, OutlastsOtherStorage: cfg.onMachine && roomlog.IsRemote(log),
 		Secret: m.secret.Present, LogID: log.Identity(), StoreCheck: storeCheck{m}, Linker: m.linker, Transport: gossip, Logger: logger,
@@ -110,7 +111,7 @@ func (m *node) newMonitor(role membership.Role, client string) *liveness.Monitor
 		Name: cfg.Name, Boot: m.boot, Role: string(role), Client: client, OS: roomlog.ThisProcess(), Alone: cfg.ShardsOnly,
 		Version: roomlog.NewestVersion, Bucket: cfg.S3.URL, RequestsClaim: true,
 	}
-	opts := liveness.Options{Logger: m.logger, InStep: cfg.onMachine}
+	opts := liveness.Options{Logger: m.logger, InStep: cfg.onMachine || cfg.sharesProcess()}
 	opts.Alive = func(boot string) bool { return m.cluster.Alive(boot) }
 	if cfg.onMachine { // Silence matters only after gossip has noticed it, and every heartbeat reads from then on.
 		opts.BeatsPerRead = 4
@@ -163,8 +164,7 @@ func (m *node) join(ctx context.Context, g *group) error {
 // logIfAlone names the next step for a node that has a process of its own, and has found no other. That also reveals a
 // wrong data directory.
 func (m *node) logIfAlone() {
-	sharesProcess := m.cfg.accounts != nil
-	if sharesProcess || len(m.cfg.Join) > 0 || len(m.cluster.Members()) > 1 {
+	if m.cfg.sharesProcess() || len(m.cfg.Join) > 0 || len(m.cluster.Members()) > 1 {
 		return
 	}
 	if m.cluster.IsRejected() {

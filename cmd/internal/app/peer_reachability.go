@@ -14,6 +14,7 @@ import (
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/peer"
 	"positivity-exchange/membership"
+	"positivity-exchange/resources/ctxtime"
 )
 
 const (
@@ -101,8 +102,6 @@ func (r *reachability) faults(members []membership.Member) (faults []comms.Fault
 // linker) show whether those are reachable. It has no such connections to routers, so it opens test connections to
 // them.
 func (m *node) watchReachability(ctx context.Context) error {
-	tick := time.NewTicker(reachabilityInterval)
-	defer tick.Stop()
 	var tried, triedAll time.Time
 	var reached sync.Map // the boot IDs of the routers that have accepted a connection since triedAll
 	for {
@@ -116,10 +115,8 @@ func (m *node) watchReachability(ctx context.Context) error {
 			m.probeRouters(ctx, others, &reached)
 		}
 		m.health.Set("reach", m.linker.reach.faults(others)...)
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-tick.C:
+		if err := ctxtime.Tick(ctx, reachabilityInterval); err != nil {
+			return err
 		}
 	}
 }

@@ -30,7 +30,7 @@ type rebalancer struct {
 // run measures the load and moves partitions until ctx is cancelled.
 func (r *rebalancer) run(ctx context.Context) error {
 	var measuredAt time.Time
-	for ctxtime.Sleep(ctx, rebalancerTick) == nil {
+	for ctxtime.Tick(ctx, rebalancerTick) == nil {
 		window := r.accounts.RebalanceWindow()
 		owner, _ := r.cluster.Table().Owner(membership.Partition(accounts.Room))
 		switch {

@@ -75,8 +75,20 @@ func newUp(cfg Config, n int, log roomlog.Log, closeLog func() error) (up *Up, e
 		}
 		up.Shards = append(up.Shards, s)
 	}
-	return up, nil
+	return up, up.startGossip()
 }
+
+// startGossip starts the gossip of all nodes at the same moment, so that their timers fire together.
+func (u *Up) startGossip() error {
+	err := u.Router.cluster.Start()
+	for _, s := range u.Shards {
+		err = errors.Join(err, s.cluster.Start())
+	}
+	return err
+}
+
+// sharesProcess reports whether the node is part of an Up.
+func (c Config) sharesProcess() bool { return c.accounts != nil }
 
 // upShardName returns the name of the i-th shard of px up, counting from 0.
 func (c Config) upShardName(i int) string {

@@ -51,7 +51,7 @@ func (a *Agent) otherStores() (others []machine.Member, isolated bool) {
 // cluster has moved.
 func (a *Agent) findCluster(ctx context.Context) error {
 	token, since, logged := a.opts.Token, time.Now(), false
-	for ctxtime.Sleep(ctx, syncInterval) == nil {
+	for ctxtime.Tick(ctx, syncInterval) == nil {
 		others, isolated := a.otherStores()
 		if !isolated {
 			token, since, logged = nil, time.Now(), false

@@ -135,7 +135,7 @@ func (a *Agent) compareReplicas(ctx context.Context, s *store.Store) {
 		before = now
 		isCalm := len(suspects)+len(diverged) == 0 && isUnremarkable(now.Own, differences)
 		for waited := 1; waited <= idleComparisons; waited++ {
-			if ctxtime.Sleep(ctx, compareInterval) != nil {
+			if ctxtime.Tick(ctx, compareInterval) != nil {
 				return
 			}
 			if isCalm && waited*callsPerInterval < len(now.Others) {

@@ -112,7 +112,7 @@ func (a *Agent) watchPeers(ctx context.Context) error {
 		if a.file.State().ServesSQLite() { // It may be an outdated copy that acknowledges messages.
 			interval = syncInterval
 		}
-		if err := ctxtime.Sleep(ctx, interval); err != nil {
+		if err := ctxtime.Tick(ctx, interval); err != nil {
 			return err
 		}
 		failures.Observe(a.checkPeers(ctx))
