@@ -11,19 +11,19 @@ import (
 
 // noticeSubject returns the subject whose newest stream sequence is the heartbeat registry's notice. Its messages are
 // empty, so readers of the registry skip them.
-func (l *Log) noticeSubject() string { return registryStream(l.cluster) + "._notice" }
+func (r *registry) noticeSubject() string { return r.streamName + "._notice" }
 
 // Renew records a heartbeat without reading the other entries.
-func (l *Log) Renew(ctx context.Context, boot string) (notice uint64, err error) {
-	ctx, done, err := l.calls.begin(ctx, readTimeout)
+func (r *registry) Renew(ctx context.Context, boot string) (notice uint64, err error) {
+	ctx, done, err := r.log.calls.begin(ctx, readTimeout)
 	if err != nil {
 		return 0, err
 	}
 	defer done()
-	if _, err := l.renewEntry(ctx, boot, nil); err != nil {
+	if _, err := r.renewEntry(ctx, boot, nil); err != nil {
 		return 0, err
 	}
-	m, err := l.getFromLeader(ctx, registryStream(l.cluster), getMessageRequest{LastFor: l.noticeSubject()})
+	m, err := r.log.getFromLeader(ctx, r.streamName, getMessageRequest{LastFor: r.noticeSubject()})
 	if errors.Is(err, errNoMessage) {
 		return 0, nil
 	}
@@ -31,45 +31,44 @@ func (l *Log) Renew(ctx context.Context, boot string) (notice uint64, err error)
 }
 
 // Notify changes the heartbeat registry's notice.
-func (l *Log) Notify(ctx context.Context) error {
-	ctx, done, err := l.calls.begin(ctx, readTimeout)
+func (r *registry) Notify(ctx context.Context) error {
+	ctx, done, err := r.log.calls.begin(ctx, readTimeout)
 	if err != nil {
 		return err
 	}
 	defer done()
-	_, err = l.writeNotice(ctx)
+	_, err = r.writeNotice(ctx)
 	return err
 }
 
 // writeNotice changes the notice, and returns its new value.
-func (l *Log) writeNotice(ctx context.Context) (streamSeq uint64, err error) {
+func (r *registry) writeNotice(ctx context.Context) (streamSeq uint64, err error) {
 	// The write is unconditional, so it cannot be stale and needs no outcomeFinder.
-	msgs := []*nats.Msg{nats.NewMsg(l.noticeSubject())}
-	return l.publish(ctx, write{stream: registryStream(l.cluster), msgs: msgs, failpoint: "roomlog.notify.inWrite"})
+	msgs := []*nats.Msg{nats.NewMsg(r.noticeSubject())}
+	return r.log.publish(ctx, write{stream: r.streamName, msgs: msgs, failpoint: "roomlog.notify.inWrite"})
 }
 
 // Entry reads one entry of the heartbeat registry.
-func (l *Log) Entry(ctx context.Context, boot string) (roomlog.Entry, bool, error) {
-	ctx, done, err := l.calls.begin(ctx, readTimeout)
+func (r *registry) Entry(ctx context.Context, boot string) (roomlog.Entry, bool, error) {
+	ctx, done, err := r.log.calls.begin(ctx, readTimeout)
 	if err != nil {
 		return roomlog.Entry{}, false, err
 	}
 	defer done()
-	e, found, err := l.readEntry(ctx, boot)
+	e, found, err := r.readEntry(ctx, boot)
 	return e.Entry, found, err
 }
 
 // readEntry reads one entry from the leader.
-func (l *Log) readEntry(ctx context.Context, boot string) (e registryEntry, found bool, err error) {
+func (r *registry) readEntry(ctx context.Context, boot string) (e registryEntry, found bool, err error) {
 	if !validToken(boot) {
 		return e, false, nil
 	}
-	stream := registryStream(l.cluster)
-	m, err := l.getFromLeader(ctx, stream, getMessageRequest{LastFor: stream + "." + boot})
+	m, err := r.log.getFromLeader(ctx, r.streamName, getMessageRequest{LastFor: r.streamName + "." + boot})
 	if errors.Is(err, errNoMessage) {
 		return e, false, nil
 	}
-	if entries := decodeEntries(stream, []message{m}); len(entries) > 0 {
+	if entries := decodeEntries(r.streamName, []message{m}); len(entries) > 0 {
 		return entries[0], true, nil
 	}
 	return e, false, err

@@ -28,6 +28,7 @@ const (
 // Log implements roomlog.Log on JetStream streams.
 type Log struct {
 	roomReader
+	registry
 
 	nc       *nats.Conn
 	js       jetstream.JetStream
@@ -44,7 +45,6 @@ type Log struct {
 	positions  posCache                // speeds up finding history pages
 	leaders    map[string]*leaderCheck // by record stream
 	budgets    map[string]*budget      // by record stream; see admission.go
-	ownEntries sync.Map                // by boot ID: the registryEntry that this process wrote last
 	calls      *activeCalls            // calls in progress
 	damage     roomlog.Damage          // partitions in which reads have found gaps
 	disks      diskReports             // free space of the embedded servers
@@ -144,6 +144,7 @@ func Open(opts Options) (*Log, error) {
 		upgradeFailures: roomlog.NewOutage(opts.Logger, "cannot upgrade the storage to version 4 of its format, so writes may become slower", ""),
 	}
 	l.caches.log, l.caches.remote.log = l, l
+	l.registry = registry{log: l, streamName: registryStream(opts.Cluster)}
 	l.roomReader = roomReader{log: l, cached: []source{&l.caches, &l.caches.remote}, stream: streamReader{l}}
 	l.files = &filestore.Tiered{Embedded: l.fileStore(), Identity: l.Identity}
 	for k := range recordStreams {
