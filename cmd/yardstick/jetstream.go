@@ -18,7 +18,7 @@ import (
 	"positivity-exchange/resources/ctxtime"
 )
 
-// Subject prefixes. The stream stores what is published to "in.ROOM", and republishes it to "ROOM".
+// Subject prefixes. Stream N stores what is published to "in.N.ROOM", and republishes it to "ROOM".
 const (
 	inputPrefix = "in."
 	ackPrefix   = "ack."
@@ -38,11 +38,19 @@ func jetStreamOptions(dir string, number int) *server.Options {
 	}
 }
 
-// jetStreamTarget is three NATS servers with one stream. Several streams would cost more, because fewer messages would
-// share a sync.
-type jetStreamTarget struct{ self string }
+// jetStreamTarget is three NATS servers, with the rooms spread over a number of streams. Several streams cost more than
+// one, because fewer messages share a sync.
+type jetStreamTarget struct {
+	self    string
+	streams int
+}
 
-func (jetStreamTarget) name() string { return "jetstream" }
+func (t jetStreamTarget) name() string {
+	if t.streams == 1 {
+		return "jetstream"
+	}
+	return fmt.Sprint("jetstream", t.streams)
+}
 
 func (t jetStreamTarget) start(ctx context.Context) (runningTarget, error) {
 	r, servers, err := startReplicas(func(dir string, i int) (*process, error) {
@@ -55,7 +63,7 @@ func (t jetStreamTarget) start(ctx context.Context) (runningTarget, error) {
 	for _, p := range servers {
 		addrs = append(addrs, p.addr("client"))
 	}
-	r.dialect = newJetStream(addrs)
+	r.dialect = newJetStream(addrs, t.streams)
 	return r, nil
 }
 
@@ -65,21 +73,26 @@ func (t jetStreamTarget) start(ctx context.Context) (runningTarget, error) {
 type jetStream struct {
 	nats
 	addrs   []string
-	leader  int               // index in addrs of the stream's first leader
+	streams int
+	leader  int               // index in addrs of the last stream's first leader
 	places  map[string]string // server address by room
+	inputs  map[string]string // by room: the subject that senders publish to
 	senders map[string]bool   // those that have subscribed to their acknowledgements
 }
 
-func newJetStream(addrs []string) *jetStream {
-	return &jetStream{addrs: addrs, places: map[string]string{}, senders: map[string]bool{}}
+func newJetStream(addrs []string, streams int) *jetStream {
+	return &jetStream{
+		addrs: addrs, streams: streams, places: map[string]string{}, inputs: map[string]string{}, senders: map[string]bool{},
+	}
 }
 
 func (j *jetStream) Place(room string) string { return j.places[room] }
 
-// Prepare creates the stream. It assigns each room to one server, so that a message reaches its readers over one route.
+// Prepare creates the streams. It assigns each room to one server, so that a message reaches its readers over one route.
 func (j *jetStream) Prepare(ctx context.Context, rooms []string) error {
 	for i, room := range rooms {
 		j.places[room] = j.addrs[i%len(j.addrs)]
+		j.inputs[room] = fmt.Sprint(inputPrefix, i%j.streams, ".", room)
 	}
 	conn, err := natsclient.Connect(j.addrs[0])
 	if err != nil {
@@ -90,9 +103,19 @@ func (j *jetStream) Prepare(ctx context.Context, rooms []string) error {
 	if err != nil {
 		return err
 	}
+	for number := range j.streams {
+		if err := j.createStream(ctx, js, number); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (j *jetStream) createStream(ctx context.Context, js jetstream.JetStream, number int) error {
+	subjects := fmt.Sprint(inputPrefix, number, ".*")
 	config := jetstream.StreamConfig{
-		Name: "chat", Subjects: []string{inputPrefix + "*"}, Replicas: len(j.addrs),
-		RePublish: &jetstream.RePublish{Source: inputPrefix + "*", Destination: "{{wildcard(1)}}"},
+		Name: fmt.Sprint("chat", number), Subjects: []string{subjects}, Replicas: len(j.addrs),
+		RePublish: &jetstream.RePublish{Source: subjects, Destination: "{{wildcard(1)}}"},
 	}
 	ctx, cancel := context.WithTimeout(ctx, readyTimeout)
 	defer cancel()
@@ -115,7 +138,7 @@ func (j *jetStream) AppendSend(dst []byte, r *stress.Room, _, content []byte) []
 		j.senders[string(sender)] = true
 		dst = fmt.Appendf(dst, "SUB %s%s a%[2]s\r\n", ackPrefix, sender)
 	}
-	return fmt.Appendf(dst, "PUB %s%s %s%s %d\r\n%s\r\n", inputPrefix, r.Name, ackPrefix, sender, len(content), content)
+	return fmt.Appendf(dst, "PUB %s %s%s %d\r\n%s\r\n", j.inputs[r.Name], ackPrefix, sender, len(content), content)
 }
 
 func (j *jetStream) Next(b []byte, f *stress.Frame) (int, error) {

@@ -33,7 +33,7 @@ func (f *metrics) addRatios(prefix string, results map[string]*stress.Result) {
 	for _, other := range slices.Sorted(maps.Keys(results)) {
 		for _, col := range columns() {
 			if theirs := col.of(results[other]); other != "px" && theirs != 0 {
-				f.add(fmt.Sprintf("%spx / %-8s %s", prefix, other, col.name), col.of(results["px"])/theirs)
+				f.add(fmt.Sprintf("%spx / %-10s %s", prefix, other, col.name), col.of(results["px"])/theirs)
 			}
 		}
 	}

@@ -44,7 +44,7 @@ func scenarios() []scenario {
 			&cli.IntFlag{Name: "readers", Value: 1000, Usage: "connect `N` users who read the measured room"},
 		}, measureIdleUserCost},
 		{"tls", "CPU time per delivery in each load profile, with TLS compared with plaintext", []cli.Flag{profileFlag(loadProfiles()...)}, compareTLS},
-		{"replicated", "px on three machines compared with plain JetStream with three replicas", []cli.Flag{
+		{"replicated", "px on three machines compared with plain JetStream with three replicas, in one stream and in eight", []cli.Flag{
 			profileFlag("small", "rooms"),
 			againstFlag(),
 		}, compareReplicated},

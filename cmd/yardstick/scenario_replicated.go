@@ -16,15 +16,20 @@ import (
 	"positivity-exchange/resources/ctxtime"
 )
 
-const replicas = 3
+const (
+	replicas = 3
+	// pxStreams is the number of streams over which px spreads its rooms.
+	pxStreams = 8
+)
 
 // machinePort returns the first port of a simulated machine. The ports are fixed, because each machine must know the
 // others' before they start.
 func machinePort(i int) int { return 21000 + 20*i }
 
-// compareReplicated measures px on three machines, and plain JetStream with three replicas.
+// compareReplicated measures px on three machines, and plain JetStream with three replicas of one stream and of as many
+// streams as px has.
 func compareReplicated(b *bench, f *metrics) error {
-	targets := []target{machinesTarget{"px", b.px, b.logTo}, jetStreamTarget{b.self}}
+	targets := []target{machinesTarget{"px", b.px, b.logTo}, jetStreamTarget{b.self, 1}, jetStreamTarget{b.self, pxStreams}}
 	if path := b.String("against"); path != "" {
 		targets = append(targets, machinesTarget{"against", path, b.logTo})
 	}

@@ -30,7 +30,7 @@ func throttle(ctx context.Context, percent int, pids []int) (stop func()) {
 func measureSlowMachines(b *bench, f *metrics) error {
 	for _, slowed := range []int{1, replicas} {
 		for _, percent := range b.IntSlice("percent") {
-			for _, t := range alternate[target](b, machinesTarget{"px", b.px, b.logTo}, jetStreamTarget{b.self}) {
+			for _, t := range alternate[target](b, machinesTarget{"px", b.px, b.logTo}, jetStreamTarget{b.self, 1}) {
 				prefix := fmt.Sprintf("%d of %d at %d%%, %s: ", slowed, replicas, percent, t.name())
 				err := b.withSenders(t, 100, 100, func(ctx context.Context, r runningTarget, s *senders) error {
 					pids := r.pids[:slowed]

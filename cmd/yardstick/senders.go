@@ -60,7 +60,7 @@ func (b *bench) withSenders(t target, rooms, size int, measure func(context.Cont
 	}
 	for _, room := range names {
 		if plain, ok := r.dialect.(*jetStream); ok {
-			err = s.connectJetStream(ctx, plain.Place(room), room)
+			err = s.connectJetStream(ctx, plain.Place(room), plain.inputs[room])
 		} else {
 			err = s.connectPx(ctx, r.addr, room)
 		}
@@ -118,7 +118,7 @@ func (s *senders) countMoves() float64 {
 }
 
 // connectJetStream adds a sender that repeats a message after the library's default timeout, in any order.
-func (s *senders) connectJetStream(ctx context.Context, addr, room string) error {
+func (s *senders) connectJetStream(ctx context.Context, addr, subject string) error {
 	conn, err := natsclient.Connect(addr, natsclient.MaxReconnects(-1))
 	if err != nil {
 		return err
@@ -128,7 +128,7 @@ func (s *senders) connectJetStream(ctx context.Context, addr, room string) error
 	s.posts = append(s.posts, func(text string) bool {
 		s.running.Go(func() {
 			for ctx.Err() == nil {
-				if _, err := js.Publish(ctx, inputPrefix+room, []byte(text)); err == nil {
+				if _, err := js.Publish(ctx, subject, []byte(text)); err == nil {
 					s.acknowledge(text)
 					return
 				}

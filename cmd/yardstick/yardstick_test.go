@@ -68,7 +68,7 @@ func TestSameLoadOnJetStream(t *testing.T) {
 	addr := natsServer(t, &server.Options{JetStream: true, StoreDir: t.TempDir()})
 	p := mustProfile("small", 2*time.Minute)
 	p.Messages = 500
-	r, err := stress.Run(t.Context(), newJetStream([]string{addr}), p, stress.Options{DrainTimeout: 2 * time.Minute})
+	r, err := stress.Run(t.Context(), newJetStream([]string{addr}, pxStreams), p, stress.Options{DrainTimeout: 2 * time.Minute})
 	if err != nil || r.Sent < 500 || r.Delivered != 5*r.Sent {
 		t.Errorf("got %+v, %v; want 5 deliveries of each message", r.Tally, err)
 	}
@@ -80,7 +80,7 @@ func TestRatiosPairResultsOfSameRound(t *testing.T) {
 	for turn, cpu := range []float64{1, 4, 3} {
 		f.addRatios("", map[string]*stress.Result{"px": {CPU: cpu}, "nats": {CPU: float64(turn + 1)}})
 	}
-	if len(f) != 1 || f[0].name != "px / nats     CPU us/delivery" || !slices.Equal(f[0].values, []float64{1, 2, 1}) {
+	if len(f) != 1 || f[0].name != "px / nats       CPU us/delivery" || !slices.Equal(f[0].values, []float64{1, 2, 1}) {
 		t.Errorf("got %+v, want 1, 2 and 1 for the processor time alone: nothing else was measured", f)
 	}
 	if low, middle, high := minMedianMax([]float64{4, 1, 3, 2}); low != 1 || middle != 2.5 || high != 4 {
