@@ -60,6 +60,7 @@
 // retried. There is no index by record sequence, so a record is found by interpolation
 // search with next-by-subject requests, starting from where earlier pages ended. Owner
 // records are trusted only while the leader hears from a majority (see also suspensions.go).
+// Frequent polls use a rejected publish instead of a read, which reaches fewer servers (poll.go).
 //
 // Those requests load every block that a room spans. Shards and bulk jobs therefore read
 // from a cache that follows the stream (cache_reads.go, cache_follower.go), and use the

@@ -23,6 +23,9 @@ func (r *registry) Renew(ctx context.Context, boot string) (notice uint64, err e
 	if _, err := r.renewEntry(ctx, boot, nil); err != nil {
 		return 0, err
 	}
+	if notice, ok := r.log.pollNewestSeq(ctx, r.streamName, r.noticeSubject()); ok {
+		return notice, nil
+	}
 	m, err := r.log.getFromLeader(ctx, r.streamName, getMessageRequest{LastFor: r.noticeSubject()})
 	if errors.Is(err, errNoMessage) {
 		return 0, nil

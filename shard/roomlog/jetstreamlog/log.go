@@ -53,8 +53,9 @@ type Log struct {
 	streamEnds  map[string]*atomic.Uint64 // by record stream: a recent stream sequence; see rollups.go
 	rollupRange uint64                    // tests lower it
 
-	healthyAt   atomic.Pointer[time.Time] // when Inspect last queried the streams; nil if it found a fault
-	suspensions suspensions               // watched only if this process has an embedded server
+	lastPolled  atomic.Pointer[polledHead] // see Newest
+	healthyAt   atomic.Pointer[time.Time]  // when Inspect last queried the streams; nil if it found a fault
+	suspensions suspensions                // watched only if this process has an embedded server
 
 	files *filestore.Tiered
 

@@ -182,10 +182,13 @@ func (l *Log) nothingStored(ctx context.Context, a publishAck, msgs []*nats.Msg)
 	return (err == nil || errors.Is(err, errNoMessage)) && strconv.FormatUint(m.streamSeq, 10) == expected.Get(headerExpected)
 }
 
+// wrongSequencePrefix is followed by the newest stream sequence in the description of most codeStale errors.
+const wrongSequencePrefix = "wrong last sequence: "
+
 // conflictingSeq parses N from the error "wrong last sequence: N". It returns 0 if N is missing.
 func conflictingSeq(e *jetstream.APIError) uint64 {
 	var at uint64
-	fmt.Sscanf(e.Description, "wrong last sequence: %d", &at) //nolint:errcheck // at stays 0 if the description has no sequence
+	fmt.Sscanf(e.Description, wrongSequencePrefix+"%d", &at) //nolint:errcheck // at stays 0 if the description has no sequence
 	return at
 }
 

@@ -99,21 +99,6 @@ func (p *partitionState) cacheHead(room string, head, seen uint64, neverEditedOr
 	}
 }
 
-// Newest implements roomlog.Poller.
-func (l *Log) Newest(ctx context.Context, partition int, room string) (roomlog.Position, error) {
-	p, err := l.stateOf(partition)
-	if err != nil {
-		return roomlog.Position{}, err
-	}
-	ctx, done, err := l.calls.begin(ctx, readTimeout)
-	if err != nil {
-		return roomlog.Position{}, err
-	}
-	defer done()
-	at, _, err := l.roomHead(ctx, p, room)
-	return at, err
-}
-
 // roomHead returns a room's newest position, and the stream sequence of its message.
 func (l *Log) roomHead(ctx context.Context, p *partitionState, room string) (roomlog.Position, uint64, error) {
 	if !validRoom(room) {
