@@ -21,6 +21,8 @@ const (
 	Admit Endpoint[JoinRequest, Roster] = "/v1/admit"
 	// Sync exchanges reports between two machines.
 	Sync Endpoint[SyncRequest, Report] = "/v1/sync"
+	// SyncBrief is Sync with a brief report. Releases up to 0.11.0 lack it, and so cannot mistake one for a full report.
+	SyncBrief Endpoint[SyncRequest, Report] = "/v1/sync-brief"
 	// GetCounts returns the counts of the machine's replicas, or none unless the machine has the given name.
 	GetCounts Endpoint[string, Counts] = "/v1/counts"
 	// Survey exchanges descriptions; the caller's may be empty. A machine without a cluster serves only this and Identify.
@@ -94,6 +96,11 @@ type Report struct {
 	Settings Settings `json:"settings,omitempty"`
 
 	Generations Generations `json:"generations,omitempty"`
+
+	// Releases up to 0.11.0 send none of these, and therefore get only full reports; see brief_reports.go.
+	Digest  uint64 `json:"digest,omitempty"` // of the sender's bulk
+	Holds   uint64 `json:"holds,omitempty"`  // the digest of the receiver's bulk that the sender has
+	IsBrief bool   `json:"brief,omitempty"`  // the bulk is omitted, except for the roster's ID
 
 	// Releases up to 0.9.0 send neither of these.
 	Time  int64          `json:"time,omitempty"` // by the machine's clock, in Unix milliseconds

@@ -28,6 +28,7 @@ func (a *Agent) serveControl(ctx context.Context) error {
 	handle(mux, machine.Remove, a.keys.Verify, a.handleRemove)
 	handle(mux, machine.SetReplicas, a.keys.Verify, a.handleSetReplicas)
 	handle(mux, machine.Sync, a.keys.Verify, a.handleSync)
+	handle(mux, machine.SyncBrief, a.keys.Verify, a.handleSync)
 	handle(mux, machine.GetCounts, a.keys.Verify, a.handleCounts)
 	handle(mux, machine.List, a.keys.Verify, a.handleList)
 	handle(mux, machine.SetSecret, a.keys.Verify, a.handleSetSecret)

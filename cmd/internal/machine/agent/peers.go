@@ -32,6 +32,7 @@ var errOtherCluster = errors.New("the two machines have the same secret, but bel
 type peerReports struct {
 	callers  sync.Map // by name, for the machines that have reached this process: their newest SyncRequest.WasCalled
 	refusals sync.Map // by name, for the machines that keep refusing this one: explainRefusal
+	abridger machine.Abridger
 
 	mu          sync.Mutex
 	generations machine.Generations
@@ -143,7 +144,7 @@ func (a *Agent) report() machine.Report {
 		r.Integrity.State, r.Integrity.Detail, r.Integrity.Shortage = speed.State, speed.Detail, speed.Shortage
 	}
 	if s := a.store.Load(); s != nil && !health.IsIsolated() && !health.HasSlowDisk() { // Routes takes locks of NATS.
-		r.Routes = s.Routes()
+		r.Routes = s.RecentRoutes()
 	}
 	if progress := a.progress.Load(); progress != nil {
 		r.Progress = *progress
@@ -155,6 +156,10 @@ func (a *Agent) report() machine.Report {
 func (a *Agent) receive(r machine.Report) error {
 	if r.Roster.ID != a.roster().ID {
 		return errOtherCluster
+	}
+	r, err := a.peers.abridger.Complete(r)
+	if err != nil {
+		return err
 	}
 	if verdict := machine.JudgeReport(a.report(), r); verdict.Outcome != machine.Accept {
 		return a.enforce(verdict)
@@ -182,23 +187,40 @@ func (a *Agent) handleSync(r *http.Request, req machine.SyncRequest) (machine.Re
 		return machine.Report{}, fmt.Errorf("the request reached the wrong machine: this is machine %s, not %s; check the addresses in px machine list", name, req.To)
 	}
 	a.peers.callers.Store(req.Name, req.WasCalled)
-	return a.report(), err
+	return a.peers.abridger.Shorten(a.report(), req.Name), err
 }
 
 func (a *Agent) syncWith(ctx context.Context, m machine.Member) error {
 	ctx, cancel := context.WithTimeout(ctx, syncTimeout)
 	defer cancel()
-	_, wasCalled := a.peers.callers.Load(m.Name)
-	sent := time.Now()
-	reply, err := machine.Sync.Call(ctx, a.client, m.Addr, machine.SyncRequest{To: m.Name, WasCalled: wasCalled, Report: a.report()})
-	if err == nil {
-		a.clock.Observe(m.Name, reply.Time, sent)
-		err = a.receive(reply)
+	wasBrief, err := a.exchangeReports(ctx, m)
+	if err != nil {
+		a.peers.abridger.SendFull(m.Name)
+		if wasBrief { // The machine may have restarted, possibly with an earlier release.
+			_, err = a.exchangeReports(ctx, m)
+		}
 	}
 	if err != nil {
 		a.logger.Debug("cannot exchange reports", "machine", m.Name, "err", err)
 	}
 	return err
+}
+
+// exchangeReports makes one call to another machine, and reports whether it sent a brief report.
+func (a *Agent) exchangeReports(ctx context.Context, m machine.Member) (wasBrief bool, err error) {
+	_, wasCalled := a.peers.callers.Load(m.Name)
+	sent := time.Now()
+	req := machine.SyncRequest{To: m.Name, WasCalled: wasCalled, Report: a.peers.abridger.Shorten(a.report(), m.Name)}
+	endpoint := machine.Sync
+	if req.IsBrief {
+		endpoint = machine.SyncBrief
+	}
+	reply, err := endpoint.Call(ctx, a.client, m.Addr, req)
+	if err != nil {
+		return req.IsBrief, err
+	}
+	a.clock.Observe(m.Name, reply.Time, sent)
+	return req.IsBrief, a.receive(reply)
 }
 
 // syncOnce exchanges reports with the other stores, until one has responded or all have failed.

@@ -47,7 +47,8 @@ type Store struct {
 	routes              []string   // route addresses of all stores, including this one
 	isLeaving           bool
 
-	isolated atomic.Pointer[[]string] // see SetIsolated
+	isolated   atomic.Pointer[[]string] // see SetIsolated
+	lastRoutes atomic.Pointer[listedRoutes]
 }
 
 // Start starts the server and recovers its data. It does not wait for other stores.
@@ -103,6 +104,26 @@ func (s *Store) Routes() (names []string) {
 	}
 	slices.Sort(names)
 	return slices.Compact(names)
+}
+
+// routesMaxAge is how long RecentRoutes reuses a result. The reports to all machines are exchanged within that time.
+const routesMaxAge = 25 * time.Millisecond
+
+// listedRoutes is a result of Routes, and when the call began.
+type listedRoutes struct {
+	names []string
+	at    time.Time
+}
+
+// RecentRoutes is like Routes, which is expensive, but may return the result of a moment ago. The caller must not change it.
+func (s *Store) RecentRoutes() []string {
+	if last := s.lastRoutes.Load(); last != nil && time.Since(last.at) < routesMaxAge {
+		return last.names
+	}
+	began := time.Now()
+	names := s.Routes()
+	s.lastRoutes.Store(&listedRoutes{names, began})
+	return names
 }
 
 // IsMetaLeader reports whether this store leads the metadata group, which places the streams.
