@@ -9,11 +9,12 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/state"
+	"positivity-exchange/client/state/pending"
 	"positivity-exchange/comms"
 )
 
 // A session cannot take back what it has been given. This file keeps the user's messages and changes in the state until
-// they can be transmitted, by the table in state/actions.go.
+// they can be transmitted, by the table in state/pending/actions.go.
 
 const (
 	// settingTimeout limits moderation and settings from their transmission. Changes of messages have no limit.
@@ -40,7 +41,7 @@ type Queue struct {
 	effects *Effects
 	client  QueueClient
 
-	jobs     map[*state.Action]*Job
+	jobs     map[*pending.Action]*Job
 	revised  map[string]string // see Revise: the new texts by message ID
 	hasTimer bool
 }
@@ -63,14 +64,14 @@ type Job struct {
 
 // NewQueue returns a queue that changes st.
 func NewQueue(st *state.State, effects *Effects, c QueueClient) *Queue {
-	return &Queue{st: st, effects: effects, client: c, jobs: map[*state.Action]*Job{}, revised: map[string]string{}}
+	return &Queue{st: st, effects: effects, client: c, jobs: map[*pending.Action]*Job{}, revised: map[string]string{}}
 }
 
 // wallTime is the current time by a clock that continues while the computer sleeps.
 func wallTime() time.Time { return time.Now().Round(0) }
 
 // Add queues an action.
-func (q *Queue) Add(a *state.Action, job Job) {
+func (q *Queue) Add(a *pending.Action, job Job) {
 	job.steppedAt, job.reachedAt = wallTime(), wallTime()
 	earlier := q.st.Actions
 	*q.st, q.jobs[a] = q.st.WithAction(a), &job
@@ -79,7 +80,7 @@ func (q *Queue) Add(a *state.Action, job Job) {
 			continue
 		}
 		q.end(other, ErrTakenBack)
-		if a.Kind == state.ActionReaction && a.Fact != other.Fact { // The two cancel each other.
+		if a.Kind == pending.ActionReaction && a.Fact != other.Fact { // The two cancel each other.
 			q.end(a, ErrTakenBack)
 		}
 	}
@@ -113,14 +114,14 @@ func (q *Queue) Step() {
 
 // stepInterval is short only while a brief wait may end. Each step also redraws the screen.
 func (q *Queue) stepInterval() time.Duration {
-	isRecent := func(a *state.Action) bool { return a.Connected < state.BriefWait && q.st.IsReachable(a.Room) }
+	isRecent := func(a *pending.Action) bool { return a.Connected < pending.BriefWait && q.st.IsReachable(a.Room) }
 	if slices.ContainsFunc(q.st.Actions, isRecent) {
 		return 100 * time.Millisecond
 	}
 	return 400 * time.Millisecond
 }
 
-func (q *Queue) stepAction(s *client.Session, a *state.Action, job *Job) {
+func (q *Queue) stepAction(s *client.Session, a *pending.Action, job *Job) {
 	now, isReachable := wallTime(), q.st.IsReachable(a.Room)
 	isStale := a.Expires() && now.Sub(job.reachedAt) > staleAfter
 	if isReachable {
@@ -129,7 +130,7 @@ func (q *Queue) stepAction(s *client.Session, a *state.Action, job *Job) {
 	}
 	job.steppedAt = now
 	switch {
-	case a.Stage == state.Transmitted:
+	case a.Stage == pending.Transmitted:
 	case isStale:
 		q.end(a, errStale)
 	case isReachable && q.st.Obstacle(a) == "":
@@ -137,13 +138,13 @@ func (q *Queue) stepAction(s *client.Session, a *state.Action, job *Job) {
 	}
 }
 
-func (q *Queue) transmit(s *client.Session, a *state.Action, job *Job) {
+func (q *Queue) transmit(s *client.Session, a *pending.Action, job *Job) {
 	timeout := time.Duration(math.MaxInt64)
 	if a.Expires() {
 		timeout = max(settingTimeout, job.Timeout, q.effects.MinTimeout)
 	}
 	ctx, cancel := context.WithTimeout(q.effects.Ctx, timeout)
-	a.Stage, job.cancel = state.Transmitted, cancel
+	a.Stage, job.cancel = pending.Transmitted, cancel
 	end := func(err error) {
 		q.end(a, err)
 		q.Step()
@@ -160,7 +161,7 @@ func (q *Queue) transmit(s *client.Session, a *state.Action, job *Job) {
 }
 
 // end ends an action, unless it has ended already. After a failed removal, the text that has waited for it fails too.
-func (q *Queue) end(a *state.Action, err error) {
+func (q *Queue) end(a *pending.Action, err error) {
 	job := q.jobs[a]
 	if job == nil || q.effects.Ctx.Err() != nil { // At the exit, the action is saved instead.
 		return
@@ -170,7 +171,7 @@ func (q *Queue) end(a *state.Action, err error) {
 		job.cancel()
 	}
 	later := q.st.Actions[slices.Index(q.st.Actions, a)+1:]
-	if err != nil && a.Kind == state.ActionRemoval {
+	if err != nil && a.Kind == pending.ActionRemoval {
 		for _, failure := range q.st.Withheld(a) {
 			q.client.Fail(failure)
 		}
@@ -181,7 +182,7 @@ func (q *Queue) end(a *state.Action, err error) {
 		}
 	}
 	job.Then(err) // It may post the records of an upload, for which later actions then wait instead.
-	q.st.Actions = slices.DeleteFunc(slices.Clone(q.st.Actions), func(other *state.Action) bool { return other == a })
+	q.st.Actions = slices.DeleteFunc(slices.Clone(q.st.Actions), func(other *pending.Action) bool { return other == a })
 }
 
 // abandon fails the actions of a session that has ended.
@@ -248,7 +249,7 @@ func (q *Queue) HandOver(room string) {
 		return
 	}
 	for _, a := range q.st.ActionsIn(room) {
-		a.Connected = state.BriefWait
+		a.Connected = pending.BriefWait
 	}
 	for _, l := range r.Unposted() {
 		if l.HasChange || !q.st.MayTransmit(room, l.ID) {
@@ -259,7 +260,7 @@ func (q *Queue) HandOver(room string) {
 }
 
 // Revise takes back a message or an upload of a room, and returns the confirmation.
-func (q *Queue) Revise(room string, change state.Revision) (notice string, err error) {
+func (q *Queue) Revise(room string, change pending.Revision) (notice string, err error) {
 	if change.Upload != nil {
 		q.end(change.Upload, ErrTakenBack)
 		return "the upload is cancelled", nil

@@ -10,6 +10,7 @@ import (
 	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/state"
+	"positivity-exchange/client/state/pending"
 )
 
 // This file drives the transitions of the input's destination. Input goes to the active room unless State.Destination is
@@ -17,13 +18,13 @@ import (
 // The page of client/web has its own copy of these rules, in destination.js.
 
 // depart gives the input a new destination. label names the place that is opening, or is "" for the active room.
-func (q *Input) depart(label string) *state.Destination {
+func (q *Input) depart(label string) *pending.Destination {
 	if label == "" {
 		q.stay()
 	} else {
 		q.Return()
 	}
-	d := &state.Destination{Room: q.st.Active, Thread: q.st.Current().Thread.Root}
+	d := &pending.Destination{Room: q.st.Active, Thread: q.st.Current().Thread.Root}
 	if label != "" {
 		d.Open(label)
 	}
@@ -37,15 +38,15 @@ func (q *Input) Return() {
 	if q.skipped = nil; d == nil {
 		return
 	}
-	if q.st.Destination = nil; d.Phase() == state.PhaseOpening {
+	if q.st.Destination = nil; d.Phase() == pending.PhaseOpening {
 		q.skipped = d
 	}
-	if d.Phase() == state.PhaseFailed {
+	if d.Phase() == pending.PhaseFailed {
 		q.fail(d, d.Failure)
 	} else {
 		q.advance(d)
 	}
-	if d.Phase() == state.PhaseArrived && !slices.ContainsFunc(d.Lines, opensThread) { // Its lines may wait for long.
+	if d.Phase() == pending.PhaseArrived && !slices.ContainsFunc(d.Lines, opensThread) { // Its lines may wait for long.
 		q.releaseDraft(d)
 	}
 }
@@ -74,7 +75,7 @@ func (q *Input) CloseThread() {
 	q.owner.ViewChanged()
 }
 
-func opensThread(line state.Intent) bool {
+func opensThread(line pending.Intent) bool {
 	parsed, _ := syntax.Parse(line.Line)
 	return parsed.Opens() == syntax.Thread
 }
@@ -92,7 +93,7 @@ func (q *Input) OpenPrevious() {
 	switch d := q.skipped; {
 	case d.IsElsewhere():
 		q.fail(q.depart(d.Label), cmp.Or(d.Failure, d.Label+" has not opened yet"))
-	case q.st.Destination.Phase() == state.PhaseFailed && q.st.Current().In(): // It counts as the user's last choice.
+	case q.st.Destination.Phase() == pending.PhaseFailed && q.st.Current().In(): // It counts as the user's last choice.
 		failed, room := q.st.Destination, q.st.Active
 		if d != nil {
 			room = d.Room
@@ -109,14 +110,14 @@ func (q *Input) PreviousRoom() string {
 	if q.IsLeavingActiveRoom() {
 		return q.st.Active
 	}
-	if d := q.skipped; d != nil && d.Phase() == state.PhaseArrived && d.Room != q.st.Active {
+	if d := q.skipped; d != nil && d.Phase() == pending.PhaseArrived && d.Room != q.st.Active {
 		return d.Room
 	}
 	return q.st.Previous
 }
 
 // arrive opens the room of a destination, in the background if the user has chosen another place since.
-func (q *Input) arrive(d *state.Destination, room string) bool {
+func (q *Input) arrive(d *pending.Destination, room string) bool {
 	if !q.st.MayOpen(room) {
 		return q.refuse(state.NoPublicRooms)
 	}
@@ -131,7 +132,7 @@ func (q *Input) arrive(d *state.Destination, room string) bool {
 }
 
 // fail lists the lines of a destination as not sent. If it still has the input, it keeps it.
-func (q *Input) fail(d *state.Destination, reason string) {
+func (q *Input) fail(d *pending.Destination, reason string) {
 	*q.st = q.st.Abandon(d)
 	d.Fail(cmp.Or(d.Label, q.st.Label(d.Room)), reason)
 	if d != q.st.Destination {
@@ -144,13 +145,13 @@ func (q *Input) fail(d *state.Destination, reason string) {
 func (q *Input) Withhold(reason string) { q.fail(q.depart("a room"), reason) }
 
 // finish ends a destination whose lines have run.
-func (q *Input) finish(d *state.Destination) {
+func (q *Input) finish(d *pending.Destination) {
 	q.end(d)
 	q.releaseDraft(d)
 }
 
 // releaseDraft moves the draft of a destination to its room or thread.
-func (q *Input) releaseDraft(d *state.Destination) {
+func (q *Input) releaseDraft(d *pending.Destination) {
 	if d.Draft.Empty() {
 		return
 	}
@@ -168,8 +169,8 @@ func (q *Input) releaseDraft(d *state.Destination) {
 	d.Draft = lineedit.Input{}
 }
 
-func (q *Input) end(d *state.Destination) {
-	q.st.Destinations = slices.DeleteFunc(slices.Clone(q.st.Destinations), func(other *state.Destination) bool { return other == d })
+func (q *Input) end(d *pending.Destination) {
+	q.st.Destinations = slices.DeleteFunc(slices.Clone(q.st.Destinations), func(other *pending.Destination) bool { return other == d })
 	if d == q.st.Destination {
 		q.st.Destination = nil
 	}
@@ -179,8 +180,8 @@ func (q *Input) end(d *state.Destination) {
 }
 
 // hasEnded reports whether a response comes too late for its destination.
-func (c *core) hasEnded(d *state.Destination) bool {
-	return d.Phase() == state.PhaseFailed || !slices.Contains(c.st.Destinations, d)
+func (c *core) hasEnded(d *pending.Destination) bool {
+	return d.Phase() == pending.PhaseFailed || !slices.Contains(c.st.Destinations, d)
 }
 
 // failAll ends all destinations, because their login has ended.
@@ -225,11 +226,11 @@ func (c *Controller) failIfRoomChanged(before state.State, room string) {
 
 // keepUntilConfirmed lists a command as not sent if the client exits before end is called, or if end reports it as lost.
 func (c *core) keepUntilConfirmed(room, line string) (end func(isLost bool)) {
-	return c.keepUnconfirmed(&state.NotSent{For: c.st.Label(room), Line: line})
+	return c.keepUnconfirmed(&pending.NotSent{For: c.st.Label(room), Line: line})
 }
 
 // keepUnconfirmed is like keepUntilConfirmed, for a line that may be bound to its room and thread.
-func (c *core) keepUnconfirmed(kept *state.NotSent) (end func(isLost bool)) {
+func (c *core) keepUnconfirmed(kept *pending.NotSent) (end func(isLost bool)) {
 	if kept.Line == "" || c.opts.Browser { // The page keeps its own text.
 		return func(bool) {}
 	}
@@ -248,7 +249,7 @@ func (c *core) keepUnconfirmed(kept *state.NotSent) (end func(isLost bool)) {
 
 // resumeParked runs the lines that were parked for a message when the client last ended.
 func (q *Input) resumeParked(m client.Message) {
-	isForMessage := func(one state.NotSent) bool { return m.Mine && one.Message != "" && one.Message == m.ID }
+	isForMessage := func(one pending.NotSent) bool { return m.Mine && one.Message != "" && one.Message == m.ID }
 	saved := q.st.NotSent
 	if !slices.ContainsFunc(saved, isForMessage) {
 		return
@@ -256,16 +257,16 @@ func (q *Input) resumeParked(m client.Message) {
 	q.st.NotSent = slices.DeleteFunc(slices.Clone(saved), isForMessage)
 	for _, one := range saved {
 		if isForMessage(one) {
-			q.park(&state.Destination{Room: m.Room}, state.Intent{
+			q.park(&pending.Destination{Room: m.Room}, pending.Intent{
 				Typed: one.Line, Line: one.Line, CanPark: true,
-				Lookup: state.AwaitStored.Of(m.ID), Sight: state.Sight{Selected: state.Unstored, SelectedID: m.ID},
+				Lookup: pending.AwaitStored.Of(m.ID), Sight: pending.Sight{Selected: state.Unstored, SelectedID: m.ID},
 			})
 		}
 	}
 }
 
 // park lets a line of d wait by itself.
-func (q *Input) park(d *state.Destination, line state.Intent) {
+func (q *Input) park(d *pending.Destination, line pending.Intent) {
 	parked := d.Parked(line)
 	q.st.Destinations = append(slices.Clone(q.st.Destinations), parked)
 	q.awaitLookup(parked, stateAt(*q.st, d.Room, d.Thread), line.Lookup)
@@ -273,7 +274,7 @@ func (q *Input) park(d *state.Destination, line state.Intent) {
 
 // passes handles a line that must not wait behind those of d, and reports whether it is one. /edit and /delete change
 // the text that waits last. An urgent command passes lines that wait for a message.
-func (q *Input) passes(d *state.Destination, intent state.Intent) bool {
+func (q *Input) passes(d *pending.Destination, intent pending.Intent) bool {
 	if d == nil || len(d.Lines) == 0 {
 		return false
 	}
@@ -304,7 +305,7 @@ func (q *Input) recallNotSent() bool {
 		return q.refuse("send or clear the input first")
 	}
 	all, room, label := q.st.NotSent, q.st.Active, q.st.Label(q.st.Active)
-	isForPlace := func(one state.NotSent) bool {
+	isForPlace := func(one pending.NotSent) bool {
 		return one.Room == room || (one.Room == "" && one.For == label)
 	}
 	if !slices.ContainsFunc(all, isForPlace) {
@@ -339,7 +340,7 @@ func (q *Input) recallNotSent() bool {
 }
 
 // roomOf returns the room of a line that was not sent, or "" if the user is not in it.
-func (q *Input) roomOf(one state.NotSent) string {
+func (q *Input) roomOf(one pending.NotSent) string {
 	for _, r := range q.st.Rooms {
 		isMeant := r.Name == one.Room || (one.Room == "" && q.st.Label(r.Name) == one.For)
 		if isMeant && (r.Place > 0 || r.Name == q.st.Active) {

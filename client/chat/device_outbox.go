@@ -6,6 +6,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/state"
+	"positivity-exchange/client/state/pending"
 )
 
 // Outcome is the final result of an Outgoing line.
@@ -13,7 +14,7 @@ type Outcome struct {
 	ID      string
 	Failure string // why the line failed, for a browser; empty if its message is stored or its command has run
 	// Question is set if the line has not run, and the device must send the line of one of the options instead.
-	Question *state.Intent
+	Question *pending.Intent
 }
 
 // Opened is the room in which the user continues after an Outgoing line, such as the room that /join names.

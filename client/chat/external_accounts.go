@@ -6,6 +6,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/state"
+	"positivity-exchange/client/state/pending"
 	"positivity-exchange/comms"
 )
 
@@ -41,7 +42,7 @@ func (c *Controller) changeAccountKind() {
 		c.dropPublicRooms()
 		return
 	}
-	if d := c.st.Destination; d.Phase() == state.PhaseFailed { // A room failed to open, and that error may be outdated.
+	if d := c.st.Destination; d.Phase() == pending.PhaseFailed { // A room failed to open, and that error may be outdated.
 		d.Fail(d.Label, c.st.Notice)
 	}
 	c.loadPersonalRoom()
@@ -90,7 +91,7 @@ func (c *Controller) openIfNoRoom(room string) {
 	if c.st.Active != "" || c.st.Page != state.PageChat || room == "" {
 		return
 	}
-	if d := c.st.Destination; d.Phase() == state.PhaseFailed && d.Draft.Empty() {
+	if d := c.st.Destination; d.Phase() == pending.PhaseFailed && d.Draft.Empty() {
 		c.input.Return()
 	}
 	draft := c.st.Current().Draft

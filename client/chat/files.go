@@ -12,6 +12,7 @@ import (
 	"positivity-exchange/client/access"
 	"positivity-exchange/client/filetransfer"
 	"positivity-exchange/client/state"
+	"positivity-exchange/client/state/pending"
 	"positivity-exchange/comms"
 )
 
@@ -42,7 +43,7 @@ func (c *commands) Upload(path string, replyTo comms.Answer) bool {
 		line = fmt.Sprintf("/upload #%d %s", replyTo.Seq, path)
 	}
 	action := c.State().NewAction(room, comms.Fact{}, line)
-	action.Kind = state.ActionUpload
+	action.Kind = pending.ActionUpload
 	var records []client.Pending
 	upload := func(ctx context.Context) (err error) {
 		records, err = filetransfer.UploadPaths(ctx, session, room, path, c.showProgress())
@@ -78,7 +79,7 @@ func (c *commands) postUploaded(p client.Pending) {
 	}
 	waiting := c.st.Room(p.Room).Waiting
 	for _, a := range c.st.ActionsIn(p.Room) {
-		if a.Kind == state.ActionFinal || a.Kind == state.ActionUnarchive {
+		if a.Kind == pending.ActionFinal || a.Kind == pending.ActionUnarchive {
 			a.Follows = append(a.Follows, state.MessageID(waiting[len(waiting)-1].ID))
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"positivity-exchange/client/command"
 	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/state"
+	"positivity-exchange/client/state/pending"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/linktext"
 )
@@ -41,9 +42,9 @@ type Outgoing struct {
 	File       comms.File   // a file that was uploaded under ID; its message is posted instead of Line
 	AfterFile  string       // see client.Pending
 
-	Sight   state.Sight // what the device displayed
-	Linked  uint64      // the message of Room that the user had asked for, and that the device had not shown yet
-	IsExact bool        // Line is from a button, a description or an answer, and is not resolved again
+	Sight   pending.Sight // what the device displayed
+	Linked  uint64        // the message of Room that the user had asked for, and that the device had not shown yet
+	IsExact bool          // Line is from a button, a description or an answer, and is not resolved again
 
 	// Target is the ID of the message that Line edits or deletes, if the device does not know its number. IsShared means
 	// that another session may have that message, so that it cannot be taken back.
@@ -98,14 +99,14 @@ type outgoingRunner struct {
 }
 
 // Describe returns what Send would do with a line. Call it again while the result has a lookup.
-func (c *Controller) Describe(o Outgoing) state.Intent {
+func (c *Controller) Describe(o Outgoing) pending.Intent {
 	intent := (&outgoingRunner{commands: commands{Controller: c}, line: o}).resolveLine()
 	c.input.lookAhead(intent)
 	c.findStatuses(intent.Named)
 	return intent
 }
 
-func (s *outgoingRunner) resolveLine() state.Intent {
+func (s *outgoingRunner) resolveLine() pending.Intent {
 	return s.input.resolver(s.State()).Resolve(s.line.Line, s.line.Sight)
 }
 
@@ -137,7 +138,7 @@ func (s *outgoingRunner) run() bool {
 	case intent.Options != nil:
 		s.deviceOutbox.postpone()
 		s.deviceOutbox.outcomes = append(s.deviceOutbox.outcomes, Outcome{ID: s.line.ID, Question: &intent})
-	case intent.Revises != state.Revision{}:
+	case intent.Revises != pending.Revision{}:
 		return s.revise(s.line.Room, intent.Revises)
 	case !command.Run(s, intent.Line):
 		return false
@@ -146,43 +147,43 @@ func (s *outgoingRunner) run() bool {
 }
 
 // resolveTarget resolves a line with Outgoing.Target.
-func (s *outgoingRunner) resolveTarget() state.Intent {
+func (s *outgoingRunner) resolveTarget() pending.Intent {
 	r, id := s.State().Current(), s.line.Target
 	name, text, _ := strings.Cut(s.line.Line, " ")
 	switch {
 	case r.CanTakeBack(id) && !s.line.IsShared:
-		return state.Intent{Revises: state.Revision{ID: id, Text: syntax.Content(text)}}
+		return pending.Intent{Revises: pending.Revision{ID: id, Text: syntax.Content(text)}}
 	case r.IsSending(id) && s.line.IsShared:
-		return state.Intent{Lookup: state.AwaitStored.Of(id)}
+		return pending.Intent{Lookup: pending.AwaitStored.Of(id)}
 	case r.IsSending(id):
-		return state.Intent{Lookup: state.AwaitChangeable.Of(id)}
+		return pending.Intent{Lookup: pending.AwaitChangeable.Of(id)}
 	case r.NumberOf(id) != 0:
-		return state.Intent{Line: fmt.Sprintf("%s #%d %s", name, r.NumberOf(id), text)}
+		return pending.Intent{Line: fmt.Sprintf("%s #%d %s", name, r.NumberOf(id), text)}
 	case s.input.lacksHistory(r):
-		return state.Intent{Lookup: state.AwaitHistory.Of("")}
+		return pending.Intent{Lookup: pending.AwaitHistory.Of("")}
 	}
-	return state.Intent{IsRefused: true, Does: TargetNotFound}
+	return pending.Intent{IsRefused: true, Does: TargetNotFound}
 }
 
 // followLinked moves the line to the thread of Outgoing.Linked, if that message stays in one or the user has asked for
 // its thread. It returns the line, a refusal, or the lookup that is required first.
-func (s *outgoingRunner) followLinked() state.Intent {
+func (s *outgoingRunner) followLinked() pending.Intent {
 	o := &s.line
 	if o.Linked == 0 || o.ReplyTo.Seq != 0 {
-		return state.Intent{Line: o.Line}
+		return pending.Intent{Line: o.Line}
 	}
 	r := s.State().Current()
 	l, isLoaded := r.MessageOf(o.Linked)
-	link := state.LookUpMessage.Of(linktext.Permalink("", o.Room, o.Linked))
+	link := pending.LookUpMessage.Of(linktext.Permalink("", o.Room, o.Linked))
 	switch _, isLookedUp := s.st.Lookups[link]; {
 	case !isLoaded && !isLookedUp:
-		return state.Intent{Lookup: link}
+		return pending.Intent{Lookup: link}
 	case !isLoaded:
-		return state.Intent{IsRefused: true, Does: "the linked message was not found"}
+		return pending.Intent{IsRefused: true, Does: "the linked message was not found"}
 	case l.Fields.InThread() || o.InThread:
 		o.ReplyTo, o.InThread = r.RootOf(comms.Answer{User: l.User, Seq: l.Seq}), true
 	}
-	return state.Intent{Line: o.Line}
+	return pending.Intent{Line: o.Line}
 }
 
 // Query runs a command's request; see Outgoing.AwaitsQuery.

@@ -8,7 +8,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/internal/chattest"
-	"positivity-exchange/client/state"
+	"positivity-exchange/client/state/pending"
 	"positivity-exchange/comms"
 )
 
@@ -36,7 +36,7 @@ func TestTextIsKeptIfItsGroupCannotBeStarted(t *testing.T) {
 			if !strings.Contains(d.Failure, c.reason) || a.st.Draft().String() != "next" {
 				t.Errorf("%s: failed with %q, and the input holds %q", name, d.Failure, a.st.Draft().String())
 			}
-			want := []state.NotSent{{For: "bob,cy", Line: line}, {For: "bob,cy", Line: "or two?"}, {For: "bob,cy", Line: "next"}}
+			want := []pending.NotSent{{For: "bob,cy", Line: line}, {For: "bob,cy", Line: "or two?"}, {For: "bob,cy", Line: "next"}}
 			if got := a.st.Save().NotSent; !slices.Equal(got, want) {
 				t.Errorf("%s: saved %q as not sent, want %q", name, got, want)
 			}

@@ -11,21 +11,22 @@ import (
 	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/state"
+	"positivity-exchange/client/state/pending"
 	"positivity-exchange/comms"
 )
 
 // This file runs the lines of a front end without an outbox of its own. A line that leads elsewhere, or needs a lookup
-// or an answer, waits in a state.Destination, and later lines wait behind it.
+// or an answer, waits in a pending.Destination, and later lines wait behind it.
 
 // Input decides where the user's lines go, and keeps those that have to wait. The states of that wait are those of
-// state.Phase and state.LookupKind.
+// pending.Phase and pending.LookupKind.
 type Input struct {
 	*core
 	owner *Controller // runs the lines
 
-	views          Views              // for the lines that wait in a destination
-	skipped        *state.Destination // the place chosen before the last one, if the user left it while it was opening
-	waits          []wait             // oldest first
+	views          Views                // for the lines that wait in a destination
+	skipped        *pending.Destination // the place chosen before the last one, if the user left it while it was opening
+	waits          []wait               // oldest first
 	rooms          roomListLoading
 	isLookingAhead bool // see lookAhead
 }
@@ -39,7 +40,7 @@ func (q *Input) resolver(st state.State) command.Resolver {
 }
 
 // resolve returns what a line does if the user enters it now. sight has what only the draft can tell.
-func (q *Input) resolve(line string, sight state.Sight) state.Intent {
+func (q *Input) resolve(line string, sight pending.Sight) pending.Intent {
 	resolver, d := q.resolver(*q.st), q.st.Destination
 	sight.IsSending = d != nil || q.st.Current().HasPending()
 	resolver.LacksHistory = resolver.LacksHistory || d != nil
@@ -55,12 +56,12 @@ func (q *Input) resolve(line string, sight state.Sight) state.Intent {
 }
 
 // Intent returns what Submit would do, for the front end to describe.
-func (q *Input) Intent() state.Intent {
+func (q *Input) Intent() pending.Intent {
 	line := q.st.Draft().String()
 	if line == "" {
-		return state.Intent{}
+		return pending.Intent{}
 	}
-	sight := state.Sight{IsPasted: q.st.Draft().IsPasted()}
+	sight := pending.Sight{IsPasted: q.st.Draft().IsPasted()}
 	if q.st.Destination == nil {
 		sight.Newest = q.st.Current().CommandAt
 	}
@@ -69,7 +70,7 @@ func (q *Input) Intent() state.Intent {
 
 // Run posts a line or runs its slash command, and reports whether it was accepted. If not, State.Notice has the reason.
 func (c *Controller) Run(line string, views Views) bool {
-	return c.input.enter(c.input.resolve(line, state.Sight{}), views)
+	return c.input.enter(c.input.resolve(line, pending.Sight{}), views)
 }
 
 // Submit runs the draft. If that is accepted, it clears the draft and the selection, and adds the line to the input
@@ -96,11 +97,11 @@ func (q *Input) Submit(views Views) bool {
 
 // isForOpeningPlace reports whether a line was written for a place that was not open yet. It enters the input history
 // only when it runs, because each room has its own.
-func isForOpeningPlace(line state.Intent) bool {
+func isForOpeningPlace(line pending.Intent) bool {
 	return line.Sight.IsBlank && line.Opens == "" && command.NeedsDestination(line.Typed)
 }
 
-func (q *Input) enter(intent state.Intent, views Views) bool {
+func (q *Input) enter(intent pending.Intent, views Views) bool {
 	q.views = views
 	d := q.st.Destination
 	waits := intent.Waits() || q.mayOvertake(intent, nil)
@@ -126,7 +127,7 @@ func (q *Input) enter(intent state.Intent, views Views) bool {
 		return mayLackConnection && line.Opens() == syntax.NoPlace && q.setAside(intent)
 	}
 	d.Lines = append(d.Lines, intent)
-	if d.Phase() == state.PhaseFailed {
+	if d.Phase() == pending.PhaseFailed {
 		q.fail(d, d.Failure)
 		q.Fail("choose a room first")
 	} else {
@@ -137,19 +138,19 @@ func (q *Input) enter(intent state.Intent, views Views) bool {
 
 // setAside takes a command out of the input that may succeed at a later Enter. Whatever the user types next would
 // otherwise become a part of it. It returns true.
-func (q *Input) setAside(intent state.Intent) bool {
-	*q.st = q.st.WithUnsentLine(&state.Destination{Room: q.st.Active, Thread: q.st.Current().Thread.Root}, intent)
+func (q *Input) setAside(intent pending.Intent) bool {
+	*q.st = q.st.WithUnsentLine(&pending.Destination{Room: q.st.Active, Thread: q.st.Current().Thread.Root}, intent)
 	return true
 }
 
 // refuseIntent shows why a line cannot run. The next attempt looks its names up again, and so finds new accounts.
-func (q *Input) refuseIntent(intent state.Intent) bool {
+func (q *Input) refuseIntent(intent pending.Intent) bool {
 	q.st.Lookups = nil
 	return q.refuse("%s", intent.Does)
 }
 
 // advance runs the lines of a destination until one has to wait.
-func (q *Input) advance(d *state.Destination) {
+func (q *Input) advance(d *pending.Destination) {
 	for !d.IsBusy && !q.hasEnded(d) {
 		if len(d.Lines) == 0 {
 			q.finish(d)
@@ -157,13 +158,13 @@ func (q *Input) advance(d *state.Destination) {
 		}
 		runner, next := &commands{Controller: q.owner, Views: q.views, destination: d}, d.Lines[0]
 		if next.Lookup.IsNeeded() {
-			next = q.resolver(runner.State()).Continue(next, state.Option{Line: next.Line})
+			next = q.resolver(runner.State()).Continue(next, pending.Option{Line: next.Line})
 			d.Lines[0] = next
 		}
 		line, _ := syntax.Parse(next.Line)
 		runner.selected = next.Sight.Selected
 		switch {
-		case next.CanPark && d.Phase() != state.PhaseParked:
+		case next.CanPark && d.Phase() != pending.PhaseParked:
 			d.Lines = d.Lines[1:]
 			q.park(d, next)
 		case next.Lookup.IsNeeded():
@@ -176,7 +177,7 @@ func (q *Input) advance(d *state.Destination) {
 			q.refuseIntent(next)
 			q.dropLine(d, next.Does)
 		case line.Row().Runs == syntax.InRoom && q.lacksThread(runner.State().Current()): // An earlier line has opened it.
-			q.awaitLookup(d, runner.State(), state.AwaitHistory.Of(""))
+			q.awaitLookup(d, runner.State(), pending.AwaitHistory.Of(""))
 		case q.mayOvertake(next, d):
 			return
 		case d != q.st.Destination && line.Row().Runs == syntax.OnScreen && line.Row().Opens != syntax.Thread:
@@ -196,20 +197,20 @@ func (q *Input) advance(d *state.Destination) {
 
 // mayOvertake reports whether a line of d could pass text that waits in an earlier destination, whose place may turn out
 // to be the same room. If d is nil, all destinations are earlier.
-func (q *Input) mayOvertake(line state.Intent, d *state.Destination) bool {
+func (q *Input) mayOvertake(line pending.Intent, d *pending.Destination) bool {
 	earlier, room := q.st.Destinations, q.st.Active
 	if i := slices.Index(earlier, d); i >= 0 {
 		earlier, room = earlier[:i], d.Room
 	}
-	return line.HasText() && d.Phase() != state.PhaseParked && slices.ContainsFunc(earlier, func(other *state.Destination) bool {
+	return line.HasText() && d.Phase() != pending.PhaseParked && slices.ContainsFunc(earlier, func(other *pending.Destination) bool {
 		mayBeSameRoom := other.IsElsewhere() || other.Room == room || namesRoom(line) || slices.ContainsFunc(other.Lines, namesRoom)
-		isAhead := other != q.st.Destination && other.Phase() != state.PhaseParked
-		return isAhead && mayBeSameRoom && slices.ContainsFunc(other.Lines, state.Intent.HasText)
+		isAhead := other != q.st.Destination && other.Phase() != pending.PhaseParked
+		return isAhead && mayBeSameRoom && slices.ContainsFunc(other.Lines, pending.Intent.HasText)
 	})
 }
 
 // namesRoom reports whether a line can post in another room than its own.
-func namesRoom(line state.Intent) bool {
+func namesRoom(line pending.Intent) bool {
 	parsed, _ := syntax.Parse(line.Line)
 	return parsed.Row().Target == syntax.Recipients || parsed.Row().Target == syntax.MessageAndPlace
 }
@@ -232,7 +233,7 @@ func (c *commands) mayMeanElsewhere(typed string) bool {
 }
 
 // rejectLine handles the first line of a destination after command.Run has rejected it.
-func (q *Input) rejectLine(d *state.Destination, mayMeanElsewhere bool) {
+func (q *Input) rejectLine(d *pending.Destination, mayMeanElsewhere bool) {
 	switch reason := cmp.Or(q.st.Notice, "the command failed"); {
 	case !mayMeanElsewhere:
 		q.dropLine(d, reason)
@@ -242,7 +243,7 @@ func (q *Input) rejectLine(d *state.Destination, mayMeanElsewhere bool) {
 }
 
 // offerCorrection moves a destination's first line back into the input. It returns false if the user has gone on.
-func (q *Input) offerCorrection(d *state.Destination) bool {
+func (q *Input) offerCorrection(d *pending.Destination) bool {
 	if d != q.st.Destination || len(d.Lines) != 1 || !d.Draft.Empty() {
 		return false
 	}
@@ -252,9 +253,9 @@ func (q *Input) offerCorrection(d *state.Destination) bool {
 
 // dropLine gives up the first line of a destination. If that was to open its place, or to remove a reader, the later
 // lines fail too.
-func (q *Input) dropLine(d *state.Destination, reason string) {
+func (q *Input) dropLine(d *pending.Destination, reason string) {
 	line, _ := syntax.Parse(d.Lines[0].Line)
-	guardsText := line.Command == "ban" && comms.IsPrivate(d.Room) && slices.ContainsFunc(d.Lines, state.Intent.HasText)
+	guardsText := line.Command == "ban" && comms.IsPrivate(d.Room) && slices.ContainsFunc(d.Lines, pending.Intent.HasText)
 	if d.IsElsewhere() || opensThread(d.Lines[0]) || guardsText {
 		q.fail(d, reason)
 		return
@@ -266,7 +267,7 @@ func (q *Input) dropLine(d *state.Destination, reason string) {
 	}
 }
 
-func (q *Input) awaitLookup(d *state.Destination, st state.State, query state.Lookup) {
+func (q *Input) awaitLookup(d *pending.Destination, st state.State, query pending.Lookup) {
 	d.IsBusy = true
 	q.lookUp(st, query, func(err error) {
 		if q.hasEnded(d) {
@@ -282,7 +283,7 @@ func (q *Input) awaitLookup(d *state.Destination, st state.State, query state.Lo
 }
 
 // lookUp fetches an Intent.Lookup into the state, and calls then.
-func (q *Input) lookUp(st state.State, query state.Lookup, then func(error)) {
+func (q *Input) lookUp(st state.State, query pending.Lookup, then func(error)) {
 	if query.IsWait() {
 		q.await(wait{query, st.Active, then})
 		return
@@ -307,7 +308,7 @@ func (q *Input) lookUp(st state.State, query state.Lookup, then func(error)) {
 
 // lookAhead fetches what the description of an unfinished line lacks. It runs one lookup at a time, so that fast typing
 // skips most of them.
-func (q *Input) lookAhead(intent state.Intent) {
+func (q *Input) lookAhead(intent pending.Intent) {
 	if !intent.Lookup.IsNeeded() || intent.Lookup.IsWait() || q.isLookingAhead {
 		return
 	}

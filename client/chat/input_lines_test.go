@@ -11,6 +11,7 @@ import (
 	"positivity-exchange/client/internal/chattest"
 	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/state"
+	"positivity-exchange/client/state/pending"
 	"positivity-exchange/comms"
 )
 
@@ -22,7 +23,7 @@ func TestEditBehindAQuestionSparesTheOlderMessage(t *testing.T) {
 		a.SetView(View{Room: "go", Messages: loadedRecords(a.st)})
 		a.typed(" /topic typo\n/edit fixed\n")
 		a.input.Cancel()
-		want := []state.NotSent{{For: "#go", Line: " /topic typo"}, {For: "#go", Line: "/edit fixed", Room: "go"}}
+		want := []pending.NotSent{{For: "#go", Line: " /topic typo"}, {For: "#go", Line: "/edit fixed", Room: "go"}}
 		if !slices.Equal(a.st.NotSent, want) {
 			t.Errorf("not sent: %q, want %q", a.st.NotSent, want)
 		}
@@ -93,7 +94,7 @@ func TestLinesBehindARejectedCommandFail(t *testing.T) {
 			a.typed(lines + "\nsecret\n")
 			a.input.Pick(1)
 			a.input.Answer()
-			until(lines+" has failed", func() bool { return a.st.Destination.Phase() == state.PhaseFailed })
+			until(lines+" has failed", func() bool { return a.st.Destination.Phase() == pending.PhaseFailed })
 			if n := len(a.st.NotSent); n == 0 || a.st.NotSent[n-1].Line != "secret" {
 				t.Errorf("after %q, not sent: %q", lines, a.st.NotSent)
 			}
@@ -115,7 +116,7 @@ func TestRetryRecallsOnePlaceAndOneCommandAtATime(t *testing.T) {
 func TestLostRoomKeepsTheDraftsOfItsThreads(t *testing.T) {
 	a := newFrontEnd(t, room(1, 1).Update(board, func(r *state.Room) { r.SetDraft(3, lineedit.NewInput("half a reply")) }))
 	a.handleJoinError(board, &client.RefusedError{Code: comms.CodeNoRoom})
-	if want := []state.NotSent{{For: "#board", Line: "half a reply"}}; !slices.Equal(a.st.NotSent, want) {
+	if want := []pending.NotSent{{For: "#board", Line: "half a reply"}}; !slices.Equal(a.st.NotSent, want) {
 		t.Errorf("not sent: %q, want %q", a.st.NotSent, want)
 	}
 }
@@ -123,7 +124,7 @@ func TestLostRoomKeepsTheDraftsOfItsThreads(t *testing.T) {
 func TestForgottenRoomsAreLookedUpAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a, _ := inRooms(t, chattest.ServeInBubble(t, "go", "tea"), "go")
-		a.st.Lookups, a.roomsListed = map[state.Lookup]state.LookupResult{state.LookUpRooms.Of(""): {}}, a.opts.Now().Add(-relistInterval)
+		a.st.Lookups, a.roomsListed = map[pending.Lookup]state.LookupResult{pending.LookUpRooms.Of(""): {}}, a.opts.Now().Add(-relistInterval)
 		a.ForgetRoomList()
 		if a.st.Room("tea") != nil || a.st.Lookups != nil {
 			t.Errorf("got the room %v and the lookups %v, want neither", a.st.Room("tea"), a.st.Lookups)
@@ -243,10 +244,10 @@ func TestReturnToARoomThatDidNotOpenFails(t *testing.T) {
 		a.input.OpenPrevious()
 		a.input.fail(opening, "the request was rejected")
 		a.input.OpenPrevious()
-		if a.st.Active != "go" || a.st.Destination.Phase() != state.PhaseFailed {
+		if a.st.Active != "go" || a.st.Destination.Phase() != pending.PhaseFailed {
 			t.Errorf("in #%s with the destination %+v, want #go and a failure", a.st.Active, a.st.Destination)
 		}
-		for _, want := range []state.Phase{state.PhaseArrived, state.PhaseFailed} {
+		for _, want := range []pending.Phase{pending.PhaseArrived, pending.PhaseFailed} {
 			a.input.OpenPrevious()
 			if got := a.st.Destination.Phase(); a.st.Active != "go" || got != want {
 				t.Errorf("in #%s in phase %d, want #go in phase %d", a.st.Active, got, want)

@@ -1,6 +1,6 @@
 package chat
 
-import "positivity-exchange/client/state"
+import "positivity-exchange/client/state/pending"
 
 // A line with two readings waits for the user's choice. This file handles the keys of that question.
 
@@ -49,7 +49,7 @@ func (q *Input) Cancel() bool {
 	d := q.st.Destination
 	_, isOpen := d.Question()
 	switch {
-	case d == nil, !isOpen && d.Phase() != state.PhaseFailed:
+	case d == nil, !isOpen && d.Phase() != pending.PhaseFailed:
 		return false
 	case isOpen && q.offerCorrection(d):
 		q.advance(d)

@@ -7,10 +7,11 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/state"
+	"positivity-exchange/client/state/pending"
 	"positivity-exchange/comms"
 )
 
-// Some input lines must wait for data that is already on its way, such as the room list; see state.Lookup.IsWait. This
+// Some input lines must wait for data that is already on its way, such as the room list; see pending.Lookup.IsWait. This
 // file decides when such a wait is over.
 
 // maxWaits limits the lines that a device can make its server hold.
@@ -18,7 +19,7 @@ const maxWaits = 256
 
 // wait is a lookup that ends with a change of the state.
 type wait struct {
-	lookup state.Lookup
+	lookup pending.Lookup
 	room   string
 	then   func(error)
 }
@@ -29,16 +30,16 @@ func (q *Input) await(w wait) {
 		return
 	}
 	q.waits = append(q.waits, w)
-	if w.lookup.Kind == state.AwaitChangeable {
+	if w.lookup.Kind == pending.AwaitChangeable {
 		*q.st = q.st.AwaitChange(w.room, w.lookup.Name)
 	}
 }
 
 func (q *Input) isOver(w wait) bool {
 	switch r := q.st.Room(w.room); w.lookup.Kind {
-	case state.AwaitOwnRooms:
+	case pending.AwaitOwnRooms:
 		return !q.isLoadingRooms() || !q.CanQuery("")
-	case state.AwaitHistory:
+	case pending.AwaitHistory:
 		return r == nil || (!q.lacksHistory(r) && !q.lacksThread(r))
 	default:
 		return !r.Delays(w.lookup)

@@ -9,6 +9,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/state"
+	"positivity-exchange/client/state/pending"
 	"positivity-exchange/comms"
 	"positivity-exchange/resources/contain"
 )
@@ -28,7 +29,7 @@ func (c *Controller) step() {
 }
 
 // FailureText describes the failure of an action.
-func FailureText(a *state.Action, err error) string {
+func FailureText(a *pending.Action, err error) string {
 	if errors.Is(err, context.DeadlineExceeded) {
 		return "not confirmed: " + a.Input.Line + ": " + ErrorText(err)
 	}
@@ -37,13 +38,13 @@ func FailureText(a *state.Action, err error) string {
 
 // keepFailure records the failure of an action in its room, because the next key clears the notice. If the line has the
 // user's text, or may succeed later, /retry gets it.
-func (c *core) keepFailure(a *state.Action, err error) {
+func (c *core) keepFailure(a *pending.Action, err error) {
 	isUnanswered := errors.Is(err, context.DeadlineExceeded) || errors.Is(err, client.ErrClosed)
 	switch {
 	case c.opts.Browser: // The page keeps its own lines.
-	case isUnanswered, errors.Is(err, errStale), a.HasText(), a.Kind == state.ActionDeletion:
+	case isUnanswered, errors.Is(err, errStale), a.HasText(), a.Kind == pending.ActionDeletion:
 		line := a.Input
-		line.Unsure = isUnanswered && a.Stage == state.Transmitted
+		line.Unsure = isUnanswered && a.Stage == pending.Transmitted
 		c.st.NotSent = append(slices.Clone(c.st.NotSent), line)
 	case c.st.Room(a.Input.Room) != nil:
 		*c.st = c.st.AddNotice(a.Input.Room, FailureText(a, err))
@@ -52,7 +53,7 @@ func (c *core) keepFailure(a *state.Action, err error) {
 
 // resumeChanges queues the changes of a room's messages that were unfinished when the client last ended.
 func (c *Controller) resumeChanges(room string) {
-	isResumable := func(one state.NotSent) bool { return one.Room == room && one.Change != (comms.Fact{}) }
+	isResumable := func(one pending.NotSent) bool { return one.Room == room && one.Change != (comms.Fact{}) }
 	saved, s := c.st.NotSent, c.session
 	for _, one := range saved {
 		if !isResumable(one) {
@@ -67,7 +68,7 @@ func (c *Controller) resumeChanges(room string) {
 			if err != nil || len(page.Records) == 0 || page.Records[0].Time != one.Time { // A restore reuses numbers.
 				return cmp.Or(err, errors.New(state.TargetIsGone))
 			}
-			if page.Records[0].Fields.Change() == comms.ChangeDeleted && a.Kind != state.ActionDeletion {
+			if page.Records[0].Fields.Change() == comms.ChangeDeleted && a.Kind != pending.ActionDeletion {
 				return nil
 			}
 			return apply(ctx, s, room, "", []comms.Fact{a.Fact})
@@ -83,7 +84,7 @@ func (c *Controller) resumeChanges(room string) {
 
 // IsFinished reports whether Finish would return at once.
 func (c *Controller) IsFinished() bool {
-	isLookingUp := func(d *state.Destination) bool { return d.IsBusy && !d.AwaitsMessage() && c.CanQuery("") }
+	isLookingUp := func(d *pending.Destination) bool { return d.IsBusy && !d.AwaitsMessage() && c.CanQuery("") }
 	isBusy := func(r *state.Room) bool {
 		awaitsAck := r.HasPending() && r.Joined && r.Slow.Every == 0 && c.st.IsReachable(r.Name)
 		return !c.st.IsSettled(r.Name) || (awaitsAck && !c.opts.Browser) // A page resends its messages.

@@ -12,6 +12,7 @@ import (
 	"positivity-exchange/client/command"
 	"positivity-exchange/client/people"
 	"positivity-exchange/client/state"
+	"positivity-exchange/client/state/pending"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/atname"
 	"positivity-exchange/comms/roles"
@@ -100,7 +101,7 @@ func (c *Controller) FindLater() bool {
 	d.IsBusy = true
 	open := func(error) { // After an error, the known rooms and users count.
 		st := *c.st
-		st.Found = st.Lookups[state.LookUpUsers.Of(query)].Users
+		st.Found = st.Lookups[pending.LookUpUsers.Of(query)].Users
 		room, isExact, err := command.Find(st, query, anyRoom)
 		switch {
 		case c.hasEnded(d):
@@ -113,9 +114,9 @@ func (c *Controller) FindLater() bool {
 			c.travel(d, room, 0, nil)
 		}
 	}
-	c.input.lookUp(*c.st, state.LookUpUsers.Of(query), func(err error) {
+	c.input.lookUp(*c.st, pending.LookUpUsers.Of(query), func(err error) {
 		if err == nil && c.isListingRooms {
-			c.input.lookUp(*c.st, state.LookUpRooms.Of(""), open)
+			c.input.lookUp(*c.st, pending.LookUpRooms.Of(""), open)
 		} else {
 			open(err)
 		}

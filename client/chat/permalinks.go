@@ -8,6 +8,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/state"
+	"positivity-exchange/client/state/pending"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/linktext"
 )
@@ -17,7 +18,7 @@ type linkedMessage struct {
 	room        string
 	seq         uint64
 	show        ShowFunc
-	destination *state.Destination // nil for the link with which the client was started
+	destination *pending.Destination // nil for the link with which the client was started
 }
 
 // OpenAt opens a room, joining it if necessary, and then calls show for one of its records. Input waits until then,
@@ -27,7 +28,7 @@ func (c *Controller) OpenAt(room string, seq uint64, show ShowFunc) {
 }
 
 // travel opens the room of a destination, at a record unless seq is 0, and then runs the lines that wait for it.
-func (c *Controller) travel(d *state.Destination, room string, seq uint64, show ShowFunc) {
+func (c *Controller) travel(d *pending.Destination, room string, seq uint64, show ShowFunc) {
 	entry, _ := c.st.Personal.Later(room, seq)
 	c.dismissReminder(entry)
 	d.IsBusy = seq != 0

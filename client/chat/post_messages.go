@@ -6,6 +6,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/state"
+	"positivity-exchange/client/state/pending"
 	"positivity-exchange/comms"
 	"positivity-exchange/resources/contain"
 )
@@ -111,8 +112,8 @@ func (c *Controller) FailQueued() {
 func (c *Controller) Retry() bool {
 	room := c.st.Active
 	for _, a := range c.st.ActionsIn(room) {
-		if a.Kind == state.ActionFinal && a.Stage == state.Untransmitted && a.Connected >= state.BriefWait {
-			a.Kind = state.ActionSetting // See State.WaitText.
+		if a.Kind == pending.ActionFinal && a.Stage == pending.Untransmitted && a.Connected >= pending.BriefWait {
+			a.Kind = pending.ActionSetting // See State.WaitText.
 			return true
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"positivity-exchange/client"
 	"positivity-exchange/client/query"
 	"positivity-exchange/client/state"
+	"positivity-exchange/client/state/pending"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/group"
 )
@@ -90,7 +91,7 @@ func (c *Controller) reloadPersonalRoom(outdated state.Personal) {
 // A name from the command line is tried before the private rooms are known.
 func (c *Controller) openPrivateNamesake() {
 	d, room := c.st.Destination, c.st.ResolveRoom(c.missingRoom)
-	isAwaited := d.Phase() == state.PhaseFailed && d.Label == "#"+c.missingRoom
+	isAwaited := d.Phase() == pending.PhaseFailed && d.Label == "#"+c.missingRoom
 	if !isAwaited || !comms.IsPrivate(room) || c.opts.Browser {
 		return
 	}

@@ -12,6 +12,7 @@ import (
 	"positivity-exchange/client/query"
 	"positivity-exchange/client/refusal"
 	"positivity-exchange/client/state"
+	"positivity-exchange/client/state/pending"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/schedule"
 	"positivity-exchange/resources/ctxtime"
@@ -204,7 +205,7 @@ func (c *commands) Schedule(args string) bool {
 	line, ok := c.runSchedule(sc, args, func(err error) { end(err != nil) })
 	if ok && line.Text != "" {
 		room := sc.State.Current()
-		end = c.keepUnconfirmed(&state.NotSent{
+		end = c.keepUnconfirmed(&pending.NotSent{
 			For: c.st.Label(room.Name), Line: "/schedule " + args, Room: room.Name, Thread: room.Thread.Root,
 		})
 	}

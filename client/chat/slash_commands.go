@@ -6,6 +6,7 @@ import (
 	"positivity-exchange/client/command"
 	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/state"
+	"positivity-exchange/client/state/pending"
 	"positivity-exchange/comms"
 )
 
@@ -23,14 +24,14 @@ type Views interface {
 type commands struct {
 	*Controller
 	Views
-	destination *state.Destination // where the line has waited; nil if it runs at once
-	selected    uint64             // the selection when that line was entered
-	typed       string             // the line that is running
+	destination *pending.Destination // where the line has waited; nil if it runs at once
+	selected    uint64               // the selection when that line was entered
+	typed       string               // the line that is running
 }
 
 // runIntent runs a resolved line, and reports whether it was accepted.
-func (c *commands) runIntent(intent state.Intent) bool {
-	if intent.Revises != (state.Revision{}) {
+func (c *commands) runIntent(intent pending.Intent) bool {
+	if intent.Revises != (pending.Revision{}) {
 		return c.revise(c.State().Active, intent.Revises)
 	}
 	c.typed = intent.Line
@@ -38,7 +39,7 @@ func (c *commands) runIntent(intent state.Intent) bool {
 }
 
 // revise takes back a message or an upload of a room.
-func (c *commands) revise(room string, change state.Revision) bool {
+func (c *commands) revise(room string, change pending.Revision) bool {
 	notice, err := c.queue.Revise(room, change)
 	if err != nil {
 		return c.refuse("%v", err)

@@ -9,16 +9,16 @@ import (
 
 	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/internal/timetext"
-	"positivity-exchange/client/state"
+	"positivity-exchange/client/state/pending"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/later"
 	"positivity-exchange/comms/linktext"
 )
 
 // resolveLater resolves /later. Only #NUMBER names a message, because a bare number could be a time.
-func (r Resolver) resolveLater(line syntax.Parsed, sight state.Sight) (intent state.Intent) {
+func (r Resolver) resolveLater(line syntax.Parsed, sight pending.Sight) (intent pending.Intent) {
 	if line.Args == "list" {
-		return state.Intent{Does: "List the messages that you have kept for later"}
+		return pending.Intent{Does: "List the messages that you have kept for later"}
 	}
 	seq, when := syntax.CutNumber(line.Args)
 	if seq != 0 {
@@ -109,7 +109,7 @@ func parseNote(args string, now time.Time) (Note, error) {
 }
 
 // resolveRemind resolves /remind. The time comes first, as for /later.
-func (r Resolver) resolveRemind(line syntax.Parsed, sight state.Sight) state.Intent {
+func (r Resolver) resolveRemind(line syntax.Parsed, sight pending.Sight) pending.Intent {
 	if !isNote(line.Args) {
 		return r.resolveLater(line, sight)
 	}
@@ -121,7 +121,7 @@ func (r Resolver) resolveRemind(line syntax.Parsed, sight state.Sight) state.Int
 	case r.IsOffline:
 		return refusal("a reminder requires a connection; try again after reconnecting")
 	}
-	return state.Intent{Does: "Remind you " + FormatDue(note.Due, now, r.Clock) + " with a private note: " + quote(note.Text)}
+	return pending.Intent{Does: "Remind you " + FormatDue(note.Due, now, r.Clock) + " with a private note: " + quote(note.Text)}
 }
 
 // runRemind implements /remind.

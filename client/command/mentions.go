@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"positivity-exchange/client/state"
+	"positivity-exchange/client/state/pending"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/atname"
 	"positivity-exchange/comms/attention"
@@ -36,7 +37,7 @@ func isMention(word string) bool {
 }
 
 // describeMentions tells whom a message notifies by name, and whom it adds to the room.
-func (r Resolver) describeMentions(typed string) (intent state.Intent) {
+func (r Resolver) describeMentions(typed string) (intent pending.Intent) {
 	st := r.State
 	if len(typed) > comms.MaxContent || st.Active == "" || state.IsConversation(st.Active) {
 		return intent

@@ -7,6 +7,7 @@ import (
 
 	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/state"
+	"positivity-exchange/client/state/pending"
 	"positivity-exchange/resources/testkit/testlevel"
 )
 
@@ -38,7 +39,7 @@ func checkDraft(t *testing.T, s state.State, typed string) {
 			t.Fatalf("%q panics: %v\n%s", typed, reason, debug.Stack())
 		}
 	}()
-	sight := state.Sight{OnScreen: []uint64{5, 6}, Newest: 6}
+	sight := pending.Sight{OnScreen: []uint64{5, 6}, Newest: 6}
 	intent := resolved(t, s, typed, sight)
 	if intent.IsRefused && intent.Does == "" {
 		t.Errorf("%q is refused without a reason", typed)

@@ -12,6 +12,7 @@ import (
 	"positivity-exchange/client"
 	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/state"
+	"positivity-exchange/client/state/pending"
 	"positivity-exchange/client/textio"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/linktext"
@@ -69,15 +70,15 @@ func parsePoll(args string) (p poll.Poll, err error) {
 }
 
 // describePoll tells how px has split the arguments of /poll.
-func describePoll(args string) state.Intent {
+func describePoll(args string) pending.Intent {
 	p, err := parsePoll(args)
 	if p.Answers == nil && !errors.Is(err, errAmbiguousBar) {
-		return state.Intent{Does: "Post a poll: QUESTION | ANSWER | ANSWER"}
+		return pending.Intent{Does: "Post a poll: QUESTION | ANSWER | ANSWER"}
 	}
 	if err != nil {
 		return refusal("%v", err)
 	}
-	return state.Intent{Does: fmt.Sprintf("Post a poll with %d answers: %s", len(p.Answers), quote(p.Question))}
+	return pending.Intent{Does: fmt.Sprintf("Post a poll with %d answers: %s", len(p.Answers), quote(p.Question))}
 }
 
 // runPoll implements /poll.
@@ -148,12 +149,12 @@ func parseVote(s state.State, args string) (l state.Line, answer *state.PollAnsw
 }
 
 // resolveVote describes /vote, and adds the poll's number, so that a newer poll cannot get the vote.
-func (r Resolver) resolveVote(line syntax.Parsed, sight state.Sight) state.Intent {
+func (r Resolver) resolveVote(line syntax.Parsed, sight pending.Sight) pending.Intent {
 	seq, choice := syntax.CutNumber(line.Args)
-	link := state.LookUpMessage.Of(linktext.Permalink("", r.State.Active, seq))
+	link := pending.LookUpMessage.Of(linktext.Permalink("", r.State.Active, seq))
 	_, isLoaded := r.State.Current().MessageOf(seq)
 	if _, isLookedUp := r.State.Lookups[link]; seq != 0 && !isLoaded && !isLookedUp && !r.IsOffline {
-		return state.Intent{Lookup: link}
+		return pending.Intent{Lookup: link}
 	}
 	l, answer, refused := parseVote(r.State, line.Args)
 	if seq == 0 && r.State.HasLostTarget(line.Row().Target, l.Seq, sight) {
@@ -169,7 +170,7 @@ func (r Resolver) resolveVote(line syntax.Parsed, sight state.Sight) state.Inten
 		does = "Vote for " + quote(answer.Text)
 	}
 	asked, _ := l.Poll()
-	return state.Intent{Line: explicit(line.Command, l.Seq, choice), Seq: l.Seq, Does: does + " in " + quote(asked.Question)}
+	return pending.Intent{Line: explicit(line.Command, l.Seq, choice), Seq: l.Seq, Does: does + " in " + quote(asked.Question)}
 }
 
 // runVote implements /vote, which toggles the user's vote for an answer. Without an answer, it lists all voters.

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"positivity-exchange/client/state"
+	"positivity-exchange/client/state/pending"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/poll"
 )
@@ -52,17 +53,17 @@ func TestVoteGoesToThePollThatTheUserSaw(t *testing.T) {
 		"/vote 2": "m.1+2⃣", "/vote #3 1": "m.3+1⃣", "/vote #2 1": "", "/vote 3": "", "/vote 0": "", "/vote": "",
 	} {
 		p := &factRecorder{st: s}
-		Run(p, resolved(t, s, typed, state.Sight{Newest: 2}).Line)
+		Run(p, resolved(t, s, typed, pending.Sight{Newest: 2}).Line)
 		if p.fact.Key != want {
 			t.Errorf("%q: got %q (%s), want %q", typed, p.fact.Key, p.said, want)
 		}
 	}
 	scrolled := s.Update("go", func(r *state.Room) { r.Scroll = 1 })
-	if got := resolved(t, scrolled, "/vote 1", state.Sight{Newest: 3}); !got.IsRefused {
+	if got := resolved(t, scrolled, "/vote 1", pending.Sight{Newest: 3}); !got.IsRefused {
 		t.Errorf("with the newest poll below the screen, got %q, want a refusal", got.Line)
 	}
 	s = s.Apply(changeRecord("bob", comms.DeletionOf(3), 4))
-	if got := resolved(t, s, "/vote 1", state.Sight{Newest: 3}); !got.IsRefused {
+	if got := resolved(t, s, "/vote 1", pending.Sight{Newest: 3}); !got.IsRefused {
 		t.Errorf("after the poll's deletion, got %q, want a refusal", got.Line)
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"positivity-exchange/client"
 	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/internal/timetext"
-	"positivity-exchange/client/state"
+	"positivity-exchange/client/state/pending"
 	"positivity-exchange/client/textio"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/profiletext"
@@ -76,9 +76,9 @@ func DescribeProfile(u comms.UserStatus, now time.Time, clock string) ProfileDet
 func (d ProfileDetails) String() string { return textio.JoinParts(d.Status, d.LocalTime, d.Job) }
 
 // resolveStatus describes /status. The time comes first, because a narrow screen cuts off the end.
-func (r Resolver) resolveStatus(args string) state.Intent {
+func (r Resolver) resolveStatus(args string) pending.Intent {
 	if args == "" || strings.EqualFold(args, "off") {
-		return state.Intent{}
+		return pending.Intent{}
 	}
 	now := r.State.Now.In(r.Zone)
 	status, err := parseStatus(args, now)
@@ -86,9 +86,9 @@ func (r Resolver) resolveStatus(args string) state.Intent {
 	case err != nil:
 		return refusal("%v", err)
 	case status.Until == 0:
-		return state.Intent{Does: "Set your status, with no end time: " + quote(status.Text)}
+		return pending.Intent{Does: "Set your status, with no end time: " + quote(status.Text)}
 	}
-	return state.Intent{Does: "Set your status " + describeEnd(status.Until, now, r.Clock) + ": " + quote(status.Text)}
+	return pending.Intent{Does: "Set your status " + describeEnd(status.Until, now, r.Clock) + ": " + quote(status.Text)}
 }
 
 // runStatus implements /status, which shows, sets or clears the user's status.

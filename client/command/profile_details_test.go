@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"positivity-exchange/client/state"
+	"positivity-exchange/client/state/pending"
 	"positivity-exchange/comms"
 )
 
@@ -19,7 +19,7 @@ func TestStatusAndItsEndTime(t *testing.T) {
 		"away until yesterday":            "that time has passed",
 		strings.Repeat("long ", 60) + ".": "the text has 301 bytes; 256 are allowed",
 	} {
-		if got := resolved(t, office(t), "/status "+args, state.Sight{}).Does; !strings.HasSuffix(got, want) {
+		if got := resolved(t, office(t), "/status "+args, pending.Sight{}).Does; !strings.HasSuffix(got, want) {
 			t.Errorf("%q:\n got %s\nwant %s", args, got, want)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 
 	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/state"
+	"positivity-exchange/client/state/pending"
 	"positivity-exchange/client/textio"
 	"positivity-exchange/comms"
 	"positivity-exchange/resources/contain"
@@ -32,9 +33,9 @@ type Resolver struct {
 }
 
 // Resolve returns what a line does. It has no effects.
-func (r Resolver) Resolve(typed string, sight state.Sight) (intent state.Intent) {
+func (r Resolver) Resolve(typed string, sight pending.Sight) (intent pending.Intent) {
 	defer contain.Recover(func() {
-		intent = state.Intent{Typed: typed, Line: typed, IsRefused: true, Does: contain.ErrPanic.Error()}
+		intent = pending.Intent{Typed: typed, Line: typed, IsRefused: true, Does: contain.ErrPanic.Error()}
 		intent.Opens = Opens(typed)
 	})
 	contain.Inject("resolve", typed)
@@ -56,14 +57,14 @@ func (r Resolver) Resolve(typed string, sight state.Sight) (intent state.Intent)
 		intent.Opens = Opens(typed)
 	}
 	if intent.Options != nil {
-		intent.Options = append(intent.Options, state.Option{Label: "Cancel"})
+		intent.Options = append(intent.Options, pending.Option{Label: "Cancel"})
 	}
 	return intent
 }
 
 // Continue resolves a line again after its lookup, or with the option that the user has chosen.
-func (r Resolver) Continue(intent state.Intent, chosen state.Option) state.Intent {
-	next := state.Intent{Line: chosen.Line, Sight: state.Sight{Selected: intent.Sight.Selected}, Opens: Opens(chosen.Line)}
+func (r Resolver) Continue(intent pending.Intent, chosen pending.Option) pending.Intent {
+	next := pending.Intent{Line: chosen.Line, Sight: pending.Sight{Selected: intent.Sight.Selected}, Opens: Opens(chosen.Line)}
 	if !chosen.IsExact {
 		intent.Sight.IsPasted = false
 		next = r.Resolve(chosen.Line, intent.Sight)
@@ -72,7 +73,7 @@ func (r Resolver) Continue(intent state.Intent, chosen state.Option) state.Inten
 	return next
 }
 
-func (r Resolver) resolve(typed string, sight state.Sight) state.Intent {
+func (r Resolver) resolve(typed string, sight pending.Sight) pending.Intent {
 	switch trimmed := strings.TrimLeftFunc(typed, unicode.IsSpace); {
 	case trimmed != typed && syntax.LooksLikeCommand(trimmed):
 		return r.askIfCommand("The line starts with a space.", trimmed, typed)
@@ -81,7 +82,7 @@ func (r Resolver) resolve(typed string, sight state.Sight) state.Intent {
 	}
 	line, err := syntax.Parse(typed)
 	if err != nil {
-		return state.Intent{} // Run reports the error. A command is unknown until its last letter is typed.
+		return pending.Intent{} // Run reports the error. A command is unknown until its last letter is typed.
 	}
 	if rest, isForSelection := strings.CutPrefix(line.Args, UnknownNumber); isForSelection && line.TakesMessage() {
 		if sight.Selected == 0 {
@@ -94,13 +95,13 @@ func (r Resolver) resolve(typed string, sight state.Sight) state.Intent {
 	}
 	needsHistory := r.LacksHistory && line.UsesRoomContent() && sight.Selected == 0
 	if needsHistory || (r.LacksThread && line.Row().Runs == syntax.InRoom) {
-		return state.Intent{Lookup: state.AwaitHistory.Of("")}
+		return pending.Intent{Lookup: pending.AwaitHistory.Of("")}
 	}
 	if line.Command == "" {
 		return r.describeMentions(typed)
 	}
 	if !r.State.Offers(line.Row()) {
-		return state.Intent{} // Run refuses the line, which needs no lookup.
+		return pending.Intent{} // Run refuses the line, which needs no lookup.
 	}
 	if usesForecast(line, sight) {
 		return r.resolveInForecast(line, typed, sight)
@@ -108,7 +109,7 @@ func (r Resolver) resolve(typed string, sight state.Sight) state.Intent {
 	return r.resolveCommand(line, typed, sight)
 }
 
-func (r Resolver) resolveCommand(line syntax.Parsed, typed string, sight state.Sight) state.Intent {
+func (r Resolver) resolveCommand(line syntax.Parsed, typed string, sight pending.Sight) pending.Intent {
 	switch line.Command {
 	case "join":
 		return r.resolveJoin(line.Room)
@@ -138,42 +139,42 @@ func (r Resolver) resolveCommand(line syntax.Parsed, typed string, sight state.S
 		return r.resolveTopic(line, typed)
 	case syntax.NewRoom:
 		if name := firstName(line.Args); name != "" {
-			return state.Intent{Does: line.Row().Shows + " " + quote(name)}
+			return pending.Intent{Does: line.Row().Shows + " " + quote(name)}
 		}
 	case syntax.User, syntax.UserAndTime, syntax.Users, syntax.Recipients:
 		return r.resolveUsers(line)
 	}
-	return state.Intent{}
+	return pending.Intent{}
 }
 
 // askIfCommand asks which of two readings of a line the user means.
-func (r Resolver) askIfCommand(doubt, asCommand, asText string) state.Intent {
-	intent := state.Intent{Does: doubt + " Is it a command?", Opens: Opens(asCommand)}
+func (r Resolver) askIfCommand(doubt, asCommand, asText string) pending.Intent {
+	intent := pending.Intent{Does: doubt + " Is it a command?", Opens: Opens(asCommand)}
 	if _, err := syntax.Parse(asCommand); err != nil { // An unknown command may be meant to open a room.
 		intent.Opens = excerpt(firstName(asCommand))
 	}
-	intent.Options = []state.Option{{Label: "Run " + quote(asCommand), Line: asCommand}}
+	intent.Options = []pending.Option{{Label: "Run " + quote(asCommand), Line: asCommand}}
 	if r.State.Active != "" {
-		post := state.Option{Label: "Post it as text in " + r.place(), Line: asText, IsExact: true}
+		post := pending.Option{Label: "Post it as text in " + r.place(), Line: asText, IsExact: true}
 		intent.Options = append(intent.Options, post)
 	}
 	return intent
 }
 
-func (r Resolver) resolveTopic(line syntax.Parsed, typed string) state.Intent {
+func (r Resolver) resolveTopic(line syntax.Parsed, typed string) pending.Intent {
 	if line.Args == "" {
-		return state.Intent{}
+		return pending.Intent{}
 	}
 	if line.Args == "off" {
-		return state.Intent{Does: "Remove the topic of " + r.place()}
+		return pending.Intent{Does: "Remove the topic of " + r.place()}
 	}
 	does := "Set the topic of " + r.place()
 	first, _, _ := strings.Cut(line.Args, " ")
 	room, hasSign := strings.CutPrefix(strings.ToLower(first), "#")
 	if !hasSign || comms.CheckRoomName(room) != nil || !strings.ContainsFunc(room, unicode.IsLetter) {
-		return state.Intent{Does: does}
+		return pending.Intent{Does: does}
 	}
-	return state.Intent{Does: "/topic applies to the open room. What do you mean by " + first + "?", Options: []state.Option{
+	return pending.Intent{Does: "/topic applies to the open room. What do you mean by " + first + "?", Options: []pending.Option{
 		{Label: "Open " + first + ", and change no topic", Line: "/join " + room},
 		{Label: does + " to " + quote(line.Args), Line: typed, IsExact: true},
 	}}
@@ -215,8 +216,8 @@ func firstName(args string) string {
 	return name
 }
 
-func refusal(format string, args ...any) state.Intent {
-	return state.Intent{IsRefused: true, Does: fmt.Sprintf(format, args...)}
+func refusal(format string, args ...any) pending.Intent {
+	return pending.Intent{IsRefused: true, Does: fmt.Sprintf(format, args...)}
 }
 
 // maxQuoted is how many characters of a text a description repeats.

@@ -10,12 +10,13 @@ import (
 
 	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/state"
+	"positivity-exchange/client/state/pending"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/linktext"
 )
 
 // usesForecast reports whether the user's waiting messages and changes can decide which message a command means.
-func usesForecast(line syntax.Parsed, sight state.Sight) bool {
+func usesForecast(line syntax.Parsed, sight pending.Sight) bool {
 	if sight.Selected == 0 {
 		return line.MayMeanLastMessage()
 	}
@@ -24,7 +25,7 @@ func usesForecast(line syntax.Parsed, sight state.Sight) bool {
 }
 
 // resolveInForecast resolves a command in State.Forecast. If its message is not stored yet, it waits for that.
-func (r Resolver) resolveInForecast(line syntax.Parsed, typed string, sight state.Sight) state.Intent {
+func (r Resolver) resolveInForecast(line syntax.Parsed, typed string, sight pending.Sight) pending.Intent {
 	if intent, ok := r.resolveTakeBack(line, sight); ok {
 		return intent
 	}
@@ -53,15 +54,15 @@ func (r Resolver) resolveInForecast(line syntax.Parsed, typed string, sight stat
 	l, _ := r.State.Current().MessageOf(target)
 	switch {
 	case line.Opens() == syntax.Thread && l.Root() != 0:
-		return state.Intent{Line: explicit(line.Command, l.Root(), "")}
+		return pending.Intent{Line: explicit(line.Command, l.Root(), "")}
 	case line.Command == "edit" && line.Args == "":
-		return state.Intent{Does: intent.Does} // Run rejects the line.
+		return pending.Intent{Does: intent.Does} // Run rejects the line.
 	case rewrites(line) && intent.Options == nil && room.CanTakeBack(l.ID):
-		return state.Intent{Does: intent.Does, Revises: state.Revision{ID: l.ID, Text: syntax.Content(line.Args)}}
+		return pending.Intent{Does: intent.Does, Revises: pending.Revision{ID: l.ID, Text: syntax.Content(line.Args)}}
 	case rewrites(line) && intent.Options == nil:
-		return state.Intent{Does: intent.Does, Lookup: state.AwaitChangeable.Of(l.ID), CanPark: true}
+		return pending.Intent{Does: intent.Does, Lookup: pending.AwaitChangeable.Of(l.ID), CanPark: true}
 	}
-	return state.Intent{Lookup: state.AwaitStored.Of(l.ID), Does: intent.Does, CanPark: line.ChangesMessage() && intent.Options == nil}
+	return pending.Intent{Lookup: pending.AwaitStored.Of(l.ID), Does: intent.Does, CanPark: line.ChangesMessage() && intent.Options == nil}
 }
 
 // rewrites reports whether a line without a message number is a complete /edit or /delete.
@@ -71,8 +72,8 @@ func rewrites(line syntax.Parsed) bool {
 
 // resolveTakeBack resolves an /edit or /delete whose target the forecast lacks: an upload, a rejected message, or the
 // message for which the line has been parked.
-func (r Resolver) resolveTakeBack(line syntax.Parsed, sight state.Sight) (_ state.Intent, ok bool) {
-	target := state.Revision{ID: sight.SelectedID}
+func (r Resolver) resolveTakeBack(line syntax.Parsed, sight pending.Sight) (_ pending.Intent, ok bool) {
+	target := pending.Revision{ID: sight.SelectedID}
 	if sight.Selected == 0 {
 		target = r.State.LastUnposted()
 	}
@@ -82,19 +83,19 @@ func (r Resolver) resolveTakeBack(line syntax.Parsed, sight state.Sight) (_ stat
 	case target.Upload != nil && target.Text != "":
 		return refusal("your last message is still being uploaded; /delete cancels it"), true
 	case target.Upload != nil:
-		return state.Intent{Does: "Cancel the upload", Revises: target}, true
+		return pending.Intent{Does: "Cancel the upload", Revises: target}, true
 	case r.State.Current().CanTakeBack(target.ID):
-		return state.Intent{Does: line.Row().Shows + " your unsent message", Revises: target}, true
+		return pending.Intent{Does: line.Row().Shows + " your unsent message", Revises: target}, true
 	}
-	return state.Intent{}, false
+	return pending.Intent{}, false
 }
 
 // resolveMessage resolves a command that acts on one message.
-func (r Resolver) resolveMessage(line syntax.Parsed, sight state.Sight) state.Intent {
+func (r Resolver) resolveMessage(line syntax.Parsed, sight pending.Sight) pending.Intent {
 	first, text, _ := strings.Cut(line.Args, " ")
 	if seq, _ := syntax.CutNumber(first); seq != 0 {
 		if line.Command == "edit" && comms.IsBlank(text) { // The user has emptied the message, and is asked about deleting it.
-			return r.withMessage(syntax.Parsed{Command: "delete"}, seq, "", state.Sight{})
+			return r.withMessage(syntax.Parsed{Command: "delete"}, seq, "", pending.Sight{})
 		}
 		return r.withMessage(line, seq, text, sight)
 	}
@@ -116,7 +117,7 @@ func (r Resolver) resolveMessage(line syntax.Parsed, sight state.Sight) state.In
 	l, _ := r.State.Current().MessageOf(number)
 	switch {
 	case numbered.Lookup.IsNeeded():
-		return state.Intent{Lookup: numbered.Lookup}
+		return pending.Intent{Lookup: numbered.Lookup}
 	case line.Row().Target == syntax.OwnMessage && !l.Mine, implied.Does == state.TargetIsGone:
 		return implied
 	case numbered.IsRefused && numbered.Does != state.TargetIsGone:
@@ -124,19 +125,19 @@ func (r Resolver) resolveMessage(line syntax.Parsed, sight state.Sight) state.In
 	case numbered.IsRefused, implied.IsRefused:
 		return numbered
 	}
-	option := func(reading state.Intent, text string) state.Option {
+	option := func(reading pending.Intent, text string) pending.Option {
 		target, _ := r.State.Current().MessageOf(reading.Seq)
 		label := r.describeAction(line, target) + ", with " + quote(text)
-		return state.Option{Label: label, Line: explicit(line.Command, reading.Seq, text), IsExact: true}
+		return pending.Option{Label: label, Line: explicit(line.Command, reading.Seq, text), IsExact: true}
 	}
-	return state.Intent{
+	return pending.Intent{
 		Does:    fmt.Sprintf("Is %d a message's number, or a part of your text?", number),
-		Options: []state.Option{option(numbered, text), option(implied, line.Args)},
+		Options: []pending.Option{option(numbered, text), option(implied, line.Args)},
 	}
 }
 
 // withImpliedMessage resolves a command that has no message number.
-func (r Resolver) withImpliedMessage(line syntax.Parsed, sight state.Sight) state.Intent {
+func (r Resolver) withImpliedMessage(line syntax.Parsed, sight pending.Sight) pending.Intent {
 	var l state.Line
 	var refused string
 	switch line.Row().Target {
@@ -172,14 +173,14 @@ func (r Resolver) withImpliedMessage(line syntax.Parsed, sight state.Sight) stat
 }
 
 // withMessage resolves a command for the message seq.
-func (r Resolver) withMessage(line syntax.Parsed, seq uint64, text string, sight state.Sight) state.Intent {
+func (r Resolver) withMessage(line syntax.Parsed, seq uint64, text string, sight pending.Sight) pending.Intent {
 	destroys := line.Row().Target == syntax.OwnMessage
 	if !destroys {
 		seq = r.State.Current().DisplayedAt(seq)
 	}
-	intent := state.Intent{Line: explicit(line.Command, seq, text)}
+	intent := pending.Intent{Line: explicit(line.Command, seq, text)}
 	l, isLoaded := r.State.Current().MessageOf(seq)
-	link := state.LookUpMessage.Of(linktext.Permalink("", r.State.Active, seq))
+	link := pending.LookUpMessage.Of(linktext.Permalink("", r.State.Active, seq))
 	_, isLookedUp := r.State.Lookups[link]
 	switch {
 	case r.State.Active == "":
@@ -187,7 +188,7 @@ func (r Resolver) withMessage(line syntax.Parsed, seq uint64, text string, sight
 	case !isLoaded && line.Row().Target == syntax.NewestMessage:
 		return intent
 	case !isLoaded && destroys && !isLookedUp && !r.IsOffline:
-		return state.Intent{Lookup: link}
+		return pending.Intent{Lookup: link}
 	case !isLoaded && isLookedUp:
 		return refusal("%s has no message %d", r.place(), seq)
 	case !isLoaded:
@@ -201,7 +202,7 @@ func (r Resolver) withMessage(line syntax.Parsed, seq uint64, text string, sight
 	isComplete := line.HasText() != comms.IsBlank(text) // Otherwise Run explains the usage.
 	if destroys && isComplete && !slices.Contains(sight.OnScreen, l.Seq) {
 		intent.Does += "?"
-		intent.Options = []state.Option{{Label: line.Row().Shows + " it", Line: intent.Line, IsExact: true}}
+		intent.Options = []pending.Option{{Label: line.Row().Shows + " it", Line: intent.Line, IsExact: true}}
 	}
 	return intent
 }

@@ -10,6 +10,7 @@ import (
 	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/people"
 	"positivity-exchange/client/state"
+	"positivity-exchange/client/state/pending"
 	"positivity-exchange/comms"
 )
 
@@ -38,8 +39,8 @@ func office(tb testing.TB) state.State {
 }
 
 // resolved resolves a line with all its lookups. No message is found.
-func resolved(tb testing.TB, s state.State, typed string, sight state.Sight) state.Intent {
-	s.Lookups = map[state.Lookup]state.LookupResult{}
+func resolved(tb testing.TB, s state.State, typed string, sight pending.Sight) pending.Intent {
+	s.Lookups = map[pending.Lookup]state.LookupResult{}
 	for {
 		intent := Resolver{State: s, Zone: time.UTC, Clock: "15:04"}.Resolve(typed, sight)
 		if !intent.Lookup.IsNeeded() {
@@ -53,7 +54,7 @@ func resolved(tb testing.TB, s state.State, typed string, sight state.Sight) sta
 }
 
 // outcome is "LINE | DESCRIPTION", "refused: REASON" or "asks: LINE | LINE".
-func outcome(intent state.Intent) string {
+func outcome(intent pending.Intent) string {
 	switch {
 	case intent.IsRefused:
 		return "refused: " + intent.Does
@@ -68,7 +69,7 @@ func outcome(intent state.Intent) string {
 }
 
 func TestResolve(t *testing.T) {
-	sight := state.Sight{OnScreen: []uint64{3, 4, 5, 6}, Newest: 6}
+	sight := pending.Sight{OnScreen: []uint64{3, 4, 5, 6}, Newest: 6}
 	for typed, want := range map[string]string{
 		"hello":           "hello | ",
 		"Thanks, all":     "Thanks, all | ",
@@ -162,7 +163,7 @@ func TestRemindFindsTheTimeOfANote(t *testing.T) {
 	} {
 		note := text[noteStart.FindStringIndex(text)[1]:]
 		want = "Remind you " + want + " with a private note: " + quote(note)
-		if got := resolved(t, office(t), "/remind me "+text, state.Sight{}).Does; got != want {
+		if got := resolved(t, office(t), "/remind me "+text, pending.Sight{}).Does; got != want {
 			t.Errorf("%q:\n got %s\nwant %s", text, got, want)
 		}
 	}
@@ -180,7 +181,7 @@ func TestRemindWithoutANote(t *testing.T) {
 		"done":          "Mark as done: bob's message of 12:00, “fine”",
 		"":              "Keep for later: bob's message of 12:00, “fine”",
 	} {
-		if got := resolved(t, office(t), "/remind "+args, state.Sight{Newest: 6}).Does; got != want {
+		if got := resolved(t, office(t), "/remind "+args, pending.Sight{Newest: 6}).Does; got != want {
 			t.Errorf("%q:\n got %s\nwant %s", args, got, want)
 		}
 	}
@@ -205,7 +206,7 @@ func TestRemindRejectsAnUnclearTime(t *testing.T) {
 		texts = append(texts, "to call Bob "+end)
 	}
 	for _, text := range texts {
-		if got := resolved(t, office(t), "/remind me "+text, state.Sight{}); !got.IsRefused {
+		if got := resolved(t, office(t), "/remind me "+text, pending.Sight{}); !got.IsRefused {
 			t.Errorf("%q is accepted: %s", text, got.Does)
 		}
 	}
@@ -233,7 +234,7 @@ func TestArrivalsDoNotChangeTheTarget(t *testing.T) {
 		"unrelated to a reply":   {changeRecord("bob", comms.DeletionOf(6), 7), "/reply yes", "/reply #3 yes"},
 		"unrelated to an edit":   {changeRecord("bob", comms.DeletionOf(6), 7), "/edit new", "/edit #5 new"},
 	} {
-		sight := state.Sight{OnScreen: []uint64{3, 4, 5, 6, 7}, Newest: 6}
+		sight := pending.Sight{OnScreen: []uint64{3, 4, 5, 6, 7}, Newest: 6}
 		if got := outcome(resolved(t, office(t).Apply(c.arrival), c.typed, sight)); !strings.HasPrefix(got, c.want) {
 			t.Errorf("%s: got %s, want %s", name, got, c.want)
 		}
@@ -241,7 +242,7 @@ func TestArrivalsDoNotChangeTheTarget(t *testing.T) {
 }
 
 func TestNoCommandMovesFromADeletedSelectionToAnotherMessage(t *testing.T) {
-	before, sight := office(t), state.Sight{OnScreen: []uint64{3, 4, 5, 6}, Selected: 4, Newest: 6}
+	before, sight := office(t), pending.Sight{OnScreen: []uint64{3, 4, 5, 6}, Selected: 4, Newest: 6}
 	after := before.Apply(changeRecord("ada", comms.DeletionOf(4), 7))
 	for _, c := range syntax.Commands() {
 		typed := "/" + c.Name
@@ -282,7 +283,7 @@ func FuzzResolve(f *testing.F) {
 	}
 	f.Add("/remind me on mon to call Bob at 3pm")
 	f.Add("/invite bob to #go")
-	s, sight := office(f), state.Sight{OnScreen: []uint64{3, 4, 5, 6}}
+	s, sight := office(f), pending.Sight{OnScreen: []uint64{3, 4, 5, 6}}
 	f.Fuzz(func(t *testing.T, typed string) {
 		intent := resolved(t, s, typed, sight)
 		if intent.Waits() || intent.IsRefused {
@@ -305,7 +306,7 @@ func TestFinderSelectsNoneOfTwoNamesakes(t *testing.T) {
 }
 
 func TestLineThatPanicsIsRefused(t *testing.T) {
-	got := Resolver{}.Resolve("/dm bob panic-in-resolve", state.Sight{})
+	got := Resolver{}.Resolve("/dm bob panic-in-resolve", pending.Sight{})
 	if !got.IsRefused || got.Opens != "bob" {
 		t.Errorf("got %+v, want a refusal that fails the destination bob", got)
 	}
@@ -315,13 +316,13 @@ func TestInviteAsksIfAPrivateRoomHasAPublicNamesake(t *testing.T) {
 	const private = "design~zmgt6rr9"
 	const line = "/invite @bob #" + private
 	s := office(t).Open(private).Apply(client.Joined{Room: private}).Open("go")
-	resolve := func(typed string) state.Intent { return Resolver{State: s}.Resolve(typed, state.Sight{}) }
-	if got := resolve("/invite @bob #design"); got.Lookup != state.LookUpRoom.Of("design") {
+	resolve := func(typed string) pending.Intent { return Resolver{State: s}.Resolve(typed, pending.Sight{}) }
+	if got := resolve("/invite @bob #design"); got.Lookup != pending.LookUpRoom.Of("design") {
 		t.Errorf("got %+v, want a lookup of the public room", got)
 	}
 	const adds = line + " | Add bob to the private room #design"
 	for hasRoom, want := range map[bool]string{false: adds, true: "asks: " + line} {
-		s.Lookups = map[state.Lookup]state.LookupResult{state.LookUpRoom.Of("design"): {HasRoom: hasRoom}}
+		s.Lookups = map[pending.Lookup]state.LookupResult{pending.LookUpRoom.Of("design"): {HasRoom: hasRoom}}
 		if got := outcome(resolve("/invite @bob #design")); got != want {
 			t.Errorf("a public namesake exists: %t\n got %s\nwant %s", hasRoom, got, want)
 		}
@@ -332,7 +333,7 @@ func TestInviteAsksIfAPrivateRoomHasAPublicNamesake(t *testing.T) {
 }
 
 func TestUnknownNumberRequiresASelection(t *testing.T) {
-	if got := resolved(t, office(t), "/edit #? new", state.Sight{}); !got.IsRefused {
+	if got := resolved(t, office(t), "/edit #? new", pending.Sight{}); !got.IsRefused {
 		t.Errorf("got %+v, want a refusal", got)
 	}
 }
@@ -342,12 +343,12 @@ func TestCommandWaitsForTheMessageThatIsBeingSent(t *testing.T) {
 	s = s.Queue(client.Pending{Room: s.Active, ID: "x.1", Content: "typo"})
 	for _, typed := range []string{"/edit new", "/delete", "/pin", "/later"} {
 		resolver := Resolver{State: s, Zone: time.UTC}
-		intent := resolver.Resolve(typed, state.Sight{})
+		intent := resolver.Resolve(typed, pending.Sight{})
 		if !intent.Lookup.IsForMessage() || intent.Lookup.Name != "x.1" || !strings.Contains(intent.Does, "typo") {
 			t.Errorf("%s: got %+v, want a wait for the message", typed, intent)
 		}
 		resolver.State = s.FailQueued(s.Active, "unconfirmed")
-		if got := resolver.Continue(intent, state.Option{Line: intent.Line}); !got.IsRefused {
+		if got := resolver.Continue(intent, pending.Option{Line: intent.Line}); !got.IsRefused {
 			t.Errorf("%s: got %+v after the message has failed, want a refusal", typed, got)
 		}
 	}
@@ -356,7 +357,7 @@ func TestCommandWaitsForTheMessageThatIsBeingSent(t *testing.T) {
 func TestOwnDeletionDoesNotRefuseTheNextCommand(t *testing.T) {
 	s := office(t).Apply(changeRecord("ada", comms.DeletionOf(5), 7))
 	s.Current().DeletedHere = comms.Spans{{5, 5}}
-	sight := state.Sight{OnScreen: []uint64{3, 4, 5, 6}, Newest: 6}
+	sight := pending.Sight{OnScreen: []uint64{3, 4, 5, 6}, Newest: 6}
 	if got := outcome(resolved(t, s, "/edit new", sight)); !strings.HasPrefix(got, "/edit #4 new") {
 		t.Errorf("got %s, want an edit of #4", got)
 	}

@@ -14,6 +14,7 @@ import (
 	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/people"
 	"positivity-exchange/client/state"
+	"positivity-exchange/client/state/pending"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/linktext"
 )
@@ -28,7 +29,7 @@ var separators = map[syntax.Target]*regexp.Regexp{
 }
 
 // resolveUsers replaces the names in a command with usernames.
-func (r Resolver) resolveUsers(line syntax.Parsed) state.Intent {
+func (r Resolver) resolveUsers(line syntax.Parsed) pending.Intent {
 	row := line.Row()
 	if line.Command == "member" && comms.IsPrivate(r.State.Active) { // see runMember
 		row, _ = syntax.Lookup("invite")
@@ -50,7 +51,7 @@ func (r Resolver) resolveUsers(line syntax.Parsed) state.Intent {
 		}
 	}
 	if state.FirstWord(line.Args) == "" {
-		return state.Intent{}
+		return pending.Intent{}
 	}
 	done, text := "/"+line.Command+" ", line.Args
 	if strings.Contains(state.FirstWord(text), "\n") { // A text may start in the line below the name.
@@ -78,7 +79,7 @@ func (r Resolver) resolveUsers(line syntax.Parsed) state.Intent {
 		row.Shows = "Note to yourself"
 	}
 	args := []any{strings.Join(users, ", "), place}[:strings.Count(row.Shows, "%s")]
-	intent := state.Intent{Line: done + text + end, Does: fmt.Sprintf(row.Shows, args...)}
+	intent := pending.Intent{Line: done + text + end, Does: fmt.Sprintf(row.Shows, args...)}
 	if isShortForPrivate {
 		return r.askIfPublicNamesake(line.Room, intent)
 	}
@@ -87,23 +88,23 @@ func (r Resolver) resolveUsers(line syntax.Parsed) state.Intent {
 
 // askIfPublicNamesake asks before a line grants access to a private room whose short name may mean a public room. The
 // state's list of public rooms may be outdated, so a router is asked.
-func (r Resolver) askIfPublicNamesake(name string, intent state.Intent) state.Intent {
-	found, isLookedUp := r.State.Lookups[state.LookUpRoom.Of(name)]
+func (r Resolver) askIfPublicNamesake(name string, intent pending.Intent) pending.Intent {
+	found, isLookedUp := r.State.Lookups[pending.LookUpRoom.Of(name)]
 	switch {
 	case !isLookedUp && !r.IsOffline:
-		return state.Intent{Lookup: state.LookUpRoom.Of(name)}
+		return pending.Intent{Lookup: pending.LookUpRoom.Of(name)}
 	case isLookedUp && !found.HasRoom:
 		return intent
 	}
-	return state.Intent{
+	return pending.Intent{
 		Does:    "#" + name + " may also mean a public room; to add users there, open it with the finder.",
-		Options: []state.Option{{Label: intent.Does, Line: intent.Line}},
+		Options: []pending.Option{{Label: intent.Does, Line: intent.Line}},
 	}
 }
 
 // resolveName returns the user whom text names, or else the lookup, question or refusal. isListed means that more may
 // follow the name, and that the user must have an account. lineWith returns the line for an answer.
-func (r Resolver) resolveName(text string, isListed bool, lineWith func(state.UserMatch) string) (state.UserMatch, state.Intent) {
+func (r Resolver) resolveName(text string, isListed bool, lineWith func(state.UserMatch) string) (state.UserMatch, pending.Intent) {
 	name, hasRest, rest := text, isListed, ""
 	if quoted, after, isClosed := strings.Cut(strings.TrimPrefix(text, `"`), `"`); isClosed && text[0] == '"' {
 		name, hasRest, rest = quoted, false, after
@@ -114,12 +115,12 @@ func (r Resolver) resolveName(text string, isListed bool, lineWith func(state.Us
 	first := state.FirstWord(name)
 	asUsername := state.UserMatch{User: state.NormalizeUser(first), Rest: name[len(first):] + rest}
 	if strings.HasPrefix(first, "@") || first == "" {
-		return asUsername, state.Intent{}
+		return asUsername, pending.Intent{}
 	}
 	st, lookup := withFoundUsers(r.State, name)
 	isKnownUsername := name == first && st.KnowsUser(asUsername.User) // No display name can be an account's username.
 	if lookup != "" && !r.IsOffline && !isKnownUsername {
-		return state.UserMatch{}, state.Intent{Lookup: state.LookUpUsers.Of(lookup)}
+		return state.UserMatch{}, pending.Intent{Lookup: pending.LookUpUsers.Of(lookup)}
 	}
 	matches, isExact := st.NamedUsers(name, hasRest)
 	for i := range matches {
@@ -128,15 +129,15 @@ func (r Resolver) resolveName(text string, isListed bool, lineWith func(state.Us
 	mayBeUnseen := !isListed || r.IsOffline // such as a guest
 	switch {
 	case isExact && len(matches) == 1:
-		return matches[0], state.Intent{}
+		return matches[0], pending.Intent{}
 	case len(matches) == 0 && mayBeUnseen && (hasRest || name == first):
-		return asUsername, state.Intent{}
+		return asUsername, pending.Intent{}
 	case len(matches) == 0 && hasRest:
 		return state.UserMatch{}, refusal("%v", errNoUser(first))
 	case len(matches) == 0:
 		return state.UserMatch{}, refusal("%v", errNoUser(name))
 	}
-	question := state.Intent{Does: "Which user do you mean by " + quote(first) + "?"}
+	question := pending.Intent{Does: "Which user do you mean by " + quote(first) + "?"}
 	if more := len(matches) - maxUserOptions; more > 0 {
 		question.Does += fmt.Sprintf(" %d more match.", more)
 	}
@@ -145,7 +146,7 @@ func (r Resolver) resolveName(text string, isListed bool, lineWith func(state.Us
 		if !comms.IsBlank(m.Rest) {
 			label += ": " + quote(m.Rest)
 		}
-		question.Options = append(question.Options, state.Option{Label: label, Line: lineWith(m)})
+		question.Options = append(question.Options, pending.Option{Label: label, Line: lineWith(m)})
 	}
 	return state.UserMatch{}, question
 }
@@ -163,11 +164,11 @@ func (r Resolver) fullName(user string) string {
 // withFoundUsers adds the users whom the lookups for the start of text have found, or returns the lookup that is missing.
 func withFoundUsers(st state.State, text string) (_ state.State, missing string) {
 	query := state.FirstWord(text)
-	found, isDone := st.Lookups[state.LookUpUsers.Of(query)]
+	found, isDone := st.Lookups[pending.LookUpUsers.Of(query)]
 	st.Found = st.Found.With(found.Users...)
 	if words := strings.Fields(text); found.More && len(words) > 1 { // The first name is too common.
 		query += " " + state.FirstWord(words[1])
-		found, isDone = st.Lookups[state.LookUpUsers.Of(query)]
+		found, isDone = st.Lookups[pending.LookUpUsers.Of(query)]
 		st.Found = st.Found.With(found.Users...)
 	}
 	if isDone {
@@ -178,7 +179,7 @@ func withFoundUsers(st state.State, text string) (_ state.State, missing string)
 
 // LookUp fetches what Intent.Lookup names: a message, public rooms, the users who match a name, or State.Web. It returns
 // the function that adds the result to the state.
-func LookUp(ctx context.Context, s *client.Session, st state.State, lookup state.Lookup) (func(state.State) state.State, error) {
+func LookUp(ctx context.Context, s *client.Session, st state.State, lookup pending.Lookup) (func(state.State) state.State, error) {
 	var found state.LookupResult
 	var page comms.HistoryPage
 	var err error
@@ -187,17 +188,17 @@ func LookUp(ctx context.Context, s *client.Session, st state.State, lookup state
 	var web string
 	var rooms []comms.Room
 	switch lookup.Kind {
-	case state.LookUpWeb:
+	case pending.LookUpWeb:
 		web = FetchWebURL(ctx, s)
-	case state.LookUpRoom:
+	case pending.LookUpRoom:
 		var list comms.RoomList
 		list, err = s.Rooms(ctx, comms.ListRooms{Prefix: query, Limit: 1})
 		found.HasRoom = len(list.Rooms) > 0 && list.Rooms[0].Name == query
-	case state.LookUpRooms:
+	case pending.LookUpRooms:
 		rooms, err = PublicRooms(ctx, s)
-	case state.LookUpTitle:
+	case pending.LookUpTitle:
 		rooms, err = findRooms(ctx, s, query)
-	case state.LookUpMessage:
+	case pending.LookUpMessage:
 		page, err = s.History(ctx, comms.History{Room: room, From: seq, Limit: 1})
 	default:
 		found, err = findUsers(ctx, s, st, query)
@@ -213,7 +214,7 @@ func LookUp(ctx context.Context, s *client.Session, st state.State, lookup state
 		if rooms != nil {
 			now = now.WithRooms(rooms)
 		}
-		lookups := map[state.Lookup]state.LookupResult{lookup: found}
+		lookups := map[pending.Lookup]state.LookupResult{lookup: found}
 		maps.Copy(lookups, now.Lookups)
 		now.Lookups, now.Web = lookups, cmp.Or(now.Web, web)
 		return now

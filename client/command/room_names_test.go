@@ -7,6 +7,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/state"
+	"positivity-exchange/client/state/pending"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/roomlist"
 )
@@ -58,7 +59,7 @@ func TestTiedRoomNamesAreReported(t *testing.T) {
 		"/invite @bob #jury":  "several rooms are called #jury",
 		"/dm #twins good day": "use #a1 or #a2",
 	} {
-		if got := resolved(t, s, line, state.Sight{}); !got.IsRefused || !strings.Contains(got.Does, want) {
+		if got := resolved(t, s, line, pending.Sight{}); !got.IsRefused || !strings.Contains(got.Does, want) {
 			t.Errorf("%s: got %+v, want a refusal with %q", line, got, want)
 		}
 	}
@@ -81,18 +82,18 @@ func TestTextWithTwoReadingsAsksForItsRoom(t *testing.T) {
 		"/dm #town hall":           nil,
 	} {
 		var got []string
-		for _, option := range resolved(t, s, line, state.Sight{}).Options {
+		for _, option := range resolved(t, s, line, pending.Sight{}).Options {
 			got = append(got, option.Line)
 		}
 		if !slices.Equal(got, want) {
 			t.Errorf("%s: got the options %q, want %q", line, got, want)
 		}
 	}
-	got := resolved(t, titledRooms(), "/dm #board hi", state.Sight{})
-	if len(got.Options) != 3 || slices.ContainsFunc(got.Options, func(o state.Option) bool { return o.Line == "/dm #board hi" }) {
+	got := resolved(t, titledRooms(), "/dm #board hi", pending.Sight{})
+	if len(got.Options) != 3 || slices.ContainsFunc(got.Options, func(o pending.Option) bool { return o.Line == "/dm #board hi" }) {
 		t.Errorf("with an unjoined public namesake: got %+v, want a question in which only the full name posts", got)
 	}
-	if got := resolved(t, titledRooms(), "/dm #Town Square at noon", state.Sight{}).Line; got != "/dm #square at noon" {
+	if got := resolved(t, titledRooms(), "/dm #Town Square at noon", pending.Sight{}).Line; got != "/dm #square at noon" {
 		t.Errorf("a title of two words: got %q", got)
 	}
 }
@@ -114,11 +115,11 @@ func TestStrangersRoomNeverDecidesWhatANameMeans(t *testing.T) {
 		{exec, "Exec Team", "execteam", "/join " + exec, nil},
 	} {
 		s := stateInRoom("general").Apply(client.Joined{Room: c.own, Title: c.title})
-		if got := (Resolver{State: s}).Resolve(c.line, state.Sight{}); got.Waits() != (c.want != nil) {
+		if got := (Resolver{State: s}).Resolve(c.line, pending.Sight{}); got.Waits() != (c.want != nil) {
 			t.Errorf("%s, without the list of rooms: got %+v, want a lookup only before a question", c.line, got)
 		}
 		s = s.WithRooms([]comms.Room{{Name: c.public}})
-		intent := resolved(t, s, c.line, state.Sight{})
+		intent := resolved(t, s, c.line, pending.Sight{})
 		var got []string
 		for _, option := range intent.Options {
 			if option.Line != "" {
@@ -137,11 +138,11 @@ func TestStrangersRoomNeverDecidesWhatANameMeans(t *testing.T) {
 
 func TestUnopenedRoomOfTheAccountIsNotDisplacedByAPrivateOne(t *testing.T) {
 	s := stateInRoom("general").Apply(client.Joined{Room: board}).WithPersonal([]comms.Fact{roomlist.Entry{Room: "board", IsListed: true}.Fact()})
-	if got := (Resolver{State: s}).resolvePost("board", "hi"); got.Lookup != state.LookUpRooms.Of("") {
+	if got := (Resolver{State: s}).resolvePost("board", "hi"); got.Lookup != pending.LookUpRooms.Of("") {
 		t.Errorf("without the list of rooms: got %+v, want a lookup", got)
 	}
 	s = s.WithRooms([]comms.Room{{Name: "board"}})
-	if got := resolved(t, s, "/dm #board hi", state.Sight{}); len(got.Options) != 3 {
+	if got := resolved(t, s, "/dm #board hi", pending.Sight{}); len(got.Options) != 3 {
 		t.Errorf("got %+v, want a question about two rooms", got)
 	}
 	if got, _ := s.FindRoom("board"); got != "board" {
@@ -175,7 +176,7 @@ func TestTitleThatMovesWhileTheUserTypesAsks(t *testing.T) {
 		fact := comms.Fact{Key: comms.FactTitle, Value: change[1]}
 		s = s.Apply(client.Message{Room: change[0], Record: comms.Record{Kind: comms.KindMessage, Seq: 1, User: "bob", Fields: fact.Fields()}})
 	}
-	if got := resolved(t, s, "/dm #Alpha layoffs", state.Sight{}); s.ResolveRoom("Alpha") != "misc" || len(got.Options) != 3 {
+	if got := resolved(t, s, "/dm #Alpha layoffs", pending.Sight{}); s.ResolveRoom("Alpha") != "misc" || len(got.Options) != 3 {
 		t.Errorf("got %+v, want a question about two rooms", got)
 	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/state"
+	"positivity-exchange/client/state/pending"
 	"positivity-exchange/comms"
 )
 
@@ -24,16 +25,16 @@ func (r roomReading) isPrivate() bool { return comms.IsPrivate(r.room) }
 
 // lookupForRoom returns the Intent.Lookup for the rooms on which the roomReadings of a line may depend, unless the
 // state has them.
-func (r Resolver) lookupForRoom(name, text string) state.Lookup {
-	switch _, isLookedUp := r.State.Lookups[state.LookUpRooms.Of("")]; {
+func (r Resolver) lookupForRoom(name, text string) pending.Lookup {
+	switch _, isLookedUp := r.State.Lookups[pending.LookUpRooms.Of("")]; {
 	case r.IsOffline, comms.IsPrivate(syntax.RoomName(name)):
 	case r.IsLoadingRooms:
-		return state.AwaitOwnRooms.Of("")
+		return pending.AwaitOwnRooms.Of("")
 	case isLookedUp, r.State.Server.External:
 	case r.State.LacksOwnRooms(), mayHavePublicNamesake(r.State, name, text):
-		return state.LookUpRooms.Of("")
+		return pending.LookUpRooms.Of("")
 	}
-	return state.Lookup{}
+	return pending.Lookup{}
 }
 
 // mayHavePublicNamesake reports whether a line may mean a room by anything but its unique name.
@@ -76,15 +77,15 @@ func (r Resolver) isInDoubt(name string, readings []roomReading) bool {
 }
 
 // askWhichRoom returns the question about some readings. resolve returns the line that a reading runs.
-func askWhichRoom(st state.State, readings []roomReading, resolve func(roomReading) state.Intent) state.Intent {
-	question := state.Intent{Does: "Which room do you mean?"}
+func askWhichRoom(st state.State, readings []roomReading, resolve func(roomReading) pending.Intent) pending.Intent {
+	question := pending.Intent{Does: "Which room do you mean?"}
 	if len(readings) == 1 {
 		question.Does = "Not connected, so your room list may be outdated. Do you mean this room?"
 	}
 	for _, reading := range readings {
 		if st.ResolveRoom(reading.room) != reading.room { // No command can name it, because the user's private room wins.
 			label := "#" + reading.room + ": cancel; to join this public room, choose it in the finder or under /rooms"
-			question.Options = append(question.Options, state.Option{Label: label})
+			question.Options = append(question.Options, pending.Option{Label: label})
 			continue
 		}
 		intent := resolve(reading)
@@ -96,23 +97,23 @@ func askWhichRoom(st state.State, readings []roomReading, resolve func(roomReadi
 			kind = "private"
 		}
 		label := fmt.Sprintf("#%s (%s): %s", reading.room, kind, intent.Does)
-		question.Options = append(question.Options, state.Option{Label: label, Line: intent.Line, IsExact: true})
+		question.Options = append(question.Options, pending.Option{Label: label, Line: intent.Line, IsExact: true})
 	}
 	return question
 }
 
 // resolvePost describes "/dm #ROOM TEXT".
-func (r Resolver) resolvePost(name, text string) state.Intent {
+func (r Resolver) resolvePost(name, text string) pending.Intent {
 	room, err := r.State.FindRoom(name)
 	if err != nil {
 		return refusal("%v", err)
 	}
-	asTyped := state.Intent{Does: "Post in " + r.State.MarkedLabel(room)}
+	asTyped := pending.Intent{Does: "Post in " + r.State.MarkedLabel(room)}
 	if asTyped.Lookup = r.lookupForRoom(name, text); asTyped.Lookup.IsNeeded() {
 		return asTyped
 	}
-	post := func(reading roomReading) state.Intent {
-		return state.Intent{Line: strings.TrimSpace("/dm #" + reading.room + " " + reading.text), Does: "Post in " + r.State.MarkedLabel(reading.room)}
+	post := func(reading roomReading) pending.Intent {
+		return pending.Intent{Line: strings.TrimSpace("/dm #" + reading.room + " " + reading.text), Does: "Post in " + r.State.MarkedLabel(reading.room)}
 	}
 	switch readings := roomReadings(r.State, name, text); {
 	case r.isInDoubt(name, readings):

@@ -15,6 +15,7 @@ import (
 	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/query"
 	"positivity-exchange/client/state"
+	"positivity-exchange/client/state/pending"
 	"positivity-exchange/client/textio"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/displayname"
@@ -92,26 +93,26 @@ func DescribeRoom(room comms.Room) string {
 const MaxListedRooms = 2000
 
 // resolveJoin looks up anything but the name of a known room, because the state lacks some public rooms.
-func (r Resolver) resolveJoin(typed string) state.Intent {
+func (r Resolver) resolveJoin(typed string) pending.Intent {
 	if lookup := r.lookupForRoom(typed, ""); typed != "" && lookup.IsNeeded() {
-		return state.Intent{Lookup: lookup}
+		return pending.Intent{Lookup: lookup}
 	}
 	st := r.State
 	if _, err := st.FindRoom(typed); typed != "" && err == nil {
 		if readings := roomReadings(st, typed, ""); len(readings) > 1 {
-			return askWhichRoom(st, readings, func(reading roomReading) state.Intent {
-				return state.Intent{Line: "/join " + reading.room, Does: "Open " + st.MarkedLabel(reading.room)}
+			return askWhichRoom(st, readings, func(reading roomReading) pending.Intent {
+				return pending.Intent{Line: "/join " + reading.room, Does: "Open " + st.MarkedLabel(reading.room)}
 			})
 		}
 	}
-	_, isLookedUp := st.Lookups[state.LookUpTitle.Of(typed)]
+	_, isLookedUp := st.Lookups[pending.LookUpTitle.Of(typed)]
 	isKnown := slices.ContainsFunc(st.MatchRooms(typed), func(r *state.Room) bool {
 		return state.NewRoomQuery(typed).Match(r) >= state.MatchesShortName
 	})
 	if typed == "" || isKnown || isLookedUp || r.IsOffline || st.Server.External || comms.IsPrivate(typed) {
-		return state.Intent{}
+		return pending.Intent{}
 	}
-	return state.Intent{Lookup: state.LookUpTitle.Of(typed)}
+	return pending.Intent{Lookup: pending.LookUpTitle.Of(typed)}
 }
 
 // PublicRooms returns the first MaxListedRooms public rooms.

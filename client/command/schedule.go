@@ -9,7 +9,7 @@ import (
 
 	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/internal/timetext"
-	"positivity-exchange/client/state"
+	"positivity-exchange/client/state/pending"
 	"positivity-exchange/comms"
 )
 
@@ -125,17 +125,17 @@ func scheduledText(typed string) (string, error) {
 }
 
 // resolveSchedule describes /schedule. The time comes first, because a narrow screen cuts off the end.
-func (r Resolver) resolveSchedule(args string) state.Intent {
+func (r Resolver) resolveSchedule(args string) pending.Intent {
 	now := r.State.Now.Add(r.State.ClockOffset).In(r.Zone)
 	line, err := ParseSchedule(args, now)
 	if err != nil {
-		return state.Intent{Does: err.Error()} // Run rejects the line, which then stays in the input.
+		return pending.Intent{Does: err.Error()} // Run rejects the line, which then stays in the input.
 	}
 	due, place := FormatDue(line.Due, now, r.Clock), r.place()
 	if r.State.Current().Thread.Root != 0 {
 		place = "this thread"
 	}
-	return state.Intent{Does: map[ScheduleAction]string{
+	return pending.Intent{Does: map[ScheduleAction]string{
 		ScheduleNew:    "Send " + due + " to " + place + ": " + quote(line.Text),
 		ScheduleList:   "List your scheduled messages",
 		ScheduleEdit:   fmt.Sprint("Replace the text of scheduled message ", line.Seq),

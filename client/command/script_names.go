@@ -8,6 +8,7 @@ import (
 
 	"positivity-exchange/client/people"
 	"positivity-exchange/client/state"
+	"positivity-exchange/client/state/pending"
 	"positivity-exchange/comms"
 )
 
@@ -33,7 +34,7 @@ func LookUpUsers(ctx context.Context, directory people.Directory, st state.State
 	if st.Profiles == nil {
 		st.Profiles = &people.Cache{}
 	}
-	st.Lookups = map[state.Lookup]state.LookupResult{}
+	st.Lookups = map[pending.Lookup]state.LookupResult{}
 	for {
 		withUsers, query := withFoundUsers(st, text)
 		if query == "" {
@@ -43,7 +44,7 @@ func LookUpUsers(ctx context.Context, directory people.Directory, st state.State
 		if err != nil {
 			return withUsers, err
 		}
-		st.Lookups[state.LookUpUsers.Of(query)] = found
+		st.Lookups[pending.LookUpUsers.Of(query)] = found
 	}
 }
 

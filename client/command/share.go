@@ -8,6 +8,7 @@ import (
 	"positivity-exchange/client"
 	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/state"
+	"positivity-exchange/client/state/pending"
 	"positivity-exchange/client/textio"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/linktext"
@@ -45,7 +46,7 @@ func shareRoom(st state.State, place string) (room, refused string) {
 }
 
 // resolveShare makes the message and the destination of /share explicit.
-func (r Resolver) resolveShare(line syntax.Parsed, sight state.Sight) state.Intent {
+func (r Resolver) resolveShare(line syntax.Parsed, sight pending.Sight) pending.Intent {
 	seq, text := syntax.CutNumber(line.Args)
 	source := r.withImpliedMessage(line, sight)
 	if seq != 0 {
@@ -64,10 +65,10 @@ func (r Resolver) resolveShare(line syntax.Parsed, sight state.Sight) state.Inte
 	}
 	place, comment := cutPlace(text)
 	if lookup := r.lookupForRoom(place, comment); place[0] == '#' && lookup.IsNeeded() {
-		return state.Intent{Lookup: lookup}
+		return pending.Intent{Lookup: lookup}
 	}
 	if _, err := r.State.FindRoom(place); place[0] == '#' && err == nil {
-		share := func(reading roomReading) state.Intent { return r.shareWith(source, "#"+reading.room, reading.text) }
+		share := func(reading roomReading) pending.Intent { return r.shareWith(source, "#"+reading.room, reading.text) }
 		switch readings := roomReadings(r.State, place, comment); {
 		case r.isInDoubt(place, readings):
 			return askWhichRoom(r.State, readings, share)
@@ -79,13 +80,13 @@ func (r Resolver) resolveShare(line syntax.Parsed, sight state.Sight) state.Inte
 }
 
 // shareWith completes the description of /share, given that of its message. place is #ROOM or @USERNAME.
-func (r Resolver) shareWith(source state.Intent, place, comment string) state.Intent {
+func (r Resolver) shareWith(source pending.Intent, place, comment string) pending.Intent {
 	room, refused := shareRoom(r.State, place)
 	if refused != "" {
 		return refusal("%s", refused)
 	}
-	if _, isLookedUp := r.State.Lookups[state.LookUpWeb.Of("")]; r.State.Web == "" && !isLookedUp && !r.IsOffline {
-		return state.Intent{Lookup: state.LookUpWeb.Of("")}
+	if _, isLookedUp := r.State.Lookups[pending.LookUpWeb.Of("")]; r.State.Web == "" && !isLookedUp && !r.IsOffline {
+		return pending.Intent{Lookup: pending.LookUpWeb.Of("")}
 	}
 	// The destination comes first, because a narrow screen cuts the description.
 	does := "Share with " + r.fullName(state.NormalizeUser(place))

@@ -10,6 +10,7 @@ import (
 	"positivity-exchange/client"
 	"positivity-exchange/client/people"
 	"positivity-exchange/client/state"
+	"positivity-exchange/client/state/pending"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/atname"
 )
@@ -58,19 +59,19 @@ func TestTeamsCompleteToMentions(t *testing.T) {
 
 func TestInputTellsWhomAMessageAddsAndMisses(t *testing.T) {
 	s := withTeams(t)
-	for text, want := range map[string]state.Intent{
+	for text, want := range map[string]pending.Intent{
 		"@design: look":  {Does: "Notifies nobody. Tab inserts @bob @zoe", Fix: "@bob @zoe: look"},
 		"ask @design":    {Does: "Notifies nobody. Tab inserts @bob @zoe", Fix: "ask @bob @zoe "},
 		"@bob @zoe look": {Does: "Notifies bob, zoe. Adds to the room: zoe"},
 		"@all look":      {Does: "Notifies nobody. #all has more than 20 members, so mention them by name"},
 		"`@design` look": {},
 	} {
-		if got := resolved(t, s, text, state.Sight{}); got.Does != want.Does || got.Fix != want.Fix {
+		if got := resolved(t, s, text, pending.Sight{}); got.Does != want.Does || got.Fix != want.Fix {
 			t.Errorf("%q: got %q and the fix %q, want %q and %q", text, got.Does, got.Fix, want.Does, want.Fix)
 		}
 	}
 	crowd := "@" + strings.Join(s.MembersOf("all").Users, " @")
-	if got := resolved(t, s, crowd, state.Sight{}).Does; !strings.HasPrefix(got, "Names 22 users, but px notifies only the first 20") {
+	if got := resolved(t, s, crowd, pending.Sight{}).Does; !strings.HasPrefix(got, "Names 22 users, but px notifies only the first 20") {
 		t.Errorf("22 mentions: got %q", got)
 	}
 }
@@ -94,7 +95,7 @@ func TestWhatCompletesAlsoNotifies(t *testing.T) {
 	if _, list := Completions(s, "mail@tana"); list != nil {
 		t.Errorf("an email address completes to %q", list)
 	}
-	if got := resolved(t, s, "/dm 田中太郎 hi", state.Sight{}).Line; got != "/dm @tanaka hi" {
+	if got := resolved(t, s, "/dm 田中太郎 hi", pending.Sight{}).Line; got != "/dm @tanaka hi" {
 		t.Errorf("a name without its space: got %q", got)
 	}
 }

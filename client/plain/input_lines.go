@@ -12,6 +12,7 @@ import (
 	"positivity-exchange/client/command"
 	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/state"
+	"positivity-exchange/client/state/pending"
 	"positivity-exchange/client/textio"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/linktext"
@@ -57,7 +58,7 @@ func (p *lineClient) enter(line string) {
 			}
 		})
 	case p.Script && parsed.Command == "vote" && strings.HasPrefix(parsed.Args, "#"): // The poll may not be loaded.
-		p.pursue(p.resolver().Resolve(line, state.Sight{}))
+		p.pursue(p.resolver().Resolve(line, pending.Sight{}))
 	case p.Script:
 		p.run(line)
 	case isAnswer && (number < 1 || number > len(p.question.Options)):
@@ -66,7 +67,7 @@ func (p *lineClient) enter(line string) {
 		p.answer(p.question.Options[number-1])
 	case p.question.Options != nil && (leadsElsewhere(line) || line == "/quit"):
 		p.held = append(p.held, line)
-		p.answer(state.Option{})
+		p.answer(pending.Option{})
 	case p.question.Options != nil && command.NeedsDestination(line):
 		p.held = append(p.held, line)
 		p.Say("that line waits for your answer: /1 to /%d", len(p.question.Options))
@@ -80,7 +81,7 @@ func (p *lineClient) enter(line string) {
 }
 
 // pursue runs a resolved line, after its lookup or its question.
-func (p *lineClient) pursue(intent state.Intent) {
+func (p *lineClient) pursue(intent pending.Intent) {
 	p.lastTarget = cmp.Or(intent.Seq, p.lastTarget)
 	giveUp := func(reason string) {
 		p.Say("%s", reason)
@@ -91,7 +92,7 @@ func (p *lineClient) pursue(intent state.Intent) {
 	switch {
 	case intent.IsRefused:
 		giveUp(intent.Does)
-	case intent.Revises != state.Revision{}:
+	case intent.Revises != pending.Revision{}:
 		p.revise(intent.Revises)
 	case intent.CanPark:
 		p.park(intent)
@@ -107,7 +108,7 @@ func (p *lineClient) pursue(intent state.Intent) {
 					return
 				}
 				p.st = apply(p.st)
-				p.pursue(p.resolver().Continue(intent, state.Option{Line: intent.Line}))
+				p.pursue(p.resolver().Continue(intent, pending.Option{Line: intent.Line}))
 			}
 		})
 		return
@@ -124,9 +125,9 @@ func (p *lineClient) pursue(intent state.Intent) {
 }
 
 // answer ends the open question. The lines that have waited behind it run next.
-func (p *lineClient) answer(chosen state.Option) {
+func (p *lineClient) answer(chosen pending.Option) {
 	question := p.question
-	p.question = state.Intent{}
+	p.question = pending.Intent{}
 	switch {
 	case chosen.Line == "" && question.Opens != "":
 		p.Say("cancelled; not sent: %s", question.Typed)
@@ -194,7 +195,7 @@ func (p *lineClient) loseDestination() {
 	}
 	if p.question.Options != nil { // Its answer could open a room, which would then get the lines that follow.
 		p.Say("not sent: %s", p.question.Typed)
-		p.question = state.Intent{}
+		p.question = pending.Intent{}
 	}
 	p.hasNoDestination = true
 	p.Say("%s", p.chooseRoomHint())
@@ -217,7 +218,7 @@ func (p *lineClient) resolver() command.Resolver {
 }
 
 // sight treats the messages among the last pageSize lines of output as being on the screen.
-func (p *lineClient) sight() (sight state.Sight) {
+func (p *lineClient) sight() (sight pending.Sight) {
 	sight.Changed = p.firstChange
 	for _, m := range p.printed {
 		if m.Room == p.st.Active {

@@ -12,6 +12,7 @@ import (
 	"positivity-exchange/client/follow"
 	"positivity-exchange/client/people"
 	"positivity-exchange/client/state"
+	"positivity-exchange/client/state/pending"
 	"positivity-exchange/client/textio"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/linktext"
@@ -154,7 +155,7 @@ type lineClient struct {
 	problems     chat.ProblemChecks
 	zoneKnown    bool // st has the account's time zone, even if the personal room is not joined
 
-	question          state.Intent                // the line that waits for an answer, if it has options
+	question          pending.Intent              // the line that waits for an answer, if it has options
 	held              []string                    // the lines that wait behind it
 	hasNoDestination  bool                        // the user has asked for a place that did not open, or has lost the active room
 	printed           [pageSize]state.SentMessage // the last lines of output, as a ring; see sight

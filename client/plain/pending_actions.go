@@ -8,6 +8,7 @@ import (
 	"positivity-exchange/client"
 	"positivity-exchange/client/chat"
 	"positivity-exchange/client/state"
+	"positivity-exchange/client/state/pending"
 	"positivity-exchange/comms"
 )
 
@@ -45,7 +46,7 @@ func (p *lineClient) applyToQueue(e client.Event) bool {
 }
 
 // addAction queues an action, and prints its failure.
-func (p *lineClient) addAction(a *state.Action, job chat.Job) {
+func (p *lineClient) addAction(a *pending.Action, job chat.Job) {
 	then := job.Then
 	job.Then = func(err error) {
 		if err != nil && !errors.Is(err, chat.ErrTakenBack) {
@@ -59,7 +60,7 @@ func (p *lineClient) addAction(a *state.Action, job chat.Job) {
 	p.queue.Add(a, job)
 }
 
-func (p *lineClient) revise(change state.Revision) {
+func (p *lineClient) revise(change pending.Revision) {
 	isRejected := !p.st.Current().IsSending(change.ID)
 	switch notice, err := p.queue.Revise(p.st.Active, change); {
 	case err != nil:
@@ -72,10 +73,10 @@ func (p *lineClient) revise(change state.Revision) {
 }
 
 // park lets a change wait for its message, while later lines run.
-func (p *lineClient) park(intent state.Intent) {
-	here := state.Destination{Room: p.st.Active}
+func (p *lineClient) park(intent pending.Intent) {
+	here := pending.Destination{Room: p.st.Active}
 	p.st.Destinations = append(p.st.Destinations, here.Parked(intent))
-	if intent.Lookup.Kind == state.AwaitChangeable {
+	if intent.Lookup.Kind == pending.AwaitChangeable {
 		p.st = p.st.AwaitChange(here.Room, intent.Lookup.Name)
 		p.Say("your message is on its way, so %s", state.MayAppear)
 	}
@@ -85,9 +86,9 @@ func (p *lineClient) park(intent state.Intent) {
 func (p *lineClient) step() {
 	for _, d := range slices.Clone(p.st.Destinations) {
 		if intent, active := d.Lines[0], p.st.Active; !p.st.Room(d.Room).Delays(intent.Lookup) {
-			p.st.Destinations = slices.DeleteFunc(p.st.Destinations, func(other *state.Destination) bool { return other == d })
+			p.st.Destinations = slices.DeleteFunc(p.st.Destinations, func(other *pending.Destination) bool { return other == d })
 			p.st.Active = d.Room
-			p.pursue(p.resolver().Continue(intent, state.Option{Line: intent.Line}))
+			p.pursue(p.resolver().Continue(intent, pending.Option{Line: intent.Line}))
 			p.st.Active = active
 		}
 	}

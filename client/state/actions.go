@@ -4,143 +4,66 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"time"
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/command/syntax"
+	"positivity-exchange/client/state/pending"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/roles"
 )
 
-// Slow mode can delay a message for an hour, and a deletion or a ban must not wait behind it. This file has the table of
-// what each of the user's actions waits for. chat.Queue carries it out for all clients.
-
-// BriefWait limits a wait that only keeps the usual order, such as that of a warning and a ban.
-const BriefWait = 2 * time.Second
-
-// ActionKind is a row of the table. Its value names an earlier action to the user.
-type ActionKind string
-
-// The kinds of actions. Messages are in Room.Waiting, and all others in State.Actions.
-const (
-	ActionMessage   ActionKind = "your message"
-	ActionUpload    ActionKind = "your upload"
-	ActionEdit      ActionKind = "your edit"
-	ActionDeletion  ActionKind = "your deletion"
-	ActionReaction  ActionKind = "your reaction" // also a vote
-	ActionPin       ActionKind = "your pin"
-	ActionSetting   ActionKind = "your last change" // also moderation
-	ActionRemoval   ActionKind = "the member's removal"
-	ActionSlowOff   ActionKind = "the end of slow mode"
-	ActionFinal     ActionKind = "your change of the room" // archiving, deleting or resigning, after which others would fail
-	ActionUnarchive ActionKind = "the room to reopen"
-)
-
-// Stage is how far an Action has come.
-type Stage int
-
-// The stages of an Action.
-const (
-	Untransmitted Stage = iota
-	Transmitted
-)
-
-// Action is a change or an upload that has not ended. It is shared, and changed in place.
-type Action struct {
-	Kind  ActionKind
-	Room  string
-	Key   string     // what it changes; actions with the same key keep their order
-	Seq   uint64     // the message that it changes, or 0
-	Fact  comms.Fact // zero unless it sets a fact
-	Input NotSent    // what the user has entered, and where
-
-	Follows []string // the IDs of the room's records that were waiting then
-	After   uint64   // the room's newest sequence number then
-	Since   time.Time
-
-	Stage     Stage
-	Connected time.Duration // for how long the room has been reachable since
-}
+// What an action waits for also depends on its room's messages and connection. This file applies the table in
+// pending/actions.go to them.
 
 // NewAction returns the action for a line of the active room that sets a fact, which may be in another room.
-func (s State) NewAction(room string, fact comms.Fact, line string) *Action {
-	a := &Action{Kind: ActionSetting, Room: room, Key: fact.Key, Fact: fact, Input: s.NotSentHere(line), Since: s.Now}
+func (s State) NewAction(room string, fact comms.Fact, line string) *pending.Action {
+	a := &pending.Action{Kind: pending.ActionSetting, Room: room, Key: fact.Key, Fact: fact, Input: s.NotSentHere(line), Since: s.Now}
 	seqs, _ := fact.Messages()
 	reaction, reacts := fact.Reaction()
 	user, isRole := roles.UserOf(fact.Key)
 	switch {
 	case len(seqs) > 0:
-		a.Kind, a.Seq = ActionEdit, seqs[len(seqs)-1]
+		a.Kind, a.Seq = pending.ActionEdit, seqs[len(seqs)-1]
 		a.Key = fmt.Sprint(a.Seq)
 		if fact.Value == "" {
-			a.Kind = ActionDeletion
+			a.Kind = pending.ActionDeletion
 		}
 	case reacts:
-		a.Kind, a.Seq, a.Key = ActionReaction, reaction.Seq, fmt.Sprint(reaction.Seq, " ", reaction.Emoji)
+		a.Kind, a.Seq, a.Key = pending.ActionReaction, reaction.Seq, fmt.Sprint(reaction.Seq, " ", reaction.Emoji)
 	case fact.PinnedMessage() != 0:
-		a.Kind, a.Seq = ActionPin, fact.PinnedMessage()
+		a.Kind, a.Seq = pending.ActionPin, fact.PinnedMessage()
 	case fact == comms.Fact{Key: comms.FactArchived}:
-		a.Kind = ActionUnarchive
+		a.Kind = pending.ActionUnarchive
 	case fact == comms.Fact{Key: comms.FactSlow}:
-		a.Kind = ActionSlowOff
+		a.Kind = pending.ActionSlowOff
 	case fact.Key == comms.FactArchived, fact.Key == comms.FactClosed, isRole && user == s.User:
-		a.Kind = ActionFinal
+		a.Kind = pending.ActionFinal
 	case isRole && fact.Value == comms.RoleBanned && comms.IsPrivate(room):
-		a.Kind = ActionRemoval
+		a.Kind = pending.ActionRemoval
 	}
 	a.Input.Time = s.TimeOf(room, a.Seq)
 	return a
 }
 
-// Expires reports whether the action may be wrong if it runs late, as moderation and settings may.
-func (a *Action) Expires() bool { return a.Seq == 0 && a.Kind != ActionUpload }
-
-// waitsFor is the table. Both actions are in the same room.
-func (a *Action) waitsFor(earlier *Action) bool {
-	switch {
-	case a.Kind == ActionFinal, earlier.Kind == ActionUnarchive, a.Key != "" && a.Key == earlier.Key:
-		return true
-	case earlier.Kind == ActionRemoval:
-		return a.HasText()
-	case a.Kind == ActionMessage:
-		return earlier.Kind == ActionEdit && earlier.Connected < BriefWait
-	case a.Kind == ActionSetting, a.Kind == ActionRemoval:
-		return earlier.Kind == ActionMessage && a.Connected < BriefWait
-	}
-	return false
-}
-
-// HasText reports whether the action shows new content to the room.
-func (a *Action) HasText() bool {
-	return a.Kind == ActionMessage || a.Kind == ActionEdit || a.Kind == ActionUpload
-}
-
-// Supersedes reports whether an earlier action need not be transmitted any more.
-func (a *Action) Supersedes(earlier *Action) bool {
-	isSameMessage := a.Room == earlier.Room && a.Seq != 0 && a.Seq == earlier.Seq
-	isReplaceable := earlier.Stage == Untransmitted && earlier.Kind != ActionDeletion
-	return isSameMessage && isReplaceable && (a.Kind == ActionDeletion || a.Key == earlier.Key)
-}
-
 // Obstacle returns the kind of the earlier action that one of State.Actions waits for, or "".
-func (s State) Obstacle(a *Action) ActionKind {
+func (s State) Obstacle(a *pending.Action) pending.ActionKind {
 	for _, earlier := range s.Actions[:slices.Index(s.Actions, a)] {
-		if earlier.Room == a.Room && a.waitsFor(earlier) {
+		if earlier.Room == a.Room && a.WaitsFor(earlier) {
 			return earlier.Kind
 		}
 	}
 	r := s.Room(a.Room)
-	if r != nil && slices.ContainsFunc(a.Follows, r.IsSending) && a.waitsFor(&Action{Kind: ActionMessage}) {
-		return ActionMessage
+	if r != nil && slices.ContainsFunc(a.Follows, r.IsSending) && a.WaitsFor(&pending.Action{Kind: pending.ActionMessage}) {
+		return pending.ActionMessage
 	}
 	return ""
 }
 
 // messageObstacle is like Obstacle, for a room's record with an ID.
-func (s State) messageObstacle(room, id string) ActionKind {
-	message := &Action{Kind: ActionMessage}
+func (s State) messageObstacle(room, id string) pending.ActionKind {
+	message := &pending.Action{Kind: pending.ActionMessage}
 	for _, a := range s.Actions {
-		if a.Room == room && !slices.Contains(a.Follows, MessageID(id)) && message.waitsFor(a) {
+		if a.Room == room && !slices.Contains(a.Follows, MessageID(id)) && message.WaitsFor(a) {
 			return a.Kind
 		}
 	}
@@ -148,14 +71,14 @@ func (s State) messageObstacle(room, id string) ActionKind {
 }
 
 // WithAction appends an action. A change that has waited for its message precedes an archiving that has done so too.
-func (s State) WithAction(a *Action) State {
+func (s State) WithAction(a *pending.Action) State {
 	if s.Room(a.Room) == nil {
 		s.Actions = append(slices.Clip(s.Actions), a)
 		return s
 	}
 	target, _ := s.Room(a.Room).MessageOf(a.Seq)
-	at := slices.IndexFunc(s.Actions, func(other *Action) bool {
-		return other.Kind == ActionFinal && other.Stage == Untransmitted && slices.Contains(other.Follows, MessageID(target.ID))
+	at := slices.IndexFunc(s.Actions, func(other *pending.Action) bool {
+		return other.Kind == pending.ActionFinal && other.Stage == pending.Untransmitted && slices.Contains(other.Follows, MessageID(target.ID))
 	})
 	if at < 0 {
 		at = len(s.Actions)
@@ -168,7 +91,7 @@ func (s State) WithAction(a *Action) State {
 				a.Follows = append(a.Follows, MessageID(l.ID))
 			}
 		}
-		if seqs, _ := a.Fact.Messages(); a.Kind == ActionDeletion {
+		if seqs, _ := a.Fact.Messages(); a.Kind == pending.ActionDeletion {
 			for _, seq := range seqs {
 				r.DeletedHere = r.DeletedHere.Add(seq, seq)
 			}
@@ -177,15 +100,15 @@ func (s State) WithAction(a *Action) State {
 }
 
 // ActionsIn returns a room's actions, oldest first.
-func (s State) ActionsIn(room string) []*Action {
-	return slices.DeleteFunc(slices.Clone(s.Actions), func(a *Action) bool { return a.Room != room })
+func (s State) ActionsIn(room string) []*pending.Action {
+	return slices.DeleteFunc(slices.Clone(s.Actions), func(a *pending.Action) bool { return a.Room != room })
 }
 
 // ErrNotRemoved explains why text is withheld.
 var ErrNotRemoved = errors.New("a member whom you wanted to remove may still read this room")
 
 // Withheld returns the failures of the messages that wait for a removal which has not succeeded.
-func (s State) Withheld(removal *Action) (failures []client.SendFailed) {
+func (s State) Withheld(removal *pending.Action) (failures []client.SendFailed) {
 	if r := s.Room(removal.Room); r != nil {
 		for _, l := range r.Unposted() {
 			if !slices.Contains(removal.Follows, MessageID(l.ID)) {
@@ -198,7 +121,7 @@ func (s State) Withheld(removal *Action) (failures []client.SendFailed) {
 
 // HasUnsentRemoval reports whether NotSent has a ban from a private room.
 func (s State) HasUnsentRemoval(room string) bool {
-	return comms.IsPrivate(room) && slices.ContainsFunc(s.NotSent, func(one NotSent) bool {
+	return comms.IsPrivate(room) && slices.ContainsFunc(s.NotSent, func(one pending.NotSent) bool {
 		line, _ := syntax.Parse(one.Line)
 		return one.Room == room && line.Command == "ban"
 	})
@@ -212,11 +135,11 @@ func (s State) withActionsInterrupted() State {
 	var removingIn Names
 	for _, a := range s.Actions {
 		saved := a.Input
-		saved.Unsure = a.Stage == Transmitted && a.Kind != ActionUpload
+		saved.Unsure = a.Stage == pending.Transmitted && a.Kind != pending.ActionUpload
 		if isWithheld := a.HasText() && removingIn.Has(a.Room); a.Seq != 0 && !isWithheld {
 			saved.Change = a.Fact
 		}
-		if a.Kind == ActionRemoval {
+		if a.Kind == pending.ActionRemoval {
 			removingIn = removingIn.With(a.Room)
 			for _, failure := range s.Withheld(a) {
 				s = s.Apply(failure)
@@ -251,17 +174,17 @@ func (s State) MayLeave(room string) bool {
 }
 
 // WaitText tells why an action has not ended. It returns "" at first, because most actions end at once.
-func (s State) WaitText(a *Action) string {
+func (s State) WaitText(a *pending.Action) string {
 	switch obstacle := s.Obstacle(a); {
 	case s.Now.Sub(a.Since) < markAfter:
 		return ""
 	case !s.IsReachable(a.Room):
 		return "waits for the connection"
-	case a.Stage == Transmitted && a.Kind == ActionUpload:
+	case a.Stage == pending.Transmitted && a.Kind == pending.ActionUpload:
 		return "uploading"
-	case a.Stage == Transmitted, obstacle == "":
+	case a.Stage == pending.Transmitted, obstacle == "":
 		return "waits for the server"
-	case a.Kind == ActionFinal && a.Connected >= BriefWait:
+	case a.Kind == pending.ActionFinal && a.Connected >= pending.BriefWait:
 		return "waits for " + string(obstacle) + "; /retry runs it now"
 	default:
 		return "waits for " + string(obstacle)

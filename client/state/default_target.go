@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"positivity-exchange/client/command/syntax"
+	"positivity-exchange/client/state/pending"
 )
 
 // TargetIsGone explains why a line is refused after its message has been deleted.
@@ -40,7 +41,7 @@ func (r *Room) wasBeforeCommand(seq uint64) bool {
 
 // HasLostTarget reports whether a command without a number has the message chosen only because the one that the user
 // meant has been deleted, or no longer addresses the user.
-func (s State) HasLostTarget(target syntax.Target, chosen uint64, sight Sight) bool {
+func (s State) HasLostTarget(target syntax.Target, chosen uint64, sight pending.Sight) bool {
 	r := s.Current()
 	if _, exists := s.SelectedMessage(); s.Chosen != 0 {
 		return !exists

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"positivity-exchange/client/command/syntax"
+	"positivity-exchange/client/state/pending"
 	"positivity-exchange/client/textio"
 	"positivity-exchange/comms"
 )
@@ -72,7 +73,7 @@ func (r *Room) assumeChange(fact comms.Fact, user string, hasAccount bool) {
 // parkedEdits returns the edits and deletions that wait for the number of their message.
 func (s State) parkedEdits(r *Room) (edits []comms.Fact) {
 	for _, intent := range s.ParkedLines(r.Name) {
-		if line, _ := syntax.Parse(intent.Line); intent.Lookup.Kind == AwaitChangeable {
+		if line, _ := syntax.Parse(intent.Line); intent.Lookup.Kind == pending.AwaitChangeable {
 			edits = append(edits, comms.ChangeOf(r.NumberOf(intent.Lookup.Name), syntax.Content(line.Args)))
 		}
 	}
@@ -88,13 +89,13 @@ func (s State) ChangeNote(r *Room, l Line) (note string) {
 		}
 	}
 	for _, a := range s.Actions {
-		rewrites := a.Kind == ActionEdit || a.Kind == ActionDeletion
+		rewrites := a.Kind == pending.ActionEdit || a.Kind == pending.ActionDeletion
 		if rewrites && a.Room == r.Name && a.Seq == l.Seq && s.WaitText(a) != "" {
 			describe(a.Fact.Value)
 		}
 	}
 	for _, intent := range s.ParkedLines(r.Name) {
-		if line, _ := syntax.Parse(intent.Line); l.HasChange && intent.Lookup == AwaitChangeable.Of(l.ID) {
+		if line, _ := syntax.Parse(intent.Line); l.HasChange && intent.Lookup == pending.AwaitChangeable.Of(l.ID) {
 			describe(line.Args)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"positivity-exchange/client/command/syntax"
+	"positivity-exchange/client/state/pending"
 	"positivity-exchange/comms"
 )
 
@@ -16,11 +17,11 @@ type Typed struct {
 	Sent   []SentLine // input history, oldest first
 	Killed string     // most recently cut text, shared by all rooms
 
-	Destination  *Destination   // nil while input goes to the active room
-	Destinations []*Destination // Destination, and those that the user has left or that are parked
-	NotSent      []NotSent
-	Unconfirmed  []*NotSent // the notes whose reminders are not stored yet
-	Actions      []*Action  // of all rooms, oldest first
+	Destination  *pending.Destination   // nil while input goes to the active room
+	Destinations []*pending.Destination // Destination, and those that the user has left or that are parked
+	NotSent      []pending.NotSent
+	Unconfirmed  []*pending.NotSent // the notes whose reminders are not stored yet
+	Actions      []*pending.Action  // of all rooms, oldest first
 }
 
 // SentLine is an entry in the input history.

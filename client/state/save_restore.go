@@ -10,6 +10,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/internal/lineedit"
+	"positivity-exchange/client/state/pending"
 	"positivity-exchange/client/state/unread"
 	"positivity-exchange/comms"
 )
@@ -38,7 +39,7 @@ type Saved struct {
 	// Settings is the configuration text of a user who has no configuration file, such as an SSH user.
 	Settings string `json:"settings,omitempty"`
 	// NotSent has the lines whose destination did not open. Older versions of px drop it.
-	NotSent []NotSent `json:"not_sent,omitempty"`
+	NotSent []pending.NotSent `json:"not_sent,omitempty"`
 	// ByName is RoomList.ByName. Older versions of px drop it, so an order that they have saved stays.
 	ByName bool `json:"by_name,omitempty"`
 	// External keeps public rooms from opening before the login. Older versions of px drop it.

@@ -5,6 +5,7 @@ import (
 	"reflect"
 	"slices"
 
+	"positivity-exchange/client/state/pending"
 	"positivity-exchange/comms"
 )
 
@@ -110,7 +111,7 @@ func (s Saved) WithoutTextOf(other, earlier Saved) Saved {
 	s.Rooms = s.drafts()
 	now, before := other.drafts(), earlier.drafts()
 	maps.DeleteFunc(s.Rooms, func(name string, _ SavedRoom) bool { return !reflect.DeepEqual(now[name], before[name]) })
-	s.NotSent = slices.DeleteFunc(slices.Clone(s.NotSent), func(line NotSent) bool { return slices.Contains(other.NotSent, line) })
+	s.NotSent = slices.DeleteFunc(slices.Clone(s.NotSent), func(line pending.NotSent) bool { return slices.Contains(other.NotSent, line) })
 	s.Outbox = slices.DeleteFunc(slices.Clone(s.Outbox), func(m SavedMessage) bool {
 		return slices.ContainsFunc(other.Outbox, func(o SavedMessage) bool { return o.ID == m.ID })
 	})

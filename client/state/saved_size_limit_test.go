@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"positivity-exchange/client/state/pending"
 )
 
 func TestEncodeWithinDropsLeastImportantFirst(t *testing.T) {
@@ -49,7 +51,7 @@ func TestEncodeWithinRespectsLimit(t *testing.T) {
 func TestTypedTextOutlastsRoomsAndSettings(t *testing.T) {
 	saved := Saved{
 		Active: "go", Settings: strings.Repeat("#", 1000), Rooms: map[string]SavedRoom{"tea": {Draft: "a draft"}},
-		Outbox: []SavedMessage{{Room: "go", ID: "x.1", Text: "hello"}}, NotSent: []NotSent{{For: "#og", Line: "a line"}},
+		Outbox: []SavedMessage{{Room: "go", ID: "x.1", Text: "hello"}}, NotSent: []pending.NotSent{{For: "#og", Line: "a line"}},
 	}
 	for i := range 60 {
 		saved.Rooms[strings.Repeat("r", i+1)] = SavedRoom{Joined: true, Place: i + 1, Read: 7}

@@ -7,6 +7,7 @@ import (
 	"positivity-exchange/client"
 	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/people"
+	"positivity-exchange/client/state/pending"
 	"positivity-exchange/comms"
 )
 
@@ -62,12 +63,12 @@ type State struct {
 	Peer     PeerStatus
 	Statuses map[string]MentionedStatus // by username
 	Typists  []Typist
-	Profiles *people.Cache            // display names and pictures; shared, and changed in place
-	Found    Names                    // the users that the last search of the directory has found
-	Lookups  map[Lookup]LookupResult  // by Intent.Lookup
-	Members  map[MembersQuery]Members // never changed in place
-	Previews *LinkPreviews            // of the messages to which others link; nil if there are none
-	Web      string                   // URL of the web client; empty if there is none, or until a link requires it
+	Profiles *people.Cache                   // display names and pictures; shared, and changed in place
+	Found    Names                           // the users that the last search of the directory has found
+	Lookups  map[pending.Lookup]LookupResult // by Intent.Lookup
+	Members  map[MembersQuery]Members        // never changed in place
+	Previews *LinkPreviews                   // of the messages to which others link; nil if there are none
+	Web      string                          // URL of the web client; empty if there is none, or until a link requires it
 	Login
 	Typed
 }
@@ -94,6 +95,14 @@ type Paste struct {
 	Text     string         // the pasted text, not sanitized
 	Later    lineedit.Input // what the user has typed during the preview
 	Arriving bool           // the terminal is still sending the paste
+}
+
+// LookupResult is the result of command.LookUp.
+type LookupResult struct {
+	Users Names
+	More  bool // too many users match
+
+	HasRoom bool // a public room has the name
 }
 
 // Age returns how long ago a record was stored, by the servers' clock.

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"slices"
 
+	"positivity-exchange/client/state/pending"
 	"positivity-exchange/comms"
 )
 
@@ -12,13 +13,6 @@ import (
 
 // MayAppear is the warning for a change that must wait until its message is stored.
 const MayAppear = "others may see the original briefly"
-
-// Revision replaces the text of an untransmitted message, or discards the message or the upload if Text is empty.
-type Revision struct {
-	ID     string
-	Text   string
-	Upload *Action
-}
 
 func (d Delivery) isUntransmitted() bool {
 	if d.Mark == Failed {
@@ -48,12 +42,12 @@ func (r *Room) untransmitted(id string) []Line {
 func (r *Room) CanTakeBack(id string) bool { return r.untransmitted(id) != nil }
 
 // Delays reports whether a line must still wait for the message that a lookup names. r may be nil.
-func (r *Room) Delays(wait Lookup) bool {
-	return r != nil && r.IsSending(wait.Name) && (wait.Kind == AwaitStored || !r.CanTakeBack(wait.Name))
+func (r *Room) Delays(wait pending.Lookup) bool {
+	return r != nil && r.IsSending(wait.Name) && (wait.Kind == pending.AwaitStored || !r.CanTakeBack(wait.Name))
 }
 
 // Revise changes a message for which CanTakeBack is true. An edited message keeps its ID, its place and any failure.
-func (s State) Revise(room string, change Revision) (State, error) {
+func (s State) Revise(room string, change pending.Revision) (State, error) {
 	old := s.Room(room).untransmitted(change.ID)
 	start := slices.IndexFunc(old, func(l Line) bool { return MessageID(l.ID) == MessageID(change.ID) })
 	first := old[start]
@@ -101,7 +95,7 @@ func (s State) AwaitChange(room, id string) State {
 
 // LastUnposted returns the upload or the rejected message that the user has entered last in the view, if no other
 // message follows it. Neither is in the Forecast.
-func (s State) LastUnposted() (target Revision) {
+func (s State) LastUnposted() (target pending.Revision) {
 	r := s.Current()
 	last := s.Forecast().NewestInView(func(l Line) bool { return l.Mine })
 	lastAt := slices.IndexFunc(r.Waiting, func(l Line) bool { return l.ID == last.ID })
@@ -109,13 +103,13 @@ func (s State) LastUnposted() (target Revision) {
 		isInView := l.Root() == r.Thread.Root || (r.Thread.Root == 0 && (s.LineMode || !l.Fields.InThread()))
 		isLater := last.Seq <= max(l.Seen, l.After) || (lastAt >= 0 && lastAt < i)
 		if l.Mark == Failed && l.Kind == comms.KindMessage && isInView && isLater {
-			target = Revision{ID: l.ID}
+			target = pending.Revision{ID: l.ID}
 		}
 	}
 	for _, a := range s.ActionsIn(r.Name) {
 		isLater := last.Seq <= min(a.After, r.Last) || slices.Contains(a.Follows, MessageID(last.ID))
-		if a.Kind == ActionUpload && a.Input.Thread == r.Thread.Root && isLater {
-			target = Revision{Upload: a}
+		if a.Kind == pending.ActionUpload && a.Input.Thread == r.Thread.Root && isLater {
+			target = pending.Revision{Upload: a}
 		}
 	}
 	return target

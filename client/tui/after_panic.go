@@ -6,7 +6,7 @@ import (
 
 	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/markup"
-	"positivity-exchange/client/state"
+	"positivity-exchange/client/state/pending"
 	"positivity-exchange/resources/contain"
 )
 
@@ -24,7 +24,7 @@ func (a *app) keepDraftAfterPanic(typed string) {
 		return
 	}
 	a.st = a.st.Edit(func(in lineedit.Input) lineedit.Input { return in.Set("") })
-	a.st.NotSent = append(a.st.NotSent, state.NotSent{For: a.st.Label(a.st.Active), Line: line})
+	a.st.NotSent = append(a.st.NotSent, pending.NotSent{For: a.st.Label(a.st.Active), Line: line})
 }
 
 // prepareExitAfterPanic marks the queued messages as failed, so that the next start does not resend them. It returns

@@ -7,6 +7,7 @@ import (
 
 	"positivity-exchange/client/chat"
 	"positivity-exchange/client/state"
+	"positivity-exchange/client/state/pending"
 	"positivity-exchange/comms"
 )
 
@@ -49,7 +50,7 @@ func TestCommandSentFromAThreadActsThere(t *testing.T) {
 		u := newRandomUser(t, 0)
 		u.server.takeTargets()
 		root := comms.Answer{User: "wei", Seq: 1}
-		sight := state.Sight{OnScreen: []uint64{1, 3}}
+		sight := pending.Sight{OnScreen: []uint64{1, 3}}
 		u.app.chat.Send(chat.Outgoing{Room: "go", Line: "/delete", ID: "a", ReplyTo: root, InThread: true, Sight: sight}, u.app)
 		u.wait()
 		if got, want := u.server.takeTargets(), []target{{"go", 3}}; !slices.Equal(got, want) {

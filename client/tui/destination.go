@@ -8,6 +8,7 @@ import (
 
 	"positivity-exchange/client/parts"
 	"positivity-exchange/client/state"
+	"positivity-exchange/client/state/pending"
 	"positivity-exchange/client/textio"
 	"positivity-exchange/client/tui/internal/canvas"
 	"positivity-exchange/client/tui/internal/view"
@@ -27,7 +28,7 @@ type pendingRow struct {
 }
 
 // inputNote returns the text in the horizontal line of a screen with w columns.
-func (a *app) inputNote(intent state.Intent, w int) string {
+func (a *app) inputNote(intent pending.Intent, w int) string {
 	r, d := a.st.Current(), a.st.Destination
 	_, isAsking := d.Question()
 	switch n := len(a.st.Draft().String()); {
@@ -37,11 +38,11 @@ func (a *app) inputNote(intent state.Intent, w int) string {
 		return intent.Does
 	case isAsking, a.ahead.question.isOpen():
 		return "↑ ↓ select · Enter confirms" + a.view().Hint(" · ", "clear", "cancels")
-	case d.Phase() == state.PhaseFailed && a.st.IsWithoutRoom():
+	case d.Phase() == pending.PhaseFailed && a.st.IsWithoutRoom():
 		return a.view().Hint("", "clear", "closes this")
-	case d.Phase() == state.PhaseFailed:
+	case d.Phase() == pending.PhaseFailed:
 		return "choose a room" + a.view().Hint(" · ", "palette", "finds one") + a.view().Hint(" · ", "clear", "returns to "+a.st.Label(r.Name))
-	case d.Phase() == state.PhaseOpening:
+	case d.Phase() == pending.PhaseOpening:
 		return "opening " + textio.OneLine(d.Label) + "…"
 	case a.chat.Input().IsOpeningThread():
 		return "opening the thread…"
@@ -86,7 +87,7 @@ func (a *app) pendingRows(w, maxRows int) (rows []pendingRow) {
 				rows = append(rows, a.optionRow(option.Label, i+1, d.Picked))
 			}
 			waiting = waiting[1:]
-		} else if d.Phase() == state.PhaseFailed {
+		} else if d.Phase() == pending.PhaseFailed {
 			wrap(a.theme.Warn, d.Failure)
 		}
 		for _, line := range waiting[max(0, len(waiting)-maxPendingLines):] {
@@ -129,7 +130,7 @@ func (a *app) waitingChanges() (lines []string) {
 	for _, d := range a.st.Destinations {
 		if d != a.st.Destination && d.Room == a.st.Active && !d.IsElsewhere() {
 			for _, intent := range d.Lines {
-				if intent.Lookup.Kind == state.AwaitChangeable {
+				if intent.Lookup.Kind == pending.AwaitChangeable {
 					intent.Typed = withReason(intent.Typed, state.MayAppear)
 				}
 				lines = append(lines, intent.Typed)

@@ -12,6 +12,7 @@ import (
 	"positivity-exchange/client/command"
 	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/state"
+	"positivity-exchange/client/state/pending"
 	"positivity-exchange/comms"
 )
 
@@ -59,7 +60,7 @@ func TestDemotionKeepsTextAndOpensNoPublicRoom(t *testing.T) {
 	if len(a.st.Rooms) != 1 || a.st.Active != board {
 		t.Errorf("got %d rooms with %q active, want only %q", len(a.st.Rooms), a.st.Active, board)
 	}
-	if want := []state.NotSent{{For: "#go", Line: "half a thought"}}; !slices.Equal(a.st.NotSent, want) {
+	if want := []pending.NotSent{{For: "#go", Line: "half a thought"}}; !slices.Equal(a.st.NotSent, want) {
 		t.Errorf("got the unsent text %v, want %v", a.st.NotSent, want)
 	}
 }
@@ -144,7 +145,7 @@ func TestRoomWithOutsidersIsMarkedWhereItIsChosen(t *testing.T) {
 		t.Errorf("the room list must mark one room:\n%s", screen)
 	}
 	offline := state.State{}.Restore(a.st.Save())
-	if got := (command.Resolver{State: offline}).Resolve("/dm #board hi", state.Sight{}).Does; got != "Post in #board [external]" {
+	if got := (command.Resolver{State: offline}).Resolve("/dm #board hi", pending.Sight{}).Does; got != "Post in #board [external]" {
 		t.Errorf("got the description %q, want the mark", got)
 	}
 	for _, choice := range command.Choices(offline) {

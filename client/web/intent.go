@@ -6,13 +6,14 @@ import (
 	"positivity-exchange/client/chat"
 	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/state"
+	"positivity-exchange/client/state/pending"
 	"positivity-exchange/comms"
 )
 
 // maxUnsent limits how many IDs of sight.Unsent are looked up.
 const maxUnsent = 50
 
-// description tells what Enter will do with the text in the input; see state.Intent.
+// description tells what Enter will do with the text in the input; see pending.Intent.
 type description struct {
 	Room string `json:"room"`
 	Text string `json:"text"`
@@ -24,9 +25,9 @@ type description struct {
 
 // question is the outcome of a line that has not run.
 type question struct {
-	Text    string         `json:"text"`
-	Seq     uint64         `json:"seq"`
-	Options []state.Option `json:"options"`
+	Text    string           `json:"text"`
+	Seq     uint64           `json:"seq"`
+	Options []pending.Option `json:"options"`
 }
 
 // outgoing returns the line of a "send" or "describe" action.

@@ -2,7 +2,7 @@ package web
 
 import (
 	"positivity-exchange/client/chat"
-	"positivity-exchange/client/state"
+	"positivity-exchange/client/state/pending"
 	"positivity-exchange/comms"
 )
 
@@ -71,7 +71,7 @@ type action struct {
 
 // sight is what the page displayed while the user typed a command.
 type sight struct {
-	state.Sight
+	pending.Sight
 	Unsent []string // IDs of the user's messages that had no number yet, oldest first
 }
 

@@ -13,6 +13,7 @@ import (
 	"positivity-exchange/client/chat"
 	"positivity-exchange/client/profile"
 	"positivity-exchange/client/state"
+	"positivity-exchange/client/state/pending"
 	"positivity-exchange/comms"
 	"positivity-exchange/resources/contain"
 )
@@ -245,7 +246,7 @@ func (s *session) takeEvents() {
 		sound := a.Ring && s.chat.Config().Bell
 		s.next.Alert, s.alert = &alert{s.roomLink(a.Room), a.Seq, oneLine(a.Title), a.Body(), sound, a.Due}, chat.Alert{}
 	}
-	if d := s.st.Destination; d.Phase() == state.PhaseFailed { // The page has the destination.
+	if d := s.st.Destination; d.Phase() == pending.PhaseFailed { // The page has the destination.
 		s.next.Lost = oneLine(d.Failure)
 		s.chat.Input().Return()
 	}

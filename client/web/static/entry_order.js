@@ -1,5 +1,5 @@
-// The server orders the actions that it has resolved; see state/actions.go. This module decides only which entries must
-// stay in the page for now, because an earlier one has yet to get that far.
+// The server orders the actions that it has resolved; see state/pending/actions.go. This module decides only which
+// entries must stay in the page for now, because an earlier one has yet to get that far.
 /** @import {Entry} from '../protocol.js' */
 import {changeIn, hasText, laneOf, mayMeanLastMessage} from './commands.js'
 import {captions, changeOf, entries, entryOf, own} from './entries.js'

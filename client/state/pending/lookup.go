@@ -1,4 +1,4 @@
-package state
+package pending
 
 // A line can depend on something that the client does not have yet. This file names those things.
 
@@ -38,11 +38,3 @@ func (l Lookup) IsForMessage() bool { return l.Kind >= AwaitStored }
 
 // Of returns the lookup of this kind for a name.
 func (k LookupKind) Of(name string) Lookup { return Lookup{k, name} }
-
-// LookupResult is the result of command.LookUp.
-type LookupResult struct {
-	Users Names
-	More  bool // too many users match
-
-	HasRoom bool // a public room has the name
-}
