@@ -52,7 +52,7 @@ func (c *Controller) retryRegistration() {
 	if !c.login.awaitsShard || c.session == nil {
 		return
 	}
-	isBusy := c.st.HasPending() || len(c.st.Destinations) > 0
+	isBusy := c.st.HasPending() || len(c.st.Pending.Destinations()) > 0
 	if c.st.Current().Joined && !isBusy {
 		c.endSession()
 		c.startLogin(c.st.Connect.Router.String(), LoginRequest{Name: c.st.User, Persist: true, isRetry: true})

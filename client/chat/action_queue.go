@@ -73,7 +73,7 @@ func wallTime() time.Time { return time.Now().Round(0) }
 // Add queues an action.
 func (q *Queue) Add(a *pending.Action, job Job) {
 	job.steppedAt, job.reachedAt = wallTime(), wallTime()
-	earlier := q.st.Actions
+	earlier := q.st.Pending.Actions()
 	*q.st, q.jobs[a] = q.st.WithAction(a), &job
 	for _, other := range earlier {
 		if !a.Supersedes(other) {
@@ -93,7 +93,7 @@ func (q *Queue) Step() {
 	if s == nil {
 		return
 	}
-	for _, a := range q.st.Actions {
+	for _, a := range q.st.Pending.Actions() {
 		if job := q.jobs[a]; job != nil { // An earlier one may have ended it.
 			q.stepAction(s, a, job)
 		}
@@ -115,7 +115,7 @@ func (q *Queue) Step() {
 // stepInterval is short only while a brief wait may end. Each step also redraws the screen.
 func (q *Queue) stepInterval() time.Duration {
 	isRecent := func(a *pending.Action) bool { return a.Connected < pending.BriefWait && q.st.IsReachable(a.Room) }
-	if slices.ContainsFunc(q.st.Actions, isRecent) {
+	if slices.ContainsFunc(q.st.Pending.Actions(), isRecent) {
 		return 100 * time.Millisecond
 	}
 	return 400 * time.Millisecond
@@ -170,7 +170,7 @@ func (q *Queue) end(a *pending.Action, err error) {
 	if job.cancel != nil {
 		job.cancel()
 	}
-	later := q.st.Actions[slices.Index(q.st.Actions, a)+1:]
+	later := q.st.Pending.Actions()[slices.Index(q.st.Pending.Actions(), a)+1:]
 	if err != nil && a.Kind == pending.ActionRemoval {
 		for _, failure := range q.st.Withheld(a) {
 			q.client.Fail(failure)
@@ -182,12 +182,12 @@ func (q *Queue) end(a *pending.Action, err error) {
 		}
 	}
 	job.Then(err) // It may post the records of an upload, for which later actions then wait instead.
-	q.st.Actions = slices.DeleteFunc(slices.Clone(q.st.Actions), func(other *pending.Action) bool { return other == a })
+	q.st.Pending.EndAction(a)
 }
 
 // abandon fails the actions of a session that has ended.
 func (q *Queue) abandon() {
-	for _, a := range q.st.Actions {
+	for _, a := range q.st.Pending.Actions() {
 		q.end(a, client.ErrClosed)
 	}
 	q.Changes.abandon()
@@ -248,7 +248,7 @@ func (q *Queue) HandOver(room string) {
 	if s == nil || r == nil {
 		return
 	}
-	for _, a := range q.st.ActionsIn(room) {
+	for _, a := range q.st.Pending.ActionsIn(room) {
 		a.Connected = pending.BriefWait
 	}
 	for _, l := range r.Unposted() {

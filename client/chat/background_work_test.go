@@ -29,14 +29,14 @@ func TestInputFollowsALateResponse(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a, until := inRooms(t, chattest.ServeInBubble(t, "go"), "go")
 		a.typed("/create milk\nso")
-		until("#milk is open", func() bool { return a.st.Destination == nil && a.st.Current().Joined })
+		until("#milk is open", func() bool { return a.st.Pending.Destination() == nil && a.st.Current().Joined })
 		if r := a.st.Current(); r.Name != "milk" || r.Draft.String() != "so" || !a.st.Room("go").Draft.Empty() {
 			t.Errorf("in #%s, with %q", r.Name, r.Draft.String())
 		}
 		a.st = a.st.Apply(testMessage("milk", "bob", "far ahead", 50))
 		a.edit(func(in lineedit.Input) lineedit.Input { return in.Set("/goto 7") })
 		a.typed("\nwell")
-		until("it is loaded", func() bool { return a.st.Destination == nil })
+		until("it is loaded", func() bool { return a.st.Pending.Destination() == nil })
 		if got := a.st.Draft().String(); a.st.Chosen != 7 || got != "well" {
 			t.Errorf("#%d is shown, with %q", a.st.Chosen, got)
 		}

@@ -13,8 +13,8 @@ import (
 	"positivity-exchange/client/state/pending"
 )
 
-// This file drives the transitions of the input's destination. Input goes to the active room unless State.Destination is
-// set. A destination ends only when its place opens or by the user's choice, so text never falls back to another room.
+// This file drives the transitions of the input's destination. Input goes to the active room unless a destination has
+// it. A destination ends only when its place opens or by the user's choice, so text never falls back to another room.
 // The page of client/web has its own copy of these rules, in destination.js.
 
 // depart gives the input a new destination. label names the place that is opening, or is "" for the active room.
@@ -24,21 +24,17 @@ func (q *Input) depart(label string) *pending.Destination {
 	} else {
 		q.Return()
 	}
-	d := &pending.Destination{Room: q.st.Active, Thread: q.st.Current().Thread.Root}
-	if label != "" {
-		d.Open(label)
-	}
-	q.st.Destination, q.st.Destinations = d, append(slices.Clone(q.st.Destinations), d)
-	return d
+	return q.st.Pending.Depart(q.st.Active, q.st.Current().Thread.Root, label)
 }
 
 // Return gives the input back to the active room. What the user has written stays with the previous destination.
 func (q *Input) Return() {
-	d := q.st.Destination
+	d := q.st.Pending.Destination()
 	if q.skipped = nil; d == nil {
 		return
 	}
-	if q.st.Destination = nil; d.Phase() == pending.PhaseOpening {
+	q.st.Pending.Return()
+	if d.Phase() == pending.PhaseOpening {
 		q.skipped = d
 	}
 	if d.Phase() == pending.PhaseFailed {
@@ -60,13 +56,13 @@ func (q *Input) stay() {
 
 // IsOpeningThread reports whether the input is for a thread that a waiting line will open.
 func (q *Input) IsOpeningThread() bool {
-	return q.st.Destination != nil && slices.ContainsFunc(q.st.Destination.Lines, opensThread)
+	return q.st.Pending.Destination() != nil && slices.ContainsFunc(q.st.Pending.Destination().Lines, opensThread)
 }
 
 // CloseThread gives the input to the room. The lines that wait still go to their thread.
 func (q *Input) CloseThread() {
 	switch {
-	case !q.st.Destination.IsElsewhere():
+	case !q.st.Pending.Destination().IsElsewhere():
 		q.stay()
 	case q.IsOpeningThread():
 		q.Withhold("the thread's room has not opened yet")
@@ -83,7 +79,7 @@ func opensThread(line pending.Intent) bool {
 // IsLeavingActiveRoom reports whether the only place that the user has chosen since the active room is that of a command
 // which has yet to run.
 func (q *Input) IsLeavingActiveRoom() bool {
-	d := q.st.Destination
+	d := q.st.Pending.Destination()
 	awaitsCommand := d.IsOpening() && len(d.Lines) > 0 && d.Lines[0].Opens != ""
 	return awaitsCommand && q.skipped == nil && q.st.Current().In()
 }
@@ -93,8 +89,8 @@ func (q *Input) OpenPrevious() {
 	switch d := q.skipped; {
 	case d.IsElsewhere():
 		q.fail(q.depart(d.Label), cmp.Or(d.Failure, d.Label+" has not opened yet"))
-	case q.st.Destination.Phase() == pending.PhaseFailed && q.st.Current().In(): // It counts as the user's last choice.
-		failed, room := q.st.Destination, q.st.Active
+	case q.st.Pending.Destination().Phase() == pending.PhaseFailed && q.st.Current().In(): // It counts as the user's last choice.
+		failed, room := q.st.Pending.Destination(), q.st.Active
 		if d != nil {
 			room = d.Room
 		}
@@ -121,7 +117,7 @@ func (q *Input) arrive(d *pending.Destination, room string) bool {
 	if !q.st.MayOpen(room) {
 		return q.refuse(state.NoPublicRooms)
 	}
-	if d != q.st.Destination {
+	if d != q.st.Pending.Destination() {
 		*q.st = q.st.Update(room, func(*state.Room) {})
 		q.owner.join(room)
 	} else if !q.owner.showRoom(room) {
@@ -133,11 +129,9 @@ func (q *Input) arrive(d *pending.Destination, room string) bool {
 
 // fail lists the lines of a destination as not sent. If it still has the input, it keeps it.
 func (q *Input) fail(d *pending.Destination, reason string) {
-	*q.st = q.st.Abandon(d)
-	d.Fail(cmp.Or(d.Label, q.st.Label(d.Room)), reason)
-	if d != q.st.Destination {
-		*q.st = q.st.WithNotSent(d.Label, d.Draft.Aside(), d.Draft.Own())
-		q.end(d)
+	q.st.Pending.Fail(d, q.st.Label(d.Room), reason)
+	if d != q.st.Pending.Destination() {
+		q.releaseLater()
 	}
 }
 
@@ -170,24 +164,21 @@ func (q *Input) releaseDraft(d *pending.Destination) {
 }
 
 func (q *Input) end(d *pending.Destination) {
-	q.st.Destinations = slices.DeleteFunc(slices.Clone(q.st.Destinations), func(other *pending.Destination) bool { return other == d })
-	if d == q.st.Destination {
-		q.st.Destination = nil
-	}
-	if len(q.st.Destinations) > 0 {
+	q.st.Pending.End(d)
+	q.releaseLater()
+}
+
+// releaseLater continues the lines that have waited for a destination which has ended.
+func (q *Input) releaseLater() {
+	if len(q.st.Pending.Destinations()) > 0 {
 		q.effects.After(0, q.advanceAll) // Not at once, because the caller may be about to end those too.
 	}
 }
 
-// hasEnded reports whether a response comes too late for its destination.
-func (c *core) hasEnded(d *pending.Destination) bool {
-	return d.Phase() == pending.PhaseFailed || !slices.Contains(c.st.Destinations, d)
-}
-
 // failAll ends all destinations, because their login has ended.
 func (q *Input) failAll() {
-	q.st.Destination = nil
-	for _, d := range q.st.Destinations {
+	q.st.Pending.Return()
+	for _, d := range q.st.Pending.Destinations() {
 		q.fail(d, "you were logged out")
 	}
 }
@@ -204,8 +195,8 @@ func (c *Controller) failIfRoomChanged(before state.State, room string) {
 		*c.st = c.st.WithUnsentOf(label, lost).WithNotSent(label, lost.OtherDrafts()...)
 	}
 	takesNoText := room == c.deleting || c.st.IsWithoutRoom()
-	isExpected := takesNoText && draft.Empty() && c.st.Destination == nil
-	if c.st.Active == before.Active || isExpected || c.st.Destination.IsElsewhere() {
+	isExpected := takesNoText && draft.Empty() && c.st.Pending.Destination() == nil
+	if c.st.Active == before.Active || isExpected || c.st.Pending.Destination().IsElsewhere() {
 		*c.st = c.st.WithNotSent(label, draft.Aside(), draft.Own())
 		return
 	}
@@ -213,7 +204,7 @@ func (c *Controller) failIfRoomChanged(before state.State, room string) {
 		c.st.Overlay = state.OverlayNone
 	}
 	reason := cmp.Or(c.st.Notice, c.st.NotIn(room))
-	d := c.st.Destination
+	d := c.st.Pending.Destination()
 	if d == nil {
 		d = c.input.depart(label)
 		d.Draft = draft
@@ -234,42 +225,25 @@ func (c *core) keepUnconfirmed(kept *pending.NotSent) (end func(isLost bool)) {
 	if kept.Line == "" || c.opts.Browser { // The page keeps its own text.
 		return func(bool) {}
 	}
-	c.st.Unconfirmed = append(slices.Clone(c.st.Unconfirmed), kept)
-	return func(isLost bool) {
-		i := slices.Index(c.st.Unconfirmed, kept)
-		if i < 0 { // It was saved with the profile that the user has left.
-			return
-		}
-		c.st.Unconfirmed = slices.Delete(slices.Clone(c.st.Unconfirmed), i, i+1)
-		if isLost {
-			c.st.NotSent = append(slices.Clone(c.st.NotSent), *kept)
-		}
-	}
+	c.st.Pending.Request(kept)
+	return func(isLost bool) { c.st.Pending.Respond(kept, isLost) }
 }
 
 // resumeParked runs the lines that were parked for a message when the client last ended.
 func (q *Input) resumeParked(m client.Message) {
 	isForMessage := func(one pending.NotSent) bool { return m.Mine && one.Message != "" && one.Message == m.ID }
-	saved := q.st.NotSent
-	if !slices.ContainsFunc(saved, isForMessage) {
-		return
-	}
-	q.st.NotSent = slices.DeleteFunc(slices.Clone(saved), isForMessage)
-	for _, one := range saved {
-		if isForMessage(one) {
-			q.park(&pending.Destination{Room: m.Room}, pending.Intent{
-				Typed: one.Line, Line: one.Line, CanPark: true,
-				Lookup: pending.AwaitStored.Of(m.ID), Sight: pending.Sight{Selected: state.Unstored, SelectedID: m.ID},
-			})
-		}
+	for _, one := range q.st.Pending.Take(isForMessage) {
+		q.park(m.Room, 0, pending.Intent{
+			Typed: one.Line, Line: one.Line, CanPark: true,
+			Lookup: pending.AwaitStored.Of(m.ID), Sight: pending.Sight{Selected: pending.Unstored, SelectedID: m.ID},
+		})
 	}
 }
 
-// park lets a line of d wait by itself.
-func (q *Input) park(d *pending.Destination, line pending.Intent) {
-	parked := d.Parked(line)
-	q.st.Destinations = append(slices.Clone(q.st.Destinations), parked)
-	q.awaitLookup(parked, stateAt(*q.st, d.Room, d.Thread), line.Lookup)
+// park lets a line of a room or its thread wait by itself.
+func (q *Input) park(room string, thread uint64, line pending.Intent) {
+	parked := q.st.Pending.Park(room, thread, line)
+	q.awaitLookup(parked, stateAt(*q.st, room, thread), line.Lookup)
 }
 
 // passes handles a line that must not wait behind those of d, and reports whether it is one. /edit and /delete change
@@ -289,22 +263,20 @@ func (q *Input) passes(d *pending.Destination, intent pending.Intent) bool {
 	case meansText && line.Command == "edit" && intent.Options == nil && unicode.IsLetter([]rune(line.Args + " ")[0]):
 		last.Line, last.Typed = line.Args, line.Args // Any other start may be a message's number or a command.
 	case d.AwaitsMessage() && line.IsUrgent() && !meansLast && intent.Options == nil:
-		parked := d.Parked(intent)
-		q.st.Destinations = append(slices.Clone(q.st.Destinations), parked)
-		q.advance(parked)
+		q.advance(q.st.Pending.Park(d.Room, d.Thread, intent))
 	default:
 		return false
 	}
 	return true
 }
 
-// recallNotSent moves text of State.NotSent into the input line, where the user decides what becomes of it. It takes the
+// recallNotSent moves text that was not sent into the input line, where the user decides what becomes of it. It takes the
 // text for one place: the active room, or else the last one listed. A command is never joined with another line.
 func (q *Input) recallNotSent() bool {
 	if q.st.Draft().Aside() != "" {
 		return q.refuse("send or clear the input first")
 	}
-	all, room, label := q.st.NotSent, q.st.Active, q.st.Label(q.st.Active)
+	all, room, label := q.st.Pending.NotSent(), q.st.Active, q.st.Label(q.st.Active)
 	isForPlace := func(one pending.NotSent) bool {
 		return one.Room == room || (one.Room == "" && one.For == label)
 	}
@@ -323,7 +295,7 @@ func (q *Input) recallNotSent() bool {
 	case room == "": // The room is gone, and only the text is of use.
 		line, _ := syntax.Parse(text)
 		_, text = syntax.CutNumber(line.Args)
-	case room != q.st.Active || q.st.Destination != nil:
+	case room != q.st.Active || q.st.Pending.Destination() != nil:
 		q.Say("that command is for %s; open it, and use /retry there", label)
 		return true
 	case one.Thread == 0:
@@ -332,9 +304,9 @@ func (q *Input) recallNotSent() bool {
 		*q.st = q.st.OpenThread(one.Thread)
 	}
 	if id := all[first].Message; id != "" {
-		q.st.Chosen, q.st.ChosenID = state.Unstored, id
+		q.st.Chosen, q.st.ChosenID = pending.Unstored, id
 	}
-	q.st.NotSent = slices.Concat(all[:first], all[end:])
+	q.st.Pending.Recall(first, end)
 	*q.st = q.st.Edit(func(in lineedit.Input) lineedit.Input { return in.Command(text) })
 	return true
 }

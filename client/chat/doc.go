@@ -45,7 +45,7 @@
 //
 //   - Login. While State.Page is PageConnect, show State.Connect, and call EditLoginField and LogIn. If Connect.Known
 //     is set, ask the user and call ConfirmKnownCluster.
-//   - Input. Run runs any line. [Input] describes and submits the draft. While State.Destination is set, show
+//   - Input. Run runs any line. [Input] describes and submits the draft. While State.Pending has a destination, show
 //     it, and call Input.Pick, Answer and Cancel. Describe and Send are for lines that the user's device keeps and may
 //     repeat. Discard input while InputIsStale.
 //   - Navigation. Use Open, OpenAt, JumpTo and ShowNewest, and call LoadAround after scrolling. [Search] and [Selection]

@@ -42,8 +42,8 @@ func (c *Controller) changeAccountKind() {
 		c.dropPublicRooms()
 		return
 	}
-	if d := c.st.Destination; d.Phase() == pending.PhaseFailed { // A room failed to open, and that error may be outdated.
-		d.Fail(d.Label, c.st.Notice)
+	if d := c.st.Pending.Destination(); d.Phase() == pending.PhaseFailed { // A room failed to open, and that error may be outdated.
+		c.input.fail(d, c.st.Notice)
 	}
 	c.loadPersonalRoom()
 	if !c.opts.Browser {
@@ -64,7 +64,7 @@ func (c *Controller) dropPublicRooms() {
 			c.search.forgetRoom(r.Name)
 		}
 	}
-	for _, d := range slices.Clone(c.st.Destinations) { // the rooms that the user has asked to open
+	for _, d := range slices.Clone(c.st.Pending.Destinations()) { // the rooms that the user has asked to open
 		if d.Room != "" && !c.st.MayOpen(d.Room) && !d.IsElsewhere() {
 			c.input.fail(d, state.NoPublicRooms)
 		}
@@ -91,7 +91,7 @@ func (c *Controller) openIfNoRoom(room string) {
 	if c.st.Active != "" || c.st.Page != state.PageChat || room == "" {
 		return
 	}
-	if d := c.st.Destination; d.Phase() == pending.PhaseFailed && d.Draft.Empty() {
+	if d := c.st.Pending.Destination(); d.Phase() == pending.PhaseFailed && d.Draft.Empty() {
 		c.input.Return()
 	}
 	draft := c.st.Current().Draft

@@ -78,7 +78,7 @@ func (c *commands) postUploaded(p client.Pending) {
 		return
 	}
 	waiting := c.st.Room(p.Room).Waiting
-	for _, a := range c.st.ActionsIn(p.Room) {
+	for _, a := range c.st.Pending.ActionsIn(p.Room) {
 		if a.Kind == pending.ActionFinal || a.Kind == pending.ActionUnarchive {
 			a.Follows = append(a.Follows, state.MessageID(waiting[len(waiting)-1].ID))
 		}

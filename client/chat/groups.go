@@ -105,7 +105,7 @@ func (c *commands) StartGroup(members []string, first client.Pending) bool {
 			return
 		}
 		first.Room = room
-		if !c.hasEnded(c.destination) && !comms.IsBlank(first.Content) && !c.post(first) {
+		if !c.st.Pending.HasEnded(c.destination) && !comms.IsBlank(first.Content) && !c.post(first) {
 			report("", 0, errors.New(c.st.Notice))
 			return
 		}

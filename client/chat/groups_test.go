@@ -29,7 +29,7 @@ func TestTextIsKeptIfItsGroupCannotBeStarted(t *testing.T) {
 				f.Kill() // the controller has not seen the connection fail, so it starts the request
 			}
 			a.typed(line + "\nor two?\nnext")
-			d := a.st.Destination
+			d := a.st.Pending.Destination()
 			for d.Failure == "" {
 				(<-a.effects.Results)()
 			}

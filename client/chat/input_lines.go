@@ -41,7 +41,7 @@ func (q *Input) resolver(st state.State) command.Resolver {
 
 // resolve returns what a line does if the user enters it now. sight has what only the draft can tell.
 func (q *Input) resolve(line string, sight pending.Sight) pending.Intent {
-	resolver, d := q.resolver(*q.st), q.st.Destination
+	resolver, d := q.resolver(*q.st), q.st.Pending.Destination()
 	sight.IsSending = d != nil || q.st.Current().HasPending()
 	resolver.LacksHistory = resolver.LacksHistory || d != nil
 	if d.IsElsewhere() {
@@ -62,7 +62,7 @@ func (q *Input) Intent() pending.Intent {
 		return pending.Intent{}
 	}
 	sight := pending.Sight{IsPasted: q.st.Draft().IsPasted()}
-	if q.st.Destination == nil {
+	if q.st.Pending.Destination() == nil {
 		sight.Newest = q.st.Current().CommandAt
 	}
 	return q.resolve(line, sight)
@@ -103,7 +103,7 @@ func isForOpeningPlace(line pending.Intent) bool {
 
 func (q *Input) enter(intent pending.Intent, views Views) bool {
 	q.views = views
-	d := q.st.Destination
+	d := q.st.Pending.Destination()
 	waits := intent.Waits() || q.mayOvertake(intent, nil)
 	switch {
 	case intent.Opens != "":
@@ -139,7 +139,8 @@ func (q *Input) enter(intent pending.Intent, views Views) bool {
 // setAside takes a command out of the input that may succeed at a later Enter. Whatever the user types next would
 // otherwise become a part of it. It returns true.
 func (q *Input) setAside(intent pending.Intent) bool {
-	*q.st = q.st.WithUnsentLine(&pending.Destination{Room: q.st.Active, Thread: q.st.Current().Thread.Root}, intent)
+	here := &pending.Destination{Room: q.st.Active, Thread: q.st.Current().Thread.Root}
+	q.st.Pending.KeepLine(here, q.st.Label(here.Room), intent)
 	return true
 }
 
@@ -151,7 +152,7 @@ func (q *Input) refuseIntent(intent pending.Intent) bool {
 
 // advance runs the lines of a destination until one has to wait.
 func (q *Input) advance(d *pending.Destination) {
-	for !d.IsBusy && !q.hasEnded(d) {
+	for !d.IsBusy && !q.st.Pending.HasEnded(d) {
 		if len(d.Lines) == 0 {
 			q.finish(d)
 			return
@@ -166,10 +167,10 @@ func (q *Input) advance(d *pending.Destination) {
 		switch {
 		case next.CanPark && d.Phase() != pending.PhaseParked:
 			d.Lines = d.Lines[1:]
-			q.park(d, next)
+			q.park(d.Room, d.Thread, next)
 		case next.Lookup.IsNeeded():
 			q.awaitLookup(d, runner.State(), next.Lookup)
-		case next.Options != nil && d == q.st.Destination:
+		case next.Options != nil && d == q.st.Pending.Destination():
 			return
 		case next.Options != nil:
 			q.dropLine(d, "you did not answer the question")
@@ -180,12 +181,12 @@ func (q *Input) advance(d *pending.Destination) {
 			q.awaitLookup(d, runner.State(), pending.AwaitHistory.Of(""))
 		case q.mayOvertake(next, d):
 			return
-		case d != q.st.Destination && line.Row().Runs == syntax.OnScreen && line.Row().Opens != syntax.Thread:
+		case d != q.st.Pending.Destination() && line.Row().Runs == syntax.OnScreen && line.Row().Opens != syntax.Thread:
 			q.Fail("not run, because you have left %s: %s", q.st.Label(d.Room), next.Typed)
 			q.dropLine(d, q.st.Notice)
 		case !runner.runIntent(next):
 			q.rejectLine(d, runner.mayMeanElsewhere(next.Line))
-		case !d.IsBusy && !q.hasEnded(d):
+		case !d.IsBusy && !q.st.Pending.HasEnded(d):
 			d.Arrive(d.Room, d.Thread)
 			d.Lines = d.Lines[1:]
 			if !hasPushCredentials(next.Typed) && isForOpeningPlace(next) {
@@ -198,13 +199,13 @@ func (q *Input) advance(d *pending.Destination) {
 // mayOvertake reports whether a line of d could pass text that waits in an earlier destination, whose place may turn out
 // to be the same room. If d is nil, all destinations are earlier.
 func (q *Input) mayOvertake(line pending.Intent, d *pending.Destination) bool {
-	earlier, room := q.st.Destinations, q.st.Active
+	earlier, room := q.st.Pending.Destinations(), q.st.Active
 	if i := slices.Index(earlier, d); i >= 0 {
 		earlier, room = earlier[:i], d.Room
 	}
 	return line.HasText() && d.Phase() != pending.PhaseParked && slices.ContainsFunc(earlier, func(other *pending.Destination) bool {
 		mayBeSameRoom := other.IsElsewhere() || other.Room == room || namesRoom(line) || slices.ContainsFunc(other.Lines, namesRoom)
-		isAhead := other != q.st.Destination && other.Phase() != pending.PhaseParked
+		isAhead := other != q.st.Pending.Destination() && other.Phase() != pending.PhaseParked
 		return isAhead && mayBeSameRoom && slices.ContainsFunc(other.Lines, pending.Intent.HasText)
 	})
 }
@@ -217,7 +218,7 @@ func namesRoom(line pending.Intent) bool {
 
 // advanceAll runs the lines that have waited for an earlier destination.
 func (q *Input) advanceAll() {
-	for _, d := range q.st.Destinations {
+	for _, d := range q.st.Pending.Destinations() {
 		if len(d.Lines) > 0 {
 			q.advance(d)
 		}
@@ -244,7 +245,7 @@ func (q *Input) rejectLine(d *pending.Destination, mayMeanElsewhere bool) {
 
 // offerCorrection moves a destination's first line back into the input. It returns false if the user has gone on.
 func (q *Input) offerCorrection(d *pending.Destination) bool {
-	if d != q.st.Destination || len(d.Lines) != 1 || !d.Draft.Empty() {
+	if d != q.st.Pending.Destination() || len(d.Lines) != 1 || !d.Draft.Empty() {
 		return false
 	}
 	d.Lines, d.Draft = nil, lineedit.NewInput(d.Lines[0].Typed)
@@ -260,7 +261,7 @@ func (q *Input) dropLine(d *pending.Destination, reason string) {
 		q.fail(d, reason)
 		return
 	}
-	*q.st = q.st.WithUnsentLine(d, d.Lines[0])
+	q.st.Pending.KeepLine(d, q.st.Label(d.Room), d.Lines[0])
 	d.Lines = d.Lines[1:]
 	for i := range d.Lines {
 		d.Lines[i].Sight.FollowsFailure = true
@@ -270,7 +271,7 @@ func (q *Input) dropLine(d *pending.Destination, reason string) {
 func (q *Input) awaitLookup(d *pending.Destination, st state.State, query pending.Lookup) {
 	d.IsBusy = true
 	q.lookUp(st, query, func(err error) {
-		if q.hasEnded(d) {
+		if q.st.Pending.HasEnded(d) {
 			return
 		}
 		d.IsBusy = false
@@ -333,7 +334,7 @@ func (c *commands) postpone() (report func(room string, seq uint64, err error)) 
 	d.IsBusy = true
 	return func(room string, seq uint64, err error) {
 		switch {
-		case c.hasEnded(d):
+		case c.st.Pending.HasEnded(d):
 		case err != nil:
 			c.showError(err)
 			c.input.fail(d, c.errorText(err))

@@ -24,8 +24,8 @@ func TestEditBehindAQuestionSparesTheOlderMessage(t *testing.T) {
 		a.typed(" /topic typo\n/edit fixed\n")
 		a.input.Cancel()
 		want := []pending.NotSent{{For: "#go", Line: " /topic typo"}, {For: "#go", Line: "/edit fixed", Room: "go"}}
-		if !slices.Equal(a.st.NotSent, want) {
-			t.Errorf("not sent: %q, want %q", a.st.NotSent, want)
+		if !slices.Equal(a.st.Pending.NotSent(), want) {
+			t.Errorf("not sent: %q, want %q", a.st.Pending.NotSent(), want)
 		}
 	})
 }
@@ -35,8 +35,8 @@ func TestNextLineIsNotAppendedToARefusedEdit(t *testing.T) {
 		a, until := inRooms(t, chattest.ServeInBubble(t, "go", "tea"), "go")
 		until("the history", func() bool { return a.st.Current().HasLoaded })
 		a.typed("/edit fixed\n/join tea\n")
-		if a.st.Active != "tea" || len(a.st.NotSent) != 1 {
-			t.Errorf("in #%s, with %q; not sent: %q", a.st.Active, a.st.Draft().String(), a.st.NotSent)
+		if a.st.Active != "tea" || len(a.st.Pending.NotSent()) != 1 {
+			t.Errorf("in #%s, with %q; not sent: %q", a.st.Active, a.st.Draft().String(), a.st.Pending.NotSent())
 		}
 	})
 }
@@ -47,7 +47,7 @@ func TestEscDoesNotLeaveARoomThatIsOpening(t *testing.T) {
 		a.typed("/create tea\nhalf")
 		a.input.Cancel()
 		a.typed(" and the rest")
-		until("#tea is open", func() bool { return len(a.st.Destinations) == 0 })
+		until("#tea is open", func() bool { return len(a.st.Pending.Destinations()) == 0 })
 		if got := a.st.Room("tea").Draft.String(); got != "half and the rest" {
 			t.Errorf("the draft of #tea is %q", got)
 		}
@@ -60,7 +60,7 @@ func TestLinkIntoAMissingRoomFailsWithTheJoin(t *testing.T) {
 		a, until := inRooms(t, chattest.ServeInBubble(t, "go"), "go")
 		a.OpenAt("typo", 3, a.Show)
 		until("the join has failed", func() bool { return a.st.Active == "go" })
-		if d := a.st.Destination; d == nil || d.Failure == "" {
+		if d := a.st.Pending.Destination(); d == nil || d.Failure == "" {
 			t.Errorf("the destination is %+v", d)
 		}
 	})
@@ -94,9 +94,9 @@ func TestLinesBehindARejectedCommandFail(t *testing.T) {
 			a.typed(lines + "\nsecret\n")
 			a.input.Pick(1)
 			a.input.Answer()
-			until(lines+" has failed", func() bool { return a.st.Destination.Phase() == pending.PhaseFailed })
-			if n := len(a.st.NotSent); n == 0 || a.st.NotSent[n-1].Line != "secret" {
-				t.Errorf("after %q, not sent: %q", lines, a.st.NotSent)
+			until(lines+" has failed", func() bool { return a.st.Pending.Destination().Phase() == pending.PhaseFailed })
+			if n := len(a.st.Pending.NotSent()); n == 0 || a.st.Pending.NotSent()[n-1].Line != "secret" {
+				t.Errorf("after %q, not sent: %q", lines, a.st.Pending.NotSent())
 			}
 		})
 	}
@@ -116,8 +116,8 @@ func TestRetryRecallsOnePlaceAndOneCommandAtATime(t *testing.T) {
 func TestLostRoomKeepsTheDraftsOfItsThreads(t *testing.T) {
 	a := newFrontEnd(t, room(1, 1).Update(board, func(r *state.Room) { r.SetDraft(3, lineedit.NewInput("half a reply")) }))
 	a.handleJoinError(board, &client.RefusedError{Code: comms.CodeNoRoom})
-	if want := []pending.NotSent{{For: "#board", Line: "half a reply"}}; !slices.Equal(a.st.NotSent, want) {
-		t.Errorf("not sent: %q, want %q", a.st.NotSent, want)
+	if want := []pending.NotSent{{For: "#board", Line: "half a reply"}}; !slices.Equal(a.st.Pending.NotSent(), want) {
+		t.Errorf("not sent: %q, want %q", a.st.Pending.NotSent(), want)
 	}
 }
 
@@ -145,10 +145,10 @@ func TestRoomNameWaitsForTheAccountsRooms(t *testing.T) {
 		a.joinPersonalRoom() // as at a login after another device has created the private room
 		a.Run("/dm #board layoffs", nil)
 		until("a question, or the message", func() bool {
-			_, isAsking := a.st.Destination.Question()
-			return isAsking || a.st.Destination == nil
+			_, isAsking := a.st.Pending.Destination().Question()
+			return isAsking || a.st.Pending.Destination() == nil
 		})
-		if question, _ := a.st.Destination.Question(); len(question.Options) != 3 {
+		if question, _ := a.st.Pending.Destination().Question(); len(question.Options) != 3 {
 			t.Errorf("got %+v, want a question about two rooms", question)
 		}
 	})
@@ -209,7 +209,7 @@ func TestTextDoesNotOvertakeARoomThatIsOpening(t *testing.T) {
 			}
 			a.Open("slow")
 			a.typed("two\nthree\nhalf")
-			until("all is stored", func() bool { return len(a.st.Destinations) == 0 && !a.st.HasPending() })
+			until("all is stored", func() bool { return len(a.st.Pending.Destinations()) == 0 && !a.st.HasPending() })
 			if got := server.Texts(); !slices.Equal(got, want) || a.st.Draft().String() != "half" {
 				t.Errorf("stored %q with the draft %q, want %q and \"half\"", got, a.st.Draft().String(), want)
 			}
@@ -229,9 +229,9 @@ func TestChangeOfAnUnsentMessageSurvivesARestart(t *testing.T) {
 		a, until := newOfflineFrontEnd(t, "go", server.Addr())
 		a.st, a.opts.Dial = a.st.Restore(saved), server.Dial
 		a.logIn(server.Addr(), "ada", true)
-		until("the edit", func() bool { return len(a.st.Actions) > 0 })
-		if got, want := a.st.Actions[0].Fact, comms.ChangeOf(1, "right"); got != want || len(a.st.NotSent) > 0 {
-			t.Errorf("got %v, and not sent %q, want only %v", got, a.st.NotSent, want)
+		until("the edit", func() bool { return len(a.st.Pending.Actions()) > 0 })
+		if got, want := a.st.Pending.Actions()[0].Fact, comms.ChangeOf(1, "right"); got != want || len(a.st.Pending.NotSent()) > 0 {
+			t.Errorf("got %v, and not sent %q, want only %v", got, a.st.Pending.NotSent(), want)
 		}
 	})
 }
@@ -240,16 +240,16 @@ func TestReturnToARoomThatDidNotOpenFails(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a, _ := inRooms(t, chattest.ServeInBubble(t, "go", "tea"), "tea", "go")
 		a.Run("/create plans", nil)
-		opening := a.st.Destination
+		opening := a.st.Pending.Destination()
 		a.input.OpenPrevious()
 		a.input.fail(opening, "the request was rejected")
 		a.input.OpenPrevious()
-		if a.st.Active != "go" || a.st.Destination.Phase() != pending.PhaseFailed {
-			t.Errorf("in #%s with the destination %+v, want #go and a failure", a.st.Active, a.st.Destination)
+		if a.st.Active != "go" || a.st.Pending.Destination().Phase() != pending.PhaseFailed {
+			t.Errorf("in #%s with the destination %+v, want #go and a failure", a.st.Active, a.st.Pending.Destination())
 		}
 		for _, want := range []pending.Phase{pending.PhaseArrived, pending.PhaseFailed} {
 			a.input.OpenPrevious()
-			if got := a.st.Destination.Phase(); a.st.Active != "go" || got != want {
+			if got := a.st.Pending.Destination().Phase(); a.st.Active != "go" || got != want {
 				t.Errorf("in #%s in phase %d, want #go in phase %d", a.st.Active, got, want)
 			}
 		}

@@ -6,7 +6,7 @@ import "positivity-exchange/client/state/pending"
 
 // Pick moves the selection among the options of the open question, and reports whether there is one.
 func (q *Input) Pick(by int) bool {
-	d := q.st.Destination
+	d := q.st.Pending.Destination()
 	question, isOpen := d.Question()
 	if isOpen {
 		n := len(question.Options) + 1 // One position selects nothing.
@@ -17,7 +17,7 @@ func (q *Input) Pick(by int) bool {
 
 // Answer confirms the selected option of the open question, and reports whether there is one.
 func (q *Input) Answer() bool {
-	d := q.st.Destination
+	d := q.st.Pending.Destination()
 	question, isOpen := d.Question()
 	if !isOpen || d.Picked == 0 {
 		return false
@@ -46,7 +46,7 @@ func (q *Input) Answer() bool {
 // Cancel closes the open question, or returns the input from a failed destination to the active room. It reports whether
 // it did either. A place that is opening is not cancelled, or the result of a stray Esc would depend on the network.
 func (q *Input) Cancel() bool {
-	d := q.st.Destination
+	d := q.st.Pending.Destination()
 	_, isOpen := d.Question()
 	switch {
 	case d == nil, !isOpen && d.Phase() != pending.PhaseFailed:

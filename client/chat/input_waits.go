@@ -149,7 +149,7 @@ func (q *Input) Progress() Progress {
 	r, search := q.st.Current(), &q.owner.search
 	isSearching := search.isListed() && search.Active() && (search.matches.isDebouncing || search.Results().Pending)
 	switch {
-	case q.st.Destination.IsOpening() || q.skipped.IsOpening():
+	case q.st.Pending.Destination().IsOpening() || q.skipped.IsOpening():
 		return OpeningPlace
 	case !q.CanQuery(""):
 		return UpToDate

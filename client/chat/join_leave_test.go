@@ -147,14 +147,14 @@ func TestTextForAMissingRoomMovesOnlyByTheUsersAction(t *testing.T) {
 	a, until := newOfflineFrontEnd(t, "go", f.Addr())
 	a.typed("/join tpyo\nhello\nand")
 	a.logIn(f.Addr(), "ada", true)
-	until("refused", func() bool { return a.st.Destination != nil && a.st.Room("go").Joined })
-	if d := a.st.Destination; !strings.HasPrefix(d.Failure, "room #tpyo does not exist") || d.Draft.String() != "and" {
+	until("refused", func() bool { return a.st.Pending.Destination() != nil && a.st.Room("go").Joined })
+	if d := a.st.Pending.Destination(); !strings.HasPrefix(d.Failure, "room #tpyo does not exist") || d.Draft.String() != "and" {
 		t.Errorf("failed with %q, and the draft is %q", d.Failure, d.Draft.String())
 	}
 	a.typed(" more\n/join go\n/retry\n\n")
 	until("the text is stored", func() bool { return len(f.Texts()) > 0 })
-	if got, want := f.Texts(), []string{"hello\nand more"}; !slices.Equal(got, want) || len(a.st.NotSent) > 0 {
-		t.Errorf("stored %q, want %q; not sent: %q", got, want, a.st.NotSent)
+	if got, want := f.Texts(), []string{"hello\nand more"}; !slices.Equal(got, want) || len(a.st.Pending.NotSent()) > 0 {
+		t.Errorf("stored %q, want %q; not sent: %q", got, want, a.st.Pending.NotSent())
 	}
 }
 

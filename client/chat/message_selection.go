@@ -9,6 +9,7 @@ import (
 	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/state"
+	"positivity-exchange/client/state/pending"
 )
 
 // Selection is the message that the user has selected in the active room (State.Chosen), together with the command for
@@ -31,7 +32,7 @@ func (s *Selection) Select(seq uint64) { s.change(seq, "") }
 // SelectLine selects a message of State.Forecast.
 func (s *Selection) SelectLine(l state.Line) {
 	if l.Seq > s.st.Current().Last {
-		s.change(state.Unstored, l.ID)
+		s.change(pending.Unstored, l.ID)
 	} else {
 		s.Select(l.Seq)
 	}

@@ -45,7 +45,7 @@ func (c *core) keepFailure(a *pending.Action, err error) {
 	case isUnanswered, errors.Is(err, errStale), a.HasText(), a.Kind == pending.ActionDeletion:
 		line := a.Input
 		line.Unsure = isUnanswered && a.Stage == pending.Transmitted
-		c.st.NotSent = append(slices.Clone(c.st.NotSent), line)
+		c.st.Pending.Keep(line)
 	case c.st.Room(a.Input.Room) != nil:
 		*c.st = c.st.AddNotice(a.Input.Room, FailureText(a, err))
 	}
@@ -54,12 +54,8 @@ func (c *core) keepFailure(a *pending.Action, err error) {
 // resumeChanges queues the changes of a room's messages that were unfinished when the client last ended.
 func (c *Controller) resumeChanges(room string) {
 	isResumable := func(one pending.NotSent) bool { return one.Room == room && one.Change != (comms.Fact{}) }
-	saved, s := c.st.NotSent, c.session
-	for _, one := range saved {
-		if !isResumable(one) {
-			continue
-		}
-		c.st.NotSent = slices.DeleteFunc(slices.Clone(c.st.NotSent), isResumable)
+	s := c.session
+	for _, one := range c.st.Pending.Take(isResumable) {
 		a := c.st.NewAction(room, one.Change, one.Line)
 		a.Input, a.Input.Change = one, comms.Fact{}
 		apply := ChangeFor(*c.st, room, a.Fact)
@@ -89,7 +85,7 @@ func (c *Controller) IsFinished() bool {
 		awaitsAck := r.HasPending() && r.Joined && r.Slow.Every == 0 && c.st.IsReachable(r.Name)
 		return !c.st.IsSettled(r.Name) || (awaitsAck && !c.opts.Browser) // A page resends its messages.
 	}
-	hasWork := slices.ContainsFunc(c.st.Rooms, isBusy) || slices.ContainsFunc(c.st.Destinations, isLookingUp)
+	hasWork := slices.ContainsFunc(c.st.Rooms, isBusy) || slices.ContainsFunc(c.st.Pending.Destinations(), isLookingUp)
 	return c.session == nil || !hasWork
 }
 

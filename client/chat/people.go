@@ -104,7 +104,7 @@ func (c *Controller) FindLater() bool {
 		st.Found = st.Lookups[pending.LookUpUsers.Of(query)].Users
 		room, isExact, err := command.Find(st, query, anyRoom)
 		switch {
-		case c.hasEnded(d):
+		case c.st.Pending.HasEnded(d):
 		case !isExact && selected != "":
 			c.travel(d, selected, 0, nil)
 		case err != nil:

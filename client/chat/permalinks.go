@@ -69,7 +69,7 @@ func (c *Controller) showLinked() {
 		switch isJoined := r != nil && r.In(); {
 		case d == nil && isJoined && linked.room == c.st.Active:
 			c.OpenAt(linked.room, linked.seq, linked.show)
-		case d == nil || c.hasEnded(d):
+		case d == nil || c.st.Pending.HasEnded(d):
 		case isJoined:
 			c.loadLinked(linked)
 		default:
@@ -82,7 +82,7 @@ func (c *Controller) showLinked() {
 func (c *Controller) loadLinked(linked linkedMessage) {
 	d, room := linked.destination, linked.room
 	c.loadRecord(room, linked.seq, func(failure string) {
-		if c.hasEnded(d) {
+		if c.st.Pending.HasEnded(d) {
 			return
 		}
 		if failure != "" {
@@ -91,14 +91,14 @@ func (c *Controller) loadLinked(linked linkedMessage) {
 			return
 		}
 		r := c.st.Room(room)
-		if d == c.st.Destination {
-			c.st.Destination = nil // The front end opens the room, which must not count as another choice.
+		if d == c.st.Pending.Destination() {
+			c.st.Pending.Return() // The front end opens the room, which must not count as another choice.
 			c.endUnreadMark(room)
 			c.showRecord(r, linked)
 			if d.AsksForThread && c.st.Active == room && c.st.Current().Thread.Root == 0 {
 				*c.st = c.st.OpenThread(linked.seq)
 			}
-			c.st.Destination = d
+			c.st.Pending.Resume(d)
 		}
 		var thread uint64
 		if shown, isInThread := c.st.OpenThreadAt(room, linked.seq); isInThread {
@@ -143,7 +143,7 @@ func (c *Controller) FollowLink(link string, show ShowFunc) {
 		}
 		return func() {
 			switch {
-			case c.hasEnded(d):
+			case c.st.Pending.HasEnded(d):
 			case state.IsOnSite(link, web):
 				c.travel(d, room, seq, show)
 			default:

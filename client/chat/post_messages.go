@@ -108,18 +108,18 @@ func (c *Controller) FailQueued() {
 }
 
 // Retry resends the failed messages of the active room. If there are none, or they must follow a ban, it moves
-// State.NotSent into the input line.
+// a line that was not sent into the input line.
 func (c *Controller) Retry() bool {
 	room := c.st.Active
-	for _, a := range c.st.ActionsIn(room) {
+	for _, a := range c.st.Pending.ActionsIn(room) {
 		if a.Kind == pending.ActionFinal && a.Stage == pending.Untransmitted && a.Connected >= pending.BriefWait {
 			a.Kind = pending.ActionSetting // See State.WaitText.
 			return true
 		}
 	}
 	_, failed := c.st.Discard(room)
-	recallsFirst := len(failed) == 0 || c.st.Destination != nil || c.st.HasUnsentRemoval(room)
-	if len(c.st.NotSent) > 0 && recallsFirst {
+	recallsFirst := len(failed) == 0 || c.st.Pending.Destination() != nil || c.st.Pending.HasUnsentRemoval(room)
+	if len(c.st.Pending.NotSent()) > 0 && recallsFirst {
 		return c.input.recallNotSent()
 	}
 	if c.rejectIfLeft(room) {

@@ -90,7 +90,7 @@ func (c *Controller) reloadPersonalRoom(outdated state.Personal) {
 // openPrivateNamesake opens the user's private room "board" if the input has failed because no public room has that name.
 // A name from the command line is tried before the private rooms are known.
 func (c *Controller) openPrivateNamesake() {
-	d, room := c.st.Destination, c.st.ResolveRoom(c.missingRoom)
+	d, room := c.st.Pending.Destination(), c.st.ResolveRoom(c.missingRoom)
 	isAwaited := d.Phase() == pending.PhaseFailed && d.Label == "#"+c.missingRoom
 	if !isAwaited || !comms.IsPrivate(room) || c.opts.Browser {
 		return

@@ -52,7 +52,7 @@ func TestMessageToMistypedNameIsListedAsNotSent(t *testing.T) {
 		t.Fatalf("in #%s, waiting is %+v", a.st.Active, a.st.Current().Waiting)
 	}
 	a.handleJoinError("ada+bbo", &client.RefusedError{Code: comms.CodeNotAllowed, Message: "nobody has claimed the name bbo"})
-	if got := fmt.Sprint(a.st.NotSent); a.st.Active != "go" || got != "[not sent to bbo: are you there?]" ||
+	if got := fmt.Sprint(a.st.Pending.NotSent()); a.st.Active != "go" || got != "[not sent to bbo: are you there?]" ||
 		a.st.Room("ada+bbo") != nil || a.st.Notice != "nobody has claimed the name bbo" {
 		t.Errorf("in #%s, not sent is %s, the notice %q", a.st.Active, got, a.st.Notice)
 	}
@@ -156,13 +156,13 @@ func TestShortNameOpensAPrivateRoomThatBecomesKnownLater(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, a, until := newAccountFrontEnd(t)
 		a.typed("/join board\ndraft")
-		until("it has failed", func() bool { return a.st.Destination != nil })
+		until("it has failed", func() bool { return a.st.Pending.Destination() != nil })
 		a.settle()
 		f.Mu.Lock()
 		f.Rooms, f.Known = append(f.Rooms, board), []comms.Fact{{Key: comms.FactRoom + board, Value: "yes"}}
 		f.Mu.Unlock()
 		a.loadPersonalRoom()
-		until("it is open", func() bool { return a.st.Active == board && a.st.Destination == nil })
+		until("it is open", func() bool { return a.st.Active == board && a.st.Pending.Destination() == nil })
 		if got := a.st.Draft().String(); got != "draft" {
 			t.Errorf("the draft is %q", got)
 		}

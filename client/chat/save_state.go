@@ -189,7 +189,7 @@ func (c *Controller) UnsentText() (text string) {
 	case c.opts.Remote:
 		next = "login"
 	}
-	for _, one := range c.st.Save().NotSent[len(c.st.NotSent):] {
+	for _, one := range c.st.Save().NotSent[len(c.st.Pending.NotSent()):] {
 		text += textio.OneLine(one.String())
 		if c.persist.saver != nil && (one.Message != "" || one.Change != comms.Fact{}) {
 			text += " (the next " + next + " will send it)"

@@ -87,7 +87,7 @@ func (c *commands) EnterThread(seq uint64) {
 	if d != nil {
 		d.Arrive(d.Room, c.State().OpenThread(seq).Current().Thread.Root)
 	}
-	if d == nil || d == c.st.Destination {
+	if d == nil || d == c.st.Pending.Destination() {
 		*c.st = c.st.OpenThread(seq)
 	}
 }

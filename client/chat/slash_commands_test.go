@@ -43,8 +43,8 @@ func TestRejectedCreateFailsAndCanBeRecalled(t *testing.T) {
 	} {
 		a.edit(func(in lineedit.Input) lineedit.Input { return in.Set(line) })
 		a.typed("\n")
-		if got := a.st.InputsIn("go"); !slices.Contains(got, line) || a.st.Destination.Failure != notice {
-			t.Errorf("the history is %q, the failure %q", got, a.st.Destination.Failure)
+		if got := a.st.InputsIn("go"); !slices.Contains(got, line) || a.st.Pending.Destination().Failure != notice {
+			t.Errorf("the history is %q, the failure %q", got, a.st.Pending.Destination().Failure)
 		}
 	}
 }

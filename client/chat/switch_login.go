@@ -32,7 +32,8 @@ func (c *Controller) Connect(server string) bool {
 	}
 	// No profile is open, as for a guest, so closing one will not clear these rooms. Clear them here.
 	if c.persist.saver == nil {
-		c.st.RoomList, c.st.NotSent = c.st.Empty(), nil
+		c.st.RoomList = c.st.Empty()
+		c.st.Pending.Discard()
 	}
 	page := &c.st.Connect
 	if c.st.Page, page.Busy, page.Error, page.Taken = state.PageConnect, false, "", ""; server != "" {

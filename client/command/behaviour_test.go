@@ -30,7 +30,7 @@ func TestCommandBehaviourMatchesGoldenFile(t *testing.T) {
 			note(NeedsDestination(typed) && c.Runs == syntax.InRoom, "background")
 			note(Opens(typed) != "", "opens")
 			note(c.Repeats, "repeats")
-			note(s.WithNotSent("", typed).NotSent != nil, "kept")
+			note(s.WithNotSent("", typed).Pending.NotSent() != nil, "kept")
 			note(isUserArgument(typed+" "), "completes-user")
 			does := outcome(resolved(t, s, typed, sight))
 			note(does != typed+" | ", "=> "+strings.TrimSpace(does))

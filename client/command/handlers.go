@@ -255,16 +255,16 @@ func runHelp(p Program, line syntax.Parsed) {
 	p.Help(about)
 }
 
-// runDiscard implements /discard, which removes the active room's failed messages, or else State.NotSent.
+// runDiscard implements /discard, which removes the active room's failed messages, or else the lines that were not sent.
 func runDiscard(s Screen, _ string) bool {
 	var failed []state.Line
 	s.Change(func(st state.State) state.State {
 		st, failed = st.Discard(st.Active)
 		return st
 	})
-	if len(failed) == 0 && len(s.State().NotSent) > 0 {
+	if len(failed) == 0 && len(s.State().Pending.NotSent()) > 0 {
 		s.Change(func(st state.State) state.State {
-			st.NotSent = nil
+			st.Pending.Discard()
 			return st
 		})
 	} else if len(failed) == 0 {

@@ -128,7 +128,7 @@ func invite(p Program, user, room string) {
 	st := p.State()
 	isAnnounced := st.LineMode && room == st.Active && st.Current().Bots.Asked > 0 // see chat.FindBots
 	opts := QueryOptions{Timeout: RequestTimeout}
-	if room == st.Active && len(st.ActionsIn(room)) > 0 {
+	if room == st.Active && len(st.Pending.ActionsIn(room)) > 0 {
 		opts.Follows = comms.FactRole + user
 	}
 	p.Query(opts, func(ctx context.Context, s *client.Session) (Lines, error) {

@@ -39,15 +39,15 @@ func (r Resolver) Resolve(typed string, sight pending.Sight) (intent pending.Int
 		intent.Opens = Opens(typed)
 	})
 	contain.Inject("resolve", typed)
-	if room := r.State.Current(); sight.Selected == state.Unstored && !room.IsSending(sight.SelectedID) {
-		sight.Selected = cmp.Or(room.NumberOf(sight.SelectedID), state.Unstored)
+	if room := r.State.Current(); sight.Selected == pending.Unstored && !room.IsSending(sight.SelectedID) {
+		sight.Selected = cmp.Or(room.NumberOf(sight.SelectedID), pending.Unstored)
 		sight.OnScreen = append(slices.Clip(sight.OnScreen), sight.Selected)
 	}
 	r.State.Chosen, r.State.ChosenID = sight.Selected, sight.SelectedID
 	r.State = r.State.Update(r.State.Active, func(room *state.Room) { room.CommandAt = sight.Newest })
 	intent = r.resolve(typed, sight)
 	if intent.Lookup.IsForMessage() { // Later messages must not change the target.
-		sight.Selected, sight.SelectedID = state.Unstored, intent.Lookup.Name
+		sight.Selected, sight.SelectedID = pending.Unstored, intent.Lookup.Name
 	}
 	intent.Typed, intent.Sight, intent.Does = typed, sight, textio.OneLine(intent.Does)
 	if intent.Line == "" {

@@ -21,7 +21,7 @@ func usesForecast(line syntax.Parsed, sight pending.Sight) bool {
 		return line.MayMeanLastMessage()
 	}
 	seq, _ := syntax.CutNumber(line.Args)
-	return sight.Selected == state.Unstored && seq == 0 && line.TakesMessage()
+	return sight.Selected == pending.Unstored && seq == 0 && line.TakesMessage()
 }
 
 // resolveInForecast resolves a command in State.Forecast. If its message is not stored yet, it waits for that.

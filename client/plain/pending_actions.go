@@ -3,7 +3,6 @@ package plain
 import (
 	"cmp"
 	"errors"
-	"slices"
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/chat"
@@ -22,7 +21,7 @@ func (p *lineClient) initQueue() {
 	p.ids = comms.NewIDSource()
 }
 
-func (p *lineClient) hasWork() bool { return p.st.HasPending() || len(p.st.Actions) > 0 }
+func (p *lineClient) hasWork() bool { return p.st.HasPending() || len(p.st.Pending.Actions()) > 0 }
 
 // submit posts a record, or queues it if it has to wait.
 func (p *lineClient) submit(record client.Pending) (err error) {
@@ -74,19 +73,18 @@ func (p *lineClient) revise(change pending.Revision) {
 
 // park lets a change wait for its message, while later lines run.
 func (p *lineClient) park(intent pending.Intent) {
-	here := pending.Destination{Room: p.st.Active}
-	p.st.Destinations = append(p.st.Destinations, here.Parked(intent))
+	p.st.Pending.Park(p.st.Active, 0, intent)
 	if intent.Lookup.Kind == pending.AwaitChangeable {
-		p.st = p.st.AwaitChange(here.Room, intent.Lookup.Name)
+		p.st = p.st.AwaitChange(p.st.Active, intent.Lookup.Name)
 		p.Say("your message is on its way, so %s", state.MayAppear)
 	}
 }
 
 // step continues whatever an event or a line may have released.
 func (p *lineClient) step() {
-	for _, d := range slices.Clone(p.st.Destinations) {
+	for _, d := range p.st.Pending.Destinations() {
 		if intent, active := d.Lines[0], p.st.Active; !p.st.Room(d.Room).Delays(intent.Lookup) {
-			p.st.Destinations = slices.DeleteFunc(p.st.Destinations, func(other *pending.Destination) bool { return other == d })
+			p.st.Pending.End(d)
 			p.st.Active = d.Room
 			p.pursue(p.resolver().Continue(intent, pending.Option{Line: intent.Line}))
 			p.st.Active = active

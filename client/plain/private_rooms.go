@@ -124,11 +124,11 @@ func (p *lineClient) changeAccountKind() {
 	chat.LeavePublicRooms(p.st, &p.effects, p.Session)
 	active := p.st.Active
 	p.st = p.st.WithoutLostRooms()
-	for _, line := range p.st.NotSent {
+	for _, line := range p.st.Pending.NotSent() {
 		p.failed = true
 		p.Say("not sent to %s: %s", line.For, line.Line)
 	}
-	p.st.NotSent = nil
+	p.st.Pending.Discard()
 	if p.st.Active != active {
 		p.loseDestination()
 	}

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"positivity-exchange/client"
-	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/state/pending"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/roles"
@@ -45,9 +44,9 @@ func (s State) NewAction(room string, fact comms.Fact, line string) *pending.Act
 	return a
 }
 
-// Obstacle returns the kind of the earlier action that one of State.Actions waits for, or "".
+// Obstacle returns the kind of the earlier action that a pending action waits for, or "".
 func (s State) Obstacle(a *pending.Action) pending.ActionKind {
-	for _, earlier := range s.Actions[:slices.Index(s.Actions, a)] {
+	for _, earlier := range s.Pending.Actions()[:slices.Index(s.Pending.Actions(), a)] {
 		if earlier.Room == a.Room && a.WaitsFor(earlier) {
 			return earlier.Kind
 		}
@@ -62,7 +61,7 @@ func (s State) Obstacle(a *pending.Action) pending.ActionKind {
 // messageObstacle is like Obstacle, for a room's record with an ID.
 func (s State) messageObstacle(room, id string) pending.ActionKind {
 	message := &pending.Action{Kind: pending.ActionMessage}
-	for _, a := range s.Actions {
+	for _, a := range s.Pending.Actions() {
 		if a.Room == room && !slices.Contains(a.Follows, MessageID(id)) && message.WaitsFor(a) {
 			return a.Kind
 		}
@@ -70,20 +69,14 @@ func (s State) messageObstacle(room, id string) pending.ActionKind {
 	return ""
 }
 
-// WithAction appends an action. A change that has waited for its message precedes an archiving that has done so too.
+// WithAction adds an action, and records which of its room's messages it follows.
 func (s State) WithAction(a *pending.Action) State {
 	if s.Room(a.Room) == nil {
-		s.Actions = append(slices.Clip(s.Actions), a)
+		s.Pending.AddAction(a, "")
 		return s
 	}
 	target, _ := s.Room(a.Room).MessageOf(a.Seq)
-	at := slices.IndexFunc(s.Actions, func(other *pending.Action) bool {
-		return other.Kind == pending.ActionFinal && other.Stage == pending.Untransmitted && slices.Contains(other.Follows, MessageID(target.ID))
-	})
-	if at < 0 {
-		at = len(s.Actions)
-	}
-	s.Actions = slices.Insert(slices.Clone(s.Actions), at, a)
+	s.Pending.AddAction(a, MessageID(target.ID))
 	return s.Update(a.Room, func(r *Room) {
 		a.After = r.Last
 		for _, l := range r.Waiting {
@@ -97,11 +90,6 @@ func (s State) WithAction(a *pending.Action) State {
 			}
 		}
 	})
-}
-
-// ActionsIn returns a room's actions, oldest first.
-func (s State) ActionsIn(room string) []*pending.Action {
-	return slices.DeleteFunc(slices.Clone(s.Actions), func(a *pending.Action) bool { return a.Room != room })
 }
 
 // ErrNotRemoved explains why text is withheld.
@@ -119,34 +107,19 @@ func (s State) Withheld(removal *pending.Action) (failures []client.SendFailed) 
 	return failures
 }
 
-// HasUnsentRemoval reports whether NotSent has a ban from a private room.
-func (s State) HasUnsentRemoval(room string) bool {
-	return comms.IsPrivate(room) && slices.ContainsFunc(s.NotSent, func(one pending.NotSent) bool {
-		line, _ := syntax.Parse(one.Line)
-		return one.Room == room && line.Command == "ban"
-	})
-}
-
 // withActionsInterrupted returns the state as it would be if no action ended any more.
 func (s State) withActionsInterrupted() State {
 	if s.Browser { // The page keeps its own lines.
 		return s
 	}
-	var removingIn Names
-	for _, a := range s.Actions {
-		saved := a.Input
-		saved.Unsure = a.Stage == pending.Transmitted && a.Kind != pending.ActionUpload
-		if isWithheld := a.HasText() && removingIn.Has(a.Room); a.Seq != 0 && !isWithheld {
-			saved.Change = a.Fact
-		}
+	for _, a := range s.Pending.Actions() {
 		if a.Kind == pending.ActionRemoval {
-			removingIn = removingIn.With(a.Room)
 			for _, failure := range s.Withheld(a) {
 				s = s.Apply(failure)
 			}
 		}
-		s.NotSent = append(slices.Clone(s.NotSent), saved)
 	}
+	s.Pending.Keep(s.Pending.InterruptedActions()...)
 	return s
 }
 
@@ -162,7 +135,7 @@ func (s State) IsReachable(room string) bool {
 func (s State) IsSettled(room string) bool {
 	r := s.Room(room)
 	needsResponse := func(l Line) bool { return l.Mark == Queued && (l.HasChange || l.isProbe()) }
-	isBusy := len(s.ActionsIn(room)) > 0 || (r != nil && slices.ContainsFunc(r.Waiting, needsResponse))
+	isBusy := len(s.Pending.ActionsIn(room)) > 0 || (r != nil && slices.ContainsFunc(r.Waiting, needsResponse))
 	return !isBusy || !s.IsReachable(room)
 }
 

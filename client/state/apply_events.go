@@ -6,6 +6,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/refusal"
+	"positivity-exchange/client/state/pending"
 	"positivity-exchange/comms"
 )
 
@@ -145,7 +146,7 @@ func (s State) applyMessage(e client.Message) State {
 	if e.User == s.User {
 		s = s.linkInput(e.Room, e.Record)
 	}
-	if e.Mine && s.Chosen == Unstored && s.ChosenID == e.ID {
+	if e.Mine && s.Chosen == pending.Unstored && s.ChosenID == e.ID {
 		s.Chosen = e.Seq
 	}
 	return s.recordAccounts(e.Record).forgetInputs(e.Room, e.Record).Update(e.Room, func(r *Room) {

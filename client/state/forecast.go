@@ -13,13 +13,10 @@ import (
 // A user can select, edit or delete a message before the cluster has stored it or its last edit. The keyboard must not
 // wait for that, so such actions choose from the room as it will be.
 
-// Unstored is the number in State.Chosen or Sight.Selected of a message that only has an ID so far.
-const Unstored = math.MaxUint64
-
 // Forecast returns the state after the active room has stored the user's waiting messages and changes. Sequence numbers
 // beyond the real Room.Last are provisional, and must not leave the client.
 func (s State) Forecast() State {
-	if r := s.Current(); !r.HasPending() && len(s.Actions) == 0 {
+	if r := s.Current(); !r.HasPending() && len(s.Pending.Actions()) == 0 {
 		return s
 	}
 	s = s.Update(s.Active, func(r *Room) {
@@ -29,14 +26,14 @@ func (s State) Forecast() State {
 				r.assumeStored(l, s.Personal.Known || !s.LoggedIn)
 			}
 		}
-		for _, a := range s.ActionsIn(r.Name) {
+		for _, a := range s.Pending.ActionsIn(r.Name) {
 			r.assumeChange(a.Fact, s.User, s.Owned.Has(s.User))
 		}
 		for _, fact := range s.parkedEdits(r) {
 			r.assumeChange(fact, s.User, true)
 		}
 	})
-	if s.Chosen == Unstored {
+	if s.Chosen == pending.Unstored {
 		s.Chosen = s.Current().NumberOf(s.ChosenID)
 	}
 	return s
@@ -72,7 +69,7 @@ func (r *Room) assumeChange(fact comms.Fact, user string, hasAccount bool) {
 
 // parkedEdits returns the edits and deletions that wait for the number of their message.
 func (s State) parkedEdits(r *Room) (edits []comms.Fact) {
-	for _, intent := range s.ParkedLines(r.Name) {
+	for _, intent := range s.Pending.ParkedLines(r.Name) {
 		if line, _ := syntax.Parse(intent.Line); intent.Lookup.Kind == pending.AwaitChangeable {
 			edits = append(edits, comms.ChangeOf(r.NumberOf(intent.Lookup.Name), syntax.Content(line.Args)))
 		}
@@ -88,13 +85,13 @@ func (s State) ChangeNote(r *Room, l Line) (note string) {
 			note = " (changing to: " + textio.OneLine(text) + ")"
 		}
 	}
-	for _, a := range s.Actions {
+	for _, a := range s.Pending.Actions() {
 		rewrites := a.Kind == pending.ActionEdit || a.Kind == pending.ActionDeletion
 		if rewrites && a.Room == r.Name && a.Seq == l.Seq && s.WaitText(a) != "" {
 			describe(a.Fact.Value)
 		}
 	}
-	for _, intent := range s.ParkedLines(r.Name) {
+	for _, intent := range s.Pending.ParkedLines(r.Name) {
 		if line, _ := syntax.Parse(intent.Line); l.HasChange && intent.Lookup == pending.AwaitChangeable.Of(l.ID) {
 			describe(line.Args)
 		}

@@ -17,11 +17,7 @@ type Typed struct {
 	Sent   []SentLine // input history, oldest first
 	Killed string     // most recently cut text, shared by all rooms
 
-	Destination  *pending.Destination   // nil while input goes to the active room
-	Destinations []*pending.Destination // Destination, and those that the user has left or that are parked
-	NotSent      []pending.NotSent
-	Unconfirmed  []*pending.NotSent // the notes whose reminders are not stored yet
-	Actions      []*pending.Action  // of all rooms, oldest first
+	Pending pending.Tracker
 }
 
 // SentLine is an entry in the input history.

@@ -97,7 +97,7 @@ func (r *Room) applySetting(fact comms.Fact, user string) {
 // PostingRefusal returns why the user cannot post in a room, or "" if the user can. It names the owners whom the shard
 // suggests, as in "; ada, bob could unmute you", by their display names.
 func (s State) PostingRefusal(r *Room) string {
-	if r.Archived && slices.ContainsFunc(s.ActionsIn(r.Name), func(a *pending.Action) bool { return a.Kind == pending.ActionUnarchive }) {
+	if r.Archived && slices.ContainsFunc(s.Pending.ActionsIn(r.Name), func(a *pending.Action) bool { return a.Kind == pending.ActionUnarchive }) {
 		return "" // A message waits for that action.
 	}
 	refusal := r.Posting.Refusal

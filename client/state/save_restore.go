@@ -168,7 +168,7 @@ func (s Saved) Inherit(old Saved) Saved {
 func (s State) Save() Saved {
 	s = s.withActionsInterrupted()
 	saved := Saved{User: s.User, Active: s.Active, Rooms: map[string]SavedRoom{}, Asked: s.Asked, HideRooms: s.HideRooms, HidePeople: s.HidePeople, Ignored: s.Personal.Ignored(), TimeZone: s.Personal.TimeZone(), NotesShown: true}
-	saved.NotSent, saved.ByName, saved.External = s.notSentAtExit(), s.ByName, s.Server.External
+	saved.NotSent, saved.ByName, saved.External = s.Pending.AtExit(s.Label), s.ByName, s.Server.External
 	for _, line := range s.Sent {
 		saved.Inputs, saved.InputRooms, saved.InputMessages = append(saved.Inputs, line.Text), append(saved.InputRooms, line.Room), append(saved.InputMessages, line.Message)
 	}
@@ -213,7 +213,7 @@ func (s State) Restore(saved Saved) State {
 	}
 	s.Server.External = false // The text of the rooms that were lost in a demotion must be restored first.
 	s.Sent, s.User = saved.inputHistory(), cmp.Or(s.User, saved.User)
-	s.NotSent = saved.NotSent
+	s.Pending.Restore(saved.NotSent)
 	s.ByName = saved.ByName || len(saved.Rooms) == 0
 	s.Asked, s.HideRooms, s.HidePeople, s.Personal = saved.Asked, saved.HideRooms, saved.HidePeople, cachedPersonal(saved.Ignored, saved.TimeZone)
 	for _, name := range slices.Sorted(maps.Keys(saved.Rooms)) {

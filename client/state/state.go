@@ -118,7 +118,7 @@ func (s State) Online() string {
 // Edit changes the draft of the destination, or else of the active room. All drafts share one kill buffer.
 func (s State) Edit(change func(lineedit.Input) lineedit.Input) State {
 	killed := s.Killed
-	if d := s.Destination; d != nil {
+	if d := s.Pending.Destination(); d != nil {
 		d.Draft, d.Picked = change(d.Draft.WithKilled(killed)), 0 // Typing never answers a question.
 		s.Killed = d.Draft.Killed()
 		return s

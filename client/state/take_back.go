@@ -106,7 +106,7 @@ func (s State) LastUnposted() (target pending.Revision) {
 			target = pending.Revision{ID: l.ID}
 		}
 	}
-	for _, a := range s.ActionsIn(r.Name) {
+	for _, a := range s.Pending.ActionsIn(r.Name) {
 		isLater := last.Seq <= min(a.After, r.Last) || slices.Contains(a.Follows, MessageID(last.ID))
 		if a.Kind == pending.ActionUpload && a.Input.Thread == r.Thread.Root && isLater {
 			target = pending.Revision{Upload: a}

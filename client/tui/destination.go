@@ -29,7 +29,7 @@ type pendingRow struct {
 
 // inputNote returns the text in the horizontal line of a screen with w columns.
 func (a *app) inputNote(intent pending.Intent, w int) string {
-	r, d := a.st.Current(), a.st.Destination
+	r, d := a.st.Current(), a.st.Pending.Destination()
 	_, isAsking := d.Question()
 	switch n := len(a.st.Draft().String()); {
 	case n > parts.MaxText*9/10:
@@ -69,7 +69,7 @@ func (a *app) pendingRows(w, maxRows int) (rows []pendingRow) {
 			add(style, row)
 		}
 	}
-	notSent := a.st.NotSent
+	notSent := a.st.Pending.NotSent()
 	for _, one := range notSent[max(0, len(notSent)-maxPendingLines):] {
 		add(a.theme.Bad, fmt.Sprintf("%c %s", state.Failed, one))
 	}
@@ -79,7 +79,7 @@ func (a *app) pendingRows(w, maxRows int) (rows []pendingRow) {
 	for _, line := range a.waitingChanges() {
 		add(a.theme.Dim, fmt.Sprintf("%c %s", state.Queued, line))
 	}
-	if d := a.st.Destination; d != nil {
+	if d := a.st.Pending.Destination(); d != nil {
 		waiting := d.Lines
 		if question, isOpen := d.Question(); isOpen {
 			wrap(a.theme.Bold, question.Does)
@@ -94,7 +94,7 @@ func (a *app) pendingRows(w, maxRows int) (rows []pendingRow) {
 			add(a.theme.Dim, fmt.Sprintf("%c %s", state.Queued, line.Typed))
 		}
 	}
-	if notice := a.st.ExternalNotice(a.st.Current()); notice != "" && !a.st.Destination.IsElsewhere() {
+	if notice := a.st.ExternalNotice(a.st.Current()); notice != "" && !a.st.Pending.Destination().IsElsewhere() {
 		add(a.theme.Warn, notice)
 	}
 	if a.st.HasNoRooms() {
@@ -117,18 +117,18 @@ func (a *app) optionRow(label string, number, picked int) pendingRow {
 
 // waitingChanges returns the active room's commands that wait without the input.
 func (a *app) waitingChanges() (lines []string) {
-	for _, one := range a.st.Unconfirmed {
+	for _, one := range a.st.Pending.Unconfirmed() {
 		if one.For == a.st.Label(a.st.Active) && !a.chat.CanQuery(a.st.Active) {
 			lines = append(lines, one.Line)
 		}
 	}
-	for _, action := range a.st.ActionsIn(a.st.Active) {
+	for _, action := range a.st.Pending.ActionsIn(a.st.Active) {
 		if why := a.st.WaitText(action); why != "" {
 			lines = append(lines, withReason(action.Input.Line, why))
 		}
 	}
-	for _, d := range a.st.Destinations {
-		if d != a.st.Destination && d.Room == a.st.Active && !d.IsElsewhere() {
+	for _, d := range a.st.Pending.Destinations() {
+		if d != a.st.Pending.Destination() && d.Room == a.st.Active && !d.IsElsewhere() {
 			for _, intent := range d.Lines {
 				if intent.Lookup.Kind == pending.AwaitChangeable {
 					intent.Typed = withReason(intent.Typed, state.MayAppear)
@@ -156,7 +156,7 @@ func (a *app) drawPending(rows []pendingRow, x, end, y int) {
 
 // pickAt selects the answer in one of the drawn pendingRows.
 func (a *app) pickAt(row int) {
-	if _, isOpen := a.st.Destination.Question(); isOpen && row < len(a.drawn.pending) {
-		a.st.Destination.Picked = a.drawn.pending[row].option
+	if _, isOpen := a.st.Pending.Destination().Question(); isOpen && row < len(a.drawn.pending) {
+		a.st.Pending.Destination().Picked = a.drawn.pending[row].option
 	}
 }

@@ -62,7 +62,7 @@ func TestInputForClosedRoomReachesNoOtherRoom(t *testing.T) {
 				a.typed("\nand more\n")
 				press(a, tcell.KeyEscape)
 				a.typed("hello\n")
-				if kept := fmt.Sprint(a.st.NotSent); !strings.Contains(kept, "ter2") || !strings.Contains(kept, "and more") {
+				if kept := fmt.Sprint(a.st.Pending.NotSent()); !strings.Contains(kept, "ter2") || !strings.Contains(kept, "and more") {
 					t.Errorf("listed as not sent: %s", kept)
 				}
 				if said := a.st.Current().Waiting; len(said) != 1 || said[0].Content != "hello" {

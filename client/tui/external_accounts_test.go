@@ -60,8 +60,8 @@ func TestDemotionKeepsTextAndOpensNoPublicRoom(t *testing.T) {
 	if len(a.st.Rooms) != 1 || a.st.Active != board {
 		t.Errorf("got %d rooms with %q active, want only %q", len(a.st.Rooms), a.st.Active, board)
 	}
-	if want := []pending.NotSent{{For: "#go", Line: "half a thought"}}; !slices.Equal(a.st.NotSent, want) {
-		t.Errorf("got the unsent text %v, want %v", a.st.NotSent, want)
+	if want := []pending.NotSent{{For: "#go", Line: "half a thought"}}; !slices.Equal(a.st.Pending.NotSent(), want) {
+		t.Errorf("got the unsent text %v, want %v", a.st.Pending.NotSent(), want)
 	}
 }
 
@@ -69,8 +69,8 @@ func TestRestoreAfterDemotionKeepsText(t *testing.T) {
 	saved := state.Saved{Active: "go", Rooms: map[string]state.SavedRoom{"go": {Joined: true, Draft: "a draft"}}}
 	login := state.Login{LoggedIn: true, Server: comms.ServerInfo{External: true}}
 	st := state.State{Login: login}.Restore(saved)
-	if len(st.Rooms) != 0 || len(st.NotSent) != 1 {
-		t.Errorf("got %d rooms and the unsent text %v, want no room and the draft", len(st.Rooms), st.NotSent)
+	if len(st.Rooms) != 0 || len(st.Pending.NotSent()) != 1 {
+		t.Errorf("got %d rooms and the unsent text %v, want no room and the draft", len(st.Rooms), st.Pending.NotSent())
 	}
 	if next := (state.State{}).Restore(st.Save()); next.MayOpen(state.General) {
 		t.Error("the next start can open a public room before its login")

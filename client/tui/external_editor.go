@@ -58,7 +58,7 @@ func editorCommand() (words []string, err error) {
 
 // openEditor edits the draft in $EDITOR. Events are still applied, but not drawn until the editor exits.
 func (a *app) openEditor() {
-	if a.st.Destination != nil { // The room that it would edit for is not known.
+	if a.st.Pending.Destination() != nil { // The room that it would edit for is not known.
 		a.Say("the editor requires an open room")
 		return
 	}

@@ -9,6 +9,7 @@ import (
 	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/markup"
 	"positivity-exchange/client/state"
+	"positivity-exchange/client/state/pending"
 	"positivity-exchange/client/tui/internal/canvas"
 	"positivity-exchange/client/tui/internal/view"
 	"positivity-exchange/comms"
@@ -37,7 +38,7 @@ func (a *app) selectNext(by int) {
 		a.chat.Selection().Select(0)
 	case at >= 0:
 		a.chat.Selection().SelectLine(*r.Lines[at])
-		if a.st.Chosen != state.Unstored {
+		if a.st.Chosen != pending.Unstored {
 			a.scrollToSelected(-by)
 		}
 	}
@@ -63,7 +64,7 @@ func (a *app) scrollToSelected(by int) {
 // is blank and no overlay is open.
 func (a *app) actionableSelection() (l state.Line, actionable bool) {
 	l, ok := a.st.Forecast().SelectedMessage()
-	isInRoom := a.st.Page == state.PageChat && a.st.Overlay == state.OverlayNone && a.st.Destination == nil
+	isInRoom := a.st.Page == state.PageChat && a.st.Overlay == state.OverlayNone && a.st.Pending.Destination() == nil
 	return l, ok && isInRoom && comms.IsBlank(a.st.Draft().String())
 }
 
@@ -82,7 +83,7 @@ func (a *app) activateSelected() {
 
 // isFolded reports whether the selected message can be expanded.
 func (a *app) isFolded(l state.Line) bool {
-	return a.st.Chosen != state.Unstored && a.view().IsFolded(l, a.drawn.thread)
+	return a.st.Chosen != pending.Unstored && a.view().IsFolded(l, a.drawn.thread)
 }
 
 // deleteRight deletes the character right of the cursor. In an empty line, it inserts the command that deletes the

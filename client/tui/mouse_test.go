@@ -76,8 +76,8 @@ func TestAPasteReachesNoOtherRoom(t *testing.T) {
 	a.handleTerminalEvent(tcell.NewEventPaste(false))
 	roomClosures()["put out"](a)
 	a.typed("\n\n")
-	if r := a.st.Room("go"); !r.Draft.Empty() || len(r.Waiting) > 0 || len(a.st.NotSent) != 1 {
-		t.Errorf("#go has %q and %v; not sent: %q", r.Draft.String(), r.Waiting, a.st.NotSent)
+	if r := a.st.Room("go"); !r.Draft.Empty() || len(r.Waiting) > 0 || len(a.st.Pending.NotSent()) != 1 {
+		t.Errorf("#go has %q and %v; not sent: %q", r.Draft.String(), r.Waiting, a.st.Pending.NotSent())
 	}
 }
 

@@ -185,7 +185,7 @@ func (u *randomUser) changeMessage() {
 	commands := []string{"/delete", "/edit changed", "/edit \t!", "/react :thumbsup:", "/pin", "/later 2h", "/reply to you"}
 	u.server.takeTargets()
 	u.types("%s\n", commands[u.IntN(len(commands))])
-	if _, isAsked := u.app.st.Destination.Question(); isAsked { // The message is off screen, and the user confirms.
+	if _, isAsked := u.app.st.Pending.Destination().Question(); isAsked { // The message is off screen, and the user confirms.
 		press(u.app, tcell.KeyDown)
 		u.types("\n")
 	}

@@ -32,7 +32,7 @@ func (a *app) configureKeyboard() {
 		delay = discardDelay
 	}
 	keys.SetEscapeDelay(delay)
-	_, isAsking := a.st.Destination.Question()
+	_, isAsking := a.st.Pending.Destination().Question()
 	keys.SetInList(isAsking || a.queryInput() != nil)
 }
 

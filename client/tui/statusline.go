@@ -26,7 +26,7 @@ func statusWidth(w int) int { return max(1, w-len(statusHelp)-2) }
 
 // noticeRows returns at most maxRows rows of the notice, which replaces the status line, or nil if there is none.
 func (a *app) noticeRows(w, maxRows int) []string {
-	isAboveInput := a.st.Destination != nil && a.st.Destination.Failure == a.st.Notice
+	isAboveInput := a.st.Pending.Destination() != nil && a.st.Pending.Destination().Failure == a.st.Notice
 	if (a.st.Notice == "" || isAboveInput) && !a.chat.InputIsStale() {
 		return nil
 	}

@@ -102,7 +102,7 @@ func (a *app) mustWait(e tcell.Event) bool {
 	case isKey && a.dependsOnScreen(key):
 		return a.isCatchingUp(maxCatchUp) || !q.isDrawn
 	}
-	return a.st.Destination != nil && a.isCatchingUp(maxCatchUp) // The place that is opening may have a draft.
+	return a.st.Pending.Destination() != nil && a.isCatchingUp(maxCatchUp) // The place that is opening may have a draft.
 }
 
 // needsPlace reports whether a key chooses from, or moves on from, a place that the screen does not show yet.
@@ -110,7 +110,7 @@ func (a *app) needsPlace(e *tcell.EventKey) bool {
 	act, _ := a.keys.find(e)
 	switch {
 	case act.name == "last-room" && a.chat.Input().IsLeavingActiveRoom():
-	case act.name == "choose-older" && a.st.Destination == nil && a.st.Chosen == 0 && a.st.Current().HasPending():
+	case act.name == "choose-older" && a.st.Pending.Destination() == nil && a.st.Chosen == 0 && a.st.Current().HasPending():
 	case movesOn(act.name):
 		return a.st.Overlay == state.OverlayNone && a.chat.Input().Progress() == chat.OpeningPlace
 	case act.name == "choose-older":

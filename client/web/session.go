@@ -246,11 +246,11 @@ func (s *session) takeEvents() {
 		sound := a.Ring && s.chat.Config().Bell
 		s.next.Alert, s.alert = &alert{s.roomLink(a.Room), a.Seq, oneLine(a.Title), a.Body(), sound, a.Due}, chat.Alert{}
 	}
-	if d := s.st.Destination; d.Phase() == pending.PhaseFailed { // The page has the destination.
+	if d := s.st.Pending.Destination(); d.Phase() == pending.PhaseFailed { // The page has the destination.
 		s.next.Lost = oneLine(d.Failure)
 		s.chat.Input().Return()
 	}
-	if s.st.Destination == nil {
+	if s.st.Pending.Destination() == nil {
 		s.next.Link, s.link = s.link, 0
 	}
 	s.next.Notice = oneLine(s.st.Notice)

@@ -15,7 +15,7 @@ const BriefWait = 2 * time.Second
 // ActionKind is a row of the table. Its value names an earlier action to the user.
 type ActionKind string
 
-// The kinds of actions. Messages are in Room.Waiting, and all others in State.Actions.
+// The kinds of actions. Messages are in Room.Waiting, and all others in Tracker.Actions.
 const (
 	ActionMessage   ActionKind = "your message"
 	ActionUpload    ActionKind = "your upload"

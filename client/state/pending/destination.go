@@ -17,7 +17,7 @@ const (
 )
 
 // Destination takes the input in place of the active room. It is shared, and changed in place. Only the transitions
-// Open, Arrive and Fail assign its first group of fields.
+// Open, Arrive and Tracker.Fail assign its first group of fields.
 type Destination struct {
 	phase   Phase
 	Label   string // the place that the user has asked for; "" in PhaseArrived
@@ -30,11 +30,6 @@ type Destination struct {
 	Picked        int      // the selected option of Question, counted from 1; 0 if none
 	IsBusy        bool     // a request is in progress
 	AsksForThread bool     // the thread of the linked message opens, even if the room displays that message
-}
-
-// Parked returns a destination in PhaseParked for a line of d.
-func (d *Destination) Parked(line Intent) *Destination {
-	return &Destination{phase: PhaseParked, Room: d.Room, Thread: d.Thread, Lines: []Intent{line}}
 }
 
 // Phase returns the phase. If d is nil, the input is with the active room, and so has arrived.
@@ -57,12 +52,6 @@ func (d *Destination) Arrive(room string, thread uint64) {
 	if d.phase != PhaseFailed {
 		d.phase, d.Label, d.Room, d.Thread = PhaseArrived, "", room, thread
 	}
-}
-
-// Fail records that the place will not open, and drops the lines; see State.Abandon.
-func (d *Destination) Fail(label, reason string) {
-	d.phase, d.Label, d.Failure = PhaseFailed, label, reason
-	d.Lines, d.IsBusy = nil, false
 }
 
 // Question returns the line that waits for an answer. d may be nil.

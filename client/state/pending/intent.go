@@ -1,6 +1,8 @@
 package pending
 
 import (
+	"math"
+
 	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/comms"
 )
@@ -45,6 +47,9 @@ type Option struct {
 	Line    string `json:"line"`  // "" cancels the line
 	IsExact bool   `json:"exact"` // Line runs without being resolved again
 }
+
+// Unstored is the number in State.Chosen or Sight.Selected of a message that only has an ID so far.
+const Unstored = math.MaxUint64
 
 // Sight is what the user had on the screen while typing a line.
 type Sight struct {

@@ -12,6 +12,7 @@ import (
 	"positivity-exchange/client/markup"
 	"positivity-exchange/client/people"
 	"positivity-exchange/client/state"
+	"positivity-exchange/client/state/pending"
 	"positivity-exchange/client/textio"
 	"positivity-exchange/client/tui/internal/canvas"
 	"positivity-exchange/comms"
@@ -115,7 +116,7 @@ func (f *Frame) textRows(r *state.Room, l state.Line, above *state.Line, c Colum
 		text = markup.Clean(heading)
 	}
 	one, search := Row{record: l.Seq}, f.State.Search
-	one.isChosen = f.State.Chosen == state.Unstored && l.ID == f.State.ChosenID
+	one.isChosen = f.State.Chosen == pending.Unstored && l.ID == f.State.ChosenID
 	if name != "" {
 		one.author, one.user, one.guest = f.AuthorIn(l, c.Names), l.User, f.State.Guest(l)
 		if name != actionSign {

@@ -20,7 +20,7 @@ type draftLayout struct {
 
 // LayoutDraft lays out the draft in at most maxRows rows, which include the cursor's row.
 func (f *Frame) LayoutDraft(in lineedit.Input, w, maxRows int) draftLayout {
-	if reason := f.State.PostingRefusal(f.State.Current()); reason != "" && in.Empty() && f.State.Destination == nil {
+	if reason := f.State.PostingRefusal(f.State.Current()); reason != "" && in.Empty() && f.State.Pending.Destination() == nil {
 		rows := canvas.Wrap(reason, max(1, w-2))
 		return draftLayout{Rows: rows[:min(len(rows), maxRows)], textStart: 1, isRefusal: true}
 	}

@@ -144,7 +144,7 @@ func (d *device) run(format string, args ...any) {
 		if d.Input().Pick(1) {
 			d.Input().Answer()
 		}
-		return d.st.Destination == nil
+		return d.st.Pending.Destination() == nil
 	})
 }
 

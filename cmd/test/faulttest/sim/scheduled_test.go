@@ -279,8 +279,8 @@ func TestScheduleLineIsNeverPostedAsAReply(t *testing.T) {
 func TestMalformedScheduleLineStaysInTheInput(t *testing.T) {
 	onVirtualTime(t, func(t *testing.T, _ *team, bob *device) {
 		bob.do(func() {
-			if bob.Run("/schedule tomorrow hello", nil) || len(bob.st.NotSent) > 0 || !strings.Contains(bob.st.Notice, "a colon") {
-				t.Errorf("got the notice %q and the unsent lines %v, want only advice", bob.st.Notice, bob.st.NotSent)
+			if bob.Run("/schedule tomorrow hello", nil) || len(bob.st.Pending.NotSent()) > 0 || !strings.Contains(bob.st.Notice, "a colon") {
+				t.Errorf("got the notice %q and the unsent lines %v, want only advice", bob.st.Notice, bob.st.Pending.NotSent())
 			}
 		})
 	})
