@@ -30,18 +30,18 @@ func (a *app) altPrefixPending() bool {
 	return !a.alt.escPressedAt.IsZero() && a.opts.Now().Sub(a.alt.escPressedAt) < altPrefixTimeout
 }
 
-// handleEscKey cancels a question or a destination, or else ends the search and clears the selection. If there was
-// none of these and no notice, it acts as an Alt prefix for the next key.
+// handleEscKey cancels a question or a destination, or else ends the search and clears the selection, or else closes the
+// thread. If there was none of these and no notice, it acts as an Alt prefix for the next key.
 func (a *app) handleEscKey() {
 	if a.chat.Input().Cancel() {
 		return
 	}
-	closes := a.alt.hadNotice || a.st.Chosen != 0 || a.st.Search != "" || a.chat.Search().Active()
+	closes := a.st.Chosen != 0 || a.st.Search != "" || a.chat.Search().Active()
 	a.chat.Selection().Clear()
 	a.chat.Search().End()
 	if (!closes && a.inThread()) || a.chat.Input().IsOpeningThread() {
 		a.chat.Input().CloseThread()
-	} else if !closes {
+	} else if !closes && !a.alt.hadNotice {
 		a.alt.escPressedAt = a.opts.Now()
 	}
 }

@@ -105,3 +105,14 @@ func TestOnlyOpeningAThreadSearches(t *testing.T) {
 	frame()
 	until("the thread is searched", func() bool { return searches() > 0 })
 }
+
+func TestEscClosesAThreadDespiteANotice(t *testing.T) {
+	a, s := newTestApp(t, 80, 24, chatState())
+	defer s.Fini()
+	a.st = a.st.OpenThread(1)
+	a.Say("a notice")
+	press(a, tcell.KeyEscape)
+	if a.inThread() || a.st.Notice != "" {
+		t.Errorf("in the thread: %t, with the notice %q; want neither", a.inThread(), a.st.Notice)
+	}
+}
