@@ -79,13 +79,16 @@ func (a *app) dropStaleInput(e tcell.Event) bool {
 
 // dispatchKey dispatches a key to the current page or overlay.
 func (a *app) dispatchKey(e *tcell.EventKey) {
-	switch {
+	switch act, _ := a.keys.find(e); {
 	case a.st.Paste.Arriving:
 		a.paste.add(e)
 	case a.st.Page == state.PageConnect:
 		a.handleConnectPageKey(e)
 	case a.st.Overlay == state.OverlayNone:
 		a.handleChatKey(e)
+	case act.name == "quit" && a.st.Overlay != state.OverlayPreview: // The preview first adds its text to the draft.
+		a.st.Overlay = state.OverlayNone // It could cover the request for confirmation.
+		a.Quit()
 	case a.st.Overlay == state.OverlayQRCode:
 		a.closeQRCode(e)
 	case a.st.Overlay == state.OverlayPalette:

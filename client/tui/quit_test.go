@@ -122,3 +122,15 @@ func TestPanesCanBeHidden(t *testing.T) {
 		t.Errorf("hidden where it was not: %v, %q", a.st.HidePeople, a.st.Notice)
 	}
 }
+
+func TestQuitKeyWorksInEveryOverlay(t *testing.T) {
+	for overlay := state.OverlayNone; overlay <= state.OverlayQRCode; overlay++ {
+		a, s := newTestApp(t, 80, 24, chatState())
+		a.st.Overlay = overlay
+		a.handleTerminalEvent(tcell.NewEventKey(tcell.KeyCtrlQ, 0, tcell.ModCtrl))
+		if !a.shouldQuit() {
+			t.Errorf("Ctrl-Q does not quit in overlay %d", overlay)
+		}
+		s.Fini()
+	}
+}
