@@ -24,6 +24,9 @@ type sectionChange struct {
 
 // runSection implements /section. It loads the account settings first, because a script's client has none.
 func runSection(p Program, line syntax.Parsed) bool {
+	if strings.EqualFold(line.Args, "list") {
+		line.Args = ""
+	}
 	st := p.State()
 	if r := st.Current(); line.Args != "" && r.Place == 0 && !r.Joining {
 		p.Say("%s", st.NotIn(r.Name))
@@ -70,8 +73,8 @@ func listSections(personal state.Personal, label func(room string) string) (line
 	return lines
 }
 
-// planSection returns what the arguments of /section change. The text after "--" is a name, even if it is "off" or begins
-// with "rename".
+// planSection returns what the arguments of /section change. The text after "--" is a name, even if it is "off" or "list",
+// or begins with "rename".
 func planSection(personal state.Personal, room, label, args string) (sectionChange, error) {
 	rooms := []string{room}
 	switch word, rest, _ := strings.Cut(args, " "); {

@@ -133,7 +133,7 @@ func CommandGroups() []CommandGroup {
 			{Name: "notify", Args: "all, mentions or none", Does: "choose when to be notified", Needs: NeedsScreen,
 				Runs: OnScreen, External: true},
 			{Name: "star", Args: "[off]", Does: "list the room first", Needs: NeedsScreen, Runs: OnScreen, External: true},
-			{Name: "section", Args: "[[rename] NAME, off]", Does: "put the room in a section", Needs: NeedsRouter,
+			{Name: "section", Args: "[[rename] NAME, off, list]", Does: "put the room in a section", Needs: NeedsRouter,
 				Runs: OnScreen, External: true},
 			{Name: "move", Args: "POSITION", Does: "move the room in the list", Needs: NeedsScreen,
 				Runs: OnScreen, External: true},

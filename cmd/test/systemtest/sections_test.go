@@ -41,7 +41,7 @@ func TestSectionsArePrivateExportedAndErased(t *testing.T) {
 	run := linkDevice(t, pxBinary(), c.router, ada)
 	script := func(lines string) string { return run(lines, "client", "--router", c.router, "--user", "ada") }
 
-	out := script("/section Job hunt\n/join random\n/section JOB  HUNT\n/section\n")
+	out := script("/section Job hunt\n/join random\n/section JOB  HUNT\n/section list\n")
 	if want := "Job hunt: #general, #random"; !strings.Contains(out, want) {
 		t.Errorf("line mode printed %q, want %q", out, want)
 	}
