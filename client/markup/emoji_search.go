@@ -93,6 +93,16 @@ func (e emojiEntry) match(word string) emojiMatch {
 	return noMatch
 }
 
+// IsEmoticon reports whether a word is a face such as :DD, :xD, :-P or :Dx. That is a colon, an optional nose, and one
+// repeated character. The start of an emoji's name, such as :zz, does not count.
+func IsEmoticon(word string) bool {
+	word = strings.ToLower(word)
+	face, hasEyes := strings.CutPrefix(word, ":")
+	mouth := strings.TrimSuffix(strings.TrimLeft(face, "-xo"), "x")
+	isFace := mouth == "" || strings.Trim(mouth, mouth[:1]) == ""
+	return hasEyes && isFace && EmojiWithPrefix(word) == ""
+}
+
 // SearchEmoji returns the emoji that have a name or keyword for each word of a query. Whole words come before the
 // starts of words, and among equal matches the most used emoji comes first.
 func SearchEmoji(query string) []string {

@@ -58,3 +58,16 @@ func TestPreviewCacheIsBoundedAndRemembersFailures(t *testing.T) {
 		t.Errorf("while another thumbnail is made: %v, want it to wait", err)
 	}
 }
+
+func TestEmoticonsOpenNoList(t *testing.T) {
+	for want, words := range map[bool]string{
+		false: ":DD :xD :XD :xd :xDD :DDD :-D :-P :xP :PP :Dx :oo :OO :xx :33 :SS",
+		true:  ":ok :+1 :-1 :zz :zzz :ox :lol :LOL :thanks :ty :zoo :100",
+	} {
+		for word := range strings.FieldsSeq(words) {
+			if list := completionsOf(state.State{}, "well "+word).List; (len(list) > 0) != want {
+				t.Errorf("%s lists %q, want a list: %t", word, list, want)
+			}
+		}
+	}
+}

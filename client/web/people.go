@@ -11,6 +11,7 @@ import (
 	"positivity-exchange/client/chat"
 	"positivity-exchange/client/command"
 	"positivity-exchange/client/internal/lineedit"
+	"positivity-exchange/client/markup"
 	"positivity-exchange/client/people"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
@@ -264,6 +265,9 @@ func (s *session) complete(text string) {
 
 func completionsOf(st state.State, text string) *completions {
 	word, list := command.Completions(st, text)
+	if markup.IsEmoticon(word) { // With a list, Enter would replace the word instead of sending it.
+		list = nil
+	}
 	list = list[:min(len(list), maxCompletions)]
 	names := make([]string, len(list))
 	for i, completion := range list {
