@@ -325,10 +325,14 @@ func (c *Controller) suggestFallbackRouter(last string) {
 	})
 }
 
-// EditLoginField edits the focused field of the connect page. A change cancels any login in progress and discards the
-// key that was found for the old name.
+// EditLoginField edits the focused field of the connect page, or the answer to its question. A change of a field cancels
+// any login in progress and discards the key that was found for the old name.
 func (c *Controller) EditLoginField(change func(lineedit.Input) lineedit.Input) {
 	page := &c.st.Connect
+	if page.Known != "" {
+		page.Answer = change(page.Answer)
+		return
+	}
 	field := page.Input()
 	before := field.String()
 	if *field = change(*field); field.String() == before {

@@ -27,8 +27,9 @@ type Connect struct {
 	Reason string
 	// Known is set if the server claims to belong to a cluster in which the user already has an account. It is the
 	// address at which this device has reached that cluster before. The form then asks for confirmation.
-	Known string
-	Busy  bool // a login is in progress
+	Known  string
+	Answer lineedit.Input // what the user has typed in reply to that
+	Busy   bool           // a login is in progress
 	// Waiting means that no server has responded, and that the login is repeated in the background.
 	Waiting bool
 }

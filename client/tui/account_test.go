@@ -158,7 +158,7 @@ func TestKeyIsUsedAtNewAddressOnlyAfterConfirmation(t *testing.T) {
 		a, _ := startOnDevice(t, known, home)
 		a.leave(t)
 		moved.GiveNames("A", map[string]string{"ada": known.Owners["ada"]})
-		a, shown := startOnDevice(t, moved, home, "n")
+		a, shown := startOnDevice(t, moved, home, "no\n")
 		if got := shown(); a.chat.Session() != nil || strings.Contains(got, "looks like") || !strings.Contains(got, "Choose another username") {
 			t.Errorf("after n:\n%s", got)
 		}
@@ -168,7 +168,7 @@ func TestKeyIsUsedAtNewAddressOnlyAfterConfirmation(t *testing.T) {
 			t.Errorf("at the new address:\n%s", got)
 		}
 		a.leave(t)
-		a, shown = startOnDevice(t, moved, home, "y")
+		a, shown = startOnDevice(t, moved, home, "y\n")
 		if got := shown(); a.chat.Session() == nil || !a.chat.Session().Own() {
 			t.Errorf("after y:\n%s", got)
 		}

@@ -24,10 +24,10 @@ func (a *app) handleConnectPageKey(e *tcell.EventKey) {
 		a.Quit()
 	case a.confirmingQuit():
 		a.st.Notice = "" // the key only dismisses the quit prompt
+	case c.Known != "" && key == tcell.KeyEnter:
+		a.answerKnownCluster()
 	case c.Known != "":
-		if key == tcell.KeyRune && strings.ContainsRune("yYnN", e.Rune()) {
-			a.chat.ConfirmKnownCluster(strings.ContainsRune("yY", e.Rune()))
-		}
+		a.handleFieldKey(e)
 	case key == tcell.KeyTab, key == tcell.KeyDown:
 		c.GoTo((c.Field + 1) % fields)
 	case key == tcell.KeyUp, key == tcell.KeyBacktab:
@@ -38,6 +38,18 @@ func (a *app) handleConnectPageKey(e *tcell.EventKey) {
 		}
 	default:
 		a.handleFieldKey(e)
+	}
+}
+
+// answerKnownCluster runs on Enter. If a letter answered, the rest of the user's line would reach the draft, and post it.
+func (a *app) answerKnownCluster() {
+	answer := strings.ToLower(strings.TrimSpace(a.st.Connect.Answer.String()))
+	a.st.Connect.Answer = lineedit.Input{}
+	switch answer {
+	case "y", "yes":
+		a.chat.ConfirmKnownCluster(true)
+	case "n", "no":
+		a.chat.ConfirmKnownCluster(false)
 	}
 }
 
@@ -113,8 +125,10 @@ func (p connectPage) rows(width int) []connectRow {
 	case c.Busy:
 		add(p.frame.Theme.Plain, 0, "connecting")
 	case c.Known != "":
-		add(p.frame.Theme.Plain, 0, "This looks like the cluster that you use at "+c.Known+". Log in with your account from there? (y/n)")
-		add(p.frame.Theme.Dim, 0, "Press y only if you are sure: a malicious server could imitate your cluster and then post as you.")
+		keys = "y or n, then Enter · Esc quits"
+		question := "This looks like the cluster that you use at " + c.Known + ". Log in with your account from there? (y/n) "
+		add(p.frame.Theme.Plain, 0, strings.TrimSpace(question+textio.OneLine(c.Answer.String())))
+		add(p.frame.Theme.Dim, 0, "Answer y only if you are sure: a malicious server could imitate your cluster and then post as you.")
 	case c.Error != "":
 		add(p.frame.Theme.Bad, 0, textio.OneLine(c.Error))
 		if c.Waiting {

@@ -142,3 +142,18 @@ func TestTypingReplacesRejectedOrPrefilledField(t *testing.T) {
 		})
 	}
 }
+
+func TestOnlyEnterAnswersTheKnownClusterQuestion(t *testing.T) {
+	a, s := newTestApp(t, 80, 24, state.State{Connect: state.Connect{Name: lineedit.NewInput("ada"), Known: "old:1"}})
+	defer s.Fini()
+	for _, keys := range []string{"any day now", "\n", "\n", "no"} {
+		a.typed(keys)
+		if a.st.Connect.Known == "" {
+			t.Fatalf("%q has answered the question", keys)
+		}
+	}
+	a.typed("\n")
+	if c := a.st.Connect; c.Known != "" || c.Busy || c.Name.String() != "ada" {
+		t.Errorf("after the answer, the page is %+v, want no question, no login and the name ada", c)
+	}
+}

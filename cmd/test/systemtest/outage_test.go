@@ -108,7 +108,7 @@ func TestOutboxSurvivesClientCrash(t *testing.T) {
 	router = startRouter(t, dir).addr("client")
 	w = term.client("third", 80, 24, "--router", router, "--user", "ada")
 	w.seeText("This looks like the cluster that you use") // The new router has another address.
-	w.typeText("y")
+	w.typeText("y\r")
 	w.see("all stored", func(screen string) bool {
 		return marks(screen, "✓") == 1 && !strings.Contains(screen, "waiting") && strings.Contains(screen, "half a sentence")
 	})
