@@ -158,6 +158,7 @@ type lineClient struct {
 	question          pending.Intent              // the line that waits for an answer, if it has options
 	held              []string                    // the lines that wait behind it
 	hasNoDestination  bool                        // the user has asked for a place that did not open, or has lost the active room
+	hasNamesakes      bool                        // the user has asked for a name that several rooms have, so no room opens by itself
 	printed           [pageSize]state.SentMessage // the last lines of output, as a ring; see sight
 	linesPrinted      int
 	lastTarget        uint64       // the message that the last line has named

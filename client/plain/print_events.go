@@ -17,14 +17,18 @@ import (
 // for private rooms that are joined in the background.
 func (p *lineClient) printJoined(e client.Joined) {
 	target := cmp.Or(p.opening, p.st.Active)
-	if e.Room == target || target == "" {
+	if e.Room == target || (target == "" && !p.hasNamesakes) {
 		p.Say("you are in %s, %d here: %s", p.st.Label(e.Room), e.Count, e.Description)
 		return
 	}
 	if p.unopened[e.Room] && state.IsConversation(e.Room) {
 		return // A user may have hundreds, which would bury the missed messages.
 	}
-	p.Say("also following %s (%s switches to it); what you write goes to %s", p.st.Label(e.Room), p.st.ReopenCommand(e.Room), p.st.Label(target))
+	text := fmt.Sprintf("also following %s (%s switches to it)", p.st.Label(e.Room), p.st.ReopenCommand(e.Room))
+	if !p.hasNamesakes {
+		text += "; what you write goes to " + p.st.Label(target)
+	}
+	p.Say("%s", text)
 }
 
 // printRecord prints a message, or a description of any other record.

@@ -43,20 +43,28 @@ func (p *lineClient) joinPersonalRoom() {
 }
 
 // openPrivateNamesake opens the user's private room with the name of a public room that does not exist, or else reports
-// joinErr. A name from the command line is tried before the private rooms are known.
+// a tie or joinErr. A name from the command line is tried before the private rooms are known.
 func (p *lineClient) openPrivateNamesake(name string, joinErr error) {
 	p.request(func(ctx context.Context) func() {
 		facts, _ := query.PersonalFacts(ctx, p.Session) // After an error, there are none.
+		var own state.State
 		for _, fact := range facts {
-			room := fact.PrivateRoom()
-			if room != "" && !state.IsConversation(room) && comms.RoomTitle(room, p.Session.User()) == name {
-				return func() {
-					p.st = p.st.Forget(name)
-					p.Open(room)
-				}
+			if room := fact.PrivateRoom(); room != "" {
+				own = own.Take(room)
 			}
 		}
-		return func() { p.joinFailed(name, joinErr) }
+		return func() {
+			switch room, tie := own.FindRoom(name); {
+			case tie != nil:
+				p.hasNamesakes = true
+				p.joinFailed(name, tie)
+			case room == name:
+				p.joinFailed(name, joinErr)
+			default:
+				p.st = p.st.Forget(name)
+				p.Open(room)
+			}
+		}
 	})
 }
 

@@ -48,7 +48,7 @@ func (p *lineClient) apply(e client.Event) {
 		if e.Keeps > 0 {
 			p.Say("%s: retention is %s", p.st.Label(e.Room), comms.InWords(e.Keeps))
 		}
-		if p.st.IsWithoutRoom() && !p.busy && !p.Script {
+		if p.st.IsWithoutRoom() && !p.busy && !p.Script && !p.hasNamesakes {
 			p.Open(e.Room)
 		}
 	case client.ServerChanged:

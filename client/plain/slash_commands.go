@@ -96,6 +96,7 @@ func (p *lineClient) switchTo(room string) {
 		p.Say("what you write goes to %s", p.st.Label(room))
 	}
 	delete(p.unopened, room)
+	p.hasNamesakes = false
 	p.st, p.hasNoDestination = p.st.Open(room), false
 }
 

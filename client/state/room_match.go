@@ -100,9 +100,13 @@ func (s State) MatchRooms(typed string) []*Room {
 	return nil
 }
 
-// IsOwn reports whether the user has joined a room. Line mode opens only some of those that the account lists.
+// IsOwn reports whether the user has joined a room. Line mode opens only some of those that the account lists. A private
+// room counts while it is being joined, or the faster of two namesakes would win.
 func (s State) IsOwn(r *Room) bool {
-	return r.Place > 0 || (!r.Parted && !comms.IsPrivate(r.Name) && s.Personal.Entry(r.Name).IsListed)
+	if comms.IsPrivate(r.Name) {
+		return r.Place > 0 || r.Joining
+	}
+	return r.Place > 0 || (!r.Parted && s.Personal.Entry(r.Name).IsListed)
 }
 
 // LacksOwnRooms reports whether the account lists a public room that the state does not have.

@@ -1,7 +1,6 @@
 package systemtest
 
 import (
-	"context"
 	"fmt"
 	"strings"
 	"testing"
@@ -9,9 +8,7 @@ import (
 
 	"github.com/gdamore/tcell/v2"
 
-	"positivity-exchange/client"
 	"positivity-exchange/client/chat"
-	"positivity-exchange/client/plain"
 	"positivity-exchange/comms"
 )
 
@@ -127,17 +124,7 @@ func (w *watchedRooms) expectTexts(where place, want string) {
 func TestPendingActionsInLineMode(t *testing.T) {
 	inClientBubble(t, func(t *testing.T) {
 		d := newActionDesk(t, inSlowMode)
-		login := client.Options{Routers: []string{d.router}, User: randomUserName, Key: d.key, Dial: d.link.connect}
-		session, err := client.Connect(t.Context(), login)
-		d.must(err)
-		term := &lineTerminal{entered: make(chan string, 100)}
-		defer close(term.entered)
-		ctx, interrupt := context.WithCancel(t.Context())
-		go func() {
-			defer session.Close()
-			plain.Run(ctx, plain.Options{Session: session, Room: "hall", Backlog: 20, In: term, Out: term})
-		}()
-		time.Sleep(time.Second)
+		term := d.startLineMode("hall")
 		for _, line := range []string{"secret", "/edit x", "secret", "/delete", "y", fmt.Sprint("/delete #", d.first[inHall]+1)} {
 			term.entered <- line
 		}
@@ -148,11 +135,9 @@ func TestPendingActionsInLineMode(t *testing.T) {
 		time.Sleep(2 * chat.FinishTimeout)
 		d.link.repair()
 		time.Sleep(slowModePause)
-		interrupt()
+		output := term.interrupt()
 		d.expectTexts(inHall, "a b c x y")
-		term.mu.Lock()
-		defer term.mu.Unlock()
-		if output := term.output.String(); !strings.Contains(output, "waits, because slow mode") {
+		if !strings.Contains(output, "waits, because slow mode") {
 			t.Errorf("the output does not name slow mode:\n%s", output)
 		}
 	})

@@ -1,0 +1,71 @@
+package systemtest
+
+import (
+	"context"
+	"strings"
+	"testing"
+	"time"
+
+	"positivity-exchange/client"
+	"positivity-exchange/client/plain"
+	"positivity-exchange/comms"
+)
+
+// Line mode has no screen that keeps a user's text. This file checks what it prints of text that it does not post.
+
+// lineModeUser is the user's interactive line mode in the watched rooms.
+type lineModeUser struct {
+	*lineTerminal
+	interrupt func() (output string) // as with Ctrl-C
+}
+
+func (d *actionDesk) startLineMode(room string) lineModeUser {
+	login := client.Options{Routers: []string{d.router}, User: randomUserName, Key: d.key, Dial: d.link.connect}
+	session, err := client.Connect(d.t.Context(), login)
+	d.must(err)
+	term := &lineTerminal{entered: make(chan string, 100)}
+	ctx, cancel := context.WithCancel(d.t.Context())
+	ended := make(chan struct{})
+	go func() {
+		defer close(ended)
+		defer session.Close()
+		plain.Run(ctx, plain.Options{Session: session, Room: room, RoomIsExplicit: true, Backlog: 20, In: term, Out: term})
+	}()
+	time.Sleep(time.Second)
+	return lineModeUser{term, func() string {
+		cancel()
+		<-ended
+		close(term.entered)
+		return term.output.String()
+	}}
+}
+
+func (u lineModeUser) enter(line string) {
+	u.entered <- line
+	time.Sleep(time.Second)
+}
+
+func TestLineModeDoesNotGuessBetweenNamesakes(t *testing.T) {
+	inClientBubble(t, func(t *testing.T) {
+		d := newActionDesk(t, fastLink)
+		u := d.startLineMode("board")
+		u.enter("x")
+		u.interrupt()
+		d.expectTexts(inBoard, "old a b c x")
+
+		first := d.rooms[inBoard]
+		d.create(inBoard, comms.NewPrivateRoom("board"))
+		u = d.startLineMode("board")
+		u.enter("secret")
+		output := u.interrupt()
+		for _, room := range []string{d.rooms[inBoard], first} {
+			d.rooms[inBoard] = room
+			if d.hasRead("bob", pendingAction{where: inBoard, text: "secret"}) {
+				t.Errorf("the text is in %s", room)
+			}
+			if _, tie, _ := strings.Cut(output, "several rooms are called #board"); !strings.Contains(tie, room) {
+				t.Errorf("the output does not offer %s:\n%s", room, output)
+			}
+		}
+	})
+}
