@@ -26,7 +26,7 @@ export function confirmThen(what, action) {
 	$('confirm-accept').textContent = what.accept
 	confirmation.classList.toggle('dangerous', what.isDangerous)
 	confirmation.showModal()
-	if (!what.ignoresEnter) confirmation.focus() // On a button, a typed space would answer.
+	confirmation.focus() // On a button, a typed space would answer.
 }
 
 /**

@@ -1,13 +1,16 @@
-// What Enter and the arrow keys choose in the dialog.
+// What Enter and the arrow keys choose in the dialog. Letters and spaces choose nothing.
 import {openWith} from './destination.js'
 import {closest, dialog, findAll} from './dom.js'
 import {choose, linkOf} from './navigation.js'
 import {showOffline} from './notices.js'
 import {newEntry} from './outbox.js'
-import {findsRooms, isListed, query} from './panels.js'
+import {findsRooms, focusPanel, isListed, query} from './panels.js'
 import {roomLinks} from './place.js'
 import {state} from './state.js'
 import {defers} from './type_ahead.js'
+
+/** The user has pressed the pointer, and has not moved the focus with the keyboard since. */
+let followsPointer = false
 
 /**
  * chooseFirst handles Enter in the search field. It never creates a room: those entries are buttons, not links.
@@ -38,6 +41,15 @@ function goTo(name) {
 	else openWith({...newEntry(state, name), do: 'go', panel: dialog.dataset.name})
 }
 
+addEventListener('pointerdown', () => {
+	followsPointer = true
+}, true)
+// A control keeps the focus after a click. A space would press a button again, and a letter would choose an option.
+dialog.addEventListener('keydown', e => {
+	if (/^(Tab|Arrow)/.test(e.key)) followsPointer = false
+	const isOnControl = !!closest(e.target, 'a, button, select, summary, [type=checkbox], [type=radio]')
+	if (followsPointer && isOnControl && /^.$/u.test(e.key) && !e.ctrlKey && !e.metaKey) focusPanel()
+}, true)
 dialog.addEventListener('keydown', e => {
 	if (e.isComposing || closest(e.target, 'select, textarea, .help, #share')) return
 	if (dialog.dataset.name === 'poll' && e.key !== 'Escape' && defers(e)) return // The question's field is on its way.

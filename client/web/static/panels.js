@@ -70,7 +70,14 @@ export function showPanel(name, about) {
 	query.value = text
 	if (anchored === undefined || !dialog.open) anchorTo(anchored === undefined ? undefined : from)
 	if (!dialog.open) dialog.showModal()
-	find(dialog, placeholder ? '#query' : 'button', HTMLElement).focus()
+	focusPanel()
+}
+
+/** focusPanel chooses where typing goes. Any other control could take a letter or a space for a choice. */
+export function focusPanel() {
+	const field = findAll(dialog, '#query, [autofocus]').find(other => other.offsetHeight)
+	const target = field ?? dialog
+	target.focus()
 }
 
 /**

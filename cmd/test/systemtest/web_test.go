@@ -99,6 +99,7 @@ func TestLongWebEverydayUseByKeyboard(t *testing.T) {
 	willow.press("ArrowUp", withShift)
 	willow.press("Enter", 0)
 	willow.see("dialog .emoji", "👍")
+	willow.press("Tab", 0) // to Close
 	willow.press("Tab", 0)
 	willow.press("Enter", 0)
 	willow.see(".reactions [aria-pressed=true]", "1")

@@ -1,0 +1,146 @@
+package systemtest
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"positivity-exchange/client/query"
+	"positivity-exchange/comms"
+	"positivity-exchange/resources/testkit/testlevel"
+)
+
+// A user who opens a dialog often types on without looking. This file checks that such keys have no effect.
+
+const typedDraft = "the draft"
+
+// pressEach types a text key by key. Unlike typeText, it can press buttons and choose options.
+func (p *tab) pressEach(text string) {
+	p.t.Helper()
+	for _, r := range text {
+		key := params{"type": "keyDown", "key": string(r), "text": string(r), "windowsVirtualKeyCode": strings.ToUpper(string(r))[0]}
+		p.do("Input.dispatchKeyEvent", key)
+		key["type"] = "keyUp"
+		p.do("Input.dispatchKeyEvent", key)
+	}
+}
+
+// dialogDesk is a tab with a draft, in a private room that the user owns.
+type dialogDesk struct {
+	*twoTabs
+	*tab
+}
+
+// openDialog opens a dialog as a button of the user's first message would.
+func (d dialogDesk) openDialog(name string) {
+	d.eval(fmt.Sprintf(`{
+		const button = $('#rows [data-seq] .editable').appendChild(document.createElement('button'))
+		const name = %q
+		button.dataset[name === 'emoji' ? 'do' : 'panel'] = name
+		if (name === 'user') button.dataset.text = 'bob'
+		button.click()
+		button.remove()
+	}`, name))
+}
+
+// typeOn types two words and Enter. The dialog must stay open, unless it is a finder, which acts on Enter.
+func (d dialogDesk) typeOn(name string) {
+	isFinder := d.eval("!$('#query').hidden") == "true"
+	isOpen := func() bool { return d.eval("$('#panel').open") == "true" }
+	d.pressEach("hidden qq")
+	if !isOpen() {
+		d.tab.t.Fatalf("%s: the words have closed the dialog", name)
+	}
+	d.press("Enter", 0)
+	d.tab.await("$('#type-ahead').hidden")
+	if !isFinder && !isOpen() {
+		d.tab.t.Fatalf("%s: Enter has closed the dialog", name)
+	}
+}
+
+// leaveDialog returns to the room, whose draft must be unchanged.
+func (d dialogDesk) leaveDialog(name string) {
+	if d.eval("$('#panel').open") == "true" {
+		d.press("Escape", 0)
+	}
+	d.tab.await("!$('#panel').open && " + pageOutboxIsEmpty)
+	d.click(fmt.Sprintf(`#rooms a[data-room="%s"]`, d.rooms[inBoard]), "")
+	d.see("#rows", "ready in")
+	if got := d.eval("$('#input').value"); got != typedDraft {
+		d.tab.t.Fatalf("%s: the draft is %q, want %q", name, got, typedDraft)
+	}
+}
+
+// effects describes the room's records, and the user's profile and settings.
+func (d dialogDesk) effects() string {
+	ctx := d.tab.t.Context()
+	facts, err := query.PersonalFacts(ctx, d.sessions[randomUserName])
+	d.must(err)
+	described := fmt.Sprint(len(d.history(ctx, d.sessions["bob"], d.rooms[inBoard])), " records")
+	for _, fact := range facts {
+		isBookkeeping := fact.TellsRead() || fact.Key == comms.FactVisit || fact.Key == comms.FactTimeZone
+		if !isBookkeeping && !strings.HasPrefix(fact.Key, "joined.") {
+			described += fmt.Sprintf(", %s=%s", fact.Key, fact.Value)
+		}
+	}
+	return described
+}
+
+func TestLongWebTypingInADialogHasNoEffect(t *testing.T) {
+	testlevel.Long(t)
+	t.Parallel()
+	tabs := openTwoTabs(t)
+	tabs.openNew(inBoard, false)
+	tabs.tabs[1].close()
+	d := dialogDesk{tabs, tabs.tabs[0]}
+	d.click("#input", "")
+	d.typeText(typedDraft)
+	d.eval(`window.answersItself = true
+		window.lines = []
+		const {send} = WebSocket.prototype
+		WebSocket.prototype.send = function(text) {
+			const action = JSON.parse(text)
+			if (action.do === 'send' && !action.opens) lines.push(action.text)
+			send.call(this, text)
+		}; ''`)
+	before := d.effects()
+	names := strings.Fields(d.eval("[...$('#panels').content.children].map(p => p.dataset.name).join(' ')"))
+	if len(names) < 30 {
+		t.Fatalf("the page lists only the dialogs %q", names)
+	}
+	for _, name := range names {
+		for _, delay := range []time.Duration{0, 300 * time.Millisecond} {
+			d.openDialog(name)
+			time.Sleep(delay)
+			d.typeOn(name)
+			d.leaveDialog(name)
+		}
+	}
+
+	// A control that was clicked does not get the keys either, nor does a question's button.
+	d.openDialog("settings")
+	d.click("#panel h3", "Account") // A test cannot click in a list's popup.
+	d.eval(`$('[data-run="/presence"]').focus()`)
+	d.typeOn("a list")
+	d.click("[data-no-enter]", "")
+	d.pressEach("two words")
+	d.tab.await("$('#confirm').open")
+	d.press("Escape", 0)
+	d.typeOn("a button")
+	d.tab.await("!$('#confirm').open")
+	d.leaveDialog("settings")
+
+	d.openDialog("dnd")
+	d.press("Tab", 0)
+	d.tab.await("document.activeElement.ariaLabel === 'Close'")
+	d.pressEach(" ")
+	d.tab.await("!$('#panel').open")
+
+	if lines := d.eval("lines.join()"); lines != "" {
+		t.Errorf("the page has sent %s", lines)
+	}
+	if after := d.effects(); after != before {
+		t.Errorf("got %s, want %s", after, before)
+	}
+}
