@@ -246,23 +246,74 @@ func (q *Input) park(room string, thread uint64, line pending.Intent) {
 	q.awaitLookup(parked, stateAt(*q.st, room, thread), line.Lookup)
 }
 
-// passes handles a line that must not wait behind those of d, and reports whether it is one. /edit and /delete change
-// the text that waits last. An urgent command passes lines that wait for a message.
-func (q *Input) passes(d *pending.Destination, intent pending.Intent) bool {
-	if d == nil || len(d.Lines) == 0 {
+// AwaitsMessage reports whether the input is for the open room or thread, and its lines wait for one of the user's
+// messages or behind other text. In slow mode, that can take an hour.
+func (q *Input) AwaitsMessage() bool {
+	d := q.st.Pending.Destination()
+	if d == nil || len(d.Lines) == 0 || d.IsElsewhere() || q.IsOpeningThread() {
 		return false
 	}
+	return d.AwaitsMessage() || (!d.Lines[0].Waits() && q.mayOvertake(d.Lines[0], d))
+}
+
+// lastWaiting returns the destination with the last line that waits for the input's place, or nil.
+func (q *Input) lastWaiting() *pending.Destination {
+	if d := q.st.Pending.Destination(); d != nil {
+		return d
+	}
+	for _, d := range slices.Backward(q.st.Pending.Destinations()) {
+		if d.Phase() == pending.PhaseArrived && d.Room == q.st.Active && d.Thread == q.st.Current().Thread.Root {
+			return d
+		}
+	}
+	return nil
+}
+
+// revisesWaitingText applies an /edit or /delete without a target to the message or reply that waits last in a
+// destination, and reports whether that was possible.
+func (q *Input) revisesWaitingText(intent pending.Intent) bool {
 	line, _ := syntax.Parse(intent.Line)
+	d := q.lastWaiting()
+	if d == nil || len(d.Lines) == 0 || !line.MayMeanLastMessage() || intent.Sight.Selected != 0 {
+		return false
+	}
 	last := &d.Lines[len(d.Lines)-1]
 	waiting, err := syntax.Parse(last.Line)
-	meansLast := line.MayMeanLastMessage() && intent.Sight.Selected == 0
-	meansText := meansLast && len(d.Lines) > 1 && err == nil && waiting.Command == "" && last.Options == nil
+	isRunning := len(d.Lines) == 1 && d.IsBusy && !d.AwaitsMessage()
+	isText := err == nil && (waiting.Command == "" || waiting.Command == "reply")
 	switch {
-	case meansText && intent.Typed == "/delete":
+	case isRunning, !isText, last.Options != nil:
+		return false
+	case intent.Typed == "/delete":
 		d.Lines = d.Lines[:len(d.Lines)-1]
-	case meansText && line.Command == "edit" && intent.Options == nil && unicode.IsLetter([]rune(line.Args + " ")[0]):
-		last.Line, last.Typed = line.Args, line.Args // Any other start may be a message's number or a command.
-	case d.AwaitsMessage() && line.IsUrgent() && !meansLast && intent.Options == nil:
+		d.IsBusy = d.IsBusy && len(d.Lines) > 0
+		q.advance(d)
+	case line.Command == "edit" && intent.Options == nil && unicode.IsLetter([]rune(line.Args + " ")[0]):
+		last.Line = line.Args // Any other start may be a message's number or a command.
+		if waiting.Command == "reply" {
+			_, old := syntax.CutNumber(waiting.Args)
+			last.Line = "/reply " + strings.TrimSuffix(waiting.Args, old) + line.Args
+		}
+		last.Typed = last.Line
+	default:
+		return false
+	}
+	return true
+}
+
+// passes runs an edit or an urgent command ahead of the lines of d that wait for a message, and reports whether the line
+// is one.
+func (q *Input) passes(d *pending.Destination, intent pending.Intent) bool {
+	line, _ := syntax.Parse(intent.Line)
+	meansLast := line.MayMeanLastMessage() && intent.Sight.Selected == 0
+	switch {
+	case meansLast, !line.IsUrgent() && line.Command != "edit":
+		return false
+	case q.AwaitsMessage() && intent.Waits() && !intent.CanPark: // It may have to ask, which requires the input.
+		next := q.depart("")
+		next.Lines = []pending.Intent{intent}
+		q.advance(next)
+	case (q.AwaitsMessage() || d.AwaitsMessage()) && intent.Options == nil:
 		q.advance(q.st.Pending.Park(d.Room, d.Thread, intent))
 	default:
 		return false

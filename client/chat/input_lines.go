@@ -43,7 +43,7 @@ func (q *Input) resolver(st state.State) command.Resolver {
 func (q *Input) resolve(line string, sight pending.Sight) pending.Intent {
 	resolver, d := q.resolver(*q.st), q.st.Pending.Destination()
 	sight.IsSending = d != nil || q.st.Current().HasPending()
-	resolver.LacksHistory = resolver.LacksHistory || d != nil
+	resolver.LacksHistory = resolver.LacksHistory || q.lastWaiting() != nil
 	if d.IsElsewhere() {
 		resolver.State.Active, sight.IsBlank = "", true // The messages on the screen are not those of the destination.
 		return resolver.Resolve(line, sight)
@@ -111,7 +111,7 @@ func (q *Input) enter(intent pending.Intent, views Views) bool {
 	case intent.IsRefused:
 		q.refuseIntent(intent)
 		return q.setAside(intent)
-	case q.passes(d, intent):
+	case q.revisesWaitingText(intent), q.passes(d, intent):
 		return true
 	case d != nil && (command.NeedsDestination(intent.Typed) || waits):
 	case waits:
@@ -158,7 +158,7 @@ func (q *Input) advance(d *pending.Destination) {
 			return
 		}
 		runner, next := &commands{Controller: q.owner, Views: q.views, destination: d}, d.Lines[0]
-		if next.Lookup.IsNeeded() {
+		if next.Lookup.IsNeeded() || next.Revises != (pending.Revision{}) { // The message may have been posted since.
 			next = q.resolver(runner.State()).Continue(next, pending.Option{Line: next.Line})
 			d.Lines[0] = next
 		}
@@ -203,7 +203,9 @@ func (q *Input) mayOvertake(line pending.Intent, d *pending.Destination) bool {
 	if i := slices.Index(earlier, d); i >= 0 {
 		earlier, room = earlier[:i], d.Room
 	}
-	return line.HasText() && d.Phase() != pending.PhaseParked && slices.ContainsFunc(earlier, func(other *pending.Destination) bool {
+	parsed, _ := syntax.Parse(line.Line)
+	editsOlder := parsed.Command == "edit" && (line.Sight.Selected != 0 || !parsed.MayMeanLastMessage())
+	return line.HasText() && !editsOlder && d.Phase() != pending.PhaseParked && slices.ContainsFunc(earlier, func(other *pending.Destination) bool {
 		mayBeSameRoom := other.IsElsewhere() || other.Room == room || namesRoom(line) || slices.ContainsFunc(other.Lines, namesRoom)
 		isAhead := other != q.st.Pending.Destination() && other.Phase() != pending.PhaseParked
 		return isAhead && mayBeSameRoom && slices.ContainsFunc(other.Lines, pending.Intent.HasText)

@@ -64,7 +64,8 @@ func (a *app) scrollToSelected(by int) {
 // is blank and no overlay is open.
 func (a *app) actionableSelection() (l state.Line, actionable bool) {
 	l, ok := a.st.Forecast().SelectedMessage()
-	isInRoom := a.st.Page == state.PageChat && a.st.Overlay == state.OverlayNone && a.st.Pending.Destination() == nil
+	hasArrived := a.st.Pending.Destination() == nil || a.chat.Input().AwaitsMessage()
+	isInRoom := a.st.Page == state.PageChat && a.st.Overlay == state.OverlayNone && hasArrived
 	return l, ok && isInRoom && comms.IsBlank(a.st.Draft().String())
 }
 

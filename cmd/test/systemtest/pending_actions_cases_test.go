@@ -21,20 +21,29 @@ func TestPendingActionsInTerminal(t *testing.T) {
 		where       place
 		steps, want string
 	}{
-		"quitting finishes a deletion":  {longLink, inHall, "x|/delete|<quit>", "old a b c"},
-		"quitting hands over":           {inSlowMode, inHall, "x|y|secret|/delete|<quit>", "old a b c x y"},
-		"handing over twice":            {inSlowMode, inHall, "x|<quit>|<start>|/join hall|y|<quit>", "old a b c x y"},
-		"leaving finishes a deletion":   {longLink, inBoard, "x|/delete|/leave", "old a b c"},
-		"leaving hands over":            {inSlowMode, inHall, "x|y|/leave", "old a b c x y"},
-		"returning before leaving":      {longLink, inHall, "x|/delete|/leave|/join hall|y", "old a b c y"},
-		"archiving comes last":          {longLink, inBoard, "x|/edit y|/archive", "old a b c y"},
-		"unarchiving comes first":       {longLink, inBoard, "/archive|/unarchive|x", "old a b c x"},
-		"a message follows unarchiving": {longLink, inBoard, "/archive|<see archived>|/unarchive|x", "old a b c x"},
-		"three wait in slow mode":       {inSlowMode, inHall, "x|y|z|secret|<see 3 waiting: slow mode>", "old a b c x y z"},
-		"the end of slow mode":          {inSlowMode, inHall, "x|y|<slow off>|<see y ✓>", "old a b c x y"},
-		"an edit keeps its place":       {inSlowMode, inHall, "secret|y|<up>|<up>|/edit x", "old a b c x y"},
-		"deletion behind a reply":       {inSlowMode, inHall, "x|<up>|/reply y|/delete #3|<deleted>|<quit>", "a b c x"},
-		"reply to a discarded message":  {inSlowMode, inHall, "secret|<up>|/reply y|<up>|/delete|<see /reply y>", "old a b c"},
+		"quitting finishes a deletion":     {longLink, inHall, "x|/delete|<quit>", "old a b c"},
+		"quitting hands over":              {inSlowMode, inHall, "x|y|secret|/delete|<quit>", "old a b c x y"},
+		"handing over twice":               {inSlowMode, inHall, "x|<quit>|<start>|/join hall|y|<quit>", "old a b c x y"},
+		"leaving finishes a deletion":      {longLink, inBoard, "x|/delete|/leave", "old a b c"},
+		"leaving hands over":               {inSlowMode, inHall, "x|y|/leave", "old a b c x y"},
+		"returning before leaving":         {longLink, inHall, "x|/delete|/leave|/join hall|y", "old a b c y"},
+		"archiving comes last":             {longLink, inBoard, "x|/edit y|/archive", "old a b c y"},
+		"unarchiving comes first":          {longLink, inBoard, "/archive|/unarchive|x", "old a b c x"},
+		"a message follows unarchiving":    {longLink, inBoard, "/archive|<see archived>|/unarchive|x", "old a b c x"},
+		"three wait in slow mode":          {inSlowMode, inHall, "x|y|z|secret|<see 3 waiting: slow mode>", "old a b c x y z"},
+		"the end of slow mode":             {inSlowMode, inHall, "x|y|<slow off>|<see y ✓>", "old a b c x y"},
+		"an edit keeps its place":          {inSlowMode, inHall, "secret|y|<up>|<up>|/edit x", "old a b c x y"},
+		"deletion behind a reply":          {inSlowMode, inHall, "x|<up>|/reply y|/delete #3|<deleted>|<quit>", "a b c x"},
+		"reply to a discarded message":     {inSlowMode, inHall, "secret|<up>|/reply y|<up>|/delete|<see /reply y>", "old a b c"},
+		"deleting a reply":                 {inSlowMode, inHall, "x|<up>|/reply secret|/delete", "old a b c x"},
+		"deleting a reply and its message": {inSlowMode, inHall, "secret|<up>|/reply secret|/delete|/delete|x", "old a b c x"},
+		"editing a reply":                  {inSlowMode, inHall, "x|<up>|/reply secret|/edit y", "old a b c x ada #10: y"},
+		"editing what a reply waits for":   {inSlowMode, inHall, "secret|<up>|/reply y|<up>|/edit x", "old a b c x ada #10: y"},
+		"deleting a reply after a visit":   {inSlowMode, inHall, "x|<up>|/reply secret|/join board|/join hall|/delete", "old a b c x"},
+		"the Delete key behind a reply": {inSlowMode, inHall,
+			"x|<up>|/reply secret|<up>|<up>|<up>|<up>|<up>|<delete>|<deleted>|/delete", "a b c x"},
+		"deletion behind a reply and text": {inSlowMode, inHall,
+			"x|<up>|/reply secret|/delete #4|secret|/delete #3|<deleted>|/delete|/delete", "b c x"},
 		"notes on messages": {fastLink, inHall, "<unplug>|/edit x|/delete #3|<see c (changing to: x)>|<see old (deleting…)>|<repair>",
 			"a b x"},
 		"leaving offline":            {fastLink, inHall, "<unplug>|<see cannot reach>|x|/leave|<repair>", "old a b c x"},
@@ -71,6 +80,9 @@ func (d *actionDesk) perform(step string) {
 		d.start()
 	case "<up":
 		d.inject(tcell.KeyUp, 0, tcell.ModShift)
+	case "<delete":
+		d.inject(tcell.KeyDelete, 0, tcell.ModNone)
+		d.inject(tcell.KeyEnter, 0, tcell.ModNone)
 	case "<unplug":
 		d.link.unplug()
 	case "<repair":

@@ -246,3 +246,28 @@ func TestLongWebCommandsFailWithTheirDeletedMessage(t *testing.T) {
 		t.Error("bob has received the secret")
 	}
 }
+
+func TestLongWebReplyToAWaitingMessageCanBeTakenBack(t *testing.T) {
+	testlevel.Long(t)
+	t.Parallel()
+	d := openTwoTabs(t)
+	p := d.tabs[0]
+	d.openNew(inHall, true)
+	d.enter(0, "x")
+	p.see("#status", "slow mode")
+	p.eval("$$('#rows article[tabindex]').at(-1).focus()")
+	p.press("ArrowDown", 0)
+	p.pressEach("r")
+	p.see("#context", "Replying")
+	d.enter(0, "secret")
+	d.enter(0, "/delete #3")
+	d.awaitTexts("a b c")
+	d.enter(0, "/delete")
+	p.await("$$('#outbox article').length === 1")
+	d.set(inHall, comms.FactSlow, "")
+	d.awaitTexts("a b c x")
+	p.await(pageOutboxIsEmpty)
+	if d.hasRead("bob", pendingAction{where: inHall, text: "secret"}) {
+		t.Error("bob has received the reply")
+	}
+}

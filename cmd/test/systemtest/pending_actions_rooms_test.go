@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
 
@@ -95,9 +96,11 @@ func (w *watchedRooms) receivedAt(user string, where place, matches func(comms.R
 	return time.Time{}
 }
 
-// hasRead reports whether a user has received the text of a message or an edit.
+// hasRead reports whether a user has received the text of a message, a reply or an edit.
 func (w *watchedRooms) hasRead(user string, a pendingAction) bool {
-	hasText := func(rec comms.Record, fact comms.Fact) bool { return rec.Content == a.text || fact.Value == a.text }
+	hasText := func(rec comms.Record, fact comms.Fact) bool {
+		return state.Line{Record: rec}.Text() == a.text || fact.Value == a.text
+	}
 	return !w.receivedAt(user, a.where, hasText).IsZero()
 }
 
