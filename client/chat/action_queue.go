@@ -27,6 +27,8 @@ const (
 	FinishTimeout = 5 * time.Second
 )
 
+const discarded = "the message is discarded"
+
 var (
 	// ErrTakenBack ends an action that the user has cancelled or replaced. It is no failure.
 	ErrTakenBack = errors.New("taken back")
@@ -271,7 +273,7 @@ func (q *Queue) Revise(room string, change pending.Revision) (notice string, err
 	q.revised[state.MessageID(change.ID)] = change.Text
 	q.effects.After(0, q.Step) // Not at once, because another change may be waiting for the message.
 	if change.Text == "" {
-		return "the message is discarded, and was not posted", nil
+		return discarded + ", and was not posted", nil
 	}
 	return "", nil
 }
@@ -287,6 +289,7 @@ func (q *Queue) reviseCopy(m client.Message) {
 	}
 	delete(q.revised, id)
 	if s := q.client.Session(); !m.Mine && (state.Line{Record: m.Record}).Text() != text {
+		*q.st = q.st.WithoutWaiting(m.Room, id) // A shard rejects another text under the same ID.
 		fact := comms.ChangeOf(m.Seq, text)
 		q.Add(stateAt(*q.st, m.Room, 0).NewAction(m.Room, fact, commandFor(fact)), Job{
 			Run:  func(ctx context.Context) error { return s.Rewrite(ctx, m.Room, m.Seq, text) },

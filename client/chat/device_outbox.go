@@ -120,9 +120,7 @@ func (c *Controller) TakeOutcomes() (outcomes []Outcome) {
 		delete(o.pending, id)
 		o.outcomes = append(o.outcomes, Outcome{ID: id, Failure: failure})
 		if st := c.st; st.Room(p.room) != nil {
-			*st = st.Update(p.room, func(r *state.Room) {
-				r.Waiting = slices.DeleteFunc(slices.Clone(r.Waiting), func(l state.Line) bool { return state.MessageID(l.ID) == id })
-			})
+			*st = st.WithoutWaiting(p.room, id)
 			if r := st.Room(p.room); !r.Visited && !r.Joined && !r.Joining && r.Place == 0 && p.room != st.Active {
 				*st = st.Forget(p.room)
 			}

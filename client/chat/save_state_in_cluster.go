@@ -79,8 +79,14 @@ func loadRemoteState(ctx context.Context, s *client.Session, justRegistered bool
 // Load implements saver.
 func (v *remoteState) Load() (state.Saved, error) {
 	v.seen, v.synced, v.inherited = v.loaded, v.loaded, v.loaded
+	if slices.ContainsFunc(v.loaded.Outbox, func(m state.SavedMessage) bool { return m.Failed == "" }) {
+		v.hurry() // The client that has saved these may still run, and must learn that this one sends them.
+	}
 	return v.loaded, v.loadErr
 }
+
+// hurry makes the next store due at once.
+func (v *remoteState) hurry() { v.dirtySince = time.Now().Add(-remoteSaveMaxDelay) }
 
 // Save implements saver. It only buffers the state; storeRemoteState sends it.
 func (v *remoteState) Save(s state.Saved) error {
@@ -128,18 +134,19 @@ func (v *remoteState) withOthersText(s state.Saved) state.Saved {
 
 // handleFact is called when any of the user's clients has stored its state (fact) in the personal room. If it was
 // another client and the user has made no unstored change here, this client's state s is marked as superseded, so that
-// it does not overwrite the newer one. It returns the other client's Saved.Settings.
-func (v *remoteState) handleFact(fact comms.Fact, s state.Saved) (settings string) {
+// it does not overwrite the newer one. It returns the other client's state, or the zero value.
+func (v *remoteState) handleFact(fact comms.Fact, s state.Saved) (other state.Saved) {
 	text := comms.ParseVisit(fact.Value).Text
 	if i := slices.Index(v.echoes, crc32.ChecksumIEEE([]byte(text))); i >= 0 {
 		v.synced, v.echoes = v.sent, v.echoes[i+1:]
-		return ""
+		return other
 	}
 	if text == v.stored && !v.superseded { // The shard has renewed the record.
-		return ""
+		return other
 	}
 	v.other = &state.Saved{}
 	json.Unmarshal([]byte(text), v.other) //nolint:errcheck // a deleted or unreadable state has no text to keep
+	other = *v.other
 	v.text, _ = v.withOthersText(s).EncodeWithin(comms.MaxContent)
 	// A pending store will replace the other client's text, and the user may have typed since the last Save.
 	if len(v.echoes) > 0 || s.Fingerprint() != v.seen.Fingerprint() {
@@ -148,7 +155,7 @@ func (v *remoteState) handleFact(fact comms.Fact, s state.Saved) (settings strin
 	if v.dirtySince.IsZero() {
 		v.seen, v.text, v.superseded = s, v.stored, true
 	}
-	return v.other.Settings
+	return other
 }
 
 // isDue reports whether the buffered state should be stored now.
@@ -228,9 +235,21 @@ func awaitRemoteState(stored <-chan error) error {
 	}
 }
 
-// mergeSavedState keeps another client's text and settings, if a fact of the personal room is its saved state.
+// mergeSavedState keeps another client's text and settings, if a fact of the personal room is its saved state. It
+// also notes which of this client's waiting messages the other one sends.
 func (c *Controller) mergeSavedState(fact comms.Fact) {
-	if c.persist.remote != nil && fact.Key == comms.FactVisit {
-		c.adoptSettings(c.persist.remote.handleFact(fact, c.persist.stateToSave()))
+	if c.persist.remote == nil || fact.Key != comms.FactVisit {
+		return
+	}
+	other := c.persist.remote.handleFact(fact, c.persist.stateToSave())
+	c.adoptSettings(other.Settings)
+	for _, m := range other.Outbox {
+		if !m.IsCommitted {
+			continue
+		}
+		*c.st = c.st.Copied(m.Room, m.ID)
+		if _, isTakenBack := c.queue.revised[state.MessageID(m.ID)]; isTakenBack {
+			c.Fail("another of your sessions is sending the message, so %s", state.MayAppear)
+		}
 	}
 }

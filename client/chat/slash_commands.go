@@ -44,6 +44,12 @@ func (c *commands) revise(room string, change pending.Revision) bool {
 	if err != nil {
 		return c.refuse("%v", err)
 	}
+	if saved := c.persist.remote; saved != nil && !c.opts.Browser {
+		saved.hurry()
+		if change.ID != "" && change.Text == "" { // Another session may have just loaded it; see mergeSavedState.
+			notice = discarded
+		}
+	}
 	if notice != "" {
 		c.Say("%s", notice)
 	}

@@ -112,6 +112,13 @@ func (s State) Discard(room string) (State, []Line) {
 	return s, failed
 }
 
+// WithoutWaiting removes the unacknowledged records of a message.
+func (s State) WithoutWaiting(room, id string) State {
+	return s.Update(room, func(r *Room) {
+		r.Waiting = slices.DeleteFunc(slices.Clone(r.Waiting), func(l Line) bool { return MessageID(l.ID) == id })
+	})
+}
+
 // LoggedOut clears the session's state. Unacknowledged records stay queued for the next session.
 func (s State) LoggedOut() State {
 	s.Login, s.Personal = Login{Since: s.Now}, Personal{}

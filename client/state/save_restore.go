@@ -88,6 +88,9 @@ type SavedMessage struct {
 	Failed      string `json:"failed,omitempty"` // the error, if it failed
 	Unsure      bool   `json:"unsure,omitempty"` // the message failed, but may have been stored anyway
 
+	// IsCommitted means that the client which has saved the message cannot take it back. Older versions of px drop it.
+	IsCommitted bool `json:"committed,omitempty"`
+
 	InThread bool `json:"in_thread,omitempty"` // see client.Pending
 
 	File      comms.File `json:"file,omitzero"` // the attached file, which is already uploaded
@@ -182,7 +185,7 @@ func (s State) Save() Saved {
 			saved.Outbox = append(saved.Outbox, SavedMessage{
 				Room: r.Name, ID: l.ID, Text: l.Content, Seen: l.Seen, Kind: l.Kind, Topic: l.Kind == comms.KindTopic, Failed: l.Reason, Unsure: l.Unsure,
 				Answers: to.Seq, AnswersTime: l.AnswersTime, File: file, AfterFile: l.AfterFile,
-				InThread: l.Fields.InThread(),
+				InThread: l.Fields.InThread(), IsCommitted: l.Mark == Queued && !l.IsLocal,
 			})
 		}
 	}

@@ -88,6 +88,18 @@ func (l Line) rewritten(room, text string) (records []Line, err error) {
 	return records, err
 }
 
+// Copied records that another session sends a waiting record too, so that it cannot be taken back.
+func (s State) Copied(room, id string) State {
+	if s.Room(room) == nil {
+		return s
+	}
+	return s.updateWaiting(room, func(l *Line) {
+		if l.ID == id {
+			l.IsLocal, l.IsNew = false, false
+		}
+	})
+}
+
 // AwaitChange records that an edit or a deletion waits for a message.
 func (s State) AwaitChange(room, id string) State {
 	return s.updateWaiting(room, func(l *Line) { l.HasChange = l.HasChange || MessageID(l.ID) == MessageID(id) })

@@ -71,6 +71,28 @@ func TestPendingActionsInTerminal(t *testing.T) {
 	}
 }
 
+// SSH sessions save their outbox in the cluster, where the next one finds it.
+func TestPendingActionsOverSSH(t *testing.T) {
+	for name, steps := range map[string]string{
+		"one session takes a saved message back": "secret|<wait>|/delete|<see discarded>",
+		"a later session finds no copy":          "secret|<wait>|/delete|<login>",
+		"a second session has a copy":            "x|<second>|<wait>|/delete|<see x (deleting…)>",
+		"a second session has just begun":        "x|<second>|/delete|<see others may see the>",
+	} {
+		t.Run(name, func(t *testing.T) {
+			inClientBubble(t, func(t *testing.T) {
+				d := onGateway.newActionDesk(t, fastLink)
+				d.startSlowMode(2 * slowModePause)
+				d.goTo(inHall)
+				for step := range strings.SplitSeq(steps, "|") {
+					d.perform(step)
+				}
+				d.expectTexts(inHall, "old a b c")
+			})
+		})
+	}
+}
+
 func (d *actionDesk) perform(step string) {
 	switch name, argument, _ := strings.Cut(strings.TrimSuffix(step, ">"), " "); name {
 	case "<quit":
@@ -94,13 +116,13 @@ func (d *actionDesk) perform(step string) {
 	case "<unmute":
 		d.set(inHall, comms.FactRole+randomUserName, "")
 	case "<second":
-		time.Sleep(2500 * time.Millisecond) // The first client saves its outbox.
-		second := *d
-		second.start()
-		d.t.Cleanup(func() {
-			second.terminate()
-			<-second.ended
-		})
+		time.Sleep(untilSaved)
+		d.startSecond()
+	case "<wait":
+		time.Sleep(untilSaved)
+	case "<login":
+		time.Sleep(100 * time.Millisecond)
+		d.startSecond()
 	case "<deleted":
 		d.expectDeletion()
 	case "<see":

@@ -40,6 +40,8 @@ type pendingAction struct {
 	enteredAt  time.Time // zero until then
 	wasOffline bool      // the client showed an outage then
 
+	report string // what the client showed then of who sees its target
+
 	followsFailedBan bool // the client showed then that a ban had failed
 }
 

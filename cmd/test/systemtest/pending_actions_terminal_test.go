@@ -3,7 +3,9 @@ package systemtest
 import (
 	"context"
 	"fmt"
+	"io"
 	"math/rand/v2"
+	"net"
 	"regexp"
 	"slices"
 	"strings"
@@ -15,6 +17,7 @@ import (
 	"positivity-exchange/client"
 	"positivity-exchange/client/profile"
 	"positivity-exchange/client/tui"
+	"positivity-exchange/client/tui/term"
 	"positivity-exchange/comms"
 	"positivity-exchange/resources/testkit/testlevel"
 )
@@ -37,6 +40,8 @@ func TestSoakTriplesOfPendingActions(t *testing.T) {
 	playTrials(t, actionTrials(3))
 }
 
+const notPosted = "not posted"
+
 type actionPace string
 
 const (
@@ -48,6 +53,7 @@ const (
 const (
 	longLinkDelay = time.Second // in each direction
 	slowModePause = 6 * time.Second
+	untilSaved    = 3500 * time.Millisecond // after which a client has saved its outbox
 )
 
 type actionFault string
@@ -59,6 +65,8 @@ const (
 	withLostAck    actionFault = "lost-ack"    // the connections fail after an action has reached the shard
 	withRejection  actionFault = "rejection"   // the user loses her rights before an action
 	withRestart    actionFault = "restart"     // the client is terminated after an action
+
+	withSecondSession actionFault = "second-session" // the user is on SSH, and logs in again after an action
 )
 
 type actionTrial struct {
@@ -81,6 +89,9 @@ func actionTrials(length int) (all []actionTrial) {
 				for _, fault := range []actionFault{withOutage, withLostAck, withRejection, withRestart} {
 					all = append(all, actionTrial{actions, pace, fault, i})
 				}
+				if pace == inSlowMode {
+					all = append(all, actionTrial{actions, pace, withSecondSession, i})
+				}
 				if a.verb == verbBan && pace == fastLink {
 					all = append(all, actionTrial{actions, pace, withLongOutage, i})
 				}
@@ -97,7 +108,11 @@ func playTrials(t *testing.T, trials []actionTrial) {
 		t.Run(name, func(t *testing.T) {
 			inClientBubble(t, func(t *testing.T) {
 				trial.actions = slices.Clone(trial.actions)
-				d := newActionDesk(t, trial.pace)
+				site := onDevice
+				if trial.fault == withSecondSession {
+					site = onGateway
+				}
+				d := site.newActionDesk(t, trial.pace)
 				d.play(&trial)
 				d.check(trial)
 			})
@@ -109,6 +124,7 @@ func playTrials(t *testing.T, trials []actionTrial) {
 type actionDesk struct {
 	*watchedRooms
 	simulatedTerminal
+	site      clientSite
 	router    string
 	link      *slowLink
 	delay     time.Duration
@@ -117,10 +133,12 @@ type actionDesk struct {
 	terminate func()
 }
 
-func newActionDesk(t *testing.T, pace actionPace) *actionDesk {
+func newActionDesk(t *testing.T, pace actionPace) *actionDesk { return onDevice.newActionDesk(t, pace) }
+
+func (site clientSite) newActionDesk(t *testing.T, pace actionPace) *actionDesk {
 	c := startBubbleCluster(t)
 	dial := c.network.Host().Dial
-	d := &actionDesk{watchedRooms: newWatchedRooms(t, c.router, dial), router: c.router, link: &slowLink{dial: dial}}
+	d := &actionDesk{watchedRooms: newWatchedRooms(t, c.router, dial), site: site, router: c.router, link: &slowLink{dial: dial}}
 	d.create(inHall, "hall")
 	d.create(inBoard, comms.NewPrivateRoom("board"))
 	for _, variable := range []string{"XDG_STATE_HOME", "XDG_CACHE_HOME", "XDG_CONFIG_HOME"} {
@@ -137,11 +155,16 @@ func newActionDesk(t *testing.T, pace actionPace) *actionDesk {
 	}
 	d.start()
 	if pace == inSlowMode {
-		d.set(inHall, comms.FactSlow, fmt.Sprint(slowModePause.Seconds()))
-		d.must(d.sessions[randomUserName].Delete(t.Context(), "hall", d.post(randomUserName, inHall, "starts the pause")))
-		time.Sleep(2 * d.delay)
+		d.startSlowMode(slowModePause)
 	}
 	return d
+}
+
+// startSlowMode makes the user's next message in #hall wait.
+func (d *actionDesk) startSlowMode(pause time.Duration) {
+	d.set(inHall, comms.FactSlow, fmt.Sprint(pause.Seconds()))
+	d.must(d.sessions[randomUserName].Delete(d.t.Context(), "hall", d.post(randomUserName, inHall, "starts the pause")))
+	time.Sleep(2 * d.delay)
 }
 
 // start starts the client, and has it load both rooms.
@@ -155,6 +178,9 @@ func (d *actionDesk) start() {
 			return client.Connect(ctx, opts)
 		},
 	}
+	if d.site == onGateway {
+		opts.Terminal = d.openTerminal()
+	}
 	var ctx context.Context
 	ctx, d.terminate = context.WithCancel(context.Background())
 	go func() {
@@ -164,6 +190,27 @@ func (d *actionDesk) start() {
 	time.Sleep(300 * time.Millisecond)
 	d.goTo(inBoard)
 	d.link.setDelay(d.delay)
+}
+
+// openTerminal returns a remote user's terminal. The client draws on the simulated screen instead.
+func (d *actionDesk) openTerminal() *term.Terminal {
+	d.t.Setenv("LC_ALL", "C.UTF-8")
+	userEnd, clientEnd := net.Pipe()
+	d.t.Cleanup(func() { userEnd.Close() })
+	go io.Copy(io.Discard, userEnd)
+	terminal, err := term.ServeTerminals().Open(clientEnd, map[string]string{"TERM": "xterm-256color"})
+	d.must(err)
+	return terminal
+}
+
+// startSecond starts another client of the user.
+func (d *actionDesk) startSecond() {
+	second := *d
+	second.start()
+	d.t.Cleanup(func() {
+		second.terminate()
+		<-second.ended
+	})
 }
 
 // write types a line too fast for a frame after each letter, which would take most of the test's time.
@@ -183,6 +230,11 @@ func (d *actionDesk) goTo(where place) {
 }
 
 func (d *actionDesk) text() string { return strings.Join(d.rows(), "\n") }
+
+// report returns what the screen shows of who sees a changed message, or "".
+func (d *actionDesk) report() string {
+	return regexp.MustCompile(notPosted + "|others may see").FindString(d.text())
+}
 
 // play enters the actions. It ends the sequence at a line that the input refuses.
 func (d *actionDesk) play(trial *actionTrial) {
@@ -210,7 +262,15 @@ func (d *actionDesk) play(trial *actionTrial) {
 			break
 		}
 		a.enteredAt, a.wasOffline = time.Now(), isOffline
+		a.report = d.report()
+		if a.report == "" && a.deletes() && trial.fault == withSecondSession {
+			time.Sleep(time.Second) // A session that has just begun takes a moment to announce its copies.
+			a.report = d.report()
+		}
 		switch fault {
+		case withSecondSession:
+			time.Sleep(untilSaved)
+			d.startSecond()
 		case withLostAck:
 			time.Sleep(d.delay)
 			d.link.cut()
@@ -223,6 +283,9 @@ func (d *actionDesk) play(trial *actionTrial) {
 	}
 	if trial.fault == withLongOutage {
 		time.Sleep(70 * time.Second)
+	}
+	if trial.fault == withSecondSession {
+		time.Sleep(slowModePause) // The screen does not show what waits in the other session.
 	}
 	d.link.repair()
 	d.link.setDelay(d.delay)
@@ -264,6 +327,14 @@ func (d *actionDesk) check(trial actionTrial) {
 		return written.wasOffline || (trial.pace == inSlowMode && trial.fault == withoutFault && written.verb == verbSay)
 	})
 	for _, a := range trial.actions {
+		isRead := a.deletes() && d.hasRead("bob", pendingAction{where: a.where, text: a.target})
+		if isRead && a.report == notPosted {
+			d.t.Errorf("bob has received %q, which was reported as not posted", a.target)
+		}
+		hasWaited := trial.fault == withSecondSession && !slices.Contains(strings.Fields(oldTexts), a.target)
+		if isRead && hasWaited && a.report == "" {
+			d.t.Errorf("bob has received %q, whose deletion had no warning", a.target)
+		}
 		took, limit := d.appliedAt(a).Sub(a.enteredAt), 2*time.Second+6*d.delay
 		if trial.fault == withoutFault && took > limit {
 			d.t.Errorf("%s has waited for %v, want at most %v", a.line, took, limit)
