@@ -127,6 +127,9 @@ func (s *outgoingRunner) run() bool {
 	case intent.IsRefused:
 		return s.input.refuseIntent(intent)
 	case intent.Lookup.IsNeeded():
+		if intent.Lookup.Kind == pending.AwaitChangeable || (intent.Lookup.IsForMessage() && s.line.Target != "") {
+			s.Say(state.IsOnItsWay)
+		}
 		report := s.deviceOutbox.postpone()
 		s.input.lookUp(s.State(), intent.Lookup, func(err error) {
 			if err != nil {

@@ -76,7 +76,7 @@ func (p *lineClient) park(intent pending.Intent) {
 	p.st.Pending.Park(p.st.Active, 0, intent)
 	if intent.Lookup.Kind == pending.AwaitChangeable {
 		p.st = p.st.AwaitChange(p.st.Active, intent.Lookup.Name)
-		p.Say("your message is on its way, so %s", state.MayAppear)
+		p.Say(state.IsOnItsWay)
 	}
 }
 

@@ -11,8 +11,11 @@ import (
 // A message that is posted and then deleted still notifies its readers with its text. This file changes the messages
 // that no shard can have stored, so that their old text reaches nobody. In doubt, a message was transmitted.
 
-// MayAppear is the warning for a change that must wait until its message is stored.
-const MayAppear = "others may see the original briefly"
+// The warnings for a change that must wait until its message is stored: beside the change, and as a notice.
+const (
+	MayAppear  = "others may see the original briefly"
+	IsOnItsWay = "your message is on its way, so " + MayAppear
+)
 
 func (d Delivery) isUntransmitted() bool {
 	if d.Mark == Failed {

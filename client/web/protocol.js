@@ -114,6 +114,7 @@
  * @property {string} [after] ID of the file with which it forms one message
  * @property {boolean} [isNew] the next attempt counts as its first
  * @property {string} [sentBy] the ID of the only page that has sent it, "several", or "" if none has. It is never reset.
+ * @property {string} [heldBy] the ID of the open page that has last sent it, or tried to; see other_tabs.js
  * @property {boolean} [command] it is a slash command
  * @property {boolean} [repeat] it is a command that may be sent again, as every message may
  * @property {boolean} [opens] it is a command that opens a room

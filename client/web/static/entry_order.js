@@ -31,7 +31,7 @@ export const meansLastMessage = entry => !!entry.sight && mayMeanLastMessage(ent
 export const lacksNumber = entry => !!entry.target || meansLastMessage(entry)
 
 /** @param {Entry} entry whose lane is returned, if it need not keep its order with messages */
-const freeLaneOf = entry => entry.command && !meansLastMessage(entry) ? laneOf(entry.text).replace('room', '') : ''
+export const freeLaneOf = entry => entry.command && !meansLastMessage(entry) ? laneOf(entry.text).replace('room', '') : ''
 
 /**
  * waitsFor reports whether an entry must not overtake an earlier one of its room.

@@ -5,9 +5,10 @@ import {hasText, isCommand, laneOf, needsNoRoom} from './commands.js'
 import {send} from './connection.js'
 import {$} from './dom.js'
 import {captions, entries, entryOf, hasFailed, own, rewrite, transmitted, withEdit} from './entries.js'
-import {isBehind, isRemoval, lacksNumber, mayWait} from './entry_order.js'
+import {freeLaneOf, isBehind, isRemoval, lacksNumber, mayWait} from './entry_order.js'
 import {hasRows, showIntent, showQuestion, sight} from './intent.js'
 import {noteSent, noteSuccess, showNotice, showOffline} from './notices.js'
+import {takeOver} from './other_tabs.js'
 import {isPlaceholder, newID, pageID, placeholderFor, state, targetOf} from './state.js'
 import {save} from './storage.js'
 import {showUnsent} from './unsent_rows.js'
@@ -88,8 +89,15 @@ export function withholdAfter(entry) {
 /** @param {Entry} entry */
 function transmit(entry) {
 	if (!state.online || entry.failure || isPlaceholder(entry.room)) return
+	// Only one session can keep the order of a room's messages.
+	if (!freeLaneOf(entry) && !entry.opens) takeOver(other => other.room === entry.room && other.at < entry.at)
+	const isFirstTry = !own.has(entry.id)
 	own.add(entry.id)
-	if (entry.question || entry.tabs?.length || isBehind(entry)) return
+	entry.heldBy = pageID
+	if (entry.question || entry.tabs?.length || isBehind(entry)) {
+		if (isFirstTry) rewrite(entry)
+		return
+	}
 	if (lacksNumber(entry) && entry.room === state.room) {
 		if (!hasRows() || state.inFrame) return void rewrite({...entry, isNew: true}) // See transmitWaiting.
 		if (entry.sight?.isBlank) entry.sight = {...sight(), unsent: entry.sight.unsent, isPasted: entry.sight.isPasted}
@@ -176,14 +184,17 @@ export function run(text, to = state, extra) {
 	return entry.id
 }
 
-/** resend sends the waiting entries on a new connection. It returns the IDs of the commands that it may not send. */
-export function resend() {
-	const waiting = entries().filter(entry => !entry.failure)
+/**
+ * resend sends entries on a new connection. It returns the IDs of the commands that it may not send.
+ * @param {Entry[]} due
+ */
+export function resend(due) {
+	const waiting = due.filter(entry => !entry.failure)
 	const lost = waiting.filter(entry => runsOnce(entry) && !entry.isNew)
 	const stale = waiting.filter(entry => entry.isNew && isStale(entry))
 	for (const entry of [...lost, ...stale]) withholdAfter(entry)
 	for (const entry of stale) rewrite({...entry, question: undefined, failure: 'Not sent: it has waited, and needs your confirmation.'})
-	for (const entry of entries()) {
+	for (const entry of entries().filter(({id}) => due.some(other => other.id === id))) {
 		if (lost.some(({id}) => id === entry.id)) continue
 		if (isToggle(entry) && !toggles.has(entry.id)) setTimeout(() => adopt(entry.id), toggleDelay)
 		else transmit(isHere(entry) ? entry : {...entry, question: undefined})

@@ -15,6 +15,7 @@ import {entries, entryOf} from './entries.js'
 import {applyDescription, describe} from './intent.js'
 import {choose, linkInURL} from './navigation.js'
 import {notify, notLoaded, showIcon, showNotice} from './notices.js'
+import {resumeOutbox} from './other_tabs.js'
 import {ask, discard, resend, run, settle, showOutbox, takeRunning, transmitWaiting, withholdAfter} from './outbox.js'
 import {applyPanel, closePanel, openPanel, restorePanel, showListed, showMessageMenu, showPanel} from './panels.js'
 import {changePlace, showRoom} from './place.js'
@@ -207,7 +208,10 @@ function resume() {
 	const name = signIn.takeDisplayName()
 	isSavingName = !!name
 	if (name) run('/profile name ' + name)
-	for (const id of resend()) applyOutcome(id, 'The command may not have run.')
+	resumeOutbox(due => {
+		for (const id of resend(due)) applyOutcome(id, 'The command may not have run.')
+		showOutbox()
+	})
 }
 
 /**

@@ -3,13 +3,12 @@
 /** @import {Entry} from '../protocol.js' */
 import {attachedTo, discardAttachments} from './attachments.js'
 import {laneOf} from './commands.js'
-import {captions, changeOf, entries, entryOf, own, transmitted, withEdit} from './entries.js'
+import {captions, changeOf, entries, entryOf, own, rewrite, transmitted, withEdit} from './entries.js'
 import {meansLastMessage} from './entry_order.js'
+import {otherTabTimeout} from './other_tabs.js'
 import {discard, failEntries, post} from './outbox.js'
+import {pageID} from './state.js'
 import {save, trySave} from './storage.js'
-
-/** How long the tab that has sent a message gets to send its change too, in milliseconds. */
-const otherTabTimeout = 2000
 
 /** @param {Entry | null} entry cannot be stored. In doubt, it was transmitted. */
 function isUntransmitted(entry) {
@@ -96,4 +95,7 @@ addEventListener('storage', ({key, newValue}) => {
 	const hasLostRace = key === 'px.taken' && transmitted.has(target)
 	const hasTarget = key !== 'px.taken' && own.has(target) && !own.has(change.id) && !!entryOf(change.id)?.isNew
 	if (hasLostRace || hasTarget) post(change)
+	// Two tabs that reconnect together can each take an entry for unsent, and record themselves as its only sender.
+	const sent = own.has(change.id) && transmitted.has(change.id) ? entryOf(change.id) : null
+	if (sent && sent.sentBy !== pageID && sent.sentBy !== 'several') rewrite({...sent, sentBy: 'several'})
 })

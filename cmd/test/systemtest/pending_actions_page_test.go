@@ -8,6 +8,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/access"
+	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 	"positivity-exchange/resources/testkit/testlevel"
 )
@@ -270,4 +271,63 @@ func TestLongWebReplyToAWaitingMessageCanBeTakenBack(t *testing.T) {
 	if d.hasRead("bob", pendingAction{where: inHall, text: "secret"}) {
 		t.Error("bob has received the reply")
 	}
+}
+
+// waitInSlowMode enters a message in the first tab, which has to wait in a new room.
+func (d *twoTabs) waitInSlowMode(text string) {
+	d.openNew(inHall, true)
+	d.enter(0, text)
+	d.tabs[0].see("#status", "slow mode")
+}
+
+func (d *twoTabs) reload(in int) {
+	d.tabs[in].reload()
+	d.tabs[in].see("#rows", "ready in")
+}
+
+func (d *twoTabs) endSlowMode(want string) {
+	d.t.Helper()
+	d.set(inHall, comms.FactSlow, "")
+	d.tabs[1].await(pageOutboxIsEmpty)
+	d.awaitTexts(want)
+}
+
+func TestLongWebNewTabLeavesAWaitingMessageToItsHolder(t *testing.T) {
+	testlevel.Long(t)
+	t.Parallel()
+	d := openTwoTabs(t)
+	// On a busy machine, a tab could miss the time for its response.
+	patient := `{ const set = setTimeout; window.setTimeout = (f, ms) => set(f, ms === 2000 && !window.isImpatient ? 20000 : ms) }`
+	d.tabs[1].do("Page.addScriptToEvaluateOnNewDocument", params{"source": patient})
+	for deleteIn := range d.tabs {
+		d.waitInSlowMode("secret")
+		d.reload(1)
+		d.enter(deleteIn, "/delete")
+		d.tabs[0].see("#notice", notPosted)
+		d.endSlowMode("old a b c")
+		if d.hasRead("bob", pendingAction{where: inHall, text: "secret"}) {
+			t.Error("bob has received the text that was reported as not posted")
+		}
+	}
+
+	d.waitInSlowMode("x")
+	d.reload(0)
+	d.enter(0, "/delete")
+	d.tabs[0].see("#notice", state.MayAppear)
+	d.tabs[0].await("$('#outbox [data-change^=\"(deleting\"]')")
+	d.endSlowMode("old a b c")
+
+	d.waitInSlowMode("x")
+	d.reload(1)
+	d.enter(1, "y")
+	d.endSlowMode("old a b c x y")
+
+	// A tab that has crashed leaves an entry that no session has.
+	d.openNew(inHall, false)
+	d.tabs[1].do("Page.addScriptToEvaluateOnNewDocument", params{"source": "window.isImpatient = true"})
+	entry := fmt.Sprintf(`{"do": "send", "id": "w1", "at": 1, "user": %q, "room": %q, "text": "x", "seen": 1, "sentBy": "w0", "heldBy": "w0"}`,
+		randomUserName, d.rooms[inHall])
+	d.tabs[1].eval(fmt.Sprintf("localStorage['px.out.w1'] = %q", entry))
+	d.reload(1)
+	d.awaitTexts("old a b c x")
 }
