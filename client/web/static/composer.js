@@ -5,7 +5,7 @@ import {carriesText, escapePaste, isCommand, isIncomplete, isRepeatable, mayMean
 import {handleCompletionKey, hideCompletions} from './completions.js'
 import {cancel, openWith} from './destination.js'
 import {$, closest, input, touch} from './dom.js'
-import {clearDraft, context, isEmptyDraft, saveDraft, setContext, startsWithPaste} from './drafts.js'
+import {asRetry, clearDraft, context, isEmptyDraft, noteRestored, saveDraft, setContext, startsWithPaste} from './drafts.js'
 import {keepTabs, onExactWord} from './early_tabs.js'
 import {entryOf} from './entries.js'
 import {isConverting, isInCodeBlock} from './formatting.js'
@@ -38,7 +38,7 @@ export function entryFor(text) {
 	const change = changeOfLast(text, tabs, lastSubmitted)
 	if (change) return change
 	/** @type {Entry} */
-	const entry = {...newEntry(state, text), ...targetOf(), reply, tabs}
+	const entry = {...newEntry(state, text), ...targetOf(), reply, tabs, ...asRetry(text)}
 	if (!isCommand(text)) entry.target = reply?.id
 	const line = tabs.length ? '' : describedLine(text)
 	if (isCommand(text)) Object.assign(entry, {command: true, repeat: isRepeatable(text), sight: sight(), line})
@@ -130,6 +130,7 @@ export function offerCorrection(entry) {
 	if (!entry.command || isFromButton || !isHere || input.value || context.edit) return false
 	restoreReply(entry)
 	input.value = entry.text
+	noteRestored(entry)
 	saveDraft()
 	describe()
 	return true
@@ -158,6 +159,7 @@ export function recallEntry(id) {
 	if (entry.command && entry.room === state.room && !!entry.thread === state.inThread) restoreReply(entry)
 	input.value = [input.value, entry.shown ?? text].filter(Boolean).join('\n')
 	recalled = {text: input.value, target}
+	if (!continues) noteRestored(entry)
 	recallAttachments(id)
 	saveDraft()
 	describe()

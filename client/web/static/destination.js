@@ -6,7 +6,7 @@ import {hasText, isRepeatable, placeIn, postsMessage} from './commands.js'
 import {send} from './connection.js'
 import {$, find, input} from './dom.js'
 import {isEmptyDraft, moveDraft, saveDraft, showDraft, takeDraft} from './drafts.js'
-import {entryOf} from './entries.js'
+import {entryOf, rewrite} from './entries.js'
 import {choose, linkInURL, openThread, reveal} from './navigation.js'
 import {showNotice} from './notices.js'
 import {discard, failEntries, moveEntries, newEntry, notOpened, post, questions, settle, showIn, showOutbox} from './outbox.js'
@@ -108,6 +108,7 @@ export function resolve(id, link) {
 export function abandon(id, reason) {
 	const entry = entryOf(id)
 	const placeholder = {room: placeholderFor(id), label: entry ? labelOf(entry) : state.label}
+	if (entry && reason.startsWith('Not confirmed')) rewrite({...entry, failure: reason})
 	failEntries(placeholder, other => other.id === id || other.room === placeholder.room)
 	if (state.room === placeholder.room) fail(placeholder.label, reason, placeholder.room)
 	else closePlaceholder(placeholder)

@@ -1,5 +1,5 @@
 // What the user is writing in each room and thread: the text, its files, and the message that it replies to, or an edit.
-/** @import {MessageRef, Reply} from '../protocol.js' */
+/** @import {Entry, MessageRef, Reply} from '../protocol.js' */
 import {$, find, input} from './dom.js'
 import {placeOf, state} from './state.js'
 import {keysOf, load, trySave} from './storage.js'
@@ -21,7 +21,7 @@ let wordBefore = ''
 /** The browser has one history of edits for all places. Undo must end at the text with which this one was entered. */
 const undo = {place: '', firstText: '', lastInput: ''}
 
-const kinds = /** @type {const} */ (['draft', 'context', 'pasted'])
+const kinds = /** @type {const} */ (['draft', 'context', 'pasted', 'restored'])
 
 /**
  * @param {typeof kinds[number]} kind
@@ -49,9 +49,25 @@ const resize = () => $('field').setAttribute('data-text', input.value.slice(0, 5
 /** saveDraft stores the content of the input. */
 export function saveDraft() {
 	resize()
+	if (!input.value && !context.edit) write(keyOf('restored', placeOf()), '')
 	if (!context.edit) return write(keyOf('draft', placeOf()), input.value)
 	context.edit.text = input.value
 	saveContext()
+}
+
+/** @param {Entry} entry has returned to the input, and is remembered if it may have been posted */
+export function noteRestored({id, seen, room, sentBy, failure = ''}) {
+	const mayBePosted = !!sentBy && !!failure && !failure.startsWith('Not sent') && room === state.room
+	write(keyOf('restored', placeOf()), mayBePosted ? JSON.stringify({id, seen, text: input.value.trimEnd()}) : '')
+}
+
+/**
+ * @param {string} text is about to be sent
+ * @returns {Partial<Entry>} the fields that keep a restored line from being posted twice
+ */
+export function asRetry(text) {
+	const restored = JSON.parse(read(keyOf('restored', placeOf())) || '{}')
+	return restored.text === text ? {...restored, sentBy: 'several'} : {}
 }
 
 /** firstWord counts two slashes as a word, so that correcting a pasted path does not make them an escape. */

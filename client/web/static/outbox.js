@@ -106,7 +106,7 @@ function transmit(entry) {
 	transmitted.add(entry.id)
 	if (runsOnce(entry)) running.add(entry.id)
 	const target = entry.target ? entryOf(entry.target) : null
-	send({...entry, shared: !!target && target.sentBy !== pageID})
+	send({...entry, isNew: entry.isNew && entry.sentBy !== 'several', shared: !!target && target.sentBy !== pageID})
 }
 
 /** transmitWaiting sends the entries that need no longer wait. It runs after every frame, when the rows are in place. */

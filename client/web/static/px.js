@@ -209,7 +209,7 @@ function resume() {
 	isSavingName = !!name
 	if (name) run('/profile name ' + name)
 	resumeOutbox(due => {
-		for (const id of resend(due)) applyOutcome(id, 'The command may not have run.')
+		for (const id of resend(due)) applyOutcome(id, 'Not confirmed: the command may not have run.')
 		showOutbox()
 	})
 }
@@ -224,14 +224,14 @@ function applyOutcome(id, failure) {
 	const entry = entryOf(id)
 	if (failure && entry) withholdAfter(entry)
 	if (failure && entry?.opens && !entry.opened) return abandon(id, failure)
-	if (failure && entry && !entry.opened && offerCorrection(entry)) discard(id)
+	if (failure && entry && !entry.opened && offerCorrection({...entry, failure})) discard(id)
 	settle(id, failure)
 }
 
 function goOffline() {
 	state.online = false
 	$('typing').replaceChildren()
-	for (const id of takeRunning()) applyOutcome(id, 'The connection was lost. The command may not have run.')
+	for (const id of takeRunning()) applyOutcome(id, 'Not confirmed: the connection was lost, and the command may not have run.')
 	if (state.page.user) showOutbox()
 	reportView()
 }

@@ -331,3 +331,44 @@ func TestLongWebNewTabLeavesAWaitingMessageToItsHolder(t *testing.T) {
 	d.reload(1)
 	d.awaitTexts("old a b c x")
 }
+
+func TestLongWebCommandWithAnUnknownOutcomeRunsOnce(t *testing.T) {
+	testlevel.Long(t)
+	t.Parallel()
+	d := openTwoTabs(t)
+	p := d.tabs[0]
+	d.openNew(inHall, false)
+	d.tabs[1].close()
+	d.tabs[1] = p
+	// loseOutcome lets a line reach the server, but no frame reach the page.
+	loseOutcome := func(line string, hasRun func() bool) {
+		p.eval(`{
+			const {send} = WebSocket.prototype
+			WebSocket.prototype.send = function(text) {
+				send.call(this, text)
+				if (JSON.parse(text).do !== 'send') return
+				this.onmessage = null
+				WebSocket.prototype.send = send
+			}
+		}; ''`)
+		d.enter(0, line)
+		d.await(line, hasRun)
+		d.unplug()
+	}
+	for i, between := range []func(){func() {}, d.repair, func() { d.repair(); d.reload(0) }} {
+		const line = "/poll Tea? | yes | no"
+		count := func() int { return len(d.current(inHall).order) - len(strings.Fields(oldTexts)) }
+		loseOutcome(line, func() bool { return count() == i+1 })
+		p.see("#notice", "Not confirmed")
+		between()
+		p.await(fmt.Sprintf("$('#input').value === %q", line))
+		d.enter(0, "")
+		d.repair()
+		p.await(pageOutboxIsEmpty + " && !$('#input').value")
+		if got := count(); got != i+1 {
+			t.Fatalf("got %d polls, want %d", got, i+1)
+		}
+	}
+	loseOutcome("/private plans for next year", func() bool { return true })
+	p.see("#outbox .failed", "Not confirmed")
+}
