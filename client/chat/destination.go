@@ -215,18 +215,22 @@ func (c *Controller) failIfRoomChanged(before state.State, room string) {
 	c.input.fail(d, reason)
 }
 
-// keepUntilConfirmed lists a command as not sent if the client exits before end is called, or if end reports it as lost.
-func (c *core) keepUntilConfirmed(room, line string) (end func(isLost bool)) {
+// keepUntilConfirmed lists a command for /retry if the client exits before end is called, or if end gets an error.
+func (c *core) keepUntilConfirmed(room, line string) (end func(error)) {
 	return c.keepUnconfirmed(&pending.NotSent{For: c.st.Label(room), Line: line})
 }
 
 // keepUnconfirmed is like keepUntilConfirmed, for a line that may be bound to its room and thread.
-func (c *core) keepUnconfirmed(kept *pending.NotSent) (end func(isLost bool)) {
+func (c *core) keepUnconfirmed(kept *pending.NotSent) (end func(error)) {
 	if kept.Line == "" || c.opts.Browser { // The page keeps its own text.
-		return func(bool) {}
+		return func(error) {}
 	}
+	kept.Unsure = true
 	c.st.Pending.Request(kept)
-	return func(isLost bool) { c.st.Pending.Respond(kept, isLost) }
+	return func(err error) {
+		kept.Unsure = HasUnknownOutcome(err)
+		c.st.Pending.Respond(kept, err != nil)
+	}
 }
 
 // resumeParked runs the lines that were parked for a message when the client last ended.
@@ -357,6 +361,7 @@ func (q *Input) recallNotSent() bool {
 	if id := all[first].Message; id != "" {
 		q.st.Chosen, q.st.ChosenID = pending.Unstored, id
 	}
+	q.recalled = all[first]
 	q.st.Pending.Recall(first, end)
 	*q.st = q.st.Edit(func(in lineedit.Input) lineedit.Input { return in.Command(text) })
 	return true

@@ -26,6 +26,7 @@ type Input struct {
 
 	views          Views                // for the lines that wait in a destination
 	skipped        *pending.Destination // the place chosen before the last one, if the user left it while it was opening
+	recalled       pending.NotSent      // the entry that /retry has last moved into the input
 	waits          []wait               // oldest first
 	rooms          roomListLoading
 	isLookingAhead bool // see lookAhead

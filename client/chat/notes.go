@@ -2,6 +2,7 @@ package chat
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"time"
 
@@ -19,13 +20,13 @@ import (
 type waitingNote struct {
 	record client.Pending
 	due    time.Time
-	end    func(isLost bool) // see keepUntilConfirmed
+	end    func(error) // see keepUntilConfirmed
 }
 
 // Now returns the current time in the user's time zone.
 func (c *commands) Now() time.Time { return c.inUserZone(c.opts.Now()) }
 
-// Remind posts a note and sets its reminder. Until both are stored, the line counts as not sent.
+// Remind posts a note and sets its reminder. The line is kept until both are stored.
 func (c *commands) Remind(note command.Note) bool {
 	if !c.canChangeLater() {
 		return false
@@ -34,9 +35,9 @@ func (c *commands) Remind(note command.Note) bool {
 	post := func(room string, err error) {
 		if err != nil {
 			c.showError(err)
-		}
-		if err != nil || !c.postNote(c, room, note, end) {
-			end(true)
+			end(err)
+		} else if !c.postNote(c, room, note, end) {
+			end(errors.New(c.st.Notice))
 		}
 	}
 	members := []string{c.st.User}
@@ -54,12 +55,12 @@ func (s *outgoingRunner) Remind(note command.Note) bool {
 	}
 	members := []string{s.st.User}
 	if room := s.st.GroupOf(members); room != "" {
-		return s.postNote(s, room, note, func(bool) {})
+		return s.postNote(s, room, note, func(error) {})
 	}
 	return s.StartGroup(members, client.Pending{})
 }
 
-func (c *Controller) postNote(screen command.Screen, room string, note command.Note, end func(isLost bool)) bool {
+func (c *Controller) postNote(screen command.Screen, room string, note command.Note, end func(error)) bool {
 	record := client.Pending{Room: room, Kind: comms.KindMessage, Content: note.Text}
 	if !screen.Share(record) {
 		return false
@@ -80,7 +81,7 @@ func (c *Controller) remindOfNote(m client.Message) {
 	c.effects.RequestWithTimeout(PageTimeout, func(ctx context.Context) func() {
 		err := s.SetFact(ctx, comms.PersonalRoom(s.User()), comms.Fact{Key: entry.Key(), Value: entry.Value()})
 		return func() {
-			note.end(err != nil)
+			note.end(err)
 			if err != nil {
 				c.Fail("the note is saved, but has no reminder: %s", c.errorText(err))
 			} else {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/refusal"
 	"positivity-exchange/client/state"
 	"positivity-exchange/client/state/pending"
 	"positivity-exchange/comms"
@@ -28,9 +29,16 @@ func (c *Controller) step() {
 	}
 }
 
+// HasUnknownOutcome reports whether a request may have taken effect despite its error.
+func HasUnknownOutcome(err error) bool {
+	isUnanswered := errors.Is(err, context.DeadlineExceeded) || errors.Is(err, errUnanswered)
+	isInterrupted := errors.Is(err, client.ErrClosed) || errors.Is(err, context.Canceled)
+	return isUnanswered || isInterrupted || refusal.Code(err) == comms.CodeUnknownFate
+}
+
 // FailureText describes the failure of an action.
 func FailureText(a *pending.Action, err error) string {
-	if errors.Is(err, context.DeadlineExceeded) {
+	if HasUnknownOutcome(err) {
 		return "not confirmed: " + a.Input.Line + ": " + ErrorText(err)
 	}
 	return "not done: " + a.Input.Line + ": " + ErrorText(err)
@@ -39,7 +47,7 @@ func FailureText(a *pending.Action, err error) string {
 // keepFailure records the failure of an action in its room, because the next key clears the notice. If the line has the
 // user's text, or may succeed later, /retry gets it.
 func (c *core) keepFailure(a *pending.Action, err error) {
-	isUnanswered := errors.Is(err, context.DeadlineExceeded) || errors.Is(err, client.ErrClosed)
+	isUnanswered := HasUnknownOutcome(err)
 	switch {
 	case c.opts.Browser: // The page keeps its own lines.
 	case isUnanswered, errors.Is(err, errStale), a.HasText(), a.Kind == pending.ActionDeletion:

@@ -21,6 +21,8 @@ import (
 // This file has the requests of /schedule, for all clients. The client only stores the text as a note, and an entry that
 // refers to it; see package schedule. It never posts in the target room itself.
 
+var errUnanswered = errors.New("the server did not respond; check your scheduled messages before you try again")
+
 // Scheduler holds what /schedule requires from a client.
 type Scheduler struct {
 	State   state.State // its active room and open thread are the target of a new message
@@ -31,6 +33,7 @@ type Scheduler struct {
 
 	// These are optional.
 	ID      string                              // the note's message ID, so that a retry creates no second note
+	IsNew   bool                                // ID has never been sent
 	Address func(client.Pending) client.Pending // makes a new message a reply, in place of the open thread
 }
 
@@ -93,10 +96,10 @@ func (sc Scheduler) add(ctx context.Context, s *client.Session, line command.Sch
 		}
 	}
 	switch {
-	case refusal.Is(err):
+	case refusal.Is(err) && refusal.Code(err) != comms.CodeUnknownFate:
 		return "", fmt.Errorf("not scheduled, but saved in Notes: %s", ErrorText(err))
 	case err != nil:
-		return "", errors.New("the server did not respond; check your scheduled messages before you try again")
+		return "", errUnanswered
 	}
 	return sc.State.DescribeScheduled(entry, sc.formatDue) + sc.State.Advice("; /schedule lists all", ""), nil
 }
@@ -112,7 +115,7 @@ func (sc Scheduler) postNote(ctx context.Context, s *client.Session, text string
 	}
 	sc.Effects.Deliver(func() { sc.Join(room) })
 	for {
-		note, err = s.SendRecord(ctx, client.Pending{Room: room, ID: sc.ID, Content: text})
+		note, err = s.SendRecord(ctx, client.Pending{Room: room, ID: sc.ID, IsNew: sc.IsNew, Content: text})
 		// The event loop joins the room, and the session accepts messages once that join has begun.
 		if !errors.Is(err, client.ErrNotJoined) || ctxtime.Sleep(ctx, 10*time.Millisecond) != nil {
 			return note, err
@@ -198,16 +201,19 @@ func storeScheduled(ctx context.Context, s *client.Session, entry schedule.Entry
 	return err
 }
 
-// Schedule runs /schedule. Until its request has succeeded, a line with a text counts as not sent.
+// Schedule runs /schedule. A line with a text is kept until its request has succeeded.
 func (c *commands) Schedule(args string) bool {
-	end := func(bool) {}
+	end := func(error) {}
 	sc := c.scheduler(c.State())
-	line, ok := c.runSchedule(sc, args, func(err error) { end(err != nil) })
+	kept := sc.State.NotSentHere("/schedule " + args)
+	sc.ID, sc.IsNew = c.ids.Next(), true
+	if earlier := c.input.recalled; earlier.Unsure && earlier.Line == kept.Line && earlier.ID != "" {
+		sc.ID, sc.IsNew = earlier.ID, false
+	}
+	line, ok := c.runSchedule(sc, args, func(err error) { end(err) })
 	if ok && line.Text != "" {
-		room := sc.State.Current()
-		end = c.keepUnconfirmed(&pending.NotSent{
-			For: c.st.Label(room.Name), Line: "/schedule " + args, Room: room.Name, Thread: room.Thread.Root,
-		})
+		kept.ID, c.input.recalled = sc.ID, pending.NotSent{}
+		end = c.keepUnconfirmed(&kept)
 	}
 	return ok
 }

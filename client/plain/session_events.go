@@ -84,7 +84,11 @@ func (p *lineClient) apply(e client.Event) {
 		}
 	case client.SendFailed:
 		p.failed = true
-		p.Say("not sent to %s: %v", p.st.Label(e.Room), e.Err)
+		if chat.HasUnknownOutcome(e.Err) && !p.Script { // Scripts may match the other text.
+			p.Say("not confirmed in %s: %v", p.st.Label(e.Room), e.Err)
+		} else {
+			p.Say("not sent to %s: %v", p.st.Label(e.Room), e.Err)
+		}
 	case client.RouterLink:
 		var refused *client.RefusedError
 		if errors.As(e.Err, &refused) { // the routers now reject the user

@@ -5,6 +5,7 @@ import (
 
 	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/state/pending"
+	"positivity-exchange/comms"
 )
 
 // Unsent input belongs to rooms, which package pending does not know. This file connects the two.
@@ -36,10 +37,12 @@ func (s State) WithDisplaced(room string, draft lineedit.Input) State {
 	return s.WithNotSent(s.Label(room), draft.Own())
 }
 
-// WithUnsentOf lists the unacknowledged messages of a lost room as not sent.
+// WithUnsentOf lists the unacknowledged messages of a lost room as not sent, or as not confirmed.
 func (s State) WithUnsentOf(label string, lost *Room) State {
 	for _, l := range lost.Waiting {
-		s = s.WithNotSent(label, asTyped(l.Text()))
+		if !comms.IsBlank(l.Text()) {
+			s.Pending.Keep(pending.NotSent{For: label, Line: asTyped(l.Text()), Unsure: !l.isUntransmitted()})
+		}
 	}
 	return s
 }

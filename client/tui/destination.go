@@ -2,6 +2,7 @@ package tui
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/gdamore/tcell/v2"
@@ -74,7 +75,11 @@ func (a *app) pendingRows(w, maxRows int) (rows []pendingRow) {
 		add(a.theme.Bad, fmt.Sprintf("%c %s", state.Failed, one))
 	}
 	if len(notSent) > 0 {
-		add(a.theme.Dim, fmt.Sprintf("  %d not sent · /retry moves the text to the input · /discard", len(notSent)))
+		outcome := "not sent"
+		if slices.ContainsFunc(notSent, func(one pending.NotSent) bool { return one.Unsure }) {
+			outcome = "not confirmed"
+		}
+		add(a.theme.Dim, fmt.Sprintf("  %d %s · /retry moves the text to the input · /discard", len(notSent), outcome))
 	}
 	for _, line := range a.waitingChanges() {
 		add(a.theme.Dim, fmt.Sprintf("%c %s", state.Queued, line))

@@ -18,6 +18,7 @@ type NotSent struct {
 	Room   string `json:"room,omitempty"`
 	Thread uint64 `json:"thread,omitempty"`
 	Unsure bool   `json:"unsure,omitempty"` // the command may have run
+	ID     string `json:"id,omitempty"`     // of the record that it may have posted, which a retry must reuse
 
 	// Change is set if the next start sends the command unasked. Time is that of the message which it changes.
 	Change comms.Fact `json:"change,omitzero"`

@@ -172,7 +172,7 @@ func (s *sight) readPending(rows []string) {
 	var text string
 	for _, row := range rows {
 		var count int
-		_, err := fmt.Sscanf(row, "%d not sent", &count)
+		_, err := fmt.Sscanf(row, "%d not ", &count)
 		switch {
 		case err == nil:
 			s.UnlistedUnsent += count

@@ -93,6 +93,34 @@ func TestPendingActionsOverSSH(t *testing.T) {
 	}
 }
 
+func TestScheduleWithAnUnknownOutcomeRunsOnce(t *testing.T) {
+	inClientBubble(t, func(t *testing.T) {
+		d := newActionDesk(t, fastLink)
+		d.goTo(inHall)
+		d.perform("/schedule 2h: x") // It creates the user's notes.
+		time.Sleep(time.Second)
+		d.link.setDelay(time.Second)
+		d.perform("/schedule 2h: y")
+		time.Sleep(3200 * time.Millisecond) // The note is stored, and its entry has reached the shard.
+		d.link.unplug()
+		time.Sleep(30 * time.Second)
+		d.perform("<see not confirmed in #hall: /schedule 2h: y>")
+		if strings.Contains(d.text(), "not sent") {
+			t.Errorf("the command is called not sent:\n%s", d.text())
+		}
+		d.link.repair()
+		time.Sleep(20 * time.Second)
+		d.perform("/retry")
+		d.perform("")
+		time.Sleep(time.Second)
+		personal, err := chat.LoadPersonal(t.Context(), d.sessions[randomUserName])
+		d.must(err)
+		if got := personal.Scheduled(); len(got) != 2 || strings.Contains(d.text(), "not confirmed") {
+			t.Errorf("got the scheduled messages %+v, want two, with the screen:\n%s", got, d.text())
+		}
+	})
+}
+
 func (d *actionDesk) perform(step string) {
 	switch name, argument, _ := strings.Cut(strings.TrimSuffix(step, ">"), " "); name {
 	case "<quit":
