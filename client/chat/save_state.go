@@ -196,11 +196,27 @@ func (c *Controller) UnsentText() (text string) {
 		}
 		text += "\n"
 	}
-	return text + c.unsentMessagesText(next)
+	return text + c.unsentMessagesText(next) + c.unsavedText()
+}
+
+// unsavedText returns the line about the drafts and rejected messages of a guest, for whom nothing is saved.
+func (c *Controller) unsavedText() string {
+	saved := c.st.Save()
+	saved.NotSent = c.st.Pending.NotSent()
+	saved.Outbox = slices.DeleteFunc(saved.Outbox, func(m state.SavedMessage) bool { return m.Failed == "" })
+	lost := saved.DescribeUnsaved(state.Saved{})
+	if lost == "" || c.persist.saver != nil || c.opts.Demo != nil {
+		return ""
+	}
+	return "lost, because nothing is saved for guests: " + lost + "\n"
 }
 
 func (c *Controller) unsentMessagesText(next string) string {
-	switch n := c.st.Unsent(); {
+	n := 0
+	for _, r := range c.st.Rooms {
+		n += len(c.st.Unacknowledged(r))
+	}
+	switch {
 	case n == 0:
 		return ""
 	case !slices.ContainsFunc(c.st.Rooms, c.keepsMessages) && !c.opts.RunsCluster:
@@ -216,8 +232,7 @@ func (c *Controller) unsentMessagesText(next string) string {
 
 // keepsMessages reports whether a room has messages that wait for anything but slow mode.
 func (c *Controller) keepsMessages(r *state.Room) bool {
-	isHandedOver := r.Slow.IsPaused && c.st.IsReachable(r.Name) && c.st.IsSettled(r.Name)
-	return r.HasPending() && !isHandedOver
+	return r.HasPending() && !c.st.LeavesToSlowMode(r)
 }
 
 // saveCache writes changed rooms to the cache. If final is set it writes all of them, and otherwise one per call, so

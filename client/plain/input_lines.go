@@ -48,6 +48,7 @@ func (p *lineClient) enter(line string) {
 	isAnswer := err == nil && strings.HasPrefix(line, "/") && p.question.Options != nil
 	parsed, _ := syntax.Parse(line)
 	mayWait := p.Script || (!parsed.ChangesMessage() && !p.st.MustQueue(p.st.Active)) // No key is echoed meanwhile.
+	p.running = line
 	switch {
 	case parsed.MayMeanLastMessage() && p.st.Current().HasPending() && mayWait:
 		p.queueChange(p.st.Active, nil, func(err error) {
@@ -100,6 +101,7 @@ func (p *lineClient) pursue(intent pending.Intent) {
 		giveUp(stillSending + intent.Typed)
 	case intent.Lookup.IsNeeded():
 		st := p.resolver().State
+		p.running = intent.Typed
 		p.request(func(ctx context.Context) func() {
 			apply, err := command.LookUp(ctx, p.Session, st, intent.Lookup)
 			return func() {
@@ -147,6 +149,7 @@ func (p *lineClient) endInput(err error) {
 	if p.question.Options != nil {
 		p.failed = true
 		p.Say("not sent, because the question has no answer: %s", strings.Join(append([]string{p.question.Typed}, p.held...), " / "))
+		p.question, p.held = pending.Intent{}, nil
 	}
 }
 

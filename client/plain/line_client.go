@@ -169,7 +169,7 @@ type lineClient struct {
 	skippedLine     int    // number of the last discarded line, whose remaining parts are discarded too
 	busy            bool   // a join or request is pending; no input is read until it completes
 	requests        int    // pending requests; one command may start several
-	running         string // the last line that has run
+	running         string // the last line that has begun to run
 	leaving         string // the room that the user leaves once it is settled; busy stays set until then
 	opening         string // the requested room whose join is pending
 	entering        string // the joined room whose Joined event is pending; busy stays set until then

@@ -3,6 +3,7 @@ package plain
 import (
 	"cmp"
 	"errors"
+	"slices"
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/chat"
@@ -96,12 +97,31 @@ func (p *lineClient) step() {
 	}
 }
 
-// handOver runs at the exit, and names the commands that an interruption leaves unfinished.
+// handOver runs at the exit. Line mode saves nothing, so it prints what an interruption leaves unfinished.
 func (p *lineClient) handOver() {
 	for _, r := range p.st.Rooms {
 		p.queue.HandOver(r.Name)
 	}
-	for _, one := range p.st.Save().NotSent {
+	unsent := p.st.Save().NotSent
+	for _, r := range p.st.Rooms {
+		unsent = append(unsent, p.st.Unacknowledged(r)...)
+	}
+	if p.busy && (pending.Intent{Typed: p.running}).HasText() {
+		unsent = append(unsent, pending.NotSent{For: p.st.Label(p.st.Active), Line: p.running, Unsure: true})
+	}
+	if p.question.Options != nil {
+		p.held = slices.Insert(p.held, 0, p.question.Typed)
+	}
+	if len(unsent) > 0 && !p.Script {
+		p.Say("ending with unsent text:")
+	}
+	for _, one := range unsent {
 		p.Say("%s", one)
+	}
+	for _, line := range p.held {
+		p.Say("not sent: %s", line)
+	}
+	if slices.ContainsFunc(p.st.Rooms, p.st.LeavesToSlowMode) {
+		p.Say("the server posts the messages that it has received when slow mode allows it")
 	}
 }

@@ -47,6 +47,20 @@ func (s State) WithUnsentOf(label string, lost *Room) State {
 	return s
 }
 
+// Unacknowledged describes each message of a room that is neither stored nor failed.
+func (s State) Unacknowledged(r *Room) (messages []pending.NotSent) {
+	for i, l := range r.Waiting {
+		switch {
+		case l.Mark == Failed:
+		case i > 0 && sameMessage(r.Waiting[i-1].ID, l.ID) && messages != nil:
+			messages[len(messages)-1].Line += l.Text()
+		default:
+			messages = append(messages, pending.NotSent{For: s.Label(r.Name), Line: l.Text(), Unsure: !l.isUntransmitted()})
+		}
+	}
+	return messages
+}
+
 // asTyped returns the input line that posts a text.
 func asTyped(text string) string {
 	if strings.HasPrefix(text, "/") && !strings.HasPrefix(text, "/me ") {

@@ -52,6 +52,11 @@ func (s State) PauseForSlowMode(room string) State {
 	})
 }
 
+// LeavesToSlowMode reports whether a room has messages that only wait for slow mode, and that its shard gets at the exit.
+func (s State) LeavesToSlowMode(r *Room) bool {
+	return r.HasPending() && r.Slow.IsPaused && s.IsReachable(r.Name) && s.IsSettled(r.Name)
+}
+
 // ExcessInSlowMode returns the failures of a room's messages beyond maxSlowMessages.
 func (r *Room) ExcessInSlowMode() (failures []client.SendFailed) {
 	count := 0

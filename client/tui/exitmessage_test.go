@@ -63,3 +63,14 @@ func TestExitMessageCountsUnsentMessages(t *testing.T) {
 		}
 	}
 }
+
+func TestExitMessageNamesAllThatAGuestLoses(t *testing.T) {
+	a, s := newTestApp(t, 80, 24, chatState())
+	defer s.Fini()
+	a.st = a.st.Update(a.st.Active, func(r *state.Room) { r.Waiting = nil })
+	a.typed("a moment ago\nhalf a")
+	want := "unsent messages lost: 1\nlost, because nothing is saved for guests: 1 draft\n"
+	if got := a.chat.UnsentText(); got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

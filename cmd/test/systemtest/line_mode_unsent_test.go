@@ -69,3 +69,39 @@ func TestLineModeDoesNotGuessBetweenNamesakes(t *testing.T) {
 		}
 	})
 }
+
+func TestLineModePrintsUnsentTextAtTheExit(t *testing.T) {
+	for name, c := range map[string]struct {
+		pace        actionPace
+		steps, want string
+	}{
+		"slow mode, offline": {inSlowMode, "my text|<unplug>", "not sent to #hall: my text"},
+		"slow mode, stalled": {inSlowMode, "my text|<hold>", "not confirmed in #hall: my text"},
+		"slow mode, online":  {inSlowMode, "my text", "when slow mode allows it"},
+		"offline":            {fastLink, "<unplug>|my text", "not sent to #hall: my text"},
+		"stalled":            {fastLink, "<hold>|my text", "not confirmed in #hall: my text"},
+		"a direct message":   {fastLink, "<hold>|/dm bob my text", "/dm bob my text"},
+		"behind a question":  {fastLink, " /topic tea|my text", "not sent: my text"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inClientBubble(t, func(t *testing.T) {
+				d := newActionDesk(t, c.pace)
+				u := d.startLineMode("hall")
+				for step := range strings.SplitSeq(c.steps, "|") {
+					switch step {
+					case "<unplug>":
+						d.link.unplug()
+						time.Sleep(time.Second)
+					case "<hold>":
+						d.link.hold()
+					default:
+						u.enter(step)
+					}
+				}
+				if output := u.interrupt(); !strings.Contains(output, c.want) {
+					t.Errorf("the output lacks %q:\n%s", c.want, output)
+				}
+			})
+		})
+	}
+}
