@@ -235,7 +235,9 @@ func (c *core) keepUnconfirmed(kept *pending.NotSent) (end func(error)) {
 
 // resumeParked runs the lines that were parked for a message when the client last ended.
 func (q *Input) resumeParked(m client.Message) {
-	isForMessage := func(one pending.NotSent) bool { return m.Mine && one.Message != "" && one.Message == m.ID }
+	isForMessage := func(one pending.NotSent) bool {
+		return m.Mine && one.Message != "" && one.Message == m.ID && !q.st.Pending.Withholds(one)
+	}
 	for _, one := range q.st.Pending.Take(isForMessage) {
 		q.park(m.Room, 0, pending.Intent{
 			Typed: one.Line, Line: one.Line, CanPark: true,

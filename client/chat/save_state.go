@@ -12,6 +12,7 @@ import (
 	"positivity-exchange/client"
 	"positivity-exchange/client/profile"
 	"positivity-exchange/client/state"
+	"positivity-exchange/client/state/pending"
 	"positivity-exchange/client/textio"
 	"positivity-exchange/comms"
 )
@@ -189,9 +190,12 @@ func (c *Controller) UnsentText() (text string) {
 	case c.opts.Remote:
 		next = "login"
 	}
-	for _, one := range c.st.Save().NotSent[len(c.st.Pending.NotSent()):] {
+	var restored pending.Tracker
+	restored.Restore(c.st.Save().NotSent)
+	for _, one := range restored.NotSent()[len(c.st.Pending.NotSent()):] {
 		text += textio.OneLine(one.String())
-		if c.persist.saver != nil && (one.Message != "" || one.Change != comms.Fact{}) {
+		resumes := one.Change != (comms.Fact{}) || (one.Message != "" && !restored.Withholds(one))
+		if c.persist.saver != nil && resumes {
 			text += " (the next " + next + " will send it)"
 		}
 		text += "\n"

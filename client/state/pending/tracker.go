@@ -99,6 +99,11 @@ func (t Tracker) HasUnsentRemoval(room string) bool {
 	})
 }
 
+// Withholds reports whether an entry's text must not be sent unasked, because a ban from its room is not sent either.
+func (t Tracker) Withholds(one NotSent) bool {
+	return Intent{Typed: one.Line}.HasText() && t.HasUnsentRemoval(one.Room)
+}
+
 // Keep adds entries to NotSent.
 func (t *Tracker) Keep(entries ...NotSent) { t.notSent = append(slices.Clip(t.notSent), entries...) }
 

@@ -55,6 +55,8 @@ func TestPendingActionsInTerminal(t *testing.T) {
 		"a second client leaves the outbox alone": {inSlowMode, inHall, "secret|<second>|/delete|<quit>", "old a b c"},
 		"a retry begins with the ban": {fastLink, inBoard,
 			"<unplug>|/ban eve|secret|<quit>|<start>|/retry|<see ▸ /ban @eve>", "old a b c"},
+		"a saved edit stays behind a ban": {longLink, inBoard,
+			"x|<unplug>|/ban eve|/edit secret|<quit>|<start>|<see not sent to #board: /edit secret>", "old a b c x"},
 		"a saved command keeps its room": {fastLink, inBoard,
 			"<unplug>|/ban eve|secret|<quit>|<start>|/join hall|/retry|<see that command is for #board>", "old a b c"},
 	} {
