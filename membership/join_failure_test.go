@@ -94,7 +94,7 @@ func TestRejectionBySomeSeedsOrForAMomentIsHarmless(t *testing.T) {
 func TestJoinThatTimesOutDoesNotBlameTheSecret(t *testing.T) {
 	const pushPullMessage = 6 // the first byte of memberlist's reply
 	for name, respond := range map[string]func(net.Conn){
-		"a partial reply": func(conn net.Conn) { conn.Write([]byte{pushPullMessage}) }, //nolint:errcheck // the node may have given up
+		"a partial reply": func(conn net.Conn) { conn.Write([]byte{pushPullMessage}) },
 		"no reply":        func(net.Conn) {},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -108,8 +108,8 @@ func TestJoinThatTimesOutDoesNotBlameTheSecret(t *testing.T) {
 				go func() {
 					for conn, err := listener.Accept(); err == nil; conn, err = listener.Accept() {
 						respond(conn)
-						conn.SetDeadline(time.Now().Add(2 * time.Second)) //nolint:errcheck // cannot fail on an open connection
-						io.Copy(io.Discard, conn)                         //nolint:errcheck // ends with the timeout
+						conn.SetDeadline(time.Now().Add(2 * time.Second))
+						io.Copy(io.Discard, conn)
 						conn.Close()
 					}
 				}()
