@@ -3,13 +3,13 @@
 //
 // Gossip (hashicorp/memberlist) reports the nodes. One loop turns each change into two immutable snapshots, the node
 // list and the Table, which readers load without a lock. memberlist holds its own lock during callbacks, so they only
-// record the change and signal the loop.
+// record the change and signal the loop. A node that is short of CPU time waits longer for the others; see patience.go.
 //
 // For example, when a shard crashes, its connections are reset. monitorShardLink redials, and the connection is refused. This
 // node then considers the shard dead, builds a table without it, and signals the watchers. About a second later,
 // gossip reports the failure to all nodes.
 //
-// Run owns all goroutines:
+// Apart from those of memberlist and its two sockets, Run owns all goroutines:
 //
 //   - the loop that rebuilds the snapshots;
 //   - the loop that rejoins lost nodes, up to eight at a time, because memberlist never heals a network partition by

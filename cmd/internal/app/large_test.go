@@ -129,7 +129,7 @@ func simulateLarge(t *testing.T, f func(*largeCluster)) {
 // PX_SIM_PEOPLE users (default 2,000). Below, a number in parentheses is one of these commands, and * marks a calculated figure.
 //
 //  1. PX_SIM_MEMBERS=50 go test ./cmd/internal/app -run LargeCluster -v -timeout 0, and the same with 200
-//  2. PX_LONG=1 PX_SOAK=1 go test ./membership -run 'ManyShards|ThousandShards' -bench NewTable -v
+//  2. PX_LONG=1 PX_SOAK=1 go test ./membership -run 'ManyShards|ThousandShards' -bench 'NewTable|AfterOneChange' -v
 //  3. go test ./shard/roomlog/jetstreamlog -run - -bench 'Beat|Renew' -benchtime 1000x -count 3 (the median counts)
 //  4. go test ./comms/server/accounts -run - -bench Load -benchmem
 //  5. go test ./shard/liveness -run Linearly -v
@@ -139,7 +139,7 @@ func simulateLarge(t *testing.T, f func(*largeCluster)) {
 //	Hosts (shards + routers)                                50 (48 + 2)  200 (192 + 8)  1,000 (960 + 40)
 //	shards without a partition (2)                          1            31             777
 //	most partitions on a shard, times the mean (2)          8, 1.4       2, 1.4         2, 7.1
-//	rebuilding the table, of at most 271 shards (2)         21 ms        5 ms           7 ms
+//	rebuilding the table, of at most 271 shards (2)         1 ms         5 ms           7 ms
 //	registry entries read per second when idle (5)          880          4,000          20,000*
 //	heartbeat that reads the registry: NATS, node (3)       2.5, 0.9 ms  4.0, 2.4 ms    11, 10 ms
 //	  bytes read                                            28 kB        108 kB         490 kB
