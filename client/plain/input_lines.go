@@ -174,8 +174,11 @@ func (p *lineClient) run(line string) {
 func (p *lineClient) reject(line string) {
 	parsed, err := syntax.Parse(line)
 	isCommand := err != nil || parsed.Command != ""
-	if (isCommand && !p.Script) || leadsElsewhere(line) || (p.Script && p.st.IsWithoutRoom()) {
+	switch {
+	case isCommand && !p.Script, leadsElsewhere(line), p.Script && p.st.IsWithoutRoom():
 		p.loseDestination()
+	case p.Script && err == nil && isCommand && parsed.HasText():
+		p.failed = true // No user is present to see that the text was dropped.
 	}
 }
 

@@ -97,6 +97,19 @@ func (p *lineClient) step() {
 	}
 }
 
+// reportUnposted prints the messages that were waiting in a room before the user lost it. No session has had them, so no
+// SendFailed event follows.
+func (p *lineClient) reportUnposted(before state.State, room string) {
+	lost, now := before.Room(room), p.st.Room(room)
+	if lost == nil || (now != nil && len(now.Unposted()) > 0) { // They still wait if the user is rejoining.
+		return
+	}
+	for _, message := range before.Unacknowledged(&state.Room{Name: room, Waiting: lost.Unposted()}) {
+		p.failed = true
+		p.Say("%s", message)
+	}
+}
+
 // handOver runs at the exit. Line mode saves nothing, so it prints what an interruption leaves unfinished.
 func (p *lineClient) handOver() {
 	for _, r := range p.st.Rooms {

@@ -59,6 +59,7 @@ func (p *lineClient) apply(e client.Event) {
 		if _, isRejoining := p.st.Membership(e.Room); !isRejoining {
 			chat.ShareLeft(p.st.Personal, e.Room, &p.effects, p.Session)
 		}
+		p.reportUnposted(before, e.Room)
 		p.handleLeft(e)
 	case client.Held:
 		if e.Err != nil {

@@ -2,6 +2,8 @@ package systemtest
 
 import (
 	"context"
+	"errors"
+	"io"
 	"strings"
 	"testing"
 	"time"
@@ -102,6 +104,35 @@ func TestLineModePrintsUnsentTextAtTheExit(t *testing.T) {
 					t.Errorf("the output lacks %q:\n%s", c.want, output)
 				}
 			})
+		})
+	}
+}
+
+func TestLineModeReportsAWaitingMessageAfterABan(t *testing.T) {
+	inClientBubble(t, func(t *testing.T) {
+		d := newActionDesk(t, inSlowMode)
+		u := d.startLineMode("hall")
+		u.enter("my text")
+		d.set(inHall, comms.FactRole+randomUserName, comms.RoleBanned)
+		time.Sleep(2 * slowModePause)
+		if output := u.interrupt(); strings.Count(output, "not sent to #hall: my text") != 1 {
+			t.Errorf("the output does not report the message once:\n%s", output)
+		}
+	})
+}
+
+func TestPipedLineModeFailsIfACommandsTextIsDropped(t *testing.T) {
+	for input, want := range map[string]error{"/dm #nosuch my text\n": plain.ErrNotSent, "/nosuch my text\n": nil, "/help x\n": nil} {
+		inClientBubble(t, func(t *testing.T) {
+			d := newActionDesk(t, fastLink)
+			login := client.Options{Routers: []string{d.router}, User: randomUserName, Key: d.key, Dial: d.link.connect}
+			session, err := client.Connect(t.Context(), login)
+			d.must(err)
+			defer session.Close()
+			opts := plain.Options{Session: session, Room: "hall", Script: true, In: strings.NewReader(input), Out: io.Discard}
+			if err := plain.Run(t.Context(), opts); !errors.Is(err, want) {
+				t.Errorf("%q: got %v, want %v", input, err, want)
+			}
 		})
 	}
 }
