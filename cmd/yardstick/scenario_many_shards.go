@@ -194,6 +194,9 @@ func measureFailover(b *bench, f *metrics) error {
 					}
 					f.add(prefix+"longest wait, "+fault.name+", s", longest.Seconds())
 				}
+				for _, shard := range r.shards {
+					shard.Kill() // Draining one after another would take longer than the measurement.
+				}
 				return nil
 			})
 			if err != nil {
