@@ -76,7 +76,11 @@ func (p *simulatedPage) awaitFrame(fits func(webFrame) bool) {
 
 func (p *simulatedPage) awaitRow(text string) {
 	p.t.Helper()
-	p.awaitFrame(func(f webFrame) bool { return strings.Contains(fmt.Sprint(f.Rows), text) })
+	first := p.firstRows // On a busy machine, the room may have loaded before the gateway sent its first frame.
+	p.firstRows = ""
+	if !strings.Contains(first, text) {
+		p.awaitFrame(func(f webFrame) bool { return strings.Contains(fmt.Sprint(f.Rows), text) })
+	}
 }
 
 func TestPanicEndsOnlyItsSession(t *testing.T) {

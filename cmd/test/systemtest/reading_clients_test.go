@@ -177,7 +177,7 @@ func (c *bubbleCluster) openPage(user, room string) *readingPage {
 	})
 	c.must(err)
 	conn.SetReadLimit(-1)
-	p := &readingPage{simulatedPage: simulatedPage{c.t, conn}}
+	p := &readingPage{simulatedPage: simulatedPage{t: c.t, conn: conn}}
 	p.quit = sync.OnceFunc(func() {
 		handler.Close()
 		server.Close()

@@ -94,7 +94,7 @@ func (c *crowd) follow(ctx context.Context, tab int, cookie string, sums map[str
 	}
 	context.AfterFunc(ctx, func() { conn.Close(websocket.StatusGoingAway, "") })
 	conn.SetReadLimit(-1)
-	p := &simulatedPage{c.b, conn}
+	p := &simulatedPage{t: c.b, conn: conn}
 	err = p.send(params{
 		"do": "hello", "page": rand.Text(), "build": c.build, "text": fmt.Sprint("tab", tab), "room": benchRoom, "sums": sums,
 		"canWait": isHidden(),

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"crypto/rand"
 	"errors"
+	"fmt"
 	"io"
 	"net/http"
 	"regexp"
@@ -17,6 +18,8 @@ import (
 type simulatedPage struct {
 	t    testing.TB
 	conn *websocket.Conn
+
+	firstRows string // of the first frame, until awaitRow has checked them
 }
 
 // webFrame has the fields of a frame that these tests read.
@@ -55,12 +58,13 @@ func openSimulatedPageWithCookie(t testing.TB, url, cookie, user, room, forwarde
 	}
 	t.Cleanup(func() { conn.CloseNow() })
 	conn.SetReadLimit(-1)
-	p := &simulatedPage{t, conn}
+	p := &simulatedPage{t: t, conn: conn}
 	err = p.send(params{"do": "hello", "page": rand.Text(), "build": buildOf(t, url), "text": user, "room": room})
 	first, readErr := p.next()
 	if err := errors.Join(err, readErr); err != nil {
 		t.Fatal(err)
 	}
+	p.firstRows = fmt.Sprint(first.Rows)
 	return p, first
 }
 
