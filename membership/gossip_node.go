@@ -206,7 +206,7 @@ func (c *Cluster) rebuildSnapshots() {
 
 // gossipedMembers returns the nodes that gossip lists, sorted by name.
 func (c *Cluster) gossipedMembers() (members []Member) {
-	for _, n := range c.nodes.members(c.patience()) {
+	for _, n := range c.nodes.members(c.doubtTime()) {
 		m, err := parseMeta(n.meta)
 		if err != nil {
 			continue

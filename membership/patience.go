@@ -67,6 +67,15 @@ type doubtedNode struct {
 	since time.Time
 }
 
+// doubtTime returns for how long this node currently doubts that another is dead. A node that is joining doubts nothing:
+// it may be late only because it has waited for a frozen predecessor, whose name it needs.
+func (c *Cluster) doubtTime() time.Duration {
+	if c.Self().State == StateJoining {
+		return 0
+	}
+	return c.patience()
+}
+
 // members returns the live nodes, and those that were declared dead less than doubtTime ago. It forgets the others.
 func (r *nodeSet) members(doubtTime time.Duration) []node {
 	r.mu.Lock()

@@ -62,3 +62,16 @@ func TestLateNodeSuspectsNoSlowNode(t *testing.T) {
 		})
 	}
 }
+
+// A shard that replaces a frozen one has waited for it, and may register the name only once that shard counts as dead.
+func TestJoiningNodeDoubtsNoDeath(t *testing.T) {
+	simulate(t, func(t *testing.T, s *simulation) {
+		a, frozen := s.start("a"), s.start("b")
+		testwait.Within(t, "all agree", 5*time.Second, agree(2, a, frozen))
+		frozen.host.Freeze()
+		defer frozen.host.Thaw()
+		successor := s.launch("b", lateBy(2*time.Second))
+		<-successor.Ready()
+		testwait.Within(t, "the death", 4*time.Second, func() bool { return !successor.Alive(frozen.Self().Boot) })
+	})
+}
