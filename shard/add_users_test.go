@@ -11,6 +11,7 @@ import (
 	"positivity-exchange/membership"
 	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/memlog"
+	"positivity-exchange/shard/stored"
 )
 
 // newAdditionRig returns a private server whose requests to add a user are lost, and appear in lost.
@@ -39,7 +40,7 @@ func newAdditionRig(t *testing.T) (rig *pushRig, lost chan comms.Call, deliver f
 // expectEntry checks the entry for #go in the room list of cy.
 func (rig *pushRig) expectEntry(want string) {
 	rig.t.Helper()
-	facts, err := rig.server.storedFacts(rig.t.Context(), comms.PersonalRoom("cy"))
+	facts, err := stored.Facts(rig.t.Context(), rig.server.opts.Log, comms.PersonalRoom("cy"))
 	if got := facts.Set["joined.go"]; err != nil || got != want {
 		rig.t.Errorf("the entry is %q (%v), want %q", got, err, want)
 	}

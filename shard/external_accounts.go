@@ -11,6 +11,7 @@ import (
 	"positivity-exchange/membership"
 	"positivity-exchange/shard/room"
 	"positivity-exchange/shard/roomlog"
+	"positivity-exchange/shard/stored"
 )
 
 // prepareExternal checks a change that can lead to an external account, and upgrades the storage, because nodes of
@@ -22,7 +23,7 @@ func (s *Server) prepareExternal(ctx context.Context, c comms.ChangeName) error 
 		return err
 	}
 	if c.Do == comms.InviteExternal {
-		facts, err := s.storedFacts(ctx, c.Value)
+		facts, err := stored.Facts(ctx, s.opts.Log, c.Value)
 		if err != nil {
 			return storageError(err, "")
 		}
@@ -50,7 +51,7 @@ func (s *Server) checkInvitedRoom(ctx context.Context, c comms.ChangeName) error
 	if invitation.Room == "" {
 		return nil
 	}
-	facts, err := s.storedFacts(ctx, invitation.Room)
+	facts, err := stored.Facts(ctx, s.opts.Log, invitation.Room)
 	if err != nil {
 		return storageError(err, "")
 	}

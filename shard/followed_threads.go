@@ -8,6 +8,7 @@ import (
 	"positivity-exchange/comms"
 	"positivity-exchange/resources/textfile"
 	"positivity-exchange/shard/searchindex"
+	"positivity-exchange/shard/stored"
 )
 
 // These limits keep a page of followed threads within a frame, and let it cover several rooms.
@@ -27,7 +28,7 @@ func (req request) listFollowed(c comms.SearchRoom) {
 		before[cursor.Room], others[i].Before = cursor.Before, 0
 	}
 	search := func(ctx context.Context, rooms []searchedRoom, deadline time.Time) (logPage, error) {
-		personal, err := s.storedFacts(ctx, comms.PersonalRoom(req.actor.User))
+		personal, err := stored.Facts(ctx, s.opts.Log, comms.PersonalRoom(req.actor.User))
 		if err != nil {
 			return nil, err
 		}

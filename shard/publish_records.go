@@ -119,7 +119,7 @@ func (p *partition) publish(r *openRoom, effect *room.Effect) {
 	if fact, _ := effect.Record.Fact(); fact.Key == comms.FactKeeps {
 		p.retention.next = time.Time{}
 	} else if strings.HasPrefix(fact.Key, later.Prefix) || strings.HasPrefix(fact.Key, schedule.Prefix) {
-		p.server.reminders[p.id].Store(0)
+		p.server.scheduler.Reread(p.id)
 	} else if roles.IsKey(fact.Key) || strings.HasPrefix(fact.Key, comms.FactUntil) {
 		r.announceAudience()
 	}

@@ -11,6 +11,7 @@ import (
 	"positivity-exchange/shard/push"
 	"positivity-exchange/shard/room"
 	"positivity-exchange/shard/searchindex"
+	"positivity-exchange/shard/stored"
 )
 
 // An @channel and a reply do not name all of their recipients, and only a user's personal room shows whether the user is a
@@ -80,7 +81,7 @@ func (s *Server) fanOutRound(ctx context.Context, round []*fanOut) {
 func (f *fanOut) prepare(ctx context.Context, s *Server) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, revalidateTimeout)
 	defer cancel()
-	f.facts, err = s.storedFacts(ctx, f.records.Name)
+	f.facts, err = stored.Facts(ctx, s.opts.Log, f.records.Name)
 	if err != nil || f.rec.Fields.Everyone() {
 		return err
 	}
@@ -89,7 +90,7 @@ func (f *fanOut) prepare(ctx context.Context, s *Server) (err error) {
 	if err != nil {
 		return err
 	}
-	first, err := s.readRecord(ctx, f.records.Name, root)
+	first, err := stored.Record(ctx, s.opts.Log, f.records.Name, root)
 	f.root, f.named = root, map[string]bool{}
 	for _, rec := range append(replies.Records, first) {
 		for _, user := range append(s.opts.Accounts.PushCandidates(rec.Words()), rec.User) {
@@ -103,7 +104,7 @@ func (f *fanOut) prepare(ctx context.Context, s *Server) (err error) {
 func (s *Server) fanOutTo(ctx context.Context, user string, round []*fanOut) error {
 	ctx, cancel := context.WithTimeout(ctx, revalidateTimeout)
 	defer cancel()
-	personal, err := s.storedFacts(ctx, comms.PersonalRoom(user))
+	personal, err := stored.Facts(ctx, s.opts.Log, comms.PersonalRoom(user))
 	if err != nil {
 		return err
 	}

@@ -3,7 +3,6 @@ package shard
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -15,8 +14,8 @@ import (
 	"positivity-exchange/membership"
 	"positivity-exchange/shard/push"
 	"positivity-exchange/shard/room"
-	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/query"
+	"positivity-exchange/shard/stored"
 )
 
 // revalidatePushes returns the pending push notifications that the user should still get, each with the current text of its
@@ -26,7 +25,7 @@ func (s *Server) revalidatePushes(ctx context.Context, user string, pending []co
 	if err := query.ReadAccounts(ctx, s.opts.Log, membership.Partition(accounts.Room), s.opts.Accounts); err != nil {
 		return nil, fmt.Errorf("read accounts: %w", err)
 	}
-	personal, err := s.storedFacts(ctx, comms.PersonalRoom(user))
+	personal, err := stored.Facts(ctx, s.opts.Log, comms.PersonalRoom(user))
 	if err != nil {
 		return nil, err
 	}
@@ -38,7 +37,7 @@ func (s *Server) revalidatePushes(ctx context.Context, user string, pending []co
 	attached := map[string][]uint64{} // by room: the files for which a later record of their message notifies
 	for _, call := range pending {
 		if rooms[call.Room] == nil {
-			facts, err := s.storedFacts(ctx, call.Room)
+			facts, err := stored.Facts(ctx, s.opts.Log, call.Room)
 			if err != nil {
 				return nil, err
 			}
@@ -56,18 +55,18 @@ func (s *Server) revalidatePushes(ctx context.Context, user string, pending []co
 			current = append(current, call)
 			continue
 		}
-		stored, err := s.readRecord(ctx, call.Room, call.Seq)
+		message, err := stored.Record(ctx, s.opts.Log, call.Room, call.Seq)
 		if err != nil {
 			return nil, err
 		}
-		if stored.User != call.By || !stored.IsMessage() { // The message has expired or was lost.
+		if message.User != call.By || !message.IsMessage() { // The message has expired or was lost.
 			continue
 		}
-		rec, reader := room.HistoryRecord(&stored, s.opts.Accounts), s.reader(user)
+		rec, reader := room.HistoryRecord(&message, s.opts.Accounts), s.reader(user)
 		isFollowed := call.Reason == comms.ReasonThread && reader.Heeds(rec)
 		isAddressed := isFollowed || reader.Reason(rec, directMembers(rooms[call.Room]) != nil) != ""
 		isSeen := rec.Fields.InThread() && push.IsSeen(personal.Set, call)
-		isReminder := call.Reason == later.Reason && !stored.IsDeleted()
+		isReminder := call.Reason == later.Reason && !message.IsDeleted()
 		if isReminder || (isAddressed && !isSeen) {
 			call.Text = previewOf(rec)
 			attached[call.Room] = append(attached[call.Room], rec.Fields.Files()...)
@@ -75,27 +74,6 @@ func (s *Server) revalidatePushes(ctx context.Context, user string, pending []co
 		}
 	}
 	return slices.DeleteFunc(current, func(call comms.Call) bool { return slices.Contains(attached[call.Room], call.Seq) }), nil
-}
-
-// storedFacts reads a room's settings from storage. A room that does not exist has none.
-func (s *Server) storedFacts(ctx context.Context, name string) (room.Facts, error) {
-	_, info, err := s.opts.Log.Head(ctx, membership.Partition(name), name)
-	if err != nil && !errors.Is(err, roomlog.ErrNoRoom) {
-		return room.Facts{}, fmt.Errorf("cannot read the room settings: %w", err)
-	}
-	return room.StoredFacts(name, info), nil
-}
-
-// readRecord reads one record from storage. It returns the zero Record if there is none.
-func (s *Server) readRecord(ctx context.Context, name string, seq uint64) (roomlog.Record, error) {
-	records, err := s.opts.Log.Read(ctx, membership.Partition(name), name, seq, 1, comms.MaxContent)
-	if err != nil && !errors.Is(err, roomlog.ErrNoRoom) {
-		return roomlog.Record{}, fmt.Errorf("read message: %w", err)
-	}
-	if len(records) == 0 || records[0].Seq != seq {
-		return roomlog.Record{}, nil
-	}
-	return records[0], nil
 }
 
 // mayBeNotified reports whether a registered user may read a room with these settings.

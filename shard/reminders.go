@@ -3,96 +3,21 @@ package shard
 import (
 	"cmp"
 	"context"
-	"sync/atomic"
 	"time"
 
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/later"
 	"positivity-exchange/membership"
-	"positivity-exchange/resources/ctxtime"
 	"positivity-exchange/shard/room"
-	"positivity-exchange/shard/roomlog"
+	"positivity-exchange/shard/stored"
 )
 
 // Clients derive reminders from the user's personal room by themselves; see package later. The shard only pushes them.
 
-// reminderRescan limits the delay of a reminder that another shard stored while this one was frozen or cut off.
-const reminderRescan = time.Hour
-
-// reminderTimes holds when each partition's reminders must next be read from storage, in Unix milliseconds. Storing 0
-// requests that at once. Pending reminders cost nothing else, and keep no partition open.
-type reminderTimes [membership.Partitions]atomic.Int64
-
-// pushReminders pushes the reminders of this shard's partitions when they are due, until ctx ends. The same reads find
-// the scheduled messages that are due.
-func (s *Server) pushReminders(ctx context.Context) {
-	hadTargets := false
-	for ctxtime.Tick(ctx, time.Second) == nil {
-		if !s.opts.Accounts.Enabled() || s.doubtsClock() {
-			continue
-		}
-		hasTargets := s.opts.Accounts.HasPushTargets()
-		hasFirstTarget := hasTargets && !hadTargets // The earlier reads have ignored the reminders.
-		hadTargets = hasTargets
-		isServed := s.servedPartitions()
-		for id := range s.reminders {
-			readAt, now := &s.reminders[id], time.Now()
-			if !isServed(id) {
-				readAt.Store(0)
-				continue
-			}
-			if now.UnixMilli() < readAt.Load() && !hasFirstTarget {
-				continue
-			}
-			latest := now.Add(reminderRescan).UnixMilli()
-			readAt.Store(latest)
-			next, err := s.pushDueReminders(ctx, id, latest)
-			if err != nil {
-				s.logger.Debug("cannot push the reminders of a partition; retrying", "partition", id, "err", err)
-				next = min(next, time.Now().Add(revalidateRetryDelay).UnixMilli())
-			}
-			readAt.CompareAndSwap(latest, next) // A reminder that was stored meanwhile has requested another read.
-		}
-	}
-}
-
-// pushDueReminders pushes a partition's due reminders, and starts its due scheduled messages. It returns when the next
-// of either is due, or latest if that is earlier.
-func (s *Server) pushDueReminders(ctx context.Context, id int, latest int64) (next int64, firstErr error) {
-	ctx, cancel := context.WithTimeout(ctx, revalidateTimeout)
-	defer cancel()
-	next = latest
-	for info, err := range roomlog.EachRoom(ctx, s.opts.Log, id, "") {
-		if err != nil {
-			return next, err
-		}
-		if !comms.IsPersonal(info.Name) || info.Facts[comms.FactClosed] != "" {
-			continue
-		}
-		next = s.startDueMessages(info, next)
-		if !s.opts.Accounts.HasPushTargets() {
-			continue
-		}
-		var due []later.Entry
-		for key, value := range info.Facts {
-			switch entry, _ := later.Parse(key, value); {
-			case entry.Due == 0 || entry.Stage != later.Waiting:
-			case entry.IsBack(time.Now()):
-				due = append(due, entry)
-			default:
-				next = min(next, entry.Due)
-			}
-		}
-		if due != nil {
-			firstErr = cmp.Or(firstErr, s.remind(ctx, comms.RoomPeople(info.Name)[0], due))
-		}
-	}
-	return next, firstErr
-}
-
-// remind posts one notification for a user's due reminders. It first stores that it does so, and therefore no later
+// Remind posts one notification for a user's due reminders. It first stores that it does so, and therefore no later
 // owner of the partition pushes them again.
-func (s *Server) remind(ctx context.Context, user string, due []later.Entry) (firstErr error) {
+func (h *schedulerHooks) Remind(ctx context.Context, user string, due []later.Entry) (firstErr error) {
+	s := (*Server)(h)
 	p, err := s.acquirePartition(ctx, membership.Partition(comms.PersonalRoom(user)))
 	if err != nil {
 		return err
@@ -100,7 +25,7 @@ func (s *Server) remind(ctx context.Context, user string, due []later.Entry) (fi
 	var calls []comms.Call
 	for _, entry := range due {
 		isMarked := false
-		message, err := s.readRecord(ctx, entry.Room, entry.Seq)
+		message, err := stored.Record(ctx, s.opts.Log, entry.Room, entry.Seq)
 		if err == nil {
 			isMarked, err = p.markPushed(ctx, user, entry)
 		}

@@ -3,25 +3,21 @@ package shard
 import (
 	"context"
 	"errors"
-	"fmt"
-	"slices"
-	"time"
 
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/schedule"
 	"positivity-exchange/membership"
-	"positivity-exchange/resources/ctxtime"
-	"positivity-exchange/shard/failpoint"
 	"positivity-exchange/shard/room"
 	"positivity-exchange/shard/roomlog"
 )
 
-// The shard of a user's personal room sends that user's scheduled messages; see package schedule. It stores the stage
-// Sending, asks other rooms' shards for each schedule.Step, and stores the outcome. Every step can be repeated, so the
-// partition's next owner continues after a crash.
+// This file stores the changes of scheduled messages, both their authors' and those of package scheduler.
 
-// scheduledRetryDelay is the pause after a step has failed or was delayed.
-const scheduledRetryDelay = 2 * time.Second
+// schedulerHooks adapts the Server to scheduler.Shard.
+type schedulerHooks Server
+
+// Served implements scheduler.Shard.
+func (h *schedulerHooks) Served() func(partition int) bool { return (*Server)(h).servedPartitions() }
 
 var errEntryChanged = errors.New("the scheduled message has changed since it was read")
 
@@ -41,144 +37,9 @@ func (req request) changeScheduled(p *partition, r *openRoom, wanted schedule.En
 	}
 }
 
-// startDueMessages starts to send the due messages in a personal room. It returns when the next one is due, or latest
-// if that is earlier.
-func (s *Server) startDueMessages(info roomlog.RoomInfo, latest int64) (next int64) {
-	next = latest
-	var due []schedule.Entry
-	for key, value := range info.Facts {
-		entry, _ := schedule.Parse(key, value)
-		switch at, hasStep := entry.NextStep(s.opts.Log.Identity()); {
-		case !hasStep:
-		case at <= time.Now().UnixMilli():
-			due = append(due, entry)
-		default:
-			next = min(next, at)
-		}
-	}
-	if due == nil || s.opts.RequestStep == nil {
-		return next
-	}
-	user := comms.RoomPeople(info.Name)[0]
-	if _, isRunning := s.scheduling.LoadOrStore(user, true); !isRunning {
-		s.wg.Go(func() { // An unavailable room must not delay other users' messages.
-			s.sendDueMessages(user, due)
-			s.scheduling.Delete(user)
-			s.reminders[membership.Partition(info.Name)].Store(0)
-		})
-	}
-	return next
-}
-
-// sendDueMessages makes one attempt for each entry. Messages for the same room keep their order.
-func (s *Server) sendDueMessages(user string, due []schedule.Entry) {
-	slices.SortFunc(due, schedule.Compare)
-	delayed := map[string]bool{}
-	for _, entry := range due {
-		if delayed[entry.Room] {
-			continue
-		}
-		if err := s.advanceScheduled(s.ctx, user, entry); err != nil {
-			s.logger.Debug("cannot send a scheduled message yet; retrying", "user", user, "err", err)
-			delayed[entry.Room] = true
-		}
-	}
-	if len(delayed) > 0 {
-		_ = ctxtime.Sleep(s.ctx, scheduledRetryDelay) // It fails only if the shard is stopping.
-	}
-}
-
-// advanceScheduled takes a due entry to its final stage. After an error, the stored stage tells how to continue.
-func (s *Server) advanceScheduled(ctx context.Context, user string, entry schedule.Entry) error {
-	next := entry
-	store := func(stage schedule.Stage, reason string) error {
-		next.Stage, next.Reason = stage, reason
-		return s.replaceScheduled(ctx, user, entry, next)
-	}
-	if entry.Stage == schedule.Sent {
-		return store(schedule.Absent, "")
-	}
-	if entry.Stage == schedule.Waiting {
-		if reason := entry.Obstacle(time.Now(), s.opts.Log.Identity()); reason != "" {
-			return store(schedule.Returned, reason)
-		}
-		head, _, err := s.opts.Log.Head(ctx, membership.Partition(entry.Room), entry.Room)
-		if err != nil && !errors.Is(err, roomlog.ErrNoRoom) {
-			return err
-		}
-		next.After = head.Seq
-		failpoint.Hit("scheduled.beforeSending")
-		if err := store(schedule.Sending, ""); err != nil {
-			return err
-		}
-		entry = next
-	}
-	failpoint.Hit("scheduled.beforePost")
-	refusal, err := s.requestPost(ctx, user, entry)
-	switch {
-	case err != nil:
-		return err
-	case refusal == errNoteDeleted.Message:
-		return store(schedule.Absent, "")
-	case refusal != "":
-		return store(schedule.Returned, refusal)
-	}
-	failpoint.Hit("scheduled.afterPost")
-	s.invitePartner(user, entry)
-	// If the deletion is rejected, as after the removal of the author's device, the note simply stays.
-	if err := s.requestStep(ctx, user, entry.Notes, schedule.DeleteNote, entry); isTemporary(err) {
-		return err
-	}
-	failpoint.Hit("scheduled.afterDelete")
-	return store(schedule.Sent, "")
-}
-
-// requestPost asks the target room's shard to post the message. After an error, the caller must retry. Otherwise refusal
-// is "" if the message is stored, or else the reason for a permanent rejection.
-func (s *Server) requestPost(ctx context.Context, user string, entry schedule.Entry) (refusal string, err error) {
-	err = s.requestStep(ctx, user, entry.Room, schedule.Post, entry)
-	if err == nil || isTemporary(err) {
-		return "", err
-	}
-	if refused := comms.AsError(err); refused.Code != comms.CodeBadField {
-		return refused.Message, nil
-	}
-	// The room's shard runs an older release. Retry until it is upgraded, unless an earlier shard has posted the message.
-	posted, _, searchErr := s.findPosted(ctx, user, entry)
-	if posted != nil || searchErr != nil {
-		return "", searchErr
-	}
-	if reason := entry.Obstacle(time.Now(), s.opts.Log.Identity()); reason != "" {
-		return reason, nil
-	}
-	return "", err
-}
-
-// requestStep asks the shard of a room for a step.
-func (s *Server) requestStep(ctx context.Context, user, name string, step schedule.Step, entry schedule.Entry) error {
-	return s.opts.RequestStep(ctx, comms.SetFact{Room: name, Key: schedule.StepPrefix + user, Value: fmt.Sprint(step, " ", entry.Seq)})
-}
-
-// isTemporary reports whether a step has failed for a reason that may pass, or with an unknown outcome.
-func isTemporary(err error) bool {
-	if err == nil {
-		return false
-	}
-	code := comms.AsError(err).Code
-	return comms.Retryable(code) || code == comms.CodeTooMany || code == comms.CodeInternal
-}
-
-// invitePartner adds a direct conversation to the other user's room list, which is otherwise up to the sender's client.
-func (s *Server) invitePartner(user string, entry schedule.Entry) {
-	for _, other := range comms.RoomPeople(entry.Room) {
-		if other != user {
-			s.requestAddition(comms.Call{User: other, Room: entry.Room, By: user, Time: time.Now().UnixMilli(), Add: true})
-		}
-	}
-}
-
-// replaceScheduled stores the next version of an entry, unless its author or another shard has changed it.
-func (s *Server) replaceScheduled(ctx context.Context, user string, entry, next schedule.Entry) error {
+// Replace stores the next version of an entry, unless its author or another shard has changed it.
+func (h *schedulerHooks) Replace(ctx context.Context, user string, entry, next schedule.Entry) error {
+	s := (*Server)(h)
 	name := comms.PersonalRoom(user)
 	p, err := s.acquirePartition(ctx, membership.Partition(name))
 	if err != nil {

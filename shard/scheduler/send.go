@@ -1,0 +1,159 @@
+package scheduler
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"positivity-exchange/comms"
+	"positivity-exchange/comms/schedule"
+	"positivity-exchange/membership"
+	"positivity-exchange/resources/ctxtime"
+	"positivity-exchange/shard/failpoint"
+	"positivity-exchange/shard/roomlog"
+)
+
+// The shard of a user's personal room sends that user's scheduled messages; see package schedule. It stores the stage
+// Sending, asks other rooms' shards for each schedule.Step, and stores the outcome. Every step can be repeated, so the
+// partition's next owner continues after a crash.
+
+// retryDelay is the pause after a step has failed or was delayed.
+const retryDelay = 2 * time.Second
+
+// startDueMessages starts to send the due messages in a personal room. It returns when the next one is due, or latest
+// if that is earlier.
+func (s *Scheduler) startDueMessages(ctx context.Context, info roomlog.RoomInfo, latest int64) (next int64) {
+	next = latest
+	var due []schedule.Entry
+	for key, value := range info.Facts {
+		entry, _ := schedule.Parse(key, value)
+		switch at, hasStep := entry.NextStep(s.opts.Log.Identity()); {
+		case !hasStep:
+		case at <= time.Now().UnixMilli():
+			due = append(due, entry)
+		default:
+			next = min(next, at)
+		}
+	}
+	if due == nil || s.opts.RequestStep == nil {
+		return next
+	}
+	user := comms.RoomPeople(info.Name)[0]
+	if _, isRunning := s.sending.LoadOrStore(user, true); !isRunning {
+		s.senders.Go(func() { // An unavailable room must not delay other users' messages.
+			s.sendDueMessages(ctx, user, due)
+			s.sending.Delete(user)
+			s.Reread(membership.Partition(info.Name))
+		})
+	}
+	return next
+}
+
+// sendDueMessages makes one attempt for each entry. Messages for the same room keep their order.
+func (s *Scheduler) sendDueMessages(ctx context.Context, user string, due []schedule.Entry) {
+	slices.SortFunc(due, schedule.Compare)
+	delayed := map[string]bool{}
+	for _, entry := range due {
+		if delayed[entry.Room] {
+			continue
+		}
+		if err := s.advance(ctx, user, entry); err != nil {
+			s.opts.Logger.Debug("cannot send a scheduled message yet; retrying", "user", user, "err", err)
+			delayed[entry.Room] = true
+		}
+	}
+	if len(delayed) > 0 {
+		_ = ctxtime.Sleep(ctx, retryDelay) // It fails only if the shard is stopping.
+	}
+}
+
+// advance takes a due entry to its final stage. After an error, the stored stage tells how to continue.
+func (s *Scheduler) advance(ctx context.Context, user string, entry schedule.Entry) error {
+	next := entry
+	store := func(stage schedule.Stage, reason string) error {
+		next.Stage, next.Reason = stage, reason
+		return s.shard.Replace(ctx, user, entry, next)
+	}
+	if entry.Stage == schedule.Sent {
+		return store(schedule.Absent, "")
+	}
+	if entry.Stage == schedule.Waiting {
+		if reason := entry.Obstacle(time.Now(), s.opts.Log.Identity()); reason != "" {
+			return store(schedule.Returned, reason)
+		}
+		head, _, err := s.opts.Log.Head(ctx, membership.Partition(entry.Room), entry.Room)
+		if err != nil && !errors.Is(err, roomlog.ErrNoRoom) {
+			return err
+		}
+		next.After = head.Seq
+		failpoint.Hit("scheduled.beforeSending")
+		if err := store(schedule.Sending, ""); err != nil {
+			return err
+		}
+		entry = next
+	}
+	failpoint.Hit("scheduled.beforePost")
+	refusal, err := s.requestPost(ctx, user, entry)
+	switch {
+	case err != nil:
+		return err
+	case refusal == errNoteDeleted.Message:
+		return store(schedule.Absent, "")
+	case refusal != "":
+		return store(schedule.Returned, refusal)
+	}
+	failpoint.Hit("scheduled.afterPost")
+	s.invitePartner(user, entry)
+	// If the deletion is rejected, as after the removal of the author's device, the note simply stays.
+	if err := s.requestStep(ctx, user, entry.Notes, schedule.DeleteNote, entry); IsTemporary(err) {
+		return err
+	}
+	failpoint.Hit("scheduled.afterDelete")
+	return store(schedule.Sent, "")
+}
+
+// requestPost asks the target room's shard to post the message. After an error, the caller must retry. Otherwise refusal
+// is "" if the message is stored, or else the reason for a permanent rejection.
+func (s *Scheduler) requestPost(ctx context.Context, user string, entry schedule.Entry) (refusal string, err error) {
+	err = s.requestStep(ctx, user, entry.Room, schedule.Post, entry)
+	if err == nil || IsTemporary(err) {
+		return "", err
+	}
+	if refused := comms.AsError(err); refused.Code != comms.CodeBadField {
+		return refused.Message, nil
+	}
+	// The room's shard runs an older release. Retry until it is upgraded, unless an earlier shard has posted the message.
+	posted, _, searchErr := s.FindPosted(ctx, user, entry)
+	if posted != nil || searchErr != nil {
+		return "", searchErr
+	}
+	if reason := entry.Obstacle(time.Now(), s.opts.Log.Identity()); reason != "" {
+		return reason, nil
+	}
+	return "", err
+}
+
+// requestStep asks the shard of a room for a step.
+func (s *Scheduler) requestStep(ctx context.Context, user, name string, step schedule.Step, entry schedule.Entry) error {
+	return s.opts.RequestStep(ctx, comms.SetFact{Room: name, Key: schedule.StepPrefix + user, Value: fmt.Sprint(step, " ", entry.Seq)})
+}
+
+// IsTemporary reports whether a step has failed for a reason that may pass, or with an unknown outcome.
+func IsTemporary(err error) bool {
+	if err == nil {
+		return false
+	}
+	code := comms.AsError(err).Code
+	return comms.Retryable(code) || code == comms.CodeTooMany || code == comms.CodeInternal
+}
+
+// invitePartner adds a direct conversation to the other user's room list, which is otherwise up to the sender's client.
+func (s *Scheduler) invitePartner(user string, entry schedule.Entry) {
+	for _, other := range comms.RoomPeople(entry.Room) {
+		if other != user {
+			s.opts.AddRoom(comms.Call{User: other, Room: entry.Room, By: user, Time: time.Now().UnixMilli(), Add: true})
+		}
+	}
+}
