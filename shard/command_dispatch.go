@@ -177,6 +177,9 @@ func (req request) yieldPartition(c comms.Yield) {
 // answerPartitionOffer responds with whether this shard would accept a partition.
 func (req request) answerPartitionOffer(c comms.Offer) {
 	ok := c.Partition >= 0 && c.Partition < membership.Partitions && req.session.server.manager.Offered(c.Partition, c.Draining)
+	if ok {
+		req.session.server.scheduler.WatchOwner(c.Partition)
+	}
 	req.reply(comms.Offered{Partition: c.Partition, OK: ok})
 }
 

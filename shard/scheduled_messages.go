@@ -30,7 +30,7 @@ func (req request) changeScheduled(p *partition, r *openRoom, wanted schedule.En
 	}
 	now := s.recordTime()
 	decide := func(stored schedule.Entry) (schedule.Entry, error) {
-		return r.DecideScheduled(&a.Person, stored, wanted, now, s.opts.Log.Identity())
+		return r.DecideScheduled(&a.Person, stored, wanted, now, s.scheduler.StorageOf(a.User))
 	}
 	for _, change := range r.ScheduledChanges(wanted.Seq, now, decide, func(err error) { req.replyWithHead(err, r) }) {
 		p.queueChange(a, r, roomlog.KindSet, change)

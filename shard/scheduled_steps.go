@@ -74,7 +74,7 @@ func (a *actor) postScheduled(ctx context.Context, entry schedule.Entry) error {
 			if entry.After+1 < r.First() {
 				return errNoTrace
 			}
-			if reason := entry.Obstacle(time.Now(), s.opts.Log.Identity()); reason != "" {
+			if reason := entry.Obstacle(time.Now(), s.scheduler.StorageOf(a.User)); reason != "" {
 				return room.NotAllowed(reason)
 			}
 			loginErr := a.checkLogin()

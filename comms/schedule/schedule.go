@@ -84,9 +84,27 @@ type Entry struct {
 
 	// The shard sets the remaining fields.
 	Device  string `json:"device,omitempty"`  // the public key with which the author has last changed the entry
-	Storage string `json:"storage,omitempty"` // the identity of the storage at that time, which a restore changes
+	Storage string `json:"storage,omitempty"` // Storage.ID at that time
+	File    string `json:"file,omitempty"`    // Storage.File at that time; releases before 0.12.0 omit it
 	After   uint64 `json:"after,omitempty"`   // Room's newest sequence before the first attempt
 	Reason  string `json:"reason,omitempty"`  // why the message has returned
+}
+
+// Storage identifies where an entry is stored now. If the entry was written elsewhere, it comes from a backup, and may have
+// been sent or cancelled since.
+type Storage struct {
+	ID          string // the log's identity, which changes with an import, and for a copy in a new directory
+	File        string // identifies the partition's file, if it has one; it changes when a copy replaces the file
+	Predecessor string // the identity of the log from which this one has taken over without a loss, or ""
+}
+
+// isRestored reports whether the entry was written to another storage than the one that has it now.
+func (e Entry) isRestored(now Storage) bool {
+	if e.Storage != now.ID {
+		return now.Predecessor == "" || e.Storage != now.Predecessor
+	}
+	areFilesKnown := e.File != "" && now.File != ""
+	return areFilesKnown && e.File != now.File
 }
 
 // Key returns the key of the entry's fact.
@@ -138,9 +156,9 @@ func (e Entry) IsUnsent() bool { return e.Stage != Absent && e.Stage != Sent }
 func (e Entry) IsLate(now time.Time) bool { return now.UnixMilli() > e.Due+Grace.Milliseconds() }
 
 // Obstacle returns why the message must not be posted automatically, or "".
-func (e Entry) Obstacle(now time.Time, storage string) string {
+func (e Entry) Obstacle(now time.Time, storage Storage) string {
 	switch {
-	case e.Storage != storage:
+	case e.isRestored(storage):
 		return ReasonRestored
 	case e.IsLate(now):
 		return ReasonLate
@@ -149,9 +167,9 @@ func (e Entry) Obstacle(now time.Time, storage string) string {
 }
 
 // NextStep returns when a shard must next act on the entry. ok is false if only the author can.
-func (e Entry) NextStep(storage string) (at int64, ok bool) {
+func (e Entry) NextStep(storage Storage) (at int64, ok bool) {
 	switch {
-	case e.Stage == Sending, e.Stage == Waiting && e.Storage != storage:
+	case e.Stage == Sending, e.Stage == Waiting && e.isRestored(storage):
 		return 0, true
 	case e.Stage == Waiting:
 		return e.Due, true
@@ -167,7 +185,7 @@ func (e Entry) CheckChangeable() error {
 }
 
 // Change returns what replaces a stored entry at its author's request. wanted is Absent to cancel the message.
-func (e Entry) Change(wanted Entry, now time.Time, device, storage string) (Entry, error) {
+func (e Entry) Change(wanted Entry, now time.Time, device string, storage Storage) (Entry, error) {
 	switch err := e.CheckChangeable(); {
 	case err != nil:
 		return e, err
@@ -181,7 +199,10 @@ func (e Entry) Change(wanted Entry, now time.Time, device, storage string) (Entr
 	case wanted.Due < now.Add(-clockSlack).UnixMilli():
 		return e, errPast
 	}
-	wanted.Stage, wanted.Device, wanted.Storage, wanted.After, wanted.Reason = Waiting, device, storage, 0, ""
+	wanted.Stage = Waiting
+	wanted.Device = device
+	wanted.Storage, wanted.File = storage.ID, storage.File
+	wanted.After, wanted.Reason = 0, ""
 	return wanted, nil
 }
 

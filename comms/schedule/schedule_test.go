@@ -32,7 +32,7 @@ func TestChange(t *testing.T) {
 		{"past", Entry{}, with(func(e *Entry) { e.Due = now.Add(-2 * time.Minute).UnixMilli() }), Entry{}, errPast},
 		{"another note", wanted, with(func(e *Entry) { e.NoteTime++ }), wanted, errOther},
 	} {
-		got, err := tt.stored.Change(tt.wanted, now, "key", "store")
+		got, err := tt.stored.Change(tt.wanted, now, "key", Storage{ID: "store"})
 		if got != tt.want || !errors.Is(err, tt.err) {
 			t.Errorf("%s: got %+v, %v, want %+v, %v", tt.name, got, err, tt.want, tt.err)
 		}
@@ -43,8 +43,30 @@ func TestChange(t *testing.T) {
 func TestReminderFollowsTheLastChanceToSend(t *testing.T) {
 	entry := Entry{Due: 5000, Stage: Waiting}
 	reminder, _ := entry.Reminder(time.Time{})
-	if got := entry.Obstacle(time.UnixMilli(reminder.Due), ""); got != ReasonLate {
+	if got := entry.Obstacle(time.UnixMilli(reminder.Due), Storage{}); got != ReasonLate {
 		t.Errorf("got the obstacle %q, want %q", got, ReasonLate)
+	}
+}
+
+func TestOnlyARestoreReturnsAMessage(t *testing.T) {
+	for _, tt := range []struct {
+		name     string
+		written  Entry
+		now      Storage
+		isReturn bool
+	}{
+		{"restart", Entry{Storage: "a", File: "1"}, Storage{ID: "a", File: "1"}, false},
+		{"upgrade from 0.11.0", Entry{Storage: "a"}, Storage{ID: "a", File: "1"}, false},
+		{"unknown file", Entry{Storage: "a", File: "1"}, Storage{ID: "a"}, false},
+		{"migration", Entry{Storage: "a", File: "1"}, Storage{ID: "b", Predecessor: "a"}, false},
+		{"file replaced", Entry{Storage: "a", File: "1"}, Storage{ID: "a", File: "2"}, true},
+		{"import", Entry{Storage: "a"}, Storage{ID: "b"}, true},
+		{"import, then migration", Entry{Storage: "a"}, Storage{ID: "c", Predecessor: "b"}, true},
+		{"forged", Entry{}, Storage{ID: "b"}, true},
+	} {
+		if got := tt.written.Obstacle(time.UnixMilli(0), tt.now) == ReasonRestored; got != tt.isReturn {
+			t.Errorf("%s: returning is %t, want %t", tt.name, got, tt.isReturn)
+		}
 	}
 }
 

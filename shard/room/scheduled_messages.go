@@ -55,7 +55,9 @@ func (r *Room) ScheduledChanges(
 }
 
 // DecideScheduled checks a user's request to schedule, change or cancel a message, and returns the new entry.
-func (r *Room) DecideScheduled(person *Person, stored, wanted schedule.Entry, now time.Time, storage string) (schedule.Entry, error) {
+func (r *Room) DecideScheduled(
+	person *Person, stored, wanted schedule.Entry, now time.Time, storage schedule.Storage,
+) (schedule.Entry, error) {
 	if err := r.facts.Allowed(person, ActSet); err != nil {
 		return stored, err
 	}

@@ -70,6 +70,18 @@ func IsRemote(log Log) bool {
 	return ok && remote.IsRemote()
 }
 
+// Tracer is implemented by logs that can tell more about the origin of their data than Log.Identity does.
+type Tracer interface {
+	// Origin does no I/O. It requires an earlier read of the partition.
+	Origin(partition int) Origin
+}
+
+// Origin describes where a partition's data comes from. Both fields may be empty.
+type Origin struct {
+	File        string // identifies the partition's file; a copy has another value, even at the same path
+	Predecessor string // the identity of the log whose rooms were migrated to this one
+}
+
 // Poller is implemented by logs in which a check for new records costs much less than a Read.
 type Poller interface {
 	// Newest returns the position of a room's newest record, or ErrNoRoom.

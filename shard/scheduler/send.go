@@ -22,51 +22,68 @@ import (
 // retryDelay is the pause after a step has failed or was delayed.
 const retryDelay = 2 * time.Second
 
-// startDueMessages starts to send the due messages in a personal room. It returns when the next one is due, or latest
-// if that is earlier.
-func (s *Scheduler) startDueMessages(ctx context.Context, info roomlog.RoomInfo, latest int64) (next int64) {
-	next = latest
+// startDueMessages starts to send the due messages in a user's personal room, and adds the others to found.
+func (s *Scheduler) startDueMessages(ctx context.Context, user string, facts map[string]string, found *dueTimes) {
+	_, isThrottled := s.throttled.Load(user)
 	var due []schedule.Entry
-	for key, value := range info.Facts {
+	for key, value := range facts {
 		entry, _ := schedule.Parse(key, value)
-		switch at, hasStep := entry.NextStep(s.opts.Log.Identity()); {
+		switch at, hasStep := entry.NextStep(s.StorageOf(user)); {
 		case !hasStep:
+			continue
 		case at <= time.Now().UnixMilli():
 			due = append(due, entry)
 		default:
-			next = min(next, at)
+			found.nextRead = min(found.nextRead, at)
+		}
+		if entry.IsUnsent() && !isThrottled {
+			found.firstMessage = min(found.firstMessage, entry.Due)
 		}
 	}
 	if due == nil || s.opts.RequestStep == nil {
-		return next
+		return
 	}
-	user := comms.RoomPeople(info.Name)[0]
 	if _, isRunning := s.sending.LoadOrStore(user, true); !isRunning {
 		s.senders.Go(func() { // An unavailable room must not delay other users' messages.
 			s.sendDueMessages(ctx, user, due)
 			s.sending.Delete(user)
-			s.Reread(membership.Partition(info.Name))
+			s.Reread(membership.Partition(comms.PersonalRoom(user)))
 		})
 	}
-	return next
 }
 
 // sendDueMessages makes one attempt for each entry. Messages for the same room keep their order.
 func (s *Scheduler) sendDueMessages(ctx context.Context, user string, due []schedule.Entry) {
 	slices.SortFunc(due, schedule.Compare)
+	s.throttled.Delete(user)
 	delayed := map[string]bool{}
 	for _, entry := range due {
 		if delayed[entry.Room] {
 			continue
 		}
-		if err := s.advance(ctx, user, entry); err != nil {
-			s.opts.Logger.Debug("cannot send a scheduled message yet; retrying", "user", user, "err", err)
-			delayed[entry.Room] = true
+		err := s.advance(ctx, user, entry)
+		if err == nil {
+			continue
+		}
+		s.opts.Logger.Debug("cannot send a scheduled message yet; retrying", "user", user, "err", err)
+		delayed[entry.Room] = true
+		if comms.AsError(err).Code == comms.CodeTooMany {
+			s.throttled.Store(user, true)
 		}
 	}
 	if len(delayed) > 0 {
 		_ = ctxtime.Sleep(ctx, retryDelay) // It fails only if the shard is stopping.
 	}
+}
+
+// StorageOf identifies the storage of a user's entries. It does no I/O, but requires an earlier read of the entries.
+func (s *Scheduler) StorageOf(user string) schedule.Storage {
+	storage := schedule.Storage{ID: s.opts.Log.Identity()}
+	if tracer, ok := s.opts.Log.(roomlog.Tracer); ok {
+		origin := tracer.Origin(membership.Partition(comms.PersonalRoom(user)))
+		storage.File, storage.Predecessor = origin.File, origin.Predecessor
+	}
+	return storage
 }
 
 // advance takes a due entry to its final stage. After an error, the stored stage tells how to continue.
@@ -80,7 +97,7 @@ func (s *Scheduler) advance(ctx context.Context, user string, entry schedule.Ent
 		return store(schedule.Absent, "")
 	}
 	if entry.Stage == schedule.Waiting {
-		if reason := entry.Obstacle(time.Now(), s.opts.Log.Identity()); reason != "" {
+		if reason := entry.Obstacle(time.Now(), s.StorageOf(user)); reason != "" {
 			return store(schedule.Returned, reason)
 		}
 		head, _, err := s.opts.Log.Head(ctx, membership.Partition(entry.Room), entry.Room)
@@ -129,7 +146,7 @@ func (s *Scheduler) requestPost(ctx context.Context, user string, entry schedule
 	if posted != nil || searchErr != nil {
 		return "", searchErr
 	}
-	if reason := entry.Obstacle(time.Now(), s.opts.Log.Identity()); reason != "" {
+	if reason := entry.Obstacle(time.Now(), s.StorageOf(user)); reason != "" {
 		return reason, nil
 	}
 	return "", err

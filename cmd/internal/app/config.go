@@ -57,6 +57,9 @@ type Config struct {
 	Imports    bool // set by px import: mark new storage as an unfinished import, and allow opening storage with that mark
 	TLS        TLS  // certificate files for client and node connections; zero: plaintext
 
+	// MigratesFrom is the identity of the SQLite files whose rooms a machine copies to new streams; see roomlog.Origin.
+	MigratesFrom string
+
 	// RateLimit is how many messages per second a user may send in a room. A burst may contain BurstSeconds seconds'
 	// worth of messages. A negative value disables it. 0 selects the default, or no limit in a cluster created by the
 	// first release.

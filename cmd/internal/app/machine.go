@@ -36,7 +36,7 @@ func openStreams(cfg Config, state machine.State) (roomlog.Log, error) {
 	if err != nil {
 		return nil, err
 	}
-	embedded := &jetstreamlog.Embedded{TLS: keys.TLS(), Local: cfg.LocalStore, PredatesFiles: state.PredatesFiles}
+	embedded := &jetstreamlog.Embedded{TLS: keys.TLS(), Local: cfg.LocalStore, PredatesFiles: state.PredatesFiles, Predecessor: cfg.MigratesFrom}
 	if !state.Self().NoStore {
 		embedded.DiskSpace = func() (free, size uint64) { return sqlitelog.DiskSpace(cfg.Data) }
 	}

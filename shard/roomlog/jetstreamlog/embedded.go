@@ -24,6 +24,8 @@ type Embedded struct {
 
 	// PredatesFiles is the result of Log.PredatesFiles for new streams. They inherit it from the log that they replace.
 	PredatesFiles bool
+	// Predecessor is the identity of the log that new streams replace, or "".
+	Predecessor string
 	// Metadata overrides the metadata of new streams, for the copy of a log that lacks some streams.
 	Metadata map[string]string
 }

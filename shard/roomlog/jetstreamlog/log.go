@@ -38,17 +38,18 @@ type Log struct {
 	logger   *slog.Logger
 	embedded *Embedded // nil for external servers
 
-	cluster    string // prefix of stream names and subjects
-	apiPrefix  string // subject prefix of the JetStream API
-	identity   string
-	partitions []*partitionState       // cached state, indexed by partition number
-	positions  posCache                // speeds up finding history pages
-	leaders    map[string]*leaderCheck // by record stream
-	budgets    map[string]*budget      // by record stream; see admission.go
-	calls      *activeCalls            // calls in progress
-	damage     roomlog.Damage          // partitions in which reads have found gaps
-	disks      diskReports             // free space of the embedded servers
-	caches     readCaches
+	cluster     string // prefix of stream names and subjects
+	apiPrefix   string // subject prefix of the JetStream API
+	identity    string
+	predecessor string                  // see roomlog.Origin
+	partitions  []*partitionState       // cached state, indexed by partition number
+	positions   posCache                // speeds up finding history pages
+	leaders     map[string]*leaderCheck // by record stream
+	budgets     map[string]*budget      // by record stream; see admission.go
+	calls       *activeCalls            // calls in progress
+	damage      roomlog.Damage          // partitions in which reads have found gaps
+	disks       diskReports             // free space of the embedded servers
+	caches      readCaches
 
 	streamEnds  map[string]*atomic.Uint64 // by record stream: a recent stream sequence; see rollups.go
 	rollupRange uint64                    // tests lower it
@@ -185,6 +186,9 @@ func Open(opts Options) (*Log, error) {
 
 // Identity returns the log's permanent ID.
 func (l *Log) Identity() string { return l.identity }
+
+// Origin implements roomlog.Tracer.
+func (l *Log) Origin(int) roomlog.Origin { return roomlog.Origin{Predecessor: l.predecessor} }
 
 // CloseIdle drops a partition's cached state. The next use reads it again.
 func (l *Log) CloseIdle(partition int) {

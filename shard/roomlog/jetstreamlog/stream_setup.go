@@ -38,9 +38,10 @@ const (
 
 // Keys of the streams' metadata.
 const (
-	metaIdentity   = "px-identity"
-	metaSchema     = "px-schema"
-	metaPartitions = "px-partitions"
+	metaIdentity    = "px-identity"
+	metaSchema      = "px-schema"
+	metaPartitions  = "px-partitions"
+	metaPredecessor = "px-predecessor" // see roomlog.Origin
 )
 
 // registryStream and recordStream return the names of the heartbeat registry stream and of the k-th record stream.
@@ -68,6 +69,9 @@ func (l *Log) ensureStreams(ctx context.Context, opts Options) error {
 	if opts.Embedded != nil && opts.Embedded.PredatesFiles {
 		delete(meta, metaUploads)
 	}
+	if opts.Embedded != nil && opts.Embedded.Predecessor != "" {
+		meta[metaPredecessor] = opts.Embedded.Predecessor
+	}
 	if opts.Embedded != nil {
 		maps.Copy(meta, opts.Embedded.Metadata)
 	}
@@ -86,6 +90,7 @@ func (l *Log) ensureStreams(ctx context.Context, opts Options) error {
 	if l.identity == "" {
 		return fmt.Errorf("stream %s was not created by px: it has no %s in its metadata; use another --cluster name or another NATS account", registry.Name, metaIdentity)
 	}
+	l.predecessor = info.Metadata[metaPredecessor]
 	meta[metaIdentity], l.predatesFiles = l.identity, info.Metadata[metaUploads] == ""
 	version, err := strconv.Atoi(info.Metadata[metaSchema])
 	l.hasVersion4.Store(err == nil && isVersion4(version))

@@ -26,7 +26,7 @@ const inUseWait = 3 * time.Second
 // bindIdentity records the directory's fingerprint in cluster.json. If the directory is a copy, it first gets a new
 // identity.
 func (l *Log) bindIdentity() error {
-	fingerprint, createdAt, err := dirFingerprint(filepath.Join(l.dir, "roll"))
+	fingerprint, createdAt, err := fileFingerprint(filepath.Join(l.dir, "roll"))
 	if err != nil || fingerprint == "" {
 		return err
 	}
@@ -60,6 +60,15 @@ func (l *Log) bindIdentity() error {
 		return fmt.Errorf("cannot update cluster.json in data directory %s: %w", l.dir, err)
 	}
 	return nil
+}
+
+// Origin implements roomlog.Tracer. It reveals a backup that was restored into the original directory, which keeps its
+// identity.
+func (l *Log) Origin(partition int) (origin roomlog.Origin) {
+	if fingerprint := l.fileOf(partition).fingerprint.Load(); fingerprint != nil {
+		origin.File = *fingerprint
+	}
+	return origin
 }
 
 // detachFromOriginal generates a new identity for a copy, and removes the files that describe the original's nodes.

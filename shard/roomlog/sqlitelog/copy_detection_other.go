@@ -4,7 +4,7 @@ package sqlitelog
 
 import "time"
 
-// dirFingerprint returns "" on this system, so copies are not detected.
-func dirFingerprint(string) (fingerprint string, createdAt time.Time, err error) {
+// fileFingerprint returns "" on this system, so copies are not detected.
+func fileFingerprint(string) (fingerprint string, createdAt time.Time, err error) {
 	return "", time.Time{}, nil
 }

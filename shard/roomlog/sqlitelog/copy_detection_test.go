@@ -161,11 +161,11 @@ func TestFingerprintIgnoresDeviceNumber(t *testing.T) {
 		t.Fatal(err)
 	}
 	mount(t, again, "overlay", "lowerdir="+dir+":"+empty)
-	before, _, err := dirFingerprint(filepath.Join(dir, "roll"))
+	before, _, err := fileFingerprint(filepath.Join(dir, "roll"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if after, _, err := dirFingerprint(filepath.Join(again, "roll")); err != nil || after != before {
+	if after, _, err := fileFingerprint(filepath.Join(again, "roll")); err != nil || after != before {
 		t.Errorf("the fingerprint changed from %s to %s, %v", before, after, err)
 	}
 }

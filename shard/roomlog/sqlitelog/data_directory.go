@@ -28,7 +28,7 @@ type clusterFile struct {
 	Schema     int    `json:"schema"`
 	Cluster    string `json:"cluster,omitempty"`    // name of the cluster
 	Partitions int    `json:"partitions,omitempty"` // number of partitions
-	Place      string `json:"place,omitempty"`      // dirFingerprint of the directory that Identity belongs to
+	Place      string `json:"place,omitempty"`      // fileFingerprint of the directory that Identity belongs to
 	Uploads    bool   `json:"uploads,omitempty"`    // the directory was created by a release with files
 }
 
@@ -44,7 +44,7 @@ func loadOrCreateIdentity(dir string, opts Options) (string, error) {
 		var random [12]byte
 		rand.Read(random[:])
 		f = clusterFile{Identity: hex.EncodeToString(random[:]), Schema: roomlog.NewVersion(opts.Imports), Cluster: opts.Cluster, Partitions: opts.Partitions, Uploads: true}
-		if f.Place, _, err = dirFingerprint(filepath.Join(dir, "roll")); err != nil {
+		if f.Place, _, err = fileFingerprint(filepath.Join(dir, "roll")); err != nil {
 			return "", err
 		}
 		// Several processes may start at once. The first to link the file wins.

@@ -83,6 +83,8 @@ type partitionFile struct {
 	factsSeen       atomic.Bool  // the table of room settings exists; false means unknown
 	lostTail        atomic.Bool  // the file was replaced since Acquire, so acknowledged records may be missing
 
+	fingerprint atomic.Pointer[string] // of the file that was opened last; see Log.Origin
+
 	mu sync.RWMutex // write-locked to open or close the file, read-locked while it is in use
 	db *sql.DB      // for reads, checkpoints and the owner record; nil while closed
 	id os.FileInfo  // identity of the open file; path may refer to another by now
@@ -170,6 +172,8 @@ func (p *partitionFile) open(create bool) (bool, error) {
 	if p.id, err = os.Stat(p.path); err != nil { // the file was just removed
 		return false, errors.Join(fmt.Errorf("%w: partition %d: %w", roomlog.ErrRefused, p.partition, err), db.Close())
 	}
+	fingerprint, _, _ := fileFingerprint(p.path) // An error leaves it empty, which means unknown.
+	p.fingerprint.Store(&fingerprint)
 	p.db = db
 	p.existed.Store(true)
 	if p.log.openFiles.Add(1) == 1 {

@@ -110,7 +110,7 @@ func (c *roomCopy) prepare(ctx context.Context) (err error) {
 		return err
 	}
 	c.agent.setProgress("creating the replicated storage")
-	streams, err := c.agent.openStreams(ctx, true)
+	streams, err := c.agent.openStreams(ctx, c.files.Identity())
 	if err != nil {
 		return err
 	}

@@ -166,7 +166,7 @@ func (a *Agent) awaitStreams(ctx context.Context) (roomlog.Log, error) {
 	}
 	failures := roomlog.NewOutage(a.logger, "cannot open the rooms; waiting for a majority of the machines that store replicas", "")
 	for {
-		log, err := a.openStreams(ctx, false)
+		log, err := a.openStreams(ctx, "")
 		if err == nil {
 			return log, nil
 		}

@@ -134,11 +134,13 @@ func (a *Agent) awaitStores(ctx context.Context) error {
 	return a.awaitStore(ctx, func(s *store.Store) bool { return len(s.Routes()) >= machine.FoundingStores-1 && s.IsCurrent() })
 }
 
-// openStreams makes one attempt to open the replicated rooms. With imports it creates missing streams, marked as an
-// unfinished import.
-func (a *Agent) openStreams(ctx context.Context, imports bool) (roomlog.Log, error) {
+// openStreams makes one attempt to open the replicated rooms. For a migration, migratesFrom is the identity of the
+// SQLite files, and missing streams are created and marked as an unfinished import.
+func (a *Agent) openStreams(ctx context.Context, migratesFrom string) (roomlog.Log, error) {
 	cfg := a.cfg
-	cfg.Imports, cfg.StartContext = imports, ctx
+	cfg.StartContext = ctx
+	cfg.MigratesFrom = migratesFrom
+	cfg.Imports = migratesFrom != ""
 	if !a.Self().NoStore {
 		if err := a.awaitStore(ctx, func(*store.Store) bool { return true }); err != nil {
 			return nil, err
