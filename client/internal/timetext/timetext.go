@@ -165,9 +165,12 @@ func cutClock(text string) (day string, clock int, found bool) {
 	return text, 0, false
 }
 
+// dateLayouts returns the layouts of a day of a month.
+func dateLayouts() []string { return []string{"2 Jan", "Jan 2", "2 January", "January 2"} }
+
 // dayMatcher returns the test for a day that recurs: a weekday, a day of a month, or any day if text is empty.
 func dayMatcher(text string) func(time.Time) bool {
-	for _, layout := range []string{"2 Jan", "Jan 2", "2 January", "January 2"} {
+	for _, layout := range dateLayouts() {
 		if named, err := time.Parse(layout, text); err == nil {
 			return func(date time.Time) bool { return date.Month() == named.Month() && date.Day() == named.Day() }
 		}
