@@ -29,8 +29,9 @@ func (req request) changeScheduled(p *partition, r *openRoom, wanted schedule.En
 		return
 	}
 	now := s.recordTime()
+	asked := schedule.Request{Wanted: wanted, Now: now, Device: a.Key, Storage: s.scheduler.StorageOf(a.User)}
 	decide := func(stored schedule.Entry) (schedule.Entry, error) {
-		return r.DecideScheduled(&a.Person, stored, wanted, now, s.scheduler.StorageOf(a.User))
+		return r.DecideScheduled(&a.Person, stored, asked)
 	}
 	for _, change := range r.ScheduledChanges(wanted.Seq, now, decide, func(err error) { req.replyWithHead(err, r) }) {
 		p.queueChange(a, r, roomlog.KindSet, change)

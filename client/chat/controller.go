@@ -47,6 +47,7 @@ type Controller struct {
 	pushFailure      string           // the push notification failure last shown to the user; "" if none
 	reminders        Announced
 	notes            []waitingNote
+	listed           listedMessages // see ScheduledRows
 	problems         ProblemChecks
 	linked           []linkedMessage
 	resume           resumption

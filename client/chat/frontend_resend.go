@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/command"
@@ -34,6 +35,7 @@ type Outgoing struct {
 	Seen uint64 // the room's newest sequence number on the device at the first attempt; 0 if unknown
 	// IsNew means that this is the first attempt, so the room's current sequence number can replace an unknown Seen.
 	IsNew bool
+	Age   time.Duration // how long ago the user has entered the line
 
 	ReplyTo    comms.Answer // the message that the line replies to, if any; it need not be loaded
 	ReplyTime  int64        // that message's Time on the device, or 0

@@ -1,9 +1,11 @@
 package chat
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"positivity-exchange/client"
@@ -18,10 +20,15 @@ import (
 	"positivity-exchange/resources/ctxtime"
 )
 
-// This file has the requests of /schedule, for all clients. The client only stores the text as a note, and an entry that
-// refers to it; see package schedule. It never posts in the target room itself.
+// This file has the requests of /schedule, for all clients. Each can be repeated. The client only stores the text as a note,
+// and an entry that refers to it; see package schedule. It never posts in the target room itself.
 
-var errUnanswered = errors.New("the server did not respond; check your scheduled messages before you try again")
+const cancelledNotice = "cancelled; the text stays in Notes"
+
+var (
+	errUnanswered   = errors.New("the server did not respond; check your scheduled messages before you try again")
+	errNotScheduled = errors.New("there is no scheduled message")
+)
 
 // Scheduler holds what /schedule requires from a client.
 type Scheduler struct {
@@ -34,11 +41,14 @@ type Scheduler struct {
 	// These are optional.
 	ID      string                              // the note's message ID, so that a retry creates no second note
 	IsNew   bool                                // ID has never been sent
+	Entered time.Time                           // the server's time at the first attempt, from which "2h" counts
 	Address func(client.Pending) client.Pending // makes a new message a reply, in place of the open thread
 }
 
 // now returns the server's time, so that a wrong clock on the device does not change a delay.
 func (sc Scheduler) now() time.Time { return sc.State.Now.Add(sc.State.ClockOffset).In(sc.Zone) }
+
+func (sc Scheduler) entered() time.Time { return cmp.Or(sc.Entered, sc.now()).In(sc.Zone) }
 
 func (sc Scheduler) formatDue(due time.Time) string {
 	return command.FormatDue(due, sc.now(), sc.Clock)
@@ -64,7 +74,31 @@ func (sc Scheduler) Request(line command.ScheduleLine) command.Request {
 
 // Parse parses the arguments of /schedule.
 func (sc Scheduler) Parse(args string) (command.ScheduleLine, error) {
-	return command.ParseSchedule(args, sc.now())
+	return command.ParseSchedule(args, sc.entered())
+}
+
+// Action returns the action that runs a line, for a Queue. The actions of /schedule keep their order.
+func (sc Scheduler) Action(args string, line command.ScheduleLine) *pending.Action {
+	a := sc.State.NewAction(sc.State.Active, comms.Fact{}, strings.TrimSpace("/schedule "+args))
+	a.Kind, a.Key = pending.ActionScheduling, schedule.Prefix
+	if line.Action == command.ScheduleCancel {
+		a.Kind = pending.ActionCancellation
+	}
+	a.Input.ID, a.Input.Entered = sc.ID, sc.entered().UnixMilli()
+	return a
+}
+
+// Track returns st after the user has entered a line; see state.State.ScheduledRefusal.
+func (sc Scheduler) Track(st state.State, line command.ScheduleLine) state.State {
+	var last state.Scheduling
+	switch line.Action {
+	case command.ScheduleNew:
+		last = sc.State.NewScheduling()
+	case command.ScheduleCancel, command.ScheduleSend:
+	default:
+		return st
+	}
+	return st.Update(sc.State.Active, func(r *state.Room) { r.Scheduling = last })
 }
 
 // add schedules a new message.
@@ -85,14 +119,13 @@ func (sc Scheduler) add(ctx context.Context, s *client.Session, line command.Sch
 		return "", err
 	}
 	entry := schedule.Entry{
-		Seq: note.Seq, Notes: note.Room, NoteTime: note.Time, Due: line.Due.UnixMilli(), Stage: schedule.Waiting,
+		Seq: note.Seq, Notes: note.Room, NoteTime: note.Time, Due: line.Due.UnixMilli(), Stage: schedule.Waiting, If: schedule.IfNew,
 		Room: message.Room, ReplyTo: to.Seq, ReplyUser: to.User, InThread: message.InThread,
 	}
 	err = storeScheduled(ctx, s, entry)
-	if refusal.Code(err) == comms.CodeConflict { // This may be a retry after a lost response.
-		_, stage := loadChangeable(ctx, s, entry.Seq)
-		if errors.Is(stage, schedule.ErrSending) || errors.Is(stage, schedule.ErrSent) {
-			return "sent to " + sc.State.Label(entry.Room), nil
+	if isRepeat := refusal.Code(err) == comms.CodeConflict || (err == nil && !sc.IsNew); isRepeat {
+		if notice := sc.describeFirstAttempt(ctx, s, entry); notice != "" {
+			return notice, nil
 		}
 	}
 	switch {
@@ -102,6 +135,25 @@ func (sc Scheduler) add(ctx context.Context, s *client.Session, line command.Sch
 		return "", errUnanswered
 	}
 	return sc.State.DescribeScheduled(entry, sc.formatDue) + sc.State.Advice("; /schedule lists all", ""), nil
+}
+
+// describeFirstAttempt returns what has become of a message that an earlier attempt has scheduled, or "" if that is unknown.
+func (sc Scheduler) describeFirstAttempt(ctx context.Context, s *client.Session, entry schedule.Entry) string {
+	personal, err := LoadPersonal(ctx, s)
+	stored, _ := schedule.Parse(entry.Key(), personal.Value(entry.Key()))
+	switch {
+	case err != nil:
+		return ""
+	case stored.NoteTime == entry.NoteTime && stored.Stage == schedule.Sent:
+		return "sent to " + sc.State.Label(entry.Room)
+	case stored.NoteTime == entry.NoteTime:
+		return sc.State.DescribeScheduled(stored, sc.formatDue)
+	case schedule.NewestCancelled(personal.Value(schedule.CancelledKey)) == entry.NoteTime:
+		return cancelledNotice
+	case ScheduledText(ctx, s, entry).Fields.Change() == comms.ChangeDeleted:
+		return "the scheduled message was sent, or its note was deleted"
+	}
+	return ""
 }
 
 // postNote posts a text in the user's notes.
@@ -114,40 +166,76 @@ func (sc Scheduler) postNote(ctx context.Context, s *client.Session, text string
 		}
 	}
 	sc.Effects.Deliver(func() { sc.Join(room) })
+	joining, cancel := context.WithTimeout(ctx, settingTimeout)
+	defer cancel()
 	for {
 		note, err = s.SendRecord(ctx, client.Pending{Room: room, ID: sc.ID, IsNew: sc.IsNew, Content: text})
 		// The event loop joins the room, and the session accepts messages once that join has begun.
-		if !errors.Is(err, client.ErrNotJoined) || ctxtime.Sleep(ctx, 10*time.Millisecond) != nil {
+		if !errors.Is(err, client.ErrNotJoined) || ctxtime.Sleep(joining, 10*time.Millisecond) != nil {
 			return note, err
 		}
 	}
 }
 
-// change edits, moves, sends or cancels a scheduled message.
+// change edits, moves, sends or cancels a scheduled message. A new text is stored before a new time.
 func (sc Scheduler) change(ctx context.Context, s *client.Session, line command.ScheduleLine) (notice string, err error) {
 	entry, err := loadChangeable(ctx, s, line.Seq)
+	if errors.Is(err, errNotScheduled) && line.Action == command.ScheduleCancel && sc.wasCancelled(ctx, s, line.Seq) {
+		return cancelledNotice, nil
+	}
+	if err == nil && line.Text != "" {
+		err = editScheduled(ctx, s, entry, line.Text)
+	}
 	if err != nil {
 		return "", err
 	}
-	entry.Stage, entry.Reason = schedule.Waiting, ""
+	entry.Stage, entry.If = schedule.Waiting, schedule.IfStored
+	entry.Reason = ""
 	switch line.Action {
 	case command.ScheduleEdit:
-		if err := s.Edit(ctx, entry.Notes, entry.Seq, line.Text); err != nil {
-			return "", err
-		}
-		if _, err := loadChangeable(ctx, s, line.Seq); err != nil {
-			return "", fmt.Errorf("%s; if it was sent, it may have the old text", ErrorText(err))
-		}
 		return "changed the scheduled message", nil
 	case command.ScheduleMove:
 		entry.Due = line.Due.UnixMilli()
-		notice = sc.State.DescribeScheduled(entry, sc.formatDue)
+		return sc.State.DescribeScheduled(entry, sc.formatDue), storeScheduled(ctx, s, entry)
 	case command.ScheduleSend:
-		entry.Due, notice = 0, "sending it to "+sc.State.Label(entry.Room)
-	default:
-		entry.Stage, notice = schedule.Absent, "cancelled; the text stays in Notes"
+		entry.Due = 0
+		return "sending it to " + sc.State.Label(entry.Room), sendNow(ctx, s, entry)
 	}
-	return notice, storeScheduled(ctx, s, entry)
+	entry.Stage = schedule.Absent
+	return cancelledNotice, storeScheduled(ctx, s, entry)
+}
+
+// wasCancelled reports whether an earlier attempt has removed the entry. Sending would have deleted its note.
+func (sc Scheduler) wasCancelled(ctx context.Context, s *client.Session, seq uint64) bool {
+	notes := sc.State.GroupOf([]string{s.User()})
+	if sc.IsNew || notes == "" {
+		return false
+	}
+	note, err := query.Record(ctx, s, notes, seq)
+	return err == nil && note.User == s.User() && note.Fields.Change() != comms.ChangeDeleted
+}
+
+// editScheduled replaces the text of a scheduled message. It fails unless the message will have the new text.
+func editScheduled(ctx context.Context, s *client.Session, entry schedule.Entry, text string) error {
+	if err := s.Edit(ctx, entry.Notes, entry.Seq, text); err != nil {
+		return err
+	}
+	if _, err := loadChangeable(ctx, s, entry.Seq); err != nil {
+		return fmt.Errorf("%w; if it was sent, it may have the old text", err)
+	}
+	return nil
+}
+
+// sendNow stores an entry that is due at once. If the session repeats the request, the message is already on its way.
+func sendNow(ctx context.Context, s *client.Session, entry schedule.Entry) error {
+	err := storeScheduled(ctx, s, entry)
+	if refusal.Code(err) != comms.CodeConflict {
+		return err
+	}
+	if _, stage := loadChangeable(ctx, s, entry.Seq); errors.Is(stage, schedule.ErrSending) || errors.Is(stage, schedule.ErrSent) {
+		return nil
+	}
+	return err
 }
 
 // list describes the user's scheduled messages.
@@ -188,7 +276,7 @@ func loadChangeable(ctx context.Context, s *client.Session, seq uint64) (schedul
 	case err != nil:
 		return entry, err
 	case entry.Stage == schedule.Absent:
-		return entry, fmt.Errorf("there is no scheduled message %d; it may have been sent or cancelled", seq)
+		return entry, fmt.Errorf("%w %d; it may have been sent or cancelled", errNotScheduled, seq)
 	}
 	return entry, entry.CheckChangeable()
 }
@@ -199,65 +287,4 @@ func storeScheduled(ctx context.Context, s *client.Session, entry schedule.Entry
 		refused.Message = "the server runs an older version of px, which has no scheduled messages"
 	}
 	return err
-}
-
-// Schedule runs /schedule. A line with a text is kept until its request has succeeded.
-func (c *commands) Schedule(args string) bool {
-	end := func(error) {}
-	sc := c.scheduler(c.State())
-	kept := sc.State.NotSentHere("/schedule " + args)
-	sc.ID, sc.IsNew = c.ids.Next(), true
-	if earlier := c.input.recalled; earlier.Unsure && earlier.Line == kept.Line && earlier.ID != "" {
-		sc.ID, sc.IsNew = earlier.ID, false
-	}
-	line, ok := c.runSchedule(sc, args, func(err error) { end(err) })
-	if ok && line.Text != "" {
-		kept.ID, c.input.recalled = sc.ID, pending.NotSent{}
-		end = c.keepUnconfirmed(&kept)
-	}
-	return ok
-}
-
-// Schedule runs a /schedule line from a device's outbox. The line stays in the outbox until the request has succeeded.
-func (s *outgoingRunner) Schedule(args string) bool {
-	sc, o := s.scheduler(s.State()), s.line
-	sc.ID = o.ID
-	sc.Address = func(p client.Pending) client.Pending {
-		switch {
-		case o.ReplyTo.Seq == 0:
-			return p
-		case !o.InThread:
-			return sc.State.InReplyTo(p, o.ReplyTo)
-		case o.AlsoInRoom:
-			return state.AsReply(p, o.ReplyTo)
-		}
-		return sc.State.AsThreadReply(p, o.ReplyTo)
-	}
-	var report func(room string, seq uint64, err error)
-	_, ok := s.runSchedule(sc, args, func(err error) { report(o.Room, 0, err) })
-	if ok {
-		report = s.deviceOutbox.postpone()
-	}
-	return ok
-}
-
-func (c *commands) scheduler(st state.State) Scheduler {
-	st.Now = c.opts.Now()
-	s := c.session
-	return Scheduler{State: st, Zone: c.Location(), Clock: c.ClockLayout(), Effects: c.effects, Join: func(notes string) {
-		if c.session == s {
-			*c.st = c.st.WithMembers(notes, []string{c.st.User})
-			c.joinUnopened(notes)
-		}
-	}}
-}
-
-// runSchedule starts the request of a line. If it returns true, it calls done later with the outcome.
-func (c *commands) runSchedule(sc Scheduler, args string, done func(error)) (command.ScheduleLine, bool) {
-	line, err := sc.Parse(args)
-	if err != nil {
-		return line, c.refuse("%v", err)
-	}
-	c.queryThen(command.QueryOptions{Notice: line.Action != command.ScheduleList}, sc.Request(line), done)
-	return line, true
 }

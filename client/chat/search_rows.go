@@ -6,10 +6,8 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"time"
 
 	"positivity-exchange/client"
-	"positivity-exchange/client/command"
 	"positivity-exchange/client/query"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
@@ -124,8 +122,7 @@ func (s *Search) applyRecord(e client.Message) {
 
 // Mark returns the current state of a result. clock is the layout of a time of day.
 func (s *Search) Mark(m state.Match, clock string) state.Mark {
-	now := s.core.inUserZone(s.core.st.Now)
-	return s.core.st.MarkOf(m, func(due time.Time) string { return command.FormatDue(due, now, clock) })
+	return s.core.st.MarkOf(m, s.core.DueFormat(clock))
 }
 
 // Done marks the highlighted row as done and selects the next one, or undoes that.

@@ -49,6 +49,7 @@ func (c *Controller) Apply(e client.Event) {
 	FollowMembers(c.st, e, c.effects, c.session)
 	c.applyTyping(e)
 	c.links.apply(e)
+	c.listed.apply(e)
 	c.remindOfSignOn(before.SignOnReminder())
 	ReportUnreached(c.st, e, c.effects, c.session, c.Say)
 	ReportBlocked(c.st, e, c.effects, c.session, c.Say)

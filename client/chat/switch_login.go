@@ -14,6 +14,7 @@ func (c *Controller) endSession() {
 	c.session, c.sessionEvents = nil, nil
 	*c.st = c.st.LoggedOut()
 	c.links.reset()
+	c.listed = nil
 }
 
 // Connect shows the connect page, where the user chooses another name or server. Drafts and unsent messages stay with

@@ -57,7 +57,7 @@ func handlers() map[string]handler {
 		"ignore":         {run: runIgnore("yes")},
 		"unignore":       {run: runIgnore("")},
 		"join":           {complete: completeAnyRoom, run: func(p Program, line syntax.Parsed) bool { return p.Open(line.Room) }},
-		"leave":          {complete: completeJoinedRoom, run: infallible(func(p Program, line syntax.Parsed) { p.Leave(cmp.Or(line.Room, p.State().Active)) })},
+		"leave":          {complete: completeJoinedRoom, run: infallible(runLeave)},
 		"create":         {run: runCreate},
 		"rooms":          {run: infallible(func(p Program, line syntax.Parsed) { p.List(line.Room) })},
 		"topic":          {complete: completeTopic, run: runTopic},

@@ -11,6 +11,7 @@ import (
 	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/state"
 	"positivity-exchange/client/state/pending"
+	"positivity-exchange/client/textio"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/linktext"
 )
@@ -115,10 +116,11 @@ func (r Resolver) resolveMessage(line syntax.Parsed, sight pending.Sight) pendin
 	// The number is either a message or the first word of the text.
 	numbered := r.withMessage(line, number, text, sight)
 	l, _ := r.State.Current().MessageOf(number)
+	meansScheduled := implied.IsRefused && implied.Does == r.State.ScheduledRefusal(line.Command)
 	switch {
 	case numbered.Lookup.IsNeeded():
 		return pending.Intent{Lookup: numbered.Lookup}
-	case line.Row().Target == syntax.OwnMessage && !l.Mine, implied.Does == state.TargetIsGone:
+	case line.Row().Target == syntax.OwnMessage && !l.Mine, implied.Does == state.TargetIsGone, meansScheduled:
 		return implied
 	case numbered.IsRefused && numbered.Does != state.TargetIsGone:
 		return implied
@@ -145,6 +147,9 @@ func (r Resolver) withImpliedMessage(line syntax.Parsed, sight pending.Sight) pe
 		l, refused = r.State.EditTarget(line.Command)
 		if sight.FollowsFailure && sight.Selected == 0 {
 			refused = "your last line was not sent; to change an older message, give its number"
+		}
+		if sight.Selected == 0 {
+			refused = cmp.Or(r.State.ScheduledRefusal(line.Command), refused)
 		}
 	case syntax.MessageForUser:
 		l, refused = r.State.ReplyTarget(0)
@@ -225,5 +230,7 @@ func (r Resolver) describeAction(line syntax.Parsed, l state.Line) string {
 	if r.State.Current().Files(l) != nil {
 		what += " with its files"
 	}
-	return fmt.Sprintf("%s %s message of %s, %s", line.Row().Shows, whose, at.Format(layout), what)
+	action := fmt.Sprintf("%s %s message of %s, %s", line.Row().Shows, whose, at.Format(layout), what)
+	formatDue := func(due time.Time) string { return FormatDue(due, r.State.Now.In(r.Zone), r.Clock) }
+	return textio.JoinParts(r.State.ScheduledMark(r.State.Active, l.Record, formatDue), action)
 }

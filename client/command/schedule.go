@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"regexp"
@@ -40,7 +41,9 @@ type ScheduleLine struct {
 const ScheduleHint = "/schedule edit NUMBER TEXT, move NUMBER TIME, send NUMBER or cancel NUMBER"
 
 var (
-	errScheduleUsage   = errors.New("give a time, then a colon, a space and the text, as in /schedule tomorrow 9am: Good morning")
+	// ErrScheduleUsage rejects a new message that has no text. The user may be about to enter that as the next line.
+	ErrScheduleUsage = errors.New("give a time, then a colon, a space and the text, as in /schedule tomorrow 9am: Good morning")
+
 	errScheduleCommand = errors.New("a command cannot be scheduled; to send it as text, put it in backticks")
 	errScheduleNested  = errors.New("not sent: /schedule must start the line; open the thread or conversation first, or use backticks")
 
@@ -58,26 +61,39 @@ func postsScheduleLine(line syntax.Parsed) bool {
 // ParseSchedule parses the arguments of /schedule. now is in the user's time zone.
 func ParseSchedule(args string, now time.Time) (line ScheduleLine, err error) {
 	first, rest, _ := strings.Cut(args, " ")
-	number, rest, _ := strings.Cut(strings.TrimSpace(rest), " ")
 	line.Action = ScheduleAction(first)
-	line.Seq, _ = syntax.CutNumber("#" + strings.TrimPrefix(number, "#"))
-	errUsage := errors.New("usage: " + ScheduleHint)
 	switch line.Action {
 	case "", ScheduleList:
 		return ScheduleLine{Action: ScheduleList}, nil
-	case ScheduleSend, ScheduleCancel:
-		if rest != "" {
-			return line, errUsage
-		}
-	case ScheduleMove:
-		line.Due, err = parseDue(strings.TrimPrefix(rest, "to "), now)
-	case ScheduleEdit:
-		line.Text, err = scheduledText(rest)
-	default:
-		return parseNewSchedule(args, now)
+	case ScheduleSend, ScheduleCancel, ScheduleMove, ScheduleEdit:
+		return parseScheduleChange(line.Action, strings.TrimSpace(rest), now)
 	}
-	if line.Seq == 0 || errors.Is(err, errScheduleUsage) {
-		return line, errUsage
+	return parseNewSchedule(args, now)
+}
+
+// parseScheduleChange parses what follows an action. "move" and "send" may end in ": TEXT", which replaces the text first.
+func parseScheduleChange(action ScheduleAction, args string, now time.Time) (line ScheduleLine, err error) {
+	text, hasText := "", false
+	if separator := timeEnd.FindString(args); action == ScheduleEdit {
+		args, text, _ = strings.Cut(args, " ")
+		hasText = true
+	} else if separator != "" {
+		args, text, hasText = strings.Cut(args, separator)
+	}
+	number, when, _ := strings.Cut(args, " ")
+	line.Action = action
+	line.Seq, _ = syntax.CutNumber("#" + strings.TrimPrefix(number, "#"))
+
+	hasExtraTime := when != "" && action != ScheduleMove
+	hasWrongText := hasText && (action == ScheduleCancel || comms.IsBlank(text))
+	if line.Seq == 0 || hasExtraTime || hasWrongText {
+		return line, errors.New("usage: " + ScheduleHint)
+	}
+	if action == ScheduleMove {
+		line.Due, err = parseDue(strings.TrimPrefix(when, "to "), now)
+	}
+	if err == nil && hasText {
+		line.Text, err = scheduledText(text)
 	}
 	return line, err
 }
@@ -87,7 +103,7 @@ func parseNewSchedule(args string, now time.Time) (line ScheduleLine, err error)
 	separator := timeEnd.FindString(args)
 	when, text, _ := strings.Cut(args, separator)
 	if separator == "" {
-		return line, errScheduleUsage
+		return line, ErrScheduleUsage
 	}
 	if line.Due, err = parseDue(when, now); err != nil {
 		return line, err
@@ -100,15 +116,16 @@ func parseNewSchedule(args string, now time.Time) (line ScheduleLine, err error)
 	return line, err
 }
 
-// parseDue parses the time of a scheduled message. It rejects a time that the user may have meant differently.
+// parseDue parses the time of a scheduled message.
 func parseDue(when string, now time.Time) (time.Time, error) {
+	due, err := timetext.Due(when, now)
 	switch {
-	case !timetext.IsTime(when, now):
-		return time.Time{}, fmt.Errorf("cannot read %s as a time; try tomorrow 9am, mon 14:30 or 2h, without a time zone", quote(when))
-	case timetext.IsUnclear(when, ""):
-		return time.Time{}, fmt.Errorf("the time %s is unclear; add am or pm", quote(when))
+	case errors.Is(err, timetext.ErrSyntax):
+		err = fmt.Errorf("cannot read %s as a time; try tomorrow 9am, mon 14:30 or 2h, without a time zone", quote(when))
+	case errors.Is(err, timetext.ErrUnclear):
+		err = fmt.Errorf("the time %s is unclear; %w", quote(when), err)
 	}
-	return timetext.Future(when, now)
+	return due, err
 }
 
 // scheduledText returns typed text as the content of a scheduled message, which cannot have several parts.
@@ -117,7 +134,7 @@ func scheduledText(typed string) (string, error) {
 	text := syntax.Content(typed)
 	switch limit := comms.MaxContent - replyPrefixBytes; {
 	case comms.IsBlank(text):
-		return "", errScheduleUsage
+		return "", ErrScheduleUsage
 	case len(text) > limit:
 		return "", fmt.Errorf("a scheduled message can have at most %d bytes; split the text", limit)
 	}
@@ -135,12 +152,27 @@ func (r Resolver) resolveSchedule(args string) pending.Intent {
 	if r.State.Current().Thread.Root != 0 {
 		place = "this thread"
 	}
-	return pending.Intent{Does: map[ScheduleAction]string{
+	does := map[ScheduleAction]string{
 		ScheduleNew:    "Send " + due + " to " + place + ": " + quote(line.Text),
 		ScheduleList:   "List your scheduled messages",
 		ScheduleEdit:   fmt.Sprint("Replace the text of scheduled message ", line.Seq),
 		ScheduleMove:   fmt.Sprint("Send scheduled message ", line.Seq, " ", due),
 		ScheduleSend:   fmt.Sprint("Send scheduled message ", line.Seq, " now"),
 		ScheduleCancel: fmt.Sprint("Cancel scheduled message ", line.Seq),
-	}[line.Action]}
+	}[line.Action]
+	if line.Text != "" && (line.Action == ScheduleMove || line.Action == ScheduleSend) {
+		does += ", with the text " + quote(line.Text)
+	}
+	return pending.Intent{Does: does}
+}
+
+// runLeave runs /leave, which cancels no scheduled message.
+func runLeave(p Program, line syntax.Parsed) {
+	st := p.State()
+	room := cmp.Or(line.Room, st.Active)
+	notice := st.ScheduledAfterLeaving(room)
+	p.Leave(room)
+	if notice != "" {
+		p.Say("%s", notice)
+	}
 }

@@ -57,6 +57,27 @@ func TestParseSchedule(t *testing.T) {
 		"2h: /dm bob secret":              "a command cannot be scheduled",
 		"2h: /dn bob secret":              "a command cannot be scheduled",
 		"move 7 to 17:15":                 "move 7 27 16:15 ",
+		"Jan 20, 2028 9am: hi":            "new 0 20 08:00 hi",
+		"20th of January 2028: hi":        "new 0 20 08:00 hi",
+		"Jan 20, 2027 9am: hi":            "that time has passed",
+		"Mon 29 Mar 15:00: hi":            "new 0 29 13:00 hi",
+		"Tue 29 Mar 15:00: hi":            "the weekday does not match",
+		"Monday, March 29th at 10: hi":    "new 0 29 08:00 hi",
+		"tomorrow at 9: hi":               "new 0 28 07:00 hi",
+		"at 9 tomorrow: hi":               "new 0 28 07:00 hi",
+		"at 3 pm tomorrow: hi":            "new 0 28 13:00 hi",
+		"tomorrow at 3: hi":               "the time “tomorrow at 3” is unclear",
+		"this friday: hi":                 "new 0 02 07:00 hi",
+		"this saturday 3pm: hi":           "new 0 27 14:00 hi",
+		"this saturday: hi":               "that time has passed",
+		"mon 9am: hi":                     "new 0 29 07:00 hi",
+		"fri 2h: hi":                      "the weekday does not match",
+		"2027-04-20T09:00: hi":            "new 0 20 07:00 hi",
+		"2027-04-20T09:00Z: hi":           "cannot read",
+		"move 7 2h: new: text":            "move 7 27 13:00 new: text",
+		"move 7 yesterday: new":           "that time has passed",
+		"send 7:\n  new":                  "send 7 -   new",
+		"cancel 7: why":                   "usage",
 		"today 9am: hello":                "that time has passed",
 		"2h: " + strings.Repeat("x", 2e4): "a scheduled message can have at most",
 	} {
@@ -68,6 +89,25 @@ func TestParseSchedule(t *testing.T) {
 		got := fmt.Sprintf("%s %d %s %s", line.Action, line.Seq, due, line.Text)
 		if (err == nil && got != want) || (err != nil && !strings.HasPrefix(err.Error(), want)) {
 			t.Errorf("%.40q: got %.60q, %v, want %q", args, got, err, want)
+		}
+	}
+}
+
+// A user copies the time of one scheduled message to schedule another.
+func TestScheduleReadsTheTimesThatItPrints(t *testing.T) {
+	for _, name := range []string{"Europe/Berlin", "America/Sao_Paulo", "UTC"} {
+		zone, err := time.LoadLocation(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		now := time.Date(2027, 3, 20, 0, 30, 0, 0, zone)
+		for due := now.Add(time.Hour); due.Year() < 2029; due = due.Add(due.Sub(now) / 3).Truncate(time.Minute) {
+			for _, clock := range []string{"15:04", "3:04pm", "15:04 MST", "3:04pm MST"} {
+				printed := FormatDue(due, now, clock)
+				if line, err := ParseSchedule(printed+": hi", now); err != nil || !line.Due.Equal(due) {
+					t.Errorf("%s in %s: got %v, %v, want %v", printed, name, line.Due, err, due)
+				}
+			}
 		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/later"
 	"positivity-exchange/comms/roomlist"
+	"positivity-exchange/comms/schedule"
 )
 
 // Personal holds the account settings that all of a user's clients share. They are stored as key-value pairs (facts)
@@ -18,8 +19,9 @@ type Personal struct {
 	facts map[string]comms.Fact // account settings by key
 	early []comms.Fact          // changes that the server sent while the settings were being loaded
 
-	ignored []string      // the ignore list among facts, sorted
-	later   []later.Entry // the entries among facts, by their due time
+	ignored   []string         // the ignore list among facts, sorted
+	later     []later.Entry    // the entries among facts, by their due time
+	scheduled []schedule.Entry // see Scheduled
 	// The parts of comms.FactIdle.
 	idle     comms.Marks
 	idleAsOf int64
@@ -151,6 +153,7 @@ func (s State) WithPersonal(facts []comms.Fact) State {
 	}
 	s.Personal.parseIdle()
 	s.Personal.later = s.Personal.findLater()
+	s.Personal.scheduled = s.Personal.findScheduled()
 	for _, fact := range early {
 		s = s.WithFact(fact)
 	}
@@ -200,6 +203,9 @@ func (s State) WithFact(fact comms.Fact) State {
 	}
 	if strings.HasPrefix(fact.Key, later.Prefix) {
 		s.Personal.later = s.Personal.findLater()
+	}
+	if strings.HasPrefix(fact.Key, schedule.Prefix) {
+		s.Personal.scheduled = s.Personal.findScheduled()
 	}
 	if room, is := strings.CutPrefix(fact.Key, comms.FactNotify); is {
 		return s.withStoredLevel(room)

@@ -138,6 +138,8 @@ func (s State) replaceLater(search *Search, message func(room string, seq uint64
 			m.at = unreadFirst - entry.Due
 		case entry.IsBack(s.Now), entry.Stage == later.Seen && wasUnread[MessageLink{entry.Room, entry.Seq}]:
 			m.at = unreadFirst + entry.Due
+		case s.ReturnNotice(entry) != "": // It still needs the user's decision.
+			m.at = entry.Due
 		default:
 			continue
 		}
@@ -235,6 +237,10 @@ func (s State) MarkOf(m Match, formatDue func(time.Time) string) Mark {
 		if scheduled, is := s.Personal.ScheduledNote(m.Room, m.Seq); is {
 			mark.Text, mark.IsScheduled = s.DescribeScheduled(scheduled, formatDue), true
 		}
+		return mark
+	}
+	if scheduled := s.ScheduledMark(m.Room, m.Record, formatDue); scheduled != "" {
+		mark.Text, mark.IsScheduled = scheduled, true
 		return mark
 	}
 	items := s.unreadIn(m)

@@ -16,6 +16,12 @@ func (r *Room) isDeletedRoot(l Line) bool {
 	return l.isDeleted() && !l.Fields.InThread() && State{}.CountReplies(r, l.Seq).Known > 0
 }
 
+// isDeletedNote reports whether l is a deleted message in the user's notes, which needs no notice. Most are the texts of
+// scheduled messages, which the server deletes after posting them.
+func (s State) isDeletedNote(r *Room, l Line) bool {
+	return l.isDeleted() && slices.Equal(r.Group.Members, []string{s.User}) && !r.isDeletedRoot(l)
+}
+
 // isDeletedOrHidden reports whether line i can be part of a run of deleted messages: such a message, an edit, a
 // deletion, a reaction, or a reply that the room omits.
 func (r *Room) isDeletedOrHidden(i int) bool {

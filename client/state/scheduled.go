@@ -1,16 +1,22 @@
 package state
 
 import (
+	"fmt"
 	"slices"
 	"time"
 
 	"positivity-exchange/client/textio"
+	"positivity-exchange/comms"
 	"positivity-exchange/comms/later"
 	"positivity-exchange/comms/schedule"
 )
 
-// Scheduled returns the user's scheduled messages that are not sent yet, in the order of their times.
-func (p Personal) Scheduled() (entries []schedule.Entry) {
+// Scheduled returns the user's scheduled messages that are not sent yet, in the order of their times. Every change
+// replaces the slice, and the caller must not modify it.
+func (p Personal) Scheduled() []schedule.Entry { return p.scheduled }
+
+// findScheduled returns the value for p.scheduled.
+func (p Personal) findScheduled() (entries []schedule.Entry) {
 	for key, fact := range p.facts {
 		if entry, _ := schedule.Parse(key, fact.Value); entry.IsUnsent() {
 			entries = append(entries, entry)
@@ -48,7 +54,7 @@ func (s State) ReturnNotice(reminder later.Entry) string {
 
 // DescribeScheduled returns the state of a scheduled message, as in "Scheduled for today 15:00 to #general".
 func (s State) DescribeScheduled(entry schedule.Entry, formatDue func(time.Time) string) string {
-	place := s.Label(entry.Room)
+	place := s.MarkedLabel(entry.Room)
 	if entry.InThread {
 		place = "a thread of " + place
 	}
@@ -59,4 +65,107 @@ func (s State) DescribeScheduled(entry schedule.Entry, formatDue func(time.Time)
 		return "Being sent to " + place
 	}
 	return "Scheduled for " + formatDue(time.UnixMilli(entry.Due)) + " to " + place
+}
+
+// ScheduledMark returns the description of the scheduled message whose text is a record of a room, or "". Every view of
+// that record must show it, because the record looks like a private note.
+func (s State) ScheduledMark(room string, rec comms.Record, formatDue func(time.Time) string) string {
+	for _, entry := range s.Personal.scheduled {
+		if entry.Seq == rec.Seq && entry.Notes == room && entry.NoteTime == rec.Time {
+			return s.DescribeScheduled(entry, formatDue)
+		}
+	}
+	return ""
+}
+
+// scheduledFor returns the scheduled messages of a room, or only those of a thread unless root is 0.
+func (s State) scheduledFor(room string, root uint64) (entries []schedule.Entry) {
+	for _, entry := range s.Personal.scheduled {
+		if entry.Room == room && (root == 0 || entry.ReplyTo == root) {
+			entries = append(entries, entry)
+		}
+	}
+	return entries
+}
+
+// ScheduledLine returns the line above the input of the active room, or of a thread unless root is 0. It is empty if
+// nothing is scheduled there.
+func (s State) ScheduledLine(root uint64, formatDue func(time.Time) string) string {
+	var waiting []schedule.Entry
+	var next, failed string
+	entries := s.scheduledFor(s.Active, root)
+	for _, entry := range entries {
+		if s.WillBePosted(entry) {
+			waiting = append(waiting, entry)
+		}
+	}
+	if len(waiting) == 1 {
+		next = "1 message scheduled for " + formatDue(time.UnixMilli(waiting[0].Due))
+	} else if len(waiting) > 1 {
+		next = fmt.Sprint(len(waiting), " scheduled, the next for ", formatDue(time.UnixMilli(waiting[0].Due)))
+	}
+	if returned := len(entries) - len(waiting); returned > 0 {
+		failed = Plural(returned, "scheduled message") + " not sent"
+	}
+	return textio.JoinParts(failed, next)
+}
+
+// WillBePosted reports whether the server is yet to post an entry's message.
+func (s State) WillBePosted(entry schedule.Entry) bool { return s.ReturnReason(entry) == "" }
+
+// ScheduledAfterLeaving returns the notice for a user who leaves a room, or "" if nothing is scheduled there.
+func (s State) ScheduledAfterLeaving(room string) string {
+	if !slices.ContainsFunc(s.scheduledFor(room, 0), s.WillBePosted) {
+		return ""
+	}
+	return "your scheduled messages to " + s.Label(room) + " will still be sent; " +
+		s.Advice("/schedule lists them", "you can cancel them in Later")
+}
+
+// justScheduledFor is how long a scheduled message counts as the user's last message in its room.
+const justScheduledFor = time.Hour
+
+// Scheduling is the last /schedule that the user has entered in a room. Its entry may not be stored yet.
+type Scheduling struct {
+	At     time.Time
+	Thread uint64
+	After  string // the ID of the user's newest message in that view
+}
+
+func (s State) newestOwnInView() Line {
+	return s.Forecast().NewestInView(func(l Line) bool { return l.Mine })
+}
+
+// NewScheduling describes a /schedule that the user enters now, in the active room or its open thread.
+func (s State) NewScheduling() Scheduling {
+	return Scheduling{At: s.Now, Thread: s.Current().Thread.Root, After: s.newestOwnInView().ID}
+}
+
+// ScheduledRefusal returns why /edit or /delete must not choose a message itself, or "". If the user's last message is
+// scheduled, the command would change an older, public one.
+func (s State) ScheduledRefusal(command string) string {
+	r, newest := s.Current(), s.newestOwnInView()
+	isNewest := r.Scheduling.Thread == r.Thread.Root && r.Scheduling.After == newest.ID
+	isLast := isNewest && s.Now.Sub(r.Scheduling.At) < justScheduledFor
+
+	// The entries cover other devices, and a client that has restarted.
+	var last schedule.Entry
+	for _, entry := range s.scheduledFor(r.Name, r.Thread.Root) {
+		isRecent := s.Now.Add(s.ClockOffset).Sub(time.UnixMilli(entry.NoteTime)) < justScheduledFor
+		if isRecent && entry.NoteTime > max(newest.Time, last.NoteTime) {
+			last = entry
+		}
+	}
+	if !isLast && last.Seq == 0 {
+		return ""
+	}
+	number := "NUMBER"
+	if last.Seq != 0 {
+		number = fmt.Sprint(last.Seq)
+	}
+	instead := map[string]string{"edit": "edit " + number + " TEXT", "delete": "cancel " + number}[command]
+	if instead == "" {
+		return ""
+	}
+	return "your last message is scheduled: use /schedule " + instead + "; for a posted one, give its number, as in #1234"
 }

@@ -61,14 +61,17 @@ func (a *app) inputNote(intent pending.Intent, w int) string {
 	return ""
 }
 
-// pendingRows returns at most maxRows rows of w columns: the text that was not sent, the destination's failure or
-// question, the lines that wait for it, and the external users who read the room.
+// pendingRows returns at most maxRows rows of w columns: the scheduled messages, the text that was not sent, the
+// destination's failure or question, the lines that wait for it, and the external users who read the room.
 func (a *app) pendingRows(w, maxRows int) (rows []pendingRow) {
 	add := func(style tcell.Style, text string) { rows = append(rows, pendingRow{text: text, style: style}) }
 	wrap := func(style tcell.Style, text string) {
 		for _, row := range canvas.Wrap(textio.OneLine(text), max(1, w-2)) {
 			add(style, row)
 		}
+	}
+	if line := a.scheduledLine(); line != "" {
+		add(a.theme.Dim, line)
 	}
 	notSent := a.st.Pending.NotSent()
 	for _, one := range notSent[max(0, len(notSent)-maxPendingLines):] {
@@ -112,6 +115,17 @@ func (a *app) pendingRows(w, maxRows int) (rows []pendingRow) {
 	}
 	return rows[max(0, len(rows)-max(0, maxRows)):]
 }
+
+// scheduledLine returns the row that names the next scheduled message of the input's room or thread, or "".
+func (a *app) scheduledLine() string {
+	line := a.st.ScheduledLine(a.st.Current().Thread.Root, a.formatDue)
+	if line == "" || a.st.Pending.Destination().IsElsewhere() {
+		return ""
+	}
+	return line + " · /schedule"
+}
+
+func (a *app) formatDue(due time.Time) string { return a.chat.DueFormat(a.chat.ClockLayout())(due) }
 
 func (a *app) optionRow(label string, number, picked int) pendingRow {
 	if number == picked {

@@ -26,6 +26,8 @@ type accountPanel struct {
 	SSORequired bool
 	SSOAdvice   string // for revoking a device; empty without an identity
 
+	HasScheduled bool // signing out may return scheduled messages
+
 	Operator   bool
 	Recoveries []string // by operators, as sentences
 }
@@ -40,6 +42,7 @@ type device struct {
 func (s *session) accountPanel() accountPanel {
 	p := accountPanel{User: s.st.User, Face: s.face(s.st.User), Guest: !s.chat.Session().Own()}
 	p.Operator = s.panel.operator
+	p.HasScheduled = slices.ContainsFunc(s.st.Personal.Scheduled(), s.st.WillBePosted)
 	p.SSO, p.Identity, p.SSORequired = s.handler.ssoURL(), oneLine(s.panel.identity), s.st.Server.SignOn != ""
 	if p.Identity != "" {
 		p.SSOAdvice = signon.RevokeAdvice

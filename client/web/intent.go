@@ -2,6 +2,7 @@ package web
 
 import (
 	"slices"
+	"time"
 
 	"positivity-exchange/client/chat"
 	"positivity-exchange/client/command/syntax"
@@ -35,7 +36,7 @@ func (a action) outgoing() chat.Outgoing {
 	o := chat.Outgoing{
 		Room: a.Room, Line: a.Text, ID: a.ID, Seen: a.Seen, IsNew: a.IsNew, ReplyTo: a.Reply.Answer, ReplyTime: a.Reply.Time,
 		InThread: a.Thread, File: a.File, AfterFile: a.After, AlsoInRoom: a.Also, Sight: a.Sight.Sight, Linked: a.Linked,
-		AwaitsQuery: a.Awaits,
+		AwaitsQuery: a.Awaits, Age: time.Duration(max(0, a.Age)) * time.Millisecond,
 	}
 	if a.Linked != 0 && a.Reply.User == "" { // The thread is from a URL.
 		o.ReplyTo = comms.Answer{}

@@ -31,18 +31,17 @@ var searchPanels = []string{
 type panel struct {
 	panelState
 	people     peopleState
-	facts      []comms.Fact            // settings of the active room; nil until loaded
-	operator   bool                    // the user has the operator role
-	devices    []comms.Device          // nil until loaded
-	code       string                  // device or invitation code; empty until created
-	codeRoom   string                  // the room to which code invites an external user
-	admin      *adminDialog            // nil in other dialogs
-	bots       *botsDialog             // nil in other dialogs
-	recoveries []comms.Recovery        // of the user's account, by operators
-	identity   string                  // see comms.DeviceList.Identity
-	err        string                  // why a request failed
-	notes      map[uint64]comms.Record // the texts of the scheduled messages
-	pins       *fetchedPins            // nil until loaded
+	facts      []comms.Fact     // settings of the active room; nil until loaded
+	operator   bool             // the user has the operator role
+	devices    []comms.Device   // nil until loaded
+	code       string           // device or invitation code; empty until created
+	codeRoom   string           // the room to which code invites an external user
+	admin      *adminDialog     // nil in other dialogs
+	bots       *botsDialog      // nil in other dialogs
+	recoveries []comms.Recovery // of the user's account, by operators
+	identity   string           // see comms.DeviceList.Identity
+	err        string           // why a request failed
+	pins       *fetchedPins     // nil until loaded
 
 	hasAskedForMembers bool
 	morePages          int // how often the user has asked for more rooms
@@ -98,8 +97,6 @@ func (s *session) setPanel(p panelState) {
 	case "admin", "report":
 		s.panel.admin = &adminDialog{view: "members"}
 		s.administer(p.Text)
-	case "schedule":
-		s.loadScheduledTexts()
 	case "bots":
 		s.panel.bots = &botsDialog{}
 		s.manageBots("")

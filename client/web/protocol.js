@@ -34,6 +34,8 @@
  * @property {boolean} [external]
  * @property {string} [readers]
  * @property {string} [noRooms]
+ * @property {string} [scheduled]
+ * @property {string} [scheduledInThread]
  */
 
 /** @typedef {{room: string, label: string}} RoomLink */

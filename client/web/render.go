@@ -172,6 +172,10 @@ func (s *session) renderChat() pageState {
 	page.Archived, page.Held = r.Archived, r.HoldsMarks()
 	page.Moderates, page.CanPin = s.isOwner(), s.canPin()
 	page.External, page.Readers = s.st.Server.External, oneLine(s.st.ExternalNotice(r))
+	page.Scheduled = s.st.ScheduledLine(0, s.formatDue)
+	if r.Thread.Root != 0 {
+		page.ScheduledInThread = s.st.ScheduledLine(r.Thread.Root, s.formatDue)
+	}
 	if s.st.HasNoRooms() {
 		page.NoRooms = state.NoRoomsText
 	}

@@ -61,6 +61,8 @@ type plainRow struct {
 
 	New, Continued, Reply, Literal, Action, Mention, Guest, Edited, Editable, Stored, Pinned, Kept bool
 
+	Scheduled string // see scheduledMark
+
 	LargeEmoji bool
 }
 
@@ -148,6 +150,7 @@ func (s *session) newRow(id string, l, above state.Line, in *rowInputs) row {
 	}
 	out.Continued = continuesThread && above.IsMessage() && st.Author(above) == st.Author(l) && l.At().Sub(above.At()) < groupWindow
 	out.Pinned, out.Kept = s.isPinned(l.Seq), st.Personal.Keeps(st.Active, l)
+	out.Scheduled = s.scheduledMark(l.Record)
 	if out.Pinned || out.Kept {
 		out.Continued = false // The marks are beside the author's name.
 	}

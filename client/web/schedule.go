@@ -1,12 +1,11 @@
 package web
 
 import (
-	"context"
+	"cmp"
 	"time"
 
 	"positivity-exchange/client/access"
 	"positivity-exchange/client/chat"
-	"positivity-exchange/client/command"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/schedule"
 )
@@ -15,51 +14,68 @@ import (
 
 // schedulePanel is the data of the dialog.
 type schedulePanel struct {
-	Default time.Time // the form's initial value
-	Rows    []scheduledRow
+	Room, Zone string
+	Presets    []schedulePreset
+	Default    time.Time // the form's initial value
+	Rows       []scheduledRow
+}
+
+// schedulePreset is a button that schedules the draft.
+type schedulePreset struct {
+	Label, Date string
+	When        string // as /schedule requires it
 }
 
 // scheduledRow is a scheduled message in the dialog.
 type scheduledRow struct {
-	Seq          uint64
-	Status, Text string
-	Day, Time    string // as the form's fields require them
-	IsReturned   bool
-	IsSending    bool // it is too late to change the message
-	IsLost       bool // the note is missing or could not be loaded
+	chat.ScheduledRow
+	Day, Time  string // as the form's fields require them
+	IsReturned bool
+	IsSending  bool // it is too late to change the message
 }
 
-// loadScheduledTexts requests the notes of the scheduled messages.
-func (s *session) loadScheduledTexts() {
-	session := s.chat.Session()
-	if session == nil || !session.Own() {
-		return
+func (s *session) schedulePanel() schedulePanel {
+	now := s.st.Now.Add(s.st.ClockOffset).In(s.chat.Location())
+	panel := schedulePanel{
+		Room:    s.st.MarkedLabel(s.st.Active),
+		Zone:    cmp.Or(s.chat.ZoneName(), now.Format("MST")),
+		Presets: s.schedulePresets(now),
+		Default: time.Date(now.Year(), now.Month(), now.Day(), now.Hour()+1, 0, 0, 0, now.Location()),
 	}
-	s.loadPanel(func(ctx context.Context) (func(), error) {
-		personal, err := chat.LoadPersonal(ctx, session)
-		notes := map[uint64]comms.Record{}
-		for _, entry := range personal.Scheduled() {
-			notes[entry.Seq] = chat.ScheduledText(ctx, session, entry)
-		}
-		return func() { s.panel.notes = notes }, err
-	})
-}
-
-func (s *session) schedulePanel() (panel schedulePanel) {
-	now := s.st.Now.In(s.chat.Location())
-	panel.Default = time.Date(now.Year(), now.Month(), now.Day(), now.Hour()+1, 0, 0, 0, now.Location())
-	formatDue := func(due time.Time) string { return command.FormatDue(due, now, s.clockLayout()) }
-	for _, entry := range s.st.Personal.Scheduled() {
-		note, isLoaded := s.panel.notes[entry.Seq]
-		if !isLoaded {
-			continue
-		}
-		due := time.UnixMilli(entry.Due).In(now.Location())
+	for _, row := range s.chat.ScheduledRows(s.clockLayout()) {
+		due := time.UnixMilli(row.Due).In(now.Location())
+		row.Status = access.ForBrowser(row.Status)
 		panel.Rows = append(panel.Rows, scheduledRow{
-			Seq: entry.Seq, Status: access.ForBrowser(s.st.DescribeScheduled(entry, formatDue)), Text: note.Content,
-			Day: due.Format(time.DateOnly), Time: due.Format("15:04"),
-			IsReturned: s.st.ReturnReason(entry) != "", IsSending: entry.Stage == schedule.Sending, IsLost: note.User == "",
+			ScheduledRow: row, Day: due.Format(time.DateOnly), Time: due.Format("15:04"),
+			IsReturned: !s.st.WillBePosted(row.Entry), IsSending: row.Stage == schedule.Sending,
 		})
 	}
 	return panel
+}
+
+// schedulePresets returns the buttons. The mornings name their dates, so that midnight does not change what they do.
+func (s *session) schedulePresets(now time.Time) []schedulePreset {
+	morning := func(label string, day time.Time) schedulePreset {
+		return schedulePreset{Label: label, Date: day.Format("Mon 2 Jan"), When: day.Format(time.DateOnly) + " 09:00"}
+	}
+	tomorrow := now.AddDate(0, 0, 1)
+	monday := tomorrow.AddDate(0, 0, 1)
+	for monday.Weekday() != time.Monday {
+		monday = monday.AddDate(0, 0, 1)
+	}
+	return []schedulePreset{
+		{Label: "In 1 hour", Date: s.formatDue(now.Add(time.Hour)), When: "1h"},
+		morning("Tomorrow at 9:00", tomorrow),
+		morning("Monday at 9:00", monday),
+	}
+}
+
+func (s *session) formatDue(due time.Time) string { return s.chat.DueFormat(s.clockLayout())(due) }
+
+// scheduledMark returns the mark of a note in the active room that is the text of a scheduled message, or "".
+func (s *session) scheduledMark(note comms.Record) string {
+	if mark := s.st.ScheduledMark(s.st.Active, note, s.formatDue); mark != "" {
+		return access.ForBrowser(mark)
+	}
+	return ""
 }

@@ -13,6 +13,7 @@ import (
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/later"
+	"positivity-exchange/comms/schedule"
 )
 
 // Most frames only add a message below the rows that the page has, and so render only that row. Any other change
@@ -46,6 +47,7 @@ type rowInputs struct {
 	quotedName              string         // display name and mark
 	isNew, newest, expanded bool
 	pinned, kept            bool
+	scheduled               string // see scheduledMark
 	thread                  state.ThreadSummary
 	taken                   [3]bool // whether line, above and quoted are by guests whose names have accounts
 	accounts                int     // size of State.Owned; 0 without reactions, or every new user would render all rows again
@@ -64,6 +66,7 @@ type sentRow struct {
 type windowInputs struct {
 	threadPages           *state.ThreadPage // identifies the slice, which every change replaces
 	kept                  *later.Entry      // likewise
+	scheduled             *schedule.Entry   // likewise
 	previews              *state.LinkPreviews
 	view                  state.View
 	own, marker, expanded uint64
@@ -148,6 +151,9 @@ func (s *session) renderRows() (older, newer bool) {
 	if kept := s.st.Personal.Kept(); len(kept) > 0 {
 		inputs.kept = &kept[0]
 	}
+	if scheduled := s.st.Personal.Scheduled(); len(scheduled) > 0 {
+		inputs.scheduled = &scheduled[0]
+	}
 	if w.rows == nil {
 		w.rows, w.lines, s.next.Reset = map[rowKey]sentRow{}, nil, true
 	}
@@ -215,6 +221,7 @@ func (s *session) renderRow(r *state.Room, i int) {
 		taken:       [3]bool{isTaken(&l), isTaken(&above), isTaken(&quoted)},
 		pinned:      s.isPinned(l.Seq),
 		kept:        s.st.Personal.Keeps(r.Name, l),
+		scheduled:   s.scheduledMark(l.Record),
 		preferences: w.inputs.preferences, thread: s.st.Summary(r, l.Seq),
 	}
 	if l.Own {

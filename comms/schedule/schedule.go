@@ -21,6 +21,9 @@ const (
 	Prefix = "scheduled."
 	// StepPrefix begins the key "scheduler.USER", with which one shard asks another for a Step. It is never stored.
 	StepPrefix = "scheduler."
+	// CancelledKey names the fact in which the shard keeps the newest NoteTime among the user's cancelled messages. A
+	// cancellation leaves no entry, so only this fact keeps a late repeat from scheduling the message again.
+	CancelledKey = Prefix + "cancelled"
 	// IDPrefix begins the ID of each record that a shard stores for a scheduled message in its author's name.
 	IDPrefix = "scheduled-"
 
@@ -53,6 +56,15 @@ const (
 	Returned Stage = "returned" // only the author can send the message now
 )
 
+// Condition makes a request safe to repeat, even if another device has changed the message meanwhile.
+type Condition string
+
+// The conditions. A request without one always replaces the entry.
+const (
+	IfNew    Condition = "new"    // the request changes no entry, and revives no cancelled message
+	IfStored Condition = "stored" // the request creates no entry
+)
+
 // Reasons for which a message returns, other than a rejection by its room.
 const (
 	ReasonLate     = "the server could not send it within an hour of its time"
@@ -65,7 +77,8 @@ const (
 var (
 	ErrSending = errors.New("too late: the message is already being sent")
 	ErrSent    = errors.New("too late: the message was already sent")
-	errPast    = errors.New("that time has passed on the server; check this device's clock")
+	errPast    = errors.New("that time has passed on the server")
+	errGone    = errors.New("the message may have been cancelled meanwhile")
 	errOther   = errors.New("another scheduled message has this number; schedule the text again")
 )
 
@@ -81,6 +94,8 @@ type Entry struct {
 	InThread  bool   `json:"in_thread,omitempty"`
 	Due       int64  `json:"due"` // in a request, 0 means now
 	Stage     Stage  `json:"stage"`
+
+	If Condition `json:"if,omitempty"` // only in a request
 
 	// The shard sets the remaining fields.
 	Device  string `json:"device,omitempty"`  // the public key with which the author has last changed the entry
@@ -143,6 +158,12 @@ func Find(facts map[string]string, seq uint64) Entry {
 	return e
 }
 
+// NewestCancelled parses the value of CancelledKey. It returns 0 if there is none.
+func NewestCancelled(value string) int64 {
+	noteTime, _ := strconv.ParseInt(value, 10, 64)
+	return noteTime
+}
+
 // Compare orders entries as they are to be sent.
 func Compare(a, b Entry) int { return cmp.Or(cmp.Compare(a.Due, b.Due), cmp.Compare(a.Seq, b.Seq)) }
 
@@ -184,24 +205,38 @@ func (e Entry) CheckChangeable() error {
 	return map[Stage]error{Sending: ErrSending, Sent: ErrSent}[e.Stage]
 }
 
-// Change returns what replaces a stored entry at its author's request. wanted is Absent to cancel the message.
-func (e Entry) Change(wanted Entry, now time.Time, device string, storage Storage) (Entry, error) {
+// Request is an author's request to schedule, change or cancel a message.
+type Request struct {
+	Wanted  Entry // is Absent to cancel the message
+	Now     time.Time
+	Device  string
+	Storage Storage
+}
+
+// Change returns what replaces a stored entry at its author's request. newestCancelled is the value of CancelledKey.
+func (e Entry) Change(req Request, newestCancelled int64) (Entry, error) {
+	wanted, now := req.Wanted, req.Now
+	mayBeCancelled := wanted.If == IfStored || (wanted.If == IfNew && wanted.NoteTime <= newestCancelled)
 	switch err := e.CheckChangeable(); {
 	case err != nil:
 		return e, err
 	case wanted.Stage == Absent:
 		e.Stage = Absent
 		return e, nil
+	case e.Stage == Absent && mayBeCancelled:
+		return e, errGone
 	case e.Stage != Absent && (e.Notes != wanted.Notes || e.NoteTime != wanted.NoteTime):
 		return e, errOther
+	case e.Stage != Absent && wanted.If == IfNew:
+		return e, nil
 	case wanted.Due == 0:
 		wanted.Due = now.UnixMilli()
 	case wanted.Due < now.Add(-clockSlack).UnixMilli():
 		return e, errPast
 	}
-	wanted.Stage = Waiting
-	wanted.Device = device
-	wanted.Storage, wanted.File = storage.ID, storage.File
+	wanted.Stage, wanted.If = Waiting, ""
+	wanted.Device = req.Device
+	wanted.Storage, wanted.File = req.Storage.ID, req.Storage.File
 	wanted.After, wanted.Reason = 0, ""
 	return wanted, nil
 }

@@ -30,9 +30,14 @@ func TestChange(t *testing.T) {
 		{"cancel after sending", at(Sent), Entry{}, at(Sent), ErrSent},
 		{"late retry", at(Sent), wanted, at(Sent), ErrSent},
 		{"past", Entry{}, with(func(e *Entry) { e.Due = now.Add(-2 * time.Minute).UnixMilli() }), Entry{}, errPast},
+		{"first attempt", Entry{}, with(func(e *Entry) { e.If = IfNew }), accepted, nil},
+		{"repeat after a move", wanted, with(func(e *Entry) { e.If, e.Due = IfNew, e.Due+1 }), wanted, nil},
+		{"repeat after a cancellation", Entry{}, with(func(e *Entry) { e.If, e.NoteTime = IfNew, 4 }), Entry{}, errGone},
+		{"move", wanted, with(func(e *Entry) { e.If = IfStored }), accepted, nil},
+		{"move after a cancellation", Entry{}, with(func(e *Entry) { e.If = IfStored }), Entry{}, errGone},
 		{"another note", wanted, with(func(e *Entry) { e.NoteTime++ }), wanted, errOther},
 	} {
-		got, err := tt.stored.Change(tt.wanted, now, "key", Storage{ID: "store"})
+		got, err := tt.stored.Change(Request{Wanted: tt.wanted, Now: now, Device: "key", Storage: Storage{ID: "store"}}, 4)
 		if got != tt.want || !errors.Is(err, tt.err) {
 			t.Errorf("%s: got %+v, %v, want %+v, %v", tt.name, got, err, tt.want, tt.err)
 		}

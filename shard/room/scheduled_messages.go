@@ -22,12 +22,12 @@ var errTooManyScheduled = &comms.Error{
 	Message: fmt.Sprintf("you can have at most %d scheduled messages; cancel some first", schedule.Max),
 }
 
-// ScheduledChanges returns the two changes that replace an entry of this personal room with the result of decide, and
-// then update its reminder. The caller queues both together. answer receives the outcome.
+// ScheduledChanges returns the changes that replace an entry of this personal room with the result of decide, record a
+// cancellation, and update the entry's reminder. The caller queues them together. answer receives the outcome.
 func (r *Room) ScheduledChanges(
 	seq uint64, now time.Time, decide func(stored schedule.Entry) (schedule.Entry, error), answer func(error),
 ) []*Change {
-	var next schedule.Entry
+	var stored, next schedule.Entry
 	var failure error
 	set := func(fact comms.Fact, record *roomlog.Record) bool {
 		record.Content = r.settingRecordContent(&Person{User: record.User}, fact, now)
@@ -35,10 +35,19 @@ func (r *Room) ScheduledChanges(
 	}
 	entry := &Change{
 		Decide: func(record *roomlog.Record) (_ bool, err error) {
-			next, err = decide(schedule.Find(r.facts.Set, seq))
+			stored = schedule.Find(r.facts.Set, seq)
+			next, err = decide(stored)
 			return err == nil && set(comms.Fact{Key: next.Key(), Value: next.Value()}, record), err
 		},
 		Answer: func(err error) { failure = err },
+	}
+	cancellation := &Change{
+		Decide: func(record *roomlog.Record) (bool, error) {
+			isCancelled := failure == nil && stored.IsUnsent() && next.Stage == schedule.Absent
+			newest := max(stored.NoteTime, r.facts.newestCancelled())
+			return isCancelled && set(comms.Fact{Key: schedule.CancelledKey, Value: fmt.Sprint(newest)}, record), nil
+		},
+		Answer: func(error) {}, // It shares the outcome of the others.
 	}
 	reminder := &Change{
 		Decide: func(record *roomlog.Record) (bool, error) {
@@ -51,24 +60,22 @@ func (r *Room) ScheduledChanges(
 		},
 		Answer: func(err error) { answer(cmp.Or(failure, err)) },
 	}
-	return []*Change{entry, reminder}
+	return []*Change{entry, cancellation, reminder}
 }
 
 // DecideScheduled checks a user's request to schedule, change or cancel a message, and returns the new entry.
-func (r *Room) DecideScheduled(
-	person *Person, stored, wanted schedule.Entry, now time.Time, storage schedule.Storage,
-) (schedule.Entry, error) {
+func (r *Room) DecideScheduled(person *Person, stored schedule.Entry, req schedule.Request) (schedule.Entry, error) {
 	if err := r.facts.Allowed(person, ActSet); err != nil {
 		return stored, err
 	}
-	next, err := stored.Change(wanted, now, person.Key, storage)
+	next, err := stored.Change(req, r.facts.newestCancelled())
 	isNew := stored.Stage == schedule.Absent && next.Stage != schedule.Absent
 	switch {
 	case err != nil:
 		return stored, &comms.Error{Code: comms.CodeConflict, Message: err.Error()}
 	case isNew && r.facts.countUnsent() >= schedule.Max:
 		return stored, errTooManyScheduled
-	case !r.allowSettingChange(person, now):
+	case !r.allowSettingChange(person, req.Now):
 		return stored, errTooManyFacts
 	}
 	return next, r.facts.checkSpace(comms.Fact{Key: next.Key(), Value: next.Value()})
@@ -87,6 +94,10 @@ func (f *Facts) rejectScheduledReminder(fact comms.Fact) error {
 		return nil
 	}
 	return NotAllowed("this message is scheduled; move or cancel it with /schedule or Send later, in px 0.11.0 or newer")
+}
+
+func (f *Facts) newestCancelled() int64 {
+	return schedule.NewestCancelled(f.Set[schedule.CancelledKey])
 }
 
 // countUnsent returns the number of scheduled messages in a personal room.

@@ -82,7 +82,7 @@ func CommandGroups() []CommandGroup {
 			{Name: "save", Also: []string{"download"}, Args: "[#NUMBER]", Does: "download a file", Needs: NeedsRouter,
 				Runs: OnScreen, Target: Selection, External: true},
 			{Name: "files", Args: "[TEXT]", Does: "list this room's files", Runs: OnScreen, External: true},
-			{Name: "schedule", Args: "[TIME: TEXT]", Does: "send later, or list", Needs: NeedsRouter,
+			{Name: "schedule", Args: "[TIME: TEXT]", Does: "send later, or list", Needs: NeedsSession,
 				Runs: InRoom, Text: TextAfterFirst, External: true},
 			{Name: "poll", Args: "QUESTION | ANSWER | ...", Does: "post a poll", Runs: InRoom, Text: AllText, External: true},
 			{Name: "vote", Args: "[#NUMBER] [1-10]", Does: "vote, or list the voters", Needs: NeedsSession,

@@ -1,6 +1,7 @@
 package pending
 
 import (
+	"slices"
 	"time"
 
 	"positivity-exchange/comms"
@@ -28,6 +29,9 @@ const (
 	ActionSlowOff   ActionKind = "the end of slow mode"
 	ActionFinal     ActionKind = "your change of the room" // archiving, deleting or resigning, after which others would fail
 	ActionUnarchive ActionKind = "the room to reopen"
+
+	ActionScheduling   ActionKind = "your scheduled message" // also a change of one
+	ActionCancellation ActionKind = "your cancellation"      // of a scheduled message
 )
 
 // Stage is how far an Action has come.
@@ -57,7 +61,9 @@ type Action struct {
 }
 
 // Expires reports whether the action may be wrong if it runs late, as moderation and settings may.
-func (a *Action) Expires() bool { return a.Seq == 0 && a.Kind != ActionUpload }
+func (a *Action) Expires() bool {
+	return a.Seq == 0 && !slices.Contains([]ActionKind{ActionUpload, ActionScheduling, ActionCancellation}, a.Kind)
+}
 
 // WaitsFor is the table. Both actions are in the same room.
 func (a *Action) WaitsFor(earlier *Action) bool {
@@ -66,6 +72,8 @@ func (a *Action) WaitsFor(earlier *Action) bool {
 		return true
 	case earlier.Kind == ActionRemoval:
 		return a.HasText()
+	case a.Kind == ActionScheduling: // The edit may be that of its note.
+		return earlier.Kind == ActionEdit
 	case a.Kind == ActionMessage:
 		return earlier.Kind == ActionEdit && earlier.Connected < BriefWait
 	case a.Kind == ActionSetting, a.Kind == ActionRemoval:
@@ -76,7 +84,7 @@ func (a *Action) WaitsFor(earlier *Action) bool {
 
 // HasText reports whether the action shows new content to the room.
 func (a *Action) HasText() bool {
-	return a.Kind == ActionMessage || a.Kind == ActionEdit || a.Kind == ActionUpload
+	return slices.Contains([]ActionKind{ActionMessage, ActionEdit, ActionUpload, ActionScheduling}, a.Kind)
 }
 
 // Supersedes reports whether an earlier action need not be transmitted any more.

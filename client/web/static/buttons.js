@@ -59,7 +59,7 @@ export const actions = {
 		if (await writeClipboard(from?.previousElementSibling?.textContent ?? '')) showConfirmation('Code copied.')
 	},
 	share: ({text, from}) => shareWith(text, from),
-	schedule: ({from}) => import('./schedule.js').then(module => from && module.scheduleDraft(from), () => showNotice(notLoaded)),
+	schedule: ({from}) => import('./schedule.js').then(module => from && module.activate(from), () => showNotice(notLoaded)),
 	collapse: ({text = ''}) => toggleSection(text),
 	retry: ({id = ''}) => retryEntry(id),
 	'run-now'({id = ''}) {
@@ -239,7 +239,8 @@ function activate(control) {
 	else if (action === 'copy-here') copyInPlace(control)
 	else if (action) perform(action, subject)
 	else if (command) runFromDialog(command)
-	if (state.online && action !== 'copy-here') releasePanel()
+	const keepsContent = action === 'copy-here' || action === 'schedule' // The latter has yet to read its form.
+	if (state.online && !keepsContent) releasePanel()
 }
 
 /**

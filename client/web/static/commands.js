@@ -100,7 +100,13 @@ export function hasText(text) {
 export const escapePaste = text => /^\/(?!\p{L})/u.test(text) && (isIncomplete(text) || text[1] === '/') ? '/' + text : text
 
 /** @param {string} text */
-export const isRepeatable = text => ['again', 'dm'].includes(kindOf(text)) || !!changeIn(text)?.text || !!changeIn(text)?.seq
+export const isSchedule = text => commandIn(text)?.standard === 'schedule'
+
+/** @param {string} text */
+export function isRepeatable(text) {
+	if (isSchedule(text)) return !/^\S+ +(move|send) /.test(text) // These could undo another device's change.
+	return ['again', 'dm'].includes(kindOf(text)) || !!changeIn(text)?.text || !!changeIn(text)?.seq
+}
 
 /** @param {string} text */
 const postsInNamedRoom = text => kindOf(text) === 'dm' && /^\S+ +#/.test(text)

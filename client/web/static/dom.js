@@ -82,8 +82,8 @@ function identityOf(node) {
 
 /**
  * update makes a node equal to wanted, but keeps the nodes that both have. Replacing them would lose the focus, the
- * selection, typed text and a click in progress. Inline styles, data-target and elements with data-keep belong to
- * the page, and stay.
+ * selection, typed text and a click in progress. Inline styles, data-target, the state of details and elements with
+ * data-keep belong to the page, and stay.
  * @param {Node} node
  * @param {Node} wanted
  */
@@ -94,7 +94,7 @@ export function update(node, wanted) {
 		return
 	}
 	for (const name of node.getAttributeNames()) {
-		if (!wanted.hasAttribute(name) && name !== 'style' && name !== 'data-target') node.removeAttribute(name)
+		if (!wanted.hasAttribute(name) && !['style', 'data-target', 'open'].includes(name)) node.removeAttribute(name)
 	}
 	for (const {name, value} of wanted.attributes) {
 		if (node.getAttribute(name) !== value) node.setAttribute(name, value)

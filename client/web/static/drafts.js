@@ -108,7 +108,10 @@ function fillComposer() {
 	const {reply, edit} = context
 	const quote = quotes.has(placeOf()) ? ': ' + quotes.get(placeOf()) : ''
 	$('context').hidden = !reply && !edit
-	find($('context'), 'span', HTMLElement).textContent = reply ? `Replying to ${reply.user}${quote}` : 'Editing your message'
+	const scheduled = document.querySelector(`div[data-seq="${edit?.seq}"] .scheduled-mark`)?.textContent
+	const editing = scheduled ? 'Editing · ' + scheduled : 'Editing your message'
+	find($('context'), 'span', HTMLElement).textContent = reply ? `Replying to ${reply.user}${quote}` : editing
+	$('context').classList.toggle('wraps', !!scheduled)
 	const text = edit?.text ?? read(keyOf('draft', placeOf()))
 	if (input.value !== text) input.value = text
 	if (undo.place !== placeOf()) Object.assign(undo, {place: placeOf(), firstText: text, lastInput: ''})

@@ -31,7 +31,10 @@ export const meansLastMessage = entry => !!entry.sight && mayMeanLastMessage(ent
 export const lacksNumber = entry => !!entry.target || meansLastMessage(entry)
 
 /** @param {Entry} entry whose lane is returned, if it need not keep its order with messages */
-export const freeLaneOf = entry => entry.command && !meansLastMessage(entry) ? laneOf(entry.text).replace('room', '') : ''
+export function freeLaneOf(entry) {
+	if (!entry.command || meansLastMessage(entry)) return ''
+	return entry.text.startsWith('/schedule cancel ') ? 'cancellation' : laneOf(entry.text).replace('room', '')
+}
 
 /**
  * waitsFor reports whether an entry must not overtake an earlier one of its room.

@@ -56,7 +56,7 @@ function changesOf({form, values, touched}) {
  * @param {Target} target
  * @returns {Promise<string>}
  */
-async function attempt(command, target) {
+export async function attempt(command, target) {
 	const id = run(command, target, {...target, awaits: true})
 	if (!id) return 'Not saved: you are offline, or no room is open.'
 	const failure = await new Promise(resolve => awaited.set(id, resolve))

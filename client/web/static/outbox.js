@@ -106,7 +106,8 @@ function transmit(entry) {
 	transmitted.add(entry.id)
 	if (runsOnce(entry)) running.add(entry.id)
 	const target = entry.target ? entryOf(entry.target) : null
-	send({...entry, isNew: entry.isNew && entry.sentBy !== 'several', shared: !!target && target.sentBy !== pageID})
+	const age = Math.round(Date.now() - entry.at)
+	send({...entry, age, isNew: entry.isNew && entry.sentBy !== 'several', shared: !!target && target.sentBy !== pageID})
 }
 
 /** transmitWaiting sends the entries that need no longer wait. It runs after every frame, when the rows are in place. */

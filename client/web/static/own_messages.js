@@ -1,6 +1,6 @@
 // The user's messages as they will be once the outbox is empty, so that an edit need not wait for the server.
 /** @import {Entry, MessageRef} from '../protocol.js' */
-import {changeIn, laneOf, postsMessage} from './commands.js'
+import {changeIn, isSchedule, laneOf, postsMessage} from './commands.js'
 import {$, findAll} from './dom.js'
 import {startsWithPaste} from './drafts.js'
 import {changeOf, entries, entryOf, hasFailed, pendingEntries} from './entries.js'
@@ -91,6 +91,9 @@ export function changeOfLast(line, tabs, lastID) {
 	const followsUnresolved = pending.some(other => other.lastOwn && !other.line && laneOf(other.text) === 'text')
 	if (text === undefined || !isPlain || followsUnresolved || state.failure) return undefined
 	const unsent = lastUnsent(lastID)
+	const lastEntry = waitingEntries().findLast(entry => !entry.command || isSchedule(entry.text))
+	const mayMeanScheduled = lastEntry ? lastEntry.command : !!state.page.scheduled // Only the server can tell.
+	if (mayMeanScheduled) return undefined
 	if (text && (unsent?.command || unsent?.file)) return undefined
 	const stored = lastOwnMessage()
 	const wouldWait = pending.length > 0 || !state.online

@@ -107,6 +107,8 @@ export function showRoom() {
 	$('chat').classList.toggle('no-room', !state.room)
 	const {readers} = isLoaded ? state.page : roomLinks().find(link => link.dataset.room === state.room)?.dataset ?? {}
 	showText($('readers'), readers)
+	const scheduled = state.inThread ? state.page.scheduledInThread : state.page.scheduled
+	showText($('scheduled'), isLoaded ? scheduled : '')
 	showReadOnly(isLoaded ? state.page.readOnly : '')
 	$('chat').classList.toggle('archived', isLoaded && !!state.page.archived)
 	for (const link of roomLinks()) {

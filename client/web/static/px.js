@@ -272,8 +272,8 @@ function handleStorage(e) {
 $('use-passkey').addEventListener('click', () => {
 	import('./passkeys.js').then(module => module.signInWithPasskey(), () => signIn.showForm(notLoaded))
 })
-$('schedule').addEventListener('click', () => {
-	if (state.online) import('./schedule.js').catch(() => {}) // so that the choice of a time takes effect at once
+dialog.addEventListener('updated', () => {
+	if (dialog.dataset.name === 'schedule') import('./schedule.js').catch(() => {}) // so that its buttons take effect at once
 })
 
 const move = (onlyLeave = false) => import('./move.js').then(module => module.move(onlyLeave)).catch(() => false)

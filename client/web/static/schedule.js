@@ -1,15 +1,19 @@
-// Scheduling the draft: it goes to the outbox as a /schedule command, which no server can mistake for a message. The page
-// loads this module when the dialog "Send later" opens.
+// The dialog "Send later". Its buttons put /schedule commands into the outbox, which no server can mistake for messages.
+// The page loads this module when the dialog opens.
 import {attachedElsewhere, attachedIn} from './attachments.js'
-import {isCommand} from './commands.js'
+import {isCommand, isRepeatable} from './commands.js'
 import {entryFor} from './composer.js'
+import {confirmThen} from './confirm.js'
 import {dialog, findAll, input} from './dom.js'
 import {clearDraft, context, startsWithPaste} from './drafts.js'
-import {hideFailure, showFailure} from './forms.js'
+import {attempt, hideFailure, showFailure} from './forms.js'
 import {describe} from './intent.js'
-import {post} from './outbox.js'
+import {reveal} from './navigation.js'
+import {showNotice} from './notices.js'
+import {newEntry, post} from './outbox.js'
 import {closePanel} from './panels.js'
-import {isPlaceholder, state} from './state.js'
+import {goToEnd} from './scroll.js'
+import {isPlaceholder, state, targetOf} from './state.js'
 import {alsoInRoom} from './thread.js'
 
 /** The start of a line that this module has written. It is in the input after the server has rejected its time. */
@@ -17,7 +21,6 @@ const rejectedTime = /^\/schedule .*:\n/
 
 /** obstacle returns why the draft cannot be scheduled, or "". */
 function obstacle() {
-	if (!state.online) return 'You are offline. Try again after reconnecting.'
 	if (state.failure || isPlaceholder(state.room)) return 'No room is open.'
 	if (context.edit) return 'An edit cannot be scheduled.'
 	if (context.reply && !context.reply.seq) return 'The message that you are replying to is not sent yet.'
@@ -33,14 +36,65 @@ function draftText() {
 	return input.value.startsWith('//') ? input.value.slice(1) : input.value.replace(rejectedTime, '')
 }
 
-/** @param {HTMLElement} button names a time, or else belongs to the form with the day and the time */
-export function scheduleDraft(button) {
+/** @param {Element} parent */
+const fieldsOf = parent => /** @type {HTMLInputElement[]} */ (findAll(parent, 'input, textarea'))
+
+/** @param {HTMLInputElement} field */
+const isChanged = field => field.value !== field.defaultValue
+
+/** @param {HTMLElement} button of the dialog, which closes it. The user must agree to lose an edit that it does not save. */
+export function activate(button) {
 	// If the user has closed the dialog while this module was loading, the input may hold another draft.
 	if (!button.isConnected || !dialog.open) return
+	const row = findAll(dialog, '.scheduled').find(other => other.contains(button))
+	const form = row?.querySelector('[open] form')
+	const hasEdit = form instanceof HTMLFormElement && button.dataset.text !== 'cancel' && fieldsOf(form).some(isChanged)
+	const run = () => {
+		if (!row) scheduleDraft(button)
+		else if (hasEdit) saveEdit(form, `${row.dataset.seq}`, button.dataset.text === 'send')
+		else if (button.dataset.text === 'save') reveal()
+		else postChange(`/schedule ${button.dataset.text} ${row.dataset.seq}`)
+	}
+	const losesEdit = findAll(dialog, '.scheduled form').some(other => other !== form && fieldsOf(other).some(isChanged))
+	if (losesEdit) confirmThen({question: 'Discard your unsaved changes?', accept: 'Discard', isDangerous: true}, run)
+	else run()
+}
+
+/** @param {string} line sends or cancels a scheduled message. Its row in the room shows it until the server has responded. */
+function postChange(line) {
+	if (isPlaceholder(state.room)) return showNotice('No room is open. Choose a room, and try again.')
+	post({...newEntry(state, line), line, command: true, repeat: isRepeatable(line)})
+	reveal()
+	goToEnd()
+}
+
+/**
+ * saveEdit stores a form with one command, so that the server checks the time before it changes the text.
+ * @param {HTMLFormElement} form
+ * @param {string} number of its message
+ * @param {boolean} sendsNow
+ */
+async function saveEdit(form, number, sendsNow) {
+	if (!form.reportValidity()) return
+	const [text, day, time] = fieldsOf(form)
+	const submitted = text.value
+	const newText = isChanged(text) ? ':\n' + text.value.trimEnd() : ''
+	let line = `/schedule edit ${number} ${text.value.trimEnd()}`
+	if (sendsNow) line = `/schedule send ${number}${newText}`
+	else if (isChanged(day) || isChanged(time)) line = `/schedule move ${number} ${day.value} ${time.value}${newText}`
+	hideFailure()
+	const failure = await attempt(line, targetOf())
+	const isShown = dialog.open && form.isConnected
+	if (failure && isShown) showFailure(form, failure)
+	else if (failure) showNotice(failure)
+	else if (isShown && text.value === submitted) reveal() // Otherwise the user's next keys would reach the room.
+}
+
+/** @param {HTMLElement} button names a time, or else belongs to the form with the day and the time */
+function scheduleDraft(button) {
 	const form = button.closest('form')
 	if (form && !form.reportValidity()) return
-	const fields = /** @type {HTMLInputElement[]} */ (form ? findAll(form, 'input') : [])
-	const when = button.dataset.text ?? fields.map(field => field.value).join(' ')
+	const when = form ? fieldsOf(form).map(field => field.value).join(' ') : button.dataset.text
 	const line = `/schedule ${when}:\n${draftText().trimEnd()}` // After a line break, no text counts as a command.
 	const choices = button.closest('#schedule-draft')
 	let failure = obstacle()

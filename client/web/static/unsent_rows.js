@@ -1,6 +1,6 @@
 // The rows of the outbox's entries.
 /** @import {Entry} from '../protocol.js' */
-import {postsMessage} from './commands.js'
+import {isSchedule, postsMessage} from './commands.js'
 import {$, find, findAll, instantiate} from './dom.js'
 import {changeOf} from './entries.js'
 import {isPlaceholder, state} from './state.js'
@@ -42,7 +42,7 @@ export function showUnsent(all, hasFailed) {
 function hasRow(entry) {
 	if (!entry.command) return !!entry.text
 	if (entry.question || entry.opens || entry.target || textsChangedBy(entry).length) return false
-	return !!entry.shown || postsMessage(entry.text) || (!!entry.sight && !!entry.isNew)
+	return !!entry.shown || postsMessage(entry.text) || isSchedule(entry.text) || (!!entry.sight && !!entry.isNew)
 }
 
 /** @param {Entry} entry may be an edit or a deletion, whose message may be displayed in the room and in its thread */
@@ -81,6 +81,14 @@ function showButtons(row, entry) {
 	for (const [name, is] of Object.entries(isOffered)) find(row, `.waiting [data-do=${name}]`, HTMLElement).hidden = !is
 }
 
+/** @param {string} command may be that of a button, which the user has never seen */
+function inWords(command) {
+	return command.replace(/^\/poll /, 'Poll: ')
+		.replace(/^\/schedule cancel \d+$/, 'Cancelling a scheduled message')
+		.replace(/^\/schedule send \d+$/, 'Sending a scheduled message now')
+		.replace(/^\/schedule (\d.*):\n/, 'Scheduling ($1): ')
+}
+
 /** @param {Entry} entry */
 const isInClosedThread = entry => !!entry.thread && !entry.also && listOf(entry) === $('outbox')
 
@@ -108,7 +116,7 @@ function showEntry(entry, shown, isFailed) {
 	}
 	showButtons(row, entry)
 	const text = find(row, '.text span', HTMLElement)
-	const wanted = entry.shown ?? (entry.command ? entry.text.replace(/^\/poll /, 'Poll: ') : entry.text)
+	const wanted = entry.shown ?? (entry.command ? inWords(entry.text) : entry.text)
 	if (text.textContent !== wanted) text.textContent = wanted
 	const above = row.previousElementSibling ?? (entry.thread ? null : $('rows').lastElementChild?.querySelector('article'))
 	row.classList.toggle('continued', entry.room === state.room && above?.getAttribute('data-user') === entry.user)

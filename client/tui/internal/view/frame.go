@@ -26,6 +26,8 @@ type Frame struct {
 
 	KeyOf func(action string) string // returns the first key of an action, or "" if none is bound
 
+	FormatDue func(time.Time) string // formats the time of a scheduled message
+
 	inThread bool // the rows are laid out for the open thread
 }
 

@@ -43,7 +43,9 @@ func (f *Frame) layOutMessageCached(r *state.Room, l state.Line, text string, op
 	opts.incomplete = f.State.Age(l.Record) >= partsTimeout && r.IsIncomplete(l)
 	opts.note, opts.failure = LineNote(l)+f.State.ChangeNote(r, l), f.failureText(l)
 	opts.profiles = f.State.Profiles.Version()
-	if f.State.Personal.Keeps(r.Name, l) {
+	if mark := f.State.ScheduledMark(r.Name, l.Record, f.FormatDue); mark != "" {
+		opts.note += " (" + mark + ")"
+	} else if f.State.Personal.Keeps(r.Name, l) {
 		opts.note += " (kept for later)"
 	}
 	if !f.inThread {

@@ -11,6 +11,7 @@ import (
 
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/accounts"
+	"positivity-exchange/comms/server/health"
 	"positivity-exchange/comms/server/peer"
 	"positivity-exchange/membership"
 	"positivity-exchange/membership/membershiptest"
@@ -40,6 +41,8 @@ type process struct {
 	end      context.CancelFunc  // stops the process immediately
 	ended    chan struct{}       // closed when all its goroutines have ended
 	err      error               // why it exited; valid once ended is closed
+
+	health health.Registry // of a shard
 }
 
 // alive reports whether the process is still running.
@@ -166,7 +169,7 @@ func (p *process) newShard(ln net.Listener, peers *peer.Pool, logger *slog.Logge
 		Name: p.name, Boot: self.Boot, Cluster: "twin", Listener: ln, Log: p.log, Gossip: p.view, Monitor: p.monitor,
 		Peers: shard.NewPeers(peers, p.name, self.Boot), Keys: p.cluster.keys, Rooms: p.cluster.rooms, Logger: logger,
 		Ownership: ownership.Options{Logger: logger}, Limits: room.Limits{Retention: p.cluster.retention},
-		Accounts: p.accounts, Push: p.cluster.push, DoubtsClock: p.cluster.doubtsClock.Load,
+		Accounts: p.accounts, Push: p.cluster.push, DoubtsClock: p.cluster.doubtsClock.Load, Health: &p.health,
 		RequestStep: func(ctx context.Context, step comms.SetFact) error {
 			if p.cluster.lacksSteps.Load() {
 				return comms.CheckFact(comms.Fact{Key: "unknown"})

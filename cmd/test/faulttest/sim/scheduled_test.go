@@ -318,7 +318,11 @@ func TestRepeatedScheduleLinePostsOnce(t *testing.T) {
 			return notice(bob.st)[0]
 		}
 		run()
+		w.pass(2 * time.Second)
 		run()
+		if entries := bob.st.Personal.Scheduled(); len(entries) != 2 || entries[0].Due > time.Now().Add(3*time.Second).UnixMilli() {
+			t.Errorf("got the entries %+v, want one more, with the first attempt's time", entries)
+		}
 		w.pass(10 * time.Second)
 		if got := run(); got != "sent to #tea" {
 			t.Errorf("got the notice %q, want that the message was sent", got)
