@@ -107,7 +107,7 @@ func (m searchList) drawMatch(match state.Match, l matchListLayout, y int) {
 	case match.First.Seq != 0:
 		m.drawMessage(match.First, room, mark, l, y)
 		m.drawMessage(match.Record, " └", state.Mark{Text: when}, l, y+l.rowsPerMatch)
-	case mark.IsLater && mark.Text != "":
+	case mark.IsScheduled, mark.IsLater && mark.Text != "":
 		m.drawMessage(match.Record, room, mark, l, y)
 	default:
 		mark.Text = when

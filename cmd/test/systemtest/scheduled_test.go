@@ -68,6 +68,11 @@ func TestScheduledMessagesInLineMode(t *testing.T) {
 	}
 	await(t, "the end of sending", func() bool { return c.personalOf(ada).Scheduled() == nil })
 
+	run("/schedule tomorrow 9am\nthe text on the next line\n", "the remaining input was not sent")
+	if got := c.countMessages(bob, "general", "the next line"); got != 0 {
+		t.Errorf("the line after a time is posted %d times, want never", got)
+	}
+
 	c.admin("room", "general", "slow", "10m") // This keeps the message waiting until the device is removed.
 	run("first\n/schedule 1s: from a lost device\n/schedule\n", "to #general — from a lost device")
 	devices, err := ada.Devices(ctx)
@@ -129,6 +134,41 @@ func TestLongScheduledMessagesAfterRollbackAndRestore(t *testing.T) {
 	restored.awaitReturned(ada, schedule.ReasonRestored)
 }
 
+// A copy that is restored into the same directory keeps the storage's identity, as a restart does.
+func TestOnlyReplacedFilesReturnScheduledMessages(t *testing.T) {
+	t.Parallel()
+	c, key := startTeam(t, t.TempDir(), []string{"s1"}), newKey(t)
+	ada := connectWithKey(t, "ada", key, c.router)
+	drainEvents(ada)
+	notes, err := ada.CreateGroup(t.Context(), []string{"ada"})
+	c.must(err)
+	c.must(ada.Join(t.Context(), notes, nil))
+	scheduleIn := func(delay time.Duration, text string) {
+		note, err := ada.Send(t.Context(), notes, text)
+		c.must(err)
+		entry := schedule.Entry{Seq: note.Seq, Notes: notes, NoteTime: note.Time, Room: "general", Stage: schedule.Waiting}
+		entry.Due = time.Now().Add(delay).UnixMilli()
+		c.must(ada.SetFact(t.Context(), comms.PersonalRoom("ada"), comms.Fact{Key: entry.Key(), Value: entry.Value()}))
+	}
+	restartAfter := func(shard *process, name, command string) *process {
+		shard.kill()
+		script := `for file in "$0"/partitions/*.db; do ` + command + `; done`
+		c.must(exec.Command("sh", "-ec", script, c.dir).Run())
+		return startShard(t, c.dir, name)
+	}
+
+	scheduleIn(time.Hour, "cancelled after the backup")
+	shard := restartAfter(c.nodes[0], "s2", `chown "$(id -u)" "$file"; chmod 600 "$file"; touch "$file"`)
+	scheduleIn(0, "after the restart") // The scan that sends this message also checks the other.
+	await(t, "the message", func() bool { return c.countMessages(ada, "general", "after the restart") == 1 })
+	if entries := c.personalOf(ada).Scheduled(); entries[len(entries)-1].Stage != schedule.Waiting {
+		t.Errorf("after a restart, got the entries %+v, want one that waits", entries)
+	}
+	await(t, "the end of sending", func() bool { return len(c.personalOf(ada).Scheduled()) == 1 })
+	restartAfter(shard, "s3", `cp -p "$file" "$file.new" && mv "$file.new" "$file"`)
+	c.awaitReturned(ada, schedule.ReasonRestored)
+}
+
 func TestLongWebScheduledMessages(t *testing.T) {
 	testlevel.Long(t)
 	t.Parallel()
@@ -147,7 +187,8 @@ func TestLongWebScheduledMessages(t *testing.T) {
 	scheduleDraft("<b>first</b> draft")
 	ada.see("#notice", "to #general")
 	ada.seeInput("")
-	ada.click("#schedule", "")
+	ada.see("#scheduled", "1 message scheduled for")
+	ada.click("#scheduled", "")
 	ada.see(".scheduled p", "<b>first</b> draft")
 	ada.click(".scheduled summary", "")
 	ada.click(".scheduled textarea", "")
@@ -163,8 +204,17 @@ func TestLongWebScheduledMessages(t *testing.T) {
 	ada.await("!$('dialog').open")
 	ada.click("#schedule", "")
 	ada.see(".scheduled p", "  final text 🎉")
+
+	// A time in the past is rejected, and Send now posts the text in the open form.
+	ada.click(".scheduled summary", "")
+	ada.click(".scheduled textarea", "")
+	ada.typeText(" as last shown")
+	ada.eval("$('.scheduled [type=date]').value = '2020-01-01'")
+	ada.click(".scheduled form > button", "")
+	ada.see("#rejection", "time has passed")
 	ada.click(".scheduled button", "Send now")
-	ada.see("#rows .text", "final text")
+	ada.see("#rows .text", "as last shown")
+	ada.await("!$('#scheduled').textContent")
 
 	// A time in the past returns the reply to the composer, as a command that Enter cannot post.
 	ada.click("#input", "")
@@ -213,4 +263,39 @@ func TestLongWebScheduledMessages(t *testing.T) {
 			t.Errorf("got %q %d times, want %d", text, got, want)
 		}
 	}
+}
+
+// The page is reloaded while its connection is dead, and then repeats the cancellation.
+func TestLongWebScheduledMessageIsMarkedAndCancelled(t *testing.T) {
+	testlevel.Long(t)
+	t.Parallel()
+	c, network := startTeam(t, t.TempDir(), []string{"s1"}), newFaultyNetwork(t)
+	network.switchTo(startWeb(t, c.dir, c.router))
+	ada := startChromium(t).signUp(network.url+"/#general", "ada")
+	ada.say("the agenda")
+	ada.say("/schedule 1s: posted and cleaned up")
+	ada.see("#rows .text", "posted and cleaned up")
+	ada.say("/schedule 2h: the contract")
+	ada.say("/delete")
+	ada.see("#notice", "use /schedule cancel")
+	ada.eval("$('#input').value = ''; $('#input').dispatchEvent(new Event('input'))")
+
+	ada.click("nav [data-do=notes]", "")
+	ada.see(".scheduled-mark", "to #general")
+	ada.await("$$('#rows article').length === 1 && !$('#rows').textContent.includes('deleted')")
+	ada.click("#input", "")
+	ada.press("ArrowUp", 0)
+	ada.see("#context", "to #general")
+	ada.press("Escape", 0)
+
+	ada.click(".scheduled-mark", "")
+	ada.see(".scheduled p", "the contract")
+	ada.eval("import(new URL('schedule.js', $('script[src]').src)).then(() => 0)") // The page may still be loading it.
+	network.set(networkDead)
+	ada.click(".scheduled button", "Cancel message")
+	ada.see(".unsent", "Cancelling a scheduled message")
+	network.set(networkUp)
+	network.cut()
+	ada.eval("location.reload()")
+	ada.await("$('#rows article') && !$('.unsent') && !$('.scheduled-mark')")
 }

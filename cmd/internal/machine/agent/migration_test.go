@@ -74,7 +74,7 @@ func TestMigrationWithObstacles(t *testing.T) {
 	testwait.Until(t, "the migration waits for the shard", func() bool { return strings.HasPrefix(first.waitingFor(), "waiting for shard packaged") })
 	before := first.file.State()
 	var streams roomlog.Log
-	testwait.Until(t, "the streams exist", func() bool { streams, err = first.openStreams(t.Context(), true); return err == nil })
+	testwait.Until(t, "the streams exist", func() bool { streams, err = first.openStreams(t.Context(), files.Identity()); return err == nil })
 	writeRoom(t, streams, "migration", "lost")
 	must(t, streams.Close())
 	writeRoom(t, files, "1", "kept")
@@ -84,10 +84,13 @@ func TestMigrationWithObstacles(t *testing.T) {
 	closeFiles = func() error { return nil }
 
 	testwait.Until(t, "the migration is complete", func() bool { s := first.file.State(); return !s.SQLite && s.Migrated == "" })
-	testwait.Until(t, "the streams can be opened", func() bool { streams, err = first.openStreams(t.Context(), false); return err == nil })
+	testwait.Until(t, "the streams can be opened", func() bool { streams, err = first.openStreams(t.Context(), ""); return err == nil })
 	defer streams.Close()
 	if version, err := streams.Version(t.Context()); err != nil || version < roomlog.Version4 {
 		t.Errorf("the streams have version %d, %v; want at least %d", version, err, roomlog.Version4)
+	}
+	if got := streams.(roomlog.Tracer).Origin(0).Predecessor; got != files.Identity() { // Otherwise scheduled messages return.
+		t.Errorf("the streams' predecessor is %q, want %q", got, files.Identity())
 	}
 	for room, want := range map[string]error{"kept": nil, "lost": roomlog.ErrNoRoom} {
 		if _, _, err := streams.Head(t.Context(), membership.Partition(room), room); !errors.Is(err, want) {
