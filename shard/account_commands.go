@@ -23,7 +23,7 @@ func (req request) changeAccount(c comms.ChangeName) {
 		return
 	}
 	if err = s.server.checkStorageVersion(s.ctx); err == nil {
-		err = s.server.checkPushChange(c)
+		err = s.server.notifier.CheckChange(c)
 	}
 	if err == nil && c.Do == comms.PinPartition {
 		err = s.server.preparePin(s.ctx, requestedPin(c))
@@ -103,7 +103,7 @@ func (req request) changeAccount(c comms.ChangeName) {
 		},
 		Answer: func(err error) {
 			if err == nil && (c.Do == comms.SetPhone || c.Do == comms.SetSubscription) {
-				s.server.sendTestPush(c)
+				s.server.wg.Go(func() { s.server.notifier.SendTest(s.server.ctx, c) })
 			}
 			if err == nil && c.Do == comms.SetException {
 				s.server.logger.Info("rebalancing", "change", act.Did, "reason", c.Why)

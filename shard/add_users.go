@@ -51,7 +51,7 @@ func (p *partition) addRecipients(r *openRoom, stored *roomlog.Record) {
 		for _, user := range users {
 			// A bot may be present only to post, without the room in its list.
 			isAbsent := !r.IsPresent(user) || s.opts.Accounts.IsBot(user)
-			if isAbsent && !s.reader(user).IsOwn(rec) && s.opts.Accounts.IsReachable(user) && s.mayBeNotified(r.Facts(), user) {
+			if isAbsent && !s.reader(user).IsOwn(rec) && s.opts.Accounts.IsReachable(user) && s.notifier.MayBeNotified(r.Facts(), user) {
 				call := comms.Call{User: user, Room: name, Seq: rec.Seq, By: rec.User, Time: rec.Time, Add: true}
 				s.wg.Go(func() { s.requestAddition(call) })
 			}
@@ -200,7 +200,7 @@ func (req request) addUser(c comms.SetFact) {
 	if !isOperator {
 		err = r.Facts().AllowedToSend(&a.Person)
 	}
-	if err == nil && s.opts.Accounts.IsReachable(user) && s.mayBeNotified(r.Facts(), user) {
+	if err == nil && s.opts.Accounts.IsReachable(user) && s.notifier.MayBeNotified(r.Facts(), user) {
 		call := comms.Call{User: user, Room: c.Room, Seq: r.Head().Seq + 1, By: a.User, Time: time.Now().UnixMilli(), Add: true}
 		s.wg.Go(func() { s.requestAddition(call) })
 	}

@@ -111,7 +111,7 @@ func TestMessageWithFilesPushesOnce(t *testing.T) {
 		}
 		ada.send(m)
 		calls = append(calls, awaitPush(t, rig.calls))
-		got, err := rig.server.revalidatePushes(t.Context(), "bob", calls)
+		got, err := rig.server.notifier.Revalidate(t.Context(), "bob", calls)
 		if err != nil || len(got) != 1 || got[0].Text != m.Content {
 			t.Errorf("after record %s: %+v, %v, want only %q", m.ID, got, err, m.Content)
 		}

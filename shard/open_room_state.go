@@ -35,7 +35,7 @@ func newRoom(p *partition, name string, head roomHead, tail []*room.Message, cli
 	}
 	r := room.Open(name, past, p.server.roomLimits())
 	if comms.IsPersonal(name) {
-		r.SetPushEnabled(p.server.hasPush(comms.RoomPeople(name)[0]))
+		r.SetPushEnabled(p.server.notifier.HasTargets(comms.RoomPeople(name)[0]))
 	}
 	return &openRoom{
 		Room: r, partition: p, usedAt: time.Now(), takenNames: r.GuestNamesNowRegistered(p.server.opts.Accounts),

@@ -63,7 +63,7 @@ func (s *Server) maintainLoop(ctx context.Context) {
 			keysSeen, staleSessions = now, true
 		}
 		staleSessions = staleSessions && s.closeStaleSecretSessions()
-		s.opts.Health.Set(probePush, append(s.opts.Push.Faults(time.Now()), s.opts.WebPush.Faults(time.Now())...)...)
+		s.opts.Health.Set(probePush, s.notifier.Faults(time.Now())...)
 		next := idleInterval
 		for _, p := range s.open.allPartitions() {
 			for _, ring := range p.maintain(time.Now()) {

@@ -107,7 +107,7 @@ func TestNoPushForAReplyThatWasSeen(t *testing.T) {
 		{comms.FactSeen, comms.Mark{Read: reply, Unseen: comms.Spans{{1, root}}}, 0},
 	} {
 		rig.must(bob, comms.SetFact{Room: personal, Key: step.key, Value: comms.Marks{"go": step.mark}.String()})
-		if got, err := rig.server.revalidatePushes(t.Context(), "bob", []comms.Call{call}); err != nil || len(got) != step.want {
+		if got, err := rig.server.notifier.Revalidate(t.Context(), "bob", []comms.Call{call}); err != nil || len(got) != step.want {
 			t.Errorf("with %s=%s: %d notifications (%v), want %d", step.key, step.mark, len(got), err, step.want)
 		}
 	}

@@ -1,7 +1,6 @@
 package shard
 
 import (
-	"context"
 	"slices"
 	"time"
 
@@ -17,14 +16,22 @@ import (
 // user is active, and posts the notification. See package push.
 
 const (
-	// revalidateTimeout bounds the storage reads with which revalidatePushes checks a push notification before it is
-	// posted.
-	revalidateTimeout = 10 * time.Second
-	// revalidateRetryDelay is how long a push notification waits for another attempt after revalidatePushes has failed.
+	// revalidateRetryDelay is how long a push notification waits for another attempt after its revalidation has failed.
 	revalidateRetryDelay = 10 * time.Second
+	// fanOutPause is the time between two rounds of push.Notifier.Run.
+	fanOutPause = 3 * time.Second
 	// probePush is the name under which the shard reports undelivered push notifications to its health.Registry.
 	probePush = "push"
 )
+
+// pushHooks adapts the Server to push.Shard.
+type pushHooks Server
+
+// SendRequest implements push.Shard.
+func (h *pushHooks) SendRequest(call comms.Call) { (*Server)(h).sendPushRequest(call) }
+
+// InEffect implements push.Shard.
+func (h *pushHooks) InEffect(stored *room.Facts) *room.Facts { return (*Server)(h).inEffect(stored) }
 
 // notifyRecipients sends a stored message or edit to the shards of the users who should get a push notification for it.
 // Usually there are none. The caller holds mu.
@@ -33,7 +40,7 @@ func (p *partition) notifyRecipients(r *openRoom, stored *roomlog.Record) {
 	if !s.opts.Accounts.HasPushTargets() || !(stored.IsMessage() || stored.Kind == roomlog.KindSet) {
 		return
 	}
-	rec, users := room.HistoryRecord(stored, s.opts.Accounts), directMembers(r.Facts())
+	rec, users := room.HistoryRecord(stored, s.opts.Accounts), push.DirectMembers(r.Facts())
 	isDirect := users != nil
 	switch {
 	case stored.Kind == roomlog.KindSet:
@@ -42,49 +49,27 @@ func (p *partition) notifyRecipients(r *openRoom, stored *roomlog.Record) {
 		users = s.opts.Accounts.PushCandidates(rec.Content) // A reply starts with the name of the user whom it answers.
 		if _, _, isReply := rec.Answer(); isReply || rec.Fields.Everyone() {
 			records := searchindex.Room{Partition: p.index.Partition, Name: name, First: max(r.First(), 1), Last: rec.Seq}
-			select {
-			case s.fanOuts <- &fanOut{rec: rec, records: records}:
-			default:
-			}
+			s.notifier.FanOut(rec, records)
 		}
 	}
 	for _, user := range users {
-		if !s.hasPush(user) || !s.mayBeNotified(r.Facts(), user) {
+		if !s.notifier.HasTargets(user) || !s.notifier.MayBeNotified(r.Facts(), user) {
 			continue
 		}
 		isPresent := r.IsPresent(user)
 		s.wg.Go(func() { // The rule parses markup, which is too slow for mu.
-			call, reader := pushRequest(user, name, rec), s.reader(user)
+			call, reader := push.Request(user, name, rec), s.reader(user)
 			call.Reason = reader.Reason(rec, isDirect)
 			if edited := reader.MentionedByEdit(rec); edited != 0 && user != rec.User {
 				call.Reason, call.Seq, call.Edit = comms.ReasonMention, edited, rec.Seq
 			}
 			// A user whom the message adds to the room counts as joined, whichever request arrives first.
 			call.Joins = isPresent || slices.Contains(s.addedByMention(name, rec), user)
-			if call.Reason != "" && call.Reason != comms.ReasonEveryone { // fanOutPushes sends an @channel.
+			if call.Reason != "" && call.Reason != comms.ReasonEveryone { // The Notifier sends an @channel.
 				s.sendPushRequest(call)
 			}
 		})
 	}
-}
-
-// directMembers returns the members of a direct conversation or a group, and nil for any other room.
-func directMembers(facts *room.Facts) []string {
-	if users := comms.RoomPeople(facts.Room); users != nil {
-		return users
-	}
-	return facts.GroupMembers()
-}
-
-// pushRequest returns the request to notify a user of a message.
-func pushRequest(user, name string, rec comms.Record) comms.Call {
-	return comms.Call{User: user, Room: name, Seq: rec.Seq, By: rec.User, Time: rec.Time, Text: previewOf(rec)}
-}
-
-// previewOf returns the text of a notification. It omits the prefix with which a reply names its original.
-func previewOf(rec comms.Record) string {
-	_, text, _ := rec.Answer()
-	return push.Preview(text)
 }
 
 // sendPushRequest sends a push request to the shard of the user's personal room. A request that cannot be delivered is
@@ -138,7 +123,7 @@ func (p *partition) pushQueue(user string) *push.Queue {
 // recordUserActive records that the user is active in a client, which cancels the user's pending push notifications.
 // The caller holds mu.
 func (p *partition) recordUserActive(user string) {
-	if p.server.hasPush(user) {
+	if p.server.notifier.HasTargets(user) {
 		p.pushQueue(user).MarkActive(time.Now())
 	}
 }
@@ -158,18 +143,15 @@ func (p *partition) sendDuePushes(now time.Time) {
 // deliverPush posts one notification for the queued messages that the user should still be notified of.
 func (p *partition) deliverPush(user string, pending []comms.Call) {
 	s := p.server
-	ctx, cancel := context.WithTimeout(s.ctx, revalidateTimeout)
-	defer cancel()
-	current, err := s.revalidatePushes(ctx, user, pending)
+	current, err := s.notifier.Revalidate(s.ctx, user, pending)
 	if err != nil {
-		s.outages.push.Observe(err)
 		p.updatePushQueue(user, func(c *push.Queue) { c.Retry(pending, time.Now().Add(revalidateRetryDelay)) })
 		return
 	}
-	if len(current) == 0 || !s.hasPush(user) {
+	if len(current) == 0 || !s.notifier.HasTargets(user) {
 		return
 	}
-	results := s.postToTargets(user, current)
+	results := s.notifier.Post(s.ctx, user, current)
 	if len(results) == 0 {
 		return
 	}
@@ -207,7 +189,7 @@ func (p *partition) recordPushResult(user, failure string) {
 // the failure happened. The caller holds mu, and must call r.ring.Wake afterwards.
 func (p *partition) repeatPushFailure(r *openRoom) {
 	user := comms.RoomPeople(r.Name())[0]
-	if pending := p.pushQueues[user]; pending != nil && pending.Failure() != "" && p.server.hasPush(user) {
+	if pending := p.pushQueues[user]; pending != nil && pending.Failure() != "" && p.server.notifier.HasTargets(user) {
 		r.ring.Notice(pushResultEvent(r.Name(), pending.Failure()))
 	}
 }

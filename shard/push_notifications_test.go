@@ -210,7 +210,7 @@ func TestDoNotDisturbDropsPushes(t *testing.T) {
 		{comms.FactTimeZone, "Asia/Tokyo", 1},
 	} {
 		rig.must(bob, comms.SetFact{Room: comms.PersonalRoom("bob"), Key: step.key, Value: step.value})
-		if got, err := rig.server.revalidatePushes(t.Context(), "bob", []comms.Call{call}); err != nil || len(got) != step.want {
+		if got, err := rig.server.notifier.Revalidate(t.Context(), "bob", []comms.Call{call}); err != nil || len(got) != step.want {
 			t.Errorf("with %s=%s: %d notifications (%v), want %d", step.key, step.value, len(got), err, step.want)
 		}
 	}

@@ -36,7 +36,7 @@ func (h *schedulerHooks) Remind(ctx context.Context, user string, due []later.En
 		}
 		firstErr = cmp.Or(firstErr, err)
 	}
-	if calls != nil && s.hasPush(user) {
+	if calls != nil && s.notifier.HasTargets(user) {
 		s.wg.Go(func() { p.deliverPush(user, calls) }) // This checks that the user may read the messages.
 	}
 	return firstErr

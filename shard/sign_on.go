@@ -6,7 +6,6 @@ import (
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/accounts"
 	"positivity-exchange/membership"
-	"positivity-exchange/shard/push"
 	"positivity-exchange/shard/roomlog"
 )
 
@@ -20,21 +19,11 @@ func (s *Server) prepareRequirement(ctx context.Context, c comms.ChangeName) err
 }
 
 // remindOfSignOn asks a user's push targets for a sign-in, if this shard serves the user's personal room.
-// A failure is logged, and not retried.
 func (s *Server) remindOfSignOn(user string) {
 	if _, err := s.acquirePartition(s.ctx, membership.Partition(comms.PersonalRoom(user))); err != nil {
 		return
 	}
-	reminder := s.opts.Accounts.SignOnReminder(user)
-	if reminder.Topic.URL != "" {
-		_ = s.postToTopic(reminder.Topic, reminder.Text+" "+reminder.Link, "")
-	}
-	if s.opts.WebPush == nil {
-		return
-	}
-	for _, to := range reminder.Browsers {
-		_ = s.postToBrowser(user, to, push.WebMessage{Title: s.pushTitle(), Body: reminder.Text})
-	}
+	s.notifier.RemindOfSignOn(s.ctx, user)
 }
 
 // auditSignOn returns the audit entry for a sign-in that stores entry. It is zero unless that changes the user's role.

@@ -48,7 +48,7 @@ func (s *Server) addHealthAndTotals(m *comms.MemberStatus) {
 	s.totals.addToStatus(m)
 	unerased, age := s.erasures.backlog()
 	m.Unerased, m.UnerasedSeconds = unerased, int64(age.Seconds())
-	m.PushAccepted, m.PushFailed = s.pushTotals.accepted.Load(), s.pushTotals.failed.Load()
+	m.PushAccepted, m.PushFailed = s.notifier.Totals()
 	if store := s.storeHealth.Load(); store != nil {
 		m.Stuck, m.MissingReplicas, m.DiskFree, m.DiskSize = store.Stuck, store.MissingReplicas, store.DiskFree, store.DiskSize
 	}

@@ -1,5 +1,6 @@
-// Package push sends push notifications for messages that users have not seen. It does not decide who receives them
-// or which shard queues them; package shard does that. Start with queue.go.
+// Package push sends push notifications for messages that users have not seen. Package shard finds the recipients that
+// a message names, and keeps each user's Queue with the partition of that user's personal room. A Notifier does the rest.
+// Start with notifier.go and queue.go.
 //
 // A Queue holds one user's messages, and drops them when the user is active in a client. Whatever remains after a
 // delay is combined into one Notification. A Poster posts it to the user's topic URL, if the host is among

@@ -1,4 +1,4 @@
-package shard
+package push
 
 import (
 	"context"
@@ -8,7 +8,6 @@ import (
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/attention"
 	"positivity-exchange/resources/ctxtime"
-	"positivity-exchange/shard/push"
 	"positivity-exchange/shard/room"
 	"positivity-exchange/shard/searchindex"
 	"positivity-exchange/shard/stored"
@@ -19,9 +18,8 @@ import (
 // push notifications, slowly, and once for all the messages that have arrived since the previous round.
 
 const (
-	maxFanOuts  = 1000                 // messages that wait for a round; further ones send no notifications
-	fanOutPace  = 5 * time.Millisecond // between two users
-	fanOutPause = 3 * time.Second      // between two rounds
+	maxFanOuts = 1000                 // messages that wait for a round; further ones send no notifications
+	fanOutPace = 5 * time.Millisecond // between two users
 )
 
 // fanOut is a message whose recipients depend on their account settings.
@@ -35,41 +33,51 @@ type fanOut struct {
 	named map[string]bool // the users who have written in the thread, or whom it may mention
 }
 
-// fanOutPushes sends the push requests for the messages in s.fanOuts until ctx ends.
-func (s *Server) fanOutPushes(ctx context.Context) {
+// FanOut queues a stored reply or @channel for Run, unless the queue is full. records are those of its room, up to rec.
+func (n *Notifier) FanOut(rec comms.Record, records searchindex.Room) {
+	select {
+	case n.fanOuts <- &fanOut{rec: rec, records: records}:
+	default:
+	}
+}
+
+// Run sends the push requests for the messages of FanOut, in rounds with a pause between them. It returns after ctx and
+// all its requests have ended.
+func (n *Notifier) Run(ctx context.Context, pause time.Duration) {
+	defer n.requests.Wait()
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case first := <-s.fanOuts:
+		case first := <-n.fanOuts:
 			round := []*fanOut{first}
-			for range len(s.fanOuts) {
-				round = append(round, <-s.fanOuts)
+			for range len(n.fanOuts) {
+				round = append(round, <-n.fanOuts)
 			}
-			s.fanOutRound(ctx, round)
+			n.fanOutRound(ctx, round)
 		}
-		if ctxtime.Sleep(ctx, s.timing.fanOutPause) != nil {
+		if ctxtime.Sleep(ctx, pause) != nil {
 			return
 		}
 	}
 }
 
 // fanOutRound sends the push requests for some messages. As elsewhere, a failure drops the notification.
-func (s *Server) fanOutRound(ctx context.Context, round []*fanOut) {
+func (n *Notifier) fanOutRound(ctx context.Context, round []*fanOut) {
 	round = slices.DeleteFunc(round, func(f *fanOut) bool {
-		err := f.prepare(ctx, s)
+		err := f.prepare(ctx, n)
 		if err != nil {
-			s.logger.Debug("cannot find the recipients of a push notification", "err", err)
+			n.opts.Logger.Debug("cannot find the recipients of a push notification", "err", err)
 		}
 		return err != nil
 	})
-	for _, user := range s.opts.Accounts.PushUsers() {
-		readable := slices.DeleteFunc(slices.Clone(round), func(f *fanOut) bool { return !s.mayBeNotified(&f.facts, user) })
-		if len(readable) == 0 || !s.hasPush(user) {
+	for _, user := range n.opts.Accounts.PushUsers() {
+		readable := slices.DeleteFunc(slices.Clone(round), func(f *fanOut) bool { return !n.MayBeNotified(&f.facts, user) })
+		if len(readable) == 0 || !n.HasTargets(user) {
 			continue
 		}
-		if err := s.fanOutTo(ctx, user, readable); err != nil {
-			s.logger.Debug("cannot send a push notification", "user", user, "err", err)
+		if err := n.fanOutTo(ctx, user, readable); err != nil {
+			n.opts.Logger.Debug("cannot send a push notification", "user", user, "err", err)
 		}
 		if ctxtime.Sleep(ctx, fanOutPace) != nil {
 			return
@@ -78,22 +86,22 @@ func (s *Server) fanOutRound(ctx context.Context, round []*fanOut) {
 }
 
 // prepare reads what the decisions for all users have in common.
-func (f *fanOut) prepare(ctx context.Context, s *Server) (err error) {
-	ctx, cancel := context.WithTimeout(ctx, revalidateTimeout)
+func (f *fanOut) prepare(ctx context.Context, n *Notifier) (err error) {
+	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
-	f.facts, err = stored.Facts(ctx, s.opts.Log, f.records.Name)
+	f.facts, err = stored.Facts(ctx, n.opts.Log, f.records.Name)
 	if err != nil || f.rec.Fields.Everyone() {
 		return err
 	}
-	limits := searchindex.Limits{Records: comms.MaxThreadReplies, Bytes: 1 << 20, Deadline: time.Now().Add(revalidateTimeout)}
+	limits := searchindex.Limits{Records: comms.MaxThreadReplies, Bytes: 1 << 20, Deadline: time.Now().Add(readTimeout)}
 	root, replies, err := f.records.Thread(ctx, f.rec.Seq, 0, limits)
 	if err != nil {
 		return err
 	}
-	first, err := stored.Record(ctx, s.opts.Log, f.records.Name, root)
+	first, err := stored.Record(ctx, n.opts.Log, f.records.Name, root)
 	f.root, f.named = root, map[string]bool{}
 	for _, rec := range append(replies.Records, first) {
-		for _, user := range append(s.opts.Accounts.PushCandidates(rec.Words()), rec.User) {
+		for _, user := range append(n.opts.Accounts.PushCandidates(rec.Words()), rec.User) {
 			f.named[user] = true
 		}
 	}
@@ -101,21 +109,21 @@ func (f *fanOut) prepare(ctx context.Context, s *Server) (err error) {
 }
 
 // fanOutTo sends a push request for each of the messages that addresses a user who wants it.
-func (s *Server) fanOutTo(ctx context.Context, user string, round []*fanOut) error {
-	ctx, cancel := context.WithTimeout(ctx, revalidateTimeout)
+func (n *Notifier) fanOutTo(ctx context.Context, user string, round []*fanOut) error {
+	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
-	personal, err := stored.Facts(ctx, s.opts.Log, comms.PersonalRoom(user))
+	personal, err := stored.Facts(ctx, n.opts.Log, comms.PersonalRoom(user))
 	if err != nil {
 		return err
 	}
 	for _, f := range round {
-		call := pushRequest(user, f.records.Name, f.rec)
-		if call.Reason, err = f.reason(ctx, s.reader(user), personal.Set); err != nil {
+		call := Request(user, f.records.Name, f.rec)
+		if call.Reason, err = f.reason(ctx, n.reader(user), personal.Set); err != nil {
 			return err
 		}
-		isFannedOut := call.Reason == comms.ReasonEveryone || call.Reason == comms.ReasonThread // see notifyRecipients
-		if isFannedOut && push.Wants(personal.Set, call) {
-			s.wg.Go(func() { s.sendPushRequest(call) })
+		isFannedOut := call.Reason == comms.ReasonEveryone || call.Reason == comms.ReasonThread // The shard sends the others.
+		if isFannedOut && Wants(personal.Set, call) {
+			n.requests.Go(func() { n.shard.SendRequest(call) })
 		}
 	}
 	return nil
@@ -130,7 +138,7 @@ func (f *fanOut) reason(ctx context.Context, reader attention.Reader, personal m
 	}
 	asked := comms.UnreadQuery{Ranges: comms.Spans{{f.rec.Seq, f.rec.Seq}}, Threads: []comms.ThreadChoice{choice}}
 	found, err := f.records.Unread(ctx, searchindex.UnreadQuery{
-		UnreadQuery: asked, Reader: reader, MaxItems: 1, Deadline: time.Now().Add(revalidateTimeout),
+		UnreadQuery: asked, Reader: reader, MaxItems: 1, Deadline: time.Now().Add(readTimeout),
 	})
 	if len(found.Items) == 0 {
 		return "", err

@@ -1,4 +1,4 @@
-package shard
+package push
 
 import (
 	"cmp"
@@ -12,20 +12,26 @@ import (
 	"positivity-exchange/comms/later"
 	"positivity-exchange/comms/server/accounts"
 	"positivity-exchange/membership"
-	"positivity-exchange/shard/push"
 	"positivity-exchange/shard/room"
 	"positivity-exchange/shard/roomlog/query"
 	"positivity-exchange/shard/stored"
 )
 
-// revalidatePushes returns the pending push notifications that the user should still get, each with the current text of its
+// Revalidate returns the pending push notifications that the user should still get, each with the current text of its
 // message. Notifications wait before they are posted, and meanwhile messages, permissions and accounts may change. The
 // rooms may belong to other shards, so their state is read from storage.
-func (s *Server) revalidatePushes(ctx context.Context, user string, pending []comms.Call) (current []comms.Call, err error) {
-	if err := query.ReadAccounts(ctx, s.opts.Log, membership.Partition(accounts.Room), s.opts.Accounts); err != nil {
+func (n *Notifier) Revalidate(ctx context.Context, user string, pending []comms.Call) (current []comms.Call, err error) {
+	defer func() {
+		if err != nil {
+			n.outage.Observe(err)
+		}
+	}()
+	ctx, cancel := context.WithTimeout(ctx, readTimeout)
+	defer cancel()
+	if err := query.ReadAccounts(ctx, n.opts.Log, membership.Partition(accounts.Room), n.opts.Accounts); err != nil {
 		return nil, fmt.Errorf("read accounts: %w", err)
 	}
-	personal, err := stored.Facts(ctx, s.opts.Log, comms.PersonalRoom(user))
+	personal, err := stored.Facts(ctx, n.opts.Log, comms.PersonalRoom(user))
 	if err != nil {
 		return nil, err
 	}
@@ -37,13 +43,13 @@ func (s *Server) revalidatePushes(ctx context.Context, user string, pending []co
 	attached := map[string][]uint64{} // by room: the files for which a later record of their message notifies
 	for _, call := range pending {
 		if rooms[call.Room] == nil {
-			facts, err := stored.Facts(ctx, s.opts.Log, call.Room)
+			facts, err := stored.Facts(ctx, n.opts.Log, call.Room)
 			if err != nil {
 				return nil, err
 			}
-			rooms[call.Room] = s.inEffect(&facts)
+			rooms[call.Room] = n.shard.InEffect(&facts)
 		}
-		if !s.mayBeNotified(rooms[call.Room], user) || s.opts.Accounts.IsBlocked(call.By) || !push.Wants(personal.Set, call) {
+		if !n.MayBeNotified(rooms[call.Room], user) || n.opts.Accounts.IsBlocked(call.By) || !Wants(personal.Set, call) {
 			continue
 		}
 		call.Title = rooms[call.Room].Entry().Title
@@ -55,17 +61,17 @@ func (s *Server) revalidatePushes(ctx context.Context, user string, pending []co
 			current = append(current, call)
 			continue
 		}
-		message, err := stored.Record(ctx, s.opts.Log, call.Room, call.Seq)
+		message, err := stored.Record(ctx, n.opts.Log, call.Room, call.Seq)
 		if err != nil {
 			return nil, err
 		}
 		if message.User != call.By || !message.IsMessage() { // The message has expired or was lost.
 			continue
 		}
-		rec, reader := room.HistoryRecord(&message, s.opts.Accounts), s.reader(user)
+		rec, reader := room.HistoryRecord(&message, n.opts.Accounts), n.reader(user)
 		isFollowed := call.Reason == comms.ReasonThread && reader.Heeds(rec)
-		isAddressed := isFollowed || reader.Reason(rec, directMembers(rooms[call.Room]) != nil) != ""
-		isSeen := rec.Fields.InThread() && push.IsSeen(personal.Set, call)
+		isAddressed := isFollowed || reader.Reason(rec, DirectMembers(rooms[call.Room]) != nil) != ""
+		isSeen := rec.Fields.InThread() && IsSeen(personal.Set, call)
 		isReminder := call.Reason == later.Reason && !message.IsDeleted()
 		if isReminder || (isAddressed && !isSeen) {
 			call.Text = previewOf(rec)
@@ -76,9 +82,9 @@ func (s *Server) revalidatePushes(ctx context.Context, user string, pending []co
 	return slices.DeleteFunc(current, func(call comms.Call) bool { return slices.Contains(attached[call.Room], call.Seq) }), nil
 }
 
-// mayBeNotified reports whether a registered user may read a room with these settings.
-func (s *Server) mayBeNotified(facts *room.Facts, user string) bool {
-	if !comms.IsPrivate(facts.Room) && s.opts.Accounts.IsExternal(user) {
+// MayBeNotified reports whether a registered user may read a room with these settings.
+func (n *Notifier) MayBeNotified(facts *room.Facts, user string) bool {
+	if !comms.IsPrivate(facts.Room) && n.opts.Accounts.IsExternal(user) {
 		return false
 	}
 	return facts.Allowed(&room.Person{User: user, Key: "any"}, room.ActJoin) == nil

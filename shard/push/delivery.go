@@ -1,0 +1,180 @@
+package push
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"sync"
+
+	"positivity-exchange/comms"
+	"positivity-exchange/comms/displayname"
+	"positivity-exchange/comms/server/accounts"
+	"positivity-exchange/shard/room"
+)
+
+// This file posts notifications to a user's targets: an ntfy topic, and the browsers that have subscribed.
+
+// Post posts one notification for some messages to all of a user's targets at the same time. It returns a
+// result for each target that the user still has afterwards, which is nil for a success.
+func (n *Notifier) Post(ctx context.Context, user string, calls []comms.Call) (results []*Failure) {
+	var mu sync.Mutex
+	var posts sync.WaitGroup
+	start := func(post func() (failure *Failure, isCurrent bool)) {
+		posts.Go(func() {
+			if failure, isCurrent := post(); isCurrent || failure == nil {
+				mu.Lock()
+				defer mu.Unlock()
+				results = append(results, failure)
+			}
+		})
+	}
+	if to := n.opts.Accounts.PushTarget(user); to.URL != "" {
+		start(func() (*Failure, bool) {
+			failure := n.postToTopic(ctx, to, Notification(n.withSenderNames(calls, false), to.Text), LinkedRoom(calls, to.Text))
+			return failure, n.opts.Accounts.PushTarget(user).URL == to.URL
+		})
+	}
+	message := n.webMessage(calls)
+	for _, to := range n.subscriptions(user, "") {
+		start(func() (*Failure, bool) {
+			failure := n.postToBrowser(ctx, user, to, message)
+			isSame := func(now *accounts.Subscription) bool { return now.Endpoint == to.Endpoint }
+			return failure, failure != nil && !failure.Gone && slices.ContainsFunc(n.subscriptions(user, ""), isSame)
+		})
+	}
+	posts.Wait()
+	return results
+}
+
+// withSenderNames returns the calls with their senders as a notification names them.
+func (n *Notifier) withSenderNames(calls []comms.Call, hasDisplayNames bool) []comms.Call {
+	calls = slices.Clone(calls)
+	for i, call := range calls {
+		if hasDisplayNames {
+			calls[i].By = displayname.Label(n.opts.Accounts.Profile(call.By).Name, call.By)
+		}
+		if n.opts.Accounts.IsExternal(call.By) {
+			calls[i].By += " " + displayname.ExternalMark
+		}
+	}
+	return calls
+}
+
+// webMessage returns the notification for browsers. It always has the messages' text, which only the device can decrypt.
+func (n *Notifier) webMessage(calls []comms.Call) WebMessage {
+	calls = n.withSenderNames(calls, true)
+	newest := calls[len(calls)-1]
+	return WebMessage{Title: n.title(), Body: Notification(calls, true), Room: newest.Room, Seq: newest.Seq}
+}
+
+// title returns the title of notifications in browsers.
+func (n *Notifier) title() string { return cmp.Or(n.opts.Accounts.TeamName(), "px") }
+
+// subscriptions is accounts.Directory.Subscriptions, but returns none unless Web Push is enabled.
+func (n *Notifier) subscriptions(user, key string) []*accounts.Subscription {
+	if n.opts.Browsers == nil {
+		return nil
+	}
+	return n.opts.Accounts.Subscriptions(user, key)
+}
+
+// HasTargets reports whether a user has an ntfy topic or a subscription.
+func (n *Notifier) HasTargets(user string) bool {
+	return n.opts.Accounts.PushTarget(user).URL != "" || len(n.subscriptions(user, "")) > 0
+}
+
+// postToTopic posts a notification to a user's ntfy topic. It returns nil on success.
+func (n *Notifier) postToTopic(ctx context.Context, to comms.Phone, notice, room string) *Failure {
+	err := n.opts.Topics.PostAbout(ctx, to.URL, notice, room)
+	n.observe(err)
+	failure, _ := errors.AsType[*Failure](err)
+	return failure
+}
+
+// postToBrowser posts a notification to a subscription, and stores the result for the user's device list. It returns
+// nil on success. Accounts are never compacted, so only the first of consecutive failures is stored.
+func (n *Notifier) postToBrowser(ctx context.Context, user string, to *accounts.Subscription, message WebMessage) *Failure {
+	failure := n.opts.Browsers.Post(ctx, n.opts.Accounts.PushKey(), to, message)
+	change := comms.ChangeName{User: user, Do: comms.NotePush, Code: to.ID()}
+	switch {
+	case failure == nil:
+		n.observe(nil)
+	case failure.Gone:
+		change.Do = comms.DropSubscription
+	default:
+		n.observe(failure)
+		change.Value = failure.Reason
+	}
+	isNews := change.Do == comms.DropSubscription || (change.Value == "") != (to.Failure == "")
+	if isNews && n.opts.ChangeAccount != nil {
+		if err := n.opts.ChangeAccount(ctx, change); err != nil { // The next notification tries again.
+			n.opts.Logger.Debug("cannot store the result of a push notification", "user", user, "err", err)
+		}
+	}
+	return failure
+}
+
+// observe counts and logs the result of a post.
+func (n *Notifier) observe(err error) {
+	n.outage.Observe(err)
+	if err == nil {
+		n.accepted.Add(1)
+	} else {
+		n.failed.Add(1)
+	}
+}
+
+// CheckChange returns nil unless an account change asks for notifications that this shard may not post.
+func (n *Notifier) CheckChange(c comms.ChangeName) error {
+	subscribes := c.Do == comms.SetSubscription && c.Value != ""
+	switch {
+	case c.Do == comms.SetPhone:
+		to, err := comms.ParsePhone(c.Value)
+		if err != nil || to.URL == "" {
+			return err
+		}
+		return n.opts.Topics.Check(to.URL)
+	case (subscribes || c.Do == comms.CreatePushKey) && n.opts.Browsers == nil:
+		return room.NotAllowed("this server does not send notifications to browsers; an operator can enable them with --web-push")
+	case subscribes:
+		to, err := accounts.ParseSubscription(c.Value)
+		if err != nil {
+			return err
+		}
+		return n.opts.Browsers.Check(to.Endpoint)
+	}
+	return nil
+}
+
+// SendTest posts a test notification to the target that an account change has just set, and reports the result to
+// the shard of the user's personal room. If the user has turned notifications off, that clears an earlier failure.
+func (n *Notifier) SendTest(ctx context.Context, c comms.ChangeName) {
+	var failure *Failure
+	if to := n.opts.Accounts.PushTarget(c.User); c.Do == comms.SetPhone && to.URL != "" {
+		notice := "px will notify you here about mentions of " + c.User + " and direct messages to " + c.User + "."
+		failure = n.postToTopic(ctx, to, notice, "")
+	} else if own := n.subscriptions(c.User, c.Key); c.Do == comms.SetSubscription && len(own) > 0 {
+		const body = "Notifications are on. Mentions and direct messages appear here while you are away."
+		failure = n.postToBrowser(ctx, c.User, own[0], WebMessage{Title: n.title(), Body: body})
+	}
+	result := comms.Call{User: c.User}
+	if failure != nil {
+		result.Failure = failure.Summary()
+	}
+	n.shard.SendRequest(result)
+}
+
+// RemindOfSignOn asks a user's targets for a sign-in. A failure is logged, and not retried.
+func (n *Notifier) RemindOfSignOn(ctx context.Context, user string) {
+	reminder := n.opts.Accounts.SignOnReminder(user)
+	if reminder.Topic.URL != "" {
+		_ = n.postToTopic(ctx, reminder.Topic, reminder.Text+" "+reminder.Link, "")
+	}
+	if n.opts.Browsers == nil {
+		return
+	}
+	for _, to := range reminder.Browsers {
+		_ = n.postToBrowser(ctx, user, to, WebMessage{Title: n.title(), Body: reminder.Text})
+	}
+}
