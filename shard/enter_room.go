@@ -38,71 +38,110 @@ func (p *partition) readHead(ctx context.Context, name string) (head roomHead, e
 }
 
 // enterRoomWith implements enterRoom.
-func (a *actor) enterRoomWith(lookUp headSource, name string, action room.Action) (p *partition, r *openRoom, head roomHead, err error) {
+func (a *actor) enterRoomWith(lookUp headSource, name string, action room.Action) (*partition, *openRoom, roomHead, error) {
 	s := a.session
-	if action != room.ActLeave && action != room.ActSend {
-		if err := s.server.checkWithAccountReload(s.ctx, a.Key, a.checkLogin); err != nil {
-			return nil, nil, head, err
-		}
-	}
-	if err := s.server.checkWithAccountReload(s.ctx, a.Key, func() error { return a.checkWebhook(name, action) }); err != nil {
-		return nil, nil, head, err
-	}
-	if err := a.rejectOutsider(name, action); err != nil {
-		return nil, nil, head, err
-	}
-	if err := s.checkConversationStarted(a.User, name); err != nil {
-		return nil, nil, head, err
+	if err := a.checkBeforeEntering(name, action); err != nil {
+		return nil, nil, roomHead{}, err
 	}
 	// Flush the queued responses only if loading the room may block. Otherwise keep them queued, so that the responses
 	// to many joins share one write.
 	if !s.server.isOpen(name) {
 		s.out.Flush()
 	}
-	isReloaded := false
+	hasReloadedAccounts := false
 	for {
-		if p, err = s.server.acquirePartition(s.ctx, membership.Partition(name)); err != nil {
-			return nil, nil, head, err
+		p, err := s.server.acquirePartition(s.ctx, membership.Partition(name))
+		if err != nil {
+			return nil, nil, roomHead{}, err
 		}
-		var known room.Facts
-		if action == room.ActHistory || action == room.ActCreate {
-			head, err = lookUp(p, s.ctx, name)
-			known = room.StoredFacts(name, head.info)
-		} else if r, err = p.openRoom(s.ctx, name); err == nil {
-			known = *r.Facts()
+		found, err := p.findRoom(s.ctx, lookUp, name, action)
+		if err != nil {
+			if err := s.prepareRetry(p, name, action, err); err != nil {
+				return nil, nil, found.head, err
+			}
+			continue
+		}
+
+		var refusal error
+		if !a.Router {
+			refusal = s.server.inEffect(&found.facts).Allowed(&a.Person, action)
+		}
+		due := a.dueRecord(&found.facts, action, refusal == nil)
+		if refusal == nil && due == nil {
+			return p, found.open, found.head, nil
+		}
+
+		if found.open != nil {
+			p.mu.Unlock()
 		}
 		switch {
-		case err == nil, action == room.ActCreate && errors.Is(err, roomlog.ErrNoRoom):
-			err = nil
-			if !a.Router {
-				err = s.server.inEffect(&known).Allowed(&a.Person, action)
-			}
-			due := a.dueRecord(&known, action, err == nil)
-			if (err != nil || due != nil) && r != nil {
-				p.mu.Unlock()
-			}
-			// A rejected user may have accepted an invitation just now, which a router follows with this request.
-			if err != nil && due == nil && !isReloaded && a.mayHaveJustAccepted(name, action) {
-				s.server.refreshAccounts(s.ctx)
-				isReloaded = true
-				continue
-			}
-			if due == nil {
-				return p, r, head, err
-			}
+		case due != nil:
 			if err := p.storeAndWait(s.ctx, name, due); err != nil {
-				return nil, nil, head, err
+				return nil, nil, found.head, err
 			}
-		case s.ctx.Err() != nil:
-			return nil, nil, head, errStopping
-		case action != room.ActHistory && errors.Is(err, roomlog.ErrNoRoom) && comms.RoomPeople(name) != nil:
-			if err := s.createImplicitRoom(p, name); err != nil {
-				return nil, nil, head, err
-			}
-		case !errors.Is(err, errPartitionEnded):
-			return nil, nil, head, storageError(err, name)
+		case !hasReloadedAccounts && a.mayHaveJustAccepted(name, action):
+			// The user may have accepted an invitation just now, which a router follows with this request.
+			s.server.refreshAccounts(s.ctx)
+			hasReloadedAccounts = true
+		default:
+			return p, found.open, found.head, refusal
 		}
 	}
+}
+
+// checkBeforeEntering runs the checks that do not depend on the room's settings.
+func (a *actor) checkBeforeEntering(name string, action room.Action) error {
+	s := a.session
+	if action != room.ActLeave && action != room.ActSend {
+		if err := s.server.checkWithAccountReload(s.ctx, a.Key, a.checkLogin); err != nil {
+			return err
+		}
+	}
+	if err := s.server.checkWithAccountReload(s.ctx, a.Key, func() error { return a.checkWebhook(name, action) }); err != nil {
+		return err
+	}
+	if err := a.rejectOutsider(name, action); err != nil {
+		return err
+	}
+	return s.checkConversationStarted(a.User, name)
+}
+
+// foundRoom is the result of findRoom.
+type foundRoom struct {
+	facts room.Facts
+	open  *openRoom // if it is not nil, the partition's mu is held
+	head  roomHead  // only if the room was looked up instead of opened
+}
+
+// findRoom opens a room, or only looks it up if that suffices for the action.
+func (p *partition) findRoom(ctx context.Context, lookUp headSource, name string, action room.Action) (foundRoom, error) {
+	if action == room.ActHistory || action == room.ActCreate {
+		head, err := lookUp(p, ctx, name)
+		if action == room.ActCreate && errors.Is(err, roomlog.ErrNoRoom) {
+			err = nil
+		}
+		return foundRoom{facts: room.StoredFacts(name, head.info), head: head}, err
+	}
+	r, err := p.openRoom(ctx, name)
+	if err != nil {
+		return foundRoom{}, err
+	}
+	return foundRoom{facts: *r.Facts(), open: r}, nil
+}
+
+// prepareRetry handles an error of findRoom. It returns nil if another attempt may succeed, and otherwise the error for
+// the client.
+func (s *session) prepareRetry(p *partition, name string, action room.Action, err error) error {
+	isImplicit := comms.RoomPeople(name) != nil // Direct conversations and personal rooms are created on first use.
+	switch {
+	case s.ctx.Err() != nil:
+		return errStopping
+	case errors.Is(err, roomlog.ErrNoRoom) && isImplicit && action != room.ActHistory:
+		return s.createImplicitRoom(p, name)
+	case errors.Is(err, errPartitionEnded):
+		return nil
+	}
+	return storageError(err, name)
 }
 
 // recordQueuer queues a record that a room stores by itself, and passes the outcome to answer.

@@ -11,90 +11,78 @@ import (
 )
 
 // submitFromReadBuffer submits a message that still points into the connection's read buffer. This is the fast path
-// that almost all messages take. It copies the text once.
+// that almost all messages take. The room, the ID and the text are copied into one allocation.
 func (s *session) submitFromReadBuffer(v comms.SendView) {
 	var copied strings.Builder
 	copied.Grow(len(v.Room) + len(v.ID) + len(v.Content))
 	copied.Write(v.Room)
 	copied.Write(v.ID)
 	copied.Write(v.Content)
-	room, text := copied.String()[:len(v.Room)], copied.String()[len(v.Room):]
+	all := copied.String()
+	idAt := len(v.Room)
+	contentAt := idAt + len(v.ID)
+
 	a := s.actorFor(comms.Person{Seat: v.Seat})
-	rec := roomlog.Record{Room: room, Kind: roomlog.KindMessage, User: a.User, ID: text[:len(v.ID)], Content: text[len(v.ID):]}
-	a.submit(rec, v.Again, v.Seen)
+	rec := roomlog.Record{Room: all[:idAt], Kind: roomlog.KindMessage, User: a.User, ID: all[idAt:contentAt], Content: all[contentAt:]}
+	a.submit(rec, room.Resend{Again: v.Again, Seen: v.Seen})
 }
 
 // submit queues a message or topic from an actor. Only the session's reader goroutine calls it, which keeps an
-// actor's records in order. In the common case of a joined, open room, it does no I/O and waits only for locks.
+// actor's records in order. In the common case of a new message for a joined, open room, it does no I/O, waits only for
+// locks, and passes through the loop once.
 //
-// again is true if the client has sent the message before. seen is then the newest sequence up to which the client
-// has read the room without finding the message, so only later records can be duplicates.
-func (a *actor) submit(rec roomlog.Record, again bool, seen uint64) {
-	a.submitUnlessRefused(rec, room.Resend{Again: again, Seen: seen})
-}
-
-// submitUnlessRefused is like submit, but rejects the record with hints.Refusal if that is not nil. A duplicate of a
-// stored record is still acknowledged.
-func (a *actor) submitUnlessRefused(rec roomlog.Record, hints room.Resend) {
-	s, again, seen := a.session, hints.Again, hints.Seen
-	if !again {
+// A resent message may be stored already. The room remembers its newest messages, and acknowledges their duplicates. If
+// the first copy could be older than those, submit searches the log, and then offers the message to the room again.
+func (a *actor) submit(rec roomlog.Record, resend room.Resend) {
+	if !resend.Again {
 		a.dedup = nil
 	}
-	s.enableStamps()
-	p, r := a.lockOpenRoom(&rec, hints)
+	a.session.enableStamps()
 	for {
+		p, r := a.lockRoomOrReject(&rec, resend)
 		if r == nil {
-			if !a.isInOrder(rec) {
-				return
-			}
-			s.delegateCommits() // The next steps may block, and must not delay commits.
-			err := a.markAccountUsed()
-			if err == nil {
-				p, r, _, err = a.enterRoom(rec.Room, room.ActSend)
-			}
-			if err != nil {
-				a.rejectUnqueued(err, rec, again)
-				return
-			}
-		}
-		seen = r.ClampSeenSeq(&a.Person, seen)
-		upTo := r.DedupCompleteAfter()
-		hints.Seen = seen
-		search := p.enqueue(a, r, rec, hints)
-		if search == nil {
 			return
 		}
-		s.flushAndDelegate()
-		found, err := a.findDuplicateInLog(s.ctx, p, rec, seen, upTo)
-		p.mu.Lock()
-		p.endRead(search)
-		switch {
-		case p.ended: // The partition has moved, and its new owner may have edited the message that was found. Start over.
-		case err != nil:
-			p.mu.Unlock()
-			a.rejectUnqueued(storageError(err, rec.Room), rec, again)
+		resend.Seen = r.ClampSeenSeq(&a.Person, resend.Seen)
+		search := p.enqueue(a, r, rec, resend)
+		if search.read == nil {
 			return
-		case found != nil:
-			search.update(found)
-			r.HandleFound(&p.effects, &a.Person, &rec, found)
-			p.applyEffects(r)
-			p.mu.Unlock()
-			return
-		case seen+1 < r.First(): // The first copy of the resent message may be among the expired records.
-			p.mu.Unlock()
-			a.reject(errTooOld, rec.Room, rec.ID)
-			return
-		default:
-			seen = upTo
 		}
-		p.mu.Unlock()
-		p, r = a.lockOpenRoom(&rec, hints)
+		switch a.searchForFirstCopy(search, rec, resend) {
+		case copySettled:
+			return
+		case copyAbsent:
+			resend.Seen = search.upTo
+		case copyUnknown: // The next round finds the room's new owner.
+		}
 	}
+}
+
+// lockRoomOrReject returns the room of a record with p.mu held, and opens the room if necessary. If that fails, it rejects
+// the record and returns nil.
+func (a *actor) lockRoomOrReject(rec *roomlog.Record, resend room.Resend) (*partition, *openRoom) {
+	if p, r := a.lockOpenRoom(rec, resend); r != nil {
+		return p, r
+	}
+	if !a.isInOrder(*rec) {
+		return nil, nil
+	}
+	a.session.delegateCommits() // The next steps may block, and must not delay commits.
+	if err := a.markAccountUsed(); err != nil {
+		a.rejectUnqueued(err, *rec, resend.Again)
+		return nil, nil
+	}
+	p, r, _, err := a.enterRoom(rec.Room, room.ActSend)
+	if err != nil {
+		a.rejectUnqueued(err, *rec, resend.Again)
+		return nil, nil
+	}
+	return p, r
 }
 
 // lockOpenRoom returns the room of a record, which the actor has joined, with p.mu held. It returns nil if that would
 // require I/O or waiting; the caller must then use enterRoom.
-func (a *actor) lockOpenRoom(rec *roomlog.Record, hints room.Resend) (*partition, *openRoom) {
+func (a *actor) lockOpenRoom(rec *roomlog.Record, resend room.Resend) (*partition, *openRoom) {
 	if !a.accountIsUsed() {
 		return nil, nil
 	}
@@ -104,7 +92,7 @@ func (a *actor) lockOpenRoom(rec *roomlog.Record, hints room.Resend) (*partition
 	}
 	manager := a.session.server.manager
 	mayQueue := manager.Fresh(p.id, p.epoch)
-	if !mayQueue && r.WouldAccept(&a.Person, rec, hints) {
+	if !mayQueue && r.WouldAccept(&a.Person, rec, resend) {
 		// After a late heartbeat, another shard may own the room, so a rejection could rest on outdated settings. An
 		// accepted message needs no read of the owner record, because its append fails if the owner has changed.
 		mayQueue = manager.Holds(p.id, p.epoch) && !manager.Self().Cut
@@ -135,15 +123,15 @@ func (a *actor) lockJoinedRoom(name string) (*partition, *openRoom) {
 }
 
 // enqueue passes a record to the room, which queues it, rejects it, or acknowledges it as a duplicate. If the log
-// must first be searched for a duplicate, enqueue returns the result of beginRead, and the caller must search and
-// then call endRead. Otherwise it returns nil. The caller holds p.mu, and enqueue releases it.
-func (p *partition) enqueue(a *actor, r *openRoom, rec roomlog.Record, repeat room.Resend) (search *pendingRead) {
+// must first be searched for a duplicate, it returns that search, which the caller must pass to searchForFirstCopy.
+// Otherwise it returns the zero value. The caller holds p.mu, and enqueue releases it.
+func (p *partition) enqueue(a *actor, r *openRoom, rec roomlog.Record, resend room.Resend) copySearch {
 	defer p.mu.Unlock()
-	verdict := r.Submit(&p.effects, &a.Person, rec, repeat, a.session.idle.lastCommand.Load())
+	verdict := r.Submit(&p.effects, &a.Person, rec, resend, a.session.idle.lastCommand.Load())
 	p.applyEffects(r)
 	switch verdict {
 	case room.Search:
-		return p.beginRead(r.Name())
+		return copySearch{partition: p, room: r, read: p.beginRead(r.Name()), upTo: r.DedupCompleteAfter()}
 	case room.Held:
 		if !comms.IsPrivate(rec.Room) {
 			p.server.totals.throttled.Add(1)
@@ -155,7 +143,7 @@ func (p *partition) enqueue(a *actor, r *openRoom, rec roomlog.Record, repeat ro
 			a.session.toCommit = append(a.session.toCommit, p)
 		}
 	}
-	return nil
+	return copySearch{}
 }
 
 // isInOrder reports whether the room would accept a message now, rather than require the client to resend an earlier
@@ -174,10 +162,13 @@ func (a *actor) isInOrder(rec roomlog.Record) bool {
 // rejectUnqueued rejects a message that could not be queued. If the client is expected to retry, the room also
 // rejects the actor's later messages until this one is resent.
 func (a *actor) rejectUnqueued(err error, rec roomlog.Record, again bool) {
-	if code := comms.AsError(err).Code; (code == comms.CodeStorage || code == comms.CodeUnknownFate) && !comms.IsPrivate(rec.Room) {
+	code := comms.AsError(err).Code
+	isStorageFailure := code == comms.CodeStorage || code == comms.CodeUnknownFate
+	if isStorageFailure && !comms.IsPrivate(rec.Room) {
 		a.session.server.totals.rejected.Add(1)
 	}
-	if _, redirected := errors.AsType[*ownership.RedirectError](err); redirected || comms.Retryable(comms.AsError(err).Code) {
+	_, isRedirect := errors.AsType[*ownership.RedirectError](err)
+	if isRedirect || comms.Retryable(code) {
 		if p, r := a.lockJoinedRoom(rec.Room); r != nil {
 			r.Reject(&p.effects, &a.Person, rec.ID, again, err)
 			p.applyEffects(r)
@@ -221,7 +212,7 @@ func (req request) sendMessage(c comms.SendMessage) {
 // submitChecked submits the record of a message after a check that has read from storage. err is that read's error.
 func (a *actor) submitChecked(rec roomlog.Record, c comms.SendMessage, refusal, err error) {
 	if err == nil {
-		a.submitUnlessRefused(rec, room.Resend{Again: c.Again, Seen: c.Seen, Refusal: refusal, AfterFile: c.AfterFile, NoWait: c.NoWait})
+		a.submit(rec, room.Resend{Again: c.Again, Seen: c.Seen, Refusal: refusal, AfterFile: c.AfterFile, NoWait: c.NoWait})
 	} else if a.isInOrder(rec) {
 		a.rejectUnqueued(storageError(err, c.Room), rec, c.Again)
 	}
@@ -284,5 +275,6 @@ func (req request) setTopic(c comms.SetTopic) {
 		a.reject(&comms.Error{Code: comms.CodeBadID, Message: "the topic change has no \"id\" field; give each topic change a unique ID"}, c.Room, "")
 		return
 	}
-	a.submit(roomlog.Record{Room: c.Room, Kind: roomlog.KindTopic, User: a.User, ID: c.ID, Content: c.Topic}, c.Again, c.Seen)
+	rec := roomlog.Record{Room: c.Room, Kind: roomlog.KindTopic, User: a.User, ID: c.ID, Content: c.Topic}
+	a.submit(rec, room.Resend{Again: c.Again, Seen: c.Seen})
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/shard/room"
 	"positivity-exchange/shard/roomlog"
 )
 
@@ -24,16 +25,66 @@ const maxDedupCache = 10_000
 // errTooOld rejects a resent message whose original may have been stored and has since expired.
 var errTooOld = &comms.Error{Code: comms.CodeBadRange, Message: "this resent message was rejected because it may be a duplicate: retention has removed the history in which px would find the original. To post it anyway, send it as a new message"}
 
+// copySearch is a search of a room's log for the first copy of a resent message.
+type copySearch struct {
+	partition *partition
+	room      *openRoom
+	read      *pendingRead // collects the edits that are stored during the search
+	upTo      uint64       // the room itself remembers the messages after this sequence
+}
+
+// copyOutcome is the result of a copySearch.
+type copyOutcome int
+
+const (
+	copySettled copyOutcome = iota // the sender has an acknowledgement or a rejection
+	copyAbsent                     // the log has no copy up to copySearch.upTo
+	copyUnknown                    // the partition has moved, and its new owner may have edited what the search has found
+)
+
+// searchForFirstCopy runs a search. It acknowledges the message if the log has it, and rejects it if that cannot be
+// determined. The caller must not hold the partition's lock.
+func (a *actor) searchForFirstCopy(search copySearch, rec roomlog.Record, resend room.Resend) copyOutcome {
+	p, r := search.partition, search.room
+	a.session.flushAndDelegate()
+	found, err := a.findDuplicateInLog(a.session.ctx, p, rec, resend.Seen, search.upTo)
+
+	p.mu.Lock()
+	p.endRead(search.read)
+	hasMoved := p.ended
+	mayHaveExpired := resend.Seen+1 < r.First()
+	if !hasMoved && err == nil && found != nil {
+		search.read.update(found)
+		r.HandleFound(&p.effects, &a.Person, &rec, found)
+		p.applyEffects(r)
+	}
+	p.mu.Unlock()
+
+	switch {
+	case hasMoved:
+		return copyUnknown
+	case err != nil:
+		a.rejectUnqueued(storageError(err, rec.Room), rec, resend.Again)
+	case found != nil: // HandleFound has responded.
+	case mayHaveExpired:
+		a.reject(errTooOld, rec.Room, rec.ID)
+	default:
+		return copyAbsent
+	}
+	return copySettled
+}
+
 // findDuplicateInLog looks for rec's ID among the room's records with a sequence after seen and up to upTo. It
 // returns nil if there is no such record. Only the reader goroutine of the actor's session calls it.
 func (a *actor) findDuplicateInLog(ctx context.Context, p *partition, rec roomlog.Record, seen, upTo uint64) (*roomlog.Record, error) {
-	log, known := p.server.opts.Log, a.dedup
-	if known == nil || known.partition != p || known.room != rec.Room || known.after > seen || len(known.seqs) > maxDedupCache {
+	known := a.dedup
+	isForRoom := known != nil && known.partition == p && known.room == rec.Room
+	if !isForRoom || known.after > seen || len(known.seqs) > maxDedupCache {
 		known = &dedupCache{partition: p, room: rec.Room, after: seen, upTo: seen, seqs: map[string]uint64{}}
 		a.dedup = known
 	}
 	for known.upTo < upTo && known.seqs[rec.ID] == 0 {
-		page, err := log.Read(ctx, p.id, rec.Room, known.upTo+1, 1000, 1<<20)
+		page, err := p.server.opts.Log.Read(ctx, p.id, rec.Room, known.upTo+1, 1000, 1<<20)
 		if err != nil {
 			return nil, err
 		}

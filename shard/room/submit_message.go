@@ -9,7 +9,7 @@ import (
 
 // Resend holds a client's deduplication hints for a message. Again marks a resend.
 type Resend struct {
-	Again bool
+	Again bool   // the client has sent the message before
 	Seen  uint64 // the client has read the room up to this sequence without finding the message
 
 	Refusal   error  // if not nil, the message is rejected with this error unless it is a duplicate
