@@ -9,6 +9,7 @@ import (
 
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/health"
+	"positivity-exchange/shard/push"
 	"positivity-exchange/shard/roomlog"
 )
 
@@ -27,7 +28,7 @@ func (l slowLog) Inspect(context.Context) roomlog.Health {
 // storage.
 func TestSlowStorageIsReportedAsFault(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := &Server{opts: Options{Log: slowLog{takes: time.Minute}, Health: &health.Registry{}}, erasures: newEraseBudget(nil)}
+		s := &Server{opts: Options{Log: slowLog{takes: time.Minute}, Health: &health.Registry{}}, erasures: newEraseBudget(nil), notifier: &push.Notifier{}}
 		done := make(chan struct{})
 		began := time.Now()
 		go func() {
