@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"net"
 	"net/url"
@@ -116,6 +117,11 @@ func webOptions(c *cli.Context, urlFlag string, logger *slog.Logger) (opts webd.
 	previewHosts := slices.DeleteFunc(slices.Clone(c.StringSlice("preview-host")), isOff)
 	if opts.PreviewHosts, err = sitepreview.ParseHosts(previewHosts); err != nil {
 		return opts, cmdline.Usagef("--preview-host %s", err)
+	}
+	if c.Bool("check-config") {
+		for _, warning := range sitepreview.CheckHosts(c.Context, opts.PreviewHosts, net.DefaultResolver.LookupNetIP) {
+			fmt.Fprintln(c.App.ErrWriter, "px: warning: --preview-host", warning)
+		}
 	}
 	files, err := nodeTLS(c)
 	switch {

@@ -1,10 +1,11 @@
 // Package sitepreview fetches the titles and descriptions of the web pages that messages link to. Users choose the URLs
 // and strangers write the pages, so it contacts only the hosts that the operator has listed, and limits every request.
 //
-//	cache.go   one request for all readers of a link, and the rate limits
-//	links.go   which URLs may be requested
-//	fetch.go   the request, and which addresses it may connect to
-//	parse.go   the title and description in a page's HTML
+//	cache.go       one request for all readers of a link, and the rate limits
+//	links.go       which URLs may be requested
+//	fetch.go       the request, and which addresses it may connect to
+//	parse.go       the title and description in a page's HTML
+//	relevance.go   which pages would give a wrong preview
 package sitepreview
 
 import (
@@ -38,9 +39,13 @@ var (
 
 var errThrottled = errors.New("the rate limit for link previews is reached")
 
-// Options replaces the network in tests. The zero value uses the system's.
+// Resolver looks up the addresses of a host, like net.Resolver.LookupNetIP.
+type Resolver func(ctx context.Context, network, host string) ([]netip.Addr, error)
+
+// Options configures a Cache. Resolve and Dial replace the system's network in tests.
 type Options struct {
-	Resolve func(ctx context.Context, network, host string) ([]netip.Addr, error)
+	Contact string // the server's public URL, if it has one; see userAgent
+	Resolve Resolver
 	Dial    func(ctx context.Context, network, address string) (net.Conn, error) // receives only IP addresses
 }
 
@@ -150,7 +155,7 @@ func (c *Cache) fill(e *entry, link web.SiteLink) {
 	lifetime := previewLifetime
 	var err error
 	if e.result, err = c.fetch(link); err != nil {
-		c.logger.Debug("cannot fetch a link preview", "host", markup.HostOf(link.URL), "err", err)
+		c.logNoPreview(link.URL, err)
 		lifetime = failureLifetime
 	}
 	time.AfterFunc(lifetime, func() {
@@ -160,6 +165,11 @@ func (c *Cache) fill(e *entry, link web.SiteLink) {
 			delete(c.entries, link.URL)
 		}
 	})
+}
+
+// logNoPreview logs only the host of a link, because the URL is part of a message.
+func (c *Cache) logNoPreview(link string, reason error) {
+	c.logger.Debug("cannot fetch a link preview", "host", markup.HostOf(link), "err", reason)
 }
 
 func (e *entry) isDone() bool {

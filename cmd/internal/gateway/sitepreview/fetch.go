@@ -1,6 +1,7 @@
 package sitepreview
 
 import (
+	"bytes"
 	"compress/gzip"
 	"context"
 	"errors"
@@ -10,6 +11,7 @@ import (
 	"net"
 	"net/http"
 	"net/url"
+	"regexp"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -28,10 +30,13 @@ const (
 	dialTimeout    = 2 * time.Second // for each address of a host
 	maxRedirects   = 3
 	maxHeaderBytes = 64 << 10
-	maxPageBytes   = 512 << 10 // before and after decompression
+	maxPageBytes   = 2 << 20 // before and after decompression; YouTube has its tags after 690 KiB
+	firstPageBytes = 32 << 10
 )
 
-var errNotAllowed = errors.New("the link, or its redirect, has an unlisted host or may contain a secret")
+// wikimediaHost matches the hosts of Wikipedia and its sister projects.
+var wikimediaHost = regexp.MustCompile(
+	`(?i)(^|\.)((wiki(books|data|functions|media|news|pedia|quote|source|versity|voyage)|wiktionary|mediawiki)\.org|w\.wiki)$`)
 
 // result is the outcome of a fetch.
 type result struct {
@@ -45,7 +50,14 @@ func (c *Cache) fetch(link web.SiteLink) (r result, err error) {
 	ctx, cancel := context.WithTimeout(c.ctx, fetchTimeout)
 	defer cancel()
 	d := &dialer{Options: c.opts, ctx: ctx, hosts: c.hosts, reach: link.Reach}
-	response, err := c.request(ctx, d, link.URL)
+	if err := c.checkLink(link.URL); err != nil {
+		return r, err
+	}
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, link.URL, nil)
+	if err != nil {
+		return r, err
+	}
+	response, err := c.send(request, d)
 	if d.foundPrivate.Load() {
 		r.required = web.ReachPrivate
 	}
@@ -59,22 +71,18 @@ func (c *Cache) fetch(link web.SiteLink) (r result, err error) {
 	if err != nil {
 		return r, err
 	}
-	r.preview, err = parse(page, response.Header.Get("Content-Type"))
+	if page.hasPasswordField && isElsewhere(request.URL, response.Request.URL) {
+		return r, errLoginPage
+	}
+	r.preview, err = page.preview(response.Request.URL)
 	return r, err
 }
 
-// request sends a GET request without credentials, and follows the allowed redirects. It never uses a proxy, which would
+// send sends a GET request without credentials, and follows the allowed redirects. It never uses a proxy, which would
 // prevent it from checking the addresses.
-func (c *Cache) request(ctx context.Context, d *dialer, link string) (*http.Response, error) {
-	if !c.Allows(link) {
-		return nil, errNotAllowed
-	}
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, link, nil)
-	if err != nil {
-		return nil, err
-	}
+func (c *Cache) send(request *http.Request, d *dialer) (*http.Response, error) {
 	request.URL.RawQuery = escapeNonASCII(request.URL.RawQuery)
-	request.Header = http.Header{"User-Agent": {"px-link-preview"}, "Accept": {"text/html"}, "Accept-Encoding": {"gzip"}}
+	request.Header = http.Header{"User-Agent": {c.userAgent(request.URL)}, "Accept": {"text/html"}, "Accept-Encoding": {"gzip"}}
 	client := http.Client{
 		Transport: &http.Transport{
 			DialContext: d.dial, DisableKeepAlives: true,
@@ -83,6 +91,15 @@ func (c *Cache) request(ctx context.Context, d *dialer, link string) (*http.Resp
 		CheckRedirect: c.checkRedirect,
 	}
 	return client.Do(request)
+}
+
+// userAgent names the server only to Wikimedia, whose policy requires a contact. Other sites need not learn who reads them.
+func (c *Cache) userAgent(target *url.URL) string {
+	const product = "px-link-preview"
+	if c.opts.Contact != "" && wikimediaHost.MatchString(target.Hostname()) {
+		return product + " (" + c.opts.Contact + ")"
+	}
+	return product
 }
 
 // escapeNonASCII encodes a query as browsers do. Package url only does that for the path.
@@ -102,35 +119,46 @@ func (c *Cache) checkRedirect(next *http.Request, earlier []*http.Request) error
 	if len(earlier) > maxRedirects {
 		return errors.New("too many redirects")
 	}
-	if !c.Allows(next.URL.String()) {
-		return fmt.Errorf("redirect to %s: %w", next.URL.Host, errNotAllowed)
+	if isLoginRedirect(earlier[0].URL, next.URL) {
+		return errLoginPage
 	}
+	if err := c.checkLink(next.URL.String()); err != nil {
+		return fmt.Errorf("redirect to %s: %w", next.URL.Host, err)
+	}
+	next.Header.Set("User-Agent", c.userAgent(next.URL))
 	next.Header.Del("Referer") // It would reveal a private URL to a public host.
 	return nil
 }
 
-// readPage returns the start of an HTML response.
-func readPage(response *http.Response) ([]byte, error) {
+// readPage reads an HTML response in growing steps, until it has the tags that are meant for previews.
+func readPage(response *http.Response) (metadata, error) {
 	if response.StatusCode != http.StatusOK {
-		return nil, fmt.Errorf("the host returned HTTP %d", response.StatusCode)
+		return metadata{}, fmt.Errorf("the host returned HTTP %d", response.StatusCode)
 	}
 	mediaType, _, _ := mime.ParseMediaType(response.Header.Get("Content-Type"))
 	if mediaType != "text/html" && mediaType != "application/xhtml+xml" {
-		return nil, errors.New("the response is not HTML")
+		return metadata{}, errors.New("the response is not HTML")
 	}
 	body := io.LimitReader(response.Body, maxPageBytes)
 	if strings.EqualFold(response.Header.Get("Content-Encoding"), "gzip") {
 		decompressed, err := gzip.NewReader(body)
 		if err != nil {
-			return nil, err
+			return metadata{}, err
 		}
 		body = io.LimitReader(decompressed, maxPageBytes)
 	}
-	page, err := io.ReadAll(body)
-	if len(page) == 0 {
-		return nil, err
+	var start bytes.Buffer
+	for {
+		_, err := io.CopyN(&start, body, int64(max(firstPageBytes, start.Len())))
+		if start.Len() == 0 {
+			return metadata{}, fmt.Errorf("the page is empty: %w", err)
+		}
+		page := readMetadata(decode(start.Bytes(), response.Header.Get("Content-Type")))
+		hasTags := page.meta["og:title"] != "" && page.meta["og:description"] != ""
+		if hasTags || err != nil { // A page that has stalled or was cut off may still have its title.
+			return page, nil
+		}
 	}
-	return page, nil // A page that has stalled or was cut off may still have its title.
 }
 
 // dialer makes the connections of one fetch.

@@ -1,9 +1,15 @@
 package sitepreview
 
 import (
+	"cmp"
+	"context"
+	"errors"
 	"fmt"
+	"net"
 	"net/url"
 	"regexp"
+	"slices"
+	"strconv"
 	"strings"
 	"unicode"
 
@@ -20,7 +26,12 @@ const maxURLBytes = 2048
 var (
 	oneTimePath = regexp.MustCompile(
 		`(?i)/(activate|confirm(ation)?|invit(e|ations?)|magic.?link|(password.)?reset(.password)?|unsubscribe|verify)(/[^?]|/?\?.)`)
-	oneTimeQuery = regexp.MustCompile(`(?i)(auth|code|key|nonce|otp|password|secret|sig|signature|ticket|token)=`)
+	oneTimeQuery = regexp.MustCompile(`(?i)([^&?=]*(?:auth|code|key|nonce|otp|password|secret|sig|signature|ticket|token))=`)
+	// publicParameter matches the parameters of Confluence, Jira and Bamboo that only select a page.
+	publicParameter = regexp.MustCompile(`(?i)^(build|issue|plan|project|selectedProject|space)Key$`)
+
+	// hostPattern matches a name or an address as links have it, with an optional port.
+	hostPattern = regexp.MustCompile(`^(?:[\w-]+(?:\.[\w-]+)*|\[.+\])(?::([1-9]\d*))?$`)
 )
 
 // ParseHosts parses the hosts and networks that previews may come from.
@@ -40,15 +51,66 @@ func ParseHosts(values []string) (allowlist.Hosts, error) {
 	return hosts, nil
 }
 
+// CheckHosts returns a warning for each listed host that can have no previews. It uses resolve as Options.Resolve.
+func CheckHosts(ctx context.Context, hosts allowlist.Hosts, resolve Resolver) (warnings []error) {
+	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
+	defer cancel()
+	for _, name := range hosts.Names {
+		if err := checkHost(ctx, hosts, name, resolve); err != nil {
+			warnings = append(warnings, fmt.Errorf("%q %w", name, err))
+		}
+	}
+	return warnings
+}
+
+func checkHost(ctx context.Context, hosts allowlist.Hosts, name string, resolve Resolver) error {
+	parts := hostPattern.FindStringSubmatch(name)
+	if parts == nil {
+		return errors.New("matches no link; use one full host name, such as www.example.org or wiki.lan:8080")
+	}
+	if _, err := strconv.ParseUint(cmp.Or(parts[1], "80"), 10, 16); err != nil {
+		return errors.New("matches no link; use a port up to 65535")
+	}
+	addresses, err := resolve(ctx, "ip", (&url.URL{Host: name}).Hostname())
+	if failed, is := errors.AsType[*net.DNSError](err); is && failed.IsNotFound {
+		return errors.New("has no IP address; check its spelling")
+	}
+	if len(addresses) > 0 && !slices.ContainsFunc(addresses, hosts.AllowsAddress) {
+		return fmt.Errorf("has only private addresses; also list %s or its network", addresses[0].Unmap())
+	}
+	return nil // An outage of DNS says nothing about the entry.
+}
+
 // Allows implements web.SitePreviewer.
 func (c *Cache) Allows(link string) bool {
-	u, err := url.Parse(link)
-	if err != nil || len(link) > maxURLBytes {
-		return false
+	err := c.checkLink(link)
+	if err != nil {
+		c.logNoPreview(link, err)
 	}
-	isWeb := u.Scheme == "http" || u.Scheme == "https"
-	hasSecret := u.User != nil || oneTimePath.MatchString(u.Path+"?"+u.RawQuery) || oneTimeQuery.MatchString(u.RawQuery)
-	return isWeb && c.hosts.AllowsHost(u) && !hasSecret
+	return err == nil
+}
+
+// checkLink returns why a URL may not be requested, or nil.
+func (c *Cache) checkLink(link string) error {
+	u, err := url.Parse(link)
+	switch {
+	case err != nil || len(link) > maxURLBytes:
+		return errors.New("the URL is invalid or too long")
+	case u.Scheme != "http" && u.Scheme != "https":
+		return errors.New("the URL is not that of a web page")
+	case !c.hosts.AllowsHost(u):
+		return errors.New("--preview-host does not list the host and port")
+	case u.User != nil:
+		return errors.New("the URL contains credentials")
+	case oneTimePath.MatchString(u.Path + "?" + u.RawQuery):
+		return errors.New("the path looks like that of a one-time link")
+	}
+	for _, match := range oneTimeQuery.FindAllStringSubmatch(u.RawQuery, -1) {
+		if name := match[1]; !publicParameter.MatchString(name) {
+			return fmt.Errorf("the parameter %.32q may contain a secret", name)
+		}
+	}
+	return nil
 }
 
 func isASCII(text string) bool {

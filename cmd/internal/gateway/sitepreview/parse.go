@@ -4,7 +4,10 @@ import (
 	"bytes"
 	"cmp"
 	"errors"
+	"fmt"
 	"io"
+	"net/url"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -23,17 +26,27 @@ const (
 	maxDescription = 300
 )
 
-// parse returns the preview of a page, which may be cut off. It prefers the texts that are meant for previews.
-func parse(page []byte, contentType string) (web.SitePreview, error) {
-	title, meta := readMetadata(decode(page, contentType))
-	preview := web.SitePreview{
-		Title:       shorten(cmp.Or(meta["og:title"], meta["twitter:title"], title), maxTitle),
-		Description: shorten(cmp.Or(meta["og:description"], meta["twitter:description"], meta["description"]), maxDescription),
+// metadata is what a page says about itself. Its texts are sanitized.
+type metadata struct {
+	title            string            // the first one
+	meta             map[string]string // the first content of each meta element, by name
+	hasPasswordField bool
+}
+
+// preview returns the preview of the page at a URL. It prefers the texts that are meant for previews.
+func (m metadata) preview(link *url.URL) (web.SitePreview, error) {
+	titles := []string{m.meta["og:title"], m.meta["twitter:title"], m.title}
+	best := slices.IndexFunc(titles, func(title string) bool { return describesPage(title, link, m.meta) })
+	switch {
+	case cmp.Or(titles...) == "":
+		return web.SitePreview{}, fmt.Errorf("the page has no title in its first %d MiB", maxPageBytes>>20)
+	case best < 0:
+		return web.SitePreview{}, errors.New("the title only names the site, or is a placeholder")
+	case strings.Contains(strings.ToLower(m.meta["refresh"]), "url="):
+		return web.SitePreview{}, errors.New("the page only forwards to another")
 	}
-	if preview.Title == "" {
-		return web.SitePreview{}, errors.New("the page has no title")
-	}
-	return preview, nil
+	description := cmp.Or(m.meta["og:description"], m.meta["twitter:description"], m.meta["description"])
+	return web.SitePreview{Title: shorten(titles[best], maxTitle), Description: shorten(description, maxDescription)}, nil
 }
 
 // decode converts a page to UTF-8.
@@ -47,10 +60,9 @@ func decode(page []byte, contentType string) io.Reader {
 	return encoding.NewDecoder().Reader(bytes.NewReader(page))
 }
 
-// readMetadata returns the first title of a page, and the first content of each meta element by name. Both are sanitized.
-// It also reads the body, where pages that are streamed have them.
-func readMetadata(page io.Reader) (title string, meta map[string]string) {
-	meta = map[string]string{}
+// readMetadata parses a page, which may be cut off. It also reads the body, where pages that are streamed have their tags.
+func readMetadata(page io.Reader) metadata {
+	m := metadata{meta: map[string]string{}}
 	tokens := html.NewTokenizer(page)
 	openPictures := 0 // An SVG picture has its own title.
 	for tokens.Next() != html.ErrorToken {
@@ -63,21 +75,23 @@ func readMetadata(page io.Reader) (title string, meta map[string]string) {
 		}
 		switch tag.Data {
 		case "title":
-			if title == "" && openPictures <= 0 && tokens.Next() == html.TextToken {
+			if m.title == "" && openPictures <= 0 && tokens.Next() == html.TextToken {
 				if text := string(tokens.Text()); tokens.Next() == html.EndTagToken { // Otherwise it was cut off.
-					title = sanitize(text)
+					m.title = sanitize(text)
 				}
 			}
 		case "meta":
-			name := strings.ToLower(cmp.Or(attribute(tag, "property"), attribute(tag, "name")))
-			meta[name] = cmp.Or(meta[name], sanitize(attribute(tag, "content")))
+			name := strings.ToLower(cmp.Or(attribute(tag, "property"), attribute(tag, "name"), attribute(tag, "http-equiv")))
+			m.meta[name] = cmp.Or(m.meta[name], sanitize(attribute(tag, "content")))
+		case "input":
+			m.hasPasswordField = m.hasPasswordField || strings.EqualFold(attribute(tag, "type"), "password")
 		case "svg":
 			if tag.Type == html.StartTagToken {
 				openPictures++
 			}
 		}
 	}
-	return title, meta
+	return m
 }
 
 func attribute(tag html.Token, name string) string {

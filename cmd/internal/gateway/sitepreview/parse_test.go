@@ -1,11 +1,13 @@
 package sitepreview
 
 import (
+	"net/url"
 	"strings"
 	"testing"
 	"unicode/utf8"
 
 	"positivity-exchange/client/markup"
+	"positivity-exchange/client/web"
 )
 
 var parseCases = []struct{ page, charset, title, description string }{
@@ -29,6 +31,10 @@ var parseCases = []struct{ page, charset, title, description string }{
 	{page: "<meta charset=shift_jis><title>\x93\xfa\x96\x7b</title>", title: "日本"},
 	{page: "\xff\xfe<\x00t\x00i\x00t\x00l\x00e\x00>\x00A\x00<\x00/\x00t\x00i\x00t\x00l\x00e\x00>\x00", title: "A"},
 	{page: strings.Repeat(" ", 2000) + "<title>café</title>\xc3", title: "café"},
+}
+
+func parse(page []byte, contentType string) (web.SitePreview, error) {
+	return readMetadata(decode(page, contentType)).preview(&url.URL{Host: "public.test"})
 }
 
 func TestParse(t *testing.T) {

@@ -132,7 +132,7 @@ func (s *Server) serveUsers(ctx context.Context, listener net.Listener, link str
 		opts.Move.OldURLs = append(opts.Move.OldURLs, old.String())
 	}
 	if len(s.opts.PreviewHosts.Names) > 0 {
-		previews := sitepreview.New(s.opts.PreviewHosts, s.opts.Logger, sitepreview.Options{})
+		previews := sitepreview.New(s.opts.PreviewHosts, s.opts.Logger, sitepreview.Options{Contact: opts.URL})
 		defer previews.Close()
 		opts.SitePreviewer = previews
 	}
