@@ -13,6 +13,7 @@ import {hasDraft} from './drafts.js'
 import {applyTab, requestTab} from './early_tabs.js'
 import {entries, entryOf} from './entries.js'
 import {applyDescription, describe} from './intent.js'
+import {watchCards} from './late_cards.js'
 import {choose, linkInURL} from './navigation.js'
 import {notify, notLoaded, showIcon, showNotice} from './notices.js'
 import {resumeOutbox} from './other_tabs.js'
@@ -85,6 +86,7 @@ function applyFrame(frame) {
 	if (state.refusal) return
 	if (frame.answered) setAnswered(frame.answered)
 	const anchors = takeAnchors()
+	const hideLateCards = watchCards()
 	hideReactions()
 	const wasOnline = state.online
 	const roomBefore = state.page.room
@@ -131,6 +133,7 @@ function applyFrame(frame) {
 	showRoom()
 	showOutbox()
 	showReactions()
+	hideLateCards()
 	restoreScroll(anchors, serverHasRoom() ? frame.scroll : undefined)
 	if (frame.page || frame.rows) showMessageMenu()
 	if (frame.answered) showListed()

@@ -129,6 +129,20 @@ func TestLongWebSitePreviews(t *testing.T) {
 		t.Errorf("the last row moved from %s to %s", before, after)
 	}
 
+	t.Log("a preview on the screen waits until its message has left the screen")
+	const tops = "$$('#rows .text').map(text => Math.round(text.getBoundingClientRect().top)).join()"
+	before = p.eval(tops)
+	if err := ada.Edit(t.Context(), "general", first+15, site.url+"/late\ntwo\nthree"); err != nil {
+		t.Fatal(err)
+	}
+	p.see("#rows .text", "/late")
+	p.await("$$('#rows .site').length === 3")
+	if after := p.eval(tops); after != before {
+		t.Errorf("the texts moved from %s to %s", before, after)
+	}
+	p.eval("$('#conversation').scrollTop = 0")
+	p.await("$$('#rows .site').every(card => card.checkVisibility())")
+
 	t.Log("a reply that is only in its thread")
 	root := postAll(t, ada, "general", "a question")
 	text := comms.Answer{User: "ada", Seq: root}.Content(site.url + "/reply")
