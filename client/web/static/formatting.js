@@ -110,6 +110,11 @@ $('add-format').addEventListener('click', () => {
 	$('add-format').ariaExpanded = String(!$('formats').hidden)
 	input.focus()
 })
+$('tools').addEventListener('click', e => {
+	const more = $('more-tools')
+	more.ariaExpanded = String(closest(e.target, 'button') === more && more.ariaExpanded === 'false')
+})
+$('more-tools').addEventListener('pointerdown', e => e.preventDefault()) // keeps a phone's keyboard open
 $('formats').addEventListener('click', e => {
 	const style = closest(e.target, 'button')?.dataset.style
 	if (style) format(style)

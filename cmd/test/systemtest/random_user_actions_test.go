@@ -287,6 +287,9 @@ func (u *randomUser) pickEmoji() {
 // writeBold formats a word with the composer's buttons.
 func (u *randomUser) writeBold() {
 	u.write()
+	if u.page.eval("$('#add-format').checkVisibility()") == "false" {
+		u.point("#more-tools", "")
+	}
 	u.point("#add-format", "")
 	u.point("[data-style=bold]", "")
 	u.typeKeys("bold")

@@ -252,7 +252,7 @@ func TestLongWebScheduledMessages(t *testing.T) {
 	ada.click("#input", "")
 	ada.typeText("on a phone")
 	ada.saveScreenshot("schedule-composer")
-	ada.click("#schedule", "")
+	ada.clickTool("#schedule")
 	ada.see(".scheduled .error", "you are muted")
 	ada.saveScreenshot("schedule-phone")
 	ada.click(".scheduled button", "Cancel message")

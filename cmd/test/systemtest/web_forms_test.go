@@ -107,7 +107,7 @@ func TestLongWebFormsPollsAndCalls(t *testing.T) {
 	ada.click("#rows .avatar", "")
 	ada.click(".toolbar [data-do=thread]", "")
 	ada.see("#thread-rows .call", "Join")
-	ada.click("#add-poll", "")
+	ada.clickTool("#add-poll")
 	ada.await("$('.fields input:focus')")
 	ada.typeText("Lunch?")
 	ada.press("Tab", 0)

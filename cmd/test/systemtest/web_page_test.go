@@ -217,3 +217,12 @@ func TestLongWebControlsAndRedrawing(t *testing.T) {
 	p.eval(fmt.Sprintf("import(new URL('outbox.js', $('script[src]').src)).then(outbox => outbox.run('/later #%d 1s'))", unseen))
 	p.await(fmt.Sprintf("shown.some(n => n.body.includes('unseen') && n.tag !== %q)", mentionTag))
 }
+
+// clickTool clicks one of the composer's buttons, which a narrow composer has behind "More".
+func (p *tab) clickTool(selector string) {
+	p.t.Helper()
+	if p.eval(findElement("#more-tools", "")+"?.ariaExpanded === 'false'") == "true" {
+		p.click("#more-tools", "")
+	}
+	p.click(selector, "")
+}

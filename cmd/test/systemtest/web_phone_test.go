@@ -23,6 +23,15 @@ func TestLongWebOnAPhone(t *testing.T) {
 	p.submitLogin("wendy")
 	p.see("#rows", "Welcome, wendy")
 
+	// The rarer buttons leave their space to the input, until the user asks for them.
+	const isRoomy = "$('#input').offsetWidth >= 200"
+	p.await(isRoomy + " && !$('#add-poll').checkVisibility()")
+	p.click("#more-tools", "")
+	p.await(isRoomy)
+	p.click("#add-poll", "")
+	p.click("[data-do=close]", "")
+	p.await("!$('#add-poll').checkVisibility()")
+
 	p.click("#input", "")
 	p.say("one")
 	p.typeText("two")

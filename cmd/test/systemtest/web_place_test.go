@@ -180,7 +180,8 @@ func (d *placeDesk) routes() []route {
 	}
 	writesDraft := func() {
 		d.types("for later ")
-		opens("#schedule", "dialog [data-do=schedule]", "")()
+		p.clickTool("#schedule")
+		p.see("dialog [data-do=schedule]", "")
 		p.await("performance.getEntriesByType('resource').some(file => file.name.endsWith('/schedule.js'))")
 		p.eval("import(new URL('schedule.js', $('script[src]').src)).then(() => '')")
 	}
@@ -375,7 +376,7 @@ func TestLongWebTypingContinuesAfterAClickInADialog(t *testing.T) {
 	d.p.eval(`import(new URL('confirm.js', $('script[src]').src)).then(m => m.confirmThen({question: 'Sure?', accept: 'Yes'}, () => {}))`)
 	d.p.click("#confirm-cancel", "")
 	d.types(", three")
-	d.p.click("#schedule", "")
+	d.p.clickTool("#schedule")
 	d.p.press("Escape", 0)
 	d.types(" and four")
 	d.p.seeInput("one, two, three and four")
@@ -397,7 +398,7 @@ func TestLongWebAlsoInRoomEndsWithAScheduledMessageOrAPoll(t *testing.T) {
 	d.p.await("!$('#also input').checked")
 
 	d.p.click("#also input", "")
-	d.p.click("[data-panel=poll]", "")
+	d.p.clickTool("#add-poll")
 	d.p.click("[data-save=poll] input", "")
 	d.p.typeText("Tea?")
 	d.p.click("[data-save=poll] textarea", "")
