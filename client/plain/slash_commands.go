@@ -142,7 +142,8 @@ func (p *lineClient) Help(about string) {
 	for _, group := range syntax.CommandGroups() {
 		for _, c := range group.Commands {
 			isOffered := c.Needs != syntax.NeedsScreen && p.st.Offers(c)
-			if isOffered && chat.HasWords(about, "/"+c.Name, "/"+strings.Join(c.Also, " /"), c.Args, c.Does, group.Purpose) {
+			aliases := "/" + strings.Join(c.Also, " /")
+			if isOffered && chat.HasWords(about, "/"+c.Name, aliases, c.Args, c.Does, c.Keywords, group.Purpose) {
 				p.Say("/%s: %s", strings.TrimSpace(c.Name+" "+c.Args), c.Does)
 				found++
 			}

@@ -31,10 +31,12 @@ type help struct {
 
 // helpEntry describes a key or a command in the help.
 type helpEntry struct {
+	id          string // the name of the action, or the command with its slash; may be empty
 	heading     string // the group heading
 	name        string // a key, or the command without its arguments
 	usage       string // all keys, or the command with its arguments and aliases
 	description string
+	keywords    string // see syntax.Command
 }
 
 // Help opens the help overlay, filtered by about unless that is empty.
@@ -75,13 +77,14 @@ func (o *help) edit(change func(lineedit.Input) lineedit.Input) { *o = help{quer
 // buildHelpEntries builds the help from the actions, the bindings and the commands.
 func buildHelpEntries(st *state.State, bound bindings) (entries []helpEntry) {
 	add := func(purpose, name, more, description string) {
-		entries = append(entries, helpEntry{purpose, name, strings.TrimSpace(name + " " + more), description})
+		entries = append(entries, helpEntry{heading: purpose, name: name, usage: name + " " + more, description: description})
 	}
 	addKeys := func(purpose string) {
 		for _, group := range actionGroups() {
 			for _, act := range group.actions {
 				if keys := bound.keysOf(act); group.heading == purpose && len(keys) > 0 {
 					add(purpose, keys[0], strings.Join(keys[1:], " "), act.description)
+					entries[len(entries)-1].id = act.name
 				}
 			}
 		}
@@ -95,11 +98,11 @@ func buildHelpEntries(st *state.State, bound bindings) (entries []helpEntry) {
 			if !st.Offers(c) {
 				continue
 			}
-			also := ""
+			usage := "/" + c.Name + " " + c.Args
 			if len(c.Also) > 0 {
-				also = "(also /" + strings.Join(c.Also, " /") + ")"
+				usage += " (also /" + strings.Join(c.Also, " /") + ")"
 			}
-			add(group.Purpose, "/"+c.Name, strings.TrimSpace(c.Args+" "+also), c.Does)
+			entries = append(entries, helpEntry{"/" + c.Name, group.Purpose, "/" + c.Name, usage, c.Does, c.Keywords})
 		}
 		switch group.Purpose {
 		case syntax.ForTalk:
@@ -112,7 +115,33 @@ func buildHelpEntries(st *state.State, bound bindings) (entries []helpEntry) {
 		}
 	}
 	addKeys(forEditing)
-	return entries
+	return forNewcomersFirst(entries)
+}
+
+// forNewcomersFirst moves the entries that a new user needs to the start, under their own headings, and moderation to
+// the end.
+func forNewcomersFirst(entries []helpEntry) (sorted []helpEntry) {
+	move := func(heading string, ids ...string) {
+		for _, id := range ids {
+			if i := slices.IndexFunc(entries, func(e helpEntry) bool { return e.id == id }); i >= 0 {
+				entries[i].heading = heading
+				sorted = append(sorted, entries[i])
+				entries = slices.Delete(entries, i, i+1)
+			}
+		}
+	}
+	move("Switching rooms", "palette", "next-room", "previous-room", "next-unread", "/join", "/rooms")
+	move("Writing", "send", "newline", "complete", "/dm", "/reply")
+	move("Correcting", "choose-older", "/edit", "/delete", "history-older")
+	var moderation []helpEntry
+	for _, e := range entries {
+		if e.heading == syntax.ForOwners {
+			moderation = append(moderation, e)
+		} else {
+			sorted = append(sorted, e)
+		}
+	}
+	return append(sorted, moderation...)
 }
 
 // helpBlocks lays out the help as one block of rows per group. With a query, it lists all matching entries with their
@@ -124,7 +153,8 @@ func helpBlocks(entries []helpEntry, query string, width int) (blocks [][]string
 		column = helpSearchColumn
 	}
 	for _, e := range entries {
-		if !searched && (e.heading == forEditing || said[e.description]) || !chat.HasWords(query, e.usage, e.description, e.heading) {
+		isOmitted := !searched && (e.heading == forEditing || said[e.description])
+		if isOmitted || !chat.HasWords(query, e.usage, e.description, e.heading, e.keywords) {
 			continue
 		}
 		said[e.description] = true
@@ -134,10 +164,17 @@ func helpBlocks(entries []helpEntry, query string, width int) (blocks [][]string
 		}
 		label := e.name
 		if searched {
-			label = e.usage
+			label = strings.Join(strings.Fields(e.usage), " ")
 		}
 		last := &blocks[len(blocks)-1]
 		*last = append(*last, helpRows(label, e.description, column, width)...)
+	}
+	if examples := chat.HelpExamples(query); examples != nil && blocks != nil {
+		block := []string{"Examples"}
+		for _, c := range examples {
+			block = append(block, helpRows(strings.TrimSpace("/"+c.Name+" "+c.Args), c.Does, column, width)...)
+		}
+		blocks = append(blocks, block)
 	}
 	return blocks
 }

@@ -6,13 +6,14 @@ import (
 
 	"github.com/gdamore/tcell/v2"
 
+	"positivity-exchange/client/chat"
 	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/state"
 )
 
-// TestTheHelpFitsOnAPage uses 120 columns and 47 rows. Every command must be described, if only by its equivalent key.
+// TestTheHelpFitsOnAPage uses 160 columns and 45 rows. Every command must be described, if only by its equivalent key.
 func TestTheHelpFitsOnAPage(t *testing.T) {
-	a, s := newTestApp(t, 120, 47, chatState())
+	a, s := newTestApp(t, 160, 45, chatState())
 	defer s.Fini()
 	a.typed("?")
 	a.draw()
@@ -55,8 +56,10 @@ func TestTypingSearchesTheHelp(t *testing.T) {
 	for typed, want := range map[string]string{
 		"?ban":            "/ban NAME [TIME] /unban NAME",
 		"?lift BAN":       "/unban NAME",
-		"/help ban\n":     "/ban NAME [TIME]",
-		"/help /op\n":     "/owner NAME (also /op)",
+		"/help ban\n":     "/ban NAME [TIME] /ban eve 2d",
+		"/help /op\n":     "/owner NAME (also /op) /owner bob",
+		"?unsend":         "/delete [#NUMBER]",
+		"?folder":         "/section [[rename] NAME, off,",
 		"/help Ctrl-W\n":  "Ctrl-W",
 		"?word cut start": "Alt-Backspace",
 		"?zzz":            "",
@@ -92,5 +95,38 @@ func TestTabAfterASlashListsTheCommands(t *testing.T) {
 	a.typed("unb\n")
 	if got := a.st.Current().Draft.String(); got != "/unban " {
 		t.Errorf("the line is %q", got)
+	}
+}
+
+func TestHelpIsForANewcomerFirst(t *testing.T) {
+	for typed, wanted := range map[string][]string{
+		"?":                {"Alt-K", "Ctrl-N", "/join", "Alt-Enter", "/dm", "/edit", "/delete"},
+		"?switch":          {"Alt-K", "Ctrl-N", "/join"},
+		"/help schedule\n": {"/schedule tomorrow 9am: Hello", "/schedule move 7", "/schedule cancel 7"},
+		"/help admin\n":    {"/admin members", "/admin block NAME"},
+	} {
+		a, s := newTestApp(t, 80, 24, chatState())
+		defer s.Fini()
+		a.typed(typed)
+		a.draw()
+		for _, want := range wanted {
+			if page := dump(s); !strings.Contains(page, want) || strings.Contains(page, "/ban") {
+				t.Errorf("%q: want %q and no /ban on the first page:\n%s", typed, want, page)
+			}
+		}
+	}
+}
+
+func TestEveryCommandWithArgumentsHasAValidExample(t *testing.T) {
+	for _, c := range syntax.Commands() {
+		examples := chat.HelpExamples("/" + c.Name)
+		if c.Args != "" && examples == nil {
+			t.Errorf("/%s has no example in examples.txt", c.Name)
+		}
+		for _, example := range examples {
+			if _, err := syntax.Parse("/" + example.Name + " " + example.Args); err != nil || example.Does == "" {
+				t.Errorf("/%s %s: got the error %v and the description %q", c.Name, example.Args, err, example.Does)
+			}
+		}
 	}
 }

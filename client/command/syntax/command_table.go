@@ -1,7 +1,9 @@
 package syntax
 
 import (
+	_ "embed"
 	"slices"
+	"strings"
 	"sync"
 )
 
@@ -12,6 +14,8 @@ type Command struct {
 	Args  string   // argument synopsis for the help
 	Does  string   // description for the help
 	Needs Need     // precondition for running the command
+
+	Keywords string // other words by which a search of the help finds the command
 
 	Runs    Scope
 	Opens   Place
@@ -24,6 +28,22 @@ type Command struct {
 
 	// split separates the room argument from the text. It is nil if the command takes no room.
 	split func(args string) (room, text string)
+}
+
+// examples has a line for each example or subcommand. Two or more spaces precede its description.
+//
+//go:embed examples.txt
+var examples string
+
+// Examples returns the command's examples for the help. Only their fields Name, Args and Does are set.
+func (c Command) Examples() (found []Command) {
+	for line := range strings.Lines(examples) {
+		typed, does, _ := strings.Cut(line, "  ")
+		if name, args, _ := strings.Cut(typed, " "); name == "/"+c.Name {
+			found = append(found, Command{Name: c.Name, Args: args, Does: strings.TrimSpace(does)})
+		}
+	}
+	return found
 }
 
 // Need is a precondition of a command.
@@ -66,24 +86,28 @@ func CommandGroups() []CommandGroup {
 			{Name: "reply", Also: []string{"answer", "r"}, Args: "[#NUMBER] TEXT", Does: "reply to a message",
 				Runs: InRoom, Target: MessageForUser, Shows: "Reply to", Text: AllText, External: true},
 			{Name: "edit", Args: "[#NUMBER] TEXT", Does: "edit one of your messages", Needs: NeedsSession,
-				Runs: InRoom, Target: OwnMessage, Shows: "Replace", Text: AllText, External: true},
+				Runs: InRoom, Target: OwnMessage, Shows: "Replace", Text: AllText, External: true,
+				Keywords: "correct fix typo change"},
 			{Name: "delete", Args: "[#NUMBER]", Does: "delete a message", Needs: NeedsSession,
-				Runs: InRoom, Target: OwnMessage, Shows: "Delete", External: true},
+				Runs: InRoom, Target: OwnMessage, Shows: "Delete", External: true,
+				Keywords: "unsend undo remove retract recall"},
 			{Name: "react", Also: []string{"+"}, Args: "[#NUMBER] :EMOJI", Does: ReactsTo, Needs: NeedsSession,
-				Runs: InRoom, Target: OthersMessage, Shows: "React to", External: true},
+				Runs: InRoom, Target: OthersMessage, Shows: "React to", External: true, Keywords: "emoji"},
 			{Name: "share", Args: "[#NUMBER] NAME or #ROOM [TEXT]", Does: "post a link to a message", Needs: NeedsScreen,
-				Runs: InRoom, Target: MessageAndPlace, Shows: "Share", Text: TextAfterFirst, External: true},
+				Runs: InRoom, Target: MessageAndPlace, Shows: "Share", Text: TextAfterFirst, External: true,
+				Keywords: "forward"},
 			{Name: "pin", Args: "[#NUMBER]", Does: "pin a message", Needs: NeedsSession,
 				Runs: InRoom, Target: NewestMessage, Shows: "Pin", External: true},
 			{Name: "unpin", Args: "#NUMBER", Does: "unpin a message", Needs: NeedsRoom,
 				Runs: OnScreen, Target: Selection, External: true},
 			{Name: "upload", Args: "[#NUMBER] PATH...", Does: "share files", Needs: NeedsRouter,
-				Runs: InRoom, Target: OptionalMessage, Shows: "Upload in reply to", Text: AllText, External: true},
+				Runs: InRoom, Target: OptionalMessage, Shows: "Upload in reply to", Text: AllText, External: true,
+				Keywords: "attach image picture photo"},
 			{Name: "save", Also: []string{"download"}, Args: "[#NUMBER]", Does: "download a file", Needs: NeedsRouter,
 				Runs: OnScreen, Target: Selection, External: true},
 			{Name: "files", Args: "[TEXT]", Does: "list this room's files", Runs: OnScreen, External: true},
 			{Name: "schedule", Args: "[TIME: TEXT]", Does: "send later, or list", Needs: NeedsSession,
-				Runs: InRoom, Text: TextAfterFirst, External: true},
+				Runs: InRoom, Text: TextAfterFirst, External: true, Keywords: "delay"},
 			{Name: "poll", Args: "QUESTION | ANSWER | ...", Does: "post a poll", Runs: InRoom, Text: AllText, External: true},
 			{Name: "vote", Args: "[#NUMBER] [1-10]", Does: "vote, or list the voters", Needs: NeedsSession,
 				Runs: InRoom, Target: NewestMessage, Shows: "Vote in", External: true},
@@ -94,7 +118,8 @@ func CommandGroups() []CommandGroup {
 		}},
 		{ForPeople, []Command{
 			{Name: "dm", Also: []string{"msg", "query", "pm"}, Args: "NAME or #ROOM TEXT", Does: "send a direct message", split: hashRoomAndText,
-				Runs: Anywhere, Opens: Room, Repeats: true, Target: Recipients, Shows: "Direct message to %s", Text: TextAfterFirst, External: true},
+				Runs: Anywhere, Opens: Room, Repeats: true, Target: Recipients, Shows: "Direct message to %s", Text: TextAfterFirst, External: true,
+				Keywords: "private whisper"},
 			{Name: "call", Does: "post a link to a new call", Needs: NeedsSession, Runs: InRoom, External: true},
 			{Name: "people", Args: "[TEXT]", Does: "find users by name", Needs: NeedsRouter, Runs: Anywhere, External: true},
 			{Name: "private", Args: "ROOM [TOPIC]", Does: "create a private room", Needs: NeedsRouter, split: roomAndText,
@@ -108,7 +133,7 @@ func CommandGroups() []CommandGroup {
 			{Name: "whois", Args: "NAME", Does: "show a user's status", Needs: NeedsRouter,
 				Runs: InRoom, Target: User, External: true},
 			{Name: "status", Args: "[TEXT [until TIME], off]", Does: "say what you are doing", Needs: NeedsScreen,
-				Runs: Anywhere, Text: AllText, External: true},
+				Runs: Anywhere, Text: AllText, External: true, Keywords: "away busy vacation"},
 			{Name: "presence", Args: "[hide or show]", Does: "hide your online status", Needs: NeedsRouter,
 				Runs: OnScreen, External: true},
 			{Name: "ignore", Also: []string{"block"}, Args: "[NAME]", Does: "hide a user's messages", Needs: NeedsRouter,
@@ -118,7 +143,7 @@ func CommandGroups() []CommandGroup {
 		}},
 		{ForRooms, []Command{
 			{Name: "join", Also: []string{"j", "go", "buffer"}, Args: "ROOM", Does: "join or open a room", split: roomOnly,
-				Runs: Anywhere, Opens: Room, Repeats: true, External: true},
+				Runs: Anywhere, Opens: Room, Repeats: true, External: true, Keywords: "switch change channel"},
 			{Name: "leave", Also: []string{"part", "close"}, Args: "[ROOM]", Does: "leave a room", Needs: NeedsSession, split: roomOnly,
 				Runs: OnScreen, External: true},
 			{Name: "create", Args: "ROOM [TOPIC]", Does: "create a public room", Needs: NeedsRouter, split: roomAndText,
@@ -128,19 +153,20 @@ func CommandGroups() []CommandGroup {
 			{Name: "topic", Also: []string{"t"}, Args: "[TEXT or off]", Does: "show or set the topic",
 				Runs: InRoom, Target: Topic, Text: AllText, External: true},
 			{Name: "users", Also: []string{"names", "n", "who"}, Args: "[ROOM]", Does: "list the users in a room", split: roomOnly,
-				Runs: OnScreen, External: true},
+				Runs: OnScreen, External: true, Keywords: "members online"},
 			{Name: "pins", Does: "list pinned messages", Needs: NeedsRoom, Runs: OnScreen, External: true},
 			{Name: "notify", Args: "all, mentions or none", Does: "choose when to be notified", Needs: NeedsScreen,
-				Runs: OnScreen, External: true},
-			{Name: "star", Args: "[off]", Does: "list the room first", Needs: NeedsScreen, Runs: OnScreen, External: true},
+				Runs: OnScreen, External: true, Keywords: "mute silence"},
+			{Name: "star", Args: "[off]", Does: "list the room first", Needs: NeedsScreen, Runs: OnScreen, External: true,
+				Keywords: "favourite favorite"},
 			{Name: "section", Args: "[[rename] NAME, off, list]", Does: "put the room in a section", Needs: NeedsRouter,
-				Runs: OnScreen, External: true},
+				Runs: OnScreen, External: true, Keywords: "folder category group"},
 			{Name: "move", Args: "POSITION", Does: "move the room in the list", Needs: NeedsScreen,
 				Runs: OnScreen, External: true},
 		}},
 		{ForOwners, []Command{
 			{Name: "ban", Args: "NAME [TIME]", Does: "ban a user", Needs: NeedsSession,
-				Runs: InRoom, Target: UserAndTime, Shows: "Ban %s from %s"},
+				Runs: InRoom, Target: UserAndTime, Shows: "Ban %s from %s", Keywords: "kick"},
 			{Name: "unban", Args: "NAME", Does: "lift a ban", Needs: NeedsSession,
 				Runs: InRoom, Target: User, Shows: "Lift the ban of %s in %s"},
 			{Name: "purge", Also: []string{"clean"}, Args: "NAME [TIME]", Does: "delete a user's messages", Needs: NeedsSession,
@@ -176,7 +202,7 @@ func CommandGroups() []CommandGroup {
 				Runs: OnScreen, Target: Selection, External: true},
 			{Name: "mentions", Also: []string{"activity"}, Does: "Activity: messages for you", Runs: Anywhere, External: true},
 			{Name: "later", Args: "[#NUMBER] [TIME, done, list]", Does: "keep a message for later", Needs: NeedsScreen,
-				Runs: InRoom, Target: MessageAndTime, External: true},
+				Runs: InRoom, Target: MessageAndTime, External: true, Keywords: "bookmark save"},
 			{Name: "remind", Args: "[me to TEXT] TIME", Does: "set a reminder", Needs: NeedsScreen,
 				Runs: InRoom, Target: NoteAndTime, Text: TextAfterFirst, External: true},
 			{Name: "replies", Args: "[#NUMBER]", Does: "list replies to a message",
@@ -200,7 +226,7 @@ func CommandGroups() []CommandGroup {
 			{Name: "connect", Also: []string{"server", "login"}, Args: "[SERVER]", Does: "switch username or server", Needs: NeedsScreen,
 				Runs: Anywhere, External: true},
 			{Name: "profile", Args: "[name or job TEXT, time show]", Does: "edit your profile", Needs: NeedsSession,
-				Runs: Anywhere, External: true},
+				Runs: Anywhere, External: true, Keywords: "nickname avatar"},
 			{Name: "register", Also: []string{"claim"}, Does: "register your username", Needs: NeedsScreen, Runs: Anywhere},
 			{Name: "unregister", Also: []string{"unclaim"}, Does: "undo a recent registration", Needs: NeedsScreen, Runs: OnScreen},
 			{Name: "delete-account", Also: []string{"forget-me"}, Args: "[cancel]", Does: "request deletion", Needs: NeedsScreen,
@@ -211,7 +237,8 @@ func CommandGroups() []CommandGroup {
 				Runs: OnScreen},
 			{Name: "bot", Also: []string{"bots"}, Args: "[create NAME]", Does: "list or manage your bots", Needs: NeedsRouter,
 				Runs: OnScreen},
-			{Name: "dnd", Args: "[TIME, off]", Does: "pause notifications", Needs: NeedsScreen, Runs: Anywhere, External: true},
+			{Name: "dnd", Args: "[TIME, off]", Does: "pause notifications", Needs: NeedsScreen, Runs: Anywhere, External: true,
+				Keywords: "snooze mute silence"},
 			{Name: "push", Also: []string{"phone"}, Args: "[URL [text], off]", Does: "set up push notifications", Needs: NeedsScreen,
 				Runs: Anywhere, External: true},
 			{Name: "set", Also: []string{"settings"}, Args: "[SETTING VALUE]", Does: "show or change settings",

@@ -84,7 +84,7 @@ func ircHint(word string) string {
 	case "wii":
 		return "/whois NAME shows whether a user is online"
 	case "away", "back":
-		return "you appear away after five idle minutes; /presence hide makes you appear offline"
+		return "/status TEXT says why you are away, and /status off removes it; /presence hide makes you appear offline"
 	case "voice":
 		return "/member NAME lets a user post in a restricted room"
 	case "mode", "deop", "devoice":
