@@ -209,10 +209,10 @@ func completeEdit(s state.State, word string) []string {
 	return candidates(s, word, " ")
 }
 
-// completeUser returns the active room's users whose usernames start with word. A name at the start of a message gets a
-// colon.
+// completeUser returns the usernames of the active room's users whom word may mean; see State.MatchUsers. A name at the
+// start of a message gets a colon.
 func completeUser(s state.State, word string, first bool) []string {
-	users := slices.DeleteFunc(s.RoomUsers(), func(user string) bool { return !strings.HasPrefix(user, word) })
+	users := s.MatchUsers(s.RoomUsers(), word)
 	if first {
 		return withAffixes("", users, ": ")
 	}

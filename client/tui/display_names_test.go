@@ -8,6 +8,7 @@ import (
 	"github.com/gdamore/tcell/v2"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/people"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
@@ -99,4 +100,17 @@ func TestReadOnlyRoomShowsTheReasonAndKeepsTheDraft(t *testing.T) {
 	expect("] #board", "\n the room is archived")
 	a.typed("hello\n")
 	expect("ada ▸ hello", "not sent: the room is archived")
+}
+
+func TestTabMatchesDisplayNamesAfterUsernames(t *testing.T) {
+	a, _ := newColleaguesApp(t, 80)
+	a.applySessionEvent(client.Presence{Room: a.st.Active, Joined: []string{"pru"}})
+	for text, wanted := range map[string][]string{"Pr": {"pru: ", "u1: "}, "ask sharm": {"ask u1 "}} {
+		a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return in.Set(text) })
+		for _, want := range wanted {
+			if press(a, tcell.KeyTab); a.st.Draft().String() != want {
+				t.Errorf("%q and Tab: got %q, want %q", text, a.st.Draft().String(), want)
+			}
+		}
+	}
 }
