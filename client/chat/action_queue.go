@@ -201,7 +201,7 @@ func (q *Queue) Apply(e client.Event) bool {
 	case client.SendFailed:
 		pause := q.st.SlowModePause(e)
 		if pause > 0 {
-			*q.st = q.st.PauseForSlowMode(e.Room)
+			*q.st = q.st.PauseForSlowMode(e.Room, pause)
 			q.effects.After(pause, func() { q.endPause(e.Room) })
 		}
 		return pause > 0

@@ -3,6 +3,7 @@ package state
 import (
 	"errors"
 	"fmt"
+	"math"
 	"time"
 
 	"positivity-exchange/client"
@@ -18,11 +19,21 @@ const maxSlowMessages = 3
 // SlowMode is a room's slow mode. It is zero if that is off, or if the server is too old to report it.
 type SlowMode struct {
 	Every    time.Duration
-	IsPaused bool // a probe was rejected, and the time that the shard has named is not over
+	IsPaused bool      // a probe was rejected, and the time that the shard has named is not over
+	Until    time.Time // that time, by the client's clock
 }
 
 func (m SlowMode) String() string {
 	return fmt.Sprintf("slow mode allows one message every %.0f s", m.Every.Seconds())
+}
+
+// remaining returns how long the pause lasts, rounded up, as in "25 s" or "3 min".
+func (m SlowMode) remaining(now time.Time) string {
+	left := max(m.Until.Sub(now), time.Second)
+	if left > 2*time.Minute {
+		return fmt.Sprintf("%.0f min", math.Ceil(left.Minutes()))
+	}
+	return fmt.Sprintf("%.0f s", math.Ceil(left.Seconds()))
 }
 
 func (d Delivery) isProbe() bool { return d.Mark == Queued && d.Posted && d.NoWait }
@@ -41,9 +52,10 @@ func (s State) SlowModePause(e client.SendFailed) time.Duration {
 }
 
 // PauseForSlowMode returns a room's rejected probe to the queue.
-func (s State) PauseForSlowMode(room string) State {
+func (s State) PauseForSlowMode(room string, pause time.Duration) State {
 	return s.Update(room, func(r *Room) {
 		r.Slow.IsPaused = r.Slow.Every != 0
+		r.Slow.Until = s.Now.Add(pause)
 		r.updateWaiting(func(l *Line) {
 			if l.isProbe() {
 				l.Posted = false

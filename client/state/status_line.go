@@ -121,6 +121,10 @@ func (s State) waitingText(r *Room, count int) (text, short string) {
 	case !s.IsReachable(r.Name):
 	case obstacle != "":
 		return short + " for " + string(obstacle), short
+	case r.Slow.IsPaused:
+		left := r.Slow.remaining(s.Now) + " left"
+		text = short + ": " + r.Slow.String() + "; " + left
+		return text, s.Advice(short+": slow mode, "+left, text)
 	case r.Slow.Every != 0:
 		text = short + ": " + r.Slow.String()
 		return text, s.Advice(short+": slow mode", text)

@@ -172,3 +172,19 @@ func TestStatusShowsWhyMessageIsHeld(t *testing.T) {
 		t.Errorf("taken again: %q", got)
 	}
 }
+
+func TestStatusShowsTheRestOfASlowModePause(t *testing.T) {
+	paused := stateInRoom("go").Queue(client.Pending{Room: "go", ID: "1", Content: "hi"})
+	paused = paused.Update("go", func(r *Room) { r.Slow.Every = time.Hour }).PauseForSlowMode("go", 10*time.Minute)
+	for passed, want := range map[time.Duration]string{
+		time.Second:      "1 waiting: slow mode, 10 min left",
+		9 * time.Minute:  "1 waiting: slow mode, 60 s left",
+		11 * time.Minute: "1 waiting: slow mode, 1 s left",
+	} {
+		s := paused
+		s.Now = s.Now.Add(passed)
+		if got := s.Status(s.Room("go"), 40, true); got != want {
+			t.Errorf("after %v: got %q, want %q", passed, got, want)
+		}
+	}
+}
