@@ -1,10 +1,13 @@
 package tui
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/gdamore/tcell/v2"
+
+	"positivity-exchange/client/tui/internal/canvas"
 )
 
 // counting counts the output to a screen.
@@ -58,6 +61,29 @@ func TestLinuxConsoleGetsSubstituteSymbols(t *testing.T) {
 		a.draw()
 		if shown := dump(s); strings.ContainsAny(shown, "✓↳▌") || !strings.Contains(shown, want) {
 			t.Errorf("%s:\n%s", name, shown)
+		}
+	}
+}
+
+func TestCutTextEndsInAnEllipsis(t *testing.T) {
+	for text, want := range map[string]string{
+		"/pr/1":   "/pr/1",
+		"/pr/1  ": "/pr/1",
+		"/pr/12":  "/pr/…",
+		"日本語":     "日本…",
+	} {
+		a, s := newTestApp(t, 20, 2, chatState())
+		defer s.Fini()
+		cells := canvas.PlainCells(text, a.theme.Plain)
+		a.canvas.Begin(20, 2)
+		a.canvas.Put(0, 0, 5, a.theme.Plain, text)
+		a.canvas.PutCells(0, 1, 5, cells)
+		a.canvas.End(s)
+		if got := strings.Fields(dump(s)); !slices.Equal(got, []string{want, want}) {
+			t.Errorf("%q is drawn as %q, want %q", text, got, want)
+		}
+		if !slices.EqualFunc(cells, canvas.PlainCells(text, a.theme.Plain), func(a, b canvas.Cell) bool { return a.Text == b.Text }) {
+			t.Errorf("%q: drawing has changed the cells", text)
 		}
 	}
 }

@@ -255,7 +255,7 @@ func (o *help) draw(f *view.Frame, bound bindings, w, h int) {
 	f.Canvas.ShowCursor(min(x+at, w-1), 0)
 	hint := "Type to search · Esc closes"
 	if height > rows {
-		hint += " · Up, Down scroll"
+		hint += " · ↑ ↓ scroll"
 	}
 	f.Canvas.Put(1, h-1, w-1, f.Theme.Dim, hint)
 }

@@ -33,9 +33,9 @@ func (a *app) noticeRows(w, maxRows int) []string {
 	width := statusWidth(w)
 	lines := canvas.Wrap(a.st.Notice, width)
 	if a.chat.InputIsStale() {
-		return append(lines[:max(0, min(len(lines), maxRows-1, maxNotice-1))], canvas.Shorten(droppingKeysHint, width))
+		return append(canvas.FirstRows(lines, min(maxRows, maxNotice)-1), canvas.Shorten(droppingKeysHint, width))
 	}
-	return lines[:max(1, min(len(lines), maxRows, maxNotice))]
+	return canvas.FirstRows(lines, max(1, min(maxRows, maxNotice)))
 }
 
 // statusRows returns at most maxRows rows of the notice, or else the single row of the status line.

@@ -8,6 +8,7 @@ import (
 	"github.com/gdamore/tcell/v2"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/state"
 )
 
@@ -91,7 +92,7 @@ func TestTickRedrawsOnlyOnChange(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			a, s := newTestApp(t, 80, 24, c.st)
 			defer s.Fini()
-			a.help.scroll = 100 // to the end
+			a.help.query = lineedit.NewInput("online for")
 			a.draw()
 			before := a.timeDependentText()
 			screen := dump(s)

@@ -1,10 +1,19 @@
 package canvas
 
-import "github.com/gdamore/tcell/v2"
+import (
+	"slices"
+	"strings"
 
-// Put draws s at (x, y), clipped to width columns, and returns the next column.
+	"github.com/gdamore/tcell/v2"
+)
+
+// Put draws s at (x, y), and returns the next column. A text that is wider than width ends in an ellipsis, because a cut
+// link or number would read as another.
 func (c *Canvas) Put(x, y, width int, style tcell.Style, s string) int {
 	end := x + width
+	if len(s) > width && TextWidth(strings.TrimRight(s, " ")) > width {
+		s = Shorten(s, width)
+	}
 	for cluster, columns := range Clusters(s) {
 		if columns == 0 {
 			continue
@@ -21,6 +30,9 @@ func (c *Canvas) Put(x, y, width int, style tcell.Style, s string) int {
 // PutCells is like Put for cells that carry their own styles.
 func (c *Canvas) PutCells(x, y, width int, cells []Cell) {
 	end := x + width
+	if text := trimTrailingSpaces(cells); CellsWidth(text) > width {
+		cells = ShortenCells(slices.Clone(text), width) // The cells may be cached.
+	}
 	for i := range cells {
 		cell := &cells[i]
 		if cell.Width == 0 {
@@ -32,6 +44,13 @@ func (c *Canvas) PutCells(x, y, width int, cells []Cell) {
 		c.Set(x, y, cell.Width, cell.Text, *cell.Style)
 		x += cell.Width
 	}
+}
+
+func trimTrailingSpaces(cells []Cell) []Cell {
+	for len(cells) > 0 && cells[len(cells)-1].Text == " " {
+		cells = cells[:len(cells)-1]
+	}
+	return cells
 }
 
 // Fill puts one character into all cells of a rectangle.

@@ -37,6 +37,15 @@ func Shorten(text string, width int) string {
 	return text[:end] + "…"
 }
 
+// FirstRows returns at most limit of the rows of a wrapped text. If there were more, the last ends in an ellipsis, for which
+// Put makes space.
+func FirstRows(rows []string, limit int) []string {
+	if len(rows) <= limit || limit < 1 {
+		return rows[:max(0, min(len(rows), limit))]
+	}
+	return append(rows[:limit-1:limit-1], rows[limit-1]+"…")
+}
+
 // ShortNames maps each name to a form of at most width columns. Names that would collide if truncated are shortened
 // in the middle instead: build-…-east and build-…-west.
 func ShortNames(names []string, width int) map[string]string {

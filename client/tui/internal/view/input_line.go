@@ -22,7 +22,7 @@ type draftLayout struct {
 func (f *Frame) LayoutDraft(in lineedit.Input, w, maxRows int) draftLayout {
 	if reason := f.State.PostingRefusal(f.State.Current()); reason != "" && in.Empty() && f.State.Pending.Destination() == nil {
 		rows := canvas.Wrap(reason, max(1, w-2))
-		return draftLayout{Rows: rows[:min(len(rows), maxRows)], textStart: 1, isRefusal: true}
+		return draftLayout{Rows: canvas.FirstRows(rows, maxRows), textStart: 1, isRefusal: true}
 	}
 	l := draftLayout{prompt: "▸ "}
 	if f.Canvas.Width >= Narrow {

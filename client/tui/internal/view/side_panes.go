@@ -331,8 +331,8 @@ func (f *Frame) drawMentionList(mentions []mention, x, top, width, bottom int) {
 	f.Canvas.Put(x+2, top, width-3, f.Theme.Dim, "for you")
 	y := top + 1
 	for _, c := range mentions {
-		rows := canvas.Wrap(markup.Excerpt(c.line.Record, maxExcerpt), width-5)
-		if rows = rows[:min(len(rows), forYouRows)]; y+len(rows) >= bottom {
+		rows := canvas.FirstRows(canvas.Wrap(markup.Excerpt(c.line.Record, maxExcerpt), width-5), forYouRows)
+		if y+len(rows) >= bottom {
 			return
 		}
 		when, style := f.Clock(c.line.At()), f.Theme.Dim
