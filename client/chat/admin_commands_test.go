@@ -59,9 +59,9 @@ func TestAdminRequestsOnlyValidAndConfirmedChanges(t *testing.T) {
 	for _, test := range []struct{ args, prints, change string }{
 		{"", "/admin block NAME [REASON]", ""},
 		{"frobnicate", "has no subcommand", ""},
-		{"members", "ada: operator\nbob: invited by ada\neve: blocked, invited by bob", ""},
+		{"members", "ada: operator\n  bob: invited by ada\n  eve: blocked, invited by bob", ""},
 		{"members after:bob b", "No account matches.", ""},
-		{"member @Bob", "Bots: helper\nAccounts that this user invited:\neve:", ""},
+		{"member @Bob", "Bots: helper\nAccounts that this user invited:\n  eve:", ""},
 		{"member zed", "no account is registered as zed", ""},
 		{"member bob eve", "usage: /admin member NAME", ""},
 		{"block", "usage: /admin block", ""},

@@ -23,7 +23,7 @@ func (c *commands) Admin(args string) { RunAdmin(c, args, c.opts.Web, c.Location
 func RunAdmin(p command.Program, args, web string, zone *time.Location) {
 	if args == "" {
 		for _, c := range adminCommands() {
-			p.Tell("/admin " + c.name + " " + c.args + ": " + c.does)
+			p.Tell(p.State().ListItem("/admin " + c.name + " " + c.args + ": " + c.does))
 		}
 		return
 	}
@@ -41,11 +41,12 @@ func RunAdmin(p command.Program, args, web string, zone *time.Location) {
 // lines returns the result as sanitized text.
 func (r AdminResult) lines(st state.State, zone *time.Location) (lines []string) {
 	add := func(parts ...string) { lines = append(lines, textio.OneLine(strings.Join(parts, ""))) }
+	addItem := func(parts ...string) { add(st.ListItem(strings.Join(parts, ""))) }
 	date := func(at time.Time) string { return at.In(zone).Format(time.DateOnly) }
 	clock := func(ms int64) string { return time.UnixMilli(ms).In(zone).Format("2006-01-02 15:04") }
 	addAccounts := func(accounts ...comms.Profile) {
 		for _, p := range accounts {
-			add(strings.TrimSuffix(p.User+": "+strings.Join(DescribeAccount(p, date), ", "), ": "))
+			addItem(strings.TrimSuffix(p.User+": "+strings.Join(DescribeAccount(p, date), ", "), ": "))
 		}
 	}
 	if r.Notice != "" {
@@ -62,23 +63,23 @@ func (r AdminResult) lines(st state.State, zone *time.Location) (lines []string)
 	}
 	addAccounts(r.Members...)
 	for _, list := range r.Access {
-		add(list.String())
+		addItem(list.String())
 	}
 	if len(r.Invited) > 0 {
 		add("Accounts that this user invited:")
 		addAccounts(r.Invited...)
 	}
 	for _, i := range r.Invitations[:min(len(r.Invitations), maxInvitationsShown)] {
-		add(describeInvitation(st, i, zone))
+		addItem(describeInvitation(st, i, zone))
 	}
 	if len(r.Invitations) > maxInvitationsShown {
 		add(fmt.Sprintf("Older invitations are not shown; px invite list prints all %d.", len(r.Invitations)))
 	}
 	for _, row := range slices.Backward(r.Space) { // The sums and the largest rooms must not scroll away.
-		add(row.Label, " · ", row.Detail())
+		addItem(row.Label, " · ", row.Detail())
 	}
 	for _, act := range r.Audit {
-		add(clock(act.Time), " ", act.By, inParentheses(act.Device), " ", act.Did, inParentheses(act.Why))
+		addItem(clock(act.Time), " ", act.By, inParentheses(act.Device), " ", act.Did, inParentheses(act.Why))
 	}
 	if p := r.Policy; p != nil && p.Until != 0 {
 		add("The registration policy is ", p.Name, " until ", clock(p.Until), ".")

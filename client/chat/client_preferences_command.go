@@ -16,12 +16,12 @@ func (c *commands) Set(args string) bool {
 		found := false
 		for _, s := range c.config.Settings() {
 			if name == "" || name == s.Name {
-				c.Tell("/set " + s.Name + " " + c.effectiveValue(s) + " · " + s.About)
+				c.Tell(c.st.ListItem("/set " + s.Name + " " + c.effectiveValue(s) + " · " + s.About))
 				found = true
 			}
 		}
 		if name == "" || name == comms.FactTimeZone {
-			c.Tell(DescribeZone(c.st.Personal.TimeZone()))
+			c.Tell(c.st.ListItem(DescribeZone(c.st.Personal.TimeZone())))
 			found = true
 		}
 		if !found {

@@ -24,25 +24,14 @@ func (c *commands) Device(args string) bool {
 	}
 	do, device, _ := strings.Cut(args, " ")
 	device = strings.TrimSpace(device)
-	st, zone, clock := *c.st, c.Location(), c.ClockLayout()
 	var request func(context.Context) (text string, err error)
 	switch {
 	case args == "" || args == "add":
 		c.addDevice()
 		return true
 	case args == "list":
-		request = func(ctx context.Context) (string, error) {
-			devices, err := s.Devices(ctx)
-			if err != nil {
-				return "", err
-			}
-			text := "Devices of " + s.User() + ": " + deviceNames(devices) + ". " + webhookNames(st, devices)
-			recoveries, err := s.Recoveries(ctx)
-			for _, r := range recoveries {
-				text += DescribeRecovery(r, zone, clock) + " "
-			}
-			return text + "/device remove NAME revokes access.", err
-		}
+		c.listDevices()
+		return true
 	case (do == "remove" || do == "revoke") && device != "":
 		request = func(ctx context.Context) (string, error) {
 			text := device + " is revoked. It can no longer log in or post as " + s.User() + ", and is disconnected within seconds."
@@ -121,9 +110,29 @@ func (c *commands) Hook(room string) bool {
 	return true
 }
 
-// deviceNames returns a comma-separated list of a user's devices.
-func deviceNames(devices []comms.Device) string {
-	var names []string
+// listDevices runs /device list.
+func (c *commands) listDevices() {
+	c.Query(command.QueryOptions{}, func(ctx context.Context, s *client.Session) (command.Lines, error) {
+		devices, err := s.Devices(ctx)
+		if err != nil {
+			return nil, err
+		}
+		recoveries, err := s.Recoveries(ctx)
+		return func(st state.State) []string {
+			lines := st.ListLines("Devices of "+s.User()+":", deviceNames(devices), ", ")
+			if webhooks := webhookNames(st, devices); webhooks != nil {
+				lines = append(lines, st.ListLines("Webhooks:", webhooks, ", ")...)
+			}
+			for _, r := range recoveries {
+				lines = append(lines, DescribeRecovery(r, c.Location(), c.ClockLayout()))
+			}
+			return append(lines, "/device remove NAME revokes access.")
+		}, err
+	})
+}
+
+// deviceNames describes a user's devices.
+func deviceNames(devices []comms.Device) (names []string) {
 	for _, d := range devices {
 		if d.Room != "" {
 			continue // an entry with a room is a webhook, not a device
@@ -137,12 +146,11 @@ func deviceNames(devices []comms.Device) string {
 		}
 		names = append(names, name)
 	}
-	return strings.Join(names, ", ")
+	return names
 }
 
-// webhookNames returns a sentence that lists a user's webhooks and their rooms, or "" if there are none.
-func webhookNames(st state.State, devices []comms.Device) string {
-	var names []string
+// webhookNames describes a user's webhooks, with their rooms.
+func webhookNames(st state.State, devices []comms.Device) (names []string) {
 	for _, d := range devices {
 		description := "posts to"
 		if d.Reads {
@@ -152,8 +160,5 @@ func webhookNames(st state.State, devices []comms.Device) string {
 			names = append(names, textio.OneLine(d.Name)+" ("+description+" "+st.Label(d.Room)+")")
 		}
 	}
-	if len(names) == 0 {
-		return ""
-	}
-	return "Webhooks: " + strings.Join(names, ", ") + ". "
+	return names
 }

@@ -241,6 +241,7 @@ func (c *Controller) openClusterProfile(cluster string, routers []string, name s
 // showOtherCluster replaces the saved rooms on the screen after a different cluster has responded. Keys are dropped
 // until the user confirms with Enter.
 func (c *Controller) showOtherCluster(router string) {
+	c.CloseList()
 	c.st.Overlay, c.st.Paste, c.st.Search = state.OverlayNone, state.Paste{Arriving: c.st.Paste.Arriving}, ""
 	c.emit(ClusterChanged{})
 	c.staleInput = true

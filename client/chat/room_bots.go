@@ -14,11 +14,15 @@ import (
 // FindBots loads the members of the active room and the bots among them into st, if the room is private and its members
 // may have changed. It passes each new notice about the bots to announce.
 func FindBots(st *state.State, effects *Effects, s *client.Session, announce func(room, notice string)) {
-	r := st.Current()
-	if !comms.IsPrivate(r.Name) || !r.In() || r.Bots.Asked == r.Bots.Changes {
+	findBotsIn(st.Active, st, effects, s, announce)
+}
+
+func findBotsIn(room string, st *state.State, effects *Effects, s *client.Session, announce func(room, notice string)) {
+	r := st.Room(room)
+	if r == nil || !comms.IsPrivate(r.Name) || !r.In() || r.Bots.Asked == r.Bots.Changes {
 		return
 	}
-	room, asked, profiles := r.Name, r.Bots.Changes, st.Profiles
+	asked, profiles := r.Bots.Changes, st.Profiles
 	*st = st.Update(room, func(r *state.Room) { r.Bots.Asked = asked })
 	askAgain := func() {
 		if st.Room(room) != nil {

@@ -70,6 +70,11 @@ func (c *commands) scheduler(st state.State) Scheduler {
 // runSchedule starts the request of a line, and calls done with its outcome.
 func (c *commands) runSchedule(sc Scheduler, args string, line command.ScheduleLine, done func(error)) {
 	s, request := c.session, sc.Request(line)
+	if line.Action == command.ScheduleList && c.st.HasLists() {
+		c.OpenList(state.ListScheduled, "")
+		done(nil)
+		return
+	}
 	if line.Action == command.ScheduleList {
 		c.queryThen(command.QueryOptions{}, request, done)
 		return

@@ -44,7 +44,7 @@ func (c *commands) listInvitations() bool {
 				return
 			}
 			for _, i := range list[max(0, len(list)-maxInvitationsShown):] {
-				c.printIn(active, describeInvitation(*c.st, i, c.Location()))
+				c.printIn(active, c.st.ListItem(describeInvitation(*c.st, i, c.Location())))
 			}
 			if len(list) > maxInvitationsShown {
 				c.printIn(active, fmt.Sprintf("Older invitations are not shown; px invite list prints all %d.", len(list)))

@@ -35,6 +35,9 @@ func (c *commands) runIntent(intent pending.Intent) bool {
 		return c.revise(c.State().Active, intent.Revises)
 	}
 	c.typed = intent.Line
+	if line, _ := syntax.Parse(intent.Line); line.HasText() && line.Command != "schedule" {
+		c.CloseList()
+	}
 	return command.Run(c, intent.Line)
 }
 

@@ -18,9 +18,10 @@ func TestCommandsActOnTheNamedOrActiveRoom(t *testing.T) {
 	until("told where #go is", func() bool { return a.hasLocalLine("tea", "#go is served by ") })
 	a.typed("/where\n")
 	until("told where #tea is", func() bool { return a.hasLocalLine("tea", "#tea is served by ") })
-	a.typed("/names go\n/names\n")
-	if !a.hasLocalLine("tea", "1 in #go: ada") || !a.hasLocalLine("tea", "1 here: ada") {
-		t.Errorf("names: %+v", a.st.Current().Lines)
+	for line, want := range map[string]string{"/names go\n": "go", "/names\n": "tea"} {
+		if a.typed(line); a.st.List.Room != want {
+			t.Errorf("%q lists the users of %q, want %q", line, a.st.List.Room, want)
+		}
 	}
 	for _, line := range []string{"/part nowhere\n", "/names #nowhere\n"} {
 		a.typed(line)

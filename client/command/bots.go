@@ -84,7 +84,8 @@ func describeBots(st state.State, list botadmin.List) (lines []string) {
 			credentials = append(credentials, d.Name+" ("+DescribeCredential(st, d)+")")
 		}
 		name := Named(b.User, b.Name)
-		lines = append(lines, name, "  "+botadmin.Describe(b)+"; "+cmp.Or(strings.Join(credentials, ", "), "no tokens or webhooks"))
+		details := botadmin.Describe(b) + "; " + cmp.Or(strings.Join(credentials, ", "), "no tokens or webhooks")
+		lines = append(lines, st.ListItem(name), st.ListItem("  "+details))
 	}
 	if lines == nil {
 		lines = []string{"you have no bots"}

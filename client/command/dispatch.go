@@ -75,6 +75,7 @@ type Screen interface {
 	EnterThread(seq uint64) // makes the thread of a message the destination of the input
 	Threads()               // lists the followed threads
 	ListLater()
+	OpenList(kind state.ListKind, room string)
 	ClockLayout() string
 	ZoneName() string                         // the IANA name of the user's time zone, or "" if it is unknown
 	Now() time.Time                           // in the user's time zone
@@ -174,3 +175,10 @@ type Lines func(now state.State) []string
 
 // oneLine returns Lines that consist of text.
 func oneLine(text string) Lines { return func(state.State) []string { return []string{text} } }
+
+// tellList shows a list; see state.State.ListLines.
+func tellList(p Program, heading string, items []string, separator string) {
+	for _, line := range p.State().ListLines(heading, items, separator) {
+		p.Tell(line)
+	}
+}

@@ -124,6 +124,6 @@ func printReactions(p Program, l state.Line) bool {
 		p.Say("that message has no reactions yet; to add one, give an emoji, as in /react :thumbsup:")
 		return false
 	}
-	p.Tell(strings.Join(said, " · "))
+	tellList(p, "", said, " · ")
 	return true
 }

@@ -119,7 +119,7 @@ func TestReactAcceptsEmojiNamesAndShortcuts(t *testing.T) {
 		"/react :":                `":" is not an emoji`,
 		"/react 👍👍":               `"👍👍" is not an emoji`,
 		"/react #9 👍":             "message 9 is not loaded",
-		"/react":                  "👀 ada",
+		"/react":                  "  👀 ada",
 		"/react #2":               "that message has no reactions",
 		"/react #2 :nosuchthing:": `":nosuchthing:" is not an emoji`,
 	} {

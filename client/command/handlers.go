@@ -160,6 +160,10 @@ func runNames(p Program, line syntax.Parsed) bool {
 		p.Say("%s", why)
 		return false
 	}
+	if screen, isScreen := p.(Screen); isScreen && p.State().HasLists() {
+		screen.OpenList(state.ListUsers, room)
+		return true
+	}
 	where := "here"
 	if room != open {
 		where = "in " + p.State().Label(room)

@@ -30,7 +30,7 @@ func runPeople(p Program, line syntax.Parsed) {
 				users = users[:min(len(users), people.MaxFound)]
 			}
 			for _, user := range users {
-				lines = append(lines, Named(user, profiles.Get(user).Label()))
+				lines = append(lines, now.ListItem(Named(user, profiles.Get(user).Label())))
 			}
 			switch {
 			case now.Server.External:

@@ -123,7 +123,7 @@ func runPins(p Program, _ syntax.Parsed) {
 		}
 		return func(now state.State) (lines []string) {
 			for _, pin := range pins {
-				lines = append(lines, state.PinnedPrefix(pin.Seq)+describePinned(pin, st, now))
+				lines = append(lines, now.ListItem(state.PinnedPrefix(pin.Seq)+describePinned(pin, st, now)))
 			}
 			return append(lines, "/goto NUMBER shows a message, and /unpin NUMBER unpins it")
 		}, nil

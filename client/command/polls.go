@@ -186,7 +186,8 @@ func runVote(p Program, line syntax.Parsed) bool {
 	heading, answers := p.State().PollResult(l)
 	p.Tell(textio.OneLine(heading))
 	for i, a := range answers {
-		p.Tell(textio.JoinParts(fmt.Sprintf("%d. %s", i+1, a.Text), state.Plural(a.Votes, "vote"), p.State().Voters(a)))
+		answer := textio.JoinParts(fmt.Sprintf("%d. %s", i+1, a.Text), state.Plural(a.Votes, "vote"), p.State().Voters(a))
+		p.Tell(p.State().ListItem(answer))
 	}
 	return true
 }

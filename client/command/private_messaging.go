@@ -183,7 +183,7 @@ func runIgnore(value string) func(Program, syntax.Parsed) bool {
 		}
 		s := p.State()
 		if user == "" && len(s.Personal.Ignored()) > 0 {
-			p.Tell("ignored users: " + strings.Join(s.Personal.Ignored(), " "))
+			tellList(p, "ignored users:", s.Personal.Ignored(), " ")
 			return true
 		}
 		fact := comms.Fact{Key: comms.FactIgnored + user, Value: value}

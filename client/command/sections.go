@@ -44,7 +44,7 @@ func runSection(p Program, line syntax.Parsed) bool {
 		}
 		personal := state.State{}.WithPersonal(facts).Personal
 		if line.Args == "" {
-			return func(now state.State) []string { return listSections(personal, now.Label) }, nil
+			return func(now state.State) []string { return listSections(personal, now) }, nil
 		}
 		change, err := planSection(personal, st.Active, label, line.Args)
 		if err != nil {
@@ -56,16 +56,16 @@ func runSection(p Program, line syntax.Parsed) bool {
 }
 
 // listSections returns a line for each named section.
-func listSections(personal state.Personal, label func(room string) string) (lines []string) {
+func listSections(personal state.Personal, st state.State) (lines []string) {
 	rooms := personal.SectionRooms()
 	for _, name := range personal.SectionNames() {
 		var labels []string
 		for _, room := range rooms[name] {
 			if !personal.Entry(room).IsLeft {
-				labels = append(labels, label(room))
+				labels = append(labels, st.Label(room))
 			}
 		}
-		lines = append(lines, name+": "+strings.Join(labels, ", "))
+		lines = append(lines, st.ListItem(name+": "+strings.Join(labels, ", ")))
 	}
 	if lines == nil {
 		return []string{"you have no sections; /section NAME moves this room to a new one"}

@@ -52,7 +52,7 @@ func TestSectionArguments(t *testing.T) {
 
 func TestSectionsAreListedAndCompleted(t *testing.T) {
 	st := stateWithSections()
-	got, want := listSections(st.Personal, strings.ToUpper), []string{"Free time: TEA", "Work: ADA+BOB, GO"}
+	got, want := listSections(st.Personal, state.State{LineMode: true}), []string{"Free time: #tea", "Work: ada+bob, #go"}
 	if !slices.Equal(got, want) {
 		t.Errorf("the list is %q, want %q", got, want)
 	}

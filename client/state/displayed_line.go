@@ -16,7 +16,7 @@ func (s State) Displayed(r *Room, i int) (l Line, ok bool) {
 	if l = *r.Lines[i]; r.IsOnlyInThread(l) || !r.Begins(l) || r.IsAttached(l) || s.IsInitialSetting(r.Name, l) {
 		return l, false
 	}
-	if s.isDeletedNote(r, l) {
+	if isInThreadPane := s.ThreadIsBeside && r.Thread.shows(l); isInThreadPane || s.isDeletedNote(r, l) {
 		return l, false
 	}
 	if ok = len(r.Parts(l)) > 0; ok {

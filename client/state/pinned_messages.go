@@ -20,7 +20,7 @@ func (r *Room) redactPinned(rec comms.Record) {
 		change = comms.DeletedWords
 	}
 	for _, seq := range seqs {
-		prefix := PinnedPrefix(seq)
+		prefix := ItemIndent + PinnedPrefix(seq)
 		for i, l := range r.Lines {
 			if l.Kind == LineNotice && strings.HasPrefix(l.Content, prefix) {
 				r.Lines = slices.Clone(r.Lines) // Earlier states share the lines.

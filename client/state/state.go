@@ -26,6 +26,7 @@ const (
 	OverlayPreview // a multiline paste awaiting confirmation
 	OverlaySearch  // search results
 	OverlayQRCode  // a link that adds a device
+	OverlayList    // the List has the keys
 )
 
 // State is the client's entire model. It is a value: methods return modified copies that share unchanged data with
@@ -57,6 +58,7 @@ type State struct {
 
 	Connect Connect
 	Palette Palette
+	List    List
 	Paste   Paste
 	RoomList
 	Personal Personal

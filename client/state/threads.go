@@ -31,6 +31,11 @@ type Thread struct {
 // Start returns the reply at which the thread opens, or 0 for its end.
 func (t Thread) Start() uint64 { return cmp.Or(t.Linked, t.FirstNew) }
 
+// shows reports whether a line is the output of a command that was run while the thread is open.
+func (t Thread) shows(l Line) bool {
+	return t.Root != 0 && l.Kind == LineNotice && !l.At().Before(t.Since.Truncate(time.Millisecond))
+}
+
 // MissingReplies returns the range of records that may contain messages of a thread that are not loaded.
 func (c *Conversation) MissingReplies(root uint64) (seqs comms.Span, missing bool) {
 	seqs = comms.Span{max(root, c.First), c.Last}
@@ -178,7 +183,7 @@ func (s State) ThreadLines(r *Room) []Line {
 		s.eachReply(r, r.Thread.Root, func(l *Line) { lines = append(lines, r.Beginning(*l)) })
 	}
 	for _, l := range slices.Backward(r.Lines) {
-		if l.Kind == LineNotice && !l.At().Before(r.Thread.Since.Truncate(time.Millisecond)) {
+		if r.Thread.shows(*l) {
 			lines = append(lines, *l)
 		}
 	}

@@ -30,10 +30,15 @@ func (a *app) altPrefixPending() bool {
 	return !a.alt.escPressedAt.IsZero() && a.opts.Now().Sub(a.alt.escPressedAt) < altPrefixTimeout
 }
 
-// handleEscKey cancels a question or a destination, or else ends the search and clears the selection, or else closes the
-// thread. If there was none of these and no notice, it acts as an Alt prefix for the next key.
+// handleEscKey cancels a question or a destination, or else closes the list, or else ends the search and clears the
+// selection, or else closes the thread. If there was none of these and no notice, it acts as an Alt prefix for
+// the next key.
 func (a *app) handleEscKey() {
 	if a.chat.Input().Cancel() {
+		return
+	}
+	if a.showsList() && a.st.Chosen == 0 {
+		a.chat.CloseList()
 		return
 	}
 	closes := a.st.Chosen != 0 || a.st.Search != "" || a.chat.Search().Active()

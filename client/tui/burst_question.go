@@ -61,7 +61,8 @@ func (a *app) resolveEscOrAlt(isInText bool) {
 		q.events = slices.Insert(q.events, 0, tcell.Event(tcell.NewEventKey(tcell.KeyEscape, 0, tcell.ModNone)))
 	}}
 	st := &a.st
-	closes := st.Overlay != state.OverlayNone || st.Pending.Destination() != nil || st.Chosen != 0 || st.Search != "" || a.inThread()
+	closes := st.Overlay != state.OverlayNone || st.Pending.Destination() != nil || st.Chosen != 0 || st.Search != "" ||
+		a.inThread() || a.showsList()
 	act, isBound := a.keys.find(shortcut)
 	editsDraft := (editsLine(act.name) || act.name == "newline") && !st.Draft().Empty() && st.Chosen == 0
 	opensThread := act.name == "thread" && !a.inThread()

@@ -78,8 +78,13 @@ func (a *app) applyChoice(c state.Choice) {
 		a.chat.Open(room)
 		return
 	}
+	a.beginCommand(c.Name + " ")
+}
+
+// beginCommand puts a command into the input, and sets the draft aside.
+func (a *app) beginCommand(line string) {
 	a.st = a.st.WithDisplaced(a.st.Active, a.st.Draft())
-	a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return in.Command(c.Name + " ") })
+	a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return in.Command(line) })
 	if a.st.Draft().Aside() != "" {
 		a.Say("your draft will be restored after the command")
 	}

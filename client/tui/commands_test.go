@@ -65,8 +65,9 @@ func TestCommandsFailAtOnceWithoutAServer(t *testing.T) {
 	}
 	a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return in.Set("") })
 	a.typed("/whoami\n/names\n")
-	if !a.hasLocalLine("go", "in 1 room; no router is reachable") || !a.hasLocalLine("go", "1 here when the connection was lost: ada") {
-		t.Errorf("%+v", a.st.Current().Lines)
+	title := a.chat.ListContent("").Title
+	if !a.hasLocalLine("go", "in 1 room; no router is reachable") || title != "#go: 1 here when the connection was lost" {
+		t.Errorf("%+v, and the list %q", a.st.Current().Lines, title)
 	}
 }
 
@@ -80,6 +81,7 @@ func TestCommandsKeepTheScrollPosition(t *testing.T) {
 		{"/msg ada a secret", "", "starting this conversation requires a connection; try again after reconnecting"},
 		{"/msg #tea a long text", "/msg #tea a long text", "you are not in #tea: /join it first"},
 		{"/notify xx", "/notify xx", "usage: /notify all, mentions or none; the level here is all"},
+		{"/names", "", ""},
 		{"/names tea", "/names tea", "you are not in #tea"},
 		{"/goto soon", "", "/goto requires a message number or a date such as 2026-11-24 or yesterday"},
 		{"/join Bad Room", "", "a room name must be 1 to 64 characters from a-z, 0-9 and '-'"},
@@ -99,7 +101,7 @@ func TestCommandsKeepTheScrollPosition(t *testing.T) {
 			t.Errorf("%s: scrolled from %d to %d, the notice is %q, the line %q", c.line, at, r.Scroll, a.st.Notice, r.Draft.String())
 		}
 	}
-	for _, line := range []string{"/whoami", "/names", "/topic", "hello"} {
+	for _, line := range []string{"/whoami", "/topic", "hello"} {
 		a, s := newTestApp(t, 80, 24, room(1, 60))
 		defer s.Fini()
 		a.draw()

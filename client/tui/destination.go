@@ -26,6 +26,8 @@ type pendingRow struct {
 	text   string
 	style  tcell.Style
 	option int // the answer in this row, counted from 1; 0 if none
+
+	opens state.ListKind // the list that a click opens, if any
 }
 
 // inputNote returns the text in the horizontal line of a screen with w columns.
@@ -71,7 +73,7 @@ func (a *app) pendingRows(w, maxRows int) (rows []pendingRow) {
 		}
 	}
 	if line := a.scheduledLine(); line != "" {
-		add(a.theme.Dim, line)
+		rows = append(rows, pendingRow{text: line, style: a.theme.Dim, opens: state.ListScheduled})
 	}
 	notSent := a.st.Pending.NotSent()
 	for _, one := range notSent[max(0, len(notSent)-maxPendingLines):] {
@@ -119,7 +121,8 @@ func (a *app) pendingRows(w, maxRows int) (rows []pendingRow) {
 // scheduledLine returns the row that names the next scheduled message of the input's room or thread, or "".
 func (a *app) scheduledLine() string {
 	line := a.st.ScheduledLine(a.st.Current().Thread.Root, a.formatDue)
-	if line == "" || a.st.Pending.Destination().IsElsewhere() {
+	isListed := a.st.List.Kind == state.ListScheduled
+	if line == "" || isListed || a.st.Pending.Destination().IsElsewhere() {
 		return ""
 	}
 	return line + " · /schedule"
@@ -129,9 +132,9 @@ func (a *app) formatDue(due time.Time) string { return a.chat.DueFormat(a.chat.C
 
 func (a *app) optionRow(label string, number, picked int) pendingRow {
 	if number == picked {
-		return pendingRow{"▸ " + label, a.theme.Selected, number}
+		return pendingRow{text: "▸ " + label, style: a.theme.Selected, option: number}
 	}
-	return pendingRow{"  " + label, a.theme.Plain, number}
+	return pendingRow{text: "  " + label, style: a.theme.Plain, option: number}
 }
 
 // waitingChanges returns the active room's commands that wait without the input.
@@ -173,9 +176,14 @@ func (a *app) drawPending(rows []pendingRow, x, end, y int) {
 	}
 }
 
-// pickAt selects the answer in one of the drawn pendingRows.
+// pickAt selects the answer in one of the drawn pendingRows, or opens its list.
 func (a *app) pickAt(row int) {
-	if _, isOpen := a.st.Pending.Destination().Question(); isOpen && row < len(a.drawn.pending) {
+	_, isAsking := a.st.Pending.Destination().Question()
+	switch {
+	case row >= len(a.drawn.pending):
+	case a.drawn.pending[row].opens != state.ListClosed:
+		a.chat.OpenList(a.drawn.pending[row].opens, "")
+	case isAsking:
 		a.st.Pending.Destination().Picked = a.drawn.pending[row].option
 	}
 }

@@ -95,6 +95,8 @@ func (a *app) dispatchKey(e *tcell.EventKey) {
 		a.handlePaletteKey(e)
 	case a.st.Overlay == state.OverlaySearch:
 		a.handleSearchKey(e)
+	case a.st.Overlay == state.OverlayList:
+		a.handleListKey(e)
 	case a.st.Overlay == state.OverlayPreview:
 		a.handlePastePreviewKey(e)
 	case a.st.Overlay == state.OverlayHelp:
@@ -141,6 +143,7 @@ func (a *app) handleChatKey(e *tcell.EventKey) {
 	case name == "" && a.handleReactionKey(e.Rune()):
 	case name == "":
 		a.insert(string(e.Rune()))
+	case a.enterListByArrow(e):
 	default:
 		if act, ok := a.keys.find(e); ok {
 			act.run(a)
@@ -163,7 +166,7 @@ func (a *app) insert(text string) {
 	a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return in.Insert(text) })
 }
 
-// queryInput returns the query field of the palette, search or help, or nil if none of them is open.
+// queryInput returns the query field of the palette, search, help or list, or nil if none of them is open.
 func (a *app) queryInput() *lineedit.Input {
 	switch a.st.Overlay {
 	case state.OverlayPalette:
@@ -173,6 +176,8 @@ func (a *app) queryInput() *lineedit.Input {
 		return &query
 	case state.OverlayHelp:
 		return &a.help.query
+	case state.OverlayList:
+		return &a.list.filter
 	}
 	return nil
 }
@@ -190,6 +195,8 @@ func (a *app) editFocusedInput(change func(lineedit.Input) lineedit.Input) {
 		a.chat.Search().Edit(change)
 	case a.st.Overlay == state.OverlayHelp:
 		a.help.edit(change)
+	case a.st.Overlay == state.OverlayList:
+		a.editListFilter(change)
 	case a.st.Overlay == state.OverlayPreview:
 		a.st.Paste.Later = change(a.st.Paste.Later)
 	default:

@@ -185,7 +185,7 @@ func TestGoToNumberOrDate(t *testing.T) {
 // TestSendingScrollsToTheEndAndMarksRead covers messages that arrived while the user was scrolled up; they appear
 // below the "new" divider.
 func TestSendingScrollsToTheEndAndMarksRead(t *testing.T) {
-	for text, read := range map[string]bool{"hi": true, "/names": true, "/goto 1": false} {
+	for text, read := range map[string]bool{"hi": true, "/whoami": true, "/goto 1": false} {
 		a, s := newTestApp(t, 80, 10, chatState())
 		defer s.Fini()
 		a.draw()

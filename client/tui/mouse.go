@@ -14,7 +14,7 @@ import (
 // wheelRows is how many rows one notch of the wheel scrolls.
 const wheelRows = 3
 
-// handleMouse handles the wheel and clicks on rooms, palette entries, messages, names and the status line.
+// handleMouse handles the wheel and clicks on rooms, palette entries, rows of the list, messages, names and the status line.
 func (a *app) handleMouse(e *tcell.EventMouse) {
 	x, y := e.Position()
 	w, rooms := a.canvas.Width, a.drawn.roomRows
@@ -30,6 +30,7 @@ func (a *app) handleMouse(e *tcell.EventMouse) {
 			a.st.Overlay = state.OverlayNone
 			a.applyChoice(choice)
 		}
+	case b&tcell.Button1 != 0 && !a.st.Paste.Arriving && a.enterList(y):
 	case a.st.Overlay != state.OverlayNone || a.st.Paste.Arriving:
 	case b&tcell.Button1 != 0 && y >= a.drawn.pendingTop && y < a.canvas.Height-1:
 		a.pickAt(y - a.drawn.pendingTop)
@@ -62,6 +63,8 @@ func (a *app) scrollByWheel(notches, x int) {
 		}
 	case state.OverlaySearch:
 		a.chat.Search().Move(-notches)
+	case state.OverlayList:
+		a.list.move(-notches)
 	case state.OverlayNone, state.OverlayBare:
 		if a.st.ThreadIsBeside && x < a.drawn.thread.Rooms {
 			a.scrollRoom(notches * wheelRows)

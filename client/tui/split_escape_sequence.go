@@ -28,7 +28,7 @@ func (a *app) configureKeyboard() {
 	case a.st.Page == state.PageConnect:
 		delay = quitDelay
 	case a.st.Overlay == state.OverlayPreview, a.st.Overlay == state.OverlaySearch, a.st.Chosen != 0, a.st.Search != "",
-		a.ahead.question.isOpen():
+		a.ahead.question.isOpen(), a.showsList():
 		delay = discardDelay
 	}
 	keys.SetEscapeDelay(delay)

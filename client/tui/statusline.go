@@ -56,11 +56,17 @@ func (a *app) statusRows(r *state.Room, w, maxRows int) []string {
 	if a.st.Overlay == state.OverlaySearch {
 		return []string{canvas.Shorten(a.searchList().hint(width), width)}
 	}
+	if a.st.Overlay == state.OverlayList {
+		return []string{a.listHint()}
+	}
 	silenced := ""
 	if a.chat.IsSilenced() {
 		silenced = "DND · "
 	}
 	text := strings.TrimSuffix(silenced+a.st.Status(r, width-canvas.TextWidth(silenced), w < view.Narrow), " · ")
+	if a.showsList() {
+		return []string{textio.JoinParts(a.listHint(), textio.OneLine(text))}
+	}
 	hint := ""
 	if w < view.Narrow {
 		hint = a.view().Hint(" · ", "palette", "rooms")

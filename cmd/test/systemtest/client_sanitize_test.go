@@ -137,8 +137,10 @@ func TestHostileTextInARealTerminal(t *testing.T) {
 	w.see("back again", whole)
 	check("overlays")
 	w.line("/names")
-	w.see("the names, whole", whole)
+	w.seeText("Esc closes the list")
 	check("names")
+	w.keys("Escape")
+	w.see("back from the names", whole)
 	plain := term.client("plain", 80, 24, "--plain", "--router", router, "--user", "ada")
 	plain.seeText("* you are in #general")
 	plain.line("go on") // triggers a presence event and messages

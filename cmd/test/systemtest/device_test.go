@@ -159,7 +159,7 @@ func TestClientManagesDevices(t *testing.T) {
 	}
 	desk.line("/device list")
 	list := words(desk.seeText("revokes access"))
-	names := regexp.MustCompile(`Devices of otto: (\S+) \(this device\), (\S+)\.`).FindStringSubmatch(list)
+	names := regexp.MustCompile(`Devices of otto: (\S+) \(this device\) (\S+)`).FindStringSubmatch(list)
 	if names == nil {
 		t.Fatalf("the list is in %q", list)
 	}
@@ -183,7 +183,7 @@ func TestClientManagesDevices(t *testing.T) {
 	}
 	desk.seeText("the kettle boils")
 	desk.line("/device list")
-	desk.seeText("Webhooks: hook-otto")
+	desk.seeText("hook-otto (posts to")
 	desk.line("/device remove hook-otto")
 	desk.seeText("hook-otto is revoked")
 

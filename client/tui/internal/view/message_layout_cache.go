@@ -3,6 +3,7 @@ package view
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/gdamore/tcell/v2"
@@ -81,11 +82,27 @@ func (f *Frame) PruneLayoutCache() {
 	}
 }
 
+// itemRows lays out an item of a printed list. Further rows are indented more, so that each item stands out.
+func (f *Frame) itemRows(text string, width int) (rows [][]canvas.Cell) {
+	item := strings.TrimLeft(text, " ")
+	indent := text[:len(text)-len(item)]
+	for i, row := range canvas.Wrap(item, max(1, width-len(indent+state.ItemIndent))) {
+		if i == 1 {
+			indent += state.ItemIndent
+		}
+		rows = append(rows, canvas.PlainCells(indent+row, f.Theme.Plain))
+	}
+	return rows
+}
+
 // layOutText returns the rows of a line with the given text.
 func (f *Frame) layOutText(l state.Line, text string, opts layoutOptions) (rows [][]canvas.Cell) {
 	whole, hiddenLabel := text, ""
 	defer contain.Recover(func() { rows = canvas.WrapCells(canvas.PlainCells(whole, opts.style), opts.width) })
 	contain.Inject("layout", text)
+	if l.Kind == state.LineNotice && strings.HasPrefix(text, state.ItemIndent) {
+		return f.itemRows(text, opts.width)
+	}
 	if !opts.expanded && !l.StaysUnfolded() && !f.matchesSearch(text) {
 		text, hiddenLabel = foldText(text, opts.width, opts.foldedRows)
 	}
