@@ -244,7 +244,9 @@ func (sc Scheduler) list(ctx context.Context, s *client.Session) (command.Lines,
 	var lines []string
 	for _, entry := range personal.Scheduled() {
 		const excerptBytes = 200
-		text := markup.Excerpt(ScheduledText(ctx, s, entry), excerptBytes)
+		note := ScheduledText(ctx, s, entry)
+		note.Content = note.Content[:min(len(note.Content), excerptBytes)] // Line mode's released output has no ellipsis.
+		text := markup.Excerpt(note, excerptBytes)
 		lines = append(lines, fmt.Sprintf("%d. %s — %s", entry.Seq, sc.State.DescribeScheduled(entry, sc.formatDue), text))
 	}
 	if lines == nil {

@@ -205,3 +205,11 @@ func FuzzParse(f *testing.F) {
 		}
 	})
 }
+
+func TestCutExcerptEndsInAnEllipsis(t *testing.T) {
+	for text, want := range map[string]string{"/pr/1": "/pr/1", "/pr/12": "/pr/1…"} {
+		if got := Excerpt(comms.Record{Kind: comms.KindMessage, Content: text}, 5); got != want {
+			t.Errorf("%q: got %q, want %q", text, got, want)
+		}
+	}
+}

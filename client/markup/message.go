@@ -15,12 +15,17 @@ func IsLiteral(r comms.Record) bool {
 	return r.Kind != comms.KindMessage || hasFile || changesRoom || r.User == comms.NoticeUser
 }
 
-// Excerpt returns at most the first limit bytes of a message as they are displayed, sanitized and on one line.
+// Excerpt returns at most the first limit bytes of a message as they are displayed, sanitized and on one line. An
+// ellipsis follows if there are more.
 func Excerpt(r comms.Record, limit int) string {
 	_, text, _ := r.Answer()
+	isCut := len(text) > limit
 	text = Clean(strings.ToValidUTF8(text[:min(len(text), limit)], ""))
 	if !IsLiteral(r) {
 		text = Strip(text)
+	}
+	if isCut {
+		text += "…"
 	}
 	return strings.ReplaceAll(text, "\n", " ") + FilesNote(r)
 }
