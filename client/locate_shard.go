@@ -41,7 +41,7 @@ func (r *room) handleLocateResponse(at string, e comms.Event) {
 			r.handleLocated(e.Addr)
 		} else if r.state == stateJoining && r.watch.addr == at {
 			r.watch.routerDisagrees = e.Addr != at
-		} else if r.state == stateUp && r.shard.addr == at && e.Addr != at {
+		} else if r.state == stateUp && r.shard.addr == at && !r.shard.serves(e.Addr) {
 			r.session.probeShard(r.shard)
 		}
 	case comms.Error:
@@ -62,7 +62,7 @@ func (r *room) handleLocated(addr string) {
 	switch {
 	case r.state == stateLocating:
 		r.joinAt(addr, now)
-	case r.state == stateUp && r.shard.addr != addr && r.watch.locatedAt.Add(responseTimeout).After(now) && len(r.outbox.records) > 0:
+	case r.state == stateUp && !r.shard.serves(addr) && r.watch.locatedAt.Add(responseTimeout).After(now) && len(r.outbox.records) > 0:
 		// The current shard is not storing records, and the router names a different one.
 		from := r.shard
 		r.moveTo(addr, time.Time{})
@@ -81,7 +81,7 @@ func (r *room) handleFailover(router *link, e comms.RoomMoved) {
 	if upToDate {
 		r.watch.addr = e.Addr // The router now watches the new shard.
 	}
-	if from != nil && from.addr == e.Addr {
+	if from != nil && from.serves(e.Addr) {
 		return
 	}
 	var pause time.Duration

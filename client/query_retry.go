@@ -40,7 +40,7 @@ func ask[Answer comms.Event](ctx context.Context, s *Session, q *query) (answer 
 	if err != nil && err == ctx.Err() {
 		err = s.runOnLoop(context.Background(), func() error {
 			if q.refusal == nil && q.link != nil {
-				q.refusal = s.wrongPublicAddr(q.link, errNoAnswer)
+				q.refusal = s.unreachableRelay(q.link, errNoAnswer)
 			}
 			q.withdraw()
 			return s.timeoutError(err, q.refusal)

@@ -3,12 +3,10 @@ package client
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"time"
 
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/tlsconn"
-	"positivity-exchange/comms/wsconn"
 )
 
 const (
@@ -77,7 +75,7 @@ func (r *room) reportOutage(err error) {
 // connectionLost starts locating the room again after its connection has closed. A shard that was serving the room is
 // retried once immediately, in case only the network failed.
 func (r *room) connectionLost(err error) {
-	served, addr := r.state == stateUp, r.shard.addr
+	served, addr := r.state == stateUp, cmp.Or(r.shard.replaces, r.shard.addr)
 	r.retryLater(err, 0)
 	if served {
 		r.locating.hint, r.locating.retryAt = addr, time.Time{}
@@ -94,7 +92,7 @@ func (s *Session) shardLost(l *link, err error) {
 	if l.closed {
 		return // The loss of this connection has already been handled.
 	}
-	err = cmp.Or(s.wrongPublicAddr(l, err), err)
+	err = cmp.Or(s.unreachableRelay(l, err), err)
 	l.err = err
 	s.closeShard(l)
 	if s.closing {
@@ -112,26 +110,11 @@ func (s *Session) shardLost(l *link, err error) {
 	}
 }
 
-// wrongPublicAddr explains why l failed with cause, if the router responds but its --public address never has, as when
-// a container's port is published under another number. Otherwise it returns nil. The error is a RefusedError, because
-// front ends display only those as the reason for a wait.
-func (s *Session) wrongPublicAddr(l *link, cause error) error {
-	router := s.routers.current
-	if router == nil || s.shards.reached || l.addr != s.shards.public || wsconn.IsURL(l.addr) {
-		return nil
-	}
-	if _, isRefused := errors.AsType[*RefusedError](cause); isRefused || tlsconn.IsConfigError(cause) {
-		return nil
-	}
-	return &RefusedError{Code: comms.CodeNotReady, Message: fmt.Sprintf(
-		"cannot use %s, the server's --public address: %s; set --public to an address that clients reach, such as %s",
-		l.addr, dialFailureReason(cause), router.addr)}
-}
-
 // closeShard closes a shard connection and removes it from the session.
 func (s *Session) closeShard(l *link) {
 	l.close()
 	delete(s.shards.links, l.addr)
+	s.fallBack(l)
 }
 
 // markSuspect records that a room has just abandoned the unresponsive shard on l, and sets joinLimit as the timeout for

@@ -51,6 +51,7 @@ func (s *Session) stepRouters(now time.Time) {
 	}
 	for _, l := range s.shards.links {
 		s.stepShardProbe(l, now)
+		s.dropSilentRelay(l, now)
 	}
 	s.stepClusterSearch(now)
 	if s.routers.current != nil {
@@ -94,7 +95,8 @@ func (s *Session) dialRouter(addr string, now time.Time) {
 	s.login.recordDial(addr)
 	l := &link{session: s, addr: addr, learned: s.isLearned(addr), traffic: traffic{unansweredSince: now}}
 	s.routers.links, s.routers.retryAt = append(s.routers.links, l), now.Add(nextRouterAfter)
-	hello := comms.Hello{Version: comms.Version, User: s.user, Claim: s.opts.Claim, Code: s.opts.Code, Device: s.opts.Device, Discover: !s.opts.FixedRouters}
+	hello := comms.Hello{Version: comms.Version, User: s.user, Claim: s.opts.Claim, Code: s.opts.Code, Device: s.opts.Device}
+	hello.Discover = s.relay == nil // Even with FixedRouters, the list shows which addresses are relaying routers.
 	if l.learned {
 		// Routers of earlier releases ignore Cluster. Do not let one in another cluster register the account again.
 		hello.Cluster, hello.Claim = s.routers.expectedCluster(), hello.Claim && !s.authenticated

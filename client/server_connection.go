@@ -32,6 +32,10 @@ type link struct {
 	remote     netip.Addr    // IP address of the server; zero until the dial completes, and if the connection is not TCP
 	probedAt   time.Time     // when probeShard sent a ping that has no response yet; zero if none
 
+	// These fields apply only to connections that serve rooms.
+	dialedAt time.Time
+	replaces string // address of the unreachable router for which this one relays, if any; see relay_fallback.go
+
 	// These fields apply only to routers.
 	learned    bool     // addr is not in Options.Routers
 	operator   bool     // the hello authenticated with the cluster secret

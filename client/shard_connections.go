@@ -21,6 +21,7 @@ type shards struct {
 
 	public  string // the address at which the router offers to relay rooms, if the session dialed it at another
 	reached bool   // a shard or a relaying router has accepted a hello
+	failing failingRelay
 }
 
 // maxKnownShards is how many shard addresses the session remembers.
@@ -31,7 +32,12 @@ func (s *Session) shardAt(addr string) *link {
 	if l := s.shards.links[addr]; l != nil {
 		return l
 	}
-	l := &link{session: s, addr: addr, ticket: s.ticket.text}
+	for _, l := range s.shards.links {
+		if l.serves(addr) {
+			return l
+		}
+	}
+	l := &link{session: s, addr: addr, ticket: s.ticket.text, dialedAt: time.Now()}
 	s.shards.links[addr] = l
 	known := slices.DeleteFunc(s.shards.known, func(a string) bool { return a == addr })
 	known = slices.Insert(known, 0, addr)
@@ -62,6 +68,7 @@ func (s *Session) handleShardEvent(l *link, e comms.Event) {
 	case comms.Welcome:
 		l.handleWelcome(e.Name)
 		s.shards.reached = true
+		s.shards.failing = failingRelay{}
 		s.dirty.markAll() // Rooms may be waiting for this handshake before they send their joins.
 		s.ticket.setFromShard(e.Ticket, e.Expires)
 	case comms.Ticket:
