@@ -3,6 +3,7 @@ package jetstreamlog
 import (
 	"errors"
 	"fmt"
+	"math"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -12,6 +13,7 @@ import (
 
 	"positivity-exchange/membership"
 	"positivity-exchange/resources/testkit/testlevel"
+	"positivity-exchange/resources/testkit/testwait"
 	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 	"positivity-exchange/shard/roomlog/roomlogtest"
@@ -26,7 +28,8 @@ func TestCheckReplicas(t *testing.T) {
 	}{
 		"one server alone":              {1, nil, ""},
 		"all three":                     {3, []replica{here, here}, ""},
-		"one stores something":          {3, []replica{here, {Name: "n3", Lag: 3}}, ""},
+		"one stores something":          {3, []replica{here, {Name: "n3", Active: time.Millisecond, Lag: 3}}, ""},
+		"one died before the election":  {3, []replica{here, {Name: "n3", Lag: 3}}, "server n3 is offline"},
 		"one is away":                   {3, []replica{here, {Name: "n3", Offline: true}}, "server n3 is offline"},
 		"one is silent":                 {3, []replica{here, {Name: "n3", Active: time.Minute, Lag: 500}}, "server n3 is offline"},
 		"one has come back":             {3, []replica{here, {Name: "n3", Lag: 500}}, "server n3 is offline or has just restarted"},
@@ -35,9 +38,15 @@ func TestCheckReplicas(t *testing.T) {
 	} {
 		var info streamInfo
 		info.Config.Replicas, info.Cluster.Replicas = c.replicas, c.others
+		info.Cluster.Leader = "n1"
 		if err := info.checkReplicas(eraseMaxLag); (err == nil) != (c.want == "") || err != nil && (!strings.Contains(err.Error(), c.want) || !errors.Is(err, roomlog.ErrRefused)) {
 			t.Errorf("%s: %v, want %q", name, err, c.want)
 		}
+	}
+	var leaderless streamInfo // A follower reports neither silence nor lag.
+	leaderless.Config.Replicas, leaderless.Cluster.Replicas = 3, []replica{{Name: "n1"}, {Name: "n2"}, {Name: "n3"}}
+	if err := leaderless.checkReplicas(eraseMaxLag); !errors.Is(err, roomlog.ErrRefused) {
+		t.Errorf("without a leader: got %v, want %v", err, roomlog.ErrRefused)
 	}
 }
 
@@ -143,6 +152,30 @@ func TestLongEraseWaitsForOfflineReplica(t *testing.T) {
 	e := deleteWithReplicaDown(t, servers)
 	e.away.Start(t)
 	e.finish(servers)
+}
+
+// A new leader reports no silence for a replica that it has never heard from. Only its lag would reveal that replica, but
+// not in a young stream, and not to awaitReplicas, which ignores the lag to decide whether to keep waiting.
+func TestLongDeadReplicaIsMissedAfterAnElection(t *testing.T) {
+	testlevel.Long(t)
+	t.Parallel()
+	e := deleteWithReplicaDown(t, natstest.StartCluster(t, 3))
+	stream := recordStream("px", 7)
+	before, err := e.log.awaitInfo(t.Context(), stream, "", 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var after streamInfo
+	testwait.Until(t, "another leader", func() bool {
+		after, err = e.log.fetchInfo(t.Context(), stream, "", 0)
+		if err == nil && after.Cluster.Leader == before.Cluster.Leader {
+			e.log.nc.Request("$JS.API.STREAM.LEADER.STEPDOWN."+stream, nil, time.Second) //nolint:errcheck // it is repeated
+		}
+		return err == nil && after.Cluster.Leader != "" && after.Cluster.Leader != before.Cluster.Leader
+	})
+	if err := after.checkReplicas(math.MaxUint64); err == nil || !strings.Contains(err.Error(), e.away.Config.Name) {
+		t.Errorf("got %v for the replicas %+v, want an error that names %s", err, after.Cluster.Replicas, e.away.Config.Name)
+	}
 }
 
 // TestLongEraseSucceedsAfterReplicaIsReplaced follows the procedure in resources/docs/nats.md.

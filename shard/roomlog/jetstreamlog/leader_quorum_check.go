@@ -116,6 +116,9 @@ func (r replica) isUnheard() bool { return r.Active == 0 && r.Lag > 0 }
 // replica that returns after the others have taken a snapshot learns only that a message was deleted, and keeps its
 // text on disk permanently.
 func (i *streamInfo) checkReplicas(maxLag uint64) error {
+	if i.isLeaderless() {
+		return fmt.Errorf("%w: erasing text requires all replicas, but the stream has no leader", roomlog.ErrRefused)
+	}
 	missing := i.offlineReplicas()
 	for _, r := range i.Cluster.Replicas {
 		if r.Lag > maxLag && !slices.Contains(missing, r.Name) {
@@ -146,10 +149,11 @@ func (l *Log) awaitReplicas(ctx context.Context, stream string, maxLag uint64) e
 	}
 }
 
-// offlineReplicas returns the names of the servers that the leader has not heard from recently.
+// offlineReplicas returns the names of the servers that the leader has not heard from recently, or not at all
+// since its election.
 func (i *streamInfo) offlineReplicas() (names []string) {
 	for _, r := range i.Cluster.Replicas {
-		if r.isSilent(followerTimeout) {
+		if r.isSilent(followerTimeout) || r.isUnheard() {
 			names = append(names, r.Name)
 		}
 	}
