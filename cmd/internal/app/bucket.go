@@ -85,10 +85,11 @@ func (m *node) bucketURLs(ctx context.Context) (urls []string) {
 // bucketFaults converts a node's observations. urls is the result of bucketURLs.
 func bucketFaults(h filestore.Health, urls []string) (faults []comms.Fault) {
 	if filestore.IsOutage(h.Claim) { // That explains all other failures.
-		return []comms.Fault{{
-			What:   "the S3 bucket is unavailable, so file transfers fail",
-			Remedy: h.Claim.Error() + "; check the S3 server and its quota, --s3-url and the credentials (px help s3)",
-		}}
+		remedy := h.Claim.Error()
+		if !errors.Is(h.Claim, filestore.ErrNoFolder) { // That error has its own advice.
+			remedy += "; check the S3 server and its quota, --s3-url and the credentials (px help s3)"
+		}
+		return []comms.Fault{{What: "the S3 bucket is unavailable, so file transfers fail", Remedy: remedy}}
 	}
 	if h.IsSplit {
 		faults = append(faults, comms.Fault{

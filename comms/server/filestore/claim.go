@@ -48,7 +48,7 @@ var (
 	ErrStaleClaim = errors.New("another cluster has claimed the files in the S3 bucket, so this one deletes none of them")
 	// ErrClaimPending means that this process has started too recently to rely on the claim.
 	ErrClaimPending = fmt.Errorf("%w yet: px is checking that no other cluster uses it", ErrBucket)
-	// ErrNoFolder means that the bucket responds, but is not the cluster's. A retry does not help.
+	// ErrNoFolder means that the bucket responds, but has lost the cluster's folder or is another one. A retry does not help.
 	ErrNoFolder = fmt.Errorf("%w: it lacks the object", ErrBucket)
 	// ErrPossibleClone means that forkDelay has not passed.
 	ErrPossibleClone = fmt.Errorf("%w for deletions until 12 hours after a reboot or a move of the whole cluster: "+
@@ -100,18 +100,27 @@ func (t *Tiered) now() time.Time {
 	return t.Clock()
 }
 
-func (v view) readClaim(ctx context.Context) (string, error) {
+// readClaim returns the text of the claim in a view's folder. A process that has found the folder before knows that
+// its URL is right.
+func (t *Tiered) readClaim(ctx context.Context, v view) (string, error) {
+	const restore = "restore the folder at the provider, or see Missing files in px help s3"
 	claim, err := v.folder.Claim(ctx)
-	if errors.Is(err, ErrNotFound) {
-		return "", fmt.Errorf("%w %s/claim.txt, so --s3-url may be wrong; if you have changed it, copy that folder from the "+
-			"former URL", ErrNoFolder, v.Folder)
+	if err == nil {
+		t.foundFolder.Store(v.Folder)
 	}
-	return claim, err
+	switch {
+	case !errors.Is(err, ErrNotFound):
+		return claim, err
+	case t.foundFolder.Load() == v.Folder:
+		return "", fmt.Errorf("%w %s/claim.txt, which was there earlier, so it has been deleted: %s", ErrNoFolder, v.Folder, restore)
+	}
+	return "", fmt.Errorf("%w %s/claim.txt; if that was deleted, %s; if you have changed --s3-url, copy the folder from the "+
+		"former URL", ErrNoFolder, v.Folder, restore)
 }
 
 // checkClaim returns the text of the claim in a view's folder and a newer view, if this process may delete files there.
 func (t *Tiered) checkClaim(ctx context.Context, before view) (string, view, error) {
-	text, err := before.readClaim(ctx)
+	text, err := t.readClaim(ctx, before)
 	if err != nil {
 		return "", before, err
 	}
@@ -237,7 +246,7 @@ func (t *Tiered) TakeClaim(ctx context.Context) error {
 		if v.folder == nil {
 			return errors.New("this cluster has no files in S3, so there is nothing to claim")
 		}
-		if _, err := v.readClaim(ctx); errors.Is(err, ErrNoFolder) { // Uploads would go to a mistyped prefix.
+		if _, err := t.readClaim(ctx, *v); errors.Is(err, ErrNoFolder) { // Uploads would go to a mistyped prefix.
 			return fmt.Errorf("%w; if the URL is right, create that object with any text, and try again", err)
 		} else if err != nil {
 			return err

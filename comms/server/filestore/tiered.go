@@ -50,6 +50,7 @@ type Tiered struct {
 	probation   probation    // see claim.go
 	watch       watch        // see watch.go
 	bucketBytes atomic.Int64 // see MeasureBucket
+	foundFolder atomic.Value // the name of the folder whose claim this process has read last
 }
 
 // view is a Placement with its stores.
@@ -106,7 +107,7 @@ func (t *Tiered) putInFolder(ctx context.Context, v view, key Key, size int64, c
 	if info, err := t.Embedded.Stat(ctx, key); err == nil && info.Complete { // Stat returns the time of this copy.
 		return t.Embedded.Put(ctx, key, size, content)
 	}
-	if _, err := v.readClaim(ctx); err != nil { // With a wrong --s3-url, no other node would find the file.
+	if _, err := t.readClaim(ctx, v); err != nil { // With a wrong --s3-url, no other node would find the file.
 		return err
 	}
 	err := t.watch.record(ctx, Uploads, v.folder.Put(ctx, key, size, content))
@@ -185,7 +186,7 @@ func (t *Tiered) Open(ctx context.Context, key Key) (io.ReadSeekCloser, error) {
 func (t *Tiered) checkFolder(ctx context.Context) error {
 	v, err := t.view(ctx)
 	if v.folder != nil {
-		_, err = v.readClaim(ctx)
+		_, err = t.readClaim(ctx, v)
 	}
 	return err
 }

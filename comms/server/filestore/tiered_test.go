@@ -86,6 +86,21 @@ func TestWrongBucketDoesNotLookLikeLostFiles(t *testing.T) {
 	expect(t, s.TakeClaim(t.Context()), filestore.ErrNoFolder)
 }
 
+func TestLostFolderIsNotBlamedOnTheURL(t *testing.T) {
+	s := newTiered(t)
+	beginMove(t, s, filestore.TierS3)
+	key := upload(t, s)
+	restarted := cloneOf(t, s, "production")
+	expect(t, os.RemoveAll(s.Bucket.(dirBucket).Path), nil)
+	for process, mayBlameURL := range map[*filestore.Tiered]bool{s: false, restarted: true} {
+		_, err := process.Open(t.Context(), key)
+		expect(t, err, filestore.ErrNoFolder)
+		if !strings.Contains(err.Error(), "deleted") || strings.Contains(err.Error(), "--s3-url") != mayBlameURL {
+			t.Errorf("got %q; want the deletion as a cause, and --s3-url as another: %t", err, mayBlameURL)
+		}
+	}
+}
+
 func TestCloneDeletesNothingUntilItTakesTheClaim(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, production := t.Context(), newTiered(t)
