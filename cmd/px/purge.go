@@ -55,8 +55,12 @@ func withPurge(c *cli.Context, since time.Time, do func(context.Context, *admin.
 	defer log.Close()
 	service.LimitProcessors()
 	storeConfig(c).BuildReadCache(c.Context, log, app.CacheForScan, nil)
-	names := accounts.New()
-	if err := query.ReadAccounts(c.Context, log, membership.Partition(accounts.Room), names); err != nil {
+	var names *accounts.Directory
+	err = admin.RetryDuringFailover(c.Context, func() error {
+		names = accounts.New()
+		return query.ReadAccounts(c.Context, log, membership.Partition(accounts.Room), names)
+	})
+	if err != nil {
 		return err
 	}
 	s, err := operator.connect()

@@ -4,6 +4,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -26,6 +27,26 @@ func TestDeletedUserIsErasedFromAllFiles(t *testing.T) {
 func TestSoakDeletedUserIsErasedFromAllFiles(t *testing.T) {
 	testlevel.Soak(t)
 	testDeletedUserIsErasedFromAllFiles(t, true)
+}
+
+// The user's session ends after the first step of the deletion. The later steps read every stream, and the frozen machine
+// leads some.
+func TestLongUserDeleteOutlastsAFrozenMachine(t *testing.T) {
+	testlevel.Long(t)
+	t.Parallel()
+	hosts, nodes := startThreeMachines(t)
+	ada := connectWithKey(t, "ada", newKey(t), hosts[0].addr)
+	deletion, _, err := spawn(t, hosts[0].command("user", "delete", "--yes", "ada"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	awaitEvent(t, ada, func(e client.RouterLink) bool { return e.Err != nil })
+	nodes[2].signal(syscall.SIGSTOP)
+	defer nodes[2].kill()
+	<-deletion.exited
+	if !deletion.cmd.ProcessState.Success() && !strings.Contains(deletion.log(), "repeat this command") {
+		t.Errorf("got %q, want success or the advice to repeat the command", deletion.log())
+	}
 }
 
 func testDeletedUserIsErasedFromAllFiles(t *testing.T, byShards bool) {

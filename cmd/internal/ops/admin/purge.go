@@ -11,6 +11,7 @@ import (
 	"positivity-exchange/client"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/accounts"
+	"positivity-exchange/resources/ctxtime"
 	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/query"
 )
@@ -29,6 +30,24 @@ type Purge struct {
 // holds the accounts that are stored in log.
 func NewPurge(c *Client, session *client.Session, log roomlog.Log, names *accounts.Directory, since time.Time) *Purge {
 	return &Purge{client: c, session: session, log: log, names: names, since: since}
+}
+
+// failoverTimeout is how long a step of a purge waits for storage. It allows for an election.
+const failoverTimeout = 30 * time.Second
+
+// RetryDuringFailover repeats an idempotent step while storage does not respond, as after the loss of a machine.
+func RetryDuringFailover(ctx context.Context, step func() error) error {
+	err := step()
+	for deadline := time.Now().Add(failoverTimeout); errors.Is(err, roomlog.ErrNoAnswer); err = step() {
+		if err := ctxtime.Sleep(ctx, time.Second); err != nil {
+			return err
+		}
+		if time.Now().After(deadline) {
+			return fmt.Errorf("storage does not respond (%w): start the servers that px status reports as down, "+
+				"and then repeat this command, which resumes the work", err)
+		}
+	}
+	return err
 }
 
 // SelectUsers returns the users to remove: those in listed, which the operator has named, or else all recent guests
@@ -60,7 +79,7 @@ func (p *Purge) RemoveUsers(ctx context.Context, names map[string]bool) (rejecte
 	if rejected, err = p.blockUsers(ctx, names); err != nil {
 		return nil, err
 	}
-	return rejected, p.revertActivity(ctx, names, purgeFacts)
+	return rejected, RetryDuringFailover(ctx, func() error { return p.revertActivity(ctx, names, purgeFacts) })
 }
 
 // guestBlockTime is how long a purge blocks a guest's name. It is limited because someone else may want the name

@@ -23,13 +23,15 @@ func (p *Purge) RemainingWebhooks(name string) []comms.Device {
 // DeleteUser deletes an account and everything that storage has about its user. The start time that was passed to
 // NewPurge must be early enough to cover the user's whole history.
 func (p *Purge) DeleteUser(ctx context.Context, name string) error {
-	if err := p.deleteAccount(ctx, name); err != nil {
-		return err
-	}
-	if err := p.revertActivity(ctx, map[string]bool{name: true}, deletionFacts); err != nil {
-		return err
-	}
-	return p.closePersonalRoom(ctx, name)
+	return RetryDuringFailover(ctx, func() error {
+		if err := p.deleteAccount(ctx, name); err != nil {
+			return err
+		}
+		if err := p.revertActivity(ctx, map[string]bool{name: true}, deletionFacts); err != nil {
+			return err
+		}
+		return p.closePersonalRoom(ctx, name)
+	})
 }
 
 // deletionFacts returns the changes that remove a deleted user from one room. Invitations to private rooms and groups

@@ -24,11 +24,17 @@ const (
 )
 
 // FindActivity returns the activity of the named users, with one entry per room.
-func (p *Purge) FindActivity(ctx context.Context, names map[string]bool) ([]query.UserActivity, error) {
-	return p.findActivityIn(ctx, names, func(int) bool { return true })
+func (p *Purge) FindActivity(ctx context.Context, names map[string]bool) (all []query.UserActivity, err error) {
+	err = RetryDuringFailover(ctx, func() (err error) {
+		all, err = p.findActivityIn(ctx, names, anyPartition)
+		return err
+	})
+	return all, err
 }
 
-// findActivityIn is like FindActivity, but only searches the partitions for which searches returns true.
+func anyPartition(int) bool { return true }
+
+// findActivityIn is one attempt of FindActivity, which only searches the partitions for which searches returns true.
 func (p *Purge) findActivityIn(ctx context.Context, names map[string]bool, searches func(partition int) bool) (all []query.UserActivity, err error) {
 	by := func(user string) bool { _, is := names[user]; return is }
 	var mu sync.Mutex
@@ -55,7 +61,7 @@ func (p *Purge) revertActivity(ctx context.Context, names map[string]bool, facts
 	known := time.Now().Add(blockPropagation)
 	hasReactions := map[int]bool{} // partitions in which the users have added reactions
 	for isLast := false; ; isLast = true {
-		all, err := p.FindActivity(ctx, names)
+		all, err := p.findActivityIn(ctx, names, anyPartition)
 		if err != nil {
 			return err
 		}
