@@ -28,6 +28,7 @@ func withConfigCheck(run cli.ActionFunc) cli.ActionFunc {
 			return permanentError{err}
 		}
 		warnOfNested(c.App.ErrWriter, c.String("data"))
+		warnOfUnusedFlags(c)
 		if !c.Bool("check-config") {
 			return run(c)
 		}

@@ -17,18 +17,23 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// storeFlags returns the flags that configure storage. The credential flags also read the environment variables of
-// the nats command.
+// storeFlags returns the flags that configure storage.
 func storeFlags() []cli.Flag {
-	file := func(name, theirs, usage string) cli.Flag {
-		return &cli.StringFlag{Name: name, Usage: usage, TakesFile: true, EnvVars: []string{cmdline.EnvName(name), theirs}}
-	}
 	return slices.Concat(cmdline.Group("Storage",
 		cmdline.StringFlag("store", "", "`URL` of the external NATS servers that store the rooms, in the form nats://host[,host...] (default: rooms are stored in the data directory)"),
 		cmdline.StringFlag("cluster", membership.DefaultCluster, "`NAME` of the px cluster; clusters that share the same NATS account must have different names"),
 		cmdline.StringFlag("sync", "normal", "durability `MODE`, \"normal\" or \"full\". With \"normal\", acknowledged messages survive a crash of px. With \"full\", they also survive a power failure"),
 		cmdline.BoolFlag("local-disk", "skip the check that rejects a data directory on a network file system. Use this flag if px mistakes a local disk for a network file system, as happens in the gVisor sandbox"),
-	), cmdline.Group("NATS",
+	), natsFlags(), s3Flags())
+}
+
+// natsFlags returns the flags that require --store. The credential flags also read the environment variables of the nats
+// command.
+func natsFlags() []cli.Flag {
+	file := func(name, theirs, usage string) cli.Flag {
+		return &cli.StringFlag{Name: name, Usage: usage, TakesFile: true, EnvVars: []string{cmdline.EnvName(name), theirs}}
+	}
+	return cmdline.Group("NATS",
 		file("nats-creds", "NATS_CREDS", "`FILE` with credentials for the NATS servers"),
 		file("nats-nkey", "NATS_NKEY", "`FILE` with the NKey seed (private key) that px uses to log in to the NATS servers"),
 		file("nats-ca", "NATS_CA", "`FILE` with the CA certificates that px uses to verify the NATS servers' TLS certificates"),
@@ -41,7 +46,7 @@ func storeFlags() []cli.Flag {
 		cmdline.StringFlag("nats-domain", "", "`NAME` of the JetStream domain that stores the rooms. Use this flag if the NATS servers in --store, such as leaf nodes, are outside that domain"),
 		cmdline.StringFlag("nats-stream-size", "", "limit each JetStream stream that px creates to `SIZE`, such as 10GB. Use this flag if your NATS account requires a size limit on every stream"),
 		cmdline.BoolFlag("nats-read-cache", "let each shard cache all rooms on the disk of its data directory, so that old rooms open quickly"),
-	), s3Flags())
+	)
 }
 
 // storageAccessFlags returns the flags of a command that requires both the cluster's storage and its secret.
