@@ -71,55 +71,21 @@ func diskValue(m *comms.MemberStatus, bytes uint64) any {
 // has only the values known from gossip. The boot ID is a label because two nodes can briefly have the same name.
 // missing lists the shards that stopped without a clean shutdown.
 func writeMetrics(w io.Writer, report comms.StatusReport, missing []string, ready bool) {
-	begin := func(name, kind, help string) { fmt.Fprintf(w, "# HELP %s %s\n# TYPE %s %s\n", name, help, name, kind) }
-	sample := func(name string, m *comms.MemberStatus, more string, value any) {
-		fmt.Fprintf(w, "%s{name=\"%s\",role=\"%s\",boot=\"%s\"%s} %v\n", name, labelEscaper.Replace(m.Name), m.Role, m.Boot, more, value)
-	}
-	begin("px_ready", "gauge", "1 if the router is ready, which means that its /readyz endpoint returns status 200. Otherwise 0.")
+	beginMetric(w, "px_ready", "gauge", "1 if the router is ready, which means that its /readyz endpoint returns status 200. Otherwise 0.")
 	fmt.Fprintln(w, "px_ready", boolValue(ready))
-	begin("px_member", "gauge", "One series for each node that the router knows through gossip. The value is always 1. The state label has the node's state, such as active or draining.")
+	beginMetric(w, "px_member", "gauge", "One series for each node that the router knows through gossip. The value is always 1. The state label has the node's state, such as active or draining.")
 	for i := range report.Members {
 		m := &report.Members[i]
-		sample("px_member", m, `,state="`+m.State+`"`, 1)
+		writeSample(w, "px_member", m, `,state="`+m.State+`"`, 1)
 	}
-	begin("px_missing", "gauge", "One series for each shard that stopped without a clean shutdown. The value is always 1. The series disappears when the shard runs again.")
+	beginMetric(w, "px_missing", "gauge", "One series for each shard that stopped without a clean shutdown. The value is always 1. The series disappears when the shard runs again.")
 	for _, name := range missing {
 		fmt.Fprintf(w, "px_missing{name=\"%s\",role=\"%s\"} 1\n", labelEscaper.Replace(name), membership.RoleShard)
 	}
-	begin("px_fault", "gauge", "One series for each current health problem, with the value 1. If several nodes report the same problem, each node has its own series. In alert rules, select problems by the kind label.")
-	for _, f := range report.Faults {
-		for _, name := range append(f.Members, "")[:max(1, len(f.Members))] {
-			// A fault that no node reported gets one series with an empty node name.
-			fmt.Fprintf(w, "px_fault{name=\"%s\",fault=\"%s\",remedy=\"%s\",kind=\"%s\"} 1\n", labelEscaper.Replace(name), labelEscaper.Replace(f.What), labelEscaper.Replace(f.Remedy), faultKind(f.What))
-		}
-	}
-	begin("px_build_info", "gauge", "One series for each node. The value is always 1. The version label has the node's px version.")
-	for i := range report.Members {
-		if m := &report.Members[i]; m.Version != "" {
-			sample("px_build_info", m, `,version="`+labelEscaper.Replace(m.Version)+`"`, 1)
-		}
-	}
-	begin("px_cut", "gauge", "1 if the shard cannot write to storage, otherwise 0.")
-	for i := range report.Members {
-		if m := &report.Members[i]; isShard(m) {
-			sample("px_cut", m, "", boolValue(m.Cut))
-		}
-	}
-	for _, metric := range metrics {
-		begin(metric.name, metric.kind, metric.help)
-		for i := range report.Members {
-			m := &report.Members[i]
-			if m.Unknown || metric.shards && !isShard(m) {
-				continue
-			}
-			if value := metric.value(m); value != nil {
-				sample(metric.name, m, "", value)
-			}
-		}
-	}
-	begin("px_auto_rebalance", "gauge", "1 if automatic rebalancing is on, otherwise 0.")
+	writeNodeMetrics(w, report)
+	beginMetric(w, "px_auto_rebalance", "gauge", "1 if automatic rebalancing is on, otherwise 0.")
 	fmt.Fprintln(w, "px_auto_rebalance", boolValue(report.AutoRebalance))
-	begin("px_partition_placed", "gauge", "One series for each partition that is assigned to a shard regardless of the hash ring, "+
+	beginMetric(w, "px_partition_placed", "gauge", "One series for each partition that is assigned to a shard regardless of the hash ring, "+
 		"with the value 1. The reason label is pin for an operator's pin, and load for an exception of px rebalance.")
 	for _, pin := range report.Pins {
 		reason := "pin"
@@ -128,15 +94,54 @@ func writeMetrics(w io.Writer, report comms.StatusReport, missing []string, read
 		}
 		fmt.Fprintf(w, "px_partition_placed{name=%q,partition=\"%d\",reason=%q} 1\n", pin.Shard, pin.Partition, reason)
 	}
-	begin("px_file_bytes", "gauge", "Bytes that uploaded files take in storage. Replicas are not counted.")
+	beginMetric(w, "px_file_bytes", "gauge", "Bytes that uploaded files take in storage. Replicas are not counted.")
 	fmt.Fprintln(w, "px_file_bytes", report.FileBytes)
-	begin("px_file_space_bytes", "gauge", "The router's limit on px_file_bytes, set with --file-space. 0 if uploads are off.")
+	beginMetric(w, "px_file_space_bytes", "gauge", "The router's limit on px_file_bytes, set with --file-space. 0 if uploads are off.")
 	fmt.Fprintln(w, "px_file_space_bytes", report.FileSpace)
 	if last := report.LastBackup(); last != 0 {
-		begin("px_backup_age_seconds", "gauge", "Seconds since the last complete export. Omitted before the first export.")
+		beginMetric(w, "px_backup_age_seconds", "gauge", "Seconds since the last complete export. Omitted before the first export.")
 		fmt.Fprintln(w, "px_backup_age_seconds", max(0, time.Now().UnixMilli()-last)/1000)
 	}
-	begin("px_store_seconds", "histogram", "Time in seconds from when a shard accepts a message or topic change until the shard has stored it.")
+	writeStoreDelays(w, report)
+}
+
+// writeNodeMetrics writes what the nodes report about themselves.
+func writeNodeMetrics(w io.Writer, report comms.StatusReport) {
+	beginMetric(w, "px_fault", "gauge", "One series for each current health problem, with the value 1. If several nodes report the same problem, each node has its own series. In alert rules, select problems by the kind label.")
+	for _, f := range report.Faults {
+		for _, name := range append(f.Members, "")[:max(1, len(f.Members))] {
+			// A fault that no node reported gets one series with an empty node name.
+			fmt.Fprintf(w, "px_fault{name=\"%s\",fault=\"%s\",remedy=\"%s\",kind=\"%s\"} 1\n", labelEscaper.Replace(name), labelEscaper.Replace(f.What), labelEscaper.Replace(f.Remedy), faultKind(f.What))
+		}
+	}
+	beginMetric(w, "px_build_info", "gauge", "One series for each node. The value is always 1. The version label has the node's px version.")
+	for i := range report.Members {
+		if m := &report.Members[i]; m.Version != "" {
+			writeSample(w, "px_build_info", m, `,version="`+labelEscaper.Replace(m.Version)+`"`, 1)
+		}
+	}
+	beginMetric(w, "px_cut", "gauge", "1 if the shard cannot write to storage, otherwise 0.")
+	for i := range report.Members {
+		if m := &report.Members[i]; isShard(m) {
+			writeSample(w, "px_cut", m, "", boolValue(m.Cut))
+		}
+	}
+	for _, metric := range metrics {
+		beginMetric(w, metric.name, metric.kind, metric.help)
+		for i := range report.Members {
+			m := &report.Members[i]
+			if m.Unknown || metric.shards && !isShard(m) {
+				continue
+			}
+			if value := metric.value(m); value != nil {
+				writeSample(w, metric.name, m, "", value)
+			}
+		}
+	}
+}
+
+func writeStoreDelays(w io.Writer, report comms.StatusReport) {
+	beginMetric(w, "px_store_seconds", "histogram", "Time in seconds from when a shard accepts a message or topic change until the shard has stored it.")
 	for i := range report.Members {
 		m := &report.Members[i]
 		if m.Unknown || !isShard(m) {
@@ -145,12 +150,21 @@ func writeMetrics(w io.Writer, report comms.StatusReport, missing []string, read
 		upTo := uint64(0)
 		for class, n := range m.Delays.Counts[:len(m.Delays.Counts)-1] {
 			upTo += n
-			sample("px_store_seconds_bucket", m, fmt.Sprintf(`,le="%v"`, comms.DelayLimit(class).Seconds()), upTo)
+			writeSample(w, "px_store_seconds_bucket", m, fmt.Sprintf(`,le="%v"`, comms.DelayLimit(class).Seconds()), upTo)
 		}
-		sample("px_store_seconds_bucket", m, `,le="+Inf"`, m.Delays.Count())
-		sample("px_store_seconds_sum", m, "", float64(m.Delays.Micros)/1e6)
-		sample("px_store_seconds_count", m, "", m.Delays.Count())
+		writeSample(w, "px_store_seconds_bucket", m, `,le="+Inf"`, m.Delays.Count())
+		writeSample(w, "px_store_seconds_sum", m, "", float64(m.Delays.Micros)/1e6)
+		writeSample(w, "px_store_seconds_count", m, "", m.Delays.Count())
 	}
+}
+
+func beginMetric(w io.Writer, name, kind, help string) {
+	fmt.Fprintf(w, "# HELP %s %s\n# TYPE %s %s\n", name, help, name, kind)
+}
+
+// writeSample writes a node's value. more has further labels, each after a comma.
+func writeSample(w io.Writer, name string, m *comms.MemberStatus, more string, value any) {
+	fmt.Fprintf(w, "%s{name=\"%s\",role=\"%s\",boot=\"%s\"%s} %v\n", name, labelEscaper.Replace(m.Name), m.Role, m.Boot, more, value)
 }
 
 // writeTolerance writes the metric that only the routers of px up --machine have.

@@ -4,6 +4,8 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"log/slog"
+	"net"
 	"net/http"
 	"strings"
 	"time"
@@ -15,39 +17,58 @@ import (
 // serveMonitoring serves health checks, status and metrics over HTTP until ctx ends.
 func (r *Router) serveMonitoring(ctx context.Context) {
 	r.wg.Go(func() { r.pollShardStatus(ctx) })
+	status := func(ctx context.Context) comms.StatusReport { return forMonitoring(r.opts.Names, r.Status(ctx)) }
+	serveEndpoints(ctx, r.opts.HTTP, r.logger, monitoringEndpoints{
+		readiness: func() (string, []comms.Fault) { // It uses cached state, without contacting the shards.
+			return r.notReadyReason(), forMonitoring(r.opts.Names, comms.StatusReport{Faults: r.faults()}).Faults
+		},
+		status: status,
+		metrics: func(w http.ResponseWriter, req *http.Request) {
+			writeMetrics(w, status(req.Context()), r.missingShards(), r.notReadyReason() == "")
+			if r.opts.Replicas != nil {
+				ctx, cancel := context.WithTimeout(req.Context(), time.Second)
+				defer cancel()
+				writeTolerance(w, r.opts.Replicas.FailuresTolerated(ctx))
+			}
+		},
+	})
+}
+
+// monitoringEndpoints provides the content of a monitoring port.
+type monitoringEndpoints struct {
+	readiness func() (whyNot string, faults []comms.Fault)
+	status    func(context.Context) comms.StatusReport
+	metrics   http.HandlerFunc
+}
+
+// serveEndpoints serves a monitoring port until ctx ends.
+func serveEndpoints(ctx context.Context, ln net.Listener, logger *slog.Logger, endpoints monitoringEndpoints) {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, "ok") })
-	mux.HandleFunc("GET /readyz", r.serveReady)
+	mux.HandleFunc("GET /readyz", endpoints.serveReady)
 	mux.HandleFunc("GET /status", func(w http.ResponseWriter, req *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
-		json.NewEncoder(w).Encode(r.forMonitoring(r.Status(req.Context()))) //nolint:errcheck // fails only if the client has disconnected
+		json.NewEncoder(w).Encode(endpoints.status(req.Context())) //nolint:errcheck // fails only if the client has disconnected
 	})
 	mux.HandleFunc("GET /metrics", func(w http.ResponseWriter, req *http.Request) {
 		w.Header().Set("Content-Type", "text/plain; version=0.0.4; charset=utf-8")
-		report := r.forMonitoring(r.Status(req.Context()))
-		writeMetrics(w, report, r.missingShards(), r.notReadyReason() == "")
-		if r.opts.Replicas != nil {
-			ctx, cancel := context.WithTimeout(req.Context(), time.Second)
-			defer cancel()
-			writeTolerance(w, r.opts.Replicas.FailuresTolerated(ctx))
-		}
+		endpoints.metrics(w, req)
 	})
-	server := &http.Server{Handler: mux, ReadTimeout: 5 * time.Second, WriteTimeout: 5 * time.Second, IdleTimeout: time.Minute, ErrorLog: redact.ErrorLog(r.logger)}
+	server := &http.Server{Handler: mux, ReadTimeout: 5 * time.Second, WriteTimeout: 5 * time.Second, IdleTimeout: time.Minute, ErrorLog: redact.ErrorLog(logger)}
 	stop := context.AfterFunc(ctx, func() { server.Close() })
 	defer stop()
-	if err := server.Serve(r.opts.HTTP); err != nil && ctx.Err() == nil {
-		r.logger.Error("http", "err", err)
+	if err := server.Serve(ln); err != nil && ctx.Err() == nil {
+		logger.Error("http", "err", err)
 	}
 }
 
-// serveReady serves /readyz from cached state, without contacting the shards.
-func (r *Router) serveReady(w http.ResponseWriter, _ *http.Request) {
+func (e monitoringEndpoints) serveReady(w http.ResponseWriter, _ *http.Request) {
 	answer, before := "ready\n", "but "
-	why := r.notReadyReason()
+	why, faults := e.readiness()
 	if why != "" {
 		answer, before = "not ready: "+why+"\n", ""
 	}
-	for _, fault := range r.forMonitoring(comms.StatusReport{Faults: r.faults()}).Faults {
+	for _, fault := range faults {
 		answer += before + fault.String() + "\n"
 	}
 	if why != "" {

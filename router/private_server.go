@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/server/accounts"
 )
 
 // rejectStranger rejects a command if the server is private and the client has not authenticated, and reports whether
@@ -71,8 +72,8 @@ func (r *Router) greetingRooms() []comms.Room {
 
 // forMonitoring removes the names of a private server's rooms from a report, because the monitoring port has no
 // authentication.
-func (r *Router) forMonitoring(report comms.StatusReport) comms.StatusReport {
-	if !r.opts.Names.Private() {
+func forMonitoring(names *accounts.Directory, report comms.StatusReport) comms.StatusReport {
+	if !names.Private() {
 		return report
 	}
 	for i := range report.Pins {
