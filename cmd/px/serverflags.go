@@ -59,7 +59,7 @@ func limitExemptFlag() cli.Flag {
 	}
 }
 
-// httpFlag returns the flag for a router's monitoring port.
+// httpFlag returns the flag for the monitoring port of a router or a machine.
 func httpFlag() cli.Flag {
 	return cmdline.StringFlag("http", "127.0.0.1:8081", "serve /healthz, /readyz, /status and /metrics on `ADDR`, without authentication; the value \"off\" disables this listener")
 }

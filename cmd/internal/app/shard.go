@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"positivity-exchange/membership"
+	"positivity-exchange/router"
 	"positivity-exchange/shard"
 	"positivity-exchange/shard/ownership"
 	"positivity-exchange/shard/push"
@@ -75,6 +76,15 @@ func (s *Shard) Ready() <-chan struct{} { return s.ready }
 
 // Self returns this node's gossip entry.
 func (s *Shard) Self() membership.Member { return s.cluster.Self() }
+
+// ServeMonitoring serves the shard's health checks and metrics on a port, from when the shard is ready until ctx ends.
+func (s *Shard) ServeMonitoring(ctx context.Context, port *ProbePort) {
+	select {
+	case <-s.ready:
+		router.ServeShardMonitoring(ctx, port.Lend(), s.server.Status, s.accounts.Directory, s.logger)
+	case <-ctx.Done():
+	}
+}
 
 // Run serves until ctx is cancelled or an operator drains the shard. It then hands over the partitions, leaves the
 // cluster, and returns after all its goroutines have ended.

@@ -206,6 +206,8 @@ func (a *Agent) startNodes(log roomlog.Log) (*nodes, error) {
 		watching.Go(func() { a.awaitReady(ctx, n) })
 		if n.router != nil {
 			watching.Go(func() { a.reportFaults(ctx, n.router) })
+		} else if a.cfg.Probes != nil {
+			watching.Go(func() { n.shards[0].ServeMonitoring(ctx, a.cfg.Probes) })
 		}
 		if state.SQLite {
 			watching.Go(func() { a.reportWaiting(ctx, n.router) })

@@ -41,13 +41,16 @@ func (a *Agent) nodePorts(state machine.State) ports {
 	return ports{tcp: append([]string{router.Listen, shard.Listen, router.WebhookListen}, gossip...), udp: gossip}
 }
 
-// openProbePort opens the router's port for health checks, which stays open until the machine ends.
+// openProbePort opens the port for health checks, which stays open until the machine ends.
 func (a *Agent) openProbePort(self machine.Member) error {
-	if self.NoStore || a.cfg.HTTP == "" || a.cfg.Probes != nil {
+	if a.cfg.HTTP == "" || a.cfg.Probes != nil {
 		return nil
 	}
 	ln, err := a.cfg.ListenHTTP()
 	switch {
+	case err != nil && self.NoStore: // Releases up to 0.11.0 ignore the address there, so it must not prevent a start.
+		a.logger.Warn("cannot serve health checks and metrics", "err", err)
+		a.cfg.HTTP = ""
 	case err != nil:
 		return err
 	case ln == nil:
