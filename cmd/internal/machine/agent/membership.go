@@ -110,32 +110,46 @@ func (a *Agent) handleAdmit(r *http.Request, req machine.JoinRequest) (machine.R
 	return a.roster(), nil
 }
 
-// handleRemove removes a machine at once, unless it is running and may have replicas. Such a machine is marked as
-// leaving, and steering removes it when its replicas have moved.
 func (a *Agent) handleRemove(r *http.Request, req machine.RemoveRequest) (struct{}, error) {
-	a.changing.Lock()
-	defer a.changing.Unlock()
 	if err := a.checkAdmitter(); err != nil {
 		return struct{}{}, err
 	}
+	ctx := r.Context()
+	m, err := a.roster().CheckRemove(req.Name)
+	switch {
+	case err != nil || m.Stage == machine.Removed:
+		return struct{}{}, machine.Reject(err)
+	case m.NoStore: // No other change depends on it.
+		return struct{}{}, a.remove(ctx, req)
+	}
+	err = decide(ctx, a, machine.Remove, req, func() error { return a.remove(ctx, req) })
+	if errors.Is(err, errNoLeader) {
+		err = a.explainFailedEviction(ctx, m, err)
+	}
+	return struct{}{}, err
+}
+
+// remove removes a machine at once, unless it is running and may have replicas. Such a machine is marked as leaving, and
+// steering removes it when its replicas have moved.
+func (a *Agent) remove(ctx context.Context, req machine.RemoveRequest) error {
 	roster := a.roster()
 	m, err := roster.CheckRemove(req.Name)
 	if err != nil || m.Stage == machine.Removed {
-		return struct{}{}, machine.Reject(err)
+		return machine.Reject(err)
 	}
-	switch running := isRunning(r.Context(), a.client, m); {
+	switch running := isRunning(ctx, a.client, m); {
 	case running && roster.Replicated && !m.NoStore:
 		m.Stage = machine.Leaving
 	case running:
 		m.Stage = machine.Removed
 	default:
-		m.Stage, err = machine.Removed, a.evict(r.Context(), m, req.DryRun)
+		m.Stage, err = machine.Removed, a.evict(ctx, m, req.DryRun)
 	}
 	if err != nil || req.DryRun {
-		return struct{}{}, err
+		return err
 	}
 	a.logger.Info("removing a machine", "machine", m.Name, "addr", m.Addr)
-	return struct{}{}, a.updateMembers(m)
+	return a.updateMembers(m)
 }
 
 // evict removes a stopped machine from the NATS cluster, or with dryRun only checks that it could. This must succeed

@@ -15,27 +15,32 @@ import (
 
 // handleSetReplicas records the operator's choice in the roster. Whichever machine leads the metadata group carries it out.
 func (a *Agent) handleSetReplicas(r *http.Request, req machine.ReplicasRequest) (struct{}, error) {
-	a.changing.Lock()
-	defer a.changing.Unlock()
-	roster := a.roster()
 	switch {
 	case req.Replicas != quorum.Default && req.Replicas != machine.MaxReplicas:
 		return struct{}{}, machine.Reject(fmt.Errorf("cannot keep %d replicas: use 3 or 5", req.Replicas))
-	case !roster.Replicated:
+	case !a.roster().Replicated:
 		return struct{}{}, machine.Reject(errors.New("the rooms are not replicated yet: " + a.waitingFor()))
 	}
 	streams, err := a.streams(r.Context()) // A machine that is cut off must not decide.
-	if err != nil || req.Replicas == roster.Replication.Replicas {
+	if err != nil {
 		return struct{}{}, err
 	}
+	return struct{}{}, decide(r.Context(), a, machine.SetReplicas, req, func() error { return a.setReplicas(req, streams) })
+}
+
+func (a *Agent) setReplicas(req machine.ReplicasRequest, streams []store.Stream) error {
+	roster := a.roster()
+	if req.Replicas == roster.Replication.Replicas {
+		return nil
+	}
 	if err := checkResize(roster, a.reports(roster), streams, req.Replicas); err != nil {
-		return struct{}{}, machine.Reject(fmt.Errorf("cannot change to %d replicas: %w", req.Replicas, err))
+		return machine.Reject(fmt.Errorf("cannot change to %d replicas: %w", req.Replicas, err))
 	}
 	if req.DryRun {
-		return struct{}{}, nil
+		return nil
 	}
 	a.logger.Info("changing the number of replicas", "replicas", req.Replicas)
-	return struct{}{}, a.updateReplication(roster.Replication.Choose(req.Replicas))
+	return a.updateReplication(roster.Replication.Choose(req.Replicas))
 }
 
 func (a *Agent) updateReplication(r machine.Replication) error {

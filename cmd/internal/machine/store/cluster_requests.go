@@ -95,6 +95,12 @@ func (s *Store) metaGroup() (leader string, voters []*server.PeerInfo) {
 	return info.Meta.Leader, info.Meta.Replicas
 }
 
+// MetaLeader returns the name of the metadata group's leader, or "" if this store knows none.
+func (s *Store) MetaLeader() string {
+	leader, _ := s.metaGroup()
+	return leader
+}
+
 // Voters returns those of members that vote in the metadata group. Only the metadata leader knows them.
 func (s *Store) Voters(members []machine.Member) []machine.Member {
 	_, voters := s.metaGroup()

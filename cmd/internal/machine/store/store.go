@@ -217,7 +217,7 @@ func (s *Store) handOver(ctx context.Context) (pending bool) {
 			s.opts.Logger.Debug("cannot transfer the leadership of JetStream's metadata group to another machine", "err", err)
 		}
 	}
-	leader, _ := s.metaGroup()
+	leader := s.MetaLeader()
 	return pending || leader == "" || leader == s.opts.Self.Name
 }
 
