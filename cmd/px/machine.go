@@ -48,7 +48,7 @@ func machineCommand() *cli.Command {
 				"  name, address  the machine's name and address\n" +
 				"  store  true if the machine stores replicas of the streams\n" +
 				"  state  \"up\", \"down\", \"leaving\", \"checking\", \"damaged\", \"diverged\", \"slow\" or \"isolated\"\n" +
-				"  detail  the progress of the check, or what is wrong with the replicas or the disk; omitted in the other states\n" +
+				"  detail  the progress of the check, or what is wrong with the replicas, the disk or the removal; otherwise omitted\n" +
 				"  replicas  the number of stream replicas on the machine\n" +
 				"  leaders  the number of stream leaders on the machine. A stream's leader is the replica that accepts writes",
 			Flags: append(secretFlags(), objectJSONFlag()), Action: withoutArgs(withMachines(listMachines)),
@@ -62,7 +62,7 @@ func machineCommand() *cli.Command {
 				"See px help repair.",
 			Flags: append(secretFlags(), cmdline.ConfirmFlags()...), Action: withoutArgs(confirmMove),
 		}, {
-			Name: "remove", Usage: "move a machine's replicas to the other machines, then remove the machine", UsageText: "px machine remove [OPTIONS] NAME\nexample: px machine remove m3f9a01",
+			Name: "remove", Usage: "move a machine's rooms and replicas to the other machines, then remove it", UsageText: "px machine remove [OPTIONS] NAME\nexample: px machine remove m3f9a01",
 			Description: "The px process on the removed machine exits, and that machine's data directory cannot be used again. The removal continues even if you interrupt this command.\n\n" +
 				"Once three machines store replicas, px rejects a removal that would leave fewer machines than replicas. In that case, replace the machine instead: " +
 				"stop px on the old machine, and run px setup --join TOKEN --replaces NAME on a new machine; without the package, run px up with these flags.",
@@ -283,6 +283,9 @@ func awaitRemoval(ctx context.Context, machines *admin.Machines, name string) er
 			return nil
 		}
 		progress := "moving replicas: " + count(overview.Machines[i].Replicas, "replica") + " left on " + name
+		if detail := overview.Machines[i].Detail; detail != "" {
+			progress += "; " + detail
+		}
 		if down := slices.IndexFunc(overview.Machines, func(m machine.Status) bool { return m.Store && m.State == machine.StateDown }); down >= 0 {
 			progress += "; waiting for machine " + overview.Machines[down].Name + ", which is down (start that machine, or remove it too with px machine remove)"
 		}

@@ -171,6 +171,15 @@ func runMachine(c *cli.Context, opts agent.Options) error {
 		printing.Do(func() { fmt.Printf("machine %s address=%s\n", name, addr) })
 	}
 	opts.OnMoving = printName // Scripts wait for this line before they create a token.
+	ctx, cancel := context.WithCancel(c.Context)
+	defer cancel()
+	gateways, stopGateways := context.WithCancel(ctx)
+	defer stopGateways()
+	gatewaysEnded := make(chan struct{}) // Their sessions need the shards to save their state.
+	opts.OnLeaving = func() {
+		stopGateways()
+		<-gatewaysEnded
+	}
 	a, err := agent.New(c.Context, cfg, opts)
 	if err != nil {
 		return markIfPermanent(ignoreCanceled(c.Context, err))
@@ -183,8 +192,6 @@ func runMachine(c *cli.Context, opts agent.Options) error {
 	service.HandleReload(c.Context, a.Reload)
 	printName(a.Self().Name, a.Self().Addr)
 
-	ctx, cancel := context.WithCancel(c.Context)
-	defer cancel()
 	defer returnMemory(ctx)()
 	serving, stop := context.WithCancel(context.WithoutCancel(ctx))
 	defer stop()
@@ -195,10 +202,14 @@ func runMachine(c *cli.Context, opts agent.Options) error {
 	}()
 	select {
 	case <-a.Ready():
-		err = serveMachineGateways(ctx, c, cfg, a, web)
-	case <-ctx.Done():
+		err = serveMachineGateways(gateways, c, cfg, a, web)
+	case <-gateways.Done():
 	}
-	stop() // The gateways have ended. Their sessions needed the shards to save their state.
+	close(gatewaysEnded)
+	if err == nil {
+		<-ctx.Done() // A leaving machine runs until its replicas have moved.
+	}
+	stop()
 	return markIfPermanent(errors.Join(err, ignoreCanceled(serving, <-done)))
 }
 

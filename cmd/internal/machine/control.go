@@ -97,6 +97,10 @@ type Report struct {
 
 	Generations Generations `json:"generations,omitempty"`
 
+	// HasNodes means that the machine's nodes are running, so that the end of its removal must wait for their handover.
+	// Releases up to 0.11.0 never set it, and stop their nodes only after the removal.
+	HasNodes bool `json:"has_nodes,omitempty"`
+
 	// Releases up to 0.11.0 send none of these, and therefore get only full reports; see brief_reports.go.
 	Digest  uint64 `json:"digest,omitempty"` // of the sender's bulk
 	Holds   uint64 `json:"holds,omitempty"`  // the digest of the receiver's bulk that the sender has

@@ -25,7 +25,7 @@ type Stage int
 // The stages of a machine.
 const (
 	Active  Stage = iota
-	Leaving       // its replicas are being moved to other machines
+	Leaving       // it hands over its rooms, and its replicas are being moved to other machines
 	Removed       // it stays in the roster, because NATS would admit it again after five minutes
 )
 

@@ -40,10 +40,12 @@ type Options struct {
 	// Setup returns the reply to machine.GetSetup. It may be nil.
 	Setup func() (machine.Setup, error)
 	// OnWaiting is called when the machine is part of the cluster, but cannot serve until other machines join,
-	// return, or finish the migration.
+	// return, or finish the migration. It is also called when the machine waits for the end of its removal.
 	OnWaiting func()
 	// OnMoving is called while the machine waits at a new address, or as a restored snapshot. It may be nil.
 	OnMoving func(name string, addr machine.Addr)
+	// OnLeaving is called when the machine's removal begins, and the nodes stop once it has returned. It may be nil.
+	OnLeaving func()
 	// OnChecking is called regularly while the machine reads its replicas, which can take longer than any start timeout.
 	OnChecking func()
 	// Restart replaces the process with a new run of the same command, and Abort ends it with an error. Neither cleans up
@@ -212,7 +214,7 @@ func (a *Agent) Run(ctx context.Context) error {
 		counting, stopCounting := context.WithCancel(serving) // The last generation begins while the shards drain.
 		defer start(func(context.Context) error { return a.countGenerations(counting) })()
 		defer stopCounting()
-		err = a.runNodes(serving)
+		err = a.runNodesUntilLeaving(serving)
 	}
 	if ctx.Err() == nil {
 		return cmp.Or(context.Cause(serving), err)

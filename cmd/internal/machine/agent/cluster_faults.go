@@ -30,6 +30,7 @@ func (a *Agent) reportFaults(ctx context.Context, router *app.Router) {
 			}
 		}
 		gossip := unheard.faults(running, router.Members(), time.Now())
+		router.SetFaults("removals", removalFaults(a.roster())...)
 		router.SetFaults("machines", slices.Concat(a.settingFaults(), gossip, a.oldPeerFaults(), a.rivalFaults(), a.clockFaults())...)
 	}
 }
@@ -64,13 +65,8 @@ func (u unheardMachines) faults(running map[machine.Member][]string, found []mem
 // activeNodes returns the names of this machine's nodes that serve clients.
 func (a *Agent) activeNodes() (names []string) {
 	n := a.nodes.Load()
-	if n == nil {
+	if !n.areRunning() {
 		return nil
-	}
-	select {
-	case <-n.done:
-		return nil
-	default:
 	}
 	if n.router != nil && n.router.Self().State == membership.StateActive {
 		names = append(names, n.router.Self().Name)

@@ -40,6 +40,19 @@ func (n *nodes) stop() error {
 	return n.err
 }
 
+// areRunning reports whether the nodes have started, and not yet ended. n may be nil.
+func (n *nodes) areRunning() bool {
+	if n == nil {
+		return false
+	}
+	select {
+	case <-n.done:
+		return false
+	default:
+		return true
+	}
+}
+
 // Nodes returns the machine's router, which is nil without a store, and its shards. Call it after Ready.
 func (a *Agent) Nodes() (*app.Router, []*app.Shard) {
 	n := a.nodes.Load()

@@ -88,7 +88,7 @@ func (a *Agent) overview(ctx context.Context, silent []string) machine.Overview 
 		} else if report.integrity.Detail != "" {
 			status.State, status.Detail = report.integrity.State, report.integrity.Detail
 		} else if m.Stage == machine.Leaving {
-			status.State = machine.StateLeaving
+			status.State, status.Detail = machine.StateLeaving, removalRemedy(roster, m)
 		}
 		overview.Machines = append(overview.Machines, status)
 		if status.State == machine.StateUp || status.State == machine.StateLeaving {

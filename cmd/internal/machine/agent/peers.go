@@ -45,6 +45,7 @@ type peerReport struct {
 	routes   []string
 	progress string
 	nodes    []string
+	hasNodes bool
 	settings machine.Settings
 
 	clock         clocks.Finding
@@ -66,7 +67,8 @@ type peerReport struct {
 func newPeerReport(r machine.Report) peerReport {
 	return peerReport{
 		at: time.Now(), pin: r.Pin, routes: r.Routes, progress: r.Progress, nodes: r.Nodes, settings: r.Settings,
-		clock: r.Clock, seemsMistimed: r.Time != 0 && time.Since(time.UnixMilli(r.Time)).Abs() > clocks.Noticeable,
+		hasNodes: r.HasNodes,
+		clock:    r.Clock, seemsMistimed: r.Time != 0 && time.Since(time.UnixMilli(r.Time)).Abs() > clocks.Noticeable,
 		integrity: r.Integrity, failing: r.Failing, dependable: r.Dependable, hasCPU: r.HasCPU, cpuUse: r.CPUUse, voters: r.Voters,
 		replicated: r.Roster.Replicated, replication: r.Roster.Replication, maxReplicas: r.MaxReplicas, diskRoom: r.DiskRoom,
 	}
@@ -133,6 +135,7 @@ func (a *Agent) report() machine.Report {
 	state := a.file.State()
 	r := machine.Report{Name: state.Name, Roster: state.Roster, Pin: a.keys.Pin(), Nodes: a.activeNodes(), Settings: *a.settings.Load()}
 	r.Integrity, r.Generations = a.replicas.integrity(), a.peers.knownGenerations()
+	r.HasNodes = a.nodes.Load().areRunning()
 	r.Time, r.Clock = time.Now().UnixMilli(), a.clock.state().finding
 	health := a.health.Load()
 	speed := health.Describe()

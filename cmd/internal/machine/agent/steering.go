@@ -113,8 +113,10 @@ func (a *Agent) balance(ctx context.Context, s *store.Store, routes map[string][
 	var staying, leaving []string
 	for _, m := range roster.Stores() {
 		connections, up := routes[m.Name]
+		report, _ := a.reportOf(m)
+		isEmpty := healthy && replicas[m.Name] == 0 && !report.hasNodes
 		switch {
-		case m.Stage == machine.Leaving && healthy && replicas[m.Name] == 0:
+		case m.Stage == machine.Leaving && isEmpty:
 			a.logger.Info("removed a machine", "machine", m.Name)
 			m.Stage = machine.Removed
 			return true, a.updateMembers(m)

@@ -58,7 +58,7 @@ func (w *waitNotice) write(reason string) {
 }
 
 // explainStart keeps the notice up to date until the machine is ready, and its replicas have caught up. From then on,
-// only a wrong clock is a reason.
+// only a removal or a wrong clock is a reason.
 func (a *Agent) explainStart(ctx context.Context) error {
 	defer a.waiting.set("")
 	for delay := missedSyncs * syncInterval; ; delay = syncInterval { // Until the first reports, all machines seem down.
@@ -68,11 +68,11 @@ func (a *Agent) explainStart(ctx context.Context) error {
 		case <-a.started:
 			a.waiting.set("")
 			for ctxtime.Tick(ctx, syncInterval) == nil {
-				a.waiting.set(a.clock.state().obstacle())
+				a.waiting.set(cmp.Or(a.leavingObstacle(), a.clock.state().obstacle()))
 			}
 			return nil
 		case <-time.After(delay):
-			a.waiting.set(cmp.Or(a.clock.state().obstacle(), a.startObstacle()))
+			a.waiting.set(cmp.Or(a.leavingObstacle(), a.clock.state().obstacle(), a.startObstacle()))
 		}
 	}
 }
