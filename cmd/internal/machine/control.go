@@ -97,7 +97,7 @@ type Report struct {
 
 	Generations Generations `json:"generations,omitempty"`
 
-	// HasNodes means that the machine's nodes are running, so that the end of its removal must wait for their handover.
+	// HasNodes means that the machine's nodes are running, so a removal waits for their handover before it moves replicas.
 	// Releases up to 0.11.0 never set it, and stop their nodes only after the removal.
 	HasNodes bool `json:"has_nodes,omitempty"`
 

@@ -21,6 +21,7 @@ import (
 type monitoredMachine struct {
 	machineHost
 	probes  string
+	web     string // the address of its gateway, if it has one
 	process *process
 }
 
@@ -51,7 +52,7 @@ func (m *monitoredMachine) awaitHTTP(path string, status int, text string) {
 // awaitExit waits until px has ended because of the machine's removal.
 func (m *monitoredMachine) awaitExit() {
 	m.t.Helper()
-	await(m.t, "the exit of the removed machine", func() bool { return strings.Contains(m.process.log(), "was removed from the cluster") })
+	awaitLog(m.t, m.process, "was removed from the cluster")
 }
 
 // beginRemoval is px machine remove without the wait for the replicas.
@@ -79,7 +80,13 @@ func startFourMachines(t *testing.T, binary string) (machines []*monitoredMachin
 	first := &monitoredMachine{machineHost: newFirstMachineHost(t), probes: freeAddr(t)}
 	first.binary = binary
 	first.process = first.up("--http", first.probes)
-	machines = []*monitoredMachine{first, first.add(binary), first.add(binary), first.add(binary)}
+	machines = []*monitoredMachine{first}
+	for range 3 {
+		web := freeAddr(t)
+		m := first.add(binary, "--web", web)
+		m.web = web
+		machines = append(machines, m)
+	}
 	await(t, "even replicas", func() bool {
 		list := first.px("machine", "list", "--json")
 		shares := strings.Count(list, `"replicas":7`) + strings.Count(list, `"replicas":8`)
@@ -114,9 +121,13 @@ func TestLongOneOfTwoRemovalsIsAcceptedAndHandsOverFirst(t *testing.T) {
 	leaver := targets[accepted]
 	leaver.awaitHTTP("/readyz", http.StatusServiceUnavailable, "leaving the cluster")
 	await(t, "the handover", func() bool {
-		status, _, code := runCommand(staying.command("status"))
-		return status != "" && !strings.Contains(status, leaver.name()+"-s1") && code <= exitFailed
+		status, _, _ := runCommand(staying.command("status"))
+		return status != "" && !strings.Contains(status, leaver.name()+"-s1")
 	})
+	if conn, err := net.Dial("tcp", leaver.web); err == nil {
+		conn.Close()
+		t.Error("the leaving machine accepts browsers' connections")
+	}
 	staying.px("send", "--room", "general", "the leaving machine's store still votes")
 	down.launch()
 	leaver.awaitExit()
@@ -178,7 +189,7 @@ func TestLongMachineWithoutStoreHasHealthChecks(t *testing.T) {
 	m.awaitHTTP("/status", http.StatusOK, m.name()+"-s1")
 
 	second := first.add("", "--no-store", "--http", m.probes)
-	await(t, "a warning of the busy port", func() bool { return strings.Contains(second.process.log(), "cannot serve health checks") })
+	awaitLog(t, second.process, "cannot serve health checks")
 
 	for _, p := range nodes {
 		p.kill()

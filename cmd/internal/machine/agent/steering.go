@@ -114,9 +114,9 @@ func (a *Agent) balance(ctx context.Context, s *store.Store, routes map[string][
 	for _, m := range roster.Stores() {
 		connections, up := routes[m.Name]
 		report, _ := a.reportOf(m)
-		isEmpty := healthy && replicas[m.Name] == 0 && !report.hasNodes
 		switch {
-		case m.Stage == machine.Leaving && isEmpty:
+		case m.Stage == machine.Leaving && report.hasNodes: // A stream's election would add to its rooms' pauses.
+		case m.Stage == machine.Leaving && healthy && replicas[m.Name] == 0:
 			a.logger.Info("removed a machine", "machine", m.Name)
 			m.Stage = machine.Removed
 			return true, a.updateMembers(m)
