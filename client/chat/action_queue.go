@@ -263,8 +263,11 @@ func (q *Queue) HandOver(room string) {
 
 // Revise takes back a message or an upload of a room, and returns the confirmation.
 func (q *Queue) Revise(room string, change pending.Revision) (notice string, err error) {
-	if change.Upload != nil {
-		q.end(change.Upload, ErrTakenBack)
+	if a := change.Action; a != nil {
+		q.end(a, ErrTakenBack)
+		if a.Kind == pending.ActionScheduling {
+			return discarded + ", and was not scheduled", nil
+		}
 		return "the upload is cancelled", nil
 	}
 	if *q.st, err = q.st.Revise(room, change); err != nil {

@@ -52,7 +52,7 @@ func (c *core) keepFailure(a *pending.Action, err error) {
 	case c.opts.Browser: // The page keeps its own lines.
 	case isUnanswered, errors.Is(err, errStale), a.HasText(), a.Kind == pending.ActionDeletion:
 		line := a.Input
-		line.Unsure = isUnanswered && a.Stage == pending.Transmitted
+		line.Unsure = isUnanswered && (a.Stage == pending.Transmitted || line.Unsure)
 		c.st.Pending.Keep(line)
 	case c.st.Room(a.Input.Room) != nil:
 		*c.st = c.st.AddNotice(a.Input.Room, FailureText(a, err))

@@ -194,7 +194,7 @@ func (c *Controller) UnsentText() (text string) {
 	restored.Restore(c.st.Save().NotSent)
 	for _, one := range restored.NotSent()[len(c.st.Pending.NotSent()):] {
 		text += textio.OneLine(one.String())
-		resumes := one.Change != (comms.Fact{}) || (one.Message != "" && !restored.Withholds(one))
+		resumes := one.Resumes || one.Change != (comms.Fact{}) || (one.Message != "" && !restored.Withholds(one))
 		if c.persist.saver != nil && resumes {
 			text += " (the next " + next + " will send it)"
 		}

@@ -84,7 +84,9 @@ func (sc Scheduler) Action(args string, line command.ScheduleLine) *pending.Acti
 	if line.Action == command.ScheduleCancel {
 		a.Kind = pending.ActionCancellation
 	}
+	a.IsRepeatable = line.Action == command.ScheduleNew || line.Action == command.ScheduleCancel
 	a.Input.ID, a.Input.Entered = sc.ID, sc.entered().UnixMilli()
+	a.Input.Unsure = !sc.IsNew // An earlier attempt may have run.
 	return a
 }
 
@@ -93,7 +95,7 @@ func (sc Scheduler) Track(st state.State, line command.ScheduleLine) state.State
 	var last state.Scheduling
 	switch line.Action {
 	case command.ScheduleNew:
-		last = sc.State.NewScheduling()
+		last = sc.State.NewScheduling(sc.ID)
 	case command.ScheduleCancel, command.ScheduleSend:
 	default:
 		return st

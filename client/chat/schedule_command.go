@@ -3,16 +3,18 @@ package chat
 import (
 	"cmp"
 	"context"
+	"errors"
 	"time"
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/command"
+	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/state"
 	"positivity-exchange/client/state/pending"
 )
 
 // Scheduling and cancelling must survive a bad connection, as sending and deleting do. This file runs /schedule as an
-// action of the Controller's Queue, which shows it while it waits, and lists it if it does not end.
+// action of the Controller's Queue, which shows it while it waits, and resumes or lists it if it does not end.
 
 // Schedule runs /schedule. The retry of a line that may have run has the first attempt's ID and time.
 func (c *commands) Schedule(args string) bool {
@@ -56,6 +58,22 @@ func (s *outgoingRunner) Schedule(args string) bool {
 	return true
 }
 
+// resumeScheduling runs a room's /schedule lines that were unfinished when the client last ended.
+func (c *Controller) resumeScheduling(room string) {
+	runner := &commands{Controller: c}
+	for _, one := range c.st.Pending.Take(func(one pending.NotSent) bool { return one.Room == room && one.Resumes }) {
+		sc := runner.scheduler(stateAt(*c.st, room, one.Thread))
+		sc.ID, sc.Entered = one.ID, time.UnixMilli(one.Entered)
+		typed, _ := syntax.Parse(one.Line)
+		if line, err := sc.Parse(typed.Args); err == nil {
+			runner.runSchedule(sc, typed.Args, line, func(error) {})
+		} else { // The user has changed the time zone meanwhile.
+			one.Resumes = false
+			c.st.Pending.Keep(one)
+		}
+	}
+}
+
 func (c *commands) scheduler(st state.State) Scheduler {
 	st.Now = c.opts.Now()
 	s := c.session
@@ -87,13 +105,16 @@ func (c *commands) runSchedule(sc Scheduler, args string, line command.ScheduleL
 		return err
 	}
 	c.queue.Add(action, Job{Run: run, Then: func(err error) {
-		done(err)
-		if err != nil {
+		switch {
+		case errors.Is(err, ErrTakenBack):
+			err = nil
+		case err != nil:
 			c.keepFailure(action, err)
 			c.showError(err)
-		} else {
+		default:
 			c.Say("%s", notice(*c.st)[0])
 		}
+		done(err)
 	}})
 	c.persist.savedAt = time.Time{} // Save immediately, so that the line is listed after a crash.
 }

@@ -110,6 +110,7 @@ func (c *Controller) Apply(e client.Event) {
 		c.reads.clampToLogEnd(e.Room, e.Head.Seq)
 		c.checkKeptMark(e.Room)
 		c.resumeChanges(e.Room)
+		c.resumeScheduling(e.Room)
 		c.queue.Step()
 		c.trimConversations(e.Room)
 		ShareJoined(c.st.Personal, e.Room, c.effects, c.session)

@@ -71,19 +71,22 @@ func rewrites(line syntax.Parsed) bool {
 	return line.Row().Target == syntax.OwnMessage && line.HasText() != comms.IsBlank(line.Args)
 }
 
-// resolveTakeBack resolves an /edit or /delete whose target the forecast lacks: an upload, a rejected message, or the
-// message for which the line has been parked.
+// resolveTakeBack resolves an /edit or /delete whose target the forecast lacks: an upload, a waiting /schedule, a rejected
+// message, or the message for which the line has been parked.
 func (r Resolver) resolveTakeBack(line syntax.Parsed, sight pending.Sight) (_ pending.Intent, ok bool) {
 	target := pending.Revision{ID: sight.SelectedID}
 	if sight.Selected == 0 {
 		target = r.State.LastUnposted()
 	}
 	target.Text = syntax.Content(line.Args)
+	scheduling := r.State.UntransmittedScheduling()
 	switch {
 	case !rewrites(line), sight.FollowsFailure && sight.Selected == 0:
-	case target.Upload != nil && target.Text != "":
+	case scheduling != nil && sight.Selected == 0 && target.Text == "":
+		return pending.Intent{Does: "Take back your waiting /schedule", Revises: pending.Revision{Action: scheduling}}, true
+	case target.Action != nil && target.Text != "":
 		return refusal("your last message is still being uploaded; /delete cancels it"), true
-	case target.Upload != nil:
+	case target.Action != nil:
 		return pending.Intent{Does: "Cancel the upload", Revises: target}, true
 	case r.State.Current().CanTakeBack(target.ID):
 		return pending.Intent{Does: line.Row().Shows + " your unsent message", Revises: target}, true

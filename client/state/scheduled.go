@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"positivity-exchange/client/state/pending"
 	"positivity-exchange/client/textio"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/later"
@@ -127,6 +128,7 @@ const justScheduledFor = time.Hour
 
 // Scheduling is the last /schedule that the user has entered in a room. Its entry may not be stored yet.
 type Scheduling struct {
+	ID     string // of its note
 	At     time.Time
 	Thread uint64
 	After  string // the ID of the user's newest message in that view
@@ -137,35 +139,45 @@ func (s State) newestOwnInView() Line {
 }
 
 // NewScheduling describes a /schedule that the user enters now, in the active room or its open thread.
-func (s State) NewScheduling() Scheduling {
-	return Scheduling{At: s.Now, Thread: s.Current().Thread.Root, After: s.newestOwnInView().ID}
+func (s State) NewScheduling(id string) Scheduling {
+	return Scheduling{ID: id, At: s.Now, Thread: s.Current().Thread.Root, After: s.newestOwnInView().ID}
+}
+
+// endsInScheduling reports whether the user's last message in the view is that of Room.Scheduling.
+func (s State) endsInScheduling() bool {
+	r := s.Current()
+	last := r.Scheduling
+	return s.Now.Sub(last.At) < justScheduledFor && last.Thread == r.Thread.Root && last.After == s.newestOwnInView().ID
+}
+
+// UntransmittedScheduling returns the action of the user's last message if that is a /schedule which can still be taken
+// back, and otherwise nil.
+func (s State) UntransmittedScheduling() *pending.Action {
+	for _, a := range s.Pending.ActionsIn(s.Active) {
+		isLast := a.Kind == pending.ActionScheduling && a.Input.ID == s.Current().Scheduling.ID
+		if isLast && a.Stage == pending.Untransmitted && !a.Input.Unsure && s.endsInScheduling() {
+			return a
+		}
+	}
+	return nil
 }
 
 // ScheduledRefusal returns why /edit or /delete must not choose a message itself, or "". If the user's last message is
-// scheduled, the command would change an older, public one.
+// scheduled, the command would change an older, public one. The text names no number, because the newest entry may be that
+// of an earlier message.
 func (s State) ScheduledRefusal(command string) string {
 	r, newest := s.Current(), s.newestOwnInView()
-	isNewest := r.Scheduling.Thread == r.Thread.Root && r.Scheduling.After == newest.ID
-	isLast := isNewest && s.Now.Sub(r.Scheduling.At) < justScheduledFor
-
-	// The entries cover other devices, and a client that has restarted.
-	var last schedule.Entry
-	for _, entry := range s.scheduledFor(r.Name, r.Thread.Root) {
-		isRecent := s.Now.Add(s.ClockOffset).Sub(time.UnixMilli(entry.NoteTime)) < justScheduledFor
-		if isRecent && entry.NoteTime > max(newest.Time, last.NoteTime) {
-			last = entry
-		}
+	isLast := func(entry schedule.Entry) bool { // The entries cover other devices, and a client that has restarted.
+		age := s.Now.Add(s.ClockOffset).Sub(time.UnixMilli(entry.NoteTime))
+		return entry.NoteTime > newest.Time && age < justScheduledFor
 	}
-	if !isLast && last.Seq == 0 {
+	switch {
+	case s.UntransmittedScheduling() != nil:
+		return "your last message is still waiting to be scheduled; /delete takes it back"
+	case !s.endsInScheduling() && !slices.ContainsFunc(s.scheduledFor(r.Name, r.Thread.Root), isLast):
 		return ""
+	case command == "edit":
+		return "your last message is scheduled: use /schedule edit; to edit another, select it or give its number"
 	}
-	number := "NUMBER"
-	if last.Seq != 0 {
-		number = fmt.Sprint(last.Seq)
-	}
-	instead := map[string]string{"edit": "edit " + number + " TEXT", "delete": "cancel " + number}[command]
-	if instead == "" {
-		return ""
-	}
-	return "your last message is scheduled: use /schedule " + instead + "; for a posted one, give its number, as in #1234"
+	return "your last message is scheduled: use /schedule cancel; to delete another, select it or give its number"
 }

@@ -124,7 +124,7 @@ func (s State) LastUnposted() (target pending.Revision) {
 	for _, a := range s.Pending.ActionsIn(r.Name) {
 		isLater := last.Seq <= min(a.After, r.Last) || slices.Contains(a.Follows, MessageID(last.ID))
 		if a.Kind == pending.ActionUpload && a.Input.Thread == r.Thread.Root && isLater {
-			target = pending.Revision{Upload: a}
+			target = pending.Revision{Action: a}
 		}
 	}
 	return target

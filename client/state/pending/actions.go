@@ -52,6 +52,8 @@ type Action struct {
 	Fact  comms.Fact // zero unless it sets a fact
 	Input NotSent    // what the user has entered, and where
 
+	IsRepeatable bool // Input is a /schedule line that cannot undo another device's change
+
 	Follows []string // the IDs of the room's records that were waiting then
 	After   uint64   // the room's newest sequence number then
 	Since   time.Time

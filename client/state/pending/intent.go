@@ -64,9 +64,9 @@ type Sight struct {
 	FollowsFailure bool   // an earlier line has failed while this one waited
 }
 
-// Revision replaces the text of an untransmitted message, or discards the message or the upload if Text is empty.
+// Revision replaces the text of an untransmitted message, or discards the message or the action if Text is empty.
 type Revision struct {
 	ID     string
 	Text   string
-	Upload *Action
+	Action *Action // an upload, or a /schedule
 }

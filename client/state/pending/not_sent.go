@@ -21,6 +21,8 @@ type NotSent struct {
 	ID     string `json:"id,omitempty"`     // of the record that it may have posted, which a retry must reuse
 	// Entered is the server's time, in Unix milliseconds, from which a retry must count a time such as "2h".
 	Entered int64 `json:"entered,omitempty"`
+	// Resumes is set for a /schedule line that the next start runs unasked.
+	Resumes bool `json:"resumes,omitempty"`
 
 	// Change is set if the next start sends the command unasked. Time is that of the message which it changes.
 	Change comms.Fact `json:"change,omitzero"`

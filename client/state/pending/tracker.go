@@ -201,10 +201,12 @@ func (t Tracker) InterruptedActions() (entries []NotSent) {
 	var removingIn []string
 	for _, a := range t.actions {
 		one := a.Input
-		one.Unsure = a.Stage == Transmitted && a.Kind != ActionUpload
-		if isWithheld := a.HasText() && slices.Contains(removingIn, a.Room); a.Seq != 0 && !isWithheld {
+		one.Unsure = one.Unsure || (a.Stage == Transmitted && a.Kind != ActionUpload)
+		isWithheld := a.HasText() && slices.Contains(removingIn, a.Room)
+		if a.Seq != 0 && !isWithheld {
 			one.Change = a.Fact
 		}
+		one.Resumes = a.IsRepeatable && !isWithheld
 		if a.Kind == ActionRemoval {
 			removingIn = append(removingIn, a.Room)
 		}

@@ -292,8 +292,8 @@ func TestEditAfterSchedulingChangesNoPostedMessage(t *testing.T) {
 		})
 		expectRefusal(bob, "/edit we are closing the office", "use /schedule edit")
 		w.await("the entry", func() bool { return bob.st.Personal.Scheduled() != nil })
-		number, agenda := bob.st.Personal.Scheduled()[0].Seq, w.stored("tea", "the agenda")[0].Seq
-		expectRefusal(bob, "/delete", fmt.Sprint("use /schedule cancel ", number))
+		agenda := w.stored("tea", "the agenda")[0].Seq
+		expectRefusal(bob, "/delete", "use /schedule cancel")
 		expectRefusal(bob, fmt.Sprint("/edit ", agenda, " offices close"), "use /schedule edit")
 		w.expectStored("tea", "the agenda", 1)
 
@@ -322,5 +322,39 @@ func TestUnansweredCancellationIsListed(t *testing.T) {
 		}
 		w.cluster.heal()
 		w.await("the cancellation", func() bool { return bob.st.Personal.Scheduled() == nil && len(bob.st.Pending.Actions()) == 0 })
+	})
+}
+
+// Offline, /delete takes back the last /schedule. The next start runs the lines that still wait, with their first times.
+func TestWaitingSchedulingIsTakenBackOrResumed(t *testing.T) {
+	onVirtualTime(t, func(t *testing.T, w *team, _ *device) {
+		w.stopDevices()
+		bob := w.devices[3] // a terminal, which saves its state on disk
+		w.switchOn(bob)
+		w.open(bob, w.room("tea"))
+		kept, cancelled := bob.schedule("2h: kept"), bob.schedule("3h: cancelled")
+		for _, p := range w.cluster.living("") {
+			p.kill()
+		}
+		w.await("the outage", func() bool { return !bob.st.IsReachable("tea") })
+		due := time.Now().Add(4 * time.Hour)
+		bob.run("/schedule 4h: resumed")
+		bob.run("/schedule cancel %d", cancelled.Seq)
+		bob.run("/schedule 1m: regret")
+		bob.run("/delete")
+		bob.stop()
+
+		time.Sleep(20 * time.Second)
+		w.cluster.restartMissing()
+		w.awaitCluster()
+		w.switchOn(bob)
+		w.awaitLogin(bob)
+		w.await("the resumed lines", func() bool { return len(bob.st.Pending.NotSent())+len(bob.st.Pending.Actions()) == 0 })
+		w.pass(time.Second)
+		got := bob.st.Personal.Scheduled()
+		if len(got) != 2 || got[0].Seq != kept.Seq || time.UnixMilli(got[1].Due).Sub(due).Abs() > time.Second {
+			t.Errorf("got the entries %+v, want the first, and one for %v", got, due)
+		}
+		w.expectStored(kept.Notes, "regret", 0)
 	})
 }
