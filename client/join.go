@@ -17,6 +17,9 @@ type joining struct {
 	isSent bool            // the current attempt has sent its command
 }
 
+// hasJoinedOnce reports whether Session.Join has returned. Every later attempt is a rejoin.
+func (r *room) hasJoinedOnce() bool { return r.join.caller == nil }
+
 // FromStart is the position to pass to Join to receive a room's whole history. It is shared by all sessions and must
 // not be modified.
 var FromStart = &comms.Position{}
@@ -79,9 +82,12 @@ func (s *Session) Join(ctx context.Context, name string, after *comms.Position) 
 // joinAt joins the room at the shard at addr, dialing it if necessary.
 func (r *room) joinAt(addr string, now time.Time) {
 	r.shard = r.session.shardAt(addr)
-	r.state, r.locating.hint, r.locating.askedAt = stateJoining, "", now
-	r.position.aheadSince, r.join.isSent = time.Time{}, false
-	r.outbox.inFlight, r.outbox.waitingSince = 0, time.Time{}
+	r.state = stateJoining
+	r.join.isSent = false
+	r.locating.hint = ""
+	r.locating.askedAt = now
+	r.position.aheadSince = time.Time{}
+	r.outbox.restart()
 	if r.mayJoin() {
 		r.sendJoin(now) // Do not wait for the loop's next tick.
 	}
@@ -92,8 +98,8 @@ func (r *room) joinAt(addr string, now time.Time) {
 // mayJoin reports whether the join can be sent. It must wait for the response to any earlier join or leave of the
 // room, because the shard rejects a join while the user is still in the room.
 func (r *room) mayJoin() bool {
-	if r.join.isSent { // Searching the requests for each pending join after each event would take seconds with 1,000 rooms.
-		return false
+	if r.join.isSent {
+		return false // The search below would find that too, but takes seconds with 1,000 rooms.
 	}
 	return r.shard.welcomed && !slices.ContainsFunc(r.shard.requests, func(q *request) bool {
 		switch q.command.(type) {
@@ -107,7 +113,7 @@ func (r *room) mayJoin() bool {
 // sendJoin sends the join command, which also requests the records after the last one delivered.
 func (r *room) sendJoin(now time.Time) {
 	l, after := r.shard, r.join.after
-	if r.join.caller == nil {
+	if r.hasJoinedOnce() {
 		after = &r.position.last
 	}
 	r.locating.askedAt, r.join.isSent = now, true
@@ -149,7 +155,7 @@ func (r *room) handleJoinError(e comms.Error) {
 		r.session.shardLost(r.shard, refusal)
 	case r.session.mayRepeat(refusal):
 		r.retryLater(refusal, milliseconds(e.Retry))
-	case e.Code == comms.CodeTooMany && r.join.caller == nil:
+	case e.Code == comms.CodeTooMany && r.hasJoinedOnce():
 		// This is a rejoin at a shard where the session has reached its room limit. Retry, as other rooms may leave.
 		r.retryLater(refusal, fullShardDelay)
 	default:
@@ -175,11 +181,14 @@ func (r *room) stepJoining(now time.Time) {
 // handleJoined handles a successful join: the shard now serves the room.
 func (r *room) handleJoined(e comms.UserJoinedRoom) {
 	s := r.session
-	r.state, r.epoch, r.lastErr, r.outage = stateUp, e.Epoch, nil, nil
-	r.locating.failures, r.locating.redirects, r.clients = 0, 0, 0
+	r.state = stateUp
+	r.epoch = e.Epoch
+	r.lastErr, r.outage = nil, nil
+	r.locating.failures, r.locating.redirects = 0, 0
+	r.clients = 0 // The new shard reports the number of the user's clients again.
 	r.position.head = comms.Position{Seq: e.Head, Epoch: e.HeadEpoch}
 	s.changes.limitHeads(r.name, e.Head)
-	if r.join.caller != nil {
+	if !r.hasJoinedOnce() {
 		r.join.caller <- nil
 		r.join.caller = nil
 		r.position.begin(r.join.after)

@@ -86,7 +86,7 @@ func (r *room) drop(err error) {
 	}
 	r.endAllSeats(err)
 	switch {
-	case r.join.caller == nil:
+	case r.hasJoinedOnce():
 		s.events.add(Left{r.name, err})
 	case err == nil:
 		r.join.caller <- ErrLeft

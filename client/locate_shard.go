@@ -27,43 +27,56 @@ func (r *room) findShard(now time.Time) {
 	case router != nil:
 		r.state, r.locating.askedAt = stateLocating, now
 		r.locate(router, "")
-	case r.join.caller == nil && len(shards) > 0: // Any shard either serves the room or redirects.
+	case r.hasJoinedOnce() && len(shards) > 0: // Any shard either serves the room or redirects.
 		r.joinAt(shards[r.locating.failures%len(shards)], now)
 	}
 }
 
-// handleLocateResponse handles a router's response to a Locate command. If at is empty, the command asked for the
-// room's shard. Otherwise it reported that the room is joined at that address.
-func (r *room) handleLocateResponse(at string, e comms.Event) {
+// handleLocateResponse handles a router's response to a Locate command, which has two uses. If reported is empty, it has
+// asked for the room's shard. Otherwise it has told the router to watch the shard at that address; see failover_watch.go.
+func (r *room) handleLocateResponse(reported string, e comms.Event) {
+	if reported != "" {
+		r.handleReportResponse(reported, e)
+		return
+	}
 	switch e := e.(type) {
 	case comms.Located:
-		if at == "" {
-			r.handleLocated(e.Addr)
-		} else if r.state == stateJoining && r.watch.addr == at {
-			r.watch.routerDisagrees = e.Addr != at
-		} else if r.state == stateUp && r.shard.addr == at && !r.shard.serves(e.Addr) {
-			r.session.probeShard(r.shard)
-		}
+		r.handleLocated(e.Addr)
 	case comms.Error:
-		// The router rejected the report of the room's shard, so it may not be watching that shard. Report it again
-		// after a pause.
-		if at != "" {
-			r.watch.addr, r.watch.reportAt = "", time.Now().Add(max(milliseconds(e.Retry), reportPause))
-		} else if r.state == stateLocating {
+		if r.state == stateLocating {
 			r.retryLater(refusedBy(e), milliseconds(e.Retry))
 		}
 	}
 }
 
-// handleLocated handles the router's response that the shard at addr owns the room.
+// handleReportResponse handles the response to reportShard. It names the shard that the router would have chosen.
+func (r *room) handleReportResponse(reported string, e comms.Event) {
+	switch e := e.(type) {
+	case comms.Located:
+		isJoiningThere := r.state == stateJoining && r.watch.addr == reported
+		isJoinedThere := r.state == stateUp && r.shard.addr == reported
+		if isJoiningThere {
+			r.watch.routerDisagrees = e.Addr != reported
+		} else if isJoinedThere && !r.shard.serves(e.Addr) {
+			r.session.probeShard(r.shard)
+		}
+	case comms.Error: // The router may not be watching the shard, so report it again after a pause.
+		r.watch.addr = ""
+		r.watch.reportAt = time.Now().Add(max(milliseconds(e.Retry), reportPause))
+	}
+}
+
+// handleLocated handles the router's response that the shard at addr owns the room. The question came from findShard, or,
+// for a joined room whose records are stuck, from stepFailoverWatch.
 func (r *room) handleLocated(addr string) {
 	r.watch.addr = addr
 	now := time.Now()
+	isRecentAnswer := now.Sub(r.watch.locatedAt) < responseTimeout
+	isStillStuck := r.state == stateUp && len(r.outbox.records) > 0
 	switch {
 	case r.state == stateLocating:
 		r.joinAt(addr, now)
-	case r.state == stateUp && !r.shard.serves(addr) && r.watch.locatedAt.Add(responseTimeout).After(now) && len(r.outbox.records) > 0:
-		// The current shard is not storing records, and the router names a different one.
+	case isStillStuck && isRecentAnswer && !r.shard.serves(addr):
 		from := r.shard
 		r.moveTo(addr, time.Time{})
 		r.session.markSuspect(from, suspectJoinTimeout)
@@ -76,9 +89,11 @@ func (r *room) handleLocated(addr string) {
 
 // handleFailover handles a router's notice that the watched shard is gone, by joining the room at the new owner.
 func (r *room) handleFailover(router *link, e comms.RoomMoved) {
-	s, from, watched := r.session, r.shard, r.watch.addr
-	upToDate := !router.hasPendingShardReport(r.name)
-	if upToDate {
+	s, from := r.session, r.shard
+	// While a report is on its way, the notice may be about a shard that the room has already left.
+	routerKnowsShard := !router.hasPendingShardReport(r.name)
+	isAboutCurrentShard := routerKnowsShard && from != nil && from.addr == r.watch.addr
+	if routerKnowsShard {
 		r.watch.addr = e.Addr // The router now watches the new shard.
 	}
 	if from != nil && from.serves(e.Addr) {
@@ -90,7 +105,7 @@ func (r *room) handleFailover(router *link, e comms.RoomMoved) {
 	}
 	delete(s.shards.suspects, e.Addr) // The router reports the new shard as alive.
 	r.moveTo(e.Addr, time.Now().Add(pause))
-	if from != nil && upToDate && from.addr == watched {
+	if isAboutCurrentShard {
 		s.markSuspect(from, suspectJoinTimeout) // The old shard is gone, though the new shard may not know that yet.
 	}
 }

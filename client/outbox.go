@@ -28,7 +28,7 @@ func (b *outbox) find(id string) int {
 }
 
 // findByUser returns the index of the record that a relayed user posted with the given ID, or -1. The outbox may be
-// long, so only records that may have been sent are searched.
+// long, so only records that may have been sent are searched. After resendAfter, those include some beyond inFlight.
 func (b *outbox) findByUser(user, id string) int {
 	sent := b.records[:min(b.inFlight+window, len(b.records))]
 	return slices.IndexFunc(sent, func(o *outgoing) bool { return o.ID == id && o.seat.User == user })
@@ -75,6 +75,12 @@ func (b *outbox) resendAfter(pause time.Duration) {
 	}
 }
 
+// restart makes all records be sent again, to the shard at which the room is being joined.
+func (b *outbox) restart() {
+	b.inFlight = 0
+	b.waitingSince = time.Time{}
+}
+
 // rewindSeen lowers each record's Seen, the point after which a shard searches for duplicates, to at most end. It is
 // called when storage has lost the room's records after sequence number end. The later numbers are reused, so the
 // duplicate of a resent record may be anywhere after end.
@@ -105,13 +111,16 @@ func (r *room) sendRecords(now time.Time) {
 	if r.session.relay != nil {
 		limit = relayWindow
 	}
-	for b.inFlight < min(len(b.records), limit) && !now.Before(b.pausedUntil) && !r.shard.writer.full() {
+	if now.Before(b.pausedUntil) {
+		return
+	}
+	for b.inFlight < min(len(b.records), limit) && !r.shard.writer.full() {
 		o := b.records[b.inFlight]
 		if r.session.changes.holdsBack(o) {
 			return
 		}
 		b.inFlight++
-		// The Relay sends such a record only once, and leaves retries to the author's client. A resend by the Relay
+		// A Relay forwards a client's record only once, and leaves retries to that client. A resend by the Relay
 		// could be stored ahead of an earlier record that was rejected and that the client has yet to retry.
 		if o.forwarded {
 			continue
@@ -148,7 +157,7 @@ func (r *room) completeRecord(i int, result outcome) {
 	r.lastErr = nil
 	if r.outbox.heldReported {
 		r.outbox.heldReported = false
-		r.session.events.add(Held{Room: r.name})
+		r.session.events.add(Held{Room: r.name}) // Without an error, the event ends the state.
 	}
 }
 

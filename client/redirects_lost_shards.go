@@ -22,7 +22,8 @@ func (r *room) moveTo(addr string, notBefore time.Time) {
 		r.drop(nil)
 		return
 	}
-	r.state, r.shard, r.locating.hint, r.locating.retryAt = stateIdle, nil, addr, notBefore
+	r.state, r.shard = stateIdle, nil
+	r.locating.hint, r.locating.retryAt = addr, notBefore
 }
 
 // handleRedirect handles a shard's response that another shard owns the room.
@@ -59,12 +60,12 @@ func (r *room) retryLater(err error, minPause time.Duration) {
 // reportOutage emits a RoomLink reporting that no shard serves the room. It does so once per outage, and again if a
 // later rejection gives a better reason.
 func (r *room) reportOutage(err error) {
-	var refused, told *RefusedError
+	var refused, reported *RefusedError
 	// A server's rejection is a better reason than the one reported, except for CodeNotReady, which explains nothing
 	// and soon passes.
 	better := errors.As(err, &refused) && refused.Code != comms.CodeNotReady
-	if errors.As(r.outage, &told) && better {
-		better = refused.Code != told.Code
+	if errors.As(r.outage, &reported) && better {
+		better = refused.Code != reported.Code
 	}
 	if r.outage == nil || better {
 		r.outage = err
@@ -100,11 +101,13 @@ func (s *Session) shardLost(l *link, err error) {
 	}
 	s.dirty.markAll()
 	for _, r := range s.rooms {
-		switch {
-		case r.shard != l:
-		case tlsconn.IsConfigError(err) && r.join.caller != nil && time.Since(r.join.began) > tlsMismatchTimeout: // Join is waiting: return the TLS error to it.
-			r.drop(err)
-		default:
+		if r.shard != l {
+			continue
+		}
+		joinHasWaited := !r.hasJoinedOnce() && time.Since(r.join.began) > tlsMismatchTimeout
+		if joinHasWaited && tlsconn.IsConfigError(err) {
+			r.drop(err) // Join returns the error.
+		} else {
 			r.connectionLost(err)
 		}
 	}

@@ -75,10 +75,10 @@ func (s *Session) handleShardEvent(l *link, e comms.Event) {
 		s.ticket.setFromShard(e.Ticket, e.Expires)
 	case comms.HistoryCut:
 		if r := l.room(e.Room); r != nil {
-			removed := e.At >= r.position.last.Seq
+			hasExpired := e.At >= r.position.last.Seq // Otherwise storage has lost records that were delivered.
 			r.position.rewind(e.At)
 			r.outbox.rewindSeen(e.At)
-			s.events.add(Cut{Room: r.name, At: e.At, Removed: removed})
+			s.events.add(Cut{Room: r.name, At: e.At, Removed: hasExpired})
 		}
 	case comms.Presence:
 		if l.room(e.Room) != nil {
@@ -134,7 +134,7 @@ func (s *Session) handleRoomsMoved(l *link, e comms.RoomMoved) {
 	if e.Ticket != "" {
 		s.ticket.setFromShard(e.Ticket, e.Expires)
 	}
-	delete(s.shards.suspects, e.Addr) // The new shard has acquired the rooms, so it is alive.
+	delete(s.shards.suspects, e.Addr) // The new shard has just accepted or acquired the rooms, so it is alive.
 	for _, name := range e.Rooms {
 		if r := l.room(name); r != nil {
 			r.moveTo(e.Addr, time.Time{})
@@ -145,27 +145,17 @@ func (s *Session) handleRoomsMoved(l *link, e comms.RoomMoved) {
 // handleShardError routes a shard's error to the record or request that it refers to. CodeUnreadable and CodeReplaced
 // can also arrive unsolicited, and then mean that the user was removed from a room.
 func (s *Session) handleShardError(l *link, e comms.Error) {
+	if s.handleRejectedLogin(l, e) {
+		return
+	}
 	refusal := refusedBy(e)
-	switch {
-	case l.welcomed && !s.mayOwnTakenName(e):
-	case e.Code == comms.CodeTooMany, comms.Retryable(e.Code): // The shard may accept the connection later.
-		s.shardLost(l, refusal)
-		return
-	case e.Code == comms.CodeNameTaken, e.Code == comms.CodeNameBlocked:
-		// The shard's account data may be stale, and only a router's rejection of the name is final. Treat this as a
-		// lost connection and retry.
-		s.shardLost(l, errors.New(e.Message))
-		return
-	}
-	if e.Code == comms.CodeBadField && !l.welcomed && s.relay != nil {
-		s.shardTooOld(l)
-		return
-	}
-	evicted := e.Code == comms.CodeUnreadable || e.Code == comms.CodeReplaced
+	isEviction := e.Code == comms.CodeUnreadable || e.Code == comms.CodeReplaced
+	isAboutRoom := e.ID != "" || isEviction
+	answersRequest := e.Tag != "" || !isAboutRoom
 	switch r := l.room(e.Room); {
 	case e.Code == comms.CodeExpired:
 		s.ticketExpired(l, e)
-	case e.Tag != "" || e.ID == "" && !evicted:
+	case answersRequest:
 		l.dispatchResponse(e)
 	case r == nil: // The room is no longer joined at this shard.
 	case e.ID != "":
@@ -181,6 +171,28 @@ func (s *Session) handleShardError(l *link, e comms.Error) {
 	}
 }
 
+// handleRejectedLogin closes the connection if an error rejects the session's login in a way that may pass, or shows that
+// the shard is too old. It reports whether it has done so.
+func (s *Session) handleRejectedLogin(l *link, e comms.Error) bool {
+	isAboutLogin := !l.welcomed || s.mayOwnTakenName(e)
+	if !isAboutLogin {
+		return false
+	}
+	switch {
+	case e.Code == comms.CodeTooMany, comms.Retryable(e.Code): // The shard may accept the connection later.
+		s.shardLost(l, refusedBy(e))
+	case e.Code == comms.CodeNameTaken, e.Code == comms.CodeNameBlocked:
+		// The shard's account data may be stale, and only a router's rejection of the name is final. Treat this as a
+		// lost connection and retry.
+		s.shardLost(l, errors.New(e.Message))
+	case e.Code == comms.CodeBadField && !l.welcomed && s.relay != nil:
+		s.shardTooOld(l)
+	default:
+		return false
+	}
+	return true
+}
+
 // handleRecordError handles a rejected record by scheduling a resend or failing it.
 func (r *room) handleRecordError(e comms.Error) {
 	i := r.outbox.find(e.ID)
@@ -190,21 +202,23 @@ func (r *room) handleRecordError(e comms.Error) {
 	if i < 0 {
 		return
 	}
-	refusal := refusedBy(e)
+	record, refusal := r.outbox.records[i], refusedBy(e)
+	isLastSent := i == r.outbox.inFlight-1
+	isFileReply := record.File != (comms.File{}) && record.Answers != 0
 	switch {
-	case e.Seat != 0 && r.outbox.records[i].seat.Client != "": // The relayed client does its own retries.
+	case e.Seat != 0 && record.seat.Client != "": // The relayed client does its own retries.
 		r.completeRecord(i, outcome{err: refusal, retry: e.Retry})
 	case e.Code == comms.CodeNotJoined && r.session.relay != nil:
 		// Rejoin only this room. Closing the connection would disrupt the Relay's other rooms and users.
 		r.rejoinAfterGap()
 	case e.Code == comms.CodeNotJoined:
 		r.session.shardLost(r.shard, refusal)
-	case e.Code == comms.CodeBadField && r.outbox.records[i].Here && i == r.outbox.inFlight-1:
+	case e.Code == comms.CodeBadField && record.Here && isLastSent:
 		// Older servers do not recognize every form of @here, such as "_@here_". No later record has been sent, so the
 		// message keeps its place if it is sent again as plain text.
-		r.outbox.records[i].Here = false
+		record.Here = false
 		r.outbox.resendAfter(0)
-	case e.Code == comms.CodeBadField && r.outbox.records[i].File != (comms.File{}) && r.outbox.records[i].Answers != 0:
+	case e.Code == comms.CodeBadField && isFileReply:
 		refusal.Message = "the server is too old to accept a file as a reply; share the file without replying"
 		r.completeRecord(i, outcome{err: refusal})
 	case r.session.mayRepeat(refusal):
@@ -220,7 +234,8 @@ func (r *room) handleRecordError(e comms.Error) {
 // mayRepeat reports whether a join or a record that a shard has rejected is sent again. A shard may notice an expired
 // sign-in before the router does. A Relay leaves that case to its clients.
 func (s *Session) mayRepeat(refusal *RefusedError) bool {
-	return comms.Retryable(refusal.Code) || s.relay == nil && errors.Is(refusal, ErrSignOnExpired)
+	awaitsSignOn := s.relay == nil && errors.Is(refusal, ErrSignOnExpired)
+	return comms.Retryable(refusal.Code) || awaitsSignOn
 }
 
 // shardTooOld closes the connection to a shard that is too old to accept relays, and fails the joins waiting for it.
@@ -231,7 +246,7 @@ func (s *Session) shardTooOld(l *link) {
 		s.opts.Logger.Error("a shard is older than this router: upgrade the shards first, or downgrade the router to their version", "addr", l.addr)
 	}
 	for _, r := range s.rooms {
-		if r.shard == l && r.join.caller != nil {
+		if r.shard == l && !r.hasJoinedOnce() {
 			r.drop(why)
 		}
 	}

@@ -94,7 +94,7 @@ func (s *Session) ticketExpired(l *link, e comms.Error) {
 		return
 	}
 	for _, r := range s.rooms {
-		if r.shard == l && r.join.caller != nil {
+		if r.shard == l && !r.hasJoinedOnce() {
 			r.drop(refusal)
 		}
 	}

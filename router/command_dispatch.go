@@ -76,6 +76,6 @@ func (c *conn) locate(command comms.Locate) comms.Event {
 	if !found {
 		return comms.Error{Code: comms.CodeNoShard, Message: "no shard is available; try again", Room: command.Room, Retry: 500}
 	}
-	c.watchForFailover(command.Room, m.Boot, command.At)
+	c.recordLocatedRoom(command.Room, m.Boot, command.At)
 	return comms.Located{Room: command.Room, Partition: membership.Partition(command.Room), Shard: m.Name, Addr: m.Client}
 }

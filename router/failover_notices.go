@@ -41,47 +41,50 @@ const maxLocated = 1000
 func (r *Router) watchFailover(ctx context.Context) {
 	changed, stop := r.opts.Gossip.Watch()
 	defer stop()
-	due := true
+	needsScan := true
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-changed:
-			due = true
+			needsScan = true
 		case <-time.After(ctxtime.UntilTick(250 * time.Millisecond)):
 		}
-		if asked := r.newlyLocated.Swap(false); !asked && !due {
-			continue
-		}
-		due = false
-		now, members := r.placement(), r.opts.Gossip.Members()
-		gone := map[string]bool{}
-		var moving []*conn
-		for _, c := range r.connections() {
-			// Gone may read from storage, which can be slow. It is called without c.mu, which the connection's reader
-			// needs.
-			moves := false
-			for _, boot := range c.supersededNodes(now, members) {
-				due = true
-				if _, known := gone[boot]; !known {
-					gone[boot] = r.opts.Gone(boot)
-				}
-				moves = moves || gone[boot]
-			}
-			if moves {
-				moving = append(moving, c)
-			}
-		}
-		for _, c := range moving {
-			c.notifyMoved(now, gone, reconnectSpread(len(moving)))
+		if hasNewRooms := r.newlyLocated.Swap(false); hasNewRooms || needsScan {
+			needsScan = r.notifyOfFailovers()
 		}
 	}
 }
 
-// watchForFailover records which node serves a room: the one at the address that the client reported, if any, or else
+// notifyOfFailovers scans all connections once. It reports whether a room's node is no longer the assigned one. The scan
+// must then be repeated, because no event tells when that node is confirmed to be gone.
+func (r *Router) notifyOfFailovers() (hasSuperseded bool) {
+	assignments, members := r.placement(), r.opts.Gossip.Members()
+	gone := map[string]bool{} // by boot ID
+	var moving []*conn
+	for _, c := range r.connections() {
+		// Gone may read from storage, which can be slow. It is called without c.mu, which the connection's reader needs.
+		hasLostNode := false
+		for _, boot := range c.supersededNodes(assignments, members) {
+			if _, known := gone[boot]; !known {
+				gone[boot] = r.opts.Gone(boot)
+			}
+			hasLostNode = hasLostNode || gone[boot]
+		}
+		if hasLostNode {
+			moving = append(moving, c)
+		}
+	}
+	for _, c := range moving {
+		c.notifyMoved(assignments, gone, reconnectSpread(len(moving)))
+	}
+	return len(gone) > 0
+}
+
+// recordLocatedRoom records which node serves a room: the one at the address that the client reported, if any, or else
 // the one with the given boot ID. At maxLocated it evicts another room, except on the relay's connection, which serves
 // many users.
-func (c *conn) watchForFailover(room, boot, reportedAddr string) {
+func (c *conn) recordLocatedRoom(room, boot, reportedAddr string) {
 	watch := locatedRoom{boot: boot, unknownAddr: reportedAddr}
 	if reportedAddr != "" {
 		watch.identifyNode(c.router.opts.Gossip.Members())
@@ -93,25 +96,33 @@ func (c *conn) watchForFailover(room, boot, reportedAddr string) {
 	if !known && len(c.located) >= maxLocated && !c.isRelay {
 		delete(c.located, c.roomToEvict())
 	}
-	watch.connected, watch.lastLocate = reportedAddr != "" || before.connected, c.locateCount
+	watch.connected = reportedAddr != "" || before.connected
+	watch.lastLocate = c.locateCount
 	c.located[room] = watch
 	c.router.newlyLocated.Store(true)
 }
 
-// roomToEvict chooses the room to remove from c.located: the one that the client located least recently. It prefers
-// rooms for which the client has not reported a connection to the shard. The caller holds mu.
+// roomToEvict chooses the room to remove from c.located. The caller holds mu.
 func (c *conn) roomToEvict() (room string) {
-	var least locatedRoom
+	var first locatedRoom
 	for name, l := range c.located {
-		if room == "" || !l.connected && least.connected || l.connected == least.connected && l.lastLocate < least.lastLocate {
-			room, least = name, l
+		if room == "" || l.isEvictedBefore(first) {
+			room, first = name, l
 		}
 	}
 	return room
 }
 
+// isEvictedBefore prefers a room for which the client has reported no connection, and then the least recently located.
+func (l *locatedRoom) isEvictedBefore(other locatedRoom) bool {
+	if l.connected != other.connected {
+		return !l.connected
+	}
+	return l.lastLocate < other.lastLocate
+}
+
 // supersededNodes returns the boot IDs of nodes that served the connection's rooms but are no longer assigned to them.
-func (c *conn) supersededNodes(now placement, members []membership.Member) (boots []string) {
+func (c *conn) supersededNodes(assignments placement, members []membership.Member) (boots []string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for room, l := range c.located {
@@ -119,7 +130,9 @@ func (c *conn) supersededNodes(now placement, members []membership.Member) (boot
 			l.identifyNode(members)
 			c.located[room] = l
 		}
-		if now, ok := now.nodeFor(c, room); ok && now.Boot != l.boot && !slices.Contains(boots, l.boot) {
+		assigned, ok := assignments.nodeFor(c, room)
+		isSuperseded := ok && assigned.Boot != l.boot
+		if isSuperseded && !slices.Contains(boots, l.boot) {
 			boots = append(boots, l.boot)
 		}
 	}
@@ -127,19 +140,19 @@ func (c *conn) supersededNodes(now placement, members []membership.Member) (boot
 }
 
 // notifyMoved sends RoomMoved events for the connection's rooms whose nodes are gone.
-func (c *conn) notifyMoved(next placement, gone map[string]bool, spread int64) {
+func (c *conn) notifyMoved(assignments placement, gone map[string]bool, spread int64) {
 	moved := map[int]*comms.RoomMoved{}
 	c.mu.Lock()
 	for room, l := range c.located {
 		p := membership.Partition(room)
-		now, ok := next.nodeFor(c, room)
-		if !ok || now.Boot == l.boot || !gone[l.boot] {
+		assigned, ok := assignments.nodeFor(c, room)
+		if !ok || assigned.Boot == l.boot || !gone[l.boot] {
 			continue
 		}
-		l.boot, l.unknownAddr = now.Boot, ""
+		l.boot, l.unknownAddr = assigned.Boot, ""
 		c.located[room] = l
 		if moved[p] == nil {
-			moved[p] = &comms.RoomMoved{Partition: p, Shard: now.Name, Addr: now.Client, Spread: spread}
+			moved[p] = &comms.RoomMoved{Partition: p, Shard: assigned.Name, Addr: assigned.Client, Spread: spread}
 		}
 		moved[p].Rooms = append(moved[p].Rooms, room)
 	}

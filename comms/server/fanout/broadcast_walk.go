@@ -19,7 +19,7 @@ const walksByCaller = 4
 // goroutines may share the work. Ring.mu guards it.
 type walk struct {
 	active          bool      // a pass is in progress, or is waiting for a thread
-	countedAsMedium bool      // the walk is counted in walkThreads.mediumWalks
+	countedAsMedium bool      // it has from mediumRing to largeRing subscribers, and counts in walkThreads.mediumWalks
 	remaining       []*cursor // subscribers that this pass has yet to write to
 	visited         bool      // this pass has begun writing to subscribers
 	again           bool      // events were appended during this pass, so another must follow
@@ -45,23 +45,35 @@ func (r *Ring) Wake() {
 	}
 	r.beginWalk()
 	for walks := 0; len(r.walk.remaining) > 0; walks++ {
-		othersWalk := r.walk.countedAsMedium && r.pool.threads.mediumWalks.Load() > 1
-		if (len(r.walk.remaining) >= largeRing || othersWalk || walks >= walksByCaller) && r.pool.threads.enqueue(r) {
-			return
+		if r.shouldHandOff(walks) {
+			if isQueued := r.pool.threads.enqueue(r); isQueued {
+				return
+			}
 		}
-		r.visitSubscribers(len(r.walk.remaining))
+		r.visitSubscribers(len(r.walk.remaining)) // If events have arrived meanwhile, this begins the next walk.
 	}
+}
+
+// shouldHandOff reports whether walkThreads should perform the current walk, after the caller of Wake has performed a
+// number of walks. The caller keeps small walks, and a medium one unless another ring has one too. The caller holds r.mu.
+func (r *Ring) shouldHandOff(walks int) bool {
+	isLarge := len(r.walk.remaining) >= largeRing
+	competes := r.walk.countedAsMedium && r.pool.threads.mediumWalks.Load() > 1
+	return isLarge || competes || walks >= walksByCaller
 }
 
 // helpIfFarBehind takes part in the current pass over the subscribers, and waits for it to finish, if the ring is at
 // risk of dropping undelivered events. Every subscriber would have to read those from storage. Waiting applies
 // backpressure to a sender that floods a large room. The caller holds r.mu.
 func (r *Ring) helpIfFarBehind() {
-	if r.events.end-r.walk.startEnd < ringBytes/4 && r.events.head-r.walk.startHead < ringEntries/4 {
+	bytesBehind := r.events.end - r.walk.startEnd
+	recordsBehind := r.events.head - r.walk.startHead
+	if bytesBehind < ringBytes/4 && recordsBehind < ringEntries/4 {
 		return
 	}
 	r.visitSubscribers(len(r.walk.remaining))
-	for startEnd := r.walk.startEnd; r.walk.walkers > 0 && r.walk.startEnd == startEnd; {
+	awaited := r.walk.startEnd // A walk with newer events has another value.
+	for r.walk.walkers > 0 && r.walk.startEnd == awaited {
 		if len(r.walk.remaining) > 0 { // The pass was restarted without new events, and has subscribers to write to again.
 			r.visitSubscribers(len(r.walk.remaining))
 		} else {
@@ -90,8 +102,10 @@ func (r *Ring) countMediumWalk() {
 func (r *Ring) beginWalk() {
 	w := &r.walk
 	w.active = len(r.subscribers) > 0
-	w.again, w.visited, r.subscribersShared = false, false, w.active
-	w.remaining, w.startEnd, w.startHead = r.subscribers, r.events.end, r.events.head
+	w.again, w.visited = false, false
+	w.startEnd, w.startHead = r.events.end, r.events.head
+	w.remaining = r.subscribers
+	r.subscribersShared = w.active // Joins and leaves must now copy the list.
 	r.countMediumWalk()
 }
 
@@ -122,12 +136,14 @@ func (r *Ring) visitSubscribers(n int) {
 	}
 	w.walkers--
 	switch {
-	case w.walkers > 0 || len(w.remaining) > 0:
+	case w.walkers > 0 || len(w.remaining) > 0: // The walk continues.
 	case w.again:
 		r.beginWalk()
 		w.done.Broadcast()
 	default:
-		w.active, r.subscribersShared, w.remaining = false, false, nil
+		w.active = false
+		w.remaining = nil
+		r.subscribersShared = false
 		r.countMediumWalk()
 		w.done.Broadcast()
 	}
@@ -155,41 +171,49 @@ func (r *Ring) tail() ringTail {
 // writeTo is the fast path that writes the unsent part of the tail to one subscriber. If the connection has anything
 // else pending, it falls back to writeNow.
 func (t *ringTail) writeTo(c *cursor) {
-	o := c.out
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	if !c.attached || c.offset >= t.end && !c.offsetUnknown {
-		return // The join reply is still pending, or the subscriber is up to date.
+	out := c.out
+	out.mu.Lock()
+	defer out.mu.Unlock()
+	isUpToDate := c.offset >= t.end && !c.offsetUnknown
+	if !c.attached || isUpToDate { // A subscriber is attached once its join reply is written.
+		return
 	}
-	o.ringsDirty = true
-	if !o.acquireWriterRole() {
+	out.ringsDirty = true
+	if !out.acquireWriterRole() {
 		return
 	}
 	// If other rings are waiting for a thread, combine their events for this connection into the same write, unless
 	// the connection has so many rings that scanning them costs more than it saves.
-	gathers := t.otherRingsQueued && len(o.cursors) > 1 && len(o.cursors) <= maxGathered
-	onlyTail := !gathers && o.descriptor.raw != nil && !o.hasDataBeforeRings() && !c.offsetUnknown && !c.missedNotices &&
-		c.offset >= t.start && c.offset >= c.joinedAt
-	if !onlyTail {
-		o.writeNow()
+	gathers := t.otherRingsQueued && len(out.cursors) > 1 && len(out.cursors) <= maxGathered
+	canWriteDirectly := out.descriptor.raw != nil && !out.hasDataBeforeRings()
+	if gathers || !canWriteDirectly || !t.suffices(c) {
+		out.writeNow()
 		return
 	}
-	p := t.events
-	p.data, p.offset = p.data[c.offset-t.start:], c.offset
-	o.writeAgain, o.ringsDirty, o.writer.mode = false, false, modeNonBlocking
-	o.mu.Unlock()
-	n, err := o.write(p.data)
-	o.mu.Lock()
-	o.partial = c.advance(p, n)
+	unsent := t.events
+	unsent.data = unsent.data[c.offset-t.start:]
+	unsent.offset = c.offset
+	out.writeAgain, out.ringsDirty = false, false
+	out.writer.mode = modeNonBlocking
+	out.mu.Unlock()
+	n, err := out.write(unsent.data)
+	out.mu.Lock()
+	out.partial = c.advance(unsent, n)
 	switch {
 	case err == rawconn.ErrWouldBlock:
-		o.ringsDirty = true
-		o.writeInGoroutine()
+		out.ringsDirty = true
+		out.writeInGoroutine()
 	case err != nil:
-		o.failWriting(err)
-	case o.writeAgain:
-		o.writeNow()
+		out.failWriting(err)
+	case out.writeAgain:
+		out.writeNow()
 	default:
-		o.finishWriting()
+		out.finishWriting()
 	}
+}
+
+// suffices reports whether all that a subscriber lacks is in the tail, and can be written as it is.
+func (t *ringTail) suffices(c *cursor) bool {
+	needsRepair := c.offsetUnknown || c.missedNotices
+	return !needsRepair && c.offset >= max(t.start, c.joinedAt)
 }
