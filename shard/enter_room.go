@@ -16,10 +16,10 @@ import (
 // commandTimeout limits how long one command may delay the session's later commands.
 const commandTimeout = time.Second
 
-// enterRoom finds a room's partition, loads the room, and checks the actor's login and permission. Every room command
-// uses it, except that messages to an open room use lockOpenRoom. It starts over if the partition moves in the
-// meantime, or if the room first had to store a record about the actor; see dueRecord. Its errors can be sent to the
-// client.
+// enterRoom gives a command access to a room, without joining it. It finds the room's partition, loads the room, and
+// checks the actor's login and permission. Every room command uses it, except that messages to an open room use
+// lockOpenRoom. It starts over if the partition moves in the meantime, or if the room first had to store a record about
+// the actor; see dueRecordQueuer. Its errors can be sent to the client.
 //
 // On success it returns with p.mu held. For room.ActHistory and room.ActCreate it only looks the room up in the log,
 // and returns a nil r without the lock. These actions therefore work even while the room is moving or its newest
@@ -66,7 +66,7 @@ func (a *actor) enterRoomWith(lookUp headSource, name string, action room.Action
 		if !a.Router {
 			refusal = s.server.inEffect(&found.facts).Allowed(&a.Person, action)
 		}
-		due := a.dueRecord(&found.facts, action, refusal == nil)
+		due := a.dueRecordQueuer(&found.facts, action, refusal == nil)
 		if refusal == nil && due == nil {
 			return p, found.open, found.head, nil
 		}
@@ -84,7 +84,7 @@ func (a *actor) enterRoomWith(lookUp headSource, name string, action room.Action
 			s.server.refreshAccounts(s.ctx)
 			hasReloadedAccounts = true
 		default:
-			return p, found.open, found.head, refusal
+			return p, found.open, found.head, refusal // The lock is released, as after every error.
 		}
 	}
 }
@@ -129,8 +129,8 @@ func (p *partition) findRoom(ctx context.Context, lookUp headSource, name string
 	return foundRoom{facts: *r.Facts(), open: r}, nil
 }
 
-// prepareRetry handles an error of findRoom. It returns nil if another attempt may succeed, and otherwise the error for
-// the client.
+// prepareRetry handles an error of findRoom, and creates a missing conversation. It returns nil if another attempt may
+// succeed, and otherwise the error for the client.
 func (s *session) prepareRetry(p *partition, name string, action room.Action, err error) error {
 	isImplicit := comms.RoomPeople(name) != nil // Direct conversations and personal rooms are created on first use.
 	switch {
@@ -147,8 +147,9 @@ func (s *session) prepareRetry(p *partition, name string, action room.Action, er
 // recordQueuer queues a record that a room stores by itself, and passes the outcome to answer.
 type recordQueuer func(r *openRoom, answer func(error))
 
-// dueRecord returns what a room must store before it decides on the actor's action, or nil.
-func (a *actor) dueRecord(facts *room.Facts, action room.Action, isAllowed bool) recordQueuer {
+// dueRecordQueuer returns the function that queues what a room must store before it decides on the actor's action, or
+// nil.
+func (a *actor) dueRecordQueuer(facts *room.Facts, action room.Action, isAllowed bool) recordQueuer {
 	if admission, due := a.dueAdmission(facts); due {
 		return func(r *openRoom, answer func(error)) { r.Admit(admission, answer) }
 	}
@@ -189,37 +190,45 @@ func (p *partition) storeAndWait(ctx context.Context, name string, queue recordQ
 // acquirePartition returns a partition if this shard owns it or can acquire it within timing.commandTimeout. Its error
 // is a *comms.Error or an *ownership.RedirectError, and can be sent to the client.
 func (s *Server) acquirePartition(ctx context.Context, id int) (*partition, error) {
-	for began := time.Now(); ; {
+	began := time.Now()
+	for {
 		attempt := time.Now()
 		h, err := s.manager.Hold(ctx, id)
-		if err == nil {
-			var p *partition
-			p, err = s.openPartition(ctx, h)
-			if err == nil {
-				s.outages.opening.Observe(nil)
-				return p, nil
-			}
-			if !errors.Is(err, errPartitionEnded) {
-				s.outages.opening.Observe(err, "partition", id)
-				return nil, &comms.Error{Code: comms.CodeStorage, Message: "cannot read the room from storage; try again", Retry: 500}
-			}
-		}
-		var to *ownership.RedirectError
-		switch {
-		case errors.As(err, &to):
+		if _, isRedirect := errors.AsType[*ownership.RedirectError](err); isRedirect {
 			return nil, err
-		case ctx.Err() != nil:
-			return nil, errStopping
-		case time.Since(began) > s.timing.commandTimeout:
-			if errors.Is(err, ownership.ErrNotReady) || errors.Is(err, errPartitionEnded) {
-				return nil, &comms.Error{Code: comms.CodeNotReady, Message: "the room is moving to another shard; try again", Retry: 200}
-			}
-			return nil, &comms.Error{Code: comms.CodeStorage, Message: "storage is not responding; try again", Retry: 500}
 		}
-		if ctxtime.Backoff(ctx, attempt, 20*time.Millisecond) != nil {
+		if err == nil {
+			p, openErr := s.openPartition(ctx, h)
+			if !errors.Is(openErr, errPartitionEnded) {
+				return s.reportOpening(p, id, openErr)
+			}
+			err = ownership.ErrNotReady // The partition has moved again.
+		}
+		if ctx.Err() == nil && time.Since(began) > s.timing.commandTimeout {
+			return nil, acquireTimeoutError(err)
+		}
+		if ctx.Err() != nil || ctxtime.Backoff(ctx, attempt, 20*time.Millisecond) != nil {
 			return nil, errStopping
 		}
 	}
+}
+
+// reportOpening logs the result of openPartition, and converts its error for the client.
+func (s *Server) reportOpening(p *partition, id int, err error) (*partition, error) {
+	if err != nil {
+		s.outages.opening.Observe(err, "partition", id)
+		return nil, &comms.Error{Code: comms.CodeStorage, Message: "cannot read the room from storage; try again", Retry: 500}
+	}
+	s.outages.opening.Observe(nil)
+	return p, nil
+}
+
+// acquireTimeoutError tells the client why the last attempt to acquire a partition has failed.
+func acquireTimeoutError(err error) error {
+	if errors.Is(err, ownership.ErrNotReady) {
+		return &comms.Error{Code: comms.CodeNotReady, Message: "the room is moving to another shard; try again", Retry: 200}
+	}
+	return &comms.Error{Code: comms.CodeStorage, Message: "storage is not responding; try again", Retry: 500}
 }
 
 // isOpen reports whether enterRoom would return without waiting: the room is loaded, its partition is not paused, and

@@ -10,7 +10,7 @@ import (
 
 const (
 	maxHandover = 256 << 10 // size limit in bytes of the handover in an owner record
-	maxTails    = 64 << 10  // limit in bytes on the records in handover.Ends, before encoding
+	maxTails    = 64 << 10  // limit in bytes on the records in handover.Tails, before encoding
 )
 
 // handover is the state that a partition's owner passes to the next owner, inside the partition's owner record in
@@ -21,27 +21,27 @@ const (
 // The two owners' clocks may differ, so all times are interpreted relative to the time of writing, which is Deadline
 // minus moveGrace.
 type handover struct {
-	Deadline int64                       `json:"deadline"`           // Unix milliseconds until which the users in Rooms count as present
-	Rooms    map[string][]string         `json:"rooms"`              // connected users, by room
-	Away     map[string]map[string]int64 `json:"away,omitempty"`     // deadlines of disconnected users who still count as present, by room
-	Silent   int64                       `json:"silent,omitempty"`   // until this time, users missing from Rooms and Away may also be present
-	Unerased int64                       `json:"unerased,omitempty"` // when the oldest unerased text was deleted; 0 if there is none, or the writer is an older version
-	// Ends holds each room's newest records. Its JSON key is not "ends", because shards of the first release read that
+	Deadline     int64                       `json:"deadline"`           // Unix milliseconds until which the users in Rooms count as present
+	Rooms        map[string][]string         `json:"rooms"`              // connected users, by room
+	Away         map[string]map[string]int64 `json:"away,omitempty"`     // deadlines of disconnected users who still count as present, by room
+	UnknownUntil int64                       `json:"silent,omitempty"`   // until this time, users missing from Rooms and Away may also be present
+	Unerased     int64                       `json:"unerased,omitempty"` // when the oldest unerased text was deleted; 0 if there is none, or the writer is an older version
+	// Tails holds each room's newest records. Its JSON key is not "ends", because shards of the first release read that
 	// key and expect records with text.
-	Ends map[string][]room.HandoverRecord `json:"tails,omitempty"`
+	Tails map[string][]room.HandoverRecord `json:"tails,omitempty"`
 }
 
 // writeHandover encodes the handover of a paused partition, omitting what does not fit. The caller holds mu.
 func (p *partition) writeHandover(now time.Time) []byte {
 	h := handover{
 		Deadline: now.Add(moveGrace).UnixMilli(),
-		Rooms:    map[string][]string{}, Away: map[string]map[string]int64{}, Ends: map[string][]room.HandoverRecord{},
+		Rooms:    map[string][]string{}, Away: map[string]map[string]int64{}, Tails: map[string][]room.HandoverRecord{},
 	}
 	// at converts t to Unix milliseconds by way of the monotonic clock, so the result is correct even if the wall clock
 	// has jumped since t was taken.
 	at := func(t time.Time) int64 { return now.Add(t.Sub(now)).UnixMilli() }
 	if !p.disconnected.unknownUntil.IsZero() {
-		h.Silent = at(p.disconnected.unknownUntil)
+		h.UnknownUntil = at(p.disconnected.unknownUntil)
 	}
 	if !p.erase.since.IsZero() {
 		h.Unerased = at(p.erase.since)
@@ -69,18 +69,18 @@ func (p *partition) writeHandover(now time.Time) []byte {
 		}
 		h.Rooms[name] = seated
 		if tail, size := r.Tail(); 0 < size && size <= space {
-			h.Ends[name] = tail
+			h.Tails[name] = tail
 			space -= size
 		}
 	}
 	b, _ := json.Marshal(h)
 	if len(b) > maxHandover {
 		// Omit the rooms' newest records first: the log has them too, but only this shard knows who is present.
-		h.Ends = nil
+		h.Tails = nil
 		b, _ = json.Marshal(h)
 	}
 	if len(b) > maxHandover { // Omit the users too. The next owner learns who is present as they rejoin.
-		b, _ = json.Marshal(handover{Deadline: h.Deadline, Silent: h.Deadline, Unerased: h.Unerased})
+		b, _ = json.Marshal(handover{Deadline: h.Deadline, UnknownUntil: h.Deadline, Unerased: h.Unerased})
 	}
 	return b
 }
@@ -97,16 +97,20 @@ func (p *partition) readHandover(b []byte, now time.Time) {
 	if h.Unerased > 0 {
 		p.erase.since = now.Add(time.Duration(h.Unerased-written) * time.Millisecond)
 	}
-	if p.erase.since.After(now) { // The erasure is deferred, so the log will not report its backlog for hours.
+	// A deletion in a personal room is dated in the future, to defer its erasure. The log will then not report its
+	// backlog for hours.
+	if p.erase.since.After(now) {
 		p.addToBacklog(1)
 	}
-	if now.UnixMilli()-written > grace+comms.ClockSkew.Milliseconds() {
-		// Clock skew cannot explain the handover's age, so it really is old. Measuring from now makes all its deadlines
-		// lie in the past.
-		written = now.UnixMilli()
+
+	// The deadlines count from the time of writing, which is taken to be now. If clock skew cannot explain the handover's
+	// age, it really is old, and its deadlines are taken as they are, which is in the past.
+	origin := written
+	if isOld := now.UnixMilli()-written > grace+comms.ClockSkew.Milliseconds(); isOld {
+		origin = now.UnixMilli()
 	}
 	until := func(deadline int64) time.Time {
-		return now.Add(time.Duration(min(deadline-written, grace)) * time.Millisecond)
+		return now.Add(time.Duration(min(deadline-origin, grace)) * time.Millisecond)
 	}
 	for name, users := range h.Rooms {
 		for _, u := range users {
@@ -118,8 +122,8 @@ func (p *partition) readHandover(b []byte, now time.Time) {
 			p.disconnected.add(name, u, until(deadline))
 		}
 	}
-	if h.Silent > written {
-		p.disconnected.unknownUntil = until(h.Silent)
+	if h.UnknownUntil > origin {
+		p.disconnected.unknownUntil = until(h.UnknownUntil)
 	}
-	p.prefetched.tails = h.Ends
+	p.prefetched.tails = h.Tails
 }

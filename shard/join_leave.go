@@ -23,13 +23,16 @@ var (
 
 // join subscribes the session to a room's new records, or to all records after c.After. If a router joins on behalf of
 // a relayed client, that client is added to a room that the router has already joined.
+//
+// Usually the loop runs once. Reading storage requires releasing the partition's lock, after which the room may have
+// changed or moved, so each read is followed by another pass.
 func (req request) join(c comms.JoinRoom) {
 	s := req.session
-	var from resumePoint
-	var confirmed *partition // the partition whose ownership was confirmed during this join
 	if _, confined := req.actor.BotOwner(); confined && comms.IsPersonal(c.Room) {
 		c.After = nil // The earlier records name the bot's former private rooms.
 	}
+	var fromLog resumePoint  // what an earlier pass has found in the log
+	var confirmed *partition // the partition whose ownership an earlier pass has confirmed
 	for {
 		p, r, _, err := req.actor.enterRoom(c.Room, room.ActJoin)
 		if err != nil {
@@ -37,16 +40,18 @@ func (req request) join(c comms.JoinRoom) {
 			return
 		}
 		isAhead := c.After != nil && c.After.Seq > r.Head().Seq
-		if (isAhead || from.historyLost) && confirmed != p {
+		contradictsClient := isAhead || fromLog.historyLost
+		if contradictsClient && confirmed != p {
 			// The client has seen records that this shard cannot find. The shard may have been replaced, or its reads
-			// may be outdated, so it rules out both before it contradicts the client.
+			// may be outdated, so it rules out both first.
 			p.mu.Unlock()
 			s.out.Flush()
 			if err := p.confirmOwnership(s.ctx); err != nil && !p.hasEnded() {
 				req.reject(errUnconfirmed, c.Room)
 				return
 			}
-			from, confirmed = resumePoint{}, p
+			confirmed = p
+			fromLog = resumePoint{}
 			continue
 		}
 		if isAhead && c.After.Epoch == 0 {
@@ -54,24 +59,21 @@ func (req request) join(c comms.JoinRoom) {
 			req.reject(errAfterTooHigh, c.Room)
 			return
 		}
-		first := r.First()
-		if after, known := r.ResumeAfter(c.After); c.After != nil && c.After.Seq < first {
-			from = resumePoint{room: r, after: first - 1, historyLost: true}
-		} else if known {
-			from = resumePoint{room: r, after: after}
-		}
-		if from.room == r {
+		if from, isKnown := r.resumePoint(c.After, fromLog); isKnown {
 			req.joinLocked(p, r, c, from)
 			p.mu.Unlock()
 			return
 		}
+
+		first := r.First()
 		p.mu.Unlock()
 		s.out.Flush()
-		from.room = r
-		if from.after, from.historyLost, err = p.findResumePoint(s, c, first); err != nil {
+		after, historyLost, err := p.findResumePoint(s, c, first)
+		if err != nil {
 			req.reject(storageError(err, c.Room), c.Room)
 			return
 		}
+		fromLog = resumePoint{room: r, after: after, historyLost: historyLost}
 	}
 }
 
@@ -82,9 +84,21 @@ type resumePoint struct {
 	historyLost bool      // the session saw records that were lost, or its last record has expired
 }
 
+// resumePoint returns where a session that has seen a position continues. isKnown is false if that requires
+// findResumePoint, whose earlier result is fromLog. The caller holds the partition's mu.
+func (r *openRoom) resumePoint(seen *comms.Position, fromLog resumePoint) (from resumePoint, isKnown bool) {
+	if hasExpired := seen != nil && seen.Seq < r.First(); hasExpired {
+		return resumePoint{room: r, after: r.First() - 1, historyLost: true}, true
+	}
+	if after, isInMemory := r.ResumeAfter(seen); isInMemory {
+		return resumePoint{room: r, after: after}, true
+	}
+	return fromLog, fromLog.room == r
+}
+
 // findResumePoint reads the log to find the resume point when Room.ResumeAfter cannot. first is the sequence of the
 // room's oldest record, or 0. The caller must not hold p.mu.
-func (p *partition) findResumePoint(s *session, c comms.JoinRoom, first uint64) (after uint64, cut bool, err error) {
+func (p *partition) findResumePoint(s *session, c comms.JoinRoom, first uint64) (after uint64, historyLost bool, err error) {
 	epochAt := func(seq uint64) (uint64, error) {
 		record, err := p.readRecord(s.ctx, c.Room, seq)
 		if record == nil {
@@ -104,7 +118,7 @@ func (p *partition) findResumePoint(s *session, c comms.JoinRoom, first uint64) 
 // buffer. The caller holds p.mu.
 func (req request) joinLocked(p *partition, r *openRoom, c comms.JoinRoom, from resumePoint) {
 	s := req.session
-	if req.actor != &s.actor {
+	if isRelayed := req.actor != &s.actor; isRelayed {
 		req.joinRelayed(p, r, from)
 		return
 	}
@@ -134,11 +148,14 @@ func (req request) joinLocked(p *partition, r *openRoom, c comms.JoinRoom, from 
 		r.Enter(&p.effects, &s.actor.Person)
 		p.applyEffects(r)
 	}
-	head, joined := r.Head(), r.joinResponse(&req.actor.Person)
+	head := r.Head()
+	joined := r.joinResponse(&req.actor.Person)
 	if users, count, known := r.PresenceForJoin(); known || c.After == nil {
-		joined.Users, joined.Count, joined.Own = users, count, p.server.opts.Accounts.Registered(c.Room, users)
+		joined.Users = users
+		joined.Count = count
+		joined.Own = p.server.opts.Accounts.Registered(c.Room, users) // those who have accounts
 	} else {
-		joined.Silent = true
+		joined.Silent = true // After a crash, the list of users follows once the others have rejoined.
 	}
 	events := borrowBuffer()
 	defer buffers.Put(events)

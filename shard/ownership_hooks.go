@@ -12,12 +12,6 @@ import (
 	"positivity-exchange/shard/ownership"
 )
 
-// AnyOpen reports whether a room of a partition is open.
-func (r *ownershipHooks) AnyOpen(partition int) bool {
-	p := r.find(partition)
-	return p != nil && p.hasOpenRooms()
-}
-
 // ownershipHooks adapts the Server to ownership.Rooms. The ownership manager calls it when a partition moves.
 type ownershipHooks Server
 
@@ -25,6 +19,12 @@ var _ ownership.Rooms = (*ownershipHooks)(nil)
 
 // find returns a partition, or nil if the shard has not opened it.
 func (r *ownershipHooks) find(partition int) *partition { return (*Server)(r).findPartition(partition) }
+
+// AnyOpen reports whether a room of a partition is open.
+func (r *ownershipHooks) AnyOpen(partition int) bool {
+	p := r.find(partition)
+	return p != nil && p.hasOpenRooms()
+}
 
 // Announce tells the sessions that the partition will soon move.
 func (r *ownershipHooks) Announce(partition int, to membership.Member) {

@@ -23,31 +23,33 @@ func (p *partition) finishBatch(rings []*fanout.Ring, stored []bool, err error) 
 	p.commits.endedAt = clocks.Monotonic(now)
 	p.server.counts.lastCommit.Store(p.commits.endedAt)
 	p.erase.storedAt = now
-	at := 0
+	start := 0 // index of the room's first record in the batch
 	for _, part := range p.commits.parts {
-		r, end := part.room, at+part.records
-		var which []bool
+		r, end := part.room, start+part.records
+		var storedInRoom []bool
 		if stored != nil {
-			which = stored[at:end]
+			storedInRoom = stored[start:end]
 		}
-		k, n := r.EndBatch(&p.effects, p.commits.records[at:end], which, err)
+		kept, rejected := r.EndBatch(&p.effects, p.commits.records[start:end], storedInRoom, err)
 		p.applyEffects(r)
-		if k > 0 {
+		if kept > 0 {
 			r.touch(now)
 			rings = append(rings, r.ring)
 		}
 		// ErrFenced means that the partition has a new owner. Clients resend the records there, so they do not count as
 		// rejected.
-		if n > 0 && !errors.Is(err, roomlog.ErrFenced) {
-			r.countRejected(p.commits.endedAt, n)
+		if rejected > 0 && !errors.Is(err, roomlog.ErrFenced) {
+			r.countRejected(p.commits.endedAt, rejected)
 		}
-		at = end
+		start = end
 	}
 	// If another shard has taken the partition, the append may fail with errors other than ErrFenced, for example if
 	// this process was suspended and lost its storage connection. Any failure in an ended partition is therefore
 	// reported as fenced, unless this shard ended the partition itself in order to reacquire it after data loss.
-	if errors.Is(err, roomlog.ErrFenced) || err != nil && stored == nil && p.ended && !p.appends.reacquiring.Load() {
-		p.reportFenced(p.epoch, at)
+	hasFailed := err != nil && stored == nil
+	wasTaken := p.ended && !p.appends.reacquiring.Load()
+	if errors.Is(err, roomlog.ErrFenced) || (hasFailed && wasTaken) {
+		p.reportFenced(p.epoch, start)
 	}
 	clear(p.commits.parts)
 	clear(p.commits.records)
@@ -109,23 +111,30 @@ func (p *partition) reject(effect *room.Effect, name string) {
 	}
 }
 
-// publish appends a stored record to the room's event buffer. Subscribers receive the record once Ring.Wake is called.
+// publish appends a stored record to the room's event buffer, and starts its notifications. Subscribers receive the
+// record once Ring.Wake is called.
 func (p *partition) publish(r *openRoom, effect *room.Effect) {
-	if effect.Record.Kind == roomlog.KindName {
-		entry, ok := effect.Record.Name()
-		at := comms.Position{Seq: effect.Record.Seq, Epoch: effect.Record.Epoch}
-		p.server.opts.Accounts.ApplyDated(at, effect.Record.Time, entry, ok)
-	}
-	if fact, _ := effect.Record.Fact(); fact.Key == comms.FactKeeps {
-		p.retention.next = time.Time{}
-	} else if strings.HasPrefix(fact.Key, later.Prefix) || strings.HasPrefix(fact.Key, schedule.Prefix) {
-		p.server.scheduler.Reread(p.id)
-	} else if roles.IsKey(fact.Key) || strings.HasPrefix(fact.Key, comms.FactUntil) {
-		r.announceAudience()
-	}
-	p.commits.event = room.AppendRecord(p.commits.event[:0], effect.Shown, p.server.opts.Accounts)
-	r.ring.Append(effect.Record.Seq, p.commits.event)
-	r.countStored(p.commits.endedAt, effect.Accepted, len(effect.Record.Content), len(p.commits.event)*len(r.subscribers))
+	p.applyToShard(r, effect.Record)
+	event := room.AppendRecord(p.commits.event[:0], effect.Shown, p.server.opts.Accounts)
+	p.commits.event = event
+	r.ring.Append(effect.Record.Seq, event)
+	r.countStored(p.commits.endedAt, effect.Accepted, len(effect.Record.Content), len(event)*len(r.subscribers))
 	p.addRecipients(r, effect.Record)
 	p.notifyRecipients(r, effect.Record)
+}
+
+// applyToShard updates what the shard derives from a stored account change or setting. It ignores messages.
+func (p *partition) applyToShard(r *openRoom, rec *roomlog.Record) {
+	if rec.Kind == roomlog.KindName {
+		entry, ok := rec.Name()
+		p.server.opts.Accounts.ApplyDated(comms.Position{Seq: rec.Seq, Epoch: rec.Epoch}, rec.Time, entry, ok)
+	}
+	switch fact, _ := rec.Fact(); {
+	case fact.Key == comms.FactKeeps:
+		p.retention.next = time.Time{} // Apply the new retention period at once.
+	case strings.HasPrefix(fact.Key, later.Prefix), strings.HasPrefix(fact.Key, schedule.Prefix):
+		p.server.scheduler.Reread(p.id)
+	case roles.IsKey(fact.Key), strings.HasPrefix(fact.Key, comms.FactUntil):
+		r.announceAudience()
+	}
 }

@@ -37,15 +37,15 @@ func (a *actor) submit(rec roomlog.Record, resend room.Resend) {
 	if !resend.Again {
 		a.dedup = nil
 	}
-	a.session.enableStamps()
+	a.session.enableStamps() // This does something only once per shard, for the bot API.
 	for {
 		p, r := a.lockRoomOrReject(&rec, resend)
 		if r == nil {
 			return
 		}
 		resend.Seen = r.ClampSeenSeq(&a.Person, resend.Seen)
-		search := p.enqueue(a, r, rec, resend)
-		if search.read == nil {
+		search, needsSearch := p.enqueue(a, r, rec, resend)
+		if !needsSearch {
 			return
 		}
 		switch a.searchForFirstCopy(search, rec, resend) {
@@ -64,7 +64,7 @@ func (a *actor) lockRoomOrReject(rec *roomlog.Record, resend room.Resend) (*part
 	if p, r := a.lockOpenRoom(rec, resend); r != nil {
 		return p, r
 	}
-	if !a.isInOrder(*rec) {
+	if !a.checkOrderOrReject(*rec) {
 		return nil, nil
 	}
 	a.session.delegateCommits() // The next steps may block, and must not delay commits.
@@ -90,18 +90,24 @@ func (a *actor) lockOpenRoom(rec *roomlog.Record, resend room.Resend) (*partitio
 	if r == nil {
 		return nil, nil
 	}
-	manager := a.session.server.manager
-	mayQueue := manager.Fresh(p.id, p.epoch)
-	if !mayQueue && r.WouldAccept(&a.Person, rec, resend) {
-		// After a late heartbeat, another shard may own the room, so a rejection could rest on outdated settings. An
-		// accepted message needs no read of the owner record, because its append fails if the owner has changed.
-		mayQueue = manager.Holds(p.id, p.epoch) && !manager.Self().Cut
-	}
-	if p.paused != nil || !mayQueue {
+	if p.paused != nil || !p.mayQueueUnconfirmed(a, r, rec, resend) {
 		p.mu.Unlock()
 		return nil, nil
 	}
 	return p, r
+}
+
+// mayQueueUnconfirmed reports whether a record can be passed to its room without reading the partition's owner record
+// first. The caller holds p.mu.
+func (p *partition) mayQueueUnconfirmed(a *actor, r *openRoom, rec *roomlog.Record, resend room.Resend) bool {
+	manager := p.server.manager
+	if manager.Fresh(p.id, p.epoch) { // This is the normal case: punctual heartbeats prove that no shard has taken over.
+		return true
+	}
+	// After a late heartbeat, another shard may own the room, so a rejection could rest on outdated settings. Accepting a
+	// message is still safe, because its append fails if the owner has changed.
+	canReachStorage := !manager.Self().Cut
+	return r.WouldAccept(&a.Person, rec, resend) && manager.Holds(p.id, p.epoch) && canReachStorage
 }
 
 // lockJoinedRoom returns a room that the actor has joined, with p.mu held. It returns nil if the actor has not joined
@@ -123,15 +129,15 @@ func (a *actor) lockJoinedRoom(name string) (*partition, *openRoom) {
 }
 
 // enqueue passes a record to the room, which queues it, rejects it, or acknowledges it as a duplicate. If the log
-// must first be searched for a duplicate, it returns that search, which the caller must pass to searchForFirstCopy.
-// Otherwise it returns the zero value. The caller holds p.mu, and enqueue releases it.
-func (p *partition) enqueue(a *actor, r *openRoom, rec roomlog.Record, resend room.Resend) copySearch {
+// must first be searched for a duplicate, the caller must pass search to searchForFirstCopy.
+// The caller holds p.mu, and enqueue releases it.
+func (p *partition) enqueue(a *actor, r *openRoom, rec roomlog.Record, resend room.Resend) (search copySearch, needsSearch bool) {
 	defer p.mu.Unlock()
 	verdict := r.Submit(&p.effects, &a.Person, rec, resend, a.session.idle.lastCommand.Load())
 	p.applyEffects(r)
 	switch verdict {
 	case room.Search:
-		return copySearch{partition: p, room: r, read: p.beginRead(r.Name()), upTo: r.DedupCompleteAfter()}
+		return copySearch{partition: p, room: r, read: p.beginRead(r.Name()), upTo: r.DedupCompleteAfter()}, true
 	case room.Held:
 		if !comms.IsPrivate(rec.Room) {
 			p.server.totals.throttled.Add(1)
@@ -143,13 +149,13 @@ func (p *partition) enqueue(a *actor, r *openRoom, rec roomlog.Record, resend ro
 			a.session.toCommit = append(a.session.toCommit, p)
 		}
 	}
-	return copySearch{}
+	return copySearch{}, false
 }
 
-// isInOrder reports whether the room would accept a message now, rather than require the client to resend an earlier
-// rejected message first. If not, it rejects the message immediately, so that a series of such messages does not wait
-// for the partition one by one.
-func (a *actor) isInOrder(rec roomlog.Record) bool {
+// checkOrderOrReject reports whether the room would accept a message now, rather than require the client to resend an
+// earlier rejected message first. If not, it rejects the message immediately, so that a series of such messages does
+// not wait for the partition one by one.
+func (a *actor) checkOrderOrReject(rec roomlog.Record) bool {
 	p, r := a.lockJoinedRoom(rec.Room)
 	if r == nil {
 		return true
@@ -202,18 +208,20 @@ func (req request) sendMessage(c comms.SendMessage) {
 		fields = fields.WithEveryone()
 	}
 	fields = withThreadField(fields, c, a.isDirectRoom)
-	if fields != "" && a.session.server.opts.Accounts.Enabled() { // Fields need the newer storage format, which is in use once accounts are enabled.
+	canStoreFields := a.session.server.opts.Accounts.Enabled() // Accounts imply the newer storage format.
+	if fields != "" && canStoreFields {
 		rec.Kind, rec.Content = roomlog.KindAnswer, comms.JoinContent(c.Content, fields)
 	}
 	refusal, err := a.checkReplyTarget(c)
 	a.submitChecked(rec, c, refusal, err)
 }
 
-// submitChecked submits the record of a message after a check that has read from storage. err is that read's error.
+// submitChecked submits the record of a message after a check that has read from storage. refusal is the check's
+// verdict, which applies unless the message is a duplicate. err is the error of the read itself.
 func (a *actor) submitChecked(rec roomlog.Record, c comms.SendMessage, refusal, err error) {
 	if err == nil {
 		a.submit(rec, room.Resend{Again: c.Again, Seen: c.Seen, Refusal: refusal, AfterFile: c.AfterFile, NoWait: c.NoWait})
-	} else if a.isInOrder(rec) {
+	} else if a.checkOrderOrReject(rec) {
 		a.rejectUnqueued(storageError(err, c.Room), rec, c.Again)
 	}
 }

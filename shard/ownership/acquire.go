@@ -27,16 +27,20 @@ const (
 	// wantDelay is how long an unreachable owner needs to see in the heartbeat registry that this shard wants a
 	// partition, and to release it.
 	wantDelay = 500 * time.Millisecond
+
+	// maxAcquireAttempts allows for a yield, and for conflicts with other shards.
+	maxAcquireAttempts = 4
 )
 
 // Hold returns this shard's ownership of a partition, acquiring it on first use. The error is a *RedirectError,
 // ErrNotReady, or one that wraps roomlog.ErrRefused.
 func (k *Manager) Hold(ctx context.Context, partition int) (Holding, error) {
-	s := &k.slots[partition]
-	h := s.held.Load()
-	if h != nil && k.Fresh(partition, h.Epoch) {
+	slot := &k.slots[partition]
+	h := slot.held.Load()
+	if h != nil && k.Fresh(partition, h.Epoch) { // This is the normal case, which needs no I/O.
 		return *h, nil
 	}
+	// After a late heartbeat, only the owner record shows whether this shard is still the owner.
 	where, storageUnreachable := k.redirectIfStorageUnreachable(partition)
 	if h != nil && k.recheckBriefly(ctx, partition, storageUnreachable) {
 		return *h, nil
@@ -44,30 +48,34 @@ func (k *Manager) Hold(ctx context.Context, partition int) (Holding, error) {
 	if storageUnreachable {
 		return Holding{}, &RedirectError{where}
 	}
+
 	waiting, cancel := context.WithTimeout(ctx, lockTimeout)
-	err := s.changing.Lock(waiting)
+	err := slot.changing.Lock(waiting)
 	cancel()
 	if err != nil {
 		return Holding{}, cmp.Or(ctx.Err(), ErrNotReady)
 	}
-	defer s.changing.Unlock()
-	if h := s.held.Load(); h != nil {
+	defer slot.changing.Unlock()
+	return k.holdLocked(ctx, partition)
+}
+
+// holdLocked is the part of Hold that may change the owner. The caller holds partitionSlot.changing.
+func (k *Manager) holdLocked(ctx context.Context, partition int) (Holding, error) {
+	if h := k.slots[partition].held.Load(); h != nil { // Another command may have acquired it while this one waited.
 		if k.Fresh(partition, h.Epoch) || k.recheck(ctx, partition) {
 			return *h, nil
 		}
 		return Holding{}, ErrNotReady
 	}
-	got, err := k.acquireByRules(ctx, partition)
-	var to *RedirectError
-	var blocked *roomlog.BlockedError
-	switch {
-	case errors.As(err, &blocked):
+	h, err := k.acquireByRules(ctx, partition)
+	if blocked, isBlocked := errors.AsType[*roomlog.BlockedError](err); isBlocked {
 		k.killLockHolder(ctx, blocked)
 		return Holding{}, ErrNotReady
-	case !errors.As(err, &to) && !errors.Is(err, ErrNotReady):
+	}
+	if _, isRedirect := errors.AsType[*RedirectError](err); !isRedirect && !errors.Is(err, ErrNotReady) {
 		k.recordOutage.Observe(err, "partition", partition)
 	}
-	return got, err
+	return h, err
 }
 
 // HoldIfVacant is like Hold, for background work: it neither asks a live owner to yield, nor kills a process that
@@ -103,10 +111,10 @@ func (k *Manager) redirectIfStorageUnreachable(partition int) (where Where, ok b
 	return Where{Name: to.Name, Addr: to.Client}, ok && to.Boot != self.Boot
 }
 
-// acquireByRules repeatedly calls decide for a partition that this shard does not own and carries out the verdict,
-// until the partition is acquired or an error occurs. The caller holds partitionSlot.changing.
+// acquireByRules repeatedly calls decide (acquire_decision.go) for a partition that this shard does not own, and carries
+// out the verdict, until the partition is acquired or an error occurs. The caller holds partitionSlot.changing.
 func (k *Manager) acquireByRules(ctx context.Context, partition int) (Holding, error) {
-	for range 4 {
+	for range maxAcquireAttempts {
 		v, err := k.gatherDecisionInputs(ctx, partition)
 		if err != nil {
 			return Holding{}, err
@@ -162,8 +170,8 @@ func (k *Manager) gatherDecisionInputs(ctx context.Context, partition int) (deci
 // askOwnerToYield asks the current owner to release a partition, and returns nil if it did. If the owner is unreachable,
 // this shard's heartbeats advertise that it wants the partition.
 func (k *Manager) askOwnerToYield(ctx context.Context, partition int, holder roomlog.Owner, where Where) error {
-	age, wanted := k.monitor.Wants().Age(partition)
-	if wanted && age < wantDelay {
+	age, isAdvertised := k.monitor.Wants().Age(partition)
+	if isAdvertised && age < wantDelay {
 		return ErrNotReady
 	}
 	// Wait only briefly: the owner may be frozen, and other commands are waiting for this partition's lock.
@@ -177,7 +185,7 @@ func (k *Manager) askOwnerToYield(ctx context.Context, partition int, holder roo
 	if err != nil {
 		k.monitor.Wants().Add(partition)
 		k.logger.Debug("yield", "partition", partition, "owner", where.Name, "err", err)
-		if wanted && k.monitor.IsBeatingNow(holder.Boot) {
+		if isAdvertised && k.monitor.IsBeatingNow(holder.Boot) {
 			// The owner is alive and unreachable from here, but the client may be able to reach it. If no client can,
 			// the owner sees no activity in the partition and releases it.
 			return &RedirectError{where}
@@ -211,7 +219,8 @@ func (k *Manager) acquire(ctx context.Context, partition int, v decisionInputs) 
 	}
 	s.askedFor.Store(false)
 	s.confirmedAt.Store(k.monitor.Monotonic(start))
-	if shouldPinAfterAcquire(v, k.monitor.Wants().Remove(partition)) {
+	wasAdvertised := k.monitor.Wants().Remove(partition)
+	if shouldKeepAfterAcquire(v, wasAdvertised) {
 		s.settledUntil.Store(k.monitor.Monotonic(k.monitor.Now()) + int64(settleTime))
 	}
 	s.held.Store(h)
@@ -241,10 +250,12 @@ func (k *Manager) Reacquire(ctx context.Context, partition int, epoch uint64) (H
 	}
 	h, err := k.acquire(ctx, partition, v)
 	k.HandleWriteError(err)
-	if now := s.held.Load(); errors.Is(err, ErrNotReady) && now != nil && now.Epoch > epoch {
+	current := s.held.Load()
+	hasNewEpoch := current != nil && current.Epoch > epoch
+	if hasNewEpoch && errors.Is(err, ErrNotReady) {
 		// The partition was acquired, but so slowly that another shard may have replaced this one since. Return the new
 		// epoch anyway. That is safe because the caller responds to clients only with what it then reads from the log.
-		h, err = *now, nil
+		h, err = *current, nil
 	}
 	h.Crashed = false
 	return h, err

@@ -46,7 +46,7 @@ func (m *model) use(s *modelState, i, p int, empty bool) (to int, changed bool, 
 		if r.released {
 			s.underway[i].flags |= released
 		}
-		if shouldPinAfterAcquire(v, s.hasPartFlag(i, p, wants)) {
+		if shouldKeepAfterAcquire(v, s.hasPartFlag(i, p, wants)) {
 			s.underway[i].flags |= settling
 		}
 		to = i

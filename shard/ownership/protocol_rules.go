@@ -64,10 +64,12 @@ func shouldReleaseWanted(requesterAlive, settled bool, activeSessions int) bool 
 	return requesterAlive && !settled && activeSessions == 0
 }
 
-// shouldPinAfterAcquire reports whether this shard keeps a newly acquired partition for settleTime, even if other
+// shouldKeepAfterAcquire reports whether this shard keeps a newly acquired partition for settleTime, even if other
 // shards request it in the heartbeat registry. It does so in two cases. In the first, the partition came from a shard
 // that this one cannot reach, which would request it again for its next client. In the second, this shard is taking
 // back a partition that it had released to another, which shows that clients reach this shard first.
-func shouldPinAfterAcquire(v decisionInputs, wanted bool) bool {
-	return v.record.Released && (wanted || v.releaserDead || v.record.Boot == v.self.Boot && v.record.NextName != v.self.Name)
+func shouldKeepAfterAcquire(v decisionInputs, wanted bool) bool {
+	isFromUnreachable := wanted || v.releaserDead
+	isTakenBack := v.record.Boot == v.self.Boot && v.record.NextName != v.self.Name
+	return v.record.Released && (isFromUnreachable || isTakenBack)
 }

@@ -10,36 +10,23 @@ import (
 // now (Unix milliseconds), and appends them to records, which may hold other rooms' records. It rejects records whose
 // authors lack permission.
 //
-// A Change is always a batch of its own, because the permissions for later records depend on whether it is stored.
-// Any messages that it modifies are appended after it.
+// A Change (a setting, an edit or a reaction) is always a batch of its own, because the permissions for later records
+// depend on whether it is stored.
 func (r *Room) BeginBatch(effects *Effects, records []roomlog.Record, limit int, epoch uint64, now int64) []roomlog.Record {
 	taken := 0
 	for i := range r.queue[:min(limit, len(r.queue))] {
 		q := &r.queue[i]
 		if q.change != nil && len(records) > 0 {
-			break
+			break // It begins the next batch.
 		}
 		taken++
-		if q.change != nil {
-			if !r.validateChange(effects, q) {
-				continue
-			}
-			for _, removal := range r.botRemovals(q) {
-				records = r.addToBatch(records, &removal, epoch, now)
-			}
-		} else if err := r.facts.Allowed(q.from, actOf(q.message.Record.Kind)); err != nil {
-			r.reject(effects, q, err)
-			continue
-		} else if err := r.checkHere(q, now); err != nil {
-			r.reject(effects, q, err)
-			continue
+		switch {
+		case q.change == nil && r.validateMessage(effects, q, now):
+			records = r.addToBatch(records, q, epoch, now)
+		case q.change != nil && r.validateChange(effects, q):
+			records = r.addChange(records, q, epoch, now)
 		}
-		records = r.addToBatch(records, q, epoch, now)
-		if q.change != nil {
-			if topic := q.change.Former.restoreRecord(r); topic != nil {
-				records = r.addToBatch(records, topic, epoch, now)
-			}
-			records = append(records, q.change.Replaced...)
+		if r.BatchIsChange() {
 			break
 		}
 	}
@@ -47,10 +34,37 @@ func (r *Room) BeginBatch(effects *Effects, records []roomlog.Record, limit int,
 	return records
 }
 
+// validateMessage reports whether a message's author may post it now. If not, it adds the rejection to effects.
+func (r *Room) validateMessage(effects *Effects, q *queued, now int64) (store bool) {
+	err := r.facts.Allowed(q.from, actOf(q.message.Record.Kind))
+	if err == nil {
+		err = r.checkHere(q, now)
+	}
+	if err != nil {
+		r.reject(effects, q, err)
+	}
+	return err == nil
+}
+
+// addChange appends a change to the batch, together with the records that it causes and the messages that it modifies.
+func (r *Room) addChange(records []roomlog.Record, q *queued, epoch uint64, now int64) []roomlog.Record {
+	for _, removal := range r.botRemovals(q) {
+		records = r.addToBatch(records, &removal, epoch, now)
+	}
+	records = r.addToBatch(records, q, epoch, now)
+	if topic := q.change.Former.restoreRecord(r); topic != nil {
+		records = r.addToBatch(records, topic, epoch, now)
+	}
+	return append(records, q.change.Replaced...)
+}
+
 // addToBatch assigns a record its sequence number and appends it to the batch.
 func (r *Room) addToBatch(records []roomlog.Record, q *queued, epoch uint64, now int64) []roomlog.Record {
 	rec := r.withFiles(q.message, records)
-	rec.Seq, rec.Epoch, rec.Time, rec.Own = r.sequencer.assign(), epoch, now, q.from.Key != ""
+	rec.Seq = r.sequencer.assign()
+	rec.Epoch = epoch
+	rec.Time = now
+	rec.Own = q.from.Key != "" // The author has authenticated, and is no guest.
 	r.batch = append(r.batch, *q)
 	return append(records, rec)
 }
@@ -121,11 +135,11 @@ func (r *Room) publish(effects *Effects, q *queued, rec *roomlog.Record) {
 	if c != nil && r.facts.grantsMembership(rec) {
 		effects.add(Effect{Type: MemberAdded, Record: rec})
 	}
-	if r.facts.add(rec) {
+	if changesRoomLists := r.facts.add(rec); changesRoomLists {
 		effects.add(Effect{Type: Listed})
 	}
 	if r.facts.Closed() {
-		effects.add(Effect{Type: Changed})
+		effects.add(Effect{Type: Changed}) // Without Messages, it discards the text of the whole room.
 	}
 	effects.add(published)
 	if c == nil {

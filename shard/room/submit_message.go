@@ -7,7 +7,8 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// Resend holds a client's deduplication hints for a message. Again marks a resend.
+// Resend holds what a client sends along with a message: the hints for finding a duplicate, and then options that matter
+// only if there is none.
 type Resend struct {
 	Again bool   // the client has sent the message before
 	Seen  uint64 // the client has read the room up to this sequence without finding the message
@@ -36,21 +37,14 @@ var (
 )
 
 // Submit submits a message or topic from a person in the room. now is in monotonic nanoseconds.
-func (r *Room) Submit(effects *Effects, person *Person, rec roomlog.Record, repeat Resend, now int64) Verdict {
-	seat := r.seats[person]
+func (r *Room) Submit(effects *Effects, person *Person, rec roomlog.Record, resend Resend, now int64) Verdict {
+	seat := r.seats[person] // Here, every connection that has joined has a seat, whether it is relayed or not.
 	if seat == nil {
 		effects.add(Effect{Type: Rejected, To: person, ID: rec.ID, Err: errNotJoined})
 		return Settled
 	}
 	inOrder := seat.accepts(rec.ID)
-	status, known := r.dedup.lookup(&rec)
-	if status == dedupConflict {
-		for _, rec = range retryVariants(rec) {
-			if status, known = r.dedup.lookup(&rec); status != dedupConflict {
-				break
-			}
-		}
-	}
+	rec, status, known := r.findFirstCopy(rec)
 	if known != nil && known.Record.Seq != 0 {
 		releaseUpload(effects, rec, &known.Record)
 	}
@@ -68,21 +62,24 @@ func (r *Room) Submit(effects *Effects, person *Person, rec roomlog.Record, repe
 	case status == dedupPending:
 		r.reassignToNewerConnection(effects, known, person)
 		return Settled
-	case r.needsSearch(repeat):
+	case r.needsSearch(resend):
 		return Search
-	case repeat.Refusal != nil:
-		effects.add(Effect{Type: Rejected, To: person, ID: rec.ID, Err: repeat.Refusal})
+	case resend.Refusal != nil:
+		effects.add(Effect{Type: Rejected, To: person, ID: rec.ID, Err: resend.Refusal})
 		return Settled
 	}
-	file := r.attachableFile(&rec, repeat.AfterFile)
-	if err := r.checkSlowMode(&rec, repeat.NoWait, now); err != nil && file == nil {
+
+	// The message is new. If it continues a message with files, slow mode has already admitted it.
+	file := r.attachableFile(&rec, resend.AfterFile)
+	if err := r.checkSlowMode(&rec, resend.NoWait, now); err != nil && file == nil {
 		effects.add(Effect{Type: Rejected, To: person, ID: rec.ID, Err: err})
 		return Settled
 	}
-	seat.deferred = nil
-	q := queued{from: person, message: r.trackPending(rec), size: int64(queuedRecordOverhead + len(rec.ID) + len(rec.Content)), accepted: now, again: repeat.Again}
+	seat.deferred = nil // The client has really begun to resend; see resend_ordering.go.
+	size := int64(queuedRecordOverhead + len(rec.ID) + len(rec.Content))
+	q := queued{from: person, message: r.trackPending(rec), size: size, accepted: now, again: resend.Again}
 	q.message.attach(file)
-	effects.add(Effect{To: person, Bytes: q.size})
+	effects.add(Effect{Type: Counted, To: person, Bytes: size})
 	if r.delayIfThrottled(&q, seat, now) {
 		return Held
 	}
@@ -90,16 +87,32 @@ func (r *Room) Submit(effects *Effects, person *Person, rec roomlog.Record, repe
 	return Queued
 }
 
+// findFirstCopy looks for rec's ID in the deduplication window. If that has other content under the ID, the first copy
+// may have had one of rec's retryVariants, which is then returned in place of rec.
+func (r *Room) findFirstCopy(rec roomlog.Record) (variant roomlog.Record, status dedupStatus, known *Message) {
+	status, known = r.dedup.lookup(&rec)
+	if status != dedupConflict {
+		return rec, status, known
+	}
+	for _, variant = range retryVariants(rec) {
+		status, known = r.dedup.lookup(&variant)
+		if status != dedupConflict {
+			break
+		}
+	}
+	return variant, status, known
+}
+
 // needsSearch reports whether the first copy of a resent message may be too old for the room to remember.
-func (r *Room) needsSearch(repeat Resend) bool {
-	return repeat.Again && repeat.Seen < r.dedup.completeAfter
+func (r *Room) needsSearch(resend Resend) bool {
+	return resend.Again && resend.Seen < r.dedup.completeAfter
 }
 
 // WouldAccept reports whether rec is a new message that none of the room's settings would reject or delay.
-func (r *Room) WouldAccept(person *Person, rec *roomlog.Record, repeat Resend) bool {
+func (r *Room) WouldAccept(person *Person, rec *roomlog.Record, resend Resend) bool {
 	status, _ := r.dedup.lookup(rec)
-	mayBeStored := status == dedupStored || status == dedupConflict || r.needsSearch(repeat)
-	if mayBeStored || rec.Kind != roomlog.KindMessage || repeat.Refusal != nil {
+	mayBeStored := status == dedupStored || status == dedupConflict || r.needsSearch(resend)
+	if mayBeStored || rec.Kind != roomlog.KindMessage || resend.Refusal != nil {
 		return false
 	}
 	return r.facts.Set[comms.FactSlow] == "" && r.facts.AllowedToSend(person) == nil
@@ -137,20 +150,18 @@ func releaseUpload(effects *Effects, rec roomlog.Record, stored *roomlog.Record)
 func (r *Room) reassignToNewerConnection(effects *Effects, m *Message, person *Person) {
 	q := r.findQueued(m)
 	q.again = true
-	from := q.from
-	if from == person {
+	if q.from == person {
 		return
 	}
-	former, next := from, person
-	if f := r.seats[from]; f != nil && f.number > r.seats[person].number {
-		former, next = person, from
+	queuedSeat := r.seats[q.from] // nil if that connection has left
+	if queuedSeat != nil && queuedSeat.number > r.seats[person].number {
+		effects.add(Effect{Type: Replaced, To: person}) // The duplicate itself came over the older connection.
+		return
 	}
-	if former == from {
-		effects.add(Effect{To: former, Bytes: -q.size})
-		effects.add(Effect{To: next, Bytes: q.size})
-		q.from = next
+	effects.add(Effect{Type: Counted, To: q.from, Bytes: -q.size})
+	effects.add(Effect{Type: Counted, To: person, Bytes: q.size})
+	if queuedSeat != nil {
+		effects.add(Effect{Type: Replaced, To: q.from})
 	}
-	if r.seats[former] != nil {
-		effects.add(Effect{Type: Replaced, To: former})
-	}
+	q.from = person
 }
