@@ -141,6 +141,7 @@ func TestHostileTextInARealTerminal(t *testing.T) {
 	check("names")
 	w.keys("Escape")
 	w.see("back from the names", whole)
+	w.keys("M-End")
 	plain := term.client("plain", 80, 24, "--plain", "--router", router, "--user", "ada")
 	plain.seeText("* you are in #general")
 	plain.line("go on") // triggers a presence event and messages
