@@ -75,13 +75,11 @@ type Agent struct {
 	settings atomic.Pointer[machine.Settings] // as reported to other machines
 
 	replicas replicaState
+	steering *steering
 	caughtUp atomic.Bool // see HasCaughtUp
-	health   atomic.Pointer[checkedHealth]
 	steps    failingSteps
 	leavers  sync.Map // the names of the machines that this process has seen in the stage Leaving
 
-	canVote  atomic.Bool  // the last result of Store.CanVote, which waits for the disk
-	voters   atomic.Int64 // the last result of Store.FewestVoters, which does too
 	diskRoom atomic.Int64 // see jetstreamlog.DiskRoom
 
 	closingFiles sync.WaitGroup // the SQLite files, after the migration
@@ -108,7 +106,6 @@ func New(ctx context.Context, cfg app.Config, opts Options) (*Agent, error) {
 	a.markStarted = sync.OnceFunc(func() { close(a.started) })
 	a.waiting = waitNotice{dir: cfg.Data, logger: cfg.Logger}
 	defer a.waiting.set("")
-	a.health.Store(&checkedHealth{})
 	a.steps.logger = a.logger
 	var err error
 	if a.cfg, err = cfg.Inherit(nil); err != nil { // A join compares the content of the rooms file.
@@ -146,6 +143,7 @@ func New(ctx context.Context, cfg app.Config, opts Options) (*Agent, error) {
 	a.waiting.write("") // A killed process may have left its reason.
 	a.measureDisk()     // Reports begin before the store starts, and would describe the disk as full.
 	a.client = machine.NewClient(a.keys)
+	a.steering = newSteering(a)
 	a.cfg.Cluster, a.cfg.Replicas = state.Cluster, a
 	a.cfg.DoubtsClock = func() bool {
 		_, harmful := a.clock.judge(a.file.State())

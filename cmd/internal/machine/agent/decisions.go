@@ -26,7 +26,7 @@ func decide[Request any](
 			return err
 		}
 		s := a.store.Load()
-		if s == nil || a.health.Load().IsIsolated() { // The caller tries another machine.
+		if s == nil || a.steering.health.Load().IsIsolated() { // The caller tries another machine.
 			return errors.New("this machine's store takes no part in the cluster at present")
 		}
 		leader, isKnown := a.roster().Find(s.MetaLeader())

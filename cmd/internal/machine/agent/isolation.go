@@ -30,8 +30,8 @@ func (h *checkedHealth) hasCPU() bool {
 	return h.HasCPU() && time.Since(h.at) < 2*machine.CheckInterval
 }
 
-// watchHealth keeps a.health up to date, until ctx ends. It waits for neither the disk nor NATS, whose locks a hung write holds.
-func (a *Agent) watchHealth(ctx context.Context, s *store.Store) {
+// watchHealth keeps st.health up to date, until ctx ends. It waits for neither the disk nor NATS, whose locks a hung write holds.
+func (st *steering) watchHealth(ctx context.Context, s *store.Store) {
 	writing := make(chan struct{}, 1) // full while a write is unfinished
 	defer func() { writing <- struct{}{} }()
 	var steppingDown sync.WaitGroup
@@ -42,14 +42,16 @@ func (a *Agent) watchHealth(ctx context.Context, s *store.Store) {
 		if len(writing) == 0 {
 			writing <- struct{}{}
 			go func() {
-				a.steps.observe(stepProbeDisk, s.ProbeDisk()) // NATS stops by itself if its writes fail.
+				st.steps.observe(stepProbeDisk, s.ProbeDisk()) // NATS stops by itself if its writes fail.
 				<-writing
 			}()
 		}
-		start, before, measure := time.Now(), a.health.Load(), cpu.check
+		start := time.Now()
 		starts = [missedSyncs]time.Time(append(starts[1:], start))
+		before := st.health.Load()
+		measure := cpu.check
 		if before.NeedsCPUProbe() {
-			measure = a.testCPU
+			measure = st.testCPU
 		}
 		check := measure(ctx)
 		if ctx.Err() != nil {
@@ -58,7 +60,7 @@ func (a *Agent) watchHealth(ctx context.Context, s *store.Store) {
 		check.IsWriteOverdue = len(writing) > 0
 		// Reports age by checks, because none arrives while this process stalls. Only a report from after the previous
 		// stall shows that its sender did not stall too.
-		others := a.substitutesFor(a.Self().Name, starts[0])
+		others := st.substitutesFor(st.file.State().Self().Name, starts[0])
 		check.IsDispensable = others != nil
 		check.OthersHaveCPU = !slices.ContainsFunc(others, func(r peerReport) bool { return !r.hasCPU || r.at.Before(start) })
 		check.OthersLackCPU = slices.ContainsFunc(others, func(r peerReport) bool { return r.integrity.State == machine.StateSlow })
@@ -72,33 +74,33 @@ func (a *Agent) watchHealth(ctx context.Context, s *store.Store) {
 			})
 			<-waiting.Done()
 		}
-		a.health.Store(now)
-		a.logHealth(before.Describe(), now.Describe())
+		st.health.Store(now)
+		st.logHealth(before.Describe(), now.Describe())
 	}
 }
 
 // testCPU is the check that ends an isolation for lack of CPU time.
-func (a *Agent) testCPU(ctx context.Context) machine.Check {
-	required := requiredCPU(a.substitutesFor(a.Self().Name, time.Time{}))
+func (st *steering) testCPU(ctx context.Context) machine.Check {
+	required := requiredCPU(st.substitutesFor(st.file.State().Self().Name, time.Time{}))
 	got := probeCPU(ctx)
 	if got < required && ctx.Err() == nil {
-		a.logger.Warn("this machine stays isolated, because px got too little CPU time in its test",
+		st.logger.Warn("this machine stays isolated, because px got too little CPU time in its test",
 			"cores", fmt.Sprintf("%.2f", got), "required_cores", fmt.Sprintf("%.2f", required))
 	}
 	return machine.Check{IsStarved: got < required}
 }
 
-func (a *Agent) logHealth(before, now machine.Integrity) {
+func (st *steering) logHealth(before, now machine.Integrity) {
 	switch {
 	case now.State == before.State && now.Shortage == before.Shortage:
 	case now.Shortage == machine.ShortOfCPU:
-		a.logger.Warn("this machine is short of CPU time", "state", now.State, "detail", now.Detail)
+		st.logger.Warn("this machine is short of CPU time", "state", now.State, "detail", now.Detail)
 	case now.Shortage == machine.ShortOfDisk:
-		a.logger.Warn("this machine's disk is slow or hangs", "state", now.State, "detail", now.Detail)
+		st.logger.Warn("this machine's disk is slow or hangs", "state", now.State, "detail", now.Detail)
 	case before.Shortage == machine.ShortOfCPU:
-		a.logger.Info("this machine has enough CPU time again")
+		st.logger.Info("this machine has enough CPU time again")
 	default:
-		a.logger.Info("this machine's disk is healthy again")
+		st.logger.Info("this machine's disk is healthy again")
 	}
 }
 
@@ -117,8 +119,8 @@ func slownessFault(name string, found machine.Integrity) comms.Fault {
 }
 
 // awaitIsolated waits until this machine is isolated, or until it is not.
-func (a *Agent) awaitIsolated(ctx context.Context, want bool) error {
-	for a.health.Load().IsIsolated() != want {
+func (st *steering) awaitIsolated(ctx context.Context, want bool) error {
+	for st.health.Load().IsIsolated() != want {
 		if err := ctxtime.Tick(ctx, refreshInterval); err != nil {
 			return err
 		}
@@ -127,24 +129,24 @@ func (a *Agent) awaitIsolated(ctx context.Context, want bool) error {
 }
 
 // isDispensable reports whether the other machines can serve all rooms without the named one.
-func (a *Agent) isDispensable(name string) bool {
-	return a.substitutesFor(name, time.Now().Add(-missedSyncs*syncInterval)) != nil
+func (st *steering) isDispensable(name string) bool {
+	return st.substitutesFor(name, time.Now().Add(-missedSyncs*syncInterval)) != nil
 }
 
 // substitutesFor returns the reports of the other stores that are dependable and have reported since the given time.
 // It returns nil unless they are connected to each other, and are a majority of every stream. It assumes that all
 // remaining stores have a replica of the stream with the fewest voters.
-func (a *Agent) substitutesFor(name string, since time.Time) (reports []peerReport) {
-	roster := a.roster()
+func (st *steering) substitutesFor(name string, since time.Time) (reports []peerReport) {
+	roster := st.file.State().Roster
 	stores := roster.Stores()
 	routes, fewest := map[string][]string{}, len(stores)
 	for _, m := range stores {
 		if m.Name == name {
 			continue
 		}
-		report, up := a.reportOf(m)
+		report, up := st.cluster.reportOf(m)
 		if !up {
-			report = a.peers.last(m)
+			report = st.peers.last(m)
 		}
 		if report.dependable && report.at.After(since) {
 			reports = append(reports, report)
@@ -167,12 +169,12 @@ func (a *Agent) substitutesFor(name string, since time.Time) (reports []peerRepo
 
 // isolatedMachines returns the names of the machines that have asked for isolation. A request stays valid if its
 // machine falls silent, as it may with a hung disk, but only while the others can serve without it.
-func (a *Agent) isolatedMachines() (names []string) {
-	if a.health.Load().IsIsolated() {
-		return []string{a.Self().Name}
+func (st *steering) isolatedMachines() (names []string) {
+	if st.health.Load().IsIsolated() {
+		return []string{st.file.State().Self().Name}
 	}
-	for _, m := range a.roster().Stores() {
-		if a.peers.last(m).integrity.State == machine.StateIsolated && a.isDispensable(m.Name) {
+	for _, m := range st.file.State().Roster.Stores() {
+		if st.peers.last(m).integrity.State == machine.StateIsolated && st.isDispensable(m.Name) {
 			names = append(names, m.Name)
 		}
 	}
@@ -181,22 +183,22 @@ func (a *Agent) isolatedMachines() (names []string) {
 
 // enforceIsolation disconnects the store of a machine that has asked for isolation, and otherwise admits it again. The
 // healthy machines close the routes, because NATS can neither step down nor stop while a write hangs.
-func (a *Agent) enforceIsolation(s *store.Store) error {
-	isolated := a.isolatedMachines()
+func (st *steering) enforceIsolation(s *store.Store) error {
+	isolated := st.isolatedMachines()
 	isIsolated := func(name string) bool { return slices.Contains(isolated, name) }
 	s.SetIsolated(isolated)
-	if isIsolated(a.Self().Name) {
+	if isIsolated(st.file.State().Self().Name) {
 		return s.DisconnectClients()
 	}
 	if len(isolated) == 0 || !slices.ContainsFunc(s.Routes(), isIsolated) {
 		return nil
 	}
 	var pins []string
-	for _, m := range a.roster().Stores() {
+	for _, m := range st.file.State().Roster.Stores() {
 		if !isIsolated(m.Name) {
-			pins = append(pins, a.peers.last(m).pin)
+			pins = append(pins, st.peers.last(m).pin)
 		}
 	}
-	a.logger.Warn("disconnecting a slow machine", "machine", strings.Join(isolated, ","))
+	st.logger.Warn("disconnecting a slow machine", "machine", strings.Join(isolated, ","))
 	return s.CloseRoutesExcept(slices.DeleteFunc(pins, func(pin string) bool { return pin == "" }))
 }

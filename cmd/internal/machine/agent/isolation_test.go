@@ -27,7 +27,7 @@ func TestOnlyAMachineThatTheOthersCanSpareIsDispensable(t *testing.T) {
 		test.change(&roster, &b)
 		a := &Agent{file: machine.NewFile("", machine.State{Name: "a", Roster: roster})}
 		a.peers.byName = map[string]peerReport{"b": b, "c": c}
-		if got := a.isDispensable("a"); got != test.want {
+		if got := newSteering(a).isDispensable("a"); got != test.want {
 			t.Errorf("%s: dispensable is %t, want %t", test.name, got, test.want)
 		}
 	}
@@ -49,7 +49,7 @@ func TestIsolationAmongFiveMachinesFollowsTheReplicas(t *testing.T) {
 		for i, voters := range test.voters {
 			a.peers.byName[names[i]] = peerReport{at: time.Now().Add(time.Hour), dependable: true, routes: names, voters: voters}
 		}
-		if got := a.isDispensable("e"); got != test.want {
+		if got := newSteering(a).isDispensable("e"); got != test.want {
 			t.Errorf("%v: dispensable is %t, want %t", test.voters, got, test.want)
 		}
 	}

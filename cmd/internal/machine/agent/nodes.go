@@ -107,7 +107,7 @@ func (a *Agent) runNodes(ctx context.Context) error {
 			continue
 		}
 		if errors.Is(err, errIsolated) {
-			if err := a.awaitIsolated(ctx, false); err != nil {
+			if err := a.steering.awaitIsolated(ctx, false); err != nil {
 				return err
 			}
 			continue
@@ -142,7 +142,7 @@ func (a *Agent) serveStreams(ctx context.Context, log roomlog.Log) error {
 		cancel()
 	})
 	cleanup.Go(func() { // Without storage, the router would serve outdated accounts and no files. Clients switch machines.
-		if a.awaitIsolated(untilDone, true) == nil {
+		if a.steering.awaitIsolated(untilDone, true) == nil {
 			isAbandoned = true
 			n.abandon()
 			cancel()

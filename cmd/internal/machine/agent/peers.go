@@ -137,12 +137,15 @@ func (a *Agent) report() machine.Report {
 	r.Integrity, r.Generations = a.replicas.integrity(), a.peers.knownGenerations()
 	r.HasNodes = a.nodes.Load().areRunning()
 	r.Time, r.Clock = time.Now().UnixMilli(), a.clock.state().finding
-	health := a.health.Load()
+	health := a.steering.health.Load()
 	speed := health.Describe()
 	r.HasCPU, r.CPUUse, r.Failing = health.hasCPU(), health.cpuUse, a.steps.lasting()
 	isIntact := r.Integrity.State == machine.StateUp
-	r.Dependable = isIntact && health.IsDependable() && a.canVote.Load()
-	r.Voters, r.MaxReplicas, r.DiskRoom = int(a.voters.Load()), machine.MaxReplicas, a.diskRoom.Load()
+	isUsableVoter := isIntact && a.steering.canVote.Load()
+	r.Dependable = isUsableVoter && health.IsDependable()
+	r.Voters = int(a.steering.voters.Load())
+	r.MaxReplicas = machine.MaxReplicas
+	r.DiskRoom = a.diskRoom.Load()
 	if isIntact || health.IsIsolated() {
 		r.Integrity.State, r.Integrity.Detail, r.Integrity.Shortage = speed.State, speed.Detail, speed.Shortage
 	}

@@ -15,9 +15,9 @@ import (
 // NATS moves a replica regardless of the target's disk, so px checks the space first.
 
 // storeRoom returns the space on the machines that report it.
-func (a *Agent) storeRoom() store.DiskRoom {
+func (st *steering) storeRoom() store.DiskRoom {
 	room := store.DiskRoom{}
-	for name, report := range a.reports(a.roster()) {
+	for name, report := range currentReports(st.file.State().Roster, st.cluster.reportOf) {
 		if report.maxReplicas > 0 { // Releases up to 0.7.0 report neither figure.
 			room[name] = report.diskRoom
 		}

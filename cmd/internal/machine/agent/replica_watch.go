@@ -73,7 +73,7 @@ func (a *Agent) closeStore(s *store.Store) {
 func (a *Agent) scrub(ctx context.Context, s *store.Store) {
 	scrubber := store.NewScrubber(a.cfg.Data, s.Counts)
 	defer scrubber.Save()
-	scrubber.IsBusy = func() bool { return !a.health.Load().HasCPU() || a.health.Load().HasSlowDisk() }
+	scrubber.IsBusy = func() bool { return !a.steering.health.Load().HasCPU() || a.steering.health.Load().HasSlowDisk() }
 	failures := roomlog.NewOutage(a.logger, "cannot verify this machine's replicas; retrying", "")
 	for ctxtime.Sleep(ctx, scrubber.Rest()) == nil {
 		err := scrubber.Pass(ctx)

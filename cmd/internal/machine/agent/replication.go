@@ -33,7 +33,7 @@ func (a *Agent) setReplicas(req machine.ReplicasRequest, streams []store.Stream)
 	if req.Replicas == roster.Replication.Replicas {
 		return nil
 	}
-	if err := checkResize(roster, a.reports(roster), streams, req.Replicas); err != nil {
+	if err := checkResize(roster, currentReports(roster, a.reportOf), streams, req.Replicas); err != nil {
 		return machine.Reject(fmt.Errorf("cannot change to %d replicas: %w", req.Replicas, err))
 	}
 	if req.DryRun {
@@ -47,11 +47,11 @@ func (a *Agent) updateReplication(r machine.Replication) error {
 	return a.file.Update(func(s *machine.State) { s.Roster = s.Roster.Merge(machine.Roster{Replication: r}) })
 }
 
-// reports returns the reports of the machines that are up, by name.
-func (a *Agent) reports(roster machine.Roster) map[string]peerReport {
+// currentReports returns the reports of the machines that are up, by name.
+func currentReports(roster machine.Roster, reportOf func(machine.Member) (peerReport, bool)) map[string]peerReport {
 	reports := map[string]peerReport{}
 	for _, m := range roster.Current() {
-		if report, up := a.reportOf(m); up {
+		if report, up := reportOf(m); up {
 			reports[m.Name] = report
 		}
 	}
@@ -108,27 +108,27 @@ func isAgreed(roster machine.Roster, reports map[string]peerReport) bool {
 }
 
 // resize takes one step towards the chosen number of replicas, if one is due and safe.
-func (a *Agent) resize(ctx context.Context, s *store.Store, streams []store.Stream) (acted bool, err error) {
-	roster := a.roster()
-	choice, reports := roster.Replication, a.reports(roster)
+func (st *steering) resize(ctx context.Context, s *store.Store, streams []store.Stream) (acted bool, err error) {
+	roster := st.file.State().Roster
+	choice, reports := roster.Replication, currentReports(roster, st.cluster.reportOf)
 	if len(streams) == 0 || !isAgreed(roster, reports) {
 		return false, nil
 	}
-	isAutomatic := a.opts.Peers != nil && choice.Version == 0
+	isAutomatic := st.hasPeers && choice.Version == 0
 	if isAutomatic && checkResize(roster, reports, streams, machine.MaxReplicas) == nil {
-		a.logger.Info("changing the number of replicas, because enough peers have joined", "replicas", machine.MaxReplicas)
-		return true, a.updateReplication(choice.Choose(machine.MaxReplicas))
+		st.logger.Info("changing the number of replicas, because enough peers have joined", "replicas", machine.MaxReplicas)
+		return true, st.cluster.updateReplication(choice.Choose(machine.MaxReplicas))
 	}
 	if choice.IsChanging() && store.Resized(streams, choice.Wanted()) == len(streams) {
-		a.logger.Info("changed the number of replicas", "replicas", choice.Wanted())
+		st.logger.Info("changed the number of replicas", "replicas", choice.Wanted())
 		choice.Done = true
-		return true, a.updateReplication(choice)
+		return true, st.cluster.updateReplication(choice)
 	}
 	stream, ok := store.NextResize(streams, choice.Wanted())
 	if !ok || checkResize(roster, reports, streams, choice.Wanted()) != nil {
 		return false, nil
 	}
-	a.logger.Info("changing a stream's replicas", "stream", stream, "replicas", choice.Wanted())
+	st.logger.Info("changing a stream's replicas", "stream", stream, "replicas", choice.Wanted())
 	return true, s.Resize(ctx, stream, choice.Wanted())
 }
 
@@ -142,7 +142,7 @@ func (a *Agent) describeResize(roster machine.Roster, streams []store.Stream) st
 	if len(streams) == 0 {
 		progress = "waiting for an election"
 	}
-	if err := checkResize(roster, a.reports(roster), streams, wanted); err != nil {
+	if err := checkResize(roster, currentReports(roster, a.reportOf), streams, wanted); err != nil {
 		progress += "; " + err.Error()
 	} else if slices.ContainsFunc(streams, func(s store.Stream) bool { return s.Replicas > wanted && s.Unnoticed }) {
 		progress += "; waiting up to 3 minutes until NATS has noticed all failed machines"

@@ -51,13 +51,13 @@ func (a *Agent) runStore(ctx context.Context) error {
 	a.store.Store(s)
 
 	ctx, cancel := context.WithCancel(ctx)
-	var steering sync.WaitGroup
-	defer steering.Wait()
+	var tasks sync.WaitGroup
+	defer tasks.Wait()
 	defer cancel()
-	steering.Go(func() { a.steer(ctx, s) })
-	steering.Go(func() { a.reportDisk(ctx, s) })
-	steering.Go(func() { a.watchHealth(ctx, s) })
-	steering.Go(func() { a.watchReplicas(ctx, s) })
+	tasks.Go(func() { a.steering.steer(ctx, s) })
+	tasks.Go(func() { a.reportDisk(ctx, s) })
+	tasks.Go(func() { a.steering.watchHealth(ctx, s) })
+	tasks.Go(func() { a.watchReplicas(ctx, s) })
 	failures := roomlog.NewOutage(a.logger, "cannot update the embedded NATS server with the current machine list and cluster secret; retrying", "")
 	for {
 		_, changed := a.file.Watch()
@@ -69,7 +69,7 @@ func (a *Agent) runStore(ctx context.Context) error {
 			return err
 		}
 		isLeaving := a.Self().Stage == machine.Leaving
-		failures.Observe(errors.Join(s.RefreshRoutes(), s.SetLeaving(isLeaving), revoked.check(a, s), a.enforceIsolation(s)))
+		failures.Observe(errors.Join(s.RefreshRoutes(), s.SetLeaving(isLeaving), revoked.check(a, s), a.steering.enforceIsolation(s)))
 		select {
 		case <-ctx.Done():
 			return nil
@@ -105,7 +105,7 @@ func (a *Agent) measureDisk() (free, size uint64) {
 }
 
 func (a *Agent) layout() jetstreamlog.Layout {
-	layout := jetstreamlog.Layout{Stores: map[string]string{}, Voters: int(a.voters.Load())}
+	layout := jetstreamlog.Layout{Stores: map[string]string{}, Voters: int(a.steering.voters.Load())}
 	for _, m := range a.roster().Stores() {
 		if m.RaftID != "" {
 			layout.Stores[m.RaftID] = m.Name
