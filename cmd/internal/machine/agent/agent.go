@@ -74,8 +74,9 @@ type Agent struct {
 	progress atomic.Pointer[string]           // state of the migration; may be nil
 	settings atomic.Pointer[machine.Settings] // as reported to other machines
 
-	replicas replicaState
+	replicas *replicaKeeper
 	steering *steering
+
 	caughtUp atomic.Bool // see HasCaughtUp
 	steps    failingSteps
 	leavers  sync.Map // the names of the machines that this process has seen in the stage Leaving
@@ -144,6 +145,7 @@ func New(ctx context.Context, cfg app.Config, opts Options) (*Agent, error) {
 	a.measureDisk()     // Reports begin before the store starts, and would describe the disk as full.
 	a.client = machine.NewClient(a.keys)
 	a.steering = newSteering(a)
+	a.replicas = newReplicaKeeper(a)
 	a.cfg.Cluster, a.cfg.Replicas = state.Cluster, a
 	a.cfg.DoubtsClock = func() bool {
 		_, harmful := a.clock.judge(a.file.State())
@@ -203,8 +205,8 @@ func (a *Agent) Run(ctx context.Context) error {
 		defer start(a.watchRoster)()
 		defer start(a.watchFounding)()
 		defer start(a.watchPeers)()
-		defer start(a.watchAllocations)()
-		err = a.verifyStore(serving)
+		defer start(a.replicas.watchAllocations)()
+		err = a.replicas.verifyStore(serving)
 	}
 	if err == nil {
 		defer a.saveLastGenerations()

@@ -226,7 +226,7 @@ func (a *Agent) startNodes(log roomlog.Log) (*nodes, error) {
 			watching.Go(func() { a.reportWaiting(ctx, n.router) })
 		}
 		if !state.SQLite && n.router != nil {
-			watching.Go(func() { a.reportIntegrity(ctx, n.router) })
+			watching.Go(func() { a.replicas.reportIntegrity(ctx, n.router) })
 			watching.Go(func() { a.movePins(ctx, n.router) })
 		}
 		if n.err = run(ctx); errors.Is(n.err, context.Canceled) {

@@ -75,7 +75,8 @@ func (a *Agent) overview(ctx context.Context, silent []string) machine.Overview 
 		Replicas: roster.Replication.Wanted(), Changing: a.describeResize(roster, streams),
 	}
 	for _, s := range streams {
-		if s.Healthy && s.Replicas == overview.Replicas && !a.hasDiverged(s) {
+		isComplete := s.Healthy && s.Replicas == overview.Replicas
+		if isComplete && !a.replicas.hasDiverged(s) {
 			overview.HealthyStreams++
 		}
 	}

@@ -134,7 +134,8 @@ func (a *Agent) reportOf(m machine.Member) (peerReport, bool) {
 func (a *Agent) report() machine.Report {
 	state := a.file.State()
 	r := machine.Report{Name: state.Name, Roster: state.Roster, Pin: a.keys.Pin(), Nodes: a.activeNodes(), Settings: *a.settings.Load()}
-	r.Integrity, r.Generations = a.replicas.integrity(), a.peers.knownGenerations()
+	r.Integrity = a.replicas.status.integrity()
+	r.Generations = a.peers.knownGenerations()
 	r.HasNodes = a.nodes.Load().areRunning()
 	r.Time, r.Clock = time.Now().UnixMilli(), a.clock.state().finding
 	health := a.steering.health.Load()

@@ -17,27 +17,27 @@ var errRestarted = errors.New("the machine must be started again")
 
 // onDamage marks the store as damaged and restarts the process. It does not return, so a NATS goroutine that calls it
 // neither answers its request nor truncates the damaged file.
-func (a *Agent) onDamage(reason string) {
-	if !a.roster().Replicated { // The migration verifies its copy against the SQLite files.
+func (k *replicaKeeper) onDamage(reason string) {
+	if !k.file.State().Roster.Replicated { // The migration verifies its copy against the SQLite files.
 		return
 	}
-	a.markDamaged(reason)
-	a.opts.Restart()
+	k.markDamaged(reason)
+	k.opts.Restart()
 }
 
 // watchAllocations treats it as damage if NATS allocates memory without end, until ctx ends.
-func (a *Agent) watchAllocations(ctx context.Context) error {
+func (k *replicaKeeper) watchAllocations(ctx context.Context) error {
 	if damage := store.AwaitRunaway(ctx); damage != nil {
-		a.onDamage(damage.Reason)
+		k.onDamage(damage.Reason)
 	}
 	return nil
 }
 
 // markDamaged ends the process if it cannot write the mark, because a restart would then run the damaged store.
-func (a *Agent) markDamaged(reason string) {
-	if err := store.MarkDamaged(a.cfg.Data, reason); err != nil {
-		a.opts.Abort(fmt.Errorf("this machine's replicas are damaged (%s), and px cannot record that: %w; %s",
-			reason, err, replaceAdvice(a.Self().Name)))
+func (k *replicaKeeper) markDamaged(reason string) {
+	if err := store.MarkDamaged(k.dir, reason); err != nil {
+		k.opts.Abort(fmt.Errorf("this machine's replicas are damaged (%s), and px cannot record that: %w; %s",
+			reason, err, replaceAdvice(k.file.State().Self().Name)))
 	}
 }
 
@@ -49,42 +49,42 @@ func replaceAdvice(name string) string {
 
 // repair waits until the other machines can do without this one's damaged store, and then restarts the machine as its
 // own replacement. The files stay until the other machines have admitted the replacement; see finishRepair.
-func (a *Agent) repair(ctx context.Context, reason string) error {
-	a.logger.Error("this machine's replicas are damaged, so its store stays stopped until they are repaired", "reason", reason)
+func (k *replicaKeeper) repair(ctx context.Context, reason string) error {
+	k.logger.Error("this machine's replicas are damaged, so its store stays stopped until they are repaired", "reason", reason)
 	for logged := ""; ; {
-		obstacle := a.repairObstacle(ctx)
+		obstacle := k.repairObstacle(ctx)
 		if obstacle == "" {
 			break
 		}
-		a.replicas.hold(machine.StateDamaged, reason+"; "+obstacle)
+		k.status.hold(machine.StateDamaged, reason+"; "+obstacle)
 		if obstacle != logged {
-			a.logger.Warn("cannot repair this machine's replicas yet", "cause", obstacle)
+			k.logger.Warn("cannot repair this machine's replicas yet", "cause", obstacle)
 			logged = obstacle
-			a.onWaiting()
+			k.host.onWaiting()
 		}
 		if err := ctxtime.Sleep(ctx, syncInterval); err != nil {
 			return err
 		}
 	}
 	name := machine.NewName()
-	a.logger.Warn("replacing this machine's damaged replicas with copies from the other machines; check its disk",
-		"machine", a.Self().Name, "new_name", name)
-	err := a.file.UpdateForRestart(func(s *machine.State) { s.BeginRepair(name, time.Now()) })
+	k.logger.Warn("replacing this machine's damaged replicas with copies from the other machines; check its disk",
+		"machine", k.file.State().Self().Name, "new_name", name)
+	err := k.file.UpdateForRestart(func(s *machine.State) { s.BeginRepair(name, time.Now()) })
 	if err != nil {
 		return err
 	}
-	a.opts.Restart() // The name is part of the machine's keys.
+	k.opts.Restart() // The name is part of the machine's keys.
 	return errRestarted
 }
 
 // repairObstacle returns why the store must not be discarded, or "" if it may.
-func (a *Agent) repairObstacle(ctx context.Context) string {
-	state := a.file.State()
-	counts := a.otherCounts(ctx)
+func (k *replicaKeeper) repairObstacle(ctx context.Context) string {
+	state := k.file.State()
+	counts := k.otherCounts(ctx)
 	othersAreIntact := len(counts) >= max(len(state.Roster.Stores()), machine.FoundingStores)-1
 	unknown := 0
 	for _, m := range state.Roster.Stores() {
-		switch report, up := a.reportOf(m); {
+		switch report, up := k.host.reportOf(m); {
 		case len(report.integrity.Diverged) > 0:
 			othersAreIntact = false
 			delete(counts, m.Name)
@@ -102,7 +102,7 @@ func (a *Agent) repairObstacle(ctx context.Context) string {
 			`or see "Two damaged machines" in px help repair. Keep this machine's data directory, ` +
 			"which may have the only copy of some messages"
 	}
-	if forked, err := store.Forked(a.cfg.Data); err != nil || len(forked) > 0 {
+	if forked, err := store.Forked(k.dir); err != nil || len(forked) > 0 {
 		return "its replicas had diverged, so px does not delete them; " + replaceAdvice(state.Name)
 	}
 	if !state.MayRepair(time.Now()) { // Checked last, because a replacement also requires the majority.
@@ -113,14 +113,14 @@ func (a *Agent) repairObstacle(ctx context.Context) string {
 }
 
 // finishRepair deletes the damaged store once the cluster has admitted this machine under its new name.
-func (a *Agent) finishRepair() error {
-	if !a.file.State().Repairing {
+func (k *replicaKeeper) finishRepair() error {
+	if !k.file.State().Repairing {
 		return nil
 	}
-	if err := store.Discard(a.cfg.Data); err != nil {
+	if err := store.Discard(k.dir); err != nil {
 		return fmt.Errorf("cannot delete this machine's damaged replicas: %w", err)
 	}
-	return a.file.Update(func(s *machine.State) { s.Repairing = false })
+	return k.file.Update(func(s *machine.State) { s.Repairing = false })
 }
 
 // movePins makes the rooms that were pinned to this machine before a repair follow its new name. It returns when that is

@@ -140,7 +140,7 @@ func TestRepairLimitDoesNotAdviseAReplacementWithoutAMajority(t *testing.T) {
 	must(t, err)
 	must(t, a.control.Close())
 	a.file = machine.NewFile(a.cfg.Data, state)
-	if got := a.repairObstacle(t.Context()); !strings.Contains(got, "Two damaged machines") {
+	if got := newReplicaKeeper(a).repairObstacle(t.Context()); !strings.Contains(got, "Two damaged machines") {
 		t.Errorf("got the advice %q", got)
 	}
 }

@@ -5,7 +5,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"positivity-exchange/cmd/internal/machine"
@@ -20,41 +22,71 @@ const (
 	witnessTimeout = 15 * time.Second
 )
 
+// replicaKeeper checks this machine's replicas before the store starts, watches them while it runs (replica_watch.go),
+// and repairs them if they are damaged (repair.go).
+type replicaKeeper struct {
+	host   replicaHost
+	dir    string  // the data directory
+	opts   Options // for Restart, Abort and OnChecking
+	logger *slog.Logger
+	file   *machine.File
+	client *machine.Client
+	steps  *failingSteps
+	health *atomic.Pointer[checkedHealth] // written only by steering
+
+	status replicaState
+}
+
+// replicaHost is the machine whose replicas a replicaKeeper checks.
+type replicaHost interface {
+	reportOf(machine.Member) (peerReport, bool)
+	awaitState(context.Context, func(machine.State) bool) error
+	onWaiting()
+}
+
+// newReplicaKeeper requires that the agent has its state file, its client and its steering.
+func newReplicaKeeper(a *Agent) *replicaKeeper {
+	return &replicaKeeper{
+		host: a, dir: a.cfg.Data, opts: a.opts, logger: a.logger, file: a.file, client: a.client,
+		steps: &a.steps, health: &a.steering.health,
+	}
+}
+
 // verifyStore returns once the store may start. If the store is damaged, it repairs the machine instead.
-func (a *Agent) verifyStore(ctx context.Context) error {
-	state := a.file.State()
+func (k *replicaKeeper) verifyStore(ctx context.Context) error {
+	state := k.file.State()
 	if state.IsOutdated() { // A repair would replace the machine whose copy this is.
 		return ErrStaleFiles
 	}
 	if !state.Roster.Replicated || state.Self().NoStore {
 		return nil
 	}
-	if err := a.finishRepair(); err != nil {
+	if err := k.finishRepair(); err != nil {
 		return err
 	}
 	// An empty store must not vote under a name that has voted before. It gets no mark, so that its files can be put back.
-	if a.Self().RaftID != "" && store.IsMissing(a.cfg.Data) {
-		return a.repair(ctx, "store/ in "+a.cfg.Data+" is empty or missing, although this machine has stored replicas there")
+	if k.file.State().Self().RaftID != "" && store.IsMissing(k.dir) {
+		return k.repair(ctx, "store/ in "+k.dir+" is empty or missing, although this machine has stored replicas there")
 	}
-	err := store.MarkedDamage(a.cfg.Data)
+	err := store.MarkedDamage(k.dir)
 	if err == nil {
-		err = a.checkStore(ctx)
+		err = k.checkStore(ctx)
 	}
 	if damage, ok := errors.AsType[*store.DamageError](err); ok {
-		a.markDamaged(damage.Reason)
-		return a.repair(ctx, damage.Reason)
+		k.markDamaged(damage.Reason)
+		return k.repair(ctx, damage.Reason)
 	}
-	a.replicas.hold("", "")
+	k.status.hold("", "")
 	return cmp.Or(err, ctx.Err())
 }
 
 // checkStore returns a *store.DamageError if the stopped store has lost data.
-func (a *Agent) checkStore(ctx context.Context) error {
+func (k *replicaKeeper) checkStore(ctx context.Context) error {
 	began := time.Now()
-	check := &store.Check{Dir: a.cfg.Data, OnDamage: a.onDamage}
+	check := &store.Check{Dir: k.dir, OnDamage: k.onDamage}
 	checking, cancel := context.WithCancel(ctx)
 	var reporting sync.WaitGroup
-	reporting.Go(func() { a.reportCheck(checking, check) })
+	reporting.Go(func() { k.reportCheck(checking, check) })
 	found, err := check.Run(ctx)
 	cancel()
 	reporting.Wait()
@@ -62,30 +94,30 @@ func (a *Agent) checkStore(ctx context.Context) error {
 		return err
 	}
 	if err != nil { // The disk is full, or supports no links. The cluster may need this store all the same.
-		a.logger.Warn("cannot check this machine's replicas before starting; they are verified in the background", "err", err)
+		k.logger.Warn("cannot check this machine's replicas before starting; they are verified in the background", "err", err)
 		return nil
 	}
 	if found.InventoryErr != nil {
-		a.logger.Warn("cannot use the inventory of this machine's replicas; px creates a new one", "err", found.InventoryErr)
+		k.logger.Warn("cannot use the inventory of this machine's replicas; px creates a new one", "err", found.InventoryErr)
 	}
 	if found.RaftErr != nil {
-		a.logger.Warn("cannot check all of this machine's Raft logs before starting", "err", found.RaftErr)
+		k.logger.Warn("cannot check all of this machine's Raft logs before starting", "err", found.RaftErr)
 	}
-	a.logger.Info("checked this machine's replicas", "took", time.Since(began).Round(time.Millisecond))
-	a.replicas.begin(found)
-	return a.consultWitnesses(ctx, found)
+	k.logger.Info("checked this machine's replicas", "took", time.Since(began).Round(time.Millisecond))
+	k.status.begin(found)
+	return k.consultWitnesses(ctx, found)
 }
 
 // reportCheck shows the progress of a check in the log and in px machine list, until ctx ends.
-func (a *Agent) reportCheck(ctx context.Context, check *store.Check) {
+func (k *replicaKeeper) reportCheck(ctx context.Context, check *store.Check) {
 	for logged := time.Now(); ; {
 		progress := fmt.Sprintf("checking this machine's replicas: %d%%", check.Percent())
-		a.replicas.hold(machine.StateChecking, progress)
+		k.status.hold(machine.StateChecking, progress)
 		if time.Since(logged) >= checkLogInterval {
 			logged = time.Now()
-			a.logger.Info(progress)
-			if a.opts.OnChecking != nil {
-				a.opts.OnChecking()
+			k.logger.Info(progress)
+			if k.opts.OnChecking != nil {
+				k.opts.OnChecking()
 			}
 		}
 		if ctxtime.Sleep(ctx, refreshInterval) != nil {
@@ -96,13 +128,13 @@ func (a *Agent) reportCheck(ctx context.Context, check *store.Check) {
 
 // consultWitnesses returns a *store.DamageError if a suspect stream lacks messages that most replicas have. Without
 // an answer in time the store starts, because the cluster may need it for a majority, and watchReplicas decides later.
-func (a *Agent) consultWitnesses(ctx context.Context, found store.Findings) error {
+func (k *replicaKeeper) consultWitnesses(ctx context.Context, found store.Findings) error {
 	ctx, cancel := context.WithTimeout(ctx, witnessTimeout)
 	defer cancel()
 	for _, stream := range found.Suspects {
 		own := found.Counts[stream]
 		for ctx.Err() == nil {
-			verdict := own.JudgeStopped(stream, a.otherCounts(ctx))
+			verdict := own.JudgeStopped(stream, k.otherCounts(ctx))
 			if verdict == machine.Lacking {
 				return lostMessages(stream)
 			}

@@ -65,25 +65,25 @@ func (r *replicaState) integrity() machine.Integrity {
 }
 
 // integrityOf returns what a machine reports about its replicas, or nothing if it is down.
-func (a *Agent) integrityOf(m machine.Member) machine.Integrity {
-	report, _ := a.reportOf(m)
+func (k *replicaKeeper) integrityOf(m machine.Member) machine.Integrity {
+	report, _ := k.host.reportOf(m)
 	return report.integrity
 }
 
 // hasDiverged reports whether any replica of a stream differs from the majority.
-func (a *Agent) hasDiverged(s store.Stream) bool {
-	return slices.ContainsFunc(a.roster().Stores(), func(m machine.Member) bool {
-		return slices.Contains(a.integrityOf(m).Diverged, s.Name)
+func (k *replicaKeeper) hasDiverged(s store.Stream) bool {
+	return slices.ContainsFunc(k.file.State().Roster.Stores(), func(m machine.Member) bool {
+		return slices.Contains(k.integrityOf(m).Diverged, s.Name)
 	})
 }
 
 // reportIntegrity shows all machines' damaged replicas, slowness and failing steps in the router's status, until ctx
 // ends. A damaged machine runs no router, so the others report for it.
-func (a *Agent) reportIntegrity(ctx context.Context, router *app.Router) {
+func (k *replicaKeeper) reportIntegrity(ctx context.Context, router *app.Router) {
 	for ctxtime.Tick(ctx, syncInterval) == nil {
 		var faults []comms.Fault
-		for _, m := range a.roster().Stores() {
-			report, _ := a.reportOf(m)
+		for _, m := range k.file.State().Roster.Stores() {
+			report, _ := k.host.reportOf(m)
 			switch integrity := report.integrity; integrity.State {
 			case machine.StateDamaged:
 				faults = append(faults, comms.Fault{

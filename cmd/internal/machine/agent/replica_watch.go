@@ -30,51 +30,51 @@ const (
 )
 
 // watchReplicas looks for damaged and diverged replicas in the running store, until ctx ends.
-func (a *Agent) watchReplicas(ctx context.Context, s *store.Store) {
-	if a.awaitState(ctx, func(s machine.State) bool { return s.Roster.Replicated }) != nil {
+func (k *replicaKeeper) watchReplicas(ctx context.Context, s *store.Store) {
+	if k.host.awaitState(ctx, func(s machine.State) bool { return s.Roster.Replicated }) != nil {
 		return
 	}
 	var tasks sync.WaitGroup
-	tasks.Go(func() { a.keepInventory(ctx) })
-	tasks.Go(func() { a.recordPositions(ctx, s) })
-	tasks.Go(func() { a.scrub(ctx, s) })
-	tasks.Go(func() { a.compareReplicas(ctx, s) })
+	tasks.Go(func() { k.keepInventory(ctx) })
+	tasks.Go(func() { k.recordPositions(ctx, s) })
+	tasks.Go(func() { k.scrub(ctx, s) })
+	tasks.Go(func() { k.compareReplicas(ctx, s) })
 	tasks.Wait()
 }
 
-func (a *Agent) keepInventory(ctx context.Context) {
-	inventory := store.OpenInventory(a.cfg.Data)
+func (k *replicaKeeper) keepInventory(ctx context.Context) {
+	inventory := store.OpenInventory(k.dir)
 	for ctxtime.Tick(ctx, inventoryInterval) == nil {
-		a.steps.observe(stepInventory, inventory.Update(a.replicas.findings().Suspects))
+		k.steps.observe(stepInventory, inventory.Update(k.status.findings().Suspects))
 	}
 }
 
 // recordPositions records how far the Raft logs have come, regularly and once more when ctx ends.
-func (a *Agent) recordPositions(ctx context.Context, s *store.Store) {
+func (k *replicaKeeper) recordPositions(ctx context.Context, s *store.Store) {
 	recorder := store.NewPositionRecorder(s)
 	for ctxtime.Tick(ctx, positionsInterval) == nil {
-		a.steps.observe(stepPositions, recorder.UpdateIfDue())
+		k.steps.observe(stepPositions, recorder.UpdateIfDue())
 	}
-	a.steps.observe(stepPositions, recorder.Update())
+	k.steps.observe(stepPositions, recorder.Update())
 }
 
 // closeStore stops the store, and records its files for the next check.
-func (a *Agent) closeStore(s *store.Store) {
+func (k *replicaKeeper) closeStore(s *store.Store) {
 	failed := s.Err() != nil
 	s.Close()
-	if failed || !a.roster().Replicated {
+	if failed || !k.file.State().Roster.Replicated {
 		return
 	}
-	if err := store.OpenInventory(a.cfg.Data).Close(a.replicas.findings().Suspects); err != nil {
-		a.logger.Debug("cannot record the sizes of the replicas' files", "err", err)
+	if err := store.OpenInventory(k.dir).Close(k.status.findings().Suspects); err != nil {
+		k.logger.Debug("cannot record the sizes of the replicas' files", "err", err)
 	}
 }
 
-func (a *Agent) scrub(ctx context.Context, s *store.Store) {
-	scrubber := store.NewScrubber(a.cfg.Data, s.Counts)
+func (k *replicaKeeper) scrub(ctx context.Context, s *store.Store) {
+	scrubber := store.NewScrubber(k.dir, s.Counts)
 	defer scrubber.Save()
-	scrubber.IsBusy = func() bool { return !a.steering.health.Load().HasCPU() || a.steering.health.Load().HasSlowDisk() }
-	failures := roomlog.NewOutage(a.logger, "cannot verify this machine's replicas; retrying", "")
+	scrubber.IsBusy = func() bool { return !k.health.Load().HasCPU() || k.health.Load().HasSlowDisk() }
+	failures := roomlog.NewOutage(k.logger, "cannot verify this machine's replicas; retrying", "")
 	for ctxtime.Sleep(ctx, scrubber.Rest()) == nil {
 		err := scrubber.Pass(ctx)
 		if ctx.Err() != nil {
@@ -82,8 +82,8 @@ func (a *Agent) scrub(ctx context.Context, s *store.Store) {
 		}
 		switch damage, ok := errors.AsType[*store.DamageError](err); {
 		case !ok || s.Err() != nil: // A full disk tears the last record.
-		case !damage.ByIndex || a.repairObstacle(ctx) == "":
-			a.onDamage(damage.Reason)
+		case !damage.ByIndex || k.repairObstacle(ctx) == "":
+			k.onDamage(damage.Reason)
 		}
 		failures.Observe(err)
 	}
@@ -91,21 +91,21 @@ func (a *Agent) scrub(ctx context.Context, s *store.Store) {
 
 // compareReplicas compares this machine's replicas with the others, until ctx ends. A difference does not show which
 // replica is right, so it causes a repair only in a stream that has also lost files.
-func (a *Agent) compareReplicas(ctx context.Context, s *store.Store) {
-	forked, err := store.Forked(a.cfg.Data)
+func (k *replicaKeeper) compareReplicas(ctx context.Context, s *store.Store) {
+	forked, err := store.Forked(k.dir)
 	allForked := errors.Is(err, checksum.ErrMismatch) // The file exists only if some replica has diverged.
 	if err != nil {
-		a.logger.Warn("cannot read which of this machine's replicas have diverged", "err", err)
+		k.logger.Warn("cannot read which of this machine's replicas have diverged", "err", err)
 	}
 	histories := map[string]*history{}
-	for stream, c := range a.replicas.findings().Counts {
+	for stream, c := range k.status.findings().Counts {
 		histories[stream] = &history{unconfirmed: []machine.Count{c}}
 	}
 	differences := map[string]int{} // consecutive comparisons
 	var before machine.Sample
 	for {
-		now := machine.Sample{Own: s.Counts(), Others: a.otherCounts(ctx)}
-		suspects := slices.Clone(a.replicas.findings().Suspects)
+		now := machine.Sample{Own: s.Counts(), Others: k.otherCounts(ctx)}
+		suspects := slices.Clone(k.status.findings().Suspects)
 		diverged, allAgree := map[string]bool{}, true
 		for stream, own := range now.Own {
 			if histories[stream] == nil {
@@ -113,8 +113,8 @@ func (a *Agent) compareReplicas(ctx context.Context, s *store.Store) {
 			}
 			if histories[stream].hasForked(ctx, s, stream, own) && !slices.Contains(forked, stream) {
 				forked = append(forked, stream)
-				if err := store.MarkForked(a.cfg.Data, stream); err != nil {
-					a.logger.Warn("cannot record that a replica has diverged", "stream", stream, "err", err)
+				if err := store.MarkForked(k.dir, stream); err != nil {
+					k.logger.Warn("cannot record that a replica has diverged", "stream", stream, "err", err)
 				}
 			}
 			verdict := machine.Judge(stream, before, now)
@@ -124,14 +124,14 @@ func (a *Agent) compareReplicas(ctx context.Context, s *store.Store) {
 				suspects = slices.DeleteFunc(suspects, func(name string) bool { return name == stream })
 			}
 			if differences[stream] >= confirmations && verdict == machine.Lacking && slices.Contains(suspects, stream) {
-				a.onDamage(lostMessages(stream).Reason)
+				k.onDamage(lostMessages(stream).Reason)
 			}
 			if differences[stream] >= confirmations || allForked || slices.Contains(forked, stream) {
 				diverged[stream] = true
 			}
 		}
-		a.handleDiverged(ctx, s, diverged, now)
-		a.replicas.update(suspects, diverged)
+		k.handleDiverged(ctx, s, diverged, now)
+		k.status.update(suspects, diverged)
 		before = now
 		isCalm := len(suspects)+len(diverged) == 0 && isUnremarkable(now.Own, differences)
 		for waited := 1; waited <= idleComparisons; waited++ {
@@ -199,11 +199,13 @@ func (h *history) hasForked(ctx context.Context, s *store.Store, stream string, 
 }
 
 // handleDiverged logs newly diverged replicas, and hands the leadership of all of them to other machines.
-func (a *Agent) handleDiverged(ctx context.Context, s *store.Store, diverged map[string]bool, now machine.Sample) {
+func (k *replicaKeeper) handleDiverged(ctx context.Context, s *store.Store, diverged map[string]bool, now machine.Sample) {
 	if len(diverged) == 0 {
 		return
 	}
-	known, self, roster := a.replicas.integrity().Diverged, a.Self().Name, a.roster()
+	known := k.status.integrity().Diverged
+	self := k.file.State().Self().Name
+	roster := k.file.State().Roster
 	for _, stream := range s.LocalStreams() {
 		if !diverged[stream.Name] {
 			continue
@@ -213,34 +215,34 @@ func (a *Agent) handleDiverged(ctx context.Context, s *store.Store, diverged map
 			for name, other := range now.Others {
 				counts[name] = other[stream.Name]
 			}
-			a.logger.Error("this machine's replica of a stream has diverged from the other replicas; see px status",
+			k.logger.Error("this machine's replica of a stream has diverged from the other replicas; see px status",
 				"stream", stream.Name, "counts", counts)
 		}
 		i := slices.IndexFunc(stream.Followers, func(name string) bool {
 			m, _ := roster.Find(name)
-			return now.Others[name][stream.Name].Current && !slices.Contains(a.integrityOf(m).Diverged, stream.Name)
+			return now.Others[name][stream.Name].Current && !slices.Contains(k.integrityOf(m).Diverged, stream.Name)
 		})
 		if stream.Leader != self || i < 0 {
 			continue
 		}
-		a.steps.observe(stepRelieveDiverged, s.Apply(ctx, store.Move{Stream: stream.Name, From: self, To: stream.Followers[i], Leadership: true}))
+		k.steps.observe(stepRelieveDiverged, s.Apply(ctx, store.Move{Stream: stream.Name, From: self, To: stream.Followers[i], Leadership: true}))
 	}
 }
 
 // otherCounts returns the counts of the other machines whose store is running.
-func (a *Agent) otherCounts(ctx context.Context) map[string]machine.Counts {
+func (k *replicaKeeper) otherCounts(ctx context.Context) map[string]machine.Counts {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 	var mu sync.Mutex
 	var calls sync.WaitGroup
 	all := map[string]machine.Counts{}
-	state := a.file.State()
+	state := k.file.State()
 	for _, m := range state.Roster.Stores() {
 		if m.Name == state.Name {
 			continue
 		}
 		calls.Go(func() {
-			counts, err := machine.GetCounts.Call(ctx, a.client, m.Addr, m.Name)
+			counts, err := machine.GetCounts.Call(ctx, k.client, m.Addr, m.Name)
 			if err == nil && len(counts) > 0 {
 				mu.Lock()
 				defer mu.Unlock()

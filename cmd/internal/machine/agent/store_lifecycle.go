@@ -36,12 +36,12 @@ func (a *Agent) runStore(ctx context.Context) error {
 	revoked := revocation{secret: a.keys.Secret()}
 	s, err := store.Start(store.Options{
 		Dir: a.cfg.Data, Self: a.Self(), ClusterID: a.roster().ID, Roster: a.roster, Keys: a.keys,
-		Logger: a.logger, OnDamage: a.onDamage, IsUnchecked: a.isUnchecked,
+		Logger: a.logger, OnDamage: a.replicas.onDamage, IsUnchecked: a.isUnchecked,
 	})
 	if err != nil {
 		return err
 	}
-	defer a.closeStore(s)
+	defer a.replicas.closeStore(s)
 	if self := a.Self(); self.RaftID != s.RaftID() {
 		self.RaftID, self.Version = s.RaftID(), self.Version+1
 		if err := a.updateMembers(self); err != nil {
@@ -57,7 +57,7 @@ func (a *Agent) runStore(ctx context.Context) error {
 	tasks.Go(func() { a.steering.steer(ctx, s) })
 	tasks.Go(func() { a.reportDisk(ctx, s) })
 	tasks.Go(func() { a.steering.watchHealth(ctx, s) })
-	tasks.Go(func() { a.watchReplicas(ctx, s) })
+	tasks.Go(func() { a.replicas.watchReplicas(ctx, s) })
 	failures := roomlog.NewOutage(a.logger, "cannot update the embedded NATS server with the current machine list and cluster secret; retrying", "")
 	for {
 		_, changed := a.file.Watch()

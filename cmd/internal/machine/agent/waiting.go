@@ -84,7 +84,7 @@ func (a *Agent) startObstacle() string {
 	if err := a.retried.Load(); err != nil && *err != nil {
 		return localPort.ReplaceAllString((*err).Error(), "->")
 	}
-	switch integrity := a.replicas.integrity(); {
+	switch integrity := a.replicas.status.integrity(); {
 	case a.file.State().ServesSQLite():
 		return ""
 	case integrity.State == machine.StateChecking:
