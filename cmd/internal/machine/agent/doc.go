@@ -1,5 +1,9 @@
 // Package agent runs one machine of a cluster that px sets up itself: its control port, its embedded store, and its
-// router and shard. Start with agent.go.
+// router and shard. It has three parts:
+//   - Agent (agent.go; start there) starts the machine, serves the control port, and runs the store and the nodes;
+//   - replicaKeeper (replica_check.go) searches for damaged replicas (replica_watch.go), and repairs them (repair.go);
+//   - steering (steering.go) moves replicas and leaders, changes the number of replicas (replication.go), and isolates
+//     the store while the disk or the CPU is slow (isolation.go).
 //
 // The first machine serves its rooms from SQLite. Further machines join with a token (join.go) and wait. Once the roster
 // has three stores, those start their NATS servers, and the first machine migrates the rooms (migration.go). From then
@@ -12,9 +16,6 @@
 // Run owns these tasks, and returns after all have ended:
 //   - the control port (control_server.go), and the exchange of reports with other machines (peers.go);
 //   - the search for a cluster that has moved to other addresses (addresses.go);
-//   - the store (store_lifecycle.go), with the loop that moves replicas and leaders (steering.go), and changes the
-//     number of replicas (replication.go);
-//   - the search for damaged replicas (replica_check.go, replica_watch.go), and their repair (repair.go);
-//   - the watch on the disk, which isolates the store while the disk is slow or hangs (isolation.go);
+//   - the store (store_lifecycle.go), with the loops of steering and replicaKeeper;
 //   - the nodes (nodes.go). They stop first, because shards hand over their rooms through the store.
 package agent
