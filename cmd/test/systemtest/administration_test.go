@@ -42,23 +42,34 @@ func startWithOperators(t *testing.T) (*cluster, map[string]*client.Session) {
 
 // linkDevice adds a device to a user's account with a px binary, and returns a function that runs it on that device.
 func linkDevice(t *testing.T, binary, router string, s *client.Session) func(input string, args ...string) string {
-	home := t.TempDir()
-	run := func(input string, args ...string) string {
+	try := linkDeviceThatMayFail(t, binary, router, s)
+	return func(input string, args ...string) string {
 		t.Helper()
+		out, err := try(input, args...)
+		if err != nil {
+			t.Fatalf("px %s: %v\n%s", args, err, out)
+		}
+		return out
+	}
+}
+
+// linkDeviceThatMayFail is like linkDevice, but leaves the exit status to the caller.
+func linkDeviceThatMayFail(t *testing.T, binary, router string, s *client.Session) func(input string, args ...string) (string, error) {
+	home := t.TempDir()
+	run := func(input string, args ...string) (string, error) {
 		cmd := exec.Command(binary, args...)
 		cmd.Env = append(os.Environ(), "HOME="+home, "XDG_STATE_HOME="+home, "XDG_CONFIG_HOME="+home)
 		cmd.Stdin = strings.NewReader(input)
 		out, err := cmd.CombinedOutput()
-		if err != nil {
-			t.Fatalf("px %s: %v\n%s", args, err, out)
-		}
-		return string(out)
+		return string(out), err
 	}
 	code, err := s.NewDeviceCode(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
-	run("", "user", "register", "--router", router, "--code", code, s.User())
+	if out, err := run("", "user", "register", "--router", router, "--code", code, s.User()); err != nil {
+		t.Fatalf("px user register: %v\n%s", err, out)
+	}
 	return run
 }
 

@@ -52,11 +52,13 @@ func TestScheduledMessagesInLineMode(t *testing.T) {
 	ada, bob := users["ada"], users["bob"]
 	drainEvents(ada)
 	drainEvents(bob)
-	device := linkDevice(t, pxBinary(), c.router, ada)
+	device := linkDeviceThatMayFail(t, pxBinary(), c.router, ada)
+	const stopped = "the remaining input was not sent"
 	run := func(input, want string) {
 		t.Helper()
-		if out := device(input, "client", "--router", c.router, "--user", "ada", "--room", "general"); !strings.Contains(out, want) {
-			t.Fatalf("%q printed %q, want %q", input, out, want)
+		out, err := device(input, "client", "--router", c.router, "--user", "ada", "--room", "general")
+		if !strings.Contains(out, want) || (err != nil) != (want == stopped) {
+			t.Fatalf("%q printed %q and ended with %v, want %q", input, out, err, want)
 		}
 	}
 
@@ -68,7 +70,7 @@ func TestScheduledMessagesInLineMode(t *testing.T) {
 	}
 	await(t, "the end of sending", func() bool { return c.personalOf(ada).Scheduled() == nil })
 
-	run("/schedule tomorrow 9am\nthe text on the next line\n", "the remaining input was not sent")
+	run("/schedule tomorrow 9am\nthe text on the next line\n", stopped)
 	if got := c.countMessages(bob, "general", "the next line"); got != 0 {
 		t.Errorf("the line after a time is posted %d times, want never", got)
 	}
