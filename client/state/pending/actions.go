@@ -9,6 +9,14 @@ import (
 
 // Slow mode can delay a message for an hour, and a deletion or a ban must not wait behind it. This file has the table of
 // what each of the user's actions waits for. chat.Queue carries it out for all clients.
+//
+// An action waits only for earlier ones in its room: always for an /unarchive or a change of the same thing, and also as follows.
+//
+//   - A message waits for messages, for edits up to BriefWait, and in the browser for uploads.
+//   - An edit, a deletion, a reaction or a vote waits for its own message.
+//   - Anything with text waits for a ban from a private room, so that the banned user cannot read the text.
+//   - Moderation and settings wait for messages up to BriefWait, so that a warning precedes a ban.
+//   - Archiving and leaving wait for everything.
 
 // BriefWait limits a wait that only keeps the usual order, such as that of a warning and a ban.
 const BriefWait = 2 * time.Second
