@@ -32,7 +32,8 @@ func (r *room) reportShard() {
 }
 
 // locate asks the router which shard owns the room. If joinedAt is not empty, it instead tells the router that the
-// room is joined at that address. handleLocateResponse handles the response.
+// room is joined at that address. The request needs no callback: router_connections.go passes the response to every
+// Locate command, also the application's, to handleLocateResponse.
 func (r *room) locate(router *link, joinedAt string) {
 	locate := comms.Locate{Room: r.name, At: joinedAt}
 	router.ask(&request{command: locate, room: r.name, response: comms.Located{}, done: func(comms.Event) {}})

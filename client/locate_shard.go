@@ -32,11 +32,12 @@ func (r *room) findShard(now time.Time) {
 	}
 }
 
-// handleLocateResponse handles a router's response to a Locate command, which has two uses. If reported is empty, it has
-// asked for the room's shard. Otherwise it has told the router to watch the shard at that address; see failover_watch.go.
-func (r *room) handleLocateResponse(reported string, e comms.Event) {
-	if reported != "" {
-		r.handleReportResponse(reported, e)
+// handleLocateResponse handles a router's response to a Locate command, which has two uses. If reportedAddr is empty,
+// it has asked for the room's shard. Otherwise it has told the router to watch the shard at that address; see
+// failover_watch.go.
+func (r *room) handleLocateResponse(reportedAddr string, e comms.Event) {
+	if reportedAddr != "" {
+		r.handleReportResponse(reportedAddr, e)
 		return
 	}
 	switch e := e.(type) {
@@ -50,13 +51,13 @@ func (r *room) handleLocateResponse(reported string, e comms.Event) {
 }
 
 // handleReportResponse handles the response to reportShard. It names the shard that the router would have chosen.
-func (r *room) handleReportResponse(reported string, e comms.Event) {
+func (r *room) handleReportResponse(reportedAddr string, e comms.Event) {
 	switch e := e.(type) {
 	case comms.Located:
-		isJoiningThere := r.state == stateJoining && r.watch.addr == reported
-		isJoinedThere := r.state == stateUp && r.shard.addr == reported
+		isJoiningThere := r.state == stateJoining && r.watch.addr == reportedAddr
+		isJoinedThere := r.state == stateUp && r.shard.addr == reportedAddr
 		if isJoiningThere {
-			r.watch.routerDisagrees = e.Addr != reported
+			r.watch.routerDisagrees = e.Addr != reportedAddr
 		} else if isJoinedThere && !r.shard.serves(e.Addr) {
 			r.session.probeShard(r.shard)
 		}
@@ -66,17 +67,17 @@ func (r *room) handleReportResponse(reported string, e comms.Event) {
 	}
 }
 
-// handleLocated handles the router's response that the shard at addr owns the room. The question came from findShard, or,
-// for a joined room whose records are stuck, from stepFailoverWatch.
+// handleLocated handles the router's response that the shard at addr owns the room. The question came from findShard,
+// from stepFailoverWatch because records are stuck, or from the application, whose queries must not move the room.
 func (r *room) handleLocated(addr string) {
 	r.watch.addr = addr
 	now := time.Now()
-	isRecentAnswer := now.Sub(r.watch.locatedAt) < responseTimeout
+	askedBecauseStuck := now.Sub(r.watch.locatedAt) < responseTimeout
 	isStillStuck := r.state == stateUp && len(r.outbox.records) > 0
 	switch {
 	case r.state == stateLocating:
 		r.joinAt(addr, now)
-	case isStillStuck && isRecentAnswer && !r.shard.serves(addr):
+	case isStillStuck && askedBecauseStuck && !r.shard.serves(addr):
 		from := r.shard
 		r.moveTo(addr, time.Time{})
 		r.session.markSuspect(from, suspectJoinTimeout)
@@ -90,7 +91,8 @@ func (r *room) handleLocated(addr string) {
 // handleFailover handles a router's notice that the watched shard is gone, by joining the room at the new owner.
 func (r *room) handleFailover(router *link, e comms.RoomMoved) {
 	s, from := r.session, r.shard
-	// While a report is on its way, the notice may be about a shard that the room has already left.
+	// While a report is on its way, the notice may be about a shard that the room has already left. The room follows the
+	// notice anyway, but must not blame its current shard then.
 	routerKnowsShard := !router.hasPendingShardReport(r.name)
 	isAboutCurrentShard := routerKnowsShard && from != nil && from.addr == r.watch.addr
 	if routerKnowsShard {

@@ -12,8 +12,8 @@ import (
 // order per actor.
 //
 // A client's session has one actor, which may join many rooms. A router's session carries the commands of many
-// clients (relayed clients). It has a separate actor for each room that each of those clients has joined. Such a room
-// membership is called a seat; see comms.Person.
+// clients (relayed clients). It has a separate actor for each room that each of those clients has joined. The protocol
+// calls such a room membership a seat; see comms.Person. (In package room, every joined actor has a seat.)
 type actor struct {
 	session *session
 

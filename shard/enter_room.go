@@ -21,8 +21,8 @@ const commandTimeout = time.Second
 // lockOpenRoom. It starts over if the partition moves in the meantime, or if the room first had to store a record about
 // the actor; see dueRecordQueuer. Its errors can be sent to the client.
 //
-// On success it returns with p.mu held. For room.ActHistory and room.ActCreate it only looks the room up in the log,
-// and returns a nil r without the lock. These actions therefore work even while the room is moving or its newest
+// p.mu is held on return exactly if r is not nil. r is nil after an error, and for room.ActHistory and room.ActCreate,
+// which only look the room up in the log. These actions therefore work even while the room is moving or its newest
 // records are unreadable. For room.ActCreate the room need not exist.
 func (a *actor) enterRoom(name string, action room.Action) (p *partition, r *openRoom, head roomHead, err error) {
 	return a.enterRoomWith((*partition).readHead, name, action)
@@ -57,7 +57,7 @@ func (a *actor) enterRoomWith(lookUp headSource, name string, action room.Action
 		found, err := p.findRoom(s.ctx, lookUp, name, action)
 		if err != nil {
 			if err := s.prepareRetry(p, name, action, err); err != nil {
-				return nil, nil, found.head, err
+				return nil, nil, roomHead{}, err
 			}
 			continue
 		}
@@ -66,8 +66,8 @@ func (a *actor) enterRoomWith(lookUp headSource, name string, action room.Action
 		if !a.Router {
 			refusal = s.server.inEffect(&found.facts).Allowed(&a.Person, action)
 		}
-		due := a.dueRecordQueuer(&found.facts, action, refusal == nil)
-		if refusal == nil && due == nil {
+		queuePrerequisite := a.dueRecordQueuer(&found.facts, action, refusal == nil)
+		if refusal == nil && queuePrerequisite == nil {
 			return p, found.open, found.head, nil
 		}
 
@@ -75,16 +75,16 @@ func (a *actor) enterRoomWith(lookUp headSource, name string, action room.Action
 			p.mu.Unlock()
 		}
 		switch {
-		case due != nil:
-			if err := p.storeAndWait(s.ctx, name, due); err != nil {
-				return nil, nil, found.head, err
+		case queuePrerequisite != nil:
+			if err := p.storeAndWait(s.ctx, name, queuePrerequisite); err != nil {
+				return nil, nil, roomHead{}, err
 			}
 		case !hasReloadedAccounts && a.mayHaveJustAccepted(name, action):
 			// The user may have accepted an invitation just now, which a router follows with this request.
 			s.server.refreshAccounts(s.ctx)
 			hasReloadedAccounts = true
 		default:
-			return p, found.open, found.head, refusal // The lock is released, as after every error.
+			return nil, nil, roomHead{}, refusal
 		}
 	}
 }
@@ -148,7 +148,8 @@ func (s *session) prepareRetry(p *partition, name string, action room.Action, er
 type recordQueuer func(r *openRoom, answer func(error))
 
 // dueRecordQueuer returns the function that queues what a room must store before it decides on the actor's action, or
-// nil.
+// nil. That is the membership of a user who has accepted an invitation, or a notice that tells a private room's members
+// that the user's account was recovered.
 func (a *actor) dueRecordQueuer(facts *room.Facts, action room.Action, isAllowed bool) recordQueuer {
 	if admission, due := a.dueAdmission(facts); due {
 		return func(r *openRoom, answer func(error)) { r.Admit(admission, answer) }

@@ -46,6 +46,15 @@ func newEraseState(now time.Time) eraseState {
 	return eraseState{since: now.Add(eraseQuiet - eraseAfter), storedAt: now}
 }
 
+// inheritErasure takes over the previous owner's eraseState.since. That is in the future if the erasure is deferred; see
+// eraseClientStateFactor. The log reports the size of its backlog only once erasure begins, so one change stands for it.
+func (p *partition) inheritErasure(since, now time.Time) {
+	p.erase.since = since
+	if isDeferred := since.After(now); isDeferred {
+		p.addToBacklog(1)
+	}
+}
+
 // due reports whether the partition's deleted text should be erased now.
 func (e *eraseState) due(now time.Time, quiet time.Duration) bool {
 	isQuiet := now.Sub(e.storedAt) >= quiet && now.Sub(e.since) >= quiet && !now.Before(e.restEnds)

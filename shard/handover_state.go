@@ -95,16 +95,11 @@ func (p *partition) readHandover(b []byte, now time.Time) {
 	grace := moveGrace.Milliseconds()
 	written := h.Deadline - grace // when the handover was written, by the previous owner's clock
 	if h.Unerased > 0 {
-		p.erase.since = now.Add(time.Duration(h.Unerased-written) * time.Millisecond)
-	}
-	// A deletion in a personal room is dated in the future, to defer its erasure. The log will then not report its
-	// backlog for hours.
-	if p.erase.since.After(now) {
-		p.addToBacklog(1)
+		p.inheritErasure(now.Add(time.Duration(h.Unerased-written)*time.Millisecond), now)
 	}
 
-	// The deadlines count from the time of writing, which is taken to be now. If clock skew cannot explain the handover's
-	// age, it really is old, and its deadlines are taken as they are, which is in the past.
+	// Each user gets the time that remained when the handover was written, so the owners' clocks need not agree. But if
+	// the handover is too old for clock skew to explain, its deadlines count by this shard's clock, and have passed.
 	origin := written
 	if isOld := now.UnixMilli()-written > grace+comms.ClockSkew.Milliseconds(); isOld {
 		origin = now.UnixMilli()

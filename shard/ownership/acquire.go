@@ -221,7 +221,7 @@ func (k *Manager) acquire(ctx context.Context, partition int, v decisionInputs) 
 	s.confirmedAt.Store(k.monitor.Monotonic(start))
 	wasAdvertised := k.monitor.Wants().Remove(partition)
 	if shouldKeepAfterAcquire(v, wasAdvertised) {
-		s.settledUntil.Store(k.monitor.Monotonic(k.monitor.Now()) + int64(settleTime))
+		s.keepUntil.Store(k.monitor.Monotonic(k.monitor.Now()) + int64(settleTime))
 	}
 	s.held.Store(h)
 	k.logger.Info("acquired", "partition", partition, "epoch", h.Epoch, "crashed", h.Crashed)

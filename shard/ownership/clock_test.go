@@ -53,7 +53,7 @@ func TestClockSetBack(t *testing.T) {
 			a, b := w.start("a"), w.start("b")
 			p := a.partitionOf(a)
 			a.mustHold(p, 0)
-			a.manager.slots[p].settledUntil.Store(a.monitor.Monotonic(a.monitor.Now()) + int64(settleTime))
+			a.manager.slots[p].keepUntil.Store(a.monitor.Monotonic(a.monitor.Now()) + int64(settleTime))
 			a.clockOffset.Store(-int64(2 * time.Hour))
 			b.set(func() { b.unreachable["a"] = true })
 			b.setTable(b.Self())

@@ -11,7 +11,8 @@
 // A shard is gone if gossip considers it dead (or its port refuses connections) and its heartbeat in the heartbeat
 // registry has stopped. Package liveness detects that, and writes this process's own heartbeat. An owner whose
 // last heartbeat is more than a second old rereads its owner record before each response. So does an owner whose
-// heartbeats had a gap since it last read the record, because it may have been replaced during the gap.
+// heartbeats had a gap since it last read the record, because it may have been replaced during the gap. Only a new
+// message needs no such read, because storage fences its append.
 //
 // acquire_decision.go and protocol_rules.go contain the protocol's decisions as pure functions. The tests
 // (model_*_test.go) search all states of a model around them: three shards, one or two partitions, freezes, kills,

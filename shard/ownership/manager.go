@@ -73,8 +73,8 @@ type partitionSlot struct {
 	askedFor atomic.Bool             // another shard asked for the partition, so it moves first
 
 	// These times are in the monotonic time of the monitor's clock.
-	confirmedAt  atomic.Int64 // start of the last read or write that confirmed this shard as owner
-	settledUntil atomic.Int64 // other shards' requests for the partition in the heartbeat registry are ignored until this time
+	confirmedAt atomic.Int64 // start of the last read or write that confirmed this shard as owner
+	keepUntil   atomic.Int64 // other shards' requests for the partition in the heartbeat registry are ignored until this time
 }
 
 // NewManager returns a Manager. Its loops do not start until Run is called.

@@ -183,8 +183,8 @@ func (k *Manager) releaseWantedPartitions(ctx context.Context) {
 			}
 			s := &k.slots[p]
 			_, activeSessions := k.rooms.Load(p)
-			settled := k.monitor.Monotonic(k.monitor.Now()) < s.settledUntil.Load()
-			if !shouldReleaseWanted(k.monitor.IsBeating(e.Boot), settled, activeSessions) {
+			isKept := k.monitor.Monotonic(k.monitor.Now()) < s.keepUntil.Load()
+			if !shouldReleaseWanted(k.monitor.IsBeating(e.Boot), isKept, activeSessions) {
 				continue
 			}
 			var err error

@@ -7,8 +7,9 @@ import (
 	"positivity-exchange/shard/liveness"
 )
 
-// The functions in this file, together with decide and liveness.Classify, are the whole ownership protocol, apart from
-// I/O and waiting. They are pure functions, so the tests' model of the protocol calls them directly.
+// The functions in this file, together with decide and liveness.Classify, decide who may own a partition. acquire.go
+// adds the I/O, the waiting, and where to send a client meanwhile. These functions are pure, so the tests' model of the
+// protocol calls them directly.
 
 // mayServe reports whether an owner may respond without rereading its owner record. An owner that was silent may have
 // been replaced, which a new heartbeat alone does not reveal.
@@ -58,18 +59,20 @@ func shouldRebalance(self membership.Member) bool {
 
 // shouldReleaseWanted reports whether a shard releases a partition that another shard has requested in the heartbeat
 // registry because it cannot ask directly. The requester must be sending heartbeats, because a dead shard's entry stays
-// in the registry with its requests. The partition must be past its settleTime, and activeSessions, the number of its
-// recently active sessions, must be zero.
-func shouldReleaseWanted(requesterAlive, settled bool, activeSessions int) bool {
-	return requesterAlive && !settled && activeSessions == 0
+// in the registry with its requests. The partition must not be kept (see shouldKeepAfterAcquire), and activeSessions,
+// the number of its recently active sessions, must be zero.
+func shouldReleaseWanted(requesterAlive, isKept bool, activeSessions int) bool {
+	return requesterAlive && !isKept && activeSessions == 0
 }
 
 // shouldKeepAfterAcquire reports whether this shard keeps a newly acquired partition for settleTime, even if other
 // shards request it in the heartbeat registry. It does so in two cases. In the first, the partition came from a shard
 // that this one cannot reach, which would request it again for its next client. In the second, this shard is taking
 // back a partition that it had released to another, which shows that clients reach this shard first.
-func shouldKeepAfterAcquire(v decisionInputs, wanted bool) bool {
-	isFromUnreachable := wanted || v.releaserDead
+//
+// wasAdvertised means that this shard had to request the partition in the registry, instead of asking its owner.
+func shouldKeepAfterAcquire(v decisionInputs, wasAdvertised bool) bool {
+	isFromUnreachable := wasAdvertised || v.releaserDead
 	isTakenBack := v.record.Boot == v.self.Boot && v.record.NextName != v.self.Name
 	return v.record.Released && (isFromUnreachable || isTakenBack)
 }

@@ -43,10 +43,12 @@ func (r *Room) Submit(effects *Effects, person *Person, rec roomlog.Record, rese
 		effects.add(Effect{Type: Rejected, To: person, ID: rec.ID, Err: errNotJoined})
 		return Settled
 	}
+	// After a rejection, later messages are out of order until the client resends the rejected one; see
+	// resend_ordering.go.
 	inOrder := seat.accepts(rec.ID)
 	rec, status, known := r.findFirstCopy(rec)
-	if known != nil && known.Record.Seq != 0 {
-		releaseUpload(effects, rec, &known.Record)
+	if firstCopyIsStored := known != nil && known.Record.Seq != 0; firstCopyIsStored {
+		releaseUpload(effects, rec, &known.Record) // A resend may have uploaded its file again.
 	}
 	switch {
 	case status == dedupConflict:
@@ -69,13 +71,14 @@ func (r *Room) Submit(effects *Effects, person *Person, rec roomlog.Record, rese
 		return Settled
 	}
 
-	// The message is new. If it continues a message with files, slow mode has already admitted it.
+	// The message is not stored yet.
 	file := r.attachableFile(&rec, resend.AfterFile)
-	if err := r.checkSlowMode(&rec, resend.NoWait, now); err != nil && file == nil {
+	continuesFileMessage := file != nil // Slow mode has already admitted that message.
+	if err := r.checkSlowMode(&rec, resend.NoWait, now); err != nil && !continuesFileMessage {
 		effects.add(Effect{Type: Rejected, To: person, ID: rec.ID, Err: err})
 		return Settled
 	}
-	seat.deferred = nil // The client has really begun to resend; see resend_ordering.go.
+	seat.deferred = nil // The order is restored, so the earlier rejections no longer matter.
 	size := int64(queuedRecordOverhead + len(rec.ID) + len(rec.Content))
 	q := queued{from: person, message: r.trackPending(rec), size: size, accepted: now, again: resend.Again}
 	q.message.attach(file)
@@ -87,8 +90,8 @@ func (r *Room) Submit(effects *Effects, person *Person, rec roomlog.Record, rese
 	return Queued
 }
 
-// findFirstCopy looks for rec's ID in the deduplication window. If that has other content under the ID, the first copy
-// may have had one of rec's retryVariants, which is then returned in place of rec.
+// findFirstCopy looks for rec's ID in the deduplication window. The first copy may have passed through an older node,
+// which drops optional fields such as the @here flag. If it matches such a variant of rec, that variant is returned.
 func (r *Room) findFirstCopy(rec roomlog.Record) (variant roomlog.Record, status dedupStatus, known *Message) {
 	status, known = r.dedup.lookup(&rec)
 	if status != dedupConflict {

@@ -55,7 +55,8 @@ func (r *Ring) Wake() {
 }
 
 // shouldHandOff reports whether walkThreads should perform the current walk, after the caller of Wake has performed a
-// number of walks. The caller keeps small walks, and a medium one unless another ring has one too. The caller holds r.mu.
+// number of walks. Waking a thread costs more than a small walk. Medium walks of several rings are cheaper on the
+// threads, where their events share writes. The caller holds r.mu.
 func (r *Ring) shouldHandOff(walks int) bool {
 	isLarge := len(r.walk.remaining) >= largeRing
 	competes := r.walk.countedAsMedium && r.pool.threads.mediumWalks.Load() > 1
@@ -72,16 +73,22 @@ func (r *Ring) helpIfFarBehind() {
 		return
 	}
 	r.visitSubscribers(len(r.walk.remaining))
-	awaited := r.walk.startEnd // A walk with newer events has another value.
-	for r.walk.walkers > 0 && r.walk.startEnd == awaited {
+	r.awaitOtherWalkers()
+	if hasBegunNextWalk := len(r.walk.remaining) > 0; hasBegunNextWalk {
+		r.pool.threads.enqueue(r)
+	}
+}
+
+// awaitOtherWalkers waits until no goroutine writes to subscribers, or a walk with newer events has begun. The caller
+// holds r.mu.
+func (r *Ring) awaitOtherWalkers() {
+	awaitedEnd := r.walk.startEnd
+	for r.walk.walkers > 0 && r.walk.startEnd == awaitedEnd {
 		if len(r.walk.remaining) > 0 { // The pass was restarted without new events, and has subscribers to write to again.
 			r.visitSubscribers(len(r.walk.remaining))
 		} else {
 			r.walk.done.Wait()
 		}
-	}
-	if len(r.walk.remaining) > 0 {
-		r.pool.threads.enqueue(r)
 	}
 }
 
@@ -178,9 +185,9 @@ func (t *ringTail) writeTo(c *cursor) {
 	if !c.attached || isUpToDate { // A subscriber is attached once its join reply is written.
 		return
 	}
-	out.ringsDirty = true
+	out.ringsDirty = true // Whoever writes to the connection next must look for unwritten events in its rings.
 	if !out.acquireWriterRole() {
-		return
+		return // Another goroutine is writing, and sends these events too.
 	}
 	// If other rings are waiting for a thread, combine their events for this connection into the same write, unless
 	// the connection has so many rings that scanning them costs more than it saves.
@@ -188,12 +195,19 @@ func (t *ringTail) writeTo(c *cursor) {
 	canWriteDirectly := out.descriptor.raw != nil && !out.hasDataBeforeRings()
 	if gathers || !canWriteDirectly || !t.suffices(c) {
 		out.writeNow()
-		return
+	} else {
+		t.writeDirectly(c)
 	}
+}
+
+// writeDirectly writes all that a subscriber lacks with one system call that does not block. The caller holds the
+// connection's writer role, which this gives up or passes on, and its mu, which is released during the write.
+func (t *ringTail) writeDirectly(c *cursor) {
+	out := c.out
 	unsent := t.events
 	unsent.data = unsent.data[c.offset-t.start:]
 	unsent.offset = c.offset
-	out.writeAgain, out.ringsDirty = false, false
+	out.writeAgain, out.ringsDirty = false, false // Events that arrive during the write set these again.
 	out.writer.mode = modeNonBlocking
 	out.mu.Unlock()
 	n, err := out.write(unsent.data)
@@ -201,7 +215,7 @@ func (t *ringTail) writeTo(c *cursor) {
 	out.partial = c.advance(unsent, n)
 	switch {
 	case err == rawconn.ErrWouldBlock:
-		out.ringsDirty = true
+		out.ringsDirty = true // The rest is still unwritten.
 		out.writeInGoroutine()
 	case err != nil:
 		out.failWriting(err)
