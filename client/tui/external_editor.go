@@ -126,7 +126,8 @@ func (a *app) suspendScreenDuring(meanwhile func()) bool {
 func (a *app) resumeTerminal() bool {
 	a.canvas.Invalidate()
 	if err := a.screen.Resume(); err != nil {
-		a.opts.Logger.Error("cannot restore the screen after running the external editor", "err", err)
+		a.opts.Logger.Error("cannot restore the screen", "err", err)
+		a.quitting.lostScreen = true
 		a.quitting.wanted, a.opts.RunsCluster = true, false // quitting cannot be confirmed without a screen
 		return false
 	}

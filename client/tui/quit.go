@@ -16,6 +16,7 @@ type quitState struct {
 	interrupted bool      // the request came from the interrupt key (Ctrl-C)
 	question    string    // the last confirmation prompt
 	askedAt     time.Time // when the prompt was last visible
+	lostScreen  bool      // the terminal could not be resumed, so nothing may be drawn
 	sawChat     bool      // the chat page has been shown; until then, stopping the cluster needs no confirmation
 }
 

@@ -3,6 +3,7 @@ package systemtest
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -117,6 +118,40 @@ func TestAltEnterInsertsNewline(t *testing.T) {
 	w.seeText("vera ▸ from the editor")
 	w.keys("C-q")
 	w.awaitExit()
+}
+
+// A closing terminal sends SIGHUP and SIGCONT, and the client may handle either first. Several clients cover both orders.
+func TestClientExitsIfItsTerminalClosesWhileAMessageWaits(t *testing.T) {
+	t.Parallel()
+	dir, term := t.TempDir(), newTerminal(t)
+	shard, router := startShard(t, dir, "s1"), startRouter(t, dir).addr("client")
+	if err := connectTo(t, "", router).Create(t.Context(), "quiet", ""); err != nil {
+		t.Fatal(err)
+	}
+	var windows []*pane
+	for _, user := range []string{"ada", "bob", "eve", "mia", "tom"} {
+		w := term.client(user, 80, 24, "--router", router, "--user", user, "--room", "quiet")
+		w.seeText("no messages yet")
+		windows = append(windows, w)
+	}
+	shard.signal(syscall.SIGSTOP)
+	defer shard.signal(syscall.SIGCONT)
+	var pids []int
+	for _, w := range windows {
+		w.line("this waits")
+		w.see("an empty input", func(screen string) bool { return !strings.Contains(screen, "▸ this waits") })
+		pids = append(pids, w.pid())
+		term.tmux("kill-session", "-t", "="+w.name)
+	}
+	defer func() {
+		for _, pid := range pids {
+			syscall.Kill(pid, syscall.SIGKILL) //nolint:errcheck // it may have exited meanwhile
+		}
+	}()
+	await(t, "the exit of all clients", func() bool {
+		pids = slices.DeleteFunc(pids, func(pid int) bool { return syscall.Kill(pid, 0) != nil })
+		return len(pids) == 0
+	})
 }
 
 // TestEscapeSequencesDoNotSwallowInput types after Alt keys and after a paste, in a terminal that sends Alt as an ESC
