@@ -3,6 +3,7 @@ package client
 import (
 	"cmp"
 	"errors"
+	"strings"
 	"time"
 
 	"positivity-exchange/comms"
@@ -62,8 +63,11 @@ func (r *room) retryLater(err error, minPause time.Duration) {
 func (r *room) reportOutage(err error) {
 	var refused, reported *RefusedError
 	// A server's rejection is a better reason than the one reported, except for CodeNotReady, which explains nothing
-	// and soon passes.
-	better := errors.As(err, &refused) && refused.Code != comms.CodeNotReady
+	// and soon passes. So is the address of an unreachable relay.
+	better := false
+	if errors.As(err, &refused) {
+		better = refused.Code != comms.CodeNotReady || strings.HasPrefix(refused.Message, unreachableRelayText)
+	}
 	if errors.As(r.outage, &reported) && better {
 		better = refused.Code != reported.Code
 	}

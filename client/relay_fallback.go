@@ -13,7 +13,8 @@ import (
 
 // Relaying routers assign each user to one of them, but cannot tell whether clients reach its public address. If the proxy
 // in front of one is down, its users would be locked out. Any relaying router accepts any user, so the session then uses
-// the one at which it has logged in. That lasts as long as the connection, and the next one begins at the assigned router.
+// the one at which it has logged in. That lasts as long as the connection and the login, and the next one begins at the
+// assigned router.
 
 // fallbackAfter is how long the assigned router must stay unreachable.
 const fallbackAfter = time.Second
@@ -63,6 +64,18 @@ func (s *Session) fallBack(l *link) {
 	s.shardAt(login).replaces = l.addr
 }
 
+// endFallback is called after a login at a router. A connection to another one, which may have failed, no longer
+// replaces the assigned router.
+func (s *Session) endFallback(login *link) {
+	for _, l := range s.shards.links {
+		if l.addr != login.addr {
+			l.replaces = ""
+		}
+	}
+}
+
+const unreachableRelayText = "cannot reach the relaying router at "
+
 // unreachableRelay explains why l failed with cause, if it led to a relaying router. Otherwise it returns nil. The error
 // is a RefusedError, because front ends display only those as the reason for a wait.
 func (s *Session) unreachableRelay(l *link, cause error) error {
@@ -74,8 +87,7 @@ func (s *Session) unreachableRelay(l *link, cause error) error {
 	hasNeverWorked := !s.shards.reached && l.addr == s.shards.public && !wsconn.IsURL(l.addr)
 	switch reason := dialFailureReason(cause); {
 	case s.awaitsRelay(l):
-		return &RefusedError{Code: comms.CodeNotReady, Message: fmt.Sprintf(
-			"cannot reach the relaying router at %s: %s", l.addr, reason)}
+		return &RefusedError{Code: comms.CodeNotReady, Message: unreachableRelayText + l.addr + ": " + reason}
 	case hasNeverWorked && !tlsconn.IsConfigError(cause): // For example, a container's port has another public number.
 		return &RefusedError{Code: comms.CodeNotReady, Message: fmt.Sprintf(
 			"cannot use %s, the server's --public address: %s; set --public to an address that clients reach, such as %s",

@@ -195,6 +195,7 @@ func (s *Session) handleRouterWelcome(l *link, e comms.Welcome) {
 	s.routers.cluster, s.routers.loggedIn, s.routers.failures = e.Cluster, true, 0
 	r.round, r.lastUsed, r.retryAt = nil, l.addr, time.Time{}
 	s.learnRouters(l)
+	s.endFallback(l)
 	if e.Own && !s.authenticated {
 		for _, shard := range s.shards.links { // These still have the guest's ticket.
 			s.shardLost(shard, errGuestLoginEnded)
