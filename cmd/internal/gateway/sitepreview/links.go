@@ -26,7 +26,7 @@ const maxURLBytes = 2048
 var (
 	oneTimePath = regexp.MustCompile(
 		`(?i)/(activate|confirm(ation)?|invit(e|ations?)|magic.?link|(password.)?reset(.password)?|unsubscribe|verify)(/[^?]|/?\?.)`)
-	oneTimeQuery = regexp.MustCompile(`(?i)([^&?=]*(?:auth|code|key|nonce|otp|password|secret|sig|signature|ticket|token))=`)
+	oneTimeQuery = regexp.MustCompile(`(?i)([^&?=]*(?:auth|code|jwt|key|nonce|otp|password|pwd|secret|sig|signature|ticket|token))=`)
 	// publicParameter matches the parameters of Confluence, Jira and Bamboo that only select a page.
 	publicParameter = regexp.MustCompile(`(?i)^(build|issue|plan|project|selectedProject|space)Key$`)
 

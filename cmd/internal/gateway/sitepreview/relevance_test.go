@@ -102,6 +102,8 @@ func TestOnlyKnownParametersAreNoSecrets(t *testing.T) {
 		"spaceKey=hidden&title=Plan":      "",
 		"rapidView=1&projectkey=hidden":   "",
 		"apiKey=hidden":                   "apiKey",
+		"pwd=hidden":                      "pwd",
+		"jwt=hidden":                      "jwt",
 		"spaceKey=A&key=hidden":           "key",
 		"my_spaceKey=hidden":              "my_spaceKey",
 		"issueKey=A-1&next=/?code=hidden": "code",
