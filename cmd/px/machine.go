@@ -287,7 +287,7 @@ func awaitRemoval(ctx context.Context, machines *admin.Machines, name string) er
 			progress += "; " + detail
 		}
 		if down := slices.IndexFunc(overview.Machines, func(m machine.Status) bool { return m.Store && m.State == machine.StateDown }); down >= 0 {
-			progress += "; waiting for machine " + overview.Machines[down].Name + ", which is down (start that machine, or remove it too with px machine remove)"
+			progress += "; waiting for machine " + overview.Machines[down].Name + ", which is down (start that machine, or replace it with px up --join TOKEN --replaces NAME)"
 		}
 		if progress != printed && overview.Streams > 0 {
 			fmt.Fprintln(os.Stderr, "px:", markup.Clean(progress))
