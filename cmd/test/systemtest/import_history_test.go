@@ -159,8 +159,8 @@ func TestLongImportedAccountsBelongToTheirUsers(t *testing.T) {
 	}
 	stored, err := os.ReadFile(backup)
 	for _, gone := range []string{"typo", "notes", "psst", `\"bob\"]`, `[\"bob\"`, "xoxe"} {
-		if err != nil || strings.Contains(string(stored), gone) {
-			t.Errorf("%q is in the backup: %v", gone, err)
+		if line := lineOf(string(stored), gone); err != nil || line != "" {
+			t.Errorf("%q is in the backup: %s, %v", gone, line, err)
 		}
 	}
 
