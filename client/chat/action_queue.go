@@ -266,6 +266,7 @@ func (q *Queue) Revise(room string, change pending.Revision) (notice string, err
 	if a := change.Action; a != nil {
 		q.end(a, ErrTakenBack)
 		if a.Kind == pending.ActionScheduling {
+			*q.st = q.st.WithoutScheduling(room)
 			return discarded + ", and was not scheduled", nil
 		}
 		return "the upload is cancelled", nil

@@ -132,6 +132,8 @@ type Scheduling struct {
 	At     time.Time
 	Thread uint64
 	After  string // the ID of the user's newest message in that view
+
+	Previous *Scheduling // becomes the last one again if this one is taken back; nil only in the zero value
 }
 
 func (s State) newestOwnInView() Line {
@@ -140,7 +142,14 @@ func (s State) newestOwnInView() Line {
 
 // NewScheduling describes a /schedule that the user enters now, in the active room or its open thread.
 func (s State) NewScheduling(id string) Scheduling {
-	return Scheduling{ID: id, At: s.Now, Thread: s.Current().Thread.Root, After: s.newestOwnInView().ID}
+	r := s.Current()
+	previous := r.Scheduling
+	return Scheduling{ID: id, At: s.Now, Thread: r.Thread.Root, After: s.newestOwnInView().ID, Previous: &previous}
+}
+
+// WithoutScheduling returns the state after the user has taken back a room's last /schedule.
+func (s State) WithoutScheduling(room string) State {
+	return s.Update(room, func(r *Room) { r.Scheduling = *r.Scheduling.Previous })
 }
 
 // endsInScheduling reports whether the user's last message in the view is that of Room.Scheduling.
@@ -150,14 +159,22 @@ func (s State) endsInScheduling() bool {
 	return s.Now.Sub(last.At) < justScheduledFor && last.Thread == r.Thread.Root && last.After == s.newestOwnInView().ID
 }
 
-// UntransmittedScheduling returns the action of the user's last message if that is a /schedule which can still be taken
-// back, and otherwise nil.
-func (s State) UntransmittedScheduling() *pending.Action {
+// unfinishedScheduling returns the action of the user's last message if that is a /schedule without an outcome, and
+// otherwise nil.
+func (s State) unfinishedScheduling() *pending.Action {
 	for _, a := range s.Pending.ActionsIn(s.Active) {
 		isLast := a.Kind == pending.ActionScheduling && a.Input.ID == s.Current().Scheduling.ID
-		if isLast && a.Stage == pending.Untransmitted && !a.Input.Unsure && s.endsInScheduling() {
+		if isLast && s.endsInScheduling() {
 			return a
 		}
+	}
+	return nil
+}
+
+// UntransmittedScheduling is like unfinishedScheduling, but returns only an action that can still be taken back.
+func (s State) UntransmittedScheduling() *pending.Action {
+	if a := s.unfinishedScheduling(); a != nil && a.Stage == pending.Untransmitted && !a.Input.Unsure {
+		return a
 	}
 	return nil
 }
@@ -174,6 +191,8 @@ func (s State) ScheduledRefusal(command string) string {
 	switch {
 	case s.UntransmittedScheduling() != nil:
 		return "your last message is still waiting to be scheduled; /delete takes it back"
+	case s.unfinishedScheduling() != nil:
+		return "your last message is being scheduled: once that is confirmed, use /schedule cancel or /schedule edit"
 	case !s.endsInScheduling() && !slices.ContainsFunc(s.scheduledFor(r.Name, r.Thread.Root), isLast):
 		return ""
 	case command == "edit":

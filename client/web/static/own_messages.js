@@ -7,6 +7,7 @@ import {changeOf, entries, entryOf, hasFailed, pendingEntries} from './entries.j
 import {sight} from './intent.js'
 import {newEntry} from './outbox.js'
 import {state} from './state.js'
+import {isUntransmitted} from './take_back.js'
 
 /** @typedef {MessageRef & {text: string, tabs?: string[], isInView: boolean}} OwnMessage */
 
@@ -77,6 +78,12 @@ function lastUnsent(lastID) {
 		.findLast(entry => posts(entry) && !entry.opens && isInView(entry) && !isDeleted(entry) && !isAttached(entry))
 }
 
+/** @param {Entry} entry would schedule a new message here, and can still be taken back */
+function isWaitingScheduling(entry) {
+	const schedules = isSchedule(entry.text) && !/^\S+( +(list|edit|move|send|cancel)\b|\s*$)/.test(entry.text)
+	return schedules && isInView(entry) && isUntransmitted(entry)
+}
+
 /**
  * changeOfLast returns the entry for an /edit or /delete without a number, if the server could choose its message only
  * after a wait. A text that starts with a digit may start with a number, which only the server can tell.
@@ -92,6 +99,7 @@ export function changeOfLast(line, tabs, lastID) {
 	if (text === undefined || !isPlain || followsUnresolved || state.failure) return undefined
 	const unsent = lastUnsent(lastID)
 	const lastEntry = waitingEntries().findLast(entry => !entry.command || isSchedule(entry.text))
+	if (!text && lastEntry && isWaitingScheduling(lastEntry)) return changeEntry({seq: 0, id: lastEntry.id}, '')
 	const mayMeanScheduled = lastEntry ? lastEntry.command : !!state.page.scheduled // Only the server can tell.
 	if (mayMeanScheduled) return undefined
 	if (text && (unsent?.command || unsent?.file)) return undefined

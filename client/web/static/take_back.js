@@ -11,7 +11,7 @@ import {pageID} from './state.js'
 import {save, trySave} from './storage.js'
 
 /** @param {Entry | null} entry cannot be stored. In doubt, it was transmitted. */
-function isUntransmitted(entry) {
+export function isUntransmitted(entry) {
 	if (entry?.failure) return entry.failure.startsWith('Not sent')
 	return !!entry?.isNew && entry.sentBy === '' && !transmitted.has(entry.id)
 }

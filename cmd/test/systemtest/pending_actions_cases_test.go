@@ -123,6 +123,17 @@ func TestScheduleWithAnUnknownOutcomeRunsOnce(t *testing.T) {
 	})
 }
 
+func TestDeleteExplainsThatSchedulingIsUnconfirmed(t *testing.T) {
+	inClientBubble(t, func(t *testing.T) {
+		d := newActionDesk(t, fastLink)
+		d.goTo(inHall)
+		d.link.setDelay(time.Second)
+		d.perform("/schedule 2h: x")
+		d.perform("/delete")
+		d.perform("<see your last message is being scheduled>")
+	})
+}
+
 func (d *actionDesk) perform(step string) {
 	switch name, argument, _ := strings.Cut(strings.TrimSuffix(step, ">"), " "); name {
 	case "<quit":

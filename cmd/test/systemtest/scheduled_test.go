@@ -301,3 +301,22 @@ func TestLongWebScheduledMessageIsMarkedAndCancelled(t *testing.T) {
 	ada.eval("location.reload()")
 	ada.await("$('#rows article') && !$('.unsent') && !$('.scheduled-mark')")
 }
+
+func TestLongWebDeleteTakesBackWaitingScheduling(t *testing.T) {
+	testlevel.Long(t)
+	t.Parallel()
+	d := newPlaceDesk(t)
+	p := d.p
+	d.startIn(0)
+	p.performAll("the agenda|<Enter>")
+	p.seeStored("the agenda")
+	d.link.unplug()
+	p.see("#status", "Offline")
+	p.performAll("/schedule 2h: kept|<Enter>|/schedule 3h: regret|<Enter>|/schedule 4h: regret again|<Enter>")
+	p.performAll("/delete|<Enter>|/delete|<Enter>")
+	p.see("#status", "1 waiting")
+	d.link.repair()
+	p.see("#composer", "1 message scheduled")
+	p.settle()
+	p.see("#rows .text", "the agenda")
+}

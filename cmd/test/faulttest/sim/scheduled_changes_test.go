@@ -341,6 +341,8 @@ func TestWaitingSchedulingIsTakenBackOrResumed(t *testing.T) {
 		bob.run("/schedule 4h: resumed")
 		bob.run("/schedule cancel %d", cancelled.Seq)
 		bob.run("/schedule 1m: regret")
+		bob.run("/schedule 2m: regret again")
+		bob.run("/delete")
 		bob.run("/delete")
 		bob.stop()
 
@@ -356,5 +358,6 @@ func TestWaitingSchedulingIsTakenBackOrResumed(t *testing.T) {
 			t.Errorf("got the entries %+v, want the first, and one for %v", got, due)
 		}
 		w.expectStored(kept.Notes, "regret", 0)
+		w.expectStored(kept.Notes, "regret again", 0)
 	})
 }
