@@ -103,8 +103,13 @@ func TestScheduleWithAnUnknownOutcomeRunsOnce(t *testing.T) {
 		time.Sleep(time.Second)
 		d.link.setDelay(time.Second)
 		d.perform("/schedule 2h: y")
-		time.Sleep(3200 * time.Millisecond) // The note is stored, and its entry has reached the shard.
-		d.link.unplug()
+		for deadline, stored := time.Now().Add(time.Minute), 0; stored < 2 && time.Now().Before(deadline); {
+			time.Sleep(100 * time.Millisecond)
+			personal, err := chat.LoadPersonal(t.Context(), d.sessions[randomUserName])
+			d.must(err)
+			stored = len(personal.Scheduled())
+		}
+		d.link.unplug() // The response is still on its way.
 		time.Sleep(30 * time.Second)
 		d.perform("<see not confirmed in #hall: /schedule 2h: y>")
 		if strings.Contains(d.text(), "not sent") {
