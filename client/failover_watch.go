@@ -1,6 +1,8 @@
 package client
 
 import (
+	"math/rand/v2"
+	"slices"
 	"time"
 
 	"positivity-exchange/comms"
@@ -12,7 +14,7 @@ type failoverWatch struct {
 	addr            string    // address of the watched shard; empty if none
 	routerDisagrees bool      // the router located the room at a shard other than the reported one
 	reportAt        time.Time // earliest time to tell the router the room's shard again, after a rejection
-	locatedAt       time.Time // when the room was last located because a record was stuck
+	stuckQueryAt    time.Time // when the room was last located because a record was stuck
 }
 
 const (
@@ -46,7 +48,7 @@ func (r *room) stepFailoverWatch(now time.Time) {
 		r.reportShard()
 	}
 	if router := r.session.routers.current; router != nil && r.isStuck(now) {
-		r.watch.locatedAt = now
+		r.watch.stuckQueryAt = now
 		r.locate(router, "")
 	}
 }
@@ -56,5 +58,55 @@ func (r *room) stepFailoverWatch(now time.Time) {
 // that has lost access to storage rejects records indefinitely.
 func (r *room) isStuck(now time.Time) bool {
 	waited := r.outbox.oldestWait(now)
-	return waited > stuckAfter && now.Sub(r.watch.locatedAt) > min(waited/6, maxLocateInterval)
+	return waited > stuckAfter && now.Sub(r.watch.stuckQueryAt) > min(waited/6, maxLocateInterval)
+}
+
+// handleReportResponse handles the response to reportShard. It names the shard that the router would have chosen.
+func (r *room) handleReportResponse(reportedAddr string, e comms.Event) {
+	switch e := e.(type) {
+	case comms.Located:
+		isJoiningThere := r.state == stateJoining && r.watch.addr == reportedAddr
+		isJoinedThere := r.state == stateUp && r.shard.addr == reportedAddr
+		if isJoiningThere {
+			r.watch.routerDisagrees = e.Addr != reportedAddr // Its table may be outdated, so handleJoined reports again.
+		} else if isJoinedThere && !r.shard.serves(e.Addr) {
+			r.session.probeShard(r.shard) // The shard may have failed before the router watched it.
+		}
+	case comms.Error: // The router may not be watching the shard, so report it again after a pause.
+		r.watch.addr = ""
+		r.watch.reportAt = time.Now().Add(max(milliseconds(e.Retry), reportPause))
+	}
+}
+
+// handleFailover handles a router's notice that the watched shard is gone, by joining the room at the new owner.
+func (r *room) handleFailover(router *link, e comms.RoomMoved) {
+	s, from := r.session, r.shard
+	// While a report is on its way, the notice may be about a shard that the room has already left. The room follows the
+	// notice anyway, but must not blame its current shard then.
+	routerKnowsShard := !router.hasPendingShardReport(r.name)
+	isAboutCurrentShard := routerKnowsShard && from != nil && from.addr == r.watch.addr
+	if routerKnowsShard {
+		r.watch.addr = e.Addr // The router now watches the new shard.
+	}
+	if from != nil && from.serves(e.Addr) {
+		return
+	}
+	var pause time.Duration
+	if e.Spread > 0 {
+		pause = rand.N(milliseconds(e.Spread))
+	}
+	delete(s.shards.suspects, e.Addr) // The router reports the new shard as alive.
+	r.moveTo(e.Addr, time.Now().Add(pause))
+	if isAboutCurrentShard {
+		s.markSuspect(from, suspectJoinTimeout) // The old shard is gone, though the new shard may not know that yet.
+	}
+}
+
+// hasPendingShardReport reports whether this router connection has an unanswered Locate command that told the router at
+// which shard the room is joined; see room.reportShard.
+func (l *link) hasPendingShardReport(room string) bool {
+	return slices.ContainsFunc(l.requests, func(r *request) bool {
+		locate, ok := r.command.(comms.Locate)
+		return ok && locate.Room == room && locate.At != ""
+	})
 }

@@ -10,7 +10,7 @@ import (
 // outbox holds a room's posted but unacknowledged records.
 type outbox struct {
 	records      []*outgoing // unacknowledged records, oldest first, which is the sending order
-	inFlight     int         // number of leading records sent to the current shard and not rejected
+	inFlight     int         // number of leading records that sendRecords has passed since the last rejection or join
 	waitingSince time.Time   // when the oldest record began waiting for the current shard; zero if empty
 	pausedUntil  time.Time   // sending is paused until then after a temporary rejection
 	heldReported bool        // a Held event with an error has been emitted
@@ -28,7 +28,8 @@ func (b *outbox) find(id string) int {
 }
 
 // findByUser returns the index of the record that a relayed user posted with the given ID, or -1. The outbox may be
-// long, so only records that may have been sent are searched. After resendAfter, those include some beyond inFlight.
+// long, so only those in flight are searched, and one more window, which may have been sent before a resendAfter. A
+// record beyond that stays in the outbox for now.
 func (b *outbox) findByUser(user, id string) int {
 	sent := b.records[:min(b.inFlight+window, len(b.records))]
 	return slices.IndexFunc(sent, func(o *outgoing) bool { return o.ID == id && o.seat.User == user })
@@ -117,7 +118,7 @@ func (r *room) sendRecords(now time.Time) {
 	for b.inFlight < min(len(b.records), limit) && !r.shard.writer.full() {
 		o := b.records[b.inFlight]
 		if r.session.changes.holdsBack(o) {
-			return
+			return // An edit or a setting that the user has entered before it must be applied first.
 		}
 		b.inFlight++
 		// A Relay forwards a client's record only once, and leaves retries to that client. A resend by the Relay
@@ -128,7 +129,8 @@ func (r *room) sendRecords(now time.Time) {
 		var who comms.Person
 		if o.seat != nil {
 			who.Seat = o.seat.number
-			o.forwarded = o.seat.Client != ""
+			clientRetriesItself := o.seat.Client != ""
+			o.forwarded = clientRetriesItself
 		}
 		r.shard.sendFor(o.command(o.sentBefore), who, "")
 		if !o.sentBefore {

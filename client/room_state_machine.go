@@ -23,7 +23,7 @@ type room struct {
 	name    string
 	state   roomState
 	shard   *link  // connection to the room's shard; nil in stateIdle and stateLocating
-	epoch   uint64 // highest ownership epoch seen
+	epoch   uint64 // ownership epoch of the last join
 	lastErr error  // why the join or the outbox is stalled; nil if unknown
 	outage  error  // reason last reported in a RoomLink for the current outage; nil if none
 

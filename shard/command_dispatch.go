@@ -8,8 +8,8 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// request is a command being handled. Its methods are the command handlers. Every response goes through reply, send
-// or reject, which echo the request ID (tag) that the client chose.
+// request is a command being handled. Its methods are the command handlers. Responses go through reply, send
+// or reject, except those that attach or detach an event buffer. All echo the request ID (tag) that the client chose.
 type request struct {
 	session *session
 	actor   *actor // the user on whose behalf the command was sent

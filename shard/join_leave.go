@@ -51,15 +51,15 @@ func (req request) join(c comms.JoinRoom) {
 				return
 			}
 			confirmed = p
-			fromLog = resumePoint{}
+			fromLog = resumePoint{} // The earlier read may have been outdated, so repeat it.
 			continue
 		}
-		if isAhead && c.After.Epoch == 0 {
+		if isAhead && c.After.Epoch == 0 { // With an epoch, findResumePoint finds the last record that both have.
 			p.mu.Unlock()
 			req.reject(errAfterTooHigh, c.Room)
 			return
 		}
-		if from, isKnown := r.resumePoint(c.After, fromLog); isKnown {
+		if from, isKnown := r.knownResumePoint(c.After, fromLog); isKnown {
 			req.joinLocked(p, r, c, from)
 			p.mu.Unlock()
 			return
@@ -84,16 +84,17 @@ type resumePoint struct {
 	historyLost bool      // the session saw records that were lost, or its last record has expired
 }
 
-// resumePoint returns where a session that has seen a position continues. isKnown is false if that requires
+// knownResumePoint returns where a session that has seen a position continues. isKnown is false if that requires
 // findResumePoint, whose earlier result is fromLog. The caller holds the partition's mu.
-func (r *openRoom) resumePoint(seen *comms.Position, fromLog resumePoint) (from resumePoint, isKnown bool) {
+func (r *openRoom) knownResumePoint(seen *comms.Position, fromLog resumePoint) (from resumePoint, isKnown bool) {
 	if hasExpired := seen != nil && seen.Seq < r.First(); hasExpired {
 		return resumePoint{room: r, after: r.First() - 1, historyLost: true}, true
 	}
 	if after, isInMemory := r.ResumeAfter(seen); isInMemory {
 		return resumePoint{room: r, after: after}, true
 	}
-	return fromLog, fromLog.room == r
+	hasValidRead := fromLog.room == r // The log was read, and the room has stayed loaded since.
+	return fromLog, hasValidRead
 }
 
 // findResumePoint reads the log to find the resume point when Room.ResumeAfter cannot. first is the sequence of the

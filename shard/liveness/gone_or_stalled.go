@@ -1,11 +1,11 @@
 package liveness
 
-// Classify reports whether an owner is gone and whether it is stalled. It is gone if gossip considers it dead,
-// and it is silent in the heartbeat registry or missing from it. It is stalled, and thus unresponsive, if its
-// heartbeat has stopped.
+// Classify reports whether an owner is gone, so that its partitions may be taken, and whether it is stalled, so that
+// asking it is pointless.
 //
-// gossipAlive is gossip's view. registered means that the owner is in the registry. silent means that its heartbeat did
-// not change while one of this process's heartbeats succeeded. unchanged means only that its heartbeat did not change.
+// gossipAlive is gossip's view, and decides alone if the owner is not registered in the heartbeat registry. unchanged
+// means that its heartbeat has not changed. That does not justify a takeover, because a storage outage stops all
+// heartbeats. silent does: the heartbeat has not changed although one of this process's own was stored.
 func Classify(gossipAlive, registered, silent, unchanged bool) (gone, stalled bool) {
 	if !registered {
 		return !gossipAlive, !gossipAlive

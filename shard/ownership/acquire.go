@@ -40,12 +40,13 @@ func (k *Manager) Hold(ctx context.Context, partition int) (Holding, error) {
 	if h != nil && k.Fresh(partition, h.Epoch) { // This is the normal case, which needs no I/O.
 		return *h, nil
 	}
-	// After a late heartbeat, only the owner record shows whether this shard is still the owner.
-	where, storageUnreachable := k.redirectIfStorageUnreachable(partition)
-	if h != nil && k.recheckBriefly(ctx, partition, storageUnreachable) {
+	// After a late heartbeat, only the owner record shows whether this shard is still the owner. If this shard cannot
+	// reach storage, it tries that read only briefly, and then sends the client to its replacement.
+	where, hasReplacement := k.replacementShard(partition)
+	if h != nil && k.recheckBriefly(ctx, partition, hasReplacement) {
 		return *h, nil
 	}
-	if storageUnreachable {
+	if hasReplacement {
 		return Holding{}, &RedirectError{where}
 	}
 
@@ -99,10 +100,10 @@ func (k *Manager) HoldIfVacant(ctx context.Context, partition int) (Holding, err
 	return k.acquire(ctx, partition, v)
 }
 
-// redirectIfStorageUnreachable returns the shard that the table assigns a partition to, if this shard cannot reach
+// replacementShard returns the shard that the table assigns a partition to, if this shard cannot reach
 // storage and another should serve the partition. Clients are redirected there immediately instead of waiting for
 // storage.
-func (k *Manager) redirectIfStorageUnreachable(partition int) (where Where, ok bool) {
+func (k *Manager) replacementShard(partition int) (where Where, ok bool) {
 	self := k.gossip.Self()
 	if !self.Cut {
 		return Where{}, false
@@ -167,8 +168,10 @@ func (k *Manager) gatherDecisionInputs(ctx context.Context, partition int) (deci
 	return v, nil
 }
 
-// askOwnerToYield asks the current owner to release a partition, and returns nil if it did. If the owner is unreachable,
-// this shard's heartbeats advertise that it wants the partition.
+// askOwnerToYield asks the current owner to release a partition, and returns nil if it did.
+//
+// An unreachable owner takes several calls. The first failure advertises the request in this shard's heartbeats. Calls
+// during wantDelay then return ErrNotReady. A later failure redirects the client, if the owner still sends heartbeats.
 func (k *Manager) askOwnerToYield(ctx context.Context, partition int, holder roomlog.Owner, where Where) error {
 	age, isAdvertised := k.monitor.Wants().Age(partition)
 	if isAdvertised && age < wantDelay {
@@ -198,7 +201,7 @@ func (k *Manager) askOwnerToYield(ctx context.Context, partition int, holder roo
 	case comms.YieldNotHeld:
 		return ErrNotReady
 	}
-	return &RedirectError{where}
+	return &RedirectError{where} // The owner has refused, or will announce the move first. It serves the client until then.
 }
 
 // acquire takes a partition by compare-and-swap on the owner record in v. The caller holds partitionSlot.changing.

@@ -69,7 +69,8 @@ func (r *Room) addToBatch(records []roomlog.Record, q *queued, epoch uint64, now
 	return append(records, rec)
 }
 
-// BatchIsChange reports whether the current batch is a Change. If so, no other room may add to the batch.
+// BatchIsChange reports whether the current batch is a Change. If so, no other room may add to the batch. The bot
+// removals that addChange puts before it are Changes too.
 func (r *Room) BatchIsChange() bool { return len(r.batch) > 0 && r.batch[0].change != nil }
 
 // validateChange runs a change's Decide function, and reports whether the change is to be stored. If not, it adds the
@@ -77,7 +78,7 @@ func (r *Room) BatchIsChange() bool { return len(r.batch) > 0 && r.batch[0].chan
 func (r *Room) validateChange(effects *Effects, q *queued) (store bool) {
 	changes, err := q.change.Decide(&q.message.Record)
 	if err != nil || !changes {
-		r.reject(effects, q, err)
+		r.reject(effects, q, err) // If err is nil, the change has no effect, and its author is told that it has succeeded.
 		return false
 	}
 	if former := r.replacedClientState(&q.message.Record); former != nil {
@@ -90,7 +91,7 @@ func (r *Room) validateChange(effects *Effects, q *queued) (store bool) {
 // nil, stored marks the records that were stored despite the error, and a nil slice means that none was. EndBatch
 // returns how many records were stored and how many were rejected.
 func (r *Room) EndBatch(effects *Effects, records []roomlog.Record, stored []bool, err error) (kept, refused int) {
-	r.sequencer.lastAssigned = 0
+	r.sequencer.discardAssignments()
 	var unstored []queued
 	for i := range r.batch {
 		q := &r.batch[i]
@@ -115,17 +116,9 @@ func (r *Room) EndBatch(effects *Effects, records []roomlog.Record, stored []boo
 func (r *Room) publish(effects *Effects, q *queued, rec *roomlog.Record) {
 	published := Effect{Type: Published, To: q.from, Bytes: -q.size, Record: rec, Shown: rec, Accepted: q.accepted}
 	c := q.change
-	if c != nil && len(c.Replaced) > 0 {
-		r.dedup.replace(c.Replaced)
-		what := Changed
-		if _, reacts := rec.Reaction(); reacts {
-			what = Reacted
-		}
-		effects.add(Effect{Type: what, Messages: c.Replaced})
-		if _, single := ChangedMessage(rec); single {
-			edited := WithText(rec, &c.Replaced[0])
-			published.Shown = &edited
-		}
+	modifiesMessages := c != nil && len(c.Replaced) > 0
+	if modifiesMessages {
+		published.Shown = r.applyReplacements(effects, rec, c.Replaced)
 	}
 	q.message.Record = *rec
 	r.dedup.add(q.message)
@@ -146,9 +139,29 @@ func (r *Room) publish(effects *Effects, q *queued, rec *roomlog.Record) {
 		return
 	}
 	effects.add(Effect{Type: Answered, To: q.from, Change: c})
-	if len(c.Replaced) > 0 {
-		return // Edits and reactions do not change permissions.
+	if !modifiesMessages { // Edits and reactions do not change permissions.
+		r.evictUnauthorized(effects)
 	}
+}
+
+// applyReplacements handles the messages that an edit, a deletion or a reaction has modified. It returns rec as
+// subscribers receive it.
+func (r *Room) applyReplacements(effects *Effects, rec *roomlog.Record, replaced []roomlog.Record) *roomlog.Record {
+	r.dedup.replace(replaced)
+	what := Changed
+	if _, reacts := rec.Reaction(); reacts {
+		what = Reacted
+	}
+	effects.add(Effect{Type: what, Messages: replaced})
+	if _, single := ChangedMessage(rec); single {
+		edited := WithText(rec, &replaced[0])
+		return &edited
+	}
+	return rec
+}
+
+// evictUnauthorized evicts the connections whose users may no longer be in the room.
+func (r *Room) evictUnauthorized(effects *Effects) {
 	for person := range r.seats {
 		if r.facts.Allowed(person, ActJoin) != nil {
 			effects.add(Effect{Type: Evicted, To: person})

@@ -21,6 +21,9 @@ func (o *sequencer) assign() uint64 {
 	return o.lastAssigned
 }
 
+// discardAssignments ends a batch. The next one continues after the head, and so reuses the numbers of unstored records.
+func (o *sequencer) discardAssignments() { o.lastAssigned = 0 }
+
 // upcoming returns the sequence number that assign returns next.
 func (o *sequencer) upcoming() uint64 { return max(o.lastAssigned, o.head.Seq) + 1 }
 

@@ -10,19 +10,19 @@ import (
 // events and claim the next batch of subscribers.
 const visitBatch = 8
 
-// walksByCaller is how many consecutive passes over the subscribers the caller of Ring.Wake performs itself before it
+// walksByCaller is how many consecutive walks the caller of Ring.Wake performs itself before it
 // hands the ring to walkThreads. It is limited because the caller has its own session to serve, and because long
-// passes delay the other sessions that run on the caller's OS thread.
+// walks delay the other sessions that run on the caller's OS thread.
 const walksByCaller = 4
 
-// walk is the state of the current pass over a ring's subscribers, which writes the pending events to each. Several
+// A walk is one pass over a ring's subscribers, which writes the pending events to each. Several
 // goroutines may share the work. Ring.mu guards it.
 type walk struct {
-	active          bool      // a pass is in progress, or is waiting for a thread
+	active          bool      // a walk is in progress, or is waiting for a thread
 	countedAsMedium bool      // it has from mediumRing to largeRing subscribers, and counts in walkThreads.mediumWalks
-	remaining       []*cursor // subscribers that this pass has yet to write to
-	visited         bool      // this pass has begun writing to subscribers
-	again           bool      // events were appended during this pass, so another must follow
+	remaining       []*cursor // subscribers that this walk has yet to write to
+	visited         bool      // this walk has begun writing to subscribers
+	again           bool      // Wake was called during this walk, so another must follow
 	queued          bool      // the ring is in walkThreads.waiting
 	walkers         int       // number of goroutines currently writing to subscribers
 	done            sync.Cond // signaled when a walk ends
@@ -63,7 +63,7 @@ func (r *Ring) shouldHandOff(walks int) bool {
 	return isLarge || competes || walks >= walksByCaller
 }
 
-// helpIfFarBehind takes part in the current pass over the subscribers, and waits for it to finish, if the ring is at
+// helpIfFarBehind takes part in the current walk, and waits for it to finish, if the ring is at
 // risk of dropping undelivered events. Every subscriber would have to read those from storage. Waiting applies
 // backpressure to a sender that floods a large room. The caller holds r.mu.
 func (r *Ring) helpIfFarBehind() {
@@ -84,7 +84,7 @@ func (r *Ring) helpIfFarBehind() {
 func (r *Ring) awaitOtherWalkers() {
 	awaitedEnd := r.walk.startEnd
 	for r.walk.walkers > 0 && r.walk.startEnd == awaitedEnd {
-		if len(r.walk.remaining) > 0 { // The pass was restarted without new events, and has subscribers to write to again.
+		if len(r.walk.remaining) > 0 { // The walk was restarted without new events, and has subscribers to write to again.
 			r.visitSubscribers(len(r.walk.remaining))
 		} else {
 			r.walk.done.Wait()
@@ -123,7 +123,7 @@ func (r *Ring) beginWalk() {
 func (r *Ring) visitSubscribers(n int) {
 	w := &r.walk
 	if w.again && !w.visited {
-		r.beginWalk() // No subscriber was visited yet, so restart the pass to include the newer events.
+		r.beginWalk() // No subscriber was visited yet, so restart the walk to include the newer events.
 	}
 	tail := r.tail()
 	w.walkers++
@@ -142,18 +142,24 @@ func (r *Ring) visitSubscribers(n int) {
 		r.mu.Lock()
 	}
 	w.walkers--
-	switch {
-	case w.walkers > 0 || len(w.remaining) > 0: // The walk continues.
-	case w.again:
+	if w.walkers == 0 && len(w.remaining) == 0 {
+		r.finishWalk()
+	}
+}
+
+// finishWalk ends a walk, and begins the next if Wake was called meanwhile. A walk that has just begun is recognized by
+// its remaining subscribers. The caller holds r.mu.
+func (r *Ring) finishWalk() {
+	w := &r.walk
+	if w.again {
 		r.beginWalk()
-		w.done.Broadcast()
-	default:
+	} else {
 		w.active = false
 		w.remaining = nil
 		r.subscribersShared = false
 		r.countMediumWalk()
-		w.done.Broadcast()
 	}
+	w.done.Broadcast()
 }
 
 // ringTail is a snapshot of a ring's newest chunk, which allows writing to most subscribers without the ring's lock.
