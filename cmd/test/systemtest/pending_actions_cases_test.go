@@ -111,18 +111,15 @@ func TestScheduleWithAnUnknownOutcomeRunsOnce(t *testing.T) {
 		}
 		d.link.unplug() // The response is still on its way.
 		time.Sleep(30 * time.Second)
-		d.perform("<see not confirmed in #hall: /schedule 2h: y>")
+		d.perform("<see /schedule 2h: y · waits for the connection>")
 		if strings.Contains(d.text(), "not sent") {
 			t.Errorf("the command is called not sent:\n%s", d.text())
 		}
 		d.link.repair()
 		time.Sleep(20 * time.Second)
-		d.perform("/retry")
-		d.perform("")
-		time.Sleep(time.Second)
 		personal, err := chat.LoadPersonal(t.Context(), d.sessions[randomUserName])
 		d.must(err)
-		if got := personal.Scheduled(); len(got) != 2 || strings.Contains(d.text(), "not confirmed") {
+		if got := personal.Scheduled(); len(got) != 2 || strings.Contains(d.text(), "/schedule 2h: y") {
 			t.Errorf("got the scheduled messages %+v, want two, with the screen:\n%s", got, d.text())
 		}
 	})
