@@ -92,14 +92,10 @@ func (sc Scheduler) Action(args string, line command.ScheduleLine) *pending.Acti
 
 // Track returns st after the user has entered a line; see state.State.ScheduledRefusal.
 func (sc Scheduler) Track(st state.State, line command.ScheduleLine) state.State {
-	var last state.Scheduling
-	switch line.Action {
-	case command.ScheduleNew:
-		last = sc.State.NewScheduling(sc.ID)
-	case command.ScheduleCancel, command.ScheduleSend:
-	default:
+	if line.Action != command.ScheduleNew {
 		return st
 	}
+	last := sc.State.NewScheduling(sc.ID)
 	return st.Update(sc.State.Active, func(r *state.Room) { r.Scheduling = last })
 }
 

@@ -188,15 +188,17 @@ func (s State) ScheduledRefusal(command string) string {
 		age := s.Now.Add(s.ClockOffset).Sub(time.UnixMilli(entry.NoteTime))
 		return entry.NoteTime > newest.Time && age < justScheduledFor
 	}
+	instead := "use /schedule cancel"
+	if command == "edit" {
+		instead = "use /schedule edit"
+	}
 	switch {
 	case s.UntransmittedScheduling() != nil:
 		return "your last message is still waiting to be scheduled; /delete takes it back"
 	case s.unfinishedScheduling() != nil:
-		return "your last message is being scheduled: once that is confirmed, use /schedule cancel or /schedule edit"
-	case !s.endsInScheduling() && !slices.ContainsFunc(s.scheduledFor(r.Name, r.Thread.Root), isLast):
-		return ""
-	case command == "edit":
-		return "your last message is scheduled: use /schedule edit; to edit another, select it or give its number"
+		return "your last message is being scheduled: once that is confirmed, " + instead
+	case s.endsInScheduling(), slices.ContainsFunc(s.scheduledFor(r.Name, r.Thread.Root), isLast):
+		return "you last scheduled a message: " + instead + "; to " + command + " another, select it or give its number"
 	}
-	return "your last message is scheduled: use /schedule cancel; to delete another, select it or give its number"
+	return ""
 }

@@ -16,7 +16,7 @@ const (
 	wait                           // retry later: no shard can serve the partition yet
 )
 
-// decisionInputs holds all inputs of decide.
+// decisionInputs holds the inputs of decide and shouldKeepAfterAcquire.
 type decisionInputs struct {
 	self       membership.Member // this shard
 	record     roomlog.Owner     // the partition's owner record

@@ -4,9 +4,9 @@
 //
 // A partition is acquired on first use, or by HoldIfVacant for the search index. When a command arrives for a partition
 // that this shard does not own, Hold locks the partition's slot and reads the owner record. The pure function decide
-// then chooses an action: acquire the partition (if it is unused, released, already ours, or its owner is gone), ask a
-// live owner to yield it, or redirect the client. No shard takes a partition from a live owner, so nodes with different
-// tables cannot fight.
+// then chooses an action: acquire the partition (if it is meant for this shard, and is unused, released or its owner is
+// gone), ask a live owner to yield it, redirect the client, or wait. No shard takes a partition from a live owner, so
+// nodes with different tables cannot fight.
 //
 // A shard is gone if gossip considers it dead (or its port refuses connections) and its heartbeat in the heartbeat
 // registry has stopped. Package liveness detects that, and writes this process's own heartbeat. An owner whose

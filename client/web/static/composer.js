@@ -13,7 +13,7 @@ import {describe, describedLine, handleIntentKey, hasRows, sight} from './intent
 import {choose, closeThread, writeIn} from './navigation.js'
 import {showNotice} from './notices.js'
 import {answer, discard, failEntries, newEntry, notOpened, onAnswer, post, run} from './outbox.js'
-import {changeEntry, changeOfLast, findOwn, isSameMessage, lastOwnMessage} from './own_messages.js'
+import {changeEntry, changeOfLast, findOwn, isSameMessage, lastOwnMessage, scheduledRefusal} from './own_messages.js'
 import {closePanel, openPanel} from './panels.js'
 import {showPosted} from './posted.js'
 import {hideToolbar, messageOf, textOf} from './rows.js'
@@ -83,6 +83,8 @@ function submit() {
 	const entry = entryFor(text)
 	const files = entry.command ? [] : attachedIn()
 	if (!text && !files.length && !entry.question) return
+	const refusal = scheduledRefusal(entry)
+	if (refusal) return showNotice(refusal)
 	if (!context.edit && attachedIn().length && carriesText(text)) {
 		return showNotice('Not sent: a command cannot send files. Remove them, and attach them where they should go.')
 	}

@@ -78,10 +78,22 @@ function lastUnsent(lastID) {
 		.findLast(entry => posts(entry) && !entry.opens && isInView(entry) && !isDeleted(entry) && !isAttached(entry))
 }
 
-/** @param {Entry} entry would schedule a new message here, and can still be taken back */
-function isWaitingScheduling(entry) {
-	const schedules = isSchedule(entry.text) && !/^\S+( +(list|edit|move|send|cancel)\b|\s*$)/.test(entry.text)
-	return schedules && isInView(entry) && isUntransmitted(entry)
+/** waitingScheduling returns the user's last entry in the view if that schedules a new message. */
+function waitingScheduling() {
+	const schedules = (/** @type {Entry} */ {text}) => isSchedule(text) && !/^\S+( +(list|edit|move|send|cancel)\b|\s*$)/.test(text)
+	const last = waitingEntries().findLast(entry => isInView(entry) && (!entry.command || schedules(entry)))
+	return last?.command ? last : undefined
+}
+
+/**
+ * scheduledRefusal returns why an /edit or /delete may not wait behind a /schedule, or "". If that were cancelled or
+ * rejected, the server would apply the line to a posted message.
+ * @param {Entry} entry
+ */
+export function scheduledRefusal({text, command, target}) {
+	const change = command && !target ? changeIn(text) : undefined
+	if (!change || change.seq || !waitingScheduling()) return ''
+	return `Your last message is being scheduled: once that is confirmed, use /schedule ${change.text ? 'edit' : 'cancel'}.`
 }
 
 /**
@@ -97,9 +109,10 @@ export function changeOfLast(line, tabs, lastID) {
 	const pending = pendingEntries()
 	const followsUnresolved = pending.some(other => other.lastOwn && !other.line && laneOf(other.text) === 'text')
 	if (text === undefined || !isPlain || followsUnresolved || state.failure) return undefined
+	const scheduling = waitingScheduling()
+	if (scheduling && !text && isUntransmitted(scheduling)) return changeEntry({seq: 0, id: scheduling.id}, '')
 	const unsent = lastUnsent(lastID)
 	const lastEntry = waitingEntries().findLast(entry => !entry.command || isSchedule(entry.text))
-	if (!text && lastEntry && isWaitingScheduling(lastEntry)) return changeEntry({seq: 0, id: lastEntry.id}, '')
 	const mayMeanScheduled = lastEntry ? lastEntry.command : !!state.page.scheduled // Only the server can tell.
 	if (mayMeanScheduled) return undefined
 	if (text && (unsent?.command || unsent?.file)) return undefined
