@@ -37,6 +37,7 @@ type modelMessage struct {
 type author struct {
 	*team
 	devices  []*device
+	notes    string
 	messages []*modelMessage
 	lines    int
 }
@@ -84,10 +85,10 @@ func (a *author) add() {
 		if try == 5 {
 			a.t.Fatalf("%s fails again and again: %v", m.args, err)
 		}
+		a.pass(time.Duration(try) * 5 * time.Second)
 		err = a.repeat(m)
 	}
-	notes := a.devices[0].st.GroupOf([]string{"bob"})
-	for _, rec := range a.records(notes) {
+	for _, rec := range a.records(a.notes) {
 		if rec.ID == m.id {
 			m.entry = schedule.Entry{Seq: rec.Seq, NoteTime: rec.Time}
 		}
@@ -207,6 +208,7 @@ func checkScheduledChanges(t *testing.T, seed uint64) {
 		start(d)
 	}
 	first := a.devices[0].schedule("1d: this creates the notes")
+	a.notes = first.Notes
 	hasNotes := func(d *device) bool { return d.st.Room(first.Notes) != nil && d.st.Room(first.Notes).In() }
 	for range 8 {
 		w.await("the notes", func() bool { return hasNotes(a.devices[0]) && hasNotes(a.devices[1]) })
