@@ -22,32 +22,39 @@ var errTooManyScheduled = &comms.Error{
 	Message: fmt.Sprintf("you can have at most %d scheduled messages; cancel some first", schedule.Max),
 }
 
-// ScheduledChanges returns the changes that replace an entry of this personal room with the result of decide, record a
-// cancellation, and update the entry's reminder. The caller queues them together. answer receives the outcome.
+// ScheduledChanges returns the changes that record a cancellation, replace an entry of this personal room with the result
+// of decide, and update the entry's reminder. The caller queues them together. answer receives the outcome.
 func (r *Room) ScheduledChanges(
 	seq uint64, now time.Time, decide func(stored schedule.Entry) (schedule.Entry, error), answer func(error),
 ) []*Change {
-	var stored, next schedule.Entry
+	var next schedule.Entry
 	var failure error
+	noteFailure := func(err error) { failure = cmp.Or(failure, err) }
 	set := func(fact comms.Fact, record *roomlog.Record) bool {
 		record.Content = r.settingRecordContent(&Person{User: record.User}, fact, now)
 		return record.Content != "" && !r.facts.Closed()
 	}
-	entry := &Change{
-		Decide: func(record *roomlog.Record) (_ bool, err error) {
-			stored = schedule.Find(r.facts.Set, seq)
-			next, err = decide(stored)
-			return err == nil && set(comms.Fact{Key: next.Key(), Value: next.Value()}, record), err
-		},
-		Answer: func(err error) { failure = err },
-	}
+	// The cancellation comes first. If the room moves between the changes, the client repeats its request, which could
+	// not record the cancellation of an entry that is gone already.
 	cancellation := &Change{
 		Decide: func(record *roomlog.Record) (bool, error) {
-			isCancelled := failure == nil && stored.IsUnsent() && next.Stage == schedule.Absent
+			stored := schedule.Find(r.facts.Set, seq)
+			wanted, err := decide(stored)
+			isCancelled := err == nil && stored.IsUnsent() && wanted.Stage == schedule.Absent
 			newest := max(stored.NoteTime, r.facts.newestCancelled())
 			return isCancelled && set(comms.Fact{Key: schedule.CancelledKey, Value: fmt.Sprint(newest)}, record), nil
 		},
-		Answer: func(error) {}, // It shares the outcome of the others.
+		Answer: noteFailure,
+	}
+	entry := &Change{
+		Decide: func(record *roomlog.Record) (_ bool, err error) {
+			if failure != nil {
+				return false, failure
+			}
+			next, err = decide(schedule.Find(r.facts.Set, seq))
+			return err == nil && set(comms.Fact{Key: next.Key(), Value: next.Value()}, record), err
+		},
+		Answer: noteFailure,
 	}
 	reminder := &Change{
 		Decide: func(record *roomlog.Record) (bool, error) {
@@ -60,7 +67,7 @@ func (r *Room) ScheduledChanges(
 		},
 		Answer: func(err error) { answer(cmp.Or(failure, err)) },
 	}
-	return []*Change{entry, cancellation, reminder}
+	return []*Change{cancellation, entry, reminder}
 }
 
 // DecideScheduled checks a user's request to schedule, change or cancel a message, and returns the new entry.
