@@ -10,7 +10,8 @@ import (
 // Slow mode can delay a message for an hour, and a deletion or a ban must not wait behind it. This file has the table of
 // what each of the user's actions waits for. chat.Queue carries it out for all clients.
 //
-// An action waits only for earlier ones in its room: always for an /unarchive or a change of the same thing, and also as follows.
+// An action waits only for earlier ones in its room: always for an /unarchive or a change of the same thing, and also
+// as follows.
 //
 //   - A message waits for messages, for edits up to BriefWait, and in the browser for uploads.
 //   - An edit, a deletion, a reaction or a vote waits for its own message.

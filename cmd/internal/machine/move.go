@@ -16,9 +16,10 @@ import (
 // must not take its original's place, so the directory keeps its recorded address, and runs no store, until the rules
 // in this file accept the move. For a start at the recorded address, see verdict.go.
 //
-// A current copy of a stopped machine looks like a move. So can a copy from the last 10 s before a crash, and an older one if
-// the responding machines were cut off from the original. RecordedAddrs decides whether the old hosts are contacted. After an
-// accepted move, the directory at the old address stops once it reaches a machine that knows of the move.
+// A current copy of a stopped machine looks like a move. So can a copy from the last 10 s before a crash, and an older
+// one if the responding machines were cut off from the original. RecordedAddrs decides whether the old hosts are
+// contacted. After an accepted move, the directory at the old address stops once it reaches a machine that knows of the
+// move.
 
 // ErrCopied is returned for a data directory that must not run, because another directory has its machine's name, or
 // because it mixes two copies.

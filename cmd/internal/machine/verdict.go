@@ -11,9 +11,9 @@ import (
 // A copy or a restored snapshot of a data directory has forgotten messages that its machine confirmed, so its vote could
 // erase them. This file decides whether a directory at its recorded address may run. It reads no clock, file or socket.
 //
-// The only evidence is a later Generation that another machine remembers. If all such machines are stopped, a snapshot looks
-// like a restart. A snapshot also goes unnoticed if it is from the last 10 s before a crash, covers only store/, includes the
-// running process, or is maxRuns starts old.
+// The only evidence is a later Generation that another machine remembers. If all such machines are stopped, a snapshot
+// looks like a restart. A snapshot also goes unnoticed if it is from the last 10 s before a crash, covers only store/,
+// includes the running process, or is maxRuns starts old.
 
 // Outcome is what a running machine does with another machine's report.
 type Outcome int

@@ -21,9 +21,10 @@ import (
 //
 // If the original is stopped, a clone looks like a reboot. A process that resumes a claim in a new place (another
 // directory or boot) therefore postpones deletions, and lists the resumed value as a fork in later claims. An original
-// that returns recognizes that value, and voids the claim for both. So does a snapshot that was taken at a reboot and starts
-// later. A reboot, a rescheduled pod or a replacement postpones nothing while other machines keep serving. A clone that
-// replaces the original's disk under the same device number, without a reboot, is not in a new place, and goes unnoticed.
+// that returns recognizes that value, and voids the claim for both. So does a snapshot that was taken at a reboot and
+// starts later. A reboot, a rescheduled pod or a replacement postpones nothing while other machines keep serving. A
+// clone that replaces the original's disk under the same device number, without a reboot, is not in a new place, and
+// goes unnoticed.
 
 const (
 	// ClaimInterval is the time between two calls of KeepClaim.
