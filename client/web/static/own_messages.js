@@ -1,6 +1,6 @@
 // The user's messages as they will be once the outbox is empty, so that an edit need not wait for the server.
 /** @import {Entry, MessageRef} from '../protocol.js' */
-import {changeIn, isSchedule, laneOf, postsMessage} from './commands.js'
+import {changeIn, isSchedule, laneOf, postsHere, postsMessage} from './commands.js'
 import {$, findAll} from './dom.js'
 import {startsWithPaste} from './drafts.js'
 import {changeOf, entries, entryOf, hasFailed, pendingEntries} from './entries.js'
@@ -81,8 +81,8 @@ function lastUnsent(lastID) {
 /** waitingScheduling returns the user's last entry in the view if that schedules a new message. */
 function waitingScheduling() {
 	const schedules = (/** @type {Entry} */ {text}) => isSchedule(text) && !/^\S+( +(list|edit|move|send|cancel)\b|\s*$)/.test(text)
-	const last = waitingEntries().findLast(entry => isInView(entry) && (!entry.command || schedules(entry)))
-	return last?.command ? last : undefined
+	const last = waitingEntries().findLast(entry => isInView(entry) && (!entry.command || postsHere(entry.text) || schedules(entry)))
+	return last?.command && schedules(last) ? last : undefined
 }
 
 /**
@@ -112,8 +112,8 @@ export function changeOfLast(line, tabs, lastID) {
 	const scheduling = waitingScheduling()
 	if (scheduling && !text && isUntransmitted(scheduling)) return changeEntry({seq: 0, id: scheduling.id}, '')
 	const unsent = lastUnsent(lastID)
-	const lastEntry = waitingEntries().findLast(entry => !entry.command || isSchedule(entry.text))
-	const mayMeanScheduled = lastEntry ? lastEntry.command : !!state.page.scheduled // Only the server can tell.
+	const lastEntry = waitingEntries().findLast(entry => !entry.command || postsHere(entry.text) || isSchedule(entry.text))
+	const mayMeanScheduled = lastEntry ? lastEntry.command && isSchedule(lastEntry.text) : !!state.page.scheduled // Only the server can tell.
 	if (mayMeanScheduled) return undefined
 	if (text && (unsent?.command || unsent?.file)) return undefined
 	const stored = lastOwnMessage()

@@ -315,6 +315,8 @@ func TestLongWebDeleteTakesBackWaitingScheduling(t *testing.T) {
 	p.performAll("/schedule 2h: kept|<Enter>|/schedule 3h: regret|<Enter>|/schedule 4h: regret again|<Enter>")
 	p.performAll("/delete|<Enter>|/delete|<Enter>")
 	p.see("#status", "1 waiting")
+	p.performAll("/reply a reply|<Enter>|/delete|<Enter>")
+	p.see("#status", "1 waiting")
 	p.performAll("/edit corrected|<Enter>") // It must not wait, because the /schedule can still be cancelled.
 	p.see("#notice", "use /schedule edit")
 	p.see("#status", "1 waiting")
