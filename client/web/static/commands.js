@@ -102,6 +102,9 @@ export const escapePaste = text => /^\/(?!\p{L})/u.test(text) && (isIncomplete(t
 /** @param {string} text */
 export const isSchedule = text => commandIn(text)?.standard === 'schedule'
 
+/** @param {string} text is a /schedule with a new message */
+export const schedulesMessage = text => isSchedule(text) && !/^\S+( +(list|edit|move|send|cancel)\b|\s*$)/.test(text)
+
 /** @param {string} text */
 export function isRepeatable(text) {
 	if (isSchedule(text)) return !/^\S+ +(move|send) /.test(text) // These could undo another device's change.

@@ -1,7 +1,10 @@
 // Sending what the user has written.
 /** @import {Entry, MessageRef, Reply} from '../protocol.js' */
 import {attachedElsewhere, attachedIn, attachedTo, postWithFiles, recallAttachments, showAttachments} from './attachments.js'
-import {carriesText, escapePaste, isCommand, isIncomplete, isRepeatable, mayMeanLastMessage, needsNoRoom, panelIn, placeIn} from './commands.js'
+import {
+	carriesText, escapePaste, isCommand, isIncomplete, isRepeatable, mayMeanLastMessage, needsNoRoom, panelIn, placeIn,
+	schedulesMessage,
+} from './commands.js'
 import {handleCompletionKey, hideCompletions} from './completions.js'
 import {cancel, openWith} from './destination.js'
 import {$, closest, input, touch} from './dom.js'
@@ -83,7 +86,7 @@ function submit() {
 	const entry = entryFor(text)
 	const files = entry.command ? [] : attachedIn()
 	if (!text && !files.length && !entry.question) return
-	const refusal = scheduledRefusal(entry)
+	const refusal = scheduledRefusal(entry, lastSubmitted)
 	if (refusal) return showNotice(refusal)
 	if (!context.edit && attachedIn().length && carriesText(text)) {
 		return showNotice('Not sent: a command cannot send files. Remove them, and attach them where they should go.')
@@ -112,7 +115,7 @@ function submit() {
 	draftRoot = null
 	describe()
 	if (!entry.command || carriesText(text)) alsoInRoom.checked = false
-	if (!entry.command) lastSubmitted = entry.id
+	if (!entry.command || schedulesMessage(text)) lastSubmitted = entry.id
 	showPosted(entry)
 }
 

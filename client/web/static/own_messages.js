@@ -1,6 +1,6 @@
 // The user's messages as they will be once the outbox is empty, so that an edit need not wait for the server.
 /** @import {Entry, MessageRef} from '../protocol.js' */
-import {changeIn, isSchedule, laneOf, postsHere, postsMessage} from './commands.js'
+import {changeIn, isSchedule, laneOf, postsHere, postsMessage, schedulesMessage} from './commands.js'
 import {$, findAll} from './dom.js'
 import {startsWithPaste} from './drafts.js'
 import {changeOf, entries, entryOf, hasFailed, pendingEntries} from './entries.js'
@@ -63,36 +63,47 @@ export function lastOwnMessage() {
 	return last && {seq: last.seq, id: last.id}
 }
 
+/** @param {string} lastID is the only failed entry that the result may have besides the waiting ones */
+function unsentEntries(lastID) {
+	const last = entryOf(lastID)
+	const failed = last && hasFailed(last) && last.room === state.room ? [last] : []
+	return [...waitingEntries(), ...failed].sort((a, b) => a.at - b.at)
+}
+
 /**
  * lastUnsent returns the entry that /edit and /delete mean without a number, unless the last message is stored.
  * @param {string} lastID is the last message that the user has submitted, which counts even if it has failed
  */
 function lastUnsent(lastID) {
 	const pending = waitingEntries()
-	const last = entryOf(lastID)
-	const failed = last && hasFailed(last) && last.room === state.room ? [last] : []
 	const isDeleted = (/** @type {Entry} */ {id}) => pending.some(other => other.target === id && changeOf(other)?.text === '')
 	const posts = (/** @type {Entry} */ entry) => !entry.command || (postsMessage(entry.text) && !/^\S+ +#\D/.test(entry.text))
 	const isAttached = (/** @type {Entry} */ {id}) => pending.some(other => other.after === id)
-	return [...pending, ...failed].sort((a, b) => a.at - b.at)
+	return unsentEntries(lastID)
 		.findLast(entry => posts(entry) && !entry.opens && isInView(entry) && !isDeleted(entry) && !isAttached(entry))
 }
 
-/** waitingScheduling returns the user's last entry in the view if that schedules a new message. */
-function waitingScheduling() {
-	const schedules = (/** @type {Entry} */ {text}) => isSchedule(text) && !/^\S+( +(list|edit|move|send|cancel)\b|\s*$)/.test(text)
-	const last = waitingEntries().findLast(entry => isInView(entry) && (!entry.command || postsHere(entry.text) || schedules(entry)))
-	return last?.command && schedules(last) ? last : undefined
+/**
+ * unsentScheduling returns the user's last entry in the view if that would schedule a new message.
+ * @param {string} lastID see lastUnsent
+ */
+function unsentScheduling(lastID) {
+	const isMessage = (/** @type {Entry} */ {command, text}) => !command || postsHere(text) || schedulesMessage(text)
+	const last = unsentEntries(lastID).findLast(entry => isInView(entry) && isMessage(entry))
+	return last?.command && schedulesMessage(last.text) ? last : undefined
 }
 
 /**
- * scheduledRefusal returns why an /edit or /delete may not wait behind a /schedule, or "". If that were cancelled or
+ * scheduledRefusal returns why an /edit or /delete may not follow an unsent /schedule, or "". If that is cancelled or
  * rejected, the server would apply the line to a posted message.
  * @param {Entry} entry
+ * @param {string} lastID see lastUnsent
  */
-export function scheduledRefusal({text, command, target}) {
+export function scheduledRefusal({text, command, target}, lastID) {
 	const change = command && !target ? changeIn(text) : undefined
-	if (!change || change.seq || !waitingScheduling()) return ''
+	const scheduling = change && !change.seq && unsentScheduling(lastID)
+	if (!scheduling) return ''
+	if (hasFailed(scheduling)) return 'Your last message was not scheduled: move it to the input, or discard it.'
 	return `Your last message is being scheduled: once that is confirmed, use /schedule ${change.text ? 'edit' : 'cancel'}.`
 }
 
@@ -109,8 +120,8 @@ export function changeOfLast(line, tabs, lastID) {
 	const pending = pendingEntries()
 	const followsUnresolved = pending.some(other => other.lastOwn && !other.line && laneOf(other.text) === 'text')
 	if (text === undefined || !isPlain || followsUnresolved || state.failure) return undefined
-	const scheduling = waitingScheduling()
-	if (scheduling && !text && isUntransmitted(scheduling)) return changeEntry({seq: 0, id: scheduling.id}, '')
+	const scheduling = unsentScheduling(lastID)
+	if (scheduling) return !text && isUntransmitted(scheduling) ? changeEntry({seq: 0, id: scheduling.id}, '') : undefined
 	const unsent = lastUnsent(lastID)
 	const lastEntry = waitingEntries().findLast(entry => !entry.command || postsHere(entry.text) || isSchedule(entry.text))
 	const mayMeanScheduled = lastEntry ? lastEntry.command && isSchedule(lastEntry.text) : !!state.page.scheduled // Only the server can tell.

@@ -325,3 +325,23 @@ func TestLongWebDeleteTakesBackWaitingScheduling(t *testing.T) {
 	p.settle()
 	p.see("#rows .text", "the agenda")
 }
+
+func TestLongWebEditAfterRejectedSchedulingChangesNothing(t *testing.T) {
+	testlevel.Long(t)
+	t.Parallel()
+	d := newPlaceDesk(t)
+	p := d.p
+	d.startIn(0)
+	p.performAll("the agenda|<Enter>")
+	p.seeStored("the agenda")
+	d.link.unplug()
+	p.see("#status", "Offline")
+	p.performAll("/schedule tomorow 9am: the contrat|<Enter>|/edit the contract|<Enter>")
+	p.see("#notice", "use /schedule edit")
+	d.link.repair()
+	p.see(".failed", "tomorow")
+	p.performAll("<Enter>") // The refused line is still in the input.
+	p.see("#notice", "was not scheduled")
+	p.settle()
+	p.see("#rows .text", "the agenda")
+}
