@@ -18,6 +18,7 @@ import {showPosted} from './posted.js'
 import {react} from './reactions.js'
 import {toggleSection} from './room_list.js'
 import {threadOf} from './rows.js'
+import {activateInSendLater} from './schedule_loader.js'
 import {goToEnd} from './scroll.js'
 import {closeSearch, searchField, showResults} from './search.js'
 import {signOut} from './signin.js'
@@ -59,7 +60,7 @@ export const actions = {
 		if (await writeClipboard(from?.previousElementSibling?.textContent ?? '')) showConfirmation('Code copied.')
 	},
 	share: ({text, from}) => shareWith(text, from),
-	schedule: ({from}) => import('./schedule.js').then(module => from && module.activate(from), () => showNotice(notLoaded)),
+	schedule: ({from}) => from && activateInSendLater(from).catch(() => showNotice(notLoaded)),
 	collapse: ({text = ''}) => toggleSection(text),
 	retry: ({id = ''}) => retryEntry(id),
 	'run-now'({id = ''}) {

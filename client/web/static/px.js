@@ -24,6 +24,7 @@ import {openStartedCall} from './posted.js'
 import {hideReactions, settleReaction, showReactions} from './reactions.js'
 import {applyRoomList, clearRoomList, showIndicators} from './room_list.js'
 import {applyRows, forgetRows, rowSums} from './rows.js'
+import {loadSendLater} from './schedule_loader.js'
 import {position, reportView, restoreScroll, setRowsAreCurrent, takeAnchors} from './scroll.js'
 import {closeSearch, showCount} from './search.js'
 import * as signIn from './signin.js'
@@ -276,7 +277,7 @@ $('use-passkey').addEventListener('click', () => {
 	import('./passkeys.js').then(module => module.signInWithPasskey(), () => signIn.showForm(notLoaded))
 })
 dialog.addEventListener('updated', () => {
-	if (dialog.dataset.name === 'schedule') import('./schedule.js').catch(() => {}) // so that its buttons take effect at once
+	if (dialog.dataset.name === 'schedule') loadSendLater().catch(() => {})
 })
 
 const move = (onlyLeave = false) => import('./move.js').then(module => module.move(onlyLeave)).catch(() => false)

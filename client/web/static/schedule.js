@@ -1,7 +1,6 @@
 // The dialog "Send later". Its buttons put /schedule commands into the outbox, which no server can mistake for messages.
 // The page loads this module when the dialog opens.
 import {attachedElsewhere, attachedIn} from './attachments.js'
-import {actions} from './buttons.js'
 import {isCommand, isRepeatable} from './commands.js'
 import {entryFor} from './composer.js'
 import {confirmThen} from './confirm.js'
@@ -111,6 +110,3 @@ function scheduleDraft(button) {
 	describe()
 	closePanel()
 }
-
-// From now on, a button acts at once. Keys that follow the click could overtake a dynamic import, and be lost in the dialog.
-actions.schedule = ({from}) => from && activate(from)

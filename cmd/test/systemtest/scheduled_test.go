@@ -278,6 +278,7 @@ func TestLongWebScheduledMessageIsMarkedAndCancelled(t *testing.T) {
 	ada.say("/schedule 1s: posted and cleaned up")
 	ada.see("#rows .text", "posted and cleaned up")
 	ada.say("/schedule 2h: the contract")
+	ada.await("!$('.unsent') && !!$('#scheduled').textContent") // The confirmation would replace the refusal.
 	ada.say("/delete")
 	ada.see("#notice", "use /schedule cancel")
 	ada.eval("$('#input').value = ''; $('#input').dispatchEvent(new Event('input'))")
