@@ -240,8 +240,7 @@ function activate(control) {
 	else if (action === 'copy-here') copyInPlace(control)
 	else if (action) perform(action, subject)
 	else if (command) runFromDialog(command)
-	const keepsContent = action === 'copy-here' || action === 'schedule' // The latter has yet to read its form.
-	if (state.online && !keepsContent) releasePanel()
+	if (state.online && action !== 'copy-here' && action !== 'schedule') releasePanel() // The latter may have yet to read its form.
 }
 
 /**
