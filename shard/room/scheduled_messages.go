@@ -39,20 +39,16 @@ func (r *Room) ScheduledChanges(
 	cancellation := &Change{
 		Decide: func(record *roomlog.Record) (bool, error) {
 			stored := schedule.Find(r.facts.Set, seq)
-			wanted, err := decide(stored)
-			isCancelled := err == nil && stored.IsUnsent() && wanted.Stage == schedule.Absent
+			next, failure = decide(stored) // It may count against a rate limit, so it runs only once.
+			isCancelled := failure == nil && stored.IsUnsent() && next.Stage == schedule.Absent
 			newest := max(stored.NoteTime, r.facts.newestCancelled())
 			return isCancelled && set(comms.Fact{Key: schedule.CancelledKey, Value: fmt.Sprint(newest)}, record), nil
 		},
 		Answer: noteFailure,
 	}
 	entry := &Change{
-		Decide: func(record *roomlog.Record) (_ bool, err error) {
-			if failure != nil {
-				return false, failure
-			}
-			next, err = decide(schedule.Find(r.facts.Set, seq))
-			return err == nil && set(comms.Fact{Key: next.Key(), Value: next.Value()}, record), err
+		Decide: func(record *roomlog.Record) (bool, error) {
+			return failure == nil && set(comms.Fact{Key: next.Key(), Value: next.Value()}, record), failure
 		},
 		Answer: noteFailure,
 	}
