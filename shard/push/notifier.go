@@ -78,7 +78,7 @@ func DirectMembers(facts *room.Facts) []string {
 	return facts.GroupMembers()
 }
 
-// pushRequest returns the request to notify a user of a message.
+// Request returns the request to notify a user of a message.
 func Request(user, name string, rec comms.Record) comms.Call {
 	return comms.Call{User: user, Room: name, Seq: rec.Seq, By: rec.User, Time: rec.Time, Text: previewOf(rec)}
 }

@@ -68,8 +68,8 @@ func (a *Agent) runStore(ctx context.Context) error {
 			}
 			return err
 		}
-		isLeaving := a.Self().Stage == machine.Leaving
-		failures.Observe(errors.Join(s.RefreshRoutes(), s.SetLeaving(isLeaving), revoked.check(a, s), a.steering.enforceIsolation(s)))
+		leaves := isLeaving(a.file.State())
+		failures.Observe(errors.Join(s.RefreshRoutes(), s.SetLeaving(leaves), revoked.check(a, s), a.steering.enforceIsolation(s)))
 		select {
 		case <-ctx.Done():
 			return nil
