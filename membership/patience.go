@@ -15,7 +15,7 @@ import (
 //     it neither suspects the other node nor sends another probe.
 //   - It doubts the verdict that another node is dead, and keeps that node as a member.
 //
-// This does not delay a failover by much, because a shard with late heartbeats may not replace another anyway. A shard
+// A node counts as late for up to 8 s after its heartbeats have recovered, and a failover in that time is slower. A shard
 // whose port refuses connections is dead without doubt. No guarantee depends on patience: owner records decide who writes.
 const (
 	normalLateness = 100 * time.Millisecond // causes no patience

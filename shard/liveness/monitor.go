@@ -259,6 +259,7 @@ func (c *Monitor) beat(ctx context.Context) error {
 	start := c.Now()
 	c.own.triedSince.CompareAndSwap(nil, &start)
 	if err := c.writeBeat(ctx, c.wants.advertised(start.At), start.At); err != nil {
+		c.recordFailure(start)
 		return err
 	}
 	ctxsync.Signal(c.registryRead)

@@ -71,6 +71,15 @@ func (c *Monitor) recordDelay(start Moment) {
 	own.dueAt.Store(max(c.Monotonic(start)+int64(HeartbeatInterval), now))
 }
 
+// recordFailure updates the inputs of Lateness after the heartbeat that began at start has failed. If storage has rejected
+// it at once, as a full disk does, the wait for the next heartbeat says nothing about CPU time, and is no delay.
+func (c *Monitor) recordFailure(start Moment) {
+	if c.Since(start) < normalLateness {
+		wasDueAt := min(c.own.dueAt.Load(), c.Monotonic(start))
+		c.own.dueAt.Store(wasDueAt + int64(HeartbeatInterval))
+	}
+}
+
 // RecentGap returns the longest gap that has ended recently, reduced according to its age.
 func (c *Monitor) RecentGap() time.Duration { return c.own.gaps.Get() }
 

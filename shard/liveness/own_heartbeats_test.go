@@ -41,6 +41,21 @@ func TestLatenessCountsRepeatedDelaysButNotOneOutage(t *testing.T) {
 	}
 }
 
+// A node that is late is slow to declare others dead, which would delay a failover soon after a full disk.
+func TestHeartbeatsThatStorageRejectsAtOnceAreNotLate(t *testing.T) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
+		n := w.start("s1")
+		n.slowDown(3 * time.Second)
+		n.registry.failBeats.Store(true)
+		time.Sleep(3 * time.Second)
+		n.registry.failBeats.Store(false)
+		time.Sleep(time.Second)
+		if got := n.monitor.Lateness(); got != 0 {
+			t.Errorf("after one slow heartbeat and a series of rejected ones: got %s, want 0", got)
+		}
+	})
+}
+
 func TestProcessIsLateWhileItCannotBeginAHeartbeat(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		n := w.newNode("s1")
