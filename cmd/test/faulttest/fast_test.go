@@ -103,7 +103,9 @@ func TestFast(t *testing.T) {
 		})
 		t.Run("disk", func(t *testing.T) {
 			t.Parallel()
-			fast(t, Plan{Seed: 6, Load: minimalLoad, Cluster: Options{Site: newSite(t), DiskSize: diskSize}}, "disk-full", "disk-stall", "alone", "gossip-cut")
+			// On a busy machine, the nodes may wait out both network faults. The drain always moves rooms.
+			plan := Plan{Seed: 6, Load: minimalLoad, Cluster: Options{Site: newSite(t), DiskSize: diskSize}}
+			fast(t, plan, "disk-full", "disk-stall", "alone", "gossip-cut", "drain")
 		})
 		t.Run("log", func(t *testing.T) {
 			t.Parallel()
